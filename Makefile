@@ -53,7 +53,7 @@ test-real: build ## Apache ZooKeeper, Kafka, client libraries, the conformance t
 	scripts/test-real.sh
 
 .PHONY: test-containers
-test-containers: build ## ZooKeeper in containers, and docker-compose.yml; needs a Docker daemon
+test-containers: build ## ZooKeeper and dev in containers, and docker-compose.yml; needs a Docker daemon
 	REQUIRE_REAL=docker scripts/test-containers.sh env $(TEST) $(SYSTEM) ./docker
 
 .PHONY: browser

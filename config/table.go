@@ -259,7 +259,7 @@ func loopback(c *Config, value string) error {
 	if err := e.Check(false, false); err != nil {
 		return err
 	}
-	if ip := net.ParseIP(e.Host); e.Host != "localhost" && (ip == nil || !ip.IsLoopback()) {
+	if !parse.IsLoopback(e.Host) {
 		return fmt.Errorf("the host is not on loopback")
 	}
 	c.Admin = e.String()

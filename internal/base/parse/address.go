@@ -77,6 +77,9 @@ func ZooKeeperServer(text string) (Endpoint, error) {
 	return e, err
 }
 
+// IsLoopback reports whether host is localhost or a loopback IP address.
+func IsLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
+
 // String returns HOST:PORT.
 func (e Endpoint) String() string { return net.JoinHostPort(e.Host, strconv.Itoa(e.Port)) }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/base/parse"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -48,6 +49,10 @@ func ReadConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
 	keys, err := keysOfFlags(cmd.Flags())
 	if err != nil {
 		return nil, nil, err
+	}
+	// Only servers and config show have --set. For the other commands the variable is an address to call, on any host.
+	if e, err := parse.Address(os.Getenv(AdminVariable), parse.NoDefaultPort); err == nil && !parse.IsLoopback(e.Host) && cmd.Flags().Lookup("set") == nil {
+		keys["zkc.admin"] = config.Flag{Name: "admin"}
 	}
 	src := config.Source{File: ConfigFile(cmd), Flags: keys, ZooKeeperTLSFile: FlagsOf(cmd).Text(ZKTLSFlag)}
 	c, err := config.Load(src)

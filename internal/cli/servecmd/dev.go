@@ -9,7 +9,6 @@ import (
 	"maps"
 	"net"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -38,7 +37,7 @@ const devController = 1000
 func devCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "dev [flags] [-- CMD ARGS...]", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run a whole cluster in one process: ZooKeeper, controller, brokers", Args: cobra.ArbitraryArgs,
-		Long: `Runs ZooKeeper and emulated brokers on loopback until Ctrl-C, and prints a line for each fault, election and reassignment. A command after -- gets the addresses in ZKC_ZOOKEEPER, ZKC_BOOTSTRAP_SERVERS and ZKC_ADMIN, and dev ends with its exit code. See docs/dev.md.`,
+		Long: `Runs ZooKeeper and emulated brokers, by default on loopback, until Ctrl-C, and prints a line for each fault, election and reassignment. A command after -- gets the addresses in ZKC_ZOOKEEPER, ZKC_BOOTSTRAP_SERVERS and ZKC_ADMIN, and dev ends with its exit code. See docs/dev.md and docs/containers.md.`,
 		Example: `  zkcontroller dev --topic orders:6:3 --set min.insync.replicas=2
   zkcontroller dev --data-dir ./cluster --listen 2181 --port-base 19090
   zkcontroller dev --load prod.jsonl.gz
@@ -53,6 +52,7 @@ func devCommand() *cobra.Command {
 	f.StringVar(&d.load, "load", "", "start with the brokers and topics of snapshot `FILE`")
 	cmdutil.ListenVar(f, &d.listen, "listen", "", "port or HOST:PORT of ZooKeeper (default: a free one)")
 	f.IntVar(&d.portBase, "port-base", 0, "broker N listens on this port + N (default: free ports)")
+	d.network.add(f)
 	f.BoolVar(&d.records, "records", true, "serve producers and consumers")
 	f.StringVar(&d.profile, "profile", "2.6", "Kafka `RELEASE` to emulate")
 	f.BoolVar(&d.secure, "secure", false, "require TLS, SASL and ACLs, and write clients' files")
@@ -62,7 +62,7 @@ func devCommand() *cobra.Command {
 	d.open, d.format = cmdutil.OpenFlag(cmd), cmdutil.FormatFlag(cmd)
 	d.eventLog.add(f, "append controller events and ISR changes to `FILE`")
 	cmdutil.SetKeyFlag(f)
-	cmdutil.KeyFlag(f, "admin", "zkc.admin", "loopback `PORT` for the dashboard, faults and metrics")
+	cmdutil.KeyFlag(f, "admin", "zkc.admin", "loopback `PORT`, or IP:PORT, for the dashboard, faults and metrics")
 	cmdutil.MillisKeyFlag(f, "lag-time", "replica.lag.time.max.ms", "how long a follower may lag and stay in the ISR")
 	cmdutil.KeyFlag(f, "lag-time-ms", "replica.lag.time.max.ms", "--lag-time in milliseconds")
 	cmdutil.HideFlags(f, "lag-time-ms")
@@ -78,7 +78,7 @@ func devCommand() *cobra.Command {
 
 // start reads the flags and the configuration, and runs the cluster.
 func (d *dev) start(cmd *cobra.Command, args []string) error {
-	if err := cmp.Or(d.eventLog.check(), d.checkSecure(cmd), d.checkKRaft(cmd)); err != nil {
+	if err := cmp.Or(d.eventLog.check(), d.checkSecure(cmd), d.checkKRaft(cmd), d.checkNetwork(cmd)); err != nil {
 		return err
 	}
 	if dash := cmd.ArgsLenAtDash(); len(args) > 0 && dash != 0 {
@@ -99,10 +99,7 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 	if err := checkConfig(cmd, c, log, configkeys.Dev|configkeys.Controller, d.loadSecurity); err != nil {
 		return err
 	}
-	d.config, d.admin, d.log = c, c.Admin, log
-	if d.admin == "" {
-		d.admin = "127.0.0.1:0"
-	}
+	d.config, d.admin, d.log = c, cmp.Or(d.network.admin, c.Admin, "127.0.0.1:0"), log
 	if cmd.Flags().Changed("load") {
 		if err := d.readSnapshot(cmd); err != nil {
 			return err
@@ -110,6 +107,9 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 	}
 	if err := d.check(); err != nil {
 		return err
+	}
+	if err := d.awaitAdvertised(cmd.Context(), cmd.ErrOrStderr()); err != nil {
+		return cmdutil.UnlessInterrupted(cmd.Context(), err)
 	}
 	if d.secure {
 		remove, err := d.makeSecureDir()
@@ -131,6 +131,7 @@ type dev struct {
 	open                            *bool
 	format                          *string
 	eventLog                        eventLogFlags
+	network                         devNetwork
 	events                          *devEvents
 	config                          *config.Config
 	security                        *nodesecurity.Settings
@@ -196,6 +197,7 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 		return err
 	}
 	defer zk.Close()
+	zk.address = d.network.reachable(zk.address)
 	serving, end := zk.whileServing(ctx)
 	defer end()
 	d.loading.Store(d.dataDir != "")
@@ -268,6 +270,9 @@ func (d *dev) startCluster(ctx context.Context, o assembly.ClusterOptions) (*ass
 // serveAdmin opens the admin port. If ZKC_ADMIN names an address in use, it takes a free port:
 // the variable was probably exported to reach another dev.
 func (d *dev) serveAdmin(address string, shown cluster.Shown, log logrus.FieldLogger) (net.Addr, func(), error) {
+	if d.network.admin != "" {
+		return d.network.publishAdmin(shown, log)
+	}
 	at, stop, err := adminport.Serve(address, shown, log)
 	if errors.Is(err, syscall.EADDRINUSE) && d.config.Lookup("zkc.admin").Origin == "environment "+cmdutil.AdminVariable {
 		host, _, _ := net.SplitHostPort(address) // Listen has accepted it
@@ -283,16 +288,10 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 	if d.config.Given("zookeeper.session.timeout.ms") {
 		o.SessionTimeout = d.config.ZooKeeperSession
 	}
-	port := func(n int) int {
-		if d.portBase == 0 {
-			return 0
-		}
-		return d.portBase + n
-	}
-	o.ControllerBind = net.JoinHostPort("127.0.0.1", strconv.Itoa(port(0)))
+	o.Network, o.ControllerBind = d.network.kafkaNetwork(d.portBase), d.network.advertised(0, d.portBase).String()
 	for n := 1; n <= d.brokers; n++ {
-		b := d.broker(n)
-		p := assembly.LocalBroker(b.ID, "127.0.0.1", port(n), d.version)
+		b, at := d.broker(n), d.network.advertised(n, d.portBase)
+		p := assembly.LocalBroker(b.ID, at.Host, at.Port, d.version)
 		p.Broker.Rack, p.Broker.HasRack = b.Rack, b.HasRack
 		p.Settings = sharedSettings(d.config, configkeys.Dev)
 		maps.Copy(p.Settings, d.secureKeys)

@@ -24,6 +24,7 @@ func (d *dev) printAddresses(w io.Writer, server *ZooKeeper, c *assembly.Cluster
 	zk, bootstrap := server.Address(), c.Bootstrap()
 	fmt.Fprintf(w, "ZooKeeper   %s\nBrokers     %s\nController  %s\nAdmin       %s (faults and /metrics)\n", zk, strings.Join(bootstrap, ","), c.Controller(), c.Admin())
 	fmt.Fprintf(w, "Dashboard   %s\nEmulating   Kafka %s (--profile)\n", d.dashboard(c), releaseOfProfile(d.profile))
+	fmt.Fprint(w, d.network.listening(server.Ports[0].Addr()))
 	if d.secure {
 		for _, name := range []string{devsecurity.SSL, devsecurity.SASLPlaintext, devsecurity.Internal} {
 			fmt.Fprintf(w, "Listener    %s %s (controller %s)\n", name, strings.Join(c.BootstrapOn(name), ","), c.ControllerOn(name))

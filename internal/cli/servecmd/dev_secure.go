@@ -58,7 +58,7 @@ func (d *dev) loadSecurity(c *config.Config, parts configkeys.Parts) (_ *nodesec
 			return nil, c.Lookup(name).Refuse("dev --secure reads no JAAS file", "set listener.name.LISTENER.MECHANISM.sasl.jaas.config instead")
 		}
 	}
-	if d.credentials, err = devsecurity.New(devsecurity.Options{Dir: d.secureDir, Valid: d.secureValid, Hosts: hostsOf(d.listen, c.Admin)}); err != nil {
+	if d.credentials, err = devsecurity.New(devsecurity.Options{Dir: d.secureDir, Valid: d.secureValid, Hosts: hostsOf(d.listen, cmp.Or(d.network.admin, c.Admin), d.network.advertised(0, 0).String())}); err != nil {
 		return nil, errkind.Usage.Wrap(err)
 	}
 	src := d.credentials.Source(sharedSettings(c, configkeys.Dev))

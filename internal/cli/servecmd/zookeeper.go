@@ -169,6 +169,7 @@ func portRemedy(err error) string {
 type ZooKeeper struct {
 	server  *zkserver.Server
 	Ports   []net.Listener
+	address net.Addr // at which clients reach the first port
 	serving sync.WaitGroup
 	failed  context.Context // canceled with the error of the first listener that fails
 	fail    context.CancelCauseFunc
@@ -190,7 +191,7 @@ func StartZooKeeper(cfg *zkserver.ZooCfg, log *logrus.Logger) (*ZooKeeper, error
 	if o.SecureClientPort == 0 && cfg.SecureAddr != "" {
 		o.SecureClientPort = ports[len(ports)-1].Addr().(*net.TCPAddr).Port
 	}
-	z := &ZooKeeper{Ports: ports}
+	z := &ZooKeeper{Ports: ports, address: ports[0].Addr()}
 	z.failed, z.fail = context.WithCancelCause(context.Background())
 	if z.server, err = zkserver.New(o); err != nil {
 		for _, l := range ports {
@@ -222,7 +223,7 @@ func (z *ZooKeeper) cause(err error) error {
 	return cmp.Or(context.Cause(z.failed), err)
 }
 
-func (z *ZooKeeper) Address() string { return z.Ports[0].Addr().String() }
+func (z *ZooKeeper) Address() string { return z.address.String() }
 
 // Close stops the server after all acknowledged writes are stored.
 func (z *ZooKeeper) Close() error {

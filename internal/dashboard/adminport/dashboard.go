@@ -3,11 +3,11 @@ package adminport
 import (
 	"context"
 	"net"
-	"net/netip"
 	"strings"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/base/parse"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
@@ -22,7 +22,7 @@ func newDashboard(address string, shown cluster.Shown) (server *dashboard.Server
 	host, _, _ := net.SplitHostPort(address)                                            // listening reports a bad address
 	tree := mirror.New(mirror.Options{ZooKeeper: shown.ZooKeeper, Linger: time.Second}) // the dashboard lingers itself
 	zookeeper := strings.Join(shown.ZooKeeper.Servers, ",") + shown.ZooKeeper.Chroot
-	o := dashboard.Options{Source: dashboard.Live(tree), Events: shown.Events, Names: []string{host},
+	o := dashboard.Options{Source: dashboard.Live(tree), Events: shown.Events, Names: []string{host, shown.PublishedAs},
 		Title: "ZooKeeper " + zookeeper, Connect: func() []string { return []string{"--zookeeper", zookeeper} }}
 	if shown.Brokers != nil {
 		o.Brokers = func(ctx context.Context) dashboard.Sample { return sample(ctx, shown.Brokers) }
@@ -31,7 +31,7 @@ func newDashboard(address string, shown cluster.Shown) (server *dashboard.Server
 	case shown.Cluster != nil:
 		o.Title, o.Connect = "dev cluster", func() []string { return cluster.ZooKeeperFlags(shown.Cluster) }
 		// Writing znodes would bypass the ACLs of a secured cluster, unless the port asks for credentials too.
-		if onLoopback(host) && (!shown.SecuredNode || shown.Security != nil) {
+		if (parse.IsLoopback(host) || shown.PublishedAs != "") && (!shown.SecuredNode || shown.Security != nil) {
 			o.Actions = actions.New(shown.Cluster)
 		}
 	case shown.Controller != nil:
@@ -46,11 +46,6 @@ func newDashboard(address string, shown cluster.Shown) (server *dashboard.Server
 		server.Close()
 		tree.Close()
 	}
-}
-
-func onLoopback(host string) bool {
-	ip, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && ip.IsLoopback()
 }
 
 // sample asks each broker for its state. It leaves out those that do not answer.

@@ -123,6 +123,7 @@ func TestWhoGetsActions(t *testing.T) {
 			{"dev", "127.0.0.1:0", func(*cluster.Shown) {}, true},
 			{"dev on localhost", "localhost:0", func(*cluster.Shown) {}, true},
 			{"dev on all interfaces", "0.0.0.0:0", func(*cluster.Shown) {}, false},
+			{"dev, published on request", "0.0.0.0:0", func(s *cluster.Shown) { s.PublishedAs = "kafka" }, true},
 			{"dev without a host", ":0", func(*cluster.Shown) {}, false},
 			{"secured, with an open port", "127.0.0.1:0", func(s *cluster.Shown) { s.SecuredNode = true }, false},
 			{"secured, with a secured port", "127.0.0.1:0", func(s *cluster.Shown) { s.SecuredNode, s.Security = true, &wire.ServerSecurity{} }, true},

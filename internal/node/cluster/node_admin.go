@@ -20,7 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// AdminPort serves metrics, probes and fault injection at a loopback HOST:PORT. Callers pass it in
+// AdminPort serves metrics, probes and fault injection at a HOST:PORT. Callers pass it in
 // so that this package does not depend on Prometheus.
 type AdminPort func(address string, shown Shown, log logrus.FieldLogger) (at net.Addr, stop func(), err error)
 
@@ -37,6 +37,9 @@ type Shown struct {
 	Security *wire.ServerSecurity
 	// SecuredNode means that the node's other ports or connections are secured.
 	SecuredNode bool
+	// PublishedAs is set if the user has asked to open the port to other machines. It is the host by
+	// which they reach it.
+	PublishedAs string
 	// Fault applies a fault to one of Brokers.
 	Fault func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)
 	// RequestFaults is valid if Brokers is set.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"sync"
 	"syscall"
+	"testing"
 )
 
 // The ports are below the ephemeral range, so that no outgoing connection takes one while its
@@ -40,6 +41,21 @@ func FreePort() (int, error) {
 		return port, nil
 	}
 	return 0, fmt.Errorf("find a free port: none from %d to %d", firstPort, firstPort+portCount-1)
+}
+
+// FreePorts reserves n ports in a row as FreePort does, and returns the first.
+func FreePorts(t testing.TB, n int) (first int) {
+	t.Helper()
+	for length := 0; length < n; length++ {
+		port, err := FreePort()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if port != first+length {
+			first, length = port, 0
+		}
+	}
+	return first
 }
 
 // canBind does not listen. A child that another test is just starting would inherit the listener
