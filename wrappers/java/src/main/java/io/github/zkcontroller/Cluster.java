@@ -18,6 +18,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /**
@@ -37,6 +38,10 @@ public final class Cluster implements AutoCloseable {
   private Cluster(DevProcess process) {
     this.process = process;
     this.ready = process.awaitReady();
+    if (Json.field(ready, "secure_dir") != null) {
+      process.stop();
+      throw new ClusterException("this library cannot control a cluster with --secure; run: zkcontroller dev --secure -- mvn test");
+    }
   }
 
   /** Starts a cluster without {@link KafkaCluster}, with flags of {@code zkcontroller dev}. The caller closes it. */
@@ -215,7 +220,7 @@ public final class Cluster implements AutoCloseable {
     }
     Object answer = Json.parse(response.body());
     if (response.statusCode() / 100 != 2) {
-      throw new ClusterException(String.valueOf(Json.field(answer, "error")));
+      throw new ClusterException(Objects.toString(Json.field(answer, "error"), response.body().strip()));
     }
     return answer;
   }

@@ -1,0 +1,223 @@
+package junit
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+)
+
+func TestMain(m *testing.M) { program.Main(m) }
+
+// The version has every kind of character that Go puts into one.
+const (
+	version  = "0.0.1-0.test+dirty"
+	group    = "io/github/zkcontroller"
+	tests    = "io.github.zkcontroller.tests."
+	platform = "zkcontroller-" + runtime.GOOS + "-" + runtime.GOARCH
+)
+
+// quickJVM makes short-lived JVMs start sooner.
+var quickJVM = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}
+
+func TestJUnit(t *testing.T) {
+	testenv.Require(t, testenv.Java)
+	testenv.Require(t, testenv.Bash)
+	t.Setenv("MAVEN_OPTS", os.Getenv("MAVEN_OPTS")+" "+strings.Join(quickJVM, " "))
+	wrapper := filepath.Join(testenv.Root(), "wrappers", "java")
+	build := filepath.Join(wrapper, "build.sh")
+	project := t.TempDir()
+	run(t, project, build, ".", "v"+version, archiveFolder(t))
+	run(t, project, "tar", "-xzf", "zkcontroller_"+version+"_maven.tar.gz")
+	jar := func(name string) string {
+		return filepath.Join(project, "repository", group, name, version, name+"-"+version+".jar")
+	}
+
+	classes := t.TempDir()
+	withoutProgram := classes + ":" + jar("zkcontroller-junit") + ":" + strings.TrimSpace(run(t, project, build, "classpath"))
+	classpath := withoutProgram + ":" + jar(platform)
+	sources, err := filepath.Glob(filepath.Join(wrapper, "src/test/java", group, "tests/*.java"))
+	must(t, err)
+	run(t, project, "javac", append([]string{"-J" + quickJVM[0], "-encoding", "UTF-8", "-cp", classpath, "-d", classes}, sources...)...)
+
+	hideGo(t)
+	t.Run("page", func(t *testing.T) { testPage(t, project) })
+	t.Run("methods and annotation", func(t *testing.T) { testSuite(t, classpath) })
+	t.Run("killed JVM", func(t *testing.T) { testKilled(t, classpath) })
+	t.Run("missing artifact", func(t *testing.T) {
+		out, err := java(t, t.TempDir(), withoutProgram, tests+"Hold").CombinedOutput()
+		if want := "io.github.zkcontroller:" + platform + ":" + version; err == nil || !strings.Contains(string(out), want) {
+			t.Errorf("error %v, and the output should name %s:\n%s", err, want, out)
+		}
+	})
+}
+
+// testPage runs the POM and the test of docs/junit.md.
+func testPage(t *testing.T, project string) {
+	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", "junit.md"))
+	must(t, err)
+	must(t, os.MkdirAll(filepath.Join(project, "src/test/java"), 0o755))
+	for language, file := range map[string]string{"xml": "pom.xml", "java": "src/test/java/OrdersTest.java"} {
+		block := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(string(page))
+		if block == nil {
+			t.Fatalf("the page has no block of %s", language)
+		}
+		must(t, os.WriteFile(filepath.Join(project, file), []byte(strings.ReplaceAll(block[1], "VERSION", version)), 0o644))
+	}
+
+	// Maven would prefer the artifacts of an earlier run, and must not copy ours to the user's repository.
+	cache := filepath.Join(testenv.Root(), ".cache", "maven")
+	forget := func() { must(t, os.RemoveAll(filepath.Join(cache, group))) }
+	forget()
+	defer forget()
+	if out := run(t, project, "mvn", "-B", "-Dmaven.repo.local="+cache, "test"); !strings.Contains(out, "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0") {
+		t.Errorf("the test did not run:\n%s", out)
+	}
+}
+
+// testSuite runs the Java tests with settings that would break a cluster or its requests.
+func testSuite(t *testing.T, classpath string) {
+	t.Setenv("ZKC_CONFIG", filepath.Join(t.TempDir(), "missing.yaml"))
+	closed, err := testenv.FreePort()
+	must(t, err)
+	tmp := t.TempDir()
+	out, err := java(t, tmp, classpath, "-Dhttp.proxyHost=127.0.0.1", fmt.Sprint("-Dhttp.proxyPort=", closed), "-Dhttp.nonProxyHosts=",
+		"org.junit.platform.console.ConsoleLauncher", "execute", "--fail-if-no-tests", "--disable-ansi-colors", "--disable-banner",
+		"-c", tests+"ClusterTest", "-c", tests+"ExtensionTest",
+		"--config=junit.jupiter.execution.timeout.default="+fmt.Sprint(testenv.Patience.Seconds())).CombinedOutput()
+	t.Logf("%s", out)
+	must(t, err)
+	wantFolders(t, tmp, 0)
+}
+
+func testKilled(t *testing.T, classpath string) {
+	tmp := t.TempDir()
+	// hold returns a JVM, the id of its cluster's process, and a function that lets the JVM end.
+	hold := func() (jvm *testenv.Process, pid int, end func()) {
+		cmd := java(t, tmp, classpath, tests+"Hold")
+		stdin, err := cmd.StdinPipe()
+		must(t, err)
+		jvm = testenv.Start(t, "JVM", cmd)
+		testenv.Eventually(t, "the cluster starts", func() bool {
+			select {
+			case <-jvm.Exited:
+				t.Fatal("the JVM ended")
+			default:
+			}
+			line := regexp.MustCompile(`holding (\d+)\n`).FindStringSubmatch(jvm.Output())
+			if line != nil {
+				pid, err = strconv.Atoi(line[1])
+				must(t, err)
+			}
+			return line != nil
+		})
+		return jvm, pid, func() {
+			must(t, stdin.Close())
+			<-jvm.Exited
+		}
+	}
+	ends := func(pid int) {
+		testenv.Eventually(t, "the cluster's process ends", func() bool { return !running(pid) })
+	}
+
+	_, livingPID, endLiving := hold()
+	killed, killedPID, _ := hold()
+	wantFolders(t, tmp, 2)
+	killed.Kill()
+	ends(killedPID)
+
+	_, _, endNext := hold()
+	wantFolders(t, tmp, 2)
+	endNext()
+	wantFolders(t, tmp, 1)
+	if !running(livingPID) {
+		t.Error("the cluster of the living JVM has ended")
+	}
+	endLiving()
+	ends(livingPID)
+	wantFolders(t, tmp, 0)
+}
+
+// running does not count a zombie: in a container, nobody may reap it.
+func running(pid int) bool {
+	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)) // only Linux has it
+	return syscall.Kill(pid, 0) == nil && !strings.Contains(string(stat), ") Z ")
+}
+
+// wantFolders checks that tmp holds n private folders and nothing else.
+func wantFolders(t *testing.T, tmp string, n int) {
+	t.Helper()
+	entries, err := os.ReadDir(tmp)
+	must(t, err)
+	if len(entries) != n {
+		t.Errorf("the temporary folder holds %v, want %d entries", entries, n)
+	}
+	for _, entry := range entries {
+		info, err := entry.Info()
+		must(t, err)
+		if info.Mode().Perm() != 0o700 {
+			t.Errorf("%s has mode %s", entry.Name(), info.Mode())
+		}
+	}
+}
+
+// archiveFolder returns a folder like those of scripts/package.sh.
+func archiveFolder(t *testing.T) string {
+	dir := filepath.Join(t.TempDir(), "zkcontroller_"+version+"_"+runtime.GOOS+"_"+runtime.GOARCH)
+	must(t, os.Mkdir(dir, 0o755))
+	must(t, os.Symlink(program.Path, filepath.Join(dir, "zkcontroller")))
+	for _, name := range []string{"LICENSE", "NOTICE", "THIRD_PARTY_LICENSES"} {
+		must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o644))
+	}
+	return dir
+}
+
+// hideGo sets a PATH that has every program of the present one except Go and zkcontroller.
+func hideGo(t *testing.T) {
+	bin := t.TempDir()
+	for _, dir := range filepath.SplitList(os.Getenv("PATH")) {
+		entries, _ := os.ReadDir(dir) // a PATH may name folders that do not exist
+		for _, entry := range entries {
+			if name := entry.Name(); name != "go" && name != "zkcontroller" {
+				if err := os.Symlink(filepath.Join(dir, name), filepath.Join(bin, name)); !os.IsExist(err) {
+					must(t, err)
+				}
+			}
+		}
+	}
+	t.Setenv("PATH", bin)
+}
+
+func java(t *testing.T, tmp, classpath string, args ...string) *exec.Cmd {
+	return testenv.Command(t.Context(), "java", slices.Concat(quickJVM, []string{"-Djava.io.tmpdir=" + tmp, "-cp", classpath}, args)...)
+}
+
+// run runs a command that has to succeed, and returns its standard output.
+func run(t *testing.T, dir, name string, args ...string) string {
+	t.Helper()
+	var stderr strings.Builder
+	cmd := testenv.Command(t.Context(), name, args...)
+	cmd.Dir, cmd.Stderr = dir, &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s%s", cmd, err, out, &stderr)
+	}
+	return string(out)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

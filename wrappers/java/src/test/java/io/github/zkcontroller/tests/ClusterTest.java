@@ -1,0 +1,199 @@
+package io.github.zkcontroller.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.github.zkcontroller.Cluster;
+import io.github.zkcontroller.ClusterException;
+import io.github.zkcontroller.KafkaCluster;
+import io.github.zkcontroller.Only;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.errors.NotEnoughReplicasException;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+
+/** Every method of Cluster, with Kafka's Java client where a client sees the effect. */
+@KafkaCluster(topics = {"orders:1:3", "other:1:3"})
+class ClusterTest {
+  static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final List<Integer> ALL = List.of(1, 2, 3);
+
+  @Test
+  @KafkaCluster(brokers = 2)
+  void addresses(Cluster kafka) {
+    assertEquals(Set.of(1, 2), kafka.brokers().keySet());
+    assertEquals(Set.of(kafka.bootstrapServers().split(",")), Set.copyOf(kafka.brokers().values()));
+    assertTrue(kafka.zookeeper().matches("127\\.0\\.0\\.1:\\d+"), kafka.zookeeper());
+  }
+
+  @Test
+  void brokersEndAndReturn(Cluster kafka) {
+    int first = kafka.leader("orders", 0);
+    kafka.kill(first);
+    int second = kafka.waitForLeaderOtherThan("orders", 0, first, PATIENCE);
+    assertNotEquals(first, second);
+    assertFalse(kafka.isr("orders", 0).contains(first));
+
+    int third = 1 + 2 + 3 - first - second;
+    kafka.stop(second);
+    kafka.waitForLeader("orders", 0, third, PATIENCE);
+    assertEquals(List.of(third), kafka.isr("orders", 0));
+
+    kafka.start(first);
+    kafka.start(second);
+    kafka.waitForIsr("orders", 0, ALL, PATIENCE);
+    kafka.restart(third);
+    assertNotEquals(third, kafka.leader("orders", 0));
+    kafka.waitForIsr("orders", 0, ALL, PATIENCE);
+
+    String timeline = String.join("\n", kafka.timeline());
+    assertContains(timeline, "broker " + first + " killed");
+    assertContains(timeline, "broker " + second + " is stopping");
+  }
+
+  @Test
+  @KafkaCluster(settings = "replica.lag.time.max.ms=1000")
+  void pausedFollowerLeavesTheIsr(Cluster kafka) throws Exception {
+    kafka.createTopic("strict", 1, 2, Map.of("min.insync.replicas", "2"));
+    kafka.createTopic("lax", 1, 3);
+    int leader = kafka.leader("strict", 0);
+    List<Integer> isr = kafka.isr("strict", 0);
+    int follower = isr.get(0) + isr.get(1) - leader;
+    kafka.pause(follower);
+    try (var one = producer(kafka, "1", false, 0); var all = producer(kafka, "all", false, 0)) {
+      // A fetch that was under way may still copy a record.
+      while (kafka.isr("strict", 0).size() > 1) {
+        send(one, "strict").get();
+        Thread.sleep(50);
+      }
+      assertNotEnoughReplicas(send(all, "strict"));
+    }
+    kafka.resume(follower);
+    kafka.waitForIsr("strict", 0, isr, PATIENCE);
+    kafka.waitForIsr("lax", 0, ALL, PATIENCE);
+  }
+
+  @Test
+  void failedRequests(Cluster kafka) throws Exception {
+    int leader = kafka.leader("orders", 0);
+    try (var producer = producer(kafka, "all", false, 0)) {
+      kafka.fail("Produce", "NOT_ENOUGH_REPLICAS", 2, Only.topic("orders"), Only.broker(leader));
+      assertEquals(0, send(producer, "other").get().offset());
+      assertNotEnoughReplicas(send(producer, "orders"));
+      assertNotEnoughReplicas(send(producer, "orders"));
+      kafka.fail("Produce", "NOT_ENOUGH_REPLICAS");
+      assertNotEnoughReplicas(send(producer, "orders"));
+      kafka.fail("Produce", "NOT_ENOUGH_REPLICAS", Only.broker(leader % 3 + 1));
+      assertEquals(0, send(producer, "orders").get().offset());
+    }
+  }
+
+  @Test
+  void delayedRequest(Cluster kafka) throws Exception {
+    Duration delay = Duration.ofMillis(500);
+    try (var producer = producer(kafka, "all", false, 0)) {
+      send(producer, "orders").get();
+      kafka.delay("Produce", delay);
+      long began = System.nanoTime();
+      assertEquals(1, send(producer, "orders").get().offset());
+      assertTrue(System.nanoTime() - began >= delay.toNanos()); // a slow machine only adds to it
+    }
+  }
+
+  @Test
+  void idempotentProducerWritesOnceIfTheAnswerIsLost(Cluster kafka) throws Exception {
+    assertEquals(1, copiesAfterLostAnswer(kafka, true));
+  }
+
+  @Test
+  void plainProducerWritesTwiceIfTheAnswerIsLost(Cluster kafka) throws Exception {
+    assertEquals(2, copiesAfterLostAnswer(kafka, false));
+  }
+
+  private static long copiesAfterLostAnswer(Cluster kafka, boolean idempotent) throws Exception {
+    try (var producer = producer(kafka, "all", idempotent, 100)) {
+      kafka.loseAnswer("Produce");
+      send(producer, "orders").get();
+      double retries = producer.metrics().entrySet().stream().filter(m -> m.getKey().name().equals("record-retry-total"))
+          .mapToDouble(m -> (Double) m.getValue().metricValue()).sum();
+      assertTrue(retries > 0, "the producer did not send the record again");
+      return send(producer, "orders").get().offset();
+    }
+  }
+
+  @Test
+  void otherFaults(Cluster kafka) {
+    Object up = kafka.fault("status", Map.of("broker", 2)).get("state");
+    kafka.fault("slow", Map.of("broker", 2, "delay_ms", 10, "partitions", List.of("orders-0")));
+    kafka.fault("kill", Map.of("broker", 2));
+    assertNotEquals(up, kafka.fault("status", Map.of("broker", 2)).get("state"));
+  }
+
+  @Test
+  void badInput(Cluster kafka) {
+    assertRefused("explode", () -> kafka.fault("explode", Map.of("broker", 1)));
+    assertRefused("broker 9", () -> kafka.kill(9));
+    assertRefused("NO_SUCH_ERROR", () -> kafka.fail("Produce", "NO_SUCH_ERROR"));
+    assertRefused("Prodüce<", () -> kafka.loseAnswer("Prodüce<\"\\\n"));
+    assertRefused("no such/topic?", () -> kafka.leader("no such/topic?", 0));
+    assertRefused("orders", () -> kafka.createTopic("orders", 1, 1));
+    assertRefused("orders-0", () -> kafka.waitForIsr("orders", 0, List.of(1), Duration.ofMillis(1)));
+    assertThrows(IllegalArgumentException.class, () -> kafka.loseAnswer("Produce", Only.broker(1), Only.broker(2)));
+    assertRefused("--no-such-flag", () -> Cluster.start("--no-such-flag"));
+    assertRefused("--secure", () -> Cluster.start("--secure"));
+  }
+
+  @Test
+  void closeEndsTheProcess() {
+    try (Cluster kafka = Cluster.start("--brokers=1")) {
+      assertEquals(2, ProcessHandle.current().children().count());
+      assertEquals(Set.of(1), kafka.brokers().keySet());
+    }
+    assertEquals(1, ProcessHandle.current().children().count());
+  }
+
+  @Test
+  void callsAfterTheEndSayWhy(Cluster kafka) {
+    ProcessHandle.current().children().forEach(child -> {
+      child.destroyForcibly();
+      child.onExit().join();
+    });
+    assertRefused("exit code 137", kafka::timeline);
+    kafka.close();
+    assertRefused("closed", kafka::timeline);
+  }
+
+  private static KafkaProducer<String, String> producer(Cluster kafka, String acks, boolean idempotent, int retries) {
+    return new KafkaProducer<>(
+        Map.of("bootstrap.servers", kafka.bootstrapServers(), "acks", acks, "enable.idempotence", idempotent, "retries", retries),
+        new StringSerializer(), new StringSerializer());
+  }
+
+  private static Future<RecordMetadata> send(KafkaProducer<String, String> producer, String topic) {
+    return producer.send(new ProducerRecord<>(topic, "value"));
+  }
+
+  private static void assertNotEnoughReplicas(Future<RecordMetadata> sent) {
+    assertEquals(NotEnoughReplicasException.class, assertThrows(ExecutionException.class, sent::get).getCause().getClass());
+  }
+
+  private static void assertRefused(String message, Executable call) {
+    assertContains(assertThrows(ClusterException.class, call).getMessage(), message);
+  }
+
+  static void assertContains(String text, String part) {
+    assertTrue(text.contains(part), () -> "no '" + part + "' in:\n" + text);
+  }
+}

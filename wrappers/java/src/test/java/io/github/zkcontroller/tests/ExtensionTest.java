@@ -1,0 +1,241 @@
+package io.github.zkcontroller.tests;
+
+import static io.github.zkcontroller.tests.ClusterTest.assertContains;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.fail;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.github.zkcontroller.Cluster;
+import io.github.zkcontroller.KafkaCluster;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
+
+/** Runs the static classes below as a user's tests, and checks their results and output. */
+class ExtensionTest {
+  private static final String PROPERTY = "spring.kafka.bootstrap-servers";
+
+  /** Returns the messages of the failures, and then standard error. */
+  private static String run(int passed, int failed, Class<?>... classes) {
+    var request = LauncherDiscoveryRequestBuilder.request().configurationParameters(Map.of(
+        "junit.jupiter.execution.parallel.enabled", "true",
+        "junit.jupiter.execution.parallel.config.strategy", "fixed",
+        "junit.jupiter.execution.parallel.config.fixed.parallelism", "4"));
+    for (Class<?> c : classes) {
+      request.selectors(DiscoverySelectors.selectClass(c));
+    }
+    var listener = new SummaryGeneratingListener();
+    var errors = new ByteArrayOutputStream();
+    PrintStream original = System.err;
+    System.setErr(new PrintStream(errors, true, UTF_8));
+    try {
+      LauncherFactory.create().execute(request.build(), listener);
+    } finally {
+      System.setErr(original);
+    }
+    var summary = listener.getSummary();
+    var text = new StringBuilder();
+    summary.getFailures().forEach(f -> text.append(f.getException().getMessage()).append('\n'));
+    text.append(errors.toString(UTF_8));
+    assertEquals(passed + " passed, " + failed + " failed",
+        summary.getTestsSucceededCount() + " passed, " + summary.getTotalFailureCount() + " failed", text::toString);
+    assertEquals(0, ProcessHandle.current().children().count(), "processes left");
+    return text.toString();
+  }
+
+  @AfterEach
+  void propertyIsUnsetAgain() {
+    assertNull(System.getProperty(PROPERTY));
+  }
+
+  @KafkaCluster(brokers = 1)
+  @Execution(ExecutionMode.CONCURRENT)
+  static class Parallel {
+    static final CyclicBarrier TOGETHER = new CyclicBarrier(3);
+    static final Set<String> SEEN = ConcurrentHashMap.newKeySet();
+    Cluster prepared;
+
+    @BeforeEach
+    void prepare(Cluster kafka) {
+      prepared = kafka;
+    }
+
+    @RepeatedTest(3)
+    void own(Cluster kafka) throws Exception {
+      assertSame(prepared, kafka);
+      SEEN.add(kafka.bootstrapServers());
+      TOGETHER.await(ClusterTest.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    }
+  }
+
+  @Test
+  void parallelTestsHaveOwnClustersAndRestoreTheProperty() {
+    System.setProperty(PROPERTY, "before");
+    run(3, 0, Parallel.class);
+    assertEquals("before", System.clearProperty(PROPERTY));
+    assertEquals(3, Parallel.SEEN.size());
+  }
+
+  @KafkaCluster(perClass = true)
+  abstract static class Base {}
+
+  static class Shared extends Base {
+    static Cluster shared;
+
+    Shared(Cluster kafka) {
+      assertSame(shared, kafka);
+    }
+
+    @BeforeAll
+    static void keep(Cluster kafka) {
+      shared = kafka;
+    }
+
+    @Test
+    @KafkaCluster(brokers = 1)
+    void own(Cluster kafka) {
+      assertNotSame(shared, kafka);
+      assertEquals(kafka.bootstrapServers(), System.getProperty(PROPERTY));
+    }
+
+    @Nested
+    class Inner {
+      @RepeatedTest(2)
+      void same(Cluster kafka) {
+        assertSame(shared, kafka);
+        assertEquals(3, kafka.brokers().size());
+        assertEquals(kafka.bootstrapServers(), System.getProperty(PROPERTY));
+        kafka.timeline(); // throws if it is closed
+      }
+    }
+  }
+
+  @Test
+  void classSharesOneClusterAndPrintsNothing() {
+    assertEquals("", run(3, 0, Shared.class));
+  }
+
+  static class Client {
+    @Value("${" + PROPERTY + "}")
+    String servers;
+  }
+
+  @SpringJUnitConfig(Client.class)
+  @KafkaCluster(topics = "orders:3:3", perClass = true)
+  @DirtiesContext
+  @Isolated
+  static class Spring {
+    @Autowired
+    Client client;
+
+    @Test
+    void contextHasThisCluster(Cluster kafka) {
+      assertEquals(kafka.bootstrapServers(), client.servers);
+    }
+  }
+
+  @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+  static class SpringWithOneInstance extends Spring {}
+
+  @Test
+  void springClassesOfOneConfigurationGetTheirOwnClusters() {
+    run(2, 0, Spring.class, SpringWithOneInstance.class);
+  }
+
+  @KafkaCluster(topics = "orders:1:3")
+  static class Failing {
+    @Test
+    void afterKill(Cluster kafka) {
+      kafka.kill(kafka.leader("orders", 0));
+      fail("as planned");
+    }
+
+    @Test
+    void afterClose(Cluster kafka) {
+      kafka.close();
+      fail("still reported");
+    }
+
+    @TestFactory
+    List<DynamicTest> factory() {
+      return List.of(DynamicTest.dynamicTest("dynamic", () -> fail("as planned")));
+    }
+
+    @Test
+    void skipped() {
+      assumeTrue(false);
+    }
+  }
+
+  @Test
+  void failurePrintsTheTimeline() {
+    String output = run(0, 3, Failing.class);
+    for (String part : List.of("timeline of afterKill(Cluster):", " killed\n", "orders-0: leader ", "left the cluster",
+        "still reported", "not available: the cluster is closed", "timeline of dynamic:")) {
+      assertContains(output, part);
+    }
+    assertFalse(output.contains("skipped"), output);
+  }
+
+  static class BadAnnotations {
+    @Test
+    @KafkaCluster(topics = "orders:many:3")
+    void topic() {}
+
+    @Test
+    @KafkaCluster(profile = "7.7")
+    void profile() {}
+
+    @Test
+    @KafkaCluster(perClass = true)
+    void perClass() {}
+  }
+
+  @KafkaCluster
+  static class TooEarly {
+    @BeforeAll
+    static void early(Cluster kafka) {}
+
+    @Test
+    void neverRuns() {}
+  }
+
+  @Test
+  void badUseFailsWithTheReason() {
+    String output = run(0, 4, BadAnnotations.class, TooEarly.class);
+    for (String part : List.of("did not start; it ended with exit code", "orders:many:3", "7.7", "move it to the class",
+        "early runs outside a test")) {
+      assertContains(output, part);
+    }
+  }
+}
