@@ -60,7 +60,9 @@ func (d *dev) checkFixture(cmd *cobra.Command, args []string) error {
 		return cmdutil.UsageError("give --fixture or --output %s, not both: a fixture prints one line of JSON", *d.format)
 	case *d.open:
 		return cmdutil.UsageError("give --fixture or --open, not both: the dashboard's address is in the line that a fixture prints")
-	case d.load == "/dev/stdin":
+	case cmdutil.IsSourceFile(d.eventLog.path, "/dev/stdout"):
+		return cmdutil.UsageError("--event-log %s: --fixture uses standard output; give a file", d.eventLog.path)
+	case cmdutil.IsSourceFile(d.load, "/dev/stdin"):
 		return cmdutil.UsageError("--load %s: --fixture uses standard input; give a file", d.load)
 	}
 	return nil
