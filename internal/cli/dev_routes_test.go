@@ -242,7 +242,7 @@ func (c fixtureClient) timelineLeadsToISR() {
 // A leader that is killed while it expands the ISR never learns that it succeeded.
 func TestTimelineHasTheLastISRChangeOfALeader(t *testing.T) {
 	for _, profile := range []string{"2.6", "3.9"} {
-		c, _ := devWithRoutes(t, "--profile", profile, "--topic", "t:1:3")
+		c, _ := devWithRoutes(t, "--profile", profile, "--topic", "t:1:3", "--set", "replica.fetch.backoff.ms=10", "--set", "replica.fetch.wait.max.ms=20")
 		for range 20 {
 			leader := c.partition("isr=1,2,3").Leader
 			for _, id := range []int32{leader%3 + 1, leader} {

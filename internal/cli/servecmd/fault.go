@@ -46,14 +46,11 @@ func faultCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := checkFaultFlags(cmd.Flags(), op); err != nil {
-			return err
-		}
 		if cmd.Flags().Changed("topic") {
 			return cmdutil.UsageError("--topic does not apply to fault %s; leave it out", op)
 		}
 		req := f.request(cmd, op, broker)
-		if err := f.checkValues(cmd.Flags(), req); err != nil {
+		if err := f.check(cmd.Flags(), req); err != nil {
 			return err
 		}
 		send := adminPort.faultWithWarnings

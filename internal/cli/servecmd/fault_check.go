@@ -29,8 +29,7 @@ type faultInput struct {
 	name  func(flag string) string // what the user calls it
 }
 
-// checkValues refuses what the admin port would refuse, or would take to mean nothing or everything.
-func (f *faultFlags) checkValues(flags *pflag.FlagSet, r brokers.FaultRequest) error {
+func (f *faultFlags) check(flags *pflag.FlagSet, r brokers.FaultRequest) error {
 	return faultInput{r, f.delay, flags.Changed, func(flag string) string { return "--" + flag }}.check()
 }
 
@@ -78,6 +77,7 @@ func (in faultInput) checkFields() error {
 	return nil
 }
 
+// checkValues refuses what POST /fault would refuse, or would take to mean nothing or everything.
 func (in faultInput) checkValues() error {
 	refuse := func(flag, format string, args ...any) error {
 		return cmdutil.UsageError("%s %s", in.name(flag), fmt.Sprintf(format, args...))

@@ -3,11 +3,8 @@ package servecmd
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
-
-	"github.com/spf13/pflag"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
@@ -42,33 +39,6 @@ var faultOps = map[string]struct {
 	"skew":           {done: "shifted its clock", needs: []string{"delay"}},
 	"clear":          {done: "cleared of faults"},
 	"status":         {},
-}
-
-// checkFaultFlags refuses the flags of other operations, because a fault that ignored
-// --partitions would hit more than was named.
-func checkFaultFlags(flags *pflag.FlagSet, op string) (err error) {
-	applies := func(op, flag string) bool {
-		return slices.Contains(faultOps[op].needs, flag) || slices.Contains(faultOps[op].takes, flag)
-	}
-	flags.Visit(func(f *pflag.Flag) {
-		for other := range faultOps {
-			if applies(other, f.Name) && !applies(op, f.Name) {
-				err = cmdutil.UsageError("--%s does not apply to fault %s; leave it out", f.Name, op)
-			}
-		}
-	})
-	switch needs := faultOps[op].needs; {
-	case err != nil:
-		return err
-	case len(needs) > 0 && !slices.ContainsFunc(needs, flags.Changed):
-		return cmdutil.UsageError("fault %s needs --%s", op, strings.Join(needs, " or --"))
-	case flags.Changed("follower") && flags.Changed("partitions"):
-		return cmdutil.UsageError("give --follower or --partitions, not both: --follower acts on all partitions that the broker leads")
-	}
-	if names, _ := flags.GetStringSlice("partitions"); flags.Changed("partitions") && len(names) == 0 {
-		return cmdutil.UsageError("--partitions is empty; name some, or leave it out to act on all")
-	}
-	return nil
 }
 
 // describeFault says what a fault has done, such as "broker 3 cut off (peer 1)".
