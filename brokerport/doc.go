@@ -35,6 +35,8 @@
 //  4. Say which ACLs it needs, with a row in internal/admin/access/table.go and one in needs in
 //     authorize_table_test.go. Every request passes that table before its handler, and one without
 //     a row closes the connection. TestEveryServedRequestIsAuthorized checks both.
+//  5. Say where Kafka puts its error, in errorPlaces in faults_test.go. Faults on clients' requests
+//     (faults.go) build that response with package apierror.
 //
 // A request that only the controller can answer is instead a row of allAPIs in
 // endpoint/table.go with controller set. Every broker then offers it. A request for leaders or

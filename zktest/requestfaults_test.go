@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -28,11 +29,11 @@ func produceOne(ctx context.Context, client *kgo.Client) error {
 	return client.ProduceSync(ctx, &kgo.Record{Topic: "one", Value: []byte("v")}).FirstErr()
 }
 
-func mustHold(ctx context.Context, t *testing.T, c *zktest.Cluster, want int64) {
+func mustHold(ctx context.Context, t *testing.T, c *zktest.Cluster, topic string, want int64) {
 	t.Helper()
-	ends, err := kadm.NewClient(c.Client(t, "")).ListEndOffsets(ctx, "one")
+	ends, err := kadm.NewClient(c.Client(t, "")).ListEndOffsets(ctx, topic)
 	check(t, errors.Join(err, ends.Error()))
-	if got := ends["one"][0].Offset; got != want {
+	if got := ends[topic][0].Offset; got != want {
 		t.Errorf("the topic has %d records, want %d", got, want)
 	}
 }
@@ -49,7 +50,7 @@ func TestLostAnswerToProduce(t *testing.T) {
 			withFaults(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 				check(t, c.LoseAnswers(zktest.Requests{API: "Produce", Times: 1}))
 				check(t, produceOne(ctx, c.Client(t, "", tc.options...)))
-				mustHold(ctx, t, c, tc.records)
+				mustHold(ctx, t, c, "one", tc.records)
 			})
 		})
 	}
@@ -64,7 +65,7 @@ func TestFailedProduceWritesNothing(t *testing.T) {
 			t.Errorf("after two retries: %v", err)
 		}
 		check(t, produceOne(ctx, client))
-		mustHold(ctx, t, c, 1)
+		mustHold(ctx, t, c, "one", 1)
 	})
 }
 
@@ -170,5 +171,19 @@ func TestDelayedRequests(t *testing.T) {
 		check(t, c.DelayRequests(zktest.Requests{API: "Produce", Times: 1}, time.Hour))
 		time.AfterFunc(2*time.Second, c.ClearRequestFaults)
 		mustTake(2 * time.Second)
+	})
+}
+
+func TestKillDropsDelayedRequestAndKeepsTheFault(t *testing.T) {
+	withFaults(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+		check(t, c.CreateTopic(ctx, "alone", 1, 1))
+		client, leader := c.Client(t, "", kgo.DisableIdempotentWrite()), c.Leader("alone", 0)
+		check(t, c.DelayRequests(zktest.Requests{API: "Produce", Broker: &leader, Times: 2}, 8*time.Second))
+		written := make(chan error, 1)
+		client.Produce(ctx, &kgo.Record{Topic: "alone"}, func(_ *kgo.Record, err error) { written <- err })
+		check(t, c.Await(ctx, func() bool { return strings.Contains(c.RequestFaults()[0], "the next Produce") }))
+		check(t, c.Bounce(ctx, leader))
+		check(t, <-written)
+		mustHold(ctx, t, c, "alone", 1)
 	})
 }

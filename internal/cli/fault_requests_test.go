@@ -32,6 +32,7 @@ func TestRequestFaultUsage(t *testing.T) {
 		"fault fail-request all --api Fetch":                       "needs an error",
 		"fault fail-request all --api Fetch --error NONE":          `unknown error "NONE"`,
 		"fault fail-request all --api Fetch --error not_leader":    "did you mean NOT_LEADER_OR_FOLLOWER?",
+		"fault clear-requests all --topic a,b":                     `"a,b" is not a topic's name`,
 		"fault clear-requests all --times 1":                       "takes no times",
 		"fault kill 2 --topic t":                                   "--topic does not apply to fault kill",
 		"broker fault --broker 2 --op lose-answer":                 "run zkcontroller fault lose-answer",

@@ -86,6 +86,8 @@ func (r Request) parse() (f fault, err error) {
 		return f, fmt.Errorf("%s takes no times; leave it out", r.Op)
 	case r.Times != nil && *r.Times < 1:
 		return f, fmt.Errorf("times is %d; give at least 1, or leave it out to keep the fault until %s", *r.Times, OpClear)
+	case r.Topic != "" && kafka.ValidTopicName(r.Topic) != "":
+		return f, fmt.Errorf("%q is not a topic's name; give one name, or leave it out to act on all topics", r.Topic)
 	case r.API == "" && r.Op == OpClear:
 		return fault{Request: r}, nil
 	case r.API == "":

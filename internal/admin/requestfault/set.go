@@ -14,8 +14,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Set holds the faults in force, oldest first. The zero value is empty, and so is a nil Set.
-// It is safe for concurrent use.
+// Set holds the faults in force, oldest first. The zero value is empty. It is safe for
+// concurrent use.
 type Set struct {
 	any     atomic.Bool // whether there are faults; spares requests the lock
 	mu      sync.Mutex
@@ -64,12 +64,8 @@ func (c Cluster) check(f fault) error {
 		return nil
 	case !c.Serves(f.key):
 		return fmt.Errorf("these brokers do not serve %s, so no client sends it to them; it may need a later profile", f.API)
-	case f.Topic == "" || slices.Contains(c.Topics, f.Topic):
-		return nil
-	case f.key != kmsg.CreateTopics:
+	case f.Topic != "" && f.key != kmsg.CreateTopics && !slices.Contains(c.Topics, f.Topic):
 		return fmt.Errorf("unknown topic %q; %s", f.Topic, suggest(f.Topic, c.Topics, "create it first, or leave it out to act on all topics"))
-	case kafka.ValidTopicName(f.Topic) != "":
-		return fmt.Errorf("topic %q: %s", f.Topic, kafka.ValidTopicName(f.Topic))
 	}
 	return nil
 }
@@ -93,7 +89,7 @@ func (s *Set) remove(selected func(*fault) bool) {
 	s.any.Store(len(s.faults) > 0)
 }
 
-// Any reports whether a fault is set.
+// Any reports whether a fault is set. s may be nil.
 func (s *Set) Any() bool { return s != nil && s.any.Load() }
 
 // List returns the faults in force, with the times that are left.

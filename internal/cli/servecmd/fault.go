@@ -29,7 +29,7 @@ func faultCommand() *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use: "fault OP BROKER", Short: "Kill, stop, slow down or cut off an emulated broker", Args: cobra.ArbitraryArgs, ValidArgs: completions,
-		Long: "Acts on a broker of a running dev or broker process. OP is one of:\n" + ops.String(),
+		Long: "Acts on a broker of a running dev or broker process. For the last four\noperations, BROKER may be all. OP is one of:\n" + ops.String(),
 		Example: `  zkcontroller fault kill 2 --admin 9097
   zkcontroller fault cut 3 --peer 1
   zkcontroller fault fail-request all --api Produce --error CORRUPT_MESSAGE`,
