@@ -11,8 +11,13 @@ import (
 const openFileLock = 37
 
 // TryLock locks f until it is closed. It returns ErrHeld instead of waiting.
-func TryLock(f *os.File) error {
-	err := syscall.FcntlFlock(f.Fd(), openFileLock, &syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart})
+func TryLock(f *os.File) error { return try(f, syscall.F_WRLCK) }
+
+// TryShare is like TryLock, but f may be read-only, and others may share the lock.
+func TryShare(f *os.File) error { return try(f, syscall.F_RDLCK) }
+
+func try(f *os.File, kind int16) error {
+	err := syscall.FcntlFlock(f.Fd(), openFileLock, &syscall.Flock_t{Type: kind, Whence: io.SeekStart})
 	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EACCES) {
 		return ErrHeld
 	}

@@ -1,0 +1,147 @@
+package logscan
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// readLog fills in r from its folder. The broker had flushed the offsets below flushed.
+func (s *scanner) readLog(dir string, r *Replica, flushed int64) error {
+	entries, err := os.ReadDir(dir) // sorted, and offsets in names have a fixed width
+	if err != nil {
+		return err
+	}
+	var segments []segment
+	var producers string
+	for _, e := range entries {
+		number, suffix, _ := strings.Cut(e.Name(), ".")
+		base, err := strconv.ParseInt(number, 10, 64)
+		switch {
+		case err != nil || base < 0:
+		case suffix == "log":
+			segments = append(segments, segment{filepath.Join(dir, number), base})
+		case suffix == "snapshot":
+			producers = filepath.Join(dir, e.Name())
+		}
+	}
+	if err := cmp.Or(readTopicID(dir, r), readEpochs(dir, r), s.readProducers(producers)); err != nil {
+		return err
+	}
+	if len(segments) > 0 {
+		if err := s.readSegments(segments, r, flushed); err != nil {
+			return err
+		}
+	}
+	r.End = max(r.End, r.Start)
+	if r.End < flushed {
+		r.Damage = cmp.Or(r.Damage, fmt.Sprintf("%s ends at offset %d, but the broker had flushed it up to %d", dir, r.End, flushed))
+	}
+	return nil
+}
+
+// readSegments finds the ends of a log.
+func (s *scanner) readSegments(segments []segment, r *Replica, flushed int64) error {
+	r.Start = max(r.Start, segments[0].base)
+	from := len(segments) - 1
+	for s.Verify && from > 0 && segments[from].base > flushed {
+		from--
+	}
+	var t tail
+	for ; !t.any && from >= 0; from-- { // the last segments can be empty
+		t = tail{}
+		for _, seg := range segments[from:] {
+			if err := s.readTail(seg, &t); err != nil {
+				return err
+			}
+			if t.invalid != "" {
+				break // the broker drops all that follows
+			}
+		}
+	}
+	r.End = t.end
+	if t.invalid != "" && t.end < flushed {
+		r.Damage = cmp.Or(r.Damage, t.invalid)
+	}
+	if !t.any {
+		if r.End > 0 && len(r.Epochs) > 0 {
+			r.LastEpoch = r.Epochs[len(r.Epochs)-1].Epoch
+		}
+		return nil
+	}
+	r.LastEpoch, r.LastTime = t.last.epoch, t.last.time
+	first, err := s.readFirst(segments[0])
+	r.FirstTime = first.time
+	return err
+}
+
+// readOptional returns nothing for a file that does not exist.
+func readOptional(path string) ([]byte, error) {
+	data, err := userfile.Read(path, userfile.Plan)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return data, err
+}
+
+func readTopicID(dir string, r *Replica) error {
+	path := filepath.Join(dir, "partition.metadata")
+	data, err := readOptional(path)
+	if len(data) == 0 { // a crash may leave it empty
+		return err
+	}
+	_, text, _ := strings.Cut(string(data), "topic_id:")
+	if id, err := kafka.ParseTopicID(strings.TrimSpace(text)); err != nil {
+		r.Damage = path + " has no valid topic id"
+	} else if !id.IsZero() {
+		r.TopicID = id.String()
+	}
+	return nil
+}
+
+// readEpochs reads a version, a count, and that many pairs of epoch and start offset.
+func readEpochs(dir string, r *Replica) error {
+	path := filepath.Join(dir, "leader-epoch-checkpoint")
+	data, err := readOptional(path)
+	words := strings.Fields(string(data))
+	if len(words) == 0 {
+		return err
+	}
+	valid := len(words) >= 2 && len(words)%2 == 0 && words[0] == "0" && words[1] == strconv.Itoa(len(words)/2-1)
+	for i := 2; valid && i < len(words); i += 2 {
+		epoch, err1 := strconv.ParseInt(words[i], 10, 32)
+		start, err2 := strconv.ParseInt(words[i+1], 10, 64)
+		valid = err1 == nil && err2 == nil
+		r.Epochs = append(r.Epochs, Epoch{int32(epoch), start})
+	}
+	if !valid {
+		r.Epochs, r.Damage = nil, path+" is malformed"
+	}
+	return nil
+}
+
+// readProducers notes the ids in a producer snapshot. Like a broker, it skips a damaged one.
+func (s *scanner) readProducers(path string) error {
+	const checked, header, entry = 6, 10, 46 // after version and checksum; after the count
+	if path == "" {
+		return nil
+	}
+	data, err := readOptional(path)
+	if len(data) < header || binary.BigEndian.Uint32(data[2:]) != crc32.Checksum(data[checked:], crc32.MakeTable(crc32.Castagnoli)) {
+		return err
+	}
+	for data = data[header:]; len(data) >= entry; data = data[entry:] {
+		s.MaxProducerID = max(s.MaxProducerID, int64(binary.BigEndian.Uint64(data)))
+	}
+	return nil
+}

@@ -1,0 +1,150 @@
+package logscan
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/base/filelock"
+	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
+	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Options configures Read.
+type Options struct {
+	// Verify also checks every batch that the broker had not yet flushed. After a power failure the
+	// broker may cut its log anywhere among those.
+	Verify   bool
+	Progress func(dir string, done, total int) // counts folders; may be nil
+}
+
+// ErrRunning is wrapped by the error for a directory that a broker has locked.
+var ErrRunning = errors.New("a running broker has locked it")
+
+// Read scans the log directories of one broker.
+func Read(ctx context.Context, dirs []string, o Options) (*Scan, error) {
+	s := &scanner{Options: o, found: map[kafka.TopicPartition]string{},
+		Scan: Scan{Version: formatVersion, Taken: time.Now().UTC().Truncate(time.Second), MaxProducerID: commitlog.NoProducer, Replicas: []Replica{}, SetAside: []Folder{}}}
+	for _, dir := range dirs {
+		if err := s.identify(dir); err != nil {
+			return nil, err
+		}
+		// Held to the end, so that the broker cannot start in the middle of the scan.
+		lock, err := os.Open(filepath.Join(dir, ".lock"))
+		if err == nil {
+			defer lock.Close()
+			err = filelock.TryShare(lock)
+		}
+		if errors.Is(err, filelock.ErrHeld) {
+			return nil, fmt.Errorf("%s: %w; stop the broker, since its logs can still change", dir, ErrRunning)
+		} else if err != nil && !errors.Is(err, fs.ErrNotExist) { // a clean shutdown removes the file
+			return nil, fmt.Errorf("cannot tell whether a broker uses %s: %w", dir, err)
+		}
+	}
+	for _, dir := range dirs {
+		if err := s.readDir(ctx, dir); err != nil {
+			return nil, err
+		}
+	}
+	slices.SortFunc(s.Replicas, func(a, b Replica) int { return a.TopicPartition().Compare(b.TopicPartition()) })
+	return &s.Scan, nil
+}
+
+type scanner struct {
+	Scan
+	Options
+	found map[kafka.TopicPartition]string // the directory of each replica
+	batch []byte                          // a buffer
+}
+
+// identify reads meta.properties, and checks it against the directories before.
+func (s *scanner) identify(dir string) error {
+	path := filepath.Join(dir, propfile.MetaFileName)
+	data, err := userfile.Read(path, userfile.Settings)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s does not exist; name the folders of the broker's log.dirs. "+
+			"If the file was deleted, write it again with the two lines version=0 and broker.id=ID", path)
+	} else if err != nil {
+		return err
+	}
+	meta, err := propfile.ParseMeta(path, data)
+	if err != nil {
+		return err
+	}
+	if meta.BrokerID == nil {
+		return fmt.Errorf("%s has no broker.id; add that line, with the id that this broker had", path)
+	}
+	real, err := filepath.Abs(dir)
+	if err == nil {
+		real, err = filepath.EvalSymlinks(real)
+	}
+	switch id := kafka.BrokerID(*meta.BrokerID); {
+	case err != nil:
+		return err
+	case slices.Contains(s.LogDirs, real):
+		return fmt.Errorf("%s is named twice; name each log directory once", real)
+	case len(s.LogDirs) > 0 && id != s.Broker:
+		return fmt.Errorf("%s belongs to broker %d, but %s to broker %d; make one scan for each broker", s.LogDirs[0], s.Broker, dir, id)
+	case s.ClusterID != "" && cmp.Or(meta.ClusterID, s.ClusterID) != s.ClusterID:
+		return fmt.Errorf("%s belongs to cluster %s, but an earlier directory to cluster %s; name only this broker's log.dirs", dir, meta.ClusterID, s.ClusterID)
+	default:
+		s.Broker, s.ClusterID, s.LogDirs = id, cmp.Or(s.ClusterID, meta.ClusterID), append(s.LogDirs, real)
+		return nil
+	}
+}
+
+// setAside matches the names that Kafka gives to folders that are no longer or not yet replicas.
+var setAside = regexp.MustCompile(`^(.+)-\d+\.[^.]+-(delete|future|stray)$`)
+
+func (s *scanner) readDir(ctx context.Context, dir string) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	// A broker that cannot read one of these takes all offsets in it for 0, and so does the scan.
+	flushed, _ := commitlog.ReadOffsets(filepath.Join(dir, commitlog.RecoveryPointFile))
+	starts, _ := commitlog.ReadOffsets(filepath.Join(dir, commitlog.LogStartOffsetFile))
+	cleaned, _ := commitlog.ReadOffsets(filepath.Join(dir, "cleaner-offset-checkpoint"))
+	for i, e := range entries {
+		if err := context.Cause(ctx); err != nil {
+			return err
+		}
+		if s.Progress != nil {
+			s.Progress(dir, i, len(entries))
+		}
+		path := filepath.Join(dir, e.Name())
+		if info, err := os.Stat(path); err != nil { // it follows a link to another disk
+			return err
+		} else if !info.IsDir() {
+			continue
+		}
+		if m := setAside.FindStringSubmatch(e.Name()); m != nil {
+			s.SetAside = append(s.SetAside, Folder{Name: e.Name(), Kind: m[2], Topic: m[1]})
+			continue
+		}
+		tp, err := kafka.ParseTopicPartition(e.Name())
+		if err != nil || tp.String() != e.Name() || kafka.ValidTopicName(tp.Topic) != "" {
+			s.SetAside = append(s.SetAside, Folder{Name: e.Name(), Kind: Foreign})
+			continue
+		}
+		if first, ok := s.found[tp]; ok {
+			return fmt.Errorf("%s and %s both have a folder %s, with which no broker starts; move the outdated one out of the log directories", first, dir, tp)
+		}
+		s.found[tp] = dir
+		r := Replica{Topic: tp.Topic, Partition: tp.Partition, Start: starts[tp], LastEpoch: -1, Compacted: cleaned[tp] > 0}
+		if err := s.readLog(path, &r, flushed[tp]); err != nil {
+			return err
+		}
+		s.Replicas = append(s.Replicas, r)
+	}
+	return nil
+}
