@@ -57,7 +57,7 @@ var purposes = []struct {
 }{
 	{"Commands to test with", []string{"dev", "fault"}},
 	{"Commands to diagnose a cluster", []string{"dashboard", "doctor", "kraft", "rehearse", "snapshot", "status", "timeline", "wait"}},
-	{"Commands to change a cluster", []string{"elect", "reassign", "topics", "zk"}},
+	{"Commands to change a cluster", []string{"elect", "reassign", "recover", "topics", "zk"}},
 	{"Commands to run a server", []string{"broker", "config", "run", "zookeeper"}},
 }
 

@@ -1,0 +1,130 @@
+package admincmd
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/tools/recovery"
+)
+
+func recoverCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "recover", Short: "Bring a cluster back after ZooKeeper's data is lost", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,
+		Long: `The records are still on the brokers' disks, and these commands rebuild the znodes from there. Do not delete meta.properties, create topics or restore a backup first. See docs/recovery.md.`,
+		Example: `  zkcontroller recover scan /var/lib/kafka > broker-1.json
+  zkcontroller recover build broker-*.json --data-dir new-zookeeper`,
+	}
+	cmd.AddCommand(recoverScanCommand(), recoverBuildCommand(), recoverCheckCommand())
+	return cmd
+}
+
+func recoverScanCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "scan LOGDIR... > FILE", Short: "Describe the replicas on a stopped broker's disks", Args: needArgs("the broker's log directories"),
+		Long:    `Prints a JSON document for "recover build". Name all folders of the broker's log.dirs. The command only reads, and refuses a folder that a running broker has locked. The output has topic names and offsets, but no records.`,
+		Example: `  zkcontroller recover scan /data/1/kafka /data/2/kafka > broker-1.json`,
+	}
+	var o logscan.Options
+	cmd.Flags().BoolVar(&o.Verify, "verify", false, "read all records that were not flushed; use it after a power failure")
+	cmd.RunE = func(cmd *cobra.Command, dirs []string) error {
+		stderr, shown := cmd.ErrOrStderr(), time.Now()
+		o.Progress = func(dir string, done, total int) {
+			if time.Since(shown) > 2*time.Second {
+				shown = time.Now()
+				report.PrintLine(stderr, fmt.Sprintf("%s: %d of %d folders", dir, done, total))
+			}
+		}
+		s, err := logscan.Read(cmd.Context(), dirs, o)
+		if errors.Is(err, logscan.ErrRunning) {
+			return errkind.Refused.Wrap(err)
+		} else if err != nil {
+			return errkind.Usage.Wrap(err)
+		}
+		if err := json.NewEncoder(cmd.OutOrStdout()).Encode(s); err != nil {
+			return errkind.Other.Wrap(err)
+		}
+		for _, r := range s.Replicas {
+			if r.Damage != "" {
+				report.PrintLine(stderr, "damaged:", r.Damage)
+			}
+		}
+		report.PrintLine(stderr, fmt.Sprintf("Scanned %s of broker %d.", humanize.Counted(len(s.Replicas), "replica"), s.Broker))
+		return nil
+	}
+	return cmd
+}
+
+func needArgs(what string) cobra.PositionalArgs {
+	return func(_ *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return errors.New("missing " + what)
+		}
+		return nil
+	}
+}
+
+// recoverInput holds the flags that build and check share.
+type recoverInput struct {
+	backup string
+	ignore []string
+}
+
+func (in *recoverInput) addFlags(cmd *cobra.Command, backupUsage string) {
+	cmd.Args = needArgs("the files that recover scan has written")
+	cmd.Flags().StringVar(&in.backup, "backup", "", backupUsage)
+	cmd.Flags().StringArrayVar(&in.ignore, "ignore", nil, "leave out the replicas of `TOPIC[:PARTITION][@BROKER]`; may be repeated")
+}
+
+func (in *recoverInput) open(cmd *cobra.Command, files []string) (d *recovery.Disks, b *recovery.Backup, err error) {
+	if cmd.Flags().Changed("backup") && in.backup == "" {
+		return nil, nil, cmdutil.UsageError("--backup is empty; name an old ZooKeeper data folder or a snapshot")
+	}
+	if d, err = recovery.Open(files, in.ignore); err != nil || in.backup == "" {
+		return d, nil, err
+	}
+	defer cmdutil.ShowProgress(cmd.ErrOrStderr(), "reading "+in.backup)()
+	b, err = recovery.OpenBackup(cmd.Context(), in.backup, d)
+	return d, b, err
+}
+
+// explainObstacles prints the choices that an Undecided offers, and returns the error to end with.
+func explainObstacles(w io.Writer, err error) error {
+	obstacles, ok := errors.AsType[recovery.Undecided](err)
+	if !ok {
+		return err
+	}
+	for i, o := range obstacles {
+		fmt.Fprint(w, report.Wrap(fmt.Sprintf("%d. ", i+1), "   ", o.Cause))
+		for _, c := range o.Choices {
+			if len(c.Flags) == 0 {
+				fmt.Fprint(w, report.Wrap("   - ", "     ", c.When))
+				continue
+			}
+			// Topic names and numbers need no quotes.
+			fmt.Fprintf(w, "%s       %s\n", report.Wrap("   - ", "     ", c.When+", add"), strings.Join(c.Flags, " "))
+		}
+	}
+	return errkind.Refused.Errorf("the scans leave %s open, so nothing was done", humanize.Counted(len(obstacles), "question"))
+}
+
+// printSentences prints a list under a heading, unless it is empty.
+func printSentences(w io.Writer, heading string, sentences []string) {
+	if len(sentences) > 0 {
+		fmt.Fprintln(w, heading)
+		for _, s := range sentences {
+			fmt.Fprint(w, report.Wrap("  - ", "    ", s))
+		}
+		fmt.Fprintln(w)
+	}
+}

@@ -1,0 +1,125 @@
+package recovery
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Account says, in sentences, where a rebuilt cluster's znodes come from.
+type Account struct {
+	Known    []string `json:"known"`
+	Guessed  []string `json:"guessed"`
+	Lost     []string `json:"lost"`
+	Warnings []string `json:"warnings"` // to act on before the brokers start
+}
+
+// tally collects what the Account reports.
+type tally struct {
+	replicas, behind, reordered int
+	firstProducerID             int64
+	empty                       []kafka.TopicPartition
+	damaged                     []string
+	// Names of topics.
+	configured, unconfigured, compacted, unclean, uneven []string
+}
+
+func (t *tally) count(replicas []replica, leader replica) {
+	for _, r := range replicas {
+		t.replicas++
+		if compareLogs(r, leader) < 0 {
+			t.behind++
+		}
+	}
+	if leader.Damage != "" {
+		t.damaged = append(t.damaged, fmt.Sprintf("%s (%s)", leader, leader.Damage))
+	}
+}
+
+// say adds a sentence to a list if it applies.
+func say(list *[]string, applies bool, format string, args ...any) {
+	if applies {
+		*list = append(*list, fmt.Sprintf(format, args...))
+	}
+}
+
+// account copies what the backup has beside topics, and writes the Account.
+func (b *builder) account() {
+	a, t := &b.result.Account, &b.tally
+	*a = Account{[]string{}, []string{}, []string{}, []string{}}
+
+	say(&a.Known, b.result.ClusterID != "", "the cluster id %s", b.result.ClusterID)
+	say(&a.Known, true, "%s with %s and %s on %s", humanize.Counted(len(b.topics), "topic"), humanize.Counted(len(b.result.Partitions), "partition"),
+		humanize.Counted(t.replicas, "replica"), humanize.Brokers(b.brokers))
+	say(&a.Known, true, "the newest replica of each partition, which leads and is alone in the ISR until the others have caught up (%s behind)", humanize.Counted(t.behind, "replica"))
+	say(&a.Known, len(t.configured) > 0, "from the backup, the settings of %s", humanize.Counted(len(t.configured), "topic"))
+
+	say(&a.Guessed, len(b.Options.Brokers) == 0, "that the cluster has no broker but %s; another could have newer records", humanize.Brokers(b.brokers))
+	say(&a.Guessed, len(b.signs) > 0, "that no scan is missing, as --brokers says, although %s", strings.Join(b.signs, "; "))
+	say(&a.Guessed, len(t.uneven) > 0, "the replicas of %s: each broker with a folder has one, and a reassignment that was under way does not continue", humanize.List(t.uneven))
+	say(&a.Guessed, t.reordered > 0, "the order of replicas, and so the preferred leader, of %s", humanize.Counted(t.reordered, "partition"))
+	say(&a.Guessed, true, "that no epoch has reached %d and no producer id %d, where they now continue", b.leaderEpoch, t.firstProducerID)
+	say(&a.Guessed, len(t.unconfigured) > 0, "settings that delete nothing (cleanup.policy=delete, retention.ms=-1, retention.bytes=-1) for %s; disks fill up until you set them again",
+		humanize.List(t.unconfigured))
+	say(&a.Guessed, true, "%s=false for every topic, so that the first broker to start cannot have the others' records truncated", uncleanElection)
+
+	say(&a.Lost, b.result.ClusterID == "", "the cluster id, which brokers before 2.4 do not store; the first broker makes a new one")
+	say(&a.Lost, len(t.unconfigured) > 0, "the settings of %s, such as min.insync.replicas", humanize.Counted(len(t.unconfigured), "topic"))
+	say(&a.Lost, len(t.compacted) > 0, "the compaction of %s; set cleanup.policy again", humanize.List(t.compacted))
+	say(&a.Lost, len(t.unclean) > 0, "%s=true of %s; set it again once all replicas are in sync", uncleanElection, humanize.List(t.unclean))
+	say(&a.Lost, len(t.empty) > 0, "the records of %s, which are on no disk and start empty", humanize.List(t.empty))
+	say(&a.Lost, len(b.ignored) > 0, "by --ignore, %s; the folders stay on the disks", humanize.List(b.ignored))
+	for _, kind := range []struct{ name, says string }{
+		{logscan.Deleted, "replicas that had been deleted, whose folders the brokers will remove"},
+		{logscan.Stray, "replicas that the brokers had set aside"},
+		{logscan.Future, "unfinished moves between log directories"},
+		{logscan.Foreign, "folders that are not replicas"},
+	} {
+		say(&a.Lost, len(b.setAside[kind.name]) > 0, "%s: %s", kind.says, humanize.List(b.setAside[kind.name]))
+	}
+
+	say(&a.Warnings, len(t.damaged) > 0, "These damaged replicas are the only ones, so they lead: %s. Copy their folders before the brokers start.", humanize.List(t.damaged))
+	hasACLs := b.carryBackup()
+	say(&a.Warnings, !hasACLs, "THE REBUILT CLUSTER HAS NO ACLS. If it had any, brokers with allow.everyone.if.no.acl.found=true let EVERY CLIENT READ AND WRITE EVERYTHING, "+
+		"and other brokers refuse all but super.users. Keep clients away until you have added the ACLs again.")
+	say(&a.Warnings, true, "Every ZooKeeper client may read and write the new znodes. If the brokers have zookeeper.set.acl=true, run Kafka's zookeeper-security-migration.sh --zookeeper.acl secure.")
+}
+
+// carryBackup copies what only a backup has, and accounts for it.
+func (b *builder) carryBackup() (hasACLs bool) {
+	a, old := &b.result.Account, b.Backup
+	if old == nil {
+		say(&a.Lost, true, "ACLs, SCRAM users, quotas, dynamic broker settings and delegation tokens, if there were any; --backup takes them from an old ZooKeeper data folder")
+		return false
+	}
+	for i, kind := range carried {
+		copied, partial := old.copyBelow(kind.roots, b.put)
+		hasACLs = hasACLs || i == 0 && copied > 0
+		say(&a.Known, copied > 0, "from the backup, %s (%s)", kind.noun, humanize.Counted(copied, "znode"))
+		say(&a.Lost, len(partial) > 0, "the secrets in %s, which the backup does not have", humanize.List(partial))
+	}
+	say(&a.Lost, len(old.header.LeftOut) > 0, "ACLs, SCRAM users and delegation tokens, if there were any: snapshots leave them out, but ZooKeeper's data folders have them")
+	var gone, deleting []string
+	for _, t := range old.cluster.Topics {
+		if _, ok := b.result.Tree.Get(zkpaths.TopicPath(t.Name)); !ok {
+			gone = append(gone, t.Name)
+		} else if t.Deleting {
+			deleting = append(deleting, t.Name)
+		}
+	}
+	say(&a.Lost, len(gone) > 0, "topics of the backup that are on no disk, as after a deletion: %s", humanize.List(gone))
+	say(&a.Lost, len(deleting) > 0, "the requests to delete %s", humanize.List(deleting))
+	when := "the backup"
+	if old.cluster.Mtime > 0 {
+		when = "the backup's last change (" + formatTime(old.cluster.Mtime) + ")"
+	}
+	say(&a.Warnings, true, "What was changed after %s is undone. If a retention was raised since, the brokers delete records soon after they start. "+
+		"If a user or an ACL was removed since, it is back. Correct these in ZooKeeper before you start the brokers.", when)
+	a.Warnings = slices.Concat(a.Warnings, old.header.Warnings)
+	return hasACLs
+}

@@ -1,0 +1,128 @@
+package recovery
+
+import (
+	"context"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Backup is an earlier copy of a cluster's znodes. A nil Backup has nothing.
+type Backup struct {
+	name    string
+	tree    *zkmeta.Tree // with its secrets
+	header  snapshot.Header
+	cluster *zkmeta.Cluster
+}
+
+// OpenBackup reads anything that snapshot.Open does, and checks that it is of the scanned cluster.
+func OpenBackup(ctx context.Context, name string, d *Disks) (*Backup, error) {
+	tree, header, err := snapshot.Open(name)
+	if err != nil {
+		return nil, errkind.Usage.Wrap(err)
+	}
+	if _, ok := tree.Get(zkpaths.Brokers); !ok {
+		return nil, errkind.Usage.Errorf("%s: %w; name a copy from before the loss", name, snapshot.ErrNoCluster)
+	}
+	cluster, err := zkmeta.Read(ctx, tree)
+	if err != nil {
+		return nil, err
+	}
+	if id := cluster.ClusterID.Payload; id != "" && d.clusterID != "" && id != d.clusterID {
+		return nil, errkind.Usage.Errorf("%s is of cluster %s, but the scans are of cluster %s; name a copy of this cluster from before the loss", name, id, d.clusterID)
+	}
+	return &Backup{name, tree, header, cluster}, nil
+}
+
+// brokers returns those that were registered or had replicas.
+func (b *Backup) brokers() []kafka.BrokerID {
+	if b == nil {
+		return nil
+	}
+	ids := map[kafka.BrokerID]bool{}
+	for _, broker := range b.cluster.Brokers {
+		ids[broker.ID] = true
+	}
+	for _, t := range b.cluster.Topics {
+		for _, p := range t.Partitions {
+			for _, id := range p.Replicas {
+				ids[id] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(ids))
+}
+
+// topic returns the backup's topic of t's name, unless its id shows that it is another one.
+func (b *Backup) topic(t *topic) *zkmeta.Topic {
+	if b == nil {
+		return nil
+	}
+	old := b.cluster.Topic(t.name)
+	if old == nil || old.Status != zkmeta.Present {
+		return nil
+	}
+	if id := t.id(); !id.IsZero() && !old.Payload.ID.IsZero() && id != old.Payload.ID {
+		return nil
+	}
+	return old
+}
+
+// producerIDs returns the last producer id that had been given out, or -1.
+func (b *Backup) producerIDs() int64 {
+	z, _ := b.tree.Get(zkpaths.ProducerIDBlock)
+	if block, ok, err := zkpaths.DecodeProducerBlock(z.Data); ok && err == nil {
+		return block.End
+	}
+	return -1
+}
+
+// carried lists what is copied from a backup as it is, apart from topic settings. Notifications and
+// requests to the controller are not: they are outdated.
+var carried = []struct {
+	noun  string
+	roots []string
+}{
+	{"ACLs", []string{zkpaths.ACLs, zkpaths.ExtendedACLs}},
+	{"SCRAM users and their quotas", []string{zkpaths.ConfigUsers}},
+	{"quotas of client ids and addresses", []string{zkpaths.ConfigClients, zkpaths.ConfigIPs}},
+	{"dynamic broker settings", []string{zkpaths.ConfigBrokers}},
+	{"delegation tokens", []string{zkpaths.DelegationTokens}},
+	{"offsets that old consumers kept in ZooKeeper", []string{zkpaths.Consumers}},
+}
+
+// copyBelow copies the persistent znodes below roots. It returns how many of them have a payload,
+// and the paths of those that the backup does not have whole.
+func (b *Backup) copyBelow(roots []string, put func(path string, data []byte)) (copied int, partial []string) {
+	for _, root := range roots {
+		for z := range b.tree.Below(root) {
+			switch {
+			case z.Stat.EphemeralOwner != 0:
+			case z.Code != zkpaths.OK || len(b.header.LeftOut) > 0 && zkmeta.SecretPath(z.Path):
+				partial = append(partial, z.Path)
+			default:
+				if config, err := zkpaths.DecodeConfig(z.Path, z.Data); path.Dir(root) == zkpaths.Config && err == nil && dropSecrets(config) {
+					z.Data, partial = zkpaths.EncodeConfig(config), append(partial, z.Path)
+				}
+				put(z.Path, z.Data)
+				if len(z.Data) > 0 {
+					copied++
+				}
+			}
+		}
+	}
+	return copied, partial
+}
+
+// dropSecrets removes the settings whose values a snapshot has left out, and reports whether there were any.
+func dropSecrets(config map[string]string) bool {
+	before := len(config)
+	maps.DeleteFunc(config, func(_, value string) bool { return value == zkmeta.Placeholder })
+	return len(config) < before
+}

@@ -1,0 +1,240 @@
+package recovery
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// The distances of rule 2.
+const (
+	epochMargin      = 10_000
+	producerIDMargin = 1_000_000_000
+)
+
+// maxMissing limits the empty partitions made for a topic: a folder such as backup-20260101 is none.
+const maxMissing = 10_000
+
+// Options configures Build.
+type Options struct {
+	Backup *Backup
+	// Brokers is the operator's word that these are all brokers whose disks survive. If it is empty,
+	// Build refuses at any sign of another.
+	Brokers []kafka.BrokerID
+}
+
+// Result is a rebuilt cluster.
+type Result struct {
+	Account
+	ClusterID  string           `json:"cluster_id"`
+	Brokers    []kafka.BrokerID `json:"brokers"`
+	Partitions []Partition      `json:"partitions"`
+	Tree       *zkmeta.Tree     `json:"-"`
+}
+
+// Partition is a rebuilt partition, with the offsets of its leader.
+type Partition struct {
+	Topic     string           `json:"topic"`
+	Partition int32            `json:"partition"`
+	Replicas  []kafka.BrokerID `json:"replicas"`
+	Leader    kafka.BrokerID   `json:"leader"`
+	Start     int64            `json:"start"`
+	End       int64            `json:"end"`
+}
+
+// Build makes the znodes of the scanned cluster. If the operator must decide something first, the
+// error is an Undecided.
+func Build(d *Disks, o Options) (*Result, error) {
+	if named := slicesx.SortedSet(o.Brokers); len(named) > 0 && !slices.Equal(named, d.brokers) {
+		return nil, errkind.Usage.Errorf("--brokers names %s, but the scans are of %s; give one scan for each broker whose disks survive",
+			humanize.Brokers(named), humanize.Brokers(d.brokers))
+	}
+	b := &builder{Disks: d, Options: o, signs: d.signsOfMissingScans(o.Backup), now: time.Now().UnixMilli(),
+		result: Result{ClusterID: d.clusterID, Brokers: d.brokers, Partitions: []Partition{}, Tree: zkmeta.NewTree()}}
+	if obstacles := b.obstacles(); len(obstacles) > 0 {
+		return nil, obstacles
+	}
+	if err := b.putCluster(); err != nil {
+		return nil, err
+	}
+	for i, t := range d.topics {
+		if err := b.putTopic(t, i); err != nil {
+			return nil, err
+		}
+	}
+	b.account()
+	return &b.result, nil
+}
+
+type builder struct {
+	*Disks
+	Options
+	result                       Result
+	signs                        []string
+	now                          int64
+	leaderEpoch, controllerEpoch int32
+	tally                        tally
+}
+
+func (b *builder) obstacles() Undecided {
+	all := b.conflicts()
+	for _, t := range b.topics {
+		if t.missing() > maxMissing {
+			last := slices.Max(t.numbers())
+			all = append(all, Obstacle{Cause: "most partitions of " + t.name + " are on no disk", Choices: []Choice{
+				{"if the folder " + kafka.TopicPartition{Topic: t.name, Partition: last}.String() + " is not a replica", ignoreFlags(t.name + ":" + humanize.Number(last))}}})
+		}
+	}
+	if len(b.signs) > 0 && len(b.Options.Brokers) == 0 {
+		all = append(all, Obstacle{Cause: "the scan of a broker or of a log directory may be missing: " + strings.Join(b.signs, "; "), Choices: []Choice{
+			{When: "if there is another, scan it: it may have records that no other broker has"},
+			{"if these are all brokers whose disks survive, with all their log directories", []string{"--brokers", humanize.BrokerIDs(b.brokers)}}}})
+	}
+	return all
+}
+
+// put adds a znode. All have zxid 1, which is enough for a server with this data to win an election
+// against one without any.
+func (b *builder) put(path string, data []byte) {
+	b.result.Tree.Put(zkmeta.Znode{Path: path, Data: data, Stat: zkpaths.Stat{Czxid: 1, Mzxid: 1, Mtime: b.now}})
+}
+
+// putCluster adds the znodes that belong to no topic.
+func (b *builder) putCluster() error {
+	epoch, producerID := b.maxEpoch, b.maxProducerID
+	if old := b.Backup; old != nil {
+		b.result.ClusterID = cmp.Or(b.clusterID, old.cluster.ClusterID.Payload)
+		producerID = max(producerID, old.producerIDs())
+		epoch = max(epoch, old.cluster.ControllerEpoch.Payload)
+		for _, t := range old.cluster.Topics {
+			for _, p := range t.Partitions {
+				epoch = max(epoch, p.State.Payload.LeaderEpoch)
+			}
+		}
+	}
+	if epoch > math.MaxInt32/2 || producerID > math.MaxInt64/2 {
+		return errkind.Usage.Errorf("epoch %d or producer id %d is too high to be real, and leaves no room for later ones; look for it in the scans, and repair that replica", epoch, producerID)
+	}
+	b.leaderEpoch, b.controllerEpoch, b.tally.firstProducerID = epoch+epochMargin, epoch+epochMargin, producerID+1+producerIDMargin
+	for _, path := range zkpaths.PersistentPaths(kafka.V3_9IV0) {
+		b.put(path, nil)
+	}
+	if id := b.result.ClusterID; id != "" {
+		b.put(zkpaths.ClusterID, zkpaths.EncodeClusterID(id))
+	}
+	b.put(zkpaths.ControllerEpoch, zkpaths.EncodeEpoch(b.controllerEpoch))
+	b.put(zkpaths.ProducerIDBlock, zkpaths.EncodeProducerBlock(zkpaths.ProducerBlock{Broker: b.brokers[0],
+		Start: b.tally.firstProducerID - zkpaths.ProducerBlockSize, End: b.tally.firstProducerID - 1}))
+	// A generated broker id is this znode's version plus reserved.broker.max.id, which is unknown.
+	sequence, _ := b.result.Tree.Get(zkpaths.BrokerSeqID)
+	sequence.Stat.Version = min(int32(slices.Max(append(b.Backup.brokers(), b.brokers...))), math.MaxInt32/2)
+	b.result.Tree.Put(sequence)
+	return nil
+}
+
+// putTopic adds the znodes of the nth topic.
+func (b *builder) putTopic(t *topic, nth int) error {
+	old := b.Backup.topic(t)
+	payload := zkpaths.Topic{Version: 1, ID: t.id()} // all releases read version 1
+	if !payload.ID.IsZero() {
+		payload.Version = 3
+	}
+	count := slices.Max(t.numbers()) + 1
+	if old != nil && !payload.ID.IsZero() && payload.ID == old.Payload.ID { // the number of partitions never falls
+		count = max(count, int32(len(old.Partitions)))
+	}
+	fewest, most := t.replicaCounts()
+	for n := range count {
+		tp := kafka.TopicPartition{Topic: t.name, Partition: n}
+		replicas := t.partitions[n]
+		if len(replicas) == 0 {
+			if replicas = b.emptyReplicas(tp, fewest, nth); len(replicas) == 0 {
+				return errkind.Usage.Errorf("--ignore leaves no broker for %s; keep one of its replicas, or move one out of its log directory and scan that broker again", tp)
+			}
+			b.tally.empty = append(b.tally.empty, tp)
+		}
+		replicas = b.order(tp, replicas, nth, old != nil)
+		leader := newest(replicas)
+		b.tally.count(replicas, leader)
+		p := Partition{t.name, n, brokersOf(replicas), leader.broker, leader.Start, leader.End}
+		b.result.Partitions = append(b.result.Partitions, p)
+		payload.Partitions = append(payload.Partitions, zkpaths.PartitionAssignment{Partition: n, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: p.Replicas}})
+		b.put(zkpaths.PartitionStatePath(tp), zkpaths.EncodePartitionState(kafka.Leadership{ControllerEpoch: b.controllerEpoch,
+			LeaderAndISR: kafka.LeaderAndISR{Leader: p.Leader, LeaderEpoch: b.leaderEpoch, ISR: []kafka.BrokerID{p.Leader}}}))
+	}
+	if fewest != most {
+		b.tally.uneven = append(b.tally.uneven, t.name)
+	}
+	b.put(zkpaths.TopicPath(t.name), zkpaths.EncodeTopic(payload))
+	b.put(zkpaths.TopicConfigPath(t.name), zkpaths.EncodeConfig(b.settings(t, old)))
+	return nil
+}
+
+// emptyReplicas places a partition that is on no disk, away from the folders that were ignored.
+func (b *builder) emptyReplicas(tp kafka.TopicPartition, count, nth int) (replicas []replica) {
+	for _, id := range rotated(b.brokers, nth+int(tp.Partition)) {
+		ignored := slices.ContainsFunc(b.ignored, func(r replica) bool { return r.broker == id && r.TopicPartition() == tp })
+		if !ignored && len(replicas) < count {
+			replicas = append(replicas, emptyReplica(tp, id))
+		}
+	}
+	return replicas
+}
+
+// order puts replicas in the backup's order if it has the same ones, and else spreads the preferred leaders.
+func (b *builder) order(tp kafka.TopicPartition, replicas []replica, nth int, inBackup bool) []replica {
+	if inBackup {
+		if p := b.Backup.cluster.Partition(tp); p != nil && slices.Equal(slicesx.SortedSet(p.Replicas), brokersOf(replicas)) {
+			return slices.SortedFunc(slices.Values(replicas), func(x, y replica) int { return slices.Index(p.Replicas, x.broker) - slices.Index(p.Replicas, y.broker) })
+		}
+	}
+	if len(replicas) > 1 {
+		b.tally.reordered++
+	}
+	return rotated(replicas, nth+int(tp.Partition))
+}
+
+func rotated[T any](s []T, by int) []T { return slices.Concat(s[by%len(s):], s[:by%len(s)]) }
+
+const uncleanElection = "unclean.leader.election.enable"
+
+// settings returns a topic's configuration (rules 1 and 3). It names each key that could delete
+// records, because the brokers' defaults are unknown.
+func (b *builder) settings(t *topic, old *zkmeta.Topic) map[string]string {
+	config := map[string]string{}
+	switch {
+	case old != nil && old.Config.Status == zkmeta.Present:
+		maps.Copy(config, old.Config.Payload)
+		dropSecrets(config)
+		// The throttles of a reassignment that no longer exists would slow down catching up.
+		delete(config, "leader.replication.throttled.replicas")
+		delete(config, "follower.replication.throttled.replicas")
+		b.tally.configured = append(b.tally.configured, t.name)
+		if strings.EqualFold(strings.TrimSpace(config[uncleanElection]), "true") {
+			b.tally.unclean = append(b.tally.unclean, t.name)
+		}
+	case isInternal(t.name): // as Kafka creates them
+		config = map[string]string{"cleanup.policy": "compact", "segment.bytes": "104857600", "compression.type": "producer"}
+		if t.name == kafka.TransactionTopic {
+			config["compression.type"] = "uncompressed"
+		}
+	default:
+		config = map[string]string{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1"}
+		b.tally.unconfigured = append(b.tally.unconfigured, t.name)
+		if slices.ContainsFunc(t.replicas(), func(r replica) bool { return r.Compacted }) {
+			b.tally.compacted = append(b.tally.compacted, t.name)
+		}
+	}
+	config[uncleanElection] = "false"
+	return config
+}

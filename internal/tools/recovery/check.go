@@ -1,0 +1,137 @@
+package recovery
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Comparison says what a restore of a backup would do to the scanned cluster.
+type Comparison struct {
+	Brokers  []kafka.BrokerID `json:"brokers"` // that were scanned
+	Losses   []Loss           `json:"losses"`
+	Problems []string         `json:"problems"` // other harm, and reasons why Losses may be incomplete
+}
+
+// Loss is a range of records that a restore would take from a partition's readers.
+type Loss struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	// Effect is "truncated" if the brokers would delete the records, and "hidden" if they would
+	// stay on a disk.
+	Effect string `json:"effect"`
+	From   int64  `json:"from"`
+	To     int64  `json:"to"` // exclusive
+	Why    string `json:"why"`
+}
+
+// Check compares a backup with the disks. It assumes the worst order in which the brokers can
+// start. If the newest replicas cannot be told, the error is an Undecided.
+func Check(d *Disks, b *Backup) (*Comparison, error) {
+	if obstacles := d.conflicts(); len(obstacles) > 0 {
+		return nil, Undecided(obstacles)
+	}
+	c := &Comparison{Brokers: d.brokers, Losses: []Loss{}, Problems: slices.Concat([]string{}, b.header.Warnings)}
+	var outdated []kafka.TopicPartition
+	var absent, deleting []string
+	for _, t := range d.topics {
+		old := b.topic(t)
+		if old == nil {
+			absent = append(absent, t.name)
+		} else if old.Deleting {
+			deleting = append(deleting, t.name)
+		}
+		for _, n := range t.numbers() {
+			tp, replicas := kafka.TopicPartition{Topic: t.name, Partition: n}, t.partitions[n]
+			best, p := newest(replicas), b.cluster.Partition(tp)
+			loss := Loss{Topic: t.name, Partition: n, Effect: "hidden", From: best.Start, To: best.End}
+			switch {
+			case p == nil:
+				loss.Why = "the backup does not have the partition"
+			case old == nil:
+				loss.Why = "the backup has an earlier topic of this name, with another id"
+			case old.Deleting:
+				loss.Effect, loss.Why = "truncated", "the backup has a request to delete the topic"
+			default:
+				loss.worstLeader(p, replicas, b.allowsUnclean(old))
+				if slices.ContainsFunc(replicas, func(r replica) bool { return r.maxEpoch() > p.State.Payload.LeaderEpoch }) {
+					outdated = append(outdated, tp)
+				}
+			}
+			if loss.From < loss.To {
+				c.Losses = append(c.Losses, loss)
+			}
+		}
+	}
+	unscanned := slices.DeleteFunc(b.brokers(), func(id kafka.BrokerID) bool { return slices.Contains(d.brokers, id) })
+	say(&c.Problems, len(unscanned) > 0, "there is no scan of %s, so records that are only there were not compared, and its replicas count as empty", humanize.Brokers(unscanned))
+	say(&c.Problems, len(absent) > 0, "topics would vanish: %s", humanize.List(absent))
+	say(&c.Problems, len(deleting) > 0, "topics would be deleted: %s", humanize.List(deleting))
+	say(&c.Problems, len(outdated) > 0, "the leader epochs of %s would go back, so replicas can diverge and running clients ignore the new leaders", humanize.List(outdated))
+	say(&c.Problems, d.maxProducerID > b.producerIDs(), "the producer ids from %d to %d would be given out again, and producers that get them fail or lose records", b.producerIDs()+1, d.maxProducerID)
+	return c, nil
+}
+
+// allowsUnclean reports whether the topic, or else a dynamic broker setting, allows an unclean
+// election. The brokers' files, which can allow it too, are unknown.
+func (b *Backup) allowsUnclean(t *zkmeta.Topic) bool {
+	isTrue := func(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }
+	if value, ok := t.Config.Payload[uncleanElection]; ok {
+		return isTrue(value)
+	}
+	for _, config := range b.cluster.BrokerConfigs {
+		if isTrue(config.Payload[uncleanElection]) {
+			return true
+		}
+	}
+	return false
+}
+
+// worstLeader narrows l, which covers the newest replica, to what the backup's worst possible leader lacks.
+func (l *Loss) worstLeader(p *zkmeta.Partition, replicas []replica, unclean bool) {
+	best, electable := newest(replicas), p.State.Payload.ISR
+	if unclean || p.State.Status != zkmeta.Present {
+		electable = p.Replicas
+	}
+	l.From = l.To
+	for _, id := range electable {
+		kept := best.Start
+		if i := slices.Index(brokersOf(replicas), id); i >= 0 {
+			kept = max(kept, commonEnd(best, replicas[i]))
+		}
+		if kept < l.From {
+			l.From, l.Why = kept, fmt.Sprintf("broker %d lacks them, and leads if it starts first", id)
+		}
+	}
+	// They survive on a broker that the backup does not make a follower.
+	if !slices.ContainsFunc(replicas, func(r replica) bool { return compareLogs(r, best) == 0 && !slices.Contains(p.Replicas, r.broker) }) {
+		l.Effect = "truncated"
+	}
+}
+
+// commonEnd returns the offset up to which two replicas have the same records. Within an epoch that
+// both know, one leader has written them all.
+func commonEnd(a, b replica) (end int64) {
+	if len(a.Epochs) == 0 || len(b.Epochs) == 0 {
+		return min(a.End, b.End)
+	}
+	ends := b.epochEnds()
+	for epoch, inA := range a.epochEnds() {
+		if inB, ok := ends[epoch]; ok {
+			end = max(end, min(inA, inB))
+		}
+	}
+	return end
+}
+
+func (r replica) epochEnds() map[int32]int64 {
+	ends, next := map[int32]int64{}, r.End
+	for _, e := range slices.Backward(r.Epochs) {
+		ends[e.Epoch], next = next, min(next, e.Start)
+	}
+	return ends
+}

@@ -1,0 +1,171 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Disks is what the scans of all brokers say together.
+type Disks struct {
+	clusterID     string
+	brokers       []kafka.BrokerID // sorted
+	topics        []*topic         // sorted by name
+	maxEpoch      int32
+	maxProducerID int64
+	ignored       []replica
+	setAside      map[string][]folder // by kind
+}
+
+type replica struct {
+	*logscan.Replica
+	broker kafka.BrokerID
+}
+
+func (r replica) String() string { return fmt.Sprintf("%s on broker %d", r.TopicPartition(), r.broker) }
+
+// selector returns the value of --ignore that matches only r.
+func (r replica) selector() string { return fmt.Sprintf("%s:%d@%d", r.Topic, r.Partition, r.broker) }
+
+type folder struct {
+	logscan.Folder
+	broker kafka.BrokerID
+}
+
+func (f folder) String() string { return fmt.Sprintf("%s on broker %d", f.Name, f.broker) }
+
+type topic struct {
+	name       string
+	partitions map[int32][]replica // each sorted by broker
+}
+
+// numbers returns the partitions that have a replica, in order.
+func (t *topic) numbers() []int32 { return slices.Sorted(maps.Keys(t.partitions)) }
+
+// replicas returns the replicas of all partitions, in order.
+func (t *topic) replicas() (all []replica) {
+	for _, n := range t.numbers() {
+		all = append(all, t.partitions[n]...)
+	}
+	return all
+}
+
+// ids returns the topic ids that the replicas have.
+func (t *topic) ids() []string {
+	ids := slicesx.SortedSet(slicesx.Map(t.replicas(), func(r replica) string { return r.TopicID }))
+	return slices.DeleteFunc(ids, func(id string) bool { return id == "" })
+}
+
+// id returns the topic's id, or the zero id if no replica has one.
+func (t *topic) id() (id kafka.TopicID) {
+	if ids := t.ids(); len(ids) > 0 {
+		id, _ = kafka.ParseTopicID(ids[0]) // logscan has checked it
+	}
+	return id
+}
+
+// newest returns the replica that has all committed records, the first among equals (rule 1).
+func newest(replicas []replica) replica { return slices.MaxFunc(replicas, compareLogs) }
+
+func compareLogs(a, b replica) int {
+	return cmp.Or(cmp.Compare(a.LastEpoch, b.LastEpoch), cmp.Compare(a.End, b.End))
+}
+
+func brokersOf(replicas []replica) []kafka.BrokerID {
+	return slicesx.Map(replicas, func(r replica) kafka.BrokerID { return r.broker })
+}
+
+// Open reads the files of scans, and combines them without the replicas that ignore selects. Each
+// selector has the form TOPIC[:PARTITION][@BROKER].
+func Open(files, ignore []string) (*Disks, error) {
+	var scans []*logscan.Scan
+	for i, file := range files {
+		s, err := logscan.Open(file)
+		if err != nil {
+			return nil, errkind.Usage.Wrap(err)
+		}
+		for j, other := range scans {
+			if s.ClusterID != "" && other.ClusterID != "" && s.ClusterID != other.ClusterID {
+				return nil, errkind.Usage.Errorf("%s is a scan of cluster %s, but %s of cluster %s; give the scans of one cluster. "+
+					"If a broker was started with a new meta.properties, put the others' cluster.id into that file and scan it again",
+					files[j], other.ClusterID, files[i], s.ClusterID)
+			}
+			if s.Broker == other.Broker {
+				return nil, errkind.Usage.Errorf("%s and %s are both scans of broker %d; give one scan for each broker, made of all its log directories at once",
+					files[j], files[i], s.Broker)
+			}
+		}
+		scans = append(scans, s)
+	}
+	return combine(scans, ignore)
+}
+
+func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
+	slices.SortFunc(scans, func(a, b *logscan.Scan) int { return cmp.Compare(a.Broker, b.Broker) })
+	d := &Disks{maxProducerID: -1, setAside: map[string][]folder{}}
+	topics, used := map[string]*topic{}, map[string]bool{}
+	for _, selector := range ignore {
+		used[selector] = false
+	}
+	for _, s := range scans {
+		d.brokers, d.clusterID = append(d.brokers, s.Broker), cmp.Or(d.clusterID, s.ClusterID)
+		d.maxProducerID = max(d.maxProducerID, s.MaxProducerID)
+		for _, f := range s.SetAside {
+			d.setAside[f.Kind] = append(d.setAside[f.Kind], folder{f, s.Broker})
+		}
+		for i := range s.Replicas {
+			r := replica{&s.Replicas[i], s.Broker}
+			d.maxEpoch = max(d.maxEpoch, r.maxEpoch())
+			if r.selectedBy(used) {
+				d.ignored = append(d.ignored, r)
+				continue
+			}
+			if topics[r.Topic] == nil {
+				topics[r.Topic] = &topic{name: r.Topic, partitions: map[int32][]replica{}}
+			}
+			topics[r.Topic].partitions[r.Partition] = append(topics[r.Topic].partitions[r.Partition], r)
+		}
+	}
+	for _, selector := range ignore {
+		if !used[selector] {
+			return nil, errkind.Usage.Errorf("--ignore %s matches no replica on %s; give TOPIC, TOPIC@BROKER, TOPIC:PARTITION or TOPIC:PARTITION@BROKER",
+				selector, humanize.Brokers(d.brokers))
+		}
+	}
+	d.topics = slices.SortedFunc(maps.Values(topics), func(a, b *topic) int { return strings.Compare(a.name, b.name) })
+	return d, nil
+}
+
+// selectedBy reports whether one of the selectors matches r, and sets those that do to true.
+func (r replica) selectedBy(selectors map[string]bool) (selected bool) {
+	partition, broker := ":"+strconv.Itoa(int(r.Partition)), "@"+humanize.Number(r.broker)
+	for _, name := range []string{r.Topic, r.Topic + partition, r.Topic + broker, r.Topic + partition + broker} {
+		if _, ok := selectors[name]; ok {
+			selectors[name], selected = true, true
+		}
+	}
+	return selected
+}
+
+// maxEpoch returns the highest leader epoch that r knows of, with or without records.
+func (r replica) maxEpoch() int32 {
+	highest := r.LastEpoch
+	for _, e := range r.Epochs {
+		highest = max(highest, e.Epoch)
+	}
+	return highest
+}
+
+// emptyReplica returns what a broker has of a partition for which it has no folder.
+func emptyReplica(tp kafka.TopicPartition, broker kafka.BrokerID) replica {
+	return replica{&logscan.Replica{Topic: tp.Topic, Partition: tp.Partition, LastEpoch: -1}, broker}
+}
