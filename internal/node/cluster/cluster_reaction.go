@@ -99,6 +99,8 @@ func (c *Cluster) controllerKnowsBrokers(ctx context.Context) bool {
 	if active == nil {
 		return false
 	}
+	ctx, cancel := context.WithTimeout(ctx, handoverTimeout) // a controller that resigns drops its queue
+	defer cancel()
 	var ready bool
 	epochs := map[kafka.BrokerID]int64{}
 	if !active.onLoop(ctx, func() {
