@@ -80,6 +80,7 @@ func follow(t *testing.T, page string) {
 			for line := range strings.Lines(text) {
 				r.dev.Await("dev prints "+line, func() bool { return sameOutput(r.dev.Output(), "..."+line+"...") })
 			}
+		case "python":
 		default:
 			t.Fatalf("nothing checks a block in the language %q", language)
 		}
