@@ -41,6 +41,11 @@ class Cluster:
     ) -> None:
         if isinstance(args, str):
             raise TypeError(f"args must be a list of words, such as {args.split()}")
+        for topic in topics:
+            if not isinstance(topic, str):  # the program would take a number for a topic's name
+                raise TypeError(
+                    f"give each topic as one string, such as 'orders:3:3', not {topic!r}; brokers=N sets the brokers"
+                )
         flags = [f"--topic={topic}" for topic in topics]
         flags += [f"--set={key}={value}" for key, value in _properties(settings).items()]
         flags += [f"--{name}={value}" for name, value in _given(brokers=brokers, profile=profile).items()]
@@ -202,4 +207,6 @@ def _given(**fields: object) -> dict[str, object]:
 
 def _properties(values: Mapping[str, object] | None) -> dict[str, str]:
     """Spell values as Kafka does: True is "true"."""
+    if values is not None and not isinstance(values, Mapping):
+        raise TypeError(f"settings must be a dict of keys and values, not {values!r}")
     return {key: str(v).lower() if isinstance(v, bool) else str(v) for key, v in (values or {}).items()}

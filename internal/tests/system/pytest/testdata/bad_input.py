@@ -60,9 +60,20 @@ def test_refused_start(topics, options, message):
         Cluster(*topics, **options)
 
 
-def test_args_as_one_string():
-    with pytest.raises(TypeError, match="list of words"):
-        Cluster(args="--lag-time 1s")
+@pytest.mark.parametrize(
+    ("call", "message"),
+    [
+        (lambda _: Cluster(args="--lag-time 1s"), "list of words"),
+        (lambda _: Cluster(5), "not 5.*brokers="),
+        (lambda _: Cluster("orders", 3, 3), "orders:3:3.*not 3"),
+        (lambda _: Cluster(["a:1:1", "b:1:1"]), "each topic"),
+        (lambda _: Cluster(settings=["num.partitions=2"]), "must be a dict"),
+        (lambda c: c.create_topic("odd", 1, 1, "cleanup.policy=compact"), "must be a dict"),
+    ],
+)
+def test_wrong_type(cluster, call, message):
+    with pytest.raises(TypeError, match=message):
+        call(cluster)
 
 
 def test_missing_program(monkeypatch, tmp_path):
