@@ -29,8 +29,9 @@ func (s *scanner) readLog(dir string, r *Replica, flushed int64) error {
 		base, err := strconv.ParseInt(number, 10, 64)
 		switch {
 		case err != nil || base < 0:
-		case suffix == "log":
-			segments = append(segments, segment{filepath.Join(dir, number), base})
+		case suffix == "log", suffix == "log.swap" && (len(segments) == 0 || segments[len(segments)-1].base != base):
+			// A compacted segment is a .swap file while those that it replaces are removed, the first one first.
+			segments = append(segments, segment{filepath.Join(dir, e.Name()), base})
 		case suffix == "snapshot":
 			producers = filepath.Join(dir, e.Name())
 		}
@@ -44,6 +45,9 @@ func (s *scanner) readLog(dir string, r *Replica, flushed int64) error {
 		}
 	}
 	r.End = max(r.End, r.Start)
+	if r.End > max(flushed, r.Start) && !s.Verify {
+		s.Unverified++
+	}
 	if r.End < flushed {
 		r.Damage = cmp.Or(r.Damage, fmt.Sprintf("%s ends at offset %d, but the broker had flushed it up to %d", dir, r.End, flushed))
 	}
@@ -60,7 +64,12 @@ func (s *scanner) readSegments(segments []segment, r *Replica, flushed int64) er
 	var t tail
 	for ; !t.any && from >= 0; from-- { // the last segments can be empty
 		t = tail{}
+		swapped := false
 		for _, seg := range segments[from:] {
+			if swapped && seg.base < t.end { // the .swap file replaces it
+				continue
+			}
+			swapped = strings.HasSuffix(seg.path, ".swap")
 			if err := s.readTail(seg, &t); err != nil {
 				return err
 			}
@@ -74,15 +83,15 @@ func (s *scanner) readSegments(segments []segment, r *Replica, flushed int64) er
 		r.Damage = cmp.Or(r.Damage, t.invalid)
 	}
 	if !t.any {
-		if r.End > 0 && len(r.Epochs) > 0 {
-			r.LastEpoch = r.Epochs[len(r.Epochs)-1].Epoch
+		for _, e := range r.Epochs {
+			if r.End > 0 && e.Start <= r.End { // later ones are of records that were lost
+				r.LastEpoch = e.Epoch
+			}
 		}
 		return nil
 	}
 	r.LastEpoch, r.LastTime = t.last.epoch, t.last.time
-	first, err := s.readFirst(segments[0])
-	r.FirstTime = first.time
-	return err
+	return s.readFirst(segments[0], r)
 }
 
 // readOptional returns nothing for a file that does not exist.
@@ -121,7 +130,7 @@ func readEpochs(dir string, r *Replica) error {
 	for i := 2; valid && i < len(words); i += 2 {
 		epoch, err1 := strconv.ParseInt(words[i], 10, 32)
 		start, err2 := strconv.ParseInt(words[i+1], 10, 64)
-		valid = err1 == nil && err2 == nil
+		valid = err1 == nil && err2 == nil && epoch >= 0 && start >= 0
 		r.Epochs = append(r.Epochs, Epoch{int32(epoch), start})
 	}
 	if !valid {

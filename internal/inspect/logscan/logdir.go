@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
@@ -68,11 +69,18 @@ type scanner struct {
 
 // identify reads meta.properties, and checks it against the directories before.
 func (s *scanner) identify(dir string) error {
+	real, err := filepath.Abs(dir)
+	if err == nil {
+		real, err = filepath.EvalSymlinks(real)
+	}
+	if err != nil {
+		return fmt.Errorf("%w; name the folders of the broker's log.dirs", err)
+	}
 	path := filepath.Join(dir, propfile.MetaFileName)
 	data, err := userfile.Read(path, userfile.Settings)
-	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s does not exist; name the folders of the broker's log.dirs. "+
-			"If the file was deleted, write it again with the two lines version=0 and broker.id=ID", path)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+		return fmt.Errorf("%s has no meta.properties; name the folders of the broker's log.dirs. "+
+			"If the file was deleted, write it again with the two lines version=0 and broker.id=ID", dir)
 	} else if err != nil {
 		return err
 	}
@@ -83,13 +91,7 @@ func (s *scanner) identify(dir string) error {
 	if meta.BrokerID == nil {
 		return fmt.Errorf("%s has no broker.id; add that line, with the id that this broker had", path)
 	}
-	real, err := filepath.Abs(dir)
-	if err == nil {
-		real, err = filepath.EvalSymlinks(real)
-	}
 	switch id := kafka.BrokerID(*meta.BrokerID); {
-	case err != nil:
-		return err
 	case slices.Contains(s.LogDirs, real):
 		return fmt.Errorf("%s is named twice; name each log directory once", real)
 	case len(s.LogDirs) > 0 && id != s.Broker:
@@ -110,10 +112,13 @@ func (s *scanner) readDir(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	// A broker that cannot read one of these takes all offsets in it for 0, and so does the scan.
-	flushed, _ := commitlog.ReadOffsets(filepath.Join(dir, commitlog.RecoveryPointFile))
-	starts, _ := commitlog.ReadOffsets(filepath.Join(dir, commitlog.LogStartOffsetFile))
-	cleaned, _ := commitlog.ReadOffsets(filepath.Join(dir, "cleaner-offset-checkpoint"))
+	flushed, err1 := commitlog.ReadOffsets(filepath.Join(dir, commitlog.RecoveryPointFile))
+	starts, err2 := commitlog.ReadOffsets(filepath.Join(dir, commitlog.LogStartOffsetFile))
+	cleaned, err3 := commitlog.ReadOffsets(filepath.Join(dir, "cleaner-offset-checkpoint"))
+	// Kafka takes all offsets in a malformed checkpoint for 0, and so does the scan.
+	if unreadable, ok := errors.AsType[*fs.PathError](errors.Join(err1, err2, err3)); ok {
+		return unreadable
+	}
 	for i, e := range entries {
 		if err := context.Cause(ctx); err != nil {
 			return err

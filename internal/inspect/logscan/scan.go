@@ -29,6 +29,8 @@ type Scan struct {
 	MaxProducerID int64     `json:"max_producer_id"`
 	Replicas      []Replica `json:"replicas"`
 	SetAside      []Folder  `json:"set_aside"`
+	// Unverified counts the replicas with records that were not flushed, unless Options.Verify was set.
+	Unverified int `json:"unverified,omitempty"`
 }
 
 // Replica describes one partition's folder.
@@ -39,7 +41,7 @@ type Replica struct {
 	Start     int64  `json:"start"`
 	End       int64  `json:"end"` // as the broker will have it once it has cut off a torn write
 	// LastEpoch is the leader epoch of the last batch, or -1. If all batches were deleted, it is the
-	// last of Epochs.
+	// last of Epochs that begins by End.
 	LastEpoch int32   `json:"last_epoch"`
 	Epochs    []Epoch `json:"epochs,omitempty"`
 	// FirstTime and LastTime are the timestamps of the first and last batch in milliseconds, or 0.
@@ -76,35 +78,54 @@ func (r *Replica) TopicPartition() kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: r.Topic, Partition: r.Partition}
 }
 
+// UnmarshalJSON makes absent numbers invalid. As zeros, they would make another replica the leader.
+func (r *Replica) UnmarshalJSON(data []byte) error {
+	type fields Replica
+	*r = Replica{Partition: -1, Start: -1, End: -1, LastEpoch: -2}
+	return json.Unmarshal(data, (*fields)(r))
+}
+
 // Open reads a file that holds a Scan.
 func Open(path string) (*Scan, error) {
 	data, err := userfile.Read(path, userfile.Plan)
 	if err != nil {
 		return nil, err
 	}
-	s := &Scan{Broker: -1}
-	if err = json.Unmarshal(propfile.Text(data), s); err == nil {
-		err = s.validate()
-	}
-	if err != nil {
+	s, err := parse(data)
+	if len(data) == 0 { // the shell has made the file
+		return nil, fmt.Errorf("%s is empty, as when recover scan has failed; scan that broker again, and read its message", path)
+	} else if err != nil {
 		return nil, fmt.Errorf("%s is not the whole output of recover scan: %w; scan that broker again", path, err)
 	}
 	return s, nil
+}
+
+func parse(data []byte) (*Scan, error) {
+	s := &Scan{Broker: -1, MaxProducerID: -2}
+	if err := json.Unmarshal(propfile.Text(data), s); err != nil {
+		return nil, err
+	}
+	return s, s.validate()
 }
 
 func (s *Scan) validate() error {
 	switch {
 	case s.Version > formatVersion:
 		return fmt.Errorf("it has format %d, from a later release", s.Version)
-	case s.Version < 1 || s.Broker < 0 || s.Replicas == nil:
-		return errors.New("it lacks one of the fields scan, broker and replicas")
+	case s.Version < 1 || s.Broker < 0 || s.MaxProducerID < -1 || s.Replicas == nil:
+		return errors.New("it lacks one of the fields scan, broker, max_producer_id and replicas")
+	}
+	for _, f := range s.SetAside {
+		if m := setAside.FindStringSubmatch(f.Name); f.Kind != Foreign && (m == nil || f.Topic != m[1] || f.Kind != m[2]) {
+			return fmt.Errorf("its entry for the folder %q is invalid", f.Name)
+		}
 	}
 	seen := make(map[kafka.TopicPartition]bool, len(s.Replicas))
 	for _, r := range s.Replicas {
 		tp := r.TopicPartition()
 		_, badID := kafka.ParseTopicID(r.TopicID)
-		if seen[tp] || kafka.ValidTopicName(r.Topic) != "" || r.Partition < 0 || r.Start < 0 || r.End < r.Start || r.TopicID != "" && badID != nil {
-			return fmt.Errorf("its entry for %q is invalid or repeated", tp)
+		if seen[tp] || kafka.ValidTopicName(r.Topic) != "" || r.Partition < 0 || r.Start < 0 || r.End < r.Start || r.LastEpoch < -1 || r.TopicID != "" && badID != nil {
+			return fmt.Errorf("its entry for %q is incomplete, invalid or repeated", tp)
 		}
 		seen[tp] = true
 	}

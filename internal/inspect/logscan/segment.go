@@ -1,19 +1,26 @@
 package logscan
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"math"
 	"os"
 	"slices"
 	"sort"
+	"strings"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 )
 
 type segment struct {
-	stem string // its path without the suffix
+	path string
 	base int64
+}
+
+func (seg segment) invalidAt(position int64) string {
+	return fmt.Sprintf("%s has no valid batch at byte %d", seg.path, position)
 }
 
 // entry describes a batch, or a message of format v0 or v1.
@@ -33,7 +40,7 @@ type tail struct {
 
 // readTail reads a segment up to its end or to the first invalid batch.
 func (s *scanner) readTail(seg segment, t *tail) error {
-	f, size, err := openSized(seg.stem + ".log")
+	f, size, err := openSized(seg.path)
 	if err != nil {
 		return err
 	}
@@ -41,20 +48,15 @@ func (s *scanner) readTail(seg segment, t *tail) error {
 	t.end = max(t.end, seg.base)
 	var position int64
 	if !s.Verify {
-		position = lastIndexed(seg)
-		if _, ok, err := s.readEntry(f, position, size); err != nil {
-			return err
-		} else if !ok {
-			position = 0
-		}
+		position = s.lastIndexed(seg, f, size)
 	}
 	for position < size {
 		e, ok, err := s.readEntry(f, position, size)
 		if err != nil {
 			return err
 		}
-		if !ok || e.lastOffset < t.end {
-			t.invalid = fmt.Sprintf("%s has no valid batch at byte %d", f.Name(), position)
+		if !ok || e.lastOffset < t.end || e.lastOffset == math.MaxInt64 { // no checksum covers the offset
+			t.invalid = seg.invalidAt(position)
 			return nil
 		}
 		t.any, t.last, t.end = true, e, e.lastOffset+1
@@ -63,15 +65,18 @@ func (s *scanner) readTail(seg segment, t *tail) error {
 	return nil
 }
 
-// readFirst returns the first entry of a segment, or the zero value.
-func (s *scanner) readFirst(seg segment) (entry, error) {
-	f, size, err := openSized(seg.stem + ".log")
+// readFirst notes the time of the first entry of a log.
+func (s *scanner) readFirst(seg segment, r *Replica) error {
+	f, size, err := openSized(seg.path)
 	if err != nil {
-		return entry{}, err
+		return err
 	}
 	defer f.Close()
-	e, _, err := s.readEntry(f, 0, size)
-	return e, err
+	e, ok, err := s.readEntry(f, 0, size)
+	if r.FirstTime = e.time; !ok && size > 0 {
+		r.Damage = cmp.Or(r.Damage, seg.invalidAt(0))
+	}
+	return err
 }
 
 func openSized(path string) (*os.File, int64, error) {
@@ -83,22 +88,30 @@ func openSized(path string) (*os.File, int64, error) {
 	return f, info.Size(), err
 }
 
-// lastIndexed returns the position in the last entry of a segment's offset index, or 0. It is only
-// a hint: after a crash the index may be missing or ahead of the log, and it ends in zeros.
-func lastIndexed(seg segment) int64 {
-	f, size, err := openSized(seg.stem + ".index")
+// lastIndexed returns the position of the last valid batch that a segment's offset index has, or 0.
+// The index is only a hint: after a crash it may be missing, ahead of the log, or end in zeros.
+func (s *scanner) lastIndexed(seg segment, log *os.File, logSize int64) int64 {
+	f, size, err := openSized(strings.TrimSuffix(seg.path, ".log") + ".index")
 	if err != nil {
 		return 0
 	}
 	defer f.Close()
-	position := func(i int) int64 {
-		var e [8]byte // a relative offset and a position
+	at := func(i int) (offset, position int64) {
+		var e [8]byte
 		if _, err := f.ReadAt(e[:], int64(i*len(e))); err != nil {
-			return 0
+			return 0, 0
 		}
-		return int64(binary.BigEndian.Uint32(e[4:]))
+		return seg.base + int64(binary.BigEndian.Uint32(e[:])), int64(binary.BigEndian.Uint32(e[4:]))
 	}
-	return position(sort.Search(int(size/8), func(i int) bool { return position(i) == 0 }) - 1)
+	used := sort.Search(int(size/8), func(i int) bool { _, position := at(i); return position == 0 || position >= logSize })
+	for i := used - 1; i >= 0; i-- {
+		// Kafka may index several batches at once, with the offset of the last one.
+		offset, position := at(i)
+		if e, ok, _ := s.readEntry(log, position, logSize); ok && e.lastOffset >= seg.base && e.lastOffset <= offset {
+			return position
+		}
+	}
+	return 0
 }
 
 // Byte positions in all formats, and in v0 and v1.
@@ -140,5 +153,5 @@ func (s *scanner) readEntry(f *os.File, position, size int64) (e entry, valid bo
 		return e, false, nil
 	}
 	s.MaxProducerID = max(s.MaxProducerID, b.ProducerID())
-	return entry{size: n, lastOffset: b.LastOffset(), epoch: b.LeaderEpoch(), time: max(b.MaxTimestamp(), 0)}, true, nil
+	return entry{size: n, lastOffset: b.LastOffset(), epoch: max(b.LeaderEpoch(), -1), time: max(b.MaxTimestamp(), 0)}, true, nil
 }
