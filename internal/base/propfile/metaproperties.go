@@ -55,7 +55,8 @@ func (m Meta) CheckCluster(path, cluster string) error {
 	if m.ClusterID == "" || m.ClusterID == cluster {
 		return nil
 	}
-	return fmt.Errorf("%s says that these are data of cluster %s, but zookeeper.connect leads to cluster %s; correct zookeeper.connect, or give empty log.dirs",
+	return fmt.Errorf("%s says that these are data of cluster %s, but zookeeper.connect leads to cluster %s; correct zookeeper.connect, or give empty log.dirs. "+
+		"If ZooKeeper lost its data, do not delete this file or create topics, which makes the records unreadable: use \"zkcontroller recover\" (docs/recovery.md)",
 		path, m.ClusterID, cluster)
 }
 

@@ -105,6 +105,9 @@ func (c *check) wrongChroot(says string) {
 	if !c.holdsAt(here) {
 		return
 	}
+	if c.Since != nil && len(c.Since.Topics) > 0 {
+		says += ", although the snapshot has " + humanize.Counted(len(c.Since.Topics), "topic")
+	}
 	if len(c.chroots) == 0 {
 		if !c.noReads {
 			says += ", and no cluster was found up to two levels deep"
@@ -118,4 +121,5 @@ func (c *check) wrongChroot(says string) {
 	for _, chroot := range c.chroots {
 		d.remedy("you mean "+chroot, "use that chroot", c.doctorAt(chroot))
 	}
+	d.remedy("your cluster has run at "+here+", so its znodes were deleted", afterDataLoss)
 }

@@ -85,7 +85,7 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 	c := newCheck(root, o)
 	cluster, err := zkmeta.Read(ctx, c.src)
 	if o.otherCluster(cluster) && len(cluster.Children[zkpaths.BrokerTopics]) > 0 {
-		return Unread(o.Source, report.Usage), fmt.Errorf("%w: its id is %q, not %q", ErrOtherCluster, o.Since.ClusterID.Payload, cluster.ClusterID.Payload)
+		return Unread(o.Source, report.Usage), fmt.Errorf("%w: its id is %q, not %q; if ZooKeeper lost its data and brokers have run since, see docs/recovery.md", ErrOtherCluster, o.Since.ClusterID.Payload, cluster.ClusterID.Payload)
 	}
 	r := c.applyRules(ctx, cluster, err)
 	err = c.err

@@ -12,7 +12,8 @@ import (
 // meta.properties and new topics, gives the topics other ids and leaves their records unreadable.
 const afterDataLoss = "the records are still on the brokers' disks, and only brokers that still run know the ACLs and leaders. " +
 	"Do not restart brokers, touch meta.properties or create topics. Check ZooKeeper's dataDir and its volume, and start it on its latest data. " +
-	"Copy all log directories before you restore a backup: its leaders are outdated, so brokers can truncate records"
+	"If that is gone, do not restore a backup: its leaders are outdated, so brokers can truncate records. " +
+	"Follow docs/recovery.md, where \"zkcontroller recover\" rebuilds the znodes from the brokers' disks"
 
 // otherCluster reports whether a cluster's id is not that of the snapshot.
 func (o Options) otherCluster(cluster *zkmeta.Cluster) bool {

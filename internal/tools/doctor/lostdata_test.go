@@ -47,6 +47,32 @@ func TestLostData(t *testing.T) {
 	expect(t, mustCheck(t, g.Tree, o), "e no-auth|/brokers/topics|read")
 }
 
+func TestEmptiedZooKeeperPointsToRecover(t *testing.T) {
+	tried, shared := healthy(), zkmeta.NewTree()
+	tried.loseData()
+	shared.Put(zkmeta.Znode{Path: "/other" + zkpaths.TopicPath("t")})
+	for _, tc := range []struct {
+		name, chroot       string
+		tree               *zkmeta.Tree
+		rule, withSnapshot string
+	}{
+		{"wholly empty", "", zkmeta.NewTree(), "no-kafka-here", "although the snapshot has 2 topics"},
+		{"chroot missing", "/kafka", zkmeta.NewTree(), "chroot-missing", "although the snapshot has 2 topics"},
+		{"chroot missing beside another cluster", "/kafka", shared, "chroot-missing", "although the snapshot has 2 topics"},
+		{"a broker has tried to start", "", tried.Tree, "no-brokers", "data-lost"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			for want, since := range map[string]*zkmeta.Cluster{tc.rule: nil, tc.withSnapshot: healthy().snapshot()} {
+				r := mustCheck(t, tc.tree, Options{Source: report.Source{Chroot: tc.chroot}, Since: since})
+				expectText(t, r, want, "Do not restart brokers", "do not restore a backup", "docs/recovery.md", `"zkcontroller recover"`)
+				if r.Exit == report.OK {
+					t.Errorf("exit %s", r.Exit)
+				}
+			}
+		})
+	}
+}
+
 func TestEndOfAMigrationSaysThatBrokersAreUnseen(t *testing.T) {
 	g := healthy()
 	g.migrate()

@@ -30,7 +30,7 @@ var sections = []struct {
 		chrootNotAtEnd,
 		{"chroot-missing", report.Error, findChrootMissing, "the chroot does not exist", "use one of the chroots that `doctor` found"},
 		{"no-kafka-here", report.Error, findNoKafka, "there is no Kafka cluster at this chroot", "use one of the chroots that `doctor` found"},
-		{"data-lost", report.Error, findDataLost, "the topics and cluster id of --baseline are gone", "leave the brokers alone, and start ZooKeeper on its latest data"},
+		{"data-lost", report.Error, findDataLost, "the topics and cluster id of --baseline are gone", "leave the brokers alone, and start ZooKeeper on its latest data; if that is gone, use `recover`"},
 	}},
 	{"Znodes", []rule{
 		{"no-auth", report.Warning, findNoAuth, "an ACL forbids reading or writing a znode", "give credentials, or reset the ACLs; this is an error if the controller needs the znode"},
@@ -57,7 +57,7 @@ var sections = []struct {
 		{"cluster-id-missing", report.Error, findClusterIDMissing, "/cluster/id is missing", "restore it from `meta.properties` or with `--baseline`"},
 	}},
 	{"Brokers", []rule{
-		{"no-brokers", report.Error, findNoBrokers, "there are no registered brokers and no topics", "start the brokers, unless ZooKeeper lost its data"},
+		{"no-brokers", report.Error, findNoBrokers, "there are no registered brokers and no topics", "start the brokers; if ZooKeeper lost its data, use `recover` instead"},
 		{"broker-down", report.Error, findBrokerDown, "a broker with replicas is not registered", "start it, or reassign its replicas"},
 		{"unknown-broker", report.Error, findUnknownBroker, "a replica is assigned to a broker that may never have run", "start it, restore its `broker.id`, or reassign its replicas"},
 		{"isolated-broker", report.Error, findIsolatedBroker, "a leader seems cut off from the other brokers", "repair the network before you stop the broker"},
