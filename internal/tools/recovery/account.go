@@ -21,10 +21,10 @@ type Account struct {
 
 // tally collects what the Account reports.
 type tally struct {
-	replicas, behind, reordered int
-	firstProducerID             int64
-	empty                       []kafka.TopicPartition
-	damaged                     []string
+	replicas, behind, reordered, withoutID int
+	firstProducerID                        int64
+	empty                                  []kafka.TopicPartition
+	damaged                                []string
 	// Names of topics.
 	configured, unconfigured, compacted, unclean, uneven []string
 }
@@ -32,7 +32,7 @@ type tally struct {
 func (t *tally) count(replicas []replica, leader replica) {
 	for _, r := range replicas {
 		t.replicas++
-		if compareLogs(r, leader) < 0 {
+		if r.End != leader.End || r.Start < r.End && r.LastEpoch != leader.LastEpoch {
 			t.behind++
 		}
 	}
@@ -62,8 +62,9 @@ func (b *builder) account() {
 	say(&a.Guessed, len(b.Options.Brokers) == 0, "that the cluster has no broker but %s; another could have newer records", humanize.Brokers(b.brokers))
 	say(&a.Guessed, len(b.signs) > 0, "that no scan is missing, as --brokers says, although %s", strings.Join(b.signs, "; "))
 	say(&a.Guessed, len(t.uneven) > 0, "the replicas of %s: each broker with a folder has one, and a reassignment that was under way does not continue", humanize.List(t.uneven))
+	say(&a.Guessed, t.withoutID > 0, "for %s without an id, that no folder is left from an earlier topic of the same name; only the records' timestamps could show that", humanize.Counted(t.withoutID, "topic"))
 	say(&a.Guessed, t.reordered > 0, "the order of replicas, and so the preferred leader, of %s", humanize.Counted(t.reordered, "partition"))
-	say(&a.Guessed, true, "that no epoch has reached %d and no producer id %d, where they now continue", b.leaderEpoch, t.firstProducerID)
+	say(&a.Guessed, true, "that no epoch has reached %d and no producer id %d, where they now continue", b.epoch, t.firstProducerID)
 	say(&a.Guessed, len(t.unconfigured) > 0, "settings that delete nothing (cleanup.policy=delete, retention.ms=-1, retention.bytes=-1) for %s; disks fill up until you set them again",
 		humanize.List(t.unconfigured))
 	say(&a.Guessed, true, "%s=false for every topic, so that the first broker to start cannot have the others' records truncated", uncleanElection)

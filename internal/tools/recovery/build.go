@@ -79,11 +79,11 @@ func Build(d *Disks, o Options) (*Result, error) {
 type builder struct {
 	*Disks
 	Options
-	result                       Result
-	signs                        []string
-	now                          int64
-	leaderEpoch, controllerEpoch int32
-	tally                        tally
+	result Result
+	signs  []string
+	now    int64
+	epoch  int32 // of the controller and of all leaders
+	tally  tally
 }
 
 func (b *builder) obstacles() Undecided {
@@ -125,14 +125,14 @@ func (b *builder) putCluster() error {
 	if epoch > math.MaxInt32/2 || producerID > math.MaxInt64/2 {
 		return errkind.Usage.Errorf("epoch %d or producer id %d is too high to be real, and leaves no room for later ones; look for it in the scans, and repair that replica", epoch, producerID)
 	}
-	b.leaderEpoch, b.controllerEpoch, b.tally.firstProducerID = epoch+epochMargin, epoch+epochMargin, producerID+1+producerIDMargin
+	b.epoch, b.tally.firstProducerID = epoch+epochMargin, producerID+1+producerIDMargin
 	for _, path := range zkpaths.PersistentPaths(kafka.V3_9IV0) {
 		b.put(path, nil)
 	}
 	if id := b.result.ClusterID; id != "" {
 		b.put(zkpaths.ClusterID, zkpaths.EncodeClusterID(id))
 	}
-	b.put(zkpaths.ControllerEpoch, zkpaths.EncodeEpoch(b.controllerEpoch))
+	b.put(zkpaths.ControllerEpoch, zkpaths.EncodeEpoch(b.epoch))
 	b.put(zkpaths.ProducerIDBlock, zkpaths.EncodeProducerBlock(zkpaths.ProducerBlock{Broker: b.brokers[0],
 		Start: b.tally.firstProducerID - zkpaths.ProducerBlockSize, End: b.tally.firstProducerID - 1}))
 	// A generated broker id is this znode's version plus reserved.broker.max.id, which is unknown.
@@ -148,6 +148,8 @@ func (b *builder) putTopic(t *topic, nth int) error {
 	payload := zkpaths.Topic{Version: 1, ID: t.id()} // all releases read version 1
 	if !payload.ID.IsZero() {
 		payload.Version = 3
+	} else {
+		b.tally.withoutID++
 	}
 	count := slices.Max(t.numbers()) + 1
 	if old != nil && !payload.ID.IsZero() && payload.ID == old.Payload.ID { // the number of partitions never falls
@@ -169,8 +171,8 @@ func (b *builder) putTopic(t *topic, nth int) error {
 		p := Partition{t.name, n, brokersOf(replicas), leader.broker, leader.Start, leader.End}
 		b.result.Partitions = append(b.result.Partitions, p)
 		payload.Partitions = append(payload.Partitions, zkpaths.PartitionAssignment{Partition: n, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: p.Replicas}})
-		b.put(zkpaths.PartitionStatePath(tp), zkpaths.EncodePartitionState(kafka.Leadership{ControllerEpoch: b.controllerEpoch,
-			LeaderAndISR: kafka.LeaderAndISR{Leader: p.Leader, LeaderEpoch: b.leaderEpoch, ISR: []kafka.BrokerID{p.Leader}}}))
+		b.put(zkpaths.PartitionStatePath(tp), zkpaths.EncodePartitionState(kafka.Leadership{ControllerEpoch: b.epoch,
+			LeaderAndISR: kafka.LeaderAndISR{Leader: p.Leader, LeaderEpoch: b.epoch, ISR: []kafka.BrokerID{p.Leader}}}))
 	}
 	if fewest != most {
 		b.tally.uneven = append(b.tally.uneven, t.name)
@@ -183,9 +185,8 @@ func (b *builder) putTopic(t *topic, nth int) error {
 // emptyReplicas places a partition that is on no disk, away from the folders that were ignored.
 func (b *builder) emptyReplicas(tp kafka.TopicPartition, count, nth int) (replicas []replica) {
 	for _, id := range rotated(b.brokers, nth+int(tp.Partition)) {
-		ignored := slices.ContainsFunc(b.ignored, func(r replica) bool { return r.broker == id && r.TopicPartition() == tp })
-		if !ignored && len(replicas) < count {
-			replicas = append(replicas, emptyReplica(tp, id))
+		if r := emptyReplica(tp, id); !b.isIgnored[r.selector()] && len(replicas) < count {
+			replicas = append(replicas, r)
 		}
 	}
 	return replicas
@@ -208,6 +209,8 @@ func rotated[T any](s []T, by int) []T { return slices.Concat(s[by%len(s):], s[:
 
 const uncleanElection = "unclean.leader.election.enable"
 
+func isTrue(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }
+
 // settings returns a topic's configuration (rules 1 and 3). It names each key that could delete
 // records, because the brokers' defaults are unknown.
 func (b *builder) settings(t *topic, old *zkmeta.Topic) map[string]string {
@@ -220,7 +223,7 @@ func (b *builder) settings(t *topic, old *zkmeta.Topic) map[string]string {
 		delete(config, "leader.replication.throttled.replicas")
 		delete(config, "follower.replication.throttled.replicas")
 		b.tally.configured = append(b.tally.configured, t.name)
-		if strings.EqualFold(strings.TrimSpace(config[uncleanElection]), "true") {
+		if isTrue(config[uncleanElection]) {
 			b.tally.unclean = append(b.tally.unclean, t.name)
 		}
 	case isInternal(t.name): // as Kafka creates them

@@ -3,7 +3,6 @@ package recovery
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -39,11 +38,11 @@ func Check(d *Disks, b *Backup) (*Comparison, error) {
 	var outdated []kafka.TopicPartition
 	var absent, deleting []string
 	for _, t := range d.topics {
-		old := b.topic(t)
-		if old == nil {
-			absent = append(absent, t.name)
-		} else if old.Deleting {
+		old, namesake := b.topic(t), b.cluster.Topic(t.name)
+		if namesake != nil && namesake.Deleting { // brokers delete by name
 			deleting = append(deleting, t.name)
+		} else if old == nil {
+			absent = append(absent, t.name)
 		}
 		for _, n := range t.numbers() {
 			tp, replicas := kafka.TopicPartition{Topic: t.name, Partition: n}, t.partitions[n]
@@ -52,10 +51,10 @@ func Check(d *Disks, b *Backup) (*Comparison, error) {
 			switch {
 			case p == nil:
 				loss.Why = "the backup does not have the partition"
+			case namesake.Deleting:
+				loss.Effect, loss.Why = "truncated", "the backup has a request to delete the topic"
 			case old == nil:
 				loss.Why = "the backup has an earlier topic of this name, with another id"
-			case old.Deleting:
-				loss.Effect, loss.Why = "truncated", "the backup has a request to delete the topic"
 			default:
 				loss.worstLeader(p, replicas, b.allowsUnclean(old))
 				if slices.ContainsFunc(replicas, func(r replica) bool { return r.maxEpoch() > p.State.Payload.LeaderEpoch }) {
@@ -67,7 +66,7 @@ func Check(d *Disks, b *Backup) (*Comparison, error) {
 			}
 		}
 	}
-	unscanned := slices.DeleteFunc(b.brokers(), func(id kafka.BrokerID) bool { return slices.Contains(d.brokers, id) })
+	unscanned := d.unscanned(b)
 	say(&c.Problems, len(unscanned) > 0, "there is no scan of %s, so records that are only there were not compared, and its replicas count as empty", humanize.Brokers(unscanned))
 	say(&c.Problems, len(absent) > 0, "topics would vanish: %s", humanize.List(absent))
 	say(&c.Problems, len(deleting) > 0, "topics would be deleted: %s", humanize.List(deleting))
@@ -79,7 +78,6 @@ func Check(d *Disks, b *Backup) (*Comparison, error) {
 // allowsUnclean reports whether the topic, or else a dynamic broker setting, allows an unclean
 // election. The brokers' files, which can allow it too, are unknown.
 func (b *Backup) allowsUnclean(t *zkmeta.Topic) bool {
-	isTrue := func(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }
 	if value, ok := t.Config.Payload[uncleanElection]; ok {
 		return isTrue(value)
 	}

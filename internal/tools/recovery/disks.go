@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -23,6 +22,7 @@ type Disks struct {
 	maxEpoch      int32
 	maxProducerID int64
 	ignored       []replica
+	isIgnored     map[string]bool     // by selector
 	setAside      map[string][]folder // by kind
 }
 
@@ -35,6 +35,9 @@ func (r replica) String() string { return fmt.Sprintf("%s on broker %d", r.Topic
 
 // selector returns the value of --ignore that matches only r.
 func (r replica) selector() string { return fmt.Sprintf("%s:%d@%d", r.Topic, r.Partition, r.broker) }
+
+// brokerSelector returns the value that matches the replicas of r's topic on r's broker.
+func (r replica) brokerSelector() string { return r.Topic + "@" + humanize.Number(r.broker) }
 
 type folder struct {
 	logscan.Folder
@@ -73,8 +76,28 @@ func (t *topic) id() (id kafka.TopicID) {
 	return id
 }
 
-// newest returns the replica that has all committed records, the first among equals (rule 1).
-func newest(replicas []replica) replica { return slices.MaxFunc(replicas, compareLogs) }
+// newest returns a replica that has all committed records, the first among equals (rule 1).
+func newest(replicas []replica) replica {
+	latest := slices.MaxFunc(replicas, func(a, b replica) int {
+		return cmp.Or(cmp.Compare(a.reachedEpoch(), b.reachedEpoch()), cmp.Compare(a.End, b.End))
+	})
+	// A longer log that ends in the same epoch has the same records and more. It may be a later
+	// leader's, since a broker forgets an epoch without records when it starts.
+	return slices.MaxFunc(slicesx.Filter(replicas, func(r replica) bool { return r.LastEpoch == latest.LastEpoch }), compareLogs)
+}
+
+// reachedEpoch returns the last epoch whose start r has reached. A leader commits the records of
+// earlier epochs even if it writes none, so the last batch does not tell. A log that never had a
+// record gets -1: it has nothing to save, and may be left from an earlier topic.
+func (r replica) reachedEpoch() int32 {
+	reached := r.LastEpoch
+	for _, e := range r.Epochs {
+		if e.Start <= r.End && r.End > 0 {
+			reached = max(reached, e.Epoch)
+		}
+	}
+	return reached
+}
 
 func compareLogs(a, b replica) int {
 	return cmp.Or(cmp.Compare(a.LastEpoch, b.LastEpoch), cmp.Compare(a.End, b.End))
@@ -111,7 +134,7 @@ func Open(files, ignore []string) (*Disks, error) {
 
 func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 	slices.SortFunc(scans, func(a, b *logscan.Scan) int { return cmp.Compare(a.Broker, b.Broker) })
-	d := &Disks{maxProducerID: -1, setAside: map[string][]folder{}}
+	d := &Disks{maxProducerID: -1, isIgnored: map[string]bool{}, setAside: map[string][]folder{}}
 	topics, used := map[string]*topic{}, map[string]bool{}
 	for _, selector := range ignore {
 		used[selector] = false
@@ -126,7 +149,7 @@ func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 			r := replica{&s.Replicas[i], s.Broker}
 			d.maxEpoch = max(d.maxEpoch, r.maxEpoch())
 			if r.selectedBy(used) {
-				d.ignored = append(d.ignored, r)
+				d.ignored, d.isIgnored[r.selector()] = append(d.ignored, r), true
 				continue
 			}
 			if topics[r.Topic] == nil {
@@ -147,8 +170,7 @@ func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 
 // selectedBy reports whether one of the selectors matches r, and sets those that do to true.
 func (r replica) selectedBy(selectors map[string]bool) (selected bool) {
-	partition, broker := ":"+strconv.Itoa(int(r.Partition)), "@"+humanize.Number(r.broker)
-	for _, name := range []string{r.Topic, r.Topic + partition, r.Topic + broker, r.Topic + partition + broker} {
+	for _, name := range []string{r.Topic, r.Topic + ":" + humanize.Number(r.Partition), r.brokerSelector(), r.selector()} {
 		if _, ok := selectors[name]; ok {
 			selectors[name], selected = true, true
 		}

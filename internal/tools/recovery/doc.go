@@ -3,7 +3,7 @@
 //
 // Three rules keep every record that was acknowledged with acks=all:
 //
-//  1. A partition's leader is the replica whose last batch has the highest epoch, and among those
+//  1. A partition's leader is the replica that has reached the highest leader epoch, and among those
 //     the longest. That epoch's leader had all records committed before it, so this replica has
 //     them too. It is alone in the ISR and unclean election is off, so whichever broker starts
 //     first, no other can lead until it has caught up.

@@ -33,7 +33,7 @@ func (d *Disks) conflicts() (all []Obstacle) {
 			all = append(all, Obstacle{Cause: "the brokers have a copy of KRaft's metadata log, so a migration to KRaft had begun", Choices: []Choice{
 				{When: "if it was under way, the KRaft controllers have the metadata, and these znodes would contradict them: do not rebuild"},
 				{"if it was rolled back", ignoreFlags(metadataTopic)}}})
-		} else if o, ok := t.recreated(); ok {
+		} else if o, ok := t.leftovers(); ok {
 			all = append(all, o)
 		} else {
 			all = append(all, t.damage()...)
@@ -47,70 +47,6 @@ func ignoreFlags(selectors ...string) (flags []string) {
 		flags = append(flags, "--ignore", s)
 	}
 	return flags
-}
-
-// recreated looks for folders that are left from an earlier topic of the same name. Their epochs
-// can be the higher ones, so they would become leaders and have the real records truncated.
-func (t *topic) recreated() (Obstacle, bool) {
-	var kinds [][]replica
-	ids := t.ids()
-	cause := "has the topic ids " + humanize.List(ids)
-	for _, id := range ids {
-		kinds = append(kinds, slices.DeleteFunc(t.replicas(), func(r replica) bool { return r.TopicID != id }))
-	}
-	if len(ids) < 2 {
-		cause, kinds = "has replicas with other records at the same offsets", t.splitByTime()
-	}
-	if len(kinds) < 2 {
-		return Obstacle{}, false
-	}
-	slices.SortStableFunc(kinds, func(a, b []replica) int { return int(lastTime(b) - lastTime(a)) })
-	o := Obstacle{Cause: fmt.Sprintf("topic %s %s, so it was probably deleted and created again while a broker kept old folders", t.name, cause)}
-	for i, keep := range kinds {
-		when := "no records"
-		if last := lastTime(keep); last > 0 {
-			when = "last record of " + formatTime(last)
-		}
-		others := slices.Concat(slices.Delete(slices.Clone(kinds), i, i+1)...)
-		o.Choices = append(o.Choices, Choice{fmt.Sprintf("to keep the one on %s (%s)", humanize.Brokers(slicesx.SortedSet(brokersOf(keep))), when),
-			ignoreFlags(slicesx.Map(others, replica.selector)...)})
-	}
-	return o, true
-}
-
-// splitByTime tells two topics apart where replicas have no ids. Replicas of one partition that
-// share offsets also share times. If all records of one are older than all of the other, it
-// returns the topic's replicas from before and after that.
-func (t *topic) splitByTime() [][]replica {
-	for _, n := range t.numbers() {
-		for _, old := range t.partitions[n] {
-			for _, young := range t.partitions[n] {
-				if old.TopicID != "" && young.TopicID != "" || !old.precedes(young) {
-					continue
-				}
-				isOld := func(r replica) bool { return r.LastTime > 0 && r.LastTime < young.FirstTime && r.broker == old.broker }
-				return [][]replica{slices.DeleteFunc(t.replicas(), isOld), slices.DeleteFunc(t.replicas(), func(r replica) bool { return !isOld(r) })}
-			}
-		}
-	}
-	return nil
-}
-
-// precedes reports whether r and later share offsets that they cannot both have from one leader.
-func (r replica) precedes(later replica) bool {
-	if r.LastTime == 0 || r.Compacted || later.Compacted || max(r.Start, later.Start) >= min(r.End, later.End) {
-		return false
-	}
-	// A former leader may have only records that were never committed. The others have a later epoch then.
-	replaced := len(later.Epochs) > 0 && later.Epochs[0].Epoch > r.maxEpoch()
-	return !replaced && max(r.FirstTime, r.LastTime) < min(later.FirstTime, later.LastTime)
-}
-
-func lastTime(replicas []replica) (last int64) {
-	for _, r := range replicas {
-		last = max(last, r.LastTime)
-	}
-	return last
 }
 
 func formatTime(millis int64) string { return time.UnixMilli(millis).UTC().Format(time.RFC3339) }
@@ -131,8 +67,8 @@ func (t *topic) damage() (all []Obstacle) {
 	return all
 }
 
-// Kafka's default layout of its internal topics.
-const internalPartitions, internalReplicas = 50, 3
+// internalReplicas is Kafka's default for its internal topics.
+const internalReplicas = 3
 
 func isInternal(topic string) bool {
 	return topic == kafka.OffsetsTopic || topic == kafka.TransactionTopic
@@ -141,7 +77,7 @@ func isInternal(topic string) bool {
 // signsOfMissingScans returns what suggests that a broker or a log directory was not scanned.
 // Nothing on the disks lists the brokers, so there can be no proof.
 func (d *Disks) signsOfMissingScans(b *Backup) (signs []string) {
-	if absent := slices.DeleteFunc(b.brokers(), func(id kafka.BrokerID) bool { return slices.Contains(d.brokers, id) }); len(absent) > 0 {
+	if absent := d.unscanned(b); len(absent) > 0 {
 		signs = append(signs, "the backup also has "+humanize.Brokers(absent))
 	}
 	if first, last := d.brokers[0], d.brokers[len(d.brokers)-1]; int(last-first) >= len(d.brokers) {
@@ -154,9 +90,8 @@ func (d *Disks) signsOfMissingScans(b *Backup) (signs []string) {
 		}
 		if fewest, most := t.replicaCounts(); fewest != most {
 			uneven = append(uneven, t.name)
-		} else if isInternal(t.name) && (most < internalReplicas || len(t.partitions) < internalPartitions) {
-			signs = append(signs, fmt.Sprintf("%s has %s of %s, less than Kafka's default", t.name,
-				humanize.Counted(len(t.partitions), "partition"), humanize.Counted(most, "replica")))
+		} else if isInternal(t.name) && most < internalReplicas {
+			signs = append(signs, fmt.Sprintf("%s has %s, fewer than Kafka's default", t.name, humanize.Counted(most, "replica")))
 		}
 	}
 	if len(holes) > 0 {
@@ -172,6 +107,11 @@ func (d *Disks) signsOfMissingScans(b *Backup) (signs []string) {
 		}
 	}
 	return signs
+}
+
+// unscanned returns the backup's brokers of which there is no scan.
+func (d *Disks) unscanned(b *Backup) []kafka.BrokerID {
+	return slices.DeleteFunc(b.brokers(), func(id kafka.BrokerID) bool { return slices.Contains(d.brokers, id) })
 }
 
 func (d *Disks) replicasOf(tp kafka.TopicPartition) []replica {

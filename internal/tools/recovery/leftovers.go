@@ -1,0 +1,111 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+)
+
+// leftovers looks for folders of an earlier topic of the same name. Their epochs can be the higher
+// ones, so they would lead and have the real records truncated. As followers they would keep
+// records that their leader does not have.
+func (t *topic) leftovers() (o Obstacle, found bool) {
+	const recreated = ", so it was probably deleted and created again while a broker kept old folders"
+	all := t.replicas()
+	split := func(isOld func(replica) bool) [][]replica {
+		return [][]replica{slices.DeleteFunc(slices.Clone(all), isOld), slicesx.Filter(all, isOld)}
+	}
+	var oldUntil int64
+	emptied, beside := map[replica]bool{}, map[replica]bool{}
+	for _, replicas := range t.partitions {
+		for _, a := range replicas {
+			for _, b := range replicas {
+				switch {
+				case a.TopicID != "" && b.TopicID != "":
+				case a.predates(b):
+					oldUntil = max(oldUntil, a.LastTime)
+				case a.emptiedBeside(b):
+					emptied[a], beside[b] = true, true
+				}
+			}
+		}
+	}
+	var kinds [][]replica
+	switch ids := t.ids(); {
+	case len(ids) > 1:
+		o.Cause = "has the topic ids " + humanize.List(ids) + recreated
+		for _, id := range ids {
+			kinds = append(kinds, slicesx.Filter(all, func(r replica) bool { return r.TopicID == id }))
+		}
+	case oldUntil > 0:
+		o.Cause = "has replicas whose records are too old for their offsets or epochs" + recreated
+		kinds = split(func(r replica) bool { return 0 < r.LastTime && r.LastTime <= oldUntil })
+	case len(emptied) > 0:
+		o.Cause = "has lost all records in " + humanize.List(slicesx.Filter(all, func(r replica) bool { return emptied[r] })) +
+			" but not in other replicas: either those missed the retention, or the topic was deleted and created again while a broker kept old folders"
+		kinds = [][]replica{slicesx.Filter(all, func(r replica) bool { return beside[r] }), slicesx.Filter(all, func(r replica) bool { return emptied[r] })}
+	default:
+		return o, false
+	}
+	o.Cause = "topic " + t.name + " " + o.Cause
+	slices.SortStableFunc(kinds, func(a, b []replica) int { return cmp.Compare(lastTime(b), lastTime(a)) })
+	for i, keep := range kinds {
+		when := "no records"
+		if last := lastTime(keep); last > 0 {
+			when = "last record of " + formatTime(last)
+		}
+		o.Choices = append(o.Choices, Choice{fmt.Sprintf("to keep the one on %s (%s)", humanize.Brokers(slicesx.SortedSet(brokersOf(keep))), when),
+			ignoreFlags(selectors(slices.Concat(slices.Delete(slices.Clone(kinds), i, i+1)...), all)...)})
+	}
+	return o, true
+}
+
+// predates reports whether all records of r are older than all of other, although a replica of the
+// same topic would then be harmlessly behind, and r is not.
+func (r replica) predates(other replica) bool {
+	if r.LastTime == 0 || max(r.FirstTime, r.LastTime) >= min(other.FirstTime, other.LastTime) {
+		return false
+	}
+	// A former leader whose records were all replaced in later epochs drops them when it follows.
+	replaced := len(other.Epochs) > 0 && other.Epochs[0].Epoch > r.LastEpoch
+	return r.leads(other) || r.End > other.Start && !replaced && !other.Compacted
+}
+
+// emptiedBeside reports whether r has had records and has none now, and would cost other some of
+// its own: at once as the leader, or later as a follower that never fetches them. Nothing dates
+// such a replica.
+func (r replica) emptiedBeside(other replica) bool {
+	return r.LastTime == 0 && r.Start == r.End && r.End > 0 && other.Start < other.End && other.End != r.End && (r.leads(other) || other.Start < r.End)
+}
+
+func (r replica) leads(other replica) bool { return newest([]replica{r, other}) == r }
+
+func lastTime(replicas []replica) (last int64) {
+	for _, r := range replicas {
+		last = max(last, r.LastTime)
+	}
+	return last
+}
+
+// selectors returns values of --ignore for some of all replicas of a topic. A single one stands for
+// all that a broker has.
+func selectors(some, all []replica) (list []string) {
+	kept := map[string]int{}
+	for _, r := range all {
+		kept[r.brokerSelector()]++
+	}
+	for _, r := range some {
+		kept[r.brokerSelector()]--
+	}
+	for _, r := range some {
+		if kept[r.brokerSelector()] == 0 {
+			list = append(list, r.brokerSelector())
+		} else {
+			list = append(list, r.selector())
+		}
+	}
+	return slicesx.SortedSet(list)
+}
