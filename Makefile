@@ -72,11 +72,11 @@ race-compile:
 	$(RACED) $(GO) list -race -export -deps -test ./... >/dev/null
 
 # These only compute, so .ci/run can give them the lowest priority.
-ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged|EveryAnswer|LargeOperations|BehindPostponed|EveryRemedy|CombinedTroubles
+ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged|EveryAnswer|LargeOperations|BehindPostponed|EveryRemedy|CombinedTroubles|RecoveredHistories
 .PHONY: test-full
 test-full: build ## in full, the enumerations that "make test" samples, such as the crash points
 	TEST_FULL=1 $(TEST) $(FLAGS) -timeout 60m -run '^Test.*($(ENUMERATIONS))' \
-		./internal/tests/failover ./internal/tests/durability ./internal/tests/remedies ./internal/tools/doctor ./internal/tools/kraft/readiness ./brokers/groups ./sim ./zktest
+		./internal/tests/failover ./internal/tests/durability ./internal/tests/remedies ./internal/tests/recovery ./internal/tools/doctor ./internal/tools/kraft/readiness ./brokers/groups ./sim ./zktest
 
 .PHONY: lint
 lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts, the Python and Java wrappers

@@ -1,0 +1,154 @@
+package recovery
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokerport"
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+	"github.com/zkcontroller/zkcontroller/zktest"
+)
+
+type ids = []kafka.BrokerID
+
+var brokerIDs = ids{1, 2, 3, 4}
+
+// site is a ZooKeeper and the brokers that use it, each a process of its own.
+type site struct {
+	t       *testing.T
+	story   *strings.Builder // printed if the test fails
+	version kafka.ProtocolVersion
+	disks   string // has a log directory for each broker
+	zk      *zktest.ZooKeeper
+	network *cluster.Memory
+	running map[kafka.BrokerID]process
+}
+
+type process struct {
+	*cluster.Brokers
+	stop func()
+}
+
+func (s *site) must(err error) {
+	if s.t.Helper(); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *site) tell(format string, args ...any) { fmt.Fprintf(s.story, format+"\n", args...) }
+
+// open starts ZooKeeper on a data folder, or empty if that is "".
+func (s *site) open(dataDir string) {
+	var err error
+	s.zk, err = zktest.NewZooKeeper(zktest.InMemory(), zktest.Server(func(o *zkserver.Options) { o.DataDir, o.NoForceSync = dataDir, true }))
+	s.must(err)
+	s.network, s.running = cluster.NewMemory(), map[kafka.BrokerID]process{}
+}
+
+// close stops ZooKeeper first, so that the cluster cannot react to the end of its brokers.
+func (s *site) close() {
+	_ = s.zk.Close() // it may be closed already
+	for _, id := range s.live() {
+		s.fault(id, "kill")
+	}
+	for _, p := range s.running {
+		p.stop()
+	}
+	clear(s.running)
+}
+
+func (s *site) live() ids { return slices.Sorted(maps.Keys(s.running)) }
+
+func hostName(id kafka.BrokerID) string { return fmt.Sprint("broker-", id) }
+
+func (s *site) logDir(id kafka.BrokerID) string { return filepath.Join(s.disks, hostName(id)) }
+
+func (s *site) hasFolder(id kafka.BrokerID, tp kafka.TopicPartition) bool {
+	_, err := os.Stat(filepath.Join(s.logDir(id), tp.String()))
+	return err == nil
+}
+
+// start starts a broker if it is down. Its defaults destroy the records of a topic without settings.
+func (s *site) start(id kafka.BrokerID) {
+	if _, ok := s.running[id]; ok {
+		return
+	}
+	s.tell("start broker %d", id)
+	o := cluster.LocalBroker(id, hostName(id), 9092, s.version)
+	o.LikeReal, o.LogDirs = true, []string{s.logDir(id)}
+	o.Settings = brokerport.Settings{"log.retention.hours": "1", "unclean.leader.election.enable": "true"}
+	o.KeepRecords()
+	o.Broker.ReplicaFetchWait, o.Broker.ReplicaLagTimeMax = 5*time.Second, 10*time.Second // idle fetches are most of the cost
+	o.Broker.Logs.Checkpoint = time.Hour                                                  // each one waits for the disk
+	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, Dialer: s.zk.Dial, SessionTimeout: 18 * time.Second}
+	rules := cluster.Defaults(id, s.version)
+	rules.UncleanElection = true
+	ctx, cancel := context.WithCancel(context.Background())
+	p, err := cluster.NewBrokers(ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store, Network: s.network.Network(),
+		Patience: time.Second, Candidate: &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: s.network.Network()}}, nil)
+	if err != nil {
+		cancel()
+		s.t.Fatalf("broker %d does not start: %v", id, err)
+	}
+	done := make(chan error)
+	go func() { done <- p.Run(ctx) }()
+	s.running[id] = process{p, func() { cancel(); <-done }}
+	time.Sleep(time.Second)
+}
+
+func (s *site) kill(id kafka.BrokerID) {
+	s.fault(id, "kill")
+	s.running[id].stop()
+	delete(s.running, id)
+}
+
+func (s *site) fault(id kafka.BrokerID, op string) {
+	s.tell("%s broker %d", op, id)
+	_, err := s.running[id].Fault(context.Background(), brokers.FaultRequest{Broker: id, Op: op})
+	s.must(err)
+}
+
+func (s *site) controller() kafka.BrokerID {
+	i := slices.IndexFunc(brokerIDs, func(id kafka.BrokerID) bool {
+		return s.zk.SessionOf(zkpaths.BrokerPath(id)) != 0 && s.zk.SessionOf(zkpaths.BrokerPath(id)) == s.zk.SessionOf(zkpaths.Controller)
+	})
+	if i < 0 {
+		s.t.Fatal("there is no controller")
+	}
+	return brokerIDs[i]
+}
+
+// state returns a partition's leader and ISR, or the zero value.
+func (s *site) state(tp kafka.TopicPartition) kafka.Leadership {
+	state, _ := zkpaths.DecodePartitionState(tp, []byte(s.zk.Data(zkpaths.PartitionStatePath(tp))), 0)
+	return state
+}
+
+// assignments returns the replicas of all partitions.
+func (s *site) assignments() map[kafka.TopicPartition]ids {
+	all := map[kafka.TopicPartition]ids{}
+	for _, name := range s.zk.Children(zkpaths.BrokerTopics) {
+		topic, err := zkpaths.DecodeTopic(name, []byte(s.zk.Data(zkpaths.TopicPath(name))))
+		s.must(err)
+		for _, a := range topic.Partitions {
+			all[kafka.TopicPartition{Topic: name, Partition: a.Partition}] = a.Replicas
+		}
+	}
+	return all
+}
+
+func sorted[V any](m map[kafka.TopicPartition]V) []kafka.TopicPartition {
+	return slices.SortedFunc(maps.Keys(m), kafka.TopicPartition.Compare)
+}

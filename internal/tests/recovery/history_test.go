@@ -1,0 +1,278 @@
+package recovery
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+)
+
+// history does random things to a site, and remembers what its clients were promised.
+type history struct {
+	*site
+	rng        *rand.Rand
+	partitions map[kafka.TopicPartition]*partition // of the topics that exist and are not being deleted
+	leftOver   map[folder]bool                     // from an earlier topic of the same name
+	disturbed  map[string]bool                     // topics that were reassigned or deleted, or had a replica down from the start
+	producers  map[int64]bool                      // the ids that were given out
+	serial     int64                               // numbers values and commits
+	lastCommit int64                               // that was acknowledged
+}
+
+type folder struct {
+	kafka.TopicPartition
+	broker kafka.BrokerID
+}
+
+// partition has an idempotent producer of its own, which repeats a batch until it is acknowledged.
+type partition struct {
+	acked    map[int64]string
+	end      int64 // after the last acknowledged record
+	deleted  int64 // DeleteRecords was asked to delete the offsets below
+	epoch    int32 // the highest leader epoch that clients can have seen
+	producer int64 // -1 before it has an id
+	sequence int32
+	value    string
+	batch    []byte // of value, or nil once that is acknowledged
+}
+
+func pick[T any](h *history, from []T) T { return from[h.rng.IntN(len(from))] }
+
+func (h *history) shuffled(from ids) ids {
+	from = slices.Clone(from)
+	h.rng.Shuffle(len(from), func(i, j int) { from[i], from[j] = from[j], from[i] })
+	return from
+}
+
+// play runs the history, and writes a backup at some point of it.
+func (h *history) play(backup string) {
+	for _, id := range brokerIDs {
+		h.start(id)
+	}
+	h.create(kafka.OffsetsTopic, 1, 3, "cleanup.policy", "compact")
+	h.create(groupTopic, 2, 3, "retention.ms", "-1")
+	h.recreate()
+	steps := []func(){h.killOne, h.killOne, h.startOne, h.startOne, h.stall, h.elect, h.reassign, h.reassign, h.recreate, h.recreate, h.addPartition, h.deleteRecords}
+	count := 4 + h.rng.IntN(20)
+	backupAt := h.rng.IntN(count)
+	for i := range count {
+		if i == backupAt {
+			h.tell("back up")
+			h.zk.Server().Look(func(t *zkserver.Tree) { h.must(snapshot.Load(backup, snapshot.FromServer(t))) })
+		}
+		pick(h, steps)()
+		time.Sleep(pick(h, []time.Duration{10 * time.Millisecond, 100 * time.Millisecond, 2 * time.Second}))
+		h.writeSome()
+	}
+	if h.rng.IntN(3) == 0 { // a reassignment that cannot finish
+		h.fault(pick(h, h.live()), "pause")
+		h.reassign()
+		h.writeSome()
+	}
+	for tp, p := range h.partitions {
+		p.epoch = h.state(tp).LeaderEpoch
+	}
+}
+
+// writeSome leaves some partitions idle, so that there are epochs without records.
+func (h *history) writeSome() {
+	for _, tp := range sorted(h.partitions) {
+		for range h.rng.IntN(3) {
+			if err := h.write(tp); err != nil {
+				h.tell("  %s: %v", tp, err)
+				break
+			}
+		}
+	}
+	if h.serial++; h.rng.IntN(3) == 0 && h.commit(h.serial) == nil {
+		h.lastCommit = h.serial
+	}
+}
+
+func (h *history) write(tp kafka.TopicPartition) error {
+	p := h.partitions[tp]
+	if p.producer < 0 {
+		id, err := h.newProducerID(pick(h, h.live()))
+		if err != nil {
+			return err
+		}
+		if h.producers[id] {
+			h.t.Fatalf("producer id %d is given out twice", id)
+		}
+		h.producers[id], p.producer, p.sequence, p.batch = true, id, 0, nil
+	}
+	if p.batch == nil {
+		h.serial++
+		p.value = fmt.Sprint("record ", h.serial)
+		p.batch = encodeBatch(p.producer, p.sequence, p.value)
+	}
+	time.Sleep(time.Millisecond)
+	offset, err := h.produce(tp, p.batch)
+	if (errors.Is(err, kerr.UnknownProducerID) || errors.Is(err, kerr.OutOfOrderSequenceNumber)) && p.deleted == p.end && p.sequence > 0 {
+		p.producer = -1 // the brokers may forget a producer with its last record
+		return h.write(tp)
+	} else if err != nil {
+		return err
+	}
+	h.tell("  %s has %s at %d (%+v)", tp, p.value, offset, h.state(tp).LeaderAndISR)
+	p.acked[offset], p.end, p.sequence, p.batch = p.value, offset+1, p.sequence+1, nil
+	return nil
+}
+
+func (h *history) killOne() {
+	if len(h.running) > 1 {
+		h.kill(pick(h, h.live()))
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+func (h *history) startOne() {
+	if down := slicesx.Filter(brokerIDs, func(id kafka.BrokerID) bool { return !slices.Contains(h.live(), id) }); len(down) > 0 {
+		h.start(pick(h, down))
+	}
+}
+
+// stall gives some replicas records that others in the ISR lack, and then kills a broker.
+func (h *history) stall() {
+	id := pick(h, h.live())
+	h.fault(id, "pause")
+	h.writeSome()
+	h.killOne()
+	h.writeSome()
+	if slices.Contains(h.live(), id) {
+		h.fault(id, "resume")
+	}
+}
+
+func (h *history) elect() {
+	h.tell("elect preferred leaders")
+	h.admin(&kmsg.ElectLeadersRequest{Version: 1, TimeoutMillis: 100})
+}
+
+// place returns random replicas, live or not. It avoids left-over folders, which a running cluster
+// would either take for the new topic's or refuse.
+func (h *history) place(tp kafka.TopicPartition, count int) []int32 {
+	free := slicesx.Filter(h.shuffled(brokerIDs), func(id kafka.BrokerID) bool { return !h.leftOver[folder{tp, id}] })
+	free = free[:min(count, len(free))]
+	if len(free) < count || slices.ContainsFunc(free, func(id kafka.BrokerID) bool { return !slices.Contains(h.live(), id) }) {
+		h.disturbed[tp.Topic] = true
+	}
+	return slicesx.Map(free, func(id kafka.BrokerID) int32 { return int32(id) })
+}
+
+func (h *history) reassign() {
+	tp := pick(h, sorted(h.assignments()))
+	target := h.place(tp, 2+h.rng.IntN(2))
+	h.tell("reassign %s to %v", tp, target)
+	h.disturbed[tp.Topic] = true
+	h.admin(&kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: 100, Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{
+		Topic: tp.Topic, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: tp.Partition, Replicas: target}}}}})
+}
+
+func (h *history) create(name string, partitions int32, replicas int, key, value string) {
+	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: -1, ReplicationFactor: -1,
+		Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: key, Value: &value}, {Name: "unclean.leader.election.enable", Value: kmsg.StringPtr("false")}}}
+	for n := range partitions {
+		topic.ReplicaAssignment = append(topic.ReplicaAssignment,
+			kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: n, Replicas: h.place(kafka.TopicPartition{Topic: name, Partition: n}, replicas)})
+	}
+	h.tell("create %s %v", name, topic.ReplicaAssignment)
+	h.admin(&kmsg.CreateTopicsRequest{Version: 3, TimeoutMillis: 100, Topics: []kmsg.CreateTopicsRequestTopic{topic}})
+	h.adopt(name)
+}
+
+// adopt starts to write to the new partitions of a topic.
+func (h *history) adopt(name string) {
+	for tp := range h.assignments() {
+		if tp.Topic == name && name != kafka.OffsetsTopic && h.partitions[tp] == nil {
+			h.partitions[tp] = &partition{acked: map[int64]string{}, producer: -1}
+		}
+	}
+}
+
+const mostPartitions = 4
+
+func (h *history) addPartition() {
+	tp, all := pick(h, sorted(h.partitions)), h.assignments()
+	replicas := len(all[kafka.TopicPartition{Topic: tp.Topic}])
+	for all[tp] != nil {
+		tp.Partition++
+	}
+	if tp.Partition < mostPartitions {
+		h.tell("add %s", tp)
+		h.admin(&kmsg.CreatePartitionsRequest{TimeoutMillis: 100, Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: tp.Topic, Count: tp.Partition + 1,
+			Assignment: []kmsg.CreatePartitionsRequestTopicAssignment{{Replicas: h.place(tp, replicas)}}}}})
+		h.adopt(tp.Topic)
+	}
+}
+
+func (h *history) deleteRecords() {
+	tp := pick(h, sorted(h.partitions))
+	p := h.partitions[tp]
+	p.deleted = max(p.deleted, p.end-pick(h, []int64{0, 0, 1, 3}))
+	h.tell("delete the records of %s below %d", tp, p.deleted)
+	_, _ = ask[kmsg.Response](h.site, h.state(tp).Leader, &kmsg.DeleteRecordsRequest{TimeoutMillis: 100, Topics: []kmsg.DeleteRecordsRequestTopic{{
+		Topic: tp.Topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: tp.Partition, Offset: p.deleted}}}}}) // there may be no leader
+}
+
+// recreate deletes topic b, and mostly creates it again.
+func (h *history) recreate() {
+	const name = "b"
+	exists := func() bool { return h.zk.Exists(zkpaths.TopicPath(name)) }
+	if exists() {
+		h.tell("delete %s", name)
+		h.admin(&kmsg.DeleteTopicsRequest{Version: 3, TimeoutMillis: 100, TopicNames: []string{name}})
+		time.Sleep(time.Second)
+		maps.DeleteFunc(h.partitions, func(tp kafka.TopicPartition, _ *partition) bool { return tp.Topic == name })
+		h.disturbed[name] = true
+	}
+	inUse := false
+	for n := range int32(mostPartitions) {
+		for _, id := range brokerIDs {
+			f := folder{kafka.TopicPartition{Topic: name, Partition: n}, id}
+			h.leftOver[f] = h.hasFolder(id, f.TopicPartition)
+			inUse = inUse || h.leftOver[f] && slices.Contains(h.live(), id) && slices.Contains(h.assignments()[f.TopicPartition], id)
+		}
+	}
+	if exists() && !inUse && h.rng.IntN(4) > 0 {
+		h.forceDeletion(name)
+	}
+	if !exists() && h.rng.IntN(8) > 0 {
+		h.create(name, 1+h.rng.Int32N(3), 2, "retention.ms", "-1")
+	}
+}
+
+// forceDeletion does what operators do when a deletion waits for a broker that is down.
+func (h *history) forceDeletion(name string) {
+	h.tell("remove the znodes of %s", name)
+	controller := h.controller()
+	conn, _, err := zk.Connect([]string{"127.0.0.1:2181"}, 10*time.Second, zk.WithDialer(h.zk.DialTimeout), zk.WithLogger(quiet{}))
+	h.must(err)
+	defer conn.Close()
+	var all []any
+	for _, root := range []string{zkpaths.TopicPath(name), zkpaths.TopicConfigPath(name), zkpaths.DeleteTopicPath(name)} {
+		for _, path := range slices.Backward(h.zk.Paths(root)) {
+			all = append(all, &zk.DeleteRequest{Path: path, Version: -1})
+		}
+	}
+	_, err = conn.Multi(all...)
+	h.must(err)
+	h.kill(controller)
+	h.start(controller)
+}
+
+type quiet struct{}
+
+func (quiet) Printf(string, ...any) {}
