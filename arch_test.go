@@ -86,6 +86,7 @@ var importOrder = []importRule{
 var libraries = map[string][]string{
 	"github.com/spf13/":      {cli, "config"},
 	"github.com/prometheus/": {dashboard + "/adminport"},
+	"github.com/jcmturner/":  {security + "/kerberos"},
 }
 
 // pure marks the folders whose code computes results from its arguments alone. The longest
@@ -284,6 +285,14 @@ func TestZooKeeperServerDoesNotDependOnKafka(t *testing.T) {
 	deps := strings.Fields(string(out))
 	if err != nil || !slices.Contains(deps, module+"/zkwire") || slices.Contains(deps, module+"/kafka") {
 		t.Errorf("zkserver depends on %v (%v)", deps, err)
+	}
+}
+
+// gokrb5 has no maintainer, so it stays out of the builds of those who only test with zktest.
+func TestZktestDoesNotDependOnKerberos(t *testing.T) {
+	out, err := exec.Command("go", "list", "-deps", "./zktest/...").Output()
+	if err != nil || !strings.Contains(string(out), module+"/zkserver") || strings.Contains(string(out), "jcmturner") {
+		t.Errorf("zktest depends on %s (%v)", out, err)
 	}
 }
 

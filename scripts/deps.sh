@@ -16,6 +16,7 @@ has_fonts() { [ -n "$(fc-list)" ]; }
 has_docker() { docker info || has dockerd; }
 has_static_busybox() { [ -x /bin/busybox ] && ! ldd /bin/busybox; }
 has_cc() { echo '#include <stdlib.h>' | cc -E -; }
+has_kerberos() { has kinit && PATH=$PATH:/usr/sbin has krb5kdc && PATH=$PATH:/usr/sbin has kadmin.local; }
 has_compose() { docker compose version || has docker-compose; }
 
 # make test-real; make lint and make package also need the JDK and Python
@@ -24,6 +25,7 @@ need maven has mvn
 need "python3 python3-venv" python3 -c 'import ensurepip, venv'
 need "nodejs npm" has npm
 need kcat has kcat
+need "krb5-kdc krb5-admin-server krb5-user" has_kerberos
 need procps has ps
 need zookeeper test -e /usr/share/java/zookeeper.jar # of another release than the jars
 # make test-containers; BusyBox goes into the stand-in image of scripts/images.sh

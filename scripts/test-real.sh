@@ -5,12 +5,12 @@
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 go=${GO:-go}
-export REQUIRE_REAL=bash,java,kafka,kcat,node,python TEST_BINARY=$PWD/bin/zkcontroller
+export REQUIRE_REAL=bash,java,kafka,kcat,kerberos,node,python TEST_BINARY=$PWD/bin/zkcontroller
 code=0
 try() { "$@" || code=1; }
 gotest() { try "$go" run ./internal/tests/tally "$@" -vet=off -count=1 -timeout 20m; }
 
-for program in java javac mvn python3 node npm kcat; do
+for program in java javac mvn python3 node npm kcat kinit; do
   command -v $program >/dev/null || {
     echo "test-real: $program is not on the PATH; install it (on Debian: make deps)" >&2
     exit 3
@@ -28,10 +28,10 @@ trap 'kill -- "-$beside" 2>/dev/null' EXIT
 
 # .ci/run fails if a test that "make test" leaves to this tier is missing here.
 echo "=== tests of the main module that need other programs"
-tests='JudgeThatCannotRun|DepsLists|UpWithoutRealParts|ImageGets|CommandsDoTheSame|CommandSurvivesAShell|Kcat$|^TestServers$|^TestBulkRead$'
+tests='JudgeThatCannotRun|DepsLists|UpWithoutRealParts|ImageGets|CommandsDoTheSame|CommandSurvivesAShell|Kcat$|^TestServers$|^TestBulkRead$|^TestKDC'
 tests+='|^TestApache|^TestKafka(LoadsOurs|Tools|Agrees)$|^TestReal(Log|Stories)$|DumpLogSegments|RealBrokers$'
 CGO_ENABLED=$([ -n "${RACE:-}" ] && echo 1 || echo 0) GORACE=atexit_sleep_ms=0 gotest ${RACE:+"$RACE"} -run "$tests" . ./brokerport \
-  ./brokers/commitlog ./brokers/groups ./dispatch ./endpoint ./internal/dashboard/actions ./internal/inspect/report ./internal/tests/manual ./internal/tests/testenv ./zkpaths ./zkserver/zkfiles ./zkstore
+  ./brokers/commitlog ./brokers/groups ./dispatch ./endpoint ./internal/dashboard/actions ./internal/inspect/report ./internal/security/kerberos ./internal/tests/manual ./internal/tests/testenv ./zkpaths ./zkserver/zkfiles ./zkstore
 
 echo "=== on Apache ZooKeeper, what asks the most of a ZooKeeper"
 TEST_ZOOKEEPER=apache gotest -skip BulkRead ./zkstore ./brokers ./internal/cli

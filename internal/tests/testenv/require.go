@@ -12,14 +12,15 @@ import (
 
 // The parts that REQUIRE_REAL can name.
 const (
-	Bash    = "bash"
-	Browser = "browser"
-	Docker  = "docker"
-	Java    = "java" // a JDK, and Apache ZooKeeper
-	Kafka   = "kafka"
-	Kcat    = "kcat"
-	Node    = "node"
-	Python  = "python"
+	Bash     = "bash"
+	Browser  = "browser"
+	Docker   = "docker"
+	Java     = "java" // a JDK, and Apache ZooKeeper
+	Kafka    = "kafka"
+	Kcat     = "kcat"
+	Kerberos = "kerberos" // MIT's KDC and tools
+	Node     = "node"
+	Python   = "python"
 )
 
 // parts has the make target that asks for each part, and the programs that the part needs on
@@ -28,14 +29,15 @@ var parts = map[string]struct {
 	tier     string
 	programs []string
 }{
-	Bash:    {"test-real", []string{"bash"}},
-	Browser: {"browser", nil},
-	Docker:  {"test-containers", nil},
-	Java:    {"test-real", []string{"java", "javac"}},
-	Kafka:   {"test-real", []string{"java", "javac"}},
-	Kcat:    {"test-real", []string{"kcat"}},
-	Node:    {"test-real", []string{"node", "npm"}},
-	Python:  {"test-real", []string{"python3"}},
+	Bash:     {"test-real", []string{"bash"}},
+	Browser:  {"browser", nil},
+	Docker:   {"test-containers", nil},
+	Java:     {"test-real", []string{"java", "javac"}},
+	Kafka:    {"test-real", []string{"java", "javac"}},
+	Kcat:     {"test-real", []string{"kcat"}},
+	Kerberos: {"test-real", []string{"kinit", "kvno"}},
+	Node:     {"test-real", []string{"node", "npm"}},
+	Python:   {"test-real", []string{"python3"}},
 }
 
 // Required reports whether REQUIRE_REAL, a comma-separated list, names the part.
