@@ -2,6 +2,7 @@ package wire
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -80,16 +82,22 @@ func (c *Conn) handshake(ctx context.Context) (version int16, err error) {
 func (c *Conn) login(ctx context.Context, version int16) error {
 	steps, message, err := c.options.Security.SASL.Authenticate(ctx, c.addr)
 	if err != nil {
-		return err
+		return asAuthError(err, err)
 	}
-	for done := false; !done; {
+	for done := false; !done || len(message) > 0; { // GSSAPI is done before its last token is sent
+		if done && version == rawTokens { // it gets no answer
+			_, err := c.interruptible(ctx, func() ([]byte, error) { return nil, c.sendToken(message) })
+			return err
+		}
 		sent := time.Now()
 		reply, lifetime, err := c.sendMessage(ctx, version, message)
 		if err != nil {
 			return err
 		}
-		if done, message, err = steps.Challenge(reply); err != nil { // err may quote a signature made with the password
-			return &AuthError{"the server's SASL reply cannot be verified", "check the address, and set the user's credential on the server again"}
+		if done {
+			message = nil
+		} else if done, message, err = steps.Challenge(reply); err != nil { // err may quote a signature made with the password
+			return asAuthError(err, &AuthError{"the server's SASL reply cannot be verified", "check the address, and set the user's credential on the server again"})
 		}
 		if done && lifetime > 0 {
 			c.renewAt = sent.Add(lifetime / 5 * 4)
@@ -98,9 +106,20 @@ func (c *Conn) login(ctx context.Context, version int16) error {
 	return nil
 }
 
+// asAuthError returns an AuthError if err is a refusal of Kerberos, and else other.
+func asAuthError(err, other error) error {
+	if e, ok := errors.AsType[*sasl.LoginError](err); ok && !e.Unreachable {
+		return &AuthError{e.Cause, e.Remedy}
+	}
+	return other
+}
+
 func (c *Conn) sendMessage(ctx context.Context, version int16, message []byte) (reply []byte, lifetime time.Duration, err error) {
 	login := c.options.Security.SASL
-	const remedy = "correct the credentials in the JAAS entry, or add the user on the server"
+	remedy := "correct the credentials in the JAAS entry, or add the user on the server"
+	if login.Name() == sasl.GSSAPI {
+		remedy = sasl.TicketRemedy
+	}
 	if version == rawTokens {
 		reply, err = c.interruptible(ctx, func() ([]byte, error) {
 			if err := c.sendToken(message); err != nil {

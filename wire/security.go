@@ -102,6 +102,8 @@ func (e *AuthError) Error() string { return e.Cause + "; " + e.Remedy }
 func (s *ClientSecurity) Principal() string {
 	switch {
 	case s == nil:
+	case s.SASL != nil && s.SASL.Name() == sasl.GSSAPI:
+		return "User:" + sasl.ShortName(s.SASL.User())
 	case s.SASL != nil:
 		return "User:" + s.SASL.User()
 	case s.TLS != nil && len(s.TLS.Certificates) > 0 && len(s.TLS.Certificates[0].Certificate) > 0:

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
@@ -126,6 +127,9 @@ func (b *bulk) connect(ctx context.Context) (*pipe, error) {
 			if errors.Is(err, errBulkExpired) {
 				continue
 			}
+			if errors.Is(err, sasl.ErrNoTicketYet) { // the other servers have the same KDC
+				return nil, err
+			}
 			if err != nil {
 				errs = append(errs, err)
 				break
@@ -144,6 +148,10 @@ func (b *bulk) connect(ctx context.Context) (*pipe, error) {
 var errBulkExpired = errors.New("the bulk session is over")
 
 func (b *bulk) handshake(ctx context.Context, addr string) (*pipe, *bufio.Reader, error) {
+	t, err := b.ticket(ctx, addr)
+	if err != nil {
+		return nil, nil, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, b.s.link.connectTimeout())
 	defer cancel()
 	conn, err := b.s.opt.dial(ctx, addr)
@@ -173,7 +181,7 @@ func (b *bulk) handshake(ctx context.Context, addr string) (*pipe, *bufio.Reader
 		}
 	}
 	if err == nil && resp.Timeout > 0 {
-		err = exchange{conn, br}.login(&b.s.opt)
+		err = exchange{conn, br}.login(&b.s.opt, t)
 	}
 	if err != nil {
 		conn.Close()

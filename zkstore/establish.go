@@ -10,6 +10,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 )
 
 // ErrNoChroot is returned by Dial if Options.ExistingChroot is set and the chroot is missing.
@@ -21,7 +22,7 @@ func (s *Session) establish(ctx context.Context) error {
 	defer cancel()
 	fail := func(doing string, err error) error {
 		switch {
-		case errors.Is(context.Cause(ctx), ErrRefused), errors.Is(context.Cause(ctx), dialmode.ErrNoServer):
+		case errors.Is(context.Cause(ctx), ErrRefused), errors.Is(context.Cause(ctx), dialmode.ErrNoServer), errors.As(context.Cause(ctx), new(*sasl.LoginError)):
 			err = context.Cause(ctx)
 		case ctx.Err() != nil:
 			err = &abandonedError{why: ctx.Err(), cause: s.link.obstacle()}
@@ -86,6 +87,9 @@ func (e *abandonedError) Unwrap() error { return e.why }
 
 // obstacle describes why there is no working session yet.
 func (l *link) obstacle() string {
+	if l.opt.usesKerberos() && l.opt.SASL.kerberos.AwaitsTicket() && !errors.As(l.lastError(), new(*sasl.LoginError)) {
+		return sasl.ErrNoTicketYet.Error()
+	}
 	if err := l.lastError(); err != nil {
 		return err.Error()
 	}

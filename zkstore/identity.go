@@ -57,9 +57,16 @@ func (s *Session) checkOwner(ctx context.Context, path string) error {
 		harm = "has another password"
 	case errors.Is(err, zk.ErrNoAuth) && shared >= 0:
 		harm = "is not recognized as such by the server (see its ssl.clientAuth and authProvider keys)"
+	case errors.Is(err, zk.ErrNoAuth) && s.opt.usesKerberos():
+		harm = "may not write there (principals of different hosts need kerberos.removeHostFromPrincipal=true on the server)"
 	case errors.Is(err, zk.ErrNoAuth):
 		harm = "may not write there"
 	case s.opt.SecureACL && len(ours) > 0 && shared < 0:
+		if s.opt.usesKerberos() {
+			if owner, err := s.kerberosOwner(ctx, acl); owner || err != nil {
+				return err
+			}
+		}
 		harm = "would create znodes that the brokers may not write"
 	default:
 		return nil

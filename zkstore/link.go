@@ -135,7 +135,13 @@ func (l *link) dial(_, addr string, _ time.Duration) (net.Conn, error) {
 		l.noteRefusal(addr, l.asRefusal(addr, err))
 		return nil, err
 	}
-	w := &linkConn{Conn: c, link: l, addr: addr, br: bufio.NewReaderSize(c, smallBuffer), handshake: time.Now().Add(l.connectTimeout())}
+	t, err := l.opt.ticket(l.ctx, addr) // only now, so that a wrong address is not reported as an unknown principal
+	if err != nil {
+		c.Close()
+		l.noTicket(addr, err)
+		return nil, err
+	}
+	w := &linkConn{Conn: c, link: l, addr: addr, ticket: t, br: bufio.NewReaderSize(c, smallBuffer), handshake: time.Now().Add(l.connectTimeout())}
 	l.mu.Lock()
 	l.cur = w
 	l.mu.Unlock()
@@ -221,6 +227,7 @@ type linkConn struct {
 	net.Conn
 	link      *link
 	addr      string
+	ticket    *ticket   // nil without Kerberos
 	handshake time.Time // deadline until the session is open and authenticated
 	open      atomic.Bool
 	multis    sync.Map // set of the xids of unanswered multis
@@ -313,7 +320,7 @@ func (w *linkConn) login() error {
 		return err
 	}
 	e := exchange{w.Conn, w.br}
-	if err := e.login(&w.link.opt); err != nil || w.link.granted.Load() != 0 {
+	if err := e.login(&w.link.opt, w.ticket); err != nil || w.link.granted.Load() != 0 {
 		return err
 	}
 	return e.checkAdmitted()

@@ -9,6 +9,7 @@ import (
 	"io"
 
 	"github.com/zkcontroller/zkcontroller/internal/security/digestmd5"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -28,6 +29,8 @@ func refusef(format string, args ...any) error { return refusal{fmt.Errorf(forma
 type Login struct {
 	User     string
 	Password string `json:"-"`
+
+	kerberos *sasl.Login // if set, User is a principal; see package zkhook
 }
 
 // Format prints the user and hides the password.
@@ -69,8 +72,12 @@ func isDenied(err error) bool {
 }
 
 // login presents all credentials. Identities belong to a connection, not to its session.
-func (e exchange) login(opt *Options) error {
-	if opt.SASL != nil {
+func (e exchange) login(opt *Options, t *ticket) error {
+	if t != nil {
+		if err := e.kerberos(t, opt.SASL.User); err != nil {
+			return err
+		}
+	} else if opt.SASL != nil {
 		if err := e.sasl(*opt.SASL); isDenied(err) {
 			return refusef("the server refused the SASL user %q as unknown or with a wrong password; correct the Client section of the JAAS file", opt.SASL.User)
 		} else if err != nil {

@@ -20,7 +20,7 @@ func TestServerMustProveThePassword(t *testing.T) {
 			buf = (&zkwire.ReplyHeader{Xid: int32(i + 1)}).Append(buf)
 			answers.Write(zkwire.EndFrame(zkwire.AppendString(buf, token), mark))
 		}
-		err := exchange{io.Discard, bufio.NewReader(&answers)}.login(&Options{SASL: &Login{"kafka", "x"}})
+		err := exchange{io.Discard, bufio.NewReader(&answers)}.login(&Options{SASL: &Login{User: "kafka", Password: "x"}}, nil)
 		if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "did not confirm") {
 			t.Errorf("proof %q: %v", proof, err)
 		}

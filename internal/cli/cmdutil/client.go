@@ -25,8 +25,11 @@ func ReadCommandConfig(cmd *cobra.Command) (c clientconfig.Config, err error) {
 	if !cmd.Flags().Changed(CommandConfig) {
 		return c, nil
 	}
-	if c, err = clientconfig.Read(FlagsOf(cmd).Text(CommandConfig), java.Decoder{}); err != nil {
+	if c, err = clientconfig.ReadWith(FlagsOf(cmd).Text(CommandConfig), java.Decoder{}, KerberosLogin); err != nil {
 		return c, UsageError("--command-config %w", err)
+	}
+	if c.Note != "" {
+		fmt.Fprintln(cmd.ErrOrStderr(), "note:", report.Printable(c.Note))
 	}
 	if len(c.Ignored) > 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s: ignoring %s\n", c.File, report.Printable(humanize.List(c.Ignored)))

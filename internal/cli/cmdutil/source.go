@@ -107,7 +107,7 @@ func (s *Source) checkBrokers(cmd *cobra.Command, c *config.Config) error {
 	}
 	var client clientconfig.Config
 	if file := FlagsOf(cmd).Text(CommandConfig); file != "" {
-		client, _ = clientconfig.Read(file, java.Decoder{}) // those who need the file report its faults
+		client, _ = clientconfig.ReadWith(file, java.Decoder{}, KerberosLogin) // those who need the file report its faults
 	}
 	used, all := ZooKeeperAddress(c), Addresses(c, client)
 	if named {

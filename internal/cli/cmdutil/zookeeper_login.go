@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/security/jaas"
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore"
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -128,8 +129,14 @@ func zooKeeperSASL(c *config.Config) (*zkstore.Login, error) {
 	e := entries[0]
 	switch e.Module() {
 	case "DigestLoginModule", "PlainLoginModule", "ScramLoginModule": // ZooKeeper takes a name and password from each
+	case sasl.KerberosModule:
+		login, err := zooKeeperKerberos(e.Options)
+		if err != nil {
+			return nil, UsageError("JAAS file %s: section %s: %w", path, section, err)
+		}
+		return login, nil
 	default:
-		return nil, UsageError("JAAS file %s: %s in section %s is not supported; use DigestLoginModule, "+
+		return nil, UsageError("JAAS file %s: %s in section %s is not supported; use DigestLoginModule or Krb5LoginModule, "+
 			"or connect without SASL (-Dzookeeper.sasl.client=false in KAFKA_OPTS)", path, e.Module(), section)
 	}
 	password, given := e.Options["password"]

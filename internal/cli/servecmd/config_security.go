@@ -50,7 +50,7 @@ func certificateWarnings(settings *nodesecurity.Settings, advertised []config.En
 // and errors that say where a key was set.
 func loadSecurity(c *config.Config, src nodesecurity.Source) (*nodesecurity.Settings, error) {
 	file := cmdutil.JAASFile(c)
-	src.JAASFile, src.Decoder = file.Value, java.Decoder{}
+	src.JAASFile, src.Decoder, src.Kerberos = file.Value, java.Decoder{}, cmdutil.KerberosLogin
 	settings, err := nodesecurity.Load(src)
 	switch e, ok := errors.AsType[*nodesecurity.Error](err); {
 	case ok && e.Key == nodesecurity.JAASFileKey:

@@ -39,7 +39,7 @@ func (c connection) Request(ctx context.Context, req kmsg.Request) (kmsg.Respons
 	if err == nil {
 		return resp, nil
 	}
-	if ctx.Err() != nil || errors.Is(err, context.DeadlineExceeded) {
+	if (ctx.Err() != nil || errors.Is(err, context.DeadlineExceeded)) && !c.from.Config.AwaitsTicket() {
 		return nil, failure{ErrNoAnswer, fmt.Errorf("%s: no answer within %v", c.address, c.from.Timeout)}
 	}
 	kind := ErrNoAnswer

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -100,6 +101,7 @@ func TestEverySecurityKeyHasAnEffectOrIsRefused(t *testing.T) {
 				case refused && (e.Key != name || k.Secret() && strings.Contains(e.Error(), value)):
 					t.Errorf("%s=%s is refused with %v", name, value, err)
 				case tuning.MatchString(k.Name) && configkeys.Ignored(name, value, configkeys.Everything):
+				case !refused && k.Name == sasl.ServiceNameKey && slices.Contains(s.Unused, name): // only a hidden controller reads it
 				case !refused && effect(s, ca) == usual && !(slices.Contains(unread, name) && slices.Contains(s.Unused, name)):
 					t.Errorf("%s=%s has no effect and is not refused", name, value)
 				}

@@ -18,6 +18,7 @@ const JAASFileKey = "zkc.jaas.config"
 // loginModules has the login module of each supported mechanism.
 var loginModules = map[string]string{
 	sasl.Plain: "PlainLoginModule", sasl.SCRAMSHA256: "ScramLoginModule", sasl.SCRAMSHA512: "ScramLoginModule", sasl.OAuthBearer: "OAuthBearerLoginModule",
+	sasl.GSSAPI: sasl.KerberosModule,
 }
 
 // loginConfig is the JAAS configuration of one mechanism on one listener.
@@ -52,7 +53,7 @@ func (s scope) loginConfig() (loginConfig, error) {
 			"give an entry of that module")
 	}
 	// In Java the modules of a section share their credentials.
-	if i := slices.IndexFunc(entries, func(e jaas.Entry) bool { return e.Options["username"] != "" }); i >= 0 && c.Options["username"] == "" {
+	if i := slices.IndexFunc(entries, func(e jaas.Entry) bool { return e.Options["username"] != "" }); i >= 0 && c.Options["username"] == "" && s.mechanism != sasl.GSSAPI {
 		c.Options["username"], c.Options["password"] = entries[i].Options["username"], entries[i].Options["password"]
 	}
 	return c, nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -22,6 +23,7 @@ type Source struct {
 	ControllerOnly bool
 	JAASFile       string           // "" if there is none
 	Decoder        keystore.Decoder // nil accepts only PEM stores
+	Kerberos       sasl.Kerberos    // nil refuses GSSAPI
 }
 
 // Error says which key cannot be used, and why. The key may be one that is not set.
@@ -112,7 +114,7 @@ func (l *loader) hasCredentials() bool {
 	return slices.ContainsFunc(l.sortedKeys(), func(name string) bool {
 		_, key := configkeys.Split(name)
 		k, _ := configkeys.Find(key)
-		return k.By != 0 && (strings.HasPrefix(key, "ssl.") || strings.HasPrefix(key, "sasl."))
+		return k.By != 0 && key != sasl.ServiceNameKey && (strings.HasPrefix(key, "ssl.") || strings.HasPrefix(key, "sasl."))
 	})
 }
 

@@ -106,7 +106,7 @@ func TestRefusals(t *testing.T) {
 		{"misspelled key of a mechanism", ofSASL + "plain.sasl.jaas.confg=s3cr3t", ofSASL + "plain.sasl.jaas.confg", "sasl.jaas.config"},
 		{"misspelled prefix", "listeners.name.ssl.ssl.client.auth=required", "listeners.name.ssl.ssl.client.auth", "listener.name."},
 		{"ACLs elsewhere", "authorizer.zookeeper.url=x", "authorizer.zookeeper.url", "zookeeper.connect"},
-		{"hidden with Kerberos", "listeners|" + mechanism, mechanism, "Kerberos"},
+		{"hidden without a Kerberos entry", "listeners|" + mechanism, ofSASL + "gssapi." + jaasKey, "'KafkaServer'"},
 		{"hidden with a login class", "listeners|" + ofSASL + "plain.sasl.login.class=X", ofSASL + "plain.sasl.login.class", "Java"},
 		{"hidden without a protocol", "listeners|security.inter.broker.protocol|inter.broker.listener.name=IN", protocolMapKey, "listener IN"},
 	} {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
@@ -22,8 +23,8 @@ const (
 // checkMechanism refuses a mechanism that key names and that is not supported.
 func (s scope) checkMechanism(key, name string) error {
 	switch {
-	case name == "GSSAPI":
-		return s.refuse(key, "Kerberos is not supported", nameAMechanism)
+	case name == sasl.GSSAPI && (len(s.Listeners) > 0 || !s.ControllerOnly):
+		return s.refuse(key, "Kerberos is not supported on a node with a listener", nameAMechanism+", or use zkcontroller run with --set listeners= --set advertised.listeners=")
 	case loginModules[name] == "":
 		return s.refuse(key, "unknown mechanism "+strconv.Quote(name), nameAMechanism)
 	}
@@ -96,6 +97,13 @@ func (s scope) login(mechanismKey string, own *wire.ServerSecurity) (login *sasl
 	config, err := s.loginConfig()
 	if err != nil {
 		return nil, err
+	}
+	if s.mechanism == sasl.GSSAPI {
+		if login, err = s.Kerberos.BrokerLogin(config.Options, s.get(sasl.ServiceNameKey)); err != nil {
+			reason, remedy, _ := strings.Cut(err.Error(), "; ")
+			return nil, config.refuse(reason, cmp.Or(remedy, "correct the entry"))
+		}
+		return login, nil
 	}
 	user, password := config.Options["username"], config.Options["password"]
 	if s.mechanism == sasl.OAuthBearer {

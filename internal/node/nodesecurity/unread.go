@@ -71,7 +71,7 @@ func (l *loader) checkUnread() error {
 		if key == clientAuthKey && len(l.Listeners) > 0 && !l.needs(key) {
 			l.warn("no listener uses TLS, so no client is asked for a certificate despite " + name)
 		}
-		if prefix != "" && l.needs(key) {
+		if prefix != "" && l.needs(key) && key != sasl.ServiceNameKey {
 			if reason, remedy := l.misplaced(prefix, key); reason != "" {
 				return refuse(name, reason, remedy)
 			}
@@ -105,7 +105,7 @@ func (l *loader) misplaced(prefix, key string) (reason, remedy string) {
 		return "the listener's protocol is " + protocol.String() + ", which does not use this key", "change the protocol in " + protocolMapKey + ", or remove the key"
 	case mechanism != "" && !ofMechanism:
 		return "this key cannot be set for one mechanism", "write " + s.own(key)
-	case mechanism != "" && mechanism != "GSSAPI" && loginModules[mechanism] == "":
+	case mechanism != "" && loginModules[mechanism] == "":
 		return "the mechanism " + mechanism + " is not supported", "correct the name, or remove the key"
 	}
 	return "", ""

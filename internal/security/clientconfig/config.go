@@ -26,6 +26,7 @@ type Config struct {
 	Protocol kafka.SecurityProtocol
 	Servers  []string // bootstrap.servers
 	Ignored  []string // keys without effect, sorted
+	Note     string   // for the user, if the credentials are not the usual ones
 
 	tls            *tls.Config
 	login          *sasl.Login
@@ -35,12 +36,15 @@ type Config struct {
 
 // Read reads a properties file and the stores that it names. With a nil decoder the
 // stores must be unencrypted PEM. Errors begin with the path.
-func Read(path string, decoder keystore.Decoder) (Config, error) {
+func Read(path string, decoder keystore.Decoder) (Config, error) { return ReadWith(path, decoder, nil) }
+
+// ReadWith is like Read, and also accepts GSSAPI.
+func ReadWith(path string, decoder keystore.Decoder, kerberos sasl.Kerberos) (Config, error) {
 	data, err := userfile.Read(path, userfile.Settings)
 	if err != nil {
 		return Config{}, fmt.Errorf("%s: %w; give a readable file of client properties", path, cmp.Or(errors.Unwrap(err), err))
 	}
-	c, err := parseProperties(data, decoder)
+	c, err := parseProperties(data, decoder, kerberos)
 	if err != nil {
 		return Config{}, fmt.Errorf("%s: %w", path, err)
 	}
@@ -48,8 +52,8 @@ func Read(path string, decoder keystore.Decoder) (Config, error) {
 	return c, nil
 }
 
-func parseProperties(data []byte, decoder keystore.Decoder) (c Config, err error) {
-	p := properties{used: map[string]bool{}}
+func parseProperties(data []byte, decoder keystore.Decoder, kerberos sasl.Kerberos) (c Config, err error) {
+	p := properties{used: map[string]bool{}, kerberos: kerberos}
 	if p.values, err = propfile.Parse(data); err != nil || slices.Contains(propfile.Text(data), 0) {
 		return c, errors.New("not a properties file; give lines of KEY=VALUE, with each backslash doubled") // err may quote a secret
 	}
@@ -65,7 +69,7 @@ func parseProperties(data []byte, decoder keystore.Decoder) (c Config, err error
 		}
 	}
 	if c.Protocol == kafka.SASLPlaintext || c.Protocol == kafka.SASLSSL {
-		if c.login, err = p.login(); err != nil {
+		if c.login, err = p.login(&c); err != nil {
 			return c, err
 		}
 	}
@@ -83,8 +87,9 @@ func parseProperties(data []byte, decoder keystore.Decoder) (c Config, err error
 
 // properties remembers which keys were looked up.
 type properties struct {
-	values map[string]string
-	used   map[string]bool
+	values   map[string]string
+	used     map[string]bool
+	kerberos sasl.Kerberos
 }
 
 func (p properties) lookup(key string) (string, bool) {

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 )
 
@@ -22,13 +23,19 @@ const saslMissing = "is SASL missing"
 
 // Explain returns the cause and remedy of an error of a client with c's options, or nil
 // if the error has nothing to do with TLS or SASL. Closed is set in the result if the
-// server hung up without giving a reason, or because the client used no TLS.
+// server hung up without giving a reason or because the client used no TLS, or if no KDC answers.
 func (c Config) Explain(err error) *tlsconn.Error {
 	if err == nil {
 		return nil
 	}
 	if e, ok := errors.AsType[*tlsconn.Error](tlsconn.Explain(err)); ok {
 		return e
+	}
+	if errors.Is(err, context.DeadlineExceeded) && c.login.AwaitsTicket() {
+		err = sasl.ErrNoTicketYet
+	}
+	if e, ok := errors.AsType[*sasl.LoginError](err); ok {
+		return &tlsconn.Error{Cause: e.Cause, Remedy: e.Remedy, Closed: e.Unreachable, Err: err}
 	}
 	e, file := &tlsconn.Error{Err: err}, c.fileName()
 	_, e.Closed = errors.AsType[*kgo.ErrFirstReadEOF](err)
@@ -50,6 +57,9 @@ func (c Config) Explain(err error) *tlsconn.Error {
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
 		reason := strings.Trim(strings.Replace(err.Error(), kerr.SaslAuthenticationFailed.Error(), "", 1), ": ")
 		e.Cause, e.Remedy = fmt.Sprintf("the broker refused the user %q (%s)", c.login.User(), reason), "check the credentials in "+file
+		if c.login.Name() == sasl.GSSAPI {
+			e.Remedy = sasl.TicketRemedy
+		}
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
 		e.Cause = "the listener does not offer the SASL mechanism " + c.login.Name()
 		e.Remedy = "set sasl.mechanism in " + file + " to one of its sasl.enabled.mechanisms"

@@ -14,13 +14,13 @@ const (
 	jaasKey      = "sasl.jaas.config"
 )
 
-func (p properties) login() (*sasl.Login, error) {
-	const supported = "give PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
+func (p properties) login(c *Config) (*sasl.Login, error) {
+	const supported = "give GSSAPI, PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
 	switch mechanism := cmp.Or(p.get(mechanismKey), p.get("sasl.mechanisms")); mechanism {
 	case sasl.Plain, sasl.SCRAMSHA256, sasl.SCRAMSHA512, sasl.OAuthBearer:
 		return p.loginWith(mechanism)
-	case "", "GSSAPI":
-		return nil, refuse(mechanismKey, "GSSAPI (Kerberos), the default, is not supported", supported)
+	case "", sasl.GSSAPI:
+		return p.kerberosLogin(c, mechanism != "")
 	}
 	return nil, refuse(mechanismKey, "unknown mechanism", supported)
 }

@@ -57,5 +57,8 @@ func (c Config) dialTLS(ctx context.Context, network, address string) (net.Conn,
 	return nil, err
 }
 
+// AwaitsTicket reports whether a login is waiting for the KDC, so that the silence is not a broker's.
+func (c Config) AwaitsTicket() bool { return c.login.AwaitsTicket() }
+
 // TLS returns the TLS settings, or nil if the protocol has none.
 func (c Config) TLS() *tls.Config { return c.tls }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	franz "github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
@@ -14,6 +15,7 @@ import (
 type Login struct {
 	mechanism franz.Mechanism
 	user      string
+	starting  atomic.Int32 // calls of Authenticate in progress
 }
 
 // PasswordLogin returns a Login for PLAIN or SCRAM.
@@ -23,11 +25,11 @@ func PasswordLogin(mechanism, user, password string) (*Login, error) {
 	}
 	switch mechanism {
 	case Plain:
-		return &Login{plain.Auth{User: user, Pass: password}.AsMechanism(), user}, nil
+		return NewLogin(plain.Auth{User: user, Pass: password}.AsMechanism(), user), nil
 	case SCRAMSHA256:
-		return &Login{scram.Auth{User: user, Pass: password}.AsSha256Mechanism(), user}, nil
+		return NewLogin(scram.Auth{User: user, Pass: password}.AsSha256Mechanism(), user), nil
 	case SCRAMSHA512:
-		return &Login{scram.Auth{User: user, Pass: password}.AsSha512Mechanism(), user}, nil
+		return NewLogin(scram.Auth{User: user, Pass: password}.AsSha512Mechanism(), user), nil
 	}
 	return nil, fmt.Errorf("the SASL mechanism %q is not supported with a password; use PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512", mechanism)
 }
@@ -40,5 +42,14 @@ func (l *Login) User() string { return l.user }
 
 // Authenticate starts an exchange and returns the client's first message.
 func (l *Login) Authenticate(ctx context.Context, host string) (franz.Session, []byte, error) {
+	l.starting.Add(1)
+	defer l.starting.Add(-1)
 	return l.mechanism.Authenticate(ctx, host)
 }
+
+// ErrNoTicketYet is the cause for a caller whose own time is up while AwaitsTicket holds.
+var ErrNoTicketYet = &LoginError{Cause: "no Kerberos ticket has arrived in time",
+	Remedy: "check that this host reaches DNS and the KDCs of krb5.conf", Unreachable: true}
+
+// AwaitsTicket reports whether a login is waiting for the KDC, and not for its server. l may be nil.
+func (l *Login) AwaitsTicket() bool { return l != nil && l.Name() == GSSAPI && l.starting.Load() > 0 }

@@ -49,13 +49,13 @@ func TokenLogin(options map[string]string) (*Login, error) {
 	if err != nil {
 		return nil, errors.New("unsecuredLoginLifetimeSeconds must be a number of seconds")
 	}
-	return &Login{oauth.Oauth(func(context.Context) (oauth.Auth, error) {
+	return NewLogin(oauth.Oauth(func(context.Context) (oauth.Auth, error) {
 		issued, now := maps.Clone(claims), float64(time.Now().UnixMilli())/1000
 		issued["iat"], issued["exp"] = now, now+float64(seconds)
 		body, err := json.Marshal(issued)
 		encode := base64.RawURLEncoding.EncodeToString
 		return oauth.Auth{Token: encode([]byte(`{"alg":"none"}`)) + "." + encode(escapeClaims(body)) + ".", Extensions: extensions}, err
-	}), user}, nil
+	}), user), nil
 }
 
 // escapeClaims rewrites JSON so that both base64 alphabets encode it alike. A JWT uses the

@@ -1,0 +1,134 @@
+package zkstore
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+	franz "github.com/twmb/franz-go/pkg/sasl"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
+	"github.com/zkcontroller/zkcontroller/internal/base/zkhook"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
+	"github.com/zkcontroller/zkcontroller/zkwire"
+)
+
+func init() {
+	zkhook.Kerberos = func(principal string, gssapi franz.Mechanism) any {
+		return &Login{User: principal, kerberos: sasl.NewLogin(gssapi, principal)}
+	}
+}
+
+func (o *Options) usesKerberos() bool { return o.SASL != nil && o.SASL.kerberos != nil }
+
+// ticket is the start of a Kerberos login on one connection. It is fetched before the
+// handshake, whose deadline is meant for ZooKeeper and not for the KDC.
+type ticket struct {
+	steps franz.Session
+	token []byte
+}
+
+// ticket returns nil without Kerberos. An error is a refusal unless waiting may cure it.
+func (o *Options) ticket(ctx context.Context, addr string) (*ticket, error) {
+	if !o.usesKerberos() {
+		return nil, nil
+	}
+	steps, token, err := o.SASL.kerberos.Authenticate(ctx, addr)
+	if e, ok := errors.AsType[*sasl.LoginError](err); ok && !e.Unreachable {
+		err = refusal{err}
+	}
+	return &ticket{steps, token}, err
+}
+
+// noTicket records why the main connection got no ticket.
+func (l *link) noTicket(addr string, err error) {
+	first := !errors.As(l.lastError(), new(*sasl.LoginError))
+	l.fail(err)
+	switch hasSession := l.granted.Load() != 0; {
+	case l.ctx.Err() != nil:
+	case errors.Is(err, ErrRefused):
+		l.noteRefusal(addr, err)
+	case hasSession && first:
+		l.opt.Log.WithError(err).Warn("cannot authenticate a new connection to ZooKeeper; still trying")
+	case !hasSession && l.mode == dialmode.FailFast:
+		l.giveUp(err)
+	}
+}
+
+// bulkTicketWait is ample for a ticket that is at hand, or for a healthy KDC.
+const bulkTicketWait = 500 * time.Millisecond
+
+// ticket waits only briefly, because the caller may be the controller's loop, which can read over
+// the main connection instead. The call to the KDC goes on, so a later attempt finds the ticket.
+func (b *bulk) ticket(ctx context.Context, addr string) (*ticket, error) {
+	if !b.s.opt.usesKerberos() {
+		return nil, nil
+	}
+	if !b.s.track(1) {
+		return nil, errSessionOver
+	}
+	var t *ticket
+	done := make(chan error, 1)
+	go func() {
+		defer b.s.wg.Done()
+		var err error
+		t, err = b.s.opt.ticket(b.s.link.ctx, addr)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return t, err
+	case <-time.After(bulkTicketWait):
+		return nil, sasl.ErrNoTicketYet
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// kerberos exchanges the tokens (spec/kerberos.md). The last one is sent although the mechanism is done.
+func (e exchange) kerberos(t *ticket, principal string) error {
+	const remedy = "check that its JAAS section Server has a Krb5LoginModule with a current keytab, " +
+		"and that this is its principal (-Dzookeeper.server.principal in KAFKA_OPTS)"
+	for xid, token, done := int32(1), t.token, false; !done || len(token) > 0; xid++ {
+		d, err := e.ask(xid, zkwire.OpSASL, zkwire.AppendString(nil, string(token)))
+		if isDenied(err) {
+			return refusef("the server refused the Kerberos ticket of %s; %s", principal, remedy)
+		}
+		if err != nil || done {
+			return err
+		}
+		// A server with allowSaslFailedClients answers a failed login with OK and no token.
+		reply := d.Buffer()
+		if len(reply) == 0 {
+			return refusef("the server did not confirm the Kerberos login of %s; %s", principal, remedy)
+		}
+		if done, token, err = t.steps.Challenge(reply); err != nil {
+			return refusal{err}
+		}
+	}
+	return nil
+}
+
+// kerberosOwner reports whether a session that may write to a znode does so as one of the owners in its
+// ACL. The server derives that name from the principal, by rules that a client cannot read.
+func (s *Session) kerberosOwner(ctx context.Context, acl []zk.ACL) (bool, error) {
+	name, realm, _ := strings.Cut(s.opt.SASL.User, "@")
+	short := sasl.ShortName(name)
+	usual := []string{name, short, short + "@" + realm} // by kerberos.removeRealmFromPrincipal and removeHostFromPrincipal
+	if slices.ContainsFunc(usual, func(id string) bool { return slices.Contains(owners(acl), "sasl:"+id) }) {
+		return true, nil
+	}
+	if slices.ContainsFunc(acl, func(a zk.ACL) bool { return a.Scheme == "ip" && a.Perms&zk.PermWrite != 0 }) {
+		return false, nil
+	}
+	// That leaves a rule of auth_to_local, or a super user. Only the latter passes the ACL of this znode.
+	_, err := retried(ctx, s, func() (*zk.Stat, error) { return s.conn.Set("/zookeeper/config", nil, math.MinInt32) })
+	if isFinal(ctx, err) {
+		return false, err
+	}
+	return errors.Is(err, zk.ErrNoAuth), nil
+}
