@@ -36,7 +36,7 @@ func (k *kdc) request(kind int, server principal, etypes []int32) messages.KDCRe
 	var nonce [4]byte
 	rand.Read(nonce[:])
 	return messages.KDCReqFields{PVNO: iana.PVNO, MsgType: kind, ReqBody: messages.KDCReqBody{
-		KDCOptions: types.NewKrbFlags(), Realm: server.realm, SName: server.encoded(), EType: etypes,
+		KDCOptions: types.NewKrbFlags(), Realm: server.realm, SName: server.asService(), EType: etypes,
 		Till: k.now().UTC().Add(24 * time.Hour), Nonce: int(binary.BigEndian.Uint32(nonce[:]) >> 1),
 	}}
 }
@@ -162,7 +162,8 @@ func unencodable() error {
 
 // explain turns a KDC's refusal of a request about subject into the results of that request.
 func (k *kdc) explain(e *messages.KRBError, subject principal) (*ticket, int32, error) {
-	cause, remedy := fmt.Sprintf("the KDC refused %q a ticket for %q with %s", k.who, subject, errorcode.Lookup(e.ErrorCode)), "see the KDC's log"
+	cause := fmt.Sprintf("the KDC refused the request for %q with %s, saying %.100q", subject, errorcode.Lookup(e.ErrorCode), e.EText)
+	remedy := "see the KDC's log"
 	skew := k.now().Sub(e.STime).Abs().Round(time.Second)
 	switch code := e.ErrorCode; {
 	case code == errorcode.KRB_AP_ERR_SKEW, skew > 5*time.Minute &&

@@ -29,10 +29,18 @@ func granting(realm, issuer string) principal { return principal{"krbtgt/" + rea
 func (p principal) String() string { return p.name + "@" + p.realm }
 
 func (p principal) encoded() types.PrincipalName {
-	if strings.HasPrefix(p.name, "krbtgt/") {
-		return types.NewPrincipalName(nametype.KRB_NT_SRV_INST, p.name)
-	}
 	return types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, p.name)
+}
+
+// asService encodes a server's name. MIT's KDC gives referrals only for the type of a host's service.
+func (p principal) asService() types.PrincipalName {
+	name := p.encoded()
+	if name.NameString[0] == "krbtgt" {
+		name.NameType = nametype.KRB_NT_SRV_INST
+	} else if len(name.NameString) == 2 {
+		name.NameType = nametype.KRB_NT_SRV_HST
+	}
+	return name
 }
 
 // resolver is the part of net.Resolver that we use.

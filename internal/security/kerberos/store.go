@@ -119,10 +119,10 @@ func (s *store) fetch(ctx context.Context, server principal, doubted bool) (*tic
 			return t, nil
 		}
 		if login := tickets[granting(s.who.realm, s.who.realm)]; login != nil {
-			t, _, err := s.follow(ctx, login, server)
-			return t, err
-		}
-		if s.keytab == "" {
+			if t, code, err := s.follow(ctx, login, server); s.keytab == "" || !blamesLogin(code) {
+				return t, err
+			}
+		} else if s.keytab == "" {
 			if err == nil {
 				err = refused("run kinit", "the ticket cache %q has no valid ticket-granting ticket", s.cache)
 			}
@@ -130,9 +130,7 @@ func (s *store) fetch(ctx context.Context, server principal, doubted bool) (*tic
 		}
 	}
 	if s.login != nil && s.now().Before(s.login.end) {
-		// The KDC may no longer accept the login, say because its own key or clock has changed.
-		t, code, err := s.follow(ctx, s.login, server)
-		if code == 0 || code == errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN || code == errorcode.KDC_ERR_ETYPE_NOSUPP {
+		if t, code, err := s.follow(ctx, s.login, server); !blamesLogin(code) {
 			return t, err
 		}
 	}
@@ -141,6 +139,12 @@ func (s *store) fetch(ctx context.Context, server principal, doubted bool) (*tic
 	}
 	t, _, err := s.follow(ctx, s.login, server)
 	return t, err
+}
+
+// blamesLogin reports whether a KDC's refusal may end with a new login, as it does if the KDC's
+// own key was replaced.
+func blamesLogin(code int32) bool {
+	return code != 0 && code != errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN && code != errorcode.KDC_ERR_ETYPE_NOSUPP
 }
 
 // logIn reads the keytab and gets a ticket-granting ticket.
