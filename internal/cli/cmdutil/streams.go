@@ -60,27 +60,23 @@ func Unqueued(w io.Writer) io.Writer {
 const (
 	writePatience = 100 * time.Millisecond // for a reader that has kept up so far
 	flushPatience = 500 * time.Millisecond // for each line at exit
-	flushLimit    = 3 * time.Second        // for all of them
+	flushLimit    = 3 * time.Second        // for all of them but the last
 	queueLimit    = 4 << 20                // bytes
 )
 
 // lossyWriter passes writes on from a goroutine of its own. While the reader keeps up, Write waits for that,
 // so the two streams stay in order and a crash loses nothing. Once the reader is behind, writes are queued
-// without waiting. Beyond queueLimit they are dropped whole, and a line takes their place that counts them.
+// without waiting. Beyond queueLimit the oldest are dropped whole, and a line that counts them takes their
+// place. The newest is never dropped, since it may say why the program ends.
 type lossyWriter struct {
 	to io.Writer
 
 	mu      sync.Mutex
-	queue   []queuedWrite // the first is being written
-	size    int
+	queue   [][]byte      // behind the text that is being written
+	size    int           // of the queue, in bytes
+	dropped int           // lines that came before the queue
 	written int           // counts the finished writes
-	idle    chan struct{} // closed when the queue is empty
-}
-
-// queuedWrite is text to write, followed by a number of dropped lines.
-type queuedWrite struct {
-	text    []byte
-	dropped int
+	idle    chan struct{} // closed when all is written; nil from then on
 }
 
 // Write never fails: a server keeps running without its reader.
@@ -97,24 +93,35 @@ func (l *lossyWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// enqueue queues or drops p. If the queue was empty, it returns a channel that is closed when it is so again.
+// enqueue queues p. If nothing was being written, it returns a channel that is closed when that is so again.
 func (l *lossyWriter) enqueue(p []byte) <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.queue) > 0 && l.size+len(p) > queueLimit {
-		l.queue[len(l.queue)-1].dropped += max(1, bytes.Count(p, []byte("\n")))
-		return nil
+	if l.idle == nil {
+		l.idle = make(chan struct{})
+		go l.drain(bytes.Clone(p))
+		return l.idle
 	}
-	l.queue, l.size = append(l.queue, queuedWrite{text: bytes.Clone(p)}), l.size+len(p)
-	if len(l.queue) > 1 {
-		return nil
-	}
-	l.idle = make(chan struct{})
-	go l.drain(l.queue[0].text)
-	return l.idle
+	l.queue, l.size = append(l.queue, bytes.Clone(p)), l.size+len(p)
+	l.trim(queueLimit)
+	return nil
 }
 
-// drain writes the queue, whose first text is given, until it is empty.
+// trim drops the oldest writes until limit bytes or only the newest are left.
+func (l *lossyWriter) trim(limit int) {
+	for l.size > limit && len(l.queue) > 1 {
+		l.dropped += max(1, bytes.Count(l.pop(), []byte("\n")))
+	}
+}
+
+func (l *lossyWriter) pop() []byte {
+	text := l.queue[0]
+	l.queue[0] = nil
+	l.queue, l.size = l.queue[1:], l.size-len(text)
+	return text
+}
+
+// drain writes text, and then the queue until it is empty.
 func (l *lossyWriter) drain(text []byte) {
 	for text != nil {
 		_, _ = l.to.Write(text)
@@ -122,36 +129,35 @@ func (l *lossyWriter) drain(text []byte) {
 	}
 }
 
-// next removes the text that was written from the queue, and returns the next one or nil.
+// next returns the next text to write, or nil.
 func (l *lossyWriter) next() []byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	done := l.queue[0]
 	l.written++
-	l.size -= len(done.text)
-	if done.dropped > 0 {
-		l.queue[0] = queuedWrite{text: droppedNote(done.dropped, done.text)}
-		l.size += len(l.queue[0].text)
-		return l.queue[0].text
-	}
-	l.queue[0] = queuedWrite{}
-	if l.queue = l.queue[1:]; len(l.queue) == 0 {
+	if len(l.queue) == 0 {
 		close(l.idle)
+		l.idle = nil
 		return nil
 	}
-	return l.queue[0].text
+	text := l.pop()
+	if l.dropped > 0 {
+		text = append(droppedNote(l.dropped, text), text...)
+		l.dropped = 0
+	}
+	return text
 }
 
-// droppedNote returns a line that the reader of the line before it can parse: JSON, or else a comment of YAML.
-func droppedNote(lines int, before []byte) []byte {
+// droppedNote returns a line that the reader of the next line can parse: JSON, or else a comment of YAML.
+func droppedNote(lines int, next []byte) []byte {
 	text := humanize.Counted(lines, "line") + " dropped because the output was not read"
-	if bytes.HasPrefix(before, []byte("{")) {
+	if bytes.HasPrefix(next, []byte("{")) {
 		return fmt.Appendf(nil, `{"time":%q,"event":"omitted","message":%q}`+"\n", time.Now().Format(time.RFC3339Nano), text)
 	}
 	return []byte("# " + text + "\n")
 }
 
-// flush waits until the queue is empty, or the reader has stopped reading.
+// flush waits until the queue is empty, or the reader has stopped reading. A reader that is too
+// slow for all of it gets the end.
 func (l *lossyWriter) flush() {
 	limit := time.After(flushLimit)
 	for last := -1; ; {
@@ -166,6 +172,13 @@ func (l *lossyWriter) flush() {
 		case <-idle:
 			return
 		case <-limit:
+			l.mu.Lock()
+			l.trim(0)
+			l.mu.Unlock()
+			select {
+			case <-idle:
+			case <-time.After(2 * flushPatience): // for the write under way and the last
+			}
 			return
 		case <-time.After(flushPatience):
 		}

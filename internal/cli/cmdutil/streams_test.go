@@ -31,9 +31,11 @@ func TestUnreadOutputIsDroppedAndCounted(t *testing.T) {
 			s := Streams{Out: &lossyWriter{to: r}, Err: io.Discard}
 			const kept = 4
 			line, began := first+strings.Repeat("x", queueLimit/kept-2)+"\n", time.Now()
-			for range kept + 7 {
+			last := strings.Replace(line, "x", "y", 1)
+			for range kept + 7 { // the first is not queued, but being written
 				fmt.Fprint(s.Out, line)
 			}
+			fmt.Fprint(s.Out, last)
 			s.Flush()
 			if waited := time.Since(began); waited != writePatience+flushPatience {
 				t.Errorf("waited %v on the fake clock", waited)
@@ -41,10 +43,10 @@ func TestUnreadOutputIsDroppedAndCounted(t *testing.T) {
 			close(r.open)
 			synctest.Wait()
 			fmt.Fprint(s.Out, "later\n")
-			if len(r.lines) != kept+2 || r.lines[kept-1] != line || r.lines[kept+1] != "later\n" {
+			if len(r.lines) != kept+2 || r.lines[kept] != last || r.lines[kept+1] != "later\n" {
 				t.Fatalf("%d lines", len(r.lines))
 			}
-			if note := r.lines[kept]; !strings.Contains(note, "7 lines dropped") || json.Valid([]byte(note)) != (first == "{") {
+			if note, rest, _ := strings.Cut(r.lines[1], "\n"); !strings.Contains(note, "7 lines dropped") || rest != line || json.Valid([]byte(note)) != (first == "{") {
 				t.Error(note)
 			}
 		})
@@ -61,6 +63,22 @@ func TestSlowReaderLosesNothingAtExit(t *testing.T) {
 		}
 		s.Flush()
 		if got := strings.Join(r.lines, ""); got != "0123456789" {
+			t.Error(got)
+		}
+	})
+}
+
+func TestSlowReaderGetsTheLastLine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &pacedReader{open: make(chan struct{}), pause: 2 * writePatience}
+		close(r.open)
+		s := Streams{Out: io.Discard, Err: &lossyWriter{to: r}}
+		for range 2 * flushLimit / r.pause {
+			fmt.Fprintln(s.Err, "warning")
+		}
+		fmt.Fprintln(s.Err, "fatal")
+		s.Flush()
+		if got := strings.Join(r.lines, ""); !strings.HasSuffix(got, " dropped because the output was not read\nfatal\n") {
 			t.Error(got)
 		}
 	})
