@@ -50,7 +50,7 @@ func TestExecuteDryRun(t *testing.T) {
 func TestGeneratedPlanIsExecuted(t *testing.T) {
 	eachWay(t, func(_ *testing.T, c *toolCluster) {
 		for _, step := range []struct{ flags, cost, replicas string }{
-			{"--broker-list 1,3", "copies 2 replicas; changes 1 preferred leader", "1,3"},
+			{"--broker-list [1,3]", "copies 2 replicas; changes 1 preferred leader", "1,3"},
 			{"--broker-list 1,2 -o json", "copies 2 replicas", "1,2"},
 			{"--broker-list 1,2", "nothing to do", "1,2"},
 		} {

@@ -21,6 +21,14 @@ func Plural(n int, one, many string) string {
 	return strconv.Itoa(n) + " " + many
 }
 
+// Series returns "a, b and c".
+func Series(parts []string) string {
+	if last := len(parts) - 1; last > 0 {
+		return strings.Join(parts[:last], ", ") + " and " + parts[last]
+	}
+	return strings.Join(parts, "")
+}
+
 // List returns the first eight items, separated by commas, and the number of the others: one
 // event may concern a hundred thousand partitions.
 func List[T any](items []T) string {
@@ -41,13 +49,13 @@ func Broker[ID ~int32](id ID) string { return "broker " + Number(id) }
 
 // Brokers names brokers in a sentence: "broker 1", or "brokers 1, 2 and 3".
 func Brokers[ID ~int32](ids []ID) string {
-	switch last := len(ids) - 1; last {
-	case -1:
-		return "no broker"
+	switch len(ids) {
 	case 0:
+		return "no broker"
+	case 1:
 		return Broker(ids[0])
 	default:
-		return "brokers " + strings.Join(slicesx.Map(ids[:last], Number), ", ") + " and " + Number(ids[last])
+		return "brokers " + Series(slicesx.Map(ids, Number))
 	}
 }
 

@@ -15,6 +15,8 @@ func TestFormats(t *testing.T) {
 		{List([]time.Month{1, 2}), "January, February"},
 		{List([]id{1, 2, 3, 4, 5, 6, 7, 8}), "1, 2, 3, 4, 5, 6, 7, 8"},
 		{List([]id{1, 2, 3, 4, 5, 6, 7, 8, 9}), "1, 2, 3, 4, 5, 6, 7, 8 and 1 more"},
+		{Series(nil), ""},
+		{Series([]string{"a"}), "a"},
 		{Broker(id(-1)), "broker -1"},
 		{Brokers([]id(nil)), "no broker"},
 		{Brokers([]id{3}), "broker 3"},

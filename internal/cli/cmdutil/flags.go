@@ -117,10 +117,14 @@ func ParsePairs(words []string) (map[string]string, error) {
 	return m, nil
 }
 
-// ParseBrokers parses --broker-list.
+// ParseBrokers parses --broker-list: 1,2,3, or [1,2,3] as lists are printed.
 func ParseBrokers(list string) ([]kafka.BrokerID, error) {
 	var out []kafka.BrokerID
-	for _, word := range strings.Split(list, ",") {
+	ids := list
+	if strings.HasPrefix(list, "[") && strings.HasSuffix(list, "]") {
+		ids = list[1 : len(list)-1]
+	}
+	for word := range strings.SplitSeq(ids, ",") {
 		id, err := strconv.ParseInt(strings.TrimSpace(word), 10, 32)
 		if err != nil || id < 0 || slices.Contains(out, kafka.BrokerID(id)) {
 			return nil, UsageError("--broker-list %q: want different ids such as 1,2,3", list)

@@ -166,7 +166,7 @@ func writesHop(e *timeline.Event, tp kafka.TopicPartition, state string) Hop {
 		}
 		deeds, h.Messages = append(deeds, verb+w.Path), append(h.Messages, m)
 	}
-	h.Says = fmt.Sprintf("Controller %d %s.", e.Controller, series(deeds))
+	h.Says = fmt.Sprintf("Controller %d %s.", e.Controller, humanize.Series(deeds))
 	return h
 }
 
@@ -184,14 +184,6 @@ func requestsHop(e *timeline.Event) Hop {
 			h.Messages = append(h.Messages, Message{Kind: Request, Peer: id, What: kind})
 		}
 	}
-	h.Says = fmt.Sprintf("Controller %d sends %s.", e.Controller, series(parts))
+	h.Says = fmt.Sprintf("Controller %d sends %s.", e.Controller, humanize.Series(parts))
 	return h
-}
-
-// series returns "a, b and c".
-func series(parts []string) string {
-	if last := len(parts) - 1; last > 0 {
-		return strings.Join(parts[:last], ", ") + " and " + parts[last]
-	}
-	return strings.Join(parts, "")
 }

@@ -17,10 +17,7 @@ func (p Parts) String() string {
 			names = append(names, name)
 		}
 	}
-	if last := len(names) - 1; last > 0 {
-		return humanize.List(names[:last]) + " and " + names[last]
-	}
-	return humanize.List(names)
+	return humanize.Series(names)
 }
 
 // Gaps lists which of the given parts could not be learned, and how to learn them. Brokers that
