@@ -24,7 +24,9 @@ func newRoutes(shown cluster.Shown) (map[string]http.HandlerFunc, error) {
 		"GET /debug/pprof/profile": pprof.Profile,
 		"GET /debug/pprof/trace":   pprof.Trace,
 		"GET /debug/pprof/symbol":  pprof.Symbol,
-		"GET /debug/pprof/cmdline": pprof.Cmdline,
+	}
+	if shown.PublishedAs == "" || shown.Security != nil { // --set may hold passwords, which other machines must not read
+		routes["GET /debug/pprof/cmdline"] = pprof.Cmdline
 	}
 	if shown.Brokers != nil {
 		m := brokerMetrics{shown.Brokers}

@@ -1,0 +1,27 @@
+package adminport
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+)
+
+func TestPublishedPortHidesTheCommandLine(t *testing.T) {
+	for host, want := range map[string]int{"": http.StatusOK, "kafka": http.StatusNotFound} {
+		at, stop, err := Serve("127.0.0.1:0", cluster.Shown{PublishedAs: host}, logging.OrDiscard(nil))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer stop()
+		resp, err := http.Get("http://" + at.String() + "/debug/pprof/cmdline")
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp.Body.Close()
+		if resp.StatusCode != want {
+			t.Errorf("published as %q: %s", host, resp.Status)
+		}
+	}
+}
