@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -166,6 +167,29 @@ func TestFixtureRoutesRefuseBadInput(t *testing.T) {
 	}
 	printedBy(t, "fault", "cut", "1", "--peer", "1000", "--admin", c.admin)
 	printedBy(t, "fault", "pause", "1", "--follower", "2", "--admin", c.admin)
+}
+
+func TestFixtureFailsTheCreationOfATopic(t *testing.T) {
+	c, ready := devWithRoutes(t)
+	c.ok("faults", `{"op":"fail-request","api":"create_topics","topic":"new","error":"POLICY_VIOLATION"}`, new(any))
+	var out strings.Builder
+	err := run(t.Context(), []string{"topics", "create", "new", "--partitions=1", "--replication-factor=1", "--bootstrap-server", ready["bootstrap_servers"]}, &out)
+	if err == nil || !strings.Contains(out.String(), "POLICY_VIOLATION") {
+		t.Error(err, out.String())
+	}
+}
+
+func TestFaultsNameABrokerOfAnotherProcess(t *testing.T) {
+	c, ready := devWithRoutes(t, "--brokers=1")
+	startProgram(t, exec.Command(installed(t), "broker", "--ids", "7", "--zookeeper", ready["zookeeper"]))
+	testenv.Eventually(t, "broker 7", func() bool {
+		return run(t.Context(), []string{"zk", "get", "/brokers/ids/7", "--zookeeper", ready["zookeeper"]}, io.Discard) == nil
+	})
+	printedBy(t, "fault", "pause", "1", "--follower", "7", "--admin", c.admin)
+	c.ok("faults", `{"op":"cut","broker":1,"peer":7}`, new(any))
+	if status, answer := c.send("faults", `{"op":"kill","broker":7}`); status != http.StatusConflict || !strings.Contains(answer, "another process") {
+		t.Error(status, answer)
+	}
 }
 
 // leaderAccordingTo asks a broker who leads t-0.

@@ -65,6 +65,13 @@ func (r Request) Check() error {
 	return err
 }
 
+// NeedsTopic reports whether r names a topic that must exist. It need not if it is yet to be created,
+// or if its faults are cleared after its deletion.
+func (r Request) NeedsTopic() bool {
+	key, _ := parseAPI(r.API) // Check reports the error
+	return r.Topic != "" && r.Op != OpClear && key != kmsg.CreateTopics
+}
+
 // fault is a valid Request, with names in Kafka's spelling. Times counts down.
 type fault struct {
 	Request

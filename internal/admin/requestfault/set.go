@@ -60,11 +60,11 @@ func (c Cluster) check(f fault) error {
 	switch {
 	case f.Broker != nil && !slices.Contains(c.Brokers, *f.Broker):
 		return fmt.Errorf("broker %d does not run in this process, which has %s", *f.Broker, humanize.Brokers(c.Brokers))
-	case f.Op == OpClear: // its topic may have been deleted
+	case f.Op == OpClear:
 		return nil
 	case !c.Serves(f.key):
 		return fmt.Errorf("these brokers do not serve %s, so no client sends it to them; it may need a later profile", f.API)
-	case f.Topic != "" && f.key != kmsg.CreateTopics && !slices.Contains(c.Topics, f.Topic):
+	case f.NeedsTopic() && !slices.Contains(c.Topics, f.Topic):
 		return fmt.Errorf("unknown topic %q; %s", f.Topic, suggest(f.Topic, c.Topics, "create it first, or leave it out to act on all topics"))
 	}
 	return nil

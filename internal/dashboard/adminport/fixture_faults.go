@@ -55,8 +55,7 @@ func (f fixture) requestFault(body object) (any, error) {
 			return nil, err
 		}
 	}
-	// The faults of a deleted topic can still be cleared. An empty name would mean all topics.
-	if body.has("topic") && (req.Op != requestfault.OpClear || req.Topic == "") {
+	if req.NeedsTopic() || body.has("topic") && req.Topic == "" { // an empty name would mean all topics
 		if _, err := f.assignment(req.Topic); err != nil {
 			return nil, err
 		}
@@ -105,6 +104,9 @@ func (f fixture) checkTargets(r brokers.FaultRequest) error {
 	if err := f.checkBrokers(ids...); err != nil {
 		return err
 	}
+	if !slices.Contains(f.BrokerIDs(), r.Broker) {
+		return refuse(http.StatusConflict, "broker %d runs in another process; use that one's admin port", r.Broker)
+	}
 	for _, name := range r.Partitions {
 		tp, _ := kafka.ParseTopicPartition(name) // CheckFault has accepted it
 		if _, err := f.replicas(tp); err != nil {
@@ -114,10 +116,11 @@ func (f fixture) checkTargets(r brokers.FaultRequest) error {
 	return nil
 }
 
+// checkBrokers accepts the brokers of dev, and those of other processes that have joined its cluster.
 func (f fixture) checkBrokers(ids ...kafka.BrokerID) error {
 	all := f.BrokerIDs()
 	for _, id := range ids {
-		if !slices.Contains(all, id) {
+		if !slices.Contains(all, id) && f.SessionOf(id) == 0 {
 			return refuse(http.StatusNotFound, "broker %d does not exist; the cluster has %s", id, humanize.Brokers(all))
 		}
 	}

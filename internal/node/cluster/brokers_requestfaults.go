@@ -15,9 +15,6 @@ type RequestFaults struct{ brokers *Brokers }
 // RequestFaultsOf returns those of c. It is no method because Cluster is public API.
 func RequestFaultsOf(c *Cluster) RequestFaults { return RequestFaults{c.brokers} }
 
-// requestNarrator is a Narrator that also learns of faults on clients' requests.
-type requestNarrator interface{ RequestFaultSet(requestfault.Request) }
-
 // Apply sets or clears a fault, and returns r with its names in Kafka's spelling. An error means
 // that r is invalid, and is a sentence for the user.
 func (f RequestFaults) Apply(r requestfault.Request) (requestfault.Request, error) {
@@ -42,11 +39,7 @@ func (f RequestFaults) Apply(r requestfault.Request) (requestfault.Request, erro
 	}
 	b.o.Log.WithField("op", r.Op).WithField("fault", r.String()).Info("fault set")
 	if b.o.cluster != nil {
-		b.o.cluster.narrate(func(n Narrator) {
-			if n, ok := n.(requestNarrator); ok {
-				n.RequestFaultSet(r)
-			}
-		})
+		b.o.cluster.narrate(func(n Narrator) { n.RequestFaultSet(r) })
 	}
 	return r, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -12,6 +13,7 @@ import (
 type Narrator interface {
 	// FaultSet is called before the fault has any effect.
 	FaultSet(brokers.FaultRequest)
+	RequestFaultSet(requestfault.Request)
 	TookOver(controller kafka.BrokerID)
 	PartitionsCreated(topic string, count int)
 	TopicDeleted(topic string)
