@@ -35,6 +35,7 @@ type fixtureProcess struct {
 		Address string
 	}
 
+	fields      map[string]any // of the line
 	cmd         *exec.Cmd
 	input, pipe *os.File      // our ends of its standard input and output
 	output      *bufio.Reader // of pipe
@@ -59,10 +60,20 @@ func startFixtureProcess(t *testing.T, flags string) *fixtureProcess {
 	stdin.Close()
 	stdout.Close()
 	line, err := f.output.ReadBytes('\n')
-	if err != nil || json.Unmarshal(line, f) != nil {
+	if err != nil || json.Unmarshal(line, f) != nil || json.Unmarshal(line, &f.fields) != nil {
 		t.Fatalf("%q, %v", line, err)
 	}
 	return f
+}
+
+// end closes the input, and expects exit code 0 and no further output.
+func (f *fixtureProcess) end(t *testing.T) {
+	t.Helper()
+	f.input.Close()
+	more, _ := io.ReadAll(f.output)
+	if code := f.exit(); code != 0 || len(more) > 0 {
+		t.Errorf("exit code %d, further output %q", code, more)
+	}
 }
 
 func (f *fixtureProcess) client(t *testing.T, options ...kgo.Opt) *kgo.Client {
@@ -216,10 +227,7 @@ func TestFixtureCoordinatesAfterAKill(t *testing.T) {
 			if err := consumer.CommitUncommittedOffsets(ctx); err != nil {
 				t.Fatal(err)
 			}
-			f.input.Close()
-			if more, _ := io.ReadAll(f.output); len(more) > 0 {
-				t.Errorf("further output: %s", more)
-			}
+			f.end(t)
 		})
 	}
 }
