@@ -237,7 +237,7 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 			cmdutil.AdminVariable+"="+cluster.Admin(), cmdutil.DevAdminVariable+"="+cluster.Admin()))
 	}
 	if !d.fixture {
-		defer d.printEvents(out)()
+		defer d.events.passTo(func(e devEvent) { d.print(out, e, timedLine(e.Time, e.Message)) })()
 	}
 	select {
 	case <-ctx.Done():
@@ -314,6 +314,7 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 	}
 	if d.fixture {
 		o.Rules.Rand = fixedDraw
+		o.Rules.AutoRebalance = o.Rules.AutoRebalance && d.config.Given(autoRebalance)
 	}
 	return o
 }

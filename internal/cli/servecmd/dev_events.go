@@ -2,6 +2,7 @@ package servecmd
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -70,21 +72,35 @@ func (e *devEvents) Timeline() []devEvent {
 	return slices.Concat([]devEvent{omitted}, e.latest[oldest:], e.latest[:oldest])
 }
 
-// passTo hands the queued events to show until end is called.
+// sizeEventQueue lets a program that reads w have every event of a large failover. A terminal gets the first
+// ones and a count. It must be called before the first event.
+func (d *dev) sizeEventQueue(w io.Writer) {
+	if !d.fixture && !cmdutil.OnTerminal(cmdutil.Unqueued(w)) {
+		d.events.queue = make(chan devEvent, timelineSize)
+	}
+}
+
+// passTo hands the queued events to show until end is called, which hands over those that are left.
 func (e *devEvents) passTo(show func(devEvent)) (end func()) {
+	pass := func(event devEvent) {
+		show(event)
+		if n := e.missed.Load(); n > 0 && len(e.queue) == 0 {
+			e.missed.Add(-n)
+			show(devEvent{Time: time.Now(), Event: "omitted", Message: "and " + humanize.Counted(int(n), "more event")})
+		}
+	}
 	leave, left := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(left)
 		for {
 			select {
 			case event := <-e.queue:
-				show(event)
+				pass(event)
 			case <-leave:
+				for range len(e.queue) {
+					pass(<-e.queue)
+				}
 				return
-			}
-			if n := e.missed.Load(); n > 0 && len(e.queue) == 0 {
-				e.missed.Add(-n)
-				show(devEvent{Time: time.Now(), Event: "omitted", Message: "and " + humanize.Counted(int(n), "more event")})
 			}
 		}
 	}()

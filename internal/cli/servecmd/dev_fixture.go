@@ -72,6 +72,9 @@ func (d *dev) checkFixture(cmd *cobra.Command, args []string) error {
 // order in which clients create topics. With 1, partition 0 is led by the second broker, and so not by the controller.
 func fixedDraw(n int) int { return 1 % n }
 
+// autoRebalance is off by default in a fixture, since it would move leaders in the middle of a test.
+const autoRebalance = "auto.leader.rebalance.enable"
+
 // addFixtureDefaults sets the keys whose default differs in a fixture, unless the user has set them.
 func (d *dev) addFixtureDefaults(s brokerport.Settings) {
 	// With one partition per broker instead of 50, every broker still coordinates, and a fault causes few events.
@@ -80,6 +83,7 @@ func (d *dev) addFixtureDefaults(s brokerport.Settings) {
 		"offsets.topic.num.partitions":         perBroker,
 		"transaction.state.log.num.partitions": perBroker,
 		configkeys.Unkind:                      "true",
+		autoRebalance:                          "false",
 	} {
 		if _, given := s[key]; !given {
 			s[key] = value

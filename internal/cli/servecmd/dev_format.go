@@ -45,26 +45,6 @@ func (d *dev) printReady(w io.Writer, zk *ZooKeeper, c *assembly.Cluster) {
 	d.ready = true
 }
 
-// sizeEventQueue lets a program that reads w have every event of a large failover. A terminal gets the first
-// ones and a count. It must be called before the first event.
-func (d *dev) sizeEventQueue(w io.Writer) {
-	if !d.fixture && !cmdutil.OnTerminal(cmdutil.Unqueued(w)) {
-		d.events.queue = make(chan devEvent, timelineSize)
-	}
-}
-
-// printEvents prints events until end is called, which prints those that are left.
-func (d *dev) printEvents(w io.Writer) (end func()) {
-	show := func(e devEvent) { d.print(w, e, timedLine(e.Time, e.Message)) }
-	stop := d.events.passTo(show)
-	return func() {
-		stop()
-		for range len(d.events.queue) {
-			show(<-d.events.queue)
-		}
-	}
-}
-
 // print writes text, or data as one line of JSON or one YAML document. The cluster keeps running if
 // nobody reads the output.
 func (d *dev) print(w io.Writer, data any, text string) {

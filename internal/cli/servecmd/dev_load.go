@@ -76,7 +76,7 @@ func (d *dev) matchSnapshot(o *assembly.ClusterOptions) {
 	for index(o.ControllerID) >= 0 || slices.Contains(d.members.Down, o.ControllerID) {
 		o.ControllerID++
 	}
-	if !d.config.Given("auto.leader.rebalance.enable") {
+	if !d.config.Given(autoRebalance) {
 		o.Rules.AutoRebalance = false
 	}
 }

@@ -255,8 +255,12 @@ func (n *devNetwork) reachable(at net.Addr) net.Addr {
 	return at
 }
 
-// listening says which ports other machines can reach, for the banner.
+// listening says which ports other machines can reach, for the banner. By default there is nothing to say.
 func (n *devNetwork) listening(zooKeeper net.Addr) string {
+	zk := zooKeeper.(*net.TCPAddr).AddrPort().Addr().Unmap()
+	if n.bindText+n.advertiseText+n.admin == "" && zk.IsLoopback() {
+		return ""
+	}
 	adminHost, _, _ := net.SplitHostPort(n.admin)
 	admin, _ := parseIP(cmp.Or(adminHost, loopbackHost))
 	where := func(ip netip.Addr, flag string) string {
@@ -269,5 +273,5 @@ func (n *devNetwork) listening(zooKeeper net.Addr) string {
 		return ip.String()
 	}
 	return fmt.Sprintf("Listening   Kafka on %s, ZooKeeper on %s, faults and dashboard on %s\n",
-		where(n.bind, "--bind"), where(zooKeeper.(*net.TCPAddr).AddrPort().Addr().Unmap(), "--listen"), where(admin, "--admin"))
+		where(n.bind, "--bind"), where(zk, "--listen"), where(admin, "--admin"))
 }

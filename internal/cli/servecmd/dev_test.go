@@ -1,6 +1,8 @@
 package servecmd
 
 import (
+	"net"
+	"net/netip"
 	"runtime/debug"
 	"strconv"
 	"strings"
@@ -9,6 +11,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -36,7 +39,8 @@ func TestEventsAreNeverWaitedFor(t *testing.T) {
 		events.ISRChanged(kafka.TopicPartition{Topic: "t", Partition: 1}, brokers.ISRChange{From: []kafka.BrokerID{1, 2}, To: []kafka.BrokerID{1}, Cause: "why"})
 	}
 	shown := make(chan string, cap(events.queue)+1)
-	defer events.passTo(func(e devEvent) { shown <- e.Message })()
+	events.passTo(func(e devEvent) { shown <- e.Message })() // an early end loses neither events nor their count
+	close(shown)
 	for range cap(events.queue) {
 		if got := <-shown; got != "t-1: ISR [1,2] -> [1] (why)" {
 			t.Fatal(got)
@@ -106,6 +110,41 @@ func TestTimelineKeepsTheLatestEvents(t *testing.T) {
 	for i, e := range got[1:] {
 		if e.Message != strconv.Itoa(i+7) {
 			t.Fatalf("event %d is %q", i+7, e.Message)
+		}
+	}
+}
+
+func TestFixtureMovesNoLeadersUnlessAsked(t *testing.T) {
+	for _, asked := range []bool{false, true} {
+		flags := map[string]config.Flag{}
+		if asked {
+			flags[autoRebalance] = config.Flag{Name: "set", Value: "true"}
+		}
+		c, err := config.Load(config.Source{Flags: flags})
+		if err != nil {
+			t.Fatal(err)
+		}
+		o := (&dev{fixture: true, brokers: 1, config: c}).cluster(nil)
+		if shown := o.Brokers[0].Settings[autoRebalance]; o.Rules.AutoRebalance != asked || shown != strconv.FormatBool(asked) {
+			t.Errorf("asked: %v; the controller has %v, and the broker shows %q", asked, o.Rules.AutoRebalance, shown)
+		}
+	}
+}
+
+func TestBannerNamesOpenPortsOnlyIfThatMatters(t *testing.T) {
+	local := netip.MustParseAddr(loopbackHost)
+	for _, c := range []struct {
+		network         devNetwork
+		zooKeeper, want string
+	}{
+		{devNetwork{bind: local}, loopbackHost, ""},
+		{devNetwork{bind: local}, "0.0.0.0", "ZooKeeper on all interfaces"},
+		{devNetwork{bind: local, admin: "0.0.0.0:1"}, loopbackHost, "dashboard on all interfaces"},
+		{devNetwork{bind: local, advertiseText: "kafka"}, loopbackHost, "Kafka on loopback only"},
+	} {
+		got := c.network.listening(&net.TCPAddr{IP: net.ParseIP(c.zooKeeper)})
+		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%+v: %q", c, got)
 		}
 	}
 }
