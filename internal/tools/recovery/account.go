@@ -26,7 +26,7 @@ type tally struct {
 	empty                                  []kafka.TopicPartition
 	damaged                                []string
 	// Names of topics.
-	configured, unconfigured, compacted, unclean, uneven []string
+	configured, unconfigured, compacted, unclean, uneven, redacted []string
 }
 
 func (t *tally) count(replicas []replica, leader replica) {
@@ -71,6 +71,7 @@ func (b *builder) account() {
 
 	say(&a.Lost, b.result.ClusterID == "", "the cluster id, which brokers before 2.4 do not store; the first broker makes a new one")
 	say(&a.Lost, len(t.unconfigured) > 0, "the settings of %s, such as min.insync.replicas", humanize.Counted(len(t.unconfigured), "topic"))
+	say(&a.Lost, len(t.redacted) > 0, "the secrets in the settings of %s, which the backup does not have", humanize.List(t.redacted))
 	say(&a.Lost, len(t.compacted) > 0, "the compaction of %s; set cleanup.policy again", humanize.List(t.compacted))
 	say(&a.Lost, len(t.unclean) > 0, "%s=true of %s; set it again once all replicas are in sync", uncleanElection, humanize.List(t.unclean))
 	say(&a.Lost, len(t.empty) > 0, "the records of %s, which are on no disk and start empty", humanize.List(t.empty))
@@ -104,7 +105,7 @@ func (b *builder) carryBackup() (hasACLs bool) {
 		say(&a.Known, copied > 0, "from the backup, %s (%s)", kind.noun, humanize.Counted(copied, "znode"))
 		say(&a.Lost, len(partial) > 0, "the secrets in %s, which the backup does not have", humanize.List(partial))
 	}
-	say(&a.Lost, len(old.header.LeftOut) > 0, "ACLs, SCRAM users and delegation tokens, if there were any: snapshots leave them out, but ZooKeeper's data folders have them")
+	say(&a.Lost, old.redacted(), "ACLs, SCRAM users and delegation tokens, if there were any: snapshots leave them out, but ZooKeeper's data folders have them")
 	var gone, deleting []string
 	for _, t := range old.cluster.Topics {
 		if _, ok := b.result.Tree.Get(zkpaths.TopicPath(t.Name)); !ok {

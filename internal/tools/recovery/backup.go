@@ -5,6 +5,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -15,7 +16,6 @@ import (
 
 // Backup is an earlier copy of a cluster's znodes. A nil Backup has nothing.
 type Backup struct {
-	name    string
 	tree    *zkmeta.Tree // with its secrets
 	header  snapshot.Header
 	cluster *zkmeta.Cluster
@@ -37,7 +37,7 @@ func OpenBackup(ctx context.Context, name string, d *Disks) (*Backup, error) {
 	if id := cluster.ClusterID.Payload; id != "" && d.clusterID != "" && id != d.clusterID {
 		return nil, errkind.Usage.Errorf("%s is of cluster %s, but the scans are of cluster %s; name a copy of this cluster from before the loss", name, id, d.clusterID)
 	}
-	return &Backup{name, tree, header, cluster}, nil
+	return &Backup{tree, header, cluster}, nil
 }
 
 // brokers returns those that were registered or had replicas.
@@ -104,10 +104,10 @@ func (b *Backup) copyBelow(roots []string, put func(path string, data []byte)) (
 		for z := range b.tree.Below(root) {
 			switch {
 			case z.Stat.EphemeralOwner != 0:
-			case z.Code != zkpaths.OK || len(b.header.LeftOut) > 0 && zkmeta.SecretPath(z.Path):
+			case z.Code != zkpaths.OK || b.redacted() && (zkmeta.SecretPath(z.Path) || string(z.Data) == zkmeta.Placeholder):
 				partial = append(partial, z.Path)
 			default:
-				if config, err := zkpaths.DecodeConfig(z.Path, z.Data); path.Dir(root) == zkpaths.Config && err == nil && dropSecrets(config) {
+				if config, whole := b.config(z.Path); path.Dir(root) == zkpaths.Config && !whole {
 					z.Data, partial = zkpaths.EncodeConfig(config), append(partial, z.Path)
 				}
 				put(z.Path, z.Data)
@@ -120,9 +120,17 @@ func (b *Backup) copyBelow(roots []string, put func(path string, data []byte)) (
 	return copied, partial
 }
 
-// dropSecrets removes the settings whose values a snapshot has left out, and reports whether there were any.
-func dropSecrets(config map[string]string) bool {
+// redacted reports whether the backup is a snapshot, which has no secrets.
+func (b *Backup) redacted() bool { return len(b.header.LeftOut) > 0 }
+
+// config returns the settings at a path. A snapshot has "" for a secret, which would override the
+// password in a broker's file, so such a setting is dropped.
+func (b *Backup) config(path string) (config map[string]string, whole bool) {
+	z, _ := b.tree.Get(path)
+	config, _ = zkpaths.DecodeConfig(path, z.Data)
 	before := len(config)
-	maps.DeleteFunc(config, func(_, value string) bool { return value == zkmeta.Placeholder })
-	return len(config) < before
+	maps.DeleteFunc(config, func(key, value string) bool { // for a topic, "" can be a real value
+		return b.redacted() && value == "" && (zkmeta.SecretKey(key) || !strings.HasPrefix(path, zkpaths.ConfigTopics))
+	})
+	return config, len(config) == before
 }

@@ -217,8 +217,11 @@ func (b *builder) settings(t *topic, old *zkmeta.Topic) map[string]string {
 	config := map[string]string{}
 	switch {
 	case old != nil && old.Config.Status == zkmeta.Present:
-		maps.Copy(config, old.Config.Payload)
-		dropSecrets(config)
+		saved, whole := b.Backup.config(zkpaths.TopicConfigPath(t.name))
+		maps.Copy(config, saved)
+		if !whole {
+			b.tally.redacted = append(b.tally.redacted, t.name)
+		}
 		// The throttles of a reassignment that no longer exists would slow down catching up.
 		delete(config, "leader.replication.throttled.replicas")
 		delete(config, "follower.replication.throttled.replicas")

@@ -148,7 +148,7 @@ func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 		for i := range s.Replicas {
 			r := replica{&s.Replicas[i], s.Broker}
 			d.maxEpoch = max(d.maxEpoch, r.maxEpoch())
-			if r.selectedBy(used) {
+			if len(used) > 0 && r.selectedBy(used) {
 				d.ignored, d.isIgnored[r.selector()] = append(d.ignored, r), true
 				continue
 			}

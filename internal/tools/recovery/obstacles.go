@@ -51,18 +51,31 @@ func ignoreFlags(selectors ...string) (flags []string) {
 
 func formatTime(millis int64) string { return time.UnixMilli(millis).UTC().Format(time.RFC3339) }
 
-// damage returns an obstacle for each damaged replica that has an intact one beside it. How far it
-// reached is unknown, so rule 1 cannot choose between them.
+// damage returns an obstacle for each partition that has a damaged replica and another. How far the
+// damaged one reached is unknown, so rule 1 cannot choose between them.
 func (t *topic) damage() (all []Obstacle) {
-	for _, r := range t.replicas() {
-		if r.Damage == "" || len(t.partitions[r.Partition]) == 1 {
+	for _, n := range t.numbers() {
+		replicas := t.partitions[n]
+		damaged := slicesx.Filter(replicas, func(r replica) bool { return r.Damage != "" })
+		if len(damaged) == 0 || len(replicas) == 1 {
 			continue
 		}
-		others := slices.DeleteFunc(slices.Clone(t.partitions[r.Partition]), func(other replica) bool { return other == r })
-		best := newest(others)
-		all = append(all, Obstacle{Cause: fmt.Sprintf("%s is damaged: %s", r, r.Damage), Choices: []Choice{
-			{fmt.Sprintf("to do without it (it is readable up to offset %d, and broker %d has the records up to %d)", r.End, best.broker, best.End), ignoreFlags(r.selector())},
-			{When: "if it has records that no other replica has, repair its files and scan the broker again"}}})
+		intact := slicesx.Filter(replicas, func(r replica) bool { return r.Damage == "" })
+		best := newest(slices.Concat(intact, damaged))
+		without := func(some []replica) []string { return ignoreFlags(slicesx.Map(some, replica.selector)...) }
+		choices := []Choice{{When: "if it has records that no other replica has, repair its files and scan the broker again"}}
+		if best.Damage != "" {
+			choices = append(choices, Choice{fmt.Sprintf("to keep only the damaged replica on broker %d, which is still the newest and is readable up to offset %d", best.broker, best.End),
+				without(slicesx.Filter(replicas, func(r replica) bool { return r != best }))})
+		}
+		if len(intact) > 0 {
+			rest := newest(intact)
+			choices = append(choices, Choice{fmt.Sprintf("to do without it (it is readable up to offset %d, and broker %d has the records up to %d)", newest(damaged).End, rest.broker, rest.End), without(damaged)})
+		}
+		if best.Damage == "" {
+			slices.Reverse(choices)
+		}
+		all = append(all, Obstacle{strings.Join(slicesx.Map(damaged, func(r replica) string { return fmt.Sprintf("%s is damaged: %s", r, r.Damage) }), "; "), choices})
 	}
 	return all
 }

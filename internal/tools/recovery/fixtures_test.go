@@ -1,0 +1,154 @@
+package recovery
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+const testCluster = "Y2x1c3Rlci1vZi10ZXN0cw"
+
+var topicIDs = map[string]string{"A": kafka.TopicID{1}.String(), "B": kafka.TopicID{2}.String()}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// scansOf makes scans from lines such as "1,2 t-0 0..10 e0@0 e3@8 time=5..9 id=A compacted damaged":
+// brokers, a folder, its offsets, its epochs with their starts, and the rest. A line may end after
+// the brokers, or with the kind of a folder that is set aside.
+func scansOf(lines ...string) []*logscan.Scan {
+	scans := map[string]*logscan.Scan{}
+	for _, line := range lines {
+		words := strings.Fields(line)
+		for id := range strings.SplitSeq(words[0], ",") {
+			if scans[id] == nil {
+				scans[id] = &logscan.Scan{Version: 1, Broker: kafka.BrokerID(must(strconv.Atoi(id))), ClusterID: testCluster, MaxProducerID: 7, Replicas: []logscan.Replica{}}
+			}
+			if s := scans[id]; len(words) == 3 && !strings.Contains(words[2], "..") {
+				s.SetAside = append(s.SetAside, logscan.Folder{Name: words[1], Kind: words[2], Topic: words[1][:1]})
+			} else if len(words) > 1 {
+				s.Replicas = append(s.Replicas, replicaOf(words[1:]))
+			}
+		}
+	}
+	return slices.Collect(maps.Values(scans))
+}
+
+func replicaOf(words []string) logscan.Replica {
+	tp := must(kafka.ParseTopicPartition(words[0]))
+	r := logscan.Replica{Topic: tp.Topic, Partition: tp.Partition, LastEpoch: -1}
+	must(fmt.Sscanf(words[1], "%d..%d", &r.Start, &r.End))
+	for _, word := range words[2:] {
+		switch key, value, _ := strings.Cut(word, "="); key {
+		case "time":
+			must(fmt.Sscanf(value, "%d..%d", &r.FirstTime, &r.LastTime))
+		case "id":
+			r.TopicID = topicIDs[value]
+		case "compacted":
+			r.Compacted = true
+		case "damaged":
+			r.Damage = "a bad batch"
+		default:
+			var e logscan.Epoch
+			must(fmt.Sscanf(word, "e%d@%d", &e.Epoch, &e.Start))
+			r.Epochs = append(r.Epochs, e)
+			if e.Start < r.End || r.Start == r.End && r.End > 0 {
+				r.LastEpoch = e.Epoch
+			}
+		}
+	}
+	return r
+}
+
+func disksOf(lines ...string) *Disks { return must(combine(scansOf(lines...), nil)) }
+
+// znodes has payloads by path.
+type znodes map[string]string
+
+// oldTopic returns the znodes of topic t with one partition on brokers 2 and 1, and more.
+func oldTopic(isr string, more znodes) znodes {
+	all := znodes{
+		"/brokers/topics/t":                    `{"version":3,"topic_id":"` + topicIDs["A"] + `","partitions":{"0":[2,1]}}`,
+		"/brokers/topics/t/partitions/0/state": `{"controller_epoch":1,"leader":2,"version":1,"leader_epoch":4,"isr":[` + isr + `]}`,
+		"/config/topics/t":                     config("retention.ms", "5"),
+		zkpaths.ProducerIDBlock:                string(zkpaths.EncodeProducerBlock(zkpaths.ProducerBlock{Broker: 1, End: 999})),
+		zkpaths.ClusterID:                      string(zkpaths.EncodeClusterID(testCluster)),
+	}
+	maps.Copy(all, more)
+	return all
+}
+
+func config(pairs ...string) string {
+	settings := map[string]string{}
+	for pair := range slices.Chunk(pairs, 2) {
+		settings[pair[0]] = pair[1]
+	}
+	return string(zkpaths.EncodeConfig(settings))
+}
+
+func (z znodes) tree(chroot string) *zkmeta.Tree {
+	tree := zkmeta.NewTree()
+	for _, path := range zkpaths.PersistentPaths(kafka.V3_9IV0) {
+		tree.Put(zkmeta.Znode{Path: chroot + path})
+	}
+	for path, data := range z {
+		tree.Put(zkmeta.Znode{Path: chroot + path, Data: []byte(data)})
+	}
+	return tree
+}
+
+// save writes the znodes below a chroot, as a data folder or else as a snapshot.
+func (z znodes) save(t *testing.T, chroot string, folder bool) string {
+	tree, name := z.tree(chroot), filepath.Join(t.TempDir(), "backup")
+	if folder {
+		must(0, snapshot.Load(name, tree))
+	} else {
+		must(0, snapshot.Save(t.Context(), name, tree, snapshot.Header{}))
+	}
+	return name
+}
+
+// backup returns nil if there are no znodes.
+func (z znodes) backup(t *testing.T) *Backup {
+	if z == nil {
+		return nil
+	}
+	tree := z.tree("")
+	return &Backup{tree: tree, cluster: must(zkmeta.Read(t.Context(), tree))}
+}
+
+// rebuilt builds with the operator's word that no scan is missing.
+func rebuilt(t *testing.T, d *Disks, b *Backup) *Result {
+	t.Helper()
+	r, err := Build(d, Options{Backup: b, Brokers: d.brokers})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func payload(tree *zkmeta.Tree, path string) string {
+	z, _ := tree.Get(path)
+	return string(z.Data)
+}
+
+func wantError(t *testing.T, err error, words string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), words) {
+		t.Errorf("got the error %v, want one with %q", err, words)
+	}
+}
