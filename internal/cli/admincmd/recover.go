@@ -25,7 +25,7 @@ func recoverCommand() *cobra.Command {
 		Example: `  zkcontroller recover scan /var/lib/kafka > broker-1.json
   zkcontroller recover build broker-*.json --data-dir new-zookeeper`,
 	}
-	cmd.AddCommand(recoverScanCommand(), recoverBuildCommand(), recoverCheckCommand())
+	cmd.AddCommand(recoverScanCommand(), recoverBuildCommand(), recoverCheckCommand(), recoverTopicCommand())
 	return cmd
 }
 
