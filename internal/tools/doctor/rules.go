@@ -72,7 +72,7 @@ var sections = []struct {
 	}},
 	{"Found only by asking the brokers", answerRules},
 	{"Topics", []rule{
-		{"topic-vanished", report.Error, findTopicVanished, "a topic's znodes are gone, but it was not deleted", "before you restart any broker, restore the znodes with `--baseline` or `--probe`"},
+		{"topic-vanished", report.Error, findTopicVanished, "a topic's znodes are gone, but it was not deleted", "before you restart any broker, restore the znodes with `recover topic`, or with the commands from `--baseline` or `--probe`"},
 		{"replicas-edited", report.Error, findReplicasEdited, "a replica was added by hand since --baseline", "write the earlier list back, elect a new controller, and reassign"},
 		{"partition-0-missing", report.Error, findPartitionZeroMissing, "a topic has no partition 0", "add the partition, and elect a new controller"},
 		{"partition-gap", report.Error, findPartitionGap, "partition numbers are not consecutive", "add the missing partitions, and elect a new controller"},

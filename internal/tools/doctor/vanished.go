@@ -59,7 +59,7 @@ func findTopicVanished(c *check) {
 			continue
 		}
 		d := c.add(zkpaths.TopicPath(name), "topic %s vanished without a deletion. Its records are still on the brokers, but no leader is elected, and a broker that restarts "+
-			"forgets the topic. Until it is restored, restart no broker, do not create it, and keep %s", name, zkpaths.TopicConfigPath(name))
+			"forgets the topic. Until it is restored, restart no broker, do not create it, and keep %s. With a snapshot of any age, use \"recover topic\"", name, zkpaths.TopicConfigPath(name))
 		const effect = "; each leader stays and is alone in its ISR until the others catch up"
 		served := c.answers.Topic(name)
 		switch t, verify := c.stillAsInSnapshot(name); {
