@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
 	"strings"
 	"time"
 
@@ -21,7 +22,7 @@ import (
 func recoverCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "recover", Short: "Bring a cluster back after ZooKeeper's data is lost", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,
-		Long: `The records are still on the brokers' disks, and these commands rebuild the znodes from there. Do not delete meta.properties, create topics or restore a backup first. See docs/recovery.md.`,
+		Long: `The records are still on the brokers' disks, and these commands rebuild the znodes from there. Until then, do not delete meta.properties, create topics or restore a backup: each can destroy records. See docs/recovery.md.`,
 		Example: `  zkcontroller recover scan /var/lib/kafka > broker-1.json
   zkcontroller recover build broker-*.json --data-dir new-zookeeper`,
 	}
@@ -36,7 +37,7 @@ func recoverScanCommand() *cobra.Command {
 		Example: `  zkcontroller recover scan /data/1/kafka /data/2/kafka > broker-1.json`,
 	}
 	var o logscan.Options
-	cmd.Flags().BoolVar(&o.Verify, "verify", false, "read all records that were not flushed; use it after a power failure")
+	cmd.Flags().BoolVar(&o.Verify, "verify", false, "read all records that were not flushed; use it if the machine crashed or lost power")
 	cmd.RunE = func(cmd *cobra.Command, dirs []string) error {
 		stderr, shown := cmd.ErrOrStderr(), time.Now()
 		o.Progress = func(dir string, done, total int) {
@@ -59,7 +60,15 @@ func recoverScanCommand() *cobra.Command {
 				report.PrintLine(stderr, "damaged:", r.Damage)
 			}
 		}
-		report.PrintLine(stderr, fmt.Sprintf("Scanned %s of broker %d.", humanize.Counted(len(s.Replicas), "replica"), s.Broker))
+		report.PrintLine(stderr, fmt.Sprintf("Scanned %s of broker %d in %s.", humanize.Counted(len(s.Replicas), "replica"), s.Broker,
+			strings.Join(s.LogDirs, ", ")))
+		if s.Unverified > 0 {
+			fmt.Fprint(stderr, report.Wrap("", "", "The broker did not shut down cleanly. If its machine crashed or lost power, scan again with --verify: "+
+				humanize.Counted(s.Unverified, "replica")+" may end earlier than this scan says."))
+		}
+		if runtime.GOOS != "linux" {
+			report.PrintLine(stderr, "warning: only on Linux can the scan tell whether the broker still runs; make sure that it was stopped")
+		}
 		return nil
 	}
 	return cmd
@@ -83,7 +92,7 @@ type recoverInput struct {
 func (in *recoverInput) addFlags(cmd *cobra.Command, backupUsage string) {
 	cmd.Args = needArgs("the files that recover scan has written")
 	cmd.Flags().StringVar(&in.backup, "backup", "", backupUsage)
-	cmd.Flags().StringArrayVar(&in.ignore, "ignore", nil, "leave out the replicas of `TOPIC[:PARTITION][@BROKER]`; may be repeated")
+	cmd.Flags().StringArrayVar(&in.ignore, "ignore", nil, "leave out `REPLICAS`, given as TOPIC[:PARTITION][@BROKER]; may be repeated")
 }
 
 func (in *recoverInput) open(cmd *cobra.Command, files []string) (d *recovery.Disks, b *recovery.Backup, err error) {
@@ -115,7 +124,7 @@ func explainObstacles(w io.Writer, err error) error {
 			fmt.Fprintf(w, "%s       %s\n", report.Wrap("   - ", "     ", c.When+", add"), strings.Join(c.Flags, " "))
 		}
 	}
-	return errkind.Refused.Errorf("the scans leave %s open, so nothing was done", humanize.Counted(len(obstacles), "question"))
+	return errkind.Refused.Errorf("nothing was written; decide each point above, and run the command again")
 }
 
 // printSentences prints a list under a heading, unless it is empty.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -33,10 +34,10 @@ func recoverBuildCommand() *cobra.Command {
 		var o recovery.Options
 		if f.Changed("brokers") {
 			if o.Brokers, err = cmdutil.ParseBrokers(*all); err != nil {
-				return cmdutil.UsageError("--brokers: %w", err)
+				return cmdutil.UsageError("--brokers %q: give different ids, such as 1,2,3", *all)
 			}
 		}
-		if out.DataDir == "" && out.Snapshot == "" {
+		if out.DataDir == "" && out.Snapshot == "" || out.Snapshot == "-" {
 			return cmdutil.UsageError("give --data-dir NEW for a ZooKeeper data folder, or --save FILE for a snapshot")
 		}
 		if c := out.Chroot; c != "" && (c[0] != '/' || c != path.Clean(c) || strings.HasPrefix(c+"/", "/zookeeper/") || report.Printable(c) != c) {
@@ -59,6 +60,9 @@ func recoverBuildCommand() *cobra.Command {
 		if stop(); err != nil {
 			return errkind.Other.Wrap(err)
 		}
+		if *format != "table" { // a person must see them even if a program reads the output
+			printSentences(cmd.ErrOrStderr(), "WARNING", result.Warnings)
+		}
 		return cmdutil.PrintReport(cmd, *format, result, report.OK, func(w io.Writer, _ report.Style) error {
 			printRebuilt(w, result, out, chroot)
 			return nil
@@ -73,15 +77,24 @@ func printRebuilt(w io.Writer, r *recovery.Result, out recovery.Output, chroot s
 	printSentences(w, "Lost", r.Lost)
 	printSentences(w, "WARNING", r.Warnings)
 	if out.Snapshot != "" {
-		report.PrintLine(w, "Wrote", out.Snapshot+". To examine it:")
-		fmt.Fprintf(w, "  %s\n", report.Command("doctor", "--snapshot", out.Snapshot))
+		fmt.Fprint(w, report.Wrap("", "", "Wrote "+out.Snapshot+". No broker is registered in it, so doctor and rehearse take all brokers for down "+
+			"and all partitions for offline. To look for other problems, and to try it with emulated brokers:"))
+		fmt.Fprintf(w, "  %s\n  %s\n", report.Command("doctor", "--snapshot", out.Snapshot, "--ignore", "broker-down", "--ignore", "unknown-broker", "--ignore", "offline-partition"),
+			report.Command("dev", "--load", out.Snapshot))
 	}
 	if out.DataDir != "" {
 		where := "for a zookeeper.connect without a chroot"
 		if chroot != "/" {
 			where = "for the chroot " + chroot
 		}
-		fmt.Fprint(w, report.Wrap("", "", fmt.Sprintf("Wrote %s, %s. Stop all ZooKeeper servers, give EACH of them a copy of its version-2 folder "+
-			"in place of its old data and logs, start them, and then start the brokers (docs/recovery.md).", out.DataDir, where)))
+		report.PrintLine(w, fmt.Sprintf("Wrote %s, %s. Next (docs/recovery.md):", out.DataDir, where))
+		for i, step := range []string{
+			"Stop ALL ZooKeeper servers.",
+			"On EACH, move version-2 out of dataDir and out of dataLogDir. Leave myid where it is.",
+			"Copy " + filepath.Join(out.DataDir, "version-2") + " into each dataDir, owned by ZooKeeper's user.",
+			"Start the ZooKeeper servers, then the brokers in any order, and run doctor.",
+		} {
+			fmt.Fprint(w, report.Wrap(fmt.Sprintf("  %d. ", i+1), "     ", step))
+		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"syscall"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
@@ -88,7 +89,9 @@ func (r *Replica) UnmarshalJSON(data []byte) error {
 // Open reads a file that holds a Scan.
 func Open(path string) (*Scan, error) {
 	data, err := userfile.Read(path, userfile.Plan)
-	if err != nil {
+	if errors.Is(err, syscall.EISDIR) {
+		return nil, fmt.Errorf("%s is a folder; give the file that \"recover scan %[1]s\" prints", path)
+	} else if err != nil {
 		return nil, err
 	}
 	s, err := parse(data)
