@@ -132,6 +132,7 @@ func TestFixtureThatDoesNotGetReady(t *testing.T) {
 		{"-- true", "or a command", 2},
 		{"-o table", "or --output table", 2},
 		{"--open", "or --open", 2},
+		{"--topic t:1:1 --topic t:2:1", "given twice", 2},
 		{"--load /dev/stdin", "uses standard input", 2},
 		{"--event-log /dev/stdout", "uses standard output", 2},
 		{"--topic t:1:1:retention=1", "no topic configuration", 2},

@@ -236,6 +236,13 @@ func TestFixtureFaultsReturnOnceTheClusterHasReacted(t *testing.T) {
 			if lines := c.timeline(); lines[len(lines)-1] != "all brokers: Fetch requests for t wait 5ms" {
 				t.Errorf("the timeline ends with %q", lines[len(lines)-1])
 			}
+			c.ok("faults", `{"op":"delay-request","api":"Metadata","delay_ms":1,"broker":1}`, new(any))
+			for range 2 {
+				leaderAccordingTo(t, strings.Split(ready["bootstrap_servers"], ",")[0])
+			}
+			if got, want := c.timeline(), []string{"broker 1: Metadata requests wait 1ms", "broker 1: a fault delayed its first Metadata request"}; !slices.Equal(got[len(got)-2:], want) {
+				t.Errorf("the timeline ends with %q, want %q", got[len(got)-2:], want)
+			}
 			printedBy(t, "topics", "delete", "t", "--yes", "--zookeeper", ready["zookeeper"])
 			testenv.Eventually(t, "the deletion", func() bool { status, _ := c.send("partitions/t/0", ""); return status == http.StatusNotFound })
 			if lines := c.timeline(); lines[len(lines)-1] != "t: deleted" {

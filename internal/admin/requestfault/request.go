@@ -77,6 +77,7 @@ type fault struct {
 	Request
 	key  kmsg.Key
 	code kafka.ErrorCode
+	hit  bool // it has acted on a request
 }
 
 func (r Request) parse() (f fault, err error) {

@@ -17,6 +17,9 @@ import (
 // Set holds the faults in force, oldest first. The zero value is empty. It is safe for
 // concurrent use.
 type Set struct {
+	// FirstHit, if set, learns of the first request that each fault acts on. It must not block or use the Set.
+	FirstHit func(Hit)
+
 	any     atomic.Bool // whether there are faults; spares requests the lock
 	mu      sync.Mutex
 	faults  []*fault
@@ -127,8 +130,29 @@ func (f *fault) matches(a Arrival) bool {
 	return int16(f.key) == a.Request.Key() && f.ActsOn(a.Broker) && (f.Topic == "" || slices.Contains(a.Topics, f.Topic))
 }
 
+// Hit says that a fault has acted on a request.
+type Hit struct {
+	Fault  Request
+	Broker kafka.BrokerID
+}
+
+func (h Hit) String() string {
+	what := "lost the answer to its first"
+	switch h.Fault.Op {
+	case OpFail:
+		what = "gave " + h.Fault.Error + " to its first"
+	case OpDelay:
+		what = "delayed its first"
+	}
+	return fmt.Sprintf("broker %d: a fault %s %s request", h.Broker, what, h.Fault.API)
+}
+
 // count uses up one of a fault's times.
-func (s *Set) count(f *fault) {
+func (s *Set) count(f *fault, a Arrival) {
+	if !f.hit && s.FirstHit != nil {
+		s.FirstHit(Hit{f.clone(), a.Broker})
+	}
+	f.hit = true
 	if f.Times == nil {
 		return
 	}
@@ -147,7 +171,7 @@ func (s *Set) Wait(ctx context.Context, a Arrival) {
 		return
 	}
 	f, release := s.faults[i], make(chan struct{})
-	s.count(f)
+	s.count(f, a)
 	if s.waiting == nil {
 		s.waiting = map[chan struct{}]*fault{}
 	}
@@ -208,7 +232,7 @@ func (s *Set) Take(a Arrival) Outcome {
 				o.Topics[topic] = f.code
 			}
 		}
-		s.count(f)
+		s.count(f, a)
 		first = false
 		a.Topics = slices.DeleteFunc(a.Topics, func(topic string) bool { return f.Topic == "" || topic == f.Topic })
 		if len(a.Topics) == 0 {

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -174,6 +175,10 @@ func (d *dev) check() (err error) {
 		}
 		if t.Replication > d.brokers {
 			return cmdutil.UsageError("--topic %s: %d replicas need as many brokers, there are %d", text, t.Replication, d.brokers)
+		}
+		// Plain dev keeps the first and prints a note, but nobody reads a fixture's notes.
+		if d.fixture && slices.ContainsFunc(d.topics, func(other devTopic) bool { return other.Name == t.Name }) {
+			return cmdutil.UsageError("--topic %s: the topic %s is given twice; keep one", text, t.Name)
 		}
 		d.topics = append(d.topics, t)
 	}

@@ -135,6 +135,8 @@ func (e *devEvents) FaultSet(r brokers.FaultRequest) {
 
 func (e *devEvents) RequestFaultSet(r requestfault.Request) { e.put("fault", "%s", r) }
 
+func (e *devEvents) RequestFaultHit(h requestfault.Hit) { e.put("fault", "%s", h) }
+
 func (e *devEvents) TookOver(id kafka.BrokerID) { e.put("controller", "controller %d took over", id) }
 
 func (e *devEvents) PartitionsCreated(topic string, count int) {

@@ -104,7 +104,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 		}
 	}
 	o.Brokers, o.shared = shareMemory(o.Brokers, o.LogMemory), &wire.Shared{}
-	o.unpacking, o.requestFaults = brokerport.NewUnpacking(), &requestfault.Set{}
+	o.unpacking, o.requestFaults = brokerport.NewUnpacking(), newRequestFaults(o.cluster)
 	o.ring = brokersRing(o)
 	recorder, err := openRecorder(o.Record, o.RecordMax, o.Log)
 	if err != nil {

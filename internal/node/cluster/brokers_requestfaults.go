@@ -12,6 +12,14 @@ import (
 // RequestFaults sets faults on the requests that clients send to the brokers of one process.
 type RequestFaults struct{ brokers *Brokers }
 
+// newRequestFaults returns the empty set of a process, whose Cluster may be nil.
+func newRequestFaults(c *Cluster) *requestfault.Set {
+	if c == nil {
+		return &requestfault.Set{}
+	}
+	return &requestfault.Set{FirstHit: func(h requestfault.Hit) { c.narrate(func(n Narrator) { n.RequestFaultHit(h) }) }}
+}
+
 // RequestFaultsOf returns those of c. It is no method because Cluster is public API.
 func RequestFaultsOf(c *Cluster) RequestFaults { return RequestFaults{c.brokers} }
 

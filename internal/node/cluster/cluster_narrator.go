@@ -14,6 +14,7 @@ type Narrator interface {
 	// FaultSet is called before the fault has any effect.
 	FaultSet(brokers.FaultRequest)
 	RequestFaultSet(requestfault.Request)
+	RequestFaultHit(requestfault.Hit) // only the first of each fault
 	TookOver(controller kafka.BrokerID)
 	PartitionsCreated(topic string, count int)
 	TopicDeleted(topic string)
