@@ -218,6 +218,16 @@ func TestRecoverTopicRefuses(t *testing.T) {
 			c.want("zk set --force /controller "+`{"version":1,"brokerid":77,"timestamp":"1"}`, 0, "") // nobody acts on the marker
 			c.want("zk create --force "+zkpaths.DeleteTopicPath("a.b"), 0, "")
 		},
+		"neither ZooKeeper nor": func(c *lostTopic) {
+			c.want("zk delete --force "+lostConfig, 0, "")
+			c.want("snapshot save "+c.snapshot, 0, "")
+			c.lose()
+		},
+		"but the snapshot at 7": func(c *lostTopic) {
+			c.want("zk set --force "+lostPath+`/partitions/0/state {"version":1,"controller_epoch":1,"leader":2,"leader_epoch":7,"isr":[2]}`, 0, "")
+			c.want("snapshot save "+c.snapshot, 0, "")
+			c.lose()
+		},
 		"broker 1 is registered": func(c *lostTopic) { c.lose(); c.do(c.Crash(c.t.Context(), 1)) },
 		"by the id": func(c *lostTopic) {
 			deleteTopic(c)
@@ -241,6 +251,15 @@ func TestRecoverTopicRefuses(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRecoverTopicUsage(t *testing.T) {
+	c := startLostTopic(t)
+	c.want("recover topic a.b", 2, "give --from")
+	c.want("recover topic a/b --from "+c.snapshot, 2, "topic name has the character")
+	c.want("recover topic a.b --from "+c.snapshot+".missing", 2, "--from: ")
+	c.way = "--bootstrap-server"
+	c.want(c.restore, 2, "give --zookeeper")
 }
 
 // interfering makes a write of its own before one of the transactions.
