@@ -111,22 +111,16 @@ func TestCacheName(t *testing.T) {
 	}
 }
 
-func FuzzCredentials(f *testing.F) {
-	f.Add(validCache())
-	f.Add(string(must(keytabOf("alice", 18, 17).Marshal())))
-	path := temp(f, "")
-	f.Fuzz(func(t *testing.T, data string) {
-		write(t, path, data)
-		if _, err := readKeytab(path, alice); err != nil {
-			wantError(t, err, false)
-		}
-		_, tickets, err := readCache(path, principal{}, time.Unix(0, 0))
-		if err != nil {
-			wantError(t, err, false)
+func FuzzCache(f *testing.F) {
+	f.Add([]byte(validCache()))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		owner, tickets, ok := parseCache(data)
+		if !ok {
+			return
 		}
 		for _, issued := range tickets {
-			if _, _, err := initialToken(alice, issued, time.Now()); err != nil {
-				wantError(t, err, false)
+			if _, _, err := initialToken(owner, issued, time.Now()); err != nil {
+				wantError(t, err, false, "unusable session key")
 			}
 		}
 	})

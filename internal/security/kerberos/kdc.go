@@ -41,7 +41,7 @@ func (k *kdc) request(kind int, server principal, etypes []int32) messages.KDCRe
 	}}
 }
 
-// authenticate gets a ticket-granting ticket. It proves the key at most once.
+// authenticate gets a ticket-granting ticket. It does not try again if the key is refused.
 func (k *kdc) authenticate(ctx context.Context, keys map[int32]types.EncryptionKey) (*ticket, int32, error) {
 	server := granting(k.who.realm, k.who.realm)
 	etypes := slices.DeleteFunc(slices.Clone(aesTypes), func(id int32) bool { return keys[id].KeyValue == nil })

@@ -33,7 +33,7 @@ func accept(token []byte, keys *keytab.Keytab) (req messages.APReq, err error) {
 	return req, err
 }
 
-// offerFor makes token 2 with the library, after change has had its say.
+// offerFor makes token 2 with the library, and lets change alter it before the checksum is made.
 func offerFor(req messages.APReq, change func(*gssapi.WrapToken)) []byte {
 	key := req.Ticket.DecryptedEncPart.Key
 	token := gssapi.WrapToken{Flags: 1, SndSeqNum: uint64(req.Authenticator.SeqNumber), Payload: []byte{1, 1, 0, 0},
@@ -146,4 +146,18 @@ func TestNoKeyOrTicketIsPrinted(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestDoubtedTicketServesUntilThereIsAnother(t *testing.T) {
+	c, keys := offline(t, 18)
+	advance := freeze(c)
+	if _, _, err := c.Mechanism(asWritten).Authenticate(t.Context(), broker.name); err != nil {
+		t.Fatal(err)
+	}
+	advance(2 * doubtAfter)
+	if err := logIn(t.Context(), c, broker.name, keys); err != nil {
+		t.Error(err)
+	}
+	advance(time.Hour)
+	wantError(t, logIn(t.Context(), c, broker.name, keys), false, "have expired")
 }

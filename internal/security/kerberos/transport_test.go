@@ -64,6 +64,11 @@ func TestSilentKDCIsAbandonedAndHoldsUpNoOtherLogin(t *testing.T) {
 	if err := logIn(t.Context(), c, broker.name, keys); err != nil {
 		t.Error(err)
 	}
+	waiting, giveUp := context.WithCancel(t.Context())
+	giveUp()
+	if err := logIn(waiting, c, "other/localhost", nil); !errors.Is(err, context.Canceled) {
+		t.Errorf("the login that waits for its turn got %v", err)
+	}
 	cancel()
 	if err := <-result; !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
