@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -95,8 +96,15 @@ func (s *site) start(id kafka.BrokerID) {
 	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, Dialer: s.zk.Dial, SessionTimeout: 18 * time.Second}
 	rules := cluster.Defaults(id, s.version)
 	rules.UncleanElection = true
+	network := cluster.Network{Listen: s.network.Listen, Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := s.network.Dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return slowConn{conn}, nil
+	}}
 	ctx, cancel := context.WithCancel(context.Background())
-	p, err := cluster.NewBrokers(ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store, Network: s.network.Network(),
+	p, err := cluster.NewBrokers(ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store, Network: network,
 		Patience: time.Second, Candidate: &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: s.network.Network()}}, nil)
 	if err != nil {
 		cancel()
@@ -106,6 +114,15 @@ func (s *site) start(id kafka.BrokerID) {
 	go func() { done <- p.Run(ctx) }()
 	s.running[id] = process{p, func() { cancel(); <-done }}
 	time.Sleep(time.Second)
+}
+
+// slowConn lets time pass between brokers. After a restore has set epochs back, a follower can truncate
+// and fetch again without end, which would otherwise stop the virtual clock.
+type slowConn struct{ net.Conn }
+
+func (c slowConn) Write(data []byte) (int, error) {
+	time.Sleep(2 * time.Millisecond)
+	return c.Conn.Write(data)
 }
 
 func (s *site) kill(id kafka.BrokerID) {

@@ -27,7 +27,7 @@ func (t *topic) leftovers() (o Obstacle, found bool) {
 				case a.TopicID != "" && b.TopicID != "":
 				case a.predates(b):
 					oldUntil = max(oldUntil, a.LastTime)
-				case a.emptiedBeside(b):
+				case a.emptiedBeside(b, replicas):
 					emptied[a], beside[b] = true, true
 				}
 			}
@@ -76,9 +76,10 @@ func (r replica) predates(other replica) bool {
 
 // emptiedBeside reports whether r has had records and has none now, and would cost other some of
 // its own: at once as the leader, or later as a follower that never fetches them. Nothing dates
-// such a replica.
-func (r replica) emptiedBeside(other replica) bool {
-	return r.LastTime == 0 && r.Start == r.End && r.End > 0 && other.Start < other.End && other.End != r.End && (r.leads(other) || other.Start < r.End)
+// such a replica, unless one of the partition's replicas still has records that end where it does.
+func (r replica) emptiedBeside(other replica, replicas []replica) bool {
+	return r.LastTime == 0 && r.Start == r.End && r.End > 0 && other.Start < other.End && (r.leads(other) || other.Start < r.End) &&
+		!slices.ContainsFunc(replicas, func(twin replica) bool { return twin.Start < twin.End && twin.End == r.End })
 }
 
 func (r replica) leads(other replica) bool { return newest([]replica{r, other}) == r }

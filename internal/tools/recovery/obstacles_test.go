@@ -27,7 +27,7 @@ func TestObstacles(t *testing.T) {
 		{"behind the leader's start", []string{"1 t-0 0..3 e0@0 time=1..3", "2 t-0 3..9 e0@3 time=4..9"}, nil, "", ""},
 		{"behind a compacted leader", []string{"1 t-0 0..3 e0@0 time=1..3", "2 t-0 0..9 e0@0 time=7..9 compacted"}, nil, "", ""},
 		{"a former leader with nothing committed", []string{"1 t-0 0..3 e0@0 time=1..3", "2 t-0 0..2 e1@0 time=4..5"}, nil, "", ""},
-		{"retention has run on one broker", []string{"1 t-0 9..9 e1@9", "2 t-0 0..9 e1@0 time=1..9"}, nil, "", ""},
+		{"retention has run on one broker", []string{"1 t-0 9..9 e1@9", "2 t-0 0..9 e1@0 time=1..9", "3 t-0 0..2 e1@0 time=1..2"}, nil, "", ""},
 		{"emptied and behind", []string{"1 t-0 3..3 e0@3", "2 t-0 3..9 e1@3 time=4..9"}, nil, "", ""},
 		{"one id explains any times", []string{"1 t-0 0..9 e0@0 time=1..3 id=A", "2 t-0 4..8 e0@4 time=4..5 id=A"}, nil, "", ""},
 		{"a folder without an id yet", []string{"1 t-0 0..0", "2 t-0 0..8 e0@0 time=4..5 id=A"}, nil, "", ""},
