@@ -77,7 +77,7 @@ func answerOffer(token []byte, key types.EncryptionKey, sequence uint64) (choice
 	return wrap([]byte{noSecurityLayer, 0, 0, 0}, key, 0, keyusage.GSSAPI_INITIATOR_SEAL, sequence), true
 }
 
-// wrap returns a wrap token without encryption (RFC 4121 §4.2.6.2), or nil if the key is unusable.
+// wrap returns a wrap token without encryption (RFC 4121), or nil if the key is unusable.
 func wrap(payload []byte, key types.EncryptionKey, flags byte, usage uint32, sequence uint64) []byte {
 	header := binary.BigEndian.AppendUint64([]byte{5, 4, flags, 0xff, 0, 0, 0, 0}, sequence)
 	sum := checksum(key, slices.Concat(payload, header), usage).Checksum
