@@ -51,5 +51,6 @@ func (l *Login) Authenticate(ctx context.Context, host string) (franz.Session, [
 var ErrNoTicketYet = &LoginError{Cause: "no Kerberos ticket has arrived in time",
 	Remedy: "check that this host reaches DNS and the KDCs of krb5.conf", Unreachable: true}
 
-// AwaitsTicket reports whether a login is waiting for the KDC, and not for its server. l may be nil.
-func (l *Login) AwaitsTicket() bool { return l != nil && l.Name() == GSSAPI && l.starting.Load() > 0 }
+// AwaitsTicket reports whether l, which may be nil, is waiting for the KDC and not for its server.
+// It is no method, because package wire makes those of Login public.
+func AwaitsTicket(l *Login) bool { return l != nil && l.Name() == GSSAPI && l.starting.Load() > 0 }
