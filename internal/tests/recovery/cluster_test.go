@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"maps"
 	"net"
@@ -11,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
@@ -116,12 +119,14 @@ func (s *site) start(id kafka.BrokerID) {
 	time.Sleep(time.Second)
 }
 
-// slowConn lets time pass between brokers. After a restore has set epochs back, a follower can truncate
-// and fetch again without end, which would otherwise stop the virtual clock.
+// slowConn delays fetches. After a restore has set epochs back, a follower can truncate and fetch again
+// without end, which would otherwise stop the virtual clock. So would a delay of requests that hold a mutex.
 type slowConn struct{ net.Conn }
 
 func (c slowConn) Write(data []byte) (int, error) {
-	time.Sleep(2 * time.Millisecond)
+	if len(data) >= 6 && kmsg.Key(binary.BigEndian.Uint16(data[4:])) == kmsg.Fetch {
+		time.Sleep(2 * time.Millisecond)
+	}
 	return c.Conn.Write(data)
 }
 

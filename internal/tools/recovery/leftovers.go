@@ -45,7 +45,7 @@ func (t *topic) leftovers() (o Obstacle, found bool) {
 		kinds = split(func(r replica) bool { return 0 < r.LastTime && r.LastTime <= oldUntil })
 	case len(emptied) > 0:
 		o.Cause = "has lost all records in " + humanize.List(slicesx.Filter(all, func(r replica) bool { return emptied[r] })) +
-			" but not in other replicas: either those missed the retention, or the topic was deleted and created again while a broker kept old folders"
+			" but not in other replicas: either those missed the retention, and keeping them sets offsets back, or the topic was deleted and created again while a broker kept old folders"
 		kinds = [][]replica{slicesx.Filter(all, func(r replica) bool { return beside[r] }), slicesx.Filter(all, func(r replica) bool { return emptied[r] })}
 	default:
 		return o, false
