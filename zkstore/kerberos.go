@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -17,13 +18,26 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
+// mechanisms maps each *Login made by zkhook.Kerberos to its *sasl.Login. A field would break the
+// programs that write a Login without field names.
+var mechanisms sync.Map
+
 func init() {
 	zkhook.Kerberos = func(principal string, gssapi franz.Mechanism) any {
-		return &Login{User: principal, kerberos: sasl.NewLogin(gssapi, principal)}
+		l := &Login{User: principal}
+		mechanisms.Store(l, sasl.NewLogin(gssapi, principal))
+		return l
 	}
 }
 
-func (o *Options) usesKerberos() bool { return o.SASL != nil && o.SASL.kerberos != nil }
+// kerberos returns the session's Kerberos login, or nil.
+func (o *Options) kerberos() *sasl.Login {
+	m, _ := mechanisms.Load(o.SASL)
+	login, _ := m.(*sasl.Login)
+	return login
+}
+
+func (o *Options) usesKerberos() bool { return o.kerberos() != nil }
 
 // ticket is the start of a Kerberos login on one connection. It is fetched before the
 // handshake, whose deadline is meant for ZooKeeper and not for the KDC.
@@ -37,7 +51,7 @@ func (o *Options) ticket(ctx context.Context, addr string) (*ticket, error) {
 	if !o.usesKerberos() {
 		return nil, nil
 	}
-	steps, token, err := o.SASL.kerberos.Authenticate(ctx, addr)
+	steps, token, err := o.kerberos().Authenticate(ctx, addr)
 	if e, ok := errors.AsType[*sasl.LoginError](err); ok && !e.Unreachable {
 		err = refusal{err}
 	}

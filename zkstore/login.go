@@ -9,7 +9,6 @@ import (
 	"io"
 
 	"github.com/zkcontroller/zkcontroller/internal/security/digestmd5"
-	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -29,8 +28,6 @@ func refusef(format string, args ...any) error { return refusal{fmt.Errorf(forma
 type Login struct {
 	User     string
 	Password string `json:"-"`
-
-	kerberos *sasl.Login // if set, User is a principal; see package zkhook
 }
 
 // Format prints the user and hides the password.
