@@ -1,0 +1,4 @@
+// Package recovery follows docs/recovery.md with Kafka's brokers and Apache ZooKeeper: a cluster
+// loses ZooKeeper's data several times in a row, and must come back with every acknowledged record.
+// With TEST_RECOVERY=full, the brokers also start in four more orders.
+package recovery

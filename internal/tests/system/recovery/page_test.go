@@ -1,0 +1,70 @@
+package recovery
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+)
+
+// operator pastes the commands of docs/recovery.md into a shell, in a folder of its own.
+type operator struct {
+	*testing.T
+	dir, zk string
+}
+
+var shellBlock = regexp.MustCompile("(?ms)^```sh\n(.*?)^```")
+
+// try runs the page's code block that contains key. The edits are pairs of the page's text, which
+// must be in the block, and what takes its place.
+func (o operator) try(key string, edits ...string) (output string, code int) {
+	o.Helper()
+	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", "recovery.md"))
+	must(o.T, err)
+	for _, block := range shellBlock.FindAllStringSubmatch(string(page), -1) {
+		if !strings.Contains(block[1], key) {
+			continue
+		}
+		for i := 0; i < len(edits); i += 2 {
+			if !strings.Contains(block[1], edits[i]) {
+				o.Fatalf("the page no longer has %q in\n%s", edits[i], block[1])
+			}
+		}
+		script := strings.NewReplacer(edits...).Replace(block[1])
+		cmd := testenv.Command(o.Context(), "sh", "-ec", `zkcontroller() { "$PROGRAM" "$@"; }; `+script)
+		cmd.Dir, cmd.Env = o.dir, append(os.Environ(), "PROGRAM="+program.Path, "ZKC_ZOOKEEPER="+o.zk)
+		out, err := cmd.CombinedOutput()
+		if cmd.ProcessState == nil {
+			o.Fatal(err)
+		}
+		o.Logf("$ %s%s", script, out)
+		return string(out), cmd.ProcessState.ExitCode()
+	}
+	o.Fatalf("the page has no command with %q", key)
+	return "", 0
+}
+
+// paste is try for commands that must succeed.
+func (o operator) paste(key string, edits ...string) string {
+	o.Helper()
+	out, code := o.try(key, edits...)
+	if code != 0 {
+		o.Fatalf("%s: exit code %d", key, code)
+	}
+	return out
+}
+
+func (o operator) scan(b *broker) (output string, code int) {
+	o.Helper()
+	return o.try("recover scan", "/var/lib/kafka", strings.Join(b.logDirs(), " "), "broker-1", fmt.Sprint("broker-", b.id))
+}
+
+func (o operator) install(m *member) {
+	o.Helper()
+	o.paste("cp -R", "/data/zookeeper", m.DataDir(), "/logs/zookeeper", m.logDir(), "zookeeper:", fmt.Sprintf("%d:%d", os.Getuid(), os.Getgid()))
+}
