@@ -28,7 +28,7 @@ func recoverBuildCommand() *cobra.Command {
 	f, format := cmd.Flags(), cmdutil.FormatFlag(cmd)
 	f.StringVar(&out.DataDir, "data-dir", "", "the `FOLDER` to make; it must be new or empty")
 	f.StringVar(&out.Snapshot, "save", "", "write a snapshot `FILE` for doctor and rehearse")
-	f.StringVar(&out.Chroot, "chroot", "", "the `PATH` at the end of the brokers' zookeeper.connect (default: the backup's, or /)")
+	f.StringVar(&out.Chroot, "chroot", "", "the `PATH` at the end of the brokers' zookeeper.connect (default: that in a --backup folder, or /)")
 	all := f.String("brokers", "", "confirm that these `IDS` are all brokers whose disks survive")
 	cmd.RunE = func(cmd *cobra.Command, files []string) (err error) {
 		var o recovery.Options
@@ -83,11 +83,11 @@ func printRebuilt(w io.Writer, r *recovery.Result, out recovery.Output, chroot s
 			report.Command("dev", "--load", out.Snapshot))
 	}
 	if out.DataDir != "" {
-		where := "for a zookeeper.connect without a chroot"
+		where := "for a zookeeper.connect without a chroot; if the brokers have one, build again with --chroot"
 		if chroot != "/" {
 			where = "for the chroot " + chroot
 		}
-		report.PrintLine(w, fmt.Sprintf("Wrote %s, %s. Next (docs/recovery.md):", out.DataDir, where))
+		fmt.Fprint(w, report.Wrap("", "", fmt.Sprintf("Wrote %s, %s. Next (docs/recovery.md):", out.DataDir, where)))
 		for i, step := range []string{
 			"Stop ALL ZooKeeper servers.",
 			"On EACH, move version-2 out of dataDir and out of dataLogDir. Leave myid where it is.",

@@ -17,18 +17,11 @@ func recoverTopicCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "topic NAME --from SNAPSHOT", Short: "Restore the znodes of one lost topic into a live cluster",
 		Args: cobra.MatchAll(needArgs("the topic's name"), cobra.MaximumNArgs(1)),
-		Long: `For a topic whose znodes were removed by hand. It cannot bring back a topic that
-Kafka has deleted: those records are gone. Until the topic is restored, restart
-no broker, and do not create it again.
+		Long: `For a topic whose znodes were removed by hand. It cannot bring back a topic that Kafka has deleted: those records are gone. Until the topic is restored, restart no broker, and do not create it again.
 
-The snapshot may be old. Replicas and leaders come from the running brokers
-(Kafka 2.1 or later), which this machine must reach. If the topic's settings are
-lost too, they come from the snapshot, with retention switched off.
+The snapshot may be old. Replicas and leaders come from the running brokers (Kafka 2.1 or later), which this machine must reach. If the topic's settings are lost too, they come from the snapshot, with retention switched off.
 
-The command refuses if the name is taken or marked for deletion, during a
-migration to KRaft, and if no replica is sure to have all acknowledged records.
-It ends by having a new controller elected, and waits for the leaders. If it is
-cut short, run it again; many partitions need a longer --timeout.`,
+The command refuses if the name is taken or marked for deletion, during a migration to KRaft, and if no replica is sure to have all acknowledged records. It ends by having a new controller elected, and waits for the leaders. If it is cut short, run it again; many partitions need a longer --timeout.`,
 		Example: `  zkcontroller recover topic orders --from s.jsonl --zookeeper zk:2181 --dry-run
   zkcontroller recover topic orders --from /backup/zookeeper --zookeeper zk:2181`,
 	}

@@ -74,7 +74,7 @@ func (s *scanner) identify(dir string) error {
 		real, err = filepath.EvalSymlinks(real)
 	}
 	if err != nil {
-		return fmt.Errorf("%w; name the folders of the broker's log.dirs", err)
+		return fmt.Errorf("%w; name the folders of the broker's log.dirs, separated by spaces", err)
 	}
 	path := filepath.Join(dir, propfile.MetaFileName)
 	data, err := userfile.Read(path, userfile.Settings)

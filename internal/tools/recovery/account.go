@@ -48,6 +48,14 @@ func say(list *[]string, applies bool, format string, args ...any) {
 	}
 }
 
+// topicList names topics in a sentence, where a bare name could read as an ordinary word.
+func topicList(names []string) string {
+	if len(names) == 1 {
+		return "topic " + names[0]
+	}
+	return "topics " + humanize.List(names)
+}
+
 // account copies what the backup has beside topics, and writes the Account.
 func (b *builder) account() {
 	a, t := &b.result.Account, &b.tally
@@ -56,24 +64,25 @@ func (b *builder) account() {
 	say(&a.Known, b.result.ClusterID != "", "the cluster id %s", b.result.ClusterID)
 	say(&a.Known, true, "%s with %s and %s on %s", humanize.Counted(len(b.topics), "topic"), humanize.Counted(len(b.result.Partitions), "partition"),
 		humanize.Counted(t.replicas, "replica"), humanize.Brokers(b.brokers))
-	say(&a.Known, true, "the newest replica of each partition, which leads and is alone in the ISR until the others have caught up (%s behind)", humanize.Counted(t.behind, "replica"))
+	say(&a.Known, true, "the newest replica of each partition, which leads and is alone in the ISR until the others have caught up")
+	say(&a.Known, t.behind > 0, "that %s behind", humanize.Plural(t.behind, "replica is", "replicas are"))
 	say(&a.Known, len(t.configured) > 0, "from the backup, the settings of %s", humanize.Counted(len(t.configured), "topic"))
 
-	say(&a.Guessed, len(b.Options.Brokers) == 0, "that the cluster has no broker but %s; another could have newer records", humanize.Brokers(b.brokers))
+	say(&a.Guessed, len(b.Options.Brokers) == 0, "that the cluster has only %s; another broker could have newer records", humanize.Brokers(b.brokers))
 	say(&a.Guessed, len(b.signs) > 0, "that no scan is missing, as --brokers says, although %s", strings.Join(b.signs, "; "))
-	say(&a.Guessed, len(t.uneven) > 0, "the replicas of %s: each broker with a folder has one, and a reassignment that was under way does not continue", humanize.List(t.uneven))
+	say(&a.Guessed, len(t.uneven) > 0, "the replicas of %s: each broker with a folder has one, and a reassignment that was under way does not continue", topicList(t.uneven))
 	say(&a.Guessed, t.withoutID > 0, "for %s without an id, that no folder is left from an earlier topic of the same name; only the records' timestamps could show that", humanize.Counted(t.withoutID, "topic"))
 	say(&a.Guessed, t.reordered > 0, "the order of replicas, and so the preferred leader, of %s", humanize.Counted(t.reordered, "partition"))
 	say(&a.Guessed, true, "that no epoch has reached %d and no producer id %d, where they now continue", b.epoch, t.firstProducerID)
 	say(&a.Guessed, len(t.unconfigured) > 0, "settings that delete nothing (cleanup.policy=delete, retention.ms=-1, retention.bytes=-1) for %s; disks fill up until you set them again",
-		humanize.List(t.unconfigured))
+		topicList(t.unconfigured))
 	say(&a.Guessed, true, "%s=false for every topic, so that the first broker to start cannot have the others' records truncated", uncleanElection)
 
 	say(&a.Lost, b.result.ClusterID == "", "the cluster id, which brokers before 2.4 do not store; the first broker makes a new one")
 	say(&a.Lost, len(t.unconfigured) > 0, "the settings of %s, such as min.insync.replicas", humanize.Counted(len(t.unconfigured), "topic"))
-	say(&a.Lost, len(t.redacted) > 0, "the secrets in the settings of %s, which the backup does not have", humanize.List(t.redacted))
-	say(&a.Lost, len(t.compacted) > 0, "the compaction of %s; set cleanup.policy again", humanize.List(t.compacted))
-	say(&a.Lost, len(t.unclean) > 0, "%s=true of %s; set it again once all replicas are in sync", uncleanElection, humanize.List(t.unclean))
+	say(&a.Lost, len(t.redacted) > 0, "the secrets in the settings of %s, which the backup does not have", topicList(t.redacted))
+	say(&a.Lost, len(t.compacted) > 0, "the compaction of %s; set cleanup.policy again", topicList(t.compacted))
+	say(&a.Lost, len(t.unclean) > 0, "%s=true of %s; set it again once all replicas are in sync", uncleanElection, topicList(t.unclean))
 	say(&a.Lost, len(t.empty) > 0, "the records of %s, which are on no disk and start empty", humanize.List(t.empty))
 	say(&a.Lost, len(b.ignored) > 0, "by --ignore, %s; the folders stay on the disks", humanize.List(b.ignored))
 	for _, kind := range []struct{ name, says string }{
@@ -115,7 +124,7 @@ func (b *builder) carryBackup() (hasACLs bool) {
 		}
 	}
 	say(&a.Lost, len(gone) > 0, "topics of the backup that are on no disk, as after a deletion: %s", humanize.List(gone))
-	say(&a.Lost, len(deleting) > 0, "the requests to delete %s", humanize.List(deleting))
+	say(&a.Lost, len(deleting) > 0, "the requests to delete %s", topicList(deleting))
 	when := "the backup"
 	if old.cluster.Mtime > 0 {
 		when = "the backup's last change (" + formatTime(old.cluster.Mtime) + ")"

@@ -28,14 +28,15 @@ func OpenBackup(ctx context.Context, name string, d *Disks) (*Backup, error) {
 		return nil, errkind.Usage.Wrap(err)
 	}
 	if _, ok := tree.Get(zkpaths.Brokers); !ok {
-		return nil, errkind.Usage.Errorf("%s: %w; name a copy from before the loss", name, snapshot.ErrNoCluster)
+		return nil, errkind.Usage.Errorf("%s: %w; name a copy from before the loss, as DATADIR,LOGDIR if ZooKeeper had a separate dataLogDir", name, snapshot.ErrNoCluster)
 	}
 	cluster, err := zkmeta.Read(ctx, tree)
 	if err != nil {
 		return nil, err
 	}
 	if id := cluster.ClusterID.Payload; id != "" && d.clusterID != "" && id != d.clusterID {
-		return nil, errkind.Usage.Errorf("%s is of cluster %s, but the scans are of cluster %s; name a copy of this cluster from before the loss", name, id, d.clusterID)
+		return nil, errkind.Usage.Errorf("%s is of cluster %s, but the scans are of cluster %s; name a copy of this cluster from before the loss. "+
+			"If the brokers were started with a new meta.properties, put cluster.id=%[2]s into each of those files and scan again", name, id, d.clusterID)
 	}
 	return &Backup{tree, header, cluster}, nil
 }

@@ -85,7 +85,7 @@ func TestAccount(t *testing.T) {
 	const plain, acl = "1,2 t-0 0..5 e3@0 id=A", "/kafka-acl/Topic/t"
 	d := disksOf(plain)
 	usual := rebuilt(t, d, oldTopic("1", znodes{acl: "{}"}).backup(t)).String()
-	for _, want := range []string{"known: the cluster id " + testCluster, "known: 1 topic with 1 partition and 2 replicas on brokers 1 and 2", "(0 replicas behind)",
+	for _, want := range []string{"known: the cluster id " + testCluster, "known: 1 topic with 1 partition and 2 replicas on brokers 1 and 2",
 		"known: from the backup, the settings of 1 topic", "known: from the backup, ACLs (1 znode)", "guessed: that no epoch has reached 10004 and no producer id 1000001000",
 		"guessed: " + uncleanElection + "=false", "warning: Every ZooKeeper client may", "warning: What was changed after the backup"} {
 		if !strings.Contains(usual, want) {
@@ -97,23 +97,23 @@ func TestAccount(t *testing.T) {
 		backup znodes
 		want   string
 	}{
-		{[]string{"1 t-0 0..5 e0@0", "2 t-0 0..4 e0@0"}, nil, "(1 replica behind)"},
+		{[]string{"1 t-0 0..5 e0@0", "2 t-0 0..4 e0@0"}, nil, "known: that 1 replica is behind"},
 		{[]string{"1,3 t-0 0..0"}, nil, "guessed: that no scan is missing, as --brokers says, although the broker ids have a gap"},
-		{[]string{plain, "1 t-1 0..0"}, nil, "guessed: the replicas of t: each broker"},
+		{[]string{plain, "1 t-1 0..0"}, nil, "guessed: the replicas of topic t: each broker"},
 		{[]string{"1 t-0 0..0"}, nil, "guessed: for 1 topic without an id"},
 		{[]string{plain}, nil, "guessed: the order of replicas, and so the preferred leader, of 1 partition"},
 		{[]string{plain}, nil, "guessed: settings that delete nothing"},
 		{[]string{plain}, nil, "lost: the settings of 1 topic"},
 		{[]string{plain}, nil, "lost: ACLs, SCRAM users, quotas"},
-		{[]string{plain + " compacted"}, nil, "lost: the compaction of t"},
-		{[]string{plain}, oldTopic("1", znodes{"/config/topics/t": config(uncleanElection, "TRUE")}), "lost: " + uncleanElection + "=true of t"},
+		{[]string{plain + " compacted"}, nil, "lost: the compaction of topic t"},
+		{[]string{plain}, oldTopic("1", znodes{"/config/topics/t": config(uncleanElection, "TRUE")}), "lost: " + uncleanElection + "=true of topic t"},
 		{[]string{"1 t-1 0..0"}, nil, "lost: the records of t-0, which are on no disk"},
 		{[]string{plain, "1 u-0.a-delete delete"}, nil, "lost: replicas that had been deleted, whose folders the brokers will remove: u-0.a-delete on broker 1"},
 		{[]string{plain, "1 u-0.a-stray stray"}, nil, "lost: replicas that the brokers had set aside: u-0"},
 		{[]string{plain, "1 t-0.a-future future"}, nil, "lost: unfinished moves between log directories: t-0"},
 		{[]string{plain, "1 junk foreign"}, nil, "lost: folders that are not replicas: junk"},
 		{[]string{"1,2 u-0 0..0"}, oldTopic("1", nil), "lost: topics of the backup that are on no disk, as after a deletion: t"},
-		{[]string{plain}, oldTopic("1", znodes{"/admin/delete_topics/t": ""}), "lost: the requests to delete t"},
+		{[]string{plain}, oldTopic("1", znodes{"/admin/delete_topics/t": ""}), "lost: the requests to delete topic t"},
 		{[]string{"1 t-0 0..5 damaged"}, nil, "warning: These damaged replicas are the only ones, so they lead: t-0 on broker 1 (a bad batch)"},
 		{[]string{plain}, nil, "warning: THE REBUILT CLUSTER HAS NO ACLS"},
 		{[]string{plain}, oldTopic("1", znodes{"/config/users/u": config("a", "b")}), "warning: THE REBUILT CLUSTER HAS NO ACLS"},
@@ -126,7 +126,7 @@ func TestAccount(t *testing.T) {
 	d = must(combine(scansOf(plain, "1 u-0 0..0"), []string{"u"}))
 	d.clusterID = ""
 	got := must(Build(d, Options{})).String()
-	for _, want := range []string{"lost: by --ignore, u-0 on broker 1", "lost: the cluster id", "guessed: that the cluster has no broker but brokers 1 and 2"} {
+	for _, want := range []string{"lost: by --ignore, u-0 on broker 1", "lost: the cluster id", "guessed: that the cluster has only brokers 1 and 2"} {
 		if !strings.Contains(got, want) || strings.Contains(usual, want) {
 			t.Errorf("%q must be in\n%s\nand not in\n%s", want, got, usual)
 		}
@@ -159,7 +159,7 @@ func TestBackupParts(t *testing.T) {
 				}
 			}
 		}
-		for _, line := range []string{"lost: the secrets in /config/brokers/1", "lost: the secrets in the settings of t", "snapshots leave them out", "HAS NO ACLS"} {
+		for _, line := range []string{"lost: the secrets in /config/brokers/1", "lost: the secrets in the settings of topic t", "snapshots leave them out", "HAS NO ACLS"} {
 			if strings.Contains(r.String(), line) == folder {
 				t.Errorf("data folder %t: wrong about %q in\n%s", folder, line, r)
 			}
@@ -175,6 +175,7 @@ func TestWrongBackup(t *testing.T) {
 	must(0, snapshot.Load(emptied, zkmeta.NewTree()))
 	_, err = OpenBackup(t.Context(), emptied, disksOf("1"))
 	wantError(t, err, "no Kafka cluster")
+	wantError(t, err, "DATADIR,LOGDIR")
 }
 
 func TestChroot(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 // ones, so they would lead and have the real records truncated. As followers they would keep
 // records that their leader does not have.
 func (t *topic) leftovers() (o Obstacle, found bool) {
-	const recreated = ", so it was probably deleted and created again while a broker kept old folders"
+	const recreated = ", so it was probably deleted and created again while a broker kept old folders, or created again after ZooKeeper's data was lost"
 	all := t.replicas()
 	split := func(isOld func(replica) bool) [][]replica {
 		return [][]replica{slices.DeleteFunc(slices.Clone(all), isOld), slicesx.Filter(all, isOld)}
@@ -55,7 +55,7 @@ func (t *topic) leftovers() (o Obstacle, found bool) {
 	for i, keep := range kinds {
 		when := "no records"
 		if last := lastTime(keep); last > 0 {
-			when = "last record of " + formatTime(last)
+			when = fmt.Sprintf("about %s, the last of %s", humanize.Counted(records(keep), "record"), formatTime(last))
 		}
 		o.Choices = append(o.Choices, Choice{fmt.Sprintf("to keep the one on %s (%s)", humanize.Brokers(slicesx.SortedSet(brokersOf(keep))), when),
 			ignoreFlags(selectors(slices.Concat(slices.Delete(slices.Clone(kinds), i, i+1)...), all)...)})
@@ -89,6 +89,18 @@ func lastTime(replicas []replica) (last int64) {
 		last = max(last, r.LastTime)
 	}
 	return last
+}
+
+// records estimates the number of records from the offsets of each partition's longest replica.
+func records(replicas []replica) (sum int) {
+	longest := map[int32]int{}
+	for _, r := range replicas {
+		longest[r.Partition] = max(longest[r.Partition], int(r.End-r.Start))
+	}
+	for _, n := range longest {
+		sum += n
+	}
+	return sum
 }
 
 // selectors returns values of --ignore for some of all replicas of a topic. A single one stands for

@@ -108,10 +108,10 @@ func (d *Disks) signsOfMissingScans(b *Backup) (signs []string) {
 		}
 	}
 	if len(holes) > 0 {
-		signs = append(signs, "some partitions of "+humanize.List(holes)+" are on no disk, as also when a deletion was under way")
+		signs = append(signs, "some partitions of "+topicList(holes)+" are on no disk, as also when a deletion was under way")
 	}
 	if len(uneven) > 0 {
-		signs = append(signs, "the partitions of "+humanize.List(uneven)+" differ in their number of replicas, as also when a reassignment was under way")
+		signs = append(signs, "the partitions of "+topicList(uneven)+" differ in their number of replicas, as also when a reassignment was under way")
 	}
 	for _, f := range d.setAside[logscan.Future] {
 		name, _, _ := strings.Cut(f.Name[len(f.Topic):], ".")

@@ -52,7 +52,7 @@ func TestObstacles(t *testing.T) {
 
 		{"gap in ids", []string{"1,3 t-0 0..0"}, nil, "ids have a gap", " | --brokers 1,3"},
 		{"broker of the backup", []string{"1 t-0 0..0"}, oldTopic("1", nil), "the backup also has broker 2", " | --brokers 1"},
-		{"hole", []string{"1 t-1 0..0"}, nil, "some partitions of t are on no disk", " | --brokers 1"},
+		{"hole", []string{"1 t-1 0..0"}, nil, "some partitions of topic t are on no disk", " | --brokers 1"},
 		{"uneven", []string{"1,2 t-0 0..0", "1 t-1 0..0"}, nil, "a reassignment was under way", " | --brokers 1,2"},
 		{"few replicas of offsets", []string{"1,2 __consumer_offsets-0 0..0"}, nil, "has 2 replicas, fewer than", " | --brokers 1,2"},
 		{"lone future folder", []string{"1 t-0 0..0", "2 t-0.ab-future future"}, nil, "in a log directory that was not scanned", " | --brokers 1,2"},
@@ -79,6 +79,18 @@ func TestObstacles(t *testing.T) {
 				t.Errorf("the choices are %q, want %q", got, test.choices)
 			}
 		})
+	}
+}
+
+// The newer topic may be the mistake, so the operator must see what each choice keeps.
+func TestTopicCreatedAgainAfterTheLoss(t *testing.T) {
+	_, err := Build(disksOf("1 t-0 2..9 e5@2 time=1..3 id=A", "2 t-0 2..8 e5@2 time=1..2 id=A", "1,2 t-1 0..3 e5@0 time=1..3 id=A", "1,2 t-2 0..1 e0@0 time=4..4 id=B"), Options{})
+	wantError(t, err, "created again after ZooKeeper's data was lost")
+	obstacles, _ := errors.AsType[Undecided](err)
+	for i, want := range []string{"(about 1 record,", "(about 10 records,"} {
+		if got := obstacles[0].Choices[i].When; !strings.Contains(got, want) {
+			t.Errorf("%q is not in %q", want, got)
+		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
@@ -33,9 +34,11 @@ func (o Output) Check() error {
 	if _, err := os.Lstat(o.Snapshot); err == nil {
 		return errkind.Refused.Errorf("%s exists; name a new file", o.Snapshot)
 	}
+	if o.DataDir != "" && o.Snapshot != "" && realPath(o.DataDir) == realPath(o.Snapshot) {
+		return errkind.Usage.Errorf("--data-dir and --save both name %s; give each a name of its own", o.DataDir)
+	}
 	for _, name := range []string{o.DataDir, o.Snapshot} {
-		abs, _ := filepath.Abs(name) // it stays "" without a working directory, and writing then fails
-		for dir := filepath.Dir(abs); name != "" && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		for dir := filepath.Dir(realPath(name)); name != "" && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 			if _, err := os.Stat(filepath.Join(dir, propfile.MetaFileName)); err == nil {
 				return errkind.Refused.Errorf("%s would be in the log directory %s, where it can stop the broker; name another place", name, dir)
 			}
@@ -44,7 +47,23 @@ func (o Output) Check() error {
 	return nil
 }
 
-// Write stores r. It returns the chroot of the cluster in the data folder.
+// realPath makes name absolute, and follows the links in the part of it that exists.
+func realPath(name string) string {
+	const separator = string(filepath.Separator)
+	if wd, err := os.Getwd(); err == nil && !filepath.IsAbs(name) {
+		name = wd + separator + name // Join would take "link/.." for "."
+	}
+	if real, err := filepath.EvalSymlinks(name); err == nil {
+		return real
+	}
+	dir, last := filepath.Split(strings.TrimRight(name, separator))
+	if dir == "" {
+		return name
+	}
+	return filepath.Join(realPath(dir), last)
+}
+
+// Write stores r in all outputs or in none. It returns the chroot of the cluster in the data folder.
 func (o Output) Write(ctx context.Context, r *Result, backup *Backup) (chroot string, err error) {
 	if backup != nil {
 		chroot = backup.header.Chroot
@@ -61,5 +80,8 @@ func (o Output) Write(ctx context.Context, r *Result, backup *Backup) (chroot st
 		z.Path = path.Join(chroot, z.Path)
 		moved.Put(z)
 	}
-	return chroot, snapshot.Load(o.DataDir, moved)
+	if err = snapshot.Load(o.DataDir, moved); err != nil && o.Snapshot != "" {
+		err = errors.Join(err, os.Remove(o.Snapshot))
+	}
+	return chroot, err
 }
