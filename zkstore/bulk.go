@@ -31,6 +31,8 @@ type bulk struct {
 	noZxidCovered atomic.Int64 // how many of those a bulk reply or a main sync has covered
 	lagged        atomic.Bool  // this server was behind the main connection's once
 
+	late map[string]*ticketFetch // by server; belongs to the attempt in progress
+
 	mu           sync.Mutex
 	cur          *pipe
 	dialing      chan struct{} // closed when the attempt in progress has ended
@@ -51,7 +53,9 @@ const (
 	bulkClose = 500 * time.Millisecond
 )
 
-func newBulk(s *Session) *bulk { return &bulk{s: s, sizes: map[int]int{}} }
+func newBulk(s *Session) *bulk {
+	return &bulk{s: s, late: map[string]*ticketFetch{}, sizes: map[int]int{}}
+}
 
 // get returns the connection, opening it if necessary. It fails with errNoBulk or ctx's error.
 func (b *bulk) get(ctx context.Context) (*pipe, error) {

@@ -76,31 +76,59 @@ func (l *link) noTicket(addr string, err error) {
 // bulkTicketWait is ample for a ticket that is at hand, or for a healthy KDC.
 const bulkTicketWait = 500 * time.Millisecond
 
-// ticket waits only briefly, because the caller may be the controller's loop, which can read over
-// the main connection instead. The call to the KDC goes on, so a later attempt finds the ticket.
+// ticketFetch is a call of Options.ticket in the background.
+type ticketFetch struct {
+	began  time.Time
+	done   chan struct{}
+	ticket *ticket
+	err    error
+}
+
+// ticket waits only briefly, because the caller may be the controller's loop, which can read over the
+// main connection instead. Once a server's ticket is late, attempts do not wait until one has arrived.
 func (b *bulk) ticket(ctx context.Context, addr string) (*ticket, error) {
 	if !b.s.opt.usesKerberos() {
 		return nil, nil
 	}
-	if !b.s.track(1) {
-		return nil, errSessionOver
+	if f := b.late[addr]; f != nil {
+		select {
+		case <-f.done:
+		default:
+			return nil, sasl.ErrNoTicketYet
+		}
+		if f.err != nil && !errors.Is(f.err, ErrRefused) {
+			b.late[addr] = b.fetchTicket(addr)
+			return nil, f.err
+		}
+		delete(b.late, addr)
+		if time.Since(f.began) < time.Minute { // the server would take an older token for clock skew
+			return f.ticket, f.err
+		}
 	}
-	var t *ticket
-	done := make(chan error, 1)
-	go func() {
-		defer b.s.wg.Done()
-		var err error
-		t, err = b.s.opt.ticket(b.s.link.ctx, addr)
-		done <- err
-	}()
+	f := b.fetchTicket(addr)
 	select {
-	case err := <-done:
-		return t, err
+	case <-f.done:
+		return f.ticket, f.err
 	case <-time.After(bulkTicketWait):
+		b.late[addr] = f
 		return nil, sasl.ErrNoTicketYet
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+}
+
+func (b *bulk) fetchTicket(addr string) *ticketFetch {
+	f := &ticketFetch{began: time.Now(), done: make(chan struct{}), err: errSessionOver}
+	if !b.s.track(1) {
+		close(f.done)
+		return f
+	}
+	go func() {
+		defer b.s.wg.Done()
+		defer close(f.done)
+		f.ticket, f.err = b.s.opt.ticket(b.s.link.ctx, addr)
+	}()
+	return f
 }
 
 // kerberos exchanges the tokens (spec/kerberos.md). The last one is sent although the mechanism is done.

@@ -89,6 +89,38 @@ func TestReadsDoNotWaitForTheKDC(t *testing.T) {
 	}
 }
 
+func TestAnOutageOfTheKDCIsWaitedForOnce(t *testing.T) {
+	answers := make(chan error, 1)
+	answers <- nil // for the main connection
+	s := open(t, zkstore.Options{Servers: serve(t, lockedAccess("sasl"), nil), SessionTimeout: time.Hour, SASL: scripted{"kafka", func(ctx context.Context) error {
+		select {
+		case err := <-answers:
+			return err
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}}.as("kafka@R")}, nil)
+	if err := s.BulkTicket(t.Context()); err != sasl.ErrNoTicketYet {
+		t.Fatal(err)
+	}
+	impatient, cancel := context.WithCancel(t.Context()) // an attempt that waits returns its error
+	cancel()
+	for _, answer := range []error{kdcDown, kdcDown, nil} {
+		err := s.BulkTicket(impatient)
+		if err != sasl.ErrNoTicketYet {
+			t.Fatalf("while the KDC is silent: %v", err)
+		}
+		answers <- answer
+		await(t, "the KDC's answer", func() bool {
+			err = s.BulkTicket(impatient)
+			return err != sasl.ErrNoTicketYet
+		})
+		if err != answer {
+			t.Fatalf("got %v, want %v", err, answer)
+		}
+	}
+}
+
 func TestKerberosFailures(t *testing.T) {
 	server := serve(t, lockedAccess(), nil)
 	lenient := newTamper(t, server[0])

@@ -60,16 +60,25 @@ func (f failure) at(now time.Time) error {
 
 // ticketFor returns a ticket for a server. Callers that have one do not wait for those that fetch.
 func (s *store) ticketFor(ctx context.Context, server principal) (*ticket, error) {
-	if t, doubted, err := s.kept(server); t != nil && !doubted || err != nil {
-		return t, err
+	old, doubted, err := s.kept(server)
+	if old != nil && !doubted || err != nil {
+		return old, err
+	}
+	if doubted { // the server may only have been down, so silent KDCs must not hold up the ticket at hand
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, answerLimit)
+		defer cancel()
 	}
 	select {
 	case s.turn <- struct{}{}:
 		defer func() { <-s.turn }()
 	case <-ctx.Done():
+		if old != nil {
+			return old, nil
+		}
 		return nil, silent(ctx, s.who.realm, "an earlier request is still waiting")
 	}
-	old, doubted, err := s.kept(server)
+	old, doubted, err = s.kept(server)
 	if old != nil && !doubted || err != nil {
 		return old, err
 	}

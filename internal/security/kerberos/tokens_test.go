@@ -161,3 +161,18 @@ func TestDoubtedTicketServesUntilThereIsAnother(t *testing.T) {
 	advance(time.Hour)
 	wantError(t, logIn(t.Context(), c, broker.name, keys), false, "have expired")
 }
+
+func TestDoubtedTicketServesWhileAnotherRequestHangs(t *testing.T) {
+	c, keys := offline(t, 18)
+	advance := freeze(c)
+	if _, _, err := c.Mechanism(asWritten).Authenticate(t.Context(), broker.name); err != nil {
+		t.Fatal(err)
+	}
+	advance(2 * doubtAfter)
+	c.store().turn <- struct{}{}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+	defer cancel()
+	if err := logIn(ctx, c, broker.name, keys); err != nil {
+		t.Error(err)
+	}
+}
