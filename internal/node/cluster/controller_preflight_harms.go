@@ -9,6 +9,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -42,8 +43,12 @@ func (f *preflight) missingListener(brokers []brokerFacts) harm {
 		if usesAlterPartition && !served {
 			// Emulated brokers that are no candidates would be left without any controller.
 			noCandidates := !slices.ContainsFunc(brokers, func(b brokerFacts) bool { return !b.noCandidate })
+			remedy := fmt.Sprintf("give --listener %s://HOST:PORT, an address that the brokers can reach", cmp.Or(name, "PLAINTEXT"))
+			if s := f.p.o.Security.Control(); s != nil && s.SASL != nil && s.SASL.Name() == sasl.GSSAPI {
+				remedy = "leave the role to the brokers: a listener of zkcontroller cannot accept Kerberos, so it leads such a cluster only before protocol version 2.7-IV2"
+			}
 			return harm{fmt.Sprintf("the brokers send ISR changes to the controller (AlterPartition), and this one has no %s: no ISR could shrink or grow",
-				strings.TrimSpace("listener "+name)), fmt.Sprintf("give --listener %s://HOST:PORT, an address that the brokers can reach", cmp.Or(name, "PLAINTEXT")), noCandidates}
+				strings.TrimSpace("listener "+name)), remedy, noCandidates}
 		}
 	}
 	return harm{}
@@ -104,9 +109,9 @@ func (f *preflight) unusableBrokers(brokers []brokerFacts) (h harm) {
 // connections too, so that alone holds back nothing but a takeover.
 func (f *preflight) unreachableBrokers(brokers []brokerFacts) harm {
 	lockedOut := func(b brokerFacts) bool {
-		_, sasl := errors.AsType[*wire.AuthError](b.err)
+		_, login := errors.AsType[*wire.AuthError](b.err)
 		_, tls := errors.AsType[*tlsconn.Error](b.err)
-		return sasl || tls
+		return login || tls
 	}
 	all := func(is func(brokerFacts) bool) bool {
 		return len(brokers) > 0 && !slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.settings != nil || !is(b) })

@@ -10,9 +10,12 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+	franz "github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -107,6 +110,29 @@ func TestHiddenControllerKeepsBrokersThatAreNoCandidates(t *testing.T) {
 		r.startBroker(1, "3.9", brokerport.Settings{configkeys.NoCandidate: ""})
 		r.untilReady(r.startController(900, hidden), 1)
 		r.loggedOnce("no ISR could shrink or grow")
+	})
+}
+
+// gssapi is a mechanism that never gets a ticket.
+type gssapi struct{}
+
+func (gssapi) Name() string { return sasl.GSSAPI }
+
+func (gssapi) Authenticate(context.Context, string) (franz.Session, []byte, error) {
+	return nil, nil, sasl.ErrNoTicketYet
+}
+
+func TestNoListenerIsAdvisedWithKerberos(t *testing.T) {
+	withRunRig(t, func(r runRig) {
+		r.startBroker(1, "3.9", nil)
+		r.startController(900, hidden, func(o *ControllerOptions) {
+			o.Security = must(nodesecurity.Load(nodesecurity.Source{ControllerOnly: true,
+				Keys: map[string]string{"security.inter.broker.protocol": "SASL_PLAINTEXT", sasl.ServiceNameKey: "kafka",
+					"listener.name.sasl_plaintext.gssapi.sasl.jaas.config": "com.sun.security.auth.module.Krb5LoginModule required;"},
+				Kerberos: func(map[string]string, string) (*sasl.Login, error) { return sasl.NewLogin(gssapi{}, "kafka@R"), nil }}))
+		})
+		time.Sleep(4 * refusedInterval)
+		r.loggedOnce("staying on standby", "no ISR could shrink or grow", "cannot accept Kerberos")
 	})
 }
 

@@ -24,7 +24,7 @@ const (
 func (s scope) checkMechanism(key, name string) error {
 	switch {
 	case name == sasl.GSSAPI && (len(s.Listeners) > 0 || !s.ControllerOnly):
-		return s.refuse(key, "Kerberos is not supported on a node with a listener", nameAMechanism+", or use zkcontroller run with --set listeners= --set advertised.listeners=")
+		return s.refuse(key, "Kerberos is not supported on a node with a listener", nameAMechanism+", or for brokers before 2.7-IV2 use zkcontroller run with --set listeners= --set advertised.listeners=")
 	case loginModules[name] == "":
 		return s.refuse(key, "unknown mechanism "+strconv.Quote(name), nameAMechanism)
 	}
