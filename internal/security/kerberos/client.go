@@ -39,7 +39,7 @@ func New(options map[string]string, javaFlags string) (*Client, error) {
 	case options["ticketCache"] != "" && !on("useTicketCache"):
 		return nil, refused("add useTicketCache=true", "the JAAS option ticketCache has no effect alone")
 	case !on("useKeyTab") && !on("useTicketCache"):
-		return nil, refused(remedy, "the Krb5LoginModule entry asks for a password, which is not supported")
+		return nil, refused(remedy, "the Krb5LoginModule entry turns on neither useKeyTab nor useTicketCache, and a password is not supported")
 	case on("useKeyTab") && !on("useTicketCache") && (options["keyTab"] == "" || options["principal"] == ""):
 		return nil, refused("set both in the JAAS entry", "useKeyTab=true needs the options keyTab and principal")
 	}

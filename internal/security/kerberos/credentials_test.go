@@ -55,7 +55,7 @@ func TestBadOptionsAndFiles(t *testing.T) {
 		options map[string]string
 		want    string
 	}{
-		{nil, "asks for a password"},
+		{nil, "a password is not supported"},
 		{withKeytab(good, ""), "needs the options keyTab and principal"},
 		{withKeytab("", "alice"), "needs the options keyTab and principal"},
 		{withKeytab(good, "*"), `principal="*"`},
