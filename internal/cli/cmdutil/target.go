@@ -97,6 +97,9 @@ type Connection struct {
 // BrokersOnly annotates a command that does not work with --zookeeper.
 const BrokersOnly = "brokers-only"
 
+// ThroughZooKeeper annotates a command that acts only through ZooKeeper, and asks the brokers that it finds there.
+const ThroughZooKeeper = "through-zookeeper"
+
 // Open loads the configuration and chooses the address with the highest rank that the command can use.
 func (t *Target) Open(cmd *cobra.Command) (*Connection, error) {
 	c, log, err := LoadConfig(cmd)
@@ -121,7 +124,8 @@ func (t *Target) Open(cmd *cobra.Command) (*Connection, error) {
 	_, needsBrokers := cmd.Annotations[BrokersOnly]
 	needsBrokers = needsBrokers || len(t.DirPlan.Dirs) > 0
 	var used Address
-	all := Addresses(c, client)
+	_, needsZooKeeper := cmd.Annotations[ThroughZooKeeper]
+	all := slices.DeleteFunc(Addresses(c, client), func(a Address) bool { return needsZooKeeper && !a.ZooKeeper && a.rank != rankFlag })
 	if i := slices.IndexFunc(all, func(a Address) bool { return !a.ZooKeeper || !needsBrokers || a.rank == rankFlag }); i >= 0 {
 		used = all[i]
 	}
@@ -132,6 +136,8 @@ func (t *Target) Open(cmd *cobra.Command) (*Connection, error) {
 		return nil, UsageError("a plan with log_dirs works only through brokers: give --bootstrap-server")
 	case needsBrokers && !brokers:
 		return nil, UsageError("this works only through brokers: give --bootstrap-server")
+	case used.Servers == "" && needsZooKeeper:
+		return nil, UsageError("no cluster: give --zookeeper")
 	case used.Servers == "":
 		return nil, UsageError("no cluster: give --zookeeper or --bootstrap-server")
 	case used.ZooKeeper && !t.Probes:

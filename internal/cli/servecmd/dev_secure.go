@@ -138,6 +138,9 @@ func UseDevCredentials(cmd *cobra.Command) {
 	if dir == "" || cmd.Annotations[cmdutil.Serving] != "" || slices.ContainsFunc(own, f.Changed) {
 		return
 	}
+	if _, both := cmd.Annotations[cmdutil.ThroughZooKeeper]; both {
+		_ = f.Set(cmdutil.CommandConfig, filepath.Join(dir, devsecurity.AdminFile)) // such a command has the flag
+	}
 	flag, file := cmdutil.ZKTLSFlag, devsecurity.ZooKeeperFile
 	if _, needsBrokers := cmd.Annotations[cmdutil.BrokersOnly]; needsBrokers || f.Lookup("admin") != nil {
 		flag, file = cmdutil.CommandConfig, devsecurity.AdminFile
