@@ -143,10 +143,10 @@ func (e exchange) kerberos(t *ticket, principal string) error {
 		if err != nil || done {
 			return err
 		}
-		// A server with allowSaslFailedClients answers a failed login with OK and no token.
+		// A server with allowSaslFailedClients, or without SASL, answers a failed login with OK and no token.
 		reply := d.Buffer()
 		if len(reply) == 0 {
-			return refusef("the server did not confirm the Kerberos login of %s; %s", principal, remedy)
+			return refusef("the server did not confirm the Kerberos login of %s; if it has no Kerberos, set -Dzookeeper.sasl.client=false, or else %s", principal, remedy)
 		}
 		if done, token, err = t.steps.Challenge(reply); err != nil {
 			return refusal{err}

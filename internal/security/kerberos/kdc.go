@@ -178,7 +178,8 @@ func (k *kdc) explain(e *messages.KRBError, subject principal) (*ticket, int32, 
 		cause = fmt.Sprintf("the KDC does not know the service principal %q", subject)
 		remedy = "use the host name in the server's keytab, and check the service name (sasl.kerberos.service.name, or zookeeper.sasl.client.username in KAFKA_OPTS)"
 	case code == errorcode.KDC_ERR_ETYPE_NOSUPP:
-		cause, remedy = fmt.Sprintf("the KDC has no AES key of %q that this client can use", subject), "give the account AES keys and export a new keytab"
+		cause = fmt.Sprintf("the KDC has no AES key of %q that this client can use", subject)
+		remedy = "give the account AES keys and export a new keytab, or allow its types in permitted_enctypes and default_tgs_enctypes of krb5.conf"
 	case code == errorcode.KDC_ERR_CLIENT_REVOKED, code == errorcode.KDC_ERR_NAME_EXP, code == errorcode.KDC_ERR_KEY_EXPIRED:
 		cause, remedy = fmt.Sprintf("the account %q is locked, disabled or expired", k.who), "have the KDC's administrator restore it"
 	case code == errorcode.KRB_AP_ERR_TKT_EXPIRED:
