@@ -32,7 +32,7 @@ func Read(o ReadOptions, to Recovery) (lastZxid int64, err error) {
 	}
 	log := logging.OrDiscard(o.Log)
 	if len(logs) == 0 {
-		log.WithField("path", o.Path).Warn("there is no transaction log, so changes after the snapshot are missing")
+		log.WithField("path", o.Path).Warn("there is no transaction log, so any changes after the snapshot are missing")
 	} else if o.Oldest {
 		snaps = upToOldestContinued(snaps, logs[0].zxid)
 	}

@@ -24,7 +24,7 @@ type tally struct {
 	replicas, behind, reordered, withoutID int
 	firstProducerID                        int64
 	empty                                  []kafka.TopicPartition
-	damaged                                []string
+	damaged, diverged                      []string
 	// Names of topics.
 	configured, unconfigured, compacted, unclean, uneven, redacted []string
 }
@@ -34,6 +34,9 @@ func (t *tally) count(replicas []replica, leader replica) {
 		t.replicas++
 		if r.End != leader.End || r.Start < r.End && r.LastEpoch != leader.LastEpoch {
 			t.behind++
+		}
+		if from := max(commonEnd(leader, r), leader.Start, r.Start); from < r.End {
+			t.diverged = append(t.diverged, fmt.Sprintf("%s (offsets %d to %d)", r, from, r.End-1))
 		}
 	}
 	if leader.Damage != "" {
@@ -84,6 +87,8 @@ func (b *builder) account() {
 	say(&a.Lost, len(t.compacted) > 0, "the compaction of %s; set cleanup.policy again", topicList(t.compacted))
 	say(&a.Lost, len(t.unclean) > 0, "%s=true of %s; set it again once all replicas are in sync", uncleanElection, topicList(t.unclean))
 	say(&a.Lost, len(t.empty) > 0, "the records of %s, which are on no disk and start empty", humanize.List(t.empty))
+	say(&a.Lost, len(t.diverged) > 0, "records that the leader lacks, which followers will truncate: %s; none was acknowledged with acks=all, "+
+		"unless the topic was created again or a backup restored; then copy these folders first", humanize.List(t.diverged))
 	say(&a.Lost, len(b.ignored) > 0, "by --ignore, %s; the folders stay on the disks", humanize.List(b.ignored))
 	for _, kind := range []struct{ name, says string }{
 		{logscan.Deleted, "replicas that had been deleted, whose folders the brokers will remove"},

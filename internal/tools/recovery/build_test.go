@@ -1,6 +1,8 @@
 package recovery
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -98,6 +100,8 @@ func TestAccount(t *testing.T) {
 		want   string
 	}{
 		{[]string{"1 t-0 0..5 e0@0", "2 t-0 0..4 e0@0"}, nil, "known: that 1 replica is behind"},
+		{[]string{"1 t-0 0..15 e0@0 e1@10", "2 t-0 0..18 e0@0", "3 t-0 0..7 e0@0"}, nil, "truncate: t-0 on broker 2 (offsets 10 to 17);"},
+		{[]string{"1 t-0 20..25 e1@20", "2 t-0 0..18 e0@0", "3 t-0 20..28 e0@20"}, nil, "truncate: t-0 on broker 3 (offsets 20 to 27);"},
 		{[]string{"1,3 t-0 0..0"}, nil, "guessed: that no scan is missing, as --brokers says, although the broker ids have a gap"},
 		{[]string{plain, "1 t-1 0..0"}, nil, "guessed: the replicas of topic t: each broker"},
 		{[]string{"1 t-0 0..0"}, nil, "guessed: for 1 topic without an id"},
@@ -176,6 +180,15 @@ func TestWrongBackup(t *testing.T) {
 	_, err = OpenBackup(t.Context(), emptied, disksOf("1"))
 	wantError(t, err, "no Kafka cluster")
 	wantError(t, err, "DATADIR,LOGDIR")
+}
+
+func TestInterruptedBuildWritesNothing(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	out := Output{DataDir: t.TempDir()}
+	if _, err := out.Write(ctx, rebuilt(t, disksOf("1 t-0 0..5"), nil), nil); !errors.Is(err, context.Canceled) || out.Check() != nil {
+		t.Errorf("got %v, and then %v", err, out.Check())
+	}
 }
 
 func TestChroot(t *testing.T) {

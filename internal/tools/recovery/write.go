@@ -65,6 +65,9 @@ func realPath(name string) string {
 
 // Write stores r in all outputs or in none. It returns the chroot of the cluster in the data folder.
 func (o Output) Write(ctx context.Context, r *Result, backup *Backup) (chroot string, err error) {
+	if err := context.Cause(ctx); err != nil {
+		return "", err
+	}
 	if backup != nil {
 		chroot = backup.header.Chroot
 	}
