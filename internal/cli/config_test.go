@@ -61,7 +61,7 @@ func TestConfigurationsThatStopTheStart(t *testing.T) {
 		{dev, "zookeeper.set.acl=true", "zookeeper.set.acl="},
 		{dev, "zookeeper.ssl.client.enable=true", "zookeeper.ssl.client.enable="},
 		{"broker", "security.inter.broker.protocol=SSL", "security.inter.broker.protocol="},
-		{"run", "security.inter.broker.protocol=SASL_SSL", "sasl.mechanism.inter.broker.protocol="},
+		{"run", "security.inter.broker.protocol=SASL_SSL", "listener.name.sasl_ssl.gssapi.sasl.jaas.config="},
 		{"run", "inter.broker.listener.name=SSL", accepted},
 		{"run", "inter.broker.listener.name=SSL control.plane.listener.name=PLAINTEXT", accepted},
 		{visible, "security.inter.broker.protocol=SSL", "listeners="},
