@@ -32,7 +32,7 @@ func TestDevBehindMappedPorts(t *testing.T) {
 		p.Cut() // the cluster must get ready without its advertised addresses
 		proxies, mapped = append(proxies, p), append(mapped, p.Addr())
 	}
-	if err := os.WriteFile(file, []byte(strings.Join(mapped, ",")+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("\ufeff"+strings.Join(mapped, ",")+"\r\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	var ready struct {

@@ -22,6 +22,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/parse"
+	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
@@ -192,6 +193,7 @@ func awaitFile(ctx context.Context, path string, notes io.Writer) (string, error
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return "", err
 		}
+		data = propfile.Text(data)
 		if !bytes.Equal(data, last) {
 			last, changed = data, time.Now()
 		}
