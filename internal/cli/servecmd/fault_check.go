@@ -107,9 +107,9 @@ func (in faultInput) checkValues() error {
 	return nil
 }
 
-// checkOtherBroker refuses a peer or follower that a dev cluster lacks. Only dev knows all its brokers, and
-// only dev answers the request below with JSON; beside the broker command they may run anywhere.
-func (p adminPort) checkOtherBroker(ctx context.Context, r brokers.FaultRequest) error {
+// unknownBroker warns of a peer or follower that a dev cluster lacks. That is no error, since another
+// process may start it later. Only dev answers the request below with JSON.
+func (p adminPort) unknownBroker(ctx context.Context, r brokers.FaultRequest) []string {
 	flag, id := "follower", r.Follower
 	if r.Peer != nil && *r.Peer != devController {
 		flag, id = "peer", r.Peer
@@ -129,7 +129,7 @@ func (p adminPort) checkOtherBroker(ctx context.Context, r brokers.FaultRequest)
 	defer resp.Body.Close()
 	var answer struct{ Error string }
 	if resp.StatusCode == http.StatusNotFound && json.NewDecoder(resp.Body).Decode(&answer) == nil && answer.Error != "" {
-		return cmdutil.UsageError("--%s %d: %s", flag, *id, answer.Error)
+		return []string{fmt.Sprintf("--%s %d: %s", flag, *id, answer.Error)}
 	}
 	return nil
 }

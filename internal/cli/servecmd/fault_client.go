@@ -43,12 +43,9 @@ type faultAnswer struct {
 	warnings      []string
 }
 
-// faultWithWarnings is fault, and adds to the answer which partitions it missed.
+// faultWithWarnings is fault, and adds to the answer which partitions and brokers it missed.
 func (p adminPort) faultWithWarnings(ctx context.Context, req brokers.FaultRequest) (faultAnswer, error) {
-	if err := p.checkOtherBroker(ctx, req); err != nil {
-		return faultAnswer{}, err
-	}
-	warnings := p.misses(ctx, req) // first, because the fault may end the broker
+	warnings := append(p.unknownBroker(ctx, req), p.misses(ctx, req)...) // first, because the fault may end the broker
 	answer, err := p.fault(ctx, req)
 	if err == nil {
 		answer.warnings = warnings
