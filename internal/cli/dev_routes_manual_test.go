@@ -34,7 +34,9 @@ func TestFixtureManual(t *testing.T) {
 	}
 	f.end(t)
 
-	ready := startFixtureProcess(t, flags+" --secure").fields // it has all of them
+	secure := startFixtureProcess(t, flags+" --secure")
+	secure.end(t)          // a kill would leave its credentials behind
+	ready := secure.fields // it has all of them
 	var listed []string
 	for _, row := range regexp.MustCompile("(?m)^\\| `([^|]+)` \\|").FindAllStringSubmatch(process, -1) {
 		listed = append(listed, strings.Split(row[1], "`, `")...)
