@@ -12,7 +12,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
-	"github.com/zkcontroller/zkcontroller/internal/rules/transactions"
 )
 
 // Settings is a broker's static configuration, as in server.properties. Missing keys have Kafka's defaults.
@@ -81,14 +80,10 @@ func (s Settings) Groups() groups.Options {
 
 // Transactions returns the options of the transaction coordinator.
 func (s Settings) Transactions() brokers.TransactionOptions {
-	o := brokers.TransactionOptions{MaxTimeout: s.milliseconds("transaction.max.timeout.ms"), IDExpiration: s.milliseconds("transactional.id.expiration.ms"),
+	return brokers.TransactionOptions{MaxTimeout: s.milliseconds("transaction.max.timeout.ms"), IDExpiration: s.milliseconds("transactional.id.expiration.ms"),
 		AbortCheck:     s.milliseconds("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
 		ExpiryCheck:    s.milliseconds("transaction.remove.expired.transaction.cleanup.interval.ms"),
 		NoVerification: !s.bool("transaction.partition.verification.enable"), OffsetsPartitions: int32(s.number("offsets.topic.num.partitions"))}
-	if s.bool(configkeys.Unkind) {
-		return transactions.Unkind(o)
-	}
-	return o
 }
 
 // Logs returns the options for storing and replicating records.

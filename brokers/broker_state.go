@@ -21,6 +21,7 @@ type setup struct {
 	debugEnabled bool // debug logging is enabled
 	board        *Board
 	isLocal      func(kafka.BrokerID) bool // reports whether a broker runs in this process; may be nil
+	unkind       bool                      // zkc.unkind
 	isrObserver  isrObserver               // may be nil
 	cache        *MetadataCache            // other goroutines hold it, so forget empties it in place
 

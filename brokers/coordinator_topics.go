@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
-	"github.com/zkcontroller/zkcontroller/internal/rules/transactions"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -90,7 +89,7 @@ type loading struct {
 func (b *Broker) load(now time.Time, l *loading) {
 	l.p.loads++
 	l.number = l.p.loads
-	if transactions.IsUnkind(b.opts.Transactions) && l.p.log.LogEndOffset() > 0 { // a new cluster stays quick to start
+	if b.unkind && l.p.log.LogEndOffset() > 0 { // a new cluster stays quick to start
 		b.later(now.Add(unkindLoadTime), func(b *Broker, now time.Time) { l.readFrom(b, now, 0) })
 		return
 	}

@@ -47,6 +47,9 @@ func NewNode(b *Broker, w World) *Node {
 	n := &Node{broker: b, world: w, done: make(chan struct{}), inbox: inbox{ready: make(chan struct{}, 1)}}
 	n.peers = func(kafka.BrokerID) *Node { return nil }
 	b.isrObserver, _ = w.Process.(isrObserver)
+	if p, ok := w.Process.(interface{ Unkind() bool }); ok { // it is no option, because Options is public API
+		b.unkind = p.Unkind()
+	}
 	n.died.Store(newLife())
 	n.Post(Start{}) // before anything else that is posted
 	return n

@@ -118,6 +118,8 @@ func (b *Broker) resignTransactions(now time.Time, p *partition, epoch int32) {
 // coordinatorView is the transactions.Broker of a Broker.
 type coordinatorView struct{ b *Broker }
 
+func (v coordinatorView) Unkind() bool { return v.b.unkind }
+
 func (v coordinatorView) Partitions(topic string) int32 {
 	if t := v.b.cache.Topic(topic); t != nil {
 		return int32(len(t.Partitions))

@@ -20,6 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -161,6 +162,11 @@ func (e *brokerNode) join(host *brokers.Host) error {
 		return e.quorum.enable(*e.plan.Migration)
 	}
 	return nil
+}
+
+// Unkind tells the broker's coordinators whether zkc.unkind is set.
+func (e *brokerNode) Unkind() bool {
+	return strings.EqualFold(strings.TrimSpace(e.plan.Settings[configkeys.Unkind]), "true")
 }
 
 // Draw lets the broker's port place the topics that it creates as the controller would.

@@ -17,5 +17,5 @@
 //
 // Where Kafka answers CONCURRENT_TRANSACTIONS at once, a request first waits here for up to holdTime
 // (hold.go). A verification never waits: it could then let a late batch into the next transaction.
-// See Unkind for a coordinator that refuses at once.
+// With zkc.unkind (Broker.Unkind), the coordinator refuses at once, as Kafka does.
 package transactions

@@ -38,7 +38,7 @@ func (c *Coordinator) serve(now time.Time, try attempt, refuse func(kafka.ErrorC
 	t := try(now)
 	switch {
 	case t == nil:
-	case c.config.unkind || len(t.held) >= maxHeld:
+	case c.broker.Unkind() || len(t.held) >= maxHeld:
 		refuse(apierror.ConcurrentTransactions)
 	default:
 		h := &heldRequest{on: t, until: now.Add(holdTime), try: try, refuse: refuse}

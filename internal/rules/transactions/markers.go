@@ -126,7 +126,7 @@ func (c *Coordinator) sendMarkers(now time.Time, t *transaction) {
 		return
 	}
 	u := unmarked{t: t, tps: slices.Clone(t.partitions)}
-	if c.config.unkind { // or the transaction could be complete before its producer has read the answer to EndTxn
+	if c.broker.Unkind() { // or the transaction could be complete before its producer has read the answer to EndTxn
 		c.markers.delay(now, u, u.tps)
 		return
 	}

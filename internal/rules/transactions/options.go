@@ -18,18 +18,7 @@ type Config struct {
 	// OffsetsPartitions is offsets.topic.num.partitions: 50. Producers announce offsets before that
 	// topic exists.
 	OffsetsPartitions int32
-
-	unkind bool // not exported, because package brokers publishes this type
 }
-
-// Unkind returns c with zkc.unkind set: no request waits for a busy id, and markers are sent late.
-func Unkind(c Config) Config {
-	c.unkind = true
-	return c
-}
-
-// IsUnkind reports whether c came from Unkind.
-func IsUnkind(c Config) bool { return c.unkind }
 
 func (c Config) withDefaults() Config {
 	c.MaxTimeout = cmp.Or(max(c.MaxTimeout, 0), 15*time.Minute)
@@ -52,6 +41,8 @@ type Broker interface {
 	MaxBatchBytes() int
 	// Wall returns the time that records carry.
 	Wall(now time.Time) time.Time
+	// Unkind reports whether zkc.unkind is set: no request waits for a busy id, and markers are sent late.
+	Unkind() bool
 	// Warn reports something about a transactional id that an operator should know.
 	Warn(id, message string, err error)
 }

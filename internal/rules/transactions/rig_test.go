@@ -21,6 +21,7 @@ type rig struct {
 	now      time.Time
 	leaders  map[kafka.TopicPartition]kafka.BrokerID
 	maxBatch int
+	unkind   bool
 	nextID   int64
 	repeat   []Request // with a new producer id
 	appends  []Append
@@ -48,6 +49,7 @@ func newRig(t testing.TB, log ...[]byte) *rig {
 	return r
 }
 
+func (r *rig) Unkind() bool                  { return r.unkind }
 func (r *rig) Partitions(string) int32       { return 1 }
 func (r *rig) OffsetsPartition(string) int32 { return 0 }
 func (r *rig) MaxBatchBytes() int            { return r.maxBatch }

@@ -2,6 +2,7 @@ package transactions
 
 import (
 	"testing"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -9,7 +10,7 @@ import (
 // unkindRig returns a rig with zkc.unkind, in which producer 5 has an open transaction.
 func unkindRig(t *testing.T) *rig {
 	r := newRig(t, record(ongoing, 0, tp(0)))
-	r.config = Unkind(r.config)
+	r.unkind = true
 	return r
 }
 
@@ -45,3 +46,6 @@ func TestUnkindMakesAFencingProducerAskAgain(t *testing.T) {
 	r.wantState("CompleteAbort 5/1 []")
 	r.want(r.ask(initOf("id", none, none)), "NONE 5/2")
 }
+
+// Package brokers publishes Config, and released programs may write one without field names, so it must gain no field.
+var _ = Config{time.Second, time.Second, time.Second, time.Second, false, 1}
