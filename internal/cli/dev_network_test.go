@@ -106,8 +106,11 @@ func TestAdminVariableOfAnotherHost(t *testing.T) {
 		t.Fatalf("no ready line: %q", lines.Text())
 	}
 	t.Setenv(cmdutil.AdminVariable, "0.0.0.0:9097")
-	if out, err := testenv.Command(t.Context(), installed(t), "topics", "list", "--zookeeper", ready.ZooKeeper).CombinedOutput(); err != nil || strings.Contains(string(out), "zkc.admin") {
-		t.Errorf("%v:\n%s", err, out)
+	for _, words := range []string{"topics list", "topics alter orders --set retention.ms=-1 --yes"} { // this --set is not that of a server
+		out, err := testenv.Command(t.Context(), installed(t), strings.Fields(words+" --zookeeper "+ready.ZooKeeper)...).CombinedOutput()
+		if err != nil || strings.Contains(string(out), "zkc.admin") {
+			t.Errorf("%s: %v:\n%s", words, err, out)
+		}
 	}
 	expectZooKeeperExit(t, "dev", 2, "not on loopback")
 }

@@ -50,8 +50,10 @@ func ReadConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	// Only servers and config show have --set. For the other commands the variable is an address to call, on any host.
-	if e, err := parse.Address(os.Getenv(AdminVariable), parse.NoDefaultPort); err == nil && !parse.IsLoopback(e.Host) && cmd.Flags().Lookup("set") == nil {
+	// Only servers and config show can set any key. For the other commands the variable is an address to call, on any host.
+	set := cmd.Flags().Lookup("set")
+	setsAnyKey := set != nil && set.Annotations[anyKeyAnnotation] != nil
+	if e, err := parse.Address(os.Getenv(AdminVariable), parse.NoDefaultPort); err == nil && !parse.IsLoopback(e.Host) && !setsAnyKey {
 		keys["zkc.admin"] = config.Flag{Name: "admin"}
 	}
 	src := config.Source{File: ConfigFile(cmd), Flags: keys, ZooKeeperTLSFile: FlagsOf(cmd).Text(ZKTLSFlag)}
