@@ -3,7 +3,6 @@ package kerberos
 import (
 	"cmp"
 	"errors"
-	"io"
 	"os"
 	"slices"
 	"strconv"
@@ -15,6 +14,8 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 	"github.com/kballard/go-shellquote"
 	"golang.org/x/crypto/cryptobyte"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
 )
 
 // ticket is a ticket with its session key.
@@ -28,19 +29,10 @@ func (t *ticket) server() principal { return principal{t.SName.PrincipalNameStri
 
 // readFile reads a small file. Its errors leave out the path.
 func readFile(path string) ([]byte, error) {
-	const limit = 16 << 20
 	if info, err := os.Stat(path); err == nil && info.Mode()&os.ModeNamedPipe != 0 {
 		return nil, errors.New("is a pipe") // opening may block, and it cannot be read again
 	}
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, errors.Unwrap(err)
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, limit+1))
-	if len(data) > limit {
-		return nil, errors.New("is larger than 16 MiB")
-	}
+	data, err := userfile.Read(path, userfile.Store)
 	return data, errors.Unwrap(err)
 }
 
