@@ -208,11 +208,14 @@ func TestKDCScenario24Down(t *testing.T) {
 
 func TestKDCOverUDP(t *testing.T) {
 	r := start(t)
-	address := serve(t, func(net.Conn) {})
-	relay, err := net.ListenPacket("udp", address)
-	if err != nil {
-		t.Skipf("the UDP port beside a free TCP port is taken: %v", err)
-	}
+	var address string
+	var relay net.PacketConn
+	testenv.Eventually(t, "a port that is free for both TCP and UDP", func() bool {
+		var err error
+		address = serve(t, func(net.Conn) {})
+		relay, err = net.ListenPacket("udp", address)
+		return err == nil
+	})
 	defer relay.Close()
 	go func() {
 		for request := make([]byte, 1<<16); ; {

@@ -6,7 +6,7 @@
 //   - sh: every command succeeds. A block with dev starts the page's cluster.
 //   - console: each line after "$ " is a command, and the lines below it are its output.
 //   - text: dev has printed each line.
-//   - python: nothing here, since it needs Python. Package system/pytest runs it.
+//   - python: allowed only in the README, whose example package system/pytest runs.
 //
 // In output, "..." stands for any text. A test in package cli checks the commands and flags of all pages.
 package manual

@@ -81,6 +81,9 @@ func follow(t *testing.T, page string) {
 				r.dev.Await("dev prints "+line, func() bool { return sameOutput(r.dev.Output(), "..."+line+"...") })
 			}
 		case "python":
+			if page != "README.md" {
+				t.Fatal("package system/pytest runs only the Python of the README")
+			}
 		default:
 			t.Fatalf("nothing checks a block in the language %q", language)
 		}
