@@ -1,3 +1,4 @@
 // Package admin groups the requests and znode changes that controller, brokers and tools share:
-// topics, configurations, users, ACLs. What only the operator's commands need belongs in tools.
+// topics, configurations, users, ACLs, and the faults that tests set on clients' requests.
+// What only the operator's commands need belongs in tools.
 package admin
