@@ -3,7 +3,7 @@
 #
 #   bench/pair.sh [WORKLOAD...]
 #
-# AGAINST, SCALE, ROUNDS, PORT, OUT, FLAGS, JUDGE_FLAGS, TLS, ZKC_JARS: see bench/README.md.
+# AGAINST, ENSEMBLE, SCALE, ROUNDS, PORT, OUT, FLAGS, JUDGE_FLAGS, TLS, ZKC_JARS: see bench/README.md.
 # Exit codes: the judge's.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -21,7 +21,12 @@ out=$(cd "$(dirname "$out")" && pwd)/$(basename "$out")
 (cd conformance/ctlbench && "$go" build -o "$bin/ctlbench" .)
 CGO_ENABLED=0 "$go" build -trimpath -o bin/zkcontroller ./cmd/zkcontroller
 work=$PWD/.cache/ctlbench-$port
-[ ! -d /dev/shm ] || work=/dev/shm/zkcontroller-ctlbench-$port
+setup=()
+if [ "${ENSEMBLE:-0}" != 0 ]; then
+  setup=(-ensemble -zk-keep -careful)
+elif [ -d /dev/shm ]; then
+  work=/dev/shm/zkcontroller-ctlbench-$port
+fi
 trap 'rm -rf "$work"' EXIT
 export CTLBENCH_ZK_CLASSPATH="$jars/3.9.1/*" CTLBENCH_KAFKA_CLASSPATH="$jars/3.9.1/*"
 ours="$PWD/bin/zkcontroller run --broker-id {id} ${FLAGS:-}"
@@ -47,6 +52,6 @@ if [ -n "${TLS:-}" ]; then
 fi
 # JUDGE_FLAGS are words on purpose.
 # shellcheck disable=SC2086
-"$bin/ctlbench" pair -dir "$work" -port "$port" -o "$out" -rounds "${ROUNDS:-3}" -scale "${SCALE:-0.1}" -zk-warm 200000 ${JUDGE_FLAGS:-} \
-  "${sides[@]}" "$@"
+"$bin/ctlbench" pair -dir "$work" -port "$port" -o "$out" -rounds "${ROUNDS:-3}" -scale "${SCALE:-0.1}" -zk-warm 200000 \
+  "${setup[@]}" ${JUDGE_FLAGS:-} "${sides[@]}" "$@"
 echo "bench: results are in $out; '$bin/ctlbench table $out' shows them" >&2

@@ -13,13 +13,13 @@ import (
 // longer competes with the measured work for the cores.
 
 type keptZK struct {
-	dir  string
-	proc *Proc
-	addr string
+	dir   string
+	procs servers
+	addr  string
 }
 
 func (k *keptZK) stop() {
-	k.proc.Stop()
+	k.procs.stop()
 	os.RemoveAll(k.dir)
 }
 
@@ -29,14 +29,14 @@ func (r *Rig) openZooKeeper() (fresh bool, err error) {
 	if k == nil {
 		k = &keptZK{dir: filepath.Join(cfg.Dir, "zk")}
 	}
-	if fresh = k.proc == nil; fresh {
+	if fresh = k.procs == nil; fresh {
 		os.RemoveAll(k.dir)
-		if k.proc, k.addr, err = startZooKeeper(cfg.ZKCP, cfg.ZKHeap, k.dir, cfg.PEM, cfg.Port); err != nil {
+		if k.procs, k.addr, err = startZooKeeper(cfg, k.dir); err != nil {
 			return fresh, err
 		}
 		calibrate(k.addr)
 	}
-	r.zkProc, r.zkAddr = k.proc, k.addr
+	r.zkProcs, r.zkAddr = k.procs, k.addr
 	if r.z, err = DialZK(r.zkAddr, 240*time.Second); err != nil {
 		return fresh, err
 	}

@@ -1,61 +1,107 @@
 package main
 
 import (
-	"bufio"
 	"encoding/binary"
 	"io"
+	"math"
 	"net"
 	"sync/atomic"
+	"time"
 )
 
-// relay stands between the controller and ZooKeeper and notes the largest frame in each
-// direction, which the server does not report. A nil relay has seen none.
+// relay stands between the controller and ZooKeeper. It delays requests, counts round trips,
+// and notes the largest frame in each direction, which the server does not report.
+// A nil relay has seen nothing.
 type relay struct {
 	ln                net.Listener
+	delay             time.Duration
+	trace             bool // describe each request
+	trips             tripLog
 	request, response atomic.Int64
 }
 
-func startRelay(addr, zooKeeper string) (*relay, error) {
+func startRelay(addr, zooKeeper string, delay time.Duration, trace bool) (*relay, error) {
 	ln, err := net.Listen("tcp", addr)
 	if err != nil {
 		return nil, err
 	}
-	r := &relay{ln: ln}
+	r := &relay{ln: ln, delay: delay, trace: trace}
 	go func() {
-		for {
+		for id := 1; ; id++ {
 			client, err := ln.Accept()
 			if err != nil {
 				return
 			}
-			server, err := net.Dial("tcp", zooKeeper)
-			if err != nil {
-				client.Close()
-				continue
-			}
-			go pass(server, client, &r.request)
-			go pass(client, server, &r.response)
+			go r.serve(id, client, zooKeeper)
 		}
 	}()
 	return r, nil
 }
 
-// pass copies frames until either side closes.
-func pass(to, from net.Conn, largest *atomic.Int64) {
-	defer to.Close()
-	in := bufio.NewReaderSize(io.TeeReader(from, to), 1<<18)
-	for {
-		head, err := in.Peek(4)
-		if err != nil {
-			return
+// serve copies in both directions until either side closes. A request is logged before its
+// delay and an answer before it is passed on, so the log has the controller's order.
+func (r *relay) serve(id int, client net.Conn, zooKeeper string) {
+	defer client.Close()
+	server, err := net.Dial("tcp", zooKeeper)
+	if err != nil {
+		return
+	}
+	defer server.Close()
+	log := &connLog{all: &r.trips, id: id, describe: r.trace}
+	defer log.close()
+	keep := 8 // xid and opcode
+	if r.trace {
+		keep = math.MaxInt
+	}
+	requests, err := delayReads(&frameTap{Conn: client, keep: keep, largest: &r.request, seen: log.request}, r.delay)
+	if err != nil {
+		return
+	}
+	defer requests.Close()
+	go func() {
+		pass(client, &frameTap{Conn: server, keep: 4, largest: &r.response, seen: log.response})
+		requests.Close()
+	}()
+	pass(server, requests)
+}
+
+func pass(to io.Writer, from io.Reader) {
+	// The wrapper hides ReadFrom, which would use a smaller buffer.
+	io.CopyBuffer(struct{ io.Writer }{to}, from, make([]byte, 1<<18))
+}
+
+// frameTap calls seen with the first keep bytes of each frame, once all of it has been read.
+type frameTap struct {
+	net.Conn
+	keep    int
+	largest *atomic.Int64
+	seen    func(head []byte)
+	head    []byte // of the current frame, with its length
+	left    int    // bytes of its body still to come
+}
+
+func (t *frameTap) Read(p []byte) (int, error) {
+	n, err := t.Conn.Read(p)
+	for p = p[:n]; len(p) > 0; {
+		if len(t.head) < 4 {
+			k := min(4-len(t.head), len(p))
+			if t.head, p = append(t.head, p[:k]...), p[k:]; len(t.head) < 4 {
+				break
+			}
+			t.left = int(binary.BigEndian.Uint32(t.head))
+			for old := t.largest.Load(); int64(t.left) > old && !t.largest.CompareAndSwap(old, int64(t.left)); {
+				old = t.largest.Load()
+			}
 		}
-		n := int64(binary.BigEndian.Uint32(head))
-		for old := largest.Load(); n > old && !largest.CompareAndSwap(old, n); {
-			old = largest.Load()
-		}
-		if _, err := in.Discard(4 + int(n)); err != nil {
-			return
+		k := min(t.left, len(p))
+		t.head = append(t.head, p[:min(k, t.keep-len(t.head[4:]))]...)
+		t.left, p = t.left-k, p[k:]
+		if t.left == 0 {
+			t.seen(t.head[4:])
+			t.head = t.head[:0]
 		}
 	}
+	return n, err
 }
 
 // takeLargest returns the largest frames since the last call.
@@ -64,6 +110,14 @@ func (r *relay) takeLargest() (request, response int64) {
 		return 0, 0
 	}
 	return r.request.Swap(0), r.response.Swap(0)
+}
+
+// takeRequests returns the requests since the last call.
+func (r *relay) takeRequests() []zkRequest {
+	if r == nil {
+		return nil
+	}
+	return r.trips.take()
 }
 
 func (r *relay) close() {

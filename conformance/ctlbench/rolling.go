@@ -151,7 +151,7 @@ func (k *Sink) fillISRs(partitions []int) error {
 		k.expandByZnode(batch)
 		return nil
 	}
-	kc, err := dialKafka(k.rig.ctlAddr, fmt.Sprint(k.ID))
+	kc, err := k.rig.dialController(fmt.Sprint(k.ID))
 	if err != nil {
 		return err
 	}

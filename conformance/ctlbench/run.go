@@ -20,7 +20,7 @@ func runOnTree(cfg Config, scale float64, c Controller, wls ...Workload) (result
 	r := &Rig{cfg: cfg, wl: wls[0], scale: scale, w: wls[0].build(scale)}
 	defer r.cleanup()
 	common := Result{Controller: cmp.Or(cfg.Label, c.Spec), Scale: scale, Warm: cfg.Warm, Brokers: r.w.B,
-		Topics: len(r.w.Topics), Partitions: r.w.N(), Cores: runtime.NumCPU()}
+		Ensemble: cfg.Ensemble, DelayMs: cfg.Delay.Seconds() * 1000, Topics: len(r.w.Topics), Partitions: r.w.N(), Cores: runtime.NumCPU()}
 	for i, wl := range wls {
 		res := common
 		r.wl, res.Workload, res.Title, res.Load = wl, wl.ID, wl.Title, loadAvg()
@@ -77,7 +77,7 @@ func (r *Rig) setUp(c Controller, res *Result) (err error) {
 		}
 	}
 	r.logf("filled %d partitions in %.1fs", r.w.N(), res.FillS)
-	if r.sinks, err = startSinks(r.w, r.zkAddr, cfg.Port+100, fmt.Sprintf("127.0.0.1:%d", cfg.Port+10), cfg.Profile, c.SinkTLS); err != nil {
+	if r.sinks, err = startSinks(r.w, r.zkAddr, cfg.Port+100, fmt.Sprintf("127.0.0.1:%d", cfg.Port+10), cfg.Profile, c.SinkTLS, cfg.Delay); err != nil {
 		return err
 	}
 	r.sinks.steps = cfg.Steps
@@ -103,13 +103,13 @@ func (r *Rig) coldStart(c Controller) (cold *Span, err error) {
 	cfg, zk := r.cfg, r.zkAddr
 	if cfg.Relay {
 		zk = fmt.Sprintf("127.0.0.1:%d", cfg.Port+2)
-		if r.relay, err = startRelay(zk, r.zkAddr); err != nil {
+		if r.relay, err = startRelay(zk, r.zkAddr, cfg.Delay, cfg.Trace); err != nil {
 			return nil, err
 		}
 	}
 	p := newPhase(r.w)
 	armAll(r, p)
-	cold, _, err = r.measure(p, false, func() (_ time.Time, err error) {
+	cold, t0, err := r.measure(p, false, func() (_ time.Time, err error) {
 		floor := []string{"--workload", r.wl.ID, "--scale", fmt.Sprint(r.scale), "--zk", zk, "--port", strconv.Itoa(cfg.Port + 10), "--sinkbase", strconv.Itoa(cfg.Port + 100)}
 		if r.ctl, err = c.start(filepath.Join(cfg.Dir, "ctl"), zk, 1000, cfg.Port+10, floor); err != nil {
 			return time.Time{}, err
@@ -125,6 +125,7 @@ func (r *Rig) coldStart(c Controller) (cold *Span, err error) {
 		return nil, errors.Join(err, p.noted())
 	}
 	cold.APIMs, cold.WallMs, cold.PartsPerSec = 0, cold.SinksMs, 0
+	r.countTrips(cold, t0)
 	r.logf("cold start: %.0f ms to the last sink, %.1f s CPU, %d ZooKeeper packets", cold.WallMs, cold.CPU, cold.ZKPackets)
 	return cold, nil
 }
@@ -160,6 +161,9 @@ func (r *Rig) judge(res *Result) error {
 		run.APIMs, run.WallMs = 0, run.SinksMs
 	}
 	res.Run = run
+	if requests := r.countTrips(run, t0); r.cfg.Trace {
+		printTrace(os.Stderr, requests, p, t0, run)
+	}
 	tree, err := r.w.read(r.z)
 	if err != nil {
 		return fmt.Errorf("reading the tree: %w", err)
@@ -176,8 +180,8 @@ func (r *Rig) judge(res *Result) error {
 	if n := r.sinks.alter.Errors.Load(); n > 0 {
 		res.Notes = append(res.Notes, fmt.Sprintf("%d ISR changes were refused", n))
 	}
-	r.logf("wall %.0f ms (sinks %.0f, states %.0f..%.0f, api %.0f, quiet %.0f)  cpu %.2f s  peak %.0f MB  txns %d  packets %d  requests %d  valid %v", run.WallMs, run.SinksMs,
-		run.FirstStateMs, run.LastStateMs, run.APIMs, run.QuietMs, run.CPU, run.RSSMB, run.ZKTxns, run.ZKPackets, run.ReqTotal, len(res.Why) == 0)
+	r.logf("wall %.0f ms (sinks %.0f, states %.0f..%.0f, api %.0f, quiet %.0f)  cpu %.2f s  peak %.0f MB  txns %d  packets %d  round trips %d+%d  requests %d  valid %v", run.WallMs, run.SinksMs,
+		run.FirstStateMs, run.LastStateMs, run.APIMs, run.QuietMs, run.CPU, run.RSSMB, run.ZKTxns, run.ZKPackets, run.ZKRoundTrips, run.ZKRoundTripsLater, run.ReqTotal, len(res.Why) == 0)
 	return nil
 }
 
