@@ -18,7 +18,7 @@ type brokers struct {
 	mu        sync.Mutex
 	responses []events.Event
 	diskless  kafka.BrokerID // reports a storage error for every replica; 0 is none
-	refusing  kafka.BrokerID // fails to delete replicas; 0 is none
+	silent    kafka.BrokerID // does not respond to UpdateMetadata; 0 is none
 	metadata  map[kafka.TopicPartition]*control.PartitionState
 	live      []kafka.Broker
 	epoch     int32                  // of the controller that sent the metadata
@@ -54,13 +54,12 @@ func (b *brokers) Send(id kafka.BrokerID, request control.Request) {
 		if id == witness {
 			b.cache(r)
 		}
-		b.responses = append(b.responses, events.UpdateMetadataResponse{Broker: id, Request: r})
+		if id != b.silent {
+			b.responses = append(b.responses, events.UpdateMetadataResponse{Broker: id, Request: r})
+		}
 	case *control.StopReplicaRequest:
 		for _, p := range r.Partitions {
-			switch {
-			case p.Delete && id == b.refusing:
-				codes[p.TopicPartition] = kafka.KafkaStorageError
-			case p.Delete:
+			if p.Delete {
 				codes[p.TopicPartition] = kafka.NoError
 				b.deleted++
 			}

@@ -2,9 +2,11 @@ package roundtrips
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -28,7 +30,7 @@ func topicName(i int) string { return fmt.Sprintf("topic-%d", i) }
 // replicas returns the assignment of the cluster's i-th partition.
 func replicas(i int) ids { return []ids{{1, 2, 3}, {2, 3, 1}, {3, 1, 2}}[i%3] }
 
-// populate writes a healthy cluster of r.size partitions, as an earlier controller has left it.
+// populate writes a cluster of r.size partitions, as an earlier controller has left it.
 func (r *rig) populate(topics int) {
 	var writes []zkpaths.Write
 	for _, path := range zkpaths.PersistentPaths(r.options.Version) {
@@ -46,7 +48,7 @@ func (r *rig) populate(topics int) {
 		writes = append(writes, create(zkpaths.PartitionsPath(name), nil))
 		for _, p := range topic.Partitions {
 			tp := kafka.TopicPartition{Topic: name, Partition: p.Partition}
-			state := kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: p.Replicas[0], ISR: p.Replicas}, ControllerEpoch: 1}
+			state := kafka.Leadership{LeaderAndISR: r.state(p.Replicas), ControllerEpoch: 1}
 			writes = append(writes, create(zkpaths.PartitionPath(tp), nil), create(zkpaths.PartitionStatePath(tp), zkpaths.EncodePartitionState(state)))
 		}
 	}
@@ -71,6 +73,14 @@ func (r *rig) newTopic(first, n int) zkpaths.Topic {
 
 func create(path string, data []byte) zkpaths.Write {
 	return zkpaths.Write{Op: zkpaths.Create, Path: path, Data: data}
+}
+
+func set(path string, data []byte) zkpaths.Write {
+	return zkpaths.Write{Op: zkpaths.Set, Path: path, Data: data, Version: zkpaths.AnyVersion}
+}
+
+func notify(prefix string, data []byte) zkpaths.Write {
+	return zkpaths.Write{Op: zkpaths.CreateSequential, Path: prefix, Data: data}
 }
 
 func remove(path string) zkpaths.Write {
@@ -107,14 +117,32 @@ func (r *rig) znode(path string) (data []byte, stat zkserver.Stat, ok bool) {
 	return data, stat, code == zkserver.OK
 }
 
+func (r *rig) brokerEpoch(id kafka.BrokerID) int64 {
+	_, stat, _ := r.znode(zkpaths.BrokerPath(id))
+	return stat.Czxid
+}
+
+func (r *rig) expectGone(path string) {
+	r.Helper()
+	if _, _, ok := r.znode(path); ok {
+		r.Errorf("%s still exists", path)
+	}
+}
+
+// expectEmpty checks that the controller has deleted the notifications or markers below path.
+func (r *rig) expectEmpty(path string) {
+	r.Helper()
+	_, stat, _ := r.znode(path)
+	equal(r, "children of "+path, stat.NumChildren, 0)
+}
+
 // partitions returns the partitions that brokers know, sorted.
 func (r *rig) partitions() []partition {
-	var all []partition
-	for _, p := range r.brokers.metadata {
-		all = append(all, p)
-	}
-	slices.SortFunc(all, func(a, b partition) int { return a.Compare(b.TopicPartition) })
-	return all
+	return slices.SortedFunc(maps.Values(r.brokers.metadata), func(a, b partition) int { return a.Compare(b.TopicPartition) })
+}
+
+func names(ps []partition) []kafka.TopicPartition {
+	return slicesx.Map(ps, func(p partition) kafka.TopicPartition { return p.TopicPartition })
 }
 
 // expect checks that brokers know n partitions, that ZooKeeper has the same leaders and ISRs, and that ok holds

@@ -1,6 +1,9 @@
 package roundtrips
 
 import (
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -42,4 +45,38 @@ func firstStart(r *rig) {
 	r.measure(func() { r.send(events.Startup{}) })
 	epoch, _, _ := r.znode(zkpaths.ControllerEpoch)
 	equal(r, "controller epoch", string(epoch), "1")
+}
+
+// failoverWithPreflight leaves out the reads of the preflight itself, which happen outside the controller.
+func failoverWithPreflight(r *rig) {
+	r.options.Preflight = func() { r.Put(controller.Clearance{Version: r.options.Version}) }
+	r.failOver(fewTopics)
+}
+
+// electionAfterFencing begins when the controller stops waiting for a successor that never comes.
+func electionAfterFencing(r *rig) {
+	r.running()
+	r.write(set(zkpaths.ControllerEpoch, zkpaths.EncodeEpoch(7)), remove(zkpaths.BrokerPath(victim)))
+	r.measure(func() { r.fireTimer(time.Minute) })
+	equal(r, "controller epoch", r.brokers.epoch, 8)
+	r.expectVictimOut()
+}
+
+func controllerShutdown(r *rig) {
+	r.running()
+	r.measure(func() { r.send(events.Shutdown{}) })
+	r.expectGone(zkpaths.Controller)
+}
+
+func describeOnStandby(r *rig) {
+	r.standBy(fewTopics)
+	var cluster events.Cluster
+	r.measure(func() {
+		r.send(events.Describe{Reply: func(c events.Cluster) {
+			r.sent("the reply")
+			cluster = c
+		}})
+	})
+	equal(r, "cluster id", cluster.ID, "cluster")
+	equal(r, "brokers", len(cluster.Brokers), 4)
 }

@@ -36,15 +36,16 @@ const (
 // rig is one controller with its ZooKeeper and brokers. It must be used inside a synctest bubble.
 type rig struct {
 	*testing.T
-	size    int                // partitions
-	options controller.Options // a scenario may change them before start
-	server  *zkserver.Server
-	outside *zkstore.Session // of brokers and tools; it bypasses the relay
-	relay   *relay
-	brokers *brokers
-	queue   *controller.Queue
-	ids     uint64 // topic ids so far
-	replies int    // to requests, so far
+	size     int                                   // partitions
+	options  controller.Options                    // a scenario may change them before start
+	state    func(replicas ids) kafka.LeaderAndISR // of each partition that populate writes
+	server   *zkserver.Server
+	outside  *zkstore.Session // of brokers and tools; it bypasses the relay
+	relay    *relay
+	brokers  *brokers
+	queue    *controller.Queue
+	topicIDs uint64 // so far
+	replies  int    // to requests, so far
 
 	mu     sync.Mutex
 	timers []*timer // by due time
@@ -75,6 +76,7 @@ func newRig(t *testing.T, size int) *rig {
 	r.brokers = &brokers{sent: r.sent, metadata: map[kafka.TopicPartition]*control.PartitionState{}, assigned: map[kafka.BrokerID]int{}}
 	r.options = controller.Options{ID: 100, Version: kafka.V3_9IV0, DeleteTopics: true,
 		Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)).IntN, UUID: r.topicID}
+	r.state = func(replicas ids) kafka.LeaderAndISR { return kafka.LeaderAndISR{Leader: replicas[0], ISR: replicas} }
 	r.reset()
 	r.outside, err = zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{"127.0.0.1:2181"}, SessionTimeout: sessionTimeout, Dialer: server.Dial},
 		func(zkpaths.Notice) {})
@@ -86,8 +88,8 @@ func newRig(t *testing.T, size int) *rig {
 }
 
 func (r *rig) topicID() (id kafka.TopicID) {
-	r.ids++
-	binary.BigEndian.PutUint64(id[:], r.ids)
+	r.topicIDs++
+	binary.BigEndian.PutUint64(id[:], r.topicIDs)
 	return id
 }
 
@@ -176,6 +178,13 @@ func (r *rig) sent(what string) {
 	if line := "     sent " + what; len(r.now.lines) == 0 || r.now.lines[len(r.now.lines)-1] != line {
 		r.now.lines = append(r.now.lines, line)
 	}
+}
+
+// replied records a reply, which must have no error.
+func (r *rig) replied(code kafka.ErrorCode) {
+	r.sent("the reply")
+	r.replies++
+	equal(r, "error in the reply", code, kafka.NoError)
 }
 
 // step lets brokers respond or makes one round trip. It returns false if nothing was waiting.

@@ -1,22 +1,12 @@
 package roundtrips
 
 import (
+	"slices"
+
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
-
-func (r *rig) brokerEpoch(id kafka.BrokerID) int64 {
-	_, stat, _ := r.znode(zkpaths.BrokerPath(id))
-	return stat.Czxid
-}
-
-// replied records a reply, which must have no error.
-func (r *rig) replied(code kafka.ErrorCode) {
-	r.sent("the reply")
-	r.replies++
-	equal(r, "error in the reply", code, kafka.NoError)
-}
 
 func controlledShutdown(r *rig) {
 	r.running()
@@ -50,4 +40,33 @@ func brokerRestart(r *rig) {
 	r.measure(func() { r.write(remove(zkpaths.BrokerPath(victim)), register(victim)) })
 	r.expectVictimOut()
 	equal(r, "the broker was sent all its replicas", r.brokers.assigned[victim] >= r.size, true)
+}
+
+func brokerChangesEndpoint(r *rig) {
+	r.running()
+	r.measure(func() { r.write(set(zkpaths.BrokerPath(victim), registration(victim, 19093))) })
+	announced := slices.ContainsFunc(r.brokers.live, func(b kafka.Broker) bool { return b.Endpoints[0].Port == 19093 })
+	equal(r, "the new port is announced", announced, true)
+}
+
+func logDirEvent(r *rig) {
+	r.running()
+	r.brokers.diskless = victim
+	r.measure(func() {
+		r.write(notify(zkpaths.LogDirNotificationPrefix, zkpaths.EncodeLogDirEvent(zkpaths.LogDirEvent{Broker: victim, Event: zkpaths.LogDirFailure})))
+	})
+	r.expectVictimOut()
+	r.expectEmpty(zkpaths.LogDirNotifications)
+}
+
+func allocateProducerIDs(r *rig) {
+	r.running()
+	r.measure(func() {
+		r.send(events.AllocateProducerIDs{Broker: witness, BrokerEpoch: r.brokerEpoch(witness),
+			Reply: func(code kafka.ErrorCode, _ int64, _ int32) { r.replied(code) }})
+	})
+	equal(r, "replies", r.replies, 1)
+	data, _, _ := r.znode(zkpaths.ProducerIDBlock)
+	block, _, _ := zkpaths.DecodeProducerBlock(data)
+	equal(r, "block", block, zkpaths.ProducerBlock{Broker: witness, End: zkpaths.ProducerBlockSize - 1})
 }
