@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Measures this controller against Kafka 3.9.1's, or the floor, with the performance judge:
+# Measures this controller against Kafka 3.9.1's, the floor, both, or another build, with the performance judge:
 #
 #   bench/pair.sh [WORKLOAD...]
 #
-# AGAINST, ENSEMBLE, SCALE, ROUNDS, PORT, OUT, FLAGS, JUDGE_FLAGS, TLS, ZKC_JARS: see bench/README.md.
+# AGAINST, ENSEMBLE, SCALE, ROUNDS, REPEATS, PORT, OUT, FLAGS, JUDGE_FLAGS, TLS, ZKC_JARS: see bench/README.md.
 # Exit codes: the judge's.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -23,7 +23,7 @@ CGO_ENABLED=0 "$go" build -trimpath -o bin/zkcontroller ./cmd/zkcontroller
 work=$PWD/.cache/ctlbench-$port
 setup=()
 if [ "${ENSEMBLE:-0}" != 0 ]; then
-  setup=(-ensemble -zk-keep -careful)
+  setup=(-ensemble -zk-keep -careful -quiet 300ms)
 elif [ -d /dev/shm ]; then
   work=/dev/shm/zkcontroller-ctlbench-$port
 fi
@@ -31,10 +31,17 @@ trap 'rm -rf "$work"' EXIT
 export CTLBENCH_ZK_CLASSPATH="$jars/3.9.1/*" CTLBENCH_KAFKA_CLASSPATH="$jars/3.9.1/*"
 ours="$PWD/bin/zkcontroller run --broker-id {id} ${FLAGS:-}"
 plain="$ours --zookeeper {zk} --listener PLAINTEXT://127.0.0.1:{port}"
+command=pair show=table
 case ${AGAINST:-kafka} in
   kafka) sides=(-controller kafka -other "$plain") ;;
   floor) sides=(-controller "$plain" -label zkcontroller -other floor) ;;
-  *) echo "bench: AGAINST=$AGAINST: use kafka or floor" >&2 && exit 2 ;;
+  both) command=trio show=summary sides=(-controller "$plain" -label zkcontroller -repeats "${REPEATS:-3}") ;;
+  *)
+    if [ ! -f "$AGAINST" ] || [ ! -x "$AGAINST" ] || [[ $AGAINST != /* || $AGAINST == *[[:space:]]* ]]; then
+      echo "bench: AGAINST=$AGAINST: use kafka, floor, both, or the absolute path of another zkcontroller, without blanks" >&2 && exit 2
+    fi
+    sides=(-controller "$plain" -label now -other "$AGAINST${plain#"$PWD/bin/zkcontroller"}" -other-label before)
+    ;;
 esac
 if [ -n "${TLS:-}" ]; then
   mkdir -p "$work"
@@ -52,6 +59,6 @@ if [ -n "${TLS:-}" ]; then
 fi
 # JUDGE_FLAGS are words on purpose.
 # shellcheck disable=SC2086
-"$bin/ctlbench" pair -dir "$work" -port "$port" -o "$out" -rounds "${ROUNDS:-3}" -scale "${SCALE:-0.1}" -zk-warm 200000 \
+"$bin/ctlbench" "$command" -dir "$work" -port "$port" -o "$out" -rounds "${ROUNDS:-3}" -scale "${SCALE:-0.1}" -zk-warm 200000 \
   "${setup[@]}" ${JUDGE_FLAGS:-} "${sides[@]}" "$@"
-echo "bench: results are in $out; '$bin/ctlbench table $out' shows them" >&2
+echo "bench: results are in $out; '$bin/ctlbench $show $out' shows them" >&2

@@ -20,7 +20,7 @@ func runOnTree(cfg Config, scale float64, c Controller, wls ...Workload) (result
 	r := &Rig{cfg: cfg, wl: wls[0], scale: scale, w: wls[0].build(scale)}
 	defer r.cleanup()
 	common := Result{Controller: cmp.Or(cfg.Label, c.Spec), Scale: scale, Warm: cfg.Warm, Brokers: r.w.B,
-		Ensemble: cfg.Ensemble, DelayMs: cfg.Delay.Seconds() * 1000, Topics: len(r.w.Topics), Partitions: r.w.N(), Cores: runtime.NumCPU()}
+		Turn: cfg.Turn, Ensemble: cfg.Ensemble, DelayMs: cfg.Delay.Seconds() * 1000, Topics: len(r.w.Topics), Partitions: r.w.N(), Cores: runtime.NumCPU()}
 	for i, wl := range wls {
 		res := common
 		r.wl, res.Workload, res.Title, res.Load = wl, wl.ID, wl.Title, loadAvg()
