@@ -2,7 +2,7 @@ package roundtrips
 
 // counts are numbers of sequential round trips.
 type counts struct {
-	waited int // until the last control request or reply is out
+	waited int // until the last control request or reply is out; 0 if there is none
 	total  int // until the controller is idle, with the echoes of its own writes and its timers
 }
 

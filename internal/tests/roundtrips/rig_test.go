@@ -154,10 +154,10 @@ func (r *rig) After(d time.Duration, ev events.Event) (stop func()) {
 	}
 }
 
-// fireTimer waits for the next timer and queues its event. It returns false if none is due within limit.
-func (r *rig) fireTimer(limit time.Duration) bool {
+// fireTimer waits for the next timer and queues its event. It returns false if none is due within horizon.
+func (r *rig) fireTimer() bool {
 	r.mu.Lock()
-	if len(r.timers) == 0 || time.Until(r.timers[0].due) > limit {
+	if len(r.timers) == 0 || time.Until(r.timers[0].due) > horizon {
 		r.mu.Unlock()
 		return false
 	}
@@ -212,7 +212,7 @@ func (r *rig) step() bool {
 
 // settle runs until the controller is idle and no timer is near.
 func (r *rig) settle() {
-	for r.step() || r.fireTimer(horizon) {
+	for r.step() || r.fireTimer() {
 	}
 }
 
@@ -225,7 +225,8 @@ func (r *rig) reset() tally {
 	return last
 }
 
-// measure counts the round trips that follow from cause, in a cluster that has been quiet for a while.
+// measure counts the round trips that follow from cause, in a cluster that has been quiet for a minute. A timer
+// that became due in that minute fires afterward, and counts too.
 func (r *rig) measure(cause func()) {
 	r.settle()
 	time.Sleep(time.Minute)
