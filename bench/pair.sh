@@ -23,7 +23,7 @@ CGO_ENABLED=0 "$go" build -trimpath -o bin/zkcontroller ./cmd/zkcontroller
 work=$PWD/.cache/ctlbench-$port
 setup=()
 if [ "${ENSEMBLE:-0}" != 0 ]; then
-  setup=(-ensemble -zk-keep -careful -quiet 300ms)
+  setup=(-ensemble -zk-keep -careful -quiet 200ms -timeout 10m)
 elif [ -d /dev/shm ]; then
   work=/dev/shm/zkcontroller-ctlbench-$port
 fi

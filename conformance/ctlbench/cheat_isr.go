@@ -9,9 +9,6 @@ import (
 
 // cheat_isr.go: AlterPartition in the floor (W6, W7b).
 
-// isrWindow is how many rounds of ISR changes may be unanswered. Requests that wait for it share their multis.
-const isrWindow = 2
-
 // isrChange is one AlterPartition request.
 type isrChange struct {
 	ops     Multi
@@ -49,50 +46,49 @@ func (b *boss) alter(q *kmsg.AlterPartitionRequest, resp *kmsg.AlterPartitionRes
 	return c.written
 }
 
-// commitISRs writes all waiting changes together.
+// commitISRs writes all waiting changes together. Several batches in flight were no faster.
 func (b *boss) commitISRs() {
-	window := make(chan struct{}, isrWindow)
 	for first := range b.isrs {
-		window <- struct{}{}
-		batch := []*isrChange{first}
-		for len(b.isrs) > 0 {
-			batch = append(batch, <-b.isrs)
-		}
 		b.mu.Lock()
-		all, end := b.writes(), (*plan)(nil)
-		for _, c := range batch {
-			m := all.next()
-			m.b.b, m.n = append(m.b.b, c.ops.b.b...), m.n+c.ops.n
-			b.moving -= c.ops.n
-		}
-		r := all.round()
-		if b.finish != nil && b.moving == 0 { // these reads see the writes before them
-			end, r = b.finish, append(r, b.checksOf(b.finish)...)
-		}
+		moving := b.moving
 		b.mu.Unlock()
-		wait := b.send(r)
-		go func() {
-			exitOn(wait())
-			<-window
-			b.committed(batch, end)
-		}()
+		// In a reassignment all leaders are about to ask, so one round trip serves them all.
+		batch := []*isrChange{first}
+		for n := first.ops.n; n < moving || len(b.isrs) > 0; {
+			c := <-b.isrs
+			batch, n = append(batch, c), n+c.ops.n
+		}
+		exitOn(b.commit(batch))
 	}
 }
 
-// committed has the changes answered. end is nil unless they complete the last reassignment.
-func (b *boss) committed(batch []*isrChange, end *plan) {
+// commit writes the changes and has them answered. If partitions are moving, that completes their moves.
+func (b *boss) commit(batch []*isrChange) error {
+	b.mu.Lock()
+	all, end := b.writes(), b.finish
+	b.moving, b.finish = 0, nil
+	b.mu.Unlock()
+	for _, c := range batch {
+		m := all.next()
+		m.b.b, m.n = append(m.b.b, c.ops.b.b...), m.n+c.ops.n
+	}
+	r := all.round()
+	if end != nil { // these reads see the writes before them
+		r = append(r, b.checksOf(end)...)
+	}
+	if err := b.run(r); err != nil {
+		return err
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, c := range batch {
 		close(c.written)
-		if b.finish == nil {
-			b.changed = append(b.changed, c.entries...)
-		}
+		b.changed = append(b.changed, c.entries...)
 	}
-	if end != nil {
-		exitOn(b.run(end.writes))
-		b.tell(end)
+	if end == nil {
+		return nil
 	}
+	return b.do(&plan{writes: end.writes, frames: end.frames})
 }
 
 // tellChanged sends gathered ISR changes to all sinks, at most every 5 ms.
