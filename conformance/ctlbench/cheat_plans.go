@@ -31,7 +31,7 @@ func (b *boss) electionRounds() []round {
 	// ZooKeeper keeps the order of a session, so reads can follow the claim without waiting for it.
 	lists := append(round{{opMulti, claim.Body()}}, reads(opChildren, true, "/brokers/topics")...)
 	var topics []string
-	var before, states round
+	var before, brokers, states round
 	if !b.w.Topics[0].Absent {
 		for _, t := range b.w.Topics {
 			topics = append(topics, "/brokers/topics/"+t.Name)
@@ -40,7 +40,8 @@ func (b *boss) electionRounds() []round {
 	}
 	nodes := bulkReads(floorReadTopics, append(b.registrations(0), topics...)...)
 	if b.careful {
-		before = bulkReads(floorReadOps, "/controller", "/controller_epoch", "/migration")
+		before = slices.Concat(bulkReads(floorReadOps, "/controller", "/controller_epoch", "/migration", "/kafka-acl"), reads(opChildren, false, "/brokers/ids"))
+		brokers = bulkReads(floorReadOps, b.registrations(0)...)
 		lists = slices.Concat(lists,
 			reads(opChildren, true, "/brokers/ids", "/admin/delete_topics", "/isr_change_notification", "/log_dir_event_notification", "/config/changes"),
 			reads(opExists, true, "/admin/reassign_partitions", "/admin/preferred_replica_election"),
@@ -49,7 +50,7 @@ func (b *boss) electionRounds() []round {
 			nodes = reads(opGet, true, append(b.registrations(0), topics...)...)
 		}
 	}
-	return []round{before, lists, nodes, states}
+	return []round{before, brokers, lists, nodes, states}
 }
 
 func (b *boss) failoverPlan(epoch int32) *plan {
@@ -235,10 +236,7 @@ func (b *boss) createPlan(w *World, ts []*Topic) *plan {
 	per := make([][]ent, b.w.B+1)
 	for _, t := range ts {
 		m := all.next()
-		if b.careful { // fails if the topic is marked for deletion, and costs no round trip
-			m.Create("/admin/delete_topics/"+t.Name, "", 0)
-			m.Delete("/admin/delete_topics/"+t.Name, -1)
-		}
+		p.checks = append(p.checks, reads(opExists, false, "/admin/delete_topics/"+t.Name)...)
 		m.Create("/config/topics/"+t.Name, `{"version":1,"config":{}}`, 0)
 		m.Create("/brokers/topics/"+t.Name, w.topicJSON(t), 0)
 		m.Create("/brokers/topics/"+t.Name+"/partitions", "", 0)

@@ -21,23 +21,9 @@ func (b *boss) serve(ln net.Listener) {
 	}
 }
 
-// serveCaller answers in order, but reads on while ISR changes are being written.
+// serveCaller takes one request of a connection at a time, as Kafka does.
 func (b *boss) serveCaller(c net.Conn) {
-	type reply struct {
-		frame []byte
-		ready chan struct{} // nil if it may go at once
-	}
-	replies := make(chan reply, 64)
-	defer close(replies)
-	go func() {
-		defer c.Close()
-		for r := range replies {
-			if r.ready != nil {
-				<-r.ready
-			}
-			c.Write(r.frame)
-		}
-	}()
+	defer c.Close()
 	for r := bufio.NewReaderSize(c, 1<<18); ; {
 		p, err := readFrame(r)
 		if err != nil {
@@ -45,10 +31,9 @@ func (b *boss) serveCaller(c net.Conn) {
 		}
 		req, corr, err := decodeRequest(p)
 		exitOn(err)
-		var ready chan struct{}
 		resp := req.ResponseKind()
 		if q, ok := req.(*kmsg.AlterPartitionRequest); ok {
-			ready = b.alter(q, resp.(*kmsg.AlterPartitionResponse))
+			<-b.alter(q, resp.(*kmsg.AlterPartitionResponse))
 		} else {
 			exitOn(b.answer(req, resp))
 		}
@@ -58,7 +43,7 @@ func (b *boss) serveCaller(c net.Conn) {
 		}
 		out = resp.AppendTo(out)
 		binary.BigEndian.PutUint32(out, uint32(len(out)-4))
-		replies <- reply{out, ready}
+		c.Write(out)
 	}
 }
 
@@ -91,10 +76,12 @@ func (b *boss) answer(req kmsg.Request, resp kmsg.Response) error {
 			x.Topic = t.Topic
 			r.Topics = append(r.Topics, x)
 		}
-		err := b.do(p)
-		if b.careful {
-			b.awaitSinks()
+		if err := b.do(p); err != nil || !b.careful {
+			return err
 		}
+		b.awaitSinks()
+		_, err := b.client.Do(&kmsg.DescribeConfigsRequest{Version: 1,
+			Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: q.Topics[0].Topic}}})
 		return err
 	case *kmsg.DeleteTopicsRequest:
 		r := resp.(*kmsg.DeleteTopicsResponse)
