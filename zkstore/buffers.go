@@ -20,13 +20,15 @@ const (
 // applied from a call that the library makes on the goroutine that uses the field.
 type buffers struct {
 	conn   *zk.Conn
-	wanted atomic.Bool // a request needs the large send buffer
-	large  atomic.Bool // the library has it
+	wanted atomic.Bool   // a request needs the large send buffer
+	large  atomic.Bool   // the library has it
+	grown  chan struct{} // closed then
 }
 
 // option returns the option of zk.Connect that installs the small send buffer.
 func (b *buffers) option(opt Options) func(*zk.Conn) {
 	size := smallBuffer + requestSlack + len(opt.Chroot)
+	b.grown = make(chan struct{})
 	return func(c *zk.Conn) {
 		b.conn = c
 		zk.WithMaxConnBufferSize(size)(c)
@@ -44,18 +46,28 @@ func (b *buffers) onWrite() {
 	if b.wanted.Load() && !b.large.Load() {
 		zk.WithMaxConnBufferSize(largeBuffer)(b.conn)
 		b.large.Store(true)
+		close(b.grown)
 	}
 }
 
 // reserve makes sure that the library can encode a request of size bytes. The
-// first large request of a session costs one small read, which triggers onWrite.
+// first large request of a session follows a small read, which triggers onWrite.
+// It need not wait for the answer.
 func (s *Session) reserve(ctx context.Context, size int) error {
 	b := &s.link.buffers
 	for size > smallBuffer && !b.large.Load() {
 		b.wanted.Store(true)
-		_, err := call(ctx, s, func() (bool, error) { ok, _, err := s.conn.Exists("/"); return ok, err })
-		if isFinal(ctx, err) {
-			return err
+		ended := make(chan error, 1)
+		go func() {
+			_, err := call(ctx, s, func() (bool, error) { ok, _, err := s.conn.Exists("/"); return ok, err })
+			ended <- err
+		}()
+		select {
+		case <-b.grown:
+		case err := <-ended:
+			if isFinal(ctx, err) {
+				return err
+			}
 		}
 	}
 	return nil

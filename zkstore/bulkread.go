@@ -16,7 +16,7 @@ const (
 	bulkOps     = 500       // operations in one multiRead
 	bulkFirst   = 100       // the same, while the size of the nodes is unknown
 	bulkReply   = 512 << 10 // target size of one reply
-	bulkWindow  = 4         // requests in flight
+	bulkWindow  = 4         // requests in flight, while the size of the nodes is unknown
 	bulkRequest = 512 << 10 // bytes in one request
 )
 
@@ -76,8 +76,8 @@ func (r *bulkRead) run() error {
 	r.zxids = make([]int64, len(r.reads))
 	r.depth = strings.Count(r.reads[0].Path, "/")
 	var inFlight []*chunk
-	window := r.b.window()
-	for next := 0; next < len(r.reads) || len(inFlight) > 0; window = bulkWindow {
+	window := r.b.window(r.depth)
+	for next := 0; next < len(r.reads) || len(inFlight) > 0; window = r.b.s.opt.InFlight {
 		for next < len(r.reads) && len(inFlight) < window {
 			c := r.cut(next)
 			r.send(c)
@@ -151,11 +151,14 @@ func (b *bulk) learn(depth, bytes int) {
 }
 
 // window returns how many requests to send before the first reply: only one until the
-// server is known to support multiRead.
-func (b *bulk) window() int {
+// server is known to support multiRead, and few if the replies may be huge.
+func (b *bulk) window(depth int) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.supported {
+	switch {
+	case b.sizes[depth] > 0:
+		return b.s.opt.InFlight
+	case b.supported:
 		return bulkWindow
 	}
 	return 1

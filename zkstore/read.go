@@ -19,6 +19,11 @@ func (s *Session) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Nod
 		return nil, err
 	}
 	for i, r := range reads {
+		if i > 0 && mayHaveOvertaken(reads[i-1:], nodes[i-1:]) {
+			if err := s.read(ctx, reads[i:i+1], nodes[i:i+1]); err != nil {
+				return nil, err
+			}
+		}
 		// The watch is on the other connection and has not fired. If that one is
 		// down until the node is gone again, no comparison will show a change.
 		if r.Watch && r.Op != zkpaths.GetChildren && nodes[i].Code == zkpaths.OK && s.watches.sawCreation(s.serverPath(r.Path)) {
@@ -29,18 +34,16 @@ func (s *Session) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Nod
 	return nodes, nil
 }
 
+// mayHaveOvertaken reports whether the second read relies on the watch of the first, and may be older than it.
+// Reads overtake each other, and a change between the two would be neither read nor notified. If both saw the same
+// Stat, their order does not matter; but a Stat does not show every change of children.
+func mayHaveOvertaken(reads []zkpaths.Read, nodes []zkpaths.Node) bool {
+	return reads[0].Watch && !reads[1].Watch && reads[0].Path == reads[1].Path &&
+		(nodes[0].Code != nodes[1].Code || nodes[0].Stat != nodes[1].Stat || reads[1].Op == zkpaths.GetChildren)
+}
+
 // read chooses the connection.
 func (s *Session) read(ctx context.Context, reads []zkpaths.Read, nodes []zkpaths.Node) error {
-	// Reads overtake each other. One that relies on the watch set just before it
-	// must not: a change between the two would be neither read nor notified.
-	for i := 1; i < len(reads); i++ {
-		if reads[i-1].Watch && !reads[i].Watch && reads[i-1].Path == reads[i].Path {
-			if err := s.read(ctx, reads[:i], nodes[:i]); err != nil {
-				return err
-			}
-			return s.read(ctx, reads[i:], nodes[i:])
-		}
-	}
 	if s.suitsBulk(reads) {
 		if err := s.readBulk(ctx, reads, nodes); !errors.Is(err, errNoBulk) {
 			return err
