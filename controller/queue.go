@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // Queue is the controller's event queue: unbounded, first in first out,
@@ -99,7 +101,8 @@ func (q *Queue) Oldest() time.Duration {
 }
 
 // Next waits for the next event. Consecutive AlterPartition or PartitionReassignmentISRChange events are returned
-// as one batch. ok is false if ctx is done or the queue is closed.
+// as one batch. Acknowledgments of UpdateMetadata that change nothing do not end it, and follow it instead. ok is
+// false if ctx is done or the queue is closed.
 func (q *Queue) Next(ctx context.Context) (batch []events.Event, waited time.Duration, ok bool) {
 	for {
 		q.mu.Lock()
@@ -140,25 +143,33 @@ func (q *Queue) take() ([]events.Event, time.Duration) {
 	first.start()
 	waited := q.now().Sub(first.at)
 	batch := []events.Event{first.event}
-	q.drop()
-	for handlerOf(first.event).batched && len(batch) < maxTogether && q.head < len(q.items) {
-		next := q.items[q.head]
-		if next.event.Name() != first.event.Name() {
+	var passed []queued
+	end := q.head + 1
+	for batched := handlerOf(first.event).batched; batched && len(batch) < maxTogether && end < len(q.items); end++ {
+		if next := q.items[end]; next.event.Name() == first.event.Name() {
+			batch = append(batch, next.event)
+			next.start()
+		} else if changesNothing(next.event) {
+			passed = append(passed, next)
+		} else {
 			break
 		}
-		batch = append(batch, next.event)
-		next.start()
-		q.drop()
+	}
+	clear(q.items[q.head:end])
+	q.head = end - len(passed)
+	copy(q.items[q.head:], passed)
+	if q.head == len(q.items) {
+		q.items, q.head = q.items[:0], 0
 	}
 	return batch, waited
 }
 
-func (q *Queue) drop() {
-	q.items[q.head] = queued{}
-	q.head++
-	if q.head == len(q.items) {
-		q.items, q.head = q.items[:0], 0
-	}
+// changesNothing reports whether an event only acknowledges an UpdateMetadata. Every ISR change causes one for each
+// broker, so they would split most batches, and each batch costs a write.
+func changesNothing(ev events.Event) bool {
+	ev, _ = cause.Unwrap(ev)
+	e, ok := ev.(events.UpdateMetadataResponse)
+	return ok && e.Error == kafka.NoError && e.Request == nil
 }
 
 func (q *Queue) signal() {
