@@ -276,17 +276,11 @@ func (c *Controller) readBrokers(ctx context.Context) (brokers []kafka.Broker, u
 		return nil, nil, err
 	}
 	c.forgetUnlistedReports(zkpaths.BrokerIDs, names)
-	var ids []kafka.BrokerID
-	for _, child := range names {
-		id, ok := zkpaths.ParseBrokerID(child)
-		if !ok {
-			c.reportOnce(zkpaths.BrokerIDs+"/"+child, "the name is not a broker id", "remove this znode; it is ignored meanwhile")
-			continue
-		}
-		ids = append(ids, id)
+	ids, others := parseBrokerIDs(names)
+	for _, child := range others {
+		c.reportOnce(zkpaths.BrokerIDs+"/"+child, "the name is not a broker id", "remove this znode; it is ignored meanwhile")
 	}
-	slices.Sort(ids)
-	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, ids, zkpaths.BrokerPath, true))
+	nodes, err := c.read(ctx, registrationReads(ids))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -302,6 +296,23 @@ func (c *Controller) readBrokers(ctx context.Context) (brokers []kafka.Broker, u
 		}
 	}
 	return brokers, unreadable, nil
+}
+
+// parseBrokerIDs returns the sorted ids among the children of /brokers/ids, and the other names.
+func parseBrokerIDs(names []string) (ids []kafka.BrokerID, others []string) {
+	for _, name := range names {
+		if id, ok := zkpaths.ParseBrokerID(name); ok {
+			ids = append(ids, id)
+		} else {
+			others = append(others, name)
+		}
+	}
+	slices.Sort(ids)
+	return ids, others
+}
+
+func registrationReads(ids []kafka.BrokerID) []zkpaths.Read {
+	return readsOf(zkpaths.GetData, ids, zkpaths.BrokerPath, true)
 }
 
 func (c *Controller) decodeBroker(id kafka.BrokerID, n zkpaths.Node) (kafka.Broker, bool) {

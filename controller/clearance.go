@@ -62,6 +62,9 @@ func (c *Controller) onClearance(ctx context.Context, e Clearance) error {
 	if e.Refused {
 		return nil
 	}
+	if !c.active {
+		c.readAhead(ctx, controllerReads, claimReads)
+	}
 	err := c.electIf(ctx, true)
 	if err != nil && !isFatal(err) {
 		c.retryLater(events.Reelect{}) // not e, which would be out of date

@@ -35,10 +35,14 @@ func (c *Controller) uncleanDefault() bool {
 	return c.opts.UncleanElection
 }
 
+func (c *Controller) brokerConfigReads() []zkpaths.Read {
+	return []zkpaths.Read{{Op: zkpaths.GetData, Path: zkpaths.EntityConfigPath(defaultBroker)}, {Op: zkpaths.GetData, Path: zkpaths.BrokerConfigPath(c.opts.ID)}}
+}
+
 // loadBrokerConfigs reads the dynamic broker configuration. Unreadable znodes are reported and ignored.
 func (c *Controller) loadBrokerConfigs(ctx context.Context) error {
-	paths := []string{zkpaths.EntityConfigPath(defaultBroker), zkpaths.BrokerConfigPath(c.opts.ID)}
-	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, paths, func(p string) string { return p }, false))
+	reads := c.brokerConfigReads()
+	nodes, err := c.read(ctx, reads)
 	if err != nil {
 		return fmt.Errorf("loading the configuration of brokers: %w", err)
 	}
@@ -47,12 +51,12 @@ func (c *Controller) loadBrokerConfigs(ctx context.Context) error {
 		if n.Code != zkpaths.OK {
 			continue
 		}
-		config, err := zkpaths.DecodeConfig(paths[i], n.Data)
+		config, err := zkpaths.DecodeConfig(reads[i].Path, n.Data)
 		if err != nil {
 			c.report(err)
 			continue
 		}
-		c.repaired(paths[i])
+		c.repaired(reads[i].Path)
 		if value, ok := config[uncleanKey]; ok {
 			allowed, _ := kafka.ParseBool(value)
 			c.configs.unclean = &allowed

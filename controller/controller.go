@@ -22,7 +22,8 @@ import (
 type Controller struct {
 	opts   Options
 	policy reassign.Policy
-	store  Store
+	store  Store // ahead, behind the Tap if there is one
+	ahead  aheadStore
 	ch     Channels
 	timers Timers
 	queue  putter
@@ -50,7 +51,7 @@ type putter interface{ Put(events.Event) }
 // New returns a controller that is idle until it handles an events.Startup. It puts its own events in queue.
 func New(opts Options, store Store, ch Channels, timers Timers, queue putter, log logrus.FieldLogger) *Controller {
 	c := &Controller{
-		opts: opts, policy: reassign.PolicyOf(opts.Version), store: store, ch: ch, timers: timers, queue: queue,
+		opts: opts, policy: reassign.PolicyOf(opts.Version), ch: ch, timers: timers, queue: queue,
 		log:   log.WithField("controller_id", opts.ID),
 		term:  newTerm(statemachine.NewContext(opts.Version.AtLeast(kafka.V3_2IV0), opts.DeleteTopics)),
 		known: kafka.NoController, wallClock: opts.Now, stopwatch: opts.Now,
@@ -58,16 +59,18 @@ func New(opts Options, store Store, ch Channels, timers Timers, queue putter, lo
 	c.candidacy.takeOver = opts.TakeOver
 	c.rec = &recorder{c: c, limit: math.MaxInt}
 	c.outbox = outbox{send: c.sendBatch, neverHold: opts.KafkaOrder}
+	c.SetStore(store)
 	return c
 }
 
 // SetStore replaces the session. It may be called only between two events,
 // after Expire was processed.
 func (c *Controller) SetStore(s Store) {
+	c.ahead = aheadStore{Store: s}
+	c.store = &c.ahead
 	if c.rec.tap != nil {
-		s = c.rec.tap.Store(s)
+		c.store = c.rec.tap.Store(c.store)
 	}
-	c.store = s
 }
 
 // Active reports whether this process is the active controller.
@@ -113,6 +116,7 @@ func (c *Controller) process(ctx context.Context, batch []events.Event) {
 	c.stats.begin(batch[0].Kind())
 	c.rec.begin(batch, start)
 	err := c.handle(ctx, batch)
+	c.ahead.forget()
 	if err == nil || !isFatal(err) {
 		c.outbox.FlushUnlessHeld() // what was written before an error is still announced
 	}

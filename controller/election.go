@@ -76,13 +76,19 @@ func (c *Controller) createPersistentPaths(ctx context.Context) error {
 	return nil
 }
 
-// readController reads and watches /controller. The id is NoController if it is missing or unreadable.
-func (c *Controller) readController(ctx context.Context) (id kafka.BrokerID, node zkpaths.Node, err error) {
-	nodes, err := c.read(ctx, []zkpaths.Read{
+var (
+	controllerReads = []zkpaths.Read{
 		{Op: zkpaths.Exists, Path: zkpaths.Controller, Watch: true},
 		{Op: zkpaths.GetData, Path: zkpaths.Controller},
 		{Op: zkpaths.GetData, Path: zkpaths.ControllerEpoch},
-	})
+	}
+	// claimReads are those of kraftIsGone and currentEpoch.
+	claimReads = []zkpaths.Read{{Op: zkpaths.GetData, Path: zkpaths.Migration}, {Op: zkpaths.GetData, Path: zkpaths.ControllerEpoch}}
+)
+
+// readController reads and watches /controller. The id is NoController if it is missing or unreadable.
+func (c *Controller) readController(ctx context.Context) (id kafka.BrokerID, node zkpaths.Node, err error) {
+	nodes, err := c.read(ctx, controllerReads)
 	if err != nil {
 		return kafka.NoController, node, err
 	}
@@ -119,6 +125,7 @@ func (c *Controller) onControllerChange(ctx context.Context, _ events.Controller
 }
 
 func (c *Controller) onReelect(ctx context.Context, _ events.Reelect) error {
+	c.readAhead(ctx, controllerReads, controllerReads, claimReads)
 	if err := c.maybeResign(ctx); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/deletion"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -20,10 +21,11 @@ const firstBalance = 5 * time.Second
 
 // failover takes over the cluster in the order of spec/controller.md §3.3. Its reads set the watches.
 func (c *Controller) failover(ctx context.Context) error {
+	c.readAheadOfFailover(ctx)
 	if err := c.setUpFeatures(ctx); err != nil {
 		return fmt.Errorf("features: %w", err)
 	}
-	if err := c.armAdminWatches(ctx); err != nil {
+	if _, err := c.read(ctx, adminWatches); err != nil {
 		return err
 	}
 	if err := c.warnOldRequests(ctx); err != nil {
@@ -79,13 +81,19 @@ func (c *Controller) failover(ctx context.Context) error {
 	return nil
 }
 
-// armAdminWatches watches the two admin znodes that tools create.
-func (c *Controller) armAdminWatches(ctx context.Context) error {
-	_, err := c.read(ctx, []zkpaths.Read{
-		{Op: zkpaths.Exists, Path: zkpaths.PreferredElection, Watch: true},
-		{Op: zkpaths.Exists, Path: zkpaths.ReassignPartitions, Watch: true},
-	})
-	return err
+// adminWatches watch the two admin znodes that tools create.
+var adminWatches = []zkpaths.Read{
+	{Op: zkpaths.Exists, Path: zkpaths.PreferredElection, Watch: true},
+	{Op: zkpaths.Exists, Path: zkpaths.ReassignPartitions, Watch: true},
+}
+
+// readAheadOfFailover reads everything but topics and states in two round trips. The second has what must be read
+// after a directory is watched.
+func (c *Controller) readAheadOfFailover(ctx context.Context) {
+	dirs := []string{zkpaths.LogDirNotifications, zkpaths.ISRNotifications, zkpaths.ConfigChanges, zkpaths.BrokerIDs, zkpaths.BrokerTopics, zkpaths.DeleteTopics}
+	c.readAhead(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: zkpaths.Feature}}, adminWatches, slicesx.Map(dirs, watchedList))
+	ids, _ := parseBrokerIDs(c.ahead.children(watchedList(zkpaths.BrokerIDs)))
+	c.readAhead(ctx, c.brokerConfigReads(), c.brokerConfigReads(), registrationReads(ids))
 }
 
 // startNotifications watches for ISR change notifications and deletes existing ones. Before 1.1 they stay until

@@ -22,6 +22,9 @@ const (
 	maxTransactionBytes = 256 << 10
 )
 
+// tooLarge reports whether a topic cannot fit into one transaction. Each partition has two znodes.
+func (p plannedTopic) tooLarge() bool { return 2*len(p.node.Partitions) > maxTransactionOps }
+
 // draft is a topic about to be created: in memory already, with the first
 // leadership of its partitions planned, so that configuration, assignment and
 // states can be written in one transaction.
@@ -38,7 +41,7 @@ func (c *Controller) createTopics(ctx context.Context, planned []plannedTopic, r
 	var whole []draft
 	var large []plannedTopic
 	for _, p := range planned {
-		if c.opts.KafkaOrder || 2*len(p.node.Partitions) > maxTransactionOps { // each has two znodes
+		if c.opts.KafkaOrder || p.tooLarge() {
 			large = append(large, p)
 			continue
 		}

@@ -26,6 +26,7 @@ func (c *Controller) deposal(ctx context.Context) ([]zkpaths.Write, error) {
 	if !c.candidacy.takeOver {
 		return nil, nil
 	}
+	c.ahead.forget()
 	_, node, err := c.readController(ctx)
 	switch {
 	case err != nil || node.Code != zkpaths.OK:

@@ -40,12 +40,18 @@ func readsOf[T any](op zkpaths.ReadOp, items []T, path func(T) string, watch boo
 	return slicesx.Map(items, func(item T) zkpaths.Read { return zkpaths.Read{Op: op, Path: path(item), Watch: watch} })
 }
 
+// watchedList is the read that listWatched begins with.
+func watchedList(dir string) zkpaths.Read {
+	return zkpaths.Read{Op: zkpaths.GetChildren, Path: dir, Watch: true}
+}
+
 // listWatched lists and watches a directory. If it is missing, its creation is watched instead.
 func (c *Controller) listWatched(ctx context.Context, dir string) (zkpaths.Node, error) {
 	n, err := c.readOne(ctx, zkpaths.GetChildren, dir, true)
 	if err != nil || n.Code != zkpaths.NoNode {
 		return n, err
 	}
+	c.ahead.forget() // it may have relied on a watch that is set only now
 	made, err := c.readOne(ctx, zkpaths.Exists, dir, true)
 	if err != nil || made.Code != zkpaths.OK {
 		return n, err

@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // player runs a controller on the events of one run. It is that controller's tap and store.
@@ -37,7 +38,7 @@ func newPlayer(h *Header) (*player, error) {
 		return nil, fmt.Errorf("its header is damaged: %w", err)
 	}
 	p := &player{types: controller.EventTypes()}
-	p.controller = controller.New(o, p, nowhere{}, nowhere{}, nowhere{}, logging.Discard(logrus.PanicLevel))
+	p.controller = controller.New(o, nowhere{}, nowhere{}, nowhere{}, nowhere{}, logging.Discard(logrus.PanicLevel))
 	p.controller.SetRecordLimit(PlainRows)
 	p.controller.SetTap(p)
 	return p, nil
@@ -86,10 +87,10 @@ func (p *player) differ(at, recorded, replayed string) {
 	}
 }
 
-func (p *player) Begin([]events.Event)                      {}
-func (p *player) Decided(controller.Decision)               {}
-func (p *player) Store(s controller.Store) controller.Store { return s }
-func (p *player) Sent(r control.Request)                    { p.step.sent = append(p.step.sent, r) }
+func (p *player) Begin([]events.Event)                    {}
+func (p *player) Decided(controller.Decision)             {}
+func (p *player) Store(controller.Store) controller.Store { return p }
+func (p *player) Sent(r control.Request)                  { p.step.sent = append(p.step.sent, r) }
 
 // Time repeats the last reading if the record has no more: another program may look at the clock more often.
 func (p *player) Time(time.Time) time.Time {
@@ -149,8 +150,13 @@ func shift[T any](list *[]T) (first T, ok bool) {
 	return first, ok
 }
 
-// nowhere discards requests, timers and the controller's own events. What came of them is in the record.
-type nowhere struct{}
+// nowhere discards requests, timers and the controller's own events, and refuses to read ahead. What came of them
+// is in the record.
+type nowhere struct{ controller.Store }
+
+func (nowhere) Read(context.Context, []zkpaths.Read) ([]zkpaths.Node, error) {
+	return nil, zkpaths.ErrSessionExpired
+}
 
 func (nowhere) Add(kafka.Broker)                         {}
 func (nowhere) Remove(kafka.BrokerID)                    {}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sirupsen/logrus"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/controller"
@@ -132,12 +133,14 @@ func (f *preflight) send(c controller.Clearance) {
 // check updates f.settings and f.refused. Before an election it also says if no broker could be asked.
 func (f *preflight) check(ctx context.Context, beforeElection bool) error {
 	store := current{&f.p.session}
-	nodes, err := store.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.ACLs}, {Op: zkpaths.Exists, Path: zkpaths.BrokerTopics}})
-	if err != nil {
+	var nodes []zkpaths.Node
+	var reading errgroup.Group // an election waits for this check
+	reading.Go(func() (err error) {
+		nodes, err = store.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.ACLs}, {Op: zkpaths.Exists, Path: zkpaths.BrokerTopics}})
 		return err
-	}
+	})
 	brokers, err := f.brokers.update(ctx, store)
-	if err != nil {
+	if err := cmp.Or(reading.Wait(), err); err != nil {
 		return err
 	}
 	f.settings.update(brokers)

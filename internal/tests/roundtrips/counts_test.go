@@ -13,13 +13,13 @@ var table = []struct {
 	scenario     func(*rig)
 	small, large counts
 }{
-	{"first start", firstStart, counts{0, 23}, counts{0, 23}},
-	{"start without a controller", startWithoutController, counts{18, 21}, counts{22, 25}},
-	{"failover", failover, counts{18, 21}, counts{22, 25}},
-	{"failover with many topics", failoverManyTopics, counts{18, 21}, counts{24, 27}},
-	{"failover with a dead broker", failoverDeadBroker, counts{22, 25}, counts{26, 29}},
-	{"failover with a preflight", failoverWithPreflight, counts{20, 23}, counts{24, 27}},
-	{"election after being fenced", electionAfterFencing, counts{26, 29}, counts{26, 29}},
+	{"first start", firstStart, counts{0, 24}, counts{0, 24}},
+	{"start without a controller", startWithoutController, counts{9, 12}, counts{12, 16}},
+	{"failover", failover, counts{6, 9}, counts{9, 13}},
+	{"failover with many topics", failoverManyTopics, counts{6, 9}, counts{11, 15}},
+	{"failover with a dead broker", failoverDeadBroker, counts{10, 13}, counts{13, 16}},
+	{"failover with a preflight", failoverWithPreflight, counts{7, 10}, counts{10, 14}},
+	{"election after being fenced", electionAfterFencing, counts{14, 17}, counts{14, 17}},
 	{"controller shutdown", controllerShutdown, counts{0, 3}, counts{0, 3}},
 	{"describe on standby", describeOnStandby, counts{3, 3}, counts{3, 3}},
 
@@ -34,7 +34,7 @@ var table = []struct {
 	{"create a small topic", createSmallTopic, counts{2, 4}, counts{2, 4}},
 	{"create a topic among many", createAmongManyTopics, counts{2, 4}, counts{2, 4}},
 	{"create 25 topics one by one", createTopicsOneByOne, counts{51, 57}, counts{51, 54}},
-	{"create a large topic", createLargeTopic, counts{2, 4}, counts{8, 9}},
+	{"create a large topic", createLargeTopic, counts{2, 4}, counts{7, 8}},
 	{"create a topic by znode", createTopicByZnode, counts{3, 3}, counts{5, 5}},
 	{"CreatePartitions", createPartitions, counts{4, 5}, counts{6, 7}},
 	{"add partitions by znode", addPartitionsByZnode, counts{4, 4}, counts{6, 6}},
