@@ -96,7 +96,7 @@ func (c *Controller) brokersStarted(ctx context.Context, ids []kafka.BrokerID) e
 	if err := c.moveReplicas(ctx, ableTo(rs, statemachine.OnlineReplica), statemachine.OnlineReplica); err != nil {
 		return err
 	}
-	if _, err := c.triggerOnline(ctx, ""); err != nil {
+	if err := c.triggerOnline(ctx, ""); err != nil {
 		return err
 	}
 	if err := c.stepMovesTo(ctx, ids); err != nil {
@@ -146,12 +146,13 @@ func (c *Controller) takeReplicasOffline(ctx context.Context, rs []statemachine.
 		if _, err := c.movePartitions(ctx, leaderless, statemachine.OfflinePartition, statemachine.OfflineElection); err != nil {
 			return err
 		}
-		elected, err := c.triggerOnline(ctx, "")
+		ps, err := c.needingLeaders(ctx, "")
 		if err != nil {
 			return err
 		}
-		announced = slices.ContainsFunc(elected.done, func(ch statemachine.PartitionChange) bool { return ch.From != statemachine.NewPartition })
-		return c.moveReplicas(ctx, others, statemachine.OfflineReplica, elected.done...)
+		elected, err := c.electAndTakeOffline(ctx, ps, statemachine.OfflineElection, others)
+		announced = slices.ContainsFunc(elected, func(ch statemachine.PartitionChange) bool { return ch.From != statemachine.NewPartition })
+		return err
 	})
 	if err != nil {
 		return err

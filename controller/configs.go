@@ -174,13 +174,11 @@ func (c *Controller) topicConfigChanged(ctx context.Context, topic string) error
 
 // onUncleanElectionEnabled retries the elections of all leaderless partitions (spec/controller.md §7.14).
 func (c *Controller) onUncleanElectionEnabled(ctx context.Context, _ events.UncleanElectionEnabled) error {
-	_, err := c.triggerOnline(ctx, "")
-	return err
+	return c.triggerOnline(ctx, "")
 }
 
 func (c *Controller) onTopicUncleanElectionEnabled(ctx context.Context, e events.TopicUncleanElectionEnabled) error {
-	_, err := c.triggerOnline(ctx, e.Topic)
-	return err
+	return c.triggerOnline(ctx, e.Topic)
 }
 
 // uncleanConfigs reads the configuration of the topics whose election depends on it, and returns a lookup.

@@ -289,13 +289,21 @@ func (c *Controller) startPartitions(ctx context.Context) error {
 			p.State = statemachine.OfflinePartition
 		}
 	})
-	_, err := c.triggerOnline(ctx, "")
+	return c.triggerOnline(ctx, "")
+}
+
+// triggerOnline elects leaders for the partitions of needingLeaders.
+func (c *Controller) triggerOnline(ctx context.Context, topic string) error {
+	ps, err := c.needingLeaders(ctx, topic)
+	if err != nil {
+		return err
+	}
+	_, err = c.movePartitions(ctx, ps, statemachine.OnlinePartition, statemachine.OfflineElection)
 	return err
 }
 
-// triggerOnline elects leaders for all new and offline partitions, of one
-// topic or of all, that are not being deleted.
-func (c *Controller) triggerOnline(ctx context.Context, topic string) (moved, error) {
+// needingLeaders returns all new and offline partitions, of one topic or of all, that are not being deleted.
+func (c *Controller) needingLeaders(ctx context.Context, topic string) ([]*statemachine.Partition, error) {
 	var ps []*statemachine.Partition
 	for _, t := range c.state.Topics() {
 		if (topic != "" && t.Name != topic) || c.state.Queued(t.Name) {
@@ -307,11 +315,7 @@ func (c *Controller) triggerOnline(ctx context.Context, topic string) (moved, er
 			}
 		}
 	}
-	ps, err := c.electable(ctx, ps)
-	if err != nil {
-		return moved{}, err
-	}
-	return c.movePartitions(ctx, ps, statemachine.OnlinePartition, statemachine.OfflineElection)
+	return c.electable(ctx, ps)
 }
 
 // electable returns ps without the new partitions whose state znode exists but is unreadable, since creating it

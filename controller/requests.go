@@ -72,10 +72,8 @@ func (c *Controller) drainBroker(ctx context.Context, id kafka.BrokerID) error {
 		}
 	})
 	return c.outbox.Hold(func() error {
-		if _, err := c.movePartitions(ctx, led, statemachine.OnlinePartition, statemachine.ControlledShutdownElection); err != nil {
-			return err
-		}
-		return c.moveReplicas(ctx, followed, statemachine.OfflineReplica)
+		_, err := c.electAndTakeOffline(ctx, led, statemachine.ControlledShutdownElection, followed)
+		return err
 	})
 }
 

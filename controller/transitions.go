@@ -24,9 +24,14 @@ type moved struct {
 // movePartitions moves partitions to a state in six steps: read, plan, write, settle, commit, send
 // (spec/controller.md §4.2, §4.6).
 func (c *Controller) movePartitions(ctx context.Context, ps []*statemachine.Partition, to statemachine.PartitionState, s statemachine.Strategy) (moved, error) {
+	return c.tryPartitions(ctx, ps, to, s, maxRetries)
+}
+
+// tryPartitions is movePartitions with a limit on the writes that may conflict.
+func (c *Controller) tryPartitions(ctx context.Context, ps []*statemachine.Partition, to statemachine.PartitionState, s statemachine.Strategy, tries int) (moved, error) {
 	var all moved
 	for round := 0; len(ps) > 0; round++ {
-		if round == maxRetries {
+		if round == tries {
 			all.failures = append(all.failures, c.reportConflicts(ps, to.String())...)
 			break
 		}
@@ -45,9 +50,7 @@ func (c *Controller) movePartitions(ctx context.Context, ps []*statemachine.Part
 			return all, fmt.Errorf("move to %s: %w", to, err)
 		}
 		res := plan.Settle(out)
-		c.state.CommitPartitions(res.Done)
-		c.announce(res.Done)
-		c.reportPartitions(to, electedBy(s), zk, res)
+		c.commitPartitions(res, to, s, zk)
 		if round == 0 {
 			all.done = res.Done
 		} else {
@@ -58,6 +61,13 @@ func (c *Controller) movePartitions(ctx context.Context, ps []*statemachine.Part
 	}
 	c.outbox.FlushUnlessHeld()
 	return all, nil
+}
+
+// commitPartitions puts settled transitions into memory, the outbox and the log.
+func (c *Controller) commitPartitions(res statemachine.PartitionResult, to statemachine.PartitionState, s statemachine.Strategy, zk map[*statemachine.Partition]statemachine.ZKState) {
+	c.state.CommitPartitions(res.Done)
+	c.announce(res.Done)
+	c.reportPartitions(to, electedBy(s), zk, res)
 }
 
 // reportConflicts logs and returns the failures of partitions that had maxRetries version conflicts.
@@ -82,6 +92,21 @@ func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica
 	if len(rs) == 0 {
 		return nil
 	}
+	leaving := c.stepReplicas(rs, to)
+	zk, err := c.readStatesExcept(ctx, partitionsOf(leaving), written)
+	if err == nil {
+		err = c.removeFromISRs(ctx, leaving, zk)
+	}
+	if err != nil {
+		return fmt.Errorf("move of %d replicas to %s: %w", len(rs), to, err)
+	}
+	c.outbox.FlushUnlessHeld()
+	return nil
+}
+
+// stepReplicas is the part of moveReplicas that needs no ZooKeeper. It returns the replicas that must leave their
+// ISRs, sorted.
+func (c *Controller) stepReplicas(rs []statemachine.Replica, to statemachine.ReplicaState) []statemachine.Replica {
 	if !slices.IsSortedFunc(rs, compareReplicas) {
 		rs = sortedReplicas(rs)
 	}
@@ -110,11 +135,7 @@ func (c *Controller) moveReplicas(ctx context.Context, rs []statemachine.Replica
 	if plan.BrokerList {
 		c.outbox.Metadata(c.state.BrokerIDs())
 	}
-	if err := c.removeFromISRs(ctx, plan.LeaveISR, written); err != nil {
-		return fmt.Errorf("move of %d replicas to %s: %w", len(plan.Stop), to, err)
-	}
-	c.outbox.FlushUnlessHeld()
-	return nil
+	return plan.LeaveISR
 }
 
 // ableTo returns the replicas that may move to a state. It is for steps that expect the others, such as a broker
@@ -165,12 +186,9 @@ func (c *Controller) setReplica(r statemachine.Replica, to statemachine.ReplicaS
 	}
 }
 
-// removeFromISRs removes replicas from their ISRs and marks them offline (spec/controller.md §5.4).
-func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Replica, written []statemachine.PartitionChange) error {
-	zk, err := c.readStatesExcept(ctx, partitionsOf(rs), written)
-	if err != nil {
-		return err
-	}
+// removeFromISRs removes replicas from their ISRs and marks them offline (spec/controller.md §5.4). zk has their
+// states.
+func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Replica, zk map[*statemachine.Partition]statemachine.ZKState) error {
 	for lost := 0; len(rs) > 0; {
 		if lost == maxRetries {
 			c.reportReplicaConflicts(rs)
@@ -182,35 +200,41 @@ func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Repli
 			return err
 		}
 		res := plan.Settle(out)
-		for _, step := range res.Done {
-			if step.Write >= 0 && c.rec.observed() {
-				c.rec.decided(step.Partition, zk[step.Partition].Leadership, step.Leadership, replicaOffline, false)
-			}
-			step.Partition.SetLeadership(step.Leadership)
-			if !c.state.Queued(step.TopicPartition.Topic) {
-				c.addLeaderAndISR(step.Partition, step.Leadership, kafka.Without(step.Assignment.Replicas, []kafka.BrokerID{step.Broker}), false)
-			}
-			c.setReplica(step.Replica, statemachine.OfflineReplica)
-		}
-		for _, r := range res.Silent {
-			c.setReplica(r, statemachine.OfflineReplica) // or its topic's deletion would wait for the next controller
-		}
-		c.reportReplicas(statemachine.OfflineReplica, res.Done, res.Failures)
 		if len(res.Retry) > 0 {
 			lost++
 		}
-		if zk, err = c.readStates(ctx, partitionsOf(res.Retry), false); err != nil {
+		if rs, zk, err = c.commitRemovals(ctx, res, zk); err != nil {
 			return err
 		}
-		if len(res.Next) > 0 && zk == nil {
-			zk = map[*statemachine.Partition]statemachine.ZKState{}
-		}
-		for _, r := range res.Next {
-			zk[r.Partition] = statemachine.ZKState{Leadership: r.Leadership} // what we have just written
-		}
-		rs = append(res.Next, res.Retry...)
 	}
 	return nil
+}
+
+// commitRemovals puts a settled round of removeFromISRs into memory, the outbox and the log. It returns the
+// replicas and states of the next round.
+func (c *Controller) commitRemovals(ctx context.Context, res statemachine.ISRResult, zk map[*statemachine.Partition]statemachine.ZKState) ([]statemachine.Replica, map[*statemachine.Partition]statemachine.ZKState, error) {
+	for _, step := range res.Done {
+		if step.Write >= 0 && c.rec.observed() {
+			c.rec.decided(step.Partition, zk[step.Partition].Leadership, step.Leadership, replicaOffline, false)
+		}
+		step.Partition.SetLeadership(step.Leadership)
+		if !c.state.Queued(step.TopicPartition.Topic) {
+			c.addLeaderAndISR(step.Partition, step.Leadership, kafka.Without(step.Assignment.Replicas, []kafka.BrokerID{step.Broker}), false)
+		}
+		c.setReplica(step.Replica, statemachine.OfflineReplica)
+	}
+	for _, r := range res.Silent {
+		c.setReplica(r, statemachine.OfflineReplica) // or its topic's deletion would wait for the next controller
+	}
+	c.reportReplicas(statemachine.OfflineReplica, res.Done, res.Failures)
+	next := map[*statemachine.Partition]statemachine.ZKState{}
+	for _, r := range res.Next {
+		next[r.Partition] = statemachine.ZKState{Leadership: r.Leadership} // what we have just written
+	}
+	if len(res.Retry) == 0 {
+		return res.Next, next, nil
+	}
+	return append(res.Next, res.Retry...), next, c.readStatesInto(ctx, next, partitionsOf(res.Retry), false)
 }
 
 func (c *Controller) reportReplicaConflicts(rs []statemachine.Replica) {

@@ -44,6 +44,9 @@ func (p *player) Read(_ context.Context, reads []zkpaths.Read) ([]zkpaths.Node, 
 	for i, r := range reads {
 		asked[i] = readRow(r, zkpaths.Node{})
 	}
+	if p.regroups {
+		regroup(&p.rest.Calls, p.rest.Reads, true, asked, func(r controller.RecordedRead) string { return r.Path })
+	}
 	rows, err := playCall(p, Call{Op: "read"}, asked, &p.rest.Reads, sameRead, readText)
 	return slicesx.Map(rows, nodeOf), err
 }
@@ -61,6 +64,9 @@ func (p *player) write(call Call, writes []zkpaths.Write) ([]zkpaths.Outcome, er
 	for i, w := range writes {
 		w.Data, _ = zkmeta.Redact(w.Path, w.Data)
 		asked[i] = writeRow(w, zkpaths.Outcome{})
+	}
+	if p.regroups && call.Op == "write" {
+		regroup(&p.rest.Calls, p.rest.Writes, false, asked, func(w controller.RecordedWrite) string { return w.Path })
 	}
 	rows, err := playCall(p, call, asked, &p.rest.Writes, sameWrite, writeText)
 	return slicesx.Map(rows, outcomeOf), err

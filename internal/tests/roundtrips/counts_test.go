@@ -23,12 +23,12 @@ var table = []struct {
 	{"controller shutdown", controllerShutdown, counts{0, 3}, counts{0, 3}},
 	{"describe on standby", describeOnStandby, counts{3, 3}, counts{3, 3}},
 
-	{"controlled shutdown", controlledShutdown, counts{4, 4}, counts{4, 4}},
-	{"broker death", brokerDeath, counts{6, 6}, counts{6, 6}},
+	{"controlled shutdown", controlledShutdown, counts{2, 2}, counts{2, 2}},
+	{"broker death", brokerDeath, counts{4, 4}, counts{4, 4}},
 	{"broker start", brokerStart, counts{2, 2}, counts{2, 2}},
-	{"broker restart", brokerRestart, counts{6, 6}, counts{6, 6}},
+	{"broker restart", brokerRestart, counts{4, 4}, counts{4, 4}},
 	{"broker changes its endpoint", brokerChangesEndpoint, counts{1, 1}, counts{1, 1}},
-	{"log dir event", logDirEvent, counts{7, 8}, counts{7, 8}},
+	{"log dir event", logDirEvent, counts{5, 6}, counts{5, 6}},
 	{"AllocateProducerIds", allocateProducerIDs, counts{2, 2}, counts{2, 2}},
 
 	{"create a small topic", createSmallTopic, counts{2, 4}, counts{2, 4}},
