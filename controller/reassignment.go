@@ -91,6 +91,7 @@ func (c *Controller) tryMoves(ctx context.Context, moves []decide.Move) map[kafk
 // added, each time, and at the end, but not before a move that can end at once
 // (spec/controller.md §7.10).
 func (c *Controller) startMoves(ctx context.Context, moves []decide.Move) (bad map[kafka.TopicPartition]error, err error) {
+	c.manyMoves = len(moves) > fewMoves || c.manyMoves && c.state.AnyMoving()
 	write := func(m decide.Move) bool { return !m.Want.Equal(m.Assignment) }
 	var zk map[*statemachine.Partition]statemachine.ZKState
 	if c.policy == reassign.TwelveSteps {
@@ -266,12 +267,17 @@ func (c *Controller) beginMoves(ctx context.Context, ps []*statemachine.Partitio
 	})
 }
 
-// endMoves is phase B.
+// endMoves is phase B. Moves that started together reach it a few at a time, as each leader reports, and still
+// share their writes.
 func (c *Controller) endMoves(ctx context.Context, ps []*statemachine.Partition) error {
-	if len(ps) > fewMoves { // they come from several leaders, and every step would otherwise sort its replicas and requests
+	batches := moveBatches(c, ps)
+	if c.manyMoves && len(ps) > 0 {
+		batches = [][]*statemachine.Partition{ps}
+	}
+	if c.manyMoves || len(ps) > fewMoves { // they come from several leaders, and every step would otherwise sort its replicas and requests
 		slices.SortFunc(ps, func(a, b *statemachine.Partition) int { return a.TopicPartition.Compare(b.TopicPartition) })
 	}
-	for _, some := range moveBatches(c, ps) {
+	for _, some := range batches {
 		if err := c.endTogether(ctx, some); err != nil {
 			return err
 		}

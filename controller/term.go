@@ -14,6 +14,7 @@ type term struct {
 	state       *statemachine.Context
 	active      bool // elected
 	ready       bool // failover has finished
+	manyMoves   bool // more than fewMoves have started together, and moves have been in progress ever since
 	features    finalized
 	configs     configWatch
 	watches     topicWatches
