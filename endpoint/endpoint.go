@@ -225,6 +225,7 @@ func (e *Endpoint) Close() {
 	e.closed = true // another server may still pass requests on
 	e.mu.Unlock()
 	e.handlers.Wait()
+	e.relay.close()
 }
 
 // Handle implements wire.Handler. It answers on a new goroutine, so that the server can notice a

@@ -9,6 +9,7 @@ import (
 	"net"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -42,7 +43,8 @@ const (
 // maxRelayed limits concurrent forwarded requests.
 const maxRelayed = 64
 
-// relay opens a connection for each request: they are rare, and a new connection cannot be stale.
+// relay opens a connection for each request: they are rare, and a new connection cannot be stale. Only
+// optional ones share a spare connection.
 type relay struct {
 	o         Relay
 	self      kafka.BrokerID
@@ -51,6 +53,7 @@ type relay struct {
 	slots     limiter
 	unchecked bool // it acts under its own name for clients whose rights were not checked
 	warned    sync.Once
+	spare     atomic.Pointer[spareConn]
 
 	mu    sync.Mutex
 	known map[kafka.BrokerID]knownBroker
@@ -90,6 +93,11 @@ func (r *relay) ask(ctx context.Context, brokers []kafka.Broker, p relayedReques
 		return nil, err
 	}
 	defer r.slots.leave()
+	if p.optional {
+		if resp := r.askSpare(ctx, brokers, p.req); resp != nil {
+			return resp, nil
+		}
+	}
 	ctx, cancel := context.WithTimeout(ctx, relayTimeout)
 	defer cancel()
 	err := errNoBroker
@@ -172,7 +180,14 @@ func (r *relay) askOne(ctx context.Context, b kafka.Broker, p relayedRequest, tr
 	if err != nil {
 		return nil, false, err
 	}
-	defer conn.Close()
+	defer func() {
+		if err != nil || !p.optional {
+			conn.Close()
+			return
+		}
+		time.AfterFunc(spareLifetime, func() { conn.Close() })
+		r.keep(&spareConn{conn, b})
+	}()
 	versions, err := r.versions(bounded, conn, b, p.once)
 	if err == nil && r.unchecked {
 		err = r.requireNoAuthorizer(bounded, conn)

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/sirupsen/logrus/hooks/test"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -82,3 +83,60 @@ func TestRelay(t *testing.T) {
 		})
 	}
 }
+
+func TestOptionalRequestsShareAConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var hangUp atomic.Bool
+		o := wire.ServerOptions{Table: []wire.APIVersion{{Key: int16(kmsg.ApiVersions), VersionRange: kafka.VersionRange{Max: 3}},
+			{Key: int16(kmsg.DescribeConfigs), VersionRange: kafka.VersionRange{Max: 3}}}}
+		ln := make(pipeListener)
+		defer wire.Serve(ln, wire.HandlerFunc(func(_ context.Context, r *wire.Request) {
+			if hangUp.Swap(false) {
+				r.Hangup()
+				return
+			}
+			r.Reply(r.Kafka.ResponseKind())
+		}), o).Close()
+		dials := 0
+		log, _ := test.NewNullLogger()
+		r := newRelay(Relay{Dialer: func(context.Context, string, string) (net.Conn, error) {
+			dials++
+			ours, theirs := net.Pipe()
+			ln <- theirs
+			return ours, nil
+		}}, 900, "PLAINTEXT", log)
+		broker := kafka.Broker{ID: 1, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Protocol: kafka.Plaintext}}}
+		for _, step := range []struct {
+			name   string
+			before func()
+			dials  int
+		}{
+			{"the first", func() {}, 1},
+			{"the next", func() {}, 1},
+			{"the broker hangs up", func() { hangUp.Store(true) }, 2},
+			{"the broker has restarted", func() { broker.Epoch++ }, 3},
+			{"within the lifetime", func() { time.Sleep(spareLifetime / 2) }, 3},
+			{"after the lifetime", func() { time.Sleep(spareLifetime) }, 4},
+			{"after close", r.close, 5},
+		} {
+			step.before()
+			resp, err := r.ask(t.Context(), []kafka.Broker{broker}, relayedRequest{req: &kmsg.DescribeConfigsRequest{Version: 1}, optional: true})
+			if err != nil || resp == nil || dials != step.dials {
+				t.Errorf("%s: response %v, %v, after %d connections; want %d", step.name, resp, err, dials, step.dials)
+			}
+		}
+	})
+}
+
+// pipeListener accepts the connections that are sent to it.
+type pipeListener chan net.Conn
+
+func (l pipeListener) Accept() (net.Conn, error) {
+	if c, ok := <-l; ok {
+		return c, nil
+	}
+	return nil, net.ErrClosed
+}
+
+func (l pipeListener) Close() error   { close(l); return nil }
+func (l pipeListener) Addr() net.Addr { return &net.TCPAddr{} }
