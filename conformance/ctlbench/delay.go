@@ -15,12 +15,13 @@ import (
 // so pipelined data is delayed once and not once per message.
 type delayedConn struct {
 	net.Conn
-	chunks chan *chunk
-	err    error  // why chunks was closed
-	head   *chunk // partly read
-	timer  *timer
-	closed chan struct{}
-	once   sync.Once
+	chunks    chan *chunk
+	err       error  // why chunks was closed
+	head      *chunk // partly read
+	notBefore time.Time
+	timer     *timer
+	closed    chan struct{}
+	once      sync.Once
 }
 
 type chunk struct {
@@ -69,7 +70,7 @@ func (c *delayedConn) Read(p []byte) (int, error) {
 			return 0, c.err
 		}
 	}
-	if err := c.timer.sleep(time.Until(c.head.due)); err != nil {
+	if err := c.timer.sleep(max(time.Until(c.head.due), time.Until(c.notBefore))); err != nil {
 		return 0, err
 	}
 	n := copy(p, c.head.rest)
@@ -99,7 +100,10 @@ func (l delayedListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return delayReads(c, l.delay)
+	if c, err = delayReads(c, l.delay); err == nil && l.delay > 0 {
+		c.(*delayedConn).notBefore = time.Now().Add(2 * l.delay) // TCP's handshake takes a round trip too
+	}
+	return c, err
 }
 
 // timer is a timerfd, because time.Sleep is up to a millisecond late, which is as much as the delay.
