@@ -12,6 +12,7 @@
 //   - With Options.Preflight, a candidate stands for election only after a [Clearance] event, which can change Options.
 //   - A failure of one partition, topic or broker does not end an event. A failed read is retried after a second.
 //   - Steps of a handler may share requests, so brokers may skip leader epochs (adr/0009, Options.KafkaOrder).
+//   - A read may be answered with what an earlier step of the event has read ahead (adr/0019).
 //   - A deleted topic stays in ZooKeeper until brokers have responded, for at most a second (adr/0008).
 //   - A reassignment deletes a replica only after the topic znode has dropped it. One whose addition is canceled
 //     is briefly both adding and removing (adr/0011).

@@ -13,6 +13,7 @@
 //     and add a row to listeners.Paths and to listeners/testdata/watched.txt.
 //  4. For a watch, also make the handler's read once in Controller.failover, because the read sets the watch.
 //  5. Say what it means to users in internal/inspect/timeline/eventnames.go.
+//  6. If it uses ZooKeeper, pin its round trips in internal/tests/roundtrips.
 //
 // TestEveryEvent in package controller finds the new type by itself, and fails if step 1 or 2 is incomplete.
 // TestFailoverSetsEveryWatch fails without step 4. If the controller now reads or writes differently,
