@@ -3,14 +3,18 @@ package controller_test
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
 
+	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -68,6 +72,40 @@ func TestQueueBatches(t *testing.T) {
 	}
 	if len(sizes) < 4 || sizes[0] != 3 || sizes[1] != 1 || slices.Max(sizes) > 200 {
 		t.Errorf("batches of %v", sizes)
+	}
+}
+
+// A batch passes over plain acknowledgments of UpdateMetadata and nothing else. They keep their order and times.
+func TestQueuePassesAcknowledgments(t *testing.T) {
+	ack := func(id kafka.BrokerID) events.Event { return events.UpdateMetadataResponse{Broker: id} }
+	alter := func(id kafka.BrokerID) events.Event { return events.AlterPartition{Broker: id} }
+	for _, barrier := range []events.Event{
+		events.UpdateMetadataResponse{Error: kafka.StaleControllerEpoch},
+		events.UpdateMetadataResponse{Request: &control.UpdateMetadataRequest{}}, // a deletion may wait for it
+		events.LeaderAndISRResponse{},
+		events.PartitionReassignmentISRChange{},
+	} {
+		now := time.Unix(0, 0)
+		q := controller.NewQueue(func() time.Time { return now })
+		all := []events.Event{ack(0), alter(1), ack(2), cause.Wrap(ack(3), cause.Cause{}), alter(4), ack(5), barrier, alter(7), ack(8)}
+		for _, ev := range all {
+			q.Put(ev)
+			now = now.Add(time.Second)
+		}
+		left := len(all)
+		for _, indexes := range [][]int{{0}, {1, 4}, {2}, {3}, {5}, {6}, {7}, {8}} {
+			if age := time.Duration(len(all)-indexes[0]) * time.Second; q.Len() != left || q.Oldest() != age {
+				t.Errorf("before %v: %d events have waited up to %s, want %d and %s", indexes, q.Len(), q.Oldest(), left, age)
+			}
+			want := slicesx.Map(indexes, func(i int) events.Event { return all[i] })
+			if got, _ := q.TryNext(); !reflect.DeepEqual(got, want) {
+				t.Fatalf("with %+v: got %+v, want %+v", barrier, got, want)
+			}
+			left -= len(indexes)
+		}
+		if q.Len() != 0 {
+			t.Error("something is left")
+		}
 	}
 }
 
