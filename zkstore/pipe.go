@@ -22,9 +22,12 @@ type pipe struct {
 	timeout time.Duration // granted by the server
 	rearmed atomic.Bool   // the previous connection's watches are restored
 
-	mu   sync.Mutex // guards writing and the fields below
-	xid  int32
-	buf  []byte // reused for the next request
+	// A write blocks while the server waits for its replies to be taken, so receive must not need this lock.
+	writing sync.Mutex // taken before mu
+	xid     int32
+	buf     []byte // reused for the next request
+
+	mu   sync.Mutex // guards the fields below
 	pend []*reply
 	err  error
 	down chan struct{} // closed with err
@@ -47,21 +50,30 @@ var errPipeClosed = errors.New("the bulk connection was closed")
 // send writes one request and returns without waiting for the reply.
 func (p *pipe) send(op int32, body func([]byte) []byte) *reply {
 	r := &reply{done: make(chan struct{})}
+	p.writing.Lock()
+	defer p.writing.Unlock()
+	p.xid = p.xid%0x7fffffff + 1
+	r.xid = p.xid
+	if p.expect(r) {
+		p.write(zkwire.RequestHeader{Xid: r.xid, Op: op}, body)
+	}
+	return r
+}
+
+// expect adds r to the pending replies. If the connection has ended, it fails r and returns false.
+func (p *pipe) expect(r *reply) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.err != nil {
 		r.err = p.err
 		close(r.done)
-		return r
+		return false
 	}
-	p.xid = p.xid%0x7fffffff + 1
-	r.xid = p.xid
 	p.pend = append(p.pend, r)
-	p.write(zkwire.RequestHeader{Xid: r.xid, Op: op}, body)
-	return r
+	return true
 }
 
-// write sends a request; p.mu must be held. On failure it closes the connection, so that
+// write sends a request; p.writing must be held. On failure it closes the connection, so that
 // receive fails all pending requests.
 func (p *pipe) write(h zkwire.RequestHeader, body func([]byte) []byte) {
 	b, mark := zkwire.BeginFrame(p.buf[:0])
@@ -186,11 +198,9 @@ func (p *pipe) ping() {
 	for {
 		select {
 		case <-t.C:
-			p.mu.Lock()
-			if p.err == nil {
-				p.write(zkwire.RequestHeader{Xid: zkwire.XidPing, Op: zkwire.OpPing}, nil)
-			}
-			p.mu.Unlock()
+			p.writing.Lock()
+			p.write(zkwire.RequestHeader{Xid: zkwire.XidPing, Op: zkwire.OpPing}, nil)
+			p.writing.Unlock()
 		case <-p.down:
 			return
 		}
