@@ -21,9 +21,10 @@ import (
 type player struct {
 	controller *controller.Controller
 	types      map[string]reflect.Type
-	regroups   bool // the log is of an earlier revision; see regroup
+	regroups   bool // the log may have the same rows in other calls; see stretch
 
-	rest       Event // what the controller has not yet used of the current event
+	rest       Event    // what the controller has not yet used of the current event
+	stretch    *stretch // taken from the front of rest
 	now        time.Time
 	cancel     context.CancelFunc
 	step       Step
@@ -38,7 +39,7 @@ func newPlayer(h *Header) (*player, error) {
 	if err != nil {
 		return nil, fmt.Errorf("its header is damaged: %w", err)
 	}
-	p := &player{types: controller.EventTypes(), regroups: h.Revision < Revision}
+	p := &player{types: controller.EventTypes(), regroups: h.Revision < Revision && !o.KafkaOrder}
 	p.controller = controller.New(o, nowhere{}, nowhere{}, nowhere{}, nowhere{}, logging.Discard(logrus.PanicLevel))
 	p.controller.SetRecordLimit(PlainRows)
 	p.controller.SetTap(p)
@@ -121,9 +122,10 @@ func (p *player) UUID(kafka.TopicID) kafka.TopicID {
 
 // Handled compares what the store has not compared already.
 func (p *player) Handled(rec controller.Record) {
-	for p.regroups && len(p.rest.Calls) > 0 && p.rest.Calls[0].Op == "read" && p.rest.Calls[0].Error == "" { // reads that are saved now
-		p.rest.Reads, p.rest.Calls = p.rest.Reads[p.rest.Calls[0].Rows:], p.rest.Calls[1:]
+	if p.regroups && p.stretch == nil && len(p.rest.Calls) > 0 {
+		p.beginStretch() // they may be reads that are saved now
 	}
+	p.endStretch()
 	if len(p.rest.Calls) > 0 {
 		p.differ(p.position(0), p.recordedRow(0), nothing)
 	}

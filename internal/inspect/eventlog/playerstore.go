@@ -15,6 +15,9 @@ import (
 func (e *Event) checkCalls() error {
 	reads, writes := e.Reads, e.Writes
 	for _, call := range e.Calls {
+		if call.Rows < 0 {
+			return errors.New(`one of its "calls" has a negative number of rows`)
+		}
 		for range call.Rows {
 			var path, code string
 			var found bool
@@ -44,10 +47,7 @@ func (p *player) Read(_ context.Context, reads []zkpaths.Read) ([]zkpaths.Node, 
 	for i, r := range reads {
 		asked[i] = readRow(r, zkpaths.Node{})
 	}
-	if p.regroups {
-		regroup(&p.rest.Calls, p.rest.Reads, true, asked, func(r controller.RecordedRead) string { return r.Path })
-	}
-	rows, err := playCall(p, Call{Op: "read"}, asked, &p.rest.Reads, sameRead, readText)
+	rows, err := playRows(p, Call{Op: "read"}, asked, p.step.Event.Reads, &p.rest.Reads, readRows)
 	return slicesx.Map(rows, nodeOf), err
 }
 
@@ -65,11 +65,28 @@ func (p *player) write(call Call, writes []zkpaths.Write) ([]zkpaths.Outcome, er
 		w.Data, _ = zkmeta.Redact(w.Path, w.Data)
 		asked[i] = writeRow(w, zkpaths.Outcome{})
 	}
-	if p.regroups && call.Op == "write" {
-		regroup(&p.rest.Calls, p.rest.Writes, false, asked, func(w controller.RecordedWrite) string { return w.Path })
-	}
-	rows, err := playCall(p, call, asked, &p.rest.Writes, sameWrite, writeText)
+	rows, err := playRows(p, call, asked, p.step.Event.Writes, &p.rest.Writes, writeRows)
 	return slicesx.Map(rows, outcomeOf), err
+}
+
+// rowKind has what differs between playing reads and playing writes.
+type rowKind[Row any] struct {
+	same       func(a, b Row) bool
+	path, text func(Row) string
+}
+
+var (
+	readRows  = rowKind[controller.RecordedRead]{sameRead, func(r controller.RecordedRead) string { return r.Path }, readText}
+	writeRows = rowKind[controller.RecordedWrite]{sameWrite, func(w controller.RecordedWrite) string { return w.Path }, writeText}
+)
+
+// playRows returns the recorded rows of a call.
+func playRows[Row any](p *player, call Call, asked, all []Row, rest *[]Row, kind rowKind[Row]) ([]Row, error) {
+	if p.regroups && call.Op != "transact" {
+		return regroupCall(p, call, asked, all, rest, kind)
+	}
+	p.endStretch()
+	return playCall(p, call, asked, rest, kind)
 }
 
 func sameRead(a, b controller.RecordedRead) bool {
@@ -83,15 +100,15 @@ func sameWrite(a, b controller.RecordedWrite) bool {
 
 // playCall compares a call with the next recorded one, and takes its rows from recorded. After a difference the
 // record has no answers, so it ends the handler as the loss of the session would.
-func playCall[Row any](p *player, call Call, asked []Row, recorded *[]Row, same func(a, b Row) bool, describe func(Row) string) ([]Row, error) {
+func playCall[Row any](p *player, call Call, asked []Row, recorded *[]Row, kind rowKind[Row]) ([]Row, error) {
 	if len(p.rest.Calls) == 0 || (p.rest.Calls[0].Op == "read") != (call.Op == "read") {
-		p.differ(p.position(0), p.recordedRow(0), rowText(asked, 0, describe))
+		p.differ(p.position(0), p.recordedRow(0), rowText(asked, 0, kind.text))
 		return nil, zkpaths.ErrSessionExpired
 	}
 	want := &p.rest.Calls[0]
 	for i := 0; i < max(want.Rows, len(asked)) && p.difference == nil; i++ {
-		if i >= min(want.Rows, len(asked)) || !same(asked[i], (*recorded)[i]) {
-			p.differ(p.position(i), p.recordedRow(i), rowText(asked, i, describe))
+		if i >= min(want.Rows, len(asked)) || !kind.same(asked[i], (*recorded)[i]) {
+			p.differ(p.position(i), p.recordedRow(i), rowText(asked, i, kind.text))
 		}
 	}
 	if want.Op != call.Op || want.Fence != call.Fence {
@@ -105,16 +122,25 @@ func playCall[Row any](p *player, call Call, asked []Row, recorded *[]Row, same 
 	if want.Error == "" {
 		return rows, nil
 	}
-	err := callError{want}
+	return nil, p.fail(want)
+}
+
+// fail returns the error of a recorded call.
+func (p *player) fail(call *Call) error {
+	err := callError{call}
 	if err.Is(context.Canceled) {
 		p.cancel()
 	}
-	return nil, err
+	return err
 }
 
 // position names row i of the next call.
 func (p *player) position(i int) string {
-	return fmt.Sprintf("call %d to ZooKeeper, row %d", len(p.step.Event.Calls)-len(p.rest.Calls)+1, i+1)
+	return positionText(len(p.step.Event.Calls)-len(p.rest.Calls), i)
+}
+
+func positionText(call, row int) string {
+	return fmt.Sprintf("call %d to ZooKeeper, row %d", call+1, row+1)
 }
 
 // recordedRow describes row i of the next call.
