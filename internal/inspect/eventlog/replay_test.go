@@ -141,6 +141,7 @@ func TestReplay(t *testing.T) {
 		{"topic id", edit(`"uuids"`, `"x"`), 1, "a random topic id"},
 		{"code", edit(`"code":"ok"`, `"code":"fine"`), 2, `"fine"`},
 		{"rows", edit(`"rows":`, `"rows":9999`), 2, "fewer reads"},
+		{"negative rows", edit(`"calls":\[`, `"calls":[{"op":"read","rows":-1},`), 2, "negative"},
 		{"type", edit(`"type":"CreateTopics"`, `"type":"X"`), 5, `stops after 1 event.*"X"`},
 		{"later form", edit(`"record":2`, `"record":3`), 2, "form 3"},
 		{"BOM and CRLF", "\ufeff" + strings.ReplaceAll(file, "\n", "\r\n"), 0, "^run r.*" + same},

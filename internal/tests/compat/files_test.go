@@ -161,7 +161,8 @@ func TestEventLogs(t *testing.T) {
 			explained := slices.ContainsFunc(replayed.Runs, func(r struct{ Missing string }) bool {
 				return strings.Contains(r.Missing, "the controller has changed") || strings.Contains(r.Missing, "form 1")
 			})
-			if replayed.Difference != nil || code != 0 && (!explained || code != 2 && code != 5) {
+			mayStop := explained && filepath.ToSlash(path) != sampleLog // which has nothing that a later revision does differently
+			if replayed.Difference != nil || code != 0 && (!mayStop || code != 2 && code != 5) {
 				t.Errorf("timeline replay: exit code %d:\n%s", code, out)
 			}
 		})
