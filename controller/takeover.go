@@ -21,12 +21,12 @@ func (c *Controller) mayDepose(node zkpaths.Node) bool {
 
 // deposal returns the write that removes the present controller's znode, if there is one. Call it after reading
 // the version of /controller_epoch that the transaction checks: a successor's znode has the same version as its
-// predecessor's, so only the epoch shows that a KRaft controller has come in between.
+// predecessor's, so only the epoch shows that a KRaft controller has come in between. Its read must therefore not
+// be made ahead.
 func (c *Controller) deposal(ctx context.Context) ([]zkpaths.Write, error) {
 	if !c.candidacy.takeOver {
 		return nil, nil
 	}
-	c.ahead.forget()
 	_, node, err := c.readController(ctx)
 	switch {
 	case err != nil || node.Code != zkpaths.OK:
