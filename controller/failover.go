@@ -87,10 +87,10 @@ var adminWatches = []zkpaths.Read{
 	{Op: zkpaths.Exists, Path: zkpaths.ReassignPartitions, Watch: true},
 }
 
-// readAheadOfFailover reads everything but topics and states in two round trips. The second has what must be read
-// after a directory is watched.
+// readAheadOfFailover makes the reads that precede the topics in two round trips. The second has what must be read
+// after a directory is watched. Deletion markers are read last, as in Kafka: an operator may still remove one.
 func (c *Controller) readAheadOfFailover(ctx context.Context) {
-	dirs := []string{zkpaths.LogDirNotifications, zkpaths.ISRNotifications, zkpaths.ConfigChanges, zkpaths.BrokerIDs, zkpaths.BrokerTopics, zkpaths.DeleteTopics}
+	dirs := []string{zkpaths.LogDirNotifications, zkpaths.ISRNotifications, zkpaths.ConfigChanges, zkpaths.BrokerIDs, zkpaths.BrokerTopics}
 	c.readAhead(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: zkpaths.Feature}}, adminWatches, slicesx.Map(dirs, watchedList))
 	ids, _ := parseBrokerIDs(c.ahead.children(watchedList(zkpaths.BrokerIDs)))
 	c.readAhead(ctx, c.brokerConfigReads(), c.brokerConfigReads(), registrationReads(ids))

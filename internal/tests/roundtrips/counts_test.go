@@ -14,12 +14,12 @@ var table = []struct {
 	small, large counts
 }{
 	{"first start", firstStart, counts{0, 24}, counts{0, 24}},
-	{"start without a controller", startWithoutController, counts{9, 12}, counts{12, 16}},
-	{"failover", failover, counts{6, 9}, counts{9, 13}},
-	{"failover with many topics", failoverManyTopics, counts{6, 9}, counts{11, 15}},
-	{"failover with a dead broker", failoverDeadBroker, counts{10, 13}, counts{13, 16}},
-	{"failover with a preflight", failoverWithPreflight, counts{7, 10}, counts{10, 14}},
-	{"election after being fenced", electionAfterFencing, counts{14, 17}, counts{14, 17}},
+	{"start without a controller", startWithoutController, counts{10, 13}, counts{14, 17}},
+	{"failover", failover, counts{7, 10}, counts{11, 14}},
+	{"failover with many topics", failoverManyTopics, counts{7, 10}, counts{13, 16}},
+	{"failover with a dead broker", failoverDeadBroker, counts{11, 14}, counts{15, 18}},
+	{"failover with a preflight", failoverWithPreflight, counts{8, 11}, counts{12, 15}},
+	{"election after being fenced", electionAfterFencing, counts{15, 18}, counts{15, 18}},
 	{"controller shutdown", controllerShutdown, counts{0, 3}, counts{0, 3}},
 	{"describe on standby", describeOnStandby, counts{3, 3}, counts{3, 3}},
 
