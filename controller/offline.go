@@ -22,7 +22,7 @@ func (c *Controller) electAndTakeOffline(ctx context.Context, ps []*statemachine
 	}
 	need := statemachine.NeedState(ps, online)
 	electing := setOf(ps)
-	followed := slices.DeleteFunc(partitionsOf(rs), func(p *statemachine.Partition) bool { return electing[p] || !p.HasLeadership })
+	followed := slices.DeleteFunc(partitionsOf(ableTo(rs, offline)), func(p *statemachine.Partition) bool { return electing[p] || !p.HasLeadership })
 	zk, err := c.readStates(ctx, slices.Concat(need, followed), false)
 	if err != nil {
 		return nil, fmt.Errorf("move to %s: %w", online, err)
