@@ -72,7 +72,7 @@ race-compile:
 	$(RACED) $(GO) list -race -export -deps -test ./... >/dev/null
 
 # These only compute, so .ci/run can give them the lowest priority.
-ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged|EveryAnswer|LargeOperations|BehindPostponed|EveryRemedy|CombinedTroubles|RecoveredHistories
+ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged|EveryAnswer|LargeOperations|BehindPostponed|EveryRemedy|CombinedTroubles|RecoveredHistories|EndInSmallGroups
 .PHONY: test-full
 test-full: build ## in full, the enumerations that "make test" samples, such as the crash points
 	TEST_FULL=1 $(TEST) $(FLAGS) -timeout 60m -run '^Test.*($(ENUMERATIONS))' \
