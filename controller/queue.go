@@ -101,8 +101,8 @@ func (q *Queue) Oldest() time.Duration {
 }
 
 // Next waits for the next event. Consecutive AlterPartition or PartitionReassignmentISRChange events are returned
-// as one batch. Acknowledgments of UpdateMetadata that change nothing do not end it, and follow it instead. ok is
-// false if ctx is done or the queue is closed.
+// as one batch. Brokers' plain acknowledgments do not end it, and follow it instead. ok is false if ctx is done
+// or the queue is closed.
 func (q *Queue) Next(ctx context.Context) (batch []events.Event, waited time.Duration, ok bool) {
 	for {
 		q.mu.Lock()
@@ -149,7 +149,7 @@ func (q *Queue) take() ([]events.Event, time.Duration) {
 		if next := q.items[end]; next.event.Name() == first.event.Name() {
 			batch = append(batch, next.event)
 			next.start()
-		} else if changesNothing(next.event) {
+		} else if onlyAcknowledges(next.event) {
 			passed = append(passed, next)
 		} else {
 			break
@@ -164,12 +164,18 @@ func (q *Queue) take() ([]events.Event, time.Duration) {
 	return batch, waited
 }
 
-// changesNothing reports whether an event only acknowledges an UpdateMetadata. Every ISR change causes one for each
-// broker, so they would split most batches, and each batch costs a write.
-func changesNothing(ev events.Event) bool {
+// onlyAcknowledges reports whether an event is a broker's response without errors that no deletion waits for. It
+// could as well have arrived later. ISR changes and reassignments cause one for each broker, so they would split most
+// batches, and each batch costs a write.
+func onlyAcknowledges(ev events.Event) bool {
 	ev, _ = cause.Unwrap(ev)
-	e, ok := ev.(events.UpdateMetadataResponse)
-	return ok && e.Error == kafka.NoError && e.Request == nil
+	switch e := ev.(type) {
+	case events.UpdateMetadataResponse:
+		return e.Error == kafka.NoError && e.Request == nil
+	case events.LeaderAndISRResponse:
+		return e.Error == kafka.NoError && len(e.Errors) == 0
+	}
+	return false
 }
 
 func (q *Queue) signal() {

@@ -75,19 +75,21 @@ func TestQueueBatches(t *testing.T) {
 	}
 }
 
-// A batch passes over plain acknowledgments of UpdateMetadata and nothing else. They keep their order and times.
+// A batch passes over plain acknowledgments and nothing else. They keep their order and times.
 func TestQueuePassesAcknowledgments(t *testing.T) {
 	ack := func(id kafka.BrokerID) events.Event { return events.UpdateMetadataResponse{Broker: id} }
 	alter := func(id kafka.BrokerID) events.Event { return events.AlterPartition{Broker: id} }
 	for _, barrier := range []events.Event{
 		events.UpdateMetadataResponse{Error: kafka.StaleControllerEpoch},
 		events.UpdateMetadataResponse{Request: &control.UpdateMetadataRequest{}}, // a deletion may wait for it
-		events.LeaderAndISRResponse{},
+		events.LeaderAndISRResponse{Error: kafka.StaleBrokerEpoch},
+		events.LeaderAndISRResponse{Errors: map[kafka.TopicPartition]kafka.ErrorCode{{}: kafka.KafkaStorageError}},
+		events.StopReplicaResponse{},
 		events.PartitionReassignmentISRChange{},
 	} {
 		now := time.Unix(0, 0)
 		q := controller.NewQueue(func() time.Time { return now })
-		all := []events.Event{ack(0), alter(1), ack(2), cause.Wrap(ack(3), cause.Cause{}), alter(4), ack(5), barrier, alter(7), ack(8)}
+		all := []events.Event{ack(0), alter(1), events.LeaderAndISRResponse{Broker: 2}, cause.Wrap(ack(3), cause.Cause{}), alter(4), ack(5), barrier, alter(7), ack(8)}
 		for _, ev := range all {
 			q.Put(ev)
 			now = now.Add(time.Second)
