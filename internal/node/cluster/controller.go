@@ -272,7 +272,7 @@ func (p *controllerNode) assemble(ctx context.Context, advertised []kafka.Endpoi
 	p.timers.queue = p.queue
 	rules := p.rules(advertised)
 	p.dispatcher = newBrokerChannels(dispatch.Options{ControllerID: rules.ID, Version: rules.Version,
-		Listener: rules.ControlListener, Security: p.o.Security.Control(), FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial}, p.preflight.wake)
+		Listener: rules.ControlListener, Security: p.o.Security.Control(), FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial}, p.preflight.meet)
 	ends = append(ends, p.timers.stopAll, p.dispatcher.close)
 	p.controller = recorder.newController(rules, store, p.dispatcher, &p.timers, p.queue, p.decisions, p.log)
 	p.o.leadership.observe(p.controller, rules.ID)

@@ -14,12 +14,12 @@ import (
 // and Told may be called off the controller's loop.
 type brokerChannels struct {
 	o       dispatch.Options
-	added   func() // called for every broker that gets a channel
+	added   func(kafka.Broker) // called for every broker that gets a channel
 	checks  *versionChecks
 	current atomic.Pointer[dispatch.Dispatcher]
 }
 
-func newBrokerChannels(o dispatch.Options, added func()) *brokerChannels {
+func newBrokerChannels(o dispatch.Options, added func(kafka.Broker)) *brokerChannels {
 	c := &brokerChannels{o: o, added: added}
 	c.open()
 	return c
@@ -47,7 +47,7 @@ func (c *brokerChannels) setVersion(v kafka.ProtocolVersion) {
 func (c *brokerChannels) Add(b kafka.Broker) {
 	c.current.Load().Add(b)
 	c.checks.check(b)
-	c.added()
+	c.added(b)
 }
 
 func (c *brokerChannels) Remove(id kafka.BrokerID)                  { c.current.Load().Remove(id) }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"reflect"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -34,6 +35,7 @@ type preflight struct {
 	woken     chan struct{} // has a token when the brokers or their answers have changed
 	refused   atomic.Bool
 	inForce   atomic.Pointer[portSettings]
+	checked   atomic.Pointer[[]brokerFacts] // the brokers of the last check
 
 	// These belong to start, and then to run.
 	brokers  *inquiries
@@ -61,10 +63,19 @@ func newPreflight(p *controllerNode) *preflight {
 // request implements controller.Options.Preflight.
 func (f *preflight) request() { signal(f.requested) }
 
-// wake causes a check. It does nothing if f is nil.
-func (f *preflight) wake() {
-	if f != nil {
-		signal(f.woken)
+// wake causes a check.
+func (f *preflight) wake() { signal(f.woken) }
+
+// meet causes a check unless the last one saw this registration, as in a failover. It does nothing if f is nil.
+func (f *preflight) meet(b kafka.Broker) {
+	if f == nil {
+		return
+	}
+	same := func(seen brokerFacts) bool {
+		return seen.ID == b.ID && seen.Epoch == b.Epoch && slices.Equal(seen.Endpoints, b.Endpoints)
+	}
+	if last := f.checked.Load(); last == nil || !slices.ContainsFunc(*last, same) {
+		f.wake()
 	}
 }
 
@@ -143,6 +154,7 @@ func (f *preflight) check(ctx context.Context, beforeElection bool) error {
 	if err := cmp.Or(reading.Wait(), err); err != nil {
 		return err
 	}
+	f.checked.Store(&brokers)
 	f.settings.update(brokers)
 	f.settings.reportSilence(brokers, beforeElection, nodes[1].Stat.NumChildren > 0)
 	f.warnOfLimits(brokers)
