@@ -105,9 +105,6 @@ func (c *Controller) checkAbsent(ctx context.Context, planned []plannedTopic, ro
 	if validate {
 		reads = append(reads, readsOf(zkpaths.Exists, planned, func(p plannedTopic) string { return zkpaths.TopicPath(p.name) }, false)...)
 	}
-	if !validate && len(planned) > 0 && planned[0].tooLarge() {
-		c.readAhead(ctx, reads, leftoverReads(planned[0].name))
-	}
 	nodes, err := c.read(ctx, reads)
 	if err != nil {
 		return planned, err
@@ -126,7 +123,7 @@ func (c *Controller) checkAbsent(ctx context.Context, planned []plannedTopic, ro
 	return out, nil
 }
 
-// writeNewTopics writes topics that are too large for one transaction, and returns those it created.
+// writeNewTopics writes topics in Kafka's steps, and returns those it created.
 func (c *Controller) writeNewTopics(ctx context.Context, planned []plannedTopic, rows []events.NewTopicResult) ([]plannedTopic, error) {
 	var done []plannedTopic
 	for _, p := range planned {
@@ -144,7 +141,7 @@ func (c *Controller) writeNewTopics(ctx context.Context, planned []plannedTopic,
 // writeNewTopic writes the configuration and then the assignment (spec/controller.md §7.18). The topic must never
 // exist with a configuration left by an earlier one, and one that exists already must keep its own.
 func (c *Controller) writeNewTopic(ctx context.Context, p plannedTopic) (refused, err error) {
-	found, err := c.read(ctx, leftoverReads(p.name))
+	found, err := c.read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.TopicConfigPath(p.name)}, {Op: zkpaths.Exists, Path: zkpaths.TopicPath(p.name)}})
 	if err != nil {
 		return nil, err
 	}
@@ -164,11 +161,6 @@ func (c *Controller) writeNewTopic(ctx context.Context, p plannedTopic) (refused
 		}
 	}
 	return nil, nil
-}
-
-// leftoverReads look for the configuration and the znode of a topic.
-func leftoverReads(topic string) []zkpaths.Read {
-	return []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.TopicConfigPath(topic)}, {Op: zkpaths.Exists, Path: zkpaths.TopicPath(topic)}}
 }
 
 // leadNewTopics sets the topics' watches and elects their first leaders.

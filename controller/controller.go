@@ -42,6 +42,7 @@ type Controller struct {
 	repeats   logging.Repeats
 	rec       *recorder
 	stats     counters
+	revision1 bool // it replays an event log from before large topics and moves shared their writes
 	unguarded bool // see testhook.WithoutGuards
 }
 

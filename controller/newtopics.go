@@ -22,9 +22,6 @@ const (
 	maxTransactionBytes = 256 << 10
 )
 
-// tooLarge reports whether a topic cannot fit into one transaction. Each partition has two znodes.
-func (p plannedTopic) tooLarge() bool { return 2*len(p.node.Partitions) > maxTransactionOps }
-
 // draft is a topic about to be created: in memory already, with the first
 // leadership of its partitions planned, so that configuration, assignment and
 // states can be written in one transaction.
@@ -33,31 +30,32 @@ type draft struct {
 	*statemachine.Topic
 	plan   *statemachine.PartitionPlan
 	writes []zkpaths.Write // configuration, topic, then the plan's
+	rest   []zkpaths.Write // of the plan, if they do not fit; they follow the transaction
 }
 
 // createTopics writes topics, elects their leaders and notifies brokers. It returns the created topics; the others
 // have an error in their row.
 func (c *Controller) createTopics(ctx context.Context, planned []plannedTopic, rows []events.NewTopicResult) ([]plannedTopic, error) {
-	var whole []draft
-	var large []plannedTopic
+	var drafts []draft
+	var stepwise []plannedTopic
 	for _, p := range planned {
-		if c.opts.KafkaOrder || p.tooLarge() {
-			large = append(large, p)
+		if c.opts.KafkaOrder {
+			stepwise = append(stepwise, p)
 			continue
 		}
 		d := c.draftTopic(p)
-		if len(d.writes) > maxTransactionOps || sizeOf(d.writes) > maxTransactionBytes {
+		if len(d.rest) > 0 && c.revision1 {
 			c.state.ForgetTopic(p.name)
-			large = append(large, p)
+			stepwise = append(stepwise, p)
 			continue
 		}
-		whole = append(whole, d)
+		drafts = append(drafts, d)
 	}
-	created, err := c.writeDrafts(ctx, whole, rows)
+	created, err := c.writeDrafts(ctx, drafts, rows)
 	if err != nil {
 		return planned, err
 	}
-	stepwise, err := c.writeNewTopics(ctx, large, rows)
+	stepwise, err = c.writeNewTopics(ctx, stepwise, rows)
 	if err == nil {
 		err = c.leadNewTopics(ctx, stepwise)
 	}
@@ -76,6 +74,10 @@ func (c *Controller) draftTopic(p plannedTopic) draft {
 		{Op: zkpaths.Create, Path: zkpaths.TopicConfigPath(p.name), Data: zkpaths.EncodeConfig(p.config)},
 		{Op: zkpaths.Create, Path: zkpaths.TopicPath(p.name), Data: zkpaths.EncodeTopic(p.node)},
 	}, d.plan.Writes...)
+	if len(d.writes) > maxTransactionOps || sizeOf(d.writes) > maxTransactionBytes {
+		head := min(3, len(d.writes)) // with the partitions' parent, so that they need not wait for it
+		d.writes, d.rest = d.writes[:head], d.writes[head:]
+	}
 	return d
 }
 
@@ -100,6 +102,9 @@ func (c *Controller) writeDrafts(ctx context.Context, drafts []draft, rows []eve
 		drafts = drafts[n:]
 		for len(group) > 0 {
 			out, failed, err := c.transact(ctx, group)
+			if err == nil && failed < 0 {
+				err = c.commitDrafts(ctx, group, out)
+			}
 			if err != nil {
 				for _, d := range append(group, drafts...) {
 					c.state.ForgetTopic(d.name)
@@ -107,7 +112,6 @@ func (c *Controller) writeDrafts(ctx context.Context, drafts []draft, rows []eve
 				return created, err
 			}
 			if failed < 0 {
-				c.commitDrafts(group, out)
 				for _, d := range group {
 					created = append(created, d.plannedTopic)
 				}
@@ -213,11 +217,16 @@ func (c *Controller) withoutFailed(group []draft, failed int, out []zkpaths.Outc
 	return nil
 }
 
-// commitDrafts makes created topics part of the cluster and fills the batch.
-func (c *Controller) commitDrafts(group []draft, out []zkpaths.Outcome) {
+// commitDrafts writes what did not fit into the transaction, makes the topics part of the cluster and fills the
+// batch. Its errors end the term, and the next controller creates the states that are missing.
+func (c *Controller) commitDrafts(ctx context.Context, group []draft, out []zkpaths.Outcome) error {
 	for _, d := range group {
+		rest, err := c.write(ctx, d.rest)
+		if err != nil {
+			return err
+		}
 		c.repeats.Log(c.log.WithField("topic", d.name).WithField("partitions", len(d.Partitions())), logrus.InfoLevel, "created topic")
-		res := d.plan.Settle(out[2:len(d.writes)])
+		res := d.plan.Settle(slices.Concat(out[2:len(d.writes)], rest))
 		out = out[len(d.writes):]
 		c.state.CommitPartitions(res.Done)
 		delete(c.watches.inDoubt, d.name)
@@ -230,4 +239,5 @@ func (c *Controller) commitDrafts(group []draft, out []zkpaths.Outcome) {
 			}
 		}
 	}
+	return nil
 }

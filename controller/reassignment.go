@@ -91,7 +91,7 @@ func (c *Controller) tryMoves(ctx context.Context, moves []decide.Move) map[kafk
 // added, each time, and at the end, but not before a move that can end at once
 // (spec/controller.md §7.10).
 func (c *Controller) startMoves(ctx context.Context, moves []decide.Move) (bad map[kafka.TopicPartition]error, err error) {
-	c.manyMoves = len(moves) > fewMoves || c.manyMoves && c.state.AnyMoving()
+	c.manyMoves = len(moves) > fewMoves && !c.revision1 || c.manyMoves && c.state.AnyMoving()
 	write := func(m decide.Move) bool { return !m.Want.Equal(m.Assignment) }
 	var zk map[*statemachine.Partition]statemachine.ZKState
 	if c.policy == reassign.TwelveSteps {

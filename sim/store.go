@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/controller"
@@ -231,7 +232,7 @@ func (s *Store) Write(ctx context.Context, fence int32, writes []zkpaths.Write) 
 			out[i] = zkpaths.Outcome{Code: f.Code, Err: fmt.Errorf("%s %s: fault injected", writeNames[w.Op], w.Path)}
 			continue
 		}
-		if len(w.Path)+len(w.Data)+256 > maxFrame {
+		if tooLarge(w) {
 			out[i] = zkpaths.Outcome{Code: zkpaths.TooLarge}
 			continue
 		}
@@ -281,12 +282,10 @@ func (s *Store) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths
 			return nil, err
 		}
 		if f != nil && f.Effect == FailWith {
-			out := make([]zkpaths.Outcome, len(writes))
-			for j := range out {
-				out[j] = zkpaths.Outcome{Code: zkpaths.Failed, Err: zkserver.RuntimeInconsistency}
-			}
-			out[i] = zkpaths.Outcome{Code: f.Code, Err: fmt.Errorf("%s %s: fault injected", writeNames[w.Op], w.Path)}
-			return out, nil
+			return rolledBack(len(writes), i, zkpaths.Outcome{Code: f.Code, Err: fmt.Errorf("%s %s: fault injected", writeNames[w.Op], w.Path)}), nil
+		}
+		if tooLarge(w) {
+			return rolledBack(len(writes), i, zkpaths.Outcome{Code: zkpaths.TooLarge}), nil
 		}
 		lost = lost || f != nil && f.Effect == LoseAnswer
 		ops[i] = opOf(w)
@@ -303,4 +302,13 @@ func (s *Store) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths
 		out[i] = outcomeOf(r)
 	}
 	return out, nil
+}
+
+func tooLarge(w zkpaths.Write) bool { return len(w.Path)+len(w.Data)+256 > maxFrame }
+
+// rolledBack returns the outcomes of a transaction of n writes that failed at write i.
+func rolledBack(n, i int, why zkpaths.Outcome) []zkpaths.Outcome {
+	out := slices.Repeat([]zkpaths.Outcome{{Code: zkpaths.Failed, Err: zkserver.RuntimeInconsistency}}, n)
+	out[i] = why
+	return out
 }

@@ -20,8 +20,10 @@ import (
 // unclean elections) and 2.2 (with packed rows), broker 1 has a controlled shutdown, dies, returns and bounces; 2 and
 // 3 die at once while writes conflict; another controller takes over; a log directory fails; and 1 dies again. In three
 // more runs a broker dies, and the controller is fenced or loses its session in the middle of that event.
-func earlierLog(t *testing.T) string {
-	file, err := os.Open("testdata/regrouped.jsonl.gz")
+func earlierLog(t *testing.T) string { return unzipped(t, "testdata/regrouped.jsonl.gz") }
+
+func unzipped(t *testing.T, path string) string {
+	file, err := os.Open(path)
 	must(t, err)
 	defer file.Close()
 	log, err := gzip.NewReader(file)
@@ -33,6 +35,8 @@ func earlierLog(t *testing.T) string {
 
 func TestEarlierRevisionIsRepeated(t *testing.T) {
 	expect(t, earlierLog(t), 0, "\nsame: 413 events, 206 writes, 344 requests")
+	expect(t, unzipped(t, "testdata/revision1.jsonl.gz"), 0, "\nsame: 1123 events") // recordTour, with large moves
+	expect(t, unzipped(t, "testdata/largetopic.jsonl.gz"), 0, "\nsame")             // dev --brokers 1 --topic big:260:1
 }
 
 // TestEarlierRevisionStillDiffers edits every write of the events that are regrouped, in each way.

@@ -34,7 +34,7 @@ var table = []struct {
 	{"create a small topic", createSmallTopic, counts{2, 4}, counts{2, 4}},
 	{"create a topic among many", createAmongManyTopics, counts{2, 4}, counts{2, 4}},
 	{"create 25 topics one by one", createTopicsOneByOne, counts{51, 57}, counts{51, 54}},
-	{"create a large topic", createLargeTopic, counts{2, 4}, counts{7, 8}},
+	{"create a large topic", createLargeTopic, counts{2, 4}, counts{4, 6}},
 	{"create a topic by znode", createTopicByZnode, counts{3, 3}, counts{5, 5}},
 	{"CreatePartitions", createPartitions, counts{4, 5}, counts{6, 7}},
 	{"add partitions by znode", addPartitionsByZnode, counts{4, 4}, counts{6, 6}},
