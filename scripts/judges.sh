@@ -177,8 +177,9 @@ gozk() {
   verdict "go-zookeeper's own tests" "$code" 1 "$out/gozk.log"
 }
 
+# The short form gates commits, so it leaves out the tests that need more than one try.
 kazoo() {
-  PORT=$((port + 450)) "$judges/zkdiff/suites/kazoo.sh" "$ours" zookeeper >"$out/kazoo.log" 2>&1
+  RACY=$([ "$form" = short ] || echo 1) PORT=$((port + 450)) "$judges/zkdiff/suites/kazoo.sh" "$ours" zookeeper >"$out/kazoo.log" 2>&1
   local code=$?
   grep -E '^(FAILED|ERROR)' "$out/kazoo.log"
   verdict "kazoo's own tests" "$code" 1 "$out/kazoo.log"
