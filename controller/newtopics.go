@@ -39,7 +39,7 @@ func (c *Controller) createTopics(ctx context.Context, planned []plannedTopic, r
 	var drafts []draft
 	var stepwise []plannedTopic
 	for _, p := range planned {
-		if c.opts.KafkaOrder {
+		if c.opts.KafkaOrder || c.revision1 && 2*len(p.node.Partitions) > maxTransactionOps { // even if few get a state
 			stepwise = append(stepwise, p)
 			continue
 		}
