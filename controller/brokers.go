@@ -226,8 +226,9 @@ func (c *Controller) onLeaderAndISRResponse(ctx context.Context, e events.Leader
 		return nil
 	}
 	c.reportRefusedPartitions(e)
+	failedBefore := c.state.FailedReplicas(e.Broker)
 	if e.Request != nil { // only failures are listed: a partition without a row is healthy
-		for _, tp := range c.state.FailedReplicas(e.Broker) {
+		for _, tp := range failedBefore {
 			if _, failed := e.Errors[tp]; !failed && asksFor(e.Request, tp) {
 				c.state.SetReplicaFailed(e.Broker, tp, false)
 			}
@@ -246,12 +247,32 @@ func (c *Controller) onLeaderAndISRResponse(ctx context.Context, e events.Leader
 			c.state.SetReplicaFailed(e.Broker, tp, false)
 		}
 	}
-	if len(offline) == 0 {
+	if len(offline) > 0 {
+		slices.SortFunc(offline, compareReplicas)
+		c.log.WithField("broker", e.Broker).WithField("replicas", len(offline)).Info("replicas are in an offline log directory")
+		if err := c.takeReplicasOffline(ctx, offline); err != nil {
+			return err
+		}
+	}
+	return c.completeRecovered(ctx, e.Broker, failedBefore)
+}
+
+// completeRecovered ends the moves that waited only for a broker's failed replicas, if those are healthy now. They
+// may have joined the ISR already, and then no other event would end the moves.
+func (c *Controller) completeRecovered(ctx context.Context, id kafka.BrokerID, failedBefore []kafka.TopicPartition) error {
+	var ps []*statemachine.Partition
+	for _, tp := range failedBefore {
+		if p := c.state.Partition(tp); p != nil && c.state.Moving(tp) && !c.state.ReplicaFailed(id, tp) && slices.Contains(p.ISR, id) {
+			ps = append(ps, p)
+		}
+	}
+	if len(ps) == 0 || c.revision1 {
 		return nil
 	}
-	slices.SortFunc(offline, compareReplicas)
-	c.log.WithField("broker", e.Broker).WithField("replicas", len(offline)).Info("replicas are in an offline log directory")
-	return c.takeReplicasOffline(ctx, offline)
+	if err := c.cacheStates(ctx, ps); err != nil {
+		return err
+	}
+	return c.completeMoves(ctx, ps)
 }
 
 func asksFor(r *control.LeaderAndISRRequest, tp kafka.TopicPartition) bool {

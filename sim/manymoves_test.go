@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
@@ -94,4 +95,20 @@ func TestMovesThatEndInSmallGroupsSurviveACrash(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A move waits while its target is in a failed log directory. The acknowledgment that clears the failure may be
+// handled after the target has joined the ISR, because a batch of ISR changes passes it.
+func TestMoveEndsWhenItsTargetIsHealthyAgain(t *testing.T) {
+	c := waitingMoves(t, controller.Options{Version: kafka.V3_9IV0})
+	tp, leader, isr := partitionOfT(0), c.w.Brokers[1], []kafka.BrokerID{1, 2}
+	c.ask(events.LeaderAndISRResponse{Broker: 2, Errors: map[kafka.TopicPartition]kafka.ErrorCode{tp: kafka.KafkaStorageError}})
+	c.stabilize()
+
+	c.w.ChangeISR(leader, partitionOfT(1), isr)
+	c.ask(events.LeaderAndISRResponse{Broker: 2, Request: &control.LeaderAndISRRequest{Partitions: []*control.PartitionState{{TopicPartition: tp}}}})
+	c.w.ChangeISR(leader, tp, isr)
+	c.rest()
+	c.demand(c.w.Violations())
+	c.expect(slices.Equal(c.w.assignments()[tp].Replicas, []kafka.BrokerID{2}), "the move has not ended")
 }
