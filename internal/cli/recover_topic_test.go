@@ -167,11 +167,22 @@ func TestRecoverTopicReportsABrokerThatIgnoresTheState(t *testing.T) {
 	c.kill(2)
 	c.settle("topics describe", `a.b +0 +1 .*1,2 +1( |$)`)
 	c.lose()
-	apply, epoch := c.prepare(&interfering{}), c.ControllerEpoch()
+	committed := make(chan struct{})
+	apply, epoch := c.prepare(&interfering{answered: func(w zkpaths.Write) {
+		if w.Path == lostConfig {
+			close(committed)
+		}
+	}}), c.ControllerEpoch()
 	ctx, giveUp := context.WithCancel(t.Context())
 	defer giveUp()
 	outcome := make(chan string, 1)
 	go func() { outcome <- fmt.Sprintln(apply(ctx)) }()
+	// Others can see the commit before its answer is read. To give up then would leave the outcome unknown.
+	select {
+	case <-committed:
+	case got := <-outcome:
+		t.Fatal(got)
+	}
 	c.do(c.Await(ctx, func() bool { return c.ControllerEpoch() > epoch }))
 	c.settle("topics describe", `a.b +0 +1 `)
 	giveUp()
@@ -262,11 +273,12 @@ func TestRecoverTopicUsage(t *testing.T) {
 	c.want(c.restore, 2, "give --zookeeper")
 }
 
-// interfering makes a write of its own before one of the transactions.
+// interfering makes a write of its own before one of the transactions, and reports the writes that were answered.
 type interfering struct {
 	adminzk.Store
-	before func(zkpaths.Write) bool
-	write  *zkpaths.Write
+	before   func(zkpaths.Write) bool
+	write    *zkpaths.Write
+	answered func(zkpaths.Write)
 }
 
 func (z *interfering) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
@@ -278,7 +290,13 @@ func (z *interfering) Transact(ctx context.Context, writes []zkpaths.Write) ([]z
 			z.write = nil
 		}
 	}
-	return z.Store.Transact(ctx, writes)
+	outcomes, err := z.Store.Transact(ctx, writes)
+	if err == nil && z.answered != nil {
+		for _, w := range writes {
+			z.answered(w)
+		}
+	}
+	return outcomes, err
 }
 
 // prepare plans the restore as the command does, and returns the rest of it.
