@@ -48,7 +48,6 @@ func (r *relay) serve(id int, client net.Conn, zooKeeper string) {
 	}
 	defer server.Close()
 	log := &connLog{all: &r.trips, id: id, describe: r.trace}
-	defer log.close()
 	keep := 8 // xid and opcode
 	if r.trace {
 		keep = math.MaxInt
@@ -57,10 +56,15 @@ func (r *relay) serve(id int, client net.Conn, zooKeeper string) {
 	if err != nil {
 		return
 	}
-	defer requests.Close()
-	go func() {
-		pass(client, &frameTap{Conn: server, keep: 4, largest: &r.response, seen: log.response})
+	// The log comes first: once the controller sees the end, its next request begins a round trip.
+	hangUp := func() {
+		log.close()
 		requests.Close()
+	}
+	defer hangUp()
+	go func() {
+		defer hangUp()
+		pass(client, &frameTap{Conn: server, keep: 4, largest: &r.response, seen: log.response})
 	}()
 	pass(server, requests)
 }
