@@ -9,8 +9,8 @@
 //   - kafka defines partitions, brokers, error codes and protocol versions.
 //   - zkpaths encodes and decodes Kafka's znodes.
 //
-// The other exported packages remain compatible, but their APIs are not extended
-// for outside use. docs/ARCHITECTURE.md describes how they fit together.
+// The other exported packages also remain compatible. Fields named Private are for
+// this module only. docs/ARCHITECTURE.md describes how the packages fit together.
 //
 // In comments, references such as spec/broker.md §2.4 and adr/0009 are relative
 // to the docs directory. Numbers such as C-040, B-021 and I-01 are rows of the

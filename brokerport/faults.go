@@ -11,10 +11,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// faultSource is a Store whose process can set faults on clients' requests. They are no option
-// because Options is public API.
-type faultSource interface{ RequestFaults() *requestfault.Set }
-
 // handleWithFaults is next for a request that a fault may hit.
 func (l *Listener) handleWithFaults(ctx context.Context, r *wire.Request, next handler) error {
 	if !l.faults.Has(l.node.ID(), kmsg.Key(r.Key)) || !l.fromClient(r) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -25,16 +26,11 @@ type faulted struct {
 	requestfault.Set
 }
 
-type storeWithFaults struct {
-	brokerport.Store
-	faults *requestfault.Set
-}
-
-func (s storeWithFaults) RequestFaults() *requestfault.Set { return s.faults }
-
 func newFaulted(t *testing.T) *faulted {
 	f := &faulted{locked: newLocked(t, true)}
-	f.door = f.brokerDoor(t, brokerport.Options{Controller: f.controller, Store: storeWithFaults{f.store, &f.Set}})
+	o := brokerport.Options{Controller: f.controller}
+	private.Open(&o.Private).Faults = &f.Set
+	f.door = f.brokerDoor(t, o)
 	return f
 }
 

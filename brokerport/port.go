@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"runtime/debug"
 	"sync"
@@ -20,6 +21,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -78,6 +80,13 @@ type Options struct {
 	// Unpacking limits the memory for decompression. If it is nil, the port has a limit of its own.
 	Unpacking *Unpacking
 	Log       logrus.FieldLogger
+
+	Private private.Of[privateOptions] // for this module only
+}
+
+type privateOptions struct {
+	Faults *requestfault.Set // on clients' requests; may be nil
+	Draw   func(n int) int   // returns a number in [0,n) for placing replicas; nil is random
 }
 
 // Port answers the requests of one broker, on all its listeners.
@@ -101,6 +110,7 @@ type Port struct {
 	reads        chan struct{} // semaphore of maxZooKeeperRequests
 	unpacking    *Unpacking
 	faults       *requestfault.Set // may be nil
+	draw         func(n int) int
 
 	coordinator coordinatingNode // nil if the broker coordinates no transactions
 
@@ -142,8 +152,10 @@ func New(o Options) (*Port, error) {
 	p.accounts, p.coordinator = accounts.New(o.Store), p.transactions()
 	p.toController, p.producers = o.ToController, NewProducerIDs(p.producerBlock)
 	p.quorum = o.Quorum
-	if source, ok := o.Store.(faultSource); ok {
-		p.faults = source.RequestFaults()
+	own := private.Open(&o.Private)
+	p.faults, p.draw = own.Faults, own.Draw
+	if p.draw == nil {
+		p.draw = rand.IntN
 	}
 	p.served = p.serves()
 	if p.authorizer != nil {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"math"
-	"math/rand/v2"
 	"strconv"
 
 	"github.com/sirupsen/logrus"
@@ -97,14 +96,6 @@ func (p *Port) createTopic(ctx context.Context, name string, client *wire.Reques
 		p.log.WithFields(logrus.Fields{"topic": name, "error": err}).Warn("a topic that a client asked for was not created")
 	}
 	return code
-}
-
-// draw returns a number in [0,n) for placing replicas: a random one, unless the Store draws it.
-func (p *Port) draw(n int) int {
-	if s, ok := p.store.(interface{ Draw(n int) int }); ok {
-		return s.Draw(n)
-	}
-	return rand.IntN(n)
 }
 
 // writeTopic validates and writes a topic. An error wraps the code to answer.

@@ -22,7 +22,7 @@ type setup struct {
 	board        *Board
 	isLocal      func(kafka.BrokerID) bool // reports whether a broker runs in this process; may be nil
 	unkind       bool                      // zkc.unkind
-	isrObserver  isrObserver               // may be nil
+	observer     observer                  // may be nil
 	cache        *MetadataCache            // other goroutines hold it, so forget empties it in place
 
 	// A broker without records gives all its partitions the same log and topic.

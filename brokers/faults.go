@@ -200,19 +200,7 @@ func (r FaultRequest) parse() (fault, error) {
 // starts reports whether the fault starts a broker that is down.
 func (f fault) starts() bool { return f.Op == "start" || f.Op == "restart" }
 
-// faultObserver is a Process that wants to know of faults. The broker's loop calls it once a fault is
-// set, before any of its effects are performed.
-type faultObserver interface{ FaultSet(FaultRequest) }
-
-// observedFault is a Fault with its observer, which may be nil.
-type observedFault struct {
-	Fault
-	observer faultObserver
-}
-
-func (e Fault) apply(b *Broker, now time.Time) { observedFault{Fault: e}.apply(b, now) }
-
-func (e observedFault) apply(b *Broker, now time.Time) {
+func (e Fault) apply(b *Broker, now time.Time) {
 	resp := FaultResponse{Broker: b.opts.ID, Op: e.Request.Op}
 	reply := func(err error) {
 		if err != nil {
@@ -236,8 +224,8 @@ func (e observedFault) apply(b *Broker, now time.Time) {
 		return
 	}
 	b.log.WithField("op", f.Op).WithField("partitions", f.Partitions).Info("fault set")
-	if e.observer != nil {
-		e.observer.FaultSet(e.Request)
+	if b.observer != nil {
+		b.observer.FaultSet(e.Request)
 	}
 	switch {
 	case b.phase != down && (f.starts() || f.Op == "bounce"):

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -19,6 +20,8 @@ var ErrDown = errors.New("the broker is down")
 // Node runs a Broker in real time. One goroutine owns the Broker; others wait for ZooKeeper,
 // the controller and the disk, so that these never delay a request.
 type Node struct {
+	Private private.Of[privateNode] // for this module only
+
 	broker *Broker
 	world  World
 	inbox  inbox
@@ -28,6 +31,9 @@ type Node struct {
 	peers   func(kafka.BrokerID) *Node // returns a broker of this process, or nil
 	workers sync.WaitGroup             // of Run
 }
+
+// privateNode has the methods of a Node that only this module needs.
+type privateNode struct{ node *Node }
 
 // life is closed when the process dies, so that callers stop waiting.
 type life struct {
@@ -46,10 +52,9 @@ func NewNode(b *Broker, w World) *Node {
 	}
 	n := &Node{broker: b, world: w, done: make(chan struct{}), inbox: inbox{ready: make(chan struct{}, 1)}}
 	n.peers = func(kafka.BrokerID) *Node { return nil }
-	b.isrObserver, _ = w.Process.(isrObserver)
-	if p, ok := w.Process.(interface{ Unkind() bool }); ok { // it is no option, because Options is public API
-		b.unkind = p.Unkind()
-	}
+	private.Open(&n.Private).node = n
+	own := private.Open(&w.Private)
+	b.unkind, b.observer = own.Unkind, own.Observer
 	n.died.Store(newLife())
 	n.Post(Start{}) // before anything else that is posted
 	return n
@@ -92,8 +97,7 @@ func (n *Node) HandleControl(ctx context.Context, r control.Request) (control.Re
 // Fault injects or clears a fault. An invalid request is reported in the response; the error
 // is ErrDown or the context's.
 func (n *Node) Fault(ctx context.Context, r FaultRequest) (FaultResponse, error) {
-	observer, _ := n.world.Process.(faultObserver)
-	return query(ctx, n, func(reply func(FaultResponse)) Event { return observedFault{Fault{Request: r, Reply: reply}, observer} })
+	return query(ctx, n, func(reply func(FaultResponse)) Event { return Fault{Request: r, Reply: reply} })
 }
 
 // Run starts the broker and serves it until it was stopped, could not start, or
@@ -116,7 +120,7 @@ func (n *Node) Run(ctx context.Context) error {
 	var armed time.Time
 	remote := newScope(ctx) // of requests to other processes
 	defer func() { remote.cancel() }()
-	starting, _ := n.world.Process.(startObserver)
+	starting := n.broker.observer
 	for {
 		effects, died, exit := n.turn(ctx)
 		if s, _ := n.Standing(); starting != nil && s != Coming {

@@ -27,9 +27,6 @@ type standing struct {
 
 func (s *standing) set(to Standing) { s.now.Store(uint32(to)) }
 
-// startObserver is a Process that wants to know when the broker's first start has ended, well or not.
-type startObserver interface{ StartEnded() }
-
 // Standing returns the registration state, and the error if the broker could not start. It
 // does not block.
 func (n *Node) Standing() (Standing, error) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -43,6 +44,24 @@ type World struct {
 	Transactions TransactionClient
 	// Now is read when a registration's timestamp is made.
 	Now func() time.Time
+
+	Private private.Of[privateWorld] // for this module only
+}
+
+type privateWorld struct {
+	Unkind   bool     // zkc.unkind
+	Observer observer // may be nil
+}
+
+// observer follows a broker, whose loop calls it.
+type observer interface {
+	// StartEnded reports that the broker's first start has ended, well or not.
+	StartEnded()
+	// FaultSet comes before any effect of the fault is performed.
+	FaultSet(FaultRequest)
+	// ISRProposed comes before a leader sends the change. result is the partition's state if it succeeds.
+	ISRProposed(tp kafka.TopicPartition, result kafka.LeaderAndISR, change ISRChange)
+	ISRConfirmed(tp kafka.TopicPartition, result kafka.LeaderAndISR)
 }
 
 // Perform executes an effect and returns its result event, or nil if it has none. Errors,

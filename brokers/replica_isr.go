@@ -118,14 +118,6 @@ func (b *Broker) mayJoin(now time.Time, p *partition, id kafka.BrokerID) bool {
 		b.eligible(id) && b.repl.MayJoin(now, p.tp, id)
 }
 
-// isrObserver is a Process that follows the ISR changes of the partitions that the broker leads. The
-// broker's loop calls it.
-type isrObserver interface {
-	// ISRProposed comes before the change is sent. result is the partition's state if it succeeds.
-	ISRProposed(tp kafka.TopicPartition, result kafka.LeaderAndISR, change ISRChange)
-	ISRConfirmed(tp kafka.TopicPartition, result kafka.LeaderAndISR)
-}
-
 func (b *Broker) resultOf(change *proposal) kafka.LeaderAndISR {
 	return kafka.LeaderAndISR{Leader: b.opts.ID, LeaderEpoch: change.leaderEpoch, ISR: change.isr, ZKVersion: change.partitionEpoch + 1}
 }
@@ -135,8 +127,8 @@ func (b *Broker) submit(now time.Time, p *partition, change *proposal) {
 	p.isr.pending = change
 	b.about(p.tp).
 		WithField("isr", change.isr).WithField("zk_version", change.partitionEpoch).Debug("ISR change proposed: " + change.kind.String())
-	if b.isrObserver != nil {
-		b.isrObserver.ISRProposed(p.tp, b.resultOf(change), ISRChange{At: b.wall(now).UnixMilli(), From: change.committed, To: change.isr, Cause: change.cause})
+	if b.observer != nil {
+		b.observer.ISRProposed(p.tp, b.resultOf(change), ISRChange{At: b.wall(now).UnixMilli(), From: change.committed, To: change.isr, Cause: change.cause})
 	}
 	if b.does.profile != ProfileC {
 		b.writes = append(b.writes, ISRWrite{Partition: p.tp, Leadership: p.leading(change.isr), proposal: change})
@@ -165,8 +157,8 @@ func (b *Broker) commit(now time.Time, p *partition, change *proposal, got kafka
 		WithField("zk_version", got.ZKVersion).WithField("cause", change.cause), logrus.InfoLevel, "ISR changed")
 	p.isr = isrState{isr: got.ISR}
 	p.partitionEpoch = got.ZKVersion
-	if b.isrObserver != nil {
-		b.isrObserver.ISRConfirmed(p.tp, b.resultOf(change))
+	if b.observer != nil {
+		b.observer.ISRConfirmed(p.tp, b.resultOf(change))
 	}
 	if b.opts.ISRChanged != nil {
 		b.opts.ISRChanged(p.tp, ISRChange{At: b.wall(now).UnixMilli(), From: change.committed, To: got.ISR, Cause: change.cause})

@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/brokerhook"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-func init() {
-	brokerhook.LagTime = func(topic string, partition int32, lag time.Duration) any {
-		return ownLagTime{kafka.TopicPartition{Topic: topic, Partition: partition}, lag}
-	}
+// SetLagTime posts an ownLagTime for a hosted partition. The value ends with the replica, or with the broker's process.
+func (p privateNode) SetLagTime(tp kafka.TopicPartition, lag time.Duration) {
+	p.node.Post(ownLagTime{tp, lag})
 }
 
 // ownLagTime gives a partition its own replica.lag.time.max.ms. Kafka has no such setting. The dashboard's stories

@@ -10,7 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
-	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -42,8 +42,8 @@ type Controller struct {
 	repeats   logging.Repeats
 	rec       *recorder
 	stats     counters
-	revision1 bool // it replays an event log from before large topics and moves shared their writes
-	unguarded bool // see testhook.WithoutGuards
+	revision1 bool // see privateOptions
+	unguarded bool
 }
 
 // putter is where the controller queues events for itself.
@@ -58,7 +58,9 @@ func New(opts Options, store Store, ch Channels, timers Timers, queue putter, lo
 		known: kafka.NoController, wallClock: opts.Now, stopwatch: opts.Now,
 	}
 	c.candidacy.takeOver = opts.TakeOver
-	c.rec = &recorder{c: c, limit: math.MaxInt}
+	own := private.Open(&opts.Private)
+	c.revision1, c.unguarded = own.Revision1, own.Unguarded
+	c.rec = &recorder{c: c, limit: math.MaxInt, reassignments: own.Reassignments}
 	c.outbox = outbox{send: c.sendBatch, neverHold: opts.KafkaOrder}
 	c.SetStore(store)
 	return c
@@ -82,7 +84,6 @@ func (c *Controller) State() *statemachine.Context { return c.state }
 
 // Run handles events until ctx is done or the queue is closed.
 func (c *Controller) Run(ctx context.Context, q *Queue) {
-	c.unguarded = testhook.Unguarded(ctx)
 	for {
 		batch, waited, ok := q.Next(ctx)
 		if !ok {

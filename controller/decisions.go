@@ -36,18 +36,10 @@ func (c *Controller) AddDecisionObserver(o DecisionObserver) {
 	c.rec.observers = append(c.rec.observers, o)
 }
 
-// reassignmentObserver is a DecisionObserver that also follows reassignments. It must copy the slices that it keeps.
+// reassignmentObserver follows reassignments. It must copy the slices that it keeps.
 type reassignmentObserver interface {
 	ReassignmentStored(tp kafka.TopicPartition, from, to kafka.ReplicaAssignment)
 	ReassignmentCompleted(tp kafka.TopicPartition, replicas []kafka.BrokerID)
-}
-
-func (r *recorder) reassignment(report func(reassignmentObserver)) {
-	for _, o := range r.observers {
-		if o, ok := o.(reassignmentObserver); ok {
-			report(o)
-		}
-	}
 }
 
 // reason says why state znodes are written.

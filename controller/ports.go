@@ -6,6 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -83,4 +84,15 @@ type Options struct {
 	Now  func() time.Time
 	Rand func(n int) int      // in [0,n)
 	UUID func() kafka.TopicID // random topic ids
+
+	Private private.Of[privateOptions] // for this module only
+}
+
+type privateOptions struct {
+	// Unguarded reassigns as Kafka's controller does, which also removes the last in-sync replica
+	// (spec/differences.md). Tests set it to show that advice is safe under both.
+	Unguarded bool
+	// Revision1 replays an event log from before large topics and moves shared their writes.
+	Revision1     bool
+	Reassignments reassignmentObserver // may be nil
 }

@@ -182,7 +182,9 @@ func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write 
 		}
 		if !m.Want.Equal(m.Assignment) {
 			unneeded = append(unneeded, replicas(m.Partition, kafka.Without(m.Assignment.Replicas, m.Want.Replicas))...)
-			c.rec.reassignment(func(o reassignmentObserver) { o.ReassignmentStored(m.TopicPartition, m.Assignment, m.Want) })
+			if o := c.rec.reassignments; o != nil {
+				o.ReassignmentStored(m.TopicPartition, m.Assignment, m.Want)
+			}
 			m.Partition.Assignment = m.Want // U2
 			c.clearProblem(zkpaths.TopicPath(m.TopicPartition.Topic), aboutMove(m.Partition))
 			c.repeats.Log(c.log.WithFields(logrus.Fields{"topic": m.TopicPartition.Topic, "partition": m.Partition.Partition,
@@ -298,7 +300,9 @@ func (c *Controller) endTogether(ctx context.Context, ps []*statemachine.Partiti
 		c.dirty.mark(p.TopicPartition.Topic)
 		c.dirty.done = append(c.dirty.done, zkpaths.Reassignment{Partition: p.TopicPartition, Replicas: p.Assignment.Replicas})
 		c.state.SetMoving(p.TopicPartition, false)
-		c.rec.reassignment(func(o reassignmentObserver) { o.ReassignmentCompleted(p.TopicPartition, p.Assignment.Replicas) })
+		if o := c.rec.reassignments; o != nil {
+			o.ReassignmentCompleted(p.TopicPartition, p.Assignment.Replicas)
+		}
 		c.repeats.Log(c.log.WithFields(logrus.Fields{"topic": p.TopicPartition.Topic, "partition": p.Partition, "replicas": p.Assignment.Replicas}),
 			logrus.InfoLevel, "reassignment completed")
 	}

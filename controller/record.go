@@ -105,14 +105,15 @@ type RecordedRequest struct {
 
 // recorder fills a Record while an event runs. Without a sink or observers all its methods do nothing.
 type recorder struct {
-	c         *Controller
-	sink      func(Record)
-	tap       Tap
-	observers []DecisionObserver // including tap
-	seq       uint64
-	now       Record
-	limit     int
-	notable   int // elections and failures in now
+	c             *Controller
+	sink          func(Record)
+	tap           Tap
+	observers     []DecisionObserver   // including tap
+	reassignments reassignmentObserver // may be nil
+	seq           uint64
+	now           Record
+	limit         int
+	notable       int // elections and failures in now
 }
 
 // SetRecorder passes each event's Record to sink, which must not block; nil disables recording. Call it before

@@ -28,9 +28,6 @@ type Tap interface {
 // SetTap installs a tap. Call it at most once, before events are handled.
 func (c *Controller) SetTap(t Tap) {
 	c.rec.tap = t
-	if replay, ok := t.(interface{ LogRevision() int }); ok {
-		c.revision1 = replay.LogRevision() <= 1
-	}
 	c.AddDecisionObserver(t)
 	c.SetStore(c.ahead.Store)
 	o, start := c.opts, c.opts.Now()

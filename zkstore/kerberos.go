@@ -6,36 +6,19 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/go-zookeeper/zk"
 	franz "github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
-	"github.com/zkcontroller/zkcontroller/internal/base/zkhook"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// mechanisms maps each *Login made by zkhook.Kerberos to its *sasl.Login. A field would break the
-// programs that write a Login without field names.
-var mechanisms sync.Map
-
-func init() {
-	zkhook.Kerberos = func(principal string, gssapi franz.Mechanism) any {
-		l := &Login{User: principal}
-		mechanisms.Store(l, sasl.NewLogin(gssapi, principal))
-		return l
-	}
-}
-
 // kerberos returns the session's Kerberos login, or nil.
-func (o *Options) kerberos() *sasl.Login {
-	m, _ := mechanisms.Load(o.SASL)
-	login, _ := m.(*sasl.Login)
-	return login
-}
+func (o *Options) kerberos() *sasl.Login { return private.Open(&o.Private).Kerberos }
 
 func (o *Options) usesKerberos() bool { return o.kerberos() != nil }
 

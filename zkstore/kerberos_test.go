@@ -11,7 +11,7 @@ import (
 	franz "github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
-	"github.com/zkcontroller/zkcontroller/internal/base/zkhook"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/security/digestmd5"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
@@ -41,8 +41,10 @@ func (m scripted) Challenge(token []byte) (bool, []byte, error) {
 	return true, []byte(last), err
 }
 
-func (m scripted) as(principal string) *zkstore.Login {
-	return zkhook.Kerberos(principal, m).(*zkstore.Login)
+// as returns opt with a Kerberos login.
+func (m scripted) as(principal string, opt zkstore.Options) zkstore.Options {
+	private.Open(&opt.Private).Kerberos = sasl.NewLogin(m, principal)
+	return opt
 }
 
 var kdcDown = &sasl.LoginError{Cause: "no KDC answers", Unreachable: true}
@@ -50,15 +52,15 @@ var kdcDown = &sasl.LoginError{Cause: "no KDC answers", Unreachable: true}
 func TestKerberosOnEveryConnection(t *testing.T) {
 	var down atomic.Bool
 	var failed atomic.Int32
-	login := scripted{"kafka", func(context.Context) error {
+	mechanism := scripted{"kafka", func(context.Context) error {
 		if down.Load() {
 			failed.Add(1)
 			return kdcDown
 		}
 		return nil
-	}}.as("kafka/h1@R")
+	}}
 	proxy, box := testenv.NewProxy(t, serve(t, lockedAccess("sasl"), nil)[0]), newInbox()
-	s := open(t, zkstore.Options{Servers: []string{proxy.Addr()}, Chroot: "/kafka", SessionTimeout: time.Hour, SecureACL: true, SASL: login}, box.notify)
+	s := open(t, mechanism.as("kafka/h1@R", zkstore.Options{Servers: []string{proxy.Addr()}, Chroot: "/kafka", SessionTimeout: time.Hour, SecureACL: true}), box.notify)
 	paths := grow(t, s, 30)
 	await(t, "a read over the bulk connection", func() bool {
 		before := s.Stats().Requests
@@ -75,12 +77,12 @@ func TestKerberosOnEveryConnection(t *testing.T) {
 
 func TestReadsDoNotWaitForTheKDC(t *testing.T) {
 	var hangs atomic.Bool
-	s := open(t, zkstore.Options{Servers: serve(t, lockedAccess("sasl"), nil), SessionTimeout: time.Hour, SASL: scripted{"kafka", func(ctx context.Context) error {
+	s := open(t, scripted{"kafka", func(ctx context.Context) error {
 		if hangs.Load() {
 			<-ctx.Done()
 		}
 		return ctx.Err()
-	}}.as("kafka@R")}, nil)
+	}}.as("kafka@R", zkstore.Options{Servers: serve(t, lockedAccess("sasl"), nil), SessionTimeout: time.Hour}), nil)
 	hangs.Store(true)
 	for _, n := range read(t, s, gets(grow(t, s, 30), false)...) {
 		if n.Code != zkpaths.OK {
@@ -92,14 +94,14 @@ func TestReadsDoNotWaitForTheKDC(t *testing.T) {
 func TestAnOutageOfTheKDCIsWaitedForOnce(t *testing.T) {
 	answers := make(chan error, 1)
 	answers <- nil // for the main connection
-	s := open(t, zkstore.Options{Servers: serve(t, lockedAccess("sasl"), nil), SessionTimeout: time.Hour, SASL: scripted{"kafka", func(ctx context.Context) error {
+	s := open(t, scripted{"kafka", func(ctx context.Context) error {
 		select {
 		case err := <-answers:
 			return err
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-	}}.as("kafka@R")}, nil)
+	}}.as("kafka@R", zkstore.Options{Servers: serve(t, lockedAccess("sasl"), nil), SessionTimeout: time.Hour}), nil)
 	if err := s.BulkTicket(t.Context()); err != sasl.ErrNoTicketYet {
 		t.Fatal(err)
 	}
@@ -142,8 +144,9 @@ func TestKerberosFailures(t *testing.T) {
 		{server, fails(&sasl.LoginError{Cause: "unknown principal"}), true, "unknown principal"},
 		{server, fails(kdcDown), false, "no KDC answers"},
 	} {
-		opt := zkstore.Options{Servers: tc.servers, SessionTimeout: time.Hour, SASL: tc.mechanism.as("kafka@R")}
-		_, err := zkstore.Dial(dialmode.With(t.Context(), dialmode.FailFast), opt, nil)
+		opt := tc.mechanism.as("kafka@R", zkstore.Options{Servers: tc.servers, SessionTimeout: time.Hour})
+		private.Open(&opt.Private).Mode = dialmode.FailFast
+		_, err := zkstore.Dial(t.Context(), opt, nil)
 		if err == nil || errors.Is(err, zkstore.ErrRefused) != tc.refused || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%v, want %q", err, tc.want)
 		}
@@ -151,7 +154,7 @@ func TestKerberosFailures(t *testing.T) {
 
 	ctx, timeUp := context.WithCancel(t.Context())
 	silent := scripted{"kafka", func(ctx context.Context) error { timeUp(); <-ctx.Done(); return ctx.Err() }}
-	_, err := zkstore.Dial(ctx, zkstore.Options{Servers: server, SASL: silent.as("kafka@R")}, nil)
+	_, err := zkstore.Dial(ctx, silent.as("kafka@R", zkstore.Options{Servers: server}), nil)
 	if err == nil || !strings.Contains(err.Error(), "no Kerberos ticket") {
 		t.Errorf("a silent KDC: %v", err)
 	}
@@ -167,8 +170,7 @@ func TestKerberosIdentity(t *testing.T) {
 		{"kafka/h2@R", "other", "kerberos.removeHostFromPrincipal"},
 		{"root@R", "root", "that the brokers may not write"},
 	} {
-		opt.SASL = scripted{user: tc.seenAs}.as(tc.principal)
-		err := open(t, opt, nil).CheckIdentity(t.Context())
+		err := open(t, scripted{user: tc.seenAs}.as(tc.principal, opt), nil).CheckIdentity(t.Context())
 		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s as %s: %v, want %q", tc.principal, tc.seenAs, err, tc.want)
 		}

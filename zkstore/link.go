@@ -16,6 +16,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -57,7 +58,7 @@ func newLink(ctx context.Context, opt Options, giveUp context.CancelCauseFunc) *
 	// Clients with the same connect string must not all pick the same server.
 	opt.Servers = slices.Clone(opt.Servers)
 	rand.Shuffle(len(opt.Servers), func(i, j int) { opt.Servers[i], opt.Servers[j] = opt.Servers[j], opt.Servers[i] })
-	return &link{opt: opt, ctx: ctx, giveUp: giveUp, epoch: time.Now(), sent: make(chan struct{}, 64)}
+	return &link{opt: opt, ctx: ctx, mode: private.Open(&opt.Private).Mode, giveUp: giveUp, epoch: time.Now(), sent: make(chan struct{}, 64)}
 }
 
 func (l *link) now() time.Duration { return time.Since(l.epoch) }

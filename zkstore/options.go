@@ -12,9 +12,12 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/parse"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 )
 
 // Options configures a Session. Only Servers is required.
@@ -35,6 +38,13 @@ type Options struct {
 
 	TLS  *tls.Config // applied to what Dialer returns; nil is plaintext
 	SASL *Login      // logs in on every connection; nil is no SASL
+
+	Private private.Of[privateOptions] // for this module only
+}
+
+type privateOptions struct {
+	Kerberos *sasl.Login // takes the place of SASL
+	Mode     dialmode.Mode
 }
 
 // Auth is one credential, such as {"digest", "user:password"}.
@@ -74,6 +84,9 @@ func (o Options) withDefaults() (Options, error) {
 	o.InFlight = orDefault(o.InFlight, defaultInFlight)
 	if o.Dialer == nil {
 		o.Dialer = testhook.Dial
+	}
+	if o.usesKerberos() {
+		o.SASL = &Login{User: o.kerberos().User()}
 	}
 	o.Log = logging.OrDiscard(o.Log)
 	return o, nil

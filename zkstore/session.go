@@ -85,7 +85,7 @@ func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Sessi
 		cancel: cancel, over: make(chan struct{}), expired: make(chan struct{}), loopDone: make(chan struct{}),
 		change: make(chan struct{}), closeTimeout: defaultCloseTimeout,
 	}
-	s.bulk, s.link.mode = newBulk(s), dialmode.Of(ctx)
+	s.bulk = newBulk(s)
 	conn, events, err := zk.Connect(opt.Servers, opt.SessionTimeout, zk.WithEventCallback(s.onEvent), s.link.buffers.option(opt),
 		zk.WithHostProvider(s.link), zk.WithDialer(s.link.dial), zk.WithLogger(debugLogger{s.log}), zk.WithLogInfo(false))
 	if err != nil {

@@ -3,10 +3,8 @@ package cmdutil
 import (
 	"os"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/zkhook"
 	"github.com/zkcontroller/zkcontroller/internal/security/kerberos"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
-	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
 // KerberosLogin is the program's sasl.Kerberos.
@@ -19,11 +17,11 @@ func KerberosLogin(options map[string]string, service string) (*sasl.Login, erro
 }
 
 // zooKeeperKerberos returns the login to ZooKeeper for the options of a Krb5LoginModule.
-func zooKeeperKerberos(options map[string]string) (*zkstore.Login, error) {
+func zooKeeperKerberos(options map[string]string) (*sasl.Login, error) {
 	flags := os.Getenv("KAFKA_OPTS")
 	client, err := kerberos.New(options, flags)
 	if err != nil {
 		return nil, err
 	}
-	return zkhook.Kerberos(client.Principal(), client.Mechanism(client.ZooKeeperName(flags))).(*zkstore.Login), nil
+	return sasl.NewLogin(client.Mechanism(client.ZooKeeperName(flags)), client.Principal()), nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -61,7 +62,8 @@ func DialTool[S any](ctx context.Context, dial func(context.Context, zkstore.Opt
 			opt.ConnectTimeout = time.Until(deadline) + time.Second
 		}
 	}
-	session, err := dial(dialmode.With(ctx, mode), opt, notify)
+	private.Open(&opt.Private).Mode = mode
+	session, err := dial(ctx, opt, notify)
 	if errors.Is(err, dialmode.ErrNoServer) {
 		err = fmt.Errorf("%w; check the address, or give --timeout to wait for ZooKeeper to start", err)
 	}

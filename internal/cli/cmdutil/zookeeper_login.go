@@ -10,6 +10,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/security/jaas"
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore"
@@ -29,13 +30,14 @@ func setZooKeeperLogin(opt *zkstore.Options, c *config.Config) (err error) {
 	if opt.TLS, err = zooKeeperTLS(c); err != nil {
 		return err
 	}
-	if opt.SASL, err = zooKeeperSASL(c); err != nil {
+	if err := setZooKeeperSASL(opt, c); err != nil {
 		return err
 	}
 	if c.ZKDigest != "" {
 		opt.Auth = []zkstore.Auth{{Scheme: "digest", Data: []byte(c.ZKDigest)}}
 	}
-	if opt.SecureACL && opt.Auth == nil && opt.SASL == nil && (opt.TLS == nil || len(opt.TLS.Certificates) == 0) {
+	hasSASL := opt.SASL != nil || private.Open(&opt.Private).Kerberos != nil
+	if opt.SecureACL && opt.Auth == nil && !hasSASL && (opt.TLS == nil || len(opt.TLS.Certificates) == 0) {
 		return UsageError("zookeeper.set.acl is true, but this process has no ZooKeeper identity to own its znodes; " +
 			"give a JAAS file with a Client section, TLS with zookeeper.ssl.keystore.location, or zkc.zk.digest=USER:PASSWORD")
 	}
@@ -105,26 +107,26 @@ func WarnOfZooKeeperTLS(c *config.Config, log logrus.FieldLogger) {
 	}
 }
 
-// zooKeeperSASL returns the login in the JAAS file's Client section, or nil if there is none.
-func zooKeeperSASL(c *config.Config) (*zkstore.Login, error) {
+// setZooKeeperSASL sets the login in the JAAS file's Client section, if there is one.
+func setZooKeeperSASL(opt *zkstore.Options, c *config.Config) error {
 	path := JAASFile(c).Value
 	if path == "" || strings.EqualFold(zooKeeperProperty("sasl.client"), "false") {
-		return nil, nil
+		return nil
 	}
 	file, err := jaas.ReadFile(path)
 	if err != nil {
-		return nil, UsageError("JAAS file %s (%s): %w", path, JAASFile(c).Origin, err)
+		return UsageError("JAAS file %s (%s): %w", path, JAASFile(c).Origin, err)
 	}
 	named := zooKeeperProperty("sasl.clientconfig")
 	section := cmp.Or(named, "Client")
 	entries, err := file.Section(section)
 	switch {
 	case err != nil:
-		return nil, UsageError("JAAS file %s: %w", path, err)
+		return UsageError("JAAS file %s: %w", path, err)
 	case entries == nil && named == "":
-		return nil, nil
+		return nil
 	case len(entries) != 1:
-		return nil, UsageError("JAAS file %s needs a section %s with exactly one login module; correct the file or -Dzookeeper.sasl.clientconfig", path, section)
+		return UsageError("JAAS file %s needs a section %s with exactly one login module; correct the file or -Dzookeeper.sasl.clientconfig", path, section)
 	}
 	e := entries[0]
 	switch e.Module() {
@@ -132,18 +134,20 @@ func zooKeeperSASL(c *config.Config) (*zkstore.Login, error) {
 	case sasl.KerberosModule:
 		login, err := zooKeeperKerberos(e.Options)
 		if err != nil {
-			return nil, UsageError("JAAS file %s: section %s: %w", path, section, err)
+			return UsageError("JAAS file %s: section %s: %w", path, section, err)
 		}
-		return login, nil
+		private.Open(&opt.Private).Kerberos = login
+		return nil
 	default:
-		return nil, UsageError("JAAS file %s: %s in section %s is not supported; use DigestLoginModule or Krb5LoginModule, "+
+		return UsageError("JAAS file %s: %s in section %s is not supported; use DigestLoginModule or Krb5LoginModule, "+
 			"or connect without SASL (-Dzookeeper.sasl.client=false in KAFKA_OPTS)", path, e.Module(), section)
 	}
 	password, given := e.Options["password"]
 	if !given || e.Options["username"] == "" {
-		return nil, UsageError(`JAAS file %s: section %s has no login; add username="…" password="…"`, path, section)
+		return UsageError(`JAAS file %s: section %s has no login; add username="…" password="…"`, path, section)
 	}
-	return &zkstore.Login{User: e.Options["username"], Password: password}, nil
+	opt.SASL = &zkstore.Login{User: e.Options["username"], Password: password}
+	return nil
 }
 
 // JAASFile returns the setting that names the JAAS file. Its value may be empty.

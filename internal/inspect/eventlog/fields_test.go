@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
@@ -18,13 +19,15 @@ import (
 
 // The tests in this file fail if a field is added that records do not cover.
 
-// fill sets every field below v, except functions, and calls changed after each.
+// fill sets every field below v, except functions and private settings, and calls changed after each.
 func fill(v reflect.Value, path string, changed func(path string)) {
 	switch v.Kind() {
 	case reflect.Func:
 	case reflect.Struct:
 		for f, value := range v.Fields() {
-			fill(value, path+"."+f.Name, changed)
+			if f.Name != "Private" {
+				fill(value, path+"."+f.Name, changed)
+			}
 		}
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
@@ -69,7 +72,7 @@ func TestHeaderKeepsEveryOption(t *testing.T) {
 	want.Now = time.Now
 	for _, want.Version = range []kafka.ProtocolVersion{kafka.V0_9_0, kafka.V2_7IV0, kafka.V2_7IV2, kafka.V3_9IV0} {
 		got, err := NewHeader("r", want).controllerOptions()
-		if diff := cmp.Diff(want, got, ignoreFuncs); diff != "" || err != nil {
+		if diff := cmp.Diff(want, got, ignoreFuncs, cmpopts.EquateComparable(want.Private)); diff != "" || err != nil {
 			t.Error(err, diff)
 		}
 	}

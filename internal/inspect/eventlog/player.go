@@ -13,6 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -21,7 +22,6 @@ import (
 type player struct {
 	controller *controller.Controller
 	types      map[string]reflect.Type
-	revision   int
 	regroups   bool // the log may have the same rows in other calls; see stretch
 
 	rest       Event    // what the controller has not yet used of the current event
@@ -40,7 +40,8 @@ func newPlayer(h *Header) (*player, error) {
 	if err != nil {
 		return nil, fmt.Errorf("its header is damaged: %w", err)
 	}
-	p := &player{types: controller.EventTypes(), revision: h.Revision, regroups: h.Revision < Revision && !o.KafkaOrder}
+	private.Open(&o.Private).Revision1 = h.Revision <= 1
+	p := &player{types: controller.EventTypes(), regroups: h.Revision < Revision && !o.KafkaOrder}
 	p.controller = controller.New(o, nowhere{}, nowhere{}, nowhere{}, nowhere{}, logging.Discard(logrus.PanicLevel))
 	p.controller.SetRecordLimit(PlainRows)
 	p.controller.SetTap(p)
@@ -94,9 +95,6 @@ func (p *player) Begin([]events.Event)                    {}
 func (p *player) Decided(controller.Decision)             {}
 func (p *player) Store(controller.Store) controller.Store { return p }
 func (p *player) Sent(r control.Request)                  { p.step.sent = append(p.step.sent, r) }
-
-// LogRevision lets the controller group its writes as the revision did that wrote the log.
-func (p *player) LogRevision() int { return p.revision }
 
 // Time repeats the last reading if the record has no more: another program may look at the clock more often.
 func (p *player) Time(time.Time) time.Time {

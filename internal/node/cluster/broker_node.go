@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"maps"
-	"math/rand/v2"
 	"net"
 	"slices"
 	"strconv"
@@ -19,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
@@ -152,8 +152,12 @@ func (e *brokerNode) join(host *brokers.Host) error {
 	self := principalOn(e.access.security, listener, security)
 	e.link.warnings = &peerWarnings{message: "cannot use the controller", principal: self, log: e.log}
 	leaders := watchedLeaders{e.leaders, &peerWarnings{message: "cannot replicate from a leader", principal: self, log: e.log}}
-	node, err := host.Add(broker, brokers.World{Store: e, Controller: e.link, Process: e, Leaders: leaders, LendRecords: true,
-		Transactions: watchedTransactions{e.leaders, &peerWarnings{message: "cannot reach a broker about transactions", principal: self, log: e.log}}})
+	world := brokers.World{Store: e, Controller: e.link, Process: e, Leaders: leaders, LendRecords: true,
+		Transactions: watchedTransactions{e.leaders, &peerWarnings{message: "cannot reach a broker about transactions", principal: self, log: e.log}}}
+	own := private.Open(&world.Private)
+	own.Unkind = strings.EqualFold(strings.TrimSpace(e.plan.Settings[configkeys.Unkind]), "true")
+	own.Observer = e
+	node, err := host.Add(broker, world)
 	if err != nil {
 		return misconfigured(err)
 	}
@@ -164,23 +168,16 @@ func (e *brokerNode) join(host *brokers.Host) error {
 	return nil
 }
 
-// Unkind tells the broker's coordinators whether zkc.unkind is set.
-func (e *brokerNode) Unkind() bool {
-	return strings.EqualFold(strings.TrimSpace(e.plan.Settings[configkeys.Unkind]), "true")
-}
-
-// Draw lets the broker's port place the topics that it creates as the controller would.
-func (e *brokerNode) Draw(n int) int {
-	if e.candidate != nil && e.candidate.o.Rules.Rand != nil {
-		return e.candidate.o.Rules.Rand(n)
-	}
-	return rand.IntN(n)
-}
-
 // serve creates the broker's request handler. Its candidate, if any, must be set first.
 func (e *brokerNode) serve() error {
-	port, err := brokerport.New(brokerport.Options{Node: e.node, Settings: e.settingsInForce(), Store: e, TopicID: RandomTopicID, ToController: e.link,
-		Authorizer: e.access.authorizer, Quorum: &e.quorum, ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log})
+	o := brokerport.Options{Node: e.node, Settings: e.settingsInForce(), Store: e, TopicID: RandomTopicID, ToController: e.link,
+		Authorizer: e.access.authorizer, Quorum: &e.quorum, ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log}
+	own := private.Open(&o.Private)
+	own.Faults = e.requestFaults
+	if e.candidate != nil { // so that the port places the topics that it creates as the controller would
+		own.Draw = e.candidate.o.Rules.Rand
+	}
+	port, err := brokerport.New(o)
 	if err != nil {
 		return misconfigured(err)
 	}

@@ -54,6 +54,3 @@ func (f RequestFaults) Apply(r requestfault.Request) (requestfault.Request, erro
 
 // List returns the faults in force, oldest first, with the times that are left.
 func (f RequestFaults) List() []requestfault.Request { return f.brokers.o.requestFaults.List() }
-
-// RequestFaults is called by the broker's port.
-func (e *brokerNode) RequestFaults() *requestfault.Set { return e.requestFaults }

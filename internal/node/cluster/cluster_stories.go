@@ -3,8 +3,7 @@ package cluster
 import (
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/internal/base/brokerhook"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -22,7 +21,7 @@ func (in Inside) ShortLagTime() time.Duration {
 // value ends with the partition.
 func (in Inside) ShortenLagTime(tp kafka.TopicPartition) {
 	for _, e := range in.registered() {
-		e.node.Post(brokerhook.LagTime(tp.Topic, tp.Partition, in.ShortLagTime()).(brokers.Event))
+		private.Open(&e.node.Private).SetLagTime(tp, in.ShortLagTime())
 	}
 }
 

@@ -274,8 +274,9 @@ func (p *controllerNode) assemble(ctx context.Context, advertised []kafka.Endpoi
 	p.dispatcher = newBrokerChannels(dispatch.Options{ControllerID: rules.ID, Version: rules.Version,
 		Listener: rules.ControlListener, Security: p.o.Security.Control(), FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial}, p.preflight.meet)
 	ends = append(ends, p.timers.stopAll, p.dispatcher.close)
-	p.controller = recorder.newController(rules, store, p.dispatcher, &p.timers, p.queue, p.decisions, p.log)
-	p.o.leadership.observe(p.controller, rules.ID)
+	p.controller = p.o.leadership.observe(rules, func(rules controller.Options) *controller.Controller {
+		return recorder.newController(rules, store, p.dispatcher, &p.timers, p.queue, p.decisions, p.log)
+	})
 	p.controller.SetObserver(func(name string, waited, took time.Duration) {
 		if p.inCharge.Load() && !p.controller.Active() {
 			p.resigned.Store(new(p.controller.Gauges()))

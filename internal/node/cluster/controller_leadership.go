@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -24,14 +25,17 @@ type leadershipReporter struct {
 	roster   timeline.Roster
 }
 
-// observe makes c report its changes. It does nothing if nobody follows them.
-func (r *leadershipReporter) observe(c *controller.Controller, id kafka.BrokerID) {
+// observe returns the controller that build makes from rules. It reports its changes if anybody follows them.
+func (r *leadershipReporter) observe(rules controller.Options, build func(controller.Options) *controller.Controller) *controller.Controller {
 	if r == nil || r.isrOrder == nil {
-		return
+		return build(rules)
 	}
-	c.AddDecisionObserver(&leadershipObserver{leadershipReporter: r, id: id, controller: c,
-		created: map[string]int{}, completed: map[kafka.TopicPartition][]kafka.BrokerID{},
-		describer: r.roster.Describer("", id, func() []kafka.Broker { return c.State().Brokers() })})
+	o := &leadershipObserver{leadershipReporter: r, id: rules.ID, created: map[string]int{}, completed: map[kafka.TopicPartition][]kafka.BrokerID{}}
+	private.Open(&rules.Private).Reassignments = o
+	o.controller = build(rules)
+	o.describer = r.roster.Describer("", rules.ID, func() []kafka.Broker { return o.controller.State().Brokers() })
+	o.controller.AddDecisionObserver(o)
+	return o.controller
 }
 
 // leadershipObserver merges the decisions of an event into one change for each partition.

@@ -216,6 +216,9 @@ func (l *listing) text(t types.Type) string {
 	case *types.Basic:
 		return types.Typ[t.Kind()].Name() // byte is uint8
 	case *types.Named:
+		if isOurs(t) && publicName(t.Obj()) == "internal/base/private.Of" { // users cannot reach its contents
+			return "private"
+		}
 		if t.TypeArgs() == nil {
 			return l.name(t)
 		}

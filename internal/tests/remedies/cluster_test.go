@@ -19,6 +19,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -158,7 +159,8 @@ func (c *trial) launch(h *host) {
 	store := zkstore.Options{Servers: []string{zooKeeperAddress}, Dialer: c.zk.Dial, SessionTimeout: 18 * time.Second}
 	rules := cluster.Defaults(o.Broker.ID, c.version)
 	rules.AutoRebalance = false // it would cure leaders-unbalanced by itself
-	ctx, cancel := context.WithCancel(testhook.WithoutGuards(context.Background()))
+	private.Open(&rules.Private).Unguarded = true
+	ctx, cancel := context.WithCancel(context.Background())
 	process, err := cluster.NewBrokers(ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store, Network: c.network.Network(),
 		Patience: time.Second, Candidate: &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: c.network.Network()}}, nil)
 	if err != nil {
