@@ -11,7 +11,6 @@ import (
 	"github.com/go-zookeeper/zk"
 	franz "github.com/twmb/franz-go/pkg/sasl"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/zkwire"
@@ -51,7 +50,7 @@ func (l *link) noTicket(addr string, err error) {
 		l.noteRefusal(addr, err)
 	case hasSession && first:
 		l.opt.Log.WithError(err).Warn("cannot authenticate a new connection to ZooKeeper; still trying")
-	case !hasSession && l.mode == dialmode.FailFast:
+	case !hasSession && l.mode.FailFast:
 		l.giveUp(err)
 	}
 }

@@ -10,7 +10,6 @@ import (
 
 	franz "github.com/twmb/franz-go/pkg/sasl"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/security/digestmd5"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
@@ -145,7 +144,7 @@ func TestKerberosFailures(t *testing.T) {
 		{server, fails(kdcDown), false, "no KDC answers"},
 	} {
 		opt := tc.mechanism.as("kafka@R", zkstore.Options{Servers: tc.servers, SessionTimeout: time.Hour})
-		private.Open(&opt.Private).Mode = dialmode.FailFast
+		private.Open(&opt.Private).Mode.FailFast = true
 		_, err := zkstore.Dial(t.Context(), opt, nil)
 		if err == nil || errors.Is(err, zkstore.ErrRefused) != tc.refused || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%v, want %q", err, tc.want)

@@ -82,9 +82,12 @@ func (l *link) Next() (string, bool) {
 	l.next++
 	round := l.used / len(l.opt.Servers)
 	allFailed := l.used == len(l.opt.Servers)
-	refused := l.refusal
-	if allFailed && l.absent == l.used && l.mode == dialmode.FailFast {
-		refused = fmt.Errorf("%w (%w)", dialmode.ErrNoServer, l.last)
+	refused, cause := l.refusal, l.last
+	if allFailed && l.absent == l.used {
+		cause = fmt.Errorf("%w (%w)", dialmode.ErrNoServer, l.last)
+		if l.mode.FailFast {
+			refused = cause
+		}
 	}
 	l.used++
 	l.mu.Unlock()
@@ -92,8 +95,12 @@ func (l *link) Next() (string, bool) {
 		l.giveUp(refused)
 		<-l.ctx.Done()
 	}
-	if allFailed && l.granted.Load() == 0 && l.ctx.Err() == nil && l.mode == dialmode.Server {
-		l.opt.Log.WithError(l.lastError()).Warn("no ZooKeeper server can be reached yet; still trying")
+	if allFailed && l.granted.Load() == 0 && l.ctx.Err() == nil {
+		if l.mode.Waiting != nil {
+			l.mode.Waiting(cause)
+		} else {
+			l.opt.Log.WithError(l.lastError()).Warn("no ZooKeeper server can be reached yet; still trying")
+		}
 	}
 	if round > 0 {
 		ctxtime.Sleep(l.ctx, min(25*time.Millisecond<<min(round, 6), time.Second))

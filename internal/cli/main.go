@@ -46,7 +46,6 @@ func execute(ctx context.Context, args []string, streams *cmdutil.Streams) error
 		started = true
 		cmdutil.CatchSIGPIPE(cmd)
 		streams.Unblock(cmd)
-		cmdutil.WaitIfTimeoutGiven(cmd)
 		servecmd.UnsetDevAdmin(cmd)
 		servecmd.UseDevCredentials(cmd)
 	}

@@ -2,8 +2,12 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"io"
 	"net"
+	"os/exec"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -11,10 +15,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
 // failEveryDial makes each connection fail as its host name says, and counts the attempts.
@@ -28,24 +32,54 @@ func failEveryDial(t *testing.T) *atomic.Int32 {
 	return attempts
 }
 
-func TestToolsTryAClosedZooKeeperOnce(t *testing.T) {
+// zooKeeperTools has a command line for each way in which the tools connect to ZooKeeper.
+var zooKeeperTools = []string{"topics ls", "topics ls -o json", "topics create t", "reassign cancel", "reassign generate --decommission 1",
+	"elect preferred --all", "status", "wait", "doctor", "doctor -o json", "rehearse failover", "zk", "zk ls /", "zk create /a", "zk watch /a",
+	"kraft status", "dashboard"}
+
+const waitingLine = "waiting for ZooKeeper at "
+
+// timed runs a command line in a synctest bubble, and ends it after three minutes.
+func timed(t *testing.T, line string, stderr io.Writer) (stdout string, took time.Duration, err error) {
+	defer time.Sleep(2 * time.Second) // lets the ZooKeeper library's Close end
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	var out awaitedLog
+	root, began := rootCommand(), time.Now() // run would also catch signals
+	root.SetArgs(strings.Fields(line))
+	root.SetOut(&out)
+	root.SetErr(stderr)
+	err = root.ExecuteContext(ctx)
+	return out.String(), time.Since(began), err
+}
+
+func TestToolsOnATerminalTryAClosedZooKeeperOnce(t *testing.T) {
 	attempts := failEveryDial(t)
-	for _, line := range []string{"topics ls", "topics create t", "reassign cancel", "reassign generate --decommission 1", "elect preferred --all",
-		"status", "status --watch", "wait", "doctor", "rehearse failover", "zk ls /", "zk create /a", "zk watch /a", "kraft status"} {
+	for _, line := range append([]string{"status --watch"}, zooKeeperTools...) {
+		terminal, screen := testenv.Terminal(t)
 		synctest.Test(t, func(t *testing.T) {
-			defer time.Sleep(2 * time.Second) // lets the ZooKeeper library's Close end
 			attempts.Store(0)
-			var printed awaitedLog
-			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-			defer cancel()
-			root, began := rootCommand(), time.Now()
-			root.SetArgs(strings.Fields(line + " --zookeeper closed:1,typo:1,closed:2"))
-			root.SetOut(&printed)
-			root.SetErr(&printed)
-			err := root.ExecuteContext(ctx)
-			if cmdutil.ExitCode(err) != 3 || !strings.Contains(printed.String()+err.Error(), "give --timeout") ||
-				attempts.Load() != 3 || time.Since(began) >= time.Second || strings.Contains(printed.String(), "level=") {
-				t.Errorf("%s: %d attempts in %v, exit code %d, %v\n%s", line, attempts.Load(), time.Since(began), cmdutil.ExitCode(err), err, printed.String())
+			out, took, err := timed(t, line+" --zookeeper closed:1,typo:1,closed:2", terminal)
+			printed := out + screen()
+			if cmdutil.ExitCode(err) != 3 || !strings.Contains(printed+err.Error(), "give --timeout") || attempts.Load() != 3 ||
+				took >= time.Second || strings.Contains(printed, "level=") || strings.Contains(printed, waitingLine) {
+				t.Errorf("%s: %d attempts in %v, exit code %d, %v\n%s", line, attempts.Load(), took, cmdutil.ExitCode(err), err, printed)
+			}
+		})
+	}
+}
+
+func TestToolsInAScriptWaitForAClosedZooKeeper(t *testing.T) {
+	failEveryDial(t)
+	for _, line := range zooKeeperTools {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			var saidAfter []time.Duration
+			stderr := awaitedLog{text: waitingLine + "closed:1,typo:1", seen: func() { saidAfter = append(saidAfter, time.Since(began)) }}
+			out, took, err := timed(t, line+" --zookeeper closed:1,typo:1", &stderr)
+			if cmdutil.ExitCode(err) != 3 || took < 18*time.Second || took > 20*time.Second || !slices.Equal(saidAfter, []time.Duration{0}) ||
+				strings.Contains(out, waitingLine) || strings.HasSuffix(line, "json") && out != "" && !json.Valid([]byte(out)) {
+				t.Errorf("%s: said so after %v; exit code %d after %v, %v\n%s%s", line, saidAfter, cmdutil.ExitCode(err), took, err, out, stderr.String())
 			}
 		})
 	}
@@ -53,24 +87,77 @@ func TestToolsTryAClosedZooKeeperOnce(t *testing.T) {
 
 func TestWhoWaitsForZooKeeper(t *testing.T) {
 	failEveryDial(t)
-	for line, least := range map[string]time.Duration{
-		"topics ls --zookeeper closed:1 --timeout 45s":    45 * time.Second,
-		"zk create /a --zookeeper closed:1 --timeout 45s": 45 * time.Second,
-		"wait --zookeeper closed:1 --timeout 2m":          2 * time.Minute,
-		"topics ls --zookeeper closed:1,far:1":            18 * time.Second, // one of them may yet answer
-		"run --broker-id 1 --zookeeper closed:1":          18 * time.Second,
+	slow := " --config " + testenv.PropertiesFile(t, "zookeeper.connection.timeout.ms=600000")
+	for _, tc := range []struct {
+		line     string
+		terminal bool
+		want     time.Duration
+	}{
+		{"topics ls --zookeeper closed:1 --timeout 45s", true, 45 * time.Second},
+		{"topics ls --zookeeper closed:1 --timeout 45s", false, 45 * time.Second},
+		{"zk create /a --zookeeper closed:1 --timeout 45s", true, 45 * time.Second},
+		{"wait --zookeeper closed:1 --timeout 2m", true, 2 * time.Minute},
+		{"topics ls --zookeeper closed:1,far:1", true, 18 * time.Second}, // one of them may yet answer
+		{"run --broker-id 1 --zookeeper closed:1", true, 18 * time.Second},
+		{"topics ls --zookeeper closed:1" + slow, false, 30 * time.Second},
+		{"wait --zookeeper closed:1" + slow, false, time.Minute},
+		{"status --watch --zookeeper closed:1", false, 3 * time.Minute},
+		{"__complete topics describe --zookeeper closed:1 t", false, 0},
+		{"__complete zk ls --zookeeper closed:1 /", false, 0},
 	} {
+		stderr := io.Discard
+		if tc.terminal {
+			stderr, _ = testenv.Terminal(t)
+		}
 		synctest.Test(t, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
-			defer cancel()
-			root, began := rootCommand(), time.Now()
-			root.PersistentPreRun = func(cmd *cobra.Command, _ []string) { cmdutil.WaitIfTimeoutGiven(cmd) } // run would also catch signals
-			root.SetArgs(strings.Fields(line))
-			root.SetErr(io.Discard)
-			if err := root.ExecuteContext(ctx); time.Since(began) < least {
-				t.Errorf("%s: gave up after %v: %v", line, time.Since(began), err)
+			if _, took, err := timed(t, tc.line, stderr); took < tc.want || took > tc.want+time.Second {
+				t.Errorf("%+v: gave up after %v: %v", tc, took, err)
 			}
 		})
+	}
+}
+
+// listRoot returns "zk ls /" for a ZooKeeper that is not running, and that server's address.
+func listRoot(t *testing.T) (*exec.Cmd, string) {
+	address := fmt.Sprint("127.0.0.1:", testenv.FreePorts(t, 1))
+	return testenv.Command(t.Context(), "zkcontroller", "zk", "ls", "/", "--zookeeper", address), address
+}
+
+func TestAScriptMayStartAToolBeforeZooKeeper(t *testing.T) {
+	t.Parallel()
+	cmd, address := listRoot(t)
+	var out strings.Builder
+	cmd.Stdout = &out
+	tool := testenv.Start(t, "zk ls", cmd)
+	tool.Await("the tool says that it waits", func() bool { return tool.Printed(waitingLine + address) })
+	server, err := zkserver.New(zkserver.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	ln, err := net.Listen("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	go server.Serve(ln)
+	<-tool.Exited
+	if !cmd.ProcessState.Success() || !strings.Contains(out.String(), "zookeeper") || strings.Contains(out.String(), waitingLine) {
+		t.Errorf("%v, standard output %q", cmd.ProcessState, out.String())
+	}
+	again, err := testenv.Command(t.Context(), "zkcontroller", cmd.Args[1:]...).CombinedOutput()
+	if err != nil || strings.Contains(string(again), waitingLine) {
+		t.Errorf("with ZooKeeper running: %v\n%s", err, again)
+	}
+}
+
+func TestAToolOnATerminalDoesNotWaitForZooKeeper(t *testing.T) {
+	t.Parallel()
+	cmd, _ := listRoot(t)
+	terminal, screen := testenv.Terminal(t)
+	cmd.Stderr = terminal
+	out, err := cmd.Output()
+	if shown := screen(); cmd.ProcessState.ExitCode() != 3 || len(out) > 0 || !strings.Contains(shown, "give --timeout") || strings.Contains(shown, waitingLine) {
+		t.Errorf("%v, standard output %q, on the terminal %q", err, out, shown)
 	}
 }
 

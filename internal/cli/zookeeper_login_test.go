@@ -91,7 +91,7 @@ func TestClusterOnLockedZooKeeper(t *testing.T) {
 	t.Cleanup(func() { <-ended })
 	changed := make(chan struct{}, 16)
 	r, disconnect, err := cmdutil.DialReader(t.Context(), zkstore.Options{Servers: []string{z.plain}, Log: logging.Discard(logrus.InfoLevel),
-		SASL: &zkstore.Login{User: "kafka", Password: "s3cr3t"}}, func(zkpaths.Notice) { changed <- struct{}{} })
+		SASL: &zkstore.Login{User: "kafka", Password: "s3cr3t"}}, cmdutil.Patience{}, func(zkpaths.Notice) { changed <- struct{}{} })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -96,7 +96,8 @@ func watchStatus(cmd *cobra.Command, at *cmdutil.Target, format string, interval
 			return err
 		})
 		if err != nil && ctx.Err() == nil {
-			if code := cmdutil.ExitCode(err); code == 2 || code == 4 && last == "" || errors.Is(err, dialmode.ErrNoServer) {
+			mistyped := errors.Is(err, dialmode.ErrNoServer) && cmdutil.OnTerminal(cmd.ErrOrStderr())
+			if code := cmdutil.ExitCode(err); code == 2 || code == 4 && last == "" || mistyped {
 				return err
 			}
 			fmt.Fprintln(cmd.ErrOrStderr(), "zkcontroller:", report.ErrorText(err))

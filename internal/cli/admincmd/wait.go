@@ -31,7 +31,9 @@ all its ISRs. The exit code is 0 then, and 3 if --timeout passes first.
 A broker that was just killed is still registered and in its ISRs, so the
 brokers must also answer a request. If this machine can reach only ZooKeeper,
 give --session-timeout. During a migration to KRaft, use --bootstrap-server.
-To wait for a ZooKeeper that is not running yet, give --timeout.`,
+
+Without --timeout, a ZooKeeper that is not running yet ends the wait: at once
+on a terminal, and after zookeeper.connection.timeout.ms (18s) in a script.`,
 		Example: `  zkcontroller wait --bootstrap-server localhost:9092
   zkcontroller wait --zookeeper localhost:2181 --broker 2 --timeout 30m`,
 	}

@@ -25,6 +25,8 @@ import (
 type Source struct {
 	Timeout time.Duration
 	Access  access
+
+	Completing bool // a shell asks for completions, and must not wait for ZooKeeper to start
 }
 
 // SourceFlags adds --zookeeper, --snapshot and --timeout.
@@ -51,7 +53,8 @@ type OpenSource struct {
 	Log     logrus.FieldLogger
 	Close   func()
 
-	Redacted bool // a snapshot without secrets
+	Patience Patience // of Dial
+	Redacted bool     // a snapshot without secrets
 }
 
 // Live reports whether the source is ZooKeeper rather than a snapshot.
@@ -83,13 +86,16 @@ func (s *Source) Open(cmd *cobra.Command) (*OpenSource, error) {
 		return nil, err
 	}
 	r := &OpenSource{Config: c, Log: log, Connect: ConnectFlags(cmd), Close: func() {}}
+	if !s.Completing {
+		r.Patience = PatienceOf(cmd)
+	}
 	if cmd.Flags().Changed("snapshot") {
 		return r, r.openSnapshot(cmd)
 	}
 	if err := NeedZooKeeper(c); err != nil {
 		return nil, err
 	}
-	if err := s.checkBrokers(cmd, c); err != nil {
+	if err := s.checkBrokers(cmd, c, r.Patience); err != nil {
 		return nil, err
 	}
 	defer ShowProgress(cmd.ErrOrStderr(), "connecting to ZooKeeper")()
@@ -100,7 +106,7 @@ func (s *Source) Open(cmd *cobra.Command) (*OpenSource, error) {
 
 // checkBrokers compares ZooKeeper's cluster with that of the bootstrap servers, if the
 // command asks those, or rehearses a change that it could make through them.
-func (s *Source) checkBrokers(cmd *cobra.Command, c *config.Config) error {
+func (s *Source) checkBrokers(cmd *cobra.Command, c *config.Config, p Patience) error {
 	named := cmd.Flags().Changed("bootstrap-server")
 	if !named && cmd.Flag("dry-run") == nil {
 		return nil
@@ -112,9 +118,9 @@ func (s *Source) checkBrokers(cmd *cobra.Command, c *config.Config) error {
 	used, all := ZooKeeperAddress(c), Addresses(c, client)
 	if named {
 		used.mayLackID = s.Access == AnyChroot
-		return compareClusters(cmd, c, s.Timeout, used, all[slices.IndexFunc(all, func(a Address) bool { return !a.ZooKeeper })])
+		return compareClusters(cmd, c, s.Timeout, p, used, all[slices.IndexFunc(all, func(a Address) bool { return !a.ZooKeeper })])
 	}
-	return CheckOneCluster(cmd, c, s.Timeout, used, all)
+	return CheckOneCluster(cmd, c, s.Timeout, p, used, all)
 }
 
 func (r *OpenSource) openSnapshot(cmd *cobra.Command) error {
@@ -154,7 +160,7 @@ func (r *OpenSource) Dial(ctx context.Context, mode access) error {
 		return r.dialWriter(ctx, opt)
 	}
 	opt.Chroot = ""
-	session, disconnect, err := DialReader(ctx, opt, func(zkpaths.Notice) {})
+	session, disconnect, err := DialReader(ctx, opt, r.Patience, func(zkpaths.Notice) {})
 	if err != nil {
 		return err
 	}
@@ -174,7 +180,7 @@ func (r *OpenSource) Dial(ctx context.Context, mode access) error {
 
 func (r *OpenSource) dialWriter(ctx context.Context, opt zkstore.Options) error {
 	opt.ExistingChroot = true
-	session, err := DialTool(ctx, zkstore.Dial, opt, func(zkpaths.Notice) {})
+	session, err := DialTool(ctx, zkstore.Dial, opt, r.Patience, func(zkpaths.Notice) {})
 	if err != nil {
 		return DialError(err, opt)
 	}
@@ -196,8 +202,8 @@ func (r *OpenSource) store() adminzk.Store {
 }
 
 // DialReader opens a session that cannot write, syncs, and returns a function that closes it.
-func DialReader(ctx context.Context, opt zkstore.Options, notify func(zkpaths.Notice)) (*zkstore.Reader, func(), error) {
-	session, err := DialTool(ctx, zkstore.DialReader, opt, notify)
+func DialReader(ctx context.Context, opt zkstore.Options, p Patience, notify func(zkpaths.Notice)) (*zkstore.Reader, func(), error) {
+	session, err := DialTool(ctx, zkstore.DialReader, opt, p, notify)
 	if err != nil {
 		return nil, nil, DialError(err, opt)
 	}

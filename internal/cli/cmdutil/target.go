@@ -24,6 +24,8 @@ type Target struct {
 	access  access
 	Probes  bool                 // --command-config also has a use with --zookeeper
 	DirPlan clusteradmin.DirPlan // set before Open
+
+	completing bool // see Source.Completing
 }
 
 // ForReading adds --snapshot, and makes the ZooKeeper session one that cannot write.
@@ -53,7 +55,7 @@ func AddressFlags(cmd *cobra.Command) *Target {
 // CompleteTopics offers the cluster's topics to a shell, which cannot wait long.
 func CompleteTopics(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	var names []string
-	at := Target{Timeout: 3 * time.Second, access: ReadOnly}
+	at := Target{Timeout: 3 * time.Second, access: ReadOnly, completing: true}
 	err := at.Act(cmd, func(ctx context.Context, admin clusteradmin.Admin) error {
 		topics, err := admin.ListTopics(ctx)
 		for _, t := range topics {
@@ -82,13 +84,13 @@ func (t *Target) Act(cmd *cobra.Command, do func(context.Context, clusteradmin.A
 // Connection is a connection to a cluster. The first call of Step establishes it.
 type Connection struct {
 	Address
-	Config  *config.Config
-	log     logrus.FieldLogger
-	notes   io.Writer
-	reached bool // the address has worked once
-	timeout time.Duration
-	access  access
-	dirPlan clusteradmin.DirPlan
+	Config   *config.Config
+	log      logrus.FieldLogger
+	notes    io.Writer
+	patience Patience
+	timeout  time.Duration
+	access   access
+	dirPlan  clusteradmin.DirPlan
 
 	Admin      clusteradmin.Admin // nil while not connected
 	disconnect func()
@@ -143,11 +145,15 @@ func (t *Target) Open(cmd *cobra.Command) (*Connection, error) {
 	case used.ZooKeeper && !t.Probes:
 		warnOfUnusedCommandConfig(cmd)
 	}
-	if err := CheckOneCluster(cmd, c, t.Timeout, used, all); err != nil {
+	var patience Patience
+	if !t.completing {
+		patience = PatienceOf(cmd)
+	}
+	if err := CheckOneCluster(cmd, c, t.Timeout, patience, used, all); err != nil {
 		return nil, err
 	}
 	used.client = client // status also probes brokers that it finds in ZooKeeper
-	return &Connection{Address: used, Config: c, log: log, notes: cmd.ErrOrStderr(), timeout: t.Timeout, access: t.access, dirPlan: t.DirPlan}, nil
+	return &Connection{Address: used, Config: c, log: log, notes: cmd.ErrOrStderr(), patience: patience, timeout: t.Timeout, access: t.access, dirPlan: t.DirPlan}, nil
 }
 
 // Step calls do within --timeout. Each step has a limit of its own, so the time
@@ -156,8 +162,10 @@ func (c *Connection) Step(ctx context.Context, do func(context.Context, clustera
 	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout, TimeLimit(c.timeout))
 	defer cancel()
 	if c.Admin == nil {
-		if err := c.connect(ctx); err != nil {
-			return TimedOut(ctx, err)
+		if err := TimedOut(ctx, c.connect(ctx)); errors.Is(err, dialmode.ErrNoServer) {
+			return WithCode(3, noServerError{err.Error()})
+		} else if err != nil {
+			return err
 		}
 	}
 	err := TimedOut(ctx, clusteradmin.ExplainNoAuth(do(ctx, c.Admin)))
@@ -180,27 +188,21 @@ func (c *Connection) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r := OpenSource{Config: c.Config, Log: c.log}
-	if c.reached { // ZooKeeper may be restarting
-		ctx = withPatience(ctx)
-	}
+	r := OpenSource{Config: c.Config, Log: c.log, Patience: c.patience}
 	defer ShowProgress(c.notes, "connecting to ZooKeeper")()
 	if err := r.Dial(ctx, c.access); err != nil {
-		if errors.Is(err, dialmode.ErrNoServer) {
-			return WithCode(3, noServerError{err.Error()})
-		}
 		if missing, ok := errors.AsType[noChrootError](err); ok {
 			return missing // not Unreachable: trying again would not help
 		}
 		return err
 	}
-	c.reached = true
+	c.patience.untilTimeout = true // the address is right, so a refusal now means that ZooKeeper is restarting
 	c.Admin, c.disconnect = clusteradmin.ByZnode{Store: r.store(), Version: version, Probe: clusteradmin.ProbingClient(c.client),
 		DefaultPartitions: int(c.Config.NumPartitions), DefaultReplication: int(c.Config.DefaultReplication)}, r.Close
 	return nil
 }
 
-// noServerError is a wrong address. Its kind is not Unreachable, so that no command tries again.
+// noServerError is a wrong address. Its kind is not Unreachable, so that "wait" does not try forever.
 type noServerError struct{ text string }
 
 func (e noServerError) Error() string { return e.text }

@@ -43,11 +43,11 @@ func difference(a, b Address, x, y clusteradmin.Identity) string {
 }
 
 // identify connects to a.
-func (a Address) identify(ctx context.Context, c *config.Config, timeout time.Duration) (clusteradmin.Identity, error) {
+func (a Address) identify(ctx context.Context, c *config.Config, timeout time.Duration, p Patience) (clusteradmin.Identity, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if a.ZooKeeper {
-		r := OpenSource{Config: c, Log: logging.Discard(logrus.PanicLevel)}
+		r := OpenSource{Config: c, Log: logging.Discard(logrus.PanicLevel), Patience: p}
 		if err := r.Dial(ctx, ReadOnly); err != nil {
 			return clusteradmin.Identity{}, err
 		}
@@ -64,13 +64,13 @@ func (a Address) identify(ctx context.Context, c *config.Config, timeout time.Du
 
 // CheckOneCluster fails if the address that a command uses and another of all lead to
 // different clusters. A flag settles which one is meant.
-func CheckOneCluster(cmd *cobra.Command, c *config.Config, timeout time.Duration, used Address, all []Address) error {
+func CheckOneCluster(cmd *cobra.Command, c *config.Config, timeout time.Duration, p Patience, used Address, all []Address) error {
 	if used.rank == rankFlag || usesDevCredentials(c, used) {
 		return nil
 	}
 	for _, other := range all {
 		if other.Servers != used.Servers {
-			if err := compareClusters(cmd, c, timeout, used, other); err != nil {
+			if err := compareClusters(cmd, c, timeout, p, used, other); err != nil {
 				return err
 			}
 		}
@@ -89,13 +89,16 @@ func usesDevCredentials(c *config.Config, used Address) bool {
 
 // compareClusters only warns if an address does not answer: the tools are needed most
 // when the brokers are down.
-func compareClusters(cmd *cobra.Command, c *config.Config, timeout time.Duration, used, other Address) error {
+func compareClusters(cmd *cobra.Command, c *config.Config, timeout time.Duration, p Patience, used, other Address) error {
 	timeout /= 6
 	var x, y clusteradmin.Identity
 	var usedErr, otherErr error
 	var wg sync.WaitGroup
-	wg.Go(func() { x, usedErr = used.identify(cmd.Context(), c, timeout) })
-	wg.Go(func() { y, otherErr = other.identify(cmd.Context(), c, timeout) })
+	wg.Go(func() { x, usedErr = used.identify(cmd.Context(), c, timeout, p) })
+	// A script does not wait for a ZooKeeper that it will not use, and that may be gone for good.
+	wg.Go(func() {
+		y, otherErr = other.identify(cmd.Context(), c, timeout, Patience{untilTimeout: p.untilTimeout})
+	})
 	wg.Wait()
 	if err := cmd.Context().Err(); err != nil {
 		return err

@@ -9,14 +9,10 @@ import (
 	"time"
 
 	"github.com/sirupsen/logrus"
-	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
@@ -35,39 +31,6 @@ func StoreOptions(c *config.Config, log logrus.FieldLogger) (zkstore.Options, er
 	}
 	err = setZooKeeperLogin(&opt, c)
 	return opt, err
-}
-
-type patienceKey struct{}
-
-// withPatience makes the tools keep trying a ZooKeeper that refuses the connection.
-func withPatience(ctx context.Context) context.Context {
-	return context.WithValue(ctx, patienceKey{}, true)
-}
-
-// WaitIfTimeoutGiven makes cmd wait for a ZooKeeper that is not running yet, if the user gave --timeout.
-func WaitIfTimeoutGiven(cmd *cobra.Command) {
-	if cmd.Flags().Changed("timeout") {
-		cmd.SetContext(withPatience(cmd.Context()))
-	}
-}
-
-// DialTool calls zkstore.Dial or zkstore.DialReader for a tool. Unlike a server, a tool takes a
-// closed port for a wrong address, and logs nothing because its error says it all.
-func DialTool[S any](ctx context.Context, dial func(context.Context, zkstore.Options, func(zkpaths.Notice)) (S, error),
-	opt zkstore.Options, notify func(zkpaths.Notice)) (S, error) {
-	mode := dialmode.FailFast
-	if ctx.Value(patienceKey{}) != nil {
-		mode = dialmode.Patient
-		if deadline, ok := ctx.Deadline(); ok { // --timeout ends the wait, not zookeeper.connection.timeout.ms
-			opt.ConnectTimeout = time.Until(deadline) + time.Second
-		}
-	}
-	private.Open(&opt.Private).Mode = mode
-	session, err := dial(ctx, opt, notify)
-	if errors.Is(err, dialmode.ErrNoServer) {
-		err = fmt.Errorf("%w; check the address, or give --timeout to wait for ZooKeeper to start", err)
-	}
-	return session, err
 }
 
 // DialError gives an error of zkstore.Dial its kind.

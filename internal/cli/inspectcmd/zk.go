@@ -80,6 +80,17 @@ func (z *zkTool) step(cmd *cobra.Command, activity string, do func(context.Conte
 	return err
 }
 
+// patience returns the shell's patience, whose --timeout applies to its verbs, or else that of cmd.
+func (z *zkTool) patience(cmd *cobra.Command) cmdutil.Patience {
+	switch {
+	case z.Completing:
+		return cmdutil.Patience{}
+	case z.shell != nil:
+		return z.shell.Patience
+	}
+	return cmdutil.PatienceOf(cmd)
+}
+
 // readTree calls do with the snapshot, or with a session that cannot write.
 func (z *zkTool) readTree(cmd *cobra.Command, do func(context.Context, zkmeta.Source) error) error {
 	if z.shell == nil {
@@ -88,6 +99,7 @@ func (z *zkTool) readTree(cmd *cobra.Command, do func(context.Context, zkmeta.So
 	return z.step(cmd, "reading", func(ctx context.Context) error {
 		r := *z.shell
 		if r.Live() {
+			r.Patience = z.patience(cmd)
 			if err := r.Dial(ctx, cmdutil.ReadOnly); err != nil {
 				return err
 			}
@@ -119,7 +131,7 @@ func (z *zkTool) liveOptions(cmd *cobra.Command) (*config.Config, zkstore.Option
 // complete returns the paths that start with prefix. It gives up before progress would be shown.
 func (z *zkTool) complete(cmd *cobra.Command, prefix string) (paths []string) {
 	quick := *z
-	quick.Timeout = min(z.Timeout, 1500*time.Millisecond)
+	quick.Timeout, quick.Completing = min(z.Timeout, 1500*time.Millisecond), true
 	_ = quick.readTree(cmd, func(ctx context.Context, src zkmeta.Source) error { // an error means no completion
 		paths = zkshell.Complete(ctx, src, prefix)
 		return nil

@@ -46,7 +46,7 @@ func (z *zkTool) watch(cmd *cobra.Command, paths []string, format string, limit 
 	var disconnect func()
 	changed := make(chan struct{}, 1)
 	err = z.step(cmd, "connecting to ZooKeeper", func(ctx context.Context) (err error) {
-		session, disconnect, err = cmdutil.DialReader(ctx, opt, func(zkpaths.Notice) {
+		session, disconnect, err = cmdutil.DialReader(ctx, opt, z.patience(cmd), func(zkpaths.Notice) {
 			select {
 			case changed <- struct{}{}:
 			default: // all paths will be read anyway

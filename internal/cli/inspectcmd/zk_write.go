@@ -138,13 +138,13 @@ func (w *zkWrite) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	at := cmdutil.ZooKeeperAddress(settings)
-	if err := cmdutil.CheckOneCluster(cmd, settings, w.Timeout, at, cmdutil.Addresses(settings, clientconfig.Config{})); err != nil {
+	if err := cmdutil.CheckOneCluster(cmd, settings, w.Timeout, w.patience(cmd), at, cmdutil.Addresses(settings, clientconfig.Config{})); err != nil {
 		return err
 	}
 	opt.ExistingChroot = true
 	var session *zkstore.Session
 	err = w.step(cmd, "connecting to ZooKeeper", func(ctx context.Context) (err error) {
-		session, err = cmdutil.DialTool(ctx, zkstore.Dial, opt, func(zkpaths.Notice) {})
+		session, err = cmdutil.DialTool(ctx, zkstore.Dial, opt, w.patience(cmd), func(zkpaths.Notice) {})
 		return err
 	})
 	if err != nil {

@@ -94,7 +94,7 @@ func TestZooKeeper(t *testing.T) {
 		u.withFlag("-Djava.security.krb5.conf="+write(t, filepath.Join(t.TempDir(), "krb5.conf"), two)).run(get, 0)
 		s.Stop()
 		defer s.Restart()
-		u.run(get, unreachable, "no KDC", s.Addr)
+		u.run(get+" --timeout 3s", unreachable, "no KDC", s.Addr)
 		cached.run(get, 0)
 	})
 	t.Run("23 the server gets a new key", func(t *testing.T) {
