@@ -77,6 +77,10 @@ func TestAdminPortsOfRunAndBroker(t *testing.T) {
 	start(t, "run --broker-id 100 --listener PLAINTEXT://"+freeAddress(t)+" --zookeeper "+zk+" --admin "+controller)
 	start(t, "broker --ids 1-3 --zookeeper "+zk+" --admin "+brokers)
 	fill(t, zk, "1")
-	checkFacts(t, "admin-run", adminFacts(t, controller))
-	checkFacts(t, "admin-broker", adminFacts(t, brokers))
+	for name, admin := range map[string]string{"run": controller, "broker": brokers} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			checkFacts(t, "admin-"+name, adminFacts(t, admin))
+		})
+	}
 }

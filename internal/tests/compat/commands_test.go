@@ -44,17 +44,21 @@ func TestCommandsAndFlags(t *testing.T) {
 			return
 		}
 		for _, sub := range complete(path, "") {
-			if !strings.HasPrefix(sub, "-") {
+			if !strings.HasPrefix(sub, "-") && path != " fault" { // its operations are arguments
 				visit(path + " " + sub)
 			}
 		}
 	}
 	visit("")
+	recordFile(t, "commands.txt", func() []byte { return joinLines(facts) })
 	// Completion omits old spellings, so ask whether they are still known. An old command is
 	// checked through its flags.
 	for _, file := range recordings(t, "commands.txt") {
 		for _, line := range missing(readLines(t, file), facts) {
 			last := strings.LastIndex(line, " ")
+			if line[:last] == "zkcontroller fault" && line[last+1] != '-' {
+				continue // --help accepts any argument
+			}
 			out, _ := command(t, strings.TrimPrefix(line[:last], "zkcontroller")+" --help"+line[last:]).CombinedOutput()
 			if !strings.HasPrefix(string(out), "zkcontroller: unknown") {
 				facts = append(facts, line)
@@ -119,6 +123,7 @@ func TestTools(t *testing.T) {
 	t.Parallel()
 	for _, way := range []string{"zookeeper", "bootstrap-server"} {
 		t.Run(way, func(t *testing.T) {
+			t.Parallel()
 			zk, admin := freeAddress(t), freeAddress(t)
 			start(t, "dev --profile 3.9 --topic first:1:3 --listen "+zk+" --admin "+admin)
 			target := " -o json --" + way + " " + map[string]string{"zookeeper": zk, "bootstrap-server": firstBroker(t, zk)}[way]

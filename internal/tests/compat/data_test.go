@@ -34,7 +34,12 @@ func describe(r *kgo.Record) string {
 
 func connect(t *testing.T, zk string, more ...kgo.Opt) (context.Context, *kgo.Client) {
 	t.Helper()
-	client, err := kgo.NewClient(append(more, kgo.SeedBrokers(firstBroker(t, zk)), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+	return connectTo(t, firstBroker(t, zk), more...)
+}
+
+func connectTo(t *testing.T, broker string, more ...kgo.Opt) (context.Context, *kgo.Client) {
+	t.Helper()
+	client, err := kgo.NewClient(append(more, kgo.SeedBrokers(broker), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.MetadataMinAge(50*time.Millisecond), kgo.UnknownTopicRetries(-1), kgo.ProducerLinger(0), kgo.FetchMaxWait(100*time.Millisecond))...)
 	must(t, err)
 	t.Cleanup(client.Close)
@@ -156,6 +161,7 @@ func testData(t *testing.T, name string, store, check func(t *testing.T, zk stri
 	})
 	for _, path := range recordings(t, name+".zip") {
 		t.Run(name+"-"+releaseOf(path)+".zip", func(t *testing.T) {
+			t.Parallel()
 			dir, zk := unpack(t, path), freeAddress(t)
 			serve(t, dir, zk)
 			check(t, zk)

@@ -4,14 +4,20 @@
 //
 //   - api.txt lists the exported names with their types, and the fields and methods of all types that these expose,
 //     also of internal ones. It names no internal package or type, so those may be moved and renamed.
-//   - The other text files list commands, flags, configuration keys, exit codes, JSON fields, routes and metrics.
-//   - The zip files are data folders, snapshot.jsonl is a snapshot, and events.jsonl is an event log.
+//   - python.txt and java.txt list the interfaces of the packages in wrappers/, as read from their sources.
+//   - exit-codes.txt has command lines with their exit codes.
+//   - The other text files list commands, flags, configuration keys, JSON fields, routes, metrics and the contract
+//     of "dev --fixture".
+//   - The zip files are data folders, and snapshot.jsonl is a snapshot. events.jsonl and reassignment.jsonl are event logs.
+//   - scans.jsonl has the output of "recover scan" for two brokers, and rebuilt.txt what the release built from it.
 //
 // When a test fails, restore what was changed; do not edit these files.
 //
 // # Exporting a name
 //
-// testdata/exported.txt lists the names that users can reach today, and a new one fails the tests. If users need it, run
+// What users need gets an exported name. What only this module needs goes into the Private field of an options struct,
+// whose contents are not listed. testdata/exported.txt has the names that users can reach today, so that none is
+// exported by accident. To add one, run
 //
 //	go test ./internal/tests/compat -run NoNewExportedNames -update
 //
@@ -21,7 +27,7 @@
 //	go test ./internal/tests/compat -record=COMMIT -tree=/tmp/release
 //
 // This creates the files that testdata/COMMIT lacks, and changes no others. With -run it adds a new
-// kind of file to an earlier release.
+// kind of file to an earlier release. Read the new text files: a command that fails is recorded as failing.
 //
 // The tests take the program from TEST_BINARY. They build it if that is not set, or if -tree is given.
 package compat

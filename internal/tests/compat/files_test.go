@@ -46,6 +46,7 @@ func TestSnapshots(t *testing.T) {
 	recordFile(t, "snapshot.jsonl", func() []byte { return takeSnapshot(t) })
 	for _, path := range recordings(t, "snapshot.jsonl") {
 		t.Run(releaseOf(path), func(t *testing.T) {
+			t.Parallel()
 			// Saving what was read shows that no znode, payload or version is lost.
 			out, _ := run(t, "snapshot save - --snapshot "+path)
 			saved := map[any]map[string]any{}
@@ -109,6 +110,7 @@ func TestEventLogs(t *testing.T) {
 	recordFile(t, "events.jsonl", func() []byte { return writeEventLog(t) })
 	for _, path := range recordings(t, "events.jsonl") {
 		t.Run(releaseOf(path), func(t *testing.T) {
+			t.Parallel()
 			var shown struct {
 				Complete bool
 				Events   []struct {
@@ -151,21 +153,59 @@ func TestEventLogs(t *testing.T) {
 			awaitPage(t, address, "/api/v1/events", "BrokerChange")
 			awaitPage(t, address, "/api/v1/partitions", topic)
 
-			// What a later controller cannot repeat is no difference, and replay says why it stops.
-			var replayed struct {
-				Runs       []struct{ Missing string }
-				Difference any
-			}
-			out, code = run(t, "timeline replay -o json "+path)
-			must(t, json.Unmarshal([]byte(out), &replayed))
-			explained := slices.ContainsFunc(replayed.Runs, func(r struct{ Missing string }) bool {
-				return strings.Contains(r.Missing, "the controller has changed") || strings.Contains(r.Missing, "form 1")
-			})
-			mayStop := explained && filepath.ToSlash(path) != sampleLog // which has nothing that a later revision does differently
-			if replayed.Difference != nil || code != 0 && (!mayStop || code != 2 && code != 5) {
-				t.Errorf("timeline replay: exit code %d:\n%s", code, out)
-			}
+			// All revisions do the same for these few events, but the first release did not log enough to repeat them.
+			checkReplay(t, path, releaseOf(path) == "e694780")
 		})
+	}
+}
+
+// checkReplay replays an event log. If it may stop, it must say that the log is of an earlier controller.
+func checkReplay(t *testing.T, path string, mayStop bool) {
+	t.Helper()
+	var replayed struct {
+		Runs       []struct{ Missing string }
+		Difference any
+	}
+	out, code := run(t, "timeline replay -o json "+path)
+	must(t, json.Unmarshal([]byte(out), &replayed))
+	explained := slices.ContainsFunc(replayed.Runs, func(r struct{ Missing string }) bool {
+		return strings.Contains(r.Missing, "the controller has changed") || strings.Contains(r.Missing, "form 1")
+	})
+	if replayed.Difference != nil || code != 0 && (!mayStop || !explained || code != 2 && code != 5) {
+		t.Errorf("timeline replay: exit code %d:\n%s", code, out)
+	}
+}
+
+// logReassignment returns the event log of a controller that creates, reassigns and deletes a topic.
+func logReassignment(t *testing.T) []byte {
+	zk, path := freeAddress(t), filepath.Join(t.TempDir(), "events.jsonl")
+	t.Run("record", func(t *testing.T) {
+		target := " --zookeeper " + zk
+		start(t, "zookeeper --listen "+zk)
+		start(t, "run --broker-id 100 --listener PLAINTEXT://"+freeAddress(t)+" --record "+path+target)
+		start(t, "broker --ids 1-3"+target)
+		for id := range 3 {
+			awaitOutput(t, fmt.Sprint("status --health --broker ", id+1, target), "")
+		}
+		awaitOutput(t, "topics create --topic a --replica-assignment 2:1"+target, "")
+		awaitOutput(t, "topics describe -o json"+target, `"leader": 2`)
+		awaitOutput(t, "reassign execute --reassignment-json-file testdata/plan.json"+target, "")
+		awaitOutput(t, "reassign verify --reassignment-json-file testdata/plan.json"+target, "")
+		awaitOutput(t, "topics delete --topic a"+target, "")
+		awaitOutput(t, "topics list -o json"+target, "[]")
+	})
+	text, err := os.ReadFile(path)
+	must(t, err)
+	return text
+}
+
+// TestReplayOfReassignments lets a replay stop only once the controller's revision has risen, since
+// revisions differ in how they group these reads and writes.
+func TestReplayOfReassignments(t *testing.T) {
+	t.Parallel()
+	recordFile(t, "reassignment.jsonl", func() []byte { return logReassignment(t) })
+	for _, path := range recordings(t, "reassignment.jsonl") {
+		t.Run(releaseOf(path), func(t *testing.T) { checkReplay(t, path, true) })
 	}
 }
 
@@ -177,15 +217,16 @@ func TestToolsOnFiles(t *testing.T) {
 		"rehearse stop 1 --steps --writes", "rehearse lose 1,2", "rehearse restart 2", "rehearse failover", "rehearse elect preferred --all-topic-partitions"} {
 		facts = append(facts, outcome(t, args, "-o json --snapshot "+sampleSnapshot)...)
 	}
-	dir := t.TempDir()
+	dir, data := t.TempDir(), unpack(t, sampleData)
 	for _, c := range []struct{ args, hidden string }{
 		{"version", "-o json"},
 		{"timeline show --all", "-o json " + sampleLog},
 		{"timeline explain orders-0", "-o json " + sampleLog},
-		{"timeline import", unpack(t, sampleData) + " -o " + dir + "/imported.jsonl"},
+		{"timeline import", data + " -o " + dir + "/imported.jsonl"},
 		{"rehearse stop 2", "--snapshot " + sampleSnapshot + " --after " + dir + "/after.jsonl --record " + dir + "/events.jsonl"},
 		{"snapshot diff", "-o json " + sampleSnapshot + " " + dir + "/after.jsonl"},
 		{"snapshot load", sampleSnapshot + " --data-dir " + dir + "/data"},
+		{"recover scan", data + "/broker-1"},
 	} {
 		facts = append(facts, outcome(t, c.args, c.hidden)...)
 	}

@@ -66,16 +66,27 @@ func missing(want, got []string) []string {
 	return slices.DeleteFunc(slices.Clone(want), func(s string) bool { return has[s] })
 }
 
-// checkFacts fails for each line of a release's NAME.txt that is not among the facts. A fact may have further words.
+// lostFacts returns the promises that are not among the facts. A fact may have further words.
+func lostFacts(promises, facts []string) []string {
+	return slices.DeleteFunc(missing(promises, facts), func(want string) bool {
+		return slices.ContainsFunc(facts, func(f string) bool { return strings.HasPrefix(f, want+" ") })
+	})
+}
+
+// checkFile fails for each line of a recorded file that is not among the facts.
+func checkFile(t *testing.T, path string, facts []string) {
+	t.Helper()
+	for _, want := range lostFacts(readLines(t, path), facts) {
+		t.Errorf("%s: no longer true: %s", path, want)
+	}
+}
+
+// checkFacts checks NAME.txt of each release.
 func checkFacts(t *testing.T, name string, facts []string) {
 	t.Helper()
 	recordFile(t, name+".txt", func() []byte { return joinLines(facts) })
 	for _, path := range recordings(t, name+".txt") {
-		for _, want := range missing(readLines(t, path), facts) {
-			if !slices.ContainsFunc(facts, func(f string) bool { return strings.HasPrefix(f, want+" ") }) {
-				t.Errorf("%s: no longer true: %s", path, want)
-			}
-		}
+		checkFile(t, path, facts)
 	}
 }
 
