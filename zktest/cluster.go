@@ -23,9 +23,6 @@ const controllerID kafka.BrokerID = 1000
 // startTimeout limits the start of a cluster. It is generous for the sake of busy machines.
 const startTimeout = time.Minute
 
-// sessionCloseTimeout limits how long Kill waits for ZooKeeper.
-const sessionCloseTimeout = 2 * time.Second
-
 // Cluster is a ZooKeeper server and a set of emulated brokers in this process. One of the
 // brokers is the controller. A Cluster is safe for concurrent use.
 type Cluster struct {
@@ -209,9 +206,10 @@ type FaultRequest = brokers.FaultRequest
 
 // Fault applies one of [brokers.FaultOps] to a broker; the operation "status" returns the
 // broker's state. It returns an error if the broker or the operation is unknown or the
-// operation fails.
+// operation fails. Like the methods below, it returns when the effect can be seen: after a kill or a
+// restart, for example, the live brokers name the new leaders. See docs/faults.md for each operation.
 func (c *Cluster) Fault(ctx context.Context, r FaultRequest) (*brokers.Snapshot, error) {
-	resp, err := c.inside().Apply(ctx, r)
+	resp, err := c.parts.Fault(ctx, r)
 	if err == nil && resp.Error != "" {
 		err = errors.New(resp.Error)
 	}
@@ -226,17 +224,10 @@ func (c *Cluster) fault(ctx context.Context, id kafka.BrokerID, op string) error
 	return err
 }
 
-// Kill stops a broker and closes its port and its ZooKeeper session at once.
+// Kill stops a broker and closes its port and its ZooKeeper session at once. On Linux, no other process
+// can take the port until the cluster is closed.
 func (c *Cluster) Kill(ctx context.Context, id kafka.BrokerID) error {
-	session := c.inside().SessionOf(id)
-	if err := c.fault(ctx, id, "kill"); err != nil {
-		return err
-	}
-	// The session closes in the background. A ZooKeeper that is paused delays that, which is no error.
-	ctx, cancel := context.WithTimeout(ctx, sessionCloseTimeout)
-	defer cancel()
-	_ = c.inside().AwaitSessionEnd(ctx, id, session)
-	return nil
+	return c.fault(ctx, id, "kill")
 }
 
 // Crash stops a broker without closing its session, so it stays registered until the session expires.

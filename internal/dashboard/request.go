@@ -133,6 +133,7 @@ type sight struct {
 
 // look calls f with the cluster, unless that has never been read.
 func (s *Server) look(q *request, f func(sight) error) (err error) {
+	s.catchUp(q.Context())
 	ctx, cancel := context.WithTimeout(q.Context(), q.patience)
 	defer cancel()
 	s.awaitSample(ctx)

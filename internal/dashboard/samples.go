@@ -42,6 +42,8 @@ type point struct {
 
 // samples has the latest Sample, and the last minutes of the logs that grew.
 type samples struct {
+	taking sync.Mutex // keeps an older sample from replacing a newer one
+
 	mu     sync.Mutex
 	latest Sample
 	traces map[kafka.TopicPartition][]point
@@ -96,12 +98,19 @@ func (s *Server) sample(ctx context.Context) {
 	defer func() { s.samples.put(Sample{}, time.Now()) }()
 	for {
 		began := time.Now()
-		if s.samples.put(s.o.Brokers(ctx), began) {
-			s.derived.raise()
-		}
+		s.takeSample(ctx)
 		if ctxtime.Sleep(ctx, min(max(sampleEvery, 19*time.Since(began)), 10*time.Second)) != nil {
 			return
 		}
+	}
+}
+
+func (s *Server) takeSample(ctx context.Context) {
+	s.samples.taking.Lock()
+	defer s.samples.taking.Unlock()
+	began := time.Now()
+	if s.samples.put(s.o.Brokers(ctx), began) {
+		s.derived.raise()
 	}
 }
 

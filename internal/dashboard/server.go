@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"net/http"
 	"strings"
+	"sync/atomic"
 
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
@@ -24,6 +25,7 @@ type Options struct {
 	Notes      func() []string  // what a reader must know about the source
 	Candidates []kafka.BrokerID // the controllers whose events are in Events, unless those are all there are
 	Brokers    Brokers          // the emulated brokers of this process
+	Faults     *Faults          // of those brokers, if they can have any
 	Actions    *actions.Runner  // without it, nothing can be changed
 }
 
@@ -37,6 +39,7 @@ type Server struct {
 	summaries summaries
 	findings  findings
 	samples   samples
+	caughtUp  atomic.Uint64 // the Faults.Count that samples and source are known to show
 	beats     beats
 	derived   signal // findings or samples have changed
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/url"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -15,7 +14,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
-	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -143,9 +141,6 @@ func TestTopicsNeedALiveBroker(t *testing.T) {
 		for _, id := range r.in.BrokerIDs() {
 			must(r.in.Fault(t.Context(), brokers.FaultRequest{Broker: id, Op: "kill"}))
 		}
-		testenv.Eventually(r, "all sessions have ended", func() bool {
-			return !slices.ContainsFunc(r.in.BrokerIDs(), func(id kafka.BrokerID) bool { _, ok := r.znode(zkpaths.BrokerPath(id)); return ok })
-		})
 		for action, query := range map[string]string{"create-topic": "topic=new&partitions=1", "grow-topic": "topic=orders&partitions=2"} {
 			if _, err := r.Plan(t.Context(), action, must(url.ParseQuery(query))); err == nil || !strings.Contains(err.Error(), "all brokers are down") {
 				t.Errorf("%s: %v", action, err)

@@ -12,8 +12,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/mirror"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // newDashboard returns the dashboard of a process whose admin port is at address. Until its first request, it has
@@ -26,6 +28,12 @@ func newDashboard(address string, shown cluster.Shown) (server *dashboard.Server
 		Title: "ZooKeeper " + zookeeper, Connect: func() []string { return []string{"--zookeeper", zookeeper} }}
 	if shown.Brokers != nil {
 		o.Brokers = func(ctx context.Context) dashboard.Sample { return sample(ctx, shown.Brokers) }
+	}
+	if shown.FaultCount != nil {
+		o.Faults = &dashboard.Faults{Count: shown.FaultCount}
+		if shown.Cluster != nil {
+			o.Faults.Outdated = func(c *zkmeta.Cluster) bool { return outdated(c, cluster.Inside{Cluster: shown.Cluster}) }
+		}
 	}
 	switch {
 	case shown.Cluster != nil:
@@ -46,6 +54,28 @@ func newDashboard(address string, shown cluster.Shown) (server *dashboard.Server
 		server.Close()
 		tree.Close()
 	}
+}
+
+// outdated reports whether the controller, a registration or a partition's state has changed since c was read.
+func outdated(c *zkmeta.Cluster, in cluster.Inside) bool {
+	registrations := map[kafka.BrokerID]int64{}
+	for _, b := range c.Brokers {
+		registrations[b.ID] = b.Stat.Mzxid
+	}
+	for _, id := range in.BrokerIDs() {
+		if registrations[id] != in.Mzxid(zkpaths.BrokerPath(id)) {
+			return true
+		}
+	}
+	for _, t := range c.Topics {
+		for _, p := range t.Partitions {
+			read := p.State.Stat.Mzxid // 0 if the state cannot be read
+			if read != 0 && read != in.Mzxid(zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})) {
+				return true
+			}
+		}
+	}
+	return c.Controller.Stat.Mzxid != in.Mzxid(zkpaths.Controller)
 }
 
 // sample asks each broker for its state. It leaves out those that do not answer.

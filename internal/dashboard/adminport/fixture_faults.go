@@ -70,7 +70,7 @@ func (f fixture) requestFault(body object) (any, error) {
 // apply applies a fault, and waits until the cluster has reacted.
 func (f fixture) apply(ctx context.Context, r brokers.FaultRequest) (brokers.FaultResponse, error) {
 	session := f.SessionOf(r.Broker)
-	resp, err := f.Apply(ctx, r)
+	resp, err := f.Fault(ctx, r)
 	switch {
 	case resp.Error != "":
 		return resp, refuse(http.StatusConflict, "%s", resp.Error)

@@ -50,6 +50,7 @@ type brokerNode struct {
 	ctx       context.Context // ends with close; sessions are opened under it
 	stop      context.CancelFunc
 	tasks     sync.WaitGroup
+	closed    atomic.Pointer[chan struct{}] // closed when all calls of closeInBackground so far are done
 
 	cluster atomic.Pointer[string]  // /cluster/id, once it was read
 	configs *configWatch            // nil if the broker does not follow configuration changes
@@ -373,7 +374,7 @@ func (e *brokerNode) Listen(open bool) error {
 			p.Listener.Close()
 			// Closing the server waits for handlers, which may wait for the broker that calls here.
 			p.server.DropConnections()
-			e.tasks.Go(p.server.Close)
+			e.closeInBackground(p.server.Close)
 		}
 		e.open = nil
 		return nil
@@ -429,7 +430,7 @@ func (e *brokerNode) CloseSession() {
 		})
 	default:
 		e.candidate.follow((*candidate).kill)
-		e.end(s)
+		e.closeInBackground(func() { closeSession(s.Session, e.log) })
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -83,6 +84,7 @@ type Brokers struct {
 	admin     net.Addr
 	recorder  *recordFile
 	begun     chan struct{} // closed when Run has started all candidates
+	faults    atomic.Uint64 // calls of Fault that have returned, except for a status
 	once      sync.Once
 }
 
@@ -127,7 +129,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	if o.access.authorizer == nil && o.handover == nil && len(b.running) > 0 { // a Cluster may run on a copy of any tree
 		reportIgnoredACLs(ctx, b.running[0], o.Log)
 	}
-	shown := Shown{Brokers: b.host, Fault: b.Fault, RequestFaults: RequestFaults{b}, Events: o.ring, KRaft: o.kraft, Cluster: o.cluster, ZooKeeper: o.ZooKeeper}
+	shown := Shown{Brokers: b.host, Fault: b.Fault, FaultCount: b.faults.Load, RequestFaults: RequestFaults{b}, Events: o.ring, KRaft: o.kraft, Cluster: o.cluster, ZooKeeper: o.ZooKeeper}
 	if all := b.controllers(); len(all) > 0 {
 		shown.Controller = &Vitals{all}
 	}
@@ -271,16 +273,6 @@ func (b *Brokers) Close() {
 		b.o.access.close()
 		b.recorder.close()
 	})
-}
-
-// Fault injects a fault into the broker that r names, or returns its status.
-func (b *Brokers) Fault(ctx context.Context, r brokers.FaultRequest) (brokers.FaultResponse, error) {
-	for _, e := range b.running {
-		if e.handover != nil && e.node.ID() == r.Broker {
-			return e.handover.fault(ctx, e, r)
-		}
-	}
-	return b.host.Fault(ctx, r)
 }
 
 // Advertised returns each broker's advertised endpoints, in the order of BrokersOptions.

@@ -312,7 +312,7 @@ type Topic struct {
 	Replication int // -1 means default.replication.factor
 }
 
-// Fault injects a fault into a broker, or returns its status.
+// Fault injects a fault into a broker, or returns its status. It returns when the effect can be seen.
 func (c *Cluster) Fault(ctx context.Context, r brokers.FaultRequest) (brokers.FaultResponse, error) {
 	return c.brokers.Fault(ctx, r)
 }

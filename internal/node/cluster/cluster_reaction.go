@@ -10,15 +10,30 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Apply is Fault, and also waits until the broker has closed or opened its port.
-func (in Inside) Apply(ctx context.Context, r brokers.FaultRequest) (brokers.FaultResponse, error) {
-	resp, err := in.Fault(ctx, r)
-	if err == nil && resp.Error == "" && r.Op != "status" {
-		// A broker replies first, and then closes or opens its port. It has done so when it
-		// answers the next request, whatever that answer is.
-		_, _ = in.Fault(ctx, brokers.FaultRequest{Broker: r.Broker, Op: "status"})
+// awaitEffect waits until the controller and the live brokers know what a fault has done to a broker's
+// registration or replicas. session is the broker's before the fault.
+func (in Inside) awaitEffect(ctx context.Context, r brokers.FaultRequest, session int64) {
+	standing, _ := in.brokers.host.Node(r.Broker).Standing()
+	switch {
+	case !slices.Contains([]string{"kill", "stop", "start", "restart", "bounce", "expire-session", "fail-log-dir"}, r.Op):
+	case standing == brokers.Coming, standing == brokers.Down && session != 0 && in.SessionOf(r.Broker) == session:
+		// ZooKeeper does not answer, and the broker has waited for it already.
+	case in.controlledFromOutside():
+	default:
+		ctx, cancel := context.WithTimeout(ctx, clusterEffectTimeout)
+		defer cancel()
+		if r.Op == "fail-log-dir" {
+			_ = in.awaitOfflineReplicas(ctx, r.Broker)
+		}
+		_ = in.AwaitMetadata(ctx) // see clusterEffectTimeout
 	}
-	return resp, err
+}
+
+// controlledFromOutside reports whether the controller is in another process, as KRaft's is.
+func (c *Cluster) controlledFromOutside() bool {
+	holder, err := zkpaths.DecodeController(c.data(zkpaths.Controller))
+	_, ours := c.handover.route(holder.Broker)
+	return err == nil && !ours
 }
 
 // SessionOf returns the ZooKeeper session with which a broker is registered, or 0.
@@ -27,9 +42,10 @@ func (in Inside) SessionOf(id kafka.BrokerID) int64 {
 	return stat.EphemeralOwner
 }
 
-// AwaitSessionEnd waits until a broker is no longer registered with this session, which may be 0.
-func (in Inside) AwaitSessionEnd(ctx context.Context, id kafka.BrokerID, session int64) error {
-	return in.poll(ctx, func() (bool, error) { return session == 0 || in.SessionOf(id) != session, nil })
+// Mzxid returns the transaction that last changed a znode, or 0 if the znode does not exist.
+func (in Inside) Mzxid(path string) int64 {
+	_, stat, _ := in.znode(path)
+	return stat.Mzxid
 }
 
 // catchUpTimeout limits the wait for followers after a fault has ended. A throttle or another
@@ -37,11 +53,12 @@ func (in Inside) AwaitSessionEnd(ctx context.Context, id kafka.BrokerID, session
 const catchUpTimeout = 5 * time.Second
 
 // AwaitReaction waits until the cluster has reacted to a fault as far as it will without a timeout.
-// session is what SessionOf returned before the fault.
+// Unlike Fault, it also waits for followers, and fails if ctx ends first. session is what SessionOf
+// returned before the fault.
 func (in Inside) AwaitReaction(ctx context.Context, r brokers.FaultRequest, session int64) (err error) {
 	switch r.Op {
 	case "kill", "stop":
-		err = in.AwaitSessionEnd(ctx, r.Broker, session)
+		err = in.poll(ctx, func() (bool, error) { return session == 0 || in.SessionOf(r.Broker) != session, nil })
 	case "expire-session":
 		err = in.poll(ctx, func() (bool, error) { return !slices.Contains([]int64{0, session}, in.SessionOf(r.Broker)), nil })
 	case "fail-log-dir":

@@ -80,7 +80,12 @@ const (
 
 // poll calls done until it returns true or an error, or ctx ends.
 func (c *Cluster) poll(ctx context.Context, done func() (bool, error)) error {
-	started, pause := c.handover.started, minPollInterval
+	return poll(ctx, c.handover.started, done)
+}
+
+// poll is Cluster.poll for any process. It cuts one pause short when started, which may be nil, is closed.
+func poll(ctx context.Context, started <-chan struct{}, done func() (bool, error)) error {
+	pause := minPollInterval
 	for ctx.Err() == nil {
 		if ok, err := done(); ok || err != nil {
 			return err

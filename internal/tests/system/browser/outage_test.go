@@ -55,7 +55,7 @@ func TestW026FirstScreenSaysWhichBrokerToStart(t *testing.T) {
 	p.onFirstScreen("#findings li")
 
 	p.visit(fmt.Sprint("/partitions?broker=", last))
-	p.act(fmt.Sprint("Start broker ", last)) // the button says Kill until the broker's state is sampled again
+	p.act(fmt.Sprint("Start broker ", last))
 	p.visit("/partition/orders-0")
 	p.untilText("h1", fmt.Sprint("is led by broker ", last))
 }

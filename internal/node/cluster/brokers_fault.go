@@ -1,0 +1,81 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+)
+
+// The effect of a fault is awaited only for so long, because faults must also work while ZooKeeper is
+// paused or no controller can be elected. The fault is in force even so, and there is no error.
+const (
+	brokerEffectTimeout  = 2 * time.Second // for the broker's connections and session
+	clusterEffectTimeout = 5 * time.Second // for the controller and the other brokers
+)
+
+// Fault injects a fault into the broker that r names, or returns its status. It returns when the
+// fault's effect can be seen (docs/faults.md).
+func (b *Brokers) Fault(ctx context.Context, r brokers.FaultRequest) (resp brokers.FaultResponse, err error) {
+	i := slices.IndexFunc(b.running, func(e *brokerNode) bool { return e.node.ID() == r.Broker })
+	if i < 0 || r.Op == "status" {
+		return b.host.Fault(ctx, r)
+	}
+	defer b.faults.Add(1)
+	e := b.running[i]
+	session := e.Session()
+	if e.handover != nil {
+		resp, err = e.handover.fault(ctx, e, r)
+	} else {
+		resp, err = e.node.Fault(ctx, r)
+	}
+	if err != nil || resp.Error != "" {
+		return resp, err
+	}
+	if e.awaitEffect(ctx, r.Op, session) == nil && b.o.cluster != nil {
+		Inside{b.o.cluster}.awaitEffect(ctx, r, session)
+	}
+	return resp, nil
+}
+
+// awaitEffect waits until the broker has done what a fault asks of it. session is the one before the fault.
+func (e *brokerNode) awaitEffect(ctx context.Context, op string, session int64) error {
+	// A broker replies first, and then closes or opens its ports and its session. It has begun with
+	// that when it answers the next query.
+	if _, err := e.node.Impaired(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, brokerEffectTimeout)
+	defer cancel()
+	switch op {
+	case "kill", "crash", "stop", "bounce", "refuse":
+		if closed := e.closed.Load(); closed != nil {
+			select {
+			case <-*closed:
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+		}
+	case "expire-session":
+		return poll(ctx, nil, func() (bool, error) {
+			renewed := !slices.Contains([]int64{0, session}, e.Session()) // first: by then the old standing is gone
+			s, _ := e.node.Standing()
+			return s == brokers.Down || renewed && s == brokers.Registered, nil
+		})
+	}
+	return nil
+}
+
+// closeInBackground closes something that may block. Faults wait for it.
+func (e *brokerNode) closeInBackground(end func()) {
+	closed := make(chan struct{})
+	earlier := e.closed.Swap(&closed)
+	e.tasks.Go(func() {
+		defer close(closed)
+		end()
+		if earlier != nil {
+			<-*earlier
+		}
+	})
+}
