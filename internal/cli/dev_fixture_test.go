@@ -11,7 +11,6 @@ import (
 	"net"
 	"os"
 	"os/exec"
-	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -209,8 +208,6 @@ func TestFixtureCoordinatesAfterAKill(t *testing.T) {
 			printedBy(t, "fault", "kill", strconv.Itoa(tc.victim), "--admin", f.Admin)
 			if tc.brokers == 1 {
 				printedBy(t, "fault", "start", "1", "--admin", f.Admin)
-			} else { // another test's server may take the port that has become free
-				f.Bootstrap = strings.Join(slices.Delete(strings.Split(f.Bootstrap, ","), tc.victim-1, tc.victim), ",")
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()

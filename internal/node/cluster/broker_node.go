@@ -18,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/base/heldport"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
@@ -69,10 +70,11 @@ type brokerNode struct {
 	mu            sync.Mutex
 	bound         []net.Listener // opened before the first Listen
 	open          []openPort
-	incarnation   int           // number of times the broker has stopped; a session belongs to one incarnation
-	session       *zkSession    // nil while there is none
-	changed       chan struct{} // closed and replaced when session changes
-	sessionClosed chan struct{} // closed when the session of an exiting candidate has ended; nil before
+	held          []*heldport.Port // of a Cluster's broker, while its ports are closed
+	incarnation   int              // number of times the broker has stopped; a session belongs to one incarnation
+	session       *zkSession       // nil while there is none
+	changed       chan struct{}    // closed and replaced when session changes
+	sessionClosed chan struct{}    // closed when the session of an exiting candidate has ended; nil before
 }
 
 // openPort is a listener and its server.
@@ -214,6 +216,9 @@ func (e *brokerNode) close() {
 	e.session = nil
 	e.mu.Unlock()
 	_ = e.Listen(false)
+	e.mu.Lock()
+	e.releasePorts()
+	e.mu.Unlock()
 	if e.port != nil {
 		e.port.Close()
 	}
@@ -371,7 +376,7 @@ func (e *brokerNode) Listen(open bool) error {
 	defer e.mu.Unlock()
 	if !open {
 		for _, p := range e.open {
-			p.Listener.Close()
+			e.closePort(p.Listener)
 			// Closing the server waits for handlers, which may wait for the broker that calls here.
 			p.server.DropConnections()
 			e.closeInBackground(p.server.Close)
@@ -382,13 +387,9 @@ func (e *brokerNode) Listen(open bool) error {
 	if e.open != nil {
 		return nil
 	}
-	lns := e.bound
-	e.bound = nil
-	if lns == nil {
-		var err error
-		if lns, err = bindPorts(e.net, &e.plan, e.access.security); err != nil {
-			return err
-		}
+	lns, err := e.openPorts()
+	if err != nil {
+		return err
 	}
 	table := append(e.port.Table(), saslVersions(e.node.Options().Release)...)
 	for i, ln := range lns {

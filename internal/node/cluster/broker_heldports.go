@@ -1,0 +1,58 @@
+package cluster
+
+import (
+	"fmt"
+	"net"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/heldport"
+)
+
+// closePort closes one of the broker's listeners. A Cluster holds a TCP port until it ends: if another
+// test's cluster got it, this one's clients would write there. The caller holds mu.
+func (e *brokerNode) closePort(ln net.Listener) {
+	if published, ok := ln.(publishedListener); ok {
+		ln = published.Listener
+	}
+	tcp, ok := ln.(*net.TCPListener)
+	if !ok || e.handover == nil {
+		ln.Close()
+		return
+	}
+	port, err := heldport.Hold(tcp)
+	if err != nil {
+		e.log.WithError(err).WithField("address", ln.Addr().String()).Warn("cannot hold the port while it is closed; another process may take it")
+	}
+	e.held = append(e.held, port)
+}
+
+// openPorts returns a listener for each endpoint. The caller holds mu.
+func (e *brokerNode) openPorts() (open []net.Listener, err error) {
+	if e.bound != nil {
+		open, e.bound = e.bound, nil
+		return open, nil
+	}
+	if len(e.held) < len(e.plan.Bind) {
+		e.releasePorts()
+		return bindPorts(e.net, &e.plan, e.access.security)
+	}
+	for i, port := range e.held {
+		ln, err := port.Listen()
+		if err != nil {
+			for _, o := range open {
+				o.Close()
+			}
+			return nil, fmt.Errorf("open listener %s://%s: %w", e.plan.Broker.Endpoints[i].Listener, e.plan.Bind[i], err)
+		}
+		open = append(open, ln)
+	}
+	e.releasePorts()
+	return open, nil
+}
+
+// releasePorts ends the holds of closePort. The caller holds mu.
+func (e *brokerNode) releasePorts() {
+	for _, port := range e.held {
+		port.Release()
+	}
+	e.held = nil
+}
