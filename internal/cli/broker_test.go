@@ -77,5 +77,6 @@ func TestBrokerIDsAreGeneratedAndKept(t *testing.T) {
 
 // The broker says what is missing, and does not wait an hour for its second try to leave.
 func TestBrokerWithoutAController(t *testing.T) {
+	t.Parallel()
 	brokerUntil(t, "the cluster has no controller", "broker.id=1 controlled.shutdown.retry.backoff.ms=3600000", emptyZooKeeper(t))
 }

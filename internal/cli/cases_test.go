@@ -13,6 +13,7 @@ import (
 
 // Every field case passes, and nothing in it is skipped.
 func TestCases(t *testing.T) {
+	t.Parallel()
 	var out strings.Builder
 	if err := run(context.Background(), []string{"cases", "run", "../../testdata/cases"}, &out); err != nil {
 		t.Errorf("%v\n%s", err, out.String())

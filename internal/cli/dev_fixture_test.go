@@ -201,6 +201,7 @@ func TestFixtureDefaults(t *testing.T) {
 
 // The first group and the first transaction come only after the fault.
 func TestFixtureCoordinatesAfterAKill(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ brokers, victim int }{{1, 1}, {2, 2}, {3, 2}, {3, 1}, {5, 2}} {
 		t.Run(fmt.Sprintf("broker %d of %d", tc.victim, tc.brokers), func(t *testing.T) {
 			t.Parallel()

@@ -198,6 +198,7 @@ func (f *faulty) byAPI(r brokers.FaultRequest) error {
 // Each fault does to a cluster with records what it says, by command and by the
 // admin port, and ends.
 func TestFaultsByCommandAndAPI(t *testing.T) {
+	t.Parallel()
 	for name, route := range map[string]func(*faulty, brokers.FaultRequest) error{"command": (*faulty).byCommand, "API": (*faulty).byAPI} {
 		t.Run(name, func(t *testing.T) {
 			f := startFaulty(t)

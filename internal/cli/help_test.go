@@ -14,6 +14,7 @@ import (
 
 // Every page starts with its purpose, usage and examples, and fits two screens of a terminal.
 func TestHelpPages(t *testing.T) {
+	t.Parallel()
 	start := regexp.MustCompile(`\A(.+\n){1,2}\nUsage:\n(.+\n)+\nExamples:\n`)
 	invocation := regexp.MustCompile(`(?m)^ +(?:[^#\s].*?[ (])??zkcontroller ([^|)\n]*)`)
 	eachCommand(rootWithBuiltins(), func(cmd *cobra.Command) {

@@ -164,6 +164,7 @@ func (p *patient) cure(name string) {
 }
 
 func TestKRaftCheckRemedies(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("runs each remedy in a shell")
 	}

@@ -48,10 +48,12 @@ func (s stopAfter) Run() int {
 // TestScripts runs the commands as a shell would. Scripts under zookeeper/ get a
 // chroot of their own on the shared ZooKeeper: the embedded one, or Apache's with TEST_ZOOKEEPER=apache.
 func TestScripts(t *testing.T) {
+	t.Parallel()
 	testscript.Run(t, testscript.Params{Dir: "testdata/script", Cmds: commands})
 }
 
 func TestScriptsOnZooKeeper(t *testing.T) {
+	t.Parallel()
 	z := shared.Get(t)
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/zookeeper", Cmds: commands,
@@ -117,9 +119,8 @@ func until(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: until PATTERN ARGS...")
 	}
 	pattern := regexp.MustCompile("(?m)" + args[0])
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for begin := time.Now(); ; <-tick.C {
+	// Each try starts a process, so a long wait asks less and less often.
+	for begin := time.Now(); ; time.Sleep(20*time.Millisecond + min(time.Since(begin)/5, time.Second)) {
 		err := ts.Exec("zkcontroller", args[1:]...)
 		if err == nil || strings.Contains(err.Error(), "exit status") {
 			if pattern.MatchString(ts.ReadFile("stdout") + ts.ReadFile("stderr")) {

@@ -48,6 +48,7 @@ func TestExecuteDryRun(t *testing.T) {
 }
 
 func TestGeneratedPlanIsExecuted(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(_ *testing.T, c *toolCluster) {
 		for _, step := range []struct{ flags, cost, replicas string }{
 			{"--broker-list [1,3]", "copies 2 replicas; changes 1 preferred leader", "1,3"},
@@ -146,6 +147,7 @@ func TestCancel(t *testing.T) {
 }
 
 func TestElectPreferred(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(_ *testing.T, c *toolCluster) {
 		c.preventBalancing()
 		c.stdin = movePay("2,1")

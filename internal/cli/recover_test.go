@@ -17,6 +17,7 @@ import (
 
 // The scripts get $ZK, a free address for the ZooKeeper of dev.
 func TestRecoverScripts(t *testing.T) {
+	t.Parallel()
 	cmds := maps.Clone(commands)
 	cmds["findbroker"], cmds["consume"], cmds["scan"] = findBroker, consume, scanBrokers
 	cmds["copydir"] = func(ts *testscript.TestScript, _ bool, args []string) {

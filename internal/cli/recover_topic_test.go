@@ -195,6 +195,7 @@ func TestRecoverTopicReportsABrokerThatIgnoresTheState(t *testing.T) {
 }
 
 func TestRecoverTopicRefuses(t *testing.T) {
+	t.Parallel()
 	restart := func(c *lostTopic, ids ...kafka.BrokerID) {
 		c.lose()
 		for _, id := range ids {
@@ -318,6 +319,7 @@ func (c *lostTopic) prepare(z *interfering) func(context.Context) ([]clusteradmi
 }
 
 func TestRecoverTopicMeetsAnotherWriter(t *testing.T) {
+	t.Parallel()
 	claim := func(w zkpaths.Write) bool { return w.Path == lostPath }
 	commit := func(w zkpaths.Write) bool { return w.Path == lostConfig }
 	other := []byte(`{"version":2,"partitions":{"0":[9]}}`)

@@ -23,6 +23,7 @@ import (
 // The scripts get the cluster G with some secrets, at $ZK and in g.jsonl, and a
 // partly unreadable one at $DENIED.
 func TestSnapshotScripts(t *testing.T) {
+	t.Parallel()
 	denied := treetest.Healthy()
 	denied.Put(zkmeta.Znode{Path: zkpaths.TopicPath("log"), Code: zkpaths.NoAuth})
 	deniedAt := treetest.Serve(t, denied.Tree)

@@ -149,6 +149,7 @@ func TestMigrationNodeIsKeptWhileItIsWritten(t *testing.T) {
 }
 
 func TestStatusWatchIgnoresTheOffset(t *testing.T) {
+	t.Parallel()
 	var out strings.Builder
 	last := ""
 	for offset := range int64(2) {

@@ -15,6 +15,7 @@ import (
 // The scripts get a cluster with the topic pay at $ZK and $BROKERS, other brokers at $OTHER,
 // a ZooKeeper with the id of the other cluster at $COPY, and a port that hangs up at $DEAF.
 func TestTargetScripts(t *testing.T) {
+	t.Parallel()
 	c := startToolCluster(t, "--zookeeper")
 	other := zktest.StartCluster(t, zktest.BrokerIDs(1), longSessions)
 	copied := treetest.Healthy()

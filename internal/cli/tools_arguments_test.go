@@ -90,6 +90,7 @@ func TestTopicsTakeAConfigurationFile(t *testing.T) {
 }
 
 func TestTopicGlobs(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		c.want("topics create log.eu logs", 0, "")
 		c.settle("topics ls", "logs")
@@ -133,6 +134,7 @@ func TestPlanAsArgument(t *testing.T) {
 }
 
 func TestElectionArguments(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		c.want("topics create pay-1 pay-7", 0, "")
 		c.settle("topics describe pay-7", `pay-7 +0 +\d`)

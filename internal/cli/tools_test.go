@@ -155,6 +155,7 @@ func (c *toolCluster) tree() string {
 }
 
 func TestTopicsDryRun(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		before := c.tree()
 		for line, want := range map[string]string{
@@ -231,6 +232,7 @@ func TestTopicsAreCompleted(t *testing.T) {
 }
 
 func TestToolsAfterABrokerFailure(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		const elect = "elect preferred --all-topic-partitions"
 		c.want("topics create --topic safe --replica-assignment 1:3,3:1,1:2 --config min.insync.replicas=2", 0, "")

@@ -63,6 +63,7 @@ func startProgram(t *testing.T, cmd *exec.Cmd) (exit func() int) {
 }
 
 func TestServersDoNotWaitForTheirOutput(t *testing.T) {
+	t.Parallel()
 	free := func() string {
 		port, err := testenv.FreePort()
 		if err != nil {

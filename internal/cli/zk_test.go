@@ -32,6 +32,7 @@ func (c *toolCluster) overtake(line string, meanwhile func()) {
 }
 
 func TestZKTriggersTheController(t *testing.T) {
+	t.Parallel()
 	const state = "zk get /brokers/topics/pay/partitions/0/state"
 	t.Run("Z-001", func(t *testing.T) {
 		c := startToolCluster(t, "--zookeeper")
@@ -171,6 +172,7 @@ func TestZKVerbs(t *testing.T) {
 }
 
 func TestZKListsManyChildren(t *testing.T) {
+	t.Parallel()
 	t.Run("Z-008", func(t *testing.T) {
 		if testing.Short() {
 			t.Skip("builds a tree of 100,000 nodes")

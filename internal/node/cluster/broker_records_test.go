@@ -31,8 +31,12 @@ import (
 // producer with acks=all, the leader's end, and a consumer group that finds every
 // record at another broker. Followers have them over the wire only.
 func TestRecordsOverTheWire(t *testing.T) {
+	t.Parallel()
 	for _, text := range []string{"2.3", "2.6", "3.9"} {
-		t.Run(text, func(t *testing.T) { recordsOverTheWire(t, version(t, text)) })
+		t.Run(text, func(t *testing.T) {
+			t.Parallel() // before 2.7, each waits for the delayed announcement of an ISR change
+			recordsOverTheWire(t, version(t, text))
+		})
 	}
 }
 
@@ -160,11 +164,12 @@ func recordsOverTheWire(t *testing.T, v kafka.ProtocolVersion) {
 	}
 	for _, p := range w.processes { // the old leader is a follower now, and catches up
 		node := p.running[0].node
-		for !inSync(node) {
+		testenv.Eventually(t, "all replicas are in sync", func() bool {
 			if _, err := node.Gauges(ctx, false); err != nil {
 				t.Fatal(err)
 			}
-		}
+			return inSync(node)
+		})
 	}
 }
 
