@@ -2,11 +2,17 @@
 // the longest. It is a Go program so that "make test" needs nothing but Go.
 //
 //	tally [ARGUMENTS OF go test]
+//	tally -only TEST,... [ARGUMENTS OF go test]
 //	tally -total FILE
+//	tally -total-sample FILE
+//
+// With -only, tally runs the named tests and fails unless each has run. With "go test -run", a
+// renamed or skipped test would drop out of a sample unnoticed.
 //
 // If TEST_RESULTS names a file, tally appends a line to it for each test, with tabs between the
 // fields: pass, fail or skip; the package; the test; the reason. Scripts add lines in the same
 // form. With -total, tally counts such a file, in which a test may appear once for each tier.
+// A test that every tier left to another one counts as failed, or with -total-sample as skipped.
 package main
 
 import (
@@ -31,17 +37,27 @@ func main() {
 }
 
 func run(args []string) (ok bool, err error) {
-	if len(args) == 2 && args[0] == "-total" {
+	if len(args) == 2 && (args[0] == "-total" || args[0] == "-total-sample") {
 		text, err := os.ReadFile(args[1])
 		if err != nil {
 			return false, err
 		}
-		return summarize(os.Stdout, merge(parseResults(string(text)))), nil
+		results := merge(parseResults(string(text)))
+		if args[0] == "-total" {
+			failLeftOut(results)
+		}
+		return summarize(os.Stdout, results), nil
+	}
+	var only []string
+	if len(args) >= 2 && args[0] == "-only" {
+		only = strings.Split(args[1], ",")
+		args = append(args[2:], "-run", "^("+strings.Join(only, "|")+")$")
 	}
 	results, err := goTest(os.Stdout, args)
 	if err != nil {
 		return false, err
 	}
+	results = append(results, missing(only, results)...)
 	ok = summarize(os.Stdout, results)
 	if path := os.Getenv("TEST_RESULTS"); path != "" {
 		err = appendResults(path, results)

@@ -41,11 +41,13 @@ func parseResults(text string) []result {
 // leftToATier matches the reason that testenv.Require gives, and that of a test which waits for TEST_FULL.
 var leftToATier = regexp.MustCompile(`^needs \w+: run make |set TEST_FULL`)
 
+func (r result) leftOut() bool { return r.status == "skip" && leftToATier.MatchString(r.reason) }
+
 // merge keeps one result for each test of all tiers: a failure if there is one, else a pass, else
-// a skip. A test that every tier left to another one has failed.
+// a skip for a reason of the test's own.
 func merge(results []result) []result {
 	rank := func(r result) int {
-		if r.status == "skip" && leftToATier.MatchString(r.reason) {
+		if r.leftOut() {
 			return 0
 		}
 		return 1 + slices.Index([]string{"skip", "pass", "fail"}, r.status)
@@ -58,13 +60,28 @@ func merge(results []result) []result {
 	}
 	var merged []result
 	for _, name := range slices.Sorted(maps.Keys(kept)) {
-		r := kept[name]
-		if rank(r) == 0 {
-			r.status, r.reason = "fail", "no tier ran it; "+r.reason
-		}
-		merged = append(merged, r)
+		merged = append(merged, kept[name])
 	}
 	return merged
+}
+
+// failLeftOut turns the merged result of each test that no tier ran into a failure.
+func failLeftOut(merged []result) {
+	for i, r := range merged {
+		if r.leftOut() {
+			merged[i] = result{"fail", r.pkg, r.test, "no tier ran it; " + r.reason}
+		}
+	}
+}
+
+// missing returns a failure for each of the tests that neither passed nor failed.
+func missing(tests []string, results []result) (failures []result) {
+	for _, test := range tests {
+		if !slices.ContainsFunc(results, func(r result) bool { return r.test == test && r.status != "skip" }) {
+			failures = append(failures, result{"fail", "sample", test, "it was skipped, or no test has this name"})
+		}
+	}
+	return failures
 }
 
 func count(results []result, status string) (n int) {

@@ -67,8 +67,33 @@ func TestTotalOfAllTiers(t *testing.T) {
 		{"fail\tmake\tlint\n", "failed: make lint\n0 passed, 1 failed, 0 skipped\n"},
 	} {
 		var out strings.Builder
-		if ok := summarize(&out, merge(parseResults(tc.file))); out.String() != tc.want || ok != strings.Contains(tc.want, " 0 failed") {
+		results := merge(parseResults(tc.file))
+		failLeftOut(results)
+		if ok := summarize(&out, results); out.String() != tc.want || ok != strings.Contains(tc.want, " 0 failed") {
 			t.Errorf("%q: ok is %t, output:\n%s", tc.file, ok, &out)
 		}
+	}
+}
+
+func TestOnlyASampleMayLeaveTestsOut(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "results")
+	if err := appendResults(file, []result{{"skip", "p", "TestA", "needs java: run make test-real"}}); err != nil {
+		t.Fatal(err)
+	}
+	for flag, want := range map[string]bool{"-total": false, "-total-sample": true} {
+		if ok, err := run([]string{flag, file}); ok != want || err != nil {
+			t.Errorf("%s: %t, %v", flag, ok, err)
+		}
+	}
+}
+
+func TestEachTestOfASampleMustRun(t *testing.T) {
+	results := parseResults("pass\tp\tTestA\nskip\tp\tTestB\nfail\tp\tTestC\npass\tp\tTestDRenamed\n")
+	var got []string
+	for _, r := range missing([]string{"TestA", "TestB", "TestC", "TestD"}, results) {
+		got = append(got, r.status+" "+r.test)
+	}
+	if want := "fail TestB, fail TestD"; strings.Join(got, ", ") != want {
+		t.Errorf("got %q, want %s", got, want)
 	}
 }
