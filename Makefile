@@ -16,6 +16,11 @@ export GO GOFLAGS CGO_ENABLED FUZZTIME SEEDS
 # Vet is part of "make lint".
 TEST = TEST_BINARY="$(CURDIR)/bin/zkcontroller" $(GO) run ./internal/tests/tally
 FLAGS = -vet=off -count=1
+# The compiler and the tests with small heaps spend up to a third of their time collecting garbage.
+# The other tiers leave GOGC alone, since it turns the program's own tuning off.
+RARE_GC = GOGC=400
+# Compiles packages and their tests without linking.
+COMPILE = $(RARE_GC) $(GO) list -export -deps -test
 SYSTEM = -C internal/tests/system $(FLAGS)
 RACED = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 JARS = scripts/jars.sh "$${ZKC_JARS:-.cache/jars}"
@@ -36,9 +41,18 @@ image-binary: ## the same for the container image: Linux, whatever this system i
 package: ## archives, Debian packages, wheels, jars and checksums in dist/; TARGETS=linux/amd64 builds one platform
 	scripts/package.sh
 
+# Packages start in the order in which they are named, so these do not run alone at the end.
+SLOWEST = ./internal/cli ./internal/node/cluster ./internal/tests/compat ./zkserver/zkfiles
+# The tests of the benchmark programs gate no commit. "make race" runs them.
+PRODUCT = $(filter-out $(shell $(GO) list ./bench/...),$(shell $(GO) list ./...))
 .PHONY: test
-test: build ## all tests that need only Go
-	$(TEST) $(FLAGS) ./...
+test: compile build ## all tests that need only Go
+	@$(RARE_GC) $(TEST) $(FLAGS) -parallel 4 $(SLOWEST) $(PRODUCT)
+
+# One run for the program and all tests keeps every core busy; the program alone does not.
+.PHONY: compile
+compile:
+	$(COMPILE) ./... >/dev/null
 
 .PHONY: quick
 quick: build ## the same without the slower tests, and only in packages that have changed
@@ -51,6 +65,14 @@ deps: ## list the system packages that the targets below lack, and install them 
 .PHONY: test-real
 test-real: build ## Apache ZooKeeper, Kafka, client libraries, the conformance tests in short form
 	scripts/test-real.sh
+
+.PHONY: test-sample
+test-sample: build ## a short, fixed sample of test-real and browser
+	scripts/test-sample.sh
+
+.PHONY: test-all
+test-all: ## every tier in full, as root on Debian; .ci/run is the shorter gate
+	.ci/run all
 
 .PHONY: test-containers
 test-containers: build ## ZooKeeper and dev in containers, and docker-compose.yml; needs a Docker daemon
@@ -66,17 +88,27 @@ race: build ## the tests of "make test" with the race detector, and durability r
 	$(RACED) TEST_FULL=1 $(TEST) $(FLAGS) -race ./internal/tests/durability -lossless.realtime
 	$(RACED) $(TEST) -C conformance $(FLAGS) -race ./...
 
-# Compiles what "race" needs, so that .ci/run can do that while other tests wait.
-.PHONY: race-compile
+# The packages in which the servers' goroutines meet.
+CONCURRENT = ./internal/node/cluster ./zktest ./brokers ./brokerport ./controller ./dispatch ./endpoint ./wire \
+	./zkstore ./zkserver ./internal/inspect/mirror ./internal/base/heldport ./internal/base/memconn ./internal/base/logging
+.PHONY: race-core
+race-core: build ## the race detector on the concurrent packages alone
+	$(RACED) $(TEST) $(FLAGS) -race -timeout 20m $(CONCURRENT)
+
+# These compile what the two targets above need, so that .ci/run can do that while other tests wait.
+.PHONY: race-compile race-core-compile
 race-compile:
-	$(RACED) $(GO) list -race -export -deps -test ./... >/dev/null
+	$(RACED) $(COMPILE) -race ./... >/dev/null
+race-core-compile:
+	$(RACED) $(COMPILE) -race $(CONCURRENT) >/dev/null
 
 # These only compute, so .ci/run can give them the lowest priority.
-ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged|EveryAnswer|LargeOperations|BehindPostponed|EveryRemedy|CombinedTroubles|RecoveredHistories|EndInSmallGroups
+ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged|EveryAnswer|LargeOperations|BehindPostponed|EveryRemedy|CombinedTroubles|RecoveredHistories|CutAtEveryByte|CutFirst|Damage$$
 .PHONY: test-full
 test-full: build ## in full, the enumerations that "make test" samples, such as the crash points
-	TEST_FULL=1 $(TEST) $(FLAGS) -timeout 60m -run '^Test.*($(ENUMERATIONS))' \
-		./internal/tests/failover ./internal/tests/durability ./internal/tests/remedies ./internal/tests/recovery ./internal/tools/doctor ./internal/tools/kraft/readiness ./brokers/groups ./sim ./zktest
+	TEST_FULL=1 $(RARE_GC) $(TEST) $(FLAGS) -timeout 60m ./sim ./internal/tests/roundtrips
+	TEST_FULL=1 $(RARE_GC) $(TEST) $(FLAGS) -timeout 60m -run '^Test.*($(ENUMERATIONS))' \
+		./internal/tests/failover ./internal/tests/durability ./internal/tests/remedies ./internal/tests/recovery ./internal/tools/doctor ./internal/tools/kraft/readiness ./zkserver/zkfiles ./brokers/groups ./zktest
 
 .PHONY: lint
 lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts, the Python and Java wrappers

@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -89,7 +90,7 @@ func TestBothPathsAgreeOnOutages(t *testing.T) {
 	for name, outage := range outages {
 		for trouble, befall := range stateTroubles {
 			t.Run(name+"/"+trouble, func(t *testing.T) {
-				for n := range 2 * len(mixed) {
+				for n := 0; n < 2*len(mixed); n += sampling.Every(3) {
 					var ends [2][]string
 					unclean, tp := n%2 == 1, partitionOfT(n/2)
 					for i := range ends {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -169,9 +170,9 @@ func (op largeOperation) play(t *testing.T, opts controller.Options, size int, a
 // one that was deleted.
 func TestLargeOperationsSurviveACrash(t *testing.T) {
 	atEnd := crashPoint{step: math.MaxInt, withLeader: true}
-	for _, op := range largeOperations {
-		for _, v := range []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_6IV0, kafka.V2_3IV0} {
-			if v.Less(kafka.V2_4IV0) && !op.old {
+	for i, op := range largeOperations {
+		for j, v := range []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_6IV0, kafka.V2_3IV0} {
+			if v.Less(kafka.V2_4IV0) && !op.old || (i+j)%sampling.Every(2) != 0 {
 				continue
 			}
 			t.Run(strings.Join([]string{op.name, v.String()}, "/"), func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -50,9 +51,14 @@ var readOrders = map[string]func([][]int){
 // inEveryOrder is atEveryStep for each order of reads. begin returns the candidate to interrupt. act returns a check
 // for the settled cluster.
 func inEveryOrder(t *testing.T, begin func(*testing.T) (*chaos, *Candidate), act func(*chaos) (check func())) {
+	inEveryOrderBy(t, 1, begin, act)
+}
+
+// inEveryOrderBy interrupts only the steps that are a multiple of stride.
+func inEveryOrderBy(t *testing.T, stride int, begin func(*testing.T) (*chaos, *Candidate), act func(*chaos) (check func())) {
 	for name, order := range readOrders {
 		t.Run(name, func(t *testing.T) {
-			for n := 0; ; n++ {
+			for n := 0; ; n += stride {
 				c, cand := begin(t)
 				cand.ctrl.SetStore(reordered{cand.Store, order})
 				var check func()
@@ -135,7 +141,7 @@ var changes = []struct {
 func TestChangesDuringFailover(t *testing.T) {
 	for _, ch := range changes {
 		t.Run(ch.name, func(t *testing.T) {
-			inEveryOrder(t, beforeFailover, func(c *chaos) func() {
+			inEveryOrderBy(t, sampling.Every(5), beforeFailover, func(c *chaos) func() {
 				ch.act(c)
 				return func() {
 					c.demand(c.w.Violations(), c.w.CheckAtRest(), leftovers(c.w))

@@ -12,12 +12,13 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 var (
-	seeds     = flag.Int64("seeds", 40, "how many seeds TestSimulation and TestBothPathsAgree run")
+	seeds     = flag.Int64("seeds", 40/int64(sampling.Every(3)), "how many seeds TestSimulation and TestBothPathsAgree run")
 	firstSeed = flag.Int64("first-seed", 1, "the first of them")
 )
 

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -66,7 +67,7 @@ func TestCutAtEveryByte(t *testing.T) {
 	path := filepath.Join(dir, versionFolder, "log.1")
 	behind := map[string][]byte{"end of file": nil, "zeros": make([]byte, 5000), "garbage": bytes.Repeat([]byte{0xaa, 0, 0, 0, 0, 1}, 99)}
 	for what, rest := range behind {
-		for at := ends[3]; at <= len(log); at++ {
+		for at := ends[3]; at <= len(log); at += sampling.Every(5) {
 			whole := int64(0)
 			for _, e := range ends {
 				if e <= at {
@@ -108,7 +109,7 @@ func TestCutAtEveryByte(t *testing.T) {
 func TestCutFirst(t *testing.T) {
 	dir, log, ends := written(t, 1)
 	path := filepath.Join(dir, versionFolder, "log.1")
-	for at := 0; at < ends[0]; at++ {
+	for at := 0; at < ends[0]; at += sampling.Every(5) {
 		for _, zeros := range []int{0, 300} {
 			write(t, path, append(log[:at:at], make([]byte, zeros)...))
 			s := openT(t, dir)
@@ -133,7 +134,7 @@ func TestDamage(t *testing.T) {
 	const n = 6
 	dir, log, ends := written(t, n)
 	path := filepath.Join(dir, versionFolder, "log.1")
-	for at := 0; at < ends[n-2]; at++ {
+	for at := 0; at < ends[n-2]; at += sampling.Every(5) {
 		if at >= 8 && at < headerSize {
 			continue // the dbid says nothing
 		}

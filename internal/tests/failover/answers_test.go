@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 )
@@ -108,7 +109,7 @@ func sufferAll(t *testing.T, s scenario, stride int, versions ...kafka.ProtocolV
 		must(t, err)
 		want := snapshot(calm.w)
 		for j, m := range mishaps {
-			for n := (i + j) % every(stride); ; n += every(stride) {
+			for n := (i + j) % sampling.Every(stride); ; n += sampling.Every(stride) {
 				p, reached, err := suffer(s, v, m, n)
 				must(t, err)
 				if !reached {

@@ -14,14 +14,6 @@ func wait(p *play) { p.w.Advance(time.Second) }
 // tick lets postponed watches be set.
 func tick(p *play) { p.w.Advance(100 * time.Millisecond) }
 
-// every returns the distance between the cases of a sample, which is 1 with TEST_FULL.
-func every(n int) int {
-	if testenv.Full() {
-		return 1
-	}
-	return n
-}
-
 var v2_2 = kafka.V2_2IV0
 
 // versionsOf returns the protocol versions a scenario is played with: leaders that
@@ -90,7 +82,7 @@ func TestEveryWrite(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			for _, v := range versionsOf(s) {
 				u := play0(t, s, v)
-				cuts := sample(cutsOf(u.writes), 7)
+				cuts := sample(cutsOf(u.writes), 17)
 				for _, c := range cuts {
 					if _, ok := try(t, s, v, u, 0, c); !ok {
 						break

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
@@ -150,7 +151,7 @@ func TestChangesBehindPostponedWatches(t *testing.T) {
 		for size, before := range map[string]func(*play){"few topics": topic("old", ids("9")), "many topics": manyTopics} {
 			t.Run(c.name+", "+size, func(t *testing.T) {
 				for _, v := range versionsOf(scenario{}) {
-					for ticks := 0; ticks < 3; ticks += every(3) {
+					for ticks := 0; ticks < 3; ticks += sampling.Every(3) {
 						burst := do{createAll(assigned("1"), "a"), createAll(assigned("2"), "b")}
 						p, err := run(scenario{before: before, steps: slices.Concat(burst, slices.Repeat(do{tick}, ticks), do{c.act, tick, tick, tick})}, v, 0)
 						must(t, err)

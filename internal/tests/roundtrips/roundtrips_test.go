@@ -9,15 +9,18 @@ import (
 	"testing/synctest"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 )
 
 const small, large = 10, 10_000
 
 func TestRoundTrips(t *testing.T) {
-	for _, row := range table {
+	for i, row := range table {
 		t.Run(row.name, func(t *testing.T) {
 			check(t, row.scenario, small, row.small)
-			check(t, row.scenario, large, row.large)
+			if i%sampling.Every(10) == 0 {
+				check(t, row.scenario, large, row.large)
+			}
 		})
 	}
 }

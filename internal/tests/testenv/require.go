@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 )
 
 // The parts that REQUIRE_REAL can name.
@@ -66,7 +68,7 @@ func Require(t testing.TB, part string) {
 }
 
 // Full reports whether TEST_FULL is set. Without it, long enumerations run a fixed sample.
-func Full() bool { return os.Getenv("TEST_FULL") != "" }
+func Full() bool { return sampling.Off() }
 
 // Root returns the directory of the main module, also for tests of a nested one.
 func Root() string {

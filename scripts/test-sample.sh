@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# A short, fixed sample of the tiers with real programs; "make test-sample" builds the program and
+# calls this. It has only this project's own tests, and none that depends on a short time limit.
+# It goes on after a failure, and then exits with 1.
+set -uo pipefail
+cd "$(dirname "$0")/.." || exit
+go=${GO:-go}
+export REQUIRE_REAL=bash,browser,java,kafka,kerberos,python TEST_BINARY=$PWD/bin/zkcontroller
+code=0
+
+# sample runs tests of one package, and fails if one of them is missing or skipped.
+sample() { # FOLDER TEST...
+  local IFS=,
+  "$go" run ./internal/tests/tally -only "${*:2}" -C "$1" -vet=off -count=1 -timeout 10m || code=1
+}
+system=internal/tests/system
+
+scripts/jars.sh "${ZKC_JARS:-.cache/jars}" zk-3.9.5 3.9.1 2.4.1 || exit
+
+echo "=== the controller on Apache ZooKeeper"
+scripts/judges.sh short cases traces || code=1
+TEST_ZOOKEEPER=apache sample internal/tests/failover TestRealProcesses
+TEST_ZOOKEEPER=apache sample internal/cli TestScriptsOnZooKeeper
+
+echo "=== in charge of real Kafka, on Apache ZooKeeper"
+TEST_ZOOKEEPER=apache sample $system/kafka TestKafka391 TestKafka241
+
+echo "=== Kerberos"
+sample internal/security/kerberos TestKDCIsAskedOnceForManyConnections TestKDCScenario11StaleKeytab TestKDCScenario12Kinit
+sample $system/kerberos TestCluster
+
+echo "=== the wrappers"
+sample $system/pytest TestExamples TestCluster
+sample $system/junit TestJUnit
+
+echo "=== the browser"
+sample $system/browser TestW001ClusterIsShown TestW002KilledBrokerLosesItsLeaders TestW006MoveByZnodeAndByItsCommand TestW010HostileZnodesStayText
+
+echo "=== the scripts"
+sample . TestJudgeThatCannotRunSaysSo TestDepsListsWhatAUserCannotInstall TestUpWithoutRealPartsNamesDev TestImageGetsALinuxBinary
+exit $code
