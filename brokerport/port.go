@@ -87,6 +87,8 @@ type Options struct {
 type privateOptions struct {
 	Faults *requestfault.Set // on clients' requests; may be nil
 	Draw   func(n int) int   // returns a number in [0,n) for placing replicas; nil is random
+	// OffersRelease offers clients the requests of the broker's release, even under an older protocol version.
+	OffersRelease bool
 }
 
 // Port answers the requests of one broker, on all its listeners.
@@ -157,7 +159,7 @@ func New(o Options) (*Port, error) {
 	if p.draw == nil {
 		p.draw = rand.IntN
 	}
-	p.served = p.serves()
+	p.served = p.serves(own.OffersRelease)
 	if p.authorizer != nil {
 		p.authorizeAll()
 	}

@@ -85,9 +85,12 @@ func allAPIs() []api {
 
 // serves returns the rows of allAPIs whose needs are met and the controller's
 // requests, by key, limited to the versions of the broker's release.
-func (p *Port) serves() map[int16]api {
+func (p *Port) serves(offersRelease bool) map[int16]api {
 	table := map[int16]api{}
 	o := p.node.Options()
+	if offersRelease { // as in Kafka, whose answer to ApiVersions does not depend on the protocol version
+		o.Version = o.Release
+	}
 	if o.LaterRequests && o.Version.AtLeast(kafka.V2_4IV0) {
 		o.Release = kafka.V3_9IV0
 	}

@@ -60,9 +60,9 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	version, err := kafka.ParseProtocolVersion(s.release)
+	release, version, err := s.versions()
 	if err != nil {
-		return nil, fmt.Errorf("zktest: Release: %w", err)
+		return nil, err
 	}
 	c := &Cluster{}
 	if s.secure {
@@ -87,6 +87,7 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	o.ControllerBind = net.JoinHostPort(host(controllerHost), "0")
 	for _, id := range s.brokers {
 		p := cluster.LocalBroker(id, host(brokerHost(id)), 0, version)
+		cluster.SetRelease(&p, release)
 		p.Settings = s.brokerKeys
 		if s.records {
 			p.KeepRecords()

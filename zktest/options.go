@@ -26,6 +26,7 @@ type settings struct {
 	brokers        []kafka.BrokerID
 	release        string
 	releaseGiven   bool
+	protocol       *string // nil means the release's own
 	kraft          *cluster.KRaftOptions
 	topics         []cluster.Topic
 	records        bool
@@ -76,6 +77,23 @@ func settingsOf(options []Option) (settings, error) {
 	return s, nil
 }
 
+// versions returns the release to emulate and the protocol version.
+func (s settings) versions() (release, protocol kafka.ProtocolVersion, err error) {
+	if release, err = kafka.ParseProtocolVersion(s.release); err != nil {
+		return release, protocol, fmt.Errorf("zktest: Release: %w", err)
+	}
+	if s.protocol == nil {
+		return release, release, nil
+	}
+	if protocol, err = kafka.ParseProtocolVersion(*s.protocol); err != nil {
+		return release, protocol, fmt.Errorf("zktest: ProtocolVersion: %w", err)
+	}
+	if err := cluster.CheckProtocol(release, protocol); err != nil {
+		return release, protocol, fmt.Errorf("zktest: ProtocolVersion: %w; lower it, or give a later Release", err)
+	}
+	return release, protocol, nil
+}
+
 // InMemory opens no sockets: clients connect only through Dial, DialTimeout and DialKafka. It
 // is required in a [testing/synctest] bubble, and cannot be combined with [Address].
 func InMemory() Option { return func(s *settings) { s.inMemory = true } }
@@ -122,6 +140,12 @@ func BrokerIDs(ids ...kafka.BrokerID) Option { return func(s *settings) { s.brok
 func Release(version string) Option {
 	return func(s *settings) { s.release, s.releaseGiven = version, true }
 }
+
+// ProtocolVersion sets inter.broker.protocol.version, which by default is that of the [Release] and
+// must not be newer. With an older one the cluster is in the middle of an upgrade: under Release("3.9")
+// and ProtocolVersion("2.6"), clients are offered the requests of 3.9, but topics have no ids and
+// leaders write ISR changes to ZooKeeper.
+func ProtocolVersion(version string) Option { return func(s *settings) { s.protocol = &version } }
 
 // Topic creates a topic while the cluster starts. It may be repeated. A topic that already
 // exists in the [DataDir] is left unchanged.

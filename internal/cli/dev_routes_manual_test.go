@@ -34,7 +34,7 @@ func TestFixtureManual(t *testing.T) {
 	}
 	f.end(t)
 
-	secure := startFixtureProcess(t, flags+" --secure")
+	secure := startFixtureProcess(t, flags+" --secure --set broker.rack=a")
 	secure.end(t)          // a kill would leave its credentials behind
 	ready := secure.fields // it has all of them
 	var listed []string

@@ -11,12 +11,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 func brokerCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "broker", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run one or more emulated brokers", Args: cobra.NoArgs,
-		Long: `Emulated brokers register in ZooKeeper, follow a controller, replicate records and serve clients. With --ids, several run in one process on loopback. With --config, a single broker reads Kafka's keys, including those for TLS, SASL, ACLs and a migration to KRaft, and emulates the release that inter.broker.protocol.version names (default 3.9).
+		Long: `Emulated brokers register in ZooKeeper, follow a controller, replicate records and serve clients. With --ids, several run in one process on loopback. With --config, a single broker reads Kafka's keys, including those for TLS, SASL, ACLs and a migration to KRaft, and without --profile emulates the release that inter.broker.protocol.version names (default 3.9). With --profile, that key may name an older version, as during an upgrade.
 
 Brokers need a controller. Add --controller to --config to make the broker a candidate, as Kafka's brokers are, or start "zkcontroller run" beside them.
 
@@ -32,7 +33,7 @@ SIGINT or SIGTERM starts a controlled shutdown. A second signal ends it at once.
 	cmdutil.ZooKeeperFlag(f)
 	f.StringVar(&b.idList, "ids", "", "broker ids and ranges, such as 1-3,7")
 	f.IntVar(&b.portBase, "port-base", 0, "broker N listens on 127.0.0.1, port base + N; 0 takes any free port")
-	f.StringVar(&b.profile, "profile", "2.6", "Kafka `RELEASE` to emulate, with --ids")
+	f.StringVar(&b.profile, "profile", "2.6", "Kafka `RELEASE` to emulate; the default applies to --ids")
 	cmdutil.KeyFlag(f, "rack", "broker.rack", "rack of all brokers")
 	cmdutil.KeyFlag(f, "admin", "zkc.admin", "loopback `PORT` for the dashboard, faults and metrics")
 	f.BoolVar(&b.records, "records", true, "keep records: in log.dirs or, with --ids or without log.dirs, in memory")
@@ -50,6 +51,8 @@ type brokerFlags struct {
 	eventLog            eventLogFlags
 	portBase            int
 	records, controller bool
+
+	release kafka.ProtocolVersion // of the profile, if one applies
 }
 
 func (b *brokerFlags) parts() configkeys.Parts {
@@ -67,8 +70,16 @@ func (b *brokerFlags) run(cmd *cobra.Command, _ []string) error {
 		return err
 	}
 	ctx := cmd.Context()
-	c, log, err := loadConfigFor(cmd, b.parts())
+	c, log, err := readConfig(cmd)
 	if err != nil {
+		return err
+	}
+	if chosen := cmd.Flags().Changed("profile"); chosen || b.idList != "" {
+		if b.release, err = applyProfile(c, b.profile, chosen, log); err != nil {
+			return err
+		}
+	}
+	if err := checkConfig(cmd, c, log, b.parts(), nodeSecurity); err != nil {
 		return err
 	}
 	if err := cmdutil.NeedZooKeeper(c); err != nil {
@@ -102,12 +113,15 @@ func (b *brokerFlags) options(cmd *cobra.Command, c *config.Config, log logrus.F
 	case b.idList != "":
 		o.Brokers, err = plansOfIDs(b.idList, b.portBase, b.profile, c)
 		o.Patience = idsShutdownTimeout // the default waits for controlled shutdown
-	case cmd.Flags().Changed("profile") || cmd.Flags().Changed("port-base"):
-		return o, cmdutil.UsageError("--profile and --port-base require --ids; with --config, set inter.broker.protocol.version and listeners")
+	case cmd.Flags().Changed("port-base"):
+		return o, cmdutil.UsageError("--port-base requires --ids; with --config, set listeners")
 	case c.BrokerID < 0 && cmdutil.ConfigFile(cmd) == "" && len(c.Listeners) == 0:
 		return o, cmdutil.UsageError("no broker: give --ids, or --config with a server.properties")
 	default:
 		o.Brokers, err = planOfConfig(c)
+		if err == nil && cmd.Flags().Changed("profile") {
+			cluster.SetRelease(&o.Brokers[0], b.release)
+		}
 	}
 	if err != nil {
 		return o, err

@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -47,7 +48,11 @@ func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]
 	if err != nil {
 		return nil, err
 	}
-	v, err := parseProfile(profile)
+	release, err := parseProfile(profile)
+	if err != nil {
+		return nil, err
+	}
+	v, err := cmdutil.ProtocolVersion(c)
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +70,8 @@ func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]
 			Broker:   brokerOptions(c, id, v, []kafka.Endpoint{{Listener: name, Host: "127.0.0.1", Port: int32(port)}}),
 			Settings: sharedSettings(c, configkeys.ManyBrokers|configkeys.ZooKeeperClient),
 		}
-		p.Broker.Release, p.Broker.LaterRequests = v, true
+		cluster.SetRelease(&p, release)
+		p.Broker.LaterRequests = true
 		p.Settings = p.Settings.ForBrokers(len(ids))
 		if !c.Given("controlled.shutdown.retry.backoff.ms") {
 			p.Broker.ControlledShutdown.RetryBackoff = idsRetryBackoff
@@ -73,20 +79,6 @@ func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]
 		all = append(all, p)
 	}
 	return all, nil
-}
-
-// releaseOfProfile returns the release that a letter stands for, and any other profile as it is.
-func releaseOfProfile(profile string) string {
-	return cmp.Or(map[string]string{"A": "2.3", "B": "2.6", "C": "3.9"}[strings.ToUpper(profile)], profile)
-}
-
-// parseProfile parses a release or the letter of a profile.
-func parseProfile(profile string) (kafka.ProtocolVersion, error) {
-	v, err := kafka.ParseProtocolVersion(releaseOfProfile(profile))
-	if err != nil {
-		return v, cmdutil.UsageError("--profile: %w", err)
-	}
-	return v, nil
 }
 
 func planOfConfig(c *config.Config) ([]assembly.BrokerOptions, error) {
@@ -166,6 +158,9 @@ func sharedSettings(c *config.Config, parts configkeys.Parts) brokerport.Setting
 		k, _ := configkeys.Find(name)
 		return k.By != 0 && k.By&(parts|configkeys.Controller|configkeys.Port) == 0
 	})
+	if all[protocolKey] != c.InterBrokerProtocol { // see applyProfile
+		delete(all, protocolKey)
+	}
 	return all
 }
 

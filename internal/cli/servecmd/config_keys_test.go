@@ -75,7 +75,7 @@ func optionsWith(t *testing.T, key, value string) map[configkeys.Parts]string {
 	must(err)
 	many, err := plansOfIDs("1", 0, "3.9", c)
 	must(err)
-	d := (&dev{config: c, brokers: 1, version: kafka.V3_9IV0}).cluster(nil)
+	d := (&dev{config: c, brokers: 1, release: kafka.V3_9IV0}).cluster(nil)
 	d.Rules.ID = 0 // each broker puts in its own
 	broker := func(p assembly.BrokerOptions) string {
 		plain := p.Broker

@@ -97,6 +97,7 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 			log.SetFormatter(devLog{events: d.events, noEvents: len(args) > 0})
 		}
 	}
+	warnings := collectWarnings(log)
 	if err := checkConfig(cmd, c, log, configkeys.Dev|configkeys.Controller, d.loadSecurity); err != nil {
 		return err
 	}
@@ -109,6 +110,11 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 	if err := d.check(); err != nil {
 		return err
 	}
+	// A fixture emulates the last release by default, so every protocol version fits.
+	if d.release, err = applyProfile(c, d.profile, d.fixture || cmd.Flags().Changed("profile"), log); err != nil {
+		return err
+	}
+	d.warnings = warnings()
 	if err := d.awaitAdvertised(cmd.Context(), cmd.ErrOrStderr()); err != nil {
 		return cmdutil.UnlessInterrupted(cmd.Context(), err)
 	}
@@ -144,7 +150,9 @@ type dev struct {
 	secureDir   string                   // absolute
 	credentials *devsecurity.Credentials // nil without --secure
 
-	version kafka.ProtocolVersion
+	warnings []string // about the configuration
+
+	release kafka.ProtocolVersion
 	topics  []devTopic
 	began   time.Time
 	ready   bool        // the ready line was printed
@@ -154,7 +162,7 @@ type dev struct {
 }
 
 // check validates and parses the flags.
-func (d *dev) check() (err error) {
+func (d *dev) check() error {
 	if d.brokers < 1 || d.brokers >= devController {
 		return cmdutil.UsageError("--brokers %d: give 1 to %d", d.brokers, devController-1)
 	}
@@ -164,9 +172,6 @@ func (d *dev) check() (err error) {
 	}
 	if d.portBase < 0 || last > 65535 {
 		return cmdutil.UsageError("--port-base %d: broker %d would have port %d", d.portBase, d.brokers, last)
-	}
-	if d.version, err = parseProfile(d.profile); err != nil {
-		return err
 	}
 	for _, text := range d.topicTexts {
 		t, err := parseTopic(text)
@@ -287,16 +292,18 @@ func (d *dev) serveAdmin(address string, shown cluster.Shown, log logrus.FieldLo
 }
 
 func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
-	o := assembly.ClusterOptions{Server: server, ControllerID: devController, Version: d.version, LogMemory: d.config.LogMemory, Admin: d.admin, Log: d.log}
+	protocol := d.protocol()
+	o := assembly.ClusterOptions{Server: server, ControllerID: devController, Version: protocol, LogMemory: d.config.LogMemory, Admin: d.admin, Log: d.log}
 	o.Record, o.RecordMax = d.eventLog.path, d.eventLog.max
-	o.Rules, o.Security = new(controllerRules(d.config, d.version)), d.security
+	o.Rules, o.Security = new(controllerRules(d.config, protocol)), d.security
 	if d.config.Given("zookeeper.session.timeout.ms") {
 		o.SessionTimeout = d.config.ZooKeeperSession
 	}
 	o.Network, o.ControllerBind = d.network.kafkaNetwork(d.portBase), d.network.advertised(0, d.portBase).String()
 	for n := 1; n <= d.brokers; n++ {
 		b, at := d.broker(n), d.network.advertised(n, d.portBase)
-		p := assembly.LocalBroker(b.ID, at.Host, at.Port, d.version)
+		p := assembly.LocalBroker(b.ID, at.Host, at.Port, protocol)
+		cluster.SetRelease(&p, d.release)
 		p.Broker.Rack, p.Broker.HasRack = b.Rack, b.HasRack
 		p.Settings = sharedSettings(d.config, configkeys.Dev)
 		maps.Copy(p.Settings, d.secureKeys)
@@ -322,6 +329,12 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 		o.Rules.AutoRebalance = o.Rules.AutoRebalance && d.config.Given(autoRebalance)
 	}
 	return o
+}
+
+// protocol returns the protocol version in force.
+func (d *dev) protocol() kafka.ProtocolVersion {
+	v, _ := cmdutil.ProtocolVersion(d.config) // applyProfile has checked it
+	return v
 }
 
 // broker returns the id and rack of the nth broker, counting from 1.

@@ -25,7 +25,9 @@ type devReady struct {
 	Dashboard        string    `json:"dashboard"`
 	SecureDir        string    `json:"secure_dir,omitempty"`
 
-	Brokers []readyBroker `json:"brokers,omitempty"` // with --fixture
+	// Only with --fixture, whose standard error the wrappers show only after a failure.
+	Brokers  []readyBroker `json:"brokers,omitempty"`
+	Warnings []string      `json:"warnings,omitempty"`
 }
 
 type readyBroker struct {
@@ -34,8 +36,9 @@ type readyBroker struct {
 }
 
 func (d *dev) printReady(w io.Writer, zk *ZooKeeper, c *assembly.Cluster) {
-	ready := devReady{time.Now(), "ready", zk.Address(), strings.Join(c.Bootstrap(), ","), c.Controller(), c.Admin(), d.dashboard(c), d.secureDir, nil}
+	ready := devReady{time.Now(), "ready", zk.Address(), strings.Join(c.Bootstrap(), ","), c.Controller(), c.Admin(), d.dashboard(c), d.secureDir, nil, nil}
 	if d.fixture {
+		ready.Warnings = d.warnings
 		ids := cluster.Inside{Cluster: c}.BrokerIDs()
 		for i, address := range c.Bootstrap() {
 			ready.Brokers = append(ready.Brokers, readyBroker{ids[i], address})

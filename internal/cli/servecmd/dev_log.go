@@ -69,3 +69,23 @@ func (l devLog) Format(e *logrus.Entry) ([]byte, error) {
 func timedLine(at time.Time, text string) string {
 	return at.Format(time.TimeOnly) + "  " + report.Printable(text) + "\n"
 }
+
+// warningHook keeps the messages of a logger's warnings.
+type warningHook struct{ messages []string }
+
+func (*warningHook) Levels() []logrus.Level { return []logrus.Level{logrus.WarnLevel} }
+
+func (h *warningHook) Fire(e *logrus.Entry) error {
+	h.messages = append(h.messages, e.Message)
+	return nil
+}
+
+// collectWarnings keeps what one goroutine warns of, until the result is called.
+func collectWarnings(log *logrus.Logger) (stop func() []string) {
+	h := &warningHook{}
+	before := log.ReplaceHooks(logrus.LevelHooks{logrus.WarnLevel: {h}})
+	return func() []string {
+		log.ReplaceHooks(before)
+		return h.messages
+	}
+}

@@ -23,7 +23,11 @@ import (
 func (d *dev) printAddresses(w io.Writer, server *ZooKeeper, c *assembly.Cluster, brief bool) {
 	zk, bootstrap := server.Address(), c.Bootstrap()
 	fmt.Fprintf(w, "ZooKeeper   %s\nBrokers     %s\nController  %s\nAdmin       %s (faults and /metrics)\n", zk, strings.Join(bootstrap, ","), c.Controller(), c.Admin())
-	fmt.Fprintf(w, "Dashboard   %s\nEmulating   Kafka %s (--profile)\n", d.dashboard(c), releaseOfProfile(d.profile))
+	fmt.Fprintf(w, "Dashboard   %s\nEmulating   Kafka %s (--profile)", d.dashboard(c), releaseOfProfile(d.profile))
+	if d.protocol() != d.release {
+		fmt.Fprintf(w, " with %s=%s", protocolKey, strings.TrimSpace(d.config.InterBrokerProtocol))
+	}
+	fmt.Fprintln(w)
 	fmt.Fprint(w, d.network.listening(server.Ports[0].Addr()))
 	if d.secure {
 		for _, name := range []string{devsecurity.SSL, devsecurity.SASLPlaintext, devsecurity.Internal} {

@@ -176,7 +176,7 @@ func (e *brokerNode) serve() error {
 	o := brokerport.Options{Node: e.node, Settings: e.settingsInForce(), Store: e, TopicID: RandomTopicID, ToController: e.link,
 		Authorizer: e.access.authorizer, Quorum: &e.quorum, ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log}
 	own := private.Open(&o.Private)
-	own.Faults = e.requestFaults
+	own.Faults, own.OffersRelease = e.requestFaults, e.plan.offersRelease
 	if e.candidate != nil { // so that the port places the topics that it creates as the controller would
 		own.Draw = e.candidate.o.Rules.Rand
 	}

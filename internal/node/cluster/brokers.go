@@ -38,6 +38,8 @@ type BrokerOptions struct {
 	LogDirs  []string
 	// Migration, if set, starts the broker in migration mode.
 	Migration *MigrationOptions
+
+	offersRelease bool // see SetRelease
 }
 
 // BrokersOptions configures the emulated brokers of one process.

@@ -55,7 +55,7 @@ type migration struct {
 // newMigration checks the options and removes what an interrupted run has left in ZooKeeper.
 func newMigration(ctx context.Context, c *Cluster, store zkstore.Options) (*migration, error) {
 	if c.o.Version.Less(kafka.ProtocolVersion{Major: 3, Minor: 6, IV: 1}) {
-		return nil, misconfigured(fmt.Errorf("brokers of release %s cannot migrate to KRaft; emulate 3.6 or later", c.o.Version))
+		return nil, misconfigured(fmt.Errorf("brokers with protocol version %s cannot migrate to KRaft; emulate 3.6 or later, with such a protocol version", c.o.Version))
 	}
 	in, err := kraftprocess.Find(ctx, c.o.KRaft.Kafka)
 	if err != nil {

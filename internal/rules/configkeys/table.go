@@ -72,7 +72,7 @@ var table = []Key{
 	{"group.max.size", integer, "2147483647", 1, Brokers, "", Listed},
 	{"group.min.session.timeout.ms", integer, "6000", 0, Brokers, "", Listed},
 	{"inter.broker.listener.name", text, "", noMin, Run | brokerCommand, "", Listed | NoDefault},
-	{"inter.broker.protocol.version", text, "3.9-IV0", noMin, Run | OneBroker, "", Listed},
+	{"inter.broker.protocol.version", text, "3.9-IV0", noMin, Run | Brokers, "", Listed},
 	{"leader.imbalance.check.interval.seconds", long, "300", 1, Controller, "", Listed},
 	{"leader.imbalance.per.broker.percentage", integer, "10", 0, Controller, "", Listed},
 	{"leader.replication.throttled.rate", long, maxLong, 0, Brokers, "", Listed | Dynamic | Throttle},

@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 import ssl
+import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import closing
 from typing import Any, NamedTuple
@@ -63,6 +64,12 @@ class Cluster:
         self.secure_dir: str | None = ready.get("secure_dir")
         """The folder with the credentials of a secure cluster."""
         self._tls = _admin_tls(self.secure_dir) if self.secure_dir else None
+        try:
+            for message in ready.get("warnings", ()):
+                warnings.warn(f"zkcontroller: {message}", stacklevel=2)
+        except Warning:  # a filter has made it an error
+            self._process.stop()
+            raise
 
     def __enter__(self) -> Cluster:
         return self

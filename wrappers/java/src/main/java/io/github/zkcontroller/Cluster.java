@@ -42,6 +42,9 @@ public final class Cluster implements AutoCloseable {
       process.stop();
       throw new ClusterException("this library cannot control a cluster with --secure; run: zkcontroller dev --secure -- mvn test");
     }
+    for (Object warning : Json.list(ready, "warnings")) {
+      System.err.println("zkcontroller: warning: " + warning);
+    }
   }
 
   /** Starts a cluster without {@link KafkaCluster}, with flags of {@code zkcontroller dev}. The caller closes it. */
