@@ -101,8 +101,11 @@ type process struct {
 	shrinkAt   time.Time
 	alter      alterQueue
 	writes     []ISRWrite // of this step
-	announcing bool
-	checkAt    time.Time
+
+	// As a leader that announces its ISR changes.
+	checkAt     time.Time
+	announcing  isrnotify.Rule // what released the announcement in flight, or ""
+	batchTracer batchTracer    // mostly nil
 
 	// As a follower.
 	fetchers      map[fetcherID]*fetcher

@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -62,6 +63,7 @@ type observer interface {
 	// ISRProposed comes before a leader sends the change. result is the partition's state if it succeeds.
 	ISRProposed(tp kafka.TopicPartition, result kafka.LeaderAndISR, change ISRChange)
 	ISRConfirmed(tp kafka.TopicPartition, result kafka.LeaderAndISR)
+	ISRChangesAnnounced(changes int, by isrnotify.Rule)
 }
 
 // Perform executes an effect and returns its result event, or nil if it has none. Errors,

@@ -208,7 +208,7 @@ func (b *Broker) skip(row isrWritten) {
 func (b *Broker) settle(now time.Time, row isrWritten) {
 	if row.ok && b.does.announces {
 		// Announced even if a LeaderAndIsr came meanwhile: the znode did change.
-		b.announcer.Record(row.Partition, b.wall(now))
+		b.noteISRChange(now, row.Partition)
 	}
 	p := b.partitions[row.Partition]
 	if p == nil || !p.isr.pending.equal(row.proposal) {
@@ -237,30 +237,5 @@ func (b *Broker) settle(now time.Time, row isrWritten) {
 	if b.does.profile == ProfileA { // profile A has no pending state and retries
 		p.isr = isrState{isr: row.proposal.committed}
 		b.advanceWatermark(now, p) // the proposed follower no longer holds the high watermark back
-	}
-}
-
-// checkAnnouncements is one run of Kafka's isr-change-propagation task (spec/broker.md §6.3).
-func (b *Broker) checkAnnouncements(now time.Time) {
-	if b.announcing {
-		return // the previous write is in flight
-	}
-	if batches, ok := b.announcer.Check(b.wall(now)); ok {
-		b.announcing = true
-		b.emit(Announce{Batches: batches, run: b.run})
-	}
-}
-
-func (e announced) apply(b *Broker, now time.Time) {
-	if e.run != b.run {
-		return
-	}
-	b.announcing = false
-	for _, batch := range e.sent {
-		b.announcer.Sent(batch, b.wall(now))
-	}
-	if e.err != nil {
-		b.announcer.Failed()
-		b.log.WithError(e.err).Error("ISR changes could not be announced; retrying at the next check")
 	}
 }

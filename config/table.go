@@ -27,9 +27,10 @@ func hasField(key string) bool {
 }
 
 const (
-	aBool = "true or false"
-	aMS   = "a whole number of milliseconds, without a unit"
-	aList = "NAME://HOST:PORT, separated by commas"
+	aBool  = "true or false"
+	aMS    = "a whole number of milliseconds, without a unit"
+	someMS = "a whole number of milliseconds, at least 1, without a unit"
+	aList  = "NAME://HOST:PORT, separated by commas"
 )
 
 // table has the rows in the order in which Settings returns them.
@@ -74,6 +75,9 @@ var table = []row{
 	{"zkc.delete.topic.linger.ms", "milliseconds, 0 or more", millis(func(c *Config) *time.Duration { return &c.DeletionLinger })},
 	{configkeys.Unkind, aBool, boolean(func(*Config) *bool { return new(bool) })}, // only checked: brokers read it from their settings
 	{"zkc.zk.batch", "a whole number of at least 0; 0 is the built-in limit, 1 writes one by one as Kafka does", whole(100_000, func(c *Config) *int { return &c.ZKBatch })},
+	{configkeys.ISRChangeCheck, someMS, millis(func(c *Config) *time.Duration { return &c.ISRChangeCheck })},
+	{configkeys.ISRChangeLinger, someMS, millis(func(c *Config) *time.Duration { return &c.ISRChangeLinger })},
+	{configkeys.ISRChangeMaxDelay, someMS, millis(func(c *Config) *time.Duration { return &c.ISRChangeMaxDelay })},
 }
 
 func text(field func(*Config) *string) func(*Config, string) error {

@@ -6,6 +6,6 @@
 //
 // A change stays in the Propagator until a znode that names it has been created. The
 // times of the last change and the last announcement start at construction, and both
-// comparisons are strict: the first change after a quiet minute is announced at once,
-// while one that is exactly five seconds old is not.
+// comparisons are strict: the first change after a quiet minute is announced at the next
+// check, while one that is exactly five seconds old is not.
 package isrnotify

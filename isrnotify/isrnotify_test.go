@@ -250,3 +250,23 @@ func TestPayloadStaysWithinLimit(t *testing.T) {
 		}
 	})
 }
+
+func TestReleasedBy(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change, check int
+		want          isrnotify.Rule
+	}{
+		"a single change":                     {100, 7500, isrnotify.ByLinger},
+		"a change that is still lingering":    {59_000, 62_500, isrnotify.ByMaxDelay},
+		"the first change after a quiet time": {200_100, 202_500, isrnotify.ByMaxDelay},
+		"the same, at a late check":           {200_100, 210_000, isrnotify.ByMaxDelay},
+		"both hold, the linger ended first":   {54_000, 62_500, isrnotify.ByLinger},
+		"both hold, the linger ended last":    {56_000, 62_500, isrnotify.ByMaxDelay},
+	} {
+		p := isrnotify.NewPropagator(isrnotify.Options{}, start)
+		p.Record(kafka.TopicPartition{Topic: "t"}, at(tc.change))
+		if _, ok := p.Check(at(tc.check)); !ok || p.ReleasedBy() != tc.want {
+			t.Errorf("%s: due %t, released by %s, want %s", name, ok, p.ReleasedBy(), tc.want)
+		}
+	}
+}

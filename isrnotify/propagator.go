@@ -6,7 +6,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// The constants of every release from 0.9.0 on; no user can change them (spec/broker.md §6.1).
+// The constants of every release from 0.9.0 on. Kafka has no keys for them (spec/broker.md §6.1).
 const (
 	DefaultCheckPeriod = 2500 * time.Millisecond
 	DefaultLinger      = 5 * time.Second
@@ -90,6 +90,26 @@ func (p *Propagator) Check(now time.Time) (batches [][]kafka.TopicPartition, ok 
 	}
 	p.offered = p.recorded
 	return divide(p.Pending(), p.opts.MaxPayload), true
+}
+
+// Rule is one of the two conditions that release an announcement.
+type Rule string
+
+const (
+	// ByLinger means that no ISR has changed for Options.Linger.
+	ByLinger Rule = "linger"
+	// ByMaxDelay means that nothing has been announced for Options.MaxDelay. That ends a long series of
+	// changes, and also lets the first change after a quiet time skip the linger.
+	ByMaxDelay Rule = "max-delay"
+)
+
+// ReleasedBy returns the rule that releases what Check offers. If both hold, it is the one whose time
+// ran out first, so the answer does not depend on when the check ran.
+func (p *Propagator) ReleasedBy() Rule {
+	if p.lastPropagation.Add(p.opts.MaxDelay).Before(p.lastChange.Add(p.opts.Linger)) {
+		return ByMaxDelay
+	}
+	return ByLinger
 }
 
 // Sent reports that the znode of one batch was created. A partition that was

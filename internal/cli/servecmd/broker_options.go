@@ -128,9 +128,10 @@ func interBrokerListener(c *config.Config) string {
 	return cmp.Or(c.InterBrokerListener, strings.ToUpper(c.Lookup("security.inter.broker.protocol").Value), kafka.Plaintext.String())
 }
 
-// setReplicaTimes copies the replica timeouts that were set; the others keep the release's
-// defaults.
+// setReplicaTimes copies the times of batching, and the replica timeouts that were set; the others keep
+// the release's defaults.
 func setReplicaTimes(c *config.Config, o *brokers.Options) {
+	o.Announcements = batchingTimes(c)
 	if c.Given("replica.lag.time.max.ms") {
 		o.ReplicaLagTimeMax = c.ReplicaLag
 	}

@@ -213,6 +213,7 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	d.loading.Store(d.dataDir != "")
 	defer tuneCluster(&d.loading)()
 	o := d.cluster(zk.server)
+	warnOfUnusedBatching(d.config, o.Brokers[0].Broker, d.log)
 	if d.kraft {
 		o.KRaft = &assembly.KRaftOptions{Kafka: d.kafka, ZooKeeper: zk.Address()}
 	}

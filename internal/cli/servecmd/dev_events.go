@@ -15,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
+	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -53,6 +54,11 @@ func (e *devEvents) put(kind, format string, args ...any) {
 		e.latest[e.count%timelineSize] = event
 	}
 	e.count++
+	e.enqueue(event)
+}
+
+// enqueue has an event printed.
+func (e *devEvents) enqueue(event devEvent) {
 	select {
 	case e.queue <- event:
 	default:
@@ -109,6 +115,16 @@ func (e *devEvents) passTo(show func(devEvent)) (end func()) {
 
 func (e *devEvents) ISRChanged(tp kafka.TopicPartition, change brokers.ISRChange) {
 	e.put("partition", "%s: ISR %s (%s)", tp, listChange(change.From, change.To), change.Cause)
+}
+
+// ISRChangesAnnounced adds nothing to the timeline, where tests would find other lines whenever their timing differs.
+func (e *devEvents) ISRChangesAnnounced(leader kafka.BrokerID, changes int, by isrnotify.Rule) {
+	cause := "the linger ended"
+	if by == isrnotify.ByMaxDelay {
+		cause = "the maximum delay had passed"
+	}
+	e.enqueue(devEvent{Time: time.Now(), Event: "announcement",
+		Message: fmt.Sprintf("broker %d announced %s (%s)", leader, humanize.Counted(changes, "ISR change"), cause)})
 }
 
 func (e *devEvents) LeadershipChanged(change assembly.LeadershipChange) {

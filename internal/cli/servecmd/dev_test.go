@@ -13,6 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -111,6 +112,14 @@ func TestTimelineKeepsTheLatestEvents(t *testing.T) {
 		if e.Message != strconv.Itoa(i+7) {
 			t.Fatalf("event %d is %q", i+7, e.Message)
 		}
+	}
+}
+
+func TestAnnouncementsArePrintedButNotInTheTimeline(t *testing.T) {
+	events := newDevEvents()
+	events.ISRChangesAnnounced(1, 27, isrnotify.ByMaxDelay)
+	if got := (<-events.queue).Message; got != "broker 1 announced 27 ISR changes (the maximum delay had passed)" || len(events.Timeline()) > 0 {
+		t.Errorf("printed %q; the timeline has %v", got, events.Timeline())
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
+	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -22,6 +23,7 @@ type Narrator interface {
 	// partition, they come in the order in which they were written.
 	LeadershipChanged(LeadershipChange)
 	ISRChanged(kafka.TopicPartition, brokers.ISRChange)
+	ISRChangesAnnounced(leader kafka.BrokerID, changes int, by isrnotify.Rule)
 	// ReassignmentStored also reports a cancellation, whose target is the original replicas.
 	ReassignmentStored(tp kafka.TopicPartition, from, to []kafka.BrokerID, cause string)
 	ReassignmentCompleted(tp kafka.TopicPartition, replicas []kafka.BrokerID)
@@ -63,5 +65,12 @@ func (c *Cluster) narrate(report func(Narrator)) {
 func (e *brokerNode) FaultSet(r brokers.FaultRequest) {
 	if e.handover != nil {
 		e.handover.narrate(func(n Narrator) { n.FaultSet(r) })
+	}
+}
+
+// ISRChangesAnnounced is called by the broker's loop.
+func (e *brokerNode) ISRChangesAnnounced(changes int, by isrnotify.Rule) {
+	if e.handover != nil {
+		e.handover.narrate(func(n Narrator) { n.ISRChangesAnnounced(e.node.ID(), changes, by) })
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -23,6 +24,20 @@ func (in Inside) ShortenLagTime(tp kafka.TopicPartition) {
 	for _, e := range in.registered() {
 		private.Open(&e.node.Private).SetLagTime(tp, in.ShortLagTime())
 	}
+}
+
+// BatchTracer follows how a leader batches its announcements. Its methods run on that broker's loop, and must not block.
+type BatchTracer interface {
+	Changed(at time.Time)
+	Checked(at time.Time)
+	Announced(at time.Time, changes int, by isrnotify.Rule)
+}
+
+// TraceBatching makes a broker batch by the given times and report to tracer, until end is called or the broker stops.
+func (in Inside) TraceBatching(id kafka.BrokerID, times isrnotify.Options, tracer BatchTracer) (end func()) {
+	node := private.Open(&in.brokers.host.Node(id).Private)
+	node.TraceBatching(times, tracer)
+	return node.EndBatchingTrace
 }
 
 // ExpireSession ends a ZooKeeper session as its timeout would. It does nothing if that has ended.

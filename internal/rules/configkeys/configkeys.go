@@ -19,6 +19,13 @@ const NoCandidate = "zkc.no.candidate"
 // fast for a client to see them. It is the only key with the trait Own that brokerport.Settings holds.
 const Unkind = "zkc.unkind"
 
+// The times by which a leader batches its announcements of ISR changes. In Kafka they are constants.
+const (
+	ISRChangeCheck    = "zkc.isr.change.check.ms"
+	ISRChangeLinger   = "zkc.isr.change.linger.ms"
+	ISRChangeMaxDelay = "zkc.isr.change.max.delay.ms"
+)
+
 // Parts is a set of commands and of components that commands contain.
 type Parts uint8
 
