@@ -41,6 +41,7 @@ type Controller struct {
 	clusterID string         // "" until it is read
 	repeats   logging.Repeats
 	rec       *recorder
+	changes   stateChanges
 	stats     counters
 	revision1 bool // see privateOptions
 	unguarded bool
@@ -61,6 +62,7 @@ func New(opts Options, store Store, ch Channels, timers Timers, queue putter, lo
 	own := private.Open(&opts.Private)
 	c.revision1, c.unguarded = own.Revision1, own.Unguarded
 	c.rec = &recorder{c: c, limit: math.MaxInt, reassignments: own.Reassignments}
+	c.changes.observer = own.Transitions
 	c.outbox = outbox{send: c.sendBatch, neverHold: opts.KafkaOrder}
 	c.SetStore(store)
 	return c
@@ -117,6 +119,7 @@ func (c *Controller) process(ctx context.Context, batch []events.Event) {
 	start := c.stopwatch()
 	c.stats.begin(batch[0].Kind())
 	c.rec.begin(batch, start)
+	c.changes.traced = enabled(c.log, logrus.TraceLevel)
 	err := c.handle(ctx, batch)
 	c.ahead.forget()
 	if err == nil || !isFatal(err) {
@@ -132,6 +135,7 @@ func (c *Controller) process(ctx context.Context, batch []events.Event) {
 		c.failed(ctx, []events.Event{flushTopics{}}, err)
 	}
 	c.repeats.Flush(c.log)
+	c.reportStateChanges(batch[0].Name(), start)
 	c.rec.end(err)
 	c.stats.end(batch[0], c.stopwatch().Sub(start))
 }

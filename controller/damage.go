@@ -111,7 +111,7 @@ func (c *Controller) forgetUnlistedReports(dir string, listed []string) (some bo
 
 // forgetTopic removes a topic from memory, with its pending work and its reports.
 func (c *Controller) forgetTopic(name string) {
-	c.state.ForgetTopic(name)
+	c.forgetStates(name)
 	delete(c.dirty.topics, name)
 	delete(c.unconfirmed, name)
 	delete(c.undeletable, name)

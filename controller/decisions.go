@@ -73,9 +73,7 @@ func (r *recorder) decided(p *statemachine.Partition, before, after kafka.Leader
 // partition records a committed change. zk holds the states that it was planned from.
 func (r *recorder) partition(ch statemachine.PartitionChange, why reason, zk map[*statemachine.Partition]statemachine.ZKState) {
 	if ch.Leadership == nil {
-		if r.on() && r.admitRoutine() {
-			r.now.Transitions = append(r.now.Transitions, Transition{Who: ch.TopicPartition.String(), From: ch.From.String(), To: ch.To.String()})
-		}
+		r.routine(partitionStep(ch.TopicPartition, ch.From, ch.To, ""))
 		return
 	}
 	before := zk[ch.Partition].Leadership

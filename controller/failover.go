@@ -260,10 +260,10 @@ func (c *Controller) startReplicas(ctx context.Context) error {
 		for _, id := range p.Assignment.Replicas {
 			r := statemachine.Replica{Partition: p, Broker: id}
 			if c.state.Online(p, id) {
-				p.SetReplica(id, statemachine.OnlineReplica)
+				c.loadReplica(r, statemachine.OnlineReplica)
 				online = append(online, r)
 			} else {
-				p.SetReplica(id, statemachine.ReplicaDeletionIneligible)
+				c.loadReplica(r, statemachine.ReplicaDeletionIneligible)
 				offline = append(offline, r)
 			}
 		}
@@ -282,11 +282,11 @@ func (c *Controller) startPartitions(ctx context.Context) error {
 	c.state.EachPartition(func(p *statemachine.Partition) {
 		switch {
 		case !p.HasLeadership:
-			p.State = statemachine.NewPartition
+			c.loadPartition(p, statemachine.NewPartition)
 		case c.state.Online(p, p.Leader):
-			p.State = statemachine.OnlinePartition
+			c.loadPartition(p, statemachine.OnlinePartition)
 		default:
-			p.State = statemachine.OfflinePartition
+			c.loadPartition(p, statemachine.OfflinePartition)
 		}
 	})
 	return c.triggerOnline(ctx, "")

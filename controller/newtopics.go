@@ -45,7 +45,7 @@ func (c *Controller) createTopics(ctx context.Context, planned []plannedTopic, r
 		}
 		d := c.draftTopic(p)
 		if len(d.rest) > 0 && c.revision1 {
-			c.state.ForgetTopic(p.name)
+			c.forgetStates(p.name)
 			stepwise = append(stepwise, p)
 			continue
 		}
@@ -67,7 +67,9 @@ func (c *Controller) draftTopic(p plannedTopic) draft {
 	d := draft{plannedTopic: p, Topic: c.state.AddTopic(p.name)}
 	c.state.SetTopicID(d.Topic, p.node.ID)
 	for _, part := range p.node.Partitions {
-		c.state.SetAssignment(d.Topic, part.Partition, part.ReplicaAssignment).State = statemachine.NewPartition
+		fresh := c.state.SetAssignment(d.Topic, part.Partition, part.ReplicaAssignment)
+		c.notePartition(fresh, statemachine.NewPartition, "")
+		fresh.State = statemachine.NewPartition
 	}
 	d.plan = c.state.PlanPartitions(d.Partitions(), statemachine.OnlinePartition, statemachine.OfflineElection, nil, nil)
 	d.writes = append([]zkpaths.Write{
@@ -107,7 +109,7 @@ func (c *Controller) writeDrafts(ctx context.Context, drafts []draft, rows []eve
 			}
 			if err != nil {
 				for _, d := range append(group, drafts...) {
-					c.state.ForgetTopic(d.name)
+					c.forgetStates(d.name)
 				}
 				return created, err
 			}
@@ -211,7 +213,7 @@ func (c *Controller) withoutFailed(group []draft, failed int, out []zkpaths.Outc
 		default:
 			rows[d.row].RowError = apierror.Row(kafka.UnknownServerError, "%v", out[failed].Error(w.Path))
 		}
-		c.state.ForgetTopic(d.name)
+		c.forgetStates(d.name)
 		return slices.Delete(group, i, i+1)
 	}
 	return nil
@@ -228,16 +230,21 @@ func (c *Controller) commitDrafts(ctx context.Context, group []draft, out []zkpa
 		c.repeats.Log(c.log.WithField("topic", d.name).WithField("partitions", len(d.Partitions())), logrus.InfoLevel, "created topic")
 		res := d.plan.Settle(slices.Concat(out[2:len(d.writes)], rest))
 		out = out[len(d.writes):]
+		c.setReplicasOf(d, statemachine.NewReplica)
 		c.state.CommitPartitions(res.Done)
 		delete(c.watches.inDoubt, d.name)
 		c.armLater(d)
 		c.announce(res.Done)
 		c.reportPartitions(statemachine.OnlinePartition, firstLeader, nil, res)
-		for _, p := range d.Partitions() {
-			for _, id := range p.Assignment.Replicas {
-				c.setReplica(statemachine.Replica{Partition: p, Broker: id}, statemachine.OnlineReplica)
-			}
-		}
+		c.setReplicasOf(d, statemachine.OnlineReplica)
 	}
 	return nil
+}
+
+func (c *Controller) setReplicasOf(d draft, to statemachine.ReplicaState) {
+	for _, p := range d.Partitions() {
+		for _, id := range p.Assignment.Replicas {
+			c.setReplica(statemachine.Replica{Partition: p, Broker: id}, to)
+		}
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -231,10 +232,16 @@ func (r *recorder) admitNotable() bool {
 	return false
 }
 
-func (r *recorder) replica(rep statemachine.Replica, to statemachine.ReplicaState) {
-	if r.on() && r.admitRoutine() {
-		r.now.Transitions = append(r.now.Transitions, Transition{Who: rep.Name().String(), From: rep.Replica(rep.Broker).String(), To: to.String()})
+// routine records a transition without an election.
+func (r *recorder) routine(s transition.Step) {
+	if !r.on() || !r.admitRoutine() {
+		return
 	}
+	who := s.Name().String()
+	if s.OfReplica() {
+		who = kafka.PartitionReplica{TopicPartition: s.Name(), Broker: s.Broker}.String()
+	}
+	r.now.Transitions = append(r.now.Transitions, Transition{Who: who, From: s.From, To: s.To, Cause: s.Cause})
 }
 
 func (r *recorder) request(a control.Addressed) {
@@ -280,6 +287,9 @@ func (c *Controller) reportPartitions(to statemachine.PartitionState, why reason
 		if ch.Unclean {
 			c.stats.unclean++
 			c.repeats.Log(c.stateLog(ch.TopicPartition).WithFields(logrus.Fields{"leader": ch.Leadership.Leader, "leader_epoch": ch.Leadership.LeaderEpoch, "strategy": why.cause}), logrus.WarnLevel, "unclean leader election: the leader is from outside the ISR, so committed records that it lacks are lost")
+		}
+		if why.cause != epochBump.cause { // that is no step of the state machine
+			c.noteStep(partitionStep(ch.TopicPartition, ch.From, ch.To, ""))
 		}
 		if c.rec.observed() {
 			c.rec.partition(ch, why, zk)
@@ -334,12 +344,14 @@ func (c *Controller) stateLog(tp kafka.TopicPartition) logrus.FieldLogger {
 }
 
 // debug reports whether debug logging is enabled.
-func debug(log logrus.FieldLogger) bool {
+func debug(log logrus.FieldLogger) bool { return enabled(log, logrus.DebugLevel) }
+
+func enabled(log logrus.FieldLogger, level logrus.Level) bool {
 	switch l := log.(type) {
 	case *logrus.Entry:
-		return l.Logger.IsLevelEnabled(logrus.DebugLevel)
+		return l.Logger.IsLevelEnabled(level)
 	case *logrus.Logger:
-		return l.IsLevelEnabled(logrus.DebugLevel)
+		return l.IsLevelEnabled(level)
 	}
 	return false
 }

@@ -375,16 +375,17 @@ func (c *Controller) adopt(ctx context.Context, ps []*statemachine.Partition) er
 		for _, id := range uniqueIDs(p.Assignment.Replicas) {
 			r := statemachine.Replica{Partition: p, Broker: id}
 			if c.state.Online(p, id) {
-				p.SetReplica(id, statemachine.OnlineReplica)
+				c.loadReplica(r, statemachine.OnlineReplica)
 				online = append(online, r)
 			} else {
-				p.SetReplica(id, statemachine.ReplicaDeletionIneligible)
+				c.loadReplica(r, statemachine.ReplicaDeletionIneligible)
 				offline = append(offline, r)
 			}
 		}
-		p.State = statemachine.OfflinePartition
 		if c.state.Online(p, p.Leader) {
-			p.State = statemachine.OnlinePartition
+			c.loadPartition(p, statemachine.OnlinePartition)
+		} else {
+			c.loadPartition(p, statemachine.OfflinePartition)
 		}
 	}
 	if err := c.moveReplicas(ctx, online, statemachine.OnlineReplica); err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -179,11 +180,40 @@ func sortedReplicas(rs []statemachine.Replica) []statemachine.Replica {
 }
 
 func (c *Controller) setReplica(r statemachine.Replica, to statemachine.ReplicaState) {
-	c.rec.replica(r, to)
+	c.noteReplica(r, to, "")
 	r.SetReplica(r.Broker, to)
 	if to == statemachine.NonExistentReplica {
 		c.state.ForgetReplica(r)
 	}
+}
+
+// loadReplica gives a replica its first state, which is not a step of the state machine.
+func (c *Controller) loadReplica(r statemachine.Replica, state statemachine.ReplicaState) {
+	c.noteReplica(r, state, transition.Loaded)
+	r.SetReplica(r.Broker, state)
+}
+
+// loadPartition is loadReplica for a partition.
+func (c *Controller) loadPartition(p *statemachine.Partition, state statemachine.PartitionState) {
+	c.notePartition(p, state, transition.Loaded)
+	p.State = state
+}
+
+// forgetStates takes a topic out of the state machines, whatever states it is in.
+func (c *Controller) forgetStates(name string) {
+	if t := c.state.Topic(name); t != nil {
+		for _, p := range t.Partitions() {
+			if p.State != statemachine.NonExistentPartition {
+				c.notePartition(p, statemachine.NonExistentPartition, transition.Forgotten)
+			}
+			for _, r := range replicas(p, uniqueIDs(p.Assignment.Replicas)) {
+				if r.Replica(r.Broker) != statemachine.NonExistentReplica {
+					c.noteReplica(r, statemachine.NonExistentReplica, transition.Forgotten)
+				}
+			}
+		}
+	}
+	c.state.ForgetTopic(name)
 }
 
 // removeFromISRs removes replicas from their ISRs and marks them offline (spec/controller.md §5.4). zk has their

@@ -141,7 +141,7 @@ func (w *World) Advance(d time.Duration) {
 
 // logTo returns a logger whose entries become Logged notes.
 func (w *World) logTo(id kafka.BrokerID) logrus.FieldLogger {
-	log := logging.Discard(logrus.TraceLevel)
+	log := logging.Discard(logrus.DebugLevel) // trace would add a note for every transition
 	log.SetFormatter(noText{})
 	log.AddHook(logHook{w, id})
 	return log

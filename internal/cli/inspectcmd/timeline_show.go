@@ -20,8 +20,9 @@ func timelineShowCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "show [FILE...]", Short: "List events with their causes and effects", Args: cobra.ArbitraryArgs,
 		Long: `Lists the events of one or more event logs, merged by time, or the recent events
-of a running process. Filters can be combined. If nothing matches, it says what
-the source has and exits with 1.
+of a running process. Each event has its changes of leaders and ISRs, and the
+transitions of the partition and replica state machines. Filters can be
+combined. If nothing matches, it says what the source has and exits with 1.
 
 A TIME is a time of day (03:12, 03:12:07.414), a date, both
 (2026-01-05T03:12:07Z), or an age (15m). The default zone is the local one.`,
@@ -38,7 +39,7 @@ A TIME is a time of day (03:12, 03:12:07.414), a date, both
 	f.StringVar(&s.Event, "event", "", "only events with this `NAME`, such as BrokerChange, or this SEQ or RUN:SEQ")
 	f.StringVar(&s.since, "since", "", "only events from this `TIME` on")
 	f.StringVar(&s.until, "until", "", "only events up to and including this `TIME`")
-	f.BoolVar(&s.All, "all", false, "also list events without effect, and all changes of large events")
+	f.BoolVar(&s.All, "all", false, "also list events without effect, and the changes and transitions of large events")
 	f.BoolVarP(&s.follow, "follow", "f", false, "wait for further events; -o json then prints one per line")
 	cmdutil.DurationVar(f, &s.timeout, "timeout", 30*time.Second, "how long to wait for an answer of --admin")
 	cmd.RunE = s.run

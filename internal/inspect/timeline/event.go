@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -69,6 +70,8 @@ type Event struct {
 	TookOver   bool              `json:"-"`                  // it won its election in this event
 	Omitted    int               `json:"omitted_changes,omitempty"`
 	Changes    []Change          `json:"changes,omitempty"`
+
+	transition.List // of the state machines
 
 	// Summary is what Reason returns for a deduced event, if that differs from Because.
 	Summary string `json:"-"`
@@ -178,7 +181,7 @@ func (e *Event) isPeriodic() bool { return e.Name == events.AutoPreferredElectio
 
 // idle reports whether the event had no effect and no error.
 func (e *Event) idle() bool {
-	return len(e.Changes)+len(e.Writes)+len(e.Requests)+len(e.Failures) == 0 && e.Error == "" && (len(e.Brokers) == 0 || e.IsAnswer())
+	return len(e.Changes)+len(e.Writes)+len(e.Requests)+len(e.Failures)+e.List.Total() == 0 && e.Error == "" && (len(e.Brokers) == 0 || e.IsAnswer())
 }
 
 // inOrder sorts events by time, and drops those that were read twice.

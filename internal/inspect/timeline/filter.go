@@ -52,6 +52,7 @@ func (s Scope) narrow(e *Event) bool {
 		return true
 	}
 	e.Changes = slicesx.Filter(e.Changes, func(c Change) bool { return s.has(c.Name()) })
+	e.List = s.transitionsIn(&e.List)
 	e.Failures = slicesx.Filter(e.Failures, func(f Failure) bool { return s.HasName(f.Partition) })
 	e.Writes = slicesx.Filter(e.Writes, func(w Write) bool {
 		if s.Partition != nil {
@@ -67,7 +68,7 @@ func (s Scope) narrow(e *Event) bool {
 		}
 	}
 	e.Requests = requests
-	return len(e.Changes)+len(e.Failures)+len(e.Writes)+len(e.Requests) > 0
+	return len(e.Changes)+len(e.Failures)+len(e.Writes)+len(e.Requests)+len(e.Transitions) > 0
 }
 
 // implies reports whether a request whose partitions are not listed presumably carries a change of its event.
@@ -109,7 +110,8 @@ func (f *Filter) narrow(e *Event) bool {
 		return slices.Contains(c.Replicas, id) || slices.Contains(c.To.ISR, id) || c.From != nil && slices.Contains(c.From.ISR, id)
 	})
 	e.Requests = slicesx.Filter(e.Requests, func(r Request) bool { return r.To == id })
-	return len(e.Changes) > 0 || slices.ContainsFunc(e.Requests, func(r Request) bool { return f.All || r.Kind != control.UpdateMetadataKey.String() })
+	e.List = e.transitionsOn(id)
+	return len(e.Changes)+len(e.Transitions) > 0 || slices.ContainsFunc(e.Requests, func(r Request) bool { return f.All || r.Kind != control.UpdateMetadataKey.String() })
 }
 
 // Selection is a Sink that keeps the events that pass a filter.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -46,6 +47,7 @@ func NewHistory(tp kafka.TopicPartition) *History {
 // Add implements Sink.
 func (h *History) Add(e Event) {
 	h.Inventory.Add(e)
+	e.List = transition.List{} // they explain no leader
 	id := eventID{e.Run, e.Seq}
 	if e.Source == FromAdmin && (e.Epoch > h.epoch || e.Run == h.active) {
 		h.active, h.epoch, h.resigned = e.Run, max(h.epoch, e.Epoch), e.Epoch == 0 && e.Seq > 0

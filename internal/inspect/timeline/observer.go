@@ -3,6 +3,7 @@ package timeline
 import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -20,6 +21,8 @@ type Observer struct {
 	reads     []Read
 	moreReads int
 	writes    []Write
+	counts    transition.List
+	steps     *packed
 }
 
 // Observer returns the observer of one controller. It calls brokers, on the event loop, for the registered brokers.
@@ -60,9 +63,15 @@ func (o *Observer) Decided(d controller.Decision) {
 	o.packer.add(&c)
 }
 
+// Transitioned notes the transitions of the current event.
+func (o *Observer) Transitioned(l *transition.List) { o.counts, o.steps = packTransitions(l) }
+
 // Handled implements controller.DecisionObserver.
 func (o *Observer) Handled(rec controller.Record) {
-	defer func() { o.omitted, o.election, o.reads, o.moreReads, o.writes = 0, false, nil, 0, nil }()
+	defer func() {
+		o.omitted, o.election, o.reads, o.moreReads, o.writes = 0, false, nil, 0, nil
+		o.counts, o.steps = transition.List{}, nil
+	}()
 	changes := o.packer.take()
 	switch rec.Event {
 	case events.Inspect{}.Name(), events.Describe{}.Name(), events.ListReassignments{}.Name():
@@ -73,6 +82,7 @@ func (o *Observer) Handled(rec controller.Record) {
 	k := &Kept{event: o.describer.Event(&rec), changes: changes}
 	e := &k.event
 	e.Requests, e.Reads, e.MoreReads, e.Writes, e.Omitted = counted(e.Requests), o.reads, o.moreReads, o.writes, o.omitted
+	e.List, k.steps = o.counts, o.steps
 	e.Resigned, o.active = o.active && !rec.Active, rec.Active
 	o.ring.put(k, o.election)
 }

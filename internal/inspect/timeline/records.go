@@ -65,12 +65,7 @@ func (c *converter) event(rec *eventlog.Event) Event {
 			c.roster.update(&e, brokers)
 		}
 	}
-	for _, t := range rec.Transitions {
-		if t.Error != "" {
-			partition, _, _ := strings.Cut(t.Who, "/")
-			e.Failures = append(e.Failures, Failure{partition, t.Error})
-		}
-	}
+	e.addTransitions(rec)
 	addAbout(&e, rec.About)
 	e.addCause()
 	return e

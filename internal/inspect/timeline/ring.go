@@ -38,8 +38,9 @@ type queue struct {
 
 // Kept is an event in a Ring. It never changes.
 type Kept struct {
-	event    Event // without Changes and the text of its cause
+	event    Event // without Changes, Transitions and the text of its cause
 	changes  packed
+	steps    *packed // its Transitions; may be nil
 	bytes    int
 	election bool
 	worded   bool // the event has the text of its cause after all
@@ -52,10 +53,13 @@ func NewRing() *Ring { return &Ring{started: time.Now(), maxEvents: ringEvents, 
 func (r *Ring) Started() time.Time { return r.started }
 
 func (r *Ring) put(k *Kept, election bool) (seq uint64) {
-	const fixed, perRow = 640, 56 // a Kept with its Cause; a Request, Read, Write or Failure
+	const fixed, perRow = 736, 56 // a Kept with its Cause; a Request, Read, Write, Failure or Count
 	e := &k.event
 	k.election = election
 	k.bytes = fixed + k.changes.bytes + perRow*len(e.Requests) + 8*len(e.Brokers) + len(e.Because) + len(e.Summary) + len(e.Error)
+	if k.steps != nil {
+		k.bytes += k.steps.bytes + perRow*(2+len(e.TransitionCounts))
+	}
 	for _, read := range e.Reads {
 		k.bytes += perRow + len(read.Path)
 	}
@@ -161,7 +165,7 @@ func (k *Kept) Seq() uint64 { return k.event.RingSeq }
 // Election reports whether the event changed a leader.
 func (k *Kept) Election() bool { return k.election }
 
-// Event returns the event without its changes.
+// Event returns the event without its changes, and with only the counts of its transitions.
 func (k *Kept) Event() Event {
 	e := k.event
 	if !k.worded {
@@ -204,7 +208,9 @@ func (r *Ring) Add(e Event) uint64 {
 	}
 	e.Changes, e.Requests = nil, counted(e.Requests)
 	e.Writes, e.Failures = slices.Clone(e.Writes[:min(len(e.Writes), listedRows)]), slices.Clone(e.Failures[:min(len(e.Failures), listedRows)])
-	return r.put(&Kept{event: e, changes: p.take(), worded: true}, election)
+	k := &Kept{event: e, changes: p.take(), worded: true}
+	k.event.List, k.steps = packTransitions(&e.List)
+	return r.put(k, election)
 }
 
 // tooLarge reports whether an event has to end here to fit its queue's half.

@@ -12,7 +12,7 @@ import (
 
 // Table prints events for people, in the local time zone.
 type Table struct {
-	Full     bool // list all changes of an event, not only the first few
+	Full     bool // list all changes and transitions of an event, not only the first few
 	day, run string
 }
 
@@ -42,6 +42,9 @@ func (t *Table) Print(w io.Writer, all []Event) error {
 			}
 		}
 		list(len(e.Changes), "change", func(i int) string { return e.Changes[i].text() })
+		for _, text := range transitionLines(&e.List, t.Full) {
+			line(text)
+		}
 		list(len(e.Failures), "failure", func(i int) string { return e.Failures[i].Partition + " failed: " + e.Failures[i].Error })
 		list(len(e.Writes), "write", func(i int) string { return e.Writes[i].Op + " " + e.Writes[i].Path })
 		if len(e.Requests) > 0 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -40,6 +41,9 @@ func (r *recordFile) newController(o controller.Options, store controller.Store,
 	queue *controller.Queue, decisions *timeline.Observer, log logrus.FieldLogger) *controller.Controller {
 	if r.file == nil && decisions == nil {
 		return controller.New(o, store, ch, timers, queue, log)
+	}
+	if decisions != nil {
+		private.Open(&o.Private).Transitions = decisions.Transitioned
 	}
 	ports := &causingPorts{Channels: ch, timers: timers, queue: queue, seq: 1}
 	c := controller.New(o, store, ports, ports, ports, log)

@@ -20,7 +20,7 @@ const Path = "/api/v1/events"
 
 const (
 	pageEvents  = 1000
-	pageChanges = 10_000 // a page ends with the event that reaches this many
+	pageChanges = 10_000 // a page ends with the event that reaches this many changes and transitions
 )
 
 // position follows the events of a page.
@@ -78,6 +78,8 @@ func writePage(w *bufio.Writer, ring *timeline.Ring, q query) error {
 	w.WriteString(`{"events":[`)
 	for i := 0; i < len(kept) && changes < pageChanges; i++ {
 		e := kept[i].Event()
+		e.List = kept[i].Transitions(q.scope)
+		changes += len(e.Transitions)
 		at.Next, at.Dropped = e.RingSeq, at.Dropped+e.RingSeq-at.Next-1
 		head, err := json.Marshal(e)
 		if err != nil {
