@@ -76,6 +76,9 @@ func (s *streamer) events() {
 			s.missed(k.Seq() - 1)
 		}
 		e := k.Event()
+		if e.List.Total() <= streamChanges {
+			e.List = k.Transitions(timeline.Scope{})
+		}
 		for c := range k.Changes(timeline.Scope{}) {
 			if len(e.Changes) < streamChanges {
 				e.Changes = append(e.Changes, history.NewChange(c).Change)

@@ -8,9 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 )
 
 const (
@@ -112,6 +114,29 @@ func (q *request) eventFilter() (f history.Filter, err error) {
 	return f, nil
 }
 
+// statesView is one page of an event's transitions.
+type statesView struct {
+	Counts        []string // only if the paths are too many to take in
+	Paths         []transition.Path
+	Listed, Total int
+	more          bool
+}
+
+func newStatesView(l transition.List, skip int) statesView {
+	paths := l.Paths()
+	paths = paths[min(skip, len(paths)):]
+	v := statesView{Paths: paths[:min(pageChanges, len(paths))], Listed: len(l.Transitions), Total: l.Total(), more: len(paths) > pageChanges}
+	if lines, summarized := l.Brief(); summarized {
+		v.Counts = slicesx.Map(lines, arrows.Replace)
+	}
+	for i := range v.Paths {
+		v.Paths[i].States = arrows.Replace(v.Paths[i].States)
+	}
+	return v
+}
+
+var arrows = strings.NewReplacer(" -> ", " → ")
+
 func (s *Server) eventPage(q *request) (*page, error) {
 	skip, err := q.number("skip", 0, 0, math.MaxInt32)
 	if err != nil {
@@ -127,9 +152,10 @@ func (s *Server) eventPage(q *request) (*page, error) {
 	view := struct {
 		Line    lineView
 		Changes []history.Change
+		States  statesView
 		More    string
-	}{Line: lineView{q.links, l}, Changes: changes}
-	if more {
+	}{Line: lineView{q.links, l}, Changes: changes, States: newStatesView(s.chronicle.Transitions(seq), skip)}
+	if more || view.States.more {
 		view.More = q.same("skip", skip+pageChanges)
 	}
 	return &page{Title: sentence(l.Reason()), Section: "timeline", template: "event", view: view}, nil

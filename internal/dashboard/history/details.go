@@ -21,6 +21,11 @@ func (l *Line) Written() (all []Write) {
 			all = append(all, Write{zkpaths.PartitionStatePath(c.Name()), how})
 		}
 	}
+	return append(all, l.OtherWrites()...)
+}
+
+// OtherWrites returns the first writes of a line that are not those of its changes.
+func (l *Line) OtherWrites() (all []Write) {
 	for _, w := range l.Writes[:min(len(l.Writes), listedRows)] {
 		how := "created"
 		if w.Op == "delete" {

@@ -121,7 +121,7 @@ func mayBe(kind string, e *timeline.Event, election bool) bool {
 // idle reports whether the event changed nothing that people would look for.
 func (l *Line) idle() bool {
 	switch {
-	case l.total()+len(l.Requests)+len(l.Failures) > 0, l.Error != "", l.Resigned, l.Source == timeline.FromWatch:
+	case l.total()+len(l.Requests)+len(l.Failures)+l.List.Total() > 0, l.Error != "", l.Resigned, l.Source == timeline.FromWatch:
 		return false
 	case len(l.Brokers) > 0 && !l.IsAnswer():
 		return false

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -135,20 +136,20 @@ func (c *Chronicle) Losses() []*Line {
 
 // Line returns one event, or false if the ring does not have it.
 func (c *Chronicle) Line(seq uint64) (*Line, bool) {
-	kept, _ := c.ring.After(seq-1, 1)
-	if len(kept) == 0 || kept[0].Seq() != seq {
+	k := c.kept(seq)
+	if k == nil {
 		return nil, false
 	}
-	return c.line(kept[0], Filter{Kind: "all"})
+	return c.line(k, Filter{Kind: "all"})
 }
 
 // Changes returns up to limit changes of an event after skipping some.
 func (c *Chronicle) Changes(seq uint64, skip, limit int) (changes []Change, more bool) {
-	kept, _ := c.ring.After(seq-1, 1)
-	if len(kept) == 0 || kept[0].Seq() != seq {
+	k := c.kept(seq)
+	if k == nil {
 		return nil, false
 	}
-	for change := range kept[0].Changes(timeline.Scope{}) {
+	for change := range k.Changes(timeline.Scope{}) {
 		if skip--; skip >= 0 {
 			continue
 		}
@@ -158,6 +159,22 @@ func (c *Chronicle) Changes(seq uint64, skip, limit int) (changes []Change, more
 		changes = append(changes, NewChange(change))
 	}
 	return changes, false
+}
+
+// Transitions returns those of an event.
+func (c *Chronicle) Transitions(seq uint64) transition.List {
+	if k := c.kept(seq); k != nil {
+		return k.Transitions(timeline.Scope{})
+	}
+	return transition.List{}
+}
+
+// kept returns an event, or nil if the ring does not have it.
+func (c *Chronicle) kept(seq uint64) *timeline.Kept {
+	if kept, _ := c.ring.After(seq-1, 1); len(kept) > 0 && kept[0].Seq() == seq {
+		return kept[0]
+	}
+	return nil
 }
 
 // line narrows an event to the filter, and reports whether anything is left.
@@ -174,7 +191,7 @@ func (c *Chronicle) line(k *timeline.Kept, f Filter) (*Line, bool) {
 	t := c.tally(k, f.Scope, only)
 	kind := e.Subject()
 	inScope := f.Topic == "" || touches(&e, f.Scope) || f.Surroundings && (kind == "broker" || kind == "controller" || e.Resigned)
-	if len(t.Examples) == 0 && !(ofBroker && inScope) {
+	if len(t.Examples) == 0 && !(ofBroker && inScope) && !k.HasTransition(f.Scope, only) {
 		return nil, false
 	}
 	l := newLine(e, t)

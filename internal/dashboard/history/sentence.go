@@ -27,7 +27,10 @@ func (l *Line) Reason() string {
 
 // Report returns the leader's own words about the newest ISR change, which say how far and how long a follower was behind.
 func (l *Line) Report() string {
-	if l.report != "" && l.total() > 1 {
+	switch {
+	case l.report == l.Reason(): // it adds nothing
+		return ""
+	case l.report != "" && l.total() > 1:
 		return "in " + l.reportOf + ", " + l.report
 	}
 	return l.report
@@ -66,8 +69,17 @@ func (l *Line) Effects() string {
 		return "notified " + timeline.BrokersText(l.recipients())
 	case len(l.Writes) > 0 && l.Subject() != "controller": // an election's writes are routine
 		return l.Writes[0].Op + " " + l.Writes[0].Path
+	case l.List.Total() > 0:
+		return l.transitionsText()
 	}
 	return strings.Join(parts, "; ")
+}
+
+func (l *Line) transitionsText() string {
+	if c := l.TransitionCounts; len(c) == 1 && c[0].OfReplica() {
+		return humanize.Counted(c[0].Count, "replica") + " went to " + c[0].To
+	}
+	return humanize.Counted(l.List.Total(), "state") + " changed"
 }
 
 func (l *Line) changesText() string {
