@@ -65,7 +65,7 @@ func TestImageGetsALinuxBinary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	copied := regexp.MustCompile(`(?m)^COPY (\S+)`).FindSubmatch(dockerfile)[1]
+	copied := regexp.MustCompile(`AS prebuilt\nCOPY .* (\S+) /\n`).FindSubmatch(dockerfile)[1] // a pattern
 	out, err := exec.Command("make", "-n", "image-binary", "GOOS=darwin").CombinedOutput()
 	if err != nil || !regexp.MustCompile(`GOOS=linux .* -o `+string(copied)+` `).Match(out) {
 		t.Errorf("the image gets %s; error %v, built by:\n%s", copied, err, out)
