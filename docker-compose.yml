@@ -1,20 +1,39 @@
-# ZooKeeper, one controller, three emulated brokers. "make up" builds the binary
-# and starts this; it works without Docker too. By hand:
+# Apache ZooKeeper, a controller with a standby, three emulated brokers and the dashboard.
+# docs/containers.md explains the variables, and scripts/cluster.sh reaches every service.
 #
-#   make image-binary && docker compose up --build --detach --wait
+#   docker compose up --detach --wait
 #
 # Every port is published on loopback alone. Listener PLAINTEXT is for the
 # containers, HOST for this machine: kcat -b 127.0.0.1:19091 -L
 x-zkcontroller: &zkcontroller
-  image: zkcontroller:local
-
+  image: ${ZKCONTROLLER_IMAGE:-zkcontroller:local}
+  # The service "controller" builds it.
+  pull_policy: never
   stop_grace_period: 6s
+  volumes:
+    - events:/events
 
-x-environment: &environment
+x-node-environment: &node-environment
   ZKC_ZOOKEEPER: "zookeeper:2181"
+  ZKC_ZOOKEEPER_SESSION_TIMEOUT_MS: "${ZKC_ZOOKEEPER_SESSION_TIMEOUT_MS:-6000}"
+  ZKC_INTER_BROKER_PROTOCOL_VERSION: "${PROTOCOL_VERSION:-2.6}"
   ZKC_LISTENER_SECURITY_PROTOCOL_MAP: "PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT"
   ZKC_LISTENERS: "PLAINTEXT://:9092,HOST://:19092"
   ZKC_INTER_BROKER_LISTENER_NAME: "PLAINTEXT"
+  # It asks for no credentials, so only commands inside the container reach it.
+  ZKC_ADMIN: "127.0.0.1:9097"
+  # A variable without a value is passed on if you set it.
+  ZKC_LOG_LEVEL:
+
+x-broker-environment: &broker-environment
+  <<: *node-environment
+  ZKC_LOG_DIRS: "/data/records"
+  # The last replica of a partition cannot hand it over, and must give up within the grace period.
+  ZKC_CONTROLLED_SHUTDOWN_RETRY_BACKOFF_MS: "500"
+  ZKC_ISR_CHANGE_CHECK_MS:
+  ZKC_ISR_CHANGE_LINGER_MS:
+  ZKC_ISR_CHANGE_MAX_DELAY_MS:
+  ZKC_REPLICA_LAG_TIME_MAX_MS:
 
 x-health: &health
   interval: 2s
@@ -23,37 +42,46 @@ x-health: &health
 
 x-broker: &broker
   <<: *zkcontroller
+  # Brokers start after both controllers, and stop before them.
   depends_on:
     controller:
       condition: service_healthy
-  # Its own configuration is all in variables.
-  command: ["broker"]
+    standby:
+      condition: service_started
+  command: ["broker", "--profile", "3.9", "--event-log", "/events/events.jsonl"]
   # One that starts again before its old session has expired finds its id taken and ends.
-  restart: on-failure
+  restart: on-failure:8
 
 services:
   zookeeper:
     image: ${ZOOKEEPER_IMAGE:-zookeeper:3.9}
     environment:
-      ZOO_4LW_COMMANDS_WHITELIST: "srvr,ruok,mntr"
+      ZOO_4LW_COMMANDS_WHITELIST: "srvr,ruok,mntr,conf,wchp"
       ZOO_ADMINSERVER_ENABLED: "false"
       ZOO_MAX_CLIENT_CNXNS: "0"
       JVMFLAGS: "-Xmx256m"
     ports:
       - "127.0.0.1:${ZKC_PORT_ZOOKEEPER:-2181}:2181"
+    volumes:
+      - zookeeper-snapshots:/data
+      - zookeeper-log:/datalog
     healthcheck:
       <<: *health
       test: ["CMD-SHELL", "echo srvr | timeout 5 nc -w 2 127.0.0.1 2181 | grep -q '^Mode'"]
 
   controller:
     <<: *zkcontroller
-    build: .
+    build:
+      context: .
+      target: ${IMAGE_TARGET:-compiled}
+      args:
+        GO_IMAGE: ${GO_IMAGE:-golang:1.26}
     depends_on:
       zookeeper:
         condition: service_healthy
-    command: ["run", "--broker-id", "1000"]
+    command: ["run", "--broker-id", "1000", "--event-log", "/events/events.jsonl"]
     environment:
-      <<: *environment
+      <<: *node-environment
       ZKC_ADVERTISED_LISTENERS: "PLAINTEXT://controller:9092,HOST://127.0.0.1:${ZKC_PORT_CONTROLLER:-19090}"
     ports:
       - "127.0.0.1:${ZKC_PORT_CONTROLLER:-19090}:19092"
@@ -61,14 +89,29 @@ services:
       <<: *health
       test: ["CMD", "/zkcontroller", "status", "--health", "--timeout", "8s"]
 
+  standby:
+    <<: *zkcontroller
+    depends_on:
+      controller:
+        condition: service_healthy
+    command: ["run", "--broker-id", "1001", "--event-log", "/events/events.jsonl"]
+    environment:
+      <<: *node-environment
+      ZKC_ADVERTISED_LISTENERS: "PLAINTEXT://standby:9092,HOST://127.0.0.1:${ZKC_PORT_STANDBY:-19094}"
+    ports:
+      - "127.0.0.1:${ZKC_PORT_STANDBY:-19094}:19092"
+
   broker1:
     <<: *broker
     environment:
-      <<: *environment
+      <<: *broker-environment
       ZKC_BROKER_ID: "1"
       ZKC_ADVERTISED_LISTENERS: "PLAINTEXT://broker1:9092,HOST://127.0.0.1:${ZKC_PORT_BROKER1:-19091}"
     ports:
       - "127.0.0.1:${ZKC_PORT_BROKER1:-19091}:19092"
+    volumes:
+      - events:/events
+      - broker1:/data
     healthcheck:
       <<: *health
       test: ["CMD", "/zkcontroller", "status", "--health", "--broker", "1", "--timeout", "8s"]
@@ -76,11 +119,14 @@ services:
   broker2:
     <<: *broker
     environment:
-      <<: *environment
+      <<: *broker-environment
       ZKC_BROKER_ID: "2"
       ZKC_ADVERTISED_LISTENERS: "PLAINTEXT://broker2:9092,HOST://127.0.0.1:${ZKC_PORT_BROKER2:-19092}"
     ports:
       - "127.0.0.1:${ZKC_PORT_BROKER2:-19092}:19092"
+    volumes:
+      - events:/events
+      - broker2:/data
     healthcheck:
       <<: *health
       test: ["CMD", "/zkcontroller", "status", "--health", "--broker", "2", "--timeout", "8s"]
@@ -88,11 +134,34 @@ services:
   broker3:
     <<: *broker
     environment:
-      <<: *environment
+      <<: *broker-environment
       ZKC_BROKER_ID: "3"
       ZKC_ADVERTISED_LISTENERS: "PLAINTEXT://broker3:9092,HOST://127.0.0.1:${ZKC_PORT_BROKER3:-19093}"
     ports:
       - "127.0.0.1:${ZKC_PORT_BROKER3:-19093}:19092"
+    volumes:
+      - events:/events
+      - broker3:/data
     healthcheck:
       <<: *health
       test: ["CMD", "/zkcontroller", "status", "--health", "--broker", "3", "--timeout", "8s"]
+
+  dashboard:
+    <<: *zkcontroller
+    depends_on:
+      controller:
+        condition: service_healthy
+    command: ["dashboard", "--listen", "0.0.0.0:9097", "--event-log", "/events/events.jsonl"]
+    environment:
+      ZKC_ZOOKEEPER: "zookeeper:2181"
+    ports:
+      - "127.0.0.1:${ZKC_PORT_DASHBOARD:-9097}:9097"
+
+volumes:
+  zookeeper-snapshots:
+  zookeeper-log:
+  broker1:
+  broker2:
+  broker3:
+  # One event log, to which the controllers and the brokers append.
+  events:

@@ -1,22 +1,20 @@
 #!/usr/bin/env bash
-# Stops what scripts/up.sh started, and forgets its data. With UP=docker it stops only containers.
+# Ends this clone's cluster, which scripts/up.sh or Compose started, and deletes its data.
+# With UP=docker it ends only containers, and with UP=java only processes.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-state=$PWD/.cache/up
+# shellcheck source=scripts/services/common.sh
+. scripts/services/common.sh
 
-# Only our own processes, by the ids that were noted: brokers first, ZooKeeper last.
-for name in brokers controller zookeeper; do
-  if [ "${UP:-}" = docker ] || [ ! -e "$state/$name.pid" ]; then continue; fi
-  pid=$(cat "$state/$name.pid")
-  if kill -TERM "$pid" 2>/dev/null; then
-    for _ in $(seq 100); do
-      kill -0 "$pid" 2>/dev/null || break
-      sleep 0.1
-    done
-    kill -KILL "$pid" 2>/dev/null || true
+if [ "${UP:-}" != docker ]; then
+  kind=processes
+  stop_all
+  rm -rf "$state"
+fi
+if [ "${UP:-}" != java ] && has_docker; then
+  if folder=$(other_clone); then
+    say "the Compose project $project was started from $folder, so its containers stay"
+  elif containers_exist; then
+    compose down --volumes >&2
   fi
-done
-[ "${UP:-}" = docker ] || rm -rf "$state"
-if docker info >/dev/null 2>&1 && [ -n "$(docker ps -aq --filter label=com.docker.compose.project.working_dir="$PWD" 2>/dev/null)" ]; then
-  if docker compose version >/dev/null 2>&1; then docker compose down --volumes >&2; else docker-compose down --volumes >&2; fi
 fi

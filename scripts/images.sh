@@ -9,7 +9,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 jars=${ZKC_JARS:-$PWD/.cache/jars}
 official=zookeeper:3.9
-image=zkcontroller-zookeeper-stand-in:3.9
+# The tag changes with this script, so that an older stand-in is not taken for this one.
+image=zkcontroller-zookeeper-stand-in:3.9-$(cksum <scripts/images.sh | cut -d ' ' -f 1)
 fail() {
   echo "images: $official is neither here nor to be pulled, and a stand-in cannot be made: $*" >&2
   exit 3
@@ -22,8 +23,8 @@ fi
 if have $official || docker pull -q $official >/dev/null 2>&1; then
   echo $official
   exit
-elif have $image; then
-  echo $image
+elif have "$image"; then
+  echo "$image"
   exit
 fi
 
@@ -85,11 +86,16 @@ cat >"$root/opt/zookeeper/bin/zkServer.sh" <<'SH'
 exec java -Xmx"${ZK_SERVER_HEAP:-256}m" -XX:+UseSerialGC $JVMFLAGS $SERVER_JVMFLAGS \
   -cp '/opt/zookeeper/lib/*' org.apache.zookeeper.server.quorum.QuorumPeerMain /conf/zoo.cfg
 SH
-chmod 755 "$root/entrypoint.sh" "$root/opt/zookeeper/bin/zkServer.sh" "$root"
+cat >"$root/opt/zookeeper/bin/zkCli.sh" <<'SH'
+#!/bin/sh
+exec java -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=off $CLIENT_JVMFLAGS $JVMFLAGS \
+  -cp '/opt/zookeeper/lib/*' org.apache.zookeeper.ZooKeeperMain "$@"
+SH
+chmod 755 "$root/entrypoint.sh" "$root"/opt/zookeeper/bin/*.sh "$root"
 chmod 1777 "$root/tmp"
 tar -C "$root" -c . | docker import \
   -c 'ENV PATH=/opt/zookeeper/bin:/opt/java/runtime/bin:/bin' \
   -c 'ENTRYPOINT ["/entrypoint.sh"]' -c 'CMD ["zkServer.sh","start-foreground"]' \
-  -c 'EXPOSE 2181 2888 3888' -c 'VOLUME ["/data","/datalog"]' - $image >/dev/null
+  -c 'EXPOSE 2181 2888 3888' -c 'VOLUME ["/data","/datalog"]' - "$image" >/dev/null
 echo "images: $image made from $(basename "$lib"), no registry answered" >&2
-echo $image
+echo "$image"

@@ -1,111 +1,130 @@
 #!/usr/bin/env bash
-# Brings up ZooKeeper, the controller and three emulated brokers on loopback, and
-# prints where they are. With Docker and compose: docker-compose.yml. Without: a Java
-# child process and bin/zkcontroller, until scripts/down.sh.
+# Starts the services of docker-compose.yml on loopback, and prints where they are. Without Docker
+# they run as processes, with Java for ZooKeeper. If this clone's cluster exists already, it
+# starts again with the present variables and keeps its data. See docs/containers.md.
 #
 #   scripts/up.sh            # prefers Docker, if its daemon answers
-#   UP=java scripts/up.sh    # child processes even where Docker is
+#   UP=java scripts/up.sh    # processes even where Docker is
 #   UP=docker scripts/up.sh  # Docker or nothing
 #
 # It installs no package and starts no daemon.
 #
-# Exit codes: 0 up; 3 neither Docker nor Java can be used.
+# Exit codes: 0 up; 1 a service failed, and all were stopped; 2 a bad variable;
+# 3 neither Docker nor Java can be used; 4 a port or the project's name is in use.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-zookeeper=${ZKC_PORT_ZOOKEEPER:-2181}
-controller=${ZKC_PORT_CONTROLLER:-19090}
-bin=$PWD/bin/zkcontroller
-state=$PWD/.cache/up
-[ -x "$bin" ] || { echo "up: bin/zkcontroller is missing (make build)" >&2; exit 3; }
-# What the docker-compose.yml publishes; the fallback uses the same ports.
-brokers="127.0.0.1:${ZKC_PORT_BROKER1:-19091}"
+# shellcheck source=scripts/services/common.sh
+. scripts/services/common.sh
 
-compose() { # docker compose v2, else docker-compose 1.29
-  if docker compose version >/dev/null 2>&1; then docker compose "$@"; else docker-compose "$@"; fi
+check_port_numbers() {
+  local name port seen=" "
+  for name in $services; do
+    port=$(port_of "$name")
+    [[ $port =~ ^[1-9][0-9]{0,4}$ && $port -le 65535 ]] || fail 2 "$(port_variable "$name")=$port is not a port; give a number from 1 to 65535"
+    [[ $seen != *" $port "* ]] || fail 2 "two services have port $port; give another in $(port_variable "$name")"
+    seen+="$port "
+  done
 }
 
-# Waits until the command succeeds.
-until_ok() { # WHAT SECONDS COMMAND...
-  local what=$1 left=$((10 * $2))
-  shift 2
-  until "$@" >/dev/null 2>&1; do
-    left=$((left - 1))
-    if [ $left -le 0 ]; then
-      echo "up: $what does not come up; logs are in $state" >&2
-      return 1
+# Whatever has a port may be another cluster, which our brokers would join.
+refuse_ports_in_use() {
+  local name port busy=
+  for name in $services; do
+    port=$(port_of "$name")
+    if (: <>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then
+      say "port $port, for $name, is in use; stop what listens there, or give another port in $(port_variable "$name")"
+      busy=yes
     fi
-    sleep 0.1
   done
+  [ -z "$busy" ] || fail 4 "nothing was started"
 }
 
-registered() { # all three brokers
-  local n
-  for n in 1 2 3; do
-    "$bin" status --health --broker $n --zookeeper "127.0.0.1:$zookeeper" --timeout 5s || return 1
-  done
+# Prints why Docker cannot be used, if so.
+docker_problem() {
+  if ! has_docker; then
+    echo "no Docker daemon answers"
+  elif ! has_compose; then
+    echo "Docker is there, Compose is not (Debian: apt-get install docker-compose)"
+  fi
 }
 
-with_docker() {
-  docker info >/dev/null 2>&1 || {
-    echo "up: no Docker daemon answers" >&2
-    return 1
-  }
-  if ! docker compose version >/dev/null 2>&1 && ! command -v docker-compose >/dev/null; then
-    echo "up: Docker is there, compose is not (Debian: apt-get install docker-compose)" >&2
+# A cluster that runs keeps its kind.
+choose_kind() {
+  local problem
+  if any_running processes; then
+    [ "${UP:-}" != docker ] || fail 4 "this clone's cluster runs without Docker; end it first with: make down"
+    kind=processes
+  elif [ "${UP:-}" = java ]; then
+    kind=processes
+  else
+    problem=$(docker_problem)
+    [[ -z $problem || ${UP:-} != docker ]] || fail 3 "$problem"
+    [ -z "$problem" ] || say "$problem, so the services run as processes"
+    kind=${problem:+processes}
+    kind=${kind:-containers}
+  fi
+}
+
+containers_check() {
+  local folder
+  if folder=$(other_clone); then
+    fail 4 "the Compose project $project was started from $folder; end it there, or give another name in COMPOSE_PROJECT_NAME"
+  fi
+}
+
+containers_prepare() {
+  ZOOKEEPER_IMAGE=${ZOOKEEPER_IMAGE:-$(scripts/images.sh)}
+  # Go's cache on this machine makes that faster than the build stage.
+  make image-binary >&2
+  export ZOOKEEPER_IMAGE IMAGE_TARGET=prebuilt
+}
+
+containers_up() {
+  local name
+  if ! compose up --build --detach >&2; then
+    # Compose says only that the controller is unhealthy.
+    if containers_running zookeeper && ! containers_running controller; then containers_logs controller | tail -n 10 >&2; fi
     return 1
   fi
-  ZOOKEEPER_IMAGE=${ZOOKEEPER_IMAGE:-$(scripts/images.sh)} || return 1
-  export ZOOKEEPER_IMAGE
-  make image-binary >&2 || return 1
-  compose up --build --detach >&2
+  for name in $services; do await "$name" || return; done
 }
 
-with_java() {
-  local jars=${ZKC_JARS:-$PWD/.cache/jars}
-  java -version >/dev/null 2>&1 || {
-    echo "up: Apache ZooKeeper needs Docker or Java. The same cluster on the embedded one needs neither:" >&2
-    echo "  bin/zkcontroller dev --listen 2181 --port-base 19090 --admin 127.0.0.1:9097" >&2
-    return 1
-  }
+processes_check() {
+  java -version >/dev/null 2>&1 || fail 3 "Apache ZooKeeper needs Docker or Java. A cluster on the embedded one needs neither:
+  bin/zkcontroller dev --listen 2181 --port-base 19090 --admin 127.0.0.1:9097"
+  command -v ps >/dev/null || fail 3 "ps is missing (Debian: apt-get install procps)"
+  [ -x "$bin" ] || fail 3 "bin/zkcontroller is missing (make build)"
+  [[ ${ZKC_LOG_LEVEL:-info} =~ ^(info|debug|trace)$ ]] ||
+    fail 2 "ZKC_LOG_LEVEL=$ZKC_LOG_LEVEL would hide the addresses that this script reads from the logs; give info, debug or trace"
+}
+
+processes_prepare() {
   scripts/jars.sh "$jars" zk-3.9.5
-  scripts/down.sh
-  mkdir -p "$state/zookeeper"
-  cat >"$state/zoo.cfg" <<CFG
-dataDir=$state/zookeeper
-clientPort=$zookeeper
-clientPortAddress=127.0.0.1
-tickTime=2000
-maxClientCnxns=0
-admin.enableServer=false
-4lw.commands.whitelist=srvr,ruok,mntr
-CFG
-  start() { # NAME COMMAND...
-    local name=$1
-    shift
-    set -m # a process group of its own, out of the reach of Ctrl-C
-    nohup "$@" >"$state/$name.log" 2>&1 </dev/null &
-    set +m
-    echo $! >"$state/$name.pid"
-  }
-  start zookeeper java -Xmx256m -XX:+UseSerialGC -cp "$jars/zk-3.9.5/*" org.apache.zookeeper.server.ZooKeeperServerMain "$state/zoo.cfg"
-  until_ok ZooKeeper 60 "$bin" topics list --zookeeper "127.0.0.1:$zookeeper" --timeout 3s
-  start controller "$bin" run --zookeeper "127.0.0.1:$zookeeper" --broker-id 1000 --listener "PLAINTEXT://127.0.0.1:$controller"
-  until_ok "the controller" 30 "$bin" status --health --zookeeper "127.0.0.1:$zookeeper" --timeout 3s
-  # Broker N listens on the first broker's port plus N-1.
-  start brokers "$bin" broker --zookeeper "127.0.0.1:$zookeeper" --ids 1-3 --profile 3.9 --port-base $((${brokers##*:} - 1))
+  configure
 }
 
-how=Docker
-if [ "${UP:-}" = docker ]; then
-  with_docker || exit 3
-elif [ "${UP:-}" = java ] || ! with_docker; then
-  how="child processes"
-  with_java || exit 3
-fi
-until_ok "the brokers" 120 registered
+# shellcheck disable=SC2086 # a list of words
+processes_up() { start $services; }
+
+give_up() {
+  stop_all
+  fail 1 "the cluster did not start, and all its services are stopped. \"scripts/cluster.sh logs SERVICE\" prints a log, and \"make down\" deletes logs and data"
+}
+
+check_port_numbers
+choose_kind
+"${kind}_check"
+stop_all
+refuse_ports_in_use
+"${kind}_prepare"
+trap give_up INT TERM
+"${kind}_up" || give_up
 cat <<TEXT
-up ($how): ZooKeeper 127.0.0.1:$zookeeper, controller 127.0.0.1:$controller, brokers from $brokers
-try:  bin/zkcontroller status --zookeeper 127.0.0.1:$zookeeper
-      bin/zkcontroller topics create orders --bootstrap-server $brokers --partitions 3 --replication-factor 2
-stop: make down
+up, as $kind, with protocol version ${PROTOCOL_VERSION:-2.6}
+  ZooKeeper  127.0.0.1:$(port_of zookeeper)
+  Brokers    127.0.0.1:$(port_of broker1),127.0.0.1:$(port_of broker2),127.0.0.1:$(port_of broker3)
+  Dashboard  http://127.0.0.1:$(port_of dashboard)/
+try:  scripts/cluster.sh status
+      scripts/cluster.sh zkcli ls /brokers/ids
+end:  make down
 TEXT

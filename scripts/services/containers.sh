@@ -1,0 +1,84 @@
+# shellcheck shell=bash disable=SC2154 # common.sh sets root and services
+# The services as containers of Compose. common.sh describes the operations.
+
+# Compose derives the same name from the folder.
+project=${COMPOSE_PROJECT_NAME:-$(basename "$root" | tr '[:upper:]' '[:lower:]' | tr -cd 'a-z0-9_-' | sed 's/^[_-]*//')}
+
+has_docker() { docker info >/dev/null 2>&1; }
+has_compose() { docker compose version >/dev/null 2>&1 || command -v docker-compose >/dev/null; }
+
+compose() ( # Compose v2, or else docker-compose 1.29
+  cd "$root" || exit
+  if docker compose version >/dev/null 2>&1; then docker compose -p "$project" "$@"; else docker-compose -p "$project" "$@"; fi
+)
+
+# Prints the folders from which the project's containers were started.
+project_folders() {
+  docker ps --all --filter "label=com.docker.compose.project=$project" \
+    --format '{{.Label "com.docker.compose.project.working_dir"}}' 2>/dev/null | sort -u
+}
+
+# Compose knows a project only by its name, which a clone in another place may share. This prints
+# the folder of such a clone, or fails.
+other_clone() {
+  local folder
+  while read -r folder; do
+    if [[ -n $folder && ! $folder -ef $root ]]; then
+      echo "$folder"
+      return
+    fi
+  done <<<"$(project_folders)"
+  return 1
+}
+
+containers_exist() { [ -n "$(project_folders)" ] && ! other_clone >/dev/null; }
+
+container_of() { # SERVICE [--all]
+  docker ps --quiet "${@:2}" --filter "label=com.docker.compose.project=$project" \
+    --filter "label=com.docker.compose.service=$1" --filter label=com.docker.compose.oneoff=False
+}
+
+containers_running() { [ -n "$(container_of "$1")" ]; }
+containers_launch() { docker start "$(container_of "$1" --all)" >/dev/null; }
+containers_logs() { docker logs "${@:2}" "$(container_of "$1" --all)" 2>&1; }
+
+containers_ready() {
+  local id
+  id=$(container_of "$1")
+  case $1 in
+    standby | dashboard) [ -n "$id" ] ;;
+    broker?) registered "$1" ;;
+    *) [ "$(docker inspect --format '{{.State.Health.Status}}' "$id")" = healthy ] ;;
+  esac
+}
+
+containers_end() {
+  local id
+  id=$(container_of "$2")
+  [ -n "$id" ] || return 0
+  if [ "$1" = KILL ]; then docker kill "$id"; else docker stop "$id"; fi >/dev/null
+}
+
+inside() { # SERVICE COMMAND...
+  local id flags=-i
+  id=$(container_of "$1")
+  [ -n "$id" ] || { say "$1 is not running; start it with: cluster start" && return 3; }
+  if [[ -t 0 && -t 1 ]]; then flags=-it; fi
+  docker exec $flags "$id" "${@:2}"
+}
+
+containers_program() {
+  local name
+  for name in dashboard standby controller broker1 broker2 broker3; do
+    if containers_running $name; then
+      inside $name /zkcontroller "$@"
+      return
+    fi
+  done
+  say "the cluster is stopped; start it with: cluster start"
+  return 3
+}
+
+containers_fault() { inside "$1" /zkcontroller fault "${@:2}" </dev/null; }
+containers_timeline() { containers_program timeline "$@" /events/events.jsonl; }
+containers_zkcli() { inside zookeeper zkCli.sh "$@"; }
