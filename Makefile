@@ -75,8 +75,9 @@ test-all: ## every tier in full, as root on Debian; .ci/run is the shorter gate
 	.ci/run all
 
 .PHONY: test-containers
-test-containers: build ## ZooKeeper and dev in containers, and docker-compose.yml; needs a Docker daemon
-	REQUIRE_REAL=docker scripts/test-containers.sh env $(TEST) $(SYSTEM) ./docker
+test-containers: build ## the five watchers and dev in containers, docker-compose.yml and "make up"; needs a Docker daemon, a JDK and Maven
+	$(JARS) zk-3.9.5
+	REQUIRE_REAL=bash,docker,java scripts/test-containers.sh env $(TEST) $(SYSTEM) -parallel 4 -timeout 20m ./docker
 
 .PHONY: browser
 browser: build ## the dashboard in Chromium; screenshots go to .cache/test/screenshots
@@ -149,7 +150,7 @@ sim: ## SEEDS runs of the simulation
 	$(GO) test -count=1 ./sim -seeds $(SEEDS)
 
 .PHONY: up down
-up: build ## Apache ZooKeeper, controller and three brokers: in Docker if it runs, else with Java
+up: build ## Apache ZooKeeper, controllers, three brokers and the dashboard: in Docker if it runs, else with Java
 	scripts/up.sh
-down: ## stop what "make up" started
+down: ## end what "make up" started, and delete its data
 	scripts/down.sh

@@ -8,8 +8,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
-func TestMain(m *testing.M) { program.Main(m) }
-
 // An ensemble loses its leader, then the controller is killed: topics keep
 // leaders, writes go through, the standby takes over with the next epoch.
 func TestEnsembleFailover(t *testing.T) {

@@ -1,8 +1,12 @@
 package docker
 
 import (
+	"context"
 	"fmt"
+	"net/http"
 	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -10,34 +14,162 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
-// "make up" starts docker-compose.yml, and the cluster leads a new topic.
-func TestCompose(t *testing.T) {
-	requireDocker(t)
-	for _, name := range []string{"ZOOKEEPER", "CONTROLLER", "BROKER1", "BROKER2", "BROKER3"} {
-		port, err := testenv.FreePort()
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Setenv("ZKC_PORT_"+name, fmt.Sprint(port))
-	}
-	port := os.Getenv("ZKC_PORT_ZOOKEEPER")
-	t.Setenv("COMPOSE_PROJECT_NAME", "zkcontroller-test-"+port) // spares a cluster that the user has started
-	t.Setenv("UP", "docker")
-	run := func(args ...string) {
-		t.Helper()
-		cmd := testenv.Command(t.Context(), "make", args...)
-		cmd.Dir = testenv.Root()
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("make %s: %v\n%s", strings.Join(args, " "), err, out)
-		}
-	}
-	defer run("down")
-	run("up")
+// onlyMaxDelay are settings under which the linger never releases an announcement.
+var onlyMaxDelay = []string{"ZKC_ISR_CHANGE_CHECK_MS=100", "ZKC_ISR_CHANGE_LINGER_MS=3600000", "ZKC_ISR_CHANGE_MAX_DELAY_MS=1000"}
 
-	zk := "127.0.0.1:" + port
-	program.Must(t, "topics", "create", "--yes", "--zookeeper", zk, "--topic", "orders", "--partitions", "3", "--replication-factor", "3")
-	testenv.Eventually(t, "the topic is led", func() bool {
-		s, ok := program.StatusOf(t, zk)
-		return ok && s.Partitions == 3 && s.Healthy()
+func contains(t *testing.T, what, text, want string) {
+	t.Helper()
+	if !strings.Contains(text, want) {
+		t.Errorf("%s lacks %q:\n%s", what, want, text)
+	}
+}
+
+// awaitInSync waits until all brokers are registered, and all of so many partitions are in sync.
+func (p *project) awaitInSync(t *testing.T, partitions int) {
+	t.Helper()
+	testenv.Eventually(t, "brokers 1 to 3 are in sync", func() bool {
+		s, ok := program.StatusOf(t, p.addr("zookeeper"))
+		return ok && s.Has(1, 2, 3) && s.Partitions == partitions && s.Healthy()
+	})
+}
+
+// followManual runs the commands of containers.md that use the cluster, as printed. They leave
+// the topic orders with one partition, and broker 1 down.
+func (p *project) followManual(t *testing.T) {
+	t.Helper()
+	page, err := os.ReadFile(filepath.Join(p.dir, "docs", "containers.md"))
+	check(t, err)
+	commands := regexp.MustCompile("(?s)```sh\n(alias cluster=.*?)```").FindSubmatch(page)
+	if commands == nil {
+		t.Fatal("the page defines no alias")
+	}
+	p.awaitInSync(t, 0)
+	out := p.must(t, "bash", "-e", "-O", "expand_aliases", "-c", string(commands[1]))
+	for _, want := range []string{"\n" + `{"version":1,"leader":1,`, "broker 1 killed", "orders-0: leader 1 -> 2"} {
+		contains(t, "the output of the page's commands", out, want)
+	}
+}
+
+// checkWrittenISR starts broker 1. Its leader adds it to the ISR in ZooKeeper, and announces that.
+func (p *project) checkWrittenISR(t *testing.T) {
+	t.Helper()
+	p.cluster(t, "fault", "start", "1")
+	testenv.Eventually(t, "the dashboard shows the controller's event", func() bool {
+		status, page := send(t, "GET", "http://"+p.addr("dashboard")+"/api/v1/events", "")
+		return status == http.StatusOK && strings.Contains(page, `"event":"IsrChangeNotification","controller":1000,"cause":{"watch"`)
+	})
+	testenv.Eventually(t, "the leader logs its announcement", func() bool {
+		return strings.Contains(p.cluster(t, "logs", "broker2"), "released_by=max-delay")
+	})
+}
+
+// freshClone copies the files that a commit would have, and so no binary.
+func freshClone(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	copyFiles := testenv.Command(t.Context(), "sh", "-c", `git ls-files -z --cached --others --exclude-standard | tar -c --null -T - | tar -x -C "$0"`, dir)
+	copyFiles.Dir = testenv.Root()
+	if out, err := copyFiles.CombinedOutput(); err != nil {
+		t.Fatalf("copy the clone: %v\n%s", err, out)
+	}
+	return dir
+}
+
+// goImage returns GO_IMAGE if that is set, and otherwise a stand-in that needs no network.
+func goImage(t *testing.T) string {
+	t.Helper()
+	if image := os.Getenv("GO_IMAGE"); image != "" {
+		return image
+	}
+	image := testImage + "-go"
+	t.Cleanup(func() {
+		_ = testenv.Command(context.Background(), "docker", "image", "prune", "--force", "--filter", "label=stand-in="+image).Run() // the build stage
+		removeImage(image)
+	})
+	if out, err := testenv.Command(t.Context(), filepath.Join(testenv.Root(), "scripts", "go-image.sh"), image).CombinedOutput(); err != nil {
+		t.Fatalf("make a stand-in for the Go image: %v\n%s", err, out)
+	}
+	return image
+}
+
+// Compose alone compiles the program and starts the cluster, which keeps its records.
+func TestComposeInAFreshClone(t *testing.T) {
+	t.Parallel()
+	requireDocker(t)
+	dir, base, image := freshClone(t), goImage(t), testImage+"-compiled"
+	t.Cleanup(func() { removeImage(image) })
+	p := newProject(t, withDocker, append(onlyMaxDelay, "IMAGE_TARGET=", "GO_IMAGE="+base, "ZKCONTROLLER_IMAGE="+image)...)
+	p.dir = dir
+	p.compose(t, "up", "--detach")
+	p.followManual(t)
+	p.checkWrittenISR(t)
+
+	bindings := regexp.MustCompile(`(\S+):\d+->`).FindAllStringSubmatch(p.containers(t, "{{.Ports}}"), -1)
+	if len(bindings) != len(published) {
+		t.Errorf("the published ports are %v, want one for each service", bindings)
+	}
+	for _, b := range bindings {
+		if b[1] != "127.0.0.1" {
+			t.Errorf("a port is published on %s", b[0])
+		}
+	}
+	for port, want := range map[int]string{9092: "open", 9097: "closed"} {
+		out := p.compose(t, "exec", "-T", "zookeeper", "sh", "-c", fmt.Sprintf("nc -w 1 broker2 %d </dev/null && echo open || echo closed", port))
+		contains(t, fmt.Sprintf("another container's view of port %d", port), out, want)
+	}
+
+	writeRecords(t, p.addr("broker2"), "orders", 100)
+	p.compose(t, "stop")
+	if running := p.containers(t, "{{.Names}}"); running != "" {
+		t.Fatalf("still running:\n%s", running)
+	}
+	p.compose(t, "start")
+	checkRecords(t, p.addr("broker2"), "orders", 100)
+
+	// New containers find the records too, so these are on the volumes.
+	p.compose(t, "down")
+	p.compose(t, "up", "--detach")
+	checkRecords(t, p.addr("broker2"), "orders", 100)
+}
+
+// "make up" starts docker-compose.yml, here with brokers that ask the controller to change an ISR.
+func TestCompose(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, withDocker, append(onlyMaxDelay, "PROTOCOL_VERSION=3.9")...)
+	p.must(t, "make", "up")
+	p.followManual(t)
+	p.checkAlterPartition(t)
+	p.checkFailover(t)
+
+	p.must(t, "make", "down")
+	volumes := p.must(t, "docker", "volume", "ls", "--quiet", "--filter", "label=com.docker.compose.project="+p.name)
+	if left := p.containers(t, "{{.Names}}", "--all") + volumes; left != "" {
+		t.Errorf("make down has left:\n%s", left)
+	}
+}
+
+// checkAlterPartition starts broker 1. The controller adds it to the ISR, so nothing is announced.
+func (p *project) checkAlterPartition(t *testing.T) {
+	t.Helper()
+	before := p.cluster(t, "zkcli", "stat", "/isr_change_notification")
+	p.cluster(t, "fault", "start", "1")
+	testenv.Eventually(t, "the controller changes the ISR", func() bool {
+		return strings.Contains(p.cluster(t, "timeline", "show", "--topic", "orders"), "AlterPartition")
+	})
+	p.awaitInSync(t, 1)
+	if after := p.cluster(t, "zkcli", "stat", "/isr_change_notification"); after != before {
+		t.Errorf("a broker has announced an ISR change:\n%s\nbefore:\n%s", after, before)
+	}
+}
+
+// checkFailover kills the controller and a broker, and starts both again.
+func (p *project) checkFailover(t *testing.T) {
+	t.Helper()
+	p.cluster(t, "kill", "controller", "broker3")
+	testenv.Eventually(t, "the standby takes over", func() bool { s, ok := program.StatusOf(t, p.addr("zookeeper")); return ok && s.ControlledBy(1001) })
+	p.cluster(t, "start")
+	p.awaitInSync(t, 1)
+	testenv.Eventually(t, "the old controller stands by", func() bool {
+		return strings.Contains(p.cluster(t, "logs", "controller"), "standing by: controller 1001 is in charge")
 	})
 }

@@ -33,20 +33,6 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// buildImage builds the Dockerfile as install.md says, under a name that spares the user's own image.
-func buildImage(t *testing.T) (image string) {
-	t.Helper()
-	requireDocker(t)
-	image = fmt.Sprintf("zkcontroller-test-%d", os.Getpid())
-	build := testenv.Command(t.Context(), "sh", "-c", "make image-binary && docker build -t "+image+" .")
-	build.Dir = testenv.Root()
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build the image: %v\n%s", err, out)
-	}
-	t.Cleanup(func() { _ = testenv.Command(context.Background(), "docker", "rmi", "--force", image).Run() })
-	return image
-}
-
 // dockerRun runs the arguments of "docker run" until the test ends, and waits until dev is ready.
 func dockerRun(t *testing.T, args string) *testenv.Process {
 	t.Helper()
@@ -94,6 +80,7 @@ func send(t *testing.T, method, url, body string, headers ...string) (status int
 
 // The two commands of containers.md run as printed, except that the ports are free ones.
 func TestDockerRunOfTheManual(t *testing.T) {
+	t.Parallel()
 	image := buildImage(t)
 	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", "containers.md"))
 	check(t, err)
@@ -128,8 +115,26 @@ func TestDockerRunOfTheManual(t *testing.T) {
 	})
 }
 
+// Without a command, the image runs dev on the ports that it exposes. Its user may write to /data and /tmp.
+func TestImageDefaults(t *testing.T) {
+	t.Parallel()
+	image := buildImage(t)
+	out, err := testenv.Command(t.Context(), "docker", "image", "inspect", "--format",
+		`{{.Config.ExposedPorts}} {{index .Config.Labels "org.opencontainers.image.licenses"}}`, image).Output()
+	if want := "map[9092/tcp:{} 9093/tcp:{} 9094/tcp:{}] Apache-2.0\n"; err != nil || string(out) != want {
+		t.Errorf("ports and license are %q (%v), want %q", out, err, want)
+	}
+	t.Run("command", func(t *testing.T) {
+		dev := dockerRun(t, image)
+		dev.AwaitMatch(`(127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094)`)
+		dev.AwaitMatch(`(Kafka on all interfaces, ZooKeeper on loopback only .*faults and dashboard on loopback only)`)
+	})
+	t.Run("folders", func(t *testing.T) { dockerRun(t, image+" dev --data-dir cluster --event-log /tmp/events.jsonl") })
+}
+
 // Clients and a browser on the host use ports that Docker has picked, and a leader dies.
 func TestTestcontainers(t *testing.T) {
+	t.Parallel()
 	ctx, ports := t.Context(), []string{"9092/tcp", "9093/tcp", "9094/tcp", "9097/tcp"}
 	kafka, err := testcontainers.Run(ctx, buildImage(t),
 		testcontainers.WithCmd("dev", "--fixture", "--bind", "0.0.0.0", "--port-base", "9091", "--advertise", "@/advertised",

@@ -1,3 +1,4 @@
-// Package docker runs the zkcontroller binary against ZooKeeper in containers, runs dev in the
-// image, and starts docker-compose.yml. Run it with "make test-containers".
+// Package docker tests the controller's watchers and its failures against Apache ZooKeeper in
+// containers, dev in the image, docker-compose.yml, and "make up" with Docker and without. Run it
+// with "make test-containers".
 package docker
