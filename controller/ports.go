@@ -7,7 +7,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
-	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -96,6 +95,5 @@ type privateOptions struct {
 	// Revision1 replays an event log from before large topics and moves shared their writes.
 	Revision1     bool
 	Reassignments reassignmentObserver // may be nil
-	// Transitions, if set, is called at the end of each event, before the observers' Handled. It must copy what it keeps.
-	Transitions func(*transition.List)
+	Transitions   transitionObserver   // may be nil
 }

@@ -17,11 +17,14 @@ const (
 	stateLogPeriod = time.Minute
 )
 
+// transitionObserver gets the transitions of each event, before a DecisionObserver's Handled. It must copy what it keeps.
+type transitionObserver interface{ Transitioned(*transition.List) }
+
 // stateChanges has the transitions of both state machines on their way to the log and the timeline.
 type stateChanges struct {
 	event    transition.List
-	traced   bool                   // each transition is logged on its own
-	observer func(*transition.List) // may be nil
+	traced   bool               // each transition is logged on its own
+	observer transitionObserver // may be nil
 
 	since time.Time       // when the period began
 	lines int             // logged in it
@@ -59,12 +62,15 @@ func (c *Controller) noteStep(s transition.Step) {
 func (c *Controller) reportStateChanges(event string, now time.Time) {
 	s := &c.changes
 	if s.observer != nil {
-		s.observer(&s.event)
+		s.observer.Transitioned(&s.event)
 	}
 	if s.event.Total()+s.held.Total() > 0 && enabled(c.log, logrus.InfoLevel) {
 		c.logStateChanges(event, now)
 	}
 	s.event.Reset()
+	if !c.active {
+		*s = stateChanges{observer: s.observer}
+	}
 }
 
 func (c *Controller) logStateChanges(event string, now time.Time) {

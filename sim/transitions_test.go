@@ -68,11 +68,15 @@ func auditTransitions(c *chaos) *transitionAudit {
 			a.legal[transition.Kind{From: f[0], To: f[1]}] = true
 		}
 	}
-	private.Open(&c.w.Options.Private).Transitions = func(l *transition.List) {
-		a.pending = &transition.List{Transitions: slices.Clone(l.Transitions), TransitionCounts: slices.Clone(l.TransitionCounts), OmittedTransitions: l.OmittedTransitions}
-	}
+	private.Open(&c.w.Options.Private).Transitions = a
 	c.started = a.follow
 	return a
+}
+
+// Transitioned is called by all controllers, which run one at a time.
+func (a *transitionAudit) Transitioned(l *transition.List) {
+	a.pending = new(*l)
+	a.pending.Transitions, a.pending.TransitionCounts = slices.Clone(l.Transitions), slices.Clone(l.TransitionCounts)
 }
 
 func (a *transitionAudit) follow(cand *Candidate) {

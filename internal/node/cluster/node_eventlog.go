@@ -43,7 +43,7 @@ func (r *recordFile) newController(o controller.Options, store controller.Store,
 		return controller.New(o, store, ch, timers, queue, log)
 	}
 	if decisions != nil {
-		private.Open(&o.Private).Transitions = decisions.Transitioned
+		private.Open(&o.Private).Transitions = decisions
 	}
 	ports := &causingPorts{Channels: ch, timers: timers, queue: queue, seq: 1}
 	c := controller.New(o, store, ports, ports, ports, log)

@@ -270,7 +270,8 @@ func (p *player) active() *sim.Candidate { return p.w.Active() }
 func (p *player) reported() []problem {
 	out := slices.Clone(p.problems)
 	for _, n := range p.w.Notes {
-		if l, ok := n.(sim.Logged); ok && l.Level <= logrus.InfoLevel {
+		// Routine transitions name every partition, and would pass for a report about it.
+		if l, ok := n.(sim.Logged); ok && l.Level <= logrus.InfoLevel && !strings.HasPrefix(l.Message, "state change: ") {
 			out = append(out, problem{l.Level, logText(l, fieldsOf(l.Fields))})
 		}
 	}
