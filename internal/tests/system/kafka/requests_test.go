@@ -62,7 +62,7 @@ func explainedRequests(t *testing.T) (rows []string) {
 
 // compareRequests lists what both brokers advertise. The differences must be exactly those that
 // docs/spec/differences.md explains.
-func compareRequests(t *testing.T, kafka, emulated string) {
+func compareRequests(t *testing.T, kafka, emulated string, features ...cmp.Option) {
 	theirs, theirFeatures := advertised(t, kafka)
 	ours, ourFeatures := advertised(t, emulated)
 	all := maps.Clone(theirs)
@@ -81,7 +81,7 @@ func compareRequests(t *testing.T, kafka, emulated string) {
 		t.Errorf("requests that differ (-explained in docs/spec/differences.md, +seen):\n%s", diff)
 	}
 	noTags := cmpopts.IgnoreTypes(kmsg.Tags{})
-	if diff := cmp.Diff(theirFeatures, ourFeatures, noTags); diff != "" {
+	if diff := cmp.Diff(theirFeatures, ourFeatures, noTags, cmp.Options(features)); diff != "" {
 		t.Errorf("features (-Kafka +ours):\n%s", diff)
 	}
 	for _, req := range refusedRequests() {

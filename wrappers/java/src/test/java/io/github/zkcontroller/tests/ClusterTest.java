@@ -10,6 +10,8 @@ import io.github.zkcontroller.Cluster;
 import io.github.zkcontroller.ClusterException;
 import io.github.zkcontroller.KafkaCluster;
 import io.github.zkcontroller.Only;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +38,19 @@ class ClusterTest {
     assertEquals(Set.of(1, 2), kafka.brokers().keySet());
     assertEquals(Set.of(kafka.bootstrapServers().split(",")), Set.copyOf(kafka.brokers().values()));
     assertTrue(kafka.zookeeper().matches("127\\.0\\.0\\.1:\\d+"), kafka.zookeeper());
+  }
+
+  @Test
+  void settingWithoutEffect() {
+    PrintStream before = System.err;
+    ByteArrayOutputStream printed = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(printed, true));
+    try {
+      Cluster.start("--brokers=1", "--set=broker.rack=a").close();
+    } finally {
+      System.setErr(before);
+    }
+    assertTrue(printed.toString().contains("no effect: broker.rack"), printed.toString());
   }
 
   @Test
