@@ -91,3 +91,9 @@ def test_crash_shows_the_output():
         cluster.timeline()
     with pytest.raises(ClusterError, match=r"(?s)exit code 2.*goroutine"):
         cluster.close()
+
+
+def test_setting_without_effect():
+    settings = {"broker.rack": "a", "inter.broker.protocol.version": "2.7"}
+    with pytest.warns(UserWarning, match=r"no effect: broker\.rack$"):
+        Cluster(brokers=1, settings=settings).close()
