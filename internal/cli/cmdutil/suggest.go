@@ -29,7 +29,7 @@ func ExplainUsage(cmd *cobra.Command, args []string, err error) error {
 	case badFlag && action >= 0:
 		meant := cmd.Commands()[action]
 		return didYouMean(err, commandWords(meant), meant)
-	case badFlag && unknown.GetSpecifiedName() == "bootstrap-server" && cmd.Flags().Lookup("zookeeper") != nil:
+	case badFlag && unknown.GetSpecifiedName() == "bootstrap-server" && cmd.Flags().Lookup(ZKTLSFlag) != nil: // dev has only --zookeeper
 		err = fmt.Errorf("%s needs ZooKeeper, not a broker: give --zookeeper instead of --bootstrap-server", commandWords(cmd))
 	case badFlag && unknown.GetSpecifiedShortnames() == "":
 		if name := nearestFlag(cmd, unknown.GetSpecifiedName()); name != "" {

@@ -42,6 +42,7 @@ func devCommand() *cobra.Command {
 		Example: `  zkcontroller dev --topic orders:6:3 --set min.insync.replicas=2
   zkcontroller dev --data-dir ./cluster --listen 2181 --port-base 19090
   zkcontroller dev --load prod.jsonl.gz
+  zkcontroller dev --zookeeper localhost:2181/dev
   zkcontroller dev --brokers 5 --topic orders -- zkcontroller topics list`,
 	}
 	d := dev{events: newDevEvents()}
@@ -52,6 +53,7 @@ func devCommand() *cobra.Command {
 	f.StringVar(&d.dataDir, "data-dir", "", "keep znodes and records in `DIR`, not in memory")
 	f.StringVar(&d.load, "load", "", "start with the brokers and topics of snapshot `FILE`")
 	cmdutil.ListenVar(f, &d.listen, "listen", "", "port or HOST:PORT of ZooKeeper (default: a free one)")
+	cmdutil.KeyFlag(f, "zookeeper", "zookeeper.connect", "use your own ZooKeeper at `HOST:PORT[/CHROOT]`; only this flag selects it")
 	f.IntVar(&d.portBase, "port-base", 0, "broker N listens on this port + N (default: free ports)")
 	d.network.add(f)
 	f.BoolVar(&d.records, "records", true, "serve producers and consumers")
@@ -79,7 +81,7 @@ func devCommand() *cobra.Command {
 
 // start reads the flags and the configuration, and runs the cluster.
 func (d *dev) start(cmd *cobra.Command, args []string) error {
-	if err := cmp.Or(d.eventLog.check(), d.checkSecure(cmd), d.checkKRaft(cmd), d.checkNetwork(cmd)); err != nil {
+	if err := cmp.Or(d.eventLog.check(), d.checkExternal(cmd), d.checkSecure(cmd), d.checkKRaft(cmd), d.checkNetwork(cmd)); err != nil {
 		return err
 	}
 	if dash := cmd.ArgsLenAtDash(); len(args) > 0 && dash != 0 {
@@ -98,7 +100,11 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 		}
 	}
 	warnings := collectWarnings(log)
-	if err := checkConfig(cmd, c, log, configkeys.Dev|configkeys.Controller, d.loadSecurity); err != nil {
+	parts := configkeys.Dev | configkeys.Controller
+	if d.external {
+		parts |= configkeys.ZooKeeperClient
+	}
+	if err := checkConfig(cmd, c, log, parts, d.loadSecurity); err != nil {
 		return err
 	}
 	d.config, d.admin, d.log = c, cmp.Or(d.network.admin, c.Admin, "127.0.0.1:0"), log
@@ -150,6 +156,10 @@ type dev struct {
 	secureDir   string                   // absolute
 	credentials *devsecurity.Credentials // nil without --secure
 
+	external      bool     // --zookeeper was given
+	zooKeeper     string   // as clients connect to it
+	zooKeeperPort net.Addr // of the embedded server
+
 	warnings []string // about the configuration
 
 	release kafka.ProtocolVersion
@@ -192,7 +202,9 @@ func (d *dev) check() error {
 
 // run starts the cluster and stops it on a signal or, if there is a command, when that exits.
 func (d *dev) run(cmd *cobra.Command, command []string) error {
-	ctx := cmd.Context()
+	if d.external {
+		return d.runOnExternal(cmd, command)
+	}
 	cfg := listenConfig(cmp.Or(d.listen, "127.0.0.1:0"), d.dataDir)
 	if d.load != "" {
 		if err := d.loadTree(cmd, &cfg.Options); err != nil {
@@ -208,21 +220,31 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	}
 	defer zk.Close()
 	zk.address = d.network.reachable(zk.address)
-	serving, end := zk.whileServing(ctx)
+	serving, end := zk.whileServing(cmd.Context())
 	defer end()
-	d.loading.Store(d.dataDir != "")
-	defer tuneCluster(&d.loading)()
+	d.zooKeeper, d.zooKeeperPort = zk.Address(), zk.Ports[0].Addr()
 	o := d.cluster(zk.server)
 	warnOfUnusedBatching(d.config, o.Brokers[0].Broker, d.log)
 	if d.kraft {
-		o.KRaft = &assembly.KRaftOptions{Kafka: d.kafka, ZooKeeper: zk.Address()}
+		o.KRaft = &assembly.KRaftOptions{Kafka: d.kafka, ZooKeeper: d.zooKeeper}
 	}
+	if err := zk.cause(d.serve(serving, cmd, o, command)); err != nil {
+		return err
+	}
+	return zk.Close()
+}
+
+// serve runs the cluster until serving ends, or the command.
+func (d *dev) serve(serving context.Context, cmd *cobra.Command, o assembly.ClusterOptions, command []string) error {
+	ctx := cmd.Context()
+	d.loading.Store(d.dataDir != "")
+	defer tuneCluster(&d.loading)()
 	cluster, err := d.startCluster(serving, o)
 	if err != nil {
-		return cmdutil.UnlessInterrupted(ctx, zk.cause(err))
+		return cmdutil.UnlessInterrupted(ctx, err)
 	}
 	defer cluster.Close()
-	d.setConnectFlags(cluster, zk)
+	d.setConnectFlags(cluster)
 	out := cmd.OutOrStdout()
 	if len(command) > 0 {
 		out = cmd.ErrOrStderr() // stdout is the command's
@@ -230,34 +252,32 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	notes := cmd.ErrOrStderr()
 	if *d.format == "table" {
 		notes = out
-		d.printAddresses(out, zk, cluster, len(command) > 0)
+		d.printAddresses(out, cluster, len(command) > 0)
 	}
-	if err := d.prepare(serving, notes, zk, cluster); err != nil {
-		if err = zk.cause(err); len(command) > 0 {
+	if err := d.prepare(serving, notes, cluster); err != nil {
+		if len(command) > 0 {
 			return err
 		}
 		return cmdutil.UnlessInterrupted(ctx, err)
 	}
 	d.narrate(cluster)
-	d.printReady(out, zk, cluster)
+	d.printReady(out, cluster)
 	if *d.open {
 		cmdutil.OpenBrowser(d.dashboard(cluster), d.log)
 	}
 	if len(command) > 0 {
-		return runChild(cmd, command, append(d.secureVariables(), "ZKC_ZOOKEEPER="+zk.Address(), "ZKC_BOOTSTRAP_SERVERS="+strings.Join(cluster.Bootstrap(), ","),
+		return runChild(cmd, command, append(d.secureVariables(), "ZKC_ZOOKEEPER="+d.zooKeeper, "ZKC_BOOTSTRAP_SERVERS="+strings.Join(cluster.Bootstrap(), ","),
 			cmdutil.AdminVariable+"="+cluster.Admin(), cmdutil.DevAdminVariable+"="+cluster.Admin()))
 	}
 	if !d.fixture {
 		defer d.events.passTo(func(e devEvent) { d.print(out, e, timedLine(e.Time, e.Message)) })()
 	}
 	select {
-	case <-ctx.Done():
-	case <-zk.failed.Done():
-		return context.Cause(zk.failed)
+	case <-serving.Done():
 	case <-cluster.Done():
 		return errors.Join(errors.New("all brokers have stopped"), cluster.Err())
 	}
-	return errors.Join(cluster.Close(), zk.Close())
+	return cluster.Close()
 }
 
 // startCluster starts the brokers and, with --secure, writes the files that name their ports.
@@ -347,7 +367,7 @@ func (d *dev) broker(n int) kafka.Broker {
 }
 
 // prepare waits for the cluster, and creates the topics that are not there yet.
-func (d *dev) prepare(ctx context.Context, out io.Writer, zk *ZooKeeper, c *assembly.Cluster) error {
+func (d *dev) prepare(ctx context.Context, out io.Writer, c *assembly.Cluster) error {
 	if err := c.Ready(ctx); err != nil {
 		return err
 	}
@@ -360,7 +380,7 @@ func (d *dev) prepare(ctx context.Context, out io.Writer, zk *ZooKeeper, c *asse
 	for _, t := range d.topics {
 		err := cluster.CreateConfiguredTopic(ctx, c, t.Topic, t.configs)
 		if errors.Is(err, kafka.TopicAlreadyExists) {
-			if why := d.printTopicMismatch(out, zk, t); why != nil {
+			if why := d.printTopicMismatch(out, cluster.Inside{Cluster: c}, t); why != nil {
 				d.log.WithError(why).WithField("topic", t.Name).Warn("the topic exists, but cannot be compared with --topic")
 			}
 		} else if err != nil {

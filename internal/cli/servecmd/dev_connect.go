@@ -9,8 +9,8 @@ import (
 )
 
 // setConnectFlags tells the cluster how tools reach it, for the commands that the dashboard shows.
-func (d *dev) setConnectFlags(c *assembly.Cluster, zk *ZooKeeper) {
-	flags := cluster.ConnectFlags{ZooKeeper: zk.Address()}
+func (d *dev) setConnectFlags(c *assembly.Cluster) {
+	flags := cluster.ConnectFlags{ZooKeeper: d.zooKeeper}
 	if d.secure {
 		flags.ZooKeeperTLSFile = filepath.Join(d.secureDir, devsecurity.ZooKeeperFile)
 		flags.ClientFile = filepath.Join(d.secureDir, devsecurity.AdminFile)

@@ -35,8 +35,8 @@ type readyBroker struct {
 	Address string         `json:"address"`
 }
 
-func (d *dev) printReady(w io.Writer, zk *ZooKeeper, c *assembly.Cluster) {
-	ready := devReady{time.Now(), "ready", zk.Address(), strings.Join(c.Bootstrap(), ","), c.Controller(), c.Admin(), d.dashboard(c), d.secureDir, nil, nil}
+func (d *dev) printReady(w io.Writer, c *assembly.Cluster) {
+	ready := devReady{time.Now(), "ready", d.zooKeeper, strings.Join(c.Bootstrap(), ","), c.Controller(), c.Admin(), d.dashboard(c), d.secureDir, nil, nil}
 	if d.fixture {
 		ready.Warnings = d.warnings
 		ids := cluster.Inside{Cluster: c}.BrokerIDs()

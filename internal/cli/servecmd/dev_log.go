@@ -10,6 +10,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
 // devLog formats the warnings and errors of dev's nodes like its events. It leaves out those that are
@@ -38,8 +39,9 @@ var expectedLogs = []struct{ message, err string }{
 const truncatedLog = "log truncated below its high watermark"
 
 func (l devLog) Format(e *logrus.Entry) ([]byte, error) {
+	_, external := e.Data[cluster.ExternalField]
 	for _, expected := range expectedLogs {
-		if strings.HasPrefix(e.Message, expected.message) && strings.Contains(fmt.Sprint(e.Data[logrus.ErrorKey]), expected.err) {
+		if !external && strings.HasPrefix(e.Message, expected.message) && strings.Contains(fmt.Sprint(e.Data[logrus.ErrorKey]), expected.err) {
 			return nil, nil
 		}
 	}

@@ -259,8 +259,11 @@ func (n *devNetwork) reachable(at net.Addr) net.Addr {
 
 // listening says which ports other machines can reach, for the banner. By default there is nothing to say.
 func (n *devNetwork) listening(zooKeeper net.Addr) string {
-	zk := zooKeeper.(*net.TCPAddr).AddrPort().Addr().Unmap()
-	if n.bindText+n.advertiseText+n.admin == "" && zk.IsLoopback() {
+	var zk netip.Addr // stays invalid for an external server
+	if zooKeeper != nil {
+		zk = zooKeeper.(*net.TCPAddr).AddrPort().Addr().Unmap()
+	}
+	if n.bindText+n.advertiseText+n.admin == "" && (zk.IsLoopback() || !zk.IsValid()) {
 		return ""
 	}
 	adminHost, _, _ := net.SplitHostPort(n.admin)
@@ -274,6 +277,9 @@ func (n *devNetwork) listening(zooKeeper net.Addr) string {
 		}
 		return ip.String()
 	}
-	return fmt.Sprintf("Listening   Kafka on %s, ZooKeeper on %s, faults and dashboard on %s\n",
-		where(n.bind, "--bind"), where(zk, "--listen"), where(admin, "--admin"))
+	ports := "Kafka on " + where(n.bind, "--bind")
+	if zk.IsValid() {
+		ports += ", ZooKeeper on " + where(zk, "--listen")
+	}
+	return fmt.Sprintf("Listening   %s, faults and dashboard on %s\n", ports, where(admin, "--admin"))
 }

@@ -14,21 +14,21 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
-	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
 // printAddresses prints the cluster's addresses and, unless brief, commands to try.
-func (d *dev) printAddresses(w io.Writer, server *ZooKeeper, c *assembly.Cluster, brief bool) {
-	zk, bootstrap := server.Address(), c.Bootstrap()
+func (d *dev) printAddresses(w io.Writer, c *assembly.Cluster, brief bool) {
+	zk, bootstrap := d.zooKeeper, c.Bootstrap()
 	fmt.Fprintf(w, "ZooKeeper   %s\nBrokers     %s\nController  %s\nAdmin       %s (faults and /metrics)\n", zk, strings.Join(bootstrap, ","), c.Controller(), c.Admin())
 	fmt.Fprintf(w, "Dashboard   %s\nEmulating   Kafka %s (--profile)", d.dashboard(c), releaseOfProfile(d.profile))
 	if d.protocol() != d.release {
 		fmt.Fprintf(w, " with %s=%s", protocolKey, strings.TrimSpace(d.config.InterBrokerProtocol))
 	}
 	fmt.Fprintln(w)
-	fmt.Fprint(w, d.network.listening(server.Ports[0].Addr()))
+	fmt.Fprint(w, d.network.listening(d.zooKeeperPort))
 	if d.secure {
 		for _, name := range []string{devsecurity.SSL, devsecurity.SASLPlaintext, devsecurity.Internal} {
 			fmt.Fprintf(w, "Listener    %s %s (controller %s)\n", name, strings.Join(c.BootstrapOn(name), ","), c.ControllerOn(name))
@@ -47,7 +47,7 @@ func (d *dev) printAddresses(w io.Writer, server *ZooKeeper, c *assembly.Cluster
 	if d.kraft {
 		fmt.Fprintf(w, "  %[1]s dev kraft migrate\n  %[1]s dev kraft rollback\n", me)
 	}
-	topic := d.freeName(server.server)
+	topic := d.freeName(cluster.Inside{Cluster: c})
 	for _, line := range []string{
 		fmt.Sprintf("topics create %s --partitions 3 --replication-factor %d", topic, min(2, d.brokers)),
 		"topics describe " + topic,
@@ -58,7 +58,12 @@ func (d *dev) printAddresses(w io.Writer, server *ZooKeeper, c *assembly.Cluster
 		fmt.Fprintf(w, "  %s %s\n", me, line)
 	}
 	kept := "nothing is kept"
-	if d.dataDir != "" {
+	switch {
+	case d.external && d.dataDir != "":
+		kept = "the znodes stay in ZooKeeper, and the records in " + d.dataDir
+	case d.external:
+		kept = "the znodes stay in ZooKeeper, but no record is kept"
+	case d.dataDir != "":
 		kept = "everything stays in " + d.dataDir
 	}
 	fmt.Fprintf(w, "Ctrl-C stops the cluster; %s.\n\n", kept)
@@ -81,24 +86,22 @@ func (d *dev) fileFlag(flag, file string) string {
 }
 
 // freeName returns a topic name that neither exists nor appears in --topic.
-func (d *dev) freeName(server *zkserver.Server) string {
+func (d *dev) freeName(in cluster.Inside) string {
 	for n := 1; ; n++ {
 		name := "orders"
 		if n > 1 {
 			name += strconv.Itoa(n)
 		}
-		code := zkserver.OK
-		server.Look(func(t *zkserver.Tree) { _, code = t.Exists(zkserver.Who{}, zkpaths.TopicPath(name)) })
-		if code != zkserver.OK && !slices.ContainsFunc(d.topics, func(t devTopic) bool { return t.Name == name }) {
+		_, exists := in.Znode(zkpaths.TopicPath(name))
+		if !exists && !slices.ContainsFunc(d.topics, func(t devTopic) bool { return t.Name == name }) {
 			return name
 		}
 	}
 }
 
 // printTopicMismatch prints how an existing topic differs from its --topic flag.
-func (d *dev) printTopicMismatch(w io.Writer, zk *ZooKeeper, want devTopic) error {
-	var data []byte
-	zk.server.Look(func(t *zkserver.Tree) { data, _, _ = t.GetData(zkserver.Who{}, zkpaths.TopicPath(want.Name)) })
+func (d *dev) printTopicMismatch(w io.Writer, in cluster.Inside, want devTopic) error {
+	data, _ := in.Znode(zkpaths.TopicPath(want.Name))
 	kept, err := zkpaths.DecodeTopic(want.Name, data)
 	if err != nil {
 		return err
@@ -107,7 +110,7 @@ func (d *dev) printTopicMismatch(w io.Writer, zk *ZooKeeper, want devTopic) erro
 	switch {
 	case n < want.Partitions:
 		fmt.Fprintf(w, "Topic %s exists with a partition count of %d, not %d. To add partitions:\n  %s topics alter %s --zookeeper %s --partitions %d\n",
-			want.Name, n, want.Partitions, invocation(), want.Name, zk.Address()+d.fileFlag(cmdutil.ZKTLSFlag, devsecurity.ZooKeeperFile), want.Partitions)
+			want.Name, n, want.Partitions, invocation(), want.Name, d.zooKeeper+d.fileFlag(cmdutil.ZKTLSFlag, devsecurity.ZooKeeperFile), want.Partitions)
 	case n > want.Partitions:
 		fmt.Fprintf(w, "Topic %s exists with a partition count of %d, not %d. Partitions cannot be removed.\n", want.Name, n, want.Partitions)
 	}
@@ -115,7 +118,7 @@ func (d *dev) printTopicMismatch(w io.Writer, zk *ZooKeeper, want devTopic) erro
 		fmt.Fprintf(w, "Topic %s exists with a replication factor of %d, not %d. To change it, see:\n  %s reassign execute --help\n",
 			want.Name, len(kept.Partitions[0].Replicas), want.Replication, invocation())
 	}
-	return d.printSettingsMismatch(w, zk, want)
+	return d.printSettingsMismatch(w, in, want)
 }
 
 // invocation returns the shell command that starts this program.

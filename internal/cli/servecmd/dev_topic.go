@@ -11,9 +11,9 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
-	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
 // devTopic is the value of one --topic.
@@ -75,13 +75,12 @@ func parseTopicSettings(parts []string) (map[string]string, error) {
 }
 
 // printSettingsMismatch prints the settings of --topic that an existing topic does not have.
-func (d *dev) printSettingsMismatch(w io.Writer, zk *ZooKeeper, want devTopic) error {
+func (d *dev) printSettingsMismatch(w io.Writer, in cluster.Inside, want devTopic) error {
 	if len(want.configs) == 0 {
 		return nil
 	}
 	path := zkpaths.TopicConfigPath(want.Name)
-	var data []byte
-	zk.server.Look(func(t *zkserver.Tree) { data, _, _ = t.GetData(zkserver.Who{}, path) })
+	data, _ := in.Znode(path)
 	kept, err := zkpaths.DecodeConfig(path, data)
 	if err != nil {
 		return err

@@ -65,6 +65,8 @@ type ClusterOptions struct {
 	// LeadershipChanged receives the changes that the controller makes. It is called on
 	// the controller's loop and must not block; it may be nil.
 	LeadershipChanged func(LeadershipChange)
+
+	external *External // takes the place of Server; see UseExternal
 }
 
 // LocalBroker returns the options of a broker at host and port that emulates the given
@@ -166,10 +168,13 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 		o.ControllerBind = "127.0.0.1:0"
 	}
 	c := &Cluster{o: o, running: make(chan struct{}), closing: make(chan struct{}), brokersDone: make(chan struct{})}
-	c.endOldSessions()
-	// Any name will do as address: every connection goes to the server.
 	store := o.ZooKeeper
-	store.Servers, store.SessionTimeout, store.Dialer, store.Log = []string{"zookeeper:2181"}, o.SessionTimeout, o.Server.Dial, o.Log
+	store.SessionTimeout, store.Log = o.SessionTimeout, o.Log
+	if o.external == nil {
+		c.endOldSessions()
+		// Any name will do as address: every connection goes to the server.
+		store.Servers, store.Dialer = []string{"zookeeper:2181"}, o.Server.Dial
+	}
 	if c.exists(zkpaths.BrokerPath(o.ControllerID)) {
 		return nil, refused("a live broker has the id %d, which is to stand for the controller; give another one", o.ControllerID)
 	}
@@ -283,11 +288,8 @@ func (c *Cluster) mayEnter(id kafka.BrokerID) bool {
 }
 
 // exists reports whether a znode exists.
-func (c *Cluster) exists(path string) (is bool) {
-	c.o.Server.Look(func(t *zkserver.Tree) {
-		_, code := t.Exists(zkserver.Who{}, path)
-		is = code == zkserver.OK
-	})
+func (c *Cluster) exists(path string) bool {
+	_, _, is := c.znode(path)
 	return is
 }
 
@@ -369,6 +371,9 @@ func (c *Cluster) Err() error {
 func (c *Cluster) Close() error {
 	c.once.Do(func() {
 		close(c.closing)
+		if c.o.external != nil {
+			c.o.external.stop() // a candidate may be waiting for a read
+		}
 		<-c.brokers.begun // a candidate must start before it can halt
 		var halting sync.WaitGroup
 		for _, cand := range c.handover.all() {

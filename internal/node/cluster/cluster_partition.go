@@ -9,14 +9,24 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// znode returns a znode regardless of its ACL; ok is false if it does not exist.
+// znode returns a znode; ok is false if it does not exist. The embedded server ignores its ACL.
 func (c *Cluster) znode(path string) (data []byte, stat zkserver.Stat, ok bool) {
+	if c.o.external != nil {
+		n, ok := c.o.external.read(path)
+		return n.Data, zkserver.Stat{Czxid: n.Stat.Czxid, Mzxid: n.Stat.Mzxid, Version: n.Stat.Version, EphemeralOwner: n.Stat.EphemeralOwner}, ok
+	}
 	c.o.Server.Look(func(t *zkserver.Tree) {
 		var code zkserver.Code
 		data, stat, code = t.GetData(zkserver.Who{Identities: []zkserver.Identity{{Scheme: "super"}}}, path)
 		data, ok = slices.Clone(data), code == zkserver.OK
 	})
 	return data, stat, ok
+}
+
+// Znode returns the content of a znode; ok is false if it does not exist.
+func (in Inside) Znode(path string) (data []byte, ok bool) {
+	data, _, ok = in.znode(path)
+	return data, ok
 }
 
 // Leadership returns a partition's state in ZooKeeper; ok is false if the partition has never had

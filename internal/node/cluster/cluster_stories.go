@@ -40,5 +40,10 @@ func (in Inside) TraceBatching(id kafka.BrokerID, times isrnotify.Options, trace
 	return node.EndBatchingTrace
 }
 
-// ExpireSession ends a ZooKeeper session as its timeout would. It does nothing if that has ended.
-func (in Inside) ExpireSession(id int64) { in.o.Server.Expire(id) }
+// ExpireSession ends a ZooKeeper session as its timeout would. It does nothing if that has ended,
+// or on an external ZooKeeper, where only the timeout can end it.
+func (in Inside) ExpireSession(id int64) {
+	if in.o.external == nil {
+		in.o.Server.Expire(id)
+	}
+}

@@ -14,7 +14,8 @@
 // A Cluster uses real ZooKeeper sessions over in-memory connections (adr/0013). Its controller is
 // one of the brokers, and moves away before a fault stops that broker; ControllerID takes over only
 // while no broker can. StartCluster expires sessions left by a previous run. Close stops the
-// controller first, so that stopping brokers are not removed from ISRs.
+// controller first, so that stopping brokers are not removed from ISRs. UseExternal gives a Cluster
+// somebody else's ZooKeeper instead.
 //
 // # Files
 //

@@ -13,7 +13,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
-	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
 const (
@@ -118,7 +117,7 @@ func (c *Cluster) topics() []*brokers.TopicMetadata {
 }
 
 // data returns the content of a znode, or nil.
-func (c *Cluster) data(path string) (data []byte) {
-	c.o.Server.Look(func(t *zkserver.Tree) { data, _, _ = t.GetData(zkserver.Who{}, path) })
+func (c *Cluster) data(path string) []byte {
+	data, _, _ := c.znode(path)
 	return data
 }

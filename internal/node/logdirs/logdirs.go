@@ -64,6 +64,12 @@ func Claim(dirs []string, id int32, cluster string, log logrus.FieldLogger) erro
 	})
 }
 
+// ClusterID returns the cluster id that a directory names, or "".
+func ClusterID(dir string) (string, error) {
+	_, m, _, err := readMetaProperties(dir)
+	return m.ClusterID, err
+}
+
 // BrokerID returns the first broker id that the directories name, or nil. It fails only if it finds
 // none and a directory cannot be read, because the id may be in there.
 func BrokerID(dirs []string) (id *int32, unreadable error) {
