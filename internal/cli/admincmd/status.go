@@ -59,6 +59,7 @@ reports those that fail or are refusing the controller.`,
 			if err != nil {
 				return err
 			}
+			noteStaleISRs(ctx, admin, cmd.ErrOrStderr())
 			switch err := printStatus(cmd.OutOrStdout(), s, *format); {
 			case err != nil:
 				return err
@@ -92,7 +93,11 @@ func watchStatus(cmd *cobra.Command, at *cmdutil.Target, format string, interval
 	defer tick.Stop()
 	for {
 		err := conn.Step(ctx, func(ctx context.Context, admin clusteradmin.Admin) (err error) {
+			first := last == ""
 			last, err = PrintChangedStatus(ctx, cmd.OutOrStdout(), admin, format, last)
+			if first && err == nil {
+				noteStaleISRs(ctx, admin, cmd.ErrOrStderr())
+			}
 			return err
 		})
 		if err != nil && ctx.Err() == nil {

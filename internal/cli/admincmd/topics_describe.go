@@ -72,6 +72,9 @@ func topicsDescribe() *cobra.Command {
 				return err
 			}
 			explainNoTopics(ctx, admin, topics, cmd.ErrOrStderr())
+			if len(topics) > 0 {
+				noteStaleISRs(ctx, admin, cmd.ErrOrStderr())
+			}
 			if err := admin.AddDetails(ctx, topics); err != nil { // leaders matter most when the cluster is in trouble
 				report.PrintLine(cmd.ErrOrStderr(), "configurations or reassignments may be missing:", err)
 			}

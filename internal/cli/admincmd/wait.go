@@ -81,6 +81,10 @@ on a terminal, and after zookeeper.connection.timeout.ms (18s) in a script.`,
 		if err != nil {
 			return err
 		}
+		_ = conn.Step(cmd.Context(), func(ctx context.Context, admin clusteradmin.Admin) error { // the wait has succeeded anyway
+			noteStaleISRs(ctx, admin, cmd.ErrOrStderr())
+			return nil
+		})
 		return cmdutil.PrintData(cmd.OutOrStdout(), *format, s, nil, [][]string{{s.String()}})
 	}
 	return cmd

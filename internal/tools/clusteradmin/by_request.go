@@ -103,11 +103,15 @@ func (a ByRequest) atController(ctx context.Context) (_ ByRequest, err error) {
 	return a, err
 }
 
-// offers reports whether a node serves a kind of request.
-func offers(ctx context.Context, node requester, key kmsg.Key) (bool, error) {
+func apiVersions(ctx context.Context, node requester) (*kmsg.ApiVersionsResponse, error) {
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.ClientSoftwareName, req.ClientSoftwareVersion = "zkcontroller", "unknown" // Kafka refuses empty ones
-	resp, err := ask[*kmsg.ApiVersionsResponse](ctx, node, req)
+	return ask[*kmsg.ApiVersionsResponse](ctx, node, req)
+}
+
+// offers reports whether a node serves a kind of request.
+func offers(ctx context.Context, node requester, key kmsg.Key) (bool, error) {
+	resp, err := apiVersions(ctx, node)
 	if err != nil {
 		return false, err
 	}
