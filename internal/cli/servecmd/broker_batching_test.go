@@ -35,6 +35,11 @@ func TestBatchingTimesReachTheBrokers(t *testing.T) {
 				t.Fatal(err)
 			}
 			log, logged := logtest.NewNullLogger()
+			if b.idList != "" {
+				if _, err := applyProfile(c, b.profile, true, log); err != nil {
+					t.Fatal(err)
+				}
+			}
 			o, err := b.options(brokerCommand(), c, log)
 			if err != nil {
 				t.Fatal(err)
