@@ -25,6 +25,17 @@ func TestDevAnnouncesByTheConfiguredTimes(t *testing.T) {
 	}
 }
 
+func TestFixtureWarnsOfBatchingTimesWithoutEffect(t *testing.T) {
+	t.Parallel()
+	for flags, warns := range map[string]bool{"": true, "--set inter.broker.protocol.version=2.6": false} {
+		f := startFixtureProcess(t, "--brokers 1 --set zkc.isr.change.linger.ms=100 "+flags)
+		if got := fmt.Sprint(f.fields["warnings"]); strings.Contains(got, "zkc.isr.change.linger.ms has no effect") != warns {
+			t.Errorf("%q: the warnings are %s", flags, got)
+		}
+		f.end(t)
+	}
+}
+
 func TestBadBatchingTimesAreRefused(t *testing.T) {
 	for _, key := range []string{"zkc.isr.change.check.ms", "zkc.isr.change.linger.ms", "zkc.isr.change.max.delay.ms"} {
 		for value, want := range map[string]string{"0": "at least 1", "-1": "at least 1", "5s": "without a unit", "2147483648": "32 bits"} {

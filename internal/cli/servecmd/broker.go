@@ -144,7 +144,7 @@ func (b *brokerFlags) options(cmd *cobra.Command, c *config.Config, log logrus.F
 		o.Candidate = &candidate
 	}
 	defaultsOfRelease(c, &o)
-	warnOfUnusedBatching(c, o.Brokers[0].Broker, log)
+	warnOfUnusedBatching(c, o.Brokers[0].Broker.Version, log)
 	o.LogMemory = c.LogMemory
 	return o, nil
 }

@@ -120,6 +120,7 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 	if d.release, err = applyProfile(c, d.profile, d.fixture || cmd.Flags().Changed("profile"), log); err != nil {
 		return err
 	}
+	warnOfUnusedBatching(c, d.protocol(), log)
 	d.warnings = warnings()
 	if err := d.awaitAdvertised(cmd.Context(), cmd.ErrOrStderr()); err != nil {
 		return cmdutil.UnlessInterrupted(cmd.Context(), err)
@@ -224,7 +225,6 @@ func (d *dev) run(cmd *cobra.Command, command []string) error {
 	defer end()
 	d.zooKeeper, d.zooKeeperPort = zk.Address(), zk.Ports[0].Addr()
 	o := d.cluster(zk.server)
-	warnOfUnusedBatching(d.config, o.Brokers[0].Broker, d.log)
 	if d.kraft {
 		o.KRaft = &assembly.KRaftOptions{Kafka: d.kafka, ZooKeeper: d.zooKeeper}
 	}
