@@ -19,6 +19,7 @@ type storyView struct {
 	Seconds  int    // since the step began
 	Token    string
 	Drawing  *drawing
+	Axis     *timeAxis // in place of Drawing
 	Timeline *timelineView
 	Loads    []actions.Load
 }
@@ -30,7 +31,7 @@ func (s *Server) storiesPage(q *request) (*page, error) {
 	}
 	progress, begun := s.o.Actions.Progress()
 	if !begun || progress.Finished {
-		stories := actions.Stories()
+		stories := s.o.Actions.Stories()
 		next := 1 + slices.IndexFunc(stories, func(s actions.Story) bool { return s.Name == progress.Story.Name })
 		return &page{Title: "Stories", Section: "stories", template: "stories", view: struct {
 			Stories []actions.Story
@@ -44,11 +45,16 @@ func (s *Server) storiesPage(q *request) (*page, error) {
 	if progress.Step+1 < len(steps) {
 		v.Then = steps[progress.Step+1].Title
 	}
-	trace := progress.Trace()
-	err := s.look(q, func(now sight) error {
-		v.Drawing = s.drawing(q, now, progress, trace)
-		return nil
-	})
+	var err error
+	if axis, ok := progress.Axis(); ok {
+		v.Axis = newTimeAxis(axis)
+	} else {
+		trace := progress.Trace()
+		err = s.look(q, func(now sight) error {
+			v.Drawing = s.drawing(q, now, progress, trace)
+			return nil
+		})
+	}
 	for _, load := range s.o.Actions.Loads() {
 		if load.Topic == progress.Topic {
 			v.Loads = append(v.Loads, load)

@@ -20,6 +20,9 @@ func (s *scene) cleanUp(r *Runner) error {
 	if s.frozen != nil {
 		s.frozen.Thaw()
 	}
+	if s.endTrace != nil {
+		s.endTrace()
+	}
 	r.stopLoad(s.tp.Topic)
 	err := r.withSession(r.ctx, callTimeout, func(ctx context.Context, v *session) error {
 		if err := errors.Join(s.undoFaults(ctx, v), s.markTopic(ctx, v)); err != nil || !s.created {
@@ -43,7 +46,7 @@ func (s *scene) undoFaults(ctx context.Context, v *session) error {
 	}
 	for _, id := range s.paused {
 		// A broker refuses this only if it is down, and then it has forgotten its faults.
-		_, err := v.Fault(ctx, brokers.FaultRequest{Broker: id, Op: "resume", Partitions: []string{s.tp.String()}})
+		_, err := v.Fault(ctx, brokers.FaultRequest{Broker: id, Op: "resume", Partitions: s.partitionNames()})
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)

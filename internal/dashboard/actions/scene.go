@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -21,21 +23,27 @@ type script struct {
 	name, title, teaches, recap string
 	topic                       string // the topic's name without "story-"
 	moves                       bool   // it needs /admin/reassign_partitions
+	batches                     bool   // it shows a leader's announcements on a time axis, and has many partitions
 	steps                       []scriptStep
 }
 
 type scriptStep struct {
 	title, text, look, waiting string
 	plans                      func(stage) []*Plan
+	paced                      bool // the plans take their time, and leave nothing to undo
 	// condition describes the cluster once it is in the state that the step promises, and returns "" until then.
 	condition func(view) (string, error)
 }
 
-// The two ways in which an ISR changes.
-const (
-	byZnode   = "The leader writes the new ISR to the state znode itself. It notifies the controller some seconds later, through /isr_change_notification."
-	byRequest = "The leader sends AlterPartition to the controller, which writes the new ISR to the state znode."
-)
+// byRequest and byZnode describe the two ways in which an ISR changes.
+const byRequest = "The leader sends AlterPartition to the controller, which writes the new ISR to the state znode."
+
+func byZnode(times isrnotify.Options) string {
+	return fmt.Sprintf("The leader writes the new ISR to the state znode itself. It notifies the controller through /isr_change_notification "+
+		"once none of its ISRs has changed for %g s, or its latest notification is %g s old. It checks that every %g s.",
+		cmp.Or(times.Linger, isrnotify.DefaultLinger).Seconds(), cmp.Or(times.MaxDelay, isrnotify.DefaultMaxDelay).Seconds(),
+		cmp.Or(times.CheckPeriod, isrnotify.DefaultCheckPeriod).Seconds())
+}
 
 func placeholders(topic, a, b, c string, lag time.Duration, isrChange string) *strings.Replacer {
 	return strings.NewReplacer("{topic}", topic, "{a}", a, "{b}", b, "{c}", c, "{lag time}", fmt.Sprintf("%g s", lag.Seconds()), "{isr change}", isrChange)
@@ -60,6 +68,7 @@ type scene struct {
 	tp       kafka.TopicPartition
 	// If the controller is one of them, it is c, which no story kills: a failover would distract.
 	a, b, c kafka.BrokerID
+	batches *batchRecorder // nil unless script.batches
 
 	// What the steps have done, for the conditions and the cleanup.
 	created        bool
@@ -68,6 +77,7 @@ type scene struct {
 	frozen         *cluster.Frozen
 	frozenEpoch    int32
 	answer         chan kafka.ErrorCode // of the frozen controller to the work that it was given
+	endTrace       func()               // restores the batching of broker a
 }
 
 // newScene checks that the cluster can play a script. It changes nothing but the faults that stand in the way.
@@ -89,8 +99,11 @@ func (v *session) newScene(ctx context.Context, script script) (*scene, error) {
 	}
 	s := &scene{Inside: v.Inside, script: script, prepared: prepared, tp: kafka.TopicPartition{Topic: topic}, a: cast[0], b: cast[1], c: cast[2], answer: make(chan kafka.ErrorCode, 1)}
 	isrChange := byRequest
-	if s.leadersWrite() {
-		isrChange = byZnode
+	if leadersWrite(s.Inside) {
+		isrChange = byZnode(s.BatchingTimes())
+	}
+	if script.batches {
+		s.batches = &batchRecorder{step: Axis{Broker: s.a, Times: storyTimes}, grown: func() { v.runner.change(func() {}) }}
 	}
 	words := placeholders(topic, humanize.Number(s.a), humanize.Number(s.b), humanize.Number(s.c), v.ShortLagTime(), isrChange)
 	s.story = script.story(words)
@@ -105,7 +118,24 @@ func (v *session) newScene(ctx context.Context, script script) (*scene, error) {
 }
 
 // leadersWrite reports whether leaders write ISRs to ZooKeeper themselves.
-func (s *scene) leadersWrite() bool { return s.Version().Less(kafka.V2_7IV2) }
+func leadersWrite(v cluster.Inside) bool { return v.Version().Less(kafka.V2_7IV2) }
+
+// partitionNames returns all partitions of the story's topic. The first is tp.
+func (s *scene) partitionNames() []string {
+	names := []string{s.tp.String()}
+	for i := int32(1); s.script.batches && i < batchedPartitions; i++ {
+		names = append(names, kafka.TopicPartition{Topic: s.tp.Topic, Partition: i}.String())
+	}
+	return names
+}
+
+// checkProtocol refuses a script that shows what the cluster's protocol does not have.
+func (s script) checkProtocol(v cluster.Inside) error {
+	if s.batches && !leadersWrite(v) {
+		return errNoAnnouncements
+	}
+	return nil
+}
 
 // checkCluster looks only at the options, so the cluster need not run yet.
 func checkCluster(v cluster.Inside) error {
@@ -121,7 +151,7 @@ func checkCluster(v cluster.Inside) error {
 }
 
 func (v *session) checkScript(ctx context.Context, script script) error {
-	if err := checkCluster(v.Inside); err != nil {
+	if err := cmp.Or(checkCluster(v.Inside), script.checkProtocol(v.Inside)); err != nil {
 		return err
 	}
 	if err := v.admin().CheckWritable(ctx); err != nil {

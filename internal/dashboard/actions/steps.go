@@ -26,7 +26,11 @@ const (
 
 // create always sets min.insync.replicas, so that the brokers' default cannot change the plot.
 func (s stage) create(minISR int, replicas ...kafka.BrokerID) *Plan {
-	p := s.v.createPlan(s.tp.Topic, []zkpaths.PartitionAssignment{{ReplicaAssignment: kafka.ReplicaAssignment{Replicas: replicas}}}, minISR)
+	partitions := make([]zkpaths.PartitionAssignment, len(s.partitionNames()))
+	for i := range partitions {
+		partitions[i].Replicas = replicas
+	}
+	p := s.v.createPlan(s.tp.Topic, partitions, minISR)
 	return &Plan{Commands: p.Commands, act: func(ctx context.Context, v *session) error {
 		err := p.carryOut(ctx, v)
 		s.created = err == nil
@@ -51,16 +55,18 @@ func (s stage) load(acks string) *Plan {
 	}}
 }
 
-// fault limits pause and resume to the story's partition. That keeps the usual lag time until a follower is paused.
+// fault limits pause and resume to the story's topic. That keeps the usual lag time until a follower is paused.
 func (s stage) fault(op string, id kafka.BrokerID) *Plan {
 	r := brokers.FaultRequest{Broker: id, Op: op}
 	if op == "pause" || op == "resume" {
-		r.Partitions = []string{s.tp.String()}
+		r.Partitions = s.partitionNames()
 	}
 	return &Plan{Commands: s.v.faultPlan(r).Commands, act: func(ctx context.Context, v *session) error {
 		switch op {
 		case "pause":
-			s.ShortenLagTime(s.tp)
+			for i := range r.Partitions {
+				s.ShortenLagTime(kafka.TopicPartition{Topic: s.tp.Topic, Partition: int32(i)})
+			}
 			s.paused = append(s.paused, id)
 		case "kill":
 			s.killed = append(s.killed, id)

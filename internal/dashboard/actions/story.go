@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -17,6 +18,7 @@ import (
 type Story struct {
 	Name, Title, Teaches, Recap string
 	Steps                       []Step
+	Unavailable                 string // why a cluster cannot play it, although it can play others; see Runner.Stories
 }
 
 // Step is one thing that a story does. Text tells what is done and why, Look what to look at.
@@ -45,20 +47,36 @@ type Progress struct {
 	events       *timeline.Ring // nil without an admin port
 	stepBegan    uint64         // the RingSeq before the step's first event
 	leadersWrite bool
+
+	batches *batchRecorder // for Axis; mostly nil
 }
 
-// beginStep starts the step's clock and its trace.
+// beginStep starts the step's clock, its trace and its axis.
 func (p *Progress) beginStep() {
 	p.Began = time.Now()
 	if p.events != nil {
 		p.stepBegan, _ = p.events.Extent()
+	}
+	if p.batches != nil {
+		p.batches.beginStep(p.Began)
 	}
 }
 
 // Stories returns all stories. Their texts call the brokers A, B and C, and they have no commands.
 func Stories() (all []Story) {
 	for _, s := range scripts() {
-		all = append(all, s.story(placeholders("story-"+s.topic, "A", "B", "C", 2*time.Second, byZnode)))
+		all = append(all, s.story(placeholders("story-"+s.topic, "A", "B", "C", 2*time.Second, byZnode(isrnotify.Options{}))))
+	}
+	return all
+}
+
+// Stories is like the function Stories, and marks those that the cluster's protocol rules out.
+func (r *Runner) Stories() []Story {
+	all := Stories()
+	for i, s := range scripts() {
+		if err := s.checkProtocol(cluster.Inside{Cluster: r.cluster}); err != nil {
+			all[i].Unavailable = err.Error()
+		}
 	}
 	return all
 }
@@ -121,7 +139,7 @@ func (r *Runner) start(s *scene) error {
 	ctx, leave := context.WithCancel(r.ctx)
 	t := &telling{next: make(chan struct{}, 1), leave: leave, done: make(chan struct{}), waits: s.waits,
 		progress: Progress{Story: s.story, Topic: s.tp.Topic, Brokers: slices.Sorted(slices.Values([]kafka.BrokerID{s.a, s.b, s.c})),
-			Prepared: s.prepared, Waiting: s.waits[0], events: s.Events(), leadersWrite: s.leadersWrite()}}
+			Prepared: s.prepared, Waiting: s.waits[0], events: s.Events(), leadersWrite: leadersWrite(s.Inside), batches: s.batches}}
 	t.progress.beginStep()
 	t.progress.Since = t.progress.stepBegan
 	r.story = t
@@ -197,6 +215,9 @@ func (r *Runner) Leave(ctx context.Context) error {
 func (r *Runner) tell(ctx context.Context, t *telling, s *scene) {
 	for i := range s.script.steps {
 		saw, err := r.play(ctx, s, i)
+		if s.batches != nil {
+			s.batches.endStep()
+		}
 		if ctx.Err() != nil {
 			return
 		}
@@ -219,7 +240,11 @@ func (r *Runner) tell(ctx context.Context, t *telling, s *scene) {
 // play does a step and waits for its condition.
 func (r *Runner) play(ctx context.Context, s *scene, i int) (saw string, err error) {
 	// Leaving does not interrupt the plans: the cleanup must know which were done.
-	err = r.withSession(r.ctx, callTimeout, func(ctx context.Context, v *session) error {
+	acting := r.ctx
+	if s.script.steps[i].paced {
+		acting = ctx
+	}
+	err = r.withSession(acting, callTimeout, func(ctx context.Context, v *session) error {
 		for _, plan := range s.plans[i] {
 			if err := plan.carryOut(ctx, v); err != nil {
 				return err
@@ -227,7 +252,9 @@ func (r *Runner) play(ctx context.Context, s *scene, i int) (saw string, err err
 		}
 		return nil
 	})
-	if err != nil {
+	if errors.Is(err, context.DeadlineExceeded) && s.script.steps[i].paced {
+		return "", stepTimeout(callTimeout)
+	} else if err != nil {
 		return "", err
 	}
 	limit := 2*s.ShortLagTime() + callTimeout
@@ -241,9 +268,13 @@ func (r *Runner) play(ctx context.Context, s *scene, i int) (saw string, err err
 		})
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = fmt.Errorf("this step did not come about within %g s, perhaps because of another fault; leave the story and begin it again", limit.Seconds())
+		err = stepTimeout(limit)
 	}
 	return saw, err
+}
+
+func stepTimeout(limit time.Duration) error {
+	return fmt.Errorf("this step did not come about within %g s, perhaps because of another fault; leave the story and begin it again", limit.Seconds())
 }
 
 // poll calls done, ever less often, until it returns true or an error, or ctx ends.

@@ -82,6 +82,12 @@ var sights = map[string][]string{
 	"reassignment":        {"[8 20] of [8 20]", "[8 20] of [8 20]", "[8 20] of [7 8 20]", "[7 20] of [7 20]"},
 	"deletion":            {whole, "[7 8] of [7 8 20]", "marked", "gone"},
 	"controller-failover": {whole, whole, whole},
+	"batching":            {whole, "[7 8] of [7 8 20]", whole, whole},
+}
+
+// profilesOf returns those of the profiles in which a story can be played.
+func profilesOf(story actions.Story, profiles ...string) []string {
+	return slices.DeleteFunc(profiles, func(profile string) bool { return story.Name == "batching" && profile == "3.9" })
 }
 
 func (r *rig) playToTheEnd(name string, linger time.Duration) {
@@ -110,7 +116,7 @@ func TestStories(t *testing.T) {
 		if len(story.Steps) != len(sights[story.Name]) {
 			t.Fatalf("%s has %d steps", story.Name, len(story.Steps))
 		}
-		for _, profile := range []string{"2.3", "2.6", "3.9"} {
+		for _, profile := range profilesOf(story, "2.3", "2.6", "3.9") {
 			t.Run(story.Name+"/"+profile, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) { inMemory(t, profile, time.Second).playToTheEnd(story.Name, 2*time.Second) })
 			})
@@ -128,7 +134,7 @@ func TestStoriesUnderPeriodicElections(t *testing.T) {
 	for _, story := range actions.Stories() {
 		t.Run(story.Name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := inMemory(t, "3.9", time.Second, often)
+				r := inMemory(t, profilesOf(story, "3.9", "2.6")[0], time.Second, often)
 				r.check(r.Begin(story.Name))
 				for i := range len(story.Steps) - 1 { // at its end, leader-dies itself announces that election
 					topic := r.await(seen).Topic
@@ -165,13 +171,17 @@ func TestRefusalComesBeforeManyRecordsWait(t *testing.T) {
 // The clock is virtual, so this measures the cluster's timers and not the machine.
 func TestNoStepWaitsForTheDefaultLagTime(t *testing.T) {
 	for _, story := range actions.Stories() {
-		for _, profile := range []string{"2.6", "3.9"} {
+		for _, profile := range profilesOf(story, "2.6", "3.9") {
 			t.Run(story.Name+"/"+profile, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					r := inMemory(t, profile, 0)
 					r.check(r.Begin(story.Name))
 					for i := range story.Steps {
-						if took := time.Since(r.await(seen).Began); took > 5*time.Second {
+						limit := 5 * time.Second
+						if story.Name == "batching" && i == 3 { // the reader watches it outlast the maximum delay
+							limit = 8 * time.Second
+						}
+						if took := time.Since(r.await(seen).Began); took > limit {
 							t.Errorf("step %d takes %s", i+1, took)
 						}
 						r.check(r.Next(i))

@@ -26,6 +26,7 @@ type view struct {
 	alive           map[kafka.BrokerID]bool
 	hosted          map[kafka.BrokerID]brokers.PartitionSnapshot // by live brokers
 	known           map[kafka.BrokerID]int32                     // the controller epoch that each has heard of
+	first           *brokers.Snapshot                            // of broker a; nil if it is down
 	load            Load
 }
 
@@ -47,6 +48,9 @@ func (s *scene) look(ctx context.Context, v *session) (w view, err error) {
 			return w, err
 		}
 		w.known[id] = b.ControllerEpoch
+		if id == s.a {
+			w.first = b
+		}
 		if i := slices.IndexFunc(b.Partitions, func(p brokers.PartitionSnapshot) bool { return p.Partition == s.tp }); i >= 0 {
 			w.hosted[id] = b.Partitions[i]
 		}

@@ -26,6 +26,9 @@ func (in Inside) ShortenLagTime(tp kafka.TopicPartition) {
 	}
 }
 
+// BatchingTimes returns the configured times by which leaders batch their announcements. A zero field means Kafka's.
+func (in Inside) BatchingTimes() isrnotify.Options { return in.o.Brokers[0].Broker.Announcements }
+
 // BatchTracer follows how a leader batches its announcements. Its methods run on that broker's loop, and must not block.
 type BatchTracer interface {
 	Changed(at time.Time)

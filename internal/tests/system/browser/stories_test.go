@@ -16,6 +16,7 @@ type sight struct {
 	says    []string // phrases of one line of the timeline, in which {a} is broker A
 	also    func(s screen, cast []int) bool
 	drawn   map[string]string // a phrase of each of some parts of the drawing
+	axis    string            // a part of the time axis, if that replaces the drawing
 }
 
 var (
@@ -54,6 +55,8 @@ var sights = map[string][]sight{
 		{roles: "leader isr isr", drawn: map[string]string{".elected": "epoch 2", "#controller-{c}.replaced": "epoch 1, has not noticed"}},
 		{roles: "leader isr isr", says: []string{"refused", "controller {c} resigned"},
 			drawn: map[string]string{".elected": "epoch 2", "#controller-{c} .box": "epoch 1, has resigned", "#controller-{c} .wire": "write refused"}}},
+	// Which rule acts depends on the machine's speed. Package actions checks that on virtual time.
+	"batching": {{axis: ".max-delay .over"}, {axis: ".releases circle"}, {axis: ".linger rect"}, {axis: ".changes circle"}},
 }
 
 func TestW022StoriesShowWhatTheyPromise(t *testing.T) {
@@ -113,6 +116,12 @@ func TestMessagesTravelUnlessTheReaderObjects(t *testing.T) {
 
 func (want sight) await(p *tab, cast []int) {
 	p.t.Helper()
+	if want.axis != "" {
+		p.untilText("#axis", fmt.Sprint("by broker ", cast[0]))
+		p.until(`document.querySelector(%s).getBoundingClientRect().width > 0`, "#axis "+want.axis)
+		p.until(`document.querySelectorAll("#hops li").length === document.querySelectorAll("#axis .releases circle").length`)
+		return
+	}
 	names := strings.NewReplacer("{a}", fmt.Sprint(cast[0]), "{b}", fmt.Sprint(cast[1]), "{c}", fmt.Sprint(cast[2]))
 	var phrases []string
 	for _, phrase := range want.says {
