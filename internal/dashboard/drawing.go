@@ -25,7 +25,6 @@ type drawing struct {
 	Znodes      []drawnZnode
 	Controllers []drawnController
 	Brokers     []drawnBroker
-	ISRWrites   []label
 	HasBars     bool
 	Row         *overview.Row // nil while the topic has no partition
 }
@@ -43,8 +42,9 @@ type drawnController struct {
 
 type drawnBroker struct {
 	card
-	Cell overview.Cell
-	Wire []label
+	Cell   overview.Cell
+	Wire   []label // to the controller
+	Writes []label // to ZooKeeper
 }
 
 // label names the messages of one kind on a wire.
@@ -120,14 +120,16 @@ func (d *drawing) addControllers(now sight, acting []actions.Controller) {
 
 // addMessage leaves out the wire of a broker that is not drawn. The hop's sentence still names it.
 func (d *drawing) addMessage(m actions.Message, number int) {
+	broker := &drawnBroker{}
+	if i := slices.IndexFunc(d.Brokers, func(b drawnBroker) bool { return b.ID == m.Peer }); i >= 0 {
+		broker = &d.Brokers[i]
+	}
 	if m.Kind == actions.Request || m.Kind == actions.Report {
-		if i := slices.IndexFunc(d.Brokers, func(b drawnBroker) bool { return b.ID == m.Peer }); i >= 0 {
-			d.Brokers[i].Wire = labeled(d.Brokers[i].Wire, m.Kind, m.What, number)
-		}
+		broker.Wire = labeled(broker.Wire, m.Kind, m.What, number)
 		return
 	}
 	if m.Kind == actions.ISRWrite {
-		d.ISRWrites = labeled(d.ISRWrites, m.Kind, humanize.Broker(m.Peer)+" writes", number)
+		broker.Writes = labeled(broker.Writes, m.Kind, humanize.Broker(m.Peer)+" writes", number)
 	} else if i := slices.IndexFunc(d.Controllers, func(c drawnController) bool { return c.ID == m.Peer }); i >= 0 {
 		d.Controllers[i].Wire = labeled(d.Controllers[i].Wire, m.Kind, wireWords[m.Kind], number)
 	}

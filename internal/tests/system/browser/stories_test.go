@@ -81,7 +81,9 @@ func TestW022StoriesShowWhatTheyPromise(t *testing.T) {
 				want.await(p, cast)
 				p.screenshot(fmt.Sprint(i + 1))
 				if i == len(steps)-1 {
-					p.resize(390, 1500)
+					p.resize(phoneWidth, phoneHeight)
+					p.arrowsAreInSight()
+					p.resize(phoneWidth, 1500)
 					p.scheme("dark")
 					p.fits()
 					p.screenshot("phone")
