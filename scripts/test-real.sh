@@ -42,6 +42,7 @@ echo "=== processes, Kafka's brokers and tools, KRaft, secured clusters"
 TEST_FULL=1 gotest -run RealProcesses ./internal/tests/failover
 mapfile -t suites < <($go list -C internal/tests/system ./... | grep -vE '/(browser|docker)$')
 TEST_FULL=1 gotest -C internal/tests/system -p 1 "${suites[@]}"
+TEST_FULL=1 gotest -C internal/tests/system -run TutorialWithoutDocker ./docker
 
 echo "=== conformance tests, short form"
 try wait "$beside"

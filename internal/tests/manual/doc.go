@@ -1,12 +1,14 @@
 // Package manual checks the README and the pages under docs/ against the program.
 //
-// It runs the README, the tutorial and bad-night.md as printed, except that ports are free ones.
+// A [Reader] runs a page as printed, except that ports are free ones. The tests here follow the pages that
+// start dev, and those of package system/docker the ones that start Apache ZooKeeper.
 // The language of a code block says what is checked:
 //
-//   - sh: every command succeeds. A block with dev starts the page's cluster.
+//   - sh: every command succeeds. dev, or a command with --follow, keeps running in another terminal.
 //   - console: each line after "$ " is a command, and the lines below it are its output.
-//   - text: dev has printed each line.
+//   - text: the other terminal has printed each line, with the indented lines below it, during this step.
 //   - python: allowed only in the README, whose example package system/pytest runs.
+//   - mermaid: allowed only in the controller's tutorial, and compared with the state machines.
 //
 // In output, "..." stands for any text. A test in package cli checks the commands and flags of all pages.
 package manual

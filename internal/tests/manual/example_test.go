@@ -19,8 +19,8 @@ func TestFailover(t *testing.T) {
 }
 
 func TestGoExampleIsTheOneThatRuns(t *testing.T) {
-	block := codeBlock.FindStringSubmatch(read(t, "docs/go-tests.md"))
-	if block[1] != "go" || !strings.Contains(read(t, "internal/tests/manual/example_test.go"), block[2]) {
+	block := codeBlock.FindStringSubmatch(Read(t, "docs/go-tests.md"))
+	if block[1] != "go" || !strings.Contains(Read(t, "internal/tests/manual/example_test.go"), block[2]) {
 		t.Errorf("this file lacks the page's example:\n%s", block[0])
 	}
 }

@@ -1,0 +1,47 @@
+package docker
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/manual"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+)
+
+func TestTutorial(t *testing.T) { followWalks(t, withDocker) }
+
+func TestTutorialWithoutDocker(t *testing.T) {
+	if !testenv.Full() {
+		t.Skip("repeats TestTutorial with processes: run make test-real, or set TEST_FULL=1")
+	}
+	followWalks(t, withJava)
+}
+
+// followWalks runs the tutorial and the README's short form of it as printed, each on a new cluster.
+func followWalks(t *testing.T, up string) {
+	t.Parallel()
+	for page, text := range map[string]string{
+		manual.ControllerTutorial: manual.Read(t, manual.ControllerTutorial),
+		"README.md":               manual.Section(t, "README.md", manual.ReadmeWalk),
+	} {
+		t.Run(strings.TrimPrefix(page, "docs/"), func(t *testing.T) {
+			t.Parallel()
+			p := newProject(t, up)
+			r := manual.Reader{T: t, Dir: p.dir, Env: p.env, Changes: p.insteadOfCompose(t, up)}
+			r.Follow(page, text)
+		})
+	}
+}
+
+// insteadOfCompose gives the commands that the manual names for a machine without Compose v2.
+func (p *project) insteadOfCompose(t *testing.T, up string) *strings.Replacer {
+	const start, end = "docker compose up --detach --wait", "docker compose down --volumes"
+	if up == withJava {
+		return strings.NewReplacer(start, "make up", end, "make down")
+	}
+	if _, code := p.run(t, "docker", "compose", "version"); code == 0 {
+		return strings.NewReplacer()
+	}
+	const wait = "for n in 1 2 3; do until scripts/cluster.sh status --health --broker $n; do sleep 1; done; done"
+	return strings.NewReplacer(start, "docker-compose up --detach && "+wait, end, "docker-compose down --volumes")
+}
