@@ -75,7 +75,7 @@ await() { # SERVICE
     fi
     if [ -n "$problem" ]; then
       say "$1 $problem. The end of its log:"
-      "${kind}_logs" "$1" | tail -n 10 >&2
+      "${kind}_logs" "$1" | sed '/^[[:space:]]at /d' | tail -n 10 >&2 # without Java's stack frames
       return 1
     fi
     sleep 0.2

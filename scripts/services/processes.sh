@@ -105,7 +105,10 @@ processes_end() {
   done
 }
 
-processes_logs() { tail -n +1 "${@:2}" "$state/$1.log"; }
+processes_logs() {
+  [ -e "$state/$1.log" ] || { say "$1 was never started" && return 3; }
+  tail -n +1 "${@:2}" "$state/$1.log"
+}
 
 # Another cluster may have the port of a service that is down.
 require() { processes_running "$1" || { say "$1 is not running; start it with: cluster start" && return 3; }; }

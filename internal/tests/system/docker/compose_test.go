@@ -56,7 +56,7 @@ func (p *project) checkWrittenISR(t *testing.T) {
 	p.cluster(t, "fault", "start", "1")
 	testenv.Eventually(t, "the dashboard shows the controller's event", func() bool {
 		status, page := send(t, "GET", "http://"+p.addr("dashboard")+"/api/v1/events", "")
-		return status == http.StatusOK && strings.Contains(page, `"event":"IsrChangeNotification","controller":1000,"cause":{"watch"`)
+		return status == http.StatusOK && strings.Contains(page, `"because":"children of /isr_change_notification changed"`)
 	})
 	testenv.Eventually(t, "the leader logs its announcement", func() bool {
 		return strings.Contains(p.cluster(t, "logs", "broker2"), "released_by=max-delay")
@@ -154,7 +154,7 @@ func (p *project) checkAlterPartition(t *testing.T) {
 	before := p.cluster(t, "zkcli", "stat", "/isr_change_notification")
 	p.cluster(t, "fault", "start", "1")
 	testenv.Eventually(t, "the controller changes the ISR", func() bool {
-		return strings.Contains(p.cluster(t, "timeline", "show", "--topic", "orders"), "AlterPartition")
+		return strings.Contains(p.cluster(t, "timeline", "show", "--topic", "orders"), "AlterPartitionReceived")
 	})
 	p.awaitInSync(t, 1)
 	if after := p.cluster(t, "zkcli", "stat", "/isr_change_notification"); after != before {
