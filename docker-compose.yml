@@ -151,8 +151,9 @@ services:
     depends_on:
       controller:
         condition: service_healthy
-    command: ["dashboard", "--listen", "0.0.0.0:9097", "--event-log", "/events/events.jsonl"]
+    command: ["dashboard", "--zookeeper", "zookeeper:2181", "--listen", "0.0.0.0:9097", "--event-log", "/events/events.jsonl"]
     environment:
+      # For the commands that cluster.sh runs here. Without its flag, the dashboard would only replay the log.
       ZKC_ZOOKEEPER: "zookeeper:2181"
     ports:
       - "127.0.0.1:${ZKC_PORT_DASHBOARD:-9097}:9097"

@@ -62,7 +62,9 @@ processes_launch() (
     zookeeper) line=(java -Xmx256m -XX:+UseSerialGC -cp "$jars/zk-3.9.5/*" org.apache.zookeeper.server.ZooKeeperServerMain "$file") ;;
     controller | standby) line=("$bin" run --config "$file" --event-log events.jsonl) ;;
     broker?) line=("$bin" broker --config "$file" --profile 3.9 --event-log events.jsonl) ;;
-    dashboard) line=("$bin" dashboard --config "$file" --listen "$(cat dashboard.port)" --event-log events.jsonl) ;;
+    dashboard)
+      line=("$bin" dashboard --config "$file" --zookeeper "127.0.0.1:$(cat zookeeper.port)" --listen "$(cat dashboard.port)" --event-log events.jsonl)
+      ;;
   esac
   touch "$1.log"
   echo $(($(wc -l <"$1.log") + 1)) >"$1.first-line"
