@@ -30,13 +30,16 @@ func TestBadNight(t *testing.T) { followWithDev(t, "docs/bad-night.md", Read(t, 
 
 func TestTutorialWithKcat(t *testing.T) {
 	testenv.Require(t, testenv.Kcat)
-	followWithDev(t, "docs/tutorial-isr.md", Read(t, "docs/tutorial-isr.md"))
+	dev := followWithDev(t, "docs/tutorial-isr.md", Read(t, "docs/tutorial-isr.md"))
+	if dev.Printed("took over") {
+		t.Error("the tutorial kills the controller's broker, but does not explain a failover")
+	}
 }
 
 var startsDev = regexp.MustCompile(`(?m)^(?:go run \./cmd/)?(zkcontroller dev .*)`)
 
 // followWithDev follows a text whose first block starts dev.
-func followWithDev(t *testing.T, page, text string) {
+func followWithDev(t *testing.T, page, text string) (dev *testenv.Process) {
 	if testing.Short() {
 		t.Skip("runs a page's commands as processes; left out with -short")
 	}
@@ -48,6 +51,7 @@ func followWithDev(t *testing.T, page, text string) {
 	r := &Reader{T: t, Dir: t.TempDir(), Env: append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH")+":/bin:/usr/bin")}
 	r.startDev(first[2])
 	r.Follow(page, strings.Replace(text, first[0], "", 1))
+	return r.watched
 }
 
 // startDev runs the dev command of a page's first block. The README's also has "make test", which runs this test.
