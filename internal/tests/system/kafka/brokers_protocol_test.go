@@ -94,6 +94,10 @@ func upgradeFacts(t *testing.T, server, chroot, address string) (facts []string)
 			note("  partition: error %d, high watermark %d", topic.Partitions[0].ErrorCode, topic.Partitions[0].HighWatermark)
 		}
 	}
+	out, err := testenv.Command(patiently(t), program.Path, "wait", "--bootstrap-server", address).CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "a minute old") {
+		t.Errorf("wait does not recognize the protocol version in %s: %s (%v)", chroot, out, err)
+	}
 
 	// Brokers cannot reach a controller without a listener, so the rest works only through ZooKeeper.
 	program.Start(t, "controller on "+zk, "run", "--zookeeper", zk, "--broker-id", "1000", "--take-over", "--set", upgrading[0])
