@@ -74,7 +74,13 @@ func (b *brokerFlags) run(cmd *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	if chosen := cmd.Flags().Changed("profile"); chosen || b.idList != "" {
+	chosen := cmd.Flags().Changed("profile")
+	if chosen && b.idList == "" {
+		if err := refuseNewerProtocol(c, b.profile); err != nil {
+			return err
+		}
+	}
+	if chosen || b.idList != "" {
 		if b.release, err = applyProfile(c, b.profile, chosen, log); err != nil {
 			return err
 		}

@@ -31,8 +31,8 @@ func parseProfile(profile string) (kafka.ProtocolVersion, error) {
 // applyProfile returns the release of a profile, and leaves the protocol version in force in
 // c.InterBrokerProtocol. As in Kafka, that is the release's own unless the key names an older one.
 //
-// The key counts only if the user chose the profile. Otherwise the file of a 3.9 cluster would
-// not start under the default profile.
+// Files for dev and "broker --ids" may have the key of a real cluster, and must start under any
+// profile. So the key counts only if the user chose the profile, and if it is not newer.
 func applyProfile(c *config.Config, profile string, chosen bool, log logrus.FieldLogger) (kafka.ProtocolVersion, error) {
 	release, err := parseProfile(profile)
 	if err != nil {
@@ -42,15 +42,31 @@ func applyProfile(c *config.Config, profile string, chosen bool, log logrus.Fiel
 	if err != nil {
 		return release, err
 	}
-	if chosen && c.Given(protocolKey) {
-		if err := cluster.CheckProtocol(release, protocol); err != nil {
-			return release, c.Lookup(protocolKey).Refuse(err.Error(), "lower it, or give a later --profile")
-		}
-		return release, nil
-	}
-	if c.Given(protocolKey) && protocol != release {
+	switch {
+	case !c.Given(protocolKey) || protocol == release:
+	case !chosen:
 		log.Warnf("%s has no effect here without --profile, so the brokers use %s; add --profile 3.9", protocolKey, releaseOfProfile(profile))
+	case release.Less(protocol):
+		log.Warnf("%s is newer than the emulated release, so the brokers use %s; lower it, or give a later --profile", protocolKey, releaseOfProfile(profile))
+	default:
+		return release, nil
 	}
 	c.InterBrokerProtocol = release.String()
 	return release, nil
+}
+
+// refuseNewerProtocol is for a single broker, whose key must agree with those of its cluster.
+func refuseNewerProtocol(c *config.Config, profile string) error {
+	release, err := parseProfile(profile)
+	if err != nil || !c.Given(protocolKey) {
+		return err
+	}
+	protocol, err := cmdutil.ProtocolVersion(c)
+	if err != nil {
+		return err
+	}
+	if err := cluster.CheckProtocol(release, protocol); err != nil {
+		return c.Lookup(protocolKey).Refuse(err.Error(), "lower it, or give a later --profile")
+	}
+	return nil
 }
