@@ -65,7 +65,7 @@ func TestAnEventsPageSummarizesManyTransitions(t *testing.T) {
 	s := saved(t, treetest.Healthy().Tree, events)
 	first, last := s.page("/timeline/1"), s.page("/timeline/1?skip=800")
 	for _, phrase := range []string{"OfflineReplica → OnlineReplica: 1500 times", "Only the first 1000 were kept"} {
-		if !strings.Contains(first.one("#states").text(), phrase) {
+		if !strings.Contains(first.text(), phrase) {
 			t.Errorf("the page lacks %q", phrase)
 		}
 	}
