@@ -232,9 +232,12 @@ func (r *recorder) admitNotable() bool {
 	return false
 }
 
+// skipsRoutine reports whether the next routine transition needs no row. If so, it has been counted.
+func (r *recorder) skipsRoutine() bool { return !r.on() || !r.admitRoutine() }
+
 // routine records a transition without an election.
 func (r *recorder) routine(s transition.Step) {
-	if !r.on() || !r.admitRoutine() {
+	if r.skipsRoutine() {
 		return
 	}
 	who := s.Name().String()

@@ -23,12 +23,22 @@ type transitionObserver interface{ Transitioned(*transition.List) }
 // stateChanges has the transitions of both state machines on their way to the log and the timeline.
 type stateChanges struct {
 	event    transition.List
+	run      replicaRun
 	traced   bool               // each transition is logged on its own
 	observer transitionObserver // may be nil
 
 	since time.Time       // when the period began
 	lines int             // logged in it
 	held  transition.List // counts those that came after its last line
+}
+
+// replicaRun is the kind of a large event's latest replica transition. Nearly all that follow are of the same kind,
+// and only have to be counted; building a Step for each would slow a failover by several percent.
+type replicaRun struct {
+	open     bool
+	from, to statemachine.ReplicaState
+	cause    string
+	index    int // of its count
 }
 
 func partitionStep(tp kafka.TopicPartition, from, to statemachine.PartitionState, cause string) transition.Step {
@@ -45,10 +55,18 @@ func (c *Controller) notePartition(p *statemachine.Partition, to statemachine.Pa
 
 // noteReplica reports that r is about to enter a state.
 func (c *Controller) noteReplica(r statemachine.Replica, to statemachine.ReplicaState, cause string) {
+	from, run := r.Replica(r.Broker), &c.changes.run
+	if run.open && run.from == from && run.to == to && run.cause == cause && c.rec.skipsRoutine() {
+		c.changes.event.AddOmitted(run.index)
+		return
+	}
 	s := transition.Step{Topic: r.TopicPartition.Topic, Partition: r.TopicPartition.Partition, Broker: r.Broker,
-		Kind: transition.Kind{From: r.Replica(r.Broker).String(), To: to.String(), Cause: cause}}
+		Kind: transition.Kind{From: from.String(), To: to.String(), Cause: cause}}
 	c.noteStep(s)
 	c.rec.routine(s)
+	if c.changes.event.OmittedTransitions > 0 && !c.changes.traced {
+		*run = replicaRun{open: true, from: from, to: to, cause: cause, index: c.changes.event.IndexOf(s.Kind)}
+	}
 }
 
 func (c *Controller) noteStep(s transition.Step) {
@@ -68,6 +86,7 @@ func (c *Controller) reportStateChanges(event string, now time.Time) {
 		c.logStateChanges(event, now)
 	}
 	s.event.Reset()
+	s.run = replicaRun{}
 	if !c.active {
 		*s = stateChanges{observer: s.observer}
 	}

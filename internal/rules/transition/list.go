@@ -67,6 +67,12 @@ func (l *List) Add(s Step) {
 	}
 }
 
+// AddOmitted is a faster Add for a full list. It takes the result of IndexOf.
+func (l *List) AddOmitted(kind int) {
+	l.TransitionCounts[kind].Count++
+	l.OmittedTransitions++
+}
+
 func (l *List) count(k Kind, n int) {
 	for i := len(l.TransitionCounts) - 1; i >= 0; i-- { // steps come in runs of the newest kind
 		if c := &l.TransitionCounts[i]; c.Kind == k {
