@@ -44,7 +44,7 @@ func batching() script {
 			title: "A change after a quiet time",
 			text: "We pause broker {b}, for this topic only. After {lag time}, the leader removes it from all 20 ISRs.\n" +
 				"The maximum delay counts from the latest announcement, not from the change, and it has run out already. So the next check announces the changes without a linger. On a quiet cluster, that is the usual case.",
-			look: "The announcement comes with the first check after the changes, and the maximum delay begins anew.", waiting: awaitDrop,
+			look: "The announcement comes with the first check after the changes, long before the linger would run out.", waiting: awaitDrop,
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.b)} }, condition: seeAnnounced(0),
 		}, {
 			title: "The linger gathers a burst",
@@ -110,9 +110,10 @@ func (w view) announced(inSync int) bool {
 	return inSync == 0
 }
 
+// seeIdleChecks waits a little longer than the maximum delay, so that the axis shows its end.
 func seeIdleChecks(w view) (string, error) {
 	a := w.batches.axis()
-	return when(w.inSync(w.a, w.b, w.c) && w.flows() && len(a.Checks) > 0 && a.End-a.QuietSince > a.Times.MaxDelay,
+	return when(w.inSync(w.a, w.b, w.c) && w.flows() && len(a.Checks) > 0 && a.End-a.QuietSince > a.Times.MaxDelay+a.Times.CheckPeriod/2,
 		"Broker %d has checked %d times. %s", w.a, len(a.Checks), a.summary())
 }
 

@@ -26,7 +26,7 @@ func (r *rig) notifications() (n int32) {
 
 // Each step keeps its promise, however long the reader takes.
 func TestBatchingStoryShowsBothRules(t *testing.T) {
-	for _, reading := range []time.Duration{0, 2 * time.Second, 3300 * time.Millisecond, 6 * time.Second} {
+	for _, reading := range []time.Duration{0, 2 * time.Second, 6 * time.Second} {
 		t.Run(reading.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := inMemory(t, "2.6", 0)

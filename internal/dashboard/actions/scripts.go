@@ -41,7 +41,7 @@ func laggingFollower() script {
 		}, {
 			title: "Broker {b} stops copying",
 			text: "We pause broker {b}, for this partition only. While it is in the ISR, the high watermark cannot pass it, so consumers get nothing new.\n" +
-				"The leader removes a follower that has not caught up for replica.lag.time.max.ms. " + aboutLagTime + " {isr change}",
+				"The leader removes a follower that has not caught up for replica.lag.time.max.ms. " + aboutLagTime + "\n{isr change}",
 			look:    "The bar of broker {b} falls behind. Then broker {b} leaves the ISR in the state znode, and the high watermark moves on.",
 			waiting: awaitDrop, plans: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.b)} }, condition: seeDropped,
 		}, {

@@ -120,7 +120,7 @@ func (want sight) await(p *tab, cast []int) {
 	p.t.Helper()
 	if want.axis != "" {
 		p.untilText("#axis", fmt.Sprint("by broker ", cast[0]))
-		p.until(`document.querySelector(%s).getBoundingClientRect().width > 0`, "#axis "+want.axis)
+		p.until(`[...document.querySelectorAll(%s)].some((e) => e.getBoundingClientRect().width > 0)`, "#axis "+want.axis)
 		p.until(`document.querySelectorAll("#hops li").length === document.querySelectorAll("#axis .releases circle").length`)
 		return
 	}
