@@ -56,7 +56,7 @@ services:
   zookeeper:
     image: ${ZOOKEEPER_IMAGE:-zookeeper:3.9}
     environment:
-      ZOO_4LW_COMMANDS_WHITELIST: "srvr,ruok,mntr,conf,wchp"
+      ZOO_4LW_COMMANDS_WHITELIST: "srvr,ruok,mntr"
       ZOO_ADMINSERVER_ENABLED: "false"
       ZOO_MAX_CLIENT_CNXNS: "0"
       JVMFLAGS: "-Xmx256m"

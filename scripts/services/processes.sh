@@ -23,7 +23,7 @@ configure() {
 settings() { # SERVICE
   if [ "$1" = zookeeper ]; then
     printf '%s\n' "dataDir=./zookeeper.$mark" "clientPort=$(port_of zookeeper)" clientPortAddress=127.0.0.1 tickTime=2000 \
-      maxClientCnxns=0 admin.enableServer=false 4lw.commands.whitelist=srvr,ruok,mntr,conf,wchp
+      maxClientCnxns=0 admin.enableServer=false 4lw.commands.whitelist=srvr,ruok,mntr,conf
     return
   fi
   echo "zookeeper.connect=127.0.0.1:$(port_of zookeeper)"

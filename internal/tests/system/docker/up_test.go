@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -18,7 +19,7 @@ import (
 func (p *project) checkPortsClosed(t *testing.T, except ...string) {
 	t.Helper()
 	for _, service := range published {
-		if strings.Contains(strings.Join(except, " "), service) {
+		if slices.Contains(except, service) {
 			continue
 		}
 		if conn, err := net.Dial("tcp", p.addr(service)); err == nil {
@@ -125,7 +126,7 @@ func TestUpRefusesBadVariables(t *testing.T) {
 		"ZKC_LOG_LEVEL=warn":                                   "give info, debug or trace",
 	} {
 		bad := *p
-		bad.env = append(append([]string{}, p.env...), variable)
+		bad.env = append(slices.Clone(p.env), variable)
 		bad.upFails(t, 2, want)
 	}
 }
