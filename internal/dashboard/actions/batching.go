@@ -35,7 +35,7 @@ func batching() script {
 			"or if it has announced nothing for 60 s (the maximum delay).",
 		steps: []scriptStep{{
 			title: "A check and two timers",
-			text: "Before Kafka 2.7, a leader writes a new ISR to the state znode itself. The controller does not watch those znodes, so the leader also announces the change below /isr_change_notification.\n" +
+			text: "Before Kafka 2.7, a leader writes a new ISR to the state znode itself. The controller watches such a znode only during a reassignment, so the leader also announces the change below /isr_change_notification.\n" +
 				"It does that in batches. Every 2.5 s it checks two timers: the linger, 5 s from its latest ISR change, and the maximum delay, 60 s from its latest announcement. If one has run out, it announces all changes that wait.\n" +
 				"Until the story ends, broker {a} uses 0.5 s, 1 s and 4 s instead. We create {topic} with 20 partitions that it leads, and write records to them.",
 			look: "The checks tick, and the maximum delay runs out. Without an ISR change, there is nothing to announce.", waiting: "the maximum delay runs out",
