@@ -16,7 +16,7 @@ export GO GOFLAGS CGO_ENABLED FUZZTIME SEEDS
 # Vet is part of "make lint".
 TEST = TEST_BINARY="$(CURDIR)/bin/zkcontroller" $(GO) run ./internal/tests/tally
 FLAGS = -vet=off -count=1
-# The compiler and the tests with small heaps spend up to a third of their time collecting garbage.
+# The compiler, the linters and tests with small heaps spend up to a third of their time collecting garbage.
 # The other tiers leave GOGC alone, since it turns the program's own tuning off.
 RARE_GC = GOGC=400
 # Compiles packages and their tests without linking.
@@ -113,7 +113,7 @@ test-full: build ## in full, the enumerations that "make test" samples, such as 
 
 .PHONY: lint
 lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts, the Python and Java wrappers
-	scripts/lint.sh
+	$(RARE_GC) scripts/lint.sh
 
 .PHONY: soak
 soak: ## random seeds and fuzzing, for hours; SEED, ROUNDS and FUZZTIME change it
