@@ -53,8 +53,7 @@ func TestHandoverWhenAllBrokersDie(t *testing.T) {
 			inBubble(t, 30*time.Second, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 				for range 2 {
 					for id := kafka.BrokerID(1); id <= 2; id++ {
-						_, err := c.Fault(ctx, zktest.FaultRequest{Broker: id, Op: op})
-						check(t, err)
+						check(t, zktest.Inject(ctx, c, id, op))
 					}
 					check(t, c.Await(ctx, func() bool { return c.Leader("t", 0) == kafka.NoLeader }))
 					check(t, c.Restart(ctx, 1))
@@ -145,8 +144,7 @@ func TestHandoverUnderOverlappingFaults(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 				try := func(id int, op string) { // a broker that is down refuses most of them
-					_, err := c.Fault(ctx, zktest.FaultRequest{Broker: kafka.BrokerID(id), Op: op})
-					t.Log(op, id, err)
+					t.Log(op, id, zktest.Inject(ctx, c, kafka.BrokerID(id), op))
 				}
 				random := rand.New(rand.NewPCG(seed, 0))
 				for range 12 {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // The effect of a fault is awaited only for so long, because faults must also work while ZooKeeper is
@@ -18,18 +19,13 @@ const (
 // Fault injects a fault into the broker that r names, or returns its status. It returns when the
 // fault's effect can be seen (docs/faults.md).
 func (b *Brokers) Fault(ctx context.Context, r brokers.FaultRequest) (resp brokers.FaultResponse, err error) {
-	i := slices.IndexFunc(b.running, func(e *brokerNode) bool { return e.node.ID() == r.Broker })
-	if i < 0 || r.Op == "status" {
+	e := b.withID(r.Broker)
+	if e == nil || r.Op == "status" {
 		return b.host.Fault(ctx, r)
 	}
 	defer b.faults.Add(1)
-	e := b.running[i]
 	session := e.Session()
-	if e.handover != nil {
-		resp, err = e.handover.fault(ctx, e, r)
-	} else {
-		resp, err = e.node.Fault(ctx, r)
-	}
+	resp, err = e.inject(ctx, r)
 	if err != nil || resp.Error != "" {
 		return resp, err
 	}
@@ -37,6 +33,31 @@ func (b *Brokers) Fault(ctx context.Context, r brokers.FaultRequest) (resp broke
 		Inside{b.o.cluster}.awaitEffect(ctx, r, session)
 	}
 	return resp, nil
+}
+
+// Inject is Fault without the wait, for tests in which the next fault must hit while the cluster still reacts.
+func (in Inside) Inject(ctx context.Context, r brokers.FaultRequest) (brokers.FaultResponse, error) {
+	if e := in.brokers.withID(r.Broker); e != nil {
+		return e.inject(ctx, r)
+	}
+	return in.Fault(ctx, r) // which refuses it
+}
+
+// withID returns a broker of this process, or nil.
+func (b *Brokers) withID(id kafka.BrokerID) *brokerNode {
+	for _, e := range b.running {
+		if e.node.ID() == id {
+			return e
+		}
+	}
+	return nil
+}
+
+func (e *brokerNode) inject(ctx context.Context, r brokers.FaultRequest) (brokers.FaultResponse, error) {
+	if e.handover != nil {
+		return e.handover.fault(ctx, e, r)
+	}
+	return e.node.Fault(ctx, r)
 }
 
 // awaitEffect waits until the broker has done what a fault asks of it. session is the one before the fault.

@@ -17,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tests/durability"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -163,7 +164,7 @@ func (c *inProcess) Do(ctx context.Context, a durability.Act) error {
 	case durability.Expire:
 		r.Op = "expire-session"
 	}
-	resp, err := c.Fault(ctx, r)
+	resp, err := cluster.Inside{Cluster: c.Cluster}.Inject(ctx, r)
 	if err == nil && resp.Error != "" {
 		err = errors.New(resp.Error)
 	}
