@@ -102,6 +102,8 @@ func TestDevWritesNothingToAnotherCluster(t *testing.T) {
 	}
 	startExternalDev(t, root+"/replaced", "--brokers=1").end()
 	printedBy(t, "zk", "set", "/replaced/cluster/id", `{"version":"1","id":"other"}`, "--zookeeper", root)
+	startExternalDev(t, root+"/adopted", "--brokers=1").end()
+	printedBy(t, "zk", "set", "/adopted/controller_epoch", "50", "--force", "--zookeeper", root) // as Kafka's controller would raise it
 	used := t.TempDir()
 	if err := os.Mkdir(filepath.Join(used, "broker-1"), 0o700); err != nil {
 		t.Fatal(err)
@@ -112,7 +114,7 @@ func TestDevWritesNothingToAnotherCluster(t *testing.T) {
 
 	before := z.Dump("/")
 	devRefuses(t, "--zookeeper "+root, "holds another cluster", "--zookeeper "+root+"/dev")
-	for _, chroot := range []string{"/stopped", "/app", "/replaced"} {
+	for _, chroot := range []string{"/stopped", "/app", "/replaced", "/adopted"} {
 		devRefuses(t, "--zookeeper "+root+chroot, "holds another cluster", chroot+"-dev")
 	}
 	devRefuses(t, fmt.Sprintf("--zookeeper %s/new --data-dir %s", root, used), "has the records of cluster other")

@@ -26,6 +26,9 @@ type marker struct {
 	Version   int    `json:"version"`
 	ClusterID string `json:"cluster_id"`
 	DataDir   string `json:"data_dir,omitempty"` // "" while the records are in memory
+	// LastEpoch is /controller_epoch as dev left it, or "" while dev runs and after it was killed. Kafka's brokers
+	// would adopt dev's cluster id, so only the epoch shows that they have used the path since.
+	LastEpoch string `json:"last_epoch,omitempty"`
 }
 
 // kafkaRoots are the top znodes that a cluster reads or writes. If another program has one of them, the
@@ -67,7 +70,7 @@ func (c *claim) take(ctx context.Context, opt zkstore.Options) (earlier bool, er
 		return false, err
 	}
 	var writes []zkpaths.Write
-	if m.Version, m.DataDir = 1, c.dataDir; !earlier {
+	if m.Version, m.DataDir, m.LastEpoch = 1, c.dataDir, ""; !earlier {
 		m.ClusterID = RandomTopicID().String()
 		writes = []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.Cluster}, {Op: zkpaths.Create, Path: zkpaths.ClusterID, Data: zkpaths.EncodeClusterID(m.ClusterID)}}
 	}
@@ -118,6 +121,13 @@ func (c *claim) check(ctx context.Context, m marker) (earlier bool, _ error) {
 	if err := c.checkAtRest(ctx); err != nil {
 		return false, err
 	}
+	epoch, _, err := adminzk.Get(ctx, c.z, zkpaths.ControllerEpoch)
+	if err != nil {
+		return false, err
+	}
+	if m.LastEpoch != "" && m.LastEpoch != string(epoch.Data) {
+		return false, c.refuse("holds another cluster: dev created it, but another controller has run there since", "")
+	}
 	hasRecords, err := c.checkLogDirs(m.ClusterID)
 	if err != nil {
 		return false, err
@@ -131,6 +141,28 @@ func (c *claim) check(ctx context.Context, m marker) (earlier bool, _ error) {
 		return false, c.refuse(fmt.Sprintf("holds a dev cluster whose records are in %q", m.DataDir), "give that folder as --data-dir")
 	}
 	return true, c.checkReplicas(ctx, topics)
+}
+
+// noteLastEpoch writes marker.LastEpoch. The cluster must have stopped.
+func noteLastEpoch(ctx context.Context, z *zkstore.Session) error {
+	if err := z.Sync(ctx); err != nil { // an epoch that is too old would lock the next dev out
+		return err
+	}
+	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: markerPath}, {Op: zkpaths.GetData, Path: zkpaths.ControllerEpoch}})
+	if err != nil {
+		return err
+	}
+	var m marker
+	if err := json.Unmarshal(nodes[0].Data, &m); err != nil {
+		return err
+	}
+	m.LastEpoch = string(nodes[1].Data)
+	data, _ := json.Marshal(m)
+	out, err := z.Transact(ctx, []zkpaths.Write{{Op: zkpaths.Set, Path: markerPath, Data: data, Version: nodes[0].Stat.Version}})
+	if err != nil {
+		return err
+	}
+	return out[0].Error(markerPath)
 }
 
 // checkAtRest refuses a cluster in which anything runs.

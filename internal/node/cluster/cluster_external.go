@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"sync"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
@@ -81,5 +82,10 @@ func (e *External) Close() {
 	e.stop()
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second) // the server may be gone
+	defer cancel()
+	if err := noteLastEpoch(ctx, e.session); err != nil {
+		e.options.Log.WithError(err).Debug("cannot note the controller epoch in " + markerPath)
+	}
 	closeSession(e.session, e.options.Log)
 }
