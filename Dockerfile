@@ -17,7 +17,6 @@ LABEL org.opencontainers.image.title="zkcontroller" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=folders --chown=65534:65534 /folders /
 USER 65534:65534
-WORKDIR /data
 EXPOSE 9092 9093 9094
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/zkcontroller"]

@@ -129,7 +129,7 @@ func TestImageDefaults(t *testing.T) {
 		dev.AwaitMatch(`(127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094)`)
 		dev.AwaitMatch(`(Kafka on all interfaces, ZooKeeper on loopback only .*faults and dashboard on loopback only)`)
 	})
-	t.Run("folders", func(t *testing.T) { dockerRun(t, image+" dev --data-dir cluster --event-log /tmp/events.jsonl") })
+	t.Run("folders", func(t *testing.T) { dockerRun(t, image+" dev --data-dir data/cluster --event-log /tmp/events.jsonl") })
 }
 
 // Clients and a browser on the host use ports that Docker has picked, and a leader dies.
