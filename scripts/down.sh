@@ -6,8 +6,25 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/services/common.sh
 . scripts/services/common.sh
 
+# Earlier releases of up.sh set no mark. Their processes have this clone's paths in their command lines.
+end_unmarked() {
+  local name pid args
+  for name in brokers controller zookeeper; do
+    pid=$(pid_of $name) || continue
+    args=$(ps -ww -o args= -p "$pid") || continue
+    [[ $args = "$bin "* || $args = *" $state/zoo.cfg" ]] || continue
+    kill "$pid"
+    for _ in $(seq 100); do
+      kill -0 "$pid" 2>/dev/null || continue 2
+      sleep 0.1
+    done
+    kill -KILL "$pid" 2>/dev/null || true
+  done
+}
+
 if [ "${UP:-}" != docker ]; then
   kind=processes
+  [ -e "$state/mark" ] || end_unmarked
   stop_all
   rm -rf "$state"
 fi
@@ -16,5 +33,7 @@ if [ "${UP:-}" != java ] && has_docker; then
     say "the Compose project $project was started from $folder, so its containers stay"
   elif containers_exist; then
     compose down --volumes >&2
+  elif [ -n "$(docker volume ls --quiet --filter "label=com.docker.compose.project=$project")" ]; then
+    say "the Compose project $project has volumes but no container that shows whose they are; to delete them, run: docker compose down --volumes"
   fi
 fi

@@ -54,6 +54,7 @@ processes_running() {
 }
 
 processes_launch() (
+  [ "$1" = zookeeper ] || require zookeeper || exit
   cd "$state" || exit
   forget_variables
   local file line

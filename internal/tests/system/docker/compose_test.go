@@ -45,9 +45,12 @@ func (p *project) followManual(t *testing.T) {
 	}
 	p.awaitInSync(t, 0)
 	out := p.must(t, "bash", "-e", "-O", "expand_aliases", "-c", string(commands[1]))
-	for _, want := range []string{"\n" + `{"version":1,"leader":1,`, "broker 1 killed", "orders-0: leader 1 -> 2"} {
+	for _, want := range []string{"\n" + `{"version":1,"leader":1,`, "broker 1 killed"} {
 		contains(t, "the output of the page's commands", out, want)
 	}
+	testenv.Eventually(t, "the timeline has the election", func() bool { // the controller logs it after it has told the brokers
+		return strings.Contains(p.cluster(t, "timeline", "show", "--topic", "orders"), "orders-0: leader 1 -> 2")
+	})
 }
 
 // checkWrittenISR starts broker 1. Its leader adds it to the ISR in ZooKeeper, and announces that.

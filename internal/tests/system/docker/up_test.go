@@ -72,6 +72,13 @@ func TestUpWithoutDocker(t *testing.T) {
 	writeRecords(t, p.addr("broker2"), "orders", 100)
 	p.cluster(t, "stop")
 	p.checkPortsClosed(t)
+	t.Run("another ZooKeeper has the port", func(t *testing.T) {
+		checkUntouched := otherZooKeeper(t, p.addr("zookeeper"))
+		if out, code := p.run(t, "scripts/cluster.sh", "start", "controller"); code != 3 {
+			t.Errorf("cluster start controller: exit code %d\n%s", code, out)
+		}
+		checkUntouched()
+	})
 	p.cluster(t, "start")
 	checkRecords(t, p.addr("broker2"), "orders", 100)
 
@@ -188,6 +195,17 @@ func TestDownSparesAReusedProcessID(t *testing.T) {
 	if _, err := os.Stat(p.state()); err == nil {
 		t.Errorf("make down has left %s", p.state())
 	}
+}
+
+// Earlier releases noted the process id, but put no mark into the command line.
+func TestDownEndsTheClusterOfAnEarlierRelease(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, withJava)
+	old := testenv.Start(t, "ZooKeeper", exec.Command(filepath.Join(p.dir, "bin", "zkcontroller"), "zookeeper", "--listen", p.addr("zookeeper")))
+	check(t, os.MkdirAll(p.state(), 0o755))
+	check(t, os.WriteFile(filepath.Join(p.state(), "zookeeper.pid"), []byte(strconv.Itoa(old.Cmd.Process.Pid)+"\n"), 0o644))
+	p.must(t, "make", "down")
+	testenv.Eventually(t, "the old process ends", old.Ended)
 }
 
 // Two clones in folders of the same name have the same Compose project.

@@ -266,10 +266,14 @@ func (n *nodes) testLinger(t *testing.T) {
 	replicas := []int32{1, 3}
 	n.createTopic(t, topic, replicas, replicas, replicas)
 	n.awaitTold(t, 2, topic, 2, 1, replicas...)
+	produce := func(t *testing.T) {
+		check(t, newClient(t, n.addrs[1]).ProduceSync(t.Context(), numbered(topic, 0, 0), numbered(topic, 1, 0), numbered(topic, 2, 0)).FirstErr())
+	}
+	produce(t) // a follower that has never fetched would leave the ISRs too early
 	n.pauseBroker3(t)
 	t.Run("without a controller", func(t *testing.T) {
 		n.stopControllers(t)
-		check(t, newClient(t, n.addrs[1]).ProduceSync(t.Context(), numbered(topic, 0, 0), numbered(topic, 1, 0), numbered(topic, 2, 0)).FirstErr())
+		produce(t)
 		for partition := range 3 {
 			announced := n.awaitAnnouncements(t, topic, partition, 1)[0]
 			if waited := announced.Sub(n.written(t, topic, partition)); waited < lingerOfBroker1 {
@@ -289,6 +293,7 @@ func (n *nodes) testLinger(t *testing.T) {
 func (n *nodes) testMaxDelay(t *testing.T) {
 	const topic = "flapping"
 	n.createTopic(t, topic, []int32{2, 3})
+	writeRecords(t, n.addrs[2], topic, 1) // a follower that has never fetched would leave the ISR too early
 	n.pauseBroker3(t)
 	n.stopControllers(t)
 	writeRecords(t, n.addrs[2], topic, 1)
