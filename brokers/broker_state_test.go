@@ -97,6 +97,8 @@ func change(t *testing.T, v reflect.Value) {
 		v.SetZero()
 	case v.Type() == reflect.TypeFor[error]():
 		v.Set(reflect.ValueOf(errors.New("changed")))
+	case v.Type() == reflect.TypeFor[batchTracer]():
+		v.Set(reflect.ValueOf(struct{ batchTracer }{}))
 	default:
 		t.Fatalf("change needs a case for %s", v.Type())
 	}
