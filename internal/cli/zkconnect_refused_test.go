@@ -53,7 +53,7 @@ func timed(t *testing.T, line string, stderr io.Writer) (stdout string, took tim
 	return out.String(), time.Since(began), err
 }
 
-func TestToolsOnATerminalTryAClosedZooKeeperOnce(t *testing.T) {
+func TestToolsTryAClosedZooKeeperOnce(t *testing.T) {
 	attempts := failEveryDial(t)
 	for _, line := range append([]string{"status --watch"}, zooKeeperTools...) {
 		terminal, screen := testenv.Terminal(t)
