@@ -47,6 +47,7 @@ func TestAnEventsPageShowsItsTransitionsAndEachChangeOnce(t *testing.T) {
 		t.Errorf("the timeline cites a file that it does not link to: %s", text)
 	}
 
+	d.fault("hang", 3) // the last answer also ends the deletion, so it must not be broker 1's
 	d.zk.Set(zkpaths.DeleteTopicPath("orders"), nil)
 	for _, query := range []string{"", "?partition=orders-0", "?broker=1"} {
 		await(t, "an event whose only effect is a transition in /timeline"+query, func() bool {
