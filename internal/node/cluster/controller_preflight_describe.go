@@ -1,0 +1,50 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
+)
+
+// describeBroker returns the named static settings of a broker, or all that it lists.
+func describeBroker(ctx context.Context, conn *wire.Conn, version int16, id kafka.BrokerID, names ...string) (map[string]string, error) {
+	resp, err := conn.Request(ctx, &kmsg.DescribeConfigsRequest{Version: version, IncludeSynonyms: true,
+		Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(id)), ConfigNames: names}}})
+	if err != nil {
+		return nil, err
+	}
+	described, ok := resp.(*kmsg.DescribeConfigsResponse)
+	if !ok || len(described.Resources) != 1 {
+		return nil, errors.New("its answer to DescribeConfigs is malformed")
+	}
+	if code := kafka.ErrorCode(described.Resources[0].ErrorCode); code != kafka.NoError {
+		return nil, fmt.Errorf("DescribeConfigs: %w", code)
+	}
+	return staticSettings(described.Resources[0].Configs), nil
+}
+
+// staticSettings returns the values without their dynamic overrides. The controller follows those in ZooKeeper,
+// and must fall back to the static value when one is removed.
+func staticSettings(configs []kmsg.DescribeConfigsResponseResourceConfig) map[string]string {
+	settings := map[string]string{}
+	for _, c := range configs {
+		value := c.Value
+		for _, s := range c.ConfigSynonyms { // strongest first
+			if s.Name == c.Name && (s.Source == kmsg.ConfigSourceStaticBrokerConfig || s.Source == kmsg.ConfigSourceDefaultConfig) {
+				value = s.Value
+				break
+			}
+		}
+		if value != nil { // null for unset and secret ones
+			settings[c.Name] = strings.TrimSpace(*value)
+		}
+	}
+	return settings
+}
