@@ -163,6 +163,17 @@ func (s *SharedZooKeeper) Stop() {
 // accepts sessions (srvr shows a Mode). Without On it is Apache's. The caller ends
 // it with Stop or Kill.
 func StartZooKeeper(dir string, opts ...ZKOption) (*ZKServer, error) {
+	z, err := newZKServer(dir, opts)
+	if err == nil {
+		err = z.start()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return z, nil
+}
+
+func newZKServer(dir string, opts []ZKOption) (*ZKServer, error) {
 	cfg := zkConfig{kind: Apache, tick: 500 * time.Millisecond, keys: map[string]string{"forceSync": "no"}, timeout: 3 * time.Minute}
 	for _, o := range opts {
 		o(&cfg)
@@ -172,13 +183,8 @@ func StartZooKeeper(dir string, opts ...ZKOption) (*ZKServer, error) {
 		z.Set = cmp.Or(cfg.jars, "zk-3.9.5")
 	}
 	var err error
-	if z.port, err = FreePort(); err != nil {
-		return nil, err
-	}
-	if err := z.start(); err != nil {
-		return nil, err
-	}
-	return z, nil
+	z.port, err = FreePort()
+	return z, err
 }
 
 func zkClasspath(set string) (string, error) {
@@ -317,6 +323,9 @@ func (z *ZKServer) Stop() { z.end(syscall.SIGTERM) }
 func (z *ZKServer) Kill() { z.end(syscall.SIGKILL) }
 
 func (z *ZKServer) end(sig syscall.Signal) {
+	if z.exited == nil {
+		return // it could not be started
+	}
 	if z.Kind != Embedded {
 		z.cmd.Process.Signal(sig)
 	} else if err := z.Embedded.Close(); err != nil {
