@@ -27,6 +27,7 @@ type bulk struct {
 	acked         atomic.Int64 // highest zxid in an answer
 	covered       atomic.Int64 // every notice up to this zxid has been delivered
 	shown         atomic.Int64 // highest zxid whose state a caller may have seen
+	shownCovered  atomic.Int64 // the highest of those that a main sync has covered
 	noZxid        atomic.Int64 // count of notices without a zxid (servers before 3.9)
 	noZxidCovered atomic.Int64 // how many of those a bulk reply or a main sync has covered
 	lagged        atomic.Bool  // this server was behind the main connection's once
@@ -41,12 +42,15 @@ type bulk struct {
 	unsupported  bool      // the server rejected multiRead
 	supported    bool      // the server answered a multiRead
 	notBefore    time.Time // earliest time of the next attempt
+	noWaitUntil  time.Time // until then, reads do not wait for an attempt
 	reconnecting bool
 	closed       bool
 	sizes        map[int]int // mean node size by path depth, from earlier replies
 }
 
 var errNoBulk = errors.New("no bulk connection")
+
+const noBulkWarning = "no bulk connection to ZooKeeper: reading over the main one"
 
 const (
 	bulkPause = 5 * time.Second // after a failed attempt, if it holds no watches
@@ -84,6 +88,27 @@ func (b *bulk) get(ctx context.Context) (*pipe, error) {
 	}
 }
 
+// getSoon is get for a read, which may be on the controller's event loop. It waits only as long as one
+// server has for a handshake, and after waiting in vain not at all for a while.
+func (b *bulk) getSoon(ctx context.Context) (*pipe, error) {
+	b.mu.Lock()
+	hopeless := b.cur == nil && time.Now().Before(b.noWaitUntil)
+	b.mu.Unlock()
+	if hopeless {
+		return nil, errNoBulk
+	}
+	soon, cancel := context.WithTimeout(ctx, b.s.link.connectTimeout())
+	defer cancel()
+	p, err := b.get(soon)
+	if err != nil && soon.Err() != nil && ctx.Err() == nil {
+		b.s.log.WithField("error", "no answer in time").Warn(noBulkWarning)
+		b.mu.Lock()
+		b.noWaitUntil = time.Now().Add(bulkPause)
+		b.mu.Unlock()
+	}
+	return p, err
+}
+
 // attempt connects; the caller has set dialing.
 func (b *bulk) attempt(ctx context.Context) (*pipe, error) {
 	p, err := b.connect(ctx)
@@ -97,7 +122,7 @@ func (b *bulk) attempt(ctx context.Context) (*pipe, error) {
 	case err != nil:
 		b.notBefore = time.Now().Add(bulkPause)
 		if !b.reconnecting {
-			b.s.log.WithField("error", err).Warn("no bulk connection to ZooKeeper: reading over the main one")
+			b.s.log.WithField("error", err).Warn(noBulkWarning)
 		}
 		return nil, fmt.Errorf("%w: %w", errNoBulk, err)
 	case b.closed || p.broken():
@@ -215,7 +240,7 @@ func (b *bulk) begin(ctx context.Context, p *pipe, br *bufio.Reader) error {
 	}
 	go p.receive(br)
 	go p.ping()
-	if err := p.sync(b.s.serverPath("/")).wait(ctx, b.s.over); err != nil {
+	if err := p.sync(b.s.serverPath("/")).succeed(ctx, b.s.over); err != nil {
 		return fmt.Errorf("sync with %s: %w", p.addr, err)
 	}
 	b.lagged.Store(false)
@@ -224,7 +249,7 @@ func (b *bulk) begin(ctx context.Context, p *pipe, br *bufio.Reader) error {
 		lists.add(a.key, a.lastSeen.exists)
 	}
 	for _, r := range lists.send(p, rel) {
-		if err := r.wait(ctx, b.s.over); err != nil {
+		if err := r.succeed(ctx, b.s.over); err != nil {
 			return fmt.Errorf("set watches at %s: %w", p.addr, err)
 		}
 	}
@@ -267,34 +292,58 @@ func (b *bulk) onDown(p *pipe, err error) {
 	}
 }
 
-// reconnect tries to restore the connection and its watches. After a whole session
-// timeout without success it drops the watches.
+// onResumed is called when the main connection is back. If that has left a server because it did not
+// answer, this connection leaves it too, without waiting for its own timeout.
+func (b *bulk) onResumed(deserted string) {
+	b.mu.Lock()
+	b.notBefore, b.noWaitUntil = time.Time{}, time.Time{}
+	p := b.cur
+	b.mu.Unlock()
+	if p != nil && p.addr == deserted {
+		p.fail(fmt.Errorf("%s does not answer", p.addr))
+	}
+}
+
+// reconnect tries to restore the connection and its watches, whenever the main connection is up. After
+// trying for a whole session timeout it drops the watches. An outage of ZooKeeper does not count,
+// or the caller would have to read every watched node again afterwards.
 func (b *bulk) reconnect() {
-	ctx, cancel := context.WithCancel(b.s.link.ctx)
-	defer cancel()
-	began, pause := time.Now(), 10*time.Millisecond
-	for ctx.Err() == nil {
-		b.mu.Lock()
-		b.notBefore = time.Time{}
-		b.mu.Unlock()
-		_, _ = b.get(ctx) // cur decides: the new connection may have broken already
-		b.mu.Lock()
-		if b.cur != nil || b.closed || !b.s.watches.anyBulk() {
-			b.reconnecting = false
-			b.mu.Unlock()
+	var tried time.Duration
+	for {
+		ctx, cancel, err := b.s.whileConnected(b.s.link.ctx)
+		if err != nil {
+			return // the session is over
+		}
+		for pause := 10 * time.Millisecond; ctx.Err() == nil; pause = min(2*pause, time.Second) {
+			began := time.Now()
+			if b.tryReconnect(ctx) {
+				cancel()
+				return
+			}
+			if tried > b.s.Timeout() {
+				b.dropWatches()
+				tried = 0
+			}
+			ctxtime.Sleep(ctx, pause)
+			tried += time.Since(began)
+		}
+		cancel()
+		if b.s.link.ctx.Err() != nil {
 			return
 		}
-		b.mu.Unlock()
-		if time.Since(began) > b.s.Timeout() {
-			b.dropWatches()
-			began = time.Now()
-		}
-		ctxtime.Sleep(ctx, pause)
-		pause = min(2*pause, time.Second)
 	}
+}
+
+// tryReconnect makes one attempt, and reports whether reconnect is done.
+func (b *bulk) tryReconnect(ctx context.Context) bool {
 	b.mu.Lock()
-	b.reconnecting = false
+	b.notBefore = time.Time{}
 	b.mu.Unlock()
+	_, _ = b.get(ctx) // cur decides: the new connection may have broken already
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.reconnecting = b.cur == nil && !b.closed && b.s.watches.anyBulk()
+	return !b.reconnecting
 }
 
 // dropWatches fires every bulk watch, so that the caller reads and watches the node again.

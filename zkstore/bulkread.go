@@ -25,7 +25,9 @@ type bulkRead struct {
 	b     *bulk
 	p     *pipe
 	ctx   context.Context
-	floor int64 // lowest acceptable zxid of a reply
+	floor int64  // highest zxid that the main connection has seen
+	txn   int64  // the same among those of transactions
+	sync  *reply // nil until one is sent; one is enough for a call
 	reads []zkpaths.Read
 	nodes []zkpaths.Node
 	zxids []int64 // of the answer that each read came with
@@ -44,10 +46,10 @@ func (s *Session) readBulk(ctx context.Context, reads []zkpaths.Read, nodes []zk
 			return err
 		}
 		var p *pipe
-		if p, err = s.bulk.get(ctx); err != nil {
+		if p, err = s.bulk.getSoon(ctx); err != nil {
 			break
 		}
-		r := &bulkRead{b: s.bulk, p: p, ctx: ctx, floor: s.link.zxid.Load(), reads: reads, nodes: nodes}
+		r := &bulkRead{b: s.bulk, p: p, ctx: ctx, floor: s.link.zxid.Load(), txn: s.link.lastTxn.Load(), reads: reads, nodes: nodes}
 		if err = r.run(); err == nil || errors.Is(err, errNoBulk) {
 			break
 		}
@@ -80,7 +82,7 @@ func (r *bulkRead) run() error {
 	for next := 0; next < len(r.reads) || len(inFlight) > 0; window = r.b.s.opt.InFlight {
 		for next < len(r.reads) && len(inFlight) < window {
 			c := r.cut(next)
-			r.send(c)
+			c.asked = r.send(c)
 			inFlight, next = append(inFlight, c), c.to
 		}
 		if err := r.take(inFlight[0]); err != nil {
@@ -99,14 +101,45 @@ func (r *bulkRead) run() error {
 // notice without a zxid. It need not wait: later requests are executed after the sync.
 func (r *bulkRead) catchUp() {
 	if r.b.s.link.noZxid.Load() || r.b.lagged.Load() && r.b.acked.Load() < r.floor {
-		r.p.sync(r.b.s.serverPath("/"))
+		r.sync = r.p.sync(r.b.s.serverPath("/"))
+	}
+}
+
+// question is a request, and the sync that was sent before it, if any.
+type question struct{ reply, after *reply }
+
+// await returns an answer that is at least as new as what the main connection has seen. If the first is
+// older, it syncs and calls again, once. If that does not help, the main connection has to be used.
+func (r *bulkRead) await(q question, again func() question) (*reply, error) {
+	for {
+		if err := q.reply.wait(r.ctx, r.b.s.over); err != nil {
+			return nil, err
+		}
+		switch h := q.reply.hdr; {
+		case h.Err == zkwire.ErrUnimplemented:
+			return q.reply, nil
+		case h.Err == zkwire.ErrThrottled, q.after != nil && q.after.hdr.Err != zkwire.OK:
+			return nil, errNoBulk
+		case h.Zxid >= r.floor:
+			return q.reply, nil
+		case q.after == nil:
+		case !isTransaction(r.floor) && h.Zxid >= r.txn:
+			return q.reply, nil // a follower cannot get any nearer to its new leader
+		default:
+			return nil, errNoBulk // such as a deposed leader, whose sync asks nobody
+		}
+		r.b.lagged.Store(true)
+		if r.sync == nil {
+			r.sync = r.p.sync(r.b.s.serverPath("/"))
+		}
+		q = again()
 	}
 }
 
 // chunk is the reads [from,to) in one multiRead.
 type chunk struct {
 	from, to int
-	reply    *reply
+	asked    question
 }
 
 // cut returns the next chunk, sized for a reply of about bulkReply bytes.
@@ -164,8 +197,8 @@ func (b *bulk) window(depth int) int {
 	return 1
 }
 
-func (r *bulkRead) send(c *chunk) {
-	c.reply = r.p.send(zkwire.OpMultiRead, func(b []byte) []byte {
+func (r *bulkRead) send(c *chunk) question {
+	reply := r.p.send(zkwire.OpMultiRead, func(b []byte) []byte {
 		for _, rd := range r.reads[c.from:c.to] {
 			path := r.b.s.serverPath(rd.Path)
 			b = (&zkwire.Op{Type: zkwire.OpGetData, Path: path}).Append(b)
@@ -175,39 +208,31 @@ func (r *bulkRead) send(c *chunk) {
 		}
 		return zkwire.AppendMultiEnd(b)
 	})
+	return question{reply, r.sync}
 }
 
-// take waits for a chunk's reply. If that is too old, it syncs and sends the chunk again.
+// take waits for a chunk's reply and decodes it.
 func (r *bulkRead) take(c *chunk) error {
-	for {
-		if err := c.reply.wait(r.ctx, r.b.s.over); err != nil {
-			return err
-		}
-		h := c.reply.hdr
-		if h.Err == zkwire.ErrUnimplemented {
-			r.b.markUnsupported(r.p)
-			return errNoBulk
-		}
-		if h.Err != zkwire.OK {
-			return errNoBulk
-		}
-		if h.Zxid >= r.floor {
-			break
-		}
-		r.b.lagged.Store(true)
-		r.p.sync(r.b.s.serverPath("/"))
-		r.send(c)
+	reply, err := r.await(c.asked, func() question { return r.send(c) })
+	if err != nil {
+		return err
 	}
-	d := zkwire.NewDecoder(c.reply.body)
+	if reply.hdr.Err == zkwire.ErrUnimplemented {
+		r.b.markUnsupported(r.p)
+	}
+	if reply.hdr.Err != zkwire.OK {
+		return errNoBulk
+	}
+	d := zkwire.NewDecoder(reply.body)
 	r.results = zkwire.DecodeResults(d, slices.Grow(r.results[:0], c.to-c.from))
 	results := r.results
-	r.bytes += len(c.reply.body)
+	r.bytes += len(reply.body)
 	for i := c.from; i < c.to; i++ {
 		n := opCount(r.reads[i])
 		if d.Err() != nil || len(results) < n {
 			return errNoBulk
 		}
-		r.nodes[i], r.zxids[i] = nodeOf(r.reads[i].Op, results[:n]), c.reply.hdr.Zxid
+		r.nodes[i], r.zxids[i] = nodeOf(r.reads[i].Op, results[:n]), reply.hdr.Zxid
 		results, r.count = results[n:], r.count+n
 	}
 	return nil
@@ -288,11 +313,8 @@ func (r *bulkRead) setWatches() error {
 		replies = append(replies, lists.send(r.p, z)...)
 	}
 	for _, rep := range replies {
-		if err := rep.wait(r.ctx, r.b.s.over); err != nil {
+		if err := rep.succeed(r.ctx, r.b.s.over); err != nil {
 			return err
-		}
-		if rep.hdr.Err != zkwire.OK {
-			return rep.hdr.Err
 		}
 	}
 	for z, ms := range marks {
@@ -361,9 +383,9 @@ func (w *watchLists) send(p *pipe, rel int64) []*reply {
 // readEach sends one plain request per node, which also sets its watch. It serves short
 // reads of nodes that are watched on this connection.
 func (r *bulkRead) readEach() error {
-	replies := make([]*reply, len(r.reads))
+	asked := make([]question, len(r.reads))
 	marks := make([]*watch, len(r.reads))
-	ask := func(i int) {
+	ask := func(i int) question {
 		rd := r.reads[i]
 		k := keyFor(rd.Op, r.b.s.serverPath(rd.Path))
 		op := zkwire.OpGetData
@@ -375,24 +397,17 @@ func (r *bulkRead) readEach() error {
 		if rd.Watch && marks[i] == nil {
 			marks[i] = r.b.s.watches.begin(k, onBulk)
 		}
-		replies[i] = r.p.send(op, zkwire.PathWatch{Path: k.path, Watch: marks[i] != nil}.Append)
+		return question{r.p.send(op, zkwire.PathWatch{Path: k.path, Watch: marks[i] != nil}.Append), r.sync}
 	}
 	for i := range r.reads {
-		ask(i)
+		asked[i] = ask(i)
 	}
 	for i, rd := range r.reads {
-		for {
-			if err := replies[i].wait(r.ctx, r.b.s.over); err != nil {
-				return err
-			}
-			if replies[i].hdr.Zxid >= r.floor {
-				break
-			}
-			r.b.lagged.Store(true)
-			r.p.sync(r.b.s.serverPath("/"))
-			ask(i)
+		reply, err := r.await(asked[i], func() question { return ask(i) })
+		if err != nil {
+			return err
 		}
-		n, err := plainNode(rd.Op, replies[i])
+		n, err := plainNode(rd.Op, reply)
 		if err != nil {
 			return err
 		}

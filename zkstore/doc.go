@@ -9,14 +9,15 @@
 //
 // Guarantees:
 //
-//   - Nothing is sent after Expired is closed. A session that is unreachable for its
-//     whole timeout counts as expired, since another controller may have been elected by
-//     then.
+//   - Only a server expires a session, and nothing is sent after Expired is closed. While no
+//     server answers, the session is Suspended, however long that lasts. Another controller
+//     may have been elected meanwhile, which the fence of Write shows.
 //   - Callers wait while the connection is down, and until every watched node has been
-//     read again after a reconnect. Only requests that the library already holds go out
-//     earlier: reads, which are then repeated, and at most one multi.
+//     read again after a reconnect, unless their context ends. Only requests that the library
+//     already holds go out earlier: reads, which are then repeated, and at most one multi.
 //   - On either connection, a read is never older than the session's last acknowledged
 //     write, nor than the notice that prompted it.
+//   - A request that the server throttles is repeated.
 //   - If the reply to a Write is lost, the node is read to determine the outcome.
 //   - Every connection has its TLS, SASL and digest identities before its first request.
 //   - No request is larger than 1 000 000 bytes.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // delivery is what an error of the library implies about the request.
@@ -18,6 +19,16 @@ const (
 	expired                  // the session is over
 	unknown                  // it may or may not have been executed
 )
+
+// libraryThrottled is the library's text for zkwire.ErrThrottled, a code that it does not know.
+const libraryThrottled = "unknown error: -127"
+
+// errThrottled replaces that error. The request was not executed, and may be sent again.
+var errThrottled = fmt.Errorf("%w: the server is overloaded (zookeeper.throttled_op_wait_time); try again later", zkwire.ErrThrottled)
+
+func isThrottled(err error) bool {
+	return err != nil && (errors.Is(err, zkwire.ErrThrottled) || err.Error() == libraryThrottled)
+}
 
 // classify interprets an error of the library. Any error that is not known to come from
 // ZooKeeper may hide a success (spec/zookeeper.md §1.3, 15).
@@ -51,7 +62,7 @@ func classify(err error) (delivery, zkpaths.Code) {
 // isAnswer reports whether err is any other definite refusal, by the server or the library.
 func isAnswer(err error) bool {
 	for _, e := range []error{zk.ErrAPIError, zk.ErrNoChildrenForEphemerals, zk.ErrInvalidACL, zk.ErrInvalidFlags,
-		zk.ErrAuthFailed, zk.ErrNothing, zk.ErrReconfigDisabled, zk.ErrBadArguments, zk.ErrInvalidPath} {
+		zk.ErrAuthFailed, zk.ErrNothing, zk.ErrReconfigDisabled, zk.ErrBadArguments, zk.ErrInvalidPath, zkwire.ErrThrottled} {
 		if errors.Is(err, e) {
 			return true
 		}
@@ -72,4 +83,10 @@ func refused(code zkpaths.Code, err error) zkpaths.Outcome {
 func tooLarge(size int) zkpaths.Outcome {
 	return zkpaths.Outcome{Code: zkpaths.TooLarge, Err: fmt.Errorf("the request would have %d bytes; at most %d are sent, to stay below what ZooKeeper takes "+
 		"(jute.maxbuffer, 1048575 bytes), so nothing was sent: put less into one znode, such as fewer partitions in a topic or fewer moves at a time", size, maxRequest)}
+}
+
+// neverArrives returns the Outcome of a write of size bytes that has cost the connection each time.
+func neverArrives(size int) zkpaths.Outcome {
+	return zkpaths.Outcome{Code: zkpaths.TooLarge, Err: fmt.Errorf("ZooKeeper closed the connection each of the %d times that it was sent this request of about %d bytes: "+
+		"raise the servers' jute.maxbuffer, or put less into one znode", lossesToFail, size)}
 }

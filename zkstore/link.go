@@ -17,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -31,6 +32,7 @@ type link struct {
 	buffers buffers
 
 	zxid     atomic.Int64 // highest zxid in an answer
+	lastTxn  atomic.Int64 // the same among those of transactions
 	noZxid   atomic.Bool  // a notice without a zxid came (servers before 3.9), and no answer since
 	lastRead atomic.Int64 // time of the last bytes from the server, since epoch
 	granted  atomic.Int64 // negotiated session timeout
@@ -38,19 +40,31 @@ type link struct {
 	written  atomic.Int64 // bytes sent
 	sent     chan struct{}
 
-	probed sync.Map // set of addresses; see speaksOnly
-	mode   dialmode.Mode
-	giveUp context.CancelCauseFunc // ends Dial's wait for the first session
+	probed  sync.Map // set of addresses; see speaksOnly
+	mode    dialmode.Mode
+	giveUp  context.CancelCauseFunc // ends Dial's wait for the first session
+	abandon func(why string)        // ends the session
 
-	mu      sync.Mutex
-	cur     net.Conn
-	last    error // of the last attempt to connect
-	refusal error // the latest since the last success
-	next    int
-	used    int // attempts since the last success
-	stalled int // those of them that timed out
-	absent  int // attempts that found no listener or no such host
+	mu       sync.Mutex
+	cur      net.Conn
+	last     error // of the last attempt to connect
+	refusal  error // the latest since the last success
+	next     int
+	used     int  // attempts since the last success
+	stalled  int  // those of them that timed out
+	absent   int  // attempts that found no listener or no such host
+	aborted  int  // attempts since the last success that a scout has ended
+	hurry    bool // the next attempt follows without a pause
+	logins   failedLogins
+	deserted string // the server that was last left because it did not answer
 }
+
+const (
+	// longestPause is the longest between two rounds of attempts, and so the delay after ZooKeeper's return.
+	longestPause = 250 * time.Millisecond
+	// pauseAfterRefusal replaces it while logins fail, which costs the servers and the KDC more.
+	pauseAfterRefusal = time.Second
+)
 
 var errSessionOver = errors.New("the session is over")
 
@@ -73,7 +87,7 @@ func (l *link) Init([]string) error { return nil }
 // Len returns the number of servers.
 func (l *link) Len() int { return len(l.opt.Servers) }
 
-// Next returns the next server to try, with growing pauses after the first round. Once
+// Next returns the next server to try, with growing pauses between the rounds. Once
 // the session is over it returns retryStart, which makes the library check whether it was
 // closed.
 func (l *link) Next() (string, bool) {
@@ -89,7 +103,12 @@ func (l *link) Next() (string, bool) {
 			refused = cause
 		}
 	}
+	pauses, longest := round > 0 && l.used%len(l.opt.Servers) == 0 && !l.hurry, longestPause
+	if l.refusal != nil || errors.As(l.last, new(*sasl.LoginError)) {
+		longest = pauseAfterRefusal
+	}
 	l.used++
+	l.hurry = false
 	l.mu.Unlock()
 	if round > 0 && refused != nil && l.granted.Load() == 0 { // after a whole round: another server might have accepted
 		l.giveUp(refused)
@@ -102,8 +121,8 @@ func (l *link) Next() (string, bool) {
 			l.opt.Log.WithError(l.lastError()).Warn("no ZooKeeper server can be reached yet; still trying")
 		}
 	}
-	if round > 0 {
-		ctxtime.Sleep(l.ctx, min(25*time.Millisecond<<min(round, 6), time.Second))
+	if pauses {
+		ctxtime.Sleep(l.ctx, min(25*time.Millisecond<<min(round, 6), longest))
 	}
 	return s, l.ctx.Err() != nil
 }
@@ -112,9 +131,29 @@ func (l *link) Next() (string, bool) {
 // the session and the same view.
 func (l *link) Connected() {
 	l.mu.Lock()
-	l.used, l.stalled, l.refusal = 0, 0, nil
+	l.used, l.stalled, l.aborted, l.refusal, l.logins = 0, 0, 0, nil, failedLogins{}
 	l.next += len(l.opt.Servers) - 1
 	l.mu.Unlock()
+}
+
+// moveOn ends a connection that does not answer. The next attempt starts with another server.
+func (l *link) moveOn(why error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if w, ok := l.cur.(*linkConn); ok && w.open.Load() && !w.deserted.Swap(true) {
+		l.last, l.deserted = fmt.Errorf("%s does not answer: %w", w.addr, why), w.addr
+		l.next = slices.Index(l.opt.Servers, w.addr) + 1
+		w.Close()
+	}
+}
+
+// takeDeserted returns the server that moveOn has left since the last call, or "".
+func (l *link) takeDeserted() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	addr := l.deserted
+	l.deserted = ""
+	return addr
 }
 
 // connectTimeout returns the time one server has to accept and finish the handshake. A
@@ -135,7 +174,9 @@ func (l *link) dial(_, addr string, _ time.Duration) (net.Conn, error) {
 	}
 	ctx, cancel := context.WithTimeout(l.ctx, l.connectTimeout())
 	defer cancel()
+	stop := l.scout(cancel)
 	c, err := l.opt.dial(ctx, addr)
+	stop()
 	if err != nil {
 		l.countTimeout(err)
 		l.countAbsent(err)
@@ -158,6 +199,7 @@ func (l *link) dial(_, addr string, _ time.Duration) (net.Conn, error) {
 		return nil, errSessionOver
 	}
 	l.buffers.beforeConnection()
+	w.stopScout = l.scout(func() { c.Close() })
 	return w, nil
 }
 
@@ -238,7 +280,12 @@ type linkConn struct {
 	ticket    *ticket   // nil without Kerberos
 	handshake time.Time // deadline until the session is open and authenticated
 	open      atomic.Bool
-	multis    sync.Map // set of the xids of unanswered multis
+	deserted  atomic.Bool // by moveOn
+	multis    sync.Map    // set of the xids of unanswered multis
+
+	// Used only during the handshake:
+	stopScout func()
+	unchecked bool // the server was not told which zxid the session has seen
 
 	// Used only by the reader:
 	br      *bufio.Reader
@@ -267,6 +314,9 @@ func (w *linkConn) clamp(t time.Time) time.Time {
 // Read, so that the library sees every failure in one place.
 func (w *linkConn) Write(p []byte) (int, error) {
 	n := len(p)
+	if !w.open.Load() {
+		w.amendConnect(p)
+	}
 	p, isMulti := unwrapMulti(p)
 	if !isMulti {
 		p = applyWatchMark(p)
@@ -296,10 +346,13 @@ func (w *linkConn) Write(p []byte) (int, error) {
 func (w *linkConn) Read(p []byte) (int, error) {
 	if len(w.frame) == 0 {
 		if err := w.nextFrame(); err != nil {
-			if w.open.Load() {
-				w.link.fail(fmt.Errorf("read from %s: %w", w.addr, err))
-			} else {
+			switch {
+			case !w.open.Load():
 				w.failHandshake(err)
+			case isTimeout(err):
+				w.link.moveOn(err)
+			case !w.deserted.Load():
+				w.link.fail(fmt.Errorf("read from %s: %w", w.addr, err))
 			}
 			return 0, err
 		}
@@ -328,10 +381,16 @@ func (w *linkConn) login() error {
 		return err
 	}
 	e := exchange{w.Conn, w.br}
-	if err := e.login(&w.link.opt, w.ticket); err != nil || w.link.granted.Load() != 0 {
+	switch err := e.login(&w.link.opt, w.ticket); {
+	case err != nil:
+		w.link.noteFailedLogin()
 		return err
+	case w.link.granted.Load() == 0:
+		return e.checkAdmitted()
+	case w.unchecked:
+		return w.checkHistory()
 	}
-	return e.checkAdmitted()
+	return nil
 }
 
 func (w *linkConn) nextFrame() error {
@@ -341,6 +400,9 @@ func (w *linkConn) nextFrame() error {
 		w.link.buffers.onRead()
 	}
 	whole, err := zkwire.ReadWholeFrame(w.br, w.buf, limit)
+	if !w.open.Load() {
+		w.stopScout()
+	}
 	if err != nil {
 		return err
 	}
@@ -355,7 +417,7 @@ func (w *linkConn) nextFrame() error {
 		}
 		if r.Timeout > 0 {
 			if err := w.login(); err != nil {
-				return err // lastRead stays, so that a session that cannot log in expires
+				return err
 			}
 			w.link.granted.Store(int64(time.Duration(r.Timeout) * time.Millisecond))
 		}
@@ -380,6 +442,9 @@ func (w *linkConn) nextFrame() error {
 
 // note records the zxid of a frame. An answer covers every notice before it.
 func (w *linkConn) note(xid int32, zxid int64) {
+	if isTransaction(zxid) {
+		raise(&w.link.lastTxn, zxid)
+	}
 	raise(&w.link.zxid, zxid)
 	if xid == zkwire.XidNotice {
 		w.link.noZxid.Store(zxid <= 0 || w.link.noZxid.Load())

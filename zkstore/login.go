@@ -42,26 +42,31 @@ type exchange struct {
 
 // ask returns the body of the answer. An error code of the server is a zkwire.Err.
 func (e exchange) ask(xid, op int32, body []byte) (*zkwire.Decoder, error) {
+	_, d, err := e.roundTrip(xid, op, body)
+	return d, err
+}
+
+// roundTrip is ask, and also returns the answer's header.
+func (e exchange) roundTrip(xid, op int32, body []byte) (h zkwire.ReplyHeader, _ *zkwire.Decoder, _ error) {
 	buf, mark := zkwire.BeginFrame(nil)
 	buf = (&zkwire.RequestHeader{Xid: xid, Op: op}).Append(buf)
 	if _, err := e.w.Write(zkwire.EndFrame(append(buf, body...), mark)); err != nil {
-		return nil, err
+		return h, nil, err
 	}
 	frame, err := zkwire.ReadFrame(e.r, nil, 4096)
 	if err != nil {
-		return nil, err
+		return h, nil, err
 	}
 	d := zkwire.NewDecoder(frame)
-	var h zkwire.ReplyHeader
 	switch h.Decode(d); {
 	case d.Err() != nil:
-		return nil, d.Err()
+		return h, nil, d.Err()
 	case h.Xid != xid:
-		return nil, fmt.Errorf("got an answer to request %d instead of %d", h.Xid, xid)
+		return h, nil, fmt.Errorf("got an answer to request %d instead of %d", h.Xid, xid)
 	case h.Err != zkwire.OK:
-		return nil, h.Err
+		return h, nil, h.Err
 	}
-	return d, nil
+	return h, d, nil
 }
 
 func isDenied(err error) bool {

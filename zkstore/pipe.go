@@ -104,6 +104,14 @@ func (r *reply) wait(ctx context.Context, over <-chan struct{}) error {
 	}
 }
 
+// succeed is wait for a request that must not be refused, as it is when the server throttles it.
+func (r *reply) succeed(ctx context.Context, over <-chan struct{}) error {
+	if err := r.wait(ctx, over); err != nil || r.hdr.Err == zkwire.OK {
+		return err
+	}
+	return r.hdr.Err
+}
+
 // receive delivers replies and notices until the connection ends.
 func (p *pipe) receive(br *bufio.Reader) {
 	defer p.b.s.wg.Done()
@@ -190,14 +198,31 @@ func (p *pipe) fail(err error) {
 	p.b.onDown(p, err)
 }
 
-// ping keeps the session alive.
+// oldest returns the request that is to be answered next, or nil.
+func (p *pipe) oldest() *reply {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.pend) == 0 {
+		return nil
+	}
+	return p.pend[0]
+}
+
+// ping keeps the session alive. It ends a connection on which other frames arrive, but not the answer that is due.
 func (p *pipe) ping() {
 	defer p.b.s.wg.Done()
 	t := time.NewTicker(p.timeout / 3)
 	defer t.Stop()
+	var before [2]*reply // the oldest request at the last two ticks
 	for {
 		select {
 		case <-t.C:
+			r := p.oldest()
+			if r != nil && r == before[0] {
+				p.fail(fmt.Errorf("%s does not answer request %d", p.addr, r.xid))
+				return
+			}
+			before = [2]*reply{before[1], r}
 			p.writing.Lock()
 			p.write(zkwire.RequestHeader{Xid: zkwire.XidPing, Op: zkwire.OpPing}, nil)
 			p.writing.Unlock()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 
 	"github.com/go-zookeeper/zk"
 	"golang.org/x/sync/errgroup"
@@ -67,14 +68,15 @@ func (s *Session) suitsBulk(reads []zkpaths.Read) bool {
 // catchUp lets the main connection's server catch up with what the bulk
 // connection has shown: views never go back in time.
 func (s *Session) catchUp(ctx context.Context) error {
-	noZxid := s.bulk.noZxid.Load()
-	if s.bulk.noZxidCovered.Load() >= noZxid && s.link.zxid.Load() >= s.bulk.shown.Load() {
+	noZxid, shown := s.bulk.noZxid.Load(), s.bulk.shown.Load()
+	if s.bulk.noZxidCovered.Load() >= noZxid && max(s.link.zxid.Load(), s.bulk.shownCovered.Load()) >= shown {
 		return nil
 	}
 	if err := s.Sync(ctx); err != nil {
 		return err
 	}
 	raise(&s.bulk.noZxidCovered, noZxid)
+	raise(&s.bulk.shownCovered, shown)
 	return nil
 }
 
@@ -87,9 +89,17 @@ func (s *Session) readMain(ctx context.Context, reads []zkpaths.Read, nodes []zk
 	}
 	var g errgroup.Group
 	g.SetLimit(s.opt.InFlight)
+	var gaveUp atomic.Bool // a tool must not wait a whole timeout for each of many throttled reads
 	for i := range reads {
 		g.Go(func() (err error) {
+			if gaveUp.Load() {
+				nodes[i] = zkpaths.Node{Code: zkpaths.Failed, Err: errThrottled}
+				return nil
+			}
 			nodes[i], err = s.readOne(ctx, reads[i])
+			if isThrottled(nodes[i].Err) {
+				gaveUp.Store(true)
+			}
 			return err
 		})
 	}
@@ -101,15 +111,14 @@ func (s *Session) readOne(ctx context.Context, r zkpaths.Read) (zkpaths.Node, er
 	if err := s.reserve(ctx, len(r.Path)); err != nil {
 		return zkpaths.Node{}, err
 	}
-	for {
-		n, err := call(ctx, s, func() (zkpaths.Node, error) { return s.tryRead(r) })
-		if err == nil || isFinal(ctx, err) {
-			return n, err
-		}
+	n, err := retried(ctx, s, func() (zkpaths.Node, error) { return s.tryRead(r) })
+	if isThrottled(err) {
+		return zkpaths.Node{Code: zkpaths.Failed, Err: err}, nil
 	}
+	return n, err
 }
 
-// tryRead sends one read. Its error is nil if ZooKeeper answered.
+// tryRead sends one read. Its error is nil if ZooKeeper executed it.
 func (s *Session) tryRead(r zkpaths.Read) (zkpaths.Node, error) {
 	if err := checkPath(r.Path); err != nil {
 		return zkpaths.Node{Code: zkpaths.Failed, Err: err}, nil
@@ -124,6 +133,9 @@ func (s *Session) tryRead(r zkpaths.Read) (zkpaths.Node, error) {
 	switch {
 	case status != answered:
 		// The watch may be set, so it stays recorded for the resync.
+		return n, err
+	case isThrottled(err):
+		s.watches.abort(mark)
 		return n, err
 	case code == zkpaths.OK:
 		s.queueNotices(path, s.watches.commit(mark, stateOf(st)))

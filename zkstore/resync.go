@@ -13,9 +13,8 @@ import (
 // with a zxid that may be too new, which loses notices (spec/zookeeper.md §1.3, 2).
 // resync returns false if the connection was lost again.
 func (s *Session) resync(generation int, watches []suspended) bool {
-	ctx := context.Background()
 	// The zxid in the handshake ignores notices, so the new server may lag behind one.
-	if _, err := direct(ctx, s, func() (string, error) { return s.conn.Sync(s.serverPath("/")) }); err != nil {
+	if _, err := resyncRequest(s, generation, func() (string, error) { return s.conn.Sync(s.serverPath("/")) }); err != nil {
 		if status, _ := classify(err); status != answered {
 			return false
 		}
@@ -23,18 +22,36 @@ func (s *Session) resync(generation int, watches []suspended) bool {
 	var g errgroup.Group
 	g.SetLimit(s.opt.InFlight)
 	for _, n := range watches {
-		g.Go(func() error { return s.reexamine(ctx, n) })
+		g.Go(func() error { return s.reexamine(generation, n) })
 	}
 	return g.Wait() == nil && s.isCurrent(generation)
 }
 
+// resyncRequest repeats a request until it is answered or its connection has ended. Nothing else
+// would start another resync on that connection.
+func resyncRequest[T any](s *Session, generation int, f func() (T, error)) (T, error) {
+	ctx, pace := context.Background(), pacer{s: s}
+	for {
+		v, err := direct(ctx, s, f)
+		if status, _ := classify(err); status == answered && !isThrottled(err) {
+			return v, err
+		}
+		if s.link.mode.GiveUp && isThrottled(err) && !pace.outlasts(err) {
+			s.abandon("ZooKeeper has throttled a new connection for a whole session timeout")
+		}
+		if !s.isCurrent(generation) || pace.pause(ctx, err) != nil || !s.isCurrent(generation) {
+			return v, errReconnected
+		}
+	}
+}
+
 // reexamine reads and watches one node, and queues notices if it changed.
-func (s *Session) reexamine(ctx context.Context, n suspended) error {
+func (s *Session) reexamine(generation int, n suspended) error {
 	op := zkpaths.Exists
 	if n.key.table == childTable {
 		op = zkpaths.GetChildren
 	}
-	st, err := direct(ctx, s, func() (*zk.Stat, error) {
+	st, err := resyncRequest(s, generation, func() (*zk.Stat, error) {
 		_, st, err := s.request(op, n.key.path, true)
 		return st, err
 	})

@@ -22,7 +22,7 @@ const (
 	Connecting State = iota // no session yet
 	Connected               // requests are sent
 	Suspended               // the connection is down, or its watches are being restored
-	Expired                 // the server ended it, or was unreachable for a whole timeout
+	Expired                 // the server ended it, or will never serve it again
 	Closed                  // Close was called
 )
 
@@ -58,12 +58,13 @@ type Session struct {
 	loopDone chan struct{}      // the library's goroutines have ended
 	wg       sync.WaitGroup     // our goroutines
 
-	mu          sync.Mutex
-	state       State
-	change      chan struct{} // closed and replaced at each change of state
-	generation  int           // counts connections: a resync of an older one is ignored
-	ended       bool
-	expiryTimer *time.Timer
+	mu              sync.Mutex
+	state           State
+	change          chan struct{} // closed and replaced at each change of state
+	generation      int           // counts connections: a resync of an older one is ignored
+	ended           bool
+	silence         *time.Timer // calls checkSilence
+	throttleWarning time.Time   // of the latest one
 }
 
 // Dial opens a session and waits for it, at most Options.ConnectTimeout. notify is called
@@ -85,7 +86,7 @@ func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Sessi
 		cancel: cancel, over: make(chan struct{}), expired: make(chan struct{}), loopDone: make(chan struct{}),
 		change: make(chan struct{}), closeTimeout: defaultCloseTimeout,
 	}
-	s.bulk = newBulk(s)
+	s.bulk, s.link.abandon = newBulk(s), s.abandon
 	conn, events, err := zk.Connect(opt.Servers, opt.SessionTimeout, zk.WithEventCallback(s.onEvent), s.link.buffers.option(opt),
 		zk.WithHostProvider(s.link), zk.WithDialer(s.link.dial), zk.WithLogger(debugLogger{s.log}), zk.WithLogInfo(false))
 	if err != nil {
@@ -114,21 +115,6 @@ func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Sessi
 	return s, nil
 }
 
-// retried repeats an idempotent request until it is answered.
-func retried[T any](ctx context.Context, s *Session, f func() (T, error)) (T, error) {
-	for {
-		v, err := call(ctx, s, f)
-		if status, _ := classify(err); status == answered || status == expired || isFinal(ctx, err) {
-			return v, err
-		}
-	}
-}
-
-// isFinal reports whether err rules out a retry: ctx has ended, or the session has.
-func isFinal(ctx context.Context, err error) bool {
-	return errors.Is(err, zkpaths.ErrSessionExpired) || ctx.Err() != nil && errors.Is(err, ctx.Err())
-}
-
 // ID returns the session's id: the ephemeralOwner of its ephemeral nodes.
 func (s *Session) ID() int64 { return s.id.Load() }
 
@@ -136,6 +122,7 @@ func (s *Session) ID() int64 { return s.id.Load() }
 func (s *Session) Timeout() time.Duration { return time.Duration(s.link.granted.Load()) }
 
 // Expired returns a channel that is closed when the session expires. Close does not close it.
+// Only a server can say so: while none answers, the session stays Suspended.
 func (s *Session) Expired() <-chan struct{} { return s.expired }
 
 // State returns the current state.
@@ -144,6 +131,10 @@ func (s *Session) State() State {
 	defer s.mu.Unlock()
 	return s.state
 }
+
+// Overdue reports whether no server has answered for a whole session timeout. If ZooKeeper is
+// running, it has then expired the session; if it is down, the session will go on.
+func (s *Session) Overdue() bool { return s.State() == Suspended && s.link.silent() >= s.Timeout() }
 
 // onEvent is called by the library's own goroutines, in order. It must not block.
 func (s *Session) onEvent(e zk.Event) {
@@ -155,12 +146,7 @@ func (s *Session) onEvent(e zk.Event) {
 		case zk.StateDisconnected:
 			s.onDisconnected()
 		case zk.StateExpired:
-			s.log.WithField("session", sessionName(s.ID())).Warn("ZooKeeper session expired")
-			s.end(Expired)
-			s.wg.Add(1) // safe while Close waits: the library's loop, our caller, is still counted
-			// Close stops the library from trying to open a new session. Called here, on the
-			// library's own loop, it would wait a second for itself.
-			go func() { defer s.wg.Done(); <-s.ready; s.conn.Close(); s.link.drop() }()
+			s.expire("ZooKeeper session expired")
 		}
 	case zk.EventNodeCreated:
 		s.onNotice(zkpaths.NodeCreated, e.Path, onMain)
@@ -187,22 +173,26 @@ func (s *Session) onConnected() {
 	}
 	s.generation++
 	s.stats.connects.Add(1)
-	if s.expiryTimer != nil {
-		s.expiryTimer.Stop()
-	}
+	s.stopSilence()
 	generation, first := s.generation, s.state == Connecting
 	// Suspend now, before the library can deliver notices of the new connection.
 	watches := s.watches.suspend()
 	s.wg.Go(func() {
 		<-s.ready
 		s.id.Store(s.conn.SessionID())
-		if !first && !s.resync(generation, watches) {
-			return
+		if !first {
+			if !s.resync(generation, watches) {
+				return
+			}
+			s.bulk.onResumed(s.link.takeDeserted())
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if s.generation == generation && !s.ended {
 			s.setState(Connected)
+			if !first {
+				s.log.WithField("server", s.link.server()).Info("ZooKeeper session resumed")
+			}
 		}
 	})
 }
@@ -219,32 +209,45 @@ func (s *Session) onDisconnected() {
 		s.log.WithField("error", s.link.lastError()).Warn("connection to ZooKeeper lost")
 	}
 	s.setState(Suspended)
-	if s.expiryTimer != nil {
-		s.expiryTimer.Stop()
+	if s.silence == nil {
+		s.silence = time.AfterFunc(s.Timeout()-s.link.silent(), s.checkSilence)
 	}
-	s.expiryTimer = time.AfterFunc(s.Timeout()-s.link.silent(), s.checkExpiry)
 }
 
-// checkExpiry expires the session if the server has been silent for a whole timeout.
-func (s *Session) checkExpiry() {
-	left := s.Timeout() - s.link.silent()
-	s.mu.Lock()
-	if s.ended {
-		s.mu.Unlock()
+// stopSilence is called with mu held.
+func (s *Session) stopSilence() {
+	if s.silence != nil {
+		s.silence.Stop()
+		s.silence = nil
+	}
+}
+
+// checkSilence reports a server that has been silent for a whole timeout. Only a tool gives up then.
+func (s *Session) checkSilence() {
+	const silence = "no response from ZooKeeper for a whole session timeout"
+	switch {
+	case !s.Overdue():
+	case s.link.mode.GiveUp:
+		s.abandon(silence)
+	default:
+		s.log.WithFields(logrus.Fields{"session": sessionName(s.ID()), "error": s.link.lastError()}).
+			Warn(silence + "; still trying to resume the session, which has expired if ZooKeeper is running")
+	}
+}
+
+// abandon ends a session that no server has declared expired.
+func (s *Session) abandon(why string) { s.expire(why + ": the session is treated as expired") }
+
+// expire ends the session with a warning, unless it has ended.
+func (s *Session) expire(warning string) {
+	if !s.track(1) {
 		return
 	}
-	if left > 0 {
-		if s.state == Suspended {
-			s.expiryTimer = time.AfterFunc(left, s.checkExpiry)
-		}
-		s.mu.Unlock()
-		return
-	}
-	s.wg.Add(1)
-	s.mu.Unlock()
-	s.log.WithField("session", sessionName(s.ID())).Warn("no response from ZooKeeper for a whole session timeout: the session is treated as expired")
+	s.log.WithField("session", sessionName(s.ID())).Warn(warning)
 	s.end(Expired)
-	go func() { defer s.wg.Done(); s.conn.Close(); s.link.drop() }()
+	// Close stops the library from trying to open a new session. Called on the library's own
+	// loop, it would wait a second for itself.
+	go func() { defer s.wg.Done(); <-s.ready; s.conn.Close(); s.link.drop() }()
 }
 
 // setState is called with mu held.
@@ -283,9 +286,7 @@ func (s *Session) setEnded(st State) bool {
 		return false
 	}
 	s.ended = true
-	if s.expiryTimer != nil {
-		s.expiryTimer.Stop()
-	}
+	s.stopSilence()
 	s.setState(st)
 	if st == Expired {
 		s.stats.expiries.Add(1)
@@ -304,11 +305,7 @@ func (s *Session) wait(ctx context.Context) error {
 		s.mu.Unlock()
 		switch st {
 		case Connected:
-			if s.link.silent() <= s.Timeout() {
-				return nil
-			}
-			s.checkExpiry()
-			continue
+			return nil
 		case Expired, Closed:
 			return zkpaths.ErrSessionExpired
 		}
@@ -317,6 +314,31 @@ func (s *Session) wait(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+	}
+}
+
+// whileConnected waits until the session is connected. The context that it returns ends with ctx, or
+// when that connection does.
+func (s *Session) whileConnected(ctx context.Context) (context.Context, context.CancelFunc, error) {
+	for {
+		if err := s.wait(ctx); err != nil {
+			return nil, nil, err
+		}
+		s.mu.Lock()
+		st, change := s.state, s.change
+		s.mu.Unlock()
+		if st != Connected {
+			continue
+		}
+		ctx, cancel := context.WithCancel(ctx)
+		go func() {
+			defer cancel()
+			select {
+			case <-change:
+			case <-ctx.Done():
+			}
+		}()
+		return ctx, cancel, nil
 	}
 }
 
@@ -410,6 +432,9 @@ func runRequest[T any](ctx context.Context, s *Session, release func(), f func()
 	case r := <-done:
 		if status, _ := classify(r.err); status == expired || status == unknown && s.isOver() {
 			return r.v, zkpaths.ErrSessionExpired
+		}
+		if isThrottled(r.err) {
+			return r.v, errThrottled
 		}
 		return r.v, r.err
 	case <-s.over:

@@ -2,6 +2,7 @@ package zkstore_test
 
 import (
 	"bufio"
+	"context"
 	"io"
 	"net"
 	"sync"
@@ -14,7 +15,7 @@ import (
 // with it, cut a connection after a request was passed on, and change answers.
 type tamper struct {
 	l      net.Listener
-	target string
+	target func() (net.Conn, error)
 	wg     sync.WaitGroup
 
 	mu      sync.Mutex
@@ -34,15 +35,17 @@ const (
 	pass     action = iota
 	cut             // not passed on, the connection is closed
 	passMute        // passed on; from now on nothing comes back
+	throttle        // not executed, and answered as by an overloaded server
 )
 
 // relay is one client's connection. Bulk connections are known by their connect
 // request, which has a readOnly byte.
 type relay struct {
-	bulk bool
-	mu   sync.Mutex
-	ops  map[int32]int32 // op by xid
-	mute bool
+	bulk      bool
+	mu        sync.Mutex
+	ops       map[int32]int32 // op by xid
+	throttled map[int32]bool  // by xid
+	mute      bool
 }
 
 func newTamper(t *testing.T, target string) *tamper {
@@ -51,7 +54,8 @@ func newTamper(t *testing.T, target string) *tamper {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &tamper{l: l, target: target, conns: map[net.Conn]struct{}{}, ops: map[bool]map[int32]int{true: {}, false: {}}}
+	p := tamperWith(func() (net.Conn, error) { return net.Dial("tcp", target) })
+	p.l = l
 	p.wg.Add(1)
 	go func() {
 		defer p.wg.Done()
@@ -66,6 +70,24 @@ func newTamper(t *testing.T, target string) *tamper {
 	}()
 	t.Cleanup(func() { l.Close(); p.drop(); p.wg.Wait() })
 	return p
+}
+
+func tamperWith(target func() (net.Conn, error)) *tamper {
+	return &tamper{target: target, conns: map[net.Conn]struct{}{}, ops: map[bool]map[int32]int{true: {}, false: {}}}
+}
+
+// tamperInMemory returns a tamper without a socket, which clients reach through its dial.
+func tamperInMemory(t *testing.T, dial func(context.Context, string, string) (net.Conn, error)) *tamper {
+	p := tamperWith(func() (net.Conn, error) { return dial(context.Background(), "tcp", "zookeeper:2181") })
+	t.Cleanup(func() { p.drop(); p.wg.Wait() })
+	return p
+}
+
+func (p *tamper) dial(context.Context, string, string) (net.Conn, error) {
+	client, server := net.Pipe()
+	p.wg.Add(1)
+	go p.serve(server)
+	return client, nil
 }
 
 func (p *tamper) addr() string { return p.l.Addr().String() }
@@ -115,7 +137,7 @@ func (p *tamper) serve(c net.Conn) {
 	if held != nil {
 		<-held
 	}
-	s, err := net.Dial("tcp", p.target)
+	s, err := p.target()
 	if err != nil {
 		return
 	}
@@ -140,7 +162,7 @@ func (p *tamper) serve(c net.Conn) {
 	if err != nil || frame(c, welcome) != nil {
 		return
 	}
-	r := &relay{bulk: len(hello) == 45, ops: map[int32]int32{}}
+	r := &relay{bulk: len(hello) == 45, ops: map[int32]int32{}, throttled: map[int32]bool{}}
 	var both sync.WaitGroup
 	both.Add(2)
 	go func() { defer both.Done(); defer c.Close(); defer s.Close(); p.up(r, cr, s) }()
@@ -177,6 +199,12 @@ func (p *tamper) up(r *relay, from *bufio.Reader, to net.Conn) {
 		if what == cut {
 			return
 		}
+		if what == throttle { // a harmless request keeps its place in the order of answers
+			r.mu.Lock()
+			r.throttled[h.Xid] = true
+			r.mu.Unlock()
+			b = zkwire.PathWatch{Path: "/"}.Append((&zkwire.RequestHeader{Xid: h.Xid, Op: zkwire.OpExists}).Append(nil))
+		}
 		if what == passMute {
 			r.mu.Lock()
 			r.mute = true
@@ -201,6 +229,11 @@ func (p *tamper) down(r *relay, from *bufio.Reader, to net.Conn) {
 		op, mute := r.ops[h.Xid], r.mute
 		if h.Xid == zkwire.XidNotice {
 			op = 0
+		}
+		if r.throttled[h.Xid] {
+			h.Err = zkwire.ErrThrottled
+			b = h.Append(nil)
+			d = zkwire.NewDecoder(nil)
 		}
 		r.mu.Unlock()
 		p.mu.Lock()

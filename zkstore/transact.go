@@ -25,7 +25,7 @@ func (s *Session) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpat
 	if size > maxRequest {
 		return rolledBack(len(writes), largest(ops), tooLarge(size)), nil
 	}
-	for {
+	for pace := (pacer{s: s}); ; {
 		answers, err := s.multi(ctx, zkpaths.Unfenced, ops, nil)
 		status, code := classify(err)
 		switch {
@@ -39,7 +39,10 @@ func (s *Session) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpat
 			return nil, err
 		case status == expired:
 			return nil, zkpaths.ErrSessionExpired
-		case status == unsent:
+		case status == unsent, pace.outlasts(err):
+			if err := pace.pause(ctx, err); err != nil {
+				return nil, err
+			}
 			continue
 		case status == unknown:
 			s.stats.lost.Add(1)

@@ -123,8 +123,8 @@ func ownerOf(t *testing.T, path string, opt zkstore.Options) (owner *zkstore.Ses
 	return owner
 }
 
-// TestExpiry: cut off for longer than its timeout, the session is over for its
-// owner before or when it is for the server, and nothing is written any more.
+// TestExpiry: cut off for longer than its timeout, the session is over for the
+// server. Its owner learns that on its return, and nothing is written any more.
 func TestExpiry(t *testing.T) {
 	z := testenv.ZooKeeper(t, testenv.WithTick(50*time.Millisecond), longSessions)
 	p := testenv.NewProxy(t, z.Addr())
@@ -141,15 +141,15 @@ func TestExpiry(t *testing.T) {
 		_, err := s.Write(t.Context(), zkpaths.Unfenced, []zkpaths.Write{create("/late", "")})
 		done <- err
 	}()
-	<-s.Expired()
+	await(t, "the end of the session at the server", func() bool { return read(t, other, get("/mine"))[0].Code == zkpaths.NoNode })
 	p.Restore()
+	<-s.Expired()
 	if err := <-done; !errors.Is(err, zkpaths.ErrSessionExpired) {
 		t.Fatal(err)
 	}
 	if _, err := s.Read(t.Context(), []zkpaths.Read{get("/")}); !errors.Is(err, zkpaths.ErrSessionExpired) || s.State() != zkstore.Expired {
 		t.Fatalf("%v %s", err, s.State())
 	}
-	await(t, "the end of the session at the server", func() bool { return read(t, other, get("/mine"))[0].Code == zkpaths.NoNode })
 	if n := read(t, other, get("/late"))[0]; n.Code != zkpaths.NoNode {
 		t.Fatal("a write was sent after the expiry")
 	}

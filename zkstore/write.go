@@ -20,6 +20,13 @@ const (
 	// batchBytes limits the size of a multi, unless a single write is larger.
 	batchBytes = 256 << 10
 
+	// A server whose jute.maxbuffer was lowered closes the connection on every request above it. So a multi
+	// above suspectBytes is halved once it was lost lossesToSplit times in a row, and a single write
+	// fails after lossesToFail. Smaller ones are repeated without limit: the connection is at fault.
+	suspectBytes  = 16 << 10
+	lossesToSplit = 2
+	lossesToFail  = 8
+
 	controllerEpoch = "/controller_epoch"
 
 	multiHeader = 9 // of each operation, and of the end
@@ -188,7 +195,8 @@ func (f *writeCall) settle(o *op, out zkpaths.Outcome) {
 // run sends one batch until all its writes are settled. After a refusal it removes the
 // failed write and sends those before it; the size doubles again with each success.
 func (f *writeCall) run(todo []*op, firstSent chan struct{}) {
-	limit := len(todo)
+	limit, most := len(todo), f.s.opt.Batch
+	pace, losses := pacer{s: f.s}, 0
 	first := sync.OnceFunc(func() { close(firstSent) })
 	defer first()
 	for len(todo) > 0 && f.ctx.Err() == nil {
@@ -199,23 +207,55 @@ func (f *writeCall) run(todo []*op, firstSent chan struct{}) {
 		switch {
 		case isFinal(f.ctx, err) || status == expired:
 			f.fail(err)
-		case status == unsent:
+		case status == unsent, pace.outlasts(err):
+			f.pause(&pace, err)
+			continue
+		case isThrottled(err):
+			f.fail(err)
 		case status == unknown:
 			f.s.stats.lost.Add(1)
-			applied, err := f.lookUp(todo[:n], before)
-			if err != nil {
-				f.fail(err)
-			} else if applied {
+			settled, lookErr := f.lookUp(todo[:n], before)
+			if lookErr != nil {
+				f.fail(lookErr)
+				break
+			}
+			if settled {
 				todo = todo[n:]
+				break
+			}
+			losses++
+			switch size := sizeOf(todo[:n]); {
+			case size > suspectBytes && n > 1 && losses >= lossesToSplit:
+				limit, most = n/2, n/2
+			case size > suspectBytes && losses >= lossesToFail:
+				f.settle(todo[0], neverArrives(size))
+				todo = todo[1:]
+			default:
+				f.pause(&pace, err)
+				continue
 			}
 		case err == nil:
 			f.applied(todo[:n], answers)
 			todo = todo[n:]
-			limit = min(2*limit, f.s.opt.Batch)
+			limit = min(2*limit, most)
 		default:
 			todo, limit = f.refuse(todo, n, answers, err)
 		}
+		pace, losses = pacer{s: f.s}, 0
 	}
+}
+
+func (f *writeCall) pause(pace *pacer, cause error) {
+	if err := pace.pause(f.ctx, cause); err != nil {
+		f.fail(err)
+	}
+}
+
+func sizeOf(ops []*op) (size int) {
+	for _, o := range ops {
+		size += o.size
+	}
+	return size
 }
 
 // fail aborts the whole call.

@@ -41,7 +41,7 @@ func DialTool[S any](ctx context.Context, dial func(context.Context, zkstore.Opt
 		opt.ConnectTimeout = time.Until(deadline) + time.Second
 	}
 	var absent atomic.Bool
-	private.Open(&opt.Private).Mode = dialmode.Mode{FailFast: !p.script && !p.untilTimeout, Waiting: func(cause error) {
+	private.Open(&opt.Private).Mode = dialmode.Mode{GiveUp: true, FailFast: !p.script && !p.untilTimeout, Waiting: func(cause error) {
 		absent.Store(errors.Is(cause, dialmode.ErrNoServer))
 		if p.notes != nil {
 			report.PrintLine(p.notes, fmt.Sprintf("waiting for ZooKeeper at %s: %v", strings.Join(opt.Servers, ","), cause))

@@ -28,7 +28,7 @@ func TestLeavingAPausedZooKeeper(t *testing.T) {
 	said := func(c *testenv.Process, text string) func() bool {
 		return func() bool { return strings.Contains(c.Output(), text) }
 	}
-	for _, symptom := range []string{"", "connection to ZooKeeper lost", "ZooKeeper session expired"} {
+	for _, symptom := range []string{"", "connection to ZooKeeper lost", "no response from ZooKeeper for a whole session timeout"} {
 		c := run()
 		testenv.Eventually(t, "in charge", said(c, "msg=ready"))
 		signal(syscall.SIGSTOP)

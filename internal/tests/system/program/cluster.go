@@ -100,6 +100,9 @@ func StartEmulated(t *testing.T, zk string) *testenv.Process {
 	return Start(t, "brokers", "broker", "--zookeeper", zk, "--ids", "1-3", "--profile", "3.9")
 }
 
+// expirySlack is more than two ticks of the server, which cannot be watched while it is off the network.
+const expirySlack = 7 * time.Second
+
 // SessionsExpire has controller and brokers connect to one address, that can be
 // cut off, and looks through another.
 func SessionsExpire(t *testing.T, to, lookAt string, cut func() (heal func())) {
@@ -114,10 +117,12 @@ func SessionsExpire(t *testing.T, to, lookAt string, cut func() (heal func())) {
 	before, _ := StatusOf(t, zk)
 
 	heal := cut()
-	// The sessions end on the server's clock; the controller knows by its own.
-	testenv.Eventually(t, "the controller resigned by itself", func() bool { return a.Printed("session expired") })
+	// Only the server can say that a session has ended. It does so at the tick after the timeout.
+	const overdue = "no response from ZooKeeper for a whole session timeout"
+	testenv.Eventually(t, "the controller's session is overdue", func() bool { return a.Printed(overdue) })
 	// Each session counts from its own last ping, so a broker's may outlive the controller's.
-	testenv.Eventually(t, "the brokers gave up their sessions", func() bool { return strings.Count(brokers.Output(), "session expired") >= 3 })
+	testenv.Eventually(t, "the brokers' sessions are overdue", func() bool { return strings.Count(brokers.Output(), overdue) >= 3 })
+	time.Sleep(expirySlack)
 	heal()
 	testenv.Eventually(t, "elected again, and every broker has a new epoch", func() bool {
 		s, ok := StatusOf(t, zk)
