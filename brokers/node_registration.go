@@ -80,12 +80,13 @@ const (
 	otherBroker                         // another process, or our own before a restart
 )
 
-// ownerOf classifies the session that owns a registration (spec/broker.md §1.4).
-func (d behaviour) ownerOf(owner, current, previous int64) ownership {
+// ownerOf classifies the session that owns a registration (spec/broker.md §1.4). Kafka before 2.2
+// takes its own previous session for another broker's and stays unregistered, which is not emulated.
+func ownerOf(owner, current, previous int64) ownership {
 	switch {
 	case owner == current && current != 0:
 		return ours
-	case d.brokerEpochs && owner == previous && previous != 0:
+	case owner == previous && previous != 0:
 		return ownPreviousSession
 	}
 	return otherBroker
@@ -129,7 +130,7 @@ func (r *registrar) register(ctx context.Context, store Store, now time.Time) (e
 			if err := node.Error(path); err != nil {
 				return 0, fmt.Errorf("reading a registration: %w", err)
 			}
-			switch r.does.ownerOf(node.Stat.EphemeralOwner, session, r.session) {
+			switch ownerOf(node.Stat.EphemeralOwner, session, r.session) {
 			case ownPreviousSession:
 				if err := r.remove(ctx, store, path, node.Stat.Version); err != nil {
 					return 0, err
