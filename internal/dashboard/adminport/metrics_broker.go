@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
 // partitionSeries bounds a scrape: a broker with more partitions has no per-partition series.
@@ -17,6 +18,16 @@ const partitionSeries = 1000
 
 // brokerMetrics collects each broker's metrics under Kafka's names (spec/broker.md §11.2, §11.3).
 type brokerMetrics struct{ host *brokers.Host }
+
+// brokersConnected fails while a broker cannot know whether it is still registered.
+func brokersConnected(shown cluster.Shown) check {
+	return func(context.Context) error {
+		if ids := shown.Disconnected(); len(ids) > 0 {
+			return fmt.Errorf("the ZooKeeper session of broker %d is %s", ids[0], zkstore.Suspended)
+		}
+		return nil
+	}
+}
 
 // ready returns nil if every broker is registered.
 func (m brokerMetrics) ready(ctx context.Context) error {

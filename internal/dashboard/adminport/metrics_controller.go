@@ -31,6 +31,9 @@ func newControllerMetrics(v *cluster.Vitals) *controllerMetrics {
 
 func (m *controllerMetrics) live(context.Context) error {
 	if _, age := m.of.Waiting(); age > maxQueueAge {
+		if _, s := m.of.ZooKeeper(); s == zkstore.Suspended {
+			return nil // a restart would abandon the session, which keeps /controller after ZooKeeper's return
+		}
 		return fmt.Errorf("the first event has waited for %v", age.Round(time.Second))
 	}
 	return nil

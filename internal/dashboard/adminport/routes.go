@@ -30,7 +30,7 @@ func newRoutes(shown cluster.Shown) (map[string]http.HandlerFunc, error) {
 	}
 	if shown.Brokers != nil {
 		m := brokerMetrics{shown.Brokers}
-		metrics, ready = append(metrics, m), append(ready, m.ready)
+		metrics, ready = append(metrics, m), append(ready, brokersConnected(shown), m.ready)
 		routes["POST /fault"] = faultHandler(shown)
 	}
 	if shown.Controller != nil {

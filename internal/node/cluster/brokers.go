@@ -131,7 +131,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	if o.access.authorizer == nil && o.handover == nil && len(b.running) > 0 { // a Cluster may run on a copy of any tree
 		reportIgnoredACLs(ctx, b.running[0], o.Log)
 	}
-	shown := Shown{Brokers: b.host, Fault: b.Fault, FaultCount: b.faults.Load, RequestFaults: RequestFaults{b}, Events: o.ring, KRaft: o.kraft, Cluster: o.cluster, ZooKeeper: o.ZooKeeper}
+	shown := Shown{Brokers: b.host, Disconnected: b.disconnected, Fault: b.Fault, FaultCount: b.faults.Load, RequestFaults: RequestFaults{b}, Events: o.ring, KRaft: o.kraft, Cluster: o.cluster, ZooKeeper: o.ZooKeeper}
 	if all := b.controllers(); len(all) > 0 {
 		shown.Controller = &Vitals{all}
 	}
@@ -142,6 +142,19 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	}
 	b.admin, b.stopAdmin = at, stop
 	return b, nil
+}
+
+// disconnected implements Shown.Disconnected.
+func (b *Brokers) disconnected() (ids []kafka.BrokerID) {
+	for _, e := range b.running {
+		e.mu.Lock()
+		s := e.session
+		e.mu.Unlock()
+		if s != nil && s.State() == zkstore.Suspended {
+			ids = append(ids, e.plan.Broker.ID)
+		}
+	}
+	return ids
 }
 
 // controllers returns the controllers of this process.

@@ -53,12 +53,16 @@ func (p *controllerNode) endpointOptions(listener string) endpoint.Options {
 		Hooks: p.hooks(), MaxConnections: p.o.Settings.MaxConnections(), Quotas: p.quotas, Log: p.log}
 }
 
+// cutOff reports whether a dedicated controller may have been replaced without knowing it. Clients must
+// then ask a broker: it would name itself as the controller, and keep their requests waiting.
+func (p *controllerNode) cutOff() bool { return !p.isBroker && p.session.Load().Overdue() }
+
 func (p *controllerNode) hooks() *endpoint.Hooks {
 	f := p.preflight
 	if f == nil {
-		return &endpoint.Hooks{Shown: p.shown().Answer, TopicDefaults: p.shown().TopicDefaults, Told: p.dispatcher.Told}
+		return &endpoint.Hooks{Suspended: p.cutOff, Shown: p.shown().Answer, TopicDefaults: p.shown().TopicDefaults, Told: p.dispatcher.Told}
 	}
-	return &endpoint.Hooks{Told: p.dispatcher.Told, Suspended: f.refused.Load,
+	return &endpoint.Hooks{Told: p.dispatcher.Told, Suspended: func() bool { return f.refused.Load() || p.cutOff() },
 		TieredStorage: func() bool { return f.inForce.Load().tiered },
 		Shown: func(ctx context.Context, req *kmsg.DescribeConfigsRequest) (kmsg.Response, error) {
 			return f.inForce.Load().shown.Answer(ctx, req)

@@ -42,6 +42,8 @@ type Shown struct {
 	PublishedAs string
 	// Fault applies a fault to one of Brokers.
 	Fault func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)
+	// Disconnected returns those of Brokers whose session has no connection to ZooKeeper.
+	Disconnected func() []kafka.BrokerID
 	// FaultCount grows whenever Fault may have changed something, before it returns.
 	FaultCount func() uint64
 	// RequestFaults is valid if Brokers is set.
