@@ -23,8 +23,13 @@ func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) 
 		return err
 	}
 	added, bounced, dead := decide.DiffBrokers(c.state, listed, unreadable)
-	if len(added)+len(bounced)+len(dead) == 0 {
-		return nil
+	gone := setOf(brokerIDs(slices.Concat(bounced, dead)))
+	remaining := slices.DeleteFunc(c.state.Brokers(), func(b kafka.Broker) bool { return gone[b.ID] })
+	if (len(gone) > 0 || c.silence.failover) && !c.mayHandleFailures(remaining) {
+		return nil // a later BrokerChange finds the same differences
+	}
+	if len(added)+len(gone) == 0 {
+		return c.endSilence(ctx)
 	}
 	c.log.WithField("new", brokerIDs(added)).WithField("bounced", brokerIDs(bounced)).WithField("dead", brokerIDs(dead)).
 		WithField("live", brokerIDs(listed)).Info("brokers changed")
@@ -37,6 +42,12 @@ func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) 
 	}
 	for _, b := range dead {
 		c.ch.Remove(b.ID)
+	}
+	if len(remaining) == 0 {
+		return c.replaceAllBrokers(ctx, slices.Concat(added, bounced))
+	}
+	if err := c.endSilence(ctx); err != nil {
+		return err
 	}
 	if len(added) > 0 {
 		c.addBrokers(added)

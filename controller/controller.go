@@ -25,6 +25,7 @@ type Controller struct {
 	store  Store // ahead, behind the Tap if there is one
 	ahead  aheadStore
 	ch     Channels
+	prober prober // may be nil
 	timers Timers
 	queue  putter
 	log    logrus.FieldLogger
@@ -61,6 +62,7 @@ func New(opts Options, store Store, ch Channels, timers Timers, queue putter, lo
 	c.candidacy.takeOver = opts.TakeOver
 	own := private.Open(&opts.Private)
 	c.revision1, c.unguarded = own.Revision1, own.Unguarded
+	c.prober = own.Prober
 	c.rec = &recorder{c: c, limit: math.MaxInt, reassignments: own.Reassignments}
 	c.changes.observer = own.Transitions
 	c.outbox = outbox{send: c.sendBatch, neverHold: opts.KafkaOrder}

@@ -57,6 +57,7 @@ func (c *Controller) failover(ctx context.Context) error {
 	}
 	c.outbox.Metadata(c.state.BrokerIDs())
 	c.outbox.FlushUnlessHeld()
+	c.silence.failover = c.anyMemberAbsent() && !c.mayHandleFailures(c.state.Brokers())
 	if err := c.startReplicas(ctx); err != nil {
 		return err
 	}
@@ -271,7 +272,7 @@ func (c *Controller) startReplicas(ctx context.Context) error {
 	if err := c.moveReplicas(ctx, online, statemachine.OnlineReplica); err != nil {
 		return err
 	}
-	if c.opts.Version.Less(kafka.V2_3IV0) {
+	if c.opts.Version.Less(kafka.V2_3IV0) || c.silence.failover {
 		return nil
 	}
 	return c.moveReplicas(ctx, offline, statemachine.OfflineReplica)
@@ -294,6 +295,9 @@ func (c *Controller) startPartitions(ctx context.Context) error {
 
 // triggerOnline elects leaders for the partitions of needingLeaders.
 func (c *Controller) triggerOnline(ctx context.Context, topic string) error {
+	if c.silence.failover {
+		return nil // endSilence does it
+	}
 	ps, err := c.needingLeaders(ctx, topic)
 	if err != nil {
 		return err

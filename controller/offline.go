@@ -43,7 +43,7 @@ func (c *Controller) electAndTakeOffline(ctx context.Context, ps []*statemachine
 			now = append(now, r)
 		}
 	}
-	removal := c.state.PlanRemovals(c.stepReplicas(now, offline), zk)
+	removal := c.planRemovals(c.stepReplicas(now, offline), zk)
 	out, err := c.write(ctx, slices.Concat(election.Writes, removal.Writes))
 	if err != nil {
 		return nil, fmt.Errorf("move to %s: %w", online, err)

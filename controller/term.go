@@ -20,6 +20,7 @@ type term struct {
 	watches     topicWatches
 	dirty       dirtyTopics
 	unconfirmed unconfirmed
+	silence     silence
 	removed     map[string]removedTopic
 	undeletable map[string]bool        // topics whose replicas are deleted, but whose znodes could not be
 	lingering   map[string]time.Time   // until when; see withoutLingering

@@ -224,7 +224,7 @@ func (c *Controller) removeFromISRs(ctx context.Context, rs []statemachine.Repli
 			c.reportReplicaConflicts(rs)
 			return nil
 		}
-		plan := c.state.PlanRemovals(rs, zk)
+		plan := c.planRemovals(rs, zk)
 		out, err := c.write(ctx, plan.Writes)
 		if err != nil {
 			return err

@@ -55,19 +55,29 @@ type ISRResult struct {
 // PlanRemovals decides how the given replicas, all with cached leadership,
 // leave their ISRs. rs must have a partition's replicas next to each other.
 func (c *Context) PlanRemovals(rs []Replica, zk map[*Partition]ZKState) *ISRPlan {
+	return c.planOffline(rs, zk, false)
+}
+
+// PlanOutage is PlanRemovals for a cluster without brokers. Partitions lose their leaders, but replicas stay in
+// their ISRs unless they are being deleted: no record can be written without them (spec/controller.md §5.6).
+func (c *Context) PlanOutage(rs []Replica, zk map[*Partition]ZKState) *ISRPlan {
+	return c.planOffline(rs, zk, true)
+}
+
+func (c *Context) planOffline(rs []Replica, zk map[*Partition]ZKState, outage bool) *ISRPlan {
 	plan := &ISRPlan{Steps: make([]ISRChange, 0, len(rs))}
 	for i := 0; i < len(rs); {
 		j := i + 1
 		for j < len(rs) && rs[j].Partition == rs[i].Partition {
 			j++
 		}
-		c.planRemoval(plan, rs[i:j], zk[rs[i].Partition])
+		c.planRemoval(plan, rs[i:j], zk[rs[i].Partition], outage)
 		i = j
 	}
 	return plan
 }
 
-func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState) {
+func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState, outage bool) {
 	p := rs[0].Partition
 	if err := c.readable(zk); err != nil {
 		for _, r := range rs {
@@ -82,9 +92,12 @@ func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState) {
 	now := zk.Leadership
 	for i, r := range rs {
 		step := ISRChange{Replica: r, Write: -1}
-		if slices.Contains(now.ISR, r.Broker) {
+		stays := outage && len(now.ISR) > 1 && slices.Contains(p.Assignment.Replicas, r.Broker) && !c.Queued(p.TopicPartition.Topic)
+		if slices.Contains(now.ISR, r.Broker) && (!stays || now.Leader == r.Broker) {
 			next := c.WithoutMember(now, r.Broker)
-			if p.lastAssignedMember(now.ISR, r.Broker) { // no other could ever be elected
+			if stays {
+				next.ISR = now.ISR
+			} else if p.lastAssignedMember(now.ISR, r.Broker) { // no other could ever be elected
 				next.ISR = filter(now.ISR, func(id kafka.BrokerID) bool { return id == r.Broker || id == next.Leader })
 			}
 			step.Write = len(plan.Writes)

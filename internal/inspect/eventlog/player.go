@@ -42,6 +42,7 @@ func newPlayer(h *Header) (*player, error) {
 	}
 	private.Open(&o.Private).Revision1 = h.Revision <= 1
 	p := &player{types: controller.EventTypes(), regroups: h.Revision < Revision && !o.KafkaOrder}
+	private.Open(&o.Private).Prober = p
 	p.controller = controller.New(o, nowhere{}, nowhere{}, nowhere{}, nowhere{}, logging.Discard(logrus.PanicLevel))
 	p.controller.SetRecordLimit(PlainRows)
 	p.controller.SetTap(p)
@@ -95,6 +96,9 @@ func (p *player) Begin([]events.Event)                    {}
 func (p *player) Decided(controller.Decision)             {}
 func (p *player) Store(controller.Store) controller.Store { return p }
 func (p *player) Sent(r control.Request)                  { p.step.sent = append(p.step.sent, r) }
+
+// AnyAlive repeats what the controller learned by asking the brokers.
+func (p *player) AnyAlive([]kafka.Broker) bool { return !p.rest.NoBrokerAnswered }
 
 // Time repeats the last reading if the record has no more: another program may look at the clock more often.
 func (p *player) Time(time.Time) time.Time {

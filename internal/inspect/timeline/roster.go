@@ -21,8 +21,9 @@ type Roster struct {
 }
 
 // listsBrokers reports whether an event lists the brokers: a BrokerChange, or the first after a controller epoch.
+// If no broker answered, a later BrokerChange acts on the list.
 func listsBrokers(rec *controller.Record, epoch int32) bool {
-	return rec.Active && (rec.Epoch != epoch || rec.Event == events.BrokerChange{}.Name())
+	return rec.Active && (rec.Epoch != epoch || rec.Event == events.BrokerChange{}.Name() && !rec.NoBrokerAnswered)
 }
 
 // update notes in e how the brokers and the controller have changed.

@@ -18,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -234,6 +235,7 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 		c.handover.address = c.ControllerOn(o.Security.InterBrokerListener)
 	}
 	reserve := candidate(o.ControllerID)
+	private.Open(&reserve.Rules.Private).Prober = ownBrokers{c}
 	reserve.ring = ringFor(o.Admin)
 	reserve.Rules.Self = &kafka.Broker{ID: o.ControllerID, Epoch: kafka.NoBrokerEpoch, Endpoints: c.port.advertised}
 	if c.handover.reserve, err = newCandidate(ctx, reserve, access, nil); err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
@@ -273,6 +274,10 @@ func (p *controllerNode) assemble(ctx context.Context, advertised []kafka.Endpoi
 	rules := p.rules(advertised)
 	p.dispatcher = newBrokerChannels(dispatch.Options{ControllerID: rules.ID, Version: rules.Version,
 		Listener: rules.ControlListener, Security: p.o.Security.Control(), FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial}, p.preflight.meet)
+	if !p.isBroker {
+		p.dispatcher.alive = newLiveness(p, rules.ControlListener)
+		private.Open(&rules.Private).Prober = p.dispatcher.alive
+	}
 	ends = append(ends, p.timers.stopAll, p.dispatcher.close)
 	p.controller = p.o.leadership.observe(rules, func(rules controller.Options) *controller.Controller {
 		return recorder.newController(rules, store, p.dispatcher, &p.timers, p.queue, p.decisions, p.log)

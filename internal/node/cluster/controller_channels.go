@@ -16,6 +16,7 @@ type brokerChannels struct {
 	o       dispatch.Options
 	added   func(kafka.Broker) // called for every broker that gets a channel
 	checks  *versionChecks
+	alive   *liveness // nil in a broker
 	current atomic.Pointer[dispatch.Dispatcher]
 }
 
@@ -33,6 +34,7 @@ func (c *brokerChannels) open() {
 func (c *brokerChannels) close() {
 	c.current.Load().Close()
 	c.checks.close()
+	c.alive.close()
 }
 
 // setVersion replaces the dispatcher if the version is new, which happens only between terms.
@@ -47,11 +49,22 @@ func (c *brokerChannels) setVersion(v kafka.ProtocolVersion) {
 func (c *brokerChannels) Add(b kafka.Broker) {
 	c.current.Load().Add(b)
 	c.checks.check(b)
+	if c.o.Version.AtLeast(kafka.V0_10_0IV1) { // older brokers do not know ApiVersions
+		c.alive.add(b)
+	}
 	c.added(b)
 }
 
-func (c *brokerChannels) Remove(id kafka.BrokerID)                  { c.current.Load().Remove(id) }
+func (c *brokerChannels) Remove(id kafka.BrokerID) {
+	c.current.Load().Remove(id)
+	c.alive.remove(id)
+}
+
+func (c *brokerChannels) Clear() {
+	c.current.Load().Clear()
+	c.alive.clear()
+}
+
 func (c *brokerChannels) Send(id kafka.BrokerID, r control.Request) { c.current.Load().Send(id, r) }
-func (c *brokerChannels) Clear()                                    { c.current.Load().Clear() }
 func (c *brokerChannels) Stats() dispatch.Stats                     { return c.current.Load().Stats() }
 func (c *brokerChannels) Told(ctx context.Context)                  { c.current.Load().Told(ctx) }
