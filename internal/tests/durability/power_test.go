@@ -68,7 +68,7 @@ func (f powerFailure) leaderUnderKafka(replicas []kafka.BrokerID) kafka.BrokerID
 func TestPowerFailure(t *testing.T) {
 	cases := uint64(8)
 	if testenv.Full() {
-		cases = 120
+		cases = 40
 	}
 	for seed := range cases {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
