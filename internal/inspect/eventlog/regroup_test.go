@@ -36,8 +36,9 @@ func unzipped(t *testing.T, path string) string {
 func TestEarlierRevisionIsRepeated(t *testing.T) {
 	expect(t, earlierLog(t), 0, "\nsame: 413 events, 206 writes, 344 requests")
 	expect(t, unzipped(t, "testdata/revision1.jsonl.gz"), 0, "\nsame: 1123 events") // recordTour, with large moves
-	expect(t, unzipped(t, "testdata/largetopic.jsonl.gz"), 0, "\nsame")             // dev --brokers 1 --topic big:260:1
-	expect(t, unzipped(t, "testdata/halfdown.jsonl.gz"), 0, "\nsame")               // as large, but half of it is on an absent broker
+	expect(t, unzipped(t, "testdata/revision2.jsonl.gz"), 0, "\nsame")
+	expect(t, unzipped(t, "testdata/largetopic.jsonl.gz"), 0, "\nsame") // dev --brokers 1 --topic big:260:1
+	expect(t, unzipped(t, "testdata/halfdown.jsonl.gz"), 0, "\nsame")   // as large, but half of it is on an absent broker
 }
 
 // TestEarlierRevisionStillDiffers edits every write of the events that are regrouped, in each way.
