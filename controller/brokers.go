@@ -93,6 +93,7 @@ func (c *Controller) brokersStarted(ctx context.Context, ids []kafka.BrokerID) e
 	for _, id := range ids {
 		c.state.ForgetFailedReplicas(id)
 	}
+	c.owed.recheckAll()
 	c.outbox.Metadata(kafka.Without(c.state.BrokerIDs(), ids))
 	c.outbox.FlushUnlessHeld()
 	var led []*statemachine.Partition
@@ -232,6 +233,7 @@ func (c *Controller) onLogDirEvent(ctx context.Context, _ events.LogDirEvent) er
 
 // onLeaderAndISRResponse learns which replicas are in offline log directories (spec/controller.md §7.5 step 2).
 func (c *Controller) onLeaderAndISRResponse(ctx context.Context, e events.LeaderAndISRResponse) error {
+	c.countAnswer(e.Broker)
 	if e.Error != kafka.NoError {
 		c.refused(e.Broker, "a LeaderAndIsr", e.Error, nil)
 		return nil

@@ -136,6 +136,9 @@ func (c *Controller) process(ctx context.Context, batch []events.Event) {
 	if err := c.flushDue(ctx); err != nil {
 		c.failed(ctx, []events.Event{flushTopics{}}, err)
 	}
+	if err := c.settleDeletions(ctx); err != nil {
+		c.failed(ctx, []events.Event{flushTopics{}}, err)
+	}
 	c.repeats.Flush(c.log)
 	c.reportStateChanges(batch[0].Name(), start)
 	c.rec.end(err)

@@ -113,6 +113,7 @@ func (c *Controller) forgetUnlistedReports(dir string, listed []string) (some bo
 func (c *Controller) forgetTopic(name string) {
 	c.forgetStates(name)
 	delete(c.dirty.topics, name)
+	c.owed.forgetTopic(name)
 	delete(c.unconfirmed, name)
 	delete(c.undeletable, name)
 	delete(c.lingering, name)

@@ -165,11 +165,12 @@ func (c *Controller) onStopReplicaResponse(ctx context.Context, e events.StopRep
 	if e.Error != kafka.NoError {
 		c.refused(e.Broker, "a StopReplica", e.Error, nil)
 	}
+	c.confirmDeletions(e)
 	var failed, deleted []statemachine.Replica
 	for _, s := range e.Request.Partitions {
 		p := c.state.Partition(s.TopicPartition)
 		if !s.Delete || s.LeaderEpoch != kafka.EpochDuringDelete || p == nil || !c.state.DeletionStarted(s.TopicPartition.Topic) {
-			continue // also a late answer about a replica that a reassignment removed
+			continue // also a replica that a reassignment removed
 		}
 		r := statemachine.Replica{Partition: p, Broker: e.Broker}
 		code, answered := e.Errors[s.TopicPartition]

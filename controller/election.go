@@ -156,6 +156,7 @@ func (c *Controller) maybeResign(ctx context.Context) error {
 // resign ends the term. It writes nothing.
 func (c *Controller) resign() {
 	if c.active {
+		c.warnOwedDeletions()
 		c.logRoleChange("resigned", logrus.Fields{"controller_epoch": c.state.Epoch})
 		c.ch.Clear()
 	}
@@ -470,7 +471,7 @@ func (c *Controller) onShutdown(ctx context.Context, e events.Shutdown) error {
 
 // stepDown ends the term in good order.
 func (c *Controller) stepDown(ctx context.Context, keepRole bool) {
-	if err := c.flushAll(ctx); err != nil {
+	if err := c.flushAll(ctx, c.opts.Now()); err != nil {
 		c.failed(ctx, []events.Event{flushTopics{}}, err)
 	}
 	c.resign()

@@ -22,6 +22,7 @@ const firstBalance = 5 * time.Second
 // failover takes over the cluster in the order of spec/controller.md §3.3. Its reads set the watches.
 func (c *Controller) failover(ctx context.Context) error {
 	c.readAheadOfFailover(ctx)
+	c.lookForNotes(ctx)
 	if err := c.setUpFeatures(ctx); err != nil {
 		return fmt.Errorf("features: %w", err)
 	}
@@ -92,7 +93,7 @@ var adminWatches = []zkpaths.Read{
 // after a directory is watched. Deletion markers are read last, as in Kafka: an operator may still remove one.
 func (c *Controller) readAheadOfFailover(ctx context.Context) {
 	dirs := []string{zkpaths.LogDirNotifications, zkpaths.ISRNotifications, zkpaths.ConfigChanges, zkpaths.BrokerIDs, zkpaths.BrokerTopics}
-	c.readAhead(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: zkpaths.Feature}}, adminWatches, slicesx.Map(dirs, watchedList))
+	c.readAhead(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: zkpaths.Feature}, listNotes}, adminWatches, slicesx.Map(dirs, watchedList))
 	ids, _ := parseBrokerIDs(c.ahead.children(watchedList(zkpaths.BrokerIDs)))
 	c.readAhead(ctx, c.brokerConfigReads(), c.brokerConfigReads(), registrationReads(ids))
 }

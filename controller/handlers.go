@@ -35,6 +35,7 @@ var handlers = byEventType(
 	on(whileActive, caughtUp((*Controller).onZkPartitionReassignment)),
 	on(whileActive, (*Controller).onPreferredElectionZnode),
 	onBatch(whileActive, (*Controller).onReassignmentISRChange),
+	on(whileActive, (*Controller).onDeletionNotesFound),
 
 	// Requests and responses.
 	onBatch(whileActive, (*Controller).onAlterPartition),

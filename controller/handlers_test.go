@@ -15,6 +15,7 @@ import (
 // notRetried lists the events that are deliberately neither retryable nor requests.
 var notRetried = []string{
 	"Expire", "Shutdown", "Inspect", // cannot fail
+	"deletionNotesFound",                                                                 // fails only with the term
 	"LeaderAndISRResponse", "UpdateMetadataResponse", "StopReplicaResponse", "Clearance", // would be out of date
 	"AutoPreferredElection", "confirmTimeout", "deletionRetry", "fenceTimeout", "flushTopics", "lingerOver", // timers that renew no watch
 }

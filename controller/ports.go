@@ -92,7 +92,8 @@ type privateOptions struct {
 	// Unguarded reassigns as Kafka's controller does, which also removes the last in-sync replica
 	// (spec/differences.md). Tests set it to show that advice is safe under both.
 	Unguarded bool
-	// Revision1 replays an event log from before large topics and moves shared their writes.
+	// Revision1 replays an event log from before large topics and moves shared their writes, and moves
+	// waited for old leaders.
 	Revision1     bool
 	Reassignments reassignmentObserver // may be nil
 	Transitions   transitionObserver   // may be nil

@@ -52,15 +52,36 @@ func (q *Queue) Put(ev events.Event) {
 // channel closes when processing of ev has started: all earlier events are
 // then finished or preempted.
 func (q *Queue) ClearAndPut(ev events.Event) <-chan struct{} {
+	return q.replace(ev, func(events.Event) bool { return false })
+}
+
+// Interrupt is like ClearAndPut, but brokers' answers to deletions stay ahead of ev. They make the controller's
+// notes of those deletions unnecessary, and start no other work that a successor would miss.
+func (q *Queue) Interrupt(ev events.Event) {
+	q.replace(ev, func(waiting events.Event) bool {
+		waiting, _ = cause.Unwrap(waiting)
+		_, ok := waiting.(events.StopReplicaResponse)
+		return ok
+	})
+}
+
+func (q *Queue) replace(ev events.Event, keep func(events.Event) bool) <-chan struct{} {
 	started := make(chan struct{})
 	q.mu.Lock()
-	dropped := q.items[q.head:]
 	if q.closed {
 		q.mu.Unlock()
 		close(started)
 		return started
 	}
-	q.items, q.head = []queued{{event: ev, at: q.now(), done: started}}, 0
+	var kept, dropped []queued
+	for _, it := range q.items[q.head:] {
+		if keep(it.event) {
+			kept = append(kept, it)
+		} else {
+			dropped = append(dropped, it)
+		}
+	}
+	q.items, q.head = append(kept, queued{event: ev, at: q.now(), done: started}), 0
 	q.mu.Unlock()
 	for _, it := range dropped {
 		it.start()

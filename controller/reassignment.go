@@ -1,5 +1,35 @@
 package controller
 
+// A reassignment, or move, takes a partition from its original replicas to a target. The steps have the names of
+// spec/controller.md §7.9, which gives Kafka's order. This is ours, for a move from [1] to [2]:
+//
+//	                                                  topic znode      leader  ISR
+//	U, when a move is asked for, replaced or canceled [1]              1       [1]
+//	U1  write old and new replicas                    [2,1] +2 -1
+//	U2  put them into memory
+//	U3  do B4 for replicas that an earlier move was adding and this one is not
+//	A, while a target replica is outside the ISR
+//	A1  raise the leader epoch, and tell all replicas
+//	A2  the new replicas copy the log, and join                        1       [1,2]
+//	B, once the whole target is in the ISR
+//	B1  the new replicas count as online
+//	B2  memory has only the target
+//	B3  a target replica leads, and the old leader is made a follower  2       [1,2]
+//	B8  all brokers get the new metadata
+//	B4  the old replicas stop and leave the ISR                        2       [2]
+//	    wait for the old leader's answer to B3 (reassignment_demotions.go)
+//	    note the deletions in ZooKeeper (reassignment_notes.go)
+//	B6  write the target                              [2]
+//	B5  delete the old replicas; the answer removes the note (reassignment_deletions.go)
+//	B7  take the entry out of /admin/reassign_partitions
+//
+// B6 is the point of no return. Before it, any controller finds the move in ZooKeeper, tells all its replicas who
+// leads, and does B again. After it, Kafka's controller knows nothing of the old replicas. So none of them may be
+// deleted before B6, and none may lead after it (adr/0011). The wait does not block the event loop: what follows B4
+// is in reassignment_writes.go, and is tried after every event.
+//
+// Before protocol version 2.4 the topic znode has only the list of replicas, and the admin znode has the target.
+
 import (
 	"context"
 	"fmt"
@@ -186,6 +216,7 @@ func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write 
 				o.ReassignmentStored(m.TopicPartition, m.Assignment, m.Want)
 			}
 			m.Partition.Assignment = m.Want // U2
+			c.supersede(m.Partition)
 			c.clearProblem(zkpaths.TopicPath(m.TopicPartition.Topic), aboutMove(m.Partition))
 			c.repeats.Log(c.log.WithFields(logrus.Fields{"topic": m.TopicPartition.Topic, "partition": m.Partition.Partition,
 				"replicas": m.Want.Replicas, "adding": m.Want.Adding, "removing": m.Want.Removing}), logrus.InfoLevel, "reassignment stored")
@@ -193,7 +224,7 @@ func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write 
 		stored = append(stored, m)
 	}
 	for _, r := range unneeded {
-		c.dirty.mark(r.TopicPartition.Topic)
+		c.dirty.mark(r.TopicPartition)
 	}
 	if unneeded, err = c.fenceLeaders(ctx, unneeded); err != nil {
 		return stored, bad, err
@@ -201,8 +232,7 @@ func (c *Controller) storeMoves(ctx context.Context, moves []decide.Move, write 
 	return stored, bad, c.removeReplicas(ctx, unneeded) // U3
 }
 
-// removeReplicas stops replicas and takes them out of their ISRs. flushAll deletes them, without waiting for the
-// answers. written is as for moveReplicas.
+// removeReplicas stops replicas and takes them out of their ISRs. flushAll deletes them. written is as for moveReplicas.
 func (c *Controller) removeReplicas(ctx context.Context, rs []statemachine.Replica, written ...statemachine.PartitionChange) error {
 	rs = sortedReplicas(rs)
 	if err := c.moveReplicas(ctx, rs, statemachine.OfflineReplica, written...); err != nil {
@@ -210,7 +240,7 @@ func (c *Controller) removeReplicas(ctx context.Context, rs []statemachine.Repli
 	}
 	rs = ableTo(rs, statemachine.ReplicaDeletionStarted) // the others could not leave the ISR, which is reported
 	for _, r := range rs {
-		c.dirty.mark(r.TopicPartition.Topic, leftReplica{r.Broker, c.state.StopEntry(r.Partition, true)})
+		c.markLeft(r)
 	}
 	for _, to := range []statemachine.ReplicaState{statemachine.ReplicaDeletionStarted, statemachine.ReplicaDeletionSuccessful, statemachine.NonExistentReplica} {
 		for _, r := range rs {
@@ -290,15 +320,18 @@ func (c *Controller) endMoves(ctx context.Context, ps []*statemachine.Partition)
 // endTogether is phase B of moves that share their writes. Until the topic znode is written (B6), a new
 // controller would do B again.
 func (c *Controller) endTogether(ctx context.Context, ps []*statemachine.Partition) error {
+	before := slicesx.Map(ps, asKnown)
 	if err := c.switchToTargets(ctx, ps); err != nil {
 		return err
 	}
-	for _, p := range ps {
+	for i, p := range ps {
 		if p.Assignment.Reassigning() {
 			continue // taken back
 		}
-		c.dirty.mark(p.TopicPartition.Topic)
-		c.dirty.done = append(c.dirty.done, zkpaths.Reassignment{Partition: p.TopicPartition, Replicas: p.Assignment.Replicas})
+		if d := c.dirty.mark(p.TopicPartition); before[i].Reassigning() {
+			d.ended = before[i]
+		}
+		c.dirty.done[p.TopicPartition] = p.Assignment.Replicas
 		c.state.SetMoving(p.TopicPartition, false)
 		if o := c.rec.reassignments; o != nil {
 			o.ReassignmentCompleted(p.TopicPartition, p.Assignment.Replicas)
@@ -342,8 +375,9 @@ func (c *Controller) switchToTargets(ctx context.Context, ps []*statemachine.Par
 func (c *Controller) leadTargets(ctx context.Context, ps []*statemachine.Partition) ([]statemachine.PartitionChange, error) {
 	var elect, bump []*statemachine.Partition
 	before := make(map[*statemachine.Partition]kafka.ReplicaAssignment, len(ps))
+	leaders := make(map[*statemachine.Partition]kafka.BrokerID, len(ps))
 	for _, p := range ps {
-		before[p] = p.Assignment
+		before[p], leaders[p] = p.Assignment, p.Leader
 		p.Assignment = kafka.ReplicaAssignment{Replicas: p.Assignment.Target()} // B2
 		if slices.Contains(p.Assignment.Replicas, p.Leader) && c.state.Online(p, p.Leader) {
 			bump = append(bump, p)
@@ -355,6 +389,7 @@ func (c *Controller) leadTargets(ctx context.Context, ps []*statemachine.Partiti
 	if err != nil {
 		return nil, err
 	}
+	c.demote(elected.done, before, leaders)
 	if err := c.revertFailedElections(ctx, elected.failures, before); err != nil {
 		return nil, err
 	}

@@ -43,6 +43,7 @@ func (c *Controller) handOver(ctx context.Context, moves []decide.Move, bad map[
 			return nil, err
 		}
 		res := plan.Settle(out)
+		c.expectDemotions(res.Done)
 		c.state.CommitPartitions(res.Done)
 		c.announce(res.Done)
 		c.outbox.FlushUnlessHeld()

@@ -3,6 +3,8 @@ package controller
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
@@ -56,16 +58,20 @@ func (c *Controller) onAlterReassignments(ctx context.Context, e events.AlterRea
 	return nil
 }
 
-// onListReassignments answers from memory.
+// onListReassignments answers from memory. A move is in progress until its topic znode may be written.
 func (c *Controller) onListReassignments(_ context.Context, e events.ListReassignments) error {
-	tps := e.Partitions
+	tps, ending := e.Partitions, c.endingMoves()
 	if e.All {
-		tps = c.state.MovingPartitions()
+		tps = slices.AppendSeq(c.state.MovingPartitions(), maps.Keys(ending))
+		kafka.SortPartitions(tps)
+		tps = slices.Compact(tps)
 	}
 	var rows []events.OngoingReassignment
 	for _, tp := range tps {
 		if p := c.state.Partition(tp); p != nil && p.Assignment.Reassigning() {
 			rows = append(rows, events.OngoingReassignment{Partition: tp, ReplicaAssignment: p.Assignment})
+		} else if a, ok := ending[tp]; ok {
+			rows = append(rows, events.OngoingReassignment{Partition: tp, ReplicaAssignment: a})
 		}
 	}
 	e.Reply(kafka.NoError, rows)

@@ -1,13 +1,13 @@
 package controller
 
 import (
-	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -15,55 +15,123 @@ import (
 )
 
 // dirtyTopics holds what remains to be done after replicas have left their partitions in memory: the writes of
-// the topic znodes and of the admin znode, and the deletion of those replicas. It outlasts an event only if a
-// write fails.
+// the topic znodes and of the admin znode, and the deletion of those replicas. It outlasts an event if an old
+// leader has not answered yet, or a write fails.
 //
 // A replica is deleted only after the topic znode has dropped it. Otherwise the next controller would have it
 // created again, empty, and an unclean election could choose it (adr/0011).
 type dirtyTopics struct {
-	topics map[string][]leftReplica // the znodes to write, each with the replicas that wait for it
-	done   []zkpaths.Reassignment
-	pause  time.Time // earliest retry after a failure
+	topics map[string]map[int32]*dirtyPartition
+	done   map[kafka.TopicPartition][]kafka.BrokerID // the targets of completed moves, for B7
+	pause  time.Time                                 // earliest retry after a failure
 }
 
-// leftReplica is a replica that has been stopped and has left the ISR, with the request that deletes it.
+// dirtyPartition is a partition whose assignment in the topic znode is out of date.
+type dirtyPartition struct {
+	left  map[kafka.BrokerID]leftReplica
+	ended kafka.ReplicaAssignment // the move that has ended in memory, if any
+	// released means that the znode may forget the replicas in left: none of them leads, and their deletion is noted.
+	released bool
+}
+
+// leftReplica is a replica that has been stopped and has left the ISR.
 type leftReplica struct {
-	broker kafka.BrokerID
-	stop   control.StopPartition
+	leaderEpoch int32 // for the request that deletes it
+	after       demotion
 }
 
-// flushTopics is the timer event that retries the writes.
+// flushTopics is the timer event that retries the writes, or ends the wait for an old leader.
 type flushTopics struct{}
 
 func (flushTopics) Kind() events.Kind { return events.AlterPartitionReassignmentKind }
 func (flushTopics) Name() string      { return "FlushTopics" }
 
-// mark notes that a topic's znode must be written, and that replicas are to be deleted afterwards.
-func (d *dirtyTopics) mark(topic string, left ...leftReplica) {
-	d.topics[topic] = append(d.topics[topic], left...)
+// mark notes that the topic znode must be written for a partition.
+func (d *dirtyTopics) mark(tp kafka.TopicPartition) *dirtyPartition {
+	if d.topics[tp.Topic] == nil {
+		d.topics[tp.Topic] = map[int32]*dirtyPartition{}
+	}
+	if d.marked(tp) == nil {
+		d.topics[tp.Topic][tp.Partition] = &dirtyPartition{left: map[kafka.BrokerID]leftReplica{}}
+	}
+	return d.marked(tp)
 }
 
-func (d *dirtyTopics) marked(topic string) bool {
-	_, ok := d.topics[topic]
-	return ok
+func (d *dirtyTopics) marked(tp kafka.TopicPartition) *dirtyPartition {
+	return d.topics[tp.Topic][tp.Partition]
 }
 
 // completed reports whether an entry of the admin znode is complete except for its final writes.
 func (d *dirtyTopics) completed(e zkpaths.Reassignment) bool {
-	return slices.ContainsFunc(d.done, func(done zkpaths.Reassignment) bool {
-		return done.Partition == e.Partition && slices.Equal(done.Replicas, e.Replicas)
-	})
+	target, ok := d.done[e.Partition]
+	return ok && slices.Equal(target, e.Replicas)
 }
 
-// deleteLeftReplicas sends the deletions that waited for a topic's znode, and removes the topic's mark.
-func (c *Controller) deleteLeftReplicas(topic string) {
-	for _, r := range c.dirty.topics[topic] {
-		p := c.state.Partition(r.stop.TopicPartition)
-		if p != nil && c.state.Registered(r.broker) && !slices.Contains(p.Assignment.Replicas, r.broker) { // a later move may have added it again
-			c.outbox.Stop(r.broker, r.stop)
+// markLeft notes that a replica is to leave the topic znode, and to be deleted then.
+func (c *Controller) markLeft(r statemachine.Replica) {
+	d := c.dirty.mark(r.TopicPartition)
+	d.left[r.Broker] = leftReplica{c.state.StopEntry(r.Partition, true).LeaderEpoch, c.lastDemotion(r.Broker)}
+	d.released = c.revision1
+}
+
+// supersede drops what remains of a partition's earlier moves and contradicts the assignment that it has just got.
+func (c *Controller) supersede(p *statemachine.Partition) {
+	for _, id := range p.Assignment.Replicas {
+		c.owed.forget(kafka.PartitionReplica{TopicPartition: p.TopicPartition, Broker: id})
+	}
+	if d := c.dirty.marked(p.TopicPartition); d != nil {
+		maps.DeleteFunc(d.left, func(id kafka.BrokerID, _ leftReplica) bool { return slices.Contains(p.Assignment.Replicas, id) })
+		d.ended = kafka.ReplicaAssignment{}
+		delete(c.dirty.done, p.TopicPartition)
+	}
+}
+
+// withLeftReplicas returns what the topic znode must hold for a partition with the assignment a. Every write of the
+// znode keeps the replicas that are not released, in a form from which any controller finishes their removal.
+func (c *Controller) withLeftReplicas(tp kafka.TopicPartition, a kafka.ReplicaAssignment) kafka.ReplicaAssignment {
+	d := c.dirty.marked(tp)
+	if d == nil || d.released || len(d.left) == 0 {
+		return a
+	}
+	if !a.Reassigning() && d.ended.Reassigning() && slices.Equal(a.Replicas, d.ended.Target()) {
+		a = d.ended
+	}
+	return decide.Abandon(a, slices.Sorted(maps.Keys(d.left)))
+}
+
+// endingMoves returns the moves that have ended in memory, but not in their topic znodes.
+func (c *Controller) endingMoves() map[kafka.TopicPartition]kafka.ReplicaAssignment {
+	moves := map[kafka.TopicPartition]kafka.ReplicaAssignment{}
+	for topic, partitions := range c.dirty.topics {
+		for n, d := range partitions {
+			if !d.released && d.ended.Reassigning() {
+				moves[kafka.TopicPartition{Topic: topic, Partition: n}] = d.ended
+			}
 		}
 	}
-	delete(c.dirty.topics, topic)
+	return moves
+}
+
+// deleteLeftReplicas deletes the replicas that have left a topic whose own deletion starts, and removes its marks.
+func (c *Controller) deleteLeftReplicas(topic string) {
+	c.deleteLeft(topic, func(*dirtyPartition) bool { return true })
+	c.owed.recheck(topic)
+}
+
+// deleteLeft is B5 for the chosen partitions of a topic. It removes their marks.
+func (c *Controller) deleteLeft(topic string, chosen func(*dirtyPartition) bool) {
+	for n, d := range c.dirty.topics[topic] {
+		if !chosen(d) {
+			continue
+		}
+		for id, r := range d.left {
+			c.deleteRemoved(kafka.PartitionReplica{TopicPartition: kafka.TopicPartition{Topic: topic, Partition: n}, Broker: id}, r.leaderEpoch)
+		}
+		delete(c.dirty.topics[topic], n)
+	}
+	if len(c.dirty.topics[topic]) == 0 {
+		delete(c.dirty.topics, topic)
+	}
 }
 
 // flushDue is flushAll, unless a write has just failed.
@@ -74,9 +142,11 @@ func (c *Controller) flushDue(ctx context.Context) error {
 	now := c.opts.Now()
 	var err error
 	if !c.dirty.pause.After(now) {
-		err = c.flushAll(ctx)
+		err = c.flushAll(ctx, now)
 	}
 	if wait := c.dirty.pause.Sub(now); wait > 0 {
+		c.schedule(wait, flushTopics{})
+	} else if wait, ok := c.demotions.nextDeadline(now); ok && len(c.dirty.topics) > 0 {
 		c.schedule(wait, flushTopics{})
 	}
 	return err
@@ -85,20 +155,14 @@ func (c *Controller) flushDue(ctx context.Context) error {
 // endOfMoves is the aspect under which a failed write is reported.
 const endOfMoves = "end of moves"
 
-// flushAll performs steps B6, B5 and B7, in this order, for all moves completed since the last call.
-func (c *Controller) flushAll(ctx context.Context) error {
+// flushAll performs steps B6, B5 and B7, in this order, for all completed moves that wait for no old leader.
+func (c *Controller) flushAll(ctx context.Context, now time.Time) error {
 	c.scheduled.cancel(flushTopics{})
-	var topics []*statemachine.Topic
-	for name := range c.dirty.topics {
-		if t := c.state.Topic(name); t != nil && !t.Damaged {
-			topics = append(topics, t)
-		}
+	topics, err := c.releaseReplicas(ctx, now)
+	var failed map[string]error
+	if err == nil {
+		failed, err = c.writeTopics(ctx, topics, asKnown)
 	}
-	if len(topics) == 0 && len(c.dirty.done) == 0 {
-		return nil
-	}
-	slices.SortFunc(topics, func(a, b *statemachine.Topic) int { return cmp.Compare(a.Name, b.Name) })
-	failed, err := c.writeTopics(ctx, topics, asKnown)
 	if err == nil {
 		for _, t := range topics {
 			if why := failed[t.Name]; why != nil {
@@ -107,7 +171,7 @@ func (c *Controller) flushAll(ctx context.Context) error {
 				continue
 			}
 			c.clearProblem(zkpaths.TopicPath(t.Name), endOfMoves)
-			c.deleteLeftReplicas(t.Name)
+			c.deleteLeft(t.Name, func(d *dirtyPartition) bool { return d.released })
 		}
 		c.outbox.FlushUnlessHeld()
 		err = c.dropDoneEntries(ctx)
@@ -118,16 +182,53 @@ func (c *Controller) flushAll(ctx context.Context) error {
 	return err
 }
 
+// releaseReplicas releases the partitions that wait for no old leader, and notes the deletions that they owe. It
+// returns the topics that have released partitions, sorted.
+func (c *Controller) releaseReplicas(ctx context.Context, now time.Time) (topics []*statemachine.Topic, err error) {
+	var ready []*dirtyPartition
+	owed := map[kafka.PartitionReplica]int32{}
+	for _, name := range slices.Sorted(maps.Keys(c.dirty.topics)) {
+		t, some := c.state.Topic(name), false
+		if t == nil || t.Damaged {
+			continue
+		}
+		for n, d := range c.dirty.topics[name] {
+			if !d.released && !c.awaitsAny(d, now) {
+				ready, some = append(ready, d), true
+				for id, r := range d.left {
+					owed[kafka.PartitionReplica{TopicPartition: kafka.TopicPartition{Topic: name, Partition: n}, Broker: id}] = r.leaderEpoch
+				}
+			}
+			some = some || d.released
+		}
+		if some {
+			topics = append(topics, t)
+		}
+	}
+	if err := c.noteDeletions(ctx, owed); err != nil {
+		return nil, err
+	}
+	for _, d := range ready {
+		d.released = true
+	}
+	return topics, nil
+}
+
+// awaitsAny asks about every replica, so that the waits for several brokers run at the same time.
+func (c *Controller) awaitsAny(d *dirtyPartition, now time.Time) (waits bool) {
+	for id, r := range d.left {
+		waits = c.awaits(id, r.after, now) || waits
+	}
+	return waits
+}
+
 // dropDoneEntries takes exactly the completed entries out of the admin znode
-// (B7); those of topics whose znode could not be written wait.
+// (B7); those that the topic znode does not show yet wait.
 func (c *Controller) dropDoneEntries(ctx context.Context) error {
 	written := map[kafka.TopicPartition][]kafka.BrokerID{}
-	var waiting []zkpaths.Reassignment
-	for _, e := range c.dirty.done {
-		if c.dirty.marked(e.Partition.Topic) {
-			waiting = append(waiting, e)
-		} else {
-			written[e.Partition] = e.Replicas
+	for tp, target := range c.dirty.done {
+		if c.dirty.marked(tp) == nil {
+			written[tp] = target
 		}
 	}
 	if len(written) == 0 {
@@ -141,7 +242,9 @@ func (c *Controller) dropDoneEntries(ctx context.Context) error {
 	if tooLarge { // they go together with later ones, when the rest fits
 		c.dirty.pause = c.opts.Now().Add(retryDelay)
 	} else if err == nil {
-		c.dirty.done = waiting
+		for tp := range written {
+			delete(c.dirty.done, tp)
+		}
 	}
 	return err
 }

@@ -19,6 +19,8 @@ type term struct {
 	configs     configWatch
 	watches     topicWatches
 	dirty       dirtyTopics
+	demotions   demotions
+	owed        owedDeletions
 	unconfirmed unconfirmed
 	silence     silence
 	removed     map[string]removedTopic
@@ -38,7 +40,8 @@ type term struct {
 
 func newTerm(state *statemachine.Context) term {
 	return term{
-		state: state, dirty: dirtyTopics{topics: map[string][]leftReplica{}}, unconfirmed: unconfirmed{},
+		state: state, unconfirmed: unconfirmed{}, demotions: demotions{}, owed: newOwedDeletions(),
+		dirty:   dirtyTopics{topics: map[string]map[int32]*dirtyPartition{}, done: map[kafka.TopicPartition][]kafka.BrokerID{}},
 		removed: map[string]removedTopic{}, undeletable: map[string]bool{}, lingering: map[string]time.Time{},
 		damage: map[string]string{}, failures: map[string]string{},
 		scheduled: timerSet{}, retries: timerSet{}, stopTimer: func() {},

@@ -12,11 +12,28 @@ import (
 
 // answer is the stored form of a broker's response. Of the request it keeps what decisions depend on: the names of
 // the partitions in a LeaderAndIsr, and of those that an UpdateMetadata or a StopReplica deletes.
+// For a replica that a reassignment has removed it also keeps the leader epoch.
 type answer struct {
 	Broker kafka.BrokerID
 	Error  kafka.ErrorCode `json:",omitempty"`
 	Asked  []answerRows    `json:",omitempty"` // in the order of the request
 	Others []answerRows    `json:",omitempty"` // only in the response
+
+	Removed []removedRows `json:",omitempty"`
+}
+
+// removedRows is a run of partitions of one topic that a StopReplica deletes after a reassignment.
+type removedRows struct {
+	Topic      string
+	Partitions [][2]int32 // the number and the leader epoch
+}
+
+func (a *answer) addRemoved(p control.StopPartition) {
+	if n := len(a.Removed); n == 0 || a.Removed[n-1].Topic != p.Topic {
+		a.Removed = append(a.Removed, removedRows{Topic: p.Topic})
+	}
+	last := &a.Removed[len(a.Removed)-1]
+	last.Partitions = append(last.Partitions, [2]int32{p.Partition, p.LeaderEpoch})
 }
 
 // answerRows is a run of partitions of one topic that have the same result.
@@ -56,6 +73,8 @@ func answerOf(ev events.Event) (a answer, ok bool) {
 			for _, p := range e.Request.Partitions {
 				if p.Delete && p.LeaderEpoch == kafka.EpochDuringDelete {
 					g.add(p.TopicPartition)
+				} else if p.Delete {
+					a.addRemoved(p)
 				}
 			}
 		}
@@ -90,6 +109,11 @@ func (a answer) event(like events.Event) events.Event {
 	r := &control.StopReplicaRequest{}
 	for _, tp := range asked {
 		r.Partitions = append(r.Partitions, control.StopPartition{TopicPartition: tp, LeaderEpoch: kafka.EpochDuringDelete, Delete: true})
+	}
+	for _, rows := range a.Removed {
+		for _, p := range rows.Partitions {
+			r.Partitions = append(r.Partitions, control.StopPartition{TopicPartition: kafka.TopicPartition{Topic: rows.Topic, Partition: p[0]}, LeaderEpoch: p[1], Delete: true})
+		}
 	}
 	return events.StopReplicaResponse{Broker: a.Broker, Error: a.Error, Errors: errs, Request: r}
 }

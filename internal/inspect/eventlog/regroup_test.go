@@ -36,7 +36,8 @@ func unzipped(t *testing.T, path string) string {
 func TestEarlierRevisionIsRepeated(t *testing.T) {
 	expect(t, earlierLog(t), 0, "\nsame: 413 events, 206 writes, 344 requests")
 	expect(t, unzipped(t, "testdata/revision1.jsonl.gz"), 0, "\nsame: 1123 events") // recordTour, with large moves
-	expect(t, unzipped(t, "testdata/revision2.jsonl.gz"), 0, "\nsame")
+	// Revision 2 ended a reassignment without telling the old leader, so its replay stops there.
+	expect(t, unzipped(t, "testdata/revision2.jsonl.gz"), 5, "the controller has changed.*AlterPartitionReceived")
 	expect(t, unzipped(t, "testdata/largetopic.jsonl.gz"), 0, "\nsame") // dev --brokers 1 --topic big:260:1
 	expect(t, unzipped(t, "testdata/halfdown.jsonl.gz"), 0, "\nsame")   // as large, but half of it is on an absent broker
 }

@@ -191,12 +191,13 @@ func TestStopped(t *testing.T) {
 	g := treetest.Healthy()
 	g.Set("/brokers/ids/14", []byte("a persistent registration"))
 	g.Set("/config/changes/config_change_0000000041", nil)
+	g.Set("/admin/zkcontroller_delete_replicas/pay", []byte("{}"))
 	g.Put(zkmeta.Znode{Path: "/brokers/topics/log", Code: zkpaths.NoAuth})
 	saved, _ := open(t, file(t, text(t, g.Tree)))
 	tree, err := snapshot.Stopped(saved)
 	check(t, err)
 	tree.Walk(func(n zkserver.Saved) {
-		if strings.HasPrefix(n.Path, "/brokers/ids/") || n.Path == "/controller" || n.Path == "/brokers/topics/log" {
+		if strings.HasPrefix(n.Path, "/brokers/ids/") || n.Path == "/controller" || n.Path == "/brokers/topics/log" || strings.Contains(n.Path, "delete_replicas") {
 			t.Errorf("%s was loaded", n.Path)
 		}
 		if n.Path == "/config/changes" && n.Created != 42 {

@@ -24,6 +24,7 @@ var byName = map[string]struct{ subject, words string }{
 	"DeletionRetry":                      {"topic", "a deletion was tried again"},
 	"ConfigChange":                       {"topic", "a configuration changed"},
 	"FlushTopics":                        {"reassignment", "changed assignments were due to be saved"},
+	"DeletionNotesFound":                 {"reassignment", "an earlier controller had left replicas to delete"},
 	"ZkPartitionReassignment":            {"reassignment", zkpaths.ReassignPartitions + " was written"},
 	"ApiPartitionReassignment":           {"reassignment", "a client asked for a reassignment"},
 	"PartitionReassignmentIsrChange":     {"reassignment", "the ISR of a partition changed during its reassignment"},

@@ -343,16 +343,19 @@ func (p *controllerNode) control(ctx context.Context) error {
 // leave resigns. A standalone controller deletes /controller if ZooKeeper answers in time;
 // otherwise the znode disappears with the session.
 func (p *controllerNode) leave() {
+	shutDown := sync.OnceFunc(func() { p.queue.Interrupt(events.Shutdown{KeepRole: p.isBroker}) })
 	if p.preflight != nil && p.inCharge.Load() {
-		// No successor repeats the request that deletes a moved replica (adr/0011).
+		// Kafka's controller would not repeat the request that deletes a moved replica (adr/0011). The loop
+		// stands still meanwhile, and no event gets in before the shutdown, so no further move ends.
 		sent, cancel := context.WithTimeout(context.Background(), lastRequestsTimeout)
 		defer cancel()
-		p.queue.ClearAndPut(events.Inspect{Look: func() { p.dispatcher.Told(sent) }})
-		p.onLoop(sent, func() {})
+		told, done := context.WithCancel(sent)
+		p.queue.Interrupt(events.Inspect{Look: func() { p.dispatcher.Told(sent); shutDown(); done() }})
+		<-told.Done()
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), resignTimeout)
 	defer cancel()
-	p.queue.ClearAndPut(events.Shutdown{KeepRole: p.isBroker})
+	shutDown()
 	if !p.onLoop(ctx, func() {}) {
 		p.log.Warn("ZooKeeper does not answer; /controller goes with the session")
 	}

@@ -11,6 +11,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
+// DeletionNotes has a znode for each topic of which brokers have yet to delete replicas that a reassignment removed.
+// It exists only while there is one. Below /admin, Kafka's security migration tool sets its ACL too.
+const DeletionNotes = zkpaths.Admin + "/zkcontroller_delete_replicas"
+
 // Move is a partition and its desired assignment.
 type Move struct {
 	*statemachine.Partition

@@ -44,11 +44,12 @@ var table = []struct {
 	{"delete a topic with linger", deleteWithLinger, counts{5, 11}, counts{2, 9}},
 
 	{"start reassignments", startReassignments, counts{31, 36}, counts{4, 9}},
-	{"complete reassignments", completeReassignments, counts{57, 63}, counts{8, 14}},
+	{"complete reassignments", completeReassignments, counts{78, 85}, counts{10, 17}},
 	{"start reassignments by znode", startReassignmentsByZnode, counts{31, 36}, counts{4, 9}},
-	{"complete reassignments by znode", completeReassignmentsByZnode, counts{66, 84}, counts{8, 17}},
-	{"complete reassignments before 2.7", completeReassignmentsByISRWatch, counts{58, 64}, counts{506, 512}},
-	{"cancel reassignments", cancelReassignments, counts{81, 86}, counts{9, 14}},
+	{"complete reassignments by znode", completeReassignmentsByZnode, counts{94, 106}, counts{10, 20}},
+	{"complete reassignments before 2.7", completeReassignmentsByISRWatch, counts{56, 64}, counts{560, 571}},
+	{"cancel reassignments", cancelReassignments, counts{92, 102}, counts{11, 17}},
+	{"failover with replicas to delete", failoverWithDeletionNotes, counts{16, 17}, counts{16, 17}},
 	{"ListPartitionReassignments", listReassignments, counts{0, 0}, counts{0, 0}},
 
 	{"preferred election", preferredElection, counts{2, 2}, counts{2, 2}},

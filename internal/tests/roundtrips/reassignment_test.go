@@ -5,6 +5,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -111,6 +112,19 @@ func cancelReassignments(r *rig) {
 	})
 	equal(r, "replies", r.replies, 1)
 	r.expectDropped(spare)
+}
+
+// failoverWithDeletionNotes begins with reassignments that ended while the victim was down.
+func failoverWithDeletionNotes(r *rig) {
+	r.reassigning(r.reassignByRequest)
+	r.write(remove(zkpaths.BrokerPath(victim)))
+	r.settle()
+	r.alterISRs(func(p partition) ids { return kafka.Without(p.Replicas, ids{victim}) })
+	r.settle()
+	equal(r, "deleted replicas", r.brokers.deleted, 0)
+	r.measure(func() { r.write(remove(zkpaths.Controller), register(victim)) })
+	r.expectDropped(victim)
+	r.expectGone(decide.DeletionNotes)
 }
 
 func listReassignments(r *rig) {

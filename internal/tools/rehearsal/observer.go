@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -126,7 +127,8 @@ func (r *rehearsal) onWrite(_ int64, op zkserver.Op, res zkserver.OpResult) {
 	}
 }
 
-var kindsByPrefix = [][2]string{{zkpaths.BrokerTopics, "directory"}, {zkpaths.BrokerIDs, "broker"}, {zkpaths.Admin, "request"},
+var kindsByPrefix = [][2]string{{zkpaths.BrokerTopics, "directory"}, {zkpaths.BrokerIDs, "broker"},
+	{decide.DeletionNotes, "other"}, {zkpaths.Admin, "request"},
 	{zkpaths.Config, "config"}, {zkpaths.Controller, "controller"},
 	{zkpaths.ISRNotifications, "notification"}, {zkpaths.LogDirNotifications, "notification"}}
 

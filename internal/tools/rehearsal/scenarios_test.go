@@ -76,8 +76,8 @@ func TestMoves(t *testing.T) {
 		found(t, r)
 		m, q := r.Moves["pay-0"], r.Requests
 		equal(t, "[14],[11],11,12,11,12,3", m.Add, m.Remove, m.PreferredBefore, m.PreferredAfter, m.LeaderBefore, m.LeaderAfter, m.LeaderEpochs)
-		equal(t, "{state:4,topic:2},{pay-0:NONE}", r.Writes, r.Predicted)
-		equal(t, "1,3,3,3", q[11].LeaderAndISR, q[12].LeaderAndISR, q[13].LeaderAndISR, q[14].LeaderAndISR)
+		equal(t, "{other:4,state:4,topic:2},{pay-0:NONE}", r.Writes, r.Predicted)
+		equal(t, "2,3,3,3", q[11].LeaderAndISR, q[12].LeaderAndISR, q[13].LeaderAndISR, q[14].LeaderAndISR)
 		equal(t, "true,0,0,0", q[11].StopReplica > 0, q[12].StopReplica, q[13].StopReplica, q[14].StopReplica)
 	}
 	t.Run("H-003", func(t *testing.T) { completes(t, run(t, given(), move, Options{})) })
