@@ -62,21 +62,16 @@ func (m *controllerMetrics) gauges(ctx context.Context) (g controller.Gauges, ag
 	return m.last, time.Since(m.at), !m.at.IsZero()
 }
 
-// ready returns nil if this controller has completed its failover or another one is active.
+// ready returns nil if this controller has completed its failover and reaches a broker, or another one is active.
 func (m *controllerMetrics) ready(ctx context.Context) error {
 	if _, s := m.of.ZooKeeper(); s != zkstore.Connected {
 		return fmt.Errorf("the ZooKeeper session is %s", s)
 	}
 	g, age, ok := m.gauges(ctx)
-	switch {
-	case !ok || age > 5*time.Second:
+	if !ok || age > 5*time.Second {
 		return errors.New("the loop is busy")
-	case g.Active && !g.Ready:
-		return errors.New("taking over")
-	case !g.Active && g.Controller < 0:
-		return errors.New("there is no active controller")
 	}
-	return nil
+	return m.of.Working(g)
 }
 
 // eventTimes are histograms of events, by Kafka's name.
@@ -154,7 +149,7 @@ func (m *controllerMetrics) Collect(ch chan<- prometheus.Metric) {
 	if g, age, ok := m.gauges(ctx); ok {
 		c.controller(g, age)
 	}
-	c.gauge("zkc_role_refused", "1 while this process stays on standby because it would harm the cluster; the log says why.", oneIf(m.of.Refused()))
+	c.gauge("zkc_role_refused", "1 while this process stays on standby because it would harm the cluster, or waits for a broker's answer; the log says why.", oneIf(m.of.Refused()))
 	c.loop(m.of)
 	m.times.took.Collect(ch)
 	m.times.waited.Collect(ch)

@@ -287,6 +287,9 @@ func (p *controllerNode) assemble(ctx context.Context, advertised []kafka.Endpoi
 			p.resigned.Store(new(p.controller.Gauges()))
 		}
 		p.inCharge.Store(p.controller.Active())
+		if p.preflight != nil {
+			p.preflight.mayLead.Store(p.controller.Active())
+		}
 		if p.observed != nil {
 			p.observed(name, waited, took)
 		}

@@ -62,7 +62,7 @@ func (p *controllerNode) hooks() *endpoint.Hooks {
 	if f == nil {
 		return &endpoint.Hooks{Suspended: p.cutOff, Shown: p.shown().Answer, TopicDefaults: p.shown().TopicDefaults, Told: p.dispatcher.Told}
 	}
-	return &endpoint.Hooks{Told: p.dispatcher.Told, Suspended: func() bool { return f.refused.Load() || p.cutOff() },
+	return &endpoint.Hooks{Told: p.dispatcher.Told, Suspended: func() bool { return f.closed.Load() || p.cutOff() },
 		TieredStorage: func() bool { return f.inForce.Load().tiered },
 		Shown: func(ctx context.Context, req *kmsg.DescribeConfigsRequest) (kmsg.Response, error) {
 			return f.inForce.Load().shown.Answer(ctx, req)

@@ -13,6 +13,9 @@ import (
 // session (candidate.notice).
 func (p *controllerNode) notice(n zkpaths.Notice) {
 	p.configWatch.notice(n) // the ports follow quotas outside the loop
+	if !p.preflight.notice(n) {
+		return
+	}
 	if ev, ok := listeners.Event(n); ok {
 		p.putNotice(ev, n)
 	}

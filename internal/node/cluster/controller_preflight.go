@@ -10,37 +10,50 @@ import (
 	"time"
 
 	"github.com/sirupsen/logrus"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// How often the cluster is checked between elections. A standby then has the brokers' answers before it needs
-// them, and its log shows long before a failover that it would not step in.
+// How often the cluster is checked although no watch has fired. A standby's log then shows long before a failover
+// that it would not step in.
 const (
 	preflightInterval = 30 * time.Second
 	refusedInterval   = 5 * time.Second
+	probeInterval     = 5 * time.Second // for whether a broker can still be reached
+	// silenceInterval is how often the rule is applied again while it counts the time of silent brokers. That reads
+	// nothing from ZooKeeper.
+	silenceInterval = 100 * time.Millisecond
+	// readValidity is how old the znodes without a watch may be at an election.
+	readValidity = time.Second
 )
 
 // preflight decides, off the controller's loop, whether a dedicated controller may have the role, and with which
-// settings (docs/running.md). It checks before each attempt to take the role, when an active controller sees a
-// broker register, and at intervals.
+// settings (docs/adr/0020). It watches /controller and the registrations, asks the brokers, and applies role.Decide
+// to whatever changes. The controller claims the role only on a Clearance, so to wait is to send none.
 type preflight struct {
 	p         *controllerNode
 	requested chan struct{} // has a token while the controller waits for a Clearance
-	woken     chan struct{} // has a token when the brokers or their answers have changed
-	refused   atomic.Bool
+	woken     chan struct{} // has a token when the znodes may have changed
+	answered  chan struct{} // has a token when an attempt to ask a broker has brought news
+	refused   atomic.Bool   // see role.Verdict.Declines
+	closed    atomic.Bool   // the listeners serve no request
+	cutOff    atomic.Bool   // brokers are registered, and none is reached
+	mayLead   atomic.Bool   // the controller is active, or is handling a Clearance
 	inForce   atomic.Pointer[portSettings]
 	checked   atomic.Pointer[[]brokerFacts] // the brokers of the last check
 
 	// These belong to start, and then to run.
 	brokers  *inquiries
-	lastSeen []brokerFacts // brokers that are all down will come back as they were
-	deposing bool          // --take-over is given, and no check has found a broker that it can connect to, or none at all
+	znodes   roleZnodes
+	lastSeen []role.Broker
+	takeOver bool // --take-over is neither carried out nor dropped
+	heard    bool // a broker has told its protocol version, or has shown that it will not
+	verdict  role.Verdict
 	settings adoption
 	said     map[string]string // the last message about each subject
 }
@@ -52,11 +65,13 @@ type portSettings struct {
 }
 
 func newPreflight(p *controllerNode) *preflight {
-	f := &preflight{p: p, requested: make(chan struct{}, 1), woken: make(chan struct{}, 1), said: map[string]string{}}
-	f.deposing = p.o.Rules.TakeOver
+	f := &preflight{p: p, requested: make(chan struct{}, 1), woken: make(chan struct{}, 1), answered: make(chan struct{}, 1),
+		said: map[string]string{}}
+	f.takeOver = p.o.Rules.TakeOver
 	f.settings = newAdoption(p.o.Rules, p.o.Settings, f.say)
 	f.inForce.Store(&portSettings{p.shown(), p.o.Rules.TieredStorage})
 	f.refused.Store(!p.o.AllowUnsafe) // until a check has succeeded
+	f.closed.Store(!p.o.AllowUnsafe)
 	return f
 }
 
@@ -65,6 +80,15 @@ func (f *preflight) request() { signal(f.requested) }
 
 // wake causes a check.
 func (f *preflight) wake() { signal(f.woken) }
+
+// notice causes a check if n concerns the role, and reports whether n is of use to the controller too. f may be nil.
+func (f *preflight) notice(n zkpaths.Notice) (shared bool) {
+	if f == nil || n.Path != zkpaths.BrokerIDs && n.Path != zkpaths.Controller {
+		return true
+	}
+	f.wake()
+	return n.Path == zkpaths.Controller || f.mayLead.Load() // a failover reads the brokers after mayLead is set
+}
 
 // meet causes a check unless the last one saw this registration, as in a failover. It does nothing if f is nil.
 func (f *preflight) meet(b kafka.Broker) {
@@ -89,44 +113,84 @@ func signal(c chan<- struct{}) {
 // start makes the first check, which must precede the first request to a listener.
 func (f *preflight) start(ctx context.Context) (stop func()) {
 	o := &f.p.o
-	f.brokers = newInquiries(o.Rules.ControlListener, wire.DialOptions{Dialer: o.Network.Dial, Security: o.Security.Control()}, f.wake)
+	f.brokers = newInquiries(o.Rules.ControlListener, wire.DialOptions{Dialer: o.Network.Dial, Security: o.Security.Control()},
+		func() { signal(f.answered) })
 	ctx, cancel := context.WithTimeout(ctx, 2*inquiryTimeout)
 	defer cancel()
-	_ = f.check(ctx, true) // run tries again
-	f.wake()
+	for stale := true; ctx.Err() == nil; {
+		if stale && f.read(ctx) != nil {
+			f.wake() // run tries again
+			break
+		}
+		if f.judge(true); !f.verdict.Asking {
+			break
+		}
+		select {
+		case <-f.woken:
+			stale = true
+			continue
+		case <-f.answered:
+		case <-time.After(silenceInterval):
+		}
+		stale = false
+	}
+	signal(f.answered)
 	return f.brokers.close
 }
 
 // run answers requests and reports changes until ctx ends.
 func (f *preflight) run(ctx context.Context) {
-	sent, requested := clearanceOf(f.p.o.Rules), false
-	for wait := preflightInterval; ; {
+	probes := time.NewTicker(probeInterval)
+	defer probes.Stop()
+	sent, requested, stale := clearanceOf(f.p.o.Rules), false, f.znodes.session == nil
+	for {
+		var expired <-chan struct{} // the watches end with the session
+		if !stale {
+			expired = f.znodes.session.Expired()
+		}
+		var again <-chan time.Time
+		if stale || f.verdict.Asking || f.cutOff.Load() {
+			again = time.After(silenceInterval)
+		}
+		news := true
 		select {
 		case <-ctx.Done():
 			return
 		case <-f.requested:
-			requested = true
+			requested, stale = true, stale || time.Since(f.znodes.at) > readValidity
 		case <-f.woken:
-		case <-time.After(wait):
+			stale = true
+		case <-expired:
+			stale = true
+		case <-f.answered:
+		case <-again:
+			news = false
+		case <-probes.C:
+			f.brokers.probe()
+			stale = stale || f.verdict.Declines() || time.Since(f.znodes.at) >= preflightInterval
+			news = false
 		}
-		if err := f.check(ctx, requested); err != nil {
-			f.p.log.WithError(err).Debug("cannot check the cluster") // the session logs its own troubles
-			wait = configRetry
-			continue
+		select {
+		case <-f.woken: // the watch that made the controller ask has woken this too
+			stale = true
+		default:
 		}
+		if stale {
+			if err := f.read(ctx); err != nil {
+				f.p.log.WithError(err).Trace("cannot check the cluster") // the session logs its own troubles
+				continue
+			}
+			stale, news = false, true
+		}
+		f.judge(requested)
 		next := f.settings.chosen
-		next.Refused = f.refused.Load()
-		if sent.Refused && !next.Refused {
-			f.p.log.Info("nothing keeps this controller on standby any more")
-		}
-		if requested || !reflect.DeepEqual(next, sent) {
+		next.Refused = f.verdict.Stance == role.Refuse
+		if f.verdict.Stance != role.Wait && (requested || !reflect.DeepEqual(next, sent)) {
 			sent, requested = next, false
+			f.takeOver = f.takeOver && !next.Refused
 			f.send(next)
 		}
-		wait = preflightInterval
-		if next.Refused {
-			wait = refusedInterval
-		}
+		_ = news
 	}
 }
 
@@ -134,6 +198,7 @@ func (f *preflight) send(c controller.Clearance) {
 	shown := f.p.shown()
 	maps.Copy(shown.Settings, f.settings.adopted)
 	c.Applied = func(v kafka.ProtocolVersion) {
+		f.mayLead.Store(true)
 		f.p.dispatcher.setVersion(v)
 		shown.Release, shown.Version, shown.Settings[versionKey] = v, v, cmp.Or(f.p.o.Settings[versionKey], v.String())
 		f.inForce.Store(&portSettings{shown, c.TieredStorage})
@@ -141,43 +206,24 @@ func (f *preflight) send(c controller.Clearance) {
 	f.p.queue.Put(c)
 }
 
-// check updates f.settings and f.refused. Before an election it also says if no broker could be asked.
-func (f *preflight) check(ctx context.Context, beforeElection bool) error {
-	store := current{&f.p.session}
-	var nodes []zkpaths.Node
-	var reading errgroup.Group // an election waits for this check
-	reading.Go(func() (err error) {
-		nodes, err = store.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.ACLs}, {Op: zkpaths.Exists, Path: zkpaths.BrokerTopics}})
-		return err
-	})
-	brokers, err := f.brokers.update(ctx, store)
-	if err := cmp.Or(reading.Wait(), err); err != nil {
-		return err
-	}
+// judge updates the settings and the verdict. Before an election it also says if no broker could be asked.
+func (f *preflight) judge(beforeElection bool) {
+	brokers := f.brokers.facts()
 	f.checked.Store(&brokers)
+	s := f.situation(brokers)
+	v := role.Decide(s)
+	f.cutOff.Store(len(s.Brokers) > 0 && !slices.ContainsFunc(s.Brokers, func(b role.Broker) bool { return b.Reached() || b.Contact == role.Asking }))
+	if v.Asking {
+		f.verdict.Stance, f.verdict.Asking = v.Stance, true // the last reasons stand until the answers are in
+		return
+	}
 	f.settings.update(brokers)
-	f.settings.reportSilence(brokers, beforeElection, nodes[1].Stat.NumChildren > 0)
+	f.settings.reportSilence(brokers, beforeElection && v.Stance == role.Lead, s.HasTopics)
 	f.warnOfLimits(brokers)
-
-	if len(brokers) > 0 {
-		f.lastSeen = brokers
-	}
-	refused := false
-	for subject, h := range f.harms(f.lastSeen, nodes[0].Stat.NumChildren > 0) {
-		switch {
-		case h == (harm{}):
-			delete(f.said, subject)
-		case h.lesser:
-			f.say(subject, logrus.WarnLevel, h.why, h.remedy)
-		case f.p.o.AllowUnsafe:
-			f.say(subject, logrus.WarnLevel, "going on because of --allow-unsafe, although "+h.why, h.remedy)
-		default:
-			refused = true
-			f.say(subject, logrus.ErrorLevel, "staying on standby, because "+h.why, h.remedy+"; --allow-unsafe overrides this check")
-		}
-	}
-	f.refused.Store(refused)
-	return nil
+	f.report(v)
+	f.verdict = v
+	f.refused.Store(v.Declines())
+	f.closed.Store(v.Closed)
 }
 
 // say logs a message unless it was the last one about its subject.

@@ -58,7 +58,7 @@ func TestNoTakeOverWithoutAConnectionToABroker(t *testing.T) {
 		r.startController(901)
 		r.untilHolder(901)
 		r.startController(900, takingOver)
-		time.Sleep(4 * refusedInterval)
+		time.Sleep(time.Minute) // dead brokers would be gone by then
 		r.untilHolder(901)
 		r.loggedOnce("staying on standby", "cannot connect to any broker")
 		r.loggedOnce("not taking over", "restart with --take-over")
@@ -83,7 +83,7 @@ func TestMarkersWaitForTheFirstBrokersSettings(t *testing.T) {
 		withRunRig(t, func(r runRig) {
 			r.write(zkpaths.Create, zkpaths.TopicPath("t"), onBroker1)
 			r.write(zkpaths.Create, zkpaths.DeleteTopicPath("t"), "")
-			r.untilReady(r.startController(900), 0)
+			r.untilReady(r.startController(900, givenVersion(kafka.V3_9IV0)), 0)
 			r.startBroker(1, "3.9", brokerport.Settings{deletionKey: enabled})
 			time.Sleep(4 * refusedInterval)
 			topic, marker := r.node(zkpaths.TopicPath("t")), r.node(zkpaths.DeleteTopicPath("t"))

@@ -4,62 +4,88 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/role"
+	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 const (
-	inquiryTimeout  = 5 * time.Second // for one attempt to ask a broker
-	maxInquiryPause = time.Minute
-	// patientAttempts is how many attempts may fail before that is worth a warning. A broker registers before it serves.
-	patientAttempts = 4
+	inquiryTimeout = 5 * time.Second // for one attempt to ask a broker
+	// A broker registers a moment before it serves, and a recovery may wait for its answer. So the pause between
+	// attempts is a fiftieth of the time that it has been silent, within these limits.
+	minInquiryPause = 20 * time.Millisecond
+	maxInquiryPause = 5 * time.Second
+	// maxRefusalPause is the longest pause after a broker has refused this controller, which it logs every time.
+	maxRefusalPause = time.Minute
+	// apiVersionsRegistration is the first version of registrations whose brokers all serve ApiVersions.
+	apiVersionsRegistration = 3
 )
 
-var errNoDescribeConfigs = errors.New("it does not serve DescribeConfigs, which came with Kafka 0.11")
+var (
+	errNoDescribeConfigs = errors.New("it does not serve DescribeConfigs, which came with Kafka 0.11")
+	errNotDescribed      = errors.New("it does not tell its settings")
+	errNoAnswerYet       = errors.New("it has not answered yet")
+)
+
+// registration is a broker's znode.
+type registration struct {
+	zkpaths.Registration
+	byHand, recent bool // see role.Broker
+}
 
 // brokerFacts is what is known about a registered broker.
 type brokerFacts struct {
 	zkpaths.Registration
+	byHand, recent bool
+
 	settings    map[string]string // static ones; nil until it has answered
 	before3     bool              // its release is older than 3.0
 	noCandidate bool              // it is emulated, and does not stand for election
+	contact     role.Contact      // by the last attempt
 	connected   bool              // the last attempt got a connection
 	err         error             // of the last attempt
+	since       time.Time         // when the attempts that have not reached it began
 	silent      bool              // it is unlikely to answer
 }
 
 // inquiries asks each broker for its static settings, once per registration: they cannot change without a restart.
+// After that it only probes whether brokers can still be reached.
 type inquiries struct {
 	listener string
 	dial     wire.DialOptions
-	changed  func() // called when a repeated attempt has brought news
+	changed  func() // called when an attempt has brought news
 	ctx      context.Context
 	cancel   context.CancelFunc
 	tasks    sync.WaitGroup
-	byID     map[kafka.BrokerID]*inquiry
+	lost     atomic.Bool // a probe has failed, so the other brokers are in doubt too
+
+	current []*inquiry                  // of the registered brokers, by id
+	last    map[kafka.BrokerID]*inquiry // also of those that have left
 }
 
 type inquiry struct {
 	cancel context.CancelFunc
-	tried  chan struct{} // closed after the first attempt
+	probe  chan struct{} // has a token when the broker is to be tried again
 
 	mu    sync.Mutex
 	facts brokerFacts
 }
 
 func newInquiries(listener string, dial wire.DialOptions, changed func()) *inquiries {
-	q := &inquiries{listener: listener, dial: dial, changed: changed}
+	q := &inquiries{listener: listener, dial: dial, changed: changed, last: map[kafka.BrokerID]*inquiry{}}
 	q.ctx, q.cancel = context.WithCancel(context.Background())
 	return q
 }
@@ -69,73 +95,139 @@ func (q *inquiries) close() {
 	q.tasks.Wait()
 }
 
-// update returns the facts about the registered brokers, by id. It waits for the first attempt at each new
-// registration only, so a broker that hangs delays no more than one check.
-func (q *inquiries) update(ctx context.Context, z adminzk.Reader) ([]brokerFacts, error) {
-	registrations, _, err := adminzk.Registrations(ctx, z) // the controller reports unreadable ones
-	if err != nil {
-		return nil, err
-	}
-	old := q.byID
-	q.byID = map[kafka.BrokerID]*inquiry{}
+// update begins to ask the brokers whose registrations are new.
+func (q *inquiries) update(registrations []registration) {
+	old := q.current
+	q.current = nil
 	for _, r := range registrations {
-		if i := old[r.ID]; i != nil && i.snapshot().Epoch == r.Epoch && slices.Equal(i.snapshot().Endpoints, r.Endpoints) {
-			q.byID[r.ID] = i
-			delete(old, r.ID)
-		} else {
-			q.byID[r.ID] = q.begin(r, i)
+		i := q.last[r.ID]
+		if !slices.Contains(old, i) || i.snapshot().Epoch != r.Epoch || !slices.Equal(i.snapshot().Endpoints, r.Endpoints) {
+			i = q.begin(r, i)
 		}
+		q.current, q.last[r.ID] = append(q.current, i), i
 	}
 	for _, i := range old {
-		i.cancel()
-	}
-	var all []brokerFacts
-	for _, r := range registrations {
-		select {
-		case <-q.byID[r.ID].tried:
-			all = append(all, q.byID[r.ID].snapshot())
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		if !slices.Contains(q.current, i) {
+			i.cancel()
 		}
 	}
-	return all, nil
 }
+
+// facts returns what is known about the registered brokers by now.
+func (q *inquiries) facts() []brokerFacts {
+	if q.lost.Swap(false) {
+		for _, i := range q.current {
+			signal(i.probe)
+		}
+	}
+	return slicesx.Map(q.current, (*inquiry).snapshot)
+}
+
+// probe tries one of the brokers that have been reached. One is enough to hold the role.
+func (q *inquiries) probe() {
+	if i := slices.IndexFunc(q.current, func(i *inquiry) bool { return i.snapshot().settled() }); i >= 0 {
+		signal(q.current[i].probe)
+	}
+}
+
+// settled reports whether asking again would bring nothing new.
+func (b brokerFacts) settled() bool { return b.err == nil || errors.Is(b.err, errNoDescribeConfigs) }
 
 func (i *inquiry) snapshot() brokerFacts {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return i.facts
+	b := i.facts
+	switch {
+	case b.contact == role.Answered, b.contact == role.Asking:
+	case b.contact == role.Unaskable:
+		b.silent = true
+	case !b.byHand && (b.contact == role.Slow || b.contact == role.Unreachable):
+		b.silent = time.Since(b.since) >= role.LongestSession
+	default:
+		b.silent = time.Since(b.since) >= role.Startup
+	}
+	return b
 }
 
-// begin asks a broker in the background until it answers. Until then, what it said before its restart counts.
-func (q *inquiries) begin(r zkpaths.Registration, before *inquiry) *inquiry {
+// begin asks a broker in the background. Until it answers, what it said before its restart counts.
+func (q *inquiries) begin(r registration, before *inquiry) *inquiry {
 	ctx, cancel := context.WithCancel(q.ctx)
-	i := &inquiry{cancel: cancel, tried: make(chan struct{})}
+	i := &inquiry{cancel: cancel, probe: make(chan struct{}, 1)}
+	b := &i.facts
 	if before != nil {
-		i.facts = before.snapshot()
+		*b = before.snapshot()
 	}
-	i.facts.Registration = r
-	q.tasks.Go(func() {
-		for attempt, delay := 1, time.Second; ; attempt, delay = attempt+1, min(2*delay, maxInquiryPause) {
-			facts := i.snapshot()
-			facts.err = q.ask(ctx, &facts)
-			done := facts.err == nil || errors.Is(facts.err, errNoDescribeConfigs) || ctx.Err() != nil
-			facts.silent = facts.err != nil && (done || attempt >= patientAttempts)
-			i.mu.Lock()
-			i.facts = facts
-			i.mu.Unlock()
-			if attempt == 1 {
-				close(i.tried)
-			} else if done || attempt == patientAttempts {
-				q.changed()
-			}
-			if done {
-				return
-			}
-			ctxtime.Sleep(ctx, delay)
-		}
-	})
+	b.Registration, b.byHand, b.recent = r.Registration, r.byHand, r.recent
+	b.contact, b.err, b.since, b.connected, b.silent = role.Asking, errNoAnswerYet, time.Now(), false, false
+	first := *b
+	q.tasks.Go(func() { q.follow(ctx, i, first) })
 	return i
+}
+
+// follow repeats the attempt until it settles the matter, and again at each probe.
+func (q *inquiries) follow(ctx context.Context, i *inquiry, b brokerFacts) {
+	for {
+		before := b
+		if b.settled() {
+			b.since = time.Now()
+		}
+		b.err = q.ask(ctx, &b)
+		if ctx.Err() != nil {
+			return
+		}
+		b.contact = q.contact(b)
+		i.mu.Lock()
+		i.facts = b
+		i.mu.Unlock()
+		if before.settled() && !b.settled() {
+			q.lost.Store(true)
+		}
+		if b.contact != before.contact {
+			q.changed()
+		}
+		var probe <-chan struct{}
+		var retry <-chan time.Time
+		switch silence := time.Since(b.since); {
+		case b.settled():
+			probe = i.probe
+		case b.contact == role.Slow || b.contact == role.Unreachable:
+			retry = time.After(min(max(silence/50, minInquiryPause), maxInquiryPause))
+		default:
+			retry = time.After(min(max(silence, minInquiryPause), maxRefusalPause))
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-probe:
+		case <-retry:
+		}
+	}
+}
+
+// contact classifies the last attempt.
+func (q *inquiries) contact(b brokerFacts) role.Contact {
+	_, mismatch := q.endpoint(b.Broker)
+	_, login := errors.AsType[*wire.AuthError](b.err)
+	_, tls := errors.AsType[*tlsconn.Error](b.err)
+	switch {
+	case b.err == nil:
+		return role.Answered
+	case mismatch != nil:
+		return role.Mismatch
+	case login || tls:
+		return role.LockedOut
+	case errors.Is(b.err, kafka.ClusterAuthorizationFailed):
+		return role.Denied
+	case b.connected && timedOut(b.err):
+		return role.Slow
+	case errors.Is(b.err, errNoDescribeConfigs), errors.Is(b.err, errNotDescribed) && time.Since(b.since) >= role.Startup:
+		return role.Unaskable
+	}
+	return role.Unreachable
+}
+
+func timedOut(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
 }
 
 // endpoint returns where the controller would send its requests to a broker.
@@ -150,7 +242,7 @@ func (q *inquiries) endpoint(b kafka.Broker) (kafka.Endpoint, error) {
 	return e, nil
 }
 
-// ask makes one attempt to fill in b.
+// ask makes one attempt to fill in b. If that is settled, it only checks that the broker is there.
 func (q *inquiries) ask(ctx context.Context, b *brokerFacts) error {
 	e, err := q.endpoint(b.Broker)
 	if err != nil {
@@ -164,8 +256,14 @@ func (q *inquiries) ask(ctx context.Context, b *brokerFacts) error {
 		return err
 	}
 	defer conn.Close()
+	if errors.Is(b.err, errNoDescribeConfigs) {
+		return b.err // an old broker would log every request that it does not know
+	}
 	offered, err := conn.APIVersions(ctx)
-	if err != nil {
+	if err != nil && !timedOut(err) && b.Version < apiVersionsRegistration {
+		return errNoDescribeConfigs // it has closed the connection
+	}
+	if err != nil || b.contact == role.Answered {
 		return err
 	}
 	offsets, ok := offered[int16(kmsg.ListOffsets)]
@@ -178,7 +276,7 @@ func (q *inquiries) ask(ctx context.Context, b *brokerFacts) error {
 	version := min(versions.Max, 2)
 	settings, err := describeBroker(ctx, conn, version, b.ID)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", errNotDescribed, err)
 	}
 	own, err := describeBroker(ctx, conn, version, b.ID, configkeys.NoCandidate)
 	b.settings, b.noCandidate = settings, err == nil && own[configkeys.NoCandidate] == "true"

@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -130,7 +131,7 @@ func (a *adoption) reportSilence(brokers []brokerFacts, beforeElection, hasTopic
 		a.say("silence", logrus.InfoLevel, "no broker is registered"+defaults, "")
 	case len(brokers) > 0 && (beforeElection || brokers[0].silent):
 		b := brokers[0]
-		if _, given := a.given[versionKey]; !given && b.Version < featureRegistration {
+		if _, given := a.given[versionKey]; !given && b.Version < role.FeatureRegistration {
 			remedy += "; their registrations show that " + versionKey + " is below 2.7"
 		}
 		a.say("silence", logrus.WarnLevel, fmt.Sprintf("cannot ask any broker for its settings (broker %d: %v)%s", b.ID, b.err, defaults), remedy)

@@ -143,10 +143,27 @@ func (v *Vitals) Events() controller.Stats {
 	return sum
 }
 
-// Refused reports whether the controller stays on standby because it would harm the cluster.
+// Refused reports whether the controller stays on standby because it would harm the cluster, or would have to guess.
 func (v *Vitals) Refused() bool {
 	f := v.present().preflight
 	return f != nil && f.refused.Load()
+}
+
+// Working returns why the cluster has no working controller, as far as this process can tell from g, or nil.
+func (v *Vitals) Working(g controller.Gauges) error {
+	p := v.present()
+	switch {
+	case g.Active && !g.Ready:
+		return errors.New("taking over")
+	case g.Active && p.preflight != nil && p.preflight.cutOff.Load():
+		return errors.New("this controller is active, but reaches no broker")
+	case g.Active:
+	case g.Controller < 0:
+		return errors.New("there is no active controller")
+	case g.Controller == int32(p.o.Rules.ID):
+		return fmt.Errorf("an earlier session of controller %d holds the role", g.Controller)
+	}
+	return nil
 }
 
 // Channels returns the statistics of the controller's channels to brokers.

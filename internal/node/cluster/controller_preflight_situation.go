@@ -1,0 +1,131 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/rules/role"
+	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+// roleZnodes is what ZooKeeper has last said about the role.
+type roleZnodes struct {
+	session *zkstore.Session // that has the watches; nil before the first read
+	at      time.Time
+
+	holder   role.Holder
+	election int64     // the zxid of the last one
+	since    time.Time // when that holder was first seen
+
+	hasTopics, hasACLs bool
+	modern             bool // a controller with protocol version 3.3 or later has set the cluster up
+}
+
+var roleReads = []zkpaths.Read{
+	{Op: zkpaths.Exists, Path: zkpaths.Controller, Watch: true},
+	{Op: zkpaths.Exists, Path: zkpaths.ControllerEpoch},
+	{Op: zkpaths.Exists, Path: zkpaths.BrokerTopics},
+	{Op: zkpaths.Exists, Path: zkpaths.ACLs},
+	{Op: zkpaths.GetData, Path: zkpaths.Feature},
+}
+
+// read updates f.znodes and the set of brokers to ask, and sets the watches.
+func (f *preflight) read(ctx context.Context) error {
+	session := f.p.session.Load()
+	var nodes []zkpaths.Node
+	var reading errgroup.Group // an election waits for this
+	reading.Go(func() (err error) {
+		nodes, err = session.Read(ctx, roleReads)
+		return err
+	})
+	reader := &registrationReader{Reader: session}
+	registered, _, err := adminzk.Registrations(ctx, reader) // the controller reports unreadable ones
+	if err := cmp.Or(reading.Wait(), err); err != nil {
+		return err
+	}
+	holder, epoch, topics, acls, feature := nodes[0], nodes[1], nodes[2], nodes[3], nodes[4]
+
+	old := f.znodes
+	z := roleZnodes{session: session, at: time.Now(), holder: role.Other, election: epoch.Stat.Mzxid, since: old.since,
+		hasTopics: topics.Stat.NumChildren > 0, hasACLs: acls.Stat.NumChildren > 0}
+	switch {
+	case holder.Code == zkpaths.NoNode:
+		z.holder = role.Nobody
+	case holder.Stat.EphemeralOwner == session.ID():
+		z.holder, f.takeOver = role.We, false
+	}
+	if z.session != old.session || z.holder != old.holder || z.election != old.election {
+		z.since = z.at
+	}
+	if features, err := zkpaths.DecodeFeatures(feature.Data); feature.Code == zkpaths.OK && err == nil {
+		z.modern = features.Version >= 2 && features.Status == zkpaths.FeaturesEnabled
+	}
+	f.znodes = z
+	f.brokers.update(slicesx.Map(registered, func(r zkpaths.Registration) registration {
+		return registration{r, slices.Contains(reader.persistent, zkpaths.BrokerPath(r.ID)), old.session == session || epoch.Code == zkpaths.NoNode}
+	}))
+	return nil
+}
+
+// registrationReader watches the directory that is listed through it, and notes which znodes are persistent.
+type registrationReader struct {
+	adminzk.Reader
+	persistent []string
+}
+
+// Read implements adminzk.Reader.
+func (r *registrationReader) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+	for i := range reads {
+		reads[i].Watch = reads[i].Op == zkpaths.GetChildren
+	}
+	nodes, err := r.Reader.Read(ctx, reads)
+	for i, n := range nodes {
+		if n.Stat.EphemeralOwner == 0 {
+			r.persistent = append(r.persistent, reads[i].Path)
+		}
+	}
+	return nodes, err
+}
+
+// situation puts together what the rule needs, and notes what must outlast the present brokers.
+func (f *preflight) situation(brokers []brokerFacts) role.Situation {
+	o, z := &f.p.o, f.znodes
+	control := o.Security.Control()
+	s := role.Situation{Holder: z.holder, Since: time.Since(z.since), HasTopics: z.hasTopics, ACLZnodes: z.hasACLs,
+		Self: role.Self{Listeners: namesOf(f.p.advertised), Authorizer: o.access.authorizer != nil, TakeOver: f.takeOver, AllowUnsafe: o.AllowUnsafe,
+			Kerberos: control != nil && control.SASL != nil && control.SASL.Name() == sasl.GSSAPI}}
+	s.Brokers = slicesx.Map(brokers, func(b brokerFacts) role.Broker {
+		return role.Broker{ID: b.ID, Listeners: namesOf(b.Endpoints), Version: b.Version, ByHand: b.byHand, Recent: b.recent,
+			Contact: b.contact, Err: b.err, Silent: time.Since(b.since), Settings: b.settings, NoCandidate: b.noCandidate}
+	})
+	if z.holder == role.We && !slices.ContainsFunc(s.Brokers, role.Broker.Reached) {
+		// A broker may be too busy for a new connection, or want other credentials, while the old one works.
+		channels := f.p.dispatcher.Stats().Brokers
+		for i, b := range brokers {
+			if channels[b.ID].Connected && (b.connected || b.contact == role.LockedOut) {
+				s.Brokers[i].Contact = role.Unaskable
+			}
+		}
+	}
+	if len(s.Brokers) > 0 {
+		f.lastSeen = s.Brokers
+	}
+	s.Former = f.lastSeen
+	f.heard = f.heard || slices.ContainsFunc(s.Brokers, role.Broker.Reached)
+	// From 3.3 on, a failover writes the same znodes whatever the version.
+	s.VersionKnown = f.heard || o.Settings[versionKey] != "" || z.modern && o.Rules.Version.AtLeast(kafka.V3_3IV0)
+	return s
+}
+
+func namesOf(endpoints []kafka.Endpoint) []string {
+	return slicesx.Map(endpoints, func(e kafka.Endpoint) string { return e.Listener })
+}

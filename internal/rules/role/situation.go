@@ -1,0 +1,119 @@
+// Package role decides whether a controller that is no broker may hold the role (docs/adr/0020).
+//
+// Kafka needs no such rule: its candidates are live brokers, which have the cluster's settings, listeners and
+// authorizer. [Decide] is a pure function of what a dedicated controller has found out in their place.
+package role
+
+import (
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Situation is what a candidate knows.
+type Situation struct {
+	Self    Self
+	Brokers []Broker // the registered ones, by id
+	Former  []Broker // while there is none, the last ones; they will come back as they were
+	Holder  Holder
+	Since   time.Duration // for how long Holder has been the same
+
+	HasTopics bool
+	ACLZnodes bool // /kafka-acl has children. An authorizer creates them, but so does kafka-acls --list
+	// VersionKnown means that the protocol version is no guess: the user, a broker or the znodes have told it.
+	VersionKnown bool
+}
+
+// Self describes the candidate.
+type Self struct {
+	Listeners   []string // names; without any it serves no requests
+	Authorizer  bool
+	Kerberos    bool // it logs in to brokers with GSSAPI
+	TakeOver    bool // --take-over is still to be carried out
+	AllowUnsafe bool
+}
+
+// Holder says whose /controller is.
+type Holder int
+
+// The holders.
+const (
+	Nobody Holder = iota
+	Other         // also an earlier session of this candidate
+	We
+)
+
+// Broker is a registration, and what came of asking that broker.
+type Broker struct {
+	ID        kafka.BrokerID
+	Listeners []string
+	Version   int  // of the registration's payload
+	ByHand    bool // the znode is persistent, so no process stands behind it
+	// Recent means that the registration cannot be left over from a power failure: the candidate saw it appear,
+	// or the cluster has never had a controller.
+	Recent bool
+
+	Contact Contact
+	Err     error         // of the last attempt
+	Silent  time.Duration // since when the attempts have failed
+
+	Settings    map[string]string // its last answer, perhaps from before a restart; nil without one
+	NoCandidate bool              // it has said that it does not stand for election
+}
+
+// Contact is the result of the last attempt to ask a broker.
+type Contact int
+
+// The results. With the first three, the broker is reached.
+const (
+	Answered    Contact = iota
+	Unaskable           // it serves, but not DescribeConfigs
+	Denied              // its authorizer refuses DescribeConfigs
+	Asking              // the first attempt has not ended
+	Slow                // it accepts connections and does not answer
+	Unreachable         // it accepts no connections, or closes them
+	LockedOut           // TLS or SASL fails
+	Mismatch            // it has no listener with the name and protocol that the candidate uses
+)
+
+// Reached reports whether the broker would receive the controller's requests.
+func (b Broker) Reached() bool { return b.Contact <= Denied }
+
+// Stance is what a candidate does about the role.
+type Stance int
+
+// The stances.
+const (
+	Lead   Stance = iota // stand for election, or keep the role
+	Wait                 // do not stand yet; never the stance of the holder
+	Refuse               // give up the role, and --take-over
+)
+
+// Verdict is the result of Decide.
+type Verdict struct {
+	Stance  Stance
+	Asking  bool     // it only waits for first attempts, which are bounded
+	Reasons []Reason // at most one for each subject
+	Closed  bool     // its listeners must serve no request
+}
+
+// Reason is something that speaks against holding the role.
+type Reason struct {
+	Subject     string
+	Why, Remedy string
+	Weight      Weight
+}
+
+// Weight says what a Reason leads to.
+type Weight int
+
+// The weights.
+const (
+	Harm       Weight = iota // the candidate stays on standby
+	Doubt                    // it waits for a broker's answer
+	LesserEvil               // it leads, because nobody else can
+	Overridden               // it leads, because of --allow-unsafe
+)
+
+// Declines reports whether the candidate stays away from the role for a reason that an operator should see.
+func (v Verdict) Declines() bool { return v.Stance != Lead && len(v.Reasons) > 0 }
