@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -182,6 +183,9 @@ func (w *World) Candidate(id kafka.BrokerID) *Candidate {
 	opts.Now = w.ZK.Time
 	opts.Rand = w.rng.Intn
 	opts.UUID = func() kafka.TopicID { return randomTopicID(w.rng) }
+	if w.Brokers[id] == nil {
+		private.Open(&opts.Private).Prober = prober{w}
+	}
 	c.ctrl = controller.New(opts, c.Store, channels{c}, timers{c}, c.Queue, w.logTo(id))
 	w.Candidates[id] = c
 	return c

@@ -27,6 +27,8 @@ type chaos struct {
 	withdrawn bool                    // a plan was taken away, so no controller may know what was begun of it
 	started   func(*Candidate)        // if set, it is called for each new controller
 	huge      bool                    // one topic or burst of topics above the largest thresholds is still to come
+
+	plainBrokers bool // no broker is a candidate, only the dedicated controller
 }
 
 func newChaos(t *testing.T, seed int64, opts controller.Options) *chaos {
@@ -34,7 +36,7 @@ func newChaos(t *testing.T, seed int64, opts controller.Options) *chaos {
 	w, err := NewWorld(seed, opts)
 	c := &chaos{t: t, w: w, rng: rand.New(rand.NewSource(seed)), leaving: map[kafka.BrokerID]bool{}}
 	c.must(err)
-	c.huge = seed%25 == 5
+	c.huge, c.plainBrokers = seed%25 == 5, seed%13%4 == 0
 	c.tell("version %s, unclean elections %t, Kafka's order %t", opts.Version, opts.UncleanElection, opts.KafkaOrder)
 	return c
 }
@@ -88,15 +90,17 @@ func (c *chaos) start(id kafka.BrokerID) {
 	if err := c.w.Start(id, nil); err != nil {
 		c.t.Fatal(err)
 	}
-	if c.started != nil && c.w.Candidates[id] == nil {
-		c.started(c.w.Candidate(id))
+	if !c.plainBrokers {
+		c.startCandidate(id)
 	}
-	c.w.Candidate(id).Put(events.Startup{})
 }
 
 func (c *chaos) startAll() {
 	for id := kafka.BrokerID(1); id <= simBrokers; id++ {
 		c.start(id)
+	}
+	if c.plainBrokers {
+		c.startDedicated()
 	}
 }
 
@@ -148,8 +152,10 @@ func (c *chaos) disturb(id kafka.BrokerID) {
 
 // actions returns all that can happen; what is listed twice happens twice as often.
 func (c *chaos) actions() []func() {
+	overlap := func() { c.withPartition(c.overlap) }
 	return append(c.wholeActions(), c.interleave, c.interleave, c.interleave, c.catchUp, c.catchUp, c.catchUp,
-		func() { c.expire(c.broker()) }, func() { c.disturb(c.broker()) })
+		func() { c.expire(c.broker()) }, func() { c.disturb(c.broker()) }, func() { c.disturb(dedicated) },
+		c.startDedicated, c.startDedicated, c.powerFailure, c.coldStart, overlap, overlap, overlap)
 }
 
 // wholeActions returns the actions that do not depend on how many steps a controller takes.

@@ -130,6 +130,7 @@ func (c *checker) state(session int64, by *Candidate, tp kafka.TopicPartition, o
 	}
 	if known && op.Kind == zkserver.OpSet {
 		c.follows(by, tp, was, now)
+		c.keepsISR(by, tp, was, now)
 	}
 	if now.Leader >= 0 {
 		c.oneLeader(tp, now)

@@ -14,7 +14,10 @@
 // handler's writes may add events to its own queue.
 //
 // TestSimulation runs two rounds of faults and admin operations per seed and then removes the
-// faults without restarting anything. Its topics and plans lie on both sides of the controller's
-// size thresholds. A failing seed prints its transcript when run alone. TestBothPathsAgree plays
-// each seed with shared writes and in Kafka's order, and compares the results.
+// faults without restarting anything. The faults include power failures of all brokers, under
+// controllers inside and outside them, and operations begin while others wait for a broker. Topics
+// and plans lie on both sides of the controller's size thresholds.
+//
+// A failing seed prints its transcript when run alone. TestBothPathsAgree plays each seed with
+// shared writes and in Kafka's order, and compares the results.
 package sim

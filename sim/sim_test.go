@@ -41,16 +41,25 @@ func (c *chaos) rest() {
 	c.must(c.w.Stabilize())
 }
 
+// calm lets controllers work undisturbed, and their requests arrive.
+func (c *chaos) calm() {
+	clear(c.w.Mute)
+	for _, cand := range c.w.Candidates {
+		cand.Store.ClearFaults()
+		cand.Store.Before = nil
+	}
+	if c.plainBrokers {
+		c.startDedicated()
+	}
+}
+
 // heal ends the faults and returns what is still wrong: first with the brokers that
 // are up, then with all. It restarts nothing that runs, since a failover would repair
 // whatever the controller has forgotten.
 func (c *chaos) heal() []string {
 	c.tell("the faults end")
 	clear(c.w.Lagging)
-	for _, cand := range c.w.Candidates {
-		cand.Store.ClearFaults()
-		cand.Store.Before = nil
-	}
+	c.calm()
 	for _, id := range ids(c.leaving) {
 		c.stop(id)
 	}
@@ -74,8 +83,7 @@ func (c *chaos) storm() []string {
 	actions := c.actions()
 	for range 60 {
 		actions[c.rng.Intn(len(actions))]()
-		for n := c.rng.Intn(4 << c.rng.Intn(6)); n > 0 && c.w.Shuffle(); n-- {
-		}
+		c.someSteps()
 		if c.rng.Intn(8) == 0 {
 			d := time.Duration(c.rng.Intn(90)) * time.Second
 			c.tell("%s pass", d)

@@ -103,7 +103,10 @@ func (c *chaos) writeTopic(name string, partitions ...[]kafka.BrokerID) {
 func (c *chaos) addPartition(tp kafka.TopicPartition) {
 	t, err := zkpaths.DecodeTopic(tp.Topic, c.w.data(zkpaths.TopicPath(tp.Topic)))
 	c.must(err)
-	n, replicas := int32(len(t.Partitions)), c.replicas()
+	n, replicas := int32(0), c.replicas()
+	for _, p := range t.Partitions { // a deletion may have left gaps
+		n = max(n, p.Partition+1)
+	}
 	c.tell("add %s-%d %v", tp.Topic, n, replicas)
 	if c.byRequest() {
 		c.ask(events.CreatePartitions{Topics: []events.MorePartitions{{Topic: tp.Topic, Count: n + 1}}, Reply: func([]events.MorePartitionsResult) {}})

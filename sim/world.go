@@ -43,6 +43,8 @@ type World struct {
 	timers   []*timer
 	timerSeq int
 	check    *checker
+
+	unpowered map[kafka.BrokerID]bool // dead brokers that are still registered
 }
 
 // Note is one thing that happened in a World.
@@ -107,7 +109,7 @@ func NewWorld(seed int64, opts controller.Options) (*World, error) {
 		ZK: NewZooKeeper(), Options: opts,
 		Candidates: map[kafka.BrokerID]*Candidate{}, Brokers: map[kafka.BrokerID]*Broker{},
 		Mute: map[kafka.BrokerID]bool{}, Lagging: map[kafka.BrokerID]bool{},
-		rng: rand.New(rand.NewSource(seed)),
+		rng: rand.New(rand.NewSource(seed)), unpowered: map[kafka.BrokerID]bool{},
 	}
 	w.Admin = w.ZK.NewSession()
 	for _, p := range zkpaths.PersistentPaths(opts.Version) {
@@ -193,15 +195,21 @@ func (w *World) Kill(id kafka.BrokerID) {
 
 // Crash is like Kill, but also removes the broker's candidate.
 func (w *World) Crash(id kafka.BrokerID) {
-	if c := w.Candidates[id]; c != nil {
+	if c := w.removeCandidate(id); c != nil && !w.up(id) {
+		w.ZK.EndSession(c.Store.Session())
+	}
+	w.Kill(id)
+}
+
+// removeCandidate ends a candidate's process and returns it, or nil. Its session stays.
+func (w *World) removeCandidate(id kafka.BrokerID) *Candidate {
+	c := w.Candidates[id]
+	if c != nil {
 		c.Queue.Close()
 		w.timers = slices.DeleteFunc(w.timers, func(t *timer) bool { return t.to == c })
 		delete(w.Candidates, id)
-		if !w.up(id) {
-			w.ZK.EndSession(c.Store.Session())
-		}
 	}
-	w.Kill(id)
+	return c
 }
 
 // Bounce restarts a broker before any controller can notice that it was gone.

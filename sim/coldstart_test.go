@@ -1,0 +1,141 @@
+package sim
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// dedicated is the id of a controller that is no broker.
+const dedicated kafka.BrokerID = 1000
+
+func (c *chaos) startDedicated() {
+	if c.w.Candidates[dedicated] == nil {
+		c.tell("start the dedicated controller")
+		c.startCandidate(dedicated)
+	}
+}
+
+func (c *chaos) startCandidate(id kafka.BrokerID) {
+	if c.started != nil && c.w.Candidates[id] == nil {
+		c.started(c.w.Candidate(id))
+	}
+	c.w.Candidate(id).Put(events.Startup{})
+}
+
+func (c *chaos) someSteps() {
+	for n := c.rng.Intn(4 << c.rng.Intn(6)); n > 0 && c.w.Shuffle(); n-- {
+	}
+}
+
+func (c *chaos) shuffledBrokers() (order []kafka.BrokerID) {
+	for _, i := range c.rng.Perm(simBrokers) {
+		order = append(order, kafka.BrokerID(i+1))
+	}
+	return order
+}
+
+// cutPower ends all brokers at once, and returns the ends of their sessions. The dedicated controller may die too.
+func (c *chaos) cutPower() (expiries []func()) {
+	c.tell("all brokers lose power")
+	clear(c.leaving)
+	for _, id := range c.shuffledBrokers() {
+		if c.w.up(id) {
+			expire := c.w.powerOff(id)
+			expiries = append(expiries, func() {
+				c.tell("the session of %d ends", id)
+				c.w.Advance(2 * time.Second)
+				expire()
+			})
+		}
+	}
+	if c.rng.Intn(2) == 0 {
+		c.die(dedicated)
+	}
+	return expiries
+}
+
+// powerFailure hits the cluster in the middle of whatever it does. Brokers may return before the sessions of
+// others have ended, and users go on.
+func (c *chaos) powerFailure() {
+	expiries := c.cutPower()
+	for _, expire := range expiries {
+		c.someSteps()
+		expire()
+		if id := c.broker(); c.rng.Intn(4) == 0 && !c.w.unpowered[id] {
+			c.start(id)
+		}
+	}
+	order := append(c.shuffledBrokers(), dedicated)
+	c.rng.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+	for _, id := range order {
+		c.someSteps()
+		if c.rng.Intn(4) == 0 {
+			c.withPartition(c.anyOperation())
+		}
+		if id == dedicated {
+			c.startDedicated()
+		} else {
+			c.start(id)
+		}
+	}
+}
+
+// coldStart is a power failure of a cluster at rest, whose outcome under Kafka's controller is known. No ISR changes
+// until the first broker returns. That one then leads wherever it was in sync, and handles the others as dead.
+func (c *chaos) coldStart() {
+	c.calm()
+	c.rest()
+	if a := c.w.Active(); a != nil && a.ctrl.State().EpochVersion != c.w.epochVersion() {
+		c.depose() // it would notice the fence only at its next write, and then pause
+		c.rest()
+	}
+	before := map[kafka.TopicPartition]kafka.Leadership{}
+	for tp := range c.w.assignments() {
+		if l, ok := c.w.Leadership(tp); ok && !c.w.exists(zkpaths.DeleteTopicPath(tp.Topic)) {
+			before[tp] = l
+		}
+	}
+	demand := func(what string, ok func(tp kafka.TopicPartition, was, now kafka.Leadership) bool) {
+		c.must(c.w.Settle())
+		for _, tp := range slices.SortedFunc(maps.Keys(before), kafka.TopicPartition.Compare) {
+			if now, _ := c.w.Leadership(tp); !ok(tp, before[tp], now) {
+				c.demand([]string{fmt.Sprintf("%s: %s went from %v to %v", what, tp, before[tp], now)})
+			}
+		}
+	}
+	whole := func(_ kafka.TopicPartition, was, now kafka.Leadership) bool { return slices.Equal(was.ISR, now.ISR) }
+	for _, expire := range c.cutPower() {
+		expire()
+		demand("all brokers are dead", whole)
+	}
+	if c.rng.Intn(2) == 0 {
+		c.startDedicated()
+		demand("the controller is back first", whole)
+	}
+	order := c.shuffledBrokers()
+	first := order[0]
+	c.start(first)
+	if c.plainBrokers {
+		c.startDedicated()
+	}
+	demand("the first broker is back", func(tp kafka.TopicPartition, was, now kafka.Leadership) bool {
+		switch old := c.w.Options.Version.Less(kafka.V2_3IV0); {
+		case slices.Contains(was.ISR, first) || now.Leader == first && c.w.uncleanAllowed(tp.Topic):
+			return now.Leader == first && (old || len(now.ISR) == 1)
+		case old:
+			return slices.Equal(now.ISR, was.ISR)
+		}
+		// Another member might return with an empty disk, and must not lead where it would not under Kafka.
+		return slices.Equal(now.ISR, []kafka.BrokerID{slices.Max(was.ISR)})
+	})
+	for _, id := range order[1:] {
+		c.start(id)
+		c.someSteps()
+	}
+}
