@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/durable"
 )
 
 // ErrOtherFile is returned if saving would destroy a file that is not a snapshot.
@@ -83,5 +85,5 @@ func replaceFile(path, earlier string, write func(io.Writer) error) error {
 			}
 		}
 	}
-	return os.Rename(f.Name(), path)
+	return durable.Rename(f.Name(), path)
 }

@@ -1,7 +1,6 @@
 package devsecurity
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -9,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/durable"
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/security/certs"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
@@ -48,9 +48,8 @@ func WriteFile(dir, name string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(data)
-	if err = cmp.Or(err, f.Close()); err == nil {
-		err = os.Rename(f.Name(), filepath.Join(dir, name))
+	if err = durable.WriteAndClose(f, data); err == nil {
+		err = durable.Rename(f.Name(), filepath.Join(dir, name))
 	}
 	if err != nil {
 		os.Remove(f.Name())

@@ -3,13 +3,15 @@ package logdirs
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"path/filepath"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/durable"
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
+
+const directoryIDKey = "directory.id"
 
 // EnsureDirectoryID returns the directory.id of a claimed directory, and stores one from newID if
 // it is missing. It has the form of a topic id.
@@ -31,12 +33,13 @@ func ensureDirectoryID(path string, newID func() kafka.TopicID) (id kafka.TopicI
 	if err != nil {
 		return id, err
 	}
-	if text, ok := keys["directory.id"]; ok {
+	if text, ok := keys[directoryIDKey]; ok {
 		return kafka.ParseTopicID(text)
 	}
 	id = newID()
-	if err := os.WriteFile(path+".tmp", fmt.Appendf(bytes.TrimSpace(propfile.Text(data)), "\ndirectory.id=%s\n", id), 0o644); err != nil {
-		return id, err
-	}
-	return id, os.Rename(path+".tmp", path)
+	return id, durable.Replace(path, withDirectoryID(propfile.Text(data), id.String()), 0o644)
+}
+
+func withDirectoryID(text []byte, id string) []byte {
+	return fmt.Appendf(bytes.TrimSpace(text), "\n%s=%s\n", directoryIDKey, id)
 }

@@ -3,6 +3,7 @@
 package logdirs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/durable"
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
 )
@@ -40,28 +42,41 @@ func Check(dirs []string, id int32, log logrus.FieldLogger) error {
 }
 
 // Claim rejects directories of another cluster and writes meta.properties where it is
-// missing.
+// missing or lacks an id.
 func Claim(dirs []string, id int32, cluster string, log logrus.FieldLogger) error {
 	return eachLogDir(dirs, log, func(dir string) error {
 		path, m, ok, err := readMetaProperties(dir)
 		if err == nil && ok {
 			err = m.CheckCluster(path, cluster)
 		}
-		if err != nil || ok {
+		if err != nil || m.BrokerID != nil && (m.ClusterID != "" || cluster == "") {
 			return err
 		}
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return fmt.Errorf("log.dirs: %w; give folders that can be made", err)
 		}
-		next := path + ".tmp"
-		if err := os.WriteFile(next, propfile.Meta{BrokerID: &id, ClusterID: cluster}.Encode(), 0o644); err != nil {
+		if err := writeIDs(path, propfile.Meta{BrokerID: &id, ClusterID: cmp.Or(m.ClusterID, cluster)}); err != nil {
 			return fmt.Errorf("log.dirs: %w; give folders that can be written", err)
-		}
-		if err := os.Rename(next, path); err != nil {
-			return fmt.Errorf("log.dirs: %w", err)
 		}
 		return nil
 	})
+}
+
+// writeIDs writes meta.properties, and keeps the directory.id that it may have.
+func writeIDs(path string, m propfile.Meta) error {
+	old, err := userfile.Read(path, userfile.Settings)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	keys, err := propfile.Parse(old)
+	if err != nil {
+		return err
+	}
+	data := m.Encode()
+	if id, ok := keys[directoryIDKey]; ok {
+		data = withDirectoryID(data, id)
+	}
+	return durable.Replace(path, data, 0o644)
 }
 
 // ClusterID returns the cluster id that a directory names, or "".

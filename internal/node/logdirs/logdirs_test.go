@@ -71,3 +71,20 @@ func TestLogDirs(t *testing.T) {
 		}
 	}
 }
+
+// A power cut could leave the file empty, which turned the checks off.
+func TestClaimRestoresMissingIDs(t *testing.T) {
+	const directory = "directory.id=AAAAAAAAAAAAAAAAAAAAZA\n"
+	for _, left := range []string{"", "\x00\x00\x00", "version=0\nbroker.id=1\n", "cluster.id=ours\n", "\n" + directory} {
+		dirs := []string{t.TempDir()}
+		path := filepath.Join(dirs[0], "meta.properties")
+		log, _ := test.NewNullLogger()
+		if err := errors.Join(os.WriteFile(path, []byte(left), 0o644), Check(dirs, 1, log), Claim(dirs, 1, "ours", log)); err != nil {
+			t.Fatalf("%q: %v", left, err)
+		}
+		data, _ := os.ReadFile(path)
+		if Check(dirs, 2, log) == nil || Claim(dirs, 1, "theirs", log) == nil || strings.Contains(string(data), directory) != strings.Contains(left, directory) {
+			t.Errorf("%q became %q", left, data)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/durable"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/readiness"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -64,14 +65,23 @@ func (r *Result) Write(dir string) error {
 	defer os.RemoveAll(temp)
 	for _, f := range r.Files {
 		path := filepath.Join(temp, f.Path)
-		if err := cmp.Or(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, f.Data, 0o600)); err != nil {
+		if err := cmp.Or(os.MkdirAll(filepath.Dir(path), 0o700), durable.WriteFile(path, f.Data, 0o600)); err != nil {
 			return err
 		}
+	}
+	err = filepath.WalkDir(temp, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.IsDir() {
+			return err
+		}
+		return durable.SyncDir(path)
+	})
+	if err != nil {
+		return err
 	}
 	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) { // fails unless it is still empty
 		return fmt.Errorf("%w; name a new directory", err)
 	}
-	return os.Rename(temp, dir)
+	return durable.Rename(temp, dir)
 }
 
 // Directory is what Write has written, perhaps edited since.
