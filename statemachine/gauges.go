@@ -6,7 +6,7 @@ import "slices"
 type Gauges struct {
 	ActiveBrokers               int // registered, shutting down included
 	Topics, Partitions          int // all topics; partitions with leadership
-	OfflinePartitions           int // in OfflinePartition, deletion not started
+	OfflinePartitions           int // in OfflinePartition, of topics that are not queued for deletion
 	PreferredReplicaImbalance   int
 	TopicsToDelete              int
 	ReplicasToDelete            int // of queued topics, not yet deleted
@@ -24,7 +24,8 @@ func (c *Context) Gauges() Gauges {
 		if p.HasLeadership {
 			g.Partitions++
 		}
-		if p.State == OfflinePartition && !c.DeletionStarted(p.TopicPartition.Topic) {
+		// Kafka leaves out only deletions that have started, which a new controller cannot know.
+		if p.State == OfflinePartition && !queued {
 			g.OfflinePartitions++
 		}
 		if queued {

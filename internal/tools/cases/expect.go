@@ -431,7 +431,7 @@ func gauge(st *statemachine.Context, name string) int {
 	st.EachPartition(func(p *statemachine.Partition) {
 		switch {
 		case name == "offline_partitions":
-			if p.State == statemachine.OfflinePartition && !st.DeletionStarted(p.TopicPartition.Topic) {
+			if p.State == statemachine.OfflinePartition && !st.Queued(p.TopicPartition.Topic) {
 				n++
 			}
 		case st.Queued(p.TopicPartition.Topic) || !p.HasLeadership || len(p.Assignment.Replicas) == 0:
