@@ -31,6 +31,9 @@ type Clearance struct {
 	DefaultReplication int16
 	TieredStorage      bool
 
+	// BrokerFiles has the brokers for which it is not enough to know UncleanElection, the most cautious of their files.
+	BrokerFiles []BrokerFile `json:",omitempty"`
+
 	// Applied is called on the loop with the version in force, before any election. It may be nil.
 	Applied func(kafka.ProtocolVersion) `json:"-"`
 }
@@ -62,6 +65,9 @@ func (c *Controller) onClearance(ctx context.Context, e Clearance) error {
 	if e.Refused {
 		return nil
 	}
+	if err := c.reconsiderUnclean(ctx); err != nil {
+		return err
+	}
 	if !c.active {
 		c.readAhead(ctx, controllerReads, claimReads)
 	}
@@ -78,6 +84,7 @@ func (c *Controller) applySettings(e Clearance) {
 	o.UncleanElection, o.DeleteTopics, o.TieredStorage = e.UncleanElection, e.DeleteTopics, e.TieredStorage
 	o.AutoRebalance, o.ImbalancePercent, o.ImbalanceCheck = e.AutoRebalance, e.ImbalancePercent, e.ImbalanceCheck
 	o.DefaultPartitions, o.DefaultReplication = e.DefaultPartitions, e.DefaultReplication
+	c.brokerFiles = e.BrokerFiles
 	released := c.candidacy.holdDeletions && !e.HoldDeletions
 	c.candidacy.holdDeletions = e.HoldDeletions
 	if !c.active {
@@ -89,7 +96,7 @@ func (c *Controller) applySettings(e Clearance) {
 	if released {
 		c.queue.Put(events.TopicDeletion{})
 	}
-	if !wasUnclean && c.uncleanDefault() {
+	if !c.dedicated() && !wasUnclean && c.uncleanDefault() {
 		c.queue.Put(events.UncleanElectionEnabled{})
 	}
 	if !o.AutoRebalance {

@@ -3,11 +3,14 @@ package controller
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -19,20 +22,20 @@ type configWatch struct {
 	// seen holds the notifications of the last listing by name, not as the highest
 	// number: a znode created by hand must not hide all later ones.
 	seen map[string]bool
-	// unclean is the dynamic broker setting for unclean elections, or nil if there is none.
-	unclean *bool
+	// all and own are the dynamic settings of all brokers and of this id, as last read.
+	all, own map[string]string
+	// prevented means that a dedicated controller has left out an unclean election because of the brokers' settings.
+	prevented bool
 }
 
 // defaultBroker is the entity that stands for all brokers.
 const defaultBroker = "brokers/<default>"
 
-// uncleanDefault reports whether topics without an override allow unclean elections. The dynamic setting for this
-// broker id wins over the cluster-wide one, which wins over Options (spec/controller.md §7.14).
+// uncleanDefault reports whether topics without an override allow unclean elections, for a controller that runs in a
+// broker (spec/controller.md §7.14).
 func (c *Controller) uncleanDefault() bool {
-	if c.configs.unclean != nil {
-		return *c.configs.unclean
-	}
-	return c.opts.UncleanElection
+	allowed, _ := setting.Unclean(setting.Levels{Broker: c.configs.own, Cluster: c.configs.all, File: uncleanFile(c.opts.UncleanElection)})
+	return allowed
 }
 
 func (c *Controller) brokerConfigReads() []zkpaths.Read {
@@ -46,27 +49,29 @@ func (c *Controller) loadBrokerConfigs(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("loading the configuration of brokers: %w", err)
 	}
-	c.configs.unclean = nil
-	for i, n := range nodes {
-		if n.Code != zkpaths.OK {
-			continue
-		}
-		config, err := zkpaths.DecodeConfig(reads[i].Path, n.Data)
-		if err != nil {
-			c.report(err)
-			continue
-		}
-		c.repaired(reads[i].Path)
-		if value, ok := config[uncleanKey]; ok {
-			allowed, _ := kafka.ParseBool(value)
-			c.configs.unclean = &allowed
-		}
-	}
+	c.configs.all, c.configs.own = c.decodeConfig(reads[0].Path, nodes[0]), c.decodeConfig(reads[1].Path, nodes[1])
 	return nil
+}
+
+// decodeConfig returns the settings in a znode below /config. A damaged one has none, as in Kafka, but is reported.
+func (c *Controller) decodeConfig(path string, n zkpaths.Node) map[string]string {
+	if n.Code != zkpaths.OK {
+		return nil
+	}
+	config, err := zkpaths.DecodeConfig(path, n.Data)
+	if err != nil {
+		c.report(err)
+		return nil
+	}
+	c.repaired(path)
+	return config
 }
 
 // brokerConfigChanged reloads the configuration and queues elections if unclean ones have become allowed.
 func (c *Controller) brokerConfigChanged(ctx context.Context) error {
+	if c.dedicated() {
+		return c.reconsiderUnclean(ctx)
+	}
 	was := c.uncleanDefault()
 	if err := c.loadBrokerConfigs(ctx); err != nil {
 		return err
@@ -146,7 +151,8 @@ func (c *Controller) followConfigChange(ctx context.Context, path string, n zkpa
 	switch {
 	case followed[entity]:
 		return nil
-	case entity == defaultBroker, zkpaths.EntityConfigPath(entity) == zkpaths.BrokerConfigPath(c.opts.ID):
+	case entity == defaultBroker, zkpaths.EntityConfigPath(entity) == zkpaths.BrokerConfigPath(c.opts.ID),
+		c.dedicated() && strings.HasPrefix(entity, "brokers/"):
 		err = c.brokerConfigChanged(ctx)
 	case isTopic && c.state.Topic(topic) != nil:
 		err = c.topicConfigChanged(ctx, topic)
@@ -164,13 +170,23 @@ func (c *Controller) topicConfigChanged(ctx context.Context, topic string) error
 	if n.Code != zkpaths.OK {
 		return c.denied(path, n)
 	}
-	if allowed, err := c.uncleanAllowed(path, n); !allowed {
+	inherits := false
+	allowed, err := c.uncleanAllowed(path, n, func() bool {
+		inherits = true
+		return !c.dedicated() && c.uncleanDefault()
+	})
+	if inherits && c.dedicated() && slices.ContainsFunc(c.state.Topic(topic).Partitions(), isOffline) {
+		c.queue.Put(events.TopicUncleanElectionEnabled{Topic: topic}) // the election finds out what the brokers allow
+	}
+	if !allowed {
 		return err
 	}
 	c.repeats.Log(c.log.WithField("topic", topic), logrus.InfoLevel, "unclean leader elections are allowed for the topic now")
 	c.queue.Put(events.TopicUncleanElectionEnabled{Topic: topic})
 	return nil
 }
+
+func isOffline(p *statemachine.Partition) bool { return p.State == statemachine.OfflinePartition }
 
 // onUncleanElectionEnabled retries the elections of all leaderless partitions (spec/controller.md §7.14).
 func (c *Controller) onUncleanElectionEnabled(ctx context.Context, _ events.UncleanElectionEnabled) error {
@@ -195,38 +211,39 @@ func (c *Controller) uncleanConfigs(ctx context.Context, ps []*statemachine.Part
 		topics = append(topics, name)
 	}
 	reads := readsOf(zkpaths.GetData, topics, zkpaths.TopicConfigPath, false)
+	var voters []kafka.BrokerID
+	if c.dedicated() && len(topics) > 0 {
+		voters = c.uncleanVoters()
+		reads = append(reads, c.voterReads(voters)...)
+	}
 	nodes, err := c.read(ctx, reads)
 	if err != nil {
 		return nil, err
 	}
+	byDefault := sync.OnceValue(func() bool {
+		if !c.dedicated() {
+			return c.uncleanDefault()
+		}
+		allowed := c.countVotes(voters, nodes[len(topics):])
+		c.configs.prevented = c.configs.prevented || !allowed
+		return allowed
+	})
 	for i, name := range topics {
-		if allowed[name], err = c.uncleanAllowed(reads[i].Path, nodes[i]); err != nil {
+		if allowed[name], err = c.uncleanAllowed(reads[i].Path, nodes[i], byDefault); err != nil {
 			failed[name] = err
 		}
 	}
 	return func(topic string) (bool, error) { return allowed[topic], failed[topic] }, nil
 }
 
-// uncleanKey is the configuration that lets a leader be elected outside the ISR.
-const uncleanKey = "unclean.leader.election.enable"
-
-func (c *Controller) uncleanAllowed(path string, n zkpaths.Node) (bool, error) {
-	if n.Code == zkpaths.NoNode {
-		return c.uncleanDefault(), nil
-	}
-	if n.Code != zkpaths.OK {
+// uncleanAllowed reports whether the topic with the configuration n allows unclean elections. It calls byDefault if
+// the topic has no value of its own.
+func (c *Controller) uncleanAllowed(path string, n zkpaths.Node, byDefault func() bool) (bool, error) {
+	if n.Code != zkpaths.OK && n.Code != zkpaths.NoNode {
 		return false, n.Error(path)
 	}
-	config, err := zkpaths.DecodeConfig(path, n.Data)
-	if err != nil {
-		// Unreadable overrides count as none, as in Kafka; but they are reported.
-		c.report(err)
-		return c.uncleanDefault(), nil
+	if allowed, from := setting.Unclean(setting.Levels{Topic: c.decodeConfig(path, n)}); from == setting.Topic {
+		return allowed, nil
 	}
-	c.repaired(path)
-	if config[uncleanKey] == "" {
-		return c.uncleanDefault(), nil
-	}
-	allowed, _ := kafka.ParseBool(config[uncleanKey])
-	return allowed, nil
+	return byDefault(), nil
 }

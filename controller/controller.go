@@ -46,6 +46,8 @@ type Controller struct {
 	stats     counters
 	revision1 bool // see privateOptions
 	unguarded bool
+
+	brokerFiles []BrokerFile // of the last Clearance
 }
 
 // putter is where the controller queues events for itself.

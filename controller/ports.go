@@ -92,6 +92,10 @@ type privateOptions struct {
 	// Unguarded reassigns as Kafka's controller does, which also removes the last in-sync replica
 	// (spec/differences.md). Tests set it to show that advice is safe under both.
 	Unguarded bool
+	// Dedicated means that the controller runs in no broker, and so follows the settings of all (configs_unclean.go).
+	Dedicated bool
+	// UncleanGiven means that the user has set UncleanElection for a dedicated controller.
+	UncleanGiven bool
 	// Revision1 replays an event log from before large topics and moves shared their writes, and moves
 	// waited for old leaders.
 	Revision1     bool

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Condition says how a partition is doing. A higher one is worse.
@@ -62,8 +62,8 @@ func (s *Summary) lastInSync(id kafka.BrokerID, condition Condition, isr []kafka
 	return condition == Leaderless && slices.Contains(isr, id) && !slices.ContainsFunc(isr, func(id kafka.BrokerID) bool { return !s.down(id) })
 }
 
-// conditionOf judges one partition, whose topic has the given min.insync.replicas.
-func (s *Summary) conditionOf(t *zkmeta.Topic, p *zkmeta.Partition, minISR int) Condition {
+// conditionOf judges one partition.
+func (s *Summary) conditionOf(c *zkmeta.Cluster, t *zkmeta.Topic, p *zkmeta.Partition) Condition {
 	a := s.assignment(t, p)
 	switch {
 	case p.State.Status == zkmeta.Unusable, p.State.Status == zkmeta.Unread:
@@ -82,7 +82,7 @@ func (s *Summary) conditionOf(t *zkmeta.Topic, p *zkmeta.Partition, minISR int) 
 		}
 	}
 	switch {
-	case lagging && inSync < minISR:
+	case lagging && inSync < minISR(c, t, p):
 		return UnderMinISR
 	case lagging:
 		return UnderReplicated
@@ -105,17 +105,9 @@ func (s *Summary) assignment(t *zkmeta.Topic, p *zkmeta.Partition) kafka.Replica
 	return a
 }
 
-// minISR returns min.insync.replicas as far as ZooKeeper knows it; the brokers' own files may say more.
-func minISR(c *zkmeta.Cluster, t *zkmeta.Topic) int {
-	const key = "min.insync.replicas"
-	value, ok := t.Config.Payload[key]
-	if defaults := c.BrokerConfigs[zkpaths.DefaultEntity]; !ok && defaults != nil {
-		value = defaults.Payload[key]
-	}
-	if value == "" {
-		return 1
-	}
-	n, _ := strconv.Atoi(value) // brokers ignore a value that is not a number
+// minISR returns the leader's min.insync.replicas as far as ZooKeeper knows it; the brokers' own files may say more.
+func minISR(c *zkmeta.Cluster, t *zkmeta.Topic, p *zkmeta.Partition) int {
+	n, _ := strconv.Atoi(inforce.Settings{Cluster: c}.OfTopic(t, p.Leader(), "min.insync.replicas").Text)
 	return n
 }
 

@@ -65,6 +65,7 @@ func TestHealthAndCells(t *testing.T) {
 		{nil, "well: all 2 partitions are led and in sync", "leader|isr|"},
 		{map[string]string{state0: state(1, "1")}, "warning: 1 partition is under-replicated", "leader|out|"},
 		{map[string]string{state0: state(1, "1"), "/config/topics/t": minISR2}, "error: 1 partition refuses writes with acks=all", "leader|out|"},
+		{map[string]string{state0: state(1, "1"), "/config/brokers/1": minISR2}, "error: 1 partition refuses writes with acks=all", "leader|out|"},
 		{map[string]string{state0: state(1, "1"), "/config/brokers/<default>": minISR2}, "error: 1 partition refuses writes with acks=all", "leader|out|"},
 		{map[string]string{"/brokers/ids/2": gone}, "error: 1 partition has no leader; broker 2 is down; 1 partition is under-replicated", "leader|down|"},
 		{map[string]string{"/brokers/ids/1": gone, state0: state(-1, "1"), zkpaths.Controller: gone},

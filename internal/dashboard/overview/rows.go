@@ -153,7 +153,7 @@ func (s *Summary) Row(c *zkmeta.Cluster, tp kafka.TopicPartition) (Row, bool) {
 		return Row{}, false
 	}
 	t := c.Topic(tp.Topic)
-	return s.rowOf(c, place{t, p, s.conditionOf(t, p, minISR(c, t))}), true
+	return s.rowOf(c, place{t, p, s.conditionOf(c, t, p)}), true
 }
 
 // Nth returns the partition that has the given index in its topic or, if topic is "", in Summary.Each.
@@ -174,7 +174,7 @@ func Nth(c *zkmeta.Cluster, topic string, n int) (kafka.TopicPartition, bool) {
 func (s *Summary) rowOf(c *zkmeta.Cluster, at place) Row {
 	p, a := at.partition, s.assignment(at.topic, at.partition)
 	r := Row{Topic: at.topic.Name, Partition: p.Partition, Leader: p.Leader(), Replicas: p.Replicas, ISR: []kafka.BrokerID{},
-		Adding: a.Adding, Removing: a.Removing, Epoch: -1, MinISR: minISR(c, at.topic), Condition: at.condition}
+		Adding: a.Adding, Removing: a.Removing, Epoch: -1, MinISR: minISR(c, at.topic, at.partition), Condition: at.condition}
 	if p.State.Status == zkmeta.Present {
 		r.ISR, r.Epoch, r.Mtime = append(r.ISR, p.State.Payload.ISR...), p.State.Payload.LeaderEpoch, p.State.Stat.Mtime
 	} else if problem := c.Problem(zkpaths.PartitionStatePath(r.Name())); problem != nil {

@@ -109,7 +109,6 @@ func (s *Summary) add(id kafka.BrokerID) *Broker {
 }
 
 func (s *Summary) count(c *zkmeta.Cluster, t *zkmeta.Topic) {
-	least := minISR(c, t)
 	s.starts = append(s.starts, len(s.each))
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
@@ -122,7 +121,7 @@ func (s *Summary) count(c *zkmeta.Cluster, t *zkmeta.Topic) {
 				b.OutOfSync++
 			}
 		}
-		condition := s.conditionOf(t, p, least)
+		condition := s.conditionOf(c, t, p)
 		s.each = append(s.each, condition)
 		s.counts[condition]++
 		for _, id := range p.Replicas {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/internal/tests/brokertest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -151,7 +152,7 @@ func TestReleases(t *testing.T) {
 		c := prober.Ask(t.Context(), registered(t, at(fake{id: 1, release: release}.serve(t))), All)
 		b := c.Broker(1)
 		got := fmt.Sprintf("settings %t, log directories %t, unclean %s, deletion %s", b.Settings.Known, b.LogDirs.Known,
-			Default("unclean.leader.election.enable", c.Release()), Default("delete.topic.enable", c.Release()))
+			setting.Default("unclean.leader.election.enable", c.Release()), setting.Default("delete.topic.enable", c.Release()))
 		if got != want || !strings.HasPrefix(c.Release().String(), release+"-") || !b.Leaders.Known || !b.LogDirs.Known && !errors.Is(b.LogDirs.Err, ErrTooOld) {
 			t.Errorf("%s: release %v, %s; %+v", release, c.Release(), got, b)
 		}

@@ -1,10 +1,8 @@
 package brokermeta
 
 import (
-	"cmp"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -61,16 +59,3 @@ func (b *Broker) Listeners() []string {
 }
 
 var unknownRelease kafka.ProtocolVersion
-
-// Default returns the default of a broker's key in a release, or in 3.9 if release is zero. It
-// knows the changes that bear on elections and deletions, and has 3.9's value for other keys.
-func Default(key string, release kafka.ProtocolVersion) string {
-	switch release = cmp.Or(release, kafka.V3_9IV0); {
-	case key == "unclean.leader.election.enable" && release.Less(kafka.V0_11_0IV0):
-		return "true"
-	case key == "delete.topic.enable" && release.Less(kafka.V1_0IV0):
-		return "false"
-	}
-	known, _ := configkeys.OfKafka(key)
-	return known.Default
-}

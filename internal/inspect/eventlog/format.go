@@ -49,6 +49,8 @@ type Options struct {
 	TakeOver           bool           `json:"take_over,omitempty"`
 	Register           bool           `json:"register,omitempty"`
 	Preflight          bool           `json:"preflight,omitempty"`
+	Dedicated          bool           `json:"dedicated,omitempty"`
+	UncleanGiven       bool           `json:"unclean_given,omitempty"`
 }
 
 // Event is one event of a controller. As returned by a Reader, it has all its reads, writes and decisions,

@@ -6,17 +6,19 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // NewHeader returns the header of a run that starts now in this process.
 func NewHeader(run string, o controller.Options) Header {
+	own := private.Open(&o.Private)
 	return Header{Form: Form, Run: run, At: o.Now(), PID: os.Getpid(), Program: program(), Revision: Revision, Options: Options{
 		ID: o.ID, Version: o.Version.String(), Unclean: o.UncleanElection, DeleteTopics: o.DeleteTopics, AutoRebalance: o.AutoRebalance,
 		ImbalancePercent: o.ImbalancePercent, ImbalanceCheck: o.ImbalanceCheck, DefaultPartitions: o.DefaultPartitions,
 		DefaultReplication: o.DefaultReplication, TieredStorage: o.TieredStorage, KafkaOrder: o.KafkaOrder,
 		DeletionLinger: o.DeletionLinger, ControlListener: o.ControlListener, Principal: o.Principal, Self: o.Self,
-		TakeOver: o.TakeOver, Register: o.Register, Preflight: o.Preflight != nil}}
+		TakeOver: o.TakeOver, Register: o.Register, Preflight: o.Preflight != nil, Dedicated: own.Dedicated, UncleanGiven: own.UncleanGiven}}
 }
 
 // controllerOptions returns the recorded options. Their clock and random numbers are constant, for a tap to replace.

@@ -40,7 +40,8 @@ func newPlayer(h *Header) (*player, error) {
 	if err != nil {
 		return nil, fmt.Errorf("its header is damaged: %w", err)
 	}
-	private.Open(&o.Private).Revision1 = h.Revision <= 1
+	own := private.Open(&o.Private)
+	own.Revision1, own.Dedicated, own.UncleanGiven = h.Revision <= 1, h.Options.Dedicated, h.Options.UncleanGiven
 	p := &player{types: controller.EventTypes(), regroups: h.Revision < Revision && !o.KafkaOrder}
 	private.Open(&o.Private).Prober = p
 	p.controller = controller.New(o, nowhere{}, nowhere{}, nowhere{}, nowhere{}, logging.Discard(logrus.PanicLevel))

@@ -24,6 +24,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
+	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -82,6 +83,8 @@ type Controller struct {
 // may be nil if o.Admin is empty.
 func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*Controller, error) {
 	o.ring = ringFor(o.Admin)
+	own := private.Open(&o.Rules.Private)
+	own.Dedicated, own.UncleanGiven = true, o.Settings[setting.UncleanKey] != ""
 	c := &Controller{controllerNode: newControllerNode(o)}
 	limits, err := connectionLimits(ctx, o.Settings)
 	if err != nil {

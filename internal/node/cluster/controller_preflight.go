@@ -143,6 +143,7 @@ func (f *preflight) run(ctx context.Context) {
 	probes := time.NewTicker(probeInterval)
 	defer probes.Stop()
 	sent, requested, stale := clearanceOf(f.p.o.Rules), false, f.znodes.session == nil
+	report := false
 	for {
 		var expired <-chan struct{} // the watches end with the session
 		if !stale {
@@ -152,7 +153,6 @@ func (f *preflight) run(ctx context.Context) {
 		if stale || f.verdict.Asking || f.cutOff.Load() {
 			again = time.After(silenceInterval)
 		}
-		news := true
 		select {
 		case <-ctx.Done():
 			return
@@ -163,12 +163,12 @@ func (f *preflight) run(ctx context.Context) {
 		case <-expired:
 			stale = true
 		case <-f.answered:
+			report = true
 		case <-again:
-			news = false
 		case <-probes.C:
 			f.brokers.probe()
 			stale = stale || f.verdict.Declines() || time.Since(f.znodes.at) >= preflightInterval
-			news = false
+			report = report || stale
 		}
 		select {
 		case <-f.woken: // the watch that made the controller ask has woken this too
@@ -180,7 +180,7 @@ func (f *preflight) run(ctx context.Context) {
 				f.p.log.WithError(err).Trace("cannot check the cluster") // the session logs its own troubles
 				continue
 			}
-			stale, news = false, true
+			stale = false
 		}
 		f.judge(requested)
 		next := f.settings.chosen
@@ -190,7 +190,10 @@ func (f *preflight) run(ctx context.Context) {
 			f.takeOver = f.takeOver && !next.Refused
 			f.send(next)
 		}
-		_ = news
+		if report && !f.verdict.Asking { // it reads ZooKeeper, so it comes last, and no mere election causes it
+			report = false
+			f.settings.reportUnclean(ctx, current{&f.p.session}, f.p.o.Rules.ID, *f.checked.Load())
+		}
 	}
 }
 

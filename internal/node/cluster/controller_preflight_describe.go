@@ -13,6 +13,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
+// allStatic is no key of Kafka. describeBroker sets it for a broker older than 1.1, which has no dynamic settings.
+const allStatic = "zkc.all.static"
+
 // describeBroker returns the named static settings of a broker, or all that it lists.
 func describeBroker(ctx context.Context, conn *wire.Conn, version int16, id kafka.BrokerID, names ...string) (map[string]string, error) {
 	resp, err := conn.Request(ctx, &kmsg.DescribeConfigsRequest{Version: version, IncludeSynonyms: true,
@@ -27,11 +30,15 @@ func describeBroker(ctx context.Context, conn *wire.Conn, version int16, id kafk
 	if code := kafka.ErrorCode(described.Resources[0].ErrorCode); code != kafka.NoError {
 		return nil, fmt.Errorf("DescribeConfigs: %w", code)
 	}
-	return staticSettings(described.Resources[0].Configs), nil
+	settings := staticSettings(described.Resources[0].Configs)
+	if version == 0 {
+		settings[allStatic] = "true"
+	}
+	return settings, nil
 }
 
-// staticSettings returns the values without their dynamic overrides. The controller follows those in ZooKeeper,
-// and must fall back to the static value when one is removed.
+// staticSettings returns the values without their dynamic overrides. The controller reads those from ZooKeeper, for
+// each broker, and must fall back to the static value when one is removed.
 func staticSettings(configs []kmsg.DescribeConfigsResponseResourceConfig) map[string]string {
 	settings := map[string]string{}
 	for _, c := range configs {

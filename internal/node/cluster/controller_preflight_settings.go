@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
+	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -29,10 +30,14 @@ type adoption struct {
 	adopted  map[string]string    // what chosen has from the brokers
 	heard    bool                 // whether topics may be deleted is known, or no broker will say
 	defaults []string             // KEY=VALUE for what it has from neither them nor the user
+
+	files      map[kafka.BrokerID]controller.BrokerFile // see updateFiles
+	wasUnclean bool                                     // see reportUnclean
 }
 
 func newAdoption(o controller.Options, given map[string]string, say func(string, logrus.Level, string, string)) adoption {
-	return adoption{given: given, say: say, chosen: clearanceOf(o), adopted: map[string]string{}}
+	return adoption{given: given, say: say, chosen: clearanceOf(o), adopted: map[string]string{},
+		files: map[kafka.BrokerID]controller.BrokerFile{}}
 }
 
 func clearanceOf(o controller.Options) controller.Clearance {
@@ -53,7 +58,8 @@ func (a *adoption) update(brokers []brokerFacts) {
 	a.heard = a.heard || given || slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.settings != nil }) ||
 		len(brokers) > 0 && !slices.ContainsFunc(brokers, func(b brokerFacts) bool { return !b.silent })
 	c.HoldDeletions = !a.heard
-	choose(a, brokers, "unclean.leader.election.enable", &c.UncleanElection, parseSwitch, off)
+	choose(a, brokers, setting.UncleanKey, &c.UncleanElection, parseSwitch, off)
+	a.updateFiles(brokers)
 	choose(a, brokers, "default.replication.factor", &c.DefaultReplication, parseWhole, greater)
 	choose(a, brokers, "num.partitions", &c.DefaultPartitions, parseWhole, greater)
 	choose(a, brokers, "auto.leader.rebalance.enable", &c.AutoRebalance, parseSwitch, off)
@@ -82,6 +88,7 @@ func choose[T comparable](a *adoption, brokers []brokerFacts, key string, own *T
 		}
 	}
 	_, given := a.given[key]
+	dynamic := k.Is(configkeys.Dynamic) // the files are not the whole truth, so reportUnclean does the talking
 	switch {
 	case from == nil:
 		if !given && a.adopted[key] == "" {
@@ -89,11 +96,12 @@ func choose[T comparable](a *adoption, brokers []brokerFacts, key string, own *T
 		}
 		return false
 	case given:
-		if best != *own {
+		if best != *own && !dynamic {
 			a.say(key, logrus.WarnLevel, fmt.Sprintf("%s is %v here, but %v on the brokers; using %[2]v", key, *own, best),
 				"remove it from this controller's configuration to adopt the brokers' value")
 		}
 		return false
+	case dynamic:
 	case disagree:
 		a.say(key, logrus.WarnLevel, fmt.Sprintf("the brokers disagree on %s; adopting %v from broker %d", key, best, from.ID),
 			"give all brokers the same value, or set it for this controller")

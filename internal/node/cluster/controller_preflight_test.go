@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/sirupsen/logrus"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
@@ -94,13 +95,18 @@ func TestControllerAdoptsTheProtocolVersion(t *testing.T) {
 
 // The controller reads dynamic overrides itself, and must not take one for the value to fall back to.
 func TestDynamicSettingsAreNotAdopted(t *testing.T) {
-	withRunRig(t, func(r runRig) {
-		r.write(zkpaths.Create, "/config/brokers/1", `{"version":1,"config":{"unclean.leader.election.enable":"true"}}`)
-		r.startBroker(1, "3.9", nil)
-		r.untilReady(r.startController(900), 1)
-		if got := r.lines("unclean"); len(got) > 0 {
-			t.Error(got)
+	withUncleanRig(t, uncleanLevels{file1: "false", file2: "false"}, func(r *uncleanRig) {
+		r.alter(zkpaths.BrokerConfigPath(1), "true")
+		r.start(1, "false")
+		r.loggedOnce("adopting unclean.leader.election.enable=true")
+		for _, e := range r.logged.AllEntries() {
+			if strings.HasPrefix(e.Message, "adopting unclean") && e.Level != logrus.WarnLevel {
+				t.Errorf("at level %v: %s", e.Level, e.Message)
+			}
 		}
+		r.alter(zkpaths.BrokerConfigPath(1), "")
+		r.alter(zkpaths.BrokerConfigPath(2), "true")
+		r.expect(false)
 	})
 }
 

@@ -1,13 +1,12 @@
 package clusteradmin
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strconv"
-	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -62,14 +61,14 @@ func (a ByZnode) MinISR(ctx context.Context, topics []Topic) (map[string]int, er
 	if err != nil {
 		return nil, err
 	}
-	byPath := map[string]string{}
+	byPath := map[string]map[string]string{}
 	for i, set := range sets {
-		byPath[paths[i]] = set[MinISRKey]
+		byPath[paths[i]] = set
 	}
 	least := map[string]int{}
 	for _, t := range topics {
-		value := cmp.Or(t.Config[MinISRKey], byPath[zkpaths.BrokerConfigPath(t.AnyLeader())], byPath[adminzk.AllBrokers])
-		if n, err := strconv.Atoi(strings.TrimSpace(value)); err == nil {
+		value, from := setting.InForce(MinISRKey, setting.Levels{Topic: t.Config, Broker: byPath[zkpaths.BrokerConfigPath(t.AnyLeader())], Cluster: byPath[adminzk.AllBrokers]})
+		if n, err := strconv.Atoi(value); err == nil && from != setting.BuiltIn {
 			least[t.Name] = n
 		}
 	}

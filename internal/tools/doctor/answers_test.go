@@ -122,6 +122,15 @@ var answerScenarios = []answerScenario{
 		"e broker-down|broker 13|; e under-min-isr|log-1|replicas=2", ""},
 	{"unclean elections in the brokers' files", func(g tree) { g.lose13(); g.State("log", 1, -1, 13) }, func(a answers) { a.setting("unclean.leader.election.enable", "true") },
 		"e broker-down|broker 13|; e election-overdue|log-1|11", ""},
+	{"a dedicated controller follows those files", func(g tree) { g.lose13(); g.State("log", 1, -1, 13); g.Controller(1000) }, func(a answers) { a.setting("unclean.leader.election.enable", "true") },
+		"e broker-down|broker 13|; e election-overdue|log-1|11", ""},
+	{"and a broker that turns them off", func(g tree) {
+		g.lose13()
+		g.State("log", 1, -1, 13)
+		g.Controller(1000)
+		g.Set("/config/brokers/<default>", []byte(`{"version":1,"config":{"unclean.leader.election.enable":"true"}}`))
+		g.Set("/config/brokers/13", []byte(`{"version":1,"config":{"unclean.leader.election.enable":"false"}}`))
+	}, func(answers) {}, "e broker-down|broker 13|; e offline-partition|log-1|", ""},
 
 	{"a failed log directory", tree.lag13, func(a answers) { a.fail(13, "pay-0", "pay-1", "log-1") }, "e log-dir-failed|broker 13|/b", "files are lost: replace the disk"},
 	{"it explains only its own replicas", tree.lag13, func(a answers) { a.fail(13, "pay-0", "pay-1") }, "e log-dir-failed|broker 13|2 partitions; e under-replicated|log-1|", ""},

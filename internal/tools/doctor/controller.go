@@ -110,8 +110,7 @@ func (c *check) restoreEpoch(d draft) {
 
 // dueLeader returns the replica that should replace a missing leader.
 func (f *facts) dueLeader(p partition) (kafka.BrokerID, bool) {
-	unclean, _ := kafka.ParseBool(f.setting(p.topic, f.cluster.Controller.Payload.Broker, "unclean.leader.election.enable"))
-	return f.successor(p, statemachine.OfflineElection, unclean)
+	return f.successor(p, statemachine.OfflineElection, f.allowsUnclean(p.topic))
 }
 
 func (f *facts) overdue(p partition) bool {

@@ -7,14 +7,14 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
+	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -93,6 +93,7 @@ type facts struct {
 
 	answers *brokermeta.Cluster // nil unless the brokers were asked
 	static  map[string]string   // Options.Static
+	unclean *bool               // see allowsUnclean
 
 	topicsRead, partitionsRead int
 }
@@ -267,37 +268,24 @@ func (f *facts) lagging(p partition) ids {
 	return kafka.Without(f.established(p), p.isr())
 }
 
-// setting returns the value of a topic's key on a broker, or "" if it is not known. If the topic has
-// none, the broker's answer decides, else its dynamic setting, that of all brokers, and --config.
-func (f *facts) setting(t *zkmeta.Topic, broker kafka.BrokerID, key string) string {
-	if value := t.Config.Payload[key]; value != "" || t.Config.Status != zkmeta.Present && t.Config.Status != zkmeta.Missing {
-		return strings.TrimSpace(value)
+func (f *facts) settings() inforce.Settings {
+	return inforce.Settings{Cluster: f.cluster, Answers: f.answers, File: f.static}
+}
+
+// allowsUnclean reports whether the controller is known to allow unclean elections for a topic.
+func (f *facts) allowsUnclean(t *zkmeta.Topic) bool {
+	if allowed, from := setting.Unclean(setting.Levels{Topic: t.Config.Payload}); from == setting.Topic {
+		return allowed
 	}
-	if inherited, ok := configkeys.InheritedBy(key); ok {
-		key = inherited.Name
+	if f.unclean == nil {
+		f.unclean = new(f.settings().Unclean())
 	}
-	if b := f.answers.Broker(broker); b != nil && b.Settings.Value[key].Value != "" {
-		return b.Settings.Value[key].Value
-	}
-	static := f.static[key]
-	if f.cluster.Problem(zkpaths.ConfigBrokers) != nil { // it may hide a value that overrides the file's
-		static = ""
-	}
-	for _, name := range [...]string{humanize.Number(broker), "<default>"} {
-		switch config := f.cluster.BrokerConfigs[name]; {
-		case config == nil:
-		case config.Payload[key] != "":
-			return strings.TrimSpace(config.Payload[key])
-		case config.Status == zkmeta.Unusable:
-			static = ""
-		}
-	}
-	return strings.TrimSpace(static)
+	return *f.unclean && (t.Config.Status == zkmeta.Present || t.Config.Status == zkmeta.Missing)
 }
 
 // minISR returns min.insync.replicas, or 0 if it is not known.
 func (f *facts) minISR(p partition) (n int) {
-	if value := f.setting(p.topic, p.Leader(), "min.insync.replicas"); value != "" {
+	if value := f.settings().OfTopic(p.topic, p.Leader(), "min.insync.replicas").Known(); value != "" {
 		n, _ = strconv.Atoi(value)
 	}
 	return n

@@ -7,6 +7,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -46,10 +47,8 @@ func findInternalTopicReplicas(c *check) {
 func findInternalNotCompacted(c *check) {
 	const key = "cleanup.policy"
 	for _, t := range c.internalTopics() {
-		policy, own := t.Config.Payload[key]
-		if all := c.cluster.BrokerConfigs[zkpaths.DefaultEntity]; !own && all != nil {
-			policy = all.Payload["log."+key]
-		}
+		// Any broker may lead it, so a value that only one has does not count.
+		policy := inforce.Settings{Cluster: c.cluster}.OfTopic(t, kafka.NoLeader, key).Known()
 		known, _ := kafka.TopicConfigFor(key)
 		path := zkpaths.TopicConfigPath(t.Name)
 		read := t.Config.Status == zkmeta.Present || t.Config.Status == zkmeta.Missing

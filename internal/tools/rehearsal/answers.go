@@ -19,8 +19,8 @@ func (r *rehearsal) askBrokers() {
 	}
 	r.report.NotChecked = append(r.report.NotChecked, r.answers.Gaps(parts)...)
 	origins := r.opts.Settings.Origins
-	if c := r.report.Controller; c != nil && !c.Registered && !c.KRaft && origins[uncleanKey] == "" && origins[deleteKey] == "" {
-		r.notChecked(fmt.Sprintf("the static settings of controller %d, which is not a broker", c.ID), "give its file with --config")
+	if r.dedicated() && origins[uncleanKey] == "" && origins[deleteKey] == "" {
+		r.notChecked(fmt.Sprintf("the static settings of controller %d, which is not a broker", r.controllerID()), "give its file with --config")
 	}
 }
 

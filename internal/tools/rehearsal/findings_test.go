@@ -20,51 +20,59 @@ var (
 	offline = []edit{without("/brokers/ids/12"), state(log0, -1, 12), state(kafka.TopicPartition{Topic: "pay", Partition: 1}, 13, 13, 11)}
 )
 
+func underRun(g *treetest.Builder) { g.Controller(1000) }
+
+func unclean(entity, value string) edit {
+	return set(zkpaths.ConfigBrokers+"/"+entity, string(zkpaths.EncodeConfig(map[string]string{uncleanKey: value})))
+}
+
 var findingCases = map[string]struct {
 	given  []edit
 	change Change
 	opts   Options
 	want   string // separated by |
 }{
-	"no such broker":    {nil, Restart{ids{11, 19}}, Options{}, "error unknown-broker broker 19"},
-	"no such partition": {nil, plan(kafka.TopicPartition{Topic: "pay", Partition: 7}, 11), Options{}, "error unknown-partition pay-7"},
-	"no such topic":     {nil, Delete{Topics: []string{"x"}}, byZnode, "error unknown-partition x"},
-	"if it exists":      {nil, Delete{Topics: []string{"x"}, IfExists: true}, Options{}, ""},
-	"deletion is off":   {nil, Delete{Topics: pay}, Options{Settings: old}, "error refused pay: delete.topic.enable"},
-	"deletion and move": {[]edit{moving, set("/admin/delete_topics/pay", "")}, Delete{Topics: pay}, Options{}, "warning queued-for-deletion pay|error deletion-waits pay: the topic is being reassigned"},
-	"being deleted":     {[]edit{set("/admin/delete_topics/pay", "")}, plan(pay0, 12, 13, 14), Options{}, "warning queued-for-deletion pay"},
-	"fewer replicas":    {nil, plan(pay0, 12, 13), Options{}, "warning mixed-replication-factor pay: 2 to 3"},
-	"one rack":          {[]edit{func(g *treetest.Builder) { g.Broker(15, "d") }}, plan(log0, 14, 15), Options{}, `warning one-rack log-0: "d"`},
-	"another move":      {[]edit{moving}, plan(log0, 11, 13), Options{}, "error reassignment-in-progress pay-0"},
-	"beside it":         {[]edit{moving}, plan(log0, 11, 13), byZnode, ""},
-	"additional":        {[]edit{moving}, Reassign{plan(pay0, 11, 13, 14).Moves, true}, Options{}, ""},
-	"the same again":    {[]edit{moving}, Reassign{plan(pay0, 12, 13, 14).Moves, true}, Options{}, ""},
-	"request znode":     {[]edit{set(zkpaths.ReassignPartitions, requested)}, plan(log0, 11, 13), byZnode, "error reassignment-in-progress /admin/reassign_partitions|warning controller-behind pay-0"},
-	"replaced znode":    {[]edit{moving, set(zkpaths.ReassignPartitions, requested)}, Cancel{}, byZnode, "warning differs-from-kafka /admin/reassign_partitions"},
-	"bad entry":         {[]edit{set(zkpaths.ReassignPartitions, strings.Replace(requested, "14", "13", 1))}, Failover{}, Options{}, "warning differs-from-kafka pay-0"},
-	"too large":         {nil, Reassign{Moves: slices.Repeat(plan(pay0, 12, 13, 14).Moves, 25_000)}, byZnode, "error plan-too-large plan: 2 pieces"},
-	"nothing to cancel": {nil, Cancel{}, Options{}, "error refused plan"},
-	"nobody catches up": {nil, plan(pay0, 12, 13, 14), Options{CatchUp: CatchUpNone}, "error never-completes pay-0: 14"},
-	"no source":         {offline, plan(log0, 13, 14), Options{}, "error never-completes log-0: no leader to copy from: broker 12"},
-	"old, by request":   {nil, plan(pay0, 12, 13, 14), Options{Settings: old}, "error refused pay-0: --by-znode"},
-	"old, by znode":     {nil, plan(log0, 13, 14), Options{Settings: old, ByZnode: true}, ""},
-	"not preferred":     {[]edit{state(pay0, 12, 12)}, Elect{}, byZnode, "error preferred-not-available pay-0: 11 is out of sync"},
-	"unclean, asked":    {offline, Elect{Unclean: true}, Options{}, "warning unclean-election log-0"},
-	"unclean, enabled":  {offline, Alter{Topics: []string{"log"}, SetConfig: map[string]string{uncleanKey: "true"}}, Options{}, "error unclean-election log-0"},
-	"unclean, static":   {[]edit{state(log0, 11, 11)}, Stop{ids{11}}, Options{Settings: Settings{Version: kafka.V3_9IV0, MinISR: 1, UncleanElection: true}}, "error unclean-election log-0"},
-	"no live replica":   {[]edit{solo(19), state(kafka.TopicPartition{Topic: "solo"}, -1, 19)}, Elect{Unclean: true}, Options{}, "error never-completes solo-0: 19"},
-	"lagging follower":  {[]edit{state(log0, 11, 11)}, Stop{ids{11}}, Options{}, "error would-lose-leader broker 11: log-0"},
-	"it catches up":     {[]edit{state(log0, 11, 11)}, Stop{ids{11}}, Options{CatchUp: CatchUpAll}, ""},
-	"offline before":    {offline, Lose{ids{14}}, Options{}, ""},
-	"the second stop":   {nil, Stop{ids{11, 12}}, Options{}, "error would-lose-leader broker 12: log-0"},
-	"static min ISR":    {nil, Stop{ids{12}}, Options{Settings: Settings{Version: kafka.V3_9IV0, MinISR: 2}}, "error under-min-isr log-0"},
-	"dynamic min ISR":   {[]edit{configured("brokers/<default>", minISRKey, "2")}, Lose{ids{12}}, Options{}, "error under-min-isr log-0"},
-	"raised min ISR":    {nil, Alter{Topics: pay, SetConfig: map[string]string{minISRKey: "4"}}, Options{}, "error under-min-isr pay-0,pay-1"},
-	"invalid setting":   {nil, Alter{Topics: pay, SetConfig: map[string]string{minISRKey: "x"}}, Options{}, "error refused pay: INVALID_CONFIG"},
-	"fewer partitions":  {nil, Alter{Topics: pay, Partitions: 1}, Options{}, "error refused pay: INVALID_PARTITIONS"},
-	"grown on the dead": {[]edit{solo(11)}, Alter{Topics: []string{"solo"}, Partitions: 2, Assignment: []ids{{11}, {19}}}, byZnode, "error never-completes solo-1: 19"},
-	"no election":       {[]edit{denied(zkpaths.BrokerIDs)}, Failover{}, Options{}, "error no-auth /brokers/ids|error no-controller /controller: /brokers/ids"},
-	"KRaft":             {[]edit{set(zkpaths.Controller, `{"version":2,"brokerid":3000,"timestamp":"1","kraftControllerEpoch":4}`)}, Failover{}, Options{}, "error kraft-controller /controller"},
+	"no such broker":     {nil, Restart{ids{11, 19}}, Options{}, "error unknown-broker broker 19"},
+	"no such partition":  {nil, plan(kafka.TopicPartition{Topic: "pay", Partition: 7}, 11), Options{}, "error unknown-partition pay-7"},
+	"no such topic":      {nil, Delete{Topics: []string{"x"}}, byZnode, "error unknown-partition x"},
+	"if it exists":       {nil, Delete{Topics: []string{"x"}, IfExists: true}, Options{}, ""},
+	"deletion is off":    {nil, Delete{Topics: pay}, Options{Settings: old}, "error refused pay: delete.topic.enable"},
+	"deletion and move":  {[]edit{moving, set("/admin/delete_topics/pay", "")}, Delete{Topics: pay}, Options{}, "warning queued-for-deletion pay|error deletion-waits pay: the topic is being reassigned"},
+	"being deleted":      {[]edit{set("/admin/delete_topics/pay", "")}, plan(pay0, 12, 13, 14), Options{}, "warning queued-for-deletion pay"},
+	"fewer replicas":     {nil, plan(pay0, 12, 13), Options{}, "warning mixed-replication-factor pay: 2 to 3"},
+	"one rack":           {[]edit{func(g *treetest.Builder) { g.Broker(15, "d") }}, plan(log0, 14, 15), Options{}, `warning one-rack log-0: "d"`},
+	"another move":       {[]edit{moving}, plan(log0, 11, 13), Options{}, "error reassignment-in-progress pay-0"},
+	"beside it":          {[]edit{moving}, plan(log0, 11, 13), byZnode, ""},
+	"additional":         {[]edit{moving}, Reassign{plan(pay0, 11, 13, 14).Moves, true}, Options{}, ""},
+	"the same again":     {[]edit{moving}, Reassign{plan(pay0, 12, 13, 14).Moves, true}, Options{}, ""},
+	"request znode":      {[]edit{set(zkpaths.ReassignPartitions, requested)}, plan(log0, 11, 13), byZnode, "error reassignment-in-progress /admin/reassign_partitions|warning controller-behind pay-0"},
+	"replaced znode":     {[]edit{moving, set(zkpaths.ReassignPartitions, requested)}, Cancel{}, byZnode, "warning differs-from-kafka /admin/reassign_partitions"},
+	"bad entry":          {[]edit{set(zkpaths.ReassignPartitions, strings.Replace(requested, "14", "13", 1))}, Failover{}, Options{}, "warning differs-from-kafka pay-0"},
+	"too large":          {nil, Reassign{Moves: slices.Repeat(plan(pay0, 12, 13, 14).Moves, 25_000)}, byZnode, "error plan-too-large plan: 2 pieces"},
+	"nothing to cancel":  {nil, Cancel{}, Options{}, "error refused plan"},
+	"nobody catches up":  {nil, plan(pay0, 12, 13, 14), Options{CatchUp: CatchUpNone}, "error never-completes pay-0: 14"},
+	"no source":          {offline, plan(log0, 13, 14), Options{}, "error never-completes log-0: no leader to copy from: broker 12"},
+	"old, by request":    {nil, plan(pay0, 12, 13, 14), Options{Settings: old}, "error refused pay-0: --by-znode"},
+	"old, by znode":      {nil, plan(log0, 13, 14), Options{Settings: old, ByZnode: true}, ""},
+	"not preferred":      {[]edit{state(pay0, 12, 12)}, Elect{}, byZnode, "error preferred-not-available pay-0: 11 is out of sync"},
+	"unclean, asked":     {offline, Elect{Unclean: true}, Options{}, "warning unclean-election log-0"},
+	"unclean, enabled":   {offline, Alter{Topics: []string{"log"}, SetConfig: map[string]string{uncleanKey: "true"}}, Options{}, "error unclean-election log-0"},
+	"unclean, static":    {[]edit{state(log0, 11, 11)}, Stop{ids{11}}, Options{Settings: Settings{Version: kafka.V3_9IV0, MinISR: 1, UncleanElection: true}}, "error unclean-election log-0"},
+	"unclean, run":       {[]edit{state(log0, 11, 11), underRun, unclean("<default>", "true")}, Stop{ids{11}}, Options{}, "error unclean-election log-0"},
+	"one broker says no": {[]edit{state(log0, 11, 11), underRun, unclean("<default>", "true"), unclean("13", "false")}, Stop{ids{11}}, Options{}, "error would-lose-leader broker 11: log-0"},
+	"no live replica":    {[]edit{solo(19), state(kafka.TopicPartition{Topic: "solo"}, -1, 19)}, Elect{Unclean: true}, Options{}, "error never-completes solo-0: 19"},
+	"lagging follower":   {[]edit{state(log0, 11, 11)}, Stop{ids{11}}, Options{}, "error would-lose-leader broker 11: log-0"},
+	"it catches up":      {[]edit{state(log0, 11, 11)}, Stop{ids{11}}, Options{CatchUp: CatchUpAll}, ""},
+	"offline before":     {offline, Lose{ids{14}}, Options{}, ""},
+	"the second stop":    {nil, Stop{ids{11, 12}}, Options{}, "error would-lose-leader broker 12: log-0"},
+	"static min ISR":     {nil, Stop{ids{12}}, Options{Settings: Settings{Version: kafka.V3_9IV0, MinISR: 2}}, "error under-min-isr log-0"},
+	"dynamic min ISR":    {[]edit{configured("brokers/<default>", minISRKey, "2")}, Lose{ids{12}}, Options{}, "error under-min-isr log-0"},
+	"raised min ISR":     {nil, Alter{Topics: pay, SetConfig: map[string]string{minISRKey: "4"}}, Options{}, "error under-min-isr pay-0,pay-1"},
+	"invalid setting":    {nil, Alter{Topics: pay, SetConfig: map[string]string{minISRKey: "x"}}, Options{}, "error refused pay: INVALID_CONFIG"},
+	"fewer partitions":   {nil, Alter{Topics: pay, Partitions: 1}, Options{}, "error refused pay: INVALID_PARTITIONS"},
+	"grown on the dead":  {[]edit{solo(11)}, Alter{Topics: []string{"solo"}, Partitions: 2, Assignment: []ids{{11}, {19}}}, byZnode, "error never-completes solo-1: 19"},
+	"no election":        {[]edit{denied(zkpaths.BrokerIDs)}, Failover{}, Options{}, "error no-auth /brokers/ids|error no-controller /controller: /brokers/ids"},
+	"KRaft":              {[]edit{set(zkpaths.Controller, `{"version":2,"brokerid":3000,"timestamp":"1","kraftControllerEpoch":4}`)}, Failover{}, Options{}, "error kraft-controller /controller"},
 }
 
 func TestFindings(t *testing.T) {

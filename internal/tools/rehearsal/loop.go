@@ -12,6 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -106,11 +107,18 @@ func (r *rehearsal) controllerID() kafka.BrokerID {
 	return 0
 }
 
+// dedicated reports whether the live controller runs in no broker.
+func (r *rehearsal) dedicated() bool {
+	c := r.report.Controller
+	return c != nil && !c.Registered && !c.KRaft
+}
+
 // startController starts a candidate.
 func (r *rehearsal) startController() {
 	s, random := r.opts.Settings, rand.NewChaCha8([32]byte{})
 	opts := controller.Options{ID: r.controllerID(), Version: s.Version, UncleanElection: s.UncleanElection, DeleteTopics: s.DeleteTopics,
 		Now: r.zk.Time, Rand: rand.New(random).IntN}
+	private.Open(&opts.Private).Dedicated = r.dedicated()
 	opts.UUID = func() (id kafka.TopicID) {
 		for id.IsZero() || r.state().TopicByID(id) != nil { // the tree may be the result of a rehearsal
 			_, _ = random.Read(id[:]) // never fails

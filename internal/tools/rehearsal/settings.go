@@ -9,8 +9,9 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -30,7 +31,7 @@ type Settings struct {
 
 const (
 	versionKey = "inter.broker.protocol.version"
-	uncleanKey = "unclean.leader.election.enable"
+	uncleanKey = setting.UncleanKey
 	minISRKey  = "min.insync.replicas"
 	deleteKey  = "delete.topic.enable"
 )
@@ -120,7 +121,7 @@ func (r *rehearsal) inferRelease() {
 		}
 	}
 	byRelease := func(key string, value *bool) {
-		early, late := brokermeta.Default(key, oldest), brokermeta.Default(key, newest)
+		early, late := setting.Default(key, oldest), setting.Default(key, newest)
 		switch {
 		case s.Origins[key] != "":
 		case early != late:
@@ -188,24 +189,36 @@ func (r *rehearsal) assumptions() []Assumption {
 	for i := range all {
 		all[i].From = cmp.Or(s.Origins[all[i].Key], "default")
 	}
-	override := func(a *Assumption, entity string) (done bool) {
-		if c := r.cluster.BrokerConfigs[entity]; c != nil && c.Payload[a.Key] != "" {
-			a.Value, a.From, done = strings.TrimSpace(c.Payload[a.Key]), zkpaths.ConfigBrokers+"/"+entity, true
+	// override puts in the dynamic value that a broker applies, if there is one, and returns its level.
+	override := func(a *Assumption, id kafka.BrokerID) setting.Level {
+		v := inforce.Settings{Cluster: r.cluster}.Of(nil, id, a.Key)
+		switch v.From {
+		case setting.Broker:
+			a.Value, a.From = v.Text, zkpaths.BrokerConfigPath(id)
+		case setting.Cluster:
+			a.Value, a.From = v.Text, zkpaths.ConfigBrokers+"/"+zkpaths.DefaultEntity
 		}
-		return done
+		return v.From
 	}
 	unclean, minISR := &all[1], &all[2]
+	override(unclean, r.controllerID())
+	if r.dedicated() {
+		assumed, _ := kafka.ParseBool(unclean.Value)
+		file := map[string]string{uncleanKey: strconv.FormatBool(s.UncleanElection)}
+		if allowed := (inforce.Settings{Cluster: r.cluster, File: file}).Unclean(); allowed != assumed {
+			unclean.Value, unclean.From = strconv.FormatBool(allowed), "the brokers' own values in "+zkpaths.ConfigBrokers
+		}
+	}
+	override(minISR, kafka.NoLeader)
 	for _, a := range []*Assumption{unclean, minISR} {
-		override(a, zkpaths.DefaultEntity)
 		for _, t := range r.cluster.Topics {
 			if t.Config.Payload[a.Key] != "" {
 				a.Topics++
 			}
 		}
 	}
-	override(unclean, humanize.Number(r.controllerID()))
 	for _, b := range r.cluster.Brokers { // each leader applies its own
-		if a := (Assumption{Key: minISRKey}); override(&a, humanize.Number(b.ID)) {
+		if a := (Assumption{Key: minISRKey}); override(&a, b.ID) == setting.Broker {
 			all = append(all, a)
 		}
 	}

@@ -3,10 +3,10 @@ package rehearsal
 import (
 	"slices"
 	"strconv"
-	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 )
 
 // observe opens and closes the windows of the partitions that event touched.
@@ -66,14 +66,8 @@ func (r *rehearsal) minISR(p *partition) (n int, assumed bool) {
 	if t := r.cluster.Topic(p.Topic); t != nil && !changed {
 		config = t.Config.Payload
 	}
-	value := config[minISRKey]
-	for _, entity := range []string{strconv.Itoa(int(p.now.Leader)), zkpaths.DefaultEntity} {
-		if c := r.cluster.BrokerConfigs[entity]; c != nil && value == "" {
-			value = c.Payload[minISRKey]
-		}
-	}
-	if value != "" {
-		if n, err := strconv.Atoi(strings.TrimSpace(value)); err == nil {
+	if v := (inforce.Settings{Cluster: r.cluster}).Of(config, p.now.Leader, minISRKey); v.From != setting.BuiltIn {
+		if n, err := strconv.Atoi(v.Text); err == nil {
 			return n, false
 		}
 	}

@@ -7,15 +7,17 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // findSettingDiffers compares the controllers' value of each moved setting with the brokers'.
 func findSettingDiffers(l *look) {
 	for _, s := range MovedSettings {
-		dynamic := s.Key == keyUnclean || s.effect == forValidation
-		if s.effect == "" || dynamic && l.dynamicValue(zkpaths.DefaultEntity, s.Key) != "" || s.Key == keyEncoderSecret && l.found("password-encoded") {
+		if s.effect == "" || l.setForAll(s) || s.Key == keyEncoderSecret && l.found("password-encoded") {
 			continue
 		}
 		// A broker in KRaft mode no longer needs the key, so its absence there says nothing.
@@ -47,6 +49,8 @@ func (l *look) compareSetting(s MovedSetting, brokers, controllers []*File) {
 				d.severity(report.Warning)
 			}
 			d.advise("", "the brokers differ among themselves; give all servers the value that you want")
+		case s.Key == keyUnclean && l.inForce(s.Key, alike[0]).From == setting.Cluster:
+			d.advise("", fmt.Sprintf("set %s=%s for all brokers with kafka-configs.sh --entity-default; that value overrides the controllers' files", s.Key, theirs))
 		case theirs == "":
 			d.advise("", "remove it from every controller")
 		case s.Secret || shown(theirs) != theirs:
@@ -63,8 +67,9 @@ func (l *look) valueOf(s MovedSetting, f *File) string {
 	value := f.get(s.Key)
 	if names := f.list(keyControllerListeners); f.Role() == Controller && len(names) > 0 {
 		value = f.forListener(names[0], s.Key)
-	} else if id, ok := f.ID(); ok && s.Key == keyUnclean {
-		value = cmp.Or(l.dynamicValue(fmt.Sprint(id), s.Key), value)
+	}
+	if s.Key == keyUnclean {
+		value = l.inForce(s.Key, f).Text
 	}
 	if s.Default == "true" || s.Default == "false" {
 		value = strings.ToLower(value)
@@ -75,12 +80,21 @@ func (l *look) valueOf(s MovedSetting, f *File) string {
 	return cmp.Or(value, s.Default)
 }
 
-// dynamicValue returns a setting below /config/brokers. KRaft copies those.
-func (l *look) dynamicValue(entity, key string) string {
-	if config := l.c.BrokerConfigs[entity]; config != nil {
-		return strings.TrimSpace(config.Payload[key])
+// inForce returns the value of a key on a server. KRaft copies the dynamic settings, so they also hold after the copy.
+func (l *look) inForce(key string, f *File) inforce.Value {
+	id, ok := f.ID()
+	if !ok {
+		id = kafka.NoLeader
 	}
-	return ""
+	return inforce.Settings{Cluster: l.c, File: f.Keys}.Of(nil, id, key)
+}
+
+// setForAll reports whether the cluster's dynamic default decides a setting before the copy and after it.
+func (l *look) setForAll(s MovedSetting) bool {
+	stored := inforce.Settings{Cluster: l.c}
+	forAll := stored.Of(nil, kafka.NoLeader, s.Key)
+	differs := func(b zkmeta.Broker) bool { return !strings.EqualFold(stored.Of(nil, b.ID, s.Key).Text, forAll.Text) }
+	return forAll.From == setting.Cluster && (s.effect == forValidation || s.Key == keyUnclean && !slices.ContainsFunc(l.c.Brokers, differs))
 }
 
 func (s MovedSetting) describe(value, ifSecret string) string {

@@ -55,6 +55,8 @@ func TestDynamicUncleanElections(t *testing.T) {
 	g = krafttest.Base()
 	krafttest.Config(g, zkpaths.ConfigBrokers+"/"+zkpaths.DefaultEntity, keyUnclean, "false") // it overrides both files
 	expect(t, g.Tree, withFiles(t, broker(keyUnclean+"=true"), controller()), "")
+	krafttest.Config(g, zkpaths.BrokerConfigPath(1), keyUnclean, "true") // and this overrides it, until the copy
+	expect(t, g.Tree, withFiles(t, broker(), controller()), "error setting-differs")
 }
 
 func TestMovedSettingsHaveKafkasDefaults(t *testing.T) {

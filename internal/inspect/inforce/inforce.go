@@ -1,0 +1,136 @@
+// Package inforce finds the value that a setting has in an inspected cluster. It gives the znodes and the brokers'
+// answers to package setting, and says when they are not enough to know.
+package inforce
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Settings is what a tool knows about the settings of a cluster.
+type Settings struct {
+	Cluster *zkmeta.Cluster
+	Answers *brokermeta.Cluster // nil unless the brokers were asked
+	File    map[string]string   // stands for the file of each broker that has not answered
+}
+
+// Value is the value of a key on one broker.
+type Value struct {
+	Text string
+	From setting.Level
+	// Guessed means that a file or znode that could not be seen may override it.
+	Guessed bool
+}
+
+// Known returns the text, or "" if it is guessed.
+func (v Value) Known() string {
+	if v.Guessed {
+		return ""
+	}
+	return v.Text
+}
+
+var levels = [...]setting.Level{brokermeta.FromFile: setting.File, brokermeta.FromDefault: setting.BuiltIn,
+	brokermeta.FromAllBrokers: setting.Cluster, brokermeta.FromThisBroker: setting.Broker}
+
+// OfTopic returns the value that a broker applies to a topic.
+func (s Settings) OfTopic(t *zkmeta.Topic, broker kafka.BrokerID, key string) Value {
+	v := s.Of(t.Config.Payload, broker, key)
+	v.Guessed = v.Guessed || t.Config.Status != zkmeta.Present && t.Config.Status != zkmeta.Missing
+	return v
+}
+
+// Of returns the value that a broker applies to a topic with the given overrides, which may be nil. For
+// kafka.NoLeader, that is the value of a broker without dynamic settings of its own.
+func (s Settings) Of(overrides map[string]string, broker kafka.BrokerID, key string) Value {
+	l, hidden := s.stored(broker)
+	l.Topic = overrides
+	text, from := setting.InForce(key, l)
+	if inherited, ok := configkeys.InheritedBy(key); ok {
+		key = inherited.Name
+	}
+	if b := s.Answers.Broker(broker); from != setting.Topic && b != nil && b.Settings.Value[key].Value != "" {
+		answer := b.Settings.Value[key]
+		return Value{Text: answer.Value, From: levels[answer.Source]}
+	}
+	return Value{text, from, from == setting.BuiltIn || from == setting.File && hidden}
+}
+
+// stored returns the levels of a broker without its answer, and whether one of their znodes is unreadable.
+func (s Settings) stored(broker kafka.BrokerID) (l setting.Levels, hidden bool) {
+	hidden = s.Cluster.Problem(zkpaths.ConfigBrokers) != nil
+	read := func(entity string) map[string]string {
+		config := s.Cluster.BrokerConfigs[entity]
+		if config == nil {
+			return nil
+		}
+		hidden = hidden || config.Status == zkmeta.Unusable
+		return config.Payload
+	}
+	l = setting.Levels{Broker: read(strconv.Itoa(int(broker))), Cluster: read(zkpaths.DefaultEntity), File: s.File}
+	return l, hidden
+}
+
+// Unclean reports whether the controller is known to allow unclean elections for topics without a value of their
+// own. If it is no broker, that takes all brokers (setting.UncleanForAll) and a pass over all partitions.
+func (s Settings) Unclean() bool {
+	node := s.Cluster.Controller
+	if id := node.Payload.Broker; node.Status == zkmeta.Present && (s.Cluster.Broker(id) != nil || node.Payload.KRaftEpoch >= 0) {
+		allowed, _ := kafka.ParseBool(s.Of(nil, id, setting.UncleanKey).Known())
+		return allowed
+	}
+	ids := s.brokers()
+	files, others := map[kafka.BrokerID]map[string]string{}, s.File
+	for _, id := range ids {
+		if value, known := s.Answers.Broker(id).Static(setting.UncleanKey); known {
+			files[id] = map[string]string{setting.UncleanKey: value}
+			// As run does, assume that a broker that has not answered is like the most cautious one that has.
+			if allows, _ := kafka.ParseBool(value); !allows || len(files) == 1 {
+				others = files[id]
+			}
+		}
+	}
+	brokers := make([]setting.Levels, len(ids))
+	for i, id := range ids {
+		l, hidden := s.stored(id)
+		if hidden {
+			return false
+		}
+		l.File = others
+		if files[id] != nil {
+			l.File, l.Release = files[id], s.Answers.Broker(id).Release
+		}
+		brokers[i] = l
+	}
+	own, _ := s.stored(kafka.NoController)
+	if node.Status == zkmeta.Present {
+		own, _ = s.stored(node.Payload.Broker)
+	}
+	own.File = nil // it is the brokers'
+	allowed, _ := setting.UncleanForAll(own, brokers)
+	return allowed
+}
+
+// brokers returns those that are registered or have a replica.
+func (s Settings) brokers() []kafka.BrokerID {
+	ids := map[kafka.BrokerID]bool{}
+	for _, b := range s.Cluster.Brokers {
+		ids[b.ID] = true
+	}
+	for i := range s.Cluster.Topics {
+		for _, p := range s.Cluster.Topics[i].Partitions {
+			for _, id := range p.Replicas {
+				ids[id] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(ids))
+}
