@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,6 +24,7 @@ type KafkaServer struct {
 	Version string // the set of jars: 3.9.1
 	port    int
 	dir     string
+	flags   []string // of the JVM
 	cmd     *exec.Cmd
 	out     *tail
 	exited  chan struct{}
@@ -30,6 +33,7 @@ type KafkaServer struct {
 // KafkaBroker starts a broker for one test and stops it with the test. zk is
 // zookeeper.connect, chroot included; version is a set of jars, such as 3.9.1;
 // props are lines of server.properties, broker.id=1 unless they say otherwise.
+// In them, {port} stands for the port of the PLAINTEXT listener.
 func KafkaBroker(t testing.TB, zk, version string, props ...string) *KafkaServer {
 	t.Helper()
 	KafkaJars(t, version)
@@ -51,18 +55,27 @@ func KafkaBroker(t testing.TB, zk, version string, props ...string) *KafkaServer
 // ApiVersions, which brokers do only once they are registered. The caller ends
 // it with Stop or Kill.
 func StartKafka(dir, zk, version string, props ...string) (*KafkaServer, error) {
+	k, err := newKafka(dir, zk, version, props)
+	if err != nil {
+		return nil, err
+	}
+	return k, k.Start()
+}
+
+// newKafka writes a broker's files.
+func newKafka(dir, zk, version string, props []string) (*KafkaServer, error) {
 	port, err := FreePort()
 	if err != nil {
 		return nil, err
 	}
-	k := &KafkaServer{ID: 1, Version: version, port: port, dir: dir}
+	k := &KafkaServer{ID: 1, Version: version, port: port, dir: dir, flags: archiveFlags(version)}
 	var cfg bytes.Buffer
-	fmt.Fprintf(&cfg, "broker.id=1\nlisteners=PLAINTEXT://127.0.0.1:%d\nzookeeper.connect=%s\nlog.dirs=%s\n", port, zk, filepath.Join(dir, "logs"))
+	fmt.Fprintf(&cfg, "broker.id=1\nlisteners=PLAINTEXT://127.0.0.1:%d\nzookeeper.connect=%s\nlog.dirs=%s\n", port, zk, k.LogDir())
 	cfg.WriteString("zookeeper.session.timeout.ms=18000\nnum.partitions=1\noffsets.topic.replication.factor=1\noffsets.topic.num.partitions=4\n" +
 		"transaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\ntransaction.state.log.num.partitions=4\n" +
 		"group.initial.rebalance.delay.ms=0\nlog.cleaner.dedupe.buffer.size=2097152\ncontrolled.shutdown.retry.backoff.ms=500\n")
 	for _, p := range props { // of a key that comes twice, the last counts
-		fmt.Fprintln(&cfg, p)
+		fmt.Fprintln(&cfg, strings.ReplaceAll(p, "{port}", strconv.Itoa(port)))
 		if id, ok := strings.CutPrefix(p, "broker.id="); ok {
 			if _, err := fmt.Sscan(id, &k.ID); err != nil {
 				return nil, fmt.Errorf("%s: %w", p, err)
@@ -76,15 +89,15 @@ func StartKafka(dir, zk, version string, props ...string) (*KafkaServer, error) 
 			return nil, fmt.Errorf("write Kafka's configuration: %w", err)
 		}
 	}
-	return k, k.Start()
+	return k, nil
 }
 
 // Start starts a stopped broker again, on the same port and data.
 func (k *KafkaServer) Start() error {
 	k.out = &tail{}
-	k.cmd = exec.Command("java", "-Xms64m", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+	k.cmd = exec.Command("java", append(slices.Clone(k.flags), "-Xms64m", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
 		"-Dlog4j.configuration=file:"+filepath.Join(k.dir, "log4j.properties"), "-cp", filepath.Join(JarsDir(), k.Version, "*"),
-		"kafka.Kafka", filepath.Join(k.dir, "server.properties"))
+		"kafka.Kafka", filepath.Join(k.dir, "server.properties"))...)
 	k.cmd.Stdout, k.cmd.Stderr = k.out, k.out
 	k.cmd.SysProcAttr = dieWithParent()
 	if err := k.cmd.Start(); err != nil {
@@ -136,6 +149,9 @@ func (k *KafkaServer) Addr() string { return fmt.Sprintf("127.0.0.1:%d", k.port)
 
 // Port returns the listener's port.
 func (k *KafkaServer) Port() int { return k.port }
+
+// LogDir returns the broker's log directory, unless its properties name others.
+func (k *KafkaServer) LogDir() string { return filepath.Join(k.dir, "logs") }
 
 // Output returns the broker's latest warnings and errors.
 func (k *KafkaServer) Output() string { return k.out.String() }

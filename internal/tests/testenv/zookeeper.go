@@ -44,13 +44,15 @@ func Chosen(t testing.TB) ZKKind {
 	}
 }
 
+const defaultZKJars = "zk-3.9.5"
+
 // ZKOption changes how a ZooKeeper server is started.
 type ZKOption func(*zkConfig)
 
 type zkConfig struct {
 	kind    ZKKind
 	program string // path of zkcontroller, for Program
-	jars    string // set of jars; "" selects zk-3.9.5
+	jars    string // set of jars; "" selects defaultZKJars
 	tick    time.Duration
 	keys    map[string]string
 	props   []string
@@ -180,7 +182,7 @@ func newZKServer(dir string, opts []ZKOption) (*ZKServer, error) {
 	}
 	z := &ZKServer{Kind: cfg.kind, cfg: cfg, dir: dir}
 	if cfg.kind == Apache {
-		z.Set = cmp.Or(cfg.jars, "zk-3.9.5")
+		z.Set = cmp.Or(cfg.jars, defaultZKJars)
 	}
 	var err error
 	z.port, err = FreePort()
@@ -225,7 +227,7 @@ func (z *ZKServer) start() error {
 		return err
 	}
 	args := []string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"}
-	args = append(args, z.cfg.props...)
+	args = append(append(args, archiveFlags(z.Set)...), z.cfg.props...)
 	return z.run(exec.Command("java", append(args, "-cp", classpath, "org.apache.zookeeper.server.quorum.QuorumPeerMain", file)...))
 }
 
