@@ -123,6 +123,12 @@ soak: ## random seeds and fuzzing, for hours; SEED, ROUNDS and FUZZTIME change i
 judges: build ## the conformance tests in full
 	scripts/judges.sh full
 
+.PHONY: incidents
+incidents: build ## 40 incidents on real Kafka, under its controller and under ours; ONLY, SEED and RECORD change it
+	$(JARS) zk-3.9.5 3.9.1 2.4.1
+	REQUIRE_REAL=java,kafka TEST_BINARY="$(CURDIR)/bin/zkcontroller" $(GO) test $(FLAGS) -v -parallel 1 -timeout 4h -run '^TestBesideKafka$$/$(ONLY)' \
+		./internal/tests/incidents -incidents.all -incidents.seed $(or $(SEED),1) -incidents.record=$(or $(RECORD),false)
+
 .PHONY: clients
 clients: build ## producers and consumers of five languages, and two clients' own suites, over emulated brokers
 	REQUIRE_REAL=bash,kafka,kcat,node,python $(TEST) $(SYSTEM) -run 'TestClientPrograms|TestKcat|TestFranzGo' ./kafka

@@ -1,0 +1,80 @@
+package incidents
+
+import (
+	"context"
+	"io"
+	"net"
+	"sync"
+)
+
+// host is the life of one emulated server. Killing it breaks all its connections at once, so that nothing that it
+// does while it unwinds is seen by others.
+type host struct {
+	ctx       context.Context
+	terminate context.CancelFunc // as SIGTERM
+	crash     func()             // keeps a broker from shutting down in good order; may be nil
+	exited    chan struct{}
+
+	open    func(address string) (net.Listener, error)
+	connect dialer
+
+	mu      sync.Mutex
+	dead    bool
+	sockets []io.Closer
+}
+
+func newHost(listen func(string) (net.Listener, error), dial dialer) *host {
+	h := &host{open: listen, connect: dial, exited: make(chan struct{})}
+	h.ctx, h.terminate = context.WithCancel(context.Background())
+	return h
+}
+
+func (h *host) kill() {
+	h.mu.Lock()
+	h.dead = true
+	sockets := h.sockets
+	h.sockets = nil
+	h.mu.Unlock()
+	for _, s := range sockets {
+		s.Close()
+	}
+	if h.crash != nil && h.ctx.Err() == nil {
+		h.crash()
+	}
+	h.terminate()
+}
+
+// keep passes on the result of opening a socket, and remembers the socket.
+func keep[S io.Closer](h *host, open func() (S, error)) (none S, _ error) {
+	s, err := open()
+	if err != nil {
+		return none, err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.dead {
+		s.Close()
+		return none, net.ErrClosed
+	}
+	h.sockets = append(h.sockets, s)
+	return s, nil
+}
+
+func (h *host) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	return keep(h, func() (net.Conn, error) { return h.connect(ctx, network, address) })
+}
+
+func (h *host) listen(address string) (net.Listener, error) {
+	l, err := keep(h, func() (net.Listener, error) { return h.open(address) })
+	if err != nil {
+		return nil, err
+	}
+	return hostListener{l, h}, nil
+}
+
+type hostListener struct {
+	net.Listener
+	host *host
+}
+
+func (l hostListener) Accept() (net.Conn, error) { return keep(l.host, l.Listener.Accept) }
