@@ -68,6 +68,9 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 	if b := result.informant(); b != nil && result.needsTopics(parts) {
 		result.Topics = answer(q.topics(ctx, b.Address))
 	}
+	if b := result.informant(); b != nil && parts&ControllerListeners != 0 {
+		result.ControllerLacks = q.controllerLacks(ctx, b)
+	}
 	return result
 }
 

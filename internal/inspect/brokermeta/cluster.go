@@ -19,6 +19,8 @@ const (
 	Topics                     // Metadata for all topics
 	// TopicsIfNeeded, with LogDirs, is Topics unless every broker is AsAssigned.
 	TopicsIfNeeded
+	// ControllerListeners is Cluster.ControllerLacks. It needs Client.Probe.
+	ControllerListeners
 
 	All = Settings | LogDirs | Leaders | Topics
 )
@@ -62,6 +64,8 @@ type Cluster struct {
 	// Topics is sorted by name, and lacks those that ACLs hide. It comes from one broker, the
 	// controller if possible: all have the same metadata, and it is large.
 	Topics Answer[[]Topic]
+	// ControllerLacks has the listeners of a broker that a dedicated controller is known to lack.
+	ControllerLacks []string
 	// BootstrapErr says why no bootstrap server was of use.
 	BootstrapErr error
 }

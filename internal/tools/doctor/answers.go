@@ -23,6 +23,7 @@ var answerRules = []rule{
 	{"leader-not-serving", report.Error, findLeaderNotServing, "a leader refuses requests for its own partition", "read its log, or restart it"},
 	{"topic-not-in-zookeeper", report.Error, findTopicNotInZooKeeper, "brokers serve a topic that has no znodes", "restart nothing, and restore the znodes"},
 	{"reassignment-stalled", report.Error, findReassignmentStalled, "the new replicas of a reassignment do not grow", "read the broker's log, or raise the throttle"},
+	{"controller-lacks-listener", report.Warning, findControllerLacksListener, "a dedicated controller lacks one of the brokers' listeners", "add the listener to `run`, or leave the role to the brokers"},
 	{"stray-replica", report.Warning, findStrayReplicas, "a broker stores a replica that is not assigned to it", "move its files away while the broker is stopped"},
 }
 
@@ -36,7 +37,7 @@ type Client struct {
 }
 
 // askedParts leaves out the large answer about all topics if the disks agree with the znodes.
-const askedParts = brokermeta.Settings | brokermeta.LogDirs | brokermeta.Leaders | brokermeta.TopicsIfNeeded
+const askedParts = brokermeta.Settings | brokermeta.LogDirs | brokermeta.Leaders | brokermeta.TopicsIfNeeded | brokermeta.ControllerListeners
 
 // askBrokers adds the brokers' answers to the facts.
 func (c *check) askBrokers(ctx context.Context) {

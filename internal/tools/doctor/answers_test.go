@@ -113,6 +113,8 @@ var answerScenarios = []answerScenario{
 	{"a silent broker", nil, func(a answers) { a.silence(12, brokermeta.ErrNoAnswer) }, "e broker-not-answering|broker 12|", ""},
 	{"a broker of another cluster", nil, func(a answers) { a.silence(12, brokermeta.ErrOtherCluster) }, "e broker-not-answering|broker 12|another cluster", "advertised.listeners"},
 	{"a silent bootstrap server", nil, func(a answers) { *a.Cluster = brokermeta.Cluster{BootstrapErr: brokermeta.ErrNoAnswer} }, "e broker-not-answering|bootstrap server|", ""},
+	{"a listener that the controller lacks", func(g tree) { g.Controller(1000) }, func(a answers) { a.ControllerLacks = []string{"PLAINTEXT", "ON_NO_BROKER"} },
+		"w controller-lacks-listener|/controller|listener PLAINTEXT", "PLAINTEXT://HOST:PORT"},
 	{"no metadata", nil, func(a answers) {
 		a.Broker(11).NoMetadata = true
 		a.Broker(11).Leaders.Value[parsed("pay-0")] = kafka.UnknownTopicOrPartition

@@ -45,6 +45,23 @@ func findListenerMissing(c *check) {
 	}
 }
 
+// findControllerLacksListener leaves out the listeners that only some brokers have, as run does.
+func findControllerLacksListener(c *check) {
+	if !c.comparable() {
+		return
+	}
+	listeners := c.listeners()
+	lacks := slicesx.Filter(c.answers.ControllerLacks, func(name string) bool { return len(listeners[name]) == len(c.registrations()) })
+	if lacks == nil || !c.holdsAt(zkpaths.Controller) {
+		return
+	}
+	addresses := slicesx.Map(lacks, func(name string) string { return name + "://HOST:PORT" })
+	c.add(zkpaths.Controller, "controller %d lacks the brokers' listener %s; clients there cannot find it, so they cannot create, delete or reassign topics",
+		c.cluster.Controller.Payload.Broker, humanize.Series(lacks)).
+		remedy("it can serve them", "add "+strings.Join(addresses, ",")+" to its --listener, and restart it").
+		remedy("they need Kerberos", "stop it, and leave the role to the brokers")
+}
+
 // local reports whether a host name leads each machine to itself.
 func local(host string) bool {
 	if ip, err := netip.ParseAddr(host); err == nil {

@@ -37,7 +37,7 @@ var remedyOrder = slices.Concat(
 	[]string{"loopback-address", "isolated-broker", "log-dir-failed", "leader-not-serving", "broker-down", "unknown-broker", "under-replicated",
 		"reassignment-stalled", "under-min-isr"},
 	// These restart brokers, which is safe only now.
-	[]string{"listener-missing", "rack-missing", "stray-replica"},
+	[]string{"controller-lacks-listener", "listener-missing", "rack-missing", "stray-replica"},
 	// The number of replicas comes before their places, and those before their leaders.
 	[]string{"internal-not-compacted", "internal-topic-replicas", "mixed-replication-factor", "min-isr-unreachable", "single-replica", "one-rack",
 		"uneven-racks", "broker-without-replicas", "leaders-unbalanced"},
