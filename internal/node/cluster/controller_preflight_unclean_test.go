@@ -21,6 +21,8 @@ import (
 // uncleanLevels has the value of unclean.leader.election.enable in each place: "true", "false" or "".
 type uncleanLevels struct {
 	topic, broker1, broker2, cluster, file1, file2, given string
+
+	release string // of the brokers; the default is 3.9
 }
 
 // allow is the rule as docs/running.md states it.
@@ -54,7 +56,7 @@ func withUncleanRig(t *testing.T, l uncleanLevels, test func(*uncleanRig)) {
 		r.start(2, l.file2)
 		r.startRun()
 		r.untilReady(r.controller, 2)
-		must(r.send(r.controller, &kmsg.CreateTopicsRequest{Version: 4, TimeoutMillis: 60_000, Topics: []kmsg.CreateTopicsRequestTopic{{
+		must(r.send(r.controller, &kmsg.CreateTopicsRequest{Version: 2, TimeoutMillis: 60_000, Topics: []kmsg.CreateTopicsRequestTopic{{
 			Topic: "t", NumPartitions: -1, ReplicationFactor: -1, ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{2, 1}}}}}}))
 		r.produce(10)
 		r.stop[1]()
@@ -66,7 +68,7 @@ func withUncleanRig(t *testing.T, l uncleanLevels, test func(*uncleanRig)) {
 }
 
 func (r *uncleanRig) start(id kafka.BrokerID, file string) {
-	r.stop[id] = r.startBroker(id, "3.9", brokerport.Settings{setting.UncleanKey: file}, func(o *BrokersOptions) {
+	r.stop[id] = r.startBroker(id, cmp.Or(r.levels.release, "3.9"), brokerport.Settings{setting.UncleanKey: file}, func(o *BrokersOptions) {
 		p := &o.Brokers[0]
 		p.LikeReal, p.LogDirs, p.Broker.ControlledShutdown.Disabled = true, []string{r.dirs[id]}, true
 		p.KeepRecords()
@@ -237,6 +239,16 @@ func TestUncleanElectionFollowsTheLastVeto(t *testing.T) {
 func TestBrokerRestartsWithUncleanElectionsOff(t *testing.T) {
 	t.Parallel()
 	withUncleanRig(t, uncleanLevels{file1: "true", file2: "true"}, func(r *uncleanRig) {
+		r.start(1, "false")
+		time.Sleep(3 * time.Second)
+		r.expect(false)
+	})
+}
+
+func TestBrokersWithoutDynamicSettingsKeepUncleanElectionsOff(t *testing.T) {
+	t.Parallel()
+	withUncleanRig(t, uncleanLevels{file1: "false", file2: "false", cluster: "true", release: "1.0"}, func(r *uncleanRig) {
+		r.storeLevels()
 		r.start(1, "false")
 		time.Sleep(3 * time.Second)
 		r.expect(false)
