@@ -63,6 +63,7 @@ func New(opts Options, store Store, ch Channels, timers Timers, queue putter, lo
 	}
 	c.candidacy.takeOver = opts.TakeOver
 	own := private.Open(&opts.Private)
+	c.candidacy.quiet.limit = own.TakeOverWait
 	c.revision1, c.unguarded = own.Revision1, own.Unguarded
 	c.prober = own.Prober
 	c.rec = &recorder{c: c, limit: math.MaxInt, reassignments: own.Reassignments}

@@ -37,6 +37,7 @@ type candidacy struct {
 	holder     int64 // the czxid of the /controller that standBy logged last
 	afterKRaft bool  // that znode belonged to a KRaft controller
 	migration  migrationProbe
+	quiet      quietWait
 }
 
 // onStartup creates missing paths and takes part in the election.
@@ -191,6 +192,9 @@ func (c *Controller) electIf(ctx context.Context, cleared bool) error {
 	if !cleared {
 		c.opts.Preflight()
 		return nil
+	}
+	if quiet, err := c.quietMoment(ctx, id, node); err != nil || !quiet {
+		return err
 	}
 	epoch, version, err := c.claim(ctx)
 	switch {

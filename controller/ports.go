@@ -89,6 +89,8 @@ type Options struct {
 }
 
 type privateOptions struct {
+	// TakeOverWait is how long TakeOver waits at most for a quiet moment of Kafka's controller.
+	TakeOverWait time.Duration
 	// Unguarded reassigns as Kafka's controller does, which also removes the last in-sync replica
 	// (spec/differences.md). Tests set it to show that advice is safe under both.
 	Unguarded bool

@@ -31,7 +31,7 @@ func (c *Controller) deposal(ctx context.Context) ([]zkpaths.Write, error) {
 	switch {
 	case err != nil || node.Code != zkpaths.OK:
 		return nil, err
-	case !c.mayDepose(node):
+	case !c.mayDepose(node), !c.candidacy.quiet.allows(node):
 		return nil, zkpaths.ErrControllerMoved
 	}
 	return []zkpaths.Write{{Op: zkpaths.Delete, Path: zkpaths.Controller, Version: node.Stat.Version}}, nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net"
 	"strconv"
+	"time"
 
 	"github.com/sirupsen/logrus"
 	"github.com/spf13/cobra"
@@ -11,10 +12,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
+
+// takeOverWait is long enough for Kafka's controller to handle the failure of a broker among 100,000 partitions.
+const takeOverWait = time.Minute
 
 func runCommand() *cobra.Command {
 	cmd := &cobra.Command{
@@ -36,7 +41,7 @@ func runCommand() *cobra.Command {
 	cmdutil.KeyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "such as 2.4, 2.7-IV2, 0.10.2.2; defaults to the brokers', or else 3.9")
 	cmdutil.KeyFlag(f, "admin", "zkc.admin", "loopback `PORT` for the dashboard, metrics and probes")
 	cmdutil.KeyFlag(f, "zk-batch", "zkc.zk.batch", "writes per ZooKeeper transaction; 1 writes in the same order as Kafka")
-	takeOver := f.Bool("take-over", false, "take the role from the present controller, once; never from a KRaft controller")
+	takeOver := f.Bool("take-over", false, "take the role from the present controller, once, in a quiet moment or after a minute; never from a KRaft controller")
 	register := f.Bool("register", false, "appear below /brokers/ids while elected, which brokers up to 2.8 need for a controlled shutdown")
 	allowUnsafe := f.Bool("allow-unsafe", false, "take the role even if that would harm the cluster, and only warn")
 	cmdutil.SetKeyFlag(f)
@@ -65,6 +70,9 @@ func runCommand() *cobra.Command {
 			return err
 		}
 		o.Rules.TakeOver, o.Rules.Register = *takeOver, *register
+		if *takeOver {
+			private.Open(&o.Rules.Private).TakeOverWait = takeOverWait
+		}
 		o.Preflight, o.AllowUnsafe = true, *allowUnsafe
 		if o.Security, err = nodeSecurity(c, parts); err != nil {
 			return err

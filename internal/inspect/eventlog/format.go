@@ -47,6 +47,7 @@ type Options struct {
 	Principal          string         `json:"principal,omitempty"`
 	Self               *kafka.Broker  `json:"self,omitempty"`
 	TakeOver           bool           `json:"take_over,omitempty"`
+	TakeOverWait       time.Duration  `json:"take_over_wait_nanos,omitempty"`
 	Register           bool           `json:"register,omitempty"`
 	Preflight          bool           `json:"preflight,omitempty"`
 	Dedicated          bool           `json:"dedicated,omitempty"`

@@ -18,7 +18,8 @@ func NewHeader(run string, o controller.Options) Header {
 		ImbalancePercent: o.ImbalancePercent, ImbalanceCheck: o.ImbalanceCheck, DefaultPartitions: o.DefaultPartitions,
 		DefaultReplication: o.DefaultReplication, TieredStorage: o.TieredStorage, KafkaOrder: o.KafkaOrder,
 		DeletionLinger: o.DeletionLinger, ControlListener: o.ControlListener, Principal: o.Principal, Self: o.Self,
-		TakeOver: o.TakeOver, Register: o.Register, Preflight: o.Preflight != nil, Dedicated: own.Dedicated, UncleanGiven: own.UncleanGiven}}
+		TakeOver: o.TakeOver, Register: o.Register, Preflight: o.Preflight != nil, Dedicated: own.Dedicated, UncleanGiven: own.UncleanGiven,
+		TakeOverWait: own.TakeOverWait}}
 }
 
 // controllerOptions returns the recorded options. Their clock and random numbers are constant, for a tap to replace.
