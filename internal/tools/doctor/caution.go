@@ -119,6 +119,17 @@ func (c *check) harmsFailover(f report.Finding) bool {
 	return false
 }
 
+// ElectionCaution returns what to add to a remedy that deletes /controller, or "" if that cannot be Kafka's. Kafka's
+// controller shares the session of its broker, and does not recover from being deposed while it takes replicas offline.
+func ElectionCaution(cluster *zkmeta.Cluster) string {
+	node := cluster.Controller
+	b := cluster.Broker(node.Payload.Broker)
+	if node.Status != zkmeta.Present || node.Payload.KRaftEpoch != zkpaths.NoKRaftEpoch || b == nil || b.Stat.EphemeralOwner != node.Stat.EphemeralOwner {
+		return ""
+	}
+	return fmt.Sprintf(`; Kafka's controller should be idle at the election: if broker %d then logs "Controller moved to another broker when moving some replicas", restart it`, b.ID)
+}
+
 // reviewRemedies adjusts the remedies to what the rules have found as a whole.
 func (c *check) reviewRemedies() {
 	c.adaptToKRaft()
@@ -138,6 +149,7 @@ func (c *check) reviewRemedies() {
 		if len(deletions) > 1 && isDeletion(*f) { // the plan can put only one of them first
 			warning += "; BEFORE the election, delete the marker of every other topic that must stay"
 		}
+		warning += ElectionCaution(c.cluster)
 		for course := range courses(f.Remedy) {
 			if election != "" && course[len(course)-1].Run == election {
 				course[0].Do += warning

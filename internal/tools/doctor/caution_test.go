@@ -8,6 +8,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -73,5 +75,34 @@ func TestRollbackRaisesTheEpochBeforeTheElection(t *testing.T) {
 	text := printed(t, mustCheck(t, g.Tree, Options{}), true)
 	if _, rest, _ := strings.Cut(text, "zk set /controller_epoch 50 "); !strings.Contains(rest, "zk delete /controller ") {
 		t.Error(text)
+	}
+}
+
+func TestRemediesWarnOfDeposingKafkasController(t *testing.T) {
+	for name, row := range map[string]struct {
+		holder  kafka.BrokerID
+		session int64 // added to that of broker 11
+		warns   bool
+	}{"a broker": {11, 0, true}, "an earlier process of a broker": {11, 1, false}, "a dedicated controller": {1000, 1, false}} {
+		g := healthy()
+		g.ask("[12,13]")
+		g.Set(zkpaths.Controller, zkpaths.EncodeController(zkpaths.ControllerNode{Broker: row.holder, KRaftEpoch: zkpaths.NoKRaftEpoch}))
+		g.edit("/brokers/ids/11", func(z *zkmeta.Znode) { z.Stat.EphemeralOwner = 70 })
+		g.edit(zkpaths.Controller, func(z *zkmeta.Znode) { z.Stat.EphemeralOwner = 70 + row.session })
+		elections := 0
+		for _, f := range mustCheck(t, g.Tree, Options{}).Findings {
+			for course := range courses(f.Remedy) {
+				deposes := strings.Contains(course[len(course)-1].Run, "zk delete /controller")
+				if deposes {
+					elections++
+				}
+				if warns := strings.Contains(course[0].Do, "if broker 11 then logs"); warns != (deposes && row.warns) {
+					t.Errorf("%s: %+v", name, course)
+				}
+			}
+		}
+		if elections == 0 {
+			t.Errorf("%s: no remedy has an election", name)
+		}
 	}
 }

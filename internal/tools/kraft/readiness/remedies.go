@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -44,6 +45,9 @@ func (d draft) repair(condition, do string, commands ...string) draft {
 		do += "; BEFORE the election, repair every topic-without-id, or Kafka makes up a new id"
 	case slices.ContainsFunc(l.c.Topics, func(t zkmeta.Topic) bool { return t.Status == zkmeta.Unusable }):
 		do += "; BEFORE the election, make every topic's znode usable and check again, since a topic id may be missing"
+	}
+	if election := d.l.newElection(); election != "" && slices.Contains(commands, election) {
+		do += doctor.ElectionCaution(d.l.c)
 	}
 	return d.advise(condition, do, commands...)
 }
