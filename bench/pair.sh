@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures this controller against Kafka 3.9.1's, the floor, both, or another build, with the performance judge:
 #
-#   bench/pair.sh [WORKLOAD...]
+#   bench/pair.sh [WORKLOAD[@SCALE]...]
 #
 # AGAINST, ENSEMBLE, SCALE, ROUNDS, REPEATS, PORT, OUT, FLAGS, JUDGE_FLAGS, TLS, ZKC_JARS: see bench/README.md.
 # Exit codes: the judge's.
@@ -13,7 +13,11 @@ port=${PORT:-28000}
 out=${OUT:-out/pair.json}
 bin=$PWD/.cache/bin
 [ $# -gt 0 ] || [ -z "${TLS:-}" ] || set -- W1a
-[ $# -gt 0 ] || set -- W1a W1b W2 W3 W4a W4b W5a W6a W7a W7b
+if [ $# -eq 0 ]; then
+  set -- W1a W1b W2 W3 W4a W4b W5a W6a W7a W7b
+  # A failover and a broker's failure with 100,000 partitions, unless the sizes are given.
+  [ "${ENSEMBLE:-0}" = 0 ] || [ -n "${SCALE:-}" ] || set -- "$@" W1a@1 W3@1
+fi
 
 scripts/jars.sh "$jars" 3.9.1
 mkdir -p "$bin" "$(dirname "$out")"

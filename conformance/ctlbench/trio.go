@@ -96,10 +96,16 @@ func summary(out io.Writer, rs []Result) {
 	wall := func(s *Span) float64 { return s.WallMs }
 	trips := func(s *Span) float64 { return float64(s.ZKRoundTrips) }
 	memory := func(s *Span) float64 { return s.RSSMB }
+	name := func(r Result) string {
+		if r.Scale != rs[0].Scale {
+			return fmt.Sprintf("%s@%g", r.Workload, r.Scale)
+		}
+		return r.Workload
+	}
 	fmt.Fprintf(out, "Run of %s: scale %g, ensemble %t, delay %g ms, %d cores. Medians.\n\n", rs[0].Turn.Started, rs[0].Scale, rs[0].Ensemble, rs[0].DelayMs, rs[0].Cores)
 	fmt.Fprintln(out, "| workload | Kafka ms | ours ms | floor ms | ours / floor | Kafka / ours | Kafka / floor | Kafka trips | ours trips | floor trips | Kafka MB | ours MB |")
 	fmt.Fprintln(out, "|---|---|---|---|---|---|---|---|---|---|---|---|")
-	for _, w := range groupBy(rs, func(r Result) string { return r.Workload }) {
+	for _, w := range groupBy(rs, name) {
 		rounds := groupBy(w, func(r Result) int { return r.Turn.Round })
 		pairs := groupBy(w, func(r Result) [2]int { return [2]int{r.Turn.Round, r.Turn.Repeat} })
 		ratio := func(groups [][]Result, a, b string) float64 {
@@ -111,7 +117,7 @@ func summary(out io.Writer, rs []Result) {
 			}
 			return median(q)
 		}
-		fmt.Fprintf(out, "| %s |", w[0].Workload)
+		fmt.Fprintf(out, "| %s |", name(w[0]))
 		cells := func(decimals int, values ...float64) {
 			for _, v := range values {
 				if v == 0 {
@@ -131,7 +137,7 @@ func summary(out io.Writer, rs []Result) {
 	fmt.Fprintln(out)
 	for _, r := range rs {
 		if !r.Valid {
-			fmt.Fprintf(out, "Refused: %s, %s, round %d: %q\n", r.Workload, r.Turn.Side, r.Turn.Round+1, r.Why)
+			fmt.Fprintf(out, "Refused: %s, %s, round %d: %q\n", name(r), r.Turn.Side, r.Turn.Round+1, r.Why)
 		}
 	}
 }

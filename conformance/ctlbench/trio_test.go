@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 )
@@ -28,6 +29,28 @@ func TestSummaryPairsRoundsAndLeavesOutRefusals(t *testing.T) {
 	for _, want := range []string{"| W3 | 1200 | 40 | 10 | 2.00 | 25.0 | 60.0 | 90 | 4 | 2 | 900 | 40 |", `Refused: W3, ours, round 2: ["wrong tree"]`} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %s in\n%s", want, &out)
+		}
+	}
+}
+
+func TestAWorkloadAtTwoScalesHasTwoRows(t *testing.T) {
+	wls, err := namedWorkloads([]string{"W3", "W3@1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var rs []Result
+	for _, w := range wls {
+		scale := cmp.Or(w.scale, 0.1)
+		rs = append(rs, Result{Workload: w.ID, Scale: scale, Turn: &Turn{Side: sideKafka}, Valid: true, Run: &Span{WallMs: float64(w.build(scale).N())}})
+	}
+	var out strings.Builder
+	summary(&out, rs)
+	if !strings.Contains(out.String(), "| W3 | 10000 |") || !strings.Contains(out.String(), "| W3@1 | 100000 |") {
+		t.Error(&out)
+	}
+	for _, bad := range []string{"W3@", "W3@0", "W3@-1", "W3@NaN", "W3@Inf", "W0@1"} {
+		if _, err := namedWorkloads([]string{bad}); err == nil {
+			t.Errorf("%s was accepted", bad)
 		}
 	}
 }
