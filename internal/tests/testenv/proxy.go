@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"bytes"
 	"net"
 	"sync"
 	"testing"
@@ -17,6 +18,7 @@ type Proxy struct {
 	cond   *sync.Cond
 	refuse bool // connections are closed at once
 	hold   [2]bool
+	holdAt [2][]byte
 	conns  map[net.Conn]struct{}
 	closed bool
 	accept int
@@ -75,10 +77,20 @@ func (p *Proxy) Drop() {
 // alive, and nothing arrives.
 func (p *Proxy) Hold(d Direction) { p.mu.Lock(); p.hold[d] = true; p.mu.Unlock() }
 
-// Release undoes Hold in both directions.
+// HoldAt begins a Hold with the first packet that contains text.
+func (p *Proxy) HoldAt(d Direction, text string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.holdAt[d] = []byte(text)
+}
+
+// Holds reports whether a direction is held.
+func (p *Proxy) Holds(d Direction) bool { p.mu.Lock(); defer p.mu.Unlock(); return p.hold[d] }
+
+// Release undoes Hold and HoldAt in both directions.
 func (p *Proxy) Release() {
 	p.mu.Lock()
-	p.hold = [2]bool{}
+	p.hold, p.holdAt = [2]bool{}, [2][]byte{}
 	p.cond.Broadcast()
 	p.mu.Unlock()
 }
@@ -171,6 +183,9 @@ func (p *Proxy) copy(wg *sync.WaitGroup, d Direction, from, to net.Conn) {
 			return
 		}
 		p.mu.Lock()
+		if p.holdAt[d] != nil && bytes.Contains(buf[:n], p.holdAt[d]) {
+			p.hold[d] = true
+		}
 		for p.hold[d] && !p.refuse && !p.closed {
 			p.cond.Wait()
 		}
