@@ -45,6 +45,8 @@ type channel struct {
 	waiters    []waiter
 	connected  bool
 	stopped    bool
+	deleting   bool // the request in flight deletes removed replicas
+	finishing  bool // see keepDeletions
 	counters   Counters
 }
 
@@ -79,9 +81,14 @@ func (c *channel) stop() (waiting int, counters Counters) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	waiting = c.coalescing + len(c.queue)
-	c.stopped, c.queue = true, nil
+	c.stopped = true
 	c.releaseWaiters()
-	c.cancel()
+	if c.finishing {
+		c.queue = deletions(c.queue)
+	} else {
+		c.queue = nil
+		c.cancel()
+	}
 	return waiting, c.counters
 }
 
@@ -112,11 +119,15 @@ func (c *channel) take() (item, bool) {
 	c.releaseWaiters()
 	if len(c.queue) == 0 {
 		c.queue, c.coalesceAt = nil, coalesceAbove
+		if c.stopped {
+			c.cancel()
+		}
 		return item{}, false
 	}
-	if len(c.queue) > c.coalesceAt {
+	if len(c.queue) > c.coalesceAt && !c.stopped {
 		c.shorten()
-		if c.stopped {
+		if len(c.queue) == 0 { // it was stopped meanwhile
+			c.cancel()
 			return item{}, false
 		}
 	}
@@ -124,6 +135,7 @@ func (c *channel) take() (item, bool) {
 	c.queue[0] = item{}
 	c.queue = c.queue[1:]
 	c.inFlight, c.since, c.current = true, time.Now(), it.n
+	c.deleting = deletesRemoved(it)
 	c.counters.Requests++
 	c.counters.QueueTime += time.Since(it.at)
 	return it, true
@@ -139,6 +151,9 @@ func (c *channel) shorten() {
 	c.mu.Lock()
 	c.coalescing = 0
 	if c.stopped {
+		if c.finishing {
+			c.queue = append(deletions(short), c.queue...)
+		}
 		return
 	}
 	c.counters.Merged += uint64(len(long) - len(short))

@@ -58,8 +58,8 @@ type Dispatcher struct {
 	mu       sync.Mutex
 	closed   bool
 	channels map[kafka.BrokerID]*channel
-	leaving  map[kafka.BrokerID]<-chan struct{} // closed when a removed channel's sender has ended
-	gone     Counters                           // of removed channels
+	leaving  map[kafka.BrokerID]*channel // removed, but its sender may not have ended yet
+	gone     Counters                    // of removed channels
 }
 
 // New returns a Dispatcher without channels.
@@ -74,7 +74,7 @@ func New(o Options) *Dispatcher {
 	def(&o.RetryPause, 100*time.Millisecond)
 	o.Log = logging.OrDiscard(o.Log)
 	return &Dispatcher{o: o, ours: versionsFor(o.Version), sizes: defaultSizes,
-		channels: map[kafka.BrokerID]*channel{}, leaving: map[kafka.BrokerID]<-chan struct{}{}}
+		channels: map[kafka.BrokerID]*channel{}, leaving: map[kafka.BrokerID]*channel{}}
 }
 
 // Add opens a broker's channel and starts connecting. A known id with another epoch
@@ -95,6 +95,9 @@ func (d *Dispatcher) Add(b kafka.Broker) {
 	}
 	before := d.leaving[b.ID]
 	delete(d.leaving, b.ID)
+	if before != nil {
+		before.cancel()
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &channel{d: d, id: b.ID, epoch: b.Epoch, cancel: cancel, done: make(chan struct{}), wake: make(chan struct{}, 1),
 		log: d.o.Log.WithField("broker", int32(b.ID)), broker: b, coalesceAt: coalesceAbove}
@@ -102,7 +105,7 @@ func (d *Dispatcher) Add(b kafka.Broker) {
 	d.wg.Go(func() {
 		defer close(c.done)
 		if before != nil {
-			<-before // two connections must not overtake each other
+			<-before.done // two connections must not overtake each other
 		}
 		c.run(ctx)
 	})
@@ -117,11 +120,13 @@ func (d *Dispatcher) Remove(id kafka.BrokerID) {
 	}
 }
 
-// Clear removes all channels.
+// Clear removes all channels. They still try, briefly, to deliver the deletions of replicas that
+// reassignments have removed.
 func (d *Dispatcher) Clear() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, c := range d.channels {
+		c.keepDeletions()
 		d.drop(c, "removed: no longer controller")
 	}
 }
@@ -133,6 +138,9 @@ func (d *Dispatcher) Close() {
 	for _, c := range d.channels {
 		d.drop(c, "removed: closing")
 	}
+	for _, c := range d.leaving {
+		c.cancel()
+	}
 	d.mu.Unlock()
 	d.wg.Wait()
 }
@@ -140,7 +148,7 @@ func (d *Dispatcher) Close() {
 // drop stops a channel; d.mu is held.
 func (d *Dispatcher) drop(c *channel, why string) {
 	delete(d.channels, c.id)
-	d.leaving[c.id] = c.done
+	d.leaving[c.id] = c
 	waiting, counters := c.stop()
 	d.gone.add(counters)
 	c.log.WithField("waiting", waiting).Info("channel to broker " + why)

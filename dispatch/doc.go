@@ -6,6 +6,7 @@
 // A broker receives its requests in the order they were queued: within a batch
 // LeaderAndIsr, then UpdateMetadata, then StopReplica. An unresponsive broker delays no
 // other. After Remove, Clear or Close returns, the removed queues produce no more events.
+// After Clear they still send the deletions that end reassignments, for up to two seconds.
 //
 // A request may reach a broker twice, and a removed broker may have applied one whose
 // response was lost. Brokers recognize repeats by their epochs, so a request must not
