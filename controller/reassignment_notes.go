@@ -104,7 +104,12 @@ func (c *Controller) lookForNotes(ctx context.Context) {
 }
 
 func (c *Controller) onDeletionNotesFound(ctx context.Context, _ deletionNotesFound) error {
-	return c.loadNotes(ctx)
+	if err := c.loadNotes(ctx); err != nil || !c.owed.hasDir || len(c.owed.notes) > 0 {
+		return err
+	}
+	c.owed.hasDir = false // a crash has left it empty
+	_, err := c.write(ctx, []zkpaths.Write{deleteOf(notesDir)})
+	return err
 }
 
 // loadNotes reads the notes once in a term.
