@@ -248,3 +248,18 @@ func TestEveryRequestIsAnsweredOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestInterruptKeepsAnswersToDeletions(t *testing.T) {
+	q := controller.NewQueue(nil)
+	q.Put(events.LeaderAndISRResponse{})
+	q.Put(cause.Wrap(events.StopReplicaResponse{}, cause.Cause{}))
+	q.Put(events.BrokerChange{})
+	q.Interrupt(events.Shutdown{})
+	var got []events.Event
+	for batch, ok := q.TryNext(); ok; batch, ok = q.TryNext() {
+		got = append(got, batch...)
+	}
+	if want := named([]events.Event{events.StopReplicaResponse{}, events.Shutdown{}}); named(got) != want {
+		t.Errorf("got %s, want %s", named(got), want)
+	}
+}

@@ -178,6 +178,7 @@ func (c *checker) oneLeader(tp kafka.TopicPartition, now kafka.Leadership) {
 func (c *checker) assignment(by *Candidate, topic string, op zkserver.Op) {
 	before := c.topics[topic]
 	if op.Kind == zkserver.OpDelete {
+		c.topicDeleted(topic)
 		delete(c.topics, topic)
 		return
 	}

@@ -117,7 +117,7 @@ func (w *World) adding(tp kafka.TopicPartition, a kafka.ReplicaAssignment, id ka
 // the registrations.
 func (w *World) checkBroker(b *Broker, assigned map[kafka.TopicPartition]kafka.ReplicaAssignment) (bad []string) {
 	for _, tp := range slices.SortedFunc(maps.Keys(b.Hosted), kafka.TopicPartition.Compare) {
-		if !slices.Contains(assigned[tp].Replicas, b.ID) && !w.check.replica(b.ID, tp).mayStray() {
+		if !slices.Contains(assigned[tp].Replicas, b.ID) && !w.check.mayStray(b, tp) {
 			bad = append(bad, fmt.Sprintf("broker %d still hosts %s, whose replicas are %v", b.ID, tp, assigned[tp].Replicas))
 		}
 	}

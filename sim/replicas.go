@@ -2,6 +2,7 @@ package sim
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -25,13 +26,23 @@ type replicaHistory struct {
 	// An unclean election chose it as a new replica, while the deletion of its old log was on its way.
 	electedEmpty bool
 
-	// As in Kafka, a broker keeps a replica that has left its partition if it misses the StopReplica.
+	// A broker keeps a replica that has left its partition if it misses the StopReplica, and none is owed.
 	cutOff      bool // its broker lost the session and has received no state for the partition since
 	undelivered bool // the request to delete it was sent and has not arrived
 	unsent      bool // the controller lost its role before it could send that request
+	// A controller has taken it out of a topic that still exists, so that its successors owe the deletion.
+	owed bool
 }
 
-func (h *replicaHistory) mayStray() bool { return h.cutOff || h.undelivered || h.unsent }
+// mayStray reports whether a broker may keep a replica that is not assigned to it. A deletion that is owed may wait
+// only for a leader or a disk.
+func (c *checker) mayStray(b *Broker, tp kafka.TopicPartition) bool {
+	h := c.replica(b.ID, tp)
+	if h.owed {
+		return !c.w.up(c.states[tp].Leader) || b.Offline[tp]
+	}
+	return h.cutOff || h.undelivered || h.unsent
+}
 
 func (c *checker) replica(id kafka.BrokerID, tp kafka.TopicPartition) *replicaHistory {
 	if c.replicas[tp] == nil {
@@ -96,15 +107,44 @@ func (c *checker) electedUnclean(tp kafka.TopicPartition, leader kafka.BrokerID)
 // reassigned records a change of a partition's replicas in the topic znode.
 func (c *checker) reassigned(by *Candidate, tp kafka.TopicPartition, was, now []kafka.BrokerID) {
 	for _, id := range kafka.Without(now, was) {
-		c.replica(id, tp).deleted = false
+		h := c.replica(id, tp)
+		h.deleted, h.owed = false, false
 	}
 	if by == nil {
 		return
 	}
 	for _, id := range kafka.Without(was, now) {
 		h := c.replica(id, tp)
-		h.unsent = true
+		h.unsent, h.owed = true, true
 		c.leaving = append(c.leaving, h)
+		if c.leadsUnawares(by, id, tp) {
+			c.fail("%s: the topic znode forgets replica %d, which still acts as the leader", tp, id)
+		}
+	}
+}
+
+// leadsUnawares reports whether a broker acts as a leader although a controller could have told it of its successor.
+// It cannot if the broker is cut off or deaf, or there is no live successor to name.
+func (c *checker) leadsUnawares(by *Candidate, id kafka.BrokerID, tp kafka.TopicPartition) bool {
+	if !c.w.up(id) || !c.w.up(c.states[tp].Leader) || c.replica(id, tp).cutOff || c.w.exists(zkpaths.DeleteTopicPath(tp.Topic)) {
+		return false
+	}
+	b := c.w.Brokers[id]
+	if h := b.Hosted[tp]; h == nil || h.Leader != id || b.Offline[tp] {
+		return false
+	}
+	return !slices.ContainsFunc(c.w.Notes, func(n Note) bool {
+		l, ok := n.(Logged)
+		return ok && l.Candidate == by.ID && l.Fields["broker"] == id && strings.Contains(l.Message, "no longer leads")
+	})
+}
+
+// topicDeleted ends the deletions that are owed for a topic.
+func (c *checker) topicDeleted(topic string) {
+	for n := range c.topics[topic] {
+		for _, h := range c.replicas[kafka.TopicPartition{Topic: topic, Partition: n}] {
+			h.owed = false
+		}
 	}
 }
 

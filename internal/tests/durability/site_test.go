@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -38,6 +39,7 @@ type site struct {
 	dir     string
 	fault   map[kafka.BrokerID]func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)
 	silent  atomic.Bool // dedicated controllers get nothing from the brokers' hosts, not even a refusal
+	slow    atomic.Bool // their requests to broker 1 take 0.8 s each
 
 	replicas [][]kafka.BrokerID // by partition
 	acked    [][]string
@@ -153,7 +155,7 @@ func (s *site) dialOrHang(ctx context.Context, network, address string) (net.Con
 		return nil, err
 	}
 	closed := make(chan struct{})
-	return hangingConn{conn, s, closed, sync.OnceFunc(func() { close(closed) })}, nil
+	return hangingConn{conn, address, s, closed, sync.OnceFunc(func() { close(closed) })}, nil
 }
 
 // awaitSound returns false if ended is closed during a silence.
@@ -171,13 +173,17 @@ func (s *site) awaitSound(ended <-chan struct{}) bool {
 // hangingConn holds requests back during a silence.
 type hangingConn struct {
 	net.Conn
-	site   *site
-	closed chan struct{}
-	end    func()
+	address string
+	site    *site
+	closed  chan struct{}
+	end     func()
 }
 
 func (c hangingConn) Write(p []byte) (int, error) {
 	c.site.awaitSound(c.closed)
+	if c.site.slow.Load() && strings.HasSuffix(c.address, ":9101") {
+		time.Sleep(800 * time.Millisecond)
+	}
 	return c.Conn.Write(p)
 }
 

@@ -268,8 +268,8 @@ func (p *play) verdict(want world) string {
 	for _, v := range p.w.Violations() {
 		bad = append(bad, "invariant broken: "+v)
 	}
-	// As in Kafka, a broker keeps a replica that has left its partition if the request to delete it is
-	// lost with the controller. CheckAtRest knows which requests were.
+	// A broker may keep a replica that has left its partition while that has no leader, or after its topic
+	// is deleted. CheckAtRest knows when.
 	strays := slices.ContainsFunc(p.w.CheckAtRest(), func(v string) bool { return strings.Contains(v, "still hosts") })
 	for _, d := range want.diff(snapshot(p.w)) {
 		if strays || !p.isStray(d) {

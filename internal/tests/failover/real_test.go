@@ -54,7 +54,6 @@ func launch(t *testing.T, name string, env []string, args ...string) *testenv.Pr
 // site is a ZooKeeper under a chroot, brokers 1 to 4 that stay alive, and a
 // succession of controllers: one in office, the next standing by.
 type site struct {
-	strays  []string // topics whose old replicas may have missed their deletion
 	t       *testing.T
 	zk      *testenv.ZKServer
 	chroot  string
@@ -226,9 +225,6 @@ func (s *site) state(name string) (world, error) {
 		}
 		for _, p := range snap.Partitions {
 			zk := states[p.Partition]
-			if slices.Contains(s.strays, p.Partition.Topic) && !slices.Contains(zk.ISR, id) {
-				continue
-			}
 			v := fmt.Sprintf("%s leader %d replicas %s present epoch %v", p.Role, p.Leader, sorted(p.Replicas), p.LeaderEpoch == zk.LeaderEpoch)
 			if p.Leader == id {
 				v += fmt.Sprintf(" isr %s present version %v", sorted(p.ISR), p.PartitionEpoch == zk.ZKVersion)
@@ -433,9 +429,6 @@ func (s *site) everyWrite(scenario realStory) (points, kills int) {
 				continue
 			}
 			s.await("the topic is created", s.is(before, topic))
-			if scenario.name == "reassignment" && limit >= points-2 { // from the write of the topic znode on, as in Kafka
-				s.strays = append(s.strays, topic)
-			}
 			if reached = s.killAt(scenario, topic, end, limit, answered, kills%8 == 7); reached {
 				kills++
 			}
