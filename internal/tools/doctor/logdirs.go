@@ -161,7 +161,7 @@ func findStrayReplicas(c *check) {
 				remedy("not", "ZooKeeper has lost it, and these files may be the last copy: keep them, and create no topic of that name")
 		}
 		if found := strays[straySpare]; found != nil {
-			c.addStrays(b.ID, found, "the partitions are assigned to other brokers, so nothing ever deletes these files").remedy("the assignment is right", remove)
+			c.addStrays(b.ID, found, "the partitions are assigned to other brokers, so these files stay unless zkcontroller has just reassigned them").remedy("the assignment is right", remove)
 		}
 		if found := strays[strayNeeded]; found != nil {
 			c.addStrays(b.ID, found, "the partitions are assigned to other brokers, which are not known to be healthy").
