@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -84,10 +85,15 @@ func (c *Controller) countRequest(a control.Addressed) {
 }
 
 // countAnswer counts the answer to a LeaderAndIsr. A refusal counts too, since waiting would not change it.
-func (c *Controller) countAnswer(id kafka.BrokerID) {
-	if r := c.leaderRequestsTo(id); r != nil {
-		r.answered, r.silentSince = min(r.answered+1, r.sent), time.Time{}
+func (c *Controller) countAnswer(e events.LeaderAndISRResponse) {
+	r := c.leaderRequestsTo(e.Broker)
+	if r == nil {
+		return
 	}
+	if q := e.Request; q != nil && q.ControllerEpoch != 0 && (q.ControllerEpoch != c.state.Epoch || q.BrokerEpoch != r.brokerEpoch) {
+		return // it has waited in the event queue since an earlier term or registration
+	}
+	r.answered, r.silentSince = min(r.answered+1, r.sent), time.Time{}
 }
 
 // demote makes followers of the leaders that B3 has replaced. Kafka sends them no LeaderAndIsr. The request has the

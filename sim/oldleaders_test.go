@@ -9,6 +9,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
@@ -245,6 +246,16 @@ func TestWaitForOldLeader(t *testing.T) {
 		},
 		"the successor waits too": func(c *chaos) {
 			c.depose()
+			c.stabilize()
+			c.wantReplicas(2, 1)
+		},
+		"an answer of the last term comes late": func(c *chaos) {
+			late := c.w.Active().Links[1].Queue
+			c.depose()
+			c.stabilize()
+			for _, r := range late {
+				c.w.Answer(Answered{From: 1, To: soleController, Response: control.Response{Request: r}})
+			}
 			c.stabilize()
 			c.wantReplicas(2, 1)
 		},

@@ -124,13 +124,14 @@ func (c *checker) reassigned(by *Candidate, tp kafka.TopicPartition, was, now []
 }
 
 // leadsUnawares reports whether a broker acts as a leader although a controller could have told it of its successor.
-// It cannot if the broker is cut off or deaf, or there is no live successor to name.
+// It cannot if the broker is cut off or deaf, or there is no live successor to name. As in Kafka, an offline election
+// is not sent to a broker that is shutting down.
 func (c *checker) leadsUnawares(by *Candidate, id kafka.BrokerID, tp kafka.TopicPartition) bool {
 	if !c.w.up(id) || !c.w.up(c.states[tp].Leader) || c.replica(id, tp).cutOff || c.w.exists(zkpaths.DeleteTopicPath(tp.Topic)) {
 		return false
 	}
 	b := c.w.Brokers[id]
-	if h := b.Hosted[tp]; h == nil || h.Leader != id || b.Offline[tp] {
+	if h := b.Hosted[tp]; h == nil || h.Leader != id || b.Offline[tp] || by.ctrl.State().ShuttingDown(id) {
 		return false
 	}
 	return !slices.ContainsFunc(c.w.Notes, func(n Note) bool {

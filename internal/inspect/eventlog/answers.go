@@ -20,6 +20,10 @@ type answer struct {
 	Others []answerRows    `json:",omitempty"` // only in the response
 
 	Removed []removedRows `json:",omitempty"`
+
+	// Of a LeaderAndIsr.
+	ControllerEpoch int32 `json:",omitempty"`
+	BrokerEpoch     int64 `json:",omitempty"`
 }
 
 // removedRows is a run of partitions of one topic that a StopReplica deletes after a reassignment.
@@ -53,6 +57,7 @@ func answerOf(ev events.Event) (a answer, ok bool) {
 	case events.LeaderAndISRResponse:
 		a.Broker, a.Error, g.errors = e.Broker, e.Error, e.Errors
 		if e.Request != nil {
+			a.ControllerEpoch, a.BrokerEpoch = e.Request.ControllerEpoch, e.Request.BrokerEpoch
 			g.numbers = make([]int32, 0, len(e.Request.Partitions))
 			for _, p := range e.Request.Partitions {
 				g.add(p.TopicPartition)
@@ -100,8 +105,9 @@ func (a answer) event(like events.Event) events.Event {
 	}
 	switch like.(type) {
 	case events.LeaderAndISRResponse:
+		header := control.Header{ControllerEpoch: a.ControllerEpoch, BrokerEpoch: a.BrokerEpoch}
 		return events.LeaderAndISRResponse{Broker: a.Broker, Error: a.Error, Errors: errs,
-			Request: &control.LeaderAndISRRequest{Partitions: states(kafka.NoLeader)}}
+			Request: &control.LeaderAndISRRequest{Header: header, Partitions: states(kafka.NoLeader)}}
 	case events.UpdateMetadataResponse:
 		return events.UpdateMetadataResponse{Broker: a.Broker, Error: a.Error,
 			Request: &control.UpdateMetadataRequest{Metadata: &control.Metadata{Partitions: states(kafka.LeaderDuringDelete)}}}
@@ -172,7 +178,7 @@ func shorten(e events.LeaderAndISRResponse, state *statemachine.Context, limit i
 	if e.Request == nil || len(e.Request.Partitions) <= limit || len(state.FailedReplicas(e.Broker)) > 0 {
 		return e
 	}
-	short := events.LeaderAndISRResponse{Broker: e.Broker, Error: e.Error, Errors: errorRows{}}
+	short := events.LeaderAndISRResponse{Broker: e.Broker, Error: e.Error, Errors: errorRows{}, Request: &control.LeaderAndISRRequest{Header: e.Request.Header}}
 	for tp, code := range e.Errors {
 		if code == kafka.KafkaStorageError {
 			short.Errors[tp] = code
