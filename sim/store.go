@@ -2,11 +2,11 @@ package sim
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/rules/lostwrite"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -44,7 +44,7 @@ type Effect uint8
 
 const (
 	FailWith   Effect = iota // the operation is not applied and returns Code
-	LoseAnswer               // the operation is applied but returns ErrUnknownOutcome or a conflict
+	LoseAnswer               // the operation is applied, but Write must look it up, and Transact returns ErrUnknownOutcome
 	Expire                   // the session expires
 )
 
@@ -56,6 +56,18 @@ type Fault struct {
 	Times  int    // number to fail after that; 0 means one, negative means all
 	Effect Effect
 	Code   zkpaths.Code
+}
+
+// injected is the error of an operation that a Fault has failed.
+type injected struct {
+	step Step
+	code zkpaths.Code
+}
+
+func (e injected) Error() string { return e.step.String() + ": fault injected" }
+
+func (e injected) Is(target error) bool {
+	return target == zkpaths.ErrNoAuth && e.code == zkpaths.NoAuth
 }
 
 // NewStore returns a Store with a session of its own.
@@ -141,7 +153,7 @@ func (s *Store) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node,
 			return out[:i], err
 		}
 		if f != nil && f.Effect == FailWith {
-			out[i] = zkpaths.Node{Code: f.Code, Err: fmt.Errorf("%s %s: fault injected", readNames[r.Op], r.Path)}
+			out[i] = zkpaths.Node{Code: f.Code, Err: injected{Step{readNames[r.Op], r.Path}, f.Code}}
 			continue
 		}
 		out[i] = s.read(r)
@@ -220,7 +232,7 @@ func outcomeOf(r zkserver.OpResult) zkpaths.Outcome {
 }
 
 // Write applies each write separately, fenced by the version of /controller_epoch. After a lost
-// response it retries like the real store, so the retry may conflict with the first attempt.
+// response it reads the znode like the real store, and repeats only a write that was not applied.
 func (s *Store) Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	out := make([]zkpaths.Outcome, len(writes))
 	for i, w := range writes {
@@ -229,7 +241,7 @@ func (s *Store) Write(ctx context.Context, fence int32, writes []zkpaths.Write) 
 			return out[:i], err
 		}
 		if f != nil && f.Effect == FailWith {
-			out[i] = zkpaths.Outcome{Code: f.Code, Err: fmt.Errorf("%s %s: fault injected", writeNames[w.Op], w.Path)}
+			out[i] = zkpaths.Outcome{Code: f.Code, Err: injected{Step{writeNames[w.Op], w.Path}, f.Code}}
 			continue
 		}
 		if tooLarge(w) {
@@ -237,8 +249,9 @@ func (s *Store) Write(ctx context.Context, fence int32, writes []zkpaths.Write) 
 			continue
 		}
 		if f != nil && f.Effect == LoseAnswer {
-			if _, err := s.write(fence, w); err != nil {
-				return out[:i], err
+			if settled := s.writeUnanswered(fence, w); settled != nil {
+				out[i] = settled[0]
+				continue
 			}
 		}
 		if out[i], err = s.write(fence, w); err != nil {
@@ -246,6 +259,21 @@ func (s *Store) Write(ctx context.Context, fence int32, writes []zkpaths.Write) 
 		}
 	}
 	return out, nil
+}
+
+// writeUnanswered sends a write and returns what its znode shows of it, or nil if it must be repeated.
+func (s *Store) writeUnanswered(fence int32, w zkpaths.Write) []zkpaths.Outcome {
+	before := s.zk.Tree.Zxid()
+	lost, _ := s.write(fence, w) // a repeat meets the fence again
+	var found lostwrite.Finding
+	if w.Op != zkpaths.CreateSequential {
+		found = lostwrite.Find(w, s.read(zkpaths.Read{Op: zkpaths.GetData, Path: w.Path}), before, s.session)
+	} else if n := s.read(zkpaths.Read{Op: zkpaths.GetData, Path: lost.Path}); n.Code == zkpaths.OK && lostwrite.SameData(w.Data, n.Data) {
+		found = lostwrite.Applied(zkpaths.Outcome{Zxid: n.Stat.Czxid, Path: lost.Path})
+	} else {
+		found = lostwrite.NotSeen()
+	}
+	return lostwrite.Settle([]zkpaths.Write{w}, []lostwrite.Finding{found})
 }
 
 func (s *Store) write(fence int32, w zkpaths.Write) (zkpaths.Outcome, error) {
@@ -282,7 +310,7 @@ func (s *Store) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths
 			return nil, err
 		}
 		if f != nil && f.Effect == FailWith {
-			return rolledBack(len(writes), i, zkpaths.Outcome{Code: f.Code, Err: fmt.Errorf("%s %s: fault injected", writeNames[w.Op], w.Path)}), nil
+			return rolledBack(len(writes), i, zkpaths.Outcome{Code: f.Code, Err: injected{Step{writeNames[w.Op], w.Path}, f.Code}}), nil
 		}
 		if tooLarge(w) {
 			return rolledBack(len(writes), i, zkpaths.Outcome{Code: zkpaths.TooLarge}), nil

@@ -133,8 +133,8 @@ func TestStore(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Inject(Fault{Op: "set", Effect: LoseAnswer})
-	if out, err := one(0, zkpaths.Write{Op: zkpaths.Set, Path: "/a", Version: 0}); err != nil || out.Code != zkpaths.BadVersion {
-		t.Errorf("a conditional set whose answer was lost meets itself: %v %v", out, err)
+	if out, err := one(0, zkpaths.Write{Op: zkpaths.Set, Path: "/a", Version: 0}); err != nil || !out.OK() || out.Version != 1 {
+		t.Errorf("a conditional set whose answer was lost is looked up: %v %v", out, err)
 	}
 	s.Inject(Fault{Op: "create", Path: "/b*", Effect: LoseAnswer})
 	if _, err := s.Transact(ctx, []zkpaths.Write{{Path: "/b"}}); !errors.Is(err, zkpaths.ErrUnknownOutcome) {
