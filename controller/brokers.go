@@ -353,7 +353,7 @@ func registrationReads(ids []kafka.BrokerID) []zkpaths.Read {
 func (c *Controller) decodeBroker(id kafka.BrokerID, n zkpaths.Node) (kafka.Broker, bool) {
 	path := zkpaths.BrokerPath(id)
 	if n.Code != zkpaths.OK {
-		c.reportOnce(path, "cannot be read: "+n.Error(path).Error(), "give this process the right to read it")
+		c.reportOnce(path, "cannot be read: "+n.Error(path).Error(), remedyFor(n.Error(path), "read it"))
 		return kafka.Broker{}, false
 	}
 	r, err := zkpaths.DecodeBroker(id, n.Data)

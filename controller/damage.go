@@ -39,6 +39,15 @@ func (c *Controller) denied(path string, n zkpaths.Node) error {
 	return fmt.Errorf("%s: %w", path, errDenied)
 }
 
+// remedyFor returns the remedy for a request that ZooKeeper has refused with err. Only if an ACL is the cause, it
+// is to grant the right to do what the request does, such as "read it".
+func remedyFor(err error, does string) string {
+	if errors.Is(err, zkpaths.ErrNoAuth) || errors.Is(err, errDenied) {
+		return "give this process the right to " + does
+	}
+	return "no ACL is the cause, so look at the error and at ZooKeeper's log"
+}
+
 // retryIfDenied lets a failover continue without a znode that it may not read: ev reads it later.
 func (c *Controller) retryIfDenied(ev events.Retryable, err error) error {
 	if !errors.Is(err, errDenied) {

@@ -125,7 +125,7 @@ func (c *Controller) onDeletionRetry(ctx context.Context, e deletionRetry) error
 // next controller also finds it.
 func (c *Controller) deleteLater(name string, why error) {
 	c.reportProblem(zkpaths.TopicPath(name), "deletion", "the topic's replicas are deleted, its nodes cannot be: "+why.Error(),
-		"give this process the right to delete them; it keeps retrying, and the marker stays")
+		remedyFor(why, "delete them")+"; it keeps retrying, and the marker stays")
 	c.undeletable[name] = true
 	c.schedule(retryDelay, deletionRetry{})
 }

@@ -233,7 +233,7 @@ func (c *Controller) takeOver(ctx context.Context) error {
 	}
 	if c.candidacy.why != err.Error() {
 		c.candidacy.why = err.Error()
-		c.log.WithError(err).WithField("remedy", "let this process read what the error names; it tries again by itself, at the latest "+longestPause.String()+" after that").
+		c.log.WithError(err).WithField("remedy", remedyFor(err, "read what the error names")+"; it tries again by itself, at the latest "+longestPause.String()+" after that").
 			Error("cannot take over; giving the role up until it can")
 	}
 	c.giveUp(ctx)

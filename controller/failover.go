@@ -178,7 +178,7 @@ func (c *Controller) decodeTopic(name string, n zkpaths.Node) (zkpaths.Topic, bo
 		return zkpaths.Topic{}, true
 	}
 	if n.Code != zkpaths.OK {
-		c.reportOnce(path, "cannot be read: "+n.Error(path).Error(), "give this process the right to read it")
+		c.reportOnce(path, "cannot be read: "+n.Error(path).Error(), remedyFor(n.Error(path), "read it"))
 		return zkpaths.Topic{}, false
 	}
 	t, err := zkpaths.DecodeTopic(name, n.Data)

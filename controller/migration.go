@@ -152,7 +152,7 @@ func (c *Controller) raiseEpochAboveStates(ctx context.Context) error {
 // raiseEpoch sets /controller_epoch during a term and returns its new znode version.
 func (c *Controller) raiseEpoch(ctx context.Context, epoch int32) (int32, error) {
 	w := []zkpaths.Write{{Op: zkpaths.Set, Path: zkpaths.ControllerEpoch, Data: zkpaths.EncodeEpoch(epoch), Version: c.state.EpochVersion}}
-	for {
+	for range maxRetries {
 		out, err := c.store.Transact(ctx, w)
 		if errors.Is(err, zkpaths.ErrUnknownOutcome) {
 			n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.ControllerEpoch, false)
@@ -180,6 +180,7 @@ func (c *Controller) raiseEpoch(ctx context.Context, epoch int32) (int32, error)
 		}
 		return 0, out[0].Error(zkpaths.ControllerEpoch)
 	}
+	return 0, fmt.Errorf("%s: the connection was lost each of the %d times that it was to be written", zkpaths.ControllerEpoch, maxRetries)
 }
 
 // warnOldRequests warns about requests below /admin that may date from a migration, when no controller read them.

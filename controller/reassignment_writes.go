@@ -166,7 +166,7 @@ func (c *Controller) flushAll(ctx context.Context, now time.Time) error {
 	if err == nil {
 		for _, t := range topics {
 			if why := failed[t.Name]; why != nil {
-				c.reportProblem(zkpaths.TopicPath(t.Name), endOfMoves, "the end of a reassignment could not be written: "+why.Error(), "give this process the right to write it; it keeps retrying")
+				c.reportProblem(zkpaths.TopicPath(t.Name), endOfMoves, "the end of a reassignment could not be written: "+why.Error(), remedyFor(why, "write it")+"; it keeps retrying")
 				c.dirty.pause = c.opts.Now().Add(retryDelay)
 				continue
 			}

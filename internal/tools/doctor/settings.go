@@ -60,7 +60,11 @@ func (f *facts) configAt(path string) *zkmeta.Value[map[string]string] {
 func (c *check) repairSettings(d draft, config *zkmeta.Value[map[string]string], bad []zkmeta.FatalSetting) {
 	const first = "before any broker is started or restarted, "
 	if p := c.cluster.Problem(d.About); p != nil && p.Code != zkpaths.OK {
-		d.remedy("", first+"run doctor with a login that may read the node")
+		how := "again, since ZooKeeper has failed to read the node"
+		if p.Code == zkpaths.NoAuth {
+			how = "with a login that may read the node"
+		}
+		d.remedy("", first+"run doctor "+how)
 		return
 	}
 	if bad[0].Key == "" {
