@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -285,4 +286,20 @@ func TestFailedLoginsEndTheSession(t *testing.T) {
 			t.Errorf("the session is %s, and its znode %+v", s.State(), n)
 		}
 	})
+}
+
+// The same with Apache's server, which is replaced by an empty one.
+func TestApacheHasLostData(t *testing.T) {
+	testenv.Require(t, testenv.Java)
+	full, empty := testenv.ZooKeeper(t, testenv.On(testenv.Apache)), testenv.ZooKeeper(t, testenv.On(testenv.Apache))
+	var server atomic.Pointer[testenv.ZKServer]
+	server.Store(full)
+	s := open(t, zkstore.Options{Servers: []string{full.Addr()}, SessionTimeout: 5 * time.Second, Batch: 1,
+		Dialer: func(ctx context.Context, network, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, network, server.Load().Addr())
+		}}, nil)
+	grow(t, s, 20)
+	server.Store(empty)
+	full.Kill()
+	awaitState(t, s, zkstore.Expired)
 }
