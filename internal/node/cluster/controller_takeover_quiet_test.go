@@ -56,7 +56,7 @@ func (r runRig) idle(d time.Duration) {
 	}
 }
 
-func (r runRig) wantHolder(id kafka.BrokerID, when string) {
+func (r runRig) requireHolder(id kafka.BrokerID, when string) {
 	r.Helper()
 	if got := r.holder(); got != id {
 		r.Fatalf("%s, the controller is %d, want %d; the log: %q", when, got, id, r.lines())
@@ -83,7 +83,7 @@ func TestTakeOverIsNotDelayedByAStuckDeletionOrByLeaders(t *testing.T) {
 			r.write(zkpaths.CreateSequential, zkpaths.ISRNotificationPrefix, string(zkpaths.EncodeISRNotification([]kafka.TopicPartition{{Topic: "t"}})))
 			time.Sleep(5 * time.Millisecond)
 		}
-		r.wantHolder(900, "after 100 ms")
+		r.requireHolder(900, "after 100 ms")
 		if r.node(zkpaths.TopicPath("stuck")).Data == nil {
 			t.Error("the deletion was not stuck")
 		}
@@ -103,10 +103,10 @@ func TestTakeOverWaitsForTheBacklog(t *testing.T) {
 						r.handleNotifications(0)
 					}
 					time.Sleep(time.Duration(400+random.IntN(3000)) * time.Millisecond)
-					r.wantHolder(1, "during the backlog")
+					r.requireHolder(1, "during the backlog")
 				}
 				r.idle(time.Second)
-				r.wantHolder(900, "a second after the backlog")
+				r.requireHolder(900, "a second after the backlog")
 				r.loggedOnce("not taking over yet", "busy")
 				if len(r.lines("no quiet moment")) > 0 {
 					r.Errorf("the log: %q", r.lines())
@@ -124,9 +124,9 @@ func TestTakeOverWaitsWhileDeletionsBegin(t *testing.T) {
 			r.write(zkpaths.Create, zkpaths.DeleteTopicPath("t"+strconv.Itoa(i)), "")
 			r.idle(7 * time.Millisecond)
 		}
-		r.wantHolder(1, "while deletions begin")
+		r.requireHolder(1, "while deletions begin")
 		r.idle(time.Second)
-		r.wantHolder(900, "a second later")
+		r.requireHolder(900, "a second later")
 		r.loggedOnce("not taking over yet", "topics to delete")
 	})
 }
@@ -135,12 +135,12 @@ func TestTakeOverReplacesAControllerThatHangs(t *testing.T) {
 	withSilentHolder(t, func(r runRig) {
 		c := r.startController(900, takingOverQuietly)
 		time.Sleep(59 * time.Second)
-		r.wantHolder(1, "before the limit")
+		r.requireHolder(1, "before the limit")
 		if probes := r.notifications(); len(probes) != 1 {
 			r.Errorf("want one probe: %v", probes)
 		}
 		time.Sleep(2 * time.Second)
-		r.wantHolder(900, "after the limit")
+		r.requireHolder(900, "after the limit")
 		r.untilReady(c, 1)
 		r.loggedOnce("no quiet moment in 1m0s", "restart broker 1")
 		if probes := r.notifications(); len(probes) != 0 {
@@ -154,9 +154,9 @@ func TestTakeOverDoesNotWaitForADedicatedController(t *testing.T) {
 	withSilentHolder(t, func(r runRig) {
 		r.replaceHolder(holderNode(900))
 		r.startController(901, takingOverQuietly, registering)
-		r.wantHolder(901, "at once")
+		r.requireHolder(901, "at once")
 		r.startController(902, takingOverQuietly)
-		r.wantHolder(902, "at once")
+		r.requireHolder(902, "at once")
 	})
 }
 
@@ -166,7 +166,7 @@ func TestWaitingTakeOverSparesKRaft(t *testing.T) {
 		time.Sleep(time.Second)
 		r.replaceHolder(kraftHolder)
 		time.Sleep(2 * time.Minute)
-		r.wantHolder(3000, "after the limit")
+		r.requireHolder(3000, "after the limit")
 	})
 }
 
@@ -176,7 +176,7 @@ func TestTakeOverStopsWaitingWhenTheRoleIsFree(t *testing.T) {
 		time.Sleep(time.Second)
 		must(r.zk.Write(r.ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Delete, Path: zkpaths.Controller, Version: zkpaths.AnyVersion}}))
 		time.Sleep(time.Millisecond)
-		r.wantHolder(900, "at once")
+		r.requireHolder(900, "at once")
 	})
 }
 
@@ -191,7 +191,7 @@ func TestTakeOverWaitsForABrokerThatWinsTheRace(t *testing.T) {
 			o.Rules.Now = time.Now
 			c := controller.New(o.Rules, store, noChannels{}, &timers{closed: true}, controller.NewQueue(nil), r.log)
 			c.Handle(context.Background(), events.Startup{})
-			r.wantHolder(1, fmt.Sprint("when the broker came before call ", at))
+			r.requireHolder(1, fmt.Sprint("when the broker came before call ", at))
 		}
 	})
 }
