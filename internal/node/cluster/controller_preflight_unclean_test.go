@@ -164,6 +164,7 @@ func TestUncleanElectionsAtAllLevels(t *testing.T) {
 			continue
 		}
 		t.Run(fmt.Sprintf("%+v restarted:%v", l, restarted), func(t *testing.T) {
+			t.Parallel()
 			withUncleanRig(t, l, func(r *uncleanRig) {
 				r.storeLevels()
 				if restarted {
