@@ -32,6 +32,7 @@ const (
 	maxRefusalPause = time.Minute
 	// apiVersionsRegistration is the first version of registrations whose brokers all serve ApiVersions.
 	apiVersionsRegistration = 3
+	oldBrokerTimeout        = time.Second // for ApiVersions, if the registration is older than that
 )
 
 var (
@@ -259,9 +260,15 @@ func (q *inquiries) ask(ctx context.Context, b *brokerFacts) error {
 	if errors.Is(b.err, errNoDescribeConfigs) {
 		return b.err // an old broker would log every request that it does not know
 	}
-	offered, err := conn.APIVersions(ctx)
-	if err != nil && !timedOut(err) && b.Version < apiVersionsRegistration {
-		return errNoDescribeConfigs // it has closed the connection
+	mayBeTooOld := b.Version < apiVersionsRegistration
+	asking := ctx
+	if mayBeTooOld { // it then closes the connection, or ignores the request
+		asking, cancel = context.WithTimeout(ctx, oldBrokerTimeout)
+		defer cancel()
+	}
+	offered, err := conn.APIVersions(asking)
+	if err != nil && mayBeTooOld && b.contact != role.Answered {
+		return errNoDescribeConfigs
 	}
 	if err != nil || b.contact == role.Answered {
 		return err

@@ -189,6 +189,12 @@ func TestBrokersThatCannotBeAskedGetAController(t *testing.T) {
 	}{
 		"0.10": {func(r runRig) { r.startBroker(1, "0.10.2", nil) }, 0},
 		"0.9":  {func(r runRig) { r.startBroker(1, "0.9.0", nil) }, 0},
+		"0.9, which may ignore ApiVersions": {func(r runRig) {
+			r.registerHung(2)
+			data := r.node(zkpaths.BrokerPath(7)).Data
+			r.write(zkpaths.Delete, zkpaths.BrokerPath(7), "")
+			r.ephemeral(zkpaths.BrokerPath(7), data)
+		}, time.Second},
 		"written by hand": {func(r runRig) {
 			r.registerAt(4, kafka.Endpoint{Listener: "PLAINTEXT", Host: "127.0.0.1", Port: 1})
 		}, 0},
@@ -197,7 +203,7 @@ func TestBrokersThatCannotBeAskedGetAController(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withRunRig(t, func(r runRig) {
 				r.oldCluster()
-				r.startController(900)
+				r.startController(900, hidden)
 				c.register(r)
 				time.Sleep(c.within)
 				r.wantHolder(900, "2")
