@@ -134,6 +134,9 @@ func (c *checker) leadsUnawares(by *Candidate, id kafka.BrokerID, tp kafka.Topic
 	if h := b.Hosted[tp]; h == nil || h.Leader != id || b.Offline[tp] || by.ctrl.State().ShuttingDown(id) {
 		return false
 	}
+	if known := b.Hosted[tp].TopicID; !known.IsZero() && known != by.ctrl.State().Topic(tp.Topic).ID {
+		return false // the znode has lost the id, so the broker refuses every LeaderAndIsr
+	}
 	return !slices.ContainsFunc(c.w.Notes, func(n Note) bool {
 		l, ok := n.(Logged)
 		return ok && l.Candidate == by.ID && l.Fields["broker"] == id && strings.Contains(l.Message, "no longer leads")
