@@ -26,7 +26,6 @@ type bulkRead struct {
 	p     *pipe
 	ctx   context.Context
 	floor int64  // highest zxid that the main connection has seen
-	txn   int64  // the same among those of transactions
 	sync  *reply // nil until one is sent; one is enough for a call
 	reads []zkpaths.Read
 	nodes []zkpaths.Node
@@ -49,7 +48,7 @@ func (s *Session) readBulk(ctx context.Context, reads []zkpaths.Read, nodes []zk
 		if p, err = s.bulk.getSoon(ctx); err != nil {
 			break
 		}
-		r := &bulkRead{b: s.bulk, p: p, ctx: ctx, floor: s.link.zxid.Load(), txn: s.link.lastTxn.Load(), reads: reads, nodes: nodes}
+		r := &bulkRead{b: s.bulk, p: p, ctx: ctx, floor: s.link.zxid.Load(), reads: reads, nodes: nodes}
 		if err = r.run(); err == nil || errors.Is(err, errNoBulk) {
 			break
 		}
@@ -122,11 +121,10 @@ func (r *bulkRead) await(q question, again func() question) (*reply, error) {
 			return nil, errNoBulk
 		case h.Zxid >= r.floor:
 			return q.reply, nil
-		case q.after == nil:
-		case !isTransaction(r.floor) && h.Zxid >= r.txn:
-			return q.reply, nil // a follower cannot get any nearer to its new leader
-		default:
-			return nil, errNoBulk // such as a deposed leader, whose sync asks nobody
+		case q.after != nil:
+			// A follower stays behind the zxid of a new, idle leader. Its reply is current, but it looks like
+			// that of a deposed leader, whose sync asks nobody.
+			return nil, errNoBulk
 		}
 		r.b.lagged.Store(true)
 		if r.sync == nil {

@@ -13,7 +13,7 @@ import (
 )
 
 // Read returns a Node for each read, in order, no older than the session's last write.
-// The only errors are zkpaths.ErrSessionExpired and ctx's.
+// The only errors are zkpaths.ErrSessionExpired and ctx's, and for a tool's session that ZooKeeper keeps throttling.
 func (s *Session) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
 	nodes := make([]zkpaths.Node, len(reads))
 	if err := s.read(ctx, reads, nodes); err != nil {

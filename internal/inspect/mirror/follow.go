@@ -84,7 +84,7 @@ func (f *follower) follow(attended context.Context, s *session) error {
 	var guard sync.WaitGroup
 	defer guard.Wait()
 	defer giveUp(nil)
-	guard.Go(func() { // reads would block until the session expires
+	guard.Go(func() { // reads would wait for the connection
 		for ctx.Err() == nil && s.connected() {
 			ctxtime.Sleep(ctx, pulse)
 		}
