@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -15,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -165,8 +165,13 @@ func TestCleanStopDeliversTheLastRequests(t *testing.T) {
 		time.Sleep(time.Second)
 		slow.Store(true)
 		r.write(zkpaths.Create, zkpaths.ReassignPartitions, `{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[2]}]}`)
-		synctest.Wait()
+		for end := time.Now().Add(5 * time.Second); r.node(zkpaths.ReassignPartitions).Code == zkpaths.OK && time.Now().Before(end); {
+			time.Sleep(time.Millisecond) // until the old leader has answered, and its deletion is queued
+		}
 		c.stop()
+		if r.node(decide.DeletionNotes).Code != zkpaths.NoNode {
+			t.Error("the note of the deletion is left")
+		}
 		old := must(zkpaths.DecodeBroker(1, r.node(zkpaths.BrokerPath(1)).Data))
 		dirs := must(r.request(address(old.Endpoints[0]), nil, &kmsg.DescribeLogDirsRequest{})).(*kmsg.DescribeLogDirsResponse).Dirs
 		if len(dirs) != 1 || len(dirs[0].Topics) > 0 {
