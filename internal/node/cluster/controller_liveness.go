@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
+	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -66,14 +67,14 @@ func newLiveness(p *controllerNode, listener string) *liveness {
 		links: map[kafka.BrokerID]*livenessLink{}, reached: map[kafka.BrokerID]string{}}
 }
 
-// hasAnswered reports whether a broker has told its settings, as it does to a standby too. f may be nil.
+// hasAnswered reports whether a broker has told or denied its settings, as it does to a standby too. f may be nil.
 func (f *preflight) hasAnswered(b kafka.Broker) bool {
 	if f == nil {
 		return false
 	}
 	last := f.checked.Load()
 	return last != nil && slices.ContainsFunc(*last, func(seen brokerFacts) bool {
-		return seen.ID == b.ID && seen.settings != nil && slices.Equal(seen.Endpoints, b.Endpoints)
+		return seen.ID == b.ID && (seen.settings != nil || seen.contact == role.Denied) && slices.Equal(seen.Endpoints, b.Endpoints)
 	})
 }
 

@@ -168,15 +168,18 @@ func (q *inquiries) begin(r registration, before *inquiry) *inquiry {
 // follow repeats the attempt until it settles the matter, and again at each probe.
 func (q *inquiries) follow(ctx context.Context, i *inquiry, b brokerFacts) {
 	for {
-		before := b
+		before, began := b, time.Now()
 		if b.settled() {
-			b.since = time.Now()
+			b.since = began
 		}
 		b.err = q.ask(ctx, &b)
 		if ctx.Err() != nil {
 			return
 		}
 		b.contact = q.contact(b)
+		if before.contact == role.Denied && b.contact != role.Denied { // a denial is not settled, but it is no silence
+			b.since = began
+		}
 		i.mu.Lock()
 		i.facts = b
 		i.mu.Unlock()

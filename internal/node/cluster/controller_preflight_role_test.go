@@ -318,3 +318,47 @@ func TestOnlyCandidateLeadsWithoutBypassingTheAuthorizer(t *testing.T) {
 		r.loggedOnce("the listeners serve no request")
 	})
 }
+
+// withDenyingBroker starts broker 1, which lets every certificate in but tells its settings only to CN=node.
+func withDenyingBroker(t *testing.T, test func(r runRig, w *firewall, as func(name string) func(*ControllerOptions))) {
+	withRunRig(t, func(r runRig) {
+		r.broker(1, r.settings("node", nil))
+		r.until("the broker is registered", func() bool { return r.node(zkpaths.BrokerPath(1)).Data != nil })
+		var listeners []Listener
+		for _, name := range rigListeners {
+			listeners = append(listeners, Listener{Name: name, Bind: "127.0.0.1:0", Advertise: []kafka.Endpoint{{Listener: name, Host: "127.0.0.1"}}})
+		}
+		test(r, r.firewall(false), func(name string) func(*ControllerOptions) {
+			return func(o *ControllerOptions) { o.Security, o.Listeners = r.settings(name, nil), listeners }
+		})
+	})
+}
+
+func TestSilenceOfADenyingBrokerCountsFromItsBeginning(t *testing.T) {
+	withDenyingBroker(t, func(r runRig, w *firewall, as func(string) func(*ControllerOptions)) {
+		c := r.startController(900, as("stranger"), w.around)
+		time.Sleep(30 * time.Second)
+		w.shut.Store(true)
+		w.cut()
+		r.until("the controller notices", c.preflight.cutOff.Load)
+		time.Sleep(10 * time.Second)
+		r.wantHolder(900, "1")
+	})
+}
+
+func TestStandbyCountsADenialAsASignOfLife(t *testing.T) {
+	withDenyingBroker(t, func(r runRig, w *firewall, as func(string) func(*ControllerOptions)) {
+		expire := r.ephemeral(zkpaths.BrokerPath(2), zkpaths.EncodeBroker(zkpaths.Registration{Version: 4,
+			Broker: kafka.Broker{Endpoints: []kafka.Endpoint{{Listener: "INTERNAL", Protocol: kafka.SSL, Host: "127.0.0.1", Port: 2}}}}))
+		active := r.startController(901, as("node"))
+		r.startController(900, as("stranger"), w.around)
+		time.Sleep(30 * time.Second)
+		w.shut.Store(true)
+		w.cut()
+		active.stop()
+		r.untilHolder(900)
+		expire()
+		time.Sleep(time.Second)
+		r.loggedOnce("a broker is gone and the others do not answer")
+	})
+}
