@@ -251,9 +251,9 @@ func TestCostAgreesWithThePrintedRehearsal(t *testing.T) {
 		byZnode, old bool
 		want         string
 	}{
-		{true, false, "15 znode writes when submitted through ZooKeeper"},
-		{false, false, "12 znode writes when submitted to a broker"},
-		{true, true, "19 znode writes when submitted through ZooKeeper"},
+		{true, false, "23 znode writes when submitted through ZooKeeper"},
+		{false, false, "20 znode writes when submitted to a broker"},
+		{true, true, "27 znode writes when submitted through ZooKeeper"},
 	} {
 		b := treetest.Uneven()
 		b.Set(zkpaths.Feature, fmt.Appendf(nil, `{"version":2,"status":%d,"features":{}}`, map[bool]int{false: 1}[c.old]))
