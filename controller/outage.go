@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -26,14 +27,15 @@ type prober interface {
 	AnyAlive([]kafka.Broker) bool
 }
 
-// maxSilence is longer than ZooKeeper lets a session last by default. A broker that stays registered for that long
-// is alive, though this controller cannot reach it.
-const maxSilence = time.Minute
+// A broker that stays registered for role.LongestSession is alive, though this controller cannot reach it. Sessions
+// do not end while ZooKeeper is away, so that time is counted in steps, each of which ends with a read.
+const silenceStep = 5 * time.Second
 
 // silence is the wait for an answer from any broker.
 type silence struct {
-	until    time.Time // zero if there is no wait
-	failover bool      // the failover has left absent brokers in their ISRs, and has elected no leaders
+	checked  time.Time // the end of the last step; zero if there is no wait
+	waited   time.Duration
+	failover bool // the failover has left absent brokers in their ISRs, and has elected no leaders
 }
 
 // mayHandleFailures reports whether brokers that are gone may leave their ISRs. If not, a BrokerChange follows when
@@ -44,16 +46,18 @@ func (c *Controller) mayHandleFailures(remaining []kafka.Broker) bool {
 	}
 	c.rec.now.NoBrokerAnswered = true
 	log, now := c.log.WithField("silent", brokerIDs(remaining)), c.opts.Now()
-	if c.silence.until.IsZero() {
-		c.silence.until = now.Add(maxSilence)
+	if c.silence.checked.IsZero() {
+		c.silence.checked = now
 		log.Warn("a broker is gone and the others do not answer; leaders and ISRs stay as they are until one answers or all are gone")
 	}
-	if !now.Before(c.silence.until) {
+	c.silence.waited += min(now.Sub(c.silence.checked), silenceStep)
+	c.silence.checked = now
+	if c.silence.waited >= role.LongestSession {
 		log.Warn("the brokers do not answer but are still registered, so they count as alive")
 		return true
 	}
 	c.scheduled.cancel(events.BrokerChange{})
-	c.schedule(c.silence.until.Sub(now), events.BrokerChange{})
+	c.schedule(silenceStep, events.BrokerChange{})
 	return false
 }
 

@@ -51,6 +51,7 @@ type livenessLink struct {
 
 type livenessQuestion struct {
 	asked    []*livenessLink
+	posed    time.Time
 	overdue  bool
 	answered chan struct{}
 	by       *livenessLink // who answered first
@@ -152,7 +153,7 @@ func (l *liveness) AnyAlive(remaining []kafka.Broker) bool {
 func (l *liveness) pose(remaining []kafka.Broker) *livenessQuestion {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	last, q := l.question, &livenessQuestion{answered: make(chan struct{})}
+	last, q := l.question, &livenessQuestion{posed: time.Now(), answered: make(chan struct{})}
 	l.question = nil
 	for _, b := range remaining {
 		if link := l.links[b.ID]; link != nil {
@@ -179,11 +180,11 @@ func (l *liveness) follow(ctx context.Context, link *livenessLink) {
 		reused := conn != nil
 		conn = l.attempt(ctx, link, conn)
 		var pause time.Duration
-		switch reached := l.note(link, conn != nil); {
+		switch awaited := l.note(link, conn != nil); {
 		case conn != nil:
-			pause = livenessKeepAlive
+			pause, backoff = livenessKeepAlive, livenessRetry
 		case reused: // the broker may have closed it as idle
-		case reached:
+		case awaited:
 			pause = livenessRetry
 		default:
 			pause, backoff = backoff, min(2*backoff, livenessKeepAlive)
@@ -218,12 +219,13 @@ func (l *liveness) attempt(ctx context.Context, link *livenessLink, conn *wire.C
 	return conn
 }
 
-// note records the result of an attempt, and reports whether the broker has ever answered.
-func (l *liveness) note(link *livenessLink, answered bool) (reached bool) {
+// note records the result of an attempt, and reports whether the controller waits for this broker's answer.
+func (l *liveness) note(link *livenessLink, answered bool) (awaited bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !answered {
-		return l.wasReached(link)
+		q := l.question
+		return q != nil && q.by == nil && time.Since(q.posed) < livenessKeepAlive && l.wasReached(link)
 	}
 	l.reached[link.id] = link.address
 	if q := l.question; q != nil && q.by == nil && slices.Contains(q.asked, link) {
@@ -233,7 +235,7 @@ func (l *liveness) note(link *livenessLink, answered bool) (reached bool) {
 			l.late()
 		}
 	}
-	return true
+	return false
 }
 
 // ownBrokers takes the place of liveness for the reserve of a Cluster, whose brokers are in the same process.

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"reflect"
 	"slices"
@@ -177,7 +178,9 @@ func (f *preflight) run(ctx context.Context) {
 		}
 		if stale {
 			if err := f.read(ctx); err != nil {
-				f.p.log.WithError(err).Trace("cannot check the cluster") // the session logs its own troubles
+				if ctx.Err() == nil && !errors.Is(err, zkpaths.ErrSessionExpired) { // the session logs its own troubles
+					f.say("read", logrus.WarnLevel, "cannot check whether this controller may have the role: "+err.Error(), "")
+				}
 				continue
 			}
 			stale = false

@@ -212,7 +212,10 @@ func (q *inquiries) follow(ctx context.Context, i *inquiry, b brokerFacts) {
 func (q *inquiries) contact(b brokerFacts) role.Contact {
 	_, mismatch := q.endpoint(b.Broker)
 	_, login := errors.AsType[*wire.AuthError](b.err)
-	_, tls := errors.AsType[*tlsconn.Error](b.err)
+	handshake, tls := errors.AsType[*tlsconn.Error](b.err)
+	if tls && handshake.Closed && b.settings != nil {
+		tls = false // it has let us in before, and a proxy in front of a dead broker closes connections too
+	}
 	switch {
 	case b.err == nil:
 		return role.Answered

@@ -50,7 +50,12 @@ func Decide(s Situation) Verdict {
 		v.Stance, reasons = s.withoutContact()
 		v.Reasons = append(v.Reasons, reasons...)
 	}
-	if s.Self.AllowUnsafe {
+	switch {
+	case !s.Self.AllowUnsafe:
+	case s.Holder != We && s.HasTopics && s.allMayBeDead():
+		// The flag accepts what the candidate lacks. It does not accept the loss of records after a power failure.
+		return Verdict{Stance: Wait, Reasons: s.cannotConnect(Doubt)}
+	default:
 		v.Stance = Lead
 		for i, r := range v.Reasons {
 			if r.Weight != LesserEvil {
@@ -109,32 +114,40 @@ func (s Situation) withoutContact() (Stance, []Reason) {
 			"start a broker, or give --inter-broker-protocol-version", Doubt}}
 	}
 
-	first, silent, byHand := s.Brokers[0], s.Brokers[0].Silent, true
+	silent, byHand := s.Brokers[0].Silent, true
 	for _, b := range s.Brokers {
 		silent, byHand = min(silent, b.Silent), byHand && b.ByHand
 	}
-	because := func(w Weight) []Reason {
-		return []Reason{{Connection, fmt.Sprintf("it cannot connect to any broker (broker %d: %v)", first.ID, first.Err), connectionRemedy, w}}
-	}
 	switch {
 	case s.deposing() && !s.mayAnswer():
-		return Refuse, because(Harm)
+		return Refuse, s.cannotConnect(Harm)
 	case s.deposing():
-		return Wait, because(Doubt)
+		return Wait, s.cannotConnect(Doubt)
 	case byHand:
 		return Lead, nil
 	case s.Holder == We && silent < Patience:
 		return Lead, nil
 	case s.Holder == We && silent-s.Since < Patience:
-		return Refuse, because(Harm)
+		return Refuse, s.cannotConnect(Harm)
 	case s.Holder == We: // the term began with a vacancy that came after all patience
-		return Lead, because(LesserEvil)
+		return Lead, s.cannotConnect(LesserEvil)
 	case s.Holder == Nobody && s.Since >= Vacancy && !slices.ContainsFunc(s.Brokers, s.worthWaitingFor):
-		return Lead, because(LesserEvil)
+		return Lead, s.cannotConnect(LesserEvil)
 	case silent < Vacancy:
 		return Wait, nil
 	}
-	return Wait, because(Doubt)
+	return Wait, s.cannotConnect(Doubt)
+}
+
+func (s Situation) cannotConnect(w Weight) []Reason {
+	first := s.Brokers[0]
+	return []Reason{{Connection, fmt.Sprintf("it cannot connect to any broker (broker %d: %v)", first.ID, first.Err), connectionRemedy, w}}
+}
+
+// allMayBeDead reports whether the registrations may all be left over from a power failure.
+func (s Situation) allMayBeDead() bool {
+	return len(s.Brokers) > 0 && all(s.Brokers, func(b Broker) bool { return b.Contact == Unreachable }) &&
+		slices.ContainsFunc(s.Brokers, s.worthWaitingFor)
 }
 
 // worthWaitingFor reports whether a vacant role should wait longer for a silent broker.

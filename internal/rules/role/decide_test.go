@@ -92,6 +92,8 @@ func TestDecide(t *testing.T) {
 
 		{"dead brokers", brokers{silent(Unreachable, 40*second)}, edits{vacant}, "wait connection:doubt"},
 		{"dead brokers, with the version", brokers{silent(Unreachable, 40*second)}, edits{vacant, known}, "wait connection:doubt"},
+		{"dead brokers, and unsafe", brokers{silent(Unreachable, 40*second)}, edits{vacant, hidden, unsafe, takeOver}, "wait connection:doubt"},
+		{"too long to be dead, and unsafe", brokers{silent(Unreachable, LongestSession)}, edits{unsafe, takeOver}, "lead connection:overridden"},
 		{"too long to be dead", brokers{silent(Unreachable, LongestSession)}, edits{vacant}, "lead connection:lesser"},
 		{"a broker that starts", brokers{silent(Unreachable, second).recent()}, edits{vacant}, "wait"},
 		{"a new registration that stays silent", brokers{silent(Unreachable, Startup).recent()}, edits{vacant}, "lead connection:lesser"},
@@ -129,6 +131,7 @@ func TestDecide(t *testing.T) {
 		{"another control plane", brokers{answered("control.plane.listener.name", "external").external()}, nil, "refuse closed listener:harm"},
 
 		{"a listener for clients", brokers{answered().external()}, nil, "refuse closed clients:harm"},
+		{"a control plane before 2.7", brokers{answered("inter.broker.protocol.version", "2.6", "control.plane.listener.name", "EXTERNAL").external()}, nil, "lead"},
 		{"that only one broker has", brokers{answered().external(), answered()}, nil, "lead"},
 		{"and nobody else", brokers{answered().external().noCandidate()}, nil, "lead clients:lesser"},
 

@@ -91,7 +91,8 @@ func (s Situation) missingClientListeners() []Reason {
 	missing := slicesx.Filter(s.Brokers[0].Listeners, func(name string) bool {
 		return !named(s.Self.Listeners, name) && all(s.Brokers, func(b Broker) bool {
 			control, used := b.controlListener()
-			return named(b.Listeners, name) && !(used && strings.EqualFold(name, control)) // that one has its own check
+			ownCheck, noClients := used && strings.EqualFold(name, control), strings.EqualFold(name, b.Settings["control.plane.listener.name"])
+			return named(b.Listeners, name) && !ownCheck && !noClients
 		})
 	})
 	if missing == nil {
@@ -99,7 +100,8 @@ func (s Situation) missingClientListeners() []Reason {
 	}
 	addresses := slicesx.Map(missing, func(name string) string { return name + "://HOST:PORT" })
 	return []Reason{{"clients", fmt.Sprintf("it lacks the brokers' listener %s: clients there could not find the controller, so they could not create, delete or reassign topics",
-		humanize.Series(missing)), "add " + strings.Join(addresses, ",") + " to --listener, and the brokers' listener.security.protocol.map to the file of --config", Harm}}
+		humanize.Series(missing)), "add " + strings.Join(addresses, ",") + " to --listener, and the brokers' listener.security.protocol.map to the file of --config" +
+		" (no listener of zkcontroller accepts Kerberos: for such clients, leave the role to the brokers)", Harm}}
 }
 
 // missingAuthorizer checks that the controller's listeners are no way around the cluster's ACLs. A hidden
@@ -146,7 +148,7 @@ func (s Situation) shutOut() []Reason {
 		return []Reason{{Connection, fmt.Sprintf("it could not send requests to any broker (broker %d: %v)", b.ID, b.Err),
 			"put the brokers' inter.broker.listener.name, listener.security.protocol.map and security keys into the file of --config", Harm}}
 	case all(s.Brokers, func(b Broker) bool { return mismatch(b) || b.Contact == LockedOut && b.Silent >= Startup }):
-		return []Reason{{Connection, fmt.Sprintf("it cannot connect to any broker (broker %d: %v)", b.ID, b.Err), connectionRemedy, Harm}}
+		return s.cannotConnect(Harm)
 	}
 	return nil
 }

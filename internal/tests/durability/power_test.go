@@ -213,20 +213,37 @@ func TestEmptyBrokerReturnsWhileTheOthersAreCutOff(t *testing.T) {
 	})
 }
 
-// Brokers that keep their sessions for a minute are alive, even if the controller cannot reach them.
+// Brokers that keep their sessions for 45 s are alive, even if the controller cannot reach them.
 func TestSilenceHasABound(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := threeBrokers(t)
 		s.silent.Store(true)
 		s.do("kill", 1)
-		time.Sleep(59 * time.Second)
+		time.Sleep(44 * time.Second)
 		s.wantState(1, 1, 2, 3)
-		time.Sleep(2 * time.Second)
+		time.Sleep(7 * time.Second)
 		s.wantState(2, 2, 3)
 		s.silent.Store(false)
 		time.Sleep(time.Second)
 		s.produce(0, 2)
+	})
+}
+
+// While ZooKeeper is away no session ends, so that time does not show that a broker is alive.
+func TestSilenceDoesNotCountWithoutZooKeeper(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := threeBrokers(t)
+		s.do("crash", 3)
+		s.do("crash", 2)
+		s.do("kill", 1)
+		time.Sleep(time.Second)
+		s.server.Pause()
+		time.Sleep(2 * time.Minute)
+		s.server.Resume()
+		time.Sleep(time.Minute)
+		s.wantState(kafka.NoLeader, 1, 2, 3)
 	})
 }
 
