@@ -153,7 +153,7 @@ exactly-once: ## ROUNDS of transactional copying under faults: one process and s
 
 .PHONY: sim
 sim: ## SEEDS runs of the simulation
-	$(GO) test -count=1 ./sim -seeds $(SEEDS)
+	$(GO) test -count=1 -timeout 60m ./sim -seeds $(SEEDS)
 
 .PHONY: up down
 up: build ## Apache ZooKeeper, controllers, three brokers and the dashboard: in Docker if it runs, else with Java
