@@ -13,7 +13,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -27,11 +26,10 @@ const originFile = "loaded-from-snapshot"
 
 // Stopped returns the tree of t's cluster after all sessions have ended. It has no
 // registration, ephemeral or not, so nothing that runs on it contacts the
-// original hosts. Unreadable nodes are left out. So are the notes of replicas to
-// delete, since those brokers may have got the partitions back after the snapshot.
+// original hosts. Unreadable nodes are left out.
 func Stopped(t *zkmeta.Tree) (*zkserver.Tree, error) {
 	return toServer(t, func(z zkmeta.Znode) bool {
-		return z.Stat.EphemeralOwner != 0 || ephemeralInKafka(z.Path) || z.Code != zkpaths.OK || z.Path == decide.DeletionNotes
+		return z.Stat.EphemeralOwner != 0 || ephemeralInKafka(z.Path) || z.Code != zkpaths.OK
 	})
 }
 

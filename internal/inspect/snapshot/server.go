@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -37,7 +38,8 @@ func ToServer(t *zkmeta.Tree) (*zkserver.Tree, error) {
 	return toServer(t, func(zkmeta.Znode) bool { return false })
 }
 
-// toServer leaves out the nodes for which omit is true, with their descendants.
+// toServer leaves out the nodes for which omit is true, with their descendants. It always leaves out the notes of
+// replicas to delete, which hold only for the original: its brokers may have got those partitions back since.
 func toServer(t *zkmeta.Tree, omit func(zkmeta.Znode) bool) (*zkserver.Tree, error) {
 	to, omitted := zkserver.NewTree(), zooKeeperRoot
 	open := zkserver.OpenACL()
@@ -46,7 +48,7 @@ func toServer(t *zkmeta.Tree, omit func(zkmeta.Znode) bool) (*zkserver.Tree, err
 		if within(z.Path, omitted) {
 			continue
 		}
-		if z.Path == zooKeeperRoot || omit(z) {
+		if z.Path == zooKeeperRoot || z.Path == decide.DeletionNotes || omit(z) {
 			omitted = z.Path
 			to.AdvanceZxid(z.Stat.Mzxid) // broker epochs must keep rising
 			continue
