@@ -64,7 +64,7 @@ func (s *Session) fenceSize() int {
 // Write applies each write on its own, as if one after the other in this order,
 // while /controller_epoch has the version fence; zkpaths.Unfenced leaves that
 // check out. Every write gets an Outcome. The errors are
-// zkpaths.ErrControllerMoved, ErrFenceLost, ErrSessionExpired and ctx's; writes
+// zkpaths.ErrControllerMoved, ErrFenceLost, ErrSessionExpired and those of Read; writes
 // that were not settled by then are Failed with that error.
 func (s *Session) Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	f := &writeCall{s: s, fence: fence, outs: make([]zkpaths.Outcome, len(writes)), settled: make([]bool, len(writes)),
