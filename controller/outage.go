@@ -73,9 +73,15 @@ func (c *Controller) endSilence(ctx context.Context) error {
 	if err == nil {
 		err = c.triggerOnline(ctx, "")
 	}
+	if err == nil {
+		err = c.stepMovesTo(ctx, c.state.BrokerIDs())
+	}
 	c.silence.failover = err != nil // the event is retried
 	return err
 }
+
+// inOutage reports whether ISRs may name dead brokers because no broker is known to be alive.
+func (c *Controller) inOutage() bool { return len(c.state.BrokerIDs()) == 0 || c.silence.failover }
 
 // anyMemberAbsent reports whether some ISR names a broker that is not registered.
 func (c *Controller) anyMemberAbsent() (absent bool) {

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -96,14 +98,19 @@ func (c *chaos) coldStart() {
 		c.rest()
 	}
 	before := map[kafka.TopicPartition]kafka.Leadership{}
-	for tp := range c.w.assignments() {
+	assigned := c.w.assignments()
+	for tp := range assigned {
 		if l, ok := c.w.Leadership(tp); ok && !c.w.exists(zkpaths.DeleteTopicPath(tp.Topic)) {
 			before[tp] = l
 		}
 	}
 	demand := func(what string, ok func(tp kafka.TopicPartition, was, now kafka.Leadership) bool) {
 		c.must(c.w.Settle())
+		assignedNow := c.w.assignments()
 		for _, tp := range slices.SortedFunc(maps.Keys(before), kafka.TopicPartition.Compare) {
+			if len(kafka.Without(assigned[tp].Adding, assignedNow[tp].Replicas)) > 0 {
+				continue // a plan that only the next controller reads has canceled the addition of a replica
+			}
 			if now, _ := c.w.Leadership(tp); !ok(tp, before[tp], now) {
 				c.demand([]string{fmt.Sprintf("%s: %s went from %v to %v", what, tp, before[tp], now)})
 			}
@@ -137,5 +144,33 @@ func (c *chaos) coldStart() {
 	for _, id := range order[1:] {
 		c.start(id)
 		c.someSteps()
+	}
+}
+
+// The target of a move is in the ISR that an outage has kept, but it may never return. The old replica must stay.
+func TestNoMoveEndsWithoutABroker(t *testing.T) {
+	for _, v := range []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_6IV0, kafka.V2_2IV0} {
+		t.Run(v.String(), func(t *testing.T) {
+			c := newChaos(t, 1, controller.Options{Version: v})
+			c.plainBrokers = true
+			c.startAll()
+			c.writeTopic("t", []kafka.BrokerID{1, 2})
+			c.stabilize()
+			for _, expire := range c.cutPower() {
+				expire()
+			}
+			c.startDedicated()
+			c.writeMove(moved, 2)
+			c.stabilize()
+			c.start(1)
+			c.stabilize()
+			if l, _ := c.w.Leadership(moved); l.Leader != 1 {
+				t.Fatalf("broker 1 is back, but the state is %v", l)
+			}
+			c.demand(c.heal())
+			if got := c.w.assignments()[moved].Replicas; !slices.Equal(got, []kafka.BrokerID{2}) {
+				t.Errorf("the replicas are %v after the move", got)
+			}
+		})
 	}
 }
