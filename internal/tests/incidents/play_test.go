@@ -329,6 +329,9 @@ func (p *play) handBack([]string) {
 func (p *play) crashController([]string) {
 	if p.ours {
 		p.site.killController()
+		if p.script.needsRegistration() { // as docs/running.md says
+			p.change(zkpaths.Write{Op: zkpaths.Delete, Path: zkpaths.BrokerPath(ourID), Version: zkpaths.AnyVersion})
+		}
 	}
 	p.depose()
 	p.startController([]string{"--take-over"})
@@ -336,7 +339,7 @@ func (p *play) crashController([]string) {
 
 func (p *play) depose() {
 	p.mark = time.Now()
-	p.change(zkpaths.Write{Op: zkpaths.Delete, Path: zkpaths.Controller, Version: -1})
+	p.change(zkpaths.Write{Op: zkpaths.Delete, Path: zkpaths.Controller, Version: zkpaths.AnyVersion})
 }
 
 // holder returns the id in /controller, or kafka.NoController.
