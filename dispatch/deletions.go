@@ -17,10 +17,15 @@ const finishWithin = 2 * time.Second
 func (c *channel) keepDeletions() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.finishing = c.inFlight && c.deleting || c.coalescing > 0 || slices.ContainsFunc(c.queue, deletesRemoved)
+	c.finishing = c.mayOweDeletions()
 	if c.finishing {
 		time.AfterFunc(finishWithin, c.cancel)
 	}
+}
+
+// mayOweDeletions needs c.mu. Requests that are being merged cannot be looked at.
+func (c *channel) mayOweDeletions() bool {
+	return c.inFlight && c.deleting || c.coalescing > 0 || slices.ContainsFunc(c.queue, deletesRemoved)
 }
 
 func deletions(q []item) []item {

@@ -12,9 +12,26 @@ const overdue = time.Second
 // Told waits until each broker has answered all requests queued so far or is removed, or
 // ctx ends. It skips brokers whose current request has been in flight for over a second.
 func (d *Dispatcher) Told(ctx context.Context) {
+	d.await(ctx, func(*channel) bool { return true })
+}
+
+// Deleted is like Told, but waits only for the brokers that have yet to delete a replica that a reassignment
+// has removed.
+func (d *Dispatcher) Deleted(ctx context.Context) {
+	d.await(ctx, func(c *channel) bool {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		return c.mayOweDeletions()
+	})
+}
+
+func (d *Dispatcher) await(ctx context.Context, chosen func(*channel) bool) {
 	d.mu.Lock()
 	var all []<-chan struct{}
 	for _, c := range d.channels {
+		if !chosen(c) {
+			continue
+		}
 		if done := c.whenAnswered(); done != nil {
 			all = append(all, done)
 		}

@@ -229,6 +229,8 @@ func sumStats(past, now zkstore.Stats) zkstore.Stats {
 
 // Shutdown timeouts. Together they stay below the five seconds allowed for exiting.
 const (
+	leaveTimeout        = 3000 * time.Millisecond // for the next three together
+	lastMovesTimeout    = 1500 * time.Millisecond
 	resignTimeout       = 2000 * time.Millisecond
 	lastRequestsTimeout = time.Second
 	lastEventTimeout    = 300 * time.Millisecond
@@ -350,16 +352,23 @@ func (p *controllerNode) control(ctx context.Context) error {
 // otherwise the znode disappears with the session.
 func (p *controllerNode) leave() {
 	shutDown := sync.OnceFunc(func() { p.queue.Interrupt(events.Shutdown{KeepRole: p.isBroker}) })
+	leaving, cancel := context.WithTimeout(context.Background(), leaveTimeout)
+	defer cancel()
 	if p.preflight != nil && p.inCharge.Load() {
+		// Kafka's controller would redo the last steps of each move before it serves, which takes it seconds. This
+		// one goes on serving meanwhile.
+		moved, cancel := context.WithTimeout(leaving, lastMovesTimeout)
+		defer cancel()
+		_ = p.await(moved, func(g controller.Gauges) bool { return !g.EndingMoves }) // the successor does the rest
 		// Kafka's controller would not repeat the request that deletes a moved replica (adr/0011). The loop
 		// stands still meanwhile, and no event gets in before the shutdown, so no further move ends.
-		sent, cancel := context.WithTimeout(context.Background(), lastRequestsTimeout)
+		sent, cancel := context.WithTimeout(leaving, lastRequestsTimeout)
 		defer cancel()
 		told, done := context.WithCancel(sent)
-		p.queue.Interrupt(events.Inspect{Look: func() { p.dispatcher.Told(sent); shutDown(); done() }})
+		p.queue.Interrupt(events.Inspect{Look: func() { p.dispatcher.Deleted(sent); shutDown(); done() }})
 		<-told.Done()
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), resignTimeout)
+	ctx, cancel := context.WithTimeout(leaving, resignTimeout)
 	defer cancel()
 	shutDown()
 	if !p.onLoop(ctx, func() {}) {

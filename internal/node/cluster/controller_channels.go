@@ -10,8 +10,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// brokerChannels implements controller.Channels with a dispatcher for the protocol version in force. Only Stats
-// and Told may be called off the controller's loop.
+// brokerChannels implements controller.Channels with a dispatcher for the protocol version in force. Only Stats,
+// Told and Deleted may be called off the controller's loop.
 type brokerChannels struct {
 	o       dispatch.Options
 	added   func(kafka.Broker) // called for every broker that gets a channel
@@ -67,4 +67,5 @@ func (c *brokerChannels) Clear() {
 
 func (c *brokerChannels) Send(id kafka.BrokerID, r control.Request) { c.current.Load().Send(id, r) }
 func (c *brokerChannels) Stats() dispatch.Stats                     { return c.current.Load().Stats() }
+func (c *brokerChannels) Deleted(ctx context.Context)               { c.current.Load().Deleted(ctx) }
 func (c *brokerChannels) Told(ctx context.Context)                  { c.current.Load().Told(ctx) }

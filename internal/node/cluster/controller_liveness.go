@@ -259,7 +259,7 @@ func (c ownBrokers) AnyAlive(remaining []kafka.Broker) bool {
 func (c ownBrokers) onlyCrashed() bool {
 	var registered []kafka.Broker
 	for _, e := range c.brokers.running {
-		if id := e.node.ID(); (Inside{c.Cluster}).SessionOf(id) != 0 {
+		if id := e.node.ID(); Inside(c).SessionOf(id) != 0 {
 			registered = append(registered, kafka.Broker{ID: id})
 		}
 	}

@@ -150,6 +150,18 @@ func (c slowConn) Write(b []byte) (int, error) {
 }
 
 func TestCleanStopDeliversTheLastRequests(t *testing.T) {
+	cleanStopDuringAMove(t, func(r runRig) bool { return r.node(zkpaths.ReassignPartitions).Code == zkpaths.NoNode })
+}
+
+func TestCleanStopWaitsForTheOldLeader(t *testing.T) {
+	cleanStopDuringAMove(t, func(r runRig) bool {
+		tp := kafka.TopicPartition{Topic: "t"}
+		return must(zkpaths.DecodePartitionState(tp, r.node(zkpaths.PartitionStatePath(tp)).Data, 0)).Leader == 2
+	})
+}
+
+// cleanStopDuringAMove stops the controller as soon as a move has got so far, and expects nothing to be left of it.
+func cleanStopDuringAMove(t *testing.T, soFar func(runRig) bool) {
 	withRunRig(t, func(r runRig) {
 		r.startBroker(1, "3.9", nil)
 		r.startBroker(2, "3.9", nil)
@@ -165,8 +177,8 @@ func TestCleanStopDeliversTheLastRequests(t *testing.T) {
 		time.Sleep(time.Second)
 		slow.Store(true)
 		r.write(zkpaths.Create, zkpaths.ReassignPartitions, `{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[2]}]}`)
-		for end := time.Now().Add(5 * time.Second); r.node(zkpaths.ReassignPartitions).Code == zkpaths.OK && time.Now().Before(end); {
-			time.Sleep(time.Millisecond) // until the old leader has answered, and its deletion is queued
+		for end := time.Now().Add(5 * time.Second); !soFar(r) && time.Now().Before(end); {
+			time.Sleep(time.Millisecond)
 		}
 		c.stop()
 		if r.node(decide.DeletionNotes).Code != zkpaths.NoNode {
@@ -177,5 +189,29 @@ func TestCleanStopDeliversTheLastRequests(t *testing.T) {
 		if len(dirs) != 1 || len(dirs[0].Topics) > 0 {
 			t.Errorf("broker 1 has %+v", dirs)
 		}
+	})
+}
+
+// The successor repeats every other request, so waiting for those would only prolong the time without a controller.
+func TestCleanStopWaitsOnlyForDeletions(t *testing.T) {
+	withRunRig(t, func(r runRig) {
+		r.startBroker(1, "3.9", nil)
+		var slow atomic.Bool
+		c := r.startController(900, func(o *ControllerOptions) {
+			o.Network.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+				conn, err := r.net.Dial(ctx, network, address)
+				return slowConn{conn, &slow}, err
+			}
+		})
+		r.untilReady(c, 1)
+		slow.Store(true)
+		r.write(zkpaths.Create, zkpaths.TopicPath("t"), `{"version":1,"partitions":{"0":[1]}}`)
+		time.Sleep(time.Millisecond)
+		go c.stop()
+		time.Sleep(time.Millisecond)
+		if id := r.holder(); id != kafka.NoController {
+			t.Errorf("%d still has the role", id)
+		}
+		time.Sleep(5 * time.Second)
 	})
 }
