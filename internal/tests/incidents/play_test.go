@@ -322,8 +322,9 @@ func (p *play) handBack([]string) {
 		p.depose()
 		return
 	}
-	p.mark = time.Now()
 	p.site.stopController()
+	testenv.Eventually(p, "run leaves", func() bool { return p.holder() != ourID }) // it serves until then
+	p.mark = time.Now()
 }
 
 func (p *play) crashController([]string) {

@@ -45,7 +45,7 @@ func TestBesideKafka(t *testing.T) {
 			var ours, theirs []outcome
 			slow := func() []string { return withMedianTimes(ours).slowerThan(withMedianTimes(theirs)) }
 			// An odd number of plays has a median.
-			for len(ours) == 0 || *all && !t.Failed() && (len(ours)%2 == 0 || len(ours) < timedPlays && slow() != nil) {
+			for len(ours) == 0 || *all && !t.Failed() && (len(ours)%2 == 0 || len(ours) < timedPlays && s.Slower == "" && slow() != nil) {
 				o, k := playBoth(t, s)
 				ours, theirs = append(ours, o), append(theirs, k)
 			}
@@ -55,7 +55,11 @@ func TestBesideKafka(t *testing.T) {
 			if *all {
 				fmt.Println(summary(s, withMedianTimes(ours), withMedianTimes(theirs), len(ours)))
 				for _, way := range slow() {
-					t.Error(way)
+					if s.Slower == "" {
+						t.Error(way)
+					} else {
+						t.Logf("%s, because %s", way, s.Slower)
+					}
 				}
 			}
 		})

@@ -23,6 +23,7 @@ type script struct {
 	Chroot    bool     // the cluster has a path of its own in ZooKeeper
 	File      []string // KEY=VALUE in every broker's file
 	Steps     string   // one on each line
+	Slower    string   // why real brokers are known to recover more slowly; docs/performance.md says so too
 }
 
 func (s script) ids() []kafka.BrokerID {

@@ -104,6 +104,7 @@
     check
 
 - name: crashed-at-the-end-of-a-move
+  slower: Kafka's controller comes next and ends each move that is ready before it serves, and ours leaves more of them ready
   kafka: 2.4.1
   brokers: 2
   steps: |
