@@ -104,9 +104,10 @@ func (s step) String() string {
 }
 
 var (
-	readsOnly = regexp.MustCompile(`^zkcontroller (doctor|rehearse|timeline|reassign generate|zk (acl|get|ls))\b[^|]*$`)
-	destroys  = regexp.MustCompile(`(?i)\b(are lost|lose|delete|discard\w*|drop|empty|remove|lower|roll back|move the directory|start a new one|format)\b`)
-	withheld  = regexp.MustCompile(`\((no commands|not through ZooKeeper)`)
+	readsOnly     = regexp.MustCompile(`^zkcontroller (doctor|rehearse|timeline|reassign generate|zk (acl|get|ls))\b[^|]*$`)
+	destroys      = regexp.MustCompile(`(?i)\b(are lost|lose|delete|discard\w*|drop|empty|remove|lower|roll back|move the directory|start a new one|format)\b`)
+	withheld      = regexp.MustCompile(`\((no commands|not through ZooKeeper)`)
+	addedWarnings = regexp.MustCompile(`(?s); (BEFORE the election|Kafka's controller should be idle).*`)
 	// Neither the way to a broker nor the name of a plan's directory changes what a command does.
 	incidental = regexp.MustCompile(` --bootstrap-server \S+|(plan-\S+)-[[:xdigit:]]+\b`)
 )
@@ -125,8 +126,8 @@ func destructiveSteps(findings []report.Finding) (steps []step) {
 				steps = append(steps, s)
 			case destroys.MatchString(strings.ReplaceAll(r.Do, "do not delete", "")) && !withheld.MatchString(r.Do):
 				do, _, _ := strings.Cut(r.Do, " (")
-				do, _, _ = strings.Cut(do, "; BEFORE the election") // an added warning is no other action
-				for _, about := range f.All {                       // unlike a command, the text does not name what it destroys
+				do = addedWarnings.ReplaceAllString(do, "") // they make no other action
+				for _, about := range f.All {               // unlike a command, the text does not name what it destroys
 					s.action = about + ": " + do
 					steps = append(steps, s)
 				}

@@ -142,7 +142,9 @@ func (p *play) candidate(id kafka.BrokerID) {
 	c.Put(events.Startup{})
 }
 
-func isWrite(st sim.Step) bool { return st.Op == "create" || st.Op == "set" || st.Op == "delete" }
+func isWrite(st sim.Step) bool {
+	return slices.Contains([]string{"create", "set", "delete", "check"}, st.Op)
+}
 
 // next is the cut that is due next, or nil.
 func (p *play) next() *cut {
