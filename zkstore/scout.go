@@ -38,7 +38,7 @@ func (l *link) scout(abort func()) (stop func()) {
 				if l.serves(ctx, addr) {
 					found.Do(func() { l.prefer(i); abort(); cancel() })
 				}
-				pause = longestPause - time.Since(asked)
+				pause = max(longestPause-time.Since(asked), time.Millisecond)
 			}
 		})
 	}
