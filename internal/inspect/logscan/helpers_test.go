@@ -1,6 +1,7 @@
 package logscan
 
 import (
+	"encoding/binary"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -54,6 +55,10 @@ func batch(offset int64, epoch int32, value string) string {
 	spec.BaseOffset, spec.LeaderEpoch = offset, epoch
 	b, _ := spec.Encode(commitlog.Record{Timestamp: 1000 + offset, Value: []byte(value)}) // only a codec can fail
 	return string(b)
+}
+
+func identify(batch string) Batch {
+	return Batch{commitlog.Batch(batch).LastOffset(), binary.BigEndian.Uint32([]byte(batch[checksumAt:]))}
 }
 
 // only scans a log directory with one replica.

@@ -16,8 +16,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// readLog fills in r from its folder. The broker had flushed the offsets below flushed.
-func (s *scanner) readLog(dir string, r *Replica, flushed int64) error {
+// checkpoints has what the log directory's checkpoints say of one log.
+type checkpoints struct {
+	flushed, cleaned int64 // the offsets below them
+	hasStart         bool
+}
+
+// readLog fills in r from its folder.
+func (s *scanner) readLog(dir string, r *Replica, c checkpoints) error {
 	entries, err := os.ReadDir(dir) // sorted, and offsets in names have a fixed width
 	if err != nil {
 		return err
@@ -28,10 +34,17 @@ func (s *scanner) readLog(dir string, r *Replica, flushed int64) error {
 		number, suffix, _ := strings.Cut(e.Name(), ".")
 		base, err := strconv.ParseInt(number, 10, 64)
 		switch {
+		case !replicaFile.MatchString(e.Name()):
+			s.checkReplicaFile(r.Topic, filepath.Join(dir, e.Name()))
 		case err != nil || base < 0:
 		case suffix == "log", suffix == "log.swap" && (len(segments) == 0 || segments[len(segments)-1].base != base):
 			// A compacted segment is a .swap file while those that it replaces are removed, the first one first.
-			segments = append(segments, segment{filepath.Join(dir, e.Name()), base})
+			path := filepath.Join(dir, e.Name())
+			info, err := os.Stat(path)
+			if err != nil {
+				return err
+			}
+			segments, r.Bytes = append(segments, segment{path, base, info.Size()}), r.Bytes+info.Size()
 		case suffix == "snapshot":
 			producers = filepath.Join(dir, e.Name())
 		}
@@ -40,37 +53,39 @@ func (s *scanner) readLog(dir string, r *Replica, flushed int64) error {
 		return err
 	}
 	if len(segments) > 0 {
-		if err := s.readSegments(segments, r, flushed); err != nil {
+		if err := s.readSegments(segments, r, c); err != nil {
 			return err
 		}
 	}
 	r.End = max(r.End, r.Start)
-	if r.End > max(flushed, r.Start) && !s.Verify {
+	if r.End > max(c.flushed, r.Start) && !s.Verify {
 		s.Unverified++
 	}
-	if r.End < flushed {
-		r.Damage = cmp.Or(r.Damage, fmt.Sprintf("%s ends at offset %d, but the broker had flushed it up to %d", dir, r.End, flushed))
+	if r.End < c.flushed {
+		r.Damage = cmp.Or(r.Damage, fmt.Sprintf("%s ends at offset %d, but the broker had flushed it up to %d", dir, r.End, c.flushed))
 	}
 	return nil
 }
 
 // readSegments finds the ends of a log.
-func (s *scanner) readSegments(segments []segment, r *Replica, flushed int64) error {
+func (s *scanner) readSegments(segments []segment, r *Replica, c checkpoints) error {
+	r.StartNotRaised = c.hasStart && r.Start <= segments[0].base
 	r.Start = max(r.Start, segments[0].base)
 	from := len(segments) - 1
-	for s.Verify && from > 0 && segments[from].base > flushed {
+	for s.Verify && from > 0 && segments[from].base > c.flushed {
 		from--
 	}
 	var t tail
-	for ; !t.any && from >= 0; from-- { // the last segments can be empty
+	for ; len(t.last) == 0 && from >= 0; from-- { // the last segments can be empty
 		t = tail{}
 		swapped := false
-		for _, seg := range segments[from:] {
+		for i := from; i < len(segments); i++ {
+			seg := segments[i]
 			if swapped && seg.base < t.end { // the .swap file replaces it
 				continue
 			}
-			swapped = strings.HasSuffix(seg.path, ".swap")
-			if err := s.readTail(seg, &t); err != nil {
+			swapped = seg.isSwap()
+			if err := s.readTail(seg, i, &t); err != nil {
 				return err
 			}
 			if t.invalid != "" {
@@ -79,10 +94,10 @@ func (s *scanner) readSegments(segments []segment, r *Replica, flushed int64) er
 		}
 	}
 	r.End = t.end
-	if t.invalid != "" && t.end < flushed {
+	if t.invalid != "" && t.end < c.flushed {
 		r.Damage = cmp.Or(r.Damage, t.invalid)
 	}
-	if !t.any {
+	if len(t.last) == 0 {
 		for _, e := range r.Epochs {
 			if r.End > 0 && e.Start <= r.End { // later ones are of records that were lost
 				r.LastEpoch = e.Epoch
@@ -90,8 +105,22 @@ func (s *scanner) readSegments(segments []segment, r *Replica, flushed int64) er
 		}
 		return nil
 	}
-	r.LastEpoch, r.LastTime = t.last.epoch, t.last.time
-	return s.readFirst(segments[0], r)
+	if err := t.extend(segments); err != nil {
+		return err
+	}
+	first, ok, err := s.readFirst(segments[0], r)
+	if ok && first.lastOffset >= c.cleaned {
+		r.FirstBatch = &Batch{first.lastOffset, first.checksum}
+	}
+	highest := first.epoch
+	for _, e := range t.last {
+		r.LastEpoch, r.LastTime = e.epoch, e.time
+		r.EpochFell, highest = r.EpochFell || 0 <= e.epoch && e.epoch < highest, max(highest, e.epoch)
+		if e.lastOffset >= c.cleaned {
+			r.LastBatches = append(r.LastBatches, Batch{e.lastOffset, e.checksum})
+		}
+	}
+	return err
 }
 
 // readOptional returns nothing for a file that does not exist.
@@ -146,7 +175,7 @@ func (s *scanner) readProducers(path string) error {
 		return nil
 	}
 	data, err := readOptional(path)
-	if len(data) < header || binary.BigEndian.Uint32(data[2:]) != crc32.Checksum(data[checked:], crc32.MakeTable(crc32.Castagnoli)) {
+	if len(data) < header || binary.BigEndian.Uint32(data[2:]) != crc32.Checksum(data[checked:], castagnoli) {
 		return err
 	}
 	for data = data[header:]; len(data) >= entry; data = data[entry:] {

@@ -3,9 +3,12 @@ package logscan
 import (
 	"encoding/binary"
 	"encoding/json"
+	"fmt"
 	"math"
 	"os"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -71,6 +74,55 @@ func TestReadsOnlyTheTail(t *testing.T) {
 		if s.Replicas[0].End != want.end || s.Unverified != want.unverified {
 			t.Errorf("verify %t: %+v", verify, s)
 		}
+	}
+}
+
+// The last batches are found whatever the index has, and across segments.
+func TestLastBatches(t *testing.T) {
+	const count, perSegment = 100, 45
+	for _, indexEvery := range []int{1, 7, count} {
+		all, want := files{file(count, "log"): ""}, []Batch{}
+		for n := range count {
+			base, b := n-n%perSegment, batch(int64(n), 1, fmt.Sprint(n))
+			if n > base && n%indexEvery == 0 {
+				all[file(int64(base), "index")] += indexEntry(n-base, len(all[file(int64(base), "log")]))
+			}
+			all[file(int64(base), "log")] += b
+			want = append(want, identify(b))
+		}
+		for _, o := range []Options{{}, {Verify: true}} {
+			if r := only(t, all.write(t, t.TempDir()), o); !slices.Equal(r.LastBatches, want[count-lastBatches:]) || *r.FirstBatch != want[0] || r.EpochFell {
+				t.Errorf("an index entry for every %d, verify %t: %+v", indexEvery, o.Verify, r)
+			}
+		}
+	}
+}
+
+func TestSignsOfHistory(t *testing.T) {
+	log := files{file(5, "log"): batch(5, 3, "a") + batch(6, 0, "b"), commitlog.HighWatermarkFile: checkpoint(9)}
+	if r := only(t, log.write(t, t.TempDir()), Options{}); !r.EpochFell || r.HighWatermark != 7 || r.StartNotRaised {
+		t.Errorf("%+v", r)
+	}
+	for start, want := range map[int64]bool{0: true, 5: true, 6: false} {
+		log[commitlog.LogStartOffsetFile] = checkpoint(start)
+		if r := only(t, log.write(t, t.TempDir()), Options{}); r.StartNotRaised != want || r.Start != max(start, 5) {
+			t.Errorf("the checkpoint has %d: %+v", start, r)
+		}
+	}
+}
+
+func TestDamagedLengthTakesLittleMemory(t *testing.T) {
+	const size = 64 << 20
+	damaged := []byte(batch(1, 1, "b"))
+	binary.BigEndian.PutUint32(damaged[lengthAt:], size-1000)
+	dir := files{file(0, "log"): batch(0, 1, "a") + string(damaged)}.write(t, t.TempDir())
+	must(t, os.Truncate(filepath.Join(dir, file(0, "log")), size))
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	r := only(t, dir, Options{})
+	runtime.ReadMemStats(&after)
+	if taken := after.TotalAlloc - before.TotalAlloc; r.End != 1 || taken > size/8 {
+		t.Errorf("%d bytes were allocated for %+v", taken, r)
 	}
 }
 

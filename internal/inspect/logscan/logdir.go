@@ -34,7 +34,8 @@ var ErrRunning = errors.New("a running broker has locked it")
 // Read scans the log directories of one broker.
 func Read(ctx context.Context, dirs []string, o Options) (*Scan, error) {
 	s := &scanner{Options: o, found: map[kafka.TopicPartition]string{},
-		Scan: Scan{Version: formatVersion, Taken: time.Now().UTC().Truncate(time.Second), MaxProducerID: commitlog.NoProducer, Replicas: []Replica{}, SetAside: []Folder{}}}
+		Scan: Scan{Version: formatVersion, Revision: Revision, Taken: time.Now().UTC().Truncate(time.Second), MaxProducerID: commitlog.NoProducer, Replicas: []Replica{}, SetAside: []Folder{}}}
+	s.Host, _ = os.Hostname() // it only labels commands
 	for _, dir := range dirs {
 		if err := s.identify(dir); err != nil {
 			return nil, err
@@ -51,8 +52,8 @@ func Read(ctx context.Context, dirs []string, o Options) (*Scan, error) {
 			return nil, fmt.Errorf("cannot tell whether a broker uses %s: %w", dir, err)
 		}
 	}
-	for _, dir := range dirs {
-		if err := s.readDir(ctx, dir); err != nil {
+	for i, dir := range dirs {
+		if err := s.readDir(ctx, dir, i); err != nil {
 			return nil, err
 		}
 	}
@@ -64,7 +65,7 @@ type scanner struct {
 	Scan
 	Options
 	found map[kafka.TopicPartition]string // the directory of each replica
-	batch []byte                          // a buffer
+	chunk []byte                          // a buffer
 }
 
 // identify reads meta.properties, and checks it against the directories before.
@@ -107,16 +108,17 @@ func (s *scanner) identify(dir string) error {
 // setAside matches the names that Kafka gives to folders that are no longer or not yet replicas.
 var setAside = regexp.MustCompile(`^(.+)-\d+\.[^.]+-(delete|future|stray)$`)
 
-func (s *scanner) readDir(ctx context.Context, dir string) error {
+func (s *scanner) readDir(ctx context.Context, dir string, nth int) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
 	}
 	flushed, err1 := commitlog.ReadOffsets(filepath.Join(dir, commitlog.RecoveryPointFile))
 	starts, err2 := commitlog.ReadOffsets(filepath.Join(dir, commitlog.LogStartOffsetFile))
-	cleaned, err3 := commitlog.ReadOffsets(filepath.Join(dir, "cleaner-offset-checkpoint"))
+	cleaned, err3 := commitlog.ReadOffsets(filepath.Join(dir, cleanerFile))
+	committed, err4 := commitlog.ReadOffsets(filepath.Join(dir, commitlog.HighWatermarkFile))
 	// Kafka takes all offsets in a malformed checkpoint for 0, and so does the scan.
-	if unreadable, ok := errors.AsType[*fs.PathError](errors.Join(err1, err2, err3)); ok {
+	if unreadable, ok := errors.AsType[*fs.PathError](errors.Join(err1, err2, err3, err4)); ok {
 		return unreadable
 	}
 	for i, e := range entries {
@@ -130,25 +132,28 @@ func (s *scanner) readDir(ctx context.Context, dir string) error {
 		if info, err := os.Stat(path); err != nil { // it follows a link to another disk
 			return err
 		} else if !info.IsDir() {
+			s.checkLogDirFile(path, info)
 			continue
 		}
 		if m := setAside.FindStringSubmatch(e.Name()); m != nil {
-			s.SetAside = append(s.SetAside, Folder{Name: e.Name(), Kind: m[2], Topic: m[1]})
+			s.SetAside = append(s.SetAside, Folder{Name: e.Name(), Kind: m[2], Topic: m[1], LogDir: nth, HasRecords: hasRecords(path)})
 			continue
 		}
 		tp, err := kafka.ParseTopicPartition(e.Name())
 		if err != nil || tp.String() != e.Name() || kafka.ValidTopicName(tp.Topic) != "" {
-			s.SetAside = append(s.SetAside, Folder{Name: e.Name(), Kind: Foreign})
+			s.SetAside = append(s.SetAside, Folder{Name: e.Name(), Kind: Foreign, LogDir: nth, HasRecords: hasRecords(path)})
 			continue
 		}
 		if first, ok := s.found[tp]; ok {
 			return fmt.Errorf("%s and %s both have a folder %s, with which no broker starts; move the outdated one out of the log directories", first, dir, tp)
 		}
 		s.found[tp] = dir
-		r := Replica{Topic: tp.Topic, Partition: tp.Partition, Start: starts[tp], LastEpoch: -1, Compacted: cleaned[tp] > 0}
-		if err := s.readLog(path, &r, flushed[tp]); err != nil {
+		r := Replica{Topic: tp.Topic, Partition: tp.Partition, Start: starts[tp], LastEpoch: -1, Compacted: cleaned[tp] > 0, LogDir: nth}
+		_, hasStart := starts[tp]
+		if err := s.readLog(path, &r, checkpoints{flushed[tp], cleaned[tp], hasStart}); err != nil {
 			return err
 		}
+		r.HighWatermark = max(min(committed[tp], r.End), 0)
 		s.Replicas = append(s.Replicas, r)
 	}
 	return nil

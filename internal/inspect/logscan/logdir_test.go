@@ -21,18 +21,39 @@ func TestSeveralDirectories(t *testing.T) {
 	const id = "Rj8qQd1TQm6Z0cX2yWvBfA"
 	a := files{file(0, "log"): batch(0, 1, "a") + batch(1, 2, "b"), "t-0/partition.metadata": "version: 0\ntopic_id: " + id,
 		"t-0/leader-epoch-checkpoint": "0\n2\n1 0\n2 1\n", "cleaner-offset-checkpoint": checkpoint(1), commitlog.RecoveryPointFile: checkpoint(2),
-		"gone-1-3.0a1b-delete/x": "", "lost+found/x": "", "t-01/x": ""}.write(t, t.TempDir())
-	b := files{"a-1.b-delete-7/x": "", "t-0.0a1b-future/x": "", "u-0.0a1b-stray/x": ""}.write(t, t.TempDir())
+		commitlog.HighWatermarkFile: checkpoint(1), "gone-1-3.0a1b-delete/x": "", "lost+found/x": "", "t-01/x": ""}.write(t, t.TempDir())
+	b := files{"a-1.b-delete-7/x": "", "t-0.0a1b-future/x": "", "u-0.0a1b-stray/00000000000000000000.log": "x"}.write(t, t.TempDir())
 	var progress []string
 	s, err := Read(t.Context(), []string{a, b}, Options{Progress: func(_ string, done, total int) { progress = append(progress, fmt.Sprint(done, "/", total)) }})
 	must(t, err)
-	want := &Scan{Version: 1, Taken: s.Taken, Broker: 1, ClusterID: "c", LogDirs: s.LogDirs, MaxProducerID: -1,
-		Replicas: []Replica{{Topic: "a-1.b-delete", Partition: 7, LastEpoch: -1},
-			{Topic: "t", TopicID: id, End: 2, LastEpoch: 2, Epochs: []Epoch{{1, 0}, {2, 1}}, FirstTime: 1000, LastTime: 1001, Compacted: true}},
-		SetAside: []Folder{{"gone-1-3.0a1b-delete", Deleted, "gone-1"}, {"lost+found", Foreign, ""}, {"t-01", Foreign, ""},
-			{"t-0.0a1b-future", Future, "t"}, {"u-0.0a1b-stray", Stray, "u"}}}
+	want := &Scan{Version: 1, Revision: 2, Taken: s.Taken, Host: s.Host, Broker: 1, ClusterID: "c", LogDirs: s.LogDirs, MaxProducerID: -1,
+		Replicas: []Replica{{Topic: "a-1.b-delete", Partition: 7, LastEpoch: -1, LogDir: 1},
+			{Topic: "t", TopicID: id, End: 2, LastEpoch: 2, Epochs: []Epoch{{1, 0}, {2, 1}}, FirstTime: 1000, LastTime: 1001, Compacted: true,
+				Bytes: 138, HighWatermark: 1, LastBatches: []Batch{identify(batch(1, 2, "b"))}}},
+		SetAside: []Folder{{"gone-1-3.0a1b-delete", Deleted, "gone-1", 0, false}, {"lost+found", Foreign, "", 0, false}, {"t-01", Foreign, "", 0, false},
+			{"t-0.0a1b-future", Future, "t", 1, false}, {"u-0.0a1b-stray", Stray, "u", 1, true}}}
 	if diff := cmp.Diff(want, s); diff != "" || len(s.LogDirs) != 2 || progress[len(progress)-1] != "3/4" {
 		t.Error(diff, s.LogDirs, progress)
+	}
+}
+
+func TestUnknownFiles(t *testing.T) {
+	known := files{file(0, "log.deleted"): "x", file(0, "txnindex.cleaned"): "x", "t-0/leader-epoch-checkpoint.tmp": "x", "t-0/.DS_Store": "x", "t-0/empty": "",
+		"README": "x", "broker-1.json": "x", commitlog.HighWatermarkFile + ".tmp": "x", "__cluster_metadata-0/quorum-state": "x",
+		"remote-log-index-cache/1_a.index": "x", "empty.bak/00000000000000000000.log": ""}
+	dir := known.write(t, t.TempDir())
+	files{file(0, "tierstate"): "x", file(7, "tierstate"): "x", "t-0/old/x": "", "tier-offset-checkpoint": "x", "saved/t-0/00000000000000000000.log": "x"}.write(t, dir)
+	s, err := Read(t.Context(), []string{dir}, Options{})
+	must(t, err)
+	want := []Unknown{{"*.tierstate", filepath.Join(dir, file(0, "tierstate")), 2}, {"old", filepath.Join(dir, "t-0/old"), 1},
+		{"tier-offset-checkpoint", filepath.Join(dir, "tier-offset-checkpoint"), 1}}
+	if diff := cmp.Diff(want, s.Unknown); diff != "" {
+		t.Error(diff)
+	}
+	for _, f := range s.SetAside {
+		if f.HasRecords != (f.Name == "saved") {
+			t.Errorf("%+v", f)
+		}
 	}
 }
 

@@ -43,11 +43,26 @@ func TestAgainstCommitLog(t *testing.T) {
 				t.Fatalf("the last batch has epoch %d, time %d and producer %d, the scan %+v", b.LeaderEpoch(), b.MaxTimestamp(), b.ProducerID(), s)
 			}
 		}
+		checkLastBatches(t, l, r)
 		// The epoch of records that were cut off would make this replica the leader.
 		if i := slices.IndexFunc(r.Epochs, func(e Epoch) bool { return e.Start > r.End }); i >= 0 && r.LastEpoch >= r.Epochs[i].Epoch {
 			t.Fatalf("the last epoch begins after the end: %+v", r)
 		}
 	})
+}
+
+// checkLastBatches requires that the scan lists the log's last batches, and enough of them.
+func checkLastBatches(t *rapid.T, l *commitlog.Log, r Replica) {
+	read, err := l.Read(r.Start, 1<<30, r.End, true)
+	must(t, err)
+	var want []Batch
+	for b := range commitlog.Batches(bytes.Join(read, nil)) {
+		want = append(want, identify(string(b)))
+	}
+	got := slices.DeleteFunc(slices.Clone(r.LastBatches), func(b Batch) bool { return b.Offset < r.Start })
+	if len(got) > len(want) || !slices.Equal(got, want[len(want)-len(got):]) || len(got) == 0 && len(want) > 0 {
+		t.Fatalf("the log has the batches %v, the scan %v", want, got)
+	}
 }
 
 // writeHistory leaves a log that was not closed. It returns its start, and earlier contents of its indexes.

@@ -2,13 +2,19 @@
 // recovery of a cluster that has lost ZooKeeper's data (docs/recovery.md).
 //
 // It opens files only for reading. Its cost does not grow with the number of records: it reads
-// checkpoints, and of each log the first batch and those after the last index entry.
+// checkpoints, and of each log the first batch, those after the last index entry, and the headers
+// of a few before them.
 package logscan
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -19,10 +25,16 @@ import (
 
 const formatVersion = 1
 
+// Revision counts the additions to the format. Scans without one lack high watermarks, checksums,
+// sizes, the host, the log directory of each folder, and the list of unknown files.
+const Revision = 2
+
 // Scan describes all log directories of one broker. Its JSON form is the output of "recover scan".
 type Scan struct {
 	Version   int            `json:"scan"`
+	Revision  int            `json:"revision"`
 	Taken     time.Time      `json:"taken"`
+	Host      string         `json:"host,omitempty"`
 	Broker    kafka.BrokerID `json:"broker"`
 	ClusterID string         `json:"cluster_id"` // "" before Kafka 2.4
 	LogDirs   []string       `json:"log_dirs"`
@@ -30,6 +42,7 @@ type Scan struct {
 	MaxProducerID int64     `json:"max_producer_id"`
 	Replicas      []Replica `json:"replicas"`
 	SetAside      []Folder  `json:"set_aside"`
+	Unknown       []Unknown `json:"unknown,omitempty"`
 	// Unverified counts the replicas with records that were not flushed, unless Options.Verify was set.
 	Unverified int `json:"unverified,omitempty"`
 }
@@ -50,6 +63,43 @@ type Replica struct {
 	LastTime  int64  `json:"last_time,omitempty"`
 	Compacted bool   `json:"compacted,omitempty"` // the log cleaner has worked on it
 	Damage    string `json:"damage,omitempty"`    // what is wrong, other than a torn write
+
+	LogDir int   `json:"log_dir,omitempty"` // an index into Scan.LogDirs
+	Bytes  int64 `json:"bytes,omitempty"`   // of the segments
+	// HighWatermark is the last checkpoint's, so later records may have been committed too.
+	HighWatermark int64 `json:"high_watermark,omitempty"`
+	// FirstBatch and LastBatches leave out batches that the log cleaner may have rewritten. The latter
+	// follow each other without a gap, up to End.
+	FirstBatch  *Batch  `json:"first_batch,omitempty"`
+	LastBatches []Batch `json:"last_batches,omitempty"`
+	// EpochFell says that a batch has a lower leader epoch than an earlier one.
+	EpochFell bool `json:"epoch_fell,omitempty"`
+	// StartNotRaised says that log-start-offset-checkpoint has an offset that is not above the first
+	// segment's. Kafka writes such an entry only for a log with tiered storage.
+	StartNotRaised bool `json:"start_not_raised,omitempty"`
+}
+
+// Batch identifies a batch, or a message of format v0 or v1, by its last offset and its checksum.
+type Batch struct {
+	Offset   int64
+	Checksum uint32
+}
+
+// MarshalText gives OFFSET:CHECKSUM, because batches are most of a scan.
+func (b Batch) MarshalText() ([]byte, error) {
+	return fmt.Appendf(nil, "%d:%08x", b.Offset, b.Checksum), nil
+}
+
+// UnmarshalText reads what MarshalText writes.
+func (b *Batch) UnmarshalText(text []byte) error {
+	first, second, _ := strings.Cut(string(text), ":")
+	offset, err1 := strconv.ParseInt(first, 10, 64)
+	checksum, err2 := strconv.ParseUint(second, 16, 32)
+	if err1 != nil || err2 != nil {
+		return fmt.Errorf("%q is not an offset and a checksum", text)
+	}
+	*b = Batch{offset, uint32(checksum)}
+	return nil
 }
 
 // Epoch is an entry of leader-epoch-checkpoint.
@@ -63,7 +113,18 @@ type Folder struct {
 	Name string `json:"name"`
 	Kind string `json:"kind"`
 	// Topic is set unless the kind is Foreign.
-	Topic string `json:"topic,omitempty"`
+	Topic  string `json:"topic,omitempty"`
+	LogDir int    `json:"log_dir,omitempty"` // an index into Scan.LogDirs
+	// HasRecords says that the folder has a segment that is not empty, or could not be searched to its end.
+	HasRecords bool `json:"has_records,omitempty"`
+}
+
+// Unknown stands for the files of one kind that Apache Kafka does not write, and that could hold or
+// govern records.
+type Unknown struct {
+	Name  string `json:"name"` // with * in place of a segment's offset
+	Path  string `json:"path"` // of the first one
+	Count int    `json:"count"`
 }
 
 // The kinds of Folder. The first three are the suffixes of Kafka's names.
@@ -105,10 +166,24 @@ func Open(path string) (*Scan, error) {
 
 func parse(data []byte) (*Scan, error) {
 	s := &Scan{Broker: -1, MaxProducerID: -2}
-	if err := json.Unmarshal(propfile.Text(data), s); err != nil {
+	if err := json.Unmarshal(withoutTerminalText(propfile.Text(data)), s); err != nil {
 		return nil, err
 	}
 	return s, s.validate()
+}
+
+// withoutTerminalText returns the line that has the scan, if there is exactly one. A terminal, as
+// with "ssh -t", adds password prompts and standard error to the output.
+func withoutTerminalText(data []byte) []byte {
+	start := []byte(`{"scan":`)
+	if bytes.Count(data, start) != 1 {
+		return data
+	}
+	line, _, _ := bytes.Cut(data[bytes.Index(data, start):], []byte("\n"))
+	if !json.Valid(line) {
+		return data
+	}
+	return line
 }
 
 func (s *Scan) validate() error {
@@ -119,7 +194,7 @@ func (s *Scan) validate() error {
 		return errors.New("it lacks one of the fields scan, broker, max_producer_id and replicas")
 	}
 	for _, f := range s.SetAside {
-		if m := setAside.FindStringSubmatch(f.Name); f.Kind != Foreign && (m == nil || f.Topic != m[1] || f.Kind != m[2]) {
+		if m := setAside.FindStringSubmatch(f.Name); f.Kind != Foreign && (m == nil || f.Topic != m[1] || f.Kind != m[2]) || !s.hasLogDir(f.LogDir) {
 			return fmt.Errorf("its entry for the folder %q is invalid", f.Name)
 		}
 	}
@@ -127,10 +202,13 @@ func (s *Scan) validate() error {
 	for _, r := range s.Replicas {
 		tp := r.TopicPartition()
 		_, badID := kafka.ParseTopicID(r.TopicID)
-		if seen[tp] || kafka.ValidTopicName(r.Topic) != "" || r.Partition < 0 || r.Start < 0 || r.End < r.Start || r.LastEpoch < -1 || r.TopicID != "" && badID != nil {
+		if seen[tp] || kafka.ValidTopicName(r.Topic) != "" || r.Partition < 0 || r.Start < 0 || r.End < r.Start || r.LastEpoch < -1 || r.TopicID != "" && badID != nil ||
+			!s.hasLogDir(r.LogDir) || !slices.IsSortedFunc(r.LastBatches, func(a, b Batch) int { return cmp.Compare(a.Offset, b.Offset) }) {
 			return fmt.Errorf("its entry for %q is incomplete, invalid or repeated", tp)
 		}
 		seen[tp] = true
 	}
 	return nil
 }
+
+func (s *Scan) hasLogDir(i int) bool { return s.Revision < Revision || 0 <= i && i < len(s.LogDirs) }

@@ -4,43 +4,46 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"math"
 	"os"
 	"slices"
 	"sort"
 	"strings"
-
-	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 )
 
+// lastBatches is how many batches at the end of a log a scan lists. Two replicas can be compared by
+// their checksums unless one is further behind than that.
+const lastBatches = 32
+
 type segment struct {
-	path string
-	base int64
+	path       string
+	base, size int64
 }
+
+func (seg segment) isSwap() bool { return strings.HasSuffix(seg.path, ".swap") }
 
 func (seg segment) invalidAt(position int64) string {
 	return fmt.Sprintf("%s has no valid batch at byte %d", seg.path, position)
 }
 
-// entry describes a batch, or a message of format v0 or v1.
-type entry struct {
-	size, lastOffset int64
-	epoch            int32 // -1 in the old formats
-	time             int64 // 0 if it has none
-}
-
 // tail is what has been read of the end of a log.
 type tail struct {
-	any     bool // last is set
-	last    entry
+	last    []entry // at most lastBatches
 	end     int64
 	invalid string // why reading stopped before the end of a file
 }
 
-// readTail reads a segment up to its end or to the first invalid batch.
-func (s *scanner) readTail(seg segment, t *tail) error {
-	f, size, err := openSized(seg.path)
+// appendLast appends e, and drops the first entry if there are too many.
+func appendLast(entries []entry, e entry) []entry {
+	if len(entries) == lastBatches {
+		entries = slices.Delete(entries, 0, 1)
+	}
+	return append(entries, e)
+}
+
+// readTail reads the nth segment up to its end or to the first invalid batch.
+func (s *scanner) readTail(seg segment, nth int, t *tail) error {
+	f, err := os.Open(seg.path)
 	if err != nil {
 		return err
 	}
@@ -48,10 +51,13 @@ func (s *scanner) readTail(seg segment, t *tail) error {
 	t.end = max(t.end, seg.base)
 	var position int64
 	if !s.Verify {
-		position = s.lastIndexed(seg, f, size)
+		position = seg.lastIndexed(seg.size, func(position int64) (entry, bool, error) { return s.readEntry(f, position, seg.size) })
 	}
-	for position < size {
-		e, ok, err := s.readEntry(f, position, size)
+	if position > 0 { // the batches before it were skipped
+		t.last = t.last[:0]
+	}
+	for position < seg.size {
+		e, ok, err := s.readEntry(f, position, seg.size)
 		if err != nil {
 			return err
 		}
@@ -59,43 +65,78 @@ func (s *scanner) readTail(seg segment, t *tail) error {
 			t.invalid = seg.invalidAt(position)
 			return nil
 		}
-		t.any, t.last, t.end = true, e, e.lastOffset+1
+		e.segment = nth
+		t.last, t.end = appendLast(t.last, e), e.lastOffset+1
 		position += e.size
 	}
 	return nil
 }
 
-// readFirst notes the time of the first entry of a log.
-func (s *scanner) readFirst(seg segment, r *Replica) error {
-	f, size, err := openSized(seg.path)
+// extend adds earlier batches to a tail that has some, until there are enough. Batches can only be
+// read forward, so it goes back by one index entry at a time. It gives up where they do not fit together.
+func (t *tail) extend(segments []segment) error {
+	nth, stop := t.last[0].segment, t.last[0].position
+	for len(t.last) < lastBatches && (stop > 0 || nth > 0) {
+		if stop == 0 {
+			nth--
+			stop = segments[nth].size
+			continue
+		}
+		earlier, err := segments[nth].headersBefore(stop)
+		if len(earlier) == 0 || segments[nth].isSwap() || earlier[len(earlier)-1].lastOffset >= t.last[0].lastOffset {
+			return err
+		}
+		stop = earlier[0].position
+		t.last = slices.Concat(earlier[max(0, len(earlier)+len(t.last)-lastBatches):], t.last)
+	}
+	return nil
+}
+
+// headersBefore returns the last batches before a position, or none if no batch ends there.
+func (seg segment) headersBefore(stop int64) (entries []entry, _ error) {
+	f, err := os.Open(seg.path)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer f.Close()
-	e, ok, err := s.readEntry(f, 0, size)
-	if r.FirstTime = e.time; !ok && size > 0 {
+	read := func(position int64) (entry, bool, error) { return readHeader(f, position, stop) }
+	for position, end := seg.lastIndexed(stop, read), seg.base; position < stop; {
+		e, ok, err := read(position)
+		if !ok || e.lastOffset < end {
+			return nil, err
+		}
+		entries, position, end = appendLast(entries, e), position+e.size, e.lastOffset+1
+	}
+	return entries, nil
+}
+
+// readFirst returns the first entry of a log, and notes its time.
+func (s *scanner) readFirst(seg segment, r *Replica) (e entry, valid bool, _ error) {
+	f, err := os.Open(seg.path)
+	if err != nil {
+		return e, false, err
+	}
+	defer f.Close()
+	e, valid, err = s.readEntry(f, 0, seg.size)
+	if !valid && seg.size > 0 {
 		r.Damage = cmp.Or(r.Damage, seg.invalidAt(0))
 	}
-	return err
+	r.FirstTime = e.time
+	return e, valid, err
 }
 
-func openSized(path string) (*os.File, int64, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, 0, err
-	}
-	f, err := os.Open(path)
-	return f, info.Size(), err
-}
-
-// lastIndexed returns the position of the last valid batch that a segment's offset index has, or 0.
-// The index is only a hint: after a crash it may be missing, ahead of the log, or end in zeros.
-func (s *scanner) lastIndexed(seg segment, log *os.File, logSize int64) int64 {
-	f, size, err := openSized(strings.TrimSuffix(seg.path, ".log") + ".index")
+// lastIndexed returns the last position below stop that the segment's offset index has and that read
+// accepts, or 0. The index is only a hint: after a crash it may be missing, ahead of the log, or end in zeros.
+func (seg segment) lastIndexed(stop int64, read func(position int64) (entry, bool, error)) int64 {
+	f, err := os.Open(strings.TrimSuffix(seg.path, ".log") + ".index")
 	if err != nil {
 		return 0
 	}
 	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return 0
+	}
 	at := func(i int) (offset, position int64) {
 		var e [8]byte
 		if _, err := f.ReadAt(e[:], int64(i*len(e))); err != nil {
@@ -103,55 +144,13 @@ func (s *scanner) lastIndexed(seg segment, log *os.File, logSize int64) int64 {
 		}
 		return seg.base + int64(binary.BigEndian.Uint32(e[:])), int64(binary.BigEndian.Uint32(e[4:]))
 	}
-	used := sort.Search(int(size/8), func(i int) bool { _, position := at(i); return position == 0 || position >= logSize })
+	used := sort.Search(int(info.Size()/8), func(i int) bool { _, position := at(i); return position == 0 || position >= stop })
 	for i := used - 1; i >= 0; i-- {
 		// Kafka may index several batches at once, with the offset of the last one.
 		offset, position := at(i)
-		if e, ok, _ := s.readEntry(log, position, logSize); ok && e.lastOffset >= seg.base && e.lastOffset <= offset {
+		if e, ok, _ := read(position); ok && e.lastOffset >= seg.base && e.lastOffset <= offset {
 			return position
 		}
 	}
 	return 0
-}
-
-// Byte positions in all formats, and in v0 and v1.
-const (
-	lengthAt, lengthEnd, magicAt = 8, 12, 16
-	oldChecksumAt, oldTimeAt     = 12, 18
-	smallestMessage              = 26
-)
-
-// readEntry reads and checks what begins at a position in a file of the given size.
-func (s *scanner) readEntry(f *os.File, position, size int64) (e entry, valid bool, err error) {
-	var head [smallestMessage]byte
-	if size-position < smallestMessage {
-		return e, false, nil
-	}
-	if _, err := f.ReadAt(head[:], position); err != nil {
-		return e, false, err
-	}
-	n, magic := lengthEnd+int64(binary.BigEndian.Uint32(head[lengthAt:])), head[magicAt]
-	if n < smallestMessage || n > size-position || magic > 2 {
-		return e, false, nil
-	}
-	s.batch = slices.Grow(s.batch[:0], int(n))[:n]
-	if _, err := f.ReadAt(s.batch, position); err != nil {
-		return e, false, err
-	}
-	if magic < 2 { // the offset of a compressed message is that of its last record
-		if binary.BigEndian.Uint32(head[oldChecksumAt:]) != crc32.ChecksumIEEE(s.batch[magicAt:]) {
-			return e, false, nil
-		}
-		e = entry{size: n, lastOffset: int64(binary.BigEndian.Uint64(head[:])), epoch: -1}
-		if magic == 1 {
-			e.time = max(int64(binary.BigEndian.Uint64(head[oldTimeAt:])), 0)
-		}
-		return e, true, nil
-	}
-	b, _, invalid := commitlog.Next(s.batch)
-	if invalid != nil || !b.CheckCRC() {
-		return e, false, nil
-	}
-	s.MaxProducerID = max(s.MaxProducerID, b.ProducerID())
-	return entry{size: n, lastOffset: b.LastOffset(), epoch: max(b.LeaderEpoch(), -1), time: max(b.MaxTimestamp(), 0)}, true, nil
 }
