@@ -2,13 +2,11 @@ package recovery
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Account says, in sentences, where a rebuilt cluster's znodes come from.
@@ -100,42 +98,6 @@ func (b *builder) account() {
 	}
 
 	say(&a.Warnings, len(t.damaged) > 0, "These damaged replicas are the only ones, so they lead: %s. Copy their folders before the brokers start.", humanize.List(t.damaged))
-	hasACLs := b.carryBackup()
-	say(&a.Warnings, !hasACLs, "THE REBUILT CLUSTER HAS NO ACLS. If it had any, brokers with allow.everyone.if.no.acl.found=true let EVERY CLIENT READ AND WRITE EVERYTHING, "+
-		"and other brokers refuse all but super.users. Keep clients away until you have added the ACLs again.")
-	say(&a.Warnings, true, "Every ZooKeeper client may read and write the new znodes. If the brokers have zookeeper.set.acl=true, run Kafka's zookeeper-security-migration.sh --zookeeper.acl secure.")
-}
-
-// carryBackup copies what only a backup has, and accounts for it.
-func (b *builder) carryBackup() (hasACLs bool) {
-	a, old := &b.result.Account, b.Backup
-	if old == nil {
-		say(&a.Lost, true, "ACLs, SCRAM users, quotas, dynamic broker settings and delegation tokens, if there were any; --backup takes them from an old ZooKeeper data folder")
-		return false
-	}
-	for i, kind := range carried {
-		copied, partial := old.copyBelow(kind.roots, b.put)
-		hasACLs = hasACLs || i == 0 && copied > 0
-		say(&a.Known, copied > 0, "from the backup, %s (%s)", kind.noun, humanize.Counted(copied, "znode"))
-		say(&a.Lost, len(partial) > 0, "the secrets in %s, which the backup does not have", humanize.List(partial))
-	}
-	say(&a.Lost, old.redacted(), "ACLs, SCRAM users and delegation tokens, if there were any: snapshots leave them out, but ZooKeeper's data folders have them")
-	var gone, deleting []string
-	for _, t := range old.cluster.Topics {
-		if _, ok := b.result.Tree.Get(zkpaths.TopicPath(t.Name)); !ok {
-			gone = append(gone, t.Name)
-		} else if t.Deleting {
-			deleting = append(deleting, t.Name)
-		}
-	}
-	say(&a.Lost, len(gone) > 0, "topics of the backup that are on no disk, as after a deletion: %s", humanize.List(gone))
-	say(&a.Lost, len(deleting) > 0, "the requests to delete %s", topicList(deleting))
-	when := "the backup"
-	if old.cluster.Mtime > 0 {
-		when = "the backup's last change (" + formatTime(old.cluster.Mtime) + ")"
-	}
-	say(&a.Warnings, true, "What was changed after %s is undone. If a retention was raised since, the brokers delete records soon after they start. "+
-		"If a user or an ACL was removed since, it is back. Correct these in ZooKeeper before you start the brokers.", when)
-	a.Warnings = slices.Concat(a.Warnings, old.header.Warnings)
-	return hasACLs
+	b.carryBackup()
+	b.accountAccess()
 }

@@ -1,0 +1,40 @@
+package recovery
+
+import (
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// carryBackup copies what only a backup has, and accounts for it.
+func (b *builder) carryBackup() {
+	a, old := &b.result.Account, b.Backup
+	if old == nil {
+		say(&a.Lost, true, "ACLs, SCRAM users, quotas, dynamic broker settings and delegation tokens, if there were any; --backup takes them from an old ZooKeeper data folder")
+		return
+	}
+	for _, kind := range carried {
+		copied, partial := old.copyBelow(kind.roots, b.put)
+		say(&a.Known, copied > 0, "from the backup, %s (%s)", kind.noun, humanize.Counted(copied, "znode"))
+		say(&a.Lost, len(partial) > 0, "the secrets in %s, which the backup does not have", humanize.List(partial))
+	}
+	say(&a.Lost, old.redacted(), "ACLs, SCRAM users and delegation tokens, if there were any: snapshots leave them out, but ZooKeeper's data folders have them")
+	var gone, deleting []string
+	for _, t := range old.cluster.Topics {
+		if _, ok := b.result.Tree.Get(zkpaths.TopicPath(t.Name)); !ok {
+			gone = append(gone, t.Name)
+		} else if t.Deleting {
+			deleting = append(deleting, t.Name)
+		}
+	}
+	say(&a.Lost, len(gone) > 0, "topics of the backup that are on no disk, as after a deletion: %s", humanize.List(gone))
+	say(&a.Lost, len(deleting) > 0, "the requests to delete %s", topicList(deleting))
+	when := "the backup"
+	if old.cluster.Mtime > 0 {
+		when = "the backup's last change (" + formatTime(old.cluster.Mtime) + ")"
+	}
+	say(&a.Warnings, true, "What was changed after %s is undone. If a retention was raised since, the brokers delete records soon after they start. "+
+		"If a user or an ACL was removed since, it is back. Correct these in ZooKeeper before you start the brokers.", when)
+	a.Warnings = slices.Concat(a.Warnings, old.header.Warnings)
+}
