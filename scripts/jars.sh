@@ -2,7 +2,7 @@
 # Fetches published releases of Kafka and ZooKeeper with Maven: one folder of
 # jars for each, complete when it has the file .ok.
 #
-#   scripts/jars.sh FOLDER RELEASE...      # releases: 2.4.1 2.8.2 3.5.2 3.9.1 ... zk-3.9.5 streams-3.9.1
+#   scripts/jars.sh FOLDER RELEASE...      # releases: 2.4.1 2.8.2 3.5.2 3.9.1 ... zk-3.9.5 streams-3.9.1 tiered-3.9.1
 #
 # Exit codes: 0 all there; 2 usage; 3 Maven is missing or could not fetch.
 set -euo pipefail
@@ -23,10 +23,10 @@ command -v mvn >/dev/null || {
   exit 3
 }
 
-artifact() { # group:artifact:version [excluded group:artifact]
-  local g a v
-  IFS=: read -r g a v <<<"$1"
-  echo "<dependency><groupId>$g</groupId><artifactId>$a</artifactId><version>$v</version>"
+artifact() { # group:artifact:version[:classifier] [excluded group:artifact]
+  local g a v c
+  IFS=: read -r g a v c <<<"$1"
+  echo "<dependency><groupId>$g</groupId><artifactId>$a</artifactId><version>$v</version>${c:+<classifier>$c</classifier>}"
   if [ $# -gt 1 ]; then
     echo "<exclusions><exclusion><groupId>${2%:*}</groupId><artifactId>${2#*:}</artifactId></exclusion></exclusions>"
   fi
@@ -45,6 +45,9 @@ artifacts() { # RELEASE
     streams-*)
       artifact "org.apache.kafka:kafka-streams:${1#streams-}"
       artifact org.slf4j:slf4j-reload4j:1.7.36
+      ;;
+    tiered-*) # A plug-in for brokers: LocalTieredStorage, which keeps the remote tier in a folder.
+      artifact "org.apache.kafka:kafka-storage:${1#tiered-}:test" '*:*'
       ;;
     0.9.* | 0.10.[01].*)
       artifact "org.apache.kafka:kafka_2.11:$1"
