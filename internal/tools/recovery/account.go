@@ -23,8 +23,7 @@ type tally struct {
 	firstProducerID                        int64
 	empty                                  []kafka.TopicPartition
 	damaged, diverged                      []string
-	// Names of topics.
-	configured, unconfigured, compacted, unclean, uneven, redacted []string
+	uneven                                 []string // names of topics
 }
 
 func (t *tally) count(replicas []replica, leader replica) {
@@ -67,7 +66,6 @@ func (b *builder) account() {
 		humanize.Counted(t.replicas, "replica"), humanize.Brokers(b.brokers))
 	say(&a.Known, true, "the newest replica of each partition, which leads and is alone in the ISR until the others have caught up")
 	say(&a.Known, t.behind > 0, "that %s behind", humanize.Plural(t.behind, "replica is", "replicas are"))
-	say(&a.Known, len(t.configured) > 0, "from the backup, the settings of %s", humanize.Counted(len(t.configured), "topic"))
 
 	say(&a.Guessed, len(b.Options.Brokers) == 0, "that the cluster has only %s; another broker could have newer records", humanize.Brokers(b.brokers))
 	say(&a.Guessed, len(b.signs) > 0, "that no scan is missing, as --brokers says, although %s", strings.Join(b.signs, "; "))
@@ -75,15 +73,8 @@ func (b *builder) account() {
 	say(&a.Guessed, t.withoutID > 0, "for %s without an id, that no folder is left from an earlier topic of the same name; only the records' timestamps could show that", humanize.Counted(t.withoutID, "topic"))
 	say(&a.Guessed, t.reordered > 0, "the order of replicas, and so the preferred leader, of %s", humanize.Counted(t.reordered, "partition"))
 	say(&a.Guessed, true, "that no epoch has reached %d and no producer id %d, where they now continue", b.epoch, t.firstProducerID)
-	say(&a.Guessed, len(t.unconfigured) > 0, "settings that delete nothing (cleanup.policy=delete, retention.ms=-1, retention.bytes=-1) for %s; disks fill up until you set them again",
-		topicList(t.unconfigured))
-	say(&a.Guessed, true, "%s=false for every topic, so that the first broker to start cannot have the others' records truncated", uncleanElection)
 
 	say(&a.Lost, b.result.ClusterID == "", "the cluster id, which brokers before 2.4 do not store; the first broker makes a new one")
-	say(&a.Lost, len(t.unconfigured) > 0, "the settings of %s, such as min.insync.replicas", humanize.Counted(len(t.unconfigured), "topic"))
-	say(&a.Lost, len(t.redacted) > 0, "the secrets in the settings of %s, which the backup does not have", topicList(t.redacted))
-	say(&a.Lost, len(t.compacted) > 0, "the compaction of %s; set cleanup.policy again", topicList(t.compacted))
-	say(&a.Lost, len(t.unclean) > 0, "%s=true of %s; set it again once all replicas are in sync", uncleanElection, topicList(t.unclean))
 	say(&a.Lost, len(t.empty) > 0, "the records of %s, which are on no disk and start empty", humanize.List(t.empty))
 	say(&a.Lost, len(t.diverged) > 0, "records that the leader lacks, which followers will truncate: %s; none was acknowledged with acks=all, "+
 		"unless the topic was created again or a backup restored; then copy these folders first", humanize.List(t.diverged))
@@ -97,6 +88,7 @@ func (b *builder) account() {
 		say(&a.Lost, len(b.setAside[kind.name]) > 0, "%s: %s", kind.says, humanize.List(b.setAside[kind.name]))
 	}
 
+	b.accountSettings()
 	say(&a.Warnings, len(t.damaged) > 0, "These damaged replicas are the only ones, so they lead: %s. Copy their folders before the brokers start.", humanize.List(t.damaged))
 	b.carryBackup()
 	b.accountAccess()

@@ -30,6 +30,7 @@ type Options struct {
 	// Brokers is the operator's word that these are all brokers whose disks survive. If it is empty,
 	// Build refuses at any sign of another.
 	Brokers []kafka.BrokerID
+	SettingsOptions
 }
 
 // Result is a rebuilt cluster.
@@ -83,6 +84,8 @@ type builder struct {
 	now    int64
 	epoch  int32 // of the controller and of all leaders
 	tally  tally
+
+	settingsTally settingsTally
 }
 
 func (b *builder) obstacles() Undecided {

@@ -62,7 +62,7 @@ func TestZnodes(t *testing.T) {
 		{"unknown settings", plain, nil, settings, safe},
 		{"settings of another topic id", []string{"1,2 t-0 0..5 id=B"}, oldTopic("1", nil), settings, safe},
 		{"settings of the backup", plain, oldTopic("1", znodes{settings: config("retention.ms", "5", uncleanElection, "true", "leader.replication.throttled.replicas", "*")}),
-			settings, config("retention.ms", "5", uncleanElection, "false")},
+			settings, safe},
 		{"internal topic", []string{"1 __transaction_state-0 0..0"}, nil, "/config/topics/__transaction_state", `"cleanup.policy":"compact"`},
 	} {
 		d := disksOf(test.disks...)
@@ -150,10 +150,10 @@ func TestBackupParts(t *testing.T) {
 	d := disksOf("1,2 t-0 0..5 id=A")
 	for _, folder := range []bool{true, false} {
 		want := maps.Clone(public)
-		want["/config/brokers/1"], want["/config/topics/t"] = config("num.io.threads", "9"), config("cleanup.policy", "", uncleanElection, "false")
+		want["/config/brokers/1"], want["/config/topics/t"] = config("num.io.threads", "9"), config("cleanup.policy", "delete", "retention.ms", "-1", "retention.bytes", "-1", uncleanElection, "false")
 		if folder {
 			maps.Copy(want, secret)
-			want["/config/brokers/1"], want["/config/topics/t"] = mixed["/config/brokers/1"], config("cleanup.policy", "", "my.password", "x", uncleanElection, "false")
+			want["/config/brokers/1"], want["/config/topics/t"] = mixed["/config/brokers/1"], config("cleanup.policy", "delete", "retention.ms", "-1", "retention.bytes", "-1", "my.password", "x", uncleanElection, "false")
 		}
 		r := rebuilt(t, d, must(OpenBackup(t.Context(), all.save(t, "", folder), d)))
 		for _, part := range []znodes{public, secret, mixed, outdated} {
@@ -201,7 +201,7 @@ func TestChroot(t *testing.T) {
 		}
 		for _, name := range []string{out.DataDir + "#" + test.want, out.Snapshot} {
 			tree, _, err := snapshot.Open(name)
-			if err != nil || payload(tree, "/config/topics/t") != config("retention.ms", "5", uncleanElection, "false") {
+			if err != nil || payload(tree, "/config/topics/t") != payload(r.Tree, "/config/topics/t") {
 				t.Errorf("%+v: %s lacks the topic (%v)", test, name, err)
 			}
 		}
