@@ -44,6 +44,8 @@ type trial struct {
 	written int      // attempts, acknowledged or not
 	deleted []string // topics that the operator wants to be rid of
 
+	epochs map[kafka.TopicPartition]int32 // the highest leader epochs so far
+
 	circumstances
 	address    string            // that doctor is given
 	flags      []string          // of doctor
@@ -75,6 +77,7 @@ var brokerIDs = []kafka.BrokerID{11, 12, 13, 14}
 // newTrial must be called in a synctest bubble, in a test that is not parallel.
 func newTrial(t *testing.T, how circumstances) *trial {
 	c := &trial{t: t, circumstances: how, address: zooKeeperAddress, intact: map[string]string{}, dir: t.TempDir(), network: cluster.NewMemory(), hosts: map[kafka.BrokerID]*host{}}
+	c.epochs = map[kafka.TopicPartition]int32{}
 	t.Chdir(c.dir)
 	c.zk = zktest.StartZooKeeper(t, zktest.InMemory(), zktest.Server(func(o *zkserver.Options) { o.TickTime = 2 * time.Second }))
 	t.Cleanup(testhook.Redirect(c.dial))
@@ -159,7 +162,7 @@ func (c *trial) launch(h *host) {
 	store := zkstore.Options{Servers: []string{zooKeeperAddress}, Dialer: c.zk.Dial, SessionTimeout: 18 * time.Second}
 	rules := cluster.Defaults(o.Broker.ID, c.version)
 	rules.AutoRebalance = false // it would cure leaders-unbalanced by itself
-	private.Open(&rules.Private).Unguarded = true
+	private.Open(&rules.Private).Unguarded = !c.guarded
 	ctx, cancel := context.WithCancel(context.Background())
 	process, err := cluster.NewBrokers(ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store, Network: c.network.Network(),
 		Patience: time.Second, Candidate: &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: c.network.Network()}}, nil)

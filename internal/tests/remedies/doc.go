@@ -8,7 +8,7 @@
 // disks or empty.
 //
 // Every command must succeed, the findings must go away, and the leaders must serve every acknowledged record
-// that a broker still had, other than those that a remedy called lost.
+// that a broker still had, other than those that a remedy called lost. No leader epoch may fall (epochs_test.go).
 //
 // # How to prove a new remedy
 //

@@ -194,6 +194,7 @@ func (c *trial) carryOut(a alternative) bool {
 	c.settle()
 	c.acceptLosses(a)
 	c.checkDisks()
+	c.checkEpochs()
 	c.produceAll()
 	return true
 }

@@ -33,6 +33,7 @@ type circumstances struct {
 	choice  int  // among the alternatives whose conditions hold
 	empty   bool // brokers that were given up return without their disks
 	probe   bool // doctor asks the brokers
+	guarded bool // the controller keeps the guards that Kafka's lacks
 	*coverage
 }
 
@@ -105,6 +106,7 @@ func stage(t *testing.T, how circumstances, roles ...role) *trial {
 		c.flags = append(c.flags, "--probe")
 	}
 	c.takeStock()
+	c.checkEpochs()
 	return c
 }
 

@@ -52,11 +52,26 @@ func findOffline(c *check) {
 			d.remedy("all replicas are gone for good", "see log-dir-failed")
 			continue
 		}
-		// The states go first: if one has changed since, the command fails before anything is written.
-		states := slicesx.Map(ps, func(p partition) string { return c.delete(p.statePath(), p.State.Stat) })
-		d.remedy("all replicas are gone for good", "start empty on live brokers; ALL RECORDS of these partitions are lost, and offsets restart at 0",
-			slices.Concat(states, c.assign(ps, c.freshReplicas), []string{c.newElection()})...)
+		c.startEmpty(d, ps)
 	}
+}
+
+// startEmpty gives partitions new replicas. It rewrites each state instead of deleting it, so that the leader epoch
+// and the znode's version go on rising: brokers and clients ignore lower ones, and "recover" ranks logs by epoch.
+//
+// The assignments go first, and "zk" refuses them if an old replica leads again. Until a state is written, its ISR
+// still names the replicas with the records. If one of those is elected meanwhile, the write fails, and the remedy of
+// isr-outside-assignment keeps the records. The state names no leader, so nothing is served before the election.
+func (c *check) startEmpty(d draft, ps []partition) {
+	states := slicesx.Map(ps, func(p partition) string {
+		state := kafka.Leadership{ControllerEpoch: p.State.Payload.ControllerEpoch,
+			LeaderAndISR: kafka.LeaderAndISR{Leader: kafka.NoLeader, LeaderEpoch: p.State.Payload.LeaderEpoch + 1, ISR: c.freshReplicas(p)}}
+		return c.set(p.statePath(), p.State.Stat, zkpaths.EncodePartitionState(state))
+	})
+	old := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, func(p partition) ids { return p.Replicas })...))
+	d.remedy("all replicas are gone for good", "start empty on live brokers; ALL RECORDS of these partitions are lost, and offsets restart at 0; "+
+		"before broker "+strings.Join(slicesx.Map(old, humanize.Number), " or ")+" starts again, move its folders of these partitions out of its log directories",
+		slices.Concat(c.assign(ps, c.freshReplicas), states, []string{c.newElection()})...)
 }
 
 // candidates returns the replicas that an unclean election can choose. It takes the first.

@@ -20,6 +20,12 @@ const (
 	versionMargin     = 1000
 )
 
+// LeaderEpochMargin returns how far a remedy raises a leader epoch whose latest value is unknown.
+// Such a remedy ends with an election, so a second one goes further than the first.
+func LeaderEpochMargin(cluster *zkmeta.Cluster) int32 {
+	return leaderEpochMargin + 1000*min(cluster.ControllerEpoch.Payload, 1_000_000)
+}
+
 // readVanished finds the topics whose znodes are gone although nobody asked for a deletion. A controller
 // removes a topic's configuration before the marker, so the sign is a configuration without either.
 func (c *check) readVanished(ctx context.Context) {
@@ -144,8 +150,7 @@ func (c *check) restore(t brokermeta.Topic) []string {
 		payload.Version = 3
 	}
 	commands := []string{c.command("zk", "create", zkpaths.TopicPath(t.Name), string(zkpaths.EncodeTopic(payload))), c.command("zk", "create", zkpaths.PartitionsPath(t.Name))}
-	// A restore ends with an election, so a second one from the same snapshot goes further than the first.
-	margin := leaderEpochMargin + 1000*min(c.cluster.ControllerEpoch.Payload, 1_000_000)
+	margin := LeaderEpochMargin(c.cluster)
 	for _, p := range t.Partitions {
 		tp := kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}
 		var old zkmeta.Value[kafka.Leadership]

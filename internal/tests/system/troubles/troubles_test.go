@@ -11,6 +11,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Each story begins and ends with a healthy cluster. One that is told twice takes another remedy.
@@ -23,6 +25,7 @@ var stories = []struct {
 	{"the source of a move returns", func(c *cluster) { sourceDies(c, true) }},
 	{"the last in-sync replica loses its disk", func(c *cluster) { lastReplicaDies(c, false) }},
 	{"the last in-sync replica returns", func(c *cluster) { lastReplicaDies(c, true) }},
+	{"the only replica is given up", startsEmpty},
 	{"the target of a move dies", targetDies},
 	{"a deletion waits for a broker that returns", deletionResumes},
 	{"a deletion goes on without a broker", func(c *cluster) { deletionIsForced(c, true) }},
@@ -152,6 +155,33 @@ func lastReplicaDies(c *cluster, returns bool) {
 	ledger.check()
 	wide.check()
 	c.delete("ledger", "wide")
+}
+
+// The partition has been on every broker, so the one that takes it over has seen its earlier epochs.
+func startsEmpty(c *cluster) {
+	c.create("solo", "1:2:3:4:5")
+	old, _ := c.bystander(4, 5)
+	c.run("reassign", "execute", "--wait", "--reassignment-json-file", c.file(fmt.Sprintf(`{"version":1,"partitions":[{"topic":"solo","partition":0,"replicas":[%d]}]}`, old)))
+	c.produce("solo").check()
+	c.kill(old)
+	plan := c.diagnose("offline-partition solo-0:", "broker-down")
+	epoch := func() int32 {
+		tp := kafka.TopicPartition{Topic: "solo"}
+		state, err := zkpaths.DecodePartitionState(tp, []byte(c.get(zkpaths.PartitionStatePath(tp))), 0)
+		c.must(err)
+		return state.LeaderEpoch
+	}
+	before := epoch()
+	c.follow(plan[0], fmt.Sprintf("if all replicas are gone for good: start empty .* before broker %d starts again, move", old))
+	p := c.produce("solo")
+	if after := epoch(); after <= before {
+		c.Fatalf("the leader epoch went from %d to %d", before, after)
+	}
+	c.removeReplicas(old, "solo-0")
+	c.start(old)
+	c.wantHealthy()
+	p.check()
+	c.delete("solo")
 }
 
 // All commands of one report are typed from the top.

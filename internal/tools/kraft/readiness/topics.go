@@ -7,6 +7,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -126,9 +127,14 @@ func findStateMadeUp(l *look) {
 			tp := partitionID(t, p)
 			if path := zkpaths.PartitionStatePath(tp); l.garbled(path) {
 				l.replaces(path, payloadFindings...)
-				l.add(tp.String(), "its state znode has %s; unless it dies during the copy, %s", unusable(p.State.Size), madeUp).
-					evidence(path, p.State.Stat, "%s", unusable(p.State.Size)).advise("it has records", fmt.Sprintf(restore, "zk set")).
-					repair(empty, "let a new ZooKeeper controller choose a leader, then restart the replicas", l.delete(path, p.State.Stat), l.newElection())
+				d := l.add(tp.String(), "its state znode has %s; unless it dies during the copy, %s", unusable(p.State.Size), madeUp).
+					evidence(path, p.State.Stat, "%s", unusable(p.State.Size)).advise("it has records", fmt.Sprintf(restore, "zk set"))
+				if epoch := l.c.ControllerEpoch; epoch.Status == zkmeta.Present {
+					// Deleting the znode would set the leader epoch and the version back, below those that the brokers know.
+					state := zkpaths.EncodePartitionState(kafka.Leadership{ControllerEpoch: epoch.Payload,
+						LeaderAndISR: kafka.LeaderAndISR{Leader: kafka.NoLeader, LeaderEpoch: doctor.LeaderEpochMargin(l.c), ISR: p.Replicas}})
+					d.repair(empty, "let a new ZooKeeper controller choose a leader", l.set(path, p.State.Stat, string(state)), l.newElection())
+				}
 			} else if p.State.Status == zkmeta.Missing && l.lasts(tp.String()) {
 				l.replaces(tp.String(), "election-overdue") // a ZooKeeper controller would make up the same state
 				missing = append(missing, tp.String())
