@@ -44,6 +44,16 @@ func (s *Set) Entries(p Pattern) []Entry { return s.lists[p].Entries }
 // Patterns returns the patterns that have a list, in order.
 func (s *Set) Patterns() []Pattern { return slices.SortedFunc(maps.Keys(s.lists), Pattern.Compare) }
 
+// Covers reports whether any ACL applies to a resource. If none does, allow.everyone.if.no.acl.found decides.
+func (s *Set) Covers(t kmsg.ACLResourceType, name string) bool {
+	for _, list := range s.applying(t, name) {
+		if len(list.Entries) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // applying yields the lists of all patterns that apply to a resource. Some may be empty.
 func (s *Set) applying(t kmsg.ACLResourceType, name string) iter.Seq2[Pattern, List] {
 	return func(yield func(Pattern, List) bool) {
