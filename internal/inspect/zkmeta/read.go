@@ -146,7 +146,7 @@ var singles = []string{zkpaths.Controller, zkpaths.ControllerEpoch, zkpaths.Clus
 func (r reader) readSingles() {
 	c := r.c
 	get(r, zkpaths.Controller, &c.Controller, zkpaths.DecodeController)
-	get(r, zkpaths.ClusterID, &c.ClusterID, zkpaths.DecodeClusterID)
+	get(r, zkpaths.ClusterID, &c.ClusterID, DecodeClusterID)
 	get(r, zkpaths.Feature, &c.Features, zkpaths.DecodeFeatures)
 	get(r, zkpaths.Migration, &c.Migration, zkpaths.DecodeMigration)
 	get(r, zkpaths.PreferredElection, &c.Elections, zkpaths.DecodePreferredElection)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -75,5 +76,5 @@ func ensureClusterID(ctx context.Context, z adminzk.Store, directories []string)
 	if !ok {
 		return "", fmt.Errorf("%s was deleted just now; start again", zkpaths.ClusterID)
 	}
-	return zkpaths.DecodeClusterID(n.Data)
+	return zkmeta.DecodeClusterID(n.Data)
 }

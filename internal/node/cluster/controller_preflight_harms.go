@@ -25,6 +25,8 @@ func (f *preflight) report(v role.Verdict) {
 		switch r.Weight {
 		case role.Harm:
 			f.say(r.Subject, logrus.ErrorLevel, "staying on standby, because "+r.Why, r.Remedy+"; --allow-unsafe overrides this check")
+		case role.Barred:
+			f.say(r.Subject, logrus.ErrorLevel, "staying on standby, because "+r.Why, r.Remedy)
 		case role.Doubt:
 			f.say(r.Subject, logrus.WarnLevel, "waiting for a broker's answer, because "+r.Why, r.Remedy)
 		case role.LesserEvil:

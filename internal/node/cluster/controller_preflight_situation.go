@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -27,6 +28,7 @@ type roleZnodes struct {
 	since    time.Time // when that holder was first seen
 
 	hasTopics, hasACLs bool
+	rebuilding         bool
 	modern             bool // a controller with protocol version 3.3 or later has set the cluster up
 }
 
@@ -36,6 +38,7 @@ var roleReads = []zkpaths.Read{
 	{Op: zkpaths.Exists, Path: zkpaths.BrokerTopics},
 	{Op: zkpaths.Exists, Path: zkpaths.ACLs},
 	{Op: zkpaths.GetData, Path: zkpaths.Feature},
+	{Op: zkpaths.GetData, Path: zkpaths.ClusterID},
 }
 
 // read updates f.znodes and the set of brokers to ask, and sets the watches.
@@ -52,11 +55,11 @@ func (f *preflight) read(ctx context.Context) error {
 	if err := cmp.Or(reading.Wait(), err); err != nil {
 		return err
 	}
-	holder, epoch, topics, acls, feature := nodes[0], nodes[1], nodes[2], nodes[3], nodes[4]
+	holder, epoch, topics, acls, feature, id := nodes[0], nodes[1], nodes[2], nodes[3], nodes[4], nodes[5]
 
 	old := f.znodes
 	z := roleZnodes{session: session, at: time.Now(), holder: role.Other, election: epoch.Stat.Mzxid, since: old.since,
-		hasTopics: topics.Stat.NumChildren > 0, hasACLs: acls.Stat.NumChildren > 0}
+		hasTopics: topics.Stat.NumChildren > 0, hasACLs: acls.Stat.NumChildren > 0, rebuilding: string(id.Data) == zkmeta.RebuildGuard}
 	switch {
 	case holder.Code == zkpaths.NoNode:
 		z.holder = role.Nobody
@@ -100,7 +103,7 @@ func (r *registrationReader) Read(ctx context.Context, reads []zkpaths.Read) ([]
 func (f *preflight) situation(brokers []brokerFacts) role.Situation {
 	o, z := &f.p.o, f.znodes
 	control := o.Security.Control()
-	s := role.Situation{Holder: z.holder, Since: time.Since(z.since), HasTopics: z.hasTopics, ACLZnodes: z.hasACLs,
+	s := role.Situation{Holder: z.holder, Since: time.Since(z.since), HasTopics: z.hasTopics, ACLZnodes: z.hasACLs, Rebuilding: z.rebuilding,
 		Self: role.Self{Listeners: namesOf(f.p.advertised), Authorizer: o.access.authorizer != nil, TakeOver: f.takeOver, AllowUnsafe: o.AllowUnsafe,
 			Kerberos: control != nil && control.SASL != nil && control.SASL.Name() == sasl.GSSAPI}}
 	s.Brokers = slicesx.Map(brokers, func(b brokerFacts) role.Broker {

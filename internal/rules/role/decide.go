@@ -27,6 +27,10 @@ const (
 //  3. If it reaches a broker, it leads.
 //  4. Otherwise it lets the other candidates go first, and takes nothing on a guess.
 func Decide(s Situation) Verdict {
+	if s.Rebuilding { // a controller would complete the half-written topics with leaders of its own choice
+		return Verdict{Stance: Refuse, Closed: true, Reasons: []Reason{{"recovery", "a recovery is unfinished",
+			`let "zkcontroller recover build" finish, or run it again`, Barred}}}
+	}
 	v := Verdict{Reasons: s.harms()}
 	has := func(w Weight) bool {
 		return slices.ContainsFunc(v.Reasons, func(r Reason) bool { return r.Weight == w })

@@ -22,6 +22,7 @@ type Situation struct {
 	ACLZnodes bool // /kafka-acl has children. An authorizer creates them, but so does kafka-acls --list
 	// VersionKnown means that the protocol version is no guess: the user, a broker or the znodes have told it.
 	VersionKnown bool
+	Rebuilding   bool // "recover build" has not written all znodes yet
 }
 
 // Self describes the candidate.
@@ -113,6 +114,7 @@ const (
 	Doubt                    // it waits for a broker's answer
 	LesserEvil               // it leads, because nobody else can
 	Overridden               // it leads, because of --allow-unsafe
+	Barred                   // it stays on standby, even with --allow-unsafe
 )
 
 // Declines reports whether the candidate stays away from the role for a reason that an operator should see.

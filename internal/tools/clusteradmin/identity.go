@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -23,7 +24,7 @@ type Identity struct {
 func (a ByZnode) Identity(ctx context.Context) (c Identity, _ error) {
 	n, ok, err := adminzk.Get(ctx, a.Store, zkpaths.ClusterID)
 	if ok {
-		c.Id, err = zkpaths.DecodeClusterID(n.Data)
+		c.Id, err = zkmeta.DecodeClusterID(n.Data)
 	}
 	if err != nil {
 		return c, err

@@ -71,7 +71,10 @@ func (c *check) applyRules(ctx context.Context, cluster *zkmeta.Cluster, readErr
 	}
 	for _, section := range sections {
 		for i := range section.rules {
-			if c.rule = &section.rules[i]; c.rule.find != nil {
+			c.rule = &section.rules[i]
+			if cluster.Rebuilding() {
+				findUnfinishedRecovery(c)
+			} else if c.rule.find != nil {
 				c.rule.find(c)
 			}
 		}

@@ -13,7 +13,8 @@ import (
 const afterDataLoss = "the records are still on the brokers' disks, and only brokers that still run know the ACLs and leaders. " +
 	"Do not restart brokers, touch meta.properties or create topics. Check ZooKeeper's dataDir and its volume, and start it on its latest data. " +
 	"If that is gone, do not restore a backup: its leaders are outdated, so brokers can truncate records. " +
-	"Follow docs/recovery.md, where \"zkcontroller recover\" rebuilds the znodes from the brokers' disks"
+	"Follow docs/recovery.md, where \"zkcontroller recover\" rebuilds the znodes from the brokers' disks " +
+	"and writes them into the running ZooKeeper, whose other applications keep their data"
 
 // otherCluster reports whether a cluster's id is not that of the snapshot.
 func (o Options) otherCluster(cluster *zkmeta.Cluster) bool {
@@ -33,6 +34,15 @@ func findDataLost(c *check) {
 			humanize.Counted(len(c.Since.Topics), "topic"), c.Since.ClusterID.Payload, c.cluster.ClusterID.Payload).
 			remedy("the snapshot is of this cluster", afterDataLoss).
 			remedy("it is of another one", "compare the address with zookeeper.connect of a broker")
+	}
+}
+
+// findUnfinishedRecovery takes the place of every rule. Their remedies would complete the znodes
+// that are not written yet with guesses, and start brokers on them.
+func findUnfinishedRecovery(c *check) {
+	if c.rule.name == "invalid-json" && c.holdsAt(zkpaths.ClusterID) {
+		c.add(zkpaths.ClusterID, "a recovery is unfinished, and its mark in this node keeps brokers from starting; nothing else was checked").
+			remedy("", zkmeta.RebuildRemedy)
 	}
 }
 

@@ -83,3 +83,16 @@ func TestEndOfAMigrationSaysThatBrokersAreUnseen(t *testing.T) {
 	expect(t, r, "")
 	expectText(t, r, "not checked: brokers in KRaft mode")
 }
+
+func TestUnfinishedRecoveryIsTheOnlyFinding(t *testing.T) {
+	g := healthy()
+	o := Options{Since: g.snapshot(), Wait: noPause}
+	g.Delete(zkpaths.ControllerEpoch)
+	begun := zkmeta.NewTree()
+	for _, tree := range []*zkmeta.Tree{g.Tree, begun} {
+		tree.Put(zkmeta.Znode{Path: zkpaths.ClusterID, Data: []byte(zkmeta.RebuildGuard)})
+		r := mustCheck(t, tree, o)
+		expect(t, r, "e invalid-json|/cluster/id|a recovery is unfinished")
+		expectText(t, r, "run it again", "!zkcontroller zk")
+	}
+}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -56,7 +57,7 @@ func fixedPathMeaning(p string, data []byte) (string, error) {
 		epoch, err := zkpaths.DecodeEpoch(data)
 		return fmt.Sprintf("controller epoch %d", epoch), err
 	case zkpaths.ClusterID:
-		id, err := zkpaths.DecodeClusterID(data)
+		id, err := zkmeta.DecodeClusterID(data)
 		return "cluster id " + id, err
 	case zkpaths.PreferredElection:
 		tps, err := zkpaths.DecodePreferredElection(data)

@@ -18,6 +18,8 @@ func (c *Change) protect(ctx context.Context) error {
 		return err
 	}
 	switch {
+	case c.Before != nil && c.Path == zkpaths.ClusterID && string(c.seen[0].Data) == zkmeta.RebuildGuard:
+		return refuse(c.Path, "a recovery is unfinished; %s; --force changes it", zkmeta.RebuildRemedy)
 	case c.After == nil && c.request.rollsBack():
 		return adminzk.Guard{Store: c.store}.Check(ctx) // KRaft may have taken over since the phase was read
 	case c.After == nil:
