@@ -1,9 +1,11 @@
 package zkstore
 
 import (
-	"strings"
-
 	"github.com/go-zookeeper/zk"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/security/znodeacl"
+	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // aclFor returns the ACL for a new node; path is without the chroot. With SecureACL it is
@@ -11,9 +13,11 @@ import (
 // (spec/controller.md §1.0).
 func (s *Session) aclFor(path string) []zk.ACL {
 	switch {
-	case !s.opt.SecureACL && !s.acls.copied || isUnder(path, "/consumers"):
+	case s.acls.given != nil:
+		return slicesx.Map(s.acls.given(path), func(a zkwire.ACL) zk.ACL { return zk.ACL(a) })
+	case !s.opt.SecureACL && !s.acls.copied || znodeacl.Open(path):
 		return s.acls.open
-	case isUnder(path, "/config/users"), isUnder(path, "/config/brokers"), isUnder(path, "/delegation_token/tokens"):
+	case znodeacl.Secret(path):
 		return s.acls.secret
 	}
 	return s.acls.secure
@@ -21,20 +25,18 @@ func (s *Session) aclFor(path string) []zk.ACL {
 
 type aclSet struct {
 	open, secure, secret []zk.ACL
-	copied               bool // by ProtectLike
+	copied               bool                           // by ProtectLike
+	given                func(path string) []zkwire.ACL // see privateOptions.ACL
 }
 
-func newACLs() aclSet {
+func newACLs(given func(string) []zkwire.ACL) aclSet {
 	creator := zk.AuthACL(zk.PermAll)
 	return aclSet{
 		open:   zk.WorldACL(zk.PermAll),
 		secure: append(creator[:len(creator):len(creator)], zk.WorldACL(zk.PermRead)...),
 		secret: creator,
+		given:  given,
 	}
-}
-
-func isUnder(path, root string) bool {
-	return path == root || strings.HasPrefix(path, root) && path[len(root)] == '/'
 }
 
 // aclBytes returns the size of an ACL list on the wire.

@@ -18,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
+	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // Options configures a Session. Only Servers is required.
@@ -45,6 +46,7 @@ type Options struct {
 type privateOptions struct {
 	Kerberos *sasl.Login // takes the place of SASL
 	Mode     dialmode.Mode
+	ACL      func(path string) []zkwire.ACL // of each new node, in place of Kafka's rule
 }
 
 // Auth is one credential, such as {"digest", "user:password"}.

@@ -12,6 +12,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"github.com/sirupsen/logrus"
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -81,7 +82,7 @@ func Dial(ctx context.Context, opt Options, notify func(zkpaths.Notice)) (*Sessi
 	defer giveUp(nil)
 	lctx, cancel := context.WithCancel(context.Background())
 	s := &Session{
-		opt: opt, log: opt.Log, link: newLink(lctx, opt, giveUp), ready: make(chan struct{}), acls: newACLs(),
+		opt: opt, log: opt.Log, link: newLink(lctx, opt, giveUp), ready: make(chan struct{}), acls: newACLs(private.Open(&opt.Private).ACL),
 		watches: newWatchSet(), queue: newNotices(), slots: make(chan struct{}, opt.InFlight), multis: make(chan struct{}, 1),
 		cancel: cancel, over: make(chan struct{}), expired: make(chan struct{}), loopDone: make(chan struct{}),
 		change: make(chan struct{}), closeTimeout: defaultCloseTimeout,

@@ -2,13 +2,10 @@ package zkstore
 
 import (
 	"context"
-	"errors"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/lostwrite"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
-
-// errRolledBack is the Err of a write whose transaction failed at another one.
-var errRolledBack = errors.New("not applied: the transaction was rolled back")
 
 // Transact applies all writes or none, without a fence. If one is refused, its Outcome
 // has the code, all others are Failed, and the error is nil. If the reply is lost, it
@@ -61,7 +58,7 @@ func (s *Session) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpat
 func rolledBack(n, k int, why zkpaths.Outcome) []zkpaths.Outcome {
 	outs := make([]zkpaths.Outcome, n)
 	for i := range outs {
-		outs[i] = zkpaths.Outcome{Code: zkpaths.Failed, Err: errRolledBack}
+		outs[i] = zkpaths.Outcome{Code: zkpaths.Failed, Err: lostwrite.ErrRolledBack}
 	}
 	if k < n {
 		outs[k] = why

@@ -17,9 +17,12 @@ import (
 
 func recoverBuildCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "build FILE... --data-dir NEW", Short: "Make ZooKeeper's data from the scans of all brokers",
-		Long: `Makes a new ZooKeeper data folder in which the newest replica of each partition leads, and lists what it knew, what it guessed and what is lost. If a scan seems to be missing or the scans contradict each other, it writes nothing and says which flag decides.`,
-		Example: `  zkcontroller recover build broker-*.json --data-dir new-zookeeper
+		Use: "build FILE... --zookeeper HOST:PORT/PATH", Short: "Make ZooKeeper's data from the scans of all brokers",
+		Long: `Makes the znodes of a cluster in which the newest replica of each partition leads, and lists what it knew, what it guessed and what is lost. If a scan seems to be missing or the scans contradict each other, it writes nothing and says which flag decides.
+
+With the flag --zookeeper, it asks and then writes them into a path of a running ZooKeeper that has no cluster. If that is cut short, no broker can start; run it again. With --data-dir, it makes a data folder that replaces all of ZooKeeper's data.`,
+		Example: `  zkcontroller recover build broker-*.json --acls acls.txt --zookeeper zk/kafka
+  zkcontroller recover build broker-*.json --data-dir new-zookeeper
   zkcontroller recover build broker-*.json --backup old --save rebuilt.jsonl`,
 	}
 	var in recoverInput
@@ -30,6 +33,9 @@ func recoverBuildCommand() *cobra.Command {
 	f.StringVar(&out.Snapshot, "save", "", "write a snapshot `FILE` for doctor and rehearse")
 	f.StringVar(&out.Chroot, "chroot", "", "the `PATH` at the end of the brokers' zookeeper.connect (default: that in a --backup folder, or /)")
 	all := f.String("brokers", "", "confirm that these `IDS` are all brokers whose disks survive")
+	listing := f.String("acls", "", "take the ACLs from this `FILE`, the output of kafka-acls.sh --list, and not from the backup")
+	var live liveOutput
+	live.addFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, files []string) (err error) {
 		var o recovery.Options
 		if f.Changed("brokers") {
@@ -37,14 +43,23 @@ func recoverBuildCommand() *cobra.Command {
 				return cmdutil.UsageError("--brokers %q: give different ids, such as 1,2,3", *all)
 			}
 		}
-		if out.DataDir == "" && out.Snapshot == "" || out.Snapshot == "-" {
-			return cmdutil.UsageError("give --data-dir NEW for a ZooKeeper data folder, or --save FILE for a snapshot")
+		if o.Live, err = live.choose(cmd, out); err != nil {
+			return err
+		}
+		o.SetACL = live.store.SecureACL
+		if !o.Live && out.DataDir == "" && out.Snapshot == "" || out.Snapshot == "-" {
+			return cmdutil.UsageError("give --data-dir NEW for a ZooKeeper data folder, --save FILE for a snapshot, or the flag --zookeeper HOST:PORT/PATH to write into a running ZooKeeper")
 		}
 		if c := out.Chroot; c != "" && (c[0] != '/' || c != path.Clean(c) || strings.HasPrefix(c+"/", "/zookeeper/") || report.Printable(c) != c) {
 			return cmdutil.UsageError("--chroot %s: give the path at the end of the brokers' zookeeper.connect, such as /kafka", c)
 		}
 		if err := out.Check(); err != nil {
 			return err
+		}
+		if f.Changed("acls") {
+			if o.ACLs, err = recovery.OpenACLs(*listing); err != nil {
+				return err
+			}
 		}
 		disks, backup, err := in.open(cmd, files)
 		if err != nil {
@@ -54,6 +69,9 @@ func recoverBuildCommand() *cobra.Command {
 		result, err := recovery.Build(disks, o)
 		if err != nil {
 			return explainObstacles(cmd.ErrOrStderr(), err)
+		}
+		if o.Live {
+			return live.write(cmd, *format, result)
 		}
 		stop := cmdutil.ShowProgress(cmd.ErrOrStderr(), "writing the znodes")
 		chroot, err := out.Write(cmd.Context(), result, backup)
@@ -71,11 +89,16 @@ func recoverBuildCommand() *cobra.Command {
 	return cmd
 }
 
-func printRebuilt(w io.Writer, r *recovery.Result, out recovery.Output, chroot string) {
+// printAccount prints all that the operator must know before the write, whatever the output.
+func printAccount(w io.Writer, r *recovery.Result) {
 	printSentences(w, "Known", r.Known)
 	printSentences(w, "Guessed", r.Guessed)
 	printSentences(w, "Lost", r.Lost)
 	printSentences(w, "WARNING", r.Warnings)
+}
+
+func printRebuilt(w io.Writer, r *recovery.Result, out recovery.Output, chroot string) {
+	printAccount(w, r)
 	if out.Snapshot != "" {
 		fmt.Fprint(w, report.Wrap("", "", "Wrote "+out.Snapshot+". No broker is registered in it, so doctor and rehearse take all brokers for down "+
 			"and all partitions for offline. To look for other problems, and to try it with emulated brokers:"))
@@ -89,7 +112,7 @@ func printRebuilt(w io.Writer, r *recovery.Result, out recovery.Output, chroot s
 		}
 		fmt.Fprint(w, report.Wrap("", "", fmt.Sprintf("Wrote %s, %s. Next (docs/recovery.md):", out.DataDir, where)))
 		for i, step := range []string{
-			"Stop ALL ZooKeeper servers.",
+			"Stop ALL ZooKeeper servers. If other applications use them, build with --zookeeper instead: these steps take their znodes away.",
 			"On EACH, move version-2 out of dataDir and out of dataLogDir. Leave myid where it is.",
 			"Copy " + filepath.Join(out.DataDir, "version-2") + " into each dataDir, owned by ZooKeeper's user.",
 			"Start the ZooKeeper servers, then the brokers in any order, and run doctor.",

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -32,8 +33,14 @@ func readDataDir(path, logDir string) (*zkmeta.Tree, Header, error) {
 	} else if info, err := os.Stat(path); err == nil && !info.IsDir() {
 		warnings = append(warnings, path+": later transactions from the logs were applied; to read this file alone, copy it to an empty folder")
 	}
+	acls, open := map[string][]zkmeta.ACL{}, zkserver.OpenACL()
+	from.Walk(func(n zkserver.Saved) {
+		if len(n.ACL) > 0 && !slices.Equal(n.ACL, open) {
+			acls[n.Path] = n.ACL
+		}
+	})
 	zxid := Hex(from.Zxid())
-	return FromServer(from), Header{Taken: time.UnixMilli(newest).UTC(), Zxid: [2]Hex{zxid, zxid}, Warnings: warnings}, nil
+	return FromServer(from), Header{Taken: time.UnixMilli(newest).UTC(), Zxid: [2]Hex{zxid, zxid}, Warnings: warnings, ACLs: acls}, nil
 }
 
 // warningHook collects the warnings of a logger.

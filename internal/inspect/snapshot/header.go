@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 )
 
 // formatVersion is the version that Save writes, and the highest that Open reads.
@@ -23,6 +25,9 @@ type Header struct {
 
 	Chroot   string   `json:"-"` // where Open found the cluster in a larger tree
 	Warnings []string `json:"-"` // why the tree from Open may differ from the cluster's
+	Beside   []string `json:"-"` // the top znodes of that larger tree that neither are in Chroot nor lead to it
+	// ACLs has those that are not open, by their path in the larger tree. It is nil unless the source is ZooKeeper's own files.
+	ACLs map[string][]zkmeta.ACL `json:"-"`
 }
 
 // Hex is a zxid or session id, which ZooKeeper prints in hexadecimal.

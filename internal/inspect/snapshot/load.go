@@ -27,20 +27,23 @@ const originFile = "loaded-from-snapshot"
 // Stopped returns the tree of t's cluster after all sessions have ended. It has no
 // registration, ephemeral or not, so nothing that runs on it contacts the
 // original hosts. Unreadable nodes are left out.
-func Stopped(t *zkmeta.Tree) (*zkserver.Tree, error) {
-	return toServer(t, func(z zkmeta.Znode) bool {
-		return z.Stat.EphemeralOwner != 0 || ephemeralInKafka(z.Path) || z.Code != zkpaths.OK
-	})
+func Stopped(t *zkmeta.Tree) (*zkserver.Tree, error) { return toServer(t, goneAfterStop, nil) }
+
+func goneAfterStop(z zkmeta.Znode) bool {
+	return z.Stat.EphemeralOwner != 0 || ephemeralInKafka(z.Path) || z.Code != zkpaths.OK
 }
 
 // Load writes Stopped(t) as a new ZooKeeper data folder.
-func Load(dataDir string, t *zkmeta.Tree) (err error) {
+func Load(dataDir string, t *zkmeta.Tree) error { return LoadWithACLs(dataDir, t, nil) }
+
+// LoadWithACLs is like Load, but asks aclOf for the ACL of each znode. With nil, all are open.
+func LoadWithACLs(dataDir string, t *zkmeta.Tree, aclOf func(path string) []zkmeta.ACL) (err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("load into %s: %w", dataDir, err)
 		}
 	}()
-	tree, err := Stopped(t)
+	tree, err := toServer(t, goneAfterStop, aclOf)
 	if err != nil {
 		return err
 	}

@@ -44,9 +44,23 @@ func Open(name string) (*zkmeta.Tree, Header, error) {
 		return nil, Header{}, fmt.Errorf("%s has no znode %s; omit #%s to search for the cluster", name, chroot, chroot)
 	}
 	if chroot != "/" {
-		t, h.Chroot = subtree(t, chroot), chroot
+		t, h.Chroot, h.Beside = subtree(t, chroot), chroot, beside(t, chroot)
 	}
 	return t, h, nil
+}
+
+// beside returns the siblings of a znode and of its parents.
+func beside(t *zkmeta.Tree, path string) (others []string) {
+	parent := ""
+	for step := range strings.SplitSeq(path[1:], "/") {
+		for _, name := range children(t, parent) {
+			if name != step {
+				others = append(others, parent+"/"+name)
+			}
+		}
+		parent += "/" + step
+	}
+	return others
 }
 
 func splitName(name, separator string) (before, after string) {

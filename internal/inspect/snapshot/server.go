@@ -3,6 +3,7 @@ package snapshot
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -35,15 +36,20 @@ func within(path, root string) bool {
 // each ephemeral owner. Unreadable nodes deny access; all others are open. If t
 // has no stats, the controller and each broker get a session and a zxid.
 func ToServer(t *zkmeta.Tree) (*zkserver.Tree, error) {
-	return toServer(t, func(zkmeta.Znode) bool { return false })
+	return toServer(t, func(zkmeta.Znode) bool { return false }, nil)
 }
 
 // toServer leaves out the nodes for which omit is true, with their descendants. It always leaves out the notes of
 // replicas to delete, which hold only for the original: its brokers may have got those partitions back since.
-func toServer(t *zkmeta.Tree, omit func(zkmeta.Znode) bool) (*zkserver.Tree, error) {
+func toServer(t *zkmeta.Tree, omit func(zkmeta.Znode) bool, aclOf func(path string) []zkmeta.ACL) (*zkserver.Tree, error) {
 	to, omitted := zkserver.NewTree(), zooKeeperRoot
 	open := zkserver.OpenACL()
 	denied := []zkserver.ACL{{Perms: zkserver.PermAdmin, Scheme: "world", ID: "anyone"}}
+	if aclOf != nil && !slices.Equal(aclOf("/"), open) {
+		if err := to.Restore(zkserver.Saved{Path: "/", Data: []byte{}, ACL: aclOf("/")}); err != nil {
+			return nil, err
+		}
+	}
 	for z := range t.Below("/") {
 		if within(z.Path, omitted) {
 			continue
@@ -62,6 +68,8 @@ func toServer(t *zkmeta.Tree, omit func(zkmeta.Znode) bool) (*zkserver.Tree, err
 			Stat: zkserver.Stat{Czxid: s.Czxid, Mzxid: s.Mzxid, Pzxid: s.Czxid, Ctime: s.Mtime, Mtime: s.Mtime, Version: s.Version, EphemeralOwner: s.EphemeralOwner}}
 		if z.Code != zkpaths.OK {
 			n.ACL = denied
+		} else if aclOf != nil {
+			n.ACL = aclOf(z.Path)
 		}
 		if s.EphemeralOwner != 0 {
 			if s.NumChildren > 0 {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
@@ -73,6 +74,18 @@ func (b *Backup) topic(t *topic) *zkmeta.Topic {
 		return nil
 	}
 	return old
+}
+
+// otherApplications returns the top znodes that are not this cluster's, with their full paths.
+func (b *Backup) otherApplications() []string {
+	others := slices.Clone(b.header.Beside)
+	names, _ := adminzk.Children(context.Background(), b.tree, "/") // the root of a tree is readable
+	for _, name := range names {
+		if !slices.Contains(kafkaRoots, "/"+name) {
+			others = append(others, path.Join("/", b.header.Chroot, name))
+		}
+	}
+	return others
 }
 
 // producerIDs returns the last producer id that had been given out, or -1.

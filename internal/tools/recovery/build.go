@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -31,6 +32,9 @@ type Options struct {
 	// Build refuses at any sign of another.
 	Brokers []kafka.BrokerID
 	SettingsOptions
+	ACLs *acls.Set // replaces those of the backup; may be nil
+	// These describe a Live write: it leaves other applications alone, and may have zookeeper.set.acl.
+	Live, SetACL bool
 }
 
 // Result is a rebuilt cluster.
@@ -40,6 +44,8 @@ type Result struct {
 	Brokers    []kafka.BrokerID `json:"brokers"`
 	Partitions []Partition      `json:"partitions"`
 	Tree       *zkmeta.Tree     `json:"-"`
+
+	protection protection
 }
 
 // Partition is a rebuilt partition, with the offsets of its leader.

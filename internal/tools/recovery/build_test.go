@@ -86,7 +86,7 @@ func (a Account) String() string {
 func TestAccount(t *testing.T) {
 	const plain, acl = "1,2 t-0 0..5 e3@0 id=A", "/kafka-acl/Topic/t"
 	d := disksOf(plain)
-	usual := rebuilt(t, d, oldTopic("1", znodes{acl: "{}"}).backup(t)).String()
+	usual := rebuilt(t, d, oldTopic("1", znodes{acl: rule("a", "Allow")}).backup(t)).String()
 	for _, want := range []string{"known: the cluster id " + testCluster, "known: 1 topic with 1 partition and 2 replicas on brokers 1 and 2",
 		"known: from the backup, the settings of 1 topic", "known: from the backup, ACLs (1 znode)", "guessed: that no epoch has reached 10004 and no producer id 1000001000",
 		"guessed: " + uncleanElection + "=false", "warning: Every ZooKeeper client may", "warning: What was changed after the backup"} {
@@ -139,7 +139,7 @@ func TestAccount(t *testing.T) {
 
 func TestBackupParts(t *testing.T) {
 	public := znodes{"/config/clients/c": config("producer_byte_rate", "1"), "/config/ips/10.0.0.1": config("connection_creation_rate", "1"), "/consumers/g/offsets/t/0": "5"}
-	secret := znodes{"/kafka-acl/Topic/t": `{"acls":[]}`, "/kafka-acl-extended/prefixed/Topic/t": `{"acls":[]}`,
+	secret := znodes{"/kafka-acl/Topic/t": rule("a", "Allow"), "/kafka-acl-extended/prefixed/Topic/t": rule("a", "Deny"),
 		"/config/users/u": config("SCRAM-SHA-256", "salt=x"), "/delegation_token/tokens/k": "{}"}
 	mixed := znodes{"/config/brokers/1": config("num.io.threads", "9", "ssl.key.password", "x"), "/config/topics/t": config("cleanup.policy", "", "my.password", "x")}
 	outdated := znodes{"/admin/reassign_partitions": `{"version":1,"partitions":[]}`, "/config/changes/config_change_0000000001": "{}"}

@@ -83,7 +83,8 @@ func (o Output) Write(ctx context.Context, r *Result, backup *Backup) (chroot st
 		z.Path = path.Join(chroot, z.Path)
 		moved.Put(z)
 	}
-	if err = snapshot.Load(o.DataDir, moved); err != nil && o.Snapshot != "" {
+	aclOf := func(full string) []zkmeta.ACL { return r.protection.at(chroot, full) }
+	if err = snapshot.LoadWithACLs(o.DataDir, moved, aclOf); err != nil && o.Snapshot != "" {
 		err = errors.Join(err, os.Remove(o.Snapshot))
 	}
 	return chroot, err

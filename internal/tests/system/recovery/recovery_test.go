@@ -99,6 +99,14 @@ func (c *cluster) survive(l loss) {
 
 	late := fmt.Sprint("late", c.written)
 	c.create(late)
+	live := l.backup && c.chroot != "" // into the running ZooKeeper, with the ACLs of step 1
+	if live {
+		admin := c.admin()
+		defer admin.Close()
+		_, err := admin.CreateACLs(c.patiently(), eveMayNotRead())
+		must(c.T, err)
+		c.checkACL(eveMayNotRead())
+	}
 	c.write(c.producer, late)
 	c.brokers[0].Stop()
 	behind := ends(c.acked["orders"])
@@ -111,7 +119,7 @@ func (c *cluster) survive(l loss) {
 		c.Fatal("scan must refuse the directories of a running broker")
 	}
 
-	c.lose()
+	c.lose(o, live)
 	c.scanAll(o)
 	flags := "--brokers 1,2,3" // the internal topics are small, which looks like a missing scan
 	if l.backup {
@@ -120,14 +128,20 @@ func (c *cluster) survive(l loss) {
 	} else if c.chroot != "" {
 		flags += " --chroot " + c.chroot
 	}
-	if out := o.paste("recover build", "--backup old", flags); strings.Contains(out, "NO ACLS") == l.backup {
+	var out string
+	if live {
+		out = c.writeLive(o, flags)
+	} else {
+		out = o.paste("--data-dir rebuilt", "--backup old --acls acls.txt", flags)
+		c.members.kill()
+		for _, m := range c.members {
+			o.install(m)
+		}
+		c.members.start(c.T)
+	}
+	if strings.Contains(out, "NO ACLS") == l.backup {
 		c.Fatal("build must warn of lost ACLs if, and only if, there is no backup")
 	}
-	c.members.kill()
-	for _, m := range c.members {
-		o.install(m)
-	}
-	c.members.start(c.T)
 	for _, m := range c.members {
 		if out := (operator{c.T, o.dir, m.Addr() + c.chroot}).paste("topics list"); !strings.Contains(out, late) {
 			c.Fatalf("%s lacks the topic %s", m, late)
@@ -138,6 +152,9 @@ func (c *cluster) survive(l loss) {
 		c.Fatal("doctor must find nothing")
 	}
 
+	if live {
+		c.checkACL(eveMayNotRead())
+	}
 	c.checkGroupOffsets()
 	c.checkUndecided(pending)
 	c.commit(open, pending)
@@ -159,11 +176,14 @@ func (c *cluster) survive(l loss) {
 }
 
 // lose empties ZooKeeper under the running brokers, and then kills them.
-func (c *cluster) lose() {
+func (c *cluster) lose(o operator, saveACLs bool) {
 	c.members.kill()
 	together(c.T, c.members, (*member).wipe)
 	c.members.start(c.T)
-	c.checkACL()
+	c.checkACL(aliceReads())
+	if saveACLs {
+		c.saveACLs(o)
+	}
 	for _, b := range c.brokers {
 		b.Kill()
 	}

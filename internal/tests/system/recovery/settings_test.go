@@ -42,10 +42,10 @@ func (c *cluster) grant() {
 	c.checkGrants()
 }
 
-func (c *cluster) checkACL() {
+func (c *cluster) checkACL(acl *kadm.ACLBuilder) {
 	c.Helper()
-	c.await("alice's ACL", func(admin *kadm.Client) error {
-		found, err := admin.DescribeACLs(c.patiently(), aliceReads())
+	c.await("the ACL", func(admin *kadm.Client) error {
+		found, err := admin.DescribeACLs(c.patiently(), acl)
 		if err == nil && (len(found) != 1 || len(found[0].Described) != 1) {
 			err = fmt.Errorf("got %+v", found)
 		}
@@ -55,7 +55,7 @@ func (c *cluster) checkACL() {
 
 func (c *cluster) checkGrants() {
 	c.Helper()
-	if c.checkACL(); !c.managesUsers() {
+	if c.checkACL(aliceReads()); !c.managesUsers() {
 		return
 	}
 	c.await("alice's password and quota", func(admin *kadm.Client) error {
