@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
@@ -85,21 +86,25 @@ func needArgs(what string) cobra.PositionalArgs {
 
 // recoverInput holds the flags that build and check share.
 type recoverInput struct {
-	backup string
-	ignore []string
+	backup            string
+	ignore, disregard []string
 }
 
 func (in *recoverInput) addFlags(cmd *cobra.Command, backupUsage string) {
 	cmd.Args = needArgs("the files that recover scan has written")
 	cmd.Flags().StringVar(&in.backup, "backup", "", backupUsage)
 	cmd.Flags().StringArrayVar(&in.ignore, "ignore", nil, "leave out `REPLICAS`, given as TOPIC[:PARTITION][@BROKER]; may be repeated")
+	cmd.Flags().StringArrayVar(&in.disregard, "disregard", nil, "go on despite unknown files or folders of this `NAME`; may be repeated")
 }
 
 func (in *recoverInput) open(cmd *cobra.Command, files []string) (d *recovery.Disks, b *recovery.Backup, err error) {
 	if cmd.Flags().Changed("backup") && in.backup == "" {
 		return nil, nil, cmdutil.UsageError("--backup is empty; name an old ZooKeeper data folder or a snapshot")
 	}
-	if d, err = recovery.Open(files, in.ignore); err != nil || in.backup == "" {
+	if d, err = recovery.Open(files, in.ignore); err == nil {
+		err = d.Disregard(in.disregard)
+	}
+	if err != nil || in.backup == "" {
 		return d, nil, err
 	}
 	defer cmdutil.ShowProgress(cmd.ErrOrStderr(), "reading "+in.backup)()
@@ -115,16 +120,48 @@ func explainObstacles(w io.Writer, err error) error {
 	}
 	for i, o := range obstacles {
 		fmt.Fprint(w, report.Wrap(fmt.Sprintf("%d. ", i+1), "   ", o.Cause))
+		printCandidates(w, o)
 		for _, c := range o.Choices {
 			if len(c.Flags) == 0 {
 				fmt.Fprint(w, report.Wrap("   - ", "     ", c.When))
 				continue
 			}
-			// Topic names and numbers need no quotes.
-			fmt.Fprintf(w, "%s       %s\n", report.Wrap("   - ", "     ", c.When+", add"), strings.Join(c.Flags, " "))
+			fmt.Fprintf(w, "%s       %s\n", report.Wrap("   - ", "     ", c.When+", add"), strings.Join(slicesx.Map(c.Flags, report.Quote), " "))
 		}
 	}
 	return errkind.Refused.Errorf("nothing was written; decide each point above, and run the command again")
+}
+
+// printCandidates prints the replicas that an obstacle is about side by side.
+func printCandidates(w io.Writer, o recovery.Obstacle) {
+	if len(o.Candidates) == 0 {
+		return
+	}
+	var table strings.Builder
+	_ = cmdutil.PrintTable(&table, recovery.CandidateColumns, o.Candidates) // a Builder takes everything
+	for line := range strings.Lines(table.String()) {
+		fmt.Fprint(w, "     ", line)
+	}
+	for _, sentence := range o.Evidence {
+		fmt.Fprint(w, report.Wrap("   ", "   ", sentence))
+	}
+}
+
+// printCopies prints the commands that save what the brokers will destroy.
+func printCopies(w io.Writer, copies []recovery.Copies) {
+	if len(copies) == 0 {
+		return
+	}
+	fmt.Fprint(w, report.Wrap("", "", "These folders can lose records when their broker starts. To save them first, "+
+		"set SAVE to a folder outside the log directories, and run on each broker's host:"))
+	for _, c := range copies {
+		heading := humanize.Broker(c.Broker)
+		if c.Host != "" {
+			heading += ", scanned on " + report.Printable(c.Host)
+		}
+		fmt.Fprintf(w, "  # %s\n  %s\n", heading, strings.Join(c.Commands, "\n  "))
+	}
+	fmt.Fprintln(w)
 }
 
 // printSentences prints a list under a heading, unless it is empty.

@@ -36,8 +36,14 @@ With the flag --zookeeper, it asks and then writes them into a path of a running
 	listing := f.String("acls", "", "take the ACLs from this `FILE`, the output of kafka-acls.sh --list, and not from the backup")
 	var live liveOutput
 	live.addFlags(cmd)
+	gone := f.String("gone", "", "the `IDS` of scanned brokers that will not start again; they get no replicas")
 	cmd.RunE = func(cmd *cobra.Command, files []string) (err error) {
 		var o recovery.Options
+		if f.Changed("gone") {
+			if o.Gone, err = cmdutil.ParseBrokers(*gone); err != nil {
+				return cmdutil.UsageError("--gone %q: give different ids, such as 1,2", *gone)
+			}
+		}
 		if f.Changed("brokers") {
 			if o.Brokers, err = cmdutil.ParseBrokers(*all); err != nil {
 				return cmdutil.UsageError("--brokers %q: give different ids, such as 1,2,3", *all)
@@ -95,6 +101,7 @@ func printAccount(w io.Writer, r *recovery.Result) {
 	printSentences(w, "Guessed", r.Guessed)
 	printSentences(w, "Lost", r.Lost)
 	printSentences(w, "WARNING", r.Warnings)
+	printCopies(w, r.Copies)
 }
 
 func printRebuilt(w io.Writer, r *recovery.Result, out recovery.Output, chroot string) {

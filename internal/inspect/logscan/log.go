@@ -49,7 +49,7 @@ func (s *scanner) readLog(dir string, r *Replica, c checkpoints) error {
 			producers = filepath.Join(dir, e.Name())
 		}
 	}
-	if err := cmp.Or(readTopicID(dir, r), readEpochs(dir, r), s.readProducers(producers)); err != nil {
+	if err := cmp.Or(readTopicID(dir, r), readEpochs(dir, r), s.readProducers(producers, r)); err != nil {
 		return err
 	}
 	if len(segments) > 0 {
@@ -168,9 +168,10 @@ func readEpochs(dir string, r *Replica) error {
 	return nil
 }
 
-// readProducers notes the ids in a producer snapshot. Like a broker, it skips a damaged one.
-func (s *scanner) readProducers(path string) error {
+// readProducers notes the ids and times in a producer snapshot. Like a broker, it skips a damaged one.
+func (s *scanner) readProducers(path string, r *Replica) error {
 	const checked, header, entry = 6, 10, 46 // after version and checksum; after the count
+	const timeAt = 26                        // in an entry
 	if path == "" {
 		return nil
 	}
@@ -180,6 +181,7 @@ func (s *scanner) readProducers(path string) error {
 	}
 	for data = data[header:]; len(data) >= entry; data = data[entry:] {
 		s.MaxProducerID = max(s.MaxProducerID, int64(binary.BigEndian.Uint64(data)))
+		r.ProducerTime = max(r.ProducerTime, int64(binary.BigEndian.Uint64(data[timeAt:])))
 	}
 	return nil
 }

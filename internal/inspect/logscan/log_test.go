@@ -187,7 +187,7 @@ func TestProducerIDOfDeletedRecords(t *testing.T) {
 	must(t, os.Remove(filepath.Join(dir, file(1, "log"))))
 	s, err := Read(t.Context(), []string{dir}, Options{})
 	must(t, err)
-	if s.MaxProducerID != 7000 {
+	if s.MaxProducerID != 7000 || s.Replicas[0].ProducerTime != noon.UnixMilli() {
 		t.Errorf("%+v", s)
 	}
 }

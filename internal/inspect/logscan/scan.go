@@ -72,6 +72,8 @@ type Replica struct {
 	// follow each other without a gap, up to End.
 	FirstBatch  *Batch  `json:"first_batch,omitempty"`
 	LastBatches []Batch `json:"last_batches,omitempty"`
+	// ProducerTime is the latest timestamp in the producer snapshot, or 0. It dates a log whose batches were all deleted.
+	ProducerTime int64 `json:"producer_time,omitempty"`
 	// EpochFell says that a batch has a lower leader epoch than an earlier one.
 	EpochFell bool `json:"epoch_fell,omitempty"`
 	// StartNotRaised says that log-start-offset-checkpoint has an offset that is not above the first

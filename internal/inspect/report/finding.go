@@ -74,12 +74,13 @@ var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
 func Command(args ...string) string {
 	words := []string{"zkcontroller"}
 	for _, arg := range args {
-		words = append(words, quote(arg))
+		words = append(words, Quote(arg))
 	}
 	return strings.Join(words, " ")
 }
 
-func quote(word string) string {
+// Quote returns a word as a POSIX shell needs it.
+func Quote(word string) string {
 	switch {
 	case plainWord.MatchString(word):
 		return word

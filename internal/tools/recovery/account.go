@@ -19,25 +19,37 @@ type Account struct {
 
 // tally collects what the Account reports.
 type tally struct {
-	replicas, behind, reordered, withoutID int
-	firstProducerID                        int64
-	empty                                  []kafka.TopicPartition
-	damaged, diverged                      []string
-	uneven                                 []string // names of topics
+	replicas, reordered, withoutID int
+	behind                         []replica
+	firstProducerID                int64
+	empty                          []kafka.TopicPartition
+	damaged, diverged, headless    []string
+	uneven                         []string // names of topics
 }
 
-func (t *tally) count(replicas []replica, leader replica) {
+// count notes how the replicas of a partition stand to its leader.
+func (b *builder) count(replicas []replica, leader replica) {
+	t := &b.tally
+	t.replicas += len(replicas)
 	for _, r := range replicas {
-		t.replicas++
-		if r.End != leader.End || r.Start < r.End && r.LastEpoch != leader.LastEpoch {
-			t.behind++
+		c := compare(leader, r)
+		if r == leader || c.equal() {
+			continue
 		}
-		if from := max(commonEnd(leader, r), leader.Start, r.Start); from < r.End {
-			t.diverged = append(t.diverged, fmt.Sprintf("%s (offsets %d to %d)", r, from, r.End-1))
+		if r.End != leader.End || r.LastEpoch != leader.LastEpoch {
+			t.behind = append(t.behind, r)
+		}
+		if c.lacksHead() {
+			t.headless = append(t.headless, fmt.Sprintf("%s (offsets %d to %d)", r, leader.firstOffset(), r.firstOffset()-1))
+		}
+		if ranges := strings.Join(c.truncated(), " and "); ranges != "" {
+			t.diverged = append(t.diverged, fmt.Sprintf("%s (offsets %s)", r, ranges))
+			b.endangerReplica(r, "the broker will truncate the offsets "+ranges)
 		}
 	}
 	if leader.Damage != "" {
 		t.damaged = append(t.damaged, fmt.Sprintf("%s (%s)", leader, leader.Damage))
+		b.endangerReplica(leader, "it is damaged, and the broker may truncate it")
 	}
 }
 
@@ -64,21 +76,25 @@ func (b *builder) account() {
 	say(&a.Known, b.result.ClusterID != "", "the cluster id %s", b.result.ClusterID)
 	say(&a.Known, true, "%s with %s and %s on %s", humanize.Counted(len(b.topics), "topic"), humanize.Counted(len(b.result.Partitions), "partition"),
 		humanize.Counted(t.replicas, "replica"), humanize.Brokers(b.brokers))
-	say(&a.Known, true, "the newest replica of each partition, which leads and is alone in the ISR until the others have caught up")
-	say(&a.Known, t.behind > 0, "that %s behind", humanize.Plural(t.behind, "replica is", "replicas are"))
+	say(&a.Known, true, "the newest replica of each partition, which leads; those with the same checksums are in the ISR with it")
+	say(&a.Known, len(t.behind) > 0, "that %s behind", humanize.Plural(len(t.behind), "replica is", "replicas are"))
 
 	say(&a.Guessed, len(b.Options.Brokers) == 0, "that the cluster has only %s; another broker could have newer records", humanize.Brokers(b.brokers))
 	say(&a.Guessed, len(b.signs) > 0, "that no scan is missing, as --brokers says, although %s", strings.Join(b.signs, "; "))
 	say(&a.Guessed, len(t.uneven) > 0, "the replicas of %s: each broker with a folder has one, and a reassignment that was under way does not continue", topicList(t.uneven))
-	say(&a.Guessed, t.withoutID > 0, "for %s without an id, that no folder is left from an earlier topic of the same name; only the records' timestamps could show that", humanize.Counted(t.withoutID, "topic"))
+	say(&a.Guessed, len(t.behind) > 0, "that the replicas that are behind are still assigned, although a reassignment may have moved them off a broker that was down: %s", humanize.List(t.behind))
+	say(&a.Guessed, len(t.headless) > 0, "that retention has deleted the first records of these replicas: %s; the leader still serves them, until one of those replicas leads", humanize.List(t.headless))
+	say(&a.Guessed, t.withoutID > 0, "for %s without an id, that no folder is left from an earlier topic of the same name; only a comparison with another replica could show that", humanize.Counted(t.withoutID, "topic"))
 	say(&a.Guessed, t.reordered > 0, "the order of replicas, and so the preferred leader, of %s", humanize.Counted(t.reordered, "partition"))
 	say(&a.Guessed, true, "that no epoch has reached %d and no producer id %d, where they now continue", b.epoch, t.firstProducerID)
 
 	say(&a.Lost, b.result.ClusterID == "", "the cluster id, which brokers before 2.4 do not store; the first broker makes a new one")
 	say(&a.Lost, len(t.empty) > 0, "the records of %s, which are on no disk and start empty", humanize.List(t.empty))
-	say(&a.Lost, len(t.diverged) > 0, "records that the leader lacks, which followers will truncate: %s; none was acknowledged with acks=all, "+
-		"unless the topic was created again or a backup restored; then copy these folders first", humanize.List(t.diverged))
-	say(&a.Lost, len(b.ignored) > 0, "by --ignore, %s; the folders stay on the disks", humanize.List(b.ignored))
+	say(&a.Lost, len(t.diverged) > 0, "records that the leader lacks, which followers will truncate: %s; they are older than the leader's last record, "+
+		"but disks cannot show whether a producer had them acknowledged", humanize.List(t.diverged))
+	say(&a.Lost, len(b.ignored) > 0, "by --ignore, %s; the folders stay on the disks, so move them out before you assign these partitions to those brokers again", humanize.List(b.ignored))
+	say(&a.Lost, len(b.Gone) > 0, "by --gone, the replicas on %s; reassign their partitions to restore the replication factor", humanize.Brokers(b.Gone))
+	say(&a.Lost, len(b.disregarded) > 0, "by --disregard, %s", humanize.List(b.disregarded))
 	for _, kind := range []struct{ name, says string }{
 		{logscan.Deleted, "replicas that had been deleted, whose folders the brokers will remove"},
 		{logscan.Stray, "replicas that the brokers had set aside"},
@@ -89,6 +105,8 @@ func (b *builder) account() {
 	}
 
 	b.accountSettings()
+	say(&a.Warnings, len(b.oldScans) > 0, "The scans of %s are from an earlier release, and have no high watermarks, checksums or unknown files. "+
+		"Their replicas were compared by epochs and timestamps, and none joins an ISR before it has caught up. Scan again if you can.", humanize.Brokers(b.oldScans))
 	say(&a.Warnings, len(t.damaged) > 0, "These damaged replicas are the only ones, so they lead: %s. Copy their folders before the brokers start.", humanize.List(t.damaged))
 	b.carryBackup()
 	b.accountAccess()

@@ -35,6 +35,8 @@ type Options struct {
 	ACLs *acls.Set // replaces those of the backup; may be nil
 	// These describe a Live write: it leaves other applications alone, and may have zookeeper.set.acl.
 	Live, SetACL bool
+	// Gone has scanned brokers that will not start again. Their disks are evidence, but they get no replicas.
+	Gone []kafka.BrokerID
 }
 
 // Result is a rebuilt cluster.
@@ -43,6 +45,7 @@ type Result struct {
 	ClusterID  string           `json:"cluster_id"`
 	Brokers    []kafka.BrokerID `json:"brokers"`
 	Partitions []Partition      `json:"partitions"`
+	Copies     []Copies         `json:"copies"`
 	Tree       *zkmeta.Tree     `json:"-"`
 
 	protection protection
@@ -54,6 +57,7 @@ type Partition struct {
 	Partition int32            `json:"partition"`
 	Replicas  []kafka.BrokerID `json:"replicas"`
 	Leader    kafka.BrokerID   `json:"leader"`
+	ISR       []kafka.BrokerID `json:"isr"`
 	Start     int64            `json:"start"`
 	End       int64            `json:"end"`
 }
@@ -65,8 +69,12 @@ func Build(d *Disks, o Options) (*Result, error) {
 		return nil, errkind.Usage.Errorf("--brokers names %s, but the scans are of %s; give one scan for each broker whose disks survive",
 			humanize.Brokers(named), humanize.Brokers(d.brokers))
 	}
+	if len(kafka.Without(o.Gone, d.brokers)) > 0 || len(kafka.Without(d.brokers, o.Gone)) == 0 {
+		return nil, errkind.Usage.Errorf("--gone names %s, but the scans are of %s; name only scanned brokers, and not all of them",
+			humanize.Brokers(o.Gone), humanize.Brokers(d.brokers))
+	}
 	b := &builder{Disks: d, Options: o, signs: d.signsOfMissingScans(o.Backup), now: time.Now().UnixMilli(),
-		result: Result{ClusterID: d.clusterID, Brokers: d.brokers, Partitions: []Partition{}, Tree: zkmeta.NewTree()}}
+		result: Result{ClusterID: d.clusterID, Brokers: d.brokers, Partitions: []Partition{}, Copies: []Copies{}, Tree: zkmeta.NewTree()}}
 	if obstacles := b.obstacles(); len(obstacles) > 0 {
 		return nil, obstacles
 	}
@@ -78,6 +86,7 @@ func Build(d *Disks, o Options) (*Result, error) {
 			return nil, err
 		}
 	}
+	b.endangerLeftOut()
 	b.account()
 	return &b.result, nil
 }
@@ -97,6 +106,9 @@ type builder struct {
 func (b *builder) obstacles() Undecided {
 	all := b.conflicts()
 	for _, t := range b.topics {
+		if len(b.Gone) > 0 {
+			all = append(all, t.onlyOnGone(b.Gone)...)
+		}
 		if t.missing() > maxMissing {
 			last := slices.Max(t.numbers())
 			all = append(all, Obstacle{Cause: "most partitions of " + t.name + " are on no disk", Choices: []Choice{
@@ -166,7 +178,7 @@ func (b *builder) putTopic(t *topic, nth int) error {
 	fewest, most := t.replicaCounts()
 	for n := range count {
 		tp := kafka.TopicPartition{Topic: t.name, Partition: n}
-		replicas := t.partitions[n]
+		replicas := without(t.partitions[n], b.Gone)
 		if len(replicas) == 0 {
 			if replicas = b.emptyReplicas(tp, fewest, nth); len(replicas) == 0 {
 				return errkind.Usage.Errorf("--ignore leaves no broker for %s; keep one of its replicas, or move one out of its log directory and scan that broker again", tp)
@@ -174,13 +186,15 @@ func (b *builder) putTopic(t *topic, nth int) error {
 			b.tally.empty = append(b.tally.empty, tp)
 		}
 		replicas = b.order(tp, replicas, nth, old != nil)
-		leader := newest(replicas)
-		b.tally.count(replicas, leader)
-		p := Partition{t.name, n, brokersOf(replicas), leader.broker, leader.Start, leader.End}
+		// Brokers that are gone still have a say.
+		leader := without(leaders(slices.Concat(replicas, onBrokers(t.partitions[n], b.Gone))), b.Gone)[0]
+		replicas = completeFirst(leader, replicas)
+		b.count(replicas, leader)
+		p := Partition{t.name, n, brokersOf(replicas), leader.broker, inSync(leader, replicas), leader.Start, leader.End}
 		b.result.Partitions = append(b.result.Partitions, p)
 		payload.Partitions = append(payload.Partitions, zkpaths.PartitionAssignment{Partition: n, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: p.Replicas}})
 		b.put(zkpaths.PartitionStatePath(tp), zkpaths.EncodePartitionState(kafka.Leadership{ControllerEpoch: b.epoch,
-			LeaderAndISR: kafka.LeaderAndISR{Leader: p.Leader, LeaderEpoch: b.epoch, ISR: []kafka.BrokerID{p.Leader}}}))
+			LeaderAndISR: kafka.LeaderAndISR{Leader: p.Leader, LeaderEpoch: b.epoch, ISR: p.ISR}}))
 	}
 	if fewest != most {
 		b.tally.uneven = append(b.tally.uneven, t.name)
@@ -192,7 +206,7 @@ func (b *builder) putTopic(t *topic, nth int) error {
 
 // emptyReplicas places a partition that is on no disk, away from the folders that were ignored.
 func (b *builder) emptyReplicas(tp kafka.TopicPartition, count, nth int) (replicas []replica) {
-	for _, id := range rotated(b.brokers, nth+int(tp.Partition)) {
+	for _, id := range rotated(kafka.Without(b.brokers, b.Gone), nth+int(tp.Partition)) {
 		if r := emptyReplica(tp, id); !b.isIgnored[r.selector()] && len(replicas) < count {
 			replicas = append(replicas, r)
 		}

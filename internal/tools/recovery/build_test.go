@@ -3,7 +3,6 @@ package recovery
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -13,31 +12,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
-
-func TestLeader(t *testing.T) {
-	for _, test := range []struct{ name, loser, winner string }{
-		{"longer", "0..5 e0@0", "0..6 e0@0"},
-		{"later epoch", "0..9 e0@0", "0..6 e0@0 e1@5"},
-		{"no epochs", "0..5", "0..6"},
-		{"committed in an epoch without records", "0..6 e0@0 e1@5", "0..8 e0@0 e2@8"},
-		{"has forgotten such an epoch", "0..5 e0@0 e1@5", "0..8 e0@0"},
-		{"has lost the records before its last epoch", "0..3 e0@0 e2@8", "0..8 e0@0 e1@5"},
-		{"never had a record", "0..0 e7@0", "0..1 e0@0"},
-		{"all records deleted", "0..5 e0@0", "9..9 e1@9"},
-		{"records after all were deleted", "5..5 e1@5", "5..8 e0@5 e2@8"},
-	} {
-		for _, brokers := range [][2]int{{1, 2}, {2, 1}} {
-			r := rebuilt(t, disksOf(fmt.Sprint(brokers[0], " t-0 ", test.loser, " id=A"), fmt.Sprint(brokers[1], " t-0 ", test.winner, " id=A")), nil)
-			state := must(zkmeta.Read(t.Context(), r.Tree)).Partition(kafka.TopicPartition{Topic: "t"}).State.Payload
-			if want := kafka.BrokerID(brokers[1]); state.Leader != want || !slices.Equal(state.ISR, []kafka.BrokerID{want}) {
-				t.Errorf("%s: got %+v, want broker %d alone", test.name, state, want)
-			}
-		}
-	}
-}
 
 func TestZnodes(t *testing.T) {
 	const state, settings, topic = "/brokers/topics/t/partitions/0/state", "/config/topics/t", "/brokers/topics/t"
@@ -101,7 +77,10 @@ func TestAccount(t *testing.T) {
 	}{
 		{[]string{"1 t-0 0..5 e0@0", "2 t-0 0..4 e0@0"}, nil, "known: that 1 replica is behind"},
 		{[]string{"1 t-0 0..15 e0@0 e1@10", "2 t-0 0..18 e0@0", "3 t-0 0..7 e0@0"}, nil, "truncate: t-0 on broker 2 (offsets 10 to 17);"},
-		{[]string{"1 t-0 20..25 e1@20", "2 t-0 0..18 e0@0", "3 t-0 20..28 e0@20"}, nil, "truncate: t-0 on broker 3 (offsets 20 to 27);"},
+		{[]string{"1 t-0 20..25 e1@20", "2 t-0 0..18 e0@0", "3 t-0 20..28 e0@20"}, nil, "truncate: t-0 on broker 2 (offsets 0 to 17), t-0 on broker 3 (offsets 20 to 27);"},
+		{[]string{"1 t-0 0..5 e0@0", "2 t-0 0..4 e0@0"}, nil, "off a broker that was down: t-0 on broker 2"},
+		{[]string{"1 t-0 0..5 e0@0", "2 t-0 2..5 e0@2"}, nil, "guessed: that retention has deleted the first records of these replicas: t-0 on broker 2 (offsets 0 to 1)"},
+		{[]string{plain + " released"}, nil, "warning: The scans of brokers 1 and 2 are from an earlier release"},
 		{[]string{"1,3 t-0 0..0"}, nil, "guessed: that no scan is missing, as --brokers says, although the broker ids have a gap"},
 		{[]string{plain, "1 t-1 0..0"}, nil, "guessed: the replicas of topic t: each broker"},
 		{[]string{"1 t-0 0..0"}, nil, "guessed: for 1 topic without an id"},
@@ -113,9 +92,9 @@ func TestAccount(t *testing.T) {
 		{[]string{plain}, oldTopic("1", znodes{"/config/topics/t": config(uncleanElection, "TRUE")}), "lost: " + uncleanElection + "=true of topic t"},
 		{[]string{"1 t-1 0..0"}, nil, "lost: the records of t-0, which are on no disk"},
 		{[]string{plain, "1 u-0.a-delete delete"}, nil, "lost: replicas that had been deleted, whose folders the brokers will remove: u-0.a-delete on broker 1"},
-		{[]string{plain, "1 u-0.a-stray stray"}, nil, "lost: replicas that the brokers had set aside: u-0"},
+		{[]string{plain, "1 u-0.empty-stray stray"}, nil, "lost: replicas that the brokers had set aside: u-0"},
 		{[]string{plain, "1 t-0.a-future future"}, nil, "lost: unfinished moves between log directories: t-0"},
-		{[]string{plain, "1 junk foreign"}, nil, "lost: folders that are not replicas: junk"},
+		{[]string{plain, "1 empty foreign"}, nil, "lost: folders that are not replicas: empty"},
 		{[]string{"1,2 u-0 0..0"}, oldTopic("1", nil), "lost: topics of the backup that are on no disk, as after a deletion: t"},
 		{[]string{plain}, oldTopic("1", znodes{"/admin/delete_topics/t": ""}), "lost: the requests to delete topic t"},
 		{[]string{"1 t-0 0..5 damaged"}, nil, "warning: These damaged replicas are the only ones, so they lead: t-0 on broker 1 (a bad batch)"},

@@ -46,7 +46,7 @@ func Check(d *Disks, b *Backup) (*Comparison, error) {
 		}
 		for _, n := range t.numbers() {
 			tp, replicas := kafka.TopicPartition{Topic: t.name, Partition: n}, t.partitions[n]
-			best, p := newest(replicas), b.cluster.Partition(tp)
+			best, p := leaders(replicas)[0], b.cluster.Partition(tp)
 			loss := Loss{Topic: t.name, Partition: n, Effect: "hidden", From: best.Start, To: best.End}
 			switch {
 			case p == nil:
@@ -91,7 +91,7 @@ func (b *Backup) allowsUnclean(t *zkmeta.Topic) bool {
 
 // worstLeader narrows l, which covers the newest replica, to what the backup's worst possible leader lacks.
 func (l *Loss) worstLeader(p *zkmeta.Partition, replicas []replica, unclean bool) {
-	best, electable := newest(replicas), p.State.Payload.ISR
+	best, electable := leaders(replicas)[0], p.State.Payload.ISR
 	if unclean || p.State.Status != zkmeta.Present {
 		electable = p.Replicas
 	}
@@ -99,37 +99,16 @@ func (l *Loss) worstLeader(p *zkmeta.Partition, replicas []replica, unclean bool
 	for _, id := range electable {
 		kept := best.Start
 		if i := slices.Index(brokersOf(replicas), id); i >= 0 {
-			kept = max(kept, commonEnd(best, replicas[i]))
+			kept = max(kept, compare(best, replicas[i]).shared)
 		}
 		if kept < l.From {
 			l.From, l.Why = kept, fmt.Sprintf("broker %d lacks them, and leads if it starts first", id)
 		}
 	}
 	// They survive on a broker that the backup does not make a follower.
-	if !slices.ContainsFunc(replicas, func(r replica) bool { return compareLogs(r, best) == 0 && !slices.Contains(p.Replicas, r.broker) }) {
+	if !slices.ContainsFunc(replicas, func(r replica) bool {
+		return r.End == best.End && r.LastEpoch == best.LastEpoch && !slices.Contains(p.Replicas, r.broker)
+	}) {
 		l.Effect = "truncated"
 	}
-}
-
-// commonEnd returns the offset up to which two replicas have the same records. Within an epoch that
-// both know, one leader has written them all.
-func commonEnd(a, b replica) (end int64) {
-	if len(a.Epochs) == 0 || len(b.Epochs) == 0 {
-		return min(a.End, b.End)
-	}
-	ends := b.epochEnds()
-	for epoch, inA := range a.epochEnds() {
-		if inB, ok := ends[epoch]; ok {
-			end = max(end, min(inA, inB))
-		}
-	}
-	return end
-}
-
-func (r replica) epochEnds() map[int32]int64 {
-	ends, next := map[int32]int64{}, r.End
-	for _, e := range slices.Backward(r.Epochs) {
-		ends[e.Epoch], next = next, min(next, e.Start)
-	}
-	return ends
 }

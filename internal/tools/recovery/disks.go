@@ -18,18 +18,26 @@ import (
 type Disks struct {
 	clusterID     string
 	brokers       []kafka.BrokerID // sorted
+	oldScans      []kafka.BrokerID // whose scans lack some evidence
 	topics        []*topic         // sorted by name
 	maxEpoch      int32
 	maxProducerID int64
 	ignored       []replica
 	isIgnored     map[string]bool     // by selector
 	setAside      map[string][]folder // by kind
+	unknown       map[string][]string // places, by the name that --disregard takes
+	disregarded   []string
 }
 
 type replica struct {
 	*logscan.Replica
 	broker kafka.BrokerID
+	scan   *logscan.Scan
 }
+
+func (r replica) isEmpty() bool { return r.Start == r.End }
+
+func (r replica) isOfOldScan() bool { return r.scan.Revision < logscan.Revision }
 
 func (r replica) String() string { return fmt.Sprintf("%s on broker %d", r.TopicPartition(), r.broker) }
 
@@ -42,6 +50,7 @@ func (r replica) brokerSelector() string { return r.Topic + "@" + humanize.Numbe
 type folder struct {
 	logscan.Folder
 	broker kafka.BrokerID
+	scan   *logscan.Scan
 }
 
 func (f folder) String() string { return fmt.Sprintf("%s on broker %d", f.Name, f.broker) }
@@ -76,33 +85,6 @@ func (t *topic) id() (id kafka.TopicID) {
 	return id
 }
 
-// newest returns a replica that has all committed records, the first among equals (rule 1).
-func newest(replicas []replica) replica {
-	latest := slices.MaxFunc(replicas, func(a, b replica) int {
-		return cmp.Or(cmp.Compare(a.reachedEpoch(), b.reachedEpoch()), cmp.Compare(a.End, b.End))
-	})
-	// A longer log that ends in the same epoch has the same records and more. It may be a later
-	// leader's, since a broker forgets an epoch without records when it starts.
-	return slices.MaxFunc(slicesx.Filter(replicas, func(r replica) bool { return r.LastEpoch == latest.LastEpoch }), compareLogs)
-}
-
-// reachedEpoch returns the last epoch whose start r has reached. A leader commits the records of
-// earlier epochs even if it writes none, so the last batch does not tell. A log that never had a
-// record gets -1: it has nothing to save, and may be left from an earlier topic.
-func (r replica) reachedEpoch() int32 {
-	reached := r.LastEpoch
-	for _, e := range r.Epochs {
-		if e.Start <= r.End && r.End > 0 {
-			reached = max(reached, e.Epoch)
-		}
-	}
-	return reached
-}
-
-func compareLogs(a, b replica) int {
-	return cmp.Or(cmp.Compare(a.LastEpoch, b.LastEpoch), cmp.Compare(a.End, b.End))
-}
-
 func brokersOf(replicas []replica) []kafka.BrokerID {
 	return slicesx.Map(replicas, func(r replica) kafka.BrokerID { return r.broker })
 }
@@ -134,7 +116,7 @@ func Open(files, ignore []string) (*Disks, error) {
 
 func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 	slices.SortFunc(scans, func(a, b *logscan.Scan) int { return cmp.Compare(a.Broker, b.Broker) })
-	d := &Disks{maxProducerID: -1, isIgnored: map[string]bool{}, setAside: map[string][]folder{}}
+	d := &Disks{maxProducerID: -1, isIgnored: map[string]bool{}, setAside: map[string][]folder{}, unknown: map[string][]string{}}
 	topics, used := map[string]*topic{}, map[string]bool{}
 	for _, selector := range ignore {
 		used[selector] = false
@@ -143,10 +125,14 @@ func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 		d.brokers, d.clusterID = append(d.brokers, s.Broker), cmp.Or(d.clusterID, s.ClusterID)
 		d.maxProducerID = max(d.maxProducerID, s.MaxProducerID)
 		for _, f := range s.SetAside {
-			d.setAside[f.Kind] = append(d.setAside[f.Kind], folder{f, s.Broker})
+			d.setAside[f.Kind] = append(d.setAside[f.Kind], folder{f, s.Broker, s})
+		}
+		d.noteUnknown(s)
+		if s.Revision < logscan.Revision {
+			d.oldScans = append(d.oldScans, s.Broker)
 		}
 		for i := range s.Replicas {
-			r := replica{&s.Replicas[i], s.Broker}
+			r := replica{&s.Replicas[i], s.Broker, s}
 			d.maxEpoch = max(d.maxEpoch, r.maxEpoch())
 			if len(used) > 0 && r.selectedBy(used) {
 				d.ignored, d.isIgnored[r.selector()] = append(d.ignored, r), true
@@ -178,16 +164,7 @@ func (r replica) selectedBy(selectors map[string]bool) (selected bool) {
 	return selected
 }
 
-// maxEpoch returns the highest leader epoch that r knows of, with or without records.
-func (r replica) maxEpoch() int32 {
-	highest := r.LastEpoch
-	for _, e := range r.Epochs {
-		highest = max(highest, e.Epoch)
-	}
-	return highest
-}
-
 // emptyReplica returns what a broker has of a partition for which it has no folder.
 func emptyReplica(tp kafka.TopicPartition, broker kafka.BrokerID) replica {
-	return replica{&logscan.Replica{Topic: tp.Topic, Partition: tp.Partition, LastEpoch: -1}, broker}
+	return replica{&logscan.Replica{Topic: tp.Topic, Partition: tp.Partition, LastEpoch: -1}, broker, &logscan.Scan{Revision: logscan.Revision}}
 }

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -27,21 +28,29 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// scansOf makes scans from lines such as "1,2 t-0 0..10 e0@0 e3@8 time=5..9 id=A compacted damaged":
+// scansOf makes scans from lines such as "1,2 t-0 0..10 e0@0 e3@8 time=5..9 hw=7 id=A compacted damaged":
 // brokers, a folder, its offsets, its epochs with their starts, and the rest. A line may end after
 // the brokers, or with the kind of a folder that is set aside.
+//
+// Each record is a batch, whose checksum follows from its offset and epoch, and from "own=OFFSET" on
+// from the line. The time of the last one is 1000*epoch+offset unless it is given. "untimed" stands
+// for format v0, "fell" for epochs that went back, and "released" for a scan of the first revision.
 func scansOf(lines ...string) []*logscan.Scan {
 	scans := map[string]*logscan.Scan{}
 	for _, line := range lines {
 		words := strings.Fields(line)
 		for id := range strings.SplitSeq(words[0], ",") {
 			if scans[id] == nil {
-				scans[id] = &logscan.Scan{Version: 1, Broker: kafka.BrokerID(must(strconv.Atoi(id))), ClusterID: testCluster, MaxProducerID: 7, Replicas: []logscan.Replica{}}
+				scans[id] = &logscan.Scan{Version: 1, Revision: logscan.Revision, LogDirs: []string{"/data"}, Broker: kafka.BrokerID(must(strconv.Atoi(id))), ClusterID: testCluster, MaxProducerID: 7, Replicas: []logscan.Replica{}}
 			}
 			if s := scans[id]; len(words) == 3 && !strings.Contains(words[2], "..") {
-				s.SetAside = append(s.SetAside, logscan.Folder{Name: words[1], Kind: words[2], Topic: words[1][:1]})
+				s.SetAside = append(s.SetAside, logscan.Folder{Name: words[1], Kind: words[2], Topic: words[1][:1], HasRecords: !strings.Contains(line, "empty")})
 			} else if len(words) > 1 {
 				s.Replicas = append(s.Replicas, replicaOf(words[1:]))
+				if slices.Contains(words, "released") {
+					r := &s.Replicas[len(s.Replicas)-1]
+					s.Revision, r.FirstBatch, r.LastBatches = 0, nil, nil
+				}
 			}
 		}
 	}
@@ -52,10 +61,22 @@ func replicaOf(words []string) logscan.Replica {
 	tp := must(kafka.ParseTopicPartition(words[0]))
 	r := logscan.Replica{Topic: tp.Topic, Partition: tp.Partition, LastEpoch: -1}
 	must(fmt.Sscanf(words[1], "%d..%d", &r.Start, &r.End))
+	own := r.End
 	for _, word := range words[2:] {
 		switch key, value, _ := strings.Cut(word, "="); key {
 		case "time":
 			must(fmt.Sscanf(value, "%d..%d", &r.FirstTime, &r.LastTime))
+		case "hw":
+			r.HighWatermark = must(strconv.ParseInt(value, 10, 64))
+		case "own":
+			own = must(strconv.ParseInt(value, 10, 64))
+		case "producer":
+			r.ProducerTime = must(strconv.ParseInt(value, 10, 64))
+		case "start":
+			r.StartNotRaised = true
+		case "fell":
+			r.EpochFell = true
+		case "untimed", "released":
 		case "id":
 			r.TopicID = topicIDs[value]
 		case "compacted":
@@ -70,6 +91,22 @@ func replicaOf(words []string) logscan.Replica {
 				r.LastEpoch = e.Epoch
 			}
 		}
+	}
+	epochAt := func(offset int64) int64 { return int64(replica{Replica: &r}.epochAt(offset)) + 1 }
+	for offset := r.Start; offset < r.End; offset++ {
+		b := logscan.Batch{Offset: offset, Checksum: uint32(1000*epochAt(offset) + offset)}
+		if offset >= own {
+			b.Checksum += crc32.ChecksumIEEE([]byte(strings.Join(words, " ")))
+		}
+		if offset == r.Start {
+			r.FirstBatch = &b
+		}
+		if offset >= r.End-32 {
+			r.LastBatches = append(r.LastBatches, b)
+		}
+	}
+	if r.LastTime == 0 && r.Start < r.End && !slices.Contains(words, "untimed") {
+		r.FirstTime, r.LastTime = 1000*epochAt(r.Start)+r.Start+1, 1000*epochAt(r.End-1)+r.End
 	}
 	return r
 }

@@ -9,9 +9,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 )
 
-// leftovers looks for folders of an earlier topic of the same name. Their epochs can be the higher
-// ones, so they would lead and have the real records truncated. As followers they would keep
-// records that their leader does not have.
+// leftovers looks for folders of an earlier topic of the same name. They are decided for the whole
+// topic, because some may be the only folder of their partition.
 func (t *topic) leftovers() (o Obstacle, found bool) {
 	const recreated = ", so it was probably deleted and created again while a broker kept old folders, or created again after ZooKeeper's data was lost"
 	all := t.replicas()
@@ -19,16 +18,11 @@ func (t *topic) leftovers() (o Obstacle, found bool) {
 		return [][]replica{slices.DeleteFunc(slices.Clone(all), isOld), slicesx.Filter(all, isOld)}
 	}
 	var oldUntil int64
-	emptied, beside := map[replica]bool{}, map[replica]bool{}
 	for _, replicas := range t.partitions {
 		for _, a := range replicas {
 			for _, b := range replicas {
-				switch {
-				case a.TopicID != "" && b.TopicID != "":
-				case a.predates(b):
+				if (a.TopicID == "" || b.TopicID == "") && a.predates(b) {
 					oldUntil = max(oldUntil, a.LastTime)
-				case a.emptiedBeside(b, replicas):
-					emptied[a], beside[b] = true, true
 				}
 			}
 		}
@@ -43,14 +37,10 @@ func (t *topic) leftovers() (o Obstacle, found bool) {
 	case oldUntil > 0:
 		o.Cause = "has replicas whose records are too old for their offsets or epochs" + recreated
 		kinds = split(func(r replica) bool { return 0 < r.LastTime && r.LastTime <= oldUntil })
-	case len(emptied) > 0:
-		o.Cause = "has lost all records in " + humanize.List(slicesx.Filter(all, func(r replica) bool { return emptied[r] })) +
-			" but not in other replicas: either those missed the retention, and keeping them sets offsets back, or the topic was deleted and created again while a broker kept old folders"
-		kinds = [][]replica{slicesx.Filter(all, func(r replica) bool { return beside[r] }), slicesx.Filter(all, func(r replica) bool { return emptied[r] })}
 	default:
 		return o, false
 	}
-	o.Cause = "topic " + t.name + " " + o.Cause
+	o.Cause, o.Candidates = "topic "+t.name+" "+o.Cause, candidates(all)
 	slices.SortStableFunc(kinds, func(a, b []replica) int { return cmp.Compare(lastTime(b), lastTime(a)) })
 	for i, keep := range kinds {
 		when := "no records"
@@ -74,15 +64,7 @@ func (r replica) predates(other replica) bool {
 	return r.leads(other) || r.End > other.Start && !replaced && !other.Compacted
 }
 
-// emptiedBeside reports whether r has had records and has none now, and would cost other some of
-// its own: at once as the leader, or later as a follower that never fetches them. Nothing dates
-// such a replica, unless one of the partition's replicas still has records that end where it does.
-func (r replica) emptiedBeside(other replica, replicas []replica) bool {
-	return r.LastTime == 0 && r.Start == r.End && r.End > 0 && other.Start < other.End && (r.leads(other) || other.Start < r.End) &&
-		!slices.ContainsFunc(replicas, func(twin replica) bool { return twin.Start < twin.End && twin.End == r.End })
-}
-
-func (r replica) leads(other replica) bool { return newest([]replica{r, other}) == r }
+func (r replica) leads(other replica) bool { return newestByEpoch([]replica{r, other}) == r }
 
 func lastTime(replicas []replica) (last int64) {
 	for _, r := range replicas {

@@ -14,8 +14,12 @@ import (
 
 // Obstacle is something in the scans that only the operator can decide.
 type Obstacle struct {
-	Cause   string
-	Choices []Choice // the likeliest first
+	Cause string
+	// Candidates has a row for each replica in question, under CandidateColumns. Evidence has sentences
+	// about the first partition among them.
+	Candidates [][]string
+	Evidence   []string
+	Choices    []Choice // the likeliest first
 }
 
 // Choice is one way past an Obstacle.
@@ -24,22 +28,22 @@ type Choice struct {
 	Flags []string // to add to the command; none if When is all there is to do
 }
 
-const metadataTopic = "__cluster_metadata"
-
 // conflicts returns the reasons why some replicas cannot be compared with the others.
 func (d *Disks) conflicts() (all []Obstacle) {
 	for _, t := range d.topics {
-		if t.name == metadataTopic {
+		if t.name == logscan.MetadataTopic {
 			all = append(all, Obstacle{Cause: "the brokers have a copy of KRaft's metadata log, so a migration to KRaft had begun", Choices: []Choice{
 				{When: "if it was under way, the KRaft controllers have the metadata, and these znodes would contradict them: do not rebuild"},
-				{"if it was rolled back", ignoreFlags(metadataTopic)}}})
+				{"if it was rolled back", ignoreFlags(logscan.MetadataTopic)}}})
 		} else if o, ok := t.leftovers(); ok {
 			all = append(all, o)
+		} else if damage := t.damage(); len(damage) > 0 {
+			all = append(all, damage...)
 		} else {
-			all = append(all, t.damage()...)
+			all = append(all, t.disagreements()...)
 		}
 	}
-	return all
+	return append(all, d.unknowns()...)
 }
 
 func ignoreFlags(selectors ...string) (flags []string) {
@@ -49,7 +53,9 @@ func ignoreFlags(selectors ...string) (flags []string) {
 	return flags
 }
 
-func formatTime(millis int64) string { return time.UnixMilli(millis).UTC().Format(time.RFC3339) }
+func formatTime(millis int64) string {
+	return time.UnixMilli(millis).UTC().Format("2006-01-02T15:04:05.000Z")
+}
 
 // damage returns an obstacle for each partition that has a damaged replica and another. How far the
 // damaged one reached is unknown, so rule 1 cannot choose between them.
@@ -61,21 +67,22 @@ func (t *topic) damage() (all []Obstacle) {
 			continue
 		}
 		intact := slicesx.Filter(replicas, func(r replica) bool { return r.Damage == "" })
-		best := newest(slices.Concat(intact, damaged))
-		without := func(some []replica) []string { return ignoreFlags(slicesx.Map(some, replica.selector)...) }
+		best := newestByEpoch(slices.Concat(intact, damaged))
+		ignoring := func(some []replica) []string { return ignoreFlags(slicesx.Map(some, replica.selector)...) }
 		choices := []Choice{{When: "if it has records that no other replica has, repair its files and scan the broker again"}}
 		if best.Damage != "" {
 			choices = append(choices, Choice{fmt.Sprintf("to keep only the damaged replica on broker %d, which is still the newest and is readable up to offset %d", best.broker, best.End),
-				without(slicesx.Filter(replicas, func(r replica) bool { return r != best }))})
+				ignoring(slicesx.Filter(replicas, func(r replica) bool { return r != best }))})
 		}
 		if len(intact) > 0 {
-			rest := newest(intact)
-			choices = append(choices, Choice{fmt.Sprintf("to do without it (it is readable up to offset %d, and broker %d has the records up to %d)", newest(damaged).End, rest.broker, rest.End), without(damaged)})
+			rest := newestByEpoch(intact)
+			choices = append(choices, Choice{fmt.Sprintf("to do without it (it is readable up to offset %d, and broker %d has the records up to %d)", newestByEpoch(damaged).End, rest.broker, rest.End), ignoring(damaged)})
 		}
 		if best.Damage == "" {
 			slices.Reverse(choices)
 		}
-		all = append(all, Obstacle{strings.Join(slicesx.Map(damaged, func(r replica) string { return fmt.Sprintf("%s is damaged: %s", r, r.Damage) }), "; "), choices})
+		all = append(all, Obstacle{Cause: strings.Join(slicesx.Map(damaged, func(r replica) string { return fmt.Sprintf("%s is damaged: %s", r, r.Damage) }), "; "),
+			Candidates: candidates(replicas), Choices: choices})
 	}
 	return all
 }

@@ -15,7 +15,7 @@ import (
 )
 
 func TestObstacles(t *testing.T) {
-	const tooOld, emptied = "too old for their offsets or epochs", "has lost all records in t-0 on broker 1 but"
+	const tooOld, emptied = "too old for their offsets or epochs", "do not agree on the newest replica of t-0"
 	for _, test := range []struct {
 		name    string
 		disks   []string
@@ -26,10 +26,8 @@ func TestObstacles(t *testing.T) {
 		{"a replica behind", []string{"1 t-0 0..3 e0@0 time=1..3", "2 t-0 0..9 e0@0 e1@3 time=1..9"}, nil, "", ""},
 		{"behind the leader's start", []string{"1 t-0 0..3 e0@0 time=1..3", "2 t-0 3..9 e0@3 time=4..9"}, nil, "", ""},
 		{"behind a compacted leader", []string{"1 t-0 0..3 e0@0 time=1..3", "2 t-0 0..9 e0@0 time=7..9 compacted"}, nil, "", ""},
-		{"a former leader with nothing committed", []string{"1 t-0 0..3 e0@0 time=1..3", "2 t-0 0..2 e1@0 time=4..5"}, nil, "", ""},
 		{"retention has run on one broker", []string{"1 t-0 9..9 e1@9", "2 t-0 0..9 e1@0 time=1..9", "3 t-0 0..2 e1@0 time=1..2"}, nil, "", ""},
 		{"emptied and behind", []string{"1 t-0 3..3 e0@3", "2 t-0 3..9 e1@3 time=4..9"}, nil, "", ""},
-		{"one id explains any times", []string{"1 t-0 0..9 e0@0 time=1..3 id=A", "2 t-0 4..8 e0@4 time=4..5 id=A"}, nil, "", ""},
 		{"a folder without an id yet", []string{"1 t-0 0..0", "2 t-0 0..8 e0@0 time=4..5 id=A"}, nil, "", ""},
 		{"a small offsets topic", []string{"1,2,3 __consumer_offsets-0 0..0"}, nil, "", ""},
 

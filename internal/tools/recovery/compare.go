@@ -1,0 +1,205 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
+)
+
+// comparison is what the scans say of a replica that would follow a given leader.
+type comparison struct {
+	leader, follower replica
+	// shared is the offset below which the follower has nothing but the leader's records, and those
+	// that the leader has deleted.
+	shared int64
+	// differs is the first offset at which the checksums differ, or math.MaxInt64.
+	differs int64
+	// contained says that the leader has the follower's last batch, and that no checksums differ.
+	contained bool
+}
+
+func compare(leader, follower replica) comparison {
+	c := comparison{leader: leader, follower: follower, differs: min(firstDifference(leader, follower), firstDifference(follower, leader))}
+	if last := len(follower.LastBatches) - 1; last >= 0 && c.differs == math.MaxInt64 {
+		c.contained, _ = leader.has(follower.LastBatches[last])
+	}
+	if c.shared = min(leader.End, follower.End); c.contained || !c.hasEpochs() {
+		return c
+	}
+	c.shared = min(c.shared, max(commonEnd(leader, follower), leader.Start))
+	return c
+}
+
+// doubt returns the first evidence that the follower may have something newer than the leader, or "".
+// Missing evidence counts too: each kind alone has chosen a stale log on real brokers.
+func (c comparison) doubt() string {
+	switch {
+	case c.follower.End == 0:
+		return ""
+	case c.follower.isEmpty():
+		return c.ofEmptied()
+	}
+	return cmp.Or(c.ofChecksums(), c.ofEpochs(), c.ofEnds(), c.ofStarts(), c.ofHighWatermarks(), c.ofTimes())
+}
+
+// hasTail reports whether the follower has records at offsets where the leader has others, or none.
+// A former leader has such a tail, and truncates it.
+func (c comparison) hasTail() bool { return max(c.shared, c.follower.Start) < c.follower.End }
+
+// equal reports whether the follower is proved to be as complete as the leader.
+func (c comparison) equal() bool {
+	l, f := c.leader, c.follower
+	return l.End == f.End && !c.lacksHead() && (l.isEmpty() && f.isEmpty() || c.contained && l.LastEpoch == f.LastEpoch)
+}
+
+// lacksHead reports whether the follower lacks the leader's first records. It never fetches them, and if
+// it leads, the others delete them too. Mostly retention has run on one broker and not yet on the other.
+func (c comparison) lacksHead() bool { return c.follower.firstOffset() > c.leader.firstOffset() }
+
+// firstOffset is the start of a log, including what only tiered storage has.
+func (r replica) firstOffset() int64 {
+	if r.StartNotRaised && len(r.Epochs) > 0 {
+		return min(r.Start, r.Epochs[0].Start)
+	}
+	return r.Start
+}
+
+// hasEpochs is false if a log ends in a message format before 0.11.
+func (c comparison) hasEpochs() bool {
+	return min(c.leader.LastEpoch, c.follower.LastEpoch) >= 0 && min(len(c.leader.Epochs), len(c.follower.Epochs)) > 0
+}
+
+// ofEmptied judges a follower whose records were all deleted. It may as well be
+// left from an earlier life of the partition.
+func (c comparison) ofEmptied() string {
+	l, f := c.leader, c.follower
+	switch {
+	case f.End > l.End:
+		return fmt.Sprintf("has no records, but has reached offset %d", f.End)
+	case l.Start < f.End && f.End < l.End:
+		return fmt.Sprintf("has deleted its records, and would never fetch those below offset %d", f.End)
+	}
+	return ""
+}
+
+// ofChecksums finds differences that brokers do not: a follower truncates only where the epochs differ.
+func (c comparison) ofChecksums() string {
+	if c.differs < c.shared && c.shared > c.leader.Start {
+		return fmt.Sprintf("has another record at offset %d", c.differs)
+	}
+	return ""
+}
+
+func (c comparison) ofEpochs() string {
+	l, f := c.leader, c.follower
+	switch {
+	case !c.hasEpochs():
+		return ""
+	case f.LastEpoch > l.LastEpoch, f.LastEpoch < l.LastEpoch && f.reachedEpoch() > l.reachedEpoch():
+		return fmt.Sprintf("has reached the later leader epoch %d", f.reachedEpoch())
+	case c.contained: // a producer may have sent the same batches to two leaders
+		return ""
+	case f.EpochFell || l.EpochFell && c.hasTail():
+		return "cannot be ranked by leader epochs, because those have gone back"
+	case c.hasTail() && !l.knowsEpoch(f.LastEpoch):
+		return fmt.Sprintf("has records of leader epoch %d, of which the other has none", f.LastEpoch)
+	}
+	for _, e := range slices.Concat(l.Epochs, f.Epochs) {
+		if at := max(e.Start, l.Epochs[0].Start, f.Epochs[0].Start); at < c.shared && l.epochAt(at) != f.epochAt(at) {
+			return fmt.Sprintf("has offset %d in another leader epoch", at)
+		}
+	}
+	return ""
+}
+
+// ofEnds accepts a longer follower only if the epochs show where it was overtaken.
+func (c comparison) ofEnds() string {
+	l, f := c.leader, c.follower
+	if f.End > l.End && (!c.hasEpochs() || f.LastEpoch == l.LastEpoch) {
+		return fmt.Sprintf("is longer, and ends at offset %d", f.End)
+	}
+	return ""
+}
+
+// ofStarts does not let a leader delete the follower's first records by a start that only its checkpoint
+// has. The checkpoint may be from before the log was truncated and written again.
+func (c comparison) ofStarts() string {
+	l, f := c.leader, c.follower
+	last := len(l.LastBatches) - 1
+	if f.Start < l.Start && !l.isOfOldScan() && (len(l.Epochs) > 0 && l.Epochs[0].Start < l.firstOffset() || last >= 0 && l.LastBatches[last].Offset+1 < l.Start) {
+		return fmt.Sprintf("has records below offset %d, which only a checkpoint of the other calls deleted", l.Start)
+	}
+	return ""
+}
+
+// ofHighWatermarks requires that a tail is not known to be committed. Without epochs no tail can be
+// found, and a longer log may be a deposed leader's, unless it has committed more than the follower has.
+func (c comparison) ofHighWatermarks() string {
+	l, f := c.leader, c.follower
+	unproved := !c.hasEpochs() && !c.contained
+	switch {
+	case f.HighWatermark > c.shared:
+		return fmt.Sprintf("has committed the records from offset %d to %d, which the other lacks", max(c.shared, f.Start), f.HighWatermark-1)
+	case c.hasOldScan() && (c.hasTail() || unproved && (f.End != l.End || f.LastTime != l.LastTime)):
+		return "cannot be compared without high watermarks and checksums"
+	case !c.hasOldScan() && unproved && l.HighWatermark < f.End:
+		return "cannot be compared by leader epochs or checksums, and the other has not committed as much"
+	}
+	return ""
+}
+
+func (c comparison) hasOldScan() bool { return c.leader.isOfOldScan() || c.follower.isOfOldScan() }
+
+// ofTimes is not asked where checksums prove the answer, since producers' clocks differ.
+func (c comparison) ofTimes() string {
+	l, f := c.leader, c.follower
+	uncompacted := !l.Compacted && !f.Compacted
+	switch {
+	case c.contained:
+		return ""
+	case l.lastWrite() == 0 || f.LastTime == 0:
+		return "has records, and no timestamp shows that they are older than the other's"
+	case f.LastTime > l.lastWrite():
+		return "has the later last record, of " + formatTime(f.LastTime)
+	case uncompacted && c.shared > l.Start && (f.LastTime < l.FirstTime || l.Start+f.Start == 0 && f.FirstTime != l.FirstTime):
+		return "has records of other times at the same offsets"
+	}
+	return ""
+}
+
+// lastWrite returns the time of the last record, also if that was deleted, or 0.
+func (r replica) lastWrite() int64 {
+	if r.isEmpty() && r.End > 0 {
+		return cmp.Or(r.LastTime, r.ProducerTime)
+	}
+	return r.LastTime
+}
+
+// has reports whether r has a batch, and whether its scan can tell.
+func (r replica) has(b logscan.Batch) (has, known bool) {
+	if r.FirstBatch != nil && r.FirstBatch.Offset == b.Offset {
+		return *r.FirstBatch == b, true
+	}
+	if len(r.LastBatches) == 0 || b.Offset < r.LastBatches[0].Offset || b.Offset >= r.End {
+		return false, false
+	}
+	return slices.Contains(r.LastBatches, b), true
+}
+
+// firstDifference returns the offset of the first batch of a that b is known to lack, or math.MaxInt64.
+func firstDifference(a, b replica) int64 {
+	if a.FirstBatch != nil {
+		if has, known := b.has(*a.FirstBatch); known && !has {
+			return a.FirstBatch.Offset
+		}
+	}
+	for _, batch := range a.LastBatches {
+		if has, known := b.has(batch); known && !has {
+			return batch.Offset
+		}
+	}
+	return math.MaxInt64
+}

@@ -1,0 +1,77 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Copies has the folders of one broker that can lose records once it starts (rule 4).
+type Copies struct {
+	Broker  kafka.BrokerID `json:"broker"`
+	Host    string         `json:"host"` // where it was scanned; "" if unknown
+	Folders []Endangered   `json:"folders"`
+	// Commands copy the folders into the one that the shell variable SAVE names.
+	Commands []string `json:"commands"`
+}
+
+// Endangered is a folder that can lose records.
+type Endangered struct {
+	Name string `json:"name"`
+	Why  string `json:"why"`
+}
+
+// truncated returns the ranges of offsets that the follower has and will give up, such as "3 to 7".
+func (c comparison) truncated() (ranges []string) {
+	l, f := c.leader, c.follower
+	// A follower raises its start to the leader's.
+	say(&ranges, f.Start < min(l.Start, f.End), "%d to %d", f.Start, min(l.Start, f.End)-1)
+	say(&ranges, c.hasTail(), "%d to %d", max(c.shared, f.Start), f.End-1)
+	return ranges
+}
+
+func (b *builder) endangerReplica(r replica, why string) {
+	b.endanger(r.scan, r.LogDir, r.TopicPartition().String(), why)
+}
+
+// endanger adds a folder in the nth log directory of a scan to the copies of its broker.
+func (b *builder) endanger(s *logscan.Scan, nth int, name, why string) {
+	if slices.Contains(b.Gone, s.Broker) {
+		return
+	}
+	// Two attempts must not share a folder, or the second could mix truncated files into the first.
+	into := fmt.Sprintf(`"${SAVE:?}/broker-%d-%s"`, s.Broker, s.Taken.UTC().Format("20060102-150405"))
+	i, found := slices.BinarySearchFunc(b.result.Copies, s.Broker, func(c Copies, id kafka.BrokerID) int { return cmp.Compare(c.Broker, id) })
+	if !found {
+		b.result.Copies = slices.Insert(b.result.Copies, i, Copies{Broker: s.Broker, Host: s.Host, Commands: []string{"mkdir -p " + into}})
+	}
+	c := &b.result.Copies[i]
+	c.Folders = append(c.Folders, Endangered{name, why})
+	for n, dir := range s.LogDirs {
+		from := report.Quote(path.Join(dir, name))
+		if command := "cp -RpLn " + from + " " + into; s.Revision < logscan.Revision && len(s.LogDirs) > 1 {
+			c.Commands = append(c.Commands, "[ ! -d "+from+" ] || "+command)
+		} else if n == nth {
+			c.Commands = append(c.Commands, command)
+		}
+	}
+}
+
+// endangerLeftOut adds the folders that are not rebuilt as replicas, and that a broker still works on.
+func (b *builder) endangerLeftOut() {
+	for _, r := range b.ignored {
+		if !r.isEmpty() {
+			b.endangerReplica(r, "it is ignored, but the broker still applies retention to it")
+		}
+	}
+	for _, f := range b.setAside[logscan.Deleted] {
+		if f.HasRecords || f.scan.Revision < logscan.Revision {
+			b.endanger(f.scan, f.LogDir, f.Name, "it was deleted, and the broker will remove it")
+		}
+	}
+}
