@@ -55,7 +55,7 @@ func (s *site) newProducerID(broker kafka.BrokerID) (int64, error) {
 }
 
 func encodeBatch(producer int64, sequence int32, value string) []byte {
-	record, now := kmsg.Record{Value: []byte(value)}, time.Now().UnixMilli()
+	record, now := kmsg.Record{Key: []byte("key"), Value: []byte(value)}, time.Now().UnixMilli()
 	record.Length = int32(len(record.AppendTo(nil)) - 1)
 	data := (&kmsg.RecordBatch{Magic: 2, FirstTimestamp: now, MaxTimestamp: now, ProducerID: producer, FirstSequence: sequence, NumRecords: 1, Records: record.AppendTo(nil)}).AppendTo(nil)
 	binary.BigEndian.PutUint32(data[8:], uint32(len(data)-12))
@@ -63,9 +63,11 @@ func encodeBatch(producer int64, sequence int32, value string) []byte {
 	return data
 }
 
-// produce writes with acks=all, and returns the offset.
-func (s *site) produce(tp kafka.TopicPartition, batch []byte) (int64, error) {
-	resp, err := ask[*kmsg.ProduceResponse](s, s.state(tp).Leader, &kmsg.ProduceRequest{Version: 7, Acks: -1, TimeoutMillis: 200,
+const acksAll = -1
+
+// produce returns the offset of a batch.
+func (s *site) produce(tp kafka.TopicPartition, batch []byte, acks int16) (int64, error) {
+	resp, err := ask[*kmsg.ProduceResponse](s, s.state(tp).Leader, &kmsg.ProduceRequest{Version: 7, Acks: acks, TimeoutMillis: 200,
 		Topics: []kmsg.ProduceRequestTopic{{Topic: tp.Topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: tp.Partition, Records: batch}}}}})
 	if err != nil {
 		return 0, err

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-zookeeper/zk"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
@@ -38,6 +39,8 @@ type site struct {
 	zk      *zktest.ZooKeeper
 	network *cluster.Memory
 	running map[kafka.BrokerID]process
+	// checkpoint is the brokers' interval. Each checkpoint waits for the disk, so they are rare where no scan follows.
+	checkpoint time.Duration
 }
 
 type process struct {
@@ -73,6 +76,19 @@ func (s *site) close() {
 	clear(s.running)
 }
 
+// edit changes znodes in one transaction.
+func (s *site) edit(ops ...any) {
+	conn, _, err := zk.Connect([]string{"127.0.0.1:2181"}, 10*time.Second, zk.WithDialer(s.zk.DialTimeout), zk.WithLogger(quiet{}))
+	s.must(err)
+	defer conn.Close()
+	_, err = conn.Multi(ops...)
+	s.must(err)
+}
+
+type quiet struct{}
+
+func (quiet) Printf(string, ...any) {}
+
 func (s *site) live() ids { return slices.Sorted(maps.Keys(s.running)) }
 
 func hostName(id kafka.BrokerID) string { return fmt.Sprint("broker-", id) }
@@ -95,7 +111,7 @@ func (s *site) start(id kafka.BrokerID) {
 	o.Settings = brokerport.Settings{"log.retention.hours": "1", "unclean.leader.election.enable": "true"}
 	o.KeepRecords()
 	o.Broker.ReplicaFetchWait, o.Broker.ReplicaLagTimeMax = 5*time.Second, 10*time.Second // idle fetches are most of the cost
-	o.Broker.Logs.Checkpoint = time.Hour                                                  // each one waits for the disk
+	o.Broker.Logs.Checkpoint = s.checkpoint
 	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, Dialer: s.zk.Dial, SessionTimeout: 18 * time.Second}
 	rules := cluster.Defaults(id, s.version)
 	rules.UncleanElection = true

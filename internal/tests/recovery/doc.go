@@ -1,7 +1,13 @@
 // Package recovery tests "recover" on seeded histories of a cluster whose brokers are emulated, keep
 // their logs on disk and run in virtual time.
 //
-// A history ends with the loss of ZooKeeper's data. The brokers then start twice from the same disks:
-// on the rebuilt data, where nothing acknowledged may be missing, and on a backup, where only what
-// Check has named may be. HISTORIES=FIRST-LAST selects other seeds.
+// A history ends with the loss of ZooKeeper's data. Some go on with a wrong move of the operator
+// (moves_test.go), and some are scanned in an old message format (disks_test.go). The brokers then start
+// on the rebuilt data, with defaults that delete records. No acknowledged record may be missing, unless
+// Build has refused and the operator has decided against its folder. Every folder that loses a record
+// must have been offered for copying. Some histories also start on a backup, where only the records
+// that Check has named may be missing.
+//
+// HISTORIES=FIRST-LAST selects other seeds. With 500 ordinary histories or more, at most 5% of them
+// may need a decision.
 package recovery

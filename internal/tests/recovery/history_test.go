@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/go-zookeeper/zk"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -25,10 +24,12 @@ type history struct {
 	rng        *rand.Rand
 	partitions map[kafka.TopicPartition]*partition // of the topics that exist and are not being deleted
 	leftOver   map[folder]bool                     // from an earlier topic of the same name
-	disturbed  map[string]bool                     // topics that were reassigned or deleted, or had a replica down from the start
+	abandoned  []folder                            // left over when their topic or partition began again
 	producers  map[int64]bool                      // the ids that were given out
 	serial     int64                               // numbers values and commits
 	lastCommit int64                               // that was acknowledged
+	remedied   bool                                // records were given up
+	wrongMove  string                              // after the loss, or ""
 }
 
 type folder struct {
@@ -38,11 +39,11 @@ type folder struct {
 
 // partition has an idempotent producer of its own, which repeats a batch until it is acknowledged.
 type partition struct {
-	acked    map[int64]string
-	end      int64 // after the last acknowledged record
-	deleted  int64 // DeleteRecords was asked to delete the offsets below
-	epoch    int32 // the highest leader epoch that clients can have seen
-	producer int64 // -1 before it has an id
+	acked    map[string]int64 // the offsets of the values that must stay
+	end      int64            // after the last acknowledged record
+	deleted  int64            // DeleteRecords was asked to delete the offsets below
+	epoch    int32            // the highest leader epoch that clients can have seen
+	producer int64            // -1 before it has an id
 	sequence int32
 	value    string
 	batch    []byte // of value, or nil once that is acknowledged
@@ -64,13 +65,18 @@ func (h *history) play(backup string) {
 	h.create(kafka.OffsetsTopic, 1, 3, "cleanup.policy", "compact")
 	h.create(groupTopic, 2, 3, "retention.ms", "-1")
 	h.recreate()
+	h.createDeleting()
 	steps := []func(){h.killOne, h.killOne, h.startOne, h.startOne, h.stall, h.elect, h.reassign, h.reassign, h.recreate, h.recreate, h.addPartition, h.deleteRecords}
 	count := 4 + h.rng.IntN(20)
-	backupAt := h.rng.IntN(count)
+	backupAt, remedyAt := h.rng.IntN(count), h.rng.IntN(5*count)
 	for i := range count {
 		if i == backupAt {
 			h.tell("back up")
 			h.zk.Server().Look(func(t *zkserver.Tree) { h.must(snapshot.Load(backup, snapshot.FromServer(t))) })
+			h.stopDeleting()
+		}
+		if i == remedyAt {
+			h.strandAndRemedy()
 		}
 		pick(h, steps)()
 		time.Sleep(pick(h, []time.Duration{10 * time.Millisecond, 100 * time.Millisecond, 2 * time.Second}))
@@ -81,9 +87,15 @@ func (h *history) play(backup string) {
 		h.reassign()
 		h.writeSome()
 	}
+}
+
+// lose ends the cluster. The brokers may have time for a last checkpoint.
+func (h *history) lose() {
 	for tp, p := range h.partitions {
-		p.epoch = h.state(tp).LeaderEpoch
+		p.epoch = max(p.epoch, h.state(tp).LeaderEpoch)
 	}
+	time.Sleep(pick(h, []time.Duration{0, h.checkpoint}))
+	h.close()
 }
 
 // writeSome leaves some partitions idle, so that there are epochs without records.
@@ -108,18 +120,18 @@ func (h *history) write(tp kafka.TopicPartition) error {
 		if err != nil {
 			return err
 		}
-		if h.producers[id] {
+		if h.producers[id] && h.wrongMove == "" {
 			h.t.Fatalf("producer id %d is given out twice", id)
 		}
 		h.producers[id], p.producer, p.sequence, p.batch = true, id, 0, nil
 	}
 	if p.batch == nil {
 		h.serial++
-		p.value = fmt.Sprint("record ", h.serial)
+		p.value = fmt.Sprint("<record ", h.serial, ">")
 		p.batch = encodeBatch(p.producer, p.sequence, p.value)
 	}
 	time.Sleep(time.Millisecond)
-	offset, err := h.produce(tp, p.batch)
+	offset, err := h.produce(tp, p.batch, acksAll)
 	if (errors.Is(err, kerr.UnknownProducerID) || errors.Is(err, kerr.OutOfOrderSequenceNumber)) && p.deleted == p.end && p.sequence > 0 {
 		p.producer = -1 // the brokers may forget a producer with its last record
 		return h.write(tp)
@@ -127,7 +139,7 @@ func (h *history) write(tp kafka.TopicPartition) error {
 		return err
 	}
 	h.tell("  %s has %s at %d (%+v)", tp, p.value, offset, h.state(tp).LeaderAndISR)
-	p.acked[offset], p.end, p.sequence, p.batch = p.value, offset+1, p.sequence+1, nil
+	p.acked[p.value], p.end, p.sequence, p.batch = offset, offset+1, p.sequence+1, nil
 	return nil
 }
 
@@ -149,6 +161,8 @@ func (h *history) stall() {
 	id := pick(h, h.live())
 	h.fault(id, "pause")
 	h.writeSome()
+	h.serial++                                                                                                     // unlike the others, this record is not sent again
+	_, _ = h.produce(pick(h, sorted(h.partitions)), encodeBatch(-1, -1, fmt.Sprint("<record ", h.serial, ">")), 1) // there may be no leader
 	h.killOne()
 	h.writeSome()
 	if slices.Contains(h.live(), id) {
@@ -165,25 +179,22 @@ func (h *history) elect() {
 // would either take for the new topic's or refuse.
 func (h *history) place(tp kafka.TopicPartition, count int) []int32 {
 	free := slicesx.Filter(h.shuffled(brokerIDs), func(id kafka.BrokerID) bool { return !h.leftOver[folder{tp, id}] })
-	free = free[:min(count, len(free))]
-	if len(free) < count || slices.ContainsFunc(free, func(id kafka.BrokerID) bool { return !slices.Contains(h.live(), id) }) {
-		h.disturbed[tp.Topic] = true
-	}
-	return slicesx.Map(free, func(id kafka.BrokerID) int32 { return int32(id) })
+	return slicesx.Map(free[:min(count, len(free))], func(id kafka.BrokerID) int32 { return int32(id) })
 }
 
 func (h *history) reassign() {
 	tp := pick(h, sorted(h.assignments()))
 	target := h.place(tp, 2+h.rng.IntN(2))
 	h.tell("reassign %s to %v", tp, target)
-	h.disturbed[tp.Topic] = true
 	h.admin(&kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: 100, Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{
 		Topic: tp.Topic, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: tp.Partition, Replicas: target}}}}})
 }
 
-func (h *history) create(name string, partitions int32, replicas int, key, value string) {
-	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: -1, ReplicationFactor: -1,
-		Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: key, Value: &value}, {Name: "unclean.leader.election.enable", Value: kmsg.StringPtr("false")}}}
+func (h *history) create(name string, partitions int32, replicas int, settings ...string) {
+	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: -1, ReplicationFactor: -1}
+	for pair := range slices.Chunk(append(settings, uncleanElection, "false"), 2) {
+		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: pair[0], Value: &pair[1]})
+	}
 	for n := range partitions {
 		topic.ReplicaAssignment = append(topic.ReplicaAssignment,
 			kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: n, Replicas: h.place(kafka.TopicPartition{Topic: name, Partition: n}, replicas)})
@@ -193,11 +204,31 @@ func (h *history) create(name string, partitions int32, replicas int, key, value
 	h.adopt(name)
 }
 
+const uncleanElection, changedTopic = "unclean.leader.election.enable", "c"
+
+// createDeleting creates a topic whose settings would delete all its records, which have one key.
+// Nothing is written to it until stopDeleting.
+func (h *history) createDeleting() {
+	setting := pick(h, [][]string{{"cleanup.policy", "compact"}, {"retention.ms", "60000"}, {"retention.bytes", "1"}, nil})
+	h.create(changedTopic, 1, 2, append(setting, "segment.bytes", "200", "min.cleanable.dirty.ratio", "0")...)
+	delete(h.partitions, kafka.TopicPartition{Topic: changedTopic})
+}
+
+func (h *history) stopDeleting() {
+	h.tell("let %s keep everything", changedTopic)
+	topic := kmsg.AlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: changedTopic}
+	for key, value := range map[string]string{"retention.ms": "-1", "segment.bytes": "200", uncleanElection: "false"} {
+		topic.Configs = append(topic.Configs, kmsg.AlterConfigsRequestResourceConfig{Name: key, Value: &value})
+	}
+	h.admin(&kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{topic}})
+	h.adopt(changedTopic)
+}
+
 // adopt starts to write to the new partitions of a topic.
 func (h *history) adopt(name string) {
 	for tp := range h.assignments() {
 		if tp.Topic == name && name != kafka.OffsetsTopic && h.partitions[tp] == nil {
-			h.partitions[tp] = &partition{acked: map[int64]string{}, producer: -1}
+			h.partitions[tp] = &partition{acked: map[string]int64{}, producer: -1}
 		}
 	}
 }
@@ -222,6 +253,7 @@ func (h *history) deleteRecords() {
 	tp := pick(h, sorted(h.partitions))
 	p := h.partitions[tp]
 	p.deleted = max(p.deleted, p.end-pick(h, []int64{0, 0, 1, 3}))
+	maps.DeleteFunc(p.acked, func(_ string, offset int64) bool { return offset < p.deleted })
 	h.tell("delete the records of %s below %d", tp, p.deleted)
 	_, _ = ask[kmsg.Response](h.site, h.state(tp).Leader, &kmsg.DeleteRecordsRequest{TimeoutMillis: 100, Topics: []kmsg.DeleteRecordsRequestTopic{{
 		Topic: tp.Topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: tp.Partition, Offset: p.deleted}}}}}) // there may be no leader
@@ -236,7 +268,6 @@ func (h *history) recreate() {
 		h.admin(&kmsg.DeleteTopicsRequest{Version: 3, TimeoutMillis: 100, TopicNames: []string{name}})
 		time.Sleep(time.Second)
 		maps.DeleteFunc(h.partitions, func(tp kafka.TopicPartition, _ *partition) bool { return tp.Topic == name })
-		h.disturbed[name] = true
 	}
 	inUse := false
 	for n := range int32(mostPartitions) {
@@ -250,29 +281,16 @@ func (h *history) recreate() {
 		h.forceDeletion(name)
 	}
 	if !exists() && h.rng.IntN(8) > 0 {
+		tidy := h.rng.IntN(2) == 0
+		for _, id := range brokerIDs {
+			for n := range int32(mostPartitions) {
+				if f := (folder{kafka.TopicPartition{Topic: name, Partition: n}, id}); h.leftOver[f] && tidy && !slices.Contains(h.live(), id) {
+					h.removeFolder(f)
+				} else if h.leftOver[f] {
+					h.abandoned = append(h.abandoned, f)
+				}
+			}
+		}
 		h.create(name, 1+h.rng.Int32N(3), 2, "retention.ms", "-1")
 	}
 }
-
-// forceDeletion does what operators do when a deletion waits for a broker that is down.
-func (h *history) forceDeletion(name string) {
-	h.tell("remove the znodes of %s", name)
-	controller := h.controller()
-	conn, _, err := zk.Connect([]string{"127.0.0.1:2181"}, 10*time.Second, zk.WithDialer(h.zk.DialTimeout), zk.WithLogger(quiet{}))
-	h.must(err)
-	defer conn.Close()
-	var all []any
-	for _, root := range []string{zkpaths.TopicPath(name), zkpaths.TopicConfigPath(name), zkpaths.DeleteTopicPath(name)} {
-		for _, path := range slices.Backward(h.zk.Paths(root)) {
-			all = append(all, &zk.DeleteRequest{Path: path, Version: -1})
-		}
-	}
-	_, err = conn.Multi(all...)
-	h.must(err)
-	h.kill(controller)
-	h.start(controller)
-}
-
-type quiet struct{}
-
-func (quiet) Printf(string, ...any) {}

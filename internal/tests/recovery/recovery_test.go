@@ -1,13 +1,13 @@
 package recovery
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -15,7 +15,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tools/recovery"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -33,6 +32,33 @@ func (c *counts) add(what string) {
 	c.of[what]++
 }
 
+// A history is ordinary if it has the current format and no wrong move. To leave a partition's old
+// folder on a disk and to begin the partition again is one: no disk shows that the old one was given up.
+const ordinary, ordinaryDecided = "ordinary histories", "ordinary histories that need a decision"
+
+var particulars = regexp.MustCompile(`Beside broker \d, broker \d |\d\S*| the topic ids .*|, so .*`)
+
+func (c *counts) addHistory(h *history, f formats, causes []string) {
+	kind := ordinary
+	if h.wrongMove != "" {
+		kind = "histories with " + h.wrongMove
+	} else if slices.ContainsFunc(h.abandoned, func(f folder) bool { return h.hasFolder(f.broker, f.TopicPartition) }) {
+		kind = "histories with a partition begun again beside its old folder"
+	} else if f != current {
+		kind = "histories with " + f.String()
+	}
+	c.add(kind)
+	if h.remedied {
+		c.add(kind + " and a remedy")
+	}
+	if len(causes) > 0 {
+		c.add(kind + " that need a decision")
+	}
+	if len(causes) > 0 && kind == ordinary {
+		c.add(fmt.Sprint("ordinary, remedy ", h.remedied, ": ", particulars.ReplaceAllString(causes[0], "")))
+	}
+}
+
 func TestRecoveredHistories(t *testing.T) {
 	first, last := uint64(1), uint64(12)
 	if seeds := os.Getenv("HISTORIES"); seeds != "" {
@@ -47,6 +73,9 @@ func TestRecoveredHistories(t *testing.T) {
 		for _, what := range slices.Sorted(maps.Keys(seen.of)) {
 			t.Logf("%4d %s", seen.of[what], what)
 		}
+		if all, decided := seen.of[ordinary], seen.of[ordinaryDecided]; all >= 500 && decided*20 > all {
+			t.Errorf("%d of %d ordinary histories need a decision, which is more than 5%%", decided, all)
+		}
 	})
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -59,9 +88,8 @@ func TestRecoveredHistories(t *testing.T) {
 func run(t *testing.T, seed uint64, seen *counts) {
 	dir := t.TempDir()
 	in := func(name string) string { return filepath.Join(dir, name) }
-	h := &history{site: &site{t: t, story: &strings.Builder{}, version: []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_4IV1}[seed%2], disks: in("disks")},
-		rng: rand.New(rand.NewPCG(seed, 0)), partitions: map[kafka.TopicPartition]*partition{}, leftOver: map[folder]bool{},
-		disturbed: map[string]bool{}, producers: map[int64]bool{}, lastCommit: -1}
+	h := &history{site: &site{t: t, story: &strings.Builder{}, version: []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_4IV1}[seed%2], disks: in("disks"), checkpoint: 5 * time.Second},
+		rng: rand.New(rand.NewPCG(seed, 0)), partitions: map[kafka.TopicPartition]*partition{}, leftOver: map[folder]bool{}, producers: map[int64]bool{}, lastCommit: -1}
 	h.open("")
 	t.Cleanup(func() {
 		h.close()
@@ -70,98 +98,111 @@ func run(t *testing.T, seed uint64, seen *counts) {
 			t.Logf("what happened on %v:\n%s", h.version, h.story)
 		}
 	})
+	begin := time.Now()
 	h.play(in("backup"))
-	h.close()
+	h.lose()
+	if h.rng.IntN(3) == 0 {
+		h.moveWrongly(in("backup"))
+	}
+	format := current
+	if h.rng.IntN(4) == 0 {
+		pair := pick(h, [][2]byte{{0, 0}, {1, 1}, {0, 1}, {1, 2}, {2, 1}})
+		format = formats{pair[0], pair[1], begin.Add(time.Duration(h.rng.Int64N(int64(time.Since(begin)))))}
+	}
+	h.tell("%v", format)
 	time.Sleep(2 * time.Hour) // longer than the brokers' default retention
+	h.checkpoint = time.Hour
 
-	o := &operator{history: h, seen: seen, scans: h.scan(dir)}
+	o := &operator{history: h, scans: h.scan(dir, format)}
 	disks, result := o.build(in("backup"), seed%4 >= 2)
+	seen.addHistory(h, format, o.causes)
 	_, err := recovery.Output{DataDir: in("rebuilt")}.Write(t.Context(), result, nil)
 	h.must(err)
-	backup, err := recovery.OpenBackup(t.Context(), in("backup"), disks)
-	h.must(err)
-	verdict, err := recovery.Check(disks, backup)
-	h.must(err)
-	h.must(os.CopyFS(in("copy"), os.DirFS(h.disks)))
+	before := h.onDisks()
+	h.forgetUnowed(before, o.ignore)
 
-	h.restart(in("backup"), 3*time.Second)
-	seen.add(h.checkRestored(verdict))
-	h.close()
-
-	h.disks = in("copy")
-	h.restart(in("rebuilt"), 31*time.Second) // retention is first applied after 30 s
-	h.checkRebuilt()
-}
-
-func (h *history) scan(dir string) (files []string) {
-	for _, id := range brokerIDs {
-		scan, err := logscan.Read(h.t.Context(), []string{h.logDir(id)}, logscan.Options{})
+	if h.wrongMove == "" && !h.remedied && format == current && o.ignore == nil && seed%3 == 0 {
+		backup, err := recovery.OpenBackup(t.Context(), in("backup"), disks)
 		h.must(err)
-		for _, r := range scan.Replicas {
-			h.tell("broker %d has %+v", id, r)
-		}
-		data, err := json.Marshal(scan)
+		verdict, err := recovery.Check(disks, backup)
 		h.must(err)
-		files = append(files, filepath.Join(dir, hostName(id)+".json"))
-		h.must(os.WriteFile(files[len(files)-1], data, 0o600))
+		h.must(os.CopyFS(in("copy"), os.DirFS(h.disks)))
+		h.restart(in("backup"), 0)
+		seen.add(h.checkRestored(verdict))
+		h.close()
+		h.disks = in("copy")
 	}
-	return files
+
+	h.restart(in("rebuilt"), 31*time.Second) // compaction first runs after 15 s, and retention after 30 s
+	h.checkCopies(before, result.Copies)
+	h.checkRebuilt(o.ignore == nil && h.wrongMove == "")
 }
 
-// operator takes the first choice that has flags, until Build succeeds.
+// operator says that no scan is missing, and takes the first choice that has flags until Build succeeds.
 type operator struct {
 	*history
-	seen          *counts
-	scans, ignore []string
-	options       recovery.Options
+	scans, ignore, causes []string
 }
 
 func (o *operator) build(backup string, useBackup bool) (*recovery.Disks, *recovery.Result) {
-	for round := range 5 {
+	for range 5 {
+		options := recovery.Options{Brokers: brokerIDs}
 		disks, err := recovery.Open(o.scans, o.ignore)
 		o.must(err)
 		if useBackup {
-			o.options.Backup, err = recovery.OpenBackup(o.t.Context(), backup, disks)
+			options.Backup, err = recovery.OpenBackup(o.t.Context(), backup, disks)
 			o.must(err)
 		}
-		result, err := recovery.Build(disks, o.options)
+		result, err := recovery.Build(disks, options)
 		var obstacles recovery.Undecided
 		if !errors.As(err, &obstacles) {
 			o.must(err)
 			o.tell("rebuilt: %+v", result.Partitions)
-			o.seen.add(fmt.Sprintf("built after %d refusals", round))
 			return disks, result
 		}
 		for _, obstacle := range obstacles {
-			o.decide(obstacle)
+			flags := obstacle.Choices[slices.IndexFunc(obstacle.Choices, func(c recovery.Choice) bool { return len(c.Flags) > 0 })].Flags
+			o.tell("%s %s: %v", obstacle.Cause, obstacle.Evidence, flags)
+			o.ignore = append(o.ignore, slices.DeleteFunc(slices.Clone(flags), func(word string) bool { return word == "--ignore" })...)
+			o.causes = append(o.causes, append(obstacle.Evidence, obstacle.Cause)[0])
 		}
 	}
 	o.t.Fatal("the choices lead nowhere")
 	return nil, nil
 }
 
-// decide also fails the test if the history gives no ground for the obstacle.
-func (o *operator) decide(obstacle recovery.Obstacle) {
-	flags := obstacle.Choices[slices.IndexFunc(obstacle.Choices, func(c recovery.Choice) bool { return len(c.Flags) > 0 })].Flags
-	o.tell("%s: %v", obstacle.Cause, flags)
-	if flags[0] == "--brokers" {
-		o.options.Brokers = brokerIDs
-	} else {
-		o.ignore = append(o.ignore, slices.DeleteFunc(slices.Clone(flags), func(word string) bool { return word == "--ignore" })...)
+// forgetUnowed takes from the acknowledged records those that the operator has decided against, and
+// those that a wrong move has removed from all disks.
+func (h *history) forgetUnowed(disks map[folder]map[string]bool, ignore []string) {
+	scanned := map[string]bool{}
+	for f, values := range disks {
+		maps.Copy(scanned, values)
+		ignored := slices.Contains(ignore, fmt.Sprintf("%s@%d", f.Topic, f.broker)) || slices.Contains(ignore, fmt.Sprintf("%s:%d@%d", f.Topic, f.Partition, f.broker))
+		if p := h.partitions[f.TopicPartition]; p != nil && ignored {
+			maps.DeleteFunc(p.acked, func(value string, _ int64) bool { return values[value] })
+			p.producer, p.end, p.deleted = -1, 0, 0
+		}
 	}
-	says := func(words string) bool { return strings.Contains(obstacle.Cause, words) }
-	leftOver := says("topic b ") && slices.Contains(slices.Collect(maps.Values(o.leftOver)), true)
-	switch {
-	case says("may be missing") && slices.ContainsFunc(slices.Collect(maps.Keys(o.disturbed)), func(name string) bool { return says(" "+name+" ") || says(" "+name+",") }):
-		o.seen.add("asked whether a scan is missing, about a topic that was reassigned or deleted")
-	case says("topic ids") && leftOver:
-		o.seen.add("asked about left-over folders, by topic ids")
-	case says("created again") && leftOver:
-		o.seen.add("asked about left-over folders, without topic ids")
-	case says("has lost all records"):
-		o.seen.add("asked about an emptied replica that is not left over")
-	default:
-		o.t.Errorf("false alarm: %s", obstacle.Cause)
+	for _, p := range h.partitions {
+		maps.DeleteFunc(p.acked, func(value string, _ int64) bool { return h.wrongMove != "" && !scanned[value] })
+	}
+}
+
+// checkCopies requires that each folder which has lost a record was to be copied aside.
+func (h *history) checkCopies(before map[folder]map[string]bool, copies []recovery.Copies) {
+	announced := map[string]bool{}
+	for _, c := range copies {
+		for _, f := range c.Folders {
+			announced[fmt.Sprint(f.Name, c.Broker)] = true
+		}
+	}
+	for f, values := range before {
+		now := h.onDisk(f)
+		for value := range values {
+			if !now[value] && !announced[fmt.Sprint(f.TopicPartition.String(), f.broker)] {
+				h.t.Errorf("%s on broker %d has lost %s, but the copies are %+v", f.TopicPartition, f.broker, value, copies)
+			}
+		}
 	}
 }
 
@@ -178,12 +219,13 @@ func (h *history) restart(dataDir string, wait time.Duration) {
 // lost returns the offsets of the acknowledged records that a partition's leader does not serve.
 func (h *history) lost(tp kafka.TopicPartition) (offsets []int64) {
 	p := h.partitions[tp]
-	served, _ := h.fetch(h.state(tp).Leader, tp, max(p.deleted, h.logStart(tp))) // an error serves nothing
-	for _, offset := range slices.Sorted(maps.Keys(p.acked)) {
-		if offset >= p.deleted && served[offset] != p.acked[offset] {
+	served, _ := h.fetch(h.state(tp).Leader, tp, h.logStart(tp)) // an error serves nothing
+	for value, offset := range p.acked {
+		if served[offset] != value {
 			offsets = append(offsets, offset)
 		}
 	}
+	slices.Sort(offsets)
 	return offsets
 }
 
@@ -205,13 +247,9 @@ func (h *history) checkRestored(verdict *recovery.Comparison) string {
 	return fmt.Sprintf("restores: Check names losses %t, records are lost %t", len(verdict.Losses) > 0, anyLost)
 }
 
-func (h *history) checkRebuilt() {
+// checkRebuilt expects the group's offset only if the history was straight.
+func (h *history) checkRebuilt(straight bool) {
 	assignments := h.assignments()
-	for _, tp := range sorted(assignments) {
-		if state := h.state(tp); len(state.ISR) != len(assignments[tp]) {
-			h.t.Errorf("%s has %+v, but the replicas %v", tp, state, assignments[tp])
-		}
-	}
 	for _, tp := range sorted(h.partitions) {
 		p := h.partitions[tp]
 		if lost := h.lost(tp); len(lost) > 0 {
@@ -233,8 +271,14 @@ func (h *history) checkRebuilt() {
 		}
 	}
 	time.Sleep(6 * time.Second) // followers learn of the high watermark with their next fetch
+	// Where a wrong move has set epochs back, followers catch up only once the leader has a record of a new epoch.
+	for _, tp := range sorted(assignments) {
+		if state := h.state(tp); len(state.ISR) != len(assignments[tp]) && (straight || h.partitions[tp] != nil) {
+			h.t.Errorf("%s has %+v, but the replicas %v", tp, state, assignments[tp])
+		}
+	}
 	for _, tp := range sorted(h.partitions) {
-		from := max(h.partitions[tp].deleted, h.logStart(tp))
+		from := slices.Min(slices.Collect(maps.Values(h.partitions[tp].acked))) // replicas may differ in what they have deleted
 		want, err := h.fetch(h.state(tp).Leader, tp, from)
 		h.must(err)
 		for _, id := range assignments[tp] {
@@ -243,7 +287,7 @@ func (h *history) checkRebuilt() {
 			}
 		}
 	}
-	if got := h.committed(); got < h.lastCommit {
+	if got := h.committed(); straight && got < h.lastCommit {
 		h.t.Errorf("the group had committed %d, and now has %d", h.lastCommit, got)
 	}
 	h.must(h.commit(h.serial + 1))
