@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/internal/tools/topicrestore"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -103,7 +104,7 @@ func TestRecoverTopicFromAnOutdatedSnapshot(t *testing.T) {
 	c.lose()
 	c.want("zk delete --force "+lostConfig, 0, "")
 	before := c.tree()
-	c.want(c.restore+" --dry-run", 0, `(?s)until started: broker 1.*It was 7000000.*a.b-0 with replicas \[1 3\] and leader 3\n.*a.b-1 with replicas \[2 3\] and leader 2`)
+	c.want(c.restore+" --dry-run", 0, `(?s)until started: broker 1.*older than 117 min.*topics alter a.b --unset cleanup.policy --set retention.ms=7000000 --unset retention.bytes --zookeeper .*a.b-0 with replicas \[1 3\] and leader 3\n.*a.b-1 with replicas \[2 3\] and leader 2`)
 	if c.tree() != before {
 		t.Error("the dry run has changed znodes")
 	}
@@ -133,6 +134,33 @@ func TestRecoverTopicAfterItsLeaderRestarted(t *testing.T) {
 		c.settle("topics describe", "")
 	}
 	c.want("zk get --raw "+lostConfig, 0, "9000000")
+}
+
+func TestRecoverTopicDefersCompaction(t *testing.T) {
+	c := startLostTopic(t)
+	c.want("zk set --force "+lostConfig+` {"version":1,"config":{"cleanup.policy":"compact","remote.storage.enable":"true"}}`, 0, "")
+	c.want("snapshot save "+c.snapshot, 0, "")
+	for _, test := range []struct{ flag, note, policy string }{
+		{"", "last record of each key.*topics alter a.b --set cleanup.policy=compact --unset retention.ms --unset retention.bytes", "delete"},
+		{" --restore-retention", "apply at once", "compact"},
+	} {
+		c.lose()
+		c.want("zk delete --force "+lostConfig, 0, "")
+		c.want(c.restore+" --tiered-storage on", 4, "would not start again")
+		c.want(c.restore+test.flag, 0, "(?s)Tiered storage is off.*"+test.note)
+		if got := c.ZooKeeper.Data(lostConfig); !strings.Contains(got, `"cleanup.policy":"`+test.policy) || strings.Contains(got, kafka.RemoteStorage) {
+			t.Errorf("%q: the settings are %s", test.flag, got)
+		}
+		c.want("wait --timeout 1m", 0, "")
+	}
+	c.want(c.restore+" --tiered-storage maybe", 2, "give on or off")
+}
+
+func TestRecoverTopicBesideAnEmptyMigrationNode(t *testing.T) {
+	c := startLostTopic(t)
+	c.lose()
+	c.want("zk create --force /migration", 0, "")
+	c.want(c.restore, 0, "(?s)restored.*zookeeper-security-migration.sh.*zk delete /migration")
 }
 
 func TestRecoverTopicLargerThanOneTransaction(t *testing.T) {
@@ -213,10 +241,13 @@ func TestRecoverTopicRefuses(t *testing.T) {
 		"cannot bring them back":   deleteTopic,
 		"snapshot is of the clust": func(c *lostTopic) { c.lose(); c.want(`zk set --force /cluster/id {"version":"1","id":"other"}`, 0, "") },
 		"more than a topic":        func(c *lostTopic) { c.lose(); c.want("zk delete --force /cluster/id", 0, "") },
-		"migration to KRaft":       func(c *lostTopic) { c.lose(); c.want("zk create --force /migration", 0, "") },
-		"topic a_b has taken":      func(c *lostTopic) { c.lose(); c.want("topics create --topic a_b", 0, "") },
-		"remembers who led":        func(c *lostTopic) { restart(c, 1, 2, 3) },
-		"no running replica is":    func(c *lostTopic) { restart(c, 1, 2) },
+		"migration to KRaft": func(c *lostTopic) {
+			c.lose()
+			c.want("zk create --force /migration "+string(krafttest.Unclaimed()), 0, "")
+		},
+		"topic a_b has taken":   func(c *lostTopic) { c.lose(); c.want("topics create --topic a_b", 0, "") },
+		"remembers who led":     func(c *lostTopic) { restart(c, 1, 2, 3) },
+		"no running replica is": func(c *lostTopic) { restart(c, 1, 2) },
 		"may have missed an elect": func(c *lostTopic) {
 			for id := range kafka.BrokerID(3) {
 				c.kill(id + 1)

@@ -37,6 +37,7 @@ With the flag --zookeeper, it asks and then writes them into a path of a running
 	var live liveOutput
 	live.addFlags(cmd)
 	gone := f.String("gone", "", "the `IDS` of scanned brokers that will not start again; they get no replicas")
+	settings := retentionFlags(cmd, "whether the brokers have tiered storage, `on|off`, if the scans leave it open")
 	cmd.RunE = func(cmd *cobra.Command, files []string) (err error) {
 		var o recovery.Options
 		if f.Changed("gone") {
@@ -59,6 +60,9 @@ With the flag --zookeeper, it asks and then writes them into a path of a running
 		if c := out.Chroot; c != "" && (c[0] != '/' || c != path.Clean(c) || strings.HasPrefix(c+"/", "/zookeeper/") || report.Printable(c) != c) {
 			return cmdutil.UsageError("--chroot %s: give the path at the end of the brokers' zookeeper.connect, such as /kafka", c)
 		}
+		if settings.RestoreRetention && in.backup == "" {
+			return cmdutil.UsageError("--restore-retention needs --backup")
+		}
 		if err := out.Check(); err != nil {
 			return err
 		}
@@ -71,7 +75,7 @@ With the flag --zookeeper, it asks and then writes them into a path of a running
 		if err != nil {
 			return err
 		}
-		o.Backup = backup
+		o.Backup, o.Settings = backup, *settings
 		result, err := recovery.Build(disks, o)
 		if err != nil {
 			return explainObstacles(cmd.ErrOrStderr(), err)
@@ -97,6 +101,7 @@ With the flag --zookeeper, it asks and then writes them into a path of a running
 
 // printAccount prints all that the operator must know before the write, whatever the output.
 func printAccount(w io.Writer, r *recovery.Result) {
+	printDeferred(w, r.Deferred) // first, since they can fill many screens
 	printSentences(w, "Known", r.Known)
 	printSentences(w, "Guessed", r.Guessed)
 	printSentences(w, "Lost", r.Lost)

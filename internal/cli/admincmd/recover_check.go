@@ -15,7 +15,7 @@ import (
 func recoverCheckCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "check FILE... --backup OLD", Short: "Say which records a restore of a backup would lose",
-		Long:    `Compares a backup of ZooKeeper with the scans of all brokers, and lists the records that would be truncated or hidden if the brokers started in the worst order. It writes nothing, and exits with 1 if a restore would do harm.`,
+		Long:    `Compares a backup of ZooKeeper with the scans of all brokers, and lists the records that would be truncated or hidden if the brokers started in the worst order. It also names each topic whose disks contradict the backup's settings. It writes nothing, and exits with 1 if a restore would do harm.`,
 		Example: `  zkcontroller recover check broker-*.json --backup /backup/zookeeper`,
 	}
 	var in recoverInput
@@ -45,7 +45,7 @@ func recoverCheckCommand() *cobra.Command {
 func printComparison(w io.Writer, c *recovery.Comparison) error {
 	if len(c.Losses)+len(c.Problems) == 0 {
 		_, err := fmt.Fprint(w, report.Wrap("", "", "A restore would truncate or hide no record on "+humanize.Brokers(c.Brokers)+
-			", unless their files allow unclean leader elections. Settings, users and ACLs would go back to those of the backup."))
+			", unless their files allow unclean leader elections. Settings, users and ACLs would go back to those of the backup, and an outdated retention or cleanup policy can delete records even if the disks do not contradict it."))
 		return err
 	}
 	var rows [][]string
@@ -59,6 +59,6 @@ func printComparison(w io.Writer, c *recovery.Comparison) error {
 		fmt.Fprintln(w)
 	}
 	printSentences(w, "After a restore", c.Problems)
-	_, err := fmt.Fprintln(w, `Do not restore this backup. "recover build --backup" keeps the records, and takes the settings from it.`)
+	_, err := fmt.Fprintln(w, `Do not restore this backup. "recover build --backup" keeps the records, and takes its other data.`)
 	return err
 }

@@ -20,13 +20,14 @@ func recoverTopicCommand() *cobra.Command {
 		Args:        cobra.MatchAll(needArgs("the topic's name"), cobra.MaximumNArgs(1)),
 		Long: `For a topic whose znodes were removed by hand. It cannot bring back a topic that Kafka has deleted: those records are gone. Until the topic is restored, restart no broker, and do not create it again.
 
-The snapshot may be old. Replicas and leaders come from the running brokers (Kafka 2.1 or later), which this machine must reach. If the topic's settings are lost too, they come from the snapshot, with retention switched off.
+The snapshot may be old. Replicas and leaders come from the running brokers (Kafka 2.1 or later), which this machine must reach. If the topic's settings are lost too, they come from the snapshot, but delete nothing until you run the command that is printed.
 
 The command refuses if the name is taken or marked for deletion, during a migration to KRaft, and if no replica is sure to have all acknowledged records. It ends by having a new controller elected, and waits for the leaders. If it is cut short, run it again; many partitions need a longer --timeout.`,
 		Example: `  zkcontroller recover topic orders --from s.jsonl --zookeeper zk:2181 --dry-run
   zkcontroller recover topic orders --from /backup/zookeeper --zookeeper zk:2181`,
 	}
 	from := cmd.Flags().String("from", "", "a `SNAPSHOT` or an old ZooKeeper data folder that has the topic")
+	decided := retentionFlags(cmd, "whether the topic has tiered storage, `on|off`, if the brokers leave it open")
 	m := cmdutil.MutationFlags(cmd)
 	m.Target.Probes = true
 	cmdutil.HideFlags(cmd.Flags(), "bootstrap-server", "inter-broker-protocol-version")
@@ -48,7 +49,8 @@ The command refuses if the name is taken or marked for deletion, during a migrat
 		for _, warning := range header.Warnings {
 			report.PrintLine(cmd.ErrOrStderr(), "warning:", warning)
 		}
-		r := topicrestore.Restore{Topic: args[0], Probe: brokermeta.Client{Config: settings, Probe: true, Timeout: brokerTimeout}}
+		r := topicrestore.Restore{Topic: args[0], Settings: *decided, Connect: cmdutil.ConnectFlags(cmd),
+			Probe: brokermeta.Client{Config: settings, Probe: true, Timeout: brokerTimeout}}
 		if r.Snapshot, err = zkmeta.Read(cmd.Context(), tree); err != nil {
 			return err
 		}

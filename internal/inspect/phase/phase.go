@@ -83,6 +83,14 @@ func (s State) KRaft() bool {
 	return s.Controller.Status == zkmeta.Present && s.Controller.Payload.KRaftEpoch >= 0
 }
 
+// EmptyNodeOrigin explains a state for which OnlyEmptyNode is true.
+const EmptyNodeOrigin = "as zookeeper-security-migration.sh leaves it"
+
+// OnlyEmptyNode reports whether an empty /migration is the only sign of a migration, so none has begun.
+func (s State) OnlyEmptyNode() bool {
+	return s.Phase == Null && !s.KRaft() && (s.Controller.Status == zkmeta.Present || s.Controller.Status == zkmeta.Missing)
+}
+
 // OverMeaning describes a cluster for which Over is true.
 const OverMeaning = "the migration is over, if you have finalized it: no broker uses ZooKeeper, and nothing writes to it"
 

@@ -15,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/tools/retention"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -133,7 +134,7 @@ func (a ByZnode) AlterConfig(ctx context.Context, name string, set map[string]st
 func (a ByZnode) checkConfig(ctx context.Context, old, config map[string]string) error {
 	wasOn, _ := kafka.ParseBool(old[kafka.RemoteStorage])
 	if on, _ := kafka.ParseBool(config[kafka.RemoteStorage]); on && !wasOn {
-		if _, tiered, err := adminzk.Get(ctx, a.Store, zkpaths.TopicPath("__remote_log_metadata")); err != nil {
+		if _, tiered, err := adminzk.Get(ctx, a.Store, zkpaths.TopicPath(retention.RemoteMetadataTopic)); err != nil {
 			return err
 		} else if !tiered {
 			return fmt.Errorf("configuration %s: ZooKeeper does not show whether the brokers have tiered storage; use --bootstrap-server", kafka.RemoteStorage)

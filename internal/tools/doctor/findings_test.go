@@ -148,6 +148,7 @@ var scenarios = []struct {
 		g.Set("/migration", zkpaths.EncodeMigration(zkpaths.MigrationState{}))
 	}, "e kraft-controller|/controller|500; w migration-left-over|/migration|KRaft"},
 	{"a rolled-back migration", func(g tree) { g.Set("/migration", krafttest.Migration(20)) }, "e migration-left-over|/migration|delete every topic"},
+	{"the empty /migration of a Kafka script", func(g tree) { g.Set("/migration", nil) }, "w invalid-json|/migration|zookeeper-security-migration.sh"},
 	{"a prepared migration", func(g tree) { g.Set("/migration", krafttest.Unclaimed()) }, "w migration-left-over|/migration|prepared"},
 	{"a half-cleared migration", func(g tree) { g.migrate() }, "e kraft-controller|/controller|half-cleared"},
 	{"D-035", func(g tree) { g.throttle() }, "w throttle-left-over|/config/brokers/12|1000"},

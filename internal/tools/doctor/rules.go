@@ -34,7 +34,7 @@ var sections = []struct {
 	}},
 	{"Znodes", []rule{
 		{"no-auth", report.Warning, findNoAuth, "an ACL forbids reading or writing a znode", "give credentials, or reset the ACLs; this is an error if the controller needs the znode"},
-		{"invalid-json", report.Error, findBadPayload, "a znode's data is not JSON", "repair the data, or delete the znode if it is a request; this is a warning for requests and configurations"},
+		{"invalid-json", report.Error, findBadPayload, "a znode's data is not JSON", "repair the data, or delete the znode if it is a request; this is a warning for requests, configurations and an empty `/migration`"},
 		{"wrong-type", report.Error, findBadPayload, "a znode's field has an unusable value", "as for `invalid-json`"},
 		{"missing-field", report.Error, findBadPayload, "a znode lacks a required field", "as for `invalid-json`"},
 		{"unsupported-version", report.Error, findBadPayload, "a znode has an unknown format version", "as for `invalid-json`"},

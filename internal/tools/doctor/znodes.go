@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -73,7 +74,8 @@ func findBadPayload(c *check) {
 		case p.Path == zkpaths.Controller:
 			d.remedy("", "elect a new controller", c.newElection())
 		case p.Path == zkpaths.Migration && c.cluster.Migration.Size == 0 && !c.kraft():
-			d.Says += "; a KRaft controller would hang when it reads the node"
+			d.Severity = report.Warning
+			d.Says = "the node is empty, " + phase.EmptyNodeOrigin + "; that does no harm now, but a KRaft controller would hang when it reads the node"
 			d.remedy("", "delete the empty node", c.delete(p.Path, p.Stat))
 		case p.Path == zkpaths.ControllerEpoch:
 			c.restoreEpoch(d)

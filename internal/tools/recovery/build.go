@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/tools/retention"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -30,9 +31,9 @@ type Options struct {
 	Backup *Backup
 	// Brokers is the operator's word that these are all brokers whose disks survive. If it is empty,
 	// Build refuses at any sign of another.
-	Brokers []kafka.BrokerID
-	SettingsOptions
-	ACLs *acls.Set // replaces those of the backup; may be nil
+	Brokers  []kafka.BrokerID
+	Settings retention.Options
+	ACLs     *acls.Set // replaces those of the backup; may be nil
 	// These describe a Live write: it leaves other applications alone, and may have zookeeper.set.acl.
 	Live, SetACL bool
 	// Gone has scanned brokers that will not start again. Their disks are evidence, but they get no replicas.
@@ -46,6 +47,7 @@ type Result struct {
 	Brokers    []kafka.BrokerID `json:"brokers"`
 	Partitions []Partition      `json:"partitions"`
 	Copies     []Copies         `json:"copies"`
+	Deferred   []Deferred       `json:"deferred"`
 	Tree       *zkmeta.Tree     `json:"-"`
 
 	protection protection
@@ -104,7 +106,7 @@ type builder struct {
 }
 
 func (b *builder) obstacles() Undecided {
-	all := b.conflicts()
+	all := append(b.conflicts(), b.settingsObstacles()...)
 	for _, t := range b.topics {
 		if len(b.Gone) > 0 {
 			all = append(all, t.onlyOnGone(b.Gone)...)

@@ -72,6 +72,7 @@ func Check(d *Disks, b *Backup) (*Comparison, error) {
 	say(&c.Problems, len(deleting) > 0, "topics would be deleted: %s", humanize.List(deleting))
 	say(&c.Problems, len(outdated) > 0, "the leader epochs of %s would go back, so replicas can diverge and running clients ignore the new leaders", humanize.List(outdated))
 	say(&c.Problems, d.maxProducerID > b.producerIDs(), "the producer ids from %d to %d would be given out again, and producers that get them fail or lose records", b.producerIDs()+1, d.maxProducerID)
+	c.Problems = append(c.Problems, d.contradictions(b)...)
 	return c, nil
 }
 

@@ -27,6 +27,8 @@ type Disks struct {
 	setAside      map[string][]folder // by kind
 	unknown       map[string][]string // places, by the name that --disregard takes
 	disregarded   []string
+
+	hasRemoteIndexCache bool
 }
 
 type replica struct {
@@ -125,6 +127,10 @@ func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 		d.brokers, d.clusterID = append(d.brokers, s.Broker), cmp.Or(d.clusterID, s.ClusterID)
 		d.maxProducerID = max(d.maxProducerID, s.MaxProducerID)
 		for _, f := range s.SetAside {
+			if isRemoteIndexCache(f) { // brokers fill it again
+				d.hasRemoteIndexCache = true
+				continue
+			}
 			d.setAside[f.Kind] = append(d.setAside[f.Kind], folder{f, s.Broker, s})
 		}
 		d.noteUnknown(s)

@@ -15,16 +15,26 @@ import (
 
 // The topic keys that decide which records a broker deletes.
 const (
-	Policy     = "cleanup.policy"
-	Time       = "retention.ms"
-	Size       = "retention.bytes"
-	LocalTime  = "local.retention.ms"
-	LocalSize  = "local.retention.bytes"
-	RemoteTier = "remote.storage.enable"
+	Policy    = "cleanup.policy"
+	Time      = "retention.ms"
+	Size      = "retention.bytes"
+	LocalTime = "local.retention.ms"
+	LocalSize = "local.retention.bytes"
 )
 
-// RemoteMetadataTopic lists the segments in the remote tier. Without its records, they are lost.
+// RemoteMetadataTopic lists the segments in the remote tier, which are lost without its records.
 const RemoteMetadataTopic = "__remote_log_metadata"
+
+// TieredSystem is the broker key without which a broker does not start if a topic has tiered storage.
+const TieredSystem = "remote.log.storage.system.enable"
+
+// Options has the operator's decisions.
+type Options struct {
+	// RestoreRetention installs the backup's retention and cleanup policy, which may delete records.
+	RestoreRetention bool
+	// Tiered, unless it is nil, decides about tiered storage in place of the evidence.
+	Tiered *bool
+}
 
 const unlimited = "-1"
 
@@ -46,13 +56,14 @@ func Suspend(topic string, config map[string]string) map[string]string {
 
 // Tiered reports whether config turns tiered storage on.
 func Tiered(config map[string]string) bool {
-	return strings.EqualFold(strings.TrimSpace(config[RemoteTier]), "true")
+	on, _ := kafka.ParseBool(config[kafka.RemoteStorage])
+	return on
 }
 
 // Flags returns the flags of "topics alter" that undo Suspend, or none if there is nothing to undo.
 // They belong in one command, since Kafka checks the keys against each other.
 func Flags(topic string, config map[string]string) (flags []string) {
-	if topic == RemoteMetadataTopic {
+	if topic == RemoteMetadataTopic { // it must keep everything
 		return nil
 	}
 	safe := Suspend(topic, config)

@@ -13,6 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/tools/retention"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -21,6 +22,16 @@ const (
 	asConsumer = -1
 	asDebugger = -2
 )
+
+// The timestamps with which ListOffsets asks for a log's bounds.
+const (
+	earliest      = -2
+	earliestLocal = -4
+	latestTiered  = -5
+)
+
+// listOffsetsSince has the first version that knows a timestamp. Earlier ones take it for a time.
+var listOffsetsSince = map[int64]int16{earliestLocal: 8, latestTiered: 9}
 
 const rebuild = `stop all brokers and use "recover scan" and "recover build", which compare the logs`
 
@@ -34,6 +45,7 @@ type partition struct {
 // view is what one broker knows of the topic.
 type view struct {
 	address        string
+	untiered       bool // it is known to have no tiered storage
 	steady         bool // it has been registered since the snapshot, so the controller has sent it every change
 	metadata       map[int32]kmsg.MetadataResponseTopicPartition
 	logs           map[int32]bool
@@ -57,38 +69,49 @@ func (r *Restore) request(ctx context.Context, address string, req kmsg.Request)
 
 // atEpochs asks a broker whether it runs each partition at the given leader epoch.
 func (r *Restore) atEpochs(ctx context.Context, address string, replicaID int32, epochs []int32) (map[int32]kafka.ErrorCode, error) {
-	const earliest = -2
+	answers, err := r.listOffsets(ctx, address, replicaID, earliest, epochs)
+	codes := map[int32]kafka.ErrorCode{}
+	for n, a := range answers {
+		codes[n] = kafka.ErrorCode(a.ErrorCode)
+	}
+	return codes, err
+}
+
+// listOffsets returns a broker's answer for each partition, or none if it is too old for the timestamp.
+func (r *Restore) listOffsets(ctx context.Context, address string, replicaID int32, timestamp int64, epochs []int32) (map[int32]kmsg.ListOffsetsResponseTopicPartition, error) {
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.ReplicaID, req.Topics = replicaID, []kmsg.ListOffsetsRequestTopic{{Topic: r.Topic}}
 	for n, epoch := range epochs {
-		req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: int32(n), CurrentLeaderEpoch: epoch, Timestamp: earliest})
+		req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: int32(n), CurrentLeaderEpoch: epoch, Timestamp: timestamp})
 	}
 	resp, err := r.request(ctx, address, req)
-	if err != nil {
+	if err != nil || resp.GetVersion() < listOffsetsSince[timestamp] {
 		return nil, err
 	}
-	codes := map[int32]kafka.ErrorCode{}
+	answers := map[int32]kmsg.ListOffsetsResponseTopicPartition{}
 	for _, t := range resp.(*kmsg.ListOffsetsResponse).Topics {
 		for _, p := range t.Partitions {
-			codes[p.Partition] = kafka.ErrorCode(p.ErrorCode)
+			answers[p.Partition] = p
 		}
 	}
-	if len(codes) != len(epochs) {
-		return nil, fmt.Errorf("the broker at %s answered for %d of %d partitions", address, len(codes), len(epochs))
+	if len(answers) != len(epochs) {
+		return nil, fmt.Errorf("the broker at %s answered for %d of %d partitions", address, len(answers), len(epochs))
 	}
-	return codes, nil
+	return answers, nil
 }
 
 // askBrokers returns the views of all registered brokers, and the latest leader epoch of each partition.
 func (r *Restore) askBrokers(ctx context.Context, live *zkmeta.Cluster, old *zkmeta.Topic) (all views, epochs []int32, _ error) {
 	all, latest, count, logs := views{}, map[int32]int32{}, int32(len(old.Partitions)), 0
-	for _, b := range r.Probe.Ask(ctx, live, brokermeta.LogDirs).Brokers {
+	for _, b := range r.Probe.Ask(ctx, live, brokermeta.LogDirs|brokermeta.Settings).Brokers {
 		if b.Err != nil {
 			return nil, nil, refuse("broker %d is registered and may lead, but cannot be asked: %v. If it has stopped, wait until its session ends; if it needs a login, give --command-config", b.ID, b.Err)
 		}
 		was, is := r.Snapshot.Broker(b.ID), live.Broker(b.ID)
 		v := &view{address: b.Address, steady: was != nil && is != nil && was.Stat.Czxid == is.Stat.Czxid,
 			metadata: map[int32]kmsg.MetadataResponseTopicPartition{}, logs: map[int32]bool{}}
+		tiered, _ := kafka.ParseBool(b.Settings.Value[retention.TieredSystem].Value)
+		v.untiered = b.Settings.Known && !tiered || b.Release.Less(kafka.ProtocolVersion{Major: 3, Minor: 5})
 		all[b.ID] = v
 		for _, log := range b.Replicas() {
 			if log.Topic == r.Topic {

@@ -2,7 +2,6 @@ package topicrestore
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -11,8 +10,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/tools/retention"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -30,6 +31,8 @@ type Restore struct {
 	Topic    string
 	Snapshot *zkmeta.Cluster
 	Probe    brokermeta.Client
+	Settings retention.Options
+	Connect  []string // the flags with which printed commands reach this cluster
 }
 
 // plan is the outcome of one check of the cluster.
@@ -54,6 +57,10 @@ func (r *Restore) plan(ctx context.Context, z adminzk.Store) (*plan, error) {
 		return nil, err
 	}
 	p := &plan{live: live, topic: zkpaths.Topic{Version: old.Payload.Version, ID: old.Payload.ID}}
+	if phase.Of(live).OnlyEmptyNode() {
+		p.notes = append(p.notes, zkpaths.Migration+" is empty, "+phase.EmptyNodeOrigin+". Delete it before a migration to KRaft:",
+			"  "+report.Command(slices.Concat([]string{"zk", "delete", zkpaths.Migration}, r.Connect)...))
+	}
 	var epochs []int32
 	if p.views, epochs, err = r.askBrokers(ctx, live, old); err != nil {
 		return nil, err
@@ -102,7 +109,7 @@ func (r *Restore) checkZnodes(live *zkmeta.Cluster, old *zkmeta.Topic) error {
 		return refuse(`/cluster/id or /controller_epoch is missing or unreadable, so more than a topic may be lost; run "doctor"`)
 	case r.Snapshot.ClusterID.Payload != live.ClusterID.Payload:
 		return refuse("the snapshot is of the cluster %q, but this one is %q; check --from and --zookeeper", r.Snapshot.ClusterID.Payload, live.ClusterID.Payload)
-	case migration.Phase != phase.None:
+	case migration.Phase != phase.None && !migration.OnlyEmptyNode():
 		return refuse("a migration to KRaft has begun (%s); roll it back first", migration.Describe())
 	case old == nil || old.Status != zkmeta.Present || old.Deleting || len(old.Partitions) == 0:
 		return refuse("the snapshot has no usable topic %s; check the name, or use a snapshot from before the loss", r.Topic)
@@ -114,42 +121,5 @@ func (r *Restore) checkZnodes(live *zkmeta.Cluster, old *zkmeta.Topic) error {
 	case twin >= 0:
 		return refuse("topic %s has taken the name, since '.' and '_' count as the same; delete that topic first", live.Topics[twin].Name)
 	}
-	return nil
-}
-
-func (r *Restore) planConfig(ctx context.Context, z adminzk.Store, p *plan, old zkmeta.Value[map[string]string]) error {
-	at := zkpaths.TopicConfigPath(r.Topic)
-	n, found, err := adminzk.Get(ctx, z, at)
-	if err != nil {
-		return err
-	}
-	if found {
-		// An attempt to create a topic writes this znode first.
-		now, err := zkpaths.DecodeConfig(at, n.Data)
-		if err != nil || old.Stat.Czxid != 0 && old.Stat.Czxid != n.Stat.Czxid && !maps.Equal(now, old.Payload) {
-			return refuse(`%s is damaged or was created after the snapshot, and its settings could delete records; note them, remove it with "zk delete", and try again`, at)
-		}
-		p.config = zkpaths.Write{Op: zkpaths.Check, Path: at, Version: n.Stat.Version}
-		p.notes = append(p.notes, "The settings in "+at+" are kept.")
-		return nil
-	}
-	if old.Status != zkmeta.Present {
-		return refuse("neither ZooKeeper nor the snapshot has %s; use another snapshot, or create that znode with the topic's settings", at)
-	}
-	config := map[string]string{}
-	maps.Copy(config, old.Payload)
-	maps.DeleteFunc(config, func(key, _ string) bool { return zkmeta.SecretKey(key) }) // a snapshot lacks their values
-	p.notes = append(p.notes, "The settings come from the snapshot; later changes and secret values are lost.")
-	for _, key := range []string{"retention.ms", "retention.bytes"} {
-		was, ok := config[key]
-		if !ok {
-			was = "the brokers' default"
-		}
-		if was != "-1" && config["cleanup.policy"] != "compact" {
-			config[key] = "-1"
-			p.notes = append(p.notes, fmt.Sprintf("%s becomes -1, in case it was raised since the snapshot. It was %s; set it again.", key, was))
-		}
-	}
-	p.config = zkpaths.Write{Op: zkpaths.Create, Path: at, Data: zkpaths.EncodeConfig(config)}
 	return nil
 }

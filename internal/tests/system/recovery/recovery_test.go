@@ -166,11 +166,10 @@ func (c *cluster) survive(l loss) {
 	c.consume()
 	if l.backup {
 		c.checkGrants()
-	} else {
-		c.awaitRetention()
-		c.checkSetting("prices", "cleanup.policy", "delete")
-		o.paste("topics alter")
 	}
+	c.awaitRetention()
+	c.checkSetting("prices", "cleanup.policy", "delete")
+	o.paste("topics alter")
 	c.checkSetting("prices", "cleanup.policy", "compact")
 	c.readAll()
 }
