@@ -153,7 +153,6 @@ func TestRecoverTopicDefersCompaction(t *testing.T) {
 		}
 		c.want("wait --timeout 1m", 0, "")
 	}
-	c.want(c.restore+" --tiered-storage maybe", 2, "give on or off")
 }
 
 func TestRecoverTopicBesideAnEmptyMigrationNode(t *testing.T) {

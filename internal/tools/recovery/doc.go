@@ -9,7 +9,7 @@
 //     first, no other can lead until it has caught up.
 //  2. Epochs and producer ids continue far above those on the disks. Elections and producers that
 //     wrote nothing have left no trace there, but clients remember them.
-//  3. A topic whose settings are unknown gets those that delete nothing.
+//  3. Every topic starts with settings that delete nothing, since a backup's may be outdated.
 //
 // The first rule holds only among all replicas of one topic. Where the scans suggest that a replica
 // is missing, damaged or left from an earlier topic of the same name, Build refuses, and names the
