@@ -10,6 +10,8 @@
 // Every command must succeed, the findings must go away, and the leaders must serve every acknowledged record
 // that a broker still had, other than those that a remedy called lost. No leader epoch may fall (epochs_test.go).
 //
+// A rebuild of ZooKeeper's data from the disks as the remedies leave them must keep those records too (rebuild_test.go).
+//
 // # How to prove a new remedy
 //
 //  1. Add a row to troubles that causes the finding. TestEveryFindingWithCommandsHasATrouble demands it.

@@ -114,6 +114,7 @@ func stage(t *testing.T, how circumstances, roles ...role) *trial {
 func (c *trial) finish(r doctor.Report) {
 	c.cure(r)
 	c.checkRecords("after the remedies")
+	c.checkRebuild()
 	away := slices.DeleteFunc(kafka.Without(slices.Sorted(maps.Keys(c.hosts)), c.live()), func(id kafka.BrokerID) bool { return c.successor(id) != 0 })
 	for _, id := range away {
 		if c.empty && c.gone(id) {
