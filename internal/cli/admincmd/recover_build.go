@@ -60,7 +60,7 @@ With the flag --zookeeper, it asks and then writes them into a path of a running
 		if c := out.Chroot; c != "" && (c[0] != '/' || c != path.Clean(c) || strings.HasPrefix(c+"/", "/zookeeper/") || report.Printable(c) != c) {
 			return cmdutil.UsageError("--chroot %s: give the path at the end of the brokers' zookeeper.connect, such as /kafka", c)
 		}
-		if settings.RestoreRetention && in.backup == "" {
+		if settings().RestoreRetention && in.backup == "" {
 			return cmdutil.UsageError("--restore-retention needs --backup")
 		}
 		if err := out.Check(); err != nil {
@@ -75,7 +75,7 @@ With the flag --zookeeper, it asks and then writes them into a path of a running
 		if err != nil {
 			return err
 		}
-		o.Backup, o.Settings = backup, *settings
+		o.Backup, o.Settings = backup, settings()
 		result, err := recovery.Build(disks, o)
 		if err != nil {
 			return explainObstacles(cmd.ErrOrStderr(), err)

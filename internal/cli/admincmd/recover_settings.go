@@ -8,14 +8,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/recovery"
 	"github.com/zkcontroller/zkcontroller/internal/tools/retention"
 )
 
-// retentionFlags adds the flags that "recover build" and "recover topic" share.
-func retentionFlags(cmd *cobra.Command, tieredUsage string) *retention.Options {
-	o := &retention.Options{}
+// retentionFlags adds the flags that "recover build" and "recover topic" share, and returns a function that reads them.
+func retentionFlags(cmd *cobra.Command, tieredUsage string) func() retention.Options {
+	var o retention.Options
 	cmd.Flags().BoolVar(&o.RestoreRetention, "restore-retention", false, "install the old retention and cleanup policy at once; if they are outdated, records are deleted")
 	cmd.Flags().Func("tiered-storage", tieredUsage, func(value string) error {
 		if value != "on" && value != "off" {
@@ -24,7 +25,10 @@ func retentionFlags(cmd *cobra.Command, tieredUsage string) *retention.Options {
 		o.Tiered = new(value == "on")
 		return nil
 	})
-	return o
+	return func() retention.Options {
+		o.Connect = cmdutil.ConnectFlags(cmd)
+		return o
+	}
 }
 
 // printDeferred prints commands that can be pasted along with their comments. A doubtful one is a comment too.

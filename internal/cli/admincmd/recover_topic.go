@@ -49,7 +49,7 @@ The command refuses if the name is taken or marked for deletion, during a migrat
 		for _, warning := range header.Warnings {
 			report.PrintLine(cmd.ErrOrStderr(), "warning:", warning)
 		}
-		r := topicrestore.Restore{Topic: args[0], Settings: *decided, Connect: cmdutil.ConnectFlags(cmd),
+		r := topicrestore.Restore{Topic: args[0], Settings: decided(),
 			Probe: brokermeta.Client{Config: settings, Probe: true, Timeout: brokerTimeout}}
 		if r.Snapshot, err = zkmeta.Read(cmd.Context(), tree); err != nil {
 			return err

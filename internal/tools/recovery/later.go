@@ -38,7 +38,8 @@ func (b *builder) deferRetention(t *topic, config map[string]string) {
 	if retention.Tiered(config) {
 		effect += " The scans do not show the records in tiered storage."
 	}
-	b.settingsTally.deferred = append(b.settingsTally.deferred, Deferred{Topics: []string{t.name}, Effect: effect, Doubts: b.doubts(t, rules), flags: flags})
+	b.settingsTally.deferred = append(b.settingsTally.deferred, Deferred{Topics: []string{t.name}, Effect: effect, Doubts: b.doubts(t, rules),
+		flags: slices.Concat(flags, b.Settings.Connect)})
 }
 
 // doubts is topic.doubts for a topic of the backup, whose tiered storage has been decided.

@@ -82,6 +82,14 @@ func TestRetentionIsDeferred(t *testing.T) {
 	}
 }
 
+func TestDeferredCommandsNameTheCluster(t *testing.T) {
+	d := disksOf("1 t-0 0..0")
+	r := must(Build(d, Options{Backup: savedSettings(t, map[string]string{"t": ""}), Settings: retention.Options{Connect: []string{"--zookeeper", "zk/a b"}}}))
+	if got := r.Deferred[0].Command; !strings.HasSuffix(got, " --zookeeper 'zk/a b'") {
+		t.Error(got)
+	}
+}
+
 func TestDeferredCommandsHaveAllTopics(t *testing.T) {
 	var lines, want, got []string
 	saved := map[string]string{}

@@ -28,12 +28,14 @@ const RemoteMetadataTopic = "__remote_log_metadata"
 // TieredSystem is the broker key without which a broker does not start if a topic has tiered storage.
 const TieredSystem = "remote.log.storage.system.enable"
 
-// Options has the operator's decisions.
+// Options has what the operator has said.
 type Options struct {
 	// RestoreRetention installs the backup's retention and cleanup policy, which may delete records.
 	RestoreRetention bool
 	// Tiered, unless it is nil, decides about tiered storage in place of the evidence.
 	Tiered *bool
+	// Connect has the flags with which printed commands reach the cluster.
+	Connect []string
 }
 
 const unlimited = "-1"

@@ -32,7 +32,6 @@ type Restore struct {
 	Snapshot *zkmeta.Cluster
 	Probe    brokermeta.Client
 	Settings retention.Options
-	Connect  []string // the flags with which printed commands reach this cluster
 }
 
 // plan is the outcome of one check of the cluster.
@@ -59,7 +58,7 @@ func (r *Restore) plan(ctx context.Context, z adminzk.Store) (*plan, error) {
 	p := &plan{live: live, topic: zkpaths.Topic{Version: old.Payload.Version, ID: old.Payload.ID}}
 	if phase.Of(live).OnlyEmptyNode() {
 		p.notes = append(p.notes, zkpaths.Migration+" is empty, "+phase.EmptyNodeOrigin+". Delete it before a migration to KRaft:",
-			"  "+report.Command(slices.Concat([]string{"zk", "delete", zkpaths.Migration}, r.Connect)...))
+			"  "+report.Command(slices.Concat([]string{"zk", "delete", zkpaths.Migration}, r.Settings.Connect)...))
 	}
 	var epochs []int32
 	if p.views, epochs, err = r.askBrokers(ctx, live, old); err != nil {

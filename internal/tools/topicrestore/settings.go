@@ -52,7 +52,7 @@ func (r *Restore) planConfig(ctx context.Context, z adminzk.Store, p *plan, old 
 	} else {
 		if flags := retention.Flags(r.Topic, config); len(flags) > 0 {
 			p.notes = append(p.notes, "The snapshot's retention and cleanup policy may be outdated, and are not installed. They delete "+rules+".",
-				"If that is still right, run this afterwards:", "  "+retention.Command([]string{r.Topic}, slices.Concat(flags, r.Connect)))
+				"If that is still right, run this afterwards:", "  "+retention.Command([]string{r.Topic}, slices.Concat(flags, r.Settings.Connect)))
 		}
 		config = retention.Suspend(r.Topic, config)
 	}
