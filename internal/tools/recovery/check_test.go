@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,6 +37,8 @@ func TestCheck(t *testing.T) {
 	} {
 		d := disksOf(test.disks...)
 		c := must(Check(d, test.backup.backup(t)))
+		// These records are from 1970. TestEffectsAndDoubts covers what retention would do to them.
+		c.Problems = slices.DeleteFunc(c.Problems, func(p string) bool { return strings.HasPrefix(p, "the settings of") })
 		var losses string
 		for _, l := range c.Losses {
 			losses += fmt.Sprintf("%s-%d %s %d..%d", l.Topic, l.Partition, l.Effect, l.From, l.To)

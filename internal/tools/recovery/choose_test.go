@@ -119,7 +119,9 @@ func TestEqualReplicasJoinTheISR(t *testing.T) {
 		{[]string{"4..9 e0@0 start", "2..9 e0@0 start"}, "[1 2] [2 1]"}, // tiered storage has the rest
 		{[]string{"0..5 e0@0 released", "0..5 e0@0 released"}, "[1 2] [1]"},
 	} {
-		r := rebuilt(t, disksOf(linesOf([]int{1, 2, 3}, test.replicas...)...), nil)
+		d := disksOf(linesOf([]int{1, 2, 3}, test.replicas...)...)
+		d.hasRemoteIndexCache = true
+		r := rebuilt(t, d, nil)
 		if got := fmt.Sprint(r.Partitions[0].Replicas, stateOf(t, r).ISR); got != test.want {
 			t.Errorf("%q: got %s, want %s", test.replicas, got, test.want)
 		}

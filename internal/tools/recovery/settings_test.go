@@ -47,10 +47,13 @@ func installed(t *testing.T, r *Result, topic string) map[string]string {
 	return config
 }
 
-// changedDisks is disksOf with a change to the first replica of the first scan.
+// changedDisks is disksOf with a change to the first replica of one broker, whose other folders have no records.
 func changedDisks(change func(*logscan.Replica), lines ...string) *Disks {
 	scans := scansOf(lines...)
 	change(&scans[0].Replicas[0])
+	for i := range scans[0].SetAside {
+		scans[0].SetAside[i].HasRecords = false
+	}
 	return must(combine(scans, nil))
 }
 
@@ -132,7 +135,7 @@ func TestEffectsAndDoubts(t *testing.T) {
 		{"0..9", "retention.bytes=1024", "", "The excess in t-0 is 3 KiB", ""},
 		{"0..9", "retention.bytes=1024 segment.bytes=512", "", "3 KiB", "larger than the backup's limit of 1 KiB"},
 	} {
-		d := changedDisks(func(r *logscan.Replica) { r.Bytes = 4096 }, "1 t-0 "+test.log)
+		d := changedDisks(func(r *logscan.Replica) { r.Bytes = 4096 }, "1 t-0 "+test.log+" untimed")
 		b := savedSettings(t, map[string]string{"t": test.saved, zkpaths.DefaultEntity: test.defaults})
 		c, problems := rebuilt(t, d, b).Deferred[0], fmt.Sprint(must(Check(d, b)).Problems)
 		if !strings.Contains(c.Effect+"$", test.effect) || !strings.Contains(fmt.Sprint(c.Doubts), test.doubt) || (len(c.Doubts) > 0) != (test.doubt != "") {
@@ -171,7 +174,7 @@ func TestTieredStorage(t *testing.T) {
 		b := savedSettings(t, map[string]string{"t": fmt.Sprint(kafka.RemoteStorage, "=", test.saved)})
 		outcome := func(flag *bool) string {
 			r, err := Build(d, Options{Backup: b, Brokers: d.brokers, Settings: retention.Options{Tiered: flag}})
-			if u, ok := errors.AsType[Undecided](err); ok && u[0].Choices[0].Flags[0] == "--tiered-storage" {
+			if u, ok := errors.AsType[Undecided](err); ok && slices.Contains(u[0].Choices[0].Flags, "--tiered-storage") {
 				return "ask"
 			}
 			config := installed(t, must(r, err), "t")
