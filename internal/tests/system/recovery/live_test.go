@@ -14,7 +14,7 @@ import (
 )
 
 func eveMayNotRead() *kadm.ACLBuilder {
-	return kadm.NewACLs().Topics("late").ResourcePatternType(kadm.ACLPatternPrefixed).Deny("User:eve").DenyHosts("*").Operations(kadm.OpRead)
+	return kadm.NewACLs().Topics("private").ResourcePatternType(kadm.ACLPatternPrefixed).Deny("User:eve").DenyHosts("*").Operations(kadm.OpRead)
 }
 
 // saveACLs takes the list of step 1 from a broker whose ZooKeeper is empty.
