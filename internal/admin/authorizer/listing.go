@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -39,6 +41,9 @@ func ParseListing(data []byte) (*acls.Set, error) {
 	bare := 0 // the line of a heading that has no rule yet
 	for i, line := range newline.Split(string(propfile.Text(data)), -1) {
 		line = strings.TrimSpace(line)
+		if strings.ContainsFunc(line, garbled) && !noiseLine.MatchString(line) {
+			return nil, fmt.Errorf("line %d is not plain UTF-8 text: %.120q; save the list again as UTF-8, without colors", i+1, line)
+		}
 		rules := len(ruleText.FindAllString(line, 2))
 		if rules == 0 && noiseLine.MatchString(line) {
 			continue
@@ -67,6 +72,9 @@ func ParseListing(data []byte) (*acls.Set, error) {
 	}
 	return new(acls.Set).With(lists), nil
 }
+
+// garbled reports whether r would make a rule match nobody.
+func garbled(r rune) bool { return r == utf8.RuneError || unicode.IsControl(r) && r != '\t' }
 
 func parseResource(line string) (acls.Pattern, bool) {
 	field := fieldsOf(resourceLines, line)

@@ -59,6 +59,8 @@ func TestListingDropsNoRule(t *testing.T) {
 		{"Error while executing ACL command: timed out\n", "line 1 is not"},
 		{"ACLs for principal `User:alice`\n" + good, "line 1 is not"},
 		{edit("operation=WRITE", "operation=FLY"), "line 2 is not"},
+		{edit("Bob", "\x1b[32mBob"), "line 2 is not"},
+		{edit("Bob", "B\xf6b"), "line 2 is not"},
 		{edit("=DENY", "=ANY"), "line 2 is not"},
 		{edit("=TOPIC", "=PLANET"), "line 1 is not"},
 		{edit("=LITERAL", "=MATCH"), "line 1 is not"},
