@@ -19,12 +19,13 @@ type Account struct {
 
 // tally collects what the Account reports.
 type tally struct {
-	replicas, reordered, withoutID int
-	behind                         []replica
-	firstProducerID                int64
-	empty                          []kafka.TopicPartition
-	damaged, diverged, headless    []string
-	uneven                         []string // names of topics
+	replicas, reordered, withoutID      int
+	behind                              []replica
+	unproved                            []replica
+	firstProducerID                     int64
+	empty                               []kafka.TopicPartition
+	damaged, diverged, headless, onGone []string
+	uneven                              []string // names of topics
 }
 
 // count notes how the replicas of a partition stand to its leader.
@@ -38,6 +39,9 @@ func (b *builder) count(replicas []replica, leader replica) {
 		}
 		if r.End != leader.End || r.LastEpoch != leader.LastEpoch {
 			t.behind = append(t.behind, r)
+		}
+		if c.unproved() && !c.hasOldScan() {
+			t.unproved = append(t.unproved, r)
 		}
 		if c.lacksHead() {
 			t.headless = append(t.headless, fmt.Sprintf("%s (offsets %d to %d)", r, leader.firstOffset(), r.firstOffset()-1))
@@ -83,6 +87,8 @@ func (b *builder) account() {
 	say(&a.Guessed, len(b.signs) > 0, "that no scan is missing, as --brokers says, although %s", strings.Join(b.signs, "; "))
 	say(&a.Guessed, len(t.uneven) > 0, "the replicas of %s: each broker with a folder has one, and a reassignment that was under way does not continue", topicList(t.uneven))
 	say(&a.Guessed, len(t.behind) > 0, "that the replicas that are behind are still assigned, although a reassignment may have moved them off a broker that was down: %s", humanize.List(t.behind))
+	say(&a.Guessed, len(t.unproved) > 0, "that these replicas, whose checksums cannot be compared, have the same records as their leaders at the same offsets: %s; "+
+		"if a broker took writes after the loss, compare them with kafka-dump-log.sh", humanize.List(t.unproved))
 	say(&a.Guessed, len(t.headless) > 0, "that retention has deleted the first records of these replicas: %s; the leader still serves them, until one of those replicas leads", humanize.List(t.headless))
 	say(&a.Guessed, t.withoutID > 0, "for %s without an id, that no folder is left from an earlier topic of the same name; only a comparison with another replica could show that", humanize.Counted(t.withoutID, "topic"))
 	say(&a.Guessed, t.reordered > 0, "the order of replicas, and so the preferred leader, of %s", humanize.Counted(t.reordered, "partition"))
@@ -90,10 +96,11 @@ func (b *builder) account() {
 
 	say(&a.Lost, b.result.ClusterID == "", "the cluster id, which brokers before 2.4 do not store; the first broker makes a new one")
 	say(&a.Lost, len(t.empty) > 0, "the records of %s, which are on no disk and start empty", humanize.List(t.empty))
-	say(&a.Lost, len(t.diverged) > 0, "records that the leader lacks, which followers will truncate: %s; they are older than the leader's last record, "+
+	say(&a.Lost, len(t.diverged) > 0, "records that followers will truncate, and that the leader may lack: %s; they are older than its last record, "+
 		"but disks cannot show whether a producer had them acknowledged", humanize.List(t.diverged))
 	say(&a.Lost, len(b.ignored) > 0, "by --ignore, %s; the folders stay on the disks, so move them out before you assign these partitions to those brokers again", humanize.List(b.ignored))
 	say(&a.Lost, len(b.Gone) > 0, "by --gone, the replicas on %s; reassign their partitions to restore the replication factor", humanize.Brokers(b.Gone))
+	say(&a.Lost, len(t.onGone) > 0, "by --gone, older records that the leader lacks: %s", humanize.List(t.onGone))
 	say(&a.Lost, len(b.disregarded) > 0, "by --disregard, %s", humanize.List(b.disregarded))
 	for _, kind := range []struct{ name, says string }{
 		{logscan.Deleted, "replicas that had been deleted, whose folders the brokers will remove"},

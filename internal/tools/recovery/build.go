@@ -71,9 +71,8 @@ func Build(d *Disks, o Options) (*Result, error) {
 		return nil, errkind.Usage.Errorf("--brokers names %s, but the scans are of %s; give one scan for each broker whose disks survive",
 			humanize.Brokers(named), humanize.Brokers(d.brokers))
 	}
-	if len(kafka.Without(o.Gone, d.brokers)) > 0 || len(kafka.Without(d.brokers, o.Gone)) == 0 {
-		return nil, errkind.Usage.Errorf("--gone names %s, but the scans are of %s; name only scanned brokers, and not all of them",
-			humanize.Brokers(o.Gone), humanize.Brokers(d.brokers))
+	if err := d.markGone(o.Gone); err != nil {
+		return nil, err
 	}
 	b := &builder{Disks: d, Options: o, signs: d.signsOfMissingScans(o.Backup), now: time.Now().UnixMilli(),
 		result: Result{ClusterID: d.clusterID, Brokers: d.brokers, Partitions: []Partition{}, Copies: []Copies{}, Tree: zkmeta.NewTree()}}
@@ -109,7 +108,7 @@ func (b *builder) obstacles() Undecided {
 	all := append(b.conflicts(), b.settingsObstacles()...)
 	for _, t := range b.topics {
 		if len(b.Gone) > 0 {
-			all = append(all, t.onlyOnGone(b.Gone)...)
+			all = append(all, t.onlyOnGone()...)
 		}
 		if t.missing() > maxMissing {
 			last := slices.Max(t.numbers())
@@ -180,7 +179,7 @@ func (b *builder) putTopic(t *topic, nth int) error {
 	fewest, most := t.replicaCounts()
 	for n := range count {
 		tp := kafka.TopicPartition{Topic: t.name, Partition: n}
-		replicas := without(t.partitions[n], b.Gone)
+		replicas, gone := surviving(t.partitions[n]), onlyGone(t.partitions[n])
 		if len(replicas) == 0 {
 			if replicas = b.emptyReplicas(tp, fewest, nth); len(replicas) == 0 {
 				return errkind.Usage.Errorf("--ignore leaves no broker for %s; keep one of its replicas, or move one out of its log directory and scan that broker again", tp)
@@ -188,8 +187,8 @@ func (b *builder) putTopic(t *topic, nth int) error {
 			b.tally.empty = append(b.tally.empty, tp)
 		}
 		replicas = b.order(tp, replicas, nth, old != nil)
-		// Brokers that are gone still have a say.
-		leader := without(leaders(slices.Concat(replicas, onBrokers(t.partitions[n], b.Gone))), b.Gone)[0]
+		leader := surviving(leaders(slices.Concat(replicas, gone)))[0]
+		b.tally.countGone(gone, leader)
 		replicas = completeFirst(leader, replicas)
 		b.count(replicas, leader)
 		p := Partition{t.name, n, brokersOf(replicas), leader.broker, inSync(leader, replicas), leader.Start, leader.End}

@@ -76,10 +76,11 @@ func TestAccount(t *testing.T) {
 		want   string
 	}{
 		{[]string{"1 t-0 0..5 e0@0", "2 t-0 0..4 e0@0"}, nil, "known: that 1 replica is behind"},
-		{[]string{"1 t-0 0..15 e0@0 e1@10", "2 t-0 0..18 e0@0", "3 t-0 0..7 e0@0"}, nil, "truncate: t-0 on broker 2 (offsets 10 to 17);"},
-		{[]string{"1 t-0 20..25 e1@20", "2 t-0 0..18 e0@0", "3 t-0 20..28 e0@20"}, nil, "truncate: t-0 on broker 2 (offsets 0 to 17), t-0 on broker 3 (offsets 20 to 27);"},
+		{[]string{"1 t-0 0..15 e0@0 e1@10", "2 t-0 0..18 e0@0", "3 t-0 0..7 e0@0"}, nil, "may lack: t-0 on broker 2 (offsets 10 to 17);"},
+		{[]string{"1 t-0 20..25 e1@20", "2 t-0 0..18 e0@0", "3 t-0 20..28 e0@20"}, nil, "may lack: t-0 on broker 2 (offsets 0 to 17), t-0 on broker 3 (offsets 20 to 27);"},
 		{[]string{"1 t-0 0..5 e0@0", "2 t-0 0..4 e0@0"}, nil, "off a broker that was down: t-0 on broker 2"},
 		{[]string{"1 t-0 0..5 e0@0", "2 t-0 2..5 e0@2"}, nil, "guessed: that retention has deleted the first records of these replicas: t-0 on broker 2 (offsets 0 to 1)"},
+		{[]string{"1 t-0 0..500 e0@0", "2 t-0 0..40 e0@0"}, nil, "whose checksums cannot be compared, have the same records as their leaders at the same offsets: t-0 on broker 2"},
 		{[]string{plain + " released"}, nil, "warning: The scans of brokers 1 and 2 are from an earlier release"},
 		{[]string{"1,3 t-0 0..0"}, nil, "guessed: that no scan is missing, as --brokers says, although the broker ids have a gap"},
 		{[]string{plain, "1 t-1 0..0"}, nil, "guessed: the replicas of topic t: each broker"},

@@ -44,7 +44,7 @@ func (b *builder) carryBackup() {
 	if old.cluster.Mtime > 0 {
 		when = "the backup's last change (" + formatTime(old.cluster.Mtime) + ")"
 	}
-	say(&a.Warnings, true, "What was changed after %s is undone. If a retention was raised since, the brokers delete records soon after they start. "+
-		"If a user was removed since, it is back. Correct these in ZooKeeper before you start the brokers.", when)
+	say(&a.Warnings, true, "What was changed after %s is undone. "+
+		"If a user was removed since, it is back; remove it again before you start the brokers.", when)
 	a.Warnings = slices.Concat(a.Warnings, old.header.Warnings)
 }

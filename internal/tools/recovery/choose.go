@@ -61,12 +61,22 @@ type side struct {
 	doubt  string // about the first loser
 }
 
-// sides returns a side for each replica that cannot follow an earlier one, the latest record first.
-func sides(replicas []replica) (all []side) {
-	byTime := slices.SortedStableFunc(slices.Values(replicas), func(a, b replica) int {
+// byLikelihood returns the replicas with the latest record first. But if the others look like the
+// beginning of one log, as with a wrong clock or a broker that has long been down, that log is first.
+func byLikelihood(replicas []replica) []replica {
+	sorted := slices.SortedStableFunc(slices.Values(replicas), func(a, b replica) int {
 		return cmp.Or(cmp.Compare(b.lastWrite(), a.lastWrite()), cmp.Compare(b.HighWatermark, a.HighWatermark), cmp.Compare(b.End, a.End))
 	})
-	for _, r := range byTime {
+	newest := newestByEpoch(replicas)
+	if slices.ContainsFunc(replicas, func(r replica) bool { return !compare(newest, r).looksBehind() }) {
+		return sorted
+	}
+	return append([]replica{newest}, slices.DeleteFunc(sorted, func(r replica) bool { return r == newest })...)
+}
+
+// sides returns a side for each replica that cannot follow an earlier one.
+func sides(replicas []replica) (all []side) {
+	for _, r := range byLikelihood(replicas) {
 		if slices.ContainsFunc(all, func(s side) bool { return !slices.Contains(s.losers, r) }) {
 			continue
 		}
@@ -91,15 +101,14 @@ func (t *topic) disagreements() (all []Obstacle) {
 			}
 		}
 	}
-	everyReplica := t.replicas()
 	for _, key := range keys {
-		all = append(all, t.disagreement(groups[key], everyReplica))
+		all = append(all, t.disagreement(groups[key]))
 	}
 	return all
 }
 
 // disagreement describes partitions by their sides.
-func (t *topic) disagreement(partitions [][]side, everyReplica []replica) Obstacle {
+func (t *topic) disagreement(partitions [][]side) Obstacle {
 	var replicas []replica
 	for _, p := range partitions {
 		replicas = append(replicas, t.partitions[p[0].leader.Partition]...)
@@ -119,34 +128,7 @@ func (t *topic) disagreement(partitions [][]side, everyReplica []replica) Obstac
 			losers = append(losers, p[i].losers...)
 		}
 		kept := kafka.Without(brokersOf(t.partitions[s.leader.Partition]), brokersOf(s.losers))
-		o.Choices = append(o.Choices, Choice{"to keep the log of " + humanize.Brokers(kept), ignoreFlags(selectors(losers, everyReplica)...)})
+		o.Choices = append(o.Choices, Choice{"to keep the log of " + humanize.Brokers(kept) + ", and do without what only the others have", ignoreFlags(t.selectors(losers)...)})
 	}
 	return o
-}
-
-// onlyOnGone returns an obstacle if only brokers that will not start again could lead some partitions.
-func (t *topic) onlyOnGone(gone []kafka.BrokerID) (all []Obstacle) {
-	var replicas, best []replica
-	for _, n := range t.numbers() {
-		able := leaders(t.partitions[n])
-		if len(without(able, gone)) == 0 && slices.ContainsFunc(able, func(r replica) bool { return r.End > 0 }) {
-			replicas = append(replicas, t.partitions[n]...)
-			best = append(best, onBrokers(t.partitions[n], gone)...)
-		}
-	}
-	if len(best) == 0 {
-		return nil
-	}
-	return []Obstacle{{Cause: "the newest records of topic " + t.name + " are on a broker that --gone names: " + humanize.List(best), Candidates: candidates(replicas), Choices: []Choice{
-		{When: "to keep them, copy these folders into the log directory of another broker, in place of its own, and scan that broker again"},
-		{"to do without them", ignoreFlags(selectors(best, t.replicas())...)}}}}
-}
-
-func onBrokers(replicas []replica, brokers []kafka.BrokerID) []replica {
-	return slicesx.Filter(replicas, func(r replica) bool { return slices.Contains(brokers, r.broker) })
-}
-
-// without returns the replicas that are not on some brokers.
-func without(replicas []replica, brokers []kafka.BrokerID) []replica {
-	return slicesx.Filter(replicas, func(r replica) bool { return !slices.Contains(brokers, r.broker) })
 }

@@ -38,6 +38,7 @@ func TestLeader(t *testing.T) {
 		{"no epochs", "0..5", "0..6"},
 		{"no epochs and no times", "0..5 untimed", "0..6 untimed"},
 		{"no epochs, and far more committed", "0..5", "0..600 hw=5"},
+		{"has copied a compacted log", "0..900 e0@0 e1@800", "0..2000 e0@0 e1@500 compacted"},
 		{"released scans", "0..5 e0@0 released", "0..6 e0@0 e1@5 released"},
 	} {
 		for _, order := range [][]int{{1, 2}, {2, 1}} {
@@ -105,6 +106,21 @@ func TestEvidenceAgainstALeader(t *testing.T) {
 	}
 }
 
+func TestLikeliestChoiceIsFirst(t *testing.T) {
+	for name, replicas := range map[string][]string{
+		"a wrong clock":              {"0..5000 e0@0 time=1..5 hw=5000", "0..2000 e0@0 time=1..9"},
+		"down for a week":            {"300..300 e1@300", "100..200 e0@100"},
+		"started empty":              {"0..30 e0@0 time=6..9", "0..100 e3@0 time=1..5 hw=100"},
+		"started empty, and expired": {"0..30 e4@0", "100..100 e3@100"},
+		"a deposed leader":           {"0..120 own=100 time=1..9 hw=120", "0..130 own=100 time=1..5 hw=100"},
+	} {
+		_, err := Build(disksOf(linesOf([]int{2, 1}, replicas...)...), Options{})
+		if obstacles, _ := errors.AsType[Undecided](err); len(obstacles) != 1 || fmt.Sprint(obstacles[0].Choices[0].Flags) != "[--ignore t@1]" {
+			t.Errorf("%s: %+v", name, obstacles)
+		}
+	}
+}
+
 func TestEqualReplicasJoinTheISR(t *testing.T) {
 	for _, test := range []struct {
 		replicas []string
@@ -138,6 +154,10 @@ func TestGoneBroker(t *testing.T) {
 	}
 	if len(r.Copies) > 0 || !strings.Contains(r.String(), "lost: by --gone, the replicas on broker 1") {
 		t.Errorf("%+v\n%s", r.Copies, r)
+	}
+	r = must(Build(disksOf("1 t-0 0..100 e0@0", "2 t-0 50..100 e0@50", "1 t-1 100..200 e0@100", "2 t-1 300..300 e1@300"), gone))
+	if want := "older records that the leader lacks: t-0 on broker 1 (offsets 0 to 49), t-1 on broker 1 (offsets 100 to 199)"; !strings.Contains(r.String(), want) {
+		t.Errorf("%q is not in\n%s", want, r)
 	}
 	newer := []string{"1 t-0 0..6 e0@0", "2 t-0 0..5 e0@0"}
 	_, err := Build(disksOf(newer...), gone)

@@ -39,6 +39,8 @@ func (c comparison) doubt() string {
 	switch {
 	case c.follower.End == 0:
 		return ""
+	case c.follower.gone && c.leader.lastWrite() == 0 && c.follower.End <= c.leader.Start:
+		return c.ofEpochs() // it has missed the retention, and whatever else it may have is not truncated
 	case c.follower.isEmpty():
 		return c.ofEmptied()
 	}
@@ -48,6 +50,17 @@ func (c comparison) doubt() string {
 // hasTail reports whether the follower has records at offsets where the leader has others, or none.
 // A former leader has such a tail, and truncates it.
 func (c comparison) hasTail() bool { return max(c.shared, c.follower.Start) < c.follower.End }
+
+// looksBehind reports whether offsets, epochs and checksums fit a follower that has only fetched less.
+func (c comparison) looksBehind() bool {
+	return c.follower.End <= c.leader.End && c.hasEpochs() && !c.hasTail() && c.differs == math.MaxInt64 && c.ofEpochs() == ""
+}
+
+// unproved reports whether nothing but epochs, timestamps or high watermarks says that the follower has
+// the leader's records. It is too far behind for the checksums.
+func (c comparison) unproved() bool {
+	return !c.contained && c.shared > max(c.leader.Start, c.follower.Start)
+}
 
 // equal reports whether the follower is proved to be as complete as the leader.
 func (c comparison) equal() bool {
@@ -107,6 +120,9 @@ func (c comparison) ofEpochs() string {
 	case c.hasTail() && !l.knowsEpoch(f.LastEpoch):
 		return fmt.Sprintf("has records of leader epoch %d, of which the other has none", f.LastEpoch)
 	}
+	if l.Compacted || f.Compacted { // a replica begins an epoch with the first batch that it fetched
+		return ""
+	}
 	for _, e := range slices.Concat(l.Epochs, f.Epochs) {
 		if at := max(e.Start, l.Epochs[0].Start, f.Epochs[0].Start); at < c.shared && l.epochAt(at) != f.epochAt(at) {
 			return fmt.Sprintf("has offset %d in another leader epoch", at)
@@ -139,13 +155,13 @@ func (c comparison) ofStarts() string {
 // found, and a longer log may be a deposed leader's, unless it has committed more than the follower has.
 func (c comparison) ofHighWatermarks() string {
 	l, f := c.leader, c.follower
-	unproved := !c.hasEpochs() && !c.contained
+	blind := !c.hasEpochs() && !c.contained
 	switch {
 	case f.HighWatermark > c.shared:
 		return fmt.Sprintf("has committed the records from offset %d to %d, which the other lacks", max(c.shared, f.Start), f.HighWatermark-1)
-	case c.hasOldScan() && (c.hasTail() || unproved && (f.End != l.End || f.LastTime != l.LastTime)):
+	case c.hasOldScan() && (c.hasTail() || blind && (f.End != l.End || f.LastTime != l.LastTime)):
 		return "cannot be compared without high watermarks and checksums"
-	case !c.hasOldScan() && unproved && l.HighWatermark < f.End:
+	case !c.hasOldScan() && blind && l.HighWatermark < f.End:
 		return "cannot be compared by leader epochs or checksums, and the other has not committed as much"
 	}
 	return ""

@@ -35,6 +35,7 @@ type replica struct {
 	*logscan.Replica
 	broker kafka.BrokerID
 	scan   *logscan.Scan
+	gone   bool // its broker will not start again
 }
 
 func (r replica) isEmpty() bool { return r.Start == r.End }
@@ -59,7 +60,8 @@ func (f folder) String() string { return fmt.Sprintf("%s on broker %d", f.Name, 
 
 type topic struct {
 	name       string
-	partitions map[int32][]replica // each sorted by broker
+	partitions map[int32][]replica    // each sorted by broker
+	perBroker  map[kafka.BrokerID]int // the number of replicas
 }
 
 // numbers returns the partitions that have a replica, in order.
@@ -138,16 +140,17 @@ func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 			d.oldScans = append(d.oldScans, s.Broker)
 		}
 		for i := range s.Replicas {
-			r := replica{&s.Replicas[i], s.Broker, s}
+			r := replica{&s.Replicas[i], s.Broker, s, false}
 			d.maxEpoch = max(d.maxEpoch, r.maxEpoch())
 			if len(used) > 0 && r.selectedBy(used) {
 				d.ignored, d.isIgnored[r.selector()] = append(d.ignored, r), true
 				continue
 			}
 			if topics[r.Topic] == nil {
-				topics[r.Topic] = &topic{name: r.Topic, partitions: map[int32][]replica{}}
+				topics[r.Topic] = &topic{name: r.Topic, partitions: map[int32][]replica{}, perBroker: map[kafka.BrokerID]int{}}
 			}
 			topics[r.Topic].partitions[r.Partition] = append(topics[r.Topic].partitions[r.Partition], r)
+			topics[r.Topic].perBroker[r.broker]++
 		}
 	}
 	for _, selector := range ignore {
@@ -172,5 +175,5 @@ func (r replica) selectedBy(selectors map[string]bool) (selected bool) {
 
 // emptyReplica returns what a broker has of a partition for which it has no folder.
 func emptyReplica(tp kafka.TopicPartition, broker kafka.BrokerID) replica {
-	return replica{&logscan.Replica{Topic: tp.Topic, Partition: tp.Partition, LastEpoch: -1}, broker, &logscan.Scan{Revision: logscan.Revision}}
+	return replica{&logscan.Replica{Topic: tp.Topic, Partition: tp.Partition, LastEpoch: -1}, broker, &logscan.Scan{Revision: logscan.Revision}, false}
 }

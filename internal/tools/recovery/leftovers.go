@@ -7,6 +7,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // leftovers looks for folders of an earlier topic of the same name. They are decided for the whole
@@ -48,7 +49,7 @@ func (t *topic) leftovers() (o Obstacle, found bool) {
 			when = fmt.Sprintf("about %s, the last of %s", humanize.Counted(records(keep), "record"), formatTime(last))
 		}
 		o.Choices = append(o.Choices, Choice{fmt.Sprintf("to keep the one on %s (%s)", humanize.Brokers(slicesx.SortedSet(brokersOf(keep))), when),
-			ignoreFlags(selectors(slices.Concat(slices.Delete(slices.Clone(kinds), i, i+1)...), all)...)})
+			ignoreFlags(t.selectors(slices.Concat(slices.Delete(slices.Clone(kinds), i, i+1)...))...)})
 	}
 	return o, true
 }
@@ -85,18 +86,15 @@ func records(replicas []replica) (sum int) {
 	return sum
 }
 
-// selectors returns values of --ignore for some of all replicas of a topic. A single one stands for
-// all that a broker has.
-func selectors(some, all []replica) (list []string) {
-	kept := map[string]int{}
-	for _, r := range all {
-		kept[r.brokerSelector()]++
+// selectors returns values of --ignore for some replicas of a topic. A single one stands for all that
+// a broker has.
+func (t *topic) selectors(some []replica) (list []string) {
+	named := map[kafka.BrokerID]int{}
+	for _, r := range some {
+		named[r.broker]++
 	}
 	for _, r := range some {
-		kept[r.brokerSelector()]--
-	}
-	for _, r := range some {
-		if kept[r.brokerSelector()] == 0 {
+		if named[r.broker] == t.perBroker[r.broker] {
 			list = append(list, r.brokerSelector())
 		} else {
 			list = append(list, r.selector())

@@ -88,7 +88,9 @@ func (l *Live) occupied(roots []string, clusterID string, topics int) error {
 	switch {
 	case topics == 0:
 		holds = "a cluster without topics, as brokers create it when they start on an emptied ZooKeeper"
-	case clusterID == l.result.ClusterID || l.result.ClusterID == "":
+	case l.result.ClusterID == "":
+		holds = "a cluster with " + humanize.Counted(topics, "topic") + ", which may be ANOTHER CLUSTER, since the scans have no cluster id to compare"
+	case clusterID == l.result.ClusterID:
 		holds = "a cluster with " + humanize.Counted(topics, "topic") + ", such as a restored backup or the result of an earlier recover build"
 	}
 	command := func(words ...string) string { return "  " + report.Command(append(words, l.Connect...)...) }

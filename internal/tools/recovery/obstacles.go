@@ -121,8 +121,7 @@ func (d *Disks) signsOfMissingScans(b *Backup) (signs []string) {
 		signs = append(signs, "the partitions of "+topicList(uneven)+" differ in their number of replicas, as also when a reassignment was under way")
 	}
 	for _, f := range d.setAside[logscan.Future] {
-		name, _, _ := strings.Cut(f.Name[len(f.Topic):], ".")
-		if tp, err := kafka.ParseTopicPartition(f.Topic + name); err == nil && !slices.Contains(brokersOf(d.replicasOf(tp)), f.broker) {
+		if f.isOrphan() {
 			signs = append(signs, fmt.Sprintf("%s is a copy of a replica in a log directory that was not scanned", f))
 		}
 	}
@@ -132,14 +131,6 @@ func (d *Disks) signsOfMissingScans(b *Backup) (signs []string) {
 // unscanned returns the backup's brokers of which there is no scan.
 func (d *Disks) unscanned(b *Backup) []kafka.BrokerID {
 	return slices.DeleteFunc(b.brokers(), func(id kafka.BrokerID) bool { return slices.Contains(d.brokers, id) })
-}
-
-func (d *Disks) replicasOf(tp kafka.TopicPartition) []replica {
-	i, ok := slices.BinarySearchFunc(d.topics, tp.Topic, func(t *topic, name string) int { return strings.Compare(t.name, name) })
-	if !ok {
-		return nil
-	}
-	return d.topics[i].partitions[tp.Partition]
 }
 
 // missing counts the partitions below the highest that have no replica.

@@ -40,7 +40,7 @@ func TestObstacles(t *testing.T) {
 		{"old folder would diverge", []string{"1 t-0 0..2 e0@0 time=1..3", "2 t-0 0..9 e0@0 time=4..5"}, nil, tooOld, "t@1 | t@2"},
 		{"old folders on two brokers", []string{"1,3 t-0 0..9 e5@0 time=1..3", "3 t-1 0..1 e0@0 time=2..2", "2 t-0 0..2 e0@0 time=4..5"}, nil, tooOld, "t@1 t@3 | t@2"},
 		{"an idle new partition beside an old folder", []string{"1 t-0 0..9 e5@0 time=1..3", "1 t-1 0..1 e0@0 time=4..4", "2 t-0 0..2 e0@0 time=6..7"}, nil, tooOld, "t:0@1 | t:1@1 t@2"},
-		{"emptied folder would lead", []string{"1 t-0 9..9 e5@9", "2 t-0 0..2 e0@0 time=4..5"}, nil, emptied, "t@1 | t@2"},
+		{"emptied folder would lead", []string{"1 t-0 9..9 e5@9", "2 t-0 0..2 e0@0 time=4..5"}, nil, emptied, "t@2 | t@1"},
 		{"emptied folder would skip records", []string{"1 t-0 3..3 e0@3", "2 t-0 0..9 e0@0 time=4..5"}, nil, emptied, "t@1 | t@2"},
 
 		{"damaged", []string{"1 t-0 0..9 e0@0 damaged", "2 t-0 0..9 e0@0"}, nil, "t-0 on broker 1 is damaged: a bad batch", "t:0@1 | "},
@@ -53,7 +53,7 @@ func TestObstacles(t *testing.T) {
 		{"hole", []string{"1 t-1 0..0"}, nil, "some partitions of topic t are on no disk", " | --brokers 1"},
 		{"uneven", []string{"1,2 t-0 0..0", "1 t-1 0..0"}, nil, "a reassignment was under way", " | --brokers 1,2"},
 		{"few replicas of offsets", []string{"1,2 __consumer_offsets-0 0..0"}, nil, "has 2 replicas, fewer than", " | --brokers 1,2"},
-		{"lone future folder", []string{"1 t-0 0..0", "2 t-0.ab-future future"}, nil, "in a log directory that was not scanned", " | --brokers 1,2"},
+		{"lone future folder", []string{"1 t-0 0..0", "2 t-0.empty-future future"}, nil, "in a log directory that was not scanned", " | --brokers 1,2"},
 		{"not a replica", []string{"1 backup-20260101 0..0"}, nil, "most partitions of backup", "backup:20260101"},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -31,7 +31,11 @@ func (c comparison) truncated() (ranges []string) {
 	l, f := c.leader, c.follower
 	// A follower raises its start to the leader's.
 	say(&ranges, f.Start < min(l.Start, f.End), "%d to %d", f.Start, min(l.Start, f.End)-1)
-	say(&ranges, c.hasTail(), "%d to %d", max(c.shared, f.Start), f.End-1)
+	from := max(c.shared, f.Start)
+	if !c.hasEpochs() && c.unproved() { // without epochs, it goes back to its high watermark and fetches again
+		from = max(f.HighWatermark, f.Start, l.Start)
+	}
+	say(&ranges, from < f.End, "%d to %d", from, f.End-1)
 	return ranges
 }
 
@@ -44,17 +48,15 @@ func (b *builder) endanger(s *logscan.Scan, nth int, name, why string) {
 	if slices.Contains(b.Gone, s.Broker) {
 		return
 	}
-	// Two attempts must not share a folder, or the second could mix truncated files into the first.
-	into := fmt.Sprintf(`"${SAVE:?}/broker-%d-%s"`, s.Broker, s.Taken.UTC().Format("20060102-150405"))
 	i, found := slices.BinarySearchFunc(b.result.Copies, s.Broker, func(c Copies, id kafka.BrokerID) int { return cmp.Compare(c.Broker, id) })
 	if !found {
-		b.result.Copies = slices.Insert(b.result.Copies, i, Copies{Broker: s.Broker, Host: s.Host, Commands: []string{"mkdir -p " + into}})
+		b.result.Copies = slices.Insert(b.result.Copies, i, Copies{Broker: s.Broker, Host: s.Host, Commands: []string{saveFunction(s)}})
 	}
 	c := &b.result.Copies[i]
 	c.Folders = append(c.Folders, Endangered{name, why})
 	for n, dir := range s.LogDirs {
 		from := report.Quote(path.Join(dir, name))
-		if command := "cp -RpLn " + from + " " + into; s.Revision < logscan.Revision && len(s.LogDirs) > 1 {
+		if command := "save " + from; s.Revision < logscan.Revision && len(s.LogDirs) > 1 {
 			c.Commands = append(c.Commands, "[ ! -d "+from+" ] || "+command)
 		} else if n == nth {
 			c.Commands = append(c.Commands, command)
@@ -62,11 +64,23 @@ func (b *builder) endanger(s *logscan.Scan, nth int, name, why string) {
 	}
 }
 
+// saveFunction returns a shell function that copies a folder. It can be repeated after the disk was full,
+// and never replaces a finished copy, because the broker may have truncated the folder since.
+func saveFunction(s *logscan.Scan) string {
+	return fmt.Sprintf(`save() { to="${SAVE:?}/broker-%d-%s/${1##*/}"; [ -e "$to" ] || { mkdir -p "$to.part" && cp -RpL "$1/." "$to.part" && mv "$to.part" "$to"; }; }`,
+		s.Broker, s.Taken.UTC().Format("20060102-150405"))
+}
+
 // endangerLeftOut adds the folders that are not rebuilt as replicas, and that a broker still works on.
 func (b *builder) endangerLeftOut() {
 	for _, r := range b.ignored {
 		if !r.isEmpty() {
 			b.endangerReplica(r, "it is ignored, but the broker still applies retention to it")
+		}
+	}
+	for _, f := range b.setAside[logscan.Future] {
+		if f.HasRecords && f.isOrphan() {
+			b.endanger(f.scan, f.LogDir, f.Name, "it is a copy of a replica that is missing, and the broker may truncate it")
 		}
 	}
 	for _, f := range b.setAside[logscan.Deleted] {

@@ -16,16 +16,16 @@ import (
 // The commands copy the folders that lose records and no others, from the right log directory.
 func TestCopies(t *testing.T) {
 	for _, revision := range []int{logscan.Revision, 0} {
-		scans := scansOf("1 t-0 0..15 e0@0 e1@10", "1 t-1 0..9 e0@0", "1 t-2 20..25 e1@20", "1 u-0 0..9 e0@0",
+		scans := scansOf("1 w-0 0..400 hw=400", "2 w-0 0..150 own=100 hw=100", "1 t-0 0..15 e0@0 e1@10", "1 t-1 0..9 e0@0", "1 t-2 20..25 e1@20", "1 u-0 0..9 e0@0",
 			"2 t-0 0..18 e0@0", "2 t-1 0..5 e0@0", "2 t-2 0..5 e0@0", "2 u-0 0..9 e0@0", "2 u-0.a-delete delete", "2 v-0 0..5 damaged")
 		s := scans[slices.IndexFunc(scans, func(s *logscan.Scan) bool { return s.Broker == 2 })]
-		want := []string{"t-0", "t-2", "u-0", "u-0.a-delete", "v-0"}
+		want := []string{"t-0", "t-2", "u-0", "u-0.a-delete", "v-0", "w-0"}
 		ignore := []string{"u@2"}
 		if s.Revision = revision; revision == 0 {
-			ignore = append(ignore, "t:0@2")
+			ignore = append(ignore, "t:0@2", "w@2")
 		}
 		s.LogDirs = []string{filepath.Join(t.TempDir(), "it's $HOME"), t.TempDir()}
-		s.Replicas[0].LogDir = 1
+		s.Replicas[1].LogDir = 1
 		for _, name := range append([]string{"t-1"}, want...) {
 			dir := filepath.Join(s.LogDirs[0], name)
 			if name == "t-0" {
@@ -47,6 +47,10 @@ func TestCopies(t *testing.T) {
 			t.Error("the commands run without SAVE")
 		}
 		must(0, run(save))
+		// A second run completes a copy that was cut short, and keeps the others.
+		cut := must(filepath.Glob(filepath.Join(save, "*", "t-2")))[0]
+		must(0, errors.Join(os.Truncate(filepath.Join(cut, "0.log"), 1), os.Rename(cut, cut+".part"), os.Truncate(filepath.Join(s.LogDirs[1], "t-0", "0.log"), 0)))
+		must(0, run(save))
 		var got []string
 		for _, name := range must(fs.Glob(os.DirFS(save), "broker-2-*/*/0.log")) {
 			got = append(got, string(must(os.ReadFile(filepath.Join(save, name)))))
@@ -59,13 +63,13 @@ func TestCopies(t *testing.T) {
 
 func TestUnknownFilesNeedADecision(t *testing.T) {
 	open := func(patterns ...string) (*Result, error) {
-		scans := scansOf("1 t-0 0..5", "1 t-0.a-stray stray", "1 t-0.bak[ foreign", "1 empty foreign")
+		scans := scansOf("1 t-0 0..5", "1 t-0.a-stray stray", "1 t-0.bak[ foreign", "1 t-0.a-future future", "1 t-1.a-future future", "1 empty foreign")
 		scans[0].Unknown = []logscan.Unknown{{Name: "*.tierstate", Path: "/data/t-0/0.tierstate", Count: 3}}
 		d := must(combine(scans, nil))
 		if err := d.Disregard(patterns); err != nil {
 			return nil, err
 		}
-		return Build(d, Options{})
+		return Build(d, Options{Brokers: d.brokers})
 	}
 	_, err := open()
 	wantError(t, err, "/data/t-0/0.tierstate on broker 1 (and 2 like it)")
@@ -74,10 +78,10 @@ func TestUnknownFilesNeedADecision(t *testing.T) {
 	for _, o := range obstacles {
 		names = append(names, o.Choices[len(o.Choices)-1].Flags[1])
 	}
-	if !slices.Equal(names, []string{"*-stray", "*.tierstate", "t-0.bak["}) {
+	if !slices.Equal(names, []string{"*-future", "*-stray", "*.tierstate", "t-0.bak["}) {
 		t.Fatalf("the flags are %q", names)
 	}
-	if got := must(open(names...)).String(); !strings.Contains(got, "lost: by --disregard, t-0.a-stray on broker 1, /data") {
+	if got := must(open(names...)).String(); !strings.Contains(got, "lost: by --disregard, t-1.a-future on broker 1, t-0.a-stray on broker 1, /data") {
 		t.Error(got)
 	}
 	_, err = open("*.tier")

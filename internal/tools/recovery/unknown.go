@@ -5,11 +5,13 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // noteUnknown collects what a scan has found that could hold or govern records, and is no replica.
@@ -25,10 +27,19 @@ func (d *Disks) noteUnknown(s *logscan.Scan) {
 		switch {
 		case f.Kind == logscan.Stray && (f.HasRecords || s.Revision < logscan.Revision):
 			d.unknown["*-stray"] = append(d.unknown["*-stray"], folder{f, s.Broker, s}.String())
+		case f.Kind == logscan.Future && f.HasRecords && (folder{f, s.Broker, s}).isOrphan():
+			d.unknown["*-future"] = append(d.unknown["*-future"], folder{f, s.Broker, s}.String())
 		case f.Kind == logscan.Foreign && f.HasRecords:
 			d.unknown[f.Name] = append(d.unknown[f.Name], folder{f, s.Broker, s}.String())
 		}
 	}
+}
+
+// isOrphan reports whether the scan lacks the replica of which a future folder is a copy.
+func (f folder) isOrphan() bool {
+	number, _, _ := strings.Cut(f.Name[len(f.Topic):], ".")
+	tp, err := kafka.ParseTopicPartition(f.Topic + number)
+	return err == nil && !slices.ContainsFunc(f.scan.Replicas, func(r logscan.Replica) bool { return r.TopicPartition() == tp })
 }
 
 // Disregard takes the operator's word that unknown files and folders do not matter. A pattern is a

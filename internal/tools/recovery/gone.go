@@ -1,0 +1,62 @@
+package recovery
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// markGone marks the replicas of the brokers that will not start again.
+func (d *Disks) markGone(brokers []kafka.BrokerID) error {
+	if len(kafka.Without(brokers, d.brokers)) > 0 || len(kafka.Without(d.brokers, brokers)) == 0 {
+		return errkind.Usage.Errorf("--gone names %s, but the scans are of %s; name only scanned brokers, and not all of them",
+			humanize.Brokers(brokers), humanize.Brokers(d.brokers))
+	}
+	for _, t := range d.topics {
+		for _, replicas := range t.partitions {
+			for i := range replicas {
+				replicas[i].gone = slices.Contains(brokers, replicas[i].broker)
+			}
+		}
+	}
+	return nil
+}
+
+func surviving(replicas []replica) []replica {
+	return slicesx.Filter(replicas, func(r replica) bool { return !r.gone })
+}
+
+func onlyGone(replicas []replica) []replica {
+	return slicesx.Filter(replicas, func(r replica) bool { return r.gone })
+}
+
+// onlyOnGone returns an obstacle if only brokers that will not start again could lead some partitions.
+func (t *topic) onlyOnGone() []Obstacle {
+	var replicas []replica
+	for _, n := range t.numbers() {
+		if able := leaders(t.partitions[n]); len(surviving(able)) == 0 && slices.ContainsFunc(able, func(r replica) bool { return r.End > 0 }) {
+			replicas = append(replicas, t.partitions[n]...)
+		}
+	}
+	if len(replicas) == 0 {
+		return nil
+	}
+	gone := onlyGone(replicas)
+	return []Obstacle{{Cause: "the newest records of topic " + t.name + " are on a broker that --gone names: " + humanize.List(gone), Candidates: candidates(replicas), Choices: []Choice{
+		{When: "to keep them, copy these folders into the log directory of another broker, in place of its own, and scan that broker again"},
+		{"to do without them", ignoreFlags(t.selectors(gone)...)}}}}
+}
+
+// countGone notes the older records that stay behind on brokers that are gone.
+func (t *tally) countGone(gone []replica, leader replica) {
+	for _, r := range gone {
+		if ranges := compare(leader, r).truncated(); len(ranges) > 0 {
+			t.onGone = append(t.onGone, fmt.Sprintf("%s (offsets %s)", r, strings.Join(ranges, " and ")))
+		}
+	}
+}
