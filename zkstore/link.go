@@ -38,6 +38,7 @@ type link struct {
 	granted  atomic.Int64 // negotiated session timeout
 	packets  atomic.Int64 // frames sent
 	written  atomic.Int64 // bytes sent
+	readOnly atomic.Bool  // the session is with a member that has no quorum
 	sent     chan struct{}
 
 	probed  sync.Map // set of addresses; see speaksOnly
@@ -143,6 +144,7 @@ func (l *link) moveOn(why error) {
 	if w, ok := l.cur.(*linkConn); ok && w.open.Load() && !w.deserted.Swap(true) {
 		l.last, l.deserted = fmt.Errorf("%s does not answer: %w", w.addr, why), w.addr
 		l.next = slices.Index(l.opt.Servers, w.addr) + 1
+		l.opt.addresses().passOver(w.addr, w)
 		w.Close()
 	}
 }
@@ -316,6 +318,7 @@ func (w *linkConn) Write(p []byte) (int, error) {
 	n := len(p)
 	if !w.open.Load() {
 		w.amendConnect(p)
+		p = w.link.allowReadOnly(p)
 	}
 	p, isMulti := unwrapMulti(p)
 	if !isMulti {
@@ -372,6 +375,7 @@ func (w *linkConn) failHandshake(err error) {
 		refused = errTLSPort
 	}
 	l.noteRefusal(w.addr, refused)
+	l.opt.addresses().passOver(w.addr, w)
 }
 
 // login authenticates while the library still waits for the connect response. The library has no
@@ -413,12 +417,13 @@ func (w *linkConn) nextFrame() error {
 	if !w.open.Load() {
 		var r zkwire.ConnectResponse
 		if r.Decode(d); d.Err() != nil {
-			return fmt.Errorf("connect response: %w", d.Err())
+			return badConnectResponse(body, d.Err())
 		}
 		if r.Timeout > 0 {
 			if err := w.login(); err != nil {
 				return err
 			}
+			w.noteReadOnly(r)
 			w.link.granted.Store(int64(time.Duration(r.Timeout) * time.Millisecond))
 		}
 		w.open.Store(true)

@@ -1,6 +1,7 @@
 package zkstore
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -16,7 +17,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/parse"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
-	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
@@ -47,7 +47,14 @@ type privateOptions struct {
 	Kerberos *sasl.Login // takes the place of SASL
 	Mode     dialmode.Mode
 	ACL      func(path string) []zkwire.ACL // of each new node, in place of Kafka's rule
+
+	// OnReadOnly allows a session with a member in read-only mode, and is called before Dial returns one.
+	OnReadOnly func(server string)
+
+	addresses *addresses // nil if the user has given a Dialer
 }
+
+func (o *Options) addresses() *addresses { return private.Open(&o.Private).addresses }
 
 // Auth is one credential, such as {"digest", "user:password"}.
 type Auth struct {
@@ -85,7 +92,8 @@ func (o Options) withDefaults() (Options, error) {
 	o.Batch = orDefault(o.Batch, defaultBatch)
 	o.InFlight = orDefault(o.InFlight, defaultInFlight)
 	if o.Dialer == nil {
-		o.Dialer = testhook.Dial
+		a := cmp.Or(o.addresses(), newAddresses())
+		o.Dialer, private.Open(&o.Private).addresses = a.dial, a
 	}
 	if o.usesKerberos() {
 		o.SASL = &Login{User: o.kerberos().User()}

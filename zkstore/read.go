@@ -59,7 +59,7 @@ func (s *Session) read(ctx context.Context, reads []zkpaths.Read, nodes []zkpath
 
 // suitsBulk reports whether the reads are many, or include a path watched on the bulk connection.
 func (s *Session) suitsBulk(reads []zkpaths.Read) bool {
-	if slices.ContainsFunc(reads, func(r zkpaths.Read) bool { return checkPath(r.Path) != nil }) {
+	if s.link.readOnly.Load() || slices.ContainsFunc(reads, func(r zkpaths.Read) bool { return checkPath(r.Path) != nil }) {
 		return false
 	}
 	return len(reads) >= bulkFrom || slices.ContainsFunc(reads, func(r zkpaths.Read) bool { return s.watches.isBulkPath(s.serverPath(r.Path)) })
@@ -181,6 +181,10 @@ func stat(st *zk.Stat) zkpaths.Stat {
 // Sync waits until the server that serves the session has caught up with the
 // ensemble's leader.
 func (s *Session) Sync(ctx context.Context) error {
+	if s.link.readOnly.Load() { // it has no leader and refuses a sync, but any answer has its zxid
+		_, err := s.readOne(ctx, zkpaths.Read{Op: zkpaths.Exists, Path: "/"})
+		return err
+	}
 	_, err := retried(ctx, s, func() (string, error) { return s.conn.Sync(s.serverPath("/")) })
 	return err
 }

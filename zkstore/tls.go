@@ -19,6 +19,9 @@ func (o *Options) dial(ctx context.Context, addr string) (net.Conn, error) {
 		return conn, err
 	}
 	secured, err := tlsconn.Handshake(ctx, conn, o.TLS, addr)
+	if err != nil && !errors.Is(ctx.Err(), context.Canceled) {
+		o.addresses().passOver(addr, conn)
+	}
 	if isTimeout(err) {
 		return nil, &abandonedError{why: err, cause: addr + " accepts connections but does not answer the TLS handshake"}
 	}

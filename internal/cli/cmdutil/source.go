@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
@@ -55,6 +56,7 @@ type OpenSource struct {
 
 	Patience Patience // of Dial
 	Redacted bool     // a snapshot without secrets
+	NoQuorum string   // the server, if it is a member in read-only mode
 }
 
 // Live reports whether the source is ZooKeeper rather than a snapshot.
@@ -146,6 +148,7 @@ type access int
 const (
 	ReadOnly  access = iota
 	AnyChroot        // like ReadOnly, but a missing chroot reads as an empty tree
+	AnyMember        // like ReadOnly, but a member without a quorum will do if no other serves
 	readWrite        // writes still fail while a KRaft controller is active
 )
 
@@ -160,6 +163,9 @@ func (r *OpenSource) Dial(ctx context.Context, mode access) error {
 		return r.dialWriter(ctx, opt)
 	}
 	opt.Chroot = ""
+	if mode == AnyMember {
+		private.Open(&opt.Private).OnReadOnly = func(server string) { r.NoQuorum = server }
+	}
 	session, disconnect, err := DialReader(ctx, opt, r.Patience, func(zkpaths.Notice) {})
 	if err != nil {
 		return err

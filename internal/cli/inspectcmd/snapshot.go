@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
@@ -45,12 +46,17 @@ func takeFromSource(cmd *cobra.Command, s *cmdutil.Source, consumers bool) (t *z
 	if file := cmd.Flag("snapshot").Value.String(); file != "" && !cmd.Flags().Changed("zookeeper") {
 		return cmdutil.TakeFromFile(cmd, file, consumers)
 	}
+	var noQuorum string
 	err = s.Read(cmd, func(ctx context.Context, r *cmdutil.OpenSource) error {
+		noQuorum = r.NoQuorum
 		t, h, err = snapshot.TakeLive(ctx, r.Root.(*zkstore.Reader), r.Tree, consumers)
 		if errors.Is(err, snapshot.ErrNoCluster) {
 			return errkind.Unreachable.Errorf("%s%s: %w; check the chroot in the brokers' zookeeper.connect", r.Info.Address, r.Info.Chroot, err)
 		}
 		return err
 	})
+	if err == nil && noQuorum != "" {
+		report.PrintLine(cmd.ErrOrStderr(), "warning:", noQuorum, "has no quorum and serves in read-only mode, so this copy may be behind; save another when the ensemble is back")
+	}
 	return t, h, err
 }

@@ -34,6 +34,7 @@ something in it is refused.`,
   zkcontroller snapshot save prod.jsonl --snapshot /var/lib/zookeeper`,
 	}
 	from, format := cmdutil.SourceFlags(cmd), cmdutil.FormatFlag(cmd)
+	from.Access = cmdutil.AnyMember
 	consumers := cmd.Flags().Bool("consumers", false, "also save /consumers, the offsets of old consumers")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if cmdutil.IsSourceFile(args[0], cmdutil.FlagsOf(cmd).Text("snapshot")) {

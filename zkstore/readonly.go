@@ -1,0 +1,49 @@
+package zkstore
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/zkwire"
+)
+
+// With readonlymode.enabled, a member that has lost its quorum still serves reads, but only to clients
+// whose connect request allows that. What it has may be behind, so only a caller that sets OnReadOnly gets
+// such a session. It is never resumed on a read-only member, and reads over its main connection alone.
+
+// allowReadOnly adds the flag that the library's connect request lacks, once no server has given a session without it.
+func (l *link) allowReadOnly(frame []byte) []byte {
+	if private.Open(&l.opt.Private).OnReadOnly == nil || l.granted.Load() != 0 {
+		return frame
+	}
+	l.mu.Lock()
+	allRefused := l.used > len(l.opt.Servers)*l.opt.addresses().rounds()
+	l.mu.Unlock()
+	if !allRefused {
+		return frame
+	}
+	frame = zkwire.AppendBool(frame[:len(frame):len(frame)], true)
+	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
+	return frame
+}
+
+// noteReadOnly is called with the answer that has opened the session.
+func (w *linkConn) noteReadOnly(r zkwire.ConnectResponse) {
+	if notify := private.Open(&w.link.opt.Private).OnReadOnly; r.ReadOnly && notify != nil {
+		w.link.readOnly.Store(true)
+		notify(w.addr)
+	}
+}
+
+// badConnectResponse explains an answer that is no connect response. A read-only member can open only
+// local sessions, and without them answers as it does to a write.
+func badConnectResponse(body []byte, cause error) error {
+	var h zkwire.ReplyHeader
+	d := zkwire.NewDecoder(body)
+	if h.Decode(d); d.Err() == nil && h.Err == zkwire.ErrNotReadOnly {
+		return refusef("the server has no quorum, and in read-only mode it opens sessions only with localSessionsEnabled=true; " +
+			"give its data directory to --snapshot instead")
+	}
+	return fmt.Errorf("connect response: %w", cause)
+}
