@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds archives, Debian packages, wheels, Maven artifacts and SHA256SUMS in dist/ (docs/install.md).
-# TARGETS selects platforms; MAINTAINER sets that field of the Debian packages.
+# TARGETS selects platforms; MAINTAINER sets that field of the Debian packages; GPG_KEY signs the Maven artifacts.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 umask 022
@@ -59,6 +59,7 @@ debian_package() (
     "$nfpm" package --config "$root/deploy/nfpm.yaml" --target "$work/dist/zkcontroller_${version#v}_$2.deb" >/dev/null
 )
 
+wrappers/java/build.sh key # before the builds, which take minutes
 build "$native"
 version=$("$native" version | cut -d' ' -f2)
 if [[ $version != v* ]]; then

@@ -2,12 +2,15 @@
 # Builds the JUnit extension (docs/junit.md). Needs Maven and a JDK, 17 or later.
 #   build.sh OUTDIR VERSION DIR...  writes OUTDIR/zkcontroller_VERSION_maven.tar.gz, a Maven repository.
 #                                   Each DIR is named ..._OS_ARCH and holds the program and its licenses.
+#                                   GPG_KEY names the key that signs the files. JAVADOC=no leaves out the Javadoc jars.
+#   build.sh key                    fails if GPG_KEY is set and cannot sign
 #   build.sh lint                   compiles all sources, with warnings as errors
 #   build.sh classpath              prints the libraries that the tests need
 set -euo pipefail
 umask 022
 here=$(cd "$(dirname "$0")" && pwd)
 group=io.github.zkcontroller
+home=https://github.com/zkcontroller/zkcontroller
 
 die() {
   echo "wrappers/java: $*" >&2
@@ -21,6 +24,16 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 sha1=sha1sum
 command -v $sha1 >/dev/null || sha1=shasum
+md5=md5sum
+command -v $md5 >/dev/null || md5=md5
+
+# sign prints the signature of its standard input.
+sign() { gpg --batch --local-user "$GPG_KEY" --armor --detach-sign; }
+
+check_key() {
+  [ -z "${GPG_KEY:-}" ] || sign </dev/null >/dev/null ||
+    die "gpg cannot sign with GPG_KEY=$GPG_KEY; name a key of \"gpg --list-secret-keys\", or unset it"
+}
 
 # classpath [MAVEN_FLAG...] fetches the libraries of pom.xml and prints their paths.
 classpath() {
@@ -29,31 +42,41 @@ classpath() {
   cat "$work/classpath"
 }
 
-# compile FOLDER [MAVEN_FLAG...] compiles the sources below a folder into $work/classes.
+# compile FOLDER [MAVEN_FLAG...] compiles the sources below a folder into $work/classes, and sets libraries.
 compile() {
-  local libraries
   libraries=$(classpath "${@:2}")
   find "$1" -name '*.java' -exec javac --release 11 -encoding UTF-8 -g -parameters -Xlint:all -Werror -cp "$libraries" -d "$work/classes" {} +
 }
 
-# artifact NAME FOLDER DESCRIPTION [XML] adds a jar of the folder, and its POM, to the repository.
+# artifact NAME FOLDER SOURCES_JAR JAVADOC_JAR DESCRIPTION [XML] adds a jar of the folder to the repository,
+# with all that Maven Central requires.
 artifact() {
   local dir=$work/repository/${group//.//}/$1/$version file
   mkdir -p "$dir"
   printf 'Implementation-Version: %s\nAutomatic-Module-Name: %s\n' "$version" "io.github.${1//-/.}" >"$work/manifest"
   jar cfm "$dir/$1-$version.jar" "$work/manifest" -C "$2" .
+  cp "$3" "$dir/$1-$version-sources.jar"
+  [ "${JAVADOC:-}" = no ] || cp "$4" "$dir/$1-$version-javadoc.jar"
   cat >"$dir/$1-$version.pom" <<EOF
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>$group</groupId>
   <artifactId>$1</artifactId>
   <version>$version</version>
-  <description>$3</description>
-  <licenses><license><name>Apache-2.0</name></license></licenses>${4:-}
+  <name>$1</name>
+  <description>$5</description>
+  <url>$home</url>
+  <licenses><license><name>Apache-2.0</name><url>https://www.apache.org/licenses/LICENSE-2.0.txt</url></license></licenses>
+  <developers>
+    <developer><name>The zkcontroller authors</name><organization>zkcontroller</organization><organizationUrl>$home</organizationUrl></developer>
+  </developers>
+  <scm><connection>scm:git:$home.git</connection><developerConnection>scm:git:$home.git</developerConnection><url>$home</url></scm>${6:-}
 </project>
 EOF
   for file in "$dir"/*; do
     $sha1 <"$file" | cut -d' ' -f1 >"$file.sha1"
+    $md5 <"$file" | cut -d' ' -f1 >"$file.md5"
+    [ -z "${GPG_KEY:-}" ] || sign <"$file" >"$file.asc"
   done
 }
 
@@ -80,6 +103,10 @@ EOF
 }
 
 case $#:${1:-} in
+1:key)
+  check_key
+  exit
+  ;;
 1:lint)
   compile "$here/src" -Ptests
   exit
@@ -89,27 +116,38 @@ case $#:${1:-} in
   exit
   ;;
 esac
-[ $# -ge 3 ] || die "usage: build.sh OUTDIR VERSION DIR... | lint | classpath"
+[ $# -ge 3 ] || die "usage: build.sh OUTDIR VERSION DIR... | key | lint | classpath"
 out=$1 version=${2#v} profiles=
 shift 2
 [[ $version =~ ^[0-9][0-9A-Za-z.+-]*$ ]] || die "'$version' is not a version such as v1.2.3"
+check_key
 
+# Maven Central wants both jars even of an artifact without Java code, and takes a README in their place.
+echo "This artifact holds a program that is written in Go. Its sources and manual are at $home." >"$work/README"
+jar cf "$work/readme.jar" -C "$work" README
 for dir in "$@"; do
   [[ $dir =~ _([a-z]+)_([a-z0-9]+)/?$ ]] || die "the name of $dir does not end in _OS_ARCH"
   platform=${BASH_REMATCH[1]}-${BASH_REMATCH[2]}
   mkdir -p "$work/$platform"/{META-INF,"zkcontroller-$platform"}
   cp "$dir/zkcontroller" "$work/$platform/zkcontroller-$platform"
   cp "$dir"/{LICENSE,NOTICE,THIRD_PARTY_LICENSES} "$work/$platform/META-INF"
-  artifact "zkcontroller-$platform" "$work/$platform" "The zkcontroller program for $platform"
+  artifact "zkcontroller-$platform" "$work/$platform" "$work/readme.jar" "$work/readme.jar" "The zkcontroller program for $platform"
   profiles+=$(profile "$platform")
 done
 
 compile "$here/src/main"
 mkdir "$work/classes/META-INF"
 cp "$1"/{LICENSE,NOTICE} "$work/classes/META-INF"
+jar cf "$work/sources.jar" -C "$here/src/main/java" . -C "$work/classes" META-INF
+if [ "${JAVADOC:-}" != no ]; then
+  javadoc -quiet --release 11 -encoding UTF-8 -notimestamp -Xdoclint:all,-missing -cp "$libraries" \
+    -sourcepath "$here/src/main/java" -d "$work/javadoc" $group
+  jar cf "$work/javadoc.jar" -C "$work/javadoc" .
+fi
 # The POM does not name JUnit, so that it cannot change the version that a project uses.
-artifact zkcontroller-junit "$work/classes" "A Kafka cluster for JUnit 5 tests" "
+artifact zkcontroller-junit "$work/classes" "$work/sources.jar" "$work/javadoc.jar" "A Kafka cluster for JUnit 5 tests" "
   <profiles>$profiles
   </profiles>"
 mkdir -p "$out"
 tar -C "$work" --owner=0 --group=0 -czf "$out/zkcontroller_${version}_maven.tar.gz" repository
+[ -n "${GPG_KEY:-}" ] || echo "wrappers/java: the artifacts are unsigned; Maven Central takes them only if GPG_KEY names a key" >&2

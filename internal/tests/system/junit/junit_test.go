@@ -37,6 +37,8 @@ func TestJUnit(t *testing.T) {
 	wrapper := filepath.Join(testenv.Root(), "wrappers", "java")
 	build := filepath.Join(wrapper, "build.sh")
 	project := t.TempDir()
+	t.Setenv("JAVADOC", "no") // it takes seconds; see TestMavenCentral
+	t.Setenv("GPG_KEY", "")
 	run(t, project, build, ".", "v"+version, archiveFolder(t))
 	run(t, project, "tar", "-xzf", "zkcontroller_"+version+"_maven.tar.gz")
 	jar := func(name string) string {
