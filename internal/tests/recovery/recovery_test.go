@@ -15,6 +15,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tools/recovery"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -282,7 +284,11 @@ func (h *history) checkRebuilt(straight bool) {
 		want, err := h.fetch(h.state(tp).Leader, tp, from)
 		h.must(err)
 		for _, id := range assignments[tp] {
-			if got, err := h.fetch(id, tp, from); err != nil || !maps.Equal(got, want) {
+			got, err := h.fetch(id, tp, from)
+			if errors.Is(err, kerr.OffsetOutOfRange) && !straight { // a wrong move has cost it the first records
+				continue
+			}
+			if err != nil || !maps.Equal(got, want) {
 				h.t.Errorf("%s on broker %d has %v (%v), but its leader %v", tp, id, got, err, want)
 			}
 		}

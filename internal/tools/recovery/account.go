@@ -33,6 +33,9 @@ func (b *builder) count(replicas []replica, leader replica) {
 	t := &b.tally
 	t.replicas += len(replicas)
 	for _, r := range replicas {
+		if r.startsPastItsBatches() {
+			b.endangerReplica(r, "its checkpoint starts it after its last record, so the broker will delete its segments")
+		}
 		c := compare(leader, r)
 		if r == leader || c.equal() {
 			continue

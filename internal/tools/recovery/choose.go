@@ -36,6 +36,9 @@ func doubts(leader replica, replicas []replica) map[replica]string {
 func leaders(replicas []replica) []replica {
 	all := slicesx.Filter(replicas, func(r replica) bool { return len(doubts(r, replicas)) == 0 })
 	slices.SortStableFunc(all, func(a, b replica) int {
+		if a.isOfOldScan() || b.isOfOldScan() { // these give the leaders that their release gave
+			return cmp.Compare(a.Start, b.Start)
+		}
 		return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(b.reachedEpoch(), a.reachedEpoch()))
 	})
 	return all
@@ -50,8 +53,11 @@ func inSync(leader replica, replicas []replica) []kafka.BrokerID {
 // completeFirst moves the replicas that lack the leader's first records to the end, so that none is the
 // preferred leader.
 func completeFirst(leader replica, replicas []replica) []replica {
-	lacksHead := func(r replica) bool { return compare(leader, r).lacksHead() }
-	return slices.Concat(slices.DeleteFunc(slices.Clone(replicas), lacksHead), slicesx.Filter(replicas, lacksHead))
+	return toEnd(replicas, func(r replica) bool { return compare(leader, r).lacksHead() })
+}
+
+func toEnd(replicas []replica, moves func(replica) bool) []replica {
+	return slices.Concat(slices.DeleteFunc(slices.Clone(replicas), moves), slicesx.Filter(replicas, moves))
 }
 
 // side is one way to settle a disagreement: a leader, and the replicas that cannot follow it.
@@ -67,8 +73,9 @@ func byLikelihood(replicas []replica) []replica {
 	sorted := slices.SortedStableFunc(slices.Values(replicas), func(a, b replica) int {
 		return cmp.Or(cmp.Compare(b.lastWrite(), a.lastWrite()), cmp.Compare(b.HighWatermark, a.HighWatermark), cmp.Compare(b.End, a.End))
 	})
+	sorted = toEnd(sorted, replica.startsPastItsBatches)
 	newest := newestByEpoch(replicas)
-	if slices.ContainsFunc(replicas, func(r replica) bool { return !compare(newest, r).looksBehind() }) {
+	if newest.startsPastItsBatches() || slices.ContainsFunc(replicas, func(r replica) bool { return !compare(newest, r).looksBehind() }) {
 		return sorted
 	}
 	return append([]replica{newest}, slices.DeleteFunc(sorted, func(r replica) bool { return r == newest })...)

@@ -144,11 +144,16 @@ func (c comparison) ofEnds() string {
 // has. The checkpoint may be from before the log was truncated and written again.
 func (c comparison) ofStarts() string {
 	l, f := c.leader, c.follower
-	last := len(l.LastBatches) - 1
-	if f.Start < l.Start && !l.isOfOldScan() && (len(l.Epochs) > 0 && l.Epochs[0].Start < l.firstOffset() || last >= 0 && l.LastBatches[last].Offset+1 < l.Start) {
+	if f.Start < l.Start && !l.isOfOldScan() && (len(l.Epochs) > 0 && l.Epochs[0].Start < l.firstOffset() || l.startsPastItsBatches()) {
 		return fmt.Sprintf("has records below offset %d, which only a checkpoint of the other calls deleted", l.Start)
 	}
 	return ""
+}
+
+// startsPastItsBatches reports whether the checkpoint has a start that the log never reached. The broker
+// deletes all segments of such a log when it opens it.
+func (r replica) startsPastItsBatches() bool {
+	return len(r.LastBatches) > 0 && r.LastBatches[len(r.LastBatches)-1].Offset+1 < r.Start
 }
 
 // ofHighWatermarks requires that a tail is not known to be committed. Without epochs no tail can be

@@ -74,7 +74,7 @@ func saveFunction(s *logscan.Scan) string {
 // endangerLeftOut adds the folders that are not rebuilt as replicas, and that a broker still works on.
 func (b *builder) endangerLeftOut() {
 	for _, r := range b.ignored {
-		if !r.isEmpty() {
+		if !r.isEmpty() || r.startsPastItsBatches() {
 			b.endangerReplica(r, "it is ignored, but the broker still applies retention to it")
 		}
 	}

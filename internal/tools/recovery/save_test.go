@@ -61,6 +61,23 @@ func TestCopies(t *testing.T) {
 	}
 }
 
+// A log was truncated and written again, and its broker stopped before the next checkpoint.
+func TestOutdatedStartCheckpoint(t *testing.T) {
+	open := func(ignore ...string) *Disks {
+		scans := scansOf("1,2 t-0 0..4 e2@0")
+		r := &scans[slices.IndexFunc(scans, func(s *logscan.Scan) bool { return s.Broker == 1 })].Replicas[0]
+		r.Start, r.End, r.HighWatermark = 6, 6, 6
+		return must(combine(scans, ignore))
+	}
+	_, err := Build(open(), Options{})
+	if obstacles, _ := errors.AsType[Undecided](err); len(obstacles) != 1 || obstacles[0].Choices[0].Flags[1] != "t@1" {
+		t.Errorf("%+v", obstacles)
+	}
+	if copies := rebuilt(t, open("t@2"), nil).Copies; len(copies) != 2 {
+		t.Errorf("both folders lose their records: %+v", copies)
+	}
+}
+
 func TestUnknownFilesNeedADecision(t *testing.T) {
 	open := func(patterns ...string) (*Result, error) {
 		scans := scansOf("1 t-0 0..5", "1 t-0.a-stray stray", "1 t-0.bak[ foreign", "1 t-0.a-future future", "1 t-1.a-future future", "1 empty foreign")
