@@ -101,7 +101,7 @@ func (b *builder) account() {
 	say(&a.Lost, len(t.empty) > 0, "the records of %s, which are on no disk and start empty", humanize.List(t.empty))
 	say(&a.Lost, len(t.diverged) > 0, "records that followers will truncate, and that the leader may lack: %s; they are older than its last record, "+
 		"but disks cannot show whether a producer had them acknowledged", humanize.List(t.diverged))
-	say(&a.Lost, len(b.ignored) > 0, "by --ignore, %s; the folders stay on the disks, so move them out before you assign these partitions to those brokers again", humanize.List(b.ignored))
+	say(&a.Lost, len(b.ignored) > 0, "by --ignore, %s; reassign their partitions to restore the replication factor, but first move these folders out of the log directories", humanize.List(b.ignored))
 	say(&a.Lost, len(b.Gone) > 0, "by --gone, the replicas on %s; reassign their partitions to restore the replication factor", humanize.Brokers(b.Gone))
 	say(&a.Lost, len(t.onGone) > 0, "by --gone, older records that the leader lacks: %s", humanize.List(t.onGone))
 	say(&a.Lost, len(b.disregarded) > 0, "by --disregard, %s", humanize.List(b.disregarded))

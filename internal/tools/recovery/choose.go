@@ -124,6 +124,7 @@ func (t *topic) disagreement(partitions [][]side) Obstacle {
 	reasons := slicesx.Map(first, func(s side) string {
 		return fmt.Sprintf("Beside broker %d, broker %d %s.", s.leader.broker, s.losers[0].broker, s.doubt)
 	})
+	reasons = append(reasons, fmt.Sprintf("Broker %d is the likeliest, but check that against the table.", first[0].leader.broker))
 	o := Obstacle{Candidates: candidates(replicas), Evidence: reasons,
 		Cause: "the disks do not agree on the newest replica of " + humanize.List(slicesx.Map(partitions, func(p []side) kafka.TopicPartition { return p[0].leader.TopicPartition() }))}
 	if slices.ContainsFunc(replicas, replica.isOfOldScan) {

@@ -59,16 +59,16 @@ func TestEvidenceAgainstALeader(t *testing.T) {
 		name, doubt string
 		replicas    []string
 	}{
-		{"a deposed leader in an old format", "has another record at offset 100", []string{"0..130 own=100 time=1..5 hw=100", "0..120 own=100 time=1..9 hw=120"}},
+		{"a deposed leader in an old format", "has other records, for example at offset 100", []string{"0..130 own=100 time=1..5 hw=100", "0..120 own=100 time=1..9 hw=120"}},
 		{"the same, beyond the checksums", "has not committed as much", []string{"0..300 own=100 time=1..9 hw=100", "0..120 own=100 time=1..5 hw=100"}},
 		{"the same, in format v0", "no timestamp shows", []string{"0..300 own=100 untimed hw=300", "0..120 own=100 untimed"}},
-		{"the format was lowered", "has another record", []string{"0..110 e0@0 time=1..5", "0..130 own=100 time=1..9"}},
+		{"the format was lowered", "has other records", []string{"0..110 e0@0 time=1..5", "0..130 own=100 time=1..9"}},
 		{"started empty at epoch 0", "has records of leader epoch 0", []string{"0..100 e3@0 time=1..5", "0..30 e0@0 time=6..9"}},
-		{"started empty in the same epoch", "has another record at offset 0", []string{"0..100 e0@0 time=1..9", "0..30 e0@0 own=0 time=1..9"}},
+		{"started empty in the same epoch", "has other records, for example at offset 0", []string{"0..100 e0@0 time=1..9", "0..30 e0@0 own=0 time=1..9"}},
 		{"the same, after retention", "records of other times", []string{"10..100 e0@10 time=6..9", "0..60 e0@0 own=0 time=1..5"}},
 		{"written on an empty ZooKeeper", "have gone back", []string{"0..3 e1@0 time=1..3", "0..8 e0@3 own=0 fell time=1..9"}},
 		{"written on a restored backup", "has the later last record", []string{"0..30 e1@0 e7@10 time=1..5", "0..15 e1@0 time=1..9"}},
-		{"the same, in one epoch", "has another record at offset 10", []string{"0..30 e1@0 time=1..9", "0..15 e1@0 own=10 time=1..5"}},
+		{"the same, in one epoch", "has other records, for example at offset 10", []string{"0..30 e1@0 time=1..9", "0..15 e1@0 own=10 time=1..5"}},
 		{"the same, in one epoch of two starts", "has offset 10 in another leader epoch", []string{"0..300 e1@0 e2@10", "0..20 e1@0 e2@15"}},
 		{"an unclean election", "has committed the records from offset 10 to 29", []string{"0..15 e1@0 e2@10", "0..30 e1@0 hw=30"}},
 		{"the same, before a checkpoint", "is one of several replicas", []string{"0..15 e1@0 e2@10", "0..30 e1@0", "0..30 e1@0"}},

@@ -101,7 +101,7 @@ func (c comparison) ofEmptied() string {
 // ofChecksums finds differences that brokers do not: a follower truncates only where the epochs differ.
 func (c comparison) ofChecksums() string {
 	if c.differs < c.shared && c.shared > c.leader.Start {
-		return fmt.Sprintf("has another record at offset %d", c.differs)
+		return fmt.Sprintf("has other records, for example at offset %d", c.differs)
 	}
 	return ""
 }
@@ -112,6 +112,9 @@ func (c comparison) ofEpochs() string {
 	case !c.hasEpochs():
 		return ""
 	case f.LastEpoch > l.LastEpoch, f.LastEpoch < l.LastEpoch && f.reachedEpoch() > l.reachedEpoch():
+		if c.contained {
+			return fmt.Sprintf("has reached the later leader epoch %d, although the other has its last batch too", f.reachedEpoch())
+		}
 		return fmt.Sprintf("has reached the later leader epoch %d", f.reachedEpoch())
 	case c.contained: // a producer may have sent the same batches to two leaders
 		return ""
