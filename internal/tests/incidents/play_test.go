@@ -57,14 +57,15 @@ type play struct {
 	site   site
 	ours   bool // false under Kafka's controller
 
-	began   time.Time
-	session *zkstore.Session // nil until it is needed, since opening one is a write that an idle cluster lacks
-	mark    time.Time        // from when the cluster could recover
-	moved   map[string]bool  // topics
-	outcome outcome
-	ledger  ledger
-	writers sync.WaitGroup
-	done    chan struct{} // ends the traffic
+	began     time.Time
+	session   *zkstore.Session // nil until it is needed, since opening one is a write that an idle cluster lacks
+	powerless int64            // the session that had /controller at the last power-off
+	mark      time.Time        // from when the cluster could recover
+	moved     map[string]bool  // topics
+	outcome   outcome
+	ledger    ledger
+	writers   sync.WaitGroup
+	done      chan struct{} // ends the traffic
 
 	mu       sync.Mutex
 	running  []kafka.BrokerID
@@ -269,6 +270,12 @@ func (p *play) start(args []string) {
 	}
 	p.awaitUnregistered(ids) // or Kafka would exit, and a service manager try again
 	p.startBrokers(ids)
+	// A controller that lost power keeps the role until its session ends, and a fast JVM is up before that.
+	for deadline := time.Now().Add(testenv.Patience); p.powerless != 0 && p.holderSession() == p.powerless; time.Sleep(2 * time.Millisecond) {
+		if p.mark = time.Now(); p.mark.After(deadline) {
+			p.Fatal("the session of the controller that lost power does not end")
+		}
+	}
 }
 
 func (p *play) startBrokers(ids []kafka.BrokerID) {
@@ -284,6 +291,7 @@ func (p *play) awaitUnregistered(ids []kafka.BrokerID) {
 }
 
 func (p *play) powerOff([]string) {
+	p.powerless = p.holderSession()
 	p.closeSession()
 	p.site.killZooKeeper() // first, so that nobody records the others' end
 	if p.ours {
@@ -341,6 +349,10 @@ func (p *play) crashController([]string) {
 func (p *play) depose() {
 	p.mark = time.Now()
 	p.change(zkpaths.Write{Op: zkpaths.Delete, Path: zkpaths.Controller, Version: zkpaths.AnyVersion})
+}
+
+func (p *play) holderSession() int64 {
+	return p.read(zkpaths.GetData, zkpaths.Controller).Stat.EphemeralOwner
 }
 
 // holder returns the id in /controller, or kafka.NoController.
