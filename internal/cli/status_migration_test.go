@@ -83,7 +83,7 @@ func TestToolsNameThePhase(t *testing.T) {
 		statusLine, report string
 	}{
 		{"none", phaseTree{}, 0, 0, `epoch +5\ntopics`, `"findings": ?\[\]`},
-		{"null", phaseTree{migration: []byte{}}, 1, 1, `migration +null\n`, `zk delete /migration`},
+		{"null", phaseTree{migration: []byte{}}, 1, 0, `migration +null\n`, `zk delete /migration`},
 		{"prepared", phaseTree{migration: krafttest.Unclaimed()}, 0, 0, `migration +prepared, written`, `phase is prepared`},
 		{"copying", phaseTree{claimed, time.Millisecond, false}, 0, 1, `migration +copying, written`, `phase is copying`},
 		{"copying", phaseTree{claimed, 61 * time.Second, false}, 1, 1, `problem: .* over a minute`, `phase is copying`},
