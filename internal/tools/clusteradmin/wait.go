@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -122,7 +123,7 @@ func (w Wait) check(ctx context.Context) (s SyncState, _ error) {
 // is adding count like any other. It fails if a znode that could matter is unreadable.
 func (w Wait) assess(topics []Topic, live []kafka.BrokerID) (SyncState, error) {
 	s := SyncState{Broker: w.Broker}
-	needed := map[kafka.BrokerID]bool{}
+	needed, isDown := map[kafka.BrokerID]bool{}, health.AllBut(live)
 	var leaderless, behind []kafka.TopicPartition
 	for _, t := range topics {
 		if t.Error != "" && !t.Deleting && !slices.ContainsFunc(t.Partitions, func(p Partition) bool { return len(p.Replicas) > 0 }) {
@@ -133,9 +134,9 @@ func (w Wait) assess(topics []Topic, live []kafka.BrokerID) (SyncState, error) {
 			if w.Broker != nil {
 				awaited = []kafka.BrokerID{*w.Broker}
 			}
-			led := slices.Contains(live, p.Leader)
+			facts := health.Of(health.Partition{Assignment: p.Assignment(), Leader: p.Leader, ISR: p.ISR, Down: isDown})
 			// A topic that is marked for deletion is in use as long as it has leaders.
-			if t.Deleting && !led || w.Broker != nil && !slices.Contains(p.Replicas, *w.Broker) {
+			if t.Deleting && facts.Leaderless || w.Broker != nil && !slices.Contains(p.Replicas, *w.Broker) {
 				continue
 			}
 			s.Partitions++
@@ -145,9 +146,9 @@ func (w Wait) assess(topics []Topic, live []kafka.BrokerID) (SyncState, error) {
 			switch tp := (kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}); {
 			case p.Error != "":
 				return s, fmt.Errorf("cannot tell whether %s is in sync: %s", tp, p.Error)
-			case !led:
+			case facts.Leaderless:
 				leaderless = append(leaderless, tp)
-			case len(kafka.Without(awaited, p.ISR))+len(kafka.Without(awaited, live)) > 0:
+			case len(kafka.Without(awaited, facts.OutOfSync)) < len(awaited):
 				behind = append(behind, tp)
 			default:
 				s.InSync++
