@@ -42,8 +42,19 @@ func parsed(parse func() error) (ok bool) {
 	return parse() == nil
 }
 
-// readKeytab returns the AES keys of a principal's latest key version, by type.
-func readKeytab(path string, who principal) (map[int32]types.EncryptionKey, error) {
+// keyList has at most one key of each type, by preference.
+type keyList []types.EncryptionKey
+
+func (l keyList) ofType(kind int32) (types.EncryptionKey, bool) {
+	if i := slices.IndexFunc(l, func(key types.EncryptionKey) bool { return key.KeyType == kind }); i >= 0 {
+		return l[i], true
+	}
+	return types.EncryptionKey{}, false
+}
+
+// readKeytab returns a principal's newest key of each AES type, as Java does: the versions in a
+// keytab made by hand are arbitrary. Higher versions come first, since a lower one may be stale.
+func readKeytab(path string, who principal) (keyList, error) {
 	data, err := readFile(path)
 	if err != nil {
 		return nil, refused("correct keyTab in the JAAS entry, or let this user read the file", "cannot read the keytab %q (%v)", path, err)
@@ -52,20 +63,30 @@ func readKeytab(path string, who principal) (map[int32]types.EncryptionKey, erro
 	if !parsed(func() error { return file.Unmarshal(data) }) {
 		return nil, refused("copy it again as a binary file, or export a new one", "%q is not a keytab, or is damaged", path)
 	}
-	var keys map[int32]types.EncryptionKey
-	var version uint32
-	for _, entry := range file.Entries {
-		if entry.Principal.String() != who.String() || entry.KVNO < version {
-			continue
+	// Active Directory ignores case, and so does Java. In MIT's realms the other spelling is
+	// another principal, so its keys are used only if the exact one has none.
+	var keys keyList
+	listed := false
+	for _, same := range []func(a, b string) bool{func(a, b string) bool { return a == b }, strings.EqualFold} {
+		versions := map[int32]uint32{}
+		for _, entry := range file.Entries {
+			if !same(entry.Principal.String(), who.String()) {
+				continue
+			}
+			listed = true
+			if kind := entry.Key.KeyType; slices.Contains(aesTypes, kind) && entry.KVNO >= versions[kind] {
+				versions[kind] = entry.KVNO
+				keys = append(slices.DeleteFunc(keys, func(old types.EncryptionKey) bool { return old.KeyType == kind }), entry.Key)
+			}
 		}
-		if keys == nil || entry.KVNO > version {
-			keys, version = map[int32]types.EncryptionKey{}, entry.KVNO
-		}
-		if slices.Contains(aesTypes, entry.Key.KeyType) {
-			keys[entry.Key.KeyType] = entry.Key
+		slices.SortFunc(keys, func(a, b types.EncryptionKey) int {
+			return cmp.Or(cmp.Compare(versions[b.KeyType], versions[a.KeyType]), slices.Index(aesTypes, a.KeyType)-slices.Index(aesTypes, b.KeyType))
+		})
+		if len(keys) > 0 {
+			break
 		}
 	}
-	if keys == nil {
+	if !listed {
 		return nil, refused("set principal in the JAAS entry to a name that klist -k shows", "the keytab %q has no key of %q", path, who)
 	}
 	if len(keys) == 0 {

@@ -3,7 +3,6 @@ package kerberos
 import (
 	"encoding/binary"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -69,7 +68,7 @@ func TestBadOptionsAndFiles(t *testing.T) {
 		{withKeytab(temp(t, content(good)[:50]), "alice"), "is not a keytab"},
 		{withKeytab(good, "bob"), `has no key of "bob@R.TEST"`},
 		{withKeytab(good, "alice@OTHER"), `has no key of "alice@OTHER"`},
-		{withKeytab(keytabFile(t, "alice", 18, 23), "alice"), "give the account AES keys"},
+		{withKeytab(keytabFile(t, "alice", 23), "alice"), "give the account AES keys"},
 		{withCache(missing), "run KRB5CCNAME='FILE:" + missing + "' kinit"},
 		{withCache(temp(t, "")), "empty or damaged"},
 		{withCache(good), "is not a ticket cache"},
@@ -87,12 +86,35 @@ func TestBadOptionsAndFiles(t *testing.T) {
 	wantError(t, err, false, "has no realm")
 }
 
-func TestKeytabGivesItsLatestVersion(t *testing.T) {
-	file := keytabOf("alice", 18, 17, 20)
-	file.Entries[1], file.Entries[2] = file.Entries[2], file.Entries[1]
-	keys, err := readKeytab(temp(t, string(must(file.Marshal()))), alice)
-	if got := slices.Collect(maps.Keys(keys)); err != nil || !slices.Equal(got, []int32{20}) {
-		t.Errorf("got the types %v, %v", got, err)
+func TestKeytabGivesTheNewestKeyOfEachType(t *testing.T) {
+	type entry struct {
+		name    string
+		version uint8
+		kind    int32
+	}
+	for name, tc := range map[string]struct {
+		entries []entry
+		want    []int // indexes of entries
+	}{
+		"one version":             {[]entry{{"alice", 1, 17}, {"alice", 1, 18}}, []int{1, 0}},
+		"a replaced key":          {[]entry{{"alice", 1, 18}, {"alice", 3, 18}, {"alice", 2, 18}}, []int{1}},
+		"RC4 has a later version": {[]entry{{"alice", 1, 18}, {"alice", 2, 23}}, []int{0}},
+		"later versions go first": {[]entry{{"alice", 1, 18}, {"alice", 3, 20}, {"alice", 2, 17}}, []int{1, 2, 0}},
+		"another case":            {[]entry{{"ALICE", 1, 18}, {"bob", 2, 18}}, []int{0}},
+		"the exact spelling wins": {[]entry{{"alice", 1, 18}, {"Alice", 2, 18}, {"Alice", 2, 17}}, []int{0}},
+	} {
+		file := keytab.New()
+		for i, e := range tc.entries {
+			if err := file.AddEntry(e.name, alice.realm, fmt.Sprint("password", i), time.Unix(1, 0), e.version, e.kind); err != nil {
+				t.Fatal(err)
+			}
+		}
+		keys, err := readKeytab(temp(t, string(must(file.Marshal()))), alice)
+		if !slices.EqualFunc(keys, tc.want, func(key types.EncryptionKey, i int) bool {
+			return slices.Equal(key.KeyValue, file.Entries[i].Key.KeyValue)
+		}) {
+			t.Errorf("%s: got %d keys, %v; want those of the entries %v", name, len(keys), err, tc.want)
+		}
 	}
 }
 

@@ -19,6 +19,8 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/patype"
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 )
 
 // kdc asks the KDCs for the tickets of one client (RFC 4120 §3.1, §3.3), one request at a time.
@@ -42,9 +44,9 @@ func (k *kdc) request(kind int, server principal, etypes []int32) messages.KDCRe
 }
 
 // authenticate gets a ticket-granting ticket. It does not try again if the key is refused.
-func (k *kdc) authenticate(ctx context.Context, keys map[int32]types.EncryptionKey) (*ticket, int32, error) {
+func (k *kdc) authenticate(ctx context.Context, keys keyList) (*ticket, int32, error) {
 	server := granting(k.who.realm, k.who.realm)
-	etypes := slices.DeleteFunc(slices.Clone(aesTypes), func(id int32) bool { return keys[id].KeyValue == nil })
+	etypes := slicesx.Map(keys, func(key types.EncryptionKey) int32 { return key.KeyType })
 	req := messages.ASReq{KDCReqFields: k.request(msgtype.KRB_AS_REQ, server, etypes)}
 	req.ReqBody.CName = k.who.encoded()
 	data, refusal, err := k.send(ctx, server.realm, &req)
@@ -66,10 +68,11 @@ func (k *kdc) authenticate(ctx context.Context, keys map[int32]types.EncryptionK
 	if !parsed(func() error { return rep.Unmarshal(data) }) {
 		return nil, 0, unverified(server)
 	}
-	if keys[rep.EncPart.EType].KeyValue == nil {
+	key, ok := keys.ofType(rep.EncPart.EType)
+	if !ok {
 		return k.explain(&messages.KRBError{ErrorCode: errorcode.KDC_ERR_ETYPE_NOSUPP}, k.who)
 	}
-	t := open(rep.KDCRepFields, req.ReqBody, keys[rep.EncPart.EType], keyusage.AS_REP_ENCPART)
+	t := open(rep.KDCRepFields, req.ReqBody, key, keyusage.AS_REP_ENCPART)
 	if t == nil { // without pre-authentication, this is how a stale key shows
 		return nil, errorcode.KRB_AP_ERR_BAD_INTEGRITY, unverified(server)
 	}
@@ -77,7 +80,7 @@ func (k *kdc) authenticate(ctx context.Context, keys map[int32]types.EncryptionK
 }
 
 // timestamp encrypts the time with the first of our keys whose type the KDC's hints name.
-func (k *kdc) timestamp(hints []byte, keys map[int32]types.EncryptionKey) (proof []byte, ok bool) {
+func (k *kdc) timestamp(hints []byte, keys keyList) (proof []byte, ok bool) {
 	ok = parsed(func() error {
 		var methods types.PADataSequence
 		if err := methods.Unmarshal(hints); err != nil {
@@ -88,8 +91,8 @@ func (k *kdc) timestamp(hints []byte, keys map[int32]types.EncryptionKey) (proof
 				continue
 			}
 			entries, _ := method.GetETypeInfo2()
-			for _, entry := range entries {
-				if key, has := keys[entry.EType]; has {
+			for _, key := range keys {
+				if slices.ContainsFunc(entries, func(entry types.ETypeInfo2Entry) bool { return entry.EType == key.KeyType }) {
 					now := k.now().UTC()
 					plain, _ := asn1.Marshal(types.PAEncTSEnc{PATimestamp: now, PAUSec: now.Nanosecond() / 1000})
 					sealed, err := crypto.GetEncryptedData(plain, key, keyusage.AS_REQ_PA_ENC_TIMESTAMP, 0)

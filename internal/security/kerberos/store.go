@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
-	"github.com/jcmturner/gokrb5/v8/types"
 )
 
 const (
@@ -31,7 +30,7 @@ type store struct {
 
 	turn     chan struct{} // held while tickets are fetched; guards kdc and the next fields
 	login    *ticket       // from the keytab; a cache is read again for each service ticket
-	staleKey map[int32]types.EncryptionKey
+	staleKey keyList
 	keyPause time.Duration
 	refusal  failure // of staleKey
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
@@ -44,12 +45,9 @@ func (k *kdc) routes(ctx context.Context, realm string) ([]route, error) {
 		}
 	}
 	if len(addresses) == 0 && k.conf.enabled("dns_lookup_kdc") {
-		_, records, err := k.dns.LookupSRV(ctx, "kerberos", "tcp", realm+".")
-		if e, ok := errors.AsType[*net.DNSError](err); ok && !e.IsNotFound && len(records) == 0 {
-			return nil, silent(ctx, realm, "krb5.conf names none, and DNS says: "+e.Err)
-		}
-		for _, r := range records {
-			addresses = append(addresses, net.JoinHostPort(r.Target, strconv.Itoa(int(r.Port))))
+		var err *net.DNSError
+		if addresses, err = k.lookUp(ctx, realm); err != nil && len(addresses) == 0 {
+			return nil, silent(ctx, realm, "krb5.conf names none, and DNS says: "+err.Err)
 		}
 	}
 	if len(addresses) == 0 {
@@ -63,6 +61,30 @@ func (k *kdc) routes(ctx context.Context, realm string) ([]route, error) {
 	}
 	slices.SortStableFunc(routes, func(a, b route) int { return k.failed[a].Compare(k.failed[b]) })
 	return routes, nil
+}
+
+// lookUp returns the KDCs of a realm's SRV records. Many sites publish only those for UDP, which
+// Java asks for first. The error is that of a look-up that got no answer.
+func (k *kdc) lookUp(ctx context.Context, realm string) (addresses []string, failure *net.DNSError) {
+	protocols := [...]string{"tcp", "udp"}
+	var records [len(protocols)][]*net.SRV
+	var errs [len(protocols)]error
+	var wg sync.WaitGroup
+	for i, protocol := range protocols {
+		wg.Go(func() { _, records[i], errs[i] = k.dns.LookupSRV(ctx, "kerberos", protocol, realm+".") })
+	}
+	wg.Wait()
+	for i := range protocols {
+		if e, ok := errors.AsType[*net.DNSError](errs[i]); ok && !e.IsNotFound {
+			failure = e
+		}
+		for _, r := range records[i] {
+			if address := net.JoinHostPort(r.Target, strconv.Itoa(int(r.Port))); !slices.Contains(addresses, address) {
+				addresses = append(addresses, address)
+			}
+		}
+	}
+	return addresses, failure
 }
 
 // send returns the reply or the refusal of the first KDC of a realm that answers.

@@ -24,11 +24,12 @@ func serve(t *testing.T, handle func(net.Conn)) string {
 }
 
 func TestRoutes(t *testing.T) {
-	k := kdc{dns: zone{"_kerberos._tcp.SRV.": {"s."}}, failed: map[route]time.Time{{"tcp", "a:88"}: time.Unix(1, 0)},
+	k := kdc{dns: zone{"_kerberos._tcp.SRV.": {"s."}, "_kerberos._udp.SRV.": {"s."}, "_kerberos._udp.UDP.": {"u."}}, failed: map[route]time.Time{{"tcp", "a:88"}: time.Unix(1, 0)},
 		conf: config{"realms\nR\nkdc": {"a, tcp/b:750", "https://proxy/KdcProxy", "[::1]"}}}
 	for realm, want := range map[string]string{
 		"R":   "[{tcp b:750} {tcp [::1]:88} {udp a:88} {udp b:750} {udp [::1]:88} {tcp a:88}]",
 		"SRV": "[{tcp s.:88} {udp s.:88}]",
+		"UDP": "[{tcp u.:88} {udp u.:88}]",
 	} {
 		if got, err := k.routes(t.Context(), realm); fmt.Sprint(got) != want {
 			t.Errorf("%s: got %v, %v", realm, got, err)
