@@ -18,7 +18,7 @@ func electCommand() *cobra.Command {
   zkcontroller elect preferred orders payments-0 --zookeeper localhost:2181`,
 	})
 	unclean := electOne(true, &cobra.Command{
-		Use: "unclean TOPIC|PARTITION... | --all", Short: "Elect any live replica if there is no leader; may lose records",
+		Use: "unclean TOPIC|PARTITION... | --all", Short: "Elect the first live replica if there is no leader; may lose records",
 		Example:     "  zkcontroller elect unclean orders-0 --bootstrap-server localhost:9092",
 		Annotations: map[string]string{cmdutil.BrokersOnly: ""},
 	})

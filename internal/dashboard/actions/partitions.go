@@ -86,7 +86,7 @@ func (v *session) planElect(ctx context.Context, f *form) (*Plan, error) {
 	p := &Plan{Title: fmt.Sprintf("Hold the %s election of %s", kind, humanize.List(e.Needed))}
 	if unclean {
 		p.Says = "The first live replica becomes the leader, even if it is not in sync. The request goes to the controller, not through a znode."
-		p.Note, p.done = "Records that only dead replicas have are lost.", "Leaders were elected."
+		p.Note, p.done = "Records that the new leader lacks are lost, even if other live replicas have them.", "Leaders were elected."
 		p.Commands, p.Destructive = v.viaBrokers("elect unclean", args...), true
 		p.act = func(ctx context.Context, v *session) error { return v.electUnclean(ctx, e) }
 		return p, nil

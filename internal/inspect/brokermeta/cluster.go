@@ -21,6 +21,8 @@ const (
 	TopicsIfNeeded
 	// ControllerListeners is Cluster.ControllerLacks. It needs Client.Probe.
 	ControllerListeners
+	// LeaderlessLogs is Broker.Leaderless.
+	LeaderlessLogs
 
 	All = Settings | LogDirs | Leaders | Topics
 )
@@ -90,6 +92,8 @@ type Broker struct {
 	// Leaders has the partitions for which the broker returned an error in place of an offset.
 	// TopicAuthorizationFailed says nothing about the partition.
 	Leaders Answer[map[kafka.TopicPartition]kafka.ErrorCode]
+	// Leaderless says how much it has of the partitions without a leader; see Cluster.Lengths.
+	Leaderless Logs
 }
 
 // Peer is a broker's address on the listener that was asked.

@@ -193,6 +193,10 @@ func (c *trial) carryOut(a alternative) bool {
 	c.taken(a)
 	c.settle()
 	c.acceptLosses(a)
+	if _, rest, ok := strings.Cut(a.words, "; afterwards start "); ok {
+		c.start(brokersIn(rest)...)
+		c.settle()
+	}
 	c.checkDisks()
 	c.checkEpochs()
 	c.produceAll()

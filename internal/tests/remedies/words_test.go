@@ -197,6 +197,16 @@ var actions = []phrase[func(*trial, alternative)]{
 		c.kill(brokersIn(a.words)[0])
 		c.outdated = true
 	}},
+	{`elect broker \d+, which has the longest live log`, func(c *trial, a alternative) {
+		stop, elect, _ := strings.Cut(a.words, "elect broker")
+		if id := brokersIn("broker" + elect)[0]; !c.hasLongestLog(a, id) {
+			c.t.Fatalf("WRONG: broker %d does not have the longest log", id)
+		}
+		for _, id := range brokersIn(stop) {
+			c.kill(id)
+			c.settle()
+		}
+	}},
 	{`remove the folders of these partitions`, func(c *trial, a alternative) {
 		for _, id := range a.brokers() {
 			c.removeFolders(cmp.Or(c.successor(id), id), partitionName.FindAllString(a.words, -1)...)
@@ -264,8 +274,11 @@ func (c *trial) actOut(a alternative) {
 
 // losses are the words with which a remedy may lose records of its partitions, and say which.
 var losses = []phrase[func(*trial, alternative, *record) bool]{
-	{`the records that it lacks are lost`, func(c *trial, _ alternative, r *record) bool {
+	{`the records that it lacks are lost`, func(c *trial, a alternative, r *record) bool {
 		state, _ := c.state(r.TopicPartition)
+		if _, promised, ok := strings.Cut(a.words, "elect "); ok && strings.Contains(promised, "has the longest live log") {
+			return !slices.Contains(r.holders, brokersIn(promised)[0])
+		}
 		return state.Leader != kafka.NoLeader && !slices.Contains(r.holders, state.Leader)
 	}},
 	{`records that only broker \d+ has are lost`, func(_ *trial, a alternative, r *record) bool { return slices.Equal(r.holders, brokersIn(a.words)) }},

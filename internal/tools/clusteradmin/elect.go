@@ -40,11 +40,12 @@ func PrepareElection(ctx context.Context, admin Admin, unclean bool, tps []kafka
 		c.Notes = []string{"the preferred replica cannot lead now, so expect no change for " + humanize.List(e.unlikely)}
 	}
 	if unclean { // always confirmed: the controller may find more to do than was predicted
-		c.Notes = []string{"an unclean election loses the records that only dead replicas have"}
+		c.Notes = []string{uncleanLoss}
 	}
 	if a, ok := admin.(ByRequest); ok && unclean && err == nil {
 		c.Refusals, err = a.guardElection(ctx, e)
 		c.Notes = append(c.Notes, a.incompleteLeaders(ctx, e)...)
+		c.addLengths(e.Needed, a.compareLogs(ctx, e.Needed))
 	}
 	return c, err
 }

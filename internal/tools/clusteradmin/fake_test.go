@@ -29,6 +29,8 @@ type fakeKafka struct {
 	stale      map[kafka.BrokerID][]Partition // what these brokers believe instead
 	configs    map[string]map[string]string   // by topic name or broker id
 	outdated   map[string]map[string]string   // shown once more after a change, as a broker applies it late
+	ends       map[kafka.BrokerID]int64       // of every partition; other brokers refuse to tell
+	sizes      map[kafka.BrokerID]int64       // likewise
 	changes    int                            // requests for reassignments and elections
 
 	listeners map[kafka.BrokerID]net.Listener
@@ -103,7 +105,7 @@ func (k *fakeKafka) answer(id kafka.BrokerID, req kmsg.Request) kmsg.Response {
 	switch r := resp.(type) {
 	case *kmsg.ApiVersionsResponse:
 		for key, version := range map[kmsg.Key]int16{kmsg.ApiVersions: 3, kmsg.Metadata: 9, kmsg.ListPartitionReassignments: 0, kmsg.AlterPartitionAssignments: 0,
-			kmsg.ElectLeaders: 2, kmsg.DescribeConfigs: 2, kmsg.IncrementalAlterConfigs: 1, kmsg.DescribeLogDirs: 1} {
+			kmsg.ElectLeaders: 2, kmsg.DescribeConfigs: 2, kmsg.IncrementalAlterConfigs: 1, kmsg.DescribeLogDirs: 1, kmsg.ListOffsets: 4} {
 			r.ApiKeys = append(r.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: key.Int16(), MaxVersion: version})
 		}
 	case *kmsg.MetadataResponse:
@@ -124,6 +126,19 @@ func (k *fakeKafka) answer(id kafka.BrokerID, req kmsg.Request) kmsg.Response {
 				k.partitions[row.Partition] = Partition{Partition: row.Partition, Leader: target[0], Replicas: target, ISR: target}
 			}
 			r.Topics[0].Partitions = append(r.Topics[0].Partitions, kmsg.AlterPartitionAssignmentsResponseTopicPartition{Partition: row.Partition})
+		}
+	case *kmsg.ListOffsetsResponse:
+		r.Topics = []kmsg.ListOffsetsResponseTopic{{Topic: "t"}}
+		for _, p := range k.partitions {
+			row := kmsg.ListOffsetsResponseTopicPartition{Partition: p.Partition, ErrorCode: int16(kafka.NotLeaderOrFollower)}
+			if end, ok := k.ends[id]; ok && req.(*kmsg.ListOffsetsRequest).ReplicaID == -2 {
+				row.ErrorCode, row.Offset = 0, end
+			}
+			r.Topics[0].Partitions = append(r.Topics[0].Partitions, row)
+		}
+	case *kmsg.DescribeLogDirsResponse:
+		if size, ok := k.sizes[id]; ok {
+			r.Dirs = []kmsg.DescribeLogDirsResponseDir{{Topics: []kmsg.DescribeLogDirsResponseDirTopic{{Topic: "t", Partitions: []kmsg.DescribeLogDirsResponseDirTopicPartition{{Size: size}}}}}}
 		}
 	case *kmsg.ElectLeadersResponse:
 		k.changes++

@@ -37,7 +37,7 @@ type Client struct {
 }
 
 // askedParts leaves out the large answer about all topics if the disks agree with the znodes.
-const askedParts = brokermeta.Settings | brokermeta.LogDirs | brokermeta.Leaders | brokermeta.TopicsIfNeeded | brokermeta.ControllerListeners
+const askedParts = brokermeta.Settings | brokermeta.LogDirs | brokermeta.Leaders | brokermeta.TopicsIfNeeded | brokermeta.ControllerListeners | brokermeta.LeaderlessLogs
 
 // askBrokers adds the brokers' answers to the facts.
 func (c *check) askBrokers(ctx context.Context) {

@@ -29,7 +29,7 @@ func findOffline(c *check) {
 	awaited := func(p partition) ids { return slicesx.SortedSet(kafka.Without(p.isr(), p.strangers())) }
 	alike := func(p partition) string {
 		live := c.candidates(p)
-		return fmt.Sprint(slicesx.SortedSet(p.isr()), awaited(p), live[:min(1, len(live))], slicesx.SortedSet(live), c.anyFailed(p))
+		return fmt.Sprint(slicesx.SortedSet(p.isr()), awaited(p), live[:min(1, len(live))], slicesx.SortedSet(live), c.anyFailed(p), c.uncleanChoice(p))
 	}
 	for _, ps := range groups(offline, alike) {
 		isr := awaited(ps[0])
@@ -72,32 +72,6 @@ func (c *check) startEmpty(d draft, ps []partition) {
 	d.remedy("all replicas are gone for good", "start empty on live brokers; ALL RECORDS of these partitions are lost, and offsets restart at 0; "+
 		"before broker "+strings.Join(slicesx.Map(old, humanize.Number), " or ")+" starts again, move its folders of these partitions out of its log directories",
 		slices.Concat(c.assign(ps, c.freshReplicas), states, []string{c.newElection()})...)
-}
-
-// candidates returns the replicas that an unclean election can choose. It takes the first.
-func (f *facts) candidates(p partition) ids {
-	return slicesx.Filter(p.Replicas, func(id kafka.BrokerID) bool { return f.eligible.Registered(id) && !f.failed(p, id) })
-}
-
-func (c *check) electUnclean(d draft, ps []partition) {
-	candidates := c.candidates(ps[0])
-	chosen, condition := humanize.Broker(candidates[0]), "the in-sync replicas are gone for good"
-	if others := candidates[1:]; len(others) > 0 {
-		// During a reassignment the first replica is often a new one, which has the least.
-		d.remedy(condition+", and the log is longer on "+strings.Join(slicesx.Map(others, humanize.Broker), " or ")+" than on "+chosen+" (kafka-log-dirs.sh)",
-			"stop "+chosen+" and run doctor again, since the election would choose it and the longer log would be cut; "+
-				"do so only if \"rehearse stop "+humanize.Number(candidates[0])+"\" passes, and start it again after the election")
-		condition += ", and " + chosen + " has the longest log"
-	}
-	do := "elect " + chosen + ", which is out of sync; the records that it lacks are lost"
-	// As an argument, orders-0 could also name a topic, and a leading dash would make it a flag.
-	command := c.viaBrokers("elect", "unclean", "--partition", ps[0].String())
-	if command == "" {
-		do += "; run \"elect unclean\" from a host that reaches a broker"
-	} else if len(ps) > 1 {
-		command = piped(zkpaths.EncodePreferredElection(slicesx.Map(ps, partition.id)), c.viaBrokers("elect", "unclean", "--path-to-json-file", "-"))
-	}
-	d.remedy(condition, do, command)
 }
 
 func (c *check) freshReplicas(p partition) ids { return c.topUp(p.id(), nil, max(1, len(p.Target()))) }

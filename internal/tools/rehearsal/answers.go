@@ -9,7 +9,7 @@ import (
 
 // askBrokers gets the brokers' answers, and reports what stays unknown.
 func (r *rehearsal) askBrokers() {
-	const parts = brokermeta.Settings | brokermeta.LogDirs | brokermeta.Topics
+	const parts = brokermeta.Settings | brokermeta.LogDirs | brokermeta.Topics | brokermeta.LeaderlessLogs
 	if r.opts.Ask != nil {
 		r.answers = r.opts.Ask(r.ctx, r.cluster, parts)
 	}

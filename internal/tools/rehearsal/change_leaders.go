@@ -48,7 +48,16 @@ func (c Elect) rehearse(r *rehearsal) {
 			r.fail("never-completes", name, "no replica can lead: "+s.Why, "start one of those brokers")
 		case r.answered(name, res.RowError) && p.unclean:
 			r.warn("unclean-election", name, uncleanSays, "")
+			r.compareLogs(res.Partition, p.before.Replicas)
 		}
+	}
+}
+
+// compareLogs warns if an unclean election has passed over a live replica with a longer log.
+func (r *rehearsal) compareLogs(tp kafka.TopicPartition, replicas []kafka.BrokerID) {
+	live := slices.DeleteFunc(slices.Clone(replicas), func(id kafka.BrokerID) bool { return !r.running(id) || r.offline[id][tp] })
+	if loss := r.answers.Lengths(tp, live).Loss(); loss != "" {
+		r.warn("shorter-log-wins", tp.String(), loss, "")
 	}
 }
 

@@ -1,0 +1,188 @@
+package brokermeta
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Logs says how much one broker has of some partitions. Each map lacks those that it did not tell.
+type Logs struct {
+	Ends  map[kafka.TopicPartition]int64 // log end offsets
+	Sizes map[kafka.TopicPartition]int64 // in bytes
+}
+
+// AskLogs asks a broker how much it has of each of tps, whether or not it leads them.
+func AskLogs(ctx context.Context, broker kmsg.Requestor, tps []kafka.TopicPartition) Logs {
+	req := lastOffsets(tps)
+	req.ReplicaID = -2 // Kafka's id for debugging: followers answer it too, and with the log's end
+	logs := Logs{Sizes: map[kafka.TopicPartition]int64{}}
+	logs.Ends, _ = listOffsets(ctx, broker, req) // the sizes stand in
+	dirs := kmsg.NewPtrDescribeLogDirsRequest()
+	for topic, partitions := range byTopic(tps) {
+		dirs.Topics = append(dirs.Topics, kmsg.DescribeLogDirsRequestTopic{Topic: topic, Partitions: partitions})
+	}
+	resp, err := dirs.RequestWith(ctx, broker)
+	if err != nil {
+		return logs
+	}
+	for _, d := range resp.Dirs {
+		for _, t := range d.Topics {
+			for _, p := range t.Partitions {
+				if !p.IsFuture {
+					logs.Sizes[kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = p.Size
+				}
+			}
+		}
+	}
+	return logs
+}
+
+// leaderlessLogs asks a broker about its replicas of the partitions that have no registered leader.
+func (c connection) leaderlessLogs(ctx context.Context, zk *zkmeta.Cluster, id kafka.BrokerID) Logs {
+	registered := slicesx.Map(zk.Brokers, func(b zkmeta.Broker) kafka.BrokerID { return b.ID })
+	var tps []kafka.TopicPartition
+	for i := range zk.Topics {
+		t := &zk.Topics[i]
+		for j := range t.Partitions {
+			if p := &t.Partitions[j]; !t.Deleting && slices.Contains(p.Replicas, id) && !slices.Contains(registered, p.Leader()) {
+				tps = append(tps, kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})
+			}
+		}
+	}
+	if tps == nil {
+		return Logs{}
+	}
+	return AskLogs(ctx, c, tps)
+}
+
+func byTopic(tps []kafka.TopicPartition) map[string][]int32 {
+	topics := map[string][]int32{}
+	for _, tp := range tps {
+		topics[tp.Topic] = append(topics[tp.Topic], tp.Partition)
+	}
+	return topics
+}
+
+// lastOffsets returns a consumer's request for the high watermarks of tps.
+func lastOffsets(tps []kafka.TopicPartition) *kmsg.ListOffsetsRequest {
+	req := kmsg.NewPtrListOffsetsRequest()
+	for topic, partitions := range byTopic(tps) {
+		req.Topics = append(req.Topics, kmsg.ListOffsetsRequestTopic{Topic: topic, Partitions: slicesx.Map(partitions, func(n int32) kmsg.ListOffsetsRequestTopicPartition {
+			return kmsg.ListOffsetsRequestTopicPartition{Partition: n, CurrentLeaderEpoch: -1, Timestamp: -1, MaxNumOffsets: 1}
+		})})
+	}
+	return req
+}
+
+// listOffsets returns the offsets of the partitions that have no error.
+func listOffsets(ctx context.Context, broker kmsg.Requestor, req *kmsg.ListOffsetsRequest) (map[kafka.TopicPartition]int64, error) {
+	resp, err := req.RequestWith(ctx, broker)
+	if err != nil {
+		return nil, err
+	}
+	offsets := map[kafka.TopicPartition]int64{}
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			if len(p.OldStyleOffsets) > 0 { // version 0
+				p.Offset = p.OldStyleOffsets[0]
+			}
+			if p.ErrorCode == 0 && p.Offset >= 0 {
+				offsets[kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = p.Offset
+			}
+		}
+	}
+	return offsets, nil
+}
+
+// Lengths compares the replicas of a partition that an unclean election can choose from.
+type Lengths struct {
+	Brokers []kafka.BrokerID // the election takes the first
+	// Exact is set if all told their end offsets. Sizes are only a hint, since each broker
+	// compacts and deletes its segments at its own pace.
+	Exact  bool
+	values []int64 // end offsets or sizes; -1 if the broker did not tell
+}
+
+// CompareLogs returns the lengths of the replicas of tp on the given brokers.
+func CompareLogs(tp kafka.TopicPartition, brokers []kafka.BrokerID, logs func(kafka.BrokerID) Logs) Lengths {
+	values := func(of func(Logs) map[kafka.TopicPartition]int64) []int64 {
+		return slicesx.Map(brokers, func(id kafka.BrokerID) int64 {
+			if n, ok := of(logs(id))[tp]; ok {
+				return n
+			}
+			return -1
+		})
+	}
+	if ends := values(func(l Logs) map[kafka.TopicPartition]int64 { return l.Ends }); len(ends) > 0 && !slices.Contains(ends, -1) {
+		return Lengths{brokers, true, ends}
+	}
+	return Lengths{brokers, false, values(func(l Logs) map[kafka.TopicPartition]int64 { return l.Sizes })}
+}
+
+// Lengths is CompareLogs with the answers to LeaderlessLogs. c may be nil.
+func (c *Cluster) Lengths(tp kafka.TopicPartition, brokers []kafka.BrokerID) Lengths {
+	return CompareLogs(tp, brokers, func(id kafka.BrokerID) Logs {
+		if b := c.Broker(id); b != nil {
+			return b.Leaderless
+		}
+		return Logs{}
+	})
+}
+
+// Known reports whether any broker told anything.
+func (l Lengths) Known() bool {
+	return slices.ContainsFunc(l.values, func(n int64) bool { return n >= 0 })
+}
+
+// Complete reports whether every broker told the same measure.
+func (l Lengths) Complete() bool { return l.Known() && !slices.Contains(l.values, -1) }
+
+// Loss says how to avoid that the election cuts a longer log, or returns "" if no log is known
+// to be longer or larger than the winner's.
+func (l Lengths) Loss() string {
+	if !l.Known() || l.values[0] < 0 {
+		return ""
+	}
+	longest, preferred := l.Longest()
+	if len(preferred) == 0 {
+		return ""
+	}
+	says := fmt.Sprintf("broker %d would lead, and broker %d would lose its longer log (%v)", l.Brokers[0], longest, l)
+	if !l.Exact {
+		says = fmt.Sprintf("broker %d would lead, and broker %d may have more records and lose them (%v; %s)", l.Brokers[0], longest, l, SizesMislead)
+	}
+	return fmt.Sprintf("%s; to elect broker %d, stop %s first", says, longest, humanize.Brokers(preferred))
+}
+
+// Longest returns the first broker with the longest known log, and those that an election
+// would prefer to it. The lengths must be Known.
+func (l Lengths) Longest() (longest kafka.BrokerID, preferred []kafka.BrokerID) {
+	i := slices.Index(l.values, slices.Max(l.values))
+	return l.Brokers[i], l.Brokers[:i]
+}
+
+// String returns "end offset 200 on broker 2 and 300 on broker 3", or the same with sizes.
+func (l Lengths) String() string {
+	parts, measure := make([]string, len(l.values)), "size "
+	for i, n := range l.values {
+		value := "unknown"
+		if l.Exact {
+			value, measure = fmt.Sprint(n), "end offset "
+		} else if n >= 0 {
+			value = humanize.Bytes(n)
+		}
+		parts[i] = value + " on " + humanize.Broker(l.Brokers[i])
+	}
+	return measure + humanize.Series(parts)
+}
+
+// SizesMislead goes with lengths that are not exact.
+const SizesMislead = "compaction and retention can make the longer log the smaller one"

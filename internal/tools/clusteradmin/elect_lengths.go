@@ -1,0 +1,107 @@
+package clusteradmin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// uncleanLoss says what an unclean election costs.
+const uncleanLoss = "an unclean election loses the records that the new leader lacks, also those that other live replicas have"
+
+// compareLogs returns how much the replicas have from which an unclean election would choose for
+// each of tps. What cannot be learned is left out, because the election does not depend on it.
+func (a ByRequest) compareLogs(ctx context.Context, tps []kafka.TopicPartition) map[kafka.TopicPartition]brokermeta.Lengths {
+	if len(tps) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, a.Timeout/5) // a silent broker must not use up the command's time
+	defer cancel()
+	candidates := a.uncleanCandidates(ctx, tps)
+	hosted := map[kafka.BrokerID][]kafka.TopicPartition{}
+	for tp, brokers := range candidates {
+		for _, id := range brokers {
+			hosted[id] = append(hosted[id], tp)
+		}
+	}
+	logs := map[kafka.BrokerID]*brokermeta.Logs{}
+	var wg sync.WaitGroup
+	for id, tps := range hosted {
+		answer := new(brokermeta.Logs)
+		logs[id] = answer
+		wg.Go(func() { *answer = brokermeta.AskLogs(ctx, a.Client.Client.Broker(int(id)), tps) })
+	}
+	wg.Wait()
+	lengths := map[kafka.TopicPartition]brokermeta.Lengths{}
+	for tp, brokers := range candidates {
+		lengths[tp] = brokermeta.CompareLogs(tp, brokers, func(id kafka.BrokerID) brokermeta.Logs { return *logs[id] })
+	}
+	return lengths
+}
+
+// uncleanCandidates returns the live replicas of tps that are not in failed log directories, in the order of assignment.
+func (a ByRequest) uncleanCandidates(ctx context.Context, tps []kafka.TopicPartition) map[kafka.TopicPartition][]kafka.BrokerID {
+	if controller, err := a.atController(ctx); err == nil {
+		a = controller
+	}
+	resp, err := a.metadata(ctx, TopicsOf(tps), false)
+	if err != nil {
+		return nil
+	}
+	live, candidates := map[int32]bool{}, map[kafka.TopicPartition][]kafka.BrokerID{}
+	for _, b := range resp.Brokers {
+		live[b.NodeID] = true
+	}
+	for _, tp := range tps {
+		candidates[tp] = nil
+	}
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			if t.Topic == nil {
+				continue
+			}
+			tp := kafka.TopicPartition{Topic: *t.Topic, Partition: p.Partition}
+			if _, wanted := candidates[tp]; wanted {
+				candidates[tp] = ids(slices.DeleteFunc(p.Replicas, func(id int32) bool { return !live[id] || slices.Contains(p.OfflineReplicas, id) }))
+			}
+		}
+	}
+	return candidates
+}
+
+// addLengths adds the winner and the lengths of the logs to the step of each partition that needs an
+// election, and warns of those for which the winner is not known to have the longest log.
+func (c *Change) addLengths(needed []kafka.TopicPartition, lengths map[kafka.TopicPartition]brokermeta.Lengths) {
+	const maxWarnings = 10
+	var more, unknown []kafka.TopicPartition
+	warnings := 0
+	for i, tp := range needed {
+		l := lengths[tp]
+		if len(l.Brokers) != 1 && !l.Complete() {
+			unknown = append(unknown, tp)
+		}
+		if !l.Known() {
+			continue
+		}
+		c.Steps[i].Plan += fmt.Sprintf(": %s would lead; %v", humanize.Broker(l.Brokers[0]), l)
+		switch loss := l.Loss(); {
+		case loss == "":
+		case warnings == maxWarnings:
+			more = append(more, tp)
+		default:
+			warnings++
+			c.Notes = append(c.Notes, fmt.Sprintf("warning: %s: %s", tp, loss))
+		}
+	}
+	if more != nil {
+		c.Notes = append(c.Notes, "warning: the same goes for "+humanize.List(more)+"; --dry-run lists all")
+	}
+	if unknown != nil {
+		c.Notes = append(c.Notes, "warning: the live replicas of "+humanize.List(unknown)+" could not all be compared, so one with a shorter log may win")
+	}
+}
