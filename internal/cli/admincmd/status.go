@@ -24,10 +24,10 @@ func statusCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show brokers, controller, pending operations and problems", Args: cobra.NoArgs,
 		Long: `Show brokers, controller, pending operations and problems. The exit code is 1
-if there is no controller, a partition lacks a leader or a replica, a znode
-cannot be read, or a migration to KRaft has gone wrong. Epochs, pending znodes
-and the migration are not available through brokers. If nothing is wrong but
-the brokers' ACLs hide something, the exit code is 4.
+if there is no controller, a partition has no live leader, a replica is down or
+out of sync, a znode cannot be read, or a migration to KRaft has gone wrong.
+Epochs, pending znodes and the migration are not available through brokers. If
+nothing is wrong but the brokers' ACLs hide something, the exit code is 4.
 
 Through brokers, "offline replicas" lists the partitions with a replica that is
 offline on a live broker; "doctor --probe" names the failed log directory.

@@ -56,9 +56,9 @@ func topicsDescribe() *cobra.Command {
 	selection := selectionFlags(cmd)
 	f.BoolVar(&selection.ifExists, "if-exists", false, "do not fail if a topic does not exist")
 	var only partitionFilter
-	f.BoolVar(&only.underReplicated, "under-replicated-partitions", false, "only partitions whose ISR lacks a replica")
-	f.BoolVar(&only.underMinISR, "under-min-isr-partitions", false, "only partitions without a leader or with an ISR below min.insync.replicas")
-	f.BoolVar(&only.unavailable, "unavailable-partitions", false, "only partitions without a leader")
+	f.BoolVar(&only.underReplicated, "under-replicated-partitions", false, "only partitions with a replica that is down or out of sync")
+	f.BoolVar(&only.underMinISR, "under-min-isr-partitions", false, "only partitions without a live leader or with an ISR below min.insync.replicas")
+	f.BoolVar(&only.unavailable, "unavailable-partitions", false, "only partitions without a live leader")
 	summary := f.Bool("summary", false, "one line per topic")
 	format, at := cmdutil.FormatFlag(cmd), cmdutil.TargetFlags(cmd).ForReading(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -119,21 +119,21 @@ func namesOf(topics []clusteradmin.Topic) []string {
 // partitionFilter selects the partitions that meet any of its conditions.
 type partitionFilter struct{ underReplicated, underMinISR, unavailable bool }
 
-func (f partitionFilter) apply(ctx context.Context, admin clusteradmin.Reader, topics []clusteradmin.Topic, notes io.Writer) (_ []clusteradmin.Topic, err error) {
-	var least map[string]int
+func (f partitionFilter) apply(ctx context.Context, admin clusteradmin.Reader, topics []clusteradmin.Topic, notes io.Writer) ([]clusteradmin.Topic, error) {
 	if f.underMinISR {
-		if least, err = admin.MinISR(ctx, topics); err != nil {
+		if err := admin.AddMinISR(ctx, topics); err != nil {
 			return nil, err
 		}
 	}
 	var unknown []string
 	for i, t := range topics {
-		if f.underMinISR && least[t.Name] == 0 && t.AnyLeader() >= 0 {
+		if f.underMinISR && slices.ContainsFunc(t.Partitions, func(p clusteradmin.Partition) bool { return t.MinISR(p) == 0 && !t.Health(p).Leaderless }) {
 			unknown = append(unknown, t.Name)
 		}
 		topics[i].Partitions = slices.DeleteFunc(t.Partitions, func(p clusteradmin.Partition) bool {
-			return !(f.underReplicated && p.UnderReplicated() || f.unavailable && p.Leader < 0 ||
-				f.underMinISR && (p.Leader < 0 || len(p.ISR) < least[t.Name]))
+			facts := t.Health(p)
+			return !(f.underReplicated && len(facts.Missing) > 0 || f.unavailable && facts.Leaderless ||
+				f.underMinISR && (facts.Leaderless || facts.Shortfall > 0))
 		})
 	}
 	if unknown != nil {

@@ -84,13 +84,15 @@ func partitionRows(t clusteradmin.Topic, list func([]kafka.BrokerID) string) [][
 	}
 	for _, p := range t.Partitions {
 		note := p.Error
-		switch {
+		switch facts := t.Health(p); {
 		case note != "":
 		case t.Deleting:
 			note = "marked for deletion"
 		case p.Leader < 0:
 			note = "no leader"
-		case p.UnderReplicated():
+		case facts.Leaderless:
+			note = "the leader is down"
+		case facts.UnderReplicated():
 			note = "under-replicated"
 		}
 		if len(p.Offline) > 0 {
@@ -126,10 +128,11 @@ type topicSummary struct {
 func summarize(t clusteradmin.Topic) topicSummary {
 	s := topicSummary{Name: t.Name, Partitions: len(t.Partitions), Error: t.Error}
 	for _, p := range t.Partitions {
-		s.Factor = cmp.Or(s.Factor, len(p.Assignment().Original())) // the first partition's, as in Kafka
-		if p.Leader < 0 {
+		facts := t.Health(p)
+		s.Factor = cmp.Or(s.Factor, len(facts.Assignment.Original())) // the first partition's, as in Kafka
+		if facts.Leaderless {
 			s.Leaderless++
-		} else if p.UnderReplicated() {
+		} else if facts.UnderReplicated() {
 			s.UnderReplicated++
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -29,7 +30,8 @@ type Period struct {
 
 // Leaderless reports whether the partition has no leader, or one whose broker is down.
 func (p *Period) Leaderless() bool {
-	return !p.Deleted && !p.Deleting && (p.State.Leader < 0 || slices.Contains(p.Down, p.State.Leader))
+	down := func(id kafka.BrokerID) bool { return slices.Contains(p.Down, id) }
+	return !p.Deleted && !p.Deleting && health.Of(health.Partition{Leader: p.State.Leader, Down: down}).Leaderless
 }
 
 // Bystanders returns the replicas that are up but not in the ISR.

@@ -6,6 +6,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
+	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -64,54 +66,32 @@ func (s *Summary) lastInSync(id kafka.BrokerID, condition Condition, isr []kafka
 
 // conditionOf judges one partition.
 func (s *Summary) conditionOf(c *zkmeta.Cluster, t *zkmeta.Topic, p *zkmeta.Partition) Condition {
-	a := s.assignment(t, p)
-	switch {
+	switch facts := s.znodes.Facts(inforce.Settings{Cluster: c}, t, p); {
 	case p.State.Status == zkmeta.Unusable, p.State.Status == zkmeta.Unread:
 		return Unreadable
-	case t.Deleting && !a.Reassigning(): // a deletion waits for the move
+	case t.Deleting && !facts.Assignment.Reassigning(): // a deletion waits for the move
 		return Deleting
-	case p.Leader() < 0 || s.down(p.Leader()):
+	case facts.Leaderless:
 		return Leaderless
-	}
-	inSync, lagging := 0, false
-	for _, id := range p.Replicas {
-		if slices.Contains(p.State.Payload.ISR, id) && !s.down(id) {
-			inSync++
-		} else if !slices.Contains(a.Adding, id) {
-			lagging = true
-		}
-	}
-	switch {
-	case lagging && inSync < minISR(c, t, p):
+	case facts.UnderMinISR():
 		return UnderMinISR
-	case lagging:
+	case facts.UnderReplicated():
 		return UnderReplicated
-	case a.Reassigning():
+	case facts.Assignment.Reassigning():
 		return Moving
 	}
 	return Well
 }
 
-// assignment returns a partition's replicas. Before Kafka 2.4 a topic's znode does not mark those that are being
-// added or removed, so they are deduced from the request that the controller works on.
+// assignment returns a partition's replicas, also marked for a reassignment before Kafka 2.4.
 func (s *Summary) assignment(t *zkmeta.Topic, p *zkmeta.Partition) kafka.ReplicaAssignment {
-	a := p.ReplicaAssignment
-	if t.Payload.Version != 1 || len(s.targets) == 0 {
-		return a
-	}
-	if target := s.targets[kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}]; target != nil && len(kafka.Without(target, a.Replicas)) == 0 {
-		a.Adding, a.Removing = kafka.Without(target, p.State.Payload.ISR), kafka.Without(a.Replicas, target)
-	}
-	return a
+	return health.Of(health.Partition{Assignment: p.ReplicaAssignment, ISR: p.State.Payload.ISR, Requested: s.znodes.Unmarked(t.Name, t.Payload, p.Partition)}).Assignment
 }
 
 // minISR returns the leader's min.insync.replicas as far as ZooKeeper knows it; the brokers' own files may say more.
 func minISR(c *zkmeta.Cluster, t *zkmeta.Topic, p *zkmeta.Partition) int {
-	n, _ := strconv.Atoi(inforce.Settings{Cluster: c}.OfTopic(t, p.Leader(), "min.insync.replicas").Text)
+	n, _ := strconv.Atoi(inforce.Settings{Cluster: c}.OfTopic(t, p.Leader(), setting.MinISRKey).Text)
 	return n
 }
 
-func (s *Summary) down(id kafka.BrokerID) bool {
-	b := s.broker(id)
-	return s.knowsBrokers && (b == nil || !b.Registered)
-}
+func (s *Summary) down(id kafka.BrokerID) bool { return s.znodes.Down(id) }

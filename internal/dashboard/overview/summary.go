@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkhealth"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -27,8 +28,7 @@ type Summary struct {
 	each         []Condition // in the order of the cluster's topics and partitions
 	starts       []int       // where each topic begins in each
 	index        map[kafka.BrokerID]int
-	targets      map[kafka.TopicPartition][]kafka.BrokerID // of /admin/reassign_partitions
-	knowsBrokers bool
+	znodes       *zkhealth.Cluster
 	noController bool // as opposed to one that cannot be read
 	problems     int
 }
@@ -57,11 +57,9 @@ type Broker struct {
 // Summarize counts what a cluster has.
 func Summarize(c *zkmeta.Cluster) *Summary {
 	s := &Summary{Topics: len(c.Topics), Brokers: []Broker{}, index: map[kafka.BrokerID]int{}, Conditions: map[string]int{},
-		noController: c.Controller.Status == zkmeta.Missing, problems: len(c.Problems)}
-	_, s.knowsBrokers = c.Children[zkpaths.BrokerIDs]
-	s.targets = map[kafka.TopicPartition][]kafka.BrokerID{}
-	for _, move := range c.Reassignments.Payload {
-		s.targets[move.Partition] = move.Replicas
+		noController: c.Controller.Status == zkmeta.Missing, problems: len(c.Problems), znodes: zkhealth.Of(c)}
+	if _, listed := c.Children[zkpaths.BrokerIDs]; !listed { // an event log may not say which brokers are registered
+		s.znodes.KnowsBrokers = false
 	}
 	if node := c.Controller.Payload; c.Controller.Status == zkmeta.Present {
 		s.Controller = &Controller{ID: node.Broker, KRaft: node.KRaftEpoch >= 0}

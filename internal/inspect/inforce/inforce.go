@@ -38,6 +38,14 @@ func (v Value) Known() string {
 	return v.Text
 }
 
+// Number returns a whole number, or 0 if it is guessed or invalid.
+func (v Value) Number() (n int) {
+	if text := v.Known(); text != "" {
+		n, _ = strconv.Atoi(text)
+	}
+	return n
+}
+
 var levels = [...]setting.Level{brokermeta.FromFile: setting.File, brokermeta.FromDefault: setting.BuiltIn,
 	brokermeta.FromAllBrokers: setting.Cluster, brokermeta.FromThisBroker: setting.Broker}
 
@@ -46,6 +54,11 @@ func (s Settings) OfTopic(t *zkmeta.Topic, broker kafka.BrokerID, key string) Va
 	v := s.Of(t.Config.Payload, broker, key)
 	v.Guessed = v.Guessed || t.Config.Status != zkmeta.Present && t.Config.Status != zkmeta.Missing
 	return v
+}
+
+// MinISR returns the min.insync.replicas that a leader applies to a topic, or 0 if it is not known.
+func (s Settings) MinISR(t *zkmeta.Topic, leader kafka.BrokerID) int {
+	return s.OfTopic(t, leader, setting.MinISRKey).Number()
 }
 
 // Of returns the value that a broker applies to a topic with the given overrides, which may be nil. For

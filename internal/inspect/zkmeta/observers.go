@@ -2,10 +2,16 @@ package zkmeta
 
 import "encoding/json"
 
+// PlacementKey is the setting with which Confluent Platform gives a topic observers.
+const PlacementKey = "confluent.placement.constraints"
+
 // HasObservers reports whether Confluent Platform keeps some replicas of the topic
 // outside the ISR by design. The ISR then does not show whether a replica lags.
-func (t *Topic) HasObservers() bool {
-	constraints := t.Config.Payload["confluent.placement.constraints"]
+func (t *Topic) HasObservers() bool { return HasObservers(t.Config.Payload) }
+
+// HasObservers is Topic.HasObservers for a topic's settings.
+func HasObservers(config map[string]string) bool {
+	constraints := config[PlacementKey]
 	if constraints == "" {
 		return false
 	}

@@ -48,6 +48,12 @@ func ReadTopics(ctx context.Context, src Source, s Selection) (*Cluster, error) 
 	return r.run(levels...)
 }
 
+// ReadWithoutTopics is like Read, but reads only the brokers, their configurations, and single znodes such as /controller.
+func ReadWithoutTopics(ctx context.Context, src Source) (*Cluster, error) {
+	r := newReader(ctx, src)
+	return r.run(func() { r.readSingles(); r.list(zkpaths.BrokerIDs, zkpaths.ConfigBrokers) }, func() { r.readBrokers(); r.readBrokerConfigs() })
+}
+
 type reader struct {
 	*batch
 	c *Cluster

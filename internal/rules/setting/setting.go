@@ -11,6 +11,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
+// MinISRKey is the smallest ISR with which a leader accepts writes with acks=all. Each leader applies its own value.
+const MinISRKey = "min.insync.replicas"
+
 // Level is a place where a key can be set. A higher one wins.
 type Level uint8
 

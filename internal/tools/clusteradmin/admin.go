@@ -36,10 +36,10 @@ type Reader interface {
 	// DescribeTopics returns those of the named topics that exist, or all topics. If ACLs hide a
 	// named topic, it returns the topics together with an error that satisfies NotAuthorized.
 	DescribeTopics(ctx context.Context, names []string, all bool) ([]Topic, error)
-	// AddDetails adds configurations and moves, where DescribeTopics left them out.
+	// AddDetails adds what DescribeTopics left out: configurations, moves, and what Topic.Health needs.
 	AddDetails(ctx context.Context, topics []Topic) error
-	// MinISR returns min.insync.replicas for the topics whose value can be seen.
-	MinISR(ctx context.Context, topics []Topic) (map[string]int, error)
+	// AddMinISR adds what Topic.Health needs, with the min.insync.replicas of each leader whose value can be seen.
+	AddMinISR(ctx context.Context, topics []Topic) error
 	ListMoves(ctx context.Context) ([]Move, error)
 	Status(ctx context.Context) (*Status, error)
 	// CheckHealth fails if there is no controller, or if broker is not negative and not

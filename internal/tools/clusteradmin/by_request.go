@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 )
@@ -178,11 +180,15 @@ func (a ByRequest) DescribeTopics(ctx context.Context, names []string, all bool)
 
 // topicsIn returns the topics of a response by name, and an error if ACLs hide one of them.
 func topicsIn(resp *kmsg.MetadataResponse) (topics []Topic, denied error) {
+	var known surroundings
+	if len(resp.Brokers) > 0 { // or else the broker has no metadata
+		known.down = health.AllBut(slicesx.Map(resp.Brokers, func(b kmsg.MetadataResponseBroker) kafka.BrokerID { return kafka.BrokerID(b.NodeID) }))
+	}
 	for _, row := range resp.Topics {
 		if kafka.ErrorCode(row.ErrorCode) == kafka.UnknownTopicOrPartition || row.Topic == nil {
 			continue
 		}
-		t := Topic{Name: *row.Topic, Partitions: []Partition{}}
+		t := Topic{Name: *row.Topic, Partitions: []Partition{}, surroundings: known}
 		if id := kafka.TopicID(row.TopicID); !id.IsZero() {
 			t.ID = id.String()
 		}
@@ -214,13 +220,14 @@ func (a ByRequest) AddDetails(ctx context.Context, topics []Topic) error {
 	settings, configErr := describeConfigs(ctx, node, topicEntities(topics), nil, isOverride)
 	for i, t := range topics {
 		topics[i].Config = settings[entity{topic: t.Name}]
+		topics[i].observers = zkmeta.HasObservers(topics[i].Config)
 	}
 	moves, err := a.ListMoves(ctx)
 	markMoves(topics, moves)
 	if errors.Is(err, errMovesUnknown) {
 		err = nil
 	}
-	return cmp.Or(configErr, err)
+	return cmp.Or(configErr, err, a.askLeaders(ctx, topics, func(t Topic) bool { return t.observers }))
 }
 
 func numbers(ids []kafka.BrokerID) []int32 { return slicesx.Convert[int32](ids) }

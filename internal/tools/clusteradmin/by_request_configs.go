@@ -16,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -186,29 +187,36 @@ func awaitEdits(ctx context.Context, node requester, edits []configEdit) {
 	}
 }
 
-// MinISR asks a leader of each topic, since the default comes from its own file.
-func (a ByRequest) MinISR(ctx context.Context, topics []Topic) (map[string]int, error) {
-	byLeader := map[kafka.BrokerID][]entity{}
-	for _, t := range topics {
-		if leader := t.AnyLeader(); leader >= 0 {
-			byLeader[leader] = append(byLeader[leader], entity{topic: t.Name})
-		}
-	}
-	least := map[string]int{}
-	inherited := func(entity, configEntry) bool { return true }
-	for leader, entities := range byLeader {
-		settings, err := describeConfigs(ctx, a.Client.Broker(int(leader)), entities, []string{MinISRKey}, inherited)
-		if errkind.Of(err) == errkind.Unreachable { // the leader has just died
-			settings, err = describeConfigs(ctx, a.Client, entities, []string{MinISRKey}, inherited)
-		}
-		if err != nil {
-			return nil, err
-		}
-		for e, values := range settings {
-			if n, err := strconv.Atoi(strings.TrimSpace(values[MinISRKey])); err == nil {
-				least[e.topic] = n
+// AddMinISR asks every leader, since the default comes from its own file.
+func (a ByRequest) AddMinISR(ctx context.Context, topics []Topic) error {
+	return a.askLeaders(ctx, topics, func(Topic) bool { return true })
+}
+
+// askLeaders adds the minimum ISR and the observers of the topics that pick selects.
+func (a ByRequest) askLeaders(ctx context.Context, topics []Topic, pick func(Topic) bool) error {
+	byLeader, byName := map[kafka.BrokerID][]entity{}, map[string]*Topic{}
+	for i := range topics {
+		if t := &topics[i]; pick(*t) {
+			byName[t.Name], t.minISR = t, map[kafka.BrokerID]int{}
+			for _, leader := range t.leaders() {
+				byLeader[leader] = append(byLeader[leader], entity{topic: t.Name})
 			}
 		}
 	}
-	return least, nil
+	keys, inherited := []string{MinISRKey, zkmeta.PlacementKey}, func(entity, configEntry) bool { return true }
+	for leader, entities := range byLeader {
+		settings, err := describeConfigs(ctx, a.Client.Broker(int(leader)), entities, keys, inherited)
+		if errkind.Of(err) == errkind.Unreachable { // the leader has just died
+			settings, err = describeConfigs(ctx, a.Client, entities, keys, inherited)
+		}
+		if err != nil {
+			return err
+		}
+		for _, e := range entities {
+			t := byName[e.topic]
+			t.minISR[leader], _ = strconv.Atoi(strings.TrimSpace(settings[e][MinISRKey]))
+			t.observers = zkmeta.HasObservers(settings[e])
+		}
+	}
+	return nil
 }

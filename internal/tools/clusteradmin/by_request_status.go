@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -51,10 +52,11 @@ func (a ByRequest) Status(ctx context.Context) (*Status, error) {
 	case !errors.Is(err, errMovesUnknown):
 		s.addError("reassignments are missing: ", err)
 	}
+	a.addObservers(ctx, topics)
 	for _, t := range topics {
 		s.add(t)
 	}
-	s.addDownBrokers(topics, slicesx.Map(s.Brokers, func(b StatusBroker) kafka.BrokerID { return b.ID }))
+	s.addDownBrokers(topics)
 	if a.Client.settings.File != "" || len(topics) == 0 || len(s.NotAuthorized) > 0 { // open clusters are spared the requests
 		s.addError("", a.hiddenTopics(ctx))
 	}
@@ -63,6 +65,20 @@ func (a ByRequest) Status(ctx context.Context) (*Status, error) {
 		s.addProbes(probe.Ask(ctx, nil, 0))
 	}
 	return s, nil
+}
+
+// addObservers finds the topics in which observers explain why live replicas are outside the ISR. A topic about
+// which the brokers say nothing stays under-replicated.
+func (a ByRequest) addObservers(ctx context.Context, topics []Topic) {
+	lagging := slicesx.Filter(topics, func(t Topic) bool {
+		return slices.ContainsFunc(t.Partitions, func(p Partition) bool {
+			return slices.ContainsFunc(t.Health(p).Lagging, func(id kafka.BrokerID) bool { return !slices.Contains(p.Offline, id) })
+		})
+	})
+	ctx, cancel := context.WithTimeout(ctx, a.Timeout/4)
+	defer cancel()
+	settings, _ := describeConfigs(ctx, a.Client, topicEntities(lagging), []string{zkmeta.PlacementKey}, isOverride)
+	_ = a.askLeaders(ctx, topics, func(t Topic) bool { return zkmeta.HasObservers(settings[entity{topic: t.Name}]) })
 }
 
 // addError lists a missing right, after the prefix, or else a problem.

@@ -62,8 +62,20 @@ func (a ByZnode) DescribeTopics(ctx context.Context, names []string, all bool) (
 	return readTopics(ctx, a.Store, zkmeta.Selection{Names: names, All: all, States: true})
 }
 
-// AddDetails has nothing to add: DescribeTopics reads them with the topics.
-func (ByZnode) AddDetails(context.Context, []Topic) error { return nil }
+// AddDetails adds only the surroundings: DescribeTopics reads the rest with the topics.
+func (a ByZnode) AddDetails(ctx context.Context, topics []Topic) error {
+	_, err := a.readSurroundings(ctx, topics, false)
+	return err
+}
+
+func (a ByZnode) readSurroundings(ctx context.Context, topics []Topic, withMinISR bool) (*zkmeta.Cluster, error) {
+	c, err := zkmeta.ReadWithoutTopics(ctx, a.Store)
+	if err != nil {
+		return nil, fmt.Errorf("read the brokers: %w", err)
+	}
+	addSurroundings(topics, c, withMinISR)
+	return c, nil
+}
 
 // createOnly creates a znode and reports whether it already existed.
 func createOnly(ctx context.Context, z adminzk.Store, path string, data []byte) (existed bool, err error) {

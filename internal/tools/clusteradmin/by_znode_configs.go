@@ -3,10 +3,9 @@ package clusteradmin
 import (
 	"context"
 	"fmt"
-	"strconv"
+	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -47,33 +46,16 @@ func (a ByZnode) editThrottles(ctx context.Context, entities []entity, edit edit
 	return done, err
 }
 
-// MinISR returns each topic's own value, or else a leader's dynamic value, or else that of all brokers.
-func (a ByZnode) MinISR(ctx context.Context, topics []Topic) (map[string]int, error) {
-	names, err := adminzk.Children(ctx, a.Store, zkpaths.ConfigBrokers)
+// AddMinISR cannot see the brokers' files. It fails if it cannot read their dynamic settings either.
+func (a ByZnode) AddMinISR(ctx context.Context, topics []Topic) error {
+	c, err := a.readSurroundings(ctx, topics, true)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	paths := make([]string, len(names))
-	for i, name := range names {
-		paths[i] = zkpaths.ConfigBrokers + "/" + name
-	}
-	sets, err := adminzk.Configs(ctx, a.Store, paths...)
-	if err != nil {
-		return nil, err
-	}
-	byPath := map[string]map[string]string{}
-	for i, set := range sets {
-		byPath[paths[i]] = set
-	}
-	least := map[string]int{}
-	for _, t := range topics {
-		value, from := setting.InForce(MinISRKey, setting.Levels{Topic: t.Config, Broker: byPath[zkpaths.BrokerConfigPath(t.AnyLeader())], Cluster: byPath[adminzk.AllBrokers]})
-		if n, err := strconv.Atoi(value); err == nil && from != setting.BuiltIn {
-			least[t.Name] = n
+	for _, p := range c.Problems {
+		if strings.HasPrefix(p.Path, zkpaths.ConfigBrokers) {
+			return p.Err
 		}
 	}
-	return least, nil
+	return nil
 }
-
-// MinISRKey is the key of a topic's minimum ISR.
-const MinISRKey = "min.insync.replicas"

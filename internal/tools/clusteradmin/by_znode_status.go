@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -34,17 +33,11 @@ func (a ByZnode) Status(ctx context.Context) (*Status, error) {
 	s.addBrokers(c)
 	s.addProblems(c, zkpaths.BrokerTopics)
 	topics := topicViews(c, c.Children[zkpaths.BrokerTopics])
+	addSurroundings(topics, c, false)
 	for _, t := range topics {
 		s.add(t)
 	}
-	// Brokers in KRaft mode do not register in ZooKeeper, and an unreadable registration is still one.
-	if !phase.Of(c).KRaft() && c.Problem(zkpaths.BrokerIDs) == nil {
-		var registered []kafka.BrokerID
-		for _, b := range c.Brokers {
-			registered = append(registered, b.ID)
-		}
-		s.addDownBrokers(topics, registered)
-	}
+	s.addDownBrokers(topics)
 	s.addPending(c, topics)
 	if err := a.addMigration(ctx, s, c); err != nil {
 		return s, err

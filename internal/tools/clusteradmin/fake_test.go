@@ -33,6 +33,8 @@ type fakeKafka struct {
 	sizes      map[kafka.BrokerID]int64       // likewise
 	changes    int                            // requests for reassignments and elections
 
+	inherited map[kafka.BrokerID]map[string]string // by the topic, from these brokers' files
+
 	listeners map[kafka.BrokerID]net.Listener
 }
 
@@ -156,6 +158,9 @@ func (k *fakeKafka) answer(id kafka.BrokerID, req kmsg.Request) kmsg.Response {
 					c = configEntry{Name: key, Source: kmsg.ConfigSourceDynamicTopicConfig, Value: &value}
 				}
 				row.Configs = append(row.Configs, c)
+			}
+			for key, value := range k.inherited[id] {
+				row.Configs = append(row.Configs, configEntry{Name: key, Source: kmsg.ConfigSourceStaticBrokerConfig, Value: &value})
 			}
 			r.Resources = append(r.Resources, row)
 		}

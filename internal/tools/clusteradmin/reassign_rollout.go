@@ -268,8 +268,7 @@ func (r *Rollout) checkHealth(ctx context.Context, admin Admin, rest []zkpaths.R
 	if err != nil {
 		return err
 	}
-	least, err := admin.MinISR(ctx, topics)
-	if err != nil {
+	if err := admin.AddMinISR(ctx, topics); err != nil {
 		return err
 	}
 	var offline, under []string
@@ -278,12 +277,12 @@ func (r *Rollout) checkHealth(ctx context.Context, admin Admin, rest []zkpaths.R
 		for _, p := range t.Partitions {
 			tp := kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}
 			// A minimum above the replication factor is not something to wait for.
-			need := min(cmp.Or(least[t.Name], r.Conditions.Settings.MinISR), len(p.Replicas))
-			switch {
+			need := min(cmp.Or(t.MinISR(p), r.Conditions.Settings.MinISR), len(p.Replicas))
+			switch facts := t.Health(p); {
 			case t.Deleting:
-			case p.Leader < 0:
+			case facts.Leaderless:
 				offline = append(offline, tp.String())
-			case len(p.ISR) < need && !planned[tp]:
+			case facts.InSync < need && !planned[tp]:
 				under = append(under, tp.String())
 			}
 		}

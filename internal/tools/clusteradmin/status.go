@@ -54,17 +54,19 @@ type downBroker struct {
 	Replicas int            `json:"replicas"`
 }
 
-// addDownBrokers lists the brokers that have replicas of the topics and are not registered.
-func (s *Status) addDownBrokers(topics []Topic, registered []kafka.BrokerID) {
+// addDownBrokers lists the brokers that have replicas of the topics and are known not to be registered.
+func (s *Status) addDownBrokers(topics []Topic) {
 	replicas := map[kafka.BrokerID]int{}
 	for _, t := range topics {
 		for _, p := range t.Partitions {
 			for _, id := range p.Replicas {
-				replicas[id]++
+				if t.down != nil && t.down(id) {
+					replicas[id]++
+				}
 			}
 		}
 	}
-	for _, id := range kafka.Without(slices.Sorted(maps.Keys(replicas)), registered) {
+	for _, id := range slices.Sorted(maps.Keys(replicas)) {
 		s.DownBrokers = append(s.DownBrokers, downBroker{id, replicas[id]})
 	}
 }
@@ -107,14 +109,14 @@ func (s *Status) add(t Topic) {
 		if slices.ContainsFunc(s.Brokers, func(b StatusBroker) bool { return slices.Contains(p.Offline, b.ID) }) {
 			s.OfflineReplicas = append(s.OfflineReplicas, name)
 		}
-		switch {
+		switch facts := t.Health(p); {
 		case p.Error != "":
 			s.Problems = append(s.Problems, p.Error)
 		case t.Deleting:
-		case p.Leader < 0:
+		case facts.Leaderless:
 			s.Leaderless = append(s.Leaderless, name)
 		default:
-			if p.UnderReplicated() {
+			if facts.UnderReplicated() {
 				s.UnderReplicated = append(s.UnderReplicated, name)
 			}
 			if len(p.Replicas) > 0 && p.Leader != p.Replicas[0] {

@@ -22,6 +22,7 @@ type Topic struct {
 
 	payload zkpaths.Topic
 	version int32
+	surroundings
 }
 
 // Partition is one partition. Leader is -1 if it has no leader.
@@ -42,11 +43,6 @@ func (p Partition) Assignment() kafka.ReplicaAssignment {
 	return kafka.ReplicaAssignment{Replicas: p.Replicas, Adding: p.Adding, Removing: p.Removing}
 }
 
-// UnderReplicated reports whether the ISR lacks a replica that is not just being added.
-func (p Partition) UnderReplicated() bool {
-	return len(kafka.Without(p.Assignment().Original(), p.ISR)) > 0
-}
-
 // Find returns a partition by its number.
 func (t Topic) Find(partition int32) (Partition, bool) {
 	i, ok := slices.BinarySearchFunc(t.Partitions, partition, func(p Partition, n int32) int { return int(p.Partition - n) })
@@ -59,16 +55,6 @@ func (t Topic) Find(partition int32) (Partition, bool) {
 // Internal reports whether Kafka itself owns the topic.
 func (t Topic) Internal() bool {
 	return t.Name == "__consumer_offsets" || t.Name == "__transaction_state"
-}
-
-// AnyLeader returns a broker that leads a partition of the topic, or NoLeader.
-func (t Topic) AnyLeader() kafka.BrokerID {
-	for _, p := range t.Partitions {
-		if p.Leader >= 0 {
-			return p.Leader
-		}
-	}
-	return kafka.NoLeader
 }
 
 // TopicIndex maps names to topics.

@@ -201,9 +201,9 @@ func (f *facts) fill(r *Report) {
 		}
 		if f.leaderless(p) {
 			r.Offline = append(r.Offline, p.String())
-		} else if lagging := f.lagging(p); len(lagging) > 0 {
+		} else if missing := f.missing(p); len(missing) > 0 {
 			r.UnderReplicated = append(r.UnderReplicated, p.String())
-			for _, id := range lagging {
+			for _, id := range missing {
 				r.UnderReplicatedBecauseOf[id]++
 			}
 		}

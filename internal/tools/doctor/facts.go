@@ -4,19 +4,19 @@ import (
 	"cmp"
 	"iter"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkhealth"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -79,6 +79,7 @@ func (p partition) consistent() bool {
 type facts struct {
 	cluster    *zkmeta.Cluster
 	migration  phase.State
+	znodes     *zkhealth.Cluster
 	topics     []*zkmeta.Topic       // usable and not marked for deletion
 	notable    []partition           // those of their partitions that are not healthy and at rest
 	eligible   *statemachine.Context // has the brokers that a controller would use
@@ -109,12 +110,11 @@ type brokerFacts struct {
 }
 
 func gather(cluster *zkmeta.Cluster) *facts {
-	f := &facts{cluster: cluster, migration: phase.Of(cluster), eligible: statemachine.NewContext(false, true), brokers: map[kafka.BrokerID]*brokerFacts{}, requested: map[kafka.TopicPartition]ids{}}
+	f := &facts{cluster: cluster, migration: phase.Of(cluster), eligible: statemachine.NewContext(false, true), brokers: map[kafka.BrokerID]*brokerFacts{}, znodes: zkhealth.Of(cluster)}
 	listed := func(dir string) bool {
 		return cluster.Controller.Status != zkmeta.Unread && !slices.ContainsFunc(cluster.Problems, func(p zkmeta.Problem) bool { return p.Path == dir })
 	}
-	// A broker that has been restarted in KRaft mode runs without a registration.
-	f.hasBrokers, f.hasTopics = listed(zkpaths.BrokerIDs) && !f.mayBeKRaft(), listed(zkpaths.BrokerTopics)
+	f.hasBrokers, f.hasTopics, f.requested = f.znodes.KnowsBrokers, listed(zkpaths.BrokerTopics), f.znodes.Requested
 	f.whole = f.hasTopics
 	if i := slices.IndexFunc(cluster.Problems, func(p zkmeta.Problem) bool { return strings.HasPrefix(p.Path, zkpaths.BrokerTopics) }); i >= 0 {
 		f.hidden = &cluster.Problems[i]
@@ -123,9 +123,6 @@ func gather(cluster *zkmeta.Cluster) *facts {
 		if f.incompatibility(b) == "" {
 			f.eligible.SetBroker(kafka.Broker{ID: b.ID})
 		}
-	}
-	for _, m := range cluster.Reassignments.Payload {
-		f.requested[m.Partition] = m.Replicas
 	}
 	for i := range cluster.Topics {
 		t := &cluster.Topics[i]
@@ -191,9 +188,7 @@ func (f *facts) atRest(p partition) bool {
 }
 
 // absent reports whether a broker is known not to be registered.
-func (f *facts) absent(id kafka.BrokerID) bool {
-	return f.hasBrokers && !f.eligible.Registered(id) && f.cluster.Broker(id) == nil
-}
+func (f *facts) absent(id kafka.BrokerID) bool { return f.znodes.Down(id) }
 
 // incompatibility returns why a controller leaves a broker out, or "".
 func (f *facts) incompatibility(b zkmeta.Broker) string {
@@ -214,13 +209,13 @@ func (f *facts) fromLaterEpoch(p partition) bool {
 func (f *facts) kraft() bool { return f.migration.KRaft() }
 
 // mayBeKRaft also covers a migration in which it is unknown who holds /controller.
-func (f *facts) mayBeKRaft() bool {
-	return f.kraft() || f.cluster.Controller.Status == zkmeta.Unusable && f.cluster.Migration.Status != zkmeta.Missing
+func (f *facts) mayBeKRaft() bool { return zkhealth.MayBeKRaft(f.cluster) }
+
+func (f *facts) health(p partition) health.Facts {
+	return f.znodes.Facts(f.settings(), p.topic, p.Partition)
 }
 
-func (f *facts) leaderless(p partition) bool {
-	return p.State.Status == zkmeta.Missing || p.hasState() && (p.Leader() == kafka.NoLeader || f.absent(p.Leader()))
-}
+func (f *facts) leaderless(p partition) bool { return f.health(p).Leaderless }
 
 // successor returns the replica that a controller would make the leader.
 func (f *facts) successor(p partition, s statemachine.Strategy, unclean bool) (kafka.BrokerID, bool) {
@@ -235,38 +230,27 @@ func (f *facts) successor(p partition, s statemachine.Strategy, unclean bool) (k
 // movingByOldRules reports whether a controller before Kafka 2.4 has begun a
 // requested move. It extends the replica list without marking the new replicas.
 func (f *facts) movingByOldRules(p partition) bool {
-	target := f.requested[p.id()]
-	return p.topic.Payload.Version < 2 && len(kafka.Without(target, p.isr())) > 0 && len(kafka.Without(target, p.Replicas)) == 0
+	return !p.Reassigning() && len(f.health(p).Assignment.Adding) > 0
 }
 
 func (f *facts) moving(p partition) bool { return p.Reassigning() || f.movingByOldRules(p) }
 
 // established returns the replicas that no move is adding.
-func (f *facts) established(p partition) ids {
-	switch {
-	case p.Reassigning():
-		return p.Original()
-	case f.movingByOldRules(p):
-		return kafka.Without(p.Replicas, kafka.Without(f.requested[p.id()], p.isr()))
+func (f *facts) established(p partition) ids { return f.health(p).Assignment.Original() }
+
+// working returns the facts of a partition with a leader. It returns none if the state is damaged, which has its own findings.
+func (f *facts) working(p partition) health.Facts {
+	if h := f.health(p); p.consistent() && !h.Leaderless {
+		return h
 	}
-	return p.Replicas
+	return health.Facts{}
 }
 
 // lagging returns the replicas that a working partition lacks in its ISR.
-func (f *facts) lagging(p partition) ids {
-	if !p.consistent() || f.leaderless(p) {
-		return nil
-	}
-	if len(p.isr()) < len(p.Replicas) && p.topic.HasObservers() && len(p.isr()) >= f.minISR(p) {
-		return nil
-	}
-	// Once the target is in sync, the controller takes the old replicas out of the
-	// ISR, and only then out of the assignment.
-	if p.Reassigning() && reassign.Complete(p.ReplicaAssignment, p.isr()) {
-		return nil
-	}
-	return kafka.Without(f.established(p), p.isr())
-}
+func (f *facts) lagging(p partition) ids { return f.working(p).Lagging }
+
+// missing is like lagging, and also has the members of the ISR that are down.
+func (f *facts) missing(p partition) ids { return f.working(p).Missing }
 
 func (f *facts) settings() inforce.Settings {
 	return inforce.Settings{Cluster: f.cluster, Answers: f.answers, File: f.static}
@@ -284,9 +268,4 @@ func (f *facts) allowsUnclean(t *zkmeta.Topic) bool {
 }
 
 // minISR returns min.insync.replicas, or 0 if it is not known.
-func (f *facts) minISR(p partition) (n int) {
-	if value := f.settings().OfTopic(p.topic, p.Leader(), "min.insync.replicas").Known(); value != "" {
-		n, _ = strconv.Atoi(value)
-	}
-	return n
-}
+func (f *facts) minISR(p partition) int { return f.settings().MinISR(p.topic, p.Leader()) }

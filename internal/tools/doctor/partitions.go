@@ -88,9 +88,15 @@ func findNoLeaderYet(c *check) {
 }
 
 func findUnderMinISR(c *check) {
-	for _, ps := range byTopic(c.partitions(partition.String, func(p partition) bool { return len(p.isr()) < c.minISR(p) && len(c.lagging(p)) > 0 })) {
-		missing := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, c.lagging)...))
-		c.addAll(names(ps), "the ISR is smaller than min.insync.replicas=%d, so writes with acks=all are refused", c.minISR(ps[0])).example(ps[0]).becauseOf(missing).
+	under := c.partitions(partition.String, func(p partition) bool { return c.working(p).UnderMinISR() })
+	// The leaders of one topic may have different minimums.
+	for _, ps := range groups(under, func(p partition) string { return p.topicName() + " " + humanize.Number(c.minISR(p)) }) {
+		missing := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, c.missing)...))
+		isr := "the ISR"
+		if slices.ContainsFunc(ps, func(p partition) bool { return len(p.isr()) >= c.minISR(p) }) {
+			isr = "without the brokers that are down, the ISR"
+		}
+		c.addAll(names(ps), "%s is smaller than min.insync.replicas=%d, so writes with acks=all are refused", isr, c.minISR(ps[0])).example(ps[0]).becauseOf(missing).
 			remedy("", "get "+humanize.Brokers(missing)+" back in sync").
 			remedy("writes cannot wait", "lower min.insync.replicas with kafka-configs.sh; one more failure can then lose acknowledged records")
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
@@ -173,10 +174,10 @@ func (g *generator) selectPartitions() {
 // when all its replicas are in sync, so an under-replicated partition moves only
 // if it must, and then also leaves the brokers that are down.
 func (g *generator) constrain(p *placement.Partition, tp kafka.TopicPartition, state *zkmeta.Partition) {
-	lags := func(id kafka.BrokerID) bool {
-		return !g.registered[id] || !slices.Contains(state.State.Payload.ISR, id)
-	}
-	degraded := slices.ContainsFunc(p.Replicas, lags)
+	outOfSync := health.Of(health.Partition{Assignment: state.ReplicaAssignment, Leader: state.Leader(), ISR: state.State.Payload.ISR,
+		Down: func(id kafka.BrokerID) bool { return !g.registered[id] }}).OutOfSync
+	lags := func(id kafka.BrokerID) bool { return slices.Contains(outOfSync, id) }
+	degraded := len(outOfSync) > 0
 	if degraded && p.Factor == len(p.Replicas) && !slices.ContainsFunc(p.Replicas, g.leaves) {
 		if g.goals.Balance != (placement.Options{}) {
 			g.skip("under-replicated", tp.String(), "a replica is not in sync")

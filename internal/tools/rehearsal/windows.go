@@ -6,7 +6,9 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // observe opens and closes the windows of the partitions that event touched.
@@ -35,28 +37,25 @@ func (r *rehearsal) exempt(p *partition) bool {
 
 // condition returns what is wrong with p and is new or worse than before, or "".
 func (r *rehearsal) condition(p *partition) string {
-	led := r.running(p.now.Leader)
-	switch {
+	switch facts := r.health(p); {
 	case r.exempt(p):
 		return ""
-	case !led && !p.wasLeaderless:
+	case facts.Leaderless && !p.wasLeaderless:
 		return Leaderless
-	case led && r.shortfall(p) > p.wasShort:
+	case !facts.Leaderless && facts.Shortfall > p.wasShort:
 		return UnderMinISR
 	}
 	return ""
 }
 
 // shortfall returns how many live replicas the ISR of p is below its minimum.
-func (r *rehearsal) shortfall(p *partition) int {
-	inSync := 0
-	for _, id := range p.now.ISR {
-		if r.running(id) {
-			inSync++
-		}
-	}
+func (r *rehearsal) shortfall(p *partition) int { return r.health(p).Shortfall }
+
+// health counts a broker as down from the moment it stops, since clients notice that before its session ends.
+func (r *rehearsal) health(p *partition) health.Facts {
 	least, _ := r.minISR(p)
-	return max(0, least-inSync)
+	stopped := func(id kafka.BrokerID) bool { return !r.running(id) }
+	return health.Of(health.Partition{Leader: p.now.Leader, ISR: p.now.ISR, Down: stopped, MinISR: least})
 }
 
 // minISR returns the min.insync.replicas that the leader of p applies, and

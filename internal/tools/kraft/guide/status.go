@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/configs"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/readiness"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -141,20 +142,23 @@ func (f *facts) brokers(dir *configs.Directory) (all []Server) {
 	return all
 }
 
-// outOfSync counts the partitions that lack a leader or an in-sync replica. It believes the
-// worse of ZooKeeper, which has all topics, and the brokers, which stay current after finalizing.
+// outOfSync counts the partitions that are not known to have a leader and all replicas in sync. It believes
+// the worse of ZooKeeper, which has all topics, and the brokers, which stay current after finalizing.
+// A broker that is down is an obstacle of its own.
 func (f *facts) outOfSync() int {
 	inZooKeeper, atBrokers := 0, 0
 	for _, t := range f.zk.Topics {
 		for _, p := range t.Partitions {
-			if s := p.State.Payload; !t.Deleting && f.check.Phase != phase.Silent && (s.Leader < 0 || len(s.ISR) < len(p.Replicas)) {
+			stored := health.Partition{Assignment: p.ReplicaAssignment, Leader: p.Leader(), ISR: p.State.Payload.ISR}
+			if !t.Deleting && f.check.Phase != phase.Silent && !health.Of(stored).Complete() {
 				inZooKeeper++
 			}
 		}
 	}
 	for _, t := range f.answers.Topics.Value {
 		for _, p := range t.Partitions {
-			if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {
+			cached := health.Partition{Assignment: kafka.ReplicaAssignment{Replicas: p.Replicas}, Leader: p.Leader, ISR: p.ISR}
+			if !health.Of(cached).Complete() {
 				atBrokers++
 			}
 		}

@@ -1,0 +1,61 @@
+package clusteradmin
+
+import (
+	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkhealth"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
+	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// MinISRKey is the key of a topic's minimum ISR.
+const MinISRKey = setting.MinISRKey
+
+// surroundings is what the health of a topic's partitions depends on, besides their own state. Zero fields are unknown.
+type surroundings struct {
+	down      func(kafka.BrokerID) bool
+	znodes    *zkhealth.Cluster
+	minISR    map[kafka.BrokerID]int // by leader
+	observers bool
+}
+
+// Health returns the condition of one of the topic's partitions. It takes into account what AddDetails and
+// AddMinISR have found. A partition with an Error counts as leaderless.
+func (t Topic) Health(p Partition) health.Facts {
+	in := health.Partition{Assignment: p.Assignment(), Leader: p.Leader, ISR: p.ISR, Down: t.down, MinISR: t.MinISR(p), Observers: t.observers}
+	if t.znodes != nil {
+		in.Requested = t.znodes.Unmarked(t.Name, t.payload, p.Partition)
+	}
+	return health.Of(in)
+}
+
+// MinISR returns the min.insync.replicas that the leader of a partition applies, or 0 if it is unknown.
+func (t Topic) MinISR(p Partition) int { return t.minISR[p.Leader] }
+
+// leaders returns the brokers that lead a partition of the topic and are not known to be down.
+func (t Topic) leaders() (ids []kafka.BrokerID) {
+	for _, p := range t.Partitions {
+		if !t.Health(p).Leaderless {
+			ids = append(ids, p.Leader)
+		}
+	}
+	return Distinct(ids)
+}
+
+// addSurroundings takes them from the znodes. c need not have the topics. A topic with observers
+// gets its minimum ISR in any case, since that decides whether replicas are missing.
+func addSurroundings(topics []Topic, c *zkmeta.Cluster, withMinISR bool) {
+	znodes, settings := zkhealth.Of(c), inforce.Settings{Cluster: c}
+	for i := range topics {
+		t := &topics[i]
+		t.surroundings = surroundings{down: znodes.Down, znodes: znodes, observers: zkmeta.HasObservers(t.Config)}
+		if !withMinISR && !t.observers {
+			continue
+		}
+		t.minISR = map[kafka.BrokerID]int{}
+		for _, id := range t.leaders() {
+			t.minISR[id] = settings.Of(t.Config, id, MinISRKey).Number()
+		}
+	}
+}
