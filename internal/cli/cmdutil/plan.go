@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
@@ -54,11 +53,11 @@ func (t *Target) ReadBatches(cmd *cobra.Command) ([][]zkpaths.Reassignment, erro
 	return batches, nil
 }
 
-// CheckPlanFile reads a plan, and adds its faults to findings.
-func CheckPlanFile(cmd *cobra.Command, findings *[]report.Finding) ([]zkpaths.Reassignment, error) {
+// CheckPlanFile reads a plan, and adds its log directories and its faults to o.
+func CheckPlanFile(cmd *cobra.Command, o *rehearsal.Options) ([]zkpaths.Reassignment, error) {
 	return parseInput(cmd, PlanFlag, func(name string, data []byte) ([]zkpaths.Reassignment, error) {
-		moves, faults := planfile.Check(name, data)
-		*findings = append(*findings, faults...)
+		moves, dirs, faults := planfile.Check(name, data)
+		o.LogDirs, o.Findings = dirs, append(o.Findings, faults...)
 		return moves, nil
 	})
 }

@@ -21,7 +21,7 @@ func readReassign(cmd *cobra.Command, o *rehearsal.Options) (rehearsal.Change, e
 	if o.Throttle = f.Number("throttle"); o.Throttle <= 0 && o.Throttle != clusteradmin.NoThrottle {
 		return nil, cmdutil.UsageError("--throttle %d: give at least 1 byte a second, or leave it out", o.Throttle)
 	}
-	moves, err := cmdutil.CheckPlanFile(cmd, &o.Findings)
+	moves, err := cmdutil.CheckPlanFile(cmd, o)
 	if err == nil {
 		o.Sizes, err = cmdutil.ReadSizes(cmd)
 	}
@@ -32,7 +32,7 @@ func readCancel(cmd *cobra.Command, o *rehearsal.Options) (rehearsal.Change, err
 	if cmdutil.FlagsOf(cmd).Text(cmdutil.PlanFlag) == "" {
 		return rehearsal.Cancel{}, nil
 	}
-	moves, err := cmdutil.CheckPlanFile(cmd, &o.Findings)
+	moves, err := cmdutil.CheckPlanFile(cmd, o)
 	if err == nil && len(moves)+len(o.Findings) == 0 {
 		return nil, cmdutil.UsageError("the plan names no partition; leave it out to cancel all reassignments")
 	}

@@ -43,7 +43,7 @@ func (p *player) rehearse(call toolCall) (toolAnswer, error) {
 	var changes []rehearsal.Change
 	if call.Plan != "" {
 		var change rehearsal.Reassign
-		change.Moves, o.Findings = planfile.Check("plan", []byte(call.Plan))
+		change.Moves, o.LogDirs, o.Findings = planfile.Check("plan", []byte(call.Plan))
 		changes = append(changes, change)
 	}
 	if len(call.Cancel) > 0 {

@@ -78,21 +78,22 @@ func ParseWithDirs(name string, data []byte) ([]zkpaths.Reassignment, LogDirs, e
 	return moves, dirs, err
 }
 
-// Check is like Parse, but returns a finding for each faulty entry (spec/operator.md §3.4).
+// Check is like ParseWithDirs, but returns a finding for each faulty entry (spec/operator.md §3.4).
 // It accepts an empty plan, and refuses log_dirs of the wrong length as Kafka's tool does.
-func Check(name string, data []byte) ([]zkpaths.Reassignment, []report.Finding) {
+func Check(name string, data []byte) ([]zkpaths.Reassignment, LogDirs, []report.Finding) {
 	f, err := newJSONFile(name, PlanForm, data)
 	if err != nil {
-		return nil, findingsOf(err)
+		return nil, nil, findingsOf(err)
 	}
-	moves, err := f.moves(true, LogDirs{}) // the controller has no part in them
+	dirs := LogDirs{}
+	moves, err := f.moves(true, dirs)
 	switch {
 	case len(f.errs) > 0:
-		return nil, findingsOf(f.errs...)
+		return nil, nil, findingsOf(f.errs...)
 	case err != nil && !isEmpty(err):
-		return nil, findingsOf(err)
+		return nil, nil, findingsOf(err)
 	}
-	return moves, nil
+	return moves, dirs, nil
 }
 
 func (f *jsonFile) moves(countLogDirs bool, dirs LogDirs) ([]zkpaths.Reassignment, error) {

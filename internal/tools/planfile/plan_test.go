@@ -25,7 +25,7 @@ func TestCheck(t *testing.T) {
 		`{"partitions":[{"topic":"t","partiton":4}]}`:      "missing-field plan.partitions[0] unknown-field plan.partitions[0]",
 	} {
 		var got []string
-		_, findings := Check("f", []byte(text))
+		_, _, findings := Check("f", []byte(text))
 		for _, f := range findings {
 			got = append(got, f.Name, f.About)
 		}

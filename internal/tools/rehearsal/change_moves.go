@@ -31,6 +31,7 @@ func (c Reassign) rehearse(r *rehearsal) {
 	if r.opts.ByZnode {
 		r.checkPlanSize(c.Moves)
 	}
+	changesDir := r.checkLogDirs(rows)
 	if r.failed() {
 		return
 	}
@@ -42,7 +43,7 @@ func (c Reassign) rehearse(r *rehearsal) {
 	r.report.carriedOut = len(rows) > 0
 	for _, row := range rows {
 		p := r.partition(row.Partition)
-		p.matchesPlan = p.before.Equal(kafka.ReplicaAssignment{Replicas: row.Target})
+		p.matchesPlan = p.before.Equal(kafka.ReplicaAssignment{Replicas: row.Target}) && !changesDir[row.Partition]
 		r.report.carriedOut = r.report.carriedOut && p.matchesPlan
 	}
 	started := r.move(rows)

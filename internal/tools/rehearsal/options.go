@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -33,6 +34,8 @@ type Options struct {
 	Settings Settings
 	CatchUp  CatchUp
 	ByZnode  bool // write a znode instead of sending a request
+
+	LogDirs planfile.LogDirs // that the plan of a Reassign names
 
 	Sizes    map[kafka.TopicPartition]int64 // in bytes
 	Throttle int64                          // bytes a second for each broker; none unless positive

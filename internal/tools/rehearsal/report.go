@@ -35,7 +35,8 @@ type Report struct {
 	Cluster *zkmeta.Cluster `json:"-"`
 
 	answer     string
-	carriedOut bool   // the plan asks for the replicas that its partitions have
+	carriedOut bool // the plan asks for the replicas that its partitions have
+	dirMoves   dirMoves
 	route      string // how a plan was submitted; see Route
 	limits     []string
 }

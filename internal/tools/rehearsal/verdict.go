@@ -59,7 +59,7 @@ func (r *rehearsal) finishesDeletion() bool {
 
 // verdict returns the answer in one line. The findings must be sorted.
 func (r *Report) verdict(provisos []string) string {
-	word, effect := "safe", r.effect()
+	word, effect := "safe", r.effect()+r.dirMoves.effect()
 	switch {
 	case r.Exit == report.Interrupted:
 		return "interrupted: the rehearsal did not finish"
