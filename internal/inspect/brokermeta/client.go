@@ -71,6 +71,9 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 	if b := result.informant(); b != nil && parts&ControllerListeners != 0 {
 		result.ControllerLacks = q.controllerLacks(ctx, b)
 	}
+	if parts&Transactions != 0 {
+		q.askTransactions(ctx, result)
+	}
 	return result
 }
 

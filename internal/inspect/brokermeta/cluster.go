@@ -10,7 +10,7 @@ import (
 )
 
 // Parts selects what to ask for beyond a broker's release and its view of the other brokers.
-type Parts uint8
+type Parts uint16
 
 const (
 	Settings Parts = 1 << iota // DescribeConfigs, from Kafka 0.11; includes the listeners
@@ -23,6 +23,8 @@ const (
 	ControllerListeners
 	// LeaderlessLogs is Broker.Leaderless.
 	LeaderlessLogs
+	// Transactions, with Settings and Leaders, is Broker.Transactions. From Kafka 2.8.
+	Transactions
 
 	All = Settings | LogDirs | Leaders | Topics
 )
@@ -94,6 +96,8 @@ type Broker struct {
 	Leaders Answer[map[kafka.TopicPartition]kafka.ErrorCode]
 	// Leaderless says how much it has of the partitions without a leader; see Cluster.Lengths.
 	Leaderless Logs
+	// Transactions has those that are too old in the partitions that it leads. It may have some even if it is not Known.
+	Transactions Answer[[]Transaction]
 }
 
 // Peer is a broker's address on the listener that was asked.

@@ -23,6 +23,7 @@ var answerRules = []rule{
 	{"leader-not-serving", report.Error, findLeaderNotServing, "a leader refuses requests for its own partition", "read its log, or restart it"},
 	{"topic-not-in-zookeeper", report.Error, findTopicNotInZooKeeper, "brokers serve a topic that has no znodes", "restart nothing, and restore the znodes"},
 	{"reassignment-stalled", report.Error, findReassignmentStalled, "the new replicas of a reassignment do not grow", "read the broker's log, or raise the throttle"},
+	{"hanging-transaction", report.Error, findHangingTransactions, "a transaction is open beyond the brokers' maximum timeout", "abort it with `kafka-transactions.sh`, unless its coordinator still has it; this is a warning if only the producer's timestamp shows its age"},
 	{"controller-lacks-listener", report.Warning, findControllerLacksListener, "a dedicated controller lacks one of the brokers' listeners", "add the listener to `run`, or leave the role to the brokers"},
 	{"stray-replica", report.Warning, findStrayReplicas, "a broker stores a replica that is not assigned to it", "move its files away while the broker is stopped"},
 }
@@ -37,7 +38,7 @@ type Client struct {
 }
 
 // askedParts leaves out the large answer about all topics if the disks agree with the znodes.
-const askedParts = brokermeta.Settings | brokermeta.LogDirs | brokermeta.Leaders | brokermeta.TopicsIfNeeded | brokermeta.ControllerListeners | brokermeta.LeaderlessLogs
+const askedParts = brokermeta.Settings | brokermeta.LogDirs | brokermeta.Leaders | brokermeta.TopicsIfNeeded | brokermeta.ControllerListeners | brokermeta.LeaderlessLogs | brokermeta.Transactions
 
 // askBrokers adds the brokers' answers to the facts.
 func (c *check) askBrokers(ctx context.Context) {
@@ -78,7 +79,7 @@ func (c *check) brokerGaps() []report.Gap {
 	case c.answers != nil && !c.comparable():
 		gaps = append(gaps, report.Gap{What: "whether the brokers' leaders, topics and replicas match the znodes, which are only a copy under KRaft"})
 	}
-	return slices.Concat(gaps, c.progressGaps, c.migrationGaps())
+	return slices.Concat(gaps, c.progressGaps, c.transactionGaps(), c.migrationGaps())
 }
 
 // loginFails reports whether the client that the user gave does not fit a broker. Without one, a

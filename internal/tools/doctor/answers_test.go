@@ -79,6 +79,12 @@ func (a answers) serve(topic string) {
 	a.Topics.Value = append(a.Topics.Value, brokermeta.Topic{Name: topic}) // the name must sort last
 }
 
+func oldTransaction(e brokermeta.Evidence) func(answers) {
+	return func(a answers) {
+		a.Broker(11).Transactions = brokermeta.Known([]brokermeta.Transaction{{TopicPartition: parsed("pay-0"), FirstOffset: 7, Evidence: e}})
+	}
+}
+
 func (g tree) solo13()   { g.Topic("solo", ids{13}); g.State("solo", 0, -1, 13) }
 func (g tree) copyTo14() { g.Broker(14, "a"); g.moveTo14() }
 
@@ -184,6 +190,11 @@ var answerScenarios = []answerScenario{
 		"e under-replicated|log-0|; w stray-replica|log-0|", "keep the files"},
 	{"its leader was not asked", nil, func(a answers) { a.store(13, "log-0", 1); a.silence(11, brokermeta.ErrNoListener) }, "w stray-replica|log-0|", "keep the files"},
 	{"it may be another broker's", nil, func(a answers) { a.store(13, "log-0", 1); a.Broker(13).Settings.Known = false }, "", "settings of broker 13"},
+
+	{"a transaction without a coordinator", nil, oldTransaction(brokermeta.Orphaned), "e hanging-transaction|pay-0|offset 7", "abort --topic pay --partition 0 --start-offset 7"},
+	{"one that its coordinator cannot end", nil, oldTransaction(brokermeta.Overdue), "e hanging-transaction|pay-0|", "do not abort it"},
+	{"one with an old timestamp", nil, oldTransaction(brokermeta.OldTimestamp), "w hanging-transaction|pay-0|the producer chose", "stays the same"},
+	{"brokers that cannot tell", nil, func(a answers) { a.Broker(11).Transactions.Err = brokermeta.ErrTooOld }, "", "hanging transactions on broker 11"},
 
 	{"a reassignment stands still", tree.copyTo14, nil, "e reassignment-stalled|broker 14|pay-0", ""},
 	{"a throttled one pauses", func(g tree) { g.copyTo14(); g.config("topics/pay", "follower.replication.throttled.replicas", "0:14") }, nil, "", "add --confirm 15s"},

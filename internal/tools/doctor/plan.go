@@ -36,6 +36,8 @@ var remedyOrder = slices.Concat(
 	// A reassignment ends only when all its replicas are in sync.
 	[]string{"loopback-address", "isolated-broker", "log-dir-failed", "leader-not-serving", "broker-down", "unknown-broker", "under-replicated",
 		"reassignment-stalled", "under-min-isr"},
+	// A coordinator ends its transactions by itself once their partitions take writes.
+	[]string{"hanging-transaction"},
 	// These restart brokers, which is safe only now.
 	[]string{"controller-lacks-listener", "listener-missing", "rack-missing", "stray-replica"},
 	// The number of replicas comes before their places, and those before their leaders.
