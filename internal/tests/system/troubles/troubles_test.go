@@ -277,6 +277,8 @@ func staticMinISR(c *cluster) {
 	for _, c.flags = range [][]string{{"--config", c.brokers[3].config()}, {"--bootstrap-server", c.brokers[1].Addr()}, probing} {
 		c.follow(c.diagnose("(unknown-broker|broker-down)", "under-min-isr strict-0: .*=2")[1], "get broker 4 back in sync")
 	}
+	c.want(0, "strict 0 3 ", "topics", "describe", "--under-min-isr-partitions", "--bootstrap-server", c.brokers[1].Addr())
+	c.want(1, "under-replicated .*strict-0", "status", "--bootstrap-server", c.brokers[1].Addr())
 	c.follow(c.diagnose("(unknown-broker|broker-down)", "under-min-isr")[1], "if writes cannot wait: lower min.insync.replicas")
 	c.run("topics", "alter", "--topic", "strict", "--config", "min.insync.replicas=1")
 	p.awaitWrites()
