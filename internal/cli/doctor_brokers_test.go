@@ -37,7 +37,7 @@ func TestDoctorAsksTheBrokersOfAnEmptyZooKeeper(t *testing.T) {
 	c := startToolCluster(t, "--bootstrap-server")
 	empty := treetest.New()
 	empty.Delete(zkpaths.ClusterID)
-	wantDiagnosis(t, "findings; no-brokers /brokers/ids; topic-not-in-zookeeper /brokers/topics/pay", treetest.Serve(t, empty.Tree), patience, "--bootstrap-server", c.BootstrapServers())
+	wantDiagnosis(t, "findings; data-lost /brokers/topics; no-brokers /brokers/ids; topic-not-in-zookeeper /brokers/topics/pay", treetest.Serve(t, empty.Tree), patience, "--bootstrap-server", c.BootstrapServers())
 
 	empty.Set(zkpaths.ClusterID, zkpaths.EncodeClusterID("other"))
 	_, err := callDoctor(t.Context(), "--zookeeper", treetest.Serve(t, empty.Tree), patience, "--bootstrap-server", c.BootstrapServers())

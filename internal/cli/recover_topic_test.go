@@ -80,7 +80,15 @@ func (c *lostTopic) kill(id kafka.BrokerID) {
 func (c *lostTopic) start(id kafka.BrokerID) {
 	c.t.Helper()
 	c.do(c.Restart(c.t.Context(), id))
-	c.want(fmt.Sprint("wait --timeout 1m --broker ", id), 0, "")
+	if c.ZooKeeper.Exists(lostPath) {
+		c.want(fmt.Sprint("wait --timeout 1m --broker ", id), 0, "")
+		return
+	}
+	// "wait" would not return while brokers serve a topic that ZooKeeper lacks.
+	testenv.Eventually(c.t, time.Minute, "the broker has metadata", func() bool {
+		state, err := c.Fault(c.t.Context(), zktest.FaultRequest{Broker: id, Op: "status"})
+		return err == nil && c.Registered(id) && slices.Contains(state.Live, id)
+	})
 }
 
 func (c *lostTopic) do(err error) {

@@ -29,8 +29,9 @@ func waitCommand() *cobra.Command {
 all its ISRs. The exit code is 0 then, and 3 if --timeout passes first.
 
 A broker that was just killed is still registered and in its ISRs, so the
-brokers must also answer a request. If this machine can reach only ZooKeeper,
-give --session-timeout. During a migration to KRaft, use --bootstrap-server.
+brokers must also answer, and agree with ZooKeeper or each other. If this machine
+can reach only ZooKeeper, give --session-timeout. During a migration to KRaft,
+use --bootstrap-server.
 
 Without --timeout, a ZooKeeper that is not running yet ends the wait: at once
 on a terminal, and after zookeeper.connection.timeout.ms (18s) in a script.`,

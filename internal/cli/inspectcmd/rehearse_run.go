@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
@@ -54,9 +55,15 @@ func (run *rehearsalRun) execute(cmd *cobra.Command, read changeReader) error {
 	if change, err = resolveNames(cmd.Context(), change, tree); err != nil {
 		return err
 	}
+	if from.Live() {
+		run.options.ReadAgain = func(context.Context) (*zkmeta.Cluster, error) { return run.readAgain(cmd) }
+	}
 	rep, err := run.rehearse(cmd, tree, change, from)
 	if err != nil {
 		return err
+	}
+	if brokers != nil && !from.Live() {
+		rep.NotChecked = append(rep.NotChecked, report.Gap{What: "whether the brokers agree with the znodes", How: "run rehearse on the live cluster"})
 	}
 	return cmdutil.PrintReport(cmd, cmdutil.FlagsOf(cmd).Text("output"), rep, rep.Exit, func(w io.Writer, style report.Style) error {
 		if err := rep.Print(w, style); err != nil {
@@ -126,6 +133,25 @@ func (run *rehearsalRun) copyTree(cmd *cobra.Command) (tree *zkmeta.Tree, from *
 			from.Info.Address, from.Info.Chroot, errNoCluster, zkpaths.BrokerTopics)
 	}
 	return tree, from, nil
+}
+
+// readAgain pauses as doctor does between two checks, and reads the cluster in a new session.
+func (run *rehearsalRun) readAgain(cmd *cobra.Command) (*zkmeta.Cluster, error) {
+	if err := ctxtime.Sleep(cmd.Context(), defaultConfirm); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeoutCause(cmd.Context(), run.from.Timeout, cmdutil.TimeLimit(run.from.Timeout))
+	defer cancel()
+	from, err := run.from.Open(cmd)
+	if err != nil {
+		return nil, err
+	}
+	defer from.Close()
+	c, err := zkmeta.Read(ctx, from.Tree)
+	if err != nil {
+		return nil, cmdutil.TimedOut(ctx, errkind.Unreachable.Errorf("read the cluster: %w", err))
+	}
+	return c, nil
 }
 
 // inDualWrite reports whether a KRaft controller is writing to the live cluster that tree was copied from.

@@ -65,6 +65,9 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 	if parts&LogDirs != 0 {
 		result.markAsAssigned(q.zk)
 	}
+	if parts&Views != 0 && HasViews(q.zk) {
+		q.askViews(ctx, result)
+	}
 	if b := result.informant(); b != nil && result.needsTopics(parts) {
 		result.Topics = answer(q.topics(ctx, b.Address))
 	}

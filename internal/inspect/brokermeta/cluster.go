@@ -6,6 +6,8 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kversion"
+
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -25,6 +27,8 @@ const (
 	LeaderlessLogs
 	// Transactions, with Settings and Leaders, is Broker.Transactions. From Kafka 2.8.
 	Transactions
+	// Views is Broker.View and Cluster.Uneven, if HasViews. With LogDirs, it covers stray replicas.
+	Views
 
 	All = Settings | LogDirs | Leaders | Topics
 )
@@ -70,6 +74,8 @@ type Cluster struct {
 	Topics Answer[[]Topic]
 	// ControllerLacks has the listeners of a broker that a dedicated controller is known to lack.
 	ControllerLacks []string
+	// Uneven is sorted.
+	Uneven []Uneven
 	// BootstrapErr says why no bootstrap server was of use.
 	BootstrapErr error
 }
@@ -98,6 +104,9 @@ type Broker struct {
 	Leaderless Logs
 	// Transactions has those that are too old in the partitions that it leads. It may have some even if it is not Known.
 	Transactions Answer[[]Transaction]
+	View         Answer[View]
+
+	serves *kversion.Versions
 }
 
 // Peer is a broker's address on the listener that was asked.

@@ -84,7 +84,7 @@ func (c *connection) identify(ctx context.Context) (Broker, error) {
 	b := Broker{Address: c.address, Controller: kafka.BrokerID(metadata.ControllerID), NoMetadata: len(metadata.Brokers) == 0}
 	if versions.ErrorCode == 0 {
 		c.serves = kversion.FromApiVersionsResponse(versions)
-		b.Release = releaseOf(c.serves)
+		b.Release, b.serves = releaseOf(c.serves), c.serves
 	}
 	if metadata.ClusterID != nil {
 		b.ClusterID = *metadata.ClusterID

@@ -17,6 +17,9 @@ func (p Parts) String() string {
 			names = append(names, name)
 		}
 	}
+	if p == Views {
+		return "metadata and replicas"
+	}
 	return humanize.Series(names)
 }
 
@@ -83,6 +86,7 @@ func (b *Broker) gaps(parts Parts) (gaps []gap) {
 	add(Settings, !b.Settings.Known, b.Settings.Err)
 	add(LogDirs, !b.LogDirs.Known, b.LogDirs.Err)
 	add(Leaders, !b.Leaders.Known, b.Leaders.Err)
+	add(Views, b.View.Err != nil, b.View.Err) // if it gave no answer at all, the other parts say so
 	for _, code := range b.Leaders.Value {
 		if code == kafka.TopicAuthorizationFailed {
 			add(Leaders, true, fmt.Errorf("%w: the client lacks Describe on some topics", ErrNotAuthorized))

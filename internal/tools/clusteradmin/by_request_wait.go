@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -14,11 +15,11 @@ import (
 // a cache, and one that has lost touch with the controller would report old ISRs forever. It needs
 // nothing of the controller, so it works the same under KRaft.
 func (a ByRequest) syncState(ctx context.Context, w Wait) (SyncState, error) {
-	s, live, err := a.viewOfSync(ctx, w)
+	s, live, leaders, err := a.viewOfSync(ctx, w)
 	if err != nil || s.WaitingFor != "" {
 		return s, err
 	}
-	views, errs := make([]SyncState, len(live)), make([]error, len(live))
+	states, errs := make([]SyncState, len(live)), make([]error, len(live))
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, 8) // the metadata of a large cluster has many megabytes
 	for i, id := range live {
@@ -29,7 +30,10 @@ func (a ByRequest) syncState(ctx context.Context, w Wait) (SyncState, error) {
 			defer cancel()
 			one := a
 			one.informant = a.Client.Broker(int(id))
-			views[i], _, errs[i] = one.viewOfSync(ctx, w)
+			var own views.Leaders
+			if states[i], _, own, errs[i] = one.viewOfSync(ctx, w); errs[i] == nil {
+				states[i].differences = views.Between(leaders, own)
+			}
 		})
 	}
 	wg.Wait()
@@ -38,9 +42,12 @@ func (a ByRequest) syncState(ctx context.Context, w Wait) (SyncState, error) {
 		case errs[i] != nil && slices.Contains(s.needed, id):
 			s.WaitingFor = fmt.Sprintf("broker %d is registered but does not answer (%v)", id, errs[i])
 			return s, nil
-		case views[i].WaitingFor != "":
-			views[i].WaitingFor += fmt.Sprintf(" (according to broker %d)", id)
-			return views[i], nil
+		case states[i].WaitingFor != "":
+			states[i].WaitingFor += fmt.Sprintf(" (according to broker %d)", id)
+			return states[i], nil
+		}
+		if s.differences == nil { // one broker's are enough to wait for
+			s.differences = states[i].differences
 		}
 	}
 	if err = a.hiddenTopics(ctx); NotAuthorized(err) {
@@ -49,12 +56,12 @@ func (a ByRequest) syncState(ctx context.Context, w Wait) (SyncState, error) {
 	return s, err
 }
 
-// viewOfSync assesses one broker's metadata. It also returns the brokers that are registered.
-func (a ByRequest) viewOfSync(ctx context.Context, w Wait) (s SyncState, live []kafka.BrokerID, _ error) {
+// viewOfSync assesses one broker's metadata. It also returns the brokers that are registered, and the leaders.
+func (a ByRequest) viewOfSync(ctx context.Context, w Wait) (s SyncState, live []kafka.BrokerID, leaders views.Leaders, _ error) {
 	// One response has both, so the topics cannot come from a broker that has no metadata yet.
 	resp, err := a.metadata(ctx, nil, true)
 	if err != nil {
-		return s, nil, err
+		return s, nil, nil, err
 	}
 	for _, b := range resp.Brokers {
 		live = append(live, kafka.BrokerID(b.NodeID))
@@ -64,5 +71,11 @@ func (a ByRequest) viewOfSync(ctx context.Context, w Wait) (s SyncState, live []
 	if err == nil {
 		s, err = w.assess(topics, live)
 	}
-	return s, live, err
+	leaders = views.Leaders{}
+	for _, t := range topics {
+		for _, p := range t.Partitions {
+			leaders[kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}] = p.Leader
+		}
+	}
+	return s, live, leaders, err
 }

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -45,7 +47,8 @@ func (a ByZnode) syncState(ctx context.Context, w Wait) (s SyncState, _ error) {
 	case c.Controller.Status != zkmeta.Present: // nobody takes a broker that restarts out of its ISRs
 		s.WaitingFor = errNoController.Error()
 	case w.SessionTimeout == 0:
-		s.WaitingFor = silentBroker(ctx, w.Probe, c, s.needed)
+		answers := w.Probe.Ask(ctx, c, views.Parts)
+		s.WaitingFor, s.differences = silentBroker(answers, s.needed), views.Compare(c, answers, time.Now()).Differences
 	}
 	return s, nil
 }
@@ -64,19 +67,18 @@ func withRequestedReplicas(topics []Topic, wanted []zkpaths.Reassignment) []Topi
 }
 
 // silentBroker describes the first of ids that does not answer with metadata, or returns "".
-func silentBroker(ctx context.Context, probe brokermeta.Client, c *zkmeta.Cluster, ids []kafka.BrokerID) string {
-	asked := &zkmeta.Cluster{ClusterID: c.ClusterID}
-	for _, id := range ids {
-		asked.Brokers = append(asked.Brokers, *c.Broker(id))
-	}
-	for _, b := range probe.Ask(ctx, asked, 0).Brokers {
+func silentBroker(answers *brokermeta.Cluster, ids []kafka.BrokerID) string {
+	for _, b := range answers.Brokers {
 		switch {
+		case !slices.Contains(ids, b.ID):
 		case errors.Is(b.Err, brokermeta.ErrNoListener), errors.Is(b.Err, brokermeta.ErrLogin), errors.Is(b.Err, brokermeta.ErrTooOld):
 			return fmt.Sprintf("broker %d cannot be asked whether it is running (%v); give --command-config or --session-timeout", b.ID, b.Err)
 		case b.Err != nil:
 			return fmt.Sprintf("broker %d is registered but does not answer (%v); if this machine cannot reach brokers, give --session-timeout", b.ID, b.Err)
 		case b.NoMetadata:
 			return fmt.Sprintf("broker %d: %v", b.ID, brokermeta.ErrNoMetadata)
+		case b.View.Err != nil:
+			return fmt.Sprintf("broker %d does not show its metadata and replicas (%v)", b.ID, b.View.Err)
 		}
 	}
 	return ""

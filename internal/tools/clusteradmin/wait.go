@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -22,6 +23,7 @@ import (
 // ISRs alone do not prove that: a broker that was killed stays registered and in its ISRs until
 // its session ends. So each broker that is waited for must also answer, with metadata. A restarted
 // broker gets its metadata only after the controller has taken it out of its ISRs.
+// And no difference between the views of ZooKeeper and the brokers may last from one check to the next.
 type Wait struct {
 	Broker *kafka.BrokerID // nil means all
 	// Probe asks the brokers that are found in ZooKeeper. Its Timeout also limits each broker that
@@ -45,6 +47,8 @@ type SyncState struct {
 
 	needed []kafka.BrokerID         // the brokers that must be alive, in order
 	epochs map[kafka.BrokerID]int64 // of the registrations; only ZooKeeper has them
+
+	differences []views.Difference // that this check saw
 }
 
 func (s SyncState) String() string {
@@ -72,6 +76,7 @@ func (w Wait) Run(ctx context.Context) (SyncState, error) {
 	last := SyncState{Broker: w.Broker, WaitingFor: "the cluster has not answered"}
 	var goodSince, printedAt time.Time
 	var printed string
+	var checkedAgain bool
 	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
 		began := time.Now()
 		s, err := w.check(ctx)
@@ -83,11 +88,16 @@ func (w Wait) Run(ctx context.Context) (SyncState, error) {
 		case err != nil:
 			return last, err
 		}
+		if lasting := views.Lasting(last.differences, s.differences); lasting != nil {
+			s.WaitingFor = views.Summary(lasting)
+		}
 		switch {
 		case s.WaitingFor != "":
-			goodSince = time.Time{}
+			goodSince, checkedAgain = time.Time{}, false
 		case goodSince.IsZero() || !maps.Equal(s.epochs, last.epochs):
 			goodSince = time.Now()
+		case s.differences != nil && !checkedAgain: // they may be new, and the next check tells
+			checkedAgain = true
 		case began.Sub(goodSince) >= hold:
 			s.Done = true
 			return s, nil

@@ -9,12 +9,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // answerRules apply only if the brokers are asked.
 var answerRules = []rule{
+	{"zookeeper-behind", report.Error, findZooKeeperBehind, "a broker knows a later leader epoch than ZooKeeper", "restart nothing, and use `recover`"},
 	{"broker-unreachable", report.Error, findBrokerUnreachable, "a registered broker accepts no connections", "check the process and its network"},
 	{"broker-login-fails", report.Error, findBrokerLoginFails, "TLS or SASL fails on the connection to a broker", "check `--command-config` and the listener"},
 	{"broker-not-answering", report.Error, findBrokerNotAnswering, "a broker does not answer, or the wrong one does", "check the process and `advertised.listeners`"},
@@ -22,6 +24,9 @@ var answerRules = []rule{
 	{"log-dir-failed", report.Error, findLogDirFailed, "a broker's log directory is offline", "repair it and restart the broker; before you replace it, elect leaders on other brokers"},
 	{"leader-not-serving", report.Error, findLeaderNotServing, "a leader refuses requests for its own partition", "read its log, or restart it"},
 	{"topic-not-in-zookeeper", report.Error, findTopicNotInZooKeeper, "brokers serve a topic that has no znodes", "restart nothing, and restore the znodes"},
+	{"topic-id-changed", report.Error, findTopicIDChanged, "the brokers or --baseline have another id for a topic", "restart nothing, restore the id, and elect a new controller"},
+	{"broker-out-of-date", report.Error, findBrokerOutOfDate, "a broker no longer hears the controller", "repair the connection, or restart the broker"},
+	{"views-differ", report.Error, findViewsDiffer, "brokers and ZooKeeper differ for an unknown reason", "restart nothing until you know which side is right"},
 	{"reassignment-stalled", report.Error, findReassignmentStalled, "the new replicas of a reassignment do not grow", "read the broker's log, or raise the throttle"},
 	{"hanging-transaction", report.Error, findHangingTransactions, "a transaction is open beyond the brokers' maximum timeout", "abort it with `kafka-transactions.sh`, unless its coordinator still has it; this is a warning if only the producer's timestamp shows its age"},
 	{"controller-lacks-listener", report.Warning, findControllerLacksListener, "a dedicated controller lacks one of the brokers' listeners", "add the listener to `run`, or leave the role to the brokers"},
@@ -38,7 +43,7 @@ type Client struct {
 }
 
 // askedParts leaves out the large answer about all topics if the disks agree with the znodes.
-const askedParts = brokermeta.Settings | brokermeta.LogDirs | brokermeta.Leaders | brokermeta.TopicsIfNeeded | brokermeta.ControllerListeners | brokermeta.LeaderlessLogs | brokermeta.Transactions
+const askedParts = views.Parts | brokermeta.Leaders | brokermeta.TopicsIfNeeded | brokermeta.ControllerListeners | brokermeta.LeaderlessLogs | brokermeta.Transactions
 
 // askBrokers adds the brokers' answers to the facts.
 func (c *check) askBrokers(ctx context.Context) {
@@ -56,6 +61,7 @@ func (c *check) askBrokers(ctx context.Context) {
 		}
 	}
 	c.gatherFailedReplicas()
+	c.compareViews()
 }
 
 // asked returns the answers, except those of brokers that have left and that others still list.
@@ -79,7 +85,7 @@ func (c *check) brokerGaps() []report.Gap {
 	case c.answers != nil && !c.comparable():
 		gaps = append(gaps, report.Gap{What: "whether the brokers' leaders, topics and replicas match the znodes, which are only a copy under KRaft"})
 	}
-	return slices.Concat(gaps, c.progressGaps, c.transactionGaps(), c.migrationGaps())
+	return slices.Concat(gaps, c.views.Gaps, c.progressGaps, c.transactionGaps(), c.migrationGaps())
 }
 
 // loginFails reports whether the client that the user gave does not fit a broker. Without one, a

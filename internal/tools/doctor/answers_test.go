@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
@@ -24,8 +25,12 @@ type answers struct{ *brokermeta.Cluster }
 // agreeing returns the answers of brokers that agree with the znodes.
 func agreeing(zk *zkmeta.Cluster) answers {
 	a := answers{&brokermeta.Cluster{Topics: brokermeta.Known([]brokermeta.Topic{})}}
+	var peers []brokermeta.Peer
 	for _, b := range zk.Brokers {
-		a.Brokers = append(a.Brokers, brokermeta.Broker{ID: b.ID, Settings: brokermeta.Known(map[string]brokermeta.Setting{}),
+		peers = append(peers, brokermeta.Peer{ID: b.ID})
+	}
+	for _, b := range zk.Brokers {
+		a.Brokers = append(a.Brokers, brokermeta.Broker{ID: b.ID, Release: kafka.V3_9IV0, Controller: zk.Controller.Payload.Broker, Peers: peers, Settings: brokermeta.Known(map[string]brokermeta.Setting{}),
 			LogDirs: brokermeta.Known([]brokermeta.LogDir{{Path: "/a"}}), Leaders: brokermeta.Known(map[kafka.TopicPartition]kafka.ErrorCode{})})
 	}
 	for _, t := range zk.Topics {
@@ -85,6 +90,17 @@ func oldTransaction(e brokermeta.Evidence) func(answers) {
 	}
 }
 
+// views gives each broker a view that agrees with the znodes of a healthy cluster, and changes that of some.
+func (a answers) views(change func(*brokermeta.View), of ...kafka.BrokerID) {
+	for i := range a.Brokers {
+		b := &a.Brokers[i]
+		b.View = brokermeta.Known(brokermeta.View{TopicIDs: map[string]kafka.TopicID{}, Errors: map[kafka.TopicPartition]kafka.ErrorCode{}})
+		if slices.Contains(of, b.ID) {
+			change(&b.View.Value)
+		}
+	}
+}
+
 func (g tree) solo13()   { g.Topic("solo", ids{13}); g.State("solo", 0, -1, 13) }
 func (g tree) copyTo14() { g.Broker(14, "a"); g.moveTo14() }
 
@@ -108,7 +124,15 @@ func (s answerScenario) stage(g tree, o *Options) {
 	}
 	o.Wait, o.Pause = noPause, 2*time.Second
 	o.Now = func() time.Time { return time.UnixMilli(treetest.Mtime).Add(time.Minute) }
-	o.Ask = func(context.Context, *zkmeta.Cluster, brokermeta.Parts) *brokermeta.Cluster { return a.Cluster }
+	o.Ask = func(_ context.Context, read *zkmeta.Cluster, _ brokermeta.Parts) *brokermeta.Cluster {
+		// A view has only what could be compared with the znodes as they were read.
+		if p := read.Partition(parsed("log-0")); p != nil && p.State.Status == zkmeta.Present {
+			return a.Cluster
+		}
+		without := *a.Cluster
+		without.Brokers = slicesx.Map(a.Brokers, func(b brokermeta.Broker) brokermeta.Broker { b.View = brokermeta.Answer[brokermeta.View]{}; return b })
+		return &without
+	}
 }
 
 var answerScenarios = []answerScenario{
@@ -185,7 +209,14 @@ var answerScenarios = []answerScenario{
 		a.store(13, "log-2", 1)
 		a.Topic("log").Partitions = []brokermeta.Partition{{Partition: 2}}
 	}, "", ""},
-	{"a replica that was moved away", nil, func(a answers) { a.store(13, "log-0", 1) }, "w stray-replica|log-0|", "stop broker 13, move"},
+	{"a replica that was moved away", nil, func(a answers) { a.store(13, "log-0", 1); a.store(11, "log-0", 1) }, "w stray-replica|log-0|", "stop broker 13, move"},
+	{"it is larger than its leader's log", nil, func(a answers) { a.store(13, "log-0", 2); a.store(11, "log-0", 1) }, "w stray-replica|log-0|", "last copy of some records: keep them"},
+	{"that log's size is unknown", nil, func(a answers) {
+		a.store(13, "log-0", 2)
+		a.Broker(11).LogDirs = brokermeta.Answer[[]brokermeta.LogDir]{}
+	},
+		"w stray-replica|log-0|", "last copy of some records: keep them"},
+	{"that log is empty", nil, func(a answers) { a.store(13, "log-0", 1) }, "e stray-replica|log-0|empty", `see "recover"`},
 	{"its partition lacks a replica", func(g tree) { g.State("log", 0, 11, 11) }, func(a answers) { a.store(13, "log-0", 1) },
 		"e under-replicated|log-0|; w stray-replica|log-0|", "keep the files"},
 	{"its leader was not asked", nil, func(a answers) { a.store(13, "log-0", 1); a.silence(11, brokermeta.ErrNoListener) }, "w stray-replica|log-0|", "keep the files"},
@@ -195,6 +226,24 @@ var answerScenarios = []answerScenario{
 	{"one that its coordinator cannot end", nil, oldTransaction(brokermeta.Overdue), "e hanging-transaction|pay-0|", "do not abort it"},
 	{"one with an old timestamp", nil, oldTransaction(brokermeta.OldTimestamp), "w hanging-transaction|pay-0|the producer chose", "stays the same"},
 	{"brokers that cannot tell", nil, func(a answers) { a.Broker(11).Transactions.Err = brokermeta.ErrTooOld }, "", "hanging transactions on broker 11"},
+
+	{"a replica is ahead of ZooKeeper", tree.lose13, func(a answers) {
+		a.views(func(v *brokermeta.View) { v.Errors[parsed("log-0")] = brokermeta.Ahead }, 12)
+	},
+		"e zookeeper-behind|log-0|broker 12; e broker-down|broker 13|", "zkcontroller_delete_replicas"},
+	{"the groups' topic is only on the disks", nil, func(a answers) { a.store(11, "__consumer_offsets-7", 1) },
+		"e data-lost|/brokers/topics|broker 11; w stray-replica|__consumer_offsets-7|", "docs/recovery.md"},
+	{"the brokers have another topic id", func(g tree) { g.identify("pay", someID); g.identify("log", kafka.TopicID{8}.String()) }, func(a answers) {
+		a.views(func(v *brokermeta.View) { v.TopicIDs["log"] = kafka.TopicID{9} }, 11, 12, 13)
+	}, "e topic-id-changed|" + logPath + "|", kafka.TopicID{9}.String() + `"`},
+	{"only they have one", nil, func(a answers) {
+		a.views(func(v *brokermeta.View) { v.TopicIDs["log"] = kafka.TopicID{9} }, 11, 12, 13)
+	},
+		"e topic-id-lost|" + logPath + "|which the brokers have", kafka.TopicID{9}.String() + `"`},
+	{"one broker lacks a topic", nil, func(a answers) { a.views(func(v *brokermeta.View) { v.Missing = []string{"log"} }, 12) },
+		"e broker-out-of-date|broker 12|the topic is unknown", "repair the connection"},
+	{"all do", nil, func(a answers) { a.views(func(v *brokermeta.View) { v.Missing = []string{"log"} }, 11, 12, 13) },
+		"e views-differ|" + logPath + "|the topic is unknown", "restart nothing"},
 
 	{"a reassignment stands still", tree.copyTo14, nil, "e reassignment-stalled|broker 14|pay-0", ""},
 	{"a throttled one pauses", func(g tree) { g.copyTo14(); g.config("topics/pay", "follower.replication.throttled.replicas", "0:14") }, nil, "", "add --confirm 15s"},

@@ -111,7 +111,7 @@ func (c *check) harmsFailover(f report.Finding) bool {
 	switch f.Name {
 	case "no-auth": // what cannot be read may hide any of the others
 		return f.Severity == report.Error && c.cluster.Problem(f.About) != nil
-	case "topic-id-lost", "duplicate-topic-id", "invalid-broker-id", "controller-epoch-missing":
+	case "topic-id-lost", "topic-id-changed", "duplicate-topic-id", "invalid-broker-id", "controller-epoch-missing":
 		return true
 	case "invalid-json", "wrong-type", "missing-field", "unsupported-version", "topic-without-data", "listener-without-protocol":
 		return f.Severity == report.Error && f.About != zkpaths.Controller
@@ -133,6 +133,7 @@ func ElectionCaution(cluster *zkmeta.Cluster) string {
 // reviewRemedies adjusts the remedies to what the rules have found as a whole.
 func (c *check) reviewRemedies() {
 	c.adaptToKRaft()
+	c.dropRemediesAfterLoss()
 	hazards, election := slicesx.Filter(c.findings, c.harmsFailover), c.newElection()
 	kinds := strings.Join(slicesx.SortedSet(slicesx.Map(hazards, func(f report.Finding) string { return f.Name })), " and ")
 	isDeletion := func(f report.Finding) bool { return slices.Contains(pendingDeletions, f.Name) }

@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -33,6 +34,8 @@ type check struct {
 	markers       map[string]zkpaths.Stat // of deletions, by topic
 	vanished      []string                // topics; see readVanished
 	unreachable   map[kafka.BrokerID]error
+	views         views.Comparison
+	unclaimed     []views.Difference // see claim
 
 	rule     *rule // being applied
 	findings []report.Finding

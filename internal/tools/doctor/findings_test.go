@@ -294,7 +294,7 @@ func expect(t *testing.T, r *Report, want string) {
 	got := slicesx.Filter(r.Findings, func(f report.Finding) bool { return f.Severity != report.Info || strings.HasPrefix(want, "i ") })
 	if !slices.EqualFunc(got, strings.FieldsFunc(want, func(r rune) bool { return r == ';' }), func(f report.Finding, want string) bool {
 		text, ok := strings.CutPrefix(strings.TrimSpace(want), fmt.Sprintf("%.1s %s|%s|", f.Severity, f.Name, f.About))
-		return ok && strings.Contains(f.Says, text) && len(f.Remedy) > 0
+		return ok && strings.Contains(f.Says, text) && (len(f.Remedy) > 0) == (provesLoss(f) || !provesLoss(got[0]))
 	}) {
 		t.Errorf("want %q, got:\n%s", want, printed(t, r, true))
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -88,10 +89,12 @@ func (c *check) replaceLogDir(id kafka.BrokerID, ps []partition) string {
 type strayKind int
 
 const (
-	notStray     strayKind = iota // or not known to be one
-	strayDeleted                  // neither the znodes nor the brokers have the partition
-	straySpare                    // the partition has all its replicas in sync elsewhere
-	strayNeeded                   // it does not
+	notStray      strayKind = iota // or not known to be one
+	strayDeleted                   // neither the znodes nor the brokers have the partition
+	straySpare                     // the partition has all its replicas in sync elsewhere
+	strayLarger                    // it has, but its leader's log is smaller, or of unknown size
+	strayOnlyCopy                  // that log is empty, and this one is not
+	strayNeeded                    // it does not
 )
 
 // mayBeServed reports whether the brokers have a partition in their metadata, or that is not known.
@@ -143,6 +146,7 @@ func findStrayReplicas(c *check) {
 	if !c.comparable() || c.chrootMissing {
 		return
 	}
+	sizes := logSizes{}
 	for _, b := range c.asked() {
 		// Only a broker that has described its own settings is certainly the one that was meant.
 		if !b.Settings.Known || b.AsAssigned {
@@ -150,7 +154,11 @@ func findStrayReplicas(c *check) {
 		}
 		var strays [strayNeeded + 1][]stray
 		for dir, r := range b.Replicas() {
-			if kind := c.strayKind(b.ID, r.TopicPartition); kind != notStray && c.holds(r.String(), int64(b.ID), r.Topic) {
+			kind := c.strayKind(b.ID, r.TopicPartition)
+			if kind == straySpare {
+				kind = sizes.judge(r, c.answers.Broker(c.cluster.Partition(r.TopicPartition).Leader()))
+			}
+			if kind != notStray && c.holds(r.String(), int64(b.ID), r.Topic) {
 				strays[kind] = append(strays[kind], stray{dir, r})
 			}
 		}
@@ -158,16 +166,44 @@ func findStrayReplicas(c *check) {
 		if found := strays[strayDeleted]; found != nil {
 			c.addStrays(b.ID, found, "no such partition exists, and a new one of that name would get the old records or take no writes").
 				remedy("the topic was deleted on purpose", "before it is created again, "+remove).
-				remedy("not", "ZooKeeper has lost it, and these files may be the last copy: keep them, and create no topic of that name")
+				remedy("not", "ZooKeeper has lost it, and these files may be the last copy: keep them, create no topic of that name, and see \"recover\" in docs/recovery.md")
 		}
 		if found := strays[straySpare]; found != nil {
 			c.addStrays(b.ID, found, "the partitions are assigned to other brokers, so these files stay unless zkcontroller has just reassigned them").remedy("the assignment is right", remove)
+		}
+		const lastCopy = `they may be the last copy of some records: keep them. If ZooKeeper lost data or was restored, restart nothing, and see "recover" in docs/recovery.md`
+		if found := strays[strayLarger]; found != nil {
+			c.addStrays(b.ID, found, "the partitions are assigned to other brokers, whose logs are not known to be as large").remedy("", lastCopy)
+		}
+		if found := strays[strayOnlyCopy]; found != nil {
+			d := c.addStrays(b.ID, found, "the partitions are assigned to other brokers, whose logs are empty").remedy("", lastCopy)
+			d.Severity = report.Error
 		}
 		if found := strays[strayNeeded]; found != nil {
 			c.addStrays(b.ID, found, "the partitions are assigned to other brokers, which are not known to be healthy").
 				remedy("", "keep the files until those partitions have all their replicas in sync")
 		}
 	}
+}
+
+// logSizes has the sizes of the logs of those brokers that it has been asked about.
+type logSizes map[kafka.BrokerID]map[kafka.TopicPartition]int64
+
+// judge compares a stray replica of a healthy partition with the log of its leader.
+func (s logSizes) judge(r brokermeta.Replica, leader *brokermeta.Broker) strayKind {
+	if s[leader.ID] == nil {
+		s[leader.ID] = map[kafka.TopicPartition]int64{}
+		for _, own := range leader.Replicas() {
+			s[leader.ID][own.TopicPartition] = own.Size
+		}
+	}
+	switch size, known := s[leader.ID][r.TopicPartition]; {
+	case known && r.Size <= size:
+		return straySpare
+	case known && size == 0:
+		return strayOnlyCopy
+	}
+	return strayLarger
 }
 
 type stray struct {

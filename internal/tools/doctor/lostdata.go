@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -29,7 +30,10 @@ func (o Options) startedAnew(cluster *zkmeta.Cluster) bool {
 }
 
 func findDataLost(c *check) {
-	if c.startedAnew(c.cluster) && c.holdsAt(zkpaths.ClusterID) {
+	// At a wrong chroot, the topics are not lost.
+	if found := c.claim(ofKind(views.Emptied), subject); found != nil && !c.chrootMissing && !c.noKafka() {
+		c.add(zkpaths.BrokerTopics, "ZooKeeper lost its data: %s", views.Describe(found)).remedy("", afterDataLoss)
+	} else if c.startedAnew(c.cluster) && c.holdsAt(zkpaths.ClusterID) {
 		c.add(zkpaths.ClusterID, "ZooKeeper lost its data: the snapshot has %s and the cluster id %s, but now there is no topic, and the id is %s",
 			humanize.Counted(len(c.Since.Topics), "topic"), c.Since.ClusterID.Payload, c.cluster.ClusterID.Payload).
 			remedy("the snapshot is of this cluster", afterDataLoss).

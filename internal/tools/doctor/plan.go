@@ -17,15 +17,16 @@ type Step struct {
 // destroy records in another order, so each group says why it comes before the next.
 var remedyOrder = slices.Concat(
 	// No other remedy can be trusted until the right cluster is seen, and all of it.
-	[]string{"chroot-not-at-end", "chroot-missing", "no-kafka-here", "data-lost", "no-brokers", "no-auth", "topic-not-in-zookeeper", "kraft-controller", "migration-left-over"},
+	[]string{"chroot-not-at-end", "chroot-missing", "no-kafka-here", "data-lost", "zookeeper-behind", "no-brokers", "no-auth", "topic-not-in-zookeeper", "kraft-controller", "migration-left-over"},
 	// Any new controller carries out these deletions, so whether a topic must stay is decided before the first election.
 	pendingDeletions,
 	// Later steps start brokers and elect controllers, which fail on this damage or make it worse.
-	[]string{"fatal-setting", "invalid-broker-id", "topic-id-lost", "cluster-id-missing", "invalid-json", "wrong-type", "missing-field", "unsupported-version",
+	[]string{"fatal-setting", "invalid-broker-id", "topic-id-lost", "topic-id-changed", "cluster-id-missing", "invalid-json", "wrong-type", "missing-field", "unsupported-version",
 		"topic-without-data", "listener-without-protocol", "duplicate-topic-id"},
 	// Every later step needs a controller that can write and that reaches the brokers.
 	[]string{"controller-epoch-missing", "controller-epoch-behind", "persistent-registration", "no-controller", "stale-controller",
-		"duplicate-endpoint", "incompatible-features", "broker-unreachable", "broker-login-fails", "broker-not-answering", "broker-without-metadata"},
+		"duplicate-endpoint", "incompatible-features", "broker-unreachable", "broker-login-fails", "broker-not-answering", "broker-without-metadata",
+		"broker-out-of-date", "views-differ"},
 	// An election chooses from the replica list, so that must name the brokers with the records.
 	[]string{"topic-vanished", "replicas-edited", "partition-0-missing", "partition-gap", "empty-replicas", "duplicate-replica", "isr-outside-assignment", "leader-outside-isr"},
 	// A partition needs a leader before an empty broker joins it, and before it can be reassigned.
@@ -65,5 +66,7 @@ func orderRemedies(findings []report.Finding) []Step {
 // conclude sorts the findings, sets the exit status and makes the plan.
 func (r *Report) conclude(failOn report.Severity) {
 	r.Conclude(failOn)
+	losses, others := split(r.Findings, provesLoss)
+	r.Findings = append(append(r.Findings[:0], losses...), others...)
 	r.Plan = orderRemedies(r.Findings)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 )
 
 // Limits of the text report, unless all is asked for.
@@ -76,6 +77,9 @@ func ThrottleAdvice(commands string) string {
 // Print writes the report for people: the findings, the plan and the verdict.
 func (r *Report) Print(w io.Writer, style report.Style, took time.Duration) error {
 	var b strings.Builder
+	if slices.ContainsFunc(r.Findings, provesLoss) {
+		b.WriteString(views.RestartNothing + "\n\n")
+	}
 	b.WriteString(FormatFindings(slicesx.Map(r.Findings, func(f report.Finding) report.Finding { f.Remedy = nil; return f }), style))
 	b.WriteString(formatPlan(r.Findings, style))
 	if len(r.Unreadable) > 0 {

@@ -30,7 +30,7 @@ var sections = []struct {
 		chrootNotAtEnd,
 		{"chroot-missing", report.Error, findChrootMissing, "the chroot does not exist", "use one of the chroots that `doctor` found"},
 		{"no-kafka-here", report.Error, findNoKafka, "there is no Kafka cluster at this chroot", "use one of the chroots that `doctor` found"},
-		{"data-lost", report.Error, findDataLost, "the topics and cluster id of --baseline are gone", "leave the brokers alone, and start ZooKeeper on its latest data; if that is gone, use `recover`"},
+		{"data-lost", report.Error, findDataLost, "the topics of the brokers or of --baseline are gone", "leave the brokers alone, and start ZooKeeper on its latest data; if that is gone, use `recover`"},
 	}},
 	{"Znodes", []rule{
 		{"no-auth", report.Warning, findNoAuth, "an ACL forbids reading or writing a znode", "give credentials, or reset the ACLs; this is an error if the controller needs the znode"},

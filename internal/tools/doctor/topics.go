@@ -7,6 +7,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -127,8 +128,17 @@ func findTopicIDLost(c *check) {
 	expected := slices.ContainsFunc(c.topics, hasID)
 	var unknown []string
 	for _, t := range c.topics {
-		switch old := c.formerTopic(t.Name); {
-		case hasID(t), !expected && !hasID(old), !c.holdsAt(topicPath(t)):
+		if hasID(t) {
+			continue
+		}
+		switch old, served := c.formerTopic(t.Name), c.idOnBrokers(t.Name); {
+		case !expected && !hasID(old) && served.IsZero(), !c.holdsAt(topicPath(t)):
+		case !served.IsZero():
+			payload := t.Payload
+			payload.ID = served
+			d := c.add(topicPath(t), "the topic id %s, which the brokers have, is gone", served).
+				remedy("", "restore it before the next controller makes up a new one", c.setTopic(t, payload))
+			d.Severity = report.Error
 		case hasID(old):
 			payload := t.Payload
 			payload.ID = old.Payload.ID

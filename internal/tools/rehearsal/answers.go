@@ -5,11 +5,15 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 )
 
 // askBrokers gets the brokers' answers, and reports what stays unknown.
 func (r *rehearsal) askBrokers() {
-	const parts = brokermeta.Settings | brokermeta.LogDirs | brokermeta.Topics | brokermeta.LeaderlessLogs
+	parts := brokermeta.Settings | brokermeta.LogDirs | brokermeta.Topics | brokermeta.LeaderlessLogs
+	if r.opts.ReadAgain != nil {
+		parts |= views.Parts
+	}
 	if r.opts.Ask != nil {
 		r.answers = r.opts.Ask(r.ctx, r.cluster, parts)
 	}

@@ -22,6 +22,8 @@ type rehearsal struct {
 	answers *brokermeta.Cluster // nil if the brokers were not asked
 	report  *Report
 
+	viewsFinding *report.Finding // set if the brokers and the znodes differ
+
 	loop
 	fleet
 	observer
@@ -42,6 +44,9 @@ func Run(ctx context.Context, tree *zkmeta.Tree, change Change, opts Options) (*
 	r := &rehearsal{ctx: ctx, opts: opts, tree: tree, cluster: cluster, report: newReport(cluster)}
 	r.partitions, r.configs = map[kafka.TopicPartition]*partition{}, map[string]map[string]string{}
 	r.askBrokers()
+	if err := r.compareViews(); err != nil && ctx.Err() == nil {
+		return nil, err
+	}
 	r.learnSettings()
 	r.report.Assumed, r.offline = r.assumptions(), r.answers.OfflineReplicas(cluster)
 	if r.checkInput(change) && ctx.Err() == nil {

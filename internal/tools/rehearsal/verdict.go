@@ -19,6 +19,7 @@ func (r *rehearsal) conclude() {
 	rep.Conclude(report.Error)
 	rep.Accepted = new(!rep.Has(report.Error) && rep.Exit != report.Interrupted)
 	rep.answer = rep.verdict(r.provisos())
+	r.overrule()
 	if r.ctrl != nil {
 		r.limit("no clients and no lag are emulated")
 		r.limit("time is counted in steps, not seconds")

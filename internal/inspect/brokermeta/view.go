@@ -1,0 +1,215 @@
+package brokermeta
+
+import (
+	"context"
+	"math"
+	"slices"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// View has what a broker holds that is not as in the znodes. It leaves out topics that are being
+// deleted or whose znode is unusable. The zero value agrees with the znodes.
+type View struct {
+	// From its metadata.
+	Extra      []string                                // topics without znodes
+	Missing    []string                                // topics that it does not know
+	TopicIDs   map[string]kafka.TopicID                // that are not those of the znodes
+	Partitions map[kafka.TopicPartition]*PartitionView // nil for one that its topic lacks
+
+	// From its replicas, including those on its disks that are not assigned to it.
+	Errors  map[kafka.TopicPartition]kafka.ErrorCode // when asked at the znode's leader epoch; see Ahead and Behind
+	Leads   []kafka.TopicPartition                   // although the znodes name another leader
+	OtherID []string                                 // topics whose logs have another id than its metadata
+
+	// What it could not show.
+	Hidden     bool // ACLs hide some topics
+	Unreadable bool // they forbid to read some, so OtherID may lack those
+	NoEpochs   bool // it is older than Kafka 2.1
+	NoLogIDs   bool // topics have ids, but it is older than Kafka 3.1, so OtherID is not known
+}
+
+// The values of View.Errors for a replica that runs at a later or an earlier leader epoch.
+const (
+	Ahead  = kafka.FencedLeaderEpoch
+	Behind = kafka.UnknownLeaderEpoch
+)
+
+// PartitionView is a partition in a broker's metadata.
+type PartitionView struct {
+	Leader        kafka.BrokerID // also -1 if the broker does not list it as live
+	LeaderEpoch   int32          // -1 before Kafka 2.1
+	Replicas, ISR []kafka.BrokerID
+}
+
+// HasViews reports whether the brokers should agree with the znodes. Under KRaft those are a copy, which lags
+// or is no longer written, and during a migration an unusable /controller may be a KRaft controller's.
+func HasViews(zk *zkmeta.Cluster) bool {
+	return !phase.Of(zk).KRaft() && (zk.Controller.Status != zkmeta.Unusable || zk.Migration.Status == zkmeta.Missing)
+}
+
+// viewsAtOnce bounds the memory, since a Metadata response has megabytes.
+const viewsAtOnce = 4
+
+// askViews sets Broker.View and Cluster.Uneven.
+func (q *inquiry) askViews(ctx context.Context, c *Cluster) {
+	ctx, cancel := context.WithTimeout(ctx, q.Timeout)
+	defer cancel()
+	first := newOffsetTable(q.zk, func(*zkmeta.Partition) bool { return true })
+	usable := func(b *Broker) bool { return b.Err == nil && !b.NoMetadata }
+	q.inTurns(c, usable, func(b *Broker, conn connection, err error) {
+		if b.View.Err = err; err == nil {
+			b.View = answer(conn.view(ctx, b, first))
+		}
+	})
+	// While records arrive, offsets that are read at different times differ. A second reading of those
+	// gives an order: whatever a log had in the first, it has in the second.
+	uneven := first.uneven()
+	if len(uneven) == 0 {
+		return
+	}
+	second := newOffsetTable(q.zk, func(p *zkmeta.Partition) bool { return uneven[p] })
+	q.inTurns(c, func(b *Broker) bool { return b.View.Known }, func(b *Broker, conn connection, err error) {
+		if err == nil {
+			err = conn.readReplicas(ctx, b.ID, second, nil, &View{})
+		}
+		if err != nil {
+			b.View = Answer[View]{Err: err}
+		}
+	})
+	for tp, p := range second.all() {
+		c.Uneven = append(c.Uneven, Uneven{tp, *first.of(p), *second.of(p)})
+	}
+}
+
+// inTurns calls f with a new connection to each of the chosen brokers, for a few at a time.
+func (q *inquiry) inTurns(c *Cluster, chosen func(*Broker) bool, f func(*Broker, connection, error)) {
+	var wg sync.WaitGroup
+	turns := make(chan struct{}, viewsAtOnce)
+	for i := range c.Brokers {
+		if b := &c.Brokers[i]; chosen(b) {
+			turns <- struct{}{}
+			wg.Go(func() {
+				defer func() { <-turns }()
+				conn, err := q.connect(b.Address)
+				if err == nil {
+					defer conn.Close()
+				}
+				conn.serves = b.serves
+				f(b, conn, err)
+			})
+		}
+	}
+	wg.Wait()
+}
+
+func (c connection) view(ctx context.Context, b *Broker, offsets *offsetTable) (View, error) {
+	resp, err := c.Request(ctx, metadataWalk{kmsg.NewPtrMetadataRequest(), offsets.zk})
+	if err != nil {
+		return View{}, err
+	}
+	v := resp.(*walkedMetadata).view
+	if err := c.dropHidden(ctx, &v); err != nil {
+		return v, err
+	}
+	if err := c.readReplicas(ctx, b.ID, offsets, unassigned(offsets.zk, b, v), &v); err != nil {
+		return v, err
+	}
+	return v, c.readLogIDs(ctx, b.ID, offsets.zk, &v)
+}
+
+// dropHidden takes the topics that the client may not describe out of v.Missing.
+func (c connection) dropHidden(ctx context.Context, v *View) error {
+	var ask offsetQuery
+	for _, name := range v.Missing {
+		ask.add(kafka.TopicPartition{Topic: name}, -1)
+	}
+	hidden := map[string]bool{}
+	_, err := c.endOffsets(ctx, asConsumer, ask, func(tp kafka.TopicPartition, code kafka.ErrorCode, _ int64) {
+		if code == kafka.TopicAuthorizationFailed {
+			hidden[tp.Topic] = true
+		}
+	})
+	v.Missing, v.Hidden = slices.DeleteFunc(v.Missing, func(name string) bool { return hidden[name] }), len(hidden) > 0
+	return err
+}
+
+// unassigned returns the partitions that are assigned to other brokers, but of which b has a replica by its
+// disks or its metadata.
+func unassigned(zk *zkmeta.Cluster, b *Broker, v View) (found []kafka.TopicPartition) {
+	add := func(tp kafka.TopicPartition) {
+		if p := zk.Partition(tp); p != nil && hasState(*p) && inUse(zk.Topic(tp.Topic)) && !slices.Contains(p.Replicas, b.ID) {
+			found = append(found, tp)
+		}
+	}
+	for tp, p := range v.Partitions {
+		if p != nil && slices.Contains(p.Replicas, b.ID) {
+			add(tp)
+		}
+	}
+	if !b.AsAssigned {
+		for _, r := range b.Replicas() {
+			add(r.TopicPartition)
+		}
+	}
+	kafka.SortPartitions(found)
+	return slices.Compact(found)
+}
+
+// fetchByID is the first version of Fetch that names topics by their ids.
+const fetchByID = 13
+
+// readLogIDs asks for one replica of each topic by the topic's id. A broker compares that with the log's id
+// before it looks at the leader epoch, so an epoch that it must refuse keeps it from reading any record.
+func (c connection) readLogIDs(ctx context.Context, id kafka.BrokerID, zk *zkmeta.Cluster, v *View) error {
+	req := kmsg.NewPtrFetchRequest()
+	req.ReplicaID, req.SessionEpoch = asConsumer, -1
+	names := map[kafka.TopicID]string{}
+	for i := range zk.Topics {
+		t := &zk.Topics[i]
+		j := slices.IndexFunc(t.Partitions, func(p zkmeta.Partition) bool { return slices.Contains(p.Replicas, id) })
+		if j < 0 || !inUse(t) || t.Payload.ID.IsZero() || names[t.Payload.ID] != "" {
+			continue
+		}
+		row := kmsg.NewFetchRequestTopicPartition()
+		row.Partition, row.CurrentLeaderEpoch = t.Partitions[j].Partition, math.MaxInt32
+		names[t.Payload.ID] = t.Name
+		req.Topics = append(req.Topics, kmsg.FetchRequestTopic{TopicID: t.Payload.ID, Partitions: []kmsg.FetchRequestTopicPartition{row}})
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	if v.NoLogIDs = !c.offers(kmsg.Fetch, fetchByID); v.NoLogIDs {
+		return nil
+	}
+	resp, err := req.RequestWith(ctx, c)
+	if err != nil {
+		return err
+	}
+	// A broker whose inter.broker.protocol.version is too old for ids refuses the whole request.
+	v.NoLogIDs = resp.ErrorCode != 0
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			switch kafka.ErrorCode(p.ErrorCode) {
+			case kafka.InconsistentTopicID:
+				v.OtherID = append(v.OtherID, names[t.TopicID])
+			case kafka.TopicAuthorizationFailed:
+				v.Unreadable = true
+			}
+		}
+	}
+	return nil
+}
+
+func (c connection) offers(key kmsg.Key, version int16) bool {
+	if c.serves == nil {
+		return false
+	}
+	highest, _ := c.serves.LookupMaxKeyVersion(key.Int16())
+	return highest >= version
+}

@@ -1,0 +1,197 @@
+package doctor
+
+import (
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// compareViews holds the brokers' answers against the znodes. Each rule then claims the differences
+// that it explains, and views-differ reports the rest.
+func (c *check) compareViews() {
+	var now time.Time
+	if c.Now != nil {
+		now = c.Now()
+	}
+	c.views = views.Compare(c.cluster, c.answers, now)
+	c.unclaimed = slices.Clone(c.views.Differences)
+}
+
+// claim takes the differences that match out of those that are left, and returns the ones that have
+// lasted. The finding is about what about returns.
+func (c *check) claim(match func(views.Difference) bool, about func(views.Difference) string) []views.Difference {
+	var claimed []views.Difference
+	claimed, c.unclaimed = split(c.unclaimed, match)
+	return slicesx.Filter(claimed, func(d views.Difference) bool { return c.holds(about(d), d.Identity(), d.Topic) })
+}
+
+func ofKind(kind views.Kind) func(views.Difference) bool {
+	return func(d views.Difference) bool { return d.Kind == kind }
+}
+
+func subject(d views.Difference) string { return d.About }
+
+// restoredBackup is what is safe while the brokers have a later state than ZooKeeper.
+const restoredBackup = "restart no broker, elect no leader or controller, and move no files: a broker that restarts accepts the old leaders, " +
+	"and truncates its logs to theirs. If ZooKeeper's latest data still exists, start it on that. Otherwise follow docs/recovery.md, " +
+	"where \"zkcontroller recover\" chooses the leaders from the brokers' disks. If a restored backup has " + decide.DeletionNotes +
+	", delete that node before zkcontroller starts, or it deletes replicas that may be in use again"
+
+func findZooKeeperBehind(c *check) {
+	if found := c.claim(ofKind(views.Ahead), subject); found != nil {
+		c.addAll(slicesx.Map(found, subject), "ZooKeeper went back in time, as when a backup is restored: %s", views.Describe(found)).remedy("", restoredBackup)
+	}
+}
+
+// provesLoss reports whether a finding says that the znodes are older than the brokers' state.
+func provesLoss(f report.Finding) bool { return f.Name == "zookeeper-behind" || f.Name == "data-lost" }
+
+// dropRemediesAfterLoss leaves only the remedy for the loss. All others take the znodes for the truth.
+func (c *check) dropRemediesAfterLoss() {
+	if !slices.ContainsFunc(c.findings, provesLoss) {
+		return
+	}
+	for i, f := range c.findings {
+		if !provesLoss(f) {
+			c.findings[i].Remedy = nil
+		}
+	}
+}
+
+// idOnBrokers returns the id that the metadata of all brokers has in place of the znode's, or zero.
+func (c *check) idOnBrokers(name string) kafka.TopicID {
+	i := slices.IndexFunc(c.views.Differences, func(d views.Difference) bool {
+		return d.Kind == views.TopicID && d.Topic == name && !d.ID.IsZero() && len(d.Brokers) == len(c.views.Compared)
+	})
+	if i < 0 {
+		return kafka.TopicID{}
+	}
+	return c.views.Differences[i].ID
+}
+
+// idInSnapshot returns the id that a topic had in the snapshot, if that is another one and the
+// znode is known to be the same. It is zero otherwise.
+func (c *check) idInSnapshot(t *zkmeta.Topic) kafka.TopicID {
+	if old := c.inSnapshot(t.Name); old != nil && old.Payload.ID != t.Payload.ID && old.Stat.Czxid != 0 && old.Stat.Czxid == t.Stat.Czxid {
+		return old.Payload.ID
+	}
+	return kafka.TopicID{}
+}
+
+func findTopicIDChanged(c *check) {
+	// If only some brokers have another id in their metadata, they have missed a deletion.
+	changed := c.claim(func(d views.Difference) bool {
+		return d.Kind == views.TopicID && hasID(c.cluster.Topic(d.Topic)) && (d.ID.IsZero() || len(d.Brokers) == len(c.views.Compared))
+	}, subject)
+	byTopic := map[string][]views.Difference{}
+	for _, d := range changed {
+		byTopic[d.Topic] = append(byTopic[d.Topic], d)
+	}
+	for _, t := range c.topics {
+		found, payload := byTopic[t.Name], t.Payload
+		if payload.ID = c.idInSnapshot(t); found == nil && (payload.ID.IsZero() || !hasID(t) || c.logsHaveID(t) || !c.holdsAt(topicPath(t))) {
+			continue
+		}
+		says := "the snapshot has the topic id " + payload.ID.String() + ", but the znode " + t.Payload.ID.String()
+		if found != nil {
+			says = humanize.Brokers(found[0].Brokers) + ": " + found[0].Says
+		}
+		d := c.add(topicPath(t), "%s. Brokers refuse the controller's requests for such a topic, and one that restarts no longer serves it", says)
+		if id := c.idOnBrokers(t.Name); !id.IsZero() {
+			payload.ID = id
+		}
+		const kept = "the topic was never deleted"
+		if payload.ID.IsZero() {
+			d.remedy(kept, `restart no broker. Give --baseline an earlier snapshot for the command that restores the id, or take topic_id from `+
+				`the file partition.metadata of any replica, write it with "zk set", and elect a new controller`)
+		} else {
+			d.remedy(kept, "restart no broker; restore the id and elect a new controller", c.setTopic(t, payload), c.newElection())
+		}
+		if c.idInSnapshot(t).IsZero() {
+			d.remedy("it was deleted and created again", "those brokers still have the old topic: stop each, move that topic's directories out of its log directories, and start it")
+		}
+	}
+}
+
+// logsHaveID reports whether the brokers have confirmed a topic's id, as after a repair of their files.
+func (c *check) logsHaveID(t *zkmeta.Topic) bool {
+	if len(t.Partitions) == 0 {
+		return false
+	}
+	b := c.answers.Broker(t.Partitions[0].Leader())
+	return b != nil && b.View.Known && !b.View.Value.NoLogIDs && !b.View.Value.Unreadable && !b.View.Value.Hidden
+}
+
+// findBrokerOutOfDate names the brokers that lack what the controller has told others.
+func findBrokerOutOfDate(c *check) {
+	if slices.ContainsFunc(c.findings, provesLoss) { // it is ZooKeeper that is out of date, which explains every difference
+		c.unclaimed = slicesx.Filter(c.unclaimed, func(d views.Difference) bool { return len(d.Brokers) == 0 })
+	}
+	differing := map[string]ids{} // by what their metadata differs on
+	inMetadata := func(d views.Difference) bool {
+		return d.Kind == views.Metadata || d.Kind == views.ExtraTopic || d.Kind == views.TopicID && !d.ID.IsZero()
+	}
+	for _, d := range slicesx.Filter(c.unclaimed, inMetadata) {
+		differing[d.About] = append(differing[d.About], d.Brokers...)
+	}
+	var stale ids
+	for _, brokers := range differing {
+		if len(kafka.Without(c.views.Compared, brokers)) > 0 {
+			stale = append(stale, kafka.Without(brokers, stale)...)
+		}
+	}
+	stale = slicesx.SortedSet(stale)
+	var theirs []views.Difference
+	theirs, c.unclaimed = split(c.unclaimed, func(d views.Difference) bool {
+		return len(d.Brokers) > 0 && len(kafka.Without(d.Brokers, stale)) == 0
+	})
+	for _, id := range stale {
+		name := humanize.Broker(id)
+		found := slicesx.Filter(theirs, func(d views.Difference) bool {
+			return slices.Contains(d.Brokers, id) && c.holds(name, d.Identity(), d.Topic)
+		})
+		if found == nil {
+			continue
+		}
+		d := c.add(name, "it no longer hears the controller, and gives clients old metadata: %s", views.Describe(found))
+		if slices.ContainsFunc(found, ofKind(views.SecondLeader)) {
+			d.Says += ". Records that it acknowledges as a second leader with acks=1 will be lost"
+		}
+		d.remedy("the controller logs failed or slow requests to "+name, "repair the connection from the controller to its inter-broker listener, or the controller's rights there; it then catches up").
+			remedy("not", "restart "+name+"; the controller then sends it everything again")
+	}
+}
+
+// reportedElsewhere reports whether a rule that does not work with differences covers one.
+func (c *check) reportedElsewhere(d views.Difference) bool {
+	switch d.Kind {
+	case views.ClusterID, views.NoMetadata: // broker-not-answering, broker-without-metadata
+		return !slices.ContainsFunc(d.Brokers, c.absent)
+	case views.ExtraTopic: // topic-not-in-zookeeper, topic-vanished
+		return c.onlyOnBrokers(d.Topic)
+	case views.TopicID: // topic-id-lost
+		return !hasID(c.cluster.Topic(d.Topic)) && !c.idOnBrokers(d.Topic).IsZero()
+	case views.NotRunning: // log-dir-failed, leader-not-serving
+		p := partition{c.cluster.Topic(d.Topic), c.cluster.Partition(d.Partition)}
+		return !slices.ContainsFunc(d.Brokers, func(id kafka.BrokerID) bool {
+			return !c.failed(p, id) && (p.Leader() != id || c.answers.Broker(id).Leaders.Value[d.Partition] == kafka.NoError)
+		})
+	}
+	return d.Kind == views.Stalled && c.Wait == nil // one check cannot tell it from traffic
+}
+
+func findViewsDiffer(c *check) {
+	found := c.claim(func(d views.Difference) bool { return !c.reportedElsewhere(d) }, subject)
+	if found != nil {
+		c.addAll(slicesx.Map(found, subject), "%s", views.Describe(found)).
+			remedy("", "restart nothing until you know which side is right. Deal with the other findings, and run doctor again, since a busy controller can be late. "+
+				"If this remains, read the state-change.log of those brokers, and find out whether a znode was written by hand: a new controller makes the znodes the truth")
+	}
+}
