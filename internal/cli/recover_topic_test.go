@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
@@ -85,9 +86,9 @@ func (c *lostTopic) start(id kafka.BrokerID) {
 		return
 	}
 	// "wait" would not return while brokers serve a topic that ZooKeeper lacks.
-	testenv.Eventually(c.t, time.Minute, "the broker has metadata", func() bool {
+	testenv.Eventually(c.t, "the broker has heard from the controller", func() bool {
 		state, err := c.Fault(c.t.Context(), zktest.FaultRequest{Broker: id, Op: "status"})
-		return err == nil && c.Registered(id) && slices.Contains(state.Live, id)
+		return err == nil && state.Registered && state.ControllerEpoch > 0
 	})
 }
 

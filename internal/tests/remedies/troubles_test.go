@@ -381,6 +381,22 @@ var troubles = []trouble{
 		s.put(s.path()+"/partitions/7/state", s.zk.Data(s.statePath()))
 	}},
 	{name: "D-058 a topic has lost its id", findings: "topic-id-lost", hung: true, cause: func(s scene) { s.backup(); s.replace(s.path(), `,"topic_id":"[^"]*"`, "") }},
+	{name: "the brokers have the id that a topic has lost", findings: "topic-id-lost", probe: true, alone: true, cause: func(s scene) { s.loseID() }},
+	{name: "a topic's znode has another id", findings: "topic-id-changed", facts: "the topic was never deleted", probe: true, alone: true, cause: func(s scene) { s.changeID() }},
+	{name: "a new controller has spread that id", findings: "topic-id-changed", facts: "the topic was never deleted", probe: true, alone: true, cause: func(s scene) {
+		s.backup()
+		s.changeID()
+		s.remove(zkpaths.Controller)
+	}},
+	{name: "a broker has restarted with that id", findings: "topic-id-changed", facts: "the topic was never deleted", probe: true, alone: true, cause: func(s scene) {
+		s.backup()
+		s.changeID()
+		s.remove(zkpaths.Controller)
+		s.settle()
+		s.restart(s.id('b'))
+	}},
+	{name: "a broker no longer hears the controller", findings: "broker-out-of-date", replicas: "db", facts: "the controller logs failed", probe: true, alone: true,
+		cause: func(s scene) { s.deafen('d'); s.create("new", "bc") }},
 	{name: "D-059 a topic's node was copied", findings: "duplicate-topic-id", facts: "-copy is a copy", hung: true, cause: func(s scene) {
 		s.put(s.path()+"-copy", s.zk.Data(s.path()))
 		s.deleted = append(s.deleted, s.topic+"-copy")

@@ -221,7 +221,7 @@ var actions = []phrase[func(*trial, alternative)]{
 		c.removeFolders(id, a.All...)
 		c.start(id)
 	}},
-	{`restart broker \d+, which (writes it again|copies its replicas)|^do so and restart|^add the listener to`, func(c *trial, a alternative) { c.restart(a.brokers()[0]) }},
+	{`restart broker \d+, which (writes it again|copies its replicas)|^restart broker \d+; the controller|^do so and restart|^add the listener to`, func(c *trial, a alternative) { c.restart(a.brokers()[0]) }},
 	{`start a new one with broker\.id=`, func(c *trial, a alternative) {
 		if id := brokersIn(a.About, a.BecauseOf)[0]; !c.up(id) {
 			c.wipe(id)
@@ -235,7 +235,7 @@ var actions = []phrase[func(*trial, alternative)]{
 		c.renumber(machine, id)
 		delete(c.hosts, machine)
 	}},
-	{`^check the network`, func(c *trial, _ alternative) {
+	{`^check the network|^repair the connection`, func(c *trial, _ alternative) {
 		for _, id := range c.live() {
 			c.fault(id, "mend")
 		}
@@ -259,7 +259,7 @@ var actions = []phrase[func(*trial, alternative)]{
 		c.deleted = slices.DeleteFunc(c.deleted, func(topic string) bool { return slices.Contains(a.All, zkpaths.DeleteTopicPath(topic)) })
 	}},
 	// These leave the work to time or to other steps.
-	{`^(wait|see |get the commands from|keep the (files|node)|do not restart|get brokers? .* back in sync|this is the controller's work)|^FIRST .*then run doctor again|^its partitions need a leader|\(no commands|, once that many brokers`, func(*trial, alternative) {}},
+	{`^(wait|see |restart nothing until|they may be the last copy|get the commands from|keep the (files|node)|do not restart|get brokers? .* back in sync|this is the controller's work)|^FIRST .*then run doctor again|^its partitions need a leader|\(no commands|, once that many brokers`, func(*trial, alternative) {}},
 }
 
 func (c *trial) actOut(a alternative) {
