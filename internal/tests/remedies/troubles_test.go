@@ -381,7 +381,7 @@ var troubles = []trouble{
 		s.put(s.path()+"/partitions/7/state", s.zk.Data(s.statePath()))
 	}},
 	{name: "D-058 a topic has lost its id", findings: "topic-id-lost", hung: true, cause: func(s scene) { s.backup(); s.replace(s.path(), `,"topic_id":"[^"]*"`, "") }},
-	{name: "the brokers have the id that a topic has lost", findings: "topic-id-lost", probe: true, alone: true, cause: func(s scene) { s.loseID() }},
+	{name: "the brokers have the id that a topic has lost", findings: "topic-id-lost", probe: true, hung: true, alone: true, cause: func(s scene) { s.loseID() }},
 	{name: "a topic's znode has another id", findings: "topic-id-changed", facts: "the topic was never deleted", probe: true, alone: true, cause: func(s scene) { s.changeID() }},
 	{name: "a new controller has spread that id", findings: "topic-id-changed", facts: "the topic was never deleted", probe: true, alone: true, cause: func(s scene) {
 		s.backup()

@@ -110,9 +110,10 @@ func findTopicIDChanged(c *check) {
 		const kept = "the topic was never deleted"
 		if payload.ID.IsZero() {
 			d.remedy(kept, `restart no broker. Give --baseline an earlier snapshot for the command that restores the id, or take topic_id from `+
-				`the file partition.metadata of any replica, write it with "zk set", and elect a new controller`)
+				`the file partition.metadata of any replica, write it with "zk set --force", and elect a new controller`)
 		} else {
-			d.remedy(kept, "restart no broker; restore the id and elect a new controller", c.setTopic(t, payload), c.newElection())
+			// "zk set" refuses another id unless it is forced.
+			d.remedy(kept, "restart no broker; restore the id and elect a new controller", c.setTopic(t, payload)+" --force", c.newElection())
 		}
 		if c.idInSnapshot(t).IsZero() {
 			d.remedy("it was deleted and created again", "those brokers still have the old topic: stop each, move that topic's directories out of its log directories, and start it")
