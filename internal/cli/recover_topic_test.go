@@ -10,12 +10,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/internal/tools/topicrestore"
 	"github.com/zkcontroller/zkcontroller/kafka"

@@ -72,6 +72,9 @@ on a terminal, and after zookeeper.connection.timeout.ms (18s) in a script.`,
 			return cmdutil.UsageError("--session-timeout needs --zookeeper; through brokers, leave it out")
 		}
 		w.Step, w.Probe = conn.Step, brokermeta.Client{Config: conn.ClientSettings(), Probe: true, Timeout: brokerTimeout}
+		if conn.ZooKeeper {
+			w.Probe.Ensemble = cmdutil.EnsembleClient(conn.Config, brokerTimeout)
+		}
 		s, err := w.Run(cmd.Context())
 		if errors.Is(err, errWaitedEnough) {
 			if *format != "table" {

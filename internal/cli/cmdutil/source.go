@@ -2,6 +2,7 @@ package cmdutil
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -120,7 +121,11 @@ func (s *Source) checkBrokers(cmd *cobra.Command, c *config.Config, p Patience) 
 	used, all := ZooKeeperAddress(c), Addresses(c, client)
 	if named {
 		used.mayLackID = s.Access == AnyChroot
-		return compareClusters(cmd, c, s.Timeout, p, used, all[slices.IndexFunc(all, func(a Address) bool { return !a.ZooKeeper })])
+		err := compareClusters(cmd, c, s.Timeout, p, used, all[slices.IndexFunc(all, func(a Address) bool { return !a.ZooKeeper })])
+		if errors.Is(err, errNoEnsemble) && cmd.Flag("probe") != nil { // the command compares the servers itself, and says more
+			return nil
+		}
+		return err
 	}
 	return CheckOneCluster(cmd, c, s.Timeout, p, used, all)
 }

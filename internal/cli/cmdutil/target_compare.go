@@ -106,6 +106,11 @@ func compareClusters(cmd *cobra.Command, c *config.Config, timeout time.Duration
 	if err := cmp.Or(otherErr, usedErr); err != nil {
 		report.PrintLine(cmd.ErrOrStderr(), fmt.Sprintf("warning: using %v; cannot tell whether %v is the same cluster: %v", used, other, err))
 	} else if why := difference(used, other, x, y); why != "" {
+		if used.ZooKeeper || other.ZooKeeper {
+			if err := checkEnsemble(cmd.Context(), c, timeout); err != nil {
+				return err
+			}
+		}
 		remedy := "remove one of them, or choose with a flag"
 		if other.rank == rankFlag {
 			remedy = "give both addresses of one cluster"

@@ -178,6 +178,9 @@ func (e *doctorFlags) check(cmd *cobra.Command, o doctor.Options, runChecks chec
 	}
 	stopProgress := cmdutil.ShowProgress(cmd.ErrOrStderr(), "examining the cluster")
 	defer func() { stopProgress() }()
+	if e.brokers != nil {
+		e.brokers.Ensemble = cmdutil.EnsembleClient(r.Config, e.brokers.Timeout)
+	}
 	o.Source, o.Connect, o.Static = r.Info, r.Connect, map[string]string{}
 	for _, key := range r.Config.GivenKeys() {
 		o.Static[key] = r.Config.Lookup(key).Value

@@ -55,6 +55,9 @@ func (run *rehearsalRun) execute(cmd *cobra.Command, read changeReader) error {
 	if change, err = resolveNames(cmd.Context(), change, tree); err != nil {
 		return err
 	}
+	if brokers != nil && from.Live() {
+		brokers.Ensemble = cmdutil.EnsembleClient(from.Config, brokers.Timeout)
+	}
 	if from.Live() {
 		run.options.ReadAgain = func(context.Context) (*zkmeta.Cluster, error) { return run.readAgain(cmd) }
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/ensemble"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -25,6 +26,9 @@ type Client struct {
 	Bootstrap []string      // servers that give the brokers' addresses
 	Probe     bool          // use the registered endpoints of the brokers for which they give none
 	Timeout   time.Duration // for each broker; all are asked at the same time
+
+	// Ensemble, if set, is asked along with Views: ZooKeeper has as many views as servers.
+	Ensemble *ensemble.Client
 }
 
 // target is a broker to ask.
@@ -49,6 +53,12 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 	q.clusterID = q.zk.ClusterID.Payload
 	if parts&Leaders != 0 {
 		q.led = offsetQueries(q.zk)
+	}
+	servers := make(chan ensemble.Answers, 1)
+	if parts&Views != 0 {
+		go func() { servers <- c.Ensemble.Ask(ctx) }()
+	} else {
+		close(servers)
 	}
 	listed, err := q.bootstrap(ctx)
 	targets := q.withPeers(nil, listed)
@@ -77,6 +87,7 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 	if parts&Transactions != 0 {
 		q.askTransactions(ctx, result)
 	}
+	result.Ensemble = <-servers
 	return result
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/ensemble"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -76,6 +77,8 @@ type Cluster struct {
 	ControllerLacks []string
 	// Uneven is sorted.
 	Uneven []Uneven
+	// Ensemble has the answers of ZooKeeper's servers; see Client.Ensemble.
+	Ensemble ensemble.Answers
 	// BootstrapErr says why no bootstrap server was of use.
 	BootstrapErr error
 }

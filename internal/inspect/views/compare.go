@@ -25,11 +25,11 @@ type Comparison struct {
 	Gaps        []report.Gap     // what those could not show; brokermeta.Cluster.Gaps has the other brokers
 }
 
-// Compare finds nothing if the brokers were not asked, or if the znodes are only a copy under KRaft.
+// Compare finds nothing if the brokers were not asked. Under KRaft the znodes are only a copy, so it compares only ZooKeeper's servers.
 // now is the local time, by which the znodes of an idle cluster age. It may be zero.
 func Compare(zk *zkmeta.Cluster, answers *brokermeta.Cluster, now time.Time) Comparison {
 	if answers == nil || !brokermeta.HasViews(zk) {
-		return Comparison{}
+		return Comparison{Differences: compareServers(answers)}
 	}
 	c := &comparer{zk: zk, answers: answers, now: max(zk.Mtime, now.UnixMilli()), index: map[key]int{}, gaps: map[gap][]kafka.BrokerID{}, promptISR: promptISR(answers)}
 	for i := range answers.Brokers {
@@ -52,6 +52,7 @@ func Compare(zk *zkmeta.Cluster, answers *brokermeta.Cluster, now time.Time) Com
 	c.compareOffsets()
 	c.findEmptied()
 	c.listGaps()
+	c.Differences = append(c.Differences, compareServers(answers)...)
 	slices.SortFunc(c.Differences, func(a, b Difference) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), a.Partition.Compare(b.Partition), cmp.Compare(a.About, b.About), cmp.Compare(a.Says, b.Says))
 	})

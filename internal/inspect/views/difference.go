@@ -23,7 +23,8 @@ import (
 type Kind uint8
 
 const (
-	Emptied      Kind = iota + 1 // the brokers have topics, and ZooKeeper has lost all trace of them
+	Servers      Kind = iota + 1 // ZooKeeper's servers differ among themselves
+	Emptied                      // the brokers have topics, and ZooKeeper has lost all trace of them
 	Ahead                        // a broker knows a later leader epoch than ZooKeeper
 	ClusterID                    // a broker has another one
 	TopicID                      // a broker's metadata or log has another one
@@ -38,7 +39,7 @@ const (
 )
 
 // Difference is one thing on which the views differ. One that concerns no broker, as between
-// ZooKeeper's servers, needs only a Kind, About and Says, and is appended to those of Compare.
+// ZooKeeper's servers, needs only a Kind, About and Says.
 type Difference struct {
 	Kind  Kind
 	About string // a partition, or the path of a znode
@@ -96,6 +97,9 @@ func Describe(all []Difference) string {
 
 // Summary returns one sentence about differences, of which there must be some.
 func Summary(all []Difference) string {
+	if servers := BetweenServers(all); servers != nil {
+		return NoEnsemble + ": " + Describe(servers)
+	}
 	if slices.ContainsFunc(all, Difference.ZooKeeperBehind) {
 		return RestartNothing + "; " + Describe(slicesx.Filter(all, Difference.ZooKeeperBehind))
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/ensemble"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
@@ -221,6 +222,14 @@ var answerScenarios = []answerScenario{
 		"e under-replicated|log-0|; w stray-replica|log-0|", "keep the files"},
 	{"its leader was not asked", nil, func(a answers) { a.store(13, "log-0", 1); a.silence(11, brokermeta.ErrNoListener) }, "w stray-replica|log-0|", "keep the files"},
 	{"it may be another broker's", nil, func(a answers) { a.store(13, "log-0", 1); a.Broker(13).Settings.Known = false }, "", "settings of broker 13"},
+
+	{"servers that are no ensemble hide all else", tree.lose13, func(a answers) {
+		a.Ensemble = ensemble.Answers{Servers: []ensemble.Server{{Address: "a:1"}, {Address: "b:1", Empty: true}}, Differences: []ensemble.Difference{{Path: zkpaths.ClusterID, Says: "missing on b:1"}}}
+	}, "e zookeeper-servers-differ|servers|no Kafka cluster on b:1", "restart no broker and no ZooKeeper server"},
+	{"a server without a quorum", nil, func(a answers) {
+		a.Ensemble.Servers = []ensemble.Server{{Address: "a:1"}, {Address: "b:1", ReadOnly: true}}
+	},
+		"w zookeeper-server-down|b:1|read-only", ""},
 
 	{"a transaction without a coordinator", nil, oldTransaction(brokermeta.Orphaned), "e hanging-transaction|pay-0|offset 7", "abort --topic pay --partition 0 --start-offset 7"},
 	{"one that its coordinator cannot end", nil, oldTransaction(brokermeta.Overdue), "e hanging-transaction|pay-0|", "do not abort it"},

@@ -90,12 +90,13 @@ func (c *check) applyRules(ctx context.Context, cluster *zkmeta.Cluster, readErr
 			c.suspects[p.topic.Name] = true
 		}
 	}
+	noEnsemble := c.keepOnlyServers()
 	c.reviewRemedies()
 	r := newReport(cluster, c.Source)
 	r.Findings, r.Ignored = append(r.Findings, c.findings...), len(c.ignored)
 	r.NotChecked, r.Answers = append(r.NotChecked, c.brokerGaps()...), c.answers
 	c.fill(r)
-	if c.chrootMissing || c.noKafka() {
+	if (c.chrootMissing || c.noKafka()) && !noEnsemble {
 		r.Exit = report.NotACluster
 	}
 	return r

@@ -84,7 +84,7 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 	o.FailOn = cmp.Or(o.FailOn, report.Error)
 	c := newCheck(root, o)
 	cluster, err := zkmeta.Read(ctx, c.src)
-	if o.otherCluster(cluster) && len(cluster.Children[zkpaths.BrokerTopics]) > 0 {
+	if o.otherCluster(cluster) && len(cluster.Children[zkpaths.BrokerTopics]) > 0 && !o.serversDiffer(ctx) {
 		return Unread(o.Source, report.Usage), fmt.Errorf("%w: its id is %q, not %q; if ZooKeeper lost its data and brokers have run since, see docs/recovery.md", ErrOtherCluster, o.Since.ClusterID.Payload, cluster.ClusterID.Payload)
 	}
 	r := c.applyRules(ctx, cluster, err)

@@ -17,7 +17,9 @@ type Step struct {
 // destroy records in another order, so each group says why it comes before the next.
 var remedyOrder = slices.Concat(
 	// No other remedy can be trusted until the right cluster is seen, and all of it.
-	[]string{"chroot-not-at-end", "chroot-missing", "no-kafka-here", "data-lost", "zookeeper-behind", "no-brokers", "no-auth", "topic-not-in-zookeeper", "kraft-controller", "migration-left-over"},
+	[]string{"chroot-not-at-end", "zookeeper-servers-differ", "chroot-missing", "no-kafka-here", "data-lost", "zookeeper-behind", "no-brokers", "no-auth", "topic-not-in-zookeeper", "kraft-controller", "migration-left-over"},
+	// Later steps write to ZooKeeper, which one more failure could stop.
+	[]string{"zookeeper-server-down"},
 	// Any new controller carries out these deletions, so whether a topic must stay is decided before the first election.
 	pendingDeletions,
 	// Later steps start brokers and elect controllers, which fail on this damage or make it worse.

@@ -30,6 +30,8 @@ var sections = []struct {
 		chrootNotAtEnd,
 		{"chroot-missing", report.Error, findChrootMissing, "the chroot does not exist", "use one of the chroots that `doctor` found"},
 		{"no-kafka-here", report.Error, findNoKafka, "there is no Kafka cluster at this chroot", "use one of the chroots that `doctor` found"},
+		{"zookeeper-servers-differ", report.Error, findServersDiffer, "ZooKeeper's servers hold different data (needs --probe)", "restart nothing; save each server's data, and join the others to the one with the right data"},
+		{"zookeeper-server-down", report.Warning, findServerNotServing, "a ZooKeeper server is down or read-only (needs --probe)", "start it or repair its network, and restart no other member meanwhile"},
 		{"data-lost", report.Error, findDataLost, "the topics of the brokers or of --baseline are gone", "leave the brokers alone, and start ZooKeeper on its latest data; if that is gone, use `recover`"},
 	}},
 	{"Znodes", []rule{

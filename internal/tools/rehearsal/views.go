@@ -41,7 +41,9 @@ func (r *rehearsal) compareViews() error {
 	}
 	if lasting != nil {
 		name := "views-differ"
-		if slices.ContainsFunc(lasting, views.Difference.ZooKeeperBehind) {
+		if servers := views.BetweenServers(lasting); servers != nil {
+			name, lasting = "zookeeper-servers-differ", servers
+		} else if slices.ContainsFunc(lasting, views.Difference.ZooKeeperBehind) {
 			name = "zookeeper-behind"
 		}
 		f := report.NewFinding(name, report.Error, "the rehearsal rests on the znodes, which do not describe the running cluster: "+views.Describe(lasting),
@@ -68,5 +70,7 @@ func (r *rehearsal) overrule() {
 	rep.answer = "not safe: the brokers and ZooKeeper differ on " + humanize.List(r.viewsFinding.All)
 	if r.viewsFinding.Name == "zookeeper-behind" {
 		rep.answer = "not safe: " + views.RestartNothing
+	} else if r.viewsFinding.Name == "zookeeper-servers-differ" {
+		rep.answer = "not safe: " + views.NoEnsemble
 	}
 }

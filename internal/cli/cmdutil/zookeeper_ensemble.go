@@ -1,0 +1,49 @@
+package cmdutil
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/ensemble"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
+)
+
+// EnsembleClient returns a client for each server of the configured ZooKeeper, with the same login,
+// TLS and chroot as the command's own session. It is nil if that session cannot be configured.
+func EnsembleClient(c *config.Config, timeout time.Duration) *ensemble.Client {
+	all, err := StoreOptions(c, logging.Discard(logrus.PanicLevel))
+	if err != nil {
+		return nil
+	}
+	return &ensemble.Client{Servers: all.Servers, Chroot: all.Chroot, Timeout: timeout, Dial: func(ctx context.Context, server string) (ensemble.Session, bool, error) {
+		opt, readOnly := all, false
+		opt.Servers, opt.Chroot = []string{server}, ""
+		private.Open(&opt.Private).OnReadOnly = func(string) { readOnly = true }
+		private.Open(&opt.Private).Mode = dialmode.Mode{GiveUp: true, FailFast: true}
+		session, err := zkstore.DialReader(ctx, opt, func(zkpaths.Notice) {})
+		if err != nil {
+			return nil, false, err
+		}
+		return session, readOnly, nil
+	}}
+}
+
+var errNoEnsemble = errors.New("ZooKeeper's servers hold different data")
+
+// checkEnsemble fails if the servers of the configured ZooKeeper differ. A comparison with another
+// address then depends on the server that was reached.
+func checkEnsemble(ctx context.Context, c *config.Config, timeout time.Duration) error {
+	differences := EnsembleClient(c, timeout).Ask(ctx).Differences
+	if differences == nil {
+		return nil
+	}
+	return UsageError(`%w: %s is %s; run "doctor --probe"`, errNoEnsemble, differences[0].Path, differences[0].Says)
+}
