@@ -61,10 +61,11 @@ func BenchmarkDoctorAskingBrokers(b *testing.B) {
 	if runtime.GOOS != "linux" {
 		b.Skip("peak memory is read from /proc")
 	}
-	for _, state := range []string{"healthy", "broker-down", "lagging"} {
+	for _, state := range []string{"healthy", "broker-down", "lagging", "healthy-busy"} {
 		b.Run(state, func(b *testing.B) {
+			state, busy := strings.CutSuffix(state, "-busy")
 			tree := doctorBenchTree(b, 100_000, state)
-			answered := serveBenchBrokers(b, tree)
+			answered := serveBenchBrokers(b, tree, busy)
 			args := []string{"doctor", "--confirm", "1ns", "--timeout", "10m", "--zookeeper", treetest.Serve(b, tree)}
 			var without, with toolCost
 			for b.Loop() {
@@ -72,7 +73,10 @@ func BenchmarkDoctorAskingBrokers(b *testing.B) {
 				with.add(b, append(args, "--probe")...)
 			}
 			if answered.Load() < int64(19*b.N) {
-				b.Fatalf("only %d brokers were asked for their log directories", answered.Load())
+				b.Fatalf("only %d brokers were asked for their views", answered.Load())
+			}
+			if with.failed != without.failed {
+				b.Fatal("the brokers' answers change the verdict")
 			}
 			b.ReportMetric(with.wall*1e9/float64(b.N), "ns/op")
 			b.ReportMetric(with.cpu/float64(b.N), "cpu-s")
@@ -83,9 +87,9 @@ func BenchmarkDoctorAskingBrokers(b *testing.B) {
 	}
 }
 
-// serveBenchBrokers gives each broker of tree a port whose answers agree with the znodes. It
-// returns the number of DescribeLogDirs requests so far.
-func serveBenchBrokers(b *testing.B, tree *zkmeta.Tree) *atomic.Int64 {
+// serveBenchBrokers gives each broker of tree a port whose answers agree with the znodes. If they are busy,
+// all logs grow between any two requests. It returns the number of views that have been read so far.
+func serveBenchBrokers(b *testing.B, tree *zkmeta.Tree, busy bool) *atomic.Int64 {
 	c, err := zkmeta.Read(b.Context(), tree)
 	if err != nil {
 		b.Fatal(err)
@@ -95,11 +99,15 @@ func serveBenchBrokers(b *testing.B, tree *zkmeta.Tree) *atomic.Int64 {
 	}
 	var topics []kmsg.MetadataResponseTopic
 	logs := map[kafka.BrokerID][]kmsg.DescribeLogDirsResponseDirTopic{}
-	for _, t := range c.Topics {
-		topic, held := kmsg.MetadataResponseTopic{Topic: &t.Name}, map[kafka.BrokerID][]kmsg.DescribeLogDirsResponseDirTopicPartition{}
+	for i, t := range c.Topics {
+		t.Payload.Version, t.Payload.ID = 3, kafka.TopicID{1, byte(i >> 8), byte(i)}
+		z, _ := tree.Get(zkpaths.TopicPath(t.Name))
+		z.Data = zkpaths.EncodeTopic(t.Payload)
+		tree.Put(z)
+		topic, held := kmsg.MetadataResponseTopic{Topic: &t.Name, TopicID: t.Payload.ID}, map[kafka.BrokerID][]kmsg.DescribeLogDirsResponseDirTopicPartition{}
 		for _, p := range t.Partitions {
 			topic.Partitions = append(topic.Partitions, kmsg.MetadataResponseTopicPartition{Partition: p.Partition, Leader: int32(p.Leader()),
-				Replicas: numbers(p.Replicas), ISR: numbers(p.State.Payload.ISR)})
+				LeaderEpoch: p.State.Payload.LeaderEpoch, Replicas: numbers(p.Replicas), ISR: numbers(p.State.Payload.ISR)})
 			for _, id := range p.Replicas {
 				held[id] = append(held[id], kmsg.DescribeLogDirsResponseDirTopicPartition{Partition: p.Partition, Size: 1 << 30})
 			}
@@ -113,12 +121,16 @@ func serveBenchBrokers(b *testing.B, tree *zkmeta.Tree) *atomic.Int64 {
 	for key := range configkeys.All() {
 		settings = append(settings, kmsg.DescribeConfigsResponseResourceConfig{Name: key.Name, Value: &key.Default, Source: kmsg.ConfigSourceDefaultConfig})
 	}
-	answered := new(atomic.Int64)
+	var peers []kmsg.MetadataResponseBroker
+	for _, broker := range c.Brokers {
+		peers = append(peers, kmsg.MetadataResponseBroker{NodeID: int32(broker.ID), Host: "127.0.0.1"})
+	}
+	answered, records := new(atomic.Int64), new(atomic.Int64)
 	for _, broker := range c.Brokers {
 		endpoint := brokertest.Serve(b, kafka.V3_9IV0, func(req kmsg.Request, resp kmsg.Response) bool {
 			switch resp := resp.(type) {
 			case *kmsg.MetadataResponse:
-				resp.Brokers = []kmsg.MetadataResponseBroker{{NodeID: int32(broker.ID), Host: "127.0.0.1"}}
+				resp.Brokers, resp.ControllerID = peers, int32(c.Controller.Payload.Broker)
 				if req.(*kmsg.MetadataRequest).Topics == nil {
 					resp.Topics = topics
 				}
@@ -126,12 +138,21 @@ func serveBenchBrokers(b *testing.B, tree *zkmeta.Tree) *atomic.Int64 {
 				resp.Resources = []kmsg.DescribeConfigsResponseResource{{Configs: settings}}
 			case *kmsg.DescribeLogDirsResponse:
 				resp.Dirs = []kmsg.DescribeLogDirsResponseDir{{Dir: "/data", Topics: logs[broker.ID]}}
+			case *kmsg.FetchResponse: // the last request of a view
 				answered.Add(1)
+				for _, t := range req.(*kmsg.FetchRequest).Topics {
+					resp.Topics = append(resp.Topics, kmsg.FetchResponseTopic{TopicID: t.TopicID,
+						Partitions: []kmsg.FetchResponseTopicPartition{{Partition: t.Partitions[0].Partition, ErrorCode: int16(kafka.UnknownLeaderEpoch)}}})
+				}
 			case *kmsg.ListOffsetsResponse:
+				var end int64
+				if busy {
+					end = records.Add(1)
+				}
 				for _, t := range req.(*kmsg.ListOffsetsRequest).Topics {
 					resp.Topics = append(resp.Topics, kmsg.ListOffsetsResponseTopic{Topic: t.Topic, Partitions: slicesx.Map(t.Partitions,
 						func(p kmsg.ListOffsetsRequestTopicPartition) kmsg.ListOffsetsResponseTopicPartition {
-							return kmsg.ListOffsetsResponseTopicPartition{Partition: p.Partition}
+							return kmsg.ListOffsetsResponseTopicPartition{Partition: p.Partition, Offset: end}
 						})})
 				}
 			}
@@ -167,7 +188,10 @@ func doctorBenchTree(b *testing.B, partitions int, state string) *zkmeta.Tree {
 }
 
 // toolCost sums up runs of a command: seconds, and peak memory in kB.
-type toolCost struct{ wall, cpu, peak float64 }
+type toolCost struct {
+	wall, cpu, peak float64
+	failed          int // runs with findings
+}
 
 func (c *toolCost) add(b *testing.B, args ...string) {
 	cmd, began := exec.Command("zkcontroller", append(args, "-o", "json")...), time.Now()
@@ -189,4 +213,5 @@ func (c *toolCost) add(b *testing.B, args ...string) {
 	c.wall += time.Since(began).Seconds()
 	c.cpu += (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
 	c.peak += peak
+	c.failed += cmd.ProcessState.ExitCode()
 }

@@ -395,6 +395,7 @@ var troubles = []trouble{
 		s.settle()
 		s.restart(s.id('b'))
 	}},
+	{name: "no broker hears the controller", findings: "controller-not-heard", probe: true, hung: true, alone: true, cause: func(scene) {}},
 	{name: "a broker no longer hears the controller", findings: "broker-out-of-date", replicas: "db", facts: "the controller logs failed", probe: true, alone: true,
 		cause: func(s scene) { s.deafen('d'); s.create("new", "bc") }},
 	{name: "D-059 a topic's node was copied", findings: "duplicate-topic-id", facts: "-copy is a copy", hung: true, cause: func(s scene) {

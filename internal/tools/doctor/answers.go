@@ -25,6 +25,7 @@ var answerRules = []rule{
 	{"leader-not-serving", report.Error, findLeaderNotServing, "a leader refuses requests for its own partition", "read its log, or restart it"},
 	{"topic-not-in-zookeeper", report.Error, findTopicNotInZooKeeper, "brokers serve a topic that has no znodes", "restart nothing, and restore the znodes"},
 	{"topic-id-changed", report.Error, findTopicIDChanged, "the brokers or --baseline have another id for a topic", "restart nothing, restore the id, and elect a new controller"},
+	{"controller-not-heard", report.Error, findControllerNotHeard, "all brokers name another controller than ZooKeeper", "repair its connections, or elect a new controller"},
 	{"broker-out-of-date", report.Error, findBrokerOutOfDate, "a broker no longer hears the controller", "repair the connection, or restart the broker"},
 	{"views-differ", report.Error, findViewsDiffer, "brokers and ZooKeeper differ for an unknown reason", "restart nothing until you know which side is right"},
 	{"reassignment-stalled", report.Error, findReassignmentStalled, "the new replicas of a reassignment do not grow", "read the broker's log, or raise the throttle"},

@@ -249,6 +249,12 @@ var answerScenarios = []answerScenario{
 		a.views(func(v *brokermeta.View) { v.TopicIDs["log"] = kafka.TopicID{9} }, 11, 12, 13)
 	},
 		"e topic-id-lost|" + logPath + "|which the brokers have", kafka.TopicID{9}.String() + `"`},
+	{"they have not heard of the controller", func(g tree) { g.Controller(1000) }, func(a answers) {
+		a.views(nil)
+		for i := range a.Brokers {
+			a.Brokers[i].Controller = 11
+		}
+	}, "e controller-not-heard|/controller|but 1000 in ZooKeeper", "zk delete /controller"},
 	{"one broker lacks a topic", nil, func(a answers) { a.views(func(v *brokermeta.View) { v.Missing = []string{"log"} }, 12) },
 		"e broker-out-of-date|broker 12|the topic is unknown", "repair the connection"},
 	{"all do", nil, func(a answers) { a.views(func(v *brokermeta.View) { v.Missing = []string{"log"} }, 11, 12, 13) },

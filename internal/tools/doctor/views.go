@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // compareViews holds the brokers' answers against the znodes. Each rule then claims the differences
@@ -47,6 +48,9 @@ const restoredBackup = "restart no broker, elect no leader or controller, and mo
 func findZooKeeperBehind(c *check) {
 	if found := c.claim(ofKind(views.Ahead), subject); found != nil {
 		c.addAll(slicesx.Map(found, subject), "ZooKeeper went back in time, as when a backup is restored: %s", views.Describe(found)).remedy("", restoredBackup)
+	}
+	if slices.ContainsFunc(c.findings, provesLoss) { // that explains the brokers' other differences
+		c.unclaimed = slicesx.Filter(c.unclaimed, func(d views.Difference) bool { return len(d.Brokers) == 0 })
 	}
 }
 
@@ -130,11 +134,29 @@ func (c *check) logsHaveID(t *zkmeta.Topic) bool {
 	return b != nil && b.View.Known && !b.View.Value.NoLogIDs && !b.View.Value.Unreadable && !b.View.Value.Hidden
 }
 
+func findControllerNotHeard(c *check) {
+	var differing ids
+	for _, d := range c.unclaimed {
+		if d.Kind == views.Metadata && d.About == zkpaths.Controller {
+			differing = append(differing, d.Brokers...)
+		}
+	}
+	if differing == nil || len(kafka.Without(c.views.Compared, differing)) > 0 {
+		return
+	}
+	found := c.claim(func(d views.Difference) bool { return d.Kind == views.Metadata && d.About == zkpaths.Controller }, subject)
+	if found == nil {
+		return
+	}
+	// The brokers lack all that has happened since, too.
+	c.unclaimed = slicesx.Filter(c.unclaimed, func(d views.Difference) bool { return d.Kind != views.Metadata })
+	c.add(zkpaths.Controller, "no broker has heard of this controller, so it is stuck, cut off or refused: %s", views.Describe(found)).
+		remedy("its log shows failed requests", "repair its connections to the brokers, or its rights there").
+		remedy("not", "elect a new controller", c.newElection())
+}
+
 // findBrokerOutOfDate names the brokers that lack what the controller has told others.
 func findBrokerOutOfDate(c *check) {
-	if slices.ContainsFunc(c.findings, provesLoss) { // it is ZooKeeper that is out of date, which explains every difference
-		c.unclaimed = slicesx.Filter(c.unclaimed, func(d views.Difference) bool { return len(d.Brokers) == 0 })
-	}
 	differing := map[string]ids{} // by what their metadata differs on
 	inMetadata := func(d views.Difference) bool {
 		return d.Kind == views.Metadata || d.Kind == views.ExtraTopic || d.Kind == views.TopicID && !d.ID.IsZero()
