@@ -2,11 +2,14 @@ package troubles
 
 import (
 	"hash/crc32"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 // TestWhatLogsHold has the findings that rest on what brokers tell of their logs.
@@ -66,5 +69,10 @@ func transactionHangs(c *cluster) {
 	if code := resp.Topics[0].Partitions[0].ErrorCode; code != 0 {
 		c.Fatalf("the late write has the error code %d", code)
 	}
-	c.diagnose("hanging-transaction u-0: .*no coordinator has it")
+	remedy := c.diagnose("hanging-transaction u-0: .*no coordinator has it")[0].Remedy[0].Do
+	command := strings.Fields(strings.Split(remedy, `"`)[1])
+	if out, ok := testenv.StartTools(c.T).Run(c.T, "", "org.apache.kafka.tools.TransactionsCommand", command[1:]...); !ok {
+		c.Fatalf("%s: %s", command, out)
+	}
+	c.wantHealthy()
 }
