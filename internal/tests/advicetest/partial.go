@@ -112,6 +112,8 @@ var (
 	incidental = regexp.MustCompile(` --bootstrap-server \S+|(plan-\S+)-[[:xdigit:]]+\b`)
 )
 
+const uncleanElection = " elect unclean "
+
 func destructiveSteps(findings []report.Finding) (steps []step) {
 	for _, f := range findings {
 		var course report.Remedy
@@ -121,6 +123,11 @@ func destructiveSteps(findings []report.Finding) (steps []step) {
 			}
 			s := step{finding: f, condition: course.If, warned: strings.Contains(course.Do, "BEFORE")}
 			switch {
+			case strings.Contains(r.Run, uncleanElection): // how partitions are grouped depends on what is known of their logs
+				for _, about := range f.All {
+					s.action = "zkcontroller" + uncleanElection + about
+					steps = append(steps, s)
+				}
 			case r.Run != "" && !readsOnly.MatchString(r.Run):
 				s.action = incidental.ReplaceAllString(r.Run, "$1")
 				steps = append(steps, s)
@@ -139,14 +146,11 @@ func destructiveSteps(findings []report.Finding) (steps []step) {
 
 // noWorseThan reports whether s does the same as other, and has lost neither its condition nor its warning.
 func (s step) noWorseThan(other step) bool {
-	if other.finding.Name == "election-overdue" && other.finding.About == s.finding.About && strings.Contains(s.action, " elect unclean ") {
+	if other.finding.Name == "election-overdue" && other.finding.About == s.finding.About && strings.Contains(s.action, uncleanElection) {
 		return true // the configuration allows that election, and the new controller would hold it
 	}
-	// The command only names the finding's partitions, of which fewer may be known.
-	const election = " elect unclean "
-	fewer := strings.Contains(s.action, election) && strings.Contains(other.action, election) &&
-		!slices.ContainsFunc(s.finding.All, func(about string) bool { return !slices.Contains(other.finding.All, about) })
-	return (fewer || s.action == other.action) && (s.condition == other.condition || other.condition == "") && (s.warned || !other.warned)
+	asCareful := s.condition == other.condition || other.condition == "" || strings.HasPrefix(s.condition, other.condition+", and ")
+	return s.action == other.action && asCareful && (s.warned || !other.warned)
 }
 
 // repairs reports whether s belongs to a finding about a damaged znode, and changes only that one.

@@ -197,8 +197,6 @@ var troubles = []trouble{
 	{name: "several live replicas are out of sync", findings: "offline-partition", replicas: "dc,cd", cause: func(s scene) { s.strand("c", "d") }},
 	{name: "the first live replica has the longest log", findings: "offline-partition", replicas: "abd", cause: func(s scene) { s.strand("ba", "d") }},
 	{name: "the first live replica has the shortest log", findings: "offline-partition", replicas: "abd", cause: func(s scene) { s.strand("ab", "d") }},
-	{name: "brokers tell that the first live replica has the longest log", findings: "offline-partition", replicas: "abd", probe: true, cause: func(s scene) { s.strand("ba", "d") }},
-	{name: "brokers tell that it has the shortest log of one partition", findings: "offline-partition", replicas: "abd,bad", probe: true, cause: func(s scene) { s.strand("ab", "d") }},
 	{name: "no spare broker, and the last in-sync replica is down", findings: "broker-down offline-partition", replicas: "ab", cause: func(s scene) {
 		s.start(s.brokers...)
 		s.create(s.topic+"-wide", "abcd")
@@ -406,4 +404,7 @@ var troubles = []trouble{
 	{name: "a payload is too long for an argument", findings: "wrong-type", alone: true, cause: func(s scene) {
 		s.replace(s.statePath(), `"leader":(\d+)`, `"note":"`+strings.Repeat("x", 140_000)+`","leader":"$1"`)
 	}},
+	// Combinations have these already, since half of them probe.
+	{name: "brokers tell that the first live replica has the longest log", findings: "offline-partition", replicas: "abd", probe: true, alone: true, cause: func(s scene) { s.strand("ba", "d") }},
+	{name: "brokers tell that it has the shortest log of one partition", findings: "offline-partition", replicas: "abd,bad", probe: true, alone: true, cause: func(s scene) { s.strand("ab", "d") }},
 }
