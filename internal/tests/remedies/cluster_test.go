@@ -61,13 +61,14 @@ type trial struct {
 
 // host is the machine of a broker.
 type host struct {
-	options cluster.BrokerOptions // for the next start
-	process *cluster.Brokers      // nil while it is down
-	stop    func()
-	origin  kafka.BrokerID // the id that this machine had before, or 0
-	offline []string       // partitions whose disk has failed under the running process
-	wiped   bool
-	gone    bool // for good, as far as the operator knows; if it is up, only the offline partitions are
+	options          cluster.BrokerOptions // for the next start
+	process          *cluster.Brokers      // nil while it is down
+	stop             func()
+	origin           kafka.BrokerID // the id that this machine had before, or 0
+	offline          []string       // partitions whose disk has failed under the running process
+	wiped            bool
+	withoutZooKeeper atomic.Bool // its link is cut
+	gone             bool        // for good, as far as the operator knows; if it is up, only the offline partitions are
 }
 
 const zooKeeperAddress = "zookeeper:2181"
@@ -159,7 +160,13 @@ func (c *trial) launch(h *host) {
 	o := h.options
 	o.KeepRecords()
 	o.Broker.Logs.Checkpoint = time.Hour // each one waits for the disk
-	store := zkstore.Options{Servers: []string{zooKeeperAddress}, Dialer: c.zk.Dial, SessionTimeout: 18 * time.Second}
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		if h.withoutZooKeeper.Load() {
+			return nil, &net.OpError{Op: "dial", Net: network, Err: errors.New("no route to host")}
+		}
+		return c.zk.Dial(ctx, network, address)
+	}
+	store := zkstore.Options{Servers: []string{zooKeeperAddress}, Dialer: dial, SessionTimeout: 18 * time.Second}
 	rules := cluster.Defaults(o.Broker.ID, c.version)
 	rules.AutoRebalance = false // it would cure leaders-unbalanced by itself
 	private.Open(&rules.Private).Unguarded = !c.guarded

@@ -12,6 +12,9 @@
 //
 // A rebuild of ZooKeeper's data from the disks as the remedies leave them must keep those records too (rebuild_test.go).
 //
+// The same rig tests the verdicts of doctor and rehearse on damage that no rule was written for (vandal_test.go), by what
+// a client and a restart then find (verdicts_test.go).
+//
 // # How to prove a new remedy
 //
 //  1. Add a row to troubles that causes the finding. TestEveryFindingWithCommandsHasATrouble demands it.

@@ -29,7 +29,7 @@ type record struct {
 
 // request sends one request to a broker. Unlike a client, it never retries and caches nothing.
 func (c *trial) request(id kafka.BrokerID, req kmsg.Request) (kmsg.Response, error) {
-	conn, err := c.network.Dial(c.t.Context(), "tcp", hostName(id)+":9092")
+	conn, err := c.dial(c.t.Context(), "tcp", hostName(id)+":9092")
 	if err != nil {
 		return nil, err
 	}
@@ -45,6 +45,9 @@ func (c *trial) request(id kafka.BrokerID, req kmsg.Request) (kmsg.Response, err
 	body, resp := make([]byte, header.Size-4), req.ResponseKind()
 	if _, err := io.ReadFull(conn, body); err != nil {
 		return nil, err
+	}
+	if req.IsFlexible() {
+		body = body[1:] // the header has no tagged fields
 	}
 	return resp, resp.ReadFrom(body)
 }
@@ -63,9 +66,13 @@ func batchOf(value []byte) []byte {
 // produce writes a record to the leader that ZooKeeper names.
 func (c *trial) produce(tp kafka.TopicPartition) error {
 	state, _ := c.state(tp)
+	return c.produceAt(state.Leader, tp)
+}
+
+func (c *trial) produceAt(leader kafka.BrokerID, tp kafka.TopicPartition) error {
 	c.written++
 	value := fmt.Appendf(nil, "<record %d>", c.written)
-	resp, err := c.request(state.Leader, &kmsg.ProduceRequest{Version: 7, Acks: -1, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
+	resp, err := c.request(leader, &kmsg.ProduceRequest{Version: 7, Acks: -1, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
 		Topic: tp.Topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: tp.Partition, Records: batchOf(value)}}}}})
 	if err == nil {
 		err = kerr.ErrorForCode(resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode)
