@@ -54,6 +54,9 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 	if parts&Leaders != 0 {
 		q.led = offsetQueries(q.zk)
 	}
+	if parts&LeaderlessLogs != 0 {
+		q.leaderless = leaderlessReplicas(q.zk)
+	}
 	servers := make(chan ensemble.Answers, 1)
 	if parts&Views != 0 {
 		go func() { servers <- c.Ensemble.Ask(ctx) }()
@@ -94,10 +97,11 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 // inquiry is one call of Ask.
 type inquiry struct {
 	*Client
-	zk        *zkmeta.Cluster
-	parts     Parts
-	led       map[kafka.BrokerID][]kmsg.ListOffsetsRequestTopic
-	clusterID string // that each broker must have, if known
+	zk         *zkmeta.Cluster
+	parts      Parts
+	led        map[kafka.BrokerID][]kmsg.ListOffsetsRequestTopic
+	leaderless map[kafka.BrokerID][]kafka.TopicPartition
+	clusterID  string // that each broker must have, if known
 }
 
 // bootstrap returns the brokers that the first bootstrap server with metadata lists.

@@ -45,22 +45,30 @@ func AskLogs(ctx context.Context, broker kmsg.Requestor, tps []kafka.TopicPartit
 	return logs
 }
 
-// leaderlessLogs asks a broker about its replicas of the partitions that have no registered leader.
-func (c connection) leaderlessLogs(ctx context.Context, zk *zkmeta.Cluster, id kafka.BrokerID) Logs {
-	registered := slicesx.Map(zk.Brokers, func(b zkmeta.Broker) kafka.BrokerID { return b.ID })
-	var tps []kafka.TopicPartition
+// byBroker lists each partition under the brokers that pick returns for it. It leaves out topics that are being deleted.
+func byBroker(zk *zkmeta.Cluster, pick func(*zkmeta.Partition) []kafka.BrokerID) map[kafka.BrokerID][]kafka.TopicPartition {
+	tps := map[kafka.BrokerID][]kafka.TopicPartition{}
 	for i := range zk.Topics {
 		t := &zk.Topics[i]
-		for j := range t.Partitions {
-			if p := &t.Partitions[j]; !t.Deleting && slices.Contains(p.Replicas, id) && !slices.Contains(registered, p.Leader()) {
-				tps = append(tps, kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})
+		for j := 0; j < len(t.Partitions) && !t.Deleting; j++ {
+			p := &t.Partitions[j]
+			for _, id := range pick(p) {
+				tps[id] = append(tps[id], kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})
 			}
 		}
 	}
-	if tps == nil {
-		return Logs{}
-	}
-	return AskLogs(ctx, c, tps)
+	return tps
+}
+
+// leaderlessReplicas returns each broker's replicas of the partitions that have no registered leader.
+func leaderlessReplicas(zk *zkmeta.Cluster) map[kafka.BrokerID][]kafka.TopicPartition {
+	registered := slicesx.Map(zk.Brokers, func(b zkmeta.Broker) kafka.BrokerID { return b.ID })
+	return byBroker(zk, func(p *zkmeta.Partition) []kafka.BrokerID {
+		if slices.Contains(registered, p.Leader()) {
+			return nil
+		}
+		return p.Replicas
+	})
 }
 
 func byTopic(tps []kafka.TopicPartition) map[string][]int32 {
@@ -88,7 +96,11 @@ func listOffsets(ctx context.Context, broker kmsg.Requestor, req *kmsg.ListOffse
 	if err != nil {
 		return nil, err
 	}
-	offsets := map[kafka.TopicPartition]int64{}
+	asked := 0
+	for _, t := range req.Topics {
+		asked += len(t.Partitions)
+	}
+	offsets := make(map[kafka.TopicPartition]int64, asked)
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			if len(p.OldStyleOffsets) > 0 { // version 0

@@ -26,8 +26,8 @@ func (q *inquiry) askParts(ctx context.Context, conn connection, b Broker) Broke
 	if q.parts&Leaders != 0 {
 		b.Leaders = answer(conn.leaders(ctx, q.led[b.ID]))
 	}
-	if q.parts&LeaderlessLogs != 0 {
-		b.Leaderless = conn.leaderlessLogs(ctx, q.zk, b.ID)
+	if tps := q.leaderless[b.ID]; tps != nil {
+		b.Leaderless = AskLogs(ctx, conn, tps)
 	}
 	if q.parts&LogDirs != 0 {
 		b.LogDirs = answer(conn.logDirs(ctx))

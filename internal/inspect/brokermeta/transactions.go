@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -55,6 +56,7 @@ func (q *inquiry) askTransactions(ctx context.Context, c *Cluster) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, q.Timeout)
 	defer cancel()
+	led := byBroker(q.zk, func(p *zkmeta.Partition) []kafka.BrokerID { return []kafka.BrokerID{p.Leader()} })
 	conns, suspects := make([]*connection, len(c.Brokers)), make([][]openTransaction, len(c.Brokers))
 	each := func(do func(int, *Broker)) {
 		var wg sync.WaitGroup
@@ -69,7 +71,7 @@ func (q *inquiry) askTransactions(ctx context.Context, c *Cluster) {
 		conn, greeted := q.greet(ctx, b.Address)
 		if b.Transactions.Err = greeted.Err; greeted.Err == nil {
 			conns[i] = &conn
-			suspects[i], b.Transactions.Err = conn.suspects(ctx, b, q.ledBy(b.ID))
+			suspects[i], b.Transactions.Err = conn.suspects(ctx, b, led[b.ID])
 		}
 	})
 	var producers []int64
@@ -108,18 +110,6 @@ func (q *inquiry) askTransactions(ctx context.Context, c *Cluster) {
 			b.Transactions.Known = b.Transactions.Err == nil
 		}
 	})
-}
-
-func (q *inquiry) ledBy(id kafka.BrokerID) (tps []kafka.TopicPartition) {
-	for i := range q.zk.Topics {
-		t := &q.zk.Topics[i]
-		for j := range t.Partitions {
-			if p := &t.Partitions[j]; p.Leader() == id && !t.Deleting {
-				tps = append(tps, kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})
-			}
-		}
-	}
-	return tps
 }
 
 // suspects returns the open transactions in led whose timestamps do not show them to be young.
