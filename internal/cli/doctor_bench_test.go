@@ -133,13 +133,13 @@ func serveBenchBrokers(b *testing.B, tree *zkmeta.Tree, busy bool) *atomic.Int64
 				resp.Brokers, resp.ControllerID = peers, int32(c.Controller.Payload.Broker)
 				if req.(*kmsg.MetadataRequest).Topics == nil {
 					resp.Topics = topics
+					answered.Add(1)
 				}
 			case *kmsg.DescribeConfigsResponse:
 				resp.Resources = []kmsg.DescribeConfigsResponseResource{{Configs: settings}}
 			case *kmsg.DescribeLogDirsResponse:
 				resp.Dirs = []kmsg.DescribeLogDirsResponseDir{{Dir: "/data", Topics: logs[broker.ID]}}
-			case *kmsg.FetchResponse: // the last request of a view
-				answered.Add(1)
+			case *kmsg.FetchResponse:
 				for _, t := range req.(*kmsg.FetchRequest).Topics {
 					resp.Topics = append(resp.Topics, kmsg.FetchResponseTopic{TopicID: t.TopicID,
 						Partitions: []kmsg.FetchResponseTopicPartition{{Partition: t.Partitions[0].Partition, ErrorCode: int16(kafka.UnknownLeaderEpoch)}}})

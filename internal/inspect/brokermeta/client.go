@@ -51,9 +51,8 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 	}
 	q := &inquiry{Client: c, zk: cmp.Or(zk, new(zkmeta.Cluster)), parts: parts}
 	q.clusterID = q.zk.ClusterID.Payload
-	if parts&Leaders != 0 {
-		q.led = offsetQueries(q.zk)
-	}
+	q.views = parts&Views != 0 && HasViews(q.zk)
+	q.led = sync.OnceValue(func() map[kafka.BrokerID][]kmsg.ListOffsetsRequestTopic { return offsetQueries(q.zk) })
 	if parts&LeaderlessLogs != 0 {
 		q.leaderless = leaderlessReplicas(q.zk)
 	}
@@ -78,7 +77,7 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 	if parts&LogDirs != 0 {
 		result.markAsAssigned(q.zk)
 	}
-	if parts&Views != 0 && HasViews(q.zk) {
+	if q.views {
 		q.askViews(ctx, result)
 	}
 	if b := result.informant(); b != nil && result.needsTopics(parts) {
@@ -99,7 +98,8 @@ type inquiry struct {
 	*Client
 	zk         *zkmeta.Cluster
 	parts      Parts
-	led        map[kafka.BrokerID][]kmsg.ListOffsetsRequestTopic
+	views      bool // they are asked for
+	led        func() map[kafka.BrokerID][]kmsg.ListOffsetsRequestTopic
 	leaderless map[kafka.BrokerID][]kafka.TopicPartition
 	clusterID  string // that each broker must have, if known
 }

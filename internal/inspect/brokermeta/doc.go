@@ -1,5 +1,6 @@
 // Package brokermeta asks the brokers what ZooKeeper does not know: their release, static
-// settings, listeners and log directories, and whether they serve the partitions that they lead.
+// settings, listeners and log directories, and whether they serve the partitions that they lead,
+// and where their metadata and replicas are not as the znodes say.
 // It never writes, and names no topic in a Metadata request, since that can create the topic.
 //
 // A command adds the flags with cmdutil.BrokerFlags and gets a [Client] from cmdutil.BrokerClient:

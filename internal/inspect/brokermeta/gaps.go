@@ -17,8 +17,8 @@ func (p Parts) String() string {
 			names = append(names, name)
 		}
 	}
-	if p == Views {
-		return "metadata and replicas"
+	if p&Views != 0 && p&Settings == 0 { // of a broker that has answered other requests
+		names = append(names, "metadata", "replicas")
 	}
 	return humanize.Series(names)
 }

@@ -3,7 +3,6 @@ package brokermeta
 import (
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -30,13 +29,13 @@ func (w metadataWalk) ResponseKind() kmsg.Response {
 
 // ReadFrom reads versions 0 to 13, up to the end of the topics.
 func (w *walkedMetadata) ReadFrom(src []byte) error {
-	r := fields{kbin.Reader{Src: src}, w.Version, w.IsFlexible()}
+	r := fields{src: src, version: w.Version, flexible: w.IsFlexible()}
 	w.view = View{TopicIDs: map[string]kafka.TopicID{}, Partitions: map[kafka.TopicPartition]*PartitionView{}}
 	r.skipSince(3, 4) // throttle time
 	for range r.count() {
-		r.Int32()
+		r.take(4)
 		r.text()
-		r.Int32()
+		r.take(4)
 		if r.version >= 1 {
 			r.text() // rack
 		}
@@ -47,7 +46,7 @@ func (w *walkedMetadata) ReadFrom(src []byte) error {
 	}
 	r.skipSince(1, 4) // controller
 	listed := make(map[*zkmeta.Topic]bool, len(w.zk.Topics))
-	for n := r.count(); n > 0 && r.Ok(); n-- {
+	for n := r.count(); n > 0 && !r.short; n-- {
 		listed[w.readTopic(&r)] = true
 	}
 	for i := range w.zk.Topics {
@@ -55,12 +54,12 @@ func (w *walkedMetadata) ReadFrom(src []byte) error {
 			w.view.Missing = append(w.view.Missing, t.Name)
 		}
 	}
-	return r.Complete()
+	return r.err()
 }
 
 // readTopic returns the topic's znodes, or nil if it has none.
 func (w *walkedMetadata) readTopic(r *fields) *zkmeta.Topic {
-	r.Int16()
+	r.take(2) // error code
 	name := string(r.text())
 	t := w.zk.Topic(name)
 	if t == nil {
@@ -68,7 +67,8 @@ func (w *walkedMetadata) readTopic(r *fields) *zkmeta.Topic {
 	}
 	compared := t != nil && inUse(t)
 	if r.version >= 10 {
-		if id := kafka.TopicID(r.Uuid()); compared && !id.IsZero() && id != t.Payload.ID {
+		var id kafka.TopicID
+		if copy(id[:], r.take(len(id))); compared && !id.IsZero() && id != t.Payload.ID {
 			w.view.TopicIDs[name] = id
 		}
 	}
@@ -77,17 +77,18 @@ func (w *walkedMetadata) readTopic(r *fields) *zkmeta.Topic {
 	if compared {
 		listed = make([]bool, len(t.Partitions))
 	}
+	var replicas, isr [8]kafka.BrokerID // enough for most, and on the stack
 	p := PartitionView{LeaderEpoch: -1}
-	for n := r.count(); n > 0 && r.Ok(); n-- {
-		r.Int16()
-		number := r.Int32()
-		p.Leader = kafka.BrokerID(r.Int32())
+	for n := r.count(); n > 0 && !r.short; n-- {
+		r.take(2) // error code
+		number := r.int32()
+		p.Leader = kafka.BrokerID(r.int32())
 		if r.version >= 7 {
-			p.LeaderEpoch = r.Int32()
+			p.LeaderEpoch = r.int32()
 		}
-		p.Replicas, p.ISR = r.brokers(p.Replicas), r.brokers(p.ISR)
+		p.Replicas, p.ISR = r.brokers(replicas[:0]), r.brokers(isr[:0])
 		if r.version >= 5 {
-			r.Span(4 * r.count()) // offline replicas
+			r.take(4 * r.count()) // offline replicas
 		}
 		r.tags()
 		if !compared {
@@ -98,7 +99,7 @@ func (w *walkedMetadata) readTopic(r *fields) *zkmeta.Topic {
 			listed[i] = true
 		}
 		if i < 0 || !p.matches(&t.Partitions[i]) {
-			w.view.Partitions[kafka.TopicPartition{Topic: t.Name, Partition: number}] = &PartitionView{p.Leader, p.LeaderEpoch, slices.Clone(p.Replicas), slices.Clone(p.ISR)}
+			w.view.Partitions[kafka.TopicPartition{Topic: t.Name, Partition: number}] = &PartitionView{p.Leader, p.LeaderEpoch, append([]kafka.BrokerID(nil), p.Replicas...), append([]kafka.BrokerID(nil), p.ISR...)}
 		}
 	}
 	for i, ok := range listed {
@@ -115,7 +116,7 @@ func (w *walkedMetadata) readTopic(r *fields) *zkmeta.Topic {
 // the replicas, but leaves the old one in the metadata.
 func (v *PartitionView) matches(p *zkmeta.Partition) bool {
 	state := &p.State.Payload
-	return hasState(*p) && v.Leader == state.Leader && v.LeaderEpoch <= state.LeaderEpoch && SameBrokers(v.Replicas, p.Replicas) && SameBrokers(v.ISR, state.ISR)
+	return p.State.Status == zkmeta.Present && v.Leader == state.Leader && v.LeaderEpoch <= state.LeaderEpoch && SameBrokers(v.Replicas, p.Replicas) && SameBrokers(v.ISR, state.ISR)
 }
 
 // SameBrokers ignores the order, which old releases do not keep.
@@ -134,50 +135,4 @@ func position(t *zkmeta.Topic, number int32) int {
 		return int(number)
 	}
 	return slices.IndexFunc(t.Partitions, func(p zkmeta.Partition) bool { return p.Partition == number })
-}
-
-// fields reads a response of either encoding.
-type fields struct {
-	kbin.Reader
-	version  int16
-	flexible bool
-}
-
-func (r *fields) count() int {
-	if r.flexible {
-		return max(0, int(r.CompactArrayLen()))
-	}
-	return max(0, int(r.ArrayLen()))
-}
-
-func (r *fields) text() []byte {
-	if r.flexible {
-		return r.Span(max(0, int(r.Uvarint())-1))
-	}
-	return r.Span(max(0, int(r.Int16())))
-}
-
-// brokers reads a list of ids into the memory of buffer.
-func (r *fields) brokers(buffer []kafka.BrokerID) []kafka.BrokerID {
-	buffer = buffer[:0]
-	for range r.count() {
-		buffer = append(buffer, kafka.BrokerID(r.Int32()))
-	}
-	return buffer
-}
-
-func (r *fields) skipSince(version int16, size int) {
-	if r.version >= version {
-		r.Span(size)
-	}
-}
-
-func (r *fields) tags() {
-	if !r.flexible {
-		return
-	}
-	for n := r.Uvarint(); n > 0 && r.Ok(); n-- {
-		r.Uvarint()
-		r.Span(int(r.Uvarint()))
-	}
 }

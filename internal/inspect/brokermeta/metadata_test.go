@@ -1,6 +1,7 @@
 package brokermeta
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -33,6 +34,7 @@ func TestWalkOfMetadata(t *testing.T) {
 		{Topic: new("log"), Partitions: []kmsg.MetadataResponseTopicPartition{{Leader: 11, LeaderEpoch: 99, Replicas: []int32{11, 12}, ISR: []int32{11, 12}}}},
 	}
 	resp.Topics[1].Partitions[0].UnknownTags.Set(5, []byte("later"))
+	all := cmp.AllowUnexported(View{})
 	for resp.Version = 0; resp.Version <= resp.MaxVersion(); resp.Version++ {
 		moved := &PartitionView{13, -1, ids{12, 13, 11}, ids{13}}
 		want := View{Extra: []string{"extra"}, Missing: []string{"missing"}, TopicIDs: map[string]kafka.TopicID{},
@@ -44,13 +46,31 @@ func TestWalkOfMetadata(t *testing.T) {
 			want.TopicIDs["pay"] = kafka.TopicID{9}
 		}
 		got, data := metadataWalk{&kmsg.MetadataRequest{Version: resp.Version}, zk}.ResponseKind().(*walkedMetadata), resp.AppendTo(nil)
-		if err := got.ReadFrom(data); err != nil || !cmp.Equal(want, got.view) {
-			t.Errorf("version %d: %v\n%s", resp.Version, err, cmp.Diff(want, got.view))
+		if err := got.ReadFrom(data); err != nil || !cmp.Equal(want, got.view, all) {
+			t.Errorf("version %d: %v\n%s", resp.Version, err, cmp.Diff(want, got.view, all))
 		}
 		for n := range len(data) - 7 { // what follows the topics is not read
 			if got.ReadFrom(data[:n]) == nil {
 				t.Errorf("version %d: the first %d bytes pass for a response", resp.Version, n)
 			}
+		}
+	}
+}
+
+func TestWalkOfOffsets(t *testing.T) {
+	rows := []kafka.TopicPartition{{Topic: "a"}, {Topic: "a", Partition: 1}, {Topic: "b"}}
+	query := offsetQuery{asDebugger, len(rows), func(i int) (kafka.TopicPartition, int32) { return rows[i], -1 }}
+	resp := &kmsg.ListOffsetsResponse{Topics: []kmsg.ListOffsetsResponseTopic{
+		{Topic: "a", Partitions: []kmsg.ListOffsetsResponseTopicPartition{{Offset: 1<<40 + 1<<31, OldStyleOffsets: []int64{1, 2}}, {Partition: 9}}},
+		{Topic: "b", Partitions: []kmsg.ListOffsetsResponseTopicPartition{{ErrorCode: int16(Ahead), Offset: -1}}}}}
+	for resp.Version = 0; resp.Version <= resp.MaxVersion(); resp.Version++ {
+		want := []offsetAnswer{{0, kafka.NoError, 1<<40 + 1<<31}, {2, Ahead, -1}}
+		if resp.Version == 0 {
+			want[0].offset = -1
+		}
+		got := offsetsWalk{&kmsg.ListOffsetsRequest{Version: resp.Version}, query}.ResponseKind().(*walkedOffsets)
+		if err := got.ReadFrom(resp.AppendTo(nil)); err != nil || !slices.Equal(want, got.answers) {
+			t.Errorf("version %d: %v, %v", resp.Version, got.answers, err)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package brokermeta
 
 import (
 	"context"
-	"iter"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,75 +16,80 @@ type Offsets struct {
 	Ends          []int64 // in the order of the assignment; only of replicas at the znode's leader epoch
 }
 
-// Uneven is a partition whose in-sync replicas did not all end at its high watermark. All of
-// First was read before any of Second.
+// Uneven is a partition whose high watermark or in-sync replicas have not reached, in a second
+// reading, what one of them had in the first. All of First was read before any of Second.
 type Uneven struct {
 	kafka.TopicPartition
 	First, Second Offsets
 }
 
-// offsetTable is one reading of some partitions. Each broker fills in only its own entries, so they need no lock.
-type offsetTable struct {
+// slot is a partition that is compared, and its place in a reading. Lists of slots and readings have no
+// pointers, which spares the garbage collector most of the work for a large cluster.
+type slot struct {
+	topic, partition int32 // positions in the zkmeta.Cluster
+	start            int32 // of its offsets
+}
+
+// reading has, from the start of each slot, the high watermark and the end of each replica. Each broker fills in only
+// its own entries, so they need no lock.
+type reading struct {
 	zk      *zkmeta.Cluster
-	offsets map[*zkmeta.Partition]*Offsets
-	hosted  map[kafka.BrokerID][]hosted
+	slots   []slot
+	hosted  map[kafka.BrokerID][]slot
+	offsets []int64
 }
 
-type hosted struct {
-	topic *zkmeta.Topic
-	*zkmeta.Partition
-}
-
-func (h hosted) id() kafka.TopicPartition {
-	return kafka.TopicPartition{Topic: h.topic.Name, Partition: h.PartitionAssignment.Partition}
-}
-
-func newOffsetTable(zk *zkmeta.Cluster, chosen func(*zkmeta.Partition) bool) *offsetTable {
-	table := &offsetTable{zk, map[*zkmeta.Partition]*Offsets{}, map[kafka.BrokerID][]hosted{}}
+// comparedSlots returns the partitions that the brokers should know as the znodes describe them.
+func comparedSlots(zk *zkmeta.Cluster) (slots []slot) {
 	for i := range zk.Topics {
 		t := &zk.Topics[i]
 		for j := 0; j < len(t.Partitions) && inUse(t); j++ {
-			p := &t.Partitions[j]
-			if !hasState(*p) || !chosen(p) {
-				continue
-			}
-			table.offsets[p] = &Offsets{-1, slices.Repeat([]int64{-1}, len(p.Replicas))}
-			for k, id := range p.Replicas {
-				if slices.Index(p.Replicas, id) == k { // a broker refuses a partition that a request names twice
-					table.hosted[id] = append(table.hosted[id], hosted{t, p})
-				}
+			if hasState(t.Partitions[j]) {
+				slots = append(slots, slot{topic: int32(i), partition: int32(j)})
 			}
 		}
 	}
-	return table
+	return slots
 }
 
-func (t *offsetTable) of(p *zkmeta.Partition) *Offsets { return t.offsets[p] }
-
-// all yields the table's partitions in order.
-func (t *offsetTable) all() iter.Seq2[kafka.TopicPartition, *zkmeta.Partition] {
-	return func(yield func(kafka.TopicPartition, *zkmeta.Partition) bool) {
-		for i := range t.zk.Topics {
-			topic := &t.zk.Topics[i]
-			for j := range topic.Partitions {
-				if p := &topic.Partitions[j]; t.of(p) != nil && !yield(hosted{topic, p}.id(), p) {
-					return
-				}
+func newReading(zk *zkmeta.Cluster, slots []slot) *reading {
+	r, size := &reading{zk: zk, slots: slices.Clone(slots), hosted: map[kafka.BrokerID][]slot{}}, 0
+	for i := range r.slots {
+		r.slots[i].start = int32(size)
+		replicas := r.partition(r.slots[i]).Replicas
+		size += 1 + len(replicas)
+		for k, id := range replicas {
+			if slices.Index(replicas, id) == k { // a broker refuses a partition that a request names twice
+				r.hosted[id] = append(r.hosted[id], r.slots[i])
 			}
 		}
 	}
+	r.offsets = slices.Repeat([]int64{-1}, size)
+	return r
 }
 
-func (t *offsetTable) uneven() map[*zkmeta.Partition]bool {
-	found := map[*zkmeta.Partition]bool{}
-	for p, o := range t.offsets {
-		for i, end := range o.Ends {
-			if end >= 0 && o.HighWatermark >= 0 && end != o.HighWatermark && slices.Contains(p.State.Payload.ISR, p.Replicas[i]) {
-				found[p] = true
-			}
+func (r *reading) partition(s slot) *zkmeta.Partition {
+	return &r.zk.Topics[s.topic].Partitions[s.partition]
+}
+
+func (r *reading) id(s slot) kafka.TopicPartition {
+	return kafka.TopicPartition{Topic: r.zk.Topics[s.topic].Name, Partition: r.partition(s).Partition}
+}
+
+func (r *reading) of(s slot) Offsets {
+	return Offsets{r.offsets[s.start], r.offsets[s.start+1:][:len(r.partition(s).Replicas)]}
+}
+
+// span returns the lowest and the highest of a partition's high watermark and the known ends of its ISR.
+func (r *reading) span(s slot) (low, high int64) {
+	p, o := r.partition(s), r.of(s)
+	low, high = o.HighWatermark, o.HighWatermark
+	for i, end := range o.Ends {
+		if end >= 0 && o.HighWatermark >= 0 && slices.Contains(p.State.Payload.ISR, p.Replicas[i]) {
+			low, high = min(low, end), max(high, end)
 		}
 	}
-	return found
+	return low, high
 }
 
 // The replica ids of ListOffsets. Only a leader answers a consumer, with its high watermark. Any running
@@ -101,85 +105,144 @@ const (
 	epochChecked = 4
 )
 
-// readReplicas fills in a broker's entries of table, and v.Errors and v.Leads. It also asks about strays.
-func (c connection) readReplicas(ctx context.Context, id kafka.BrokerID, table *offsetTable, strays []kafka.TopicPartition, v *View) error {
-	all := slices.Clip(table.hosted[id])
-	for _, tp := range strays {
-		all = append(all, hosted{table.zk.Topic(tp.Topic), table.zk.Partition(tp)})
+// readReplicas fills in a broker's entries of r, and v.Errors and v.Leads. Its strays have no entries.
+func (c connection) readReplicas(ctx context.Context, id kafka.BrokerID, r *reading, strays []slot, v *View) error {
+	all := slices.Concat(r.hosted[id], strays)
+	if len(strays) > 0 { // a request should name each topic once
+		slices.SortStableFunc(all, func(a, b slot) int { return int(a.topic - b.topic) })
 	}
-	var topic *zkmeta.Topic // rows of one topic are adjacent
-	find := func(tp kafka.TopicPartition) *zkmeta.Partition {
-		if topic == nil || topic.Name != tp.Topic {
-			topic = table.zk.Topic(tp.Topic)
-		}
-		if topic == nil || position(topic, tp.Partition) < 0 {
-			return nil
-		}
-		return &topic.Partitions[position(topic, tp.Partition)]
-	}
-	var replicas, leaders offsetQuery
-	for _, h := range all {
-		replicas.add(h.id(), h.State.Payload.LeaderEpoch)
-	}
-	v.Errors = map[kafka.TopicPartition]kafka.ErrorCode{}
-	version, err := c.endOffsets(ctx, asDebugger, replicas, func(tp kafka.TopicPartition, code kafka.ErrorCode, offset int64) {
-		switch p := find(tp); {
-		case table.of(p) == nil:
+	v.Errors, v.refused = map[kafka.TopicPartition]kafka.ErrorCode{}, map[kafka.TopicPartition]kafka.ErrorCode{}
+	replicas := offsetQuery{asDebugger, len(all), func(i int) (kafka.TopicPartition, int32) {
+		return r.id(all[i]), r.partition(all[i]).State.Payload.LeaderEpoch
+	}}
+	err := c.endOffsets(ctx, replicas, func(i int, code kafka.ErrorCode, offset int64) {
+		switch k := slices.Index(r.partition(all[i]).Replicas, id); {
 		case code == kafka.TopicAuthorizationFailed:
 			v.Hidden = true
 		case code != kafka.NoError:
-			v.Errors[tp] = code
-		case slices.Contains(p.Replicas, id):
-			table.of(p).Ends[slices.Index(p.Replicas, id)] = offset
+			v.Errors[r.id(all[i])] = code
+		case k >= 0:
+			r.of(all[i]).Ends[k] = offset
 		}
 	})
 	if err != nil {
 		return err
 	}
-	v.NoEpochs = len(all) > 0 && version < epochChecked
+	v.NoEpochs = len(all) > 0 && !c.offers(kmsg.ListOffsets, epochChecked)
 	// An assigned replica at the znode's epoch has the znode's role, unless that was edited, which the metadata shows.
-	for _, h := range all {
-		if tp := h.id(); h.Leader() == id || v.NoEpochs || v.Errors[tp] != kafka.NoError || v.Partitions[tp] != nil || !slices.Contains(h.Replicas, id) {
-			leaders.add(tp, -1)
-		}
-	}
-	_, err = c.endOffsets(ctx, asConsumer, leaders, func(tp kafka.TopicPartition, code kafka.ErrorCode, offset int64) {
-		switch p := find(tp); {
-		case table.of(p) == nil:
-		case p.Leader() == id && code == kafka.NoError:
-			table.of(p).HighWatermark = offset
-		case p.Leader() != id && (code == kafka.NoError || code == kafka.OffsetNotAvailable): // the latter comes from a new leader
-			v.Leads = append(v.Leads, tp)
+	all = slices.DeleteFunc(all, func(s slot) bool {
+		p, tp := r.partition(s), r.id(s)
+		return p.Leader() != id && !v.NoEpochs && v.Errors[tp] == kafka.NoError && v.Partitions[tp] == nil && slices.Contains(p.Replicas, id)
+	})
+	leaders := offsetQuery{asConsumer, len(all), func(i int) (kafka.TopicPartition, int32) { return r.id(all[i]), -1 }}
+	return c.endOffsets(ctx, leaders, func(i int, code kafka.ErrorCode, offset int64) {
+		// A new leader withholds its high watermark until that has caught up. The code for it came with version 5.
+		leads := code == kafka.NoError || code == kafka.OffsetNotAvailable || code == kafka.LeaderNotAvailable
+		switch p := r.partition(all[i]); {
+		case p.Leader() != id && leads:
+			v.Leads = append(v.Leads, r.id(all[i]))
+		case p.Leader() == id && !leads:
+			v.refused[r.id(all[i])] = code
+		case code == kafka.NoError && slices.Contains(p.Replicas, id):
+			r.offsets[all[i].start] = offset
 		}
 	})
-	return err
 }
 
-type offsetQuery []kmsg.ListOffsetsRequestTopic
-
-func (q *offsetQuery) add(tp kafka.TopicPartition, leaderEpoch int32) {
-	if n := len(*q); n == 0 || (*q)[n-1].Topic != tp.Topic {
-		*q = append(*q, kmsg.ListOffsetsRequestTopic{Topic: tp.Topic})
-	}
-	last := &(*q)[len(*q)-1]
-	last.Partitions = append(last.Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: tp.Partition, CurrentLeaderEpoch: leaderEpoch, Timestamp: latest, MaxNumOffsets: 1})
+// offsetQuery asks for the latest offsets of n partitions. row returns each, with the leader epoch to expect or -1.
+type offsetQuery struct {
+	replicaID int32
+	n         int
+	row       func(int) (kafka.TopicPartition, int32)
 }
 
-// endOffsets calls f with each answer, and returns the version of the request.
-func (c connection) endOffsets(ctx context.Context, replicaID int32, q offsetQuery, f func(kafka.TopicPartition, kafka.ErrorCode, int64)) (int16, error) {
-	if len(q) == 0 {
-		return 0, nil
+// endOffsets calls f with each answer and the index of its row.
+func (c connection) endOffsets(ctx context.Context, q offsetQuery, f func(int, kafka.ErrorCode, int64)) error {
+	if q.n == 0 {
+		return nil
 	}
 	req := kmsg.NewPtrListOffsetsRequest()
-	req.ReplicaID, req.Topics = replicaID, q
-	resp, err := req.RequestWith(ctx, c)
-	if err != nil {
-		return 0, err
-	}
-	for _, t := range resp.Topics {
-		for _, p := range t.Partitions {
-			f(kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}, kafka.ErrorCode(p.ErrorCode), p.Offset)
+	req.ReplicaID = q.replicaID
+	rows, start := make([]kmsg.ListOffsetsRequestTopicPartition, q.n), 0
+	for i := range rows {
+		tp, epoch := q.row(i)
+		rows[i] = kmsg.ListOffsetsRequestTopicPartition{Partition: tp.Partition, CurrentLeaderEpoch: epoch, Timestamp: latest, MaxNumOffsets: 1}
+		if i == 0 || req.Topics[len(req.Topics)-1].Topic != tp.Topic {
+			req.Topics, start = append(req.Topics, kmsg.ListOffsetsRequestTopic{Topic: tp.Topic}), i
 		}
+		req.Topics[len(req.Topics)-1].Partitions = rows[start : i+1]
 	}
-	return resp.Version, nil
+	resp, err := c.Request(ctx, offsetsWalk{req, q})
+	if err != nil {
+		return err
+	}
+	for _, a := range resp.(*walkedOffsets).answers {
+		f(int(a.row), a.code, a.offset)
+	}
+	return nil
+}
+
+// offsetsWalk is a ListOffsets request whose response is read without an allocation for each topic.
+type offsetsWalk struct {
+	*kmsg.ListOffsetsRequest
+	query offsetQuery
+}
+
+type walkedOffsets struct {
+	*kmsg.ListOffsetsResponse
+	query   offsetQuery
+	answers []offsetAnswer
+}
+
+type offsetAnswer struct {
+	row    int32
+	code   kafka.ErrorCode
+	offset int64
+}
+
+func (w offsetsWalk) ResponseKind() kmsg.Response {
+	return &walkedOffsets{ListOffsetsResponse: w.ListOffsetsRequest.ResponseKind().(*kmsg.ListOffsetsResponse), query: w.query}
+}
+
+// ReadFrom leaves out what was not asked for.
+func (w *walkedOffsets) ReadFrom(src []byte) error {
+	r, q := fields{src: src, version: w.Version, flexible: w.IsFlexible()}, w.query
+	var index map[kafka.TopicPartition]int // only for a broker that answers in another order
+	w.answers = make([]offsetAnswer, 0, q.n)
+	r.skipSince(2, 4) // throttle time
+	for topics := r.count(); topics > 0 && !r.short; topics-- {
+		name := r.text()
+		for n := r.count(); n > 0 && !r.short; n-- {
+			number, a := r.int32(), offsetAnswer{code: kafka.ErrorCode(r.int16()), offset: -1}
+			if r.version == 0 {
+				r.take(8 * r.count()) // where segments begin
+			} else {
+				r.take(8) // timestamp
+				a.offset = int64(r.int32())<<32 | int64(uint32(r.int32()))
+			}
+			r.skipSince(4, 4) // leader epoch
+			r.tags()
+			i, ok := len(w.answers)%q.n, true
+			if asked, _ := q.row(i); asked.Partition != number || asked.Topic != string(name) {
+				if index == nil {
+					index = q.index()
+				}
+				i, ok = index[kafka.TopicPartition{Topic: string(name), Partition: number}]
+			}
+			if a.row = int32(i); ok {
+				w.answers = append(w.answers, a)
+			}
+		}
+		r.tags()
+	}
+	return r.err()
+}
+
+func (q offsetQuery) index() map[kafka.TopicPartition]int {
+	index := make(map[kafka.TopicPartition]int, q.n)
+	for i := range q.n {
+		tp, _ := q.row(i)
+		index[tp] = i
+	}
+	return index
 }

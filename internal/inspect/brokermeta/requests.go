@@ -23,8 +23,8 @@ func (q *inquiry) askParts(ctx context.Context, conn connection, b Broker) Broke
 	if errors.Is(b.Settings.Err, ErrOtherBroker) {
 		return Broker{Err: b.Settings.Err}
 	}
-	if q.parts&Leaders != 0 {
-		b.Leaders = answer(conn.leaders(ctx, q.led[b.ID]))
+	if q.parts&Leaders != 0 && (!q.views || b.NoMetadata) { // a view includes them
+		b.Leaders = answer(conn.leaders(ctx, q.led()[b.ID]))
 	}
 	if tps := q.leaderless[b.ID]; tps != nil {
 		b.Leaderless = AskLogs(ctx, conn, tps)

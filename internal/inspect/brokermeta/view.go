@@ -2,12 +2,16 @@ package brokermeta
 
 import (
 	"context"
+	"maps"
 	"math"
 	"slices"
+	"sort"
+	"strings"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -32,6 +36,8 @@ type View struct {
 	Unreadable bool // they forbid to read some, so OtherID may lack those
 	NoEpochs   bool // it is older than Kafka 2.1
 	NoLogIDs   bool // topics have ids, but it is older than Kafka 3.1, so OtherID is not known
+
+	refused map[kafka.TopicPartition]kafka.ErrorCode // for Broker.Leaders
 }
 
 // The values of View.Errors for a replica that runs at a later or an earlier leader epoch.
@@ -60,20 +66,23 @@ const viewsAtOnce = 4
 func (q *inquiry) askViews(ctx context.Context, c *Cluster) {
 	ctx, cancel := context.WithTimeout(ctx, q.Timeout)
 	defer cancel()
-	first := newOffsetTable(q.zk, func(*zkmeta.Partition) bool { return true })
+	first := newReading(q.zk, comparedSlots(q.zk))
 	usable := func(b *Broker) bool { return b.Err == nil && !b.NoMetadata }
 	q.inTurns(c, usable, func(b *Broker, conn connection, err error) {
 		if b.View.Err = err; err == nil {
 			b.View = answer(conn.view(ctx, b, first))
 		}
+		if q.parts&Leaders != 0 {
+			b.Leaders = answer(b.View.Value.refused, b.View.Err)
+		}
 	})
 	// While records arrive, offsets that are read at different times differ. A second reading of those
 	// gives an order: whatever a log had in the first, it has in the second.
-	uneven := first.uneven()
+	uneven := slicesx.Filter(first.slots, func(s slot) bool { low, high := first.span(s); return low < high })
 	if len(uneven) == 0 {
 		return
 	}
-	second := newOffsetTable(q.zk, func(p *zkmeta.Partition) bool { return uneven[p] })
+	second := newReading(q.zk, uneven)
 	q.inTurns(c, func(b *Broker) bool { return b.View.Known }, func(b *Broker, conn connection, err error) {
 		if err == nil {
 			err = conn.readReplicas(ctx, b.ID, second, nil, &View{})
@@ -82,8 +91,11 @@ func (q *inquiry) askViews(ctx context.Context, c *Cluster) {
 			b.View = Answer[View]{Err: err}
 		}
 	})
-	for tp, p := range second.all() {
-		c.Uneven = append(c.Uneven, Uneven{tp, *first.of(p), *second.of(p)})
+	for i, s := range second.slots {
+		_, high := first.span(uneven[i])
+		if low, _ := second.span(s); low >= 0 && low < high {
+			c.Uneven = append(c.Uneven, Uneven{second.id(s), first.of(uneven[i]), second.of(s)})
+		}
 	}
 }
 
@@ -108,7 +120,7 @@ func (q *inquiry) inTurns(c *Cluster, chosen func(*Broker) bool, f func(*Broker,
 	wg.Wait()
 }
 
-func (c connection) view(ctx context.Context, b *Broker, offsets *offsetTable) (View, error) {
+func (c connection) view(ctx context.Context, b *Broker, offsets *reading) (View, error) {
 	resp, err := c.Request(ctx, metadataWalk{kmsg.NewPtrMetadataRequest(), offsets.zk})
 	if err != nil {
 		return View{}, err
@@ -125,14 +137,11 @@ func (c connection) view(ctx context.Context, b *Broker, offsets *offsetTable) (
 
 // dropHidden takes the topics that the client may not describe out of v.Missing.
 func (c connection) dropHidden(ctx context.Context, v *View) error {
-	var ask offsetQuery
-	for _, name := range v.Missing {
-		ask.add(kafka.TopicPartition{Topic: name}, -1)
-	}
+	ask := offsetQuery{asConsumer, len(v.Missing), func(i int) (kafka.TopicPartition, int32) { return kafka.TopicPartition{Topic: v.Missing[i]}, -1 }}
 	hidden := map[string]bool{}
-	_, err := c.endOffsets(ctx, asConsumer, ask, func(tp kafka.TopicPartition, code kafka.ErrorCode, _ int64) {
+	err := c.endOffsets(ctx, ask, func(i int, code kafka.ErrorCode, _ int64) {
 		if code == kafka.TopicAuthorizationFailed {
-			hidden[tp.Topic] = true
+			hidden[v.Missing[i]] = true
 		}
 	})
 	v.Missing, v.Hidden = slices.DeleteFunc(v.Missing, func(name string) bool { return hidden[name] }), len(hidden) > 0
@@ -141,10 +150,16 @@ func (c connection) dropHidden(ctx context.Context, v *View) error {
 
 // unassigned returns the partitions that are assigned to other brokers, but of which b has a replica by its
 // disks or its metadata.
-func unassigned(zk *zkmeta.Cluster, b *Broker, v View) (found []kafka.TopicPartition) {
+func unassigned(zk *zkmeta.Cluster, b *Broker, v View) []slot {
+	found := map[slot]bool{}
 	add := func(tp kafka.TopicPartition) {
-		if p := zk.Partition(tp); p != nil && hasState(*p) && inUse(zk.Topic(tp.Topic)) && !slices.Contains(p.Replicas, b.ID) {
-			found = append(found, tp)
+		i, ok := sort.Find(len(zk.Topics), func(i int) int { return strings.Compare(tp.Topic, zk.Topics[i].Name) })
+		if !ok {
+			return
+		}
+		t := &zk.Topics[i]
+		if j := position(t, tp.Partition); j >= 0 && inUse(t) && hasState(t.Partitions[j]) && !slices.Contains(t.Partitions[j].Replicas, b.ID) {
+			found[slot{topic: int32(i), partition: int32(j)}] = true
 		}
 	}
 	for tp, p := range v.Partitions {
@@ -157,27 +172,36 @@ func unassigned(zk *zkmeta.Cluster, b *Broker, v View) (found []kafka.TopicParti
 			add(r.TopicPartition)
 		}
 	}
-	kafka.SortPartitions(found)
-	return slices.Compact(found)
+	return slices.Collect(maps.Keys(found))
 }
 
 // fetchByID is the first version of Fetch that names topics by their ids.
 const fetchByID = 13
 
-// readLogIDs asks for one replica of each topic by the topic's id. A broker compares that with the log's id
-// before it looks at the leader epoch, so an epoch that it must refuse keeps it from reading any record.
+// readLogIDs asks for replicas by their topic's id. A broker compares that with the log's id before it
+// looks at the leader epoch, so an epoch that it must refuse keeps it from reading any record.
+//
+// A new id in a znode concerns all logs of the topic, so the replicas of one partition can speak for them.
+// A single log with another id cannot be started, so its broker is also asked if it has an error in the topic.
 func (c connection) readLogIDs(ctx context.Context, id kafka.BrokerID, zk *zkmeta.Cluster, v *View) error {
 	req := kmsg.NewPtrFetchRequest()
 	req.ReplicaID, req.SessionEpoch = asConsumer, -1
 	names := map[kafka.TopicID]string{}
+	failing := map[string]int32{}
+	for tp := range v.Errors {
+		failing[tp.Topic] = max(failing[tp.Topic], tp.Partition)
+	}
 	for i := range zk.Topics {
 		t := &zk.Topics[i]
-		j := slices.IndexFunc(t.Partitions, func(p zkmeta.Partition) bool { return slices.Contains(p.Replicas, id) })
-		if j < 0 || !inUse(t) || t.Payload.ID.IsZero() || names[t.Payload.ID] != "" {
+		number, ask := failing[t.Name]
+		if !ask && len(t.Partitions) > 0 {
+			number, ask = t.Partitions[0].Partition, slices.Contains(t.Partitions[0].Replicas, id)
+		}
+		if !ask || !inUse(t) || t.Payload.ID.IsZero() || names[t.Payload.ID] != "" {
 			continue
 		}
 		row := kmsg.NewFetchRequestTopicPartition()
-		row.Partition, row.CurrentLeaderEpoch = t.Partitions[j].Partition, math.MaxInt32
+		row.Partition, row.CurrentLeaderEpoch = number, math.MaxInt32
 		names[t.Payload.ID] = t.Name
 		req.Topics = append(req.Topics, kmsg.FetchRequestTopic{TopicID: t.Payload.ID, Partitions: []kmsg.FetchRequestTopicPartition{row}})
 	}

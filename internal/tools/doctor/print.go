@@ -95,6 +95,8 @@ func (r *Report) Print(w io.Writer, style report.Style, took time.Duration) erro
 		verdict.Exit = report.Exit("unfinished: " + pending)
 	case len(r.BrokersRead) == 0 && (r.Answers == nil || !slices.ContainsFunc(r.Answers.Brokers, func(b brokermeta.Broker) bool { return b.Err == nil })):
 		verdict.Exit = "no broker seen" // those in KRaft mode do not register
+	case r.Answers != nil && slices.ContainsFunc(r.Answers.Brokers, func(b brokermeta.Broker) bool { return b.View.Err != nil }):
+		verdict.Exit = "not all brokers compared"
 	}
 	read := humanize.Counted(r.TopicsRead, "topic") + ", " + humanize.Counted(r.PartitionsRead, "partition") + ", " + humanize.Counted(len(r.BrokersRead), "broker")
 	return report.PrintSummary(w, &verdict, read, took)
