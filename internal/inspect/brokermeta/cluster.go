@@ -75,8 +75,9 @@ type Cluster struct {
 	Topics Answer[[]Topic]
 	// ControllerLacks has the listeners of a broker that a dedicated controller is known to lack.
 	ControllerLacks []string
-	// Uneven is sorted.
-	Uneven []Uneven
+	// Uneven is sorted. NotReadTwice counts the partitions that may belong to it, but were too many to find out.
+	Uneven       []Uneven
+	NotReadTwice int
 	// Ensemble has the answers of ZooKeeper's servers; see Client.Ensemble.
 	Ensemble ensemble.Answers
 	// BootstrapErr says why no bootstrap server was of use.

@@ -59,8 +59,12 @@ func HasViews(zk *zkmeta.Cluster) bool {
 	return !phase.Of(zk).KRaft() && (zk.Controller.Status != zkmeta.Unusable || zk.Migration.Status == zkmeta.Missing)
 }
 
-// viewsAtOnce bounds the memory, since a Metadata response has megabytes.
-const viewsAtOnce = 4
+const (
+	// viewsAtOnce bounds the memory, since a Metadata response has megabytes.
+	viewsAtOnce = 3
+	// maxReadTwice bounds the work in a large cluster whose partitions all take writes.
+	maxReadTwice = 40_000
+)
 
 // askViews sets Broker.View and Cluster.Uneven.
 func (q *inquiry) askViews(ctx context.Context, c *Cluster) {
@@ -82,6 +86,8 @@ func (q *inquiry) askViews(ctx context.Context, c *Cluster) {
 	if len(uneven) == 0 {
 		return
 	}
+	c.NotReadTwice = max(0, len(uneven)-maxReadTwice)
+	uneven = uneven[:len(uneven)-c.NotReadTwice]
 	second := newReading(q.zk, uneven)
 	q.inTurns(c, func(b *Broker) bool { return b.View.Known }, func(b *Broker, conn connection, err error) {
 		if err == nil {

@@ -118,6 +118,7 @@ func TestCompare(t *testing.T) {
 		"it has more":                {func(s *scene) { s.offsets([3]int64{5, 5, 7}, [3]int64{5, 5, 7}) }, "beyond offset 5", ""},
 		"it no longer fetches":       {func(s *scene) { s.offsets([3]int64{5, 6, 5}, [3]int64{5, 7, 5}) }, "stays at 5", ""},
 		"the ISR may be too small":   {func(s *scene) { s.offsets([3]int64{5, 6, 5}, [3]int64{5, 7, 5}); s.state().ISR = ids{11} }, "", ""},
+		"too many take writes":       {func(s *scene) { s.answers.NotReadTwice = 5 }, "", "5 busy partitions"},
 		"a release without an epoch": {func(s *scene) { s.view(11).NoEpochs = true }, "", "leader epochs of broker 11"},
 		"KRaft is in charge": {func(s *scene) {
 			g := treetest.Healthy()

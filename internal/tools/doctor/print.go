@@ -97,6 +97,8 @@ func (r *Report) Print(w io.Writer, style report.Style, took time.Duration) erro
 		verdict.Exit = "no broker seen" // those in KRaft mode do not register
 	case r.Answers != nil && slices.ContainsFunc(r.Answers.Brokers, func(b brokermeta.Broker) bool { return b.View.Err != nil }):
 		verdict.Exit = "not all brokers compared"
+	case r.Answers != nil && r.Answers.NotReadTwice > 0:
+		verdict.Exit = "ok, with a sample of the end offsets"
 	}
 	read := humanize.Counted(r.TopicsRead, "topic") + ", " + humanize.Counted(r.PartitionsRead, "partition") + ", " + humanize.Counted(len(r.BrokersRead), "broker")
 	return report.PrintSummary(w, &verdict, read, took)
