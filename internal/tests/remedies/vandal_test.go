@@ -153,3 +153,12 @@ func (v *vandal) cut() {
 		v.zk.Disconnect(v.zk.SessionOf(zkpaths.BrokerPath(id)))
 	}
 }
+
+func (v *vandal) mend() {
+	v.silent.Store(0)
+	for _, id := range v.live() {
+		v.hosts[id].withoutZooKeeper.Store(false)
+		v.fault(id, "mend")
+	}
+	v.settle()
+}

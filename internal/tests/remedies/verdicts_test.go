@@ -65,6 +65,7 @@ func (c *trial) verdict(word string, has func(line, word string) bool, args ...s
 }
 
 // checkRestart requires that each record is still on a disk after a restart, and readable if it was before.
+// Cut links are mended first, since only then do followers truncate, and a partition that waits has lost nothing.
 func (v *vandal) checkRestart(id kafka.BrokerID, partitions []kafka.TopicPartition) {
 	onDisk := func(r *record) bool { return len(v.holders(r.TopicPartition, r.value)) > 0 }
 	stored := slicesx.Filter(v.records, onDisk)
@@ -74,7 +75,9 @@ func (v *vandal) checkRestart(id kafka.BrokerID, partitions []kafka.TopicPartiti
 	v.fault(id, "stop")
 	v.hosts[id].stop()
 	v.hosts[id].process = nil
+	v.hosts[id].withoutZooKeeper.Store(false)
 	v.start(id)
+	v.mend()
 	for _, r := range stored {
 		if !onDisk(r) {
 			v.t.Fatalf("rehearse says safe, but the restart has destroyed %s of %s", r.value, r.TopicPartition)
