@@ -25,6 +25,7 @@ type history struct {
 	partitions map[kafka.TopicPartition]*partition // of the topics that exist and are not being deleted
 	leftOver   map[folder]bool                     // from an earlier topic of the same name
 	abandoned  []folder                            // left over when their topic or partition began again
+	unwanted   map[string]bool                     // values that DeleteRecords was asked to delete
 	producers  map[int64]bool                      // the ids that were given out
 	serial     int64                               // numbers values and commits
 	lastCommit int64                               // that was acknowledged
@@ -253,7 +254,12 @@ func (h *history) deleteRecords() {
 	tp := pick(h, sorted(h.partitions))
 	p := h.partitions[tp]
 	p.deleted = max(p.deleted, p.end-pick(h, []int64{0, 0, 1, 3}))
-	maps.DeleteFunc(p.acked, func(_ string, offset int64) bool { return offset < p.deleted })
+	for value, offset := range p.acked {
+		if offset < p.deleted {
+			delete(p.acked, value)
+			h.unwanted[value] = true
+		}
+	}
 	h.tell("delete the records of %s below %d", tp, p.deleted)
 	_, _ = ask[kmsg.Response](h.site, h.state(tp).Leader, &kmsg.DeleteRecordsRequest{TimeoutMillis: 100, Topics: []kmsg.DeleteRecordsRequestTopic{{
 		Topic: tp.Topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: tp.Partition, Offset: p.deleted}}}}}) // there may be no leader

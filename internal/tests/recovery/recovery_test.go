@@ -91,7 +91,7 @@ func run(t *testing.T, seed uint64, seen *counts) {
 	dir := t.TempDir()
 	in := func(name string) string { return filepath.Join(dir, name) }
 	h := &history{site: &site{t: t, story: &strings.Builder{}, version: []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_4IV1}[seed%2], disks: in("disks"), checkpoint: 5 * time.Second},
-		rng: rand.New(rand.NewPCG(seed, 0)), partitions: map[kafka.TopicPartition]*partition{}, leftOver: map[folder]bool{}, producers: map[int64]bool{}, lastCommit: -1}
+		rng: rand.New(rand.NewPCG(seed, 0)), partitions: map[kafka.TopicPartition]*partition{}, leftOver: map[folder]bool{}, unwanted: map[string]bool{}, producers: map[int64]bool{}, lastCommit: -1}
 	h.open("")
 	t.Cleanup(func() {
 		h.close()
@@ -117,7 +117,9 @@ func run(t *testing.T, seed uint64, seen *counts) {
 
 	o := &operator{history: h, scans: h.scan(dir, format)}
 	disks, result := o.build(in("backup"), seed%4 >= 2)
-	seen.addHistory(h, format, o.causes)
+	if seen.addHistory(h, format, o.causes); result == nil {
+		return
+	}
 	_, err := recovery.Output{DataDir: in("rebuilt")}.Write(t.Context(), result, nil)
 	h.must(err)
 	before := h.onDisks()
@@ -137,7 +139,7 @@ func run(t *testing.T, seed uint64, seen *counts) {
 
 	h.restart(in("rebuilt"), 31*time.Second) // compaction first runs after 15 s, and retention after 30 s
 	h.checkCopies(before, result.Copies)
-	h.checkRebuilt(o.ignore == nil && h.wrongMove == "")
+	h.checkRebuilt(o.ignore == nil && h.wrongMove == "", h.wrongMove == "" || format == current)
 }
 
 // operator says that no scan is missing, and takes the first choice that has flags until Build succeeds.
@@ -156,6 +158,9 @@ func (o *operator) build(backup string, useBackup bool) (*recovery.Disks, *recov
 			o.must(err)
 		}
 		result, err := recovery.Build(disks, options)
+		if err != nil && strings.Contains(err.Error(), "leaves no broker") { // the operator must move a folder by hand
+			return nil, nil
+		}
 		var obstacles recovery.Undecided
 		if !errors.As(err, &obstacles) {
 			o.must(err)
@@ -190,7 +195,7 @@ func (h *history) forgetUnowed(disks map[folder]map[string]bool, ignore []string
 	}
 }
 
-// checkCopies requires that each folder which has lost a record was to be copied aside.
+// checkCopies requires that each folder was to be copied aside if it has lost a record that its leader lacks too.
 func (h *history) checkCopies(before map[folder]map[string]bool, copies []recovery.Copies) {
 	announced := map[string]bool{}
 	for _, c := range copies {
@@ -200,8 +205,9 @@ func (h *history) checkCopies(before map[folder]map[string]bool, copies []recove
 	}
 	for f, values := range before {
 		now := h.onDisk(f)
+		maps.Copy(now, h.onDisk(folder{f.TopicPartition, h.state(f.TopicPartition).Leader}))
 		for value := range values {
-			if !now[value] && !announced[fmt.Sprint(f.TopicPartition.String(), f.broker)] {
+			if !now[value] && !h.unwanted[value] && !announced[fmt.Sprint(f.TopicPartition.String(), f.broker)] {
 				h.t.Errorf("%s on broker %d has lost %s, but the copies are %+v", f.TopicPartition, f.broker, value, copies)
 			}
 		}
@@ -249,8 +255,9 @@ func (h *history) checkRestored(verdict *recovery.Comparison) string {
 	return fmt.Sprintf("restores: Check names losses %t, records are lost %t", len(verdict.Losses) > 0, anyLost)
 }
 
-// checkRebuilt expects the group's offset only if the history was straight.
-func (h *history) checkRebuilt(straight bool) {
+// checkRebuilt expects the group's offset only if the history was straight. Followers need not catch up
+// if they are hindered by epochs that went back, and that the scan of an old format did not show.
+func (h *history) checkRebuilt(straight, catchUp bool) {
 	assignments := h.assignments()
 	for _, tp := range sorted(h.partitions) {
 		p := h.partitions[tp]
@@ -273,6 +280,9 @@ func (h *history) checkRebuilt(straight bool) {
 		}
 	}
 	time.Sleep(6 * time.Second) // followers learn of the high watermark with their next fetch
+	if !catchUp {
+		return
+	}
 	// Where a wrong move has set epochs back, followers catch up only once the leader has a record of a new epoch.
 	for _, tp := range sorted(assignments) {
 		if state := h.state(tp); len(state.ISR) != len(assignments[tp]) && (straight || h.partitions[tp] != nil) {

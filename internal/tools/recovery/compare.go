@@ -196,10 +196,10 @@ func (c comparison) ofTimes() string {
 
 // lastWrite returns the time of the last record, also if that was deleted, or 0.
 func (r replica) lastWrite() int64 {
-	if r.isEmpty() && r.End > 0 {
-		return cmp.Or(r.LastTime, r.ProducerTime)
+	if r.End == 0 {
+		return 0
 	}
-	return r.LastTime
+	return cmp.Or(r.LastTime, r.ProducerTime)
 }
 
 // has reports whether r has a batch, and whether its scan can tell.
