@@ -228,6 +228,19 @@ func TestCombinedTroubles(t *testing.T) {
 	}
 }
 
+// A later step must not overtake one whose commands were withheld: an empty broker would return before the
+// election that it waits for, and erase the last copy.
+func TestStepWithoutCommandsEndsThePlan(t *testing.T) {
+	named := func(name, topic string) role {
+		return role{troubles[slices.IndexFunc(troubles, func(t trouble) bool { return t.name == name })], topic, brokerIDs}
+	}
+	inBubble(t, "an unusable /controller", func(t *testing.T) {
+		c := stage(t, circumstances{version: kafka.V3_9IV0, coverage: &coverage{ran: map[string]bool{}}, lost: 1},
+			named("the last in-sync replica has a new id and empty disks", "t1"), named("the controller's node is no JSON", "t2"))
+		c.finish(c.diagnose())
+	})
+}
+
 // Doctor is denied one znode or one broker at a time. Its advice must be no more destructive than when it sees
 // all, and the plan that it makes in one of these cases is followed: it need not help, but it must lose nothing.
 func TestKnowingLess(t *testing.T) {

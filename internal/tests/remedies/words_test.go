@@ -258,6 +258,7 @@ var actions = []phrase[func(*trial, alternative)]{
 	{`^delete the marker and elect`, func(c *trial, a alternative) {
 		c.deleted = slices.DeleteFunc(c.deleted, func(topic string) bool { return slices.Contains(a.All, zkpaths.DeleteTopicPath(topic)) })
 	}},
+	{`then run doctor again, before any later step`, func(c *trial, _ alternative) { c.outdated = true }},
 	// These leave the work to time or to other steps.
 	{`^(wait|see |restart nothing until|they may be the last copy|get the commands from|keep the (files|node)|do not restart|get brokers? .* back in sync|this is the controller's work)|^FIRST .*then run doctor again|^its partitions need a leader|\(no commands|, once that many brokers`, func(*trial, alternative) {}},
 }

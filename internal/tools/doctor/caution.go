@@ -83,7 +83,7 @@ func unusable(p *zkmeta.Problem) string {
 	if p.Code != zkpaths.OK {
 		return "no commands, because " + p.Path + " could not be read"
 	}
-	return "no commands until " + p.Path + " is repaired"
+	return "no commands until " + p.Path + " is repaired; then run doctor again, before any later step"
 }
 
 // needsRequest reports whether a finding may be a move in disguise. Before Kafka 2.4,
