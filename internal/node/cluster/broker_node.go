@@ -139,6 +139,7 @@ func newBrokerNode(ctx context.Context, o BrokersOptions, p BrokerOptions) (*bro
 	if err != nil || !p.LikeReal {
 		return e, err
 	}
+	e.cluster.Store(&cluster) // Kafka keeps the id that it has started with
 	return e, logDirError(logdirs.Claim(p.LogDirs, int32(p.Broker.ID), cluster, e.log))
 }
 
