@@ -30,7 +30,7 @@ func TestServersThatAreNoEnsemble(t *testing.T) {
 		wantDiagnosis(t, differ, servers, patience, once, "--probe")
 		wantDiagnosis(t, differ, servers, patience, once, "--bootstrap-server", c.BootstrapServers())
 	}
-	if out, err := outputAndError(t, "rehearse failover --probe", "--zookeeper", mostly(ours, foreign), patience); err == nil || !strings.Contains(out, "not safe: ZooKeeper's servers are no ensemble") {
+	if out, err := outputAndError(t, "rehearse failover --probe", "--zookeeper", mostly(ours, foreign), patience); err == nil || !strings.Contains(out, "not safe: ZooKeeper's servers do not form one ensemble") {
 		t.Errorf("rehearse: %v\n%s", err, out)
 	}
 }

@@ -68,11 +68,9 @@ const (
 
 // askViews sets Broker.View and Cluster.Uneven.
 func (q *inquiry) askViews(ctx context.Context, c *Cluster) {
-	ctx, cancel := context.WithTimeout(ctx, q.Timeout)
-	defer cancel()
 	first := newReading(q.zk, comparedSlots(q.zk))
 	usable := func(b *Broker) bool { return b.Err == nil && !b.NoMetadata }
-	q.inTurns(c, usable, func(b *Broker, conn connection, err error) {
+	q.inTurns(ctx, c, usable, func(ctx context.Context, b *Broker, conn connection, err error) {
 		if b.View.Err = err; err == nil {
 			b.View = answer(conn.view(ctx, b, first))
 		}
@@ -89,7 +87,7 @@ func (q *inquiry) askViews(ctx context.Context, c *Cluster) {
 	c.NotReadTwice = max(0, len(uneven)-maxReadTwice)
 	uneven = uneven[:len(uneven)-c.NotReadTwice]
 	second := newReading(q.zk, uneven)
-	q.inTurns(c, func(b *Broker) bool { return b.View.Known }, func(b *Broker, conn connection, err error) {
+	q.inTurns(ctx, c, func(b *Broker) bool { return b.View.Known }, func(ctx context.Context, b *Broker, conn connection, err error) {
 		if err == nil {
 			err = conn.readReplicas(ctx, b.ID, second, nil, &View{})
 		}
@@ -105,8 +103,9 @@ func (q *inquiry) askViews(ctx context.Context, c *Cluster) {
 	}
 }
 
-// inTurns calls f with a new connection to each of the chosen brokers, for a few at a time.
-func (q *inquiry) inTurns(c *Cluster, chosen func(*Broker) bool, f func(*Broker, connection, error)) {
+// inTurns calls f with a new connection to each of the chosen brokers, for a few at a time. A broker's
+// time limit begins with its turn, or the last of many would have none left.
+func (q *inquiry) inTurns(ctx context.Context, c *Cluster, chosen func(*Broker) bool, f func(context.Context, *Broker, connection, error)) {
 	var wg sync.WaitGroup
 	turns := make(chan struct{}, viewsAtOnce)
 	for i := range c.Brokers {
@@ -114,12 +113,14 @@ func (q *inquiry) inTurns(c *Cluster, chosen func(*Broker) bool, f func(*Broker,
 			turns <- struct{}{}
 			wg.Go(func() {
 				defer func() { <-turns }()
+				ctx, cancel := context.WithTimeout(ctx, q.Timeout)
+				defer cancel()
 				conn, err := q.connect(b.Address)
 				if err == nil {
 					defer conn.Close()
 				}
 				conn.serves = b.serves
-				f(b, conn, err)
+				f(ctx, b, conn, err)
 			})
 		}
 	}

@@ -42,6 +42,7 @@ func Compare(zk *zkmeta.Cluster, answers *brokermeta.Cluster, now time.Time) Com
 			c.add(b.ID, Difference{Kind: NoMetadata, About: zkpaths.BrokerPath(b.ID), Says: brokermeta.ErrNoMetadata.Error()})
 		case b.View.Known:
 			c.Compared = append(c.Compared, b.ID)
+			c.compareClusterID(b)
 			c.compareMembers(b)
 			c.compareTopics(b)
 			c.comparePartitions(b)
@@ -84,6 +85,14 @@ func (c *comparer) add(id kafka.BrokerID, d Difference) {
 	}
 	if joined := &c.Differences[i]; !slices.Contains(joined.Brokers, id) {
 		joined.Brokers = append(joined.Brokers, id)
+	}
+}
+
+// compareClusterID finds a missing id; a broker with another one is not asked further. The next broker to start
+// makes a new id, and from Kafka 2.4 on exits because its disks have the old one.
+func (c *comparer) compareClusterID(b *brokermeta.Broker) {
+	if b.ClusterID != "" && c.zk.ClusterID.Status == zkmeta.Missing {
+		c.add(b.ID, Difference{Kind: ClusterID, About: zkpaths.ClusterID, Says: "the cluster id is " + b.ClusterID + ", but ZooKeeper has none"})
 	}
 }
 

@@ -93,6 +93,11 @@ func TestCompare(t *testing.T) {
 			s.each(func(b *brokermeta.Broker) { b.Controller, b.Peers = 1000, append(b.Peers, brokermeta.Peer{ID: 1000}) })
 			s.answers.Brokers = append(s.answers.Brokers, brokermeta.Broker{ID: 1000, View: brokermeta.Known(brokermeta.View{Errors: map[kafka.TopicPartition]kafka.ErrorCode{log0: brokermeta.Ahead}})})
 		}, "", ""},
+		"an old release hides the ISR of an offline partition": {func(s *scene) {
+			s.state().Leader, s.state().ISR = -1, ids{11}
+			s.view(13).Partitions[log0] = &brokermeta.PartitionView{Leader: -1, LeaderEpoch: -1, Replicas: ids{11, 12}}
+		}, "", ""},
+		"no cluster id":      {func(s *scene) { s.zk.ClusterID.Status, s.answers.Broker(13).ClusterID = zkmeta.Missing, "c" }, "the cluster id is c, but ZooKeeper has none", ""},
 		"another controller": {func(s *scene) { s.answers.Broker(13).Controller = 12 }, "/controller on broker 13", ""},
 		"a broker is not listed, and with it a leader": {func(s *scene) {
 			b := s.answers.Broker(13)

@@ -60,6 +60,7 @@ func (c *comparer) comparePartitions(b *brokermeta.Broker) {
 		case !brokermeta.SameBrokers(has.Replicas, p.Replicas):
 			add(Metadata, "the replicas are %s, but %s in ZooKeeper", list(has.Replicas), list(p.Replicas))
 		case brokermeta.SameBrokers(has.ISR, p.State.Payload.ISR):
+		case has.Leader < 0 && len(has.ISR) == 0: // old releases show no ISR without a leader
 		case !c.promptISR && c.now-p.State.Stat.Mtime < isrDelay.Milliseconds():
 			c.gap(gapISR, b.ID)
 		default:

@@ -7,7 +7,7 @@ import (
 )
 
 // NoEnsemble is what a report says first if ZooKeeper's servers differ.
-const NoEnsemble = "ZooKeeper's servers are no ensemble"
+const NoEnsemble = "ZooKeeper's servers do not form one ensemble"
 
 func compareServers(answers *brokermeta.Cluster) []Difference {
 	if answers == nil || answers.Ensemble.Differences == nil {

@@ -257,6 +257,10 @@ var answerScenarios = []answerScenario{
 	}, "e controller-not-heard|/controller|but 1000 in ZooKeeper", "zk delete /controller"},
 	{"one broker lacks a topic", nil, func(a answers) { a.views(func(v *brokermeta.View) { v.Missing = []string{"log"} }, 12) },
 		"e broker-out-of-date|broker 12|the topic is unknown", "repair the connection"},
+	{"without leader epochs it may be right", nil, func(a answers) {
+		a.views(func(v *brokermeta.View) { v.Missing, v.NoEpochs = []string{"log"}, true }, 12)
+	},
+		"e broker-out-of-date|broker 12|the topic is unknown", "or you are not sure: restart no broker"},
 	{"all do", nil, func(a answers) { a.views(func(v *brokermeta.View) { v.Missing = []string{"log"} }, 11, 12, 13) },
 		"e views-differ|" + logPath + "|the topic is unknown", "restart nothing"},
 

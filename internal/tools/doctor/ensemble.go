@@ -34,7 +34,7 @@ func findServersDiffer(c *check) {
 	if found == nil {
 		return
 	}
-	d := c.add("servers", "the servers of this address are no ensemble, so each client sees the data of the one that it reaches: %s", views.Describe(found))
+	d := c.add("servers", "the servers of this address do not form one ensemble, so each client sees the data of the one that it reaches: %s", views.Describe(found))
 	const which = `restart no broker and no ZooKeeper server yet. Save each server's data with "snapshot save", giving --zookeeper that server alone. ` +
 		"The right data has the cluster id of the brokers' meta.properties and the newest topics"
 	const join = "stop each other server, move its version-2 directories away, give all servers the same server.N lines and their own myid, " +

@@ -176,7 +176,8 @@ func findStrayReplicas(c *check) {
 			c.addStrays(b.ID, found, "the partitions are assigned to other brokers, whose logs are not known to be as large").remedy("", lastCopy)
 		}
 		if found := strays[strayOnlyCopy]; found != nil {
-			d := c.addStrays(b.ID, found, "the partitions are assigned to other brokers, whose logs are empty").remedy("", lastCopy)
+			d := c.addStrays(b.ID, found, "the partitions are assigned to other brokers, whose logs are empty").remedy("", lastCopy).
+				remedy("retention has emptied those logs", "hide this finding with --ignore")
 			d.Severity = report.Error
 		}
 		if found := strays[strayNeeded]; found != nil {

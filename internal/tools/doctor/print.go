@@ -77,7 +77,7 @@ func ThrottleAdvice(commands string) string {
 // Print writes the report for people: the findings, the plan and the verdict.
 func (r *Report) Print(w io.Writer, style report.Style, took time.Duration) error {
 	var b strings.Builder
-	if slices.ContainsFunc(r.Findings, provesLoss) {
+	if r.Answers != nil && slices.ContainsFunc(r.Findings, provesLoss) {
 		b.WriteString(views.RestartNothing + "\n\n")
 	}
 	b.WriteString(FormatFindings(slicesx.Map(r.Findings, func(f report.Finding) report.Finding { f.Remedy = nil; return f }), style))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -47,7 +48,10 @@ const restoredBackup = "restart no broker, elect no leader or controller, and mo
 
 func findZooKeeperBehind(c *check) {
 	if found := c.claim(ofKind(views.Ahead), subject); found != nil {
-		c.addAll(slicesx.Map(found, subject), "ZooKeeper went back in time, as when a backup is restored: %s", views.Describe(found)).remedy("", restoredBackup)
+		d := c.addAll(slicesx.Map(found, subject), "ZooKeeper went back in time, as when a backup is restored: %s", views.Describe(found)).remedy("", restoredBackup)
+		if c.Wait == nil {
+			d.Says += ". In a single check an election looks the same, so run doctor again without --confirm 0"
+		}
 	}
 	if slices.ContainsFunc(c.findings, provesLoss) { // that explains the brokers' other differences
 		c.unclaimed = slicesx.Filter(c.unclaimed, func(d views.Difference) bool { return len(d.Brokers) == 0 })
@@ -150,9 +154,24 @@ func findControllerNotHeard(c *check) {
 	}
 	// The brokers lack all that has happened since, too.
 	c.unclaimed = slicesx.Filter(c.unclaimed, func(d views.Difference) bool { return d.Kind != views.Metadata })
-	c.add(zkpaths.Controller, "no broker has heard of this controller, so it is stuck, cut off or refused: %s", views.Describe(found)).
-		remedy("its log shows failed requests", "repair its connections to the brokers, or its rights there").
-		remedy("not", "elect a new controller", c.newElection())
+	d := c.add(zkpaths.Controller, "no broker has heard of this controller, so it is stuck, cut off or refused: %s", views.Describe(found))
+	if c.Now != nil && c.Now().Sub(time.UnixMilli(c.cluster.Controller.Stat.Mtime)) < longestFailover {
+		d.remedy("it is still loading a large cluster", "wait, since another election would begin that again")
+	}
+	d.remedy("its log shows failed requests", "repair its connections to the brokers, or its rights there")
+	c.unlessRestored(d, "elect a new controller", c.newElection())
+}
+
+const longestFailover = 10 * time.Minute
+
+// unlessRestored adds the last resort of giving brokers the state of the znodes. Before Kafka 2.1 they
+// report no leader epochs, so those that look out of date may be the ones that are right.
+func (c *check) unlessRestored(d draft, do string, commands ...string) {
+	if !slices.ContainsFunc(c.asked(), func(b brokermeta.Broker) bool { return b.View.Value.NoEpochs }) {
+		d.remedy("not", do, commands...)
+		return
+	}
+	d.remedy("ZooKeeper was restored from a backup, or you are not sure", restoredBackup).remedy("it certainly was not", do, commands...)
 }
 
 // findBrokerOutOfDate names the brokers that lack what the controller has told others.
@@ -187,8 +206,8 @@ func findBrokerOutOfDate(c *check) {
 		if slices.ContainsFunc(found, ofKind(views.SecondLeader)) {
 			d.Says += ". Records that it acknowledges as a second leader with acks=1 will be lost"
 		}
-		d.remedy("the controller logs failed or slow requests to "+name, "repair the connection from the controller to its inter-broker listener, or the controller's rights there; it then catches up").
-			remedy("not", "restart "+name+"; the controller then sends it everything again")
+		d.remedy("the controller logs failed or slow requests to "+name, "repair the connection from the controller to its inter-broker listener, or the controller's rights there; it then catches up")
+		c.unlessRestored(d, "restart "+name+"; the controller then sends it everything again")
 	}
 }
 

@@ -26,6 +26,7 @@ func (r *rehearsal) compareViews() error {
 	}
 	var lasting []views.Difference
 	// As in doctor, a third check decides on what only the second one saw.
+	zxid := r.cluster.Zxid
 	for seen, checks := first.Differences, 1; len(seen) > 0 && lasting == nil && checks < 3; checks++ {
 		cluster, err := r.opts.ReadAgain(r.ctx)
 		if err != nil {
@@ -33,11 +34,12 @@ func (r *rehearsal) compareViews() error {
 		}
 		next := views.Compare(cluster, r.opts.Ask(r.ctx, cluster, views.Parts), time.Now())
 		lasting = views.Lasting(seen, next.Differences)
-		// A broker that has fallen silent has not caught up.
+		// A broker that has fallen silent has not caught up. But if the znodes have changed, it may have shut down,
+		// and the first check may have met its elections.
 		lasting = append(lasting, slicesx.Filter(seen, func(d views.Difference) bool {
-			return len(d.Brokers) > 0 && len(next.Differences) == 0 && !slices.Contains(next.Compared, d.Brokers[0]) && cluster.Broker(d.Brokers[0]) != nil
+			return cluster.Zxid == zxid && len(d.Brokers) > 0 && len(next.Differences) == 0 && !slices.Contains(next.Compared, d.Brokers[0]) && cluster.Broker(d.Brokers[0]) != nil
 		})...)
-		seen = next.Differences
+		seen, zxid = next.Differences, cluster.Zxid
 	}
 	if lasting != nil {
 		name := "views-differ"
