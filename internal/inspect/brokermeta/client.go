@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -155,9 +156,17 @@ func (c *Client) registered(b zkmeta.Broker) target {
 		return target{id: b.ID, err: errors.New("its registration gives no address")}
 	}
 	t := target{id: b.ID, tooOld: b.Payload.Version < 3}
+	// A control plane listener comes last. Its single thread serves the controller, whose requests would wait
+	// for ours, and it hangs when they do. No znode says which listener that is, so the name must tell.
+	var controlPlane []endpoint
 	for _, e := range b.Payload.Endpoints {
-		t.endpoints = append(t.endpoints, endpoint{hostPort(e.Host, e.Port), e.Protocol})
+		if at := (endpoint{hostPort(e.Host, e.Port), e.Protocol}); strings.Contains(strings.ToUpper(e.Listener), "CONTROL") {
+			controlPlane = append(controlPlane, at)
+		} else {
+			t.endpoints = append(t.endpoints, at)
+		}
 	}
+	t.endpoints = append(t.endpoints, controlPlane...)
 	return t
 }
 

@@ -238,3 +238,13 @@ func TestNothingIsKnownOfBrokersThatWereNotAsked(t *testing.T) {
 		t.Errorf("known: %t; gaps: %s", known, gaps)
 	}
 }
+
+func TestControlPlaneListenerIsAskedLast(t *testing.T) {
+	control, clients := fake{id: 1}.serve(t), fake{id: 1}.serve(t)
+	control.Listener = "CONTROLPLANE-9090"
+	for want, endpoints := range map[kafka.Endpoint][]kafka.Endpoint{clients: at(control, clients), control: at(control)} {
+		if b := prober.Ask(t.Context(), registered(t, endpoints), Settings).Broker(1); b.Address != hostPort(want.Host, want.Port) {
+			t.Errorf("of %v it asked %q: %v", endpoints, b.Address, b.Err)
+		}
+	}
+}
