@@ -245,6 +245,9 @@ var answerScenarios = []answerScenario{
 	{"the brokers have another topic id", func(g tree) { g.identify("pay", someID); g.identify("log", kafka.TopicID{8}.String()) }, func(a answers) {
 		a.views(func(v *brokermeta.View) { v.TopicIDs["log"] = kafka.TopicID{9} }, 11, 12, 13)
 	}, "e topic-id-changed|" + logPath + "|", kafka.TopicID{9}.String() + `"`},
+	{"their logs have another one", func(g tree) { g.identify("pay", someID); g.identify("log", kafka.TopicID{8}.String()) }, func(a answers) {
+		a.views(func(v *brokermeta.View) { v.OtherID = []string{"log"} }, 11, 12)
+	}, "e topic-id-changed|" + logPath + "|", "then restart clients that still fail"},
 	{"only they have one", nil, func(a answers) {
 		a.views(func(v *brokermeta.View) { v.TopicIDs["log"] = kafka.TopicID{9} }, 11, 12, 13)
 	},

@@ -116,12 +116,13 @@ func findTopicIDChanged(c *check) {
 			payload.ID = id
 		}
 		const kept = "the topic was never deleted"
+		const clients = "; then restart clients that still fail, since some give up on a topic whose id has changed"
 		if payload.ID.IsZero() {
 			d.remedy(kept, `restart no broker. Give --baseline an earlier snapshot for the command that restores the id, or take topic_id from `+
-				`the file partition.metadata of any replica, write it with "zk set --force", and elect a new controller`)
+				`the file partition.metadata of any replica, write it with "zk set --force", and elect a new controller`+clients)
 		} else {
 			// "zk set" refuses another id unless it is forced.
-			d.remedy(kept, "restart no broker; restore the id and elect a new controller", c.setTopic(t, payload)+" --force", c.newElection())
+			d.remedy(kept, "restart no broker; restore the id and elect a new controller"+clients, c.setTopic(t, payload)+" --force", c.newElection())
 		}
 		if c.idInSnapshot(t).IsZero() {
 			d.remedy("it was deleted and created again", "those brokers still have the old topic: stop each, move that topic's directories out of its log directories, and start it")
@@ -206,7 +207,7 @@ func findBrokerOutOfDate(c *check) {
 		if slices.ContainsFunc(found, ofKind(views.SecondLeader)) {
 			d.Says += ". Records that it acknowledges as a second leader with acks=1 will be lost"
 		}
-		d.remedy("the controller logs failed or slow requests to "+name, "repair the connection from the controller to its inter-broker listener, or the controller's rights there; it then catches up")
+		d.remedy("the controller logs failed or slow requests to "+name, "repair the connection from the controller to its control plane or inter-broker listener, or the controller's rights there; it then catches up")
 		c.unlessRestored(d, "restart "+name+"; the controller then sends it everything again")
 	}
 }
