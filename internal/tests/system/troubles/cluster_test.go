@@ -41,6 +41,11 @@ func (b *broker) logDirs() []string { return []string{b.dir + "/disk1", b.dir + 
 // startCluster starts a broker in each of the racks, with ids from 1. Its sessions outlast
 // the pauses of a busy machine; see kill.
 func startCluster(t *testing.T, release string, racks []string, props ...string) *cluster {
+	return startBrokers(t, release, racks, func(int) []string { return props })
+}
+
+// startBrokers is startCluster for brokers whose properties depend on their id.
+func startBrokers(t *testing.T, release string, racks []string, props func(id int) []string) *cluster {
 	testenv.KafkaJars(t, release)
 	c := &cluster{T: t, zk: testenv.ZooKeeper(t, testenv.On(testenv.Apache), testenv.WithTick(2*time.Second)), brokers: map[int]*broker{}, wasRun: map[string]bool{}}
 	errs := make([]error, len(racks))
@@ -50,8 +55,9 @@ func startCluster(t *testing.T, release string, racks []string, props ...string)
 		c.brokers[i+1] = b
 		own := []string{fmt.Sprintf("broker.id=%d", i+1), "broker.rack=" + rack, "log.dirs=" + strings.Join(b.logDirs(), ","),
 			"zookeeper.session.timeout.ms=40000", "auto.leader.rebalance.enable=false", "auto.create.topics.enable=false"}
+		own = append(own, props(i+1)...)
 		started.Go(func() {
-			b.KafkaServer, errs[i] = testenv.StartKafka(b.dir, c.zk.Addr(), release, append(own, props...)...)
+			b.KafkaServer, errs[i] = testenv.StartKafka(b.dir, c.zk.Addr(), release, own...)
 		})
 		t.Cleanup(func() {
 			if b.KafkaServer == nil {

@@ -53,6 +53,16 @@ func (c *cluster) produce(topic string) *producer {
 	return p
 }
 
+// restart replaces the producer with a new client, which also answers for the records so far.
+func (p *producer) restart() *producer {
+	p.stop()
+	next := p.c.produce(p.topic)
+	next.mu.Lock()
+	defer next.mu.Unlock()
+	maps.Copy(next.acked, p.records())
+	return next
+}
+
 func (c *cluster) client(options ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(c.addresses()...), kgo.MetadataMinAge(100*time.Millisecond), kgo.MetadataMaxAge(time.Second))...)
 	c.must(err)

@@ -69,11 +69,16 @@ func (c *cluster) bystander(a, b int) (int, int) {
 	return a, b
 }
 
+// plan writes a reassignment of a topic's first partition to a file.
+func (c *cluster) plan(topic string, target ...int) string {
+	replicas := strings.ReplaceAll(fmt.Sprint(target), " ", ",")
+	return c.file(fmt.Sprintf(`{"version":1,"partitions":[{"topic":%q,"partition":0,"replicas":%s}]}`, topic, replicas))
+}
+
 // beginMove starts a reassignment of a topic's first partition. It pauses one of the new replicas, so that it cannot end.
 func (c *cluster) beginMove(topic string, paused int, target ...int) {
 	c.must(c.brokers[paused].Signal(syscall.SIGSTOP))
-	replicas := strings.ReplaceAll(fmt.Sprint(target), " ", ",")
-	c.run("reassign", "execute", "--reassignment-json-file", c.file(fmt.Sprintf(`{"version":1,"partitions":[{"topic":%q,"partition":0,"replicas":%s}]}`, topic, replicas)))
+	c.run("reassign", "execute", "--reassignment-json-file", c.plan(topic, target...))
 	c.awaitNode("/brokers/topics/"+topic, fmt.Sprintf(`"0":\[[\d,]*%d`, paused))
 }
 
