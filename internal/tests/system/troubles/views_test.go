@@ -147,7 +147,7 @@ func (c *cluster) awaitBrokers(registration string) {
 	}
 }
 
-// wantRestartNothing checks that all tools begin with the loss, and that doctor has no remedy but the one for that finding.
+// wantRestartNothing checks that no tool approves, and that doctor's only remedy is that for the loss.
 func wantRestartNothing(c *cluster, finding string, flags ...string) {
 	c.Helper()
 	const warning = "ZooKeeper is behind the brokers: restart nothing, and follow docs/recovery.md"
@@ -159,7 +159,8 @@ func wantRestartNothing(c *cluster, finding string, flags ...string) {
 		}
 	}
 	c.want(1, warning, append([]string{"rehearse", "restart", "2"}, flags...)...)
-	c.want(3, warning, "wait", "--timeout", "8s", "--zookeeper", c.zk.Addr())
+	// wait compares the views only once the znodes show all replicas in sync.
+	c.want(3, warning+"|not in sync|no broker is known", "wait", "--timeout", "8s", "--zookeeper", c.zk.Addr())
 }
 
 // Without meta.properties, brokers join the new cluster and keep their logs.
