@@ -47,7 +47,7 @@ func TestWaitSeesServersThatAreNoEnsemble(t *testing.T) {
 	root.SetErr(&notes)
 	ended := make(chan error, 1)
 	go func() { ended <- root.ExecuteContext(ctx) }()
-	testenv.Eventually(t, "wait ends or names the servers", func() bool { return len(ended) > 0 || strings.Contains(notes.String(), "no ensemble") })
+	testenv.Eventually(t, "wait ends or names the servers", func() bool { return len(ended) > 0 || strings.Contains(notes.String(), "do not form one ensemble") })
 	cancel()
 	if err := <-ended; err == nil {
 		t.Errorf("it succeeded:\n%s", notes.String())
