@@ -89,6 +89,8 @@ type privateOptions struct {
 	Draw   func(n int) int   // returns a number in [0,n) for placing replicas; nil is random
 	// OffersRelease offers clients the requests of the broker's release, even under an older protocol version.
 	OffersRelease bool
+	// HasProducerIDs keeps zkc.unkind from refusing the first request for a producer id.
+	HasProducerIDs bool
 }
 
 // Port answers the requests of one broker, on all its listeners.
@@ -155,6 +157,7 @@ func New(o Options) (*Port, error) {
 	p.toController, p.producers = o.ToController, NewProducerIDs(p.producerBlock)
 	p.quorum = o.Quorum
 	own := private.Open(&o.Private)
+	p.producers.asked.Store(own.HasProducerIDs)
 	p.faults, p.draw = own.Faults, own.Draw
 	if p.draw == nil {
 		p.draw = rand.IntN

@@ -23,6 +23,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // fixtureProcess is a dev --fixture that has printed its line.
@@ -259,4 +260,17 @@ func (w *refusalWatcher) Write(line []byte) (int, error) {
 		w.seen.Store(true)
 	}
 	return len(line), nil
+}
+
+// Some clients ignore the refusal, and then write without idempotence.
+func TestFixtureStartsWithProducerIDs(t *testing.T) {
+	for flags, want := range map[string]kafka.ErrorCode{"": kafka.NoError, "--set zkc.unkind=true": kafka.CoordinatorLoadInProgress} {
+		client := startFixtureProcess(t, flags).client(t)
+		for id := 1; id <= 3; id++ {
+			resp, err := kmsg.NewPtrInitProducerIDRequest().RequestWith(t.Context(), client.Broker(id))
+			if err != nil || kafka.ErrorCode(resp.ErrorCode) != want {
+				t.Errorf("%q, broker %d: %+v, %v", flags, id, resp, err)
+			}
+		}
+	}
 }

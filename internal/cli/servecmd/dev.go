@@ -330,6 +330,9 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 		maps.Copy(p.Settings, d.secureKeys)
 		if d.fixture {
 			d.addFixtureDefaults(p.Settings)
+			if !d.config.Given(configkeys.Unkind) {
+				cluster.StartWithProducerIDs(&p)
+			}
 		}
 		setReplicaTimes(d.config, &p.Broker)
 		if d.records {

@@ -13,6 +13,10 @@ func SetRelease(p *BrokerOptions, release kafka.ProtocolVersion) {
 	p.Broker.Release, p.offersRelease = release, true
 }
 
+// StartWithProducerIDs makes a broker answer its first InitProducerId even with zkc.unkind. Kafka refuses
+// that request from 3.6 on, but only once in a broker's life, and a new cluster would do so in every test.
+func StartWithProducerIDs(p *BrokerOptions) { p.hasProducerIDs = true }
+
 // CheckProtocol returns an error unless a broker of the release can run with the protocol version.
 func CheckProtocol(release, protocol kafka.ProtocolVersion) error {
 	if release.Less(protocol) {

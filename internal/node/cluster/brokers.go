@@ -39,7 +39,8 @@ type BrokerOptions struct {
 	// Migration, if set, starts the broker in migration mode.
 	Migration *MigrationOptions
 
-	offersRelease bool // see SetRelease
+	offersRelease  bool // see SetRelease
+	hasProducerIDs bool // see StartWithProducerIDs
 }
 
 // BrokersOptions configures the emulated brokers of one process.
