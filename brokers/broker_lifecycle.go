@@ -31,6 +31,9 @@ func (Start) apply(b *Broker, now time.Time) {
 	b.run++
 	b.phase = starting
 	b.standing.set(Coming)
+	if b.movedTo != nil {
+		b.registrar.opts.Endpoints = b.movedTo
+	}
 	b.announcer = isrnotify.NewPropagator(b.opts.Announcements, b.wall(now))
 	b.checkAt, b.shrinkAt = now, now // both tasks run at once, then every period
 	b.retainAt = now.Add(firstCleanup)

@@ -49,6 +49,7 @@ type lifetime struct {
 	standing  standing
 	restart   *restart              // the last restart by a fault, or nil
 	skew      time.Duration         // a fault of the machine's clock
+	movedTo   []kafka.Endpoint      // replaces opts.Endpoints; mostly nil
 	migrating bool                  // migration mode is on
 	configs   *topicConfigs         // other goroutines read it
 	throttles throttles             // forget keeps the limits and drops the measured rates

@@ -10,14 +10,16 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Host runs many brokers in one process. Add them all before Run.
+// Host runs many brokers in one process. Run runs those that were added before it; the caller
+// must run a later one itself.
 type Host struct {
 	board *Board
 	logs  logrus.FieldLogger
-	nodes []*Node // by id
+	nodes slicesx.Growing[*Node] // by id
 }
 
 // NewHost returns an empty Host.
@@ -37,29 +39,35 @@ func (h *Host) Add(opts Options, w World) (*Node, error) {
 	b.isLocal = func(id kafka.BrokerID) bool { return h.Node(id) != nil }
 	n := NewNode(b, w)
 	n.peers = h.Node
-	h.nodes = append(h.nodes, n)
-	slices.SortFunc(h.nodes, func(a, b *Node) int { return cmp.Compare(a.ID(), b.ID()) })
+	i, _ := searchNodes(h.nodes.All(), opts.ID)
+	h.nodes.Insert(i, n)
 	return n, nil
 }
 
 // Node returns the broker with an id, or nil.
 func (h *Host) Node(id kafka.BrokerID) *Node {
-	i, ok := slices.BinarySearchFunc(h.nodes, id, func(n *Node, id kafka.BrokerID) int { return cmp.Compare(n.ID(), id) })
+	nodes := h.nodes.All()
+	i, ok := searchNodes(nodes, id)
 	if !ok {
 		return nil
 	}
-	return h.nodes[i]
+	return nodes[i]
+}
+
+func searchNodes(nodes []*Node, id kafka.BrokerID) (int, bool) {
+	return slices.BinarySearchFunc(nodes, id, func(n *Node, id kafka.BrokerID) int { return cmp.Compare(n.ID(), id) })
 }
 
 // Nodes returns all brokers, sorted by id.
-func (h *Host) Nodes() []*Node { return slices.Clone(h.nodes) }
+func (h *Host) Nodes() []*Node { return slices.Clone(h.nodes.All()) }
 
 // Run runs all brokers until each has ended and returns their errors, joined. A failure of
 // one does not stop the others.
 func (h *Host) Run(ctx context.Context) error {
 	var all sync.WaitGroup
-	errs := make([]error, len(h.nodes))
-	for i, n := range h.nodes {
+	nodes := h.nodes.All()
+	errs := make([]error, len(nodes))
+	for i, n := range nodes {
 		all.Go(func() {
 			if err := n.Run(ctx); err != nil && !errors.Is(err, context.Canceled) {
 				errs[i] = fmt.Errorf("broker %d: %w", n.ID(), err)
@@ -72,7 +80,7 @@ func (h *Host) Run(ctx context.Context) error {
 
 // Stop starts a clean shutdown of all brokers at once.
 func (h *Host) Stop() {
-	for _, n := range h.nodes {
+	for _, n := range h.nodes.All() {
 		n.Stop()
 	}
 }

@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"net"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -48,6 +46,7 @@ func devCommand() *cobra.Command {
 	d := dev{events: newDevEvents()}
 	f := cmd.Flags()
 	f.IntVar(&d.brokers, "brokers", 3, "number of brokers; ids start at 1")
+	f.StringSliceVar(&d.racks, "racks", nil, "give the brokers these racks in turn, such as a,b,c")
 	f.StringArrayVar(&d.topicTexts, "topic", nil, "create NAME:PARTITIONS:REPLICAS[:KEY=VALUE]...")
 	f.BoolVar(&d.fixture, "fixture", false, "for programs: print one JSON line, end with stdin")
 	f.StringVar(&d.dataDir, "data-dir", "", "keep znodes and records in `DIR`, not in memory")
@@ -81,7 +80,7 @@ func devCommand() *cobra.Command {
 
 // start reads the flags and the configuration, and runs the cluster.
 func (d *dev) start(cmd *cobra.Command, args []string) error {
-	if err := cmp.Or(d.eventLog.check(), d.checkExternal(cmd), d.checkSecure(cmd), d.checkKRaft(cmd), d.checkNetwork(cmd)); err != nil {
+	if err := cmp.Or(d.eventLog.check(), d.checkExternal(cmd), d.checkSecure(cmd), d.checkKRaft(cmd), d.checkRacks(cmd), d.checkNetwork(cmd)); err != nil {
 		return err
 	}
 	if dash := cmd.ArgsLenAtDash(); len(args) > 0 && dash != 0 {
@@ -138,7 +137,7 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 // dev is one run of the command.
 type dev struct {
 	brokers, portBase               int
-	topicTexts                      []string
+	topicTexts, racks               []string
 	dataDir, listen, profile, admin string
 	load, kafka                     string
 	records, kraft, fixture         bool
@@ -340,11 +339,12 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 		}
 		if d.records && d.dataDir != "" {
 			p.LikeReal = true // writes and checks meta.properties
-			p.LogDirs = []string{filepath.Join(d.dataDir, fmt.Sprintf("broker-%d", b.ID))}
+			p.LogDirs = []string{cluster.BrokerDir(d.dataDir, b.ID)}
 			p.Broker.Logs.Dirs = p.LogDirs
 		}
 		o.Brokers = append(o.Brokers, p)
 	}
+	cluster.SetRacks(o.Brokers, d.racks)
 	if d.load != "" {
 		d.matchSnapshot(&o)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
 // faultOps says how the command line treats each of brokers.FaultOps.
@@ -39,6 +40,9 @@ var faultOps = map[string]struct {
 	"skew":           {done: "shifted its clock", needs: []string{"delay"}},
 	"clear":          {done: "cleared of faults"},
 	"status":         {},
+
+	cluster.OpChangeAddress: {done: "got a new address"},
+	cluster.OpAddBroker:     {done: "added"},
 }
 
 // describeFault says what a fault has done, such as "broker 3 cut off (peer 1)".

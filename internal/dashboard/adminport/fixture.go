@@ -44,6 +44,7 @@ var fixtureRoutes = map[string]func(fixture, *http.Request) (any, error){
 	"POST /fixture/faults":                        fixture.fault,
 	"GET /fixture/partitions/{topic}/{partition}": fixture.partition,
 	"POST /fixture/topics":                        fixture.createTopic,
+	"GET /fixture/cluster":                        fixture.shape,
 	"GET /fixture/timeline":                       fixture.timeline,
 }
 
@@ -78,7 +79,7 @@ func enterFixture(ctx context.Context, c *cluster.Cluster) (fixture, error) {
 	return fixture{in, dev}, nil
 }
 
-// refusal is an error with its HTTP status. All other errors get 503.
+// refusal is an error with its HTTP status. Other errors get 503, except the cluster's own refusals.
 type refusal struct {
 	error
 	status int
@@ -100,6 +101,10 @@ func respond(w http.ResponseWriter, answer any, err error) {
 		status := http.StatusServiceUnavailable
 		if r, ok := errors.AsType[refusal](err); ok {
 			status = r.status
+		} else if errors.As(err, new(cluster.NotFoundError)) {
+			status = http.StatusNotFound
+		} else if errors.As(err, new(cluster.StateError)) {
+			status = http.StatusConflict
 		}
 		w.WriteHeader(status)
 		answer = errorBody{err.Error()}

@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
-	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -20,6 +18,8 @@ func (f fixture) fault(r *http.Request) (any, error) {
 	}
 	if op, _ := body.fields["op"].(string); requestfault.IsOp(op) {
 		return f.requestFault(body)
+	} else if cluster.IsChangeOp(op) {
+		return f.change(r.Context(), body)
 	}
 	var req brokers.FaultRequest
 	if err := body.decode(&req); err != nil {
@@ -51,12 +51,12 @@ func (f fixture) requestFault(body object) (any, error) {
 		return nil, err
 	}
 	if req.Broker != nil {
-		if err := f.checkBrokers(*req.Broker); err != nil {
+		if err := f.CheckBrokers(*req.Broker); err != nil {
 			return nil, err
 		}
 	}
 	if req.NeedsTopic() || body.has("topic") && req.Topic == "" { // an empty name would mean all topics
-		if _, err := f.assignment(req.Topic); err != nil {
+		if _, err := f.Partitions(req.Topic); err != nil {
 			return nil, err
 		}
 	}
@@ -94,35 +94,21 @@ func (f fixture) restart(ctx context.Context, r brokers.FaultRequest) (brokers.F
 
 // checkTargets refuses a fault that names a broker or a partition that does not exist.
 func (f fixture) checkTargets(r brokers.FaultRequest) error {
-	ids := []kafka.BrokerID{r.Broker}
-	if r.Follower != nil {
-		ids = append(ids, *r.Follower)
+	err := f.CheckFaultBrokers(r)
+	if err == nil {
+		_, err = f.existing(r.Partitions)
 	}
-	if r.Peer != nil && *r.Peer != f.ControllerPeer() {
-		ids = append(ids, *r.Peer)
-	}
-	if err := f.checkBrokers(ids...); err != nil {
-		return err
-	}
-	if !slices.Contains(f.BrokerIDs(), r.Broker) {
-		return refuse(http.StatusConflict, "broker %d runs in another process; use that one's admin port", r.Broker)
-	}
-	for _, name := range r.Partitions {
-		tp, _ := kafka.ParseTopicPartition(name) // CheckFault has accepted it
-		if _, err := f.replicas(tp); err != nil {
-			return err
-		}
-	}
-	return nil
+	return err
 }
 
-// checkBrokers accepts the brokers of dev, and those of other processes that have joined its cluster.
-func (f fixture) checkBrokers(ids ...kafka.BrokerID) error {
-	all := f.BrokerIDs()
-	for _, id := range ids {
-		if !slices.Contains(all, id) && f.SessionOf(id) == 0 {
-			return refuse(http.StatusNotFound, "broker %d does not exist; the cluster has %s", id, humanize.Brokers(all))
+// existing parses names that have been checked, and refuses a partition that does not exist.
+func (f fixture) existing(names []string) (tps []kafka.TopicPartition, err error) {
+	for _, name := range names {
+		tp, _ := kafka.ParseTopicPartition(name)
+		if _, err := f.Replicas(tp); err != nil {
+			return nil, err
 		}
+		tps = append(tps, tp)
 	}
-	return nil
+	return tps, nil
 }

@@ -28,7 +28,8 @@ func TestManualListsEveryFixtureField(t *testing.T) {
 		return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "error" }) // see errorBody
 	}
 	want := map[string][]string{
-		"POST /fixture/faults":                        fields(brokers.FaultResponse{}, requestfault.Response{}),
+		"POST /fixture/faults":                        fields(brokers.FaultResponse{}, requestfault.Response{}, Changed{}),
+		"GET /fixture/cluster":                        fields(ClusterBody{}),
 		"GET /fixture/partitions/{topic}/{partition}": slices.AppendSeq(fields(partitionBody{}), maps.Keys(partitionParameters)),
 		"POST /fixture/topics":                        fields(topicBody{}),
 		"GET /fixture/timeline":                       fields(Event{}),

@@ -102,10 +102,10 @@ func (f fixture) partition(r *http.Request) (any, error) {
 	tp := kafka.TopicPartition{Topic: r.PathValue("topic"), Partition: int32(number)}
 	q, err := parsePartitionQuery(r.URL.RawQuery)
 	if err == nil {
-		err = f.checkBrokers(q.named...)
+		err = f.CheckBrokers(q.named...)
 	}
 	if err == nil {
-		_, err = f.replicas(tp)
+		_, err = f.Replicas(tp)
 	}
 	if err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func (f fixture) partition(r *http.Request) (any, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), q.timeout)
 	defer cancel()
 	l, late := f.AwaitPartition(ctx, tp, q.want)
-	replicas, err := f.replicas(tp) // a reassignment or a deletion may have come between
+	replicas, err := f.Replicas(tp) // a reassignment or a deletion may have come between
 	switch {
 	case err != nil:
 		return nil, err
@@ -129,27 +129,4 @@ func (f fixture) partition(r *http.Request) (any, error) {
 		_ = f.AwaitMetadata(ctx)
 	}
 	return partitionBody{tp.Topic, tp.Partition, l.Leader, l.LeaderEpoch, append([]kafka.BrokerID{}, l.ISR...), replicas}, nil
-}
-
-// assignment returns the partitions of a topic, or refuses a topic that does not exist.
-func (f fixture) assignment(topic string) ([]zkpaths.PartitionAssignment, error) {
-	partitions, ok := f.Assignment(topic)
-	if !ok {
-		return nil, refuse(http.StatusNotFound, "topic %q does not exist; create it first", topic)
-	}
-	return partitions, nil
-}
-
-// replicas returns the replicas of a partition, or refuses a partition that does not exist.
-func (f fixture) replicas(tp kafka.TopicPartition) ([]kafka.BrokerID, error) {
-	partitions, err := f.assignment(tp.Topic)
-	if err != nil {
-		return nil, err
-	}
-	for _, p := range partitions {
-		if p.Partition == tp.Partition {
-			return p.Replicas, nil
-		}
-	}
-	return nil, refuse(http.StatusNotFound, "partition %s does not exist; the topic has %s, numbered from 0", tp, humanize.Counted(len(partitions), "partition"))
 }

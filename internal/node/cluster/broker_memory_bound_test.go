@@ -61,12 +61,12 @@ func TestClientsOfFullMemory(t *testing.T) {
 		})
 	}
 	for _, p := range w.processes { // followers have no more than their leader
-		s, err := p.Fault(ctx, brokers.FaultRequest{Broker: p.running[0].node.ID(), Op: "status"})
+		s, err := p.Fault(ctx, brokers.FaultRequest{Broker: p.nodes()[0].node.ID(), Op: "status"})
 		if err != nil || s.State == nil || len(s.State.Partitions) != 1 {
 			t.Fatalf("%+v %v", s, err)
 		}
 		if l := s.State.Partitions[0].Log; l.Size > 256<<10 || l.End != n {
-			t.Errorf("broker %d: %+v", p.running[0].node.ID(), l)
+			t.Errorf("broker %d: %+v", p.nodes()[0].node.ID(), l)
 		}
 	}
 }

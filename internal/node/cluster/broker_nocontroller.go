@@ -53,7 +53,7 @@ func (b *Brokers) vacant(ctx context.Context) bool {
 
 // controllerMissing asks through the first broker whose session works.
 func (b *Brokers) controllerMissing(ctx context.Context) bool {
-	for _, e := range b.running {
+	for _, e := range b.nodes() {
 		e.mu.Lock()
 		session := e.session
 		e.mu.Unlock()

@@ -23,6 +23,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -71,6 +72,8 @@ type brokerNode struct {
 	bound         []net.Listener // opened before the first Listen
 	open          []openPort
 	held          []*heldport.Port // of a Cluster's broker, while its ports are closed
+	retired       []*heldport.Port // of the addresses that it had before
+	former        []kafka.Endpoint // those addresses
 	incarnation   int              // number of times the broker has stopped; a session belongs to one incarnation
 	session       *zkSession       // nil while there is none
 	changed       chan struct{}    // closed and replaced when session changes
@@ -146,6 +149,7 @@ func newBrokerNode(ctx context.Context, o BrokersOptions, p BrokerOptions) (*bro
 // join adds the broker to the others of this process.
 func (e *brokerNode) join(host *brokers.Host) error {
 	broker := e.plan.Broker
+	broker.Endpoints = e.endpoints() // rebind modifies those of the plan
 	listener := broker.InterBrokerListener
 	if listener == "" && len(broker.Endpoints) > 0 {
 		listener = broker.Endpoints[0].Listener
@@ -219,6 +223,7 @@ func (e *brokerNode) close() {
 	e.mu.Unlock()
 	_ = e.Listen(false)
 	e.mu.Lock()
+	e.held, e.retired = append(e.held, e.retired...), nil
 	e.releasePorts()
 	e.mu.Unlock()
 	if e.port != nil {

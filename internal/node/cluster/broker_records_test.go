@@ -88,11 +88,11 @@ func overTheWire(t *testing.T, v kafka.ProtocolVersion, n int, tune func(*Broker
 	elected := func(ctx context.Context) error {
 		return c.Await(ctx, func(g controller.Gauges) bool { return g.Ready && g.ActiveBrokers >= n })
 	}
-	if err := createTopic(t.Context(), wire.DialOptions{Dialer: w.net.Dial}, address(c.Advertised()[0]), Topic{Name: "t", Partitions: 1, Replication: n}, nil, elected); err != nil {
+	if err := (controllerClient{wire.DialOptions{Dialer: w.net.Dial}, address(c.Advertised()[0]), elected}).createTopic(t.Context(), Topic{Name: "t", Partitions: 1, Replication: n}, nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range w.processes { // CreateTopics waits only briefly for the brokers
-		testenv.Eventually(t, "every broker knows the topic", func() bool { return p.running[0].node.Metadata().Topic("t") != nil })
+		testenv.Eventually(t, "every broker knows the topic", func() bool { return p.nodes()[0].node.Metadata().Topic("t") != nil })
 	}
 	return w
 }
@@ -111,10 +111,10 @@ func (w *wireCluster) client(opts ...kgo.Opt) *kgo.Client {
 func (w *wireCluster) leader(ctx context.Context) kafka.BrokerID {
 	w.t.Helper()
 	for {
-		if topic := w.processes[0].running[0].node.Metadata().Topic("t"); topic != nil && topic.Partitions[0].Leader > 0 {
+		if topic := w.processes[0].nodes()[0].node.Metadata().Topic("t"); topic != nil && topic.Partitions[0].Leader > 0 {
 			return topic.Partitions[0].Leader
 		}
-		if _, err := w.processes[0].running[0].node.Gauges(ctx, false); err != nil {
+		if _, err := w.processes[0].nodes()[0].node.Gauges(ctx, false); err != nil {
 			w.t.Fatal(err)
 		}
 	}
@@ -163,7 +163,7 @@ func recordsOverTheWire(t *testing.T, v kafka.ProtocolVersion) {
 		t.Errorf("commit: %v", err)
 	}
 	for _, p := range w.processes { // the old leader is a follower now, and catches up
-		node := p.running[0].node
+		node := p.nodes()[0].node
 		testenv.Eventually(t, "all replicas are in sync", func() bool {
 			if _, err := node.Gauges(ctx, false); err != nil {
 				t.Fatal(err)
@@ -201,7 +201,7 @@ func TestProducersHaveRoom(t *testing.T) {
 		cl := w.client(kgo.DefaultProduceTopic("t"), kgo.UnknownTopicRetries(-1), kgo.ProducerBatchCompression(kgo.NoCompression()))
 		cl.Produce(ctx, &kgo.Record{Value: make([]byte, size)}, func(_ *kgo.Record, err error) { acked <- err })
 	}
-	used := w.processes[leader-1].running[0].room.Used
+	used := w.processes[leader-1].nodes()[0].room.Used
 	for used() < 3*size {
 		if ctx.Err() != nil {
 			t.Fatalf("producers never filled the room: %d bytes", used())
@@ -279,7 +279,7 @@ func TestISRChangesAreRecorded(t *testing.T) {
 	await := func(lines int) []eventlog.ISRChange {
 		t.Helper()
 		for {
-			if _, err := w.processes[leader-1].running[0].node.Gauges(ctx, false); err != nil { // each is a turn of the broker's loop
+			if _, err := w.processes[leader-1].nodes()[0].node.Gauges(ctx, false); err != nil { // each is a turn of the broker's loop
 				t.Fatalf("%d changes are not recorded: %v", lines, err)
 			}
 			data, err := os.ReadFile(w.record + ".isr")

@@ -82,7 +82,7 @@ func recordsInACluster(t *testing.T, v kafka.ProtocolVersion) {
 	if resp, err := c.Fault(t.Context(), brokers.FaultRequest{Broker: first, Op: "restart"}); err != nil || resp.Error != "" {
 		t.Fatal(resp.Error, err)
 	}
-	z := c.brokers.running[1]
+	z := c.brokers.nodes()[1]
 	err = adminzk.AlterConfigs(t.Context(), z, adminzk.TopicEdit("t", func(map[string]string) (map[string]string, error) {
 		return map[string]string{"min.insync.replicas": "4"}, nil
 	}))

@@ -17,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
@@ -82,14 +83,23 @@ type BrokersOptions struct {
 type Brokers struct {
 	o         BrokersOptions
 	host      *brokers.Host
-	running   []*brokerNode
+	enrolled  slicesx.Growing[*brokerNode]
 	stopAdmin func()
 	admin     net.Addr
 	recorder  *recordFile
 	begun     chan struct{} // closed when Run has started all candidates
 	faults    atomic.Uint64 // calls of Fault that have returned, except for a status
 	once      sync.Once
+
+	// These are for Inside.AddBroker.
+	adding   sync.Mutex
+	complete bool            // no broker may be added any more
+	lifetime context.Context // of the brokers; valid once begun is closed
+	added    sync.WaitGroup
 }
+
+// nodes returns the brokers in the order in which they were added.
+func (b *Brokers) nodes() []*brokerNode { return b.enrolled.All() }
 
 // NewBrokers opens the brokers' ports and sessions; Run starts them. On error nothing stays open.
 func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Brokers, error) {
@@ -123,18 +133,21 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	}
 	b := &Brokers{o: o, host: brokers.NewHost(o.Log), stopAdmin: func() {}, recorder: recorder, begun: make(chan struct{})}
 	for _, p := range o.Brokers {
-		p.Broker.ISRChanged = b.reportISRChanges(p.Broker.ID, p.Broker.ISRChanged)
-		if err := b.add(ctx, p); err != nil {
+		e, err := b.build(ctx, p)
+		if e != nil {
+			b.enroll(e)
+		}
+		if err != nil {
 			b.Close()
 			return nil, fmt.Errorf("broker %d: %w", p.Broker.ID, err)
 		}
 	}
-	if o.access.authorizer == nil && o.handover == nil && len(b.running) > 0 { // a Cluster may run on a copy of any tree
-		reportIgnoredACLs(ctx, b.running[0], o.Log)
+	if o.access.authorizer == nil && o.handover == nil && len(b.nodes()) > 0 { // a Cluster may run on a copy of any tree
+		reportIgnoredACLs(ctx, b.nodes()[0], o.Log)
 	}
 	shown := Shown{Brokers: b.host, Disconnected: b.disconnected, Fault: b.Fault, FaultCount: b.faults.Load, RequestFaults: RequestFaults{b}, Events: o.ring, KRaft: o.kraft, Cluster: o.cluster, ZooKeeper: o.ZooKeeper}
-	if all := b.controllers(); len(all) > 0 {
-		shown.Controller = &Vitals{all}
+	if len(b.controllers()) > 0 {
+		shown.Controller = &Vitals{b.controllers}
 	}
 	at, stop, err := admin.open(o.Admin, o.access.show(shown), o.Log)
 	if err != nil {
@@ -147,7 +160,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 
 // disconnected implements Shown.Disconnected.
 func (b *Brokers) disconnected() (ids []kafka.BrokerID) {
-	for _, e := range b.running {
+	for _, e := range b.nodes() {
 		e.mu.Lock()
 		s := e.session
 		e.mu.Unlock()
@@ -172,7 +185,7 @@ func (b *Brokers) controllers() []*controllerNode {
 // candidates returns the controller candidates of the brokers.
 func (b *Brokers) candidates() []*candidate {
 	var all []*candidate
-	for _, e := range b.running {
+	for _, e := range b.nodes() {
 		if e.candidate != nil {
 			all = append(all, e.candidate)
 		}
@@ -208,11 +221,10 @@ func shareMemory(all []BrokerOptions, total int64) []BrokerOptions {
 	return all
 }
 
-func (b *Brokers) add(ctx context.Context, p BrokerOptions) error {
+// build assembles a broker. The caller must close the result, unless it is nil, even on error.
+func (b *Brokers) build(ctx context.Context, p BrokerOptions) (*brokerNode, error) {
+	p.Broker.ISRChanged = b.reportISRChanges(p.Broker.ID, p.Broker.ISRChanged)
 	e, err := newBrokerNode(ctx, b.o, p)
-	if e != nil {
-		b.running = append(b.running, e)
-	}
 	if err == nil {
 		err = e.join(b.host)
 	}
@@ -226,36 +238,47 @@ func (b *Brokers) add(ctx context.Context, p BrokerOptions) error {
 		own.Settings = p.Settings // new topics are described with this broker's defaults
 		e.candidate, err = newCandidate(ctx, own, b.o.access, e.session.Session)
 	}
-	if err == nil && b.o.handover != nil {
-		b.o.handover.add(e.candidate)
-	}
 	if err == nil {
 		e.startQuotas(ctx)
 		err = e.serve()
 	}
-	return err
+	return e, err
+}
+
+// enroll makes a broker one of b's.
+func (b *Brokers) enroll(e *brokerNode) {
+	if e.candidate != nil && b.o.handover != nil {
+		b.o.handover.add(e.candidate)
+	}
+	b.enrolled.Append(e)
+}
+
+// runCandidate lets a broker's candidate, if it has one, stand for election once the broker is registered.
+func (b *Brokers) runCandidate(ctx context.Context, e *brokerNode) {
+	if e.candidate != nil {
+		e.candidate.run(ctx, func(context.Context) bool {
+			s, _ := e.node.Standing()
+			return s == brokers.Registered && (b.o.handover == nil || b.o.handover.mayEnter(e.node.ID()))
+		})
+	}
 }
 
 // Run runs the brokers until all have stopped, and then closes b. One broker's failure does not
 // stop the others. When ctx ends, they begin a controlled shutdown and are killed after Patience.
 func (b *Brokers) Run(ctx context.Context) error {
 	defer b.Close()
-	for _, e := range b.running {
+	for _, e := range b.nodes() {
 		e.watchSession()
 		e.watchConfigs()
 	}
-	for _, e := range b.running {
-		if e.candidate != nil {
-			e.candidate.run(ctx, func(context.Context) bool {
-				s, _ := e.node.Standing()
-				return s == brokers.Registered && (b.o.handover == nil || b.o.handover.mayEnter(e.node.ID()))
-			})
-		}
+	for _, e := range b.nodes() {
+		b.runCandidate(ctx, e)
 	}
-	close(b.begun)
 	// The brokers outlive ctx to complete their controlled shutdown.
 	running, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
+	b.lifetime = running
+	close(b.begun)
 	stop := context.AfterFunc(ctx, func() {
 		for _, c := range b.candidates() {
 			c.leave()
@@ -269,6 +292,8 @@ func (b *Brokers) Run(ctx context.Context) error {
 	var monitor sync.WaitGroup
 	monitor.Go(func() { b.monitorController(ctx, running) })
 	err := b.host.Run(running)
+	b.stopAdding()
+	b.added.Wait()
 	end()
 	monitor.Wait()
 	var taken *brokers.ConflictError
@@ -283,7 +308,7 @@ func (b *Brokers) Run(ctx context.Context) error {
 func (b *Brokers) Close() {
 	b.once.Do(func() {
 		b.stopAdmin()
-		for _, e := range b.running {
+		for _, e := range b.nodes() {
 			e.close()
 		}
 		b.o.access.close()
@@ -293,11 +318,7 @@ func (b *Brokers) Close() {
 
 // Advertised returns each broker's advertised endpoints, in the order of BrokersOptions.
 func (b *Brokers) Advertised() [][]kafka.Endpoint {
-	all := make([][]kafka.Endpoint, len(b.running))
-	for i, e := range b.running {
-		all[i] = slices.Clone(e.plan.Broker.Endpoints)
-	}
-	return all
+	return slicesx.Map(b.nodes(), (*brokerNode).endpoints)
 }
 
 // Admin returns the address of the admin port, or "" if there is none.

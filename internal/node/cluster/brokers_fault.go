@@ -45,7 +45,7 @@ func (in Inside) Inject(ctx context.Context, r brokers.FaultRequest) (brokers.Fa
 
 // withID returns a broker of this process, or nil.
 func (b *Brokers) withID(id kafka.BrokerID) *brokerNode {
-	for _, e := range b.running {
+	for _, e := range b.nodes() {
 		if e.node.ID() == id {
 			return e
 		}

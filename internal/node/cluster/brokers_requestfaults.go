@@ -29,7 +29,7 @@ func (f RequestFaults) Apply(r requestfault.Request) (requestfault.Request, erro
 	b := f.brokers
 	var c requestfault.Cluster
 	var served []wire.APIVersion
-	for _, e := range b.running {
+	for _, e := range b.nodes() {
 		c.Brokers = append(c.Brokers, e.node.ID())
 		for _, t := range e.node.Metadata().Topics() {
 			c.Topics = append(c.Topics, t.Name)

@@ -275,11 +275,11 @@ func (c *Cluster) run(ctx context.Context) {
 // shrink their ISRs. Then the first broker is elected, and the others stand by.
 func (c *Cluster) mayEnter(id kafka.BrokerID) bool {
 	if c.handover.begun.Load() {
-		first := c.handover.members[0]
+		first := c.handover.members()[0]
 		return !first.entered.Load() || c.exists(zkpaths.Controller)
 	}
 	var first *brokerNode
-	for _, e := range c.brokers.running {
+	for _, e := range c.brokers.nodes() {
 		switch s, _ := e.node.Standing(); {
 		case s == brokers.Coming:
 			return false
@@ -374,6 +374,7 @@ func (c *Cluster) Err() error {
 func (c *Cluster) Close() error {
 	c.once.Do(func() {
 		close(c.closing)
+		c.brokers.stopAdding()
 		if c.o.external != nil {
 			c.o.external.stop() // a candidate may be waiting for a read
 		}

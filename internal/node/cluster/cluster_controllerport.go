@@ -5,6 +5,7 @@ import (
 	"context"
 	"net"
 	"slices"
+	"sync"
 
 	"github.com/sirupsen/logrus"
 
@@ -57,24 +58,35 @@ const (
 func (p *controllerPort) serve(h *handover, access *accessControl, forwarder func() wire.Handler) {
 	room := wire.NewRoom(controllerRecords)
 	for _, l := range p.take() {
-		mounted := map[*candidate]*endpoint.Endpoint{}
-		for _, c := range h.all() {
-			mounted[c] = c.mounted
-			if access.security != nil { // clients must be given the brokers' addresses on this listener
-				mounted[c] = endpoint.Mount(c.endpointOptions(l.name))
-				p.ends = append(p.ends, mounted[c].Close)
+		var mounted sync.Map // *endpoint.Endpoint by *candidate; brokers may be added
+		on := func(c *candidate) *endpoint.Endpoint {
+			if access.security == nil {
+				return c.mounted
 			}
+			e, ok := mounted.Load(c)
+			if !ok { // clients must be given the brokers' addresses on this listener
+				own := endpoint.Mount(c.endpointOptions(l.name))
+				if e, ok = mounted.LoadOrStore(c, own); ok {
+					own.Close()
+				}
+			}
+			return e.(*endpoint.Endpoint)
 		}
+		p.ends = append(p.ends, func() {
+			for _, e := range mounted.Range {
+				e.(*endpoint.Endpoint).Close()
+			}
+		})
 		pass := func(ctx context.Context, r *wire.Request) {
 			if broker := forwarder(); broker != nil {
 				broker.Handle(ctx, r)
 				return
 			}
-			c := cmp.Or(h.inCharge(), h.members[0])
+			c := cmp.Or(h.inCharge(), h.members()[0])
 			r.ChargeTo(c.quotas) // the address stands for that broker's
-			mounted[c].Handle(ctx, r)
+			on(c).Handle(ctx, r)
 		}
-		server := wire.Serve(l.Listener, wire.HandlerFunc(pass), wire.ServerOptions{Table: h.members[0].mounted.Table(), Security: access.listeners[l.name].OrPlaintext(),
+		server := wire.Serve(l.Listener, wire.HandlerFunc(pass), wire.ServerOptions{Table: h.members()[0].mounted.Table(), Security: access.listeners[l.name].OrPlaintext(),
 			MaxFrame: controllerFrame, Room: room, Limits: p.limits, Log: p.log})
 		p.ends = append(p.ends, server.Close)
 	}

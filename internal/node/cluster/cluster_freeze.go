@@ -29,7 +29,7 @@ func (in Inside) Freeze(ctx context.Context) (*Frozen, error) {
 	}
 	// A broker that has just started joins the election only while /controller exists.
 	standsBy := func(other *candidate) bool { return other != c && other.entered.Load() }
-	if err := in.poll(ctx, func() (bool, error) { return slices.ContainsFunc(in.handover.members, standsBy), nil }); err != nil {
+	if err := in.poll(ctx, func() (bool, error) { return slices.ContainsFunc(in.handover.members(), standsBy), nil }); err != nil {
 		return nil, fmt.Errorf("no other broker stands by: %w", err)
 	}
 	f := &Frozen{ID: c.o.Rules.ID, candidate: c, thawed: make(chan struct{})}

@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -22,7 +23,7 @@ type handover struct {
 	// reserve is a controller outside the brokers. It has the role, and a session,
 	// only while no broker is a candidate.
 	reserve *candidate
-	members []*candidate // of the brokers; complete before anything runs
+	brokers slicesx.Growing[*candidate]
 	// mayEnter reports whether a registered broker may take part in elections yet.
 	mayEnter func(kafka.BrokerID) bool
 	narrate  func(func(Narrator))
@@ -32,6 +33,7 @@ type handover struct {
 	// between two polls, which on an idle machine lasts a millisecond or more.
 	started      chan struct{}
 	startedCount atomic.Int32
+	startedOnce  sync.Once
 }
 
 // handoverTimeout bounds the wait for the next controller: faults must also work
@@ -40,17 +42,20 @@ const handoverTimeout = 2 * time.Second
 
 func (h *handover) add(c *candidate) {
 	c.handover = h
-	h.members = append(h.members, c)
+	h.brokers.Append(c)
 }
+
+// members returns the candidates of the brokers.
+func (h *handover) members() []*candidate { return h.brokers.All() }
 
 // StartEnded is called by the broker's loop.
 func (e *brokerNode) StartEnded() {
-	if h := e.handover; h != nil && int(h.startedCount.Add(1)) == len(h.members) {
-		close(h.started)
+	if h := e.handover; h != nil && int(h.startedCount.Add(1)) == len(h.members()) {
+		h.startedOnce.Do(func() { close(h.started) }) // a broker that is added makes the count again
 	}
 }
 
-func (h *handover) all() []*candidate { return append(slices.Clone(h.members), h.reserve) }
+func (h *handover) all() []*candidate { return append(slices.Clone(h.members()), h.reserve) }
 
 // inCharge returns the active controller, or nil.
 func (h *handover) inCharge() *candidate {
@@ -79,7 +84,7 @@ func (h *handover) changed(entered bool) {
 // adjustReserve is a command that runs the reserve only while no broker is available.
 func (h *handover) adjustReserve(ctx context.Context) {
 	available := func(c *candidate) bool { return c.entered.Load() || !c.killed.Load() && c.registered(ctx) }
-	if !h.begun.Load() || slices.ContainsFunc(h.members, available) {
+	if !h.begun.Load() || slices.ContainsFunc(h.members(), available) {
 		h.dismissReserve(ctx)
 	} else {
 		h.summonReserve(ctx)
@@ -158,7 +163,7 @@ func BeforeExpiry(c *Cluster, id kafka.BrokerID) {
 // broker: it resigns, /controller goes, and it stands for election again. The result is false if no
 // broker lends that session to its candidate.
 func ExpireRole(c *Cluster, session int64) bool {
-	for _, member := range c.handover.members {
+	for _, member := range c.handover.members() {
 		l := member.sharedSession.Load()
 		if l == nil || l.ID() != session {
 			continue

@@ -77,13 +77,13 @@ func (in Inside) KeepsRecords() bool { return in.o.Brokers[0].Broker.Logs != nil
 
 // LagTime returns the replica.lag.time.max.ms in force.
 func (in Inside) LagTime() time.Duration {
-	return in.brokers.running[0].node.Options().ReplicaLagTimeMax
+	return in.brokers.nodes()[0].node.Options().ReplicaLagTimeMax
 }
 
-// BrokerIDs returns the ids of all brokers, dead or alive, in the order of the options.
+// BrokerIDs returns the ids of all brokers, dead or alive, in the order in which they were added.
 func (in Inside) BrokerIDs() (ids []kafka.BrokerID) {
-	for _, b := range in.o.Brokers {
-		ids = append(ids, b.Broker.ID)
+	for _, e := range in.brokers.nodes() {
+		ids = append(ids, e.node.ID())
 	}
 	return ids
 }

@@ -131,7 +131,7 @@ func (c *Cluster) controllerKnowsBrokers(ctx context.Context) bool {
 	if ready && (ownBrokers{c}).onlyCrashed() {
 		return true
 	}
-	return ready && !slices.ContainsFunc(c.brokers.running, func(e *brokerNode) bool {
+	return ready && !slices.ContainsFunc(c.brokers.nodes(), func(e *brokerNode) bool {
 		_, stat, _ := c.znode(zkpaths.BrokerPath(e.node.ID()))
 		return stat.Czxid != epochs[e.node.ID()]
 	})

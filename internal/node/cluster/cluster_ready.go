@@ -23,7 +23,7 @@ func (c *Cluster) Ready(ctx context.Context) error {
 	stop := c.onBrokersEnd(func(err error) { cancel(err) })
 	defer stop()
 	err := c.poll(ctx, func() (bool, error) {
-		for _, e := range c.brokers.running {
+		for _, e := range c.brokers.nodes() {
 			if s, why := e.node.Standing(); s == brokers.Coming || why != nil {
 				return false, why
 			}
@@ -59,7 +59,7 @@ func (c *Cluster) Await(ctx context.Context, enough func(controller.Gauges) bool
 
 // registered returns the brokers that are up and registered.
 func (c *Cluster) registered() []*brokerNode {
-	return slices.DeleteFunc(slices.Clone(c.brokers.running), func(e *brokerNode) bool {
+	return slices.DeleteFunc(slices.Clone(c.brokers.nodes()), func(e *brokerNode) bool {
 		s, _ := e.node.Standing()
 		return s != brokers.Registered
 	})
@@ -197,7 +197,7 @@ func ignoreDown(err error) error {
 
 // service sums up what the healthy brokers serve of a topic, or of all.
 func (c *Cluster) service(ctx context.Context, topic string, healthy map[kafka.BrokerID]bool) (sum brokers.Service, err error) {
-	for _, e := range c.brokers.running {
+	for _, e := range c.brokers.nodes() {
 		if !healthy[e.node.ID()] {
 			continue
 		}

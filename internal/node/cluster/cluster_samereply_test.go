@@ -62,7 +62,7 @@ func startBeside(t *testing.T, n int, settings brokerport.Settings) beside {
 	for id, endpoints := range b.Advertised() {
 		out.brokers = append(out.brokers, samereply.Node{Name: "broker " + strconv.Itoa(int(id)+1), Addr: addressOf(endpoints[0])})
 	}
-	for _, e := range b.running {
+	for _, e := range b.nodes() {
 		testenv.Eventually(t, "every broker knows all nodes", func() bool { return len(e.node.Metadata().Brokers()) == n+1 })
 	}
 	return out

@@ -15,7 +15,7 @@ func (in Inside) Events() *timeline.Ring { return in.brokers.o.ring }
 // ShortLagTime returns a lag time that people can wait for, and that a healthy follower still meets.
 func (in Inside) ShortLagTime() time.Duration {
 	const short = 2 * time.Second
-	return min(in.LagTime(), max(short, in.brokers.running[0].node.Options().ReplicaFetchWait))
+	return min(in.LagTime(), max(short, in.brokers.nodes()[0].node.Options().ReplicaFetchWait))
 }
 
 // ShortenLagTime makes the brokers that host tp apply ShortLagTime to it. Nothing has to be undone, because the

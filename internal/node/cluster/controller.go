@@ -127,7 +127,7 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 		c.ends = append(c.ends, e.Close)
 		c.log.WithFields(logrus.Fields{"listener": l.name, "address": e.Addr().String()}).Info("listening")
 	}
-	_, stopAdmin, err := admin.open(o.Admin, c.o.access.show(Shown{Controller: &Vitals{[]*controllerNode{&c.controllerNode}}, Events: o.ring,
+	_, stopAdmin, err := admin.open(o.Admin, c.o.access.show(Shown{Controller: c.vitals(), Events: o.ring,
 		ZooKeeper: c.o.ZooKeeper}), c.log)
 	if err != nil {
 		c.Close()

@@ -245,11 +245,11 @@ type ownBrokers struct{ *Cluster }
 // answer can come late.
 func (c ownBrokers) AnyAlive(remaining []kafka.Broker) bool {
 	return slices.ContainsFunc(remaining, func(b kafka.Broker) bool {
-		i := slices.IndexFunc(c.brokers.running, func(e *brokerNode) bool { return e.node.ID() == b.ID })
+		i := slices.IndexFunc(c.brokers.nodes(), func(e *brokerNode) bool { return e.node.ID() == b.ID })
 		if i < 0 {
 			return true
 		}
-		standing, _ := c.brokers.running[i].node.Standing()
+		standing, _ := c.brokers.nodes()[i].node.Standing()
 		return standing == brokers.Registered
 	})
 }
@@ -258,7 +258,7 @@ func (c ownBrokers) AnyAlive(remaining []kafka.Broker) bool {
 // their sessions to end.
 func (c ownBrokers) onlyCrashed() bool {
 	var registered []kafka.Broker
-	for _, e := range c.brokers.running {
+	for _, e := range c.brokers.nodes() {
 		if id := e.node.ID(); Inside(c).SessionOf(id) != 0 {
 			registered = append(registered, kafka.Broker{ID: id})
 		}

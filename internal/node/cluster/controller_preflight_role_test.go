@@ -63,7 +63,7 @@ func givenVersion(v kafka.ProtocolVersion) func(*ControllerOptions) {
 	}
 }
 
-func vitalsOf(c runningController) *Vitals { return &Vitals{[]*controllerNode{&c.controllerNode}} }
+func vitalsOf(c runningController) *Vitals { return c.vitals() }
 
 func (r runRig) wantHolder(id kafka.BrokerID, epoch string) {
 	r.Helper()

@@ -180,7 +180,7 @@ func TestControllerThatWouldDoHarmStaysOnStandby(t *testing.T) {
 				c.cluster(r)
 				standby := r.startController(900, c.controller, takingOver)
 				time.Sleep(3 * refusedInterval)
-				if id := r.holder(); id != kafka.NoController || !(&Vitals{[]*controllerNode{&standby.controllerNode}}).Refused() {
+				if id := r.holder(); id != kafka.NoController || !standby.vitals().Refused() {
 					t.Errorf("the controller is %d, or the refusal is not shown", id)
 				}
 				r.loggedOnce("staying on standby", c.why, "--allow-unsafe")

@@ -178,7 +178,7 @@ func TestCandidateReturnsAfterARefusedFault(t *testing.T) {
 				b.t.Fatalf("%s with a negative delay was accepted", op)
 			}
 			time.Sleep(time.Second)
-			if c := b.handover.inCharge(); c != b.handover.members[0] {
+			if c := b.handover.inCharge(); c != b.handover.members()[0] {
 				b.t.Fatalf("after a refused %s, broker 1 is not the controller", op)
 			}
 		}

@@ -129,13 +129,13 @@ func (m *migration) startController(ctx context.Context) (err error) {
 	if o.ClusterID, err = zkpaths.DecodeClusterID(m.c.data(zkpaths.ClusterID)); err != nil {
 		return err
 	}
-	for _, e := range m.c.brokers.running {
+	for _, e := range m.c.brokers.nodes() {
 		o.NodeID = max(o.NodeID, int32(e.node.ID())+1)
 	}
 	for _, t := range m.c.topics() {
 		o.Heap += heapPerPartition * int64(len(t.Partitions))
 	}
-	settings := m.c.brokers.running[0].settingsInForce()
+	settings := m.c.brokers.nodes()[0].settingsInForce()
 	for _, key := range []string{"num.partitions", "default.replication.factor", "min.insync.replicas",
 		"unclean.leader.election.enable", "delete.topic.enable", "auto.leader.rebalance.enable"} {
 		if value, ok := settings[key]; ok {
@@ -164,7 +164,7 @@ func (m *migration) migrate(ctx context.Context) error {
 		m.migrating.Store(true)
 	}
 	o := MigrationOptions{Controllers: []string{m.controller.Addr()}, Heartbeat: min(m.session()/6, 2*time.Second)}
-	for _, e := range m.c.brokers.running {
+	for _, e := range m.c.brokers.nodes() {
 		if err := e.quorum.enable(o); err != nil {
 			return err
 		}
@@ -214,14 +214,14 @@ func (m *migration) rollBack(ctx context.Context) error {
 // leaveKRaft lets ZooKeeper catch up, ends migration mode, and removes the KRaft controller.
 func (m *migration) leaveKRaft(ctx context.Context) error {
 	if m.migrating.Load() && m.controller.Status().State == kraftprocess.DualWrite {
-		for _, e := range m.c.brokers.running {
+		for _, e := range m.c.brokers.nodes() {
 			e.quorum.held.Store(true)
 		}
 		if err := m.awaitWriteBack(context.WithoutCancel(ctx)); err != nil {
 			m.c.o.Log.WithError(err).Warn("the KRaft controller's latest changes may be missing in ZooKeeper")
 		}
 	}
-	for _, e := range m.c.brokers.running {
+	for _, e := range m.c.brokers.nodes() {
 		e.quorum.disable()
 	}
 	m.migrating.Store(false)

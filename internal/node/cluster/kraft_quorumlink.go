@@ -118,7 +118,7 @@ func (q *quorumLink) end(cause error) {
 // ZooKeeper, which proves that no other broker has this id.
 func (q *quorumLink) run(ctx context.Context) {
 	o := q.e.node.Options()
-	self := kraftregistration.Broker{ID: o.ID, Endpoints: o.Endpoints, Level: kraftregistration.Level(o.Version)}
+	self := kraftregistration.Broker{ID: o.ID, Endpoints: q.e.endpoints(), Level: kraftregistration.Level(o.Version)}
 	if o.HasRack {
 		self.Rack = &o.Rack
 	}

@@ -100,7 +100,7 @@ func (c *Cluster) informedByKRaft(e *brokerNode, topic string) bool {
 
 // forwarder returns the handler of a broker that forwards to a KRaft controller, or nil.
 func (c *Cluster) forwarder() wire.Handler {
-	for _, e := range c.brokers.running {
+	for _, e := range c.brokers.nodes() {
 		if e.quorum.inCharge() && c.underKRaft() {
 			return e.port.Listener(e.link.listener)
 		}

@@ -69,21 +69,26 @@ func (a AdminPort) open(address string, shown Shown, log logrus.FieldLogger) (at
 
 // Vitals provides the metrics of the active controller in this process. Counters are summed over
 // all candidates, so that a failover does not reset them.
-type Vitals struct{ all []*controllerNode }
+type Vitals struct{ all func() []*controllerNode }
+
+// vitals returns those of a process with only this controller.
+func (p *controllerNode) vitals() *Vitals {
+	return &Vitals{func() []*controllerNode { return []*controllerNode{p} }}
+}
 
 // present returns the active candidate, or the first if none is active.
 func (v *Vitals) present() *controllerNode {
-	for _, p := range v.all {
+	for _, p := range v.all() {
 		if p.inCharge.Load() {
 			return p
 		}
 	}
-	return v.all[0]
+	return v.all()[0]
 }
 
 // IDs returns the ids under which the process takes part in elections.
 func (v *Vitals) IDs() (ids []kafka.BrokerID) {
-	for _, p := range v.all {
+	for _, p := range v.all() {
 		ids = append(ids, p.o.Rules.ID)
 	}
 	return ids
@@ -91,7 +96,7 @@ func (v *Vitals) IDs() (ids []kafka.BrokerID) {
 
 // Observe registers f to be called after every event. Call it before the controller runs.
 func (v *Vitals) Observe(f func(event string, waited, took time.Duration)) {
-	for _, p := range v.all {
+	for _, p := range v.all() {
 		p.observed = f
 	}
 }
@@ -103,7 +108,7 @@ func (v *Vitals) Gauges(ctx context.Context) (g controller.Gauges, ok bool) {
 	p.queue.Put(events.Inspect{Look: func() { answer <- p.controller.Gauges() }})
 	select {
 	case g = <-answer:
-		return p.withEarlierTerms(g, v.all), true
+		return p.withEarlierTerms(g, v.all()), true
 	case <-ctx.Done():
 		return g, false
 	}
@@ -130,7 +135,7 @@ func (v *Vitals) Waiting() (events int, oldest time.Duration) {
 // Events returns the event statistics, summed over all candidates.
 func (v *Vitals) Events() controller.Stats {
 	sum := controller.Stats{State: v.present().controller.Stats().State, Events: map[string]controller.EventStats{}}
-	for _, p := range v.all {
+	for _, p := range v.all() {
 		s := p.controller.Stats()
 		sum.QueueTime += s.QueueTime
 		sum.QueueCount += s.QueueCount
@@ -173,7 +178,7 @@ func (v *Vitals) Channels() dispatch.Stats { return v.present().dispatcher.Stats
 func (v *Vitals) ZooKeeper() (zkstore.Stats, zkstore.State) {
 	p := v.present()
 	sum := p.zkStats()
-	for _, other := range v.all {
+	for _, other := range v.all() {
 		if other != p {
 			sum = sumStats(other.zkStats(), sum)
 		}

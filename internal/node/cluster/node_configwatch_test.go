@@ -51,7 +51,7 @@ func TestBrokerConfigsAtRunTime(t *testing.T) {
 	}
 	await := func(broker int, what string, ok func(brokers.TopicConfig) bool) {
 		t.Helper()
-		node := w.processes[broker-1].running[0].node
+		node := w.processes[broker-1].nodes()[0].node
 		for !ok(node.TopicConfig("t")) {
 			if _, err := node.Gauges(ctx, false); err != nil { // each is a turn of the broker's loop
 				t.Fatalf("broker %d: %s: %v; it has %+v", broker, what, err, node.TopicConfig("t"))
@@ -116,7 +116,7 @@ func TestBrokerConfigsAtRunTime(t *testing.T) {
 		}
 	}
 	for _, p := range w.processes {
-		running := p.running[0]
+		running := p.nodes()[0]
 		session, err := running.current(ctx)
 		if err != nil {
 			t.Fatal(err)

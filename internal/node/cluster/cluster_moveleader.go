@@ -1,0 +1,120 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// MoveLeader makes a broker lead a partition as an operator would: a reassignment puts it first, and
+// a preferred election follows. A broker without a replica takes over that of the present leader.
+// It returns when the live brokers name the new leader.
+func (in Inside) MoveLeader(ctx context.Context, tp kafka.TopicPartition, to kafka.BrokerID) error {
+	replicas, err := in.Replicas(tp)
+	if err == nil {
+		err = in.CheckBrokers(to)
+	}
+	if err != nil {
+		return err
+	}
+	bounded, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	_ = in.settle(bounded, tp.Topic) // a broker that has just returned is about to be in sync
+	cancel()
+	now, _ := in.Leadership(tp)
+	if now.Leader == to {
+		return nil
+	}
+	leaves := to
+	if !slices.Contains(replicas, to) {
+		leaves = now.Leader
+	}
+	target := append([]kafka.BrokerID{to}, slicesx.Filter(replicas, func(id kafka.BrokerID) bool { return id != leaves })...)
+	if err := in.checkMove(ctx, tp, now, replicas, target); err != nil {
+		return err
+	}
+	if !slices.Equal(replicas, target) {
+		err = in.reassign(ctx, tp, target)
+	}
+	if err == nil {
+		err = in.electPreferred(ctx, tp)
+	}
+	if err == nil {
+		err = in.settle(ctx, tp.Topic)
+	}
+	if err != nil {
+		return fmt.Errorf("make broker %d the leader of %s: %w", to, tp, err)
+	}
+	return nil
+}
+
+// checkMove refuses a move that could not end: a reassignment waits for all its replicas to be in sync.
+func (in Inside) checkMove(ctx context.Context, tp kafka.TopicPartition, now kafka.Leadership, replicas, target []kafka.BrokerID) error {
+	to, needed := target[0], target
+	if slices.Equal(replicas, target) {
+		needed = target[:1]
+	}
+	if now.Leader == kafka.NoLeader {
+		return notNow("%s has no leader to move; start one of its replicas %s", tp, humanize.BrokerList(replicas))
+	}
+	for _, id := range needed {
+		if slices.Contains(replicas, id) && !slices.Contains(now.ISR, id) {
+			return notNow("broker %d cannot become the leader of %s while broker %d is not in its ISR %s; end that one's faults first", to, tp, id, humanize.BrokerList(now.ISR))
+		}
+	}
+	healthy, err := in.Healthy(ctx)
+	if err == nil && !slices.Contains(replicas, to) && in.brokers.withID(to) != nil && !slices.Contains(healthy, to) {
+		return notNow("broker %d has no replica of %s, and its faults keep it from copying one; end them first", to, tp)
+	}
+	return err
+}
+
+// reassign gives a partition new replicas, and waits until that is complete.
+func (in Inside) reassign(ctx context.Context, tp kafka.TopicPartition, target []kafka.BrokerID) error {
+	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	req.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: tp.Topic,
+		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: tp.Partition, Replicas: slicesx.Convert[int32](target)}}}}
+	err := in.toController().ask(ctx, req, func(answer kmsg.Response) error {
+		resp := answer.(*kmsg.AlterPartitionAssignmentsResponse)
+		err := answerError(resp.ErrorCode, resp.ErrorMessage)
+		for _, t := range resp.Topics {
+			for _, p := range t.Partitions {
+				err = errors.Join(err, answerError(p.ErrorCode, p.ErrorMessage))
+			}
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return in.poll(ctx, func() (bool, error) {
+		partitions, err := in.Partitions(tp.Topic)
+		return slices.ContainsFunc(partitions, func(p zkpaths.PartitionAssignment) bool {
+			return p.Partition == tp.Partition && slices.Equal(p.Replicas, target) && len(p.Adding) == 0
+		}), err
+	})
+}
+
+func (in Inside) electPreferred(ctx context.Context, tp kafka.TopicPartition) error {
+	req := kmsg.NewPtrElectLeadersRequest()
+	req.Version, req.Topics = 2, []kmsg.ElectLeadersRequestTopic{{Topic: tp.Topic, Partitions: []int32{tp.Partition}}}
+	return in.toController().ask(ctx, req, func(answer kmsg.Response) error {
+		resp := answer.(*kmsg.ElectLeadersResponse)
+		err := answerError(resp.ErrorCode, nil)
+		for _, t := range resp.Topics {
+			for _, p := range t.Partitions {
+				if kafka.ErrorCode(p.ErrorCode) != kafka.ElectionNotNeeded { // the reassignment has removed the old leader
+					err = errors.Join(err, answerError(p.ErrorCode, p.ErrorMessage))
+				}
+			}
+		}
+		return err
+	})
+}
