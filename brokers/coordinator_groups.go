@@ -58,6 +58,13 @@ func (b *Broker) newCoordinator() error {
 				WithField("generation", t.Generation).WithField("members", t.Members).WithField("reason", t.Reason).Debug("group changed")
 		}
 	}
+	told := o.Told
+	o.Told = func(t groups.Transition) {
+		told(t)
+		if b.observer != nil {
+			b.observer.GroupChanged(t)
+		}
+	}
 	var err error
 	b.groups, err = groups.New(o)
 	return err

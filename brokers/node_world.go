@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
@@ -60,6 +61,7 @@ type observer interface {
 	StartEnded()
 	// FaultSet comes before any effect of the fault is performed.
 	FaultSet(FaultRequest)
+	GroupChanged(groups.Transition)
 	// ISRProposed comes before a leader sends the change. result is the partition's state if it succeeds.
 	ISRProposed(tp kafka.TopicPartition, result kafka.LeaderAndISR, change ISRChange)
 	ISRConfirmed(tp kafka.TopicPartition, result kafka.LeaderAndISR)

@@ -38,7 +38,7 @@ type Cluster struct {
 
 // StartCluster starts a cluster that is closed when the test ends, or fails the test. When it
 // returns, the controller is active, every broker knows every topic, and all followers have
-// caught up.
+// caught up. If the test fails, its log ends with the [Cluster.Timeline].
 func StartCluster(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
 	c, err := NewCluster(t.Context(), options...)
@@ -46,6 +46,9 @@ func StartCluster(t testing.TB, options ...Option) *Cluster {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
+		if t.Failed() {
+			c.logTimeline(t)
+		}
 		if err := c.Close(); err != nil {
 			t.Error(err)
 		}
@@ -75,6 +78,7 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	}
 	o := cluster.ClusterOptions{Server: c.ZooKeeper.server, ControllerID: controllerID, Version: version,
 		SessionTimeout: s.sessionTimeout, Log: s.log}
+	cluster.AllowNarration(&o)
 	if o.KRaft = s.kraft; o.KRaft != nil {
 		o.KRaft.ZooKeeper = c.ZooKeeper.Connect()
 	}
@@ -122,6 +126,7 @@ func (c *Cluster) begin(ctx context.Context, topics []cluster.Topic) error {
 			return err
 		}
 	}
+	cluster.Narrate(c.parts, cluster.NewNarrator(nil))
 	return nil
 }
 
@@ -298,6 +303,7 @@ func (c *Cluster) Skew(ctx context.Context, id kafka.BrokerID, fast time.Duratio
 func (c *Cluster) ExpireBroker(id kafka.BrokerID) bool {
 	session := c.ZooKeeper.SessionOf(zkpaths.BrokerPath(id))
 	if session != 0 {
+		cluster.NoteFault(c.parts, cluster.DescribeFault(FaultRequest{Broker: id, Op: "expire-session"}), id)
 		cluster.BeforeExpiry(c.parts, id)
 	}
 	return c.ZooKeeper.Expire(session)
@@ -308,6 +314,9 @@ func (c *Cluster) ExpireBroker(id kafka.BrokerID) bool {
 // /controller to the server's Expire. It reports whether there was a controller.
 func (c *Cluster) ExpireController() bool {
 	session := c.ZooKeeper.SessionOf(zkpaths.Controller)
+	if session != 0 {
+		cluster.NoteFault(c.parts, "the controller lost its ZooKeeper session")
+	}
 	return cluster.ExpireRole(c.parts, session) || c.ZooKeeper.Expire(session)
 }
 

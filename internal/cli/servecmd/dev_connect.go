@@ -19,4 +19,4 @@ func (d *dev) setConnectFlags(c *assembly.Cluster) {
 }
 
 // narrate makes the cluster report its events.
-func (d *dev) narrate(c *assembly.Cluster) { cluster.Narrate(c, d.events) }
+func (d *dev) narrate(c *assembly.Cluster) { cluster.Narrate(c, d.events.Narrator) }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // devLog formats the warnings and errors of dev's nodes like its events. It leaves out those that are
@@ -47,13 +48,13 @@ func (l devLog) Format(e *logrus.Entry) ([]byte, error) {
 	}
 	if strings.HasPrefix(e.Message, truncatedLog) && !l.noEvents {
 		if topic, ok := e.Data["topic"]; ok {
-			l.events.put("partition", "%v-%v: broker %v dropped committed records that the new leader lacks", topic, e.Data["partition"], e.Data["broker_id"])
+			l.events.Put("partition", "%v-%v: broker %v dropped committed records that the new leader lacks", topic, e.Data["partition"], e.Data["broker_id"])
 		}
 		return nil, nil
 	}
 	if request, ok := strings.CutPrefix(e.Message, "broker refused "); ok {
-		if _, asked := l.events.refusing.Load(e.Data["broker"]); asked {
-			l.events.put("fault", "broker %v refused %s (%v)", e.Data["broker"], request, e.Data[logrus.ErrorKey])
+		if id, ok := e.Data["broker"].(kafka.BrokerID); ok && l.events.Refuses(id) {
+			l.events.Put("fault", "broker %v refused %s (%v)", e.Data["broker"], request, e.Data[logrus.ErrorKey])
 			return nil, nil
 		}
 	}

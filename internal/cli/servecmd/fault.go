@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -69,7 +70,7 @@ func faultCommand() *cobra.Command {
 		case answer.State != nil:
 			return cmdutil.PrintData(out, *format, answer.rawState, nil, nil)
 		}
-		return cmdutil.PrintData(cmd.OutOrStdout(), *format, brokers.FaultResponse{Broker: broker, Op: op}, nil, [][]string{{describeFault(req)}})
+		return cmdutil.PrintData(cmd.OutOrStdout(), *format, brokers.FaultResponse{Broker: broker, Op: op}, nil, [][]string{{cluster.DescribeFault(req)}})
 	}
 	return cmd
 }

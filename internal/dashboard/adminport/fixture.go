@@ -17,21 +17,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
-// Dev is the part of the dev command that the routes below /fixture/ need. It is the cluster's Narrator.
+// Dev is the part of the dev command that the routes below /fixture/ need. It listens to the cluster's Narrator.
 type Dev interface {
-	cluster.Narrator
+	cluster.Audience
 	// CheckFault refuses what the fault command would. has reports whether a JSON field was given.
 	CheckFault(r brokers.FaultRequest, has func(field string) bool) error
-	// Timeline returns the latest events, oldest first.
-	Timeline() []Event
 }
 
 // Event is a line that dev prints while it runs.
-type Event struct {
-	Time    time.Time `json:"time"`
-	Event   string    `json:"event"`
-	Message string    `json:"message"`
-}
+type Event = cluster.Line
 
 // fixture is a running dev cluster as the tests of other programs use it (docs/fixtures.md).
 type fixture struct {
@@ -72,7 +66,7 @@ func enterFixture(ctx context.Context, c *cluster.Cluster) (fixture, error) {
 	if err != nil {
 		return fixture{}, err
 	}
-	dev, ok := in.Narrator().(Dev)
+	dev, ok := in.Audience().(Dev)
 	if !ok {
 		return fixture{}, errors.New("this route needs a dev cluster that is ready; wait until dev says so")
 	}
@@ -173,12 +167,6 @@ type timelineBody struct {
 	Events []Event `json:"events"`
 }
 
-// flushTimeout limits the wait for a controller that is stuck. A failed test needs the timeline most then.
-const flushTimeout = 5 * time.Second
-
 func (f fixture) timeline(r *http.Request) (any, error) {
-	ctx, cancel := context.WithTimeout(r.Context(), flushTimeout)
-	defer cancel()
-	f.FlushNarration(ctx)
-	return timelineBody{f.dev.Timeline()}, nil
+	return timelineBody{f.Timeline(r.Context())}, nil
 }

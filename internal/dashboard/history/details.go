@@ -55,6 +55,8 @@ func (l *Line) Failed() []timeline.Failure { return l.Failures[:min(len(l.Failur
 // Author says who made the event, or "".
 func (l *Line) Author() string {
 	switch {
+	case l.Name == timeline.FaultEvent:
+		return "injected fault"
 	case l.Seq == 0 && len(l.Brokers) > 0:
 		return "reported by " + timeline.BrokersText(l.Brokers)
 	case l.Epoch > 0 && l.Controller >= 0:

@@ -16,7 +16,7 @@ type Kind struct{ Name, Title string }
 // Kinds returns the values of Filter.Kind.
 func Kinds() []Kind {
 	return []Kind{{"", "All changes"}, {"outage", "No leader"}, {"leader", "Leader changes"}, {"isr", "ISR changes"}, {"broker", "Brokers"}, {"topic", "Topics"},
-		{"reassignment", "Reassignments"}, {"controller", "Controller"}, {"error", "Errors"}, {"all", "Everything"}}
+		{"reassignment", "Reassignments"}, {"controller", "Controller"}, {"group", "Groups"}, {"fault", "Faults"}, {"error", "Errors"}, {"all", "Everything"}}
 }
 
 // Line is one line of the timeline: an event, or a burst of events that have the same cause.
@@ -121,7 +121,7 @@ func mayBe(kind string, e *timeline.Event, election bool) bool {
 // idle reports whether the event changed nothing that people would look for.
 func (l *Line) idle() bool {
 	switch {
-	case l.total()+len(l.Requests)+len(l.Failures)+l.List.Total() > 0, l.Error != "", l.Resigned, l.Source == timeline.FromWatch:
+	case l.total()+len(l.Requests)+len(l.Failures)+l.List.Total() > 0, l.Error != "", l.Resigned, l.Source == timeline.FromWatch, l.IsNote():
 		return false
 	case len(l.Brokers) > 0 && !l.IsAnswer():
 		return false

@@ -57,7 +57,7 @@ type Filter struct {
 	Kind   string    // see Kinds
 	Until  time.Time // the latest time
 	Since  uint64    // the RingSeq before the first event
-	// Surroundings adds the events of brokers and controllers to those of the scope.
+	// Surroundings adds faults and the events of brokers and controllers to those of the scope.
 	Surroundings bool
 }
 
@@ -190,7 +190,7 @@ func (c *Chronicle) line(k *timeline.Kept, f Filter) (*Line, bool) {
 	}
 	t := c.tally(k, f.Scope, only)
 	kind := e.Subject()
-	inScope := f.Topic == "" || touches(&e, f.Scope) || f.Surroundings && (kind == "broker" || kind == "controller" || e.Resigned)
+	inScope := f.Topic == "" || touches(&e, f.Scope) || f.Surroundings && (kind == "broker" || kind == "controller" || kind == "fault" || e.Resigned)
 	if len(t.Examples) == 0 && !(ofBroker && inScope) && !k.HasTransition(f.Scope, only) {
 		return nil, false
 	}

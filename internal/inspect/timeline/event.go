@@ -43,7 +43,7 @@ const (
 // unknown stands for an id, an epoch or a version that the source does not have.
 const unknown = -1
 
-// Event is an event of a controller, an ISR change of a leader, or a transaction of ZooKeeper.
+// Event is an event of a controller, an ISR change of a leader, a note, or a transaction of ZooKeeper.
 type Event struct {
 	RingSeq    uint64            `json:"ring_seq,omitempty"` // counts the events of a Ring, over all its runs
 	Source     string            `json:"source"`
@@ -181,7 +181,7 @@ func (e *Event) isPeriodic() bool { return e.Name == events.AutoPreferredElectio
 
 // idle reports whether the event had no effect and no error.
 func (e *Event) idle() bool {
-	return len(e.Changes)+len(e.Writes)+len(e.Requests)+len(e.Failures)+e.List.Total() == 0 && e.Error == "" && (len(e.Brokers) == 0 || e.IsAnswer())
+	return !e.IsNote() && len(e.Changes)+len(e.Writes)+len(e.Requests)+len(e.Failures)+e.List.Total() == 0 && e.Error == "" && (len(e.Brokers) == 0 || e.IsAnswer())
 }
 
 // inOrder sorts events by time, and drops those that were read twice.

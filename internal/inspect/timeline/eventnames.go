@@ -37,7 +37,9 @@ var byName = map[string]struct{ subject, words string }{
 	"IsrChangeNotification":              {"isr", "a leader announced its ISR changes to the controller"},
 	"AlterPartitionReceived":             {"isr", "a leader asked the controller to change an ISR"},
 	ISRChangeEvent:                       {"isr", "a leader changed an ISR"},
+	FaultEvent:                           {"fault", "a fault was injected"},
+	GroupEvent:                           {"group", "a consumer group changed"},
 }
 
-// Subject returns what the event is about: controller, broker, topic, reassignment, leader, isr or "".
+// Subject returns what the event is about: controller, broker, topic, reassignment, leader, isr, fault, group or "".
 func (e *Event) Subject() string { return byName[e.Name].subject }

@@ -19,11 +19,13 @@ const (
 // Ring keeps the latest events of a process in memory. It is safe for concurrent use.
 //
 // A returning broker causes an event for each ISR that it joins. So that these cannot displace the elections
-// that came before, events that changed a leader have a queue of their own. The larger queue loses its oldest.
+// that came before, faults and events that changed a leader have a queue of their own. The larger queue
+// loses its oldest.
 type Ring struct {
 	started             time.Time
 	maxEvents, maxBytes int
 	roster              Roster
+	before              func() // see Before
 
 	mu                sync.Mutex
 	elections, others queue
@@ -53,9 +55,16 @@ func NewRing() *Ring { return &Ring{started: time.Now(), maxEvents: ringEvents, 
 func (r *Ring) Started() time.Time { return r.started }
 
 func (r *Ring) put(k *Kept, election bool) (seq uint64) {
+	if r.before != nil {
+		r.before()
+	}
+	k.election = election
+	return r.store(k)
+}
+
+func (r *Ring) store(k *Kept) (seq uint64) {
 	const fixed, perRow = 736, 56 // a Kept with its Cause; a Request, Read, Write, Failure or Count
 	e := &k.event
-	k.election = election
 	k.bytes = fixed + k.changes.bytes + perRow*len(e.Requests) + 8*len(e.Brokers) + len(e.Because) + len(e.Summary) + len(e.Error)
 	if k.steps != nil {
 		k.bytes += k.steps.bytes + perRow*(2+len(e.TransitionCounts))
@@ -77,7 +86,7 @@ func (r *Ring) put(k *Kept, election bool) (seq uint64) {
 	r.last++
 	e.RingSeq = r.last
 	q := &r.others
-	if election {
+	if k.election || e.Name == FaultEvent {
 		q = &r.elections
 	}
 	q.items, q.bytes = append(q.items, k), q.bytes+k.bytes

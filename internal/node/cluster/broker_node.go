@@ -67,6 +67,7 @@ type brokerNode struct {
 	unpacking *brokerport.Unpacking
 	// requestFaults is shared by them too.
 	requestFaults *requestfault.Set
+	notes         *notes
 
 	mu            sync.Mutex
 	bound         []net.Listener // opened before the first Listen
@@ -99,7 +100,7 @@ func newBrokerNode(ctx context.Context, o BrokersOptions, p BrokerOptions) (*bro
 	p.Bind, p.Broker.Endpoints = slices.Clone(p.Bind), slices.Clone(p.Broker.Endpoints) // bindPorts modifies them
 	e := &brokerNode{plan: p, zk: o.ZooKeeper, net: o.Network, log: o.Log.WithField("broker", int32(p.Broker.ID)), changed: make(chan struct{}),
 		unlock: func() {}, room: wire.NewRoom(p.Settings.ProduceBytes()), access: o.access, handover: o.handover, shared: o.shared, unpacking: o.unpacking,
-		requestFaults: o.requestFaults}
+		requestFaults: o.requestFaults, notes: o.notes}
 	if p.Broker.Logs != nil {
 		e.configs = newConfigWatch()
 	}

@@ -68,6 +68,7 @@ type BrokersOptions struct {
 	LogMemory int64
 	shared    *wire.Shared   // UpdateMetadata contents shared by all brokers
 	ring      *timeline.Ring // of the process; nil without an admin port
+	notes     *notes         // of the process
 	unpacking *brokerport.Unpacking
 	Patience  time.Duration // timeout for controlled shutdown; 0 means none
 	Admin     string        // loopback HOST:PORT of faults, metrics and probes; optional
@@ -119,8 +120,9 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 		}
 	}
 	o.Brokers, o.shared = shareMemory(o.Brokers, o.LogMemory), &wire.Shared{}
-	o.unpacking, o.requestFaults = brokerport.NewUnpacking(), newRequestFaults(o.cluster)
 	o.ring = brokersRing(o)
+	o.notes = newNotes(o.ring, o.cluster)
+	o.unpacking, o.requestFaults = brokerport.NewUnpacking(), newRequestFaults(o.notes)
 	recorder, err := openRecorder(o.Record, o.RecordMax, o.Log)
 	if err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -19,6 +20,26 @@ const (
 // Fault injects a fault into the broker that r names, or returns its status. It returns when the
 // fault's effect can be seen (docs/faults.md).
 func (b *Brokers) Fault(ctx context.Context, r brokers.FaultRequest) (resp brokers.FaultResponse, err error) {
+	if r.Op == "status" {
+		return b.fault(ctx, r)
+	}
+	doubtful := r.Op == "start" || r.Op == "restart"
+	if e := b.withID(r.Broker); e != nil && !doubtful {
+		standing, _ := e.node.Standing()
+		doubtful = standing == brokers.Down
+	}
+	end := b.o.notes.expect(r, doubtful)
+	resp, err = b.fault(ctx, r)
+	if err != nil {
+		end(fmt.Sprintf("broker %d: %s: %v", r.Broker, r.Op, err))
+	} else {
+		end(resp.Error)
+	}
+	return resp, err
+}
+
+// fault does the work of Fault. Whatever operation it performs appears in the history.
+func (b *Brokers) fault(ctx context.Context, r brokers.FaultRequest) (resp brokers.FaultResponse, err error) {
 	e := b.withID(r.Broker)
 	if e == nil || r.Op == "status" {
 		return b.host.Fault(ctx, r)

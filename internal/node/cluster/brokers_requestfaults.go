@@ -6,18 +6,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 // RequestFaults sets faults on the requests that clients send to the brokers of one process.
 type RequestFaults struct{ brokers *Brokers }
 
-// newRequestFaults returns the empty set of a process, whose Cluster may be nil.
-func newRequestFaults(c *Cluster) *requestfault.Set {
-	if c == nil {
-		return &requestfault.Set{}
-	}
-	return &requestfault.Set{FirstHit: func(h requestfault.Hit) { c.narrate(func(n Narrator) { n.RequestFaultHit(h) }) }}
+// newRequestFaults returns the empty set of a process.
+func newRequestFaults(n *notes) *requestfault.Set {
+	return &requestfault.Set{FirstHit: func(h requestfault.Hit) { n.add(timeline.FaultEvent, h.String()) }}
 }
 
 // RequestFaultsOf returns those of c. It is no method because Cluster is public API.
@@ -46,9 +44,7 @@ func (f RequestFaults) Apply(r requestfault.Request) (requestfault.Request, erro
 		return r, err
 	}
 	b.o.Log.WithField("op", r.Op).WithField("fault", r.String()).Info("fault set")
-	if b.o.cluster != nil {
-		b.o.cluster.narrate(func(n Narrator) { n.RequestFaultSet(r) })
-	}
+	b.o.notes.add(timeline.FaultEvent, r.String())
 	return r, nil
 }
 

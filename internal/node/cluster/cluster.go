@@ -68,6 +68,7 @@ type ClusterOptions struct {
 	LeadershipChanged func(LeadershipChange)
 
 	external *External // takes the place of Server; see UseExternal
+	narrated bool      // see AllowNarration
 }
 
 // LocalBroker returns the options of a broker at host and port that emulates the given
@@ -212,7 +213,7 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 		rules = *o.Rules
 	}
 	leadership := &leadershipReporter{report: o.LeadershipChanged, narrate: c.narrate}
-	if o.Admin != "" || o.LeadershipChanged != nil { // other clusters are spared the cost
+	if o.Admin != "" || o.narrated || o.LeadershipChanged != nil { // other clusters are spared the cost
 		leadership.isrOrder = newISROrder(c.narrate)
 	}
 	candidate := func(id kafka.BrokerID) ControllerOptions {

@@ -26,7 +26,7 @@ type handover struct {
 	brokers slicesx.Growing[*candidate]
 	// mayEnter reports whether a registered broker may take part in elections yet.
 	mayEnter func(kafka.BrokerID) bool
-	narrate  func(func(Narrator))
+	narrate  func(func(*Narrator))
 	isrOrder *isrOrder   // nil if the cluster can have no Narrator
 	begun    atomic.Bool // a broker has taken part
 	// started is closed once the first start of every broker has ended. It only cuts short a pause

@@ -17,7 +17,7 @@ import (
 // timeline. The controller reports its own changes only at the end of an event, when leaders may
 // have acted on them already; so the partitions that it has changed are held until then.
 type isrOrder struct {
-	narrate func(func(Narrator))
+	narrate func(func(*Narrator))
 
 	mu       sync.Mutex
 	proposed map[kafka.TopicPartition][]isrProposal // at most one of each broker
@@ -29,7 +29,7 @@ type isrProposal struct {
 	change brokers.ISRChange
 }
 
-func newISROrder(narrate func(func(Narrator))) *isrOrder {
+func newISROrder(narrate func(func(*Narrator))) *isrOrder {
 	return &isrOrder{narrate: narrate, proposed: map[kafka.TopicPartition][]isrProposal{}, held: map[kafka.TopicPartition][]brokers.ISRChange{}}
 }
 
@@ -54,7 +54,7 @@ func (o *isrOrder) saw(tp kafka.TopicPartition, state kafka.LeaderAndISR) {
 	if waiting, held := o.held[tp]; held {
 		o.held[tp] = append(waiting, change)
 	} else {
-		o.narrate(func(n Narrator) { n.ISRChanged(tp, change) })
+		o.narrate(func(n *Narrator) { n.ISRChanged(tp, change) })
 	}
 }
 
@@ -74,7 +74,7 @@ func (o *isrOrder) release(tp kafka.TopicPartition) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, change := range o.held[tp] {
-		o.narrate(func(n Narrator) { n.ISRChanged(tp, change) })
+		o.narrate(func(n *Narrator) { n.ISRChanged(tp, change) })
 	}
 	delete(o.held, tp)
 }

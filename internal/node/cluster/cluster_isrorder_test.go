@@ -1,22 +1,21 @@
 package cluster
 
 import (
-	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// isrLines is a Narrator that keeps the new ISRs.
+// isrLines is an Audience that keeps the new ISRs.
 type isrLines struct {
-	Narrator
 	lines []string
 }
 
-func (n *isrLines) ISRChanged(_ kafka.TopicPartition, c brokers.ISRChange) {
-	n.lines = append(n.lines, fmt.Sprint(c.To))
+func (n *isrLines) Hear(l Line) {
+	n.lines = append(n.lines, strings.Fields(l.Message)[4])
 }
 
 func TestISRChangesAreReportedOnceAndInOrder(t *testing.T) {
@@ -40,15 +39,15 @@ func TestISRChangesAreReportedOnceAndInOrder(t *testing.T) {
 		steps []func()
 		want  []string
 	}{
-		"a reader sees it first":       {[]func(){propose(expanded), see(shrunk), see(expanded), see(expanded)}, []string{"[1 2]"}},
-		"the leader dies":              {[]func(){propose(expanded), decideOn(expanded), handled}, []string{"[1 2]", "controller"}},
-		"the leader learns of it late": {[]func(){propose(expanded), decideOn(expanded), handled, see(expanded)}, []string{"[1 2]", "controller"}},
-		"the controller reports late":  {[]func(){decideOn(stale), propose(expanded), see(expanded), handled}, []string{"controller", "[1 2]"}},
+		"a reader sees it first":       {[]func(){propose(expanded), see(shrunk), see(expanded), see(expanded)}, []string{"[1,2]"}},
+		"the leader dies":              {[]func(){propose(expanded), decideOn(expanded), handled}, []string{"[1,2]", "controller"}},
+		"the leader learns of it late": {[]func(){propose(expanded), decideOn(expanded), handled, see(expanded)}, []string{"[1,2]", "controller"}},
+		"the controller reports late":  {[]func(){decideOn(stale), propose(expanded), see(expanded), handled}, []string{"controller", "[1,2]"}},
 		"the controller wrote first":   {[]func(){propose(expanded), decideOn(shrunk), handled}, []string{"controller"}},
-		"an old leader proposes too":   {[]func(){propose(expanded), propose(stale), see(expanded)}, []string{"[1 2]"}},
+		"an old leader proposes too":   {[]func(){propose(expanded), propose(stale), see(expanded)}, []string{"[1,2]"}},
 	} {
 		n = &isrLines{}
-		o = newISROrder(func(report func(Narrator)) { report(n) })
+		o = newISROrder(func(report func(*Narrator)) { report(NewNarrator(n)) })
 		for _, step := range tc.steps {
 			step()
 		}

@@ -2,46 +2,102 @@ package cluster
 
 import (
 	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
 
-	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Narrator learns what happens in a Cluster that has an admin port. Its methods run on the loops of
-// brokers and controllers, and must not block.
-type Narrator interface {
-	// FaultSet is called before the fault has any effect.
-	FaultSet(brokers.FaultRequest)
-	RequestFaultSet(requestfault.Request)
-	RequestFaultHit(requestfault.Hit) // only the first of each fault
-	TookOver(controller kafka.BrokerID)
-	PartitionsCreated(topic string, count int)
-	TopicDeleted(topic string)
-	// LeadershipChanged reports the controller's changes, and ISRChanged those of leaders. For each
-	// partition, they come in the order in which they were written.
-	LeadershipChanged(LeadershipChange)
-	ISRChanged(kafka.TopicPartition, brokers.ISRChange)
-	ISRChangesAnnounced(leader kafka.BrokerID, changes int, by isrnotify.Rule)
-	// ReassignmentStored also reports a cancellation, whose target is the original replicas.
-	ReassignmentStored(tp kafka.TopicPartition, from, to []kafka.BrokerID, cause string)
-	ReassignmentCompleted(tp kafka.TopicPartition, replicas []kafka.BrokerID)
+// Line is a fault, or a change in the cluster with its cause, as a sentence.
+type Line struct {
+	Time    time.Time `json:"time"`
+	Event   string    `json:"event"`
+	Message string    `json:"message"`
 }
 
-// Narrate makes c report to n from now on. It is no option because ClusterOptions is public API.
-func Narrate(c *Cluster, n Narrator) { c.narrator.Store(&n) }
+// TimelineSize is the number of lines that a Narrator keeps.
+const TimelineSize = 10_000
 
-// Narrator returns what was given to Narrate, or nil.
-func (in Inside) Narrator() Narrator {
+// Audience gets each line of a Narrator, on the loops of brokers and controllers. It must not block.
+type Audience interface{ Hear(Line) }
+
+// Narrator puts what happens in a Cluster into words, for dev's output and the reports of failed tests.
+type Narrator struct {
+	audience Audience // may be nil
+	refusing sync.Map // see Refuses
+	canceled sync.Map // the partitions that are returning to their original replicas
+
+	mu     sync.Mutex
+	latest []Line // a ring, in which line i has the index i % TimelineSize
+	count  int    // of all lines so far
+}
+
+// NewNarrator returns a Narrator for Narrate. The audience may be nil.
+func NewNarrator(l Audience) *Narrator { return &Narrator{audience: l} }
+
+// Put adds a line.
+func (n *Narrator) Put(kind, format string, args ...any) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	line := Line{Time: time.Now(), Event: kind, Message: fmt.Sprintf(format, args...)}
+	if n.count < TimelineSize {
+		n.latest = append(n.latest, line)
+	} else {
+		n.latest[n.count%TimelineSize] = line
+	}
+	n.count++
+	n.pass(line)
+}
+
+func (n *Narrator) pass(line Line) {
+	if n.audience != nil {
+		n.audience.Hear(line)
+	}
+}
+
+// Timeline returns the latest lines, oldest first.
+func (n *Narrator) Timeline() []Line {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.count <= TimelineSize {
+		return append([]Line{}, n.latest...)
+	}
+	oldest := n.count % TimelineSize
+	omitted := Line{Time: n.latest[oldest].Time, Event: "omitted", Message: humanize.Counted(n.count-TimelineSize, "earlier event") + " omitted"}
+	return slices.Concat([]Line{omitted}, n.latest[oldest:], n.latest[:oldest])
+}
+
+// Refuses reports whether the fault "answer" was ever set on a broker.
+func (n *Narrator) Refuses(id kafka.BrokerID) bool {
+	_, ok := n.refusing.Load(id)
+	return ok
+}
+
+// AllowNarration prepares a cluster without an admin port for Narrate.
+func AllowNarration(o *ClusterOptions) { o.narrated = true }
+
+// Narrate makes c report to n from now on. It is no option because ClusterOptions is public API.
+func Narrate(c *Cluster, n *Narrator) { c.narrator.Store(n) }
+
+// Audience returns that of the cluster's Narrator, or nil.
+func (in Inside) Audience() Audience {
 	if n := in.narrator.Load(); n != nil {
-		return *n
+		return n.audience
 	}
 	return nil
 }
 
-// FlushNarration returns once the Narrator has learned of all that ZooKeeper shows, or ctx has ended.
-func (in Inside) FlushNarration(ctx context.Context) {
+// flushTimeout limits the wait for a controller that is stuck. A failed test needs the timeline most then.
+const flushTimeout = 5 * time.Second
+
+// Timeline returns the Narrator's lines once it has learned of all that ZooKeeper shows. It requires Narrate.
+func (in Inside) Timeline(ctx context.Context) []Line {
+	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
+	defer cancel()
 	if order := in.handover.isrOrder; order != nil {
 		for _, tp := range order.unconfirmed() {
 			if l, ok := in.Leadership(tp); ok {
@@ -52,25 +108,20 @@ func (in Inside) FlushNarration(ctx context.Context) {
 	if active := in.handover.inCharge(); active != nil {
 		active.onLoop(ctx, func() {}) // it reports at the end of each event
 	}
+	return in.narrator.Load().Timeline()
 }
 
 // narrate calls report if c has a Narrator.
-func (c *Cluster) narrate(report func(Narrator)) {
+func (c *Cluster) narrate(report func(*Narrator)) {
 	if n := c.narrator.Load(); n != nil {
-		report(*n)
-	}
-}
-
-// FaultSet is called by the broker's loop.
-func (e *brokerNode) FaultSet(r brokers.FaultRequest) {
-	if e.handover != nil {
-		e.handover.narrate(func(n Narrator) { n.FaultSet(r) })
+		c.brokers.o.notes.flush()
+		report(n)
 	}
 }
 
 // ISRChangesAnnounced is called by the broker's loop.
 func (e *brokerNode) ISRChangesAnnounced(changes int, by isrnotify.Rule) {
 	if e.handover != nil {
-		e.handover.narrate(func(n Narrator) { n.ISRChangesAnnounced(e.node.ID(), changes, by) })
+		e.handover.narrate(func(n *Narrator) { n.ISRChangesAnnounced(e.node.ID(), changes, by) })
 	}
 }

@@ -21,7 +21,7 @@ type LeadershipChange struct {
 type leadershipReporter struct {
 	report   func(LeadershipChange) // may be nil
 	isrOrder *isrOrder              // nil if nobody follows the changes
-	narrate  func(func(Narrator))
+	narrate  func(func(*Narrator))
 	roster   timeline.Roster
 }
 
@@ -94,12 +94,12 @@ func (o *leadershipObserver) Decided(d controller.Decision) {
 // Handled implements controller.DecisionObserver.
 func (o *leadershipObserver) Handled(rec controller.Record) {
 	event, decided := o.describer.Event(&rec), o.decided
-	o.narrate(func(n Narrator) {
+	o.narrate(func(n *Narrator) {
 		if event.TookOver {
-			n.TookOver(o.id)
+			n.tookOver(o.id)
 		}
 		for _, topic := range slices.Sorted(maps.Keys(o.created)) {
-			n.PartitionsCreated(topic, o.created[topic])
+			n.partitionsCreated(topic, o.created[topic])
 		}
 		for _, r := range o.stored {
 			n.ReassignmentStored(r.tp, r.from, r.to, event.Reason())
@@ -116,13 +116,13 @@ func (o *leadershipObserver) Handled(rec controller.Record) {
 			cause = "the new replicas are in sync"
 		}
 		change := LeadershipChange{Partition: tp, From: d.Before, To: d.After, Cause: cause}
-		o.narrate(func(n Narrator) { n.LeadershipChanged(change) })
+		o.narrate(func(n *Narrator) { n.leadershipChanged(change) })
 		if o.report != nil {
 			o.report(change)
 		}
 	}
 	for _, tp := range slices.SortedFunc(maps.Keys(o.completed), kafka.TopicPartition.Compare) {
-		o.narrate(func(n Narrator) { n.ReassignmentCompleted(tp, o.completed[tp]) })
+		o.narrate(func(n *Narrator) { n.ReassignmentCompleted(tp, o.completed[tp]) })
 	}
 	for tp := range decided {
 		o.isrOrder.release(tp)
@@ -139,7 +139,7 @@ func (o *leadershipObserver) reportDeletions() {
 	gone := func(topic string) bool { return state.Topic(topic) == nil }
 	for _, topic := range o.deleting {
 		if gone(topic) && o.controller.Active() { // one that resigns forgets all topics
-			o.narrate(func(n Narrator) { n.TopicDeleted(topic) })
+			o.narrate(func(n *Narrator) { n.topicDeleted(topic) })
 		}
 	}
 	o.deleting = slices.DeleteFunc(state.QueuedTopics(), gone)

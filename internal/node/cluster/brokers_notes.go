@@ -1,0 +1,149 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/brokers/groups"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// notes passes the faults and rebalances of a process to its ring and its Narrator.
+//
+// A fault must come before its effects, but only if it is accepted. A broker reports a fault when it
+// accepts it, which is too late if the controller has first moved out of its way, and an operation on the
+// whole cluster is reported by no broker. So a fault is expected from when it is requested, and noted by
+// whichever comes first: the broker's report, any other event, or the operation's success.
+type notes struct {
+	ring    *timeline.Ring // may be nil
+	cluster *Cluster       // may be nil
+
+	mu       sync.Mutex
+	expected []*expectedFault
+}
+
+type expectedFault struct {
+	brokers.FaultRequest
+	doubtful bool // it may well be refused, so another event is no sign of it
+	noted    bool
+}
+
+func newNotes(ring *timeline.Ring, c *Cluster) *notes {
+	n := &notes{ring: ring, cluster: c}
+	if ring != nil && c != nil { // only in a Cluster does anything react before the broker
+		ring.Before(n.flush)
+	}
+	return n
+}
+
+// put needs n.mu.
+func (n *notes) put(event, sentence string, ids ...kafka.BrokerID) {
+	if n.ring != nil {
+		n.ring.Note(event, sentence, ids...)
+	}
+	if n.cluster == nil {
+		return
+	}
+	if narrator := n.cluster.narrator.Load(); narrator != nil {
+		narrator.Put((&timeline.Event{Name: event}).Subject(), "%s", sentence)
+	}
+}
+
+// add notes a timeline.FaultEvent or a timeline.GroupEvent.
+func (n *notes) add(event, sentence string, ids ...kafka.BrokerID) {
+	n.flush()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.put(event, sentence, ids...)
+}
+
+// putFault notes f unless that was done before. It needs n.mu.
+func (n *notes) putFault(f *expectedFault) {
+	if f.noted {
+		return
+	}
+	f.noted = true
+	sentence := DescribeFault(f.FaultRequest)
+	if f.Op == "stop" { // the events of its controlled shutdown are still to come
+		sentence = humanize.Broker(f.Broker) + " is stopping"
+	}
+	n.put(timeline.FaultEvent, sentence, f.Broker)
+}
+
+// expect is called before a fault is applied, and end afterwards, with the reason if it failed.
+func (n *notes) expect(r brokers.FaultRequest, doubtful bool) (end func(failure string)) {
+	f := &expectedFault{FaultRequest: r, doubtful: doubtful}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.expected = append(n.expected, f)
+	return func(failure string) {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.expected = slices.DeleteFunc(n.expected, func(other *expectedFault) bool { return other == f })
+		if failure == "" {
+			n.putFault(f)
+		} else if f.noted {
+			n.put(timeline.FaultEvent, failure, f.Broker)
+		}
+	}
+}
+
+// flush notes the expected faults, because what happens next may be their effect.
+func (n *notes) flush() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, f := range n.expected {
+		if !f.doubtful {
+			n.putFault(f)
+		}
+	}
+}
+
+// accepted notes a fault that a broker is about to perform.
+func (n *notes) accepted(r brokers.FaultRequest) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	i := slices.IndexFunc(n.expected, func(f *expectedFault) bool { return f.Broker == r.Broker && f.Op == r.Op })
+	if i < 0 {
+		n.putFault(&expectedFault{FaultRequest: r})
+		return
+	}
+	if !n.expected[i].noted { // of two requests at once, the broker may have taken the other first
+		n.expected[i].FaultRequest = r
+	}
+	n.putFault(n.expected[i])
+	n.expected = slices.Delete(n.expected, i, i+1)
+}
+
+// NoteFault adds a fault that does not pass through Fault to the history of c. Call it before the fault is applied.
+func NoteFault(c *Cluster, sentence string, ids ...kafka.BrokerID) {
+	c.brokers.o.notes.add(timeline.FaultEvent, sentence, ids...)
+}
+
+// FaultSet is called by the broker's loop.
+func (e *brokerNode) FaultSet(r brokers.FaultRequest) {
+	if r.Op == "answer" && e.handover != nil {
+		e.handover.narrate(func(n *Narrator) { n.refusing.Store(r.Broker, true) })
+	}
+	e.notes.accepted(r)
+}
+
+// GroupChanged is called by the broker's loop. Clients choose the group's id and part of the reason, so both are cut.
+func (e *brokerNode) GroupChanged(t groups.Transition) {
+	var what string
+	switch t.To {
+	case groups.PreparingRebalance:
+		what = fmt.Sprintf("rebalancing (%.300s)", t.Reason)
+	case groups.Stable:
+		what = fmt.Sprintf("generation %d is stable with %s", t.Generation, humanize.Counted(t.Members, "member"))
+	case groups.Empty:
+		what = t.Reason
+	default:
+		return
+	}
+	e.notes.add(timeline.GroupEvent, fmt.Sprintf("group %.255s: %s", t.Group, what), e.node.ID())
+}

@@ -1,0 +1,26 @@
+package zktest
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+)
+
+// Timeline returns a line for each fault, each rebalance of a group and each change in the cluster since it
+// became ready, with the time and the cause, oldest first. The lines are for people: their wording may change.
+func (c *Cluster) Timeline() []string {
+	var lines []string
+	for _, l := range c.inside().Timeline(context.Background()) {
+		lines = append(lines, l.Time.Format("15:04:05.000")+"  "+report.Printable(l.Message))
+	}
+	return lines
+}
+
+func (c *Cluster) logTimeline(t testing.TB) {
+	t.Helper()
+	if lines := c.Timeline(); len(lines) > 0 {
+		t.Log("Kafka timeline:\n" + strings.Join(lines, "\n"))
+	}
+}

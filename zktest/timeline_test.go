@@ -1,0 +1,75 @@
+package zktest_test
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/zkcontroller/zkcontroller/zktest"
+)
+
+func wantTimeline(t *testing.T, c *zktest.Cluster, pattern string) {
+	t.Helper()
+	if got := strings.Join(c.Timeline(), "\n"); !regexp.MustCompile(`(?s)` + pattern).MatchString(got) {
+		t.Errorf("the timeline does not match %s:\n%s", pattern, got)
+	}
+}
+
+// The controller leaves broker 1 before that broker learns of the fault.
+func TestTimelineHasAFaultBeforeItsEffects(t *testing.T) {
+	inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+		check(t, c.Kill(ctx, 1))
+		if c.Kill(ctx, 1) == nil || c.Kill(ctx, 7) == nil || c.Restart(ctx, 2) == nil {
+			t.Fatal("a fault was not refused")
+		}
+		c.ExpireBroker(3)
+		wantTimeline(t, c, `^\S+  broker 1 killed\n\S+  controller \d took over\n.*leader 1 -> .*broker 3 lost its ZooKeeper session`)
+		if got := strings.Join(c.Timeline(), "\n"); strings.Count(got, "kill") != 1 || strings.Contains(got, "start") {
+			t.Errorf("refused faults are listed:\n%s", got)
+		}
+	}, zktest.Topic("t", 3, 3))
+}
+
+func TestTimelineHasRebalances(t *testing.T) {
+	inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+		client := c.Client(t, "", kgo.ConsumerGroup("g"), kgo.ConsumeTopics("t"))
+		check(t, client.ProduceSync(ctx, &kgo.Record{Topic: "t"}).FirstErr())
+		check(t, client.PollFetches(ctx).Err())
+		client.LeaveGroup()
+		wantTimeline(t, c, `group g: rebalancing \(member \S+ is new.*group g: generation 1 is stable with 1 member\n.*group g: no member is left`)
+	}, zktest.Topic("t", 1, 3))
+}
+
+// loggingTest is a user's test whose log the real test can read.
+type loggingTest struct {
+	innerTest
+	log string
+}
+
+func (l *loggingTest) Failed() bool    { return l.failure != "" }
+func (l *loggingTest) Log(args ...any) { l.log += fmt.Sprintln(args...) }
+
+func TestOnlyAFailedTestLogsTheTimeline(t *testing.T) {
+	for _, failure := range []string{"", "wrong"} {
+		for _, closed := range []bool{false, true} {
+			inner := &loggingTest{innerTest: innerTest{TB: t, failure: failure}}
+			c := zktest.StartCluster(inner, zktest.InMemory())
+			check(t, c.Kill(t.Context(), 2))
+			if closed {
+				check(t, c.Close())
+			}
+			for _, cleanup := range slices.Backward(inner.cleanups) {
+				cleanup()
+			}
+			if strings.Contains(inner.log, "broker 2 killed") != inner.Failed() {
+				t.Errorf("failure %q, closed %v: the log is %q", failure, closed, inner.log)
+			}
+		}
+	}
+}
