@@ -91,6 +91,8 @@ type privateOptions struct {
 	OffersRelease bool
 	// HasProducerIDs keeps zkc.unkind from refusing the first request for a producer id.
 	HasProducerIDs bool
+	// ReplicatesAutoTopics gives topics that are created for clients a replica on each live broker, up to three.
+	ReplicatesAutoTopics bool
 }
 
 // Port answers the requests of one broker, on all its listeners.
@@ -105,6 +107,7 @@ type Port struct {
 	topicID    func() kafka.TopicID
 	accounts   *accounts.Accounts
 	producers  *ProducerIDs
+	replicates bool                   // see ReplicatesAutoTopics
 	authorizer *authorizer.Authorizer // may be nil
 	// quorum and toController may be nil.
 	quorum       Quorum
@@ -158,6 +161,7 @@ func New(o Options) (*Port, error) {
 	p.quorum = o.Quorum
 	own := private.Open(&o.Private)
 	p.producers.asked.Store(own.HasProducerIDs)
+	p.replicates = own.ReplicatesAutoTopics
 	p.faults, p.draw = own.Faults, own.Draw
 	if p.draw == nil {
 		p.draw = rand.IntN

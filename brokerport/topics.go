@@ -76,6 +76,9 @@ func (s Settings) ForBrokers(n int) Settings {
 // now exists but is not yet in the cache. client is nil for a topic that the broker itself needs.
 func (p *Port) createTopic(ctx context.Context, name string, client *wire.Request) kafka.ErrorCode {
 	t := p.settings.topicToCreate(name)
+	if p.replicates && name != groups.Topic && name != kafka.TransactionTopic {
+		t.ReplicationFactor = int16(max(1, min(3, len(p.node.Metadata().Brokers()))))
+	}
 	if p.underKRaft() {
 		p.createInKRaft(ctx, t, client)
 		return kafka.UnknownTopicOrPartition

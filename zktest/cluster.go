@@ -199,6 +199,19 @@ func (c *Cluster) AwaitLeader(ctx context.Context, topic string, partition int32
 	return p.Leader, nil
 }
 
+// AwaitISR waits until exactly the given brokers, in any order, are in sync. It returns an error if ctx
+// ends first. Like AwaitLeader, it also waits for a topic that does not exist yet.
+func (c *Cluster) AwaitISR(ctx context.Context, topic string, partition int32, isr ...kafka.BrokerID) error {
+	if len(isr) == 0 {
+		return errors.New("zktest: AwaitISR: name the brokers that are to be in sync")
+	}
+	tp, want := kafka.TopicPartition{Topic: topic, Partition: partition}, cluster.Wanted{ISR: isr}
+	if p, err := c.inside().AwaitPartition(ctx, tp, want); err != nil {
+		return fmt.Errorf("zktest: the awaited condition was not met: %w; %s has the ISR %v%s", err, tp, p.ISR, c.inside().LagHint(p, want, "replica.lag.time.max.ms"))
+	}
+	return nil
+}
+
 // Await polls ok until it returns true. It returns an error if ctx ends first.
 func (c *Cluster) Await(ctx context.Context, ok func() bool) error { return c.ZooKeeper.Await(ctx, ok) }
 

@@ -73,3 +73,18 @@ func TestOnlyAFailedTestLogsTheTimeline(t *testing.T) {
 		}
 	}
 }
+
+func TestAwaitISRAfterPause(t *testing.T) {
+	inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+		p, _ := c.Partition("t", 0)
+		check(t, c.Pause(ctx, p.ISR[2]))
+		brief, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		if err := c.AwaitISR(brief, "t", 0, p.ISR[:2]...); err == nil || !strings.Contains(err.Error(), "lacked a record for 30s") {
+			t.Errorf("without a record: %v", err)
+		}
+		check(t, c.Client(t, "", kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()).ProduceSync(ctx, &kgo.Record{Topic: "t"}).FirstErr())
+		check(t, c.AwaitISR(ctx, "t", 0, p.ISR[:2]...))
+		wantTimeline(t, c, `paused replication\n.*t-0: ISR`)
+	}, zktest.Topic("t", 1, 3))
+}

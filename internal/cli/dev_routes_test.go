@@ -120,7 +120,7 @@ func TestFixtureRoutesRefuseBadInput(t *testing.T) {
 		`faults {"op":"lose-answer","api":"Fetch","peer":1}`:         `400 this request has no field "peer"`,
 		`faults {"op":"lose-answer","api":"Fetch","broker":7}`:       "404 broker 7 does not exist",
 		`faults {"op":"lose-answer","api":"Fetch","topic":""}`:       `404 topic "" does not exist`,
-		`partitions/nope/0?leader=any`:                               `404 topic "nope" does not exist`,
+		`partitions/nope/0?leader=any&timeout_ms=0`:                  `404 topic "nope" does not exist`,
 		`partitions/t%2Fpartitions/0`:                                `404 topic "t/partitions" does not exist`,
 		`partitions/t/x`:                                             `400 partition "x": give its number`,
 		`partitions/t/0?lead=1`:                                      `400 unknown parameter "lead"`,

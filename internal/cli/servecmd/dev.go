@@ -7,6 +7,7 @@ import (
 	"io"
 	"maps"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -120,9 +121,13 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	warnOfUnusedBatching(c, d.protocol(), log)
+	warnOfKafkaVariables(os.Environ(), log)
 	d.warnings = warnings()
 	if err := d.awaitAdvertised(cmd.Context(), cmd.ErrOrStderr()); err != nil {
 		return cmdutil.UnlessInterrupted(cmd.Context(), err)
+	}
+	if err := d.checkSecond(); err != nil {
+		return err
 	}
 	if d.secure {
 		remove, err := d.makeSecureDir()
@@ -183,7 +188,7 @@ func (d *dev) check() error {
 	if d.portBase < 0 || last > 65535 {
 		return cmdutil.UsageError("--port-base %d: broker %d would have port %d", d.portBase, d.brokers, last)
 	}
-	for _, text := range d.topicTexts {
+	for _, text := range splitTopics(d.topicTexts) {
 		t, err := parseTopic(text)
 		if err != nil {
 			return err
@@ -323,15 +328,16 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 	for n := 1; n <= d.brokers; n++ {
 		b, at := d.broker(n), d.network.advertised(n, d.portBase)
 		p := assembly.LocalBroker(b.ID, at.Host, at.Port, protocol)
+		if second := d.network.secondOf(n); second.Host != "" {
+			p.AddListener(secondListener, second.Host, second.Port)
+		}
 		cluster.SetRelease(&p, d.release)
 		p.Broker.Rack, p.Broker.HasRack = b.Rack, b.HasRack
 		p.Settings = sharedSettings(d.config, configkeys.Dev)
 		maps.Copy(p.Settings, d.secureKeys)
 		if d.fixture {
 			d.addFixtureDefaults(p.Settings)
-			if !d.config.Given(configkeys.Unkind) {
-				cluster.StartWithProducerIDs(&p)
-			}
+			d.fitForTests(&p)
 		}
 		setReplicaTimes(d.config, &p.Broker)
 		if d.records {

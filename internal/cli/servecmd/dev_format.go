@@ -24,6 +24,7 @@ type devReady struct {
 	Admin            string    `json:"admin"`
 	Dashboard        string    `json:"dashboard"`
 	SecureDir        string    `json:"secure_dir,omitempty"`
+	SecondServers    string    `json:"second_bootstrap_servers,omitempty"`
 
 	// Only with --fixture, whose standard error the wrappers show only after a failure.
 	Brokers  []readyBroker `json:"brokers,omitempty"`
@@ -36,7 +37,8 @@ type readyBroker struct {
 }
 
 func (d *dev) printReady(w io.Writer, c *assembly.Cluster) {
-	ready := devReady{time.Now(), "ready", d.zooKeeper, strings.Join(c.Bootstrap(), ","), c.Controller(), c.Admin(), d.dashboard(c), d.secureDir, nil, nil}
+	ready := devReady{time.Now(), "ready", d.zooKeeper, strings.Join(c.Bootstrap(), ","), c.Controller(), c.Admin(), d.dashboard(c), d.secureDir,
+		strings.Join(c.BootstrapOn(secondListener), ","), nil, nil}
 	if d.fixture {
 		ready.Warnings = d.warnings
 		ids := cluster.Inside{Cluster: c}.BrokerIDs()

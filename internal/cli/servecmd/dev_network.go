@@ -33,17 +33,19 @@ const loopbackHost = "127.0.0.1"
 
 // devNetwork says where dev's ports listen, and what clients are told (docs/containers.md).
 type devNetwork struct {
-	bindText, advertiseText string
+	bindText, advertiseText, secondText string
 
 	bind    netip.Addr       // of the Kafka ports
 	host    string           // advertised for all ports, or for the first broker if there is a list
 	brokers []parse.Endpoint // the list of --advertise, if any
+	second  parse.Endpoint   // of the first broker, with --advertise-second
 	admin   string           // HOST:PORT of --admin, if it is not on loopback
 }
 
 func (n *devNetwork) add(f *pflag.FlagSet) {
 	f.StringVar(&n.bindText, "bind", "", "`IP` address of the Kafka ports (default: loopback)")
 	f.StringVar(&n.advertiseText, "advertise", "", "the `HOST` that clients are told; or HOST:PORT,... for the brokers; or @FILE, to wait for either")
+	f.StringVar(&n.secondText, "advertise-second", "", "`HOST[:PORT]` of a second listener; PORT is the first broker's")
 }
 
 // checkNetwork parses --bind, --advertise and --admin. It must run before the configuration is read.
@@ -54,6 +56,9 @@ func (d *dev) checkNetwork(cmd *cobra.Command) (err error) {
 	}
 	if d.kraft && n.bindText+n.advertiseText != "" {
 		return cmdutil.UsageError("--kraft-migration works on loopback only, where the KRaft controller connects to the brokers; remove --bind and --advertise")
+	}
+	if n.secondText != "" && (d.kraft || d.secure) {
+		return cmdutil.UsageError("--advertise-second does not work with --secure or --kraft-migration, which choose the listeners; remove one of them")
 	}
 	if n.bind, err = localAddress(cmp.Or(n.bindText, loopbackHost)); err != nil {
 		return cmdutil.UsageError("--bind %s: %w", n.bindText, err)
@@ -223,7 +228,7 @@ func (n *devNetwork) advertised(i, portBase int) parse.Endpoint {
 
 // kafkaNetwork returns the network in which the results of advertised lead to the ports on --bind.
 func (n *devNetwork) kafkaNetwork(portBase int) cluster.Network {
-	if n.bindText+n.advertiseText == "" {
+	if n.bindText+n.advertiseText+n.secondText == "" {
 		return cluster.Network{}
 	}
 	p := &cluster.Published{Bind: n.bind, Ports: map[string]int{}}
@@ -232,6 +237,14 @@ func (n *devNetwork) kafkaNetwork(portBase int) cluster.Network {
 	}
 	for i, e := range n.brokers {
 		p.Ports[e.String()] = portBase + i + 1
+	}
+	if n.brokers == nil || n.second.Host != loopbackHost {
+		p.SecondHost = n.second.Host
+	} else { // a list leaves the controller's port on that host unpublished
+		for i := range n.brokers {
+			e := n.secondOf(i + 1)
+			p.Ports[e.String()] = e.Port
+		}
 	}
 	return p.Network()
 }
@@ -263,7 +276,7 @@ func (n *devNetwork) listening(zooKeeper net.Addr) string {
 	if zooKeeper != nil {
 		zk = zooKeeper.(*net.TCPAddr).AddrPort().Addr().Unmap()
 	}
-	if n.bindText+n.advertiseText+n.admin == "" && (zk.IsLoopback() || !zk.IsValid()) {
+	if n.bindText+n.advertiseText+n.secondText+n.admin == "" && (zk.IsLoopback() || !zk.IsValid()) {
 		return ""
 	}
 	adminHost, _, _ := net.SplitHostPort(n.admin)

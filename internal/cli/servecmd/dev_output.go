@@ -28,6 +28,9 @@ func (d *dev) printAddresses(w io.Writer, c *assembly.Cluster, brief bool) {
 		fmt.Fprintf(w, " with %s=%s", protocolKey, strings.TrimSpace(d.config.InterBrokerProtocol))
 	}
 	fmt.Fprintln(w)
+	if second := c.BootstrapOn(secondListener); second != nil {
+		fmt.Fprintf(w, "Listener    %s %s\n", secondListener, strings.Join(second, ","))
+	}
 	fmt.Fprint(w, d.network.listening(d.zooKeeperPort))
 	if d.secure {
 		for _, name := range []string{devsecurity.SSL, devsecurity.SASLPlaintext, devsecurity.Internal} {

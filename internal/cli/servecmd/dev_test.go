@@ -21,8 +21,8 @@ import (
 func TestParseTopic(t *testing.T) {
 	for text, want := range map[string]string{
 		"orders": "", "orders:6": "", "orders:6:3": "", "a.b_c-d:1:1": "",
-		"": "empty", "a/b": "character", "orders:x": "invalid syntax", "orders:0": "out of range", "orders:1:-1": "out of range",
-		"orders:1:1:1": "KEY=VALUE", "..": "cannot be named", "orders:": "invalid syntax",
+		"": "empty", "a/b": "character", "orders:x": "not a number", "orders:0": "out of range", "orders:1:-1": "out of range",
+		"orders:1:1:1": "KEY=VALUE", "..": "cannot be named", "orders:": "not a number",
 		"orders:1:1:cleanup.policy=compact,delete:leader.replication.throttled.replicas=0:1,1:2:retention.ms=5": "",
 		"orders:1:retention.ms=5": "must follow", "orders:1:1:retention=5": "no topic configuration", "orders:1:1:retention.ms=x": "retention.ms",
 		"orders:1:1:retention.ms=5:retention.ms=6": "twice", "orders:1:1:retention.ms=5:": "retention.ms", "orders:1:1:": "not KEY=VALUE",

@@ -22,6 +22,21 @@ type devTopic struct {
 	configs map[string]string
 }
 
+// splitTopics splits lists such as a:1:1,b:1:1. A topic with settings ends the list, since values contain commas too.
+func splitTopics(texts []string) (topics []string) {
+	for _, text := range texts {
+		for {
+			first, rest, more := strings.Cut(text, ",")
+			if !more || first == "" || rest == "" || strings.Contains(first, "=") {
+				break
+			}
+			topics, text = append(topics, first), strings.TrimSpace(rest)
+		}
+		topics = append(topics, text)
+	}
+	return topics
+}
+
 // parseTopic parses NAME[:PARTITIONS[:RF[:KEY=VALUE]...]]. Both numbers default to 1.
 func parseTopic(text string) (devTopic, error) {
 	parts := strings.Split(text, ":")
@@ -37,7 +52,9 @@ func parseTopic(text string) (devTopic, error) {
 		switch *n, err = strconv.Atoi(parts[i+1]); {
 		case strings.Contains(parts[i+1], "="):
 			err = errors.New("settings must follow both numbers")
-		case err == nil && (*n < 1 || *n > 100_000):
+		case err != nil:
+			err = fmt.Errorf("%q is not a number", parts[i+1])
+		case *n < 1 || *n > 100_000:
 			err = fmt.Errorf("%d is out of range", *n)
 		}
 	}
@@ -45,7 +62,11 @@ func parseTopic(text string) (devTopic, error) {
 		t.configs, err = parseTopicSettings(parts[3:])
 	}
 	if err != nil {
-		return t, cmdutil.UsageError("--topic %s: %w; give NAME:PARTITIONS:RF such as orders:6:3, or orders:6:3:retention.ms=60000", text, err)
+		hint := ""
+		if len(parts) > 3 && strings.Contains(text, ",") {
+			hint = "; after a topic with settings, give the next in a --topic of its own"
+		}
+		return t, cmdutil.UsageError("--topic %s: %w; give NAME:PARTITIONS:RF such as orders:6:3, or orders:6:3:retention.ms=60000%s", text, err, hint)
 	}
 	return t, nil
 }

@@ -104,14 +104,18 @@ func (f fixture) partition(r *http.Request) (any, error) {
 	if err == nil {
 		err = f.CheckBrokers(q.named...)
 	}
+	ctx, cancel := context.WithTimeout(r.Context(), q.timeout)
+	defer cancel()
+	// The application under test may be about to create the topic.
+	if err == nil && len(q.words) > 0 && kafka.ValidTopicName(tp.Topic) == "" && f.AwaitTopic(ctx, tp.Topic) != nil {
+		err = refuse(http.StatusNotFound, "topic %q does not exist; waited %v for it", tp.Topic, q.timeout)
+	}
 	if err == nil {
 		_, err = f.Replicas(tp)
 	}
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), q.timeout)
-	defer cancel()
 	l, late := f.AwaitPartition(ctx, tp, q.want)
 	replicas, err := f.Replicas(tp) // a reassignment or a deletion may have come between
 	switch {
@@ -122,8 +126,8 @@ func (f fixture) partition(r *http.Request) (any, error) {
 		if l.Leader != kafka.NoLeader {
 			leader = "leader " + humanize.Number(l.Leader)
 		}
-		return nil, refuse(http.StatusGatewayTimeout, "waited %v for %s to have %s; it has %s and ISR %s",
-			q.timeout, tp, strings.Join(q.words, " and "), leader, humanize.BrokerList(l.ISR))
+		return nil, refuse(http.StatusGatewayTimeout, "waited %v for %s to have %s; it has %s and ISR %s%s",
+			q.timeout, tp, strings.Join(q.words, " and "), leader, humanize.BrokerList(l.ISR), f.LagHint(l, q.want, "--lag-time"))
 	case len(q.words) > 0:
 		// The caller's client should find the same leader. The answer is right even if this wait is cut short.
 		_ = f.AwaitMetadata(ctx)

@@ -183,7 +183,7 @@ func (e *brokerNode) serve() error {
 		Authorizer: e.access.authorizer, Quorum: &e.quorum, ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log}
 	own := private.Open(&o.Private)
 	own.Faults, own.OffersRelease = e.requestFaults, e.plan.offersRelease
-	own.HasProducerIDs = e.plan.hasProducerIDs
+	own.HasProducerIDs, own.ReplicatesAutoTopics = e.plan.hasProducerIDs, e.plan.replicatesAutoTopics
 	if e.candidate != nil { // so that the port places the topics that it creates as the controller would
 		own.Draw = e.candidate.o.Rules.Rand
 	}

@@ -40,8 +40,9 @@ type BrokerOptions struct {
 	// Migration, if set, starts the broker in migration mode.
 	Migration *MigrationOptions
 
-	offersRelease  bool // see SetRelease
-	hasProducerIDs bool // see StartWithProducerIDs
+	offersRelease        bool // see SetRelease
+	hasProducerIDs       bool // see StartWithProducerIDs
+	replicatesAutoTopics bool // see ReplicateAutoTopics
 }
 
 // BrokersOptions configures the emulated brokers of one process.

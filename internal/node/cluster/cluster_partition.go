@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -88,4 +89,25 @@ func (in Inside) AwaitPartition(ctx context.Context, tp kafka.TopicPartition, wa
 		err = in.poll(ctx, check)
 	}
 	return last, err
+}
+
+// LagHint returns, after a semicolon, why a follower may still be in an ISR that it was to leave, or else "".
+// setting is what the user calls the lag time.
+func (in Inside) LagHint(l kafka.Leadership, want Wanted, setting string) string {
+	if want.ISR == nil || len(kafka.Without(l.ISR, append([]kafka.BrokerID{l.Leader}, want.ISR...))) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; a live follower leaves the ISR only at the first check after it has lacked a record for %v (%s)", in.LagTime(), setting)
+}
+
+// AwaitTopic waits until a topic exists. It checks once even if ctx has ended.
+func (in Inside) AwaitTopic(ctx context.Context, topic string) error {
+	exists := func() (bool, error) {
+		_, ok := in.Assignment(topic)
+		return ok, nil
+	}
+	if ok, _ := exists(); ok {
+		return nil
+	}
+	return in.poll(ctx, exists)
 }

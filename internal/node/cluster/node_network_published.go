@@ -14,8 +14,8 @@ import (
 // advertised address back to this machine. Any other address is plain TCP.
 type Published struct {
 	Bind netip.Addr // where the published ports listen
-	// Host, if set, publishes every port of this host under its own number.
-	Host string
+	// Host and SecondHost, if set, publish every port of that host under its own number.
+	Host, SecondHost string
 	// Ports has the local port for each advertised HOST:PORT.
 	Ports map[string]int
 
@@ -33,7 +33,7 @@ func (p *Published) listen(address string) (net.Listener, error) {
 	mapped, isMapped := p.Ports[address]
 	if isMapped {
 		port = strconv.Itoa(mapped)
-	} else if host != p.Host {
+	} else if host == "" || host != p.Host && host != p.SecondHost {
 		return net.Listen("tcp", address)
 	}
 	ln, err := net.Listen("tcp", net.JoinHostPort(p.Bind.String(), port))

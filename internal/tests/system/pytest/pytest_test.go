@@ -115,16 +115,18 @@ func TestFiftyClusters(t *testing.T) {
 
 func TestFailureShowsTheTimeline(t *testing.T) {
 	for _, workers := range []string{"0", "2"} {
-		out := expect(t, pytest(t, read(t, "testdata/failing.py"), "-n", workers, "-rP"), 1, `= 4 failed, 1 passed, 2 errors in `)
+		out := expect(t, pytest(t, read(t, "testdata/failing.py"), "-n", workers, "-rP"), 1, `= 5 failed, 1 passed, 2 errors in `)
 		for text, want := range map[string]int{
-			"- Kafka timeline -":                           4,
-			`in-test-0: leader \d -> \d, .*left the`:       1,
-			`in-setup-0: leader \d -> \d, .*left the`:      1,
-			`own-fixture-0: leader \d -> \d, .*left the`:   1,
-			`Kafka timeline -+\nthe cluster is closed`:     1,
-			`_process\.py:\d`:                              0,
-			`passing-0`:                                    0,
-			`(?m)^E .*did not start .*\nE .*no-partitions`: 1,
+			"- Kafka timeline -":                              5,
+			`only-address-0: leader 2 -> \d`:                  1,
+			`Kafka warnings -+\n.*controlled shutdown failed`: 1,
+			`in-test-0: leader \d -> \d, .*left the`:          1,
+			`in-setup-0: leader \d -> \d, .*left the`:         1,
+			`own-fixture-0: leader \d -> \d, .*left the`:      1,
+			`Kafka timeline -+\nthe cluster is closed`:        1,
+			`_process\.py:\d`:                                 0,
+			`passing-0`:                                       0,
+			`(?m)^E .*did not start .*\nE .*no-partitions`:    1,
 		} {
 			if got := len(regexp.MustCompile(text).FindAllString(out, -1)); got != want {
 				t.Errorf("with %s workers, %q appears %d times, want %d:\n%s", workers, text, got, want, out)

@@ -8,7 +8,7 @@ import os
 import ssl
 import warnings
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from typing import Any, NamedTuple
 from urllib.parse import quote, urlencode
 
@@ -21,6 +21,10 @@ class Event(NamedTuple):
     time: str
     event: str
     message: str
+
+
+# The clusters that are running, for the plugin's reports.
+open_clusters: list[Cluster] = []
 
 
 class Cluster:
@@ -70,6 +74,7 @@ class Cluster:
         except Warning:  # a filter has made it an error
             self._process.stop()
             raise
+        open_clusters.append(self)
 
     def __enter__(self) -> Cluster:
         return self
@@ -82,6 +87,8 @@ class Cluster:
 
     def close(self) -> None:
         """Stop the cluster and wait until its process has ended. A second call does nothing."""
+        with suppress(ValueError):
+            open_clusters.remove(self)
         self._process.stop()
 
     def create_topic(
@@ -92,7 +99,7 @@ class Cluster:
         self._request("topics", {**topic, "configs": _properties(configs)})
 
     def leader(self, topic: str, partition: int) -> int:
-        """Return the partition's leader. If it has none, wait for one."""
+        """Return the partition's leader. If it has none, or the topic does not exist yet, wait."""
         return self.wait_for_leader(topic, partition)
 
     def isr(self, topic: str, partition: int) -> list[int]:

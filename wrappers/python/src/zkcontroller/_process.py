@@ -95,9 +95,14 @@ class Process:
     def error(self, what: str) -> ClusterError:
         """Return an error that ends with the program's output."""
         self.check_open()
+        return ClusterError(f"{what}\n{self.output()}".strip())
+
+    def output(self) -> str:
+        """Return what the program has written to standard error, or "" after stop."""
+        if self._stopped:
+            return ""
         fd = self._stderr.fileno()
-        output = os.pread(fd, os.fstat(fd).st_size, 0).decode(errors="replace").strip()
-        return ClusterError(f"{what}\n{output}".strip())
+        return os.pread(fd, os.fstat(fd).st_size, 0).decode(errors="replace").strip()
 
     def stop(self) -> None:
         """End the program, and raise an error if it has crashed. In a forked child, do nothing."""

@@ -1,16 +1,21 @@
-"""The fixture kafka, its marker, and the timeline in the report of a failed test. Needs pytest 7 or later."""
+"""The fixture kafka, its marker, and the timeline and warnings in the report of a failed test. Needs pytest 7 or later."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Generator, Iterator
 from typing import Any
+from weakref import WeakKeyDictionary
 
 import pytest
 
 from . import Cluster, ClusterError, Event
+from ._cluster import open_clusters
 
 _CLUSTER = pytest.StashKey[Cluster]()
+
+# The name of the fixture that started each cluster. It may yield only an address.
+_owners: WeakKeyDictionary[Cluster, str] = WeakKeyDictionary()
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -31,22 +36,41 @@ def kafka(request: pytest.FixtureRequest) -> Iterator[Cluster]:
 
 
 @pytest.hookimpl(hookwrapper=True)
+def pytest_fixture_setup(fixturedef: Any) -> Generator[None, Any, None]:
+    before = list(open_clusters)
+    yield
+    for cluster in open_clusters:
+        if cluster not in before:
+            _owners.setdefault(cluster, fixturedef.argname)
+
+
+@pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     report = (yield).get_result()
     if not report.failed or report.when == "teardown":
         return
     # Clusters of the user's own fixtures count too. If the setup fails, only the stash has ours.
     values = [item.stash.get(_CLUSTER, None), *getattr(item, "funcargs", {}).values()]
+    # A cluster that no fixture has started may serve any test.
+    used = [None, *getattr(item, "fixturenames", ())]
+    values += [cluster for cluster in open_clusters if _owners.get(cluster) in used]
     for cluster in dict.fromkeys(value for value in values if isinstance(value, Cluster)):
         try:
             text = "\n".join(map(_line, cluster.timeline())) or "no events"
         except ClusterError as e:
-            text = str(e)
-        # As part of the failure, the text also reaches JUnit XML, and --show-capture does not hide it.
-        if hasattr(report.longrepr, "addsection"):
-            report.longrepr.addsection("Kafka timeline", text)
-        else:
-            report.sections.append(("Kafka timeline", text))
+            _add_section(report, "Kafka timeline", str(e))  # it ends with the program's output
+            continue
+        if output := cluster._process.output():
+            _add_section(report, "Kafka warnings", output)
+        _add_section(report, "Kafka timeline", text)
+
+
+def _add_section(report: Any, title: str, text: str) -> None:
+    # As part of the failure, the text also reaches JUnit XML, and --show-capture does not hide it.
+    if hasattr(report.longrepr, "addsection"):
+        report.longrepr.addsection(title, text)
+    else:
+        report.sections.append((title, text))
 
 
 def _line(event: Event) -> str:

@@ -26,7 +26,7 @@ def cluster():
         (lambda c: c.lose_answer("Produce", times=0), "times"),
         (lambda c: c.delay("Fetch", 1, broker=9), "broker 9"),
         (lambda c: c.delay("Fetch", -1), "delay"),
-        (lambda c: c.leader("absent", 0), "absent"),
+        (lambda c: c.wait_for_leader("absent", 0, timeout=0.05), "absent"),
         (lambda c: c.leader("a/b?c d", 0), r"a/b\?c d"),
         (lambda c: c.isr("orders", 7), "7"),
         (lambda c: c.wait_for_leader("orders", 0, 9), "9"),

@@ -36,6 +36,17 @@ def test_fails_with_its_own_fixture(own):
     raise RuntimeError
 
 
+@pytest.fixture(scope="session")
+def address():
+    with Cluster("only-address:1:3", "alone:1:1") as cluster:
+        cluster.stop(2)  # warns, because no other broker can lead "alone"
+        yield cluster.bootstrap_servers
+
+
+def test_fails_with_only_an_address(address):
+    raise RuntimeError
+
+
 def test_fails_after_close(kafka):
     kafka.close()
     raise RuntimeError

@@ -96,6 +96,21 @@ public final class Cluster implements AutoCloseable {
     partition(topic, partition, "isr=" + brokers.stream().map(String::valueOf).collect(joining(",")), timeout);
   }
 
+  /** Waits up to 30 seconds until this broker leads the partition. */
+  public void waitForLeader(String topic, int partition, int broker) {
+    waitForLeader(topic, partition, broker, WAIT);
+  }
+
+  /** Waits up to 30 seconds until another broker than this one leads the partition, and returns it. */
+  public int waitForLeaderOtherThan(String topic, int partition, int broker) {
+    return waitForLeaderOtherThan(topic, partition, broker, WAIT);
+  }
+
+  /** Waits up to 30 seconds until exactly these brokers, in any order, are in sync. */
+  public void waitForIsr(String topic, int partition, Collection<Integer> brokers) {
+    waitForIsr(topic, partition, brokers, WAIT);
+  }
+
   /** Creates a topic, and returns when it is ready. */
   public void createTopic(String name, int partitions, int replicationFactor) {
     createTopic(name, partitions, replicationFactor, Map.of());
@@ -185,6 +200,11 @@ public final class Cluster implements AutoCloseable {
   public void close() {
     closed = true;
     process.stop();
+  }
+
+  /** Returns the latest warnings and errors that the program has written. */
+  String output() {
+    return process.output();
   }
 
   private void requestFault(String op, Map<String, ?> fields, Only... only) {

@@ -128,6 +128,10 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
     StringBuilder text = new StringBuilder("Kafka cluster timeline of " + context.getDisplayName() + ":\n");
     try {
       running.cluster.timeline().forEach(event -> text.append("  ").append(event).append('\n'));
+      String output = running.cluster.output();
+      if (!output.isEmpty()) {
+        text.append("Kafka cluster warnings:\n  ").append(output.replace("\n", "\n  ")).append('\n');
+      }
     } catch (ClusterException e) {
       text.append("  not available: ").append(e.getMessage()).append('\n');
     }

@@ -70,6 +70,10 @@ final class DevProcess {
         + (output.length() == 0 ? "" : ":\n" + output.toString().strip());
   }
 
+  String output() {
+    return output.toString().strip();
+  }
+
   void stop() {
     try {
       process.getOutputStream().close();

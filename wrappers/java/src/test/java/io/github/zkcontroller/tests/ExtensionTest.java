@@ -177,6 +177,10 @@ class ExtensionTest {
     @Test
     void afterKill(Cluster kafka) {
       kafka.kill(kafka.leader("orders", 0));
+      kafka.waitForLeaderOtherThan("orders", 0, 2);
+      kafka.waitForIsr("orders", 0, List.of(1, 3));
+      kafka.createTopic("alone", 1, 1);
+      kafka.stop(kafka.leader("alone", 0)); // warns, because no other broker can take over
       fail("as planned");
     }
 
@@ -201,7 +205,7 @@ class ExtensionTest {
   void failurePrintsTheTimeline() {
     String output = run(0, 3, Failing.class);
     for (String part : List.of("timeline of afterKill(Cluster):", " killed\n", "orders-0: leader ", "left the cluster",
-        "still reported", "not available: the cluster is closed", "timeline of dynamic:")) {
+        "warnings:", "controlled shutdown failed", "still reported", "not available: the cluster is closed", "timeline of dynamic:")) {
       assertContains(output, part);
     }
     assertFalse(output.contains("skipped"), output);
