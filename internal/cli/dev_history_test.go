@@ -29,3 +29,14 @@ func TestEveryViewOfTheHistoryHasTheFaults(t *testing.T) {
 		}
 	}
 }
+
+func TestChangesOfShapeAreInTheHistory(t *testing.T) {
+	c, _ := devWithRoutes(t, "--topic", "t:1:3")
+	for _, body := range []string{`"add-broker"`, `"move-leader","broker":4,"partitions":["t-0"]`, `"delete-topic","topic":"t"`} {
+		c.ok("faults", `{"op":`+body+`}`, new(any))
+	}
+	want := `(?s)^broker 4 added\nbroker 4 is asked to lead \(t-0\)\nt-0: reassigning.*topic t is being deleted\nt: deleted$`
+	if got := strings.Join(c.timeline(), "\n"); !regexp.MustCompile(want).MatchString(got) {
+		t.Error(got)
+	}
+}

@@ -74,7 +74,7 @@ type ClusterBody struct {
 }
 
 func (f fixture) shape(r *http.Request) (any, error) {
-	ctx, cancel := context.WithTimeout(r.Context(), flushTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), cluster.StuckTimeout)
 	defer cancel()
 	controller, _ := f.ActiveController(ctx) // the addresses are of use without one
 	return ClusterBody{controller, strings.Join(f.Bootstrap(), ","), f.Members()}, nil

@@ -34,6 +34,7 @@ var faultDone = map[string]string{
 
 	OpChangeAddress: "got a new address",
 	OpAddBroker:     "added",
+	OpMoveLeader:    "is asked to lead",
 }
 
 // DescribeFault says what a fault has done, such as "broker 3 cut off (peer 1)".

@@ -27,6 +27,7 @@ func (in Inside) DeleteTopic(ctx context.Context, name string) error {
 			}
 		}
 	}
+	NoteFault(in.Cluster, "topic "+name+" is being deleted")
 	req := kmsg.NewPtrDeleteTopicsRequest()
 	req.Version, req.TopicNames, req.TimeoutMillis = 5, []string{name}, int32(createTimeout.Milliseconds())
 	err = in.toController().ask(ctx, req, func(answer kmsg.Response) error {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -40,6 +41,7 @@ func (in Inside) MoveLeader(ctx context.Context, tp kafka.TopicPartition, to kaf
 	if err := in.checkMove(ctx, tp, now, replicas, target); err != nil {
 		return err
 	}
+	in.brokers.o.notes.accepted(brokers.FaultRequest{Broker: to, Op: OpMoveLeader, Partitions: []string{tp.String()}})
 	if !slices.Equal(replicas, target) {
 		err = in.reassign(ctx, tp, target)
 	}

@@ -91,12 +91,12 @@ func (in Inside) Audience() Audience {
 	return nil
 }
 
-// flushTimeout limits the wait for a controller that is stuck. A failed test needs the timeline most then.
-const flushTimeout = 5 * time.Second
+// StuckTimeout limits the wait for a controller that is stuck. A failed test needs the timeline most then.
+const StuckTimeout = 5 * time.Second
 
 // Timeline returns the Narrator's lines once it has learned of all that ZooKeeper shows. It requires Narrate.
 func (in Inside) Timeline(ctx context.Context) []Line {
-	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
+	ctx, cancel := context.WithTimeout(ctx, StuckTimeout)
 	defer cancel()
 	if order := in.handover.isrOrder; order != nil {
 		for _, tp := range order.unconfirmed() {
