@@ -36,7 +36,8 @@ func TestFixtureManual(t *testing.T) {
 
 	secure := startFixtureProcess(t, flags+" --secure --set broker.rack=a")
 	secure.end(t)          // a kill would leave its credentials behind
-	ready := secure.fields // it has all of them
+	ready := secure.fields // it has all of them but one
+	maps.Copy(ready, startFixtureProcess(t, "--brokers 1 --advertise-second localhost").fields)
 	var listed []string
 	for _, row := range regexp.MustCompile("(?m)^\\| `([^|]+)` \\|").FindAllStringSubmatch(process, -1) {
 		listed = append(listed, strings.Split(row[1], "`, `")...)
