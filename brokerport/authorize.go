@@ -13,7 +13,7 @@ import (
 
 // authorizeAll puts the authorizer in front of every handler.
 func (p *Port) authorizeAll() {
-	node := access.Node{TopicNames: p.topicNames, AutoCreate: p.settings.bool("auto.create.topics.enable"), UsesFetcher: true}
+	node := p.accessNode()
 	for key, a := range p.served {
 		switch {
 		case a.handle == nil:
@@ -24,6 +24,10 @@ func (p *Port) authorizeAll() {
 		}
 		p.served[key] = a
 	}
+}
+
+func (p *Port) accessNode() access.Node {
+	return access.Node{TopicNames: p.topicNames, AutoCreate: p.settings.bool("auto.create.topics.enable"), UsesFetcher: true}
 }
 
 func authorized(node access.Node, next handler) handler {

@@ -6,37 +6,109 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/admin/access"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// handleWithFaults is next for a request that a fault may hit.
+// registerForFaults lets the faults of this process reach the broker.
+func (p *Port) registerForFaults() {
+	if p.faults == nil {
+		return
+	}
+	var b requestfault.Broker
+	if node, ok := p.node.(interface{ EndFetchWaits(topic string) }); ok {
+		b.EndFetchWaits = node.EndFetchWaits
+	}
+	if p.coordinator != nil {
+		b.CoordinateTransaction = p.coordinator.CoordinateTransaction
+	}
+	p.faults.Register(p.node.ID(), b)
+}
+
+// handleWithFaults is next for a request that a fault may hit, other than Fetch.
 func (l *Listener) handleWithFaults(ctx context.Context, r *wire.Request, next handler) error {
-	if !l.faults.Has(l.node.ID(), kmsg.Key(r.Key)) || !l.fromClient(r) {
-		return next(l, ctx, r)
+	outcome, err := l.meetFaults(ctx, r)
+	if err != nil {
+		return err
 	}
-	arrival := requestfault.Arrival{Broker: l.node.ID(), Request: r.Kafka, Topics: l.topicsOf(r.Kafka)}
-	// Waiting on the connection's goroutine hides a disconnect. So, as on a slow broker, the request
-	// is still carried out after its client has given up. ctx ends if the broker does.
-	r.Bill.Pause()
-	l.faults.Wait(ctx, arrival)
-	r.Bill.Resume()
-	if ctx.Err() != nil {
-		return errHangup
-	}
-	outcome := l.faults.Take(arrival)
-	if outcome.Lose {
-		r.Amend(nil)
-	}
-	if req, ok := r.Kafka.(*kmsg.FetchRequest); ok {
-		l.fetchWithFaults(r, req, outcome) // it authorizes by itself
-		return nil
+	for _, a := range outcome.Applied {
+		switch {
+		case a.Effect == requestfault.CarryOut:
+			l.faults.FailAfterwards(r, a, l.topicName)
+		case l.allowed(r) && l.bringAbout(ctx, r.Kafka, a.Effect):
+			l.faults.Confirm(a, &outcome)
+		default: // the request gets the answer that is true
+			l.faults.Refund(a)
+		}
 	}
 	if requestfault.Fail(r, outcome, l.topicName) {
 		return nil
 	}
 	return next(l, ctx, r)
+}
+
+// allowed reports whether the ACLs let any part of r through. It leaves r as it is.
+func (l *Listener) allowed(r *wire.Request) bool {
+	if l.authorizer == nil {
+		return true
+	}
+	trial := &wire.Request{Key: r.Key, Version: r.Version, ClientID: r.ClientID, Remote: r.Remote, Principal: r.Principal, Kafka: r.Kafka.ResponseKind().RequestKind()}
+	if trial.Kafka.ReadFrom(r.Kafka.AppendTo(nil)) != nil {
+		return false
+	}
+	refused, err := access.Check(l.authorizer, trial, l.accessNode())
+	return refused == nil && err == nil
+}
+
+func (l *Listener) mayBeHit(r *wire.Request) bool {
+	return l.faults.Any() && l.faults.Has(l.node.ID(), kmsg.Key(r.Key)) && l.fromClient(r)
+}
+
+// meetFaults delays a request that has just arrived, and returns what else the faults do to it.
+func (l *Listener) meetFaults(ctx context.Context, r *wire.Request) (requestfault.Outcome, error) {
+	if !l.mayBeHit(r) {
+		return requestfault.Outcome{}, nil
+	}
+	// Waiting on the connection's goroutine hides a disconnect. So, as on a slow broker, the request
+	// is still carried out after its client has given up. ctx ends if the broker does.
+	r.Bill.Pause()
+	defer r.Bill.Resume()
+	return l.takeFaults(ctx, r, requestfault.Arrival{Broker: l.node.ID(), Request: r.Kafka, Topics: l.topicsOf(r.Kafka)})
+}
+
+// meetLateFaults calls answer with what the faults that were set after mark do to a Fetch that has
+// been waiting. It does not block.
+func (l *Listener) meetLateFaults(ctx context.Context, r *wire.Request, rows []fetchedRow, mark requestfault.Mark, answer func(requestfault.Outcome)) {
+	if ctx.Err() != nil || !l.mayBeHit(r) { // a consumer that has gone must not use a fault up
+		answer(requestfault.Outcome{})
+		return
+	}
+	err := l.background(ctx, r, func(ctx context.Context) error {
+		topics := slicesx.Map(rows, func(row fetchedRow) string { return row.topic })
+		outcome, err := l.takeFaults(ctx, r, requestfault.Arrival{Broker: l.node.ID(), Request: r.Kafka, Topics: topics, After: mark})
+		if err == nil {
+			answer(outcome)
+		}
+		return err
+	})
+	if err != nil {
+		r.Hangup()
+	}
+}
+
+func (l *Listener) takeFaults(ctx context.Context, r *wire.Request, a requestfault.Arrival) (requestfault.Outcome, error) {
+	l.faults.Wait(ctx, a)
+	if ctx.Err() != nil {
+		return requestfault.Outcome{}, errHangup
+	}
+	outcome := l.faults.Take(a)
+	if outcome.Lose {
+		r.Amend(nil)
+	}
+	return outcome, nil
 }
 
 // fromClient reports whether r comes from a client, as opposed to a broker or the cluster itself.

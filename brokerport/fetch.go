@@ -2,6 +2,7 @@ package brokerport
 
 import (
 	"bytes"
+	"context"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,19 +25,24 @@ type fetchedRow struct {
 }
 
 // fetch is the leader's side of Fetch (spec/broker.md §8.6, §7.7).
-func (l *Listener) fetch(r *wire.Request, req *kmsg.FetchRequest) {
-	l.fetchWithFaults(r, req, requestfault.Outcome{})
+func (l *Listener) fetch(ctx context.Context, r *wire.Request) error {
+	mark := l.faults.Mark()
+	faults, err := l.meetFaults(ctx, r)
+	if err == nil {
+		l.fetchWithFaults(ctx, r, r.Kafka.(*kmsg.FetchRequest), faults, mark)
+	}
+	return err
 }
 
-// fetchWithFaults is fetch with the errors that faults ask for.
-func (l *Listener) fetchWithFaults(r *wire.Request, req *kmsg.FetchRequest, faults requestfault.Outcome) {
+// fetchWithFaults is fetch with the errors that faults ask for. Those set after mark act on its answer.
+func (l *Listener) fetchWithFaults(ctx context.Context, r *wire.Request, req *kmsg.FetchRequest, faults requestfault.Outcome, mark requestfault.Mark) {
 	fc := fetchContext{err: faults.Whole}
 	if !requestfault.IsSessionError(fc.err) {
 		rows, forgotten := fetchRows(req)
 		fc = l.sessions.open(req, rows, forgotten)
 	}
 	if fc.err != kafka.NoError {
-		r.Reply(&fetchResponse{err: fc.err, build: func(resp *fetchResponse) { chargeFetch(r.Bill, resp, fc, nil) }})
+		refuseFetch(r, fc.err)
 		return
 	}
 	ask := &brokers.FetchRequest{Replica: kafka.BrokerID(req.ReplicaID), ReplicaEpoch: kafka.NoBrokerEpoch,
@@ -53,14 +59,29 @@ func (l *Listener) fetchWithFaults(r *wire.Request, req *kmsg.FetchRequest, faul
 	if len(faults.Topics) > 0 {
 		ask.MaxWait = 0 // Kafka answers at once if a partition has an error
 	}
-	answer := func(results []brokers.FetchResult) {
-		r.Reply(&fetchResponse{build: func(resp *fetchResponse) { l.fetchAnswer(resp, r.Bill, req, ask, fc, all, results) }})
+	answer := func(results []brokers.FetchResult, late requestfault.Outcome) {
+		if requestfault.IsSessionError(late.Whole) {
+			refuseFetch(r, late.Whole)
+			return
+		}
+		r.Reply(&fetchResponse{build: func(resp *fetchResponse) { l.fetchAnswer(resp, r.Bill, req, ask, fc, all, results, late) }})
 	}
 	if len(ask.Rows) == 0 {
-		answer(nil)
+		answer(nil, requestfault.Outcome{})
 		return
 	}
-	l.node.Fetch(ask, answer)
+	l.node.Fetch(ask, func(results []brokers.FetchResult) {
+		if l.faults.Mark() == mark || faults.Lose || faults.Fails() {
+			answer(results, requestfault.Outcome{})
+			return
+		}
+		l.meetLateFaults(ctx, r, all, mark, func(late requestfault.Outcome) { answer(results, late) })
+	})
+}
+
+// refuseFetch answers with an error of the session.
+func refuseFetch(r *wire.Request, code kafka.ErrorCode) {
+	r.Reply(&fetchResponse{err: code, build: func(resp *fetchResponse) { chargeFetch(r.Bill, resp, fetchContext{err: code}, nil) }})
 }
 
 // fetchRows returns the partitions of a request. Of duplicates, the last one counts.
@@ -150,7 +171,7 @@ func refusedRow(code kafka.ErrorCode) brokers.FetchResult {
 
 // fetchAnswer puts the Node's results into the rows and omits those that the session has already
 // sent. It runs on the connection's goroutine.
-func (l *Listener) fetchAnswer(resp *fetchResponse, bill *throttling.Bill, req *kmsg.FetchRequest, ask *brokers.FetchRequest, fc fetchContext, all []fetchedRow, results []brokers.FetchResult) {
+func (l *Listener) fetchAnswer(resp *fetchResponse, bill *throttling.Bill, req *kmsg.FetchRequest, ask *brokers.FetchRequest, fc fetchContext, all []fetchedRow, results []brokers.FetchResult, late requestfault.Outcome) {
 	next := 0
 	for i := range all {
 		a := &all[i]
@@ -163,6 +184,10 @@ func (l *Listener) fetchAnswer(resp *fetchResponse, bill *throttling.Bill, req *
 		}
 		a.result = results[next]
 		next++
+		if code := late.ErrorOf(a.topic); code != kafka.NoError {
+			a.result = refusedRow(code)
+		}
+		a.result.Error = apierror.ForVersion(a.result.Error, kmsg.Fetch, req.Version)
 		if a.result.Error == kafka.NoError && req.Version < 10 && l.node.TopicConfig(a.topic).Compression == commitlog.Zstd {
 			a.result = refusedRow(kafka.UnsupportedCompressionType)
 		}

@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -97,10 +98,7 @@ func offsetsAnswer(req *kmsg.ListOffsetsRequest, rows map[kafka.TopicPartition]b
 
 // offsetsError translates an error code for a request version.
 func offsetsError(version int16, code kafka.ErrorCode) kafka.ErrorCode {
-	if code == kafka.OffsetNotAvailable && version < 5 {
-		return kafka.LeaderNotAvailable
-	}
-	return code
+	return apierror.ForVersion(code, kmsg.ListOffsets, version)
 }
 
 // epochEnds answers OffsetForLeaderEpoch (spec/broker.md §10.3).

@@ -163,6 +163,7 @@ func New(o Options) (*Port, error) {
 	p.producers.asked.Store(own.HasProducerIDs)
 	p.replicates = own.ReplicatesAutoTopics
 	p.faults, p.draw = own.Faults, own.Draw
+	p.registerForFaults()
 	if p.draw == nil {
 		p.draw = rand.IntN
 	}
@@ -208,7 +209,7 @@ func (l *Listener) Handle(ctx context.Context, r *wire.Request) {
 		r.Hangup()
 		return
 	}
-	if l.faults.Any() {
+	if r.Key != int16(kmsg.Fetch) && l.faults.Any() { // fetch asks for them itself
 		l.guard(r, func() error { return l.handleWithFaults(ctx, r, a.handle) })
 		return
 	}

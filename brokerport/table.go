@@ -40,7 +40,7 @@ const (
 func allAPIs() []api {
 	all := []api{
 		{kmsg.Produce, 0, 11, logs, called((*Listener).produce)},
-		{kmsg.Fetch, 0, 17, nothing, called((*Listener).fetch)},
+		{kmsg.Fetch, 0, 17, nothing, (*Listener).fetch},
 		{kmsg.ListOffsets, 0, 9, nothing, called((*Listener).listOffsets)},
 		{kmsg.Metadata, 0, 12, nothing, (*Listener).metadata},
 		{kmsg.LeaderAndISR, 0, 7, nothing, (*Listener).handleControl},

@@ -32,6 +32,7 @@ type Cluster struct {
 	parts       *cluster.Cluster
 	memory      *cluster.Memory          // nil unless InMemory is set
 	credentials *devsecurity.Credentials // nil unless Secure is set
+	warn        func(...any)
 	once        sync.Once
 	err         error
 }
@@ -45,6 +46,7 @@ func StartCluster(t testing.TB, options ...Option) *Cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
+	c.warn = t.Log
 	t.Cleanup(func() {
 		if t.Failed() {
 			c.logTimeline(t)
@@ -67,7 +69,10 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{}
+	c := &Cluster{warn: func(...any) {}}
+	if s.log != nil {
+		c.warn = s.log.Warn
+	}
 	if s.secure {
 		if c.credentials, err = newCredentials(s); err != nil {
 			return nil, fmt.Errorf("zktest: Secure: %w", err)

@@ -20,10 +20,16 @@ type Requests struct {
 	Topic string
 	// Times is the number of requests to hit. 0 means all until [Cluster.ClearRequestFaults].
 	Times int
+	// Applied makes FailRequests first bring about the state that the error reports: it appends the
+	// records, evicts the member or fences the producer. docs/faults.md lists the errors that allow it.
+	Applied bool
+	// Overtake makes FailRequests let an idempotent producer's later batches pass the one that has failed.
+	Overtake bool
 }
 
 // FailRequests answers requests with the error of the given name, such as "NOT_ENOUGH_REPLICAS", and
-// does not carry them out. With a Topic, the other topics of a request are served.
+// does not carry them out. With a Topic, the other topics of a request are served. If the error
+// reports a state that only Applied brings about, the test's log gets a warning.
 func (c *Cluster) FailRequests(which Requests, errorName string) error {
 	return c.faultRequests(which, requestfault.Request{Op: requestfault.OpFail, Error: errorName})
 }
@@ -55,8 +61,15 @@ func (c *Cluster) faultRequests(which Requests, r requestfault.Request) error {
 	if which.Times != 0 {
 		r.Times = &which.Times
 	}
+	if which.Applied {
+		r.Applied = &which.Applied
+	}
+	r.Overtake = which.Overtake
 	if _, err := cluster.RequestFaultsOf(c.parts).Apply(r); err != nil {
 		return fmt.Errorf("zktest: %w", err)
+	}
+	if warning := r.Warning(); warning != "" {
+		c.warn("zktest: warning: " + warning)
 	}
 	return nil
 }

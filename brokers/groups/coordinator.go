@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/groupfault"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -352,6 +353,8 @@ func (c *Coordinator) Handle(now time.Time, r Request) []Append {
 		c.handleList(r, req)
 	case *kmsg.DeleteGroupsRequest:
 		c.handleDelete(now, r, req)
+	case *groupfault.Request:
+		c.handleFault(now, r, req)
 	default:
 		panic(fmt.Sprintf("groups: a request of kind %T is not in Served", r.Request))
 	}

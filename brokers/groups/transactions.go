@@ -103,10 +103,7 @@ func txnAnswer(req *kmsg.TxnOffsetCommitRequest, plain *kmsg.OffsetCommitRespons
 	for _, t := range plain.Topics {
 		topic := kmsg.TxnOffsetCommitResponseTopic{Topic: t.Topic}
 		for _, row := range t.Partitions {
-			// Java producers before 2.0 fail when they learn that a coordinator loads (KAFKA-7296).
-			if req.Version < 2 && row.ErrorCode == int16(kafka.CoordinatorLoadInProgress) {
-				row.ErrorCode = int16(kafka.CoordinatorNotAvailable)
-			}
+			row.ErrorCode = int16(apierror.ForVersion(kafka.ErrorCode(row.ErrorCode), kmsg.TxnOffsetCommit, req.Version))
 			topic.Partitions = append(topic.Partitions, kmsg.TxnOffsetCommitResponseTopicPartition{Partition: row.Partition, ErrorCode: row.ErrorCode})
 		}
 		resp.Topics = append(resp.Topics, topic)

@@ -37,7 +37,14 @@ func TestRequestFaultUsage(t *testing.T) {
 		"fault kill 2 --topic t":                                   "--topic does not apply to fault kill",
 		"broker fault --broker 2 --op lose-answer":                 "run zkcontroller fault lose-answer",
 
-		"fault fail-request all --api Fetch --topic t --error FETCH_SESSION_ID_NOT_FOUND": "about a whole fetch session",
+		"fault fail-request all --api Fetch --topic t --error FETCH_SESSION_ID_NOT_FOUND":     "about a whole fetch session",
+		"fault fail-request all --api Produce --error NOT_ENOUGH_REPLICAS --applied":          "or give one of REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND",
+		"fault fail-request all --api Fetch --error REQUEST_TIMED_OUT --applied":              "applied has no meaning for REQUEST_TIMED_OUT in answer to Fetch",
+		"fault fail-request all --api Fetch --error REQUEST_TIMED_OUT --overtake":             "overtake is about the batches of Produce",
+		"fault fail-request all --api Produce --error REQUEST_TIMED_OUT --applied --overtake": "no batch is left to overtake",
+		"fault lose-answer all --api Produce --applied":                                       "applied is for fail-request only",
+		"fault lose-answer all --api Produce --overtake":                                      "overtake is for fail-request only",
+		"fault kill 2 --applied": "--applied does not apply to fault kill",
 	} {
 		err := run(t.Context(), strings.Fields(args), io.Discard)
 		if cmdutil.ExitCode(err) != 2 || !strings.Contains(err.Error(), want) {
@@ -65,6 +72,13 @@ func TestRequestFaultCommand(t *testing.T) {
 	do("fault status 2", "broker 2 is running\n"+left+"fault on broker 2: InitProducerId requests wait 2s\nPARTITION")
 	do("fault clear-requests 2", "broker 2: faults on requests cleared\n")
 	do("fault status 2", "broker 2 is running\n"+left+"PARTITION")
+	const timeout = "fault fail-request all --api Produce --error REQUEST_TIMED_OUT"
+	do(timeout+" --applied", "all brokers: Produce requests fail with REQUEST_TIMED_OUT after the records are appended\n")
+	for flag, warns := range map[string]bool{"": true, " --applied": false, " --applied=false": false} {
+		if got := printedBy(t, strings.Fields(timeout+flag+" -o json")...); strings.Contains(got, "set applied") != warns {
+			t.Errorf("with %q: %s", flag, got)
+		}
+	}
 	do("fault clear-requests all", "all brokers: faults on requests cleared\n")
 	do("fault status 2", "broker 2 is running\nPARTITION")
 

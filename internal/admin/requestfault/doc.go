@@ -5,7 +5,8 @@
 // force, so a fault for all of them has one count, and a fault outlasts its broker's restart.
 // Package brokerport asks the Set what to do with each request of a client, and [Fail] builds the
 // error response. Fetch is failed by its handler instead, because a fetch session has partitions
-// that the request does not name.
+// that the request does not name. A fault with Applied first brings about the state that its error
+// reports; applied.go lists those states.
 //
 // Faults of brokers themselves and of the traffic between them are in package brokers.
 package requestfault

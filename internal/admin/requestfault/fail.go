@@ -64,7 +64,10 @@ func hasError(v reflect.Value) bool {
 // Fail puts the errors of o into the response to r, which is not a Fetch. It reports whether it has
 // answered. If not, the caller must serve r, from which the failed topics have been removed.
 func Fail(r *wire.Request, o Outcome, name Namer) (answered bool) {
-	if o.Whole == kafka.NoError && len(o.Topics) == 0 {
+	if len(o.behind) > 0 {
+		failBehind(r, o.behind)
+	}
+	if !o.Fails() {
 		return false
 	}
 	switch req := r.Kafka.(type) {

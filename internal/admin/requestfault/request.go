@@ -46,6 +46,10 @@ type Request struct {
 	Error   string          `json:"error,omitempty"`
 	DelayMS int64           `json:"delay_ms,omitempty"`
 	Times   *int            `json:"times,omitempty"` // nil means until cleared
+	// Applied brings about the state that Error reports. nil is like false, but may get a Warning.
+	Applied *bool `json:"applied,omitempty"`
+	// Overtake lets a producer's later batches pass the one that has failed.
+	Overtake bool `json:"overtake,omitempty"`
 }
 
 // Response is the admin port's answer to a Request.
@@ -53,7 +57,8 @@ type Response struct {
 	Broker  *kafka.BrokerID `json:"broker,omitempty"`
 	Op      string          `json:"op"`
 	Message string          `json:"message,omitempty"` // what was set or cleared
-	Error   string          `json:"error,omitempty"`   // why the Request was refused
+	Warning string          `json:"warning,omitempty"`
+	Error   string          `json:"error,omitempty"` // why the Request was refused
 }
 
 // maxDelay is far beyond any client's timeout.
@@ -75,6 +80,7 @@ func (r Request) NeedsTopic() bool {
 // fault is a valid Request, with names in Kafka's spelling. Times counts down.
 type fault struct {
 	Request
+	id   Mark
 	key  kmsg.Key
 	code kafka.ErrorCode
 	hit  bool // it has acted on a request
@@ -86,6 +92,12 @@ func (r Request) parse() (f fault, err error) {
 		return f, fmt.Errorf("%q is not an operation on clients' requests", r.Op)
 	case r.Error != "" && r.Op != OpFail:
 		return f, fmt.Errorf("%s takes no error; leave it out, or use %s", r.Op, OpFail)
+	case r.Applied != nil && r.Op != OpFail:
+		return f, fmt.Errorf("applied is for %s only; leave it out", OpFail)
+	case r.Overtake && r.Op != OpFail:
+		return f, fmt.Errorf("overtake is for %s only; leave it out", OpFail)
+	case r.Overtake && r.applied():
+		return f, errors.New("with applied, no batch is left to overtake; leave out applied or overtake")
 	case r.DelayMS != 0 && r.Op != OpDelay:
 		return f, fmt.Errorf("%s takes no delay; leave it out, or also set %s", r.Op, OpDelay)
 	case r.Op == OpDelay && (r.DelayMS < 1 || r.DelayMS > maxDelay.Milliseconds()):
@@ -119,7 +131,10 @@ func (r Request) parse() (f fault, err error) {
 	if r.Topic != "" && f.key == kmsg.Fetch && IsSessionError(f.code) {
 		return f, fmt.Errorf("%s is about a whole fetch session; leave the topic out", f.Error)
 	}
-	return f, nil
+	if r.Overtake && f.key != kmsg.Produce {
+		return f, fmt.Errorf("overtake is about the batches of Produce, not about %s; leave it out", f.API)
+	}
+	return f, f.checkApplied()
 }
 
 func (r Request) clone() Request {
@@ -128,6 +143,9 @@ func (r Request) clone() Request {
 	}
 	if r.Times != nil {
 		r.Times = new(*r.Times)
+	}
+	if r.Applied != nil {
+		r.Applied = new(*r.Applied)
 	}
 	return r
 }
@@ -179,7 +197,13 @@ func (r Request) String() string {
 	}
 	switch r.Op {
 	case OpFail:
-		return fmt.Sprintf("%s: %s %s with %s", where, what, verb("fails", "fail"), r.Error)
+		how := ""
+		if f, err := r.parse(); err == nil && r.applied() {
+			how = " after " + f.state().text
+		} else if r.Overtake {
+			how = ", and later batches may overtake"
+		}
+		return fmt.Sprintf("%s: %s %s with %s%s", where, what, verb("fails", "fail"), r.Error, how)
 	case OpDelay:
 		return fmt.Sprintf("%s: %s %s %v", where, what, verb("waits", "wait"), time.Duration(r.DelayMS)*time.Millisecond)
 	case OpLose:

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -20,10 +21,14 @@ type Set struct {
 	// FirstHit, if set, learns of the first request that each fault acts on. It must not block or use the Set.
 	FirstHit func(Hit)
 
-	any     atomic.Bool // whether there are faults; spares requests the lock
+	any     atomic.Bool // whether there are faults or gaps; spares requests the lock
 	mu      sync.Mutex
 	faults  []*fault
 	waiting map[chan struct{}]*fault // delayed requests
+	last    atomic.Int64             // the id of the newest fault
+	clears  int                      // how often faults have been cleared
+	gaps    map[stream]gap           // they outlast their faults
+	brokers map[kafka.BrokerID]Broker
 }
 
 // Cluster is what a Request is checked against.
@@ -55,6 +60,8 @@ func (s *Set) Apply(r Request, c Cluster) (Request, error) {
 	default:
 		s.faults = append(s.faults, &f)
 		s.any.Store(true)
+		f.id = Mark(s.last.Add(1))
+		s.endFetchWaits(&f)
 	}
 	return f.clone(), nil
 }
@@ -79,6 +86,7 @@ func (s *Set) clear(by fault) {
 			(by.API == "" || f.key == by.key) && (by.Topic == "" || f.Topic == by.Topic)
 	}
 	s.remove(selected)
+	s.clears++
 	for release, f := range s.waiting {
 		if selected(f) {
 			close(release)
@@ -89,10 +97,23 @@ func (s *Set) clear(by fault) {
 
 func (s *Set) remove(selected func(*fault) bool) {
 	s.faults = slices.DeleteFunc(s.faults, selected)
-	s.any.Store(len(s.faults) > 0)
+	s.noteAny()
 }
 
-// Any reports whether a fault is set. s may be nil.
+func (s *Set) noteAny() { s.any.Store(len(s.faults)+len(s.gaps) > 0) }
+
+// Mark is a point in the series of faults that have been set.
+type Mark int64
+
+// Mark returns the present point. s may be nil.
+func (s *Set) Mark() Mark {
+	if s == nil {
+		return 0
+	}
+	return Mark(s.last.Load())
+}
+
+// Any reports whether a fault may act on a request. s may be nil.
 func (s *Set) Any() bool { return s != nil && s.any.Load() }
 
 // List returns the faults in force, with the times that are left.
@@ -109,11 +130,11 @@ func (s *Set) List() []Request {
 // ActsOn reports whether r is for the given broker, or for all.
 func (r Request) ActsOn(broker kafka.BrokerID) bool { return r.Broker == nil || *r.Broker == broker }
 
-// Has reports whether a fault is set on a broker's requests of one kind.
+// Has reports whether a fault may act on a broker's requests of one kind.
 func (s *Set) Has(broker kafka.BrokerID, key kmsg.Key) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.ContainsFunc(s.faults, func(f *fault) bool { return f.key == key && f.ActsOn(broker) })
+	return key == kmsg.Produce && len(s.gaps) > 0 || slices.ContainsFunc(s.faults, func(f *fault) bool { return f.key == key && f.ActsOn(broker) })
 }
 
 // OwnClientID is the client id of the requests that a cluster sends to itself. No fault hits them.
@@ -124,10 +145,11 @@ type Arrival struct {
 	Broker  kafka.BrokerID
 	Request kmsg.Request
 	Topics  []string // that it is about
+	After   Mark     // only faults that were set later act on it
 }
 
 func (f *fault) matches(a Arrival) bool {
-	return int16(f.key) == a.Request.Key() && f.ActsOn(a.Broker) && (f.Topic == "" || slices.Contains(a.Topics, f.Topic))
+	return f.id > a.After && int16(f.key) == a.Request.Key() && f.ActsOn(a.Broker) && (f.Topic == "" || slices.Contains(a.Topics, f.Topic))
 }
 
 // Hit says that a fault has acted on a request.
@@ -147,12 +169,18 @@ func (h Hit) String() string {
 	return fmt.Sprintf("broker %d: a fault %s %s request", h.Broker, what, h.Fault.API)
 }
 
-// count uses up one of a fault's times.
-func (s *Set) count(f *fault, a Arrival) {
+func (s *Set) noteHit(f *fault, broker kafka.BrokerID) {
 	if !f.hit && s.FirstHit != nil {
-		s.FirstHit(Hit{f.clone(), a.Broker})
+		s.FirstHit(Hit{f.clone(), broker})
 	}
 	f.hit = true
+}
+
+// count uses up one of a fault's times.
+func (s *Set) count(f *fault, a Arrival) {
+	if !f.applied() { // that may yet be refunded
+		s.noteHit(f, a.Broker)
+	}
 	if f.Times == nil {
 		return
 	}
@@ -190,13 +218,20 @@ func (s *Set) Wait(ctx context.Context, a Arrival) {
 
 // Outcome is what the faults do to one request.
 type Outcome struct {
-	// Whole is the error of the whole request. If it is set, the other fields are not.
+	// Whole is the error of the whole request. If it is set, Topics is empty.
 	Whole kafka.ErrorCode
 	// Topics has the errors of single topics.
 	Topics map[string]kafka.ErrorCode
 	// Lose means that the connection is closed in place of the answer.
 	Lose bool
+	// Applied has the faults that bring about a state. Their errors are not in the other fields.
+	Applied []Applied
+
+	behind map[kafka.TopicPartition]kafka.ErrorCode // batches that must not overtake a failed one
 }
+
+// Fails reports whether the request or one of its topics gets an error.
+func (o Outcome) Fails() bool { return o.Whole != kafka.NoError || len(o.Topics) > 0 }
 
 // ErrorOf returns the error for a topic's part of the request, if any.
 func (o Outcome) ErrorOf(topic string) kafka.ErrorCode {
@@ -214,22 +249,32 @@ func (s *Set) Take(a Arrival) Outcome {
 	defer s.mu.Unlock()
 	o, first := Outcome{Topics: map[string]kafka.ErrorCode{}}, true
 	a.Topics = slices.Clone(a.Topics)
+	refusedBy := map[string]*fault{}
 	for _, f := range slices.Clone(s.faults) {
 		if f.Op == OpDelay || !f.matches(a) || f.Op == OpFail && !carries(a, f.code) {
 			continue
 		}
+		code, topics := apierror.ForVersion(f.code, f.key, a.Request.GetVersion()), a.Topics
+		if f.Topic != "" {
+			topics = []string{f.Topic}
+		}
 		switch {
 		case f.Op == OpLose:
 			o.Lose = true
-		case f.Topic != "":
-			o.Topics[f.Topic] = f.code
-		case first:
-			o.Whole = f.code
-		case IsSessionError(f.code):
+		case f.applied():
+			o.Applied = append(o.Applied, Applied{f.effect(), code, slices.Clone(topics), f, a.Broker, s.clears})
+		case f.Topic == "" && first:
+			o.Whole = code
+		case f.Topic == "" && IsSessionError(code):
 			continue
 		default:
-			for _, topic := range a.Topics {
-				o.Topics[topic] = f.code
+			for _, topic := range topics {
+				o.Topics[topic] = code
+			}
+		}
+		if f.Op == OpFail && !f.applied() {
+			for _, topic := range topics {
+				refusedBy[topic] = f
 			}
 		}
 		s.count(f, a)
@@ -238,6 +283,9 @@ func (s *Set) Take(a Arrival) Outcome {
 		if len(a.Topics) == 0 {
 			break
 		}
+	}
+	if req, ok := a.Request.(*kmsg.ProduceRequest); ok {
+		o.behind = s.keepOrder(req, refusedBy)
 	}
 	return o
 }

@@ -38,6 +38,8 @@ func faultCommand() *cobra.Command {
 	f := addFaultFlags(cmd)
 	format := cmdutil.FormatFlag(cmd)
 	cmd.Flags().StringVar(&f.topic, "topic", "", "only clients' requests about this topic")
+	cmd.Flags().BoolVar(&f.applied, "applied", false, "fail-request: also cause what the error reports")
+	cmd.Flags().BoolVar(&f.overtake, "overtake", false, "fail-request: let later batches pass a failed one")
 	_ = cmd.RegisterFlagCompletionFunc("api", completeAPI) // it fails only without that flag
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 && requestfault.IsOp(args[0]) {
@@ -47,8 +49,10 @@ func faultCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if cmd.Flags().Changed("topic") {
-			return cmdutil.UsageError("--topic does not apply to fault %s; leave it out", op)
+		for _, flag := range []string{"topic", "applied", "overtake"} {
+			if cmd.Flags().Changed(flag) {
+				return cmdutil.UsageError("--%s does not apply to fault %s; leave it out", flag, op)
+			}
 		}
 		req := f.request(cmd, op, broker)
 		if err := f.check(cmd.Flags(), req); err != nil {
@@ -151,6 +155,8 @@ type faultFlags struct {
 	follower, peer int32
 	delay, timeout time.Duration
 	fields         brokers.FaultRequest // those that a flag sets as they are
+
+	applied, overtake bool
 }
 
 func addFaultFlags(cmd *cobra.Command) *faultFlags {

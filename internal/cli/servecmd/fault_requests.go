@@ -2,11 +2,13 @@ package servecmd
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -26,13 +28,16 @@ func (f *faultFlags) runRequestFault(cmd *cobra.Command, args []string, format s
 	if err != nil {
 		return err
 	}
+	if answer.Warning != "" {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", report.Printable(answer.Warning))
+	}
 	return cmdutil.PrintData(cmd.OutOrStdout(), format, answer, nil, [][]string{{answer.Message}})
 }
 
 // requestFault parses and checks the arguments and flags.
 func (f *faultFlags) requestFault(cmd *cobra.Command, args []string) (requestfault.Request, error) {
 	given := cmd.Flags().Changed
-	req := requestfault.Request{Op: args[0], API: f.fields.API, Error: f.fields.Error, Topic: f.topic, DelayMS: f.delay.Milliseconds()}
+	req := requestfault.Request{Op: args[0], API: f.fields.API, Error: f.fields.Error, Topic: f.topic, DelayMS: f.delay.Milliseconds(), Overtake: f.overtake}
 	if len(args) != 2 {
 		return req, cmdutil.UsageError("give one broker's id or %s, as in fault %s %[1]s", allBrokers, req.Op)
 	}
@@ -51,6 +56,9 @@ func (f *faultFlags) requestFault(cmd *cobra.Command, args []string) (requestfau
 	}
 	if given("times") {
 		req.Times = &f.fields.Times
+	}
+	if given("applied") {
+		req.Applied = &f.applied
 	}
 	if err := req.Check(); err != nil {
 		return req, cmdutil.UsageError("%w", err)

@@ -63,9 +63,9 @@ func faultHandler(shown cluster.Shown) http.HandlerFunc {
 // applyRequestFault sets or clears a fault on clients' requests. The answer is valid even with an error.
 func applyRequestFault(shown cluster.Shown, r requestfault.Request) (requestfault.Response, error) {
 	set, err := shown.RequestFaults.Apply(r)
-	answer := requestfault.Response{Op: r.Op, Broker: r.Broker, Message: set.String()}
+	answer := requestfault.Response{Op: r.Op, Broker: r.Broker, Message: set.String(), Warning: set.Warning()}
 	if err != nil {
-		answer.Message, answer.Error = "", err.Error()
+		answer.Message, answer.Warning, answer.Error = "", "", err.Error()
 	}
 	return answer, err
 }

@@ -64,7 +64,7 @@ func (f fixture) requestFault(body object) (any, error) {
 	if err != nil {
 		return nil, refusal{err, http.StatusBadRequest}
 	}
-	return requestfault.Response{Op: req.Op, Broker: req.Broker, Message: set.String()}, nil
+	return requestfault.Response{Op: req.Op, Broker: req.Broker, Message: set.String(), Warning: set.Warning()}, nil
 }
 
 // apply applies a fault, and waits until the cluster has reacted.

@@ -63,8 +63,8 @@ func (c *Coordinator) addRow(now time.Time, row addRow, version int16, done func
 		for topic, partitions := range ByTopic(tps) {
 			out := kmsg.AddPartitionsToTxnResponseTransactionTopic{Topic: topic}
 			for _, n := range partitions {
-				code := fencedAs(of(kafka.TopicPartition{Topic: topic, Partition: n}), version >= 2)
-				out.Partitions = append(out.Partitions, kmsg.AddPartitionsToTxnResponseTransactionTopicPartition{Partition: n, ErrorCode: code})
+				code := apierror.ForVersion(of(kafka.TopicPartition{Topic: topic, Partition: n}), kmsg.AddPartitionsToTxn, version)
+				out.Partitions = append(out.Partitions, kmsg.AddPartitionsToTxnResponseTransactionTopicPartition{Partition: n, ErrorCode: int16(code)})
 			}
 			result.Topics = append(result.Topics, out)
 		}
@@ -107,7 +107,7 @@ func (c *Coordinator) addOffsetsToTxn(now time.Time, req *kmsg.AddOffsetsToTxnRe
 	tp := kafka.TopicPartition{Topic: kafka.OffsetsTopic, Partition: c.broker.OffsetsPartition(req.Group)}
 	c.add(now, producer{req.TransactionalID, req.ProducerID, req.ProducerEpoch}, []kafka.TopicPartition{tp}, func(code kafka.ErrorCode) {
 		resp := req.ResponseKind().(*kmsg.AddOffsetsToTxnResponse)
-		resp.ErrorCode = fencedAs(code, req.Version >= 2)
+		resp.ErrorCode = int16(apierror.ForVersion(code, kmsg.AddOffsetsToTxn, req.Version))
 		reply(resp)
 	})
 }

@@ -17,7 +17,7 @@ const rewritePause = 100 * time.Millisecond
 func (c *Coordinator) endTxn(now time.Time, req *kmsg.EndTxnRequest, reply func(kmsg.Response)) {
 	answer := func(code kafka.ErrorCode) {
 		resp := req.ResponseKind().(*kmsg.EndTxnResponse)
-		resp.ErrorCode = fencedAs(code, req.Version >= 2)
+		resp.ErrorCode = int16(apierror.ForVersion(code, kmsg.EndTxn, req.Version))
 		reply(resp)
 	}
 	prepared, complete := prepareAbort, completeAbort

@@ -17,11 +17,3 @@ func appendError(code kafka.ErrorCode) kafka.ErrorCode {
 	}
 	return code
 }
-
-// fencedAs returns code for a client that may be too old to know PRODUCER_FENCED.
-func fencedAs(code kafka.ErrorCode, knowsFenced bool) int16 {
-	if code == apierror.ProducerFenced && !knowsFenced {
-		code = kafka.InvalidProducerEpoch
-	}
-	return int16(code)
-}

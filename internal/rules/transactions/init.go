@@ -33,7 +33,7 @@ func (c *Coordinator) initProducerID(now time.Time, req *kmsg.InitProducerIDRequ
 	}
 	r.answer = func(id int64, epoch int16, code kafka.ErrorCode) {
 		resp := req.ResponseKind().(*kmsg.InitProducerIDResponse)
-		resp.ProducerID, resp.ProducerEpoch, resp.ErrorCode = id, epoch, fencedAs(code, req.Version >= 4)
+		resp.ProducerID, resp.ProducerEpoch, resp.ErrorCode = id, epoch, int16(apierror.ForVersion(code, kmsg.InitProducerID, req.Version))
 		from.Reply(resp)
 	}
 	switch {

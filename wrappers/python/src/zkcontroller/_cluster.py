@@ -148,10 +148,21 @@ class Cluster:
         self.fault("resume", broker=broker)
 
     def fail(
-        self, api: str, error: str, *, times: int | None = 1, broker: int | None = None, topic: str | None = None
+        self,
+        api: str,
+        error: str,
+        *,
+        times: int | None = 1,
+        broker: int | None = None,
+        topic: str | None = None,
+        applied: bool | None = None,
     ) -> None:
-        """Answer the next requests of a kind with a Kafka error. With times=None, answer all of them so."""
-        self.fault("fail-request", api=api, error=error, times=times, broker=broker, topic=topic)
+        """Answer the next requests of a kind with a Kafka error. With times=None, answer all of them so.
+
+        With applied=True, the state that the error reports comes about first: the records are appended,
+        the member is evicted or the producer is fenced. False asks for the error alone, without a warning.
+        """
+        self.fault("fail-request", api=api, error=error, times=times, broker=broker, topic=topic, applied=applied)
 
     def delay(
         self, api: str, duration: float, *, times: int | None = 1, broker: int | None = None, topic: str | None = None
@@ -167,7 +178,10 @@ class Cluster:
 
     def fault(self, op: str, **fields: object) -> dict[str, Any]:
         """Apply any operation of "zkcontroller fault", and return the answer. Fields that are None are left out."""
-        return self._request("faults", _given(op=op, **fields))
+        answer = self._request("faults", _given(op=op, **fields))
+        if "warning" in answer:
+            warnings.warn(f"zkcontroller: {answer['warning']}", stacklevel=2)
+        return answer
 
     def timeline(self) -> list[Event]:
         """Return the faults and changes so far, oldest first."""

@@ -102,6 +102,15 @@ def test_fail(kafka):
     assert produce(kafka, no_retries) is None
 
 
+def test_applied_fault(kafka):
+    with pytest.warns(UserWarning, match="set applied"):
+        kafka.fail("Produce", "REQUEST_TIMED_OUT")
+    kafka.fail("Produce", "REQUEST_TIMED_OUT", applied=False)
+    kafka.fail("Produce", "REQUEST_TIMED_OUT", applied=True)
+    assert [produce(kafka, {"retries": 0}) for _ in range(3)] == [KafkaError.REQUEST_TIMED_OUT] * 3
+    assert sum("after the records are appended" in e.message for e in kafka.timeline()) == 1
+
+
 def test_delay(kafka):
     kafka.delay("Produce", 30, times=None)
     assert produce(kafka, {"message.timeout.ms": 1000}) in (KafkaError._MSG_TIMED_OUT, KafkaError._TIMED_OUT)

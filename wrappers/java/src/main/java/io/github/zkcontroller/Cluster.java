@@ -161,6 +161,19 @@ public final class Cluster implements AutoCloseable {
     requestFault("fail-request", Map.of("api", api, "error", error, "times", times), only);
   }
 
+  /**
+   * Answers the next request of a kind with a Kafka error. If applied is true, the state that the error reports comes about first: the
+   * records are appended, the member is evicted or the producer is fenced. False asks for the error alone, without a warning.
+   */
+  public void fail(String api, String error, boolean applied, Only... only) {
+    fail(api, error, 1, applied, only);
+  }
+
+  /** Answers that many requests with a Kafka error, which is applied or not. */
+  public void fail(String api, String error, int times, boolean applied, Only... only) {
+    requestFault("fail-request", Map.of("api", api, "error", error, "times", times, "applied", applied), only);
+  }
+
   /** Delays the next request of a kind. */
   public void delay(String api, Duration delay, Only... only) {
     delay(api, delay, 1, only);
@@ -185,7 +198,11 @@ public final class Cluster implements AutoCloseable {
   public Map<?, ?> fault(String op, Map<String, ?> fields) {
     Map<String, Object> body = new HashMap<>(fields);
     body.put("op", op);
-    return (Map<?, ?>) call("faults", body, WAIT);
+    Map<?, ?> answer = (Map<?, ?>) call("faults", body, WAIT);
+    if (answer.containsKey("warning")) {
+      System.err.println("zkcontroller: warning: " + answer.get("warning"));
+    }
+    return answer;
   }
 
   /** Returns a line for each fault and each change in the cluster, with its time and cause, oldest first. */

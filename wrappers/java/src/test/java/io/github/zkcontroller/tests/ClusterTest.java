@@ -161,6 +161,7 @@ class ClusterTest {
     assertRefused("explode", () -> kafka.fault("explode", Map.of("broker", 1)));
     assertRefused("broker 9", () -> kafka.kill(9));
     assertRefused("NO_SUCH_ERROR", () -> kafka.fail("Produce", "NO_SUCH_ERROR"));
+    assertRefused("applied has no meaning", () -> kafka.fail("Produce", "NOT_ENOUGH_REPLICAS", true));
     assertRefused("Prodüce<", () -> kafka.loseAnswer("Prodüce<\"\\\n"));
     assertRefused("no such/topic?", () -> kafka.leader("no such/topic?", 0));
     assertRefused("orders", () -> kafka.createTopic("orders", 1, 1));
