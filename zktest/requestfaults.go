@@ -18,6 +18,8 @@ type Requests struct {
 	Broker *kafka.BrokerID
 	// Topic limits the fault to requests about one topic. Empty means all.
 	Topic string
+	// NewTopic accepts a Topic that does not exist yet.
+	NewTopic bool
 	// Times is the number of requests to hit. 0 means all until [Cluster.ClearRequestFaults].
 	Times int
 	// Applied makes FailRequests first bring about the state that the error reports: it appends the
@@ -57,7 +59,7 @@ func (c *Cluster) RequestFaults() []string {
 }
 
 func (c *Cluster) faultRequests(which Requests, r requestfault.Request) error {
-	r.API, r.Broker, r.Topic = which.API, which.Broker, which.Topic
+	r.API, r.Broker, r.Topic, r.NewTopic = which.API, which.Broker, which.Topic, which.NewTopic
 	if which.Times != 0 {
 		r.Times = &which.Times
 	}

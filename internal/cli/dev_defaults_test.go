@@ -1,13 +1,16 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"net"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
@@ -158,5 +161,21 @@ func TestDevRefusesBadSecondAddressesAndLists(t *testing.T) {
 		if cmdutil.ExitCode(err) != 2 || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", flags, err, want)
 		}
+	}
+}
+
+func TestFaultOnATopicThatIsYetToBeCreated(t *testing.T) {
+	f, c := fixtureWithRoutes(t, "--set zkc.unkind=false")
+	const fault = `{"op":"fail-request","api":"Produce","error":"INVALID_RECORD",`
+	for fields, want := range map[string]string{`"topic":"t"}`: "404 .*set new_topic", `"new_topic":true}`: "400 .*valid name", `"topic":"t","new_topic":true}`: "200"} {
+		if status, answer := c.send("faults", fault+fields); !regexp.MustCompile(want).MatchString(fmt.Sprint(status, " ", answer)) {
+			t.Errorf("%s: %d %s", fields, status, answer)
+		}
+	}
+	printedBy(t, "fault", "lose-answer", "all", "--api", "Fetch", "--topic", "u", "--new-topic", "--admin", c.admin)
+	client := f.client(t, kgo.AllowAutoTopicCreation())
+	produceTo(t, client, "other")
+	if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "t"}).FirstErr(); !errors.Is(err, kerr.InvalidRecord) {
+		t.Errorf("got %v", err)
 	}
 }

@@ -50,6 +50,8 @@ type Request struct {
 	Applied *bool `json:"applied,omitempty"`
 	// Overtake lets a producer's later batches pass the one that has failed.
 	Overtake bool `json:"overtake,omitempty"`
+	// NewTopic accepts a Topic that does not exist yet. Otherwise that is taken for a typing error.
+	NewTopic bool `json:"new_topic,omitempty"`
 }
 
 // Response is the admin port's answer to a Request.
@@ -74,7 +76,7 @@ func (r Request) Check() error {
 // or if its faults are cleared after its deletion.
 func (r Request) NeedsTopic() bool {
 	key, _ := parseAPI(r.API) // Check reports the error
-	return r.Topic != "" && r.Op != OpClear && key != kmsg.CreateTopics
+	return r.Topic != "" && !r.NewTopic && r.Op != OpClear && key != kmsg.CreateTopics
 }
 
 // fault is a valid Request, with names in Kafka's spelling. Times counts down.
@@ -100,6 +102,8 @@ func (r Request) parse() (f fault, err error) {
 		return f, errors.New("with applied, no batch is left to overtake; leave out applied or overtake")
 	case r.DelayMS != 0 && r.Op != OpDelay:
 		return f, fmt.Errorf("%s takes no delay; leave it out, or also set %s", r.Op, OpDelay)
+	case r.NewTopic && kafka.ValidTopicName(r.Topic) != "":
+		return f, fmt.Errorf("a new topic needs a valid name: %s", kafka.ValidTopicName(r.Topic))
 	case r.Op == OpDelay && (r.DelayMS < 1 || r.DelayMS > maxDelay.Milliseconds()):
 		return f, fmt.Errorf("%s needs a delay from 1 ms to 24 hours, not %d ms", r.Op, r.DelayMS)
 	case r.Times != nil && r.Op == OpClear:

@@ -75,7 +75,7 @@ func (c Cluster) check(f fault) error {
 	case !c.Serves(f.key):
 		return fmt.Errorf("these brokers do not serve %s, so no client sends it to them; it may need a later profile", f.API)
 	case f.NeedsTopic() && !slices.Contains(c.Topics, f.Topic):
-		return fmt.Errorf("unknown topic %q; %s", f.Topic, suggest(f.Topic, c.Topics, "create it first, or leave it out to act on all topics"))
+		return fmt.Errorf("unknown topic %q; %s", f.Topic, suggest(f.Topic, c.Topics, "create it first, mark it as new (--new-topic, NewTopic), or leave it out to act on all topics"))
 	}
 	return nil
 }

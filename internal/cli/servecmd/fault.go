@@ -37,7 +37,9 @@ func faultCommand() *cobra.Command {
 	}
 	f := addFaultFlags(cmd)
 	format := cmdutil.FormatFlag(cmd)
-	cmd.Flags().StringVar(&f.topic, "topic", "", "only clients' requests about this topic")
+	cmd.Flags().BoolVar(&f.newTopic, "new-topic", false, "--topic need not exist yet")
+	cmd.Flags().StringVar(&f.topic, "topic", "", "only requests about this topic or --new-topic")
+	cmdutil.HideFlags(cmd.Flags(), "new-topic") // the help of --topic names it
 	cmd.Flags().BoolVar(&f.applied, "applied", false, "fail-request: also cause what the error reports")
 	cmd.Flags().BoolVar(&f.overtake, "overtake", false, "fail-request: let later batches pass a failed one")
 	_ = cmd.RegisterFlagCompletionFunc("api", completeAPI) // it fails only without that flag
@@ -55,6 +57,9 @@ func faultCommand() *cobra.Command {
 			}
 		}
 		req := f.request(cmd, op, broker)
+		if f.newTopic {
+			return cmdutil.UsageError("--new-topic does not apply to fault %s; leave it out", op)
+		}
 		if err := f.check(cmd.Flags(), req); err != nil {
 			return err
 		}
@@ -151,6 +156,7 @@ func brokerFaultCommand() *cobra.Command {
 
 // faultFlags are the flags of both spellings.
 type faultFlags struct {
+	newTopic       bool
 	admin, topic   string
 	follower, peer int32
 	delay, timeout time.Duration

@@ -51,6 +51,7 @@ func (f *faultFlags) requestFault(cmd *cobra.Command, args []string) (requestfau
 			return req, cmdutil.UsageError("--%s does not apply to fault %s; leave it out", flag, req.Op)
 		}
 	}
+	req.NewTopic = f.newTopic
 	if given("topic") && req.Topic == "" {
 		return req, cmdutil.UsageError("--topic is empty; name one, or leave it out to act on all")
 	}

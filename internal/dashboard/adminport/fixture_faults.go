@@ -3,6 +3,7 @@ package adminport
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
@@ -57,7 +58,7 @@ func (f fixture) requestFault(body object) (any, error) {
 	}
 	if req.NeedsTopic() || body.has("topic") && req.Topic == "" { // an empty name would mean all topics
 		if _, err := f.Partitions(req.Topic); err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%w, or set new_topic if a client is going to create it", err)
 		}
 	}
 	set, err := cluster.RequestFaultsOf(f.Cluster).Apply(req)

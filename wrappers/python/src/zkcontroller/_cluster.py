@@ -155,6 +155,7 @@ class Cluster:
         times: int | None = 1,
         broker: int | None = None,
         topic: str | None = None,
+        new_topic: bool | None = None,
         applied: bool | None = None,
     ) -> None:
         """Answer the next requests of a kind with a Kafka error. With times=None, answer all of them so.
@@ -162,19 +163,34 @@ class Cluster:
         With applied=True, the state that the error reports comes about first: the records are appended,
         the member is evicted or the producer is fenced. False asks for the error alone, without a warning.
         """
-        self.fault("fail-request", api=api, error=error, times=times, broker=broker, topic=topic, applied=applied)
+        which = {"api": api, "times": times, "broker": broker, "topic": topic, "new_topic": new_topic}
+        self.fault("fail-request", error=error, applied=applied, **which)
 
     def delay(
-        self, api: str, duration: float, *, times: int | None = 1, broker: int | None = None, topic: str | None = None
+        self,
+        api: str,
+        duration: float,
+        *,
+        times: int | None = 1,
+        broker: int | None = None,
+        topic: str | None = None,
+        new_topic: bool | None = None,
     ) -> None:
         """Delay the next requests of a kind."""
-        self.fault("delay-request", api=api, delay_ms=round(duration * 1000), times=times, broker=broker, topic=topic)
+        ms = round(duration * 1000)
+        self.fault("delay-request", api=api, delay_ms=ms, times=times, broker=broker, topic=topic, new_topic=new_topic)
 
     def lose_answer(
-        self, api: str, *, times: int | None = 1, broker: int | None = None, topic: str | None = None
+        self,
+        api: str,
+        *,
+        times: int | None = 1,
+        broker: int | None = None,
+        topic: str | None = None,
+        new_topic: bool | None = None,
     ) -> None:
         """Carry out the next requests of a kind, but do not answer them."""
-        self.fault("lose-answer", api=api, times=times, broker=broker, topic=topic)
+        self.fault("lose-answer", api=api, times=times, broker=broker, topic=topic, new_topic=new_topic)
 
     def fault(self, op: str, **fields: object) -> dict[str, Any]:
         """Apply any operation of "zkcontroller fault", and return the answer. Fields that are None are left out."""

@@ -38,8 +38,9 @@ def test_fails_with_its_own_fixture(own):
 
 @pytest.fixture(scope="session")
 def address():
-    with Cluster("only-address:1:3", "alone:1:1") as cluster:
-        cluster.stop(2)  # warns, because no other broker can lead "alone"
+    with Cluster("only-address:1:3", "pair:1:2") as cluster:
+        cluster.kill(1)
+        cluster.stop(2)  # warns, because no other broker can lead "pair"
         yield cluster.bootstrap_servers
 
 

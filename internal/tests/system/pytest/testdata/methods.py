@@ -92,6 +92,14 @@ def test_pause_and_resume(kafka):
     kafka.wait_for_isr("orders", 0, [leader, follower], timeout=PATIENCE)
 
 
+@pytest.mark.kafka()
+def test_topic_that_the_producer_creates(kafka):
+    kafka.fail("Produce", "INVALID_RECORD", topic="orders", new_topic=True)
+    assert produce(kafka) == KafkaError.INVALID_RECORD
+    kafka.kill(kafka.leader("orders", 0))
+    assert produce(kafka) is None
+
+
 def test_fail(kafka):
     refused, no_retries = KafkaError.NOT_ENOUGH_REPLICAS, {"retries": 0}
     kafka.fail("Produce", "NOT_ENOUGH_REPLICAS", times=2, topic="orders", broker=kafka.leader("orders", 0))

@@ -21,4 +21,9 @@ public final class Only {
   public static Only topic(String name) {
     return new Only("topic", Objects.requireNonNull(name, "topic"));
   }
+
+  /** Lets {@link #topic} name a topic that does not exist yet. */
+  public static Only evenIfTopicIsNew() {
+    return new Only("new_topic", true);
+  }
 }

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.zkcontroller.Cluster;
 import io.github.zkcontroller.KafkaCluster;
+import io.github.zkcontroller.Only;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.List;
@@ -179,8 +180,9 @@ class ExtensionTest {
       kafka.kill(kafka.leader("orders", 0));
       kafka.waitForLeaderOtherThan("orders", 0, 2);
       kafka.waitForIsr("orders", 0, List.of(1, 3));
-      kafka.createTopic("alone", 1, 1);
-      kafka.stop(kafka.leader("alone", 0)); // warns, because no other broker can take over
+      kafka.loseAnswer("Fetch", Only.topic("later"), Only.evenIfTopicIsNew());
+      kafka.kill(1);
+      kafka.stop(3); // warns, because no other broker can take over
       fail("as planned");
     }
 
