@@ -134,6 +134,10 @@ clients: build ## producers and consumers of five languages, and two clients' ow
 	REQUIRE_REAL=bash,kafka,kcat,node,python $(TEST) $(SYSTEM) -run 'TestClientPrograms|TestKcat|TestFranzGo' ./kafka
 	scripts/judges.sh full kgo kafkapython
 
+.PHONY: client-bugs
+client-bugs: build ## public bugs of five clients: the old release must fail and the fixed one pass; ONLY picks some
+	examples/client-bugs/run.sh '$(ONLY)'
+
 .PHONY: transactions
 transactions: build ## Kafka's copier, Kafka Streams, mixed clusters and clients' suites; needs a JDK, Maven, npm, g++, RapidJSON
 	$(JARS) 3.9.1 streams-3.9.1

@@ -27,7 +27,7 @@ for module in . bench/kfake conformance internal/tests/system; do
   (cd $module && "$bin/staticcheck-$staticcheck" ./...) || code=1
 done
 if command -v shellcheck >/dev/null; then
-  shellcheck scripts/*.sh scripts/services/*.sh bench/*.sh wrappers/*/*.sh conformance/*/*.sh conformance/zkdiff/suites/*.sh conformance/peersuite/clients.d/*.sh .ci/run || code=1
+  shellcheck scripts/*.sh scripts/services/*.sh bench/*.sh examples/*/*.sh wrappers/*/*.sh conformance/*/*.sh conformance/zkdiff/suites/*.sh conformance/peersuite/clients.d/*.sh .ci/run || code=1
 else
   echo "lint: shellcheck is missing; install it (on Debian: make deps)"
   code=1

@@ -25,7 +25,7 @@ tools() {
 if [ "$*" = lint ]; then
   tools lint ruff mypy pytest hatchling
   cd "$here"
-  files=(--config ruff.toml --no-cache . "$root/internal/tests/system/pytest")
+  files=(--config ruff.toml --no-cache . "$root"/{internal/tests/system/pytest,examples,bench})
   code=0
   "$bin/ruff" check --quiet "${files[@]}" || code=1
   "$bin/ruff" format --quiet --diff "${files[@]}" || code=1
