@@ -137,6 +137,7 @@ func (b *Broker) die(now time.Time) {
 		reply(nil)
 	}
 	b.run++
+	b.forgetFreeze()
 	b.forget()
 	b.emit(SetListening{})
 }

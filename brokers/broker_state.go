@@ -49,6 +49,7 @@ type lifetime struct {
 	standing  standing
 	restart   *restart              // the last restart by a fault, or nil
 	skew      time.Duration         // a fault of the machine's clock
+	endedBy   string                // the fault that last ended the process
 	movedTo   []kafka.Endpoint      // replaces opts.Endpoints; mostly nil
 	migrating bool                  // migration mode is on
 	configs   *topicConfigs         // other goroutines read it

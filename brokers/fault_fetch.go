@@ -25,7 +25,9 @@ func (f *faults) condition(tp kafka.TopicPartition) condition {
 	return f.all
 }
 
-func (f *faults) pausesFetching(tp kafka.TopicPartition) bool { return f.condition(tp).paused }
+func (f *faults) pausesFetching(tp kafka.TopicPartition) bool {
+	return f.frozen() || f.condition(tp).paused
+}
 
 // lateAnswer is a fetch response that the fault slow delays.
 type lateAnswer struct {
@@ -44,6 +46,11 @@ func (b *Broker) setFetcherFault(now time.Time, tps []kafka.TopicPartition, chan
 		change(&c)
 		b.faults.some[tp] = c
 	}
+	b.rescheduleFetchers(now)
+}
+
+// rescheduleFetchers makes the fetchers follow a change of their faults.
+func (b *Broker) rescheduleFetchers(now time.Time) {
 	late := b.faults.late
 	b.faults.late, b.faults.busy = nil, time.Time{}
 	for _, a := range late {

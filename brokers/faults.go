@@ -62,13 +62,15 @@ var FaultOps = []struct{ Op, Does string }{
 	{"mend", "end the cut to a peer, or all cuts if none is given"},
 	{"refuse", "close the port"},
 	{"accept", "open the port again"},
+	{"freeze", "accept connections, but answer nothing and stop fetching"},
+	{"thaw", "end a freeze, and carry out the requests that have waited"},
 	{"hang", "stop answering the controller's requests"},
 	{"unhang", "answer the controller's requests again, oldest first"},
 	{"answer", "answer the controller's requests with an error"},
 	{"fail-log-dir", "take partitions offline and notify the controller"},
 	{"skew", "shift the broker's clock by a delay, which may be negative"},
 	{"clear", "end answer, hang, cut, skew and the faults set on followers"},
-	{"status", "show the broker's state"},
+	{"status", "show a broker's state, or without one all active faults"},
 }
 
 // Fault is a FaultRequest as an event. Reply is called once and must not block.
@@ -81,6 +83,7 @@ type Fault struct {
 type faults struct {
 	refusing  bool
 	hanging   bool
+	thawed    chan struct{} // nil unless frozen
 	answers   []*wrongAnswer
 	followers map[kafka.BrokerID]condition // applied to fetches from this broker
 
@@ -258,6 +261,7 @@ func (b *Broker) applyFault(now time.Time, f fault) error {
 		b.setFetchFault(now, f)
 	case "kill", "crash":
 		leaves := b.exiting()
+		b.endedBy = f.Op
 		b.die(now)
 		if f.Op == "kill" {
 			b.emit(CloseSession{})
@@ -268,6 +272,7 @@ func (b *Broker) applyFault(now time.Time, f fault) error {
 			b.emit(Exit{}) // the caller of Stop waits for it
 		}
 	case "stop":
+		b.endedBy = f.Op
 		b.stopByFault(now)
 	case "start", "restart":
 		if b.phase != down {
@@ -295,6 +300,10 @@ func (b *Broker) applyFault(now time.Time, f fault) error {
 			}
 		}
 		b.emit(SetListening{Open: !b.faults.refusing})
+	case "freeze":
+		return b.freeze(now)
+	case "thaw":
+		b.thaw(now)
 	case "hang":
 		b.faults.hanging = true
 	case "unhang":
@@ -418,8 +427,8 @@ func (q impairedQuery) apply(b *Broker, _ time.Time) {
 	f := &b.faults
 	controller, _ := b.controller()
 	i := Impaired{
-		Control:     f.hanging || f.refusing || b.cutFromController(controller.ID),
-		Replication: len(f.cut) > 0 || f.all.hinders(),
+		Control:     f.hanging || f.refusing || f.frozen() || b.cutFromController(controller.ID),
+		Replication: len(f.cut) > 0 || f.frozen() || f.all.hinders(),
 	}
 	for _, a := range f.answers {
 		i.Control = i.Control || a.times != 0

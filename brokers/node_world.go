@@ -62,6 +62,8 @@ type observer interface {
 	// FaultSet comes before any effect of the fault is performed.
 	FaultSet(FaultRequest)
 	GroupChanged(groups.Transition)
+	// FrozenUntil makes the ports stand still until thawed is closed. With nil, new connections are served again.
+	FrozenUntil(thawed <-chan struct{})
 	// ISRProposed comes before a leader sends the change. result is the partition's state if it succeeds.
 	ISRProposed(tp kafka.TopicPartition, result kafka.LeaderAndISR, change ISRChange)
 	ISRConfirmed(tp kafka.TopicPartition, result kafka.LeaderAndISR)

@@ -63,7 +63,10 @@ func (s *Server) newPeer(nc net.Conn) *peer {
 func (p *peer) serve(server context.Context) {
 	ctx, cancel := context.WithCancel(server)
 	defer cancel()
-	err := p.authenticate(ctx)
+	err := p.s.awaitThaw()
+	if err == nil {
+		err = p.authenticate(ctx)
+	}
 	for err == nil {
 		if err = p.serveOne(ctx, server); err == nil {
 			err = p.mute(ctx)
@@ -202,6 +205,9 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 		}
 	}
 	if _, err := p.br.Peek(1); err != nil {
+		return nil, err
+	}
+	if err := p.s.awaitThaw(); err != nil {
 		return nil, err
 	}
 	p.startReadTimeout()
@@ -450,6 +456,9 @@ func (p *peer) encode(h header, a answer) (net.Buffers, error) {
 func (p *peer) sendAnswer(bufs net.Buffers) error {
 	if len(bufs) == 0 {
 		return nil
+	}
+	if err := p.s.awaitThaw(); err != nil {
+		return err
 	}
 	p.nc.SetWriteDeadline(time.Now().Add(p.s.o.WriteTimeout))
 	if err := p.sendPieces(bufs); err != nil {

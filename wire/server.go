@@ -14,6 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -79,6 +80,8 @@ type ServerOptions struct {
 	WriteTimeout   time.Duration // for one answer; default 30 s
 
 	Log logrus.FieldLogger
+
+	Private private.Of[privateServerOptions] // for this module only
 }
 
 func (o ServerOptions) withDefaults() ServerOptions {
@@ -115,6 +118,8 @@ type Server struct {
 	ln      net.Listener
 	table   map[int16]kafka.VersionRange
 	cancel  context.CancelFunc
+	closing <-chan struct{}
+	frozen  func() <-chan struct{}
 	wg      sync.WaitGroup
 
 	mu     sync.Mutex
@@ -128,6 +133,7 @@ type Server struct {
 func Serve(ln net.Listener, h Handler, o ServerOptions) *Server {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Server{o: o.withDefaults(), handler: h, ln: ln, cancel: cancel, conns: map[net.Conn]struct{}{}, table: map[int16]kafka.VersionRange{}}
+	s.closing, s.frozen = ctx.Done(), private.Open(&o.Private).Frozen
 	for _, v := range o.Table {
 		if v.Max = min(v.Max, newest(v.Key)); v.Min <= v.Max {
 			s.table[v.Key] = v.VersionRange

@@ -106,6 +106,7 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	if err = c.secure(ctx, &o, s.brokerKeys); err == nil {
+		cluster.SetRacks(o.Brokers, s.racks)
 		c.parts, err = cluster.StartCluster(ctx, o, nil)
 	}
 	if err == nil {
@@ -229,10 +230,13 @@ func (c *Cluster) Registered(id kafka.BrokerID) bool {
 type FaultRequest = brokers.FaultRequest
 
 // Fault applies one of [brokers.FaultOps] to a broker; the operation "status" returns the
-// broker's state. It returns an error if the broker or the operation is unknown or the
+// broker's state. It returns an error if a broker, a peer or the operation is unknown or the
 // operation fails. Like the methods below, it returns when the effect can be seen: after a kill or a
 // restart, for example, the live brokers name the new leaders. See docs/faults.md for each operation.
 func (c *Cluster) Fault(ctx context.Context, r FaultRequest) (*brokers.Snapshot, error) {
+	if err := c.inside().CheckFaultBrokers(r); err != nil {
+		return nil, fmt.Errorf("zktest: %s: %w", r.Op, err)
+	}
 	resp, err := c.parts.Fault(ctx, r)
 	if err == nil && resp.Error != "" {
 		err = errors.New(resp.Error)

@@ -27,6 +27,9 @@
 // operations. A fault has the same effect on every broker, because the controller role moves
 // away before a broker is stopped, expired or made unreachable.
 //
+// ChangeAddress, AddBroker, MoveLeader and DeleteTopic change the cluster's shape, and Freeze
+// silences a broker until Thaw. [Cluster.Faults] lists the faults, and [Cluster.Heal] ends them all.
+//
 // Faults outlast a change of controller and the expiry of a session. Restart and Bounce end
 // all faults of their broker except Skew.
 //

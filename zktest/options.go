@@ -24,6 +24,7 @@ type settings struct {
 	clock    *zkserver.ManualClock
 
 	brokers        []kafka.BrokerID
+	racks          []string // nil without Racks
 	release        string
 	releaseGiven   bool
 	protocol       *string // nil means the release's own
@@ -66,6 +67,11 @@ func settingsOf(options []Option) (settings, error) {
 	}
 	if s.kraft != nil && !s.releaseGiven {
 		s.release = "3.9"
+	}
+	if s.racks != nil {
+		if err := cluster.CheckRacks(s.racks, len(s.brokers)); err != nil {
+			return s, fmt.Errorf("zktest: Racks: %w", err)
+		}
 	}
 	seen := map[kafka.BrokerID]bool{controllerID: true}
 	for _, id := range s.brokers {

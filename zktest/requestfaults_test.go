@@ -31,7 +31,7 @@ func produceOne(ctx context.Context, client *kgo.Client) error {
 
 func mustHold(ctx context.Context, t *testing.T, c *zktest.Cluster, topic string, want int64) {
 	t.Helper()
-	ends, err := kadm.NewClient(c.Client(t, "")).ListEndOffsets(ctx, topic)
+	ends, err := kadm.NewClient(admin(t, c)).ListEndOffsets(ctx, topic)
 	check(t, errors.Join(err, ends.Error()))
 	if got := ends[topic][0].Offset; got != want {
 		t.Errorf("the topic has %d records, want %d", got, want)

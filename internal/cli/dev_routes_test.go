@@ -136,7 +136,7 @@ func TestFixtureRoutesRefuseBadInput(t *testing.T) {
 		`topics {"name":"u","replication_factor":65537}`:             "400 replication_factor: found a JSON number 65537",
 		`topics {"name":"u","configs":{"retention.ms":1}}`:           "400 configs: found a JSON number where a string",
 		`topics {"name":"u","configs":{"min.insync.replicas":"no"}}`: "400 create topic u: INVALID_CONFIG",
-		`faults`: "404 there is no route GET",
+		`topics`: "404 there is no route GET",
 	} {
 		path, body, _ := strings.Cut(request, " ")
 		status, answer := c.send(path, body)

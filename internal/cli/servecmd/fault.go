@@ -13,37 +13,39 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-var allFaultOps = slices.Concat(brokers.FaultOps, requestfault.Ops)
+var allFaultOps = slices.Concat(brokers.FaultOps, cluster.ChangeOps, faultQueries, requestfault.Ops)
 
 func faultCommand() *cobra.Command {
-	var ops strings.Builder
 	var completions []cobra.Completion
 	for _, op := range allFaultOps {
-		ops.WriteString(cmdutil.WrapAfter(fmt.Sprintf("  %-15s ", op.Op), op.Does))
 		completions = append(completions, cobra.CompletionWithDesc(op.Op, op.Does))
 	}
 	cmd := &cobra.Command{
 		Use: "fault OP BROKER", Short: "Kill, stop, slow down or cut off an emulated broker", Args: cobra.ArbitraryArgs, ValidArgs: completions,
-		Long: "Acts on a broker of a running dev or broker process. For the last four\noperations, BROKER may be all. OP is one of:\n" + ops.String(),
-		Example: `  zkcontroller fault kill 2 --admin 9097
-  zkcontroller fault cut 3 --peer 1
+		Long: "Acts on a dev or broker process. In the last four OPs, BROKER may be all:\n" + faultOpsHelp(),
+		Example: `  zkcontroller fault cut 3 --peer 1 --admin 9097
   zkcontroller fault fail-request all --api Produce --error CORRUPT_MESSAGE`,
 	}
 	f := addFaultFlags(cmd)
 	format := cmdutil.FormatFlag(cmd)
 	cmd.Flags().BoolVar(&f.newTopic, "new-topic", false, "--topic need not exist yet")
-	cmd.Flags().StringVar(&f.topic, "topic", "", "only requests about this topic or --new-topic")
+	cmd.Flags().StringVar(&f.topic, "topic", "", "the topic to hit or delete; see also --new-topic")
 	cmdutil.HideFlags(cmd.Flags(), "new-topic") // the help of --topic names it
+	f.cluster.add(cmd)
 	cmd.Flags().BoolVar(&f.applied, "applied", false, "fail-request: also cause what the error reports")
 	cmd.Flags().BoolVar(&f.overtake, "overtake", false, "fail-request: let later batches pass a failed one")
 	_ = cmd.RegisterFlagCompletionFunc("api", completeAPI) // it fails only without that flag
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if named, err := f.runOnCluster(cmd, args, *format); named {
+			return err
+		}
 		if len(args) > 0 && requestfault.IsOp(args[0]) {
 			return f.runRequestFault(cmd, args, *format)
 		}
@@ -75,9 +77,11 @@ func faultCommand() *cobra.Command {
 		case err != nil:
 			return err
 		case answer.State != nil && *format == "table":
-			return printBrokerStatus(out, answer.State, answer.requestFaults)
+			return printBrokerStatus(out, answer.State, answer.active)
 		case answer.State != nil:
 			return cmdutil.PrintData(out, *format, answer.rawState, nil, nil)
+		case answer.remaining != nil:
+			return cmdutil.PrintData(out, *format, adminport.Cleared{FaultResponse: answer.FaultResponse, Remaining: answer.remaining}, nil, clearLines(req, *answer.remaining))
 		}
 		return cmdutil.PrintData(cmd.OutOrStdout(), *format, brokers.FaultResponse{Broker: broker, Op: op}, nil, [][]string{{cluster.DescribeFault(req)}})
 	}
@@ -108,15 +112,15 @@ func faultArguments(args []string) (op string, broker kafka.BrokerID, err error)
 
 // checkFaultOp refuses all but brokers.FaultOps.
 func checkFaultOp(op string) error {
-	if requestfault.IsOp(op) {
-		return cmdutil.UsageError("%s is not a fault of a broker; run zkcontroller fault %[1]s", op)
-	}
 	var names []string
 	for _, known := range allFaultOps {
 		names = append(names, known.Op)
 	}
 	if !slices.Contains(names, op) {
 		return cmdutil.UsageError("unknown operation %q; give one of %s", op, strings.Join(names, ", "))
+	}
+	if slices.Index(names, op) >= len(brokers.FaultOps) {
+		return cmdutil.UsageError("%s is not a fault of a broker; run zkcontroller fault %[1]s", op)
 	}
 	return nil
 }
@@ -159,6 +163,7 @@ type faultFlags struct {
 	newTopic       bool
 	admin, topic   string
 	follower, peer int32
+	cluster        clusterFlags
 	delay, timeout time.Duration
 	fields         brokers.FaultRequest // those that a flag sets as they are
 

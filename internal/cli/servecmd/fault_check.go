@@ -117,18 +117,9 @@ func (p adminPort) unknownBroker(ctx context.Context, r brokers.FaultRequest) []
 	if id == nil {
 		return nil
 	}
-	status := strings.NewReader(fmt.Sprintf(`{"op":"status","broker":%d}`, *id))
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+p.address+"/fixture/faults", status)
-	if err != nil {
-		return nil // the fault itself reports it
-	}
-	resp, err := p.client.Do(req)
-	if err != nil {
-		return nil // likewise
-	}
-	defer resp.Body.Close()
+	code, text, _ := p.exchange(ctx, "/fixture/faults", brokers.FaultRequest{Broker: *id, Op: "status"}, "") // the fault itself reports an error
 	var answer struct{ Error string }
-	if resp.StatusCode == http.StatusNotFound && json.NewDecoder(resp.Body).Decode(&answer) == nil && answer.Error != "" {
+	if code == http.StatusNotFound && json.Unmarshal(text, &answer) == nil && answer.Error != "" {
 		return []string{fmt.Sprintf("--%s %d: %s", flag, *id, answer.Error)}
 	}
 	return nil

@@ -14,9 +14,9 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
@@ -38,9 +38,10 @@ type adminPort struct {
 // faultAnswer is the response to a fault that was applied.
 type faultAnswer struct {
 	brokers.FaultResponse
-	rawState      json.RawMessage        // State as it was sent, with the keys that brokers.Snapshot lacks
-	requestFaults []requestfault.Request // from rawState
-	warnings      []string
+	rawState  json.RawMessage       // State as it was sent, with the keys that brokers.Snapshot lacks
+	active    cluster.ActiveFaults  // from rawState
+	remaining *cluster.ActiveFaults // after clear
+	warnings  []string
 }
 
 // faultWithWarnings is fault, and adds to the answer which partitions and brokers it missed.
@@ -71,48 +72,28 @@ func (p adminPort) restart(ctx context.Context, req brokers.FaultRequest) (fault
 func (p adminPort) fault(ctx context.Context, req brokers.FaultRequest) (got faultAnswer, _ error) {
 	var raw struct{ State json.RawMessage }
 	var added struct {
-		State struct {
-			RequestFaults []requestfault.Request `json:"request_faults"`
-		}
+		State     cluster.ActiveFaults
+		Remaining *cluster.ActiveFaults
 	}
 	err := p.post(ctx, req, fmt.Sprintf("fault status %d", req.Broker), &got.FaultResponse, &raw, &added)
-	got.rawState, got.requestFaults = raw.State, added.State.RequestFaults
+	got.rawState, got.active, got.remaining = raw.State, added.State, added.Remaining
 	return got, err
 }
 
 // post sends req to /fault and decodes the answer into each of results. status is the command
 // that shows whether the fault was applied.
 func (p adminPort) post(ctx context.Context, req any, status string, results ...any) error {
-	body, err := json.Marshal(req)
+	code, answer, err := p.exchange(ctx, "/fault", req, status)
 	if err != nil {
 		return err
-	}
-	post, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+p.address+"/fault", bytes.NewReader(body))
-	if err != nil {
-		return cmdutil.UsageError("--admin %s: %w", p.address, err)
-	}
-	resp, err := p.client.Do(post)
-	if err != nil {
-		if e, ok := errors.AsType[*url.Error](err); ok {
-			err = e.Err // without the URL, which the user never typed
-		}
-		if ctx.Err() != nil {
-			return errkind.Unreachable.Errorf("no answer from --admin %s: %w; the fault may have been applied, see %s", p.address, err, status)
-		}
-		return cmp.Or(cmdutil.AdminRefusal(p.address, err), errkind.Unreachable.Wrap(p.absent(err)))
-	}
-	defer resp.Body.Close()
-	answer, err := io.ReadAll(resp.Body)
-	if err != nil {
-		return errkind.Unreachable.Errorf("read the answer of --admin %s: %w", p.address, err)
 	}
 	var got struct{ Op, Error string }
 	for _, result := range append(results, &got) {
 		err = cmp.Or(err, json.Unmarshal(answer, result))
 	}
 	if err != nil || got.Op == "" {
-		if resp.StatusCode != http.StatusBadRequest && resp.StatusCode != http.StatusServiceUnavailable {
-			return p.absent(fmt.Errorf("HTTP %s", resp.Status))
+		if code != http.StatusBadRequest && code != http.StatusServiceUnavailable {
+			return p.absent(fmt.Errorf("HTTP %d %s", code, http.StatusText(code)))
 		}
 		return errors.New(strings.TrimSpace(string(answer)))
 	}
@@ -120,6 +101,54 @@ func (p adminPort) post(ctx context.Context, req any, status string, results ...
 		return errors.New(got.Error)
 	}
 	return nil
+}
+
+// call posts req to a route that answers as those below /fixture/ do, or gets the route if req is nil.
+func (p adminPort) call(ctx context.Context, path string, req, result any) error {
+	code, answer, err := p.exchange(ctx, path, req, "fault cluster")
+	var refusal struct{ Error string }
+	switch {
+	case err != nil:
+		return err
+	case code == http.StatusOK && json.Unmarshal(answer, result) == nil:
+		return nil
+	case json.Unmarshal(answer, &refusal) != nil || refusal.Error == "":
+		return fmt.Errorf("--admin %s does not offer this operation (HTTP %d %s); give the address that dev prints as Admin", p.address, code, http.StatusText(code))
+	case code == http.StatusBadRequest:
+		return cmdutil.UsageError("%s", refusal.Error)
+	}
+	return errors.New(refusal.Error)
+}
+
+// exchange posts req as JSON, or gets path if req is nil. status is as in post.
+func (p adminPort) exchange(ctx context.Context, path string, req any, status string) (code int, answer []byte, err error) {
+	method, unsure := http.MethodGet, ""
+	var body []byte
+	if req != nil {
+		method, unsure = http.MethodPost, "; the fault may have been applied, see "+status
+		if body, err = json.Marshal(req); err != nil {
+			return 0, nil, err
+		}
+	}
+	r, err := http.NewRequestWithContext(ctx, method, "http://"+p.address+path, bytes.NewReader(body))
+	if err != nil {
+		return 0, nil, cmdutil.UsageError("--admin %s: %w", p.address, err)
+	}
+	resp, err := p.client.Do(r)
+	if err != nil {
+		if e, ok := errors.AsType[*url.Error](err); ok {
+			err = e.Err // without the URL, which the user never typed
+		}
+		if ctx.Err() != nil {
+			return 0, nil, errkind.Unreachable.Errorf("no answer from --admin %s: %w%s", p.address, err, unsure)
+		}
+		return 0, nil, cmp.Or(cmdutil.AdminRefusal(p.address, err), errkind.Unreachable.Wrap(p.absent(err)))
+	}
+	defer resp.Body.Close()
+	if answer, err = io.ReadAll(resp.Body); err != nil {
+		return 0, nil, errkind.Unreachable.Errorf("read the answer of --admin %s: %w", p.address, err)
+	}
+	return resp.StatusCode, answer, nil
 }
 
 func (p adminPort) absent(why error) error {

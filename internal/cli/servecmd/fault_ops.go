@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
 // faultOps says how the command line treats each of brokers.FaultOps.
@@ -31,6 +31,8 @@ var faultOps = map[string]struct {
 	"mend":           {takes: []string{"peer"}},
 	"refuse":         {},
 	"accept":         {},
+	"freeze":         {},
+	"thaw":           {},
 	"hang":           {},
 	"unhang":         {},
 	"answer":         {needs: []string{"error"}, takes: []string{"api", "times", "partitions"}},
@@ -40,16 +42,36 @@ var faultOps = map[string]struct {
 	"status":         {},
 }
 
-// printBrokerStatus prints whether a broker runs, the faults on its clients' requests, and a row for each of its replicas.
-func printBrokerStatus(w io.Writer, s *brokers.Snapshot, faults []requestfault.Request) error {
+// faultLines returns a line for each fault.
+func faultLines(active cluster.ActiveFaults) (lines [][]string) {
+	for _, r := range active.OnBrokers {
+		lines = append(lines, []string{"fault: " + cluster.DescribeFault(r)})
+	}
+	for _, r := range active.OnRequests {
+		lines = append(lines, []string{"fault on " + r.String()})
+	}
+	return lines
+}
+
+// clearLines says what clear has ended, and what it has not.
+func clearLines(r brokers.FaultRequest, remaining cluster.ActiveFaults) [][]string {
+	lines := faultLines(remaining)
+	if lines == nil {
+		return [][]string{{humanize.Broker(r.Broker) + " cleared of faults"}}
+	}
+	return append([][]string{{cluster.DescribeFault(r)}, {"These remain; fault " + cluster.OpHeal + " ends all:"}}, lines...)
+}
+
+// printBrokerStatus prints whether a broker runs, its faults, and a row for each of its replicas.
+func printBrokerStatus(w io.Writer, s *brokers.Snapshot, active cluster.ActiveFaults) error {
 	line := fmt.Sprintf("broker %d is %s", s.ID, strings.Replace(s.Phase, "leaving", "shutting down", 1))
 	if !s.Registered && s.Phase != "down" {
 		line += ", and not registered in ZooKeeper"
 	}
-	lines := [][]string{{line}}
-	for _, f := range faults {
-		lines = append(lines, []string{"fault on " + f.String()})
+	if s.Phase == "down" && len(active.OnBrokers) > 0 {
+		active.OnBrokers = active.OnBrokers[1:] // the first says the same
 	}
+	lines := append([][]string{{line}}, faultLines(active)...)
 	if err := cmdutil.PrintTable(w, nil, lines); err != nil || len(s.Partitions) == 0 {
 		return err
 	}

@@ -31,6 +31,8 @@ func readFault(r io.Reader) (f faultBody, err error) {
 	var kind struct{ Op string }
 	if json.Unmarshal(raw, &kind) == nil && requestfault.IsOp(kind.Op) {
 		err = d.Decode(&f.onRequests)
+	} else if kind.Op == cluster.OpHeal { // with a broker, the caller would expect it to spare the others
+		f.onBroker.Op, err = kind.Op, d.Decode(&kind)
 	} else {
 		err = d.Decode(&f.onBroker)
 	}
@@ -51,12 +53,32 @@ func faultHandler(shown cluster.Shown) http.HandlerFunc {
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), 30*time.Second)
 		defer cancel()
-		resp, err := shown.Fault(ctx, f.onBroker)
+		answer, refused, err := applyFault(ctx, shown, f.onBroker)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
-		answerFault(w, faultJSON(resp, shown.RequestFaults.List()...), resp.Error != "")
+		answerFault(w, answer, refused)
+	}
+}
+
+// applyFault applies a fault of a broker, or ends all faults.
+func applyFault(ctx context.Context, shown cluster.Shown, r brokers.FaultRequest) (answer any, refused bool, err error) {
+	if r.Op == cluster.OpHeal {
+		return Changed{Op: r.Op}, false, shown.Faults.Heal(ctx)
+	}
+	resp, err := shown.Fault(ctx, r)
+	if err == nil {
+		answer, err = withFaults(ctx, resp, shown.Faults)
+	}
+	return answer, resp.Error != "", err
+}
+
+// faultListHandler serves GET /fault.
+func faultListHandler(shown cluster.Shown) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		active, err := shown.Faults.List(r.Context())
+		respond(w, active, err)
 	}
 }
 

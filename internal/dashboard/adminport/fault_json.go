@@ -1,8 +1,11 @@
 package adminport
 
 import (
+	"context"
+
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -15,9 +18,28 @@ type partitionName struct {
 
 func nameOf(tp kafka.TopicPartition) partitionName { return partitionName{tp.Topic, tp.Partition, tp} }
 
-// faultJSON returns what to encode for resp. A state gets those of requestFaults that act on its
-// broker. The outer fields hide the embedded ones of the same key.
-func faultJSON(resp brokers.FaultResponse, requestFaults ...requestfault.Request) any {
+// Cleared is the answer to the operation clear.
+type Cleared struct {
+	brokers.FaultResponse
+	Remaining *cluster.ActiveFaults `json:"remaining"`
+}
+
+// withFaults is faultJSON with the faults that are in force now, if resp shows them.
+func withFaults(ctx context.Context, resp brokers.FaultResponse, faults cluster.Faults) (_ any, err error) {
+	var active cluster.ActiveFaults
+	if resp.State != nil || resp.Op == "clear" {
+		active, err = faults.List(ctx)
+	}
+	return faultJSON(resp, active), err
+}
+
+// faultJSON returns what to encode for resp. A state, and the answer to clear, get the active faults
+// of their broker. The outer fields hide the embedded ones of the same key.
+func faultJSON(resp brokers.FaultResponse, active cluster.ActiveFaults) any {
+	active = active.Of(resp.Broker)
+	if resp.Op == "clear" && resp.Error == "" {
+		return Cleared{resp, &active}
+	}
 	if resp.State == nil {
 		return resp
 	}
@@ -29,9 +51,10 @@ func faultJSON(resp brokers.FaultResponse, requestFaults ...requestfault.Request
 		*brokers.Snapshot
 		Partitions    []partition            `json:"partitions"`
 		Unannounced   []partitionName        `json:"unannounced"`
+		Faults        []brokers.FaultRequest `json:"faults,omitempty"`
 		RequestFaults []requestfault.Request `json:"request_faults,omitempty"`
 	}
-	s := state{Snapshot: resp.State}
+	s := state{Snapshot: resp.State, Faults: active.OnBrokers, RequestFaults: active.OnRequests}
 	for _, p := range resp.State.Partitions {
 		s.Partitions = append(s.Partitions, partition{nameOf(p.Partition), p})
 	}
@@ -40,11 +63,6 @@ func faultJSON(resp brokers.FaultResponse, requestFaults ...requestfault.Request
 	}
 	for _, tp := range resp.State.Unannounced {
 		s.Unannounced = append(s.Unannounced, nameOf(tp))
-	}
-	for _, f := range requestFaults {
-		if f.ActsOn(resp.Broker) {
-			s.RequestFaults = append(s.RequestFaults, f)
-		}
 	}
 	return struct {
 		brokers.FaultResponse

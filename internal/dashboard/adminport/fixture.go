@@ -38,6 +38,8 @@ var fixtureRoutes = map[string]func(fixture, *http.Request) (any, error){
 	"POST /fixture/faults":                        fixture.fault,
 	"GET /fixture/partitions/{topic}/{partition}": fixture.partition,
 	"POST /fixture/topics":                        fixture.createTopic,
+	"GET /fixture/faults":                         fixture.activeFaults,
+	"GET /fixture/groups/{group}":                 fixture.group,
 	"GET /fixture/cluster":                        fixture.shape,
 	"GET /fixture/timeline":                       fixture.timeline,
 }

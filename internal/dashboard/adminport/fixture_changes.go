@@ -18,7 +18,7 @@ type Changed struct {
 	Address string          `json:"address,omitempty"`
 }
 
-// change serves the operations of POST /fixture/faults that change the cluster's shape.
+// change serves the operations of POST /fixture/faults that act on the whole cluster.
 func (f fixture) change(ctx context.Context, body object) (any, error) {
 	var c cluster.Change
 	if err := body.decode(&c); err != nil {
@@ -47,6 +47,8 @@ func (f fixture) change(ctx context.Context, body object) (any, error) {
 		err = f.moveLeaders(ctx, c)
 	case cluster.OpDeleteTopic:
 		err = f.DeleteTopic(ctx, c.Topic)
+	case cluster.OpHeal:
+		err = f.Faults().Heal(ctx)
 	}
 	switch code, refused := errors.AsType[kafka.ErrorCode](err); {
 	case errors.Is(err, context.DeadlineExceeded) || code == kafka.RequestTimedOut:

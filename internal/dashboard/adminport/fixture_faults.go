@@ -42,8 +42,13 @@ func (f fixture) fault(r *http.Request) (any, error) {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil, refuse(http.StatusGatewayTimeout, "broker %d: %s: the cluster has not finished reacting after %v; the fault may still take effect", req.Broker, req.Op, fixtureTimeout)
 	}
-	return faultJSON(resp, cluster.RequestFaultsOf(f.Cluster).List()...), err
+	if err != nil {
+		return nil, err
+	}
+	return withFaults(ctx, resp, f.Faults())
 }
+
+func (f fixture) activeFaults(r *http.Request) (any, error) { return f.Faults().List(r.Context()) }
 
 // requestFault sets or clears a fault on clients' requests, which takes effect at once.
 func (f fixture) requestFault(body object) (any, error) {

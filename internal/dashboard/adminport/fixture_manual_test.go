@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
 // The page has a section for each route, whose tables list its parameters and fields. A test in package
@@ -25,10 +26,14 @@ func TestManualListsEveryFixtureField(t *testing.T) {
 			names = append(names, fieldsOf(reflect.TypeOf(body))...)
 		}
 		slices.Sort(names)
-		return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "error" }) // see errorBody
+		return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "error" || name == "" }) // see errorBody
 	}
 	want := map[string][]string{
-		"POST /fixture/faults":                        fields(brokers.FaultResponse{}, requestfault.Response{}, Changed{}),
+		"POST /fixture/faults": fields(brokers.FaultResponse{}, requestfault.Response{}, Changed{}, struct {
+			Remaining any `json:"remaining"`
+		}{}),
+		"GET /fixture/faults":                         fields(cluster.ActiveFaults{}),
+		"GET /fixture/groups/{group}":                 slices.AppendSeq(fields(cluster.Group{}), maps.Keys(groupParameters)),
 		"GET /fixture/cluster":                        fields(ClusterBody{}),
 		"GET /fixture/partitions/{topic}/{partition}": slices.AppendSeq(fields(partitionBody{}), maps.Keys(partitionParameters)),
 		"POST /fixture/topics":                        fields(topicBody{}),

@@ -2,10 +2,7 @@ package adminport
 
 import (
 	"context"
-	"maps"
 	"net/http"
-	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -31,7 +28,7 @@ var partitionParameters = map[string]string{
 	"leader":     "a broker's id, or any",
 	"not_leader": "a broker's id",
 	"isr":        "the ids of brokers, such as 1,3",
-	"timeout_ms": "a whole number of milliseconds that is not negative",
+	"timeout_ms": timeoutTakes,
 }
 
 // partitionQuery is what a request waits for.
@@ -43,31 +40,16 @@ type partitionQuery struct {
 }
 
 func parsePartitionQuery(raw string) (q partitionQuery, err error) {
-	values, err := url.ParseQuery(raw)
-	if err != nil {
-		return q, refuse(http.StatusBadRequest, "the query cannot be read: %v", err)
-	}
 	q.timeout = fixtureTimeout
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		takes, known := partitionParameters[name]
-		switch {
-		case !known:
-			return q, refuse(http.StatusBadRequest, "unknown parameter %q; give %s", name, strings.Join(slices.Sorted(maps.Keys(partitionParameters)), ", "))
-		case len(values[name]) > 1:
-			return q, refuse(http.StatusBadRequest, "%s is given more than once", name)
-		case !q.set(name, values.Get(name)):
-			return q, refuse(http.StatusBadRequest, "%s %q: give %s", name, values.Get(name), takes)
-		}
-	}
-	return q, nil
+	err = parseQuery(raw, partitionParameters, q.set)
+	return q, err
 }
 
 // set applies a parameter, and reports whether its value is valid.
-func (q *partitionQuery) set(name, value string) bool {
+func (q *partitionQuery) set(name, value string) (ok bool) {
 	if name == "timeout_ms" {
-		ms, err := strconv.ParseUint(value, 10, 40) // more bits would overflow a Duration
-		q.timeout = time.Duration(ms) * time.Millisecond
-		return err == nil
+		q.timeout, ok = parseTimeout(value)
+		return ok
 	}
 	if name == "leader" && value == "any" {
 		q.want.Led, q.words = true, append(q.words, "a leader")

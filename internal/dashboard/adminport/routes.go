@@ -31,7 +31,7 @@ func newRoutes(shown cluster.Shown) (map[string]http.HandlerFunc, error) {
 	if shown.Brokers != nil {
 		m := brokerMetrics{shown.Brokers}
 		metrics, ready = append(metrics, m), append(ready, brokersConnected(shown), m.ready)
-		routes["POST /fault"] = faultHandler(shown)
+		routes["POST /fault"], routes["GET /fault"] = faultHandler(shown), faultListHandler(shown)
 	}
 	if shown.Controller != nil {
 		m := newControllerMetrics(shown.Controller)

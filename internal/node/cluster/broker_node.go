@@ -52,7 +52,8 @@ type brokerNode struct {
 	ctx       context.Context // ends with close; sessions are opened under it
 	stop      context.CancelFunc
 	tasks     sync.WaitGroup
-	closed    atomic.Pointer[chan struct{}] // closed when all calls of closeInBackground so far are done
+	closed    atomic.Pointer[chan struct{}]   // closed when all calls of closeInBackground so far are done
+	thawed    atomic.Pointer[<-chan struct{}] // see FrozenUntil
 
 	cluster atomic.Pointer[string]  // /cluster/id, once it was read
 	configs *configWatch            // nil if the broker does not follow configuration changes
@@ -402,10 +403,12 @@ func (e *brokerNode) Listen(open bool) error {
 	table := append(e.port.Table(), saslVersions(e.node.Options().Release)...)
 	for i, ln := range lns {
 		name := e.plan.Broker.Endpoints[i].Listener
-		e.open = append(e.open, openPort{ln, wire.Serve(ln, e.port.Listener(name), wire.ServerOptions{Table: table, Room: e.room, LendRecords: true, Quotas: e.quotas.meters, Shared: e.shared,
+		o := wire.ServerOptions{Table: table, Room: e.room, LendRecords: true, Quotas: e.quotas.meters, Shared: e.shared,
 			Security: e.access.listeners[name].OrPlaintext(), EnvelopePrincipals: trustsEnvelopes(e.access.security, name),
 			OpenEnvelopes:  e.plan.Migration != nil && e.candidate != nil, // real brokers in migration mode forward to any controller
-			MaxConnections: e.plan.Settings.MaxConnections(), Limits: e.limits, Log: e.log})})
+			MaxConnections: e.plan.Settings.MaxConnections(), Limits: e.limits, Log: e.log}
+		private.Open(&o.Private).Frozen = e.untilThaw
+		e.open = append(e.open, openPort{ln, wire.Serve(ln, e.port.Listener(name), o)})
 	}
 	return nil
 }

@@ -148,7 +148,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	if o.access.authorizer == nil && o.handover == nil && len(b.nodes()) > 0 { // a Cluster may run on a copy of any tree
 		reportIgnoredACLs(ctx, b.nodes()[0], o.Log)
 	}
-	shown := Shown{Brokers: b.host, Disconnected: b.disconnected, Fault: b.Fault, FaultCount: b.faults.Load, RequestFaults: RequestFaults{b}, Events: o.ring, KRaft: o.kraft, Cluster: o.cluster, ZooKeeper: o.ZooKeeper}
+	shown := Shown{Brokers: b.host, Disconnected: b.disconnected, Fault: b.Fault, FaultCount: b.faults.Load, RequestFaults: RequestFaults{b}, Faults: Faults{b}, Events: o.ring, KRaft: o.kraft, Cluster: o.cluster, ZooKeeper: o.ZooKeeper}
 	if len(b.controllers()) > 0 {
 		shown.Controller = &Vitals{b.controllers}
 	}

@@ -80,6 +80,7 @@ func TestFaultReturnsWhenItsEffectIsVisible(t *testing.T) {
 		"cut": {"", untouched + " impaired"}, "mend": {"cut", untouched},
 		"hang": {"", untouched + " impaired"}, "unhang": {"hang", untouched},
 		"answer": {"", untouched + " impaired"}, "clear": {"answer", untouched},
+		"freeze": {"", untouched + " impaired"}, "thaw": {"freeze", untouched},
 		"skew": {"", untouched}, "status": {"", untouched},
 	}
 	for _, op := range brokers.FaultOps {

@@ -14,14 +14,16 @@ const (
 	OpAddBroker     = "add-broker"
 	OpMoveLeader    = "move-leader"
 	OpDeleteTopic   = "delete-topic"
+	OpHeal          = "heal"
 )
 
-// ChangeOps lists the operations that change a Cluster's shape, each with what it does.
+// ChangeOps lists the operations on a whole Cluster, each with what it does.
 var ChangeOps = []struct{ Op, Does string }{
 	{OpChangeAddress, "stop the broker if it is up, and start it on a new port"},
 	{OpAddBroker, "start one more broker; its id is optional"},
 	{OpMoveLeader, "make the broker lead --partitions while all stay up"},
 	{OpDeleteTopic, "delete --topic; takes no broker"},
+	{OpHeal, "end all faults, and start the brokers that are down"},
 }
 
 // changeFields has the fields that each operation needs, and the others that it takes.
@@ -30,6 +32,7 @@ var changeFields = map[string]struct{ needs, takes []string }{
 	OpAddBroker:     {takes: []string{"broker", "rack"}},
 	OpMoveLeader:    {needs: []string{"broker", "partitions"}},
 	OpDeleteTopic:   {needs: []string{"topic"}},
+	OpHeal:          {},
 }
 
 // IsChangeOp reports whether op is one of ChangeOps.
@@ -38,7 +41,7 @@ func IsChangeOp(op string) bool {
 	return is
 }
 
-// Change asks a Cluster to change its shape. Its JSON form is what the admin port takes.
+// Change asks a Cluster to change its shape, or to end its faults. Its JSON form is what the admin port takes.
 type Change struct {
 	Op         string          `json:"op"`
 	Broker     *kafka.BrokerID `json:"broker,omitempty"`

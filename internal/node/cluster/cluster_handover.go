@@ -131,7 +131,7 @@ func (h *handover) route(id kafka.BrokerID) (address string, ok bool) {
 // fault applies a fault to a broker, and moves the controller out of its way first.
 func (h *handover) fault(ctx context.Context, e *brokerNode, r brokers.FaultRequest) (brokers.FaultResponse, error) {
 	undo := func() {}
-	if slices.Contains([]string{"kill", "crash", "stop", "bounce", "refuse", "expire-session"}, r.Op) {
+	if slices.Contains([]string{"kill", "crash", "stop", "bounce", "refuse", "freeze", "expire-session"}, r.Op) {
 		undo = h.withdraw(ctx, e.candidate, r.Op != "expire-session")
 	}
 	resp, err := e.node.Fault(ctx, r)
@@ -141,10 +141,13 @@ func (h *handover) fault(ctx context.Context, e *brokerNode, r brokers.FaultRequ
 	if err != nil || resp.Error != "" {
 		return resp, err
 	}
-	if r.Op == "accept" {
+	if r.Op == "accept" || r.Op == "thaw" {
+		if e.hasFault(ctx, "refuse", "freeze") { // the other one still keeps it out
+			return resp, nil
+		}
 		e.candidate.follow((*candidate).restart)
 	}
-	if slices.Contains([]string{"start", "restart", "bounce", "accept", "expire-session"}, r.Op) && h.reserve.entered.Load() {
+	if slices.Contains([]string{"start", "restart", "bounce", "accept", "thaw", "expire-session"}, r.Op) && h.reserve.entered.Load() {
 		ctx, cancel := context.WithTimeout(ctx, handoverTimeout)
 		defer cancel()
 		h.awaitSuccessor(ctx, h.reserve)

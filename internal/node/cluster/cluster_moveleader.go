@@ -80,10 +80,44 @@ func (in Inside) checkMove(ctx context.Context, tp kafka.TopicPartition, now kaf
 
 // reassign gives a partition new replicas, and waits until that is complete.
 func (in Inside) reassign(ctx context.Context, tp kafka.TopicPartition, target []kafka.BrokerID) error {
+	start := in.requestReassignment
+	if !in.Version().AtLeast(kafka.V2_4IV0) {
+		start = in.writeReassignment
+	}
+	if err := start(ctx, tp, target); err != nil {
+		return err
+	}
+	return in.poll(ctx, func() (bool, error) {
+		partitions, err := in.Partitions(tp.Topic)
+		return !in.exists(zkpaths.ReassignPartitions) && slices.ContainsFunc(partitions, func(p zkpaths.PartitionAssignment) bool {
+			return p.Partition == tp.Partition && slices.Equal(p.Replicas, target) && len(p.Adding) == 0
+		}), err
+	})
+}
+
+// writeReassignment starts a reassignment in the only way that protocols before 2.4 have.
+func (in Inside) writeReassignment(ctx context.Context, tp kafka.TopicPartition, target []kafka.BrokerID) error {
+	s, end, err := in.Session(ctx)
+	if err != nil {
+		return err
+	}
+	defer end()
+	plan := zkpaths.EncodeReassignments([]zkpaths.Reassignment{{Partition: tp, Replicas: target}})
+	out, err := s.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.ReassignPartitions, Data: plan}})
+	if err != nil {
+		return err
+	}
+	if out[0].Code == zkpaths.NodeExists {
+		return notNow("another reassignment is running, and this protocol version allows only one; wait for it")
+	}
+	return out[0].Error(zkpaths.ReassignPartitions)
+}
+
+func (in Inside) requestReassignment(ctx context.Context, tp kafka.TopicPartition, target []kafka.BrokerID) error {
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	req.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: tp.Topic,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: tp.Partition, Replicas: slicesx.Convert[int32](target)}}}}
-	err := in.toController().ask(ctx, req, func(answer kmsg.Response) error {
+	return in.toController().ask(ctx, req, func(answer kmsg.Response) error {
 		resp := answer.(*kmsg.AlterPartitionAssignmentsResponse)
 		err := answerError(resp.ErrorCode, resp.ErrorMessage)
 		for _, t := range resp.Topics {
@@ -92,15 +126,6 @@ func (in Inside) reassign(ctx context.Context, tp kafka.TopicPartition, target [
 			}
 		}
 		return err
-	})
-	if err != nil {
-		return err
-	}
-	return in.poll(ctx, func() (bool, error) {
-		partitions, err := in.Partitions(tp.Topic)
-		return slices.ContainsFunc(partitions, func(p zkpaths.PartitionAssignment) bool {
-			return p.Partition == tp.Partition && slices.Equal(p.Replicas, target) && len(p.Adding) == 0
-		}), err
 	})
 }
 

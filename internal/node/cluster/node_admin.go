@@ -48,6 +48,7 @@ type Shown struct {
 	FaultCount func() uint64
 	// RequestFaults is valid if Brokers is set.
 	RequestFaults RequestFaults
+	Faults        Faults // set with Brokers
 	// KRaft is Cluster.KRaft, or nil outside a Cluster.
 	KRaft func(ctx context.Context, step string) error
 }

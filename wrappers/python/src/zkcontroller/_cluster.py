@@ -32,6 +32,7 @@ class Cluster:
 
     A topic is NAME:PARTITIONS:REPLICAS[:KEY=VALUE...]. The settings are broker configuration keys,
     the profile is the Kafka release to emulate, and args are other flags of "zkcontroller dev".
+    The brokers get the racks in turn.
     All durations are in seconds. What the program refuses raises ClusterError with its message.
     """
 
@@ -43,7 +44,10 @@ class Cluster:
         profile: str | None = None,
         secure: bool = False,
         args: Sequence[str] = (),
+        racks: Sequence[str] = (),
     ) -> None:
+        if isinstance(racks, str):
+            raise TypeError(f"racks must be a list of names, such as {racks.split(',')}")
         if isinstance(args, str):
             raise TypeError(f"args must be a list of words, such as {args.split()}")
         for topic in topics:
@@ -54,6 +58,7 @@ class Cluster:
         flags = [f"--topic={topic}" for topic in topics]
         flags += [f"--set={key}={value}" for key, value in _properties(settings).items()]
         flags += [f"--{name}={value}" for name, value in _given(brokers=brokers, profile=profile).items()]
+        flags += [f"--racks={rack}" for rack in racks]
         if secure:
             flags.append("--secure")
         self._process = Process([*flags, *args])
@@ -122,6 +127,55 @@ class Cluster:
     def wait_for_isr(self, topic: str, partition: int, ids: Iterable[int], *, timeout: float = 30) -> None:
         """Wait until exactly these brokers, in any order, are in sync."""
         self._wait(topic, partition, {"isr": ",".join(map(str, ids))}, timeout)
+
+    def controller(self) -> int:
+        """Return the broker that is the controller."""
+        return int(self._request("cluster")["controller"])
+
+    def coordinator(self, group: str) -> int:
+        """Return the broker that coordinates a group. The group must exist, so call wait_for_group first."""
+        return int(self._group(group, {}, 30)["coordinator"])
+
+    def wait_for_group(self, group: str, members: int | None = None, *, timeout: float = 30) -> None:
+        """Wait until the group is stable, with that many members if given, and these have partitions."""
+        self._group(group, {"members": "any" if members is None else members}, timeout)
+
+    def wait_for_commit(self, group: str, topic: str, partition: int, offset: int, *, timeout: float = 30) -> None:
+        """Wait until the group has committed at least this offset, which is that of the next record to read."""
+        self._group(group, {"committed": f"{topic}-{partition}:{offset}"}, timeout)
+
+    def delete_topic(self, name: str) -> None:
+        """Delete a topic, and wait until the brokers have forgotten it."""
+        self.fault("delete-topic", topic=name)
+
+    def move_leader(self, topic: str, partition: int, broker: int) -> None:
+        """Make the broker lead the partition, while all brokers stay up."""
+        self.fault("move-leader", broker=broker, partitions=[f"{topic}-{partition}"])
+
+    def change_address(self, broker: int) -> str:
+        """Stop the broker if it is up, start it on a new port, and return its address."""
+        return str(self.fault("change-address", broker=broker)["address"])
+
+    def add_broker(self, rack: str | None = None) -> int:
+        """Start one more broker, and return its id. If the cluster has racks, name one of them."""
+        return int(self.fault("add-broker", rack=rack)["broker"])
+
+    def freeze(self, broker: int) -> None:
+        """Make the broker accept connections but answer nothing. It keeps its leaderships."""
+        self.fault("freeze", broker=broker)
+
+    def thaw(self, broker: int) -> None:
+        """Let a frozen broker go on."""
+        self.fault("thaw", broker=broker)
+
+    def faults(self) -> list[dict[str, Any]]:
+        """Return the faults in force, each as the arguments of the method fault."""
+        answer = self._request("faults")
+        return [*answer["faults"], *answer["request_faults"]]
+
+    def heal(self) -> None:
+        """End all faults, and start the brokers that are down."""
+        self.fault("heal")
 
     def kill(self, broker: int) -> None:
         """End the broker at once, and wait for the elections that follow."""
@@ -195,6 +249,9 @@ class Cluster:
     def fault(self, op: str, **fields: object) -> dict[str, Any]:
         """Apply any operation of "zkcontroller fault", and return the answer. Fields that are None are left out."""
         answer = self._request("faults", _given(op=op, **fields))
+        if "address" in answer:
+            self.brokers = {**self.brokers, answer["broker"]: answer["address"]}
+            self.bootstrap_servers = ",".join(self.brokers.values())
         if "warning" in answer:
             warnings.warn(f"zkcontroller: {answer['warning']}", stacklevel=2)
         return answer
@@ -206,6 +263,10 @@ class Cluster:
     def _wait(self, topic: str, partition: int, condition: Mapping[str, object], timeout: float) -> dict[str, Any]:
         query = urlencode({**condition, "timeout_ms": round(timeout * 1000)})
         return self._request(f"{_partition_path(topic, partition)}?{query}", wait=max(timeout, 0))
+
+    def _group(self, group: str, condition: Mapping[str, object], timeout: float) -> dict[str, Any]:
+        query = urlencode({**condition, "timeout_ms": round(timeout * 1000)})
+        return self._request(f"groups/{quote(group, safe='')}?{query}", wait=max(timeout, 0))
 
     def _request(self, path: str, body: object = None, wait: float = 0) -> dict[str, Any]:
         # Unlike urllib, http.client ignores proxy settings.

@@ -171,3 +171,51 @@ def test_ignores_the_environment(monkeypatch, tmp_path):
         monkeypatch.setenv("no_proxy", "")
         with Cluster("orders:1:1") as cluster:
             assert cluster.leader("orders", 0) in cluster.brokers
+
+
+@pytest.mark.kafka("orders:1:3", racks=["a", "b"])
+def test_shape(kafka):
+    old = kafka.brokers[2]
+    assert kafka.change_address(2) == kafka.brokers[2] != old
+    assert kafka.add_broker("b") == 4
+    kafka.move_leader("orders", 0, 4)
+    admin = AdminClient({"bootstrap.servers": kafka.bootstrap_servers})
+    metadata = admin.list_topics(timeout=PATIENCE)
+    assert kafka.brokers == {b.id: f"{b.host}:{b.port}" for b in metadata.brokers.values()}
+    assert old not in kafka.bootstrap_servers.split(",")
+    assert metadata.topics["orders"].partitions[0].leader == 4
+    assert metadata.controller_id == kafka.controller()
+    kafka.delete_topic("orders")
+    assert "orders" not in admin.list_topics(timeout=PATIENCE).topics
+    with pytest.raises(ClusterError, match='rack "c" does not exist'):
+        kafka.add_broker("c")
+
+
+def test_freeze_and_heal(kafka):
+    leader = kafka.leader("orders", 0)
+    kafka.freeze(leader)
+    assert produce(kafka, {"message.timeout.ms": 300}) == KafkaError._MSG_TIMED_OUT
+    kafka.lose_answer("EndTxn")
+    assert [fault["op"] for fault in kafka.faults()] == ["freeze", "lose-answer"]
+    kafka.thaw(leader)
+    assert produce(kafka) is None
+    kafka.kill(leader)
+    kafka.heal()
+    assert kafka.faults() == []
+
+
+def test_group(kafka):
+    with pytest.raises(ClusterError, match='group "a/b" does not exist'):
+        kafka.coordinator("a/b")
+    settings = {"bootstrap.servers": kafka.bootstrap_servers, "group.id": "a/b", "auto.offset.reset": "earliest"}
+    consumer = Consumer(settings)
+    consumer.subscribe(["orders"])
+    assert produce(kafka) is None
+    consumer.commit(consumer.poll(PATIENCE))
+    kafka.wait_for_group("a/b", 1, timeout=PATIENCE)
+    kafka.wait_for_commit("a/b", "orders", 0, 1, timeout=PATIENCE)
+    with pytest.raises(ClusterError, match="has committed orders-0:1"):
+        kafka.wait_for_commit("a/b", "orders", 0, 2, timeout=0)
+    admin = AdminClient({"bootstrap.servers": kafka.bootstrap_servers})
+    assert kafka.coordinator("a/b") == admin.describe_consumer_groups(["a/b"])["a/b"].result(PATIENCE).coordinator.id
+    consumer.close()

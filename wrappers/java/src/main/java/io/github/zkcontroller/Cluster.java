@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A running Kafka cluster. Its methods are safe to call from several threads, and throw a
@@ -33,11 +34,13 @@ public final class Cluster implements AutoCloseable {
 
   private final DevProcess process;
   private final Object ready;
+  private volatile Object addresses; // the ready line, until a broker gets a new address
   private volatile boolean closed;
 
   private Cluster(DevProcess process) {
     this.process = process;
     this.ready = process.awaitReady();
+    this.addresses = ready;
     if (Json.field(ready, "secure_dir") != null) {
       process.stop();
       throw new ClusterException("this library cannot control a cluster with --secure; run: zkcontroller dev --secure -- mvn test");
@@ -54,7 +57,7 @@ public final class Cluster implements AutoCloseable {
 
   /** Returns the value for a client's {@code bootstrap.servers}. */
   public String bootstrapServers() {
-    return (String) Json.field(ready, "bootstrap_servers");
+    return (String) Json.field(addresses, "bootstrap_servers");
   }
 
   /** Returns ZooKeeper's address. */
@@ -65,7 +68,7 @@ public final class Cluster implements AutoCloseable {
   /** Returns the address of each broker by its id, whether it is up or down. */
   public Map<Integer, String> brokers() {
     Map<Integer, String> brokers = new TreeMap<>();
-    for (Object broker : Json.list(ready, "brokers")) {
+    for (Object broker : Json.list(addresses, "brokers")) {
       brokers.put(id(Json.field(broker, "id")), (String) Json.field(broker, "address"));
     }
     return Collections.unmodifiableMap(brokers);
@@ -119,6 +122,79 @@ public final class Cluster implements AutoCloseable {
   /** Creates a topic with settings such as {@code min.insync.replicas}, and returns when it is ready. */
   public void createTopic(String name, int partitions, int replicationFactor, Map<String, String> configs) {
     call("topics", Map.of("name", name, "partitions", partitions, "replication_factor", replicationFactor, "configs", configs), WAIT);
+  }
+
+  /** Returns the broker that is the controller. */
+  public int controller() {
+    return id(Json.field(call("cluster", null, WAIT), "controller"));
+  }
+
+  /** Returns the broker that coordinates a group. The group must exist, so call {@code waitForGroup} first. */
+  public int coordinator(String group) {
+    return id(Json.field(group(group, "", WAIT), "coordinator"));
+  }
+
+  /** Waits until the group is stable, and its members have partitions. */
+  public void waitForGroup(String group, Duration timeout) {
+    group(group, "members=any&", timeout);
+  }
+
+  /** Waits until the group is stable with exactly that many members, and these have partitions. */
+  public void waitForGroup(String group, int members, Duration timeout) {
+    group(group, "members=" + members + "&", timeout);
+  }
+
+  /** Waits until the group has committed at least this offset, which is that of the next record to read. */
+  public void waitForCommit(String group, String topic, int partition, long offset, Duration timeout) {
+    group(group, "committed=" + escape(topic) + "-" + partition + ":" + offset + "&", timeout);
+  }
+
+  /** Deletes a topic, and returns when the brokers have forgotten it. */
+  public void deleteTopic(String name) {
+    fault("delete-topic", Map.of("topic", name));
+  }
+
+  /** Makes the broker lead the partition, while all brokers stay up. */
+  public void moveLeader(String topic, int partition, int broker) {
+    fault("move-leader", Map.of("broker", broker, "partitions", List.of(topic + "-" + partition)));
+  }
+
+  /** Stops the broker if it is up, starts it on a new port, and returns its address. */
+  public String changeAddress(int broker) {
+    return (String) fault("change-address", Map.of("broker", broker)).get("address");
+  }
+
+  /** Starts one more broker, and returns its id. */
+  public int addBroker() {
+    return id(fault("add-broker", Map.of()).get("broker"));
+  }
+
+  /** Starts one more broker in one of the cluster's racks, and returns its id. */
+  public int addBroker(String rack) {
+    return id(fault("add-broker", Map.of("rack", rack)).get("broker"));
+  }
+
+  /** Makes the broker accept connections but answer nothing. It keeps its leaderships. */
+  public void freeze(int broker) {
+    fault("freeze", Map.of("broker", broker));
+  }
+
+  /** Lets a frozen broker go on. */
+  public void thaw(int broker) {
+    fault("thaw", Map.of("broker", broker));
+  }
+
+  /** Returns the faults in force, each with {@code op} and the fields that {@link #fault} takes. */
+  public List<Map<?, ?>> faults() {
+    Object answer = call("faults", null, WAIT);
+    return Stream.concat(Json.list(answer, "faults").stream(), Json.list(answer, "request_faults").stream())
+        .<Map<?, ?>>map(fault -> (Map<?, ?>) fault)
+        .collect(toUnmodifiableList());
+  }
+
+  /** Ends all faults, and starts the brokers that are down. */
+  public void heal() {
+    fault("heal", Map.of());
   }
 
   /** Ends the broker at once, and returns when its partitions have new leaders, where they can. */
@@ -199,6 +275,9 @@ public final class Cluster implements AutoCloseable {
     Map<String, Object> body = new HashMap<>(fields);
     body.put("op", op);
     Map<?, ?> answer = (Map<?, ?>) call("faults", body, WAIT);
+    if (answer.containsKey("address")) {
+      addresses = call("cluster", null, WAIT);
+    }
     if (answer.containsKey("warning")) {
       System.err.println("zkcontroller: warning: " + answer.get("warning"));
     }
@@ -236,7 +315,15 @@ public final class Cluster implements AutoCloseable {
 
   private Object partition(String topic, int partition, String condition, Duration timeout) {
     String query = condition.isEmpty() ? "" : "?" + condition + "&timeout_ms=" + timeout.toMillis();
-    return call("partitions/" + URLEncoder.encode(topic, UTF_8).replace("+", "%20") + "/" + partition + query, null, timeout);
+    return call("partitions/" + escape(topic) + "/" + partition + query, null, timeout);
+  }
+
+  private Object group(String group, String conditions, Duration timeout) {
+    return call("groups/" + escape(group) + "?" + conditions + "timeout_ms=" + timeout.toMillis(), null, timeout);
+  }
+
+  private static String escape(String name) {
+    return URLEncoder.encode(name, UTF_8).replace("+", "%20");
   }
 
   /** Posts the body, or gets the route if there is none. The program may take as long as wait to answer. */

@@ -111,6 +111,9 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
     for (String topic : wanted.topics()) {
       flags.add("--topic=" + topic);
     }
+    for (String rack : wanted.racks()) {
+      flags.add("--racks=" + rack);
+    }
     for (String setting : wanted.settings()) {
       flags.add("--set=" + setting);
     }

@@ -24,6 +24,9 @@ public @interface KafkaCluster {
   /** The number of brokers. Their ids start at 1. */
   int brokers() default 3;
 
+  /** The racks, which the brokers get in turn. */
+  String[] racks() default {};
+
   /** The brokers' configuration, each entry as {@code KEY=VALUE}. */
   String[] settings() default {};
 

@@ -18,10 +18,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -51,6 +57,56 @@ class ClusterTest {
       System.setErr(before);
     }
     assertTrue(printed.toString().contains("no effect: broker.rack"), printed.toString());
+  }
+
+  @Test
+  @KafkaCluster(topics = "orders:1:3", racks = {"a", "b"})
+  void shapeChanges(Cluster kafka) throws Exception {
+    String old = kafka.brokers().get(2);
+    assertNotEquals(old, kafka.changeAddress(2));
+    assertEquals(4, kafka.addBroker("b"));
+    assertThrows(ClusterException.class, kafka::addBroker);
+    kafka.moveLeader("orders", 0, 4);
+    assertEquals(4, kafka.leader("orders", 0));
+    kafka.deleteTopic("orders");
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()))) {
+      for (Node node : admin.describeCluster().nodes().get()) {
+        assertEquals(node.host() + ":" + node.port(), kafka.brokers().get(node.id()));
+        assertEquals(node.id() % 2 == 1 ? "a" : "b", node.rack());
+      }
+      assertEquals(admin.describeCluster().controller().get().id(), kafka.controller());
+      assertEquals(Set.of(), admin.listTopics().names().get());
+    }
+  }
+
+  @Test
+  void faultsAreListedAndEnded(Cluster kafka) {
+    kafka.freeze(2);
+    assertEquals("freeze", kafka.faults().get(0).get("op"));
+    kafka.thaw(2);
+    kafka.loseAnswer("EndTxn");
+    assertEquals("lose-answer", kafka.faults().get(0).get("op"));
+    kafka.heal();
+    assertEquals(List.of(), kafka.faults());
+  }
+
+  @Test
+  void groups(Cluster kafka) {
+    assertThrows(ClusterException.class, () -> kafka.coordinator("a b"));
+    Map<String, Object> settings = Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "a b");
+    try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+      consumer.subscribe(List.of("orders"));
+      while (consumer.assignment().isEmpty()) {
+        consumer.poll(Duration.ofMillis(50));
+      }
+      kafka.waitForGroup("a b", PATIENCE);
+      kafka.waitForGroup("a b", 1, PATIENCE);
+      assertThrows(ClusterException.class, () -> kafka.waitForGroup("a b", 2, Duration.ZERO));
+      assertThrows(ClusterException.class, () -> kafka.waitForCommit("a b", "orders", 0, 5, Duration.ZERO));
+      consumer.commitSync(Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(5)));
+      kafka.waitForCommit("a b", "orders", 0, 5, PATIENCE);
+      assertEquals(kafka.leader("__consumer_offsets", Math.abs("a b".hashCode()) % 3), kafka.coordinator("a b"));
+    }
   }
 
   @Test

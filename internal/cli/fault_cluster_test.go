@@ -1,0 +1,94 @@
+package cli
+
+import (
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+)
+
+// faultScript runs the fault command once for each step. A step's second part matches the output,
+// or the exit code and the error.
+func faultScript(t *testing.T, steps ...[2]string) {
+	t.Helper()
+	for _, step := range steps {
+		var out strings.Builder
+		if err := run(t.Context(), strings.Fields("fault "+step[0]), &out); err != nil {
+			out.WriteString(string(rune('0'+cmdutil.ExitCode(err))) + " " + err.Error())
+		}
+		if !regexp.MustCompile("^" + step[1]).MatchString(out.String()) {
+			t.Errorf("fault %s: %q, want %s", step[0], &out, step[1])
+		}
+	}
+}
+
+func TestFaultStatusShowsWhatClearLeaves(t *testing.T) {
+	c, _ := devWithRoutes(t, "--topic", "t:1:3")
+	t.Setenv(cmdutil.AdminVariable, c.admin)
+	faultScript(t, [][2]string{
+		{"status", "no fault is in force\n$"},
+		{"pause 2", ""}, {"cut 2 --peer 1", ""}, {"kill 3", ""}, {"lose-answer 1 --api EndTxn", ""},
+		{"status 2", "broker 2 is running\nfault: broker 2 paused replication\nfault: broker 2 cut off \\(peer 1\\)\nPARTITION"},
+		{"status 2 -o json", `(?s).*"faults": \[.*"op": "pause"`},
+		{"clear 2", "broker 2 cleared of answer, .*\nThese remain; fault heal ends all:\nfault: broker 2 paused replication\n$"},
+		{"clear 2 -o json", `(?s).*"remaining": .*"op": "pause"`},
+		{"status all", "fault: broker 2 paused replication\nfault: broker 3 killed\nfault on broker 1: .*EndTxn.*\n$"},
+		{"clear all", "2 .* run fault heal"},
+		{"heal 2", "2 a broker's id does not apply to fault heal"},
+		{"heal", "all faults ended\n$"},
+		{"status", "no fault is in force\n$"},
+		{"clear 2", "broker 2 cleared of faults\n$"},
+	}...)
+}
+
+func TestFaultChangesTheCluster(t *testing.T) {
+	dir := t.TempDir()
+	c, ready := devWithRoutes(t, "--topic", "t:1:3", "--racks", "a,b", "--data-dir", dir)
+	t.Setenv(cmdutil.AdminVariable, c.admin)
+	servers := strings.Split(ready["bootstrap_servers"], ",")
+	consumer, err := kgo.NewClient(kgo.SeedBrokers(servers...), kgo.ConsumerGroup("a/b"), kgo.ConsumeTopics("t"), kgo.ClientID("c"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	faultScript(t, [2]string{"group a/b --members 1", `coordinator +broker \d\nstate +Stable\nmember +c: t-0\n$`})
+	consumer.Close()
+	faultScript(t, [][2]string{
+		{"group x", `1 group "x" does not exist; the cluster has "a/b"`},
+		{"group a/b --committed t-0:1 --timeout 10ms", `1 waited 10ms for group "a/b" to commit t-0:1; it is Empty`},
+		{"group a/b --members 0", `2 members "0": give a number from 1, or any`},
+		{"change-address 2", `broker 2 started at 127.0.0.1:\d+\n$`},
+		{"change-address 7", "1 broker 7 does not exist"},
+		{"add-broker --rack c", `1 rack "c" does not exist; the cluster has a, b`},
+		{"add-broker 3 --rack b", "1 the id 3 is not free"},
+		{"add-broker 7 --rack b", `broker 7 started at 127.0.0.1:\d+\n$`},
+		{"move-leader 7", "2 fault move-leader needs --partitions"},
+		{"move-leader 7 --partitions t-0", "broker 7 leads t-0\n$"},
+		{"cluster", `BROKER +ADDRESS +RACK +STATE\n1 +\S+ +a +controller\n2 +\S+ +b +up\n3 +\S+ +a +up\n7 +\S+ +b +up\n$`},
+		{"cluster --peer 1", "2 --peer does not apply to fault cluster"},
+		{"kill 1 --rack a", "2 --rack does not apply to fault kill"},
+		{"delete-topic --topic t", "topic t deleted\n$"},
+		{"delete-topic --topic t", `1 topic "t" does not exist`},
+	}...)
+	if conn, err := net.Dial("tcp", servers[1]); err == nil {
+		conn.Close()
+		t.Errorf("the old address of broker 2 is still open")
+	}
+	if _, err := os.Stat(filepath.Join(dir, "broker-7", "meta.properties")); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestDevRefusesRacks(t *testing.T) {
+	for flags, want := range map[string]string{"--racks a,,b": "a rack has no name", "--racks a,b,c,d": "too many for 3 brokers", "--racks a --load x": "not both"} {
+		if err := run(t.Context(), strings.Fields("dev "+flags), io.Discard); cmdutil.ExitCode(err) != 2 || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", flags, err)
+		}
+	}
+}

@@ -1,0 +1,192 @@
+package servecmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// faultQueries lists the operations that only ask about a dev cluster.
+var faultQueries = []struct{ Op, Does string }{
+	{"cluster", "show the controller, and each broker's address and rack"},
+	{"group", "show a group's coordinator, or wait for the group"},
+}
+
+// clusterFlags are the flags of the operations on a whole cluster.
+type clusterFlags struct{ rack, members, committed string }
+
+func (c *clusterFlags) add(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&c.rack, "rack", "", "add-broker: one of the cluster's racks")
+	cmd.Flags().StringVar(&c.members, "members", "", "group: wait for `N` members with partitions, or any")
+	cmd.Flags().StringVar(&c.committed, "committed", "", "group: wait for these offsets, such as orders-0:5")
+}
+
+// runOnCluster runs the operations that are not about one broker's faults, and reports whether args name one.
+func (f *faultFlags) runOnCluster(cmd *cobra.Command, args []string, format string) (named bool, err error) {
+	var op string
+	if len(args) > 0 {
+		op, args = args[0], args[1:]
+	}
+	var takes []string
+	var run func(*cobra.Command, string, []string, string) error
+	switch {
+	case cluster.IsChangeOp(op):
+		takes, run = []string{"rack", "topic", "partitions"}, f.runChange
+	case op == "cluster":
+		run = f.showCluster
+	case op == "group":
+		takes, run = []string{"members", "committed"}, f.showGroup
+	case op == "status" && (len(args) == 0 || slices.Equal(args, []string{allBrokers})):
+		run = f.showFaults
+	case op == "clear" && slices.Equal(args, []string{allBrokers}):
+		return true, cmdutil.UsageError("fault clear ends some faults of one broker; to end all faults of all brokers, run fault %s", cluster.OpHeal)
+	case op == "":
+		return false, nil
+	default:
+		err := refuseFlags(cmd, op, []string{"rack", "members", "committed"})
+		return err != nil, err
+	}
+	var others []string
+	cmd.LocalNonPersistentFlags().VisitAll(func(flag *pflag.Flag) {
+		if !slices.Contains(takes, flag.Name) && !slices.Contains([]string{"admin", cmdutil.CommandConfig, "timeout", "output"}, flag.Name) {
+			others = append(others, flag.Name)
+		}
+	})
+	if err := refuseFlags(cmd, op, others); err != nil {
+		return true, err
+	}
+	return true, run(cmd, op, args, format)
+}
+
+// refuseFlags fails if one of the flags was given.
+func refuseFlags(cmd *cobra.Command, op string, flags []string) error {
+	if i := slices.IndexFunc(flags, cmd.Flags().Changed); i >= 0 {
+		return cmdutil.UsageError("--%s does not apply to fault %s; leave it out", flags[i], op)
+	}
+	return nil
+}
+
+// runChange is the fault command for cluster.ChangeOps.
+func (f *faultFlags) runChange(cmd *cobra.Command, op string, args []string, format string) error {
+	c := cluster.Change{Op: op, Rack: f.cluster.rack, Topic: f.topic, Partitions: f.fields.Partitions}
+	if len(args) > 0 {
+		id, ok := zkpaths.ParseBrokerID(args[0])
+		if !ok || len(args) > 1 {
+			return cmdutil.UsageError("%q is not one broker's id; see zkcontroller fault --help", strings.Join(args, " "))
+		}
+		c.Broker = &id
+	}
+	if err := c.Check(func(field string) string { return strings.Replace("--"+field, "--broker", "a broker's id", 1) }); err != nil {
+		return cmdutil.UsageError("%w", err)
+	}
+	var answer adminport.Changed
+	err := f.withPort(cmd, func(ctx context.Context, p adminPort) error {
+		if op == cluster.OpHeal { // a broker process has it too
+			return p.post(ctx, c, "fault status", &answer)
+		}
+		return p.call(ctx, "/fixture/faults", c, &answer)
+	})
+	if err != nil {
+		return err
+	}
+	var line string
+	switch op {
+	case cluster.OpChangeAddress, cluster.OpAddBroker:
+		line = fmt.Sprintf("broker %d started at %s", *answer.Broker, answer.Address)
+	case cluster.OpMoveLeader:
+		line = fmt.Sprintf("broker %d leads %s", *c.Broker, humanize.List(c.Partitions))
+	case cluster.OpDeleteTopic:
+		line = "topic " + c.Topic + " deleted"
+	case cluster.OpHeal:
+		line = "all faults ended"
+	}
+	return cmdutil.PrintData(cmd.OutOrStdout(), format, answer, nil, [][]string{{line}})
+}
+
+// get reads a route of the admin port.
+func (f *faultFlags) get(cmd *cobra.Command, path string, result any) error {
+	return f.withPort(cmd, func(ctx context.Context, p adminPort) error { return p.call(ctx, path, nil, result) })
+}
+
+func (f *faultFlags) showFaults(cmd *cobra.Command, _ string, _ []string, format string) error {
+	var active cluster.ActiveFaults
+	if err := f.get(cmd, "/fault", &active); err != nil {
+		return err
+	}
+	lines := faultLines(active)
+	if lines == nil {
+		lines = [][]string{{"no fault is in force"}}
+	}
+	return cmdutil.PrintData(cmd.OutOrStdout(), format, active, nil, lines)
+}
+
+func (f *faultFlags) showCluster(cmd *cobra.Command, op string, args []string, format string) error {
+	if len(args) > 0 {
+		return cmdutil.UsageError("fault %s takes no argument", op)
+	}
+	var c adminport.ClusterBody
+	if err := f.get(cmd, "/fixture/cluster", &c); err != nil {
+		return err
+	}
+	var rows [][]string
+	for _, m := range c.Brokers {
+		state := "up"
+		if !m.Up {
+			state = "down"
+		} else if m.ID == c.Controller {
+			state = "controller"
+		}
+		rows = append(rows, []string{humanize.Number(m.ID), m.Address, cmp.Or(m.Rack, "-"), state})
+	}
+	return cmdutil.PrintData(cmd.OutOrStdout(), format, c, []string{"BROKER", "ADDRESS", "RACK", "STATE"}, rows)
+}
+
+// answerTime is how long the admin port may take to say what it has waited for in vain.
+const answerTime = 5 * time.Second
+
+func (f *faultFlags) showGroup(cmd *cobra.Command, op string, args []string, format string) error {
+	if len(args) != 1 || args[0] == "" {
+		return cmdutil.UsageError("give one group, as in fault %s billing", op)
+	}
+	query := url.Values{"timeout_ms": {fmt.Sprint(f.timeout.Milliseconds())}}
+	for name, value := range map[string]string{"members": f.cluster.members, "committed": f.cluster.committed} {
+		if cmd.Flags().Changed(name) {
+			query.Set(name, value)
+		}
+	}
+	f.timeout += answerTime
+	var g cluster.Group
+	if err := f.get(cmd, "/fixture/groups/"+url.PathEscape(args[0])+"?"+query.Encode(), &g); err != nil {
+		return err
+	}
+	if format != "table" {
+		return cmdutil.PrintData(cmd.OutOrStdout(), format, g, nil, nil)
+	}
+	return printGroup(cmd.OutOrStdout(), g)
+}
+
+func printGroup(w io.Writer, g cluster.Group) error {
+	lines := [][]string{{"coordinator", humanize.Broker(g.Coordinator)}, {"state", g.State}}
+	for _, m := range g.Members {
+		lines = append(lines, []string{"member", m.ClientID + ": " + cmp.Or(strings.Join(m.Partitions, ","), "no partition")})
+	}
+	for _, tp := range slices.Sorted(maps.Keys(g.Offsets)) {
+		lines = append(lines, []string{"committed", fmt.Sprintf("%s:%d", tp, g.Offsets[tp])})
+	}
+	return cmdutil.PrintTable(w, nil, lines)
+}

@@ -1,0 +1,41 @@
+package servecmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+)
+
+// faultPairs has the operations that share a line of the help, which must fit two screens.
+var faultPairs = []struct{ first, second, does string }{
+	{"kill", "crash", "end the process; its session closes at once, or times out"},
+	{"stop", "start", "do a controlled shutdown; start a broker that is down"},
+	{"restart", "bounce", "stop and start; kill and start"},
+	{"pause", "resume", "stop fetching from leaders; fetch at full speed again"},
+	{"cut", "mend", "block fetches and control requests with a peer; end that"},
+	{"refuse", "accept", "close the port; open it again"},
+	{"freeze", "thaw", "accept connections but answer nothing; go on"},
+	{"hang", "unhang", "stop answering the controller's requests; answer them"},
+	{"status", "heal", "list the faults, of all brokers if none is named; end all"},
+	{"cluster", "group", "show brokers and controller; show or wait for a group"},
+}
+
+// faultOpsHelp lists all operations with what they do.
+func faultOpsHelp() string {
+	var text strings.Builder
+	var shown []string
+	for _, op := range allFaultOps {
+		for _, pair := range faultPairs {
+			if pair.first == op.Op {
+				shown = append(shown, pair.second)
+				op.Op, op.Does = pair.first+", "+pair.second, pair.does
+			}
+		}
+		if !slices.Contains(shown, op.Op) {
+			text.WriteString(cmdutil.WrapAfter(fmt.Sprintf("  %-15s ", op.Op), op.Does))
+		}
+	}
+	return text.String()
+}

@@ -1,0 +1,65 @@
+package adminport
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// groupParameters says what each parameter of the query takes.
+var groupParameters = map[string]string{
+	"members":    "a number from 1, or any",
+	"committed":  "partitions with offsets, such as orders-0:5,orders-1:3",
+	"timeout_ms": timeoutTakes,
+}
+
+// groupQuery is what a request waits for.
+type groupQuery struct {
+	want    cluster.WantedGroup
+	timeout time.Duration
+}
+
+// set applies a parameter, and reports whether its value is valid.
+func (q *groupQuery) set(name, value string) (ok bool) {
+	switch name {
+	case "timeout_ms":
+		q.timeout, ok = parseTimeout(value)
+		return ok
+	case "members":
+		q.want.Assigned = true
+		n, err := strconv.ParseUint(value, 10, 31)
+		q.want.Members = int(n)
+		return value == "any" || err == nil && n > 0
+	}
+	q.want.Committed = map[string]int64{}
+	for item := range strings.SplitSeq(value, ",") {
+		partition, text, _ := strings.Cut(item, ":")
+		tp, badPartition := kafka.ParseTopicPartition(partition)
+		offset, badOffset := strconv.ParseUint(text, 10, 63)
+		if badPartition != nil || badOffset != nil {
+			return false
+		}
+		q.want.Committed[tp.String()] = int64(offset)
+	}
+	return true
+}
+
+func (f fixture) group(r *http.Request) (any, error) {
+	q := groupQuery{timeout: fixtureTimeout}
+	if err := parseQuery(r.URL.RawQuery, groupParameters, q.set); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), q.timeout)
+	defer cancel()
+	g, err := f.AwaitGroup(ctx, r.PathValue("group"), q.want)
+	if late, ok := errors.AsType[cluster.GroupWaitError](err); ok {
+		return nil, refuse(http.StatusGatewayTimeout, "waited %v %s", q.timeout, late.What)
+	}
+	return g, err
+}

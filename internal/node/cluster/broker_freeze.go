@@ -1,0 +1,12 @@
+package cluster
+
+// FrozenUntil is called by the broker's loop.
+func (e *brokerNode) FrozenUntil(thawed <-chan struct{}) { e.thawed.Store(&thawed) }
+
+// untilThaw returns nil unless the broker is frozen.
+func (e *brokerNode) untilThaw() <-chan struct{} {
+	if thawed := e.thawed.Load(); thawed != nil {
+		return *thawed
+	}
+	return nil
+}

@@ -1,0 +1,225 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/brokers/groups"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Group is a consumer group as its coordinator knows it.
+type Group struct {
+	Name        string           `json:"group"`
+	Coordinator kafka.BrokerID   `json:"coordinator"`
+	State       string           `json:"state"`
+	Members     []GroupMember    `json:"members"`
+	Offsets     map[string]int64 `json:"offsets"` // by partition, such as orders-0
+
+	assigned bool // the members have got their assignments, and not all of these are empty
+}
+
+// GroupMember is a member of a Group.
+type GroupMember struct {
+	ClientID   string   `json:"client_id"`
+	Partitions []string `json:"partitions"`
+}
+
+// String describes the group's state after the words "it is".
+func (g Group) String() string {
+	partitions := 0
+	for _, m := range g.Members {
+		partitions += len(m.Partitions)
+	}
+	text := fmt.Sprintf("%s with %s and %s", g.State, humanize.Counted(len(g.Members), "member"), humanize.Counted(partitions, "partition"))
+	if len(g.Offsets) == 0 {
+		return text + ", and has committed nothing"
+	}
+	return text + ", and has committed " + listOffsets(g.Offsets)
+}
+
+func listOffsets(offsets map[string]int64) string {
+	var all []string
+	for _, tp := range slices.Sorted(maps.Keys(offsets)) {
+		all = append(all, fmt.Sprintf("%s:%d", tp, offsets[tp]))
+	}
+	return humanize.List(all)
+}
+
+// WantedGroup describes a group's state. The zero value matches every group that exists.
+type WantedGroup struct {
+	Assigned  bool             // it is stable, and its members have partitions
+	Members   int              // with Assigned, it has exactly that many; 0 means any number
+	Committed map[string]int64 // it has committed at least these offsets
+}
+
+func (w WantedGroup) matches(g Group) bool {
+	for tp, want := range w.Committed {
+		if got, ok := g.Offsets[tp]; !ok || got < want {
+			return false
+		}
+	}
+	return !w.Assigned || g.assigned && (w.Members == 0 || w.Members == len(g.Members))
+}
+
+// String describes the condition after the word "to".
+func (w WantedGroup) String() string {
+	var parts []string
+	if w.Members > 0 {
+		parts = append(parts, "have "+humanize.Counted(w.Members, "member")+" with partitions")
+	} else if w.Assigned {
+		parts = append(parts, "have its partitions")
+	}
+	if len(w.Committed) > 0 {
+		parts = append(parts, "commit "+listOffsets(w.Committed))
+	}
+	if parts == nil {
+		return "have a coordinator"
+	}
+	return strings.Join(parts, " and ")
+}
+
+// AwaitGroup waits until a group is as wanted. With a condition it also waits for the group to appear.
+// It asks the coordinator directly, so no fault on requests and no frozen port is in its way. If ctx
+// ends first, the error wraps its cause, and says what the group is like.
+func (in Inside) AwaitGroup(ctx context.Context, name string, want WantedGroup) (last Group, err error) {
+	if !in.KeepsRecords() {
+		return last, notNow("this cluster keeps no records, and so has no groups")
+	}
+	var why error
+	check := func() (bool, error) {
+		last, why = in.group(context.WithoutCancel(ctx), name) // the last check counts even if ctx ends meanwhile
+		if errors.As(why, new(StateError)) || errors.As(why, new(NotFoundError)) && !want.Assigned && len(want.Committed) == 0 {
+			return false, why
+		}
+		return why == nil && want.matches(last), in.ended()
+	}
+	ok, err := check()
+	if !ok && err == nil {
+		err = in.poll(ctx, check)
+	}
+	if errors.As(why, new(NotFoundError)) && err != nil {
+		why = notFound("%w; %s", why, in.knownGroups(context.WithoutCancel(ctx)))
+	}
+	switch {
+	case err == nil:
+		return last, nil
+	case !errors.Is(err, context.Cause(ctx)):
+		return last, cmp.Or(why, err)
+	case why == nil:
+		why = fmt.Errorf("it is %s", last)
+	}
+	return last, GroupWaitError{fmt.Sprintf("for group %q to %s; %v", name, want, why), err}
+}
+
+// GroupWaitError reports that the wait for a group has ended.
+type GroupWaitError struct {
+	What  string // follows "waited"
+	cause error
+}
+
+func (e GroupWaitError) Error() string { return "waited in vain " + e.What }
+func (e GroupWaitError) Unwrap() error { return e.cause }
+
+func (in Inside) group(ctx context.Context, name string) (Group, error) {
+	g := Group{Name: name, Members: []GroupMember{}, Offsets: map[string]int64{}}
+	missing := notFound("group %q does not exist", name)
+	partitions, _ := in.Assignment(groups.Topic)
+	if len(partitions) == 0 {
+		return g, missing
+	}
+	tp := kafka.TopicPartition{Topic: groups.Topic, Partition: kafka.GroupPartition(name, int32(len(partitions)))}
+	l, ok := in.Leadership(tp)
+	if !ok || l.Leader == kafka.NoLeader {
+		return g, fmt.Errorf("%s has no leader", tp)
+	}
+	e := in.brokers.withID(l.Leader)
+	if e == nil {
+		return g, notNow("the coordinator of group %q is broker %d, which runs in another process; ask it with a client", name, l.Leader)
+	}
+	described, err := coordinate[*kmsg.DescribeGroupsResponse](ctx, e, &kmsg.DescribeGroupsRequest{Groups: []string{name}})
+	var fetched *kmsg.OffsetFetchResponse
+	if err == nil {
+		fetched, err = coordinate[*kmsg.OffsetFetchResponse](ctx, e, &kmsg.OffsetFetchRequest{Version: 2, Group: name})
+	}
+	if err == nil {
+		err = cmp.Or(answerError(described.Groups[0].ErrorCode, nil), answerError(fetched.ErrorCode, nil))
+	}
+	if err != nil {
+		return g, fmt.Errorf("its coordinator is broker %d: %w", l.Leader, err)
+	}
+	d := described.Groups[0]
+	if d.State == groups.Dead.String() {
+		return g, missing
+	}
+	g.Coordinator, g.State = l.Leader, d.State
+	for _, m := range d.Members {
+		member := GroupMember{m.ClientID, assignedPartitions(d.ProtocolType, m.MemberAssignment)}
+		g.Members = append(g.Members, member)
+		g.assigned = g.assigned || len(member.Partitions) > 0 || d.ProtocolType != consumerProtocol && len(m.MemberAssignment) > 0
+	}
+	for _, t := range fetched.Topics {
+		for _, p := range t.Partitions {
+			g.Offsets[kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}.String()] = p.Offset
+		}
+	}
+	return g, nil
+}
+
+// consumerProtocol is the only protocol type whose assignments are partitions.
+const consumerProtocol = "consumer"
+
+func assignedPartitions(protocolType string, assignment []byte) []string {
+	names := []string{}
+	var a kmsg.ConsumerMemberAssignment
+	if protocolType != consumerProtocol || a.ReadFrom(assignment) != nil { // it is empty during a rebalance
+		return names
+	}
+	for _, t := range a.Topics {
+		for _, n := range slices.Sorted(slices.Values(t.Partitions)) {
+			names = append(names, kafka.TopicPartition{Topic: t.Topic, Partition: n}.String())
+		}
+	}
+	return names
+}
+
+// knownGroups names the groups of the live brokers, for an error message.
+func (in Inside) knownGroups(ctx context.Context) string {
+	var names []string
+	for _, e := range in.registered() {
+		if listed, err := coordinate[*kmsg.ListGroupsResponse](ctx, e, &kmsg.ListGroupsRequest{}); err == nil {
+			for _, g := range listed.Groups {
+				names = append(names, fmt.Sprintf("%q", g.Group))
+			}
+		}
+	}
+	if slices.Sort(names); len(names) == 0 {
+		return "no consumer has joined a group or committed an offset yet"
+	}
+	return "the cluster has " + humanize.List(names)
+}
+
+// coordinate asks a broker's group coordinator.
+func coordinate[R kmsg.Response](ctx context.Context, e *brokerNode, req kmsg.Request) (none R, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, brokerEffectTimeout)
+	defer cancel()
+	answer, ended := make(chan kmsg.Response, 1), e.node.Ended()
+	e.node.Coordinate(groups.Request{Request: req, Reply: func(resp kmsg.Response) { answer <- resp }})
+	select {
+	case resp := <-answer:
+		return resp.(R), nil
+	case <-ended:
+		return none, brokers.ErrDown
+	case <-ctx.Done():
+		return none, errors.New("it does not answer")
+	}
+}

@@ -1,0 +1,101 @@
+package zktest
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Racks gives the racks to the brokers in turn. Replicas are spread over them, and a consumer that
+// names its rack reads from a replica there.
+func Racks(names ...string) Option {
+	return func(s *settings) { s.racks = append([]string{}, names...) }
+}
+
+// ChangeAddress stops a broker unless it is down, and starts it with its logs on a new port. It
+// returns the new HOST:PORT once the live brokers name it.
+func (c *Cluster) ChangeAddress(ctx context.Context, id kafka.BrokerID) (string, error) {
+	m, err := c.inside().ChangeAddress(ctx, id)
+	return m.Address, named(err)
+}
+
+// AddBroker starts one more broker, and returns its id once the live brokers list it. rack is one of
+// the cluster's [Racks], or "" if it has none. The broker gets replicas of new topics, and by MoveLeader.
+func (c *Cluster) AddBroker(ctx context.Context, rack string) (kafka.BrokerID, error) {
+	m, err := c.inside().AddBroker(ctx, nil, rack)
+	return m.ID, named(err)
+}
+
+// Freeze makes a broker accept connections but answer nothing, and stops its replica fetchers. It stays
+// registered, and so keeps its leaderships.
+func (c *Cluster) Freeze(ctx context.Context, id kafka.BrokerID) error {
+	return c.fault(ctx, id, "freeze")
+}
+
+// Thaw undoes Freeze. The broker carries out the requests that have waited.
+func (c *Cluster) Thaw(ctx context.Context, id kafka.BrokerID) error { return c.fault(ctx, id, "thaw") }
+
+// MoveLeader makes a broker the preferred replica and the leader of a partition while all brokers stay
+// up. If it has no replica, it takes over that of the present leader. The others must be in sync.
+func (c *Cluster) MoveLeader(ctx context.Context, topic string, partition int32, to kafka.BrokerID) error {
+	return named(c.inside().MoveLeader(ctx, kafka.TopicPartition{Topic: topic, Partition: partition}, to))
+}
+
+// DeleteTopic deletes a topic, and waits until the live brokers have forgotten it. It fails if a broker
+// with a replica is down, because the deletion would wait for that one.
+func (c *Cluster) DeleteTopic(ctx context.Context, name string) error {
+	return named(c.inside().DeleteTopic(ctx, name))
+}
+
+// ActiveController returns the broker that is the controller, or 1000 while all are down. During an
+// election it waits.
+func (c *Cluster) ActiveController(ctx context.Context) (kafka.BrokerID, error) {
+	id, err := c.inside().ActiveController(ctx)
+	return id, named(err)
+}
+
+// Coordinator returns the broker that coordinates a group, and waits if there is none. It fails for a
+// group that has neither members nor offsets yet; call AwaitGroup first.
+func (c *Cluster) Coordinator(ctx context.Context, group string) (kafka.BrokerID, error) {
+	g, err := c.inside().AwaitGroup(ctx, group, cluster.WantedGroup{})
+	return g.Coordinator, named(err)
+}
+
+// AwaitGroup waits until a group is stable with that many members, and these have partitions. 0 accepts
+// any number of members.
+func (c *Cluster) AwaitGroup(ctx context.Context, group string, members int) error {
+	if members < 0 {
+		return fmt.Errorf("zktest: AwaitGroup: %d members: give at least 1, or 0 for any number", members)
+	}
+	_, err := c.inside().AwaitGroup(ctx, group, cluster.WantedGroup{Assigned: true, Members: members})
+	return named(err)
+}
+
+// AwaitCommit waits until a group has committed at least this offset for a partition. That is the
+// offset of the next record to read.
+func (c *Cluster) AwaitCommit(ctx context.Context, group, topic string, partition int32, offset int64) error {
+	tp := kafka.TopicPartition{Topic: topic, Partition: partition}
+	_, err := c.inside().AwaitGroup(ctx, group, cluster.WantedGroup{Committed: map[string]int64{tp.String(): offset}})
+	return named(err)
+}
+
+// Faults returns the faults of all brokers that are in force, as the requests that would set them
+// again. A broker that is down has "kill", "crash" or "stop". See also [Cluster.RequestFaults].
+func (c *Cluster) Faults(ctx context.Context) ([]FaultRequest, error) {
+	active, err := c.inside().Faults().List(ctx)
+	return active.OnBrokers, named(err)
+}
+
+// Heal ends all faults of brokers and on requests, starts the brokers that are down, and gives the
+// followers up to 5 s to catch up. Tests that share a cluster call it when they end.
+func (c *Cluster) Heal(ctx context.Context) error { return named(c.inside().Faults().Heal(ctx)) }
+
+// named puts the package's name before an error, which may be nil.
+func named(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("zktest: %w", err)
+}
