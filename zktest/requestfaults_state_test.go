@@ -302,6 +302,40 @@ func TestInjectedErrorsFitTheVersion(t *testing.T) {
 	})
 }
 
+func TestRealStorageErrorFitsTheVersion(t *testing.T) {
+	withFaults(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+		leader := c.Leader("one", 0)
+		check(t, c.FailLogDir(ctx, leader, kafka.TopicPartition{Topic: "one"}))
+		for version, want := range map[int16]error{5: kerr.NotLeaderForPartition, 6: kerr.KafkaStorageError} {
+			fetch, versions := kmsg.NewPtrFetchRequest(), kversion.Stable()
+			fetch.Topics = []kmsg.FetchRequestTopic{{Topic: "one", Partitions: []kmsg.FetchRequestTopicPartition{{}}}}
+			versions.SetMaxKeyVersion(fetch.Key(), version)
+			resp, err := fetch.RequestWith(ctx, c.Client(t, "", kgo.MaxVersions(versions)).Broker(int(leader)))
+			check(t, err)
+			mustBe(t, kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode), want)
+		}
+	})
+}
+
+func TestDeniedRequestEvictsNobody(t *testing.T) {
+	inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+		member := c.Client(t, "admin", kgo.ConsumerGroup("g"), kgo.ConsumeTopics("one"), kgo.DisableAutoCommit())
+		time.Sleep(15 * time.Second)
+		commit := &kmsg.OffsetCommitRequest{Group: "g", Topics: []kmsg.OffsetCommitRequestTopic{{Topic: "one", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{}}}}}
+		commit.MemberID, commit.Generation = member.GroupMetadata()
+		coordinator := int(kadm.NewClient(member).FindGroupCoordinators(ctx, "g")["g"].NodeID)
+		check(t, c.FailRequests(appliedOnce("OffsetCommit"), "UNKNOWN_MEMBER_ID"))
+		for _, step := range []struct {
+			user string
+			want error
+		}{{"nobody", kerr.GroupAuthorizationFailed}, {"admin", kerr.UnknownMemberID}} {
+			resp, err := commit.RequestWith(ctx, c.Client(t, step.user).Broker(coordinator))
+			check(t, err)
+			mustBe(t, kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode), step.want)
+		}
+	}, zktest.Release("3.9"), zktest.Secure(), zktest.Topic("one", 1, 3))
+}
+
 // logged keeps what a test logs.
 type logged struct {
 	testing.TB
