@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
@@ -32,7 +34,8 @@ type Cluster struct {
 	parts       *cluster.Cluster
 	memory      *cluster.Memory          // nil unless InMemory is set
 	credentials *devsecurity.Credentials // nil unless Secure is set
-	warn        func(...any)
+	test        testing.TB               // nil after NewCluster
+	log         logrus.FieldLogger       // may be nil
 	once        sync.Once
 	err         error
 }
@@ -46,7 +49,7 @@ func StartCluster(t testing.TB, options ...Option) *Cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.warn = t.Log
+	c.test = t
 	t.Cleanup(func() {
 		if t.Failed() {
 			c.logTimeline(t)
@@ -69,10 +72,7 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{warn: func(...any) {}}
-	if s.log != nil {
-		c.warn = s.log.Warn
-	}
+	c := &Cluster{log: s.log}
 	if s.secure {
 		if c.credentials, err = newCredentials(s); err != nil {
 			return nil, fmt.Errorf("zktest: Secure: %w", err)

@@ -70,8 +70,12 @@ func (c *Cluster) faultRequests(which Requests, r requestfault.Request) error {
 	if _, err := cluster.RequestFaultsOf(c.parts).Apply(r); err != nil {
 		return fmt.Errorf("zktest: %w", err)
 	}
-	if warning := r.Warning(); warning != "" {
-		c.warn("zktest: warning: " + warning)
+	switch warning := r.Warning(); {
+	case warning == "":
+	case c.test != nil:
+		c.test.Log("zktest: warning: " + warning)
+	case c.log != nil:
+		c.log.Warn(warning)
 	}
 	return nil
 }
