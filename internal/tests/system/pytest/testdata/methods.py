@@ -116,7 +116,7 @@ def test_applied_fault(kafka):
     kafka.fail("Produce", "REQUEST_TIMED_OUT", applied=False)
     kafka.fail("Produce", "REQUEST_TIMED_OUT", applied=True)
     assert [produce(kafka, {"retries": 0}) for _ in range(3)] == [KafkaError.REQUEST_TIMED_OUT] * 3
-    assert sum("after the records are appended" in e.message for e in kafka.timeline()) == 1
+    assert records(kafka) == 1
 
 
 def test_delay(kafka):
