@@ -1,4 +1,4 @@
-"""The fixture kafka, its marker, and the timeline and warnings in the report of a failed test. Needs pytest 7 or later."""
+"""The fixture kafka, its marker, and a failed test's timeline and warnings. Needs pytest 7 or later."""
 
 from __future__ import annotations
 

@@ -92,7 +92,7 @@ def test_pause_and_resume(kafka):
     kafka.wait_for_isr("orders", 0, [leader, follower], timeout=PATIENCE)
 
 
-@pytest.mark.kafka()
+@pytest.mark.kafka
 def test_topic_that_the_producer_creates(kafka):
     kafka.fail("Produce", "INVALID_RECORD", topic="orders", new_topic=True)
     assert produce(kafka) == KafkaError.INVALID_RECORD
