@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds the JUnit extension (docs/junit.md). Needs Maven and a JDK, 17 or later.
+# Builds the JUnit extension (docs/junit.md) and the Spring adapter (docs/spring.md).
+# Needs Maven and a JDK, 17 or later.
 #   build.sh OUTDIR VERSION DIR...  writes OUTDIR/zkcontroller_VERSION_maven.tar.gz, a Maven repository.
 #                                   Each DIR is named ..._OS_ARCH and holds the program and its licenses.
 #                                   GPG_KEY names the key that signs the files. JAVADOC=no leaves out the Javadoc jars.
@@ -42,10 +43,24 @@ classpath() {
   cat "$work/classpath"
 }
 
-# compile FOLDER [MAVEN_FLAG...] compiles the sources below a folder into $work/classes, and sets libraries.
+# compile FOLDER OUTDIR compiles the sources below a folder against $libraries. The JVM's flags suit a short run.
 compile() {
-  libraries=$(classpath "${@:2}")
-  find "$1" -name '*.java' -exec javac --release 11 -encoding UTF-8 -g -parameters -Xlint:all -Werror -cp "$libraries" -d "$work/classes" {} +
+  find "$1" -name '*.java' -exec javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC \
+    --release 11 -encoding UTF-8 -g -parameters -Xlint:all -Werror -cp "$libraries" -d "$2" {} +
+}
+
+# library NAME LICENSES_DIR turns src/NAME into the folder $work/NAME, $work/NAME-sources.jar and $work/NAME-javadoc.jar.
+library() {
+  local src=$here/src/$1 classes=$work/$1
+  compile "$src" "$classes"
+  cp -R "$src/resources/." "$classes"
+  cp "$2"/{LICENSE,NOTICE} "$classes/META-INF"
+  jar cf "$classes-sources.jar" -C "$src/java" . -C "$classes" META-INF
+  if [ "${JAVADOC:-}" != no ]; then
+    javadoc -quiet --release 11 -encoding UTF-8 -notimestamp -Xdoclint:all,-missing -cp "$libraries" \
+      -sourcepath "$src/java" -d "$classes-javadoc" -subpackages $group
+    jar cf "$classes-javadoc.jar" -C "$classes-javadoc" .
+  fi
 }
 
 # artifact NAME FOLDER SOURCES_JAR JAVADOC_JAR DESCRIPTION [XML] adds a jar of the folder to the repository,
@@ -108,7 +123,8 @@ case $#:${1:-} in
   exit
   ;;
 1:lint)
-  compile "$here/src" -Ptests
+  libraries=$(classpath -Ptests)
+  compile "$here/src" "$work/classes"
   exit
   ;;
 1:classpath)
@@ -135,19 +151,18 @@ for dir in "$@"; do
   profiles+=$(profile "$platform")
 done
 
-compile "$here/src/main"
-mkdir "$work/classes/META-INF"
-cp "$1"/{LICENSE,NOTICE} "$work/classes/META-INF"
-jar cf "$work/sources.jar" -C "$here/src/main/java" . -C "$work/classes" META-INF
-if [ "${JAVADOC:-}" != no ]; then
-  javadoc -quiet --release 11 -encoding UTF-8 -notimestamp -Xdoclint:all,-missing -cp "$libraries" \
-    -sourcepath "$here/src/main/java" -d "$work/javadoc" $group
-  jar cf "$work/javadoc.jar" -C "$work/javadoc" .
-fi
-# The POM does not name JUnit, so that it cannot change the version that a project uses.
-artifact zkcontroller-junit "$work/classes" "$work/sources.jar" "$work/javadoc.jar" "A Kafka cluster for JUnit 5 tests" "
+libraries=$(classpath)
+library main "$1"
+# The POM does not name JUnit or Spring, so that it cannot change the versions that a project uses.
+artifact zkcontroller-junit "$work"/main{,-sources.jar,-javadoc.jar} "A Kafka cluster for JUnit 5 tests" "
   <profiles>$profiles
   </profiles>"
+libraries+=:$work/main
+library spring "$1"
+artifact zkcontroller-spring "$work"/spring{,-sources.jar,-javadoc.jar} "Runs Spring's @EmbeddedKafka tests on zkcontroller" "
+  <dependencies>
+    <dependency><groupId>$group</groupId><artifactId>zkcontroller-junit</artifactId><version>$version</version></dependency>
+  </dependencies>"
 mkdir -p "$out"
 tar -C "$work" --owner=0 --group=0 -czf "$out/zkcontroller_${version}_maven.tar.gz" repository
 [ -n "${GPG_KEY:-}" ] || echo "wrappers/java: the artifacts are unsigned; Maven Central takes them only if GPG_KEY names a key" >&2

@@ -59,8 +59,9 @@ func TestMavenCentral(t *testing.T) {
 		return data
 	}
 	for name, entries := range map[string][2]string{
-		"zkcontroller-junit": {group + "/Cluster.java", group + "/Cluster.html"},
-		platform:             {"README", "README"},
+		"zkcontroller-junit":  {group + "/Cluster.java", group + "/Cluster.html"},
+		"zkcontroller-spring": {group + "/spring/Flags.java", group + "/spring/EmulatedKafkaBroker.html"},
+		platform:              {"README", "README"},
 	} {
 		base := filepath.Join(dir, "repository", group, name, version, name+"-"+version)
 		for _, file := range []string{base + ".pom", base + ".jar", base + "-sources.jar", base + "-javadoc.jar"} {

@@ -36,11 +36,7 @@ func TestJUnit(t *testing.T) {
 	t.Setenv("MAVEN_OPTS", os.Getenv("MAVEN_OPTS")+" "+strings.Join(quickJVM, " "))
 	wrapper := filepath.Join(testenv.Root(), "wrappers", "java")
 	build := filepath.Join(wrapper, "build.sh")
-	project := t.TempDir()
-	t.Setenv("JAVADOC", "no") // it takes seconds; see TestMavenCentral
-	t.Setenv("GPG_KEY", "")
-	run(t, project, build, ".", "v"+version, archiveFolder(t))
-	run(t, project, "tar", "-xzf", "zkcontroller_"+version+"_maven.tar.gz")
+	project := buildArtifacts(t)
 	jar := func(name string) string {
 		return filepath.Join(project, "repository", group, name, version, name+"-"+version+".jar")
 	}
@@ -64,24 +60,44 @@ func TestJUnit(t *testing.T) {
 	})
 }
 
-// testPage runs the POM and the test of docs/junit.md.
-func testPage(t *testing.T, project string) {
-	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", "junit.md"))
-	must(t, err)
-	must(t, os.MkdirAll(filepath.Join(project, "src/test/java"), 0o755))
-	for language, file := range map[string]string{"xml": "pom.xml", "java": "src/test/java/OrdersTest.java"} {
-		block := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(string(page))
-		if block == nil {
-			t.Fatalf("the page has no block of %s", language)
-		}
-		must(t, os.WriteFile(filepath.Join(project, file), []byte(strings.ReplaceAll(block[1], "VERSION", version)), 0o644))
-	}
+// buildArtifacts returns a folder in which the Maven repository is unpacked.
+func buildArtifacts(t *testing.T) string {
+	dir := t.TempDir()
+	t.Setenv("JAVADOC", "no") // it takes seconds; see TestMavenCentral
+	t.Setenv("GPG_KEY", "")
+	run(t, dir, filepath.Join(testenv.Root(), "wrappers", "java", "build.sh"), ".", "v"+version, archiveFolder(t))
+	run(t, dir, "tar", "-xzf", "zkcontroller_"+version+"_maven.tar.gz")
+	return dir
+}
 
-	// Maven would prefer the artifacts of an earlier run, and must not copy ours to the user's repository.
+// pageBlock returns the first block of code in that language from a page of the manual.
+func pageBlock(t *testing.T, name, language string) string {
+	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", name))
+	must(t, err)
+	block := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(string(page))
+	if block == nil {
+		t.Fatalf("%s has no block of %s", name, language)
+	}
+	return strings.ReplaceAll(block[1], "VERSION", version)
+}
+
+// mavenCache returns a local repository without our artifacts. Maven would prefer those of an
+// earlier run, and must not copy ours to the user's repository.
+func mavenCache(t *testing.T) string {
 	cache := filepath.Join(testenv.Root(), ".cache", "maven")
 	forget := func() { must(t, os.RemoveAll(filepath.Join(cache, group))) }
 	forget()
-	defer forget()
+	t.Cleanup(forget)
+	return cache
+}
+
+// testPage runs the POM and the test of docs/junit.md.
+func testPage(t *testing.T, project string) {
+	must(t, os.MkdirAll(filepath.Join(project, "src/test/java"), 0o755))
+	for language, file := range map[string]string{"xml": "pom.xml", "java": "src/test/java/OrdersTest.java"} {
+		must(t, os.WriteFile(filepath.Join(project, file), []byte(pageBlock(t, "junit.md", language)), 0o644))
+	}
+	cache := mavenCache(t)
 	if out := run(t, project, "mvn", "-B", "-Dmaven.repo.local="+cache, "test"); !strings.Contains(out, "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0") {
 		t.Errorf("the test did not run:\n%s", out)
 	}

@@ -5,7 +5,7 @@ import java.util.Deque;
 
 /** Points Spring's system property at the newest running cluster, in whatever order clusters end. */
 final class SpringProperty {
-  private static final String NAME = "spring.kafka.bootstrap-servers";
+  static final String NAME = "spring.kafka.bootstrap-servers";
   private static final Deque<Cluster> running = new ArrayDeque<>();
   private static String original;
 
@@ -17,6 +17,15 @@ final class SpringProperty {
       original = previous;
     }
     running.push(cluster);
+  }
+
+  /** Returns the cluster that the property names, or null. */
+  static synchronized Cluster newest() {
+    return running.peek();
+  }
+
+  static synchronized boolean isRunning(Cluster cluster) {
+    return running.contains(cluster);
   }
 
   static synchronized void remove(Cluster cluster) {

@@ -66,7 +66,11 @@ class ExtensionTest {
     }
     var summary = listener.getSummary();
     var text = new StringBuilder();
-    summary.getFailures().forEach(f -> text.append(f.getException().getMessage()).append('\n'));
+    for (var failure : summary.getFailures()) {
+      for (Throwable cause = failure.getException(); cause != null; cause = cause.getCause()) {
+        text.append(cause.getMessage()).append('\n');
+      }
+    }
     text.append(errors.toString(UTF_8));
     assertEquals(passed + " passed, " + failed + " failed",
         summary.getTestsSucceededCount() + " passed, " + summary.getTotalFailureCount() + " failed", text::toString);
@@ -171,6 +175,49 @@ class ExtensionTest {
   @Test
   void springClassesOfOneConfigurationGetTheirOwnClusters() {
     run(2, 0, Spring.class, SpringWithOneInstance.class);
+  }
+
+  // Each of these configurations has its own entry in Spring's cache of contexts.
+  static class EarlyClient extends Client {}
+
+  static class StaleClient extends Client {}
+
+  static class LenientClient {
+    @Value("${" + PROPERTY + ":none}")
+    String servers;
+  }
+
+  abstract static class Empty {
+    @Test
+    void nothing() {}
+  }
+
+  @SpringJUnitConfig(EarlyClient.class)
+  @KafkaCluster(brokers = 1)
+  static class WithoutPerClass extends Empty {}
+
+  @SpringJUnitConfig(StaleClient.class)
+  @KafkaCluster(brokers = 1, perClass = true)
+  static class KeepsContext extends Empty {}
+
+  static class ReusesContext extends KeepsContext {}
+
+  @SpringJUnitConfig(LenientClient.class)
+  static class WithoutCluster extends Empty {}
+
+  @KafkaCluster(brokers = 1, perClass = true)
+  static class AfterWithoutCluster extends WithoutCluster {}
+
+  @SpringJUnitConfig(Object.class)
+  @KafkaCluster(brokers = 1)
+  static class IgnoresProperty extends Empty {}
+
+  @Test
+  void springContextWithAnotherAddressFailsWithTheCause() {
+    assertContains(run(0, 1, WithoutPerClass.class), "use @KafkaCluster(perClass = true)");
+    assertContains(run(1, 1, KeepsContext.class, ReusesContext.class), "KeepsContext, whose cluster has ended; put @DirtiesContext");
+    assertContains(run(1, 1, WithoutCluster.class, AfterWithoutCluster.class), "WithoutCluster, which had no cluster; put @DirtiesContext");
+    run(1, 0, IgnoresProperty.class);
   }
 
   @KafkaCluster(topics = "orders:1:3")
