@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,7 +48,7 @@ type franz struct {
 	*kgo.Client
 	mu      sync.Mutex
 	events  []string
-	refusal error // the last error of a broker that the client has logged
+	refusal error // why a batch was last retried
 }
 
 func (f *franz) run(ctx context.Context, command string) string {
@@ -92,14 +93,18 @@ func (f *franz) connect(servers string, options ...kgo.Opt) (err error) {
 	return err
 }
 
+// retried finds the error of a batch in the log.
+var retried = regexp.MustCompile(`retrying@[-\d,]+\((\w+)`)
+
 func (f *franz) Level() kgo.LogLevel { return kgo.LogLevelDebug }
 
 func (f *franz) Log(_ kgo.LogLevel, _ string, values ...any) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, v := range values {
-		if err, ok := v.(*kerr.Error); ok {
-			f.refusal = err
+		text, _ := v.(string)
+		if match := retried.FindStringSubmatch(text); match != nil {
+			f.refusal = errors.New(match[1])
 		}
 	}
 }
@@ -126,7 +131,7 @@ func (f *franz) send(ctx context.Context, topic string, first, count int) string
 	for _, result := range f.ProduceSync(ctx, records...) {
 		if errors.Is(result.Err, kgo.ErrRecordRetries) { // it does not say why
 			f.mu.Lock()
-			result.Err = errors.Join(f.refusal, result.Err)
+			result.Err = f.refusal
 			f.mu.Unlock()
 		}
 		results[nameOf(result.Err)] = true
@@ -154,7 +159,8 @@ func (f *franz) note(event string) {
 
 func (f *franz) await(ctx context.Context, event string) string {
 	for ctx.Err() == nil {
-		fetches := f.PollFetches(nil) //lint:ignore SA1012 nil means not to wait
+		//lint:ignore SA1012 nil means not to wait
+		fetches := f.PollFetches(nil)
 		fetches.EachRecord(func(r *kgo.Record) { f.note("read-" + string(r.Key)) })
 		fetches.EachError(func(_ string, _ int32, err error) {
 			if _, noted := errors.AsType[*kgo.ErrGroupSession](err); !noted {
