@@ -10,7 +10,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/base/cowlist"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -19,7 +19,7 @@ import (
 type Host struct {
 	board *Board
 	logs  logrus.FieldLogger
-	nodes slicesx.Growing[*Node] // by id
+	nodes cowlist.List[*Node] // by id
 }
 
 // NewHost returns an empty Host.

@@ -16,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
+	"github.com/zkcontroller/zkcontroller/internal/base/cowlist"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
@@ -85,7 +86,7 @@ type BrokersOptions struct {
 type Brokers struct {
 	o         BrokersOptions
 	host      *brokers.Host
-	enrolled  slicesx.Growing[*brokerNode]
+	enrolled  cowlist.List[*brokerNode]
 	stopAdmin func()
 	admin     net.Addr
 	recorder  *recordFile

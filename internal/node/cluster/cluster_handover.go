@@ -10,7 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/base/cowlist"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -23,7 +23,7 @@ type handover struct {
 	// reserve is a controller outside the brokers. It has the role, and a session,
 	// only while no broker is a candidate.
 	reserve *candidate
-	brokers slicesx.Growing[*candidate]
+	brokers cowlist.List[*candidate]
 	// mayEnter reports whether a registered broker may take part in elections yet.
 	mayEnter func(kafka.BrokerID) bool
 	narrate  func(func(*Narrator))
