@@ -71,6 +71,11 @@ final class DevProcess {
   }
 
   String output() {
+    try {
+      outputReader.join(1000); // the last warning may still be in the pipe; only a failed test waits for it
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
     return output.toString().strip();
   }
 
