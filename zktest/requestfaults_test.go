@@ -171,6 +171,9 @@ func TestDelayedRequests(t *testing.T) {
 		check(t, c.DelayRequests(zktest.Requests{API: "Produce", Times: 1}, time.Hour))
 		time.AfterFunc(2*time.Second, c.ClearRequestFaults)
 		mustTake(2 * time.Second)
+		check(t, c.DelayRequests(zktest.Requests{API: "Produce", Times: 1}, time.Hour))
+		time.AfterFunc(2*time.Second, func() { _ = c.Heal(ctx) }) // the test may end before it does
+		mustTake(2 * time.Second)
 	})
 }
 

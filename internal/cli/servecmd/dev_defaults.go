@@ -27,5 +27,5 @@ func (d *dev) fitForTests(p *assembly.BrokerOptions) {
 	if !d.config.Given("replica.lag.time.max.ms") && d.config.ReplicaFetchWait < fixtureLagTime {
 		p.Broker.ReplicaLagTimeMax = fixtureLagTime
 	}
-	p.Broker.ControlledShutdown.RetryBackoff = fixtureShutdownBackoff
+	p.Broker.ControlledShutdown.RetryBackoff = fixtureShutdownBackoff // only "broker" reads that key
 }

@@ -59,11 +59,9 @@ func (e *brokerNode) hasFault(ctx context.Context, ops ...string) bool {
 // followers, as AwaitReaction does.
 func (f Faults) Heal(ctx context.Context) error {
 	b := f.brokers
-	var errs []error
-	if len(RequestFaults(f).List()) > 0 {
-		_, err := RequestFaults(f).Apply(requestfault.Request{Op: requestfault.OpClear})
-		errs = append(errs, err)
-	}
+	// Also if none is listed: a delay that has had its last request still holds that one.
+	_, err := RequestFaults(f).Apply(requestfault.Request{Op: requestfault.OpClear})
+	errs := []error{err}
 	// Only a new process gets failed replicas back, and the requests that it has refused.
 	damaged := slicesx.Filter(b.nodes(), func(e *brokerNode) bool { return e.hasFault(ctx, "fail-log-dir", "answer") })
 	for _, e := range b.nodes() { // first, so that those that start can reach the others

@@ -17,6 +17,9 @@ func (in Inside) ChangeAddress(ctx context.Context, id kafka.BrokerID) (Member, 
 	if err != nil {
 		return Member{}, err
 	}
+	if err := e.tryFreePorts(); err != nil {
+		return Member{}, err
+	}
 	if !e.isDown() {
 		if err := in.brokers.apply(ctx, id, "stop"); err != nil {
 			return Member{}, err
@@ -28,6 +31,21 @@ func (in Inside) ChangeAddress(ctx context.Context, id kafka.BrokerID) (Member, 
 	e.FaultSet(brokers.FaultRequest{Broker: id, Op: OpChangeAddress})
 	err = in.brokers.apply(ctx, id, "start")
 	return e.member(), err
+}
+
+// tryFreePorts fails before the broker is stopped, if it could not start again.
+func (e *brokerNode) tryFreePorts() error {
+	e.mu.Lock()
+	p := onFreePorts(e.plan)
+	e.mu.Unlock()
+	open, err := bindPorts(e.net, &p, e.access.security)
+	if err != nil {
+		return notNow("broker %d keeps its address, because it cannot open another port (%v); if --advertise lists ports, give only a host", e.node.ID(), err)
+	}
+	for _, ln := range open {
+		_ = ln.Close() // nobody has connected
+	}
+	return nil
 }
 
 // rebind gives a broker that is down new ports for its next start. Its old ones stay held.
