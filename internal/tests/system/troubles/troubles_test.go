@@ -237,7 +237,8 @@ func deletionIsForced(c *cluster, heedWarning bool) {
 	}
 	c.create("old", "2:4,4:1")
 	if !heedWarning {
-		c.follow(c.diagnose("leader-not-serving old-1: broker 4", "under-replicated old-0")[0], "the topic was deleted and created again")
+		plan := c.diagnose("topic-id-changed /brokers/topics/old: broker 4", "leader-not-serving old-1: broker 4", "under-replicated old-0")
+		c.follow(plan[0], "it was deleted and created again")
 		c.brokers[4].Stop()
 		c.removeReplicas(4, "old-[01]")
 		c.start(4)
