@@ -89,6 +89,8 @@ func change(t *testing.T, v reflect.Value) {
 	case kind == reflect.Map:
 		v.Set(reflect.MakeMap(v.Type()))
 		v.SetMapIndex(newValue(v.Type().Key()), newValue(v.Type().Elem()))
+	case kind == reflect.Chan:
+		v.Set(reflect.MakeChan(v.Type(), 0))
 	case kind == reflect.Struct:
 		for i := range v.NumField() {
 			change(t, field(v, i))

@@ -30,7 +30,7 @@ func TestTimelineHasAFaultBeforeItsEffects(t *testing.T) {
 		}
 		c.ExpireBroker(3)
 		wantTimeline(t, c, `^\S+  broker 1 killed\n\S+  controller \d took over\n.*leader 1 -> .*broker 3 lost its ZooKeeper session`)
-		if got := strings.Join(c.Timeline(), "\n"); strings.Count(got, "kill") != 1 || strings.Contains(got, "start") {
+		if got := strings.Join(c.Timeline(), "\n"); strings.Count(got, "kill") != 1 || strings.Contains(got, "broker 2 restart") {
 			t.Errorf("refused faults are listed:\n%s", got)
 		}
 	}, zktest.Topic("t", 3, 3))

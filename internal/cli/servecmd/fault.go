@@ -29,15 +29,13 @@ func faultCommand() *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use: "fault OP BROKER", Short: "Kill, stop, slow down or cut off an emulated broker", Args: cobra.ArbitraryArgs, ValidArgs: completions,
-		Long: "Acts on a dev or broker process. In the last four OPs, BROKER may be all:\n" + faultOpsHelp(),
-		Example: `  zkcontroller fault cut 3 --peer 1 --admin 9097
-  zkcontroller fault fail-request all --api Produce --error CORRUPT_MESSAGE`,
+		Long:    "Acts on a dev or broker process. In the last four OPs, BROKER may be all:\n" + faultOpsHelp(),
+		Example: `  zkcontroller fault fail-request all --api Produce --error CORRUPT_MESSAGE`,
 	}
 	f := addFaultFlags(cmd)
 	format := cmdutil.FormatFlag(cmd)
 	cmd.Flags().BoolVar(&f.newTopic, "new-topic", false, "--topic need not exist yet")
-	cmd.Flags().StringVar(&f.topic, "topic", "", "the topic to hit or delete; see also --new-topic")
-	cmdutil.HideFlags(cmd.Flags(), "new-topic") // the help of --topic names it
+	cmd.Flags().StringVar(&f.topic, "topic", "", "the topic to hit or delete")
 	f.cluster.add(cmd)
 	cmd.Flags().BoolVar(&f.applied, "applied", false, "fail-request: also cause what the error reports")
 	cmd.Flags().BoolVar(&f.overtake, "overtake", false, "fail-request: let later batches pass a failed one")
