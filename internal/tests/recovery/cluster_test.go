@@ -2,10 +2,8 @@ package recovery
 
 import (
 	"context"
-	"encoding/binary"
 	"fmt"
 	"maps"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,11 +12,11 @@ import (
 	"time"
 
 	"github.com/go-zookeeper/zk"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -115,13 +113,7 @@ func (s *site) start(id kafka.BrokerID) {
 	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, Dialer: s.zk.Dial, SessionTimeout: 18 * time.Second}
 	rules := cluster.Defaults(id, s.version)
 	rules.UncleanElection = true
-	network := cluster.Network{Listen: s.network.Listen, Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := s.network.Dial(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		return slowConn{conn}, nil
-	}}
+	network := cluster.Network{Listen: s.network.Listen, Dial: testenv.SlowFetches(s.network.Dial, 2*time.Millisecond)}
 	ctx, cancel := context.WithCancel(context.Background())
 	p, err := cluster.NewBrokers(ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store, Network: network,
 		Patience: time.Second, Candidate: &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: s.network.Network()}}, nil)
@@ -133,17 +125,6 @@ func (s *site) start(id kafka.BrokerID) {
 	go func() { done <- p.Run(ctx) }()
 	s.running[id] = process{p, func() { cancel(); <-done }}
 	time.Sleep(time.Second)
-}
-
-// slowConn delays fetches. After a restore has set epochs back, a follower can truncate and fetch again
-// without end, which would otherwise stop the virtual clock. So would a delay of requests that hold a mutex.
-type slowConn struct{ net.Conn }
-
-func (c slowConn) Write(data []byte) (int, error) {
-	if len(data) >= 6 && kmsg.Key(binary.BigEndian.Uint16(data[4:])) == kmsg.Fetch {
-		time.Sleep(2 * time.Millisecond)
-	}
-	return c.Conn.Write(data)
 }
 
 func (s *site) kill(id kafka.BrokerID) {

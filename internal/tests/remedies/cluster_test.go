@@ -22,6 +22,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -39,6 +40,8 @@ type trial struct {
 	network *cluster.Memory
 	hosts   map[kafka.BrokerID]*host
 	silent  atomic.Int32 // a broker that the tools cannot reach, or 0
+
+	fetchDelay time.Duration // of followers
 
 	records []*record
 	written int      // attempts, acknowledged or not
@@ -170,8 +173,12 @@ func (c *trial) launch(h *host) {
 	rules := cluster.Defaults(o.Broker.ID, c.version)
 	rules.AutoRebalance = false // it would cure leaders-unbalanced by itself
 	private.Open(&rules.Private).Unguarded = !c.guarded
+	network := c.network.Network()
+	if c.fetchDelay > 0 {
+		network.Dial = testenv.SlowFetches(network.Dial, c.fetchDelay)
+	}
 	ctx, cancel := context.WithCancel(context.Background())
-	process, err := cluster.NewBrokers(ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store, Network: c.network.Network(),
+	process, err := cluster.NewBrokers(ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store, Network: network,
 		Patience: time.Second, Candidate: &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: c.network.Network()}}, nil)
 	if err != nil {
 		cancel()

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/go-zookeeper/zk"
 
@@ -47,6 +48,7 @@ func (v *vandal) persistent() znodes {
 
 // liveThroughAPast runs a healthy cluster through ordinary changes, so that its znodes have earlier payloads.
 func (v *vandal) liveThroughAPast() {
+	v.fetchDelay = 20 * time.Millisecond
 	v.start(brokerIDs...)
 	cast := func() scene {
 		return scene{v.trial, "pay", slicesx.Map(v.rng.Perm(len(brokerIDs)), func(i int) kafka.BrokerID { return brokerIDs[i] })}
