@@ -83,7 +83,17 @@ func (v *vandal) checkRestart(id kafka.BrokerID, partitions []kafka.TopicPartiti
 			v.t.Fatalf("rehearse says safe, but the restart has destroyed %s of %s", r.value, r.TopicPartition)
 		}
 	}
-	if err := v.persist(readable, func(m metadata, tp kafka.TopicPartition) error { return v.read(m, tp, stored) }); err != nil {
+	// One broker's metadata is enough. In old releases, a broker that registers again can refuse the controller's
+	// first requests, and stays out of date whatever was restarted.
+	found := map[kafka.TopicPartition]bool{}
+	err := v.persist(readable, func(m metadata, tp kafka.TopicPartition) error {
+		err := v.read(m, tp, stored)
+		if found[tp] = found[tp] || err == nil; found[tp] {
+			return nil
+		}
+		return err
+	})
+	if err != nil {
 		v.t.Fatalf("rehearse says safe, but after the restart %v", err)
 	}
 }

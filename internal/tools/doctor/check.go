@@ -47,6 +47,7 @@ type check struct {
 	progressGaps []report.Gap // reassignments that could not be judged
 
 	unconfirmed bool // an error was left out because no earlier check saw it
+	unsettled   bool // the same, not counting views, which differ for a moment in every busy cluster
 }
 
 // symptom identifies a problem across checks: two of them must see the same one.
@@ -122,6 +123,7 @@ func (c *check) holds(about string, detail int64, topics ...string) bool {
 		return true
 	}
 	c.unconfirmed = c.unconfirmed || c.rule.severity == report.Error
+	c.unsettled = c.unsettled || c.rule.severity == report.Error && c.rule.name != "views-differ"
 	return false
 }
 

@@ -58,6 +58,8 @@ type Report struct {
 	Plan []Step `json:"plan,omitempty"` // the findings, in the order in which to deal with them
 
 	Answers *brokermeta.Cluster `json:"-"` // of the last check; nil if the brokers were not asked
+
+	unsettled bool // the last check saw an error that no earlier one had
 }
 
 func newReport(cluster *zkmeta.Cluster, source report.Source) *Report {
@@ -105,6 +107,7 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 			withhold(&r.Findings[i], "no commands, because the examination is incomplete")
 		}
 	}
+	r.unsettled = c.unsettled
 	r.conclude(o.FailOn)
 	if r.Exit == report.Incomplete && !slices.ContainsFunc(r.Unreadable, func(path string) bool { return !c.ignored[symptom{rule: "no-auth", about: path}] }) {
 		r.Exit = report.OK // so that a secured cluster can be monitored without credentials

@@ -111,6 +111,24 @@ func (m *metered) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Nod
 	return m.Source.Read(ctx, reads)
 }
 
+func TestErrorOfTheLastCheckIsNotOK(t *testing.T) {
+	g, pauses := healthy(), 0
+	g.ask("[12,13]")
+	r := mustCheck(t, g.Tree, Options{Wait: func(context.Context) error {
+		if g.Delete(request); pauses == 0 {
+			g.ask("[13,12]")
+		} else {
+			g.lose13()
+		}
+		pauses++
+		return nil
+	}})
+	var out strings.Builder
+	if err := r.Print(&out, report.Style{}, 0); err != nil || r.Exit != report.OK || !strings.Contains(out.String(), "still changing") {
+		t.Errorf("%v, %v:\n%s", err, r.Exit, &out)
+	}
+}
+
 func TestSecondCheckReadsOnlySuspects(t *testing.T) {
 	g := treetest.Large(5, 200)
 	mustCheck(t, g.Tree, Options{Wait: func(context.Context) error { return errors.New("a healthy cluster needs no pause") }})

@@ -93,6 +93,8 @@ func (r *Report) Print(w io.Writer, style report.Style, took time.Duration) erro
 	case r.Exit != report.OK:
 	case pending != "": // it may never end
 		verdict.Exit = report.Exit("unfinished: " + pending)
+	case r.unsettled:
+		verdict.Exit = "still changing: run doctor again"
 	case len(r.BrokersRead) == 0 && (r.Answers == nil || !slices.ContainsFunc(r.Answers.Brokers, func(b brokermeta.Broker) bool { return b.Err == nil })):
 		verdict.Exit = "no broker seen" // those in KRaft mode do not register
 	case r.Answers != nil && slices.ContainsFunc(r.Answers.Brokers, func(b brokermeta.Broker) bool { return b.View.Err != nil }):
