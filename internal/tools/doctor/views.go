@@ -61,13 +61,14 @@ func findZooKeeperBehind(c *check) {
 // provesLoss reports whether a finding says that the znodes are older than the brokers' state.
 func provesLoss(f report.Finding) bool { return f.Name == "zookeeper-behind" || f.Name == "data-lost" }
 
-// dropRemediesAfterLoss leaves only the remedy for the loss. All others take the znodes for the truth.
+// dropRemediesAfterLoss leaves only the remedy for the loss. All others take the znodes for the truth,
+// except that for a KRaft controller, which does harm for as long as it runs.
 func (c *check) dropRemediesAfterLoss() {
 	if !slices.ContainsFunc(c.findings, provesLoss) {
 		return
 	}
 	for i, f := range c.findings {
-		if !provesLoss(f) {
+		if !provesLoss(f) && f.Name != "kraft-controller" {
 			c.findings[i].Remedy = nil
 		}
 	}
