@@ -17,6 +17,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	dnet "github.com/moby/moby/api/types/network"
 	"github.com/testcontainers/testcontainers-go"
+	"github.com/testcontainers/testcontainers-go/network"
 	"github.com/testcontainers/testcontainers-go/wait"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -85,7 +86,7 @@ func TestDockerRunOfTheManual(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", "containers.md"))
 	check(t, err)
 	commands := regexp.MustCompile(`(?m)^docker run (.*)`).FindAllStringSubmatch(strings.ReplaceAll(string(page), "\\\n", ""), -1)
-	if len(commands) != 2 {
+	if len(commands) != 3 {
 		t.Fatalf("the page has %d commands", len(commands))
 	}
 	base := testenv.FreePorts(t, 6)
@@ -105,8 +106,22 @@ func TestDockerRunOfTheManual(t *testing.T) {
 			t.Errorf("the admin port answers with status %d", got)
 		}
 	})
+	t.Run("second-address", func(t *testing.T) {
+		tests, err := network.New(t.Context())
+		check(t, err)
+		t.Cleanup(func() { _ = tests.Remove(context.Background()) })
+		// The first pair keeps the second port from being taken for 9092.
+		own := strings.NewReplacer("29092", "SECOND", "--name kafka --network tests", "--network-alias kafka --network "+tests.Name)
+		dockerRun(t, strings.Replace(free.Replace(own.Replace(commands[1][1])), "SECOND", "29092", 1))
+		out, err := testenv.Command(t.Context(), "docker", "run", "--rm", "--network", tests.Name, image,
+			"topics", "create", "orders", "--partitions", "3", "--replication-factor", "3", "--bootstrap-server", "kafka:29092").CombinedOutput()
+		if err != nil {
+			t.Fatalf("a client in another container: %v\n%s", err, out)
+		}
+		produceAndConsume(t, bootstrap, 3)
+	})
 	t.Run("everything", func(t *testing.T) {
-		dev := dockerRun(t, free.Replace(commands[1][1]))
+		dev := dockerRun(t, free.Replace(commands[2][1]))
 		dev.AwaitMatch(`(ZooKeeper on all interfaces, faults and dashboard on all interfaces)`)
 		dev.AwaitMatch("(export ZKC_ZOOKEEPER=" + zk + " ZKC_ADMIN=" + admin + ")")
 		program.Must(t, "topics", "describe", "orders", "--zookeeper", zk)
