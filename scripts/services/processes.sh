@@ -106,6 +106,9 @@ processes_end() {
     if [ $SECONDS -ge $deadline ]; then kill -KILL "$(pid_of "$2")" 2>/dev/null || true; fi
     sleep 0.05
   done
+  # A process loses its command line when its first thread ends, but its ports only with the last.
+  deadline=$((SECONDS + 5))
+  while [ $SECONDS -lt $deadline ] && [[ $(ps -L -o state= -p "$(pid_of "$2")" 2>/dev/null) = *[RSD]* ]]; do sleep 0.05; done
 }
 
 processes_logs() {
