@@ -92,7 +92,7 @@ type privateOptions struct {
 	// TakeOverWait is how long TakeOver waits at most for a quiet moment of Kafka's controller.
 	TakeOverWait time.Duration
 	// Unguarded reassigns as Kafka's controller does, which also removes the last in-sync replica
-	// (spec/differences.md). Tests set it to show that advice is safe under both.
+	// (reference/differences.md). Tests set it to show that advice is safe under both.
 	Unguarded bool
 	// Dedicated means that the controller runs in no broker, and so follows the settings of all (configs_unclean.go).
 	Dedicated bool

@@ -403,7 +403,7 @@ func (c *Controller) adopt(ctx context.Context, ps []*statemachine.Partition) er
 
 // keepTopicID puts the id known in memory back into a topic znode that lost
 // it, conditional on the version read; another id is reported and left
-// (docs/spec/differences.md, damage-topic-ids).
+// (docs/reference/differences.md, damage-topic-ids).
 func (c *Controller) keepTopicID(ctx context.Context, t *statemachine.Topic, node zkpaths.Topic) error {
 	path := zkpaths.TopicPath(t.Name)
 	switch {

@@ -51,7 +51,7 @@ var (
 	deleted  = []zkpaths.NoticeType{zkpaths.NodeDeleted}
 	appeared = []zkpaths.NoticeType{zkpaths.NodeCreated, zkpaths.NodeDataChanged}
 	// A deletion takes the watch with it. Handled like a creation, the handler
-	// finds nothing and arms the next one (docs/spec/differences.md).
+	// finds nothing and arms the next one (docs/reference/differences.md).
 	cameOrWent = []zkpaths.NoticeType{zkpaths.NodeCreated, zkpaths.NodeDeleted}
 )
 

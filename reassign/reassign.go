@@ -53,7 +53,7 @@ func refuse(code kafka.ErrorCode, format string, args ...any) *Refusal {
 }
 
 // CheckTarget refuses a replica list that is empty or has a duplicate or negative id (spec/controller.md §7.9).
-// Unlike in Kafka, this also applies to the admin znode (docs/spec/differences.md).
+// Unlike in Kafka, this also applies to the admin znode (docs/reference/differences.md).
 func CheckTarget(target []kafka.BrokerID) *Refusal {
 	if len(target) == 0 {
 		return refuse(kafka.InvalidReplicaAssignment, "the replica list is empty")
@@ -81,7 +81,7 @@ func CheckLive(c *statemachine.Context, current kafka.ReplicaAssignment, target 
 }
 
 // CheckLeader refuses an assignment that would drop all in-sync replicas, or all live ones. Kafka has no such
-// check (docs/spec/differences.md).
+// check (docs/reference/differences.md).
 func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.ReplicaAssignment) *Refusal {
 	if !p.HasLeadership || len(p.ISR) == 0 {
 		return nil

@@ -24,7 +24,7 @@ import (
 )
 
 // BenchmarkDoctor runs doctor and status as processes, for the bounds of
-// spec/operator.md §0.4. The pause before the second look is left out.
+// reference/reports.md#reading-a-tree. The pause before the second look is left out.
 func BenchmarkDoctor(b *testing.B) {
 	if runtime.GOOS != "linux" {
 		b.Skip("peak memory is read from /proc")

@@ -14,7 +14,7 @@ import (
 )
 
 // BenchmarkGenerateBounds compares generate with doctor on the same live tree
-// (spec/operator.md §5.1). The CPU time is that of the command's own process;
+// (reference/reassign.md#what-a-plan-obeys). The CPU time is that of the command's own process;
 // the allocations are those of a second run in this one, with the server's.
 func BenchmarkGenerateBounds(b *testing.B) {
 	for _, n := range []int{1_000, 10_000, 100_000} {

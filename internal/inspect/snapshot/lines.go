@@ -17,7 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// line is a znode in a snapshot file (spec/operator.md §2.1).
+// line is a znode in a snapshot file (reference/snapshot.md#format).
 type line struct {
 	Path       string          `json:"path"`
 	Czxid      Hex             `json:"czxid,omitzero"`

@@ -7,7 +7,7 @@ import (
 )
 
 // KafkaRoots returns the top-level nodes that hold a cluster's metadata
-// (spec/operator.md §2.2).
+// (reference/snapshot.md#what-is-in-it).
 func KafkaRoots() []string {
 	return []string{zkpaths.Admin, zkpaths.Brokers, zkpaths.Cluster, zkpaths.Config, zkpaths.Controller, zkpaths.ControllerEpoch,
 		zkpaths.Feature, zkpaths.ISRNotifications, zkpaths.ProducerIDBlock, zkpaths.LogDirNotifications, zkpaths.Migration}

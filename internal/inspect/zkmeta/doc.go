@@ -1,5 +1,5 @@
 // Package zkmeta reads Kafka's part of a ZooKeeper tree for the operator tools
-// (spec/operator.md §0.4).
+// (reference/reports.md#reading-a-tree).
 //
 // A [Source] can only read. A live session, a file and a [Tree] in memory all
 // serve as one. [Read] decodes a source into a [Cluster]; [Copy] keeps its

@@ -35,7 +35,7 @@ func New() *Builder {
 	return b
 }
 
-// Healthy returns the cluster G of spec/operator.md §1.4.
+// Healthy returns the cluster G of reference/doctor.md#given-and-found.
 func Healthy() *Builder {
 	b := New()
 	b.Broker(11, "a")
@@ -47,7 +47,7 @@ func Healthy() *Builder {
 	return b
 }
 
-// Uneven returns the cluster K of spec/operator.md §5.5.
+// Uneven returns the cluster K of reference/reassign.md#given-and-proposed.
 func Uneven() *Builder {
 	b := New()
 	for i, rack := range []string{"a", "b", "c", "a", "b"} {

@@ -164,7 +164,7 @@ func checkTestNames(t *testing.T, id string, n note) {
 	}
 }
 
-// betterTraces are the traces named in docs/spec/differences.md.
+// betterTraces are the traces named in docs/reference/differences.md.
 var betterTraces = []string{
 	"damage-topic-null-data", "topic-create-malformed-znode", "damage-state-lacks-field", "damage-broker-id-not-a-number",
 	"elect-znode-never-led", "elect-api-never-led", "reassign-znode-no-replicas", "reassign-znode-duplicate-replica",
@@ -179,10 +179,10 @@ var betterRules = []string{
 }
 
 // TestEveryDifferenceIsTold: each of these traces and rules is the head
-// of a scenario in testdata/scenarios/better and stands in docs/spec/differences.md,
+// of a scenario in testdata/scenarios/better and stands in docs/reference/differences.md,
 // and every Go test which that page names exists.
 func TestEveryDifferenceIsTold(t *testing.T) {
-	page, err := os.ReadFile(root + "docs/spec/differences.md")
+	page, err := os.ReadFile(root + "docs/reference/differences.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -191,12 +191,12 @@ func TestEveryDifferenceIsTold(t *testing.T) {
 			t.Errorf("no scenario in %s/better begins with %q", scenarioDir, name)
 		}
 		if !bytes.Contains(page, []byte(name)) {
-			t.Errorf("docs/spec/differences.md does not name %q", name)
+			t.Errorf("docs/reference/differences.md does not name %q", name)
 		}
 	}
 	for _, m := range regexp.MustCompile("`([a-z/]+_test\\.go) (Test\\w+)`").FindAllStringSubmatch(string(page), -1) {
 		if data, err := os.ReadFile(root + m[1]); err != nil || !bytes.Contains(data, []byte("func "+m[2]+"(")) {
-			t.Errorf("docs/spec/differences.md names %s in %s, which is not there (%v)", m[2], m[1], err)
+			t.Errorf("docs/reference/differences.md names %s in %s, which is not there (%v)", m[2], m[1], err)
 		}
 	}
 }

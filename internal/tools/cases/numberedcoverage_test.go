@@ -24,9 +24,7 @@ func goTestsAnd(more ...string) []string {
 }
 
 var numberedPages = []numberedPage{
-	{"spec/operator.md", "DSHTPZ", goTestsAnd("internal/cli/testdata/*/*.txt*")},
 	{"spec/kraft-migration.md", "KM", goTestsAnd("testdata/scenarios/migration")},
-	{"spec/dashboard.md", "W", goTestsAnd()},
 	{"spec/security.md", "L", goTestsAnd()},
 }
 

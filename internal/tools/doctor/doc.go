@@ -1,5 +1,5 @@
 // Package doctor finds what is wrong with a cluster from its znodes and the brokers'
-// answers, and says what to do about it (spec/operator.md §1). It never writes.
+// answers, and says what to do about it (reference/doctor.md). It never writes.
 //
 // [Check] reads the cluster and runs a check (check.go). A check gathers the facts
 // that rules share (facts.go), reads the few details that they need beyond those
@@ -29,5 +29,5 @@
 //  3. Add a row to scenarios in findings_test.go, which damages a healthy cluster and
 //     names the findings to expect. If the rule needs Options, add a case to
 //     partialCases in partial_test.go instead. A rule with neither fails the tests.
-//  4. Run "go test ./internal/tools/doctor -rewrite" to update the tables in docs/doctor.md and docs/spec/remedies.md.
+//  4. Run "go test ./internal/tools/doctor -rewrite" to update the tables in docs/doctor.md and docs/reference/doctor.md.
 package doctor

@@ -261,11 +261,11 @@ func TestPairsOfScenarios(t *testing.T) {
 	}
 }
 
-var rewrite = flag.Bool("rewrite", false, "write the tables of docs/doctor.md and docs/spec/remedies.md")
+var rewrite = flag.Bool("rewrite", false, "write the tables of docs/doctor.md and docs/reference/doctor.md")
 
 func TestManualHasTheRules(t *testing.T) {
 	checkTable(t, "docs/doctor.md", "| finding | severity | meaning |\n|---|---|---|\n", func(r rule) string { return fmt.Sprint(r.severity, " | ", r.meaning) })
-	checkTable(t, "docs/spec/remedies.md", "| finding | remedy |\n|---|---|\n", func(r rule) string { return r.remedy })
+	checkTable(t, "docs/reference/doctor.md", "| finding | remedy |\n|---|---|\n", func(r rule) string { return r.remedy })
 }
 
 // checkTable compares the table that ends a page with the rules.

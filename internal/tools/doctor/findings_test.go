@@ -22,7 +22,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// tree is the cluster G of spec/operator.md §1.4, to be damaged.
+// tree is the cluster G of reference/doctor.md#given-and-found, to be damaged.
 type tree struct{ *treetest.Builder }
 
 const (

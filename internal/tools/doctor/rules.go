@@ -14,7 +14,7 @@ type rule struct {
 	severity report.Severity
 	find     func(*check)
 	meaning  string // short enough for a line of "help findings"
-	remedy   string // a summary for docs/spec/remedies.md
+	remedy   string // a summary for docs/reference/doctor.md
 }
 
 // chrootNotAtEnd is applied by CheckConnect, before there is a cluster to check.

@@ -78,7 +78,7 @@ func ParseWithDirs(name string, data []byte) ([]zkpaths.Reassignment, LogDirs, e
 	return moves, dirs, err
 }
 
-// Check is like ParseWithDirs, but returns a finding for each faulty entry (spec/operator.md §3.4).
+// Check is like ParseWithDirs, but returns a finding for each faulty entry (reference/rehearse.md#findings).
 // It accepts an empty plan, and refuses log_dirs of the wrong length as Kafka's tool does.
 func Check(name string, data []byte) ([]zkpaths.Reassignment, LogDirs, []report.Finding) {
 	f, err := newJSONFile(name, PlanForm, data)

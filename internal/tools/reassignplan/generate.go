@@ -38,7 +38,7 @@ func (g Goals) OnlyBrokers() bool {
 	return len(g.Decommission) == 0 && g.Factor == 0 && g.Balance == placement.Options{}
 }
 
-// Report is a plan with its findings (spec/operator.md §5.2).
+// Report is a plan with its findings (reference/reassign.md#what-it-gives).
 type Report struct {
 	report.Header
 	Current  planfile.Plan              `json:"current"`

@@ -49,7 +49,7 @@ func (u usage) report(b *testing.B, name string, base usage) {
 	b.ReportMetric(u.allocated/base.allocated, "alloc/"+name)
 }
 
-// BenchmarkBounds measures the bounds of spec/operator.md §3.6.
+// BenchmarkBounds measures the bounds of reference/rehearse.md#cost.
 func BenchmarkBounds(b *testing.B) {
 	for _, n := range []int{1_000, 10_000, 100_000} {
 		b.Run(fmt.Sprint("move/", n), func(b *testing.B) { benchmarkMove(b, n) })

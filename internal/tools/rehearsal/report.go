@@ -6,7 +6,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Report is the result of a rehearsal (spec/operator.md §3.2).
+// Report is the result of a rehearsal (reference/rehearse.md#the-report).
 type Report struct {
 	report.Header
 	Says    string       `json:"says"` // the answer, followed by the limits

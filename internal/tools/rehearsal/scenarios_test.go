@@ -14,7 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// The numbered tests are the rows of spec/operator.md §3.5.
+// The numbered tests are the rows of reference/rehearse.md#scenarios.
 
 func TestBrokers(t *testing.T) {
 	leaders := func(t *testing.T, r *Report) {

@@ -42,11 +42,11 @@ func advertised(t *testing.T, addr string) (map[int16]string, *kmsg.ApiVersionsR
 // differently, as "name | Kafka's versions | ours".
 func explainedRequests(t *testing.T) (rows []string) {
 	t.Helper()
-	manual, err := os.ReadFile("../../../../docs/spec/differences.md")
+	manual, err := os.ReadFile("../../../../docs/reference/differences.md")
 	noError(t, err)
 	_, section, found := strings.Cut(string(manual), "\n## Requests\n")
 	if !found {
-		t.Fatal("docs/spec/differences.md has no section Requests")
+		t.Fatal("docs/reference/differences.md has no section Requests")
 	}
 	section, _, _ = strings.Cut(section, "\n## ")
 	_, table, _ := strings.Cut(section, "| request | Kafka | here | reason |\n|---|---|---|---|\n")
@@ -61,7 +61,7 @@ func explainedRequests(t *testing.T) (rows []string) {
 }
 
 // compareRequests lists what both brokers advertise. The differences must be exactly those that
-// docs/spec/differences.md explains.
+// docs/reference/differences.md explains.
 func compareRequests(t *testing.T, kafka, emulated string, features ...cmp.Option) {
 	theirs, theirFeatures := advertised(t, kafka)
 	ours, ourFeatures := advertised(t, emulated)
@@ -78,7 +78,7 @@ func compareRequests(t *testing.T, kafka, emulated string, features ...cmp.Optio
 	}
 	t.Logf("%d requests of Kafka's, %d of ours\n%s", len(theirs), len(ours), table)
 	if diff := cmp.Diff(explainedRequests(t), differences); diff != "" {
-		t.Errorf("requests that differ (-explained in docs/spec/differences.md, +seen):\n%s", diff)
+		t.Errorf("requests that differ (-explained in docs/reference/differences.md, +seen):\n%s", diff)
 	}
 	noTags := cmpopts.IgnoreTypes(kmsg.Tags{})
 	if diff := cmp.Diff(theirFeatures, ourFeatures, noTags, cmp.Options(features)); diff != "" {
