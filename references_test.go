@@ -71,7 +71,7 @@ func (r repository) indexPage(name string) {
 		number, _, _ := strings.Cut(path.Base(name), "-")
 		r.targets["adr/"+number] = true
 	}
-	isSpec := path.Dir(name) == "docs/spec" && path.Base(name) != "coverage.md"
+	isSpec := path.Dir(name) == "docs/spec"
 	for line := range strings.Lines(blank(codeBlock, r.texts[name])) {
 		marker, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 		first, _, _ := strings.Cut(rest, " ")
@@ -215,11 +215,11 @@ func TestReferencesReportsMissingTargets(t *testing.T) {
 		{"x.md", "```\n# comment\n```\n[a](#comment)", "x.md:4: x.md#comment"},
 	} {
 		r := readRepository(t, fstest.MapFS{
-			"docs/spec/a.md":        {Data: []byte("## 1. One\n### 1.2 The broker's `id`\n| C-001 | unlike C-002 |\n")},
-			"docs/spec/b.md":        {Data: []byte("## 7. Seven\n")},
-			"docs/spec/coverage.md": {Data: []byte("| C-002 | |\n")},
-			"docs/adr/0001-x.md":    {},
-			tc.file:                 {Data: []byte(tc.text)},
+			"docs/spec/a.md":     {Data: []byte("## 1. One\n### 1.2 The broker's `id`\n| C-001 | unlike C-002 |\n")},
+			"docs/spec/b.md":     {Data: []byte("## 7. Seven\n")},
+			"docs/guide.md":      {Data: []byte("| C-002 | |\n")},
+			"docs/adr/0001-x.md": {},
+			tc.file:              {Data: []byte(tc.text)},
 		})
 		got := strings.Join(r.brokenReferences(tc.file), "\n")
 		if (got == "") != (tc.want == "") || !strings.Contains(got, tc.want) {

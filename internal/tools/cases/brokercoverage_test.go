@@ -1,8 +1,6 @@
 package cases
 
 import (
-	"bytes"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -26,17 +24,17 @@ var (
 var (
 	// heading is how the comment above a case or a test begins: "B-099, B-103. text",
 	// "B-028 to B-030. text", "Field case R-112, B-120: text".
-	heading   = regexp.MustCompile(`^(?:Field case R-\d+, )?(B-\d{3}(?:(?:, | and | to )B-\d{3})*)[.:,]?\s*`)
+	heading   = regexp.MustCompile(`^(?:Field case R-\d+, )?(B-\d{3}(?:(?:, | and | to )B-\d{3})*)`)
 	brokerRow = regexp.MustCompile(`B-(\d{3})`)
 	rowRange  = regexp.MustCompile(`B-(\d{3}) to B-(\d{3})`)
-	goTest    = regexp.MustCompile(`(?m)((?:^//.*\n)+)func (Test\w+)\(`)
+	goTest    = regexp.MustCompile(`(?m)((?:^//.*\n)+)func Test\w+\(`)
 )
 
-// numbersOf gives the rows that a comment is the head of, and what it says.
-func numbersOf(comment string) (rows []int, text string) {
+// numbersOf gives the rows that a comment is the head of.
+func numbersOf(comment string) (rows []int) {
 	m := heading.FindStringSubmatch(comment)
 	if m == nil {
-		return nil, ""
+		return nil
 	}
 	for _, n := range brokerRow.FindAllStringSubmatch(m[1], -1) {
 		row, _ := strconv.Atoi(n[1])
@@ -50,7 +48,7 @@ func numbersOf(comment string) (rows []int, text string) {
 		}
 	}
 	slices.Sort(rows)
-	return rows, comment[len(m[0]):]
+	return rows
 }
 
 // caseComments gives the comment above each directive of a case file that has
@@ -88,60 +86,49 @@ func globbed(t *testing.T, patterns []string) (paths []string) {
 	return paths
 }
 
-// brokerTellings gives the cases and tests of each row.
-func brokerTellings(t *testing.T) map[int][]told {
+func readText(t *testing.T, path string) string {
 	t.Helper()
-	out := map[int][]told{}
-	add := func(where, comment string) {
-		rows, text := numbersOf(comment)
-		for _, row := range rows {
-			out[row] = append(out[row], told{where, text})
-		}
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
 	}
-	read := func(path string) (string, string) {
-		data, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return strings.TrimPrefix(path, root), string(data)
-	}
+	return string(data)
+}
+
+// brokerComments gives the comment above each case and each Go test of the brokers.
+func brokerComments(t *testing.T) (out []string) {
+	t.Helper()
 	for _, path := range globbed(t, brokerCases) {
-		name, data := read(path)
-		for _, c := range caseComments(data) {
-			add(name, c)
-		}
+		out = append(out, caseComments(readText(t, path))...)
 	}
 	for _, path := range globbed(t, brokerTests) {
-		name, data := read(path)
-		for _, m := range goTest.FindAllStringSubmatch(data, -1) {
+		for _, m := range goTest.FindAllStringSubmatch(readText(t, path), -1) {
 			var comment []string
 			for line := range strings.Lines(m[1]) {
 				comment = append(comment, strings.TrimSpace(strings.TrimPrefix(line, "//")))
 			}
-			add(name+" "+m[2], strings.Join(comment, " "))
+			out = append(out, strings.Join(comment, " "))
 		}
 	}
 	return out
 }
 
-// writeBrokerScenarios writes the second table of docs/spec/coverage.md, and fails
-// for a row of spec/broker.md §12 that no case and no test is headed with.
-func writeBrokerScenarios(t *testing.T, doc *bytes.Buffer) {
-	t.Helper()
-	doc.WriteString("\n# Scenarios of spec/broker.md §12\n\n" +
-		"Written by the same test from the comments above the cases. Case files of `brokers/` and `isrnotify/` are run by their `TestStories`.\n\n" +
-		"| number | file |\n|---|---|\n")
-	byRow := brokerTellings(t)
+// TestEveryBrokerScenarioIsTold: each row of spec/broker.md §12 stands at the head of a case or a test.
+func TestEveryBrokerScenarioIsTold(t *testing.T) {
+	heads := map[int]bool{}
+	for _, comment := range brokerComments(t) {
+		for _, row := range numbersOf(comment) {
+			heads[row] = true
+		}
+	}
 	for n := 1; n <= lastBrokerScenario; n++ {
-		list := byRow[n]
-		delete(byRow, n)
-		if len(list) == 0 {
+		if !heads[n] {
 			t.Errorf("B-%03d: no case in %v begins with it, and no test in %v", n, brokerCases, brokerTests)
 		}
-		fmt.Fprintf(doc, "| B-%03d | %s |\n", n, filesOf(list))
+		delete(heads, n)
 	}
-	if len(byRow) > 0 {
-		t.Errorf("numbers that spec/broker.md does not have: %v", slices.Sorted(maps.Keys(byRow)))
+	if len(heads) > 0 {
+		t.Errorf("numbers that spec/broker.md does not have: %v", slices.Sorted(maps.Keys(heads)))
 	}
 }
 
@@ -160,7 +147,7 @@ func TestHeadings(t *testing.T) {
 		"Direct writes: as B-021, one request":    nil,
 		"caches themselves (B-106, B-107): other": nil,
 	} {
-		if rows, _ := numbersOf(comment); !slices.Equal(rows, want) {
+		if rows := numbersOf(comment); !slices.Equal(rows, want) {
 			t.Errorf("%q is the head of %v, want %v", comment, rows, want)
 		}
 	}

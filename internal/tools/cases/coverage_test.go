@@ -2,7 +2,6 @@ package cases
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -86,67 +85,29 @@ func notes(t *testing.T) map[string]note {
 	return out
 }
 
-var rewriteDocs = func() bool { f := flag.Lookup("rewrite"); return f != nil && f.Value.String() == "true" }
-
 // TestEveryScenarioIsTold: each number of spec/controller.md §10 stands at the
-// head of a scenario, or is named by a Go test, or has a reason why not; and
-// docs/spec/coverage.md says so, with those of spec/broker.md §12 and numberedPages
-// behind them. It is written anew with -rewrite.
+// head of a scenario, or is named by a Go test, or has a reason why not.
 func TestEveryScenarioIsTold(t *testing.T) {
-	byNumber := map[string][]told{}
+	heads := map[string]bool{}
 	for _, s := range tellings(t) {
-		if id, text, ok := strings.Cut(s.text, " "); ok && rowNumber.MatchString(id) {
-			byNumber[id] = append(byNumber[id], told{s.file, text})
+		if id, _, ok := strings.Cut(s.text, " "); ok && rowNumber.MatchString(id) {
+			heads[id] = true
 		}
 	}
 	remarks := notes(t)
-	var doc bytes.Buffer
-	doc.WriteString("# Scenarios of spec/controller.md §10\n\n" +
-		"Written by `go test ./internal/tools/cases -run TestEveryScenarioIsTold -rewrite` from `testdata/scenarios/` and\n" +
-		"`internal/tools/cases/testdata/scenario-notes`. The test is `TestScenarios/<file>` in `internal/tools/cases` unless another one is named.\n\n" +
-		"| number | file | note |\n|---|---|---|\n")
 	for i := 1; i <= lastScenario; i++ {
 		id := fmt.Sprintf("C-%03d", i)
-		list, n := byNumber[id], remarks[id]
-		delete(byNumber, id)
-		delete(remarks, id)
-		if n.test != "" {
+		if n := remarks[id]; n.test != "" {
 			checkTestNames(t, id, n)
-			list = append(list, told{n.file + " " + n.test, ""})
-		}
-		if len(list) == 0 && !strings.HasPrefix(n.text, "not told: ") {
+		} else if !heads[id] && !strings.HasPrefix(n.text, "not told: ") {
 			t.Errorf("%s: no scenario begins with it, no test is named for it, and no reason is given", id)
 		}
-		fmt.Fprintf(&doc, "| %s | %s | %s |\n", id, filesOf(list), n.text)
+		delete(heads, id)
+		delete(remarks, id)
 	}
-	if len(byNumber)+len(remarks) > 0 {
-		t.Errorf("numbers that the spec does not have: %v %v", slices.Sorted(maps.Keys(byNumber)), slices.Sorted(maps.Keys(remarks)))
+	if len(heads)+len(remarks) > 0 {
+		t.Errorf("numbers that the spec does not have: %v %v", slices.Sorted(maps.Keys(heads)), slices.Sorted(maps.Keys(remarks)))
 	}
-	writeBrokerScenarios(t, &doc)
-	for _, page := range numberedPages {
-		page.write(t, &doc)
-	}
-	path := root + "docs/spec/coverage.md"
-	if rewriteDocs() {
-		if err := os.WriteFile(path, doc.Bytes(), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if have, err := os.ReadFile(path); err != nil || !bytes.Equal(have, doc.Bytes()) {
-		t.Errorf("docs/spec/coverage.md is not what the scenarios say (%v): run this test with -rewrite", err)
-	}
-}
-
-// filesOf lists the files of some scenarios, each once.
-func filesOf(list []told) string {
-	var files []string
-	for _, s := range list {
-		if !slices.Contains(files, s.file) {
-			files = append(files, s.file)
-		}
-	}
-	return strings.Join(files, ", ")
 }
 
 // checkTestNames: the test exists, and its comment names the number.

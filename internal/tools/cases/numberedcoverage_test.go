@@ -1,10 +1,7 @@
 package cases
 
 import (
-	"bytes"
-	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -51,44 +48,38 @@ var sharedCases = map[string]string{
 	"krafttest.Payloads()":  "internal/tests/krafttest/payloads.go",
 }
 
-// write writes the page's table of docs/spec/coverage.md. It fails for a row
-// without a test, and for a test without a row.
-func (p numberedPage) write(t *testing.T, doc *bytes.Buffer) {
-	t.Helper()
-	read := func(path string) string {
-		data, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(data)
+// TestEveryNumberedRowHasATest fails for a row of numberedPages without a test, and for a test without a row.
+func TestEveryNumberedRowHasATest(t *testing.T) {
+	for _, page := range numberedPages {
+		page.check(t)
 	}
+}
+
+func (p numberedPage) check(t *testing.T) {
+	t.Helper()
 	n := "[" + p.letters + `]-\d{3}`
 	number, rows := regexp.MustCompile(n), regexp.MustCompile(`(?m)^\| (`+n+`) \|`)
 	heading := regexp.MustCompile(`(?m)(?:"|^// |^# )` + n + `(?:(?:,? | and |_)` + n + `)*`)
-	files := map[string][]string{}
+	tested := map[string]bool{}
 	for _, path := range globbed(t, p.tests) {
-		source := read(path)
+		source := readText(t, path)
 		for table, file := range sharedCases {
 			if strings.Contains(source, "range "+table) {
-				source += read(root + file)
+				source += readText(t, root+file)
 			}
 		}
 		for _, id := range append(numbersIn(source, heading, number), number.FindAllString(path, -1)...) {
-			files[id] = append(files[id], strings.TrimPrefix(path, root))
+			tested[id] = true
 		}
 	}
-	doc.WriteString("\n# Scenarios of " + p.name + "\n\n" +
-		"Written by the same test. The number names a subtest or a script, or heads a test; bounds are benchmarks.\n\n" +
-		"| number | file |\n|---|---|\n")
-	for _, row := range rows.FindAllStringSubmatch(read(root+"docs/"+p.name), -1) {
+	for _, row := range rows.FindAllStringSubmatch(readText(t, root+"docs/"+p.name), -1) {
 		id := row[1]
-		if len(files[id]) == 0 {
+		if !tested[id] {
 			t.Errorf("%s: no subtest is named after it, and no test's comment begins with it", id)
 		}
-		fmt.Fprintf(doc, "| %s | %s |\n", id, strings.Join(slices.Compact(files[id]), ", "))
-		delete(files, id)
+		delete(tested, id)
 	}
-	if len(files) > 0 {
-		t.Errorf("numbers that %s does not have: %v", p.name, slices.Sorted(maps.Keys(files)))
+	if len(tested) > 0 {
+		t.Errorf("numbers that %s does not have: %v", p.name, slices.Sorted(maps.Keys(tested)))
 	}
 }
