@@ -42,7 +42,7 @@ type Record struct {
 	OmittedTransitions int `json:"omitted_transitions,omitempty"`
 }
 
-// Cause says why an event was queued; docs/reference/event-log.md lists the fields.
+// Cause says why an event was queued; docs/reference/timeline.md lists the fields.
 type Cause = cause.Cause
 
 // RecordedEvent is an event that was handled together with the first of a Record.
