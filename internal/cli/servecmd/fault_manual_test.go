@@ -13,11 +13,11 @@ import (
 )
 
 func TestManualListsEveryFault(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/faults.md")
+	page, err := os.ReadFile("../../../docs/reference/faults.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	operations, http, _ := strings.Cut(string(page), "## HTTP reference")
+	operations, http, _ := strings.Cut(string(page), "\n## HTTP\n")
 	var ops, fields []string
 	for _, op := range allFaultOps {
 		ops = append(ops, op.Op)
@@ -31,7 +31,7 @@ func TestManualListsEveryFault(t *testing.T) {
 		slices.Sort(want)
 		want = slices.Compact(want)
 		if got := namesInFirstColumn(section); !slices.Equal(got, want) {
-			t.Errorf("docs/faults.md lists %v, want %v", got, want)
+			t.Errorf("docs/reference/faults.md lists %v, want %v", got, want)
 		}
 	}
 }

@@ -18,7 +18,7 @@ const (
 )
 
 // Fault injects a fault into the broker that r names, or returns its status. It returns when the
-// fault's effect can be seen (docs/faults.md).
+// fault's effect can be seen (docs/reference/faults.md).
 func (b *Brokers) Fault(ctx context.Context, r brokers.FaultRequest) (resp brokers.FaultResponse, err error) {
 	if r.Op == "status" {
 		return b.fault(ctx, r)
