@@ -72,6 +72,7 @@ func (r repository) indexPage(name string) {
 		r.targets["adr/"+number] = true
 	}
 	isSpec := path.Dir(name) == "docs/spec"
+	hasRows := isSpec || path.Dir(name) == "docs/reference"
 	for line := range strings.Lines(blank(codeBlock, r.texts[name])) {
 		marker, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 		first, _, _ := strings.Cut(rest, " ")
@@ -84,7 +85,7 @@ func (r repository) indexPage(name string) {
 			if isSpec {
 				r.targets[section] = true
 			}
-		case marker == "|" && isSpec && rowNumber.MatchString(first):
+		case marker == "|" && hasRows && rowNumber.MatchString(first):
 			r.targets[first] = true
 		}
 	}
@@ -207,6 +208,7 @@ func TestReferencesReportsMissingTargets(t *testing.T) {
 		{"p/x.go", "docs/spec/a.md#gone", "#gone"},
 		{"p/testdata/x", "# C-002", "C-002"},
 		{"p/x.go", "K-001", "K-001"},
+		{"p/x.go", "K-002", ""},
 		{"p/x.go", "M-001", "M-001"},
 		{".ci/run", "decision 0002", "adr/0002"},
 		{"p/x.go", "design decision D5", "adr/D5"},
@@ -215,11 +217,12 @@ func TestReferencesReportsMissingTargets(t *testing.T) {
 		{"x.md", "```\n# comment\n```\n[a](#comment)", "x.md:4: x.md#comment"},
 	} {
 		r := readRepository(t, fstest.MapFS{
-			"docs/spec/a.md":     {Data: []byte("## 1. One\n### 1.2 The broker's `id`\n| C-001 | unlike C-002 |\n")},
-			"docs/spec/b.md":     {Data: []byte("## 7. Seven\n")},
-			"docs/guide.md":      {Data: []byte("| C-002 | |\n")},
-			"docs/adr/0001-x.md": {},
-			tc.file:              {Data: []byte(tc.text)},
+			"docs/spec/a.md":      {Data: []byte("## 1. One\n### 1.2 The broker's `id`\n| C-001 | unlike C-002 |\n")},
+			"docs/spec/b.md":      {Data: []byte("## 7. Seven\n")},
+			"docs/reference/c.md": {Data: []byte("| K-002 | |\n")},
+			"docs/guide.md":       {Data: []byte("| C-002 | |\n")},
+			"docs/adr/0001-x.md":  {},
+			tc.file:               {Data: []byte(tc.text)},
 		})
 		got := strings.Join(r.brokenReferences(tc.file), "\n")
 		if (got == "") != (tc.want == "") || !strings.Contains(got, tc.want) {

@@ -20,7 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// MigrationOptions configures a broker in migration mode (spec/kraft-migration.md §2.3).
+// MigrationOptions configures a broker in migration mode (docs/reference/kraft.md#emulated-brokers).
 type MigrationOptions struct {
 	Controllers []string      // HOST:PORT of the KRaft controllers' listeners
 	Heartbeat   time.Duration // broker.heartbeat.interval.ms; 0 means 2 s

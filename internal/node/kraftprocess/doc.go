@@ -6,6 +6,6 @@
 //
 // A KRaft controller takes over whatever cluster it can reach, so the child
 // gets loopback addresses only, none of our environment, and no DNS
-// (spec/kraft-migration.md §4.1). The caller is responsible for the endpoints
+// (docs/reference/kraft.md#what-keeps-the-live-cluster-safe). The caller is responsible for the endpoints
 // that brokers register. The child ends when this process does.
 package kraftprocess

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// numberedPage is a specification whose rows are tests that carry the row's number.
+// numberedPage is a page whose rows are tests that carry the row's number.
 type numberedPage struct {
 	name    string
 	letters string   // with which the numbers begin
@@ -21,7 +21,8 @@ func goTestsAnd(more ...string) []string {
 }
 
 var numberedPages = []numberedPage{
-	{"spec/kraft-migration.md", "KM", goTestsAnd("testdata/scenarios/migration")},
+	{"reference/kraft.md", "K", goTestsAnd("testdata/scenarios/migration")},
+	{"spec/kraft-migration.md", "M", goTestsAnd("testdata/scenarios/migration")},
 	{"spec/security.md", "L", goTestsAnd()},
 }
 

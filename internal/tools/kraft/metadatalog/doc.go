@@ -1,5 +1,5 @@
 // Package metadatalog reads the metadata log of a KRaft controller of Kafka 3.9
-// and compares it with a ZooKeeper tree (spec/kraft-migration.md §4.4).
+// and compares it with a ZooKeeper tree (docs/reference/kraft.md#comparing).
 //
 // [Read] replays a log and [FromTree] reads a tree; both yield an [Image].
 // [Compare] lists the differences between two images, without their secrets.

@@ -161,8 +161,8 @@ func TestPayloads(t *testing.T) {
 	}
 }
 
-func TestRulesFollowTheSpecification(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/spec/kraft-migration.md")
+func TestRulesFollowTheReference(t *testing.T) {
+	page, err := os.ReadFile("../../../../docs/reference/kraft.md")
 	must(t, err)
 	for i, r := range rules {
 		if row := fmt.Sprintf("| K-%03d | `%s` | %s", i+1, r.name, r.severity); !strings.Contains(string(page), row) {

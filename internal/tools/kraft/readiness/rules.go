@@ -25,7 +25,7 @@ type rule struct {
 	meaning  string // short enough for a line of --help
 }
 
-// rules is in the order of spec/kraft-migration.md §3: the first is K-001.
+// rules is in the order of docs/reference/kraft.md#findings: the first is K-001.
 var rules = []rule{
 	{"migration-left-over", report.Error, findMigrationLeftOver, "a new quorum would delete every topic"},
 	{"migration-null", report.Error, findMigrationNull, "/migration is empty or unusable"},

@@ -20,7 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// defaultHeap returns enough heap for a cluster (spec/kraft-migration.md §4.6).
+// defaultHeap returns enough heap for a cluster (docs/reference/kraft.md#heap).
 // The controller builds one request with all partitions for each broker.
 func defaultHeap(c *zkmeta.Cluster) int64 {
 	heap := int64(256 << 20)

@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Report is the result of a trial (spec/kraft-migration.md §4.5).
+// Report is the result of a trial (docs/reference/kraft.md#report-of-a-rehearsal).
 type Report struct {
 	report.Header
 	Kafka       string                                `json:"kafka"`
