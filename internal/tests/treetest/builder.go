@@ -47,7 +47,7 @@ func Healthy() *Builder {
 	return b
 }
 
-// Uneven returns the cluster K of reference/reassign.md#given-and-proposed.
+// Uneven returns five brokers in three racks, and a topic that leaves broker 25 empty.
 func Uneven() *Builder {
 	b := New()
 	for i, rack := range []string{"a", "b", "c", "a", "b"} {
