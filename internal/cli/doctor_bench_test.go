@@ -24,7 +24,7 @@ import (
 )
 
 // BenchmarkDoctor runs doctor and status as processes, for the bounds of
-// reference/reports.md#reading-a-tree. The pause before the second look is left out.
+// reference/reports.md#reading-the-znodes. The pause before the second look is left out.
 func BenchmarkDoctor(b *testing.B) {
 	if runtime.GOOS != "linux" {
 		b.Skip("peak memory is read from /proc")

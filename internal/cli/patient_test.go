@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
-// patient is an emulated cluster with the topics of reference/doctor.md#given-and-found and a spare broker 14,
+// patient is an emulated cluster with the topics of treetest.Healthy and a spare broker 14,
 // on which the remedies of kraft check run. Those of doctor are proved in internal/tests/remedies.
 type patient struct {
 	*toolCluster

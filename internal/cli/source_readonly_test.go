@@ -27,7 +27,7 @@ var readingCommands = []string{
 	"timeline explain t000000-0", "snapshot diff before --all", "wait --broker 1 --session-timeout 1ms",
 }
 
-// S-002: the server receives nothing but reads, also if the chroot is missing.
+// The server receives nothing but reads, also if the chroot is missing.
 func TestReadingCommandsNeverWrite(t *testing.T) {
 	t.Chdir(t.TempDir())
 	b := treetest.Large(4, 30)

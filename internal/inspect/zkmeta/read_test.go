@@ -160,7 +160,7 @@ func TestFailedReadKeepsWhatItHas(t *testing.T) {
 	equal(t, "last state", c.Topics[499].Partitions[9].State.Status, zkmeta.Unread)
 }
 
-// checkRequests checks the bound of reference/reports.md#reading-a-tree for a whole session.
+// checkRequests checks the bound of reference/reports.md#reading-the-znodes for a whole session.
 func checkRequests(t testing.TB, tree *zkmeta.Tree) (requests int) {
 	tap := treetest.NewTap(t, treetest.Serve(t, tree))
 	session := dial(t, tap.Addr)

@@ -142,7 +142,8 @@ func inBubble(t *testing.T, name string, test func(*testing.T)) {
 	t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
 }
 
-// D-070: each trouble is tried with every fate of the brokers that it leaves down, and with every alternative.
+// Each trouble is tried with every fate of the brokers that it leaves down, and with every alternative.
+// The plan, followed as printed, must end the finding, and lose no acknowledged record unless it says so.
 func TestEveryRemedy(t *testing.T) {
 	ran, all := map[string]bool{}, true
 	for i, trouble := range troubles {

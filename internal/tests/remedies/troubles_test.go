@@ -18,7 +18,7 @@ import (
 // trouble is something that goes wrong with a cluster. It must not rely on the state that it meets, because
 // others may have come before it.
 type trouble struct {
-	name     string // begins with its row in reference/doctor.md#given-and-found, if it has one
+	name     string // begins with the number of the same scenario in doctor's own tests, if there is one
 	findings string // that it causes when it is alone
 	replicas string // of its topic, in the letters of a scene; "" is "ab,ca"
 	facts    string // parts of conditions that it makes true, separated by "|"

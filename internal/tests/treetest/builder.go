@@ -35,7 +35,8 @@ func New() *Builder {
 	return b
 }
 
-// Healthy returns the cluster G of reference/doctor.md#given-and-found.
+// Healthy returns a cluster of three brokers in three racks, with two topics. The first
+// replica of each partition leads, and all replicas are in sync.
 func Healthy() *Builder {
 	b := New()
 	b.Broker(11, "a")

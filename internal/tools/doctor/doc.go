@@ -29,5 +29,6 @@
 //  3. Add a row to scenarios in findings_test.go, which damages a healthy cluster and
 //     names the findings to expect. If the rule needs Options, add a case to
 //     partialCases in partial_test.go instead. A rule with neither fails the tests.
-//  4. Run "go test ./internal/tools/doctor -rewrite" to update the tables in docs/doctor.md and docs/reference/doctor.md.
+//  4. Run "go test ./internal/tools/doctor -rewrite" to update the list in docs/reference/doctor.md.
+//     Describe the rule's limits there, in indented lines below its entry.
 package doctor

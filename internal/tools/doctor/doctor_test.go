@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -261,26 +262,34 @@ func TestPairsOfScenarios(t *testing.T) {
 	}
 }
 
-var rewrite = flag.Bool("rewrite", false, "write the tables of docs/doctor.md and docs/reference/doctor.md")
+var rewrite = flag.Bool("rewrite", false, "write the list of findings in docs/reference/doctor.md")
 
+// findingEntry matches an entry of the page's list: a generated line, and the indented notes that are written by hand.
+var findingEntry = regexp.MustCompile("(?m)^- `([^`]+)`.*\n((?:  .*\n)*)")
+
+// The list that ends the page must have each rule once, in order.
 func TestManualHasTheRules(t *testing.T) {
-	checkTable(t, "docs/doctor.md", "| finding | severity | meaning |\n|---|---|---|\n", func(r rule) string { return fmt.Sprint(r.severity, " | ", r.meaning) })
-	checkTable(t, "docs/reference/doctor.md", "| finding | remedy |\n|---|---|\n", func(r rule) string { return r.remedy })
-}
-
-// checkTable compares the table that ends a page with the rules.
-func checkTable(t *testing.T, name, head string, cells func(rule) string) {
-	file := "../../../" + name
+	const name = "docs/reference/doctor.md"
+	const file = "../../../" + name
 	page, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, _, _ := strings.Cut(string(page), head)
-	want += head
+	want, list, _ := strings.Cut(string(page), "\n### ")
+	notes := map[string]string{}
+	for _, m := range findingEntry.FindAllStringSubmatch(list, -1) {
+		notes[m[1]] += m[2]
+	}
 	for _, s := range sections {
-		want += "| **" + s.title + "** |\n"
+		want += "\n### " + s.title + "\n\n"
 		for _, r := range s.rules {
-			want += fmt.Sprintf("| `%s` | %s |\n", r.name, cells(r))
+			want += fmt.Sprintf("- `%s` (%s): %s. **Remedy:** %s.\n%s", r.name, r.severity, r.meaning, r.remedy, notes[r.name])
+			delete(notes, r.name)
+		}
+	}
+	for finding, text := range notes {
+		if text != "" { // -rewrite would lose it
+			t.Fatalf("%s has notes on %s, which is not a finding; move or delete them", name, finding)
 		}
 	}
 	if *rewrite {

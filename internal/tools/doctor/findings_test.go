@@ -22,7 +22,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// tree is the cluster G of reference/doctor.md#given-and-found, to be damaged.
+// tree is the cluster of treetest.Healthy, to be damaged.
 type tree struct{ *treetest.Builder }
 
 const (

@@ -14,7 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// The numbered tests are the rows of reference/rehearse.md#scenarios.
+// The numbered tests begin with the cluster of treetest.Healthy, plus broker 14 in rack d.
 
 func TestBrokers(t *testing.T) {
 	leaders := func(t *testing.T, r *Report) {

@@ -17,7 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
-// The remedies marked ● in reference/doctor.md#findings work as printed when Kafka is the
+// The remedies that depend on what the controller does work as printed when Kafka is the
 // controller. No other broker is a candidate, so Kafka wins every election.
 func TestDoctorsRemediesUnderKafka(t *testing.T) {
 	requireOurs(t)
