@@ -20,7 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// The scripts get the cluster G with some secrets, at $ZK and in g.jsonl, and a
+// The scripts get treetest.Healthy with some secrets, at $ZK and in g.jsonl, and a
 // partly unreadable one at $DENIED.
 func TestSnapshotScripts(t *testing.T) {
 	t.Parallel()

@@ -20,7 +20,7 @@ var pay0, log0 = kafka.TopicPartition{Topic: "pay"}, kafka.TopicPartition{Topic:
 
 type edit = func(*treetest.Builder)
 
-// given returns the cluster G with broker 14 beside it.
+// given returns treetest.Healthy with broker 14 beside it.
 func given(edits ...edit) *zkmeta.Tree {
 	g := treetest.Healthy()
 	g.Broker(14, "d")
