@@ -57,7 +57,7 @@ func Secret(name string) bool {
 	return !known || k.Secret()
 }
 
-// securityRefusals has the unsupported security features (spec/security.md §12).
+// securityRefusals has the unsupported security features (docs/reference/security.md#unsupported-features).
 // They stop the start only of a node that would use them.
 // A name that ends in * stands for all other keys that begin like it.
 var securityRefusals = map[string]Refusal{

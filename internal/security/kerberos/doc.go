@@ -1,5 +1,6 @@
 // Package kerberos logs a client in with SASL GSSAPI, from a keytab or the ticket cache of kinit
-// (spec/kerberos.md). Its errors are of the type *sasl.LoginError, unless a context was canceled.
+// (spec/kerberos.md, docs/reference/security.md#kerberos). Its errors are of the type *sasl.LoginError,
+// unless a context was canceled.
 //
 // It is the only importer of gokrb5, and uses it for messages, ciphers and the keytab format.
 // The library's client cannot be canceled, leaves goroutines behind and rejects common krb5.conf
