@@ -23,9 +23,10 @@ ENTRYPOINT ["/zkcontroller"]
 CMD ["dev", "--bind", "0.0.0.0", "--advertise", "127.0.0.1", "--port-base", "9091"]
 
 # Without BuildKit, Docker runs every stage above its target. So this one comes before the Go image,
-# and names the binary by a pattern, which need not match in a fresh clone.
+# and names the binary by a pattern, which need not match in a fresh clone. A release adds the
+# licenses of the linked libraries.
 FROM base AS prebuilt
-COPY LICENSE NOTICE bin/linux/zkcontrolle[r] /
+COPY LICENSE NOTICE bin/linux/THIRD_PARTY_LICENSE[S] bin/linux/zkcontrolle[r] /
 
 FROM ${GO_IMAGE} AS build
 WORKDIR /src

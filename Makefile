@@ -115,6 +115,10 @@ test-full: build ## in full, the enumerations that "make test" samples, such as 
 lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts, the Python and Java wrappers
 	$(RARE_GC) scripts/lint.sh
 
+.PHONY: vulncheck
+vulncheck: ## known vulnerabilities in the code that the module calls; needs vuln.go.dev
+	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
+
 .PHONY: soak
 soak: ## random seeds and fuzzing, for hours; SEED, ROUNDS and FUZZTIME change it
 	scripts/soak.sh

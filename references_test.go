@@ -43,7 +43,7 @@ func readRepository(t *testing.T, tree fs.FS) repository {
 		if err != nil {
 			return err
 		}
-		hidden := strings.HasPrefix(d.Name(), ".") && name != "." && name != ".ci"
+		hidden := strings.HasPrefix(d.Name(), ".") && name != "." && name != ".ci" && name != ".github"
 		if d.IsDir() && (hidden || slices.Contains([]string{"bin", "out", "dist", "vendor", "node_modules"}, d.Name())) {
 			return fs.SkipDir
 		}
@@ -211,6 +211,7 @@ func TestReferencesReportsMissingTargets(t *testing.T) {
 		{"p/x.go", "K-002", ""},
 		{"p/x.go", "M-001", "M-001"},
 		{".ci/run", "decision 0002", "adr/0002"},
+		{".github/workflows/x.yml", "# see gone.md", "x.yml:1: gone.md"},
 		{"p/x.go", "design decision D5", "adr/D5"},
 		{"p/x.md", "[a](spec/a.md)", "p/spec/a.md"},
 		{"x.md", "[a](gone.go)", "gone.go"},

@@ -5,6 +5,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 go=${GO:-go}
 staticcheck=v0.8.2 # honnef.co/go/tools, 2026.2.2
+actionlint=v1.7.12
 typescript=7.1.2
 code=0
 bin=$PWD/.cache/bin
@@ -32,6 +33,7 @@ else
   echo "lint: shellcheck is missing; install it (on Debian: make deps)"
   code=1
 fi
+$go run github.com/rhysd/actionlint/cmd/actionlint@$actionlint .github/workflows/*.yml || code=1
 tsc_dir=$PWD/.cache/typescript-$typescript
 if ! command -v npm >/dev/null; then
   echo "lint: npm is missing; install Node.js (on Debian: make deps)"

@@ -1,0 +1,58 @@
+# Runs .ci/run where it expects to be: as root on Debian 12, with a Docker daemon of its own.
+name: Gate
+
+on:
+  workflow_call:
+    inputs:
+      all:
+        description: Run every tier in full, as "make test-all" does
+        type: boolean
+        default: false
+
+permissions:
+  contents: read
+
+jobs:
+  debian:
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ inputs.all && 300 || 120 }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          fetch-depth: 0 # Go derives the program's version from the history
+          persist-credentials: false
+      # Debian 12 has only Node.js 18.
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 20
+          package-manager-cache: false
+
+      # This is not a "container:" job. That would get the runner's Docker daemon, which publishes
+      # ports on another loopback than the one that the tests connect to.
+      #
+      #   --privileged, --cgroupns   let the inner daemon start containers
+      #   --volume /var/lib/docker   its overlay file system cannot lie on another one
+      #   --init                     reaps the servers that tests orphan
+      #   cp                         makes root the owner; git, and so Go, refuses another user's clone
+      - name: Run .ci/run
+        env:
+          TIERS: ${{ inputs.all && 'all' || '' }}
+        run: |
+          docker run --name gate --privileged --cgroupns host --volume /var/lib/docker --init \
+            --volume "$PWD:/checkout:ro" --volume "$(dirname "$(command -v node)")/..:/opt/node:ro" \
+            --env TIERS --env LANG=C.UTF-8 --env DOCKERD_LOG=/src/.cache/test/dockerd.log \
+            golang:1.26-bookworm sh -ec '
+              cp -R /checkout /src
+              PATH=/opt/node/bin:$PATH exec /src/.ci/run $TIERS'
+
+      - name: Collect the results
+        if: failure()
+        run: |
+          docker cp gate:/src/.cache/test "$RUNNER_TEMP/results"
+          rm -rf "$RUNNER_TEMP/results/path" # links to programs in the container
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        if: failure()
+        with:
+          name: results-${{ github.run_attempt }}
+          path: ${{ runner.temp }}/results
+          retention-days: 14
