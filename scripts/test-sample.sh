@@ -35,7 +35,7 @@ sample $system/pytest TestExamples TestCluster
 sample $system/junit TestJUnit
 
 echo "=== the browser"
-sample $system/browser TestW001ClusterIsShown TestW002KilledBrokerLosesItsLeaders TestW006MoveByZnodeAndByItsCommand TestW010HostileZnodesStayText
+sample $system/browser TestClusterIsShown TestKilledBrokerLosesItsLeaders TestMoveByZnodeAndByItsCommand TestHostileZnodesStayText
 
 echo "=== the scripts"
 sample . TestJudgeThatCannotRunSaysSo TestDepsListsWhatAUserCannotInstall TestUpWithoutRealPartsNamesDev TestImageGetsALinuxBinary

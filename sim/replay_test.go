@@ -17,7 +17,7 @@ func TestReplay(t *testing.T) {
 		n = min(n, 3)
 	}
 	for seed := *firstSeed; seed < *firstSeed+n; seed++ {
-		t.Run(fmt.Sprint("T-006/", seed), func(t *testing.T) {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			c := newChaos(t, seed, optionsOf(seed))
 			var file bytes.Buffer
 			runs, events := 0, 0

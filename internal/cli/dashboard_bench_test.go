@@ -93,7 +93,7 @@ func reportBounded(b *testing.B, name string, times []time.Duration, bound time.
 	}
 }
 
-// W-008: the time to serve the first page, warm and for the first time after a change, and from a write to that page.
+// The time to serve the first page, warm and for the first time after a change, and from a write to that page.
 func BenchmarkDashboardPage(b *testing.B) {
 	program := built(b)
 	for _, size := range []struct {
@@ -132,7 +132,7 @@ func BenchmarkDashboardPage(b *testing.B) {
 	}
 }
 
-// W-008: the peak memory of the dashboard over that of status, with pages loaded, and after a broker's death.
+// The peak memory of the dashboard over that of status, with pages loaded, and after a broker's death.
 func BenchmarkDashboardMemory(b *testing.B) {
 	if runtime.GOOS != "linux" {
 		b.Skip("peak memory is read from /proc")

@@ -28,7 +28,7 @@ func startCandidate(t *testing.T, zookeeper string, id int, more ...string) (d d
 	return d, stop
 }
 
-func TestW023Standby(t *testing.T) {
+func TestDashboardOfAStandby(t *testing.T) {
 	z := zktest.StartZooKeeper(t)
 	active, stopActive := startCandidate(t, z.Connect(), 7)
 	standby, _ := startCandidate(t, z.Connect(), 8)
@@ -92,7 +92,7 @@ func (d dashboardClient) wantTold(patterns ...string) (story string) {
 }
 
 // ZooKeeper shows a watcher no refused writes, so only the controllers' records add those.
-func TestW025ControllersFight(t *testing.T) {
+func TestDashboardWhenControllersFight(t *testing.T) {
 	z, dir := zktest.StartZooKeeper(t), t.TempDir()
 	tap, records := treetest.NewTap(t, z.Connect()), []string{"--record=" + filepath.Join(dir, "7.jsonl"), "--record=" + filepath.Join(dir, "8.jsonl")}
 	tool := func(line string) {

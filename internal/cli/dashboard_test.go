@@ -37,7 +37,7 @@ func TestDashboardOfASnapshot(t *testing.T) {
 }
 
 // The test listens on all interfaces, but talks only to 127.0.0.1.
-func TestW013DashboardBeyondLoopback(t *testing.T) {
+func TestDashboardBeyondLoopback(t *testing.T) {
 	d := startDashboard(t, "--zookeeper", treetest.Serve(t, treetest.Healthy().Tree), "--listen", "0.0.0.0:0", "--allow-host", "ops1,ops2")
 	d.await("/", healthyLine)
 	for _, route := range []string{"POST /actions/delete-topic?topic=pay&confirm=yes", "GET /actions", "POST /stories/begin"} {
@@ -53,7 +53,7 @@ func TestW013DashboardBeyondLoopback(t *testing.T) {
 	}
 }
 
-// W-017, W-018 through the commands, with a record of dev.
+// The commands show an event log of dev, also with a damaged last line.
 func TestDashboardOfARecord(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "events.jsonl")
 	out, stop := serveInTest(t, "dev", "--brokers=2", "--topic=orders:3:2", "--record", file)

@@ -30,7 +30,7 @@ const (
 	executeWait = "reassign execute --throttle 1000000 --wait --reassignment-json-file "
 )
 
-// unevenSnapshot saves the cluster K.
+// unevenSnapshot saves the cluster of treetest.Uneven.
 func unevenSnapshot(t *testing.T) (flag string) {
 	file := filepath.Join(t.TempDir(), "k.jsonl")
 	if err := snapshot.Save(t.Context(), file, treetest.Uneven().Tree, snapshot.Header{}); err != nil {
@@ -100,7 +100,7 @@ func TestExecuteAndWait(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts ten clusters and child processes; left out with -short")
 	}
-	t.Run("P-016", func(t *testing.T) { // Kafka's own tool is in TestStockTools
+	t.Run("throttles", func(t *testing.T) { // Kafka's own tool is in TestStockTools
 		eachStalledRollout(t, "", func(t *testing.T, c *stalledRollout) {
 			c.wantSettings("topics/pay", followerReplicas+"=2:21,3:23 "+leaderReplicas+"=2:23,2:24,3:24,3:22 retention.ms=7000000")
 			for _, id := range []string{"21", "22", "23", "24"} {
@@ -114,7 +114,7 @@ func TestExecuteAndWait(t *testing.T) {
 			c.wantNoThrottles()
 		})
 	})
-	t.Run("P-017", func(t *testing.T) {
+	t.Run("broker dies between batches", func(t *testing.T) {
 		eachStalledRollout(t, "--batch 1", func(t *testing.T, c *stalledRollout) {
 			c.fault("kill", 25)
 			c.settle("zk ls /brokers/ids", `^24\n\z`)
@@ -129,7 +129,7 @@ func TestExecuteAndWait(t *testing.T) {
 			c.settle("topics describe", `^pay +2 +\d+ +\d+ +23,24 .*\npay +3 +\d+ +\d+ +24,22 `)
 		})
 	})
-	t.Run("P-018", func(t *testing.T) {
+	t.Run("continues after a kill", func(t *testing.T) {
 		eachStalledRollout(t, "--batch 1", func(_ *testing.T, c *stalledRollout) {
 			_ = c.process.Process.Kill()
 			c.ends(-1, "")
@@ -206,7 +206,7 @@ func TestStandaloneControllerGetsNoReplicas(t *testing.T) {
 func TestGenerateCommand(t *testing.T) {
 	t.Chdir(t.TempDir())
 	from := unevenSnapshot(t)
-	t.Run("P-019", func(t *testing.T) {
+	t.Run("blocks of Kafka's tool", func(t *testing.T) {
 		lines := strings.Split(printedBy(t, strings.Fields("reassign generate --topics pay --broker-list 21,22,23"+from)...), "\n")
 		if len(lines) != 6 || lines[0] != "Current partition replica assignment" || lines[2] != "" || lines[3] != "Proposed partition reassignment configuration" {
 			t.Fatal(lines)

@@ -34,7 +34,7 @@ func (c *toolCluster) overtake(line string, meanwhile func()) {
 func TestZKTriggersTheController(t *testing.T) {
 	t.Parallel()
 	const state = "zk get /brokers/topics/pay/partitions/0/state"
-	t.Run("Z-001", func(t *testing.T) {
+	t.Run("topic deletion", func(t *testing.T) {
 		c := startToolCluster(t, "--zookeeper")
 		c.fault("hang", 2)
 		c.want("zk create /admin/delete_topics/pay", 0, "pay  created$")
@@ -42,7 +42,7 @@ func TestZKTriggersTheController(t *testing.T) {
 		c.fault("unhang", 2)
 		c.settle("zk ls -o json /brokers/topics", `"children": \[\]`)
 	})
-	t.Run("Z-002", func(t *testing.T) {
+	t.Run("preferred election", func(t *testing.T) {
 		c := startToolCluster(t, "--zookeeper")
 		c.preventBalancing()
 		c.want(`zk create /admin/reassign_partitions {"version":1,"partitions":[{"topic":"pay","partition":0,"replicas":[2,1]}]}`, 0, `move pay-0 to \[2,1\]`)
@@ -52,8 +52,8 @@ func TestZKTriggersTheController(t *testing.T) {
 		c.settle("zk ls /admin", `\Adelete_topics\n\z`)
 		c.want(state, 0, "^leader 2,")
 	})
-	t.Run("Z-003", testZKWatch)
-	t.Run("Z-004", func(t *testing.T) {
+	t.Run("watch a reassignment", testZKWatch)
+	t.Run("delete the controller", func(t *testing.T) {
 		c := startToolCluster(t, "--zookeeper")
 		holder := c.want("zk get -o json /controller", 0, "czxid")
 		unchanged := func() {
@@ -109,7 +109,7 @@ func TestZKVerbs(t *testing.T) {
 	row := func(name string, test func(*toolCluster)) {
 		t.Run(name, func(t *testing.T) { test(&toolCluster{Cluster: cluster.Cluster, t: t, way: cluster.way}) })
 	}
-	row("Z-006", func(c *toolCluster) {
+	row("secrets and JSON", func(c *toolCluster) {
 		shown := c.want(`zk create /config/users/x {"version":1,"config":{"SCRAM-SHA-256":"hush"}}`, 0, "left out") +
 			c.want("zk get /config/users/x", 0, "left out") + c.want("zk get -o yaml /config/users/x", 0, "left_out")
 		if strings.Contains(shown, "hush") {
@@ -123,7 +123,7 @@ func TestZKVerbs(t *testing.T) {
 			c.t.Errorf("got %v, %v", got, err)
 		}
 	})
-	row("Z-009", func(c *toolCluster) {
+	row("script", func(c *toolCluster) {
 		c.stdin = "\ufeff# it's a comment\r\n\r\nls -o json /\r\nget /controller"
 		c.want("zk", 0, `(?s)"brokers",.*^the controller is \d`)
 		c.stdin = "create /a 'one two'\nget --raw /a\ncreate /a\ndelete /a\n"
@@ -134,7 +134,7 @@ func TestZKVerbs(t *testing.T) {
 			c.want("zk", 2, "^line 1: ")
 		}
 	})
-	row("Z-010", func(c *toolCluster) {
+	row("another client writes first", func(c *toolCluster) {
 		c.want("zk create /b first", 0, "")
 		c.overtake("set /b mine", func() { c.want("zk delete /b", 0, ""); c.want("zk create /b again", 0, "") })
 		c.overtake("set /b mine", func() { c.want("zk set /b theirs", 0, `^- again\n\+ theirs$`) })
@@ -146,7 +146,7 @@ func TestZKVerbs(t *testing.T) {
 		c.want("zk set /b mine --dry-run", 0, "nothing was changed")
 		c.want("zk get --raw /b", 0, `\Atheirs\z`)
 	})
-	row("Z-011", func(c *toolCluster) {
+	row("missing znode", func(c *toolCluster) {
 		c.want("zk get /nowhere", 1, "no such node; in / there are: admin, ")
 		c.want("zk ls /brokers/ids/7/x /brokers/topics", 1, `(?s)^pay$.*in /brokers/ids there are: 1, 2, 3$`)
 	})
@@ -157,14 +157,14 @@ func TestZKVerbs(t *testing.T) {
 		}
 		c.want("zk acl /brokers", 0, "^world:anyone +read, write, create, delete, admin$")
 	})
-	row("Z-005", func(c *toolCluster) {
+	row("undecodable payload", func(c *toolCluster) {
 		const line = `zk set /brokers/topics/pay {"partitions":{"0":["1"]}}`
 		c.want(line, 4, "wrong-type")
 		c.want("zk get /brokers/topics/pay", 0, `"0": \[1,2\]`)
 		c.want(line+" --force", 0, "pay  set$")
 		c.want("zk get --raw /brokers/topics/pay", 0, `\A{"partitions":{"0":\["1"\]}}\z`)
 	})
-	row("Z-007", func(c *toolCluster) {
+	row("delete a directory", func(c *toolCluster) {
 		c.want("zk delete -R /brokers/topics", 4, "topics delete")
 		c.want("zk delete -R /brokers/topics --force", 0, "and 6 nodes below it")
 		c.want("zk ls /brokers/topics", 1, "no such node")
@@ -173,7 +173,7 @@ func TestZKVerbs(t *testing.T) {
 
 func TestZKListsManyChildren(t *testing.T) {
 	t.Parallel()
-	t.Run("Z-008", func(t *testing.T) {
+	t.Run("many children", func(t *testing.T) {
 		if testing.Short() {
 			t.Skip("builds a tree of 100,000 nodes")
 		}

@@ -33,7 +33,7 @@ func (e *element) marked() (texts []string) {
 	return texts
 }
 
-func TestW026FirstFindingSaysWhichBrokerToStart(t *testing.T) {
+func TestFirstFindingSaysWhichBrokerToStart(t *testing.T) {
 	t.Parallel()
 	s := saved(t, treetest.Outage().Tree, timeline.NewRing())
 	for _, address := range []string{"/", "/topic/orders", "/partition/orders-0"} {

@@ -45,7 +45,7 @@ func (d dev) wantUntouched() {
 	}
 }
 
-func TestW011ForeignHost(t *testing.T) {
+func TestForeignHost(t *testing.T) {
 	d := startDev(t)
 	token := d.token()
 	for _, host := range []string{"example.org", "example.org:80", "localhost.example.org", "127.0.0.1.example.org"} {
@@ -66,7 +66,7 @@ func TestW011ForeignHost(t *testing.T) {
 	}
 }
 
-// W-011: the routes for programs refuse only browsers, since programs reach them through proxies of any name.
+// The routes for programs refuse only browsers, since programs reach them through proxies of any name.
 func TestForeignHostOnTheRoutesOfPrograms(t *testing.T) {
 	d := startDev(t)
 	const host, origin = "Host: example.org", "Origin: http://example.org"
@@ -84,7 +84,7 @@ func TestForeignHostOnTheRoutesOfPrograms(t *testing.T) {
 	await(t, "the death of broker 2", func() bool { return !d.z.Exists(zkpaths.BrokerPath(2)) })
 }
 
-func TestW012ForeignOriginOrNoToken(t *testing.T) {
+func TestForeignOriginOrNoToken(t *testing.T) {
 	d := startDev(t)
 	token, own := d.token(), "Origin: "+d.url
 	routes := changingRoutes()

@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
-func TestW019ZooKeeperGoesAway(t *testing.T) {
+func TestZooKeeperGoesAway(t *testing.T) {
 	for name, lasts := range map[string]time.Duration{"refuses": 3 * time.Second, "refuses until the session ends": 5 * time.Minute, "hangs": time.Minute} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { testOutage(t, name == "hangs", lasts) })

@@ -67,7 +67,7 @@ func (s site) steps() (maps []string) {
 	return maps
 }
 
-func TestW017StepsOfARecord(t *testing.T) {
+func TestStepsOfARecord(t *testing.T) {
 	record, want := recordStory(t)
 	s := play(t, record)
 	steps := s.steps()
@@ -106,7 +106,7 @@ func TestW017StepsOfARecord(t *testing.T) {
 	s.want(http.StatusBadRequest, "at:", "GET /api/v1/cluster?at=x", "")
 }
 
-func TestW018DamagedLastLine(t *testing.T) {
+func TestDamagedLastLine(t *testing.T) {
 	record, _ := recordStory(t)
 	whole := play(t, record)
 	if notes := whole.cluster().Notes; len(notes) > 0 {

@@ -60,7 +60,7 @@ func (s site) wantNoSecret(more map[string]reply) {
 	}
 }
 
-func TestW020SecretsOfASnapshot(t *testing.T) {
+func TestSecretsOfASnapshot(t *testing.T) {
 	b := treetest.New()
 	b.Broker(1, "")
 	b.Topic("orders", treetest.IDs{1})
@@ -68,7 +68,7 @@ func TestW020SecretsOfASnapshot(t *testing.T) {
 	saved(t, b.Tree, timeline.NewRing()).wantNoSecret(nil)
 }
 
-func TestW020SecretsOfAWatchedCluster(t *testing.T) {
+func TestSecretsOfAWatchedCluster(t *testing.T) {
 	t.Parallel()
 	b := treetest.New()
 	b.Broker(1, "")
@@ -79,7 +79,7 @@ func TestW020SecretsOfAWatchedCluster(t *testing.T) {
 	s.wantNoSecret(nil)
 }
 
-func TestW020SecretsOfDevAndItsActions(t *testing.T) {
+func TestSecretsOfDevAndItsActions(t *testing.T) {
 	t.Parallel()
 	d := startDev(t)
 	addSecrets(d.zk)

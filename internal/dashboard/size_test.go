@@ -14,7 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
-// W-008 at a size that is quick; the bounds are benchmarks.
+// A large cluster, at a size that is quick; the bounds are benchmarks.
 func TestPagingReachesEachPartitionOnce(t *testing.T) {
 	const partitions = 630
 	b := treetest.Large(6, partitions)
@@ -101,7 +101,7 @@ func (s site) wantOneLineFor(create func() error) {
 	}
 }
 
-func TestW021BigTopicInDev(t *testing.T) {
+func TestBigTopicInDev(t *testing.T) {
 	t.Parallel()
 	d := startDev(t)
 	d.wantOneLineFor(func() error {
@@ -110,7 +110,7 @@ func TestW021BigTopicInDev(t *testing.T) {
 }
 
 // Time is virtual, since a watcher joins events by their times, which a busy machine would pull apart.
-func TestW021BigTopicOfAWatchedCluster(t *testing.T) {
+func TestBigTopicOfAWatchedCluster(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := zktest.StartCluster(t, zktest.InMemory(), zktest.WithoutRecords(), zktest.Brokers(1))

@@ -114,7 +114,7 @@ func addEvents(ring *timeline.Ring, n int) (last uint64) {
 }
 
 // The reader rests for ten seconds. BenchmarkStalledReader in package assembly has the full minute and a real controller.
-func TestW014ReaderThatStopsReading(t *testing.T) {
+func TestReaderThatStopsReading(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		ring := timeline.NewRing()
@@ -136,7 +136,7 @@ func TestW014ReaderThatStopsReading(t *testing.T) {
 	})
 }
 
-func TestW015StreamResumesWithoutGapOrRepeat(t *testing.T) {
+func TestStreamResumesWithoutGapOrRepeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ring := timeline.NewRing()
 		addEvents(ring, 5)
@@ -156,7 +156,7 @@ func TestW015StreamResumesWithoutGapOrRepeat(t *testing.T) {
 	})
 }
 
-// W-015: the process has been restarted, so its events have lower numbers than the reader's.
+// The process has been restarted, so its events have lower numbers than the reader's.
 func TestStreamBeginsAnewForAnIDOfAnEarlierRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ring := timeline.NewRing()
@@ -167,7 +167,7 @@ func TestStreamBeginsAnewForAnIDOfAnEarlierRun(t *testing.T) {
 	})
 }
 
-// W-015 with the events of a real controller.
+// A stream resumes, with the events of a real controller.
 func TestStreamOfDevResumes(t *testing.T) {
 	d := startDev(t)
 	r := d.stream("?after=0")

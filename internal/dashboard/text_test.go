@@ -82,7 +82,7 @@ func (s site) wantHostileText(more map[string]string) {
 	}
 }
 
-func TestW010TextOfASnapshot(t *testing.T) {
+func TestTextOfASnapshot(t *testing.T) {
 	b := treetest.New()
 	addHostileZnodes(b)
 	addHostileBrokers(b)
@@ -93,7 +93,7 @@ func TestW010TextOfASnapshot(t *testing.T) {
 	}
 }
 
-func TestW010TextOfALargeCluster(t *testing.T) {
+func TestTextOfALargeCluster(t *testing.T) {
 	b := treetest.Large(9, 60)
 	addHostileZnodes(b)
 	addHostileBrokers(b)
@@ -109,7 +109,7 @@ func TestW010TextOfALargeCluster(t *testing.T) {
 	s.want(http.StatusOK, "PNG", "GET "+home.one("#dense").one("img").attrs["src"], "")
 }
 
-func TestW010TextOfAWatchedCluster(t *testing.T) {
+func TestTextOfAWatchedCluster(t *testing.T) {
 	zk := zkstore.Options{Servers: []string{treetest.Serve(t, treetest.New().Tree)}}
 	s, w := watch(t, zk), newWriter(t, zk)
 	addHostileZnodes(w)
@@ -118,7 +118,7 @@ func TestW010TextOfAWatchedCluster(t *testing.T) {
 	s.wantHostileText(map[string]string{"/": "rack " + markup, "/znodes/brokers/ids/2": "onerror=alert(1)", "/timeline": hostileName})
 }
 
-func TestW010TextOfDev(t *testing.T) {
+func TestTextOfDev(t *testing.T) {
 	d := startDev(t)
 	addHostileZnodes(d.zk)
 	await(t, "the topic", func() bool { return d.cluster().Partitions == 3 })

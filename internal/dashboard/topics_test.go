@@ -24,7 +24,7 @@ func (e *element) cells() (rows []string) {
 	return rows
 }
 
-func TestW027TopicsAndTheirSettings(t *testing.T) {
+func TestTopicsAndTheirSettings(t *testing.T) {
 	b := treetest.Healthy()
 	b.State("pay", 1, 12, 12, 13)
 	b.Topic("mixed", treetest.IDs{11}, treetest.IDs{12, 13})

@@ -163,7 +163,7 @@ func BenchmarkTenOpenPages(b *testing.B) {
 	reportCost(b, without, with)
 }
 
-// W-014
+// A reader that stops reading must not slow the controller.
 func BenchmarkStalledReader(b *testing.B) {
 	var without, with loopTime
 	for b.Loop() {

@@ -111,7 +111,7 @@ func TestDashboardCostsNothingWhileNobodyLooks(t *testing.T) {
 	})
 }
 
-// W-013 for admin ports, and the same for a secured node whose port asks for no credentials.
+// Only dev offers actions, and not if its port is exposed by accident or a secured node leaves it open.
 func TestWhoGetsActions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startShown(t, nil, cluster.Topic{Name: "orders", Partitions: 1, Replication: 1})

@@ -124,12 +124,12 @@ func TestReplay(t *testing.T) {
 		code       int
 		want       string
 	}{
-		{"T-006", file, 0, same},
+		{"same", file, 0, same},
 		{"packed", night(t, 0, nil, placed), 0, same},
-		{"T-007", edit(`(orders/partitions/0/state","data":"[^}]*}","if_version":0,"code":)"ok","version":1`, `$2"bad-version","version":0`), 1, changes[0] + `.* \| `},
+		{"another outcome", edit(`(orders/partitions/0/state","data":"[^}]*}","if_version":0,"code":)"ok","version":1`, `$2"bad-version","version":0`), 1, changes[0] + `.* \| `},
 		// The replaying controller has another rule for elections than the recorded one had.
-		{"T-008", edit(`"unclean":true`, `"unclean":false`), 1, changes[2] + `.*orders/partitions/0/state.*"leader":2[^\n]* \|`},
-		{"T-009", string(released), 2, "form 1 lacks the options.*clock"},
+		{"another rule", edit(`"unclean":true`, `"unclean":false`), 1, changes[2] + `.*orders/partitions/0/state.*"leader":2[^\n]* \|`},
+		{"form 1", string(released), 2, "form 1 lacks the options.*clock"},
 		{"form 1, then 2", string(released) + file, 5, "form 1.*incomplete"},
 		{"payload", edit(`\\"leader\\":2`, `\"leader\":\u001b`), 1, `r:2, CreateTopics.*\| .*"leader":2`},
 		{"broker epoch", edit(`(ids/1".*?"czxid":)`, "${2}9"), 1, `r:1, .*request 1.*hash \w+ +\| `},

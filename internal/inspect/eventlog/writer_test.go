@@ -64,7 +64,7 @@ func TestWriterSurvivesHangingAndFullDisks(t *testing.T) {
 }
 
 func TestControllerDoesNotWaitForTheDisk(t *testing.T) {
-	t.Run("T-012", func(t *testing.T) {
+	t.Run("full disk", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			disk := &poorDisk{ready: make(chan struct{})}
 			log, logged := logtest.NewNullLogger()

@@ -162,7 +162,7 @@ func (s *story) check(what string, r *Record, moments []sight) {
 	}
 }
 
-// W-017
+// At each step, the cluster is what it was at that event.
 func TestEachStepIsWhatZooKeeperHad(t *testing.T) {
 	for _, profile := range []string{"2.6", "3.9"} {
 		t.Run(profile, func(t *testing.T) {

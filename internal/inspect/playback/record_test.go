@@ -131,7 +131,7 @@ func TestOnlyLeadersReports(t *testing.T) {
 	wantNote(t, r.Notes(), "may be missing: t.")
 }
 
-// W-018, on a file of form 1.
+// A damaged last line, in a file of form 1.
 func TestDamageCostsOnlyItsLine(t *testing.T) {
 	whole := contentOf(t, filepath.Join("..", "timeline", "testdata", "form1.jsonl"))
 	lines := slices.Collect(strings.Lines(whole))

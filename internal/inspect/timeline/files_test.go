@@ -75,7 +75,7 @@ func eventLine(run string, seq int) string {
 func TestRecordFiles(t *testing.T) {
 	old, err := os.ReadFile(oldRecord)
 	check(t, err)
-	t.Run("T-009", func(t *testing.T) {
+	t.Run("form 1", func(t *testing.T) {
 		s, h := &Selection{Filter: Filter{Scope: ScopeOf(orders2)}}, NewHistory(orders2)
 		check(t, errors.Join(readInto(t, s, oldRecord), readInto(t, h, oldRecord)))
 		wantText(t, shown(t, s), `6 TopicChange orders-2: leader 2, .* 13 BrokerChange: broker 2 left orders-2: leader 2 -> 3, epoch 1, ISR \[2,3\] -> \[3\] \(offline\)`)
@@ -86,7 +86,7 @@ func TestRecordFiles(t *testing.T) {
 			t.Errorf("replay: %+v", res)
 		}
 	})
-	t.Run("T-010", func(t *testing.T) {
+	t.Run("two runs and a torn line", func(t *testing.T) {
 		for content, want := range map[string]string{
 			eventLine("a", 1) + eventLine("b", 1) + eventLine("b", 2):         `run a \S+ 1 E1 .* run b \S+ 1 E1 error: \S+$`,
 			string(old) + strings.ReplaceAll(string(old), `"2026-`, `"2027-`): `run run1 .* Startup.* run run2 .* Startup`,

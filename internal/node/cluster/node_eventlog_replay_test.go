@@ -29,7 +29,7 @@ func replays(t testing.TB, paths ...string) eventlog.Result {
 		}
 	}
 	if res := r.Result(); res.Exit != report.OK {
-		t.Errorf("T-006: the replay ends with %s", res.Exit)
+		t.Errorf("the replay ends with %s", res.Exit)
 		_ = res.Print(t.Output())
 	}
 	return r.Result()
@@ -39,7 +39,7 @@ var idleEvent = events.Inspect{Look: func() {}}
 
 func TestRecordFileOnDisk(t *testing.T) {
 	// What the kernel has survives a kill.
-	t.Run("T-011", func(t *testing.T) {
+	t.Run("after a kill", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "events")
 			r := newRecordRig(t, recordTree(t, 100, 1), path)

@@ -82,14 +82,14 @@ func TestRingExplainsFailovers(t *testing.T) {
 	if ringFor("") != nil {
 		t.Error("a process without an admin port has a ring")
 	}
-	t.Run("T-013", func(t *testing.T) {
+	t.Run("ring explains every partition", func(t *testing.T) {
 		ring := timeline.NewRing()
 		failOverTwice(t, 2000, ring)
 		checkRing(t, 2000, ring)
 	})
 }
 
-// BenchmarkRing is T-013 at its full size. It compares two broker failures with and without a ring, by the cheapest of each.
+// BenchmarkRing compares two broker failures with and without a ring, by the cheapest of each.
 // CPU time and allocations include the embedded ZooKeeper, but no encoding of requests.
 func BenchmarkRing(b *testing.B) {
 	heap := func() float64 {
@@ -100,7 +100,7 @@ func BenchmarkRing(b *testing.B) {
 		return float64(m.HeapAlloc)
 	}
 	for _, n := range []int{1000, 10_000, 100_000} {
-		b.Run(fmt.Sprint("T-013/partitions=", n), func(b *testing.B) {
+		b.Run(fmt.Sprint("partitions=", n), func(b *testing.B) {
 			var cpu, allocated [2][]float64
 			var rings [2]*timeline.Ring
 			for b.Loop() {

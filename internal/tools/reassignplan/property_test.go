@@ -105,7 +105,7 @@ func checkBatches(t *rapid.T, c *zkmeta.Cluster, g Goals, r *Report) {
 }
 
 func TestAnyPlanIsSound(t *testing.T) {
-	t.Run("P-012", rapid.MakeCheck(func(t *rapid.T) {
+	t.Run("rules hold in every batch", rapid.MakeCheck(func(t *rapid.T) {
 		tree, g := drawCluster(t), drawGoals(t)
 		c, r := read(t, tree), generate(t, tree, g)
 		equal(t, "true [gone busy-0] true", *r.Accepted, r.Skipped[:2], g.Max.allows(len(r.Folder.All.Moves), *r.Cost.Bytes))

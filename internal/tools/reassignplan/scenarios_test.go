@@ -91,29 +91,29 @@ func paySizes(list ...int64) Conditions {
 
 func TestRequiredMoves(t *testing.T) {
 	k := treetest.Uneven().Tree
-	t.Run("P-001", func(t *testing.T) {
+	t.Run("decommission", func(t *testing.T) {
 		r := generate(t, k, Goals{Decommission: ids{24}, Brokers: four[:3]})
 		equal(t, "2 [{pay-2 [23 24]} {pay-3 [24 22]}] [4 4 4 0]", r.Cost.Copies, r.Folder.All.Back, loads(r))
 	})
-	t.Run("P-003", func(t *testing.T) {
+	t.Run("higher replication factor", func(t *testing.T) {
 		r := generate(t, k, Goals{Factor: 3, Brokers: four})
 		equal(t, "6 [3 6 6 3]", r.Cost.Copies, loads(r))
 		for i, m := range r.Folder.All.Moves {
 			equal(t, fmt.Sprint(r.Folder.All.Back[i].Replicas, 3), m.Replicas[:2], len(m.Replicas))
 		}
 	})
-	t.Run("P-004", func(t *testing.T) {
+	t.Run("two racks are left", func(t *testing.T) {
 		r := generate(t, k, Goals{Decommission: ids{23}, Brokers: ids{21, 22, 24}})
 		equal(t, "3 [3 6 0 3]", r.Cost.Copies, loads(r))
 		found(t, r, "uneven-racks", "broker 22", "all 6")
 	})
-	t.Run("P-008", func(t *testing.T) {
+	t.Run("lower replication factor", func(t *testing.T) {
 		b := treetest.Uneven()
 		b.State("pay", 0, 22, 21, 22)
 		r := generate(t, b.Tree, Goals{Factor: 1})
 		equal(t, "0 [{pay-0 [22]} {pay-1 [22]} {pay-2 [23]} {pay-3 [24]} {pay-4 [21]} {pay-5 [21]}]", r.Cost.Copies, r.Folder.All.Moves)
 	})
-	t.Run("P-013", func(t *testing.T) {
+	t.Run("one of ten brokers retires", func(t *testing.T) {
 		tree := treetest.Large(10, 30).Tree
 		r := generate(t, tree, Goals{Decommission: ids{4}})
 		equal(t, "9 3", r.Cost.Copies, r.Cost.Leaders)
@@ -139,24 +139,24 @@ func TestRequiredMoves(t *testing.T) {
 func TestBalance(t *testing.T) {
 	k := treetest.Uneven().Tree
 	even := generate(t, k, Goals{Balance: replicas})
-	t.Run("P-002", func(t *testing.T) {
+	t.Run("balance replicas", func(t *testing.T) {
 		equal(t, "2 2 [2 2 2 3 3]", even.Cost.Copies, even.Spread[25].After.Replicas, sorted(loads(even)))
 	})
-	t.Run("P-005", func(t *testing.T) {
+	t.Run("balance leaders", func(t *testing.T) {
 		r := generate(t, k, Goals{Balance: placement.Options{Leaders: true}, Brokers: four})
 		leads := func(id kafka.BrokerID) int { return r.Spread[id].After.Leaders }
 		equal(t, "0 1 2 2 1 1", r.Cost.Copies, len(r.Proposed.Partitions), leads(21), leads(22), leads(23), leads(24))
 	})
-	t.Run("P-006", func(t *testing.T) {
+	t.Run("balance over listed brokers", func(t *testing.T) {
 		r := generate(t, k, Goals{Balance: replicas, Brokers: four})
 		equal(t, "1 [3 3 3 3]", r.Cost.Copies, loads(r))
 	})
-	t.Run("P-007", func(t *testing.T) {
+	t.Run("already balanced", func(t *testing.T) {
 		r := generate(t, execute(t, k, even.Folder.All.Moves).After, Goals{Balance: replicas})
 		equal(t, "[] 0", r.Proposed.Partitions, r.Exit.Code())
 		found(t, r, "nothing-to-do", "plan", "")
 	})
-	t.Run("P-014", func(t *testing.T) {
+	t.Run("max moves", func(t *testing.T) {
 		goals := Goals{Balance: replicas, Max: Limit{Moves: 1}}
 		first := generate(t, k, goals)
 		found(t, first, "limit-reached", "plan", "1 of 2")
@@ -165,7 +165,7 @@ func TestBalance(t *testing.T) {
 		end := generate(t, execute(t, half, second.Folder.All.Moves).After, goals)
 		equal(t, "1 1 0 [2 2 2 3 3]", first.Cost.Copies, second.Cost.Copies, end.Cost.Copies, sorted(loads(end)))
 	})
-	t.Run("P-015", func(t *testing.T) {
+	t.Run("balance bytes", func(t *testing.T) {
 		r := generate(t, k, Goals{Balance: placement.Options{Bytes: true}, Conditions: paySizes(10, 1, 1, 1, 1, 1)})
 		equal(t, "0 10 10", r.Cost.ByPartition[kafka.TopicPartition{Topic: "pay"}], r.Spread[21].After.Bytes, r.Spread[22].After.Bytes)
 	})
@@ -177,19 +177,19 @@ func TestBalance(t *testing.T) {
 }
 
 func TestFindings(t *testing.T) {
-	t.Run("P-009", func(t *testing.T) {
+	t.Run("too few brokers", func(t *testing.T) {
 		r := generate(t, treetest.Uneven().Tree, Goals{Factor: 6})
 		found(t, r, "too-few-brokers", "pay", "5")
 		equal(t, "1", r.Exit.Code())
 	})
-	t.Run("P-010", func(t *testing.T) {
+	t.Run("mixed racks", func(t *testing.T) {
 		b := treetest.Uneven()
 		b.Broker(22, "")
 		r, ignoring := generate(t, b.Tree, Goals{Balance: replicas}), generate(t, b.Tree, Goals{Balance: replicas, IgnoreRacks: true})
 		found(t, r, "mixed-racks", "brokers", "22")
 		equal(t, "false true 2", *r.Accepted, *ignoring.Accepted, ignoring.Cost.Copies)
 	})
-	t.Run("P-011", func(t *testing.T) {
+	t.Run("topic marked for deletion", func(t *testing.T) {
 		b := treetest.Healthy()
 		b.Set(zkpaths.DeleteTopics+"/log", nil)
 		r := generate(t, b.Tree, Goals{Balance: replicas})

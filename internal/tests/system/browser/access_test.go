@@ -82,7 +82,7 @@ func (p *tab) fits() {
 	}
 }
 
-func TestW024NarrowWindowAndKeyboardOnly(t *testing.T) {
+func TestNarrowWindowAndKeyboardOnly(t *testing.T) {
 	t.Parallel()
 	p := newTab(t, startDev(t, "--topic", "orders:3:2").host)
 	p.resize(400, 800)
@@ -112,7 +112,7 @@ func TestW024NarrowWindowAndKeyboardOnly(t *testing.T) {
 	p.fits()
 }
 
-func TestW024ViewsFitEveryWindowInBothSchemes(t *testing.T) {
+func TestViewsFitEveryWindowInBothSchemes(t *testing.T) {
 	t.Parallel()
 	dev := startDev(t, "--topic", "orders:3:3")
 	p := newTab(t, dev.host)
@@ -143,7 +143,7 @@ func TestW024ViewsFitEveryWindowInBothSchemes(t *testing.T) {
 	}
 }
 
-func TestW024Keys(t *testing.T) {
+func TestKeys(t *testing.T) {
 	t.Parallel()
 	p := open(t, startDev(t, "--topic", "jpk:3:2", "--topic", "orders:1:2").host, "/partitions")
 	p.untilText("button#pause", "Live")

@@ -11,7 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 )
 
-func TestW001ClusterIsShown(t *testing.T) {
+func TestClusterIsShown(t *testing.T) {
 	t.Parallel()
 	p := open(t, startDev(t, "--topic", "orders:3:2").host, "/")
 	s := p.seesWell(3)
@@ -23,7 +23,7 @@ func TestW001ClusterIsShown(t *testing.T) {
 	p.focusIsOn("#filter")
 }
 
-func TestW002KilledBrokerLosesItsLeaders(t *testing.T) {
+func TestKilledBrokerLosesItsLeaders(t *testing.T) {
 	t.Parallel()
 	p := open(t, startDev(t, "--topic", "orders:3:2").host, "/")
 	before := p.seesWell(3)
@@ -54,7 +54,7 @@ func seesBroker2Dead(p *tab, before screen) {
 	p.untilText("#health", "2 is down")
 }
 
-func TestW003RestartedBrokerIsBackInSync(t *testing.T) {
+func TestRestartedBrokerIsBackInSync(t *testing.T) {
 	t.Parallel()
 	dev := startDev(t, "--topic", "orders:3:2")
 	p := open(t, dev.host, "/")
@@ -68,7 +68,7 @@ func TestW003RestartedBrokerIsBackInSync(t *testing.T) {
 	}
 }
 
-func TestW004PausedFollowerFallsBackThenLeaves(t *testing.T) {
+func TestPausedFollowerFallsBackThenLeaves(t *testing.T) {
 	t.Parallel()
 	dev := startDev(t, "--lag-time", "2s")
 	dev.createTopic("orders", "1:2:3")
@@ -95,7 +95,7 @@ func TestW004PausedFollowerFallsBackThenLeaves(t *testing.T) {
 	})
 }
 
-func TestW005TopicOfKafkasToolAppears(t *testing.T) {
+func TestTopicOfKafkasToolAppears(t *testing.T) {
 	t.Parallel()
 	dev := startDev(t, "--topic", "orders:3:2")
 	tools := testenv.StartTools(t)
@@ -125,8 +125,8 @@ func manyPartitions() (cluster *treetest.Builder, unwell []string) {
 	return cluster, unwell
 }
 
-// W-009: BenchmarkFilter has the time.
-func TestW009UnwellComeFirstAndFilterFinds(t *testing.T) {
+// BenchmarkFilter has the time.
+func TestUnwellComeFirstAndFilterFinds(t *testing.T) {
 	t.Parallel()
 	cluster, unwell := manyPartitions()
 	p := open(t, startDashboard(t, "--zookeeper", serveTree(t, cluster).address).host, "/")

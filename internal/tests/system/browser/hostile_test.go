@@ -23,7 +23,7 @@ func (p *tab) staysText(selector, text string) {
 	}
 }
 
-func TestW010HostileZnodesStayText(t *testing.T) {
+func TestHostileZnodesStayText(t *testing.T) {
 	t.Parallel()
 	cluster := treetest.Large(3, 3)
 	cluster.Broker(2, hostileImage)
@@ -60,7 +60,7 @@ func TestW010HostileZnodesStayText(t *testing.T) {
 	p.staysText("#data", hostileScript)
 }
 
-func TestW010HostileInputStaysTextInDialogAndToast(t *testing.T) {
+func TestHostileInputStaysTextInDialogAndToast(t *testing.T) {
 	t.Parallel()
 	p := open(t, startDev(t).host, "/znodes/"+url.PathEscape(hostileName))
 	p.fill("#create textarea", hostileScript)

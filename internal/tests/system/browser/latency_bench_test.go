@@ -50,7 +50,7 @@ func (p *tab) timeToScreen(condition string, cause func()) time.Duration {
 // rest lets the page finish what the last round began, so that each round finds it idle.
 func rest() { time.Sleep(300 * time.Millisecond) }
 
-// W-008: the bounds that need a browser.
+// The bounds that need a browser.
 func BenchmarkLargeCluster(b *testing.B) {
 	const brokers = 20
 	for _, partitions := range []int{10_000, 100_000} {
@@ -109,7 +109,7 @@ func benchmarkFirstPaint(b *testing.B, p *tab) {
 	}
 }
 
-// W-002: from the click that confirms the kill to the dead column, the new leaders and the line.
+// From the click that confirms the kill to the dead column, the new leaders and the line.
 func BenchmarkKillToScreen(b *testing.B) {
 	dev := startDev(b)
 	dev.createTopic("orders", "2:3,3:2,2:3") // not on the controller, whose death is another scenario
@@ -128,7 +128,7 @@ func BenchmarkKillToScreen(b *testing.B) {
 	judge(b, times, time.Second)
 }
 
-// W-009: from the last key to the one row.
+// From the last key to the one row.
 func BenchmarkFilter(b *testing.B) {
 	cluster, _ := manyPartitions()
 	p := open(b, startDashboard(b, "--zookeeper", serveTree(b, cluster).address).host, "/")

@@ -12,7 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 )
 
-func TestW015PageGoesOnAfterABrokenStream(t *testing.T) {
+func TestPageGoesOnAfterABrokenStream(t *testing.T) {
 	t.Parallel()
 	dev := startDev(t, "--topic", "orders:12:3")
 	proxy := testenv.NewProxy(t, dev.host)
@@ -55,7 +55,7 @@ func TestW015PageGoesOnAfterABrokenStream(t *testing.T) {
 	}
 }
 
-func TestW019PageOutlivesZooKeeper(t *testing.T) {
+func TestPageOutlivesZooKeeper(t *testing.T) {
 	t.Parallel()
 	z := serveTree(t, treetest.Large(3, 3))
 	proxy := testenv.NewProxy(t, z.address)

@@ -13,7 +13,7 @@ func (p *tab) onFirstScreen(selector string) {
 		box.left >= 0 && box.right <= innerWidth && e.contains(document.elementFromPoint(box.x + 5, box.y + box.height / 2)))(document.querySelector(%s))`, selector)
 }
 
-func TestW026FirstScreenSaysWhichBrokerToStart(t *testing.T) {
+func TestFirstScreenSaysWhichBrokerToStart(t *testing.T) {
 	args := []string{"--brokers", "30", "--topic", "orders:500:3"}
 	for n := range 9 {
 		args = append(args, "--topic", fmt.Sprintf("other%d:500:3", n))

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestW006MoveByZnodeAndByItsCommand(t *testing.T) {
+func TestMoveByZnodeAndByItsCommand(t *testing.T) {
 	t.Parallel()
 	const move = `{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[2,3]}]}`
 	for _, by := range []string{"page", "command"} {

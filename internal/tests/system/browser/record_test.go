@@ -31,7 +31,7 @@ func recordStory(t *testing.T) (file string, story []string) {
 	return file, story
 }
 
-func TestW017SliderShowsThePast(t *testing.T) {
+func TestSliderShowsThePast(t *testing.T) {
 	t.Parallel()
 	file, story := recordStory(t)
 	p := open(t, startDashboard(t, "--event-log", file).host, "/")

@@ -59,7 +59,7 @@ var sights = map[string][]sight{
 	"batching": {{axis: ".max-delay .over"}, {axis: ".releases circle"}, {axis: ".linger rect"}, {axis: ".changes circle"}},
 }
 
-func TestW022StoriesShowWhatTheyPromise(t *testing.T) {
+func TestStoriesShowWhatTheyPromise(t *testing.T) {
 	t.Parallel()
 	for name, steps := range sights {
 		t.Run(name, func(t *testing.T) {

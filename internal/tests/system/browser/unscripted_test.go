@@ -43,7 +43,7 @@ var contents = map[string][]string{
 	"help":       {"#isr"},
 }
 
-func TestW007EveryLinkWorksWithoutScripts(t *testing.T) {
+func TestEveryLinkWorksWithoutScripts(t *testing.T) {
 	t.Parallel()
 	const most = 300 // pages; more would be links without an end
 	dev := startDev(t, "--topic", "orders:2:3")
@@ -94,7 +94,7 @@ func checkUnscripted(p *tab, address string) (kind string, links []string) {
 	return kind, page.Links
 }
 
-func TestW007FormsWorkWithoutScripts(t *testing.T) {
+func TestFormsWorkWithoutScripts(t *testing.T) {
 	t.Parallel()
 	p := openUnscripted(t, startDev(t, "--topic", "orders:3:2").host, "/stories")
 	p.click("#stories button")

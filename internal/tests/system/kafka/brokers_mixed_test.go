@@ -312,7 +312,7 @@ func kafkaControls(t *testing.T, ibp string) {
 		s, ok := program.StatusOf(t, zk)
 		return ok && len(s.UnderReplicated) == 3
 	})
-	t.Run("W-016 ISR", page.showsThatBroker3FellBehind)
+	t.Run("dashboard ISR", page.showsThatBroker3FellBehind)
 	if err := all[2].fault(map[string]any{"op": "resume"}); err != nil {
 		t.Fatal(err)
 	}
@@ -322,8 +322,8 @@ func kafkaControls(t *testing.T, ibp string) {
 	page.awaitRow(t, "orders-1", 2, 1, 2)
 	all[1].Kill()
 	testenv.Eventually(t, "broker 2 is gone", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(1, 3, 100) && len(s.Leaderless) == 0 })
-	t.Run("W-016 leaders", page.showsThatBroker2Died)
-	t.Run("T-014", func(t *testing.T) {
+	t.Run("dashboard leaders", page.showsThatBroker2Died)
+	t.Run("timeline import", func(t *testing.T) {
 		checkImportedElection(t, server, 1, 1, "offline", "broker 2 left: its registration ended with its session")
 		checkImportedElection(t, server, 0, 3, "reassign", "a reassignment was requested")
 	})

@@ -217,7 +217,7 @@ func reassignTools(k tool) {
 		k.t.Errorf("after --verify:\n%s", out)
 	}
 	k.want([]string{`No partition reassignments found`}, moveTool, "--list")
-	k.t.Run("P-016", func(t *testing.T) { verifyOurThrottles(k.on(t), plan) })
+	k.t.Run("throttles", func(t *testing.T) { verifyOurThrottles(k.on(t), plan) })
 }
 
 // verifyOurThrottles has Kafka's tool read our plan and clear our throttles. It then restores a plan.
