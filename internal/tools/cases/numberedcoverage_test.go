@@ -10,9 +10,9 @@ import (
 
 // numberedPage is a page whose rows are tests that carry the row's number.
 type numberedPage struct {
-	name    string
-	letters string   // with which the numbers begin
-	tests   []string // patterns of files
+	name   string
+	letter string   // with which the numbers begin
+	tests  []string // patterns of files
 }
 
 // goTestsAnd returns the patterns of all Go tests, followed by more.
@@ -26,17 +26,21 @@ var numberedPages = []numberedPage{
 	{"spec/security.md", "L", goTestsAnd()},
 }
 
-var numberInName = regexp.MustCompile(`([A-Z])(\d{3})`)
+var (
+	numberInName = regexp.MustCompile(`([A-Z])(\d{3})`)
+	// numberList matches the numbers with which a name or a comment begins. They may belong to several pages.
+	numberList = regexp.MustCompile(`(?m)(?:"|^// |^# )[A-Z]-\d{3}(?:(?:,? | and |_)[A-Z]-\d{3})*`)
+)
 
 // numbersIn returns the row numbers in a test's name, at the start of a subtest's name, of the comment
 // above a test or benchmark, or of a comment in a script.
-func numbersIn(source string, heading, number *regexp.Regexp) (ids []string) {
+func numbersIn(source string, number *regexp.Regexp) (ids []string) {
 	for line := range strings.Lines(source) {
 		if strings.HasPrefix(line, "func Test") {
 			line = numberInName.ReplaceAllString(line, `"$1-$2`)
 		}
 		if strings.Contains(line, "-0") || strings.Contains(line, "-100") { // much faster than the expression
-			ids = append(ids, number.FindAllString(strings.Join(heading.FindAllString(line, -1), " "), -1)...)
+			ids = append(ids, number.FindAllString(strings.Join(numberList.FindAllString(line, -1), " "), -1)...)
 		}
 	}
 	return ids
@@ -58,9 +62,8 @@ func TestEveryNumberedRowHasATest(t *testing.T) {
 
 func (p numberedPage) check(t *testing.T) {
 	t.Helper()
-	n := "[" + p.letters + `]-\d{3}`
+	n := p.letter + `-\d{3}`
 	number, rows := regexp.MustCompile(n), regexp.MustCompile(`(?m)^\| (`+n+`) \|`)
-	heading := regexp.MustCompile(`(?m)(?:"|^// |^# )` + n + `(?:(?:,? | and |_)` + n + `)*`)
 	tested := map[string]bool{}
 	for _, path := range globbed(t, p.tests) {
 		source := readText(t, path)
@@ -69,7 +72,7 @@ func (p numberedPage) check(t *testing.T) {
 				source += readText(t, root+file)
 			}
 		}
-		for _, id := range append(numbersIn(source, heading, number), number.FindAllString(path, -1)...) {
+		for _, id := range append(numbersIn(source, number), number.FindAllString(path, -1)...) {
 			tested[id] = true
 		}
 	}
