@@ -34,8 +34,8 @@ func (c *counts) add(what string) {
 	c.of[what]++
 }
 
-// A history is ordinary if it has the current format and no wrong move. To leave a partition's old
-// folder on a disk and to begin the partition again is one: no disk shows that the old one was given up.
+// A history is ordinary if it has the current format, no wrong move, and no partition that began again
+// beside its old folder. Build has to ask about such a folder: no disk shows that it was given up.
 const ordinary, ordinaryDecided = "ordinary histories", "ordinary histories that need a decision"
 
 var particulars = regexp.MustCompile(`Beside broker \d, broker \d |\d\S*| the topic ids .*|, so .*`)
@@ -44,10 +44,12 @@ func (c *counts) addHistory(h *history, f formats, causes []string) {
 	kind := ordinary
 	if h.wrongMove != "" {
 		kind = "histories with " + h.wrongMove
-	} else if slices.ContainsFunc(h.abandoned, func(f folder) bool { return h.hasFolder(f.broker, f.TopicPartition) }) {
-		kind = "histories with a partition begun again beside its old folder"
 	} else if f != current {
 		kind = "histories with " + f.String()
+	} else if slices.ContainsFunc(h.abandoned, func(f folder) bool { return len(h.onDisk(f)) > 0 }) {
+		kind = "histories with an abandoned folder that has records"
+	} else if slices.ContainsFunc(h.abandoned, func(f folder) bool { return h.hasFolder(f.broker, f.TopicPartition) }) {
+		kind = "histories with an abandoned folder that is empty"
 	}
 	c.add(kind)
 	if h.remedied {
