@@ -166,7 +166,7 @@ func (o Options) Validate() error {
 	return nil
 }
 
-// behaviour holds the rules that differ between releases (spec/broker.md §0.3).
+// behaviour holds the rules that differ between releases (spec/broker.md).
 type behaviour struct {
 	profile             Profile
 	checkAtFullLag      bool // <= 0.10.1: the shrink check runs every lag, not every half

@@ -18,7 +18,7 @@ func release(major, minor int) kafka.ProtocolVersion {
 	return kafka.ProtocolVersion{Major: major, Minor: minor}
 }
 
-// Each row of spec/broker.md §0.3, and what else a release decides, begins and ends
+// Each rule that spec/broker.md dates, and what else a release decides, begins and ends
 // at the release the spec names: from is the first that does so, until the first
 // that does not any more. A boundary inside a release line (2.0.1, 3.4.1) is the
 // line's next or own, as broker_options.go says. Brokers run under their own protocol

@@ -132,7 +132,7 @@ func (b *Broker) identify(p *partition, id kafka.TopicID) {
 }
 
 // openLog opens or creates the partition's log. After a log directory has failed, only new
-// partitions are created (spec/controller.md §6.8).
+// partitions are created (spec/control-plane.md §1.3).
 func (b *Broker) openLog(p *partition, s *control.PartitionState) kafka.ErrorCode {
 	if b.disk[p.tp] == nil && !s.IsNew && (b.offline > 0 || slices.Contains(b.deadDirs, true)) {
 		return kafka.KafkaStorageError

@@ -198,7 +198,7 @@ func (r *registrar) conflict(node zkpaths.Node) error {
 	return e
 }
 
-// makeParents creates the persistent nodes that are missing (spec/broker.md §1.1).
+// makeParents creates the persistent nodes that are missing (spec/controller.md §1.0).
 func makeParents(ctx context.Context, store Store, v kafka.ProtocolVersion) error {
 	var writes []zkpaths.Write
 	for _, path := range zkpaths.PersistentPaths(v) {

@@ -99,7 +99,7 @@ func (c *Controller) readAheadOfFailover(ctx context.Context) {
 }
 
 // startNotifications watches for ISR change notifications and deletes existing ones. Before 1.1 they stay until
-// the next one arrives (spec/controller.md §11).
+// the next one arrives (spec/controller.md §3.3).
 func (c *Controller) startNotifications(ctx context.Context) error {
 	if c.opts.Version.AtLeast(kafka.V1_1IV0) {
 		return c.dropChildren(ctx, zkpaths.ISRNotifications)

@@ -27,7 +27,7 @@ type Store interface {
 
 // Channels delivers control requests: per broker one ordered queue, one
 // request in flight, retried until answered or the broker is removed
-// (spec/controller.md §6.5). No method blocks. Answers come back as events.
+// (spec/control-plane.md §2). No method blocks. Answers come back as events.
 type Channels interface {
 	// Add opens a queue for a broker; the same id with another epoch replaces it.
 	Add(broker kafka.Broker)

@@ -28,7 +28,7 @@ type since struct {
 }
 
 // The highest request versions for each inter.broker.protocol.version, newest first
-// (spec/controller.md §6.4).
+// (spec/control-plane.md §1.1).
 var (
 	leaderAndISRSince = []since{{kafka.V3_4IV0, 7}, {kafka.V3_2IV0, 6}, {kafka.V2_8IV1, 5}, {kafka.V2_4IV1, 4},
 		{kafka.V2_4IV0, 3}, {kafka.V2_2IV0, 2}, {kafka.V1_0IV0, 1}}

@@ -17,7 +17,7 @@ var lastIV = map[[2]int]int{
 	{3, 0}: 1, {3, 1}: 0, {3, 2}: 0, {3, 3}: 3, {3, 4}: 0, {3, 5}: 2, {3, 6}: 2, {3, 7}: 4, {3, 8}: 0, {3, 9}: 0,
 }
 
-// The versions at which behaviour changes (spec/controller.md §6.4, §11).
+// The versions at which behaviour changes (spec/control-plane.md §1.1, spec/controller.md §11).
 var (
 	V0_9_0     = ProtocolVersion{0, 9, 0}
 	V0_10_0IV1 = ProtocolVersion{0, 1000, 1}

@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Broker answers control requests like a real broker (spec/controller.md §6.8, spec/broker.md §9)
+// Broker answers control requests like a real broker (spec/broker.md §9)
 // and keeps the resulting state. It stores no records; World.Lagging decides which followers keep
 // up.
 type Broker struct {

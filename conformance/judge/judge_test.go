@@ -66,7 +66,7 @@ func TestReadRequestRejectsRubbish(t *testing.T) {
 	}
 }
 
-// A sink's answers to LeaderAndIsr and StopReplica follow spec/controller.md §6.8.
+// A sink's answers to LeaderAndIsr and StopReplica follow spec/broker.md §9.
 func TestSinkRules(t *testing.T) {
 	s := newSink(1, 0, func() {})
 	s.brokerEpoch = 50
