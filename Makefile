@@ -41,6 +41,18 @@ image-binary: ## the same for the container image: Linux, whatever this system i
 package: ## archives, Debian packages, wheels, jars and checksums in dist/; TARGETS=linux/amd64 builds one platform
 	scripts/package.sh
 
+.PHONY: wheel
+wheel: ## this machine's Python wheel, in bin/; needs Python
+	wrappers/python/build.sh wheel bin
+
+.PHONY: maven-install
+maven-install: ## the JUnit and Spring artifacts, into the local Maven repository; needs a JDK and Maven
+	wrappers/java/build.sh install
+
+.PHONY: test-install
+test-install: ## package a tagged clone of the last commit, install it in every way, and run each result
+	scripts/package-test-install.sh
+
 # Packages start in the order in which they are named, so these do not run alone at the end.
 SLOWEST = ./internal/cli ./internal/node/cluster ./internal/tests/compat ./zkserver/zkfiles
 # The tests of the benchmark programs gate no commit. "make race" runs them.

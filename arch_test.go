@@ -76,6 +76,7 @@ var importOrder = []importRule{
 	{folder: tools},
 	{folder: dashboard},
 	{folder: "assembly"},
+	{folder: "scripts", only: nothing},
 	{folder: "bench", only: nothing},
 	{folder: "bench/scale"},
 	{folder: tests, except: []string{"bench/scale"}},

@@ -2,6 +2,7 @@ package zkcontroller_test
 
 import (
 	"bytes"
+	"flag"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -27,6 +28,8 @@ var (
 	codeSpan     = regexp.MustCompile("`[^`]*`")
 	notInAnchor  = regexp.MustCompile(`[^\pL\pN_ -]`)
 )
+
+var packaged = flag.String("packaged", "", "an unpacked package, whose links TestReferences checks too")
 
 // A repository holds the text files of a source tree and what references can point to.
 type repository struct {
@@ -117,7 +120,7 @@ func (r repository) brokenReferences(name string) []string {
 	var broken []string
 	text := r.texts[name]
 	report := func(offset int, target string) {
-		broken = append(broken, fmt.Sprintf("%s:%d: %s does not exist", name, 1+strings.Count(text[:offset], "\n"), target))
+		broken = append(broken, missing(name, text[:offset], target))
 	}
 	require := func(offset int, target string) {
 		if !r.targets[target] {
@@ -146,17 +149,31 @@ func (r repository) brokenReferences(name string) []string {
 	for _, m := range matches(adrNumber, text, "adr/", "ADR ", "decision") {
 		require(m[0], "adr/"+text[m[2]:m[3]])
 	}
-	if path.Ext(name) == ".md" {
-		text = blank(codeSpan, blank(codeBlock, text))
-		for _, m := range matches(markdownLink, text, "](") {
-			if link := text[m[2]:m[3]]; link[0] == '#' {
-				require(m[0], name+link)
-			} else {
-				require(m[0], path.Join(path.Dir(name), link))
-			}
+	return append(broken, r.brokenLinks(name)...)
+}
+
+// brokenLinks is the part of brokenReferences that checks Markdown links.
+func (r repository) brokenLinks(name string) (broken []string) {
+	if path.Ext(name) != ".md" {
+		return nil
+	}
+	text := blank(codeSpan, blank(codeBlock, r.texts[name]))
+	for _, m := range matches(markdownLink, text, "](") {
+		link := text[m[2]:m[3]]
+		target := path.Join(path.Dir(name), link)
+		if link[0] == '#' {
+			target = name + link
+		}
+		if !r.targets[target] {
+			broken = append(broken, missing(name, text[:m[0]], target))
 		}
 	}
 	return broken
+}
+
+// missing describes a reference that follows the text before.
+func missing(name, before, target string) string {
+	return fmt.Sprintf("%s:%d: %s does not exist", name, 1+strings.Count(before, "\n"), target)
 }
 
 // matches returns the submatch offsets of re in text, outside URLs. For speed it
@@ -193,6 +210,14 @@ func TestReferences(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(r.texts)) {
 		for _, message := range r.brokenReferences(name) {
 			t.Error(message)
+		}
+	}
+	if *packaged != "" {
+		r = readRepository(t, os.DirFS(*packaged))
+		for _, name := range slices.Sorted(maps.Keys(r.texts)) {
+			for _, message := range r.brokenLinks(name) {
+				t.Error("in the package,", message)
+			}
 		}
 	}
 }

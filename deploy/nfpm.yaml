@@ -25,6 +25,8 @@ contents:
   - {src: completion/zkcontroller.zsh, dst: /usr/share/zsh/vendor-completions/_zkcontroller}
   - {src: completion/zkcontroller.fish, dst: /usr/share/fish/vendor_completions.d/zkcontroller.fish}
   - {src: copyright, dst: /usr/share/doc/zkcontroller/copyright}
+  - {src: changelog.gz, dst: /usr/share/doc/zkcontroller/changelog.gz}
+  - {src: debian/lintian-overrides, dst: /usr/share/lintian/overrides/zkcontroller}
   - {src: README.md, dst: /usr/share/doc/zkcontroller/}
   - {src: docs, dst: /usr/share/doc/zkcontroller/docs, type: tree}
 scripts:

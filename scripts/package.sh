@@ -1,21 +1,56 @@
 #!/usr/bin/env bash
-# Builds archives, Debian packages, wheels, Maven artifacts and SHA256SUMS in dist/ (docs/install.md).
-# TARGETS selects platforms; MAINTAINER sets that field of the Debian packages; GPG_KEY signs the Maven artifacts.
+# Builds archives, Debian packages, wheels, Maven artifacts and SHA256SUMS in dist/, and checks them.
+# docs/reference/packaging.md explains TARGETS, MAINTAINER and GPG_KEY.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 umask 022
 go=${GO:-go}
-targets=${TARGETS:-linux/amd64 linux/arm64 darwin/amd64 darwin/arm64}
+platforms="linux/amd64 linux/arm64 darwin/amd64 darwin/arm64"
+targets=${TARGETS:-$platforms}
+home=https://github.com/zkcontroller/zkcontroller
+authors="The zkcontroller authors"
 nfpm_version=v2.45.2
 nfpm=$PWD/.cache/bin/nfpm-$nfpm_version
 root=$PWD
-export CGO_ENABLED=0 MAINTAINER=${MAINTAINER:-The zkcontroller authors}
+export CGO_ENABLED=0
 unset GOOS GOARCH
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-native=$work/zkcontroller
+native=$work/native/zkcontroller
 
-build() { $go build -trimpath -buildvcs=auto -ldflags='-s -w' -o "$1" ./cmd/zkcontroller; }
+die() { echo "package: $*" >&2; exit 1; }
+
+# The version comes from git, whatever GOFLAGS says.
+stage() { GOFLAGS="$($go env GOFLAGS) -buildvcs=auto" $go run ./scripts/stage "$@"; }
+
+# prerequisites fails on all that can be known before the builds, which take minutes. It sets tags.
+prerequisites() {
+  local program target tag missing=
+  for program in "$go" python3 javac mvn tar gzip awk; do
+    command -v "$program" >/dev/null || missing+=" $program"
+  done
+  [ -z "$missing" ] || die "install these first (on Debian: make deps):$missing
+\"make wheel\" and \"make maven-install\" need fewer tools."
+  for target in $targets; do
+    [[ " $platforms " == *" $target "* ]] || die "TARGETS has $target; choose from $platforms"
+  done
+  [[ -z ${MAINTAINER:-} || $MAINTAINER =~ ^[^\<\>[:cntrl:]]+\ \<[^\<\>[:space:]]+@[^\<\>[:space:]]+\>$ ]] ||
+    die "MAINTAINER is '$MAINTAINER'; write it as 'Name <address>'"
+  tags=
+  [ ! -e .git ] || tags=$(git tag --points-at HEAD --list 'v*')
+  for tag in $tags; do
+    [[ $tag =~ ^v[01](\.(0|[1-9][0-9]*)){2}(-(alpha|beta|rc)\.?(0|[1-9][0-9]*))?$ ]] ||
+      die "the tag $tag cannot be a release; use one such as v1.2.3 or v1.2.3-rc.1 (from v2 on, Go requires a new module path)"
+    [ -z "$(git status --porcelain)" ] || die "the release $tag needs a clone without changes; see git status"
+  done
+  wrappers/java/build.sh ready
+  wrappers/python/build.sh ready
+  if [[ $targets == *linux* && ! -x $nfpm ]]; then
+    echo "package: installing nfpm $nfpm_version into .cache/bin"
+    GOBIN=${nfpm%/*} $go install -trimpath github.com/goreleaser/nfpm/v2/cmd/nfpm@$nfpm_version
+    mv "${nfpm%/*}/nfpm" "$nfpm"
+  fi
+}
 
 # man_pages PARENT SUMMARY [WORD...] writes the pages of a command and its subcommands.
 man_pages() {
@@ -30,47 +65,39 @@ man_pages() {
   done
 }
 
-# licenses prints the licenses of all that is linked into the program.
-licenses() {
-  local module dir
-  {
-    echo "Go $($go env GOROOT)"
-    $go list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Dir}}{{end}}{{end}}' ./cmd/zkcontroller | sort -u
-  } | while read -r module dir; do
-    printf '\n==== %s ====\n\n' "$module"
-    find "$dir/" -maxdepth 1 -type f \( -iname 'licen[cs]e*' -o -iname 'notice*' \) -exec cat {} +
-  done
-}
-
 # debian_package DIR ARCH adapts the files of an archive in place, and packs them.
 debian_package() (
-  if [ ! -x "$nfpm" ]; then
-    echo "package: installing nfpm $nfpm_version into .cache/bin"
-    GOBIN=${nfpm%/*} $go install -trimpath github.com/goreleaser/nfpm/v2/cmd/nfpm@$nfpm_version
-    mv "${nfpm%/*}/nfpm" "$nfpm"
-  fi
   cd "$1"
   cp -R "$root/deploy/debian" .
   sed 's,/usr/local/bin/,/usr/bin/,' "$root/deploy/zkcontroller.service" >deploy/zkcontroller.service
-  cat NOTICE LICENSE THIRD_PARTY_LICENSES >copyright
-  gzip -9n man/*.1
+  {
+    cat NOTICE
+    printf '\nSource: %s\nLicense: Apache-2.0, see /usr/share/common-licenses/Apache-2.0\n' $home
+    printf '\nThe program links the following libraries.\n'
+    cat THIRD_PARTY_LICENSES
+  } >copyright
   # For dpkg, 1.0.0~rc1 comes before 1.0.0, and 1.0.0+3.gabcdef (git describe) after it.
-  VERSION=$(sed -E 's/^v//; s/-([0-9]+)-g/+\1.g/; s/-/~/; s/-/./g' <<<"$version") ARCH=$2 \
+  VERSION=$(sed -E 's/^v//; s/-([0-9]+)-g/+\1.g/; s/-/~/; s/-/./g' <<<"$version")
+  printf 'zkcontroller (%s) unstable; urgency=medium\n\n  * The changes are listed at\n    %s\n\n -- %s  %s\n' \
+    "$VERSION" "$home/commits/$ref" "${MAINTAINER:-$authors <>}" "$(LC_ALL=C date -R)" >changelog
+  gzip -9n man/*.1 changelog
+  VERSION=$VERSION ARCH=$2 MAINTAINER=${MAINTAINER:-$authors} \
     "$nfpm" package --config "$root/deploy/nfpm.yaml" --target "$work/dist/zkcontroller_${version#v}_$2.deb" >/dev/null
 )
 
-wrappers/java/build.sh key # before the builds, which take minutes
-build "$native"
-version=$("$native" version | cut -d' ' -f2)
-if [[ $version != v* ]]; then
-  echo "package: Go finds no version for this tree; use a git clone (not a linked worktree) or the output of git archive" >&2
-  exit 1
-fi
+prerequisites
+version=$(stage program "${native%/*}")
+[[ $version != *+devel ]] ||
+  die "Go finds no version for this tree; use a git clone (not a linked worktree) or the output of git archive"
+[ -z "$tags" ] || grep -qxF "$version" <<<"$tags" || die "the commit has the tag $tags, but the program's version is $version"
+ref=$("$native" version | cut -d' ' -f3)
+[ -z "$tags" ] || ref=$version
 
 mkdir -p "$work"/dist "$work"/common/{man,completion,deploy}
-cp -R LICENSE NOTICE README.md docs "$work/common"
+stage pages "$work/common" "$home/blob/$ref"
 cp deploy/{controller.properties,zkcontroller.service} "$work/common/deploy"
 chmod -R a+rX "$work/common"
+$go test -vet=off -count=1 -run '^TestReferences$' . -packaged "$work/common" >"$work/links" || die "dead links: $(cat "$work/links")"
 man_pages "" "Kafka controller for clusters on ZooKeeper"
 man_pages zkcontroller "The flags that many commands share" flags
 for shell in bash zsh fish; do
@@ -83,14 +110,17 @@ for target in $targets; do
   os=${target%/*} arch=${target#*/}
   name=zkcontroller_${version#v}_${os}_$arch
   cp -R "$work/common" "$work/$name"
-  GOOS=$os GOARCH=$arch build "$work/$name/zkcontroller"
-  GOOS=$os GOARCH=$arch licenses >"$work/$name/THIRD_PARTY_LICENSES"
+  built=$(stage program "$work/$name" "$target")
+  # The version of a source archive cannot be read from another platform's program.
+  [[ $built == "$version" || ! -e .git ]] || die "the program for $target has the version $built; did the clone change?"
   tar -C "$work" --owner=0 --group=0 -czf "$work/dist/$name.tar.gz" "$name"
   if [ "$os" = linux ]; then debian_package "$work/$name" "$arch"; fi
   folders+=("$work/$name")
 done
 wrappers/python/build.sh "$work/dist" "$version" "${folders[@]}"
-wrappers/java/build.sh "$work/dist" "$version" "${folders[@]}"
+JAVADOC='' wrappers/java/build.sh "$work/dist" "$version" "${folders[@]}"
+# shellcheck disable=SC2086 # one argument for each target
+scripts/package-check.sh "$work/dist" "$version" $targets
 
 sum=sha256sum
 command -v $sum >/dev/null || sum="shasum -a 256"
@@ -98,3 +128,4 @@ command -v $sum >/dev/null || sum="shasum -a 256"
 rm -rf dist
 mv "$work/dist" dist
 ls -1 dist/*
+[ -n "${MAINTAINER:-}" ] || echo "package: the packages name no maintainer's address; set MAINTAINER='Name <address>' before you publish them" >&2

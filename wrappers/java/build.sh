@@ -4,7 +4,10 @@
 #   build.sh OUTDIR VERSION DIR...  writes OUTDIR/zkcontroller_VERSION_maven.tar.gz, a Maven repository.
 #                                   Each DIR is named ..._OS_ARCH and holds the program and its licenses.
 #                                   GPG_KEY names the key that signs the files. JAVADOC=no leaves out the Javadoc jars.
-#   build.sh key                    fails if GPG_KEY is set and cannot sign
+#                                   MAINTAINER, as "Name <address>", is the developer in the POMs.
+#   build.sh install                builds the program with Go, and installs the artifacts for this machine
+#                                   into the local Maven repository
+#   build.sh ready                  fails if a tool or library is missing, or if GPG_KEY is set and cannot sign
 #   build.sh lint                   compiles all sources, with warnings as errors
 #   build.sh classpath              prints the libraries that the tests need
 set -euo pipefail
@@ -27,6 +30,12 @@ sha1=sha1sum
 command -v $sha1 >/dev/null || sha1=shasum
 md5=md5sum
 command -v $md5 >/dev/null || md5=md5
+
+developer="<name>The zkcontroller authors</name>"
+if [[ ${MAINTAINER:-} =~ ^([^\<\>]+)\ \<([^\<\>]+)\>$ ]]; then
+  # shellcheck disable=SC2001 # bash's own replacement treats & differently from release to release
+  developer=$(sed 's/&/\&amp;/g' <<<"<name>${BASH_REMATCH[1]}</name><email>${BASH_REMATCH[2]}</email>")
+fi
 
 # sign prints the signature of its standard input.
 sign() { gpg --batch --local-user "$GPG_KEY" --armor --detach-sign; }
@@ -83,7 +92,7 @@ artifact() {
   <url>$home</url>
   <licenses><license><name>Apache-2.0</name><url>https://www.apache.org/licenses/LICENSE-2.0.txt</url></license></licenses>
   <developers>
-    <developer><name>The zkcontroller authors</name><organization>zkcontroller</organization><organizationUrl>$home</organizationUrl></developer>
+    <developer>$developer<organization>zkcontroller</organization><organizationUrl>$home</organizationUrl></developer>
   </developers>
   <scm><connection>scm:git:$home.git</connection><developerConnection>scm:git:$home.git</developerConnection><url>$home</url></scm>${6:-}
 </project>
@@ -117,10 +126,28 @@ profile() {
 EOF
 }
 
+check_jdk() {
+  local release
+  release=$(javac -version 2>&1 | sed -n 's/^javac \([0-9]*\).*/\1/p')
+  [ "${release:-0}" -ge 17 ] || die "Spring's libraries need JDK 17 or later, but this is $(javac -version 2>&1)"
+}
+
+install=
 case $#:${1:-} in
-1:key)
+1:ready)
+  check_jdk
   check_key
+  command -v javadoc >/dev/null || die "javadoc is missing; install a whole JDK"
+  classpath >/dev/null
   exit
+  ;;
+1:install)
+  install=yes JAVADOC=no GPG_KEY='' go=${GO:-go}
+  command -v "$go" >/dev/null || die "go is missing; install Go 1.26 or later from https://go.dev/dl/"
+  check_jdk
+  dir=$work/zkcontroller_$($go env GOHOSTOS)_$($go env GOHOSTARCH)
+  version=$(cd "$here/../.." && GOOS='' GOARCH='' $go run ./scripts/stage program "$dir")
+  set -- "" "$version" "$dir"
   ;;
 1:lint)
   libraries=$(classpath -Ptests)
@@ -132,7 +159,7 @@ case $#:${1:-} in
   exit
   ;;
 esac
-[ $# -ge 3 ] || die "usage: build.sh OUTDIR VERSION DIR... | key | lint | classpath"
+[ $# -ge 3 ] || die "usage: build.sh OUTDIR VERSION DIR... | install | ready | lint | classpath"
 out=$1 version=${2#v} profiles=
 shift 2
 [[ $version =~ ^[0-9][0-9A-Za-z.+-]*$ ]] || die "'$version' is not a version such as v1.2.3"
@@ -163,6 +190,15 @@ artifact zkcontroller-spring "$work"/spring{,-sources.jar,-javadoc.jar} "Runs Sp
   <dependencies>
     <dependency><groupId>$group</groupId><artifactId>zkcontroller-junit</artifactId><version>$version</version></dependency>
   </dependencies>"
+if [ -n "$install" ]; then
+  # The path of a library shows where Maven's settings have put the local repository.
+  repository=$(tr : '\n' <<<"$libraries" | sed -n 's,/org/junit/jupiter/junit-jupiter-api/.*,,p')
+  [ -d "$repository" ] || die "cannot find the local Maven repository in the class path $libraries"
+  cp -R "$work/repository/." "$repository"
+  echo "Installed $group:zkcontroller-junit and zkcontroller-spring into $repository"
+  echo "Their version is $version"
+  exit
+fi
 mkdir -p "$out"
 tar -C "$work" --owner=0 --group=0 -czf "$out/zkcontroller_${version}_maven.tar.gz" repository
 [ -n "${GPG_KEY:-}" ] || echo "wrappers/java: the artifacts are unsigned; Maven Central takes them only if GPG_KEY names a key" >&2

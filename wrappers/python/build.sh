@@ -3,6 +3,9 @@
 #
 #   build.sh OUTDIR VERSION DIR...   a wheel for each DIR, which is named NAME_OS_ARCH and has
 #                                    zkcontroller, LICENSE, NOTICE and THIRD_PARTY_LICENSES
+#   build.sh wheel OUTDIR            builds the program, and a wheel for this machine
+#   build.sh check WHEEL...          applies twine's checks, and refuses relative links, which are dead on PyPI
+#   build.sh ready                   installs the tools for building and checking
 #   build.sh lint
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -31,21 +34,42 @@ if [ "$*" = lint ]; then
   "$bin/ruff" format --quiet --diff "${files[@]}" || code=1
   "$bin/mypy" --strict --no-error-summary --cache-dir "$root/.cache/python/mypy" src hatch_build.py || code=1
   exit $code
-elif [ $# -lt 3 ]; then
-  echo "usage: $0 OUTDIR VERSION DIR... | lint" >&2
-  exit 2
+elif [ "$*" = ready ]; then
+  tools build hatchling
+  tools check twine
+  exit
+elif [ "${1:-}" = check ]; then
+  tools check twine
+  "$bin/twine" --no-color check --strict "${@:2}" >&2
+  for wheel in "${@:2}"; do
+    "$bin/python" - "$wheel" <<'END'
+import re, sys, zipfile
+wheel = zipfile.ZipFile(sys.argv[1])
+metadata = next(wheel.read(name).decode() for name in wheel.namelist() if name.endswith("/METADATA"))
+if links := re.findall(r"\]\((?!https://)([^)]*)\)", metadata):
+    sys.exit(f"python: the description has links that are dead on PyPI: {links}")
+END
+  done
+  exit
 fi
 
-tools build hatchling
-mkdir -p "$1"
-out=$(cd "$1" && pwd)
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-cp -R "$here"/{pyproject.toml,hatch_build.py,src} "$work"
-mkdir "$work/src/zkcontroller/bin"
-for dir in "${@:3}"; do
-  dir=${dir%/}
-  install -m 755 "$dir/zkcontroller" "$work/src/zkcontroller/bin"
-  install -m 644 "$dir"/{LICENSE,NOTICE,THIRD_PARTY_LICENSES} "$work"
-  (cd "$work" && HATCH_QUIET=1 WHEEL_VERSION=$2 WHEEL_TARGET=${dir#"${dir%_*_*}"_} "$bin/hatchling" build --target wheel --directory "$out" >/dev/null)
-done
+# wheel OUTDIR
+wheel() (
+  tools build hatchling
+  mkdir -p "$1"
+  out=$(cd "$1" && pwd)
+  cd "$here"
+  HATCH_QUIET=1 "$bin/hatchling" build --target wheel --directory "$out"
+)
+
+if [ $# = 2 ] && [ "$1" = wheel ]; then
+  wheel "$2"
+elif [ $# -ge 3 ]; then
+  for dir in "${@:3}"; do
+    dir=$(cd "$dir" && pwd)
+    WHEEL_FOLDER=$dir WHEEL_VERSION=$2 WHEEL_TARGET=${dir#"${dir%_*_*}"_} wheel "$1" >/dev/null
+  done
+else
+  echo "usage: $0 OUTDIR VERSION DIR... | wheel OUTDIR | check WHEEL... | ready | lint" >&2
+  exit 2
+fi

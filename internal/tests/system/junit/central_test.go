@@ -10,12 +10,28 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
+
+// The version has every kind of character that Go puts into one.
+const version = "0.0.1-0.test+dirty"
+
+// archiveFolder returns a folder like those of scripts/package.sh.
+func archiveFolder(t *testing.T) string {
+	dir := filepath.Join(t.TempDir(), "zkcontroller_"+version+"_"+runtime.GOOS+"_"+runtime.GOARCH)
+	must(t, os.Mkdir(dir, 0o755))
+	must(t, os.Symlink(program.Path, filepath.Join(dir, "zkcontroller")))
+	for _, name := range []string{"LICENSE", "NOTICE", "THIRD_PARTY_LICENSES"} {
+		must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o644))
+	}
+	return dir
+}
 
 // throwAwayKey makes a key in a keyring of the test's own, and returns its name. Without gpg it returns "".
 func throwAwayKey(t *testing.T) string {
@@ -40,7 +56,7 @@ func TestMavenCentral(t *testing.T) {
 	build, dir, key := filepath.Join(testenv.Root(), "wrappers", "java", "build.sh"), t.TempDir(), throwAwayKey(t)
 	buildWith := func(key string) (string, error) {
 		cmd := testenv.Command(t.Context(), build, dir, "v"+version, archiveFolder(t))
-		cmd.Env = append(os.Environ(), "JAVADOC=", "GPG_KEY="+key)
+		cmd.Env = append(os.Environ(), "JAVADOC=", "MAINTAINER=Build & Test <test@example.invalid>", "GPG_KEY="+key)
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}
@@ -86,11 +102,12 @@ func TestMavenCentral(t *testing.T) {
 			URL         string `xml:"url"`
 			License     string `xml:"licenses>license>url"`
 			Developer   string `xml:"developers>developer>organization"`
+			Email       string `xml:"developers>developer>email"`
 			Connection  string `xml:"scm>connection"`
 			Browse      string `xml:"scm>url"`
 		}
 		must(t, xml.Unmarshal(read(base+".pom"), &pom))
-		if slices.Contains([]string{pom.Name, pom.Description, pom.URL, pom.License, pom.Developer, pom.Connection, pom.Browse}, "") {
+		if slices.Contains([]string{pom.Name, pom.Description, pom.URL, pom.License, pom.Developer, pom.Email, pom.Connection, pom.Browse}, "") {
 			t.Errorf("the POM of %s lacks a field: %+v", name, pom)
 		}
 	}

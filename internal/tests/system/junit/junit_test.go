@@ -19,9 +19,7 @@ import (
 
 func TestMain(m *testing.M) { program.Main(m) }
 
-// The version has every kind of character that Go puts into one.
 const (
-	version  = "0.0.1-0.test+dirty"
 	group    = "io/github/zkcontroller"
 	tests    = "io.github.zkcontroller.tests."
 	platform = "zkcontroller-" + runtime.GOOS + "-" + runtime.GOARCH
@@ -36,9 +34,10 @@ func TestJUnit(t *testing.T) {
 	t.Setenv("MAVEN_OPTS", os.Getenv("MAVEN_OPTS")+" "+strings.Join(quickJVM, " "))
 	wrapper := filepath.Join(testenv.Root(), "wrappers", "java")
 	build := filepath.Join(wrapper, "build.sh")
-	project := buildArtifacts(t)
+	cache, version := mavenInstall(t)
+	project := t.TempDir()
 	jar := func(name string) string {
-		return filepath.Join(project, "repository", group, name, version, name+"-"+version+".jar")
+		return filepath.Join(cache, group, name, version, name+"-"+version+".jar")
 	}
 
 	classes := t.TempDir()
@@ -49,7 +48,7 @@ func TestJUnit(t *testing.T) {
 	run(t, project, "javac", append([]string{"-J" + quickJVM[0], "-encoding", "UTF-8", "-cp", classpath, "-d", classes}, sources...)...)
 
 	hideGo(t)
-	t.Run("page", func(t *testing.T) { testPage(t, project) })
+	t.Run("page", func(t *testing.T) { testPage(t, project, cache, version) })
 	t.Run("methods and annotation", func(t *testing.T) { testSuite(t, classpath) })
 	t.Run("killed JVM", func(t *testing.T) { testKilled(t, classpath) })
 	t.Run("missing artifact", func(t *testing.T) {
@@ -60,18 +59,20 @@ func TestJUnit(t *testing.T) {
 	})
 }
 
-// buildArtifacts returns a folder in which the Maven repository is unpacked.
-func buildArtifacts(t *testing.T) string {
-	dir := t.TempDir()
-	t.Setenv("JAVADOC", "no") // it takes seconds; see TestMavenCentral
-	t.Setenv("GPG_KEY", "")
-	run(t, dir, filepath.Join(testenv.Root(), "wrappers", "java", "build.sh"), ".", "v"+version, archiveFolder(t))
-	run(t, dir, "tar", "-xzf", "zkcontroller_"+version+"_maven.tar.gz")
-	return dir
+// mavenInstall runs the script of "make maven-install", and returns the local repository and the version that it prints.
+func mavenInstall(t *testing.T) (cache, version string) {
+	cache = mavenCache(t)
+	t.Setenv("MAVEN_OPTS", os.Getenv("MAVEN_OPTS")+" -Dmaven.repo.local="+cache)
+	out := run(t, t.TempDir(), filepath.Join(testenv.Root(), "wrappers", "java", "build.sh"), "install")
+	_, version, found := strings.Cut(strings.TrimSpace(out), "Their version is ")
+	if !found {
+		t.Fatalf("no version in %q", out)
+	}
+	return cache, version
 }
 
 // pageBlock returns the first block of code in that language from a page of the manual.
-func pageBlock(t *testing.T, name, language string) string {
+func pageBlock(t *testing.T, name, language, version string) string {
 	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", name))
 	must(t, err)
 	block := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(string(page))
@@ -92,12 +93,11 @@ func mavenCache(t *testing.T) string {
 }
 
 // testPage runs the POM and the test of docs/junit.md.
-func testPage(t *testing.T, project string) {
+func testPage(t *testing.T, project, cache, version string) {
 	must(t, os.MkdirAll(filepath.Join(project, "src/test/java"), 0o755))
 	for language, file := range map[string]string{"xml": "pom.xml", "java": "src/test/java/OrdersTest.java"} {
-		must(t, os.WriteFile(filepath.Join(project, file), []byte(pageBlock(t, "junit.md", language)), 0o644))
+		must(t, os.WriteFile(filepath.Join(project, file), []byte(pageBlock(t, "junit.md", language, version)), 0o644))
 	}
-	cache := mavenCache(t)
 	if out := run(t, project, "mvn", "-B", "-Dmaven.repo.local="+cache, "test"); !strings.Contains(out, "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0") {
 		t.Errorf("the test did not run:\n%s", out)
 	}
@@ -187,17 +187,6 @@ func wantFolders(t *testing.T, tmp string, n int) {
 			t.Errorf("%s has mode %s", entry.Name(), info.Mode())
 		}
 	}
-}
-
-// archiveFolder returns a folder like those of scripts/package.sh.
-func archiveFolder(t *testing.T) string {
-	dir := filepath.Join(t.TempDir(), "zkcontroller_"+version+"_"+runtime.GOOS+"_"+runtime.GOARCH)
-	must(t, os.Mkdir(dir, 0o755))
-	must(t, os.Symlink(program.Path, filepath.Join(dir, "zkcontroller")))
-	for _, name := range []string{"LICENSE", "NOTICE", "THIRD_PARTY_LICENSES"} {
-		must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o644))
-	}
-	return dir
 }
 
 // hideGo sets a PATH that has every program of the present one except Go and zkcontroller.

@@ -19,10 +19,8 @@ func TestSpring(t *testing.T) {
 	testenv.Require(t, testenv.Java)
 	testenv.Require(t, testenv.Bash)
 	t.Setenv("MAVEN_OPTS", os.Getenv("MAVEN_OPTS")+" "+strings.Join(quickJVM, " "))
-	artifacts := buildArtifacts(t)
-	cache := mavenCache(t)
-	must(t, os.CopyFS(cache, os.DirFS(filepath.Join(artifacts, "repository"))))
-	dependency := pageBlock(t, "spring.md", "xml")
+	cache, version := mavenInstall(t)
+	dependency := pageBlock(t, "spring.md", "xml", version)
 	first := []string{"<dependencies>", "<dependencies>" + dependency}
 	hideGo(t)
 

@@ -44,12 +44,11 @@ func wrapperFile(name string) string {
 }
 
 // buildWheels runs the script of "make package" on folders like its own, and returns the wheels.
-// Each contains the given executable, whatever its platform.
-func buildWheels(dir, executable, version string, platforms ...string) ([]string, error) {
+func buildWheels(dir, version string, platforms ...string) ([]string, error) {
 	args := []string{filepath.Join(dir, "dist"), version}
 	for _, platform := range platforms {
 		folder := filepath.Join(dir, "zkcontroller_"+version+"_"+platform)
-		err := errors.Join(os.Mkdir(folder, 0o755), os.Symlink(executable, filepath.Join(folder, "zkcontroller")))
+		err := errors.Join(os.Mkdir(folder, 0o755), os.Symlink(small, filepath.Join(folder, "zkcontroller")))
 		for _, name := range licenses {
 			err = errors.Join(err, os.WriteFile(filepath.Join(folder, name), []byte(platform), 0o644))
 		}
@@ -80,16 +79,32 @@ func withoutPath() []string {
 	return append(os.Environ(), "PATH="+filepath.Join(shared, "nothing"), "PYTHONPATH=")
 }
 
-var install = sync.OnceValue(func() error {
-	wheels, err := buildWheels(shared, program.Path, "v1.2.3", runtime.GOOS+"_"+runtime.GOARCH)
+// pipInstall installs the fixture as docs/pytest.md says, with only the given programs on the PATH.
+func pipInstall(programs []string, args ...string) error {
+	path, err := os.MkdirTemp(shared, "path")
 	if err != nil {
 		return err
 	}
+	for _, name := range programs {
+		file, err := exec.LookPath(name)
+		if err == nil {
+			err = os.Symlink(file, filepath.Join(path, name))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	pins := wrapperFile("constraints.txt")
+	env := append(withoutPath(), "PATH="+path, "GO=", "PIP_CONSTRAINT="+pins, "PIP_BUILD_CONSTRAINT="+pins)
+	return setUp(env, filepath.Join(shared, "venv", "bin", "python"),
+		slices.Concat([]string{"-m", "pip", "install", "--disable-pip-version-check", "--no-compile"}, args, []string{wrapperFile("")})...)
+}
+
+var install = sync.OnceValue(func() error {
 	if err := setUp(os.Environ(), "python3", "-m", "venv", "venv"); err != nil {
 		return err
 	}
-	return setUp(withoutPath(), filepath.Join(shared, "venv", "bin", "python"), "-m", "pip", "install", "--disable-pip-version-check",
-		"--constraint", wrapperFile("constraints.txt"), wheels[0], "pytest", "pytest-xdist", "confluent-kafka")
+	return pipInstall([]string{"go"}, "pytest", "pytest-xdist", "confluent-kafka")
 })
 
 // installed returns a command of the virtual environment with the wheel. Nothing activates that environment.
@@ -105,8 +120,18 @@ func installed(t *testing.T, name string) string {
 
 func TestCommandRunsTheProgram(t *testing.T) {
 	out, err := exec.Command(installed(t, "zkcontroller"), "version").Output()
-	if want := program.Must(t, "version"); err != nil || string(out) != want {
-		t.Errorf("got %q and error %v, want %q", out, err, want)
+	if err != nil || !strings.HasPrefix(string(out), "zkcontroller ") || !strings.Contains(string(out), runtime.Version()) {
+		t.Errorf("got %q and error %v, want the program's version", out, err)
+	}
+}
+
+func TestInstallsThatCannotWork(t *testing.T) {
+	installed(t, "python")
+	if err := pipInstall(nil); err == nil || !strings.Contains(err.Error(), "go is not on the PATH") {
+		t.Errorf("without Go: %v", err)
+	}
+	if err := pipInstall([]string{"go"}, "-e"); err == nil || !strings.Contains(err.Error(), "leave out -e") {
+		t.Errorf("editable: %v", err)
 	}
 }
 
@@ -119,8 +144,12 @@ func TestWheelsOfAllPlatforms(t *testing.T) {
 		"darwin_amd64": "macosx_12_0_x86_64",
 		"darwin_arm64": "macosx_12_0_arm64",
 	}
-	if _, err := buildWheels(dir, small, "v1.2.3-rc.1", slices.Collect(maps.Keys(tags))...); err != nil {
+	if _, err := buildWheels(dir, "v1.2.3-rc.1", slices.Collect(maps.Keys(tags))...); err != nil {
 		t.Fatal(err)
+	}
+	wheels, _ := filepath.Glob(filepath.Join(dir, "dist", "*"))
+	if err := setUp(os.Environ(), wrapperFile("build.sh"), append([]string{"check"}, wheels...)...); err != nil {
+		t.Error(err)
 	}
 	for platform, tag := range tags {
 		wheel, err := zip.OpenReader(filepath.Join(dir, "dist", "zkcontroller-1.2.3rc1-py3-none-"+tag+".whl"))
@@ -150,13 +179,14 @@ func TestVersions(t *testing.T) {
 		"v1.2.4-0.20260102030405-abcdef123456+dirty": "1.2.4.dev20260102030405+abcdef123456.dirty",
 		"v1.2.3-rc1.0.20260102030405-abcdef123456":   "1.2.3rc1.post0.dev20260102030405+abcdef123456",
 		"v1.2.3-4-gabcdef1":                          "1.2.3.post4+gabcdef1",
+		"v0.0.0+devel":                               "0.0.0+devel",
 	} {
-		wheels, err := buildWheels(t.TempDir(), small, version, "linux_amd64")
+		wheels, err := buildWheels(t.TempDir(), version, "linux_amd64")
 		if err != nil || len(wheels) != 1 || !strings.HasPrefix(filepath.Base(wheels[0]), "zkcontroller-"+want+"-") {
 			t.Errorf("%s: got %v and error %v, want version %s", version, wheels, err, want)
 		}
 	}
-	if _, err := buildWheels(t.TempDir(), small, "v1.2.3-nightly", "linux_amd64"); err == nil || !strings.Contains(err.Error(), "use a tag such as") {
+	if _, err := buildWheels(t.TempDir(), "v1.2.3-nightly", "linux_amd64"); err == nil || !strings.Contains(err.Error(), "use a tag such as") {
 		t.Errorf("a version that Python cannot express: %v", err)
 	}
 }

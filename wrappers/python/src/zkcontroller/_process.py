@@ -6,11 +6,14 @@ import json
 import os
 import selectors
 import subprocess
+import sys
 import tempfile
 from collections.abc import Sequence
 from typing import Any
 
 PROGRAM = os.path.join(os.path.dirname(os.path.abspath(__file__)), "bin", "zkcontroller")
+if sys.platform == "win32":
+    PROGRAM += ".exe"
 
 # Seconds after which a program that does not start, answer or end counts as hanging.
 PATIENCE = 60.0
@@ -35,7 +38,8 @@ def _close_lifelines() -> None:
         os.close(_lifelines.pop())
 
 
-os.register_at_fork(after_in_child=_close_lifelines)
+if sys.platform != "win32":
+    os.register_at_fork(after_in_child=_close_lifelines)
 
 
 class Process:
@@ -75,9 +79,10 @@ class Process:
     def _await_ready(self) -> dict[str, Any]:
         assert self._child.stdout is not None
         with self._child.stdout as stdout, selectors.DefaultSelector() as selector:
-            selector.register(stdout, selectors.EVENT_READ)
-            if not selector.select(PATIENCE):
-                raise self.error(f"zkcontroller was not ready after {PATIENCE:g} seconds")
+            if sys.platform != "win32":  # Windows cannot select on a pipe
+                selector.register(stdout, selectors.EVENT_READ)
+                if not selector.select(PATIENCE):
+                    raise self.error(f"zkcontroller was not ready after {PATIENCE:g} seconds")
             line = stdout.readline()
         if not line:
             raise self.error(f"zkcontroller did not start (exit code {self._child.wait()})")
@@ -101,6 +106,9 @@ class Process:
         """Return what the program has written to standard error, or "" after stop."""
         if self._stopped:
             return ""
+        if sys.platform == "win32":  # it has no pread
+            self._stderr.seek(0)
+            return self._stderr.read().decode(errors="replace").strip()
         fd = self._stderr.fileno()
         return os.pread(fd, os.fstat(fd).st_size, 0).decode(errors="replace").strip()
 
@@ -109,8 +117,12 @@ class Process:
         if self._stopped or os.getpid() != self._owner:
             return
         try:
-            # A signal also works if native code has forked, and its child holds the pipe.
-            self._child.terminate()
+            if sys.platform == "win32":
+                # There, terminate kills. This closes the pipe, and leaves a descriptor for _release.
+                os.dup2(self._stderr.fileno(), self._lifeline, inheritable=False)
+            else:
+                # A signal also works if native code has forked, and its child holds the pipe.
+                self._child.terminate()
             if code := self._child.wait(PATIENCE):
                 raise self.error(f"zkcontroller ended with exit code {code}")
         except subprocess.TimeoutExpired:
