@@ -64,6 +64,25 @@ func TestGeneratedPlanIsExecuted(t *testing.T) {
 	})
 }
 
+func TestAssignOnePartition(t *testing.T) {
+	t.Parallel()
+	eachWay(t, func(_ *testing.T, c *toolCluster) {
+		const assign = "reassign generate --assign "
+		c.want(assign+"pay-7=1,2", 1, "no such partition")
+		c.want(assign+"paid-0=1,2", 1, "no such topic")
+		c.want(assign+"pay-0=1,9", 1, "broker 9 is not registered; start it, or change --assign")
+		for _, bad := range []string{"pay=1", "pay-0", "pay-0=", "pay-0=1,1", "pay-0=1 --assign pay-0=2", "pay-0=1 pay", "pay-0=1 --decommission 2"} {
+			c.want(assign+bad, 2, "--assign")
+		}
+		c.want(assign+"pay-0=1,2", 0, "nothing to do")
+		c.want(assign+"pay-0=1", 0, "the replication factor drops to 1")
+		c.stdin = c.want(assign+"pay-1=3,2", 0, "copies 1 replica")
+		c.want(executeStdin, 0, "^pay-1  started$")
+		c.settle(verifyStdin, "pay-1  complete")
+		c.want("topics describe", 0, `^pay +0 +1 +\d+ +1,2 .*\npay +1 +2 +\d+ +3,2 `)
+	})
+}
+
 func TestThrottledMove(t *testing.T) {
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		c.want("topics alter --topic pay --config leader.replication.throttled.replicas=1:2", 0, "")

@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // goalFlags adds the flags that readGoals reads.
@@ -19,6 +20,7 @@ func goalFlags(cmd *cobra.Command) {
 	f.StringArray("topics", nil, "topic `NAMES` or patterns, such as 'orders,log*'")
 	cmdutil.HideFlags(f, "topics")
 	f.Bool("all-topics", false, "plan for all topics")
+	f.StringArray("assign", nil, "give a partition exactly these replicas, such as orders-0=3,1; may be repeated")
 	f.String("broker-list", "", "the only brokers that may have replicas, such as 1,2,3")
 	f.StringArray("decommission", nil, "move all replicas off these `BROKERS`, such as 4,5")
 	cmdutil.NumberFlag[int16](f, "replication-factor", 0, "give every partition `N` replicas")
@@ -45,6 +47,10 @@ func readGoals(cmd *cobra.Command) (g reassignplan.Goals, err error) {
 	if g.Batch != (reassignplan.Limit{}) && f.Text("out-dir") == "" {
 		return g, cmdutil.UsageError("batches are files in a directory: give --out-dir DIR")
 	}
+	if f.Set.Changed("assign") {
+		g.Assign, err = readAssign(f)
+		return g, err
+	}
 	if g.Balance, err = readBalance(f); err != nil {
 		return g, err
 	}
@@ -59,7 +65,7 @@ func readGoals(cmd *cobra.Command) (g reassignplan.Goals, err error) {
 	if f.Set.Changed("broker-list") {
 		g.Brokers, err = cmdutil.ParseBrokers(f.Text("broker-list"))
 	} else if g.OnlyBrokers() {
-		err = cmdutil.UsageError("no goal: give --broker-list, --decommission, --replication-factor or --balance")
+		err = cmdutil.UsageError("no goal: give --broker-list, --decommission, --replication-factor or --balance, or --assign for single partitions")
 	}
 	for _, id := range g.Decommission {
 		if slices.Contains(g.Brokers, id) {
@@ -67,6 +73,35 @@ func readGoals(cmd *cobra.Command) (g reassignplan.Goals, err error) {
 		}
 	}
 	return g, err
+}
+
+// readAssign reads --assign, which leaves nothing for other goals to decide.
+func readAssign(f cmdutil.ParsedFlags) (map[kafka.TopicPartition][]kafka.BrokerID, error) {
+	if f.Set.NArg() > 0 {
+		return nil, cmdutil.UsageError("--assign names the partitions: leave out %q", f.Set.Arg(0))
+	}
+	for _, other := range []string{"topics", cmdutil.TopicsFileFlag, "all-topics", "broker-list", "decommission", "replication-factor", "balance", "from-scratch"} {
+		if f.Set.Changed(other) {
+			return nil, cmdutil.UsageError("give --assign or --%s, not both", other)
+		}
+	}
+	assign := map[kafka.TopicPartition][]kafka.BrokerID{}
+	for _, word := range f.List("assign") {
+		name, list, _ := strings.Cut(word, "=")
+		tp, badName := kafka.ParseTopicPartition(name)
+		replicas, badList := cmdutil.ParseBrokers(list)
+		switch {
+		case badName != nil || badList != nil:
+			return nil, cmdutil.UsageError("--assign %q: give a partition and different broker ids, such as orders-0=3,1", word)
+		case assign[tp] != nil:
+			return nil, cmdutil.UsageError("--assign names %s twice; remove one", tp)
+		}
+		assign[tp] = replicas
+	}
+	if len(assign) == 0 {
+		return nil, cmdutil.UsageError("--assign is empty: give a partition and its brokers, such as orders-0=3,1")
+	}
+	return assign, nil
 }
 
 // commaList returns the words of a repeatable flag, or nil if it is not set.

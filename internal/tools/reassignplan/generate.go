@@ -29,13 +29,16 @@ type Goals struct {
 	Balance      placement.Options
 	IgnoreRacks  bool
 
+	// Assign gives the replicas of some partitions outright, in place of all the above.
+	Assign map[kafka.TopicPartition][]kafka.BrokerID
+
 	Max, Batch Limit // of the whole plan, and of each batch
 	Conditions
 }
 
 // OnlyBrokers reports whether g has no goal other than Brokers.
 func (g Goals) OnlyBrokers() bool {
-	return len(g.Decommission) == 0 && g.Factor == 0 && g.Balance == placement.Options{}
+	return g.Assign == nil && len(g.Decommission) == 0 && g.Factor == 0 && g.Balance == placement.Options{}
 }
 
 // Report is a plan with its findings (reference/reassign.md#what-it-gives).
@@ -111,6 +114,9 @@ func Generate(ctx context.Context, c *zkmeta.Cluster, goals Goals) (*Report, err
 		goals.Balance.Replicas = true
 	}
 	g := &generator{cluster: c, goals: goals, sizes: newSizer(goals.Sizes), report: r, notes: map[note][]string{}}
+	if goals.Assign != nil {
+		g.selectAssigned()
+	}
 	g.selectBrokers()
 	g.selectPartitions()
 	if g.flush(); !r.Has(report.Error) {
@@ -125,7 +131,7 @@ func Generate(ctx context.Context, c *zkmeta.Cluster, goals Goals) (*Report, err
 }
 
 func (g *generator) plan(ctx context.Context, listAll bool) error {
-	lists, err := placement.Propose(g.partitions, g.brokers, g.goals.Balance)
+	lists, err := g.propose()
 	if err != nil {
 		return err
 	}

@@ -28,11 +28,7 @@ func (g *generator) selectBrokers() {
 	}
 	for _, id := range g.goals.Brokers {
 		if g.cluster.Broker(id) == nil && !g.leaving[id] {
-			name := "unknown-broker"
-			if g.replicasOn(id) > 0 {
-				name = "broker-down"
-			}
-			g.find(report.Error, name, humanize.Broker(id), humanize.Broker(id)+" is not registered; start it, or change --broker-list")
+			g.unregistered(id, "--broker-list")
 		}
 	}
 	var rackless []string
@@ -145,6 +141,9 @@ func (g *generator) selectPartitions() {
 		for i := range t.Partitions {
 			state := &t.Partitions[i]
 			tp := kafka.TopicPartition{Topic: t.Name, Partition: state.Partition}
+			if g.goals.Assign != nil && g.goals.Assign[tp] == nil {
+				continue
+			}
 			p := placement.Partition{Topic: t.Name, Replicas: state.Replicas, Factor: cmp.Or(g.goals.Factor, len(state.Replicas)), Size: g.sizes.of(tp), Fixed: true}
 			switch {
 			case state.Reassigning() || requested[tp]:
@@ -156,6 +155,8 @@ func (g *generator) selectPartitions() {
 				g.skip("offline-partition", tp.String(), "no leader to copy from")
 			case t.HasObservers():
 				g.skip("placement-constraints", tp.String(), "its topic has observers, which only Confluent's tools can place")
+			case g.goals.Assign != nil:
+				p.Fixed, p.Factor = false, 0 // its brokers have been checked
 			default:
 				g.constrain(&p, tp, state)
 			}
