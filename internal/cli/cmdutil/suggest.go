@@ -4,11 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/spelling"
 )
 
 // ExplainUsage adds a suggestion to cobra's error for an invalid command line. cmd is the last
@@ -16,23 +19,30 @@ import (
 func ExplainUsage(cmd *cobra.Command, args []string, err error) error {
 	words := cmd.Flags().Args() // those before the first bad flag
 	unknown, badFlag := errors.AsType[*pflag.NotExistError](err)
-	// Kafka's tools name the action by a flag: kafka-topics.sh --list.
-	action := slices.IndexFunc(cmd.Commands(), func(c *cobra.Command) bool { return slices.Contains(args, "--"+c.Name()) })
-	switch {
-	case len(words) > 0 && cmd.HasSubCommands():
+	switch action, flag := actionOf(cmd, args); {
+	case badFlag && action != nil && len(words) == 0:
+		return didYouMean(fmt.Errorf("unknown flag: %s", flag), commandWords(action), action)
+	case len(words) > 0 && cmd.HasSubCommands() && flagFor(cmd, words[0]) != "config":
 		err = fmt.Errorf("unknown command %q for %q", words[0], cmd.CommandPath())
-		if name := nearestCommand(cmd, words[0]); name != "" {
+		if hint := bySynonym(cmd, strings.ToLower(words[0]), err); hint != nil {
+			return hint
+		}
+		if name := nearest(words[0], commandNames(cmd)); name != "" {
 			if meant, _, e := cmd.Find(append([]string{name}, words[1:]...)); e == nil {
 				return didYouMean(err, commandWords(meant), meant)
 			}
 		}
-	case badFlag && action >= 0:
-		meant := cmd.Commands()[action]
-		return didYouMean(err, commandWords(meant), meant)
 	case badFlag && unknown.GetSpecifiedName() == "bootstrap-server" && cmd.Flags().Lookup(ZKTLSFlag) != nil: // dev has only --zookeeper
 		err = fmt.Errorf("%s needs ZooKeeper, not a broker: give --zookeeper instead of --bootstrap-server", commandWords(cmd))
-	case badFlag && unknown.GetSpecifiedShortnames() == "":
-		if name := nearestFlag(cmd, unknown.GetSpecifiedName()); name != "" {
+	case badFlag:
+		name, dashes := unknown.GetSpecifiedName(), "--"
+		if unknown.GetSpecifiedShortnames() != "" {
+			dashes = "-"
+		}
+		if hint := bySynonym(cmd, dashes+name, err); hint != nil {
+			return hint
+		}
+		if name := nearest(name, flagNames(cmd)); name != "" {
 			return didYouMean(err, "--"+name, cmd)
 		}
 	case len(words) > 0 && strings.HasPrefix(err.Error(), "unknown command"):
@@ -50,7 +60,9 @@ func ExplainUsage(cmd *cobra.Command, args []string, err error) error {
 // flagFor returns the unused flag that a stray argument was probably meant for, or "".
 func flagFor(cmd *cobra.Command, argument string) string {
 	name := "topic"
-	if _, err := os.Stat(argument); err == nil {
+	if cmd.Annotations[Serving] != "" && slices.Contains([]string{".properties", ".yaml", ".yml"}, filepath.Ext(argument)) {
+		name = "config" // as kafka-server-start.sh takes it
+	} else if _, err := os.Stat(argument); err == nil {
 		name = "snapshot"
 	}
 	if f := cmd.Flags().Lookup(name); f == nil || f.Changed || f.Hidden {
@@ -68,24 +80,98 @@ func commandWords(cmd *cobra.Command) string {
 	return strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ")
 }
 
-// nearestCommand returns the subcommand that starts with typed or differs from it by at most
-// two letters, or "" if there is none.
-func nearestCommand(cmd *cobra.Command, typed string) string {
-	for distance := range 3 {
-		cmd.SuggestionsMinimumDistance = distance
-		if names := cmd.SuggestionsFor(typed); len(names) > 0 {
-			return names[0]
+// neverSuggested is the command that takes part in a real cluster's controller election. Nobody
+// should arrive there by a guess.
+const neverSuggested = "run"
+
+// commandNames returns the subcommands that may be suggested.
+func commandNames(cmd *cobra.Command) (names []string) {
+	for _, c := range cmd.Commands() {
+		if c.IsAvailableCommand() && c.Name() != neverSuggested {
+			names = append(names, c.Name())
 		}
 	}
-	return ""
+	return names
 }
 
-// nearestFlag is like nearestCommand for flags. It wraps them in commands, which cobra can
-// compare.
-func nearestFlag(cmd *cobra.Command, typed string) string {
-	flags := &cobra.Command{}
+func flagNames(cmd *cobra.Command) (names []string) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		flags.AddCommand(&cobra.Command{Use: f.Name, Hidden: f.Hidden, RunE: RequireSubcommand})
+		if !f.Hidden {
+			names = append(names, f.Name)
+		}
 	})
-	return nearestCommand(flags, typed)
+	return names
+}
+
+// actionOf returns the subcommand that args name as Kafka's scripts do, and the flag that names it:
+// kafka-topics.sh --list, or kafka-leader-election.sh --election-type PREFERRED.
+func actionOf(cmd *cobra.Command, args []string) (action *cobra.Command, flag string) {
+	const typeFlag = "--election-type"
+	line := strings.ToLower(strings.Join(args, " ")) + " "
+	for _, name := range commandNames(cmd) {
+		switch {
+		case slices.Contains(args, "--"+name):
+			flag = "--" + name
+		case strings.Contains(line, typeFlag+" "+name+" "), strings.Contains(line, typeFlag+"="+name+" "):
+			flag = typeFlag
+		default:
+			continue
+		}
+		action, _, _ = cmd.Find([]string{name})
+		return action, flag
+	}
+	return nil, ""
+}
+
+// bySynonym returns err with the hint of Synonyms for a word or a flag, or nil if there is none.
+func bySynonym(cmd *cobra.Command, typed string, err error) error {
+	root := cmd.Root() // in the shell of zk, it is zk
+	after := strings.TrimSpace(strings.TrimPrefix(cmd.CommandPath(), "zkcontroller"))
+	for _, s := range Synonyms {
+		if !s.matches(after, typed) {
+			continue
+		}
+		meant, page := strings.TrimPrefix(strings.ReplaceAll(s.Meant, "TYPED", typed), root.Name()+" "), cmd
+		if flag, ok := strings.CutPrefix(meant, "--"); !ok && meant != "" {
+			page, _, _ = root.Find(strings.Fields(meant))
+		} else if ok && !slices.Contains(flagNames(cmd), strings.Fields(flag)[0]) {
+			continue
+		}
+		if s.Note != "" {
+			err = fmt.Errorf("%w; %s", err, s.Note)
+		}
+		if meant == "" {
+			return UsageError("%w; see %s --help", err, page.CommandPath())
+		}
+		return didYouMean(err, meant, page)
+	}
+	return nil
+}
+
+// nearest returns the name that begins with typed, or else the one that typed most likely
+// misspells, or "". Any short word is close to any other, so a shorter word is allowed fewer edits.
+func nearest(typed string, names []string) (best string) {
+	typed = strings.ToLower(typed)
+	if slices.Contains(names, typed) {
+		return typed
+	}
+	if len(typed) < 3 {
+		return ""
+	}
+	least := spelling.MaxEdits + 1
+	for _, name := range names {
+		if strings.HasPrefix(name, typed) {
+			return name
+		}
+		d := spelling.Distance(typed, name)
+		if d < least && (d == 1 || len(typed) > 4 || sameLetters(typed, name)) {
+			best, least = name, d
+		}
+	}
+	return best
+}
+
+// sameLetters recognizes swapped letters, which count as two edits.
+func sameLetters(a, b string) bool {
+	return slices.Equal(slices.Sorted(slices.Values([]byte(a))), slices.Sorted(slices.Values([]byte(b))))
 }

@@ -43,7 +43,7 @@ func (z *zkTool) setCommand() *cobra.Command {
 
 func (z *zkTool) deleteCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "delete PATH", Short: "Delete a node", Aliases: []string{"rm"}, SuggestFor: []string{"rmr", "deleteall"},
+		Use: "delete PATH", Short: "Delete a node", Aliases: []string{"rm"},
 		Long:    `Shows a node and deletes it, unless it has changed in the meantime. Nodes that registered brokers rely on are refused.`,
 		Example: "  # Elect a new controller.\n  zkcontroller zk delete /controller",
 	}

@@ -98,6 +98,8 @@ func faultArguments(args []string) (op string, broker kafka.BrokerID, err error)
 	switch {
 	case len(args) == 1:
 		return "", 0, cmdutil.UsageError("no broker: give its id, as in fault %s 2", op)
+	case len(args) == 3 && (op == "cut" || op == "mend"):
+		return "", 0, cmdutil.UsageError("fault %s takes one broker; give the other with --peer: %s", op, report.Command("fault", op, args[1], "--peer", args[2]))
 	case len(args) > 2:
 		return "", 0, cmdutil.UsageError("fault %s takes one broker; run it once for each", op)
 	}

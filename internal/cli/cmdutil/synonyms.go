@@ -1,0 +1,51 @@
+package cmdutil
+
+import (
+	"slices"
+	"strings"
+)
+
+// A Synonym says what to suggest for words that people know from other programs.
+type Synonym struct {
+	After string // the command that precedes the word; "" is the program, or any command for a flag
+	Typed string // words or flags, separated by spaces
+	Meant string // a command line, or a flag of the same command; may be empty; TYPED is the word
+	Note  string // may be empty
+}
+
+// Synonyms are consulted before the spelling. The first one that fits counts, and a flag fits only
+// a command that has it. None may lead to "run": see neverSuggested.
+var Synonyms = []Synonym{
+	{Typed: "up start serve local demo", Meant: "dev"},
+	{Typed: "ui gui web console", Meant: "dashboard"},
+	{Typed: "controller", Meant: "status", Note: `"status" shows the controller, and "dev" starts a test cluster that has one`},
+	{Typed: "brokers cluster health info", Meant: "status"},
+	{Typed: "check diagnose", Meant: "doctor"},
+	{Typed: "kill crash stop restart pause resume cut heal", Meant: "fault TYPED"},
+	{Typed: "produce producer consume consumer", Note: `this program has no producer or consumer: use any Kafka client with the brokers that "dev" prints`},
+	{After: "broker", Typed: "list ls status describe", Meant: "status"},
+	{After: "broker", Typed: "kill crash stop restart", Meant: "fault TYPED"},
+	{After: "reassign", Typed: "status progress", Meant: "reassign list", Note: `"reassign verify" checks one plan`},
+	{After: "reassign", Typed: "move", Meant: "reassign generate --assign"},
+	{After: "topics", Typed: "show get", Meant: "topics describe"},
+	{After: "zk", Typed: "rmr deleteall", Meant: "zk delete --recursive"},
+
+	{Typed: "--zk --zk-connect -z", Meant: "--zookeeper"},
+	{Typed: "-b --bootstrap --brokers --broker-list", Meant: "--bootstrap-server"},
+	{Typed: "-b", Meant: "--brokers"},
+	{Typed: "--json", Meant: "--output json"},
+	{Typed: "--yaml", Meant: "--output yaml"},
+	{Typed: "--format", Meant: "--output"},
+	{Typed: "--kafka-version --release --version", Meant: "--profile"},
+	{After: "topics alter", Typed: "--replication-factor", Meant: "reassign generate --replication-factor", Note: "changing it takes a reassignment"},
+	{After: "zk ls", Typed: "-R -r --recursive", Meant: "zk tree"},
+	{After: "elect", Typed: "--election-type", Note: `the type is a subcommand: "elect preferred" or "elect unclean"`},
+	{After: "elect preferred", Typed: "--election-type", Note: "the subcommand is the type: leave the flag out"},
+	{After: "elect unclean", Typed: "--election-type", Note: "the subcommand is the type: leave the flag out"},
+}
+
+// matches reports whether s is about a word or a flag that was typed after a command.
+func (s Synonym) matches(after, typed string) bool {
+	anywhere := s.After == "" && strings.HasPrefix(typed, "-")
+	return (anywhere || s.After == after) && slices.Contains(strings.Fields(s.Typed), typed)
+}
