@@ -13,6 +13,8 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/base/filelock"
+	"github.com/zkcontroller/zkcontroller/internal/base/platform"
 	"github.com/zkcontroller/zkcontroller/internal/base/rawfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -241,7 +243,7 @@ func canWrite(dir string) error {
 	if err != nil {
 		return err
 	}
-	return f.Close()
+	return filelock.Close(f)
 }
 
 // checkpoints holds the checkpoint files of one log directory.
@@ -268,6 +270,9 @@ func (c checkpoints) options(tp kafka.TopicPartition, o commitlog.Options) commi
 
 // loadDir opens the logs of a directory, except those of unfinished moves, which it returns.
 func (b *Broker) loadDir(i int, dir string) (unfinished []foundLog, _ error) {
+	if err := platform.CheckDataFolder("a log directory", "keep the records in memory"); err != nil {
+		return nil, err
+	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}

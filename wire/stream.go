@@ -8,7 +8,8 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"syscall"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/neterr"
 )
 
 const tlsRecord = 16 << 10
@@ -78,5 +79,5 @@ func (s *stream) readSized(limit int) ([]byte, error) {
 // disconnected reports whether the other side closed the connection.
 func disconnected(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.ErrClosedPipe) ||
-		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+		neterr.Reset(err)
 }

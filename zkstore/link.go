@@ -11,11 +11,11 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
+	"github.com/zkcontroller/zkcontroller/internal/base/neterr"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/zkwire"
@@ -236,7 +236,7 @@ func (l *link) countTimeout(err error) {
 }
 
 func (l *link) countAbsent(err error) {
-	if e, ok := errors.AsType[*net.DNSError](err); ok && e.IsNotFound || errors.Is(err, syscall.ECONNREFUSED) {
+	if e, ok := errors.AsType[*net.DNSError](err); ok && e.IsNotFound || neterr.Refused(err) {
 		l.mu.Lock()
 		l.absent++
 		l.mu.Unlock()

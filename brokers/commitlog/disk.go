@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/platform"
 	"github.com/zkcontroller/zkcontroller/internal/base/rawfile"
 )
 
@@ -44,6 +45,9 @@ type disk struct {
 // recovery point is a *DamageError. The high watermark begins at the log start offset; the caller
 // restores it from its checkpoint.
 func Open(dir string, o Options) (*Log, error) {
+	if err := platform.CheckDataFolder("a log on disk", "keep the log in memory"); err != nil {
+		return nil, &StorageError{"open", dir, err}
+	}
 	l := &Log{opts: o, disk: &disk{dir: dir}}
 	found, err := list(dir)
 	if err != nil {

@@ -73,7 +73,7 @@ func BenchmarkDev(b *testing.B) {
 			b.Fatal(err)
 		}
 		leave += time.Since(begun).Seconds() * 1000
-		rss += float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss) / 1024
+		rss += testenv.PeakMemory(cmd.ProcessState) / 1024
 		b.StartTimer()
 	}
 	b.ReportMetric(float64(b.Elapsed().Microseconds())/1000/float64(b.N), "ms-to-topic")

@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -127,5 +127,5 @@ func (c *startupCost) add(b *testing.B, dev *exec.Cmd) {
 		b.Fatal(err)
 	}
 	c.cpu += (dev.ProcessState.UserTime() + dev.ProcessState.SystemTime()).Seconds()
-	c.rss += float64(dev.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)
+	c.rss += testenv.PeakMemory(dev.ProcessState)
 }

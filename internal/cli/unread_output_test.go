@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bufio"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -25,17 +24,7 @@ func fullPipe(t *testing.T) *os.File {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { r.Close(); w.Close() })
-	raw, err := w.SyscallConn()
-	if err == nil {
-		err = raw.Control(func(fd uintptr) { // os.Pipe has made it nonblocking
-			for full := error(nil); !errors.Is(full, syscall.EAGAIN); {
-				_, full = syscall.Write(int(fd), []byte{'\n'})
-			}
-		})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	testenv.FillPipe(t, w)
 	return w
 }
 

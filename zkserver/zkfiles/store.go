@@ -12,6 +12,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/platform"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -68,6 +69,9 @@ type start struct {
 func Open(o Options) (*Store, error) {
 	if o.DataDir == "" {
 		return nil, errors.New("open ZooKeeper's data: no folder is named; set DataDir")
+	}
+	if err := platform.CheckDataFolder("ZooKeeper's data folder", "keep the znodes in memory (zkcontroller zookeeper --listen PORT, or no DataDir)"); err != nil {
+		return nil, err
 	}
 	if o.LogDir == "" {
 		o.LogDir = o.DataDir

@@ -1,25 +1,21 @@
 package filelock
 
-import (
-	"errors"
-	"io"
-	"os"
-	"syscall"
-)
+import "os"
 
-// openFileLock is F_OFD_SETLK. The lock belongs to the open file and conflicts with Java's locks.
-const openFileLock = 37
+var system locker = openFileLocks{}
 
-// TryLock locks f until it is closed. It returns ErrHeld instead of waiting.
-func TryLock(f *os.File) error { return try(f, syscall.F_WRLCK) }
+// openFileLocks belong to the open file, so the kernel does all the work.
+type openFileLocks struct{}
 
-// TryShare is like TryLock, but f may be read-only, and others may share the lock.
-func TryShare(f *os.File) error { return try(f, syscall.F_RDLCK) }
+const setOpenFileLock = 37 // F_OFD_SETLK
 
-func try(f *os.File, kind int16) error {
-	err := syscall.FcntlFlock(f.Fd(), openFileLock, &syscall.Flock_t{Type: kind, Whence: io.SeekStart})
-	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EACCES) {
-		return ErrHeld
-	}
-	return err
+func (openFileLocks) try(f *os.File, shared bool) error { return fcntl(f, setOpenFileLock, shared) }
+
+func (openFileLocks) close(f *os.File) error { return f.Close() }
+
+// UseProcessLocks switches to the locks of macOS until restore is called. It is for tests that do
+// not run in parallel.
+func UseProcessLocks() (restore func()) {
+	system = &processLocks{}
+	return func() { system = openFileLocks{} }
 }

@@ -1,11 +1,16 @@
-//go:build !linux
+//go:build !unix
 
 package filelock
 
 import "os"
 
-// TryLock does nothing: files are locked only on Linux.
-func TryLock(*os.File) error { return nil }
+// Supported reports whether files are locked on this system.
+const Supported = false
 
-// TryShare does nothing, like TryLock.
-func TryShare(*os.File) error { return nil }
+var system locker = noLocks{}
+
+type noLocks struct{}
+
+func (noLocks) try(*os.File, bool) error { return nil }
+
+func (noLocks) close(f *os.File) error { return f.Close() }

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/filelock"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
@@ -67,8 +67,8 @@ func recoverScanCommand() *cobra.Command {
 			fmt.Fprint(stderr, report.Wrap("", "", "The broker did not shut down cleanly. If its machine crashed or lost power, scan again with --verify: "+
 				humanize.Counted(s.Unverified, "replica")+" may end earlier than this scan says."))
 		}
-		if runtime.GOOS != "linux" {
-			report.PrintLine(stderr, "warning: only on Linux can the scan tell whether the broker still runs; make sure that it was stopped")
+		if !filelock.Supported {
+			report.PrintLine(stderr, "warning: on this system the scan cannot tell whether the broker still runs; make sure that it was stopped")
 		}
 		return nil
 	}

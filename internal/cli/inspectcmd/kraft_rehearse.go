@@ -19,6 +19,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/parse"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/readiness"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/rehearsal"
@@ -68,7 +69,7 @@ has loopback addresses and made-up secrets in place of the real ones.`,
 
 func (k *kraftRehearsal) run(cmd *cobra.Command, _ []string) (err error) {
 	deadline := time.Now().Add(k.from.Timeout)
-	if err := k.checkFlags(cmd); err != nil {
+	if err := cmp.Or(kraftprocess.CheckPlatform(), k.checkFlags(cmd)); err != nil {
 		return err
 	}
 	o, err := k.checkOptions(cmd)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/platform"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
@@ -24,6 +25,9 @@ A folder that already has ZooKeeper data is refused.`,
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *dir == "" {
 			return cmdutil.UsageError("give --data-dir DIR, the folder to make")
+		}
+		if err := platform.CheckDataFolder("snapshot load", "serve the snapshot from memory with dev --load"); err != nil {
+			return err
 		}
 		t, _, err := cmdutil.TakeFromFile(cmd, args[0], true)
 		if err != nil {

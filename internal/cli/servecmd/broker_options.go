@@ -15,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -88,6 +89,9 @@ func planOfConfig(c *config.Config) ([]assembly.BrokerOptions, error) {
 	}
 	p := assembly.BrokerOptions{LikeReal: true, Settings: brokerSettings(c)}
 	p.LogDirs = p.Settings.Logs().Dirs // log.dirs, or log.dir
+	if err := logdirs.CheckPlatform(p.LogDirs); err != nil {
+		return nil, err
+	}
 	bind := c.Listeners
 	if len(bind) == 0 {
 		name := kafka.Plaintext.String()

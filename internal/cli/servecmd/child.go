@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -26,7 +27,7 @@ const (
 // The returned error carries its exit status.
 func runChild(cmd *cobra.Command, words, variables []string) error {
 	signals := make(chan os.Signal, 16)
-	pass := []os.Signal{syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2}
+	pass := append([]os.Signal{syscall.SIGQUIT}, userSignals...)
 	if !signal.Ignored(syscall.SIGHUP) { // under nohup, the child must ignore it too
 		pass = append(pass, syscall.SIGHUP)
 	}
@@ -71,7 +72,7 @@ func addSelfToPath() {
 	if _, err := exec.LookPath(name); err == nil {
 		return
 	}
-	if self, err := os.Executable(); err == nil && filepath.Base(self) == name && os.Getenv("PATH") != "" {
+	if self, err := os.Executable(); err == nil && strings.TrimSuffix(filepath.Base(self), ".exe") == name && os.Getenv("PATH") != "" {
 		os.Setenv("PATH", os.Getenv("PATH")+string(os.PathListSeparator)+filepath.Dir(self))
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -19,12 +18,15 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/base/neterr"
+	"github.com/zkcontroller/zkcontroller/internal/base/platform"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
+	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -81,7 +83,7 @@ func devCommand() *cobra.Command {
 
 // start reads the flags and the configuration, and runs the cluster.
 func (d *dev) start(cmd *cobra.Command, args []string) error {
-	if err := cmp.Or(d.eventLog.check(), d.checkExternal(cmd), d.checkSecure(cmd), d.checkKRaft(cmd), d.checkRacks(cmd), d.checkNetwork(cmd)); err != nil {
+	if err := cmp.Or(d.checkPlatform(), d.eventLog.check(), d.checkExternal(cmd), d.checkSecure(cmd), d.checkKRaft(cmd), d.checkRacks(cmd), d.checkNetwork(cmd)); err != nil {
 		return err
 	}
 	if dash := cmd.ArgsLenAtDash(); len(args) > 0 && dash != 0 {
@@ -137,6 +139,17 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 		defer remove()
 	}
 	return d.run(cmd, args)
+}
+
+// checkPlatform refuses the flags that need a data folder where there can be none.
+func (d *dev) checkPlatform() error {
+	switch {
+	case d.dataDir != "":
+		return platform.CheckDataFolder("--data-dir", "leave the flag out to keep everything in memory")
+	case d.kraft:
+		return kraftprocess.CheckPlatform()
+	}
+	return nil
 }
 
 // dev is one run of the command.
@@ -309,7 +322,7 @@ func (d *dev) serveAdmin(address string, shown cluster.Shown, log logrus.FieldLo
 		return d.network.publishAdmin(shown, log)
 	}
 	at, stop, err := adminport.Serve(address, shown, log)
-	if errors.Is(err, syscall.EADDRINUSE) && d.config.Lookup("zkc.admin").Origin == "environment "+cmdutil.AdminVariable {
+	if neterr.InUse(err) && d.config.Lookup("zkc.admin").Origin == "environment "+cmdutil.AdminVariable {
 		host, _, _ := net.SplitHostPort(address) // Listen has accepted it
 		return adminport.Serve(net.JoinHostPort(host, "0"), shown, log)
 	}

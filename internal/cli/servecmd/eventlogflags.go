@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 )
 
 // eventLogFlags holds --event-log and --event-log-max.
@@ -33,5 +34,5 @@ func (e *eventLogFlags) check() error {
 	case e.max > 0 && e.path == "":
 		return cmdutil.UsageError("--event-log-max limits the file of --event-log; give both")
 	}
-	return nil
+	return eventlog.CheckRotation(e.max)
 }

@@ -8,12 +8,12 @@ import (
 	"net"
 	"os"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/sirupsen/logrus"
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/neterr"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
@@ -159,7 +159,7 @@ func listenAddress(address, key string, isFile bool, log *logrus.Logger) ([]net.
 }
 
 func portRemedy(err error) string {
-	if errors.Is(err, syscall.EADDRINUSE) {
+	if neterr.InUse(err) {
 		return "stop the process that uses the port, or choose another port"
 	}
 	return "give an address of this machine and a port that may be opened"

@@ -6,6 +6,7 @@ import (
 	"os"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/filelock"
+	"github.com/zkcontroller/zkcontroller/internal/base/platform"
 )
 
 // rotatingFile appends to a file. If max is set, it renames the file to FILE.1 at that size and begins it anew.
@@ -15,7 +16,18 @@ type rotatingFile struct {
 	max int64
 }
 
+// CheckRotation refuses a maximum size on a system that cannot rename an open file.
+func CheckRotation(maxSize int64) error {
+	if maxSize <= 0 {
+		return nil
+	}
+	return platform.CheckDataFolder("--event-log-max", "leave the flag out")
+}
+
 func openRotating(path string, maxSize int64) (*rotatingFile, error) {
+	if err := CheckRotation(maxSize); err != nil {
+		return nil, err
+	}
 	if info, err := os.Lstat(path); maxSize > 0 && err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s: --event-log-max renames the file, so it must be a regular one; give another path", path)
 	}
@@ -27,6 +39,9 @@ func openRotating(path string, maxSize int64) (*rotatingFile, error) {
 }
 
 const appendFlags = os.O_CREATE | os.O_APPEND | os.O_WRONLY
+
+// Close also releases the lock of a rotation.
+func (f *rotatingFile) Close() error { return filelock.Close(f.File) }
 
 // rotate moves on to a new file if this one is full or was renamed, and reports whether it did.
 func (f *rotatingFile) rotate() (bool, error) {

@@ -43,7 +43,7 @@ func Read(ctx context.Context, dirs []string, o Options) (*Scan, error) {
 		// Held to the end, so that the broker cannot start in the middle of the scan.
 		lock, err := os.Open(filepath.Join(dir, ".lock"))
 		if err == nil {
-			defer lock.Close()
+			defer filelock.Close(lock)
 			err = filelock.TryShare(lock)
 		}
 		if errors.Is(err, filelock.ErrHeld) {

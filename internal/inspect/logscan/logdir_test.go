@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -86,13 +85,13 @@ func TestRefusedDirectories(t *testing.T) {
 }
 
 func TestLock(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("files are locked only on Linux")
+	if !filelock.Supported {
+		t.Skip("this system has no file locks")
 	}
 	dirs := []string{files{}.write(t, t.TempDir()), files{".lock": ""}.write(t, t.TempDir())}
 	broker, err := os.OpenFile(filepath.Join(dirs[1], ".lock"), os.O_RDWR, 0)
 	must(t, err)
-	defer broker.Close()
+	defer filelock.Close(broker)
 	_, err = Read(t.Context(), dirs, Options{Progress: func(string, int, int) {
 		if err := filelock.TryLock(broker); !errors.Is(err, filelock.ErrHeld) {
 			t.Errorf("a broker could start during the scan: %v", err)

@@ -114,6 +114,9 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 		return nil, misconfigured(fmt.Errorf("%d brokers would be one candidate: give one broker", len(o.Brokers)))
 	}
 	for _, p := range o.Brokers {
+		if err := logdirs.CheckPlatform(p.LogDirs); err != nil {
+			return nil, logDirError(err)
+		}
 		if err := logdirs.Check(p.LogDirs, int32(p.Broker.ID), o.Log); err != nil {
 			return nil, logDirError(err)
 		}

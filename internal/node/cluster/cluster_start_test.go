@@ -6,7 +6,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -133,7 +132,7 @@ func TestKindsOfLogDirErrors(t *testing.T) {
 			t.Errorf("%s: kind %d, want %d", tc.what, got, tc.want)
 		}
 	}
-	if runtime.GOOS == "linux" && start(own) != Refused {
+	if start(own) != Refused {
 		t.Error("a locked directory is not refused")
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/platform"
 )
 
 // Installation is a Java runtime and the jars of Kafka 3.9.
@@ -37,6 +39,9 @@ var (
 // Find checks that dir is a distribution of Kafka 3.9 or a folder of its jars,
 // and finds Java by JAVA_HOME or PATH. Its errors wrap ErrKafka or ErrJava.
 func Find(ctx context.Context, dir string) (Installation, error) {
+	if err := CheckPlatform(); err != nil {
+		return Installation{}, err
+	}
 	var in Installation
 	if err := in.findKafka(dir); err != nil {
 		return Installation{}, fmt.Errorf("%w: %w: %s", ErrKafka, err, kafkaRemedy)
@@ -47,6 +52,11 @@ func Find(ctx context.Context, dir string) (Installation, error) {
 		return Installation{}, fmt.Errorf("%w: %w: %s", ErrJava, err, javaRemedy)
 	}
 	return in, nil
+}
+
+// CheckPlatform refuses a system on which the controller can have no data folder.
+func CheckPlatform() error {
+	return platform.CheckDataFolder("starting a KRaft controller", "run this on another machine")
 }
 
 func (in *Installation) findKafka(dir string) (err error) {

@@ -11,8 +11,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"unicode/utf16"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/neterr"
 )
 
 // Defaults of Options.
@@ -62,7 +63,7 @@ func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
 // CheckPort returns an error if a controller could not listen on the port.
 func CheckPort(port int) error {
 	l, err := net.Listen("tcp", loopback(port))
-	if errors.Is(err, syscall.EADDRINUSE) {
+	if neterr.InUse(err) {
 		return portInUse(loopback(port))
 	} else if err != nil {
 		return err

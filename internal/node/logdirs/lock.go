@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/filelock"
+	"github.com/zkcontroller/zkcontroller/internal/base/platform"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 )
 
@@ -17,10 +18,13 @@ const lockFile = ".lock"
 // precede opening any log, because recovery would truncate another process's write in progress.
 // Unwritable directories are skipped; the broker marks them offline.
 func Lock(dirs []string) (unlock func(), err error) {
+	if err := CheckPlatform(dirs); err != nil {
+		return nil, err
+	}
 	var held []*os.File
 	unlock = func() {
 		for _, f := range held {
-			f.Close()
+			filelock.Close(f)
 		}
 	}
 	for _, dir := range slicesx.SortedSet(dirs) {
@@ -36,6 +40,14 @@ func Lock(dirs []string) (unlock func(), err error) {
 	return unlock, nil
 }
 
+// CheckPlatform refuses log directories on a system that cannot lock them.
+func CheckPlatform(dirs []string) error {
+	if len(dirs) == 0 {
+		return nil
+	}
+	return platform.CheckDataFolder("log.dirs", "remove log.dirs and log.dir to keep the records in memory")
+}
+
 func lockLogDir(dir string) (*os.File, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
@@ -46,7 +58,7 @@ func lockLogDir(dir string) (*os.File, error) {
 		return nil, err
 	}
 	if err := filelock.TryLock(f); err != nil {
-		f.Close()
+		filelock.Close(f)
 		return nil, fmt.Errorf("lock %s: %w", path, err)
 	}
 	return f, nil

@@ -3,7 +3,6 @@ package logdirs
 import (
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 )
@@ -11,9 +10,6 @@ import (
 // Log directories are used by one process at a time; who comes second hears who
 // has what, and has nothing.
 func TestLockLogDirs(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("locks of log directories are Linux's")
-	}
 	root := t.TempDir()
 	a, b := filepath.Join(root, "a"), filepath.Join(root, "b")
 	unlock, err := Lock([]string{a, b, a})

@@ -9,8 +9,9 @@ import (
 	"net"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/neterr"
 )
 
 // Error is a TLS failure with a known cause.
@@ -50,7 +51,7 @@ func Explain(err error) error {
 const useTLSPort = "give its TLS port, or connect without TLS"
 
 func explainHandshake(err error) error {
-	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) {
+	if errors.Is(err, io.EOF) || neterr.Reset(err) {
 		return &Error{"the server closed the connection during the TLS handshake, as a port without TLS does", useTLSPort, true, err}
 	}
 	return Explain(err)

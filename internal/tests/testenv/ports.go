@@ -5,7 +5,6 @@ import (
 	"net"
 	"os"
 	"sync"
-	"syscall"
 	"testing"
 )
 
@@ -56,17 +55,4 @@ func FreePorts(t testing.TB, n int) (first int) {
 		}
 	}
 	return first
-}
-
-// canBind does not listen. A child that another test is just starting would inherit the listener
-// until its exec, and the port would still be taken when the caller binds it.
-func canBind(port int) bool {
-	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
-	if err != nil {
-		return false
-	}
-	defer syscall.Close(fd)
-	syscall.CloseOnExec(fd)
-	return syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1) == nil &&
-		syscall.Bind(fd, &syscall.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}) == nil
 }

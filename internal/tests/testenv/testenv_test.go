@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -124,7 +123,7 @@ func TestServers(t *testing.T) {
 			if got := read(); got != "x<nil>" {
 				t.Errorf("after a kill: %s", got)
 			}
-			if err := z.Signal(syscall.SIGSTOP); err != nil {
+			if err := z.Signal(sigStop); err != nil {
 				t.Fatal(err)
 			}
 			answer := make(chan string, 1)
@@ -140,7 +139,7 @@ func TestServers(t *testing.T) {
 					answered = false
 				}
 			}
-			if err := z.Signal(syscall.SIGCONT); err != nil {
+			if err := z.Signal(sigCont); err != nil {
 				t.Fatal(err)
 			}
 			if got := <-answer; got != "x<nil>" {

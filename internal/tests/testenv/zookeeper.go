@@ -342,9 +342,9 @@ func (z *ZKServer) Signal(sig syscall.Signal) error {
 	switch {
 	case z.Kind != Embedded:
 		return z.cmd.Process.Signal(sig)
-	case sig == syscall.SIGSTOP:
+	case sig == sigStop:
 		z.Embedded.Pause()
-	case sig == syscall.SIGCONT:
+	case sig == sigCont:
 		z.Embedded.Resume()
 	default:
 		return fmt.Errorf("%s: an embedded server knows no %s", z, sig)

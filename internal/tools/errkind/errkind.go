@@ -9,11 +9,12 @@ import (
 	"io"
 	"io/fs"
 	"net"
-	"syscall"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/neterr"
+	"github.com/zkcontroller/zkcontroller/internal/base/platform"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -53,12 +54,12 @@ func Of(err error) Kind {
 	}
 	answer, _ := errors.AsType[kafka.ErrorCode](err)
 	switch {
-	case errors.Is(err, zkpaths.ErrControllerMoved), errors.Is(err, zkpaths.ErrFenceLost),
+	case errors.Is(err, zkpaths.ErrControllerMoved), errors.Is(err, zkpaths.ErrFenceLost), errors.Is(err, platform.ErrWindows),
 		errors.As(err, new(*adminzk.KRaftError)), answer == kafka.NotController:
 		return Refused
 	case errors.Is(err, context.DeadlineExceeded), answer == kafka.RequestTimedOut,
 		errors.Is(err, zkpaths.ErrSessionExpired), errors.Is(err, zkpaths.ErrUnknownOutcome),
-		errors.Is(err, kgo.ErrClientClosed), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNREFUSED),
+		errors.Is(err, kgo.ErrClientClosed), errors.Is(err, io.EOF), neterr.Refused(err),
 		errors.As(err, new(net.Error)) && !isLocal(err):
 		return Unreachable
 	}

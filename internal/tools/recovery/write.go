@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/platform"
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -26,6 +27,9 @@ type Output struct {
 
 // Check returns an error unless the output is new, and outside every log directory.
 func (o Output) Check() error {
+	if err := platform.CheckDataFolder("--data-dir", "give --save or --zookeeper instead"); err != nil && o.DataDir != "" {
+		return err
+	}
 	if entries, err := os.ReadDir(o.DataDir); len(entries) > 0 {
 		return errkind.Refused.Errorf("%s is not empty; name a new folder, and keep ZooKeeper's old one as it is", o.DataDir)
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {

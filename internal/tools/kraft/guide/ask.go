@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/neterr"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -147,7 +147,7 @@ func askController(ctx context.Context, c *brokermeta.Client, v configs.Voter, u
 	result := Controller{Server: Server{ID: v.ID, Address: v.Address, Mode: Unknown}}
 	resp, err := controllerVersions(ctx, c, v.Address, useTLS)
 	switch {
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case neterr.Refused(err):
 		result.Mode = readiness.Down
 	case err != nil:
 		result.Trouble = err.Error()

@@ -1,0 +1,5 @@
+//go:build unix && !linux
+
+package filelock
+
+var system locker = &processLocks{}

@@ -1,0 +1,7 @@
+//go:build !unix
+
+package servecmd
+
+import "os"
+
+var userSignals []os.Signal
