@@ -31,6 +31,7 @@ type Explanation struct {
 	Source   Source                      `json:"source"`
 
 	applied string // Rule without the rule's name, which is for scripts
+	raised  bool   // Epoch is not the one that the partition had at Since
 }
 
 // Tenure is the time of one leader, or of none.
@@ -87,7 +88,11 @@ func (x *Explanation) Print(w io.Writer, now time.Time) error {
 		}
 		return "since " + clock(t.Since)
 	}
-	text := report.Wrap("", "  ", join(", ", x.headline(), since(&x.Tenure)))
+	head := join(", ", x.headline(), since(&x.Tenure))
+	if x.raised {
+		head += fmt.Sprintf("; the latest epoch is %d", x.Epoch)
+	}
+	text := report.Wrap("", "  ", head)
 	line := func(label, value string) {
 		if value != "" {
 			text += report.Wrap(fmt.Sprintf("  %-9s", label), "           ", value)
@@ -130,7 +135,7 @@ func (x *Explanation) headline() string {
 	if x.Leader < 0 {
 		text = x.Partition + has + " no leader"
 	}
-	if x.Epoch != unknown {
+	if x.Epoch != unknown && !x.raised {
 		text += fmt.Sprintf(", epoch %d", x.Epoch)
 	}
 	return text

@@ -171,13 +171,20 @@ func (s *story) see(e *Event, state State) {
 	if s.now.Epoch != unknown && state.Epoch > s.now.Epoch+1 {
 		s.limit(fmt.Sprintf("it lacks the changes between leader epochs %d and %d, so others may have led meanwhile", s.now.Epoch, state.Epoch))
 	}
-	s.now.Epoch = state.Epoch
+	s.setEpoch(state.Epoch)
 	s.setISR(e, state.ISR, "changed earlier, and first seen by "+e.title())
 }
 
 func (s *story) limit(text string) {
 	if !slices.Contains(s.now.Source.Limits, text) {
 		s.now.Source.Limits = append(s.now.Source.Limits, text)
+	}
+}
+
+// setEpoch notes an epoch of the same leader. A controller also raises it when it removes a follower from the ISR.
+func (s *story) setEpoch(epoch int32) {
+	if epoch != s.now.Epoch {
+		s.now.Epoch, s.now.raised = epoch, epoch != unknown
 	}
 }
 
@@ -205,7 +212,8 @@ func (s *story) change(e *Event, c *Change) {
 		s.see(e, *c.From)
 	}
 	if s.now != nil && !c.MovesLeader() {
-		s.now.Epoch, s.now.Failed = c.To.Epoch, ""
+		s.now.Failed = ""
+		s.setEpoch(c.To.Epoch)
 		s.setISR(e, c.To.ISR, s.history.because(e))
 		return
 	}

@@ -32,12 +32,14 @@ func TestHistory(t *testing.T) {
 		`because a reassignment had its replicas in sync`:                    {created, change(FromRecord, "reassign", &first, second)},
 		`led by 3, epoch 1, since \S+ or earlier because unknown.* before 2`: {created, change(FromRecord, Seen, nil, second)},
 		`no answer of the leader is known before 2 since \S+ or earlier`:     {elected},
-		`led by 2, epoch 4.* others may have led`:                            {created, change(FromRecord, Seen, nil, State{2, 4, ids{2}, 9})},
+		`led by 2, since \S+ the latest epoch is 4 .* others may have led`:   {created, change(FromRecord, Seen, nil, State{2, 4, ids{2}, 9})},
 		`answered after 1000.0 ms with KAFKA_STORAGE_ERROR`:                  {elected, refused},
 		`set by event 1, BrokerChange: children of /brokers/ids changed`:     {{Name: "BrokerChange", Error: "x", Cause: &controller.Cause{Notice: "children", Path: "/brokers/ids"}}, retried},
 		`was led by 2.* deleted with its topic`:                              {created, deleted},
 		`is led by 2, epoch 0.* is known source`:                             {elected, deleted, created},
 		`first leader of a new partition.* source event log`:                 {created, elected, change(FromImport, "offline", &first, second)},
+		`led by 2, since \S+ the latest epoch is 1 because`:                  {created, change(FromRecord, CauseReplicaOffline, &first, State{2, 1, ids{2}, 1})},
+		`led by 2, epoch 0, since \S+ because.* ISR \[2\]`:                   {created, change(FromRecord, Seen, nil, State{2, 0, ids{2}, 1})},
 		`no longer the controller`:                                           {change(FromAdmin, CauseNew, nil, first), {Source: FromAdmin}},
 	} {
 		h := NewHistory(orders2)
