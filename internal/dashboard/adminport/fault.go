@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"time"
@@ -20,6 +21,9 @@ type faultBody struct {
 	onRequests *requestfault.Request
 }
 
+// onlyForFixtures follows the name of an operation that changes the cluster's shape.
+const onlyForFixtures = " belongs to POST /fixture/faults, which only dev serves; see docs/fixtures.md"
+
 // readFault decodes a body, and refuses the fields that its kind of fault lacks.
 func readFault(r io.Reader) (f faultBody, err error) {
 	var raw json.RawMessage
@@ -35,6 +39,9 @@ func readFault(r io.Reader) (f faultBody, err error) {
 		f.onBroker.Op, err = kind.Op, d.Decode(&kind)
 	} else {
 		err = d.Decode(&f.onBroker)
+		if err != nil && cluster.IsChangeOp(kind.Op) { // its fields are those of the other route
+			err = errors.New(kind.Op + onlyForFixtures)
+		}
 	}
 	return f, err
 }
@@ -66,6 +73,9 @@ func faultHandler(shown cluster.Shown) http.HandlerFunc {
 func applyFault(ctx context.Context, shown cluster.Shown, r brokers.FaultRequest) (answer any, refused bool, err error) {
 	if r.Op == cluster.OpHeal {
 		return Changed{Op: r.Op}, false, shown.Faults.Heal(ctx)
+	}
+	if cluster.IsChangeOp(r.Op) {
+		return brokers.FaultResponse{Broker: r.Broker, Op: r.Op, Error: r.Op + onlyForFixtures}, true, nil
 	}
 	resp, err := shown.Fault(ctx, r)
 	if err == nil {
