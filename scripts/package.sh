@@ -31,6 +31,7 @@ prerequisites() {
   done
   [ -z "$missing" ] || die "install these first (on Debian: make deps):$missing
 \"make wheel\" and \"make maven-install\" need fewer tools."
+  tar --owner=0 --group=0 -cf "$work/probe.tar" LICENSE || die "this tar cannot set the owner of files; put GNU tar first on the PATH"
   for target in $targets; do
     [[ " $platforms " == *" $target "* ]] || die "TARGETS has $target; choose from $platforms"
   done

@@ -135,6 +135,16 @@ func TestInstallsThatCannotWork(t *testing.T) {
 	}
 }
 
+func TestNoSourceDistribution(t *testing.T) {
+	python := installed(t, "python")
+	if err := setUp(os.Environ(), python, "-m", "pip", "install", "--constraint", wrapperFile("constraints.txt"), "hatchling"); err != nil {
+		t.Fatal(err)
+	}
+	cmd := testenv.Command(t.Context(), python, "-B", "-m", "hatchling", "build", "--target", "sdist", "--directory", t.TempDir())
+	cmd.Dir = wrapperFile("")
+	expect(t, cmd, 1, "would lack the Go source")
+}
+
 func TestWheelsOfAllPlatforms(t *testing.T) {
 	installed(t, "python")
 	dir := t.TempDir()
