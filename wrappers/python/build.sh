@@ -67,6 +67,10 @@ if [ $# = 2 ] && [ "$1" = wheel ]; then
 elif [ $# -ge 3 ]; then
   for dir in "${@:3}"; do
     dir=$(cd "$dir" && pwd)
+    if [[ ! $dir =~ _(linux|darwin)_(amd|arm)64$ ]]; then # it would get this machine's tag
+      echo "python: hatch_build.py has no wheel tag for the platform of $dir" >&2
+      exit 1
+    fi
     WHEEL_FOLDER=$dir WHEEL_VERSION=$2 WHEEL_TARGET=${dir#"${dir%_*_*}"_} wheel "$1" >/dev/null
   done
 else
