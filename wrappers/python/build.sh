@@ -59,7 +59,7 @@ wheel() (
   mkdir -p "$1"
   out=$(cd "$1" && pwd)
   cd "$here"
-  HATCH_QUIET=1 "$bin/hatchling" build --target wheel --directory "$out"
+  "$bin/hatchling" build --target wheel --directory "$out"
 )
 
 if [ $# = 2 ] && [ "$1" = wheel ]; then
@@ -71,7 +71,7 @@ elif [ $# -ge 3 ]; then
       echo "python: hatch_build.py has no wheel tag for the platform of $dir" >&2
       exit 1
     fi
-    WHEEL_FOLDER=$dir WHEEL_VERSION=$2 WHEEL_TARGET=${dir#"${dir%_*_*}"_} wheel "$1" >/dev/null
+    HATCH_QUIET=1 WHEEL_FOLDER=$dir WHEEL_VERSION=$2 WHEEL_TARGET=${dir#"${dir%_*_*}"_} wheel "$1" >/dev/null
   done
 else
   echo "usage: $0 OUTDIR VERSION DIR... | wheel OUTDIR | check WHEEL... | ready | lint" >&2
