@@ -196,7 +196,8 @@ func mixedCluster(t *testing.T, release, ibp string, ours bool) {
 	theirs.Kill()
 	testenv.Eventually(t, "Kafka's broker is gone", func() bool {
 		s, ok := program.StatusOf(t, zk)
-		return ok && s.Has(2, 3) && len(s.Leaderless) == 0 && (s.Controller != nil || !ours)
+		// Without a controller, the dead broker remains the leader, which counts as leaderless.
+		return ok && s.Has(2, 3) && (!ours || s.Controller != nil && len(s.Leaderless) == 0)
 	})
 	if ours { // otherwise no election happens
 		produceMixed(ctx, t, seeds, "mix", 3000, 1000)
