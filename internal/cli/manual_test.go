@@ -38,8 +38,10 @@ func TestManualUsesCurrentSpellings(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text, _, _ := strings.Cut(string(data), "\n## Upgrading\n") // which has to name old spellings
-		text = strings.ReplaceAll(text, "\\\n", " ")
+		if filepath.Base(page) == "upgrading.md" { // it has to name old spellings
+			continue
+		}
+		text := strings.ReplaceAll(string(data), "\\\n", " ")
 		var calls []string
 		for _, block := range fencedCode.FindAllString(text, -1) {
 			for _, m := range programCall.FindAllStringSubmatch(block, -1) {
@@ -76,7 +78,7 @@ func outdatedIn(root *cobra.Command, shown map[string]bool, words []string) stri
 	for _, word := range words {
 		name, _, _ := strings.Cut(word, "=")
 		switch {
-		case name == "--":
+		case name == "--", name == "---": // the latter begins a YAML file
 			return ""
 		case !strings.HasPrefix(name, "--") || name == "--help":
 		case cmd == root:
