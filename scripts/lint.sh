@@ -27,8 +27,9 @@ for module in . bench/kfake conformance internal/tests/system; do
   (cd $module && $go vet ./...) || code=1
   (cd $module && "$bin/staticcheck-$staticcheck" ./...) || code=1
 done
+# Vet has everything compiled for the other system. Nothing runs that code, so it need not be optimized.
 for os in darwin windows; do
-  GOOS=$os CGO_ENABLED=0 $go vet ./... || { echo "lint: vet fails with GOOS=$os"; code=1; }
+  GOOS=$os CGO_ENABLED=0 $go vet -gcflags='all=-N -l -dwarf=false' ./... || { echo "lint: vet fails with GOOS=$os"; code=1; }
 done
 if command -v shellcheck >/dev/null; then
   shellcheck scripts/*.sh scripts/services/*.sh bench/*.sh examples/*/*.sh wrappers/*/*.sh conformance/*/*.sh conformance/zkdiff/suites/*.sh conformance/peersuite/clients.d/*.sh .ci/run || code=1
