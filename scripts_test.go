@@ -71,3 +71,16 @@ func TestImageGetsALinuxBinary(t *testing.T) {
 		t.Errorf("the image gets %s; error %v, built by:\n%s", copied, err, out)
 	}
 }
+
+func TestPackagingAndReleaseAcceptTheSameTags(t *testing.T) {
+	pattern := func(file string) string {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(regexp.MustCompile(`(?i)\$tag =~ (\S+)`).FindSubmatch(text)[1])
+	}
+	if built, released := pattern("scripts/package.sh"), pattern(".github/workflows/release.yml"); built != released {
+		t.Errorf("packaging accepts %s, but the workflow %s", built, released)
+	}
+}

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tags a scratch clone of the last commit, packages it for this machine, and installs it in every way that the
 # manual names, each in an empty folder. Each result must reassign a partition or survive a leader's death.
-# It needs what "make package" needs, but not root. TAG chooses the version.
+# It needs what "make package" needs and git, but not root. It uses lintian if that is installed. TAG chooses the version.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
@@ -91,7 +91,7 @@ ln -s "$root/.cache/bin" "$clone/.cache" # nfpm takes minutes to compile
 refused "python3 javac mvn" PATH="$(path_of bash dirname mktemp rm go)"
 refused "TARGETS has plan9/amd64" TARGETS=plan9/amd64
 refused "write it as" MAINTAINER=nobody
-for bad in v1.2 v1.2.3-nightly v2.0.0; do
+for bad in v1.2 v1.2.3-rc1 v1.2.3-nightly v2.0.0; do
   git -C "$clone" tag $bad
   refused "cannot be a release"
   git -C "$clone" tag -d $bad >/dev/null

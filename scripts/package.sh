@@ -20,8 +20,8 @@ native=$work/native/zkcontroller
 
 die() { echo "package: $*" >&2; exit 1; }
 
-# The version comes from git, whatever GOFLAGS says.
-stage() { GOFLAGS="$($go env GOFLAGS) -buildvcs=auto" $go run ./scripts/stage "$@"; }
+# The version comes from git, whatever GOFLAGS says. What is handed to others must have every license.
+stage() { REQUIRE_LICENSES=1 GOFLAGS="$($go env GOFLAGS) -buildvcs=auto" $go run ./scripts/stage "$@"; }
 
 # prerequisites fails on all that can be known before the builds, which take minutes. It sets tags.
 prerequisites() {
@@ -40,7 +40,7 @@ prerequisites() {
   tags=
   [ ! -e .git ] || tags=$(git tag --points-at HEAD --list 'v*')
   for tag in $tags; do
-    [[ $tag =~ ^v[01](\.(0|[1-9][0-9]*)){2}(-(alpha|beta|rc)\.?(0|[1-9][0-9]*))?$ ]] ||
+    [[ $tag =~ ^v[01](\.(0|[1-9][0-9]*)){2}(-(alpha|beta|rc)\.(0|[1-9][0-9]*))?$ ]] ||
       die "the tag $tag cannot be a release; use one such as v1.2.3 or v1.2.3-rc.1 (from v2 on, Go requires a new module path)"
     [ -z "$(git status --porcelain)" ] || die "the release $tag needs a clone without changes; see git status"
   done

@@ -40,7 +40,8 @@ jobs:
           home=zkcontroller/zkcontroller
           [ "$GITHUB_REPOSITORY" = $home ] || fail "the artifacts name the repository $home, but this is $GITHUB_REPOSITORY"
           [ "$PRIVATE" = false ] || fail "the repository must be public"
-          [[ $TAG =~ ^v[01]\.[0-9]+\.[0-9]+(-(alpha|beta|rc)\.[0-9]+)?$ ]] || fail "the tag must look like v1.2.3 or v1.2.3-rc.1, below v2"
+          [[ $TAG =~ ^v[01](\.(0|[1-9][0-9]*)){2}(-(alpha|beta|rc)\.(0|[1-9][0-9]*))?$ ]] ||
+            fail "the tag must look like v1.2.3 or v1.2.3-rc.1, below v2"
           [[ $MAINTAINER == ?*' <'?*@?*'>' ]] || fail "set the variable MAINTAINER to 'Name <address>'"
           for has in HAS_GPG_PRIVATE_KEY HAS_CENTRAL_USERNAME HAS_CENTRAL_PASSWORD; do
             [ "${!has}" = true ] || fail "set the secret ${has#HAS_}"

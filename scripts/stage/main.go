@@ -3,6 +3,8 @@
 //
 //	stage program DIR [OS/ARCH]  builds the program and its licenses into DIR, and prints its version
 //	stage pages DIR URL          copies the README and docs/; links to other files then start with URL
+//
+// A license that cannot be found is a warning, or an error if REQUIRE_LICENSES is set.
 package main
 
 import (

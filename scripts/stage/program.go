@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"debug/buildinfo"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -90,26 +91,58 @@ func linkedLicenses(env []string) ([]byte, error) {
 		return nil, err
 	}
 	modules := slices.Compact(slices.Sorted(strings.SplitSeq(list, "\n")))
+	return licenseSections(goroot, modules, os.Getenv("REQUIRE_LICENSES") != "", os.Stderr)
+}
+
+// licenseSections takes each module as "PATH DIR". Unless licenses are required, a missing one
+// is only a warning, so that users can install for themselves with any distribution's Go.
+func licenseSections(goroot string, modules []string, required bool, warnings io.Writer) ([]byte, error) {
 	var all bytes.Buffer
 	for _, line := range append([]string{"Go " + goroot}, modules...) {
 		module, dir, _ := strings.Cut(line, " ")
-		entries, err := os.ReadDir(dir)
+		text, err := licensesIn(dir)
 		if err != nil {
 			return nil, err
 		}
-		fmt.Fprintf(&all, "\n==== %s ====\n\n", module)
-		for _, entry := range entries {
-			if entry.IsDir() || !licenseName.MatchString(entry.Name()) {
-				continue
+		if len(text) == 0 && module == "Go" {
+			// Homebrew keeps it beside GOROOT. Elsewhere that folder may hold another project's license.
+			if beside, _ := licensesIn(filepath.Dir(dir)); bytes.Contains(beside, []byte("The Go Authors")) {
+				text = beside
 			}
-			text, err := os.ReadFile(filepath.Join(dir, entry.Name()))
-			if err != nil {
-				return nil, err
-			}
-			all.Write(text)
 		}
+		if len(bytes.TrimSpace(text)) == 0 {
+			missing := fmt.Sprintf("found no license of %s in %s", module, dir)
+			if module == "Go" {
+				missing += " (the Go of https://go.dev/dl/ has one)"
+			}
+			if required {
+				return nil, fmt.Errorf("%s; packages must include it", missing)
+			}
+			fmt.Fprintf(warnings, "stage: warning: %s; do not distribute this build\n", missing)
+			text = []byte("The build found no license file.\n")
+		}
+		fmt.Fprintf(&all, "\n==== %s ====\n\n%s", module, text)
 	}
 	return all.Bytes(), nil
+}
+
+func licensesIn(dir string) ([]byte, error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	var all []byte
+	for _, entry := range entries {
+		if entry.IsDir() || !licenseName.MatchString(entry.Name()) {
+			continue
+		}
+		text, err := os.ReadFile(filepath.Join(dir, entry.Name()))
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, text...)
+	}
+	return all, nil
 }
 
 func goCommand() string { return cmp.Or(os.Getenv("GO"), "go") }
