@@ -17,29 +17,46 @@ has() {
   done
 }
 
-# The spellings of a release. Those of other builds are left to the tests of the wrappers.
-python='' debian=''
-if [[ $version =~ ^[0-9.]+(-[a-z]+\.?[0-9]+)?$ ]]; then
-  python=$(sed -E 's/-(a|b|rc)[a-z]*\.?/\1/' <<<"$version")-
-  debian=$(tr - '~' <<<"$version")
-fi
+# lists WHAT TEXT PATH... fails unless, for each path, a line of the text ends with it.
+lists() {
+  local path
+  for path in "${@:3}"; do
+    [[ $2$'\n' == *"$path"$'\n'* ]] || fail "$1 lacks $path"
+  done
+}
+
+# field DEB NAME VALUE fails unless the package's field has exactly that value.
+field() {
+  local value
+  value=$(dpkg-deb --field "$1" "$2")
+  [ "$value" = "$3" ] || fail "$1 has the $2 '$value' instead of '$3'"
+}
+
+# The other spellings of a tag, a pseudo-version or the output of git describe. They do not come from the builders,
+# whose work is being checked. Python drops the leading zeros of a commit that has only digits.
+python=$(sed -E 's/^([0-9.]+)-(a|b|rc)[a-z]*\.?/\1\2/
+  s/\.0\.([0-9]{14})-/.post0.dev\1+/; s/-(0\.)?([0-9]{14})-/.dev\2+/; s/-([0-9]+)-g/.post\1+g/
+  s/(\+.*)\+/\1./; s/\+0+([0-9]+(\.dirty)?)$/+\1/' <<<"$version")
+debian=$(sed -E 's/-([0-9]+)-g/+\1.g/; s/-/~/' <<<"$version" | tr - .)
 
 artifacts=(junit spring)
 for target in "${@:3}"; do
   artifacts+=("${target/\//-}")
   archive=zkcontroller_${version}_${target/\//_}.tar.gz
-  has "$archive" "$(tar -tzf "$archive")" /zkcontroller$'\n' /README.md /docs/install.md /LICENSE /THIRD_PARTY_LICENSES /man/zkcontroller.1
+  lists "$archive" "$(tar -tzf "$archive")" /zkcontroller /README.md /docs/install.md /LICENSE /THIRD_PARTY_LICENSES /man/zkcontroller.1
   [[ $target == linux/* ]] || continue
   deb=zkcontroller_${version}_${target#*/}.deb
   if command -v dpkg-deb >/dev/null; then
-    has "$deb" "$(dpkg-deb --field "$deb")" "Version: $debian" "Architecture: ${target#*/}" "Maintainer: ${MAINTAINER:-}"
-    has "$deb" "$(dpkg-deb --contents "$deb")" /usr/bin/zkcontroller /doc/zkcontroller/{copyright,changelog.gz}
+    field "$deb" Version "$debian"
+    field "$deb" Architecture "${target#*/}"
+    field "$deb" Maintainer "${MAINTAINER:-The zkcontroller authors}"
+    lists "$deb" "$(dpkg-deb --contents "$deb")" /usr/bin/zkcontroller /doc/zkcontroller/{copyright,changelog.gz}
   else
-    echo "package-check: skipped $deb: dpkg-deb is not installed" >&2
+    echo "package-check: warning: $deb is not checked, because dpkg-deb is not installed" >&2
   fi
 done
 
-wheels=(zkcontroller-"$python"*.whl)
+wheels=(zkcontroller-"$python"-*.whl)
 [[ -e ${wheels[0]} && ${#wheels[@]} = $(($# - 2)) ]] || fail "want a wheel of $version for each of ${*:3}, but there are: $(echo ./*.whl)"
 "$scripts/../wrappers/python/build.sh" check "${wheels[@]}"
 
