@@ -35,7 +35,7 @@ need busybox-static has_static_busybox
 # make browser; without a font, pages have no text to click on
 need chromium has_browser
 need "fontconfig fonts-dejavu-core" has_fonts
-# make race, make lint
+# make race, make lint; make test-install also needs git, and runs without lintian
 need "gcc libc6-dev" has_cc
 need git has git
 need shellcheck has shellcheck
