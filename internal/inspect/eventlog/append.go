@@ -7,6 +7,8 @@ import (
 	"os"
 	"regexp"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/filelock"
 )
 
 // CheckAppend fails if the file at path holds something other than an event log, which events would ruin.
@@ -18,7 +20,7 @@ func CheckAppend(path string) error {
 	if err != nil {
 		return nil // appending needs no right to read
 	}
-	defer f.Close()
+	defer filelock.Close(f)
 	head, _ := io.ReadAll(io.LimitReader(f, headSize))
 	switch {
 	case bytes.HasPrefix(head, gzipMagic) || bytes.HasPrefix(bytes.TrimPrefix(head, byteOrderMark), beginsSnapshot):

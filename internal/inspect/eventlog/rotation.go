@@ -83,7 +83,7 @@ func endsMidLine(f *os.File) bool {
 	if err != nil {
 		return false
 	}
-	defer in.Close()
+	defer filelock.Close(in)
 	var last [1]byte
 	_, err = in.ReadAt(last[:], info.Size()-1)
 	return err == nil && last[0] != '\n'
