@@ -71,7 +71,7 @@ func TestAssignOnePartition(t *testing.T) {
 		c.want(assign+"pay-7=1,2", 1, "no such partition")
 		c.want(assign+"paid-0=1,2", 1, "no such topic")
 		c.want(assign+"pay-0=1,9", 1, "broker 9 is not registered; start it, or change --assign")
-		for _, bad := range []string{"pay=1", "pay-0", "pay-0=", "pay-0=1,1", "pay-0=1 --assign pay-0=2", "pay-0=1 pay", "pay-0=1 --decommission 2"} {
+		for _, bad := range []string{"*-0=1", "p?y-0=1", "pay=1", "pay-0", "pay-0=", "pay-0=1,1", "pay-0=1 --assign pay-0=2", "pay-0=1 pay", "pay-0=1 --decommission 2"} {
 			c.want(assign+bad, 2, "--assign")
 		}
 		c.want(assign+"pay-0=1,2", 0, "nothing to do")

@@ -153,6 +153,7 @@ func (c lockedTools) testHiddenTopics(t *testing.T) {
 	c.want(t, "topics describe --topic open $brokers $alice", 0, "open +0.*DescribeConfigs on the topic")
 	c.want(t, "reassign generate --balance leaders $brokers $alice", 1, "cannot plan for all topics: 1 topic")
 	c.want(t, "reassign generate --balance leaders --topics open $brokers $alice", 0, "warning: 1 topic missing")
+	c.want(t, "reassign generate --assign open-0=1 $brokers $alice", 0, "warning: 1 topic missing")
 }
 
 func (c lockedTools) testBadCredentials(t *testing.T) {

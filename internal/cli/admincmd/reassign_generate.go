@@ -144,7 +144,7 @@ func readThroughBrokers(cmd *cobra.Command, conn *cmdutil.Connection, on *reassi
 		return nil, err
 	}
 	if hidden != nil {
-		if f := cmd.Flags(); f.NArg() == 0 && !f.Changed("topics") && !f.Changed(cmdutil.TopicsFileFlag) { // a broker would only seem to be emptied
+		if f := cmd.Flags(); f.NArg() == 0 && !f.Changed("topics") && !f.Changed("assign") && !f.Changed(cmdutil.TopicsFileFlag) { // a broker would only seem to be emptied
 			return nil, fmt.Errorf("cannot plan for all topics: %w; name topics to plan for some", hidden)
 		}
 		report.PrintLine(cmd.ErrOrStderr(), "warning:", hidden)

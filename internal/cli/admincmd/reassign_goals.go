@@ -93,6 +93,8 @@ func readAssign(f cmdutil.ParsedFlags) (map[kafka.TopicPartition][]kafka.BrokerI
 		switch {
 		case badName != nil || badList != nil:
 			return nil, cmdutil.UsageError("--assign %q: give a partition and different broker ids, such as orders-0=3,1", word)
+		case !isName(tp.Topic): // the planner would read it as a pattern
+			return nil, cmdutil.UsageError("--assign %q: %s", word, kafka.ValidTopicName(tp.Topic))
 		case assign[tp] != nil:
 			return nil, cmdutil.UsageError("--assign names %s twice; remove one", tp)
 		}

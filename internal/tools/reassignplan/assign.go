@@ -12,7 +12,7 @@ import (
 
 // selectAssigned selects the topics of Goals.Assign, and checks that its partitions and brokers exist.
 func (g *generator) selectAssigned() {
-	g.goals.Topics, g.goals.IgnoreRacks = nil, true
+	g.goals.Topics = nil
 	unregistered := map[kafka.BrokerID]bool{}
 	for _, tp := range slices.SortedFunc(maps.Keys(g.goals.Assign), kafka.TopicPartition.Compare) {
 		if !slices.Contains(g.goals.Topics, tp.Topic) {

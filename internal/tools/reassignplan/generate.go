@@ -157,7 +157,7 @@ func (g *generator) plan(ctx context.Context, listAll bool) error {
 	}
 	r.Current, r.Proposed = planfile.Of(listed.Back), planfile.Of(listed.Moves)
 	g.measureSpread(lists)
-	if len(moves) > 0 {
+	if len(moves) > 0 && g.goals.Assign == nil {
 		g.explainSkew()
 	}
 	for _, m := range moves {
@@ -187,14 +187,19 @@ func (g *generator) step(moves []move, lists [][]kafka.BrokerID) planfile.Step {
 }
 
 // checkShrinking warns of topics that lose replicas: a replication factor that is
-// meant to raise some topics also lowers the others.
+// meant to raise some topics also lowers the others. With Assign, each partition
+// has its own factor, and so its own warning.
 func (g *generator) checkShrinking(all planfile.Step) {
 	last := ""
 	for i, m := range all.Moves {
-		if n := len(m.Replicas); n < len(all.Back[i].Replicas) && m.Partition.Topic != last {
-			last = m.Partition.Topic
-			g.find(report.Warning, "fewer-replicas", last,
-				fmt.Sprintf("the replication factor drops to %d; check min.insync.replicas, or name only some topics", n))
+		about, remedy := m.Partition.Topic, "name only some topics"
+		if g.goals.Assign != nil {
+			about, remedy = m.Partition.String(), "give --assign more brokers"
+		}
+		if n := len(m.Replicas); n < len(all.Back[i].Replicas) && about != last {
+			last = about
+			g.find(report.Warning, "fewer-replicas", about,
+				fmt.Sprintf("the replication factor drops to %d; check min.insync.replicas, or %s", n, remedy))
 		}
 	}
 }

@@ -12,9 +12,14 @@ import (
 
 // checkRacks warns of partitions that the plan is to spread over the racks, but that
 // stay uneven because a rack has too few brokers. A rack whose brokers all leave counts too.
+// With Assign, it warns of the uneven lists that were given.
 func (g *generator) checkRacks(lists [][]kafka.BrokerID) {
 	if g.goals.IgnoreRacks {
 		return
+	}
+	remedy := "an even spread needs more brokers in the racks that have too few"
+	if g.goals.Assign != nil {
+		remedy = "for an even spread, give --assign brokers of the racks that have too few"
 	}
 	var brokers []reassign.BrokerRack
 	for _, b := range g.cluster.Brokers {
@@ -32,7 +37,7 @@ func (g *generator) checkRacks(lists [][]kafka.BrokerID) {
 		}
 		if spread := registered.Spread(list); spread.Uneven() {
 			g.find(report.Warning, "uneven-spread", g.name(i).String(),
-				fmt.Sprintf("the replicas will be spread %s over the racks; an even spread needs more brokers in the racks that have too few", spread))
+				fmt.Sprintf("the replicas will be spread %s over the racks; %s", spread, remedy))
 		}
 	}
 }

@@ -42,7 +42,7 @@ func (g *generator) selectBrokers() {
 			g.brokers = append(g.brokers, reassign.BrokerRack{ID: b.ID, Rack: b.Payload.Rack, HasRack: true})
 		}
 	}
-	if len(rackless) > 0 && len(rackless) < len(g.brokers) {
+	if g.goals.Assign == nil && len(rackless) > 0 && len(rackless) < len(g.brokers) {
 		g.find(report.Error, "mixed-racks", "brokers",
 			"some have a rack, but not "+humanize.List(rackless)+"; set broker.rack on all of them, or give --disable-rack-aware")
 	}
