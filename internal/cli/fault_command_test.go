@@ -99,11 +99,11 @@ func TestFaultWarnsOfPartitionsThatItMisses(t *testing.T) {
 	t.Setenv(cmdutil.AdminVariable, f.c.Admin())
 	path, id := installed(t), strconv.Itoa(int(f.leader))
 	for _, tc := range []struct{ line, want string }{
-		{"fault slow ID --delay 2s --partitions nope-0", "warning: broker ID has no replica of nope-0; see zkcontroller fault status ID\n"},
+		{"fault slow ID --delay 2s --partitions nope-0", "warning: broker ID has no replica of nope-0; the operation status lists its replicas\n"},
 		{"fault pause ID --partitions t-0", "warning: broker ID leads t-0, and this fault acts only where it is a follower\n"},
 		{"fault resume ID --partitions t-00", ""},
 		{"broker fault --broker ID --op pause --partitions nope-0", ""},
-		{"fault fail-log-dir ID --partitions t-0,t-9", "warning: broker ID has no replica of t-9; see zkcontroller fault status ID\n"},
+		{"fault fail-log-dir ID --partitions t-0,t-9", "warning: broker ID has no replica of t-9; the operation status lists its replicas\n"},
 	} {
 		var stderr strings.Builder
 		cmd := exec.Command(path, strings.Fields(strings.ReplaceAll(tc.line, "ID", id))...)

@@ -110,7 +110,7 @@ func actionOf(cmd *cobra.Command, args []string) (action *cobra.Command, flag st
 	line := strings.ToLower(strings.Join(args, " ")) + " "
 	for _, name := range commandNames(cmd) {
 		switch {
-		case slices.Contains(args, "--"+name):
+		case slices.Contains(args, "--"+name) && cmd.Flags().Lookup(name) == nil: // --config and --version are real flags
 			flag = "--" + name
 		case strings.Contains(line, typeFlag+" "+name+" "), strings.Contains(line, typeFlag+"="+name+" "):
 			flag = typeFlag

@@ -13,6 +13,9 @@ type Synonym struct {
 	Note  string // may be empty
 }
 
+// chooseElection names both types, because the flag may contradict the subcommand.
+const chooseElection = `choose "elect preferred" or "elect unclean", without the flag`
+
 // Synonyms are consulted before the spelling. The first one that fits counts, and a flag fits only
 // a command that has it. None may lead to "run": see neverSuggested.
 var Synonyms = []Synonym{
@@ -31,6 +34,9 @@ var Synonyms = []Synonym{
 	{After: "zk", Typed: "rmr deleteall", Meant: "zk delete --recursive"},
 
 	{Typed: "--zk --zk-connect -z", Meant: "--zookeeper"},
+	{After: "reassign generate", Typed: "--brokers", Meant: "--broker-list", Note: "--bootstrap-server takes addresses"},
+	{After: "wait", Typed: "--brokers --broker-list", Meant: "--broker", Note: "--bootstrap-server takes addresses"},
+	{After: "status", Typed: "--brokers --broker-list", Meant: "--bootstrap-server", Note: "with --health, --broker takes an id"},
 	{Typed: "-b --bootstrap --brokers --broker-list", Meant: "--bootstrap-server"},
 	{Typed: "-b", Meant: "--brokers"},
 	{Typed: "--json", Meant: "--output json"},
@@ -40,8 +46,8 @@ var Synonyms = []Synonym{
 	{After: "topics alter", Typed: "--replication-factor", Meant: "reassign generate --replication-factor", Note: "changing it takes a reassignment"},
 	{After: "zk ls", Typed: "-R -r --recursive", Meant: "zk tree"},
 	{After: "elect", Typed: "--election-type", Note: `the type is a subcommand: "elect preferred" or "elect unclean"`},
-	{After: "elect preferred", Typed: "--election-type", Note: "the subcommand is the type: leave the flag out"},
-	{After: "elect unclean", Typed: "--election-type", Note: "the subcommand is the type: leave the flag out"},
+	{After: "elect preferred", Typed: "--election-type", Note: chooseElection},
+	{After: "elect unclean", Typed: "--election-type", Note: chooseElection},
 }
 
 // matches reports whether s is about a word or a flag that was typed after a command.

@@ -99,7 +99,7 @@ func faultArguments(args []string) (op string, broker kafka.BrokerID, err error)
 	case len(args) == 1:
 		return "", 0, cmdutil.UsageError("no broker: give its id, as in fault %s 2", op)
 	case len(args) == 3 && (op == "cut" || op == "mend"):
-		return "", 0, cmdutil.UsageError("fault %s takes one broker; give the other with --peer: %s", op, report.Command("fault", op, args[1], "--peer", args[2]))
+		return "", 0, cmdutil.UsageError("fault %s takes one broker; give the other with --peer %s", op, report.Printable(args[2]))
 	case len(args) > 2:
 		return "", 0, cmdutil.UsageError("fault %s takes one broker; run it once for each", op)
 	}
@@ -120,7 +120,7 @@ func checkFaultOp(op string) error {
 		return cmdutil.UsageError("unknown operation %q; give one of %s", op, strings.Join(names, ", "))
 	}
 	if slices.Index(names, op) >= len(brokers.FaultOps) {
-		return cmdutil.UsageError("%s is not a fault of a broker; run zkcontroller fault %[1]s", op)
+		return cmdutil.UsageError(`%s is not a fault of a broker; give it to "fault" instead, with the same --admin`, op)
 	}
 	return nil
 }

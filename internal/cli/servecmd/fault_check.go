@@ -149,7 +149,7 @@ func (p adminPort) misses(ctx context.Context, r brokers.FaultRequest) (warnings
 		}
 	}
 	if len(absent) > 0 {
-		warnings = append(warnings, fmt.Sprintf("broker %d has no replica of %s; see zkcontroller fault status %[1]d", r.Broker, humanize.List(absent)))
+		warnings = append(warnings, fmt.Sprintf("broker %d has no replica of %s; the operation status lists its replicas", r.Broker, humanize.List(absent)))
 	}
 	if len(led) > 0 {
 		warnings = append(warnings, fmt.Sprintf("broker %d leads %s, and this fault acts only where it is a follower", r.Broker, humanize.List(led)))
