@@ -182,7 +182,7 @@ func (r *leaderRun) reply() {
 	r.step(brokers.World{Controller: c}.Perform(context.Background(), e))
 }
 
-// decide is the order of spec/broker.md §5.4, for what can happen here.
+// decide is the order of spec/controller.md §7.12, for what can happen here.
 func (r *leaderRun) decide(p brokers.AlterPartitionRow) brokers.AlterPartitionResult {
 	now := r.state()
 	fail := func(code kafka.ErrorCode) brokers.AlterPartitionResult {

@@ -138,7 +138,7 @@ func (c *Controller) writeNewTopics(ctx context.Context, planned []plannedTopic,
 	return done, nil
 }
 
-// writeNewTopic writes the configuration and then the assignment (spec/controller.md §7.18). The topic must never
+// writeNewTopic writes the configuration and then the assignment (spec/admin-api.md §2). The topic must never
 // exist with a configuration left by an earlier one, and one that exists already must keep its own.
 func (c *Controller) writeNewTopic(ctx context.Context, p plannedTopic) (refused, err error) {
 	found, err := c.read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.TopicConfigPath(p.name)}, {Op: zkpaths.Exists, Path: zkpaths.TopicPath(p.name)}})

@@ -156,7 +156,7 @@ func (w *World) Start(id kafka.BrokerID, data []byte) error {
 	return w.Register(id, w.ZK.NewSession(), data)
 }
 
-// Register creates a broker's registration with the given session (spec/controller.md §1.4): a
+// Register creates a broker's registration with the given session (spec/broker.md §1.3): a
 // create and a conditional set in one transaction.
 func (w *World) Register(id kafka.BrokerID, session int64, data []byte) error {
 	if data == nil {

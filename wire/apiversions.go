@@ -28,7 +28,7 @@ func (s *Server) serves(key, version int16) bool {
 }
 
 // apiVersions answers ApiVersions by the rules clients count on
-// (spec/control-plane.md §5.2): a version newer than served is answered with a
+// (spec/admin-api.md §8): a version newer than served is answered with a
 // v0 body, error 35 and the range of ApiVersions alone.
 func (s *Server) apiVersions(version int16, req kmsg.Request) *kmsg.ApiVersionsResponse {
 	resp := kmsg.NewPtrApiVersionsResponse()

@@ -14,7 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// ByZnode is the Admin that reads and writes znodes (spec/controller.md §7.18).
+// ByZnode is the Admin that reads and writes znodes (spec/admin-api.md §2 to §4).
 type ByZnode struct {
 	Store        adminzk.Store
 	FromSnapshot bool // Store is a saved tree
