@@ -76,9 +76,10 @@ func (r *reading) id(s slot) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: r.zk.Topics[s.topic].Name, Partition: r.partition(s).Partition}
 }
 
-func (r *reading) of(s slot) Offsets {
-	return Offsets{r.offsets[s.start], r.offsets[s.start+1:][:len(r.partition(s).Replicas)]}
-}
+// of reads the leader's entry, so it is for use after all brokers have answered.
+func (r *reading) of(s slot) Offsets { return Offsets{r.offsets[s.start], r.ends(s)} }
+
+func (r *reading) ends(s slot) []int64 { return r.offsets[s.start+1:][:len(r.partition(s).Replicas)] }
 
 // span returns the lowest and the highest of a partition's high watermark and the known ends of its ISR.
 func (r *reading) span(s slot) (low, high int64) {
@@ -122,7 +123,7 @@ func (c connection) readReplicas(ctx context.Context, id kafka.BrokerID, r *read
 		case code != kafka.NoError:
 			v.Errors[r.id(all[i])] = code
 		case k >= 0:
-			r.of(all[i]).Ends[k] = offset
+			r.ends(all[i])[k] = offset
 		}
 	})
 	if err != nil {
