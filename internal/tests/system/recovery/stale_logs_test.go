@@ -71,7 +71,12 @@ func TestStaleLogAfterStartEmpty(t *testing.T) {
 		p.acknowledge(topic, 100)
 	}
 	p.broker(2).Kill()
-	p.awaitStatus("both topics are offline", func(s program.Status) bool { return s.ControlledBy(1) && len(s.Leaderless) == 2 })
+	// status calls them leaderless at once, when a new controller may still be reading the znodes that are edited below.
+	for _, topic := range topics {
+		testenv.Eventually(t, "the controller has taken "+topic+" offline", func() bool {
+			return strings.Contains(p.run("zk", "get", "--raw", "/brokers/topics/"+topic+"/partitions/0/state"), `"leader":-1`)
+		})
+	}
 	clear(p.acked) // the remedy gives them up
 
 	// Earlier releases of doctor printed these commands, after which the leader epoch starts again at 0.
