@@ -109,6 +109,7 @@ func (c *Controller) alterPartitionsTogether(ctx context.Context, reqs []events.
 		rows += len(r.Partitions)
 	}
 	changes, named := make([]isrChange, 0, rows), make([]*statemachine.Partition, 0, rows)
+	anyUnknown := false
 	for i, r := range reqs {
 		if b, ok := c.state.Broker(r.Broker); !ok || b.Epoch != r.BrokerEpoch {
 			top[i] = kafka.StaleBrokerEpoch
@@ -125,6 +126,8 @@ func (c *Controller) alterPartitionsTogether(ctx context.Context, reqs []events.
 			if p != nil {
 				named = append(named, p)
 				next, code = decide.AlterISR(c.state, p, r, row)
+			} else {
+				anyUnknown = true
 			}
 			answers[i][j].Error = code
 			if next != nil {
@@ -135,6 +138,11 @@ func (c *Controller) alterPartitionsTogether(ctx context.Context, reqs []events.
 		}
 	}
 	written, err := c.writeISRs(ctx, changes, answers)
+	// A leader that is told "unknown" stops asking until its next LeaderAndIsr, which may never come. But the
+	// partition may be known to a successor of whom this controller has not heard yet.
+	if err == nil && anyUnknown && len(changes) == 0 { // a write has checked the role
+		err = c.checkRole(ctx)
+	}
 	if err != nil {
 		for _, r := range reqs {
 			r.Reply(topLevel(err), nil)

@@ -100,6 +100,12 @@ func (c *Controller) write(ctx context.Context, writes []zkpaths.Write) ([]zkpat
 	return out, err
 }
 
+// checkRole fails if another controller was elected, even if no watch has said so yet.
+func (c *Controller) checkRole(ctx context.Context) error {
+	_, err := c.write(ctx, []zkpaths.Write{{Op: zkpaths.Check, Path: zkpaths.ControllerEpoch, Version: c.state.EpochVersion}})
+	return err
+}
+
 func deleteOf(path string) zkpaths.Write {
 	return zkpaths.Write{Op: zkpaths.Delete, Path: path, Version: zkpaths.AnyVersion}
 }
