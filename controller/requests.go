@@ -140,7 +140,7 @@ func (c *Controller) alterPartitionsTogether(ctx context.Context, reqs []events.
 	written, err := c.writeISRs(ctx, changes, answers)
 	// A leader that is told "unknown" stops asking until its next LeaderAndIsr, which may never come. But the
 	// partition may be known to a successor of whom this controller has not heard yet.
-	if err == nil && anyUnknown && len(changes) == 0 { // a write has checked the role
+	if err == nil && anyUnknown && len(changes) == 0 { // otherwise writeISRs has checked the role
 		err = c.checkRole(ctx)
 	}
 	if err != nil {
