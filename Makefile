@@ -102,7 +102,7 @@ race: build ## the tests of "make test" with the race detector, and durability r
 	$(RACED) $(TEST) -C conformance $(FLAGS) -race ./...
 
 # The packages in which the servers' goroutines meet.
-CONCURRENT = ./internal/node/cluster ./zktest ./brokers ./brokerport ./controller ./dispatch ./endpoint ./wire \
+CONCURRENT = ./internal/node/cluster ./internal/node/dedicated ./zktest ./brokers ./brokerport ./controller ./dispatch ./endpoint ./wire \
 	./zkstore ./zkserver ./internal/inspect/mirror ./internal/base/heldport ./internal/base/memconn ./internal/base/logging
 .PHONY: race-core
 race-core: build ## the race detector on the concurrent packages alone

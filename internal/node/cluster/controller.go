@@ -21,6 +21,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/node/dedicated"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
@@ -102,8 +103,8 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 	c.configWatch = newConfigWatch()
 	c.advertised = bound.advertised
 	if o.Preflight {
-		c.preflight = newPreflight(&c.controllerNode)
-		c.o.Rules.Preflight = c.preflight.request
+		c.preflight = c.newPreflight()
+		c.o.Rules.Preflight = c.preflight.Request
 	}
 	end, err := c.assemble(ctx, bound.advertised)
 	c.ends = append(c.ends, end)
@@ -112,7 +113,7 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 		return nil, err
 	}
 	if o.Preflight {
-		c.ends = append(c.ends, c.preflight.start(ctx))
+		c.ends = append(c.ends, c.preflight.Start(ctx))
 	} else if len(o.Listeners) > 0 && c.o.access.authorizer == nil {
 		c.ends = append(c.ends, c.watchIgnoredACLs(ctx))
 	}
@@ -168,7 +169,7 @@ type controllerNode struct {
 	queue       *controller.Queue
 	controller  *controller.Controller
 	dispatcher  *brokerChannels
-	preflight   *preflight // nil unless ControllerOptions asks for it
+	preflight   *dedicated.Preflight // nil unless ControllerOptions asks for it
 	session     atomic.Pointer[zkstore.Session]
 	timers      timers
 	producers   *brokerport.ProducerIDs
@@ -278,9 +279,9 @@ func (p *controllerNode) assemble(ctx context.Context, advertised []kafka.Endpoi
 	p.timers.queue = p.queue
 	rules := p.rules(advertised)
 	p.dispatcher = newBrokerChannels(dispatch.Options{ControllerID: rules.ID, Version: rules.Version,
-		Listener: rules.ControlListener, Security: p.o.Security.Control(), FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial}, p.preflight.meet)
+		Listener: rules.ControlListener, Security: p.o.Security.Control(), FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial}, p.preflight.Meet)
 	if !p.isBroker {
-		p.dispatcher.alive = newLiveness(p, rules.ControlListener)
+		p.dispatcher.alive = p.newLiveness()
 		private.Open(&rules.Private).Prober = p.dispatcher.alive
 	}
 	ends = append(ends, p.timers.stopAll, p.dispatcher.close)
@@ -293,7 +294,7 @@ func (p *controllerNode) assemble(ctx context.Context, advertised []kafka.Endpoi
 		}
 		p.inCharge.Store(p.controller.Active())
 		if p.preflight != nil {
-			p.preflight.mayLead.Store(p.controller.Active())
+			p.preflight.SetActive(p.controller.Active())
 		}
 		if p.observed != nil {
 			p.observed(name, waited, took)
@@ -319,7 +320,7 @@ func (p *controllerNode) control(ctx context.Context) error {
 	if p.preflight != nil {
 		var checks sync.WaitGroup
 		defer checks.Wait()
-		checks.Go(func() { p.preflight.run(ctx) })
+		checks.Go(func() { p.preflight.Run(ctx) })
 	}
 	for ctx.Err() == nil {
 		var expired <-chan struct{}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/dispatch"
+	"github.com/zkcontroller/zkcontroller/internal/node/dedicated"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -16,7 +17,7 @@ type brokerChannels struct {
 	o       dispatch.Options
 	added   func(kafka.Broker) // called for every broker that gets a channel
 	checks  *versionChecks
-	alive   *liveness // nil in a broker
+	alive   *dedicated.Liveness // nil in a broker
 	current atomic.Pointer[dispatch.Dispatcher]
 }
 
@@ -34,7 +35,7 @@ func (c *brokerChannels) open() {
 func (c *brokerChannels) close() {
 	c.current.Load().Close()
 	c.checks.close()
-	c.alive.close()
+	c.alive.Close()
 }
 
 // setVersion replaces the dispatcher if the version is new, which happens only between terms.
@@ -50,19 +51,19 @@ func (c *brokerChannels) Add(b kafka.Broker) {
 	c.current.Load().Add(b)
 	c.checks.check(b)
 	if c.o.Version.AtLeast(kafka.V0_10_0IV1) { // older brokers do not know ApiVersions
-		c.alive.add(b)
+		c.alive.Add(b)
 	}
 	c.added(b)
 }
 
 func (c *brokerChannels) Remove(id kafka.BrokerID) {
 	c.current.Load().Remove(id)
-	c.alive.remove(id)
+	c.alive.Remove(id)
 }
 
 func (c *brokerChannels) Clear() {
 	c.current.Load().Clear()
-	c.alive.clear()
+	c.alive.Clear()
 }
 
 func (c *brokerChannels) Send(id kafka.BrokerID, r control.Request) { c.current.Load().Send(id, r) }

@@ -62,13 +62,13 @@ func (p *controllerNode) hooks() *endpoint.Hooks {
 	if f == nil {
 		return &endpoint.Hooks{Suspended: p.cutOff, Shown: p.shown().Answer, TopicDefaults: p.shown().TopicDefaults, Told: p.dispatcher.Told}
 	}
-	return &endpoint.Hooks{Told: p.dispatcher.Told, Suspended: func() bool { return f.closed.Load() || p.cutOff() },
-		TieredStorage: func() bool { return f.inForce.Load().tiered },
+	return &endpoint.Hooks{Told: p.dispatcher.Told, Suspended: func() bool { return f.Closed() || p.cutOff() },
+		TieredStorage: f.TieredStorage,
 		Shown: func(ctx context.Context, req *kmsg.DescribeConfigsRequest) (kmsg.Response, error) {
-			return f.inForce.Load().shown.Answer(ctx, req)
+			return f.Shown().Answer(ctx, req)
 		},
 		TopicDefaults: func(ctx context.Context) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
-			return f.inForce.Load().shown.TopicDefaults(ctx)
+			return f.Shown().TopicDefaults(ctx)
 		}}
 }
 

@@ -13,7 +13,7 @@ import (
 // session (candidate.notice).
 func (p *controllerNode) notice(n zkpaths.Notice) {
 	p.configWatch.notice(n) // the ports follow quotas outside the loop
-	if !p.preflight.notice(n) {
+	if !p.preflight.Notice(n) {
 		return
 	}
 	if ev, ok := listeners.Event(n); ok {

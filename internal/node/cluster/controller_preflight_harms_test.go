@@ -40,12 +40,12 @@ func TestControllerThatNoBrokerLetsInStaysOnStandby(t *testing.T) {
 			"ssl.keystore.location": other.Issue(r, "node").KeyStore(r, certtest.PEM)})
 		r.startController(900, stranger, takingOver)
 		r.startController(902, stranger)
-		time.Sleep(4 * refusedInterval)
+		time.Sleep(4 * probeInterval)
 		if id := r.holder(); id != 901 {
 			t.Errorf("controller %d has taken over", id)
 		}
 		active.stop()
-		time.Sleep(4 * refusedInterval)
+		time.Sleep(4 * probeInterval)
 		if id := r.holder(); id != kafka.NoController {
 			t.Errorf("controller %d has stepped in", id)
 		}
@@ -84,11 +84,11 @@ func TestMarkersWaitForTheFirstBrokersSettings(t *testing.T) {
 			r.write(zkpaths.Create, zkpaths.TopicPath("t"), onBroker1)
 			r.write(zkpaths.Create, zkpaths.DeleteTopicPath("t"), "")
 			r.untilReady(r.startController(900, givenVersion(kafka.V3_9IV0)), 0)
-			r.startBroker(1, "3.9", brokerport.Settings{deletionKey: enabled})
-			time.Sleep(4 * refusedInterval)
+			r.startBroker(1, "3.9", brokerport.Settings{"delete.topic.enable": enabled})
+			time.Sleep(4 * probeInterval)
 			topic, marker := r.node(zkpaths.TopicPath("t")), r.node(zkpaths.DeleteTopicPath("t"))
 			if (topic.Data != nil) != stays || marker.Stat.Czxid != 0 {
-				t.Errorf("%s=%s: the topic is %q, the marker %+v", deletionKey, enabled, topic.Data, marker.Stat)
+				t.Errorf("delete.topic.enable=%s: the topic is %q, the marker %+v", enabled, topic.Data, marker.Stat)
 			}
 		})
 	}
@@ -131,7 +131,7 @@ func TestNoListenerIsAdvisedWithKerberos(t *testing.T) {
 					"listener.name.sasl_plaintext.gssapi.sasl.jaas.config": "com.sun.security.auth.module.Krb5LoginModule required;"},
 				Kerberos: func(map[string]string, string) (*sasl.Login, error) { return sasl.NewLogin(gssapi{}, "kafka@R"), nil }}))
 		})
-		time.Sleep(4 * refusedInterval)
+		time.Sleep(4 * probeInterval)
 		r.loggedOnce("staying on standby", "no ISR could shrink or grow", "cannot accept Kerberos")
 	})
 }

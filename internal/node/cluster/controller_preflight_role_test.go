@@ -59,7 +59,7 @@ func (w *firewall) around(o *ControllerOptions) {
 
 func givenVersion(v kafka.ProtocolVersion) func(*ControllerOptions) {
 	return func(o *ControllerOptions) {
-		o.Settings, o.Rules.Version = brokerport.Settings{versionKey: v.String()}, v
+		o.Settings, o.Rules.Version = brokerport.Settings{"inter.broker.protocol.version": v.String()}, v
 	}
 }
 
@@ -340,7 +340,7 @@ func TestSilenceOfADenyingBrokerCountsFromItsBeginning(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		w.shut.Store(true)
 		w.cut()
-		r.until("the controller notices", c.preflight.cutOff.Load)
+		r.until("the controller notices", c.preflight.CutOff)
 		time.Sleep(10 * time.Second)
 		r.wantHolder(900, "1")
 	})

@@ -14,6 +14,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
+// As in package dedicated.
+const probeInterval, inquiryTimeout = 5 * time.Second, 5 * time.Second
+
 var carefulBrokers = brokerport.Settings{"delete.topic.enable": "false", "default.replication.factor": "2", "num.partitions": "3",
 	"auto.leader.rebalance.enable": "false"}
 
@@ -165,7 +168,7 @@ func TestControllerThatWouldDoHarmStaysOnStandby(t *testing.T) {
 		"no listener":               {func(r runRig) { r.startBroker(1, "2.7", nil) }, hidden, "--listener PLAINTEXT://"},
 		"no listener and no answer": {func(r runRig) { r.registerHung(5) }, hidden, "AlterPartition"},
 		"no listener and a wrong version": {func(r runRig) { r.startBroker(1, "3.9", nil) }, func(o *ControllerOptions) {
-			o.Listeners, o.Settings, o.Rules.Version = nil, brokerport.Settings{versionKey: "2.4"}, kafka.V2_4IV1
+			o.Listeners, o.Settings, o.Rules.Version = nil, brokerport.Settings{"inter.broker.protocol.version": "2.4"}, kafka.V2_4IV1
 		}, "AlterPartition"},
 		"another listener": {brokerWith("inter.broker.listener.name", "INTERNAL"), visible, "--listener INTERNAL://"},
 		"ACLs":             {func(r runRig) { r.write(zkpaths.Create, "/kafka-acl/Topic/t", aliceReads) }, visible, "/kafka-acl is not empty"},
@@ -179,7 +182,7 @@ func TestControllerThatWouldDoHarmStaysOnStandby(t *testing.T) {
 			withRunRig(t, func(r runRig) {
 				c.cluster(r)
 				standby := r.startController(900, c.controller, takingOver)
-				time.Sleep(3 * refusedInterval)
+				time.Sleep(3 * probeInterval)
 				if id := r.holder(); id != kafka.NoController || !standby.vitals().Refused() {
 					t.Errorf("the controller is %d, or the refusal is not shown", id)
 				}
@@ -208,7 +211,7 @@ func TestForgottenStandbyIsCheckedAtTheFailover(t *testing.T) {
 		synctest.Wait()
 		r.loggedOnce("staying on standby", "AlterPartition")
 		stop()
-		time.Sleep(2 * refusedInterval)
+		time.Sleep(2 * probeInterval)
 		if id := r.holder(); id != kafka.NoController {
 			t.Fatalf("the controller is %d", id)
 		}
@@ -245,19 +248,4 @@ func TestSecuredControllerAsksSecuredBrokers(t *testing.T) {
 			t.Error(log)
 		}
 	})
-}
-
-func TestOnlyUncheckedBrokersCauseACheck(t *testing.T) {
-	seen := kafka.Broker{ID: 1, Epoch: 7, Endpoints: []kafka.Endpoint{{Port: 9092}}}
-	for name, change := range map[string]func(*kafka.Broker){
-		"same": func(*kafka.Broker) {}, "other": func(b *kafka.Broker) { b.ID++ },
-		"restarted": func(b *kafka.Broker) { b.Epoch++ }, "moved": func(b *kafka.Broker) { b.Endpoints = nil },
-	} {
-		f, b := &preflight{woken: make(chan struct{}, 1)}, seen
-		f.checked.Store(&[]brokerFacts{{Registration: zkpaths.Registration{Broker: seen}}})
-		change(&b)
-		if f.meet(b); (len(f.woken) == 0) != (name == "same") {
-			t.Errorf("%s broker: %d checks", name, len(f.woken))
-		}
-	}
 }

@@ -3,6 +3,8 @@
 // public interfaces. The HTTP server (package adminport) is passed in as an AdminPort, which keeps
 // Prometheus out of zktest's dependencies.
 //
+// The checks that make a standalone controller safe are in package dedicated.
+//
 // A standby runs the same event loop as the active controller. Shutdown is an event too, so it
 // never interrupts a handler; if ZooKeeper does not answer, it is abandoned after about two
 // seconds.

@@ -152,7 +152,7 @@ func (v *Vitals) Events() controller.Stats {
 // Refused reports whether the controller stays on standby because it would harm the cluster, or would have to guess.
 func (v *Vitals) Refused() bool {
 	f := v.present().preflight
-	return f != nil && f.refused.Load()
+	return f != nil && f.Refused()
 }
 
 // Working returns why the cluster has no working controller, as far as this process can tell from g, or nil.
@@ -161,7 +161,7 @@ func (v *Vitals) Working(g controller.Gauges) error {
 	switch {
 	case g.Active && !g.Ready:
 		return errors.New("taking over")
-	case g.Active && p.preflight != nil && p.preflight.cutOff.Load():
+	case g.Active && p.preflight != nil && p.preflight.CutOff():
 		return errors.New("this controller is active, but reaches no broker")
 	case g.Active:
 	case g.Controller < 0:

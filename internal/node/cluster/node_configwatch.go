@@ -30,7 +30,10 @@ func newConfigWatch() *configWatch { return &configWatch{fired: make(chan struct
 // notice is called for every watch that fires; it does not block.
 func (w *configWatch) notice(n zkpaths.Notice) {
 	if w != nil && n.Path == zkpaths.ConfigChanges {
-		signal(w.fired)
+		select {
+		case w.fired <- struct{}{}:
+		default:
+		}
 	}
 }
 

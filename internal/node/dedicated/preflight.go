@@ -1,4 +1,4 @@
-package cluster
+package dedicated
 
 import (
 	"cmp"
@@ -14,17 +14,19 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/dispatch"
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
 // How often the cluster is checked although no watch has fired. A standby's log then shows long before a failover
 // that it would not step in.
 const (
 	preflightInterval = 30 * time.Second
-	refusedInterval   = 5 * time.Second
 	probeInterval     = 5 * time.Second // for whether a broker can still be reached
 	// silenceInterval is how often the rule is applied again while it counts the time of silent brokers. That reads
 	// nothing from ZooKeeper.
@@ -33,11 +35,29 @@ const (
 	readValidity = time.Second
 )
 
-// preflight decides, off the controller's loop, whether a dedicated controller may have the role, and with which
+// Options is what a Preflight needs of its process.
+type Options struct {
+	Rules       controller.Options
+	Settings    brokerport.Settings // those that the user gave
+	Advertised  []kafka.Endpoint    // none for a hidden controller
+	Rack        string
+	Authorizer  bool // the listeners have an authorizer
+	AllowUnsafe bool
+	Dial        wire.DialOptions // for the brokers' control listener
+	Log         logrus.FieldLogger
+
+	Session    func() *zkstore.Session     // returns the current session
+	Shown      func() brokerport.Shown     // returns a new copy of what DescribeConfigs would report without the brokers' settings
+	Channels   func() dispatch.Stats       // returns the statistics of the control channels
+	SetVersion func(kafka.ProtocolVersion) // of the control channels; called on the controller's loop
+	Put        func(events.Event)          // queues an event for the controller
+}
+
+// Preflight decides, off the controller's loop, whether a dedicated controller may have the role, and with which
 // settings (docs/adr/0020). It watches /controller and the registrations, asks the brokers, and applies role.Decide
 // to whatever changes. The controller claims the role only on a Clearance, so to wait is to send none.
-type preflight struct {
-	p         *controllerNode
+type Preflight struct {
+	o         Options
 	requested chan struct{} // has a token while the controller waits for a Clearance
 	woken     chan struct{} // has a token when the znodes may have changed
 	answered  chan struct{} // has a token when an attempt to ask a broker has brought news
@@ -48,7 +68,7 @@ type preflight struct {
 	inForce   atomic.Pointer[portSettings]
 	checked   atomic.Pointer[[]brokerFacts] // the brokers of the last check
 
-	// These belong to start, and then to run.
+	// These belong to Start, and then to Run.
 	brokers  *inquiries
 	znodes   roleZnodes
 	lastSeen []role.Broker
@@ -65,25 +85,43 @@ type portSettings struct {
 	tiered bool
 }
 
-func newPreflight(p *controllerNode) *preflight {
-	f := &preflight{p: p, requested: make(chan struct{}, 1), woken: make(chan struct{}, 1), answered: make(chan struct{}, 1),
-		said: map[string]string{}}
-	f.takeOver = p.o.Rules.TakeOver
-	f.settings = newAdoption(p.o.Rules, p.o.Settings, f.say)
-	f.inForce.Store(&portSettings{p.shown(), p.o.Rules.TieredStorage})
-	f.refused.Store(!p.o.AllowUnsafe) // until a check has succeeded
-	f.closed.Store(!p.o.AllowUnsafe)
+// NewPreflight returns a Preflight that refuses the role until a check has succeeded, unless o.AllowUnsafe is set.
+func NewPreflight(o Options) *Preflight {
+	f := &Preflight{o: o, requested: make(chan struct{}, 1), woken: make(chan struct{}, 1), answered: make(chan struct{}, 1),
+		takeOver: o.Rules.TakeOver, said: map[string]string{}}
+	f.settings = newAdoption(o.Rules, o.Settings, f.say)
+	f.inForce.Store(&portSettings{o.Shown(), o.Rules.TieredStorage})
+	f.refused.Store(!o.AllowUnsafe)
+	f.closed.Store(!o.AllowUnsafe)
 	return f
 }
 
-// request implements controller.Options.Preflight.
-func (f *preflight) request() { signal(f.requested) }
+// Refused reports whether the controller stays on standby because it would do harm, or would have to guess.
+func (f *Preflight) Refused() bool { return f.refused.Load() }
+
+// Closed reports whether the listeners must serve no request.
+func (f *Preflight) Closed() bool { return f.closed.Load() }
+
+// CutOff reports whether brokers are registered, and none is reached.
+func (f *Preflight) CutOff() bool { return f.cutOff.Load() }
+
+// Shown returns the settings in force, for DescribeConfigs.
+func (f *Preflight) Shown() brokerport.Shown { return f.inForce.Load().shown }
+
+// TieredStorage reports whether the settings in force enable tiered storage.
+func (f *Preflight) TieredStorage() bool { return f.inForce.Load().tiered }
+
+// SetActive notes whether the controller is active. Call it after every event.
+func (f *Preflight) SetActive(active bool) { f.mayLead.Store(active) }
+
+// Request implements controller.Options.Preflight.
+func (f *Preflight) Request() { signal(f.requested) }
 
 // wake causes a check.
-func (f *preflight) wake() { signal(f.woken) }
+func (f *Preflight) wake() { signal(f.woken) }
 
-// notice causes a check if n concerns the role, and reports whether n is of use to the controller too. f may be nil.
-func (f *preflight) notice(n zkpaths.Notice) (shared bool) {
+// Notice causes a check if n concerns the role, and reports whether n is of use to the controller too. f may be nil.
+func (f *Preflight) Notice(n zkpaths.Notice) (shared bool) {
 	if f == nil || n.Path != zkpaths.BrokerIDs && n.Path != zkpaths.Controller {
 		return true
 	}
@@ -91,8 +129,8 @@ func (f *preflight) notice(n zkpaths.Notice) (shared bool) {
 	return n.Path == zkpaths.Controller || f.mayLead.Load() // a failover reads the brokers after mayLead is set
 }
 
-// meet causes a check unless the last one saw this registration, as in a failover. It does nothing if f is nil.
-func (f *preflight) meet(b kafka.Broker) {
+// Meet causes a check unless the last one saw this registration, as in a failover. It does nothing if f is nil.
+func (f *Preflight) Meet(b kafka.Broker) {
 	if f == nil {
 		return
 	}
@@ -104,6 +142,17 @@ func (f *preflight) meet(b kafka.Broker) {
 	}
 }
 
+// hasAnswered reports whether a broker has told or denied its settings, as it does to a standby too. f may be nil.
+func (f *Preflight) hasAnswered(b kafka.Broker) bool {
+	if f == nil {
+		return false
+	}
+	last := f.checked.Load()
+	return last != nil && slices.ContainsFunc(*last, func(seen brokerFacts) bool {
+		return seen.ID == b.ID && (seen.settings != nil || seen.contact == role.Denied) && slices.Equal(seen.Endpoints, b.Endpoints)
+	})
+}
+
 func signal(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -111,16 +160,14 @@ func signal(c chan<- struct{}) {
 	}
 }
 
-// start makes the first check, which must precede the first request to a listener.
-func (f *preflight) start(ctx context.Context) (stop func()) {
-	o := &f.p.o
-	f.brokers = newInquiries(o.Rules.ControlListener, wire.DialOptions{Dialer: o.Network.Dial, Security: o.Security.Control()},
-		func() { signal(f.answered) })
+// Start makes the first check, which must precede the first request to a listener.
+func (f *Preflight) Start(ctx context.Context) (stop func()) {
+	f.brokers = newInquiries(f.o.Rules.ControlListener, f.o.Dial, func() { signal(f.answered) })
 	ctx, cancel := context.WithTimeout(ctx, 2*inquiryTimeout)
 	defer cancel()
 	for stale := true; ctx.Err() == nil; {
 		if stale && f.read(ctx) != nil {
-			f.wake() // run tries again
+			f.wake() // Run tries again
 			break
 		}
 		if f.judge(true); !f.verdict.Asking {
@@ -139,11 +186,11 @@ func (f *preflight) start(ctx context.Context) (stop func()) {
 	return f.brokers.close
 }
 
-// run answers requests and reports changes until ctx ends.
-func (f *preflight) run(ctx context.Context) {
+// Run answers requests and reports changes until ctx ends.
+func (f *Preflight) Run(ctx context.Context) {
 	probes := time.NewTicker(probeInterval)
 	defer probes.Stop()
-	sent, requested, stale := clearanceOf(f.p.o.Rules), false, f.znodes.session == nil
+	sent, requested, stale := clearanceOf(f.o.Rules), false, f.znodes.session == nil
 	report := false
 	for {
 		var expired <-chan struct{} // the watches end with the session
@@ -195,25 +242,25 @@ func (f *preflight) run(ctx context.Context) {
 		}
 		if report && !f.verdict.Asking { // it reads ZooKeeper, so it comes last, and no mere election causes it
 			report = false
-			f.settings.reportUnclean(ctx, current{&f.p.session}, f.p.o.Rules.ID, *f.checked.Load())
+			f.settings.reportUnclean(ctx, f.o.Session(), f.o.Rules.ID, *f.checked.Load())
 		}
 	}
 }
 
-func (f *preflight) send(c controller.Clearance) {
-	shown := f.p.shown()
+func (f *Preflight) send(c controller.Clearance) {
+	shown := f.o.Shown()
 	maps.Copy(shown.Settings, f.settings.adopted)
 	c.Applied = func(v kafka.ProtocolVersion) {
 		f.mayLead.Store(true)
-		f.p.dispatcher.setVersion(v)
-		shown.Release, shown.Version, shown.Settings[versionKey] = v, v, cmp.Or(f.p.o.Settings[versionKey], v.String())
+		f.o.SetVersion(v)
+		shown.Release, shown.Version, shown.Settings[versionKey] = v, v, cmp.Or(f.o.Settings[versionKey], v.String())
 		f.inForce.Store(&portSettings{shown, c.TieredStorage})
 	}
-	f.p.queue.Put(c)
+	f.o.Put(c)
 }
 
 // judge updates the settings and the verdict. Before an election it also says if no broker could be asked.
-func (f *preflight) judge(beforeElection bool) {
+func (f *Preflight) judge(beforeElection bool) {
 	brokers := f.brokers.facts()
 	f.checked.Store(&brokers)
 	s := f.situation(brokers)
@@ -233,7 +280,7 @@ func (f *preflight) judge(beforeElection bool) {
 }
 
 // say logs a message unless it was the last one about its subject.
-func (f *preflight) say(subject string, level logrus.Level, message, remedy string) {
+func (f *Preflight) say(subject string, level logrus.Level, message, remedy string) {
 	if f.said[subject] == message {
 		return
 	}
@@ -242,5 +289,5 @@ func (f *preflight) say(subject string, level logrus.Level, message, remedy stri
 	if remedy != "" {
 		fields["remedy"] = remedy
 	}
-	f.p.log.WithFields(fields).Log(level, message)
+	f.o.Log.WithFields(fields).Log(level, message)
 }

@@ -1,17 +1,12 @@
-package cluster
+package dedicated
 
 import (
 	"context"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
-	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -26,10 +21,10 @@ const (
 	livenessKeepAlive = time.Minute // brokers close idle connections
 )
 
-// liveness tells a controller that is no broker whether any broker is alive (controller/outage.go). It keeps a
+// Liveness tells a controller that is no broker whether any broker is alive (controller/outage.go). It keeps a
 // connection to each and sends ApiVersions on it. So a question costs one round trip, and waits behind no control
-// request. A nil liveness does nothing.
-type liveness struct {
+// request. A nil Liveness does nothing.
+type Liveness struct {
 	listener string
 	dial     wire.DialOptions
 	late     func()                  // called at an answer for which the loop no longer waits
@@ -58,33 +53,19 @@ type livenessQuestion struct {
 	at       time.Time     // and when
 }
 
-func newLiveness(p *controllerNode, listener string) *liveness {
-	var change events.Event = events.BrokerChange{}
-	if p.tracksCauses() {
-		change = cause.Wrap(change, cause.Cause{Process: "a broker answered"})
-	}
-	return &liveness{listener: listener, late: func() { p.queue.Put(change) }, met: p.preflight.hasAnswered,
-		dial:  wire.DialOptions{ClientID: strconv.Itoa(int(p.o.Rules.ID)), Dialer: p.o.Network.Dial, Security: p.o.Security.Control()},
+// NewLiveness returns a check that asks on the brokers' listener of that name. It calls late at an answer for which
+// the controller no longer waits. The preflight may be nil.
+func NewLiveness(listener string, dial wire.DialOptions, preflight *Preflight, late func()) *Liveness {
+	return &Liveness{listener: listener, dial: dial, late: late, met: preflight.hasAnswered,
 		links: map[kafka.BrokerID]*livenessLink{}, reached: map[kafka.BrokerID]string{}}
 }
 
-// hasAnswered reports whether a broker has told or denied its settings, as it does to a standby too. f may be nil.
-func (f *preflight) hasAnswered(b kafka.Broker) bool {
-	if f == nil {
-		return false
-	}
-	last := f.checked.Load()
-	return last != nil && slices.ContainsFunc(*last, func(seen brokerFacts) bool {
-		return seen.ID == b.ID && (seen.settings != nil || seen.contact == role.Denied) && slices.Equal(seen.Endpoints, b.Endpoints)
-	})
-}
-
-// add connects to a broker.
-func (l *liveness) add(b kafka.Broker) {
+// Add connects to a broker.
+func (l *Liveness) Add(b kafka.Broker) {
 	if l == nil {
 		return
 	}
-	l.remove(b.ID)
+	l.Remove(b.ID)
 	e, ok := control.PickEndpoint(b, l.listener)
 	if !ok || e.Protocol != l.dial.Security.Protocol() {
 		return
@@ -100,13 +81,15 @@ func (l *liveness) add(b kafka.Broker) {
 	l.tasks.Go(func() { l.follow(ctx, link) })
 }
 
-func (l *liveness) remove(id kafka.BrokerID) {
+// Remove disconnects from a broker.
+func (l *Liveness) Remove(id kafka.BrokerID) {
 	l.drop(func(other kafka.BrokerID) bool { return other == id })
 }
 
-func (l *liveness) clear() { l.drop(func(kafka.BrokerID) bool { return true }) }
+// Clear disconnects from all brokers.
+func (l *Liveness) Clear() { l.drop(func(kafka.BrokerID) bool { return true }) }
 
-func (l *liveness) drop(chosen func(kafka.BrokerID) bool) {
+func (l *Liveness) drop(chosen func(kafka.BrokerID) bool) {
 	if l == nil {
 		return
 	}
@@ -120,15 +103,16 @@ func (l *liveness) drop(chosen func(kafka.BrokerID) bool) {
 	}
 }
 
-func (l *liveness) close() {
+// Close is Clear, and waits for the goroutines.
+func (l *Liveness) Close() {
 	if l != nil {
-		l.clear()
+		l.Clear()
 		l.tasks.Wait()
 	}
 }
 
 // AnyAlive is called by the controller. A broker that has never answered may be unable to, so its silence says nothing.
-func (l *liveness) AnyAlive(remaining []kafka.Broker) bool {
+func (l *Liveness) AnyAlive(remaining []kafka.Broker) bool {
 	q := l.pose(remaining)
 	if q == nil {
 		return true
@@ -150,7 +134,7 @@ func (l *liveness) AnyAlive(remaining []kafka.Broker) bool {
 }
 
 // pose asks the brokers. It returns nil if none has ever answered, or one has just answered the last question.
-func (l *liveness) pose(remaining []kafka.Broker) *livenessQuestion {
+func (l *Liveness) pose(remaining []kafka.Broker) *livenessQuestion {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	last, q := l.question, &livenessQuestion{posed: time.Now(), answered: make(chan struct{})}
@@ -171,10 +155,10 @@ func (l *liveness) pose(remaining []kafka.Broker) *livenessQuestion {
 }
 
 // wasReached needs l.mu.
-func (l *liveness) wasReached(link *livenessLink) bool { return l.reached[link.id] == link.address }
+func (l *Liveness) wasReached(link *livenessLink) bool { return l.reached[link.id] == link.address }
 
 // follow asks a broker at once, whenever there is a question, and until it answers.
-func (l *liveness) follow(ctx context.Context, link *livenessLink) {
+func (l *Liveness) follow(ctx context.Context, link *livenessLink) {
 	var conn *wire.Conn
 	for backoff := livenessRetry; ctx.Err() == nil; {
 		reused := conn != nil
@@ -203,7 +187,7 @@ func (l *liveness) follow(ctx context.Context, link *livenessLink) {
 }
 
 // attempt asks once, on a new connection if conn is nil. It returns the connection, or nil if there was no answer.
-func (l *liveness) attempt(ctx context.Context, link *livenessLink, conn *wire.Conn) *wire.Conn {
+func (l *Liveness) attempt(ctx context.Context, link *livenessLink, conn *wire.Conn) *wire.Conn {
 	ctx, cancel := context.WithTimeout(ctx, livenessTimeout)
 	defer cancel()
 	if conn == nil {
@@ -220,7 +204,7 @@ func (l *liveness) attempt(ctx context.Context, link *livenessLink, conn *wire.C
 }
 
 // note records the result of an attempt, and reports whether the controller waits for this broker's answer.
-func (l *liveness) note(link *livenessLink, answered bool) (awaited bool) {
+func (l *Liveness) note(link *livenessLink, answered bool) (awaited bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !answered {
@@ -236,32 +220,4 @@ func (l *liveness) note(link *livenessLink, answered bool) (awaited bool) {
 		}
 	}
 	return false
-}
-
-// ownBrokers takes the place of liveness for the reserve of a Cluster, whose brokers are in the same process.
-type ownBrokers struct{ *Cluster }
-
-// AnyAlive is called by the controller. A broker that has crashed does not return with the same registration, so no
-// answer can come late.
-func (c ownBrokers) AnyAlive(remaining []kafka.Broker) bool {
-	return slices.ContainsFunc(remaining, func(b kafka.Broker) bool {
-		i := slices.IndexFunc(c.brokers.nodes(), func(e *brokerNode) bool { return e.node.ID() == b.ID })
-		if i < 0 {
-			return true
-		}
-		standing, _ := c.brokers.nodes()[i].node.Standing()
-		return standing == brokers.Registered
-	})
-}
-
-// onlyCrashed reports whether brokers are registered, and all of them have crashed. The reserve then waits for
-// their sessions to end.
-func (c ownBrokers) onlyCrashed() bool {
-	var registered []kafka.Broker
-	for _, e := range c.brokers.nodes() {
-		if id := e.node.ID(); Inside(c).SessionOf(id) != 0 {
-			registered = append(registered, kafka.Broker{ID: id})
-		}
-	}
-	return len(registered) > 0 && !c.AnyAlive(registered)
 }

@@ -1,4 +1,4 @@
-package cluster
+package dedicated
 
 import (
 	"slices"
@@ -9,7 +9,7 @@ import (
 )
 
 // report logs the reasons of a verdict, each once while it lasts.
-func (f *preflight) report(v role.Verdict) {
+func (f *Preflight) report(v role.Verdict) {
 	for _, old := range f.verdict.Reasons {
 		if !slices.ContainsFunc(v.Reasons, func(r role.Reason) bool { return r.Subject == old.Subject }) {
 			delete(f.said, old.Subject)
@@ -35,25 +35,25 @@ func (f *preflight) report(v role.Verdict) {
 			f.say(r.Subject, logrus.WarnLevel, "going on because of --allow-unsafe, although "+r.Why, r.Remedy)
 		}
 	}
-	if v.Closed && v.Stance == role.Lead && len(v.Reasons) > 0 && len(f.p.advertised) > 0 {
+	if v.Closed && v.Stance == role.Lead && len(v.Reasons) > 0 && len(f.o.Advertised) > 0 {
 		f.say("closed", logrus.ErrorLevel, "the listeners serve no request, because they would bypass the brokers' ACLs: leaders are elected, but ISR changes and clients' requests to the controller fail",
 			"give this controller the brokers' authorizer")
 	} else {
 		delete(f.said, "closed")
 	}
 	if f.verdict.Declines() && v.Stance == role.Lead && len(v.Reasons) == 0 {
-		f.p.log.Info("nothing keeps this controller on standby any more")
+		f.o.Log.Info("nothing keeps this controller on standby any more")
 	}
 }
 
 // warnOfLimits warns of what will not work, but loses no data.
-func (f *preflight) warnOfLimits(brokers []brokerFacts) {
-	visible := len(f.p.advertised) > 0
-	if visible && !f.p.o.Rules.Register && slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.before3 }) {
+func (f *Preflight) warnOfLimits(brokers []brokerFacts) {
+	visible := len(f.o.Advertised) > 0
+	if visible && !f.o.Rules.Register && slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.before3 }) {
 		f.say("shutdown", logrus.WarnLevel, "brokers up to Kafka 2.8 cannot do a controlled shutdown under this controller: their partitions get new leaders only after they have stopped",
 			"give --register; see docs/running.md")
 	}
-	if visible && f.p.o.Rack == "" && slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.HasRack }) {
+	if visible && f.o.Rack == "" && slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.HasRack }) {
 		f.say("rack", logrus.WarnLevel, "the brokers have racks and this controller has none: Kafka's brokers and tools may refuse to assign replicas to new topics",
 			"give --rack with the name of one of the brokers' racks")
 	}

@@ -1,4 +1,4 @@
-package cluster
+package dedicated
 
 import (
 	"cmp"
@@ -42,8 +42,8 @@ var roleReads = []zkpaths.Read{
 }
 
 // read updates f.znodes and the set of brokers to ask, and sets the watches.
-func (f *preflight) read(ctx context.Context) error {
-	session := f.p.session.Load()
+func (f *Preflight) read(ctx context.Context) error {
+	session := f.o.Session()
 	var nodes []zkpaths.Node
 	var reading errgroup.Group // an election waits for this
 	reading.Go(func() (err error) {
@@ -100,11 +100,11 @@ func (r *registrationReader) Read(ctx context.Context, reads []zkpaths.Read) ([]
 }
 
 // situation puts together what the rule needs, and notes what must outlast the present brokers.
-func (f *preflight) situation(brokers []brokerFacts) role.Situation {
-	o, z := &f.p.o, f.znodes
-	control := o.Security.Control()
+func (f *Preflight) situation(brokers []brokerFacts) role.Situation {
+	o, z := &f.o, f.znodes
+	control := o.Dial.Security
 	s := role.Situation{Holder: z.holder, Since: time.Since(z.since), HasTopics: z.hasTopics, ACLZnodes: z.hasACLs, Rebuilding: z.rebuilding,
-		Self: role.Self{Listeners: namesOf(f.p.advertised), Authorizer: o.access.authorizer != nil, TakeOver: f.takeOver, AllowUnsafe: o.AllowUnsafe,
+		Self: role.Self{Listeners: namesOf(f.o.Advertised), Authorizer: o.Authorizer, TakeOver: f.takeOver, AllowUnsafe: o.AllowUnsafe,
 			Kerberos: control != nil && control.SASL != nil && control.SASL.Name() == sasl.GSSAPI}}
 	s.Brokers = slicesx.Map(brokers, func(b brokerFacts) role.Broker {
 		return role.Broker{ID: b.ID, Listeners: namesOf(b.Endpoints), Version: b.Version, ByHand: b.byHand, Recent: b.recent,
@@ -112,7 +112,7 @@ func (f *preflight) situation(brokers []brokerFacts) role.Situation {
 	})
 	if z.holder == role.We && !slices.ContainsFunc(s.Brokers, role.Broker.Reached) {
 		// A broker may be too busy for a new connection, or want other credentials, while the old one works.
-		channels := f.p.dispatcher.Stats().Brokers
+		channels := f.o.Channels().Brokers
 		for i, b := range brokers {
 			if channels[b.ID].Connected && (b.connected || b.contact == role.LockedOut) {
 				s.Brokers[i].Contact = role.Unaskable

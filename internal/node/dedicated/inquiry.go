@@ -1,11 +1,13 @@
-package cluster
+package dedicated
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -232,6 +234,8 @@ func (q *inquiries) contact(b brokerFacts) role.Contact {
 	}
 	return role.Unreachable
 }
+
+func address(e kafka.Endpoint) string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
 
 func timedOut(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
