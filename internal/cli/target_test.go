@@ -2,7 +2,6 @@ package cli
 
 import (
 	"net"
-	"runtime"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -23,9 +22,6 @@ func TestTargetScripts(t *testing.T) {
 	variables := map[string]string{"ZK": c.ZooKeeper.Connect(), "BROKERS": c.BootstrapServers(), "OTHER": other.BootstrapServers(),
 		"COPY": treetest.Serve(t, copied.Tree), "DEAF": deafPort(t), "GORACE": "atexit_sleep_ms=0"}
 	testscript.Run(t, testscript.Params{Dir: "testdata/target", Cmds: commands, Setup: func(e *testscript.Env) error {
-		if runtime.GOOS != "linux" && runtime.GOOS != "darwin" {
-			e.T().Skip("testscript has no terminals on this system")
-		}
 		for name, value := range variables {
 			e.Setenv(name, value)
 		}
