@@ -8,11 +8,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// store wraps a session for the controller. Each wrapper only observes, and is left out unless
-// something needs it. A call from the controller passes, in this order:
+// store wraps a session for the controller. A call from the controller passes, in this order:
 //
-//   - eventlog's capturedStore, which copies reads and writes to the event log (with --record; the
+//   - eventlog's capturedStore, which copies reads and writes to the event log (with --event-log; the
 //     controller adds this one itself, through controller.Tap);
+//   - the controller's own aheadStore, which answers from memory what was read ahead;
 //   - observedStore, for the timeline (with --admin);
 //   - sharedSession, if the session belongs to a broker;
 //   - zkstore.Session, which talks to ZooKeeper.
