@@ -154,10 +154,7 @@ func testData(t *testing.T, name string, store, check func(t *testing.T, zk stri
 			serve(t, dir, zk)
 			store(t, zk)
 		})
-		var archive bytes.Buffer
-		w := zip.NewWriter(&archive)
-		must(t, errors.Join(w.AddFS(os.DirFS(dir)), w.Close()))
-		return archive.Bytes()
+		return pack(t, dir)
 	})
 	for _, path := range recordings(t, name+".zip") {
 		t.Run(name+"-"+releaseOf(path)+".zip", func(t *testing.T) {
@@ -167,6 +164,15 @@ func testData(t *testing.T, name string, store, check func(t *testing.T, zk stri
 			check(t, zk)
 		})
 	}
+}
+
+// pack returns an archive of a folder.
+func pack(t *testing.T, dir string) []byte {
+	t.Helper()
+	var archive bytes.Buffer
+	w := zip.NewWriter(&archive)
+	must(t, errors.Join(w.AddFS(os.DirFS(dir)), w.Close()))
+	return archive.Bytes()
 }
 
 // unpack returns a temporary folder with the files of an archive.

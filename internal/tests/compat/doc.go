@@ -9,6 +9,7 @@
 //   - The other text files list commands, flags, configuration keys, JSON fields, routes, metrics and the contract
 //     of "dev --fixture".
 //   - The zip files are data folders, and snapshot.jsonl is a snapshot. events.jsonl and reassignment.jsonl are event logs.
+//     notes.zip has a note of a replica that a stopped broker has yet to delete.
 //   - scans.jsonl has the output of "recover scan" for two brokers, and rebuilt.txt what the release built from it.
 //
 // When a test fails, restore what was changed; do not edit these files.

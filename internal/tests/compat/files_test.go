@@ -153,8 +153,8 @@ func TestEventLogs(t *testing.T) {
 			awaitPage(t, address, "/api/v1/events", "BrokerChange")
 			awaitPage(t, address, "/api/v1/partitions", topic)
 
-			// All revisions do the same for these few events, but the first release did not log enough to repeat them.
-			checkReplay(t, path, releaseOf(path) == "e694780")
+			// A replay may stop where a later revision acts differently, but these two logs are known to replay in full.
+			checkReplay(t, path, releaseOf(path) != "2e67497" && releaseOf(path) != "3ded67f4")
 		})
 	}
 }

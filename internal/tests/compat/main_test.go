@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"io/fs"
 	"log"
 	"os"
@@ -146,10 +147,11 @@ func run(t *testing.T, args string) (string, int) {
 }
 
 // start runs a server until the test ends. SIGTERM must end it with exit code 0.
-func start(t *testing.T, args string) {
+// The writers get a copy of its log, which is complete once the test has ended.
+func start(t *testing.T, args string, logs ...io.Writer) {
 	t.Helper()
 	cmd := command(t, args)
-	cmd.Stderr = t.Output()
+	cmd.Stderr = io.MultiWriter(append(logs, t.Output())...)
 	must(t, cmd.Start())
 	t.Cleanup(func() {
 		if err := errors.Join(cmd.Process.Signal(syscall.SIGTERM), cmd.Wait()); err != nil {

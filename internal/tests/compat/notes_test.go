@@ -1,0 +1,76 @@
+package compat
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+const deletionNotes = "/admin/zkcontroller_delete_replicas"
+
+func devOnFolder(t *testing.T, dir, zk string) string {
+	return "dev --brokers 2 --profile 3.9 --data-dir " + dir + " --listen " + zk + " --config " + brokerConfig(t, "")
+}
+
+// leaveNote returns the data folder of a cluster in which a reassignment removed a replica from a stopped broker.
+func leaveNote(t *testing.T) []byte {
+	dir := t.TempDir()
+	t.Run("record", func(t *testing.T) {
+		zk, admin, plan := freeAddress(t), freeAddress(t), filepath.Join(t.TempDir(), "plan.json")
+		start(t, devOnFolder(t, dir, zk)+" --admin "+admin)
+		fill(t, zk, "1:2")
+		awaitOutput(t, "fault stop 2 --admin "+admin, "")
+		must(t, os.WriteFile(plan, []byte(`{"version":1,"partitions":[{"topic":"`+topic+`","partition":0,"replicas":[1]}]}`), 0o644))
+		awaitOutput(t, "reassign execute --reassignment-json-file "+plan+" --zookeeper "+zk, "")
+		awaitOutput(t, "reassign verify --reassignment-json-file "+plan+" --zookeeper "+zk, "")
+		awaitOutput(t, "zk ls "+deletionNotes+" --zookeeper "+zk, topic)
+	})
+	return pack(t, dir)
+}
+
+// TestDeletionNotes checks that each release's note is understood, and removed once its broker is back. Whether the
+// broker then deletes its replica is the controller's decision, and no part of the format.
+func TestDeletionNotes(t *testing.T) {
+	t.Parallel()
+	recordFile(t, "notes.zip", func() []byte { return leaveNote(t) })
+	for _, path := range recordings(t, "notes.zip") {
+		t.Run(releaseOf(path), func(t *testing.T) {
+			t.Parallel()
+			const note, damaged = deletionNotes + "/" + topic, deletionNotes + "/other"
+			dir := unpack(t, path)
+			t.Run("renew", func(t *testing.T) { // or the controller would drop the note for its age
+				zk, timestamp := freeAddress(t), regexp.MustCompile(`"timestamp":\d+`)
+				start(t, "zookeeper --data-dir "+dir+" --listen "+zk)
+				stored := awaitOutput(t, "zk get --raw "+note+" --zookeeper "+zk, "")
+				if !timestamp.MatchString(stored) {
+					t.Fatalf("the note has no timestamp: %s", stored)
+				}
+				renewed := timestamp.ReplaceAllString(stored, fmt.Sprint(`"timestamp":`, time.Now().UnixMilli()))
+				awaitOutput(t, "zk set "+note+" "+renewed+" --force --zookeeper "+zk, "")
+				awaitOutput(t, "zk create "+damaged+" {} --force --zookeeper "+zk, "")
+			})
+			var log strings.Builder
+			t.Run("serve", func(t *testing.T) {
+				zk := freeAddress(t)
+				start(t, devOnFolder(t, dir, zk), &log)
+				readBack(t, zk)
+				eventually(t, func() error {
+					if out, code := run(t, "zk ls /admin --zookeeper "+zk); code != 0 || strings.Contains(out, filepath.Base(deletionNotes)) {
+						return fmt.Errorf("zk ls /admin: exit code %d; want 0 and no notes in:\n%s", code, out)
+					}
+					return nil
+				})
+			})
+			// A damaged note is removed too, so only the log tells them apart.
+			for znode, want := range map[string]bool{note: false, damaged: true} {
+				if got := regexp.MustCompile(znode + ".* damaged").MatchString(log.String()); got != want {
+					t.Errorf("%s is reported as damaged: %t, want %t", znode, got, want)
+				}
+			}
+		})
+	}
+}
