@@ -21,6 +21,8 @@ type Broker struct {
 	Live            map[kafka.BrokerID]kafka.Broker
 	// Offline has the partitions whose log directory failed.
 	Offline map[kafka.TopicPartition]bool
+
+	absentFrom map[string]bool // topics during whose deletion this process had no session
 }
 
 // Hosted is one replica on a broker.
@@ -49,6 +51,7 @@ func (b *Broker) Restart() {
 	b.Hosted = map[kafka.TopicPartition]*Hosted{}
 	b.Metadata = map[kafka.TopicPartition]*control.PartitionState{}
 	b.Live = map[kafka.BrokerID]kafka.Broker{}
+	b.absentFrom = map[string]bool{}
 }
 
 // Receive applies a control request and returns the response.

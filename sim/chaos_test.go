@@ -21,6 +21,7 @@ type chaos struct {
 	w         *World
 	rng       *rand.Rand
 	topics    int
+	steps     int // towards maxSteps
 	story     []string
 	leaving   map[kafka.BrokerID]bool // brokers that asked for a controlled shutdown
 	rewritten bool                    // /admin/reassign_partitions was changed in place
@@ -36,6 +37,11 @@ func newChaos(t *testing.T, seed int64, opts controller.Options) *chaos {
 	w, err := NewWorld(seed, opts)
 	c := &chaos{t: t, w: w, rng: rand.New(rand.NewSource(seed)), leaving: map[kafka.BrokerID]bool{}}
 	c.must(err)
+	onWrite := w.ZK.OnWrite
+	w.ZK.OnWrite = func(session int64, op zkserver.Op, res zkserver.OpResult) {
+		c.countStep()
+		onWrite(session, op, res)
+	}
 	c.huge, c.plainBrokers = seed%25 == 5, seed%13%4 == 0
 	c.tell("version %s, unclean elections %t, Kafka's order %t", opts.Version, opts.UncleanElection, opts.KafkaOrder)
 	return c
@@ -45,6 +51,15 @@ func (c *chaos) must(err error) {
 	c.t.Helper()
 	if err != nil {
 		c.t.Fatalf("%v\nstory:\n  %s", err, strings.Join(c.story, "\n  "))
+	}
+}
+
+// maxSteps ends a loop that Settle cannot see, such as a handler that repeats a write for ever.
+const maxSteps = 1_000_000
+
+func (c *chaos) countStep() {
+	if c.steps++; c.steps > maxSteps {
+		c.must(fmt.Errorf("the run does not end: it has taken more than %d steps", maxSteps))
 	}
 }
 
@@ -116,6 +131,7 @@ func (c *chaos) expire(id kafka.BrokerID) {
 	// The old session's events are over before the new session exists
 	// (spec/controller.md §2.6).
 	for cand := c.w.Candidates[id]; cand != nil && cand.Queue.Len() > 0; {
+		c.countStep()
 		cand.Step()
 	}
 	if err := c.w.Renew(id, 0); err != nil {

@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
@@ -50,6 +51,9 @@ func (c *checker) wrote(session int64, op zkserver.Op, res zkserver.OpResult) {
 	if tp, ok := zkpaths.ParsePartitionStatePath(op.Path); ok {
 		c.state(session, by, tp, op, res)
 		return
+	}
+	if op.Kind == zkserver.OpCreate && path.Dir(op.Path) == zkpaths.DeleteTopics {
+		c.w.noteAbsence()
 	}
 	if op.Path == zkpaths.Controller {
 		c.role(by, session, op)

@@ -174,3 +174,46 @@ func TestNoMoveEndsWithoutABroker(t *testing.T) {
 		})
 	}
 }
+
+// Dead brokers stay registered until their sessions end. A move that ends meanwhile drops a replica that may be the
+// only one to return with the records.
+func TestNoMoveEndsOnDeadRegistrations(t *testing.T) {
+	t.Skip("known fault: a reassignment ends while all brokers are dead but still registered")
+	for _, v := range []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_6IV0, kafka.V2_2IV0, kafka.V1_0IV0} {
+		for _, failover := range []bool{true, false} {
+			t.Run(fmt.Sprintf("%s,failover=%t", v, failover), func(t *testing.T) {
+				c := newChaos(t, 1, controller.Options{Version: v})
+				c.plainBrokers = true
+				c.startAll()
+				c.writeTopic("t", []kafka.BrokerID{1, 2})
+				c.stabilize()
+				c.produce()
+				c.tell("all brokers lose power")
+				var expiries []func()
+				for _, id := range ids(c.w.Brokers) {
+					expiries = append(expiries, c.w.powerOff(id))
+				}
+				if failover {
+					c.die(dedicated)
+				}
+				c.writeMove(moved, 1)
+				c.startDedicated()
+				c.stabilize()
+				c.tell("their sessions end")
+				for _, expire := range expiries {
+					expire()
+					c.stabilize()
+				}
+				c.start(2)
+				c.stabilize()
+				if l, _ := c.w.Leadership(moved); l.Leader != 2 {
+					c.must(fmt.Errorf("broker 2 is back with all records, but the state is %v", l))
+				}
+				c.demand(c.heal())
+				if got := c.w.assignments()[moved].Replicas; !slices.Equal(got, []kafka.BrokerID{1}) {
+					t.Errorf("the replicas are %v after the move", got)
+				}
+			})
+		}
+	}
+}

@@ -8,7 +8,7 @@
 // records that each replica lacks, and reports a leader that lacks any. An unclean election gives up
 // what the chosen replica lacks; it must be allowed, and must not choose a replica that a controller
 // has deleted. CheckAtRest compares the brokers with ZooKeeper, and Final checks that no work is
-// pending.
+// pending and no broker lists a deleted topic.
 //
 // As in ZooKeeper, a watch notification arrives before the write that triggered it returns, so a
 // handler's writes may add events to its own queue.

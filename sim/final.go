@@ -6,13 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// Final checks that all partitions are online and no work is pending. Call it after all faults are
-// removed and the world has settled. It returns the violations, or nil.
+// Final checks that all partitions are online, no work is pending and no broker lists a deleted topic.
+// Call it after all faults are removed and the world has settled. It returns the violations, or nil.
 func (w *World) Final() []string {
 	var bad []string
 	c := w.Active()
@@ -43,7 +44,54 @@ func (w *World) Final() []string {
 	if m := c.ctrl.State().MovingPartitions(); len(m) > 0 {
 		bad = append(bad, fmt.Sprintf("still moving: %v", m))
 	}
+	for _, id := range ids(w.Brokers) {
+		if topics := w.deletedTopics(w.Brokers[id]); w.up(id) && len(topics) > 0 {
+			bad = append(bad, fmt.Sprintf("broker %d still lists deleted topics: %s", id, strings.Join(topics, " ")))
+		}
+	}
 	return bad
+}
+
+// deletedTopics returns the topics in a broker's metadata that have no znode. It leaves out the two cases in which a
+// deletion does not wait for a broker (adr/0008): the broker was not registered, or did not answer in time.
+func (w *World) deletedTopics(b *Broker) (topics []string) {
+	for _, tp := range b.Knows() {
+		topics = append(topics, tp.Topic)
+	}
+	return slices.DeleteFunc(slices.Compact(topics), func(topic string) bool {
+		return w.exists(zkpaths.TopicPath(topic)) || b.absentFrom[topic] || w.gaveUpOn(b.ID, topic)
+	})
+}
+
+// gaveUpOn reports whether a controller sent a topic's deletion to a broker, and warned that it went on without an answer.
+func (w *World) gaveUpOn(id kafka.BrokerID, topic string) bool {
+	sent := false
+	for _, n := range w.Notes {
+		switch n := n.(type) {
+		case Sent:
+			if r, ok := n.Request.(*control.UpdateMetadataRequest); ok && n.To == id && !sent {
+				sent = slices.ContainsFunc(r.Partitions, func(p *control.PartitionState) bool {
+					return p.Topic == topic && p.Leader == kafka.LeaderDuringDelete
+				})
+			}
+		case Logged:
+			silent, _ := n.Fields["brokers"].([]kafka.BrokerID)
+			if sent && n.Fields["topic"] == topic && slices.Contains(silent, id) && strings.Contains(n.Message, "deleted without them") {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// noteAbsence records the brokers that are not registered while a topic is being deleted.
+func (w *World) noteAbsence() {
+	topics, _, _ := w.ZK.Tree.GetChildren(zkserver.Who{}, zkpaths.DeleteTopics)
+	for id, b := range w.Brokers {
+		for _, topic := range topics {
+			b.absentFrom[topic] = b.absentFrom[topic] || !w.up(id)
+		}
+	}
 }
 
 // Leadership returns the contents of a state znode, or false if it is missing or malformed.

@@ -187,6 +187,7 @@ func (w *World) Kill(id kafka.BrokerID) {
 	session := b.Session
 	b.Session = 0
 	w.check.sessionLost(b)
+	w.noteAbsence()
 	if c := w.Candidates[id]; c != nil && !c.Paused {
 		c.Queue.ClearAndPut(events.Expire{})
 	}

@@ -72,6 +72,7 @@ func TestFinalSees(t *testing.T) {
 		"does not host":           func(w *World) { clear(w.Brokers[2].Hosted) },
 		"still hosts":             func(w *World) { w.Brokers[3].Hosted = w.Brokers[2].Hosted },
 		"has the endpoints":       func(w *World) { clear(w.Brokers[3].Live) },
+		"lists deleted topics":    func(w *World) { w.Brokers[3].Metadata[kafka.TopicPartition{Topic: "gone"}] = nil },
 		"topics still wait": func(w *World) {
 			w.Crash(2)
 			w.ZK.Write(w.Admin, zkserver.Op{Path: zkpaths.DeleteTopicPath("t"), ACL: zkserver.OpenACL()})
