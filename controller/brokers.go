@@ -81,6 +81,7 @@ func (c *Controller) addBrokers(bs []kafka.Broker) {
 func (c *Controller) removeBrokers(bs []kafka.Broker) {
 	for _, b := range bs {
 		c.state.RemoveBroker(b.ID)
+		c.keepReplicasOn(b.ID)
 	}
 }
 
@@ -93,7 +94,6 @@ func (c *Controller) brokersStarted(ctx context.Context, ids []kafka.BrokerID) e
 	for _, id := range ids {
 		c.state.ForgetFailedReplicas(id)
 	}
-	c.owed.recheckAll()
 	c.outbox.Metadata(kafka.Without(c.state.BrokerIDs(), ids))
 	c.outbox.FlushUnlessHeld()
 	var led []*statemachine.Partition

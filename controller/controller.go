@@ -139,7 +139,7 @@ func (c *Controller) process(ctx context.Context, batch []events.Event) {
 	if err := c.flushDue(ctx); err != nil {
 		c.failed(ctx, []events.Event{flushTopics{}}, err)
 	}
-	if err := c.settleDeletions(ctx); err != nil {
+	if err := c.removeFinishedNotes(ctx); err != nil {
 		c.failed(ctx, []events.Event{flushTopics{}}, err)
 	}
 	c.repeats.Flush(c.log)

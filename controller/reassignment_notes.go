@@ -6,7 +6,8 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"time"
+
+	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
@@ -19,24 +20,18 @@ const notesDir = decide.DeletionNotes
 
 func notePath(topic string) string { return notesDir + "/" + topic }
 
-const (
-	// maxNoted keeps a note below ZooKeeper's limit of 1 MB. Further replicas are deleted without a note.
-	maxNoted = 40_000
-	// noteLifetime ends the notes for a broker that never returns, and those that Kafka's controller has outlived.
-	noteLifetime = 7 * 24 * time.Hour
-)
-
-// storedNote is the payload of a note (spec/controller.md §7.9).
+// storedNote is the payload of a note (spec/controller.md §7.9). Version 1 has neither Zxid nor Leaders.
 type storedNote struct {
-	Version   int                                `json:"version"`
-	Czxid     int64                              `json:"topic_czxid"`
-	TopicID   string                             `json:"topic_id,omitempty"`
-	Timestamp int64                              `json:"timestamp"`
-	Epochs    map[kafka.BrokerID]map[int32]int32 `json:"leader_epochs"` // by broker and partition
+	Version int                                `json:"version"`
+	Czxid   int64                              `json:"topic_czxid"`
+	TopicID string                             `json:"topic_id,omitempty"`
+	Zxid    int64                              `json:"zxid"`
+	Leaders map[int32]kafka.BrokerID           `json:"leaders"`       // by partition
+	Epochs  map[kafka.BrokerID]map[int32]int32 `json:"leader_epochs"` // by broker and partition
 }
 
 func (n *deletionNote) encode() []byte {
-	s := storedNote{Version: 1, Czxid: n.czxid, Timestamp: n.noted.UnixMilli(), Epochs: map[kafka.BrokerID]map[int32]int32{}}
+	s := storedNote{Version: 2, Czxid: n.czxid, Zxid: n.zxid, Leaders: map[int32]kafka.BrokerID{}, Epochs: map[kafka.BrokerID]map[int32]int32{}}
 	if !n.id.IsZero() {
 		s.TopicID = n.id.String()
 	}
@@ -44,33 +39,38 @@ func (n *deletionNote) encode() []byte {
 		if s.Epochs[r.Broker] == nil {
 			s.Epochs[r.Broker] = map[int32]int32{}
 		}
-		s.Epochs[r.Broker][r.Partition] = owed.leaderEpoch
+		s.Epochs[r.Broker][r.Partition], s.Leaders[r.Partition] = owed.leaderEpoch, owed.leader
 	}
 	data, _ := json.Marshal(s) // its types cannot fail
 	return data
 }
 
 // decode fills an empty note from its znode.
-func (n *deletionNote) decode(topic string, data []byte) (err error) {
-	var s storedNote
-	if err := json.Unmarshal(data, &s); err != nil {
+func (n *deletionNote) decode(topic string, node zkpaths.Node) (err error) {
+	// Version 1 was rewritten when replicas were added or deleted, so only its creation precedes all of them.
+	s := storedNote{Zxid: node.Stat.Czxid}
+	if err := json.Unmarshal(node.Data, &s); err != nil {
 		return err
 	}
-	if s.Version != 1 {
-		return errors.New("its version is not 1")
+	if s.Version != 1 && s.Version != 2 {
+		return errors.New("its version is neither 1 nor 2")
 	}
 	if s.TopicID != "" {
 		if n.id, err = kafka.ParseTopicID(s.TopicID); err != nil {
 			return err
 		}
 	}
-	n.czxid, n.noted = s.Czxid, time.UnixMilli(s.Timestamp)
+	n.czxid, n.zxid = s.Czxid, s.Zxid
 	for id, epochs := range s.Epochs {
 		for partition, epoch := range epochs {
 			if epoch < 0 { // brokers would not compare it, and -2 also deletes tiered data
 				return errors.New("it has a negative leader epoch")
 			}
-			n.replicas[kafka.PartitionReplica{TopicPartition: kafka.TopicPartition{Topic: topic, Partition: partition}, Broker: id}] = &owedDeletion{leaderEpoch: epoch}
+			leader, known := s.Leaders[partition]
+			if !known {
+				leader = kafka.NoLeader
+			}
+			n.replicas[kafka.PartitionReplica{TopicPartition: kafka.TopicPartition{Topic: topic, Partition: partition}, Broker: id}] = owedDeletion{leader, epoch}
 		}
 	}
 	return nil
@@ -81,8 +81,6 @@ func (n *deletionNote) decode(topic string, data []byte) (err error) {
 func (n *deletionNote) isFor(czxid int64, id kafka.TopicID) bool {
 	return n.czxid == czxid && (n.id.IsZero() || n.id == id)
 }
-
-func (n *deletionNote) expired(now time.Time) bool { return now.Sub(n.noted).Abs() > noteLifetime }
 
 // deletionNotesFound is the event that reads the notes of earlier controllers.
 type deletionNotesFound struct{}
@@ -112,7 +110,7 @@ func (c *Controller) onDeletionNotesFound(ctx context.Context, _ deletionNotesFo
 	return err
 }
 
-// loadNotes reads the notes once in a term.
+// loadNotes reads the notes once in a term, and repeats their deletions.
 func (c *Controller) loadNotes(ctx context.Context) error {
 	if c.owed.loaded {
 		return nil
@@ -125,40 +123,48 @@ func (c *Controller) loadNotes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if len(nodes) > 0 { // a deposed controller would judge them by an old view
+		if err := c.checkRole(ctx); err != nil {
+			return err
+		}
+	}
 	c.owed.loaded, c.owed.hasDir = true, list.Code != zkpaths.NoNode
 	if list.Code != zkpaths.OK && list.Code != zkpaths.NoNode {
 		c.reportNotes("read", list.Error(notesDir))
 	}
 	for i, topic := range list.Children {
 		if n := nodes[i]; n.Code == zkpaths.OK {
-			c.adoptNote(topic, n.Data)
+			c.adoptNote(topic, n)
 		} else if n.Code != zkpaths.NoNode {
 			c.reportNotes("read", n.Error(notePath(topic)))
 		}
 	}
+	c.outbox.FlushUnlessHeld()
 	return nil
 }
 
-// adoptNote puts a note into memory, without what no longer holds.
-func (c *Controller) adoptNote(topic string, data []byte) {
-	note := &deletionNote{stored: true, replicas: map[kafka.PartitionReplica]*owedDeletion{}}
-	c.owed.notes[topic] = note
-	if err := note.decode(topic, data); err != nil {
-		c.reportCorrection(notePath(topic), "the note of replicas to delete is damaged ("+err.Error()+"); removing it, and brokers keep those replicas",
-			"zkcontroller doctor --probe lists them as stray-replica")
-		c.owed.forgetTopic(topic)
-		return
+// adoptNote repeats the deletions of a note that are still safe, and gives up the others.
+func (c *Controller) adoptNote(topic string, node zkpaths.Node) {
+	note := &deletionNote{stored: true, replicas: map[kafka.PartitionReplica]owedDeletion{}}
+	c.owed.notes[topic], c.owed.emptied[topic] = note, true
+	err := note.decode(topic, node)
+	if t := c.state.Topic(topic); err == nil && (t == nil || !note.isFor(t.Czxid, t.ID)) {
+		err = errors.New("it does not fit the topic")
 	}
-	if t := c.state.Topic(topic); t == nil || !note.isFor(t.Czxid, t.ID) || note.expired(c.wallClock()) || len(note.replicas) == 0 {
-		c.dropNote(topic)
-		return
+	if err != nil {
+		c.reportCorrection(notePath(topic), "the note of replicas to delete cannot be used ("+err.Error()+"); removing it, and brokers keep those replicas", strayRemedy)
+		clear(note.replicas)
 	}
-	for r := range note.replicas {
-		if p := c.state.Partition(r.TopicPartition); p == nil || slices.Contains(p.Assignment.Replicas, r.Broker) {
-			c.owed.forget(r)
+	for _, r := range slices.SortedFunc(maps.Keys(note.replicas), kafka.PartitionReplica.Compare) {
+		if p := c.state.Partition(r.TopicPartition); p != nil && slices.Contains(p.Assignment.Replicas, r.Broker) || c.dirty.leaving(r) {
+			c.owed.forget(r) // the topic znode lists it
+		} else if why := c.whyKeep(note, r); why != "" {
+			c.keepRemoved(r, why)
+		} else {
+			c.deleteRemoved(r, note.replicas[r].leaderEpoch)
+			c.repeats.Log(c.log.WithFields(partitionFields(r.TopicPartition)).WithField("broker", r.Broker), logrus.InfoLevel, "deleting a replica that an earlier reassignment has removed")
 		}
 	}
-	c.owed.recheck(topic)
 }
 
 // noteDeletions stores the replicas that topic znodes are about to drop, with their leader epochs. If the controller
@@ -170,30 +176,38 @@ func (c *Controller) noteDeletions(ctx context.Context, epochs map[kafka.Partiti
 	if err := c.loadNotes(ctx); err != nil {
 		return err
 	}
-	now, topics := c.wallClock(), map[string]bool{}
-	for _, r := range slices.SortedFunc(maps.Keys(epochs), kafka.PartitionReplica.Compare) {
-		note, t := c.owed.notes[r.Topic], c.state.Topic(r.Topic)
-		if note == nil {
-			note = &deletionNote{replicas: map[kafka.PartitionReplica]*owedDeletion{}}
-			c.owed.notes[r.Topic] = note
+	notes := map[string]*deletionNote{}
+	for r, epoch := range epochs {
+		if notes[r.Topic] == nil {
+			notes[r.Topic] = c.renewNote(r.Topic)
 		}
-		if note.expired(now) {
-			clear(note.replicas)
-		}
-		note.czxid, note.id, note.noted, topics[r.Topic] = t.Czxid, t.ID, now, true
-		delete(note.replicas, r)
-		if epochs[r] >= 0 && len(note.replicas) < maxNoted {
-			note.replicas[r] = &owedDeletion{leaderEpoch: epochs[r], listed: true}
+		notes[r.Topic].replicas[r] = owedDeletion{c.state.Partition(r.TopicPartition).Leader, epoch}
+	}
+	return c.writeNotes(ctx, slices.Sorted(maps.Keys(notes)))
+}
+
+// renewNote returns a note for the present registrations and leaders. It takes over the topic's earlier deletions only
+// if a successor may still repeat them.
+func (c *Controller) renewNote(topic string) *deletionNote {
+	t := c.state.Topic(topic)
+	note := &deletionNote{czxid: t.Czxid, id: t.ID, replicas: map[kafka.PartitionReplica]owedDeletion{}}
+	for _, b := range c.state.Brokers() {
+		note.zxid = max(note.zxid, b.Epoch)
+	}
+	if old := c.owed.notes[topic]; old != nil {
+		note.stored = old.stored
+		for r, owed := range old.replicas {
+			if c.whyKeep(old, r) == "" {
+				note.replicas[r] = owedDeletion{c.state.Partition(r.TopicPartition).Leader, owed.leaderEpoch}
+			}
 		}
 	}
-	return c.writeNotes(ctx, slices.Sorted(maps.Keys(topics)))
+	c.owed.notes[topic] = note
+	return note
 }
 
 // writeNotes makes the znodes of some notes agree with memory. A note that cannot be written holds nothing up.
 func (c *Controller) writeNotes(ctx context.Context, topics []string) error {
-	for _, topic := range topics {
-		delete(c.owed.outdated, topic)
-	}
 	// A second round is for znodes that were created or deleted without our knowledge.
 	for round := 0; len(topics) > 0; round++ {
 		writes, of := c.noteWrites(topics)
@@ -231,7 +245,6 @@ func (c *Controller) noteWrites(topics []string) (writes []zkpaths.Write, of []s
 		switch note := c.owed.notes[topic]; {
 		case len(note.replicas) == 0:
 			delete(c.owed.notes, topic)
-			delete(c.owed.unchecked, topic)
 			if note.stored {
 				add(topic, deleteOf(notePath(topic)))
 			}

@@ -37,6 +37,7 @@ type dirtyPartition struct {
 // leftReplica is a replica that has been stopped and has left the ISR.
 type leftReplica struct {
 	leaderEpoch int32 // for the request that deletes it
+	brokerEpoch int64 // at that moment, or 0 if the broker was down
 	after       demotion
 }
 
@@ -61,6 +62,14 @@ func (d *dirtyTopics) marked(tp kafka.TopicPartition) *dirtyPartition {
 	return d.topics[tp.Topic][tp.Partition]
 }
 
+// leaving reports whether a replica has left its partition in memory, but not in the topic znode.
+func (d *dirtyTopics) leaving(r kafka.PartitionReplica) (ok bool) {
+	if p := d.marked(r.TopicPartition); p != nil {
+		_, ok = p.left[r.Broker]
+	}
+	return ok
+}
+
 // completed reports whether an entry of the admin znode is complete except for its final writes.
 func (d *dirtyTopics) completed(e zkpaths.Reassignment) bool {
 	target, ok := d.done[e.Partition]
@@ -70,7 +79,8 @@ func (d *dirtyTopics) completed(e zkpaths.Reassignment) bool {
 // markLeft notes that a replica is to leave the topic znode, and to be deleted then.
 func (c *Controller) markLeft(r statemachine.Replica) {
 	d := c.dirty.mark(r.TopicPartition)
-	d.left[r.Broker] = leftReplica{c.state.StopEntry(r.Partition, true).LeaderEpoch, c.lastDemotion(r.Broker)}
+	b, _ := c.state.Broker(r.Broker)
+	d.left[r.Broker] = leftReplica{c.state.StopEntry(r.Partition, true).LeaderEpoch, b.Epoch, c.lastDemotion(r.Broker)}
 	d.released = c.revision1
 }
 
@@ -115,17 +125,24 @@ func (c *Controller) endingMoves() map[kafka.TopicPartition]kafka.ReplicaAssignm
 // deleteLeftReplicas deletes the replicas that have left a topic whose own deletion starts, and removes its marks.
 func (c *Controller) deleteLeftReplicas(topic string) {
 	c.deleteLeft(topic, func(*dirtyPartition) bool { return true })
-	c.owed.recheck(topic)
 }
 
 // deleteLeft is B5 for the chosen partitions of a topic. It removes their marks.
 func (c *Controller) deleteLeft(topic string, chosen func(*dirtyPartition) bool) {
-	for n, d := range c.dirty.topics[topic] {
+	for _, n := range slices.Sorted(maps.Keys(c.dirty.topics[topic])) {
+		d := c.dirty.topics[topic][n]
 		if !chosen(d) {
 			continue
 		}
-		for id, r := range d.left {
-			c.deleteRemoved(kafka.PartitionReplica{TopicPartition: kafka.TopicPartition{Topic: topic, Partition: n}, Broker: id}, r.leaderEpoch)
+		for _, id := range slices.Sorted(maps.Keys(d.left)) {
+			left, r := d.left[id], kafka.PartitionReplica{TopicPartition: kafka.TopicPartition{Topic: topic, Partition: n}, Broker: id}
+			if p := c.state.Partition(r.TopicPartition); p == nil || slices.Contains(p.Assignment.Replicas, id) {
+				c.owed.forget(r)
+			} else if c.registeredBy(id, left.brokerEpoch) {
+				c.deleteRemoved(r, left.leaderEpoch)
+			} else {
+				c.keepRemoved(r, brokerWasDown)
+			}
 		}
 		delete(c.dirty.topics[topic], n)
 	}
@@ -196,7 +213,9 @@ func (c *Controller) releaseReplicas(ctx context.Context, now time.Time) (topics
 			if !d.released && !c.awaitsAny(d, now) {
 				ready, some = append(ready, d), true
 				for id, r := range d.left {
-					owed[kafka.PartitionReplica{TopicPartition: kafka.TopicPartition{Topic: name, Partition: n}, Broker: id}] = r.leaderEpoch
+					if r.leaderEpoch >= 0 && c.registeredBy(id, r.brokerEpoch) {
+						owed[kafka.PartitionReplica{TopicPartition: kafka.TopicPartition{Topic: name, Partition: n}, Broker: id}] = r.leaderEpoch
+					}
 				}
 			}
 			some = some || d.released

@@ -123,6 +123,9 @@ func (c *checker) state(session int64, by *Candidate, tp kafka.TopicPartition, o
 	}
 	was, known := c.states[tp]
 	c.states[tp] = now
+	if now.Leader != was.Leader {
+		c.endOwed(tp)
+	}
 	if now.Leader >= 0 && !slices.Contains(now.ISR, now.Leader) {
 		c.fail("I-06: %s: leader %d is not in ISR %v", tp, now.Leader, now.ISR)
 	}

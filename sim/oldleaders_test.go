@@ -164,7 +164,8 @@ func (h handOver) play(t *testing.T, step int) (reached bool) {
 	c.rest()
 	c.demand(c.w.Violations(), c.w.Final(), c.unhealed(), c.falseAlarms())
 	if !h.kafka {
-		c.expect(strays+c.strayReplicas() == 0, fmt.Sprintf("%d stray replicas", strays))
+		changesLeaderAgain := h.op.name == "new target" // after the first deletions were noted
+		c.expect(changesLeaderAgain || strays+c.strayReplicas() == 0, fmt.Sprintf("%d stray replicas", strays))
 		c.expect(!c.w.exists(decide.DeletionNotes), "a note is left")
 		c.demand(c.w.CheckAtRest())
 	}

@@ -30,16 +30,18 @@ type replicaHistory struct {
 	cutOff      bool // its broker lost the session and has received no state for the partition since
 	undelivered bool // the request to delete it was sent and has not arrived
 	unsent      bool // the controller lost its role before it could send that request
-	// A controller has taken it out of a topic that still exists, so that its successors owe the deletion.
-	owed bool
+	// A controller has taken it out of a topic that still exists. Its successors owe the deletion while the partition
+	// keeps the leader, and its brokers keep the epochs, that this controller knew.
+	owed        bool
+	leftBrokers map[kafka.BrokerID]int64
 }
 
-// mayStray reports whether a broker may keep a replica that is not assigned to it. A deletion that is owed may wait
-// only for a leader or a disk.
+// mayStray reports whether a broker may keep a replica that is not assigned to it.
 func (c *checker) mayStray(b *Broker, tp kafka.TopicPartition) bool {
 	h := c.replica(b.ID, tp)
-	if h.owed {
-		return !c.w.up(c.states[tp].Leader) || b.Offline[tp]
+	wasDown := func(id kafka.BrokerID) bool { return !c.w.up(id) || c.w.Brokers[id].Epoch != h.leftBrokers[id] }
+	if h.owed && !wasDown(b.ID) && !slices.ContainsFunc(c.topics[tp.Topic][tp.Partition].Replicas, wasDown) && c.w.up(c.states[tp].Leader) {
+		return b.Offline[tp]
 	}
 	return h.cutOff || h.undelivered || h.unsent
 }
@@ -108,7 +110,7 @@ func (c *checker) electedUnclean(tp kafka.TopicPartition, leader kafka.BrokerID)
 func (c *checker) reassigned(by *Candidate, tp kafka.TopicPartition, was, now []kafka.BrokerID) {
 	for _, id := range kafka.Without(now, was) {
 		h := c.replica(id, tp)
-		h.deleted, h.owed = false, false
+		h.deleted, h.owed, h.leftBrokers = false, false, nil
 	}
 	if by == nil {
 		return
@@ -116,6 +118,10 @@ func (c *checker) reassigned(by *Candidate, tp kafka.TopicPartition, was, now []
 	for _, id := range kafka.Without(was, now) {
 		h := c.replica(id, tp)
 		h.unsent, h.owed = true, true
+		h.leftBrokers = map[kafka.BrokerID]int64{}
+		for _, b := range by.ctrl.State().Brokers() {
+			h.leftBrokers[b.ID] = b.Epoch
+		}
 		c.leaving = append(c.leaving, h)
 		if c.leadsUnawares(by, id, tp) {
 			c.fail("%s: the topic znode forgets replica %d, which still acts as the leader", tp, id)
@@ -146,9 +152,13 @@ func (c *checker) leadsUnawares(by *Candidate, id kafka.BrokerID, tp kafka.Topic
 // topicDeleted ends the deletions that are owed for a topic.
 func (c *checker) topicDeleted(topic string) {
 	for n := range c.topics[topic] {
-		for _, h := range c.replicas[kafka.TopicPartition{Topic: topic, Partition: n}] {
-			h.owed = false
-		}
+		c.endOwed(kafka.TopicPartition{Topic: topic, Partition: n})
+	}
+}
+
+func (c *checker) endOwed(tp kafka.TopicPartition) {
+	for _, h := range c.replicas[tp] {
+		h.owed = false
 	}
 }
 
@@ -176,6 +186,9 @@ func (c *checker) sent(id kafka.BrokerID, r control.Request) {
 		}
 		h := c.replica(id, p.TopicPartition)
 		h.deleted, h.undelivered, h.electedEmpty = true, true, false
+		if h.leftBrokers != nil && stop.BrokerEpoch > h.leftBrokers[id] {
+			c.fail("%s: replica %d is deleted, though its broker was down when it left the partition, or later", p.TopicPartition, id)
+		}
 		if slices.Contains(c.topics[p.Topic][p.Partition].Replicas, id) && !c.w.exists(zkpaths.DeleteTopicPath(p.Topic)) {
 			c.fail("%s: replica %d is deleted while the topic znode lists it", p.TopicPartition, id)
 		}

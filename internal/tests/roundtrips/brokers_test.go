@@ -19,6 +19,7 @@ type brokers struct {
 	responses []events.Event
 	diskless  kafka.BrokerID // reports a storage error for every replica; 0 is none
 	silent    kafka.BrokerID // does not respond to UpdateMetadata; 0 is none
+	deaf      kafka.BrokerID // gets no StopReplica; 0 is none
 	metadata  map[kafka.TopicPartition]*control.PartitionState
 	live      []kafka.Broker
 	epoch     int32                  // of the controller that sent the metadata
@@ -59,7 +60,7 @@ func (b *brokers) Send(id kafka.BrokerID, request control.Request) {
 		}
 	case *control.StopReplicaRequest:
 		for _, p := range r.Partitions {
-			if p.Delete {
+			if p.Delete && id != b.deaf {
 				codes[p.TopicPartition] = kafka.NoError
 				b.deleted++
 			}

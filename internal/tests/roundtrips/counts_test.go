@@ -49,7 +49,7 @@ var table = []struct {
 	{"complete reassignments by znode", completeReassignmentsByZnode, counts{94, 106}, counts{10, 20}},
 	{"complete reassignments before 2.7", completeReassignmentsByISRWatch, counts{56, 64}, counts{560, 571}},
 	{"cancel reassignments", cancelReassignments, counts{92, 102}, counts{11, 17}},
-	{"failover with replicas to delete", failoverWithDeletionNotes, counts{16, 17}, counts{16, 17}},
+	{"failover with replicas to delete", failoverWithDeletionNotes, counts{13, 14}, counts{13, 14}},
 	{"ListPartitionReassignments", listReassignments, counts{0, 0}, counts{0, 0}},
 
 	{"preferred election", preferredElection, counts{2, 2}, counts{2, 2}},

@@ -114,15 +114,15 @@ func cancelReassignments(r *rig) {
 	r.expectDropped(spare)
 }
 
-// failoverWithDeletionNotes begins with reassignments that ended while the victim was down.
+// failoverWithDeletionNotes begins with reassignments whose deletions have not reached the victim.
 func failoverWithDeletionNotes(r *rig) {
 	r.reassigning(r.reassignByRequest)
-	r.write(remove(zkpaths.BrokerPath(victim)))
-	r.settle()
-	r.alterISRs(func(p partition) ids { return kafka.Without(p.Replicas, ids{victim}) })
+	r.brokers.deaf = victim
+	r.alterISRs(allReplicas)
 	r.settle()
 	equal(r, "deleted replicas", r.brokers.deleted, 0)
-	r.measure(func() { r.write(remove(zkpaths.Controller), register(victim)) })
+	r.brokers.deaf = 0
+	r.measure(func() { r.write(remove(zkpaths.Controller)) })
 	r.expectDropped(victim)
 	r.expectGone(decide.DeletionNotes)
 }
