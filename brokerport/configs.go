@@ -2,6 +2,7 @@ package brokerport
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -36,11 +37,13 @@ type Shown struct {
 	HasTopic func(ctx context.Context, topic string) (bool, error)
 	// Read returns the configurations in znodes. Missing ones are empty.
 	Read func(ctx context.Context, paths ...string) ([]map[string]string, error)
+
+	readBroker func(ctx context.Context, paths ...string) ([]map[string]string, error) // if set, it replaces Read for a broker's resource
 }
 
 func (p *Port) shown() Shown {
 	o := p.node.Options()
-	return Shown{ID: p.node.ID(), Release: o.Release, Version: o.Version, Settings: p.settings, Log: p.log, Read: p.readConfigs,
+	return Shown{ID: p.node.ID(), Release: o.Release, Version: o.Version, Settings: p.settings, Log: p.log, Read: p.awaitConfigs, readBroker: p.brokerConfigsAtHand,
 		HasTopic: func(_ context.Context, topic string) (bool, error) { return p.node.Metadata().Topic(topic) != nil, nil }}
 }
 
@@ -108,8 +111,12 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 		}
 		return endpoint.DescribeLoggers(s.Log), nil
 	case kmsg.ConfigResourceTypeBroker:
+		read := s.Read
+		if s.readBroker != nil {
+			read = s.readBroker
+		}
 		if r.ResourceName == "" {
-			sets, err := s.Read(ctx, adminzk.AllBrokers)
+			sets, err := read(ctx, adminzk.AllBrokers)
 			if err != nil {
 				return nil, err
 			}
@@ -118,7 +125,7 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 		if err := checkBrokerName(s.ID, r.ResourceName); err != nil {
 			return nil, err
 		}
-		sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), adminzk.AllBrokers)
+		sets, err := read(ctx, zkpaths.BrokerConfigPath(s.ID), adminzk.AllBrokers)
 		if err != nil {
 			return nil, err
 		}
@@ -152,12 +159,36 @@ func checkBrokerName(self kafka.BrokerID, name string) error {
 	return nil
 }
 
-func (p *Port) readConfigs(ctx context.Context, paths ...string) (sets []map[string]string, err error) {
-	err = p.withZooKeeper(ctx, func() error {
+// awaitConfigs reads for a topic. Its answer proves that the broker reaches ZooKeeper.
+func (p *Port) awaitConfigs(_ context.Context, paths ...string) (sets []map[string]string, err error) {
+	err = p.awaitZooKeeper(func(ctx context.Context) error {
 		sets, err = adminzk.Configs(ctx, p.store, paths...)
 		return err
 	})
 	return sets, err
+}
+
+// brokerConfigsAtHand reads for the broker. Kafka answers from memory. We do so only when cut off,
+// so that a client otherwise sees its change at once.
+func (p *Port) brokerConfigsAtHand(ctx context.Context, paths ...string) (sets []map[string]string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, p.patience())
+	defer cancel()
+	err = p.withZooKeeper(ctx, func() error {
+		sets, err = adminzk.Configs(ctx, p.store, paths...)
+		return err
+	})
+	if cutOff := ctx.Err() != nil || errors.Is(err, zkpaths.ErrSessionExpired); err == nil || !cutOff {
+		for i, set := range sets {
+			p.lastConfigs.Store(paths[i], set)
+		}
+		return sets, err
+	}
+	sets = make([]map[string]string, len(paths))
+	for i, path := range paths {
+		last, _ := p.lastConfigs.Load(path)
+		sets[i], _ = last.(map[string]string)
+	}
+	return sets, nil
 }
 
 // topic returns the entries of a topic with the overrides in set.

@@ -14,6 +14,9 @@
 // request is answered once, or its connection is closed. Records are sent from the
 // log's memory without copying.
 //
+// A broker that is cut off from ZooKeeper behaves as Kafka does (threads.go). DescribeConfigs for a
+// topic and OffsetFetch v0 wait, and num.io.threads such requests stop its servers.
+//
 // Four types meter a request or its memory. wire.Room bounds the bytes of requests that
 // are read but not yet answered; one that does not fit waits. [Unpacking] bounds the
 // memory for decompressing records. A request's Bill counts it against its client's

@@ -1,6 +1,7 @@
 package brokerport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -93,6 +94,12 @@ type privateOptions struct {
 	HasProducerIDs bool
 	// ReplicatesAutoTopics gives topics that are created for clients a replica on each live broker, up to three.
 	ReplicatesAutoTopics bool
+	// Connected reports whether Store has a session that is connected. It may be nil.
+	Connected func() bool
+	// LastConfigs has the dynamic broker configurations as last read, by path. It may be nil.
+	LastConfigs *sync.Map
+	// Stalled, if not nil, receives the function with which the port's servers must wait for a request thread.
+	Stalled *func() <-chan struct{}
 }
 
 // Port answers the requests of one broker, on all its listeners.
@@ -118,6 +125,10 @@ type Port struct {
 	unpacking    *Unpacking
 	faults       *requestfault.Set // may be nil
 	draw         func(n int) int
+
+	threads     requestThreads
+	connected   func() bool // may be nil
+	lastConfigs *sync.Map   // see LastConfigs
 
 	coordinator coordinatingNode // nil if the broker coordinates no transactions
 
@@ -163,6 +174,11 @@ func New(o Options) (*Port, error) {
 	p.producers.asked.Store(own.HasProducerIDs)
 	p.replicates = own.ReplicatesAutoTopics
 	p.faults, p.draw = own.Faults, own.Draw
+	p.connected, p.lastConfigs = own.Connected, cmp.Or(own.LastConfigs, new(sync.Map))
+	p.threads.free = o.Settings.number("num.io.threads")
+	if own.Stalled != nil {
+		*own.Stalled = p.threads.untilFree
+	}
 	p.registerForFaults()
 	if p.draw == nil {
 		p.draw = rand.IntN

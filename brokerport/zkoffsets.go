@@ -36,7 +36,9 @@ func (l *Listener) commitToZooKeeper(ctx context.Context, req *kmsg.OffsetCommit
 			tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
 			code := apierror.OffsetMetadataTooLarge
 			if p.Metadata == nil || len(utf16.Encode([]rune(*p.Metadata))) <= l.node.Options().Groups.MaxOffsetMetadata {
-				code = l.atOffsetZnode(ctx, req.Group, tp, func(path string) error { return l.writeOffset(ctx, path, p.Offset) })
+				code = l.atOffsetZnode(req.Group, tp, func(path string) error {
+					return l.withZooKeeper(ctx, func() error { return l.writeOffset(ctx, path, p.Offset) })
+				})
 			}
 			out.Partitions = append(out.Partitions, kmsg.OffsetCommitResponseTopicPartition{Partition: p.Partition, ErrorCode: int16(code)})
 		}
@@ -52,10 +54,15 @@ func (l *Listener) fetchFromZooKeeper(ctx context.Context, req *kmsg.OffsetFetch
 		for _, p := range t.Partitions {
 			row := kmsg.OffsetFetchResponseTopicPartition{Partition: p, Metadata: new("")}
 			found := false
-			code := l.atOffsetZnode(ctx, req.Group, kafka.TopicPartition{Topic: t.Topic, Partition: p}, func(path string) (err error) {
-				row.Offset, found, err = l.readOffset(ctx, path)
-				return err
+			code := l.atOffsetZnode(req.Group, kafka.TopicPartition{Topic: t.Topic, Partition: p}, func(path string) error {
+				return l.awaitZooKeeper(func(ctx context.Context) (err error) {
+					row.Offset, found, err = l.readOffset(ctx, path)
+					return err
+				})
 			})
+			if ctx.Err() != nil {
+				return nil, ctx.Err()
+			}
 			if !found {
 				row.Offset, row.ErrorCode = -1, int16(cmp.Or(code, kafka.UnknownTopicOrPartition))
 			}
@@ -67,7 +74,7 @@ func (l *Listener) fetchFromZooKeeper(ctx context.Context, req *kmsg.OffsetFetch
 }
 
 // atOffsetZnode calls f with the path of a group's offset, and returns the row's error code.
-func (p *Port) atOffsetZnode(ctx context.Context, group string, tp kafka.TopicPartition, f func(path string) error) kafka.ErrorCode {
+func (p *Port) atOffsetZnode(group string, tp kafka.TopicPartition, f func(path string) error) kafka.ErrorCode {
 	if p.partitionOf(tp) == nil {
 		return kafka.UnknownTopicOrPartition
 	}
@@ -75,7 +82,7 @@ func (p *Port) atOffsetZnode(ctx context.Context, group string, tp kafka.TopicPa
 	if group == "" || strings.Contains(group, "/") {
 		return apierror.InvalidGroupID
 	}
-	if err := p.withZooKeeper(ctx, func() error { return f(zkpaths.ConsumerOffsetPath(group, tp)) }); err != nil {
+	if err := f(zkpaths.ConsumerOffsetPath(group, tp)); err != nil {
 		p.log.WithField("group", group).WithError(err).Debug("offset in ZooKeeper")
 		return kafka.UnknownServerError
 	}

@@ -18,7 +18,7 @@ import (
 func TestTableSaysWhoActsOnAKey(t *testing.T) {
 	notInOptions := []string{
 		"fetch.max.bytes", "max.incremental.fetch.session.cache.slots", "max.connections", // read by the port
-		"replica.selector.class",                                                                                               // the same
+		"replica.selector.class", "num.io.threads", // the same
 		"quota.window.num", "quota.window.size.seconds", "controller.quota.window.num", "controller.quota.window.size.seconds", // likewise
 		"broker.id.generation.enable", "reserved.broker.max.id", "listener.security.protocol.map", // decide whether it starts
 		migrationKey, votersKey, bootstrapKey, heartbeatKey, "controller.listener.names", // only together; see TestMigrationOptions

@@ -150,7 +150,7 @@ func TestBrokersKeys(t *testing.T) {
 		"replica.high.watermark.checkpoint.interval.ms=13\nmin.insync.replicas=2\n" +
 		"group.min.session.timeout.ms=14\ngroup.max.session.timeout.ms=15\ngroup.max.size=16\ngroup.initial.rebalance.delay.ms=17\n" +
 		"offsets.retention.minutes=18\noffsets.retention.check.interval.ms=19\noffsets.commit.timeout.ms=20\noffset.metadata.max.bytes=21\n" +
-		"num.io.threads=8\nmy.key=x\n"
+		"num.network.threads=8\nmy.key=x\n"
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -158,7 +158,7 @@ func TestBrokersKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := cmp.Diff([]string{"my.key", "num.io.threads"}, c.Unknown()); d != "" {
+	if d := cmp.Diff([]string{"my.key", "num.network.threads"}, c.Unknown()); d != "" {
 		t.Error("unknown", d)
 	}
 	plans, err := planOfConfig(c)
@@ -178,7 +178,7 @@ func TestBrokersKeys(t *testing.T) {
 		OffsetsRetention: 18 * time.Minute, RetentionCheck: 19 * time.Millisecond, CommitTimeout: 20 * time.Millisecond, MaxOffsetMetadata: 21}, *p.Broker.Groups); d != "" {
 		t.Error("groups", d)
 	}
-	if p.Settings["my.key"] != "x" || p.Settings["num.io.threads"] != "8" || p.LogDirs[0] != "/d" {
+	if p.Settings["my.key"] != "x" || p.Settings["num.network.threads"] != "8" || p.LogDirs[0] != "/d" {
 		t.Errorf("%v, %v", p.Settings, p.LogDirs)
 	}
 }

@@ -54,6 +54,7 @@ type brokerNode struct {
 	tasks     sync.WaitGroup
 	closed    atomic.Pointer[chan struct{}]   // closed when all calls of closeInBackground so far are done
 	thawed    atomic.Pointer[<-chan struct{}] // see FrozenUntil
+	stalled   func() <-chan struct{}          // like untilThaw, while all request threads wait for ZooKeeper; set by serve
 
 	cluster atomic.Pointer[string]  // /cluster/id, once it was read
 	configs *configWatch            // nil if the broker does not follow configuration changes
@@ -61,6 +62,8 @@ type brokerNode struct {
 	room    *wire.Room              // Produce memory shared by all listeners
 	unlock  func()                  // unlocks the log directories
 	shared  *wire.Shared            // UpdateMetadata contents shared within the process
+	// lastConfigs has the dynamic configurations as last read, for DescribeConfigs without ZooKeeper.
+	lastConfigs sync.Map
 	// quotas are those of clients, and throttles those of replication as last read.
 	quotas    *clientQuotas
 	throttles brokers.ThrottlesChanged
@@ -185,6 +188,7 @@ func (e *brokerNode) serve() error {
 	own := private.Open(&o.Private)
 	own.Faults, own.OffersRelease = e.requestFaults, e.plan.offersRelease
 	own.HasProducerIDs, own.ReplicatesAutoTopics = e.plan.hasProducerIDs, e.plan.replicatesAutoTopics
+	own.Connected, own.LastConfigs, own.Stalled = e.connected, &e.lastConfigs, &e.stalled
 	if e.candidate != nil { // so that the port places the topics that it creates as the controller would
 		own.Draw = e.candidate.o.Rules.Rand
 	}
@@ -522,6 +526,14 @@ func (e *brokerNode) Session() int64 {
 		return 0
 	}
 	return e.session.ID()
+}
+
+// connected reports whether there is a session, and a connection for it.
+func (e *brokerNode) connected() bool {
+	e.mu.Lock()
+	s := e.session
+	e.mu.Unlock()
+	return s != nil && s.State() == zkstore.Connected
 }
 
 // clusterID returns the id in /cluster/id, or "" if it is missing or cannot be read.

@@ -129,6 +129,7 @@ func (e *brokerNode) readDefaults(ctx context.Context, z adminzk.Reader) (broker
 		if sets[i], err = adminzk.ConfigOf(path, nodes[i]); err != nil {
 			e.log.WithError(err).Warn("ignoring an unreadable dynamic configuration")
 		}
+		e.lastConfigs.Store(path, sets[i])
 	}
 	if names := e.unappliedSecurity(sets[1]); len(names) > 0 {
 		e.log.WithField("keys", names).Warn("listener and security keys in ZooKeeper are not applied; set them in the broker's file and restart it")

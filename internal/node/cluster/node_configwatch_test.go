@@ -91,7 +91,7 @@ func TestBrokerConfigsAtRunTime(t *testing.T) {
 		t.Errorf("read %d records: %+v", len(got), got)
 	}
 
-	for key, why := range map[string]string{"num.io.threads": "has no effect", "listeners": "read when the broker starts", "broker.id": "cannot be changed", "message.max.bytes": "not a whole number",
+	for key, why := range map[string]string{"num.network.threads": "has no effect", "num.io.threads": "cannot be changed", "listeners": "read when the broker starts", "broker.id": "cannot be changed", "message.max.bytes": "not a whole number",
 		"listener.name.internal.ssl.key.password": "read when the broker starts", "num.replica.fetchers": "less than 1"} {
 		value := "0"
 		if key == "message.max.bytes" {

@@ -1,0 +1,184 @@
+package cluster
+
+import (
+	"context"
+	"net"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/brokerport"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// cutOffRig has broker 1, which knows the topic t and whose line to ZooKeeper can be cut.
+type cutOffRig struct {
+	runRig
+	line       *zkLine
+	passOne    *atomic.Bool // lets the next connection bypass the line
+	controller runningController
+	broker     string // its address
+	stopBroker func()
+}
+
+func withCutOffRig(t *testing.T, settings brokerport.Settings, test func(cutOffRig)) {
+	withRunRig(t, func(r runRig) {
+		c := cutOffRig{runRig: r, line: new(zkLine), passOne: new(atomic.Bool)}
+		c.stopBroker = r.startBroker(1, "3.9", settings, func(o *BrokersOptions) {
+			direct := o.ZooKeeper.Dialer
+			c.line.carry(&o.ZooKeeper)
+			carried := o.ZooKeeper.Dialer
+			o.ZooKeeper.Dialer = func(ctx context.Context, network, address string) (net.Conn, error) {
+				if c.passOne.Swap(false) {
+					return direct(ctx, network, address)
+				}
+				return carried(ctx, network, address)
+			}
+		})
+		c.broker = address(must(zkpaths.DecodeBroker(1, r.node(zkpaths.BrokerPath(1)).Data)).Endpoints[0])
+		c.controller = r.startController(1000)
+		r.untilReady(c.controller, 1)
+		r.createDefault(c.controller, "t")
+		test(c)
+	})
+}
+
+// learnOfExpiry lets the broker that is cut off find out that its session has expired, but not open another.
+func (r cutOffRig) learnOfExpiry() {
+	time.Sleep(time.Minute)
+	r.passOne.Store(true)
+	r.untilLogged("no ZooKeeper session yet")
+}
+
+// answerWithin returns the answer at an address, or nil if there is none in time. It closes the connection.
+func (r cutOffRig) answerWithin(d time.Duration, at string, req kmsg.Request) kmsg.Response {
+	ctx, cancel := context.WithTimeout(r.Context(), d)
+	defer cancel()
+	conn, err := wire.Dial(ctx, at, wire.DialOptions{Dialer: r.net.Dial})
+	if err != nil {
+		r.Error(err)
+		return nil
+	}
+	defer conn.Close()
+	resp, err := conn.Request(ctx, req)
+	if err != nil && ctx.Err() == nil {
+		r.Error(err)
+	}
+	return resp
+}
+
+func (r cutOffRig) brokerAnswers() bool {
+	return r.answerWithin(time.Second, r.broker, &kmsg.ApiVersionsRequest{}) != nil
+}
+
+func configsOf(kind kmsg.ConfigResourceType, name string, keys ...string) *kmsg.DescribeConfigsRequest {
+	return &kmsg.DescribeConfigsRequest{Version: 1, Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kind, ResourceName: name, ConfigNames: keys}}}
+}
+
+func offsetInZooKeeper() *kmsg.OffsetFetchRequest {
+	return &kmsg.OffsetFetchRequest{Group: "g", Topics: []kmsg.OffsetFetchRequestTopic{{Topic: "t", Partitions: []int32{0}}}}
+}
+
+func TestCutOffBrokerDescribesItselfFromMemory(t *testing.T) {
+	withCutOffRig(t, nil, func(r cutOffRig) {
+		const key = "message.max.bytes"
+		r.answerWithin(time.Second, r.broker, &kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker,
+			Configs: []kmsg.AlterConfigsRequestResourceConfig{{Name: key, Value: new("777")}}}}})
+		synctest.Wait()
+		r.line.cut(true)
+		for _, when := range []string{"suspended", "expired"} {
+			if synctest.Wait(); when == "expired" {
+				r.learnOfExpiry()
+			}
+			for _, name := range []string{"1", ""} {
+				resp, _ := r.answerWithin(time.Millisecond, r.broker, configsOf(kmsg.ConfigResourceTypeBroker, name, key)).(*kmsg.DescribeConfigsResponse)
+				if resp == nil || len(resp.Resources[0].Configs) != 1 || *resp.Resources[0].Configs[0].Value != "777" {
+					r.Errorf("%s: broker %q is described as %+v", when, name, resp)
+				}
+			}
+		}
+	})
+}
+
+func TestCutOffBrokerAnswersWhenZooKeeperIsBack(t *testing.T) {
+	for name, expires := range map[string]bool{"same session": false, "new session": true} {
+		t.Run(name, func(t *testing.T) {
+			withCutOffRig(t, nil, func(r cutOffRig) {
+				r.line.cut(true)
+				configs, offsets := make(chan kmsg.Response, 1), make(chan kmsg.Response, 1)
+				go func() { configs <- r.answerWithin(time.Hour, r.broker, configsOf(kmsg.ConfigResourceTypeTopic, "t")) }()
+				go func() { offsets <- r.answerWithin(time.Hour, r.broker, offsetInZooKeeper()) }()
+				if time.Sleep(2 * time.Second); expires {
+					r.learnOfExpiry()
+				}
+				if len(configs)+len(offsets) > 0 {
+					r.Error("the broker answered without ZooKeeper")
+				}
+				r.line.cut(false)
+				if row := (<-configs).(*kmsg.DescribeConfigsResponse).Resources[0]; row.ErrorCode != 0 {
+					r.Errorf("DescribeConfigs: %v", kafka.ErrorCode(row.ErrorCode))
+				}
+				// That is how version 0 says that there is no offset.
+				if code := kafka.ErrorCode((<-offsets).(*kmsg.OffsetFetchResponse).Topics[0].Partitions[0].ErrorCode); code != kafka.UnknownTopicOrPartition {
+					r.Errorf("OffsetFetch: %v", code)
+				}
+			})
+		})
+	}
+}
+
+func TestRequestsThatWaitForZooKeeperUseUpTheThreads(t *testing.T) {
+	for name, tc := range map[string]struct {
+		settings brokerport.Settings
+		threads  int
+		req      kmsg.Request
+		stop     bool
+	}{
+		"DescribeConfigs":  {nil, 8, configsOf(kmsg.ConfigResourceTypeTopic, "t"), false},
+		"OffsetFetch":      {brokerport.Settings{"num.io.threads": "3"}, 3, offsetInZooKeeper(), false},
+		"the broker stops": {nil, 8, offsetInZooKeeper(), true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withCutOffRig(t, tc.settings, func(r cutOffRig) {
+				r.line.cut(true)
+				for i := range tc.threads {
+					if !r.brokerAnswers() {
+						r.Fatalf("the broker is silent after %d requests", i)
+					}
+					r.answerWithin(time.Second, r.broker, tc.req)
+				}
+				if time.Sleep(time.Minute); r.brokerAnswers() {
+					r.Error("the broker answers without a free thread")
+				}
+				if tc.stop {
+					began := time.Now()
+					if r.stopBroker(); time.Since(began) > 2*clusterStopTimeout {
+						r.Errorf("it took %v to stop", time.Since(began))
+					}
+					return
+				}
+				r.line.cut(false)
+				r.until("the broker answers again", r.brokerAnswers)
+			})
+		})
+	}
+}
+
+// The session has not noticed yet that ZooKeeper is silent.
+func TestBrokerWithASilentZooKeeperCountsAsCutOff(t *testing.T) {
+	withCutOffRig(t, brokerport.Settings{"num.io.threads": "1"}, func(r cutOffRig) {
+		r.server.Pause()
+		defer r.server.Resume()
+		if r.answerWithin(time.Second, r.broker, configsOf(kmsg.ConfigResourceTypeBroker, "1")) == nil {
+			r.Error("the broker does not describe itself")
+		}
+		if r.answerWithin(time.Second, r.broker, offsetInZooKeeper()) != nil || r.brokerAnswers() {
+			r.Error("the broker answers")
+		}
+	})
+}
