@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -321,6 +323,33 @@ func TestReassignments(t *testing.T) {
 }
 
 // Rows come back as they were asked: by name up to version 1, then by id.
+// A leader repeats a change that failed with UNKNOWN_SERVER_ERROR as soon as it has the answer.
+func TestRefusedISRChangeIsAnsweredAfterAPause(t *testing.T) {
+	type rows = []kmsg.AlterPartitionRequestTopicPartition
+	refused, accepted, unknown := rows{{PartitionEpoch: -1}}, rows{{Partition: 1}}, rows{{Partition: 5}}
+	for name, tc := range map[string]struct {
+		rows  rows
+		pause time.Duration
+	}{
+		"refused":              {refused, isrRetryPause},
+		"refused and unknown":  {slices.Concat(refused, unknown), isrRetryPause},
+		"refused and accepted": {slices.Concat(refused, accepted), 0},
+		"unknown":              {unknown, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				e, _ := small(t, nil)
+				start := time.Now()
+				answer[*kmsg.AlterPartitionResponse](t, e, &kmsg.AlterPartitionRequest{BrokerID: 1, BrokerEpoch: 101,
+					Topics: []kmsg.AlterPartitionRequestTopic{{Topic: "orders", Partitions: tc.rows}}})
+				if got := time.Since(start); got != tc.pause {
+					t.Errorf("the answer took %v of virtual time, want %v", got, tc.pause)
+				}
+			})
+		})
+	}
+}
+
 func TestAlterPartition(t *testing.T) {
 	e, l := small(t, nil)
 	var id [16]byte

@@ -2,10 +2,13 @@ package endpoint
 
 import (
 	"context"
+	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -32,6 +35,11 @@ func (e *Endpoint) alterPartition(ctx context.Context, req *kmsg.AlterPartitionR
 	if err := checkRowCount(nil, len(ev.Partitions), len(got.rows)); err != nil {
 		return nil, err
 	}
+	if onlyRepeats(got.rows) {
+		if err := ctxtime.Sleep(ctx, isrRetryPause); err != nil {
+			return nil, err
+		}
+	}
 	i := 0
 	for _, t := range req.Topics {
 		out := kmsg.NewAlterPartitionResponseTopic()
@@ -43,6 +51,19 @@ func (e *Endpoint) alterPartition(ctx context.Context, req *kmsg.AlterPartitionR
 		resp.Topics = append(resp.Topics, out)
 	}
 	return resp, nil
+}
+
+// isrRetryPause delays the answer to an ISR change that ZooKeeper has refused, since a leader repeats that at once
+// (spec/broker.md §5.4). No error code makes all releases pause and then ask again. A leader has one request in
+// flight, so this is also how long its other partitions may wait.
+const isrRetryPause = 500 * time.Millisecond
+
+// onlyRepeats reports whether an answer accepts no ISR change, and makes the leader repeat one.
+func onlyRepeats(rows []events.AlterPartitionResult) bool {
+	has := func(code kafka.ErrorCode) bool {
+		return slices.ContainsFunc(rows, func(r events.AlterPartitionResult) bool { return r.Error == code })
+	}
+	return has(kafka.UnknownServerError) && !has(kafka.NoError)
 }
 
 func alterPartitionRows(req *kmsg.AlterPartitionRequest) []events.AlterPartitionRow {

@@ -340,6 +340,9 @@ func (l *smallLoop) alter(ev events.AlterPartition) {
 		if p == nil {
 			return events.AlterPartitionResult{Error: kafka.UnknownTopicOrPartition}
 		}
+		if r.ZKVersion < 0 { // stands for a write that ZooKeeper refuses
+			return events.AlterPartitionResult{Error: kafka.UnknownServerError}
+		}
 		p.ISR, p.Recovery, p.ZKVersion = r.ISR, kafka.LeaderRecoveryState(r.Recovery), r.ZKVersion+1
 		return events.AlterPartitionResult{LeaderAndISR: p.LeaderAndISR}
 	}))
