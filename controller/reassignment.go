@@ -339,8 +339,6 @@ func (c *Controller) endTogether(ctx context.Context, ps []*statemachine.Partiti
 		if o := c.rec.reassignments; o != nil {
 			o.ReassignmentCompleted(p.TopicPartition, p.Assignment.Replicas)
 		}
-		c.repeats.Log(c.log.WithFields(logrus.Fields{"topic": p.TopicPartition.Topic, "partition": p.Partition, "replicas": p.Assignment.Replicas}),
-			logrus.InfoLevel, "reassignment completed")
 	}
 	if err := c.flushDue(ctx); isFatal(err) {
 		return err // other errors are logged by the next flush

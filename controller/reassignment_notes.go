@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -132,19 +133,23 @@ func (c *Controller) loadNotes(ctx context.Context) error {
 	if list.Code != zkpaths.OK && list.Code != zkpaths.NoNode {
 		c.reportNotes("read", list.Error(notesDir))
 	}
+	var unfinished []*statemachine.Partition
 	for i, topic := range list.Children {
 		if n := nodes[i]; n.Code == zkpaths.OK {
-			c.adoptNote(topic, n)
+			unfinished = append(unfinished, c.adoptNote(topic, n)...)
 		} else if n.Code != zkpaths.NoNode {
 			c.reportNotes("read", n.Error(notePath(topic)))
 		}
 	}
+	_, err = c.bumpAndAnnounce(ctx, slices.Compact(unfinished))
 	c.outbox.FlushUnlessHeld()
-	return nil
+	return err
 }
 
-// adoptNote repeats the deletions of a note that are still safe, and gives up the others.
-func (c *Controller) adoptNote(topic string, node zkpaths.Node) {
+// adoptNote repeats the deletions of a note that are still safe, and gives up the others. It returns the partitions
+// whose move was withdrawn just before its end. Their leaders were sent the target, and take the old replicas back only
+// with a higher leader epoch.
+func (c *Controller) adoptNote(topic string, node zkpaths.Node) (unfinished []*statemachine.Partition) {
 	note := &deletionNote{stored: true, replicas: map[kafka.PartitionReplica]owedDeletion{}}
 	c.owed.notes[topic], c.owed.emptied[topic] = note, true
 	err := note.decode(topic, node)
@@ -156,8 +161,13 @@ func (c *Controller) adoptNote(topic string, node zkpaths.Node) {
 		clear(note.replicas)
 	}
 	for _, r := range slices.SortedFunc(maps.Keys(note.replicas), kafka.PartitionReplica.Compare) {
-		if p := c.state.Partition(r.TopicPartition); p != nil && slices.Contains(p.Assignment.Replicas, r.Broker) || c.dirty.leaving(r) {
-			c.owed.forget(r) // the topic znode lists it
+		if c.dirty.leaving(r) {
+			c.owed.forget(r) // this controller has ended the move again
+		} else if p := c.state.Partition(r.TopicPartition); p != nil && slices.Contains(p.Assignment.Replicas, r.Broker) {
+			c.owed.forget(r)
+			if p.HasLeadership && !slices.Contains(p.ISR, r.Broker) && !c.state.Moving(r.TopicPartition) && !c.state.Queued(topic) {
+				unfinished = append(unfinished, p)
+			}
 		} else if why := c.whyKeep(note, r); why != "" {
 			c.keepRemoved(r, why)
 		} else {
@@ -165,6 +175,7 @@ func (c *Controller) adoptNote(topic string, node zkpaths.Node) {
 			c.repeats.Log(c.log.WithFields(partitionFields(r.TopicPartition)).WithField("broker", r.Broker), logrus.InfoLevel, "deleting a replica that an earlier reassignment has removed")
 		}
 	}
+	return unfinished
 }
 
 // noteDeletions stores the replicas that topic znodes are about to drop, with their leader epochs. If the controller

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -32,6 +34,7 @@ type dirtyPartition struct {
 	ended kafka.ReplicaAssignment // the move that has ended in memory, if any
 	// released means that the znode may forget the replicas in left: none of them leads, and their deletion is noted.
 	released bool
+	noted    bool // their deletion was noted ahead of that
 }
 
 // leftReplica is a replica that has been stopped and has left the ISR.
@@ -81,7 +84,7 @@ func (c *Controller) markLeft(r statemachine.Replica) {
 	d := c.dirty.mark(r.TopicPartition)
 	b, _ := c.state.Broker(r.Broker)
 	d.left[r.Broker] = leftReplica{c.state.StopEntry(r.Partition, true).LeaderEpoch, b.Epoch, c.lastDemotion(r.Broker)}
-	d.released = c.revision1
+	d.released, d.noted = c.revision1, false
 }
 
 // supersede drops what remains of a partition's earlier moves and contradicts the assignment that it has just got.
@@ -188,6 +191,7 @@ func (c *Controller) flushAll(ctx context.Context, now time.Time) error {
 				continue
 			}
 			c.clearProblem(zkpaths.TopicPath(t.Name), endOfMoves)
+			c.logCompleted(t.Name)
 			c.deleteLeft(t.Name, func(d *dirtyPartition) bool { return d.released })
 		}
 		c.outbox.FlushUnlessHeld()
@@ -197,6 +201,16 @@ func (c *Controller) flushAll(ctx context.Context, now time.Time) error {
 		c.dirty.pause = c.opts.Now().Add(retryDelay)
 	}
 	return err
+}
+
+// logCompleted logs the moves whose end the topic znode has just stored.
+func (c *Controller) logCompleted(topic string) {
+	for _, n := range slices.Sorted(maps.Keys(c.dirty.topics[topic])) {
+		tp := kafka.TopicPartition{Topic: topic, Partition: n}
+		if target, ok := c.dirty.done[tp]; ok && c.dirty.marked(tp).released {
+			c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithField("replicas", target), logrus.InfoLevel, "reassignment completed")
+		}
+	}
 }
 
 // releaseReplicas releases the partitions that wait for no old leader, and notes the deletions that they owe. It
@@ -210,15 +224,24 @@ func (c *Controller) releaseReplicas(ctx context.Context, now time.Time) (topics
 			continue
 		}
 		for n, d := range c.dirty.topics[name] {
-			if !d.released && !c.awaitsAny(d, now) {
+			if d.released {
+				some = true
+				continue
+			}
+			waits := c.awaitsAny(d, now)
+			if !waits {
 				ready, some = append(ready, d), true
+			}
+			// Before 2.4, a request that is withdrawn during the wait would leave a successor no other trace of the move.
+			noteAhead := !d.noted && c.policy == reassign.TwelveSteps
+			if !waits || noteAhead {
+				d.noted = true
 				for id, r := range d.left {
 					if r.leaderEpoch >= 0 && c.registeredBy(id, r.brokerEpoch) {
 						owed[kafka.PartitionReplica{TopicPartition: kafka.TopicPartition{Topic: name, Partition: n}, Broker: id}] = r.leaderEpoch
 					}
 				}
 			}
-			some = some || d.released
 		}
 		if some {
 			topics = append(topics, t)

@@ -296,6 +296,25 @@ func TestWaitForOldLeader(t *testing.T) {
 	}
 }
 
+// Before 2.4 only the admin znode has the target, but the new leader has been sent it already.
+func TestRequestWithdrawnDuringTheWaitForOldLeader(t *testing.T) {
+	c := waitingForOldLeader(t, kafka.V2_3IV0)
+	c.expect(!slices.ContainsFunc(c.w.Notes, func(n Note) bool {
+		l, ok := n.(Logged)
+		return ok && l.Message == "reassignment completed"
+	}), "the move is called completed before the topic znode says so")
+	c.failOver(func(c *chaos) {
+		c.write(zkserver.Op{Kind: zkserver.OpDelete, Path: zkpaths.ReassignPartitions})
+		clear(c.w.Mute)
+	})
+	c.rest()
+	c.wantReplicas(2, 1)
+	l, _ := c.w.Leadership(moved)
+	c.expect(len(l.ISR) == 2, fmt.Sprint("the ISR is ", l.ISR))
+	c.demand(c.w.Violations(), c.w.Final(), c.w.CheckAtRest())
+	c.expect(!c.w.exists(decide.DeletionNotes), "a note is left")
+}
+
 // A follower cannot acknowledge records, so no move waits for it.
 func TestDeafFollowerHoldsNoMove(t *testing.T) {
 	c := soleCluster(t, kafka.V3_9IV0)
