@@ -36,6 +36,7 @@ type site struct {
 	disks   string // has a log directory for each broker
 	zk      *zktest.ZooKeeper
 	network *cluster.Memory
+	loops   *testenv.LoopGuard
 	running map[kafka.BrokerID]process
 	// checkpoint is the brokers' interval. Each checkpoint waits for the disk, so they are rare where no scan follows.
 	checkpoint time.Duration
@@ -59,7 +60,7 @@ func (s *site) open(dataDir string) {
 	var err error
 	s.zk, err = zktest.NewZooKeeper(zktest.InMemory(), zktest.Server(func(o *zkserver.Options) { o.DataDir, o.NoForceSync = dataDir, true }))
 	s.must(err)
-	s.network, s.running = cluster.NewMemory(), map[kafka.BrokerID]process{}
+	s.network, s.loops, s.running = cluster.NewMemory(), testenv.NewLoopGuard(s.t), map[kafka.BrokerID]process{}
 }
 
 // close stops ZooKeeper first, so that the cluster cannot react to the end of its brokers.
@@ -110,10 +111,10 @@ func (s *site) start(id kafka.BrokerID) {
 	o.KeepRecords()
 	o.Broker.ReplicaFetchWait, o.Broker.ReplicaLagTimeMax = 5*time.Second, 10*time.Second // idle fetches are most of the cost
 	o.Broker.Logs.Checkpoint = s.checkpoint
-	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, Dialer: s.zk.Dial, SessionTimeout: 18 * time.Second}
+	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, Dialer: s.loops.Watch(s.zk.Dial), SessionTimeout: 18 * time.Second}
 	rules := cluster.Defaults(id, s.version)
 	rules.UncleanElection = true
-	network := cluster.Network{Listen: s.network.Listen, Dial: testenv.SlowFetches(s.network.Dial, 2*time.Millisecond)}
+	network := cluster.Network{Listen: s.network.Listen, Dial: testenv.SlowFetches(s.loops.Watch(s.network.Dial), 2*time.Millisecond)}
 	ctx, cancel := context.WithCancel(context.Background())
 	p, err := cluster.NewBrokers(ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store, Network: network,
 		Patience: time.Second, Candidate: &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: s.network.Network()}}, nil)

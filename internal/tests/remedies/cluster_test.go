@@ -38,6 +38,7 @@ type trial struct {
 	zk      *zktest.ZooKeeper
 	conn    *zk.Conn
 	network *cluster.Memory
+	loops   *testenv.LoopGuard
 	hosts   map[kafka.BrokerID]*host
 	silent  atomic.Int32 // a broker that the tools cannot reach, or 0
 
@@ -81,7 +82,7 @@ var brokerIDs = []kafka.BrokerID{11, 12, 13, 14}
 // newTrial must be called in a synctest bubble, in a test that is not parallel.
 func newTrial(t *testing.T, how circumstances) *trial {
 	c := &trial{t: t, circumstances: how, address: zooKeeperAddress, intact: map[string]string{}, dir: t.TempDir(), network: cluster.NewMemory(), hosts: map[kafka.BrokerID]*host{}}
-	c.epochs = map[kafka.TopicPartition]int32{}
+	c.epochs, c.loops = map[kafka.TopicPartition]int32{}, testenv.NewLoopGuard(t)
 	t.Chdir(c.dir)
 	c.zk = zktest.StartZooKeeper(t, zktest.InMemory(), zktest.Server(func(o *zkserver.Options) { o.TickTime = 2 * time.Second }))
 	t.Cleanup(testhook.Redirect(c.dial))
@@ -169,11 +170,12 @@ func (c *trial) launch(h *host) {
 		}
 		return c.zk.Dial(ctx, network, address)
 	}
-	store := zkstore.Options{Servers: []string{zooKeeperAddress}, Dialer: dial, SessionTimeout: 18 * time.Second}
+	store := zkstore.Options{Servers: []string{zooKeeperAddress}, Dialer: c.loops.Watch(dial), SessionTimeout: 18 * time.Second}
 	rules := cluster.Defaults(o.Broker.ID, c.version)
 	rules.AutoRebalance = false // it would cure leaders-unbalanced by itself
 	private.Open(&rules.Private).Unguarded = !c.guarded
 	network := c.network.Network()
+	network.Dial = c.loops.Watch(network.Dial)
 	if c.fetchDelay > 0 {
 		network.Dial = testenv.SlowFetches(network.Dial, c.fetchDelay)
 	}

@@ -23,4 +23,5 @@
 //  3. Add what is only words to actions, and a loss that the remedy announces to losses.
 //
 // "make test" runs a sample, and TEST_FULL=1 everything. For more combinations, give -seeds=FROM-TO.
+// A seed changes its meaning when a list grows, so what one has found is written out in found_test.go.
 package remedies

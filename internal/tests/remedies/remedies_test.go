@@ -86,7 +86,7 @@ func stage(t *testing.T, how circumstances, roles ...role) *trial {
 			c.usurp(zk.FlagEphemeral, zkpaths.ControllerNode{Version: 1, Broker: 500})
 		}
 		for _, r := range some {
-			c.tell("trouble: %s", r.name)
+			c.tell("trouble: %s, with topic %s and brokers %v", r.name, r.topic, r.brokers)
 			r.cause(scene{c, r.topic, r.brokers})
 			c.settle()
 			c.staged = append(c.staged, strings.Fields(r.findings)...)
@@ -232,12 +232,10 @@ func TestCombinedTroubles(t *testing.T) {
 // A later step must not overtake one whose commands were withheld: an empty broker would return before the
 // election that it waits for, and erase the last copy.
 func TestStepWithoutCommandsEndsThePlan(t *testing.T) {
-	named := func(name, topic string) role {
-		return role{troubles[slices.IndexFunc(troubles, func(t trouble) bool { return t.name == name })], topic, brokerIDs}
-	}
 	inBubble(t, "an unusable /controller", func(t *testing.T) {
 		c := stage(t, circumstances{version: kafka.V3_9IV0, coverage: &coverage{ran: map[string]bool{}}, lost: 1},
-			named("the last in-sync replica has a new id and empty disks", "t1"), named("the controller's node is no JSON", "t2"))
+			role{troubleNamed(t, "the last in-sync replica has a new id and empty disks"), "t1", brokerIDs},
+			role{troubleNamed(t, "the controller's node is no JSON"), "t2", brokerIDs})
 		c.finish(c.diagnose())
 	})
 }

@@ -143,9 +143,7 @@ func (v *vandal) cut() {
 	id := choose(v, brokerIDs...)
 	switch peer := choose(v, brokerIDs...); {
 	case peer != id:
-		v.tell("cut broker %d from broker %d", id, peer)
-		_, err := v.hosts[id].process.Fault(v.t.Context(), brokers.FaultRequest{Broker: id, Op: "cut", Peer: &peer})
-		v.must(err)
+		v.separate(id, peer)
 	case v.rng.Intn(3) == 0:
 		v.tell("cut broker %d from clients", id)
 		v.silent.Store(int32(id))
@@ -154,6 +152,12 @@ func (v *vandal) cut() {
 		v.hosts[id].withoutZooKeeper.Store(true)
 		v.zk.Disconnect(v.zk.SessionOf(zkpaths.BrokerPath(id)))
 	}
+}
+
+func (v *vandal) separate(id, peer kafka.BrokerID) {
+	v.tell("cut broker %d from broker %d", id, peer)
+	_, err := v.hosts[id].process.Fault(v.t.Context(), brokers.FaultRequest{Broker: id, Op: "cut", Peer: &peer})
+	v.must(err)
 }
 
 func (v *vandal) mend() {

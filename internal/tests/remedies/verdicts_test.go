@@ -21,8 +21,10 @@ import (
 // Whatever was damaged, doctor must not say "ok" if a client then fails, and rehearse must not say "safe"
 // if the restart then loses a record.
 func TestVerdictsAfterAnyDamage(t *testing.T) {
-	seen := map[string]int{}
-	for _, seed := range seedsToTry(t, 30, 1, 2, 3) {
+	all := seedsToTry(t, 30, 1, 2, 3)
+	seen := map[verdicts]int{}
+	var judged, oks, safes int
+	for _, seed := range all {
 		inBubble(t, fmt.Sprint("seed ", seed), func(t *testing.T) {
 			rng := rand.New(rand.NewSource(seed))
 			v := &vandal{trial: newTrial(t, circumstances{version: []kafka.ProtocolVersion{kafka.V3_9IV0, oldRelease}[seed%2]}), rng: rng}
@@ -31,30 +33,58 @@ func TestVerdictsAfterAnyDamage(t *testing.T) {
 			for range 1 + rng.Intn(2) {
 				v.damage()
 			}
-			// Only traffic shows that a link is cut.
-			for end := time.Now().Add(choose(v, 3*time.Second, 25*time.Second, 70*time.Second)); time.Now().Before(end); time.Sleep(4 * time.Second) {
-				v.tryAll(partitions, v.write)
-			}
-
-			ok := v.verdict("ok", strings.HasSuffix, "doctor")
-			works := v.persist(partitions, func(m metadata, tp kafka.TopicPartition) error {
-				return cmp.Or(v.write(m, tp), v.read(m, tp, v.records))
-			})
-			seen[fmt.Sprintf("doctor says ok: %t, the client works: %t", ok, works == nil)]++
-			if ok && works != nil {
-				t.Fatalf("doctor says ok, but %v", works)
-			}
-
-			id := choose(v, v.live()...)
-			safe := v.verdict("safe", strings.HasPrefix, "rehearse", "restart", fmt.Sprint(id))
-			if seen[fmt.Sprint("rehearse says safe: ", safe)]++; safe {
-				v.checkRestart(id, partitions)
-			}
+			v.keepWriting(partitions, choose(v, 3*time.Second, 25*time.Second, 70*time.Second))
+			var got verdicts
+			got.ok, got.works = v.checkDoctor(partitions)
+			got.safe = v.checkRehearse(choose(v, v.live()...), partitions)
+			seen[got]++
 		})
 	}
-	for _, what := range slices.Sorted(maps.Keys(seen)) {
-		t.Logf("%4d %s", seen[what], what)
+	for got, n := range seen {
+		t.Logf("%4d %+v", n, got)
+		judged += n
+		if got.ok {
+			oks += n
+		}
+		if got.safe {
+			safes += n
+		}
 	}
+	// A tool that never approves would pass the checks above. A few other seeds may all do real harm.
+	enough := judged >= 30 || *seeds == "" && judged == len(all)
+	if enough && (oks == 0 || safes == 0) {
+		t.Errorf("in %d runs, doctor said ok %d times and rehearse said safe %d times; each must approve of harmless damage", judged, oks, safes)
+	}
+}
+
+// verdicts is what a run has found: doctor says ok, the client works, rehearse says safe.
+type verdicts struct{ ok, works, safe bool }
+
+// keepWriting is needed because only traffic shows that a link is cut.
+func (v *vandal) keepWriting(partitions []kafka.TopicPartition, d time.Duration) {
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(4 * time.Second) {
+		v.tryAll(partitions, v.write)
+	}
+}
+
+// checkDoctor requires that a client works if doctor says ok.
+func (v *vandal) checkDoctor(partitions []kafka.TopicPartition) (ok, works bool) {
+	ok = v.verdict("ok", strings.HasSuffix, "doctor")
+	err := v.persist(partitions, func(m metadata, tp kafka.TopicPartition) error {
+		return cmp.Or(v.write(m, tp), v.read(m, tp, v.records))
+	})
+	if ok && err != nil {
+		v.t.Fatalf("doctor says ok, but %v", err)
+	}
+	return ok, err == nil
+}
+
+// checkRehearse restarts a broker if rehearse says that this is safe.
+func (v *vandal) checkRehearse(id kafka.BrokerID, partitions []kafka.TopicPartition) (safe bool) {
+	if safe = v.verdict("safe", strings.HasPrefix, "rehearse", "restart", fmt.Sprint(id)); safe {
+		v.checkRestart(id, partitions)
+	}
+	return safe
 }
 
 // verdict runs a tool that asks the brokers, and reports whether a line of its output has the word.

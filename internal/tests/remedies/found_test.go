@@ -1,0 +1,112 @@
+package remedies
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+func troubleNamed(t *testing.T, name string) trouble {
+	i := slices.IndexFunc(troubles, func(t trouble) bool { return t.name == name })
+	if i < 0 {
+		t.Fatalf("no trouble is named %q", name)
+	}
+	return troubles[i]
+}
+
+// Combinations that seeds have found. The story of a failed seed has all that a row needs.
+func TestFoundCombinations(t *testing.T) {
+	type part struct {
+		trouble string
+		brokers ids
+	}
+	for _, found := range []struct {
+		name  string
+		skip  string // why it still fails
+		how   circumstances
+		parts []part
+	}{
+		{
+			name: "the ISR grows after a state znode is repaired",
+			skip: "known fault: doctor's repair of a state znode keeps the leader epoch, so the leader cannot change its ISR",
+			how:  circumstances{version: kafka.V3_9IV0, choice: 2},
+			parts: []part{
+				{"D-055 a registration is persistent", ids{12, 14, 11, 13}},
+				{"the controller's node is no JSON", ids{12, 13, 11, 14}},
+				{"D-072 a number is quoted", ids{13, 11, 12, 14}},
+			},
+		},
+		{
+			name: "an election request waits for a hung controller",
+			skip: "known fault: doctor has a request that no controller handles deleted and written again, without end",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1011},
+			parts: []part{
+				{"D-058 a topic has lost its id", ids{14, 13, 11, 12}},
+				{"D-048 leaders have not returned", ids{11, 12, 14, 13}},
+			},
+		},
+		{
+			name: "the cluster id is missing and the controller's node is unusable",
+			skip: "known fault: the first step of doctor's plan waits for the second",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b10, choice: 4, probe: true},
+			parts: []part{
+				{"the controller's node is no JSON", ids{14, 11, 12, 13}},
+				{"the snapshot has the cluster id", ids{13, 14, 11, 12}},
+				{"D-035 a broker is throttled", ids{13, 11, 14, 12}},
+			},
+		},
+		{
+			name: "a lost broker is replaced while another replica is out of sync",
+			skip: "known fault: the rehearsal in doctor's plan refuses the plan's own reassignment",
+			how:  circumstances{version: oldRelease, lost: 0b1101, choice: 1},
+			parts: []part{
+				{"D-018 a deletion waits for a broker", ids{14, 13, 12, 11}},
+				{"the same without a snapshot", ids{12, 13, 11, 14}},
+			},
+		},
+		{
+			name: "a broker restarts while the cluster id is missing",
+			skip: "known fault of the staging: it starts a broker, which makes up a new cluster id and then refuses its own disks",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, choice: 1, probe: true},
+			parts: []part{
+				{"the snapshot has the cluster id", ids{13, 12, 11, 14}},
+				{"the first live replica has the longest log", ids{14, 13, 12, 11}},
+			},
+		},
+	} {
+		inBubble(t, found.name, func(t *testing.T) {
+			var roles []role
+			for i, p := range found.parts {
+				roles = append(roles, role{troubleNamed(t, p.trouble), fmt.Sprint("t", i+1), p.brokers})
+			}
+			if found.skip != "" {
+				t.Skip(found.skip)
+			}
+			found.how.coverage = &coverage{ran: map[string]bool{}}
+			c := stage(t, found.how, roles...)
+			c.finish(c.diagnose())
+		})
+	}
+}
+
+// A leader must drop a follower from an ISR that the controller cannot write.
+func TestISRChangeWithoutAStateZnode(t *testing.T) {
+	t.Skip("known fault: without a state znode, leader and controller repeat an ISR change without a pause")
+	inBubble(t, "a follower is cut off", func(t *testing.T) {
+		v := &vandal{trial: newTrial(t, circumstances{version: kafka.V3_9IV0})}
+		v.start(brokerIDs...)
+		scene{v.trial, "pay", brokerIDs}.create("pay", "bca")
+		v.settle()
+		v.produceAll()
+		partitions := v.partitions()
+		v.separate(13, 12)
+		v.deleteTree(zkpaths.PartitionsPath("pay"))
+		v.keepWriting(partitions, 70*time.Second)
+		v.checkDoctor(partitions)
+		v.checkRehearse(12, partitions)
+	})
+}
