@@ -113,19 +113,20 @@ func (f *faults) holds(b *Broker, now time.Time, e Fetch) bool {
 	return true
 }
 
-// release applies the held requests of the brokers that of selects.
+// release applies the held fetches of the followers that of selects, and the held requests of
+// controllers that are no longer cut off.
 func (b *Broker) release(now time.Time, of func(kafka.BrokerID) bool) {
 	held := b.faults.held
 	b.faults.held = nil
 	for _, ev := range held {
-		from := kafka.NoLeader
+		free := false
 		switch e := ev.(type) {
 		case Fetch:
-			from = e.Request.Replica
+			free = of(e.Request.Replica)
 		case Control:
-			from = controllerOf(e.Request)
+			free = !b.cutFromController(controllerOf(e.Request))
 		}
-		if of(from) {
+		if free {
 			ev.apply(b, now)
 		} else {
 			b.faults.held = append(b.faults.held, ev)
