@@ -326,6 +326,10 @@ func TestRecoverFiles(t *testing.T) {
 			snapshotsT(t, dir, 0)
 			logsT(t, dir, [2]int64{1<<32 | 1, 1<<32 | 3}, [2]int64{3<<32 | 1, 3<<32 | 2})
 		}, last: 3<<32 | 2, txns: 5},
+		{what: "the first transaction after an election is missing", build: func(t *testing.T, dir string) {
+			snapshotsT(t, dir, 0)
+			logsT(t, dir, [2]int64{1<<32 | 1, 1<<32 | 3}, [2]int64{2<<32 | 2, 2<<32 | 3})
+		}, err: "between zxid 0x100000003 and 0x200000002 are missing"},
 		{what: "the newest snapshot is damaged", build: func(t *testing.T, dir string) {
 			snapshotsT(t, dir, 0, 4)
 			logsT(t, dir, [2]int64{1, 4}, [2]int64{5, 6})

@@ -1,0 +1,36 @@
+package recovery
+
+import (
+	"strings"
+	"testing"
+)
+
+// One record or one millisecond decides whether the first replica may lead without asking.
+func TestDoubtsAtTheirLimits(t *testing.T) {
+	for _, test := range []struct{ leader, follower, doubt string }{
+		// The follower's tail begins at offset 10.
+		{"0..15 e1@0 e2@10", "0..30 e1@0 hw=9", ""},
+		{"0..15 e1@0 e2@10", "0..30 e1@0 hw=10", ""},
+		{"0..15 e1@0 e2@10", "0..30 e1@0 hw=11", "has committed the records from offset 10 to 10"},
+		// Neither epochs nor checksums can be compared.
+		{"0..600 hw=6", "0..5", ""},
+		{"0..600 hw=5", "0..5", ""},
+		{"0..600 hw=4", "0..5", "has not committed as much"},
+		// Only epochs and times can be compared.
+		{"0..600 e0@0 time=1..9", "0..5 e0@0 time=1..8", ""},
+		{"0..600 e0@0 time=1..9", "0..5 e0@0 time=1..9", ""},
+		{"0..600 e0@0 time=1..9", "0..5 e0@0 time=1..10", "has the later last record"},
+		// The follower has deleted all its records.
+		{"5..9 e0@5", "5..5 e0@5", ""},
+		{"5..9 e0@5", "6..6 e0@6", "would never fetch those below offset 6"},
+		{"5..9 e0@5", "8..8 e0@8", "would never fetch those below offset 8"},
+		{"5..9 e0@5", "9..9 e0@9", ""},
+		{"5..9 e0@5", "10..10 e0@10", "has reached offset 10"},
+	} {
+		replicas := disksOf(linesOf([]int{1, 2}, test.leader, test.follower)...).topics[0].partitions[0]
+		got := doubts(replicas[0], replicas)[replicas[1]]
+		if !strings.Contains(got, test.doubt) || test.doubt == "" && got != "" {
+			t.Errorf("%q beside %q: the doubt is %q, want %q", test.follower, test.leader, got, test.doubt)
+		}
+	}
+}
