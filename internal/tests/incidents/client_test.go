@@ -15,7 +15,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-const requestTimeout = 3 * time.Second
+// requestTimeout ends before a producer's second next beat, so that it loses no more time to a broker that hangs.
+const requestTimeout = 1800 * time.Millisecond
 
 // client sends single requests. A client library would add its own pauses to the times that are measured.
 // It is for one goroutine.
@@ -55,11 +56,16 @@ func ask[R kmsg.Response](c *client, address string, req kmsg.Request) (none R) 
 // view is what one broker tells clients.
 type view struct {
 	controller string // its address; "" if there is none
-	leaders    map[kafka.TopicPartition]kafka.BrokerID
+	leaders    map[kafka.TopicPartition]leadership
+}
+
+type leadership struct {
+	leader kafka.BrokerID
+	epoch  int32
 }
 
 func (c *client) metadata(address string) view {
-	v := view{leaders: map[kafka.TopicPartition]kafka.BrokerID{}}
+	v := view{leaders: map[kafka.TopicPartition]leadership{}}
 	resp := ask[*kmsg.MetadataResponse](c, address, &kmsg.MetadataRequest{Version: 7})
 	if resp == nil {
 		return v
@@ -71,7 +77,7 @@ func (c *client) metadata(address string) view {
 	}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			v.leaders[kafka.TopicPartition{Topic: *t.Topic, Partition: p.Partition}] = kafka.BrokerID(p.Leader)
+			v.leaders[kafka.TopicPartition{Topic: *t.Topic, Partition: p.Partition}] = leadership{kafka.BrokerID(p.Leader), p.LeaderEpoch}
 		}
 	}
 	return v
@@ -84,13 +90,23 @@ func (c *client) createTopic(controller, name string, on kafka.BrokerID) {
 		ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{int32(on)}}}}}})
 }
 
+// electUnclean reports whether the controller has taken the request.
+func (c *client) electUnclean(controller string, tps []kafka.TopicPartition) bool {
+	req := &kmsg.ElectLeadersRequest{Version: 1, ElectionType: 1, TimeoutMillis: int32(requestTimeout.Milliseconds())}
+	for _, tp := range tps {
+		req.Topics = append(req.Topics, kmsg.ElectLeadersRequestTopic{Topic: tp.Topic, Partitions: []int32{tp.Partition}})
+	}
+	resp := ask[*kmsg.ElectLeadersResponse](c, controller, req)
+	return resp != nil && resp.ErrorCode == 0
+}
+
 // produce writes a batch to each partition, and returns those that the broker has acknowledged.
 func (c *client) produce(address string, acks int16, values map[kafka.TopicPartition][]string) (acknowledged []kafka.TopicPartition) {
 	byTopic := map[string][]kmsg.ProduceRequestTopicPartition{}
 	for tp, batch := range values {
 		byTopic[tp.Topic] = append(byTopic[tp.Topic], kmsg.ProduceRequestTopicPartition{Partition: tp.Partition, Records: encodeBatch(batch)})
 	}
-	req := &kmsg.ProduceRequest{Version: 7, Acks: acks, TimeoutMillis: 300}
+	req := &kmsg.ProduceRequest{Version: 7, Acks: acks, TimeoutMillis: 800}
 	for topic, partitions := range byTopic {
 		req.Topics = append(req.Topics, kmsg.ProduceRequestTopic{Topic: topic, Partitions: partitions})
 	}

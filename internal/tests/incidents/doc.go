@@ -1,14 +1,45 @@
-// Package incidents checks that a cluster gets through a whole incident at least as well under "run" as under
-// Kafka's own controller. It has only tests.
+// Package incidents checks that a cluster gets through incidents at least as well under "run" as under Kafka's own
+// controller. It has only tests.
 //
-// A script is a set-up and a list of steps. Some are written, in testdata/scripts.yaml, and the others are generated
-// from seeds. play_test.go has the steps, and outcome_test.go what is compared.
+// A script is a set-up and a list of steps (steps_test.go). Some are written, in testdata/scripts.yaml, and the others
+// are random walks from a seed (generate_test.go). A script has rounds. Each begins with a healthy cluster and the role
+// with "run", and has one or more incidents, which may overlap.
 //
-//   - TestBesideKafka plays a script twice, on real brokers and an Apache ensemble. The gate plays one script.
-//     "make incidents" plays all, and also compares the times to recover.
-//   - TestOnEmulatedBrokers plays the scripts in virtual time, against the outcomes under Kafka's controller in
-//     testdata/kafka.json. After a change to a script, renew them with "make incidents ONLY=NAME RECORD=true".
+//   - TestWrittenIncidents and TestGeneratedIncidents play scripts on emulated brokers, in virtual time.
+//   - TestBesideKafka plays them on real brokers and an Apache ensemble. The gate plays one, and "make incidents" all
+//     that real servers can play.
 //
-// Under Kafka's controller there is no "run" to start or stop. A step that would move the role to it or away from
-// it deletes /controller instead, so that both plays have a change of controller at that moment.
+// # The comparison
+//
+// The reference is the same script on the same kind of brokers, which elect a controller among themselves. At the end
+// of each round, these are compared (outcome_test.go):
+//
+//   - acknowledged records that the leader does not serve, and those that are on no disk, for acks=all and acks=1;
+//   - the longest pause of each partition's writes, from producers that keep their metadata;
+//   - what has not healed, the folders that are left over, and the result of each "check".
+//
+// Where "run" does worse, the reference is played with each other broker as its controller, and then both sides again
+// with other latencies. A difference counts only if our best play is worse than the worst of the reference
+// (judge_test.go). If all surviving brokers hang or are cut off from "run", it may take a session timeout and a tick longer.
+//
+// Some things are promised whatever the reference does. Everything heals once all faults are repaired, and "run" keeps
+// the role unless it has a reason to lose it. A broker that stays registered during a move loses its old folder, and one
+// that is down when the move ends keeps it.
+//
+// The reference has no "run", so the same trouble hits its own controller (steps_role_test.go). A takeover or a hand-back
+// deletes /controller. While "run" is dead or cut off from ZooKeeper, a session that does nothing holds that znode. A
+// link between "run" and a broker stands for that broker's connections from and to the controller.
+//
+// Emulated brokers elect our controller's code, without the rules for a controller that is no broker and without its
+// notes of deletions. So only the promises and the real brokers can show a fault in the code that both sides share.
+//
+// # Commands
+//
+//	go test ./internal/tests/incidents -run TestGeneratedIncidents -incidents.seed 5000 -incidents.count 300
+//	go test ./internal/tests/incidents -run TestGeneratedIncidents -incidents.seed 5017 -incidents.count 1 -incidents.shrink
+//	go test ./internal/tests/incidents -run TestWrittenIncidents -incidents.file /path/to/scripts.yaml
+//
+// A failure prints its differences and its script, which can be copied to a file. The last command plays such a file with
+// the logs of both sides; -incidents.logs adds them to the others. -incidents.self compares the reference with itself.
+// A seed fixes the script, but not the order in which goroutines run, so two plays may differ.
 package incidents

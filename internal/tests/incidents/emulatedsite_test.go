@@ -2,14 +2,14 @@ package incidents
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -23,8 +23,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// jvmStart is about how long Kafka needs until it registers. It decides which sessions have ended by then.
-const jvmStart = 5 * time.Second
+const (
+	// jvmStart is about how long Kafka needs until it registers. It decides which sessions have ended by then.
+	jvmStart = 5 * time.Second
+	// writesPerStep bounds the work of a play. It is about ten times what the busiest ordinary script needs.
+	writesPerStep = 10_000
+
+	zooKeeperAddress           = "zookeeper:2181"
+	internalPort, externalPort = 9092, 9093
+)
 
 // emulatedSite has the embedded ZooKeeper, emulated brokers that stand for election, and the controller of "run", on
 // a network in memory. A restart of its one ZooKeeper server stands for an election or the loss of the quorum: the
@@ -34,29 +41,62 @@ type emulatedSite struct {
 	script  script
 	version kafka.ProtocolVersion
 	dir     string
-	network *cluster.Memory
-	zk      atomic.Pointer[zkserver.Server]
-	hosts   map[kafka.BrokerID]*host
+	network *network
+	random  *rand.Rand
+	zk      *zkserver.Server // nil while it is down
+	zkHost  *host
+	hosts   map[party]*host
 	log     *logrus.Logger
-	exits   sync.WaitGroup
+	servers sync.WaitGroup
+
+	mu    sync.Mutex
+	ended []string
 }
 
-func newEmulatedSite(t *testing.T, s script) *emulatedSite {
-	e := &emulatedSite{t: t, script: s, dir: t.TempDir(), network: cluster.NewMemory(), hosts: map[kafka.BrokerID]*host{}, log: logrus.New()}
+// newEmulatedSite starts ZooKeeper. The servers' logs go to logs, which may be nil.
+func newEmulatedSite(t *testing.T, s script, c cast, logs io.Writer) *emulatedSite {
+	e := &emulatedSite{t: t, script: s, dir: scratchDir(t), hosts: map[party]*host{}, log: logrus.New(),
+		random: rand.New(rand.NewPCG(uint64(c.chance), 1)), network: newNetwork(writesPerStep*(len(s.steps())+10), !c.ours, c.latency)}
 	var err error
 	e.version, err = kafka.ParseProtocolVersion(s.Kafka)
 	e.must(err)
-	e.log.SetOutput(t.Output())
+	e.log.SetLevel(logrus.PanicLevel)
+	if logs != nil {
+		e.log.SetOutput(logs)
+		e.log.SetLevel(logrus.InfoLevel)
+		e.log.SetFormatter(&logrus.TextFormatter{TimestampFormat: clockFormat, FullTimestamp: true})
+	}
 	e.startZooKeeper()
 	t.Cleanup(func() {
-		e.log.SetOutput(io.Discard)
+		e.log.SetLevel(logrus.PanicLevel)
 		e.killZooKeeper()
 		for _, h := range e.hosts {
 			h.kill()
 		}
-		e.exits.Wait()
+		e.servers.Wait()
+		time.Sleep(time.Minute) // for sessions that are closed in the background
 	})
 	return e
+}
+
+// scratchDir is in memory where that is possible, since the disk would take a third of a play's time.
+func scratchDir(t *testing.T) string {
+	dir, err := os.MkdirTemp("/dev/shm", "incidents")
+	if err != nil {
+		return t.TempDir()
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
+}
+
+// latency is fixed for a play. The favorite is nearer to ZooKeeper than the other brokers, so it wins their elections.
+func (c cast) latency(from, to party) time.Duration {
+	draw := rand.NewPCG(uint64(c.chance), uint64(from)<<16|uint64(to)).Uint64() % 1000
+	latency := time.Millisecond + time.Duration(draw)*time.Microsecond
+	if to == zooKeeperID && (from == c.favorite || isOurs(from) && draw%2 == 0) {
+		return latency / 3
+	}
+	return latency
 }
 
 func (e *emulatedSite) must(err error) {
@@ -66,42 +106,50 @@ func (e *emulatedSite) must(err error) {
 }
 
 func (e *emulatedSite) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	if !strings.HasPrefix(address, "zookeeper:") {
-		return e.network.Dial(ctx, network, address)
-	}
-	if server := e.zk.Load(); server != nil {
-		return server.Dial(ctx, network, address)
-	}
-	return nil, errors.New("connection refused")
+	return e.network.dialer(clientID, false)(ctx, network, address)
 }
 
-func (e *emulatedSite) zooKeeper() zkstore.Options {
-	return zkstore.Options{Servers: []string{"zookeeper:2181"}, Chroot: e.script.chroot(), Dialer: e.dial}
+func (e *emulatedSite) zooKeeper(from party) zkstore.Options {
+	return zkstore.Options{Servers: []string{zooKeeperAddress}, Chroot: e.script.chroot(), SessionTimeout: e.script.session(from),
+		Dialer: e.network.dialer(from, false)}
+}
+
+func (e *emulatedSite) setLink(l link, state linkState) {
+	e.network.change(func() { e.network.links[l] = state })
+}
+
+func (e *emulatedSite) setHung(id kafka.BrokerID, hung bool) {
+	e.network.change(func() { e.network.hung[id] = hung })
 }
 
 func (e *emulatedSite) killZooKeeper() {
-	if server := e.zk.Swap(nil); server != nil {
-		e.must(server.Close())
+	if e.zk != nil {
+		e.zkHost.kill()
+		e.must(e.zk.Close())
+		e.zk = nil
 	}
 }
 
 func (e *emulatedSite) startZooKeeper() {
-	server, err := zkserver.New(zkserver.Options{TickTime: tickTime, DataDir: filepath.Join(e.dir, "zookeeper"), NoForceSync: true})
+	server, err := zkserver.New(zkserver.Options{TickTime: tickTime, MaxSessionTimeout: e.script.longestGrant(),
+		DataDir: filepath.Join(e.dir, "zookeeper"), NoForceSync: true})
 	e.must(err)
-	e.zk.Store(server)
+	e.zk, e.zkHost = server, newHost()
+	l, err := e.zkHost.listen(e.network, zooKeeperID, zooKeeperAddress)
+	e.must(err)
+	e.servers.Go(func() { _ = server.Serve(l) }) // it ends with the listener
 }
 
-func (e *emulatedSite) electZooKeeper() { e.loseQuorum(500 * time.Millisecond) }
+func (e *emulatedSite) loseQuorum()   { e.killZooKeeper() }
+func (e *emulatedSite) regainQuorum() { e.startZooKeeper() }
 
-func (e *emulatedSite) loseQuorum(d time.Duration) {
+func (e *emulatedSite) electZooKeeper() {
 	e.killZooKeeper()
-	time.Sleep(d)
+	time.Sleep(500 * time.Millisecond)
 	e.startZooKeeper()
 }
 
-func hostName(id kafka.BrokerID) string { return fmt.Sprint("host-", id) }
-
-const internalPort, externalPort = 9092, 9093
+func hostName(id party) string { return fmt.Sprint("host-", id) }
 
 func (e *emulatedSite) address(id kafka.BrokerID) string {
 	if e.script.Listeners {
@@ -112,75 +160,105 @@ func (e *emulatedSite) address(id kafka.BrokerID) string {
 
 func (e *emulatedSite) logDir(id kafka.BrokerID) string { return filepath.Join(e.dir, hostName(id)) }
 
-// boot gives a new host its ways to ZooKeeper and to the others.
-func (e *emulatedSite) boot(id kafka.BrokerID, session time.Duration) (*host, zkstore.Options, cluster.Network) {
-	h := newHost(e.network.Listen, e.dial)
+// boot makes a new host, and returns its way to ZooKeeper.
+func (e *emulatedSite) boot(id party) (*host, zkstore.Options) {
+	h, store := newHost(), e.zooKeeper(id)
 	e.hosts[id] = h
-	store := e.zooKeeper()
-	store.Dialer, store.SessionTimeout = h.dial, session
-	return h, store, cluster.Network{Listen: h.listen, Dial: h.dial}
+	store.Dialer, store.ConnectTimeout = h.dialer(store.Dialer), time.Hour
+	return h, store
 }
 
-func (e *emulatedSite) run(h *host, process func(context.Context) error) {
-	e.exits.Go(func() {
+func (e *emulatedSite) networkOf(h *host, id party, asController bool) cluster.Network {
+	return cluster.Network{Dial: h.dialer(e.network.dialer(id, asController)),
+		Listen: func(address string) (net.Listener, error) { return h.listen(e.network, id, address) }}
+}
+
+func (e *emulatedSite) run(h *host, id party, process func(context.Context) error) {
+	e.servers.Go(func() {
 		defer close(h.exited)
-		if err := process(h.ctx); err != nil && h.ctx.Err() == nil {
-			e.t.Errorf("a server has exited: %v", err)
+		if err := process(h.ctx); h.ctx.Err() == nil {
+			e.mu.Lock()
+			defer e.mu.Unlock()
+			e.ended = append(e.ended, fmt.Sprintf("server %d has exited: %v", id, err))
 		}
 	})
 }
 
-func (e *emulatedSite) startBrokers(ids ...kafka.BrokerID) {
-	time.Sleep(jvmStart)
-	for _, id := range ids {
-		h, store, network := e.boot(id, sessionOf(id))
-		o := cluster.LocalBroker(id, hostName(id), internalPort, e.version)
-		if e.script.Listeners {
-			o.AddListener(clientListener, hostName(id), externalPort)
-		}
-		o.LikeReal, o.LogDirs, o.Settings = true, []string{e.logDir(id)}, brokerport.Settings{}
-		for _, line := range e.script.File {
-			key, value, _ := strings.Cut(line, "=")
-			o.Settings[key] = value
-		}
-		o.KeepRecords()
-		o.Broker.ControlledShutdown = brokers.ControlledShutdownOptions{RetryBackoff: 500 * time.Millisecond}
-		o.Broker.Logs.Checkpoint = time.Hour // each one waits for the disk
-		rules := cluster.Defaults(id, e.version)
-		rules.UncleanElection = o.Settings["unclean.leader.election.enable"] == "true"
-		log := e.log.WithField("host", id)
-		b, err := cluster.NewBrokers(h.ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store, Network: network, Log: log,
-			Patience: time.Minute, Candidate: &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: network, Log: log}}, nil)
-		e.must(err)
-		h.crash = func() { _, _ = b.Fault(context.Background(), brokers.FaultRequest{Broker: id, Op: "crash"}) } // it may be down
-		e.run(h, b.Run)
+func (e *emulatedSite) exits() []string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	ended := e.ended
+	e.ended = nil
+	if e.network.exhausted() {
+		ended = append(ended, "the servers have sent so much that they must be in a loop")
 	}
-	time.Sleep(time.Millisecond) // they have started when all are idle
+	return ended
+}
+
+// startBrokers lets a moment of chance pass before each, since the time of a session's pings decides when it expires.
+func (e *emulatedSite) startBrokers(ids ...kafka.BrokerID) error {
+	time.Sleep(jvmStart - time.Second)
+	for _, id := range ids {
+		time.Sleep(time.Duration(e.random.Int64N(int64(2*time.Second) / int64(len(ids)))))
+		if err := e.startBroker(id); err != nil {
+			return err
+		}
+	}
+	time.Sleep(50 * time.Millisecond) // they register
+	return nil
+}
+
+func (e *emulatedSite) startBroker(id kafka.BrokerID) error {
+	h, store := e.boot(id)
+	store.ConnectTimeout = time.Minute
+	o := cluster.LocalBroker(id, hostName(id), internalPort, e.version)
+	if e.script.Listeners {
+		o.AddListener(clientListener, hostName(id), externalPort)
+	}
+	o.LikeReal, o.LogDirs, o.Settings = true, []string{e.logDir(id)}, brokerport.Settings{}
+	for _, line := range e.script.File {
+		key, value, _ := strings.Cut(line, "=")
+		o.Settings[key] = value
+	}
+	o.KeepRecords()
+	o.Broker.ControlledShutdown = brokers.ControlledShutdownOptions{RetryBackoff: 500 * time.Millisecond}
+	o.Broker.Logs.Checkpoint = time.Hour // each one waits for the disk
+	rules := cluster.Defaults(id, e.version)
+	rules.UncleanElection = o.Settings["unclean.leader.election.enable"] == "true"
+	rules.AutoRebalance = o.Settings["auto.leader.rebalance.enable"] != "false"
+	log := e.log.WithField("host", id)
+	b, err := cluster.NewBrokers(h.ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store,
+		Network: e.networkOf(h, id, false), Log: log, Patience: time.Minute,
+		Candidate: &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: e.networkOf(h, id, true), Log: log}}, nil)
+	if err != nil {
+		close(h.exited)
+		return err
+	}
+	h.crash = func() {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Millisecond)
+		defer cancel()
+		_, _ = b.Fault(ctx, brokers.FaultRequest{Broker: id, Op: "crash"}) // it may be down
+	}
+	e.run(h, id, b.Run)
+	return nil
 }
 
 func (e *emulatedSite) stopBroker(id kafka.BrokerID) { e.hosts[id].terminate() }
 func (e *emulatedSite) awaitExit(id kafka.BrokerID)  { <-e.hosts[id].exited }
 func (e *emulatedSite) killBroker(id kafka.BrokerID) { e.hosts[id].kill() }
 
-func (e *emulatedSite) startController(takeOver bool) {
-	h, store, network := e.boot(ourID, ourSession)
-	network.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := h.dial(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		return slowConn{conn}, nil
-	}
+func (e *emulatedSite) startController(id party, takeOver bool) {
+	h, store := e.boot(id)
 	listener := func(name string, port int) cluster.Listener {
-		return cluster.Listener{Name: name, Bind: fmt.Sprint(hostName(ourID), ":", port), Advertise: []kafka.Endpoint{{Listener: name, Host: hostName(ourID)}}}
+		return cluster.Listener{Name: name, Bind: fmt.Sprint(hostName(id), ":", port), Advertise: []kafka.Endpoint{{Listener: name, Host: hostName(id)}}}
 	}
-	o := cluster.ControllerOptions{Rules: cluster.Defaults(ourID, kafka.V3_9IV0), Preflight: true, ZooKeeper: store, Network: network,
-		Log: e.log.WithField("host", ourID), Listeners: []cluster.Listener{listener("PLAINTEXT", internalPort)}}
+	o := cluster.ControllerOptions{Rules: cluster.Defaults(id, kafka.V3_9IV0), Preflight: true, ZooKeeper: store, Network: e.networkOf(h, id, true),
+		Log: e.log.WithField("host", id), Listeners: []cluster.Listener{listener("PLAINTEXT", internalPort)}}
 	if e.script.Listeners {
 		o.Listeners = append(o.Listeners, listener(clientListener, externalPort))
 	}
 	o.Rules.TakeOver, o.Rules.Register = takeOver, e.script.needsRegistration()
-	e.run(h, func(ctx context.Context) error {
+	e.run(h, id, func(ctx context.Context) error {
 		c, err := cluster.NewController(ctx, o, nil)
 		if err != nil {
 			return err
@@ -189,13 +267,10 @@ func (e *emulatedSite) startController(takeOver bool) {
 	})
 }
 
-// slowConn makes the controller's requests take time. Otherwise no work would still be under way at the next step.
-type slowConn struct{ net.Conn }
+func (e *emulatedSite) stopController(id party) { e.hosts[id].terminate() }
 
-func (c slowConn) Write(data []byte) (int, error) {
-	time.Sleep(10 * time.Millisecond)
-	return c.Conn.Write(data)
+func (e *emulatedSite) killController(id party) {
+	if h := e.hosts[id]; h != nil {
+		h.kill()
+	}
 }
-
-func (e *emulatedSite) stopController() { e.hosts[ourID].terminate() }
-func (e *emulatedSite) killController() { e.hosts[ourID].kill() }

@@ -15,30 +15,26 @@ type host struct {
 	crash     func()             // keeps a broker from shutting down in good order; may be nil
 	exited    chan struct{}
 
-	open    func(address string) (net.Listener, error)
-	connect dialer
-
 	mu      sync.Mutex
 	dead    bool
 	sockets []io.Closer
 }
 
-func newHost(listen func(string) (net.Listener, error), dial dialer) *host {
-	h := &host{open: listen, connect: dial, exited: make(chan struct{})}
+func newHost() *host {
+	h := &host{exited: make(chan struct{})}
 	h.ctx, h.terminate = context.WithCancel(context.Background())
 	return h
 }
 
 func (h *host) kill() {
 	h.mu.Lock()
-	h.dead = true
-	sockets := h.sockets
-	h.sockets = nil
+	wasDead, sockets := h.dead, h.sockets
+	h.dead, h.sockets = true, nil
 	h.mu.Unlock()
 	for _, s := range sockets {
 		s.Close()
 	}
-	if h.crash != nil && h.ctx.Err() == nil {
+	if h.crash != nil && !wasDead {
 		h.crash()
 	}
 	h.terminate()
@@ -60,12 +56,15 @@ func keep[S io.Closer](h *host, open func() (S, error)) (none S, _ error) {
 	return s, nil
 }
 
-func (h *host) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	return keep(h, func() (net.Conn, error) { return h.connect(ctx, network, address) })
+// dialer makes connections that end with the host.
+func (h *host) dialer(dial dialer) dialer {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		return keep(h, func() (net.Conn, error) { return dial(ctx, network, address) })
+	}
 }
 
-func (h *host) listen(address string) (net.Listener, error) {
-	l, err := keep(h, func() (net.Listener, error) { return h.open(address) })
+func (h *host) listen(n *network, owner party, address string) (net.Listener, error) {
+	l, err := keep(h, func() (net.Listener, error) { return n.listen(owner, address) })
 	if err != nil {
 		return nil, err
 	}

@@ -2,13 +2,12 @@ package incidents
 
 import (
 	"fmt"
-	"os"
-	"regexp"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -16,194 +15,205 @@ import (
 const (
 	checkLimit  = 15 * time.Second // a partition that takes no write for so long counts as offline
 	settleLimit = 40 * time.Second
-	probePause  = 20 * time.Millisecond
+	healLimit   = 90 * time.Second // beyond the longest session
+	// lagLimit is how long brokers may still be working on the controller's last requests, or a new leader's high
+	// watermark may lag.
+	lagLimit   = 5 * time.Second
+	probePause = 20 * time.Millisecond
 )
 
-// ledger holds the records that brokers have acknowledged.
-type ledger struct {
-	mu           sync.Mutex
-	issued       int
-	acknowledged map[kafka.TopicPartition][]string
-}
+func isDoomed(tp kafka.TopicPartition) bool { return strings.HasPrefix(tp.Topic, "doomed") }
 
-// send writes n new records to each partition on one broker, and returns the partitions that took them.
-func (l *ledger) send(c *client, address string, acks int16, tps []kafka.TopicPartition, n int) []kafka.TopicPartition {
-	values := map[kafka.TopicPartition][]string{}
-	l.mu.Lock()
-	for _, tp := range slices.Repeat(tps, n) {
-		l.issued++
-		values[tp] = append(values[tp], fmt.Sprint("record ", l.issued))
-	}
-	l.mu.Unlock()
-	taken := c.produce(address, acks, values)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.acknowledged == nil {
-		l.acknowledged = map[kafka.TopicPartition][]string{}
-	}
-	for _, tp := range taken {
-		l.acknowledged[tp] = append(l.acknowledged[tp], values[tp]...)
-	}
-	return taken
-}
-
-// writeOnce writes with acks=all to the leaders of a view. One that is shutting down does not count as a leader.
-func (p *play) writeOnce(c *client, v view, tps []kafka.TopicPartition, n int) (taken []kafka.TopicPartition) {
-	for _, id := range p.live() {
-		led := slices.DeleteFunc(slices.Clone(tps), func(tp kafka.TopicPartition) bool { return v.leaders[tp] != id })
-		if len(led) > 0 {
-			taken = append(taken, p.ledger.send(c, p.site.address(id), -1, led, n)...)
-		}
-	}
-	return taken
-}
-
-// writeUntil tries until each partition has taken n records, asking the brokers for the leaders by turns. It returns how
-// many have, and when the last one did. prepare may be nil.
+// writeUntil tries until each partition has taken n records with acks=all, asking the brokers for the leaders by turns.
+// It returns how many have, and when the last one did. prepare may be nil.
 func (p *play) writeUntil(deadline time.Time, tps []kafka.TopicPartition, n int, prepare func(*client, view)) (taken int, last time.Time) {
 	c := newClient(p.site.dial)
 	defer c.close()
-	live, left := p.live(), slices.Clone(tps)
-	for round := 0; len(left) > 0 && time.Now().Before(deadline); round++ {
-		if round > 0 {
-			time.Sleep(probePause)
+	serving, left, began := p.serving(), slices.Clone(tps), time.Now()
+	for turn := 0; len(left) > 0 && len(serving) > 0 && time.Now().Before(deadline); turn++ {
+		if turn > 0 {
+			time.Sleep(probePause + time.Since(began)/30)
 		}
-		v := c.metadata(p.site.address(live[round%len(live)]))
+		v := c.metadata(p.site.address(serving[turn%len(serving)]))
 		if prepare != nil {
 			prepare(c, v)
 		}
-		for _, tp := range p.writeOnce(c, v, left, n) {
-			left = slices.DeleteFunc(left, func(other kafka.TopicPartition) bool { return other == tp })
-			last = time.Now()
+		for _, id := range serving { // one that is shutting down does not count as a leader
+			led := slices.DeleteFunc(slices.Clone(left), func(tp kafka.TopicPartition) bool { return v.leaders[tp].leader != id })
+			if len(led) == 0 {
+				continue
+			}
+			for _, tp := range p.ledger.send(c, p.site.address(id), acksAll, led, n) {
+				left = slices.DeleteFunc(left, func(other kafka.TopicPartition) bool { return other == tp })
+				last = time.Now()
+			}
 		}
 	}
 	return len(tps) - len(left), last
 }
 
-// check measures how many partitions take writes, and how soon. It also creates a topic through the clients' listener
+// check measures a recovery. It leaves out the moved partitions, whose state in the middle of an incident is a matter
+// of chance.
+func (p *play) check([]string) {
+	// A dead controller keeps the role until its session ends, and a fast JVM is up before that.
+	if dead := p.role.dead; dead != 0 && p.holderSession() == dead {
+		p.await("the session of the dead controller ends", func() bool { return p.holderSession() != dead })
+		p.mark = time.Now()
+	}
+	tps := slices.DeleteFunc(p.partitions(""), func(tp kafka.TopicPartition) bool { return p.moves.topics[tp.Topic] })
+	result := p.probe(tps, checkLimit+p.round.Grace)
+	p.round.Checks = append(p.round.Checks, result)
+	p.tell("%+v", result)
+}
+
+// probe measures how many partitions take writes, and how soon. It also creates a topic through the clients' listener
 // and writes to that, since old leaders take writes even without a controller.
-func (p *play) check(tps []kafka.TopicPartition) {
-	live, deadline := p.live(), time.Now().Add(checkLimit)
+func (p *play) probe(tps []kafka.TopicPartition, limit time.Duration) recovery {
+	serving, deadline := p.serving(), time.Now().Add(limit)
 	tps = slices.DeleteFunc(tps, func(tp kafka.TopicPartition) bool {
-		return !slices.ContainsFunc(p.replicas[tp], func(id kafka.BrokerID) bool { return slices.Contains(live, id) })
+		return !slices.ContainsFunc(p.replicas[tp], func(id kafka.BrokerID) bool { return slices.Contains(serving, id) })
 	})
-	probe := kafka.TopicPartition{Topic: fmt.Sprint("probe-", len(p.outcome.Checks))}
+	p.probes++
+	probe := kafka.TopicPartition{Topic: fmt.Sprint("probe-", p.probes)}
 	var created int
 	var createdAt time.Time
 	var creating sync.WaitGroup
 	creating.Go(func() {
 		created, createdAt = p.writeUntil(deadline, []kafka.TopicPartition{probe}, 1, func(c *client, v view) {
 			if _, known := v.leaders[probe]; !known && v.controller != "" {
-				c.createTopic(v.controller, probe.Topic, slices.Min(live))
+				c.createTopic(v.controller, probe.Topic, serving[0])
 			}
 		})
 	})
 	writable, last := p.writeUntil(deadline, tps, 1, nil)
 	creating.Wait()
 	took := slices.MaxFunc([]time.Time{p.mark, last, createdAt}, time.Time.Compare).Sub(p.mark)
-	result := recovery{Writable: writable, Creates: created == 1, Millis: took.Milliseconds(), controller: p.holder()}
-	p.outcome.Checks = append(p.outcome.Checks, result)
-	p.tell("%+v of %d", result, len(tps))
+	return recovery{Writable: writable, Offline: len(tps) - writable, Creates: created == 1, Took: took.Round(time.Millisecond), Controller: p.holder()}
 }
 
-// settle waits until nothing is unfinished, or gives up.
-func (p *play) settle() {
-	err := testenv.Poll(settleLimit, func() error {
-		if n := p.unfinished(); n > 0 {
-			return fmt.Errorf("%d things are unfinished", n)
+// settle waits until nothing is unfinished, or gives up, and returns what is.
+func (p *play) settle(limit time.Duration) (left []string) {
+	if !p.poll(limit, func() bool { left = p.unfinished(); return left == nil }) {
+		p.tell("unfinished: %s", strings.Join(left, ", "))
+	}
+	return left
+}
+
+// unfinished lists the requests that are not done, and the partitions whose ISR lacks a running replica.
+func (p *play) unfinished() (left []string) {
+	for _, topic := range p.readAll(zkpaths.Read{Op: zkpaths.GetChildren, Path: zkpaths.DeleteTopics})[0].Children {
+		left = append(left, "the deletion of "+topic)
+	}
+	if p.exists(zkpaths.ReassignPartitions) {
+		left = append(left, "the reassignment")
+	}
+	assigned := maps.Clone(p.replicas)
+	for topic := range p.moves.topics {
+		for tp, a := range p.assignments(topic) {
+			if len(a.Adding)+len(a.Removing) > 0 || !p.moves.withdrawn && !slices.Equal(a.Replicas, p.replicas[tp]) {
+				left = append(left, fmt.Sprintf("the move of %s", tp))
+			}
+			assigned[tp] = a.Replicas
 		}
-		return nil
-	})
-	if err != nil {
-		p.tell("%v", err)
 	}
+	for tp, state := range p.states() {
+		if slices.ContainsFunc(assigned[tp], func(id kafka.BrokerID) bool { return p.running[id] && !slices.Contains(state.ISR, id) }) {
+			left = append(left, fmt.Sprintf("the ISR %v of %s", state.ISR, tp))
+		}
+	}
+	slices.Sort(left)
+	return left
 }
 
-// unfinished counts the deletions and moves that are not done, and the partitions whose ISR lacks a running replica.
-func (p *play) unfinished() int {
-	n := len(p.read(zkpaths.GetChildren, zkpaths.DeleteTopics).Children)
-	if p.read(zkpaths.GetData, zkpaths.ReassignPartitions).Code == zkpaths.OK {
-		n++
-	}
-	tps, live := p.partitions(""), p.live()
+func (p *play) states() map[kafka.TopicPartition]kafka.LeaderAndISR {
+	tps := p.partitions("")
 	var reads []zkpaths.Read
 	for _, tp := range tps {
 		reads = append(reads, zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.PartitionStatePath(tp)})
 	}
-	nodes, err := p.zk().Read(p.Context(), reads)
-	p.must(err)
-	for i, tp := range tps {
-		state, _ := zkpaths.DecodePartitionState(tp, nodes[i].Data, 0) // without a state, the ISR is empty
-		if slices.ContainsFunc(p.replicas[tp], func(id kafka.BrokerID) bool { return slices.Contains(live, id) && !slices.Contains(state.ISR, id) }) {
-			n++
-		}
+	states := map[kafka.TopicPartition]kafka.LeaderAndISR{}
+	for i, node := range p.readAll(reads...) {
+		state, _ := zkpaths.DecodePartitionState(tps[i], node.Data, 0) // without a state, the ISR is empty
+		states[tps[i]] = kafka.LeaderAndISR{Leader: state.Leader, ISR: state.ISR}
 	}
-	return n
+	return states
 }
 
-// finish makes the last check, and counts what is lost and what is left over.
-func (p *play) finish() {
-	p.mark = time.Now()
-	p.check(p.partitions(""))
-	// Brokers may still be working on the controller's last requests.
-	_ = testenv.Poll(5*time.Second, func() error {
-		if p.outcome.Leftovers = p.leftovers(); p.outcome.Leftovers > 0 {
-			return os.ErrExist
+// review ends a round: it lets the cluster heal, and counts what is lost and what is left over.
+func (p *play) review() {
+	r := &p.round
+	p.mark, r.Whole, r.Partitions = time.Now(), p.whole(), len(p.replicas)
+	limit := checkLimit + r.Grace
+	if r.Whole {
+		limit = healLimit + p.script.longestSession()
+	}
+	// A controller may die without any effect on leaders and ISRs. The probe waits for its successor.
+	last := p.probe(p.partitions(""), limit)
+	r.Unhealed = p.settle(max(settleLimit, limit-time.Since(p.mark)))
+	if last.Offline > 0 {
+		r.Unhealed = append(r.Unhealed, fmt.Sprintf("%d partitions without writes", last.Offline))
+	}
+	if !last.Creates {
+		r.Unhealed = append(r.Unhealed, "the creation of a topic")
+	}
+	healed := time.Now()
+	if !p.poll(checkLimit, func() bool { return p.traffic.flowsSince(healed) }) && r.Whole {
+		r.Unhealed = append(r.Unhealed, "the producers' writes")
+	}
+	r.Pauses = p.traffic.end()
+	p.traffic = nil
+	for topic := range p.moves.topics { // a withdrawn move may have ended anywhere
+		for tp, a := range p.assignments(topic) {
+			p.replicas[tp] = a.Replicas
 		}
-		return nil
-	})
-	p.outcome.Unfinished = p.unfinished()
+	}
+	r.Controller, r.RoleExpected = p.holder(), p.ours && p.role.expected
+	r.Tidy = p.moves.underOurs && r.RoleExpected
+	p.poll(lagLimit, func() bool { r.Leftovers = p.leftovers(); return r.Leftovers == nil })
+	r.Deleted = p.deletedFolders()
+	p.countLosses()
+	if ended := p.site.exits(); ended != nil {
+		p.abandon("%s", strings.Join(ended, "; "))
+	}
+	p.tell("round %d: %v", len(p.outcome.Rounds)+1, r)
+	p.outcome.Rounds = append(p.outcome.Rounds, *r)
+	p.round, p.moves = round{}, newMoves()
+}
 
+// countLosses looks for the acknowledged records that no earlier round has lost.
+func (p *play) countLosses() {
 	c := newClient(p.site.dial)
 	defer c.close()
 	tps := p.partitions("")
-	for _, id := range p.live() { // as a producer with old metadata would; only a second leader takes it
-		p.ledger.send(c, p.site.address(id), 1, slices.DeleteFunc(slices.Clone(tps), func(tp kafka.TopicPartition) bool { return slices.Contains(p.replicas[tp], id) }), 5)
+	for _, id := range p.serving() { // as a producer with old metadata would; only a second leader takes it
+		if foreign := slices.DeleteFunc(slices.Clone(tps), func(tp kafka.TopicPartition) bool { return slices.Contains(p.replicas[tp], id) }); len(foreign) > 0 {
+			p.ledger.send(c, p.site.address(id), acksOne, foreign, 5)
+		}
 	}
-	deadline := time.Now().Add(5 * time.Second)
+	p.round.Lost, p.round.Erased = map[acks]loss{}, map[acks]loss{}
+	deadline := time.Now().Add(lagLimit)
 	for _, tp := range tps {
-		lost := 0
-		_ = testenv.Poll(time.Until(deadline), func() error { // a new leader's high watermark may lag
-			if lost = p.missing(c, tp); lost > 0 {
-				return os.ErrNotExist
+		var served map[string]bool
+		entries := p.ledger.acknowledged[tp]
+		p.poll(time.Until(deadline), func() bool {
+			state, err := zkpaths.DecodePartitionState(tp, p.read(zkpaths.PartitionStatePath(tp)).Data, 0)
+			if err != nil || !slices.Contains(p.serving(), state.Leader) {
+				return false
 			}
-			return nil
+			served = c.consume(p.site.address(state.Leader), tp)
+			onLeader := stored(p.folders(tp, state.Leader)...)
+			return !slices.ContainsFunc(entries, func(e *entry) bool { return onLeader[e.value] && !served[e.value] })
 		})
-		p.outcome.Acknowledged += len(p.ledger.acknowledged[tp])
-		if p.outcome.Lost += lost; lost > 0 {
-			p.outcome.Damaged++
-			p.tell("%s lacks %d of %d records", tp, lost, len(p.ledger.acknowledged[tp]))
-		}
-	}
-}
-
-// missing counts the acknowledged records of a partition that its leader does not serve.
-func (p *play) missing(c *client, tp kafka.TopicPartition) int {
-	var served map[string]bool
-	state, err := zkpaths.DecodePartitionState(tp, p.read(zkpaths.GetData, zkpaths.PartitionStatePath(tp)).Data, 0)
-	if err == nil && slices.Contains(p.live(), state.Leader) {
-		served = c.consume(p.site.address(state.Leader), tp)
-	}
-	return len(slices.DeleteFunc(slices.Clone(p.ledger.acknowledged[tp]), func(value string) bool { return served[value] }))
-}
-
-// This matches neither the topics of checks, nor a replica that a broker has renamed in order to delete it.
-var replicaFolder = regexp.MustCompile(`^[a-z]+-\d+$`)
-
-// leftovers counts the folders of replicas that are not meant to be on their broker.
-func (p *play) leftovers() (n int) {
-	meant := map[string][]kafka.BrokerID{}
-	for tp, replicas := range p.replicas {
-		meant[tp.String()] = replicas
-	}
-	for _, id := range p.live() {
-		folders, err := os.ReadDir(p.site.logDir(id))
-		p.must(err)
-		for _, f := range folders {
-			if replicaFolder.MatchString(f.Name()) && !slices.Contains(meant[f.Name()], id) {
-				n++
+		onDisk := stored(p.folders(tp, p.script.ids()...)...)
+		for _, e := range entries {
+			if !e.lost {
+				e.lost = !served[e.value]
+				p.round.Lost[e.acks] = p.round.Lost[e.acks].with(e.lost)
+			}
+			if !e.erased {
+				e.erased = !onDisk[e.value]
+				p.round.Erased[e.acks] = p.round.Erased[e.acks].with(e.erased)
 			}
 		}
 	}
-	return n
 }

@@ -1,150 +1,179 @@
 package incidents
 
 import (
-	"encoding/json"
+	"cmp"
 	"fmt"
-	"os"
+	"maps"
 	"slices"
 	"strings"
-	"sync"
-	"testing"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// allowance is how much longer than under Kafka's controller a recovery may take.
-const allowance = time.Second
+const (
+	// allowance is how much longer than under Kafka's controller a recovery may take.
+	allowance = time.Second
+	// pauseAllowance adds what the producers cannot resolve: a beat to notice a failure, and one to write again.
+	pauseAllowance = allowance + 2*beat
+	// inFlight is how many records with acks=1 a partition may lose only because a failure came a moment sooner or later.
+	inFlight = 2
+)
 
 // outcome is how a cluster got through a script.
 type outcome struct {
-	Checks       []recovery // the last one is made after the script, when the cluster has settled
-	Acknowledged int        // records of the topics that still exist
-	Lost         int        // those of them that cannot be read
-	Damaged      int        // partitions with lost records
-	Leftovers    int        // replicas on a broker that should not have them
-	Unfinished   int        // see play.unfinished
+	Rounds    []round
+	Begins    []time.Duration // of the rounds
+	Abandoned string          // why the next round was not played to its end
+	Untimed   bool            // its times are not compared
+}
+
+// round is the measures of the steps between two healthy states.
+type round struct {
+	Checks    []recovery
+	Lost      map[acks]loss            // acknowledged records that the leader does not serve
+	Erased    map[acks]loss            // those that are on no disk
+	Pauses    map[stream]time.Duration // the longest of each
+	Unhealed  []string
+	Leftovers []string
+	Deleted   []string // folders that a broker should have kept, since it was down when a move ended
+
+	Controller   kafka.BrokerID // at the end
+	Partitions   int
+	Grace        time.Duration // how much later "run" may act, because at some time all surviving brokers hung
+	Whole        bool          // all faults were repaired, so everything must heal
+	RoleExpected bool          // "run" must have the role
+	Tidy         bool          // "run" had the role during the moves, so nothing may be left over
+}
+
+// loss counts records. Those that an earlier round has lost are in neither number.
+type loss struct{ Gone, Of int }
+
+func (l loss) with(gone bool) loss {
+	if gone {
+		l.Gone++
+	}
+	l.Of++
+	return l
+}
+
+func (l loss) String() string { return fmt.Sprintf("%d of %d", l.Gone, l.Of) }
+
+// exceeds allows for records in flight. Where both plays lose records, the one that had more may also lose more.
+func (l loss) exceeds(theirs loss, inFlight int) bool {
+	limit := theirs.Gone + inFlight
+	if theirs.Gone > 0 {
+		limit += max(0, l.Of-theirs.Of)
+	}
+	return l.Gone > limit
 }
 
 // recovery is the result of one check.
 type recovery struct {
-	Writable int   // partitions that took a write with acks=all
-	Creates  bool  // a new topic did too
-	Millis   int64 // until the last of these writes, from when the cluster could recover
-
-	controller kafka.BrokerID // afterwards
+	Writable   int            // partitions that took a write with acks=all
+	Offline    int            // those that did not, although one of their replicas serves
+	Creates    bool           // a new topic took one too
+	Took       time.Duration  // until the last of these writes, from when the cluster could recover
+	Controller kafka.BrokerID // afterwards
 }
 
-// worseThan lists in which ways other than time o is worse.
-func (o outcome) worseThan(theirs outcome, s script) (ways []string) {
-	more := func(what string, ours, theirs int) {
-		if ours > theirs {
-			ways = append(ways, fmt.Sprintf("%d %s, and %d under Kafka's controller", ours, what, theirs))
+func (r round) String() string {
+	var pause time.Duration
+	for _, d := range r.Pauses {
+		pause = max(pause, d)
+	}
+	text := fmt.Sprintf("lost %v with acks=all and %v with acks=1; on no disk %d and %d; longest pause %.1f s; unhealed %q; left over %q; controller %d",
+		r.Lost[acksAll], r.Lost[acksOne], r.Erased[acksAll].Gone, r.Erased[acksOne].Gone, pause.Seconds(), r.Unhealed, r.Leftovers, r.Controller)
+	for _, c := range r.Checks {
+		text += fmt.Sprintf("; %d partitions in %.2f s under %d", c.Writable, c.Took.Seconds(), c.Controller)
+	}
+	return text
+}
+
+// difference is one way in which a play was worse than another, or than we promise.
+type difference struct {
+	round   int    // from 1
+	kind    string // such as "lost acks=all"
+	subject string // tells differences of one kind apart
+	text    string
+}
+
+func (d difference) same(other difference) bool {
+	return d.round == other.round && d.kind == other.kind && d.subject == other.subject
+}
+
+func (d difference) String() string {
+	return fmt.Sprintf("round %d: %s: %s", d.round, strings.TrimSpace(d.kind+" "+d.subject), d.text)
+}
+
+// brokenPromises lists what is wrong whatever Kafka's controller does.
+func (o outcome) brokenPromises() (broken []difference) {
+	for i, r := range o.Rounds {
+		if r.Whole && r.Unhealed != nil {
+			broken = append(broken, difference{i + 1, "unhealed", "", "all faults were repaired, but not " + strings.Join(r.Unhealed, ", ")})
+		}
+		if r.Tidy && r.Leftovers != nil {
+			broken = append(broken, difference{i + 1, "left over", "", strings.Join(r.Leftovers, ", ")})
+		}
+		if r.Deleted != nil {
+			broken = append(broken, difference{i + 1, "deleted", "", strings.Join(r.Deleted, ", ") + ", which was down when the move ended"})
+		}
+		if r.RoleExpected && r.Controller != ourID {
+			broken = append(broken, difference{i + 1, "role", "", fmt.Sprintf("%d has it, although run had no reason to lose it", r.Controller)})
 		}
 	}
-	// With traffic the plays write different numbers of records, so only the partitions can be compared.
-	if !s.has("traffic") {
-		more("acknowledged records are lost", o.Lost, theirs.Lost)
+	if o.Abandoned != "" {
+		broken = append(broken, difference{len(o.Rounds) + 1, "abandoned", "", o.Abandoned})
 	}
-	more("partitions have lost records", o.Damaged, theirs.Damaged)
-	more("replicas are left over", o.Leftovers, theirs.Leftovers)
-	more("deletions, moves or ISRs are unfinished", o.Unfinished, theirs.Unfinished)
-	for i, c := range o.Checks {
-		if c.Writable < theirs.Checks[i].Writable {
-			ways = append(ways, fmt.Sprintf("check %d: %d partitions take writes, and %d under Kafka's controller", i+1, c.Writable, theirs.Checks[i].Writable))
-		}
-		if !c.Creates && theirs.Checks[i].Creates {
-			ways = append(ways, fmt.Sprintf("check %d: no topic can be created, unlike under Kafka's controller", i+1))
-		}
+	return broken
+}
+
+// worseThan compares the rounds that both plays have finished.
+func (o outcome) worseThan(theirs outcome) (ways []difference) {
+	for i := range min(len(o.Rounds), len(theirs.Rounds)) {
+		o.Rounds[i].compare(theirs.Rounds[i], func(kind, subject string, ours, theirs any) {
+			if o.Untimed && (kind == "pause" || kind == "slow") {
+				return
+			}
+			ways = append(ways, difference{i + 1, kind, subject, fmt.Sprintf("%v, and %v under Kafka's controller", ours, theirs)})
+		})
 	}
 	return ways
 }
 
-// slowerThan lists the recoveries that took too long. One that brought more back than Kafka's may take longer.
-func (o outcome) slowerThan(theirs outcome) (ways []string) {
-	for i, c := range o.timed() {
-		k := theirs.Checks[i]
-		if c.Millis > k.Millis+allowance.Milliseconds() && c.Writable <= k.Writable && c.Creates == k.Creates {
-			ways = append(ways, fmt.Sprintf("check %d: recovered in %d ms, and in %d ms under Kafka's controller", i+1, c.Millis, k.Millis))
+func (r round) compare(theirs round, worse func(kind, subject string, ours, theirs any)) {
+	for _, a := range allAcks {
+		spare := 0
+		if a == acksOne && r.Pauses != nil {
+			spare = inFlight * r.Partitions
+		}
+		if r.Lost[a].exceeds(theirs.Lost[a], spare) {
+			worse(fmt.Sprint("lost ", a), "", r.Lost[a], theirs.Lost[a])
+		}
+		if r.Erased[a].exceeds(theirs.Erased[a], spare) {
+			worse(fmt.Sprint("on no disk ", a), "", r.Erased[a], theirs.Erased[a])
 		}
 	}
-	return ways
-}
-
-// timed returns the checks that follow a step.
-func (o outcome) timed() []recovery { return o.Checks[:len(o.Checks)-1] }
-
-// withMedianTimes returns the first of several outcomes of one script, with the median time of each check.
-func withMedianTimes(all []outcome) outcome {
-	o := all[0]
-	o.Checks = slices.Clone(o.Checks)
-	for i := range o.Checks {
-		var times []int64
-		for _, other := range all {
-			times = append(times, other.Checks[i].Millis)
+	for _, s := range slices.SortedFunc(maps.Keys(r.Pauses), func(a, b stream) int { return cmp.Or(a.Compare(b.TopicPartition), cmp.Compare(a.acks, b.acks)) }) {
+		if r.Pauses[s] > theirs.Pauses[s]+pauseAllowance+r.Grace {
+			worse("pause", fmt.Sprintf("of %s with %v", s.TopicPartition, s.acks), r.Pauses[s].Round(beat/10), theirs.Pauses[s].Round(beat/10))
 		}
-		slices.Sort(times)
-		o.Checks[i].Millis = times[len(times)/2]
 	}
-	return o
-}
-
-const recordingsFile = "testdata/kafka.json"
-
-// recording is the outcome of a script under Kafka's controller.
-type recording struct {
-	Script string // its digest
-	outcome
-}
-
-func recordings(t *testing.T) (byName map[string]recording) {
-	data, err := os.ReadFile(recordingsFile)
-	if err == nil {
-		err = json.Unmarshal(data, &byName)
+	if len(r.Unhealed) > len(theirs.Unhealed) {
+		worse("unhealed", "", r.Unhealed, theirs.Unhealed)
 	}
-	if err != nil {
-		t.Fatalf("%s: %v", recordingsFile, err)
+	if len(r.Leftovers) > len(theirs.Leftovers) {
+		worse("left over", "", r.Leftovers, theirs.Leftovers)
 	}
-	return byName
-}
-
-var recordingsMu sync.Mutex
-
-// record replaces one recording, and writes each on a line of its own.
-func record(t *testing.T, s script, o outcome) {
-	recordingsMu.Lock()
-	defer recordingsMu.Unlock()
-	all := recordings(t)
-	all[s.Name] = recording{s.digest(), o}
-	var lines []string
-	for name, r := range all {
-		data, _ := json.Marshal(r) // it has only numbers and text
-		lines = append(lines, fmt.Sprintf("%q: %s", name, data))
-	}
-	slices.Sort(lines)
-	if err := os.WriteFile(recordingsFile, []byte("{\n"+strings.Join(lines, ",\n")+"\n}\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func TestEveryDifferenceIsNoticed(t *testing.T) {
-	good := func() outcome { return outcome{Checks: []recovery{{Writable: 3, Creates: true, Millis: 500}, {}}} }
-	for what, spoil := range map[string]func(*outcome){
-		"lost":       func(o *outcome) { o.Lost++ },
-		"damaged":    func(o *outcome) { o.Damaged++ },
-		"leftover":   func(o *outcome) { o.Leftovers++ },
-		"unfinished": func(o *outcome) { o.Unfinished++ },
-		"offline":    func(o *outcome) { o.Checks[0].Writable-- },
-		"no topic":   func(o *outcome) { o.Checks[0].Creates = false },
-		"slow":       func(o *outcome) { o.Checks[0].Millis += allowance.Milliseconds() + 1 },
-	} {
-		bad := good()
-		spoil(&bad)
-		if ways := append(bad.worseThan(good(), script{}), bad.slowerThan(good())...); len(ways) != 1 {
-			t.Errorf("%s: worse in the ways %q, want one", what, ways)
-		}
-		if ways := append(good().worseThan(bad, script{}), good().slowerThan(bad)...); len(ways) != 0 {
-			t.Errorf("%s under Kafka's controller: worse in the ways %q, want none", what, ways)
+	for i, c := range r.Checks {
+		k, subject := theirs.Checks[i], fmt.Sprint("at check ", i+1)
+		switch {
+		case c.Writable < k.Writable:
+			worse("offline", subject, fmt.Sprint(c.Writable, " partitions take writes"), k.Writable)
+		case !c.Creates && k.Creates:
+			worse("offline", subject, "no topic can be created", "one can")
+		case c.Writable == k.Writable && c.Creates == k.Creates && c.Took > k.Took+allowance+r.Grace: // bringing more back may take longer
+			worse("slow", subject, c.Took, k.Took)
 		}
 	}
 }

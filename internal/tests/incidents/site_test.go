@@ -11,36 +11,60 @@ import (
 
 // site is the servers on which a script is played: real ones, or emulated ones in virtual time.
 type site interface {
-	dial(ctx context.Context, network, address string) (net.Conn, error)
-	zooKeeper() zkstore.Options
+	dial(ctx context.Context, network, address string) (net.Conn, error) // as a client, whose links never fail
+	zooKeeper(from party) zkstore.Options
+	setLink(l link, state linkState)
+	setHung(id kafka.BrokerID, hung bool)
+
 	killZooKeeper()
+	loseQuorum()
 	// These three return as soon as ZooKeeper has a leader again.
 	startZooKeeper()
 	electZooKeeper()
-	loseQuorum(time.Duration)
+	regainQuorum()
 
 	address(kafka.BrokerID) string // for clients
 	logDir(kafka.BrokerID) string
-	startBrokers(...kafka.BrokerID) // returns when they serve
-	stopBroker(kafka.BrokerID)      // only begins the controlled shutdown
+	startBrokers(...kafka.BrokerID) error // returns when they serve
+	stopBroker(kafka.BrokerID)            // only begins the controlled shutdown
 	awaitExit(kafka.BrokerID)
 	killBroker(kafka.BrokerID)
 
-	startController(takeOver bool) // "run", as docs/running.md says; does not wait
-	stopController()               // only sends the signal
-	killController()
+	startController(id party, takeOver bool) // "run", as docs/running.md says; does not wait
+	stopController(id party)                 // only sends the signal
+	killController(id party)                 // it need not be running
+	exits() []string                         // why servers have ended by themselves since the last call
 }
 
+// party is one end of a link: a broker's id, or one of the constants below.
+type party = kafka.BrokerID
+
 const (
-	ourID          kafka.BrokerID = 1000
-	clientListener                = "EXTERNAL"
-	tickTime                      = time.Second
-	// The controller's session outlasts the brokers', so that it sees theirs end.
-	ourSession = 10 * time.Second
-	longOutage = ourSession + 3*time.Second
+	ourID       party = 1000
+	standbyID   party = 1001
+	zooKeeperID party = 2000
+	clientID    party = 3000
 )
 
-// sessionOf gives each broker another timeout. Sessions that are cut at once then end one by one, as they do by chance.
-func sessionOf(id kafka.BrokerID) time.Duration { return time.Duration(6+id) * time.Second }
+func isBroker(p party) bool { return p > 0 && p < ourID }
+func isOurs(p party) bool   { return p == ourID || p == standbyID }
+
+// link is the network between two parties, in both directions.
+type link struct{ low, high party }
+
+func linkOf(a, b party) link { return link{min(a, b), max(a, b)} }
+
+type linkState int
+
+const (
+	open linkState = iota
+	held           // connections look alive, and nothing arrives until the link is open again
+	cut            // connections are closed, and new ones refused
+)
+
+const (
+	clientListener = "EXTERNAL"
+	tickTime       = time.Second
+)
 
 type dialer = func(ctx context.Context, network, address string) (net.Conn, error)

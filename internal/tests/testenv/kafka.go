@@ -55,7 +55,12 @@ func KafkaBroker(t testing.TB, zk, version string, props ...string) *KafkaServer
 // ApiVersions, which brokers do only once they are registered. The caller ends
 // it with Stop or Kill.
 func StartKafka(dir, zk, version string, props ...string) (*KafkaServer, error) {
-	k, err := newKafka(dir, zk, version, props)
+	return StartKafkaAt(0, dir, zk, version, props...)
+}
+
+// StartKafkaAt is StartKafka on a given port, for a test that puts a relay in front of it. 0 is any free one.
+func StartKafkaAt(port int, dir, zk, version string, props ...string) (*KafkaServer, error) {
+	k, err := newKafka(port, dir, zk, version, props)
 	if err != nil {
 		return nil, err
 	}
@@ -63,10 +68,11 @@ func StartKafka(dir, zk, version string, props ...string) (*KafkaServer, error) 
 }
 
 // newKafka writes a broker's files.
-func newKafka(dir, zk, version string, props []string) (*KafkaServer, error) {
-	port, err := FreePort()
-	if err != nil {
-		return nil, err
+func newKafka(port int, dir, zk, version string, props []string) (_ *KafkaServer, err error) {
+	if port == 0 {
+		if port, err = FreePort(); err != nil {
+			return nil, err
+		}
 	}
 	k := &KafkaServer{ID: 1, Version: version, port: port, dir: dir, flags: archiveFlags(version)}
 	var cfg bytes.Buffer

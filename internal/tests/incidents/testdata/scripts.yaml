@@ -1,4 +1,4 @@
-# script_test.go explains the fields, and play_test.go the steps. The gate plays the first script on real brokers.
+# script_test.go explains the fields, and steps_test.go the steps. The gate plays the first script on real brokers.
 
 # The controller is back long before any JVM, and the second broker has lost its disk.
 - name: power-failure-then-an-empty-broker
@@ -135,7 +135,9 @@
   steps: |
     topic orders 1,2 2,1
     traffic
-    zk-outage
+    zk-down
+    pause 13
+    zk-up
     check
 
 - name: long-loss-of-the-quorum-then-a-death
@@ -145,7 +147,9 @@
   steps: |
     topic orders 1,2 2,1
     write 100
-    zk-outage
+    zk-down
+    pause 13
+    zk-up
     check
     kill 2
     check
@@ -214,3 +218,381 @@
     settle
     start 3
     check
+
+# The sessions end a few seconds apart, while every broker still answers. Kafka's controller is cut off too.
+- name: the-brokers-lose-zookeeper
+  kafka: 3.9.1
+  brokers: 3
+  steps: |
+    topic orders 1,2,3 2,3,1 3,1,2
+    set-topic orders min.insync.replicas=2
+    traffic
+    cut 1,2,3 zk
+    pause 30
+    mend 1,2,3 zk
+
+# The sessions outlast any time limit that would suit the usual ones. That of broker 1 ends first.
+- name: power-failure-with-long-sessions
+  kafka: 3.9.1
+  brokers: 2
+  sessions: [56, 60]
+  steps: |
+    topic orders 1,2 2,1 1,2
+    write 20
+    crash 1 2
+    kill-controller
+    start-controller --take-over
+    expire 1 2
+    wipe 2
+    start 1
+    check
+    start 2
+    check
+
+- name: one-broker-hangs-and-another-restarts
+  kafka: 3.9.1
+  brokers: 2
+  steps: |
+    topic orders 1 1,2
+    write 30
+    hang 2
+    kill 1
+    start 1
+    check
+    wake 2
+
+# Broker 1 must have left the ISR before broker 2 dies.
+- name: one-broker-hangs-and-another-loses-its-disk
+  kafka: 3.9.1
+  brokers: 2
+  steps: |
+    topic orders 1,2 2,1
+    write 30
+    hang 2
+    kill 1
+    pause 10
+    kill 2
+    wipe 1
+    start 1
+    start 2
+
+# Clients lose the records, but an operator can salvage them from the folder on broker 3.
+- name: moved-off-a-dead-broker-and-elected-uncleanly
+  kafka: 3.9.1
+  brokers: 3
+  steps: |
+    topic moving 3
+    write 100
+    kill 3
+    move moving 1,2
+    pause 1
+    set-topic moving unclean.leader.election.enable=true
+    settle
+    start 3
+
+# The file advertises the address of broker 1.
+- name: run-has-the-file-of-a-broker
+  kafka: 3.9.1
+  brokers: 2
+  ownFile: true
+  steps: |
+    topic orders 1,2 2,1
+    set-topic orders min.insync.replicas=2
+    write 10
+    check
+    stop 2
+    start 2
+    check
+
+# The plan comes while the dead brokers are still registered, and would remove the one that keeps its disk.
+- name: a-move-while-all-brokers-are-dead
+  kafka: 3.9.1
+  brokers: 2
+  steps: |
+    topic moving 1,2
+    write 100
+    crash 1 2
+    pause 2
+    move moving 1
+    expire 1 2
+    wipe 1
+    start 2
+    pause 2
+    start 1
+
+# The new replicas lose the records under either controller. Broker 1 missed the move, and has the last copy.
+- name: an-empty-broker-leads-after-a-move
+  kafka: 3.9.1
+  brokers: 3
+  steps: |
+    topic moving 1,2
+    write 50
+    stop 1
+    expire 1
+    move moving 2,3
+    settle
+    stop 3
+    expire 3
+    stop 2
+    wipe 2
+    start 2
+    start 3
+    start 1
+
+# The others are cases of the rule that a broker must show that it reaches ZooKeeper before a replica loses its right to
+# lead. Real servers would add little to them, and the run on real servers is long enough.
+
+# Broker 2 is dead when the session of broker 1 ends, and stays registered for more than a third of its timeout.
+- name: two-deaths-12-s-apart
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  sessions: [18, 18]
+  steps: |
+    topic orders 1,2 2,1
+    traffic
+    crash 1
+    pause 11
+    crash 2
+    expire 1 2
+    wipe 2
+    start 1
+    start 2
+
+- name: two-deaths-12-s-apart-with-unequal-sessions
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  sessions: [20, 60]
+  steps: |
+    topic orders 1,2 2,1
+    traffic
+    crash 1
+    pause 12
+    crash 2
+    expire 1 2
+    wipe 2
+    start 1
+    start 2
+
+# The election renews the session of broker 2, which so outlasts a whole timeout although it is dead.
+- name: an-election-in-zookeeper-while-a-failure-waits
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  sessions: [6, 18]
+  steps: |
+    topic orders 1,2 2,1
+    traffic
+    crash 1 2
+    expire 1
+    pause 3
+    zk-election
+    pause 12
+    zk-election
+    expire 2
+    wipe 2
+    start 1
+    start 2
+
+# They return within moments of each other, and should keep their leaderships.
+- name: the-brokers-lose-zookeeper-and-return-one-by-one
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  sessions: [6, 18, 30]
+  steps: |
+    topic orders 1,2,3 2,3,1 3,1,2
+    traffic
+    hold 1,2,3 zk
+    pause 90
+    mend 2 zk
+    pause 0.3
+    mend 3 zk
+    pause 0.3
+    mend 1 zk
+
+- name: the-brokers-lose-zookeeper-and-run
+  virtual: true
+  kafka: 2.4.1
+  brokers: 3
+  steps: |
+    topic orders 1,2,3 2,3,1 3,1,2
+    traffic
+    cut 1,2,3 zk,run
+    pause 60
+    mend 1,2,3 zk,run
+
+# Only the session of broker 1 ends. The failure waits until the others reach ZooKeeper again.
+- name: the-brokers-lose-zookeeper-for-less-than-some-sessions
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  sessions: [6, 30, 30]
+  steps: |
+    topic orders 1,2,3 2,3,1 3,1,2
+    traffic
+    hold 1,2,3 zk
+    pause 15
+    mend 2,3 zk
+    pause 5
+    mend 1 zk
+
+# Broker 1 returns while broker 2 is dead but registered. It says nothing about broker 2, nor about its own failure.
+- name: a-broker-returns-while-a-failure-waits
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  sessions: [6, 40]
+  steps: |
+    topic orders 1,2 2,1 1
+    traffic
+    crash 1 2
+    start 1
+    expire 2
+    wipe 2
+    start 2
+
+# Broker 2 lives, so the empty broker 1 must not lead what they share.
+- name: an-empty-broker-returns-while-a-failure-waits
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  sessions: [6, 30]
+  steps: |
+    topic orders 1,2 2,1
+    write 30
+    hang 2
+    kill 1
+    wipe 1
+    start 1
+    pause 40
+    wake 2
+
+# The election must not choose broker 1, which has gone.
+- name: a-preferred-election-while-a-failure-waits
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  file: [auto.leader.rebalance.enable=false]
+  steps: |
+    topic orders 1,2 2,1
+    kill 1
+    start 1
+    settle
+    traffic
+    hang 2
+    kill 1
+    prefer
+    pause 3
+    wake 2
+    pause 20
+    start 1
+
+- name: an-unclean-election-among-dead-registrations
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  sessions: [6, 30]
+  file: [unclean.leader.election.enable=true]
+  steps: |
+    topic orders 1,2
+    kill 2
+    write 30
+    hold 2 1
+    start 2
+    crash 1 2
+    expire 1 2
+    mend 2 1
+    start 1
+    pause 2
+    start 2
+
+# The standby finds broker 1 gone, and only dead brokers registered.
+- name: a-failover-with-dead-registrations
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  sessions: [6, 50, 60]
+  standby: true
+  steps: |
+    topic orders 1,2,3 2,3,1 3,1,2
+    traffic
+    crash 1 2 3
+    kill-controller
+    expire 1 2 3
+    wipe 3
+    start 1
+    start 2 3
+    start-controller
+
+# Here a registered broker lives, so the standby must handle the failure that it finds.
+- name: a-failover-with-a-dead-and-a-living-registration
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  sessions: [6, 30, 30]
+  standby: true
+  steps: |
+    topic orders 1,3 2,3 1,2,3
+    traffic
+    crash 1 2
+    kill-controller
+    pause 45
+    start 1 2
+    start-controller
+
+# The one case in which run may act later than Kafka's controller: by a session timeout and a tick.
+- name: all-surviving-brokers-hang
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  sessions: [18, 18, 18]
+  steps: |
+    topic orders 1,2,3 2,3,1 3,1,2
+    traffic
+    hang 2 3
+    kill 1
+    pause 25
+    wake 2 3
+    pause 30
+    start 1
+
+# A request that waits for ZooKeeper holds one of the broker's eight threads. Broker 3 must go on serving its clients.
+- name: many-failures-while-a-broker-lacks-zookeeper
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  sessions: [4, 4, 120]
+  steps: |
+    topic orders 3 1,2
+    traffic
+    hold 3 zk
+    kill 1
+    start 1
+    kill 2
+    start 2
+    kill 1
+    start 1
+    crash-controller
+    kill 2
+    start 2
+    kill 1 2
+    pause 20
+    start 1 2
+    mend 3 zk
+
+# Before protocol 2.4 the plan is in one znode only.
+- name: a-move-is-withdrawn-while-the-old-leader-is-silent
+  kafka: 2.3.1
+  brokers: 3
+  steps: |
+    topic moving 1,2,3
+    write 10
+    hold run 1
+    move moving 2,3
+    pause 1
+    hold run zk
+    withdraw
+    pause 15
+    mend run 1,zk
