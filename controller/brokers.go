@@ -18,21 +18,26 @@ import (
 
 // onBrokerChange handles brokers that registered, restarted or left (spec/controller.md §7.3).
 func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) error {
+	c.askForWitness()
 	listed, unreadable, err := c.readBrokers(ctx)
 	if err != nil {
 		return err
 	}
 	added, bounced, dead := decide.DiffBrokers(c.state, listed, unreadable)
-	gone := setOf(brokerIDs(slices.Concat(bounced, dead)))
-	remaining := slices.DeleteFunc(c.state.Brokers(), func(b kafka.Broker) bool { return gone[b.ID] })
-	if (len(gone) > 0 || c.silence.failover) && !c.mayHandleFailures(remaining) {
+	failed := setOf(brokerIDs(slices.Concat(bounced, dead)))
+	gone := slicesx.Filter(c.state.Brokers(), func(b kafka.Broker) bool { return failed[b.ID] })
+	remaining := slicesx.Filter(c.state.Brokers(), func(b kafka.Broker) bool { return !failed[b.ID] })
+	if !c.mayChangeBrokers(len(gone), remaining) {
 		return nil // a later BrokerChange finds the same differences
 	}
-	if len(added)+len(gone) == 0 {
-		return c.endSilence(ctx)
+	if len(added)+len(gone) > 0 {
+		c.log.WithField("new", brokerIDs(added)).WithField("bounced", brokerIDs(bounced)).WithField("dead", brokerIDs(dead)).
+			WithField("live", brokerIDs(listed)).Info("brokers changed")
 	}
-	c.log.WithField("new", brokerIDs(added)).WithField("bounced", brokerIDs(bounced)).WithField("dead", brokerIDs(dead)).
-		WithField("live", brokerIDs(listed)).Info("brokers changed")
+	if len(remaining) == 0 || c.wait.failover {
+		started := slicesx.Filter(listed, func(b kafka.Broker) bool { return failed[b.ID] || !c.state.Registered(b.ID) })
+		return c.replaceBrokers(ctx, gone, started)
+	}
 	for _, b := range added {
 		c.ch.Add(b)
 	}
@@ -42,12 +47,6 @@ func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) 
 	}
 	for _, b := range dead {
 		c.ch.Remove(b.ID)
-	}
-	if len(remaining) == 0 {
-		return c.replaceAllBrokers(ctx, slices.Concat(added, bounced))
-	}
-	if err := c.endSilence(ctx); err != nil {
-		return err
 	}
 	if len(added) > 0 {
 		c.addBrokers(added)
@@ -373,5 +372,6 @@ func (c *Controller) decodeBroker(id kafka.BrokerID, n zkpaths.Node) (kafka.Brok
 		return kafka.Broker{}, false
 	}
 	c.repaired(path)
+	c.byHand[id] = n.Stat.EphemeralOwner == 0
 	return b, true
 }

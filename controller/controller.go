@@ -25,10 +25,11 @@ type Controller struct {
 	store  Store // ahead, behind the Tap if there is one
 	ahead  aheadStore
 	ch     Channels
-	prober prober // may be nil
 	timers Timers
 	queue  putter
 	log    logrus.FieldLogger
+
+	witnesses witnesses // nil in a broker
 
 	// opts.Now is for deadlines. The three clocks differ only with a Tap.
 	wallClock func() time.Time // for timestamps in znodes
@@ -65,7 +66,7 @@ func New(opts Options, store Store, ch Channels, timers Timers, queue putter, lo
 	own := private.Open(&opts.Private)
 	c.candidacy.quiet.limit = own.TakeOverWait
 	c.revision1, c.unguarded = own.Revision1, own.Unguarded
-	c.prober = own.Prober
+	c.witnesses = own.Witnesses
 	c.rec = &recorder{c: c, limit: math.MaxInt, reassignments: own.Reassignments}
 	c.changes.observer = own.Transitions
 	c.outbox = outbox{send: c.sendBatch, neverHold: opts.KafkaOrder}
@@ -125,7 +126,9 @@ func (c *Controller) process(ctx context.Context, batch []events.Event) {
 	c.stats.begin(batch[0].Kind())
 	c.rec.begin(batch, start)
 	c.changes.traced = enabled(c.log, logrus.TraceLevel)
+	c.wait.beginEvent(batch[0].Name())
 	err := c.handle(ctx, batch)
+	c.withdrawQuestion()
 	c.ahead.forget()
 	if err == nil || !isFatal(err) {
 		c.outbox.FlushUnlessHeld() // what was written before an error is still announced

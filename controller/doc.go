@@ -11,7 +11,8 @@
 //   - A standby runs the same loop; the table says which events it handles. Shutdown is an event too.
 //   - With Options.Preflight, a candidate stands for election only after a [Clearance] event, which can change Options.
 //   - A failure of one partition, topic or broker does not end an event. A failed read is retried after a second.
-//   - Unlike Kafka's, this controller can outlive all brokers, and then shrinks no ISR (outage.go).
+//   - Unlike Kafka's, this controller can outlive all brokers. So it shrinks no ISR without a broker as its witness
+//     (witness.go, outage.go).
 //   - Steps of a handler may share requests, so brokers may skip leader epochs (adr/0009, Options.KafkaOrder).
 //   - A read may be answered with what an earlier step of the event has read ahead (adr/0019).
 //   - A deleted topic stays in ZooKeeper until brokers have responded, for at most a second (adr/0008).

@@ -58,7 +58,10 @@ func (c *Controller) failover(ctx context.Context) error {
 	}
 	c.outbox.Metadata(c.state.BrokerIDs())
 	c.outbox.FlushUnlessHeld()
-	c.silence.failover = c.anyMemberAbsent() && !c.mayHandleFailures(c.state.Brokers())
+	if unsettled := len(c.absentMembers()) > 0 || c.state.AnyMoving(); unsettled && !c.hasWitness(c.state.Brokers()) {
+		c.wait.failover = true
+		c.warnNoWitness("leaders and ISRs stay as they are", c.state.Brokers())
+	}
 	if err := c.startReplicas(ctx); err != nil {
 		return err
 	}
@@ -68,6 +71,33 @@ func (c *Controller) failover(ctx context.Context) error {
 	c.ready = true
 	c.log.WithField("controller_epoch", c.state.Epoch).WithField("brokers", len(c.state.BrokerIDs())).
 		WithField("topics", len(c.state.Topics())).Info("ready")
+	if c.wait.failover {
+		return nil
+	}
+	return c.resumeWork(ctx)
+}
+
+// finishFailover does what a failover has left undone for lack of a witness.
+func (c *Controller) finishFailover(ctx context.Context) error {
+	if !c.wait.failover {
+		return nil
+	}
+	c.wait.failover = false
+	err := c.dropAbsent(ctx, func(statemachine.Replica) bool { return true })
+	if err == nil {
+		err = c.triggerOnline(ctx, "")
+	}
+	if err == nil {
+		err = c.resumeWork(ctx)
+	}
+	if err != nil && !isFatal(err) {
+		c.wait.failover = true // the event is retried
+	}
+	return err
+}
+
+// resumeWork continues what the last controller has begun, or was asked for.
+func (c *Controller) resumeWork(ctx context.Context) error {
 	if err := c.resumeReassignments(ctx); err != nil {
 		return err
 	}
@@ -273,7 +303,7 @@ func (c *Controller) startReplicas(ctx context.Context) error {
 	if err := c.moveReplicas(ctx, online, statemachine.OnlineReplica); err != nil {
 		return err
 	}
-	if c.opts.Version.Less(kafka.V2_3IV0) || c.silence.failover {
+	if c.opts.Version.Less(kafka.V2_3IV0) || c.wait.failover {
 		return nil
 	}
 	return c.moveReplicas(ctx, offline, statemachine.OfflineReplica)
@@ -291,14 +321,14 @@ func (c *Controller) startPartitions(ctx context.Context) error {
 			c.loadPartition(p, statemachine.OfflinePartition)
 		}
 	})
+	if c.wait.failover {
+		return nil
+	}
 	return c.triggerOnline(ctx, "")
 }
 
 // triggerOnline elects leaders for the partitions of needingLeaders.
 func (c *Controller) triggerOnline(ctx context.Context, topic string) error {
-	if c.silence.failover {
-		return nil // endSilence does it
-	}
 	ps, err := c.needingLeaders(ctx, topic)
 	if err != nil {
 		return err

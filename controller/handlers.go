@@ -30,8 +30,8 @@ var handlers = byEventType(
 	on(whileActive, (*Controller).onISRChangeNotification),
 	on(whileActive, (*Controller).onLogDirEvent),
 	on(whileActive, (*Controller).onConfigChange),
-	on(whileActive, (*Controller).onUncleanElectionEnabled),
-	on(whileActive, (*Controller).onTopicUncleanElectionEnabled),
+	on(whileActive, withWitness((*Controller).onUncleanElectionEnabled)),
+	on(whileActive, withWitness((*Controller).onTopicUncleanElectionEnabled)),
 	on(whileActive, caughtUp((*Controller).onZkPartitionReassignment)),
 	on(whileActive, (*Controller).onPreferredElectionZnode),
 	onBatch(whileActive, (*Controller).onReassignmentISRChange),
@@ -40,9 +40,9 @@ var handlers = byEventType(
 	// Requests and responses.
 	onBatch(whileActive, (*Controller).onAlterPartition),
 	on(whileActive, (*Controller).onControlledShutdown),
-	on(whileActive, caughtUp((*Controller).onAlterReassignments)),
+	on(whileActive, withWitness(caughtUp((*Controller).onAlterReassignments))),
 	on(whileActive, (*Controller).onListReassignments),
-	on(whileActive, (*Controller).onElectLeaders),
+	on(whileActive, withWitness((*Controller).onElectLeaders)),
 	on(whileActive, (*Controller).onAllocateProducerIDs),
 	on(whileActive, (*Controller).onCreateTopics),
 	on(whileActive, caughtUp((*Controller).onCreatePartitions)),
@@ -68,6 +68,10 @@ func (c *Controller) handle(ctx context.Context, batch []events.Event) error {
 		for _, ev := range batch {
 			Preempt(ev)
 		}
+		return nil
+	}
+	if _, ends := batch[0].(events.BrokerChange); c.wait.holdsAll() && !h.onStandby && !ends {
+		c.hold(batch...)
 		return nil
 	}
 	if h.run == nil {

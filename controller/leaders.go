@@ -22,6 +22,9 @@ func (c *Controller) onPreferredElectionZnode(ctx context.Context, e events.Pref
 	if err != nil || stat == nil || e.Changed && stat.Czxid == c.electionCzxid { // as in Kafka, a change in place is ignored
 		return err
 	}
+	if !c.witnessed(events.PreferredElectionZnode{}) {
+		return nil
+	}
 	c.electionCzxid = stat.Czxid
 	for _, r := range c.electLeaders(ctx, tps, statemachine.PreferredElection, &err) {
 		if r.Error != kafka.NoError && r.Error != kafka.ElectionNotNeeded {
@@ -131,11 +134,14 @@ func (c *Controller) onElectLeaders(ctx context.Context, e events.ElectLeaders) 
 }
 
 // onAutoPreferredElection restores the leader balance and schedules the next check (spec/controller.md §7.13).
-func (c *Controller) onAutoPreferredElection(ctx context.Context, _ events.AutoPreferredElection) error {
+func (c *Controller) onAutoPreferredElection(ctx context.Context, e events.AutoPreferredElection) error {
 	if c.opts.AutoRebalance {
 		defer c.scheduleElection(c.opts.ImbalanceCheck, events.AutoPreferredElection{})
 	}
 	for _, b := range decide.Imbalances(c.state, c.opts.ImbalancePercent) {
+		if len(b.Electable) > 0 && !c.witnessed(e) {
+			return nil
+		}
 		c.log.WithFields(logrus.Fields{"broker": b.Broker, "partitions": len(b.Electable), "away": b.NotLed, "preferred_for": b.Preferred}).
 			Info("leadership is unbalanced; electing preferred leaders")
 		if _, err := c.movePartitions(ctx, b.Electable, statemachine.OnlinePartition, statemachine.PreferredElection); err != nil {

@@ -103,6 +103,6 @@ type privateOptions struct {
 	Revision1     bool
 	Reassignments reassignmentObserver // may be nil
 	Transitions   transitionObserver   // may be nil
-	// Prober is for a controller that is no broker. If it is nil, every registered broker counts as alive.
-	Prober prober
+	// Witnesses is for a controller that is no broker. If it is nil, the controller's own broker is the witness.
+	Witnesses witnesses
 }

@@ -27,6 +27,9 @@ func (c *Controller) onZkPartitionReassignment(ctx context.Context, e events.ZkP
 			return err
 		}
 	}
+	if !e.Changed { // most changes in place are the controller's own
+		c.askForWitness()
+	}
 	_, err := c.startZnodeMoves(ctx)
 	return err
 }
@@ -36,7 +39,7 @@ func (c *Controller) onZkPartitionReassignment(ctx context.Context, e events.ZkP
 func (c *Controller) startZnodeMoves(ctx context.Context) (map[kafka.TopicPartition]bool, error) {
 	started := map[kafka.TopicPartition]bool{}
 	entries, stat, err := c.readReassignments(ctx)
-	if err != nil {
+	if err != nil || len(entries) > 0 && !c.witnessed(events.ZkPartitionReassignment{}) {
 		return nil, err
 	}
 	c.planCzxid = stat.Czxid

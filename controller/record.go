@@ -36,7 +36,8 @@ type Record struct {
 	Cause    *Cause          `json:"cause,omitempty"`         // nil if the event's source gave none
 	Together []RecordedEvent `json:"together,omitempty"`      // the rest of the batch
 
-	NoBrokerAnswered bool `json:"no_broker_answered,omitempty"` // it asked whether any is alive, and got no answer
+	NoBrokerAnswered     bool `json:"no_broker_answered,omitempty"`     // it waits for a broker to show that it reaches ZooKeeper
+	AbsentBrokerAnswered bool `json:"absent_broker_answered,omitempty"` // a member of an ISR runs, but is not registered
 
 	OmittedReads       int `json:"omitted_reads,omitempty"` // see SetRecordLimit
 	OmittedTransitions int `json:"omitted_transitions,omitempty"`

@@ -22,7 +22,9 @@ type term struct {
 	demotions   demotions
 	owed        owedDeletions
 	unconfirmed unconfirmed
-	silence     silence
+	wait        witnessWait
+	firstReturn time.Time               // see othersAreReturning
+	byHand      map[kafka.BrokerID]bool // brokers whose registrations are persistent
 	removed     map[string]removedTopic
 	undeletable map[string]bool        // topics whose replicas are deleted, but whose znodes could not be
 	lingering   map[string]time.Time   // until when; see withoutLingering
@@ -43,7 +45,7 @@ func newTerm(state *statemachine.Context) term {
 		state: state, unconfirmed: unconfirmed{}, demotions: demotions{}, owed: newOwedDeletions(),
 		dirty:   dirtyTopics{topics: map[string]map[int32]*dirtyPartition{}, done: map[kafka.TopicPartition][]kafka.BrokerID{}},
 		removed: map[string]removedTopic{}, undeletable: map[string]bool{}, lingering: map[string]time.Time{},
-		damage: map[string]string{}, failures: map[string]string{},
+		byHand: map[kafka.BrokerID]bool{}, damage: map[string]string{}, failures: map[string]string{},
 		scheduled: timerSet{}, retries: timerSet{}, stopTimer: func() {},
 	}
 }
@@ -56,6 +58,7 @@ func (c *Controller) endTerm() {
 		}
 	}
 	c.stopTimer()
+	c.abandonWait()
 	c.outbox.Clear()
 	c.state.Reset() // callers of State keep the pointer
 	c.term = newTerm(c.state)

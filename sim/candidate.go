@@ -68,7 +68,9 @@ func (c *Candidate) handle(batch []events.Event) {
 	}
 	was := c.Active()
 	c.world.check.leaving = nil // left by a handler that a test ended with a panic
+	rights := c.world.check.rightsAtRisk(c)
 	c.ctrl.HandleTogether(context.Background(), batch)
+	c.world.check.keepsRights(c, rights)
 	c.world.check.handled(c)
 	switch is := c.Active(); {
 	case was && !is:
@@ -184,7 +186,7 @@ func (w *World) Candidate(id kafka.BrokerID) *Candidate {
 	opts.Rand = w.rng.Intn
 	opts.UUID = func() kafka.TopicID { return randomTopicID(w.rng) }
 	if w.Brokers[id] == nil {
-		private.Open(&opts.Private).Prober = prober{w}
+		private.Open(&opts.Private).Witnesses = witnesses{w}
 	}
 	c.ctrl = controller.New(opts, c.Store, channels{c}, timers{c}, c.Queue, w.logTo(id))
 	w.Candidates[id] = c

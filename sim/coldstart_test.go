@@ -68,6 +68,10 @@ func (c *chaos) powerFailure() {
 	expiries := c.cutPower()
 	for _, expire := range expiries {
 		c.someSteps()
+		if c.rng.Intn(3) == 0 {
+			c.withPartition(c.anyOperation())
+			c.someSteps()
+		}
 		expire()
 		if id := c.broker(); c.rng.Intn(4) == 0 && !c.w.unpowered[id] {
 			c.start(id)
@@ -178,7 +182,6 @@ func TestNoMoveEndsWithoutABroker(t *testing.T) {
 // Dead brokers stay registered until their sessions end. A move that ends meanwhile drops a replica that may be the
 // only one to return with the records.
 func TestNoMoveEndsOnDeadRegistrations(t *testing.T) {
-	t.Skip("known fault: a reassignment ends while all brokers are dead but still registered")
 	for _, v := range []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_6IV0, kafka.V2_2IV0, kafka.V1_0IV0} {
 		for _, failover := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s,failover=%t", v, failover), func(t *testing.T) {

@@ -1,9 +1,11 @@
 package sim
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -21,11 +23,16 @@ func (w *World) powerOff(id kafka.BrokerID) (expire func()) {
 	}
 }
 
-// prober tells a controller that is no broker whether registered brokers are alive.
-type prober struct{ *World }
+// witnesses tells a controller that is no broker whether registered brokers have a living session. Nobody answers
+// late, and nobody runs without being registered.
+type witnesses struct{ *World }
 
-func (p prober) AnyAlive(brokers []kafka.Broker) bool {
-	return slices.ContainsFunc(brokers, func(b kafka.Broker) bool { return !p.unpowered[b.ID] })
+func (witnesses) Ask(kafka.TopicPartition)         {}
+func (witnesses) Withdraw()                        {}
+func (witnesses) AnyRunning([]kafka.BrokerID) bool { return false }
+
+func (w witnesses) Witnessed(by []kafka.Broker) bool {
+	return slices.ContainsFunc(by, func(b kafka.Broker) bool { return w.Brokers[b.ID] == nil || w.up(b.ID) })
 }
 
 // keepsISR checks I-23: without a registered broker, a controller takes no replica out of an ISR for having failed.
@@ -42,6 +49,54 @@ func (c *checker) keepsISR(by *Candidate, tp kafka.TopicPartition, was, now kafk
 	for _, id := range kafka.Without(was.ISR, now.ISR) {
 		if p != nil && slices.Contains(p.Assignment.Replicas, id) {
 			c.fail("I-23: %s: %d leaves the ISR %v while no broker is registered", tp, id, was.ISR)
+		}
+	}
+}
+
+// rights are the replicas that could lead each partition, cleanly and otherwise.
+type rights struct {
+	isrs, replicas map[kafka.TopicPartition][]kafka.BrokerID
+	known          []kafka.Broker // to the controller
+}
+
+// rightsAtRisk returns what an event must not take away (I-24), or nil if a broker is alive or has caused the event.
+// Replicas that a reassignment adds are left out, since users may cancel that.
+func (c *checker) rightsAtRisk(by *Candidate) *rights {
+	switch by.handling.(type) {
+	case events.AlterPartition, events.ControlledShutdown, events.ISRChangeNotification, events.PartitionReassignmentISRChange,
+		events.LeaderAndISRResponse, events.LogDirEvent:
+		return nil
+	}
+	if c.w.Brokers[by.ID] != nil || slices.ContainsFunc(ids(c.w.Brokers), c.w.up) {
+		return nil
+	}
+	r := &rights{map[kafka.TopicPartition][]kafka.BrokerID{}, map[kafka.TopicPartition][]kafka.BrokerID{}, by.ctrl.State().Brokers()}
+	for tp, a := range c.w.assignments() {
+		if p := by.ctrl.State().Partition(tp); p != nil {
+			a = p.Assignment // the znode may have yet to show the end of a reassignment
+		}
+		r.isrs[tp], r.replicas[tp] = kafka.Without(c.states[tp].ISR, a.Adding), a.Original()
+	}
+	return r
+}
+
+// keepsRights checks I-24: once the last broker has died or lost its session, a controller takes away no replica's
+// right to lead on its own initiative. A BrokerChange may act on a new registration, which was alive when it was made.
+func (c *checker) keepsRights(by *Candidate, before *rights) {
+	state := by.ctrl.State()
+	if before == nil || by.handling.Kind() == events.BrokerChangeKind && slices.ContainsFunc(state.Brokers(), func(b kafka.Broker) bool {
+		return !slices.ContainsFunc(before.known, func(known kafka.Broker) bool { return known.Epoch == b.Epoch })
+	}) {
+		return
+	}
+	for _, tp := range slices.SortedFunc(maps.Keys(before.isrs), kafka.TopicPartition.Compare) {
+		p := state.Partition(tp)
+		if p == nil || state.Queued(tp.Topic) {
+			continue
+		}
+		members := slicesx.Filter(before.isrs[tp], func(id kafka.BrokerID) bool { return slices.Contains(before.replicas[tp], id) })
+		if lost := slices.Concat(kafka.Without(members, c.states[tp].ISR), kafka.Without(before.replicas[tp], p.Assignment.Replicas)); len(lost) > 0 {
+			c.fail("I-24: %s: %s takes the right to lead from %v while no broker is alive", tp, by.handling.Name(), lost)
 		}
 	}
 }

@@ -58,6 +58,10 @@ type Partition struct {
 	State         PartitionState
 	Topic         *Topic
 	replicas      []replicaEntry
+	// lastLeader led until all brokers failed together, if hasLastLeader is set. Kafka's controller would have failed
+	// too and left it in the state znode, so it comes first in the next election.
+	lastLeader    kafka.BrokerID
+	hasLastLeader bool
 }
 
 type replicaEntry struct {
@@ -364,7 +368,12 @@ func (c *Context) EachPartition(f func(*Partition)) {
 }
 
 // SetLeadership caches what a state znode says.
-func (p *Partition) SetLeadership(l kafka.Leadership) { p.Leadership, p.HasLeadership = l, true }
+func (p *Partition) SetLeadership(l kafka.Leadership) {
+	if p.HasLeadership && p.Leader != kafka.NoLeader && l.Leader == kafka.NoLeader {
+		p.lastLeader, p.hasLastLeader = p.Leader, len(l.ISR) > 1 && slices.Contains(l.ISR, p.Leader)
+	}
+	p.Leadership, p.HasLeadership = l, true
+}
 
 // ClearLeadership drops the cached leadership.
 func (p *Partition) ClearLeadership() { p.Leadership, p.HasLeadership = kafka.Leadership{}, false }

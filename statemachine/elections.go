@@ -39,7 +39,7 @@ type Election struct {
 // (spec/controller.md §4.7).
 func (c *Context) Elect(p *Partition, zk kafka.Leadership, s Strategy, uncleanAllowed bool) (Election, bool) {
 	online := func(id kafka.BrokerID) bool { return c.Online(p, id) }
-	leader, fit := c.choose(p, zk.ISR, s, nil)
+	leader, fit := c.choose(p, zk, s, nil)
 	var e Election
 	next := zk.LeaderAndISR
 	next.Leader = leader

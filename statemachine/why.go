@@ -17,9 +17,11 @@ const (
 	abandoned
 	liveOutOfSync
 	liveInSync
+	ledLast // live and in sync, and see Partition.lastLeader
 )
 
-var fitnessNames = [...]string{"not live", "shutting down", "in an offline log directory", "its addition was canceled", "live, not in sync", "live, in sync"}
+var fitnessNames = [...]string{"not live", "shutting down", "in an offline log directory", "its addition was canceled", "live, not in sync", "live, in sync",
+	"live, in sync, the last leader"}
 
 func (c *Context) fitness(p *Partition, id kafka.BrokerID, isr []kafka.BrokerID) fitness {
 	switch {
@@ -39,7 +41,14 @@ func (c *Context) fitness(p *Partition, id kafka.BrokerID, isr []kafka.BrokerID)
 
 // choose returns the first of the fittest candidates under a strategy. If seen is not nil, it is called for each
 // candidate that is examined.
-func (c *Context) choose(p *Partition, isr []kafka.BrokerID, s Strategy, seen func(kafka.BrokerID, fitness)) (kafka.BrokerID, fitness) {
+func (c *Context) choose(p *Partition, zk kafka.Leadership, s Strategy, seen func(kafka.BrokerID, fitness)) (kafka.BrokerID, fitness) {
+	afterOutage := p.hasLastLeader && zk.Leader == kafka.NoLeader && s == OfflineElection
+	if afterOutage && slices.Contains(p.Assignment.Replicas, p.lastLeader) && c.fitness(p, p.lastLeader, zk.ISR) == liveInSync {
+		if seen != nil {
+			seen(p.lastLeader, ledLast)
+		}
+		return p.lastLeader, liveInSync
+	}
 	candidates := p.Assignment.Replicas
 	if s == ReassignElection {
 		candidates = p.Assignment.Target()
@@ -48,7 +57,7 @@ func (c *Context) choose(p *Partition, isr []kafka.BrokerID, s Strategy, seen fu
 	}
 	leader, best := kafka.NoLeader, notLive
 	for _, id := range candidates {
-		f := c.fitness(p, id, isr)
+		f := c.fitness(p, id, zk.ISR)
 		if seen != nil {
 			seen(id, f)
 		}
@@ -66,7 +75,7 @@ func (c *Context) choose(p *Partition, isr []kafka.BrokerID, s Strategy, seen fu
 // If none is in sync, an unclean election takes the first live one.
 func (c *Context) Why(p *Partition, zk kafka.Leadership, s Strategy) string {
 	text := make([]byte, 0, 128)
-	c.choose(p, zk.ISR, s, func(id kafka.BrokerID, f fitness) {
+	c.choose(p, zk, s, func(id kafka.BrokerID, f fitness) {
 		if len(text) > 0 {
 			text = append(text, "; "...)
 		}

@@ -44,7 +44,7 @@ func newPlayer(h *Header) (*player, error) {
 	own.Revision1, own.Dedicated, own.UncleanGiven = h.Revision <= 1, h.Options.Dedicated, h.Options.UncleanGiven
 	own.TakeOverWait = h.Options.TakeOverWait
 	p := &player{types: controller.EventTypes(), regroups: h.Revision < Revision && !o.KafkaOrder}
-	private.Open(&o.Private).Prober = p
+	private.Open(&o.Private).Witnesses = p
 	p.controller = controller.New(o, nowhere{}, nowhere{}, nowhere{}, nowhere{}, logging.Discard(logrus.PanicLevel))
 	p.controller.SetRecordLimit(PlainRows)
 	p.controller.SetTap(p)
@@ -99,8 +99,11 @@ func (p *player) Decided(controller.Decision)             {}
 func (p *player) Store(controller.Store) controller.Store { return p }
 func (p *player) Sent(r control.Request)                  { p.step.sent = append(p.step.sent, r) }
 
-// AnyAlive repeats what the controller learned by asking the brokers.
-func (p *player) AnyAlive([]kafka.Broker) bool { return !p.rest.NoBrokerAnswered }
+// These repeat what the controller learned by asking the brokers.
+func (p *player) Ask(kafka.TopicPartition)         {}
+func (p *player) Withdraw()                        {}
+func (p *player) Witnessed([]kafka.Broker) bool    { return !p.rest.NoBrokerAnswered }
+func (p *player) AnyRunning([]kafka.BrokerID) bool { return p.rest.AbsentBrokerAnswered }
 
 // Time repeats the last reading if the record has no more: another program may look at the clock more often.
 func (p *player) Time(time.Time) time.Time {

@@ -36,6 +36,8 @@ func (c *Change) LeaderRule() (name, text string) {
 		text = chosen + "it is the first target replica that is up and in sync"
 	case name == statemachine.ControlledShutdownElection.String():
 		text = chosen + "it is " + first + " that is in sync and not shutting down"
+	case strings.HasSuffix(c.Chosen, "the last leader"):
+		text = chosen + "it led when all brokers failed, and it is up and in sync"
 	case strings.HasPrefix(name, statemachine.OfflineElection.String()):
 		text = chosen + "it is " + first + " that is up and in sync"
 	default:

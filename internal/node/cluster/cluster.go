@@ -236,7 +236,7 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 		c.handover.address = c.ControllerOn(o.Security.InterBrokerListener)
 	}
 	reserve := candidate(o.ControllerID)
-	private.Open(&reserve.Rules.Private).Prober = ownBrokers{c}
+	private.Open(&reserve.Rules.Private).Witnesses = ownBrokers{c}
 	private.Open(&reserve.Rules.Private).Dedicated = true
 	reserve.ring = ringFor(o.Admin)
 	reserve.Rules.Self = &kafka.Broker{ID: o.ControllerID, Epoch: kafka.NoBrokerEpoch, Endpoints: c.port.advertised}

@@ -2,24 +2,40 @@ package cluster
 
 import (
 	"slices"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// ownBrokers takes the place of dedicated.Liveness for the reserve of a Cluster, whose brokers are in the same process.
+// ownBrokers takes the place of dedicated.Inquiries for the reserve of a Cluster, whose brokers are in the same process.
 type ownBrokers struct{ *Cluster }
 
-// AnyAlive is called by the controller. A broker that has crashed does not return with the same registration, so no
-// answer can come late.
-func (c ownBrokers) AnyAlive(remaining []kafka.Broker) bool {
-	return slices.ContainsFunc(remaining, func(b kafka.Broker) bool {
+func (ownBrokers) Ask(kafka.TopicPartition)         {}
+func (ownBrokers) Withdraw()                        {}
+func (ownBrokers) AnyRunning([]kafka.BrokerID) bool { return false } // one process loses ZooKeeper as a whole
+
+// Witnessed is called by the controller. A broker that has crashed does not return with the same registration. But one
+// that is just registering learns of its success later than the controller may.
+func (c ownBrokers) Witnessed(by []kafka.Broker) bool {
+	if c.anyStanding(by, brokers.Registered) {
+		return true
+	}
+	if reserve := c.handover.reserve; c.anyStanding(by, brokers.Coming) {
+		reserve.timers.After(time.Second, reserve.brokerAnswered())
+	}
+	return false
+}
+
+// anyStanding reports whether one of the brokers has the given standing, or is in another process.
+func (c ownBrokers) anyStanding(among []kafka.Broker, wanted brokers.Standing) bool {
+	return slices.ContainsFunc(among, func(b kafka.Broker) bool {
 		i := slices.IndexFunc(c.brokers.nodes(), func(e *brokerNode) bool { return e.node.ID() == b.ID })
 		if i < 0 {
 			return true
 		}
 		standing, _ := c.brokers.nodes()[i].node.Standing()
-		return standing == brokers.Registered
+		return standing == wanted
 	})
 }
 
@@ -32,5 +48,5 @@ func (c ownBrokers) onlyCrashed() bool {
 			registered = append(registered, kafka.Broker{ID: id})
 		}
 	}
-	return len(registered) > 0 && !c.AnyAlive(registered)
+	return len(registered) > 0 && !c.anyStanding(registered, brokers.Registered)
 }

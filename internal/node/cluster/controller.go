@@ -102,18 +102,20 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 	c.ends = append(c.ends, c.o.access.close)
 	c.configWatch = newConfigWatch()
 	c.advertised = bound.advertised
+	c.inquiries = c.newInquiries()
+	private.Open(&c.o.Rules.Private).Witnesses = c.inquiries
 	if o.Preflight {
 		c.preflight = c.newPreflight()
 		c.o.Rules.Preflight = c.preflight.Request
 	}
 	end, err := c.assemble(ctx, bound.advertised)
-	c.ends = append(c.ends, end)
+	c.ends = append(c.ends, end, c.inquiries.Close)
 	if err != nil {
 		c.Close()
 		return nil, err
 	}
 	if o.Preflight {
-		c.ends = append(c.ends, c.preflight.Start(ctx))
+		c.preflight.Start(ctx)
 	} else if len(o.Listeners) > 0 && c.o.access.authorizer == nil {
 		c.ends = append(c.ends, c.watchIgnoredACLs(ctx))
 	}
@@ -169,6 +171,7 @@ type controllerNode struct {
 	queue       *controller.Queue
 	controller  *controller.Controller
 	dispatcher  *brokerChannels
+	inquiries   *dedicated.Inquiries // nil in a broker or a Cluster
 	preflight   *dedicated.Preflight // nil unless ControllerOptions asks for it
 	session     atomic.Pointer[zkstore.Session]
 	timers      timers
@@ -280,9 +283,8 @@ func (p *controllerNode) assemble(ctx context.Context, advertised []kafka.Endpoi
 	rules := p.rules(advertised)
 	p.dispatcher = newBrokerChannels(dispatch.Options{ControllerID: rules.ID, Version: rules.Version,
 		Listener: rules.ControlListener, Security: p.o.Security.Control(), FailuresOnly: true, Put: p.queue.Put, Log: p.log, Dialer: p.o.Network.Dial}, p.preflight.Meet)
-	if !p.isBroker {
-		p.dispatcher.alive = p.newLiveness()
-		private.Open(&rules.Private).Prober = p.dispatcher.alive
+	if p.preflight == nil {
+		p.dispatcher.inquiries = p.inquiries
 	}
 	ends = append(ends, p.timers.stopAll, p.dispatcher.close)
 	p.controller = p.o.leadership.observe(rules, func(rules controller.Options) *controller.Controller {

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 
 	"github.com/zkcontroller/zkcontroller/control"
@@ -17,8 +18,10 @@ type brokerChannels struct {
 	o       dispatch.Options
 	added   func(kafka.Broker) // called for every broker that gets a channel
 	checks  *versionChecks
-	alive   *dedicated.Liveness // nil in a broker
 	current atomic.Pointer[dispatch.Dispatcher]
+
+	inquiries *dedicated.Inquiries // if it is set, it follows the brokers that have a channel
+	followed  []kafka.Broker
 }
 
 func newBrokerChannels(o dispatch.Options, added func(kafka.Broker)) *brokerChannels {
@@ -35,7 +38,6 @@ func (c *brokerChannels) open() {
 func (c *brokerChannels) close() {
 	c.current.Load().Close()
 	c.checks.close()
-	c.alive.Close()
 }
 
 // setVersion replaces the dispatcher if the version is new, which happens only between terms.
@@ -50,20 +52,29 @@ func (c *brokerChannels) setVersion(v kafka.ProtocolVersion) {
 func (c *brokerChannels) Add(b kafka.Broker) {
 	c.current.Load().Add(b)
 	c.checks.check(b)
-	if c.o.Version.AtLeast(kafka.V0_10_0IV1) { // older brokers do not know ApiVersions
-		c.alive.Add(b)
-	}
+	c.follow(append(c.followedExcept(b.ID), b))
 	c.added(b)
 }
 
 func (c *brokerChannels) Remove(id kafka.BrokerID) {
 	c.current.Load().Remove(id)
-	c.alive.Remove(id)
+	c.follow(c.followedExcept(id))
 }
 
 func (c *brokerChannels) Clear() {
 	c.current.Load().Clear()
-	c.alive.Clear()
+	c.follow(nil)
+}
+
+func (c *brokerChannels) follow(brokers []kafka.Broker) {
+	if c.inquiries != nil {
+		c.followed = brokers
+		c.inquiries.Follow(brokers, c.o.Version)
+	}
+}
+
+func (c *brokerChannels) followedExcept(id kafka.BrokerID) []kafka.Broker {
+	return slices.DeleteFunc(c.followed, func(b kafka.Broker) bool { return b.ID == id })
 }
 
 func (c *brokerChannels) Send(id kafka.BrokerID, r control.Request) { c.current.Load().Send(id, r) }

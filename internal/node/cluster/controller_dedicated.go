@@ -3,7 +3,6 @@ package cluster
 import (
 	"strconv"
 
-	"github.com/zkcontroller/zkcontroller/dispatch"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/node/dedicated"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
@@ -18,16 +17,21 @@ func (p *controllerNode) newPreflight() *dedicated.Preflight {
 		Dial:       wire.DialOptions{Dialer: p.o.Network.Dial, Security: p.o.Security.Control()},
 		Session:    p.session.Load,
 		Shown:      p.shown,
-		Channels:   func() dispatch.Stats { return p.dispatcher.Stats() },
+		Brokers:    p.inquiries,
 		SetVersion: func(v kafka.ProtocolVersion) { p.dispatcher.setVersion(v) },
 		Put:        func(ev events.Event) { p.queue.Put(ev) }})
 }
 
-func (p *controllerNode) newLiveness() *dedicated.Liveness {
-	var change events.Event = events.BrokerChange{}
-	if p.tracksCauses() {
-		change = cause.Wrap(change, cause.Cause{Process: "a broker answered"})
-	}
+func (p *controllerNode) newInquiries() *dedicated.Inquiries {
 	dial := wire.DialOptions{ClientID: strconv.Itoa(int(p.o.Rules.ID)), Dialer: p.o.Network.Dial, Security: p.o.Security.Control()}
-	return dedicated.NewLiveness(p.o.Rules.ControlListener, dial, p.preflight, func() { p.queue.Put(change) })
+	return dedicated.NewInquiries(dedicated.InquiryOptions{Listener: p.o.Rules.ControlListener, Dial: dial, ZooKeeper: p.o.ZooKeeper,
+		Session: p.session.Load, Witnessed: func() { p.queue.Put(p.brokerAnswered()) }})
+}
+
+// brokerAnswered returns the event that makes the controller look for its witness again.
+func (p *controllerNode) brokerAnswered() events.Event {
+	if p.tracksCauses() {
+		return cause.Wrap(events.BrokerChange{}, cause.Cause{Process: "a broker answered"})
+	}
+	return events.BrokerChange{}
 }

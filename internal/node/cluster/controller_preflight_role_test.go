@@ -28,14 +28,19 @@ var (
 // firewall stands between a controller and all brokers.
 type firewall struct {
 	shut  atomic.Bool
-	drops bool // connecting hangs, in place of failing
-	open  context.Context
-	cut   context.CancelFunc // closes the connections made so far
+	drops bool     // connecting hangs, in place of failing
+	conns sync.Map // a set
+}
+
+// cut closes the connections made so far.
+func (w *firewall) cut() {
+	for conn := range w.conns.Range {
+		conn.(net.Conn).Close()
+	}
 }
 
 func (r runRig) firewall(shut bool) *firewall {
 	w := new(firewall)
-	w.open, w.cut = context.WithCancel(r.Context())
 	w.shut.Store(shut)
 	return w
 }
@@ -51,7 +56,7 @@ func (w *firewall) around(o *ControllerOptions) {
 		}
 		conn, err := dial(ctx, network, address)
 		if err == nil {
-			context.AfterFunc(w.open, func() { conn.Close() })
+			w.conns.Store(conn, true)
 		}
 		return conn, err
 	}
@@ -198,7 +203,7 @@ func TestBrokersThatCannotBeAskedGetAController(t *testing.T) {
 		"written by hand": {func(r runRig) {
 			r.registerAt(4, kafka.Endpoint{Listener: "PLAINTEXT", Host: "127.0.0.1", Port: 1})
 		}, 0},
-		"written by hand in a session": {func(r runRig) { r.deadBroker(1) }, 6 * time.Second},
+		"written by hand in a session": {func(r runRig) { r.deadBroker(1) }, 64 * time.Second}, // the longest session, and a tick
 	} {
 		t.Run(name, func(t *testing.T) {
 			withRunRig(t, func(r runRig) {
@@ -346,19 +351,18 @@ func TestSilenceOfADenyingBrokerCountsFromItsBeginning(t *testing.T) {
 	})
 }
 
-func TestStandbyCountsADenialAsASignOfLife(t *testing.T) {
-	withDenyingBroker(t, func(r runRig, w *firewall, as func(string) func(*ControllerOptions)) {
+// No better evidence can be had from a broker that denies the question.
+func TestDenialCountsAsAWitness(t *testing.T) {
+	withDenyingBroker(t, func(r runRig, _ *firewall, as func(string) func(*ControllerOptions)) {
 		expire := r.ephemeral(zkpaths.BrokerPath(2), zkpaths.EncodeBroker(zkpaths.Registration{Version: 4,
 			Broker: kafka.Broker{Endpoints: []kafka.Endpoint{{Listener: "INTERNAL", Protocol: kafka.SSL, Host: "127.0.0.1", Port: 2}}}}))
-		active := r.startController(901, as("node"))
-		r.startController(900, as("stranger"), w.around)
-		time.Sleep(30 * time.Second)
-		w.shut.Store(true)
-		w.cut()
-		active.stop()
+		r.startController(900, as("stranger"))
 		r.untilHolder(900)
+		r.write(zkpaths.Create, zkpaths.TopicPath("t"), `{"version":2,"partitions":{"0":[2,1]}}`)
+		r.until("t has a leader", func() bool { return r.isLed("t") })
 		expire()
-		time.Sleep(time.Second)
-		r.loggedOnce("a broker is gone and the others do not answer")
+		if state := string(r.node(stateOfT).Data); !strings.Contains(state, `"isr":[1]`) {
+			r.Errorf("broker 2 is gone, but the state is %s", state)
+		}
 	})
 }

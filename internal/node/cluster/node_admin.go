@@ -163,6 +163,8 @@ func (v *Vitals) Working(g controller.Gauges) error {
 		return errors.New("taking over")
 	case g.Active && p.preflight != nil && p.preflight.CutOff():
 		return errors.New("this controller is active, but reaches no broker")
+	case g.AwaitsWitness:
+		return errors.New("this controller is active, but waits for a broker to show that it reaches ZooKeeper")
 	case g.Active:
 	case g.Controller < 0:
 		return errors.New("there is no active controller")

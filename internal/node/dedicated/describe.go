@@ -18,8 +18,21 @@ const allStatic = "zkc.all.static"
 
 // describeBroker returns the named static settings of a broker, or all that it lists.
 func describeBroker(ctx context.Context, conn *wire.Conn, version int16, id kafka.BrokerID, names ...string) (map[string]string, error) {
-	resp, err := conn.Request(ctx, &kmsg.DescribeConfigsRequest{Version: version, IncludeSynonyms: true,
-		Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(id)), ConfigNames: names}}})
+	configs, err := describe(ctx, conn, version, kmsg.DescribeConfigsRequestResource{
+		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(id)), ConfigNames: names})
+	if err != nil {
+		return nil, err
+	}
+	settings := staticSettings(configs)
+	if version == 0 {
+		settings[allStatic] = "true"
+	}
+	return settings, nil
+}
+
+// describe returns the configuration of one resource. If the broker refuses, the error wraps its kafka.ErrorCode.
+func describe(ctx context.Context, conn *wire.Conn, version int16, r kmsg.DescribeConfigsRequestResource) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
+	resp, err := conn.Request(ctx, &kmsg.DescribeConfigsRequest{Version: version, IncludeSynonyms: true, Resources: []kmsg.DescribeConfigsRequestResource{r}})
 	if err != nil {
 		return nil, err
 	}
@@ -30,11 +43,7 @@ func describeBroker(ctx context.Context, conn *wire.Conn, version int16, id kafk
 	if code := kafka.ErrorCode(described.Resources[0].ErrorCode); code != kafka.NoError {
 		return nil, fmt.Errorf("DescribeConfigs: %w", code)
 	}
-	settings := staticSettings(described.Resources[0].Configs)
-	if version == 0 {
-		settings[allStatic] = "true"
-	}
-	return settings, nil
+	return described.Resources[0].Configs, nil
 }
 
 // staticSettings returns the values without their dynamic overrides. The controller reads those from ZooKeeper, for

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -22,6 +21,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
 const (
@@ -46,13 +46,12 @@ var (
 // registration is a broker's znode.
 type registration struct {
 	zkpaths.Registration
-	byHand, recent bool // see role.Broker
+	byHand bool // see role.Broker
 }
 
 // brokerFacts is what is known about a registered broker.
 type brokerFacts struct {
-	zkpaths.Registration
-	byHand, recent bool
+	registration
 
 	settings    map[string]string // static ones; nil until it has answered
 	before3     bool              // its release is older than 3.0
@@ -61,50 +60,95 @@ type brokerFacts struct {
 	connected   bool              // the last attempt got a connection
 	err         error             // of the last attempt
 	since       time.Time         // when the attempts that have not reached it began
+	alive       bool              // see role.Broker
 	silent      bool              // it is unlikely to answer
+
+	testimony testimony // its last answer to whether it reaches ZooKeeper
+	askedAt   time.Time // when it got the question that it has yet to answer, or zero
 }
 
-// inquiries asks each broker for its static settings, once per registration: they cannot change without a restart.
-// After that it only probes whether brokers can still be reached.
-type inquiries struct {
-	listener string
-	dial     wire.DialOptions
-	changed  func() // called when an attempt has brought news
+// InquiryOptions is what Inquiries needs of its process.
+type InquiryOptions struct {
+	Listener  string           // the brokers' control listener
+	Dial      wire.DialOptions // for that listener
+	ZooKeeper zkstore.Options
+	Session   func() *zkstore.Session // returns the current session
+	Witnessed func()                  // called when a witness is found for which the controller no longer waits
+}
+
+// Inquiries is the process's one view of whether brokers are alive. It keeps a connection to each registered broker,
+// on which a question costs one round trip and waits behind no control request. It asks for the static settings once
+// per registration, since they cannot change without a restart. After that it probes whether the broker still answers,
+// and asks for a witness (witness.go) when the controller needs one.
+type Inquiries struct {
+	o        InquiryOptions
+	changed  chan struct{} // has a token when an attempt has brought news
+	sessions sessions
 	ctx      context.Context
 	cancel   context.CancelFunc
 	tasks    sync.WaitGroup
-	lost     atomic.Bool // a probe has failed, so the other brokers are in doubt too
 
-	current []*inquiry                  // of the registered brokers, by id
-	last    map[kafka.BrokerID]*inquiry // also of those that have left
+	mu       sync.Mutex
+	current  []*inquiry                  // of the registered brokers
+	last     map[kafka.BrokerID]*inquiry // also of those that have left
+	question *question                   // nil unless the controller looks for a witness
 }
 
 type inquiry struct {
 	cancel context.CancelFunc
-	probe  chan struct{} // has a token when the broker is to be tried again
-
-	mu    sync.Mutex
-	facts brokerFacts
+	wake   chan struct{} // has a token when there is a new question
+	facts  brokerFacts   // guarded by Inquiries.mu
 }
 
-func newInquiries(listener string, dial wire.DialOptions, changed func()) *inquiries {
-	q := &inquiries{listener: listener, dial: dial, changed: changed, last: map[kafka.BrokerID]*inquiry{}}
+// link is the connection of an inquiry.
+type link struct {
+	conn       *wire.Conn                   // nil if there is none
+	offered    map[int16]kafka.VersionRange // nil if the broker is older than ApiVersions
+	unanswered int                          // questions in a row
+	lastAsked  time.Time
+}
+
+func (l *link) close() {
+	if l.conn != nil {
+		l.conn.Close()
+		l.conn = nil
+	}
+}
+
+// NewInquiries returns a view without brokers. They come from a Preflight, or else from Follow.
+func NewInquiries(o InquiryOptions) *Inquiries {
+	q := &Inquiries{o: o, changed: make(chan struct{}, 1), last: map[kafka.BrokerID]*inquiry{}}
 	q.ctx, q.cancel = context.WithCancel(context.Background())
+	q.sessions = sessions{ctx: q.ctx, tasks: &q.tasks, current: o.Session, dial: o.ZooKeeper}
 	return q
 }
 
-func (q *inquiries) close() {
+// Close ends all connections.
+func (q *Inquiries) Close() {
 	q.cancel()
 	q.tasks.Wait()
 }
 
+// Follow sets the brokers to ask, for a controller without a Preflight.
+func (q *Inquiries) Follow(brokers []kafka.Broker, protocol kafka.ProtocolVersion) {
+	version := apiVersionsRegistration
+	if protocol.Less(kafka.V0_10_0IV1) {
+		version--
+	}
+	q.update(slicesx.Map(brokers, func(b kafka.Broker) registration {
+		return registration{Registration: zkpaths.Registration{Broker: b, Version: version}}
+	}))
+}
+
 // update begins to ask the brokers whose registrations are new.
-func (q *inquiries) update(registrations []registration) {
+func (q *Inquiries) update(registrations []registration) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
 	old := q.current
 	q.current = nil
 	for _, r := range registrations {
 		i := q.last[r.ID]
-		if !slices.Contains(old, i) || i.snapshot().Epoch != r.Epoch || !slices.Equal(i.snapshot().Endpoints, r.Endpoints) {
+		if !slices.Contains(old, i) || i.facts.Epoch != r.Epoch || !slices.Equal(i.facts.Endpoints, r.Endpoints) {
 			i = q.begin(r, i)
 		}
 		q.current, q.last[r.ID] = append(q.current, i), i
@@ -117,101 +161,122 @@ func (q *inquiries) update(registrations []registration) {
 }
 
 // facts returns what is known about the registered brokers by now.
-func (q *inquiries) facts() []brokerFacts {
-	if q.lost.Swap(false) {
-		for _, i := range q.current {
-			signal(i.probe)
+func (q *Inquiries) facts() []brokerFacts {
+	q.mu.Lock()
+	current := q.current
+	q.mu.Unlock()
+	return slicesx.Map(current, func(i *inquiry) brokerFacts {
+		b := q.snapshot(i)
+		if !b.askedAt.IsZero() && time.Since(b.askedAt) >= inquiryTimeout {
+			b.contact, b.err, b.since = role.Slow, errNoAnswerYet, b.askedAt
 		}
-	}
-	return slicesx.Map(q.current, (*inquiry).snapshot)
+		switch unheard := b.contact == role.Slow || b.contact == role.Unreachable; {
+		case b.contact == role.Answered, b.contact == role.Asking:
+		case b.contact == role.Unaskable:
+			b.silent = true
+		case unheard && !b.byHand:
+			b.alive = q.sessions.outlasted(b.settings, b.since)
+			b.silent = b.alive
+		default:
+			b.silent = time.Since(b.since) >= role.Startup
+		}
+		return b
+	})
 }
 
-// probe tries one of the brokers that have been reached. One is enough to hold the role.
-func (q *inquiries) probe() {
-	if i := slices.IndexFunc(q.current, func(i *inquiry) bool { return i.snapshot().settled() }); i >= 0 {
-		signal(q.current[i].probe)
+// factsOf returns what is known about one registration of a broker. The Preflight may not have read it yet.
+func (q *Inquiries) factsOf(b kafka.Broker) brokerFacts {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if i := q.last[b.ID]; i != nil && i.facts.Epoch == b.Epoch {
+		return i.facts
+	}
+	return brokerFacts{contact: role.Asking}
+}
+
+func (q *Inquiries) snapshot(i *inquiry) brokerFacts {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return i.facts
+}
+
+func (q *Inquiries) publish(i *inquiry, b brokerFacts) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if b.contact != i.facts.contact {
+		signal(q.changed)
+	}
+	i.facts = b
+	if q.question != nil {
+		signal(q.question.news)
 	}
 }
 
-// settled reports whether asking again would bring nothing new.
+// settled reports whether asking again for the settings would bring nothing new.
 func (b brokerFacts) settled() bool { return b.err == nil || errors.Is(b.err, errNoDescribeConfigs) }
 
-func (i *inquiry) snapshot() brokerFacts {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	b := i.facts
-	switch {
-	case b.contact == role.Answered, b.contact == role.Asking:
-	case b.contact == role.Unaskable:
-		b.silent = true
-	case !b.byHand && (b.contact == role.Slow || b.contact == role.Unreachable):
-		b.silent = time.Since(b.since) >= role.LongestSession
-	default:
-		b.silent = time.Since(b.since) >= role.Startup
-	}
-	return b
-}
-
 // begin asks a broker in the background. Until it answers, what it said before its restart counts.
-func (q *inquiries) begin(r registration, before *inquiry) *inquiry {
+func (q *Inquiries) begin(r registration, before *inquiry) *inquiry {
 	ctx, cancel := context.WithCancel(q.ctx)
-	i := &inquiry{cancel: cancel, probe: make(chan struct{}, 1)}
-	b := &i.facts
+	b := brokerFacts{registration: r, contact: role.Asking, err: errNoAnswerYet, since: time.Now()}
 	if before != nil {
-		*b = before.snapshot()
+		b.settings, b.before3, b.noCandidate = before.facts.settings, before.facts.before3, before.facts.noCandidate
 	}
-	b.Registration, b.byHand, b.recent = r.Registration, r.byHand, r.recent
-	b.contact, b.err, b.since, b.connected, b.silent = role.Asking, errNoAnswerYet, time.Now(), false, false
-	first := *b
-	q.tasks.Go(func() { q.follow(ctx, i, first) })
+	i := &inquiry{cancel: cancel, wake: make(chan struct{}, 1), facts: b}
+	q.tasks.Go(func() { q.follow(ctx, i, b) })
 	return i
 }
 
-// follow repeats the attempt until it settles the matter, and again at each probe.
-func (q *inquiries) follow(ctx context.Context, i *inquiry, b brokerFacts) {
-	for {
+// follow repeats the attempt until it settles the matter, and then as a probe. In between it puts the questions.
+func (q *Inquiries) follow(ctx context.Context, i *inquiry, b brokerFacts) {
+	var l link
+	defer l.close()
+	for ctx.Err() == nil {
 		before, began := b, time.Now()
 		if b.settled() {
 			b.since = began
 		}
-		b.err = q.ask(ctx, &b)
-		if ctx.Err() != nil {
-			return
+		reused := l.conn != nil
+		b.err = q.ask(ctx, &l, &b)
+		if reused && l.conn == nil && !timedOut(b.err) { // the broker may have closed only this connection
+			b = before
+			continue
 		}
 		b.contact = q.contact(b)
 		if before.contact == role.Denied && b.contact != role.Denied { // a denial is not settled, but it is no silence
 			b.since = began
 		}
-		i.mu.Lock()
-		i.facts = b
-		i.mu.Unlock()
-		if before.settled() && !b.settled() {
-			q.lost.Store(true)
+		if ctx.Err() == nil {
+			q.publish(i, b)
 		}
-		if b.contact != before.contact {
-			q.changed()
-		}
-		var probe <-chan struct{}
-		var retry <-chan time.Time
-		switch silence := time.Since(b.since); {
-		case b.settled():
-			probe = i.probe
-		case b.contact == role.Slow || b.contact == role.Unreachable:
-			retry = time.After(min(max(silence/50, minInquiryPause), maxInquiryPause))
-		default:
-			retry = time.After(min(max(silence, minInquiryPause), maxRefusalPause))
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-probe:
-		case <-retry:
+		next := time.After(pauseAfter(b))
+		for waits := true; waits && (l.conn == nil || q.testify(ctx, i, &l, &b) == nil); {
+			select {
+			case <-i.wake:
+				waits = l.conn != nil
+			case <-next:
+				waits = false
+			case <-ctx.Done():
+				return
+			}
 		}
 	}
 }
 
+// pauseAfter returns the time until the next attempt.
+func pauseAfter(b brokerFacts) time.Duration {
+	switch silence := time.Since(b.since); {
+	case b.settled():
+		return probeInterval
+	case b.contact == role.Slow || b.contact == role.Unreachable:
+		return min(max(silence/50, minInquiryPause), maxInquiryPause)
+	default:
+		return min(max(silence, minInquiryPause), maxRefusalPause)
+	}
+}
+
 // contact classifies the last attempt.
-func (q *inquiries) contact(b brokerFacts) role.Contact {
+func (q *Inquiries) contact(b brokerFacts) role.Contact {
 	_, mismatch := q.endpoint(b.Broker)
 	_, login := errors.AsType[*wire.AuthError](b.err)
 	handshake, tls := errors.AsType[*tlsconn.Error](b.err)
@@ -242,46 +307,56 @@ func timedOut(err error) bool {
 }
 
 // endpoint returns where the controller would send its requests to a broker.
-func (q *inquiries) endpoint(b kafka.Broker) (kafka.Endpoint, error) {
-	e, ok := control.PickEndpoint(b, q.listener)
-	switch ours := q.dial.Security.Protocol(); {
+func (q *Inquiries) endpoint(b kafka.Broker) (kafka.Endpoint, error) {
+	e, ok := control.PickEndpoint(b, q.o.Listener)
+	switch ours := q.o.Dial.Security.Protocol(); {
 	case !ok:
-		return e, fmt.Errorf("it has no listener %s", q.listener)
+		return e, fmt.Errorf("it has no listener %s", q.o.Listener)
 	case e.Protocol != ours:
 		return e, fmt.Errorf("its listener %s expects %s, and this controller is set up for %s", e.Listener, e.Protocol, ours)
 	}
 	return e, nil
 }
 
-// ask makes one attempt to fill in b. If that is settled, it only checks that the broker is there.
-func (q *inquiries) ask(ctx context.Context, b *brokerFacts) error {
+// ask makes one attempt to fill in b. If that is settled, it only checks that the broker is there. It leaves the link
+// open if the broker has answered.
+func (q *Inquiries) ask(ctx context.Context, l *link, b *brokerFacts) error {
 	e, err := q.endpoint(b.Broker)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, inquiryTimeout)
 	defer cancel()
-	conn, err := wire.Dial(ctx, address(e), q.dial)
-	b.connected = err == nil
-	if err != nil {
-		return err
+	tooOld := errors.Is(b.err, errNoDescribeConfigs) && l.offered == nil
+	if tooOld { // it would log every request that it does not know, so only a new connection shows that it is there
+		l.close()
 	}
-	defer conn.Close()
-	if errors.Is(b.err, errNoDescribeConfigs) {
-		return b.err // an old broker would log every request that it does not know
+	if l.conn == nil {
+		l.conn, err = wire.Dial(ctx, address(e), q.o.Dial)
+		if b.connected = err == nil; err != nil {
+			return err
+		}
 	}
-	mayBeTooOld := b.Version < apiVersionsRegistration
+	if tooOld {
+		return b.err
+	}
+	mayBeTooOld := b.Version < apiVersionsRegistration && l.offered == nil
 	asking := ctx
 	if mayBeTooOld { // it then closes the connection, or ignores the request
 		asking, cancel = context.WithTimeout(ctx, oldBrokerTimeout)
 		defer cancel()
 	}
-	offered, err := conn.APIVersions(asking)
-	if err != nil && mayBeTooOld && b.contact != role.Answered {
-		return errNoDescribeConfigs
-	}
-	if err != nil || b.contact == role.Answered {
+	offered, err := l.conn.APIVersions(asking)
+	if err != nil {
+		l.close()
+		if mayBeTooOld {
+			return errNoDescribeConfigs
+		}
 		return err
+	}
+	l.offered = offered
+	if b.contact == role.Answered {
+		return nil
 	}
 	offsets, ok := offered[int16(kmsg.ListOffsets)]
 	_, later := offered[int16(kmsg.DescribeTransactions)] // see brokers.Options.LaterRequests
@@ -291,11 +366,14 @@ func (q *inquiries) ask(ctx context.Context, b *brokerFacts) error {
 		return errNoDescribeConfigs
 	}
 	version := min(versions.Max, 2)
-	settings, err := describeBroker(ctx, conn, version, b.ID)
+	settings, err := describeBroker(ctx, l.conn, version, b.ID)
 	if err != nil {
+		if _, refused := errors.AsType[kafka.ErrorCode](err); !refused {
+			l.close()
+		}
 		return fmt.Errorf("%w: %w", errNotDescribed, err)
 	}
-	own, err := describeBroker(ctx, conn, version, b.ID, configkeys.NoCandidate)
+	own, err := describeBroker(ctx, l.conn, version, b.ID, configkeys.NoCandidate)
 	b.settings, b.noCandidate = settings, err == nil && own[configkeys.NoCandidate] == "true"
 	return nil
 }

@@ -14,7 +14,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/controller"
-	"github.com/zkcontroller/zkcontroller/dispatch"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -44,11 +43,11 @@ type Options struct {
 	Authorizer  bool // the listeners have an authorizer
 	AllowUnsafe bool
 	Dial        wire.DialOptions // for the brokers' control listener
+	Brokers     *Inquiries       // the Preflight tells it which brokers are registered
 	Log         logrus.FieldLogger
 
 	Session    func() *zkstore.Session     // returns the current session
 	Shown      func() brokerport.Shown     // returns a new copy of what DescribeConfigs would report without the brokers' settings
-	Channels   func() dispatch.Stats       // returns the statistics of the control channels
 	SetVersion func(kafka.ProtocolVersion) // of the control channels; called on the controller's loop
 	Put        func(events.Event)          // queues an event for the controller
 }
@@ -60,7 +59,6 @@ type Preflight struct {
 	o         Options
 	requested chan struct{} // has a token while the controller waits for a Clearance
 	woken     chan struct{} // has a token when the znodes may have changed
-	answered  chan struct{} // has a token when an attempt to ask a broker has brought news
 	refused   atomic.Bool   // see role.Verdict.Declines
 	closed    atomic.Bool   // the listeners serve no request
 	cutOff    atomic.Bool   // brokers are registered, and none is reached
@@ -69,7 +67,6 @@ type Preflight struct {
 	checked   atomic.Pointer[[]brokerFacts] // the brokers of the last check
 
 	// These belong to Start, and then to Run.
-	brokers  *inquiries
 	znodes   roleZnodes
 	lastSeen []role.Broker
 	takeOver bool // --take-over is neither carried out nor dropped
@@ -87,7 +84,7 @@ type portSettings struct {
 
 // NewPreflight returns a Preflight that refuses the role until a check has succeeded, unless o.AllowUnsafe is set.
 func NewPreflight(o Options) *Preflight {
-	f := &Preflight{o: o, requested: make(chan struct{}, 1), woken: make(chan struct{}, 1), answered: make(chan struct{}, 1),
+	f := &Preflight{o: o, requested: make(chan struct{}, 1), woken: make(chan struct{}, 1),
 		takeOver: o.Rules.TakeOver, said: map[string]string{}}
 	f.settings = newAdoption(o.Rules, o.Settings, f.say)
 	f.inForce.Store(&portSettings{o.Shown(), o.Rules.TieredStorage})
@@ -142,17 +139,6 @@ func (f *Preflight) Meet(b kafka.Broker) {
 	}
 }
 
-// hasAnswered reports whether a broker has told or denied its settings, as it does to a standby too. f may be nil.
-func (f *Preflight) hasAnswered(b kafka.Broker) bool {
-	if f == nil {
-		return false
-	}
-	last := f.checked.Load()
-	return last != nil && slices.ContainsFunc(*last, func(seen brokerFacts) bool {
-		return seen.ID == b.ID && (seen.settings != nil || seen.contact == role.Denied) && slices.Equal(seen.Endpoints, b.Endpoints)
-	})
-}
-
 func signal(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -161,8 +147,7 @@ func signal(c chan<- struct{}) {
 }
 
 // Start makes the first check, which must precede the first request to a listener.
-func (f *Preflight) Start(ctx context.Context) (stop func()) {
-	f.brokers = newInquiries(f.o.Rules.ControlListener, f.o.Dial, func() { signal(f.answered) })
+func (f *Preflight) Start(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 2*inquiryTimeout)
 	defer cancel()
 	for stale := true; ctx.Err() == nil; {
@@ -177,13 +162,12 @@ func (f *Preflight) Start(ctx context.Context) (stop func()) {
 		case <-f.woken:
 			stale = true
 			continue
-		case <-f.answered:
+		case <-f.o.Brokers.changed:
 		case <-time.After(silenceInterval):
 		}
 		stale = false
 	}
-	signal(f.answered)
-	return f.brokers.close
+	signal(f.o.Brokers.changed)
 }
 
 // Run answers requests and reports changes until ctx ends.
@@ -210,11 +194,10 @@ func (f *Preflight) Run(ctx context.Context) {
 			stale = true
 		case <-expired:
 			stale = true
-		case <-f.answered:
+		case <-f.o.Brokers.changed:
 			report = true
 		case <-again:
 		case <-probes.C:
-			f.brokers.probe()
 			stale = stale || f.verdict.Declines() || time.Since(f.znodes.at) >= preflightInterval
 			report = report || stale
 		}
@@ -261,7 +244,7 @@ func (f *Preflight) send(c controller.Clearance) {
 
 // judge updates the settings and the verdict. Before an election it also says if no broker could be asked.
 func (f *Preflight) judge(beforeElection bool) {
-	brokers := f.brokers.facts()
+	brokers := f.o.Brokers.facts()
 	f.checked.Store(&brokers)
 	s := f.situation(brokers)
 	v := role.Decide(s)

@@ -73,8 +73,8 @@ func (f *Preflight) read(ctx context.Context) error {
 		z.modern = features.Version >= 2 && features.Status == zkpaths.FeaturesEnabled
 	}
 	f.znodes = z
-	f.brokers.update(slicesx.Map(registered, func(r zkpaths.Registration) registration {
-		return registration{r, slices.Contains(reader.persistent, zkpaths.BrokerPath(r.ID)), old.session == session || epoch.Code == zkpaths.NoNode}
+	f.o.Brokers.update(slicesx.Map(registered, func(r zkpaths.Registration) registration {
+		return registration{r, slices.Contains(reader.persistent, zkpaths.BrokerPath(r.ID))}
 	}))
 	return nil
 }
@@ -107,18 +107,10 @@ func (f *Preflight) situation(brokers []brokerFacts) role.Situation {
 		Self: role.Self{Listeners: namesOf(f.o.Advertised), Authorizer: o.Authorizer, TakeOver: f.takeOver, AllowUnsafe: o.AllowUnsafe,
 			Kerberos: control != nil && control.SASL != nil && control.SASL.Name() == sasl.GSSAPI}}
 	s.Brokers = slicesx.Map(brokers, func(b brokerFacts) role.Broker {
-		return role.Broker{ID: b.ID, Listeners: namesOf(b.Endpoints), Version: b.Version, ByHand: b.byHand, Recent: b.recent,
+		return role.Broker{ID: b.ID, Listeners: namesOf(b.Endpoints), Version: b.Version, ByHand: b.byHand, Alive: b.alive,
 			Contact: b.contact, Err: b.err, Silent: time.Since(b.since), Settings: b.settings, NoCandidate: b.noCandidate}
 	})
-	if z.holder == role.We && !slices.ContainsFunc(s.Brokers, role.Broker.Reached) {
-		// A broker may be too busy for a new connection, or want other credentials, while the old one works.
-		channels := f.o.Channels().Brokers
-		for i, b := range brokers {
-			if channels[b.ID].Connected && (b.connected || b.contact == role.LockedOut) {
-				s.Brokers[i].Contact = role.Unaskable
-			}
-		}
-	}
+	_, s.Self.AwaitsWitness = o.Brokers.openQuestion()
 	if len(s.Brokers) > 0 {
 		f.lastSeen = s.Brokers
 	}

@@ -16,8 +16,6 @@ const (
 	Startup = 5 * time.Second
 	// Patience is how long the holder may reach no broker. By default, dead ones are gone after 18 seconds.
 	Patience = 20 * time.Second
-	// LongestSession is how long a dead broker can stay registered: ZooKeeper's default limit, and a margin.
-	LongestSession = 45 * time.Second
 )
 
 // Decide returns what the candidate does now. In this order:
@@ -54,12 +52,7 @@ func Decide(s Situation) Verdict {
 		v.Stance, reasons = s.withoutContact()
 		v.Reasons = append(v.Reasons, reasons...)
 	}
-	switch {
-	case !s.Self.AllowUnsafe:
-	case s.Holder != We && s.HasTopics && s.allMayBeDead():
-		// The flag accepts what the candidate lacks. It does not accept the loss of records after a power failure.
-		return Verdict{Stance: Wait, Reasons: s.cannotConnect(Doubt)}
-	default:
+	if s.Self.AllowUnsafe {
 		v.Stance = Lead
 		for i, r := range v.Reasons {
 			if r.Weight != LesserEvil {
@@ -96,12 +89,13 @@ func (s Situation) starting() bool {
 // takes the place of a dead one.
 func (s Situation) mayAnswer() bool {
 	return !slices.ContainsFunc(s.Brokers, Broker.Reached) && slices.ContainsFunc(s.Brokers, func(b Broker) bool {
-		return b.Contact == Asking || b.Contact == Slow || b.Contact == Unreachable && b.Silent < LongestSession ||
+		return b.Contact == Asking || b.Contact == Slow || b.Contact == Unreachable && !b.Alive && !b.ByHand ||
 			b.Contact == LockedOut && b.Silent < Startup
 	})
 }
 
-// withoutContact decides for a candidate that reaches no broker.
+// withoutContact decides for a candidate that reaches no broker. It would do no harm, since it takes no replica out
+// of an ISR without a witness (controller/witness.go). The question is whether somebody else should lead.
 //
 // Standbys leave no trace in ZooKeeper, and a broker that cannot be reached cannot say whether it is a candidate.
 // The only test for another candidate is therefore to leave the role vacant for a moment.
@@ -122,6 +116,13 @@ func (s Situation) withoutContact() (Stance, []Reason) {
 	for _, b := range s.Brokers {
 		silent, byHand = min(silent, b.Silent), byHand && b.ByHand
 	}
+	worthWaitingFor := func(b Broker) bool {
+		if b.Contact == LockedOut {
+			return b.Silent < Startup // harms will tell
+		}
+		// A dead broker will be replaced by one that tells the protocol version.
+		return guess && !b.Alive && !b.ByHand && b.Contact != Mismatch
+	}
 	switch {
 	case s.deposing() && !s.mayAnswer():
 		return Refuse, s.cannotConnect(Harm)
@@ -129,16 +130,16 @@ func (s Situation) withoutContact() (Stance, []Reason) {
 		return Wait, s.cannotConnect(Doubt)
 	case byHand:
 		return Lead, nil
-	case s.Holder == We && silent < Patience:
+	case s.Holder == We && (silent < Patience || s.Self.AwaitsWitness): // a successor would not know who has failed
 		return Lead, nil
 	case s.Holder == We && silent-s.Since < Patience:
 		return Refuse, s.cannotConnect(Harm)
 	case s.Holder == We: // the term began with a vacancy that came after all patience
 		return Lead, s.cannotConnect(LesserEvil)
-	case s.Holder == Nobody && s.Since >= Vacancy && !slices.ContainsFunc(s.Brokers, s.worthWaitingFor):
-		return Lead, s.cannotConnect(LesserEvil)
 	case silent < Vacancy:
 		return Wait, nil
+	case s.Holder == Nobody && s.Since >= Vacancy && !slices.ContainsFunc(s.Brokers, worthWaitingFor):
+		return Lead, s.cannotConnect(LesserEvil)
 	}
 	return Wait, s.cannotConnect(Doubt)
 }
@@ -146,27 +147,4 @@ func (s Situation) withoutContact() (Stance, []Reason) {
 func (s Situation) cannotConnect(w Weight) []Reason {
 	first := s.Brokers[0]
 	return []Reason{{Connection, fmt.Sprintf("it cannot connect to any broker (broker %d: %v)", first.ID, first.Err), connectionRemedy, w}}
-}
-
-// allMayBeDead reports whether the registrations may all be left over from a power failure.
-func (s Situation) allMayBeDead() bool {
-	return len(s.Brokers) > 0 && all(s.Brokers, func(b Broker) bool { return b.Contact == Unreachable }) &&
-		slices.ContainsFunc(s.Brokers, s.worthWaitingFor)
-}
-
-// worthWaitingFor reports whether a vacant role should wait longer for a silent broker.
-func (s Situation) worthWaitingFor(b Broker) bool {
-	switch {
-	case b.ByHand:
-		return false
-	case b.Contact == LockedOut && b.Silent < Startup:
-		return true // harms will tell
-	case !s.HasTopics || b.Settings != nil:
-		return b.Silent < Vacancy
-	case b.Recent && b.Contact != Slow:
-		return b.Silent < Startup
-	}
-	// After a power failure, the sessions of dead brokers end one by one. A controller that has never heard from
-	// them would take each out of the ISRs, in favor of the others.
-	return b.Silent < LongestSession
 }

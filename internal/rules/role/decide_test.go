@@ -30,7 +30,7 @@ func silent(c Contact, d time.Duration) Broker {
 func (b Broker) lost(d time.Duration) Broker { b.Contact, b.Silent = Unreachable, d; return b }
 func (b Broker) noCandidate() Broker         { b.NoCandidate = true; return b }
 func (b Broker) byHand() Broker              { b.ByHand = true; return b }
-func (b Broker) recent() Broker              { b.Recent = true; return b }
+func (b Broker) alive() Broker               { b.Alive = true; return b }
 func (b Broker) external() Broker            { b.Listeners = []string{"PLAINTEXT", "EXTERNAL"}; return b }
 
 func held(by Holder, since time.Duration) edit {
@@ -42,6 +42,7 @@ func known(s *Situation)    { s.VersionKnown = true }
 func acls(s *Situation)     { s.ACLZnodes = true }
 func hidden(s *Situation)   { s.Self.Listeners = nil }
 func secured(s *Situation)  { s.Self.Authorizer = true }
+func awaiting(s *Situation) { s.Self.AwaitsWitness = true }
 func unsafe(s *Situation)   { s.Self.AllowUnsafe = true }
 func takeOver(s *Situation) { s.Self.TakeOver, s.Holder = true, Other }
 
@@ -91,29 +92,29 @@ func TestDecide(t *testing.T) {
 		{"the same, and unsafe", nil, edits{unsafe}, "lead connection:overridden"},
 
 		{"dead brokers", brokers{silent(Unreachable, 40*second)}, edits{vacant}, "wait connection:doubt"},
-		{"dead brokers, with the version", brokers{silent(Unreachable, 40*second)}, edits{vacant, known}, "wait connection:doubt"},
-		{"dead brokers, and unsafe", brokers{silent(Unreachable, 40*second)}, edits{vacant, hidden, unsafe, takeOver}, "wait connection:doubt"},
-		{"too long to be dead, and unsafe", brokers{silent(Unreachable, LongestSession)}, edits{unsafe, takeOver}, "lead connection:overridden"},
-		{"too long to be dead", brokers{silent(Unreachable, LongestSession)}, edits{vacant}, "lead connection:lesser"},
-		{"a broker that starts", brokers{silent(Unreachable, second).recent()}, edits{vacant}, "wait"},
-		{"a new registration that stays silent", brokers{silent(Unreachable, Startup).recent()}, edits{vacant}, "lead connection:lesser"},
-		{"a new broker that is slow", brokers{silent(Slow, Patience).recent()}, edits{vacant}, "wait connection:doubt"},
+		{"dead brokers, with the version", brokers{silent(Unreachable, Vacancy)}, edits{vacant, known}, "lead connection:lesser"},
+		{"dead brokers, and unsafe", brokers{silent(Unreachable, 40*second)}, edits{unsafe, takeOver}, "lead connection:overridden"},
+		{"sessions that last long", brokers{silent(Unreachable, time.Hour)}, edits{vacant}, "wait connection:doubt"},
+		{"too long to be dead", brokers{silent(Unreachable, 20*second).alive()}, edits{vacant}, "lead connection:lesser"},
+		{"a broker that starts", brokers{silent(Unreachable, second)}, edits{vacant, known}, "wait"},
+		{"a new broker that is slow", brokers{silent(Slow, Patience)}, edits{vacant}, "wait connection:doubt"},
 		{"a persistent registration", brokers{silent(Unreachable, 0).byHand()}, nil, "lead"},
 		{"a persistent registration, and active", brokers{silent(Unreachable, time.Minute).byHand()}, edits{active}, "lead"},
 		{"silence without topics", brokers{silent(Unreachable, Vacancy)}, edits{vacant, noTopics}, "lead connection:lesser"},
 
 		{"a firewall, on standby", brokers{silent(Unreachable, time.Hour)}, edits{held(Other, time.Hour)}, "wait connection:doubt"},
 		{"a firewall, at an election", brokers{silent(Unreachable, time.Hour)}, nil, "wait connection:doubt"},
-		{"a firewall, and nobody else", brokers{answered().lost(Patience)}, edits{held(Nobody, Vacancy)}, "lead connection:lesser"},
+		{"a firewall, and nobody else", brokers{answered().lost(Patience)}, edits{held(Nobody, Vacancy), known}, "lead connection:lesser"},
 		{"a short silence, and active", brokers{answered().lost(18 * second)}, edits{active}, "lead"},
 		{"a long one", brokers{answered().lost(Patience)}, edits{active}, "refuse connection:harm"},
+		{"a long one, while a failure waits", brokers{answered().lost(time.Minute)}, edits{active, awaiting}, "lead"},
 		{"a long one, but for a new broker", brokers{answered().lost(time.Minute), silent(Unreachable, second)}, edits{active}, "lead"},
 		{"it has stepped in early", brokers{answered().lost(Patience)}, edits{held(We, 15*second)}, "refuse connection:harm"},
 		{"it has offered the role", brokers{answered().lost(time.Hour + Patience)}, edits{active}, "lead connection:lesser"},
 
 		{"a takeover from slow brokers", brokers{silent(Slow, time.Hour)}, edits{takeOver, known}, "wait connection:doubt"},
 		{"a takeover from dead brokers", brokers{silent(Unreachable, 40*second)}, edits{takeOver}, "wait connection:doubt"},
-		{"a takeover through a firewall", brokers{silent(Unreachable, LongestSession)}, edits{takeOver}, "refuse connection:harm"},
+		{"a takeover through a firewall", brokers{silent(Unreachable, 20*second).alive()}, edits{takeOver}, "refuse connection:harm"},
 
 		{"a first failed login", brokers{silent(LockedOut, Vacancy)}, edits{vacant, noTopics}, "wait connection:doubt"},
 		{"a first failed login at a takeover", brokers{silent(LockedOut, 0)}, edits{takeOver}, "wait connection:doubt"},
@@ -162,7 +163,7 @@ func TestDecide(t *testing.T) {
 
 // The caller has no way to make the holder wait, and must not bypass ACLs whatever else is the case.
 func TestInvariants(t *testing.T) {
-	times := []time.Duration{0, Vacancy, Startup, Patience, LongestSession}
+	times := []time.Duration{0, Vacancy, Startup, Patience, time.Hour}
 	flags := []edit{noTopics, known, acls, hidden, func(s *Situation) { s.Self.TakeOver = true },
 		func(s *Situation) { s.Brokers[0].Settings = answered("authorizer.class.name", "A").Settings },
 		func(s *Situation) { s.Brokers[0].NoCandidate = s.Brokers[0].Settings != nil }}

@@ -32,6 +32,8 @@ type Self struct {
 	Kerberos    bool // it logs in to brokers with GSSAPI
 	TakeOver    bool // --take-over is still to be carried out
 	AllowUnsafe bool
+	// AwaitsWitness means that it holds the role, and waits for a broker to show that it reaches ZooKeeper.
+	AwaitsWitness bool
 }
 
 // Holder says whose /controller is.
@@ -50,13 +52,11 @@ type Broker struct {
 	Listeners []string
 	Version   int  // of the registration's payload
 	ByHand    bool // the znode is persistent, so no process stands behind it
-	// Recent means that the registration cannot be left over from a power failure: the candidate saw it appear,
-	// or the cluster has never had a controller.
-	Recent bool
 
 	Contact Contact
 	Err     error         // of the last attempt
 	Silent  time.Duration // since when the attempts have failed
+	Alive   bool          // it has stayed registered, though silent, for longer than the session of a dead broker lasts
 
 	Settings    map[string]string // its last answer, perhaps from before a restart; nil without one
 	NoCandidate bool              // it has said that it does not stand for election

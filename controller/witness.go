@@ -1,0 +1,187 @@
+package controller
+
+import (
+	"context"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+)
+
+// Kafka's controller is a broker, so it writes only while some broker runs and reaches ZooKeeper. A controller that is
+// no broker goes on working when all brokers are dead or cut off, and their registrations hide that for a session
+// timeout. It would then shrink ISRs and end reassignments in favor of brokers that may never return.
+//
+// So it takes away a replica's right to lead only with a witness: a broker that shows, after the controller has seen
+// the event, that it still reaches ZooKeeper (spec/controller.md §5.6). What a broker itself asks for or reports
+// needs no witness. Without one, the event is held, and queued again when a BrokerChange finds one.
+//
+// While a broker's failure waits, all other events are held too. Memory still counts that broker as alive, so they
+// could elect it. A broker that registers meanwhile is no witness of the failure, and waits as well: it may be the
+// failed one with an empty disk.
+
+// witnesses asks the brokers. Package dedicated says what counts as an answer.
+type witnesses interface {
+	// Ask puts a new question to the brokers, about a partition that they know. It does not wait.
+	Ask(about kafka.TopicPartition)
+	// Witnessed reports whether one of the brokers has reached ZooKeeper since the question. It waits only briefly.
+	// After a no, it queues a BrokerChange when the result may have changed.
+	Witnessed(by []kafka.Broker) bool
+	// Withdraw ends the question.
+	Withdraw()
+	// AnyRunning reports whether one of the brokers answers, although they are not registered. It waits only briefly.
+	AnyRunning([]kafka.BrokerID) bool
+}
+
+// witnessWait is the state of the search for a witness.
+type witnessWait struct {
+	asked, found bool // in this event
+
+	open     bool           // the question has outlasted its event
+	failures int            // how many of the brokers in memory are gone
+	failover bool           // the failover has stopped before its first removal or election
+	held     []events.Event // in order
+	// opener names the event that the open question is for, and cleared one that has got its witness. Without that
+	// credit, an event would never pass while brokers are slow.
+	opener, cleared string
+}
+
+// holdsAll reports whether every event must wait, and not only those that need a witness.
+func (w *witnessWait) holdsAll() bool { return w.failures > 0 || w.failover }
+
+// beginEvent gives an event the witness that was found for it while it was held.
+func (w *witnessWait) beginEvent(name string) {
+	w.asked, w.found = false, w.cleared == name
+	if w.found {
+		w.cleared = ""
+	}
+}
+
+// askForWitness starts the question, so that the answer comes while the handler reads.
+func (c *Controller) askForWitness() {
+	if !c.wait.open && !c.wait.asked && !c.wait.found {
+		c.askAgain()
+	}
+}
+
+func (c *Controller) askAgain() {
+	if c.witnesses == nil {
+		return
+	}
+	if p := c.oldestLedPartition(); p != nil {
+		c.witnesses.Ask(p.TopicPartition)
+		c.wait.asked = true
+	}
+}
+
+// oldestLedPartition returns the partition that brokers are most likely to know, or nil if there are no records to lose.
+func (c *Controller) oldestLedPartition() (oldest *statemachine.Partition) {
+	for _, t := range c.state.Topics() {
+		older := oldest == nil || uint64(t.Czxid-1) < uint64(oldest.Topic.Czxid-1) // 0, for a topic not read yet, comes last
+		if !older || c.state.Queued(t.Name) || kafka.ValidTopicName(t.Name) != "" {
+			continue
+		}
+		if i := slices.IndexFunc(t.Partitions(), func(p *statemachine.Partition) bool { return p.HasLeadership }); i >= 0 {
+			oldest = t.Partitions()[i]
+		}
+	}
+	return oldest
+}
+
+// hasWitness reports whether one of the brokers is a witness. If not, the question stays open. None is needed while
+// no broker is registered (outage.go), or if no process stands behind the registrations.
+func (c *Controller) hasWitness(among []kafka.Broker) bool {
+	w := &c.wait
+	if w.found || !slices.ContainsFunc(among, func(b kafka.Broker) bool { return !c.byHand[b.ID] }) {
+		return true
+	}
+	c.askForWitness()
+	if !w.asked && !w.open || c.witnesses.Witnessed(among) {
+		w.found = true
+		return true
+	}
+	w.open, c.rec.now.NoBrokerAnswered = true, true
+	return false
+}
+
+// witnessed reports whether an event may take away replicas' rights. If not, the event is held.
+func (c *Controller) witnessed(ev events.Event) bool {
+	w := &c.wait
+	if w.found || !w.open && c.hasWitness(c.state.Brokers()) {
+		return true
+	}
+	if len(w.held) == 0 && c.rec.now.NoBrokerAnswered {
+		w.opener = ev.Name()
+		c.warnNoWitness(ev.Name()+" waits", c.state.Brokers())
+	}
+	c.hold(ev)
+	return false
+}
+
+// withWitness wraps a handler that needs a witness from its first step.
+func withWitness[E events.Event](handle func(*Controller, context.Context, E) error) func(*Controller, context.Context, E) error {
+	return func(c *Controller, ctx context.Context, e E) error {
+		if !c.witnessed(e) {
+			return nil
+		}
+		return handle(c, ctx, e)
+	}
+}
+
+func (c *Controller) hold(batch ...events.Event) {
+	c.wait.held = append(c.wait.held, batch...)
+	c.rec.now.NoBrokerAnswered = true
+}
+
+// mayChangeBrokers reports whether a BrokerChange may go on, in which that many known brokers are gone. It also ends
+// the wait of the held events, if one of the remaining brokers is a witness.
+func (c *Controller) mayChangeBrokers(failures int, remaining []kafka.Broker) bool {
+	w := &c.wait
+	if failures == 0 && !w.open && !w.failover {
+		return true
+	}
+	further := failures > w.failures
+	if further && w.open {
+		c.askAgain() // an answer to the old question may be older than this failure
+	}
+	if !c.hasWitness(remaining) {
+		if w.failures = failures; further {
+			c.warnNoWitness("a broker is gone, but leaders and ISRs stay as they are", remaining)
+		}
+		return !w.holdsAll()
+	}
+	if w.open && w.found {
+		c.log.Info("a broker has shown that it reaches ZooKeeper; going on")
+		w.cleared = w.opener
+	}
+	for _, ev := range w.held {
+		c.queue.Put(ev)
+	}
+	w.asked = w.asked || w.open // so that the question is withdrawn
+	w.open, w.failures, w.held, w.opener = false, 0, nil, ""
+	return true
+}
+
+func (c *Controller) warnNoWitness(what string, silent []kafka.Broker) {
+	c.log.WithField("silent", brokerIDs(silent)).
+		WithField("remedy", "check that the brokers run, and reach ZooKeeper and this controller; the wait ends when one answers or outlasts its session timeout, or when all are gone").
+		Warn(what + ", because no broker has shown that it still reaches ZooKeeper")
+}
+
+// withdrawQuestion ends the question of this event, unless something waits for its answer.
+func (c *Controller) withdrawQuestion() {
+	if c.wait.asked && !c.wait.open {
+		c.witnesses.Withdraw()
+	}
+}
+
+// abandonWait refuses the held requests at the end of a term.
+func (c *Controller) abandonWait() {
+	for _, ev := range c.wait.held {
+		Preempt(ev)
+	}
+	if c.wait.asked || c.wait.open {
+		c.witnesses.Withdraw()
+	}
+}

@@ -1,0 +1,251 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// witnessRig has the topic t on brokers 1 and 2. Broker 2 leads, although broker 1 is preferred.
+type witnessRig struct {
+	runRig
+	controller runningController
+	stop       [3]func()
+	zkLines    [3]*zkLine    // to ZooKeeper, by broker; the controller's is the first
+	delay      *atomic.Int64 // of each of the controller's requests
+	wall       *firewall
+}
+
+// The sessions of the two brokers, and the tick of the rig's ZooKeeper.
+const sessionOf1, sessionOf2, rigTick = 6 * time.Second, 30 * time.Second, 3 * time.Second
+
+type delayedConn struct {
+	net.Conn
+	closed context.Context
+	close  func()
+	delay  *atomic.Int64
+}
+
+func (c delayedConn) Write(p []byte) (int, error) {
+	ctxtime.Sleep(c.closed, time.Duration(c.delay.Load()))
+	return c.Conn.Write(p)
+}
+
+func (c delayedConn) Close() error {
+	c.close()
+	return c.Conn.Close()
+}
+
+func withWitnessRig(t *testing.T, release string, test func(*witnessRig)) {
+	withRunRig(t, func(base runRig) {
+		r := &witnessRig{runRig: base, zkLines: [3]*zkLine{{}, {}, {}}, delay: new(atomic.Int64), wall: base.firewall(false)}
+		r.ctx = r.Context() // some tests outlast the rig's limit
+		r.start(2, release)
+		r.controller = r.startController(1000, givenVersion(version(t, release)), r.wall.around, func(o *ControllerOptions) {
+			r.zkLines[0].carry(&o.ZooKeeper)
+			o.Rules.AutoRebalance, o.Settings["auto.leader.rebalance.enable"] = false, "false"
+			dial := o.Network.Dial
+			o.Network.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+				conn, err := dial(ctx, network, address)
+				if err != nil {
+					return nil, err
+				}
+				closed, cancel := context.WithCancel(r.Context())
+				return delayedConn{conn, closed, cancel, r.delay}, nil
+			}
+		})
+		r.untilReady(r.controller, 1)
+		r.write(zkpaths.Create, zkpaths.TopicPath("t"), `{"version":1,"partitions":{"0":[1,2]}}`)
+		r.until("t has a leader", func() bool { return r.isLed("t") })
+		r.start(1, release)
+		r.until("broker 1 is in sync", func() bool { return len(r.state().ISR) == 2 })
+		time.Sleep(10 * time.Second) // for the announcement of that
+		test(r)
+	})
+}
+
+func (r *witnessRig) start(id kafka.BrokerID, release string) {
+	r.stop[id] = r.startBroker(id, release, noCandidate, func(o *BrokersOptions) {
+		r.zkLines[id].carry(&o.ZooKeeper)
+		o.ZooKeeper.SessionTimeout = [3]time.Duration{1: sessionOf1, 2: sessionOf2}[id]
+	})
+}
+
+func (r *witnessRig) state() kafka.Leadership {
+	return must(zkpaths.DecodePartitionState(kafka.TopicPartition{Topic: "t"}, r.node(stateOfT).Data, 0))
+}
+
+func (r *witnessRig) wantState(when string, leader kafka.BrokerID, isr ...kafka.BrokerID) {
+	r.Helper()
+	synctest.Wait()
+	if l := r.state(); l.Leader != leader || !slices.Equal(slices.Sorted(slices.Values(l.ISR)), isr) {
+		r.Fatalf("%s: the state is %v, want leader %d and ISR %v; the log: %q", when, l, leader, isr, r.lines())
+	}
+}
+
+func (r *witnessRig) untilGone(id kafka.BrokerID) {
+	r.until("the session has ended", func() bool { return r.node(zkpaths.BrokerPath(id)).Data == nil })
+}
+
+func (r *witnessRig) sendInBackground(req kmsg.Request) {
+	go func() {
+		if _, err := r.send(r.controller, req); err != nil {
+			r.Error(err)
+		}
+	}()
+}
+
+func (r *witnessRig) cutBrokers(down bool) {
+	r.zkLines[1].cut(down)
+	r.zkLines[2].cut(down)
+}
+
+// One release for each request that shows a session.
+var witnessReleases = []string{"3.9", "2.4", "0.10.2"}
+
+func TestBrokerThatReachesZooKeeperIsAWitnessAtOnce(t *testing.T) {
+	t.Parallel()
+	for _, release := range witnessReleases {
+		t.Run(release, func(t *testing.T) {
+			withWitnessRig(t, release, func(r *witnessRig) {
+				r.zkLines[1].cut(true)
+				r.untilGone(1)
+				r.wantState("broker 1 is gone", 2, 2)
+				if waits := r.lines("no broker has shown"); len(waits) > 0 {
+					r.Errorf("the controller has waited: %q", waits)
+				}
+			})
+		})
+	}
+}
+
+// The broker whose session ends last still answers whatever needs no ZooKeeper. Broker 1 is back first.
+func TestBrokersThatLoseZooKeeperKeepTheirLeaders(t *testing.T) {
+	t.Parallel()
+	for _, release := range witnessReleases {
+		t.Run(release, func(t *testing.T) {
+			withWitnessRig(t, release, func(r *witnessRig) {
+				r.cutBrokers(true)
+				r.untilGone(1)
+				time.Sleep(time.Second)
+				r.wantState("broker 1 is gone", 2, 1, 2)
+				r.wantWorking(r.controller, "waits for a broker to show")
+				r.loggedOnce("a broker is gone, but leaders and ISRs stay as they are")
+				r.untilGone(2)
+				r.wantState("both are gone", kafka.NoLeader, 1, 2)
+				r.zkLines[1].cut(false)
+				time.Sleep(2 * time.Second)
+				r.zkLines[2].cut(false)
+				time.Sleep(2 * time.Second)
+				r.wantState("both are back", 2, 1, 2)
+				r.wantWorking(r.controller, "<nil>")
+			})
+		})
+	}
+}
+
+func TestBrokerThatStaysCutOffIsNotAwaitedForLong(t *testing.T) {
+	withWitnessRig(t, "3.9", func(r *witnessRig) {
+		r.cutBrokers(true)
+		r.untilGone(2)
+		r.zkLines[1].cut(false)
+		time.Sleep(7 * time.Second)
+		r.wantState("only broker 1 is back", 1, 1)
+	})
+}
+
+// Broker 1 returns during the wait. It may have lost its disk, so it must still leave the ISR.
+func TestHungBrokerIsAWitnessByItsSession(t *testing.T) {
+	t.Parallel()
+	for _, reconnects := range []bool{false, true} {
+		t.Run(fmt.Sprint("reconnects=", reconnects), func(t *testing.T) {
+			withWitnessRig(t, "3.9", func(r *witnessRig) {
+				r.delay.Store(int64(time.Hour))
+				r.zkLines[1].cut(true)
+				r.untilGone(1)
+				if reconnects { // as after an election in ZooKeeper, which renews dead sessions
+					time.Sleep(10 * time.Second)
+					r.zkLines[0].cut(false)
+				}
+				r.zkLines[1].cut(false)
+				time.Sleep(sessionOf2 + rigTick - time.Second)
+				r.wantState("broker 2 may be dead", 2, 1, 2)
+				before := r.state().LeaderEpoch
+				time.Sleep(2 * time.Second)
+				if l := r.state(); l.LeaderEpoch == before || !slices.Equal(l.ISR, []kafka.BrokerID{2}) {
+					r.Errorf("broker 2 has outlasted its session timeout, but the state is %v; the log: %q", l, r.lines())
+				}
+			})
+		})
+	}
+}
+
+const moveToOne = `{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1]}]}`
+
+func TestNoOperationFavorsBrokersThatAreCutOff(t *testing.T) {
+	t.Parallel()
+	for name, begin := range map[string]func(*witnessRig){
+		"reassignment by znode": func(r *witnessRig) { r.write(zkpaths.Create, zkpaths.ReassignPartitions, moveToOne) },
+		"election by znode": func(r *witnessRig) {
+			r.write(zkpaths.Create, zkpaths.PreferredElection, `{"version":1,"partitions":[{"topic":"t","partition":0}]}`)
+		},
+		"reassignment by request": func(r *witnessRig) {
+			r.sendInBackground(&kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: 60_000, Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{
+				{Topic: "t", Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: []int32{1}}}}}})
+		},
+		"election by request": func(r *witnessRig) {
+			r.sendInBackground(&kmsg.ElectLeadersRequest{Version: 1, TimeoutMillis: 60_000})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withWitnessRig(t, "3.9", func(r *witnessRig) {
+				r.cutBrokers(true)
+				synctest.Wait()
+				begin(r)
+				time.Sleep(2 * time.Second)
+				r.wantState("without a witness", 2, 1, 2)
+				r.cutBrokers(false)
+				time.Sleep(2 * time.Second)
+				if l := r.state(); l.Leader != 1 {
+					r.Errorf("the brokers are back, but the state is %v", l)
+				}
+			})
+		})
+	}
+}
+
+func TestSlowBrokersAreWitnessesToo(t *testing.T) {
+	withWitnessRig(t, "3.9", func(r *witnessRig) {
+		r.delay.Store(int64(time.Second))
+		r.write(zkpaths.Create, zkpaths.ReassignPartitions, moveToOne)
+		time.Sleep(3 * time.Second)
+		r.wantState("after one answer", 1, 1)
+	})
+}
+
+// Each question that waits for ZooKeeper holds one of a broker's eight request threads.
+func TestQuestionsDoNotSilenceABroker(t *testing.T) {
+	withWitnessRig(t, "3.9", func(r *witnessRig) {
+		broker := address(must(zkpaths.DecodeBroker(2, r.node(zkpaths.BrokerPath(2)).Data)).Endpoints[0])
+		r.cutBrokers(true)
+		r.untilGone(1)
+		for range 12 {
+			time.Sleep(time.Second)
+			r.wall.cut()
+		}
+		if !(cutOffRig{runRig: r.runRig, broker: broker}).brokerAnswers() {
+			r.Error("broker 2 answers nothing any more")
+		}
+	})
+}
