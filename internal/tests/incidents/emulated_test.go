@@ -107,7 +107,7 @@ func emulatedStage(t *testing.T, againstItself, logs bool) stage {
 				c.ours, c.chance, c.favorite = false, c.chance+1000, s.ids()[(c.chance+1)%s.Brokers]
 			}
 			if len(outcomes) > 0 {
-				c.begins = outcomes[0].Begins
+				c.follows = outcomes[0].Cues
 			}
 			outcomes = append(outcomes, playEmulated(t, s, c, story))
 		}

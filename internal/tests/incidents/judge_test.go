@@ -31,7 +31,7 @@ func judge(s script, attempts int, play stage) (v verdict) {
 				both := play(s, cast{ours: true, favorite: kafka.BrokerID(1 + chance%s.Brokers), chance: chance}, reference)
 				ours, theirs = append(ours, both[0]), append(theirs, both[1])
 			} else {
-				reference.begins = ours[chance].Begins
+				reference.follows = ours[chance].Cues
 				theirs = append(theirs, play(s, reference)...)
 			}
 			if len(theirs) == 1 {

@@ -10,9 +10,8 @@ var knownFaults = map[string]string{
 	"seed-7":                                answerIsNoSession,
 	"one-broker-hangs-and-another-restarts": silenceIsNoDeath,
 	"one-broker-hangs-and-another-loses-its-disk": silenceIsNoDeath,
-	"seed-6":                            "run waits for dead registrations although a broker has returned",
-	"power-failure-with-long-sessions":  "after 45 s, run takes registered brokers for alive",
-	"a-move-while-all-brokers-are-dead": "a move ends although all brokers are dead",
+	"power-failure-with-long-sessions":            "after 45 s, run takes registered brokers for alive",
+	"a-move-while-all-brokers-are-dead":           "a move ends although all brokers are dead",
 }
 
 const (

@@ -23,9 +23,9 @@ const (
 // outcome is how a cluster got through a script.
 type outcome struct {
 	Rounds    []round
-	Begins    []time.Duration // of the rounds
-	Abandoned string          // why the next round was not played to its end
-	Untimed   bool            // its times are not compared
+	Cues      cues
+	Abandoned string // why the next round was not played to its end
+	Untimed   bool   // its times are not compared
 }
 
 // round is the measures of the steps between two healthy states.

@@ -24,9 +24,13 @@ type cast struct {
 	ours     bool           // "run" takes part; otherwise this is the reference
 	favorite kafka.BrokerID // the brokers' first controller; emulated brokers also prefer it in later elections
 	chance   int            // seeds what is left to chance
-	// begins has the times at which the rounds of another play began. If both plays keep the same times, their sessions
-	// expire at the same moments too.
-	begins []time.Duration
+	follows  cues           // of the play with which this one is compared; none if both are played at once
+}
+
+// cues is what the reference takes from our play, so that both meet the same trouble.
+type cues struct {
+	begins []time.Duration // of the rounds; if they are the same, sessions expire at the same moments too
+	hits   map[int]bool    // by the index of a step that hits "run": whether it had the role
 }
 
 func (c cast) String() string {
@@ -51,6 +55,7 @@ type play struct {
 	round   round // so far
 	ledger  ledger
 	traffic *traffic // nil without any
+	step    int      // its index
 	probes  int      // topics that were created to see whether that works
 
 	running    map[kafka.BrokerID]bool
@@ -73,6 +78,7 @@ func perform(s script, c cast, site site, story io.Writer) (result outcome) {
 	p := &play{cast: c, script: s, site: site, story: story, began: time.Now(), noticed: make(chan struct{}, 1),
 		running: map[kafka.BrokerID]bool{}, hung: map[kafka.BrokerID]bool{}, links: map[link]linkState{},
 		replicas: map[kafka.TopicPartition][]kafka.BrokerID{}, moves: newMoves(), strays: map[string]int{}, kept: map[replica]bool{}}
+	p.outcome.Cues.hits = map[int]bool{}
 	step := "the set-up"
 	defer func() {
 		p.traffic.end()
@@ -100,8 +106,8 @@ func perform(s script, c cast, site site, story io.Writer) (result outcome) {
 		p.restoreRole()
 	}
 	p.keepTime()
-	for _, words := range s.steps() {
-		step = strings.Join(words, " ")
+	for i, words := range s.steps() {
+		p.step, step = i, strings.Join(words, " ")
 		p.tell("%s", step)
 		verbs[words[0]].do(p, words[1:])
 		p.noteSilence()
@@ -127,11 +133,11 @@ func (p *play) next([]string) {
 // keepTime begins a round when the other play did. Without one, it leaves that play some time to catch up.
 func (p *play) keepTime() {
 	wait := 2 * time.Second
-	if i := len(p.outcome.Begins); i < len(p.begins) {
-		wait = max(p.begins[i]-time.Since(p.began), 100*time.Millisecond)
+	if i := len(p.outcome.Cues.begins); i < len(p.follows.begins) {
+		wait = max(p.follows.begins[i]-time.Since(p.began), 100*time.Millisecond)
 	}
 	time.Sleep(wait)
-	p.outcome.Begins = append(p.outcome.Begins, time.Since(p.began))
+	p.outcome.Cues.begins = append(p.outcome.Cues.begins, time.Since(p.began))
 }
 
 func (p *play) tell(format string, args ...any) {

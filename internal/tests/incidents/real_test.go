@@ -66,7 +66,7 @@ func realStage(t *testing.T, timed bool) stage {
 		outcomes := slices.Repeat([]outcome{{Abandoned: "a server has failed"}}, len(casts))
 		var plays sync.WaitGroup
 		for i, c := range casts {
-			c.begins = nil // a real round is not worth waiting for
+			c.follows.begins = nil // a real round is not worth waiting for
 			plays.Go(func() {
 				t.Run(c.String(), func(t *testing.T) {
 					outcomes[i] = perform(s, c, newRealSite(t, s), t.Output())

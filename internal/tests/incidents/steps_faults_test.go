@@ -118,7 +118,7 @@ func (p *play) setLinks(args []string, state linkState) {
 	}
 	isolatesRun := slices.Contains(links, runToZooKeeper)
 	if isolatesRun && state != open {
-		p.seatStandIn()
+		p.hitRun(ourID)
 	}
 	for _, l := range links {
 		p.links[l] = state
@@ -128,6 +128,7 @@ func (p *play) setLinks(args []string, state linkState) {
 		}
 	}
 	if isolatesRun && state == open {
+		p.role.dead = 0 // it may have kept its session
 		p.releaseStandIn()
 	}
 	p.mark = time.Now()
@@ -157,7 +158,8 @@ func (p *play) whole() bool {
 
 func (p *play) powerOff([]string) {
 	if !p.zkDown {
-		p.role.dead = p.holderSession()
+		p.hitRun(ourID, standbyID)
+		p.role.dead = p.holderSession() // also if a broker has the role
 	}
 	p.onZooKeeper(p.site.killZooKeeper, true) // first, so that nobody records the others' end
 	p.killControllers()

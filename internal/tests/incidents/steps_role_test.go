@@ -15,7 +15,7 @@ type role struct {
 	running  bool  // "run" was started
 	standby  bool  // so was its standby
 	expected bool  // nothing has happened for which "run" may lose the role
-	dead     int64 // the session that had /controller at the last power-off
+	dead     int64 // the last session that was killed or cut off while it had /controller
 	standIn  *standIn
 }
 
@@ -95,14 +95,11 @@ func (p *play) handBack([]string) {
 }
 
 func (p *play) killController([]string) {
-	p.seatStandIn()
+	p.hitRun(ourID)
 	p.killRun()
 }
 
 func (p *play) killRun() {
-	if p.ours && !p.zkDown && p.holder() == ourID {
-		p.role.dead = p.holderSession()
-	}
 	p.site.killController(ourID)
 	p.dropStandIn()
 	p.role.running, p.role.expected = false, false
@@ -126,15 +123,33 @@ func (p *play) depose() {
 	p.remove(zkpaths.Controller)
 }
 
-// seatStandIn does nothing in our play.
-func (p *play) seatStandIn() {
-	if p.ours || !p.role.running || p.role.standIn != nil || p.links[runToZooKeeper] != open {
-		return
+// hitRun precedes a step that kills instances of "run" or cuts them off. If one of them has the role in our play, the
+// stand-in takes it in the reference.
+func (p *play) hitRun(instances ...party) {
+	hit, known := p.follows.hits[p.step]
+	if p.ours {
+		hit = slices.Contains(instances, p.holder())
+	} else if !known {
+		hit = p.role.running
 	}
-	p.zk() // abandons the play if ZooKeeper is down
+	p.outcome.Cues.hits[p.step] = hit
+	if hit && !p.ours && p.holder() != ourID {
+		p.seatStandIn()
+	}
+	if hit {
+		p.role.dead = p.holderSession()
+	}
+}
+
+func (p *play) seatStandIn() {
+	p.dropStandIn()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	h, o := newHost(), p.site.zooKeeper(ourID)
+	from := ourID
+	if p.links[runToZooKeeper] != open { // then it stands for the standby
+		from = standbyID
+	}
+	h, o := newHost(), p.site.zooKeeper(from)
 	o.Dialer = h.dialer(o.Dialer)
 	session, err := zkstore.Dial(ctx, o, func(zkpaths.Notice) {})
 	p.must(err)
@@ -149,7 +164,6 @@ func (p *play) seatStandIn() {
 		p.must(err)
 		return out[0].OK()
 	})
-	p.role.dead = session.ID()
 }
 
 // releaseStandIn ends its session as soon as it reaches ZooKeeper again.
