@@ -2,7 +2,8 @@ package io.github.zkcontroller;
 
 import java.lang.reflect.Modifier;
 import java.util.List;
-import org.springframework.beans.factory.config.BeanPostProcessor;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -20,12 +21,13 @@ import org.springframework.test.context.TestContext;
 import org.springframework.test.context.TestExecutionListener;
 
 /**
- * Fails a Spring test whose context has taken its Kafka address from anywhere but the test's cluster. A context that
- * does not read {@link SpringProperty} while it starts is left alone. Only Spring loads this class, through spring.factories.
+ * Warns of a Spring test whose context has taken its Kafka address from anywhere but the test's cluster. It must not fail
+ * the test, because Spring Boot reads {@link SpringProperty} even if no bean connects. A context that does not read it
+ * while it starts is left alone. Only Spring loads this class, through spring.factories.
  */
 final class SpringCheck implements ContextCustomizerFactory, TestExecutionListener {
   private static final String NEEDS_PER_CLASS = "Spring's context reads " + SpringProperty.NAME
-      + " before the test's cluster exists, and would connect to the application's own address;"
+      + " before the test's cluster exists, so its beans would connect to the application's own address;"
       + " use @KafkaCluster(perClass = true) and @DirtiesContext";
   private static final String NEEDS_DIRTIES_CONTEXT = "; put @DirtiesContext on every class of this configuration";
 
@@ -44,7 +46,6 @@ final class SpringCheck implements ContextCustomizerFactory, TestExecutionListen
       Watch watch = new Watch(configuration.getTestClass());
       sources.addBefore(system, watch); // so it sees no read that the test's own properties answer
       context.addApplicationListener(watch);
-      context.getBeanFactory().addBeanPostProcessor(watch);
     }
   }
 
@@ -67,10 +68,10 @@ final class SpringCheck implements ContextCustomizerFactory, TestExecutionListen
   }
 
   /** A source without properties, which notes the cluster that its context was given. */
-  private static final class Watch extends PropertySource<Class<?>>
-      implements ApplicationListener<ApplicationEvent>, BeanPostProcessor {
+  private static final class Watch extends PropertySource<Class<?>> implements ApplicationListener<ApplicationEvent> {
     static final String NAME = "zkcontroller";
 
+    private final Set<String> warned = ConcurrentHashMap.newKeySet();
     private volatile boolean started;
     private volatile boolean read;
     private volatile Cluster given;
@@ -91,27 +92,28 @@ final class SpringCheck implements ContextCustomizerFactory, TestExecutionListen
       if (!started && key.equals(SpringProperty.NAME)) {
         given = SpringProperty.newest();
         read = true;
+        if (given == null && isPerTest(annotation(source))) {
+          warn(source, NEEDS_PER_CLASS); // now, because the context may fail to start with the other address
+        }
       }
       return null;
-    }
-
-    // Ends the start before listeners consume from a real cluster. Spring Boot would ignore an exception of getProperty.
-    @Override
-    public Object postProcessAfterInitialization(Object bean, String beanName) {
-      if (!started && read && given == null && isPerTest(annotation(source))) {
-        throw new ClusterException(NEEDS_PER_CLASS);
-      }
-      return bean;
     }
 
     void check(Class<?> testClass) {
       String reused = "Spring has reused the context of " + source.getName();
       if (given != null && !SpringProperty.isRunning(given)) {
-        throw new ClusterException(reused + ", whose cluster has ended" + NEEDS_DIRTIES_CONTEXT);
+        warn(testClass, reused + ", whose cluster has ended" + NEEDS_DIRTIES_CONTEXT);
       }
       KafkaCluster wanted = read && given == null ? annotation(testClass) : null;
       if (wanted != null) {
-        throw new ClusterException(isPerTest(wanted) ? NEEDS_PER_CLASS : reused + ", which had no cluster" + NEEDS_DIRTIES_CONTEXT);
+        warn(testClass, isPerTest(wanted) ? NEEDS_PER_CLASS : reused + ", which had no cluster" + NEEDS_DIRTIES_CONTEXT);
+      }
+    }
+
+    private void warn(Class<?> testClass, String problem) {
+      String line = "zkcontroller: warning: " + testClass.getName() + ": " + problem;
+      if (warned.add(line)) {
+        System.err.println(line);
       }
     }
 

@@ -40,6 +40,7 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.test.context.TestPropertySource;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 
 /** Runs the static classes below as a user's tests, and checks their results and output. */
@@ -194,7 +195,10 @@ class ExtensionTest {
 
   @SpringJUnitConfig(EarlyClient.class)
   @KafkaCluster(brokers = 1)
-  static class WithoutPerClass extends Empty {}
+  static class WithoutPerClass extends Empty {
+    @Test
+    void second() {}
+  }
 
   @SpringJUnitConfig(StaleClient.class)
   @KafkaCluster(brokers = 1, perClass = true)
@@ -212,12 +216,22 @@ class ExtensionTest {
   @KafkaCluster(brokers = 1)
   static class IgnoresProperty extends Empty {}
 
+  @SpringJUnitConfig(EarlyClient.class)
+  @TestPropertySource(properties = PROPERTY + "=unused:1")
+  @KafkaCluster(brokers = 1)
+  static class SetsProperty extends Empty {}
+
+  private static void assertWarnsOnce(String output, String part) {
+    assertEquals(1, output.lines().filter(line -> line.startsWith("zkcontroller: warning: ")).count(), output);
+    assertContains(output, part);
+  }
+
   @Test
-  void springContextWithAnotherAddressFailsWithTheCause() {
-    assertContains(run(0, 1, WithoutPerClass.class), "use @KafkaCluster(perClass = true)");
-    assertContains(run(1, 1, KeepsContext.class, ReusesContext.class), "KeepsContext, whose cluster has ended; put @DirtiesContext");
-    assertContains(run(1, 1, WithoutCluster.class, AfterWithoutCluster.class), "WithoutCluster, which had no cluster; put @DirtiesContext");
-    run(1, 0, IgnoresProperty.class);
+  void springContextWithAnotherAddressWarnsWithTheCause() {
+    assertWarnsOnce(run(2, 0, WithoutPerClass.class), "use @KafkaCluster(perClass = true)");
+    assertWarnsOnce(run(2, 0, KeepsContext.class, ReusesContext.class), "KeepsContext, whose cluster has ended; put @DirtiesContext");
+    assertWarnsOnce(run(2, 0, WithoutCluster.class, AfterWithoutCluster.class), "WithoutCluster, which had no cluster; put @DirtiesContext");
+    assertEquals("", run(2, 0, IgnoresProperty.class, SetsProperty.class));
   }
 
   @KafkaCluster(topics = "orders:1:3")
