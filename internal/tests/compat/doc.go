@@ -11,6 +11,9 @@
 //   - The zip files are data folders, and snapshot.jsonl is a snapshot. events.jsonl and reassignment.jsonl are event logs.
 //     notes.zip has a note of a replica that a stopped broker has yet to delete.
 //   - scans.jsonl has the output of "recover scan" for two brokers, and rebuilt.txt what the release built from it.
+//   - users/ has tests as a user of that release would write them, and users.txt their digests. They catch what names
+//     do not show. This package runs those in Go; TestUsersTests in system/pytest runs those in Python, and TestJUnit
+//     in system/junit the Maven project.
 //
 // When a test fails, restore what was changed; do not edit these files.
 //
@@ -23,6 +26,9 @@
 //	go test ./internal/tests/compat -run NoNewExportedNames -update
 //
 // # Recording a release
+//
+// First write a few tests of what is new in its wrappers, in testdata/COMMIT/users, and see them pass with that release.
+// Then run
 //
 //	mkdir /tmp/release && git archive COMMIT | tar -x -C /tmp/release
 //	go test ./internal/tests/compat -record=COMMIT -tree=/tmp/release

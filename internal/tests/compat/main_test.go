@@ -97,7 +97,7 @@ func goCommand(verb string, args ...string) (string, error) {
 	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0") // as in make build
 	out, err := cmd.Output()
 	if err != nil {
-		return "", fmt.Errorf("go %s: %w\n%s", verb, err, &stderr)
+		return string(out), fmt.Errorf("go %s: %w\n%s", verb, err, &stderr)
 	}
 	return string(out), nil
 }
