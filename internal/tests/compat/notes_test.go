@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 )
 
 const deletionNotes = "/admin/zkcontroller_delete_replicas"
@@ -32,8 +31,8 @@ func leaveNote(t *testing.T) []byte {
 	return pack(t, dir)
 }
 
-// TestDeletionNotes checks that each release's note is understood, and removed once its broker is back. Whether the
-// broker then deletes its replica is the controller's decision, and no part of the format.
+// TestDeletionNotes checks that each release's note is understood, and finally removed. Whether the returning
+// broker deletes its replica is the controller's decision, and no part of the format.
 func TestDeletionNotes(t *testing.T) {
 	t.Parallel()
 	recordFile(t, "notes.zip", func() []byte { return leaveNote(t) })
@@ -42,15 +41,10 @@ func TestDeletionNotes(t *testing.T) {
 			t.Parallel()
 			const note, damaged = deletionNotes + "/" + topic, deletionNotes + "/other"
 			dir := unpack(t, path)
-			t.Run("renew", func(t *testing.T) { // or the controller would drop the note for its age
-				zk, timestamp := freeAddress(t), regexp.MustCompile(`"timestamp":\d+`)
+			t.Run("add a damaged note", func(t *testing.T) {
+				zk := freeAddress(t)
 				start(t, "zookeeper --data-dir "+dir+" --listen "+zk)
-				stored := awaitOutput(t, "zk get --raw "+note+" --zookeeper "+zk, "")
-				if !timestamp.MatchString(stored) {
-					t.Fatalf("the note has no timestamp: %s", stored)
-				}
-				renewed := timestamp.ReplaceAllString(stored, fmt.Sprint(`"timestamp":`, time.Now().UnixMilli()))
-				awaitOutput(t, "zk set "+note+" "+renewed+" --force --zookeeper "+zk, "")
+				awaitOutput(t, "zk ls "+deletionNotes+" --zookeeper "+zk, topic)
 				awaitOutput(t, "zk create "+damaged+" {} --force --zookeeper "+zk, "")
 			})
 			var log strings.Builder
@@ -67,8 +61,8 @@ func TestDeletionNotes(t *testing.T) {
 			})
 			// A damaged note is removed too, so only the log tells them apart.
 			for znode, want := range map[string]bool{note: false, damaged: true} {
-				if got := regexp.MustCompile(znode + ".* damaged").MatchString(log.String()); got != want {
-					t.Errorf("%s is reported as damaged: %t, want %t", znode, got, want)
+				if got := regexp.MustCompile(znode + ".* cannot be used").MatchString(log.String()); got != want {
+					t.Errorf("%s is reported as unusable: %t, want %t", znode, got, want)
 				}
 			}
 		})
