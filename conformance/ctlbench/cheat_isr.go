@@ -88,7 +88,8 @@ func (b *boss) commit(batch []*isrChange) error {
 	if end == nil {
 		return nil
 	}
-	return b.do(&plan{writes: end.writes, frames: end.frames})
+	end.checks = nil // made above
+	return b.do(end)
 }
 
 // tellChanged sends gathered ISR changes to all sinks, at most every 5 ms.

@@ -19,6 +19,7 @@ type plan struct {
 	writes round
 	frames [][][]byte // by sink id: requests, in order
 	after  round      // once all sinks have answered
+	last   [][][]byte // like frames, once after is written
 }
 
 func (b *boss) newPlan() *plan { return &plan{frames: make([][][]byte, b.w.B+1)} }
@@ -159,6 +160,8 @@ func (b *boss) prepare() {
 // reassignPlans encodes the begin of all moves (p) and their end: each topic
 // znode is written twice, each state three times (begin, ISR, end). The careful
 // floor, like Kafka, writes it once more for each replica that leaves the ISR.
+// It also lets the old leaders answer before the topic znodes drop them, and
+// deletes replicas only after that write.
 func (b *boss) reassignPlans(p *plan) {
 	w := b.w
 	leaving := int32(0)
@@ -181,6 +184,11 @@ func (b *boss) reassignPlans(p *plan) {
 		done = append(done, d)
 		for _, s := range d.reps {
 			perDone[s] = append(perDone[s], d)
+		}
+		if old := w.Leader[q]; b.careful {
+			demoted := d
+			demoted.reps, demoted.adding, demoted.removing = e.reps, e.adding, e.removing
+			perDone[old] = append(perDone[old], demoted)
 		}
 		x := d
 		x.del = true
@@ -214,7 +222,16 @@ func (b *boss) reassignPlans(p *plan) {
 			last.next().Set(w.path(q), stateJSON(b.epoch, w.Target[q][0], 2+step, isr), 2+step)
 		}
 	}
-	topics(last, true)
+	stops := end
+	if b.careful {
+		after := b.writes()
+		b.noteDeletions(after, 2+leaving)
+		topics(after, true)
+		stops = b.newPlan()
+		end.after, end.last = after.round(), stops.frames
+	} else {
+		topics(last, true)
+	}
 	p.writes, end.writes = first.round(), last.round()
 	for s := 1; s <= w.B; s++ {
 		b.lai(p, b.epoch, s, perBegin[s])
@@ -223,11 +240,31 @@ func (b *boss) reassignPlans(p *plan) {
 	b.um(p, b.epoch, begin, 0)
 	b.um(end, b.epoch, done, 0)
 	for s := 1; s <= w.B; s++ {
-		b.sr(end, b.epoch, s, perStop[s])
+		b.sr(stops, b.epoch, s, perStop[s])
 	}
 	end.checks = b.stateReads(w.all())
 	p.checks = append(reads(opExists, true, "/admin/reassign_partitions"), end.checks...)
 	b.moving, b.finish = w.N(), end
+}
+
+// noteDeletions stores which replicas leave each topic, so that a successor could repeat their deletion.
+func (b *boss) noteDeletions(m *writes, leaderEpoch int32) {
+	const dir = "/admin/zkcontroller_delete_replicas"
+	m.next().Create(dir, "", 0)
+	for _, t := range b.w.Topics {
+		leaders, epochs := map[int]int32{}, map[int32]map[int]int32{}
+		for j := range t.N {
+			leaders[j] = b.w.Target[t.First+j][0]
+			for _, s := range b.w.Reps[t.First+j] {
+				if epochs[s] == nil {
+					epochs[s] = map[int]int32{}
+				}
+				epochs[s][j] = leaderEpoch
+			}
+		}
+		js, _ := json.Marshal(map[string]any{"leaders": leaders, "leader_epochs": epochs})
+		m.next().Create(dir+"/"+t.Name, string(js), 0)
+	}
 }
 
 func (b *boss) createPlan(w *World, ts []*Topic) *plan {
