@@ -58,7 +58,7 @@ var handlers = byEventType(
 	on(whileActive, (*Controller).onDeletionRetry),
 	on(whileActive, (*Controller).onFenceTimeout),
 	on(whileActive, (*Controller).onLingerOver),
-	on(whileActive, func(*Controller, context.Context, flushTopics) error { return nil }), // a flush follows every event
+	on(whileActive, (*Controller).onFlushTopics),
 )
 
 // handle runs the handler for a batch of events of one type.

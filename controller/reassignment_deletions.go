@@ -24,6 +24,7 @@ type owedDeletions struct {
 	emptied map[string]bool          // topics whose note may have to be removed
 	loaded  bool                     // the notes in ZooKeeper have been read in this term
 	hasDir  bool                     // their parent znode exists
+	noDir   *keptRead                // the failover's read, if it showed that there are none
 }
 
 // deletionNote has the deletions that are owed for one topic.

@@ -143,6 +143,16 @@ func (c *Controller) awaits(id kafka.BrokerID, d demotion, now time.Time) bool {
 	return false
 }
 
+// unanswered reports whether any request that may end a leadership is on its way.
+func (d demotions) unanswered() bool {
+	for _, r := range d {
+		if r.answered < r.demoting {
+			return true
+		}
+	}
+	return false
+}
+
 // nextDeadline returns the time until the first wait for a broker ends, and whether there is one.
 func (d demotions) nextDeadline(now time.Time) (wait time.Duration, ok bool) {
 	wait = demotionWait

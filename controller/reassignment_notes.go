@@ -97,7 +97,9 @@ func (c *Controller) lookForNotes(ctx context.Context) {
 	if c.opts.KafkaOrder {
 		c.ahead.fetch(ctx, []zkpaths.Read{listNotes})
 	}
-	if k := c.ahead.kept[listNotes]; k == nil || k.node.Code != zkpaths.NoNode {
+	if k := c.ahead.kept[listNotes]; k != nil && k.node.Code == zkpaths.NoNode {
+		c.owed.noDir = k
+	} else {
 		c.queue.Put(deletionNotesFound{})
 	}
 }
@@ -115,6 +117,9 @@ func (c *Controller) onDeletionNotesFound(ctx context.Context, _ deletionNotesFo
 func (c *Controller) loadNotes(ctx context.Context) error {
 	if c.owed.loaded {
 		return nil
+	}
+	if c.owed.noDir != nil { // only this controller creates it
+		c.ahead.kept = map[zkpaths.Read]*keptRead{listNotes: c.owed.noDir}
 	}
 	list, err := c.readOne(ctx, listNotes.Op, notesDir, false)
 	if err != nil {

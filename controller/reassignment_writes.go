@@ -26,6 +26,8 @@ type dirtyTopics struct {
 	topics map[string]map[int32]*dirtyPartition
 	done   map[kafka.TopicPartition][]kafka.BrokerID // the targets of completed moves, for B7
 	pause  time.Time                                 // earliest retry after a failure
+	// A flushTopics is in the queue, or is being handled. See flushDue.
+	queued, due bool
 }
 
 // dirtyPartition is a partition whose assignment in the topic znode is out of date.
@@ -44,11 +46,17 @@ type leftReplica struct {
 	after       demotion
 }
 
-// flushTopics is the timer event that retries the writes, or ends the wait for an old leader.
+// flushTopics is the event that makes the writes of a large plan, retries writes, or ends the wait for an old leader.
 type flushTopics struct{}
 
 func (flushTopics) Kind() events.Kind { return events.AlterPartitionReassignmentKind }
 func (flushTopics) Name() string      { return "FlushTopics" }
+
+// onFlushTopics leaves the work to the flushDue that follows every event.
+func (c *Controller) onFlushTopics(context.Context, flushTopics) error {
+	c.dirty.queued, c.dirty.due = false, true
+	return nil
+}
 
 // mark notes that the topic znode must be written for a partition.
 func (d *dirtyTopics) mark(tp kafka.TopicPartition) *dirtyPartition {
@@ -154,9 +162,19 @@ func (c *Controller) deleteLeft(topic string, chosen func(*dirtyPartition) bool)
 	}
 }
 
-// flushDue is flushAll, unless a write has just failed.
+// flushDue is flushAll, unless a write has just failed. While old leaders of a large plan have yet to answer, it
+// first lets the queued events pass: they may be those answers, each of which would cost its own writes.
 func (c *Controller) flushDue(ctx context.Context) error {
+	due := c.dirty.due || !c.manyMoves || !c.demotions.unanswered()
+	c.dirty.due = false
 	if len(c.dirty.topics) == 0 && len(c.dirty.done) == 0 {
+		return nil
+	}
+	if !due {
+		if !c.dirty.queued {
+			c.dirty.queued = true
+			c.queue.Put(flushTopics{})
+		}
 		return nil
 	}
 	now := c.opts.Now()
@@ -269,7 +287,11 @@ func (c *Controller) awaitsAny(d *dirtyPartition, now time.Time) (waits bool) {
 func (c *Controller) dropDoneEntries(ctx context.Context) error {
 	written := map[kafka.TopicPartition][]kafka.BrokerID{}
 	for tp, target := range c.dirty.done {
-		if c.dirty.marked(tp) == nil {
+		switch {
+		case c.dirty.marked(tp) != nil:
+		case c.planCzxid == 0 && !c.opts.KafkaOrder: // there was no admin znode, and a new one causes an event
+			delete(c.dirty.done, tp)
+		default:
 			written[tp] = target
 		}
 	}

@@ -239,6 +239,8 @@ func TestNotesThatCannotBeUsedHoldNothingUp(t *testing.T) {
 		t.Run(op, func(t *testing.T) {
 			c := soleCluster(t, kafka.V3_9IV0)
 			c.inject(Fault{Op: op, Path: decide.DeletionNotes + "*", Times: -1, Code: zkpaths.NoAuth})
+			c.depose() // notes are listed at a failover
+			c.stabilize()
 			for range 2 {
 				c.moveAway()
 				c.stabilize()

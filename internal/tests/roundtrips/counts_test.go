@@ -44,11 +44,12 @@ var table = []struct {
 	{"delete a topic with linger", deleteWithLinger, counts{5, 11}, counts{2, 9}},
 
 	{"start reassignments", startReassignments, counts{31, 36}, counts{4, 9}},
-	{"complete reassignments", completeReassignments, counts{78, 85}, counts{10, 17}},
+	{"complete reassignments", completeReassignments, counts{68, 74}, counts{9, 15}},
 	{"start reassignments by znode", startReassignmentsByZnode, counts{31, 36}, counts{4, 9}},
-	{"complete reassignments by znode", completeReassignmentsByZnode, counts{94, 106}, counts{10, 20}},
-	{"complete reassignments before 2.7", completeReassignmentsByISRWatch, counts{56, 64}, counts{560, 571}},
-	{"cancel reassignments", cancelReassignments, counts{92, 102}, counts{11, 17}},
+	{"complete reassignments by znode", completeReassignmentsByZnode, counts{93, 105}, counts{9, 19}},
+	{"complete reassignments before 2.7", completeReassignmentsByISRWatch, counts{51, 58}, counts{413, 419}},
+	{"complete reassignments of leaders", completeMovesOffTheLeaders, counts{6, 12}, counts{6, 12}},
+	{"cancel reassignments", cancelReassignments, counts{81, 91}, counts{9, 15}},
 	{"failover with replicas to delete", failoverWithDeletionNotes, counts{13, 14}, counts{13, 14}},
 	{"ListPartitionReassignments", listReassignments, counts{0, 0}, counts{0, 0}},
 

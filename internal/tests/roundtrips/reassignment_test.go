@@ -103,6 +103,19 @@ func completeReassignmentsByISRWatch(r *rig) {
 	r.expectDropped(victim)
 }
 
+// completeMovesOffTheLeaders ends a large plan that waits for the answers of several old leaders.
+func completeMovesOffTheLeaders(r *rig) {
+	r.size = max(r.size, 100)
+	r.reassigning(func() {
+		r.alterReassignments(func(p partition) events.ReassignmentRow {
+			return events.ReassignmentRow{Partition: p.TopicPartition, Target: append(kafka.Without(p.Replicas, ids{p.Leader}), spare)}
+		})
+	})
+	r.measure(func() { r.alterISRs(allReplicas) })
+	equal(r, "deleted replicas", r.brokers.deleted, r.size)
+	r.expectGone(decide.DeletionNotes)
+}
+
 func cancelReassignments(r *rig) {
 	r.reassigning(r.reassignByRequest)
 	r.measure(func() {

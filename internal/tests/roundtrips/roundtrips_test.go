@@ -29,7 +29,6 @@ func TestRoundTrips(t *testing.T) {
 var withoutRow = map[string]string{
 	"Expire":        "its handler does not use ZooKeeper",
 	"deletionRetry": "it repeats a deletion that ZooKeeper refused",
-	"flushTopics":   "it repeats the end of a reassignment that ZooKeeper refused",
 }
 
 func TestEveryEventHasARow(t *testing.T) {
