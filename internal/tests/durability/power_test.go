@@ -213,16 +213,16 @@ func TestEmptyBrokerReturnsWhileTheOthersAreCutOff(t *testing.T) {
 	})
 }
 
-// Brokers that keep their sessions for 45 s are alive, even if the controller cannot reach them.
+// Brokers that outlast their session timeout of 18 s are alive, even if the controller cannot reach them.
 func TestSilenceHasABound(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := threeBrokers(t)
 		s.silent.Store(true)
 		s.do("kill", 1)
-		time.Sleep(44 * time.Second)
+		time.Sleep(18 * time.Second)
 		s.wantState(1, 1, 2, 3)
-		time.Sleep(7 * time.Second)
+		time.Sleep(time.Second)
 		s.wantState(2, 2, 3)
 		s.silent.Store(false)
 		time.Sleep(time.Second)
@@ -247,22 +247,29 @@ func TestSilenceDoesNotCountWithoutZooKeeper(t *testing.T) {
 	})
 }
 
-// Nothing is expected of a registration behind which no broker has ever answered.
-func TestBrokersThatNeverAnsweredAreNotAwaited(t *testing.T) {
+// No process stands behind a persistent registration, so nothing is expected of it. An ephemeral one may be left
+// from a power failure, whether or not its broker has ever answered.
+func TestRegistrationsByHand(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		s := newSite(t, kafka.V3_9IV0)
-		s.addBroker(1, 18*time.Second, false)
-		s.addController(false)
-		byHand := zkpaths.Registration{Version: 4, Broker: kafka.Broker{Endpoints: s.plan(2).Broker.Endpoints}}
-		s.replicas = [][]kafka.BrokerID{{1, 2}}
-		_, err := s.zk.Write(t.Context(), zkpaths.Unfenced, []zkpaths.Write{
-			{Op: zkpaths.CreateEphemeral, Path: zkpaths.BrokerPath(2), Data: zkpaths.EncodeBroker(byHand)},
-			{Op: zkpaths.Create, Path: zkpaths.TopicPath(siteTopic), Data: []byte(`{"version":1,"partitions":{"0":[1,2]}}`)}})
-		s.must(err)
-		s.untilInSync()
-		s.do("kill", 1)
-		time.Sleep(time.Millisecond)
-		s.wantState(2, 2)
-	})
+	for op, wait := range map[zkpaths.WriteOp]time.Duration{zkpaths.Create: 0, zkpaths.CreateEphemeral: time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSite(t, kafka.V3_9IV0)
+			s.addBroker(1, 18*time.Second, false)
+			s.addController(false)
+			byHand := zkpaths.Registration{Version: 4, Broker: kafka.Broker{Endpoints: s.plan(2).Broker.Endpoints}}
+			s.replicas = [][]kafka.BrokerID{{1, 2}}
+			_, err := s.zk.Write(t.Context(), zkpaths.Unfenced, []zkpaths.Write{
+				{Op: op, Path: zkpaths.BrokerPath(2), Data: zkpaths.EncodeBroker(byHand)},
+				{Op: zkpaths.Create, Path: zkpaths.TopicPath(siteTopic), Data: []byte(`{"version":1,"partitions":{"0":[1,2]}}`)}})
+			s.must(err)
+			s.untilInSync()
+			s.do("kill", 1)
+			if wait > 0 { // the longest session that ZooKeeper grants
+				time.Sleep(wait)
+				s.wantState(1, 1, 2)
+			}
+			time.Sleep(2 * time.Second)
+			s.wantState(2, 2)
+		})
+	}
 }

@@ -63,9 +63,6 @@ func playAll(t *testing.T, scripts []script, againstItself bool) {
 	t.Cleanup(func() { fmt.Printf("%s: %v\n", t.Name(), &totals) })
 	for _, s := range scripts {
 		t.Run(s.Name, func(t *testing.T) {
-			if !againstItself {
-				skipKnownFault(t, s)
-			}
 			logs := *withLogs || *scriptsFlag != "" && !*shrinks
 			if !logs {
 				t.Parallel()
