@@ -39,7 +39,7 @@ func (c *Controller) onZkPartitionReassignment(ctx context.Context, e events.ZkP
 func (c *Controller) startZnodeMoves(ctx context.Context) (map[kafka.TopicPartition]bool, error) {
 	started := map[kafka.TopicPartition]bool{}
 	entries, stat, err := c.readReassignments(ctx)
-	if err != nil || len(entries) > 0 && !c.witnessed(events.ZkPartitionReassignment{}) {
+	if err != nil || len(entries) > 0 && !c.mayStartPlan() {
 		return nil, err
 	}
 	c.planCzxid = stat.Czxid

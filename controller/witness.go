@@ -4,9 +4,12 @@ import (
 	"context"
 	"slices"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Kafka's controller is a broker, so it writes only while some broker runs and reaches ZooKeeper. A controller that is
@@ -26,7 +29,7 @@ type witnesses interface {
 	// Ask puts a new question to the brokers, about a partition that they know. It does not wait.
 	Ask(about kafka.TopicPartition)
 	// Witnessed reports whether one of the brokers has reached ZooKeeper since the question. It waits only briefly.
-	// After a no, it queues a BrokerChange when the result may have changed.
+	// After a no, it queues a BrokerChange when the result may have changed. Without brokers it needs no question.
 	Witnessed(by []kafka.Broker) bool
 	// Withdraw ends the question.
 	Withdraw()
@@ -119,6 +122,18 @@ func (c *Controller) witnessed(ev events.Event) bool {
 	return false
 }
 
+// mayStartPlan is witnessed for /admin/reassign_partitions, which also waits while no broker is registered. Kafka's
+// failover elects leaders before it reads that znode, so no unclean election chooses a replica that the plan adds.
+func (c *Controller) mayStartPlan() bool {
+	if c.inOutage() && c.witnesses != nil && !c.witnesses.Witnessed(nil) {
+		c.repeats.Log(c.log.WithField("path", zkpaths.ReassignPartitions).WithField("remedy", "start a broker"), logrus.WarnLevel,
+			"the reassignment waits, because no broker is registered")
+		c.hold(events.ZkPartitionReassignment{})
+		return false
+	}
+	return c.witnessed(events.ZkPartitionReassignment{})
+}
+
 // withWitness wraps a handler that needs a witness from its first step.
 func withWitness[E events.Event](handle func(*Controller, context.Context, E) error) func(*Controller, context.Context, E) error {
 	return func(c *Controller, ctx context.Context, e E) error {
@@ -138,7 +153,7 @@ func (c *Controller) hold(batch ...events.Event) {
 // the wait of the held events, if one of the remaining brokers is a witness.
 func (c *Controller) mayChangeBrokers(failures int, remaining []kafka.Broker) bool {
 	w := &c.wait
-	if failures == 0 && !w.open && !w.failover {
+	if failures == 0 && !w.open && !w.failover && len(w.held) == 0 {
 		return true
 	}
 	further := failures > w.failures

@@ -74,6 +74,9 @@ func (q *Inquiries) openQuestion() (open *question, overdue bool) {
 
 // Witnessed implements the controller's witnesses. The caller has just read that the brokers are registered.
 func (q *Inquiries) Witnessed(by []kafka.Broker) bool {
+	if len(by) == 0 {
+		return false
+	}
 	open, overdue := q.openQuestion()
 	if !overdue && time.Since(open.posed) > answerWait { // the failure may be younger than the answers
 		q.Ask(open.about)
