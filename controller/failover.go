@@ -58,7 +58,8 @@ func (c *Controller) failover(ctx context.Context) error {
 	}
 	c.outbox.Metadata(c.state.BrokerIDs())
 	c.outbox.FlushUnlessHeld()
-	if unsettled := len(c.absentMembers()) > 0 || c.state.AnyMoving(); unsettled && !c.hasWitness(c.state.Brokers()) {
+	anyAbsent := len(c.absentMembers(func(kafka.BrokerID) bool { return true })) > 0
+	if unsettled := anyAbsent || c.state.AnyMoving(); unsettled && !c.hasWitness(c.state.Brokers()) {
 		c.wait.failover = true
 		c.warnNoWitness("leaders and ISRs stay as they are", c.state.Brokers())
 	}

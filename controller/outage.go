@@ -22,12 +22,12 @@ import (
 // inOutage reports whether ISRs may name dead brokers because no broker is registered.
 func (c *Controller) inOutage() bool { return len(c.state.BrokerIDs()) == 0 }
 
-// absentMembers returns the members of ISRs that are not registered, sorted.
-func (c *Controller) absentMembers() []kafka.BrokerID {
+// absentMembers returns the brokers that are not registered, but share an ISR with a chosen one. They are sorted.
+func (c *Controller) absentMembers(chosen func(kafka.BrokerID) bool) []kafka.BrokerID {
 	absent := map[kafka.BrokerID]bool{}
 	c.state.EachPartition(func(p *statemachine.Partition) {
 		for _, id := range p.ISR {
-			if !c.state.Registered(id) {
+			if !c.state.Registered(id) && slices.ContainsFunc(p.ISR, chosen) {
 				absent[id] = true
 			}
 		}
@@ -64,12 +64,13 @@ func (c *Controller) replaceBrokers(ctx context.Context, gone, started []kafka.B
 	return c.afterOutage(ctx)
 }
 
-// othersAreReturning reports whether the first brokers after an outage should wait for absent members of ISRs. Brokers
+// othersAreReturning reports whether the first brokers after an outage should wait for others in their ISRs. Brokers
 // that have only lost ZooKeeper still serve their clients, and register within moments of each other. To elect the
 // first of them everywhere would lose what the other leaders have not passed on yet.
 func (c *Controller) othersAreReturning(first []kafka.Broker) bool {
 	c.scheduled.cancel(events.BrokerChange{})
-	absent := kafka.Without(c.absentMembers(), brokerIDs(first))
+	back := brokerIDs(first)
+	absent := kafka.Without(c.absentMembers(func(id kafka.BrokerID) bool { return slices.Contains(back, id) }), back)
 	if c.witnesses != nil && len(absent) > 0 && c.witnesses.AnyRunning(absent) {
 		c.rec.now.AbsentBrokerAnswered = true
 		now := c.opts.Now()
