@@ -15,6 +15,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/admin/zkwait"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -54,6 +55,7 @@ type relay struct {
 	unchecked bool // it acts under its own name for clients whose rights were not checked
 	warned    sync.Once
 	spare     atomic.Pointer[spareConn]
+	waiting   zkwait.Limit // by registration: a broker with a new one has reached ZooKeeper
 
 	mu    sync.Mutex
 	known map[kafka.BrokerID]knownBroker
@@ -107,6 +109,7 @@ func (r *relay) ask(ctx context.Context, brokers []kafka.Broker, p relayedReques
 		switch {
 		case why == nil:
 			return resp, nil
+		case errors.Is(why, zkwait.ErrNotSent) && ctx.Err() == nil && !errors.Is(why, context.DeadlineExceeded): // it was skipped
 		case p.optional || errors.Is(why, errUnchecked):
 			return nil, why
 		case errors.Is(why, errNotServed):
@@ -180,36 +183,53 @@ func (r *relay) askOne(ctx context.Context, b kafka.Broker, p relayedRequest, tr
 	if err != nil {
 		return nil, false, err
 	}
-	defer func() {
-		if err != nil || !p.optional {
-			conn.Close()
-			return
-		}
-		time.AfterFunc(spareLifetime, func() { conn.Close() })
-		r.keep(&spareConn{conn, b})
-	}()
 	versions, err := r.versions(bounded, conn, b, p.once)
 	if err == nil && r.unchecked {
 		err = r.requireNoAuthorizer(bounded, conn)
 	}
+	served, ok := versions[p.req.Key()]
+	version := min(served.Max, max(p.req.GetVersion(), served.Min))
+	if asIs := version == p.req.GetVersion(); err == nil && !(ok && (asIs || translate)) {
+		err = errNotServed
+	}
 	if err != nil {
+		conn.Close()
 		return nil, false, err
 	}
-	served, ok := versions[p.req.Key()]
-	v := p.req.GetVersion()
-	switch {
-	case !ok:
-		return nil, false, errNotServed
-	case v >= served.Min && v <= served.Max && p.raw != nil:
-		resp, err = conn.Forward(bounded, p.raw)
-	case v >= served.Min && v <= served.Max:
-		resp, err = conn.Request(bounded, p.req)
-	case !translate:
-		return nil, false, errNotServed
-	default:
-		return translated(bounded, conn, p.req, min(served.Max, max(v, served.Min)))
+	resp, err = r.exchange(bounded, b, conn, p.req, func(ctx context.Context) (kmsg.Response, error) {
+		resp, err := p.send(ctx, conn, version)
+		if err == nil && p.optional {
+			r.keepNew(conn, b)
+		} else {
+			conn.Close()
+		}
+		return resp, err
+	})
+	return resp, !errors.Is(err, zkwait.ErrNotSent) && !errors.Is(err, errNotServed), err
+}
+
+// exchange calls send, which takes over conn, or else closes conn. A request that may wait for
+// ZooKeeper outlasts ctx, and keeps others of its kind from that broker until it is answered.
+func (r *relay) exchange(ctx context.Context, b kafka.Broker, conn *wire.Conn, req kmsg.Request, send func(context.Context) (kmsg.Response, error)) (kmsg.Response, error) {
+	if !zkwait.MayWait(req) {
+		return send(ctx)
 	}
-	return resp, true, err
+	resp, err := r.waiting.Do(ctx, fmt.Sprint(b.ID, "/", b.Epoch), send)
+	if errors.Is(err, zkwait.ErrNotSent) {
+		conn.Close()
+	}
+	return resp, err
+}
+
+// send sends the request at the given version.
+func (p relayedRequest) send(ctx context.Context, conn *wire.Conn, version int16) (kmsg.Response, error) {
+	switch {
+	case version != p.req.GetVersion():
+		return translated(ctx, conn, p.req, version)
+	case p.raw != nil:
+		return conn.Forward(ctx, p.raw)
+	}
+	return conn.Request(ctx, p.req)
 }
 
 // lacks reports whether a broker is known not to serve a request.
@@ -252,21 +272,21 @@ func (r *relay) markFailed(id kafka.BrokerID, p relayedRequest, why error) {
 }
 
 // translated sends req at another version, provided that no field is lost.
-func translated(ctx context.Context, conn *wire.Conn, req kmsg.Request, version int16) (resp kmsg.Response, sent bool, err error) {
+func translated(ctx context.Context, conn *wire.Conn, req kmsg.Request, version int16) (kmsg.Response, error) {
 	asked := req.GetVersion()
 	if find, ok := req.(*kmsg.FindCoordinatorRequest); ok && asked >= 4 && version < 4 {
-		resp, err := findOneByOne(ctx, conn, find, version)
-		return resp, true, err
+		return findOneByOne(ctx, conn, find, version)
 	}
 	other, err := convertVersion(req, version)
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
-	if resp, err = conn.Request(ctx, other); err != nil {
-		return nil, true, err
+	resp, err := conn.Request(ctx, other)
+	if err != nil {
+		return nil, err
 	}
 	resp.SetVersion(asked)
-	return resp, true, nil
+	return resp, nil
 }
 
 // convertVersion converts a request to another version. It returns errNotServed if a field would be lost.

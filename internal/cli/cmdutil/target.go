@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/admin/zkwait"
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
@@ -94,6 +95,7 @@ type Connection struct {
 
 	Admin      clusteradmin.Admin // nil while not connected
 	disconnect func()
+	unanswered zkwait.Limit // outlasts each client, as the requests do
 }
 
 // BrokersOnly annotates a command that does not work with --zookeeper.
@@ -181,6 +183,7 @@ func (c *Connection) connect(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		client.Unanswered = &c.unanswered
 		c.Admin, c.disconnect = clusteradmin.ByRequest{Client: client, Timeout: c.timeout, DirPlan: c.dirPlan}, client.Close
 		return nil
 	}

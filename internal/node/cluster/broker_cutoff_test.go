@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"net"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -180,5 +182,30 @@ func TestBrokerWithASilentZooKeeperCountsAsCutOff(t *testing.T) {
 		if r.answerWithin(time.Second, r.broker, offsetInZooKeeper()) != nil || r.brokerAnswers() {
 			r.Error("the broker answers")
 		}
+	})
+}
+
+func TestRelayHoldsOneThreadOfACutOffBroker(t *testing.T) {
+	withCutOffRig(t, brokerport.Settings{"num.io.threads": "2", "min.insync.replicas": "2"}, func(r cutOffRig) {
+		at := address(r.controller.Advertised()[0])
+		minISR := func() string {
+			resp := r.answerWithin(time.Minute, at, configsOf(kmsg.ConfigResourceTypeTopic, "t", "min.insync.replicas"))
+			return *resp.(*kmsg.DescribeConfigsResponse).Resources[0].Configs[0].Value
+		}
+		r.line.cut(true)
+		var clients sync.WaitGroup
+		for i := range 3 {
+			clients.Go(func() { minISR() })
+			clients.Go(func() {
+				r.answerWithin(time.Minute, at, &kmsg.CreateTopicsRequest{Version: 5, TimeoutMillis: 1000,
+					Topics: []kmsg.CreateTopicsRequestTopic{{Topic: fmt.Sprint("new", i), NumPartitions: 1, ReplicationFactor: 1}}})
+			})
+		}
+		clients.Wait()
+		if minISR(); !r.brokerAnswers() {
+			r.Error("the controller has used up the broker's threads")
+		}
+		r.line.cut(false)
+		r.until("the broker is asked again", func() bool { return minISR() == "2" })
 	})
 }

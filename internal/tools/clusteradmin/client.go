@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/admin/zkwait"
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
@@ -18,6 +19,9 @@ type Client struct {
 	*kgo.Client
 	settings clientconfig.Config
 	seed     string // the first bootstrap server
+
+	// Unanswered limits the requests that may wait for ZooKeeper. A client that replaces another must take it over.
+	Unanswered *zkwait.Limit
 }
 
 // NewClient returns a client that finds the controller and retries when it moves.
@@ -31,10 +35,14 @@ func NewClient(servers string, timeout time.Duration, settings clientconfig.Conf
 	if err != nil {
 		return Client{}, errkind.Usage.Errorf("--bootstrap-server %s: %w", servers, err)
 	}
-	return Client{client, settings, seeds[0]}, nil
+	return Client{client, settings, seeds[0], new(zkwait.Limit)}, nil
 }
 
 func (c Client) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	if c.isLimited(req) {
+		resp, err := c.requestLimited(ctx, anyBroker, req)
+		return resp, c.explain(ctx, req, err)
+	}
 	resp, err := c.Client.Request(ctx, req)
 	return resp, c.explain(ctx, req, err)
 }
@@ -66,6 +74,10 @@ type oneBroker struct {
 }
 
 func (b oneBroker) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	if b.client.isLimited(req) {
+		resp, err := b.client.requestLimited(ctx, b.id, req)
+		return resp, b.client.explain(ctx, req, err)
+	}
 	resp, err := b.client.Client.Broker(b.id).Request(ctx, req)
 	return resp, b.client.explain(ctx, req, err)
 }
