@@ -10,6 +10,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
@@ -50,43 +51,38 @@ func clearanceOf(o controller.Options) controller.Clearance {
 func (a *adoption) update(brokers []brokerFacts) {
 	a.defaults = nil
 	c := &a.chosen
-	off := func(v, other bool) bool { return !v && other }
-	choose(a, brokers, versionKey, &c.Version, kafka.ParseProtocolVersion, kafka.ProtocolVersion.Less)
-	choose(a, brokers, deletionKey, &c.DeleteTopics, parseSwitch, off)
+	choose(a, brokers, versionKey, &c.Version, kafka.ParseProtocolVersion)
+	choose(a, brokers, deletionKey, &c.DeleteTopics, parseSwitch)
 	// Without a broker nothing can be deleted, so waiting for the first one's answer costs little.
 	_, given := a.given[deletionKey]
 	a.heard = a.heard || given || slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.settings != nil }) ||
 		len(brokers) > 0 && !slices.ContainsFunc(brokers, func(b brokerFacts) bool { return !b.silent })
 	c.HoldDeletions = !a.heard
-	choose(a, brokers, setting.UncleanKey, &c.UncleanElection, parseSwitch, off)
+	choose(a, brokers, setting.UncleanKey, &c.UncleanElection, parseSwitch)
 	a.updateFiles(brokers)
-	choose(a, brokers, "default.replication.factor", &c.DefaultReplication, parseWhole, greater)
-	choose(a, brokers, "num.partitions", &c.DefaultPartitions, parseWhole, greater)
-	choose(a, brokers, "auto.leader.rebalance.enable", &c.AutoRebalance, parseSwitch, off)
-	choose(a, brokers, "leader.imbalance.per.broker.percentage", &c.ImbalancePercent, parseWhole, greater)
+	choose(a, brokers, "default.replication.factor", &c.DefaultReplication, parseWhole)
+	choose(a, brokers, "num.partitions", &c.DefaultPartitions, parseWhole)
+	choose(a, brokers, "auto.leader.rebalance.enable", &c.AutoRebalance, parseSwitch)
+	choose(a, brokers, "leader.imbalance.per.broker.percentage", &c.ImbalancePercent, parseWhole)
 	seconds := int32(min(c.ImbalanceCheck/time.Second, 1<<31-1))
-	if choose(a, brokers, "leader.imbalance.check.interval.seconds", &seconds, parseWhole, greater) {
+	if choose(a, brokers, "leader.imbalance.check.interval.seconds", &seconds, parseWhole) {
 		c.ImbalanceCheck = time.Duration(seconds) * time.Second
 	}
-	choose(a, brokers, "remote.log.storage.system.enable", &c.TieredStorage, parseSwitch, off)
+	choose(a, brokers, "remote.log.storage.system.enable", &c.TieredStorage, parseSwitch)
 }
 
 // choose sets *own to the brokers' value of a key unless the user gave one, and reports whether that changed it.
-func choose[T comparable](a *adoption, brokers []brokerFacts, key string, own *T, parse func(string) (T, error), safer func(v, other T) bool) bool {
+func choose[T comparable](a *adoption, brokers []brokerFacts, key string, own *T, parse func(string) (T, error)) bool {
+	k, _ := configkeys.Find(key)
+	files := slicesx.Map(brokers, func(b brokerFacts) string { return b.settings[key] })
 	var best T
 	var from *brokerFacts
-	disagree := false
-	k, _ := configkeys.Find(key)
-	for i, b := range brokers {
-		v, err := parse(b.settings[key])
-		if err != nil || k.Check(b.settings[key]) != "" {
-			continue // it has not answered, or its release lacks the key
-		}
-		disagree = disagree || from != nil && v != best
-		if from == nil || safer(v, best) {
+	if i := setting.Adopted(key, files); i >= 0 {
+		if v, err := parse(files[i]); err == nil {
 			best, from = v, &brokers[i]
 		}
 	}
+	disagree := slices.ContainsFunc(files, func(text string) bool { v, err := parse(text); return err == nil && v != best })
 	_, given := a.given[key]
 	dynamic := k.Is(configkeys.Dynamic) // the files are not the whole truth, so reportUnclean does the talking
 	switch {
@@ -122,8 +118,6 @@ func parseWhole[T int | int16 | int32](s string) (T, error) {
 	}
 	return T(n), err
 }
-
-func greater[T int | int16 | int32](v, other T) bool { return v > other }
 
 // reportSilence names the defaults in use if no broker has ever answered.
 func (a *adoption) reportSilence(brokers []brokerFacts, beforeElection, hasTopics bool) {

@@ -78,6 +78,21 @@ func TestStaticSettingsOfBrokers(t *testing.T) {
 	found(t, run(t, given(), Stop{ids{12}}, o), "error under-min-isr log-0", "warning settings-differ "+minISRKey+": 2 (file) or 1")
 }
 
+func TestStaticSettingsUnderADedicatedController(t *testing.T) {
+	dedicated := func(g *treetest.Builder) { g.Controller(1000) }
+	r := run(t, given(dedicated), Stop{ids{12}}, asked(static(uncleanKey, "true", 13), static(deleteKey, "false", 14)))
+	equal(t, "{key:unclean.leader.election.enable,value:false,from:brokers 11, 12 and 14}", r.Assumed[1])
+	equal(t, "{key:delete.topic.enable,value:false,from:broker 14}", r.Assumed[3])
+
+	// Only broker 14's file forbids unclean elections, and its dynamic value hides that.
+	r = run(t, given(dedicated, state(log0, 11, 11), configured("brokers/14", uncleanKey, "true")), Stop{ids{11}}, asked(static(uncleanKey, "true", 11, 12, 13)))
+	found(t, r, "error unclean-election log-0")
+
+	o := asked()
+	o.Settings = Settings{Version: kafka.V3_9IV0, MinISR: 1, Origins: map[string]string{deleteKey: "file"}}
+	found(t, run(t, given(dedicated), Stop{ids{12}}, o), "warning settings-differ "+deleteKey+": controller 1000 applies false, and the result may change if broker 11 becomes")
+}
+
 func TestNotChecked(t *testing.T) {
 	notChecked := func(r *Report, want string) {
 		t.Helper()

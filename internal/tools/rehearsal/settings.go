@@ -47,17 +47,44 @@ func (r *rehearsal) learnSettings() {
 	given := s.Origins
 	s.Origins = map[string]string{} // the caller's map stays as it is
 	maps.Copy(s.Origins, given)
-	trueFirst := func(a, b bool) bool { return a && !b }
 	takeAnswers(r, versionKey, &s.Version, kafka.ParseProtocolVersion, kafka.ProtocolVersion.Less)
-	takeAnswers(r, uncleanKey, &s.UncleanElection, parseBool, trueFirst)
+	r.takeSwitch(uncleanKey, &s.UncleanElection)
 	takeAnswers(r, minISRKey, &s.MinISR, strconv.Atoi, func(a, b int) bool { return a > b })
-	takeAnswers(r, deleteKey, &s.DeleteTopics, parseBool, trueFirst)
+	r.takeSwitch(deleteKey, &s.DeleteTopics)
 	if r.opts.InferRelease {
 		r.inferRelease()
 	}
 }
 
 func parseBool(s string) (bool, error) { return strconv.ParseBool(strings.ToLower(s)) }
+
+// takeSwitch is takeAnswers for a switch that only the controller applies. One that is no broker keeps the value
+// that it was given, and otherwise adopts the most cautious one.
+func (r *rehearsal) takeSwitch(key string, value *bool) {
+	if !r.dedicated() {
+		takeAnswers(r, key, value, parseBool, func(a, b bool) bool { return a && !b })
+		return
+	}
+	var files []string
+	who := map[bool][]kafka.BrokerID{}
+	for _, b := range r.askedBrokers() {
+		text, known := b.Static(key)
+		// The rehearsal's controller has one file for all brokers, so a file that a dynamic value hides must not count.
+		hidden := key == uncleanKey && inforce.Settings{Cluster: r.cluster}.Of(nil, b.ID, key).From == setting.Broker
+		if on, valid := kafka.ParseBool(text); known && valid && !hidden {
+			files, who[on] = append(files, text), append(who[on], b.ID)
+		}
+	}
+	origins := r.opts.Settings.Origins
+	if i := setting.Adopted(key, files); i >= 0 && origins[key] == "" {
+		*value, _ = kafka.ParseBool(files[i])
+		origins[key] = humanize.Brokers(who[*value])
+	}
+	if others := who[!*value]; others != nil {
+		r.warn("settings-differ", key, fmt.Sprintf("it is %v (%s) or %v (%s); controller %d applies %[1]v, and the result may change if broker %[6]d becomes the controller",
+			*value, origins[key], !*value, humanize.Brokers(others), r.controllerID(), others[0]), "")
+	}
+}
 
 // takeAnswers sets a value to the one that the brokers have. Any broker can become controller
 // or leader, so where they differ, also from a value that was given, it takes the riskiest.
