@@ -22,7 +22,7 @@ const (
 	Topics                     // Metadata for all topics
 	// TopicsIfNeeded, with LogDirs, is Topics unless every broker is AsAssigned.
 	TopicsIfNeeded
-	// ControllerListeners is Cluster.ControllerLacks. It needs Client.Probe.
+	// ControllerListeners is Cluster.ControllerLacks and ControllerErr. It needs Client.Probe.
 	ControllerListeners
 	// LeaderlessLogs is Broker.Leaderless.
 	LeaderlessLogs
@@ -75,6 +75,9 @@ type Cluster struct {
 	Topics Answer[[]Topic]
 	// ControllerLacks has the listeners of a broker that a dedicated controller is known to lack.
 	ControllerLacks []string
+	// ControllerErr says why the address that brokers list for a dedicated controller does not lead to it. It is
+	// ErrOtherBroker, ErrOtherCluster, ErrUnreachable or nil.
+	ControllerErr error
 	// Uneven is sorted. NotReadTwice counts the partitions that may belong to it, but were too many to find out.
 	Uneven       []Uneven
 	NotReadTwice int

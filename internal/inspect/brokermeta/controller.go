@@ -2,6 +2,8 @@ package brokermeta
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -10,17 +12,55 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
+func (q *inquiry) find(id kafka.BrokerID) int {
+	return slices.IndexFunc(q.zk.Brokers, func(r zkmeta.Broker) bool { return r.ID == id })
+}
+
+// probesController reports whether the controller is no broker, and may be contacted.
+func (q *inquiry) probesController() bool {
+	holder := q.zk.Controller
+	return q.Probe && holder.Status == zkmeta.Present && holder.Payload.KRaftEpoch == zkpaths.NoKRaftEpoch && q.find(holder.Payload.Broker) < 0
+}
+
+// checkController returns Cluster.ControllerErr for the address that b lists. A failed login or a late answer
+// does not show who is there, and is no error.
+func (q *inquiry) checkController(ctx context.Context, b *Broker) error {
+	id := q.zk.Controller.Payload.Broker
+	i := slices.IndexFunc(b.Peers, func(p Peer) bool { return p.ID == id })
+	if !q.probesController() || i < 0 {
+		return nil
+	}
+	address := b.Peers[i].Address
+	for _, r := range q.zk.Brokers {
+		if slices.ContainsFunc(r.Payload.Endpoints, func(e kafka.Endpoint) bool { return strings.EqualFold(hostPort(e.Host, e.Port), address) }) {
+			return failure{ErrOtherBroker, fmt.Errorf("broker %d has registered %s", r.ID, address)}
+		}
+	}
+	if _, err := q.reachable(ctx, []endpoint{{address, q.Config.Protocol}}); err != nil {
+		if !slices.Contains(b.Peers, Peer{b.ID, b.Address}) {
+			return nil // a bootstrap server led to b, so the published addresses may all be out of reach
+		}
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, q.Timeout/4)
+	defer cancel()
+	conn, there := q.greet(ctx, address)
+	if there.Err == nil {
+		defer conn.Close()
+		_, there.Err = conn.settings(ctx, id)
+	}
+	if errors.Is(there.Err, ErrOtherBroker) || errors.Is(there.Err, ErrOtherCluster) {
+		return there.Err
+	}
+	return nil
+}
+
 // controllerLacks returns the listeners of b on which clients do not find a controller that is no broker. No znode
 // has such a controller's listeners. A broker lists it on those that it has, and it can name the rest itself.
 // The result is empty if it is found on none: it then serves no clients by design, or nothing is known.
 func (q *inquiry) controllerLacks(ctx context.Context, b *Broker) (lacks []string) {
-	holder := q.zk.Controller
-	find := func(id kafka.BrokerID) int {
-		return slices.IndexFunc(q.zk.Brokers, func(r zkmeta.Broker) bool { return r.ID == id })
-	}
-	i, id := find(b.ID), holder.Payload.Broker
-	if !q.Probe || holder.Status != zkmeta.Present || holder.Payload.KRaftEpoch != zkpaths.NoKRaftEpoch ||
-		find(id) >= 0 || i < 0 || len(q.zk.Brokers[i].Payload.Endpoints) < 2 {
+	i, id := q.find(b.ID), q.zk.Controller.Payload.Broker
+	if !q.probesController() || i < 0 || len(q.zk.Brokers[i].Payload.Endpoints) < 2 {
 		return nil
 	}
 	var address string

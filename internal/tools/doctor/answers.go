@@ -26,10 +26,12 @@ var answerRules = []rule{
 	{"topic-not-in-zookeeper", report.Error, findTopicNotInZooKeeper, "brokers serve a topic that has no znodes", "restart nothing, and restore the znodes"},
 	{"topic-id-changed", report.Error, findTopicIDChanged, "the brokers or --baseline have another id for a topic", "restart nothing, restore the id, and elect a new controller"},
 	{"controller-not-heard", report.Error, findControllerNotHeard, "all brokers name another controller than ZooKeeper", "repair its connections, or elect a new controller"},
+	{"controller-address-wrong", report.Error, findControllerAddressWrong, "the address of a dedicated controller leads to another server", "correct `--advertised-listener` of `run`"},
 	{"broker-out-of-date", report.Error, findBrokerOutOfDate, "a broker no longer hears the controller", "repair the connection, or restart the broker"},
 	{"views-differ", report.Error, findViewsDiffer, "brokers and ZooKeeper differ for an unknown reason", "restart nothing until you know which side is right"},
 	{"reassignment-stalled", report.Error, findReassignmentStalled, "the new replicas of a reassignment do not grow", "read the broker's log, or raise the throttle"},
 	{"hanging-transaction", report.Error, findHangingTransactions, "a transaction is open beyond the brokers' maximum timeout", "abort it with `kafka-transactions.sh`, unless its coordinator still has it; this is a warning if only the producer's timestamp shows its age"},
+	{"controller-unreachable", report.Warning, findControllerUnreachable, "a dedicated controller accepts no connection from a host that reaches the brokers", "check the process, `--advertised-listener` and the network"},
 	{"controller-lacks-listener", report.Warning, findControllerLacksListener, "a dedicated controller lacks one of the brokers' listeners", "add the listener to `run`, or leave the role to the brokers"},
 	{"stray-replica", report.Warning, findStrayReplicas, "a broker stores a replica that is not assigned to it", "move its files away while the broker is stopped"},
 }

@@ -144,6 +144,10 @@ var answerScenarios = []answerScenario{
 	{"a silent broker", nil, func(a answers) { a.silence(12, brokermeta.ErrNoAnswer) }, "e broker-not-answering|broker 12|", ""},
 	{"a broker of another cluster", nil, func(a answers) { a.silence(12, brokermeta.ErrOtherCluster) }, "e broker-not-answering|broker 12|another cluster", "advertised.listeners"},
 	{"a silent bootstrap server", nil, func(a answers) { *a.Cluster = brokermeta.Cluster{BootstrapErr: brokermeta.ErrNoAnswer} }, "e broker-not-answering|bootstrap server|", ""},
+	{"another server at the controller's address", func(g tree) { g.Controller(1000) }, func(a answers) { a.ControllerErr = brokermeta.ErrOtherBroker },
+		"e controller-address-wrong|/controller|another broker answers", "run doctor from there"},
+	{"a controller that accepts no connection", func(g tree) { g.Controller(1000) }, func(a answers) { a.ControllerErr = brokermeta.ErrUnreachable },
+		"w controller-unreachable|/controller|controller 1000", "session"},
 	{"a listener that the controller lacks", func(g tree) { g.Controller(1000) }, func(a answers) { a.ControllerLacks = []string{"PLAINTEXT", "ON_NO_BROKER"} },
 		"w controller-lacks-listener|/controller|listener PLAINTEXT", "PLAINTEXT://HOST:PORT"},
 	{"no metadata", nil, func(a answers) {

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"errors"
 	"maps"
 	"net/netip"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -60,6 +62,25 @@ func findControllerLacksListener(c *check) {
 		c.cluster.Controller.Payload.Broker, humanize.Series(lacks)).
 		remedy("it can serve them", "add "+strings.Join(addresses, ",")+" to its --listener, and restart it").
 		remedy("they need Kerberos", "stop it, and leave the role to the brokers")
+}
+
+func findControllerAddressWrong(c *check) {
+	if c.comparable() && c.answers.ControllerErr != nil && !errors.Is(c.answers.ControllerErr, brokermeta.ErrUnreachable) && c.holdsAt(zkpaths.Controller) {
+		c.add(zkpaths.Controller, "the address of controller %d leads to another server (%v); ISR changes and requests to create, delete or reassign topics go there",
+			c.cluster.Controller.Payload.Broker, c.answers.ControllerErr).
+			remedy("the address means another host where the brokers run", "run doctor from there").
+			remedy("not", "correct its --advertised-listener and restart it, or stop it so that a broker takes the role")
+	}
+}
+
+// findControllerUnreachable only warns, because the brokers may have a route that this host lacks.
+func findControllerUnreachable(c *check) {
+	if c.comparable() && errors.Is(c.answers.ControllerErr, brokermeta.ErrUnreachable) && c.holdsAt(zkpaths.Controller) {
+		c.add(zkpaths.Controller, "controller %d accepts no connection from here, although the brokers do (%v); if they cannot reach it either, no ISR can change from Kafka 2.7 on",
+			c.cluster.Controller.Payload.Broker, c.answers.ControllerErr).
+			remedy("it has crashed", "wait until its session ends").
+			remedy("it runs", "check its --advertised-listener and the firewall, or stop it so that a broker takes the role")
+	}
 }
 
 // local reports whether a host name leads each machine to itself.

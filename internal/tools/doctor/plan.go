@@ -28,7 +28,7 @@ var remedyOrder = slices.Concat(
 	// Every later step needs a controller that can write and that reaches the brokers.
 	[]string{"controller-epoch-missing", "controller-epoch-behind", "persistent-registration", "no-controller", "stale-controller",
 		"duplicate-endpoint", "incompatible-features", "broker-unreachable", "broker-login-fails", "broker-not-answering", "broker-without-metadata",
-		"controller-not-heard", "broker-out-of-date", "views-differ"},
+		"controller-address-wrong", "controller-unreachable", "controller-not-heard", "broker-out-of-date", "views-differ"},
 	// An election chooses from the replica list, so that must name the brokers with the records.
 	[]string{"topic-vanished", "replicas-edited", "partition-0-missing", "partition-gap", "empty-replicas", "duplicate-replica", "isr-outside-assignment", "leader-outside-isr"},
 	// A partition needs a leader before an empty broker joins it, and before it can be reassigned.
