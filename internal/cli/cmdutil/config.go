@@ -46,9 +46,17 @@ func ConfigFile(cmd *cobra.Command) string {
 
 // ReadConfig reads all sources of a command, and returns the logger that they describe.
 func ReadConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
+	return ReadConfigWith(cmd, nil)
+}
+
+// ReadConfigWith is ReadConfig with implied flags, by key. The flags that were given win.
+func ReadConfigWith(cmd *cobra.Command, implied map[string]config.Flag) (*config.Config, *logrus.Logger, error) {
 	keys, err := keysOfFlags(cmd.Flags())
 	if err != nil {
 		return nil, nil, err
+	}
+	for key, flag := range implied {
+		keys[key] = cmp.Or(keys[key], flag)
 	}
 	// Only servers and config show can set any key. For the other commands the variable is an address to call, on any host.
 	set := cmd.Flags().Lookup("set")

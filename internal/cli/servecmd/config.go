@@ -30,7 +30,7 @@ that would keep a broker from starting.`,
 	format := cmdutil.FormatFlag(show)
 	cmdutil.ZooKeeperFlag(show.Flags())
 	cmdutil.KeyFlag(show.Flags(), "broker-id", "broker.id", "the controller's id")
-	cmdutil.KeyFlag(show.Flags(), "listener", "listeners", "NAME://HOST:PORT")
+	listenerFlag(show.Flags(), "listener", "listeners", listenerUsage)
 	cmdutil.SetKeyFlag(show.Flags())
 	show.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, log, err := readConfig(cmd)

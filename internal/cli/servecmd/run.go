@@ -24,7 +24,7 @@ const takeOverWait = time.Minute
 func runCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "run", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run a controller, active or standby", Args: cobra.NoArgs,
-		Long: `Takes part in the election for /controller, and controls the cluster while elected. Without --listener it accepts no requests, which is enough for brokers before 2.7-IV2. It adopts the brokers' settings that you did not set, and stays on standby if it would harm the cluster or would have to guess its protocol version. On SIGINT or SIGTERM it resigns and exits. See docs/running.md.`,
+		Long: `Takes part in the election for /controller, and controls the cluster while elected. Without --listener it accepts no requests, which is enough for brokers before 2.7-IV2. It adopts the brokers' settings that you did not set, and stays on standby if it would harm the cluster or would have to guess its protocol version. It refuses an address that leads to another server, and yields the role if a working broker is cut off from it. On SIGINT or SIGTERM it resigns and exits. See docs/running.md.`,
 		Example: `  # Take the role from Kafka's controller. Brokers must reach the listener.
   zkcontroller run --zookeeper 127.0.0.1:2181 --broker-id 1000 \
     --listener PLAINTEXT://127.0.0.1:9090 --take-over
@@ -35,15 +35,15 @@ func runCommand() *cobra.Command {
 	f := cmd.Flags()
 	cmdutil.ZooKeeperFlag(f)
 	cmdutil.KeyFlag(f, "broker-id", "broker.id", "the controller's id; no broker may have it")
-	cmdutil.KeyFlag(f, "listener", "listeners", "NAME://HOST:PORT, comma-separated")
-	cmdutil.KeyFlag(f, "advertised-listener", "advertised.listeners", "address published to brokers and clients; defaults to the listener")
+	listenerFlag(f, "listener", "listeners", listenerUsage)
+	listenerFlag(f, "advertised-listener", advertisedKey, "address published to brokers and clients, comma-separated or repeated; defaults to the listener, also with a registered broker's file")
 	cmdutil.KeyFlag(f, "rack", "broker.rack", "rack published with the listener")
 	cmdutil.KeyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "such as 2.4, 2.7-IV2, 0.10.2.2; defaults to the brokers', or else 3.9")
 	cmdutil.KeyFlag(f, "admin", "zkc.admin", "loopback `PORT` for the dashboard, metrics and probes")
 	cmdutil.KeyFlag(f, "zk-batch", "zkc.zk.batch", "writes per ZooKeeper transaction; 1 writes in the same order as Kafka")
 	takeOver := f.Bool("take-over", false, "take the role from the present controller, once, in a quiet moment or after a minute; never from a KRaft controller")
 	register := f.Bool("register", false, "appear below /brokers/ids while elected, which brokers up to 2.8 need for a controlled shutdown")
-	allowUnsafe := f.Bool("allow-unsafe", false, "take the role even if that would harm the cluster, and only warn")
+	allowUnsafe := f.Bool("allow-unsafe", false, "take and keep the role even if that would harm the cluster, and only warn")
 	cmdutil.SetKeyFlag(f)
 	var eventLog eventLogFlags
 	eventLog.add(f, "append every event to `FILE` as JSON Lines")
@@ -52,8 +52,11 @@ func runCommand() *cobra.Command {
 			return err
 		}
 		const parts = configkeys.Run | configkeys.Controller | configkeys.ZooKeeperClient
-		c, log, err := loadConfigFor(cmd, parts)
+		c, log, file, err := readRunConfig(cmd)
 		if err != nil {
+			return err
+		}
+		if err := checkConfig(cmd, c, log, parts, nodeSecurity); err != nil {
 			return err
 		}
 		if err := cmdutil.NeedZooKeeper(c); err != nil {
@@ -76,6 +79,11 @@ func runCommand() *cobra.Command {
 		o.Preflight, o.AllowUnsafe = true, *allowUnsafe
 		if o.Security, err = nodeSecurity(c, parts); err != nil {
 			return err
+		}
+		if file != nil {
+			if c, err = chooseAdvertised(cmd, c, file, o.ZooKeeper); err != nil {
+				return cmdutil.UnlessInterrupted(cmd.Context(), err)
+			}
 		}
 		o.Record, o.RecordMax = eventLog.path, eventLog.max
 		o.Listeners, o.Admin, o.Settings = controllerListeners(c), c.Admin, brokerSettings(c)
