@@ -126,7 +126,7 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 		options := c.endpointOptions(l.name)
 		options.Limits = limits
 		c.addRelay(&options)
-		e := endpoint.Serve(l.Listener, options)
+		e := endpoint.Serve(c.preflight.Counted(l.Listener), options)
 		c.ends = append(c.ends, e.Close)
 		c.log.WithFields(logrus.Fields{"listener": l.name, "address": e.Addr().String()}).Info("listening")
 	}

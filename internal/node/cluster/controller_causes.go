@@ -7,6 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/node/dedicated"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -50,17 +51,27 @@ func (p *controllerNode) tracksCauses() bool { return p.o.Record != "" || p.deci
 
 // requestLoop returns the queue as the ports see it.
 func (p *controllerNode) requestLoop() endpoint.Loop {
-	if !p.tracksCauses() {
+	if !p.tracksCauses() && p.preflight == nil {
 		return p.queue
 	}
-	return requestQueue{p.queue}
+	return requestQueue{p.queue, p.preflight, !p.tracksCauses()}
 }
 
-type requestQueue struct{ *controller.Queue }
+type requestQueue struct {
+	*controller.Queue
+	preflight *dedicated.Preflight // may be nil
+	bare      bool                 // causes are not recorded
+}
 
 // PutRequest is called by package endpoint in place of Put.
 func (q requestQueue) PutRequest(ev events.Event, request, from string) {
-	q.Put(cause.Wrap(ev, cause.Cause{Request: request, From: from}))
+	if change, ok := ev.(events.AlterPartition); ok {
+		q.preflight.Arrived(change.Broker)
+	}
+	if !q.bare {
+		ev = cause.Wrap(ev, cause.Cause{Request: request, From: from})
+	}
+	q.Put(ev)
 }
 
 // processCause explains an event that came unwrapped: the process itself queued it.

@@ -118,12 +118,12 @@ func TestRecordFileTellsRunsTimersBatchesAndRefusals(t *testing.T) {
 		r.handle(t, r.due...)
 		replies := 0
 		alter := events.AlterPartition{Reply: func(kafka.ErrorCode, []events.AlterPartitionResult) { replies++ }}
-		requestQueue{r.queue}.PutRequest(alter, "AlterPartition", "a:1")
-		requestQueue{r.queue}.PutRequest(alter, "AlterPartition", "b:1")
+		requestQueue{Queue: r.queue}.PutRequest(alter, "AlterPartition", "a:1")
+		requestQueue{Queue: r.queue}.PutRequest(alter, "AlterPartition", "b:1")
 		r.handle(t, events.StopReplicaResponse{Broker: 3, Request: &control.StopReplicaRequest{Partitions: make([]control.StopPartition, 2)},
 			Errors: map[kafka.TopicPartition]kafka.ErrorCode{{Topic: "good"}: kafka.NoError, {Topic: "bad"}: kafka.StaleControllerEpoch}})
 		r.queue.Close()
-		requestQueue{r.queue}.PutRequest(alter, "AlterPartition", "preempted:1")
+		requestQueue{Queue: r.queue}.PutRequest(alter, "AlterPartition", "preempted:1")
 		if replies != 3 {
 			t.Errorf("%d of 3 requests were answered", replies)
 		}

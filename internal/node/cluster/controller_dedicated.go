@@ -7,6 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/dedicated"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
@@ -18,6 +19,7 @@ func (p *controllerNode) newPreflight() *dedicated.Preflight {
 		Session:    p.session.Load,
 		Shown:      p.shown,
 		Brokers:    p.inquiries,
+		State:      func() *statemachine.Context { return p.controller.State() },
 		SetVersion: func(v kafka.ProtocolVersion) { p.dispatcher.setVersion(v) },
 		Put:        func(ev events.Event) { p.queue.Put(ev) }})
 }

@@ -65,7 +65,7 @@ func (r runRig) startBroker(id kafka.BrokerID, release string, settings brokerpo
 
 // asCandidate makes a broker stand for election, as Kafka's do.
 func asCandidate(o *BrokersOptions) {
-	o.Candidate = &ControllerOptions{Rules: Defaults(o.Brokers[0].Broker.ID, o.Brokers[0].Broker.Version)}
+	o.Candidate = &ControllerOptions{Rules: Defaults(o.Brokers[0].Broker.ID, o.Brokers[0].Broker.Version), Network: o.Network}
 }
 
 type runningController struct {

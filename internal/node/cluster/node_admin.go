@@ -159,6 +159,8 @@ func (v *Vitals) Refused() bool {
 func (v *Vitals) Working(g controller.Gauges) error {
 	p := v.present()
 	switch {
+	case p.preflight != nil && p.preflight.BrokenLink() != nil:
+		return p.preflight.BrokenLink()
 	case g.Active && !g.Ready:
 		return errors.New("taking over")
 	case g.Active && p.preflight != nil && p.preflight.CutOff():

@@ -58,6 +58,7 @@ type brokerFacts struct {
 	noCandidate bool              // it is emulated, and does not stand for election
 	contact     role.Contact      // by the last attempt
 	connected   bool              // the last attempt got a connection
+	encountered bool              // some attempt has not found it Unreachable
 	err         error             // of the last attempt
 	since       time.Time         // when the attempts that have not reached it began
 	alive       bool              // see role.Broker
@@ -243,6 +244,7 @@ func (q *Inquiries) follow(ctx context.Context, i *inquiry, b brokerFacts) {
 			continue
 		}
 		b.contact = q.contact(b)
+		b.encountered = b.encountered || b.contact != role.Unreachable
 		if before.contact == role.Denied && b.contact != role.Denied { // a denial is not settled, but it is no silence
 			b.since = began
 		}

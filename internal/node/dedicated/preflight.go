@@ -7,6 +7,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -46,10 +48,11 @@ type Options struct {
 	Brokers     *Inquiries       // the Preflight tells it which brokers are registered
 	Log         logrus.FieldLogger
 
-	Session    func() *zkstore.Session     // returns the current session
-	Shown      func() brokerport.Shown     // returns a new copy of what DescribeConfigs would report without the brokers' settings
-	SetVersion func(kafka.ProtocolVersion) // of the control channels; called on the controller's loop
-	Put        func(events.Event)          // queues an event for the controller
+	Session    func() *zkstore.Session      // returns the current session
+	Shown      func() brokerport.Shown      // returns a new copy of what DescribeConfigs would report without the brokers' settings
+	SetVersion func(kafka.ProtocolVersion)  // of the control channels; called on the controller's loop
+	Put        func(events.Event)           // queues an event for the controller
+	State      func() *statemachine.Context // returns the controller's state; called on its loop
 }
 
 // Preflight decides, off the controller's loop, whether a dedicated controller may have the role, and with which
@@ -64,13 +67,18 @@ type Preflight struct {
 	cutOff    atomic.Bool   // brokers are registered, and none is reached
 	mayLead   atomic.Bool   // the controller is active, or is handling a Clearance
 	inForce   atomic.Pointer[portSettings]
-	checked   atomic.Pointer[[]brokerFacts] // the brokers of the last check
+	checked   atomic.Pointer[[]brokerFacts]  // the brokers of the last check
+	accepted  atomic.Int64                   // connections on the listeners
+	foreign   atomic.Pointer[kafka.Endpoint] // a published address at which another server answers
+	arrivals  sync.Map                       // the time of each leader's last ISR change
+	broken    atomic.Pointer[brokenLink]
 
 	// These belong to Start, and then to Run.
 	znodes   roleZnodes
 	lastSeen []role.Broker
 	takeOver bool // --take-over is neither carried out nor dropped
 	heard    bool // a broker has told its protocol version, or has shown that it will not
+	yielded  bool // the controller has been without the role since it found the broken link
 	verdict  role.Verdict
 	settings adoption
 	said     map[string]string // the last message about each subject
@@ -101,6 +109,14 @@ func (f *Preflight) Closed() bool { return f.closed.Load() }
 
 // CutOff reports whether brokers are registered, and none is reached.
 func (f *Preflight) CutOff() bool { return f.cutOff.Load() }
+
+// BrokenLink says which working broker was found to be cut off from this controller, or returns nil.
+func (f *Preflight) BrokenLink() error {
+	if link := f.broken.Load(); link != nil {
+		return errors.New(link.why)
+	}
+	return nil
+}
 
 // Shown returns the settings in force, for DescribeConfigs.
 func (f *Preflight) Shown() brokerport.Shown { return f.inForce.Load().shown }
@@ -170,8 +186,14 @@ func (f *Preflight) Start(ctx context.Context) {
 	signal(f.o.Brokers.changed)
 }
 
-// Run answers requests and reports changes until ctx ends.
+// Run answers requests and reports changes until ctx ends. The listeners must be served by now.
 func (f *Preflight) Run(ctx context.Context) {
+	var checks sync.WaitGroup
+	defer checks.Wait()
+	checked := make(chan struct{}, 1)
+	checks.Go(func() { f.checkAddresses(ctx, func() { signal(checked) }) })
+	checks.Go(func() { f.checkLinks(ctx) })
+	f.awaitAddresses(ctx, checked)
 	probes := time.NewTicker(probeInterval)
 	defer probes.Stop()
 	sent, requested, stale := clearanceOf(f.o.Rules), false, f.znodes.session == nil
@@ -182,7 +204,7 @@ func (f *Preflight) Run(ctx context.Context) {
 			expired = f.znodes.session.Expired()
 		}
 		var again <-chan time.Time
-		if stale || f.verdict.Asking || f.cutOff.Load() {
+		if stale || f.verdict.Asking || f.cutOff.Load() || f.yielded && f.znodes.holder == role.Nobody {
 			again = time.After(silenceInterval)
 		}
 		select {

@@ -14,7 +14,7 @@ func TestOnlyUncheckedBrokersCauseACheck(t *testing.T) {
 		"restarted": func(b *kafka.Broker) { b.Epoch++ }, "moved": func(b *kafka.Broker) { b.Endpoints = nil },
 	} {
 		f, b := &Preflight{woken: make(chan struct{}, 1)}, seen
-		f.checked.Store(&[]brokerFacts{{Registration: zkpaths.Registration{Broker: seen}}})
+		f.checked.Store(&[]brokerFacts{{registration: registration{Registration: zkpaths.Registration{Broker: seen}}}})
 		change(&b)
 		if f.Meet(b); (len(f.woken) == 0) != (name == "same") {
 			t.Errorf("%s broker: %d checks", name, len(f.woken))

@@ -111,6 +111,10 @@ func (f *Preflight) situation(brokers []brokerFacts) role.Situation {
 			Contact: b.contact, Err: b.err, Silent: time.Since(b.since), Settings: b.settings, NoCandidate: b.noCandidate}
 	})
 	_, s.Self.AwaitsWitness = o.Brokers.openQuestion()
+	s.Self.WrongAddress = f.wrongAddress(brokers)
+	s.Self.BrokenLink = f.BrokenLink()
+	f.yielded = s.Self.BrokenLink != nil && (f.yielded || z.holder != role.We)
+	s.Self.Yielded = f.yielded
 	if len(s.Brokers) > 0 {
 		f.lastSeen = s.Brokers
 	}

@@ -36,7 +36,28 @@ func (s Situation) harms() []Reason {
 		}
 	}
 	// One that no broker listens to is worse than none: it also keeps a working standby out.
-	return append(flaws, s.shutOut()...)
+	return slices.Concat(flaws, s.wrongAddress(), s.brokenLink(), s.shutOut())
+}
+
+func (s Situation) wrongAddress() []Reason {
+	if s.Self.WrongAddress == "" {
+		return nil
+	}
+	return []Reason{{"address", s.Self.WrongAddress + ": ISR changes and clients' requests would go there",
+		"give --advertised-listener with an address that leads to this process", Harm}}
+}
+
+// brokenLink gives the role up once. The candidate takes it again only if it stays vacant, and then keeps it.
+func (s Situation) brokenLink() []Reason {
+	if s.Self.BrokenLink == nil || s.Self.AwaitsWitness && !s.Self.Yielded { // a successor would not know who has failed
+		return nil
+	}
+	weight := Harm
+	if unwanted := s.Holder == Nobody && s.Since >= Vacancy; s.Self.Yielded && (unwanted || s.Holder == We) {
+		weight = LesserEvil
+	}
+	return []Reason{{"link", s.Self.BrokenLink.Error(),
+		"check --advertised-listener, and the network and credentials between that broker, its followers and this host; then restart this controller", weight}}
 }
 
 // nobodyElseCanLead reports whether all brokers that have been heard are no candidates. Only emulated ones say so.
@@ -63,6 +84,12 @@ func (b Broker) controlListener() (name string, used bool) {
 	}
 	return strings.ToUpper(cmp.Or(b.Settings["control.plane.listener.name"], b.Settings["inter.broker.listener.name"],
 		b.Settings["security.inter.broker.protocol"])), used
+}
+
+// SendsISRChanges reports whether b needs the controller to change an ISR.
+func (b Broker) SendsISRChanges() bool {
+	_, used := b.controlListener()
+	return used
 }
 
 // missingControlListener checks that leaders can send their ISR changes here.

@@ -34,6 +34,10 @@ type Self struct {
 	AllowUnsafe bool
 	// AwaitsWitness means that it holds the role, and waits for a broker to show that it reaches ZooKeeper.
 	AwaitsWitness bool
+
+	WrongAddress string // why an address that it publishes leads to another server
+	BrokenLink   error  // it has found a working broker that does not reach it, or that it does not reach
+	Yielded      bool   // it has been without the role since then
 }
 
 // Holder says whose /controller is.
