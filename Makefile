@@ -11,6 +11,8 @@ CGO_ENABLED := 0
 BUILD_FLAGS = -trimpath -gcflags=all=-dwarf=false
 GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS))
 export GO GOFLAGS CGO_ENABLED FUZZTIME SEEDS
+# Otherwise each build touches .git, and the tests that list the checkout are never cached.
+export GIT_OPTIONAL_LOCKS := 0
 
 # "go test" with a count of what was skipped and why. The tests share one build of the program.
 # Vet is part of "make lint".
@@ -29,9 +31,11 @@ JARS = scripts/jars.sh "$${ZKC_JARS:-.cache/jars}"
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
+# Go would touch a binary that is up to date, and so void the cached results of the tests that run it.
+PROGRAM = -o bin/zkcontroller ./cmd/zkcontroller
 .PHONY: build
 build: ## the static binary, bin/zkcontroller
-	$(GO) build -o bin/zkcontroller ./cmd/zkcontroller
+	@case "$$($(GO) build -n $(PROGRAM) 2>&1)" in *"touch bin/zkcontroller") ;; *) set -x; $(GO) build $(PROGRAM) ;; esac
 
 .PHONY: image-binary
 image-binary: ## the same for the container image: Linux, whatever this system is
@@ -57,9 +61,11 @@ test-install: ## package a tagged clone of the last commit, install it in every 
 SLOWEST = ./internal/cli ./internal/node/cluster ./internal/tests/compat ./zkserver/zkfiles
 # The tests of the benchmark programs gate no commit. "make race" runs them.
 PRODUCT = $(filter-out $(shell $(GO) list ./bench/...),$(shell $(GO) list ./...))
+# Go's test cache sees neither other programs nor variables that are read before the first test starts.
+UNCACHED = $(FRESH)$(REQUIRE_REAL)$(TEST_FULL)$(TEST_SEED)$(RAPID_SEED)$(RAPID_CHECKS)
 .PHONY: test
-test: compile build ## all tests that need only Go
-	@$(RARE_GC) $(TEST) $(FLAGS) -parallel 4 $(SLOWEST) $(PRODUCT)
+test: compile build ## all tests that need only Go, except in packages that have passed and not changed; FRESH=1 runs those too
+	@$(RARE_GC) $(TEST) $(if $(UNCACHED),$(FLAGS),-vet=off) -parallel 4 $(SLOWEST) $(PRODUCT)
 
 # One run for the program and all tests keeps every core busy; the program alone does not.
 .PHONY: compile
@@ -132,7 +138,7 @@ vulncheck: ## known vulnerabilities in the code that the module calls; needs vul
 	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
 
 .PHONY: soak
-soak: ## random seeds and fuzzing, for hours; SEED, ROUNDS and FUZZTIME change it
+soak: ## every generator with fresh seeds, and fuzzing, for hours; SEED, ROUNDS and FUZZTIME change it
 	scripts/soak.sh
 
 .PHONY: judges

@@ -65,6 +65,7 @@ func onLoopback(t *testing.T, profile string, secure bool) *rig {
 // paste runs a line in a shell.
 func (r *rig) paste(line string) {
 	r.Helper()
+	testenv.DependOnProgram()
 	cmd := exec.CommandContext(r.Context(), "bash", "-c", `zkcontroller() { "$PROGRAM" "$@"; }; `+line)
 	cmd.Env = append(os.Environ(), "PROGRAM="+program)
 	if out, err := cmd.CombinedOutput(); err != nil {

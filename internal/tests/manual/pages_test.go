@@ -44,6 +44,7 @@ func followWithDev(t *testing.T, page, text string) (dev *testenv.Process) {
 		t.Skip("runs a page's commands as processes; left out with -short")
 	}
 	t.Parallel()
+	testenv.DependOnProgram()
 	first := codeBlock.FindStringSubmatch(text)
 	if first == nil {
 		t.Fatal("the page starts no cluster")

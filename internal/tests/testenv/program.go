@@ -8,6 +8,10 @@ import (
 	"testing"
 )
 
+// DependOnProgram makes Go's test cache notice a change of the program that TEST_BINARY names. A test that starts
+// it through a shell must call this, since the cache sees only the files that the test's own process uses.
+func DependOnProgram() { _, _ = os.Stat(os.Getenv("TEST_BINARY")) }
+
 // RunWithProgram sets *path to a zkcontroller binary, runs the tests and returns their
 // exit code. It builds the binary unless TEST_BINARY names one.
 func RunWithProgram(m *testing.M, path *string) int {
