@@ -38,3 +38,46 @@ func TestSeedsAreFixed(t *testing.T) {
 		}
 	}
 }
+
+// notGenerators use chance for something whose value does not matter.
+var notGenerators = map[string]string{
+	"brokers/commitlog/compact_test.go":                        "bytes that do not compress",
+	"conformance/ctlbench/relay_test.go":                       "a payload",
+	"internal/tests/roundtrips/rig_test.go":                    "the controller's own random source",
+	"internal/tests/system/kafka/transactions_streams_test.go": "words to count",
+	"zkserver/zkfiles/adler_test.go":                           "a payload",
+	"zkserver/zkfiles/crash_test.go":                           "a workload that two processes must agree on",
+}
+
+// A generator that only ever gets its fixed seeds passes by their choice.
+func TestSoakReachesEveryGenerator(t *testing.T) {
+	texts := readRepository(t, os.DirFS(".")).texts
+	for name, text := range texts {
+		if !strings.HasSuffix(name, "_test.go") || name == "gates_test.go" || !strings.Contains(text, "rand.New") {
+			continue
+		}
+		hasOwnLine := strings.Contains(texts["scripts/soak.sh"], "try ./"+path.Dir(name)+" ")
+		if !hasOwnLine && !strings.Contains(text, "sampling.Seed") && notGenerators[name] == "" {
+			t.Errorf("%s gets no fresh seeds from make soak; take them from sampling.Seed or sampling.Seeds", name)
+		}
+	}
+}
+
+var runsMakeTest = regexp.MustCompile(`(?m)^[^#"\n]*\bmake test( .*)?$`)
+
+func TestGateUsesNoCachedResult(t *testing.T) {
+	calls := 0
+	for name, text := range readRepository(t, os.DirFS(".")).texts {
+		if !strings.HasPrefix(name, ".ci/") && !strings.HasPrefix(name, ".github/workflows/") {
+			continue
+		}
+		for _, line := range runsMakeTest.FindAllString(text, -1) {
+			if calls++; !strings.Contains(line, "make test FRESH=1") {
+				t.Errorf("%s may reuse results from Go's test cache; add FRESH=1 to %q", name, line)
+			}
+		}
+	}
+	if calls < 2 {
+		t.Errorf("found %d calls of make test, but both .ci/run and a workflow have one", calls)
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -31,7 +32,7 @@ func TestLiveBrokersInAnyOrder(t *testing.T) {
 
 // A cache that shares topics must hold what it would hold alone, whatever its neighbour was told.
 func TestSharedTopicsAreTheOwn(t *testing.T) {
-	random, board := rand.New(rand.NewPCG(1, 2)), NewBoard(nil)
+	random, board := rand.New(rand.NewPCG(sampling.Seed(1), 2)), NewBoard(nil)
 	neighbour, sharing, alone := newMetadataCache(board), newMetadataCache(board), newMetadataCache(nil)
 	for i := range 5000 {
 		r := &control.UpdateMetadataRequest{Metadata: &control.Metadata{}}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 )
@@ -137,7 +138,7 @@ func describe(requests []control.Request) string {
 
 func TestSimRespondsLikeBroker(t *testing.T) {
 	seen := map[kafka.ErrorCode]bool{}
-	for seed := range uint64(2000) {
+	for seed := range sampling.Seeds(2000) {
 		s := &requestSource{Rand: rand.New(rand.NewPCG(seed, 0)), controllerEpoch: 1, progress: 2}
 		s.topicIDs = pick(s.Rand, []kafka.TopicID{{}}, []kafka.TopicID{{1}}, []kafka.TopicID{{}, {1}, {1}, {2}})
 		pair := newBrokerPair(t, pick(s.Rand, kafka.ProtocolVersion{Major: 3, Minor: 5}, kafka.V3_9IV0))

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -97,7 +98,7 @@ func separate(t *testing.T, version kafka.ProtocolVersion, logs *brokers.LogOpti
 // the wire, the same happens at the same time: fetches that wait without waking
 // show in nothing.
 func TestNearAndFar(t *testing.T) {
-	for seed := range uint64(12) {
+	for seed := range sampling.Seeds(12) {
 		var traces [2]string
 		for i, near := range []bool{true, false} {
 			synctest.Test(t, func(t *testing.T) { traces[i] = peerTrace(t, seed, near) })

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Searches for new faults with a random seed and the fuzzers. It gates no commit: turn whatever
-# it finds into a test with that seed or input.
+# Searches for new faults with a random seed and the fuzzers. It gates no commit. Write out whatever
+# it finds as a named case: a seed means something else once a generator's lists have grown.
 #
 #   scripts/soak.sh            # SEED repeats a run; ROUNDS and FUZZTIME say how long it takes
 set -uo pipefail
@@ -8,15 +8,38 @@ cd "$(dirname "$0")/.." || exit
 go=${GO:-go}
 seed=${SEED:-$((RANDOM * 32768 + RANDOM + 1))}
 rounds=${ROUNDS:-200}
-export TEST_FULL=1
+export TEST_FULL=1 TEST_SEED=$seed
 code=0
-try() { $go test "$@" -vet=off -count=1 -timeout 12h || code=1; }
+try() { # ARGUMENTS OF go test
+  echo "soak: go test $*"
+  $go test "$@" -vet=off -count=1 -timeout $((30 + rounds / 2))m || code=1
+}
+
+# seeded_tests prints a line for each package whose tests follow TEST_SEED: its folder, and a pattern
+# for those tests. If a helper draws the seeds, that is all of them.
+# shellcheck disable=SC2016 # the dollars are awk's
+seeded_tests() {
+  git ls-files -co --exclude-standard '*_test.go' | xargs awk '
+    /^func / { test = $2 ~ /^Test/ ? substr($2, 1, index($2, "(") - 1) "$" : "Test" }
+    /^\t.*(sampling\.Seeds?\(|advicetest\.Transit\{)/ {
+      dir = FILENAME; sub(/[^\/]*$/, "", dir)
+      if (!seen[dir, test]++) tests[dir] = tests[dir] "|^" test
+    }
+    END { for (dir in tests) print "./" dir, substr(tests[dir], 2) }' | sort
+}
 
 echo "soak: SEED=$seed"
 read -ra with_rapid < <($go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | awk '/tests\/fixedseed[] ]/ && $1 !~ /fixedseed/ {printf "%s ", $1}')
 RAPID_SEED=$seed RAPID_CHECKS=$((rounds * 5)) try "${with_rapid[@]}"
+while read -r package tests; do
+  try "$package" -run "$tests" </dev/null
+done < <(seeded_tests)
 try ./sim -first-seed "$seed" -seeds $((rounds * 5))
 try ./internal/tests/badinput -attack-first "$seed" -attack-seeds $((rounds * 5))
+try ./internal/tests/remedies -run '^Test(CombinedTroubles|KnowingLess|VerdictsAfterAnyDamage)$' -seeds "$seed-$((seed + rounds - 1))"
+# The limit on decisions is checked from 2,000 histories on.
+HISTORIES=$seed-$((seed + rounds * 10 - 1)) try ./internal/tests/recovery -run '^TestRecoveredHistories$'
+try ./internal/tests/incidents -run TestGeneratedIncidents -incidents.seed "$seed" -incidents.count "$rounds"
 try ./internal/tests/durability -lossless.realtime -lossless.seed "$seed" -lossless.rounds "$rounds" -copy.seed "$seed" -copy.rounds "$rounds"
 try -C internal/tests/system ./kafka -run '^Test(Lossless|ExactlyOnce)$' \
   -lossless.seed "$seed" -lossless.rounds $(((rounds + 9) / 10)) -copy.seed "$seed" -copy.rounds $(((rounds + 9) / 10))

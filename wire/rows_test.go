@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 )
 
 // fillRandomly sets every field of v, tagged ones included.
@@ -45,7 +46,7 @@ func fillRandomly(v reflect.Value, rnd *rand.Rand) {
 }
 
 func TestLayoutsMatchTheEncoder(t *testing.T) {
-	rnd := rand.New(rand.NewPCG(1, 2))
+	rnd := rand.New(rand.NewPCG(sampling.Seed(1), 2))
 	for key := range int16(kmsg.MaxKey + 1) {
 		for version := int16(0); version <= newest(key) && !isControl(key); version++ {
 			for range 10 {

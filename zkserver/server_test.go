@@ -19,6 +19,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/memconn"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -437,7 +438,7 @@ func TestGarbageIsHarmlessAndLoggedOnce(t *testing.T) {
 	log, out := logged()
 	s := serverFor(t, Options{Clock: NewManualClock(), Log: log})
 	good := dial(t, s, 10*time.Second)
-	rnd := rand.New(rand.NewPCG(1, 2))
+	rnd := rand.New(rand.NewPCG(sampling.Seed(1), 2))
 	for i := range 300 {
 		c := dialRaw(t, s)
 		b := make([]byte, rnd.IntN(200))

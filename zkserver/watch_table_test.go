@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
@@ -20,7 +21,7 @@ func TestWatchTablesAgainstList(t *testing.T) {
 		path string
 	}
 	var list []entry
-	r, tree := rand.New(rand.NewPCG(3, 4)), NewTree()
+	r, tree := rand.New(rand.NewPCG(sampling.Seed(3), 4)), NewTree()
 	tree.watches.arena.spare = 0
 	for step := range 10_000 {
 		e := entry{Watcher(r.IntN(5)), WatchKind(r.IntN(3)), fmt.Sprintf("/%0200d", r.IntN(60))}

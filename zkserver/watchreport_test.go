@@ -5,11 +5,13 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 )
 
 // The running totals of wchs equal a full count after every kind of change.
 func TestWatchTotals(t *testing.T) {
-	r, tree, paths := rand.New(rand.NewPCG(1, 2)), NewTree(), []string{"/", "/a", "/a/b"}
+	r, tree, paths := rand.New(rand.NewPCG(sampling.Seed(1), 2)), NewTree(), []string{"/", "/a", "/a/b"}
 	for step := range 5000 {
 		who, kind, path := Watcher(r.IntN(3)), WatchKind(r.IntN(int(watchKinds))), paths[r.IntN(len(paths))]
 		switch r.IntN(8) {

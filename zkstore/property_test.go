@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -23,7 +24,7 @@ var seeds = flag.Uint64("seeds", 16, "number of seeds for watches; lists of writ
 // eachSeed checks a property on a virtual clock. The seed fixes what is drawn,
 // but not the order in which goroutines run.
 func eachSeed(t *testing.T, n uint64, property func(*testing.T, *rand.Rand)) {
-	for seed := range n {
+	for seed := range sampling.Seeds(n) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { property(t, rand.New(rand.NewPCG(seed, 0))) })
 		})

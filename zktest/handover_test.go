@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
@@ -140,7 +141,7 @@ func TestCreateTopicUnderFaults(t *testing.T) {
 // and one of its brokers is the controller.
 func TestHandoverUnderOverlappingFaults(t *testing.T) {
 	ops := []string{"kill", "crash", "restart", "restart", "bounce", "refuse", "accept", "expire-session"}
-	for seed := range uint64(4) {
+	for seed := range sampling.Seeds(4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 				try := func(id int, op string) { // a broker that is down refuses most of them

@@ -14,6 +14,25 @@ jobs:
     with:
       all: true
 
+  soak:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360 # the most that a hosted runner allows
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: "1.26"
+      - run: make soak
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        if: failure()
+        with:
+          name: failing-inputs-${{ github.run_attempt }}
+          path: "**/testdata/fuzz" # the seed does not repeat what a fuzzer has found
+          if-no-files-found: ignore
+          retention-days: 14
+
   vulncheck:
     runs-on: ubuntu-24.04
     timeout-minutes: 15

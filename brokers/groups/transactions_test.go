@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -57,7 +58,7 @@ func (w *world) marker(a args) {
 // Whatever mix of commits, transactions, failed appends and deletions a coordinator has seen, it
 // answers as its successor does after loading the log.
 func TestTxnOffsetsFollowTheLog(t *testing.T) {
-	for seed := range uint64(10) {
+	for seed := range sampling.Seeds(10) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		w := newWorld(t)
 		run := func(w *world, format string, values ...any) string {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
@@ -71,7 +72,7 @@ func (r *rig) scribble(rnd *rand.Rand) {
 }
 
 func TestEqualsFreshReadAfterRandomWrites(t *testing.T) {
-	for seed := range uint64(12) {
+	for seed := range sampling.Seeds(12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				rnd := rand.New(rand.NewPCG(seed, 1))
@@ -100,7 +101,7 @@ func TestEqualsFreshReadAfterRandomWrites(t *testing.T) {
 func fingerprint(c *zkmeta.Cluster) string { return fmt.Sprint(*c) }
 
 func TestEqualsFreshReadAfterRandomFaults(t *testing.T) {
-	for seed := range uint64(3) {
+	for seed := range sampling.Seeds(3) {
 		synctest.Test(t, func(t *testing.T) {
 			rnd, ctx := rand.New(rand.NewPCG(seed, 2)), t.Context()
 			c := zktest.StartCluster(t, zktest.InMemory(), zktest.Topic("a", 25, 2))

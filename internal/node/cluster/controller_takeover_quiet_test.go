@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -93,7 +94,7 @@ func TestTakeOverIsNotDelayedByAStuckDeletionOrByLeaders(t *testing.T) {
 // The controller has a backlog of long events. Between them it may delete the notifications once, as it does in a
 // failover and for a leader's notification.
 func TestTakeOverWaitsForTheBacklog(t *testing.T) {
-	for seed := range uint64(8) {
+	for seed := range sampling.Seeds(8) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			withSilentHolder(t, func(r runRig) {
 				random := rand.New(rand.NewPCG(seed, 0))

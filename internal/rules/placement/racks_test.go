@@ -6,12 +6,13 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 func TestRackRuleAgreesWithTryingAllSets(t *testing.T) {
-	for seed := range uint64(seeds) {
+	for seed := range sampling.Seeds(seeds) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		brokers := randomBrokers(random)
 		racks, factor := NewRacks(brokers), 1+random.IntN(len(brokers))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 )
@@ -118,7 +119,7 @@ func randomBrokers(random *rand.Rand) []reassign.BrokerRack {
 
 // The test that no plan is better leaves out bytes, pinned replicas and Kafka's placement.
 func TestEveryGoalObeysTheRackRule(t *testing.T) {
-	for seed := range uint64(seeds) {
+	for seed := range sampling.Seeds(seeds) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		all := randomBrokers(random)
 		brokers := all[random.IntN(2):]
@@ -147,7 +148,7 @@ func TestEveryGoalObeysTheRackRule(t *testing.T) {
 // More replicas for topics of one: what a failed broker led goes to all survivors
 // in other racks.
 func TestSuccessorsAreBalanced(t *testing.T) {
-	for seed := range uint64(seeds) {
+	for seed := range sampling.Seeds(seeds) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		racks := 1 + random.IntN(3)
 		n := racks * (3 + random.IntN(3))
@@ -171,7 +172,7 @@ func TestSuccessorsAreBalanced(t *testing.T) {
 }
 
 func TestEmptyBrokersShareTheLeadersOfARemovedOne(t *testing.T) {
-	for seed := range uint64(seeds) {
+	for seed := range sampling.Seeds(seeds) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		n, empty := 3+random.IntN(3), 2+random.IntN(3)
 		before := roundRobin(n*(2+random.IntN(20)), 1+random.IntN(3), n, 0)

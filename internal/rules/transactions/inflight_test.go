@@ -13,6 +13,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -171,7 +172,7 @@ func TestWritesInFlightEndInAnyOrder(t *testing.T) {
 			before: time.Hour, requests: []kmsg.Request{addBy(11, 0), initBy(12), addBy(13, 0), initBy(14)}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			rng := rand.New(rand.NewPCG(1, 2))
+			rng := rand.New(rand.NewPCG(sampling.Seed(1), 2))
 			for path := range choices.All() {
 				f := &flight{rig: newRig(t, tc.log), marked: map[int64][]kafka.TopicPartition{}}
 				f.log = slices.Clone(tc.log)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -36,13 +37,14 @@ type Transit struct {
 }
 
 // Check runs the tool on every state that each operation passes through, in a random cluster for
-// each seed. It fails the test for a warning or an error that holds neither before nor after.
+// each seed, to which TEST_SEED is added. It fails the test for a warning or an error that holds neither before nor after.
 //
 // The second check finds the next state in which the controller is idle. If the controller is idle
 // already, there is also a run in which nothing changes.
 func (tool Transit) Check(t *testing.T, seeds []int64) {
 	for _, op := range operations {
 		for _, seed := range seeds {
+			seed := int64(sampling.Seed(uint64(seed)))
 			t.Run(fmt.Sprintf("%s/seed %d", op.name, seed), func(t *testing.T) {
 				c := newCluster(t, seed)
 				op.run(c)

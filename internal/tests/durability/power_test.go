@@ -12,6 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -70,7 +71,7 @@ func TestPowerFailure(t *testing.T) {
 	if testenv.Full() {
 		cases = 40
 	}
-	for seed := range cases {
+	for seed := range sampling.Seeds(cases) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, newPowerFailure(seed).play)

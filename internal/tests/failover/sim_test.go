@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -108,7 +109,8 @@ func TestShuffled(t *testing.T) {
 	points, runs := 0, 0
 	for _, s := range scenarios {
 		t.Run(s.name, func(t *testing.T) {
-			for seed := int64(1); seed <= seeds; seed++ {
+			for n := range uint64(seeds) {
+				seed := int64(sampling.Seed(n + 1))
 				for _, v := range versionsOf(s) {
 					u := play0(t, s, v)
 					p, ok := try(t, s, v, u, seed)

@@ -9,5 +9,5 @@
 // that Check has named may be missing.
 //
 // HISTORIES=FIRST-LAST selects other seeds. With 500 ordinary histories or more, at most 5% of them
-// may need a decision.
+// may need a decision. About a third are ordinary, so a run of 2,000 or more must reach that number.
 package recovery

@@ -79,6 +79,8 @@ func TestRecoveredHistories(t *testing.T) {
 		}
 		if all, decided := seen.of[ordinary], seen.of[ordinaryDecided]; all >= 500 && decided*20 > all {
 			t.Errorf("%d of %d ordinary histories need a decision, which is more than 5%%", decided, all)
+		} else if all < 500 && last-first+1 >= 2000 && !t.Failed() {
+			t.Errorf("only %d histories were ordinary, too few to check the limit of 5%%", all)
 		}
 	})
 	for seed := first; seed <= last; seed++ {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
@@ -71,7 +72,7 @@ func TestUnevenRacks(t *testing.T) {
 
 func TestKafkasPlacementIsNoWarning(t *testing.T) {
 	notes := 0
-	for seed := range uint64(60) {
+	for seed := range sampling.Seeds(60) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		n, letters, racks := 4+random.IntN(7), 2+random.IntN(2), ""
 		var brokers []reassign.BrokerRack

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -16,7 +17,7 @@ func TestExcerptGivesTheSameReport(t *testing.T) {
 		without("/brokers/ids/12"), without(zkpaths.PartitionStatePath(log0)), without(zkpaths.ControllerEpoch),
 		set("/admin/delete_topics/log", ""), set(zkpaths.ReassignPartitions, requested),
 		configured("topics/wide", minISRKey, "2"), configured("topics/log", uncleanKey, "true")}
-	random := rand.New(rand.NewPCG(1, 2))
+	random := rand.New(rand.NewPCG(sampling.Seed(1), 2))
 	for _, v := range []kafka.ProtocolVersion{kafka.V2_2IV0, kafka.V3_9IV0} {
 		part := Options{Settings: Settings{Version: v, MinISR: 1, DeleteTopics: true}, Steps: true, Writes: true}
 		whole := part
