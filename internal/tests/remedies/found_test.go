@@ -95,7 +95,6 @@ func TestFoundCombinations(t *testing.T) {
 
 // A leader must drop a follower from an ISR that the controller cannot write.
 func TestISRChangeWithoutAStateZnode(t *testing.T) {
-	t.Skip("known fault: without a state znode, leader and controller repeat an ISR change without a pause")
 	inBubble(t, "a follower is cut off", func(t *testing.T) {
 		v := &vandal{trial: newTrial(t, circumstances{version: kafka.V3_9IV0})}
 		v.start(brokerIDs...)
