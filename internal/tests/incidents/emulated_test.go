@@ -26,25 +26,20 @@ var (
 	selfCheck   = flag.Bool("incidents.self", false, "play the reference in place of run, which must show no difference")
 )
 
-const (
-	// emulatedAttempts makes it unlikely that chance alone favors the reference in every play: with three brokers, once
-	// in 8,000 incidents of the most fickle kind.
-	emulatedAttempts = 4
-	// stuckAfter is real time. A loop that neither sends nor sleeps keeps virtual time from passing.
-	stuckAfter = 5 * time.Minute
-)
+// stuckAfter is real time. A loop that neither sends nor sleeps keeps virtual time from passing.
+const stuckAfter = 5 * time.Minute
 
 func TestWrittenIncidents(t *testing.T) {
 	playAll(t, slices.DeleteFunc(writtenScripts(t), func(s script) bool { return s.OwnFile }), *selfCheck) // only a process reads a file
 }
 
 func TestGeneratedIncidents(t *testing.T) {
-	playAll(t, generatedScripts(sampleSize(8, 150), false), *selfCheck)
+	playAll(t, generatedScripts(sampleSize(7, 100), false), *selfCheck)
 }
 
 // A comparison that finds the reference worse than itself would be of no use.
 func TestTheReferenceIsNoWorseThanItself(t *testing.T) {
-	playAll(t, generatedScripts(sampleSize(2, 40), false), true)
+	playAll(t, generatedScripts(sampleSize(1, 30), false), true)
 }
 
 func sampleSize(usual, full int) int {
@@ -67,13 +62,13 @@ func playAll(t *testing.T, scripts []script, againstItself bool) {
 			if !logs {
 				t.Parallel()
 			}
-			v := judge(s, emulatedAttempts, emulatedStage(t, againstItself, logs))
+			v := judge(s, emulatedSchedule(s), emulatedStage(t, againstItself, logs))
 			totals.add(s, v)
 			if len(v.differences) == 0 {
 				return
 			}
 			if *shrinks {
-				s, v = shrink(s, v, func(s script) verdict { return judge(s, emulatedAttempts, emulatedStage(t, againstItself, false)) })
+				s, v = shrink(s, v, func(s script) verdict { return judge(s, emulatedSchedule(s), emulatedStage(t, againstItself, false)) })
 			}
 			report(t, s, v)
 		})

@@ -18,7 +18,10 @@ import (
 
 // These tests check the comparison itself.
 
-var someStream = stream{kafka.TopicPartition{Topic: "orders"}, acksAll}
+var (
+	someStream   = stream{kafka.TopicPartition{Topic: "orders"}, acksAll}
+	threeBrokers = script{Brokers: 3}
+)
 
 // goodOutcome has one round, in which nothing went wrong.
 func goodOutcome(changes ...func(*round)) outcome {
@@ -74,7 +77,7 @@ func TestAPromiseIsTheLimitEvenIfTheReferenceBreaksIt(t *testing.T) {
 		"deleted":   func(r *round) { r.Deleted = []string{"a folder"} },
 		"role":      func(r *round) { r.RoleExpected, r.Controller = true, 1 },
 	} {
-		v := judge(script{Brokers: 3}, 2, func(_ script, casts ...cast) []outcome {
+		v := judge(threeBrokers, emulatedSchedule(threeBrokers), func(_ script, casts ...cast) []outcome {
 			return slices.Repeat([]outcome{goodOutcome(spoil)}, len(casts))
 		})
 		if got := kinds(v.differences); got != want {
@@ -90,11 +93,11 @@ func TestADifferenceCountsOnlyAgainstEveryReferenceAndIfItRepeats(t *testing.T) 
 		plays int
 	}{
 		"nobody loses":             {func(cast) bool { return false }, "", 2},
-		"ours always loses":        {func(c cast) bool { return c.ours }, "lost acks=all", 8},
+		"ours always loses":        {func(c cast) bool { return c.ours }, "lost acks=all", 16},
 		"ours loses once":          {func(c cast) bool { return c.ours && c.chance == 0 }, "", 6},
 		"so does another favorite": {func(c cast) bool { return c.ours || c.favorite == 3 }, "", 4},
 	} {
-		v := judge(script{Brokers: 3}, 2, func(_ script, casts ...cast) (outcomes []outcome) {
+		v := judge(threeBrokers, emulatedSchedule(threeBrokers), func(_ script, casts ...cast) (outcomes []outcome) {
 			for _, who := range casts {
 				o := goodOutcome()
 				if c.loses(who) {

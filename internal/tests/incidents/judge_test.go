@@ -1,10 +1,6 @@
 package incidents
 
-import (
-	"slices"
-
-	"github.com/zkcontroller/zkcontroller/kafka"
-)
+import "slices"
 
 // stage plays a script once for each cast.
 type stage func(s script, casts ...cast) []outcome
@@ -16,41 +12,60 @@ type verdict struct {
 	plays        int
 }
 
-// judge finds the ways in which a script ends worse under "run" than we promise, or than under Kafka's controller.
-//
-// A broken promise counts at once. Any other difference counts only if it is there between each of our plays and each
-// play of the reference. While one is left, the reference is played under each other broker, and then all that again
-// with other chances, until there have been so many attempts.
-func judge(s script, attempts int, play stage) (v verdict) {
-	var ours, theirs []outcome
-	var broken, standing []difference
-	for chance := range attempts {
-		for _, favorite := range s.ids() {
-			reference := cast{favorite: favorite, chance: chance}
-			if favorite == 1 {
-				both := play(s, cast{ours: true, favorite: kafka.BrokerID(1 + chance%s.Brokers), chance: chance}, reference)
-				ours, theirs = append(ours, both[0]), append(theirs, both[1])
-			} else {
-				reference.follows = ours[chance].Cues
-				theirs = append(theirs, play(s, reference)...)
-			}
-			if len(theirs) == 1 {
-				broken, standing = append(ours[0].brokenPromises(), unplayed(ours[0], theirs[0])...), ours[0].worseThan(theirs[0])
-			}
-			for _, o := range ours {
-				for _, k := range theirs {
-					standing = confirmed(standing, o, k)
-				}
-			}
-			v = verdict{slices.Clone(broken), ours[0], theirs[0], len(ours) + len(theirs)}
-			if len(standing) == 0 {
-				return v
-			}
-			s = s.firstRounds(standing[len(standing)-1].round)
+// emulatedSchedule plays the reference under each broker, and all that four times with other chances. With three
+// brokers, chance alone then favors the reference in every play once in 8,000 incidents of the most fickle kind.
+func emulatedSchedule(s script) (schedule [][]cast) {
+	for chance := range 4 {
+		schedule = append(schedule, []cast{{ours: true, favorite: s.ids()[chance%s.Brokers], chance: chance}, {favorite: 1, chance: chance}})
+		for _, id := range s.ids()[1:] {
+			schedule = append(schedule, []cast{{favorite: id, chance: chance}})
 		}
 	}
-	v.differences = append(v.differences, without(standing, broken)...)
-	return v
+	return schedule
+}
+
+// realSchedule has only pairs, since a play that has the machine to itself is faster, and few, since each takes minutes.
+func realSchedule(s script) (schedule [][]cast) {
+	for chance := range max(4, s.Brokers) {
+		id := s.ids()[chance%s.Brokers]
+		schedule = append(schedule, []cast{{ours: true, favorite: id, chance: chance}, {favorite: id, chance: chance}})
+	}
+	return schedule
+}
+
+// judge finds the ways in which a script ends worse under "run" than we promise, or than under Kafka's controller. Each
+// entry of the schedule is our play and one of the reference, or the reference alone.
+//
+// A broken promise counts at once. Any other difference counts only if it is there between each of our plays and each
+// play of the reference, so the schedule is followed for as long as one is left.
+func judge(s script, schedule [][]cast, play stage) verdict {
+	var ours, theirs []outcome
+	var broken, standing []difference
+	for _, casts := range schedule {
+		if len(casts) == 1 {
+			casts[0].follows = ours[len(ours)-1].Cues
+		}
+		outcomes := play(s, casts...)
+		ours, theirs = append(ours, outcomes[:len(casts)-1]...), append(theirs, outcomes[len(casts)-1])
+		if len(theirs) == 1 {
+			broken, standing = append(ours[0].brokenPromises(), unplayed(ours[0], theirs[0])...), ours[0].worseThan(theirs[0])
+		}
+		// What else differs in a cluster that does not heal is not worth more plays.
+		standing = slices.DeleteFunc(standing, func(d difference) bool {
+			return slices.ContainsFunc(broken, difference{round: d.round, kind: "unhealed"}.same)
+		})
+		for _, o := range ours {
+			for _, k := range theirs {
+				standing = confirmed(standing, o, k)
+			}
+		}
+		if len(standing) == 0 {
+			break
+		}
+		s = s.firstRounds(standing[len(standing)-1].round)
+	}
+	standing = slices.DeleteFunc(standing, func(d difference) bool { return slices.ContainsFunc(broken, d.same) })
+	return verdict{append(broken, standing...), ours[0], theirs[0], len(ours) + len(theirs)}
 }
 
 // confirmed keeps the differences that two more plays show too, or that one of them was abandoned too soon to refute.
@@ -59,10 +74,6 @@ func confirmed(standing []difference, ours, theirs outcome) []difference {
 	return slices.DeleteFunc(standing, func(d difference) bool {
 		return d.round <= min(len(ours.Rounds), len(theirs.Rounds)) && !slices.ContainsFunc(again, d.same)
 	})
-}
-
-func without(all, known []difference) []difference {
-	return slices.DeleteFunc(all, func(d difference) bool { return slices.ContainsFunc(known, d.same) })
 }
 
 // unplayed reports a reference that was abandoned first. The rest of the script would otherwise pass without a comparison.

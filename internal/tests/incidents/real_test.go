@@ -26,9 +26,6 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// realAttempts is lower than emulatedAttempts, because a play takes minutes.
-const realAttempts = 2
-
 func TestBesideKafka(t *testing.T) {
 	testenv.Require(t, testenv.Kafka)
 	scripts := writtenScripts(t)
@@ -45,7 +42,7 @@ func TestBesideKafka(t *testing.T) {
 			}
 			t.Parallel()
 			began := time.Now()
-			v := judge(s, realAttempts, realStage(t, *all && s.Slower == ""))
+			v := judge(s, realSchedule(s), realStage(t, *all && s.Slower == ""))
 			result := "ok"
 			if len(v.differences) > 0 {
 				result = "FAILED"
@@ -66,7 +63,6 @@ func realStage(t *testing.T, timed bool) stage {
 		outcomes := slices.Repeat([]outcome{{Abandoned: "a server has failed"}}, len(casts))
 		var plays sync.WaitGroup
 		for i, c := range casts {
-			c.follows.begins = nil // a real round is not worth waiting for
 			plays.Go(func() {
 				t.Run(c.String(), func(t *testing.T) {
 					outcomes[i] = perform(s, c, newRealSite(t, s), t.Output())

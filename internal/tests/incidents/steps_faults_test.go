@@ -137,10 +137,12 @@ func (p *play) setLinks(args []string, state linkState) {
 // noteSilence notes what follows for "run" if no broker that has a link to ZooKeeper answers it.
 func (p *play) noteSilence() {
 	survivors := slices.DeleteFunc(p.script.ids(), func(id kafka.BrokerID) bool { return !p.running[id] || p.links[linkOf(id, zooKeeperID)] != open })
-	if slices.ContainsFunc(survivors, func(id kafka.BrokerID) bool { return !p.hung[id] && p.links[linkOf(id, ourID)] == open }) {
+	if slices.ContainsFunc(survivors, func(id kafka.BrokerID) bool { return !p.hung[id] }) {
 		return
 	}
-	p.role.expected = false
+	if len(p.serving()) < p.script.Brokers { // it may yield to a broker that it cannot reach
+		p.role.expected = false
+	}
 	if len(survivors) > 0 {
 		p.round.Grace = p.script.longestSession() + tickTime
 	}

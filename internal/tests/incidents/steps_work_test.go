@@ -68,6 +68,7 @@ func (p *play) writeAll(tps []kafka.TopicPartition, n int) {
 	if taken, _ := p.writeUntil(time.Now().Add(time.Minute), tps, n, nil); taken < len(tps) {
 		p.abandon("only %d of %d partitions take writes", taken, len(tps))
 	}
+	p.mark = time.Now()
 }
 
 func (p *play) move(args []string) {
