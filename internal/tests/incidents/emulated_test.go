@@ -21,7 +21,7 @@ var (
 	firstSeed   = flag.Int("incidents.seed", 1, "the first seed of the generated scripts")
 	seedCount   = flag.Int("incidents.count", 0, "how many scripts to generate; by default a sample")
 	scriptsFlag = flag.String("incidents.file", "", "play the scripts of this file in place of "+scriptsFile+", with the logs of both sides")
-	withLogs    = flag.Bool("incidents.logs", false, "print the steps and the servers' logs of the first play of each side")
+	withLogs    = flag.Bool("incidents.logs", false, "print the steps and the servers' logs of our first play and its references")
 	shrinks     = flag.Bool("incidents.shrink", false, "drop steps from a failing script for as long as its first difference stays")
 	selfCheck   = flag.Bool("incidents.self", false, "play the reference in place of run, which must show no difference")
 )
@@ -91,7 +91,7 @@ func emulatedStage(t *testing.T, againstItself, logs bool) stage {
 	return func(s script, casts ...cast) (outcomes []outcome) {
 		for _, c := range casts {
 			var story io.Writer
-			if logs && len(casts) > 1 && c.chance == 0 {
+			if logs && c.chance == 0 {
 				story = os.Stdout
 				fmt.Fprintf(story, "==== %v\n", c)
 			}

@@ -43,11 +43,14 @@ type emulatedSite struct {
 	dir     string
 	network *network
 	random  *rand.Rand
-	zk      *zkserver.Server // nil while it is down
-	zkHost  *host
-	hosts   map[party]*host
-	log     *logrus.Logger
-	servers sync.WaitGroup
+	// A session ends up to a third of its timeout sooner, depending on when it was last used. With lateExpiry, that was
+	// always just before the fault, so that the slowest case is among the plays.
+	lateExpiry bool
+	zk         *zkserver.Server // nil while it is down
+	zkHost     *host
+	hosts      map[party]*host
+	log        *logrus.Logger
+	servers    sync.WaitGroup
 
 	mu    sync.Mutex
 	ended []string
@@ -55,7 +58,7 @@ type emulatedSite struct {
 
 // newEmulatedSite starts ZooKeeper. The servers' logs go to logs, which may be nil.
 func newEmulatedSite(t *testing.T, s script, c cast, logs io.Writer) *emulatedSite {
-	e := &emulatedSite{t: t, script: s, dir: scratchDir(t), hosts: map[party]*host{}, log: logrus.New(),
+	e := &emulatedSite{t: t, script: s, dir: scratchDir(t), hosts: map[party]*host{}, log: logrus.New(), lateExpiry: c.chance%2 == 1,
 		random: rand.New(rand.NewPCG(uint64(c.chance), 1)), network: newNetwork(writesPerStep*(len(s.steps())+10), !c.ours, c.latency)}
 	var err error
 	e.version, err = kafka.ParseProtocolVersion(s.Kafka)
@@ -115,6 +118,9 @@ func (e *emulatedSite) zooKeeper(from party) zkstore.Options {
 }
 
 func (e *emulatedSite) setLink(l link, state linkState) {
+	if l.high == zooKeeperID {
+		e.beforeFault(l.low)
+	}
 	e.network.change(func() { e.network.links[l] = state })
 }
 
@@ -245,7 +251,17 @@ func (e *emulatedSite) startBroker(id kafka.BrokerID) error {
 
 func (e *emulatedSite) stopBroker(id kafka.BrokerID) { e.hosts[id].terminate() }
 func (e *emulatedSite) awaitExit(id kafka.BrokerID)  { <-e.hosts[id].exited }
-func (e *emulatedSite) killBroker(id kafka.BrokerID) { e.hosts[id].kill() }
+
+func (e *emulatedSite) killBroker(id kafka.BrokerID) {
+	e.beforeFault(id)
+	e.hosts[id].kill()
+}
+
+func (e *emulatedSite) beforeFault(of party) {
+	if e.lateExpiry {
+		e.network.ping(of)
+	}
+}
 
 func (e *emulatedSite) startController(id party, takeOver bool) {
 	h, store := e.boot(id)

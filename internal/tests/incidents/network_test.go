@@ -52,6 +52,18 @@ func (n *network) change(edit func()) {
 	}
 }
 
+// ping renews the ZooKeeper sessions of a party, if its link is open. Clients ignore the answer.
+func (n *network) ping(from party) {
+	frame := []byte{0, 0, 0, 8, 0xff, 0xff, 0xff, 0xfe, 0, 0, 0, 11} // the length, xid -2 and the operation
+	n.change(func() {
+		for c := range n.conns {
+			if c.from == from && c.to == zooKeeperID && c.answered && n.state(c) == open {
+				c.client.pending = append(c.client.pending, frame...)
+			}
+		}
+	})
+}
+
 // purpose says what a connection from one broker to another is for.
 type purpose int
 
@@ -66,6 +78,7 @@ type connection struct {
 	from, to       party
 	purpose        purpose
 	client, server *socket
+	answered       bool // the server has written
 }
 
 // state needs n.mu.
@@ -141,6 +154,7 @@ func (s *socket) Write(data []byte) (int, error) {
 			c.server.delay.Store(int64(n.latency(c.from, c.to)))
 		}
 	}
+	c.answered = c.answered || s == c.server
 	n.budget--
 	s.pending = append(s.pending, data...)
 	n.deliver(c)

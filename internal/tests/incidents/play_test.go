@@ -130,9 +130,10 @@ func (p *play) next([]string) {
 	}
 }
 
-// keepTime begins a round when the other play did. Without one, it leaves that play some time to catch up.
+// keepTime begins a round when the other play did. Without one, it waits until a new controller has made its first
+// check of the leaders' balance, which also lets the other play catch up.
 func (p *play) keepTime() {
-	wait := 2 * time.Second
+	wait := 6 * time.Second
 	if i := len(p.outcome.Cues.begins); i < len(p.follows.begins) {
 		wait = max(p.follows.begins[i]-time.Since(p.began), 100*time.Millisecond)
 	}

@@ -42,6 +42,16 @@ func (p *play) stop(args []string) {
 	p.site.stopBroker(id)
 }
 
+// finish lets both plays go on at the same time, however far the shutdown has come.
+func (p *play) finish(args []string) {
+	id := p.brokers(args[0])[0]
+	p.killBroker(id)
+	p.remove(zkpaths.BrokerPath(id))
+	if p.holder() == id {
+		p.remove(zkpaths.Controller)
+	}
+}
+
 func (p *play) awaitExit(id kafka.BrokerID) {
 	if p.running[id] {
 		p.abandon("broker %d is running", id)

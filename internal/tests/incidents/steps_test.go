@@ -26,7 +26,7 @@ var verbs = map[string]verb{
 	"crash":  {(*play).crash, 1, true},   // IDS: kill brokers
 	"kill":   {(*play).kill, 1, true},    // IDS: the same, and wait until their sessions have ended
 	"stop":   {(*play).stop, 1, true},    // ID: begin a controlled shutdown
-	"finish": {(*play).crash, 1, false},  // IDS: kill brokers that may still be shutting down
+	"finish": {(*play).finish, 1, false}, // ID: kill a broker if it is still shutting down, and delete its znodes
 	"wipe":   {(*play).wipe, 1, false},   // ID: replace the disk of a broker that is down
 	"start":  {(*play).start, 1, false},  // IDS: start brokers once their old sessions have ended, and wait until they serve
 	"hang":   {(*play).hang, 1, true},    // IDS: hold all connections to brokers, which keep their sessions
