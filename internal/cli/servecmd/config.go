@@ -72,17 +72,8 @@ func readConfig(cmd *cobra.Command) (*config.Config, *logrus.Logger, error) {
 	return cmdutil.ReadConfig(cmd)
 }
 
-// loadConfigFor reads the configuration of a server made of the given parts. It refuses
-// the keys that they must not ignore, and warns once about those that they do ignore.
-func loadConfigFor(cmd *cobra.Command, parts configkeys.Parts) (*config.Config, *logrus.Logger, error) {
-	c, log, err := readConfig(cmd)
-	if err != nil {
-		return nil, nil, err
-	}
-	return c, log, checkConfig(cmd, c, log, parts, nodeSecurity)
-}
-
-// checkConfig refuses and warns as loadConfigFor does. securityOf is the command's way to a node's security settings.
+// checkConfig refuses the keys that a server made of the given parts must not ignore, and warns once about those
+// that it does ignore. securityOf is the command's way to a node's security settings.
 func checkConfig(cmd *cobra.Command, c *config.Config, log *logrus.Logger, parts configkeys.Parts, securityOf func(*config.Config, configkeys.Parts) (*nodesecurity.Settings, error)) error {
 	if parts&configkeys.Brokers != 0 || parts&configkeys.Run != 0 && len(c.Listeners) > 0 {
 		parts |= configkeys.Port
