@@ -78,7 +78,7 @@ func (c *Controller) othersAreReturning(first []kafka.Broker) bool {
 			c.firstReturn = now
 			c.log.WithField("absent", absent).Info("brokers that still run have lost their sessions; giving them a moment to register again")
 		}
-		if left := role.Startup - now.Sub(c.firstReturn); left > 0 {
+		if left := role.StartupWait - now.Sub(c.firstReturn); left > 0 {
 			c.schedule(left, events.BrokerChange{})
 			return true
 		}

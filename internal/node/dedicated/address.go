@@ -55,7 +55,7 @@ func (f *Preflight) wrongAddress(brokers []brokerFacts) string {
 func (f *Preflight) awaitAddresses(ctx context.Context, checked <-chan struct{}) {
 	var limit <-chan time.Time
 	if !f.takeOver {
-		limit = time.After(role.Straggler)
+		limit = time.After(role.LateAnswerWait)
 	}
 	select {
 	case <-checked:

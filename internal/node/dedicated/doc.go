@@ -5,7 +5,7 @@
 //
 // # Goroutines
 //
-//   - Preflight.Run owns the znodes that it has read, the adopted settings and the verdict. It reaches the controller
+//   - Preflight.Run owns the znodes that it has read, the adopted settings and the decision. It reaches the controller
 //     through events, and everybody else through atomic fields.
 //   - One inquiry for each registered broker owns its connection and what that broker has said, and shares copies.
 //   - While the controller waits for a witness, one goroutine watches for it. Another may ask ZooKeeper how long

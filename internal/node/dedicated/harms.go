@@ -8,40 +8,40 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 )
 
-// report logs the reasons of a verdict, each once while it lasts.
-func (f *Preflight) report(v role.Verdict) {
-	for _, old := range f.verdict.Reasons {
+// report logs the reasons of a decision, each once while it lasts.
+func (f *Preflight) report(v role.Decision) {
+	for _, old := range f.decision.Reasons {
 		if !slices.ContainsFunc(v.Reasons, func(r role.Reason) bool { return r.Subject == old.Subject }) {
 			delete(f.said, old.Subject)
 		}
 	}
 	for _, r := range v.Reasons {
 		// The text of a connection's error varies from one attempt to the next.
-		if r.Subject == role.Connection && slices.ContainsFunc(f.verdict.Reasons, func(old role.Reason) bool {
-			return old.Subject == r.Subject && old.Weight == r.Weight && old.Remedy == r.Remedy
+		if r.Subject == role.Connection && slices.ContainsFunc(f.decision.Reasons, func(old role.Reason) bool {
+			return old.Subject == r.Subject && old.Severity == r.Severity && old.Remedy == r.Remedy
 		}) {
 			continue
 		}
-		switch r.Weight {
+		switch r.Severity {
 		case role.Harm:
 			f.say(r.Subject, logrus.ErrorLevel, "staying on standby, because "+r.Why, r.Remedy+"; --allow-unsafe overrides this check")
-		case role.Barred:
+		case role.Forbidden:
 			f.say(r.Subject, logrus.ErrorLevel, "staying on standby, because "+r.Why, r.Remedy)
-		case role.Doubt:
+		case role.Unknown:
 			f.say(r.Subject, logrus.WarnLevel, "waiting for a broker's answer, because "+r.Why, r.Remedy)
-		case role.LesserEvil:
+		case role.Tolerated:
 			f.say(r.Subject, logrus.WarnLevel, "going on because nobody else can lead, although "+r.Why, r.Remedy)
 		case role.Overridden:
 			f.say(r.Subject, logrus.WarnLevel, "going on because of --allow-unsafe, although "+r.Why, r.Remedy)
 		}
 	}
-	if v.Closed && v.Stance == role.Lead && len(v.Reasons) > 0 && len(f.o.Advertised) > 0 {
+	if v.Closed && v.Action == role.Lead && len(v.Reasons) > 0 && len(f.o.Advertised) > 0 {
 		f.say("closed", logrus.ErrorLevel, "the listeners serve no request, because they would bypass the brokers' ACLs: leaders are elected, but ISR changes and clients' requests to the controller fail",
 			"give this controller the brokers' authorizer")
 	} else {
 		delete(f.said, "closed")
 	}
-	if f.verdict.Declines() && v.Stance == role.Lead && len(v.Reasons) == 0 {
+	if f.decision.Declines() && v.Action == role.Lead && len(v.Reasons) == 0 {
 		f.o.Log.Info("nothing keeps this controller on standby any more")
 	}
 }

@@ -173,13 +173,13 @@ func (q *Inquiries) facts() []brokerFacts {
 		}
 		switch unheard := b.contact == role.Slow || b.contact == role.Unreachable; {
 		case b.contact == role.Answered, b.contact == role.Asking:
-		case b.contact == role.Unaskable:
+		case b.contact == role.NoSettings:
 			b.silent = true
 		case unheard && !b.byHand:
 			b.alive = q.sessions.outlasted(b.settings, b.since)
 			b.silent = b.alive
 		default:
-			b.silent = time.Since(b.since) >= role.Startup
+			b.silent = time.Since(b.since) >= role.StartupWait
 		}
 		return b
 	})
@@ -291,13 +291,13 @@ func (q *Inquiries) contact(b brokerFacts) role.Contact {
 	case mismatch != nil:
 		return role.Mismatch
 	case login || tls:
-		return role.LockedOut
+		return role.LoginFailed
 	case errors.Is(b.err, kafka.ClusterAuthorizationFailed):
 		return role.Denied
 	case b.connected && timedOut(b.err):
 		return role.Slow
-	case errors.Is(b.err, errNoDescribeConfigs), errors.Is(b.err, errNotDescribed) && time.Since(b.since) >= role.Startup:
-		return role.Unaskable
+	case errors.Is(b.err, errNoDescribeConfigs), errors.Is(b.err, errNotDescribed) && time.Since(b.since) >= role.StartupWait:
+		return role.NoSettings
 	}
 	return role.Unreachable
 }

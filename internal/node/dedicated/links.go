@@ -18,9 +18,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// linkPatience is how long a link may look broken. It exceeds the 30 s for which a broker may still be waiting
+// brokenLinkLimit is how long a link may look broken. It exceeds the 30 s for which a broker may still be waiting
 // for the previous controller (controller.socket.timeout.ms).
-const linkPatience = 35 * time.Second
+const brokenLinkLimit = 35 * time.Second
 
 // brokenLink is a working broker that does not reach this controller, or that this controller does not reach.
 type brokenLink struct {
@@ -106,7 +106,7 @@ func (c *linkCheck) round(ctx context.Context, known *brokenLink) *brokenLink {
 	for id := range unreached {
 		// A broker that was never reached has no followers to ask. But one that hangs would accept connections.
 		b, othersReached := brokers[id], len(unreached) < len(brokers) // otherwise role.Decide has its own rule
-		if b.alive && !b.encountered && othersReached && time.Since(b.since) >= linkPatience {
+		if b.alive && !b.encountered && othersReached && time.Since(b.since) >= brokenLinkLimit {
 			return &brokenLink{broker: b.Broker, why: fmt.Sprintf("broker %d keeps its session, but this controller cannot connect to it (%v)", id, b.err)}
 		}
 	}
@@ -140,9 +140,9 @@ func (c *linkCheck) askFollowers(ctx context.Context, brokers map[kafka.BrokerID
 		}
 		c.suspects[r] = s
 		switch {
-		case now.Sub(s.since) < linkPatience:
+		case now.Sub(s.since) < brokenLinkLimit:
 		case unanswered && fetches:
-			patient, cancel := context.WithTimeout(ctx, linkPatience)
+			patient, cancel := context.WithTimeout(ctx, brokenLinkLimit)
 			defer cancel()
 			if c.listOffsets(patient, leader.Broker, -1, []follower{r}) != nil {
 				c.suspects = nil

@@ -62,7 +62,7 @@ type Preflight struct {
 	o         Options
 	requested chan struct{} // has a token while the controller waits for a Clearance
 	woken     chan struct{} // has a token when the znodes may have changed
-	refused   atomic.Bool   // see role.Verdict.Declines
+	refused   atomic.Bool   // see role.Decision.Declines
 	closed    atomic.Bool   // the listeners serve no request
 	cutOff    atomic.Bool   // brokers are registered, and none is reached
 	mayLead   atomic.Bool   // the controller is active, or is handling a Clearance
@@ -79,7 +79,7 @@ type Preflight struct {
 	takeOver bool // --take-over is neither carried out nor dropped
 	heard    bool // a broker has told its protocol version, or has shown that it will not
 	yielded  bool // the controller has been without the role since it found the broken link
-	verdict  role.Verdict
+	decision role.Decision
 	settings adoption
 	said     map[string]string // the last message about each subject
 }
@@ -171,7 +171,7 @@ func (f *Preflight) Start(ctx context.Context) {
 			f.wake() // Run tries again
 			break
 		}
-		if f.judge(true); !f.verdict.Asking {
+		if f.judge(true); !f.decision.Asking {
 			break
 		}
 		select {
@@ -204,7 +204,7 @@ func (f *Preflight) Run(ctx context.Context) {
 			expired = f.znodes.session.Expired()
 		}
 		var again <-chan time.Time
-		if stale || f.verdict.Asking || f.cutOff.Load() || f.yielded && f.znodes.holder == role.Nobody {
+		if stale || f.decision.Asking || f.cutOff.Load() || f.yielded && f.znodes.holder == role.Nobody {
 			again = time.After(silenceInterval)
 		}
 		select {
@@ -220,7 +220,7 @@ func (f *Preflight) Run(ctx context.Context) {
 			report = true
 		case <-again:
 		case <-probes.C:
-			stale = stale || f.verdict.Declines() || time.Since(f.znodes.at) >= preflightInterval
+			stale = stale || f.decision.Declines() || time.Since(f.znodes.at) >= preflightInterval
 			report = report || stale
 		}
 		select {
@@ -239,13 +239,13 @@ func (f *Preflight) Run(ctx context.Context) {
 		}
 		f.judge(requested)
 		next := f.settings.chosen
-		next.Refused = f.verdict.Stance == role.Refuse
-		if f.verdict.Stance != role.Wait && (requested || !reflect.DeepEqual(next, sent)) {
+		next.Refused = f.decision.Action == role.Refuse
+		if f.decision.Action != role.Wait && (requested || !reflect.DeepEqual(next, sent)) {
 			sent, requested = next, false
 			f.takeOver = f.takeOver && !next.Refused
 			f.send(next)
 		}
-		if report && !f.verdict.Asking { // it reads ZooKeeper, so it comes last, and no mere election causes it
+		if report && !f.decision.Asking { // it reads ZooKeeper, so it comes last, and no mere election causes it
 			report = false
 			f.settings.reportUnclean(ctx, f.o.Session(), f.o.Rules.ID, *f.checked.Load())
 		}
@@ -264,7 +264,7 @@ func (f *Preflight) send(c controller.Clearance) {
 	f.o.Put(c)
 }
 
-// judge updates the settings and the verdict. Before an election it also says if no broker could be asked.
+// judge updates the settings and the decision. Before an election it also says if no broker could be asked.
 func (f *Preflight) judge(beforeElection bool) {
 	brokers := f.o.Brokers.facts()
 	f.checked.Store(&brokers)
@@ -272,14 +272,14 @@ func (f *Preflight) judge(beforeElection bool) {
 	v := role.Decide(s)
 	f.cutOff.Store(len(s.Brokers) > 0 && !slices.ContainsFunc(s.Brokers, func(b role.Broker) bool { return b.Reached() || b.Contact == role.Asking }))
 	if v.Asking {
-		f.verdict.Stance, f.verdict.Asking = v.Stance, true // the last reasons stand until the answers are in
+		f.decision.Action, f.decision.Asking = v.Action, true // the last reasons stand until the answers are in
 		return
 	}
 	f.settings.update(brokers)
-	f.settings.reportSilence(brokers, beforeElection && v.Stance == role.Lead, s.HasTopics)
+	f.settings.reportSilence(brokers, beforeElection && v.Action == role.Lead, s.HasTopics)
 	f.warnOfLimits(brokers)
 	f.report(v)
-	f.verdict = v
+	f.decision = v
 	f.refused.Store(v.Declines())
 	f.closed.Store(v.Closed)
 }

@@ -45,7 +45,7 @@ func (s *sessions) outlasted(settings map[string]string, since time.Time) bool {
 	}
 	lasted := min(time.Since(since), time.Since(s.connected))
 	if s.longest == 0 {
-		if lasted >= role.Vacancy && !s.asking { // most waits are over sooner
+		if lasted >= role.VacancyWait && !s.asking { // most waits are over sooner
 			s.asking = true
 			s.tasks.Go(s.askZooKeeper)
 		}

@@ -46,8 +46,8 @@ func awaiting(s *Situation) { s.Self.AwaitsWitness = true }
 func unsafe(s *Situation)   { s.Self.AllowUnsafe = true }
 func takeOver(s *Situation) { s.Self.TakeOver, s.Holder = true, Other }
 
-func (v Verdict) brief() string {
-	words := []string{[]string{"lead", "wait", "refuse"}[v.Stance]}
+func (v Decision) brief() string {
+	words := []string{[]string{"lead", "wait", "refuse"}[v.Action]}
 	if v.Asking {
 		words = append(words, "asking")
 	}
@@ -55,7 +55,7 @@ func (v Verdict) brief() string {
 		words = append(words, "closed")
 	}
 	for _, r := range v.Reasons {
-		words = append(words, r.Subject+":"+[]string{"harm", "doubt", "lesser", "overridden"}[r.Weight])
+		words = append(words, r.Subject+":"+[]string{"harm", "unknown", "tolerated", "overridden"}[r.Severity])
 	}
 	return strings.Join(words, " ")
 }
@@ -74,59 +74,59 @@ func TestDecide(t *testing.T) {
 	}{
 		{"an answer", brokers{answered()}, nil, "lead"},
 		{"one answer among dead brokers", brokers{silent(Unreachable, 0), answered()}, nil, "lead"},
-		{"a broker before 0.11", brokers{silent(Unaskable, 0)}, nil, "lead"},
+		{"a broker before 0.11", brokers{silent(NoSettings, 0)}, nil, "lead"},
 		{"no right to ask", brokers{silent(Denied, 0)}, edits{secured}, "lead"},
 
 		{"no answer yet", brokers{silent(Asking, 4*second)}, nil, "wait asking"},
 		{"no answer yet, and active", brokers{silent(Asking, 0)}, edits{active}, "lead"},
 		{"a second answer under way", brokers{answered(), silent(Asking, 0)}, nil, "wait asking"},
-		{"a second answer that is late", brokers{answered(), silent(Asking, Straggler)}, nil, "lead"},
+		{"a second answer that is late", brokers{answered(), silent(Asking, LateAnswerWait)}, nil, "lead"},
 		{"a takeover waits for that", brokers{answered(), silent(Asking, 4*second)}, edits{takeOver}, "wait asking"},
 
 		{"a new cluster", nil, edits{noTopics}, "lead"},
-		{"topics and no broker", nil, edits{vacant}, "wait connection:doubt"},
+		{"topics and no broker", nil, edits{vacant}, "wait connection:unknown"},
 		{"the same, on standby", nil, edits{held(Other, 0)}, "wait"},
-		{"the same, with a takeover", nil, edits{takeOver}, "wait connection:doubt"},
+		{"the same, with a takeover", nil, edits{takeOver}, "wait connection:unknown"},
 		{"the same, with the version", nil, edits{known}, "lead"},
 		{"the same, and active", nil, edits{active}, "lead"},
 		{"the same, and unsafe", nil, edits{unsafe}, "lead connection:overridden"},
 
-		{"dead brokers", brokers{silent(Unreachable, 40*second)}, edits{vacant}, "wait connection:doubt"},
-		{"dead brokers, with the version", brokers{silent(Unreachable, Vacancy)}, edits{vacant, known}, "lead connection:lesser"},
+		{"dead brokers", brokers{silent(Unreachable, 40*second)}, edits{vacant}, "wait connection:unknown"},
+		{"dead brokers, with the version", brokers{silent(Unreachable, VacancyWait)}, edits{vacant, known}, "lead connection:tolerated"},
 		{"dead brokers, and unsafe", brokers{silent(Unreachable, 40*second)}, edits{unsafe, takeOver}, "lead connection:overridden"},
-		{"sessions that last long", brokers{silent(Unreachable, time.Hour)}, edits{vacant}, "wait connection:doubt"},
-		{"too long to be dead", brokers{silent(Unreachable, 20*second).alive()}, edits{vacant}, "lead connection:lesser"},
+		{"sessions that last long", brokers{silent(Unreachable, time.Hour)}, edits{vacant}, "wait connection:unknown"},
+		{"too long to be dead", brokers{silent(Unreachable, 20*second).alive()}, edits{vacant}, "lead connection:tolerated"},
 		{"a broker that starts", brokers{silent(Unreachable, second)}, edits{vacant, known}, "wait"},
-		{"a new broker that is slow", brokers{silent(Slow, Patience)}, edits{vacant}, "wait connection:doubt"},
+		{"a new broker that is slow", brokers{silent(Slow, SilenceLimit)}, edits{vacant}, "wait connection:unknown"},
 		{"a persistent registration", brokers{silent(Unreachable, 0).byHand()}, nil, "lead"},
 		{"a persistent registration, and active", brokers{silent(Unreachable, time.Minute).byHand()}, edits{active}, "lead"},
-		{"silence without topics", brokers{silent(Unreachable, Vacancy)}, edits{vacant, noTopics}, "lead connection:lesser"},
+		{"silence without topics", brokers{silent(Unreachable, VacancyWait)}, edits{vacant, noTopics}, "lead connection:tolerated"},
 
-		{"a firewall, on standby", brokers{silent(Unreachable, time.Hour)}, edits{held(Other, time.Hour)}, "wait connection:doubt"},
-		{"a firewall, at an election", brokers{silent(Unreachable, time.Hour)}, nil, "wait connection:doubt"},
-		{"a firewall, and nobody else", brokers{answered().lost(Patience)}, edits{held(Nobody, Vacancy), known}, "lead connection:lesser"},
+		{"a firewall, on standby", brokers{silent(Unreachable, time.Hour)}, edits{held(Other, time.Hour)}, "wait connection:unknown"},
+		{"a firewall, at an election", brokers{silent(Unreachable, time.Hour)}, nil, "wait connection:unknown"},
+		{"a firewall, and nobody else", brokers{answered().lost(SilenceLimit)}, edits{held(Nobody, VacancyWait), known}, "lead connection:tolerated"},
 		{"a short silence, and active", brokers{answered().lost(18 * second)}, edits{active}, "lead"},
-		{"a long one", brokers{answered().lost(Patience)}, edits{active}, "refuse connection:harm"},
+		{"a long one", brokers{answered().lost(SilenceLimit)}, edits{active}, "refuse connection:harm"},
 		{"a long one, while a failure waits", brokers{answered().lost(time.Minute)}, edits{active, awaiting}, "lead"},
 		{"a long one, but for a new broker", brokers{answered().lost(time.Minute), silent(Unreachable, second)}, edits{active}, "lead"},
-		{"it has stepped in early", brokers{answered().lost(Patience)}, edits{held(We, 15*second)}, "refuse connection:harm"},
-		{"it has offered the role", brokers{answered().lost(time.Hour + Patience)}, edits{active}, "lead connection:lesser"},
+		{"it has stepped in early", brokers{answered().lost(SilenceLimit)}, edits{held(We, 15*second)}, "refuse connection:harm"},
+		{"it has offered the role", brokers{answered().lost(time.Hour + SilenceLimit)}, edits{active}, "lead connection:tolerated"},
 
-		{"a takeover from slow brokers", brokers{silent(Slow, time.Hour)}, edits{takeOver, known}, "wait connection:doubt"},
-		{"a takeover from dead brokers", brokers{silent(Unreachable, 40*second)}, edits{takeOver}, "wait connection:doubt"},
+		{"a takeover from slow brokers", brokers{silent(Slow, time.Hour)}, edits{takeOver, known}, "wait connection:unknown"},
+		{"a takeover from dead brokers", brokers{silent(Unreachable, 40*second)}, edits{takeOver}, "wait connection:unknown"},
 		{"a takeover through a firewall", brokers{silent(Unreachable, 20*second).alive()}, edits{takeOver}, "refuse connection:harm"},
 
-		{"a first failed login", brokers{silent(LockedOut, Vacancy)}, edits{vacant, noTopics}, "wait connection:doubt"},
-		{"a first failed login at a takeover", brokers{silent(LockedOut, 0)}, edits{takeOver}, "wait connection:doubt"},
-		{"wrong credentials", brokers{silent(LockedOut, Startup)}, edits{vacant}, "refuse closed connection:harm"},
+		{"a first failed login", brokers{silent(LoginFailed, VacancyWait)}, edits{vacant, noTopics}, "wait connection:unknown"},
+		{"a first failed login at a takeover", brokers{silent(LoginFailed, 0)}, edits{takeOver}, "wait connection:unknown"},
+		{"wrong credentials", brokers{silent(LoginFailed, StartupWait)}, edits{vacant}, "refuse closed connection:harm"},
 		{"another protocol", brokers{silent(Mismatch, 0)}, edits{vacant}, "refuse closed connection:harm"},
 
 		{"no listener", brokers{answered()}, edits{hidden, active}, "refuse closed listener:harm"},
-		{"no listener, and nobody else", brokers{answered().noCandidate()}, edits{hidden}, "lead listener:lesser"},
+		{"no listener, and nobody else", brokers{answered().noCandidate()}, edits{hidden}, "lead listener:tolerated"},
 		{"no listener, and one candidate", brokers{answered().noCandidate(), answered()}, edits{hidden}, "refuse closed listener:harm"},
 		{"no listener before 2.7", brokers{answered("inter.broker.protocol.version", "2.6").external()}, edits{hidden}, "lead"},
 		{"no listener, and the first broker starts", brokers{silent(Unreachable, second)}, edits{hidden, active}, "lead"},
-		{"no listener, and a further broker starts", brokers{answered().noCandidate(), silent(Slow, Startup)}, edits{hidden, active}, "lead listener:lesser"},
+		{"no listener, and a further broker starts", brokers{answered().noCandidate(), silent(Slow, StartupWait)}, edits{hidden, active}, "lead listener:tolerated"},
 		{"no listener for the brokers that were", nil, edits{hidden, known, former(answered())}, "refuse closed listener:harm"},
 		{"no listener, and unsafe", brokers{answered()}, edits{hidden, unsafe}, "lead listener:overridden"},
 		{"another control plane", brokers{answered("control.plane.listener.name", "external").external()}, nil, "refuse closed listener:harm"},
@@ -134,19 +134,19 @@ func TestDecide(t *testing.T) {
 		{"a listener for clients", brokers{answered().external()}, nil, "refuse closed clients:harm"},
 		{"a control plane before 2.7", brokers{answered("inter.broker.protocol.version", "2.6", "control.plane.listener.name", "EXTERNAL").external()}, nil, "lead"},
 		{"that only one broker has", brokers{answered().external(), answered()}, nil, "lead"},
-		{"and nobody else", brokers{answered().external().noCandidate()}, nil, "lead clients:lesser"},
+		{"and nobody else", brokers{answered().external().noCandidate()}, nil, "lead clients:tolerated"},
 
 		{"ACL znodes alone", nil, edits{acls, noTopics}, "refuse closed authorizer:harm"},
 		{"ACL znodes and an answer", brokers{answered()}, edits{acls, active}, "lead"},
-		{"ACL znodes and an old broker", brokers{silent(Unaskable, 0)}, edits{acls}, "refuse closed authorizer:harm"},
+		{"ACL znodes and an old broker", brokers{silent(NoSettings, 0)}, edits{acls}, "refuse closed authorizer:harm"},
 		{"ACL znodes keep a takeover that waits", brokers{silent(Slow, time.Minute)}, edits{acls, takeOver}, "wait closed authorizer:harm"},
 		{"an authorizer", brokers{answered(), guarded}, nil, "refuse closed authorizer:harm"},
 		{"an authorizer here too", brokers{guarded}, edits{secured, acls}, "lead"},
-		{"an authorizer, and nobody else", brokers{guarded.noCandidate()}, nil, "lead closed authorizer:lesser"},
+		{"an authorizer, and nobody else", brokers{guarded.noCandidate()}, nil, "lead closed authorizer:tolerated"},
 		{"an authorizer, and unsafe", brokers{guarded}, edits{unsafe}, "lead authorizer:overridden"},
 		{"an authorizer that refuses", brokers{silent(Denied, 0)}, nil, "refuse closed authorizer:harm"},
 		{"a policy", brokers{policy}, nil, "refuse closed policy:harm"},
-		{"a policy, and nobody else", brokers{policy.noCandidate()}, nil, "lead policy:lesser"},
+		{"a policy, and nobody else", brokers{policy.noCandidate()}, nil, "lead policy:tolerated"},
 	} {
 		s := Situation{Self: Self{Listeners: []string{"PLAINTEXT"}}, Brokers: c.brokers, HasTopics: true}
 		for i := range s.Brokers {
@@ -163,11 +163,11 @@ func TestDecide(t *testing.T) {
 
 // The caller has no way to make the holder wait, and must not bypass ACLs whatever else is the case.
 func TestInvariants(t *testing.T) {
-	times := []time.Duration{0, Vacancy, Startup, Patience, time.Hour}
+	times := []time.Duration{0, VacancyWait, StartupWait, SilenceLimit, time.Hour}
 	flags := []edit{noTopics, known, acls, hidden, func(s *Situation) { s.Self.TakeOver = true },
 		func(s *Situation) { s.Brokers[0].Settings = answered("authorizer.class.name", "A").Settings },
 		func(s *Situation) { s.Brokers[0].NoCandidate = s.Brokers[0].Settings != nil }}
-	for contact := Unaskable; contact <= Mismatch; contact++ {
+	for contact := NoSettings; contact <= Mismatch; contact++ {
 		for n := range 3 * len(times) * len(times) {
 			for set := range 1 << len(flags) {
 				s := Situation{Self: Self{Listeners: []string{"PLAINTEXT"}}, HasTopics: true, Holder: Holder(n % 3), Since: times[n/3%len(times)],
@@ -179,9 +179,9 @@ func TestInvariants(t *testing.T) {
 				}
 				v, b := Decide(s), s.Brokers[0]
 				for what, broken := range map[string]bool{
-					"the holder waits":           s.Holder == We && v.Stance == Wait,
-					"a refusal without a reason": v.Stance == Refuse && !v.Declines(),
-					"a blind takeover":           s.deposing() && !b.Reached() && v.Stance == Lead,
+					"the holder waits":           s.Holder == We && v.Action == Wait,
+					"a refusal without a reason": v.Action == Refuse && !v.Declines(),
+					"a blind takeover":           s.takingOver() && !b.Reached() && v.Action == Lead,
 					"a way around the ACLs":      s.visible() && b.Settings != nil && !v.Closed,
 				} {
 					if broken {

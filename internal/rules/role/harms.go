@@ -32,11 +32,11 @@ func (s Situation) harms() []Reason {
 	flaws := slices.Concat(s.missingControlListener(), s.missingClientListeners(), s.missingAuthorizer(), s.missingPolicy())
 	if s.nobodyElseCanLead() {
 		for i := range flaws {
-			flaws[i].Weight = LesserEvil
+			flaws[i].Severity = Tolerated
 		}
 	}
 	// One that no broker listens to is worse than none: it also keeps a working standby out.
-	return slices.Concat(flaws, s.wrongAddress(), s.brokenLink(), s.shutOut())
+	return slices.Concat(flaws, s.wrongAddress(), s.brokenLink(), s.rejectedByAll())
 }
 
 func (s Situation) wrongAddress() []Reason {
@@ -52,12 +52,12 @@ func (s Situation) brokenLink() []Reason {
 	if s.Self.BrokenLink == nil || s.Self.AwaitsWitness && !s.Self.Yielded { // a successor would not know who has failed
 		return nil
 	}
-	weight := Harm
-	if unwanted := s.Holder == Nobody && s.Since >= Vacancy; s.Self.Yielded && (unwanted || s.Holder == We) {
-		weight = LesserEvil
+	severity := Harm
+	if unwanted := s.Holder == Nobody && s.Since >= VacancyWait; s.Self.Yielded && (unwanted || s.Holder == We) {
+		severity = Tolerated
 	}
 	return []Reason{{"link", s.Self.BrokenLink.Error(),
-		"check --advertised-listener, and the network and credentials between that broker, its followers and this host; then restart this controller", weight}}
+		"check --advertised-listener, and the network and credentials between that broker, its followers and this host; then restart this controller", severity}}
 }
 
 // nobodyElseCanLead reports whether all brokers that have been heard are no candidates. Only emulated ones say so.
@@ -164,8 +164,8 @@ func (s Situation) missingPolicy() []Reason {
 	return nil
 }
 
-// shutOut checks that some broker has a listener on which it would let this controller in.
-func (s Situation) shutOut() []Reason {
+// rejectedByAll checks that some broker has a listener on which it would let this controller in.
+func (s Situation) rejectedByAll() []Reason {
 	if len(s.Brokers) == 0 {
 		return nil
 	}
@@ -174,7 +174,7 @@ func (s Situation) shutOut() []Reason {
 	case all(s.Brokers, mismatch):
 		return []Reason{{Connection, fmt.Sprintf("it could not send requests to any broker (broker %d: %v)", b.ID, b.Err),
 			"put the brokers' inter.broker.listener.name, listener.security.protocol.map and security keys into the file of --config", Harm}}
-	case all(s.Brokers, func(b Broker) bool { return mismatch(b) || b.Contact == LockedOut && b.Silent >= Startup }):
+	case all(s.Brokers, func(b Broker) bool { return mismatch(b) || b.Contact == LoginFailed && b.Silent >= StartupWait }):
 		return s.cannotConnect(Harm)
 	}
 	return nil

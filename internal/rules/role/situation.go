@@ -72,31 +72,31 @@ type Contact int
 // The results. With the first three, the broker is reached.
 const (
 	Answered    Contact = iota
-	Unaskable           // it serves, but not DescribeConfigs
+	NoSettings          // it serves, but not DescribeConfigs
 	Denied              // its authorizer refuses DescribeConfigs
 	Asking              // the first attempt has not ended
 	Slow                // it accepts connections and does not answer
 	Unreachable         // it accepts no connections, or closes them
-	LockedOut           // TLS or SASL fails
+	LoginFailed         // TLS or SASL fails
 	Mismatch            // it has no listener with the name and protocol that the candidate uses
 )
 
 // Reached reports whether the broker would receive the controller's requests.
 func (b Broker) Reached() bool { return b.Contact <= Denied }
 
-// Stance is what a candidate does about the role.
-type Stance int
+// Action is what a candidate does about the role.
+type Action int
 
-// The stances.
+// The actions.
 const (
-	Lead   Stance = iota // stand for election, or keep the role
-	Wait                 // do not stand yet; never the stance of the holder
+	Lead   Action = iota // stand for election, or keep the role
+	Wait                 // do not stand yet; never the action of the holder
 	Refuse               // give up the role, and --take-over
 )
 
-// Verdict is the result of Decide.
-type Verdict struct {
-	Stance  Stance
+// Decision is the result of Decide.
+type Decision struct {
+	Action  Action
 	Asking  bool     // it only waits for first attempts, which are bounded
 	Reasons []Reason // at most one for each subject
 	Closed  bool     // its listeners must serve no request
@@ -106,20 +106,20 @@ type Verdict struct {
 type Reason struct {
 	Subject     string
 	Why, Remedy string
-	Weight      Weight
+	Severity    Severity
 }
 
-// Weight says what a Reason leads to.
-type Weight int
+// Severity says what a Reason leads to.
+type Severity int
 
-// The weights.
+// The severities.
 const (
-	Harm       Weight = iota // the candidate stays on standby
-	Doubt                    // it waits for a broker's answer
-	LesserEvil               // it leads, because nobody else can
-	Overridden               // it leads, because of --allow-unsafe
-	Barred                   // it stays on standby, even with --allow-unsafe
+	Harm       Severity = iota // the candidate stays on standby
+	Unknown                    // it waits for a broker's answer
+	Tolerated                  // it leads, because nobody else can
+	Overridden                 // it leads, because of --allow-unsafe
+	Forbidden                  // it stays on standby, even with --allow-unsafe
 )
 
 // Declines reports whether the candidate stays away from the role for a reason that an operator should see.
-func (v Verdict) Declines() bool { return v.Stance != Lead && len(v.Reasons) > 0 }
+func (v Decision) Declines() bool { return v.Action != Lead && len(v.Reasons) > 0 }
