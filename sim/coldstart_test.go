@@ -137,6 +137,8 @@ func (c *chaos) coldStart() {
 	}
 	demand("the first broker is back", func(tp kafka.TopicPartition, was, now kafka.Leadership) bool {
 		switch old := c.w.Options.Version.Less(kafka.V2_3IV0); {
+		case len(kafka.Without(was.ISR, assigned[tp].Replicas)) > 0: // a member without a replica can never lead
+			return now.Leader == kafka.NoLeader || slices.Contains(assigned[tp].Replicas, now.Leader)
 		case slices.Contains(was.ISR, first) || now.Leader == first && c.w.uncleanAllowed(tp.Topic):
 			return now.Leader == first && (old || len(now.ISR) == 1)
 		case old:

@@ -38,6 +38,9 @@ func (w witnesses) Witnessed(by []kafka.Broker) bool {
 // keepsISR checks I-23: without a registered broker, a controller takes no replica out of an ISR for having failed.
 // Other events may have been queued while there was a broker.
 func (c *checker) keepsISR(by *Candidate, tp kafka.TopicPartition, was, now kafka.Leadership) {
+	if by.handling == nil {
+		return // a leader has written with the session of a candidate that has yet to start
+	}
 	if kind := by.handling.Kind(); kind != events.BrokerChangeKind && kind != events.ControllerChangeKind {
 		return
 	}
@@ -72,10 +75,11 @@ func (c *checker) rightsAtRisk(by *Candidate) *rights {
 	}
 	r := &rights{map[kafka.TopicPartition][]kafka.BrokerID{}, map[kafka.TopicPartition][]kafka.BrokerID{}, by.ctrl.State().Brokers()}
 	for tp, a := range c.w.assignments() {
-		if p := by.ctrl.State().Partition(tp); p != nil {
-			a = p.Assignment // the znode may have yet to show the end of a reassignment
+		kept := a.Original()
+		if p := by.ctrl.State().Partition(tp); p != nil { // the znode may have yet to show the end of a reassignment
+			kept = slicesx.Filter(kept, func(id kafka.BrokerID) bool { return slices.Contains(p.Assignment.Original(), id) })
 		}
-		r.isrs[tp], r.replicas[tp] = kafka.Without(c.states[tp].ISR, a.Adding), a.Original()
+		r.isrs[tp], r.replicas[tp] = c.states[tp].ISR, kept
 	}
 	return r
 }

@@ -40,7 +40,7 @@ type replicaHistory struct {
 func (c *checker) mayStray(b *Broker, tp kafka.TopicPartition) bool {
 	h := c.replica(b.ID, tp)
 	wasDown := func(id kafka.BrokerID) bool { return !c.w.up(id) || c.w.Brokers[id].Epoch != h.leftBrokers[id] }
-	if h.owed && !wasDown(b.ID) && !slices.ContainsFunc(c.topics[tp.Topic][tp.Partition].Replicas, wasDown) && c.w.up(c.states[tp].Leader) {
+	if h.owed && !h.cutOff && !wasDown(b.ID) && !slices.ContainsFunc(c.topics[tp.Topic][tp.Partition].Replicas, wasDown) && c.w.up(c.states[tp].Leader) {
 		return b.Offline[tp]
 	}
 	return h.cutOff || h.undelivered || h.unsent
