@@ -15,7 +15,7 @@ import (
 )
 
 // nodeSecurity returns the security settings of the controller or brokers that the parts
-// contain. loadConfigFor has already logged their warnings.
+// contain. checkConfig has already logged their warnings.
 func nodeSecurity(c *config.Config, parts configkeys.Parts) (*nodesecurity.Settings, error) {
 	src := nodesecurity.Source{Keys: sharedSettings(c, parts), ControllerOnly: parts&configkeys.Brokers == 0}
 	if parts&(configkeys.Run|configkeys.OneBroker) != 0 {
