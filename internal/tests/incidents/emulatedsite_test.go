@@ -26,7 +26,7 @@ import (
 const (
 	// jvmStart is about how long Kafka needs until it registers. It decides which sessions have ended by then.
 	jvmStart = 5 * time.Second
-	// writesPerStep bounds the work of a play. It is about ten times what the busiest ordinary script needs.
+	// writesPerStep bounds the work of a play, so that a loop among the servers ends it.
 	writesPerStep = 10_000
 
 	zooKeeperAddress           = "zookeeper:2181"
