@@ -91,17 +91,30 @@ func (c *Controller) countVotes(voters []kafka.BrokerID, nodes []zkpaths.Node) b
 
 // fileOf returns the static level of a broker.
 func (c *Controller) fileOf(id kafka.BrokerID) setting.Levels {
-	file := BrokerFile{Epoch: -1, Unclean: c.opts.UncleanElection}
-	if i := slices.IndexFunc(c.brokerFiles, func(f BrokerFile) bool { return f.Broker == id }); i >= 0 {
-		file = c.brokerFiles[i]
-	}
-	b, registered := c.state.Broker(id)
-	beingAsked := c.opts.Preflight != nil && registered && b.Epoch != file.Epoch
+	file, beingAsked := c.lastFileOf(id)
 	l := setting.Levels{File: uncleanFile(file.Unclean && !beingAsked)}
 	if file.Fixed {
 		l.Release = kafka.V1_0IV0
 	}
 	return l
+}
+
+func (c *Controller) lastFileOf(id kafka.BrokerID) (file BrokerFile, beingAsked bool) {
+	file = BrokerFile{Epoch: -1, Unclean: c.opts.UncleanElection}
+	if i := slices.IndexFunc(c.brokerFiles, func(f BrokerFile) bool { return f.Broker == id }); i >= 0 {
+		file = c.brokerFiles[i]
+	}
+	b, registered := c.state.Broker(id)
+	return file, c.opts.Preflight != nil && registered && b.Epoch != file.Epoch
+}
+
+// awaitsUncleanVotes reports whether an unclean election was left out that the next Clearance may allow.
+func (c *Controller) awaitsUncleanVotes() bool {
+	return c.configs.prevented && slices.ContainsFunc(c.state.BrokerIDs(), func(id kafka.BrokerID) bool {
+		_, beingAsked := c.lastFileOf(id)
+		noneHasAnswered := c.candidacy.holdDeletions
+		return beingAsked && (c.opts.UncleanElection || noneHasAnswered)
+	})
 }
 
 func uncleanFile(allowed bool) map[string]string {

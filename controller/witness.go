@@ -110,11 +110,11 @@ func (c *Controller) hasWitness(among []kafka.Broker) bool {
 
 // witnessed reports whether an event may take away replicas' rights. If not, the event is held.
 func (c *Controller) witnessed(ev events.Event) bool {
-	w := &c.wait
-	if w.found || !w.open && c.hasWitness(c.state.Brokers()) {
+	w, wasOpen := &c.wait, c.wait.open
+	if w.found || !wasOpen && c.hasWitness(c.state.Brokers()) {
 		return true
 	}
-	if len(w.held) == 0 && c.rec.now.NoBrokerAnswered {
+	if !wasOpen {
 		w.opener = ev.Name()
 		c.warnNoWitness(ev.Name()+" waits", c.state.Brokers())
 	}
@@ -122,16 +122,20 @@ func (c *Controller) witnessed(ev events.Event) bool {
 	return false
 }
 
-// mayStartPlan is witnessed for /admin/reassign_partitions, which also waits while no broker is registered. Kafka's
-// failover elects leaders before it reads that znode, so no unclean election chooses a replica that the plan adds.
+// mayStartPlan is witnessed for /admin/reassign_partitions, which also waits for the elections after an outage. Kafka's
+// failover makes them before it reads that znode, so no unclean election chooses a replica that the plan adds.
 func (c *Controller) mayStartPlan() bool {
-	if c.inOutage() && c.witnesses != nil && !c.witnesses.Witnessed(nil) {
-		c.repeats.Log(c.log.WithField("path", zkpaths.ReassignPartitions).WithField("remedy", "start a broker"), logrus.WarnLevel,
-			"the reassignment waits, because no broker is registered")
-		c.hold(events.ZkPartitionReassignment{})
-		return false
+	why, remedy := "no broker is registered", "start a broker"
+	switch {
+	case c.inOutage() && c.witnesses != nil && !c.witnesses.Witnessed(nil):
+	case c.awaitsUncleanVotes():
+		why, remedy = "a broker has yet to say whether it allows an unclean election", "check that all registered brokers answer this controller"
+	default:
+		return c.witnessed(events.ZkPartitionReassignment{})
 	}
-	return c.witnessed(events.ZkPartitionReassignment{})
+	c.repeats.Log(c.log.WithField("path", zkpaths.ReassignPartitions).WithField("remedy", remedy), logrus.WarnLevel, "the reassignment waits, because "+why)
+	c.hold(events.ZkPartitionReassignment{})
+	return false
 }
 
 // withWitness wraps a handler that needs a witness from its first step.
@@ -170,12 +174,21 @@ func (c *Controller) mayChangeBrokers(failures int, remaining []kafka.Broker) bo
 		c.log.Info("a broker has shown that it reaches ZooKeeper; going on")
 		w.cleared = w.opener
 	}
-	for _, ev := range w.held {
+	w.asked = w.asked || w.open // so that the question is withdrawn
+	w.open, w.failures, w.opener = false, 0, ""
+	c.releaseHeld()
+	return true
+}
+
+// releaseHeld queues the held events again, unless they wait for a witness.
+func (c *Controller) releaseHeld() {
+	if c.wait.open {
+		return
+	}
+	for _, ev := range c.wait.held {
 		c.queue.Put(ev)
 	}
-	w.asked = w.asked || w.open // so that the question is withdrawn
-	w.open, w.failures, w.held, w.opener = false, 0, nil, ""
-	return true
+	c.wait.held = nil
 }
 
 func (c *Controller) warnNoWitness(what string, silent []kafka.Broker) {

@@ -596,3 +596,19 @@
     withdraw
     pause 15
     mend run 1,zk
+
+# Kafka's failover elects before it reads the plan, so the empty replica that the plan adds is not elected uncleanly.
+- name: a-plan-waits-for-the-first-broker
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  file: [unclean.leader.election.enable=true]
+  steps: |
+    topic moving 1
+    write 20
+    kill 1 2
+    move moving 2,1
+    pause 1
+    start 2
+    pause 5
+    start 1
