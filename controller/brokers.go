@@ -27,6 +27,9 @@ func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) 
 	failed := setOf(brokerIDs(slices.Concat(bounced, dead)))
 	gone := slicesx.Filter(c.state.Brokers(), func(b kafka.Broker) bool { return failed[b.ID] })
 	remaining := slicesx.Filter(c.state.Brokers(), func(b kafka.Broker) bool { return !failed[b.ID] })
+	for _, b := range gone {
+		c.ch.Remove(b.ID) // also if the failure waits: no old request may reach the broker when it is back
+	}
 	if !c.mayChangeBrokers(len(gone), remaining) {
 		return nil // a later BrokerChange finds the same differences
 	}
@@ -38,15 +41,8 @@ func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) 
 		started := slicesx.Filter(listed, func(b kafka.Broker) bool { return failed[b.ID] || !c.state.Registered(b.ID) })
 		return c.replaceBrokers(ctx, gone, started)
 	}
-	for _, b := range added {
+	for _, b := range slices.Concat(added, bounced) {
 		c.ch.Add(b)
-	}
-	for _, b := range bounced {
-		c.ch.Remove(b.ID)
-		c.ch.Add(b)
-	}
-	for _, b := range dead {
-		c.ch.Remove(b.ID)
 	}
 	if len(added) > 0 {
 		c.addBrokers(added)
@@ -92,6 +88,9 @@ func brokerIDs(bs []kafka.Broker) []kafka.BrokerID {
 func (c *Controller) brokersStarted(ctx context.Context, ids []kafka.BrokerID) error {
 	for _, id := range ids {
 		c.state.ForgetFailedReplicas(id)
+	}
+	if len(c.wait.held) > 0 {
+		c.queue.Put(events.BrokerChange{}) // the held events may have been waiting for these brokers
 	}
 	c.outbox.Metadata(kafka.Without(c.state.BrokerIDs(), ids))
 	c.outbox.FlushUnlessHeld()

@@ -39,15 +39,13 @@ func (c *Controller) absentMembers(chosen func(kafka.BrokerID) bool) []kafka.Bro
 // that are gone go first, and together, so that none of them is elected in place of another.
 func (c *Controller) replaceBrokers(ctx context.Context, gone, started []kafka.Broker) error {
 	if len(gone) > 0 {
-		for _, b := range gone {
-			c.ch.Remove(b.ID)
-		}
 		c.removeBrokers(gone)
 		if err := c.brokersFailed(ctx, brokerIDs(gone)); err != nil {
 			return err
 		}
 	}
 	if err := c.finishFailover(ctx); err != nil || len(started) == 0 {
+		c.firstReturn = time.Time{}
 		return err
 	}
 	first := c.inOutage()

@@ -21,9 +21,10 @@ type Roster struct {
 }
 
 // listsBrokers reports whether an event lists the brokers: a BrokerChange, or the first after a controller epoch.
-// If no broker answered, a later BrokerChange acts on the list.
+// If the change waits for a witness, a later BrokerChange acts on the list.
 func listsBrokers(rec *controller.Record, epoch int32) bool {
-	return rec.Active && (rec.Epoch != epoch || rec.Event == events.BrokerChange{}.Name() && !rec.NoBrokerAnswered)
+	held := rec.NoBrokerAnswered && len(rec.Requests)+len(rec.Writes) == 0
+	return rec.Active && (rec.Epoch != epoch || rec.Event == events.BrokerChange{}.Name() && !held)
 }
 
 // update notes in e how the brokers and the controller have changed.

@@ -249,3 +249,45 @@ func TestQuestionsDoNotSilenceABroker(t *testing.T) {
 		}
 	})
 }
+
+// A successor would not know which brokers have failed.
+func TestFurtherFailureDoesNotEndTheTerm(t *testing.T) {
+	withWitnessRig(t, "3.9", func(r *witnessRig) {
+		expire := r.deadBroker(3)
+		r.wall.shut.Store(true)
+		r.wall.cut()
+		r.zkLines[1].cut(true)
+		r.untilGone(1)
+		time.Sleep(25 * time.Second) // longer than a controller keeps the role without reaching a broker
+		expire()
+		time.Sleep(time.Second)
+		r.wantHolder(1000, "1")
+	})
+}
+
+// A broker whose login to ZooKeeper fails may answer with an error instead of waiting.
+func TestAnErrorIsNoWitness(t *testing.T) {
+	withWitnessRig(t, "3.9", func(r *witnessRig) {
+		r.write(zkpaths.Create, zkpaths.TopicConfigPath("t"), "damaged, so that DescribeConfigs fails")
+		r.zkLines[1].cut(true)
+		r.untilGone(1)
+		time.Sleep(time.Second)
+		r.wantState("broker 2 answers with an error", 2, 1, 2)
+	})
+}
+
+func TestEveryReturnWaitsForTheOthers(t *testing.T) {
+	withWitnessRig(t, "3.9", func(r *witnessRig) {
+		r.cutBrokers(true)
+		r.untilGone(2)
+		r.zkLines[1].cut(false)
+		time.Sleep(time.Second)
+		r.stop[1]()
+		time.Sleep(time.Minute)
+		r.start(1, "3.9")
+		time.Sleep(time.Second)
+		r.zkLines[2].cut(false)
+		time.Sleep(2 * time.Second)
+		r.wantState("both are back", 2, 1, 2)
+	})
+}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -84,6 +85,7 @@ type InquiryOptions struct {
 type Inquiries struct {
 	o        InquiryOptions
 	changed  chan struct{} // has a token when an attempt has brought news
+	awaited  atomic.Bool   // the controller holds events for lack of a witness
 	sessions sessions
 	ctx      context.Context
 	cancel   context.CancelFunc

@@ -110,7 +110,7 @@ func (f *Preflight) situation(brokers []brokerFacts) role.Situation {
 		return role.Broker{ID: b.ID, Listeners: namesOf(b.Endpoints), Version: b.Version, ByHand: b.byHand, Alive: b.alive,
 			Contact: b.contact, Err: b.err, Silent: time.Since(b.since), Settings: b.settings, NoCandidate: b.noCandidate}
 	})
-	_, s.Self.AwaitsWitness = o.Brokers.openQuestion()
+	s.Self.AwaitsWitness = o.Brokers.awaited.Load()
 	s.Self.WrongAddress = f.wrongAddress(brokers)
 	s.Self.BrokenLink = f.BrokenLink()
 	f.yielded = s.Self.BrokenLink != nil && (f.yielded || z.holder != role.We)

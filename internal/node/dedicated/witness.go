@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -35,7 +36,7 @@ type question struct {
 	about     kafka.TopicPartition
 	posed     time.Time
 	news      chan struct{} // has a token when a broker has answered, or an attempt has failed
-	overdue   bool          // the loop waits no longer; guarded by Inquiries.mu
+	overdue   bool          // the loop waits no longer; belongs to the loop
 	stopWatch func()        // ends watch; belongs to the loop
 }
 
@@ -51,7 +52,10 @@ func (q *Inquiries) Ask(about kafka.TopicPartition) {
 }
 
 // Withdraw implements the controller's witnesses.
-func (q *Inquiries) Withdraw() { q.replaceQuestion(nil) }
+func (q *Inquiries) Withdraw() {
+	q.replaceQuestion(nil)
+	q.awaited.Store(false)
+}
 
 func (q *Inquiries) replaceQuestion(next *question) {
 	q.mu.Lock()
@@ -66,10 +70,10 @@ func (q *Inquiries) replaceQuestion(next *question) {
 	}
 }
 
-func (q *Inquiries) openQuestion() (open *question, overdue bool) {
+func (q *Inquiries) openQuestion() *question {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.question, q.question != nil && q.question.overdue
+	return q.question
 }
 
 // Witnessed implements the controller's witnesses. The caller has just read that the brokers are registered.
@@ -77,27 +81,25 @@ func (q *Inquiries) Witnessed(by []kafka.Broker) bool {
 	if len(by) == 0 {
 		return false
 	}
-	open, overdue := q.openQuestion()
-	if !overdue && time.Since(open.posed) > answerWait { // the failure may be younger than the answers
+	open := q.openQuestion()
+	if !open.overdue && time.Since(open.posed) > answerWait { // the failure may be younger than the answers
 		q.Ask(open.about)
-		open, _ = q.openQuestion()
+		open = q.openQuestion()
 	}
 	open.stopWatch()
 	limit := time.After(answerWait)
 	for !q.anyWitness(open, by) {
-		if overdue {
+		if open.overdue {
 			ctx, cancel := context.WithCancel(q.ctx)
 			open.stopWatch = cancel
-			q.mu.Lock()
-			open.overdue = true
-			q.mu.Unlock()
+			q.awaited.Store(true)
 			q.tasks.Go(func() { q.watch(ctx, open, by) })
 			return false
 		}
 		select {
 		case <-open.news:
 		case <-limit:
-			overdue = true
+			open.overdue = true
 		}
 	}
 	return true
@@ -132,7 +134,7 @@ func (q *Inquiries) anyWitness(open *question, among []kafka.Broker) bool {
 
 // testify puts the open question to a broker, unless it has answered it.
 func (q *Inquiries) testify(ctx context.Context, i *inquiry, l *link, b *brokerFacts) error {
-	open, _ := q.openQuestion()
+	open := q.openQuestion()
 	if open == nil || b.testimony.to == open {
 		return nil
 	}
@@ -144,25 +146,32 @@ func (q *Inquiries) testify(ctx context.Context, i *inquiry, l *link, b *brokerF
 	q.publish(i, *b)
 	read, err := l.readsZooKeeper(ctx, open.about)
 	b.askedAt = time.Time{}
-	if err != nil {
+	code, answered := errors.AsType[kafka.ErrorCode](err)
+	if err != nil && !answered {
 		l.close()
 		return err
 	}
-	l.unanswered, b.testimony = 0, testimony{open, read}
+	// Any other error may be the broker's own trouble with ZooKeeper, such as a failed login.
+	if err == nil || slices.Contains(cannotBeAsked, code) {
+		b.testimony = testimony{open, read}
+	}
+	l.unanswered = 0
 	q.publish(i, *b)
 	return nil
 }
 
+// cannotBeAsked are the errors of a broker that does not get as far as reading from ZooKeeper.
+var cannotBeAsked = []kafka.ErrorCode{kafka.TopicAuthorizationFailed, kafka.ClusterAuthorizationFailed, apierror.GroupAuthorizationFailed,
+	kafka.UnknownTopicOrPartition, kafka.InvalidTopicException, kafka.InvalidRequest, kafka.UnsupportedVersion}
+
 // readsZooKeeper sends the best request that the broker serves, and reports whether the answer came from ZooKeeper.
+// An error in the answer is returned as a kafka.ErrorCode.
 func (l *link) readsZooKeeper(ctx context.Context, tp kafka.TopicPartition) (bool, error) {
 	_, fetches := l.offered[int16(kmsg.OffsetFetch)]
 	switch describes, ok := l.offered[int16(kmsg.DescribeConfigs)]; {
 	case ok:
 		_, err := describe(ctx, l.conn, min(describes.Max, 2), kmsg.DescribeConfigsRequestResource{
 			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: tp.Topic, ConfigNames: []string{"cleanup.policy"}})
-		if _, refused := errors.AsType[kafka.ErrorCode](err); refused {
-			return false, nil
-		}
 		return err == nil, err
 	case fetches || l.offered == nil: // version 0 reads the offset from a znode
 		resp, err := l.conn.Request(ctx, &kmsg.OffsetFetchRequest{Group: "zkcontroller",
@@ -171,10 +180,14 @@ func (l *link) readsZooKeeper(ctx context.Context, tp kafka.TopicPartition) (boo
 			return false, err
 		}
 		topics := resp.(*kmsg.OffsetFetchResponse).Topics
-		return len(topics) == 1 && slices.ContainsFunc(topics[0].Partitions, func(p kmsg.OffsetFetchResponseTopicPartition) bool {
-			code := kafka.ErrorCode(p.ErrorCode)
-			return code == kafka.NoError || code == kafka.UnknownTopicOrPartition // the latter also means that there is no offset
-		}), nil
+		if len(topics) != 1 || len(topics[0].Partitions) != 1 {
+			return false, nil
+		}
+		// An unknown partition is also the answer if the group has no offset.
+		if code := kafka.ErrorCode(topics[0].Partitions[0].ErrorCode); code != kafka.NoError && code != kafka.UnknownTopicOrPartition {
+			return false, code
+		}
+		return true, nil
 	}
 	_, err := l.conn.APIVersions(ctx)
 	return false, err
