@@ -89,6 +89,9 @@ func (c *Controller) othersAreReturning(first []kafka.Broker) bool {
 // Whole ISRs would bring some of them back sooner. But a member that returns with an empty disk would then lead
 // where Kafka's controller has taken it out.
 func (c *Controller) afterOutage(ctx context.Context) error {
+	if c.opts.AutoRebalance { // as after Kafka's failover, since the first brokers lead everything
+		c.scheduleElection(firstBalance, events.AutoPreferredElection{})
+	}
 	return c.dropAbsent(ctx, func(r statemachine.Replica) bool { return len(r.ISR) > 1 && slices.Contains(r.ISR, r.Broker) })
 }
 

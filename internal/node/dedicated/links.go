@@ -149,8 +149,9 @@ func (c *linkCheck) askFollowers(ctx context.Context, brokers map[kafka.BrokerID
 				return nil // the leader is only slow
 			}
 			return &brokenLink{broker: leader.Broker, why: fmt.Sprintf("broker %d serves broker %d, but does not answer this controller", r.leader, r.id)}
-		// Without new records, a follower that cannot fetch looks caught up too. So an earlier arrival clears its leader.
-		case overdue && (fetches || !c.arrivedAfter(r.leader, s.began)):
+		// A follower that cannot fetch looks caught up too, if there are no new records or it has a longer log from an
+		// earlier leader. So its log must end at the high watermark, and an earlier arrival clears its leader.
+		case overdue && (fetches || end == mark && !c.arrivedAfter(r.leader, s.began)):
 			return &brokenLink{broker: leader.Broker, inbound: true, found: now, why: fmt.Sprintf(
 				"broker %d does not seem to reach this controller: broker %d has all records of %v, but no ISR change arrives", r.leader, r.id, r.TopicPartition)}
 		}

@@ -20,7 +20,8 @@
 //
 // Where "run" does worse, the reference is played with each other broker as its controller, and then both sides again
 // with other latencies. A difference counts only if our best play is worse than the worst of the reference
-// (judge_test.go). If all surviving brokers hang, "run" may take a session timeout and a tick longer.
+// (judge_test.go). If all surviving brokers hang, "run" may take a session timeout and a tick longer. A random walk may
+// also show the differences that the manual states (stated_test.go), which are counted.
 //
 // Some things are promised whatever the reference does. Everything heals once all faults are repaired, and "run" keeps
 // the role unless it has a reason to lose it. A broker that stays registered during a move loses its old folder, and one

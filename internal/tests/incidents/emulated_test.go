@@ -63,7 +63,8 @@ func playAll(t *testing.T, scripts []script, againstItself bool) {
 				t.Parallel()
 			}
 			v := judge(s, emulatedSchedule(s), emulatedStage(t, againstItself, logs))
-			totals.add(s, v)
+			stated := v.withoutStated(s)
+			totals.add(s, v, stated)
 			if len(v.differences) == 0 {
 				return
 			}
@@ -133,7 +134,7 @@ type totals struct {
 	kinds                                       map[string]int // scripts with a difference of each kind
 }
 
-func (t *totals) add(s script, v verdict) {
+func (t *totals) add(s script, v verdict, stated []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.scripts++
@@ -152,6 +153,9 @@ func (t *totals) add(s script, v verdict) {
 	}
 	if t.kinds == nil {
 		t.kinds = map[string]int{}
+	}
+	for _, cause := range stated {
+		t.kinds["stated ("+cause+")"]++
 	}
 	seen := map[string]bool{}
 	for _, d := range v.differences {

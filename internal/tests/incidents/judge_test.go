@@ -71,6 +71,11 @@ func judge(s script, schedule [][]cast, play stage) verdict {
 // confirmed keeps the differences that two more plays show too, or that one of them was abandoned too soon to refute.
 func confirmed(standing []difference, ours, theirs outcome) []difference {
 	again := ours.worseThan(theirs)
+	for _, d := range again {
+		if i := slices.IndexFunc(standing, d.same); i >= 0 {
+			standing[i].excess = min(standing[i].excess, d.excess)
+		}
+	}
 	return slices.DeleteFunc(standing, func(d difference) bool {
 		return d.round <= min(len(ours.Rounds), len(theirs.Rounds)) && !slices.ContainsFunc(again, d.same)
 	})
@@ -81,5 +86,5 @@ func unplayed(ours, theirs outcome) []difference {
 	if theirs.Abandoned == "" || len(ours.Rounds) < len(theirs.Rounds) {
 		return nil
 	}
-	return []difference{{len(theirs.Rounds) + 1, "no reference", "", theirs.Abandoned}}
+	return []difference{{round: len(theirs.Rounds) + 1, kind: "no reference", text: theirs.Abandoned}}
 }

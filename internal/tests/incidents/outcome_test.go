@@ -40,6 +40,7 @@ type round struct {
 
 	Controller   kafka.BrokerID // at the end
 	Partitions   int
+	Troubles     troubles
 	Grace        time.Duration // how much later "run" may act, because at some time all surviving brokers hung
 	Whole        bool          // all faults were repaired, so everything must heal
 	RoleExpected bool          // "run" must have the role
@@ -96,6 +97,7 @@ type difference struct {
 	kind    string // such as "lost acks=all"
 	subject string // tells differences of one kind apart
 	text    string
+	excess  time.Duration // of a pause, between our best play and the worst of the reference
 }
 
 func (d difference) same(other difference) bool {
@@ -110,20 +112,20 @@ func (d difference) String() string {
 func (o outcome) brokenPromises() (broken []difference) {
 	for i, r := range o.Rounds {
 		if r.Whole && r.Unhealed != nil {
-			broken = append(broken, difference{i + 1, "unhealed", "", "all faults were repaired, but not " + strings.Join(r.Unhealed, ", ")})
+			broken = append(broken, difference{round: i + 1, kind: "unhealed", text: "all faults were repaired, but not " + strings.Join(r.Unhealed, ", ")})
 		}
 		if r.Tidy && r.Leftovers != nil {
-			broken = append(broken, difference{i + 1, "left over", "", strings.Join(r.Leftovers, ", ")})
+			broken = append(broken, difference{round: i + 1, kind: "left over", text: strings.Join(r.Leftovers, ", ")})
 		}
 		if r.Deleted != nil {
-			broken = append(broken, difference{i + 1, "deleted", "", strings.Join(r.Deleted, ", ") + ", which was down when the move ended"})
+			broken = append(broken, difference{round: i + 1, kind: "deleted", text: strings.Join(r.Deleted, ", ") + ", which was down when the move ended"})
 		}
 		if r.RoleExpected && r.Controller != ourID {
-			broken = append(broken, difference{i + 1, "role", "", fmt.Sprintf("%d has it, although run had no reason to lose it", r.Controller)})
+			broken = append(broken, difference{round: i + 1, kind: "role", text: fmt.Sprintf("%d has it, although run had no reason to lose it", r.Controller)})
 		}
 	}
 	if o.Abandoned != "" {
-		broken = append(broken, difference{len(o.Rounds) + 1, "abandoned", "", o.Abandoned})
+		broken = append(broken, difference{round: len(o.Rounds) + 1, kind: "abandoned", text: o.Abandoned})
 	}
 	return broken
 }
@@ -135,7 +137,11 @@ func (o outcome) worseThan(theirs outcome) (ways []difference) {
 			if o.Untimed && (kind == "pause" || kind == "slow") {
 				return
 			}
-			ways = append(ways, difference{i + 1, kind, subject, fmt.Sprintf("%v, and %v under Kafka's controller", ours, theirs)})
+			d := difference{round: i + 1, kind: kind, subject: subject, text: fmt.Sprintf("%v, and %v under Kafka's controller", ours, theirs)}
+			if kind == "pause" {
+				d.excess = ours.(time.Duration) - theirs.(time.Duration)
+			}
+			ways = append(ways, d)
 		})
 	}
 	return ways

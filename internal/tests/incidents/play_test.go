@@ -111,6 +111,7 @@ func perform(s script, c cast, site site, story io.Writer) (result outcome) {
 		p.tell("%s", step)
 		verbs[words[0]].do(p, words[1:])
 		p.noteSilence()
+		p.noteTroubles(words)
 	}
 	step = "the end"
 	p.review()

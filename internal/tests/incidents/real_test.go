@@ -43,7 +43,11 @@ func TestBesideKafka(t *testing.T) {
 			t.Parallel()
 			began := time.Now()
 			v := judge(s, realSchedule(s), realStage(t, *all && s.Slower == ""))
+			stated := v.withoutStated(s)
 			result := "ok"
+			if stated != nil {
+				result = fmt.Sprintf("ok apart from %q", stated)
+			}
 			if len(v.differences) > 0 {
 				result = "FAILED"
 				defer report(t, s, v)

@@ -612,3 +612,39 @@
     start 2
     pause 5
     start 1
+
+# Broker 2 cannot fetch, and its old log is longer than the leader's. That is no sign that run is unreachable.
+- name: a-follower-with-a-longer-log-cannot-fetch
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  file: [auto.leader.rebalance.enable=false]
+  steps: |
+    topic moving 2
+    write 300
+    kill 2
+    move moving 1
+    pause 1
+    unclean moving
+    pause 1
+    start 2
+    traffic
+    hold 1 2
+    move moving 1,2
+    pause 60
+    mend 1 2
+
+# As after Kafka's failover, the first broker soon gives the others their partitions back, and so takes fewer down.
+- name: leaders-are-balanced-after-an-outage
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  steps: |
+    topic orders 1,2 2,1
+    kill 1 2
+    start 1
+    start 2
+    pause 10
+    traffic
+    kill 1
+    start 1
