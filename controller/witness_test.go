@@ -2,6 +2,7 @@ package controller_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
@@ -47,4 +48,23 @@ func TestRequestsForABrokerAreDroppedWhileItsFailureWaits(t *testing.T) {
 	if c := s.Active(); !c.Controller().Gauges().AwaitsWitness || c.Links[1] != nil {
 		t.Errorf("the failure waits: %t; the channel to broker 1 is %v", c.Controller().Gauges().AwaitsWitness, c.Links[1])
 	}
+}
+
+// Kafka's first broker after an outage does a failover, which is followed by a check of the leader balance.
+func TestLeadersAreBalancedAfterAnOutage(t *testing.T) {
+	s := newSimulated(t, controller.Options{AutoRebalance: true, ImbalanceCheck: time.Hour})
+	s.Advance(time.Minute)
+	s.must(s.Stabilize())
+	expire := s.killAll()
+	for id := range kafka.BrokerID(3) {
+		expire(id + 1)
+	}
+	for _, id := range []kafka.BrokerID{2, 1} {
+		s.must(s.Start(id, nil))
+		s.must(s.Stabilize())
+	}
+	s.wantAt(s.ZK.Now+5*time.Second, "the balance check", func() bool {
+		l, _ := s.Leadership(kafka.TopicPartition{Topic: "kept"})
+		return l.Leader == 1
+	})
 }

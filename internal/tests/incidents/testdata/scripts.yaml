@@ -620,31 +620,18 @@
   brokers: 2
   file: [auto.leader.rebalance.enable=false]
   steps: |
-    topic moving 2
+    topic moving 1,2
+    kill 1
     write 300
     kill 2
+    start 1
+    unclean moving
     move moving 1
     pause 1
-    unclean moving
-    pause 1
     start 2
+    next
     traffic
     hold 1 2
     move moving 1,2
     pause 60
     mend 1 2
-
-# As after Kafka's failover, the first broker soon gives the others their partitions back, and so takes fewer down.
-- name: leaders-are-balanced-after-an-outage
-  virtual: true
-  kafka: 3.9.1
-  brokers: 2
-  steps: |
-    topic orders 1,2 2,1
-    kill 1 2
-    start 1
-    start 2
-    pause 10
-    traffic
-    kill 1
-    start 1
