@@ -24,6 +24,7 @@ type witnessRig struct {
 	stop       [3]func()
 	zkLines    [3]*zkLine    // to ZooKeeper, by broker; the controller's is the first
 	delay      *atomic.Int64 // of each of the controller's requests
+	zkDelay    *atomic.Int64 // the same for ZooKeeper
 	wall       *firewall
 }
 
@@ -49,21 +50,13 @@ func (c delayedConn) Close() error {
 
 func withWitnessRig(t *testing.T, release string, test func(*witnessRig)) {
 	withRunRig(t, func(base runRig) {
-		r := &witnessRig{runRig: base, zkLines: [3]*zkLine{{}, {}, {}}, delay: new(atomic.Int64), wall: base.firewall(false)}
+		r := &witnessRig{runRig: base, zkLines: [3]*zkLine{{}, {}, {}}, delay: new(atomic.Int64), zkDelay: new(atomic.Int64), wall: base.firewall(false)}
 		r.ctx = r.Context() // some tests outlast the rig's limit
 		r.start(2, release)
 		r.controller = r.startController(1000, givenVersion(version(t, release)), r.wall.around, func(o *ControllerOptions) {
 			r.zkLines[0].carry(&o.ZooKeeper)
 			o.Rules.AutoRebalance, o.Settings["auto.leader.rebalance.enable"] = false, "false"
-			dial := o.Network.Dial
-			o.Network.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-				conn, err := dial(ctx, network, address)
-				if err != nil {
-					return nil, err
-				}
-				closed, cancel := context.WithCancel(r.Context())
-				return delayedConn{conn, closed, cancel, r.delay}, nil
-			}
+			o.Network.Dial, o.ZooKeeper.Dialer = r.delayed(o.Network.Dial, r.delay), r.delayed(o.ZooKeeper.Dialer, r.zkDelay)
 		})
 		r.untilReady(r.controller, 1)
 		r.write(zkpaths.Create, zkpaths.TopicPath("t"), `{"version":1,"partitions":{"0":[1,2]}}`)
@@ -73,6 +66,17 @@ func withWitnessRig(t *testing.T, release string, test func(*witnessRig)) {
 		time.Sleep(10 * time.Second) // for the announcement of that
 		test(r)
 	})
+}
+
+func (r *witnessRig) delayed(dial dialFunc, delay *atomic.Int64) dialFunc {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		closed, cancel := context.WithCancel(r.Context())
+		return delayedConn{conn, closed, cancel, delay}, nil
+	}
 }
 
 func (r *witnessRig) start(id kafka.BrokerID, release string) {
@@ -127,6 +131,27 @@ func TestBrokerThatReachesZooKeeperIsAWitnessAtOnce(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// The time is virtual, so it counts only round trips in series.
+func TestWitnessAnswersWhileTheControllerReads(t *testing.T) {
+	const roundTrip, perPacket = 50 * time.Millisecond, 15 * time.Millisecond // the first read takes several packets
+	took := map[time.Duration]time.Duration{}
+	for _, toBroker := range []time.Duration{0, roundTrip} {
+		withWitnessRig(t, "3.9", func(r *witnessRig) {
+			r.zkDelay.Store(int64(perPacket))
+			r.delay.Store(int64(toBroker))
+			r.write(zkpaths.Delete, zkpaths.BrokerPath(1), "")
+			began := time.Now()
+			for len(r.state().ISR) > 1 {
+				time.Sleep(time.Millisecond)
+			}
+			took[toBroker] = time.Since(began)
+		})
+	}
+	if took[roundTrip]-took[0] >= perPacket {
+		t.Errorf("a failure takes %v, and %v if the witness answers at once", took[roundTrip], took[0])
 	}
 }
 

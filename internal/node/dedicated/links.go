@@ -3,6 +3,7 @@ package dedicated
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -52,7 +53,7 @@ type follower struct {
 type suspicion struct {
 	began    time.Time // the round before the first one that saw the follower
 	since    time.Time // the last round in which the link did not look broken
-	firstEnd int64     // of the follower's log
+	firstEnd int64     // of the follower's log, in the round after that
 }
 
 // Arrived notes that a leader's ISR change has arrived. It does nothing if f is nil.
@@ -130,13 +131,14 @@ func (c *linkCheck) askFollowers(ctx context.Context, brokers map[kafka.BrokerID
 		if !seen {
 			s = suspicion{began: c.previous, since: now, firstEnd: end}
 		}
+		s.firstEnd = min(s.firstEnd, end)
 		leader, fetches := brokers[r.leader], end > s.firstEnd
 		mark, leading := marks[r.leader][r.TopicPartition]
 		unanswered := unreached[r.leader] && marks[r.leader] == nil
 		overdue := leading && !r.inISR && end >= mark && serving && !c.arrivedAfter(r.leader, s.since) &&
 			role.Broker{Version: leader.Version, Settings: leader.settings}.SendsISRChanges()
 		if !unanswered && !overdue {
-			s.since = now
+			s.since, s.firstEnd = now, math.MaxInt64 // records from before the silence show nothing
 		}
 		c.suspects[r] = s
 		switch {

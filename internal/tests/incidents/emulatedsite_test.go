@@ -286,6 +286,7 @@ func (e *emulatedSite) startController(id party, takeOver bool) {
 func (e *emulatedSite) stopController(id party) { e.hosts[id].terminate() }
 
 func (e *emulatedSite) killController(id party) {
+	e.beforeFault(id)
 	if h := e.hosts[id]; h != nil {
 		h.kill()
 	}

@@ -54,7 +54,7 @@ func (t troubles) statedCause(d difference) string {
 		return "a disk is lost while no witness answers"
 	case (delays || losesOne) && t.brokenLink:
 		return "a broker is cut off from run"
-	case delays && t.troubledStop:
+	case t.troubledStop && (delays || (losesAll || losesOne) && t.lostDisk):
 		return "a broker stops during another failure"
 	case delays && t.allFailed && d.excess <= t.longestSession:
 		return "all brokers fail"

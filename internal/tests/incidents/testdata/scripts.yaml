@@ -635,3 +635,20 @@
     move moving 1,2
     pause 60
     mend 1 2
+
+# Broker 2 has received records from broker 1 since it left the ISR, but none since broker 1 fell silent.
+- name: a-leader-dies-while-its-follower-catches-up
+  virtual: true
+  kafka: 2.4.1
+  brokers: 3
+  sessions: [60, 60, 60]
+  steps: |
+    topic orders 1,2,3 2,3,1
+    traffic
+    hold 1 2,3
+    pause 36
+    mend 1 2,3
+    pause 3
+    crash 1
+    pause 65
+    start 1
