@@ -65,12 +65,15 @@ func (c *Controller) replaceBrokers(ctx context.Context, gone, started []kafka.B
 // othersAreReturning reports whether the first brokers after an outage should wait for others in their ISRs. Brokers
 // that have only lost ZooKeeper still serve their clients, and register within moments of each other. To elect the
 // first of them everywhere would lose what the other leaders have not passed on yet.
+//
+// If one of the others is down, nobody waits: it could return meanwhile with an empty disk, and lead where Kafka's
+// controller would have taken it out.
 func (c *Controller) othersAreReturning(first []kafka.Broker) bool {
 	c.scheduled.cancel(events.BrokerChange{})
 	back := brokerIDs(first)
 	absent := kafka.Without(c.absentMembers(func(id kafka.BrokerID) bool { return slices.Contains(back, id) }), back)
-	if c.witnesses != nil && len(absent) > 0 && c.witnesses.AnyRunning(absent) {
-		c.rec.now.AbsentBrokerAnswered = true
+	if c.witnesses != nil && len(absent) > 0 && c.witnesses.AllRunning(absent) {
+		c.rec.now.AbsentBrokersAnswered = true
 		now := c.opts.Now()
 		if c.firstReturn.IsZero() {
 			c.firstReturn = now

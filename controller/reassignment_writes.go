@@ -241,7 +241,8 @@ func (c *Controller) releaseReplicas(ctx context.Context, now time.Time) (topics
 		if t == nil || t.Damaged {
 			continue
 		}
-		for n, d := range c.dirty.topics[name] {
+		for _, n := range slices.Sorted(maps.Keys(c.dirty.topics[name])) { // the log must not depend on a map's order
+			d := c.dirty.topics[name][n]
 			if d.released {
 				some = true
 				continue
@@ -276,8 +277,8 @@ func (c *Controller) releaseReplicas(ctx context.Context, now time.Time) (topics
 
 // awaitsAny asks about every replica, so that the waits for several brokers run at the same time.
 func (c *Controller) awaitsAny(d *dirtyPartition, now time.Time) (waits bool) {
-	for id, r := range d.left {
-		waits = c.awaits(id, r.after, now) || waits
+	for _, id := range slices.Sorted(maps.Keys(d.left)) {
+		waits = c.awaits(id, d.left[id].after, now) || waits
 	}
 	return waits
 }

@@ -36,8 +36,8 @@ type Record struct {
 	Cause    *Cause          `json:"cause,omitempty"`         // nil if the event's source gave none
 	Together []RecordedEvent `json:"together,omitempty"`      // the rest of the batch
 
-	NoBrokerAnswered     bool `json:"no_broker_answered,omitempty"`     // it waits for a broker to show that it reaches ZooKeeper
-	AbsentBrokerAnswered bool `json:"absent_broker_answered,omitempty"` // a member of an ISR runs, but is not registered
+	NoBrokerAnswered      bool `json:"no_broker_answered,omitempty"`      // it waits for a broker to show that it reaches ZooKeeper
+	AbsentBrokersAnswered bool `json:"absent_brokers_answered,omitempty"` // the absent members of ISRs still run
 
 	OmittedReads       int `json:"omitted_reads,omitempty"` // see SetRecordLimit
 	OmittedTransitions int `json:"omitted_transitions,omitempty"`

@@ -33,8 +33,8 @@ type witnesses interface {
 	Witnessed(by []kafka.Broker) bool
 	// Withdraw ends the question.
 	Withdraw()
-	// AnyRunning reports whether one of the brokers answers, although they are not registered. It waits only briefly.
-	AnyRunning([]kafka.BrokerID) bool
+	// AllRunning reports whether each of the brokers answers, although they are not registered. It waits only briefly.
+	AllRunning([]kafka.BrokerID) bool
 }
 
 // witnessWait is the state of the search for a witness.

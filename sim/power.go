@@ -29,7 +29,7 @@ type witnesses struct{ *World }
 
 func (witnesses) Ask(kafka.TopicPartition)         {}
 func (witnesses) Withdraw()                        {}
-func (witnesses) AnyRunning([]kafka.BrokerID) bool { return false }
+func (witnesses) AllRunning([]kafka.BrokerID) bool { return false }
 
 func (w witnesses) Witnessed(by []kafka.Broker) bool {
 	return slices.ContainsFunc(by, func(b kafka.Broker) bool { return w.Brokers[b.ID] == nil || w.up(b.ID) })

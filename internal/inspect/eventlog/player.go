@@ -103,7 +103,7 @@ func (p *player) Sent(r control.Request)                  { p.step.sent = append
 func (p *player) Ask(kafka.TopicPartition)         {}
 func (p *player) Withdraw()                        {}
 func (p *player) Witnessed([]kafka.Broker) bool    { return !p.rest.NoBrokerAnswered }
-func (p *player) AnyRunning([]kafka.BrokerID) bool { return p.rest.AbsentBrokerAnswered }
+func (p *player) AllRunning([]kafka.BrokerID) bool { return p.rest.AbsentBrokersAnswered }
 
 // Time repeats the last reading if the record has no more: another program may look at the clock more often.
 func (p *player) Time(time.Time) time.Time {

@@ -13,7 +13,7 @@ type ownBrokers struct{ *Cluster }
 
 func (ownBrokers) Ask(kafka.TopicPartition)         {}
 func (ownBrokers) Withdraw()                        {}
-func (ownBrokers) AnyRunning([]kafka.BrokerID) bool { return false } // one process loses ZooKeeper as a whole
+func (ownBrokers) AllRunning([]kafka.BrokerID) bool { return false } // one process loses ZooKeeper as a whole
 
 // Witnessed is called by the controller. A broker that has crashed does not return with the same registration. But one
 // that is just registering learns of its success later than the controller may.

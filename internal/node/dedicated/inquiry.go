@@ -170,8 +170,10 @@ func (q *Inquiries) facts() []brokerFacts {
 	q.mu.Unlock()
 	return slicesx.Map(current, func(i *inquiry) brokerFacts {
 		b := q.snapshot(i)
-		if !b.askedAt.IsZero() && time.Since(b.askedAt) >= inquiryTimeout {
-			b.contact, b.err, b.since = role.Slow, errNoAnswerYet, b.askedAt
+		if !b.askedAt.IsZero() { // no broker can answer the question while ZooKeeper is down
+			if waited := q.sessions.upSince(b.askedAt); waited >= inquiryTimeout {
+				b.contact, b.err, b.since = role.Slow, errNoAnswerYet, time.Now().Add(-waited)
+			}
 		}
 		switch unheard := b.contact == role.Slow || b.contact == role.Unreachable; {
 		case b.contact == role.Answered, b.contact == role.Asking:

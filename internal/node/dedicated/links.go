@@ -51,9 +51,10 @@ type follower struct {
 }
 
 type suspicion struct {
-	began    time.Time // the round before the first one that saw the follower
-	since    time.Time // the last round in which the link did not look broken
-	firstEnd int64     // of the follower's log, in the round after that
+	began      time.Time // the round before the first one that saw the follower
+	since      time.Time // the last round in which the link did not look broken
+	firstEnd   int64     // of the follower's log, in the round after that
+	unanswered bool      // the leader did not answer in the last round
 }
 
 // Arrived notes that a leader's ISR change has arrived. It does nothing if f is nil.
@@ -137,7 +138,10 @@ func (c *linkCheck) askFollowers(ctx context.Context, brokers map[kafka.BrokerID
 		unanswered := unreached[r.leader] && marks[r.leader] == nil
 		overdue := leading && !r.inISR && end >= mark && serving && !c.arrivedAfter(r.leader, s.since) &&
 			role.Broker{Version: leader.Version, Settings: leader.settings}.SendsISRChanges()
-		if !unanswered && !overdue {
+		// A leader that has just ended its silence has had no time to send its request.
+		looksWell, hasWoken := !unanswered && !overdue, s.unanswered && !unanswered
+		s.unanswered = unanswered
+		if looksWell || hasWoken {
 			s.since, s.firstEnd = now, math.MaxInt64 // records from before the silence show nothing
 		}
 		c.suspects[r] = s

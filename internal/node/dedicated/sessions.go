@@ -32,9 +32,8 @@ type sessions struct {
 	asking            bool
 }
 
-// outlasted reports whether a broker with these settings must have been alive after the given time, if it is still
-// registered. The settings may be nil.
-func (s *sessions) outlasted(settings map[string]string, since time.Time) bool {
+// upSince returns how long ZooKeeper has been there without a break since the given time.
+func (s *sessions) upSince(since time.Time) time.Duration {
 	session := s.current()
 	state, connects := session.State(), session.Stats().Connects
 	s.mu.Lock()
@@ -43,7 +42,15 @@ func (s *sessions) outlasted(settings map[string]string, since time.Time) bool {
 		s.session, s.connects, s.connected = session, connects, time.Now()
 		s.shortest, s.longest = 0, 0
 	}
-	lasted := min(time.Since(since), time.Since(s.connected))
+	return min(time.Since(since), time.Since(s.connected))
+}
+
+// outlasted reports whether a broker with these settings must have been alive after the given time, if it is still
+// registered. The settings may be nil.
+func (s *sessions) outlasted(settings map[string]string, since time.Time) bool {
+	lasted := s.upSince(since)
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if s.longest == 0 {
 		if lasted >= role.VacancyWait && !s.asking { // most waits are over sooner
 			s.asking = true

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
@@ -193,35 +193,34 @@ func (l *link) readsZooKeeper(ctx context.Context, tp kafka.TopicPartition) (boo
 	return false, err
 }
 
-// AnyRunning implements the controller's witnesses. It knows only brokers that it has seen registered.
-func (q *Inquiries) AnyRunning(ids []kafka.BrokerID) bool {
+// AllRunning implements the controller's witnesses. It knows only brokers that it has seen registered.
+func (q *Inquiries) AllRunning(ids []kafka.BrokerID) bool {
 	ctx, cancel := context.WithTimeout(q.ctx, answerWait)
 	defer cancel()
-	var asking sync.WaitGroup
-	answers := make(chan struct{}, 1)
+	asking, ctx := errgroup.WithContext(ctx)
 	for _, id := range ids {
-		q.mu.Lock()
-		i := q.last[id]
-		q.mu.Unlock()
-		if i == nil {
-			continue
-		}
-		asking.Go(func() {
-			e, err := q.endpoint(q.snapshot(i).Broker)
-			if err != nil {
-				return
-			}
-			conn, err := wire.Dial(ctx, address(e), q.o.Dial)
-			if err != nil {
-				return
-			}
-			defer conn.Close()
-			if _, err := conn.APIVersions(ctx); err == nil {
-				signal(answers)
-				cancel()
-			}
-		})
+		asking.Go(func() error { return q.ping(ctx, id) })
 	}
-	asking.Wait()
-	return len(answers) > 0
+	return asking.Wait() == nil
+}
+
+// ping asks a broker at its last address, on a new connection.
+func (q *Inquiries) ping(ctx context.Context, id kafka.BrokerID) error {
+	q.mu.Lock()
+	i := q.last[id]
+	q.mu.Unlock()
+	if i == nil {
+		return errNoAnswerYet
+	}
+	e, err := q.endpoint(q.snapshot(i).Broker)
+	if err != nil {
+		return err
+	}
+	conn, err := wire.Dial(ctx, address(e), q.o.Dial)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	_, err = conn.APIVersions(ctx)
+	return err
 }

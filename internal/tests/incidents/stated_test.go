@@ -13,7 +13,9 @@ import (
 // troubles are the causes of stated differences that a round has had.
 type troubles struct {
 	brokenLink      bool // between "run" and a broker
+	brokersApart    bool // a link between two brokers is broken
 	survivorsHung   bool // all brokers that reached ZooKeeper
+	anyFailed       bool // a broker was down or cut off from ZooKeeper
 	allFailed       bool // no broker ran and reached ZooKeeper
 	troubledStop    bool // a broker was shutting down while the controller that Kafka would have had could not serve it
 	lostDisk        bool
@@ -38,6 +40,8 @@ func (p *play) noteTroubles(words []string) {
 	for _, id := range p.script.ids() {
 		reachesZooKeeper := p.links[linkOf(id, zooKeeperID)] == open
 		t.brokenLink = t.brokenLink || p.links[linkOf(id, ourID)] != open
+		t.brokersApart = t.brokersApart || slices.ContainsFunc(p.script.ids(), func(other party) bool { return p.links[linkOf(id, other)] != open })
+		t.anyFailed = t.anyFailed || !p.running[id] || !reachesZooKeeper
 		anySurvives = anySurvives || p.running[id] && reachesZooKeeper
 		anyAway = anyAway || !reachesZooKeeper || !p.running[id] && !slices.Contains(t.brokersStopping, id)
 	}
@@ -56,6 +60,8 @@ func (t troubles) statedCause(d difference) string {
 		return "a broker is cut off from run"
 	case t.troubledStop && (delays || (losesAll || losesOne) && t.lostDisk):
 		return "a broker stops during another failure"
+	case delays && t.brokersApart && t.anyFailed:
+		return "a broker fails while it is cut off from another"
 	case delays && t.allFailed && d.excess <= t.longestSession:
 		return "all brokers fail"
 	}

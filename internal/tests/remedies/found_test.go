@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/advicetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -107,5 +108,18 @@ func TestISRChangeWithoutAStateZnode(t *testing.T) {
 		v.keepWriting(partitions, 70*time.Second)
 		v.checkDoctor(partitions)
 		v.checkRehearse(12, partitions)
+	})
+}
+
+// The same as TestKnowingLess, for a case that a seed has found.
+func TestUnreadableTopicAddsNoCommand(t *testing.T) {
+	inBubble(t, "two topics have one replica", func(t *testing.T) {
+		t.Skip("known fault: doctor prints a reassignment for single-replica only if it cannot read the other topic of that finding")
+		c := stage(t, circumstances{version: kafka.V3_9IV0, lost: 0b101, choice: 4, probe: true, coverage: &coverage{ran: map[string]bool{}}},
+			role{troubleNamed(t, "D-005 no replica ever ran"), "t1", ids{14, 11, 12, 13}},
+			role{troubleNamed(t, "D-062 a topic has one replica"), "t2", ids{11, 13, 12, 14}},
+			role{troubleNamed(t, "D-002 a broker is down"), "t3", ids{14, 13, 11, 12}})
+		known, path := c.diagnose(), zkpaths.TopicPath("t1-new")
+		c.deny(path, func() { advicetest.CheckNoWorse(t, known.Findings, c.examine().Findings, path+" is unreadable") })
 	})
 }

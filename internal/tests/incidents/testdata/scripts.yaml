@@ -652,3 +652,57 @@
     crash 1
     pause 65
     start 1
+
+# Broker 2 is first. If it waited for broker 3, which still runs, the empty broker 1 would lead as the last leader.
+- name: an-empty-broker-returns-while-another-lacks-zookeeper
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  sessions: [6, 6, 6]
+  steps: |
+    topic orders 1,2 2,3
+    write 20
+    cut 3 zk
+    kill 1 2
+    expire 3
+    wipe 1
+    start 2 1
+    pause 10
+    mend 3 zk
+
+# The brokers cannot answer the question for the plan while ZooKeeper is down. That is no reason to give the role up.
+- name: zookeeper-goes-down-as-a-plan-arrives
+  virtual: true
+  kafka: 2.4.1
+  brokers: 2
+  sessions: [60, 60]
+  runSession: 60
+  steps: |
+    topic moving 1,2
+    write 5
+    move moving 2,1
+    zk-down
+    pause 91
+    zk-up
+
+# The leader's request is on its way when it wakes.
+- name: a-hung-leader-wakes-with-a-follower-to-add
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  sessions: [60, 60, 60]
+  file: [auto.leader.rebalance.enable=false]
+  steps: |
+    topic orders 1,2 2,3 3,1
+    set-topic orders min.insync.replicas=2
+    traffic
+    stop 2
+    pause 60
+    hang 1
+    finish 2
+    start 2
+    pause 62
+    wake 1
+    hold 1 zk
+    pause 16
+    mend 1 zk
