@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.github.zkcontroller.ClusterException;
 import io.github.zkcontroller.KafkaCluster;
 import io.github.zkcontroller.spring.EmulatedKafkaBroker;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -113,13 +115,17 @@ class AdapterTest {
 
   // Boot binds the property in its own way, which ExtensionTest does not cover.
   @Test
-  void bootDoesNotStartWithoutPerClass() {
+  void bootWarnsWithoutPerClass() {
     System.clearProperty("spring.kafka.bootstrap-servers");
-    Throwable failure = assertThrows(IllegalStateException.class,
-        () -> new TestContextManager(WithoutPerClass.class).prepareTestInstance(new WithoutPerClass()));
-    while (failure.getCause() != null) {
-      failure = failure.getCause();
+    PrintStream err = System.err;
+    ByteArrayOutputStream printed = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(printed, true));
+    try { // the application's own address is no valid one, so its beans cannot start
+      assertThrows(IllegalStateException.class,
+          () -> new TestContextManager(WithoutPerClass.class).prepareTestInstance(new WithoutPerClass()));
+    } finally {
+      System.setErr(err);
     }
-    assertTrue(failure.getMessage().contains("perClass = true"), failure.toString());
+    assertTrue(printed.toString().contains("perClass = true"), printed.toString());
   }
 }
