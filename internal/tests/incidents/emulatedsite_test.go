@@ -120,6 +120,7 @@ func (e *emulatedSite) zooKeeper(from party) zkstore.Options {
 func (e *emulatedSite) setLink(l link, state linkState) {
 	if l.high == zooKeeperID {
 		e.beforeFault(l.low)
+		time.Sleep(3 * time.Millisecond) // the ping must arrive before the link breaks
 	}
 	e.network.change(func() { e.network.links[l] = state })
 }

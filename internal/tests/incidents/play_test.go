@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
@@ -108,6 +109,9 @@ func perform(s script, c cast, site site, story io.Writer) (result outcome) {
 	p.keepTime()
 	for i, words := range s.steps() {
 		p.step, step = i, strings.Join(words, " ")
+		if words[0] == "mend" && c.chance > 1 { // clients retry in rounds, whose phase decides who is back first
+			time.Sleep(time.Duration(rand.NewPCG(uint64(c.chance), uint64(i)).Uint64()%250) * time.Millisecond)
+		}
 		p.tell("%s", step)
 		verbs[words[0]].do(p, words[1:])
 		p.noteSilence()

@@ -12,15 +12,16 @@ import (
 
 // troubles are the causes of stated differences that a round has had.
 type troubles struct {
-	brokenLink      bool // between "run" and a broker
-	brokersApart    bool // a link between two brokers is broken
-	survivorsHung   bool // all brokers that reached ZooKeeper
-	anyFailed       bool // a broker was down or cut off from ZooKeeper
-	allFailed       bool // no broker ran and reached ZooKeeper
-	troubledStop    bool // a broker was shutting down while the controller that Kafka would have had could not serve it
-	lostDisk        bool
-	longestSession  time.Duration
-	brokersStopping []party
+	brokenLink       bool // between "run" and a broker
+	brokersApart     bool // a link between two brokers is broken
+	survivorsHung    bool // all brokers that reached ZooKeeper
+	anyFailed        bool // a broker was down or cut off from ZooKeeper
+	allFailed        bool // no broker ran and reached ZooKeeper
+	roleLostAfterAll bool // after that, "run" was stopped, deposed or cut off from ZooKeeper
+	troubledStop     bool // a broker was shutting down while the controller that Kafka would have had could not serve it
+	lostDisk         bool
+	longestSession   time.Duration
+	brokersStopping  []party
 }
 
 // noteTroubles follows every step.
@@ -45,6 +46,8 @@ func (p *play) noteTroubles(words []string) {
 		anySurvives = anySurvives || p.running[id] && reachesZooKeeper
 		anyAway = anyAway || !reachesZooKeeper || !p.running[id] && !slices.Contains(t.brokersStopping, id)
 	}
+	losesRole := slices.Contains([]string{"power-off", "kill-controller", "crash-controller", "hand-back", "depose"}, words[0]) || p.links[runToZooKeeper] != open
+	t.roleLostAfterAll = t.roleLostAfterAll || t.allFailed && losesRole
 	t.allFailed = t.allFailed || !anySurvives
 	t.troubledStop = t.troubledStop || anyAway && len(t.brokersStopping) > 0
 }
@@ -62,6 +65,10 @@ func (t troubles) statedCause(d difference) string {
 		return "a broker stops during another failure"
 	case delays && t.brokersApart && t.anyFailed:
 		return "a broker fails while it is cut off from another"
+	case d.kind == "role" && t.brokersApart:
+		return "a follower is cut off from its leader"
+	case (losesAll || losesOne) && t.lostDisk && t.roleLostAfterAll:
+		return "run loses the role while all brokers are down"
 	case delays && t.allFailed && d.excess <= t.longestSession:
 		return "all brokers fail"
 	}
@@ -90,7 +97,8 @@ func (v *verdict) withoutStated(s script) (causes []string) {
 }
 
 func TestOnlyStatedDifferencesAreAllowed(t *testing.T) {
-	allButALostDisk := troubles{brokenLink: true, survivorsHung: true, allFailed: true, troubledStop: true}
+	allButALostDisk := troubles{brokenLink: true, survivorsHung: true, allFailed: true, troubledStop: true, roleLostAfterAll: true,
+		brokersApart: true, anyFailed: true}
 	outage := troubles{allFailed: true, lostDisk: true, longestSession: time.Minute}
 	for i, c := range []struct {
 		troubles
