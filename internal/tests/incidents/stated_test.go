@@ -17,7 +17,9 @@ type troubles struct {
 	survivorsHung    bool // all brokers that reached ZooKeeper
 	anyFailed        bool // a broker was down or cut off from ZooKeeper
 	allFailed        bool // no broker ran and reached ZooKeeper
-	roleLostAfterAll bool // after that, "run" was stopped, deposed or cut off from ZooKeeper
+	recovering       bool // after that, one did again
+	failedAgain      bool // and then none
+	roleLostAfterAll bool // after all had failed, "run" was stopped, deposed or cut off from ZooKeeper
 	troubledStop     bool // a broker was shutting down while the controller that Kafka would have had could not serve it
 	lostDisk         bool
 	longestSession   time.Duration
@@ -48,6 +50,8 @@ func (p *play) noteTroubles(words []string) {
 	}
 	losesRole := slices.Contains([]string{"power-off", "kill-controller", "crash-controller", "hand-back", "depose"}, words[0]) || p.links[runToZooKeeper] != open
 	t.roleLostAfterAll = t.roleLostAfterAll || t.allFailed && losesRole
+	t.failedAgain = t.failedAgain || t.recovering && !anySurvives
+	t.recovering = t.recovering || t.allFailed && anySurvives
 	t.allFailed = t.allFailed || !anySurvives
 	t.troubledStop = t.troubledStop || anyAway && len(t.brokersStopping) > 0
 }
@@ -61,7 +65,7 @@ func (t troubles) statedCause(d difference) string {
 		return "a disk is lost while no witness answers"
 	case (delays || losesOne) && t.brokenLink:
 		return "a broker is cut off from run"
-	case t.troubledStop && (delays || (losesAll || losesOne) && t.lostDisk):
+	case t.troubledStop && (delays || losesOne || losesAll && t.lostDisk):
 		return "a broker stops during another failure"
 	case delays && t.brokersApart && t.anyFailed:
 		return "a broker fails while it is cut off from another"
@@ -69,7 +73,7 @@ func (t troubles) statedCause(d difference) string {
 		return "a follower is cut off from its leader"
 	case (losesAll || losesOne) && t.lostDisk && t.roleLostAfterAll:
 		return "run loses the role while all brokers are down"
-	case delays && t.allFailed && d.excess <= t.longestSession:
+	case delays && t.allFailed && (d.excess <= t.longestSession || t.failedAgain): // two pauses may then become one
 		return "all brokers fail"
 	}
 	return ""
