@@ -135,10 +135,14 @@ func (c *chaos) coldStart() {
 	if c.plainBrokers {
 		c.startDedicated()
 	}
+	c.must(c.w.Settle())
+	assignedNow := c.w.assignments()
 	demand("the first broker is back", func(tp kafka.TopicPartition, was, now kafka.Leadership) bool {
+		replicas := assignedNow[tp].Replicas
 		switch old := c.w.Options.Version.Less(kafka.V2_3IV0); {
-		case len(kafka.Without(was.ISR, assigned[tp].Replicas)) > 0: // a member without a replica can never lead
-			return now.Leader == kafka.NoLeader || slices.Contains(assigned[tp].Replicas, now.Leader)
+		case len(kafka.Without(was.ISR, replicas)) > 0:
+			// A member had no replica, or the failover has ended a move that waited for a broker that was shutting down.
+			return now.Leader == kafka.NoLeader || slices.Contains(replicas, now.Leader)
 		case slices.Contains(was.ISR, first) || now.Leader == first && c.w.uncleanAllowed(tp.Topic):
 			return now.Leader == first && (old || len(now.ISR) == 1)
 		case old:
