@@ -54,6 +54,7 @@ type suspicion struct {
 	began      time.Time // the round before the first one that saw the follower
 	since      time.Time // the last round in which the link did not look broken
 	firstEnd   int64     // of the follower's log, in the round after that
+	behind     bool      // the follower was below the high watermark at since, so to reach it, it had to fetch
 	unanswered bool      // the leader did not answer in the last round
 }
 
@@ -143,6 +144,7 @@ func (c *linkCheck) askFollowers(ctx context.Context, brokers map[kafka.BrokerID
 		s.unanswered = unanswered
 		if looksWell || hasWoken {
 			s.since, s.firstEnd = now, math.MaxInt64 // records from before the silence show nothing
+			s.behind = leading && end < mark
 		}
 		c.suspects[r] = s
 		switch {
@@ -157,7 +159,7 @@ func (c *linkCheck) askFollowers(ctx context.Context, brokers map[kafka.BrokerID
 			return &brokenLink{broker: leader.Broker, why: fmt.Sprintf("broker %d serves broker %d, but does not answer this controller", r.leader, r.id)}
 		// A follower that cannot fetch looks caught up too, if there are no new records or it has a longer log from an
 		// earlier leader. So its log must end at the high watermark, and an earlier arrival clears its leader.
-		case overdue && (fetches || end == mark && !c.arrivedAfter(r.leader, s.began)):
+		case overdue && (fetches || s.behind || end == mark && !c.arrivedAfter(r.leader, s.began)):
 			return &brokenLink{broker: leader.Broker, inbound: true, found: now, why: fmt.Sprintf(
 				"broker %d does not seem to reach this controller: broker %d has all records of %v, but no ISR change arrives", r.leader, r.id, r.TopicPartition)}
 		}
