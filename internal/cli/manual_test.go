@@ -33,13 +33,14 @@ func TestManualUsesCurrentSpellings(t *testing.T) {
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("no pages: %v", err)
 	}
+	// The page on upgrading is left out, since it has to name old spellings.
+	for _, name := range []string{"configuration", "exit-codes", "limits", "metrics"} {
+		pages = append(pages, "../../docs/reference/"+name+".md")
+	}
 	for _, page := range append(pages, "../../README.md") {
 		data, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
-		}
-		if filepath.Base(page) == "upgrading.md" { // it has to name old spellings
-			continue
 		}
 		text := strings.ReplaceAll(string(data), "\\\n", " ")
 		var calls []string

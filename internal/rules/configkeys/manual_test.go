@@ -11,10 +11,10 @@ import (
 	"testing"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the tables of docs/configuration.md")
+var rewrite = flag.Bool("rewrite", false, "write the tables of docs/reference/configuration.md")
 
 func TestManualIsCurrent(t *testing.T) {
-	const path = "../../../docs/configuration.md"
+	const path = "../../../docs/reference/configuration.md"
 	const marker = "<!-- generated from internal/rules/configkeys -->\n"
 	data, err := os.ReadFile(path)
 	if err != nil {
