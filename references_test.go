@@ -24,6 +24,7 @@ var (
 	rowNumber    = regexp.MustCompile(`\b(?:[BCKLM]-\d{3}|I-\d{2})\b`)
 	adrNumber    = regexp.MustCompile(`(?:adr/|ADR |decisions? )(\d{4}|D\d+)\b`)
 	markdownLink = regexp.MustCompile(`\]\(([^\s)]+)\)`)
+	glossaryLink = regexp.MustCompile(`\[([^\[\]]+)\]\([\w./]*glossary\.md#?([^)]*)\)`)
 	codeBlock    = regexp.MustCompile("(?s)```.*?```")
 	codeSpan     = regexp.MustCompile("`[^`]*`")
 	notInAnchor  = regexp.MustCompile(`[^\pL\pN_ -]`)
@@ -81,9 +82,8 @@ func (r repository) indexPage(name string) {
 		first, _, _ := strings.Cut(rest, " ")
 		switch {
 		case strings.HasPrefix(marker, "#"):
-			anchor := strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(rest), ""), " ", "-")
 			section := "§" + strings.TrimSuffix(first, ".")
-			r.targets[name+"#"+anchor] = true
+			r.targets[name+"#"+anchorOf(rest)] = true
 			r.targets[name+" "+section] = true
 			if isSpec {
 				r.targets[section] = true
@@ -92,6 +92,10 @@ func (r repository) indexPage(name string) {
 			r.targets[first] = true
 		}
 	}
+}
+
+func anchorOf(heading string) string {
+	return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(strings.ReplaceAll(heading, "\n", " ")), ""), " ", "-")
 }
 
 // blank removes the matches of re from text but keeps the line numbers.
@@ -149,7 +153,7 @@ func (r repository) brokenReferences(name string) []string {
 	for _, m := range matches(adrNumber, text, "adr/", "ADR ", "decision") {
 		require(m[0], "adr/"+text[m[2]:m[3]])
 	}
-	return append(broken, r.brokenLinks(name)...)
+	return slices.Concat(broken, r.brokenLinks(name), r.strayGlossaryLinks(name))
 }
 
 // brokenLinks is the part of brokenReferences that checks Markdown links.
@@ -169,6 +173,19 @@ func (r repository) brokenLinks(name string) (broken []string) {
 		}
 	}
 	return broken
+}
+
+// strayGlossaryLinks returns one message for each link from a term to another place in the glossary than its entry.
+func (r repository) strayGlossaryLinks(name string) (stray []string) {
+	text := r.texts[name]
+	for _, m := range glossaryLink.FindAllStringSubmatchIndex(text, -1) {
+		term, anchor := anchorOf(text[m[2]:m[3]]), text[m[4]:m[5]]
+		namesPage := anchor == "" && strings.HasSuffix(term, "glossary")
+		if !namesPage && term != anchor && term != anchor+"s" {
+			stray = append(stray, fmt.Sprintf("%s:%d: %s does not lead to its term", name, 1+strings.Count(text[:m[0]], "\n"), text[m[0]:m[1]]))
+		}
+	}
+	return stray
 }
 
 // missing describes a reference that follows the text before.
@@ -241,12 +258,17 @@ func TestReferencesReportsMissingTargets(t *testing.T) {
 		{"p/x.md", "[a](spec/a.md)", "p/spec/a.md"},
 		{"x.md", "[a](gone.go)", "gone.go"},
 		{"x.md", "```\n# comment\n```\n[a](#comment)", "x.md:4: x.md#comment"},
+		{"docs/x.md", "[the glossary](glossary.md) [Leader\nepochs](glossary.md#leader-epoch) [`linger`](glossary.md#linger)", ""},
+		{"docs/x.md", "\n[linger](glossary.md)", "x.md:2: [linger](glossary.md) does not lead to its term"},
+		{"docs/x.md", "[linger](glossary.md#leader-epoch)", "does not lead to its term"},
+		{"docs/x.md", "[zxid](glossary.md#zxid)", "#zxid does not exist"},
 	} {
 		r := readRepository(t, fstest.MapFS{
 			"docs/spec/a.md":      {Data: []byte("## 1. One\n### 1.2 The broker's `id`\n| C-001 | unlike C-002 |\n")},
 			"docs/spec/b.md":      {Data: []byte("## 7. Seven\n")},
 			"docs/reference/c.md": {Data: []byte("| K-002 | |\n")},
 			"docs/guide.md":       {Data: []byte("| C-002 | |\n")},
+			"docs/glossary.md":    {Data: []byte("## leader epoch\n## linger\n")},
 			"docs/adr/0001-x.md":  {},
 			tc.file:               {Data: []byte(tc.text)},
 		})
