@@ -144,6 +144,20 @@ func TestOnlyOpenOpensABrowser(t *testing.T) {
 	}
 }
 
+func TestOpenPrintsTheAddressWithoutABrowser(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	for _, args := range [][]string{{"dashboard", "--snapshot", savedTree(t, treetest.Healthy().Tree)}, {"dev"}} {
+		out, _ := serveInTest(t, append(args, "--open")...)
+		d := printedDashboard(t, out)
+		testenv.Eventually(t, "the address", func() bool {
+			return strings.Contains(out.String(), "No browser could be started. The dashboard is at "+d.url+"/\n")
+		})
+		if args[0] == "dev" {
+			d.await("/", `action="/stories/begin"`) // one click starts a story
+		}
+	}
+}
+
 func TestSIGTERMEndsWithAStreamOpen(t *testing.T) {
 	t.Setenv("GORACE", "atexit_sleep_ms=0")
 	for _, args := range [][]string{{"dashboard", "--zookeeper", treetest.Serve(t, treetest.Healthy().Tree)}, {"dev", "--brokers=1"}} {

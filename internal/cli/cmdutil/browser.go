@@ -1,6 +1,8 @@
 package cmdutil
 
 import (
+	"fmt"
+	"io"
 	"os/exec"
 	"runtime"
 
@@ -10,16 +12,18 @@ import (
 
 // OpenFlag adds --open, for OpenBrowser.
 func OpenFlag(cmd *cobra.Command) *bool {
-	return cmd.Flags().Bool("open", false, "open the dashboard in a browser")
+	return cmd.Flags().Bool("open", false, "open the dashboard in a browser, or print its address")
 }
 
-// OpenBrowser asks the desktop to show a page. It only warns if that fails, since the address has been printed.
-func OpenBrowser(address string, log logrus.FieldLogger) {
+// OpenBrowser asks the desktop to show a page. A machine without a browser is nothing to warn
+// about: the address is then printed to w, from another goroutine.
+func OpenBrowser(address string, w io.Writer, log logrus.FieldLogger) {
 	words := browserCommand(runtime.GOOS, address)
 	opener := exec.Command(words[0], words[1:]...)
 	go func() { // some openers last as long as the browser
 		if err := opener.Run(); err != nil {
-			log.WithError(err).WithField("address", address).Warn("--open: no browser could be started; open the address yourself")
+			log.WithError(err).WithField("command", words[0]).Info("no browser could be started")
+			fmt.Fprintf(w, "No browser could be started. The dashboard is at %s\n", address)
 		}
 	}()
 }

@@ -59,7 +59,7 @@ dev, and run and broker with --admin, serve the same page on their admin port.`,
 		address := pageAddress(ln.Addr().(*net.TCPAddr), shown.log)
 		fmt.Fprintln(cmd.OutOrStdout(), "Dashboard", address)
 		if *open {
-			cmdutil.OpenBrowser(address, shown.log)
+			cmdutil.OpenBrowser(address, cmd.OutOrStdout(), shown.log)
 		}
 		return servePages(cmd.Context(), ln, shown)
 	}

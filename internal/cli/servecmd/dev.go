@@ -40,7 +40,7 @@ func devCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "dev [flags] [-- CMD ARGS...]", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run a whole cluster in one process: ZooKeeper, controller, brokers", Args: cobra.ArbitraryArgs,
 		Long: `Runs ZooKeeper and emulated brokers, by default on loopback, until Ctrl-C, and prints a line for each fault, election and reassignment. A command after -- gets the addresses in ZKC_ZOOKEEPER, ZKC_BOOTSTRAP_SERVERS and ZKC_ADMIN, and dev ends with its exit code. See docs/dev.md and docs/containers.md.`,
-		Example: `  zkcontroller dev --topic orders:6:3 --set min.insync.replicas=2
+		Example: `  zkcontroller dev --topic orders:6:3 --set min.insync.replicas=2 --open
   zkcontroller dev --data-dir ./cluster --listen 2181 --port-base 19090
   zkcontroller dev --load prod.jsonl.gz
   zkcontroller dev --zookeeper localhost:2181/dev
@@ -280,7 +280,10 @@ func (d *dev) serve(serving context.Context, cmd *cobra.Command, o assembly.Clus
 	d.narrate(cluster)
 	d.printReady(out, cluster)
 	if *d.open {
-		cmdutil.OpenBrowser(d.dashboard(cluster), d.log)
+		if *d.format != "table" {
+			notes = io.Discard // the ready line has the address
+		}
+		cmdutil.OpenBrowser(d.dashboard(cluster), notes, d.log)
 	}
 	if len(command) > 0 {
 		return runChild(cmd, command, append(d.secureVariables(), "ZKC_ZOOKEEPER="+d.zooKeeper, "ZKC_BOOTSTRAP_SERVERS="+strings.Join(cluster.Bootstrap(), ","),
