@@ -145,6 +145,7 @@ func (c *Controller) process(ctx context.Context, batch []events.Event) {
 	if err := c.removeFinishedNotes(ctx); err != nil {
 		c.failed(ctx, []events.Event{flushTopics{}}, err)
 	}
+	c.endPastProblems()
 	c.repeats.Flush(c.log)
 	c.reportStateChanges(batch[0].Name(), start)
 	c.rec.end(err)

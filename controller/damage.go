@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -20,11 +21,32 @@ func (c *Controller) report(err error) bool {
 		return false
 	}
 	if c.damage[bad.Path] != bad.Reason {
-		c.damage[bad.Path] = bad.Reason
-		c.log.WithField("path", bad.Path).WithField("reason", bad.Reason).WithField("remedy", bad.Remedy).
-			Error("unreadable znode; what it describes is left alone: " + bad.Error())
+		c.noteDamage(bad.Path, "unreadable znode; what it describes is left alone: "+bad.Error(), problemAt(bad.Path, Ignored, bad.Reason, bad.Remedy))
 	}
 	return true
+}
+
+// noteDamage tells a problem that lasts while c.damage has its key.
+func (c *Controller) noteDamage(key, message string, p Problem) {
+	c.damage[key] = p.Reason
+	c.tellWhile(key, failure(message, nil), p, func() bool { return c.damage[key] != "" })
+}
+
+// problemAt returns a problem whose subject is a znode.
+func problemAt(path string, outcome Outcome, reason, remedy string) Problem {
+	p := Problem{Subject: path, Outcome: outcome, Reason: reason, Remedy: remedy, Path: path}
+	for _, dir := range []string{zkpaths.BrokerTopics, zkpaths.DeleteTopics, zkpaths.ConfigTopics} {
+		if rest, ok := strings.CutPrefix(path, dir+"/"); ok {
+			p.Topic, _, _ = strings.Cut(rest, "/")
+		}
+	}
+	if tp, ok := zkpaths.ParsePartitionStatePath(path); ok {
+		p.Partitions = []int32{tp.Partition}
+	}
+	if id, ok := zkpaths.ParseBrokerPath(path); ok {
+		p.Brokers = []kafka.BrokerID{id}
+	}
+	return p
 }
 
 // errDenied means that an ACL forbids reading a znode, and that this has been logged.
@@ -62,14 +84,15 @@ func (c *Controller) retryIfDenied(ev events.Retryable, err error) error {
 func (c *Controller) reportProblem(path, about, reason, remedy string) {
 	key := problemKey(path, about)
 	if c.damage[key] != reason {
-		c.damage[key] = reason
-		c.log.WithField("path", path).WithField("reason", reason).WithField("remedy", remedy).Error(path + ": " + reason)
+		c.noteDamage(key, path+": "+reason, problemAt(path, Waits, reason, remedy))
 	}
 }
 
 // reportCorrection logs a problem that is corrected at once, so it is not remembered.
 func (c *Controller) reportCorrection(path, reason, remedy string) {
-	c.log.WithField("path", path).WithField("reason", reason).WithField("remedy", remedy).Warn(path + ": " + reason)
+	p := problemAt(path, Refused, reason, remedy)
+	p.Subject = "write to " + path
+	c.tell(warning(path+": "+reason, nil), p)
 }
 
 func (c *Controller) clearProblem(path, about string) { delete(c.damage, problemKey(path, about)) }

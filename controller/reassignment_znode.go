@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/sirupsen/logrus"
@@ -78,23 +79,33 @@ func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassig
 			c.repeats.Log(c.log.WithFields(partitionFields(e.Partition)), logrus.InfoLevel, "reassignment ends, because its topic is being deleted")
 			drop[e.Partition] = true
 		case refusal != nil:
-			line := c.log.WithFields(partitionFields(e.Partition)).WithField("path", zkpaths.ReassignPartitions).WithField("error", refusal.Code.String()).
-				WithField("reason", refusal.Reason).WithField("remedy", "the entry is taken out of the znode; correct it and ask again")
-			c.repeats.Log(line, logrus.ErrorLevel, "reassignment refused")
+			fields := partitionFields(e.Partition)
+			fields["error"] = refusal.Code.String()
+			c.tell(failure("reassignment refused", fields), entryProblem(e.Partition, Refused, refusal.Reason, askAgain))
 			drop[e.Partition] = true
 		case m.Partition != nil:
 			moves = append(moves, m)
 			started[e.Partition] = true
 		}
 	}
-	for tp, why := range c.tryMoves(ctx, moves) {
+	failed := c.tryMoves(ctx, moves)
+	for _, tp := range slices.SortedFunc(maps.Keys(failed), kafka.TopicPartition.Compare) {
+		why := failed[tp]
 		if isFatal(why) {
 			return why
 		}
-		c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithError(why), logrus.ErrorLevel, "reassignment failed, and is taken out of the znode")
+		c.tell(failure("reassignment failed, and is taken out of the znode", partitionFields(tp)), entryProblem(tp, Refused, why.Error(), askAgain))
 		drop[tp], started[tp] = true, false
 	}
 	return nil
+}
+
+const askAgain = "the entry is taken out of the znode; correct it and ask again"
+
+// entryProblem returns a problem with an entry of the admin znode.
+func entryProblem(tp kafka.TopicPartition, outcome Outcome, reason, remedy string) Problem {
+	return Problem{Subject: "reassignment of " + tp.String(), Outcome: outcome, Reason: reason, Remedy: remedy,
+		Path: zkpaths.ReassignPartitions, Topic: tp.Topic, Partitions: []int32{tp.Partition}}
 }
 
 // readReassignments reads and watches the admin znode. An unreadable one is reported and counts as empty.

@@ -39,6 +39,9 @@ type Record struct {
 	NoBrokerAnswered      bool `json:"no_broker_answered,omitempty"`      // it waits for a broker to show that it reaches ZooKeeper
 	AbsentBrokersAnswered bool `json:"absent_brokers_answered,omitempty"` // the absent members of ISRs still run
 
+	Problems        []Problem `json:"problems,omitempty"` // what it refused, ignored or waits for
+	OmittedProblems int       `json:"omitted_problems,omitempty"`
+
 	OmittedReads       int `json:"omitted_reads,omitempty"` // see SetRecordLimit
 	OmittedTransitions int `json:"omitted_transitions,omitempty"`
 }
@@ -118,6 +121,7 @@ type recorder struct {
 	now           Record
 	limit         int
 	notable       int // elections and failures in now
+	told          int // problems in now that have not ended
 }
 
 // SetRecorder passes each event's Record to sink, which must not block; nil disables recording. Call it before
@@ -177,7 +181,7 @@ func (r *recorder) end(err error) {
 	for _, o := range r.observers {
 		o.Handled(r.now)
 	}
-	r.now, r.notable = Record{}, 0
+	r.now, r.notable, r.told = Record{}, 0, 0
 }
 
 var readNames = map[zkpaths.ReadOp]string{zkpaths.GetData: "getData", zkpaths.GetChildren: "getChildren", zkpaths.Exists: "exists"}

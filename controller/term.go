@@ -23,6 +23,7 @@ type term struct {
 	owed        owedDeletions
 	unconfirmed unconfirmed
 	wait        witnessWait
+	problems    lastingProblems
 	firstReturn time.Time               // see othersAreReturning
 	byHand      map[kafka.BrokerID]bool // brokers whose registrations are persistent
 	removed     map[string]removedTopic
@@ -46,7 +47,7 @@ func newTerm(state *statemachine.Context) term {
 		dirty:   dirtyTopics{topics: map[string]map[int32]*dirtyPartition{}, done: map[kafka.TopicPartition][]kafka.BrokerID{}},
 		removed: map[string]removedTopic{}, undeletable: map[string]bool{}, lingering: map[string]time.Time{},
 		byHand: map[kafka.BrokerID]bool{}, damage: map[string]string{}, failures: map[string]string{},
-		scheduled: timerSet{}, retries: timerSet{}, stopTimer: func() {},
+		scheduled: timerSet{}, retries: timerSet{}, stopTimer: func() {}, problems: newLastingProblems(),
 	}
 }
 

@@ -9,6 +9,9 @@ import (
 // MaxRepeats is how often Repeats logs one message at its own level.
 const MaxRepeats = 8
 
+// maxMessages keeps the search short in an event whose messages all differ.
+const maxMessages = 64
+
 // Repeats bounds how often one event logs the same message. The zero value is ready.
 type Repeats struct {
 	seen []repeated
@@ -23,6 +26,10 @@ type repeated struct {
 // Log writes a line unless its message has been written MaxRepeats times since the last Flush.
 func (r *Repeats) Log(line *logrus.Entry, level logrus.Level, message string) {
 	i := slices.IndexFunc(r.seen, func(s repeated) bool { return s.message == message })
+	if i < 0 && len(r.seen) == maxMessages {
+		line.Log(level, message)
+		return
+	}
 	if i < 0 {
 		i, r.seen = len(r.seen), append(r.seen, repeated{level: level, message: message})
 	}

@@ -31,13 +31,14 @@ func (e *Event) Encode(emit func(line []byte) error) error {
 	}
 	p.json = json.NewEncoder(&p.row)
 	head := Event{Record: e.Record, Run: e.Run, Txn: e.Txn, Type: e.Type, OmittedWrites: e.OmittedWrites}
-	head.Together, head.Reads, head.Writes, head.Transitions, head.Requests = nil, nil, nil, nil, nil
+	head.Together, head.Reads, head.Writes, head.Transitions, head.Requests, head.Problems = nil, nil, nil, nil, nil, nil
 	p.open(head)
 	packRows(&p, "together", e.Together)
 	packRows(&p, "reads", e.Reads)
 	packRows(&p, "writes", e.Writes)
 	packRows(&p, "transitions", e.Transitions)
 	packRows(&p, "requests", e.Requests)
+	packRows(&p, "problems", e.Problems)
 	packRows(&p, "decisions", e.Decisions)
 	packRows(&p, "inputs", e.Inputs)
 	packRows(&p, "calls", e.Calls)
@@ -142,6 +143,9 @@ func (e *Event) Weight() int {
 	}
 	for _, t := range e.Transitions {
 		add(t.Who, &t.Error, nil)
+	}
+	for _, p := range e.Problems {
+		add(p.Subject, &p.Reason, []string{p.Remedy})
 	}
 	largest := 0 // requests share their partitions
 	for _, r := range e.Requests {

@@ -157,6 +157,7 @@ func (e *Event) extend(part *Event) {
 	e.Writes = append(e.Writes, part.Writes...)
 	e.Transitions = append(e.Transitions, part.Transitions...)
 	e.Requests = append(e.Requests, part.Requests...)
+	e.Problems = append(e.Problems, part.Problems...)
 	e.Decisions = append(e.Decisions, part.Decisions...)
 	e.Inputs = append(e.Inputs, part.Inputs...)
 	e.Calls = append(e.Calls, part.Calls...)
