@@ -10,6 +10,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -189,8 +190,16 @@ func (c *Controller) topicConfigChanged(ctx context.Context, topic string) error
 func isOffline(p *statemachine.Partition) bool { return p.State == statemachine.OfflinePartition }
 
 // onUncleanElectionEnabled retries the elections of all leaderless partitions (spec/controller.md §7.14).
+//
+// Kafka's controller would have made a dedicated one's late elections when the broker started, and then ended the moves
+// to it. If a move stayed open, a replica that it removes would return as a follower and truncate its log.
 func (c *Controller) onUncleanElectionEnabled(ctx context.Context, _ events.UncleanElectionEnabled) error {
-	return c.triggerOnline(ctx, "")
+	moving := slicesx.Map(c.state.MovingPartitions(), c.state.Partition)
+	leaderless := slices.DeleteFunc(moving, func(p *statemachine.Partition) bool { return p == nil || !isOffline(p) })
+	if err := c.triggerOnline(ctx, ""); err != nil || !c.dedicated() {
+		return err
+	}
+	return c.completeMoves(ctx, slices.DeleteFunc(leaderless, isOffline))
 }
 
 func (c *Controller) onTopicUncleanElectionEnabled(ctx context.Context, e events.TopicUncleanElectionEnabled) error {

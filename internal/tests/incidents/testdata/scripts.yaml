@@ -706,3 +706,20 @@
     hold 1 zk
     pause 16
     mend 1 zk
+
+# The election waits for broker 1 to say what its file allows. The move must end with it, so that broker 3 keeps its folder.
+- name: a-late-unclean-election-ends-a-move
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  file: [unclean.leader.election.enable=true]
+  steps: |
+    topic moving 3,1
+    kill 1
+    write 30
+    kill 3
+    move moving 1
+    pause 1
+    start 1
+    pause 2
+    start 3
