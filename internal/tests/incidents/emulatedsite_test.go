@@ -46,11 +46,13 @@ type emulatedSite struct {
 	// A session ends up to a third of its timeout sooner, depending on when it was last used. With lateExpiry, that was
 	// always just before the fault, so that the slowest case is among the plays.
 	lateExpiry bool
-	zk         *zkserver.Server // nil while it is down
-	zkHost     *host
-	hosts      map[party]*host
-	log        *logrus.Logger
-	servers    sync.WaitGroup
+	// The check of the leaders' balance counts from a controller's election, so it is chance which incident it meets.
+	balanceCheck time.Duration
+	zk           *zkserver.Server // nil while it is down
+	zkHost       *host
+	hosts        map[party]*host
+	log          *logrus.Logger
+	servers      sync.WaitGroup
 
 	mu    sync.Mutex
 	ended []string
@@ -59,7 +61,8 @@ type emulatedSite struct {
 // newEmulatedSite starts ZooKeeper. The servers' logs go to logs, which may be nil.
 func newEmulatedSite(t *testing.T, s script, c cast, logs io.Writer) *emulatedSite {
 	e := &emulatedSite{t: t, script: s, dir: scratchDir(t), hosts: map[party]*host{}, log: logrus.New(), lateExpiry: c.chance%2 == 1,
-		random: rand.New(rand.NewPCG(uint64(c.chance), 1)), network: newNetwork(writesPerStep*(len(s.steps())+10), !c.ours, c.latency)}
+		balanceCheck: 5*time.Minute + time.Duration(c.chance%4)*70*time.Second,
+		random:       rand.New(rand.NewPCG(uint64(c.chance), 1)), network: newNetwork(writesPerStep*(len(s.steps())+10), !c.ours, c.latency)}
 	var err error
 	e.version, err = kafka.ParseProtocolVersion(s.Kafka)
 	e.must(err)
@@ -227,12 +230,14 @@ func (e *emulatedSite) startBroker(id kafka.BrokerID) error {
 		key, value, _ := strings.Cut(line, "=")
 		o.Settings[key] = value
 	}
+	o.Settings["leader.imbalance.check.interval.seconds"] = fmt.Sprint(e.balanceCheck.Seconds())
 	o.KeepRecords()
 	o.Broker.ControlledShutdown = brokers.ControlledShutdownOptions{RetryBackoff: 500 * time.Millisecond}
 	o.Broker.Logs.Checkpoint = time.Hour // each one waits for the disk
 	rules := cluster.Defaults(id, e.version)
 	rules.UncleanElection = o.Settings["unclean.leader.election.enable"] == "true"
 	rules.AutoRebalance = o.Settings["auto.leader.rebalance.enable"] != "false"
+	rules.ImbalanceCheck = e.balanceCheck
 	log := e.log.WithField("host", id)
 	b, err := cluster.NewBrokers(h.ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store,
 		Network: e.networkOf(h, id, false), Log: log, Patience: time.Minute,

@@ -122,11 +122,16 @@ func perform(s script, c cast, site site, story io.Writer) (result outcome) {
 	return p.outcome
 }
 
-// next ends a round. The next one begins as the first did: with the role and the leaders where they belong.
+// next ends a round. The next one begins as the first did: with the role, the replicas and the leaders where they belong.
 func (p *play) next([]string) {
-	hadTraffic := p.traffic != nil
+	hadTraffic, moves := p.traffic != nil, p.moves
 	p.review()
 	p.restoreRole()
+	if moves.withdrawn { // it has ended in one play, perhaps, and never begun in the other
+		p.move(moves.last)
+		p.settle(settleLimit)
+		p.moves = newMoves()
+	}
 	p.prefer(nil)
 	p.await("the preferred election ends", func() bool { return !p.exists(zkpaths.PreferredElection) })
 	p.keepTime()

@@ -16,6 +16,7 @@ import (
 // moves is what a play knows of the reassignments of the current round.
 type moves struct {
 	topics    map[string]bool
+	last      []string // the arguments of the step
 	withdrawn bool
 	underOurs bool                     // "run" had the role when the last one began
 	sessions  map[kafka.BrokerID]int64 // of the brokers, when the first one began
@@ -83,7 +84,7 @@ func (p *play) move(args []string) {
 	if p.moves.sessions == nil {
 		p.moves.sessions = p.brokerSessions()
 	}
-	p.moves.topics[args[0]], p.moves.underOurs = true, p.ours && isOurs(p.holder())
+	p.moves.topics[args[0]], p.moves.last, p.moves.underOurs = true, args, p.ours && isOurs(p.holder())
 	p.change(zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.ReassignPartitions, Data: zkpaths.EncodeReassignments(plan)})
 }
 
