@@ -88,6 +88,7 @@ type isrChange struct {
 // §7.12). Requests that came together are written together, unless two of them
 // are about the same partition.
 func (c *Controller) onAlterPartition(ctx context.Context, reqs []events.AlterPartition) error {
+	reqs = slices.DeleteFunc(reqs, func(r events.AlterPartition) bool { return c.shrinksISR(r) && !c.witnessed(r) })
 	for len(reqs) > 0 {
 		n := decide.Disjoint(reqs)
 		if err := c.alterPartitionsTogether(ctx, reqs[:n]); err != nil {
@@ -99,6 +100,15 @@ func (c *Controller) onAlterPartition(ctx context.Context, reqs []events.AlterPa
 		reqs = reqs[n:]
 	}
 	return nil
+}
+
+// shrinksISR reports whether a request needs a witness. A leader that has lost ZooKeeper can still send it, and would
+// then acknowledge records that no other broker has.
+func (c *Controller) shrinksISR(r events.AlterPartition) bool {
+	return c.witnesses != nil && slices.ContainsFunc(r.Partitions, func(row events.AlterPartitionRow) bool {
+		p, _ := c.partitionOfRow(row)
+		return p != nil && slices.ContainsFunc(p.ISR, func(id kafka.BrokerID) bool { return !slices.Contains(row.ISR, id) })
+	})
 }
 
 func (c *Controller) alterPartitionsTogether(ctx context.Context, reqs []events.AlterPartition) error {

@@ -723,3 +723,21 @@
     start 1
     pause 2
     start 3
+
+# Broker 2 still reaches run, and asks to be alone in the ISR. It would acknowledge records that broker 1 then erases.
+- name: a-leader-without-zookeeper-drops-its-follower
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  sessions: [60, 60]
+  runSession: 60
+  steps: |
+    topic orders 2,1
+    set-topic orders unclean.leader.election.enable=true
+    traffic
+    crash 1
+    cut 2 zk
+    expire 2
+    start 1
+    pause 2
+    mend 2 zk
