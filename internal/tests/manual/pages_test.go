@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,7 +37,7 @@ func TestTutorialWithKcat(t *testing.T) {
 	}
 }
 
-var startsDev = regexp.MustCompile(`(?m)^(?:go run \./cmd/)?(zkcontroller dev .*)`)
+var startsDev = regexp.MustCompile(`(?m)^(?:make build && bin/)?(zkcontroller dev .*)`)
 
 // followWithDev follows a text whose first block starts dev.
 func followWithDev(t *testing.T, page, text string) (dev *testenv.Process) {
@@ -55,14 +56,17 @@ func followWithDev(t *testing.T, page, text string) (dev *testenv.Process) {
 	return r.watched
 }
 
-// startDev runs the dev command of a page's first block. The README's also has "make test", which runs this test.
+// startDev runs the dev command of a page's first block. The README's also has "make build" and
+// "make test", which have built the program and run this test.
 func (r *Reader) startDev(block string) {
 	command := startsDev.FindStringSubmatch(block)
 	if command == nil || strings.TrimSpace(strings.NewReplacer(command[0], "", "make test", "").Replace(block)) != "" {
 		r.Fatalf("the first block must only start a cluster:\n%s", block)
 	}
 	freePorts := strings.NewReplacer("2181", "0", "19090", "0", "9097", "0")
-	r.watched = testenv.Start(r, "dev", r.shell(context.Background(), "/bin/sh", "exec "+freePorts.Replace(command[1])))
+	dev := r.shell(context.Background(), "/bin/sh", "exec "+freePorts.Replace(command[1]))
+	dev.Env = append(slices.Clip(dev.Env), "PATH="+filepath.Dir(program)) // so that --open finds no browser
+	r.watched = testenv.Start(r, "dev", dev)
 	r.watched.AwaitMatch("(Ready in)")
 	address := func(label string) string { return r.watched.AwaitMatch(`(?m)^` + label + ` +(\S+)`) }
 	pairs := []string{"127.0.0.1:2181", address("ZooKeeper"), "127.0.0.1:9097", address("Admin"), "127.0.0.1:19090", address("Controller")}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"flag"
+	"fmt"
 	"image"
 	"image/color"
 	"image/draw"
@@ -13,32 +14,35 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write docs/dashboard.png")
+var rewrite = flag.Bool("rewrite", false, "write docs/story.png")
 
 const (
-	pictureFile  = "docs/dashboard.png"
+	pictureFile  = "docs/story.png"
 	pictureWidth = 1200
 	pictureBytes = 150_000
 )
 
-// TestPictureOfTheReadme takes the picture of a cluster under load, with a follower out of sync.
+// TestPictureOfTheReadme takes the picture of the story in which a leader dies, just after the election.
 func TestPictureOfTheReadme(t *testing.T) {
 	t.Parallel()
-	dev := startDev(t, "--lag-time", "2s")
-	dev.createTopic("orders", "1:2:3,2:3:1,3:1:2")
-	p := newTab(t, dev.host)
-	p.startLoad("orders")
-	p.sees("records", func(s screen) bool { return s.row("orders-0").Cells[3].End > 50 })
-	dev.fault("pause", 3)
-	p.sees("broker 3 out of sync where it follows", func(s screen) bool {
-		return s.row("orders-0").roles(1, 2, 3) == "leader isr out" && s.row("orders-1").roles(1, 2, 3) == "isr leader out" &&
-			s.row("orders-2").roles(1, 2, 3) == "isr isr leader" && s.says("behind")
-	})
-	p.until(`document.getElementById("findings") && !document.querySelector("[data-changed]") && !document.getElementById("toast").textContent`)
-	p.resize(pictureWidth, min(eval[int64](p, `Math.ceil(document.querySelector("main").getBoundingClientRect().bottom)`), 1000))
+	p := open(t, startDev(t, "--topic", "orders:3:2").host, "/stories")
+	call(p, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-reduced-motion", Value: "reduce"}}})
+	p.click("#stories button[value=leader-dies]")
+	for step := 1; step <= 3; step++ {
+		if step > 1 {
+			p.click("#next")
+		}
+		p.untilText("#guide", fmt.Sprint("step ", step, " of"))
+		p.until(`document.querySelector("#sight.good")`)
+	}
+	p.untilText("#hops", "The watch on /brokers/ids fires")
+	p.untilText("#hops", "LeaderAndIsr")
+	p.until(`!document.querySelector("[data-changed]") && !document.getElementById("toast").textContent`)
+	p.resize(pictureWidth, eval[int64](p, `Math.ceil(document.getElementById("hops").closest("figure").getBoundingClientRect().bottom) + 8`))
 	picture := withPalette(t, must(p, chromedp.CaptureScreenshot()))
 	keepPicture(t, "small", picture)
 	checkPicture(t, "the new picture", picture)
