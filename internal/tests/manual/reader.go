@@ -134,9 +134,6 @@ func (r *Reader) succeed(command string) {
 		r.watch(command)
 		return
 	}
-	if strings.HasPrefix(command, "go install ") { // from the clone to the test's directory, reusing what make has compiled
-		command = fmt.Sprintf("cd '%s' && CGO_ENABLED=0 GOBIN='%s' %s", testenv.Root(), r.Dir, command)
-	}
 	if out, code := r.run(command); code != 0 {
 		r.Fatalf("$ %s\n%s\nexit code %d", command, out, code)
 	}
