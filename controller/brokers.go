@@ -30,7 +30,8 @@ func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) 
 	for _, b := range gone {
 		c.ch.Remove(b.ID) // also if the failure waits: no old request may reach the broker when it is back
 	}
-	if !c.mayChangeBrokers(len(gone), remaining) {
+	inOrder, ok := c.mayChangeBrokers(gone, remaining)
+	if !ok {
 		return nil // a later BrokerChange finds the same differences
 	}
 	if len(added)+len(gone) > 0 {
@@ -38,8 +39,11 @@ func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) 
 			WithField("live", brokerIDs(listed)).Info("brokers changed")
 	}
 	if len(remaining) == 0 || c.wait.failover {
+		inOrder = [][]kafka.Broker{gone}
+	}
+	if inOrder != nil {
 		started := slicesx.Filter(listed, func(b kafka.Broker) bool { return failed[b.ID] || !c.state.Registered(b.ID) })
-		return c.replaceBrokers(ctx, gone, started)
+		return c.replaceBrokers(ctx, inOrder, started)
 	}
 	for _, b := range slices.Concat(added, bounced) {
 		c.ch.Add(b)

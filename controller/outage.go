@@ -35,10 +35,14 @@ func (c *Controller) absentMembers(chosen func(kafka.BrokerID) bool) []kafka.Bro
 	return slices.Sorted(maps.Keys(absent))
 }
 
-// replaceBrokers handles a change that no known broker has outlived, or that a failover has waited for. The brokers
-// that are gone go first, and together, so that none of them is elected in place of another.
-func (c *Controller) replaceBrokers(ctx context.Context, gone, started []kafka.Broker) error {
-	if len(gone) > 0 {
+// replaceBrokers handles a change that has waited, or that no known broker has outlived. Kafka's order for one event,
+// restarts before deaths, would elect a broker that failed first in place of one that is back. So the failures go
+// first, one group after the other.
+func (c *Controller) replaceBrokers(ctx context.Context, failures [][]kafka.Broker, started []kafka.Broker) error {
+	for _, gone := range failures {
+		if len(gone) == 0 {
+			continue
+		}
 		c.removeBrokers(gone)
 		if err := c.brokersFailed(ctx, brokerIDs(gone)); err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -41,17 +42,17 @@ type witnesses interface {
 type witnessWait struct {
 	asked, found bool // in this event
 
-	open     bool           // the question has outlasted its event
-	failures int            // how many of the brokers in memory are gone
-	failover bool           // the failover has stopped before its first removal or election
-	held     []events.Event // in order
+	open     bool             // the question has outlasted its event
+	failures [][]kafka.Broker // the brokers in memory that are gone, in the order of the events that found them
+	failover bool             // the failover has stopped before its first removal or election
+	held     []events.Event   // in order
 	// opener names the event that the open question is for, and cleared one that has got its witness. Without that
 	// credit, an event would never pass while brokers are slow.
 	opener, cleared string
 }
 
 // holdsAll reports whether every event must wait, and not only those that need a witness.
-func (w *witnessWait) holdsAll() bool { return w.failures > 0 || w.failover }
+func (w *witnessWait) holdsAll() bool { return len(w.failures) > 0 || w.failover }
 
 // beginEvent gives an event the witness that was found for it while it was held.
 func (w *witnessWait) beginEvent(name string) {
@@ -153,31 +154,39 @@ func (c *Controller) hold(batch ...events.Event) {
 	c.rec.now.NoBrokerAnswered = true
 }
 
-// mayChangeBrokers reports whether a BrokerChange may go on, in which that many known brokers are gone. It also ends
-// the wait of the held events, if one of the remaining brokers is a witness.
-func (c *Controller) mayChangeBrokers(failures int, remaining []kafka.Broker) bool {
+// mayChangeBrokers reports whether a BrokerChange may go on, in which some known brokers may be gone. It also ends
+// the wait of the held events, if one of the remaining brokers is a witness. If failures have waited, it returns all
+// in their order.
+func (c *Controller) mayChangeBrokers(gone, remaining []kafka.Broker) (inOrder [][]kafka.Broker, ok bool) {
 	w := &c.wait
-	if failures == 0 && !w.open && !w.failover && len(w.held) == 0 {
-		return true
+	if len(gone) == 0 && !w.open && !w.failover && len(w.held) == 0 {
+		return nil, true
 	}
-	further := failures > w.failures
-	if further && w.open {
-		c.askAgain() // an answer to the old question may be older than this failure
+	earlier := setOf(brokerIDs(slices.Concat(w.failures...)))
+	further := slicesx.Filter(gone, func(b kafka.Broker) bool { return !earlier[b.ID] })
+	if len(further) > 0 {
+		w.failures = append(w.failures, further)
+		if w.open {
+			c.askAgain() // an answer to the old question may be older than this failure
+		}
 	}
 	if !c.hasWitness(remaining) {
-		if w.failures = failures; further {
+		if len(further) > 0 {
 			c.warnNoWitness("a broker is gone, but leaders and ISRs stay as they are", remaining)
 		}
-		return !w.holdsAll()
+		return nil, !w.holdsAll()
+	}
+	if len(earlier) > 0 {
+		inOrder = w.failures
 	}
 	if w.open && w.found {
 		c.log.Info("a broker has shown that it reaches ZooKeeper; going on")
 		w.cleared = w.opener
 	}
 	w.asked = w.asked || w.open // so that the question is withdrawn
-	w.open, w.failures, w.opener = false, 0, ""
+	w.open, w.failures, w.opener = false, nil, ""
 	c.releaseHeld()
-	return true
+	return inOrder, true
 }
 
 // releaseHeld queues the held events again, unless they wait for a witness.

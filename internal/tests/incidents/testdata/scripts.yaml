@@ -741,3 +741,23 @@
     start 1
     pause 2
     mend 2 zk
+
+# Broker 1 fails first. If the restart of broker 3 were handled before that, broker 1 would be the whole ISR.
+- name: failures-that-have-waited-keep-their-order
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  sessions: [6, 30, 6]
+  steps: |
+    topic orders 3,1
+    write 20
+    hang 2
+    crash 1
+    pause 3
+    crash 3
+    start 3
+    wake 2
+    pause 1
+    check
+    wipe 1
+    start 1
