@@ -52,12 +52,12 @@ func (n *network) change(edit func()) {
 	}
 }
 
-// ping renews the ZooKeeper sessions of a party, if its link is open. Clients ignore the answer.
+// ping renews the ZooKeeper sessions of a party, as soon as its link is open. Clients ignore the answer.
 func (n *network) ping(from party) {
 	frame := []byte{0, 0, 0, 8, 0xff, 0xff, 0xff, 0xfe, 0, 0, 0, 11} // the length, xid -2 and the operation
 	n.change(func() {
 		for c := range n.conns {
-			if c.from == from && c.to == zooKeeperID && c.answered && n.state(c) == open {
+			if c.from == from && c.to == zooKeeperID && c.answered {
 				c.client.pending = append(c.client.pending, frame...)
 			}
 		}

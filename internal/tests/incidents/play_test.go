@@ -32,6 +32,7 @@ type cast struct {
 type cues struct {
 	begins []time.Duration // of the rounds; if they are the same, sessions expire at the same moments too
 	hits   map[int]bool    // by the index of a step that hits "run": whether it had the role
+	unread map[int]bool    // by the index of a "move": whether it was withdrawn before it had begun
 }
 
 func (c cast) String() string {
@@ -79,7 +80,7 @@ func perform(s script, c cast, site site, story io.Writer) (result outcome) {
 	p := &play{cast: c, script: s, site: site, story: story, began: time.Now(), noticed: make(chan struct{}, 1),
 		running: map[kafka.BrokerID]bool{}, hung: map[kafka.BrokerID]bool{}, links: map[link]linkState{},
 		replicas: map[kafka.TopicPartition][]kafka.BrokerID{}, moves: newMoves(), strays: map[string]int{}, kept: map[replica]bool{}}
-	p.outcome.Cues.hits = map[int]bool{}
+	p.outcome.Cues = cues{hits: map[int]bool{}, unread: map[int]bool{}}
 	step := "the set-up"
 	defer func() {
 		p.traffic.end()

@@ -17,6 +17,8 @@ import (
 type moves struct {
 	topics    map[string]bool
 	last      []string // the arguments of the step
+	step      int      // its index
+	version   int32    // of the topic's znode before it
 	withdrawn bool
 	underOurs bool                     // "run" had the role when the last one began
 	sessions  map[kafka.BrokerID]int64 // of the brokers, when the first one began
@@ -85,7 +87,10 @@ func (p *play) move(args []string) {
 		p.moves.sessions = p.brokerSessions()
 	}
 	p.moves.topics[args[0]], p.moves.last, p.moves.underOurs = true, args, p.ours && isOurs(p.holder())
-	p.change(zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.ReassignPartitions, Data: zkpaths.EncodeReassignments(plan)})
+	p.moves.step, p.moves.version = p.step, p.read(zkpaths.TopicPath(args[0])).Stat.Version
+	if !p.follows.unread[p.step] {
+		p.change(zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.ReassignPartitions, Data: zkpaths.EncodeReassignments(plan)})
+	}
 }
 
 // brokerSessions returns the sessions of the registered brokers.
@@ -120,9 +125,13 @@ func (p *play) assignments(topic string) map[kafka.TopicPartition]kafka.ReplicaA
 	return all
 }
 
+// withdraw races with the controller. If it comes first in our play, the reference is not asked for the move either.
 func (p *play) withdraw([]string) {
 	p.moves.withdrawn = true
 	p.remove(zkpaths.ReassignPartitions)
+	if m := p.moves; m.last != nil {
+		p.outcome.Cues.unread[m.step] = p.read(zkpaths.TopicPath(m.last[0])).Stat.Version == m.version
+	}
 }
 
 func (p *play) delete(args []string) {
