@@ -10,7 +10,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -169,10 +168,9 @@ func (c *linkCheck) askFollowers(ctx context.Context, brokers map[kafka.BrokerID
 
 // followers reads the controller's state on its loop. It returns none if the loop is busy.
 func (c *linkCheck) followers(ctx context.Context, unreached map[kafka.BrokerID]bool) []follower {
-	result := make(chan []follower, 1)
-	c.o.Put(events.Inspect{Look: func() {
-		var found []follower
-		state := c.o.State()
+	ctx, cancel := context.WithTimeout(ctx, inquiryTimeout)
+	defer cancel()
+	found, _ := onLoop(ctx, c.o, func(state *statemachine.Context) (found []follower) {
 		state.EachPartition(func(p *statemachine.Partition) {
 			for _, id := range p.Assignment.Replicas {
 				inISR := slices.Contains(p.ISR, id)
@@ -182,15 +180,9 @@ func (c *linkCheck) followers(ctx context.Context, unreached map[kafka.BrokerID]
 				}
 			}
 		})
-		result <- found
-	}})
-	select {
-	case found := <-result:
 		return found
-	case <-time.After(inquiryTimeout):
-	case <-ctx.Done():
-	}
-	return nil
+	})
+	return found
 }
 
 // offsets asks the broker that whom chooses for each follower's latest offset, in the name of replicaID. The result lacks

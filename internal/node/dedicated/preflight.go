@@ -162,6 +162,18 @@ func signal(c chan<- struct{}) {
 	}
 }
 
+// onLoop reads the controller's state on its loop.
+func onLoop[T any](ctx context.Context, o Options, read func(*statemachine.Context) T) (none T, _ error) {
+	result := make(chan T, 1)
+	o.Put(events.Inspect{Look: func() { result <- read(o.State()) }})
+	select {
+	case found := <-result:
+		return found, nil
+	case <-ctx.Done():
+		return none, ctx.Err()
+	}
+}
+
 // Start makes the first check, which must precede the first request to a listener.
 func (f *Preflight) Start(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 2*inquiryTimeout)
@@ -171,7 +183,7 @@ func (f *Preflight) Start(ctx context.Context) {
 			f.wake() // Run tries again
 			break
 		}
-		if f.judge(true); !f.decision.Asking {
+		if f.judge(ctx, true); !f.decision.Asking {
 			break
 		}
 		select {
@@ -237,7 +249,7 @@ func (f *Preflight) Run(ctx context.Context) {
 			}
 			stale = false
 		}
-		f.judge(requested)
+		f.judge(ctx, requested)
 		next := f.settings.chosen
 		next.Refused = f.decision.Action == role.Refuse
 		if f.decision.Action != role.Wait && (requested || !reflect.DeepEqual(next, sent)) {
@@ -265,11 +277,11 @@ func (f *Preflight) send(c controller.Clearance) {
 }
 
 // judge updates the settings and the decision. Before an election it also says if no broker could be asked.
-func (f *Preflight) judge(beforeElection bool) {
+func (f *Preflight) judge(ctx context.Context, beforeElection bool) {
 	brokers := f.o.Brokers.facts()
 	f.checked.Store(&brokers)
 	s := f.situation(brokers)
-	v := role.Decide(s)
+	v := f.decide(ctx, s, brokers)
 	f.cutOff.Store(len(s.Brokers) > 0 && !slices.ContainsFunc(s.Brokers, func(b role.Broker) bool { return b.Reached() || b.Contact == role.Asking }))
 	if v.Asking {
 		f.decision.Action, f.decision.Asking = v.Action, true // the last reasons stand until the answers are in

@@ -37,6 +37,26 @@ func (a *adoption) updateFiles(brokers []brokerFacts) {
 	}
 }
 
+// readLevels returns where each of the brokers would look a setting up.
+func readLevels(ctx context.Context, z adminzk.Reader, brokers []brokerFacts) ([]setting.Levels, error) {
+	paths := []string{adminzk.AllBrokers}
+	for _, b := range brokers {
+		paths = append(paths, zkpaths.BrokerConfigPath(b.ID))
+	}
+	configs, err := adminzk.Configs(ctx, z, paths...)
+	if err != nil {
+		return nil, err
+	}
+	levels := make([]setting.Levels, len(brokers))
+	for i, b := range brokers {
+		levels[i] = setting.Levels{Cluster: configs[0], Broker: configs[1+i], File: b.settings}
+		if b.settings[allStatic] != "" {
+			levels[i].Release = kafka.V1_0IV0
+		}
+	}
+	return levels, nil
+}
+
 // reportUnclean logs what the files and the dynamic values come to for controller self. It decides nothing.
 func (a *adoption) reportUnclean(ctx context.Context, z adminzk.Reader, self kafka.BrokerID, brokers []brokerFacts) {
 	const key = setting.UncleanKey
@@ -44,25 +64,17 @@ func (a *adoption) reportUnclean(ctx context.Context, z adminzk.Reader, self kaf
 	if len(brokers) == 0 {
 		return
 	}
-	paths := []string{adminzk.AllBrokers, zkpaths.BrokerConfigPath(self)}
-	for _, b := range brokers {
-		paths = append(paths, zkpaths.BrokerConfigPath(b.ID))
-	}
 	ctx, cancel := context.WithTimeout(ctx, inquiryTimeout)
 	defer cancel()
-	configs, err := adminzk.Configs(ctx, z, paths...)
+	ours := brokerFacts{settings: a.given}
+	ours.ID = self
+	levels, err := readLevels(ctx, z, append(brokers, ours))
 	if err != nil {
 		return // the controller reports it if an election depends on it
 	}
-	levels := make([]setting.Levels, len(brokers))
-	for i, b := range brokers {
-		levels[i] = setting.Levels{Cluster: configs[0], Broker: configs[2+i], File: b.settings}
-		if b.settings[allStatic] != "" {
-			levels[i].Release = kafka.V1_0IV0
-		}
-	}
+	levels, ownLevels := levels[:len(brokers)], levels[len(brokers)]
 	theirs, against := setting.UncleanForAll(setting.Levels{}, levels)
-	used, _ := setting.UncleanForAll(setting.Levels{Cluster: configs[0], Broker: configs[1], File: a.given}, levels)
+	used, _ := setting.UncleanForAll(ownLevels, levels)
 	own, given := kafka.ParseBool(a.given[key])
 	switch {
 	case used != theirs:

@@ -130,7 +130,7 @@ func (s Situation) withoutContact() (Action, []Reason) {
 		return Wait, s.cannotConnect(Unknown)
 	case byHand:
 		return Lead, nil
-	case s.Holder == We && (silent < SilenceLimit || s.Self.AwaitsWitness): // a successor would not know who has failed
+	case s.Holder == We && (silent < SilenceLimit || s.Self.mustNotYield()):
 		return Lead, nil
 	case s.Holder == We && silent-s.Since < SilenceLimit:
 		return Refuse, s.cannotConnect(Harm)

@@ -49,7 +49,7 @@ func (s Situation) wrongAddress() []Reason {
 
 // brokenLink gives the role up once. The candidate takes it again only if it stays vacant, and then keeps it.
 func (s Situation) brokenLink() []Reason {
-	if s.Self.BrokenLink == nil || s.Self.AwaitsWitness && !s.Self.Yielded { // a successor would not know who has failed
+	if s.Self.BrokenLink == nil || s.Self.mustNotYield() && !s.Self.Yielded {
 		return nil
 	}
 	severity := Harm

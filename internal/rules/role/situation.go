@@ -34,11 +34,17 @@ type Self struct {
 	AllowUnsafe bool
 	// AwaitsWitness means that it holds the role, and waits for a broker to show that it reaches ZooKeeper.
 	AwaitsWitness bool
+	// FailoverLosesRecords means that it holds the role, and a successor would elect an empty replica.
+	FailoverLosesRecords bool
 
 	WrongAddress string // why an address that it publishes leads to another server
 	BrokenLink   error  // it has found a working broker that does not reach it, or that it does not reach
 	Yielded      bool   // it has been without the role since then
 }
+
+// mustNotYield reports whether a successor would do worse, even with better links. While a failure waits for a witness,
+// it would not know who has failed.
+func (s Self) mustNotYield() bool { return s.AwaitsWitness || s.FailoverLosesRecords }
 
 // Holder says whose /controller is.
 type Holder int

@@ -761,3 +761,21 @@
     check
     wipe 1
     start 1
+
+# If run gave the role up, its successor's failover would elect the empty replica that the move has added.
+- name: run-is-cut-off-while-a-failover-would-elect-uncleanly
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  steps: |
+    topic moving 1
+    set-topic moving unclean.leader.election.enable=true
+    write 30
+    kill 1
+    move moving 2
+    pause 1
+    cut run 2
+    pause 60
+    mend run 2
+    pause 5
+    start 1
