@@ -67,7 +67,7 @@ func (t troubles) statedCause(d difference) string {
 		return "a broker is cut off from run"
 	case t.troubledStop && (delays || losesOne || losesAll && t.lostDisk):
 		return "a broker stops during another failure"
-	case delays && t.brokersApart && t.anyFailed:
+	case (delays || losesOne) && t.brokersApart && t.anyFailed:
 		return "a broker fails while it is cut off from another"
 	case d.kind == "role" && t.brokersApart:
 		return "a follower is cut off from its leader"
