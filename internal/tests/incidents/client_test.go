@@ -90,14 +90,24 @@ func (c *client) createTopic(controller, name string, on kafka.BrokerID) {
 		ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{int32(on)}}}}}})
 }
 
-// electUnclean reports whether the controller has taken the request.
-func (c *client) electUnclean(controller string, tps []kafka.TopicPartition) bool {
+// electUnclean reports whether the controller has taken the request, and how many leaders it has elected.
+func (c *client) electUnclean(controller string, tps []kafka.TopicPartition) (elected int32, taken bool) {
 	req := &kmsg.ElectLeadersRequest{Version: 1, ElectionType: 1, TimeoutMillis: int32(requestTimeout.Milliseconds())}
 	for _, tp := range tps {
 		req.Topics = append(req.Topics, kmsg.ElectLeadersRequestTopic{Topic: tp.Topic, Partitions: []int32{tp.Partition}})
 	}
 	resp := ask[*kmsg.ElectLeadersResponse](c, controller, req)
-	return resp != nil && resp.ErrorCode == 0
+	if resp == nil || resp.ErrorCode != 0 {
+		return 0, false
+	}
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			if p.ErrorCode == 0 {
+				elected++
+			}
+		}
+	}
+	return elected, true
 }
 
 // produce writes a batch to each partition, and returns those that the broker has acknowledged.

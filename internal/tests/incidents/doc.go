@@ -42,6 +42,5 @@
 //
 // A failure prints its differences and its script, which can be copied to a file. The last command plays such a file with
 // the logs of both sides; -incidents.logs adds them to the others. -incidents.self compares the reference with itself.
-// testdata/unexplained.yaml is such a file, with differences that have no known cause. Fresh seeds find more of them.
 // A seed fixes the script, but not the order in which goroutines run, so two plays may differ.
 package incidents

@@ -70,6 +70,25 @@ func TestEveryDifferenceIsNoticed(t *testing.T) {
 	}
 }
 
+func TestWhatTheOperatorOrTheReferenceHasChosenIsNoDifference(t *testing.T) {
+	elects := func(r *round) { r.Elected = 1 }
+	pauses := func(r *round) { r.Pauses[someStream] = time.Minute }
+	for i, c := range []struct {
+		ours, theirs outcome
+		want         string
+	}{
+		{goodOutcome(losesOne, elects), goodOutcome(), ""},
+		{goodOutcome(losesOne, elects), goodOutcome(elects), "lost acks=all"},
+		{goodOutcome(pauses, elects), goodOutcome(), "pause"},
+		{goodOutcome(pauses), goodOutcome(losesOne), ""},
+		{goodOutcome(pauses, losesOne), goodOutcome(losesOne), "pause"},
+	} {
+		if got := kinds(c.ours.worseThan(c.theirs)); got != c.want {
+			t.Errorf("case %d is worse in %q, want %q", i, got, c.want)
+		}
+	}
+}
+
 func TestAPromiseIsTheLimitEvenIfTheReferenceBreaksIt(t *testing.T) {
 	for want, spoil := range map[string]func(*round){
 		"unhealed":  func(r *round) { r.Whole, r.Unhealed = true, []string{"an ISR"} },

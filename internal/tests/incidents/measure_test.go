@@ -172,6 +172,7 @@ func (p *play) review() {
 	p.poll(lagLimit, func() bool { r.Leftovers = p.leftovers(); return r.Leftovers == nil })
 	r.Deleted = p.deletedFolders()
 	p.countLosses()
+	r.Elected = p.elected.Swap(0)
 	if ended := p.site.exits(); ended != nil {
 		p.abandon("%s", strings.Join(ended, "; "))
 	}

@@ -40,6 +40,7 @@ type round struct {
 
 	Controller   kafka.BrokerID // at the end
 	Partitions   int
+	Elected      int32 // unclean elections that the operator has asked for and got
 	Troubles     troubles
 	Grace        time.Duration // how much later "run" may act, because at some time all surviving brokers hung
 	Whole        bool          // all faults were repaired, so everything must heal
@@ -130,11 +131,19 @@ func (o outcome) brokenPromises() (broken []difference) {
 	return broken
 }
 
-// worseThan compares the rounds that both plays have finished.
+// worseThan compares the rounds that both plays have finished. Two things are not held against a controller: the price
+// of an unclean election that the operator asked for and the other one missed, and a pause that the other one ended by
+// losing records.
 func (o outcome) worseThan(theirs outcome) (ways []difference) {
+	obeyedEarlier := false // a folder with the lost records may be erased rounds later
 	for i := range min(len(o.Rounds), len(theirs.Rounds)) {
-		o.Rounds[i].compare(theirs.Rounds[i], func(kind, subject string, ours, theirs any) {
-			if o.Untimed && (kind == "pause" || kind == "slow") {
+		r, k := o.Rounds[i], theirs.Rounds[i]
+		obeyed, saved := r.Elected > k.Elected, k.Lost[acksAll].exceeds(r.Lost[acksAll], 0)
+		obeyedEarlier = obeyedEarlier || obeyed
+		r.compare(k, func(kind, subject string, ours, theirs any) {
+			switch {
+			case o.Untimed && (kind == "pause" || kind == "slow"), saved && kind == "pause",
+				obeyed && strings.HasPrefix(kind, "lost"), obeyedEarlier && strings.HasPrefix(kind, "on no disk"):
 				return
 			}
 			d := difference{round: i + 1, kind: kind, subject: subject, text: fmt.Sprintf("%v, and %v under Kafka's controller", ours, theirs)}

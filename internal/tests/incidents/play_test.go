@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
@@ -56,9 +57,10 @@ type play struct {
 	outcome outcome
 	round   round // so far
 	ledger  ledger
-	traffic *traffic // nil without any
-	step    int      // its index
-	probes  int      // topics that were created to see whether that works
+	traffic *traffic     // nil without any
+	step    int          // its index
+	elected atomic.Int32 // leaders, by the step "unclean" in this round
+	probes  int          // topics that were created to see whether that works
 
 	running    map[kafka.BrokerID]bool
 	hung       map[kafka.BrokerID]bool

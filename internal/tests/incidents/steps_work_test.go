@@ -152,7 +152,12 @@ func (p *play) electUnclean(args []string) {
 		c := newClient(p.site.dial)
 		defer c.close()
 		for _, id := range serving {
-			if v := c.metadata(p.site.address(id)); v.controller != "" && c.electUnclean(v.controller, tps) {
+			v := c.metadata(p.site.address(id))
+			if v.controller == "" {
+				continue
+			}
+			if elected, taken := c.electUnclean(v.controller, tps); taken {
+				p.elected.Add(elected)
 				return
 			}
 		}
