@@ -195,6 +195,7 @@ func (c *Controller) onBrokerModifications(ctx context.Context, e events.BrokerM
 	if !registered {
 		return c.onBrokerChange(ctx, events.BrokerChange{}) // it was unreadable when it came, and is repaired now
 	}
+	c.tellIgnoredRack(known, b)
 	if slices.Equal(known.Endpoints, b.Endpoints) && maps.Equal(known.Features, b.Features) {
 		return nil
 	}
@@ -375,6 +376,7 @@ func (c *Controller) decodeBroker(id kafka.BrokerID, n zkpaths.Node) (kafka.Brok
 		return kafka.Broker{}, false
 	}
 	c.repaired(path)
+	c.tellOddRegistration(id, n.Data)
 	c.byHand[id] = n.Stat.EphemeralOwner == 0
 	return b, true
 }

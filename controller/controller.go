@@ -36,17 +36,18 @@ type Controller struct {
 	stopwatch func() time.Time // for statistics; no decision depends on it
 
 	term
-	outbox    outbox
-	candidacy candidacy
-	known     kafka.BrokerID // the id in /controller, or NoController
-	lastEpoch int32          // the highest controller epoch seen
-	clusterID string         // "" until it is read
-	repeats   logging.Repeats
-	rec       *recorder
-	changes   stateChanges
-	stats     counters
-	revision1 bool // see privateOptions
-	unguarded bool
+	outbox        outbox
+	candidacy     candidacy
+	known         kafka.BrokerID // the id in /controller, or NoController
+	lastEpoch     int32          // the highest controller epoch seen
+	clusterID     string         // "" until it is read
+	repeats       logging.Repeats
+	rec           *recorder
+	changes       stateChanges
+	stats         counters
+	revision1     bool // see privateOptions
+	unguarded     bool
+	noCorrections bool
 
 	brokerFiles []BrokerFile // of the last Clearance
 }
@@ -65,7 +66,7 @@ func New(opts Options, store Store, ch Channels, timers Timers, queue putter, lo
 	c.candidacy.takeOver = opts.TakeOver
 	own := private.Open(&opts.Private)
 	c.candidacy.quiet.limit = own.TakeOverWait
-	c.revision1, c.unguarded = own.Revision1, own.Unguarded
+	c.revision1, c.unguarded, c.noCorrections = own.Revision1, own.Unguarded, own.NoCorrections
 	c.witnesses = own.Witnesses
 	c.rec = &recorder{c: c, limit: math.MaxInt, reassignments: own.Reassignments}
 	c.changes.observer = own.Transitions
@@ -145,6 +146,7 @@ func (c *Controller) process(ctx context.Context, batch []events.Event) {
 	if err := c.removeFinishedNotes(ctx); err != nil {
 		c.failed(ctx, []events.Event{flushTopics{}}, err)
 	}
+	c.tellWaits(batch[0])
 	c.endPastProblems()
 	c.repeats.Flush(c.log)
 	c.reportStateChanges(batch[0].Name(), start)

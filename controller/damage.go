@@ -143,6 +143,13 @@ func (c *Controller) forgetUnlistedReports(dir string, listed []string) (some bo
 
 // forgetTopic removes a topic from memory, with its pending work and its reports.
 func (c *Controller) forgetTopic(name string) {
+	const remembered = 10_000
+	if len(c.deleted) == remembered {
+		clear(c.deleted)
+	}
+	c.deleted[name] = true
+	c.review(name)
+	delete(c.unled, c.state.Topic(name))
 	c.forgetStates(name)
 	delete(c.dirty.topics, name)
 	c.owed.forgetTopic(name)

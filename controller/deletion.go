@@ -3,6 +3,7 @@ package controller
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -20,29 +21,26 @@ import (
 // onTopicDeletion handles the markers in /admin/delete_topics (spec/controller.md §7.6).
 func (c *Controller) onTopicDeletion(ctx context.Context, _ events.TopicDeletion) error {
 	names, exists, err := c.listChildren(ctx, zkpaths.DeleteTopics)
-	if err != nil || !exists || c.candidacy.holdDeletions {
+	if err != nil || !exists {
 		return err
 	}
-	if c.watches.list && slices.ContainsFunc(names, func(name string) bool { return c.state.Topic(name) == nil }) {
+	if !c.candidacy.holdDeletions && c.watches.list && slices.ContainsFunc(names, func(name string) bool { return c.state.Topic(name) == nil }) {
 		if err := c.listTopics(ctx); err != nil { // the postponed listing may have the topic
 			return err
 		}
+	}
+	c.tellUnusableMarkers(names)
+	if c.candidacy.holdDeletions {
+		return nil
 	}
 	var unknown, known []string
 	for _, name := range names {
 		switch {
 		case c.state.Topic(name) != nil:
 			known = append(known, name)
-		case c.damage[zkpaths.TopicPath(name)] != "":
-			c.reportProblem(zkpaths.DeleteTopicPath(name), "deletion", "the topic's znode cannot be read, so its replicas are not known; the marker waits", "repair the topic's znode")
-		default:
+		case c.damage[zkpaths.TopicPath(name)] == "": // the marker of an unreadable topic waits
 			unknown = append(unknown, name)
 		}
-	}
-	// A marker that has waited, or cannot be removed, has been reported.
-	stuck := func(name string) bool { return c.damage[problemKey(zkpaths.DeleteTopicPath(name), "deletion")] != "" }
-	if fresh := slices.DeleteFunc(slices.Clone(unknown), stuck); len(fresh) > 0 {
-		c.reportCorrection(zkpaths.DeleteTopicPath(fresh[0]), "deletion was asked for topics that do not exist; removing the markers of "+humanize.List(fresh), "check the names with topics list")
 	}
 	if !c.opts.DeleteTopics {
 		return c.deleteAll(ctx, zkpaths.DeleteTopics, append(unknown, known...))
@@ -68,6 +66,7 @@ func (c *Controller) queueDeletions(ctx context.Context, names []string) error {
 // complete: brokers no longer serve a queued topic to followers.
 func (c *Controller) queueDeletion(name string) {
 	c.state.Queue(name)
+	c.review(name)
 	if t := c.state.Topic(name); t != nil {
 		for _, p := range t.Partitions() {
 			c.state.SetMoving(p.TopicPartition, false)
@@ -75,11 +74,10 @@ func (c *Controller) queueDeletion(name string) {
 	}
 }
 
-func (c *Controller) markIneligible(reason string, names ...string) {
+func (c *Controller) markIneligible(names ...string) {
 	for _, name := range names {
-		if c.state.SetIneligible(name) {
-			c.repeats.Log(c.log.WithFields(logrus.Fields{"topic": name, "reason": reason}), logrus.InfoLevel, "deletion of the topic waits")
-		}
+		c.state.SetIneligible(name)
+		c.review(name)
 	}
 }
 
@@ -155,7 +153,7 @@ func (c *Controller) startDeletions(ctx context.Context, names []string) error {
 		}
 		return c.moveReplicas(ctx, ableTo(live, statemachine.ReplicaDeletionStarted), statemachine.ReplicaDeletionStarted)
 	})
-	c.markIneligible("a replica is offline", s.Ineligible...)
+	c.markIneligible(s.Ineligible...)
 	return err
 }
 
@@ -182,7 +180,10 @@ func (c *Controller) onStopReplicaResponse(ctx context.Context, e events.StopRep
 		}
 	}
 	if len(failed) > 0 {
-		c.log.WithFields(logrus.Fields{"broker": e.Broker, "error": e.Errors[failed[0].TopicPartition].String(), "replicas": len(failed)}).Error("broker could not delete replicas; deletion waits for it")
+		first := failed[0].TopicPartition
+		c.tell(failure("broker could not delete replicas; deletion waits for it", logrus.Fields{"broker": e.Broker, "error": e.Errors[first].String(), "replicas": len(failed)}),
+			Problem{Subject: "StopReplica of " + humanize.Counted(len(failed), "replica") + ", such as " + first.String() + ",", Outcome: Refused, Topic: first.Topic, Brokers: []kafka.BrokerID{e.Broker},
+				Reason: fmt.Sprintf("broker %d answers %s", e.Broker, e.Errors[first]), Remedy: c.remedyOf(e.Errors[first], false)})
 		if err := c.deletionFailed(ctx, failed); err != nil {
 			return err
 		}
@@ -206,7 +207,7 @@ func (c *Controller) deletionFailed(ctx context.Context, rs []statemachine.Repli
 	if err := c.moveReplicas(ctx, ableTo(queued, statemachine.ReplicaDeletionIneligible), statemachine.ReplicaDeletionIneligible); err != nil {
 		return err
 	}
-	c.markIneligible("a replica could not be deleted", topicsOf(queued)...)
+	c.markIneligible(topicsOf(queued)...)
 	return c.resumeDeletions(ctx)
 }
 
@@ -216,6 +217,7 @@ func (c *Controller) resumeDeletionFor(ctx context.Context, names []string) erro
 	for _, name := range names {
 		if c.state.Queued(name) {
 			c.state.ClearIneligible(name)
+			c.review(name)
 			found = true
 		}
 	}

@@ -189,6 +189,9 @@ func (c *Controller) loadTopics(ctx context.Context, names []string, failover bo
 		if !ok {
 			continue
 		}
+		if !failover {
+			c.tellOddJSON(zkpaths.TopicPath(name), nodes[i].Data)
+		}
 		t := c.addTopic(name, node, failover)
 		t.ZKVersion, t.Czxid = nodes[i].Stat.Version, nodes[i].Stat.Czxid
 		if nodes[i].Code == zkpaths.OK {
@@ -384,6 +387,7 @@ func (c *Controller) electable(ctx context.Context, ps []*statemachine.Partition
 // loadDeletions reads the deletion markers (spec/controller.md §3.3 steps 6 and 7).
 func (c *Controller) loadDeletions(ctx context.Context) error {
 	names, exists, err := c.listChildren(ctx, zkpaths.DeleteTopics)
+	c.tellUnusableMarkers(names)
 	if err != nil || !exists || c.candidacy.holdDeletions {
 		return err
 	}

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,8 +29,11 @@ func (c *Controller) onPreferredElectionZnode(ctx context.Context, e events.Pref
 	c.electionCzxid = stat.Czxid
 	for _, r := range c.electLeaders(ctx, tps, statemachine.PreferredElection, &err) {
 		if r.Error != kafka.NoError && r.Error != kafka.ElectionNotNeeded {
-			c.repeats.Log(c.log.WithFields(partitionFields(r.Partition)).WithField("error", r.Error.String()).WithField("reason", r.Message), logrus.WarnLevel,
-				"preferred leader election asked for by znode failed")
+			fields := partitionFields(r.Partition)
+			fields["error"] = r.Error.String()
+			c.tell(warning("preferred leader election asked for by znode failed", fields), Problem{Subject: "preferred election of " + r.Partition.String(), Outcome: Refused,
+				Reason: cmp.Or(r.Message, r.Error.String()), Remedy: "the znode is removed; ask again when the partition's first replica is in sync",
+				Path: zkpaths.PreferredElection, Topic: r.Partition.Topic, Partitions: []int32{r.Partition.Partition}})
 		}
 	}
 	if err != nil {

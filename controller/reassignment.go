@@ -70,9 +70,17 @@ func (c *Controller) resumeReassignments(ctx context.Context) error {
 		if isFatal(why) {
 			return why
 		}
-		c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithError(why), logrus.ErrorLevel, "could not continue a reassignment; it is set aside")
+		c.tellStalledMove("could not continue a reassignment; it is set aside", tp, why)
 	}
 	return nil
+}
+
+// tellStalledMove tells why a step of a stored move has failed.
+func (c *Controller) tellStalledMove(message string, tp kafka.TopicPartition, why error) {
+	fields := partitionFields(tp)
+	fields[logrus.ErrorKey] = why
+	c.tellWhile("step of "+tp.String(), failure(message, fields),
+		entryProblem(tp, Waits, why.Error(), "mend that, and delete /controller; the next controller continues the reassignment"), func() bool { return c.state.Moving(tp) })
 }
 
 // setAside reports a stored move that cannot continue, and leaves its partition unchanged.
@@ -96,6 +104,9 @@ func moveBatches[T any](c *Controller, all []T) [][]T {
 // tryMoves starts moves and returns the errors by partition. A fatal error is returned for every partition.
 func (c *Controller) tryMoves(ctx context.Context, moves []decide.Move) map[kafka.TopicPartition]error {
 	failed := map[kafka.TopicPartition]error{}
+	for _, m := range moves {
+		c.review(m.TopicPartition.Topic)
+	}
 	slices.SortStableFunc(moves, func(a, b decide.Move) int { return a.TopicPartition.Compare(b.TopicPartition) })
 	for _, some := range moveBatches(c, moves) {
 		bad, err := c.startMoves(ctx, some)
@@ -149,7 +160,7 @@ func (c *Controller) continueMoves(ctx context.Context, ps []*statemachine.Parti
 		if isFatal(why) {
 			return why
 		}
-		c.repeats.Log(c.log.WithFields(partitionFields(tp)).WithError(why), logrus.ErrorLevel, "could not continue a reassignment; it waits for the next broker that starts, or controller")
+		c.tellStalledMove("could not continue a reassignment; it waits for the next broker that starts, or controller", tp, why)
 	}
 	return nil
 }
@@ -336,6 +347,7 @@ func (c *Controller) endTogether(ctx context.Context, ps []*statemachine.Partiti
 		}
 		c.dirty.done[p.TopicPartition] = p.Assignment.Replicas
 		c.state.SetMoving(p.TopicPartition, false)
+		c.reviewEndedMove(p.TopicPartition.Topic)
 		if o := c.rec.reassignments; o != nil {
 			o.ReassignmentCompleted(p.TopicPartition, p.Assignment.Replicas)
 		}

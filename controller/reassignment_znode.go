@@ -21,11 +21,18 @@ import (
 // that the next one is noticed at once.
 func (c *Controller) onZkPartitionReassignment(ctx context.Context, e events.ZkPartitionReassignment) error {
 	if e.Changed && c.policy == reassign.KIP455 {
-		// As in Kafka, a change in place is ignored. But no watch was set between that change and
+		// As in Kafka, a change of a started plan is ignored. But no watch was set between that change and
 		// this read, so the znode may have been replaced meanwhile.
 		n, err := c.readOne(ctx, zkpaths.Exists, zkpaths.ReassignPartitions, true)
-		if err != nil || n.Code == zkpaths.NoNode || n.Stat.Czxid == c.planCzxid {
+		switch {
+		case err != nil:
 			return err
+		case n.Code == zkpaths.NoNode:
+			c.planGone()
+			return nil
+		case n.Stat.Czxid == c.plan.czxid, c.noCorrections && n.Stat.Czxid == c.planCzxid:
+			c.noticePlanEdit(n.Stat)
+			return nil
 		}
 	}
 	if !e.Changed { // most changes in place are the controller's own
@@ -39,11 +46,16 @@ func (c *Controller) onZkPartitionReassignment(ctx context.Context, e events.ZkP
 // failed entries are removed one by one before 2.4, and together at the end from 2.4.
 func (c *Controller) startZnodeMoves(ctx context.Context) (map[kafka.TopicPartition]bool, error) {
 	started := map[kafka.TopicPartition]bool{}
-	entries, stat, err := c.readReassignments(ctx)
+	entries, node, err := c.readReassignments(ctx)
 	if err != nil || len(entries) > 0 && !c.mayStartPlan() {
 		return nil, err
 	}
-	c.planCzxid = stat.Czxid
+	c.planCzxid = node.Stat.Czxid
+	if read := (planZnode{node.Stat.Czxid, node.Stat.Version}); read != c.plan && len(entries) > 0 {
+		c.plan = read
+		c.tellRepeatedEntries(node.Data)
+	}
+	c.endProblem(editedPlan)
 	if c.policy == reassign.KIP455 { // Kafka uses hash map order here, and the znode's order before 2.4
 		slices.SortStableFunc(entries, func(a, b zkpaths.Reassignment) int { return a.Partition.Compare(b.Partition) })
 	}
@@ -81,11 +93,19 @@ func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassig
 		case refusal != nil:
 			fields := partitionFields(e.Partition)
 			fields["error"] = refusal.Code.String()
-			c.tell(failure("reassignment refused", fields), entryProblem(e.Partition, Refused, refusal.Reason, askAgain))
+			remedy := askAgain
+			if p != nil && c.neverLed(p) {
+				remedy = "correct " + zkpaths.TopicPath(e.Partition.Topic) + " with set instead"
+			} else if len(entries) == 1 { // a suggestion costs a pass over all topics
+				remedy = c.suggestTopic(e.Partition.Topic) + remedy
+			}
+			c.tell(failure("reassignment refused", fields), entryProblem(e.Partition, Refused, refusal.Reason, remedy))
 			drop[e.Partition] = true
 		case m.Partition != nil:
 			moves = append(moves, m)
 			started[e.Partition] = true
+		default:
+			c.tellUnreplacedMove(p, e)
 		}
 	}
 	failed := c.tryMoves(ctx, moves)
@@ -108,31 +128,35 @@ func entryProblem(tp kafka.TopicPartition, outcome Outcome, reason, remedy strin
 		Path: zkpaths.ReassignPartitions, Topic: tp.Topic, Partitions: []int32{tp.Partition}}
 }
 
-// readReassignments reads and watches the admin znode. An unreadable one is reported and counts as empty.
-func (c *Controller) readReassignments(ctx context.Context) (entries []zkpaths.Reassignment, stat zkpaths.Stat, err error) {
+// readReassignments reads and watches the admin znode. One that is unreadable or empty is reported.
+func (c *Controller) readReassignments(ctx context.Context) (entries []zkpaths.Reassignment, n zkpaths.Node, err error) {
 	nodes, err := c.read(ctx, []zkpaths.Read{
 		{Op: zkpaths.Exists, Path: zkpaths.ReassignPartitions, Watch: true},
 		{Op: zkpaths.GetData, Path: zkpaths.ReassignPartitions},
 	})
 	if err != nil {
-		return nil, stat, err
+		return nil, n, err
 	}
-	n := nodes[1]
+	n = nodes[1]
+	if n.Code == zkpaths.NoNode {
+		c.planGone()
+		return nil, n, nil
+	}
 	if n.Code != zkpaths.OK {
-		if n.Code == zkpaths.NoNode {
-			c.repaired(zkpaths.ReassignPartitions)
-			c.clearProblem(zkpaths.ReassignPartitions, "size")
-			return nil, stat, nil
-		}
-		return nil, stat, c.denied(zkpaths.ReassignPartitions, n)
+		return nil, n, c.denied(zkpaths.ReassignPartitions, n)
 	}
 	entries, err = zkpaths.DecodeReassignments(n.Data, c.policy.Strict())
-	if err != nil {
-		c.report(err)
-		return nil, n.Stat, nil
+	if len(entries) > 0 {
+		c.repaired(zkpaths.ReassignPartitions)
+		return entries, n, nil
 	}
-	c.repaired(zkpaths.ReassignPartitions)
-	return entries, n.Stat, nil
+	reason := "lists no partitions"
+	if bad := (*zkpaths.PayloadError)(nil); errors.As(err, &bad) {
+		reason = bad.Reason
+	}
+	c.reportOnce(zkpaths.ReassignPartitions, reason, correctPlan)
+	c.plan = planZnode{} // so that a correction is read
+	return nil, n, nil
 }
 
 // rewriteReassignments removes entries from the admin znode, and deletes it if none remain. An unreadable znode is
@@ -146,13 +170,15 @@ func (c *Controller) rewriteReassignments(ctx context.Context, drop func(zkpaths
 func (c *Controller) dropEntries(ctx context.Context, drop func(zkpaths.Reassignment) bool) (tooLarge bool, err error) {
 	const path = zkpaths.ReassignPartitions
 	for range maxRetries {
-		entries, stat, err := c.readReassignments(ctx)
+		entries, node, err := c.readReassignments(ctx)
 		if errors.Is(err, errDenied) {
 			return false, nil // its entries stay
 		}
 		if err != nil {
 			return false, err
 		}
+		stat := node.Stat
+		c.noticePlanEdit(stat)
 		rest := slices.DeleteFunc(slices.Clone(entries), drop)
 		if len(rest) == len(entries) {
 			return false, nil
@@ -176,7 +202,9 @@ func (c *Controller) dropEntries(ctx context.Context, drop func(zkpaths.Reassign
 			return true, nil
 		case zkpaths.OK:
 			c.clearProblem(path, "size")
+			c.plan.version = out[0].Version
 			if w.Op == zkpaths.Delete {
+				c.plan = planZnode{}
 				c.queue.Put(events.ZkPartitionReassignment{}) // a client may have created the next one meanwhile
 			}
 		}

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -14,12 +16,14 @@ import (
 
 // refused reports that a broker refused a control request, or some of its partitions.
 func (c *Controller) refused(broker kafka.BrokerID, request string, code kafka.ErrorCode, tps []kafka.TopicPartition) {
-	log := c.log.WithField("broker", broker).WithField("error", code.String()).WithField("remedy", c.remedyOf(code, len(tps) > 0))
+	fields := logrus.Fields{"broker": broker, "error": code.String()}
+	p := Problem{Subject: request, Outcome: Refused, Brokers: []kafka.BrokerID{broker},
+		Reason: fmt.Sprintf("broker %d answers %s", broker, code), Remedy: c.remedyOf(code, len(tps) > 0)}
 	if len(tps) > 0 {
-		log = log.WithField("partitions", humanize.List(tps)).WithField("path", zkpaths.TopicPath(tps[0].Topic)).
-			WithField("reason", fmt.Sprintf("broker %d answers %s", broker, code))
+		fields["partitions"] = humanize.List(tps)
+		p.Subject, p.Path, p.Topic = "LeaderAndIsr for "+humanize.List(tps), zkpaths.TopicPath(tps[0].Topic), tps[0].Topic
 	}
-	log.Error("broker refused " + request)
+	c.tell(failure("broker refused "+request, fields), p)
 }
 
 // remedyOf advises nothing that destroys records: one broker's answer says nothing about the other replicas.

@@ -254,6 +254,7 @@ func (c *Controller) onISRChangeNotification(ctx context.Context, _ events.ISRCh
 	for _, err := range bad {
 		c.report(err)
 	}
+	c.tellOddAnnouncements(announced, len(tps))
 	work := c.isrsChanged(ctx, tps)
 	if err := c.deleteAll(ctx, zkpaths.ISRNotifications, list); err != nil {
 		return err
@@ -269,6 +270,8 @@ func (c *Controller) isrsChanged(ctx context.Context, tps []kafka.TopicPartition
 	for _, tp := range tps {
 		if p := c.state.Partition(tp); p != nil {
 			ps = append(ps, p)
+		} else {
+			c.tellUnknownAnnounced(tp)
 		}
 	}
 	if err := c.cacheStates(ctx, ps); err != nil {

@@ -24,8 +24,11 @@ type term struct {
 	unconfirmed unconfirmed
 	wait        witnessWait
 	problems    lastingProblems
-	firstReturn time.Time               // see othersAreReturning
-	byHand      map[kafka.BrokerID]bool // brokers whose registrations are persistent
+	toReview    topicReview
+	unled       map[*statemachine.Topic]map[int32]bool // see noteUnled
+	deleted     map[string]bool                        // the latest topics that were forgotten
+	firstReturn time.Time                              // see othersAreReturning
+	byHand      map[kafka.BrokerID]bool                // brokers whose registrations are persistent
 	removed     map[string]removedTopic
 	undeletable map[string]bool        // topics whose replicas are deleted, but whose znodes could not be
 	lingering   map[string]time.Time   // until when; see withoutLingering
@@ -35,6 +38,7 @@ type term struct {
 
 	// The czxids of /admin/reassign_partitions and /admin/preferred_replica_election when they were last carried out.
 	planCzxid, electionCzxid int64
+	plan                     planZnode
 
 	scheduled timerSet // see schedule
 	retries   timerSet // see retryLater
@@ -48,6 +52,7 @@ func newTerm(state *statemachine.Context) term {
 		removed: map[string]removedTopic{}, undeletable: map[string]bool{}, lingering: map[string]time.Time{},
 		byHand: map[kafka.BrokerID]bool{}, damage: map[string]string{}, failures: map[string]string{},
 		scheduled: timerSet{}, retries: timerSet{}, stopTimer: func() {}, problems: newLastingProblems(),
+		unled: map[*statemachine.Topic]map[int32]bool{}, deleted: map[string]bool{},
 	}
 }
 

@@ -148,6 +148,7 @@ func (c *Controller) rereadTopics(ctx context.Context, topics []*statemachine.To
 			failed[t.Name] = decide.ErrTopicUnreadable
 			continue
 		}
+		c.tellOverwrittenEdits(t, node)
 		extra[t] = nil
 		for _, p := range node.Partitions {
 			if c.state.Partition(kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}) == nil {
@@ -172,7 +173,9 @@ func (c *Controller) createTopicsFound(ctx context.Context, topics []*statemachi
 		return err
 	}
 	var ps []*statemachine.Partition
+	var fresh []*statemachine.Topic
 	for _, t := range topics {
+		c.review(t.Name)
 		ours := c.watches.inDoubt[t.Name]
 		delete(c.watches.inDoubt, t.Name)
 		if c.resumeRemoved(t) || ours { // it may have been restored or created with its states
@@ -182,9 +185,15 @@ func (c *Controller) createTopicsFound(ctx context.Context, topics []*statemachi
 			continue
 		}
 		c.repeats.Log(c.log.WithField("topic", t.Name).WithField("partitions", len(t.Partitions())), logrus.InfoLevel, "new topic")
-		ps = append(ps, t.Partitions()...)
+		ps, fresh = append(ps, t.Partitions()...), append(fresh, t)
 	}
-	return c.createPartitions(ctx, ps)
+	if err := c.createPartitions(ctx, ps); err != nil {
+		return err
+	}
+	for _, t := range fresh {
+		c.tellOddPartitions(t, t.Partitions())
+	}
+	return nil
 }
 
 // createPartitions brings new partitions and their replicas online (spec/controller.md §7.1).
@@ -202,6 +211,7 @@ func (c *Controller) createPartitions(ctx context.Context, ps []*statemachine.Pa
 	if _, err := c.movePartitions(ctx, ps, statemachine.OnlinePartition, statemachine.OfflineElection); err != nil {
 		return err
 	}
+	c.noteUnled(ps)
 	return c.moveReplicas(ctx, rs, statemachine.OnlineReplica)
 }
 
@@ -283,6 +293,13 @@ func (c *Controller) topicRead(ctx context.Context, topic string, n zkpaths.Node
 		return nil
 	}
 	node, ok := c.decodeTopic(topic, n)
+	edited := ok && (t == nil || t.ZKVersion != n.Stat.Version) // by another client
+	if edited {
+		c.tellOddJSON(zkpaths.TopicPath(topic), n.Data)
+	}
+	if edited || !ok {
+		c.review(topic)
+	}
 	switch {
 	case n.Code == zkpaths.NoNode, !ok && t == nil:
 		return nil
@@ -297,6 +314,16 @@ func (c *Controller) topicRead(ctx context.Context, topic string, n zkpaths.Node
 		c.reportOnce(zkpaths.TopicPath(topic), "has lost its partitions", fmt.Sprintf("what was known of them stands until the node holds them again, %d in number; delete the topic if it is not wanted", len(t.Partitions())))
 		return nil
 	}
+	var edits topicEdits
+	if edited {
+		var err error
+		if edits, err = c.readEdits(ctx, t, node); err != nil {
+			return err
+		}
+	}
+	for _, p := range edits.corrected {
+		c.startOver(p)
+	}
 	repaired := t.Damaged
 	t.Damaged, t.ZKVersion, t.Czxid = false, n.Stat.Version, n.Stat.Czxid
 	var added []zkpaths.PartitionAssignment
@@ -306,18 +333,25 @@ func (c *Controller) topicRead(ctx context.Context, topic string, n zkpaths.Node
 		}
 	}
 	if c.state.Queued(topic) {
+		c.tellIgnoredEdits(t, edits, t.ZKVersion)
 		return c.refusePartitions(ctx, t, added)
 	}
 	var ps []*statemachine.Partition
 	for _, p := range added {
 		ps = append(ps, c.state.SetAssignment(t, p.Partition, p.ReplicaAssignment))
 	}
+	version, hadID := t.ZKVersion, !t.ID.IsZero()
 	if err := c.keepTopicID(ctx, t, node); err != nil {
 		return err
 	}
+	if hadID { // putting an id back keeps the edits, while a first id is written with the assignment in memory
+		version = t.ZKVersion
+	}
+	c.tellIgnoredEdits(t, edits, version)
 	if len(ps) == 0 {
 		return nil
 	}
+	defer c.tellOddPartitions(t, ps)
 	c.log.WithField("topic", topic).WithField("partitions", len(ps)).Info("new partitions")
 	if repaired {
 		return c.createOrAdopt(ctx, ps)
@@ -364,6 +398,7 @@ func (c *Controller) onTopicRepaired(ctx context.Context, topic string, node zkp
 	if err := c.createOrAdopt(ctx, t.Partitions()); err != nil {
 		return err
 	}
+	c.tellOddPartitions(t, t.Partitions())
 	return c.stepStored(ctx, t.Partitions())
 }
 
@@ -417,7 +452,14 @@ func (c *Controller) keepTopicID(ctx context.Context, t *statemachine.Topic, nod
 			"put the old id back; brokers refuse the partitions under the new one")
 		return nil
 	}
-	c.reportCorrection(path, "the topic znode lost its topic_id "+t.ID.String()+"; putting it back", "update the tool that wrote it: it must keep the fields that it does not know")
+	mayBeKnown := func(p *statemachine.Partition) bool {
+		return p.State != statemachine.NonExistentPartition && !c.neverLed(p)
+	}
+	if slices.ContainsFunc(t.Partitions(), mayBeKnown) {
+		p := problemAt(path, Refused, "brokers know the topic by the id "+t.ID.String()+", so the controller puts it back", "keep that field when you edit the znode, and update a tool that drops it")
+		p.Subject = "removal of topic_id from " + path
+		c.tell(warning("the topic znode lost its topic_id; putting it back", nil), p)
+	}
 	node.ID, node.Version = t.ID, 3
 	w := []zkpaths.Write{{Op: zkpaths.Set, Path: path, Data: zkpaths.EncodeTopic(node), Version: t.ZKVersion}}
 	out, err := c.write(ctx, w)

@@ -10,7 +10,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Kafka's controller is a broker, so it writes only while some broker runs and reaches ZooKeeper. A controller that is
@@ -134,7 +133,7 @@ func (c *Controller) mayStartPlan() bool {
 	default:
 		return c.witnessed(events.ZkPartitionReassignment{})
 	}
-	c.repeats.Log(c.log.WithField("path", zkpaths.ReassignPartitions).WithField("remedy", remedy), logrus.WarnLevel, "the reassignment waits, because "+why)
+	c.tellHeldPlan(why, remedy)
 	c.hold(events.ZkPartitionReassignment{})
 	return false
 }
@@ -151,6 +150,7 @@ func withWitness[E events.Event](handle func(*Controller, context.Context, E) er
 
 func (c *Controller) hold(batch ...events.Event) {
 	c.wait.held = append(c.wait.held, batch...)
+	c.tellHeld(batch[0])
 	c.rec.now.NoBrokerAnswered = true
 }
 
@@ -200,10 +200,11 @@ func (c *Controller) releaseHeld() {
 	c.wait.held = nil
 }
 
+// warnNoWitness tells what is left undone for lack of a witness.
 func (c *Controller) warnNoWitness(what string, silent []kafka.Broker) {
-	c.log.WithField("silent", brokerIDs(silent)).
-		WithField("remedy", "check that the brokers run, and reach ZooKeeper and this controller; the wait ends when one answers or outlasts its session timeout, or when all are gone").
-		Warn(what + ", because no broker has shown that it still reaches ZooKeeper")
+	reason := what + ", because no broker has shown that it still reaches ZooKeeper"
+	c.tellWhile("witness", warning(reason, logrus.Fields{"silent": brokerIDs(silent)}),
+		Problem{Subject: "the controller", Outcome: Waits, Reason: reason, Remedy: witnessRemedy, Brokers: brokerIDs(silent)}, func() bool { return c.wait.open })
 }
 
 // withdrawQuestion ends the question of this event, unless something waits for its answer.

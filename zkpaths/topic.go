@@ -11,8 +11,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-const topicRemedy = `the topic is left as it is and the node is not overwritten until it holds the assignment again, in the form ` +
-	`{"version":3,"partitions":{"0":[1,2]},"adding_replicas":{},"removing_replicas":{},"topic_id":"…"}; delete the node if the topic is not wanted`
+const topicRemedy = `set the node to the topic's assignment, such as {"version":1,"partitions":{"0":[1,2]}}, and keep any other fields that it had; ` +
+	`until then the topic is left as it is; delete the node if the topic is not wanted`
 
 // PartitionAssignment is one partition's replicas.
 type PartitionAssignment struct {

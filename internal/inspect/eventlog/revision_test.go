@@ -14,6 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -41,6 +42,37 @@ func TestLogsOfOtherRevisions(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Up to revision 3, the controller ignored these corrections. Their logs must still replay to the end.
+func TestLogsWithIgnoredCorrections(t *testing.T) {
+	o := controller.Options{Version: kafka.V2_7IV0}
+	private.Open(&o.Private).NoCorrections = true
+	w, err := sim.NewWorld(1, o)
+	must(t, err)
+	must(t, w.Start(1, nil))
+	var file strings.Builder
+	o.ID, o.Now = 101, w.ZK.Time
+	header := eventlog.NewHeader("r", o)
+	header.Revision = 3
+	must(t, json.NewEncoder(&file).Encode(header))
+	eventlog.Capture(w.Candidate(101).Controller(), "r", eventlog.PlainRows, func(e *eventlog.Event) {
+		must(t, e.Encode(func(line []byte) error { _, err := fmt.Fprintf(&file, "%s\n", line); return err }))
+	})
+	w.Candidate(101).Put(events.Startup{})
+	for _, c := range []struct{ path, typo, correction string }{
+		{zkpaths.TopicPath("t"), `{"partitions":{"0":[7],"1":[1]}}`, `{"partitions":{"0":[1],"1":[1]}}`},
+		{zkpaths.ReassignPartitions, `{`, `{"partitions":[{"topic":"t","partition":1,"replicas":[1,2]}]}`},
+	} {
+		w.ZK.Write(w.Admin, zkserver.Op{Path: c.path, Data: []byte(c.typo), ACL: zkserver.OpenACL()})
+		must(t, w.Stabilize())
+		w.ZK.Write(w.Admin, zkserver.Op{Kind: zkserver.OpSet, Path: c.path, Data: []byte(c.correction), Version: zkserver.AnyVersion})
+		must(t, w.Stabilize())
+	}
+	if _, led := w.Leadership(kafka.TopicPartition{Topic: "t"}); led || w.Active().Controller().State().AnyMoving() {
+		t.Fatal("a correction was not ignored")
+	}
+	expect(t, file.String(), 0, "\nsame")
 }
 
 var rewrite = flag.Bool("rewrite", false, "record the event log of this revision, if there is none")

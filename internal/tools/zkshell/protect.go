@@ -108,7 +108,8 @@ func (c *Change) note() string {
 	case op == zkpaths.Set && (c.Path == zkpaths.ReassignPartitions || c.Path == zkpaths.PreferredElection):
 		return "Kafka reads this request only when it is created and after a controller election."
 	case op == zkpaths.Set && isTopic:
-		return "New partitions take effect at once, other changes after a controller election."
+		return "New partitions take effect at once, other changes after a controller election.\n" +
+			"zkcontroller also takes the replicas of a partition that has never had a leader at once."
 	case op != zkpaths.Delete && isConfig:
 		notify := []string{"zk", "create", "--sequential", zkpaths.ConfigChangePrefix,
 			string(zkpaths.EncodeConfigChange(zkpaths.ConfigChange{EntityPath: entity}))}

@@ -1,0 +1,70 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// What the controller says about markers in /admin/delete_topics that start no deletion.
+
+// tellUnusableMarkers tells which of the listed markers are refused or held, and which have been taken away too late.
+func (c *Controller) tellUnusableMarkers(names []string) {
+	if c.candidacy.holdDeletions {
+		c.tellHeldMarkers(names)
+		return
+	}
+	const fewMarkers = 16 // a suggestion costs a pass over all topics
+	for _, name := range names {
+		path := zkpaths.DeleteTopicPath(name)
+		refuse := func(reason, remedy string) {
+			c.tell(warning("deletion refused", logrus.Fields{"topic": name}),
+				Problem{Subject: deletionWait + name, Outcome: Refused, Reason: reason, Remedy: remedy, Path: path, Topic: name})
+		}
+		known := c.state.Topic(name) != nil
+		switch {
+		case !known && c.damage[zkpaths.TopicPath(name)] != "":
+			c.reportProblem(path, "deletion", "the topic's znode cannot be read, so its replicas are not known; the marker waits", "repair the topic's znode")
+		case c.damage[problemKey(path, "deletion")] != "": // it has waited, or cannot be removed, and that was reported
+		case !known && len(names) <= fewMarkers:
+			refuse("there is no such topic", c.suggestTopic(name)+checkName)
+		case !known:
+			refuse("there is no such topic", checkName)
+		case !c.opts.DeleteTopics && !c.state.Queued(name):
+			refuse("delete.topic.enable is false", "the marker is removed; set delete.topic.enable=true, restart, and create the marker again")
+		}
+	}
+	for _, name := range c.state.QueuedTopics() {
+		c.tellMissingMarker(name, names)
+	}
+}
+
+const checkName = "the marker is removed; check the name with topics list"
+
+func (c *Controller) tellHeldMarkers(names []string) {
+	const key = "held markers"
+	if len(names) == 0 {
+		c.endProblem(key)
+		return
+	}
+	c.tellWhile(key, warning("deletions wait", nil), Problem{Subject: deletionWait + humanize.List(names), Outcome: Waits, Path: zkpaths.DeleteTopics,
+		Reason: "no broker has said yet whether it allows deletions", Remedy: "start a broker, and check that it answers this controller"},
+		func() bool { return c.candidacy.holdDeletions })
+}
+
+// tellMissingMarker warns if a queued topic is not among the sorted markers.
+func (c *Controller) tellMissingMarker(name string, markers []string) {
+	if _, listed := slices.BinarySearch(markers, name); listed {
+		if len(c.problems.open) > 0 {
+			c.endProblem("marker of " + name)
+		}
+		return
+	}
+	path := zkpaths.DeleteTopicPath(name)
+	c.tellWhile("marker of "+name, warning("removal of a deletion's marker ignored", logrus.Fields{"topic": name}), Problem{Subject: "removal of " + path, Outcome: Ignored,
+		Reason: "the deletion has begun, and cannot be canceled", Remedy: "create the marker again, so that the next controller would finish the deletion too", Path: path, Topic: name},
+		func() bool { return c.state.Queued(name) })
+}

@@ -1,0 +1,196 @@
+package controller
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/spelling"
+	"github.com/zkcontroller/zkcontroller/isrnotify"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// This file points out likely mistakes in znodes that Kafka's controller takes without a word. It changes no decision.
+
+// handWritten is the size up to which a znode is searched for mistakes. Tools write the larger ones.
+const handWritten = 16 << 10
+
+// tellOddPartitions warns of what is unusual about partitions that were just created from a topic's znode.
+func (c *Controller) tellOddPartitions(t *statemachine.Topic, ps []*statemachine.Partition) {
+	c.review(t.Name)
+	path := zkpaths.TopicPath(t.Name)
+	tell := func(p *Problem, reason, remedy string) {
+		p.Outcome, p.Path, p.Topic, p.Reason, p.Remedy = Accepted, path, t.Name, reason, remedy
+		c.tell(warning("new partitions look like a mistake", logrus.Fields{"topic": t.Name}), *p)
+	}
+	const recreate, reassign = "delete the topic and create it again", "change the replicas with " + zkpaths.ReassignPartitions
+	if why := kafka.ValidTopicName(t.Name); why != "" && len(ps) > 0 {
+		tell(&Problem{Subject: "topic " + t.Name}, "clients cannot use its name: "+why, recreate+" under another name")
+	}
+	if all := t.Partitions(); len(ps) > 0 && int(all[len(all)-1].Partition) != len(all)-1 {
+		missing := int32(0)
+		for all[missing].Partition == missing {
+			missing++
+		}
+		tell(&Problem{Subject: "topic " + t.Name}, fmt.Sprintf("it lacks partition %d, and clients expect the numbers from 0 without a gap", missing),
+			"add the missing partitions to "+path+", or "+recreate)
+	}
+	var repeating, incomplete []*statemachine.Partition
+	var absent []kafka.BrokerID
+	for _, p := range ps {
+		if !p.HasLeadership {
+			continue // see creationWait
+		}
+		before, repeats := len(absent), false
+		for i, id := range p.Assignment.Replicas {
+			repeats = repeats || slices.Contains(p.Assignment.Replicas[:i], id)
+			if !c.state.Registered(id) {
+				absent = append(absent, id)
+			}
+		}
+		if repeats {
+			repeating = append(repeating, p)
+		}
+		if len(absent) > before {
+			incomplete = append(incomplete, p)
+		}
+	}
+	if len(repeating) > 0 {
+		tell(aboutPartitions("", repeating, nil), "the replica list "+humanize.BrokerList(repeating[0].Assignment.Replicas)+" names a broker twice", reassign)
+	}
+	if len(incomplete) > 0 {
+		p := aboutPartitions("", incomplete, absent)
+		tell(p, c.absence(p.Brokers), "start "+humanize.Brokers(p.Brokers)+"; if an id is wrong, "+reassign)
+	}
+}
+
+// tellOddJSON warns if a part of a readable znode has no effect.
+func (c *Controller) tellOddJSON(path string, data []byte) {
+	if p, odd := oddJSON(path, data); odd {
+		c.tell(warning(partUnread, nil), p)
+	}
+}
+
+// tellOddRegistration is tellOddJSON for a znode that is read again whenever any broker comes or goes.
+func (c *Controller) tellOddRegistration(id kafka.BrokerID, data []byte) {
+	path := zkpaths.BrokerPath(id)
+	if p, odd := oddJSON(path, data); odd {
+		c.tellWhile("JSON of "+path, warning(partUnread, nil), p, func() bool { return c.state.Registered(id) })
+	} else {
+		c.endProblem("JSON of " + path)
+	}
+}
+
+const partUnread = "a part of a znode is ignored"
+
+func oddJSON(path string, data []byte) (p Problem, odd bool) {
+	if len(data) > handWritten {
+		return p, false
+	}
+	d := json.NewDecoder(bytes.NewReader(data))
+	if key, ok := repeatedKey(d); ok {
+		p = problemAt(path, Ignored, fmt.Sprintf("the key %q comes twice, and only the last one counts", key), "check that the result is what you meant")
+	} else if rest := bytes.TrimSpace(data[d.InputOffset():]); len(rest) > 0 {
+		p = problemAt(path, Ignored, fmt.Sprintf("the JSON ends before %.40q", rest), "check the brackets, and that the result is what you meant")
+	}
+	p.Subject = "a part of " + path
+	return p, p.Reason != ""
+}
+
+// repeatedKey reads one value, and returns the first key that an object in it has twice.
+func repeatedKey(d *json.Decoder) (key string, found bool) {
+	token, _ := d.Token()
+	opening, nested := token.(json.Delim)
+	if !nested {
+		return "", false
+	}
+	seen := map[string]bool{}
+	for d.More() {
+		if opening == '{' {
+			token, _ := d.Token()
+			key, _ := token.(string)
+			if seen[key] {
+				return key, true
+			}
+			seen[key] = true
+		}
+		at := d.InputOffset()
+		if key, found := repeatedKey(d); found || d.InputOffset() == at {
+			return key, found
+		}
+	}
+	_, _ = d.Token() // the closing bracket
+	return "", false
+}
+
+// tellRepeatedEntries warns of the entries of the admin znode that a later one for the same partition replaces.
+func (c *Controller) tellRepeatedEntries(data []byte) {
+	c.tellOddJSON(zkpaths.ReassignPartitions, data)
+	var plan struct{ Partitions []kafka.TopicPartition }
+	if len(data) > handWritten || json.Unmarshal(data, &plan) != nil {
+		return
+	}
+	count := map[kafka.TopicPartition]int{}
+	for _, tp := range plan.Partitions {
+		if count[tp]++; count[tp] == 2 {
+			c.tell(warning("reassignment lists a partition twice", partitionFields(tp)),
+				entryProblem(tp, Accepted, "the partition is listed more than once, and only the last entry counts", "if another partition was meant, ask for it in the next request"))
+		}
+	}
+}
+
+// suggestTopic returns the beginning of a remedy that names the topic of which name may be a misspelling, or "".
+func (c *Controller) suggestTopic(name string) string {
+	if c.state.Topic(name) != nil {
+		return ""
+	}
+	best, least := "", min(spelling.MaxEdits+1, len(name))
+	for _, t := range c.state.Topics() {
+		if d := spelling.Distance(name, t.Name); d < least {
+			best, least = t.Name, d
+		}
+	}
+	if best == "" {
+		return ""
+	}
+	return "the nearest topic is " + best + "; "
+}
+
+// tellOddAnnouncements warns of readable ISR change notifications that name less than they seem to.
+func (c *Controller) tellOddAnnouncements(all []isrnotify.Announcement, partitions int) {
+	for _, a := range all {
+		switch {
+		case c.damage[a.Path] != "":
+		case partitions == 0:
+			c.reportOnce(a.Path, "lists no partitions", "create another notification that names them")
+		default:
+			c.tellOddJSON(a.Path, a.Data)
+		}
+	}
+}
+
+// tellUnknownAnnounced warns of an ISR change notification for a partition that does not exist. A leader may still
+// announce a change of a topic that was just deleted.
+func (c *Controller) tellUnknownAnnounced(tp kafka.TopicPartition) {
+	if !c.deleted[tp.Topic] {
+		c.tell(warning("ISR change notification ignored", partitionFields(tp)), Problem{Subject: "ISR change of " + tp.String(), Outcome: Ignored,
+			Reason: "there is no such partition", Remedy: "none if its topic was just deleted; otherwise create another notification with the right name",
+			Path: zkpaths.ISRNotifications, Topic: tp.Topic, Partitions: []int32{tp.Partition}})
+	}
+}
+
+// tellIgnoredRack warns of a registration of which only the rack was changed in place.
+func (c *Controller) tellIgnoredRack(known, written kafka.Broker) {
+	if known.Rack != written.Rack && slices.Equal(known.Endpoints, written.Endpoints) && maps.Equal(known.Features, written.Features) {
+		p := problemAt(zkpaths.BrokerPath(known.ID), Ignored, "a rack is read only when its broker registers", "set broker.rack, and restart the broker")
+		p.Subject = fmt.Sprintf("new rack of broker %d", known.ID)
+		c.tell(warning("edit of a broker's registration ignored", logrus.Fields{"broker": known.ID}), p)
+	}
+}
