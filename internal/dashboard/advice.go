@@ -20,7 +20,7 @@ const (
 	fewNames     = 3 // of what a finding is about
 )
 
-// adviceView shows findings in the order of doctor's plan. Every word of advice is doctor's own.
+// adviceView shows findings in the order of doctor's plan. The advice is doctor's own, except in withFaults.
 type adviceView struct {
 	links
 	Findings []findingView
@@ -46,7 +46,21 @@ func (s *Server) findingsFor(q *request, seemsWell bool) []report.Finding {
 	} else if seemsWell {
 		patience = homePatience / 4
 	}
-	return s.awaitFindings(q.Context(), patience)
+	return s.withFaults(q, s.awaitFindings(q.Context(), patience))
+}
+
+// withFaults replaces the advice for a broker that an injected fault keeps out of ISRs. Doctor cannot know of that.
+func (s *Server) withFaults(q *request, all []report.Finding) []report.Finding {
+	all = slices.Clone(all)
+	for id, state := range s.samples.get().Brokers {
+		for i := range all {
+			if f := &all[i]; state.Impaired != "" && f.Name == "under-replicated" && f.BecauseOf == humanize.Broker(id) {
+				f.Remedy = []report.Remedy{{Do: fmt.Sprintf("an injected fault holds broker %d back. End it, and the broker catches up", id),
+					Run: report.Command("fault", "heal", humanize.Number(id), "--admin", q.Host)}}
+			}
+		}
+	}
+	return all
 }
 
 // advice returns the findings that are about any of the names. Without names, it returns all.

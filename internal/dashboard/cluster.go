@@ -7,6 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -22,18 +23,20 @@ const (
 type clusterView struct {
 	links
 	*overview.Summary
-	Health   overview.Health
-	Advice   adviceView
-	Standby  []kafka.BrokerID // this process's controllers, if none of them is active
-	Cards    cardsView
-	Dense    *denseView
-	Map      *mapView
-	Timeline *timelineView
-	Losses   []loss // the latest, first
-	Loads    []actions.Load
-	Acts     bool
-	Stories  bool // the cluster can play them
-	Token    string
+	Health     overview.Health
+	Advice     adviceView
+	Standby    []kafka.BrokerID // this process's controllers, if none of them is active
+	Standbys   []kafka.BrokerID // all that the timeline knows of
+	Unresolved unresolvedView
+	Cards      cardsView
+	Dense      *denseView
+	Map        *mapView
+	Timeline   *timelineView
+	Losses     []loss // the latest, first
+	Loads      []actions.Load
+	Acts       bool
+	Stories    bool // the cluster can play them
+	Token      string
 }
 
 // cardsView shows brokers.
@@ -58,6 +61,7 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 	v := clusterView{links: q.links, Acts: s.o.Actions != nil, Token: s.token}
 	err := s.look(q, func(now sight) (err error) {
 		v.Summary, v.Standby, v.Cards = now.Summary, s.standby(now), s.cardsView(q, now)
+		v.Standbys = s.standbys(q, now)
 		v.Losses, v.Dense = s.losses(q, now), q.denseView(now)
 		v.Map, err = s.mapView(q, now, "", homeRows)
 		return err
@@ -67,7 +71,7 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 	}
 	findings := s.findingsFor(q, v.Summary.Health(nil).Level == "well")
 	v.Health, v.Advice = v.Summary.Health(findings), q.advice(findings)
-	v.Timeline = s.recent(q, history.Filter{}, homeLines)
+	v.Timeline, v.Unresolved = s.recent(q, history.Filter{}, homeLines), s.unresolved(q, timeline.Scope{})
 	if v.Acts {
 		v.Loads, v.Stories = s.o.Actions.Loads(), s.o.Actions.HasStories()
 	}
@@ -95,6 +99,14 @@ func (s *Server) standby(now sight) []kafka.BrokerID {
 		return nil
 	}
 	return s.o.Candidates
+}
+
+// standbys leaves out the candidates of brokers that are down, which had no time to say so.
+func (s *Server) standbys(q *request, now sight) []kafka.BrokerID {
+	return slices.DeleteFunc(s.o.Events.Standbys(q.at), func(id kafka.BrokerID) bool {
+		isBroker := slices.ContainsFunc(now.Brokers, func(b overview.Broker) bool { return b.ID == id })
+		return isBroker && now.Down(id) || now.Controller != nil && now.Controller.ID == id
+	})
 }
 
 func (s *Server) cards(now sight) []card {

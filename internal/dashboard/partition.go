@@ -8,6 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -23,6 +24,7 @@ type partitionView struct {
 	Name        kafka.TopicPartition
 	Row         *overview.Row // nil if it has been deleted
 	Advice      adviceView
+	Unresolved  unresolvedView
 	Map         *mapView
 	Election    *history.Period // nil if the timeline does not have it
 	Written     time.Time
@@ -97,7 +99,7 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	v.Name = tp
+	v.Name, v.Unresolved = tp, s.unresolved(q, timeline.ScopeOf(tp))
 	if v.Row != nil {
 		findings := s.findingsFor(q, v.Row.Condition == overview.Well)
 		v.Advice = q.advice(findings, namesOf(*v.Row, findings)...)

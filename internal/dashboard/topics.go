@@ -49,11 +49,12 @@ func (s *Server) topicsPage(q *request) (*page, error) {
 type topicView struct {
 	links
 	overview.Topic
-	Advice   adviceView
-	Dense    *denseGroup
-	Map      *mapView
-	Settings settingsView
-	Timeline *timelineView
+	Advice     adviceView
+	Dense      *denseGroup
+	Map        *mapView
+	Settings   settingsView
+	Timeline   *timelineView
+	Unresolved unresolvedView
 }
 
 // settingsView shows a topic's configuration znode. Package zkmeta has blanked its secrets.
@@ -95,6 +96,7 @@ func (s *Server) topicPage(q *request) (*page, error) {
 		v.Dense = new(q.denseGroup(v.Topic))
 	}
 	v.Advice = q.advice(s.findingsFor(q, v.Condition == overview.Well), names...)
+	v.Unresolved = s.unresolved(q, timeline.Scope{Topic: name})
 	v.Timeline = s.recent(q, history.Filter{Scope: timeline.Scope{Topic: name}}, topicLines)
 	return &page{Title: name, Section: "topics", template: "topic", view: v}, nil
 }

@@ -20,8 +20,9 @@ func timelineShowCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "show [FILE...]", Short: "List events with their causes and effects", Args: cobra.ArbitraryArgs,
 		Long: `Lists the events of one or more event logs, merged by time, or the recent events
-of a running process. Each event has its changes of leaders and ISRs, and the
-transitions of the partition and replica state machines. Filters can be
+of a running process. Each event has what the controller refused, ignored or
+waits for, its changes of leaders and ISRs, and the transitions of the partition
+and replica state machines. What is still unresolved comes last. Filters can be
 combined. If nothing matches, it says what the source has and exits with 1.
 
 A TIME is a time of day (03:12, 03:12:07.414), a date, both
@@ -100,8 +101,11 @@ func (s *timelineShow) run(cmd *cobra.Command, files []string) error {
 	if len(found) == 0 && readErr != nil {
 		return readErr
 	}
-	data := map[string]any{"events": cmdutil.EmptyNotNull(found), "warnings": cmdutil.EmptyNotNull(s.Warnings), "complete": readErr == nil && len(s.Warnings) == 0}
-	err = cmdutil.PrintReport(cmd, *s.format, data, report.OK, func(w io.Writer, _ report.Style) error { return s.table.Print(w, found) })
+	unresolved := s.Unresolved()
+	data := map[string]any{"events": cmdutil.EmptyNotNull(found), "unresolved": cmdutil.EmptyNotNull(unresolved), "warnings": cmdutil.EmptyNotNull(s.Warnings), "complete": readErr == nil && len(s.Warnings) == 0}
+	err = cmdutil.PrintReport(cmd, *s.format, data, report.OK, func(w io.Writer, _ report.Style) error {
+		return cmp.Or(s.table.Print(w, found), s.table.PrintUnresolved(w, unresolved))
+	})
 	if err == nil && len(found) == 0 {
 		return fmt.Errorf("%s: no event matches; %s", src.name, src.contents(cmd, &s.Inventory, s.Filter))
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -33,6 +34,7 @@ var expectedLogs = []struct{ message, err string }{
 	{"cannot follow a leader that is not alive", ""},
 	{"unclean leader election:", ""},
 	{"state change failed", "can be elected"},
+	{"state change failed", "none of the replicas"},
 	{"state change failed: ", ""}, // the number of further ones
 }
 
@@ -57,6 +59,9 @@ func (l devLog) Format(e *logrus.Entry) ([]byte, error) {
 			l.events.Put("fault", "broker %v refused %s (%v)", e.Data["broker"], request, e.Data[logrus.ErrorKey])
 			return nil, nil
 		}
+	}
+	if _, told := e.Data[controller.OutcomeField]; told && !external && !l.noEvents {
+		return nil, nil // the Narrator has it as a sentence
 	}
 	var fields []string
 	for _, key := range slices.Sorted(maps.Keys(e.Data)) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -81,7 +82,7 @@ func (l *Line) More() int {
 
 // onlyISR reports whether the line is about a leader that changed ISRs.
 func (l *Line) onlyISR() bool {
-	return l.Subject() == "isr" && l.Error == "" && l.total() > 0 && l.total() == l.counts[isrShrank]+l.counts[isrGrew]
+	return l.Subject() == "isr" && l.Error == "" && len(l.Problems) == 0 && l.total() > 0 && l.total() == l.counts[isrShrank]+l.counts[isrGrew]
 }
 
 // is reports whether the line is of a Kind.
@@ -97,12 +98,29 @@ func (l *Line) is(kind string) bool {
 	case "outage":
 		return l.counts[leaderLost]+l.counts[leaderBack] > 0 && !l.beginsDeletion()
 	case "isr":
-		return l.counts[isrShrank]+l.counts[isrGrew] > 0 || l.shrankToo > 0 && !l.beginsDeletion()
+		return l.counts[isrShrank]+l.counts[isrGrew] > 0 || l.shrankToo > 0 && !l.beginsDeletion() || l.IsNote() && l.Subject() == kind
 	case "error":
-		return l.Tone() == "bad"
+		return l.isError()
 	}
 	return !l.idle() && (l.Subject() == kind || kind == "broker" && len(left)+len(joined) > 0 ||
 		kind == "controller" && l.Resigned || kind == "topic" && len(l.topics("delete")) > 0)
+}
+
+// isError reports whether something went wrong, or was refused, ignored or held up. When the last replica of a partition
+// shuts down in good order, the lack of a leader and what waits for it are no errors.
+func (l *Line) isError() bool {
+	switch {
+	case l.Error != "" && !l.Interrupted(), l.has(controller.Refused, controller.Ignored, controller.Accepted), l.counts[uncleanLeader] > 0:
+		return true
+	case l.Orderly:
+		return slices.ContainsFunc(l.Failures, func(f timeline.Failure) bool { return !f.NoCandidate() })
+	}
+	return l.has(controller.Waits) || len(l.Failures) > 0 || l.Lost() > 0 && !l.beginsDeletion()
+}
+
+// has reports whether the line tells a problem with one of the outcomes.
+func (l *Line) has(outcomes ...controller.Outcome) bool {
+	return slices.ContainsFunc(l.Problems, func(p controller.Problem) bool { return !p.Ended && slices.Contains(outcomes, p.Outcome) })
 }
 
 // mayBe rules most events out of a Kind before their changes are unpacked.
@@ -113,7 +131,7 @@ func mayBe(kind string, e *timeline.Event, election bool) bool {
 	case "leader", "outage":
 		return election
 	case "error":
-		return election || e.Error != "" || len(e.Failures) > 0
+		return election || e.Error != "" || len(e.Failures)+len(e.Problems) > 0
 	}
 	return e.Name != timeline.ISRChangeEvent
 }
@@ -121,7 +139,7 @@ func mayBe(kind string, e *timeline.Event, election bool) bool {
 // idle reports whether the event changed nothing that people would look for.
 func (l *Line) idle() bool {
 	switch {
-	case l.total()+len(l.Requests)+len(l.Failures)+l.List.Total() > 0, l.Error != "", l.Resigned, l.Source == timeline.FromWatch, l.IsNote():
+	case l.total()+len(l.Requests)+len(l.Failures)+len(l.Problems)+l.List.Total() > 0, l.Error != "", l.Resigned, l.Source == timeline.FromWatch, l.IsNote():
 		return false
 	case len(l.Brokers) > 0 && !l.IsAnswer():
 		return false

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -189,9 +191,14 @@ func (c *Chronicle) line(k *timeline.Kept, f Filter) (*Line, bool) {
 		only = nil
 	}
 	t := c.tally(k, f.Scope, only)
+	if f.Topic != "" || only != nil {
+		e.Problems = slicesx.Filter(e.Problems, func(p controller.Problem) bool {
+			return f.HasProblem(p) && (only == nil || slices.Contains(p.Brokers, *only))
+		})
+	}
 	kind := e.Subject()
 	inScope := f.Topic == "" || touches(&e, f.Scope) || f.Surroundings && (kind == "broker" || kind == "controller" || kind == "fault" || e.Resigned)
-	if len(t.Examples) == 0 && !(ofBroker && inScope) && !k.HasTransition(f.Scope, only) {
+	if len(t.Examples)+len(e.Problems) == 0 && !(ofBroker && inScope) && !k.HasTransition(f.Scope, only) {
 		return nil, false
 	}
 	l := newLine(e, t)

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -41,9 +43,11 @@ func (l *Line) Lost() int { return l.counts[leaderLost] }
 
 // Effects returns the second half of the sentence, or "".
 func (l *Line) Effects() string {
-	var parts []string
+	parts := l.problemsText()
 	if l.beginsDeletion() {
 		parts = append(parts, "its replicas were taken offline")
+	} else if n := l.counts[stateRead]; l.TookOver && n > 0 && n == l.total() {
+		parts = append(parts, "it loaded "+humanize.Counted(n, "partition")+" from ZooKeeper, and no leader changed")
 	} else if changed := l.changesText(); changed != "" {
 		parts = append(parts, changed)
 	}
@@ -73,6 +77,28 @@ func (l *Line) Effects() string {
 		return l.transitionsText()
 	}
 	return strings.Join(parts, "; ")
+}
+
+// problemsText names the line's problems, or counts them if they are many.
+func (l *Line) problemsText() []string {
+	if n := len(l.Problems) + l.MoreProblems; n > 2 {
+		if ended := len(slicesx.Filter(l.Problems, func(p controller.Problem) bool { return p.Ended })); ended == n {
+			return []string{humanize.Counted(n, "problem") + " ended"}
+		}
+		return []string{humanize.Counted(n, "problem")}
+	}
+	return slicesx.Map(l.Problems, func(p controller.Problem) string {
+		if p.Ended {
+			return p.String()
+		}
+		return p.Subject + " " + string(p.Outcome)
+	})
+}
+
+// ListedProblems returns the problems that stand below the sentence.
+func (l *Line) ListedProblems() []controller.Problem {
+	told := slicesx.Filter(l.Problems, func(p controller.Problem) bool { return !p.Ended })
+	return told[:min(len(told), 3)]
 }
 
 func (l *Line) transitionsText() string {
@@ -147,8 +173,10 @@ func (l *Line) Inferred() bool { return l.Cause != nil && l.Cause.Inferred }
 func (l *Line) Tone() string {
 	left, joined := l.BrokerChanges()
 	switch {
-	case l.Error != "" || len(l.Failures) > 0:
+	case l.Error != "" || len(l.Failures) > 0 || l.has(controller.Refused, controller.Ignored):
 		return "bad"
+	case l.has(controller.Waits, controller.Accepted) && (l.beginsDeletion() || l.Lost() == 0):
+		return "warn"
 	case l.beginsDeletion():
 		return "plain"
 	case l.counts[leaderLost]+l.counts[uncleanLeader] > 0:

@@ -6,6 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -98,6 +99,19 @@ type Call struct {
 	Fence int32    `json:"fence,omitempty"`
 	Error string   `json:"error,omitempty"` // if set, the rows have the code "unknown"
 	Is    []string `json:"is,omitempty"`    // the kinds of Error
+}
+
+// AnnouncementEvent is the Event of an Announcement.
+const AnnouncementEvent = "IsrAnnouncement"
+
+// Announcement is a batch of ISR changes that a leader has announced in /isr_change_notification.
+type Announcement struct {
+	Time       time.Time      `json:"time"`
+	Event      string         `json:"event"`
+	Broker     kafka.BrokerID `json:"broker"`
+	Changes    int            `json:"changes"`
+	ReleasedBy isrnotify.Rule `json:"released_by"`
+	Run        string         `json:"run"`
 }
 
 // ISRChange is a confirmed change of an ISR as its leader saw it.

@@ -11,16 +11,17 @@ import (
 	"slices"
 )
 
-// Entry is one item of a record file. Exactly one of Header, Event, ISR, Gap and Warning is set.
+// Entry is one item of a record file. Exactly one of Header, Event, ISR, Announcement, Gap and Warning is set.
 type Entry struct {
 	Line int    // where it ends, from 1
 	Run  string // "" in form 1
 
-	Header  *Header
-	Event   *Event
-	ISR     *ISRChange
-	Gap     int    // the number of events that were not recorded here
-	Warning string // why a line or an event was skipped
+	Header       *Header
+	Event        *Event
+	ISR          *ISRChange
+	Announcement *Announcement
+	Gap          int    // the number of events that were not recorded here
+	Warning      string // why a line or an event was skipped
 }
 
 // maxEvent limits the lines of one event together, and its packed rows once they are unpacked.
@@ -91,6 +92,8 @@ func (r *Reader) parse(line []byte) error {
 	case l.Record.Event == "IsrChange" && l.Seq == 0: // its cause is text, so err is set
 		err = json.Unmarshal(line, &e.ISR)
 	case err != nil:
+	case l.Record.Event == AnnouncementEvent && l.Seq == 0:
+		err = json.Unmarshal(line, &e.Announcement)
 	case l.Form > 0:
 		err = json.Unmarshal(line, &e.Header)
 	case l.Gap > 0:

@@ -69,7 +69,17 @@ func (w *Writer) PutEvent(e *Event) { w.put(e.Weight(), e.Encode) }
 // PutISRChange is like PutEvent for a change that a leader made. It sets c.Event and c.Run.
 func (w *Writer) PutISRChange(c ISRChange) {
 	c.Event, c.Run = "IsrChange", w.run
-	line, err := json.Marshal(c)
+	w.putLine(c)
+}
+
+// PutAnnouncement is like PutEvent for a leader's announcement. It sets a.Event and a.Run.
+func (w *Writer) PutAnnouncement(a Announcement) {
+	a.Event, a.Run = AnnouncementEvent, w.run
+	w.putLine(a)
+}
+
+func (w *Writer) putLine(v any) {
+	line, err := json.Marshal(v)
 	w.put(2*len(line), func(emit func([]byte) error) error {
 		if err != nil {
 			return err

@@ -47,6 +47,9 @@ func newBuilder(began time.Time) *builder {
 }
 
 func (b *builder) apply(e *event) {
+	if e.IsNote() {
+		return // it says nothing about znodes
+	}
 	b.from = &source{seq: e.RingSeq, run: e.Run, start: e.Time, end: e.Time.Add(time.Duration(e.Micros) * time.Microsecond)}
 	b.from.zxid, _ = strconv.ParseInt(e.Zxid, 0, 64)
 	if e.rows == nil {

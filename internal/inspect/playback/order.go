@@ -20,7 +20,7 @@ func inOrder[T any](all []T, event func(T) *timeline.Event) []T {
 	all = slices.DeleteFunc(all, func(item T) bool {
 		e := event(item)
 		id := identity{run: e.Run, seq: e.Seq, nanos: e.Time.UnixNano()}
-		if e.Seq == 0 { // a leader's report
+		if e.Seq == 0 && !e.IsNote() { // a leader's report
 			c := &e.Changes[0]
 			id.topic, id.partition, id.isrSize = c.Topic, c.Partition, len(c.To.ISR)
 		}

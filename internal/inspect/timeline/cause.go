@@ -140,6 +140,8 @@ func (e *Event) Trigger() string {
 		return fmt.Sprintf("a timer of %s set by event %d", c.Timer, c.SetBy)
 	case c.Own:
 		return fmt.Sprintf("queued by event %d", c.SetBy)
+	case e.Name == controller.Clearance{}.Name():
+		return "it checked whether it may lead the cluster"
 	}
 	return e.Cause.Process
 }

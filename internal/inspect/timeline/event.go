@@ -45,31 +45,34 @@ const unknown = -1
 
 // Event is an event of a controller, an ISR change of a leader, a note, or a transaction of ZooKeeper.
 type Event struct {
-	RingSeq    uint64            `json:"ring_seq,omitempty"` // counts the events of a Ring, over all its runs
-	Source     string            `json:"source"`
-	Run        string            `json:"run,omitempty"`
-	Seq        uint64            `json:"seq,omitempty"` // 0 in a leader's own report
-	Zxid       string            `json:"zxid,omitempty"`
-	Time       time.Time         `json:"time"`
-	Micros     int64             `json:"micros,omitempty"`
-	Name       string            `json:"event"`
-	Controller kafka.BrokerID    `json:"controller"` // -1 if unknown
-	Epoch      int32             `json:"controller_epoch,omitempty"`
-	Cause      *controller.Cause `json:"cause,omitempty"`
-	Because    string            `json:"because"`
-	Brokers    []kafka.BrokerID  `json:"brokers,omitempty"` // that joined, left, restarted, asked or answered
-	Left       []kafka.BrokerID  `json:"left,omitempty"`
-	Joined     []kafka.BrokerID  `json:"joined,omitempty"`
-	Reads      []Read            `json:"reads,omitempty"` // the first few
-	MoreReads  int               `json:"omitted_reads,omitempty"`
-	Writes     []Write           `json:"writes,omitempty"` // other than Changes
-	Requests   []Request         `json:"requests,omitempty"`
-	Failures   []Failure         `json:"failures,omitempty"`
-	Error      string            `json:"error,omitempty"`
-	Resigned   bool              `json:"resigned,omitempty"` // the controller gave up its role in this event
-	TookOver   bool              `json:"-"`                  // it won its election in this event
-	Omitted    int               `json:"omitted_changes,omitempty"`
-	Changes    []Change          `json:"changes,omitempty"`
+	RingSeq      uint64               `json:"ring_seq,omitempty"` // counts the events of a Ring, over all its runs
+	Source       string               `json:"source"`
+	Run          string               `json:"run,omitempty"`
+	Seq          uint64               `json:"seq,omitempty"` // 0 in a leader's own report
+	Zxid         string               `json:"zxid,omitempty"`
+	Time         time.Time            `json:"time"`
+	Micros       int64                `json:"micros,omitempty"`
+	Name         string               `json:"event"`
+	Controller   kafka.BrokerID       `json:"controller"` // -1 if unknown
+	Epoch        int32                `json:"controller_epoch,omitempty"`
+	Cause        *controller.Cause    `json:"cause,omitempty"`
+	Because      string               `json:"because"`
+	Brokers      []kafka.BrokerID     `json:"brokers,omitempty"` // that joined, left, restarted, asked or answered
+	Left         []kafka.BrokerID     `json:"left,omitempty"`
+	Joined       []kafka.BrokerID     `json:"joined,omitempty"`
+	Reads        []Read               `json:"reads,omitempty"` // the first few
+	MoreReads    int                  `json:"omitted_reads,omitempty"`
+	Writes       []Write              `json:"writes,omitempty"` // other than Changes
+	Requests     []Request            `json:"requests,omitempty"`
+	Failures     []Failure            `json:"failures,omitempty"`
+	Problems     []controller.Problem `json:"problems,omitempty"`
+	MoreProblems int                  `json:"omitted_problems,omitempty"`
+	Error        string               `json:"error,omitempty"`
+	Resigned     bool                 `json:"resigned,omitempty"` // the controller gave up its role in this event
+	TookOver     bool                 `json:"-"`                  // it won its election in this event
+	Orderly      bool                 `json:"-"`                  // it is a step of a controlled shutdown of brokers
+	Omitted      int                  `json:"omitted_changes,omitempty"`
+	Changes      []Change             `json:"changes,omitempty"`
 
 	transition.List // of the state machines
 
@@ -161,7 +164,8 @@ func changeOf(d *controller.Decision) Change {
 
 func eventOf(rec *controller.Record, source, run string, id kafka.BrokerID) Event {
 	e := Event{Source: source, Run: run, Seq: rec.Seq, Time: rec.Time, Micros: rec.Micros, Name: rec.Event,
-		Controller: id, Epoch: rec.Epoch, Cause: rec.Cause, Error: rec.Error, Requests: make([]Request, len(rec.Requests))}
+		Controller: id, Epoch: rec.Epoch, Cause: rec.Cause, Error: rec.Error, Problems: rec.Problems, MoreProblems: rec.OmittedProblems,
+		Requests: make([]Request, len(rec.Requests))}
 	for i, r := range rec.Requests {
 		e.Requests[i] = Request{r.Kind, kafka.BrokerID(r.To), r.Partitions, r.Omitted}
 	}
@@ -181,7 +185,7 @@ func (e *Event) isPeriodic() bool { return e.Name == events.AutoPreferredElectio
 
 // idle reports whether the event had no effect and no error.
 func (e *Event) idle() bool {
-	return !e.IsNote() && len(e.Changes)+len(e.Writes)+len(e.Requests)+len(e.Failures)+e.List.Total() == 0 && e.Error == "" && (len(e.Brokers) == 0 || e.IsAnswer())
+	return !e.IsNote() && len(e.Changes)+len(e.Writes)+len(e.Requests)+len(e.Failures)+len(e.Problems)+e.List.Total() == 0 && e.Error == "" && (len(e.Brokers) == 0 || e.IsAnswer())
 }
 
 // inOrder sorts events by time, and drops those that were read twice.

@@ -1,13 +1,16 @@
 package timeline
 
-import "github.com/zkcontroller/zkcontroller/zkpaths"
+import (
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
 
 // byName has, for each of Kafka's event names, its subject and what must have happened.
 var byName = map[string]struct{ subject, words string }{
 	"Startup":                            {"controller", "a candidate for controller started"},
 	"ControllerChange":                   {"controller", "/controller changed"},
 	"Reelect":                            {"controller", "/controller was deleted"},
-	"Clearance":                          {"controller", "a candidate for controller checked the brokers' settings"},
+	"Clearance":                          {"controller", "a candidate checked whether it may be the controller"},
 	"Expire":                             {"controller", "a controller's session ended"},
 	"ShutdownEventThread":                {"controller", "a controller is shutting down"},
 	"BrokerChange":                       {"broker", "the registered brokers changed"},
@@ -37,6 +40,7 @@ var byName = map[string]struct{ subject, words string }{
 	"IsrChangeNotification":              {"isr", "a leader announced its ISR changes to the controller"},
 	"AlterPartitionReceived":             {"isr", "a leader asked the controller to change an ISR"},
 	ISRChangeEvent:                       {"isr", "a leader changed an ISR"},
+	eventlog.AnnouncementEvent:           {"isr", "a leader announced its ISR changes"},
 	FaultEvent:                           {"fault", "a fault was injected"},
 	GroupEvent:                           {"group", "a consumer group changed"},
 }

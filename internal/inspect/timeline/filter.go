@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -46,6 +47,15 @@ func (s Scope) HasName(partition string) bool {
 	return err == nil && s.has(tp)
 }
 
+// HasProblem reports whether a problem concerns the scope.
+func (s Scope) HasProblem(p controller.Problem) bool {
+	if s.Topic == "" {
+		return true
+	}
+	wholeTopic := s.Partition == nil || len(p.Partitions) == 0
+	return p.Topic != "" && s.hasTopic(p.Topic) && (wholeTopic || slices.Contains(p.Partitions, *s.Partition))
+}
+
 // narrow reduces e to what concerns the scope, and reports whether anything does.
 func (s Scope) narrow(e *Event) bool {
 	if s.Topic == "" {
@@ -54,6 +64,7 @@ func (s Scope) narrow(e *Event) bool {
 	e.Changes = slicesx.Filter(e.Changes, func(c Change) bool { return s.has(c.Name()) })
 	e.List = s.transitionsIn(&e.List)
 	e.Failures = slicesx.Filter(e.Failures, func(f Failure) bool { return s.HasName(f.Partition) })
+	e.Problems = slicesx.Filter(e.Problems, s.HasProblem)
 	e.Writes = slicesx.Filter(e.Writes, func(w Write) bool {
 		if s.Partition != nil {
 			return w.Op == "delete" && w.Path == zkpaths.TopicPath(s.Topic)
@@ -68,7 +79,7 @@ func (s Scope) narrow(e *Event) bool {
 		}
 	}
 	e.Requests = requests
-	return len(e.Changes)+len(e.Failures)+len(e.Writes)+len(e.Requests)+len(e.Transitions) > 0
+	return len(e.Changes)+len(e.Failures)+len(e.Problems)+len(e.Writes)+len(e.Requests)+len(e.Transitions) > 0
 }
 
 // implies reports whether a request whose partitions are not listed presumably carries a change of its event.
@@ -110,20 +121,23 @@ func (f *Filter) narrow(e *Event) bool {
 		return slices.Contains(c.Replicas, id) || slices.Contains(c.To.ISR, id) || c.From != nil && slices.Contains(c.From.ISR, id)
 	})
 	e.Requests = slicesx.Filter(e.Requests, func(r Request) bool { return r.To == id })
+	e.Problems = slicesx.Filter(e.Problems, func(p controller.Problem) bool { return slices.Contains(p.Brokers, id) })
 	e.List = e.transitionsOn(id)
-	return len(e.Changes)+len(e.Transitions) > 0 || slices.ContainsFunc(e.Requests, func(r Request) bool { return f.All || r.Kind != control.UpdateMetadataKey.String() })
+	return len(e.Changes)+len(e.Problems)+len(e.Transitions) > 0 || slices.ContainsFunc(e.Requests, func(r Request) bool { return f.All || r.Kind != control.UpdateMetadataKey.String() })
 }
 
 // Selection is a Sink that keeps the events that pass a filter.
 type Selection struct {
 	Filter
 	Inventory
-	kept []Event
+	kept    []Event
+	lasting lastingEvents
 }
 
 // Add implements Sink.
 func (s *Selection) Add(e Event) {
 	s.Inventory.Add(e)
+	s.lasting.add(&e)
 	if s.narrow(&e) && s.inTime(e) {
 		s.kept = append(s.kept, e)
 	}

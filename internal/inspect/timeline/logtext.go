@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"regexp"
 	"strings"
@@ -11,11 +12,17 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Event logs hold three things only as text: an event's error, a leader's report, and the cause of an imported
+// Event logs hold some things only as text: errors, a leader's report, and the cause of an imported
 // transaction. The format is released, so this file reads them. No other code needs to look into a sentence.
 
 // Fenced reports whether ZooKeeper refused the event's writes because another controller had been elected.
 func (e *Event) Fenced() bool { return strings.Contains(e.Error, zkpaths.ErrControllerMoved.Error()) }
+
+// Interrupted reports whether the event failed only because its process was told to stop.
+func (e *Event) Interrupted() bool { return strings.HasSuffix(e.Error, context.Canceled.Error()) }
+
+// NoCandidate reports whether the failure is an election that found no replica to choose.
+func (f Failure) NoCandidate() bool { return strings.Contains(f.Error, "can be elected") }
 
 // LeaderReport returns a leader's own words about its ISR change, without abbreviations, or "" for other events.
 func (e *Event) LeaderReport() string {

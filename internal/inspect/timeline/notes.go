@@ -1,8 +1,12 @@
 package timeline
 
 import (
+	"fmt"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -12,8 +16,24 @@ const (
 	GroupEvent = "GroupChange" // a consumer group began or ended a rebalance
 )
 
-// IsNote reports whether the event is a FaultEvent or a GroupEvent.
-func (e *Event) IsNote() bool { return e.Name == FaultEvent || e.Name == GroupEvent }
+// IsNote reports whether the event is a FaultEvent, a GroupEvent or a leader's announcement.
+func (e *Event) IsNote() bool {
+	return e.Name == FaultEvent || e.Name == GroupEvent || e.Name == eventlog.AnnouncementEvent
+}
+
+func announcementEvent(a *eventlog.Announcement, source string) Event {
+	return Event{Source: source, Run: a.Run, Time: a.Time, Name: eventlog.AnnouncementEvent, Controller: unknown,
+		Because: AnnouncementText(a.Broker, a.Changes, a.ReleasedBy), Brokers: []kafka.BrokerID{a.Broker}}
+}
+
+// AnnouncementText says that a leader has announced its ISR changes, and which rule released them.
+func AnnouncementText(leader kafka.BrokerID, changes int, by isrnotify.Rule) string {
+	cause := "the linger ended"
+	if by == isrnotify.ByMaxDelay {
+		cause = "the maximum delay had passed"
+	}
+	return fmt.Sprintf("broker %d announced %s (%s)", leader, humanize.Counted(changes, "ISR change"), cause)
+}
 
 // Note adds a FaultEvent or a GroupEvent that concerns the given brokers.
 func (r *Ring) Note(name, sentence string, brokers ...kafka.BrokerID) {

@@ -36,6 +36,8 @@ func (c *converter) convert(file string, entry *eventlog.Entry, to Sink) {
 		c.ids[entry.Run] = entry.Header.Options.ID
 	case entry.ISR != nil:
 		to.Add(isrEvent(entry.ISR, FromRecord))
+	case entry.Announcement != nil:
+		to.Add(announcementEvent(entry.Announcement, FromRecord))
 	case entry.Event != nil:
 		to.Add(c.event(entry.Event))
 	default:
@@ -67,6 +69,7 @@ func (c *converter) event(rec *eventlog.Event) Event {
 	}
 	e.addTransitions(rec)
 	addAbout(&e, rec.About)
+	c.roster.noteShutdown(&e, &rec.Record, e.Brokers)
 	e.addCause()
 	return e
 }

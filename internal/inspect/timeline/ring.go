@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 )
 
@@ -19,7 +20,7 @@ const (
 // Ring keeps the latest events of a process in memory. It is safe for concurrent use.
 //
 // A returning broker causes an event for each ISR that it joins. So that these cannot displace the elections
-// that came before, faults and events that changed a leader have a queue of their own. The larger queue
+// that came before, faults, lasting problems and changes of leaders have a queue of their own. The larger queue
 // loses its oldest.
 type Ring struct {
 	started             time.Time
@@ -30,6 +31,8 @@ type Ring struct {
 	mu                sync.Mutex
 	elections, others queue
 	last              uint64
+	unresolved        unresolved // outlives the events that it came from
+	roles             roles
 	grown             chan struct{} // nil unless somebody waits
 }
 
@@ -63,7 +66,7 @@ func (r *Ring) put(k *Kept, election bool) (seq uint64) {
 }
 
 func (r *Ring) store(k *Kept) (seq uint64) {
-	const fixed, perRow = 736, 56 // a Kept with its Cause; a Request, Read, Write, Failure or Count
+	const fixed, perRow = 768, 56 // a Kept with its Cause; a Request, Read, Write, Failure or Count
 	e := &k.event
 	k.bytes = fixed + k.changes.bytes + perRow*len(e.Requests) + 8*len(e.Brokers) + len(e.Because) + len(e.Summary) + len(e.Error)
 	if k.steps != nil {
@@ -78,6 +81,9 @@ func (r *Ring) store(k *Kept) (seq uint64) {
 	for _, f := range e.Failures {
 		k.bytes += perRow + len(f.Partition) + len(f.Error)
 	}
+	for _, p := range e.Problems {
+		k.bytes += 4*perRow + len(p.Subject) + len(p.Reason) + len(p.Remedy) + 4*len(p.Partitions)
+	}
 	if e.Cause != nil {
 		k.bytes += len(e.Cause.Path)
 	}
@@ -85,8 +91,10 @@ func (r *Ring) store(k *Kept) (seq uint64) {
 	defer r.mu.Unlock()
 	r.last++
 	e.RingSeq = r.last
+	r.unresolved.apply(e)
+	r.roles.apply(e)
 	q := &r.others
-	if k.election || e.Name == FaultEvent {
+	if k.election || e.Name == FaultEvent || slices.ContainsFunc(e.Problems, func(p controller.Problem) bool { return p.Key != "" }) {
 		q = &r.elections
 	}
 	q.items, q.bytes = append(q.items, k), q.bytes+k.bytes
@@ -199,6 +207,9 @@ func (k *Kept) Changes(s Scope) iter.Seq[*Change] {
 
 // ISRChanged adds a leader's report.
 func (r *Ring) ISRChanged(c eventlog.ISRChange) { r.Add(isrEvent(&c, FromAdmin)) }
+
+// Announced adds a leader's announcement.
+func (r *Ring) Announced(a eventlog.Announcement) { r.Add(announcementEvent(&a, FromAdmin)) }
 
 // listedRows is how many writes and failures of an event a ring keeps.
 const listedRows = 1000

@@ -14,10 +14,11 @@ import (
 // Roster follows the registered brokers from event to event. The controllers of a process share one, so that
 // a new controller knows which brokers left with its predecessor.
 type Roster struct {
-	mu      sync.Mutex
-	brokers map[kafka.BrokerID]int64 // their epochs, or 0; nil if unknown
-	epoch   int32                    // of the controller that listed them
-	at      time.Time
+	mu       sync.Mutex
+	brokers  map[kafka.BrokerID]int64 // their epochs, or 0; nil if unknown
+	epoch    int32                    // of the controller that listed them
+	at       time.Time
+	stopping map[kafka.BrokerID]bool // that have asked for a controlled shutdown
 }
 
 // listsBrokers reports whether an event lists the brokers: a BrokerChange, or the first after a controller epoch.
@@ -45,8 +46,34 @@ func (r *Roster) update(e *Event, now map[kafka.BrokerID]int64) {
 		e.Joined = note(now, func(id kafka.BrokerID) bool { _, ok := r.brokers[id]; return !ok })
 		note(now, func(id kafka.BrokerID) bool { return r.brokers[id] > 0 && now[id] > r.brokers[id] }) // restarted
 	}
+	e.Orderly = len(e.Brokers) > 0 && len(e.Joined) == 0 && !slices.ContainsFunc(e.Brokers, func(id kafka.BrokerID) bool { return !r.stopping[id] })
+	for _, id := range e.Brokers {
+		delete(r.stopping, id)
+	}
 	e.TookOver = e.Name != events.BrokerChange{}.Name()
 	r.brokers, r.epoch, r.at = now, e.Epoch, e.Time
+}
+
+// noteShutdown marks a ControlledShutdown as orderly, and remembers who has asked. It also marks a BrokerChange that
+// finds no witness because all brokers are shutting down.
+func (r *Roster) noteShutdown(e *Event, rec *controller.Record, asked []kafka.BrokerID) {
+	isRequest, isHeld := e.Name == events.ControlledShutdown{}.Name(), rec.NoBrokerAnswered && e.Name == events.BrokerChange{}.Name()
+	if !isRequest && !isHeld {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if isHeld {
+		e.Orderly = e.Orderly || len(r.brokers) > 0 && len(r.stopping) >= len(r.brokers)
+		return
+	}
+	if r.stopping == nil {
+		r.stopping = map[kafka.BrokerID]bool{}
+	}
+	for _, id := range asked {
+		r.stopping[id] = true
+	}
+	e.Orderly = true
 }
 
 // Describer turns the records of one running controller into events. Use it only on the event loop.
@@ -75,5 +102,6 @@ func (d *Describer) Event(rec *controller.Record) Event {
 		}
 		d.roster.update(&e, now)
 	}
+	d.roster.noteShutdown(&e, rec, rec.ShuttingDown)
 	return e
 }

@@ -41,6 +41,10 @@ func (t *Table) Print(w io.Writer, all []Event) error {
 				line(text(i))
 			}
 		}
+		list(len(e.Problems), "problem", func(i int) string { return ProblemText(e.Problems[i]) })
+		if e.MoreProblems > 0 {
+			line("the controller's log counts " + humanize.Counted(e.MoreProblems, "more problem"))
+		}
 		list(len(e.Changes), "change", func(i int) string { return e.Changes[i].text() })
 		for _, text := range transitionLines(&e.List, t.Full) {
 			line(text)
@@ -53,6 +57,23 @@ func (t *Table) Print(w io.Writer, all []Event) error {
 		if e.Error != "" {
 			line("error: " + e.Error)
 		}
+	}
+	return out.Flush()
+}
+
+// PrintUnresolved writes the problems that still last, if there are any.
+func (t *Table) PrintUnresolved(w io.Writer, all []Unresolved) error {
+	if len(all) == 0 {
+		return nil
+	}
+	out := bufio.NewWriter(w)
+	out.WriteString("== unresolved\n")
+	for i, u := range all {
+		if i == 3*tableRows && !t.Full {
+			fmt.Fprintf(out, "%sand %d more (--all lists them)\n", tableIndent, len(all)-i)
+			break
+		}
+		out.WriteString(report.Wrap(fmt.Sprintf("%s %5d  ", u.Since.Local().Format(clockLayout), u.Seq), tableIndent+"  ", ProblemText(u.Problem)))
 	}
 	return out.Flush()
 }

@@ -132,6 +132,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 	if err != nil {
 		return nil, err
 	}
+	o.notes.file = recorder.file
 	if o.access == nil {
 		if o.access, err = startAccessControl(ctx, o.Security, listenerNames(o.Brokers...), o.ZooKeeper, o.Log); err != nil {
 			recorder.close()

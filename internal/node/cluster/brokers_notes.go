@@ -8,6 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -19,8 +20,9 @@ import (
 // whole cluster is reported by no broker. So a fault is expected from when it is requested, and noted by
 // whichever comes first: the broker's report, any other event, or the operation's success.
 type notes struct {
-	ring    *timeline.Ring // may be nil
-	cluster *Cluster       // may be nil
+	ring    *timeline.Ring   // may be nil
+	cluster *Cluster         // may be nil
+	file    *eventlog.Writer // may be nil; it gets only the announcements
 
 	mu       sync.Mutex
 	expected []*expectedFault
@@ -59,6 +61,16 @@ func (n *notes) add(event, sentence string, ids ...kafka.BrokerID) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.put(event, sentence, ids...)
+}
+
+// announced adds a leader's announcement to the ring and the event log.
+func (n *notes) announced(a eventlog.Announcement) {
+	if n.file != nil {
+		n.file.PutAnnouncement(a)
+	}
+	if n.ring != nil {
+		n.ring.Announced(a)
+	}
 }
 
 // putFault notes f unless that was done before. It needs n.mu.

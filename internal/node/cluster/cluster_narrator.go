@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -121,6 +122,7 @@ func (c *Cluster) narrate(report func(*Narrator)) {
 
 // ISRChangesAnnounced is called by the broker's loop.
 func (e *brokerNode) ISRChangesAnnounced(changes int, by isrnotify.Rule) {
+	e.notes.announced(eventlog.Announcement{Time: time.Now(), Broker: e.node.ID(), Changes: changes, ReleasedBy: by})
 	if e.handover != nil {
 		e.handover.narrate(func(n *Narrator) { n.ISRChangesAnnounced(e.node.ID(), changes, by) })
 	}

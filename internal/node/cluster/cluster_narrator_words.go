@@ -1,12 +1,12 @@
 package cluster
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
@@ -21,12 +21,7 @@ func (n *Narrator) ISRChanged(tp kafka.TopicPartition, change brokers.ISRChange)
 
 // ISRChangesAnnounced adds nothing to the timeline, where tests would find other lines whenever their timing differs.
 func (n *Narrator) ISRChangesAnnounced(leader kafka.BrokerID, changes int, by isrnotify.Rule) {
-	cause := "the linger ended"
-	if by == isrnotify.ByMaxDelay {
-		cause = "the maximum delay had passed"
-	}
-	n.pass(Line{Time: time.Now(), Event: "announcement",
-		Message: fmt.Sprintf("broker %d announced %s (%s)", leader, humanize.Counted(changes, "ISR change"), cause)})
+	n.pass(Line{Time: time.Now(), Event: "announcement", Message: timeline.AnnouncementText(leader, changes, by)})
 }
 
 func (n *Narrator) leadershipChanged(change LeadershipChange) {
@@ -38,6 +33,13 @@ func (n *Narrator) leadershipChanged(change LeadershipChange) {
 		parts = append(parts, "ISR "+listChange(from, to))
 	}
 	n.Put("partition", "%s: %s (%s)", change.Partition, strings.Join(parts, ", "), change.Cause)
+}
+
+// problem leaves out what a broker refuses because of the fault "answer", which dev reports as that fault.
+func (n *Narrator) problem(p controller.Problem) {
+	if p.Outcome != controller.Refused || !slices.ContainsFunc(p.Brokers, n.Refuses) {
+		n.Put("problem", "%s", timeline.ProblemText(p))
+	}
 }
 
 func (n *Narrator) tookOver(id kafka.BrokerID) { n.Put("controller", "controller %d took over", id) }

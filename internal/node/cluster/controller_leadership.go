@@ -124,6 +124,9 @@ func (o *leadershipObserver) Handled(rec controller.Record) {
 	for _, tp := range slices.SortedFunc(maps.Keys(o.completed), kafka.TopicPartition.Compare) {
 		o.narrate(func(n *Narrator) { n.ReassignmentCompleted(tp, o.completed[tp]) })
 	}
+	for _, p := range rec.Problems {
+		o.narrate(func(n *Narrator) { n.problem(p) })
+	}
 	for tp := range decided {
 		o.isrOrder.release(tp)
 	}
