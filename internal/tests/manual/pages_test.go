@@ -29,6 +29,8 @@ func TestFirstStepsWithDev(t *testing.T) {
 
 func TestBadNight(t *testing.T) { followWithDev(t, "docs/bad-night.md", Read(t, "docs/bad-night.md")) }
 
+func TestWatchedZnodes(t *testing.T) { followWithDev(t, "docs/znodes.md", Read(t, "docs/znodes.md")) }
+
 func TestTutorialWithKcat(t *testing.T) {
 	testenv.Require(t, testenv.Kcat)
 	dev := followWithDev(t, "docs/tutorial-isr.md", Read(t, "docs/tutorial-isr.md"))
