@@ -40,14 +40,23 @@ func (f *facts) byBroker(pick func(partition) ids) iter.Seq2[kafka.BrokerID, []p
 
 func (f *facts) absentReplicas(p partition) ids { return slicesx.Filter(f.established(p), f.absent) }
 
-// lived reports whether a broker once ran, or an unreadable node might show that.
-func (c *check) lived(id kafka.BrokerID) bool {
-	return id >= 0 && (!c.whole || c.broker(id).lived || slices.Contains(c.Seen, id) || c.cluster.BrokerConfigs[humanize.Number(id)] != nil || c.Since != nil && c.Since.Broker(id) != nil)
+// lived reports whether a broker with replicas of ps seems to have run, or an unreadable node might show that.
+func (c *check) lived(id kafka.BrokerID, ps []partition) bool {
+	known := c.broker(id).lived || slices.Contains(c.Seen, id) || c.cluster.BrokerConfigs[humanize.Number(id)] != nil || c.Since != nil && c.Since.Broker(id) != nil
+	// Partitions without a state have a finding of their own, which allows for both cases.
+	hidden := !c.whole && slices.ContainsFunc(ps, func(p partition) bool { return p.State.Status != zkmeta.Missing })
+	return id >= 0 && (known || hidden || slices.ContainsFunc(ps, c.mayHaveShrunk))
+}
+
+// mayHaveShrunk reports whether a partition's state was rewritten after its topic was last written, which is
+// the only trace that a follower leaves when it dies. A mistyped id is missing from the ISR from the start.
+func (c *check) mayHaveShrunk(p partition) bool {
+	return c.hasStats && p.hasState() && p.State.Stat.Version > 0 && p.State.Stat.Mzxid > p.topic.Stat.Mzxid
 }
 
 func findBrokerDown(c *check) {
 	for id, ps := range c.byBroker(c.absentReplicas) {
-		if c.lived(id) && c.holds(humanize.Broker(id), 0) {
+		if c.lived(id, ps) && c.holds(humanize.Broker(id), 0) {
 			d := c.add(humanize.Broker(id), "not registered; it has replicas of %s: %s", humanize.Counted(len(ps), "partition"), humanize.List(names(ps)))
 			d.example(ps[0]).remedy("it can come back with its disks", "start it")
 			c.replaceBroker(d, "its disks are gone for good", id, ps)
@@ -57,8 +66,11 @@ func findBrokerDown(c *check) {
 
 func findUnknownBroker(c *check) {
 	for id, ps := range c.byBroker(c.absentReplicas) {
+		if c.lived(id, ps) {
+			continue
+		}
 		ps = slicesx.Filter(ps, func(p partition) bool {
-			return !c.lived(id) && !c.neverLed(p) && c.holds(p.String(), int64(id), p.topic.Name)
+			return !c.neverLed(p) && c.holds(p.String(), int64(id), p.topic.Name)
 		})
 		if ps != nil {
 			d := c.addAll(names(ps), "broker %d has a replica but is not registered; it is down, or the id is wrong", id)

@@ -46,7 +46,7 @@ func findNoController(c *check) {
 	if c.cluster.Controller.Status == zkmeta.Missing && len(c.cluster.Brokers) > 0 && c.holdsAt(zkpaths.Controller) {
 		c.add(zkpaths.Controller, "there is no controller for %s, so no leader is elected and no topic changes", humanize.Counted(len(c.cluster.Brokers), "registered broker")).
 			remedy("there is a finding about "+zkpaths.ControllerEpoch+" or "+zkpaths.Migration, "repair that first").
-			remedy("there is none", `read the brokers' controller.log; start a Kafka broker or "zkcontroller run"`)
+			remedy("there is none", `start the server that runs "zkcontroller run", or a Kafka broker; if one is running, read its log (Kafka's is controller.log)`)
 	}
 }
 

@@ -102,7 +102,8 @@ type facts struct {
 // brokerFacts is what the partitions say about a broker id.
 type brokerFacts struct {
 	firstTopic *zkmeta.Topic // that assigns it a replica
-	lived      bool          // it is in an ISR, leads, or has replicas of several topics
+	firstLed   *zkmeta.Topic // the same, of a partition that has a state
+	lived      bool          // it is in an ISR, leads, or several topics have it in a partition with a state
 	lastInSync int64         // the zxid of the newest state that has it in the ISR
 	leads      int
 	peer       *brokerFacts // towards the representative of its group; see isolation.go
@@ -154,7 +155,10 @@ func (f *facts) count(p partition) {
 	for _, id := range p.Replicas {
 		b := f.broker(id)
 		b.firstTopic = cmp.Or(b.firstTopic, p.topic)
-		b.lived = b.lived || b.firstTopic != p.topic
+		if p.State.Status != zkmeta.Missing { // a partition that never had a leader says nothing about its brokers
+			b.firstLed = cmp.Or(b.firstLed, p.topic)
+			b.lived = b.lived || b.firstLed != p.topic
+		}
 	}
 	if p.Leader() != kafka.NoLeader {
 		b := f.broker(p.Leader())

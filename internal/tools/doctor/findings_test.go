@@ -111,7 +111,15 @@ var scenarios = []struct {
 	{"D-005", func(g tree) { g.stateless("[14]") }, "e no-leader-yet|load-0|14"},
 	{"D-006", func(g tree) { g.stateless("[12]") }, "e election-overdue|load-0|12"},
 	{"D-007", func(g tree) { g.Topic("log", ids{14, 12}, ids{13, 11}) }, "e broker-down|broker 14|1 partition; e election-overdue|log-0|12"},
-	{"D-008", func(g tree) { g.replace(logPath, "[11,12]", "[11,14]"); g.State("log", 0, 11, 11) }, "e unknown-broker|log-0|14"},
+	{"D-008", func(g tree) { g.State("log", 0, 11, 11); g.replace(logPath, "[11,12]", "[11,14]") }, "e unknown-broker|log-0|14"},
+	{"an id is mistyped in a new topic", func(g tree) { g.onePartition("solo", "11,14", 11, 11) }, "e unknown-broker|solo-0|14"},
+	{"a follower of one topic has died", func(g tree) { g.Topic("solo", ids{11, 14}); g.State("solo", 0, 11, 11) }, "e broker-down|broker 14|1 partition"},
+	{"ids are mistyped in two topics that never had a leader", func(g tree) {
+		g.stateless("[7,8]")
+		g.text("/brokers/topics/lode", `{"partitions":{"0":[7,8]}}`)
+	}, "e no-leader-yet|load-0|[7,8]"},
+	{"ids are mistyped beside an unreadable topic", func(g tree) { g.stateless("[7,8]"); g.text(logPath, "{") },
+		"e invalid-json|" + logPath + "|JSON; e no-leader-yet|load-0|[7,8]"},
 	{"D-009", func(g tree) {
 		g.State("pay", 0, 11, 11)
 		g.State("log", 0, 11, 11)

@@ -104,7 +104,9 @@ func leavesNoTrace(c *cluster) {
 	p := c.produce("lone")
 	awaitPage := c.openDashboard()
 	c.kill(4)
-	awaitPage("broker-down") // unlike doctor, the dashboard has seen the broker
+	c.diagnose("broker-down broker 4")
+	c.edit("/brokers/topics/lone", `^\{`, "{ ") // the shrunken ISR is a trace only while it is newer than the topic
+	awaitPage("broker-down")                    // unlike doctor, the dashboard has seen the broker
 	c.follow(c.diagnose("unknown-broker lone-0: broker 4")[0], "its disks are gone: move its replicas")
 	c.wantHealthy()
 	c.startEmpty(4)
