@@ -12,7 +12,7 @@ import (
 
 // AdminConfigFlag adds --command-config to a command that calls an admin port.
 func AdminConfigFlag(cmd *cobra.Command) {
-	cmd.Flags().String(CommandConfig, "", "`FILE` of client properties with the stores for a secured admin port")
+	cmd.Flags().String(CommandConfig, "", "client properties `FILE` for a secured admin port")
 }
 
 // AdminTransport returns the way to an admin port: with TLS if --command-config is given.

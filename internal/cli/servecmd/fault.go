@@ -29,8 +29,10 @@ func faultCommand() *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use: "fault OP BROKER", Short: "Kill, stop, slow down or cut off an emulated broker", Args: cobra.ArbitraryArgs, ValidArgs: completions,
-		Long:    "Acts on a dev or broker process. In the last four OPs, BROKER may be all:\n" + faultOpsHelp(),
-		Example: `  zkcontroller fault fail-request all --api Produce --error CORRUPT_MESSAGE`,
+		Long: "Acts on a dev or broker process. In the last four OPs, BROKER may be all:\n" + faultOpsHelp(),
+		Example: `  zkcontroller fault kill 2   # "fault start 2" brings broker 2 back
+  zkcontroller fault pause 3  # broker 3 lags, until "fault resume 3"
+  zkcontroller fault fail-request all --api Produce --error CORRUPT_MESSAGE`,
 	}
 	f := addFaultFlags(cmd)
 	format := cmdutil.FormatFlag(cmd)

@@ -14,6 +14,7 @@ var faultPairs = []struct{ first, second, does string }{
 	{"stop", "start", "do a controlled shutdown; start a broker that is down"},
 	{"restart", "bounce", "stop and start; kill and start"},
 	{"pause", "resume", "stop fetching from leaders; fetch at full speed again"},
+	{"slow", "skew", "delay or throttle fetching; shift the clock by --delay"},
 	{"cut", "mend", "block fetches and control requests with a peer; end that"},
 	{"refuse", "accept", "close the port; open it again"},
 	{"freeze", "thaw", "accept connections but answer nothing; go on"},
