@@ -2,12 +2,15 @@ package cli
 
 import (
 	"encoding/json"
+	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -23,6 +26,27 @@ func decodeOutput(t *testing.T, address, line string, into any) int {
 		t.Fatalf("%s: %v\n%s", line, err, &out)
 	}
 	return cmdutil.ExitCode(err)
+}
+
+func TestHealthOfOneServer(t *testing.T) {
+	t.Parallel()
+	zookeeper := treetest.Serve(t, treetest.New().Tree)
+	admin := fmt.Sprintf("127.0.0.1:%d", testenv.FreePorts(t, 1))
+	ask := func(flags string) error {
+		return run(t.Context(), strings.Fields("status --admin "+admin+" "+flags), io.Discard)
+	}
+	for flags, code := range map[string]int{"--health": 3, "": 2, "--health --broker 1": 2, "--health --zookeeper " + zookeeper: 2} {
+		if err := ask(flags); cmdutil.ExitCode(err) != code {
+			t.Errorf("%q without a server: %v, want exit code %d", flags, err, code)
+		}
+	}
+	serveInTest(t, "broker", "--zookeeper", zookeeper, "--ids", "1", "--admin", admin)
+	serveInTest(t, "run", "--zookeeper", zookeeper, "--broker-id", "1000")
+	testenv.Eventually(t, "the broker is ready", func() bool { return ask("--health") == nil })
+	printedBy(t, "fault", "kill", "1", "--admin", admin)
+	if err := ask("--health"); cmdutil.ExitCode(err) != 1 || !strings.HasPrefix(err.Error(), "not ready: ") {
+		t.Errorf("after a kill: %v, want exit code 1 and the reason", err)
+	}
 }
 
 // The state of pay-1 varies. Broker 2 leads pay-0, which is healthy and is not on broker 3.

@@ -43,10 +43,16 @@ reports those that fail or are refusing the controller.`,
 	interval := cmdutil.DurationFlag(f, "interval", 2*time.Second, "polling interval of --watch")
 	health := f.Bool("health", false, "print no status; exit with 0 if there is a controller and --broker, if set, is registered")
 	broker := cmdutil.NumberFlag[int32](f, "broker", -1, "with --health: this broker must be registered")
+	server := f.String("admin", "", "with --health: only ask whether the server with the admin port `HOST:PORT` is ready")
 	format, at := cmdutil.FormatFlag(cmd), cmdutil.AddressFlags(cmd).ForReading(cmd)
 	at.Probes = true
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if *watch {
+		switch {
+		case f.Changed("admin") && !*health:
+			return cmdutil.UsageError("--admin needs --health; for the status, give --zookeeper or --bootstrap-server")
+		case f.Changed("admin"):
+			return checkReady(cmd, *server, at.Timeout)
+		case *watch:
 			return watchStatus(cmd, at, *format, *interval)
 		}
 		return at.Act(cmd, func(ctx context.Context, admin clusteradmin.Admin) error {
