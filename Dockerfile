@@ -8,6 +8,7 @@ ARG GO_IMAGE=golang:1.26
 FROM scratch AS folders
 WORKDIR /folders/data
 WORKDIR /folders/events
+WORKDIR /folders/files
 WORKDIR /folders/tmp
 
 FROM scratch AS base
@@ -28,12 +29,21 @@ CMD ["dev", "--bind", "0.0.0.0", "--advertise", "127.0.0.1", "--port-base", "909
 FROM base AS prebuilt
 COPY LICENSE NOTICE bin/linux/THIRD_PARTY_LICENSE[S] bin/linux/zkcontrolle[r] /
 
+# The commit is kept apart from the source, so that a new commit alone only links again.
+FROM ${GO_IMAGE} AS source
+COPY . /src
+RUN sh /src/scripts/head-commit.sh /src/.git >/commit && rm -rf /src/.git
+
 FROM ${GO_IMAGE} AS build
+ENV CGO_ENABLED=0
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
-COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -gcflags=all=-dwarf=false -o /out/zkcontroller ./cmd/zkcontroller
+COPY --from=source /src .
+RUN go build -trimpath -gcflags=all=-dwarf=false ./internal/cli
+COPY --from=source /commit /commit
+RUN go build -trimpath -gcflags=all=-dwarf=false -ldflags "-X $(go list ./internal/cli).linkedCommit=$(cat /commit)" \
+  -o /out/zkcontroller ./cmd/zkcontroller
 
 FROM base AS compiled
 COPY --from=build /src/LICENSE /src/NOTICE /out/zkcontroller /

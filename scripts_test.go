@@ -1,6 +1,7 @@
 package zkcontroller_test
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -69,6 +70,31 @@ func TestImageGetsALinuxBinary(t *testing.T) {
 	out, err := exec.Command("make", "-n", "image-binary", "GOOS=darwin").CombinedOutput()
 	if err != nil || !regexp.MustCompile(`GOOS=linux .* -o `+string(copied)+` `).Match(out) {
 		t.Errorf("the image gets %s; error %v, built by:\n%s", copied, err, out)
+	}
+}
+
+func TestImageFindsTheCommit(t *testing.T) {
+	const commit, other, branch = "0123456789abcdef", "fedcba9876543210", "refs/heads/main"
+	for name, c := range map[string]struct {
+		files map[string]string
+		want  string
+	}{
+		"no repository": {nil, ""},
+		"detached":      {map[string]string{"HEAD": commit}, commit},
+		"a branch":      {map[string]string{"HEAD": "ref: " + branch, branch: commit, "packed-refs": other + " " + branch}, commit},
+		"packed":        {map[string]string{"HEAD": "ref: " + branch, "packed-refs": "# pack-refs\n" + commit + " " + branch + "\n" + other + " " + branch + "2"}, commit},
+		"no commit yet": {map[string]string{"HEAD": "ref: " + branch}, ""},
+	} {
+		dir := t.TempDir()
+		for file, text := range c.files {
+			path := filepath.Join(dir, file)
+			if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text+"\n"), 0o644)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if out, err := exec.Command("/bin/sh", "scripts/head-commit.sh", dir).CombinedOutput(); err != nil || strings.TrimSpace(string(out)) != c.want {
+			t.Errorf("%s: %q, error %v; want %q", name, out, err, c.want)
+		}
 	}
 }
 

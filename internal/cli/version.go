@@ -37,6 +37,9 @@ type buildVersion struct {
 // a tag, the output of git describe (see .gitattributes).
 const archiveStamp = "$Format:%H %ct %(describe:tags,match=v[0-9]*)$"
 
+// linkedCommit is set with -ldflags by the Dockerfile, whose build has no repository for Go to read.
+var linkedCommit string
+
 // versionOfBuild prefers the stamp of a source archive to what Go recorded, because
 // the archive may have been unpacked inside an unrelated repository.
 func versionOfBuild(info *debug.BuildInfo, stamp string) buildVersion {
@@ -67,6 +70,7 @@ func printVersion(w io.Writer, format string) error {
 		return errors.New("this binary was built without build information")
 	}
 	v := versionOfBuild(info, archiveStamp)
+	v.Commit = cmp.Or(v.Commit, linkedCommit)
 	commit := cmp.Or(v.Commit, "unknown commit")
 	if v.Modified {
 		commit += " (modified)"
