@@ -10,8 +10,15 @@ x-zkcontroller: &zkcontroller
   # The service "controller" builds it.
   pull_policy: never
   stop_grace_period: 6s
+  # For the files of the commands that cluster.sh runs, in whichever container.
+  working_dir: /files
   volumes:
     - events:/events
+    - files:/files
+
+# "docker compose restart" and "docker start" ignore depends_on, so each service waits an hour for
+# ZooKeeper. This is a flag, because a variable would also make the commands in a container wait.
+x-wait-for-zookeeper: &wait-for-zookeeper "--set=zookeeper.connection.timeout.ms=3600000"
 
 x-node-environment: &node-environment
   ZKC_ZOOKEEPER: "zookeeper:2181"
@@ -40,6 +47,11 @@ x-health: &health
   timeout: 10s
   retries: 30
 
+# It asks the server itself. Asking ZooKeeper would take a new session each time.
+x-ready: &ready
+  <<: *health
+  test: ["CMD", "/zkcontroller", "status", "--health", "--admin", "127.0.0.1:9097", "--timeout", "8s"]
+
 x-broker: &broker
   <<: *zkcontroller
   # Brokers start after both controllers, and stop before them.
@@ -48,9 +60,10 @@ x-broker: &broker
       condition: service_healthy
     standby:
       condition: service_started
-  command: ["broker", "--profile", "3.9", "--event-log", "/events/events.jsonl"]
+  command: ["broker", "--profile", "3.9", "--event-log", "/events/events.jsonl", *wait-for-zookeeper]
   # One that starts again before its old session has expired finds its id taken and ends.
   restart: on-failure:8
+  healthcheck: *ready
 
 services:
   zookeeper:
@@ -67,7 +80,8 @@ services:
       - zookeeper-log:/datalog
     healthcheck:
       <<: *health
-      test: ["CMD-SHELL", "echo srvr | timeout 5 nc -w 2 127.0.0.1 2181 | grep -q '^Mode'"]
+      # The server logs each srvr, so that is sent only while no client is connected to port 2181 (0885).
+      test: ["CMD-SHELL", "grep -qs ':0885 [0-9A-F:]* 01 ' /proc/net/tcp /proc/net/tcp6 || echo srvr | timeout 5 nc -w 2 127.0.0.1 2181 | grep -q '^Mode'"]
 
   controller:
     <<: *zkcontroller
@@ -79,27 +93,26 @@ services:
     depends_on:
       zookeeper:
         condition: service_healthy
-    command: ["run", "--broker-id", "1000", "--event-log", "/events/events.jsonl"]
+    command: ["run", "--broker-id", "1000", "--event-log", "/events/events.jsonl", *wait-for-zookeeper]
     environment:
       <<: *node-environment
       ZKC_ADVERTISED_LISTENERS: "PLAINTEXT://controller:9092,HOST://127.0.0.1:${ZKC_PORT_CONTROLLER:-19090}"
     ports:
       - "127.0.0.1:${ZKC_PORT_CONTROLLER:-19090}:19092"
-    healthcheck:
-      <<: *health
-      test: ["CMD", "/zkcontroller", "status", "--health", "--timeout", "8s"]
+    healthcheck: *ready
 
   standby:
     <<: *zkcontroller
     depends_on:
       controller:
         condition: service_healthy
-    command: ["run", "--broker-id", "1001", "--event-log", "/events/events.jsonl"]
+    command: ["run", "--broker-id", "1001", "--event-log", "/events/events.jsonl", *wait-for-zookeeper]
     environment:
       <<: *node-environment
       ZKC_ADVERTISED_LISTENERS: "PLAINTEXT://standby:9092,HOST://127.0.0.1:${ZKC_PORT_STANDBY:-19094}"
     ports:
       - "127.0.0.1:${ZKC_PORT_STANDBY:-19094}:19092"
+    healthcheck: *ready
 
   broker1:
     <<: *broker
@@ -111,10 +124,8 @@ services:
       - "127.0.0.1:${ZKC_PORT_BROKER1:-19091}:19092"
     volumes:
       - events:/events
+      - files:/files
       - broker1:/data
-    healthcheck:
-      <<: *health
-      test: ["CMD", "/zkcontroller", "status", "--health", "--broker", "1", "--timeout", "8s"]
 
   broker2:
     <<: *broker
@@ -126,10 +137,8 @@ services:
       - "127.0.0.1:${ZKC_PORT_BROKER2:-19092}:19092"
     volumes:
       - events:/events
+      - files:/files
       - broker2:/data
-    healthcheck:
-      <<: *health
-      test: ["CMD", "/zkcontroller", "status", "--health", "--broker", "2", "--timeout", "8s"]
 
   broker3:
     <<: *broker
@@ -141,17 +150,15 @@ services:
       - "127.0.0.1:${ZKC_PORT_BROKER3:-19093}:19092"
     volumes:
       - events:/events
+      - files:/files
       - broker3:/data
-    healthcheck:
-      <<: *health
-      test: ["CMD", "/zkcontroller", "status", "--health", "--broker", "3", "--timeout", "8s"]
 
   dashboard:
     <<: *zkcontroller
     depends_on:
       controller:
         condition: service_healthy
-    command: ["dashboard", "--zookeeper", "zookeeper:2181", "--listen", "0.0.0.0:9097", "--event-log", "/events/events.jsonl"]
+    command: ["dashboard", "--zookeeper", "zookeeper:2181", "--listen", "0.0.0.0:9097", "--event-log", "/events/events.jsonl", "--timeout", "1h"]
     environment:
       # For the commands that cluster.sh runs here. Without its flag, the dashboard would only replay the log.
       ZKC_ZOOKEEPER: "zookeeper:2181"
@@ -166,3 +173,4 @@ volumes:
   broker3:
   # One event log, to which the controllers and the brokers append.
   events:
+  files:

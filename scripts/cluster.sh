@@ -15,7 +15,7 @@ Usage: cluster COMMAND
   logs SERVICE [--follow]   a service's log
   kill SERVICE...           end services with SIGKILL
   stop [SERVICE...]         stop services, or all, and keep their data
-  start [SERVICE...]        start them again
+  start [SERVICE...]        start them again, also a broker that a fault has ended
   status, topics, doctor... any other command of zkcontroller
 
 Services: $services
@@ -55,16 +55,53 @@ zkcli() {
   fi
 }
 
-# Each broker has an admin port of its own.
+# Each broker has an admin port of its own, which is closed while its service is stopped.
+fault_on() { # BROKER OP [flags]
+  if "${kind}_running" "broker$1" || [[ ! $2 =~ ^(start|restart|bounce)$ ]]; then
+    "${kind}_fault" "broker$1" "$2" "$1" "${@:3}"
+  else
+    start "broker$1" && echo "broker $1 started"
+  fi
+}
+
+# Runs status or heal, which take no broker, on all three. Like dev's, heal starts those that are down.
+fault_everywhere() { # OP [flags]
+  local name code=0
+  for name in broker1 broker2 broker3; do
+    if [ "$1" = heal ] && ! "${kind}_running" $name; then start $name || return; fi
+    if [[ " $*" =~ \ (-o|--output) ]]; then # a document for each broker
+      "${kind}_fault" $name "$@" || code=$?
+    elif "${kind}_running" $name; then
+      "${kind}_fault" $name "$@" | sed "s/^/$name: /" || code=$?
+    else
+      echo "$name: not running"
+    fi
+  done
+  return $code
+}
+
+only_dev() { fail 2 "only dev has \"fault $1\"; $2"; }
+
 fault() {
   local n
-  case ${2:-} in
-    [123]) "${kind}_fault" "broker$2" "$@" ;;
-    all) for n in 1 2 3; do "${kind}_fault" broker$n "$1" $n "${@:3}"; done ;;
-    *)
-      [[ " $* " =~ \ (--help|-h)\  ]] || fail 2 "give the operation, then the broker (1, 2, 3 or all), then flags: cluster fault kill 2"
-      "${kind}_program" fault --help
-      ;;
+  if [[ " $* " =~ \ (--help|-h)\  ]]; then
+    "${kind}_program" fault --help
+    printf '\n%s\n%s\n' "Only dev has change-address, add-broker, move-leader, delete-topic, cluster" "and group."
+    return
+  fi
+  case ${1:-} in
+    move-leader) only_dev "$1" "put the broker first with \"cluster reassign\", then run \"cluster elect preferred\"" ;;
+    delete-topic) only_dev "$1" "run \"cluster topics delete\"" ;;
+    cluster) only_dev "$1" "run \"cluster status\"" ;;
+    group) only_dev "$1" "ask with a Kafka client, such as kafka-consumer-groups.sh" ;;
+    add-broker | change-address) only_dev "$1" "this cluster has three brokers at fixed addresses" ;;
+  esac
+  case ${1:-}:${2:--} in
+    status:-* | heal:-*) fault_everywhere "$@" ;;
+    heal:all) fault_everywhere heal "${@:3}" ;;
+    *:[123]) fault_on "$2" "$1" "${@:3}" ;;
+    *:all) for n in 1 2 3; do fault_on $n "$1" "${@:3}"; done ;;
+    *) fail 2 "give the operation, then the broker (1, 2, 3 or all), then flags: cluster fault kill 2" ;;
   esac
 }
 

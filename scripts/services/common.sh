@@ -60,6 +60,9 @@ any_running() { # KIND
   return 1
 }
 
+not_running() { say "$1 is not running; start it with: cluster start" && return 3; }
+require() { "${kind}_running" "$1" || not_running "$1"; }
+
 registered() { # BROKER-SERVICE
   "${kind}_program" zk stat "/brokers/ids/${1#broker}" --timeout 5s </dev/null >/dev/null 2>&1
 }
@@ -82,15 +85,28 @@ await() { # SERVICE
   done
 }
 
-# Starts those of the services that do not run, one after the other.
+# A fault such as "kill" ends the emulated broker, and leaves its service running.
+down_by_fault() { # BROKER-SERVICE
+  [[ $("${kind}_fault" "$1" status "${1#broker}" --output json 2>/dev/null) = *'"phase": "down"'* ]]
+}
+
+# Starts those of the services that are down, in the order of $services.
 start() { # SERVICE...
   local name deadline
-  for name in "$@"; do
-    if "${kind}_running" "$name"; then continue; fi
-    # The id of a killed broker is taken until its session expires.
-    deadline=$((SECONDS + 60))
-    while [[ $name = broker? && $SECONDS -lt $deadline ]] && registered "$name"; do sleep 0.5; done
-    "${kind}_launch" "$name" && await "$name" || return
+  for name in $services; do
+    [[ " $* " = *" $name "* ]] || continue
+    [ "$name" = zookeeper ] || require zookeeper || return # without Docker, another cluster may have its port
+    if ! "${kind}_running" "$name"; then
+      # The id of a killed broker is taken until its session expires.
+      deadline=$((SECONDS + 60))
+      while [[ $name = broker? && $SECONDS -lt $deadline ]] && registered "$name"; do sleep 0.5; done
+      "${kind}_launch" "$name" || return
+    elif [[ $name != broker? ]]; then
+      continue
+    elif down_by_fault "$name"; then
+      "${kind}_fault" "$name" start "${name#broker}" >/dev/null || return
+    fi
+    await "$name" || return
   done
 }
 

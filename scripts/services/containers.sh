@@ -46,8 +46,8 @@ containers_ready() {
   local id
   id=$(container_of "$1")
   case $1 in
-    standby | dashboard) [ -n "$id" ] ;;
-    broker?) registered "$1" ;;
+    dashboard) [ -n "$id" ] ;;
+    broker?) containers_fault "$1" status "${1#broker}" && registered "$1" ;;
     *) [ "$(docker inspect --format '{{.State.Health.Status}}' "$id")" = healthy ] ;;
   esac
 }
@@ -62,16 +62,41 @@ containers_end() {
 inside() { # SERVICE COMMAND...
   local id flags=-i
   id=$(container_of "$1")
-  [ -n "$id" ] || { say "$1 is not running; start it with: cluster start" && return 3; }
+  [ -n "$id" ] || not_running "$1" || return
   if [[ -t 0 && -t 1 ]]; then flags=-it; fi
   docker exec $flags "$id" "${@:2}"
 }
 
+# Prints a list of addresses, with the ports that are published on this machine replaced by the
+# addresses that the containers have for each other.
+inner_addresses() { # HOST:PORT[,HOST:PORT...][/CHROOT]
+  local list=,$1, name port inner host
+  for name in zookeeper controller standby broker1 broker2 broker3; do
+    port=$(docker inspect --format '{{range .HostConfig.PortBindings}}{{(index . 0).HostPort}}{{end}}' "$(container_of $name --all)" 2>/dev/null) || continue
+    if [ $name = zookeeper ]; then inner=$name:2181; else inner=$name:9092; fi
+    for host in 127.0.0.1 localhost; do
+      list=${list//,$host:$port,/,$inner,}
+      [[ $list != *",$host:$port/"* ]] || list=${list%%",$host:$port/"*},$inner/${list#*",$host:$port/"}
+    done
+  done
+  list=${list#,}
+  printf '%s\n' "${list%,}"
+}
+
 containers_program() {
-  local name
+  local name word previous='' words=()
+  for word in "$@"; do
+    if [[ $previous =~ ^--(bootstrap-server|zookeeper)$ ]]; then
+      word=$(inner_addresses "$word")
+    elif [[ $word =~ ^--(bootstrap-server|zookeeper)= ]]; then
+      word=${word%%=*}=$(inner_addresses "${word#*=}")
+    fi
+    words+=("$word")
+    previous=$word
+  done
   for name in dashboard standby controller broker1 broker2 broker3; do
     if containers_running $name; then
-      inside $name /zkcontroller "$@"
+      inside $name /zkcontroller "${words[@]}"
       return
     fi
   done

@@ -54,7 +54,6 @@ processes_running() {
 }
 
 processes_launch() (
-  [ "$1" = zookeeper ] || require zookeeper || exit
   cd "$state" || exit
   forget_variables
   local file line
@@ -116,11 +115,8 @@ processes_logs() {
   tail -n +1 "${@:2}" "$state/$1.log"
 }
 
-# Another cluster may have the port of a service that is down.
-require() { processes_running "$1" || { say "$1 is not running; start it with: cluster start" && return 3; }; }
-
 processes_program() (
-  require zookeeper || exit
+  require zookeeper || exit # another cluster may have its port
   forget_variables
   ZKC_ZOOKEEPER=127.0.0.1:$(cat "$state/zookeeper.port") exec "$bin" "$@"
 )

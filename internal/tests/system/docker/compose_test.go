@@ -103,7 +103,9 @@ func TestComposeInAFreshClone(t *testing.T) {
 	t.Cleanup(func() { removeImage(image) })
 	p := newProject(t, withDocker, append(onlyMaxDelay, "IMAGE_TARGET=", "GO_IMAGE="+base, "ZKCONTROLLER_IMAGE="+image)...)
 	p.dir = dir
+	commit := p.must(t, "sh", "-c", "git init --quiet && git -c user.name=test -c user.email=test@example.net -c commit.gpgsign=false commit --quiet --allow-empty -m test && git rev-parse HEAD")
 	p.compose(t, "up", "--detach")
+	contains(t, "the version", p.cluster(t, "version"), strings.TrimSpace(commit))
 	p.followManual(t)
 	p.checkWrittenISR(t)
 
@@ -140,9 +142,14 @@ func TestCompose(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, withDocker, append(onlyMaxDelay, "PROTOCOL_VERSION=3.9")...)
 	p.must(t, "make", "up")
+	p.checkQuietHealthChecks(t)
 	p.followManual(t)
 	p.checkAlterPartition(t)
+	p.checkHostAddresses(t)
+	p.checkEveryWayToStart(t)
 	p.checkFailover(t)
+	p.checkLateZooKeeper(t)
+	p.checkRemedy(t)
 
 	p.must(t, "make", "down")
 	volumes := p.must(t, "docker", "volume", "ls", "--quiet", "--filter", "label=com.docker.compose.project="+p.name)
@@ -170,6 +177,9 @@ func (p *project) checkFailover(t *testing.T) {
 	t.Helper()
 	p.cluster(t, "kill", "controller", "broker3")
 	testenv.Eventually(t, "the standby takes over", func() bool { s, ok := program.StatusOf(t, p.addr("zookeeper")); return ok && s.ControlledBy(1001) })
+	if _, code := p.run(t, "scripts/cluster.sh", "fault", "status", "3"); code != 3 || strings.Contains(p.cluster(t, "logs", "controller"), "standing by") {
+		t.Error("a killed service has started again by itself")
+	}
 	p.cluster(t, "start")
 	p.awaitInSync(t, 1)
 	testenv.Eventually(t, "the old controller stands by", func() bool {

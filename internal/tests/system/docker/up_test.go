@@ -67,6 +67,7 @@ func TestUpWithoutDocker(t *testing.T) {
 	p.must(t, "make", "up")
 	p.followManual(t)
 	p.checkWrittenISR(t)
+	p.checkEveryWayToStart(t)
 	p.checkFailover(t)
 
 	writeRecords(t, p.addr("broker2"), "orders", 100)

@@ -1,0 +1,56 @@
+package docker
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+)
+
+// checkEveryWayToStart ends brokers as a fault and as a service, and starts each in the other way.
+func (p *project) checkEveryWayToStart(t *testing.T) {
+	t.Helper()
+	p.cluster(t, "fault", "kill", "1")
+	p.cluster(t, "stop", "broker3")
+	status := p.cluster(t, "fault", "status")
+	for _, want := range []string{"broker1: fault: broker 1 killed", "broker2: no fault", "broker3: not running"} {
+		contains(t, "the output of fault status", status, want)
+	}
+	p.cluster(t, "start", "broker1")
+	p.cluster(t, "fault", "start", "3")
+	contains(t, "the registered brokers", p.cluster(t, "zk", "ls", "/brokers/ids"), "1\n2\n3\n")
+
+	p.cluster(t, "fault", "pause", "1")
+	p.cluster(t, "stop", "broker3")
+	p.cluster(t, "fault", "heal")
+	if status := p.cluster(t, "fault", "status"); strings.Count(status, "no fault is in force") != 3 {
+		t.Errorf("after heal:\n%s", status)
+	}
+	if out, code := p.run(t, "scripts/cluster.sh", "fault", "move-leader", "1"); code != 2 || !strings.Contains(out, "cluster elect preferred") {
+		t.Errorf("move-leader: exit code %d\n%s", code, out)
+	}
+	p.awaitInSync(t, 1)
+}
+
+// checkHostAddresses gives a command that runs in a container the addresses of the manual.
+func (p *project) checkHostAddresses(t *testing.T) {
+	t.Helper()
+	contains(t, "the topics", p.cluster(t, "topics", "list", "--bootstrap-server", p.addr("broker1")+","+p.addr("broker2")), "orders")
+	contains(t, "the topics", p.cluster(t, "zk", "ls", "/topics", "--zookeeper="+strings.Replace(p.addr("zookeeper"), "127.0.0.1", "localhost", 1)+"/brokers"), "orders")
+}
+
+// checkRemedy kills broker 3, which shares orders-0 with broker 2, and pastes the commands of doctor. They write files.
+func (p *project) checkRemedy(t *testing.T) {
+	t.Helper()
+	p.cluster(t, "fault", "kill", "3")
+	var report string
+	testenv.Eventually(t, "doctor finds the broker down", func() bool {
+		report, _ = p.run(t, "scripts/cluster.sh", "doctor")
+		return strings.Contains(report, "1. broker-down  broker 3")
+	})
+	for _, line := range regexp.MustCompile(`(?m)^ +zkcontroller (.*)`).FindAllStringSubmatch(report, -1) {
+		p.must(t, "sh", "-c", "scripts/cluster.sh "+line[1])
+	}
+	p.awaitReplicas(t, "[1,2]")
+}
