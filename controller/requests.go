@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -88,7 +89,7 @@ type isrChange struct {
 // §7.12). Requests that came together are written together, unless two of them
 // are about the same partition.
 func (c *Controller) onAlterPartition(ctx context.Context, reqs []events.AlterPartition) error {
-	reqs = slices.DeleteFunc(reqs, func(r events.AlterPartition) bool { return c.shrinksISR(r) && !c.witnessed(r) })
+	reqs = slices.DeleteFunc(reqs, func(r events.AlterPartition) bool { return c.needsWitness(r) && !c.witnessed(r) })
 	for len(reqs) > 0 {
 		n := decide.Disjoint(reqs)
 		if err := c.alterPartitionsTogether(ctx, reqs[:n]); err != nil {
@@ -102,12 +103,16 @@ func (c *Controller) onAlterPartition(ctx context.Context, reqs []events.AlterPa
 	return nil
 }
 
-// shrinksISR reports whether a request needs a witness. A leader that has lost ZooKeeper can still send it, and would
-// then acknowledge records that no other broker has.
-func (c *Controller) shrinksISR(r events.AlterPartition) bool {
+// needsWitness reports whether a request shrinks an ISR or would end a reassignment. A leader that has lost ZooKeeper can
+// still send it, and would then acknowledge records that the removed replicas lack.
+func (c *Controller) needsWitness(r events.AlterPartition) bool {
 	return c.witnesses != nil && slices.ContainsFunc(r.Partitions, func(row events.AlterPartitionRow) bool {
 		p, _ := c.partitionOfRow(row)
-		return p != nil && slices.ContainsFunc(p.ISR, func(id kafka.BrokerID) bool { return !slices.Contains(row.ISR, id) })
+		if p == nil {
+			return false
+		}
+		shrinks := slices.ContainsFunc(p.ISR, func(id kafka.BrokerID) bool { return !slices.Contains(row.ISR, id) })
+		return shrinks || len(p.Assignment.Removing) > 0 && reassign.Complete(p.Assignment, row.ISR)
 	})
 }
 

@@ -18,7 +18,7 @@ import (
 //
 // So it takes away a replica's right to lead only with a witness: a broker that shows, after the controller has seen
 // the event, that it still reaches ZooKeeper (spec/controller.md §5.6). Without one, the event is held, and queued
-// again when a BrokerChange finds one. A controlled shutdown and the growth of an ISR need none.
+// again when a BrokerChange finds one. A controlled shutdown needs none.
 //
 // While a broker's failure waits, all other events are held too. Memory still counts that broker as alive, so they
 // could elect it. A broker that registers meanwhile is no witness of the failure, and waits as well: it may be the

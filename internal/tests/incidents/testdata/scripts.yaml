@@ -779,3 +779,25 @@
     mend run 2
     pause 5
     start 1
+
+# Broker 2 catches up while no broker reaches ZooKeeper. The move must not end then, or broker 1 would delete its copy.
+- name: a-move-is-ready-while-the-brokers-lack-zookeeper
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  sessions: [18, 18]
+  steps: |
+    topic moving 1
+    write 30
+    hold 1 2
+    move moving 2
+    pause 1
+    cut 1,2 zk
+    mend 1 2
+    pause 3
+    kill 1 2
+    mend 1,2 zk
+    wipe 2
+    start 1
+    pause 2
+    start 2
