@@ -23,6 +23,9 @@
 // (judge_test.go). If all surviving brokers hang, "run" may take a session timeout and a tick longer. A random walk may
 // also show the differences that the manual states (stated_test.go), which are counted.
 //
+// Two differences do not count: a pause where the reference has lost more of that producer's records, and a loss by an
+// unclean election that the operator asked for and Kafka's controller missed.
+//
 // Some things are promised whatever the reference does. Everything heals once all faults are repaired, and "run" keeps
 // the role unless it has a reason to lose it. A broker that stays registered during a move loses its old folder, and one
 // that is down when the move ends keeps it.

@@ -72,6 +72,7 @@ func TestEveryDifferenceIsNoticed(t *testing.T) {
 
 func TestWhatTheOperatorOrTheReferenceHasChosenIsNoDifference(t *testing.T) {
 	elects := func(r *round) { r.Elected = 1 }
+	loses := func(a acks) func(*round) { return func(r *round) { r.Lost[a] = loss{30, 90} } }
 	pauses := func(r *round) { r.Pauses[someStream] = time.Minute }
 	for i, c := range []struct {
 		ours, theirs outcome
@@ -80,8 +81,9 @@ func TestWhatTheOperatorOrTheReferenceHasChosenIsNoDifference(t *testing.T) {
 		{goodOutcome(losesOne, elects), goodOutcome(), ""},
 		{goodOutcome(losesOne, elects), goodOutcome(elects), "lost acks=all"},
 		{goodOutcome(pauses, elects), goodOutcome(), "pause"},
-		{goodOutcome(pauses), goodOutcome(losesOne), ""},
-		{goodOutcome(pauses, losesOne), goodOutcome(losesOne), "pause"},
+		{goodOutcome(pauses), goodOutcome(loses(acksAll)), ""},
+		{goodOutcome(pauses), goodOutcome(loses(acksOne)), "pause"},
+		{goodOutcome(pauses, loses(acksAll)), goodOutcome(loses(acksAll)), "pause"},
 	} {
 		if got := kinds(c.ours.worseThan(c.theirs)); got != c.want {
 			t.Errorf("case %d is worse in %q, want %q", i, got, c.want)

@@ -131,19 +131,18 @@ func (o outcome) brokenPromises() (broken []difference) {
 	return broken
 }
 
-// worseThan compares the rounds that both plays have finished. Two things are not held against a controller: the price
-// of an unclean election that the operator asked for and the other one missed, and a pause that the other one ended by
-// losing records.
+// worseThan compares the rounds that both plays have finished. A controller is not blamed for the price of an unclean
+// election that the operator has asked for, and the other one has missed.
 func (o outcome) worseThan(theirs outcome) (ways []difference) {
 	obeyedEarlier := false // a folder with the lost records may be erased rounds later
 	for i := range min(len(o.Rounds), len(theirs.Rounds)) {
-		r, k := o.Rounds[i], theirs.Rounds[i]
-		obeyed, saved := r.Elected > k.Elected, k.Lost[acksAll].exceeds(r.Lost[acksAll], 0)
+		obeyed := o.Rounds[i].Elected > theirs.Rounds[i].Elected
 		obeyedEarlier = obeyedEarlier || obeyed
-		r.compare(k, func(kind, subject string, ours, theirs any) {
+		o.Rounds[i].compare(theirs.Rounds[i], func(kind, subject string, ours, theirs any) {
 			switch {
-			case o.Untimed && (kind == "pause" || kind == "slow"), saved && kind == "pause",
-				obeyed && strings.HasPrefix(kind, "lost"), obeyedEarlier && strings.HasPrefix(kind, "on no disk"):
+			case o.Untimed && (kind == "pause" || kind == "slow"),
+				obeyed && strings.HasPrefix(kind, "lost"),
+				obeyedEarlier && strings.HasPrefix(kind, "on no disk"):
 				return
 			}
 			d := difference{round: i + 1, kind: kind, subject: subject, text: fmt.Sprintf("%v, and %v under Kafka's controller", ours, theirs)}
@@ -157,11 +156,13 @@ func (o outcome) worseThan(theirs outcome) (ways []difference) {
 }
 
 func (r round) compare(theirs round, worse func(kind, subject string, ours, theirs any)) {
+	saved := map[acks]bool{} // a longer pause is better than a shorter one that costs records
 	for _, a := range allAcks {
 		spare := 0
 		if a == acksOne && r.Pauses != nil {
 			spare = inFlight * r.Partitions
 		}
+		saved[a] = theirs.Lost[a].Gone > r.Lost[a].Gone+inFlight*r.Partitions
 		if r.Lost[a].exceeds(theirs.Lost[a], spare) {
 			worse(fmt.Sprint("lost ", a), "", r.Lost[a], theirs.Lost[a])
 		}
@@ -170,7 +171,7 @@ func (r round) compare(theirs round, worse func(kind, subject string, ours, thei
 		}
 	}
 	for _, s := range slices.SortedFunc(maps.Keys(r.Pauses), func(a, b stream) int { return cmp.Or(a.Compare(b.TopicPartition), cmp.Compare(a.acks, b.acks)) }) {
-		if r.Pauses[s] > theirs.Pauses[s]+pauseAllowance+r.Grace {
+		if r.Pauses[s] > theirs.Pauses[s]+pauseAllowance+r.Grace && !saved[s.acks] {
 			worse("pause", fmt.Sprintf("of %s with %v", s.TopicPartition, s.acks), r.Pauses[s].Round(beat/10), theirs.Pauses[s].Round(beat/10))
 		}
 	}

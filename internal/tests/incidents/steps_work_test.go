@@ -45,7 +45,13 @@ func (p *play) topic(args []string) {
 	p.writeAll(p.partitions(name), 1)
 }
 
-func (p *play) setTopic(args []string) { p.set(zkpaths.TopicConfigPath(args[0]), args[1]) }
+// setTopic does not overtake a plan, since their order decides which replicas an unclean election may choose.
+func (p *play) setTopic(args []string) {
+	if !p.moves.withdrawn {
+		p.poll(momentToBegin, p.moveHasBegun)
+	}
+	p.set(zkpaths.TopicConfigPath(args[0]), args[1])
+}
 
 func (p *play) setBrokers(args []string) {
 	for _, id := range p.script.ids() {
@@ -125,13 +131,24 @@ func (p *play) assignments(topic string) map[kafka.TopicPartition]kafka.ReplicaA
 	return all
 }
 
-// withdraw races with the controller. If it comes first in our play, the reference is not asked for the move either.
+// withdraw races with the controller. The reference gets the result of our play: it is not asked for a move that
+// never began there, and has a moment to begin one that did.
 func (p *play) withdraw([]string) {
+	if unread, known := p.follows.unread[p.moves.step]; known && !unread {
+		p.poll(momentToBegin, p.moveHasBegun)
+	}
 	p.moves.withdrawn = true
 	p.remove(zkpaths.ReassignPartitions)
-	if m := p.moves; m.last != nil {
-		p.outcome.Cues.unread[m.step] = p.read(zkpaths.TopicPath(m.last[0])).Stat.Version == m.version
-	}
+	time.Sleep(50 * time.Millisecond) // the controller may have read the plan just before
+	p.outcome.Cues.unread[p.moves.step] = !p.moveHasBegun()
+}
+
+// momentToBegin is long enough for a failover.
+const momentToBegin = 300 * time.Millisecond
+
+// moveHasBegun is also true if there is none.
+func (p *play) moveHasBegun() bool {
+	return p.moves.last == nil || p.read(zkpaths.TopicPath(p.moves.last[0])).Stat.Version != p.moves.version
 }
 
 func (p *play) delete(args []string) {
