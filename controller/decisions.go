@@ -26,8 +26,8 @@ type Decision struct {
 type DecisionObserver interface {
 	// Decided reports a decision of the current event. It must copy the slices that it keeps.
 	Decided(Decision)
-	// Handled reports the end of an event. Unless the controller is also recorded, the Record has no About, reads,
-	// writes or transitions, and its requests only count their partitions.
+	// Handled reports the end of an event. Unless the controller is also recorded, the Record has no reads,
+	// writes or transitions, its requests only count their partitions, and only a ControlledShutdown has About.
 	Handled(Record)
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -52,9 +53,6 @@ func (p Problem) String() string {
 	return p.Subject + " " + string(p.Outcome) + ": " + p.Reason
 }
 
-// OutcomeField is the field of a log line that marks it as a Problem of the event's Record.
-const OutcomeField = "outcome"
-
 // logLine is how a Problem is logged. The line also gets its outcome, path, reason and remedy as fields.
 type logLine struct {
 	level   logrus.Level
@@ -75,7 +73,7 @@ func failure(message string, fields logrus.Fields) logLine {
 // tell writes a problem to the log and to the event's record, from which the timeline, the dashboard and dev's
 // terminal take it. Whatever the controller refuses, ignores or waits for goes through here.
 func (c *Controller) tell(line logLine, p Problem) (recorded bool) {
-	entry := c.log.WithFields(line.fields).WithFields(logrus.Fields{OutcomeField: string(p.Outcome), "reason": p.Reason})
+	entry := c.log.WithFields(line.fields).WithFields(logrus.Fields{logging.OutcomeField: string(p.Outcome), "reason": p.Reason})
 	if p.Path != "" {
 		entry = entry.WithField("path", p.Path)
 	}

@@ -75,11 +75,14 @@ func (c *Controller) resumeReassignments(ctx context.Context) error {
 	return nil
 }
 
+// stalledMove begins the key of the problem of tellStalledMove.
+const stalledMove = "step of "
+
 // tellStalledMove tells why a step of a stored move has failed.
 func (c *Controller) tellStalledMove(message string, tp kafka.TopicPartition, why error) {
 	fields := partitionFields(tp)
 	fields[logrus.ErrorKey] = why
-	c.tellWhile("step of "+tp.String(), failure(message, fields),
+	c.tellWhile(stalledMove+tp.String(), failure(message, fields),
 		entryProblem(tp, Waits, why.Error(), "mend that, and delete /controller; the next controller continues the reassignment"), func() bool { return c.state.Moving(tp) })
 }
 
@@ -106,6 +109,9 @@ func (c *Controller) tryMoves(ctx context.Context, moves []decide.Move) map[kafk
 	failed := map[kafka.TopicPartition]error{}
 	for _, m := range moves {
 		c.review(m.TopicPartition.Topic)
+		if len(c.problems.open) > 0 {
+			c.endProblem(stalledMove + m.TopicPartition.String())
+		}
 	}
 	slices.SortStableFunc(moves, func(a, b decide.Move) int { return a.TopicPartition.Compare(b.TopicPartition) })
 	for _, some := range moveBatches(c, moves) {

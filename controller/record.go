@@ -39,8 +39,6 @@ type Record struct {
 	NoBrokerAnswered      bool `json:"no_broker_answered,omitempty"`      // it waits for a broker to show that it reaches ZooKeeper
 	AbsentBrokersAnswered bool `json:"absent_brokers_answered,omitempty"` // the absent members of ISRs still run
 
-	ShuttingDown []kafka.BrokerID `json:"-"` // after a ControlledShutdown, for observers that get no About
-
 	Problems        []Problem `json:"problems,omitempty"` // what it refused, ignored or waits for
 	OmittedProblems int       `json:"omitted_problems,omitempty"`
 
@@ -154,7 +152,8 @@ func (r *recorder) begin(batch []events.Event, start time.Time) {
 			continue
 		}
 		var about any
-		if d, ok := ev.(events.Detailed); ok && r.on() {
+		_, stops := ev.(events.ControlledShutdown) // observers must know who asks
+		if d, ok := ev.(events.Detailed); ok && (r.on() || stops) {
 			about = d.Details()
 		}
 		if i == 0 {
@@ -174,9 +173,6 @@ func (r *recorder) end(err error) {
 	}
 	r.now.Micros = r.c.stopwatch().Sub(r.now.Time).Microseconds()
 	r.now.Active, r.now.Epoch = r.c.active, r.c.state.Epoch
-	if r.now.Event == (events.ControlledShutdown{}).Name() {
-		r.now.ShuttingDown = r.c.state.ShuttingDownIDs()
-	}
 	if err != nil {
 		r.now.Error = err.Error()
 	}

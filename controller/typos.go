@@ -20,7 +20,7 @@ import (
 // This file points out likely mistakes in znodes that Kafka's controller takes without a word. It changes no decision.
 
 // handWritten is the size up to which a znode is searched for mistakes. Tools write the larger ones.
-const handWritten = 16 << 10
+const handWritten = 4 << 10
 
 // tellOddPartitions warns of what is unusual about partitions that were just created from a topic's znode.
 func (c *Controller) tellOddPartitions(t *statemachine.Topic, ps []*statemachine.Partition) {

@@ -54,6 +54,9 @@ func (c *Controller) tellWaits(ev events.Event) {
 	case events.BrokerChange, events.BrokerModifications:
 		all = true
 	}
+	if !all && len(c.toReview.topics) == 0 {
+		return
+	}
 	if all {
 		for _, t := range c.state.Topics() {
 			c.tellWaitsOf(t)

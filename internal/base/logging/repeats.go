@@ -6,6 +6,9 @@ import (
 	"github.com/sirupsen/logrus"
 )
 
+// OutcomeField marks a line of the controller's log as a problem that its event's record has too.
+const OutcomeField = "outcome"
+
 // MaxRepeats is how often Repeats logs one message at its own level.
 const MaxRepeats = 8
 

@@ -19,4 +19,7 @@ func (d *dev) setConnectFlags(c *assembly.Cluster) {
 }
 
 // narrate makes the cluster report its events.
-func (d *dev) narrate(c *assembly.Cluster) { cluster.Narrate(c, d.events.Narrator) }
+func (d *dev) narrate(c *assembly.Cluster) {
+	cluster.Narrate(c, d.events.Narrator)
+	d.events.printed.Store(!d.fixture)
+}

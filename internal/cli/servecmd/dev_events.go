@@ -20,6 +20,8 @@ type devEvents struct {
 	*cluster.Narrator
 	queue  chan devEvent
 	missed atomic.Int64
+	// printed is set once the Narrator hears of the cluster and its lines are going to be printed.
+	printed atomic.Bool
 }
 
 var _ adminport.Dev = (*devEvents)(nil)

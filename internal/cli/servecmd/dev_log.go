@@ -9,7 +9,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -60,7 +60,7 @@ func (l devLog) Format(e *logrus.Entry) ([]byte, error) {
 			return nil, nil
 		}
 	}
-	if _, told := e.Data[controller.OutcomeField]; told && !external && !l.noEvents {
+	if _, told := e.Data[logging.OutcomeField]; told && !external && !l.noEvents && l.events.printed.Load() {
 		return nil, nil // the Narrator has it as a sentence
 	}
 	var fields []string

@@ -12,6 +12,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
@@ -80,6 +81,18 @@ func TestDevLogReportsLostRecordsBesideACommand(t *testing.T) {
 	got, _ := devLog{events: newDevEvents(), noEvents: true}.Format(&logrus.Entry{Level: logrus.WarnLevel, Message: truncatedLog, Data: logrus.Fields{"topic": "t"}})
 	if want := "00:00:00  warning: " + truncatedLog + " (topic=t)\n"; string(got) != want {
 		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+// A problem is printed once: as an event if dev is going to print that, and otherwise from the log.
+func TestDevLogKeepsTheProblemsThatNoEventReports(t *testing.T) {
+	line := &logrus.Entry{Level: logrus.ErrorLevel, Message: "reassignment refused", Data: logrus.Fields{logging.OutcomeField: "refused"}}
+	for _, tc := range []struct{ printed, command, logged bool }{{false, false, true}, {true, true, true}, {true, false, false}} {
+		log := devLog{events: newDevEvents(), noEvents: tc.command}
+		log.events.printed.Store(tc.printed)
+		if got, _ := log.Format(line); (got != nil) != tc.logged {
+			t.Errorf("%+v: got %q", tc, got)
+		}
 	}
 }
 

@@ -76,6 +76,12 @@ func (r *Roster) noteShutdown(e *Event, rec *controller.Record, asked []kafka.Br
 	e.Orderly = true
 }
 
+// requestSender is the About of a broker's request.
+type requestSender = struct {
+	Broker      kafka.BrokerID
+	BrokerEpoch int64
+}
+
 // Describer turns the records of one running controller into events. Use it only on the event loop.
 type Describer struct {
 	roster  *Roster
@@ -102,6 +108,10 @@ func (d *Describer) Event(rec *controller.Record) Event {
 		}
 		d.roster.update(&e, now)
 	}
-	d.roster.noteShutdown(&e, rec, rec.ShuttingDown)
+	var asked []kafka.BrokerID
+	if sender, ok := rec.About.(requestSender); ok {
+		asked = append(asked, sender.Broker)
+	}
+	d.roster.noteShutdown(&e, rec, asked)
 	return e
 }
