@@ -398,6 +398,9 @@ func (c *Controller) onTopicRepaired(ctx context.Context, topic string, node zkp
 	if err := c.createOrAdopt(ctx, t.Partitions()); err != nil {
 		return err
 	}
+	if stat.NumChildren > 0 { // another controller has led the topic, so a missing state proves nothing
+		delete(c.unled, t)
+	}
 	c.tellOddPartitions(t, t.Partitions())
 	return c.stepStored(ctx, t.Partitions())
 }

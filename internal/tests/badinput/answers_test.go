@@ -190,6 +190,13 @@ func TestNoCorrectionWhereRecordsAreAtRisk(t *testing.T) {
 			u.remove(zkpaths.TopicPath("pay"))
 			u.write(zkpaths.TopicPath("pay"), `{"version":1,"partitions":{"0":[1,2],"1":[2,3]}}`)
 		}, "pay", unknownPast},
+		"its state was deleted while its topic was unreadable": {func(u *user) {
+			stopReplicas(u)
+			u.remove(zkpaths.PartitionPath(pay0))
+			u.write(zkpaths.TopicPath("pay"), "{")
+			u.failover()
+			u.write(zkpaths.TopicPath("pay"), `{"version":1,"partitions":{"0":[1,2],"1":[2,3]}}`)
+		}, "pay", unknownPast},
 		"its state was restored after its topic": {func(u *user) {
 			u.write(clicks, `{"version":1,"partitions":{"0":[7,8],"1":[2,3]}}`)
 			u.write(clicks+"/partitions/0", "")
