@@ -160,8 +160,11 @@ var requests = []request{
 				return false
 			}
 			got, ok := u.w.Brokers[1].Live[kafka.BrokerID(id)]
-			return ok && got.Rack == want.Rack && len(want.Endpoints) == 1 &&
-				strings.EqualFold(zkpaths.FormatEndpoint(got.Endpoints[0]), strings.Replace(want.Endpoints[0], ":09", ":9", 1))
+			if !ok || got.Rack != want.Rack || len(want.Endpoints) != 1 {
+				return false
+			}
+			e := got.Endpoints[0]
+			return strings.EqualFold(fmt.Sprintf("%s://%s:%d", e.Listener, e.Host, e.Port), strings.Replace(want.Endpoints[0], ":09", ":9", 1))
 		},
 		pending: func(u *user, _ write) bool { return len(u.w.Brokers[1].Live) == 3 },
 		untouched: func(u *user, _, _ write) bool {
