@@ -123,14 +123,13 @@ func (c *Controller) tellIgnoredEdits(t *statemachine.Topic, e topicEdits, versi
 	if len(e.changed) == 0 {
 		return
 	}
-	first := e.changed[0]
 	led := slices.IndexFunc(e.changed, func(p *statemachine.Partition) bool { return p.HasLeadership })
 	reason, remedy := "this controller cannot rule out that brokers have records of it", rereadByElection
 	switch {
 	case c.state.Queued(t.Name):
 		reason, remedy = "the topic is being deleted", "wait until it is gone, then create it again"
 	case led >= 0:
-		first = e.changed[led]
+		first := e.changed[led]
 		reason = fmt.Sprintf("%s has had a leader, so only a reassignment can change its replicas %s", first.TopicPartition, humanize.BrokerList(first.Assignment.Replicas))
 		remedy = "set the znode back, because the next controller would take it as it is, without copying records; then create " + zkpaths.ReassignPartitions
 	}
