@@ -34,6 +34,7 @@ type findingView struct {
 	report.Finding
 	Of          string
 	First, Rest []report.Remedy // the first course of action, and the others
+	Answered    bool            // the controller has given its own remedy, so all of doctor's are in Rest
 	Hidden      int             // findings of the same kind that are left out before the next one
 }
 
@@ -86,6 +87,17 @@ func (q *request) advice(all []report.Finding, names ...string) adviceView {
 		v.Findings = append(v.Findings, newFindingView(f, names))
 	}
 	v.More = len(own) - len(v.Findings)
+	return v
+}
+
+// after returns the advice for a page that first lists unresolved problems. Doctor's remedies must also suit Kafka's
+// controller, which needs an election where ours reads a correction. Their findings keep their place in the plan.
+func (v adviceView) after(unresolved unresolvedView) adviceView {
+	for i := range v.Findings {
+		if f := &v.Findings[i]; unresolved.answers(f.Finding) {
+			f.Answered, f.First, f.Rest = true, nil, f.Remedy
+		}
+	}
 	return v
 }
 

@@ -28,6 +28,7 @@ type clusterView struct {
 	Standby    []kafka.BrokerID // this process's controllers, if none of them is active
 	Standbys   []kafka.BrokerID // all that the timeline knows of
 	Unresolved unresolvedView
+	Refused    refusedView
 	Cards      cardsView
 	Dense      *denseView
 	Map        *mapView
@@ -70,8 +71,8 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 		return nil, err
 	}
 	findings := s.findingsFor(q, v.Summary.Health(nil).Level == "well")
-	v.Health, v.Advice = v.Summary.Health(findings), q.advice(findings)
-	v.Timeline, v.Unresolved = s.recent(q, history.Filter{}, homeLines), s.unresolved(q, timeline.Scope{})
+	v.Timeline, v.Unresolved, v.Refused = s.recent(q, history.Filter{}, homeLines), s.unresolved(q, timeline.Scope{}), s.refused(q)
+	v.Health, v.Advice = v.Summary.Health(findings), q.advice(findings).after(v.Unresolved)
 	if v.Acts {
 		v.Loads, v.Stories = s.o.Actions.Loads(), s.o.Actions.HasStories()
 	}

@@ -195,3 +195,53 @@ func TestAdviceForAPausedBroker(t *testing.T) {
 		t.Errorf("the advice is %q", got)
 	}
 }
+
+func TestFirstPageBeginsWithTheControllersAnswers(t *testing.T) {
+	t.Parallel()
+	d := startDev(t)
+	d.zk.Set(zkpaths.TopicPath("inv"), []byte(`{`))
+	d.zk.Set(zkpaths.TopicPath("ship"), []byte(`{"version":1,"partitions":{"0":[11,12]}}`))
+	d.zk.Set(zkpaths.TopicPath("lone"), []byte(`{"version":1,"partitions":{"0":[3]}}`))
+	await(t, "a leader of lone-0", func() bool { return strings.Contains(d.mapAt(""), "lone-0 3 [3]") })
+	d.zk.Set(zkpaths.TopicPath("lone"), []byte(`{"version":1,"partitions":{"0":[3,4]}}`))
+	d.fault("kill", 3)
+	d.zk.Set(zkpaths.DeleteTopicPath("order"), nil)
+	var home *element
+	remedies := map[string]string{}
+	await(t, "the findings and the refusal", func() bool {
+		home = d.page("/?findings=all")
+		for _, li := range home.one("#findings").all("li") {
+			remedies[li.attrs["data-key"]] = li.one("div").text()
+		}
+		return remedies["invalid-json /brokers/topics/inv"] != "" && remedies["no-leader-yet ship-0"] != "" && remedies["offline-partition lone-0"] != "" &&
+			strings.Contains(home.text(), "deletion of order refused: ")
+	})
+	if got := home.sections("unresolved", "refused", "findings", "brokers"); fmt.Sprint(got) != "[unresolved refused findings brokers]" {
+		t.Errorf("the sections are %v", got)
+	}
+	if got := home.one("#refused").all("li"); len(got) == 0 || !strings.Contains(got[0].text(), "deletion of order refused: ") {
+		t.Errorf("refused is %q", home.one("#refused").text())
+	}
+	// An ignored edit of lone does not say how the partition gets a leader again.
+	for key, want := range map[string]bool{"invalid-json /brokers/topics/inv": true, "no-leader-yet ship-0": true, "offline-partition lone-0": false} {
+		if strings.Contains(remedies[key], "Unresolved") != want {
+			t.Errorf("the remedy of %s is %q", key, remedies[key])
+		}
+	}
+	if !strings.Contains(home.one("#findings").text(), "zk get --raw /brokers/topics/inv") {
+		t.Error("doctor's own remedy is gone")
+	}
+}
+
+func TestRefusalLeavesTheFirstPage(t *testing.T) {
+	t.Parallel()
+	s := simulate(t)
+	s.create(zkpaths.DeleteTopicPath("pya"), "")
+	for i, want := range []int{1, 0} {
+		s.create(zkpaths.TopicPath(fmt.Sprint("t", i)), `{"version":1,"partitions":{"0":[3]}}`)
+		if got := play(t, s.log.String()).page("/").sections("refused"); len(got) != want {
+			t.Errorf("after %d hours, the page has %v", i, got)
+		}
+		s.Advance(time.Hour)
+	}
+}

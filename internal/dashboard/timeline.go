@@ -81,19 +81,6 @@ func (s *Server) timelinePage(q *request) (*page, error) {
 	}{q.links, v, q.query.Get, history.Kinds(), s.unresolved(q, f.Scope)}}, nil
 }
 
-// unresolvedView shows the oldest of the problems that still last.
-type unresolvedView struct {
-	links
-	Problems []timeline.Unresolved
-	More     int
-}
-
-func (s *Server) unresolved(q *request, scope timeline.Scope) unresolvedView {
-	const listed = 8
-	all := slices.DeleteFunc(s.o.Events.Unresolved(q.at), func(u timeline.Unresolved) bool { return !scope.HasProblem(u.Problem) })
-	return unresolvedView{q.links, all[:min(len(all), listed)], max(len(all)-listed, 0)}
-}
-
 // eventFilter reads the parameters of the timeline.
 func (q *request) eventFilter() (f history.Filter, err error) {
 	f.Topic, f.Kind = strings.TrimSpace(q.query.Get("topic")), q.query.Get("kind")

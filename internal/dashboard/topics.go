@@ -95,8 +95,8 @@ func (s *Server) topicPage(q *request) (*page, error) {
 	if v.Map.Form = q.URL.Path; v.Map.Paged {
 		v.Dense = new(q.denseGroup(v.Topic))
 	}
-	v.Advice = q.advice(s.findingsFor(q, v.Condition == overview.Well), names...)
 	v.Unresolved = s.unresolved(q, timeline.Scope{Topic: name})
+	v.Advice = q.advice(s.findingsFor(q, v.Condition == overview.Well), names...).after(v.Unresolved)
 	v.Timeline = s.recent(q, history.Filter{Scope: timeline.Scope{Topic: name}}, topicLines)
 	return &page{Title: name, Section: "topics", template: "topic", view: v}, nil
 }

@@ -1,0 +1,73 @@
+package dashboard
+
+import (
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+)
+
+// unresolvedView shows the oldest of the problems that still last.
+type unresolvedView struct {
+	links
+	Problems []timeline.Unresolved
+	More     int
+}
+
+func (s *Server) unresolved(q *request, scope timeline.Scope) unresolvedView {
+	const listed = 8
+	all := slices.DeleteFunc(s.o.Events.Unresolved(q.at), func(u timeline.Unresolved) bool { return !scope.HasProblem(u.Problem) })
+	return unresolvedView{q.links, all[:min(len(all), listed)], max(len(all)-listed, 0)}
+}
+
+// aboutService names the findings about partitions that serve badly. No correction of a write mends those.
+var aboutService = []string{"offline-partition", "under-min-isr", "under-replicated"}
+
+// answers reports whether the listed problems are about all the znodes, topics and partitions of a finding.
+func (v unresolvedView) answers(f report.Finding) bool {
+	unanswered := func(name string) bool {
+		return !slices.ContainsFunc(v.Problems, func(u timeline.Unresolved) bool {
+			tp, isPartition := overview.ParseName(name)
+			return name == u.Path || name == u.Topic || isPartition && timeline.ScopeOf(tp).HasProblem(u.Problem)
+		})
+	}
+	return !slices.Contains(aboutService, f.Name) && !slices.ContainsFunc(f.All, unanswered)
+}
+
+// refusedView shows recent problems that ended with their event, newest first.
+type refusedView struct {
+	links
+	Problems []timeline.Unresolved
+}
+
+func (s *Server) refused(q *request) refusedView {
+	const listed, recent, searched = 3, 5 * time.Minute, 2000
+	v, events := refusedView{links: q.links}, 0
+	var now time.Time // of an event log, it is that of the event shown
+	if s.o.Source.Changed() != nil {
+		now = time.Now()
+	}
+	for k := range s.o.Events.Back(q.at) {
+		e := k.Event()
+		if now.IsZero() {
+			now = e.Time
+		}
+		events++
+		if events > searched || now.Sub(e.Time) > recent {
+			break
+		}
+		for _, p := range e.Problems {
+			if p.Key != "" || p.Outcome == controller.Waits {
+				continue
+			}
+			v.Problems = append(v.Problems, timeline.Unresolved{Problem: p, Since: e.Time, RingSeq: k.Seq()})
+			if len(v.Problems) == listed {
+				return v
+			}
+		}
+	}
+	return v
+}
