@@ -139,7 +139,7 @@ func (p *partition) makeLeader(s *control.PartitionState, self kafka.BrokerID, g
 	newLeader = p.role != leader
 	p.take(s)
 	p.role, p.leader, p.fetching = leader, self, false
-	p.isr = isrState{isr: s.ISR}
+	p.isr = isrState{isr: kafka.Distinct(s.ISR)} // a set, as in Kafka, whose controller may repeat a member
 	return true, newLeader
 }
 

@@ -50,7 +50,7 @@ func Of(p Partition) Facts {
 		return f
 	}
 	f.Leaderless = p.Leader < 0 || p.down(p.Leader)
-	for _, id := range p.ISR {
+	for _, id := range kafka.Distinct(p.ISR) {
 		if !p.down(id) {
 			f.InSync++
 		}

@@ -42,6 +42,7 @@ func TestFacts(t *testing.T) {
 		"follower down":      {Partition{Assignment: three, Leader: 1, ISR: ids{1, 2, 3}, Down: without3}, "under-replicated, out [3] missing [3] lagging []"},
 		"down and needed":    {Partition{Assignment: three, Leader: 1, ISR: ids{1, 2, 3}, Down: without3, MinISR: 3}, "under-replicated, under-min-isr, out [3] missing [3] lagging [], short 1"},
 		"lagging":            {Partition{Assignment: three, Leader: 1, ISR: ids{1, 2}, MinISR: 2}, "under-replicated, out [3] missing [3] lagging [3]"},
+		"repeated member":    {Partition{Assignment: three, Leader: 1, ISR: ids{1, 1, 2, 3}, MinISR: 4}, "complete, short 1"},
 		"minimum too high":   {Partition{Assignment: three, Leader: 1, ISR: ids{1, 2, 3}, MinISR: 4}, "complete, short 1"},
 		"adding":             {Partition{Assignment: moving, Leader: 1, ISR: ids{1, 2}}, "adding [3], out [3] missing [] lagging []"},
 		"adding and lagging": {Partition{Assignment: moving, Leader: 1, ISR: ids{1}}, "under-replicated, adding [3], out [2 3] missing [2] lagging [2]"},

@@ -1,6 +1,7 @@
 package badinput
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -247,4 +248,21 @@ func TestRemovedMarkerIsTold(t *testing.T) {
 	u.expectUnresolved(waits, "removal of /admin/delete_topics/clicks ignored")
 	u.remove(clicks)
 	u.expectUnresolved()
+}
+
+func TestRepeatedReplicaIsOneMemberOfTheISR(t *testing.T) {
+	tp := kafka.TopicPartition{Topic: "clicks"}
+	expectISR := func(u *user, want ...kafka.BrokerID) {
+		u.t.Helper()
+		if l, _ := u.w.Leadership(tp); l.Leader != 2 || !slices.Equal(l.ISR, want) {
+			u.fail("the state is %+v, want leader 2 and the ISR %v", l, want)
+		}
+	}
+	onEachVersion(t, func(u *user) {
+		u.write(clicks, onBrokers("[2,2]"))
+		expectISR(u, 2)
+		u.write(plan, move("clicks", "0", "[2,3]"))
+		u.expectServed("clicks-0", 2, 3)
+		expectISR(u, 2, 3)
+	})
 }

@@ -204,9 +204,20 @@ func (c *check) repairReplicas(d draft, ps []partition) {
 		c.refuseToGuess(d, unknown[0].statePath())
 		return
 	}
-	factor := usualFactor(ps[0].topic)
-	commands := c.assign(ps, func(p partition) ids { return c.topUp(p.id(), slices.Concat(p.Replicas, p.isr()), factor) })
-	d.remedy("", "write a list that includes the ISR, and elect a new controller", append(commands, c.newElection())...)
+	factor, short := usualFactor(ps[0].topic), false
+	commands := c.assign(ps, func(p partition) ids {
+		have := kafka.Distinct(slices.Concat(p.Replicas, p.isr()))
+		if len(p.isr()) == 0 {
+			return c.topUp(p.id(), have, factor)
+		}
+		short = short || len(have) < factor
+		return have // an election raises no leader epoch, so the leader would not learn of a new replica
+	})
+	do := "write a list that includes the ISR, and elect a new controller"
+	if short {
+		do += "; afterward, reassign to add replicas"
+	}
+	d.remedy("", do, append(commands, c.newElection())...)
 }
 
 func findStrayStates(c *check) {
