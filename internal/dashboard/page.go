@@ -121,7 +121,7 @@ func (s *Server) render(w http.ResponseWriter, r *http.Request, handle func(*req
 		err = templates().ExecuteTemplate(&whole, "frame", f)
 	}
 	s.beats.rendered(time.Since(began))
-	return &rendering{max(p.status, http.StatusOK), whole.Bytes(), err}
+	return &rendering{max(p.status, http.StatusOK), printable(whole.Bytes()), err}
 }
 
 func (s *Server) frame(q *request, p *page) frame {

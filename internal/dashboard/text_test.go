@@ -133,3 +133,24 @@ func TestTextOfDev(t *testing.T) {
 		t.Errorf("the action wrote %q", got)
 	}
 }
+
+func TestControlCharactersAreEscaped(t *testing.T) {
+	const name, shown = "x\u202eabc", `x\u202eabc`
+	d := startDev(t)
+	d.zk.Set(zkpaths.DeleteTopicPath(name), nil)
+	d.zk.Set("/"+name, []byte("a\x1b[2J\a\n"+name))
+	await(t, "the refusal", func() bool { return strings.Contains(d.get("/"), "refused: ") })
+	for _, address := range []string{"/", "/timeline"} {
+		if got := d.page(address).text(); !strings.Contains(got, "deletion of "+shown+" refused") || strings.Contains(got, name) {
+			t.Errorf("%s does not escape the name", address)
+		}
+	}
+	page := d.get(escapedPath("/znodes/" + name))
+	if !strings.Contains(page, `>a\x1b[2J\a`) {
+		t.Error("the data is not escaped")
+	}
+	// A form must send back what it was given.
+	if !strings.Contains(page, "a\x1b[2J\a\n"+name+"</textarea>") || !strings.Contains(page, `value="/`+name+`"`) {
+		t.Error("the form has changed the data or the path")
+	}
+}
