@@ -4,11 +4,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 const (
@@ -52,9 +54,10 @@ type cardsView struct {
 
 type card struct {
 	overview.Broker
-	*BrokerState      // nil unless it runs in this process
-	Down         bool `json:"-"`
-	Controls     bool `json:"controller,omitempty"`
+	*BrokerState        // nil unless it runs in this process
+	Down         bool   `json:"-"`
+	Controls     bool   `json:"controller,omitempty"`
+	Flaw         string `json:"-"` // of its registration: ignored, unreadable or ""
 }
 
 func (s *Server) clusterPage(q *request) (*page, error) {
@@ -124,13 +127,26 @@ func (s *Server) cards(now sight) []card {
 // cardsView gives each broker a card while they are few, and else a tile. Of very many, the unwell come first.
 func (s *Server) cardsView(q *request, now sight) cardsView {
 	v := cardsView{links: q.links, Cards: s.cards(now), Acts: s.o.Actions != nil}
+	ignored := map[string]bool{}
+	for _, u := range s.o.Events.Unresolved(q.at) {
+		if u.Outcome == controller.Ignored {
+			ignored[u.Subject] = true
+		}
+	}
+	for i := range v.Cards {
+		if c := &v.Cards[i]; ignored[zkpaths.BrokerPath(c.ID)] {
+			c.Flaw = "ignored"
+		} else if c.Unreadable {
+			c.Flaw = "unreadable"
+		}
+	}
 	if len(v.Cards) <= fewBrokers || q.query.Get("brokers") == "all" {
 		return v
 	}
 	v.Tiles, v.All = true, q.same("brokers", "all")
 	if len(v.Cards) > homeTiles {
 		rank := func(c card) int {
-			return slices.Index([]bool{c.LastInSync > 0, c.Down, c.OutOfSync > 0, c.Controls, true}, true)
+			return slices.Index([]bool{c.LastInSync > 0, c.Down || c.Flaw != "", c.OutOfSync > 0, c.Controls, true}, true)
 		}
 		slices.SortStableFunc(v.Cards, func(a, b card) int { return rank(a) - rank(b) })
 		v.Cards, v.More = v.Cards[:homeTiles], len(v.Cards)-homeTiles

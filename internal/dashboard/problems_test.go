@@ -245,3 +245,27 @@ func TestRefusalLeavesTheFirstPage(t *testing.T) {
 		s.Advance(time.Hour)
 	}
 }
+
+func TestIgnoredRegistrationIsNotUp(t *testing.T) {
+	t.Parallel()
+	const typo = `{"version":4,"endpoint":["PLAINTEXT://broker1:9092"]}`
+	d := startDev(t)
+	d.zk.Set(zkpaths.BrokerPath(5), []byte(typo))
+	var home *element
+	await(t, "the registration", func() bool {
+		home = d.page("/")
+		return home.one("#broker-5").text() != "" && home.one("#unresolved").text() != ""
+	})
+	if got := home.one("#broker-5").one("h3").text(); got != "Broker 5 ignored" || strings.Contains(home.text(), "5 joined") {
+		t.Errorf("the card says %q, and the events %q", got, home.one("#recent").text())
+	}
+	if got := home.one("#unresolved").text(); !strings.Contains(got, "with set") {
+		t.Errorf("unresolved is %q", got)
+	}
+
+	b := treetest.New()
+	b.Set(zkpaths.BrokerPath(5), []byte(typo))
+	if got := saved(t, b.Tree, timeline.NewRing()).page("/").one("#broker-5").one("h3").text(); got != "Broker 5 unreadable" {
+		t.Errorf("without the controller's events, the card says %q", got)
+	}
+}

@@ -51,6 +51,7 @@ type Broker struct {
 	Replicas   int            `json:"replicas"`
 	OutOfSync  int            `json:"out_of_sync"` // replicas that are not in their ISR
 	LastInSync int            `json:"-"`           // partitions without a leader that wait for it
+	Unreadable bool           `json:"-"`           // its registration
 	Session    int64          `json:"-"`
 }
 
@@ -73,6 +74,7 @@ func Summarize(c *zkmeta.Cluster) *Summary {
 	for _, b := range c.Brokers {
 		own := s.add(b.ID)
 		own.Registered, own.Epoch, own.Rack, own.Session = true, b.Stat.Czxid, b.Payload.Rack, b.Stat.EphemeralOwner
+		own.Unreadable = b.Status == zkmeta.Unusable
 		for _, e := range b.Payload.Endpoints {
 			own.Endpoints = append(own.Endpoints, zkpaths.FormatEndpoint(e))
 		}
