@@ -30,11 +30,11 @@ func (c *Controller) tellUnusableMarkers(names []string) {
 			c.reportProblem(path, "deletion", "the topic's znode cannot be read, so its replicas are not known; the marker waits", "repair the topic's znode")
 		case c.damage[problemKey(path, "deletion")] != "": // it has waited, or cannot be removed, and that was reported
 		case !known && len(names) <= fewMarkers:
-			refuse("there is no such topic", c.suggestTopic(name)+checkName)
+			refuse("there is no such topic", checkName+c.suggestTopic(name))
 		case !known:
 			refuse("there is no such topic", checkName)
 		case !c.opts.DeleteTopics && !c.state.Queued(name):
-			refuse("delete.topic.enable is false", "the marker is removed; set delete.topic.enable=true, restart, and create the marker again")
+			refuse("delete.topic.enable is false", "set delete.topic.enable=true, restart, and create the marker again")
 		}
 	}
 	for _, name := range c.state.QueuedTopics() {
@@ -42,7 +42,7 @@ func (c *Controller) tellUnusableMarkers(names []string) {
 	}
 }
 
-const checkName = "the marker is removed; check the name with topics list"
+const checkName = "create the marker again with the right name"
 
 func (c *Controller) tellHeldMarkers(names []string) {
 	const key = "held markers"

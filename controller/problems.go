@@ -50,7 +50,16 @@ func (p Problem) String() string {
 	case p.Outcome == Accepted:
 		return p.Subject + " accepted, although " + p.Reason
 	}
-	return p.Subject + " " + string(p.Outcome) + ": " + p.Reason
+	return p.Subject + " " + string(p.Outcome) + ": " + withSubject(p.Reason)
+}
+
+// withSubject completes a reason that was written to follow a path, such as "is not JSON".
+func withSubject(reason string) string {
+	switch verb, _, _ := strings.Cut(reason, " "); verb {
+	case "is", "has", "lacks", "lists", "names", "cannot":
+		return "it " + reason
+	}
+	return reason
 }
 
 // logLine is how a Problem is logged. The line also gets its outcome, path, reason and remedy as fields.

@@ -151,6 +151,8 @@ func (c *Controller) deleteLeft(topic string, chosen func(*dirtyPartition) bool)
 				c.owed.forget(r)
 			} else if c.registeredBy(id, left.brokerEpoch) {
 				c.deleteRemoved(r, left.leaderEpoch)
+			} else if left.brokerEpoch == 0 && !c.state.Registered(id) {
+				c.keepRemoved(r, "the broker is not registered; if it has never run, it has no replica and there is nothing to do")
 			} else {
 				c.keepRemoved(r, brokerWasDown)
 			}

@@ -97,7 +97,7 @@ func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassig
 			if p != nil && c.neverLed(p) {
 				remedy = "correct " + zkpaths.TopicPath(e.Partition.Topic) + " with set instead"
 			} else if len(entries) == 1 { // a suggestion costs a pass over all topics
-				remedy = c.suggestTopic(e.Partition.Topic) + remedy
+				remedy += c.suggestTopic(e.Partition.Topic)
 			}
 			c.tell(failure("reassignment refused", fields), entryProblem(e.Partition, Refused, refusal.Reason, remedy))
 			drop[e.Partition] = true
@@ -120,7 +120,7 @@ func (c *Controller) startEntries(ctx context.Context, entries []zkpaths.Reassig
 	return nil
 }
 
-const askAgain = "the entry is taken out of the znode; correct it and ask again"
+const askAgain = "correct the entry and ask again"
 
 // entryProblem returns a problem with an entry of the admin znode.
 func entryProblem(tp kafka.TopicPartition, outcome Outcome, reason, remedy string) Problem {

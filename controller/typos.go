@@ -2,6 +2,7 @@ package controller
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -27,12 +28,12 @@ func (c *Controller) tellOddPartitions(t *statemachine.Topic, ps []*statemachine
 	c.review(t.Name)
 	path := zkpaths.TopicPath(t.Name)
 	tell := func(p *Problem, reason, remedy string) {
-		p.Outcome, p.Path, p.Topic, p.Reason, p.Remedy = Accepted, path, t.Name, reason, remedy
+		p.Outcome, p.Path, p.Topic, p.Reason, p.Remedy = cmp.Or(p.Outcome, Accepted), path, t.Name, reason, remedy
 		c.tell(warning("new partitions look like a mistake", logrus.Fields{"topic": t.Name}), *p)
 	}
 	const recreate, reassign = "delete the topic and create it again", "change the replicas with " + zkpaths.ReassignPartitions
 	if why := kafka.ValidTopicName(t.Name); why != "" && len(ps) > 0 {
-		tell(&Problem{Subject: "topic " + t.Name}, "clients cannot use its name: "+why, recreate+" under another name")
+		tell(&Problem{Subject: "topic " + t.Name, Outcome: Ignored}, "it is withheld from brokers, because "+why, recreate+" under another name")
 	}
 	if all := t.Partitions(); len(ps) > 0 && int(all[len(all)-1].Partition) != len(all)-1 {
 		missing := int32(0)
@@ -146,7 +147,7 @@ func (c *Controller) tellRepeatedEntries(data []byte) {
 	}
 }
 
-// suggestTopic returns the beginning of a remedy that names the topic of which name may be a misspelling, or "".
+// suggestTopic returns the end of a remedy that names the topic of which name may be a misspelling, or "".
 func (c *Controller) suggestTopic(name string) string {
 	if c.state.Topic(name) != nil {
 		return ""
@@ -160,7 +161,7 @@ func (c *Controller) suggestTopic(name string) string {
 	if best == "" {
 		return ""
 	}
-	return "the nearest topic is " + best + "; "
+	return "; the nearest topic is " + best
 }
 
 // tellOddAnnouncements warns of readable ISR change notifications that name less than they seem to.
@@ -181,7 +182,7 @@ func (c *Controller) tellOddAnnouncements(all []isrnotify.Announcement, partitio
 func (c *Controller) tellUnknownAnnounced(tp kafka.TopicPartition) {
 	if !c.deleted[tp.Topic] {
 		c.tell(warning("ISR change notification ignored", partitionFields(tp)), Problem{Subject: "ISR change of " + tp.String(), Outcome: Ignored,
-			Reason: "there is no such partition", Remedy: "none if its topic was just deleted; otherwise create another notification with the right name",
+			Reason: "there is no such partition", Remedy: "create another notification with the right name, unless the topic was just deleted",
 			Path: zkpaths.ISRNotifications, Topic: tp.Topic, Partitions: []int32{tp.Partition}})
 	}
 }

@@ -190,11 +190,11 @@ func (d *Dispatcher) endpoint(b kafka.Broker) (kafka.Endpoint, bool) {
 	return e, ok
 }
 
-// reportInvalid logs, once each, topics that are withheld from brokers.
+// reportInvalid logs, once each, topics that are withheld from brokers. The controller has told the same as a problem.
 func (d *Dispatcher) reportInvalid(topics []string) {
 	for _, t := range topics {
 		if _, known := d.once.LoadOrStore("topic "+t, nil); !known {
-			d.o.Log.WithFields(logrus.Fields{"topic": t, "error": kafka.ValidTopicName(t)}).
+			d.o.Log.WithFields(logrus.Fields{"topic": t, "error": kafka.ValidTopicName(t), logging.OutcomeField: "ignored"}).
 				Error("topic is withheld from brokers: its name could stop them; zkcontroller doctor says how to get rid of it")
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-const noticeRemedy = "it is skipped; remove the node if it stays"
+const noticeRemedy = "create another notification; remove this one if it stays"
 
 // EncodeISRNotification returns the payload by which a leader announces that it
 // changed these partitions' ISR (spec/controller.md §1.11).

@@ -59,15 +59,19 @@ func (s *Server) drawing(q *request, now sight, story actions.Progress, trace ac
 	tp := kafka.TopicPartition{Topic: story.Topic}
 	d.addZnodes(now.cluster, tp)
 	d.addControllers(now, trace.Controllers)
-	cells := make([]overview.Cell, len(story.Brokers))
+	cells, logs := make([]overview.Cell, len(story.Brokers)), s.samples.get().Logs[tp]
 	if row, ok := now.Row(now.cluster, tp); ok {
-		d.Row, cells = &row, now.Cells(row, story.Brokers, s.samples.get().Logs[tp])
+		d.Row, cells = &row, now.Cells(row, story.Brokers, logs)
 	}
 	cards := s.cards(now)
 	for i, id := range story.Brokers {
 		b := drawnBroker{card: card{Broker: overview.Broker{ID: id}, Down: true}, Cell: cells[i]}
 		if at := slices.IndexFunc(cards, func(c card) bool { return c.ID == id }); at >= 0 {
 			b.card = cards[at]
+		}
+		// ZooKeeper lists a replica until the whole topic is gone, but its broker knows that it has deleted it.
+		if _, hasLog := logs[id]; b.Cell.Role == overview.Offline && b.BrokerState != nil && !hasLog {
+			b.Cell.Role = ""
 		}
 		d.Brokers, d.HasBars = append(d.Brokers, b), d.HasBars || b.Cell.Bar != nil
 	}

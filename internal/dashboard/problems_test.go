@@ -85,7 +85,7 @@ func TestErrorsHaveRefusalsButNoOrderlyShutdown(t *testing.T) {
 	for name, site := range s.sites() {
 		for _, query := range []string{"kind=error", "topic=pya"} {
 			lines := site.page("/timeline?" + query).one("#lines").all("li")
-			if len(lines) != 1 || !strings.Contains(lines[0].one("summary").text(), "reassignment of pya-0 refused: there is no such partition. The nearest topic is pay") {
+			if len(lines) != 1 || !strings.Contains(lines[0].one("summary").text(), "reassignment of pya-0 refused: there is no such partition. Remedy: correct the entry") {
 				t.Errorf("%s, %s: %d lines, the first is %q", name, query, len(lines), lines[0].text())
 			}
 		}
@@ -219,7 +219,7 @@ func TestFirstPageBeginsWithTheControllersAnswers(t *testing.T) {
 	if got := home.sections("unresolved", "refused", "findings", "brokers"); fmt.Sprint(got) != "[unresolved refused findings brokers]" {
 		t.Errorf("the sections are %v", got)
 	}
-	if got := home.one("#refused").all("li"); len(got) == 0 || !strings.Contains(got[0].text(), "deletion of order refused: ") {
+	if got := home.one("#refused").all("li"); len(got) == 0 || !strings.Contains(got[0].text(), "Remedy: create the marker again") {
 		t.Errorf("refused is %q", home.one("#refused").text())
 	}
 	// An ignored edit of lone does not say how the partition gets a leader again.

@@ -1,6 +1,7 @@
 package dashboard_test
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -27,6 +28,17 @@ func TestStoryIsDrawnAndSaysWhichBrokerItStarted(t *testing.T) {
 			t.Errorf("%s says %q, want %q", part, got, want)
 		}
 	}
+
+	for step := range 2 {
+		await(t, "the next step", func() bool {
+			d.do("POST /stories/next", fmt.Sprint("from=", step, "&token=", d.token()), "Origin: "+d.url)
+			return strings.Contains(d.page("/stories").text(), fmt.Sprintf("step %d of", step+2))
+		})
+	}
+	await(t, "a drawing without the deleted replicas", func() bool {
+		page = d.page("/stories")
+		return strings.Contains(page.text(), "have deleted their replicas") && strings.Count(page.one("#drawing").text(), "no replica") == 2
+	})
 }
 
 func TestStoryThatTheProtocolRulesOutSaysWhy(t *testing.T) {

@@ -1,13 +1,16 @@
 package badinput
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -31,17 +34,19 @@ func onBrokers(replicas string) string { return `{"version":1,"partitions":{"0":
 func TestRefusalsAreInTheTimeline(t *testing.T) {
 	onEachVersion(t, func(u *user) {
 		u.write(plan, move("pya", "0", "[3,2]"))
-		u.expect("reassignment of pya-0 refused: there is no such partition. Remedy: the nearest topic is pay;")
+		u.expect("reassignment of pya-0 refused: there is no such partition. Remedy: correct the entry and ask again; the nearest topic is pay")
 		u.write(plan, move("pay", "9", "[3,2]"))
-		u.expect("reassignment of pay-9 refused: there is no such partition. Remedy: the entry")
+		u.expect("reassignment of pay-9 refused: there is no such partition. Remedy: correct the entry")
 		u.write(plan, move("pay", "0", "[3,3]"))
 		u.expect("reassignment of pay-0 refused: the replica list [3,3] names broker 3")
 		u.write(zkpaths.DeleteTopicPath("order"), "")
-		u.expect("deletion of order refused: there is no such topic. Remedy: the nearest topic is orders;")
+		u.expect("deletion of order refused: there is no such topic. Remedy: create the marker again with the right name; the nearest topic is orders")
 		u.write(zkpaths.ISRNotificationPath("isr_change_0000000001"), `{"version":1,"partitions":[{"topic":"pya","partition":0}]}`)
 		u.expect("ISR change of pya-0 ignored: there is no such partition")
 		u.write(zkpaths.ISRNotificationPath("isr_change_0000000002"), `{`)
-		u.expect("/isr_change_notification/isr_change_0000000002 ignored: is not JSON")
+		u.expect("/isr_change_notification/isr_change_0000000002 ignored: it is not JSON: unexpected EOF. Remedy: create another notification")
+		u.write(zkpaths.TopicPath("a b"), onBrokers("[1]"))
+		u.expect("topic a b ignored: it is withheld from brokers, because the topic name has the character ' '")
 		u.write(zkpaths.BrokerPath(4), `{"version":4,"endpoints":["PLAINTEXT://h4:9092"]},"rack":"east"}`)
 		u.expect("a part of /brokers/ids/4 ignored: the JSON ends before")
 		u.remove(zkpaths.BrokerPath(4))
@@ -265,4 +270,16 @@ func TestRepeatedReplicaIsOneMemberOfTheISR(t *testing.T) {
 		u.expectServed("clicks-0", 2, 3)
 		expectISR(u, 2, 3)
 	})
+}
+
+func TestReplacedMoveToAMistypedBrokerDoesNotCallItDown(t *testing.T) {
+	u := newUser(t, 1, controller.Options{Version: kafka.V3_9IV0})
+	u.write(plan, move("pay", "0", "[1,33]"))
+	u.remove(plan)
+	u.write(plan, move("pay", "0", "[1,3]"))
+	u.expectServed("pay-0", 1, 3)
+	logged := slicesx.Filter(u.w.Notes, func(n sim.Note) bool { _, ok := n.(sim.Logged); return ok })
+	if got := fmt.Sprint(logged); strings.Contains(got, "has been down") || !strings.Contains(got, "if it has never run") {
+		u.fail("the log has %s", got)
+	}
 }
