@@ -6,6 +6,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -155,7 +156,7 @@ func (b *Broker) commit(now time.Time, p *partition, change *proposal, got kafka
 	b.mark(change.kind)
 	b.report(log.WithField("from", change.committed).WithField("isr", got.ISR).WithField("leader_epoch", got.LeaderEpoch).
 		WithField("zk_version", got.ZKVersion).WithField("cause", change.cause), logrus.InfoLevel, "ISR changed")
-	p.isr = isrState{isr: kafka.Distinct(got.ISR)}
+	p.isr = isrState{isr: slicesx.Distinct(got.ISR)}
 	p.partitionEpoch = got.ZKVersion
 	if b.observer != nil {
 		b.observer.ISRConfirmed(p.tp, b.resultOf(change))

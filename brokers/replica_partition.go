@@ -6,6 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -139,7 +140,7 @@ func (p *partition) makeLeader(s *control.PartitionState, self kafka.BrokerID, g
 	newLeader = p.role != leader
 	p.take(s)
 	p.role, p.leader, p.fetching = leader, self, false
-	p.isr = isrState{isr: kafka.Distinct(s.ISR)} // a set, as in Kafka, whose controller may repeat a member
+	p.isr = isrState{isr: slicesx.Distinct(s.ISR)} // a set, as in Kafka, whose controller may repeat a member
 	return true, newLeader
 }
 

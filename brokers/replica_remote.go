@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -85,7 +86,7 @@ func (p *partition) remote(id kafka.BrokerID) *remote {
 // reassign matches the followers to the assignment, keeping the state of those that stay.
 func (p *partition) reassign(self kafka.BrokerID, d behaviour, now time.Time) {
 	remotes := make([]remote, 0, len(p.assignment.Replicas)-1)
-	for _, id := range kafka.Distinct(p.assignment.Replicas) {
+	for _, id := range slicesx.Distinct(p.assignment.Replicas) {
 		if id == self {
 			continue
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -68,7 +69,7 @@ func (b *Broker) scriptLead(now time.Time, p *partition, newLeader bool) {
 	if !b.scripted() {
 		return
 	}
-	followers := kafka.Without(kafka.Distinct(p.assignment.Replicas), []kafka.BrokerID{b.opts.ID})
+	followers := kafka.Without(slicesx.Distinct(p.assignment.Replicas), []kafka.BrokerID{b.opts.ID})
 	b.repl.Lead(now, Leading{Partition: p.tp, LeaderEpoch: p.leaderEpoch, ISR: p.isr.isr, NewLeader: newLeader, Followers: followers})
 	for _, id := range kafka.Without(followers, p.isr.isr) {
 		b.repl.Watch(now, p.tp, id)

@@ -194,21 +194,6 @@ func Without(ids, drop []BrokerID) []BrokerID {
 	return out
 }
 
-// Distinct returns the first of each id, in order. If none is repeated, it shares the memory of ids.
-func Distinct(ids []BrokerID) []BrokerID {
-	i := 0
-	for i < len(ids) && !slices.Contains(ids[:i], ids[i]) {
-		i++
-	}
-	out := ids[:i:i]
-	for _, id := range ids[i:] {
-		if !slices.Contains(out, id) {
-			out = append(out, id)
-		}
-	}
-	return out
-}
-
 // Endpoint is one advertised listener of a broker.
 type Endpoint struct {
 	Listener string // listener name, as in the registration

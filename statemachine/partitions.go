@@ -110,7 +110,7 @@ func (c *Context) PlanPartitions(ps []*Partition, to PartitionState, s Strategy,
 
 // firstLeader is the initial leadership (spec/controller.md §4.4).
 func (c *Context) firstLeader(change PartitionChange) (PartitionChange, bool) {
-	live := filter(kafka.Distinct(change.Assignment.Replicas), func(id kafka.BrokerID) bool { return c.Online(change.Partition, id) })
+	live := c.firstISR(change)
 	if len(live) == 0 {
 		return change, false
 	}

@@ -36,3 +36,18 @@ func Filter[T any](items []T, keep func(T) bool) (kept []T) {
 func SortedSet[T cmp.Ordered](items []T) []T {
 	return slices.Compact(slices.Sorted(slices.Values(items)))
 }
+
+// Distinct returns the first of each item of a short list, in order. If none is repeated, it shares the list's memory.
+func Distinct[T comparable](items []T) []T {
+	i := 0
+	for i < len(items) && !slices.Contains(items[:i], items[i]) {
+		i++
+	}
+	kept := items[:i:i]
+	for _, item := range items[i:] {
+		if !slices.Contains(kept, item) {
+			kept = append(kept, item)
+		}
+	}
+	return kept
+}

@@ -5,6 +5,7 @@ package health
 import (
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 )
@@ -50,7 +51,7 @@ func Of(p Partition) Facts {
 		return f
 	}
 	f.Leaderless = p.Leader < 0 || p.down(p.Leader)
-	for _, id := range kafka.Distinct(p.ISR) {
+	for _, id := range slicesx.Distinct(p.ISR) {
 		if !p.down(id) {
 			f.InSync++
 		}

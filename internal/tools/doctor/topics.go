@@ -206,7 +206,7 @@ func (c *check) repairReplicas(d draft, ps []partition) {
 	}
 	factor, short := usualFactor(ps[0].topic), false
 	commands := c.assign(ps, func(p partition) ids {
-		have := kafka.Distinct(slices.Concat(p.Replicas, p.isr()))
+		have := slicesx.Distinct(slices.Concat(p.Replicas, p.isr()))
 		if len(p.isr()) == 0 {
 			return c.topUp(p.id(), have, factor)
 		}
