@@ -133,6 +133,9 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 		if value, ok := s.Settings[configkeys.NoCandidate]; ok && slices.Contains(r.ConfigNames, configkeys.NoCandidate) {
 			configs = append(configs, kmsg.DescribeConfigsResponseResourceConfig{Name: configkeys.NoCandidate, Value: &value, ReadOnly: true, Source: kmsg.ConfigSourceStaticBrokerConfig})
 		}
+		if value, ok := s.Settings[configkeys.GuardLostDisks]; ok {
+			configs = append(configs, kmsg.DescribeConfigsResponseResourceConfig{Name: configkeys.GuardLostDisks, Value: &value, ReadOnly: true, Source: kmsg.ConfigSourceStaticBrokerConfig})
+		}
 		return configs, nil
 	}
 	return nil, apierror.New(kafka.InvalidRequest, "resources of type %d have no configuration here", r.ResourceType)

@@ -45,6 +45,7 @@ type Config struct {
 	ZKDigest               string             // zkc.zk.digest: USER:PASSWORD for ZooKeeper's digest scheme; "" is no credentials
 	ZKBatch                int                // zkc.zk.batch: writes per ZooKeeper transaction; 0 is the built-in limit, 1 Kafka's order
 	DeletionLinger         time.Duration      // zkc.delete.topic.linger.ms: how long a topic stays queued after its replicas are deleted
+	GuardLostDisks         bool               // zkc.guard.lost.disks: run keeps a replica without a folder from erasing the others
 	ISRChangeCheck         time.Duration      // zkc.isr.change.check.ms: how often a leader checks whether to announce its ISR changes
 	ISRChangeLinger        time.Duration      // zkc.isr.change.linger.ms: it does when no ISR has changed for this long
 	ISRChangeMaxDelay      time.Duration      // zkc.isr.change.max.delay.ms: or when it has announced nothing for this long

@@ -73,6 +73,7 @@ var table = []row{
 	{digestKey, "USER:PASSWORD; better in a file or in ZKC_ZK_DIGEST than elsewhere", digest},
 	{"zkc.log.memory.bytes", "a whole number of bytes, without a unit; -1 is no bound, 0 the built-in one", whole(math.MaxInt64, func(c *Config) *int64 { return &c.LogMemory })},
 	{"zkc.delete.topic.linger.ms", "milliseconds, 0 or more", millis(func(c *Config) *time.Duration { return &c.DeletionLinger })},
+	{configkeys.GuardLostDisks, aBool, boolean(func(c *Config) *bool { return &c.GuardLostDisks })},
 	{configkeys.Unkind, aBool, boolean(func(*Config) *bool { return new(bool) })}, // only checked: brokers read it from their settings
 	{"zkc.zk.batch", "a whole number of at least 0; 0 is the built-in limit, 1 writes one by one as Kafka does", whole(100_000, func(c *Config) *int { return &c.ZKBatch })},
 	{configkeys.ISRChangeCheck, someMS, millis(func(c *Config) *time.Duration { return &c.ISRChangeCheck })},

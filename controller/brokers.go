@@ -30,6 +30,7 @@ func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) 
 	for _, b := range gone {
 		c.ch.Remove(b.ID) // also if the failure waits: no old request may reach the broker when it is back
 	}
+	c.askForFolders(slices.Concat(added, bounced))
 	inOrder, ok := c.mayChangeBrokers(gone, remaining)
 	if !ok {
 		return nil // a later BrokerChange finds the same differences
@@ -81,6 +82,7 @@ func (c *Controller) removeBrokers(bs []kafka.Broker) {
 	for _, b := range bs {
 		c.state.RemoveBroker(b.ID)
 		c.keepReplicasOn(b.ID)
+		c.forgetDisks(b.ID)
 	}
 }
 
@@ -106,11 +108,29 @@ func (c *Controller) brokersStarted(ctx context.Context, ids []kafka.BrokerID) e
 	})
 	c.addMetadata(ids, led)
 	c.outbox.FlushUnlessHeld()
+	c.awaitFolders(ids)
+	return c.bringOnline(ctx, kafka.Without(ids, slicesx.Filter(ids, c.state.Unverified)))
+}
+
+// bringOnline starts the replicas of brokers that have the metadata, and continues what has waited for them.
+func (c *Controller) bringOnline(ctx context.Context, ids []kafka.BrokerID) error {
+	if len(ids) == 0 {
+		return nil
+	}
 	rs := c.state.ReplicasOn(ids)
-	if err := c.moveReplicas(ctx, ableTo(rs, statemachine.OnlineReplica), statemachine.OnlineReplica); err != nil {
+	present := slices.DeleteFunc(ableTo(rs, statemachine.OnlineReplica), func(r statemachine.Replica) bool {
+		return c.state.Withheld(r.Partition, r.Broker) && !c.state.Queued(r.TopicPartition.Topic)
+	})
+	if err := c.moveReplicas(ctx, present, statemachine.OnlineReplica); err != nil {
+		return err
+	}
+	if err := c.takeMissingOffline(ctx, ids); err != nil {
 		return err
 	}
 	if err := c.triggerOnline(ctx, ""); err != nil {
+		return err
+	}
+	if err := c.releaseMissing(ctx); err != nil {
 		return err
 	}
 	if err := c.stepMovesTo(ctx, ids); err != nil {
@@ -125,7 +145,14 @@ func (c *Controller) stepMovesTo(ctx context.Context, ids []kafka.BrokerID) erro
 	var tps []*statemachine.Partition
 	for _, tp := range c.state.MovingPartitions() {
 		p := c.state.Partition(tp)
-		if p != nil && slices.ContainsFunc(p.Assignment.Target(), func(id kafka.BrokerID) bool { return slices.Contains(ids, id) }) {
+		if p == nil {
+			continue
+		}
+		awaited := p.Assignment.Target()
+		if c.disks != nil {
+			awaited = append(slices.Clone(awaited), p.Leader) // see guardAllowsEnd
+		}
+		if slices.ContainsFunc(awaited, func(id kafka.BrokerID) bool { return slices.Contains(ids, id) }) {
 			tps = append(tps, p)
 		}
 	}

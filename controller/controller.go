@@ -30,6 +30,7 @@ type Controller struct {
 	log    logrus.FieldLogger
 
 	witnesses witnesses // nil in a broker
+	disks     disks     // nil without the guard against lost disks
 
 	// opts.Now is for deadlines. The three clocks differ only with a Tap.
 	wallClock func() time.Time // for timestamps in znodes
@@ -49,7 +50,8 @@ type Controller struct {
 	unguarded     bool
 	noCorrections bool
 
-	brokerFiles []BrokerFile // of the last Clearance
+	brokerFiles []BrokerFile     // of the last Clearance
+	unaskable   []kafka.BrokerID // see explainRefusals
 }
 
 // putter is where the controller queues events for itself.
@@ -67,10 +69,10 @@ func New(opts Options, store Store, ch Channels, timers Timers, queue putter, lo
 	own := private.Open(&opts.Private)
 	c.candidacy.quiet.limit = own.TakeOverWait
 	c.revision1, c.unguarded, c.noCorrections = own.Revision1, own.Unguarded, own.NoCorrections
-	c.witnesses = own.Witnesses
+	c.witnesses, c.disks = own.Witnesses, own.Disks
 	c.rec = &recorder{c: c, limit: math.MaxInt, reassignments: own.Reassignments}
 	c.changes.observer = own.Transitions
-	c.outbox = outbox{send: c.sendBatch, neverHold: opts.KafkaOrder}
+	c.outbox = outbox{state: c.state, send: c.sendBatch, neverHold: opts.KafkaOrder}
 	c.SetStore(store)
 	return c
 }
@@ -129,6 +131,9 @@ func (c *Controller) process(ctx context.Context, batch []events.Event) {
 	c.changes.traced = enabled(c.log, logrus.TraceLevel)
 	c.wait.beginEvent(batch[0].Name())
 	err := c.handle(ctx, batch)
+	if err == nil {
+		err = c.releaseMissing(ctx)
+	}
 	c.withdrawQuestion()
 	c.ahead.forget()
 	if err == nil || !isFatal(err) {

@@ -58,6 +58,7 @@ func (c *Controller) failover(ctx context.Context) error {
 	}
 	c.outbox.Metadata(c.state.BrokerIDs())
 	c.outbox.FlushUnlessHeld()
+	c.awaitFolders(c.state.BrokerIDs())
 	anyAbsent := len(c.absentMembers(func(kafka.BrokerID) bool { return true })) > 0
 	if unsettled := anyAbsent || c.state.AnyMoving(); unsettled && !c.hasWitness(c.state.Brokers()) {
 		c.wait.failover = true
@@ -99,6 +100,12 @@ func (c *Controller) finishFailover(ctx context.Context) error {
 
 // resumeWork continues what the last controller has begun, or was asked for.
 func (c *Controller) resumeWork(ctx context.Context) error {
+	if err := c.takeMissingOffline(ctx, c.state.BrokerIDs()); err != nil {
+		return err
+	}
+	if err := c.releaseMissing(ctx); err != nil {
+		return err
+	}
 	if err := c.resumeReassignments(ctx); err != nil {
 		return err
 	}
@@ -156,6 +163,7 @@ func (c *Controller) load(ctx context.Context) error {
 		return fmt.Errorf("loading brokers: %w", err)
 	}
 	c.addBrokers(brokers)
+	c.askForFolders(brokers)
 	for _, b := range brokers {
 		c.ch.Add(b) // connects while the topics are read
 	}
@@ -349,7 +357,7 @@ func (c *Controller) needingLeaders(ctx context.Context, topic string) ([]*state
 			continue
 		}
 		for _, p := range t.Partitions() {
-			if p.State == statemachine.NewPartition || p.State == statemachine.OfflinePartition {
+			if p.State == statemachine.NewPartition || p.State == statemachine.OfflinePartition && !c.state.AwaitsVerification(p) {
 				ps = append(ps, p)
 			}
 		}

@@ -50,12 +50,14 @@ var handlers = byEventType(
 	on(whileActive, (*Controller).onLeaderAndISRResponse),
 	on(whileActive, (*Controller).onUpdateMetadataResponse),
 	on(whileActive, (*Controller).onStopReplicaResponse),
+	on(whileActive, (*Controller).onDisksDescribed),
 
 	// Timers.
 	on(whileActive, (*Controller).onAutoPreferredElection),
 	on(whileActive, (*Controller).onArmTopics),
 	on(whileActive, (*Controller).onConfirmTimeout),
 	on(whileActive, (*Controller).onDeletionRetry),
+	on(whileActive, (*Controller).onDisksOverdue),
 	on(whileActive, (*Controller).onFenceTimeout),
 	on(whileActive, (*Controller).onLingerOver),
 	on(whileActive, (*Controller).onFlushTopics),

@@ -12,10 +12,21 @@ import (
 // are sent at once or, within Hold, when the outermost Hold returns. No request waits beyond its event.
 type outbox struct {
 	control.Batch
+	state     *statemachine.Context
 	send      func(*control.Batch)
 	holds     int              // depth of nested Hold calls
 	neverHold bool             // Options.KafkaOrder
 	everybody []kafka.BrokerID // those whom metadataForAll has made receivers of this batch
+}
+
+// LeaderAndISR adds an entry of p for some brokers. It leaves out the replicas that the guard against lost disks
+// withholds, because any LeaderAndIsr creates a missing folder, even one without a leader.
+func (o *outbox) LeaderAndISR(p *statemachine.Partition, to []kafka.BrokerID, entry *control.PartitionState) {
+	withheld := func(id kafka.BrokerID) bool { return o.state.Withheld(p, id) }
+	if slices.ContainsFunc(to, withheld) {
+		to = slices.DeleteFunc(slices.Clone(to), withheld)
+	}
+	o.Batch.LeaderAndISR(to, entry)
 }
 
 // metadataForAll adds an UpdateMetadata for all registered brokers. It is called once per partition, so it
@@ -87,7 +98,7 @@ func (c *Controller) addLeaderAndISR(p *statemachine.Partition, l kafka.Leadersh
 		// A broker would create the replica again, and it would never be deleted a second time.
 		to = kafka.Without(to, slices.Concat(p.ReplicasIn(statemachine.ReplicaDeletionStarted), p.ReplicasIn(statemachine.ReplicaDeletionSuccessful)))
 	}
-	c.outbox.LeaderAndISR(to, entry)
+	c.outbox.LeaderAndISR(p, to, entry)
 	meta := entry
 	if !p.HasLeadership || c.state.Queued(p.TopicPartition.Topic) {
 		if meta = c.state.MetadataEntry(p); meta == nil {

@@ -107,4 +107,6 @@ type privateOptions struct {
 	Transitions   transitionObserver   // may be nil
 	// Witnesses is for a controller that is no broker. If it is nil, the controller's own broker is the witness.
 	Witnesses witnesses
+	// Disks turns the guard against lost disks on (lostdisks.go).
+	Disks disks
 }

@@ -182,6 +182,9 @@ func (c *Controller) mayEnd(p *statemachine.Partition, a kafka.ReplicaAssignment
 	if a.Reassigning() && c.inOutage() {
 		return false // the first broker to return may be one that the move removes
 	}
+	if !c.guardAllowsEnd(p, a) {
+		return false
+	}
 	if c.unguarded {
 		return reassign.Complete(a, zk.ISR)
 	}

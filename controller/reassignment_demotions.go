@@ -109,7 +109,7 @@ func (c *Controller) demote(elected []statemachine.PartitionChange, before map[*
 		}
 		entry := c.state.LeaderAndISREntry(p, *ch.Leadership, false)
 		entry.ReplicaAssignment = before[p]
-		c.outbox.LeaderAndISR([]kafka.BrokerID{old}, entry)
+		c.outbox.LeaderAndISR(p, []kafka.BrokerID{old}, entry)
 		c.expectDemotion(old)
 	}
 	c.outbox.FlushUnlessHeld()

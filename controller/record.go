@@ -42,6 +42,8 @@ type Record struct {
 	Problems        []Problem `json:"problems,omitempty"` // what it refused, ignored or waits for
 	OmittedProblems int       `json:"omitted_problems,omitempty"`
 
+	DiskAnswers []DiskAnswer `json:"disk_answers,omitempty"` // for the guard against lost disks
+
 	OmittedReads       int `json:"omitted_reads,omitempty"` // see SetRecordLimit
 	OmittedTransitions int `json:"omitted_transitions,omitempty"`
 }

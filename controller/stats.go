@@ -99,12 +99,15 @@ type Gauges struct {
 	Damaged          map[string]string // unreadable znodes and why
 	AwaitsWitness    bool              // events are held until a broker shows that it reaches ZooKeeper
 	EndingMoves      bool              // topic znodes have yet to show that reassignments have ended
+	GuardsLostDisks  bool
+	Missing          []MissingReplicas // only with that guard
 }
 
 // Gauges returns the current gauges. It must run on the event loop: call it from an events.Inspect.
 func (c *Controller) Gauges() Gauges {
 	g := Gauges{Active: c.active, Ready: c.ready, AwaitsWitness: c.wait.open, ControllerEpoch: c.state.Epoch, Controller: int32(c.known),
 		UncleanElections: c.stats.unclean, Failures: c.stats.failures, Damaged: maps.Clone(c.damage)}
+	g.GuardsLostDisks, g.Missing = c.disks != nil, c.countMissing()
 	if c.active {
 		g.Gauges, g.EndingMoves = c.state.Gauges(), len(c.dirty.topics) > 0
 	}

@@ -24,6 +24,7 @@ type term struct {
 	unconfirmed unconfirmed
 	wait        witnessWait
 	problems    lastingProblems
+	diskGuard   diskGuard
 	toReview    topicReview
 	unled       map[*statemachine.Topic]map[int32]bool // see noteUnled
 	deleted     map[string]bool                        // the latest topics that were forgotten
@@ -47,7 +48,7 @@ type term struct {
 
 func newTerm(state *statemachine.Context) term {
 	return term{
-		state: state, unconfirmed: unconfirmed{}, demotions: demotions{}, owed: newOwedDeletions(),
+		state: state, unconfirmed: unconfirmed{}, demotions: demotions{}, owed: newOwedDeletions(), diskGuard: newDiskGuard(),
 		dirty:   dirtyTopics{topics: map[string]map[int32]*dirtyPartition{}, done: map[kafka.TopicPartition][]kafka.BrokerID{}},
 		removed: map[string]removedTopic{}, undeletable: map[string]bool{}, lingering: map[string]time.Time{},
 		byHand: map[kafka.BrokerID]bool{}, damage: map[string]string{}, failures: map[string]string{},

@@ -25,6 +25,10 @@ type Context struct {
 	shutting map[kafka.BrokerID]struct{}
 	failed   map[kafka.BrokerID]map[kafka.TopicPartition]struct{} // replicas in offline log directories
 
+	unverified    map[kafka.BrokerID]struct{} // see folders.go
+	missing       map[Replica]struct{}
+	sortedMissing []Replica // nil when it must be rebuilt
+
 	moving     map[kafka.TopicPartition]struct{} // being reassigned
 	queued     map[string]struct{}               // topics queued for deletion
 	started    map[string]struct{}               // topics whose deletion has started
@@ -80,11 +84,12 @@ func NewContext(recoveryState, deletion bool) *Context {
 func (c *Context) Reset() {
 	c.Epoch, c.EpochVersion = 0, 0
 	c.topics = map[string]*Topic{}
-	c.sorted, c.ids = nil, nil
+	c.sorted, c.ids, c.sortedMissing = nil, nil, nil
 	c.byID = map[kafka.TopicID]string{}
 	c.brokers = map[kafka.BrokerID]kafka.Broker{}
 	c.shutting = map[kafka.BrokerID]struct{}{}
 	c.failed = map[kafka.BrokerID]map[kafka.TopicPartition]struct{}{}
+	c.unverified, c.missing = map[kafka.BrokerID]struct{}{}, map[Replica]struct{}{}
 	c.moving = map[kafka.TopicPartition]struct{}{}
 	c.queued, c.started, c.ineligible = map[string]struct{}{}, map[string]struct{}{}, map[string]struct{}{}
 }
@@ -196,7 +201,9 @@ func (c *Context) OnlineOrShutting(p *Partition, id kafka.BrokerID) bool {
 }
 
 func (c *Context) dirOffline(p *Partition, id kafka.BrokerID) bool {
-	return len(c.failed) > 0 && c.ReplicaFailed(id, p.TopicPartition)
+	failed := len(c.failed) > 0 && c.ReplicaFailed(id, p.TopicPartition)
+	missing := len(c.missing) > 0 && c.folderMissing(p, id) && !c.Queued(p.TopicPartition.Topic) // or the deletion would never end
+	return failed || missing
 }
 
 // ---- topics

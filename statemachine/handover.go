@@ -35,10 +35,10 @@ func (c *Context) PlanHandOvers(ps []*Partition, zk map[*Partition]ZKState, kept
 			plan.fail(p, p.State, err)
 			continue
 		}
-		inSync := filter(kept[p], func(id kafka.BrokerID) bool { return slices.Contains(st.ISR, id) && !p.Stale(id) })
+		inSync := filter(kept[p], func(id kafka.BrokerID) bool { return slices.Contains(st.ISR, id) && !p.Stale(id) && !c.Withheld(p, id) })
 		leader, found := first(inSync, func(id kafka.BrokerID) bool { return c.Online(p, id) })
 		switch {
-		case slices.Contains(kept[p], st.Leader):
+		case slices.Contains(kept[p], st.Leader) && !c.Withheld(p, st.Leader):
 		case found:
 			next := st.Leadership
 			next.Leader, next.ControllerEpoch = leader, c.Epoch

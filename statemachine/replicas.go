@@ -92,7 +92,7 @@ func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState, outage bo
 	now := zk.Leadership
 	for i, r := range rs {
 		step := ISRChange{Replica: r, Write: -1}
-		stays := outage && len(now.ISR) > 1 && slices.Contains(p.Assignment.Replicas, r.Broker) && !c.Queued(p.TopicPartition.Topic)
+		stays := (outage || c.mayHaveLastCopy(r, now.ISR)) && len(now.ISR) > 1 && slices.Contains(p.Assignment.Replicas, r.Broker) && !c.Queued(p.TopicPartition.Topic)
 		if slices.Contains(now.ISR, r.Broker) && (!stays || now.Leader == r.Broker) {
 			next := c.WithoutMember(now, r.Broker)
 			if stays {

@@ -14,14 +14,17 @@ const (
 	notLive fitness = iota
 	shuttingDown
 	inOfflineDir
+	withoutFolder
+	unverified
 	abandoned
 	liveOutOfSync
+	unverifiedInSync // it cannot be elected yet, but prevents an unclean election
 	liveInSync
 	ledLast // live and in sync, and see Partition.lastLeader
 )
 
-var fitnessNames = [...]string{"not live", "shutting down", "in an offline log directory", "its addition was canceled", "live, not in sync", "live, in sync",
-	"live, in sync, the last leader"}
+var fitnessNames = [...]string{"not live", "shutting down", "in an offline log directory", "has no folder for it", "has not listed its folders",
+	"its addition was canceled", "live, not in sync", "in sync, but has not listed its folders", "live, in sync", "live, in sync, the last leader"}
 
 func (c *Context) fitness(p *Partition, id kafka.BrokerID, isr []kafka.BrokerID) fitness {
 	switch {
@@ -29,8 +32,14 @@ func (c *Context) fitness(p *Partition, id kafka.BrokerID, isr []kafka.BrokerID)
 		return notLive
 	case c.ShuttingDown(id):
 		return shuttingDown
+	case c.folderMissing(p, id):
+		return withoutFolder
 	case c.dirOffline(p, id):
 		return inOfflineDir
+	case c.Unverified(id) && slices.Contains(isr, id):
+		return unverifiedInSync
+	case c.Unverified(id):
+		return unverified
 	case slices.Contains(isr, id):
 		return liveInSync
 	case slices.Contains(p.Assignment.Adding, id) && slices.Contains(p.Assignment.Removing, id):

@@ -140,8 +140,18 @@ const keyAnnotation = "configuration-key"
 // KeyFlag adds a flag that sets a configuration key.
 func KeyFlag(f *pflag.FlagSet, name, key, usage string) {
 	f.String(name, "", usage+" ("+key+")")
+	linkToKey(f, name, key)
+}
+
+// KeySwitch is KeyFlag for a key that is true or false.
+func KeySwitch(f *pflag.FlagSet, name, key, usage string) {
+	f.Bool(name, false, usage+" ("+key+")")
+	linkToKey(f, name, key)
+}
+
+func linkToKey(f *pflag.FlagSet, name, key string) {
 	if err := f.SetAnnotation(name, keyAnnotation, []string{key}); err != nil {
-		panic(err) // the flag was added one line above
+		panic(err) // the caller has just added the flag
 	}
 }
 

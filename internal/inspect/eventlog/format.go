@@ -53,6 +53,7 @@ type Options struct {
 	Preflight          bool           `json:"preflight,omitempty"`
 	Dedicated          bool           `json:"dedicated,omitempty"`
 	UncleanGiven       bool           `json:"unclean_given,omitempty"`
+	GuardLostDisks     bool           `json:"guard_lost_disks,omitempty"`
 }
 
 // Event is one event of a controller. As returned by a Reader, it has all its reads, writes and decisions,

@@ -19,7 +19,7 @@ func NewHeader(run string, o controller.Options) Header {
 		DefaultReplication: o.DefaultReplication, TieredStorage: o.TieredStorage, KafkaOrder: o.KafkaOrder,
 		DeletionLinger: o.DeletionLinger, ControlListener: o.ControlListener, Principal: o.Principal, Self: o.Self,
 		TakeOver: o.TakeOver, Register: o.Register, Preflight: o.Preflight != nil, Dedicated: own.Dedicated, UncleanGiven: own.UncleanGiven,
-		TakeOverWait: own.TakeOverWait}}
+		TakeOverWait: own.TakeOverWait, GuardLostDisks: own.Disks != nil}}
 }
 
 // controllerOptions returns the recorded options. Their clock and random numbers are constant, for a tap to replace.

@@ -45,6 +45,9 @@ func newPlayer(h *Header) (*player, error) {
 	own.TakeOverWait, own.NoCorrections = h.Options.TakeOverWait, h.Revision <= 3
 	p := &player{types: controller.EventTypes(), regroups: h.Revision < Revision && !o.KafkaOrder}
 	private.Open(&o.Private).Witnesses = p
+	if h.Options.GuardLostDisks {
+		own.Disks = p
+	}
 	p.controller = controller.New(o, nowhere{}, nowhere{}, nowhere{}, nowhere{}, logging.Discard(logrus.PanicLevel))
 	p.controller.SetRecordLimit(PlainRows)
 	p.controller.SetTap(p)
@@ -104,6 +107,17 @@ func (p *player) Ask(kafka.TopicPartition)         {}
 func (p *player) Withdraw()                        {}
 func (p *player) Witnessed([]kafka.Broker) bool    { return !p.rest.NoBrokerAnswered }
 func (p *player) AllRunning([]kafka.BrokerID) bool { return p.rest.AbsentBrokersAnswered }
+
+func (p *player) AskDisks(kafka.Broker, controller.DiskQuestion) {}
+func (p *player) AwaitDisks([]kafka.BrokerID)                    {}
+
+// DiskAnswer returns the next recorded answer, if it is this broker's.
+func (p *player) DiskAnswer(id kafka.BrokerID, _ []kafka.TopicPartition) (controller.DiskAnswer, bool) {
+	if len(p.rest.DiskAnswers) == 0 || p.rest.DiskAnswers[0].Broker != id {
+		return controller.DiskAnswer{}, false
+	}
+	return shift(&p.rest.DiskAnswers)
+}
 
 // Time repeats the last reading if the record has no more: another program may look at the clock more often.
 func (p *player) Time(time.Time) time.Time {

@@ -17,6 +17,8 @@ var byName = map[string]struct{ subject, words string }{
 	"BrokerModifications":                {"broker", "a broker changed its registration"},
 	"ControlledShutdown":                 {"broker", "a broker asked for a controlled shutdown"},
 	"LogDirEventNotification":            {"broker", "a broker reported a failed log directory"},
+	"DisksDescribed":                     {"broker", "a broker listed the replicas on its disks"},
+	"DisksOverdue":                       {"broker", "a broker was due to list the replicas on its disks"},
 	"TopicChange":                        {"topic", "the list of topics changed"},
 	"CreateTopics":                       {"topic", "a client asked for a new topic"},
 	"PartitionModifications":             {"topic", "a topic's znode changed"},

@@ -60,6 +60,8 @@ type ControllerOptions struct {
 	Preflight bool
 	// AllowUnsafe turns the reasons to stay on standby into warnings.
 	AllowUnsafe bool
+	// GuardLostDisks keeps a replica whose folder is missing from leading while another replica may have records.
+	GuardLostDisks bool
 
 	access     *accessControl      // of the process
 	leadership *leadershipReporter // of a Cluster; nil otherwise
@@ -104,6 +106,9 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 	c.advertised = bound.advertised
 	c.inquiries = c.newInquiries()
 	private.Open(&c.o.Rules.Private).Witnesses = c.inquiries
+	if o.GuardLostDisks {
+		private.Open(&c.o.Rules.Private).Disks = c.inquiries
+	}
 	if o.Preflight {
 		c.preflight = c.newPreflight()
 		c.o.Rules.Preflight = c.preflight.Request

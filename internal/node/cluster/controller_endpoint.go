@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/admin/accounts"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -81,6 +82,9 @@ func (p *controllerNode) shown() brokerport.Shown {
 	settings["broker.id"] = strconv.Itoa(int(p.o.Rules.ID))
 	if _, given := settings["inter.broker.protocol.version"]; !given {
 		settings["inter.broker.protocol.version"] = p.o.Rules.Version.String()
+	}
+	if p.o.GuardLostDisks {
+		settings[configkeys.GuardLostDisks] = "true"
 	}
 	store := current{&p.session}
 	return brokerport.Shown{ID: p.o.Rules.ID, Release: p.o.Rules.Version, Version: p.o.Rules.Version, Settings: settings, Log: p.log,

@@ -10,6 +10,7 @@
 //   - One inquiry for each registered broker owns its connection and what that broker has said, and shares copies.
 //   - While the controller waits for a witness, one goroutine watches for it. Another may ask ZooKeeper how long
 //     sessions last.
+//   - With the guard against lost disks, one goroutine for each DescribeLogDirs waits for its answer.
 //   - The address check connects to the controller's own published addresses, until each has led back to it.
 //   - The link check owns what followers have said about their leaders. It asks only while a follower is outside
 //     an ISR or a leader is not reached, on connections that last for one request.

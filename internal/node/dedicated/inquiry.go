@@ -76,6 +76,8 @@ type InquiryOptions struct {
 	ZooKeeper zkstore.Options
 	Session   func() *zkstore.Session // returns the current session
 	Witnessed func()                  // called when a witness is found for which the controller no longer waits
+	// DisksDescribed is called when a broker has described its disks, and the controller does not wait for that.
+	DisksDescribed func()
 }
 
 // Inquiries is the process's one view of whether brokers are alive. It keeps a connection to each registered broker,
@@ -95,6 +97,7 @@ type Inquiries struct {
 	current  []*inquiry                  // of the registered brokers
 	last     map[kafka.BrokerID]*inquiry // also of those that have left
 	question *question                   // nil unless the controller looks for a witness
+	disks    map[kafka.BrokerID]*diskQuestion
 }
 
 type inquiry struct {
@@ -120,7 +123,7 @@ func (l *link) close() {
 
 // NewInquiries returns a view without brokers. They come from a Preflight, or else from Follow.
 func NewInquiries(o InquiryOptions) *Inquiries {
-	q := &Inquiries{o: o, changed: make(chan struct{}, 1), last: map[kafka.BrokerID]*inquiry{}}
+	q := &Inquiries{o: o, changed: make(chan struct{}, 1), last: map[kafka.BrokerID]*inquiry{}, disks: map[kafka.BrokerID]*diskQuestion{}}
 	q.ctx, q.cancel = context.WithCancel(context.Background())
 	q.sessions = sessions{ctx: q.ctx, tasks: &q.tasks, current: o.Session, dial: o.ZooKeeper}
 	return q
@@ -256,7 +259,11 @@ func (q *Inquiries) follow(ctx context.Context, i *inquiry, b brokerFacts) {
 			q.publish(i, b)
 		}
 		next := time.After(pauseAfter(b))
-		for waits := true; waits && (l.conn == nil || q.testify(ctx, i, &l, &b) == nil); {
+		for waits := true; waits; {
+			q.sendDiskQuestion(ctx, i, &l, b)
+			if l.conn != nil && q.testify(ctx, i, &l, &b) != nil {
+				break
+			}
 			select {
 			case <-i.wake:
 				waits = l.conn != nil

@@ -16,8 +16,11 @@ import (
 const NoCandidate = "zkc.no.candidate"
 
 // Unkind makes brokers answer with Kafka's retriable errors where they would otherwise wait, or be too
-// fast for a client to see them. It is the only key with the trait Own that brokerport.Settings holds.
+// fast for a client to see them. It is the only key with the trait Own that a broker's Settings hold.
 const Unkind = "zkc.unkind"
+
+// GuardLostDisks is the key of "run --guard-lost-disks". While it is on, the controller lists it in DescribeConfigs.
+const GuardLostDisks = "zkc.guard.lost.disks"
 
 // The times by which a leader batches its announcements of ISR changes. In Kafka they are constants.
 const (

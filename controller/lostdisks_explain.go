@@ -1,0 +1,150 @@
+package controller
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+)
+
+// MissingReplicas counts the replicas of one topic that have no folder on a broker, for the guard against lost disks.
+type MissingReplicas struct {
+	Broker     kafka.BrokerID
+	Topic      string
+	Replicas   int
+	Leaderless int // how many of their partitions have no leader
+}
+
+func (c *Controller) countMissing() (counts []MissingReplicas) {
+	index := map[MissingReplicas]int{}
+	for _, r := range c.state.MissingFolders() {
+		key := MissingReplicas{Broker: r.Broker, Topic: r.TopicPartition.Topic}
+		if _, seen := index[key]; !seen {
+			index[key], counts = len(counts), append(counts, key)
+		}
+		counts[index[key]].Replicas++
+		if c.waitsBecauseOf(r) {
+			counts[index[key]].Leaderless++
+		}
+	}
+	return counts
+}
+
+func (c *Controller) waitsBecauseOf(r statemachine.Replica) bool {
+	return !c.state.OnlineOrShutting(r.Partition, r.Leader) && !c.state.Queued(r.TopicPartition.Topic)
+}
+
+// explainMissing names a broker that lacks some of its assigned replicas.
+func (c *Controller) explainMissing(a DiskAnswer, assigned int) {
+	if len(a.Lacking) == 0 {
+		return
+	}
+	c.tell(warning("a broker lacks replicas; they are offline until another replica leads", logrus.Fields{"broker": a.Broker}), Problem{
+		Subject: humanize.Broker(a.Broker), Outcome: Waits, Brokers: []kafka.BrokerID{a.Broker},
+		Reason: fmt.Sprintf("it has no folder for %d of its %s (%s): it has lost a disk, or was away when they were created",
+			len(a.Lacking), humanize.Counted(assigned, "replica"), humanize.List(a.Lacking))})
+}
+
+// explainRefusals warns of brokers that cannot be asked, each once in the life of the process.
+func (c *Controller) explainRefusals(refusals []DiskAnswer) {
+	refusals = slices.DeleteFunc(refusals, func(a DiskAnswer) bool { return slices.Contains(c.unaskable, a.Broker) })
+	if len(refusals) == 0 {
+		return
+	}
+	ids := slicesx.Map(refusals, func(a DiskAnswer) kafka.BrokerID { return a.Broker })
+	c.unaskable = append(c.unaskable, ids...)
+	c.tell(warning("the guard against lost disks does not cover brokers that cannot be asked", logrus.Fields{"brokers": ids}), Problem{
+		Subject: humanize.Brokers(ids), Outcome: Accepted, Brokers: ids,
+		Reason: fmt.Sprintf("a lost disk would go unnoticed: broker %d %s", ids[0], refusals[0].Refusal),
+		Remedy: "the guard needs Kafka 1.0 or later, and the right to Describe the cluster"})
+}
+
+// awaitLateDisks restarts the time after which silent brokers are reported.
+func (c *Controller) awaitLateDisks() {
+	c.scheduled.cancel(disksOverdue{})
+	c.schedule(disksPatience, disksOverdue{})
+}
+
+func (c *Controller) onDisksOverdue(_ context.Context, e disksOverdue) error {
+	c.scheduled.cancel(e)
+	for _, id := range slicesx.Filter(c.state.BrokerIDs(), c.state.Unverified) {
+		c.tellWhile(fmt.Sprint("unverified ", id), warning("a broker does not list its replicas, so it is not elected and follows no new leader", logrus.Fields{"broker": id}),
+			Problem{Subject: humanize.Broker(id), Outcome: Waits, Brokers: []kafka.BrokerID{id}, Reason: "it has not answered DescribeLogDirs",
+				Remedy: "check the broker, its disks and its link to this controller; or restart run without --guard-lost-disks"},
+			func() bool { return c.state.Registered(id) && c.state.Unverified(id) })
+	}
+	return nil
+}
+
+// explainEmptyStart names the partitions that are given to an empty replica.
+func (c *Controller) explainEmptyStart(rs []statemachine.Replica) {
+	ids := uniqueIDs(slicesx.Map(rs, func(r statemachine.Replica) kafka.BrokerID { return r.Broker }))
+	tps := slicesx.Map(rs, func(r statemachine.Replica) kafka.TopicPartition { return r.TopicPartition })
+	c.tell(warning("partitions start empty, since no other replica has records", logrus.Fields{"brokers": ids}), Problem{
+		Subject: "empty start of " + humanize.List(tps), Outcome: Accepted, Brokers: ids,
+		Reason: "the folder is missing on " + humanize.Brokers(ids) + ": no other replica has records"})
+}
+
+// explainWaits says why partitions with a missing folder have no leader. Those of a topic that wait for the same
+// brokers share a Problem.
+func (c *Controller) explainWaits() {
+	if len(c.state.MissingFolders())+len(c.diskGuard.told) == 0 {
+		return
+	}
+	var keys []string
+	waits, partitions := map[string]decide.DiskWait{}, map[string][]kafka.TopicPartition{}
+	for _, r := range c.state.MissingFolders() {
+		w, ok := c.diskWait(r)
+		if !ok {
+			continue
+		}
+		key := "missing " + r.TopicPartition.Topic + " " + w.Key()
+		if partitions[key] == nil {
+			keys, waits[key] = append(keys, key), w
+		}
+		partitions[key] = append(partitions[key], r.TopicPartition)
+	}
+	for _, key := range c.diskGuard.told {
+		if partitions[key] == nil {
+			c.endProblem(key)
+		}
+	}
+	c.diskGuard.told = keys
+	for _, key := range keys {
+		w, tps := waits[key], partitions[key]
+		c.tellWhile(key, warning("partitions stay offline, because an empty replica would erase the others", logrus.Fields{"broker": w.Empty, "partitions": humanize.List(tps)}),
+			Problem{Subject: "election of " + humanize.List(tps), Outcome: Waits, Reason: w.Reason(), Remedy: w.Remedy(tps),
+				Topic: tps[0].Topic, Partitions: slicesx.Map(tps, func(tp kafka.TopicPartition) int32 { return tp.Partition }),
+				Brokers: slices.Concat([]kafka.BrokerID{w.Empty}, w.InSync, w.Have, w.MayHave)}, nil)
+	}
+}
+
+// diskWait returns what r's partition waits for. It returns false if it has a leader, or an answer is still to be expected.
+func (c *Controller) diskWait(r statemachine.Replica) (decide.DiskWait, bool) {
+	w := decide.DiskWait{Empty: r.Broker}
+	if !r.HasLeadership || !c.waitsBecauseOf(r) {
+		return w, false
+	}
+	if !slices.Contains(r.ISR, r.Broker) {
+		w.InSync = slicesx.Filter(r.ISR, func(id kafka.BrokerID) bool { return !c.state.Registered(id) })
+		return w, len(w.InSync) > 0
+	}
+	for _, o := range others(r) {
+		switch said := c.diskGuard.content[o]; {
+		case said == beingAsked && c.scheduled[disksOverdue{}] != nil:
+			return w, false
+		case said == mayHaveRecords && c.state.Verified(o.Partition, o.Broker):
+			w.Have = append(w.Have, o.Broker)
+		case said != noRecords:
+			w.MayHave = append(w.MayHave, o.Broker)
+		}
+	}
+	return w, true
+}

@@ -1,0 +1,167 @@
+package dedicated
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
+)
+
+// The guard against lost disks (controller/lostdisks.go) asks with DescribeLogDirs. A failing disk can block that
+// request, so it has a connection of its own, where it delays no question for a witness. Like that question, it has no
+// timeout, since each repetition would hold another of the broker's request threads.
+
+// diskQuestion asks one registration of a broker about all its replicas.
+type diskQuestion struct {
+	epoch    int64
+	kind     controller.DiskQuestion
+	answered chan struct{} // closed when dirs or refusal is set
+	dirs     []kmsg.DescribeLogDirsResponseDir
+	refusal  string
+
+	// Guarded by Inquiries.mu.
+	sender *inquiry // nil until it is sent
+	late   bool     // the controller expects an event
+}
+
+// AskDisks implements the controller's disks.
+func (q *Inquiries) AskDisks(b kafka.Broker, kind controller.DiskQuestion) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.disks[b.ID] = &diskQuestion{epoch: b.Epoch, kind: kind, answered: make(chan struct{}), late: kind == controller.WhichLackRecords}
+	if i := q.last[b.ID]; i != nil {
+		signal(i.wake)
+	}
+}
+
+// AwaitDisks implements the controller's disks.
+func (q *Inquiries) AwaitDisks(ids []kafka.BrokerID) {
+	limit := time.After(answerWait)
+	for _, id := range ids {
+		q.mu.Lock()
+		d := q.disks[id]
+		q.mu.Unlock()
+		select {
+		case <-d.answered:
+		case <-limit:
+			return
+		}
+	}
+}
+
+// DiskAnswer implements the controller's disks.
+func (q *Inquiries) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (controller.DiskAnswer, bool) {
+	q.mu.Lock()
+	d := q.disks[id]
+	select {
+	case <-d.answered:
+		delete(q.disks, id)
+		q.mu.Unlock()
+		return controller.DiskAnswer{Broker: id, Lacking: d.lacking(about), Refusal: d.refusal}, true
+	default:
+		d.late = true
+		q.mu.Unlock()
+		return controller.DiskAnswer{}, false
+	}
+}
+
+// lacking returns the partitions that have no folder, or no records. A future log is no folder to lead from, but its
+// records count. So does a failed directory, which may hold any replica that is not listed.
+func (d *diskQuestion) lacking(about []kafka.TopicPartition) (lacking []kafka.TopicPartition) {
+	if d.refusal != "" {
+		return nil
+	}
+	type found struct{ folder, records bool }
+	logs, anyFailed := make(map[kafka.TopicPartition]found, len(about)), false
+	for _, dir := range d.dirs {
+		anyFailed = anyFailed || dir.ErrorCode != 0
+		for _, t := range dir.Topics {
+			for _, p := range t.Partitions {
+				tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
+				f := logs[tp]
+				logs[tp] = found{f.folder || !p.IsFuture, f.records || p.Size != 0}
+			}
+		}
+	}
+	for _, tp := range about {
+		f := logs[tp]
+		lacks := !f.folder
+		if d.kind == controller.WhichLackRecords {
+			lacks = !f.records && (f.folder || !anyFailed)
+		}
+		if lacks {
+			lacking = append(lacking, tp)
+		}
+	}
+	return lacking
+}
+
+// sendDiskQuestion sends the open question to a broker, once the inquiry knows which versions it serves.
+func (q *Inquiries) sendDiskQuestion(ctx context.Context, i *inquiry, l *link, b brokerFacts) {
+	if l.offered == nil && !errors.Is(b.err, errNoDescribeConfigs) {
+		return
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	d := q.disks[b.ID]
+	if d == nil || d.epoch != b.Epoch || d.sender == i || q.last[b.ID] != i {
+		return
+	}
+	d.sender = i // it replaces an inquiry that has ended because the broker's address changed
+	versions, served := l.offered[int16(kmsg.DescribeLogDirs)]
+	q.tasks.Go(func() {
+		if !served {
+			q.answerDisks(d, nil, "is older than Kafka 1.0, which brought DescribeLogDirs")
+			return
+		}
+		resp := q.describeLogDirs(ctx, b.Broker, min(versions.Max, 4))
+		switch {
+		case resp == nil:
+		case resp.ErrorCode != 0:
+			q.answerDisks(d, nil, "answers DescribeLogDirs with "+kafka.ErrorCode(resp.ErrorCode).String())
+		case len(resp.Dirs) == 0: // how Kafka refuses before version 3
+			q.answerDisks(d, nil, "denies DescribeLogDirs")
+		default:
+			q.answerDisks(d, resp.Dirs, "")
+		}
+	})
+}
+
+// describeLogDirs asks again whenever the connection fails. It returns nil if ctx ends first.
+func (q *Inquiries) describeLogDirs(ctx context.Context, b kafka.Broker, version int16) *kmsg.DescribeLogDirsResponse {
+	e, _ := q.endpoint(b) // the inquiry has reached it there
+	dial := q.o.Dial
+	dial.ConnectTimeout = inquiryTimeout
+	for pause := minInquiryPause; ; pause = min(2*pause, maxInquiryPause) {
+		if conn, err := wire.Dial(ctx, address(e), dial); err == nil {
+			resp, err := (&kmsg.DescribeLogDirsRequest{Version: version}).RequestWith(ctx, conn)
+			conn.Close()
+			if err == nil {
+				return resp
+			}
+		}
+		if ctxtime.Sleep(ctx, pause) != nil {
+			return nil
+		}
+	}
+}
+
+func (q *Inquiries) answerDisks(d *diskQuestion, dirs []kmsg.DescribeLogDirsResponseDir, refusal string) {
+	q.mu.Lock()
+	first := d.dirs == nil && d.refusal == ""
+	if first {
+		d.dirs, d.refusal = dirs, refusal
+		close(d.answered)
+	}
+	notify := first && d.late
+	q.mu.Unlock()
+	if notify {
+		q.o.DisksDescribed()
+	}
+}

@@ -1,0 +1,79 @@
+package statemachine
+
+import (
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// A controller that guards against lost disks (controller/lostdisks.go) knows two more things about replicas. Without
+// the guard, nothing is marked and nothing here has an effect.
+//
+//   - A replica without a folder is offline, like one in a failed log directory.
+//   - A broker is unverified until it has said which folders it has. It keeps its leaderships and its places in ISRs,
+//     but is not elected.
+
+// SetUnverified records whether a broker has yet to say which folders it has. The mark outlasts its registration.
+func (c *Context) SetUnverified(id kafka.BrokerID, unverified bool) {
+	if unverified {
+		c.unverified[id] = struct{}{}
+	} else {
+		delete(c.unverified, id)
+	}
+}
+
+// Unverified reports whether a broker has yet to say which folders it has.
+func (c *Context) Unverified(id kafka.BrokerID) bool { _, ok := c.unverified[id]; return ok }
+
+// SetFolderMissing records whether a replica has no folder on its broker.
+func (c *Context) SetFolderMissing(r Replica, missing bool) {
+	c.sortedMissing = nil
+	if missing {
+		c.missing[r] = struct{}{}
+	} else {
+		delete(c.missing, r)
+	}
+}
+
+// MissingFolders returns the replicas that have no folder, sorted. The slice is never changed.
+func (c *Context) MissingFolders() []Replica {
+	if len(c.sortedMissing) != len(c.missing) {
+		c.sortedMissing = sortedKeys(c.missing, func(a, b Replica) int { return a.Name().Compare(b.Name()) })
+	}
+	return c.sortedMissing
+}
+
+func (c *Context) folderMissing(p *Partition, id kafka.BrokerID) bool {
+	_, ok := c.missing[Replica{p, id}]
+	return ok
+}
+
+// Withheld reports whether a replica has no folder, or may have none. It must get no LeaderAndIsr, which would create one.
+func (c *Context) Withheld(p *Partition, id kafka.BrokerID) bool {
+	return c.Unverified(id) || c.folderMissing(p, id)
+}
+
+// Verified reports whether a replica is online and known to have its folder.
+func (c *Context) Verified(p *Partition, id kafka.BrokerID) bool {
+	return c.Online(p, id) && !c.Withheld(p, id)
+}
+
+// AwaitsVerification reports whether the election of p has to wait for an unverified broker.
+func (c *Context) AwaitsVerification(p *Partition) bool {
+	if len(c.unverified) == 0 {
+		return false
+	}
+	_, best := c.choose(p, p.Leadership, OfflineElection, nil)
+	return best == unverifiedInSync
+}
+
+// mayHaveLastCopy reports whether a member that goes offline must stay in an ISR, because the members that would remain
+// may all be empty.
+func (c *Context) mayHaveLastCopy(r Replica, isr []kafka.BrokerID) bool {
+	if len(c.unverified)+len(c.missing) == 0 || c.folderMissing(r.Partition, r.Broker) {
+		return false
+	}
+	anyWithheld := slices.ContainsFunc(isr, func(id kafka.BrokerID) bool { return c.Withheld(r.Partition, id) })
+	otherVerified := slices.ContainsFunc(isr, func(id kafka.BrokerID) bool { return id != r.Broker && c.Verified(r.Partition, id) })
+	return anyWithheld && !otherVerified
+}
