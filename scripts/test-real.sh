@@ -40,7 +40,7 @@ TEST_ZOOKEEPER=apache gotest -C internal/tests/system -run 'Candidates|Leav|Sess
 
 echo "=== processes, Kafka's brokers and tools, KRaft, secured clusters"
 TEST_FULL=1 gotest -run RealProcesses ./internal/tests/failover
-gotest -run BesideKafka ./internal/tests/incidents
+gotest -run 'BesideKafka|GuardOnKafka' ./internal/tests/incidents
 mapfile -t suites < <($go list -C internal/tests/system ./... | grep -vE '/(browser|docker)$')
 TEST_FULL=1 gotest -C internal/tests/system -p 1 "${suites[@]}"
 TEST_FULL=1 gotest -C internal/tests/system -run TutorialWithoutDocker ./docker

@@ -24,7 +24,7 @@ TEST_ZOOKEEPER=apache sample internal/cli TestScriptsOnZooKeeper
 
 echo "=== in charge of real Kafka, on Apache ZooKeeper"
 TEST_ZOOKEEPER=apache sample $system/kafka TestKafka391 TestKafka241
-sample internal/tests/incidents TestBesideKafka
+sample internal/tests/incidents TestBesideKafka TestGuardOnKafka
 
 echo "=== Kerberos"
 sample internal/security/kerberos TestKDCIsAskedOnceForManyConnections TestKDCScenario11StaleKeytab TestKDCScenario12Kinit

@@ -8,6 +8,7 @@
 //   - TestWrittenIncidents and TestGeneratedIncidents play scripts on emulated brokers, in virtual time.
 //   - TestBesideKafka plays them on real brokers and an Apache ensemble. The gate plays one, and "make incidents" all
 //     that real servers can play.
+//   - guard_test.go plays the scripts and random walks of "run --guard-lost-disks", which need no reference.
 //
 // # The comparison
 //

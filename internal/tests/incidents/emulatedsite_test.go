@@ -225,7 +225,7 @@ func (e *emulatedSite) startBroker(id kafka.BrokerID) error {
 	if e.script.Listeners {
 		o.AddListener(clientListener, hostName(id), externalPort)
 	}
-	o.LikeReal, o.LogDirs, o.Settings = true, []string{e.logDir(id)}, brokerport.Settings{}
+	o.LikeReal, o.LogDirs, o.Settings = true, e.script.logDirs(e.logDir(id)), brokerport.Settings{}
 	for _, line := range e.script.File {
 		key, value, _ := strings.Cut(line, "=")
 		o.Settings[key] = value
@@ -239,9 +239,12 @@ func (e *emulatedSite) startBroker(id kafka.BrokerID) error {
 	rules.AutoRebalance = o.Settings["auto.leader.rebalance.enable"] != "false"
 	rules.ImbalanceCheck = e.balanceCheck
 	log := e.log.WithField("host", id)
+	candidate := &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: e.networkOf(h, id, true), Log: log}
+	if e.script.OnlyRun {
+		candidate = nil
+	}
 	b, err := cluster.NewBrokers(h.ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store,
-		Network: e.networkOf(h, id, false), Log: log, Patience: time.Minute,
-		Candidate: &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: e.networkOf(h, id, true), Log: log}}, nil)
+		Network: e.networkOf(h, id, false), Log: log, Patience: time.Minute, Candidate: candidate}, nil)
 	if err != nil {
 		close(h.exited)
 		return err
@@ -280,6 +283,10 @@ func (e *emulatedSite) startController(id party, takeOver bool) {
 		o.Listeners = append(o.Listeners, listener(clientListener, externalPort))
 	}
 	o.Rules.TakeOver, o.Rules.Register = takeOver, e.script.needsRegistration()
+	o.GuardLostDisks = e.script.Guard
+	if e.script.knowsVersion() {
+		o.Rules.Version, o.Settings = e.version, brokerport.Settings{"inter.broker.protocol.version": e.version.String()}
+	}
 	e.run(h, id, func(ctx context.Context) error {
 		c, err := cluster.NewController(ctx, o, nil)
 		if err != nil {

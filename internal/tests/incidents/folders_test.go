@@ -27,7 +27,9 @@ func folderName(name string, on kafka.BrokerID) string {
 
 func (p *play) folders(tp kafka.TopicPartition, on ...kafka.BrokerID) (paths []string) {
 	for _, id := range on {
-		paths = append(paths, filepath.Join(p.site.logDir(id), tp.String()))
+		for _, dir := range p.script.logDirs(p.site.logDir(id)) {
+			paths = append(paths, filepath.Join(dir, tp.String()))
+		}
 	}
 	return paths
 }
@@ -84,8 +86,10 @@ func (p *play) noteKeptFolders(ids []kafka.BrokerID) {
 }
 
 func (p *play) hasFolder(r replica) bool {
-	_, err := os.Stat(p.folders(r.TopicPartition, r.on)[0])
-	return err == nil
+	return slices.ContainsFunc(p.folders(r.TopicPartition, r.on), func(path string) bool {
+		_, err := os.Stat(path)
+		return err == nil
+	})
 }
 
 // deletedFolders lists the kept folders that are gone, each once.

@@ -317,6 +317,9 @@ func TestTheWalkTakesEveryStep(t *testing.T) {
 	// These wait for the cluster, which would put two plays out of step, or are what "next" does.
 	unused := []string{"write", "await-move", "kill", "expire", "check", "settle", "take-over"}
 	for name := range verbs {
+		if _, ok := guardVerbs[name]; ok {
+			continue
+		}
 		taken := false
 		for seed := 1; seed <= 100 && !taken; seed++ {
 			taken = generate(seed, false).count(name) > 0

@@ -28,6 +28,7 @@ func TestMain(m *testing.M) {
 
 func TestBesideKafka(t *testing.T) {
 	testenv.Require(t, testenv.Kafka)
+	t.Parallel()
 	scripts := writtenScripts(t)
 	if *all {
 		scripts = append(scripts, generatedScripts(*seedCount, true)...)

@@ -233,6 +233,9 @@ func (r *realSite) startController(id party, takeOver bool) {
 	if r.script.needsRegistration() {
 		args = append(args, "--register")
 	}
+	if r.script.Guard {
+		args = append(args, "--guard-lost-disks", "--inter-broker-protocol-version", r.script.Kafka)
+	}
 	process := testenv.Start(r.t, fmt.Sprint("run ", id), exec.Command(program, args...))
 	r.controllers[id] = process
 	r.t.Cleanup(func() {

@@ -30,6 +30,8 @@ type script struct {
 	OwnFile    bool     `yaml:"ownFile,omitempty"`    // "run" is started with the file of broker 1
 	File       []string `yaml:",omitempty,flow"`      // KEY=VALUE in every broker's file
 	Steps      string   // one on each line
+
+	guardSetUp `yaml:",inline"`
 }
 
 func (s script) ids() []kafka.BrokerID {
@@ -121,8 +123,11 @@ func (s script) String() string {
 	return text.String()
 }
 
-func writtenScripts(t *testing.T) (scripts []script) {
-	path := cmp.Or(*scriptsFlag, scriptsFile)
+func writtenScripts(t *testing.T) []script { return scriptsOf(t, scriptsFile) }
+
+// scriptsOf reads a file of scripts, unless -incidents.file names another.
+func scriptsOf(t *testing.T, usual string) (scripts []script) {
+	path := cmp.Or(*scriptsFlag, usual)
 	file, err := os.Open(path)
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,224 @@
+package incidents
+
+import (
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// guardSetUp is the part of a script that the tests of the guard against lost disks add.
+type guardSetUp struct {
+	Guard     bool `yaml:",omitempty"`          // "run" has --guard-lost-disks
+	OnlyRun   bool `yaml:"onlyRun,omitempty"`   // emulated brokers do not stand for election
+	SecondDir bool `yaml:"secondDir,omitempty"` // emulated brokers have two log directories
+}
+
+// logDirs returns all log directories of a broker, given its first.
+func (g guardSetUp) logDirs(first string) []string {
+	if g.SecondDir {
+		return []string{first, first + "-second"}
+	}
+	return []string{first}
+}
+
+// knowsVersion reports whether "run" gets --inter-broker-protocol-version, with which it leads before any broker is up.
+func (g guardSetUp) knowsVersion() bool { return g.Guard || g.OnlyRun }
+
+// guardVerbs are further steps. They need a guardedSite. Those that begin with "expect" abandon the play if they fail.
+var guardVerbs = map[string]verb{
+	"lose":        {(*play).lose, 1, false},       // ID [DIR]: wipe a broker that is down, or only its directory 1 or 2
+	"idle":        {(*play).idle, 2, false},       // NAME REPLICAS...: create a topic, and neither wait nor write
+	"make-folder": {(*play).makeFolder, 2, false}, // TOPIC ID: create empty folders on a broker that is down
+	"break-dir":   {(*play).breakDir, 1, false},   // ID: make the first log directory of a broker that is down unusable
+	"mend-dir":    {(*play).mendDir, 1, false},    // ID: undo that
+	"await-role":  {(*play).awaitRole, 0, false},
+	"leaders":     {(*play).countLeaders, 0, false}, // a check that does not wait
+	"rescue":      {(*play).rescue, 0, false},       // count the erased records, then elect uncleanly where the guard waits
+
+	"expect":           {(*play).expectState, 3, false},    // TOPIC LEADER ISR: -1 is no leader
+	"expect-no-folder": {(*play).expectNoFolder, 2, false}, // TOPIC ID
+	"expect-records":   {(*play).expectRecords, 3, false},  // TOPIC ID N: that many acknowledged ones are on the broker's disk
+	"expect-log":       {(*play).expectLog, 2, false},      // N TEXT: that many lines of "run" contain it
+}
+
+func init() { maps.Copy(verbs, guardVerbs) }
+
+// guardedSite is a site with what the guard's steps count.
+type guardedSite struct {
+	site
+	log func() string // of all instances of "run"
+
+	lostWithDisk map[*entry]bool // when a disk was lost, no other assigned replica had these records
+	erased       int             // the other records with acks=all that no assigned replica has
+	rescued      int             // partitions that waited for an operator
+}
+
+func newGuardedSite(s site, log func() string) *guardedSite {
+	return &guardedSite{site: s, log: log, lostWithDisk: map[*entry]bool{}}
+}
+
+// absentRecords returns the acknowledged records with acks=all that are on no assigned replica's disk, apart from those
+// of which that is known.
+func (p *play) absentRecords() (absent []*entry) {
+	for _, tp := range p.partitions("") {
+		assigned := p.assignments(tp.Topic)[tp].Replicas
+		p.ledger.mu.Lock()
+		entries := p.ledger.acknowledged[tp]
+		p.ledger.mu.Unlock()
+		onDisk := stored(p.folders(tp, assigned...)...)
+		for _, e := range entries {
+			if e.acks == acksAll && !e.lost && !onDisk[e.value] && !p.site.(*guardedSite).lostWithDisk[e] {
+				absent = append(absent, e)
+			}
+		}
+	}
+	return absent
+}
+
+func (p *play) lose(args []string) {
+	id := p.brokers(args[0])[0]
+	p.awaitExit(id)
+	dirs := p.script.logDirs(p.site.logDir(id))
+	if len(args) > 1 {
+		dirs = dirs[p.number(args[1])-1:][:1]
+	}
+	before := p.absentRecords()
+	maps.DeleteFunc(p.kept, func(r replica, _ bool) bool { return r.on == id })
+	for _, dir := range dirs {
+		p.must(os.RemoveAll(dir))
+	}
+	for _, e := range p.absentRecords() {
+		p.site.(*guardedSite).lostWithDisk[e] = !slices.Contains(before, e)
+	}
+}
+
+func (p *play) idle(args []string) {
+	topic := zkpaths.Topic{Version: 1}
+	for i, list := range args[1:] {
+		a := zkpaths.PartitionAssignment{Partition: int32(i)}
+		a.Replicas = p.brokers(list)
+		topic.Partitions = append(topic.Partitions, a)
+		p.replicas[kafka.TopicPartition{Topic: args[0], Partition: a.Partition}] = a.Replicas
+	}
+	for _, w := range zkpaths.CreateTopic(args[0], topic, nil, false) {
+		p.change(w)
+	}
+}
+
+func (p *play) makeFolder(args []string) {
+	for _, tp := range p.partitions(args[0]) {
+		p.must(os.MkdirAll(p.folders(tp, p.brokers(args[1])...)[0], 0o755))
+	}
+}
+
+func (p *play) breakDir(args []string) {
+	dir := p.site.logDir(p.brokers(args[0])[0])
+	p.must(os.Rename(dir, dir+"-broken"))
+	p.must(os.WriteFile(dir, nil, 0o644))
+}
+
+func (p *play) mendDir(args []string) {
+	dir := p.site.logDir(p.brokers(args[0])[0])
+	p.must(os.Remove(dir))
+	p.must(os.Rename(dir+"-broken", dir))
+}
+
+func (p *play) awaitRole([]string) {
+	p.await("run has the role", func() bool { return p.holder() == ourID && p.holderSession() != p.role.dead })
+}
+
+// countLeaders counts the partitions with a leader. With the guard, it adds those that the manual allows it to keep
+// offline: a replica has never had its folder, and another one is away.
+func (p *play) countLeaders([]string) {
+	sessions, result := p.brokerSessions(), recovery{Creates: true}
+	away := func(id kafka.BrokerID) bool {
+		return sessions[id] == 0 || !slices.Contains(p.serving(), id) || p.links[linkOf(id, ourID)] != open
+	}
+	for tp, state := range p.states() {
+		neverCreated := func(id kafka.BrokerID) bool { return !p.hasFolder(replica{tp, id}) }
+		excused := p.script.Guard && slices.ContainsFunc(p.replicas[tp], neverCreated) && slices.ContainsFunc(p.replicas[tp], away)
+		if excused || len(state.ISR) > 0 && !away(state.Leader) {
+			result.Writable++
+		}
+	}
+	p.round.Checks = append(p.round.Checks, result)
+}
+
+// rescue follows the repair of all faults.
+func (p *play) rescue([]string) {
+	var waiting []kafka.TopicPartition
+	atRest := func() bool {
+		waiting = nil
+		for tp, state := range p.states() {
+			switch assigned := p.assignments(tp.Topic)[tp].Replicas; {
+			case state.Leader == kafka.NoLeader && len(state.ISR) == 1 && !p.hasFolder(replica{tp, state.ISR[0]}):
+				waiting = append(waiting, tp)
+			case state.Leader == kafka.NoLeader || len(state.ISR) < len(assigned):
+				return false
+			}
+		}
+		return isOurs(p.holder())
+	}
+	// The sessions of the dead end, and the last answers arrive.
+	time.Sleep(p.script.longestSession() + 2*tickTime)
+	p.poll(healLimit, atRest)
+	s := p.site.(*guardedSite)
+	s.erased, s.rescued = s.erased+len(p.absentRecords()), s.rescued+len(waiting)
+	p.poll(healLimit, func() bool {
+		if atRest(); len(waiting) > 0 {
+			c := newClient(p.site.dial)
+			defer c.close()
+			c.electUnclean(c.metadata(p.site.address(1)).controller, waiting)
+		}
+		return len(waiting) == 0
+	})
+}
+
+func (p *play) expectState(args []string) {
+	leader, isr := kafka.BrokerID(p.number(args[1])), p.brokers(args[2])
+	var found kafka.LeaderAndISR
+	if !p.poll(checkLimit, func() bool {
+		states := p.states()
+		return !slices.ContainsFunc(p.partitions(args[0]), func(tp kafka.TopicPartition) bool {
+			found = states[tp]
+			return found.Leader != leader || !slices.Equal(slices.Sorted(slices.Values(found.ISR)), isr)
+		})
+	}) {
+		p.abandon("the leader is %d, and the ISR %v", found.Leader, found.ISR)
+	}
+}
+
+func (p *play) expectNoFolder(args []string) {
+	for _, tp := range p.partitions(args[0]) {
+		if p.hasFolder(replica{tp, p.brokers(args[1])[0]}) {
+			p.abandon("there is a folder %v", tp)
+		}
+	}
+}
+
+func (p *play) expectRecords(args []string) {
+	found := 0
+	if !p.poll(checkLimit, func() bool {
+		found = 0
+		for _, tp := range p.partitions(args[0]) {
+			onDisk := stored(p.folders(tp, p.brokers(args[1])...)...)
+			found += len(slicesx.Filter(p.ledger.acknowledged[tp], func(e *entry) bool { return onDisk[e.value] }))
+		}
+		return found == p.number(args[2])
+	}) {
+		p.abandon("there are %d records", found)
+	}
+}
+
+func (p *play) expectLog(args []string) {
+	text, log := strings.Join(args[1:], " "), p.site.(*guardedSite).log
+	if !p.poll(checkLimit, func() bool { return strings.Count(log(), text) == p.number(args[0]) }) {
+		p.abandon("it is there %d times:\n%s", strings.Count(log(), text), log())
+	}
+}

@@ -1,0 +1,241 @@
+package incidents
+
+import (
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+)
+
+// The guard against lost disks needs no comparison with Kafka's controller. Its written scripts say what they expect,
+// and its random walks are compared with "run" without the guard.
+
+const guardScriptsFile = "testdata/guard.yaml"
+
+func TestGuardScripts(t *testing.T) {
+	for _, s := range scriptsOf(t, guardScriptsFile) {
+		t.Run(s.Name, func(t *testing.T) {
+			t.Parallel()
+			for chance := range 2 {
+				o, _ := playGuarded(t, s, cast{ours: true, favorite: 1, chance: chance}, true)
+				for _, d := range guardFailures(s, o) {
+					t.Error(d)
+				}
+			}
+		})
+	}
+}
+
+// The gate plays the first script, beside that of TestBesideKafka.
+func TestGuardOnKafka(t *testing.T) {
+	testenv.Require(t, testenv.Kafka)
+	t.Parallel()
+	scripts, releases := scriptsOf(t, guardScriptsFile), []string{"2.4.1", "3.9.1"}
+	if !*all {
+		scripts, releases = scripts[:1], releases[1:]
+	}
+	for _, s := range slices.DeleteFunc(scripts, func(s script) bool { return s.unreal() != "" }) {
+		for _, s.Kafka = range releases {
+			s := s
+			t.Run(s.Name+"-"+s.Kafka, func(t *testing.T) {
+				t.Parallel()
+				real := newRealSite(t, s)
+				o := perform(s, cast{ours: true, favorite: 1}, newGuardedSite(real, real.controllersLog), t.Output())
+				for _, d := range guardFailures(s, o) {
+					t.Error(d)
+				}
+			})
+		}
+	}
+}
+
+// controllersLog returns what the running instance of "run" has logged.
+func (r *realSite) controllersLog() string { return r.controllers[ourID].Output() }
+
+// guardFailures returns the broken promises. A script whose name begins with "saves" must also lose no record.
+func guardFailures(s script, o outcome) []difference {
+	failures := o.brokenPromises()
+	for i, r := range o.Rounds {
+		if lost := r.Lost[acksAll]; strings.HasPrefix(s.Name, "saves") && lost.Gone > 0 {
+			failures = append(failures, difference{round: i + 1, kind: "lost acks=all", text: lost.String()})
+		}
+	}
+	return failures
+}
+
+// runLog collects the lines of the running instance of "run".
+type runLog struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (l *runLog) Write(line []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if strings.HasSuffix(string(line), "== start-controller\n") {
+		l.text.Reset()
+	} else if strings.Contains(string(line), fmt.Sprint(" host=", ourID)) {
+		l.text.Write(line)
+	}
+	return len(line), nil
+}
+
+func (l *runLog) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.String()
+}
+
+func playGuarded(t *testing.T, s script, c cast, keepLog bool) (result outcome, site *guardedSite) {
+	var log runLog
+	var story io.Writer
+	switch {
+	case *withLogs && c.chance == 0:
+		story = io.MultiWriter(&log, os.Stdout)
+	case keepLog:
+		story = &log
+	}
+	defer time.AfterFunc(stuckAfter, func() { panic(fmt.Sprintf("virtual time stands still\n%v", s)) }).Stop()
+	synctest.Test(t, func(t *testing.T) {
+		site = newGuardedSite(newEmulatedSite(t, s, c, story), log.String)
+		result = perform(s, c, site, story)
+	})
+	return result, site
+}
+
+// withLostDisks turns a random walk into one in which only "run" leads, no election is unclean, and every other broker
+// that starts has lost a disk.
+func withLostDisks(seed int) script {
+	s, random := generate(seed, false), rand.New(rand.NewPCG(uint64(seed), 1))
+	s.OnlyRun, s.SecondDir = true, random.IntN(3) == 0
+	s.File = slices.DeleteFunc(s.File, func(line string) bool { return strings.HasPrefix(line, "unclean") })
+	var steps [][]string
+	for _, words := range s.steps() {
+		switch {
+		case words[0] == "wipe" || strings.Contains(strings.Join(words, " "), "unclean"):
+			continue
+		case words[0] == "next":
+			steps = append(steps, []string{"rescue"})
+		case words[0] == "start":
+			for id := range strings.SplitSeq(words[1], ",") {
+				if n := random.IntN(8); s.SecondDir && n < 2 {
+					steps = append(steps, []string{"lose", id, fmt.Sprint(n + 1)})
+				} else if n < 4 {
+					steps = append(steps, []string{"lose", id})
+				}
+			}
+		}
+		steps = append(steps, words)
+	}
+	return s.withSteps(append(steps, []string{"rescue"}))
+}
+
+// incidentsWithLostDisks counts the incidents of the rounds in which a disk is lost.
+func incidentsWithLostDisks(s script) (n int) {
+	for round := range strings.SplitSeq(s.Steps, "next\n") {
+		if s.Steps = round; s.count("lose") > 0 {
+			n += s.incidents()
+		}
+	}
+	return n
+}
+
+func TestGuardErasesNothing(t *testing.T) {
+	var mu sync.Mutex
+	var scripts, incidents, disks, rescued, erased, erasedWithout, scriptsWithout int
+	t.Cleanup(func() {
+		fmt.Printf("%s: %d scripts with %d incidents in which %d disks were lost; with the guard, %d records were erased and %d partitions waited for an operator; "+
+			"without it, %d were erased in %d scripts\n", t.Name(), scripts, incidents, disks, erased, rescued, erasedWithout, scriptsWithout)
+		if erasedWithout == 0 && *seedCount == 0 {
+			t.Error("these scripts erase nothing without the guard, so they show nothing")
+		}
+	})
+	for i := range sampleSize(8, 100) {
+		s := withLostDisks(*firstSeed + i)
+		if s.count("lose") == 0 {
+			continue
+		}
+		t.Run(s.Name, func(t *testing.T) {
+			t.Parallel()
+			c, unguarded := cast{ours: true, favorite: 1, chance: (*firstSeed + i) % 2}, s
+			s.Guard = true
+			if *withLogs {
+				c.chance = 0
+			}
+			o, with := playGuarded(t, s, c, false)
+			failures := slices.DeleteFunc(o.brokenPromises(), func(d difference) bool { return d.kind == "role" }) // a standby may have it
+			if with.erased > 0 {
+				failures = append(failures, difference{round: len(o.Rounds), kind: "erased", text: fmt.Sprint(with.erased, " records, in this round or an earlier one")})
+			}
+			if failures != nil {
+				report(t, s, verdict{differences: failures})
+			}
+			_, without := playGuarded(t, unguarded, cast{ours: true, favorite: 1, chance: c.chance + 2}, false)
+			mu.Lock()
+			defer mu.Unlock()
+			scripts, incidents, disks = scripts+1, incidents+incidentsWithLostDisks(s), disks+s.count("lose")
+			erased, rescued, erasedWithout = erased+with.erased, rescued+with.rescued, erasedWithout+without.erased
+			scriptsWithout += min(without.erased, 1)
+		})
+	}
+}
+
+// withoutLostDisks turns a random walk into one in which no disk is lost, idle topics are created at any moment, and the
+// leaders are counted after each longer pause.
+func withoutLostDisks(seed int) script {
+	s, w := generate(seed, false), &walk{Rand: rand.New(rand.NewPCG(uint64(seed), 2))}
+	s.Guard, s.SecondDir, w.script = true, w.oneIn(3), s
+	var steps [][]string
+	zkUp := true
+	for i, words := range s.steps() {
+		if zkUp && (verbs[words[0]].incident || words[0] == "start") && w.oneIn(4) {
+			steps = append(steps, []string{"idle", fmt.Sprint("idle", i), w.replicas(), w.replicas()})
+		}
+		if words[0] != "wipe" {
+			steps = append(steps, words)
+		}
+		zkUp = zkUp && words[0] != "zk-down" && words[0] != "power-off" || words[0] == "zk-up" || words[0] == "power-on"
+		if zkUp && words[0] == "pause" && !strings.Contains(words[1], ".") {
+			steps = append(steps, []string{"leaders"})
+		}
+	}
+	return s.withSteps(steps)
+}
+
+func TestGuardKeepsNothingElseOffline(t *testing.T) {
+	var totals totals
+	t.Cleanup(func() { fmt.Printf("%s: %v\n", t.Name(), &totals) })
+	var schedule [][]cast
+	for chance := range 8 {
+		schedule = append(schedule, []cast{{ours: true, favorite: 1, chance: chance}, {favorite: 1, chance: chance}})
+	}
+	for i := range sampleSize(3, 60) {
+		s := withoutLostDisks(*firstSeed + i)
+		t.Run(s.Name, func(t *testing.T) {
+			t.Parallel()
+			v := judge(s, schedule, func(s script, casts ...cast) (outcomes []outcome) {
+				for _, c := range casts { // the reference is "run" without the guard
+					s.Guard, c.ours = c.ours, true
+					if len(outcomes) > 0 {
+						c.follows = outcomes[0].Cues
+					}
+					o, _ := playGuarded(t, s, c, false)
+					outcomes = append(outcomes, o)
+				}
+				return outcomes
+			})
+			totals.add(s, v, nil)
+			if len(v.differences) > 0 {
+				report(t, s, v)
+			}
+		})
+	}
+}

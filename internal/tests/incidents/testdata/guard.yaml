@@ -1,0 +1,454 @@
+# The guard against lost disks. guard_steps_test.go has the steps that these scripts add to those of scripts.yaml.
+# Those that are not virtual are also played on real 2.4.1 and 3.9.1, and the gate plays the first on 3.9.1.
+# A script whose name begins with "saves" must end with every record readable. "topic" writes one record.
+
+- name: saves-all-when-the-empty-broker-starts-first-after-a-power-failure
+  kafka: 3.9.1
+  brokers: 2
+  sessions: [6, 6]
+  runSession: 6
+  guard: true
+  steps: |
+    topic orders 1,2 2,1 1,2
+    write 100
+    power-off
+    wipe 2
+    power-on
+    start-controller
+    await-role
+    start 2
+    expect orders -1 1
+    expect-log 1 broker 2 has no folder for it, and the records are on broker 1
+    expect-no-folder orders 2
+    start 1
+    expect-records orders 2 303
+
+# The brokers may win the role while "run" restarts, so they are stopped meanwhile.
+- name: the-last-in-sync-is-empty-and-run-restarts
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1,2
+    write 50
+    kill 2
+    expect orders 1 1
+    write 10
+    kill 1
+    wipe 1
+    start 1 2
+    expect-log 1 broker 1 was the last in sync and has no folder for it, and there are records on broker 2
+    expect orders -1 1
+    expect-records orders 2 51
+    crash 1 2
+    kill-controller
+    start-controller
+    await-role
+    start 1 2
+    expect-log 1 broker 1 was the last in sync and has no folder for it, and there are records on broker 2
+    pause 2
+    expect orders -1 1
+    expect-no-folder orders 1
+    expect-records orders 2 51
+    unclean orders
+    expect orders 2 1,2
+    expect-records orders 1 51
+
+# The new instance takes the role from the old one, so no broker has it in between.
+- name: the-last-in-sync-is-empty-and-run-restarts-beside-running-brokers
+  kafka: 3.9.1
+  brokers: 2
+  runSession: 20
+  guard: true
+  steps: |
+    topic orders 1,2
+    write 50
+    kill 2
+    expect orders 1 1
+    kill 1
+    wipe 1
+    start 1 2
+    expect-log 1 there are records on broker 2
+    kill-controller
+    start-controller --take-over
+    await-role
+    expect-log 1 there are records on broker 2
+    pause 2
+    expect orders -1 1
+    expect-no-folder orders 1
+    expect-records orders 2 51
+    unclean orders
+    expect orders 2 1,2
+
+- name: an-empty-folder-starts-empty-on-purpose
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1,2
+    write 50
+    kill 2
+    expect orders 1 1
+    kill 1
+    wipe 1
+    start 2
+    start 1
+    expect-log 1 create the empty folder orders-0 in a log directory of broker 1 and restart it
+    kill 1
+    make-folder orders 1
+    start 1
+    expect orders 1 1,2
+    expect-records orders 2 0
+
+- name: without-the-guard-the-empty-broker-erases-the-other
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  onlyRun: true
+  steps: |
+    topic orders 1,2 2,1
+    write 100
+    kill 1 2
+    wipe 2
+    start 2
+    start 1
+    expect orders 2 1,2
+    expect-records orders 1 0
+
+- name: saves-all-when-an-empty-follower-returns
+  virtual: true
+  kafka: 2.4.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1,2
+    write 20
+    kill 2
+    wipe 2
+    start 2
+    expect orders 1 1,2
+    expect-records orders 2 21
+    expect-log 1 it has no folder for 1 of its 1 replica (orders-0)
+
+# Kafka's failover would leave the member with the highest id.
+- name: saves-all-since-the-empty-member-leaves-the-isr-first
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  guard: true
+  onlyRun: true
+  steps: |
+    topic orders 1,2,3
+    write 20
+    kill-controller
+    kill 1 2 3
+    wipe 3
+    start 3
+    start-controller
+    await-role
+    expect orders -1 1,2
+    start 1
+    expect orders 1 1,3
+    start 2
+
+- name: saves-all-when-a-failover-finds-an-empty-leader
+  virtual: true
+  kafka: 2.2
+  brokers: 2
+  guard: true
+  onlyRun: true
+  steps: |
+    topic orders 1,2
+    write 20
+    kill-controller
+    kill 1
+    wipe 1
+    start 1
+    start-controller
+    expect orders 2 1,2
+
+- name: saves-all-since-no-unclean-election-chooses-the-empty-replica
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  file: [unclean.leader.election.enable=true]
+  guard: true
+  steps: |
+    topic orders 1,2
+    write 20
+    kill 1
+    kill 2
+    wipe 1
+    start 1
+    unclean orders
+    pause 5
+    expect orders -1 2
+    expect-no-folder orders 1
+    start 2
+
+- name: an-allowed-unclean-election-chooses-the-replica-with-records
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  guard: true
+  steps: |
+    topic orders 1,2
+    write 20
+    kill 2
+    kill 1
+    set-topic orders unclean.leader.election.enable=true
+    wipe 1
+    start 1
+    start 2
+    expect orders 2 1,2
+    expect-records orders 1 21
+
+# Broker 2 has its disk, but does not answer. It keeps its place, and only its own partition waits.
+- name: saves-all-and-silence-delays-only-that-broker
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  guard: true
+  steps: |
+    topic orders 2,1
+    topic other 3
+    kill 1
+    kill 2
+    set-topic orders unclean.leader.election.enable=true
+    hang 2
+    start 2
+    start 1
+    kill 3
+    start 3
+    expect other 3 3
+    expect-log 1 it has not answered DescribeLogDirs
+    expect orders -1 2
+    wake 2
+    expect orders 2 1,2
+
+# Until broker 1 answers, the ISR must not shrink to it.
+- name: saves-all-when-a-silent-leader-turns-out-to-be-empty
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  guard: true
+  onlyRun: true
+  steps: |
+    topic orders 1,2
+    write 20
+    kill-controller
+    kill 1 2
+    wipe 1
+    hang 1
+    start 1
+    start-controller
+    await-role
+    pause 20
+    expect orders 1 1,2
+    wake 1
+    expect orders -1 2
+    start 2
+
+- name: saves-all-and-a-silent-leader-keeps-leading
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  guard: true
+  onlyRun: true
+  steps: |
+    topic orders 1,2
+    kill-controller
+    kill 2
+    hold run 1
+    start-controller
+    await-role
+    pause 5
+    expect orders 1 1,2
+    mend run 1
+    expect orders 1 1
+    start 2
+
+- name: the-only-replica-starts-empty
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1
+    kill 1
+    wipe 1
+    start 1
+    expect orders 1 1
+    expect-log 1 partitions start empty
+
+# While broker 2 is down or silent, it may have records.
+- name: an-idle-partition-starts-empty-once-all-others-have-said-so
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  guard: true
+  steps: |
+    idle orders 1,2
+    expect orders 1 1,2
+    kill 2
+    kill 1
+    wipe 1
+    start 1
+    expect-log 1 there may be records on broker 2
+    hang 2
+    start 2
+    pause 20
+    expect orders -1 1
+    wake 2
+    expect orders 1 1,2
+
+- name: all-replicas-have-lost-their-disks
+  virtual: true
+  kafka: 2.4.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1,2
+    kill 1 2
+    wipe 1
+    wipe 2
+    start 1 2
+    expect orders 2 1,2
+
+- name: tiered-storage-counts-as-records
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  guard: true
+  steps: |
+    idle orders 1,2
+    expect orders 1 1,2
+    kill 2
+    kill 1
+    set-topic orders remote.storage.enable=true
+    wipe 1
+    start 1 2
+    expect-log 1 there are records on broker 2
+    expect orders -1 1
+    set-topic orders remote.storage.enable=false
+    unclean orders
+    expect orders 2 1,2
+
+# Broker 1 dies before it learns of the topic, so it looks like one that has lost its disk.
+- name: saves-all-when-a-folder-was-never-created
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  guard: true
+  steps: |
+    topic other 3
+    crash 1
+    idle orders 1,2
+    expect orders 1 1,2
+    kill 2
+    pause 1
+    start 1
+    expect orders -1 2
+    start 2
+    expect orders 2 1,2
+
+- name: a-topic-is-deleted-although-its-partition-waits
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  guard: true
+  steps: |
+    topic doomed 1,2
+    topic doomed2 1,2
+    topic other 3
+    kill 2
+    kill 1
+    delete doomed
+    wipe 1
+    start 1 2
+    expect-log 1 there are records on broker 2
+    delete doomed2
+
+# All of the target is in the ISR, so the move would end and delete the only copy.
+- name: a-move-to-the-empty-replica-deletes-nothing
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  guard: true
+  steps: |
+    topic moving 1,2
+    write 20
+    kill 2
+    kill 1
+    wipe 1
+    start 2
+    move moving 1
+    pause 2
+    start 1
+    pause 5
+    expect-records moving 2 21
+    unclean moving
+    expect moving 1 1
+    expect-records moving 1 21
+
+- name: saves-all-when-one-of-two-directories-is-lost
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  secondDir: true
+  steps: |
+    topic orders 1,2
+    topic other 1,2
+    write 20
+    kill 1 2
+    lose 2 1
+    start 2
+    expect orders -1 1
+    expect other 2 2
+    start 1
+
+# Broker 2 lists no replica either, but its failed directory may hold one.
+- name: a-failed-directory-counts-as-records
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  guard: true
+  secondDir: true
+  steps: |
+    topic orders 1,2
+    write 20
+    kill 2
+    kill 1
+    lose 1
+    break-dir 2
+    start 2
+    start 1
+    expect-log 1 there may be records on broker 2
+    pause 20
+    expect orders -1 1
+    kill 2
+    mend-dir 2
+    start 2
+    expect-log 1 there are records on broker 2
+    unclean orders
+    expect-records orders 1 21
+
+# The limit: the broker that is elected controller creates the missing folder, and leads.
+- name: the-guard-ends-with-the-role
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1,2
+    write 20
+    kill 2
+    expect orders 1 1
+    kill 1
+    wipe 1
+    start 1 2
+    expect-log 1 there are records on broker 2
+    hand-back
+    expect orders 1 1,2
+    expect-records orders 2 0
