@@ -181,7 +181,19 @@ func (c emitter) controller(g controller.Gauges, age time.Duration) {
 	c.gauge("zkc_controller_epoch", "Epoch this process was elected with; 0 while it is not.", float64(g.ControllerEpoch))
 	c.counter("zkc_failed_transitions_total", "State changes that failed.", float64(g.Failures))
 	c.gauge("zkc_damaged_znodes", "Znodes that cannot be read; the log names them.", float64(len(g.Damaged)))
+	c.gauge("zkc_guard_lost_disks", "1 if the guard against lost disks is on.", oneIf(g.GuardsLostDisks))
+	for _, m := range g.Missing {
+		c.missing(m, "broker_id", strconv.Itoa(int(m.Broker)), "topic", m.Topic)
+	}
+	if len(g.Missing) == 0 { // so that an alert can tell 0 from a failed scrape
+		c.missing(controller.MissingReplicas{}, "broker_id", "", "topic", "")
+	}
 	c.gauge("zkc_snapshot_age_seconds", "Age of these values; it grows while the event loop is busy.", age.Seconds())
+}
+
+func (c emitter) missing(m controller.MissingReplicas, labels ...string) {
+	c.gauge("zkc_missing_replicas", "Replicas that the guard keeps offline, because their broker has no folder for them.", float64(m.Replicas), labels...)
+	c.gauge("zkc_missing_replicas_leaderless", "Those of them whose partition has no leader.", float64(m.Leaderless), labels...)
 }
 
 func (c emitter) loop(v *cluster.Vitals) {

@@ -43,6 +43,17 @@ func TestControllerMetricNames(t *testing.T) {
 	}
 }
 
+func TestMissingReplicasAreCounted(t *testing.T) {
+	g := controller.Gauges{GuardsLostDisks: true, Missing: []controller.MissingReplicas{{Broker: 2, Topic: "orders", Replicas: 3, Leaderless: 1}}}
+	got := scrape(t, func(c emitter) { c.controller(g, 0) })
+	for name, want := range map[string]float64{"zkc_guard_lost_disks": 1,
+		"zkc_missing_replicas broker_id=2 topic=orders": 3, "zkc_missing_replicas_leaderless broker_id=2 topic=orders": 1} {
+		if got[name] != want {
+			t.Errorf("%s is %v, want %v, in %v", name, got[name], want, got)
+		}
+	}
+}
+
 // A process that stands by has no part in a migration's state.
 func TestMigrationStateIsTheControllers(t *testing.T) {
 	const name = "kafka_controller_kafkacontroller_zkmigrationstate"

@@ -86,7 +86,7 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 	}
 	if b := result.informant(); b != nil && parts&ControllerListeners != 0 {
 		result.ControllerLacks = q.controllerLacks(ctx, b)
-		result.ControllerErr = q.checkController(ctx, b)
+		result.ControllerErr = q.checkController(ctx, b, &result.GuardsLostDisks)
 	}
 	if parts&Transactions != 0 {
 		q.askTransactions(ctx, result)

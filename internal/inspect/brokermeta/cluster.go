@@ -22,7 +22,7 @@ const (
 	Topics                     // Metadata for all topics
 	// TopicsIfNeeded, with LogDirs, is Topics unless every broker is AsAssigned.
 	TopicsIfNeeded
-	// ControllerListeners is Cluster.ControllerLacks and ControllerErr. It needs Client.Probe.
+	// ControllerListeners is Cluster.ControllerLacks, ControllerErr and GuardsLostDisks. It needs Client.Probe.
 	ControllerListeners
 	// LeaderlessLogs is Broker.Leaderless.
 	LeaderlessLogs
@@ -78,6 +78,8 @@ type Cluster struct {
 	// ControllerErr says why the address that brokers list for a dedicated controller does not lead to it. It is
 	// ErrOtherBroker, ErrOtherCluster, ErrUnreachable or nil.
 	ControllerErr error
+	// GuardsLostDisks is known only for a dedicated controller that has answered.
+	GuardsLostDisks Answer[bool]
 	// Uneven is sorted. NotReadTwice counts the partitions that may belong to it, but were too many to find out.
 	Uneven       []Uneven
 	NotReadTwice int

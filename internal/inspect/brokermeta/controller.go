@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -23,8 +24,8 @@ func (q *inquiry) probesController() bool {
 }
 
 // checkController returns Cluster.ControllerErr for the address that b lists. A failed login or a late answer
-// does not show who is there, and is no error.
-func (q *inquiry) checkController(ctx context.Context, b *Broker) error {
+// does not show who is there, and is no error. If the controller answers, it sets guards.
+func (q *inquiry) checkController(ctx context.Context, b *Broker, guards *Answer[bool]) error {
 	id := q.zk.Controller.Payload.Broker
 	i := slices.IndexFunc(b.Peers, func(p Peer) bool { return p.ID == id })
 	if !q.probesController() || i < 0 {
@@ -47,7 +48,10 @@ func (q *inquiry) checkController(ctx context.Context, b *Broker) error {
 	conn, there := q.greet(ctx, address)
 	if there.Err == nil {
 		defer conn.Close()
-		_, there.Err = conn.settings(ctx, id)
+		var settings map[string]Setting
+		settings, there.Err = conn.settings(ctx, id)
+		_, on := settings[configkeys.GuardLostDisks]
+		*guards = answer(on, there.Err)
 	}
 	if errors.Is(there.Err, ErrOtherBroker) || errors.Is(there.Err, ErrOtherCluster) {
 		return there.Err

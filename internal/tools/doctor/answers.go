@@ -22,6 +22,7 @@ var answerRules = []rule{
 	{"broker-not-answering", report.Error, findBrokerNotAnswering, "a broker does not answer, or the wrong one does", "check the process and `advertised.listeners`"},
 	{"broker-without-metadata", report.Error, findBrokerWithoutMetadata, "a broker has received no metadata from the controller", "allow the controller's principal ClusterAction"},
 	{"log-dir-failed", report.Error, findLogDirFailed, "a broker's log directory is offline", "repair it and restart the broker; before you replace it, elect leaders on other brokers"},
+	{"replicas-missing", report.Error, findReplicasMissing, "`run --guard-lost-disks` keeps partitions offline, because a broker has no folder for them", "let a replica with records lead, or create the empty folder to start without them"},
 	{"leader-not-serving", report.Error, findLeaderNotServing, "a leader refuses requests for its own partition", "read its log, or restart it"},
 	{"topic-not-in-zookeeper", report.Error, findTopicNotInZooKeeper, "brokers serve a topic that has no znodes", "restart nothing, and restore the znodes"},
 	{"topic-id-changed", report.Error, findTopicIDChanged, "the brokers or --baseline have another id for a topic", "restart nothing, restore the id, and elect a new controller"},

@@ -71,6 +71,13 @@ func (a answers) fail(id kafka.BrokerID, partitions ...string) {
 	b.LogDirs.Value = append(b.LogDirs.Value, brokermeta.LogDir{Path: "/b", Error: kafka.KafkaStorageError})
 }
 
+// withhold takes a replica's folder from a broker, and lists the replica as offline.
+func (a answers) withhold(id kafka.BrokerID, name string) {
+	a.remove(id, name)
+	t := a.Topic(parsed(name).Topic)
+	t.Partitions = append(t.Partitions, brokermeta.Partition{Partition: parsed(name).Partition, Offline: []kafka.BrokerID{id}})
+}
+
 func (a answers) silence(id kafka.BrokerID, err error) {
 	*a.Broker(id) = brokermeta.Broker{ID: id, Err: err}
 }
@@ -175,6 +182,12 @@ var answerScenarios = []answerScenario{
 	{"it has the only replica", tree.solo13, func(a answers) { a.fail(13, "solo-0") }, "e log-dir-failed|broker 13|solo-0; e offline-partition|solo-0|", "ALL RECORDS of solo-0"},
 	{"its partition is not started empty on it", tree.solo13, func(a answers) { a.fail(13, "solo-0") },
 		"e log-dir-failed|broker 13|; e offline-partition|solo-0|", "gone for good: see log-dir-failed"},
+	{"the guard withholds an empty replica", func(g tree) { g.Controller(1000); g.State("log", 1, -1, 13) }, func(a answers) {
+		a.withhold(13, "log-1")
+		a.GuardsLostDisks = brokermeta.Known(true)
+	}, "e offline-partition|log-1|; e replicas-missing|log-1|broker 13 was the last in sync", "create the empty folder log-1"},
+	{"the controller has not said whether it has the guard", func(g tree) { g.Controller(1000); g.State("log", 1, -1, 13) }, func(a answers) { a.withhold(13, "log-1") },
+		"e log-dir-failed|broker 13|--guard-lost-disks; e offline-partition|log-1|", ""},
 	{"it has the last in-sync replica", func(g tree) { g.State("log", 1, -1, 13) }, func(a answers) { a.fail(13, "log-1") },
 		"e log-dir-failed|broker 13|log-1; e offline-partition|log-1|", "files are lost: FIRST get log-1 a leader"},
 	{"it could be elected uncleanly when it is empty", tree.waitFor13, func(a answers) { a.fail(11, "log-1") },

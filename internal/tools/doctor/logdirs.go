@@ -38,18 +38,25 @@ func (f *facts) behind(p partition) ids {
 	return slices.DeleteFunc(f.lagging(p), func(id kafka.BrokerID) bool { return f.failed(p, id) })
 }
 
+// failedOn returns the partitions of a broker's offline replicas.
+func (f *facts) failedOn(id kafka.BrokerID) []partition {
+	return slicesx.Map(f.eligible.FailedReplicas(id), func(tp kafka.TopicPartition) partition {
+		return partition{f.cluster.Topic(tp.Topic), f.cluster.Partition(tp)}
+	})
+}
+
 func findLogDirFailed(c *check) {
 	for _, b := range c.asked() {
 		name, dirs := humanize.Broker(b.ID), b.FailedLogDirs()
-		all := slicesx.Map(c.eligible.FailedReplicas(b.ID), func(tp kafka.TopicPartition) partition {
-			return partition{c.cluster.Topic(tp.Topic), c.cluster.Partition(tp)}
-		})
-		if dirs == nil && len(all) == 0 || !c.holds(name, 0, slicesx.Map(all, partition.topicName)...) {
+		all := c.failedOn(b.ID)
+		if dirs == nil && len(all) == 0 || c.withheldOn(b) || !c.holds(name, 0, slicesx.Map(all, partition.topicName)...) {
 			continue
 		}
 		d := c.add(name, "a log directory has failed")
 		if dirs != nil {
 			d.Says += ": " + humanize.List(dirs)
+		} else if c.mayGuard() {
+			d.Says += ", or the broker has lost its disk and the controller runs with --guard-lost-disks"
 		}
 		deleting, ps := split(all, func(p partition) bool { return p.topic.Deleting })
 		if ps != nil {

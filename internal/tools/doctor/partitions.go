@@ -49,7 +49,11 @@ func findOffline(c *check) {
 			d.remedy("only a replica outside the ISR can come back", "start it and run doctor again")
 		}
 		if c.anyFailed(ps[0]) { // a new assignment could name the same broker, where the replica would stay offline
-			d.remedy("all replicas are gone for good", "see log-dir-failed")
+			see := "see log-dir-failed"
+			if c.answers.GuardsLostDisks.Value {
+				see += " or replicas-missing"
+			}
+			d.remedy("all replicas are gone for good", see)
 			continue
 		}
 		c.startEmpty(d, ps)

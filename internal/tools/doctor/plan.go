@@ -32,7 +32,7 @@ var remedyOrder = slices.Concat(
 	// An election chooses from the replica list, so that must name the brokers with the records.
 	[]string{"topic-vanished", "replicas-edited", "partition-0-missing", "partition-gap", "empty-replicas", "duplicate-replica", "isr-outside-assignment", "leader-outside-isr"},
 	// A partition needs a leader before an empty broker joins it, and before it can be reassigned.
-	[]string{"election-overdue", "offline-partition", "no-leader-yet"},
+	[]string{"election-overdue", "offline-partition", "replicas-missing", "no-leader-yet"},
 	// Pending requests block new reassignments, and old throttles slow the brokers that catch up.
 	[]string{"deletion-without-topic", "deletion-waits", "request-ignored", "unknown-partition",
 		"nothing-to-do", "stuck-reassignment", "election-left-over", "too-many-children", "throttle-left-over"},

@@ -9,8 +9,11 @@ import (
 )
 
 // askBrokers gets the brokers' answers, and reports what stays unknown.
-func (r *rehearsal) askBrokers() {
+func (r *rehearsal) askBrokers(change Change) {
 	parts := brokermeta.Settings | brokermeta.LogDirs | brokermeta.Topics | brokermeta.LeaderlessLogs
+	if _, wipes := change.(Wipe); wipes {
+		parts |= brokermeta.ControllerListeners
+	}
 	if r.opts.ReadAgain != nil {
 		parts |= views.Parts
 	}

@@ -12,7 +12,7 @@ import (
 // Wipe starts brokers with empty disks. Those that are running fail first.
 type Wipe struct{ Brokers []kafka.BrokerID }
 
-// The controller knows nothing of disks. It elects an empty broker like any other,
+// Unless it guards against lost disks, the controller elects an empty broker like any other,
 // and the followers then truncate their logs to the leader's.
 func (c Wipe) rehearse(r *rehearsal) {
 	ids := r.checkBrokers(c.Brokers, r.known)
@@ -31,12 +31,19 @@ func (c Wipe) rehearse(r *rehearsal) {
 	for _, id := range ids {
 		delete(r.offline, id)
 	}
+	if r.disks != nil {
+		r.disks.wiped = ids
+	}
 	r.register(ids...)
 	if r.halted() {
 		return
 	}
 	for p, had := range hadLeader {
-		if !had && r.running(p.now.Leader) || r.couldLeadAtOnce(p, ids) {
+		switch {
+		case r.disks != nil && !had:
+			r.judgeGuarded(p, ids, up)
+		case r.disks != nil:
+		case !had && r.running(p.now.Leader) || r.couldLeadAtOnce(p, ids):
 			r.erased(p, ids, up)
 		}
 	}

@@ -119,6 +119,9 @@ func (r *rehearsal) startController() {
 	opts := controller.Options{ID: r.controllerID(), Version: s.Version, UncleanElection: s.UncleanElection, DeleteTopics: s.DeleteTopics,
 		Now: r.zk.Time, Rand: rand.New(random).IntN}
 	private.Open(&opts.Private).Dedicated = r.dedicated()
+	if r.disks != nil {
+		private.Open(&opts.Private).Disks = r.disks
+	}
 	opts.UUID = func() (id kafka.TopicID) {
 		for id.IsZero() || r.state().TopicByID(id) != nil { // the tree may be the result of a rehearsal
 			_, _ = random.Read(id[:]) // never fails

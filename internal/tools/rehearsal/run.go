@@ -20,6 +20,7 @@ type rehearsal struct {
 	tree    *zkmeta.Tree
 	cluster *zkmeta.Cluster     // as it was read
 	answers *brokermeta.Cluster // nil if the brokers were not asked
+	disks   *disks              // nil unless the controller guards against lost disks
 	report  *Report
 
 	viewsFinding *report.Finding // set if the brokers and the znodes differ
@@ -43,7 +44,8 @@ func Run(ctx context.Context, tree *zkmeta.Tree, change Change, opts Options) (*
 	}
 	r := &rehearsal{ctx: ctx, opts: opts, tree: tree, cluster: cluster, report: newReport(cluster)}
 	r.partitions, r.configs = map[kafka.TopicPartition]*partition{}, map[string]map[string]string{}
-	r.askBrokers()
+	r.askBrokers(change)
+	r.learnGuard(change)
 	if err := r.compareViews(); err != nil && ctx.Err() == nil {
 		return nil, err
 	}

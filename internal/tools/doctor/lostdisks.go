@@ -1,0 +1,53 @@
+package doctor
+
+import (
+	"fmt"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// withheldOn reports whether a broker's offline replicas are the work of the guard against lost disks.
+func (f *facts) withheldOn(b brokermeta.Broker) bool {
+	return f.answers.GuardsLostDisks.Value && b.FailedLogDirs() == nil
+}
+
+// mayGuard reports whether the controller is no broker, and has not said whether it has that guard.
+func (f *facts) mayGuard() bool {
+	node := f.cluster.Controller
+	return !f.answers.GuardsLostDisks.Known && node.Status == zkmeta.Present && f.absent(node.Payload.Broker)
+}
+
+func findReplicasMissing(c *check) {
+	for _, b := range slicesx.Filter(c.asked(), c.withheldOn) {
+		ps := slicesx.Filter(c.failedOn(b.ID), func(p partition) bool {
+			return !p.topic.Deleting && c.leaderless(p) && c.holds(p.String(), int64(b.ID), p.topic.Name)
+		})
+		for _, ps := range groups(ps, func(p partition) string { return c.diskWait(p, b.ID).Key() }) {
+			w := c.diskWait(ps[0], b.ID)
+			d := c.addAll(names(ps), "the controller keeps %s offline, because an empty replica would erase the others: %s", humanize.List(names(ps)), w.Reason()).example(ps[0])
+			d.remedy("the records are needed", "let a replica with records lead (see offline-partition); "+humanize.Broker(b.ID)+" then copies them").
+				remedy("they are not", fmt.Sprintf("start empty, which ERASES them: %s", w.StartEmpty(ps[0].id())))
+		}
+	}
+}
+
+func (f *facts) diskWait(p partition, empty kafka.BrokerID) decide.DiskWait {
+	w := decide.DiskWait{Empty: empty}
+	if !p.inSync(empty) {
+		w.InSync = p.isr()
+		return w
+	}
+	for _, id := range kafka.Without(p.Replicas, ids{empty}) {
+		if b := f.answers.Broker(id); b != nil && b.Leaderless.Sizes[p.id()] > 0 {
+			w.Have = append(w.Have, id)
+		} else {
+			w.MayHave = append(w.MayHave, id)
+		}
+	}
+	return w
+}
