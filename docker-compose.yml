@@ -96,6 +96,7 @@ services:
     command: ["run", "--broker-id", "1000", "--event-log", "/events/events.jsonl", *wait-for-zookeeper]
     environment:
       <<: *node-environment
+      ZKC_GUARD_LOST_DISKS:
       ZKC_ADVERTISED_LISTENERS: "PLAINTEXT://controller:9092,HOST://127.0.0.1:${ZKC_PORT_CONTROLLER:-19090}"
     ports:
       - "127.0.0.1:${ZKC_PORT_CONTROLLER:-19090}:19092"
@@ -109,6 +110,7 @@ services:
     command: ["run", "--broker-id", "1001", "--event-log", "/events/events.jsonl", *wait-for-zookeeper]
     environment:
       <<: *node-environment
+      ZKC_GUARD_LOST_DISKS:
       ZKC_ADVERTISED_LISTENERS: "PLAINTEXT://standby:9092,HOST://127.0.0.1:${ZKC_PORT_STANDBY:-19094}"
     ports:
       - "127.0.0.1:${ZKC_PORT_STANDBY:-19094}:19092"

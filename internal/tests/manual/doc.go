@@ -4,7 +4,7 @@
 // start dev, and those of package system/docker the ones that start Apache ZooKeeper.
 // The language of a code block says what is checked:
 //
-//   - sh: every command succeeds. dev, or a command with --follow, keeps running in another terminal.
+//   - sh: every command succeeds. dev, run, or a command with --follow, keeps running in another terminal.
 //   - console: each line after "$ " is a command, and the lines below it are its output.
 //   - text: the other terminal has printed each line, with the indented lines below it, during this step.
 //   - python: allowed only in the README, whose example package system/pytest runs.

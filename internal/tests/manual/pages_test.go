@@ -31,9 +31,17 @@ func TestBadNight(t *testing.T) { followWithDev(t, "docs/bad-night.md", Read(t, 
 
 func TestWatchedZnodes(t *testing.T) { followWithDev(t, "docs/znodes.md", Read(t, "docs/znodes.md")) }
 
+// That section starts a cluster of its own.
+const isrTutorial, lostDiskWalk = "docs/tutorial-isr.md", "Lose a disk"
+
+func TestLostDiskWithKcat(t *testing.T) {
+	testenv.Require(t, testenv.Kcat)
+	followWithDev(t, isrTutorial, Section(t, isrTutorial, lostDiskWalk))
+}
+
 func TestTutorialWithKcat(t *testing.T) {
 	testenv.Require(t, testenv.Kcat)
-	dev := followWithDev(t, "docs/tutorial-isr.md", Read(t, "docs/tutorial-isr.md"))
+	dev := followWithDev(t, isrTutorial, strings.Replace(Read(t, isrTutorial), Section(t, isrTutorial, lostDiskWalk), "", 1))
 	if dev.Printed("took over") {
 		t.Error("the tutorial kills the controller's broker, but does not explain a failover")
 	}

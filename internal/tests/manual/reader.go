@@ -130,7 +130,7 @@ func (r *Reader) run(command string) (string, int) {
 }
 
 func (r *Reader) succeed(command string) {
-	if strings.HasSuffix(command, " --follow") {
+	if strings.HasSuffix(command, " --follow") || strings.HasPrefix(command, "zkcontroller run ") {
 		r.watch(command)
 		return
 	}
