@@ -8,6 +8,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -17,7 +18,8 @@ import (
 
 // decide applies the rule for the role. To give the role up over a broken link is our own idea, so it must not cost
 // records. It would if a reassignment has added a replica to a leaderless partition that allows unclean elections:
-// nothing elects that empty replica now, but a failover does.
+// nothing elects that empty replica now, but a failover does. It would also if the guard against lost disks withholds a
+// member of an ISR.
 func (f *Preflight) decide(ctx context.Context, s role.Situation, brokers []brokerFacts) role.Decision {
 	v := role.Decide(s)
 	if v.Action != role.Refuse || s.Holder != role.We {
@@ -29,7 +31,10 @@ func (f *Preflight) decide(ctx context.Context, s role.Situation, brokers []brok
 	if staying.Action != role.Lead {
 		return v
 	}
-	tp, due, err := f.uncleanElectionDue(ctx, brokers)
+	tp, due, err := f.emptyMemberWithheld(ctx)
+	if !due && err == nil {
+		tp, due, err = f.uncleanElectionDue(ctx, brokers)
+	}
 	if due {
 		f.say("yield", logrus.ErrorLevel, fmt.Sprintf("keeping the role although %s, because a successor would elect an empty replica of %s",
 			v.Reasons[len(v.Reasons)-1].Why, tp), "repair the link or start a broker of that partition's ISR; to give its records up, stop this controller")
@@ -38,6 +43,24 @@ func (f *Preflight) decide(ctx context.Context, s role.Situation, brokers []brok
 		return staying
 	}
 	return v
+}
+
+// emptyMemberWithheld looks for a partition whose ISR has a member without a folder.
+func (f *Preflight) emptyMemberWithheld(ctx context.Context) (_ kafka.TopicPartition, found bool, _ error) {
+	if private.Open(&f.o.Rules.Private).Disks == nil {
+		return kafka.TopicPartition{}, false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, inquiryTimeout)
+	defer cancel()
+	tp, err := onLoop(ctx, f.o, func(state *statemachine.Context) kafka.TopicPartition {
+		for _, r := range state.MissingFolders() {
+			if slices.Contains(r.ISR, r.Broker) && !state.Queued(r.TopicPartition.Topic) {
+				return r.TopicPartition
+			}
+		}
+		return kafka.TopicPartition{}
+	})
+	return tp, tp.Topic != "", err
 }
 
 // uncleanElectionDue looks for a partition that a failover on one of the brokers would give to an added replica.

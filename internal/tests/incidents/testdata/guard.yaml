@@ -452,3 +452,27 @@
     hand-back
     expect orders 1 1,2
     expect-records orders 2 0
+
+# Without the waiting partition, "run" would yield to a broker after 20 s.
+- name: run-keeps-the-role-over-a-broken-link-while-a-partition-waits
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1,2
+    write 20
+    kill 2
+    expect orders 1 1
+    kill 1
+    wipe 1
+    start 1 2
+    expect-log 1 there are records on broker 2
+    cut run 1,2
+    pause 60
+    expect-records orders 2 21
+    expect-log 1 a successor would elect an empty replica of orders-0
+    mend run 1,2
+    pause 10
+    unclean orders
+    expect-records orders 1 21
