@@ -222,6 +222,8 @@
     start 3
     expect other 3 3
     expect-log 1 it has not answered DescribeLogDirs
+    unclean orders
+    pause 2
     expect orders -1 2
     wake 2
     expect orders 2 1,2
