@@ -17,7 +17,7 @@ var notRetried = []string{
 	"Expire", "Shutdown", "Inspect", // cannot fail
 	"deletionNotesFound",                                                                 // fails only with the term
 	"LeaderAndISRResponse", "UpdateMetadataResponse", "StopReplicaResponse", "Clearance", // would be out of date
-	"DisksDescribed", "disksOverdue", // fail only with the term
+	"disksDescribed", "disksOverdue", // fail only with the term
 	"AutoPreferredElection", "confirmTimeout", "deletionRetry", "fenceTimeout", "flushTopics", "lingerOver", // timers that renew no watch
 }
 

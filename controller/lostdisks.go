@@ -7,6 +7,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -24,40 +25,20 @@ import (
 
 // disks asks brokers what their log directories hold. Package dedicated implements it.
 type disks interface {
-	// AskDisks replaces the question to a broker. It does not wait.
-	AskDisks(kafka.Broker, DiskQuestion)
+	// AskDisks replaces the question to a broker. It does not wait. Any goroutine may call late.
+	AskDisks(b kafka.Broker, q decide.DiskQuestion, late func())
 	// AwaitDisks waits briefly for the answers of the brokers.
 	AwaitDisks([]kafka.BrokerID)
 	// DiskAnswer returns what a broker has said about some partitions, and ends the question. If there is no answer
-	// yet, it returns false, and DisksDescribed is queued when there is one.
-	DiskAnswer(kafka.BrokerID, []kafka.TopicPartition) (DiskAnswer, bool)
+	// yet, it returns false, and late is called when there is one.
+	DiskAnswer(kafka.BrokerID, []kafka.TopicPartition) (decide.DiskAnswer, bool)
 }
 
-// DiskQuestion says what a DiskAnswer lists.
-type DiskQuestion uint8
+// disksDescribed is the event of an answer for which the controller has not waited.
+type disksDescribed struct{}
 
-const (
-	// WhichLackFolders asks for the replicas that have no folder.
-	WhichLackFolders DiskQuestion = iota
-	// WhichLackRecords asks for those that certainly have no records. Its answer always queues DisksDescribed.
-	WhichLackRecords
-)
-
-// DiskAnswer is a broker's answer to a DiskQuestion.
-type DiskAnswer struct {
-	Broker  kafka.BrokerID         `json:"broker"`
-	Lacking []kafka.TopicPartition `json:"lacking,omitempty"`
-	Refusal string                 `json:"refusal,omitempty"` // why the broker cannot be asked, such as "denies DescribeLogDirs"
-}
-
-// DisksDescribed is the event of a DiskAnswer for which the controller has not waited.
-type DisksDescribed struct{}
-
-// Kind implements events.Event.
-func (DisksDescribed) Kind() events.Kind { return events.BrokerChangeKind }
-
-// Name implements events.Event.
-func (DisksDescribed) Name() string { return "DisksDescribed" }
+func (disksDescribed) Kind() events.Kind { return events.BrokerChangeKind }
+func (disksDescribed) Name() string      { return "DisksDescribed" }
 
 // disksOverdue is the timer event after which unverified brokers are reported.
 type disksOverdue struct{}
@@ -103,11 +84,14 @@ func (c *Controller) askForFolders(brokers []kafka.Broker) {
 		}
 		c.diskGuard.epochs[b.ID] = b.Epoch
 		c.forgetDisks(b.ID)
-		if c.state.SetUnverified(b.ID, !c.byHand[b.ID]); !c.byHand[b.ID] {
-			c.disks.AskDisks(b, WhichLackFolders)
+		c.state.SetUnverified(b.ID, !c.byHand[b.ID])
+		if !c.byHand[b.ID] {
+			c.disks.AskDisks(b, decide.WhichLackFolders, c.queueDisksDescribed)
 		}
 	}
 }
+
+func (c *Controller) queueDisksDescribed() { c.queue.Put(disksDescribed{}) }
 
 // forgetDisks drops what an earlier registration of a broker has said.
 func (c *Controller) forgetDisks(id kafka.BrokerID) {
@@ -142,7 +126,7 @@ func (c *Controller) awaitFolders(ids []kafka.BrokerID) {
 
 // verify marks the missing folders of those unverified brokers that have answered, and returns these brokers.
 func (c *Controller) verify(ids []kafka.BrokerID) (verified []kafka.BrokerID) {
-	var refusals []DiskAnswer
+	var refusals []decide.DiskAnswer
 	for _, id := range ids {
 		if b, _ := c.state.Broker(id); !c.state.Unverified(id) || b.Epoch != c.diskGuard.epochs[id] {
 			continue
@@ -177,7 +161,7 @@ func (c *Controller) mayBeWritten(p *statemachine.Partition) bool {
 }
 
 // diskAnswer takes a broker's answer about ps, and records it for a replay.
-func (c *Controller) diskAnswer(id kafka.BrokerID, ps []*statemachine.Partition) (answer DiskAnswer, lacking []*statemachine.Partition, ok bool) {
+func (c *Controller) diskAnswer(id kafka.BrokerID, ps []*statemachine.Partition) (answer decide.DiskAnswer, lacking []*statemachine.Partition, ok bool) {
 	answer, ok = c.disks.DiskAnswer(id, slicesx.Map(ps, func(p *statemachine.Partition) kafka.TopicPartition { return p.TopicPartition }))
 	if ok && c.rec.observed() {
 		c.rec.now.DiskAnswers = append(c.rec.now.DiskAnswers, answer)
@@ -192,7 +176,7 @@ func (c *Controller) diskAnswer(id kafka.BrokerID, ps []*statemachine.Partition)
 
 // onDisksDescribed does for brokers that answer late what their start, or the failover, has left undone. That had its
 // witness then, and so had each failure since.
-func (c *Controller) onDisksDescribed(ctx context.Context, _ DisksDescribed) error {
+func (c *Controller) onDisksDescribed(ctx context.Context, _ disksDescribed) error {
 	for _, id := range c.state.BrokerIDs() {
 		c.noteContent(id)
 	}
@@ -312,7 +296,7 @@ func (c *Controller) askForRecords(rs []statemachine.Replica) {
 	for id, ps := range questions {
 		b, _ := c.state.Broker(id)
 		g.asked[id] = ps
-		c.disks.AskDisks(b, WhichLackRecords)
+		c.disks.AskDisks(b, decide.WhichLackRecords, c.queueDisksDescribed)
 		c.awaitLateDisks()
 	}
 }

@@ -14,18 +14,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// MissingReplicas counts the replicas of one topic that have no folder on a broker, for the guard against lost disks.
-type MissingReplicas struct {
-	Broker     kafka.BrokerID
-	Topic      string
-	Replicas   int
-	Leaderless int // how many of their partitions have no leader
-}
-
-func (c *Controller) countMissing() (counts []MissingReplicas) {
-	index := map[MissingReplicas]int{}
+func (c *Controller) countMissing() (counts []decide.MissingReplicas) {
+	index := map[decide.MissingReplicas]int{}
 	for _, r := range c.state.MissingFolders() {
-		key := MissingReplicas{Broker: r.Broker, Topic: r.TopicPartition.Topic}
+		key := decide.MissingReplicas{Broker: r.Broker, Topic: r.TopicPartition.Topic}
 		if _, seen := index[key]; !seen {
 			index[key], counts = len(counts), append(counts, key)
 		}
@@ -42,7 +34,7 @@ func (c *Controller) waitsBecauseOf(r statemachine.Replica) bool {
 }
 
 // explainMissing names a broker that lacks some of its assigned replicas.
-func (c *Controller) explainMissing(a DiskAnswer, assigned int) {
+func (c *Controller) explainMissing(a decide.DiskAnswer, assigned int) {
 	if len(a.Lacking) == 0 {
 		return
 	}
@@ -53,12 +45,12 @@ func (c *Controller) explainMissing(a DiskAnswer, assigned int) {
 }
 
 // explainRefusals warns of brokers that cannot be asked, each once in the life of the process.
-func (c *Controller) explainRefusals(refusals []DiskAnswer) {
-	refusals = slices.DeleteFunc(refusals, func(a DiskAnswer) bool { return slices.Contains(c.unaskable, a.Broker) })
+func (c *Controller) explainRefusals(refusals []decide.DiskAnswer) {
+	refusals = slices.DeleteFunc(refusals, func(a decide.DiskAnswer) bool { return slices.Contains(c.unaskable, a.Broker) })
 	if len(refusals) == 0 {
 		return
 	}
-	ids := slicesx.Map(refusals, func(a DiskAnswer) kafka.BrokerID { return a.Broker })
+	ids := slicesx.Map(refusals, func(a decide.DiskAnswer) kafka.BrokerID { return a.Broker })
 	c.unaskable = append(c.unaskable, ids...)
 	c.tell(warning("the guard against lost disks does not cover brokers that cannot be asked", logrus.Fields{"brokers": ids}), Problem{
 		Subject: humanize.Brokers(ids), Outcome: Accepted, Brokers: ids,

@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -42,7 +43,7 @@ type Record struct {
 	Problems        []Problem `json:"problems,omitempty"` // what it refused, ignored or waits for
 	OmittedProblems int       `json:"omitted_problems,omitempty"`
 
-	DiskAnswers []DiskAnswer `json:"disk_answers,omitempty"` // for the guard against lost disks
+	DiskAnswers []decide.DiskAnswer `json:"disk_answers,omitempty"` // for the guard against lost disks
 
 	OmittedReads       int `json:"omitted_reads,omitempty"` // see SetRecordLimit
 	OmittedTransitions int `json:"omitted_transitions,omitempty"`

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
@@ -100,7 +101,7 @@ type Gauges struct {
 	AwaitsWitness    bool              // events are held until a broker shows that it reaches ZooKeeper
 	EndingMoves      bool              // topic znodes have yet to show that reassignments have ended
 	GuardsLostDisks  bool
-	Missing          []MissingReplicas // only with that guard
+	Missing          []decide.MissingReplicas // only with that guard
 }
 
 // Gauges returns the current gauges. It must run on the event loop: call it from an events.Inspect.

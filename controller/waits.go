@@ -51,7 +51,7 @@ func (c *Controller) tellWaits(ev events.Event) {
 	}
 	all := !c.toReview.started
 	switch ev.(type) {
-	case events.BrokerChange, events.BrokerModifications:
+	case events.BrokerChange, events.BrokerModifications, disksDescribed:
 		all = true
 	}
 	if !all && len(c.toReview.topics) == 0 {
@@ -109,7 +109,7 @@ func (c *Controller) creationWait(t *statemachine.Topic) *Problem {
 			continue
 		}
 		if slices.ContainsFunc(p.Assignment.Replicas, func(id kafka.BrokerID) bool { return c.state.Online(p, id) }) {
-			if c.wait.holdsAll() {
+			if c.wait.holdsAll() || slices.ContainsFunc(p.Assignment.Replicas, c.state.Unverified) {
 				continue // the election is yet to come
 			}
 			unwritten = true

@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -108,13 +109,13 @@ func (p *player) Withdraw()                        {}
 func (p *player) Witnessed([]kafka.Broker) bool    { return !p.rest.NoBrokerAnswered }
 func (p *player) AllRunning([]kafka.BrokerID) bool { return p.rest.AbsentBrokersAnswered }
 
-func (p *player) AskDisks(kafka.Broker, controller.DiskQuestion) {}
-func (p *player) AwaitDisks([]kafka.BrokerID)                    {}
+func (p *player) AskDisks(kafka.Broker, decide.DiskQuestion, func()) {}
+func (p *player) AwaitDisks([]kafka.BrokerID)                        {}
 
 // DiskAnswer returns the next recorded answer, if it is this broker's.
-func (p *player) DiskAnswer(id kafka.BrokerID, _ []kafka.TopicPartition) (controller.DiskAnswer, bool) {
+func (p *player) DiskAnswer(id kafka.BrokerID, _ []kafka.TopicPartition) (decide.DiskAnswer, bool) {
 	if len(p.rest.DiskAnswers) == 0 || p.rest.DiskAnswers[0].Broker != id {
-		return controller.DiskAnswer{}, false
+		return decide.DiskAnswer{}, false
 	}
 	return shift(&p.rest.DiskAnswers)
 }

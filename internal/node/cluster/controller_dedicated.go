@@ -3,7 +3,6 @@ package cluster
 import (
 	"strconv"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/node/dedicated"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
@@ -28,8 +27,7 @@ func (p *controllerNode) newPreflight() *dedicated.Preflight {
 func (p *controllerNode) newInquiries() *dedicated.Inquiries {
 	dial := wire.DialOptions{ClientID: strconv.Itoa(int(p.o.Rules.ID)), Dialer: p.o.Network.Dial, Security: p.o.Security.Control()}
 	return dedicated.NewInquiries(dedicated.InquiryOptions{Listener: p.o.Rules.ControlListener, Dial: dial, ZooKeeper: p.o.ZooKeeper,
-		Session: p.session.Load, Witnessed: func() { p.queue.Put(p.brokerAnswered()) },
-		DisksDescribed: func() { p.queue.Put(controller.DisksDescribed{}) }})
+		Session: p.session.Load, Witnessed: func() { p.queue.Put(p.brokerAnswered()) }})
 }
 
 // brokerAnswered returns the event that makes the controller look for its witness again.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -20,21 +20,22 @@ import (
 // diskQuestion asks one registration of a broker about all its replicas.
 type diskQuestion struct {
 	epoch    int64
-	kind     controller.DiskQuestion
+	kind     decide.DiskQuestion
+	notify   func()
 	answered chan struct{} // closed when dirs or refusal is set
 	dirs     []kmsg.DescribeLogDirsResponseDir
 	refusal  string
 
 	// Guarded by Inquiries.mu.
 	sender *inquiry // nil until it is sent
-	late   bool     // the controller expects an event
+	late   bool     // the controller does not wait, and expects notify
 }
 
 // AskDisks implements the controller's disks.
-func (q *Inquiries) AskDisks(b kafka.Broker, kind controller.DiskQuestion) {
+func (q *Inquiries) AskDisks(b kafka.Broker, kind decide.DiskQuestion, late func()) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.disks[b.ID] = &diskQuestion{epoch: b.Epoch, kind: kind, answered: make(chan struct{}), late: kind == controller.WhichLackRecords}
+	q.disks[b.ID] = &diskQuestion{epoch: b.Epoch, kind: kind, notify: late, answered: make(chan struct{}), late: kind == decide.WhichLackRecords}
 	if i := q.last[b.ID]; i != nil {
 		signal(i.wake)
 	}
@@ -56,18 +57,18 @@ func (q *Inquiries) AwaitDisks(ids []kafka.BrokerID) {
 }
 
 // DiskAnswer implements the controller's disks.
-func (q *Inquiries) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (controller.DiskAnswer, bool) {
+func (q *Inquiries) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (decide.DiskAnswer, bool) {
 	q.mu.Lock()
 	d := q.disks[id]
 	select {
 	case <-d.answered:
 		delete(q.disks, id)
 		q.mu.Unlock()
-		return controller.DiskAnswer{Broker: id, Lacking: d.lacking(about), Refusal: d.refusal}, true
+		return decide.DiskAnswer{Broker: id, Lacking: d.lacking(about), Refusal: d.refusal}, true
 	default:
 		d.late = true
 		q.mu.Unlock()
-		return controller.DiskAnswer{}, false
+		return decide.DiskAnswer{}, false
 	}
 }
 
@@ -92,7 +93,7 @@ func (d *diskQuestion) lacking(about []kafka.TopicPartition) (lacking []kafka.To
 	for _, tp := range about {
 		f := logs[tp]
 		lacks := !f.folder
-		if d.kind == controller.WhichLackRecords {
+		if d.kind == decide.WhichLackRecords {
 			lacks = !f.records && (f.folder || !anyFailed)
 		}
 		if lacks {
@@ -162,6 +163,6 @@ func (q *Inquiries) answerDisks(d *diskQuestion, dirs []kmsg.DescribeLogDirsResp
 	notify := first && d.late
 	q.mu.Unlock()
 	if notify {
-		q.o.DisksDescribed()
+		d.notify()
 	}
 }

@@ -76,8 +76,6 @@ type InquiryOptions struct {
 	ZooKeeper zkstore.Options
 	Session   func() *zkstore.Session // returns the current session
 	Witnessed func()                  // called when a witness is found for which the controller no longer waits
-	// DisksDescribed is called when a broker has described its disks, and the controller does not wait for that.
-	DisksDescribed func()
 }
 
 // Inquiries is the process's one view of whether brokers are alive. It keeps a connection to each registered broker,

@@ -27,8 +27,10 @@ func TestRoundTrips(t *testing.T) {
 
 // withoutRow gives the reason for each event type that no row reaches.
 var withoutRow = map[string]string{
-	"Expire":        "its handler does not use ZooKeeper",
-	"deletionRetry": "it repeats a deletion that ZooKeeper refused",
+	"Expire":         "its handler does not use ZooKeeper",
+	"deletionRetry":  "it repeats a deletion that ZooKeeper refused",
+	"disksDescribed": "it is the rest of a broker's start, which BrokerChange's rows measure",
+	"disksOverdue":   "its handler does not use ZooKeeper",
 }
 
 func TestEveryEventHasARow(t *testing.T) {

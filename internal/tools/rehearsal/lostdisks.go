@@ -4,29 +4,26 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // disks answers the guard against lost disks. A replica on a broker that was not wiped counts as one with records.
-type disks struct {
-	*loop
-	wiped []kafka.BrokerID
-}
+type disks struct{ wiped []kafka.BrokerID }
 
 func (d *disks) AwaitDisks([]kafka.BrokerID) {}
 
-func (d *disks) AskDisks(_ kafka.Broker, q controller.DiskQuestion) {
-	if q == controller.WhichLackRecords {
-		d.queue.Put(controller.DisksDescribed{})
+func (d *disks) AskDisks(_ kafka.Broker, q decide.DiskQuestion, late func()) {
+	if q == decide.WhichLackRecords {
+		late()
 	}
 }
 
-func (d *disks) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (controller.DiskAnswer, bool) {
+func (d *disks) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (decide.DiskAnswer, bool) {
 	if !slices.Contains(d.wiped, id) {
 		about = nil
 	}
-	return controller.DiskAnswer{Broker: id, Lacking: about}, true
+	return decide.DiskAnswer{Broker: id, Lacking: about}, true
 }
 
 // learnGuard gives the simulated controller the guard if the live one has it. That matters only for a Wipe.
@@ -39,8 +36,8 @@ func (r *rehearsal) learnGuard(change Change) {
 		r.notChecked(fmt.Sprintf("whether controller %d runs with --guard-lost-disks; the result assumes that it does not", r.controllerID()),
 			"run rehearse with --probe, from a host that reaches that controller's listener")
 	case r.answers.GuardsLostDisks.Value:
-		r.disks = &disks{loop: &r.loop}
-		r.limit(fmt.Sprintf("controller %d guards against lost disks; the result holds only while it has the role, and the brokers answer it", r.controllerID()))
+		r.disks = &disks{}
+		r.limit("controller %d guards against lost disks; the result holds only while it has the role, and the brokers answer it", r.controllerID())
 	}
 }
 

@@ -7,6 +7,31 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
+// DiskQuestion is what the guard against lost disks asks a broker. It says what the DiskAnswer lists.
+type DiskQuestion uint8
+
+const (
+	// WhichLackFolders asks for the replicas that have no folder.
+	WhichLackFolders DiskQuestion = iota
+	// WhichLackRecords asks for those that certainly have no records. Nobody waits for its answer, so that always counts as late.
+	WhichLackRecords
+)
+
+// DiskAnswer is a broker's answer to a DiskQuestion.
+type DiskAnswer struct {
+	Broker  kafka.BrokerID         `json:"broker"`
+	Lacking []kafka.TopicPartition `json:"lacking,omitempty"`
+	Refusal string                 `json:"refusal,omitempty"` // why the broker cannot be asked, such as "denies DescribeLogDirs"
+}
+
+// MissingReplicas counts the replicas of one topic that have no folder on a broker.
+type MissingReplicas struct {
+	Broker     kafka.BrokerID
+	Topic      string
+	Replicas   int
+	Leaderless int // how many of their partitions have no leader
+}
+
 // DiskWait says why the guard against lost disks keeps a partition offline. The controller and doctor explain it alike.
 type DiskWait struct {
 	Empty  kafka.BrokerID   // has no folder for the partition
