@@ -20,7 +20,7 @@ import (
 )
 
 // BenchmarkGuard compares a failover and a broker's return with and without the guard against lost disks, by the
-// fastest of each. The goal for both ratios is 1.25. Six emulated brokers have 100,000 partitions of three replicas.
+// medians. The goal for both ratios is 1.25. Six emulated brokers have 100,000 partitions of three replicas.
 // A time ends when the controller has the answers to its LeaderAndIsr requests.
 func BenchmarkGuard(b *testing.B) {
 	r := newGuardCostRig(b, 100_000)
@@ -32,9 +32,11 @@ func BenchmarkGuard(b *testing.B) {
 		}
 	}
 	b.Logf("seconds without and with the guard: failovers %.2f, returns %.2f", failovers, returns)
-	b.ReportMetric(slices.Min(failovers[1])/slices.Min(failovers[0]), "failover-ratio")
-	b.ReportMetric(slices.Min(returns[1])/slices.Min(returns[0]), "return-ratio")
+	b.ReportMetric(median(failovers[1])/median(failovers[0]), "failover-ratio")
+	b.ReportMetric(median(returns[1])/median(returns[0]), "return-ratio")
 }
+
+func median(xs []float64) float64 { return slices.Sorted(slices.Values(xs))[len(xs)/2] }
 
 const guardCostBrokers = 6
 
