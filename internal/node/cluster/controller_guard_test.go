@@ -127,6 +127,7 @@ func TestGuardIsReplayedAndCounted(t *testing.T) {
 		r.write(zkpaths.Create, zkpaths.TopicPath("t"), `{"version":1,"partitions":{"0":[1,2]}}`)
 		time.Sleep(time.Second)
 		stop2()
+		r.untilReady(c, 2)
 		stop1()
 		r.untilReady(c, 1)
 		r.startBroker(1, "3.9", noCandidate) // its logs were in memory
