@@ -25,12 +25,12 @@ import (
 
 // disks asks brokers what their log directories hold. Package dedicated implements it.
 type disks interface {
-	// AskDisks replaces the question to a broker. It does not wait. Any goroutine may call late.
-	AskDisks(b kafka.Broker, q decide.DiskQuestion, late func())
+	// AskDisks replaces the question to a broker. It does not wait.
+	AskDisks(b kafka.Broker, q decide.DiskQuestion, late events.Event)
 	// AwaitDisks waits briefly for the answers of the brokers.
 	AwaitDisks([]kafka.BrokerID)
 	// DiskAnswer returns what a broker has said about some partitions, and ends the question. If there is no answer
-	// yet, it returns false, and late is called when there is one.
+	// yet, it returns false, and late is queued when there is one.
 	DiskAnswer(kafka.BrokerID, []kafka.TopicPartition) (decide.DiskAnswer, bool)
 }
 
@@ -86,12 +86,10 @@ func (c *Controller) askForFolders(brokers []kafka.Broker) {
 		c.forgetDisks(b.ID)
 		c.state.SetUnverified(b.ID, !c.byHand[b.ID])
 		if !c.byHand[b.ID] {
-			c.disks.AskDisks(b, decide.WhichLackFolders, c.queueDisksDescribed)
+			c.disks.AskDisks(b, decide.WhichLackFolders, disksDescribed{})
 		}
 	}
 }
-
-func (c *Controller) queueDisksDescribed() { c.queue.Put(disksDescribed{}) }
 
 // forgetDisks drops what an earlier registration of a broker has said.
 func (c *Controller) forgetDisks(id kafka.BrokerID) {
@@ -296,7 +294,7 @@ func (c *Controller) askForRecords(rs []statemachine.Replica) {
 	for id, ps := range questions {
 		b, _ := c.state.Broker(id)
 		g.asked[id] = ps
-		c.disks.AskDisks(b, decide.WhichLackRecords, c.queueDisksDescribed)
+		c.disks.AskDisks(b, decide.WhichLackRecords, disksDescribed{})
 		c.awaitLateDisks()
 	}
 }

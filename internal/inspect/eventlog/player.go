@@ -109,8 +109,8 @@ func (p *player) Withdraw()                        {}
 func (p *player) Witnessed([]kafka.Broker) bool    { return !p.rest.NoBrokerAnswered }
 func (p *player) AllRunning([]kafka.BrokerID) bool { return p.rest.AbsentBrokersAnswered }
 
-func (p *player) AskDisks(kafka.Broker, decide.DiskQuestion, func()) {}
-func (p *player) AwaitDisks([]kafka.BrokerID)                        {}
+func (p *player) AskDisks(kafka.Broker, decide.DiskQuestion, events.Event) {}
+func (p *player) AwaitDisks([]kafka.BrokerID)                              {}
 
 // DiskAnswer returns the next recorded answer, if it is this broker's.
 func (p *player) DiskAnswer(id kafka.BrokerID, _ []kafka.TopicPartition) (decide.DiskAnswer, bool) {

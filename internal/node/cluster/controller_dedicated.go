@@ -27,7 +27,7 @@ func (p *controllerNode) newPreflight() *dedicated.Preflight {
 func (p *controllerNode) newInquiries() *dedicated.Inquiries {
 	dial := wire.DialOptions{ClientID: strconv.Itoa(int(p.o.Rules.ID)), Dialer: p.o.Network.Dial, Security: p.o.Security.Control()}
 	return dedicated.NewInquiries(dedicated.InquiryOptions{Listener: p.o.Rules.ControlListener, Dial: dial, ZooKeeper: p.o.ZooKeeper,
-		Session: p.session.Load, Witnessed: func() { p.queue.Put(p.brokerAnswered()) }})
+		Session: p.session.Load, Witnessed: func() { p.queue.Put(p.brokerAnswered()) }, Put: func(ev events.Event) { p.queue.Put(ev) }})
 }
 
 // brokerAnswered returns the event that makes the controller look for its witness again.

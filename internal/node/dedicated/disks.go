@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -21,21 +22,21 @@ import (
 type diskQuestion struct {
 	epoch    int64
 	kind     decide.DiskQuestion
-	notify   func()
+	event    events.Event
 	answered chan struct{} // closed when dirs or refusal is set
 	dirs     []kmsg.DescribeLogDirsResponseDir
 	refusal  string
 
 	// Guarded by Inquiries.mu.
 	sender *inquiry // nil until it is sent
-	late   bool     // the controller does not wait, and expects notify
+	late   bool     // the controller does not wait, and expects the event
 }
 
 // AskDisks implements the controller's disks.
-func (q *Inquiries) AskDisks(b kafka.Broker, kind decide.DiskQuestion, late func()) {
+func (q *Inquiries) AskDisks(b kafka.Broker, kind decide.DiskQuestion, late events.Event) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.disks[b.ID] = &diskQuestion{epoch: b.Epoch, kind: kind, notify: late, answered: make(chan struct{}), late: kind == decide.WhichLackRecords}
+	q.disks[b.ID] = &diskQuestion{epoch: b.Epoch, kind: kind, event: late, answered: make(chan struct{}), late: kind == decide.WhichLackRecords}
 	if i := q.last[b.ID]; i != nil {
 		signal(i.wake)
 	}
@@ -163,6 +164,6 @@ func (q *Inquiries) answerDisks(d *diskQuestion, dirs []kmsg.DescribeLogDirsResp
 	notify := first && d.late
 	q.mu.Unlock()
 	if notify {
-		d.notify()
+		q.o.Put(d.event)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
@@ -76,6 +77,7 @@ type InquiryOptions struct {
 	ZooKeeper zkstore.Options
 	Session   func() *zkstore.Session // returns the current session
 	Witnessed func()                  // called when a witness is found for which the controller no longer waits
+	Put       func(events.Event)      // into the controller's queue
 }
 
 // Inquiries is the process's one view of whether brokers are alive. It keeps a connection to each registered broker,

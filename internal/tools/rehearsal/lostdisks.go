@@ -4,18 +4,22 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // disks answers the guard against lost disks. A replica on a broker that was not wiped counts as one with records.
-type disks struct{ wiped []kafka.BrokerID }
+type disks struct {
+	*loop
+	wiped []kafka.BrokerID
+}
 
 func (d *disks) AwaitDisks([]kafka.BrokerID) {}
 
-func (d *disks) AskDisks(_ kafka.Broker, q decide.DiskQuestion, late func()) {
+func (d *disks) AskDisks(_ kafka.Broker, q decide.DiskQuestion, late events.Event) {
 	if q == decide.WhichLackRecords {
-		late()
+		d.queue.Put(late)
 	}
 }
 
@@ -36,7 +40,7 @@ func (r *rehearsal) learnGuard(change Change) {
 		r.notChecked(fmt.Sprintf("whether controller %d runs with --guard-lost-disks; the result assumes that it does not", r.controllerID()),
 			"run rehearse with --probe, from a host that reaches that controller's listener")
 	case r.answers.GuardsLostDisks.Value:
-		r.disks = &disks{}
+		r.disks = &disks{loop: &r.loop}
 		r.limit("controller %d guards against lost disks; the result holds only while it has the role, and the brokers answer it", r.controllerID())
 	}
 }
