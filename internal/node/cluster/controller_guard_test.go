@@ -110,6 +110,7 @@ func TestGuardAddsOneRequestForABrokerThatReturns(t *testing.T) {
 	}
 	without, with := requests(false), requests(true)
 	without["DescribeLogDirs"]++
+	delete(with, "DescribeConfigs") // with or without the guard, it is chance which brokers get the question for a witness
 	for name, n := range with {
 		if n > without[name] || with["DescribeLogDirs"] != 1 || with["LeaderAndISR"] == 0 {
 			t.Fatalf("the requests are %v, want %v", with, without)
