@@ -11,7 +11,7 @@ func (c *Context) firstISR(change PartitionChange) []kafka.BrokerID {
 	replicas := change.Assignment.Replicas
 	isr := make([]kafka.BrokerID, 0, len(replicas))
 	for _, id := range replicas {
-		if c.Online(change.Partition, id) && !slices.Contains(isr, id) {
+		if c.Verified(change.Partition, id) && !slices.Contains(isr, id) {
 			isr = append(isr, id)
 		}
 	}
