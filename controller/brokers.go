@@ -44,7 +44,10 @@ func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) 
 	}
 	if inOrder != nil {
 		started := slicesx.Filter(listed, func(b kafka.Broker) bool { return failed[b.ID] || !c.state.Registered(b.ID) })
-		return c.replaceBrokers(ctx, inOrder, started)
+		if err := c.replaceBrokers(ctx, inOrder, started); err != nil {
+			return err
+		}
+		return c.stepMovesWithout(ctx, dead)
 	}
 	for _, b := range slices.Concat(added, bounced) {
 		c.ch.Add(b)
@@ -69,7 +72,10 @@ func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) 
 		return nil
 	}
 	c.removeBrokers(dead)
-	return c.brokersFailed(ctx, brokerIDs(dead))
+	if err := c.brokersFailed(ctx, brokerIDs(dead)); err != nil {
+		return err
+	}
+	return c.stepMovesWithout(ctx, dead)
 }
 
 func (c *Controller) addBrokers(bs []kafka.Broker) {
@@ -150,7 +156,7 @@ func (c *Controller) stepMovesTo(ctx context.Context, ids []kafka.BrokerID) erro
 		}
 		awaited := p.Assignment.Target()
 		if c.disks != nil {
-			awaited = append(slices.Clone(awaited), p.Leader) // see guardAllowsEnd
+			awaited = p.Assignment.Replicas // any of them may have been the leader that guardAllowsEnd waited for
 		}
 		if slices.ContainsFunc(awaited, func(id kafka.BrokerID) bool { return slices.Contains(ids, id) }) {
 			tps = append(tps, p)

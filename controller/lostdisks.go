@@ -340,3 +340,13 @@ func (c *Controller) guardAllowsEnd(p *statemachine.Partition, a kafka.ReplicaAs
 	doubtful := func(id kafka.BrokerID) bool { return !c.state.Registered(id) || c.state.Withheld(p, id) }
 	return !slices.ContainsFunc(a.Target(), doubtful) && !c.state.Unverified(p.Leader)
 }
+
+// stepMovesWithout continues the moves that may have waited for brokers that died unverified. It must follow all
+// failures of the event, or a move could end in favor of a dead broker.
+func (c *Controller) stepMovesWithout(ctx context.Context, dead []kafka.Broker) error {
+	ids := slicesx.Filter(brokerIDs(dead), c.state.Unverified)
+	if len(ids) == 0 || c.inOutage() {
+		return nil
+	}
+	return c.stepMovesTo(ctx, ids)
+}

@@ -478,3 +478,44 @@
     pause 10
     unclean orders
     expect-records orders 1 21
+
+# The move waits for its leader to answer. The whole target is in sync, so no ISR change will end it.
+- name: saves-all-and-a-move-ends-when-its-silent-leader-dies
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  guard: true
+  onlyRun: true
+  steps: |
+    topic moving 1,2
+    kill-controller
+    hold run 1
+    start-controller
+    await-role
+    pause 3
+    move moving 2
+    pause 3
+    kill 1
+    await-move moving
+    mend run 1
+    start 1
+
+- name: saves-all-and-a-move-ends-when-its-silent-leader-is-replaced
+  virtual: true
+  kafka: 3.9.1
+  brokers: 3
+  guard: true
+  onlyRun: true
+  steps: |
+    topic moving 1,2
+    kill-controller
+    hold run 1
+    start-controller
+    await-role
+    pause 3
+    move moving 2
+    pause 3
+    prefer
+    expect moving 2 1,2
+    mend run 1
+    await-move moving
