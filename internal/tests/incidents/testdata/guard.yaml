@@ -519,3 +519,50 @@
     expect moving 2 1,2
     mend run 1
     await-move moving
+
+# An unclean election takes the first live replica, and broker 2 has a folder without records.
+- name: the-remedy-keeps-an-empty-follower-from-being-elected
+  virtual: true
+  kafka: 3.9.1
+  brokers: 4
+  guard: true
+  steps: |
+    idle orders 1,2,3
+    expect orders 1 1,2,3
+    pause 2
+    kill 2
+    expect orders 1 1,3
+    write 20
+    kill 3
+    expect orders 1 1
+    kill 1
+    wipe 1
+    start 3
+    start 2
+    start 1
+    expect-log 1 first stop broker 2, or a replica without records would be elected
+    kill 2
+    unclean orders
+    expect orders 3 1,3
+    start 2
+    expect-records orders 2 20
+
+- name: the-remedy-says-that-a-longer-log-may-be-cut
+  virtual: true
+  kafka: 3.9.1
+  brokers: 4
+  guard: true
+  steps: |
+    topic orders 1,2,3
+    kill 2
+    write 20
+    kill 3
+    expect orders 1 1
+    kill 1
+    wipe 1
+    start 2 3
+    start 1
+    expect-log 1 what broker 2 lacks is lost, also on broker 3
+    unclean orders
+    expect orders 2 1,2,3
+    expect-records orders 3 1
