@@ -186,6 +186,8 @@ var answerScenarios = []answerScenario{
 		a.withhold(13, "log-1")
 		a.GuardsLostDisks = brokermeta.Known(true)
 	}, "e offline-partition|log-1|; e replicas-missing|log-1|broker 13 was the last in sync", "create the empty folder log-1"},
+	{"no election ends the guard while it may withhold a leader", func(g tree) { g.Controller(1000); g.State("log", 1, -1, 13) },
+		func(a answers) { a.GuardsLostDisks = brokermeta.Known(true) }, "e election-overdue|log-1|13", "not while the guard"},
 	{"the controller has not said whether it has the guard", func(g tree) { g.Controller(1000); g.State("log", 1, -1, 13) }, func(a answers) { a.withhold(13, "log-1") },
 		"e log-dir-failed|broker 13|--guard-lost-disks; e offline-partition|log-1|", ""},
 	{"it has the last in-sync replica", func(g tree) { g.State("log", 1, -1, 13) }, func(a answers) { a.fail(13, "log-1") },

@@ -134,6 +134,7 @@ func ElectionCaution(cluster *zkmeta.Cluster) string {
 func (c *check) reviewRemedies() {
 	c.adaptToKRaft()
 	c.dropRemediesAfterLoss()
+	c.keepGuardInCharge()
 	hazards, election := slicesx.Filter(c.findings, c.harmsFailover), c.newElection()
 	kinds := strings.Join(slicesx.SortedSet(slicesx.Map(hazards, func(f report.Finding) string { return f.Name })), " and ")
 	isDeletion := func(f report.Finding) bool { return slices.Contains(pendingDeletions, f.Name) }

@@ -2,10 +2,12 @@ package doctor
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -20,6 +22,39 @@ func (f *facts) withheldOn(b brokermeta.Broker) bool {
 func (f *facts) mayGuard() bool {
 	node := f.cluster.Controller
 	return !f.answers.GuardsLostDisks.Known && node.Status == zkmeta.Present && f.absent(node.Payload.Broker)
+}
+
+// keepGuardInCharge deals with the remedies that delete /controller while the guard may be keeping a partition offline.
+// A broker could win that election, and would let the empty replica lead.
+func (c *check) keepGuardInCharge() {
+	node, election := c.cluster.Controller, c.newElection()
+	known := c.answers != nil && c.answers.GuardsLostDisks.Known
+	if election == "" || node.Status != zkmeta.Present || !c.absent(node.Payload.Broker) || known && !c.answers.GuardsLostDisks.Value {
+		return
+	}
+	waiting := slicesx.Filter(c.notable, func(p partition) bool {
+		liveMember := slices.ContainsFunc(p.isr(), func(id kafka.BrokerID) bool { return !c.absent(id) })
+		return p.hasState() && !p.topic.Deleting && p.Leader() == kafka.NoLeader && (liveMember || c.overdue(p))
+	})
+	if len(waiting) == 0 {
+		return
+	}
+	harm := "a successor could ERASE the records of " + humanize.List(names(waiting))
+	elects := func(step report.Remedy) bool { return step.Run == election }
+	for i := range c.findings {
+		var kept []report.Remedy
+		for course := range courses(c.findings[i].Remedy) {
+			switch {
+			case !slices.ContainsFunc(course, elects):
+			case known:
+				course = []report.Remedy{{If: course[0].If, Do: course[0].Do + " (not while the guard against lost disks may withhold a leader: " + harm + "; see the controller's log)"}}
+			default:
+				course[0].Do += fmt.Sprintf("; NOT if controller %d runs with --guard-lost-disks, since %s; doctor --probe shows that", node.Payload.Broker, harm)
+			}
+			kept = append(kept, course...)
+		}
+		c.findings[i].Remedy = kept
+	}
 }
 
 func findReplicasMissing(c *check) {

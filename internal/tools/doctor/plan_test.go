@@ -43,7 +43,10 @@ func TestWhatRemediesSay(t *testing.T) {
 	}{
 		"a new broker comes after the election": {tree.waitFor13,
 			`1\. offline-partition .* elect unclean .* 2\. broker-down .* FIRST get log-1 .* ERASE .* start a new one with broker.id=13.* rehearse wipe 13 `, "nothing is lost"},
-		"the controller may be a service of ours":    {func(g tree) { g.Delete(zkpaths.Controller) }, `start the server that runs "zkcontroller run"`, "the brokers' controller.log"},
+		"the controller may be a service of ours": {func(g tree) { g.Delete(zkpaths.Controller) }, `start the server that runs "zkcontroller run"`, "the brokers' controller.log"},
+		"the guard against lost disks may withhold the due leader": {func(g tree) { g.Controller(1000); g.State("log", 1, -1, 13) },
+			`elect a new controller.*; NOT if controller 1000 runs with --guard-lost-disks.* ERASE .* doctor --probe`, "; ok"},
+		"a broker has no such guard":                 {func(g tree) { g.State("log", 1, -1, 13) }, "zk delete /controller", "guard"},
 		"a new broker is harmless":                   {tree.lose13, "start a new one with broker.id=13", "FIRST"},
 		"a hidden partition may wait for the broker": {func(g tree) { g.waitFor13(); g.deny(logPath) }, "FIRST make all topics", "start a new one"},
 		"the only copy is a new replica": {func(g tree) { g.raiseSolo(12, 12) },
