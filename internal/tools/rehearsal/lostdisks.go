@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -28,6 +30,25 @@ func (d *disks) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (dec
 		about = nil
 	}
 	return decide.DiskAnswer{Broker: id, Lacking: about}, true
+}
+
+// noteWithheld names the partitions that have no leader although a member of their ISR is registered. If the guard is the
+// reason, the simulated controller elects an empty replica there, since it does not know which folders are missing.
+func (r *rehearsal) noteWithheld() {
+	if unguarded := r.answers != nil && r.answers.GuardsLostDisks == brokermeta.Known(false); unguarded || !r.dedicated() {
+		return
+	}
+	var waiting []kafka.TopicPartition
+	for _, t := range r.cluster.Topics {
+		for _, p := range t.Partitions {
+			if !t.Deleting && p.Leader() == kafka.NoLeader && slices.ContainsFunc(p.State.Payload.ISR, func(id kafka.BrokerID) bool { return r.cluster.Broker(id) != nil }) {
+				waiting = append(waiting, kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})
+			}
+		}
+	}
+	if len(waiting) > 0 {
+		r.notChecked("whether the guard against lost disks keeps "+humanize.List(waiting)+" offline; if so, the result is wrong there", "doctor --probe shows it, and which replicas have records")
+	}
 }
 
 // learnGuard gives the simulated controller the guard if the live one has it. That matters only for a Wipe.

@@ -46,6 +46,7 @@ func Run(ctx context.Context, tree *zkmeta.Tree, change Change, opts Options) (*
 	r.partitions, r.configs = map[kafka.TopicPartition]*partition{}, map[string]map[string]string{}
 	r.askBrokers(change)
 	r.learnGuard(change)
+	r.noteWithheld()
 	if err := r.compareViews(); err != nil && ctx.Err() == nil {
 		return nil, err
 	}
