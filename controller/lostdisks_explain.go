@@ -75,6 +75,18 @@ func (c *Controller) onDisksOverdue(_ context.Context, e disksOverdue) error {
 	return nil
 }
 
+// warnOfLeaving names the partitions that a successor without the guard would give to an empty replica.
+func (c *Controller) warnOfLeaving() {
+	inISR := slicesx.Filter(c.state.MissingFolders(), func(r statemachine.Replica) bool {
+		return slices.Contains(r.ISR, r.Broker) && c.waitsBecauseOf(r)
+	})
+	if len(inISR) > 0 {
+		tps := slicesx.Map(inISR, func(r statemachine.Replica) kafka.TopicPartition { return r.TopicPartition })
+		c.log.WithField("partitions", humanize.List(tps)).WithField("remedy", "next time, start another run with the guard and --take-over first").
+			Error("leaving the role: unless the next controller has the guard too, it elects an empty replica, which erases the others")
+	}
+}
+
 // explainEmptyStart names the partitions that are given to an empty replica.
 func (c *Controller) explainEmptyStart(rs []statemachine.Replica) {
 	ids := uniqueIDs(slicesx.Map(rs, func(r statemachine.Replica) kafka.BrokerID { return r.Broker }))
@@ -112,7 +124,7 @@ func (c *Controller) explainWaits() {
 	for _, key := range keys {
 		w, tps := waits[key], partitions[key]
 		c.tellWhile(key, warning("partitions stay offline, because an empty replica would erase the others", logrus.Fields{"broker": w.Empty, "partitions": humanize.List(tps)}),
-			Problem{Subject: "election of " + humanize.List(tps), Outcome: Waits, Reason: w.Reason(), Remedy: w.Remedy(tps),
+			Problem{Subject: "election of " + humanize.List(tps), Outcome: Waits, Reason: w.Reason(), Remedy: w.Remedy(tps) + "; meanwhile keep this controller running",
 				Topic: tps[0].Topic, Partitions: slicesx.Map(tps, func(tp kafka.TopicPartition) int32 { return tp.Partition }),
 				Brokers: slices.Concat([]kafka.BrokerID{w.Empty}, w.InSync, w.Have, w.MayHave)}, nil)
 	}

@@ -118,21 +118,36 @@ func TestGuardAddsOneRequestForABrokerThatReturns(t *testing.T) {
 	}
 }
 
+func TestStoppingWarnsOfThePartitionsThatTheGuardKeptOffline(t *testing.T) {
+	withRunRig(t, func(r runRig) {
+		c := r.loseTheLastMemberInSync()
+		r.untilLogged("keep this controller running")
+		c.stop()
+		r.untilLogged("unless the next controller has the guard too")
+	})
+}
+
+// loseTheLastMemberInSync starts a guarding controller, and leaves t-0 with broker 2 down and broker 1 empty.
+func (r runRig) loseTheLastMemberInSync() runningController {
+	r.startBroker(3, "3.9", noCandidate)
+	stop1, stop2 := r.startBroker(1, "3.9", noCandidate), r.startBroker(2, "3.9", noCandidate)
+	c := r.startController(900, guarding)
+	r.untilReady(c, 3)
+	r.write(zkpaths.Create, zkpaths.TopicPath("t"), `{"version":1,"partitions":{"0":[1,2]}}`)
+	time.Sleep(time.Second)
+	stop2()
+	r.untilReady(c, 2)
+	stop1()
+	r.untilReady(c, 1)
+	r.startBroker(1, "3.9", noCandidate) // its logs were in memory
+	r.untilLogged("there may be records on broker 2")
+	return c
+}
+
 // The rig replays the event log, which must have the brokers' answers.
 func TestGuardIsReplayedAndCounted(t *testing.T) {
 	withRunRig(t, func(r runRig) {
-		r.startBroker(3, "3.9", noCandidate)
-		stop1, stop2 := r.startBroker(1, "3.9", noCandidate), r.startBroker(2, "3.9", noCandidate)
-		c := r.startController(900, guarding)
-		r.untilReady(c, 3)
-		r.write(zkpaths.Create, zkpaths.TopicPath("t"), `{"version":1,"partitions":{"0":[1,2]}}`)
-		time.Sleep(time.Second)
-		stop2()
-		r.untilReady(c, 2)
-		stop1()
-		r.untilReady(c, 1)
-		r.startBroker(1, "3.9", noCandidate) // its logs were in memory
-		r.untilLogged("there may be records on broker 2")
+		c := r.loseTheLastMemberInSync()
 		g, _ := c.vitals().Gauges(r.ctx)
 		if len(g.Missing) != 1 || g.Missing[0].Broker != kafka.BrokerID(1) || g.Missing[0].Leaderless != 1 {
 			t.Errorf("the gauges have %+v", g.Missing)
