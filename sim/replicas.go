@@ -25,6 +25,8 @@ type replicaHistory struct {
 	deleted   bool // a controller has deleted it, and no reassignment has added it since
 	// An unclean election chose it as a new replica, while the deletion of its old log was on its way.
 	electedEmpty bool
+	// Its reassignment has ended in a controller's memory while the partition had no leader.
+	noSuccessor bool
 
 	// A broker keeps a replica that has left its partition if it misses the StopReplica, and none is owed.
 	cutOff      bool // its broker lost the session and has received no state for the partition since
@@ -123,8 +125,19 @@ func (c *checker) reassigned(by *Candidate, tp kafka.TopicPartition, was, now []
 			h.leftBrokers[b.ID] = b.Epoch
 		}
 		c.leaving = append(c.leaving, h)
-		if c.leadsUnawares(by, id, tp) {
+		if !h.noSuccessor && c.leadsUnawares(by, id, tp) {
 			c.fail("%s: the topic znode forgets replica %d, which still acts as the leader", tp, id)
+		}
+		h.noSuccessor = false
+	}
+}
+
+// noteLeftWithoutSuccessor is called when the state of a leaderless partition is written. The topic znode may show the
+// end of a move only after that, when there is a leader again.
+func (c *checker) noteLeftWithoutSuccessor(by *Candidate, tp kafka.TopicPartition) {
+	if p := by.ctrl.State().Partition(tp); p != nil {
+		for _, id := range kafka.Without(c.topics[tp.Topic][tp.Partition].Replicas, p.Assignment.Replicas) {
+			c.replica(id, tp).noSuccessor = true
 		}
 	}
 }
@@ -244,5 +257,10 @@ func (c *checker) leadsNow(id kafka.BrokerID, p *control.PartitionState) bool {
 func (c *checker) sessionLost(b *Broker) {
 	for tp := range b.Hosted {
 		c.replica(b.ID, tp).cutOff = true
+	}
+	for tp := range c.replicas { // a later move may take the broker out, and then mayStray would not see it
+		if slices.Contains(c.topics[tp.Topic][tp.Partition].Replicas, b.ID) {
+			c.endOwed(tp)
+		}
 	}
 }
