@@ -126,9 +126,7 @@ func (c *checker) state(session int64, by *Candidate, tp kafka.TopicPartition, o
 	if now.Leader != was.Leader {
 		c.endOwed(tp)
 	}
-	if was.Leader == kafka.NoLeader {
-		c.noteLeftWithoutSuccessor(by, tp)
-	}
+	c.noteLeftWithoutSuccessor(by, tp)
 	if now.Leader >= 0 && !slices.Contains(now.ISR, now.Leader) {
 		c.fail("I-06: %s: leader %d is not in ISR %v", tp, now.Leader, now.ISR)
 	}

@@ -75,6 +75,9 @@ func (w *World) gaveUpOn(id kafka.BrokerID, topic string) bool {
 				})
 			}
 		case Logged:
+			if sent && n.Fields["broker"] == id && n.Fields["error"] == kafka.StaleBrokerEpoch.String() && n.Message == "broker refused an UpdateMetadata" {
+				return true // it has registered again, and the controller had not noticed yet
+			}
 			silent, _ := n.Fields["brokers"].([]kafka.BrokerID)
 			if sent && n.Fields["topic"] == topic && slices.Contains(silent, id) && strings.Contains(n.Message, "deleted without them") {
 				return true

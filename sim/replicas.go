@@ -6,6 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -132,10 +133,10 @@ func (c *checker) reassigned(by *Candidate, tp kafka.TopicPartition, was, now []
 	}
 }
 
-// noteLeftWithoutSuccessor is called when the state of a leaderless partition is written. The topic znode may show the
-// end of a move only after that, when there is a leader again.
+// noteLeftWithoutSuccessor is called when a state is written. If the partition is offline, the topic znode may show the
+// end of a move only later, when there is a leader again.
 func (c *checker) noteLeftWithoutSuccessor(by *Candidate, tp kafka.TopicPartition) {
-	if p := by.ctrl.State().Partition(tp); p != nil {
+	if p := by.ctrl.State().Partition(tp); p != nil && p.State == statemachine.OfflinePartition {
 		for _, id := range kafka.Without(c.topics[tp.Topic][tp.Partition].Replicas, p.Assignment.Replicas) {
 			c.replica(id, tp).noSuccessor = true
 		}
