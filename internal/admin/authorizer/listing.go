@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -33,16 +32,20 @@ var (
 	newline  = regexp.MustCompile(`\r*\n|\r`)
 )
 
+// Listing has the ACLs that kafka-acls.sh --list has printed, one for each line. Different ACLs can
+// be printed alike; see Resolve.
+type Listing []acls.Binding
+
 // ParseListing reads the output of kafka-acls.sh --list. It fails at a line that it does not
 // understand, which could be a DENY rule.
-func ParseListing(data []byte) (*acls.Set, error) {
-	lists := map[acls.Pattern]acls.List{}
+func ParseListing(data []byte) (Listing, error) {
+	var all Listing
 	var current acls.Pattern
 	bare := 0 // the line of a heading that has no rule yet
 	for i, line := range newline.Split(string(propfile.Text(data)), -1) {
 		line = strings.TrimSpace(line)
 		if strings.ContainsFunc(line, garbled) && !noiseLine.MatchString(line) {
-			return nil, fmt.Errorf("line %d is not plain UTF-8 text: %.120q; save the list again as UTF-8, without colors", i+1, line)
+			return nil, fmt.Errorf("line %d is not plain UTF-8 text: %.120q; remove any color codes, and convert another encoding with iconv -f ENCODING -t UTF-8", i+1, line)
 		}
 		rules := len(ruleText.FindAllString(line, 2))
 		if rules == 0 && noiseLine.MatchString(line) {
@@ -59,18 +62,16 @@ func ParseListing(data []byte) (*acls.Set, error) {
 		if !ok || rules != 1 || current.Name == "" {
 			return nil, fmt.Errorf("line %d is not from a complete list of ACLs: %.120q; correct it, or remove it if it is no rule", i+1, line)
 		}
-		if list := lists[current].Entries; !slices.Contains(list, e) {
-			lists[current] = acls.List{Entries: append(list, e)}
-		}
+		all = append(all, acls.Binding{Pattern: current, Entry: e})
 		bare = 0
 	}
 	if bare > 0 {
 		return nil, fmt.Errorf("line %d names a resource, but no rule follows; the list may be cut off", bare)
 	}
-	if len(lists) == 0 {
+	if len(all) == 0 {
 		return nil, errors.New("it has no ACL, as when kafka-acls.sh has failed or the broker was restarted after the loss")
 	}
-	return new(acls.Set).With(lists), nil
+	return all, nil
 }
 
 // garbled reports whether r would make a rule match nobody.

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 )
 
 // The files in testdata are what kafka-acls.sh --list of each release has printed.
@@ -36,10 +38,11 @@ func TestListingOfEachRelease(t *testing.T) {
 	for release, want := range map[string]map[string]string{"0.10.2.2": oldest, "2.4.1": later, "3.9.1": latest} {
 		text := listing(t, release)
 		for _, text := range []string{text, text + text, "\uFEFFSLF4J: Defaulting to no-operation\n" + strings.ReplaceAll(text, "\n", "\r\n") + "Connection to b1 closed.\r\n"} {
-			set, err := ParseListing([]byte(text))
+			listed, err := ParseListing([]byte(text))
 			if err != nil {
 				t.Fatal(release, err)
 			}
+			set, _ := listed.Resolve(new(acls.Set))
 			got := map[string]string{}
 			for path, data := range Znodes(set) {
 				got[path] = strings.TrimSuffix(strings.TrimPrefix(string(data), `{"version":1,"acls":[`), "]}")

@@ -61,6 +61,36 @@ func TestListedACLsReplaceTheBackups(t *testing.T) {
 	}
 }
 
+func TestQuestionMarksInListedACLs(t *testing.T) {
+	d := disksOf("1 t-0 0..5")
+	listed := must(authorizer.ParseListing([]byte("Current ACLs for resource `Topic:t`:\nUser:M?ller has Deny permission for operations: Read from hosts: *\n" +
+		"Current ACLs for resource `Group:gr??e`:\nUser:a has Allow permission for operations: Read from hosts: *\n")))
+	o := Options{Brokers: d.brokers, ACLs: listed}
+	_, err := Build(d, o)
+	wantError(t, err, `question mark in the principal "User:M?ller" and the resource GROUP:LITERAL:gr??e.`)
+
+	old := oldTopic("1", znodes{"/kafka-acl/Topic/t": rule("Müller", "Deny")})
+	o.Backup = old.backup(t)
+	_, err = Build(d, o)
+	wantError(t, err, "question mark in the resource GROUP:LITERAL:gr??e.")
+
+	o.KeepQuestionMarks = true
+	r := must(Build(d, o))
+	if payload(r.Tree, "/kafka-acl/Topic/t") != rule("Müller", "Deny") || payload(r.Tree, "/kafka-acl/Group/gr??e") != rule("a", "Allow") {
+		t.Errorf("got %v", contentsOf(r.Tree, zkpaths.ACLs))
+	}
+	wantSentences(t, r.Warnings, "question mark in the resource GROUP:LITERAL:gr??e.")
+
+	old["/kafka-acl/Group/größe"] = rule("a", "Allow")
+	o.Backup, o.KeepQuestionMarks = old.backup(t), false
+	r = must(Build(d, o))
+	if payload(r.Tree, "/kafka-acl/Group/größe") != rule("a", "Allow") || payload(r.Tree, "/kafka-acl/Group/gr??e") != "" {
+		t.Errorf("got %v", contentsOf(r.Tree, zkpaths.ACLs))
+	}
+	wantSentences(t, r.Guessed, `"User:Müller" on TOPIC:LITERAL:t and "User:a" on GROUP:LITERAL:größe`)
+	wantSentences(t, slices.Concat(r.Lost, r.Warnings), "!after their removal", "!question mark")
+}
+
 func TestOtherApplicationsOfTheBackupAreLost(t *testing.T) {
 	tree, d, name := oldTopic("1", znodes{"/cruise": ""}).tree("/kafka/prod"), disksOf("1 t-0 0..5"), t.TempDir()
 	tree.Put(zkmeta.Znode{Path: "/hbase/master"})

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/retention"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -33,7 +33,9 @@ type Options struct {
 	// Build refuses at any sign of another.
 	Brokers  []kafka.BrokerID
 	Settings retention.Options
-	ACLs     *acls.Set // replaces those of the backup; may be nil
+	ACLs     authorizer.Listing // replaces those of the backup; may be nil
+	// KeepQuestionMarks is the operator's word that the question marks in ACLs are not lost letters.
+	KeepQuestionMarks bool
 	// These describe a Live write: it leaves other applications alone, and may have zookeeper.set.acl.
 	Live, SetACL bool
 	// Gone has scanned brokers that will not start again. Their disks are evidence, but they get no replicas.
@@ -105,7 +107,7 @@ type builder struct {
 }
 
 func (b *builder) obstacles() Undecided {
-	all := append(b.conflicts(), b.settingsObstacles()...)
+	all := slices.Concat(b.conflicts(), b.settingsObstacles(), b.aclObstacles())
 	for _, t := range b.topics {
 		if len(b.Gone) > 0 {
 			all = append(all, t.onlyOnGone()...)
