@@ -260,7 +260,7 @@ func (s *reading) read(p *partition, row *FetchRow, res *FetchResult) kafka.Erro
 // limit is the offset below which the reader sees records (spec/broker.md §7.7).
 func (r *FetchRequest) limit(p *partition) int64 {
 	switch {
-	case r.Replica >= 0 || r.Replica == DebugConsumer:
+	case r.Replica >= 0 || r.Replica == DebugConsumer || r.Replica == futureReplica:
 		return p.log.LogEndOffset()
 	case r.Committed:
 		return min(p.log.HighWatermark(), p.log.LastStableOffset())

@@ -15,6 +15,9 @@ const (
 	DebugConsumer kafka.BrokerID = -2
 )
 
+// futureReplica is the id with which Kafka copies a log to another directory. It too reads up to the log end.
+const futureReplica kafka.BrokerID = -3
+
 // Acks of a produce request (spec/broker.md §7.6).
 const (
 	AcksNone   int16 = 0

@@ -18,8 +18,8 @@ func electCommand() *cobra.Command {
   zkcontroller elect preferred orders payments-0 --zookeeper localhost:2181`,
 	})
 	unclean := electOne(true, &cobra.Command{
-		Use: "unclean TOPIC|PARTITION... | --all", Short: "Elect the first live replica if there is no leader; may lose records",
-		Example:     "  zkcontroller elect unclean orders-0 --bootstrap-server localhost:9092",
+		Use: "unclean TOPIC|PARTITION... | --all", Short: "Elect a replica that is out of sync if there is no leader; may lose records",
+		Example:     "  zkcontroller elect unclean orders-0 --longest --bootstrap-server kafka:9092",
 		Annotations: map[string]string{cmdutil.BrokersOnly: ""},
 	})
 	group.Example = preferred.Example + "\n" + unclean.Example
@@ -31,7 +31,10 @@ func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
 	cmd.Long = "A topic stands for all its partitions. A file of partitions has this form:\n\n  " + planfile.ElectionForm
 	cmdutil.ElectionFlags(cmd)
 	m := cmdutil.MutationFlags(cmd)
-	if !unclean {
+	var longest bool
+	if unclean {
+		cmd.Flags().BoolVar(&longest, "longest", false, "elect the live replica that has the records of all others, or refuse; without it, the first live replica wins")
+	} else {
 		m.NeverAsk(cmd)
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -43,6 +46,9 @@ func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
 			tps, err := selection.Resolve(ctx, admin)
 			if err != nil {
 				return clusteradmin.Change{}, err
+			}
+			if longest {
+				return clusteradmin.PrepareLongestElection(ctx, admin, tps)
 			}
 			return clusteradmin.PrepareElection(ctx, admin, unclean, tps)
 		})

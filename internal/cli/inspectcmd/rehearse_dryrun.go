@@ -59,6 +59,9 @@ func rehearseInstead(cmd *cobra.Command, read changeReader) error {
 	if err != nil {
 		return err
 	}
+	if longest, _ := cmd.Flags().GetBool("longest"); longest {
+		return cmdutil.UsageError("--dry-run=rehearse has no copy of the logs that --longest compares: use --dry-run")
+	}
 	if c, _, err := cmdutil.ReadConfig(cmd); err == nil && c.ZooKeeperConnect == "" {
 		return cmdutil.UsageError("--dry-run=rehearse copies the cluster from ZooKeeper: add --zookeeper")
 	}

@@ -17,6 +17,15 @@ import (
 type Logs struct {
 	Ends  map[kafka.TopicPartition]int64 // log end offsets
 	Sizes map[kafka.TopicPartition]int64 // in bytes
+
+	allDirs bool // Sizes covers every log directory
+}
+
+// Lacks reports whether the broker is known to have no log of tp, as after the loss of its disks.
+func (l Logs) Lacks(tp kafka.TopicPartition) bool {
+	_, hasEnd := l.Ends[tp]
+	_, hasSize := l.Sizes[tp]
+	return l.allDirs && !hasEnd && !hasSize
 }
 
 // AskLogs asks a broker how much it has of each of tps, whether or not it leads them.
@@ -33,7 +42,9 @@ func AskLogs(ctx context.Context, broker kmsg.Requestor, tps []kafka.TopicPartit
 	if err != nil {
 		return logs
 	}
+	logs.allDirs = len(resp.Dirs) > 0 // a user without the right gets none
 	for _, d := range resp.Dirs {
+		logs.allDirs = logs.allDirs && d.ErrorCode == 0
 		for _, t := range d.Topics {
 			for _, p := range t.Partitions {
 				if !p.IsFuture {
@@ -171,7 +182,7 @@ func (l Lengths) Loss() string {
 	if !l.Exact {
 		says = fmt.Sprintf("broker %d would lead, and broker %d may have more records and lose them (%v; %s)", l.Brokers[0], longest, l, SizesMislead)
 	}
-	return fmt.Sprintf("%s; to elect broker %d, stop %s first", says, longest, humanize.Brokers(preferred))
+	return fmt.Sprintf(`%s; "elect unclean --longest" elects the longest log or refuses`, says)
 }
 
 // Longest returns the first broker with the longest known log, and those that an election

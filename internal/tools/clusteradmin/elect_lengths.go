@@ -20,12 +20,23 @@ func (a ByRequest) compareLogs(ctx context.Context, tps []kafka.TopicPartition) 
 	if len(tps) == 0 {
 		return nil
 	}
+	limited, cancel := context.WithTimeout(ctx, a.Timeout/5)
+	defer cancel()
+	states, _ := a.replicaStates(limited, tps)
+	logs, lengths := a.askLogs(limited, states), map[kafka.TopicPartition]brokermeta.Lengths{}
+	for tp, s := range states {
+		lengths[tp] = brokermeta.CompareLogs(tp, s.candidates, logs)
+	}
+	return lengths
+}
+
+// askLogs asks all candidates at once, and returns a function that has each one's answer.
+func (a ByRequest) askLogs(ctx context.Context, states map[kafka.TopicPartition]replicaState) func(kafka.BrokerID) brokermeta.Logs {
 	ctx, cancel := context.WithTimeout(ctx, a.Timeout/5) // a silent broker must not use up the command's time
 	defer cancel()
-	candidates := a.uncleanCandidates(ctx, tps)
 	hosted := map[kafka.BrokerID][]kafka.TopicPartition{}
-	for tp, brokers := range candidates {
-		for _, id := range brokers {
+	for tp, s := range states {
+		for _, id := range s.candidates {
 			hosted[id] = append(hosted[id], tp)
 		}
 	}
@@ -37,28 +48,31 @@ func (a ByRequest) compareLogs(ctx context.Context, tps []kafka.TopicPartition) 
 		wg.Go(func() { *answer = brokermeta.AskLogs(ctx, a.Client.Client.Broker(int(id)), tps) })
 	}
 	wg.Wait()
-	lengths := map[kafka.TopicPartition]brokermeta.Lengths{}
-	for tp, brokers := range candidates {
-		lengths[tp] = brokermeta.CompareLogs(tp, brokers, func(id kafka.BrokerID) brokermeta.Logs { return *logs[id] })
-	}
-	return lengths
+	return func(id kafka.BrokerID) brokermeta.Logs { return *logs[id] }
 }
 
-// uncleanCandidates returns the live replicas of tps that are not in failed log directories, in the order of assignment.
-func (a ByRequest) uncleanCandidates(ctx context.Context, tps []kafka.TopicPartition) map[kafka.TopicPartition][]kafka.BrokerID {
+// replicaState is a partition as the controller's metadata has it.
+type replicaState struct {
+	leader     kafka.BrokerID // NoLeader unless it is live
+	replicas   []kafka.BrokerID
+	candidates []kafka.BrokerID // the live replicas that are not in failed log directories, in the order of assignment
+}
+
+// replicaStates returns the state of those of tps that the metadata lists.
+func (a ByRequest) replicaStates(ctx context.Context, tps []kafka.TopicPartition) (map[kafka.TopicPartition]replicaState, error) {
 	if controller, err := a.atController(ctx); err == nil {
 		a = controller
 	}
 	resp, err := a.metadata(ctx, TopicsOf(tps), false)
 	if err != nil {
-		return nil
+		return nil, err
 	}
-	live, candidates := map[int32]bool{}, map[kafka.TopicPartition][]kafka.BrokerID{}
+	live, wanted, states := map[int32]bool{}, map[kafka.TopicPartition]bool{}, map[kafka.TopicPartition]replicaState{}
 	for _, b := range resp.Brokers {
 		live[b.NodeID] = true
 	}
 	for _, tp := range tps {
-		candidates[tp] = nil
+		wanted[tp] = true
 	}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
@@ -66,12 +80,18 @@ func (a ByRequest) uncleanCandidates(ctx context.Context, tps []kafka.TopicParti
 				continue
 			}
 			tp := kafka.TopicPartition{Topic: *t.Topic, Partition: p.Partition}
-			if _, wanted := candidates[tp]; wanted {
-				candidates[tp] = ids(slices.DeleteFunc(p.Replicas, func(id int32) bool { return !live[id] || slices.Contains(p.OfflineReplicas, id) }))
+			if !wanted[tp] {
+				continue
 			}
+			s := replicaState{leader: kafka.NoLeader, replicas: ids(p.Replicas)}
+			s.candidates = ids(slices.DeleteFunc(p.Replicas, func(id int32) bool { return !live[id] || slices.Contains(p.OfflineReplicas, id) }))
+			if live[p.Leader] {
+				s.leader = kafka.BrokerID(p.Leader)
+			}
+			states[tp] = s
 		}
 	}
-	return candidates
+	return states, nil
 }
 
 // addLengths adds the winner and the lengths of the logs to the step of each partition that needs an

@@ -25,6 +25,10 @@ type dangers map[kafka.TopicPartition]error
 // refuse returns an error that lists the dangers, and a result for each of tps. Without dangers
 // it returns nothing.
 func (d dangers) refuse(tps []kafka.TopicPartition) (results []Result, _ error) {
+	return d.refuseBecause(tps, "could lose the last in-sync replica")
+}
+
+func (d dangers) refuseBecause(tps []kafka.TopicPartition, risk string) (results []Result, _ error) {
 	if len(d) == 0 {
 		return nil, nil
 	}
@@ -39,7 +43,7 @@ func (d dangers) refuse(tps []kafka.TopicPartition) (results []Result, _ error) 
 	if len(d) < len(tps) {
 		lines = append(lines, "to go on with the other partitions, name only those in a file")
 	}
-	return results, report.WithLines(errkind.Refused.Errorf("refused: %s could lose the last in-sync replica", humanize.Counted(len(d), "partition")), lines...)
+	return results, report.WithLines(errkind.Refused.Errorf("refused: %s %s", humanize.Counted(len(d), "partition"), risk), lines...)
 }
 
 // guardMoves refuses all moves if one of them could remove the last live in-sync replica of its
@@ -96,7 +100,7 @@ func moveDanger(p Partition, target []kafka.BrokerID, live func(kafka.BrokerID) 
 	}
 	good := slices.DeleteFunc(slices.Clone(p.ISR), func(id kafka.BrokerID) bool { return !live(id) })
 	if len(good) == 0 {
-		return fmt.Errorf(`no broker of the ISR %s is registered, and the target %s would delete what may be the only complete copy; start one of them, or give up those records with "elect unclean"`,
+		return fmt.Errorf(`no broker of the ISR %s is registered, and the target %s would delete what may be the only complete copy; start one of them, or give up those records with "elect unclean --longest"`,
 			humanize.BrokerList(p.ISR), humanize.BrokerList(target))
 	}
 	return fmt.Errorf(`the target %s would delete every live in-sync replica (%s); run "reassign execute --additional" with a target that keeps broker %d, or wait until a replica that stays is in sync`,

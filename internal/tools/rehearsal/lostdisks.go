@@ -73,6 +73,6 @@ func (r *rehearsal) judgeGuarded(p *partition, wiped, up []kafka.BrokerID) {
 		r.erased(p, wiped, up)
 	case !r.running(p.now.Leader):
 		r.fail("would-wait-for-records", p.String(), "the guard against lost disks would keep it offline, so that the other replicas keep their records",
-			"before the wipe, make another replica the leader: start its broker if it is down, and use elect unclean if it is not in the ISR")
+			"before the wipe, make another replica the leader: start its broker if it is down, and use elect unclean --longest if it is not in the ISR")
 	}
 }

@@ -1,0 +1,155 @@
+package clusteradmin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// No request names the new leader: an unclean election takes the first live replica. So where another one has the
+// longest log, a reassignment to the same brokers puts it first, and a second one restores the order after the
+// election. Neither adds or removes a replica.
+
+// PrepareLongestElection returns the change that gives each of tps that has no leader the live replica whose log
+// contains those of all other live replicas. Nil means all partitions. It refuses unless each has such a replica.
+func PrepareLongestElection(ctx context.Context, admin Admin, tps []kafka.TopicPartition) (Change, error) {
+	a, ok := admin.(ByRequest)
+	if !ok {
+		return Change{}, errkind.Usage.Errorf("only the brokers know their logs; use --bootstrap-server")
+	}
+	e, err := PredictElection(ctx, a, true, tps)
+	if err != nil {
+		return Change{}, err
+	}
+	choices, refusals, err := a.chooseLongest(ctx, e)
+	c := Change{
+		Activity: "electing leaders", Refusals: refusals,
+		InDoubt: `the elections may have been held, and the replicas may be in another order: see "topics describe"`,
+		Apply: func(ctx context.Context, admin Admin) ([]Result, error) {
+			return admin.(ByRequest).electLongest(ctx, e, choices)
+		},
+	}
+	for _, choice := range choices {
+		plan := fmt.Sprintf("unclean election of %s: %s would lead; %v", choice.partition, humanize.Broker(choice.leader), choice.lengths)
+		c.Steps = append(c.Steps, Result{Item: choice.partition.String(), Plan: plan})
+	}
+	if len(choices) > 0 {
+		c.Notes = []string{"an unclean election loses the records that only replicas which are down or have failed still have"}
+	}
+	return c, err
+}
+
+// electLongest carries out the choices that the user has confirmed, if they still hold.
+func (a ByRequest) electLongest(ctx context.Context, e Election, confirmed []longestChoice) ([]Result, error) {
+	choices, refusals, err := a.chooseLongest(ctx, e)
+	if err != nil {
+		return refusals, err
+	}
+	leaders := map[kafka.TopicPartition]kafka.BrokerID{}
+	for _, c := range confirmed {
+		leaders[c.partition] = c.leader
+	}
+	var reorder, restore []zkpaths.Reassignment
+	for _, c := range choices {
+		if id, ok := leaders[c.partition]; !ok || id != c.leader {
+			return nil, errkind.Refused.Errorf("refused: the replicas of %s have changed since they were compared; run the command again", c.partition)
+		}
+		if c.needsReordering() {
+			first := []kafka.BrokerID{c.leader}
+			reorder = append(reorder, zkpaths.Reassignment{Partition: c.partition, Replicas: append(first, kafka.Without(c.replicas, first)...)})
+			restore = append(restore, zkpaths.Reassignment{Partition: c.partition, Replicas: c.replicas})
+		}
+	}
+	if a.validateOnly {
+		return e.expected, nil
+	}
+	results := slices.Clone(e.expected)
+	if err = a.reorder(ctx, reorder); err != nil {
+		results, err = nil, fmt.Errorf("no leader was elected, because the longest replica could not be put first: %w", err)
+	} else {
+		err = a.electChosen(ctx, e, choices, results)
+	}
+	if failed := a.reorder(ctx, restore); failed != nil && err == nil {
+		err = fmt.Errorf("the elections were held, but the replicas are not back in their order, so the new leader stays the preferred one: %w", failed)
+	}
+	return results, err
+}
+
+// reorder changes the order of replicas.
+func (a ByRequest) reorder(ctx context.Context, moves []zkpaths.Reassignment) error {
+	if len(moves) == 0 {
+		return nil
+	}
+	results, err := a.StartMoves(ctx, moves)
+	if i := slices.IndexFunc(results, func(r Result) bool { return r.Error != "" }); err == nil && i >= 0 {
+		return fmt.Errorf("%s: %s", results[i].Item, results[i].Error)
+	}
+	return err
+}
+
+// electChosen holds the elections, and puts their outcomes into results, which has a row for each partition of e.
+func (a ByRequest) electChosen(ctx context.Context, e Election, choices []longestChoice, results []Result) error {
+	outcomes := map[string]Result{}
+	for _, tp := range e.Needed {
+		outcomes[tp.String()] = electionResult(tp, "", kafka.ElectionNotNeeded) // unless it is among the choices
+	}
+	e.Needed = nil
+	for _, c := range choices {
+		e.Needed = append(e.Needed, c.partition)
+		outcomes[c.partition.String()] = ResultOf(c.partition.String(), "", errors.New("the controller did not answer"))
+	}
+	answers, err := a.ElectNeeded(ctx, e)
+	for _, r := range answers {
+		outcomes[r.Item] = r
+	}
+	elected := slices.DeleteFunc(slices.Clone(choices), func(c longestChoice) bool { return outcomes[c.partition.String()].Result != "elected" })
+	leaders := a.awaitLeaders(ctx, elected)
+	for _, c := range elected {
+		item := c.partition.String()
+		switch id, ok := leaders[c.partition]; {
+		case !ok:
+			outcomes[item] = ResultOf(item, "", errors.New(`the election was held, but the brokers name no leader yet; see "topics describe"`))
+		case id != c.leader:
+			outcomes[item] = ResultOf(item, "", fmt.Errorf("broker %d was elected instead of broker %d, which must have begun to stop; copy that broker's folder %s before it starts again", id, c.leader, item))
+		}
+	}
+	for i, r := range results {
+		results[i] = cmp.Or(outcomes[r.Item], r)
+	}
+	return err
+}
+
+// awaitLeaders returns the leaders of the partitions once the controller's metadata has them all, or what it has by then.
+func (a ByRequest) awaitLeaders(ctx context.Context, elected []longestChoice) map[kafka.TopicPartition]kafka.BrokerID {
+	ctx, cancel := context.WithTimeout(ctx, a.Timeout/5)
+	defer cancel()
+	tps, leaders := make([]kafka.TopicPartition, len(elected)), map[kafka.TopicPartition]kafka.BrokerID{}
+	for i, c := range elected {
+		tps[i] = c.partition
+	}
+	for len(tps) > 0 {
+		states, _ := a.replicaStates(ctx, tps) // the next round asks again
+		for tp, s := range states {
+			if s.leader != kafka.NoLeader {
+				leaders[tp] = s.leader
+			}
+		}
+		if len(leaders) == len(tps) {
+			break
+		}
+		select {
+		case <-ctx.Done():
+			return leaders
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+	return leaders
+}

@@ -1,0 +1,119 @@
+package clusteradmin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// longestChoice is the replica that is to lead a partition.
+type longestChoice struct {
+	replicaState
+	partition kafka.TopicPartition
+	lengths   brokermeta.Lengths
+	leader    kafka.BrokerID
+}
+
+func (c longestChoice) needsReordering() bool { return c.candidates[0] != c.leader }
+
+// chooseLongest returns a choice for each partition of e that still has no leader, or refuses them all.
+func (a ByRequest) chooseLongest(ctx context.Context, e Election) (_ []longestChoice, refusals []Result, _ error) {
+	if refusals, err := a.guardElection(ctx, e); err != nil || len(e.Needed) == 0 {
+		return nil, refusals, err
+	}
+	states, err := a.replicaStates(ctx, e.Needed)
+	if err != nil {
+		return nil, nil, err
+	}
+	moves, err := a.ListMoves(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	moving := indexMoves(moves)
+	leaderless := slicesx.Filter(e.Needed, func(tp kafka.TopicPartition) bool { s, ok := states[tp]; return !ok || s.leader == kafka.NoLeader })
+	logs := a.askLogs(ctx, states)
+	choices, errs := make([]longestChoice, len(leaderless)), make([]error, len(leaderless))
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, 16) // each answer may hold a batch of a megabyte
+	for i, tp := range leaderless {
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			choices[i], errs[i] = a.longestOf(ctx, tp, states[tp], logs)
+		})
+	}
+	wg.Wait()
+	found := dangers{}
+	for i, c := range choices {
+		tp := leaderless[i]
+		if _, isMoving := moving[tp]; errs[i] == nil && isMoving && c.needsReordering() {
+			ahead := c.candidates[:slices.Index(c.candidates, c.leader)]
+			errs[i] = fmt.Errorf(`broker %d has the longest log, but cannot be put first during a reassignment; run "reassign cancel", or stop %s, and try again`, c.leader, humanize.Brokers(ahead))
+		}
+		if errs[i] != nil {
+			found[tp] = errs[i]
+		}
+	}
+	if refusals, err := found.refuseBecause(leaderless, "could lose records that a live replica has"); err != nil {
+		return nil, refusals, err
+	}
+	return choices, nil, nil
+}
+
+// longestOf returns the first candidate whose log contains those of all others, or says why there is none.
+func (a ByRequest) longestOf(ctx context.Context, tp kafka.TopicPartition, s replicaState, logs func(kafka.BrokerID) brokermeta.Logs) (longestChoice, error) {
+	c := longestChoice{replicaState: s, partition: tp}
+	if len(s.replicas) == 0 {
+		return c, errors.New("the brokers do not list it; the user needs an ACL that allows Describe on the topic")
+	}
+	withLog := slicesx.Filter(s.candidates, func(id kafka.BrokerID) bool { return !logs(id).Lacks(tp) })
+	if len(withLog) == 0 {
+		return c, errors.New("no live replica has a log; start a broker that has one")
+	}
+	if silent := slicesx.Filter(withLog, func(id kafka.BrokerID) bool { _, ok := logs(id).Ends[tp]; return !ok }); len(silent) > 0 {
+		return c, fmt.Errorf("the end of the log on %s is unknown, and it may be the longest; try again once that broker answers, or stop it to give up its records", humanize.Brokers(silent))
+	}
+	c.lengths = brokermeta.CompareLogs(tp, withLog, logs)
+	c.leader, _ = c.lengths.Longest()
+	for _, id := range withLog {
+		if end := logs(id).Ends[tp]; id != c.leader && end > 0 {
+			if err := a.checkContains(ctx, tp, c.leader, id, end-1); err != nil {
+				return c, fmt.Errorf("%v: %w", c.lengths, err)
+			}
+		}
+	}
+	return c, nil
+}
+
+// checkContains returns an error unless the log on broker longer continues that on broker shorter, whose last offset is given.
+func (a ByRequest) checkContains(ctx context.Context, tp kafka.TopicPartition, longer, shorter kafka.BrokerID, last int64) error {
+	var batches [2]brokermeta.Batch
+	for i, id := range []kafka.BrokerID{shorter, longer} {
+		var err error
+		batches[i], err = brokermeta.BatchAt(ctx, a.Client.Client.Broker(int(id)), tp, last)
+		if errors.Is(err, brokermeta.ErrBeforeLogStart) {
+			return nil // all that the shorter log has is deleted already, or due to be
+		}
+		if err != nil {
+			return fmt.Errorf("the logs may diverge, and offset %d cannot be read from broker %d: %w", last, id, err)
+		}
+	}
+	short, long := batches[0], batches[1]
+	if short.SameHistory(long) {
+		return nil
+	}
+	says := fmt.Sprintf("the logs diverge: offset %d is of leader epoch %d on broker %d and of leader epoch %d on broker %d", last, short.LeaderEpoch, shorter, long.LeaderEpoch, longer)
+	if long.Offset > last {
+		says = fmt.Sprintf("the logs may diverge: broker %d has compacted offset %d, the last on broker %d", longer, last, shorter)
+	} else if short.LeaderEpoch < 0 || long.LeaderEpoch < 0 {
+		says = fmt.Sprintf("the logs may diverge: the batches at offset %d differ on brokers %d and %d", last, shorter, longer)
+	}
+	return fmt.Errorf("%s; stop the broker whose records you give up (usually that with the older epoch), copy its folder %s, and try again", says, tp)
+}
