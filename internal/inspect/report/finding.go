@@ -60,6 +60,8 @@ type Remedy struct {
 	If  string `json:"if,omitempty"`
 	Do  string `json:"do,omitempty"`
 	Run string `json:"run,omitempty"`
+
+	*Course // nil in one that only continues another
 }
 
 // NewFinding returns a finding about one or more objects.

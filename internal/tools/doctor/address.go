@@ -30,16 +30,17 @@ func CheckConnect(connect string, flags []string) *Report {
 	c.add("connect", "the chroot %s belongs after the last server only; a client would take %s for the chroot", chroot, connect[strings.Index(connect, "/"):]).
 		remedy("", "write it once, here and in the brokers' zookeeper.connect", c.doctorAt(chroot))
 	r := Unread(c.Source, report.Usage)
-	r.Findings, r.Plan = c.findings, orderRemedies(c.findings)
+	r.Findings = published(c.findings) // its command only reads
+	r.Plan = orderRemedies(r.Findings)
 	return r
 }
 
 // doctorAt returns the command that checks another chroot.
-func (c *check) doctorAt(chroot string) string {
+func (c *check) doctorAt(chroot string) action {
 	if c.Source.Kind != "zookeeper" {
-		return ""
+		return action{}
 	}
-	return report.Command(append([]string{"doctor", "--zookeeper", c.Source.Address + strings.TrimSuffix(chroot, "/")}, c.otherFlags()...)...)
+	return commandLine([]string{"doctor", "--zookeeper", c.Source.Address + strings.TrimSuffix(chroot, "/")}, c.otherFlags())
 }
 
 func (f *facts) empty() bool {

@@ -369,7 +369,7 @@ func TestCommandsForSecuredBrokers(t *testing.T) {
 		"--bootstrap-server internal:1 --command-config mine":          {File: "mine", Protocol: kafka.SSL},
 	} {
 		c := &check{facts: &facts{cluster: &zkmeta.Cluster{Brokers: []zkmeta.Broker{b}}}, Options: Options{Client: client}}
-		if got := c.viaBrokers("elect"); !strings.HasSuffix(got, want) {
+		if got := c.viaBrokers("elect").line; !strings.HasSuffix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

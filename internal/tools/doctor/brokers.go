@@ -58,7 +58,7 @@ func findBrokerDown(c *check) {
 	for id, ps := range c.byBroker(c.absentReplicas) {
 		if c.lived(id, ps) && c.holds(humanize.Broker(id), 0) {
 			d := c.add(humanize.Broker(id), "not registered; it has replicas of %s: %s", humanize.Counted(len(ps), "partition"), humanize.List(names(ps)))
-			d.example(ps[0]).remedy("it can come back with its disks", "start it")
+			d.example(ps[0]).remedyIf(disksKept("it can come back with its disks", ids{id}), "start it", start(id))
 			c.replaceBroker(d, "its disks are gone for good", id, ps)
 		}
 	}
@@ -74,30 +74,31 @@ func findUnknownBroker(c *check) {
 		})
 		if ps != nil {
 			d := c.addAll(names(ps), "broker %d has a replica but is not registered; it is down, or the id is wrong", id)
-			d.example(ps[0]).becauseOf(ids{id}).remedy("it exists and has its disks", "start it")
+			d.example(ps[0]).becauseOf(ids{id}).remedyIf(disksKept("it exists and has its disks", ids{id}), "start it", start(id))
 			c.replaceBroker(d, "it does not exist, or its disks are gone", id, ps)
 		}
 	}
 }
 
-func (c *check) replaceBroker(d draft, condition string, id kafka.BrokerID, ps []partition) {
+func (c *check) replaceBroker(d draft, gone string, id kafka.BrokerID, ps []partition) {
+	condition := disksLost(gone, ids{id})
 	if idle := c.idleBrokers(); idle != nil {
-		d.remedy("it came back under a new id (no replicas are on "+humanize.Brokers(idle)+")", fmt.Sprintf("restart it with broker.id=%d, also in meta.properties", id))
+		d.remedy("it came back under a new id (no replicas are on "+humanize.Brokers(idle)+")", fmt.Sprintf("restart it with broker.id=%d, also in meta.properties", id), renumber(idle, id))
 	}
 	// An unusable state may have only this broker in its ISR.
 	offline, movable := split(ps, func(p partition) bool { return !p.hasState() || c.leaderless(p) })
 	first := c.beforeReplacing(id, ps)
 	switch {
 	case movable == nil, !c.whole:
-		d.remedy(condition, cmp.Or(first, "its partitions need a leader before they can move (see their findings); ")+"then run doctor again")
+		d.remedyIf(condition, cmp.Or(first, "its partitions need a leader before they can move (see their findings); ")+"then run doctor again")
 	case slices.ContainsFunc(movable, func(p partition) bool { return len(p.Target()) > c.liveBrokers() }):
-		d.remedy(condition, fmt.Sprintf("%stoo few brokers are left to take its replicas, so once this rehearsal passes, start a new one with broker.id=%d, "+
-			"which copies them from the leaders", first, id), c.command("rehearse", "wipe", humanize.Number(id)))
+		d.remedyIf(condition, fmt.Sprintf("%stoo few brokers are left to take its replicas, so once this rehearsal passes, start a new one with broker.id=%d, "+
+			"which copies them from the leaders", first, id), c.command("rehearse", "wipe", humanize.Number(id)), startWithoutRecords(id))
 	default:
 		if first == "" && offline != nil {
 			first = "partitions without a leader need one first; "
 		}
-		d.remedy(condition, first+"move its replicas to other brokers", c.move("broker-"+humanize.Number(id), nil, "--decommission", humanize.Number(id))...)
+		d.remedyIf(condition, first+"move its replicas to other brokers", c.move("broker-"+humanize.Number(id), nil, "--decommission", humanize.Number(id))...)
 	}
 }
 
@@ -177,7 +178,7 @@ func findDuplicateEndpoint(c *check) {
 		}
 		if path := zkpaths.BrokerPath(b.ID); shared != nil && c.holdsAt(path) {
 			c.add(path, "broker %d advertises the address %s, so requests reach the wrong broker", b.ID, humanize.List(shared)).
-				remedy("", "correct advertised.listeners of "+humanize.Broker(b.ID)+" and restart it")
+				remedy("", "correct advertised.listeners of "+humanize.Broker(b.ID)+" and restart it", restart(b.ID)...)
 		}
 	}
 }
@@ -192,14 +193,14 @@ func findRackMissing(c *check) {
 	}
 	if lacking != nil {
 		c.addAll(slicesx.Map(lacking, zkpaths.BrokerPath), "no rack is set on %s, but on others; replicas cannot be placed by rack", humanize.Brokers(lacking)).
-			remedy("", "set broker.rack and restart "+humanize.Brokers(lacking))
+			remedy("", "set broker.rack and restart "+humanize.Brokers(lacking), restart(lacking...)...)
 	}
 }
 
 func findIncompatibleFeatures(c *check) {
 	for _, b := range c.cluster.Brokers {
 		if path, why := zkpaths.BrokerPath(b.ID), c.incompatibility(b); why != "" && c.holdsAt(path) {
-			c.add(path, "%s, so the controller leaves it out", why).remedy("", "upgrade "+humanize.Broker(b.ID))
+			c.add(path, "%s, so the controller leaves it out", why).remedy("", "upgrade "+humanize.Broker(b.ID), restart(b.ID)...)
 		}
 	}
 }
@@ -208,7 +209,7 @@ func findBrokerUnreachable(c *check) {
 	for _, b := range c.cluster.Brokers {
 		if err := c.unreachable[b.ID]; err != nil && c.holds(humanize.Broker(b.ID), 0) {
 			c.add(humanize.Broker(b.ID), "registered, but none of its endpoints accepts a connection from here: %v", err).
-				remedy("the process has died", "start it once its ZooKeeper session has expired").
+				remedy("the process has died", "start it once its ZooKeeper session has expired", restart(b.ID)...).
 				remedy("it runs", "check advertised.listeners, DNS and firewalls")
 		}
 	}

@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"fmt"
-	"iter"
 	"slices"
 	"strings"
 
@@ -13,47 +12,21 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// courses yields each course of action: a remedy with the commands that continue it.
-func courses(remedies []report.Remedy) iter.Seq[[]report.Remedy] {
-	return func(yield func([]report.Remedy) bool) {
-		start := 0
-		for end := 1; end <= len(remedies); end++ {
-			if end < len(remedies) && remedies[end].Do == "" {
-				continue
-			}
-			if !yield(remedies[start:end]) {
-				return
-			}
-			start = end
+// withhold replaces the commands of each course that writes with a note.
+func (f *finding) withhold(note string) {
+	for i, k := range f.courses {
+		if k.writes() {
+			f.courses[i] = k.withheld(note)
 		}
 	}
-}
-
-// writes reports whether a step may change the cluster.
-func writes(step report.Remedy) bool {
-	return step.Run != "" && !slices.ContainsFunc([]string{"doctor", "rehearse", "timeline explain", "zk acl", "zk get"}, func(verb string) bool {
-		return strings.HasPrefix(step.Run, report.Command()+" "+verb+" ")
-	})
-}
-
-// withhold replaces the commands of each course of action that writes with a note.
-func withhold(f *report.Finding, note string) {
-	var kept []report.Remedy
-	for course := range courses(f.Remedy) {
-		if slices.ContainsFunc(course, writes) {
-			course = []report.Remedy{{If: course[0].If, Do: course[0].Do + " (" + note + ")"}}
-		}
-		kept = append(kept, course...)
-	}
-	f.Remedy = kept
 }
 
 // doubt returns why the tree is no basis for a finding's commands, or "".
-func (c *check) doubt(f *report.Finding) string {
+func (c *check) doubt(f *finding) string {
 	if c.Source.Kind == "snapshot" { // it may be old, and the environment may name another cluster
 		return "for the commands, run doctor on the live cluster"
 	}
-	if (c.kraft() || c.migration.Phase == phase.Split) && f.Name != "kraft-controller" && f.Name != "migration-left-over" {
+	if (c.kraft() || c.migration.Phase == phase.Split) && !f.endsMigration() {
 		return "not through ZooKeeper while a KRaft controller is in charge"
 	}
 	for _, path := range []string{zkpaths.Controller, zkpaths.Migration, zkpaths.BrokerIDs, zkpaths.DeleteTopics, zkpaths.ReassignPartitions} {
@@ -75,7 +48,7 @@ func (c *check) doubt(f *report.Finding) string {
 
 // beforeElection reports whether a finding must be dealt with before the election that replaces an unusable
 // /controller. Without its commands, each would wait for the other.
-func (c *check) beforeElection(f report.Finding) bool {
+func (c *check) beforeElection(f finding) bool {
 	return !c.mayBeKRaft() && (c.harmsFailover(f) || slices.Contains(pendingDeletions, f.Name))
 }
 
@@ -88,12 +61,12 @@ func unusable(p *zkmeta.Problem) string {
 
 // needsRequest reports whether a finding may be a move in disguise. Before Kafka 2.4,
 // only the request shows that a partition moves.
-func needsRequest(f *report.Finding) bool {
+func needsRequest(f *finding) bool {
 	return slices.Contains([]string{"under-replicated", "mixed-replication-factor", "one-rack", "uneven-racks", "min-isr-unreachable"}, f.Name)
 }
 
 // needsAllPartitions reports whether any other topic or state could change a finding's remedy.
-func needsAllPartitions(f *report.Finding) bool {
+func needsAllPartitions(f *finding) bool {
 	switch f.Name {
 	case "broker-down", // too few brokers may be left for its replicas
 		"under-replicated",        // the cause may be an isolated leader
@@ -107,7 +80,7 @@ func needsAllPartitions(f *report.Finding) bool {
 
 // harmsFailover reports whether a finding is damage that a running Kafka controller
 // survives, but that the next one fails on or makes worse.
-func (c *check) harmsFailover(f report.Finding) bool {
+func (c *check) harmsFailover(f finding) bool {
 	switch f.Name {
 	case "no-auth": // what cannot be read may hide any of the others
 		return f.Severity == report.Error && c.cluster.Problem(f.About) != nil
@@ -130,19 +103,19 @@ func ElectionCaution(cluster *zkmeta.Cluster) string {
 	return fmt.Sprintf(`; Kafka's controller should be idle at the election: if broker %d then logs "Controller moved to another broker when moving some replicas", restart it`, b.ID)
 }
 
-// reviewRemedies adjusts the remedies to what the rules have found as a whole.
-func (c *check) reviewRemedies() {
+// judge decides which of the rules' courses are printed, and returns the findings with those remedies.
+func (c *check) judge() []report.Finding {
 	c.adaptToKRaft()
 	c.dropRemediesAfterLoss()
 	c.keepGuardInCharge()
-	hazards, election := slicesx.Filter(c.findings, c.harmsFailover), c.newElection()
-	kinds := strings.Join(slicesx.SortedSet(slicesx.Map(hazards, func(f report.Finding) string { return f.Name })), " and ")
-	isDeletion := func(f report.Finding) bool { return slices.Contains(pendingDeletions, f.Name) }
+	hazards := slicesx.Filter(c.findings, c.harmsFailover)
+	kinds := strings.Join(slicesx.SortedSet(slicesx.Map(hazards, func(f finding) string { return f.Name })), " and ")
+	isDeletion := func(f finding) bool { return slices.Contains(pendingDeletions, f.Name) }
 	deletions := slicesx.Filter(c.findings, isDeletion)
 	for i := range c.findings {
 		f := &c.findings[i]
 		if note := c.doubt(f); note != "" {
-			withhold(f, note)
+			f.withhold(note)
 		}
 		var warning string
 		if len(hazards) > 1 || len(hazards) == 1 && !c.harmsFailover(*f) {
@@ -152,10 +125,19 @@ func (c *check) reviewRemedies() {
 			warning += "; BEFORE the election, delete the marker of every other topic that must stay"
 		}
 		warning += ElectionCaution(c.cluster)
-		for course := range courses(f.Remedy) {
-			if election != "" && course[len(course)-1].Run == election {
-				course[0].Do += warning
+		for i, k := range f.courses {
+			if slices.ContainsFunc(k.actions, func(a action) bool { return a.kind == report.ElectController && a.line != "" }) && !f.endsMigration() {
+				f.courses[i].do += warning
 			}
 		}
 	}
+	return published(c.findings)
+}
+
+// published gives each finding the remedies of its courses, in place of any that a rule has set.
+func published(findings []finding) []report.Finding {
+	return slicesx.Map(findings, func(f finding) report.Finding {
+		f.Remedy = slices.Concat(slicesx.Map(f.courses, course.remedies)...)
+		return f.Finding
+	})
 }

@@ -38,7 +38,7 @@ type check struct {
 	unclaimed     []views.Difference // see claim
 
 	rule     *rule // being applied
-	findings []report.Finding
+	findings []finding
 	seen     map[symptom]bool // for the first time
 	earlier  map[symptom]bool // seen by earlier checks; nil during the first
 	ignored  map[symptom]bool
@@ -92,9 +92,8 @@ func (c *check) applyRules(ctx context.Context, cluster *zkmeta.Cluster, readErr
 		}
 	}
 	noEnsemble := c.keepOnlyServers()
-	c.reviewRemedies()
 	r := newReport(cluster, c.Source)
-	r.Findings, r.Ignored = append(r.Findings, c.findings...), len(c.ignored)
+	r.Findings, r.Ignored = append(r.Findings, c.judge()...), len(c.ignored)
 	r.NotChecked, r.Answers = append(r.NotChecked, c.brokerGaps()...), c.answers
 	c.fill(r)
 	if (c.chrootMissing || c.noKafka()) && !noEnsemble {
@@ -146,27 +145,15 @@ func topicOf(path string) string {
 }
 
 // draft is a finding that is being completed. It is valid until the next one is added.
-type draft struct{ *report.Finding }
+type draft struct{ *finding }
 
 func (c *check) add(about, format string, args ...any) draft {
 	return c.addAll([]string{about}, format, args...)
 }
 
 func (c *check) addAll(about []string, format string, args ...any) draft {
-	c.findings = append(c.findings, report.NewFinding(c.rule.name, c.rule.severity, fmt.Sprintf(format, args...), about...))
+	c.findings = append(c.findings, finding{Finding: report.NewFinding(c.rule.name, c.rule.severity, fmt.Sprintf(format, args...), about...)})
 	return draft{&c.findings[len(c.findings)-1]}
-}
-
-// remedy adds one course of action, whose commands are run in order.
-func (d draft) remedy(condition, do string, commands ...string) draft {
-	d.Remedy = append(d.Remedy, report.Remedy{If: condition, Do: do})
-	for i, command := range slicesx.Filter(commands, func(s string) bool { return s != "" }) {
-		if i > 0 {
-			d.Remedy = append(d.Remedy, report.Remedy{})
-		}
-		d.Remedy[len(d.Remedy)-1].Run = command
-	}
-	return d
 }
 
 func (d draft) evidence(path string, stat zkpaths.Stat, format string, args ...any) draft {

@@ -1,14 +1,12 @@
 package doctor
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -22,9 +20,7 @@ const (
 )
 
 // command returns a command line that reaches the cluster as this check did.
-func (c *check) command(args ...string) string {
-	return report.Command(slices.Concat(args, c.Connect)...)
-}
+func (c *check) command(args ...string) action { return commandLine(args, c.Connect) }
 
 // otherFlags returns the connect flags without --zookeeper.
 func (c *check) otherFlags() []string {
@@ -34,9 +30,9 @@ func (c *check) otherFlags() []string {
 	return c.Connect
 }
 
-// viaBrokers returns a command line that goes through up to three brokers, or "" if
+// viaBrokers returns a command that goes through up to three brokers. It has no line if
 // none is reachable. If they need a file that was not given, it says client.properties.
-func (c *check) viaBrokers(args ...string) string {
+func (c *check) viaBrokers(args ...string) action {
 	const file = "client.properties"
 	clients := []Client{{Protocol: kafka.Plaintext}, {Protocol: kafka.SASLSSL, File: file}, {Protocol: kafka.SSL, File: file}, {Protocol: kafka.SASLPlaintext, File: file}}
 	if c.Client != nil {
@@ -48,14 +44,17 @@ func (c *check) viaBrokers(args ...string) string {
 			if client.File != "" {
 				flags = append(flags, "--command-config", client.File)
 			}
-			return report.Command(slices.Concat(args, flags, c.otherFlags())...)
+			return commandLine(args, slices.Concat(flags, c.otherFlags()))
 		}
 	}
-	return ""
+	return classify(args)
 }
 
-func (c *check) viaBrokersOrZooKeeper(args ...string) string {
-	return cmp.Or(c.viaBrokers(args...), c.command(args...))
+func (c *check) viaBrokersOrZooKeeper(args ...string) action {
+	if a := c.viaBrokers(args...); a.line != "" {
+		return a
+	}
+	return c.command(args...)
 }
 
 func (c *check) bootstrapServers(protocol kafka.SecurityProtocol) string {
@@ -69,44 +68,43 @@ func (c *check) bootstrapServers(protocol kafka.SecurityProtocol) string {
 	return strings.Join(servers, ",")
 }
 
-// piped returns a pipeline that gives a command its standard input.
-func piped(input []byte, command string) string {
-	return "printf %s" + strings.TrimPrefix(report.Command(string(input)), report.Command()) + " | " + command
-}
-
 // ifUnchanged returns a zk command that is refused if the node has changed since.
-func (c *check) ifUnchanged(stat zkpaths.Stat, args ...string) string {
+func (c *check) ifUnchanged(stat zkpaths.Stat, args ...string) action {
 	if c.hasStats {
 		args = append(args, "--if-version", humanize.Number(stat.Version))
 	}
 	return c.command(args...)
 }
 
-func (c *check) set(path string, stat zkpaths.Stat, data []byte) string {
+func (c *check) set(path string, stat zkpaths.Stat, data []byte) action {
 	if len(data) > maxArgument {
 		return piped(data, c.ifUnchanged(stat, "zk", "set", path, "-"))
 	}
 	return c.ifUnchanged(stat, "zk", "set", path, string(data))
 }
 
-func (c *check) delete(path string, stat zkpaths.Stat) string {
+func (c *check) delete(path string, stat zkpaths.Stat) action {
 	return c.ifUnchanged(stat, "zk", "delete", path)
 }
 
-func (c *check) deleteAll(paths []string, flags ...string) []string {
-	return slicesx.Map(paths, func(path string) string { return c.command(append([]string{"zk", "delete", path}, flags...)...) })
+func (c *check) deleteAll(paths []string, flags ...string) []action {
+	return slicesx.Map(paths, func(path string) action { return c.command(append([]string{"zk", "delete", path}, flags...)...) })
 }
 
-// newElection returns the command after which a new controller reads everything
-// again, or "" if there is no ZooKeeper-mode controller to replace.
-func (c *check) newElection() string {
-	if c.cluster.Controller.Status == zkmeta.Missing || c.kraft() {
-		return ""
+// hasController reports whether there is a ZooKeeper-mode controller to replace.
+func (f *facts) hasController() bool {
+	return f.cluster.Controller.Status != zkmeta.Missing && !f.kraft()
+}
+
+// newElection returns the action after which a new controller reads everything again.
+func (c *check) newElection() action {
+	if !c.hasController() {
+		return electionByHand()
 	}
 	return c.command("zk", "delete", zkpaths.Controller)
 }
 
-func (c *check) setTopic(t *zkmeta.Topic, payload zkpaths.Topic) string {
+func (c *check) setTopic(t *zkmeta.Topic, payload zkpaths.Topic) action {
 	if !payload.ID.IsZero() {
 		payload.Version = 3 // earlier versions would drop the id
 	}
@@ -115,8 +113,8 @@ func (c *check) setTopic(t *zkmeta.Topic, payload zkpaths.Topic) string {
 
 // assign returns a command for each topic that gives the partitions other
 // replicas. Everything else in the topic's znode stays.
-func (c *check) assign(ps []partition, replicas func(partition) ids) []string {
-	return slicesx.Map(byTopic(ps), func(ps []partition) string {
+func (c *check) assign(ps []partition, replicas func(partition) ids) []action {
+	return slicesx.Map(byTopic(ps), func(ps []partition) action {
 		changed := map[int32]ids{}
 		for _, p := range ps {
 			changed[p.id().Partition] = replicas(p)
@@ -149,9 +147,9 @@ func (f *facts) liveBrokers() int { return len(f.eligible.BrokerIDs()) }
 
 // move returns the commands that plan, rehearse and carry out a reassignment of
 // some topics, or of all if there are none.
-func (c *check) move(name string, topics []string, goal ...string) []string {
+func (c *check) move(name string, topics []string, goal ...string) []action {
 	dir := fmt.Sprintf("plan-%s-%x", name, c.cluster.Zxid) // generate needs a new directory
-	generate := func(selection ...string) string {
+	generate := func(selection ...string) action {
 		return c.command(slices.Concat([]string{"reassign", "generate"}, selection, goal, []string{"--out-dir", dir})...)
 	}
 	first := generate("--all-topics")
@@ -161,8 +159,8 @@ func (c *check) move(name string, topics []string, goal ...string) []string {
 	} else if len(topics) > 0 {
 		first = generate(topics...)
 	}
-	return []string{first, c.command("rehearse", "reassign", dir+"/all.json", "--by-znode"),
-		c.command("reassign", "execute", dir, "--wait") + throttleFlag}
+	return []action{first, c.command("rehearse", "reassign", dir+"/all.json", "--by-znode"),
+		c.command("reassign", "execute", dir, "--wait").throttled()}
 }
 
 // unfitForArgument reports whether a topic's name could be read as a flag, a pattern or a list.
@@ -171,9 +169,9 @@ func unfitForArgument(topic string) bool {
 }
 
 // explain returns the command that says why a partition has its leader.
-func (c *check) explain(p partition) string {
+func (c *check) explain(p partition) action {
 	if strings.HasPrefix(p.String(), "-") {
-		return report.Command(slices.Concat([]string{"timeline", "explain"}, c.Connect, []string{"--", p.String()})...)
+		return commandLine(slices.Concat([]string{"timeline", "explain"}, c.Connect, []string{"--", p.String()}), nil)
 	}
 	return c.command("timeline", "explain", p.String())
 }

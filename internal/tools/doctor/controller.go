@@ -14,7 +14,7 @@ import (
 
 // wakeController adds the remedy for work that the controller should have done.
 func (c *check) wakeController(d draft) {
-	if c.newElection() == "" {
+	if !c.hasController() {
 		d.BecauseOf = zkpaths.Controller
 		d.remedy("", "this is the controller's work: see to "+zkpaths.Controller+" first")
 		return
@@ -39,7 +39,7 @@ func (c *check) suspectListener(d draft) {
 	name := "controller " + humanize.Number(node.Payload.Broker)
 	d.Says += "; " + name + " is no registered broker, and no ISR can grow unless leaders can send it AlterPartition"
 	d.evidence(zkpaths.Controller, node.Stat, "brokerid %d", node.Payload.Broker).
-		remedy(name+" has no listener that brokers reach", `restart its "zkcontroller run" with --listener, or stop it so that a broker takes the role`)
+		remedy(name+" has no listener that brokers reach", `restart its "zkcontroller run" with --listener, or stop it so that a broker takes the role`, electionByHand())
 }
 
 func findNoController(c *check) {
@@ -158,5 +158,5 @@ func findClusterIDMissing(c *check) {
 		return
 	}
 	d.remedy("", "restore the id from meta.properties: run this in a log directory of any broker",
-		`sed -n 's/^cluster\.id=\([A-Za-z0-9_-]*\).*/{"version":"1","id":"\1"}/p' meta.properties | `+c.command("zk", "create", zkpaths.ClusterID, "-"))
+		c.command("zk", "create", zkpaths.ClusterID, "-").after(`sed -n 's/^cluster\.id=\([A-Za-z0-9_-]*\).*/{"version":"1","id":"\1"}/p' meta.properties`))
 }

@@ -103,9 +103,10 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 	}
 	if err != nil {
 		r.Exit, r.Complete = report.Unreachable, false
-		for i := range r.Findings {
-			withhold(&r.Findings[i], "no commands, because the examination is incomplete")
+		for i := range c.findings {
+			c.findings[i].withhold("no commands, because the examination is incomplete")
 		}
+		r.Findings = append(r.Findings[:0], published(c.findings)...)
 	}
 	r.unsettled = c.unsettled
 	r.conclude(o.FailOn)

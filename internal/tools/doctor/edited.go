@@ -33,7 +33,7 @@ func findReplicasEdited(c *check) {
 			humanize.BrokerList(former(ps[0])), humanize.BrokerList(ps[0].Replicas), humanize.Brokers(c.addedByHand(ps[0]))).example(ps[0])
 		undo := append(c.assign(ps, former), c.newElection())
 		d.remedy("the new list is right", "write the earlier one back, elect a new controller, and reassign",
-			append(slices.Clone(undo), piped(currentPlan(ps), c.command("reassign", "execute", "-", "--wait"))+throttleFlag)...)
+			append(slices.Clone(undo), piped(currentPlan(ps), c.command("reassign", "execute", "-", "--wait")).throttled())...)
 		d.remedy("it is not", "write the earlier one back and elect a new controller", undo...)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/ensemble"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 )
@@ -68,10 +67,10 @@ func findServerNotServing(c *check) {
 // keepOnlyServers drops the other findings if the servers differ, and reports whether they do. Those
 // findings describe whichever server was reached, and their commands would go to any.
 func (c *check) keepOnlyServers() bool {
-	if !slices.ContainsFunc(c.findings, func(f report.Finding) bool { return f.Name == "zookeeper-servers-differ" }) {
+	if !slices.ContainsFunc(c.findings, func(f finding) bool { return f.Name == "zookeeper-servers-differ" }) {
 		return false
 	}
-	c.findings = slicesx.Filter(c.findings, func(f report.Finding) bool {
+	c.findings = slicesx.Filter(c.findings, func(f finding) bool {
 		return f.Name == "zookeeper-servers-differ" || f.Name == "zookeeper-server-down"
 	})
 	return true

@@ -42,8 +42,8 @@ func findListenerMissing(c *check) {
 			d.Severity = report.Error
 			d.Says += ". No listener is on all brokers, so they cannot all replicate"
 		}
-		d.remedy(name+" is needed", "add it to listeners and advertised.listeners of "+humanize.Brokers(without)+", and restart one broker at a time").
-			remedy("it is not", "take it out of those settings of "+humanize.Brokers(listeners[name])+", and restart one broker at a time")
+		d.remedy(name+" is needed", "add it to listeners and advertised.listeners of "+humanize.Brokers(without)+", and restart one broker at a time", restart(without...)...).
+			remedy("it is not", "take it out of those settings of "+humanize.Brokers(listeners[name])+", and restart one broker at a time", restart(listeners[name]...)...)
 	}
 }
 
@@ -60,8 +60,8 @@ func findControllerLacksListener(c *check) {
 	addresses := slicesx.Map(lacks, func(name string) string { return name + "://HOST:PORT" })
 	c.add(zkpaths.Controller, "controller %d lacks the brokers' listener %s; clients there cannot find it, so they cannot create, delete or reassign topics",
 		c.cluster.Controller.Payload.Broker, humanize.Series(lacks)).
-		remedy("it can serve them", "add "+strings.Join(addresses, ",")+" to its --listener, and restart it").
-		remedy("they need Kerberos", "stop it, and leave the role to the brokers")
+		remedy("it can serve them", "add "+strings.Join(addresses, ",")+" to its --listener, and restart it", electionByHand()).
+		remedy("they need Kerberos", "stop it, and leave the role to the brokers", electionByHand())
 }
 
 func findControllerAddressWrong(c *check) {
@@ -69,7 +69,7 @@ func findControllerAddressWrong(c *check) {
 		c.add(zkpaths.Controller, "the address of controller %d leads to another server (%v); ISR changes and requests to create, delete or reassign topics go there",
 			c.cluster.Controller.Payload.Broker, c.answers.ControllerErr).
 			remedy("the address means another host where the brokers run", "run doctor from there").
-			remedy("not", "correct its --advertised-listener and restart it, or stop it so that a broker takes the role")
+			remedy("not", "correct its --advertised-listener and restart it, or stop it so that a broker takes the role", electionByHand())
 	}
 }
 
@@ -79,7 +79,7 @@ func findControllerUnreachable(c *check) {
 		c.add(zkpaths.Controller, "controller %d accepts no connection from here, although the brokers do (%v); if they cannot reach it either, no ISR can change from Kafka 2.7 on",
 			c.cluster.Controller.Payload.Broker, c.answers.ControllerErr).
 			remedy("it has crashed", "wait until its session ends").
-			remedy("it runs", "check its --advertised-listener and the firewall, or stop it so that a broker takes the role")
+			remedy("it runs", "check its --advertised-listener and the firewall, or stop it so that a broker takes the role", electionByHand())
 	}
 }
 
@@ -111,7 +111,7 @@ func findLoopbackAddress(c *check) {
 				d.Severity = report.Error
 				d.Says += "; that is the likely reason why it is missing from ISRs"
 			}
-			d.remedy("a broker or client is on another machine", "put the host's name into advertised.listeners of "+humanize.Broker(b.ID)+" and restart it")
+			d.remedy("a broker or client is on another machine", "put the host's name into advertised.listeners of "+humanize.Broker(b.ID)+" and restart it", restart(b.ID)...)
 		}
 	}
 }

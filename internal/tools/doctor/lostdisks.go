@@ -27,9 +27,9 @@ func (f *facts) mayGuard() bool {
 // keepGuardInCharge deals with the remedies that delete /controller while the guard may be keeping a partition offline.
 // A broker could win that election, and would let the empty replica lead.
 func (c *check) keepGuardInCharge() {
-	node, election := c.cluster.Controller, c.newElection()
+	node := c.cluster.Controller
 	known := c.answers != nil && c.answers.GuardsLostDisks.Known
-	if election == "" || node.Status != zkmeta.Present || !c.absent(node.Payload.Broker) || known && !c.answers.GuardsLostDisks.Value {
+	if !c.hasController() || node.Status != zkmeta.Present || !c.absent(node.Payload.Broker) || known && !c.answers.GuardsLostDisks.Value {
 		return
 	}
 	waiting := slicesx.Filter(c.notable, func(p partition) bool {
@@ -40,20 +40,16 @@ func (c *check) keepGuardInCharge() {
 		return
 	}
 	harm := "a successor could ERASE the records of " + humanize.List(names(waiting))
-	elects := func(step report.Remedy) bool { return step.Run == election }
-	for i := range c.findings {
-		var kept []report.Remedy
-		for course := range courses(c.findings[i].Remedy) {
+	for _, f := range c.findings {
+		for i, k := range f.courses {
 			switch {
-			case !slices.ContainsFunc(course, elects):
+			case !k.has(report.ElectController):
 			case known:
-				course = []report.Remedy{{If: course[0].If, Do: course[0].Do + " (not while the guard against lost disks may withhold a leader: " + harm + "; see the controller's log)"}}
+				f.courses[i] = k.withheld("not while the guard against lost disks may withhold a leader: " + harm + "; see the controller's log")
 			default:
-				course[0].Do += fmt.Sprintf("; NOT if controller %d runs with --guard-lost-disks, since %s; doctor --probe shows that", node.Payload.Broker, harm)
+				f.courses[i].do += fmt.Sprintf("; NOT if controller %d runs with --guard-lost-disks, since %s; doctor --probe shows that", node.Payload.Broker, harm)
 			}
-			kept = append(kept, course...)
 		}
-		c.findings[i].Remedy = kept
 	}
 }
 

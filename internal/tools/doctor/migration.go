@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"context"
-	"regexp"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -82,7 +81,7 @@ func findMigration(c *check) {
 // rollBack adds the remedy that hands the cluster back to a ZooKeeper controller.
 func (c *check) rollBack(d draft) {
 	m := c.migration
-	var commands []string
+	var commands []action
 	if m.Migration.Status != zkmeta.Missing { // first, since it fails if the node is still being written
 		commands = append(commands, c.delete(zkpaths.Migration, m.Migration.Stat))
 	}
@@ -91,7 +90,7 @@ func (c *check) rollBack(d draft) {
 			commands = append(commands, c.set(zkpaths.ControllerEpoch, epoch.Stat, zkpaths.EncodeEpoch(c.maxEpoch)))
 		}
 		commands = append(commands, c.delete(zkpaths.Controller, m.Controller.Stat))
-		commands = slicesx.Map(commands, func(command string) string { return command + " --force" })
+		commands = slicesx.Map(commands, action.forced)
 	}
 	d.remedy("it was rolled back and all KRaft controllers are stopped", "remove what it left; metadata that only KRaft has is lost", commands...)
 }
@@ -111,7 +110,7 @@ func (c *check) adaptToKRaft() {
 		return
 	}
 	if c.migration.Over(c.cluster) { // only the brokers' answers are current
-		c.findings = slicesx.Filter(c.findings, func(f report.Finding) bool {
+		c.findings = slicesx.Filter(c.findings, func(f finding) bool {
 			return f.Name == "kraft-controller" || slices.ContainsFunc(answerRules, func(r rule) bool { return r.name == f.Name })
 		})
 	}
@@ -120,28 +119,29 @@ func (c *check) adaptToKRaft() {
 		registered := slices.ContainsFunc(c.cluster.Brokers, func(b zkmeta.Broker) bool {
 			return humanize.Broker(b.ID) == f.About || humanize.Broker(b.ID) == f.BecauseOf
 		})
-		var remedies []report.Remedy
+		var remedies []course
 		switch {
 		case f.Name == "under-replicated" && !registered:
-			remedies = append(remedies, report.Remedy{If: "the broker is down, which ZooKeeper does not show under KRaft", Do: "start it"})
+			remedies = append(remedies, course{when: inWords("the broker is down, which ZooKeeper does not show under KRaft"), do: "start it"})
 		case slices.Contains(outageFindings, f.Name) && registered && c.migration.Phase == phase.DualWrite:
 			f.Says += "; /migration is being written, but the KRaft controller may be unable to reach the brokers, which is an outage"
-			remedies = append(remedies, report.Remedy{If: "the active KRaft controller never logs DUAL_WRITE, or logs failed connections",
-				Do: `give the controllers the brokers' SASL and TLS settings ("kraft check" compares them), and restart the controllers`})
+			remedies = append(remedies, course{when: inWords("the active KRaft controller never logs DUAL_WRITE, or logs failed connections"),
+				do: `give the controllers the brokers' SASL and TLS settings ("kraft check" compares them), and restart the controllers`})
 		}
-		for course := range courses(f.Remedy) {
-			if asksForElection.MatchString(course[0].Do) {
-				course = []report.Remedy{{If: course[0].If, Do: "read the log of the active KRaft controller, and make changes only through the brokers; do not delete /controller"}}
+		for _, k := range f.courses {
+			// Deleting /controller under a running quorum splits the cluster.
+			if k.has(report.ElectController) && !f.endsMigration() {
+				k = course{when: k.when, do: "read the log of the active KRaft controller, and make changes only through the brokers; do not delete /controller", question: true}
 			}
-			remedies = append(remedies, course...)
+			remedies = append(remedies, k)
 		}
-		f.Remedy = remedies
+		f.courses = remedies
 	}
 }
 
-var (
-	// outageFindings are how a broker looks that waits for its first metadata.
-	outageFindings = []string{"broker-unreachable", "broker-not-answering", "broker-without-metadata"}
-	// Deleting /controller under a running quorum splits the cluster.
-	asksForElection = regexp.MustCompile(`new (controller|election)`)
-)
+func (f *finding) endsMigration() bool {
+	return f.Name == "kraft-controller" || f.Name == "migration-left-over"
+}
+
+// outageFindings are how a broker looks that waits for its first metadata.
+var outageFindings = []string{"broker-unreachable", "broker-not-answering", "broker-without-metadata"}

@@ -36,7 +36,7 @@ func findStuckReassignment(c *check) {
 	}) {
 		awaited := c.awaitedBrokers(ps[0])
 		d := c.addAll(slicesx.Map(ps, about), "the reassignment of %s waits for %s (not registered)", humanize.List(names(ps)), humanize.Brokers(awaited))
-		d.example(ps[0]).becauseOf(awaited).remedy(humanize.Brokers(awaited)+" can be started", "do so; the reassignment then continues")
+		d.example(ps[0]).becauseOf(awaited).remedy(humanize.Brokers(awaited)+" can be started", "do so; the reassignment then continues", start(awaited...))
 		// Through ZooKeeper, Kafka would carry out a cancellation at its next failover, whatever the ISR is then.
 		switch p := ps[0]; {
 		case !p.Reassigning():
@@ -50,7 +50,7 @@ func findStuckReassignment(c *check) {
 				return c.topUp(p.id(), slices.Concat(c.liveCopies(p), kafka.Without(p.Target(), awaited)), len(p.Target()))
 			}
 			d.remedy("not", "give the reassignment a target of live brokers; do NOT cancel it, which would delete the only replicas in sync",
-				piped(planOf(ps, target), c.viaBrokersOrZooKeeper("reassign", "execute", "-", "--additional", "--wait")+throttleFlag))
+				piped(planOf(ps, target), c.viaBrokersOrZooKeeper("reassign", "execute", "-", "--additional", "--wait").throttled()))
 		}
 	}
 }
@@ -71,16 +71,16 @@ func (f *facts) cancelKeepsCopy(p partition) bool {
 
 // withdraw returns the commands that rewrite the request without some partitions.
 // A controller reads the request only when it is created and at a failover.
-func (c *check) withdraw(tps []kafka.TopicPartition) []string {
+func (c *check) withdraw(tps []kafka.TopicPartition) []action {
 	node, drop := c.cluster.Reassignments, map[kafka.TopicPartition]bool{}
 	for _, tp := range tps {
 		drop[tp] = true
 	}
 	rest := slicesx.Filter(node.Payload, func(m zkpaths.Reassignment) bool { return !drop[m.Partition] })
 	if rest == nil {
-		return []string{c.delete(zkpaths.ReassignPartitions, node.Stat), c.newElection()}
+		return []action{c.delete(zkpaths.ReassignPartitions, node.Stat), c.newElection()}
 	}
-	return []string{c.set(zkpaths.ReassignPartitions, node.Stat, zkpaths.EncodeReassignments(rest)), c.newElection()}
+	return []action{c.set(zkpaths.ReassignPartitions, node.Stat, zkpaths.EncodeReassignments(rest)), c.newElection()}
 }
 
 // entryState says what has become of an entry of /admin/reassign_partitions.
@@ -176,13 +176,13 @@ func findDeletionWaits(c *check) {
 	for _, ps := range groups(waiting, func(p partition) string { return humanize.BrokerList(awaited[p.topic]) }) {
 		brokers := awaited[ps[0].topic]
 		d := c.addAll(slicesx.Map(slicesx.Map(ps, partition.topicName), zkpaths.DeleteTopicPath), "the deletion waits for %s (not registered)", humanize.Brokers(brokers))
-		d.example(ps[0]).becauseOf(brokers).remedy(humanize.Brokers(brokers)+" can be started", "do so; the deletion then completes")
+		d.example(ps[0]).becauseOf(brokers).remedy(humanize.Brokers(brokers)+" can be started", "do so; the deletion then completes", start(brokers...))
 		if c.liveBrokers() > 0 {
 			commands := c.assign(ps, func(p partition) ids { return c.topUp(p.id(), kafka.Without(p.Replicas, brokers), 1) })
 			// A pattern such as old-* would also match the folders of a topic old-orders.
 			d.remedy("not", fmt.Sprintf("drop those replicas from the assignment and elect a new controller. BEFORE %s ever starts again, remove the folders "+
 				"of these partitions (%s) from its log directories, or a new topic of the same name takes no writes there or serves the deleted records",
-				humanize.Brokers(brokers), humanize.List(names(ps))), append(commands, c.newElection())...)
+				humanize.Brokers(brokers), humanize.List(names(ps))), append(commands, c.newElection(), removeFolders(brokers, slicesx.Map(ps, partition.id)))...)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func findOffline(c *check) {
 		isr := awaited(ps[0])
 		d := c.addAll(names(ps), "no leader, and no member of the ISR %s can lead", humanize.BrokerList(slicesx.SortedSet(ps[0].isr()))).example(ps[0]).becauseOf(isr)
 		if len(isr) > 0 {
-			d.remedy("broker "+strings.Join(slicesx.Map(isr, humanize.Number), " or ")+" can come back with its disks", "start or restart it; all records that reached those disks are kept")
+			d.remedyIf(canComeBack(isr), "start or restart it; all records that reached those disks are kept", start(isr...))
 		}
 		if strangers := ps[0].strangers(); strangers != nil {
 			d.remedy("not", "FIRST put "+humanize.Brokers(strangers)+" back into the replica list (see isr-outside-assignment), then run doctor again")
@@ -67,15 +67,15 @@ func findOffline(c *check) {
 // still names the replicas with the records. If one of those is elected meanwhile, the write fails, and the remedy of
 // isr-outside-assignment keeps the records. The state names no leader, so nothing is served before the election.
 func (c *check) startEmpty(d draft, ps []partition) {
-	states := slicesx.Map(ps, func(p partition) string {
+	states := slicesx.Map(ps, func(p partition) action {
 		state := kafka.Leadership{ControllerEpoch: p.State.Payload.ControllerEpoch,
 			LeaderAndISR: kafka.LeaderAndISR{Leader: kafka.NoLeader, LeaderEpoch: p.State.Payload.LeaderEpoch + 1, ISR: c.freshReplicas(p)}}
 		return c.set(p.statePath(), p.State.Stat, zkpaths.EncodePartitionState(state))
 	})
 	old := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, func(p partition) ids { return p.Replicas })...))
-	d.remedy("all replicas are gone for good", "start empty on live brokers; ALL RECORDS of these partitions are lost, and offsets restart at 0; "+
+	d.remedyIf(disksLost("all replicas are gone for good", old, ps...), "start empty on live brokers; ALL RECORDS of these partitions are lost, and offsets restart at 0; "+
 		"before broker "+strings.Join(slicesx.Map(old, humanize.Number), " or ")+" starts again, move its folders of these partitions out of its log directories",
-		slices.Concat(c.assign(ps, c.freshReplicas), states, []string{c.newElection()})...)
+		slices.Concat(c.assign(ps, c.freshReplicas), states, []action{c.newElection(), removeFolders(old, slicesx.Map(ps, partition.id))})...)
 }
 
 func (c *check) freshReplicas(p partition) ids { return c.topUp(p.id(), nil, max(1, len(p.Target()))) }
@@ -84,9 +84,9 @@ func findNoLeaderYet(c *check) {
 	for _, ps := range groups(c.partitions(partition.String, c.neverLed), func(p partition) string { return humanize.BrokerList(slicesx.SortedSet(p.Replicas)) }) {
 		replicas := slicesx.SortedSet(ps[0].Replicas)
 		d := c.addAll(names(ps), "there has never been a leader, because none of the replicas %s is live", humanize.BrokerList(replicas)).example(ps[0]).becauseOf(replicas)
-		d.remedy("broker "+strings.Join(slicesx.Map(replicas, humanize.Number), " or ")+" exists", "start it")
+		d.remedyIf(disksKept(anyOf(replicas)+" exists", replicas), "start it", start(replicas...))
 		if c.liveBrokers() > 0 {
-			d.remedy("the assignment is wrong", "assign live brokers and elect a new controller", append(c.assign(ps, c.freshReplicas), c.newElection())...)
+			d.remedyIf(disksLost("the assignment is wrong", replicas), "assign live brokers and elect a new controller", append(c.assign(ps, c.freshReplicas), c.newElection())...)
 		}
 	}
 }

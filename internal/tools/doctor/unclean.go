@@ -81,7 +81,7 @@ func (c *check) electUnclean(d draft, ps []partition) {
 	}
 	// As an argument, orders-0 could also name a topic, and a leading dash would make it a flag.
 	command := c.viaBrokers("elect", "unclean", "--partition", ps[0].String())
-	if command == "" {
+	if command.line == "" {
 		do += "; run \"elect unclean\" from a host that reaches a broker"
 	} else if len(ps) > 1 {
 		command = piped(zkpaths.EncodePreferredElection(slicesx.Map(ps, partition.id)), c.viaBrokers("elect", "unclean", "--path-to-json-file", "-"))

@@ -71,9 +71,9 @@ func findTopicVanished(c *check) {
 		switch t, verify := c.stillAsInSnapshot(name); {
 		case served != nil && c.canRestore(*served) && c.leadersHaveReplicas(*served):
 			d.remedy("", "restore it as the brokers have it"+effect, c.restore(*served)...)
-		case served == nil && verify != "" && c.canRestore(t):
+		case served == nil && verify.line != "" && c.canRestore(t):
 			d.remedy("no log directory has failed, and no partition was added since the snapshot",
-				"restore it from the snapshot; STOP if the first command fails, because replicas may then have moved"+effect, append([]string{verify}, c.restore(t)...)...)
+				"restore it from the snapshot; STOP if the first command fails, because replicas may then have moved"+effect, append([]action{verify}, c.restore(t)...)...)
 		default:
 			c.adviseWithoutLeaders(d)
 			continue
@@ -96,25 +96,22 @@ func (c *check) adviseWithoutLeaders(d draft) {
 }
 
 // stillAsInSnapshot returns a topic of the snapshot, and a command that fails unless the brokers have the same
-// replica lists. The command is "" if a leader may have changed although they do. A preferred leader
+// replica lists. There is no command if a leader may have changed although they do. A preferred leader
 // keeps its role for as long as it keeps its registration.
-func (c *check) stillAsInSnapshot(name string) (t brokermeta.Topic, verify string) {
+func (c *check) stillAsInSnapshot(name string) (t brokermeta.Topic, verify action) {
 	old := c.inSnapshot(name)
 	if old == nil {
-		return t, ""
+		return t, verify
 	}
 	t = brokermeta.Topic{Name: name, ID: old.Payload.ID}
 	for p := range partitionsOf(old) {
 		was, is := c.Since.Broker(p.Leader()), c.cluster.Broker(p.Leader())
 		if !p.consistent() || p.Reassigning() || p.Leader() != p.Replicas[0] || was == nil || is == nil || was.Stat.Czxid == 0 || was.Stat.Czxid != is.Stat.Czxid {
-			return t, ""
+			return t, verify
 		}
 		t.Partitions = append(t.Partitions, brokermeta.Partition{Partition: p.id().Partition, Leader: p.Leader(), Replicas: p.Replicas})
 	}
-	if verify = c.viaBrokers("reassign", "verify", "-", "--preserve-throttles"); verify != "" {
-		verify = piped(currentPlan(slices.Collect(partitionsOf(old))), verify)
-	}
-	return t, verify
+	return t, piped(currentPlan(slices.Collect(partitionsOf(old))), c.viaBrokers("reassign", "verify", "-", "--preserve-throttles"))
 }
 
 // canRestore reports whether all leaders of a topic run, and whether the epoch and its id, if it has one, are known.
@@ -144,12 +141,12 @@ func (c *check) leadersHaveReplicas(t brokermeta.Topic) bool {
 
 // restore returns the commands that write a topic back. The assignment comes last: for a partition
 // without a state, the controller would make up one in which a replica that lags may lead.
-func (c *check) restore(t brokermeta.Topic) []string {
+func (c *check) restore(t brokermeta.Topic) []action {
 	payload := zkpaths.Topic{Version: 2, ID: t.ID}
 	if !t.ID.IsZero() {
 		payload.Version = 3
 	}
-	commands := []string{c.command("zk", "create", zkpaths.TopicPath(t.Name), string(zkpaths.EncodeTopic(payload))), c.command("zk", "create", zkpaths.PartitionsPath(t.Name))}
+	commands := []action{c.command("zk", "create", zkpaths.TopicPath(t.Name), string(zkpaths.EncodeTopic(payload))), c.command("zk", "create", zkpaths.PartitionsPath(t.Name))}
 	margin := LeaderEpochMargin(c.cluster)
 	for _, p := range t.Partitions {
 		tp := kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}

@@ -53,7 +53,7 @@ func findZooKeeperBehind(c *check) {
 			d.Says += ". In a single check an election looks the same, so run doctor again without --confirm 0"
 		}
 	}
-	if slices.ContainsFunc(c.findings, provesLoss) { // that explains the brokers' other differences
+	if c.lostData() { // that explains the brokers' other differences
 		c.unclaimed = slicesx.Filter(c.unclaimed, func(d views.Difference) bool { return len(d.Brokers) == 0 })
 	}
 }
@@ -61,15 +61,19 @@ func findZooKeeperBehind(c *check) {
 // provesLoss reports whether a finding says that the znodes are older than the brokers' state.
 func provesLoss(f report.Finding) bool { return f.Name == "zookeeper-behind" || f.Name == "data-lost" }
 
+func (c *check) lostData() bool {
+	return slices.ContainsFunc(c.findings, func(f finding) bool { return provesLoss(f.Finding) })
+}
+
 // dropRemediesAfterLoss leaves only the remedy for the loss. All others take the znodes for the truth,
 // except that for a KRaft controller, which does harm for as long as it runs.
 func (c *check) dropRemediesAfterLoss() {
-	if !slices.ContainsFunc(c.findings, provesLoss) {
+	if !c.lostData() {
 		return
 	}
 	for i, f := range c.findings {
-		if !provesLoss(f) && f.Name != "kraft-controller" {
-			c.findings[i].Remedy = nil
+		if !provesLoss(f.Finding) && f.Name != "kraft-controller" {
+			c.findings[i].courses = nil
 		}
 	}
 }
@@ -123,10 +127,11 @@ func findTopicIDChanged(c *check) {
 				`the file partition.metadata of any replica, write it with "zk set --force", and elect a new controller`+clients)
 		} else {
 			// "zk set" refuses another id unless it is forced.
-			d.remedy(kept, "restart no broker; restore the id and elect a new controller"+clients, c.setTopic(t, payload)+" --force", c.newElection())
+			d.remedy(kept, "restart no broker; restore the id and elect a new controller"+clients, c.setTopic(t, payload).forced(), c.newElection())
 		}
 		if c.idInSnapshot(t).IsZero() {
-			d.remedy("it was deleted and created again", "those brokers still have the old topic: stop each, move that topic's directories out of its log directories, and start it")
+			d.remedy("it was deleted and created again", "those brokers still have the old topic: stop each, move that topic's directories out of its log directories, and start it",
+				restartWithout(slicesx.SortedSet(slices.Concat(slicesx.Map(found, func(d views.Difference) ids { return d.Brokers })...)), slicesx.Map(slices.Collect(partitionsOf(t)), partition.id))...)
 		}
 	}
 }
@@ -168,7 +173,7 @@ const longestFailover = 10 * time.Minute
 
 // unlessRestored adds the last resort of giving brokers the state of the znodes. Before Kafka 2.1 they
 // report no leader epochs, so those that look out of date may be the ones that are right.
-func (c *check) unlessRestored(d draft, do string, commands ...string) {
+func (c *check) unlessRestored(d draft, do string, commands ...action) {
 	if !slices.ContainsFunc(c.asked(), func(b brokermeta.Broker) bool { return b.View.Value.NoEpochs }) {
 		d.remedy("not", do, commands...)
 		return
@@ -209,7 +214,7 @@ func findBrokerOutOfDate(c *check) {
 			d.Says += ". Records that it acknowledges as a second leader with acks=1 will be lost"
 		}
 		d.remedy("the controller logs failed or slow requests to "+name, "repair the connection from the controller to its control plane or inter-broker listener, or the controller's rights there; it then catches up")
-		c.unlessRestored(d, "restart "+name+"; the controller then sends it everything again")
+		c.unlessRestored(d, "restart "+name+"; the controller then sends it everything again", restart(id)...)
 	}
 }
 

@@ -61,9 +61,9 @@ func findBadPayload(c *check) {
 		id, isBroker := zkpaths.ParseBrokerPath(p.Path)
 		switch {
 		case isBroker && bad.Kind() == "listener-without-protocol":
-			d.remedy("", "add the listener to listener.security.protocol.map of "+humanize.Broker(id)+" and restart it")
+			d.remedy("", "add the listener to listener.security.protocol.map of "+humanize.Broker(id)+" and restart it", restart(id)...)
 		case isBroker:
-			d.remedy("", "look at the registration, then restart "+humanize.Broker(id)+", which writes it again", c.command("zk", "get", "--raw", p.Path))
+			d.remedy("", "look at the registration, then restart "+humanize.Broker(id)+", which writes it again", c.command("zk", "get", "--raw", p.Path), stop(id), start(id))
 		case p.Path == zkpaths.ReassignPartitions, p.Path == zkpaths.PreferredElection:
 			d.Severity = report.Warning
 			d.Says += "; the node blocks every later request of its kind"
@@ -90,7 +90,7 @@ func findBadPayload(c *check) {
 }
 
 func (c *check) repairByHand(d draft, p zkmeta.Problem) {
-	d.remedy("", `print the payload, correct it, and write it back with "zk set"`, c.command("zk", "get", "--raw", p.Path))
+	d.remedy("", `print the payload, correct it, and write it back with "zk set"`, c.command("zk", "get", "--raw", p.Path), editByHand(p.Path))
 }
 
 // repair adds the best remedy that the tree and the snapshot allow.
