@@ -90,8 +90,8 @@ func (e *brokerNode) awaitEffect(ctx context.Context, op string, session int64) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, brokerEffectTimeout)
 	defer cancel()
-	switch op {
-	case "kill", "crash", "stop", "bounce", "refuse":
+	switch {
+	case opHas(op, closesPorts):
 		if closed := e.closed.Load(); closed != nil {
 			select {
 			case <-*closed:
@@ -99,7 +99,7 @@ func (e *brokerNode) awaitEffect(ctx context.Context, op string, session int64) 
 				return ctx.Err()
 			}
 		}
-	case "expire-session":
+	case op == "expire-session":
 		return poll(ctx, nil, func() (bool, error) {
 			renewed := !slices.Contains([]int64{0, session}, e.Session()) // first: by then the old standing is gone
 			s, _ := e.node.Standing()

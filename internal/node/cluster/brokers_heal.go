@@ -62,8 +62,7 @@ func (f Faults) Heal(ctx context.Context) error {
 	// Also if none is listed: a delay that has had its last request still holds that one.
 	_, err := RequestFaults(f).Apply(requestfault.Request{Op: requestfault.OpClear})
 	errs := []error{err}
-	// Only a new process gets failed replicas back, and the requests that it has refused.
-	damaged := slicesx.Filter(b.nodes(), func(e *brokerNode) bool { return e.hasFault(ctx, "fail-log-dir", "answer") })
+	damaged := slicesx.Filter(b.nodes(), func(e *brokerNode) bool { return e.hasFault(ctx, opsWith(needsBounce)...) })
 	for _, e := range b.nodes() { // first, so that those that start can reach the others
 		errs = append(errs, b.endFaults(ctx, e))
 	}
@@ -85,10 +84,6 @@ func (f Faults) Heal(ctx context.Context) error {
 	return Inside{b.o.cluster}.AwaitReaction(ctx, brokers.FaultRequest{Op: "start"}, 0)
 }
 
-// endedBy has the operation that ends each fault of a running broker.
-var endedBy = map[string]string{"freeze": "thaw", "refuse": "accept", "hang": "unhang", "cut": "mend", "pause": "resume", "slow": "resume",
-	"answer": "clear", "skew": "clear"}
-
 // endFaults ends those faults of a broker that need no restart.
 func (b *Brokers) endFaults(ctx context.Context, e *brokerNode) error {
 	active, err := e.activeFaults(ctx)
@@ -97,7 +92,7 @@ func (b *Brokers) endFaults(ctx context.Context, e *brokerNode) error {
 	}
 	var done []string
 	for _, r := range active {
-		op := endedBy[r.Op]
+		op := faultOps[r.Op].endedBy
 		if r.Follower != nil {
 			op = "clear"
 		}

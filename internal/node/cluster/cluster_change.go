@@ -26,18 +26,18 @@ var ChangeOps = []struct{ Op, Does string }{
 	{OpHeal, "end all faults, and start the brokers that are down"},
 }
 
-// changeFields has the fields that each operation needs, and the others that it takes.
-var changeFields = map[string]struct{ needs, takes []string }{
-	OpChangeAddress: {needs: []string{"broker"}},
-	OpAddBroker:     {takes: []string{"broker", "rack"}},
-	OpMoveLeader:    {needs: []string{"broker", "partitions"}},
+// changeOps is like faultOps for ChangeOps, except that all of needs must be given.
+var changeOps = map[string]faultOp{
+	OpChangeAddress: {done: "got a new address", needs: []string{"broker"}},
+	OpAddBroker:     {done: "added", takes: []string{"broker", "rack"}},
+	OpMoveLeader:    {done: "is asked to lead", needs: []string{"broker", "partitions"}},
 	OpDeleteTopic:   {needs: []string{"topic"}},
 	OpHeal:          {},
 }
 
 // IsChangeOp reports whether op is one of ChangeOps.
 func IsChangeOp(op string) bool {
-	_, is := changeFields[op]
+	_, is := changeOps[op]
 	return is
 }
 
@@ -53,7 +53,7 @@ type Change struct {
 // Check refuses a Change that lacks a field, or has one of another operation. name returns what the
 // user calls a field.
 func (c Change) Check(name func(field string) string) error {
-	op := changeFields[c.Op]
+	op := changeOps[c.Op]
 	given := map[string]bool{"broker": c.Broker != nil, "rack": c.Rack != "", "topic": c.Topic != "", "partitions": len(c.Partitions) > 0}
 	for _, field := range []string{"broker", "rack", "topic", "partitions"} {
 		switch needed := slices.Contains(op.needs, field); {

@@ -131,7 +131,7 @@ func (h *handover) route(id kafka.BrokerID) (address string, ok bool) {
 // fault applies a fault to a broker, and moves the controller out of its way first.
 func (h *handover) fault(ctx context.Context, e *brokerNode, r brokers.FaultRequest) (brokers.FaultResponse, error) {
 	undo := func() {}
-	if slices.Contains([]string{"kill", "crash", "stop", "bounce", "refuse", "freeze", "expire-session"}, r.Op) {
+	if opHas(r.Op, movesController) {
 		undo = h.withdraw(ctx, e.candidate, r.Op != "expire-session")
 	}
 	resp, err := e.node.Fault(ctx, r)
@@ -147,7 +147,7 @@ func (h *handover) fault(ctx context.Context, e *brokerNode, r brokers.FaultRequ
 		}
 		e.candidate.follow((*candidate).restart)
 	}
-	if slices.Contains([]string{"start", "restart", "bounce", "accept", "thaw", "expire-session"}, r.Op) && h.reserve.entered.Load() {
+	if opHas(r.Op, candidateReturns) && h.reserve.entered.Load() {
 		ctx, cancel := context.WithTimeout(ctx, handoverTimeout)
 		defer cancel()
 		h.awaitSuccessor(ctx, h.reserve)

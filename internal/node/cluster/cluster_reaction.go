@@ -15,7 +15,7 @@ import (
 func (in Inside) awaitEffect(ctx context.Context, r brokers.FaultRequest, session int64) {
 	standing, _ := in.brokers.host.Node(r.Broker).Standing()
 	switch {
-	case !slices.Contains([]string{"kill", "stop", "start", "restart", "bounce", "expire-session", "fail-log-dir", "thaw"}, r.Op):
+	case !opHas(r.Op, controllerReacts):
 	case standing == brokers.Coming, standing == brokers.Down && session != 0 && in.SessionOf(r.Broker) == session:
 		// ZooKeeper does not answer, and the broker has waited for it already.
 	case in.controlledFromOutside():
@@ -67,7 +67,7 @@ func (in Inside) AwaitReaction(ctx context.Context, r brokers.FaultRequest, sess
 	if err == nil {
 		err = in.AwaitMetadata(ctx)
 	}
-	if err == nil && slices.Contains([]string{"start", "bounce", "expire-session", "resume", "mend", "accept", "thaw", "unhang", "clear"}, r.Op) {
+	if err == nil && opHas(r.Op, followersCatchUp) {
 		bounded, cancel := context.WithTimeout(ctx, catchUpTimeout)
 		defer cancel()
 		_ = in.settle(bounded, "") // see catchUpTimeout

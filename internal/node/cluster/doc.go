@@ -26,7 +26,7 @@
 //   - controller_: one running controller, standalone or a candidate in a broker. Start with
 //     controller_notices.go, where watches enter its queue, and controller_store.go, its way to ZooKeeper.
 //   - broker_: one emulated broker with its ports, session and connections.
-//   - brokers_: faults on the brokers of one process.
+//   - brokers_: faults on the brokers of one process. brokers_faultops.go has a row for each operation.
 //   - cluster_: what only a Cluster does, such as waiting until it is ready and moving the controller.
 //   - kraft_: the migration to a KRaft controller.
 //   - node_: what controllers and brokers both need: network, security, quotas, event log, admin port.
