@@ -7,11 +7,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/heldport"
 )
 
-// closePort closes one of the broker's listeners. A Cluster holds a TCP port until it ends: if another
-// test's cluster got it, this one's clients would write there. The caller holds mu.
+// closePort closes one of the broker's listeners. A Cluster holds the port until it ends: if another
+// broker or another test's cluster got it, this broker's clients would write there. The caller holds mu.
 func (e *brokerNode) closePort(ln net.Listener) {
 	if published, ok := ln.(publishedListener); ok {
 		ln = published.Listener
+	}
+	if inMemory, ok := ln.(*memoryListener); ok && e.handover != nil {
+		inMemory.hold()
+		return
 	}
 	tcp, ok := ln.(*net.TCPListener)
 	if !ok || e.handover == nil {

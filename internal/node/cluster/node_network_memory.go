@@ -2,12 +2,13 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
+	"os"
 	"strconv"
 	"sync"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/memconn"
 )
@@ -15,14 +16,18 @@ import (
 // memoryClient is the address of every client, so that ACLs for a host apply as on loopback.
 const memoryClient = "127.0.0.1:0"
 
-// Memory is a network of net.Pipe connections. It works inside a testing/synctest bubble.
+// Memory is a network of connections in memory, which fail with the errors of TCP. It works inside a
+// testing/synctest bubble.
 type Memory struct {
 	mu    sync.Mutex
 	ports map[string]*memoryListener
+	held  map[string]bool // closed by a fault, and so not free; see closePort
 }
 
 // NewMemory returns a network without listeners.
-func NewMemory() *Memory { return &Memory{ports: map[string]*memoryListener{}} }
+func NewMemory() *Memory {
+	return &Memory{ports: map[string]*memoryListener{}, held: map[string]bool{}}
+}
 
 // Network returns m as a Network for use in options.
 func (m *Memory) Network() Network { return Network{Listen: m.Listen, Dial: m.Dial} }
@@ -44,12 +49,13 @@ func (m *Memory) Listen(address string) (net.Listener, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if port == 0 {
-		for port = firstMemoryPort; m.ports[net.JoinHostPort(host, strconv.Itoa(port))] != nil; port++ {
+		taken := func(address string) bool { return m.ports[address] != nil || m.held[address] }
+		for port = firstMemoryPort; taken(net.JoinHostPort(host, strconv.Itoa(port))); port++ {
 		}
 	}
 	l := &memoryListener{network: m, address: memoryAddr(net.JoinHostPort(host, strconv.Itoa(port))), incoming: make(chan net.Conn), shut: make(chan struct{})}
 	if m.ports[string(l.address)] != nil {
-		return nil, fmt.Errorf("listen in memory at %s: address already in use", l.address)
+		return nil, fmt.Errorf("listen in memory at %s: %w", l.address, syscall.EADDRINUSE)
 	}
 	m.ports[string(l.address)] = l
 	return l, nil
@@ -67,8 +73,8 @@ func (m *Memory) Dial(ctx context.Context, _, address string) (net.Conn, error) 
 	client, server := l.pipe()
 	at := l.address
 	select {
-	case l.incoming <- memoryConn{server, at, memoryClient}:
-		return memoryConn{client, memoryClient, at}, nil
+	case l.incoming <- &memoryConn{Conn: server, local: at, remote: memoryClient}:
+		return &memoryConn{Conn: client, local: memoryClient, remote: at}, nil
 	case <-l.shut:
 	case <-ctx.Done():
 		refused.Err = ctx.Err()
@@ -78,20 +84,12 @@ func (m *Memory) Dial(ctx context.Context, _, address string) (net.Conn, error) 
 	return nil, refused
 }
 
-var errConnRefused = errors.New("connection refused")
+var errConnRefused = os.NewSyscallError("connect", syscall.ECONNREFUSED)
 
 type memoryAddr string
 
 func (memoryAddr) Network() string  { return "memory" }
 func (a memoryAddr) String() string { return string(a) }
-
-type memoryConn struct {
-	net.Conn
-	local, remote memoryAddr
-}
-
-func (c memoryConn) LocalAddr() net.Addr  { return c.local }
-func (c memoryConn) RemoteAddr() net.Addr { return c.remote }
 
 type memoryListener struct {
 	network  *Memory
@@ -130,6 +128,14 @@ func (l *memoryListener) Close() error {
 		close(l.shut)
 	})
 	return nil
+}
+
+// hold closes the listener, and keeps its port from those who ask for any free one.
+func (l *memoryListener) hold() {
+	l.network.mu.Lock()
+	l.network.held[string(l.address)] = true
+	l.network.mu.Unlock()
+	l.Close()
 }
 
 // Addr implements net.Listener.
