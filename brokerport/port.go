@@ -94,6 +94,9 @@ type privateOptions struct {
 	HasProducerIDs bool
 	// ReplicatesAutoTopics gives topics that are created for clients a replica on each live broker, up to three.
 	ReplicatesAutoTopics bool
+	// SpareBrokers, if not nil, returns the brokers, up or down, that may get replicas of an internal topic
+	// for which too few are up.
+	SpareBrokers func() []kafka.Broker
 	// Connected reports whether Store has a session that is connected. It may be nil.
 	Connected func() bool
 	// LastConfigs has the dynamic broker configurations as last read, by path. It may be nil.
@@ -115,6 +118,7 @@ type Port struct {
 	accounts   *accounts.Accounts
 	producers  *ProducerIDs
 	replicates bool                   // see ReplicatesAutoTopics
+	spare      func() []kafka.Broker  // see SpareBrokers
 	authorizer *authorizer.Authorizer // may be nil
 	// quorum and toController may be nil.
 	quorum       Quorum
@@ -172,7 +176,7 @@ func New(o Options) (*Port, error) {
 	p.quorum = o.Quorum
 	own := private.Open(&o.Private)
 	p.producers.asked.Store(own.HasProducerIDs)
-	p.replicates = own.ReplicatesAutoTopics
+	p.replicates, p.spare = own.ReplicatesAutoTopics, own.SpareBrokers
 	p.faults, p.draw = own.Faults, own.Draw
 	p.connected, p.lastConfigs = own.Connected, cmp.Or(own.LastConfigs, new(sync.Map))
 	p.threads.free = o.Settings.number("num.io.threads")

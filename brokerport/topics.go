@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/sirupsen/logrus"
@@ -113,6 +114,9 @@ func (p *Port) writeTopic(ctx context.Context, t events.NewTopic) error {
 	if t.Name == groups.Topic && o.Release.Less(kafka.V0_11_0IV0) { // later releases wait for enough brokers
 		t.ReplicationFactor = int16(min(int(t.ReplicationFactor), len(planner.Brokers)))
 	}
+	if internalTopic(t.Name) && p.spare != nil {
+		planner.Brokers = fillUp(planner.Brokers, p.spare(), int(t.ReplicationFactor))
+	}
 	topic := zkpaths.Topic{Version: zkpaths.TopicVersion(o.Release)}
 	if topic.Partitions, err = planner.Topic(t); err != nil {
 		return err
@@ -125,4 +129,15 @@ func (p *Port) writeTopic(ctx context.Context, t events.NewTopic) error {
 		return apierror.New(kafka.UnknownTopicOrPartition, "%v", err)
 	}
 	return err
+}
+
+// fillUp adds spare brokers to the live ones until there are n. It adds no more, so that each partition
+// gets a replica on every live broker.
+func fillUp(live, spare []kafka.Broker, n int) []kafka.Broker {
+	for _, s := range spare {
+		if len(live) < n && !slices.ContainsFunc(live, func(b kafka.Broker) bool { return b.ID == s.ID }) {
+			live = append(live, s)
+		}
+	}
+	return live
 }

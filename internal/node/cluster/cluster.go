@@ -67,8 +67,16 @@ type ClusterOptions struct {
 	// the controller's loop and must not block; it may be nil.
 	LeadershipChanged func(LeadershipChange)
 
+	Private private.Of[privateClusterOptions] // for this module only
+
 	external *External // takes the place of Server; see UseExternal
 	narrated bool      // see AllowNarration
+}
+
+type privateClusterOptions struct {
+	// InternalTopicsUseDownBrokers lets the first use of a coordinator create its topic although fewer brokers
+	// are up than it has replicas. Kafka refuses that, but a cluster in production has these topics already.
+	InternalTopicsUseDownBrokers bool
 }
 
 // LocalBroker returns the options of a broker at host and port that emulates the given

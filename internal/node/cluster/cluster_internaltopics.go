@@ -5,6 +5,8 @@ import (
 	"errors"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -23,4 +25,16 @@ func CreateInternalTopics(ctx context.Context, c *Cluster) error {
 		}
 	}
 	return nil
+}
+
+// spareBrokers returns what brokerport needs for InternalTopicsUseDownBrokers, or nil. c may be nil.
+func spareBrokers(c *Cluster) func() []kafka.Broker {
+	if c == nil || !private.Open(&c.o.Private).InternalTopicsUseDownBrokers {
+		return nil
+	}
+	return func() []kafka.Broker {
+		return slicesx.Map(Inside{c}.Members(), func(m Member) kafka.Broker {
+			return kafka.Broker{ID: m.ID, Rack: m.Rack, HasRack: m.Rack != ""}
+		})
+	}
 }
