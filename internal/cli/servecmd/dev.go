@@ -26,6 +26,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
+	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
@@ -334,12 +335,9 @@ func (d *dev) serveAdmin(address string, shown cluster.Shown, log logrus.FieldLo
 
 func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 	protocol := d.protocol()
-	o := assembly.ClusterOptions{Server: server, ControllerID: devController, Version: protocol, LogMemory: d.config.LogMemory, Admin: d.admin, Log: d.log}
+	o := assembly.ClusterOptions{Server: server, ControllerID: devController, Version: protocol, Admin: d.admin, Log: d.log}
 	o.Record, o.RecordMax = d.eventLog.path, d.eventLog.max
-	o.Rules, o.Security = new(controllerRules(d.config, protocol)), d.security
-	if d.config.Given("zookeeper.session.timeout.ms") {
-		o.SessionTimeout = d.config.ZooKeeperSession
-	}
+	o.Security = d.security
 	o.Network, o.ControllerBind = d.network.kafkaNetwork(d.portBase), d.network.advertised(0, d.portBase).String()
 	for n := 1; n <= d.brokers; n++ {
 		b, at := d.broker(n), d.network.advertised(n, d.portBase)
@@ -352,10 +350,8 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 		p.Settings = sharedSettings(d.config, configkeys.Dev)
 		maps.Copy(p.Settings, d.secureKeys)
 		if d.fixture {
-			d.addFixtureDefaults(p.Settings)
-			d.fitForTests(&p)
+			fixture.AddDefaultSettings(p.Settings, d.brokers)
 		}
-		setReplicaTimes(d.config, &p.Broker)
 		if d.records {
 			p.KeepRecords()
 		}
@@ -366,15 +362,25 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 		}
 		o.Brokers = append(o.Brokers, p)
 	}
+	keys := givenKeys(d.config)
+	keys.Configure(&o)
 	cluster.SetRacks(o.Brokers, d.racks)
 	if d.load != "" {
 		d.matchSnapshot(&o)
 	}
 	if d.fixture {
-		o.Rules.Rand = fixedDraw
-		o.Rules.AutoRebalance = o.Rules.AutoRebalance && d.config.Given(autoRebalance)
+		keys.SetDefaults(&o)
 	}
 	return o
+}
+
+// givenKeys returns the keys that the user has set.
+func givenKeys(c *config.Config) fixture.Keys {
+	keys := fixture.Keys{}
+	for _, name := range c.GivenKeys() {
+		keys[name] = c.Lookup(name).Value
+	}
+	return keys
 }
 
 // protocol returns the protocol version in force.

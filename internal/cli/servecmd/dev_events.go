@@ -7,7 +7,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
-	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
@@ -23,8 +22,6 @@ type devEvents struct {
 	// printed is set once the Narrator hears of the cluster and its lines are going to be printed.
 	printed atomic.Bool
 }
-
-var _ adminport.Dev = (*devEvents)(nil)
 
 func newDevEvents() *devEvents {
 	e := &devEvents{queue: make(chan devEvent, 100)}

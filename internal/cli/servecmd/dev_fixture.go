@@ -6,14 +6,12 @@ import (
 	"fmt"
 	"io"
 	"os/signal"
-	"strconv"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
-	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 )
 
 var errInputClosed = errors.New("standard input was closed")
@@ -26,7 +24,7 @@ func (d *dev) startFixture(cmd *cobra.Command, args []string) error {
 	}
 	*d.format = "json"
 	if !cmd.Flags().Changed("profile") {
-		d.profile = "3.9"
+		d.profile = fixture.Release
 	}
 	ctx, cancel := context.WithCancelCause(cmd.Context())
 	defer cancel(nil)
@@ -66,27 +64,4 @@ func (d *dev) checkFixture(cmd *cobra.Command, args []string) error {
 		return cmdutil.UsageError("--load %s: --fixture uses standard input; give a file", d.load)
 	}
 	return nil
-}
-
-// fixedDraw replaces the random numbers of placement. A seeded sequence would not do: it would depend on the
-// order in which clients create topics. With 1, partition 0 is led by the second broker, and so not by the controller.
-func fixedDraw(n int) int { return 1 % n }
-
-// autoRebalance is off by default in a fixture, since it would move leaders in the middle of a test.
-const autoRebalance = "auto.leader.rebalance.enable"
-
-// addFixtureDefaults sets the keys whose default differs in a fixture, unless the user has set them.
-func (d *dev) addFixtureDefaults(s brokerport.Settings) {
-	// With one partition per broker instead of 50, every broker still coordinates, and a fault causes few events.
-	perBroker := strconv.Itoa(d.brokers)
-	for key, value := range map[string]string{
-		"offsets.topic.num.partitions":         perBroker,
-		"transaction.state.log.num.partitions": perBroker,
-		configkeys.Unkind:                      "true",
-		autoRebalance:                          "false",
-	} {
-		if _, given := s[key]; !given {
-			s[key] = value
-		}
-	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -76,7 +77,7 @@ func (d *dev) matchSnapshot(o *assembly.ClusterOptions) {
 	for index(o.ControllerID) >= 0 || slices.Contains(d.members.Down, o.ControllerID) {
 		o.ControllerID++
 	}
-	if !d.config.Given(autoRebalance) {
+	if !d.config.Given(fixture.AutoRebalanceKey) {
 		o.Rules.AutoRebalance = false
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -141,14 +142,14 @@ func TestFixtureMovesNoLeadersUnlessAsked(t *testing.T) {
 	for _, asked := range []bool{false, true} {
 		flags := map[string]config.Flag{}
 		if asked {
-			flags[autoRebalance] = config.Flag{Name: "set", Value: "true"}
+			flags[fixture.AutoRebalanceKey] = config.Flag{Name: "set", Value: "true"}
 		}
 		c, err := config.Load(config.Source{Flags: flags})
 		if err != nil {
 			t.Fatal(err)
 		}
 		o := (&dev{fixture: true, brokers: 1, config: c}).cluster(nil)
-		if shown := o.Brokers[0].Settings[autoRebalance]; o.Rules.AutoRebalance != asked || shown != strconv.FormatBool(asked) {
+		if shown := o.Brokers[0].Settings[fixture.AutoRebalanceKey]; o.Rules.AutoRebalance != asked || shown != strconv.FormatBool(asked) {
 			t.Errorf("asked: %v; the controller has %v, and the broker shows %q", asked, o.Rules.AutoRebalance, shown)
 		}
 	}

@@ -12,36 +12,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
-// faultOps says how the command line treats each of brokers.FaultOps.
-var faultOps = map[string]struct {
-	needs []string // flags of which one must be given
-	takes []string // other flags
-}{
-	"kill":           {},
-	"crash":          {},
-	"stop":           {},
-	"start":          {},
-	"restart":        {},
-	"bounce":         {},
-	"expire-session": {},
-	"pause":          {takes: []string{"follower", "partitions"}},
-	"resume":         {takes: []string{"follower", "partitions"}},
-	"slow":           {needs: []string{"delay", "bytes-per-second"}, takes: []string{"follower", "partitions"}},
-	"cut":            {needs: []string{"peer"}},
-	"mend":           {takes: []string{"peer"}},
-	"refuse":         {},
-	"accept":         {},
-	"freeze":         {},
-	"thaw":           {},
-	"hang":           {},
-	"unhang":         {},
-	"answer":         {needs: []string{"error"}, takes: []string{"api", "times", "partitions"}},
-	"fail-log-dir":   {takes: []string{"partitions"}},
-	"skew":           {needs: []string{"delay"}},
-	"clear":          {},
-	"status":         {},
-}
-
 // faultLines returns a line for each fault.
 func faultLines(active cluster.ActiveFaults) (lines [][]string) {
 	for _, r := range active.OnBrokers {

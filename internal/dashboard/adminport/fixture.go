@@ -13,39 +13,32 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 )
-
-// Dev is the part of the dev command that the routes below /fixture/ need. It listens to the cluster's Narrator.
-type Dev interface {
-	cluster.Audience
-	// CheckFault refuses what the fault command would. has reports whether a JSON field was given.
-	CheckFault(r brokers.FaultRequest, has func(field string) bool) error
-}
 
 // Event is a line that dev prints while it runs.
 type Event = cluster.Line
 
-// fixture is a running dev cluster as the tests of other programs use it (docs/fixtures.md).
-type fixture struct {
-	cluster.Inside
-	dev Dev
+// testCluster is a running dev cluster as the tests of other programs use it (docs/fixtures.md). Its routes
+// only translate between HTTP and package fixture, which has the checks and limits.
+type testCluster struct{ cluster.Inside }
+
+// within returns the fixture with a limit for each call.
+func (f testCluster) within(timeout time.Duration) fixture.Cluster {
+	return fixture.Cluster{In: f.Inside, Timeout: timeout, LagSetting: "--lag-time"}
 }
 
 // fixtureRoutes has what each route does. It returns the answer, which is sent as JSON.
-var fixtureRoutes = map[string]func(fixture, *http.Request) (any, error){
-	"POST /fixture/faults":                        fixture.fault,
-	"GET /fixture/partitions/{topic}/{partition}": fixture.partition,
-	"POST /fixture/topics":                        fixture.createTopic,
-	"GET /fixture/faults":                         fixture.activeFaults,
-	"GET /fixture/groups/{group}":                 fixture.group,
-	"GET /fixture/cluster":                        fixture.shape,
-	"GET /fixture/timeline":                       fixture.timeline,
+var fixtureRoutes = map[string]func(testCluster, *http.Request) (any, error){
+	"POST /fixture/faults":                        testCluster.fault,
+	"GET /fixture/partitions/{topic}/{partition}": testCluster.partition,
+	"POST /fixture/topics":                        testCluster.createTopic,
+	"GET /fixture/faults":                         testCluster.activeFaults,
+	"GET /fixture/groups/{group}":                 testCluster.group,
+	"GET /fixture/cluster":                        testCluster.shape,
+	"GET /fixture/timeline":                       testCluster.timeline,
 }
-
-// fixtureTimeout limits a request that names no limit of its own.
-const fixtureTimeout = 30 * time.Second
 
 func addFixtureRoutes(routes map[string]http.HandlerFunc, c *cluster.Cluster) {
 	for pattern, serve := range fixtureRoutes {
@@ -63,19 +56,18 @@ func addFixtureRoutes(routes map[string]http.HandlerFunc, c *cluster.Cluster) {
 	}
 }
 
-func enterFixture(ctx context.Context, c *cluster.Cluster) (fixture, error) {
+func enterFixture(ctx context.Context, c *cluster.Cluster) (testCluster, error) {
 	in, err := cluster.Enter(ctx, c)
 	if err != nil {
-		return fixture{}, err
+		return testCluster{}, err
 	}
-	dev, ok := in.Audience().(Dev)
-	if !ok {
-		return fixture{}, errors.New("this route needs a dev cluster that is ready; wait until dev says so")
+	if in.Audience() == nil {
+		return testCluster{}, errors.New("this route needs a dev cluster that is ready; wait until dev says so")
 	}
-	return fixture{in, dev}, nil
+	return testCluster{in}, nil
 }
 
-// refusal is an error with its HTTP status. Other errors get 503, except the cluster's own refusals.
+// refusal is an error with its HTTP status. Other errors get 503, except the refusals of the fixture and the cluster.
 type refusal struct {
 	error
 	status int
@@ -84,6 +76,9 @@ type refusal struct {
 func refuse(status int, format string, args ...any) error {
 	return refusal{fmt.Errorf(format, args...), status}
 }
+
+var statusOfKind = map[fixture.Kind]int{fixture.Invalid: http.StatusBadRequest, fixture.NotFound: http.StatusNotFound,
+	fixture.Conflict: http.StatusConflict, fixture.TimedOut: http.StatusGatewayTimeout}
 
 // errorBody is the answer to every request that fails.
 type errorBody struct {
@@ -97,6 +92,8 @@ func respond(w http.ResponseWriter, answer any, err error) {
 		status := http.StatusServiceUnavailable
 		if r, ok := errors.AsType[refusal](err); ok {
 			status = r.status
+		} else if e, ok := errors.AsType[*fixture.Error](err); ok {
+			status = statusOfKind[e.Kind]
 		} else if errors.As(err, new(cluster.NotFoundError)) {
 			status = http.StatusNotFound
 		} else if errors.As(err, new(cluster.StateError)) {
@@ -169,6 +166,6 @@ type timelineBody struct {
 	Events []Event `json:"events"`
 }
 
-func (f fixture) timeline(r *http.Request) (any, error) {
+func (f testCluster) timeline(r *http.Request) (any, error) {
 	return timelineBody{f.Timeline(r.Context())}, nil
 }

@@ -2,12 +2,11 @@ package adminport
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -19,53 +18,16 @@ type Changed struct {
 }
 
 // change serves the operations of POST /fixture/faults that act on the whole cluster.
-func (f fixture) change(ctx context.Context, body object) (any, error) {
+func (f testCluster) change(ctx context.Context, body object) (any, error) {
 	var c cluster.Change
 	if err := body.decode(&c); err != nil {
 		return nil, err
 	}
-	if err := c.Check(func(field string) string { return field }); err != nil {
-		return nil, refusal{err, http.StatusBadRequest}
+	m, err := f.within(fixture.Timeout).Change(ctx, c)
+	if m.Address != "" {
+		c.Broker = &m.ID
 	}
-	ctx, cancel := context.WithTimeout(ctx, fixtureTimeout)
-	defer cancel()
-	answer := Changed{Broker: c.Broker, Op: c.Op}
-	started := func(m cluster.Member, err error) error {
-		if err != nil {
-			return err
-		}
-		answer.Broker, answer.Address = &m.ID, m.Address
-		return f.AwaitReaction(ctx, brokers.FaultRequest{Broker: m.ID, Op: "start"}, 0)
-	}
-	var err error
-	switch c.Op {
-	case cluster.OpChangeAddress:
-		err = started(f.ChangeAddress(ctx, *c.Broker))
-	case cluster.OpAddBroker:
-		err = started(f.AddBroker(ctx, c.Broker, c.Rack))
-	case cluster.OpMoveLeader:
-		err = f.moveLeaders(ctx, c)
-	case cluster.OpDeleteTopic:
-		err = f.DeleteTopic(ctx, c.Topic)
-	case cluster.OpHeal:
-		err = f.Faults().Heal(ctx)
-	}
-	switch code, refused := errors.AsType[kafka.ErrorCode](err); {
-	case errors.Is(err, context.DeadlineExceeded) || code == kafka.RequestTimedOut:
-		return nil, refuse(http.StatusGatewayTimeout, "%s: the cluster has not finished after %v; the change may still take effect", c.Op, fixtureTimeout)
-	case refused:
-		return nil, refusal{err, http.StatusConflict}
-	}
-	return answer, err
-}
-
-// moveLeaders moves none if one of the partitions does not exist.
-func (f fixture) moveLeaders(ctx context.Context, c cluster.Change) error {
-	tps, err := f.existing(c.Partitions)
-	for i := 0; err == nil && i < len(tps); i++ {
-		err = f.MoveLeader(ctx, tps[i], *c.Broker)
-	}
-	return err
+	return Changed{Broker: c.Broker, Op: c.Op, Address: m.Address}, err
 }
 
 // ClusterBody is the answer of GET /fixture/cluster.
@@ -75,7 +37,7 @@ type ClusterBody struct {
 	Brokers          []cluster.Member `json:"brokers"`
 }
 
-func (f fixture) shape(r *http.Request) (any, error) {
+func (f testCluster) shape(r *http.Request) (any, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), cluster.StuckTimeout)
 	defer cancel()
 	controller, _ := f.ActiveController(ctx) // the addresses are of use without one

@@ -1,14 +1,13 @@
 package adminport
 
 import (
-	"context"
-	"errors"
 	"net/http"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -50,16 +49,10 @@ func (q *groupQuery) set(name, value string) (ok bool) {
 	return true
 }
 
-func (f fixture) group(r *http.Request) (any, error) {
-	q := groupQuery{timeout: fixtureTimeout}
+func (f testCluster) group(r *http.Request) (any, error) {
+	q := groupQuery{timeout: fixture.Timeout}
 	if err := parseQuery(r.URL.RawQuery, groupParameters, q.set); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), q.timeout)
-	defer cancel()
-	g, err := f.AwaitGroup(ctx, r.PathValue("group"), q.want)
-	if late, ok := errors.AsType[cluster.GroupWaitError](err); ok {
-		return nil, refuse(http.StatusGatewayTimeout, "waited %v %s", q.timeout, late.What)
-	}
-	return g, err
+	return f.within(q.timeout).AwaitGroup(r.Context(), r.PathValue("group"), q.want)
 }

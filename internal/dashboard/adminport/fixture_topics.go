@@ -1,12 +1,10 @@
 package adminport
 
 import (
-	"context"
-	"errors"
 	"net/http"
 
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
-	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 )
 
 // topicBody is the request and the answer of POST /fixture/topics.
@@ -17,7 +15,7 @@ type topicBody struct {
 	Configs           map[string]string `json:"configs"`
 }
 
-func (f fixture) createTopic(r *http.Request) (any, error) {
+func (f testCluster) createTopic(r *http.Request) (any, error) {
 	t := topicBody{Partitions: -1, ReplicationFactor: -1} // the brokers' defaults
 	body, err := readObject(r)
 	if err == nil {
@@ -29,17 +27,8 @@ func (f fixture) createTopic(r *http.Request) (any, error) {
 	if !body.has("name") {
 		return nil, refuse(http.StatusBadRequest, `no name: give one, as in {"name":"orders"}`)
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), fixtureTimeout)
-	defer cancel()
-	err = cluster.CreateConfiguredTopic(ctx, f.Cluster, cluster.Topic{Name: t.Name, Partitions: int(t.Partitions), Replication: int(t.ReplicationFactor)}, t.Configs)
-	switch code, refused := errors.AsType[kafka.ErrorCode](err); {
-	case errors.Is(err, context.DeadlineExceeded) || code == kafka.RequestTimedOut:
-		return nil, refuse(http.StatusGatewayTimeout, "topic %q is not ready after %v; it may still appear", t.Name, fixtureTimeout)
-	case code == kafka.TopicAlreadyExists:
-		return nil, refusal{err, http.StatusConflict}
-	case refused && code != kafka.NotController:
-		return nil, refusal{err, http.StatusBadRequest}
-	case err != nil:
+	topic := cluster.Topic{Name: t.Name, Partitions: int(t.Partitions), Replication: int(t.ReplicationFactor)}
+	if err := f.within(fixture.Timeout).CreateTopic(r.Context(), topic, t.Configs); err != nil {
 		return nil, err
 	}
 	if partitions, _ := f.Assignment(t.Name); len(partitions) > 0 {
