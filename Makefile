@@ -122,7 +122,7 @@ race-core-compile:
 	$(RACED) $(COMPILE) -race $(CONCURRENT) >/dev/null
 
 # These only compute, so .ci/run can give them the lowest priority.
-ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged|PowerFailure|EveryAnswer|LargeOperations|BehindPostponed|EveryRemedy|CombinedTroubles|RecoveredHistories|CutAtEveryByte|CutFirst|AtAllLevels|GeneratedIncidents|NoWorseThanItself|Damage$$
+ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged|PowerFailure|EveryAnswer|LargeOperations|BehindPostponed|EveryRemedy|CombinedTroubles|RecoveredHistories|CutAtEveryByte|CutFirst|AtAllLevels|GeneratedIncidents|NoWorseThanItself|EveryPair|Damage$$
 .PHONY: test-full
 test-full: build ## in full, the enumerations that "make test" samples, such as the crash points
 	TEST_FULL=1 $(RARE_GC) $(TEST) $(FLAGS) -timeout 60m ./sim ./internal/tests/roundtrips

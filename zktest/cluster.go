@@ -13,6 +13,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -36,6 +37,7 @@ type Cluster struct {
 	credentials *devsecurity.Credentials // nil unless Secure is set
 	test        testing.TB               // nil after NewCluster
 	log         logrus.FieldLogger       // may be nil
+	fixture     bool                     // see Fixture
 	once        sync.Once
 	err         error
 }
@@ -45,11 +47,10 @@ type Cluster struct {
 // caught up. If the test fails, its log ends with the [Cluster.Timeline].
 func StartCluster(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
-	c, err := NewCluster(t.Context(), options...)
+	c, err := newCluster(t.Context(), t, options)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.test = t
 	t.Cleanup(func() {
 		if t.Failed() {
 			c.logTimeline(t)
@@ -64,6 +65,11 @@ func StartCluster(t testing.TB, options ...Option) *Cluster {
 // NewCluster is like [StartCluster] but returns an error if an option is invalid or the start
 // fails. The caller must call Close. The context applies only to the start.
 func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
+	return newCluster(ctx, nil, options)
+}
+
+// newCluster starts a cluster. The test may be nil.
+func newCluster(ctx context.Context, t testing.TB, options []Option) (*Cluster, error) {
 	s, err := settingsOf(options)
 	if err != nil {
 		return nil, err
@@ -72,7 +78,12 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{log: s.log}
+	warning, err := s.checkCluster()
+	if err != nil {
+		return nil, err
+	}
+	c := &Cluster{test: t, log: s.log, fixture: s.fixture}
+	c.warn(warning)
 	if s.secure {
 		if c.credentials, err = newCredentials(s); err != nil {
 			return nil, fmt.Errorf("zktest: Secure: %w", err)
@@ -84,6 +95,7 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	o := cluster.ClusterOptions{Server: c.ZooKeeper.server, ControllerID: controllerID, Version: version,
 		SessionTimeout: s.sessionTimeout, Log: s.log}
 	cluster.AllowNarration(&o)
+	private.Open(&o.Private).InternalTopicsUseDownBrokers = true
 	if o.KRaft = s.kraft; o.KRaft != nil {
 		o.KRaft.ZooKeeper = c.ZooKeeper.Connect()
 	}
@@ -97,15 +109,19 @@ func NewCluster(ctx context.Context, options ...Option) (*Cluster, error) {
 	for _, id := range s.brokers {
 		p := cluster.LocalBroker(id, host(brokerHost(id)), 0, version)
 		cluster.SetRelease(&p, release)
-		p.Settings = s.brokerKeys
+		p.Settings = s.brokerSettings()
 		if s.records {
 			p.KeepRecords()
 		}
 		o.Brokers = append(o.Brokers, p)
 	}
+	s.keys.Configure(&o)
+	if s.fixture {
+		s.keys.SetDefaults(&o)
+	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	if err = c.secure(ctx, &o, s.brokerKeys); err == nil {
+	if err = c.secure(ctx, &o, s.brokerSettings()); err == nil {
 		cluster.SetRacks(o.Brokers, s.racks)
 		c.parts, err = cluster.StartCluster(ctx, o, nil)
 	}
@@ -123,12 +139,17 @@ const controllerHost = "controller"
 
 func brokerHost(id kafka.BrokerID) string { return fmt.Sprintf("broker-%d", id) }
 
-func (c *Cluster) begin(ctx context.Context, topics []cluster.Topic) error {
+func (c *Cluster) begin(ctx context.Context, topics []topic) error {
 	if err := c.parts.Ready(ctx); err != nil {
 		return err
 	}
+	if c.fixture && c.inside().KeepsRecords() {
+		if err := cluster.CreateInternalTopics(ctx, c.parts); err != nil {
+			return err
+		}
+	}
 	for _, t := range topics {
-		if err := c.parts.CreateTopic(ctx, t); err != nil && !errors.Is(err, kafka.TopicAlreadyExists) { // it may exist in the DataDir
+		if err := cluster.CreateConfiguredTopic(ctx, c.parts, t.Topic, t.configs); err != nil && !errors.Is(err, kafka.TopicAlreadyExists) { // it may exist in the DataDir
 			return err
 		}
 	}
@@ -173,7 +194,16 @@ func (c *Cluster) DialKafka(ctx context.Context, network, address string) (net.C
 // serve, unless a fault prevents that. If the controller refuses, the error wraps a
 // [kafka.ErrorCode] such as [kafka.TopicAlreadyExists].
 func (c *Cluster) CreateTopic(ctx context.Context, name string, partitions, replication int) error {
-	return c.parts.CreateTopic(ctx, cluster.Topic{Name: name, Partitions: partitions, Replication: replication})
+	return c.CreateTopicWith(ctx, name, partitions, replication, nil)
+}
+
+// CreateTopicWith is CreateTopic for a topic with settings of its own, such as min.insync.replicas.
+func (c *Cluster) CreateTopicWith(ctx context.Context, name string, partitions, replication int, configs map[string]string) error {
+	t := cluster.Topic{Name: name, Partitions: partitions, Replication: replication}
+	if c.fixture {
+		return named(c.checked(ctx).CreateTopic(ctx, t, configs))
+	}
+	return cluster.CreateConfiguredTopic(ctx, c.parts, t, configs)
 }
 
 // Partition is a partition's leader, ISR and epochs. Leader is -1 if there is none.
@@ -198,7 +228,12 @@ func (c *Cluster) Leader(topic string, partition int32) kafka.BrokerID {
 // returns an error if ctx ends first.
 func (c *Cluster) AwaitLeader(ctx context.Context, topic string, partition int32, except ...kafka.BrokerID) (kafka.BrokerID, error) {
 	tp := kafka.TopicPartition{Topic: topic, Partition: partition}
-	p, err := c.inside().AwaitPartition(ctx, tp, cluster.Wanted{Led: true, Except: except})
+	want := cluster.Wanted{Led: true, Except: except}
+	if c.fixture {
+		p, _, err := c.checked(ctx).AwaitPartition(ctx, tp, want)
+		return p.Leader, named(err)
+	}
+	p, err := c.inside().AwaitPartition(ctx, tp, want)
 	if err != nil {
 		return p.Leader, fmt.Errorf("zktest: the awaited condition was not met: %w; %s is led by %d", err, tp, p.Leader)
 	}
@@ -212,6 +247,10 @@ func (c *Cluster) AwaitISR(ctx context.Context, topic string, partition int32, i
 		return errors.New("zktest: AwaitISR: name the brokers that are to be in sync")
 	}
 	tp, want := kafka.TopicPartition{Topic: topic, Partition: partition}, cluster.Wanted{ISR: isr}
+	if c.fixture {
+		_, _, err := c.checked(ctx).AwaitPartition(ctx, tp, want)
+		return named(err)
+	}
 	if p, err := c.inside().AwaitPartition(ctx, tp, want); err != nil {
 		return fmt.Errorf("zktest: the awaited condition was not met: %w; %s has the ISR %v%s", err, tp, p.ISR, c.inside().LagHint(p, want, "replica.lag.time.max.ms"))
 	}
@@ -219,7 +258,11 @@ func (c *Cluster) AwaitISR(ctx context.Context, topic string, partition int32, i
 }
 
 // Await polls ok until it returns true. It returns an error if ctx ends first.
-func (c *Cluster) Await(ctx context.Context, ok func() bool) error { return c.ZooKeeper.Await(ctx, ok) }
+func (c *Cluster) Await(ctx context.Context, ok func() bool) error {
+	ctx, cancel := c.limited(ctx)
+	defer cancel()
+	return c.ZooKeeper.Await(ctx, ok)
+}
 
 // Registered reports whether a broker is in /brokers/ids.
 func (c *Cluster) Registered(id kafka.BrokerID) bool {
@@ -234,6 +277,10 @@ type FaultRequest = brokers.FaultRequest
 // operation fails. Like the methods below, it returns when the effect can be seen: after a kill or a
 // restart, for example, the live brokers name the new leaders. See docs/reference/faults.md for each operation.
 func (c *Cluster) Fault(ctx context.Context, r FaultRequest) (*brokers.Snapshot, error) {
+	if c.fixture {
+		resp, err := c.checked(ctx).Fault(ctx, r, givenFields(r))
+		return resp.State, named(err)
+	}
 	if err := c.inside().CheckFaultBrokers(r); err != nil {
 		return nil, fmt.Errorf("zktest: %s: %w", r.Op, err)
 	}
@@ -263,15 +310,25 @@ func (c *Cluster) Crash(ctx context.Context, id kafka.BrokerID) error {
 	return c.fault(ctx, id, "crash")
 }
 
+// Stop ends a broker with a controlled shutdown: it hands over its leaderships first.
+func (c *Cluster) Stop(ctx context.Context, id kafka.BrokerID) error { return c.fault(ctx, id, "stop") }
+
+// Start starts a broker that is down, with its old logs. After a Crash it waits as Restart does.
+func (c *Cluster) Start(ctx context.Context, id kafka.BrokerID) error {
+	return c.fault(ctx, id, "start")
+}
+
 // Restart starts a killed or crashed broker and waits until it has registered. After a Crash
 // the old session must expire first; call ExpireBroker to skip that wait. If the session still
 // exists after 20 s, Restart returns an error and the broker keeps trying.
+//
+// With [Fixture], it first stops a broker that is up. Without it, that is an error.
 func (c *Cluster) Restart(ctx context.Context, id kafka.BrokerID) error {
 	return c.fault(ctx, id, "restart")
 }
 
 // Pause stops a broker's replica fetchers until Resume. Leaders remove the broker from an ISR
-// once it has lagged for replica.lag.time.max.ms (30 s with the default Release).
+// once it has lagged for replica.lag.time.max.ms (10 s with [Fixture], and otherwise 30 s by default).
 func (c *Cluster) Pause(ctx context.Context, id kafka.BrokerID) error {
 	return c.fault(ctx, id, "pause")
 }

@@ -3,11 +3,13 @@ package zktest
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -29,11 +31,17 @@ type settings struct {
 	releaseGiven   bool
 	protocol       *string // nil means the release's own
 	kraft          *cluster.KRaftOptions
-	topics         []cluster.Topic
+	topics         []topic
 	records        bool
-	brokerKeys     map[string]string
+	keys           fixture.Keys
+	fixture        bool
 	sessionTimeout time.Duration
 	log            logrus.FieldLogger
+}
+
+type topic struct {
+	cluster.Topic
+	configs map[string]string
 }
 
 // The defaults allow session timeouts from 200 ms to 40 s, checked every 100 ms.
@@ -45,7 +53,7 @@ const (
 )
 
 func settingsOf(options []Option) (settings, error) {
-	s := settings{address: anyPort, release: defaultRelease, records: true, brokers: []kafka.BrokerID{1, 2, 3}}
+	s := settings{address: anyPort, release: defaultRelease, records: true, keys: fixture.Keys{}, brokers: []kafka.BrokerID{1, 2, 3}}
 	s.server = zkserver.Options{TickTime: defaultTick, MaxSessionTimeout: defaultMaxSession, FourLetterWords: []string{"*"}, ExtendedTypes: true}
 	for _, o := range options {
 		o(&s)
@@ -65,8 +73,8 @@ func settingsOf(options []Option) (settings, error) {
 	if s.kraft != nil && s.secure {
 		return s, errors.New("zktest: the controller of KRaftMigration cannot be Secure: give one of the two")
 	}
-	if s.kraft != nil && !s.releaseGiven {
-		s.release = "3.9"
+	if (s.kraft != nil || s.fixture) && !s.releaseGiven {
+		s.release = fixture.Release
 	}
 	if s.racks != nil {
 		if err := cluster.CheckRacks(s.racks, len(s.brokers)); err != nil {
@@ -140,8 +148,8 @@ func Brokers(n int) Option {
 func BrokerIDs(ids ...kafka.BrokerID) Option { return func(s *settings) { s.brokers = ids } }
 
 // Release sets the Kafka release to emulate, written as in inter.broker.protocol.version. The
-// default is 2.6, whose leaders write ISR changes to ZooKeeper themselves; from 2.7-IV2 on
-// they send them to the controller. Brokers follow the rules of the release. From 2.4 on they
+// default is 3.9 with [Fixture], and otherwise 2.6, whose leaders write ISR changes to ZooKeeper themselves;
+// from 2.7-IV2 on they send them to the controller. Brokers follow the rules of the release. From 2.4 on they
 // also serve the requests that it lacked altogether, such as those about SCRAM users.
 func Release(version string) Option {
 	return func(s *settings) { s.release, s.releaseGiven = version, true }
@@ -156,8 +164,14 @@ func ProtocolVersion(version string) Option { return func(s *settings) { s.proto
 // Topic creates a topic while the cluster starts. It may be repeated. A topic that already
 // exists in the [DataDir] is left unchanged.
 func Topic(name string, partitions, replication int) Option {
+	return TopicWith(name, partitions, replication, nil)
+}
+
+// TopicWith is [Topic] for a topic with settings of its own, such as min.insync.replicas.
+func TopicWith(name string, partitions, replication int, configs map[string]string) Option {
+	configs = maps.Clone(configs)
 	return func(s *settings) {
-		s.topics = append(s.topics, cluster.Topic{Name: name, Partitions: partitions, Replication: replication})
+		s.topics = append(s.topics, topic{cluster.Topic{Name: name, Partitions: partitions, Replication: replication}, configs})
 	}
 }
 
@@ -168,9 +182,7 @@ func WithoutRecords() Option { return func(s *settings) { s.records = false } }
 // Unkind sets zkc.unkind: brokers answer with Kafka's retriable errors, such as
 // CONCURRENT_TRANSACTIONS, where they would otherwise wait or be too fast for a client to see
 // them. Use it to find a client's missing retries.
-func Unkind() Option {
-	return func(s *settings) { s.brokerKeys = map[string]string{configkeys.Unkind: "true"} }
-}
+func Unkind() Option { return Set(configkeys.Unkind, "true") }
 
 // SessionTimeout sets the ZooKeeper session timeout of controller and brokers. The default is 6 s.
 func SessionTimeout(d time.Duration) Option { return func(s *settings) { s.sessionTimeout = d } }

@@ -1,6 +1,7 @@
 package zktest
 
 import (
+	"context"
 	"fmt"
 	"time"
 
@@ -20,7 +21,8 @@ type Requests struct {
 	Topic string
 	// NewTopic accepts a Topic that does not exist yet.
 	NewTopic bool
-	// Times is the number of requests to hit. 0 means all until [Cluster.ClearRequestFaults].
+	// Times is the number of requests to hit. [UntilCleared] means all until [Cluster.ClearRequestFaults].
+	// 0 means one with [Fixture], and otherwise all.
 	Times int
 	// Applied makes FailRequests first bring about the state that the error reports: it appends the
 	// records, evicts the member or fences the producer. docs/reference/faults.md lists the errors that allow it.
@@ -60,22 +62,24 @@ func (c *Cluster) RequestFaults() []string {
 
 func (c *Cluster) faultRequests(which Requests, r requestfault.Request) error {
 	r.API, r.Broker, r.Topic, r.NewTopic = which.API, which.Broker, which.Topic, which.NewTopic
-	if which.Times != 0 {
+	if c.fixture && which.Times == 0 && r.Op != requestfault.OpClear {
+		which.Times = 1
+	}
+	if which.Times != 0 && which.Times != UntilCleared {
 		r.Times = &which.Times
 	}
 	if which.Applied {
 		r.Applied = &which.Applied
 	}
 	r.Overtake = which.Overtake
+	if c.fixture {
+		if err := c.checked(context.Background()).CheckRequestFault(r, false); err != nil {
+			return named(err)
+		}
+	}
 	if _, err := cluster.RequestFaultsOf(c.parts).Apply(r); err != nil {
 		return fmt.Errorf("zktest: %w", err)
 	}
-	switch warning := r.Warning(); {
-	case warning == "":
-	case c.test != nil:
-		c.test.Log("zktest: warning: " + warning)
-	case c.log != nil:
-		c.log.Warn(warning)
-	}
+	c.warn(r.Warning())
 	return nil
 }

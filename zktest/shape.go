@@ -17,6 +17,10 @@ func Racks(names ...string) Option {
 // ChangeAddress stops a broker unless it is down, and starts it with its logs on a new port. It
 // returns the new HOST:PORT once the live brokers name it.
 func (c *Cluster) ChangeAddress(ctx context.Context, id kafka.BrokerID) (string, error) {
+	if c.fixture {
+		m, err := c.change(ctx, cluster.Change{Op: cluster.OpChangeAddress, Broker: &id})
+		return m.Address, err
+	}
 	m, err := c.inside().ChangeAddress(ctx, id)
 	return m.Address, named(err)
 }
@@ -24,6 +28,10 @@ func (c *Cluster) ChangeAddress(ctx context.Context, id kafka.BrokerID) (string,
 // AddBroker starts one more broker, and returns its id once the live brokers list it. rack is one of
 // the cluster's [Racks], or "" if it has none. The broker gets replicas of new topics, and by MoveLeader.
 func (c *Cluster) AddBroker(ctx context.Context, rack string) (kafka.BrokerID, error) {
+	if c.fixture {
+		m, err := c.change(ctx, cluster.Change{Op: cluster.OpAddBroker, Rack: rack})
+		return m.ID, err
+	}
 	m, err := c.inside().AddBroker(ctx, nil, rack)
 	return m.ID, named(err)
 }
@@ -40,18 +48,29 @@ func (c *Cluster) Thaw(ctx context.Context, id kafka.BrokerID) error { return c.
 // MoveLeader makes a broker the preferred replica and the leader of a partition while all brokers stay
 // up. If it has no replica, it takes over that of the present leader. The others must be in sync.
 func (c *Cluster) MoveLeader(ctx context.Context, topic string, partition int32, to kafka.BrokerID) error {
-	return named(c.inside().MoveLeader(ctx, kafka.TopicPartition{Topic: topic, Partition: partition}, to))
+	tp := kafka.TopicPartition{Topic: topic, Partition: partition}
+	if c.fixture {
+		_, err := c.change(ctx, cluster.Change{Op: cluster.OpMoveLeader, Broker: &to, Partitions: []string{tp.String()}})
+		return err
+	}
+	return named(c.inside().MoveLeader(ctx, tp, to))
 }
 
 // DeleteTopic deletes a topic, and waits until the live brokers have forgotten it. It fails if a broker
 // with a replica is down, because the deletion would wait for that one.
 func (c *Cluster) DeleteTopic(ctx context.Context, name string) error {
+	if c.fixture {
+		_, err := c.change(ctx, cluster.Change{Op: cluster.OpDeleteTopic, Topic: name})
+		return err
+	}
 	return named(c.inside().DeleteTopic(ctx, name))
 }
 
 // ActiveController returns the broker that is the controller, or 1000 while all are down. During an
 // election it waits.
 func (c *Cluster) ActiveController(ctx context.Context) (kafka.BrokerID, error) {
+	ctx, cancel := c.limited(ctx)
+	defer cancel()
 	id, err := c.inside().ActiveController(ctx)
 	return id, named(err)
 }
@@ -59,7 +78,7 @@ func (c *Cluster) ActiveController(ctx context.Context) (kafka.BrokerID, error) 
 // Coordinator returns the broker that coordinates a group, and waits if there is none. It fails for a
 // group that has neither members nor offsets yet; call AwaitGroup first.
 func (c *Cluster) Coordinator(ctx context.Context, group string) (kafka.BrokerID, error) {
-	g, err := c.inside().AwaitGroup(ctx, group, cluster.WantedGroup{})
+	g, err := c.awaitGroup(ctx, group, cluster.WantedGroup{})
 	return g.Coordinator, named(err)
 }
 
@@ -69,7 +88,7 @@ func (c *Cluster) AwaitGroup(ctx context.Context, group string, members int) err
 	if members < 0 {
 		return fmt.Errorf("zktest: AwaitGroup: %d members: give at least 1, or 0 for any number", members)
 	}
-	_, err := c.inside().AwaitGroup(ctx, group, cluster.WantedGroup{Assigned: true, Members: members})
+	_, err := c.awaitGroup(ctx, group, cluster.WantedGroup{Assigned: true, Members: members})
 	return named(err)
 }
 
@@ -77,7 +96,7 @@ func (c *Cluster) AwaitGroup(ctx context.Context, group string, members int) err
 // offset of the next record to read.
 func (c *Cluster) AwaitCommit(ctx context.Context, group, topic string, partition int32, offset int64) error {
 	tp := kafka.TopicPartition{Topic: topic, Partition: partition}
-	_, err := c.inside().AwaitGroup(ctx, group, cluster.WantedGroup{Committed: map[string]int64{tp.String(): offset}})
+	_, err := c.awaitGroup(ctx, group, cluster.WantedGroup{Committed: map[string]int64{tp.String(): offset}})
 	return named(err)
 }
 
@@ -90,7 +109,26 @@ func (c *Cluster) Faults(ctx context.Context) ([]FaultRequest, error) {
 
 // Heal ends all faults of brokers and on requests, starts the brokers that are down, and gives the
 // followers up to 5 s to catch up. Tests that share a cluster call it when they end.
-func (c *Cluster) Heal(ctx context.Context) error { return named(c.inside().Faults().Heal(ctx)) }
+func (c *Cluster) Heal(ctx context.Context) error {
+	if c.fixture {
+		_, err := c.change(ctx, cluster.Change{Op: cluster.OpHeal})
+		return err
+	}
+	return named(c.inside().Faults().Heal(ctx))
+}
+
+// change applies a change with the checks of Fixture.
+func (c *Cluster) change(ctx context.Context, change cluster.Change) (cluster.Member, error) {
+	m, err := c.checked(ctx).Change(ctx, change)
+	return m, named(err)
+}
+
+func (c *Cluster) awaitGroup(ctx context.Context, group string, want cluster.WantedGroup) (cluster.Group, error) {
+	if c.fixture {
+		return c.checked(ctx).AwaitGroup(ctx, group, want)
+	}
+	return c.inside().AwaitGroup(ctx, group, want)
+}
 
 // named puts the package's name before an error, which may be nil.
 func named(err error) error {

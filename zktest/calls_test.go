@@ -1,0 +1,176 @@
+package zktest_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zktest"
+)
+
+// The wrappers for Python and Java make the same calls, and must get the same results.
+func TestTableOfCalls(t *testing.T) {
+	table, err := os.ReadFile("../internal/node/fixture/testdata/calls.txt")
+	check(t, err)
+	run := func(t *testing.T, options ...zktest.Option) {
+		c := &caller{t: t, options: append(options, zktest.Fixture())}
+		defer c.close()
+		calls := 0
+		for line := range strings.Lines(string(table)) {
+			if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+				continue
+			}
+			calls++
+			call, want, hasResult := strings.Cut(line, " =>")
+			words := strings.Fields(call)
+			got, err := c.call(words[0], words[1:])
+			wantError, fails := strings.CutPrefix(want, " error: ")
+			switch {
+			case fails && (err == nil || !strings.Contains(err.Error(), wantError)), !fails && err != nil:
+				t.Errorf("%s\nhas the error %v", line, err)
+			case !fails && hasResult && fmt.Sprint(got) != strings.TrimSpace(want):
+				t.Errorf("%s\nhas the result %v", line, got)
+			}
+		}
+		if calls < 30 {
+			t.Errorf("the table has only %d calls", calls)
+		}
+	}
+	t.Run("TCP", func(t *testing.T) { run(t) })
+	t.Run("in memory", func(t *testing.T) { synctest.Test(t, func(t *testing.T) { run(t, zktest.InMemory()) }) })
+}
+
+// caller makes the calls of the table.
+type caller struct {
+	t       *testing.T
+	options []zktest.Option
+	cluster *zktest.Cluster
+}
+
+func (c *caller) close() {
+	if c.cluster != nil {
+		check(c.t, c.cluster.Close())
+	}
+}
+
+func (c *caller) number(text string) int {
+	n, err := strconv.Atoi(text)
+	check(c.t, err)
+	return n
+}
+
+// pairs parses words of the form KEY=VALUE.
+func pairs(words []string) map[string]string {
+	all := map[string]string{}
+	for _, word := range words {
+		key, value, _ := strings.Cut(word, "=")
+		all[key] = value
+	}
+	return all
+}
+
+func (c *caller) start(args []string) (err error) {
+	c.close()
+	options := slices.Clone(c.options)
+	for _, arg := range args {
+		if p := strings.Split(arg, ":"); len(p) > 1 {
+			options = append(options, zktest.TopicWith(p[0], c.number(p[1]), c.number(p[2]), pairs(p[3:])))
+		} else {
+			key, value, _ := strings.Cut(arg, "=")
+			options = append(options, zktest.Set(key, value))
+		}
+	}
+	c.cluster, err = zktest.NewCluster(c.t.Context(), options...)
+	return err
+}
+
+func (c *caller) faultRequest(op string, args []string) (r zktest.FaultRequest) {
+	fields := map[string]any{"op": op}
+	for key, value := range pairs(args) {
+		fields[key] = value
+		if n, err := strconv.Atoi(value); err == nil {
+			fields[key] = n
+		} else if key == "partitions" {
+			fields[key] = strings.Split(value, ",")
+		}
+	}
+	text, err := json.Marshal(fields)
+	check(c.t, err)
+	check(c.t, json.Unmarshal(text, &r))
+	return r
+}
+
+func (c *caller) call(name string, args []string) (any, error) {
+	ctx, k := c.t.Context(), c.cluster
+	if strings.HasPrefix(name, "wait-") {
+		var cancel func()
+		ctx, cancel = context.WithTimeout(ctx, time.Duration(c.number(args[len(args)-1]))*time.Millisecond)
+		defer cancel()
+	}
+	id := func(text string) kafka.BrokerID { return kafka.BrokerID(c.number(text)) }
+	partition := func(i int) int32 { return int32(c.number(args[i])) }
+	onBroker := map[string]func(context.Context, kafka.BrokerID) error{"kill": k.Kill, "stop": k.Stop, "start": k.Start, "restart": k.Restart,
+		"pause": k.Pause, "resume": k.Resume, "freeze": k.Freeze, "thaw": k.Thaw}
+	if method, ok := onBroker[name]; ok {
+		return nil, method(ctx, id(args[0]))
+	}
+	switch name {
+	case "new":
+		return nil, c.start(args)
+	case "controller":
+		return k.ActiveController(ctx)
+	case "leader":
+		return k.AwaitLeader(ctx, args[0], partition(1))
+	case "isr":
+		p, _ := k.Partition(args[0], partition(1))
+		return strings.Trim(fmt.Sprint(slices.Sorted(slices.Values(p.ISR))), "[]"), nil
+	case "wait-other-leader":
+		return k.AwaitLeader(ctx, args[0], partition(1), id(args[2]))
+	case "wait-isr":
+		return nil, k.AwaitISR(ctx, args[0], partition(1), slicesx.Map(strings.Split(args[2], ","), id)...)
+	case "coordinator":
+		return k.Coordinator(ctx, args[0])
+	case "wait-group":
+		return nil, k.AwaitGroup(ctx, args[0], c.number(args[1]))
+	case "wait-commit":
+		return nil, k.AwaitCommit(ctx, args[0], args[1], partition(2), int64(c.number(args[3])))
+	case "fault":
+		return k.Fault(ctx, c.faultRequest(args[0], args[1:]))
+	case "faults":
+		active, err := k.Faults(ctx)
+		return strings.Join(slicesx.Map(active, func(r zktest.FaultRequest) string { return fmt.Sprint(r.Op, ":", r.Broker) }), " "), err
+	case "heal":
+		return nil, k.Heal(ctx)
+	case "fail":
+		return nil, k.FailRequests(zktest.Requests{API: args[0]}, args[1])
+	case "fail-topic":
+		return nil, k.FailRequests(zktest.Requests{API: args[0], Topic: args[2]}, args[1])
+	case "lose-answer":
+		return nil, k.LoseAnswers(zktest.Requests{API: args[0]})
+	case "last-fault":
+		lines := slicesx.Filter(k.Timeline(), func(line string) bool { return strings.Contains(line, "  all brokers: ") })
+		_, message, _ := strings.Cut(lines[len(lines)-1], "  ")
+		return message, nil
+	case "create-topic":
+		return nil, k.CreateTopicWith(ctx, args[0], c.number(args[1]), c.number(args[2]), pairs(args[3:]))
+	case "delete-topic":
+		return nil, k.DeleteTopic(ctx, args[0])
+	case "add-broker":
+		return k.AddBroker(ctx, strings.Join(args, ""))
+	case "move-leader":
+		return nil, k.MoveLeader(ctx, args[0], partition(1), id(args[2]))
+	case "change-address":
+		return k.ChangeAddress(ctx, id(args[0]))
+	}
+	c.t.Fatalf("the table has the unknown call %s", name)
+	return nil, nil
+}

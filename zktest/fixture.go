@@ -1,0 +1,124 @@
+package zktest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"runtime"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokerport"
+	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+)
+
+// Fixture gives a Cluster the defaults, checks and limits of "zkcontroller dev --fixture", which the wrappers
+// for Python and Java use. Give it in every new test.
+//
+//   - The brokers emulate Kafka 3.9, are [Unkind], and have a lag time of 10 s. The internal topics exist.
+//     Replicas are placed the same way on every start, and leaders do not move back by themselves.
+//   - A call ends after 30 s, unless its context has a deadline of its own.
+//   - A call fails if it names a broker, topic or partition that does not exist, or has a field that does not
+//     apply. Only a wait for a leader or an ISR waits for its topic.
+//   - A fault returns when the cluster has reacted. If it ends another fault, followers get up to 5 s to catch up.
+//   - [Cluster.Restart] first stops a broker that is up.
+//   - A fault on requests hits one request, unless it has Times. See [UntilCleared].
+//
+// Other options win over these defaults, in any order.
+func Fixture() Option { return func(s *settings) { s.fixture = true } }
+
+// UntilCleared, as the Times of [Requests], makes a fault hit all requests until it is cleared.
+const UntilCleared = math.MaxInt
+
+// Set sets a key of the brokers' configuration, such as min.insync.replicas or replica.lag.time.max.ms. It
+// may be repeated. An unknown key or an invalid value fails the start, and a key that has no effect here causes a
+// warning in the test's log. docs/reference/configuration.md lists the keys.
+func Set(key, value string) Option {
+	if key == protocolKey {
+		return ProtocolVersion(value)
+	}
+	return func(s *settings) { s.keys[key] = value }
+}
+
+const protocolKey = "inter.broker.protocol.version"
+
+// checkCluster refuses the settings with which no cluster may start, and returns a warning about others, or "".
+func (s settings) checkCluster() (warning string, err error) {
+	if warning, err = s.keys.Check(); err != nil {
+		return "", fmt.Errorf("zktest: Set: %w", err)
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.keys)) {
+		prefix, bare := configkeys.Split(name)
+		if key, _ := configkeys.Find(bare); !s.secure && (key.Security() || prefix != "") {
+			return "", fmt.Errorf("zktest: Set: %s would protect nothing in a cluster without credentials; add the option Secure", name)
+		}
+	}
+	if !s.inMemory && inBubble() {
+		return "", errors.New("zktest: virtual time stands still while a goroutine waits on a socket, so the start would never end; add the option InMemory")
+	}
+	for i, t := range s.topics {
+		if s.fixture && slices.ContainsFunc(s.topics[:i], func(other topic) bool { return other.Name == t.Name }) {
+			return "", fmt.Errorf("zktest: the topic %s is given twice; keep one", t.Name)
+		}
+	}
+	return warning, nil
+}
+
+// inBubble reports whether this goroutine runs under testing/synctest, which only the head of its stack trace tells.
+func inBubble() bool {
+	trace := make([]byte, 128)
+	head, _, _ := bytes.Cut(trace[:runtime.Stack(trace, false)], []byte("\n"))
+	return bytes.Contains(head, []byte("synctest bubble"))
+}
+
+// brokerSettings returns the keys that the brokers read themselves.
+func (s settings) brokerSettings() brokerport.Settings {
+	all := s.keys.Settings()
+	if s.fixture {
+		fixture.AddDefaultSettings(all, len(s.brokers))
+	}
+	return all
+}
+
+// checked returns the cluster with the checks of [Fixture], and with the limit for a call under ctx.
+func (c *Cluster) checked(ctx context.Context) fixture.Cluster {
+	limit := fixture.Timeout
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = max(0, time.Until(deadline).Round(time.Millisecond))
+	}
+	return fixture.Cluster{In: c.inside(), Timeout: limit}
+}
+
+// limited applies the limit of [Fixture], if that is set, to a wait that has no checks.
+func (c *Cluster) limited(ctx context.Context) (context.Context, context.CancelFunc) {
+	if !c.fixture {
+		return ctx, func() {}
+	}
+	return context.WithTimeout(ctx, c.checked(ctx).Timeout)
+}
+
+// givenFields returns a function that reports whether r has a JSON field. In Go, a zero value counts as
+// left out, except where it has a meaning.
+func givenFields(r FaultRequest) func(field string) bool {
+	given := map[string]bool{"op": r.Op != "", "broker": true, "follower": r.Follower != nil, "peer": r.Peer != nil,
+		"partitions": r.Partitions != nil, "api": r.API != "", "error": r.Error != "", "times": r.Times != 0,
+		"delay_ms": r.DelayMS != 0 || r.Op == "skew"}
+	slowWithoutDelay := r.Op == "slow" && r.DelayMS == 0
+	given["bytes_per_second"] = r.BytesPerSecond != 0 || slowWithoutDelay
+	return func(field string) bool { return given[field] }
+}
+
+// warn writes to the test's log, or else to the cluster's.
+func (c *Cluster) warn(warning string) {
+	switch {
+	case warning == "":
+	case c.test != nil:
+		c.test.Log("zktest: warning: " + warning)
+	case c.log != nil:
+		c.log.Warn(warning)
+	}
+}
