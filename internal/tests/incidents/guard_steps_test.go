@@ -38,8 +38,8 @@ var guardVerbs = map[string]verb{
 	"break-dir":   {(*play).breakDir, 1, false},   // ID: make the first log directory of a broker that is down unusable
 	"mend-dir":    {(*play).mendDir, 1, false},    // ID: undo that
 	"await-role":  {(*play).awaitRole, 0, false},
-	"leaders":     {(*play).countLeaders, 0, false}, // a check that does not wait
-	"rescue":      {(*play).rescue, 0, false},       // count the erased records, then elect uncleanly where the guard waits
+	"leaders":     {(*play).noteLeaderless, 0, false}, // a check that does not wait
+	"rescue":      {(*play).rescue, 0, false},         // count the erased records, then elect uncleanly where the guard waits
 
 	"expect":           {(*play).expectState, 3, false},    // TOPIC LEADER ISR: -1 is no leader
 	"expect-no-folder": {(*play).expectNoFolder, 2, false}, // TOPIC ID
@@ -57,10 +57,12 @@ type guardedSite struct {
 	lostWithDisk map[*entry]bool // when a disk was lost, no other assigned replica had these records
 	erased       int             // the other records with acks=all that no assigned replica has
 	rescued      int             // partitions that waited for an operator
+
+	lateFolder map[kafka.TopicPartition]bool // a broker has started without its folder
 }
 
 func newGuardedSite(s site, log func() string) *guardedSite {
-	return &guardedSite{site: s, log: log, lostWithDisk: map[*entry]bool{}}
+	return &guardedSite{site: s, log: log, lostWithDisk: map[*entry]bool{}, lateFolder: map[kafka.TopicPartition]bool{}}
 }
 
 // absentRecords returns the acknowledged records with acks=all that are on no assigned replica's disk, apart from those
@@ -133,21 +135,43 @@ func (p *play) awaitRole([]string) {
 	p.await("run has the role", func() bool { return p.holder() == ourID && p.holderSession() != p.role.dead })
 }
 
-// countLeaders counts the partitions with a leader. With the guard, it adds those that the manual allows it to keep
-// offline: a replica has never had its folder, and another one is away.
-func (p *play) countLeaders([]string) {
-	sessions, result := p.brokerSessions(), recovery{Creates: true}
-	away := func(id kafka.BrokerID) bool {
-		return sessions[id] == 0 || !slices.Contains(p.serving(), id) || p.links[linkOf(id, ourID)] != open
+// noteLateFolders notes the partitions that were created while a broker was away.
+func (p *play) noteLateFolders(starting []kafka.BrokerID) {
+	if s, ok := p.site.(*guardedSite); ok {
+		for tp, assigned := range p.replicas {
+			lacks := func(id kafka.BrokerID) bool { return slices.Contains(assigned, id) && !p.hasFolder(replica{tp, id}) }
+			s.lateFolder[tp] = s.lateFolder[tp] || slices.ContainsFunc(starting, lacks)
+		}
 	}
-	for tp, state := range p.states() {
-		neverCreated := func(id kafka.BrokerID) bool { return !p.hasFolder(replica{tp, id}) }
-		excused := p.script.Guard && slices.ContainsFunc(p.replicas[tp], neverCreated) && slices.ContainsFunc(p.replicas[tp], away)
-		if excused || len(state.ISR) > 0 && !away(state.Leader) {
-			result.Writable++
+}
+
+// noteLeaderless lists the partitions without a leader that serves. With the guard, it leaves out the manual's
+// exception: a replica has never had its folder, and another one is away.
+//
+// A replica that gets its folder late also joins the ISR a moment later, and may leave the leadership to another. The
+// next failure can then hit a different leader than without the guard. That is excused only where the guard withholds
+// nothing: the leader that it has elected is away, or all of the ISR is.
+func (p *play) noteLeaderless([]string) {
+	sessions, result := p.brokerSessions(), recovery{Creates: true}
+	present := func(id kafka.BrokerID) bool {
+		return sessions[id] != 0 && slices.Contains(p.serving(), id) && p.links[linkOf(id, ourID)] == open
+	}
+	states := p.states()
+	for _, tp := range p.partitions("") {
+		state := states[tp]
+		if len(state.ISR) > 0 && present(state.Leader) {
+			continue
+		}
+		neverCreated := slices.ContainsFunc(p.replicas[tp], func(id kafka.BrokerID) bool { return !p.hasFolder(replica{tp, id}) })
+		anyAway := len(slicesx.Filter(p.replicas[tp], present)) < len(p.replicas[tp])
+		withheld := state.Leader == kafka.NoLeader && slices.ContainsFunc(state.ISR, present)
+		tookAnotherCourse := p.site.(*guardedSite).lateFolder[tp] && !withheld
+		if excused := p.script.Guard && anyAway && (neverCreated || tookAnotherCourse); !excused {
+			result.Leaderless = append(result.Leaderless, tp)
 		}
 	}
 	p.round.Checks = append(p.round.Checks, result)
+	p.tell("without a leader: %v", result.Leaderless)
 }
 
 // rescue follows the repair of all faults.

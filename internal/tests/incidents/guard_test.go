@@ -189,7 +189,7 @@ func TestGuardErasesNothing(t *testing.T) {
 }
 
 // withoutLostDisks turns a random walk into one in which no disk is lost, idle topics are created at any moment, and the
-// leaders are counted after each longer pause.
+// leaders are checked after each longer pause.
 func withoutLostDisks(seed int) script {
 	s, w := generate(seed, false), &walk{Rand: rand.New(rand.NewPCG(uint64(seed), 2))}
 	s.Guard, s.SecondDir, w.script = true, w.oneIn(3), s

@@ -77,6 +77,8 @@ type recovery struct {
 	Creates    bool           // a new topic took one too
 	Took       time.Duration  // until the last of these writes, from when the cluster could recover
 	Controller kafka.BrokerID // afterwards
+
+	Leaderless []kafka.TopicPartition // found by the step "leaders", which writes nothing
 }
 
 func (r round) String() string {
@@ -183,6 +185,11 @@ func (r round) compare(theirs round, worse func(kind, subject string, ours, thei
 	}
 	for i, c := range r.Checks {
 		k, subject := theirs.Checks[i], fmt.Sprint("at check ", i+1)
+		for _, tp := range c.Leaderless {
+			if !slices.Contains(k.Leaderless, tp) {
+				worse("offline", fmt.Sprint(tp, " ", subject), "no leader serves", "one does")
+			}
+		}
 		switch {
 		case c.Writable < k.Writable:
 			worse("offline", subject, fmt.Sprint(c.Writable, " partitions take writes"), k.Writable)

@@ -77,6 +77,7 @@ func (p *play) start(args []string) {
 }
 
 func (p *play) startBrokers(ids []kafka.BrokerID) {
+	p.noteLateFolders(ids)
 	p.must(p.site.startBrokers(ids...))
 	for _, id := range ids {
 		p.running[id] = true
