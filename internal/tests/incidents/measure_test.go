@@ -134,7 +134,7 @@ func (p *play) states() map[kafka.TopicPartition]kafka.LeaderAndISR {
 	states := map[kafka.TopicPartition]kafka.LeaderAndISR{}
 	for i, node := range p.readAll(reads...) {
 		state, _ := zkpaths.DecodePartitionState(tps[i], node.Data, 0) // without a state, the ISR is empty
-		states[tps[i]] = kafka.LeaderAndISR{Leader: state.Leader, ISR: state.ISR}
+		states[tps[i]] = kafka.LeaderAndISR{Leader: state.Leader, LeaderEpoch: state.LeaderEpoch, ISR: state.ISR}
 	}
 	return states
 }

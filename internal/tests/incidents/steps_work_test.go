@@ -22,6 +22,8 @@ type moves struct {
 	withdrawn bool
 	underOurs bool                     // "run" had the role when the last one began
 	sessions  map[kafka.BrokerID]int64 // of the brokers, when the first one began
+
+	inSync map[kafka.TopicPartition]kafka.LeaderAndISR // the states before the last one, where its target was in sync
 }
 
 func newMoves() moves { return moves{topics: map[string]bool{}} }
@@ -94,6 +96,10 @@ func (p *play) move(args []string) {
 	}
 	p.moves.topics[args[0]], p.moves.last, p.moves.underOurs = true, args, p.ours && isOurs(p.holder())
 	p.moves.step, p.moves.version = p.step, p.read(zkpaths.TopicPath(args[0])).Stat.Version
+	p.moves.inSync = p.states()
+	maps.DeleteFunc(p.moves.inSync, func(tp kafka.TopicPartition, state kafka.LeaderAndISR) bool {
+		return tp.Topic != args[0] || len(kafka.Without(p.replicas[tp], state.ISR)) > 0
+	})
 	if !p.follows.unread[p.step] {
 		p.change(zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.ReassignPartitions, Data: zkpaths.EncodeReassignments(plan)})
 	}
@@ -148,7 +154,17 @@ const momentToBegin = 300 * time.Millisecond
 
 // moveHasBegun is also true if there is none.
 func (p *play) moveHasBegun() bool {
-	return p.moves.last == nil || p.read(zkpaths.TopicPath(p.moves.last[0])).Stat.Version != p.moves.version
+	return p.moves.last == nil || p.read(zkpaths.TopicPath(p.moves.last[0])).Stat.Version != p.moves.version || p.moveHasShrunkISR()
+}
+
+// moveHasShrunkISR notices a move that only drops replicas. Before Kafka 2.4, that writes the topic's znode at its end.
+func (p *play) moveHasShrunkISR() bool {
+	for tp, before := range p.moves.inSync {
+		if now := p.states()[tp]; now.LeaderEpoch > before.LeaderEpoch && len(now.ISR) < len(before.ISR) && len(kafka.Without(now.ISR, p.replicas[tp])) == 0 {
+			return maps.Equal(p.brokerSessions(), p.moves.sessions) // or a failure may have done that
+		}
+	}
+	return false
 }
 
 func (p *play) delete(args []string) {
