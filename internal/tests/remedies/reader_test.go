@@ -1,0 +1,230 @@
+package remedies
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// reader is an operator who takes the first alternative that is true as far as an operator can know. The reader knows
+// which machines can be started, but believes that they have their records until a step says to look.
+type reader struct {
+	*trial
+	custody  *custody
+	seenBare map[replica]bool // has looked, and found no records
+	steps    int
+}
+
+type replica struct {
+	broker    kafka.BrokerID
+	partition kafka.TopicPartition
+}
+
+// course is an alternative with its meaning.
+type course struct {
+	alternative
+	*report.Course
+}
+
+func coursesOf(f report.Finding) (all []course) {
+	for _, r := range f.Remedy {
+		if r.Do != "" || all == nil {
+			all = append(all, course{alternative{Finding: f, condition: r.If, words: r.Do}, cmp.Or(r.Course, new(report.Course))})
+		}
+		if last := &all[len(all)-1]; r.Run != "" {
+			last.commands = append(last.commands, r.Run)
+		}
+	}
+	return all
+}
+
+func partitionsNamed(names []string) []kafka.TopicPartition {
+	return slicesx.Map(names, func(name string) kafka.TopicPartition { tp, _ := kafka.ParseTopicPartition(name); return tp })
+}
+
+// followPlan reports whether it has changed anything.
+func (o *reader) followPlan(r doctor.Report) (acted bool) {
+	for _, f := range o.todo(r) {
+		for _, k := range o.pick(f) {
+			o.tell("%s: if %q: %s", k.Name, k.condition, k.words)
+			o.custody.before(k)
+			goOn := o.take(k)
+			o.custody.after(k)
+			if len(k.Actions) > 0 {
+				acted, o.steps = true, o.steps+1
+				o.produceAll()
+			}
+			if !goOn || k.Rerun {
+				return acted
+			}
+		}
+	}
+	return acted
+}
+
+// pick returns the courses without a condition, and the first one whose condition holds.
+func (o *reader) pick(f report.Finding) (picked []course) {
+	chosen := false
+	for _, k := range coursesOf(f) {
+		switch {
+		case len(k.When) == 0:
+			if o.checksPass(k) {
+				picked = append(picked, k)
+			}
+		case !chosen && !slices.ContainsFunc(k.When, func(c report.Condition) bool { return !o.believes(k, c) }) && o.checksPass(k):
+			picked, chosen = append(picked, k), true
+		}
+	}
+	if picked == nil {
+		o.tell("%s: no condition holds", f.Name)
+	}
+	return picked
+}
+
+func (o *reader) believes(k course, c report.Condition) bool {
+	tps := partitionsNamed(c.Partitions)
+	kept := func(id kafka.BrokerID) bool {
+		return (o.exists(id) || o.successor(id) != 0) && !o.seenWithout(id, tps)
+	}
+	switch c.Fact {
+	case report.DisksKept:
+		return slices.ContainsFunc(slicesx.Filter(c.Brokers, o.exists), kept)
+	case report.DisksLost:
+		return !slices.ContainsFunc(c.Brokers, kept)
+	case report.Renumbered:
+		return o.successor(c.Brokers[0]) != 0 && kept(c.Brokers[0])
+	case report.Running:
+		return slices.ContainsFunc(c.Brokers, o.up)
+	case report.LongestLog:
+		return !slices.ContainsFunc(tps, func(tp kafka.TopicPartition) bool {
+			return o.longest(tp, c.Brokers) < o.longest(tp, slicesx.Filter(o.assignment(tp), o.counts))
+		})
+	case report.Otherwise:
+		return true
+	}
+	k.condition = c.Says
+	return o.holds(k.alternative, true)
+}
+
+// seenWithout reports whether the reader has found that a broker lacks one of tps, or anything if there are none.
+func (o *reader) seenWithout(id kafka.BrokerID, tps []kafka.TopicPartition) bool {
+	for r := range o.seenBare {
+		if r.broker == id && (len(tps) == 0 || slices.Contains(tps, r.partition)) {
+			return true
+		}
+	}
+	return false
+}
+
+func (o *reader) longest(tp kafka.TopicPartition, among ids) (size int) {
+	for _, id := range among {
+		if o.hosts[id] != nil {
+			size = max(size, len(o.log(id, tp)))
+		}
+	}
+	return size
+}
+
+// checksPass looks where the course says to look. A saved copy is not counted, or every course could pass by asking for one.
+func (o *reader) checksPass(k course) bool {
+	pass := true
+	for _, check := range k.First {
+		switch check.Kind {
+		case report.HasRecords:
+			for _, id := range slicesx.Filter(check.Brokers, func(id kafka.BrokerID) bool { return o.counts(id) || o.successor(id) != 0 }) {
+				for _, tp := range partitionsNamed(check.Partitions) {
+					written := slices.ContainsFunc(o.records, func(r *record) bool { return r.TopicPartition == tp })
+					if written && o.longest(tp, ids{id, o.successor(id)}) == 0 {
+						o.tell("%s: broker %d has no records of %s", k.Name, id, tp)
+						o.seenBare[replica{id, tp}], pass = true, false
+					}
+				}
+			}
+		case report.Repaired:
+			pass = pass && !slices.ContainsFunc(o.examine().Findings, func(f report.Finding) bool { return slices.Contains(check.Findings, f.Name) })
+		}
+	}
+	return pass
+}
+
+// take reports whether the rest of the plan still applies.
+func (o *reader) take(k course) bool {
+	commands := k.commands
+	for _, a := range k.Actions {
+		if !a.Command {
+			o.byHand(a)
+			continue
+		}
+		line, dir := commands[0], o.dir
+		commands = commands[1:]
+		if a.Kind == report.Probe {
+			o.flags = append(o.flags, "--probe")
+			if _, rest, ok := strings.Cut(line, "--bootstrap-server "); ok {
+				o.flags = append(o.flags, "--bootstrap-server", strings.Fields(rest)[0])
+			}
+			return false
+		}
+		if strings.Contains(k.words, "run this in a log directory") {
+			dir = o.hosts[o.live()[0]].options.LogDirs[0]
+		}
+		if o.typeIn(line, dir) != 0 {
+			o.settle()
+			return false
+		}
+	}
+	if len(k.Actions) > 0 {
+		o.settle()
+	}
+	return true
+}
+
+func (o *reader) byHand(a report.Action) {
+	known := slicesx.Filter(a.Brokers, func(id kafka.BrokerID) bool { return o.hosts[id] != nil })
+	switch a.Kind {
+	case report.StartBroker:
+		for _, id := range slicesx.Filter(known, o.exists) {
+			if o.hosts[id].offline != nil {
+				o.kill(id)
+			}
+			o.start(id)
+		}
+	case report.StartEmpty:
+		for _, id := range known {
+			if len(a.Partitions) > 0 {
+				o.kill(id)
+				o.removeFolders(id, a.Partitions...)
+			} else if !o.up(id) {
+				o.wipe(id)
+			}
+			o.start(id)
+		}
+	case report.Renumber:
+		if machine := o.successor(a.Brokers[0]); machine != 0 && len(o.live()) > 1 {
+			o.kill(machine)
+			o.renumber(machine, a.Brokers[0])
+			delete(o.hosts, machine)
+		}
+	case report.StopBroker:
+		for _, id := range known {
+			o.kill(id)
+		}
+	case report.RemoveFolders:
+		for _, id := range known {
+			o.removeFolders(id, a.Partitions...)
+		}
+	case report.EditZnode:
+		if data, known := o.intact[a.Path]; known {
+			o.put(a.Path, data)
+		}
+	case report.ElectController:
+		o.remove(zkpaths.Controller)
+	default:
+		o.t.Fatalf("UNKNOWN: how to %s without a command", a.Kind)
+	}
+}
