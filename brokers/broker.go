@@ -210,9 +210,9 @@ func (b *Broker) logsDue(now time.Time) {
 		b.retain(now)
 	}
 	if reached(b.cleanAt, now) {
-		rest := cleanerBackoff
+		rest := b.cleanerBackoff()
 		if b.clean(now) {
-			rest = time.Second
+			rest = min(rest, time.Second)
 		}
 		b.cleanAt = now.Add(rest)
 	}

@@ -45,7 +45,7 @@ type reading struct {
 	left    int  // bytes
 	minOne  bool // nothing has been read so far
 	results []FetchResult
-	atOnce  bool // a row has an error, a diverging epoch or a high watermark that cannot wait
+	atOnce  bool // a row has an error, a diverging epoch, an older segment or a high watermark that cannot wait
 	bytes   int
 	unknown int // rows that the metadata cache refuses
 
@@ -227,7 +227,7 @@ func (s *reading) read(p *partition, row *FetchRow, res *FetchResult) kafka.Erro
 		s.withheld = true
 		return kafka.NoError
 	}
-	records, err := log.ReadLent(s.r.Loan, row.Offset, min(row.MaxBytes, s.left), limit, s.minOne)
+	records, err := log.ReadSegment(s.r.Loan, row.Offset, min(row.MaxBytes, s.left), limit, s.minOne)
 	if err != nil {
 		code := commitlog.Code(err)
 		if code == kafka.KafkaStorageError {
@@ -237,6 +237,7 @@ func (s *reading) read(p *partition, row *FetchRow, res *FetchResult) kafka.Erro
 		return code
 	}
 	res.Records = records
+	s.atOnce = s.atOnce || log.InOlderSegment(row.Offset, limit) // waiting would add nothing to this row
 	n := 0
 	for _, r := range records {
 		n += len(r)
@@ -420,6 +421,9 @@ func (b *Broker) enough(f *delayedFetch, p *partition, row int) bool {
 	for i, p := range f.parts {
 		if p == nil || p.log == nil || r.Rows[i].Offset >= r.limit(p) || b.leaderWithholds(p, r.Replica) {
 			continue
+		}
+		if p.log.InOlderSegment(r.Rows[i].Offset, r.limit(p)) {
+			return true
 		}
 		records, err := p.log.Read(r.Rows[i].Offset, r.Rows[i].MaxBytes, r.limit(p), true)
 		if err != nil {

@@ -1,6 +1,7 @@
 package brokers
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -36,6 +37,11 @@ func (b *Broker) retainLog(now time.Time, tp kafka.TopicPartition, st *stored, c
 	if freed > 0 && p != nil {
 		b.logStartMoved(now, p)
 	}
+}
+
+// cleanerBackoff is how long the cleaner waits when nothing is to be compacted.
+func (b *Broker) cleanerBackoff() time.Duration {
+	return cmp.Or(b.configs.cleanerBackoff, b.logOpts.CleanerBackoff)
 }
 
 // clean compacts the dirtiest eligible log and reports whether it compacted one. As in Kafka, a log

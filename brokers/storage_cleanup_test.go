@@ -96,6 +96,49 @@ func TestCompactionAfterTheLag(t *testing.T) {
 	})
 }
 
+func TestCleanerBackoff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		config := brokers.DefaultTopicConfig().With(map[string]string{"cleanup.policy": "compact", "segment.bytes": "1500"})
+		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{Topic: config, CleanerBackoff: time.Hour}, nil)
+		for range 4 {
+			c.put("t", 1000)
+		}
+		time.Sleep(time.Minute)
+		c.host.Node(1).Post(brokers.DefaultsChanged{Topic: config, CleanerBackoff: 100 * time.Millisecond})
+		time.Sleep(150 * time.Millisecond)
+		if changed, other := c.state(t, 1).Log.Size/1000, c.state(t, 2).Log.Size/1000; changed != 2 || other != 4 {
+			t.Errorf("%d records with the short backoff and %d with the long one, want 2 and 4", changed, other)
+		}
+		c.end(t)
+	})
+}
+
+// More records would not make the answer longer, so it does not wait for MinBytes either.
+func TestFetchEndsWithItsSegment(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{Topic: brokers.DefaultTopicConfig().With(map[string]string{"segment.bytes": "1500"})}, nil)
+		sizes := make(chan int, 2)
+		fetch := func() {
+			c.host.Node(1).Fetch(&brokers.FetchRequest{Replica: brokers.Consumer, MinBytes: 1 << 20, MaxBytes: 1 << 20, MaxWait: time.Hour,
+				Rows: []brokers.FetchRow{{Partition: t0, LogStartOffset: -1, LeaderEpoch: -1, LastFetchedEpoch: -1, MaxBytes: 1 << 20}}},
+				func(r []brokers.FetchResult) { sizes <- len(slices.Concat(r[0].Records...)) })
+			synctest.Wait()
+		}
+		c.put("t", 1000)
+		if fetch(); len(sizes) > 0 {
+			t.Fatal("a fetch from the active segment has not waited")
+		}
+		c.put("t", 1000)
+		if fetch(); len(sizes) != 2 {
+			t.Fatalf("%d of 2 fetches from the older segment are answered", len(sizes))
+		}
+		if waited, later := <-sizes/1000, <-sizes/1000; waited != 1 || later != 1 {
+			t.Errorf("they got %d and %d records, want 1 each", waited, later)
+		}
+		c.end(t)
+	})
+}
+
 func TestRetentionWaitsForTheTopicsConfiguration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{Topic: brokers.DefaultTopicConfig().With(map[string]string{"retention.ms": "1000"})}, nil)

@@ -150,14 +150,18 @@ func (d *disks) expectRecords(start int64) {
 	d.t.Helper()
 	log := d.state(d.t, 1).Log
 	got := make(chan brokers.FetchResult, 1)
-	row := brokers.FetchRow{Partition: t0, Offset: start, MaxBytes: 1 << 20, LeaderEpoch: kafka.NoEpoch, LastFetchedEpoch: kafka.NoEpoch}
-	d.host.Node(1).Fetch(&brokers.FetchRequest{Replica: brokers.Consumer, MaxBytes: 1 << 20, Rows: []brokers.FetchRow{row}}, func(r []brokers.FetchResult) { got <- r[0] })
 	var values []string
-	for batch := range commitlog.Batches(slices.Concat((<-got).Records...)) {
-		records, err := batch.Records()
-		d.check(err)
-		for _, r := range records {
-			values = append(values, string(r.Value))
+	for next, more := start, true; more; { // a segment at a time
+		row := brokers.FetchRow{Partition: t0, Offset: next, MaxBytes: 1 << 20, LeaderEpoch: kafka.NoEpoch, LastFetchedEpoch: kafka.NoEpoch}
+		d.host.Node(1).Fetch(&brokers.FetchRequest{Replica: brokers.Consumer, MaxBytes: 1 << 20, Rows: []brokers.FetchRow{row}}, func(r []brokers.FetchResult) { got <- r[0] })
+		more = false
+		for batch := range commitlog.Batches(slices.Concat((<-got).Records...)) {
+			records, err := batch.Records()
+			d.check(err)
+			for _, r := range records {
+				values = append(values, string(r.Value))
+			}
+			next, more = batch.LastOffset()+1, true
 		}
 	}
 	if log.Start != start || !slices.Equal(values, d.values[start:]) {

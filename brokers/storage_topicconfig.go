@@ -171,7 +171,8 @@ type topicConfigs struct {
 	fetchers int          // dynamic num.replica.fetchers, or 0; used by the loop only
 	topics   map[string]TopicConfig
 
-	noVerification bool // as in TransactionOptions, but dynamic; used by the loop only
+	noVerification bool          // as in TransactionOptions, but dynamic; used by the loop only
+	cleanerBackoff time.Duration // dynamic log.cleaner.backoff.ms, or 0; used by the loop only
 }
 
 func (c *topicConfigs) get(topic string) TopicConfig {
@@ -237,11 +238,12 @@ func (e TopicConfigsChanged) apply(b *Broker, _ time.Time) {
 }
 
 // DefaultsChanged carries a dynamic broker configuration: the topic defaults,
-// num.replica.fetchers and transaction.partition.verification.enable.
+// num.replica.fetchers, log.cleaner.backoff.ms and transaction.partition.verification.enable.
 type DefaultsChanged struct {
 	Topic          TopicConfig
 	Fetchers       int
 	NoVerification bool
+	CleanerBackoff time.Duration
 }
 
 func (e DefaultsChanged) apply(b *Broker, now time.Time) {
@@ -251,6 +253,12 @@ func (e DefaultsChanged) apply(b *Broker, now time.Time) {
 		b.configs.changed = &e.Topic
 		b.configs.mu.Unlock()
 		TopicConfigsChanged{}.apply(b, now)
+	}
+	if e.CleanerBackoff > 0 && e.CleanerBackoff != b.cleanerBackoff() {
+		b.configs.cleanerBackoff = e.CleanerBackoff
+		if !b.cleanAt.IsZero() {
+			b.cleanAt = now.Add(e.CleanerBackoff)
+		}
 	}
 	if e.Fetchers > 0 && e.Fetchers != b.fetcherCount() {
 		b.configs.fetchers = e.Fetchers
@@ -308,7 +316,7 @@ func (b *Broker) configure(t *topicState, c TopicConfig) {
 		t.config = b.configs.base()
 	}
 	if c.Compact && b.cleanAt.IsZero() {
-		b.cleanAt = b.now.Add(cleanerBackoff)
+		b.cleanAt = b.now.Add(b.cleanerBackoff())
 	}
 	for _, st := range t.logs {
 		if st.log != nil {

@@ -20,12 +20,41 @@ func (l *Log) Read(offset int64, maxBytes int, limit int64, minOne bool) ([][]by
 // ReadLent is like Read, but reads files into buffers of lent. The slices are valid until that is
 // returned.
 func (l *Log) ReadLent(lent *bufpool.Loan, offset int64, maxBytes int, limit int64, minOne bool) ([][]byte, error) {
+	return l.read(lent, offset, maxBytes, limit, minOne, len(l.segments))
+}
+
+// ReadSegment is like ReadLent, but stops at the end of a segment, as Kafka's answer to a Fetch does.
+func (l *Log) ReadSegment(lent *bufpool.Loan, offset int64, maxBytes int, limit int64, minOne bool) ([][]byte, error) {
+	return l.read(lent, offset, maxBytes, limit, minOne, l.runAfter(offset))
+}
+
+// InOlderSegment reports whether ReadSegment at offset reads a segment before the one that has limit.
+func (l *Log) InOlderSegment(offset, limit int64) bool {
+	i := l.runAfter(offset)
+	return i < len(l.segments) && l.segments[i].base <= limit
+}
+
+// runAfter returns the index of the run after the first one that has a batch at offset or above.
+func (l *Log) runAfter(offset int64) int {
+	i := l.segmentOf(offset)
+	for i < len(l.segments) && l.segments[i].size == 0 { // compaction leaves empty files
+		i++
+	}
+	if i == len(l.segments) {
+		return i
+	}
+	rest := l.segments[i:] // searched, since a run may have thousands of chunks
+	return i + sort.Search(len(rest), func(n int) bool { return rest[n].run != rest[0].run })
+}
+
+// read implements Read for the segments below the index end.
+func (l *Log) read(lent *bufpool.Loan, offset int64, maxBytes int, limit int64, minOne bool, end int) ([][]byte, error) {
 	if offset < l.start || offset > l.end {
 		return nil, &OffsetOutOfRange{offset, l.start, l.end}
 	}
 	var out [][]byte
 	left := int64(maxBytes)
-	for i := l.segmentOf(offset); i < len(l.segments); i++ {
+	for i := l.segmentOf(offset); i < end; i++ {
 		s, mark := l.segments[i], lent.Mark()
 		b, done, err := s.take(lent, offset, left, limit, minOne && len(out) == 0)
 		if err != nil {

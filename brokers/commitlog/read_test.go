@@ -2,7 +2,10 @@ package commitlog
 
 import (
 	"bytes"
+	"slices"
+	"strings"
 	"testing"
+	"time"
 )
 
 // A read that starts after a batch larger than the index interval returns as many whole
@@ -31,5 +34,37 @@ func TestReadAfterLargeBatch(t *testing.T) {
 				}
 			}
 		}
+	})
+}
+
+// In memory a segment has several chunks, and on disk compaction leaves files without batches.
+func TestReadSegmentEndsWithItsSegment(t *testing.T) {
+	batch := func(key string) []byte { return Encode(Record{Key: []byte(key), Value: make([]byte, 100)}) }
+	both(t, Options{SegmentBytes: int64(3 * len(batch("a")))}, func(t *testing.T, l *Log) {
+		for _, key := range strings.Split("abcddddefg", "") {
+			_, err := l.Append(batch(key), 0, time.Now())
+			must(t, err)
+		}
+		l.SetHighWatermark(l.LogEndOffset())
+		want := func(from int64, older bool, offsets ...int64) {
+			t.Helper()
+			read, err := l.ReadSegment(nil, from, 1<<20, l.LogEndOffset(), true)
+			must(t, err)
+			var got []int64
+			for b := range Batches(bytes.Join(read, nil)) {
+				got = append(got, b.BaseOffset())
+			}
+			if isOlder := l.InOlderSegment(from, l.LogEndOffset()); !slices.Equal(got, offsets) || isOlder != older {
+				t.Errorf("from %d: read %v from an older segment: %v; want %v, %v", from, got, isOlder, offsets, older)
+			}
+		}
+		want(0, true, 0, 1, 2)
+		want(5, true, 5)
+		want(9, false, 9)
+		want(10, false)
+		_, err := l.Compact(time.Now(), time.Hour)
+		must(t, err)
+		want(2, true, 2)
+		want(3, true, 6, 7, 8)
 	})
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -105,14 +106,15 @@ func (e *brokerNode) loadDynamicConfig(ctx context.Context) {
 	if logs.Topic == (brokers.TopicConfig{}) {
 		logs.Topic = brokers.DefaultTopicConfig()
 	}
-	e.static = brokers.DefaultsChanged{Topic: logs.Topic, Fetchers: max(1, logs.Fetchers), NoVerification: e.plan.Broker.Transactions.NoVerification}
+	e.static = brokers.DefaultsChanged{Topic: logs.Topic, Fetchers: max(1, logs.Fetchers), NoVerification: e.plan.Broker.Transactions.NoVerification,
+		CleanerBackoff: cmp.Or(logs.CleanerBackoff, e.plan.Settings.Logs().CleanerBackoff)}
 	e.throttles = e.plan.Settings.Throttles(nil, nil)
 	d, err := e.readDefaults(ctx, e)
 	if err != nil {
 		e.log.WithError(err).Warn("cannot read the dynamic broker configuration; starting without it")
 		return
 	}
-	logs.Topic, logs.Fetchers = d.Topic, d.Fetchers
+	logs.Topic, logs.Fetchers, logs.CleanerBackoff = d.Topic, d.Fetchers, d.CleanerBackoff
 	e.plan.Broker.Logs = &logs
 }
 
@@ -140,7 +142,8 @@ func (e *brokerNode) readDefaults(ctx context.Context, z adminzk.Reader) (broker
 	}
 	settings := e.plan.Settings.Over(sets[0], sets[1])
 	logs := settings.Logs()
-	return brokers.DefaultsChanged{Topic: logs.Topic, Fetchers: logs.Fetchers, NoVerification: settings.Transactions().NoVerification}, nil
+	return brokers.DefaultsChanged{Topic: logs.Topic, Fetchers: logs.Fetchers, NoVerification: settings.Transactions().NoVerification,
+		CleanerBackoff: logs.CleanerBackoff}, nil
 }
 
 // changed returns the topics that changes name, and whether one names this broker or all.
