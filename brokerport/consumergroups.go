@@ -11,6 +11,7 @@ import (
 // classic groups. Admin clients take UNSUPPORTED_VERSION as the sign to use DescribeGroups.
 
 func (l *Listener) consumerGroupHeartbeat(r *wire.Request, req *kmsg.ConsumerGroupHeartbeatRequest) {
+	l.warnOnce(r.ClientID, "cannot join group %.255q with group.protocol=consumer, which needs Kafka 4; set group.protocol=classic", req.Group)
 	resp := req.ResponseKind().(*kmsg.ConsumerGroupHeartbeatResponse)
 	resp.ErrorCode = int16(kafka.UnsupportedVersion)
 	r.Reply(resp)

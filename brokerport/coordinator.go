@@ -27,10 +27,10 @@ type coordinator struct {
 }
 
 // findCoordinator answers FindCoordinator (spec/admin-api.md §8).
-func (l *Listener) findCoordinator(ctx context.Context, req *kmsg.FindCoordinatorRequest) (kmsg.Response, error) {
+func (l *Listener) findCoordinator(ctx context.Context, clientID string, req *kmsg.FindCoordinatorRequest) (kmsg.Response, error) {
 	resp := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
 	if req.Version < 4 {
-		c := l.coordinatorOf(ctx, req.CoordinatorType, req.CoordinatorKey)
+		c := l.coordinatorOf(ctx, clientID, req.CoordinatorType, req.CoordinatorKey)
 		resp.ErrorCode, resp.NodeID, resp.Host, resp.Port = int16(c.code), int32(c.node), c.Host, c.Port
 		if c.code != kafka.NoError {
 			resp.ErrorMessage = new(c.message)
@@ -38,7 +38,7 @@ func (l *Listener) findCoordinator(ctx context.Context, req *kmsg.FindCoordinato
 		return resp, ctx.Err()
 	}
 	for _, key := range req.CoordinatorKeys {
-		c := l.coordinatorOf(ctx, req.CoordinatorType, key)
+		c := l.coordinatorOf(ctx, clientID, req.CoordinatorType, key)
 		row := kmsg.NewFindCoordinatorResponseCoordinator()
 		row.Key, row.ErrorCode, row.NodeID, row.Host, row.Port = key, int16(c.code), int32(c.node), c.Host, c.Port
 		if c.code != kafka.NoError {
@@ -52,7 +52,7 @@ func (l *Listener) findCoordinator(ctx context.Context, req *kmsg.FindCoordinato
 	return resp, nil
 }
 
-func (l *Listener) coordinatorOf(ctx context.Context, kind int8, key string) coordinator {
+func (l *Listener) coordinatorOf(ctx context.Context, clientID string, kind int8, key string) coordinator {
 	refuse := func(code kafka.ErrorCode, message string) coordinator {
 		return coordinator{code: code, message: message, node: -1, Endpoint: kafka.Endpoint{Port: -1}}
 	}
@@ -62,13 +62,14 @@ func (l *Listener) coordinatorOf(ctx context.Context, kind int8, key string) coo
 	case transactionCoordinator:
 		topic = kafka.TransactionTopic
 	case shareCoordinator:
+		l.warnOnce(clientID, "asks for a share group, which needs Kafka 4; use a consumer with group.protocol=classic")
 		return refuse(kafka.CoordinatorNotAvailable, "share groups are not offered here")
 	default:
 		return refuse(kafka.InvalidRequest, "there is no such kind of coordinator")
 	}
 	t := cache.Topic(topic)
 	if t == nil {
-		l.createTopic(ctx, topic, nil) // it logs failures, and the client retries
+		l.createTopic(ctx, topic, clientID, nil) // it logs failures, and the client retries
 		return refuse(kafka.CoordinatorNotAvailable, "the topic "+topic+" is being created")
 	}
 	p := findPartition(t, kafka.GroupPartition(key, int32(len(t.Partitions))))
@@ -88,6 +89,13 @@ func (l *Listener) coordinate(_ context.Context, r *wire.Request) error {
 	if err != nil {
 		host = r.Remote.String()
 	}
-	l.node.Coordinate(groups.Request{Request: r.Kafka, ClientID: r.ClientID, ClientHost: host, Reply: r.Reply})
+	reply := r.Reply
+	if join, ok := r.Kafka.(*kmsg.JoinGroupRequest); ok {
+		reply = func(resp kmsg.Response) {
+			l.explainJoin(r.ClientID, join, resp.(*kmsg.JoinGroupResponse))
+			r.Reply(resp)
+		}
+	}
+	l.node.Coordinate(groups.Request{Request: r.Kafka, ClientID: r.ClientID, ClientHost: host, Reply: reply})
 	return nil
 }

@@ -40,7 +40,7 @@ func (l *Listener) fence(ctx context.Context, p requestfault.Producer) bool {
 	if l.node.Metadata().Topic(kafka.TransactionTopic) == nil { // coordinatorOf would create it
 		return false
 	}
-	coordinate := l.faults.Broker(l.coordinatorOf(ctx, transactionCoordinator, p.TransactionalID).node).CoordinateTransaction
+	coordinate := l.faults.Broker(l.coordinatorOf(ctx, requestfault.OwnClientID, transactionCoordinator, p.TransactionalID).node).CoordinateTransaction
 	if coordinate == nil {
 		return false
 	}

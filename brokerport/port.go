@@ -20,6 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/admin/accounts"
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
+	"github.com/zkcontroller/zkcontroller/internal/admin/refusal"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
@@ -86,8 +87,9 @@ type Options struct {
 }
 
 type privateOptions struct {
-	Faults *requestfault.Set // on clients' requests; may be nil
-	Draw   func(n int) int   // returns a number in [0,n) for placing replicas; nil is random
+	Faults   *requestfault.Set // on clients' requests; may be nil
+	Refusals *refusal.Reports  // shared by the brokers of a process; may be nil
+	Draw     func(n int) int   // returns a number in [0,n) for placing replicas; nil is random
 	// OffersRelease offers clients the requests of the broker's release, even under an older protocol version.
 	OffersRelease bool
 	// HasProducerIDs keeps zkc.unkind from refusing the first request for a producer id.
@@ -128,6 +130,7 @@ type Port struct {
 	reads        chan struct{} // semaphore of maxZooKeeperRequests
 	unpacking    *Unpacking
 	faults       *requestfault.Set // may be nil
+	refusals     *refusal.Reports
 	draw         func(n int) int
 
 	threads     requestThreads
@@ -178,6 +181,7 @@ func New(o Options) (*Port, error) {
 	p.producers.asked.Store(own.HasProducerIDs)
 	p.replicates, p.spare = own.ReplicatesAutoTopics, own.SpareBrokers
 	p.faults, p.draw = own.Faults, own.Draw
+	p.refusals = cmp.Or(own.Refusals, new(refusal.Reports))
 	p.connected, p.lastConfigs = own.Connected, cmp.Or(own.LastConfigs, new(sync.Map))
 	p.threads.free = o.Settings.number("num.io.threads")
 	if own.Stalled != nil {
@@ -279,6 +283,15 @@ func slow[R kmsg.Request](f func(*Listener, context.Context, R) (kmsg.Response, 
 	answer := quick(f)
 	return func(l *Listener, ctx context.Context, r *wire.Request) error {
 		return l.background(ctx, r, func(ctx context.Context) error { return answer(l, ctx, r) })
+	}
+}
+
+// slowFor is like slow for a method that needs the client's id.
+func slowFor[R kmsg.Request](f func(l *Listener, ctx context.Context, clientID string, req R) (kmsg.Response, error)) handler {
+	return func(l *Listener, ctx context.Context, r *wire.Request) error {
+		return slow(func(l *Listener, ctx context.Context, req R) (kmsg.Response, error) {
+			return f(l, ctx, r.ClientID, req)
+		})(l, ctx, r)
 	}
 }
 

@@ -39,7 +39,11 @@ func (l *Listener) produce(r *wire.Request, req *kmsg.ProduceRequest) {
 			}
 			return
 		}
-		replyLater(r, func() kmsg.Response { return l.producedAnswer(req, rows, results) })
+		replyLater(r, func() kmsg.Response {
+			settle(rows, results)
+			l.explainProduce(r.ClientID, rows)
+			return l.producedAnswer(req, rows)
+		})
 	}
 	if len(ask.Rows) == 0 {
 		answer(nil)
@@ -183,8 +187,7 @@ func refusedAny(rows []producedRow, results []brokers.ProduceResult) bool {
 	return false
 }
 
-func (l *Listener) producedAnswer(req *kmsg.ProduceRequest, rows []producedRow, results []brokers.ProduceResult) kmsg.Response {
-	settle(rows, results)
+func (l *Listener) producedAnswer(req *kmsg.ProduceRequest, rows []producedRow) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.ProduceResponse)
 	hints := leaderHints{l: l}
 	for i := range req.Topics {

@@ -14,9 +14,9 @@ import (
 )
 
 // initProducerID assigns an id to an idempotent producer, and leaves a transactional one to its coordinator.
-func (l *Listener) initProducerID(ctx context.Context, req *kmsg.InitProducerIDRequest) (kmsg.Response, error) {
+func (l *Listener) initProducerID(ctx context.Context, clientID string, req *kmsg.InitProducerIDRequest) (kmsg.Response, error) {
 	if req.TransactionalID != nil {
-		return l.initTransactions(ctx, req)
+		return l.initTransactions(ctx, clientID, req)
 	}
 	id, code := l.nextProducerID(ctx)
 	if code != kafka.NoError {

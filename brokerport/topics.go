@@ -75,7 +75,7 @@ func (s Settings) ForBrokers(n int) Settings {
 
 // createTopic creates a topic and returns the code for the client: LEADER_NOT_AVAILABLE if it
 // now exists but is not yet in the cache. client is nil for a topic that the broker itself needs.
-func (p *Port) createTopic(ctx context.Context, name string, client *wire.Request) kafka.ErrorCode {
+func (p *Port) createTopic(ctx context.Context, name, clientID string, client *wire.Request) kafka.ErrorCode {
 	t := p.settings.topicToCreate(name)
 	if p.replicates && name != groups.Topic && name != kafka.TransactionTopic {
 		t.ReplicationFactor = int16(max(1, min(3, len(p.node.Metadata().Brokers()))))
@@ -95,6 +95,9 @@ func (p *Port) createTopic(ctx context.Context, name string, client *wire.Reques
 		return kafka.LeaderNotAvailable
 	case kafka.TopicAlreadyExists:
 		return kafka.LeaderNotAvailable
+	case kafka.InvalidReplicationFactor:
+		p.explainTooFewBrokers(clientID, name, t.ReplicationFactor)
+		return code
 	}
 	if ctx.Err() == nil {
 		p.log.WithFields(logrus.Fields{"topic": name, "error": err}).Warn("a topic that a client asked for was not created")

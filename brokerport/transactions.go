@@ -63,7 +63,7 @@ func (l *Listener) listTransactions(ctx context.Context, r *wire.Request) error 
 
 // initTransactions answers an InitProducerId with a transactional id. It gets a producer id only if
 // the coordinator asks for one, since that may take the controller.
-func (l *Listener) initTransactions(ctx context.Context, req *kmsg.InitProducerIDRequest) (kmsg.Response, error) {
+func (l *Listener) initTransactions(ctx context.Context, clientID string, req *kmsg.InitProducerIDRequest) (kmsg.Response, error) {
 	if l.coordinator == nil {
 		return refusedInit(req, kafka.NotCoordinator), nil
 	}
@@ -76,6 +76,7 @@ func (l *Listener) initTransactions(ctx context.Context, req *kmsg.InitProducerI
 			return nil, ctx.Err()
 		case resp := <-answers:
 			if resp != nil {
+				l.explainInit(clientID, req, resp.(*kmsg.InitProducerIDResponse))
 				return resp, nil
 			}
 		}

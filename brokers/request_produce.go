@@ -66,6 +66,8 @@ func (e Produce) apply(b *Broker, now time.Time) {
 				results[i].Reason = row.reason
 			} else if code == kafka.NotEnoughReplicas && (r.Acks != AcksAll || len(p.isr.isr) >= b.minISR(p)) {
 				results[i].Reason = memoryFull
+			} else if code == kafka.NotEnoughReplicas && len(p.assignment.Replicas) < b.minISR(p) {
+				results[i].Reason = "acks=all cannot succeed, since min.insync.replicas exceeds the replication factor; lower it, or add replicas"
 			}
 			continue
 		}

@@ -3,6 +3,7 @@ package wire
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -22,15 +23,29 @@ func newest(key int16) int16 {
 }
 
 // serves reports whether a request is answered. ApiVersions is, however new its version.
-func (s *Server) serves(key, version int16) bool {
-	served, ok := s.table[key]
+func (p *peer) serves(key, version int16) bool {
+	served, ok := p.offers(key)
 	return ok && version >= served.Min && (version <= served.Max || key == keyAPIVersions)
+}
+
+// offers returns the versions of a request that this client may send.
+//
+// librdkafka knows only version 1 of ConsumerGroupHeartbeat. If it is offered version 0 alone, as by
+// Kafka 3.9, a consumer with group.protocol=consumer sends nothing and reports nothing. So it is offered
+// version 1 too, and both sides learn of the refusal. Other clients would take that for Kafka 4.
+func (p *peer) offers(key int16) (kafka.VersionRange, bool) {
+	served, ok := p.s.table[key]
+	if p.librdkafka && p.s.refusesNewGroups && key == int16(kmsg.ConsumerGroupHeartbeat) {
+		served.Max = max(served.Max, 1)
+	}
+	return served, ok
 }
 
 // apiVersions answers ApiVersions by the rules clients count on
 // (spec/admin-api.md §8): a version newer than served is answered with a
 // v0 body, error 35 and the range of ApiVersions alone.
-func (s *Server) apiVersions(version int16, req kmsg.Request) *kmsg.ApiVersionsResponse {
+func (p *peer) apiVersions(version int16, req kmsg.Request) *kmsg.ApiVersionsResponse {
+	s := p.s
 	resp := kmsg.NewPtrApiVersionsResponse()
 	resp.Version = version
 	keys := slices.Sorted(maps.Keys(s.table))
@@ -41,11 +56,13 @@ func (s *Server) apiVersions(version int16, req kmsg.Request) *kmsg.ApiVersionsR
 		resp.ErrorCode = int16(kafka.InvalidRequest)
 		keys = nil
 	} else {
+		p.librdkafka = strings.Contains(q.ClientSoftwareName, "rdkafka") || strings.HasPrefix(q.ClientSoftwareName, "confluent-kafka-")
 		resp.FinalizedFeaturesEpoch = 0 // known, and no feature is final, on ZooKeeper (spec/admin-api.md §8)
 	}
 	for _, key := range keys {
 		k := kmsg.NewApiVersionsResponseApiKey()
-		k.ApiKey, k.MinVersion, k.MaxVersion = key, s.table[key].Min, s.table[key].Max
+		offered, _ := p.offers(key)
+		k.ApiKey, k.MinVersion, k.MaxVersion = key, offered.Min, offered.Max
 		resp.ApiKeys = append(resp.ApiKeys, k)
 	}
 	return resp

@@ -33,6 +33,7 @@ type peer struct {
 	watch    chan error // set while a goroutine waits for the client's next byte
 
 	mutedUntil time.Time // zero unless the last request went beyond a quota
+	librdkafka bool      // the client's ApiVersions has named that library or a binding of it
 }
 
 type header struct {
@@ -119,7 +120,7 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 	}
 	if h.key == keyAPIVersions {
 		r.addressBill()
-		return p.respond(ctx, h, r, r.charged(answer{kafka: p.s.apiVersions(h.version, r.Kafka)}, len(frame)))
+		return p.respond(ctx, h, r, r.charged(answer{kafka: p.apiVersions(h.version, r.Kafka)}, len(frame)))
 	}
 	if (h.key == keySASLHandshake || h.key == keySASLAuthenticate) && p.s.o.Security != nil {
 		return p.lateSASL(ctx, h, r.Kafka)
@@ -221,7 +222,7 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 		if looksLikeTLS(b) && p.encrypted == nil {
 			return nil, p.s.unexpectedTLS()
 		}
-		if size > limit && p.s.serves(key, version) {
+		if size > limit && p.serves(key, version) {
 			return nil, &clientError{"the request is too large", key, version,
 				fmt.Errorf("it has %d bytes, and this port takes at most %d: send fewer partitions or records in one request", size, limit)}
 		}
@@ -230,7 +231,7 @@ func (p *peer) read(ctx context.Context) ([]byte, error) {
 	if err := p.checkSession(key); err != nil {
 		return nil, err
 	}
-	if !p.s.serves(key, version) {
+	if !p.serves(key, version) {
 		return nil, &clientError{"the request is not served here", key, version, nil}
 	}
 	p.br.Discard(4)

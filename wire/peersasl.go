@@ -34,7 +34,7 @@ func (p *peer) awaitHandshake() error {
 		case h.key == keySASLHandshake:
 			return p.login(h, req.(*kmsg.SASLHandshakeRequest).Mechanism)
 		}
-		resp := p.s.apiVersions(h.version, req)
+		resp := p.apiVersions(h.version, req)
 		if resp.ErrorCode == 0 {
 			expected = expected[:1]
 		}
@@ -166,7 +166,7 @@ func (p *peer) readExpected(keys ...int16) (header, kmsg.Request, error) {
 		return h, nil, mistake("not a Kafka request", d.err)
 	case !slices.Contains(keys, h.key):
 		return h, nil, nil
-	case !p.s.serves(h.key, h.version):
+	case !p.serves(h.key, h.version):
 		return h, nil, &clientError{"the request is not served here", h.key, h.version, nil}
 	}
 	var r Request

@@ -122,6 +122,8 @@ type Server struct {
 	frozen  func() <-chan struct{}
 	wg      sync.WaitGroup
 
+	refusesNewGroups bool
+
 	mu     sync.Mutex
 	conns  map[net.Conn]struct{}
 	closed bool
@@ -133,7 +135,8 @@ type Server struct {
 func Serve(ln net.Listener, h Handler, o ServerOptions) *Server {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Server{o: o.withDefaults(), handler: h, ln: ln, cancel: cancel, conns: map[net.Conn]struct{}{}, table: map[int16]kafka.VersionRange{}}
-	s.closing, s.frozen = ctx.Done(), private.Open(&o.Private).Frozen
+	own := private.Open(&o.Private)
+	s.closing, s.frozen, s.refusesNewGroups = ctx.Done(), own.Frozen, own.RefusesNewGroups
 	for _, v := range o.Table {
 		if v.Max = min(v.Max, newest(v.Key)); v.Min <= v.Max {
 			s.table[v.Key] = v.VersionRange

@@ -45,7 +45,8 @@ var byName = map[string]struct{ subject, words string }{
 	eventlog.AnnouncementEvent:           {"isr", "a leader announced its ISR changes"},
 	FaultEvent:                           {"fault", "a fault was injected"},
 	GroupEvent:                           {"group", "a consumer group changed"},
+	RefusalEvent:                         {"problem", "a client was refused"},
 }
 
-// Subject returns what the event is about: controller, broker, topic, reassignment, leader, isr, fault, group or "".
+// Subject returns what the event is about: controller, broker, topic, reassignment, leader, isr, fault, group, problem or "".
 func (e *Event) Subject() string { return byName[e.Name].subject }

@@ -12,13 +12,14 @@ import (
 
 // Names of the events that emulated brokers note as a sentence, which is in Because.
 const (
-	FaultEvent = "Fault"       // a fault was injected, or has hit
-	GroupEvent = "GroupChange" // a consumer group began or ended a rebalance
+	FaultEvent   = "Fault"         // a fault was injected, or has hit
+	GroupEvent   = "GroupChange"   // a consumer group began or ended a rebalance
+	RefusalEvent = "ClientRefused" // a client asked for something that no retry will get
 )
 
-// IsNote reports whether the event is a FaultEvent, a GroupEvent or a leader's announcement.
+// IsNote reports whether the event is one of those, or a leader's announcement.
 func (e *Event) IsNote() bool {
-	return e.Name == FaultEvent || e.Name == GroupEvent || e.Name == eventlog.AnnouncementEvent
+	return e.Name == FaultEvent || e.Name == GroupEvent || e.Name == RefusalEvent || e.Name == eventlog.AnnouncementEvent
 }
 
 func announcementEvent(a *eventlog.Announcement, source string) Event {
@@ -35,7 +36,7 @@ func AnnouncementText(leader kafka.BrokerID, changes int, by isrnotify.Rule) str
 	return fmt.Sprintf("broker %d announced %s (%s)", leader, humanize.Counted(changes, "ISR change"), cause)
 }
 
-// Note adds a FaultEvent or a GroupEvent that concerns the given brokers.
+// Note adds a FaultEvent, GroupEvent or RefusalEvent that concerns the given brokers.
 func (r *Ring) Note(name, sentence string, brokers ...kafka.BrokerID) {
 	e := Event{Source: FromAdmin, Time: time.Now(), Name: name, Controller: unknown, Because: sentence, Brokers: brokers}
 	r.store(&Kept{event: e, worded: true})

@@ -186,7 +186,7 @@ func (e *brokerNode) serve() error {
 	o := brokerport.Options{Node: e.node, Settings: e.settingsInForce(), Store: e, TopicID: RandomTopicID, ToController: e.link,
 		Authorizer: e.access.authorizer, Quorum: &e.quorum, ClusterID: e.clusterID, Controller: e.candidate.port(), Unpacking: e.unpacking, Log: e.log}
 	own := private.Open(&o.Private)
-	own.Faults, own.OffersRelease = e.requestFaults, e.plan.offersRelease
+	own.Faults, own.Refusals, own.OffersRelease = e.requestFaults, &e.notes.refusals, e.plan.offersRelease
 	own.HasProducerIDs, own.ReplicatesAutoTopics = e.plan.hasProducerIDs, e.plan.replicatesAutoTopics
 	own.SpareBrokers = spareBrokers(e.notes.cluster)
 	own.Connected, own.LastConfigs, own.Stalled = e.connected, &e.lastConfigs, &e.stalled
@@ -412,7 +412,8 @@ func (e *brokerNode) Listen(open bool) error {
 			Security: e.access.listeners[name].OrPlaintext(), EnvelopePrincipals: trustsEnvelopes(e.access.security, name),
 			OpenEnvelopes:  e.plan.Migration != nil && e.candidate != nil, // real brokers in migration mode forward to any controller
 			MaxConnections: e.plan.Settings.MaxConnections(), Limits: e.limits, Log: e.log}
-		private.Open(&o.Private).Frozen = e.untilThaw
+		own := private.Open(&o.Private)
+		own.Frozen, own.RefusesNewGroups = e.untilThaw, true
 		e.open = append(e.open, openPort{ln, wire.Serve(ln, e.port.Listener(name), o)})
 	}
 	return nil

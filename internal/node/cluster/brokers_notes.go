@@ -7,13 +7,14 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
+	"github.com/zkcontroller/zkcontroller/internal/admin/refusal"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// notes passes the faults and rebalances of a process to its ring and its Narrator.
+// notes passes the faults, rebalances and refusals of a process to its ring and its Narrator.
 //
 // A fault must come before its effects, but only if it is accepted. A broker reports a fault when it
 // accepts it, which is too late if the controller has first moved out of its way, and an operation on the
@@ -23,6 +24,8 @@ type notes struct {
 	ring    *timeline.Ring   // may be nil
 	cluster *Cluster         // may be nil
 	file    *eventlog.Writer // may be nil; it gets only the announcements
+
+	refusals refusal.Reports
 
 	mu       sync.Mutex
 	expected []*expectedFault
@@ -36,6 +39,7 @@ type expectedFault struct {
 
 func newNotes(ring *timeline.Ring, c *Cluster) *notes {
 	n := &notes{ring: ring, cluster: c}
+	n.refusals.Note = func(by kafka.BrokerID, sentence string) { n.add(timeline.RefusalEvent, sentence, by) }
 	if ring != nil && c != nil { // only in a Cluster does anything react before the broker
 		ring.Before(n.flush)
 	}
@@ -55,7 +59,7 @@ func (n *notes) put(event, sentence string, ids ...kafka.BrokerID) {
 	}
 }
 
-// add notes a timeline.FaultEvent or a timeline.GroupEvent.
+// add notes a timeline.FaultEvent, GroupEvent or RefusalEvent.
 func (n *notes) add(event, sentence string, ids ...kafka.BrokerID) {
 	n.flush()
 	n.mu.Lock()
