@@ -157,7 +157,7 @@ clients: build ## producers and consumers of five languages, and two clients' ow
 	scripts/judges.sh full kgo kafkapython
 
 .PHONY: client-bugs
-client-bugs: build ## public bugs of five clients: the old release must fail and the fixed one pass; ONLY picks some
+client-bugs: build ## public bugs of six clients: the old release must fail and the fixed one pass; ONLY picks some
 	examples/client-bugs/run.sh '$(ONLY)'
 
 .PHONY: transactions

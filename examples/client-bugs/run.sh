@@ -20,6 +20,7 @@ rolling_restart      @platformatic/kafka 1.33.2 2.2.3  commit after the restart 
 new_address          kafkajs             1.10.0 1.11.0 send after the move: .*ECONNREFUSED the old address
 NewController        sarama              1.25.0 1.26.1 under the new controller: .*not the correct controller
 IdempotentOutage     sarama              1.26.1 1.27.0 after the outage: .*out of order sequence number
+CompactedBatch       kafka-go            0.4.25 0.4.28 read after the offsets .0 1.: context deadline exceeded
 '
 
 # install CLIENT VERSION fills the current folder.
@@ -33,7 +34,8 @@ install() {
     mvn -q -B -f "$here/java/pom.xml" -Dkafka.version="$2" -DoutputDirectory="$PWD" \
       org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies
     ;;
-  sarama) cp "$here"/sarama/go.{mod,sum} . && $go get "github.com/Shopify/sarama@v$2" ;;
+  sarama) cp "$here"/go/go.{mod,sum} . && $go get "github.com/Shopify/sarama@v$2" ;;
+  kafka-go) cp "$here"/go/go.{mod,sum} . && $go get "github.com/segmentio/kafka-go@v$2" ;;
   *) npm install --prefix . --no-audit --no-fund --ignore-scripts "$1@$2" ;;
   esac
 }
@@ -53,7 +55,7 @@ run_test() {
       javac -cp './*' -sourcepath "$root/wrappers/java/src/main/java" -d classes "$here/java/$2Test.java" &&
       java -cp 'classes:./*' org.junit.platform.console.ConsoleLauncher execute --disable-ansi-colors --fail-if-no-tests -c "$2Test"
     ;;
-  sarama) cp "$here"/sarama/*.go . && $go test -mod=mod -count=1 -timeout 2m -v -run "^Test$2\$" ;;
+  sarama | kafka-go) rm -f ./*.go && cp "$here"/go/{fixture_test,"$1"_*}.go . && $go test -mod=mod -count=1 -timeout 2m -v -run "^Test$2\$" ;;
   *) cp "$here"/node/*.mjs . && node --test --test-force-exit --test-timeout 120000 "$2.mjs" ;;
   esac
 }

@@ -1,4 +1,4 @@
-package sarama_test
+package bugs_test
 
 import (
 	"testing"

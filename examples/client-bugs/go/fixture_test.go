@@ -1,4 +1,4 @@
-package sarama_test
+package bugs_test
 
 import (
 	"encoding/json"
@@ -10,7 +10,7 @@ import (
 )
 
 // A cluster is a child process, as docs/fixtures.md describes. A Go test could also use zktest, but these
-// old releases of sarama should not share a module with it.
+// old releases of clients should not share a module with it.
 type cluster struct {
 	t       *testing.T
 	Servers string `json:"bootstrap_servers"`

@@ -1,8 +1,11 @@
-module github.com/zkcontroller/zkcontroller/examples/client-bugs/sarama
+module github.com/zkcontroller/zkcontroller/examples/client-bugs/go
 
 go 1.26.0
 
-require github.com/Shopify/sarama v1.27.0
+require (
+	github.com/Shopify/sarama v1.27.0
+	github.com/segmentio/kafka-go v0.4.28
+)
 
 require (
 	github.com/davecgh/go-spew v1.1.1 // indirect
@@ -13,7 +16,7 @@ require (
 	github.com/hashicorp/go-uuid v1.0.2 // indirect
 	github.com/jcmturner/gofork v1.0.0 // indirect
 	github.com/klauspost/compress v1.10.10 // indirect
-	github.com/pierrec/lz4 v2.5.2+incompatible // indirect
+	github.com/pierrec/lz4 v2.6.0+incompatible // indirect
 	github.com/rcrowley/go-metrics v0.0.0-20200313005456-10cdbea86bc0 // indirect
 	golang.org/x/crypto v0.0.0-20200510223506-06a226fb4e37 // indirect
 	golang.org/x/net v0.0.0-20200528225125-3c3fba18258b // indirect
