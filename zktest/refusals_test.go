@@ -51,6 +51,8 @@ func TestRefusalsForGoodWarnOnce(t *testing.T) {
 		}, `partition.assignment.strategy`},
 		"a long transaction": {"3.9", send(&kmsg.InitProducerIDRequest{TransactionalID: new("id"), TransactionTimeoutMillis: 1 << 30, ProducerID: -1, ProducerEpoch: -1}),
 			`transaction.timeout.ms of 1073741824 is outside 1 to 900000`},
+		"too few brokers": {"3.9", send(&kmsg.MetadataRequest{AllowAutoTopicCreation: true, Topics: []kmsg.MetadataRequestTopic{{Topic: new("new")}}}),
+			`topic new, .* fewer than 4 live brokers.*default.replication.factor`},
 		"an injected error": {"3.9", func(ctx context.Context, t *testing.T, c *zktest.Cluster, client func(...kgo.Opt) *kgo.Client) {
 			check(t, c.FailRequests(zktest.Requests{API: "JoinGroup", Times: 1}, "INVALID_SESSION_TIMEOUT"))
 			send(join("range", 10_000))(ctx, t, c, client)
@@ -82,7 +84,7 @@ func TestRefusalsForGoodWarnOnce(t *testing.T) {
 						t.Errorf("the warnings are %q, want %q", lines, tc.want)
 					}
 				}
-			}, zktest.Release(tc.release), zktest.Topic("one", 1, 1), zktest.Log(log))
+			}, zktest.Release(tc.release), zktest.Topic("one", 1, 1), zktest.Set("default.replication.factor", "4"), zktest.Log(log))
 		})
 	}
 }
