@@ -12,7 +12,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/filelock"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
@@ -86,8 +85,8 @@ func needArgs(what string) cobra.PositionalArgs {
 
 // recoverInput holds the flags that build and check share.
 type recoverInput struct {
-	backup            string
-	ignore, disregard []string
+	backup                     string
+	ignore, disregard, answers []string
 }
 
 func (in *recoverInput) addFlags(cmd *cobra.Command, backupUsage string) {
@@ -95,6 +94,7 @@ func (in *recoverInput) addFlags(cmd *cobra.Command, backupUsage string) {
 	cmd.Flags().StringVar(&in.backup, "backup", "", backupUsage)
 	cmd.Flags().StringArrayVar(&in.ignore, "ignore", nil, "leave out `REPLICAS`, given as TOPIC[:PARTITION][@BROKER]; may be repeated")
 	cmd.Flags().StringArrayVar(&in.disregard, "disregard", nil, "go on despite unknown files or folders of this `NAME`; may be repeated")
+	cmd.Flags().StringArrayVar(&in.answers, "answer", nil, "take the choice of this `NAME`, which a question has printed; may be repeated")
 }
 
 func (in *recoverInput) open(cmd *cobra.Command, files []string) (d *recovery.Disks, b *recovery.Backup, err error) {
@@ -102,6 +102,7 @@ func (in *recoverInput) open(cmd *cobra.Command, files []string) (d *recovery.Di
 		return nil, nil, cmdutil.UsageError("--backup is empty; name an old ZooKeeper data folder or a snapshot")
 	}
 	if d, err = recovery.Open(files, in.ignore); err == nil {
+		d.Answer(in.answers)
 		err = d.Disregard(in.disregard)
 	}
 	if err != nil || in.backup == "" {
@@ -110,41 +111,6 @@ func (in *recoverInput) open(cmd *cobra.Command, files []string) (d *recovery.Di
 	defer cmdutil.ShowProgress(cmd.ErrOrStderr(), "reading "+in.backup)()
 	b, err = recovery.OpenBackup(cmd.Context(), in.backup, d)
 	return d, b, err
-}
-
-// explainObstacles prints the choices that an Undecided offers, and returns the error to end with.
-func explainObstacles(w io.Writer, err error) error {
-	obstacles, ok := errors.AsType[recovery.Undecided](err)
-	if !ok {
-		return err
-	}
-	for i, o := range obstacles {
-		fmt.Fprint(w, report.Wrap(fmt.Sprintf("%d. ", i+1), "   ", o.Cause))
-		printCandidates(w, o)
-		for _, c := range o.Choices {
-			if len(c.Flags) == 0 {
-				fmt.Fprint(w, report.Wrap("   - ", "     ", c.When))
-				continue
-			}
-			fmt.Fprintf(w, "%s       %s\n", report.Wrap("   - ", "     ", c.When+", add"), strings.Join(slicesx.Map(c.Flags, report.Quote), " "))
-		}
-	}
-	return errkind.Refused.Errorf("nothing was written; decide each point above, and run the command again")
-}
-
-// printCandidates prints the replicas that an obstacle is about side by side.
-func printCandidates(w io.Writer, o recovery.Obstacle) {
-	if len(o.Candidates) == 0 {
-		return
-	}
-	var table strings.Builder
-	_ = cmdutil.PrintTable(&table, recovery.CandidateColumns, o.Candidates) // a Builder takes everything
-	for line := range strings.Lines(table.String()) {
-		fmt.Fprint(w, "     ", line)
-	}
-	for _, sentence := range o.Evidence {
-		fmt.Fprint(w, report.Wrap("   ", "   ", sentence))
-	}
 }
 
 // printCopies prints the commands that save what the brokers will destroy.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"path"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,7 +19,7 @@ import (
 func recoverBuildCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "build FILE... --zookeeper HOST:PORT/PATH", Short: "Make ZooKeeper's data from the scans of all brokers",
-		Long: `Makes the znodes of a cluster in which the newest replica of each partition leads, and lists what it knew, what it guessed and what is lost. If a scan seems to be missing or the scans contradict each other, it writes nothing and says which flag decides.
+		Long: `Makes the znodes of a cluster in which the newest replica of each partition leads, and lists what it knew, what it guessed and what is lost. If a scan seems to be missing, the scans contradict each other or something deleted could return, it writes nothing and asks. Each answer is one flag, and comes with its price.
 
 With the flag --zookeeper, it asks and then writes them into a path of a running ZooKeeper that has no cluster. If that is cut short, no broker can start; run it again. With --data-dir, it makes a data folder that replaces all of ZooKeeper's data.`,
 		Example: `  zkcontroller recover build broker-*.json --acls acls.txt --zookeeper zk/kafka
@@ -27,7 +28,7 @@ With the flag --zookeeper, it asks and then writes them into a path of a running
 	}
 	var in recoverInput
 	var out recovery.Output
-	in.addFlags(cmd, "take settings, ACLs, quotas and users from this old ZooKeeper data `FOLDER`")
+	in.addFlags(cmd, "take settings, ACLs, quotas, users and evidence about old folders from this old ZooKeeper data `FOLDER`")
 	f, format := cmd.Flags(), cmdutil.FormatFlag(cmd)
 	f.StringVar(&out.DataDir, "data-dir", "", "the `FOLDER` to make; it must be new or empty")
 	f.StringVar(&out.Snapshot, "save", "", "write a snapshot `FILE` for doctor and rehearse")
@@ -38,6 +39,7 @@ With the flag --zookeeper, it asks and then writes them into a path of a running
 	var live liveOutput
 	live.addFlags(cmd)
 	gone := f.String("gone", "", "the `IDS` of scanned brokers that will not start again; they get no replicas")
+	counts := f.StringArray("partitions", nil, "give a topic so many partitions, as `TOPIC=N`; those on no disk start empty; may be repeated")
 	settings := retentionFlags(cmd, "whether the brokers have tiered storage, `on|off`, if the scans leave it open")
 	cmd.RunE = func(cmd *cobra.Command, files []string) (err error) {
 		var o recovery.Options
@@ -50,6 +52,9 @@ With the flag --zookeeper, it asks and then writes them into a path of a running
 			if o.Brokers, err = cmdutil.ParseBrokers(*all); err != nil {
 				return cmdutil.UsageError("--brokers %q: give different ids, such as 1,2,3", *all)
 			}
+		}
+		if o.Partitions, err = parsePartitionCounts(*counts); err != nil {
+			return err
 		}
 		if o.Live, err = live.choose(cmd, out); err != nil {
 			return err
@@ -82,7 +87,7 @@ With the flag --zookeeper, it asks and then writes them into a path of a running
 		o.Backup, o.Settings = backup, settings()
 		result, err := recovery.Build(disks, o)
 		if err != nil {
-			return explainObstacles(cmd.ErrOrStderr(), err)
+			return explainObstacles(cmd, *format, err)
 		}
 		if o.Live {
 			return live.write(cmd, *format, result)
@@ -101,6 +106,19 @@ With the flag --zookeeper, it asks and then writes them into a path of a running
 		})
 	}
 	return cmd
+}
+
+func parsePartitionCounts(values []string) (map[string]int32, error) {
+	counts := map[string]int32{}
+	for _, value := range values {
+		topic, number, _ := strings.Cut(value, "=")
+		n, err := strconv.ParseInt(number, 10, 32)
+		if err != nil || n < 1 || topic == "" || counts[topic] != 0 {
+			return nil, cmdutil.UsageError("--partitions %q: name each topic once, with its number of partitions, such as orders=6", value)
+		}
+		counts[topic] = int32(n)
+	}
+	return counts, nil
 }
 
 // printAccount prints all that the operator must know before the write, whatever the output.

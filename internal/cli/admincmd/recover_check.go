@@ -31,7 +31,7 @@ func recoverCheckCommand() *cobra.Command {
 		}
 		c, err := recovery.Check(disks, backup)
 		if err != nil {
-			return explainObstacles(cmd.ErrOrStderr(), err)
+			return explainObstacles(cmd, *format, err)
 		}
 		exit := report.OK
 		if len(c.Losses)+len(c.Problems) > 0 {

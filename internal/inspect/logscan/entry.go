@@ -20,6 +20,8 @@ type entry struct {
 	epoch          int32 // -1 in the old formats
 	time           int64 // 0 if it has none
 	producerID     int64
+	baseOffset     int64 // -1 in the old formats
+	rewritten      bool  // by the log cleaner
 }
 
 // Byte positions in all formats, in v0 and v1, and in v2.
@@ -29,6 +31,9 @@ const (
 	smallestMessage              = 26
 	checksumAt, checksumEnd      = 17, 21
 )
+
+// deleteHorizonBit is the attribute with which the log cleaner marks tombstones and markers for removal.
+const deleteHorizonBit = 0x40
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -42,7 +47,7 @@ func readHeader(f *os.File, position, limit int64) (e entry, valid bool, err err
 	if _, err := f.ReadAt(head, position); err != nil {
 		return e, false, err
 	}
-	e = entry{position: position, size: lengthEnd + int64(binary.BigEndian.Uint32(head[lengthAt:])), magic: head[magicAt], epoch: -1, producerID: commitlog.NoProducer}
+	e = entry{position: position, size: lengthEnd + int64(binary.BigEndian.Uint32(head[lengthAt:])), magic: head[magicAt], epoch: -1, producerID: commitlog.NoProducer, baseOffset: -1}
 	switch {
 	case e.size < smallestMessage || e.size > limit-position || e.magic > 2 || e.magic == 2 && e.size < commitlog.HeaderSize:
 		return entry{}, false, nil
@@ -59,6 +64,7 @@ func readHeader(f *os.File, position, limit int64) (e entry, valid bool, err err
 	}
 	e.lastOffset, e.checksum = b.LastOffset(), binary.BigEndian.Uint32(head[checksumAt:])
 	e.epoch, e.time, e.producerID = max(b.LeaderEpoch(), -1), max(b.MaxTimestamp(), 0), b.ProducerID()
+	e.baseOffset, e.rewritten = b.BaseOffset(), b.Count() <= b.LastOffsetDelta() || b.Attributes()&deleteHorizonBit != 0
 	return e, true, nil
 }
 

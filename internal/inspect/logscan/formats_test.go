@@ -26,7 +26,7 @@ func TestEntriesWithoutOptionalParts(t *testing.T) {
 	for name, entry := range map[string]string{"a batch without records": string(emptied), "a message without key and value": string(bare) + body} {
 		for after, end := range map[string]int64{"": 2, batch(2, 1, "c"): 3} {
 			r := only(t, files{file(0, "log"): batch(0, 1, "a") + entry + after}.write(t, t.TempDir()), Options{})
-			if r.End != end || len(r.LastBatches) != int(end) || r.Damage != "" {
+			if r.End != end || len(r.LastBatches) != int(end-r.Cleaned) || r.Damage != "" {
 				t.Errorf("%s, want the end %d: %+v", name, end, r)
 			}
 		}

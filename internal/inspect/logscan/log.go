@@ -18,8 +18,8 @@ import (
 
 // checkpoints has what the log directory's checkpoints say of one log.
 type checkpoints struct {
-	flushed, cleaned int64 // the offsets below them
-	hasStart         bool
+	flushed  int64 // the offsets below it
+	hasStart bool
 }
 
 // readLog fills in r from its folder.
@@ -30,6 +30,7 @@ func (s *scanner) readLog(dir string, r *Replica, c checkpoints) error {
 	}
 	var segments []segment
 	var producers string
+	var created int64 // of the last empty segment
 	for _, e := range entries {
 		number, suffix, _ := strings.Cut(e.Name(), ".")
 		base, err := strconv.ParseInt(number, 10, 64)
@@ -45,10 +46,16 @@ func (s *scanner) readLog(dir string, r *Replica, c checkpoints) error {
 				return err
 			}
 			segments, r.Bytes = append(segments, segment{path, base, info.Size()}), r.Bytes+info.Size()
+			if modified := info.ModTime().UnixMilli(); info.Size() > 0 {
+				r.Modified = max(r.Modified, modified)
+			} else {
+				created = modified
+			}
 		case suffix == "snapshot":
 			producers = filepath.Join(dir, e.Name())
 		}
 	}
+	r.Modified, s.LastActive = cmp.Or(r.Modified, created), max(s.LastActive, r.Modified, created)
 	if err := cmp.Or(readTopicID(dir, r), readEpochs(dir, r), s.readProducers(producers, r)); err != nil {
 		return err
 	}
@@ -58,6 +65,7 @@ func (s *scanner) readLog(dir string, r *Replica, c checkpoints) error {
 		}
 	}
 	r.End = max(r.End, r.Start)
+	r.Cleaned = max(min(r.Cleaned, r.End), 0)
 	if r.End > max(c.flushed, r.Start) && !s.Verify {
 		s.Unverified++
 	}
@@ -70,6 +78,7 @@ func (s *scanner) readLog(dir string, r *Replica, c checkpoints) error {
 // readSegments finds the ends of a log.
 func (s *scanner) readSegments(segments []segment, r *Replica, c checkpoints) error {
 	r.StartNotRaised = c.hasStart && r.Start <= segments[0].base
+	r.StartRaised = r.Start > segments[0].base
 	r.Start = max(r.Start, segments[0].base)
 	from := len(segments) - 1
 	for s.Verify && from > 0 && segments[from].base > c.flushed {
@@ -109,14 +118,17 @@ func (s *scanner) readSegments(segments []segment, r *Replica, c checkpoints) er
 		return err
 	}
 	first, ok, err := s.readFirst(segments[0], r)
-	if ok && first.lastOffset >= c.cleaned {
+	if shown := t.cleaned(first, segments[0].base, r.Compacted); shown > r.Cleaned {
+		r.Cleaned, r.Compacted = shown, true
+	}
+	if ok && first.lastOffset >= r.Cleaned {
 		r.FirstBatch = &Batch{first.lastOffset, first.checksum}
 	}
 	highest := first.epoch
 	for _, e := range t.last {
 		r.LastEpoch, r.LastTime = e.epoch, e.time
 		r.EpochFell, highest = r.EpochFell || 0 <= e.epoch && e.epoch < highest, max(highest, e.epoch)
-		if e.lastOffset >= c.cleaned {
+		if e.lastOffset >= r.Cleaned {
 			r.LastBatches = append(r.LastBatches, Batch{e.lastOffset, e.checksum})
 		}
 	}

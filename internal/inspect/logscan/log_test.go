@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 )
@@ -98,6 +99,48 @@ func TestLastBatches(t *testing.T) {
 	}
 }
 
+func TestSignsOfCompaction(t *testing.T) {
+	run := func(from, to int64) (batches string) {
+		for offset := from; offset < to; offset++ {
+			batches += batch(offset, 1, "a")
+		}
+		return batches
+	}
+	for name, test := range map[string]struct {
+		files files
+		want  int64
+	}{
+		"none":                         {files{file(0, "log"): run(0, 50)}, 0},
+		"a checkpoint":                 {files{file(0, "log"): run(3, 50), cleanerFile: checkpoint(9)}, 9},
+		"a checkpoint of a longer log": {files{file(0, "log"): run(0, 5), cleanerFile: checkpoint(9)}, 5},
+		"a gap among the last batches": {files{file(0, "log"): run(0, 5) + run(20, 25), cleanerFile: checkpoint(3)}, 20},
+		"a gap before the first batch": {files{file(0, "log"): run(3, 50)}, 50 - lastBatches},
+	} {
+		r := only(t, test.files.write(t, t.TempDir()), Options{})
+		if r.Cleaned != test.want || r.Compacted != (test.want > 0) || len(r.LastBatches) > 0 && r.LastBatches[0].Offset < test.want {
+			t.Errorf("%s: want %d, got %+v", name, test.want, r)
+		}
+	}
+}
+
+func TestTimesOfFiles(t *testing.T) {
+	for _, test := range []struct {
+		marks    string
+		savedAt  time.Duration
+		unlisted bool
+	}{{checkpoint(1), time.Hour, false}, {"0\n1\nu 0 1\n", time.Hour, true}, {"0\n1\nu 0 1\n", -time.Hour, false}, {"malformed", time.Hour, false}} {
+		dir := files{file(0, "log"): batch(0, 1, "a"), file(1, "log"): "", commitlog.HighWatermarkFile: test.marks}.write(t, t.TempDir())
+		for name, after := range map[string]time.Duration{file(0, "log"): 0, file(1, "log"): time.Minute, commitlog.HighWatermarkFile: test.savedAt} {
+			must(t, os.Chtimes(filepath.Join(dir, name), noon, noon.Add(after)))
+		}
+		s, err := Read(t.Context(), []string{dir}, Options{})
+		must(t, err)
+		if r := s.Replicas[0]; r.Modified != noon.UnixMilli() || r.Unlisted != test.unlisted || s.LastActive != noon.Add(max(time.Minute, test.savedAt)).UnixMilli() {
+			t.Errorf("%+v: %+v", test, s)
+		}
+	}
+}
+
 func TestSignsOfHistory(t *testing.T) {
 	log := files{file(5, "log"): batch(5, 3, "a") + batch(6, 0, "b"), commitlog.HighWatermarkFile: checkpoint(9)}
 	if r := only(t, log.write(t, t.TempDir()), Options{}); !r.EpochFell || r.HighWatermark != 7 || r.StartNotRaised {
@@ -105,7 +148,7 @@ func TestSignsOfHistory(t *testing.T) {
 	}
 	for start, want := range map[int64]bool{0: true, 5: true, 6: false} {
 		log[commitlog.LogStartOffsetFile] = checkpoint(start)
-		if r := only(t, log.write(t, t.TempDir()), Options{}); r.StartNotRaised != want || r.Start != max(start, 5) {
+		if r := only(t, log.write(t, t.TempDir()), Options{}); r.StartNotRaised != want || r.StartRaised == want || r.Start != max(start, 5) {
 			t.Errorf("the checkpoint has %d: %+v", start, r)
 		}
 	}

@@ -121,6 +121,8 @@ func (s *scanner) readDir(ctx context.Context, dir string, nth int) error {
 	if unreadable, ok := errors.AsType[*fs.PathError](errors.Join(err1, err2, err3, err4)); ok {
 		return unreadable
 	}
+	listed := modified(filepath.Join(dir, commitlog.HighWatermarkFile))
+	s.LastActive = max(s.LastActive, listed, modified(filepath.Join(dir, commitlog.RecoveryPointFile)), modified(filepath.Join(dir, commitlog.LogStartOffsetFile)))
 	for i, e := range entries {
 		if err := context.Cause(ctx); err != nil {
 			return err
@@ -148,13 +150,27 @@ func (s *scanner) readDir(ctx context.Context, dir string, nth int) error {
 			return fmt.Errorf("%s and %s both have a folder %s, with which no broker starts; move the outdated one out of the log directories", first, dir, tp)
 		}
 		s.found[tp] = dir
-		r := Replica{Topic: tp.Topic, Partition: tp.Partition, Start: starts[tp], LastEpoch: -1, Compacted: cleaned[tp] > 0, LogDir: nth}
+		r := Replica{Topic: tp.Topic, Partition: tp.Partition, Start: starts[tp], LastEpoch: -1, Compacted: cleaned[tp] > 0, Cleaned: cleaned[tp], LogDir: nth}
 		_, hasStart := starts[tp]
-		if err := s.readLog(path, &r, checkpoints{flushed[tp], cleaned[tp], hasStart}); err != nil {
+		if err := s.readLog(path, &r, checkpoints{flushed[tp], hasStart}); err != nil {
 			return err
 		}
-		r.HighWatermark = max(min(committed[tp], r.End), 0)
+		mark, hasMark := committed[tp]
+		r.HighWatermark = max(min(mark, r.End), 0)
+		r.Unlisted = !hasMark && len(committed) > 0 && r.Modified > 0 && listed > r.Modified+checkpointDelay.Milliseconds()
 		s.Replicas = append(s.Replicas, r)
 	}
 	return nil
+}
+
+// checkpointDelay allows for a log that began while the broker was writing a checkpoint.
+const checkpointDelay = time.Second
+
+// modified returns a file's time in milliseconds, or 0 if there is none.
+func modified(path string) int64 {
+	info, err := os.Stat(path)
+	if err != nil {
+		return 0
+	}
+	return info.ModTime().UnixMilli()
 }

@@ -51,13 +51,15 @@ func TestAgainstCommitLog(t *testing.T) {
 	})
 }
 
-// checkLastBatches requires that the scan lists the log's last batches, and enough of them.
+// checkLastBatches requires that the scan lists the log's last batches above the cleaned ones, and enough of them.
 func checkLastBatches(t *rapid.T, l *commitlog.Log, r Replica) {
 	read, err := l.Read(r.Start, 1<<30, r.End, true)
 	must(t, err)
 	var want []Batch
 	for b := range commitlog.Batches(bytes.Join(read, nil)) {
-		want = append(want, identify(string(b)))
+		if b.LastOffset() >= r.Cleaned {
+			want = append(want, identify(string(b)))
+		}
 	}
 	got := slices.DeleteFunc(slices.Clone(r.LastBatches), func(b Batch) bool { return b.Offset < r.Start })
 	if len(got) > len(want) || !slices.Equal(got, want[len(want)-len(got):]) || len(got) == 0 && len(want) > 0 {

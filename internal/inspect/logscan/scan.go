@@ -25,9 +25,16 @@ import (
 
 const formatVersion = 1
 
-// Revision counts the additions to the format. Scans without one lack high watermarks, checksums,
-// sizes, the host, the log directory of each folder, and the list of unknown files.
-const Revision = 2
+// Revisions count the additions to the format. In an earlier scan, the zero value of an added field
+// means that it is unknown.
+const (
+	// RevisionChecksums added high watermarks, checksums, sizes, the host, the log directory of each
+	// folder, and the list of unknown files.
+	RevisionChecksums = 2
+	// RevisionDeletions added LastActive, Modified, Cleaned, StartRaised and Unlisted.
+	RevisionDeletions = 3
+	Revision          = RevisionDeletions
+)
 
 // Scan describes all log directories of one broker. Its JSON form is the output of "recover scan".
 type Scan struct {
@@ -45,6 +52,8 @@ type Scan struct {
 	Unknown       []Unknown `json:"unknown,omitempty"`
 	// Unverified counts the replicas with records that were not flushed, unless Options.Verify was set.
 	Unverified int `json:"unverified,omitempty"`
+	// LastActive is when the broker last wrote a segment or a checkpoint, in milliseconds by its own clock.
+	LastActive int64 `json:"last_active,omitempty"`
 }
 
 // Replica describes one partition's folder.
@@ -79,6 +88,19 @@ type Replica struct {
 	// StartNotRaised says that log-start-offset-checkpoint has an offset that is not above the first
 	// segment's. Kafka writes such an entry only for a log with tiered storage.
 	StartNotRaised bool `json:"start_not_raised,omitempty"`
+
+	// Modified is when the broker last appended to the log, or else made its empty segment. Unlike
+	// LastTime, it is by the broker's clock. A copy that does not preserve file times makes it later.
+	Modified int64 `json:"modified,omitempty"`
+	// Cleaned is the offset below which the log cleaner may have removed records, here or on the broker
+	// from which they were fetched.
+	Cleaned int64 `json:"cleaned,omitempty"`
+	// StartRaised says that Start is above the first segment's offset. Retention removes whole segments,
+	// so this comes from DeleteRecords, or from a leader's start.
+	StartRaised bool `json:"start_raised,omitempty"`
+	// Unlisted says that the broker has saved high watermarks since Modified, but none for this log.
+	// Kafka saves them only for the replicas that a controller has assigned to it.
+	Unlisted bool `json:"unlisted,omitempty"`
 }
 
 // Batch identifies a batch, or a message of format v0 or v1, by its last offset and its checksum.
@@ -213,4 +235,6 @@ func (s *Scan) validate() error {
 	return nil
 }
 
-func (s *Scan) hasLogDir(i int) bool { return s.Revision < Revision || 0 <= i && i < len(s.LogDirs) }
+func (s *Scan) hasLogDir(i int) bool {
+	return s.Revision < RevisionChecksums || 0 <= i && i < len(s.LogDirs)
+}

@@ -92,6 +92,23 @@ func (t *tail) extend(segments []segment) error {
 	return nil
 }
 
+// cleaned returns the offset below which the batches that were read show the log cleaner's work, or 0.
+// A replica that has fetched a compacted log has no checkpoint of the cleaner, and neither has an
+// emulated broker. If only the first batch shows it, all up to the tail may be compacted.
+func (t *tail) cleaned(first entry, base int64, hasCheckpoint bool) (offset int64) {
+	if !hasCheckpoint && (first.rewritten || first.baseOffset > base) {
+		offset = max(t.last[0].baseOffset, 0)
+	}
+	for i, e := range t.last {
+		if e.rewritten {
+			offset = e.lastOffset + 1
+		} else if i > 0 && e.baseOffset > t.last[i-1].lastOffset+1 {
+			offset = e.baseOffset
+		}
+	}
+	return offset
+}
+
 // headersBefore returns the last batches before a position, or none if no batch ends there.
 func (seg segment) headersBefore(stop int64) (entries []entry, _ error) {
 	f, err := os.Open(seg.path)

@@ -120,16 +120,19 @@ func run(t *testing.T, seed uint64, seen *counts) {
 	h.checkpoint = time.Hour
 
 	o := &operator{history: h, scans: h.scan(dir, format)}
-	disks, result := o.build(in("backup"), seed%4 >= 2)
-	if seen.addHistory(h, format, o.causes); result == nil {
+	if seed%4 >= 2 {
+		o.backup = in("backup")
+	}
+	disks, result := o.build()
+	if seen.addHistory(h, format, o.causes()); result == nil {
 		return
 	}
 	_, err := recovery.Output{DataDir: in("rebuilt")}.Write(t.Context(), result, nil)
 	h.must(err)
 	before := h.onDisks()
-	h.forgetUnowed(before, o.ignore)
+	h.forgetUnowed(before, o.givenUp)
 
-	if h.wrongMove == "" && !h.remedied && format == current && o.ignore == nil && seed%3 == 0 {
+	if h.wrongMove == "" && !h.remedied && format == current && o.questions == nil && seed%3 == 0 {
 		backup, err := recovery.OpenBackup(t.Context(), in("backup"), disks)
 		h.must(err)
 		verdict, err := recovery.Check(disks, backup)
@@ -143,43 +146,7 @@ func run(t *testing.T, seed uint64, seen *counts) {
 
 	h.restart(in("rebuilt"), 31*time.Second) // compaction first runs after 15 s, and retention after 30 s
 	h.checkCopies(before, result.Copies)
-	h.checkRebuilt(o.ignore == nil && h.wrongMove == "", h.wrongMove == "" || format == current)
-}
-
-// operator says that no scan is missing, and takes the first choice that has flags until Build succeeds.
-type operator struct {
-	*history
-	scans, ignore, causes []string
-}
-
-func (o *operator) build(backup string, useBackup bool) (*recovery.Disks, *recovery.Result) {
-	for range 5 {
-		options := recovery.Options{Brokers: brokerIDs}
-		disks, err := recovery.Open(o.scans, o.ignore)
-		o.must(err)
-		if useBackup {
-			options.Backup, err = recovery.OpenBackup(o.t.Context(), backup, disks)
-			o.must(err)
-		}
-		result, err := recovery.Build(disks, options)
-		if err != nil && strings.Contains(err.Error(), "leaves no broker") { // the operator must move a folder by hand
-			return nil, nil
-		}
-		var obstacles recovery.Undecided
-		if !errors.As(err, &obstacles) {
-			o.must(err)
-			o.tell("rebuilt: %+v", result.Partitions)
-			return disks, result
-		}
-		for _, obstacle := range obstacles {
-			flags := obstacle.Choices[slices.IndexFunc(obstacle.Choices, func(c recovery.Choice) bool { return len(c.Flags) > 0 })].Flags
-			o.tell("%s %s: %v", obstacle.Cause, obstacle.Evidence, flags)
-			o.ignore = append(o.ignore, slices.DeleteFunc(slices.Clone(flags), func(word string) bool { return word == "--ignore" })...)
-			o.causes = append(o.causes, append(obstacle.Evidence, obstacle.Cause)[0])
-		}
-	}
-	o.t.Fatal("the choices lead nowhere")
-	return nil, nil
+	h.checkRebuilt(o.givenUp == nil && h.wrongMove == "", h.wrongMove == "" || format == current)
 }
 
 // forgetUnowed takes from the acknowledged records those that the operator has decided against, and
@@ -188,7 +155,7 @@ func (h *history) forgetUnowed(disks map[folder]map[string]bool, ignore []string
 	scanned := map[string]bool{}
 	for f, values := range disks {
 		maps.Copy(scanned, values)
-		ignored := slices.Contains(ignore, fmt.Sprintf("%s@%d", f.Topic, f.broker)) || slices.Contains(ignore, fmt.Sprintf("%s:%d@%d", f.Topic, f.Partition, f.broker))
+		ignored := slices.Contains(ignore, f.Topic) || slices.Contains(ignore, fmt.Sprintf("%s@%d", f.Topic, f.broker)) || slices.Contains(ignore, fmt.Sprintf("%s:%d@%d", f.Topic, f.Partition, f.broker))
 		if p := h.partitions[f.TopicPartition]; p != nil && ignored {
 			maps.DeleteFunc(p.acked, func(value string, _ int64) bool { return values[value] })
 			p.producer, p.end, p.deleted = -1, 0, 0

@@ -34,7 +34,7 @@ func wantSentences(t *testing.T, list []string, texts ...string) {
 }
 
 func TestEachTopicWithoutACLIsNamed(t *testing.T) {
-	lines := []string{"1 t-0 0..5", "1 payments-0 0..5", "1 salaries-0 0..5"}
+	lines := []string{"1,2 t-0 0..5", "1 payments-0 0..5", "1 salaries-0 0..5"}
 	for i := range 9 {
 		lines = append(lines, fmt.Sprintf("1 n%d-0 0..5", i))
 	}
@@ -47,7 +47,7 @@ func TestEachTopicWithoutACLIsNamed(t *testing.T) {
 }
 
 func TestListedACLsReplaceTheBackups(t *testing.T) {
-	d := disksOf("1 t-0 0..5", "1 salaries-0 0..5")
+	d := disksOf("1,2 t-0 0..5", "1 salaries-0 0..5")
 	set := must(authorizer.ParseListing([]byte("Current ACLs for resource `Topic:salaries`:\nUser:eve has Deny permission for operations: Read from hosts: *\n")))
 	for _, old := range []znodes{nil, oldTopic("1", znodes{"/kafka-acl/Topic/t": rule("a", "Allow")})} {
 		r := must(Build(d, Options{Backup: old.backup(t), Brokers: d.brokers, ACLs: set}))
@@ -119,7 +119,7 @@ var (
 
 // securedCluster rebuilds from a backup with zookeeper.set.acl=true, in which some ACLs were set by hand.
 func securedCluster(t *testing.T) (*Result, *Backup) {
-	d, name := disksOf("1 t-0 0..5", "1 new-0 0..5"), t.TempDir()
+	d, name := disksOf("1,2 t-0 0..5", "1 new-0 0..5"), t.TempDir()
 	tree := oldTopic("1", znodes{"/config/users/alice": config("SCRAM-SHA-256", "a"), "/config/users/careless": config("SCRAM-SHA-256", "c"), "/delegation_token/tokens/x": "x"}).tree("/k")
 	must(0, snapshot.LoadWithACLs(name, tree, func(full string) []zkmeta.ACL {
 		if name := strings.TrimPrefix(full, "/k"); full == "/" || name == "/config/users/careless" {

@@ -26,6 +26,8 @@ type tally struct {
 	empty                               []kafka.TopicPartition
 	damaged, diverged, headless, onGone []string
 	uneven                              []string // names of topics
+	erased, unerased                    []string
+	uncleaned                           []leftOut
 }
 
 // count notes how the replicas of a partition stand to its leader.
@@ -101,7 +103,6 @@ func (b *builder) account() {
 	say(&a.Lost, len(t.empty) > 0, "the records of %s, which are on no disk and start empty", humanize.List(t.empty))
 	say(&a.Lost, len(t.diverged) > 0, "records that followers will truncate, and that the leader may lack: %s; they are older than its last record, "+
 		"but disks cannot show whether a producer had them acknowledged", humanize.List(t.diverged))
-	say(&a.Lost, len(b.ignored) > 0, "by --ignore, %s; reassign their partitions to restore the replication factor, but first move these folders out of the log directories", humanize.List(b.ignored))
 	say(&a.Lost, len(b.Gone) > 0, "by --gone, the replicas on %s; reassign their partitions to restore the replication factor", humanize.Brokers(b.Gone))
 	say(&a.Lost, len(t.onGone) > 0, "by --gone, older records that the leader lacks: %s", humanize.List(t.onGone))
 	say(&a.Lost, len(b.disregarded) > 0, "by --disregard, %s", humanize.List(b.disregarded))
@@ -114,9 +115,15 @@ func (b *builder) account() {
 		say(&a.Lost, len(b.setAside[kind.name]) > 0, "%s: %s", kind.says, humanize.List(b.setAside[kind.name]))
 	}
 
+	say(&a.Known, len(t.erased) > 0, "that DeleteRecords has erased the records of %s; replicas that still have them neither lead nor join the ISR before they have deleted them", humanize.List(t.erased))
+	say(&a.Warnings, len(t.unerased) > 0, "Records that may have been erased are served again: %s. Erase them with kafka-delete-records.sh before clients connect.", humanize.Series(t.unerased))
+	b.accountLeftOut()
+	b.accountCounts()
 	b.accountSettings()
 	say(&a.Warnings, len(b.oldScans) > 0, "The scans of %s are from an earlier release, and have no high watermarks, checksums or unknown files. "+
 		"Their replicas were compared by epochs and timestamps, and none joins an ISR before it has caught up. Scan again if you can.", humanize.Brokers(b.oldScans))
+	say(&a.Warnings, len(b.undatedScans) > 0, "The scans of %s are from an earlier release, and lack the times of files. "+
+		"A backup settles nothing about their folders, and a deleted topic is harder to recognize. Scan again if you can.", humanize.Brokers(b.undatedScans))
 	say(&a.Warnings, len(t.damaged) > 0, "These damaged replicas are the only ones, so they lead: %s. Copy their folders before the brokers start.", humanize.List(t.damaged))
 	b.carryBackup()
 	b.accountAccess()

@@ -63,11 +63,8 @@ func (b *Backup) brokers() []kafka.BrokerID {
 
 // topic returns the backup's topic of t's name, unless its id shows that it is another one.
 func (b *Backup) topic(t *topic) *zkmeta.Topic {
-	if b == nil {
-		return nil
-	}
-	old := b.cluster.Topic(t.name)
-	if old == nil || old.Status != zkmeta.Present {
+	old := b.namesake(t.name)
+	if old == nil {
 		return nil
 	}
 	if id := t.id(); !id.IsZero() && !old.Payload.ID.IsZero() && id != old.Payload.ID {

@@ -40,6 +40,8 @@ type Options struct {
 	Live, SetACL bool
 	// Gone has scanned brokers that will not start again. Their disks are evidence, but they get no replicas.
 	Gone []kafka.BrokerID
+	// Partitions is the operator's word on the number of partitions, by topic.
+	Partitions map[string]int32
 }
 
 // Result is a rebuilt cluster.
@@ -48,6 +50,7 @@ type Result struct {
 	ClusterID  string           `json:"cluster_id"`
 	Brokers    []kafka.BrokerID `json:"brokers"`
 	Partitions []Partition      `json:"partitions"`
+	LeftOut    []LeftOut        `json:"left_out"`
 	Copies     []Copies         `json:"copies"`
 	Deferred   []Deferred       `json:"deferred"`
 	Tree       *zkmeta.Tree     `json:"-"`
@@ -76,10 +79,14 @@ func Build(d *Disks, o Options) (*Result, error) {
 	if err := d.markGone(o.Gone); err != nil {
 		return nil, err
 	}
-	b := &builder{Disks: d, Options: o, signs: d.signsOfMissingScans(o.Backup), now: time.Now().UnixMilli(),
+	b := &builder{Disks: d, Options: o, now: time.Now().UnixMilli(),
 		result: Result{ClusterID: d.clusterID, Brokers: d.brokers, Partitions: []Partition{}, Copies: []Copies{}, Tree: zkmeta.NewTree()}}
-	if obstacles := b.obstacles(); len(obstacles) > 0 {
-		return nil, obstacles
+	d, err := d.decide(o.Backup, b.obstacles)
+	if err != nil {
+		return nil, err
+	}
+	if err := b.checkPartitionFlags(); err != nil {
+		return nil, err
 	}
 	if err := b.putCluster(); err != nil {
 		return nil, err
@@ -106,24 +113,29 @@ type builder struct {
 	settingsTally settingsTally
 }
 
-func (b *builder) obstacles() Undecided {
-	all := slices.Concat(b.conflicts(), b.settingsObstacles(), b.aclObstacles())
+// obstacles goes on with the disks d, and returns the open questions. It asks about a topic's records and
+// partitions only once it is clear which folders belong to the topic.
+func (b *builder) obstacles(d *Disks) []Obstacle {
+	b.Disks, b.signs = d, d.signsOfMissingScans(b.Backup)
+	conflicts, topics := d.conflicts(b.Backup)
+	deletions, topics := d.deletions(topics, b.Backup)
+	all := slices.Concat(conflicts, deletions, d.revivals(topics, b.Backup), b.settingsObstacles(), b.aclObstacles())
+	if len(b.Gone) > 0 {
+		all = append(all, d.onlyOnGone(topics)...)
+	}
 	for _, t := range b.topics {
-		if len(b.Gone) > 0 {
-			all = append(all, t.onlyOnGone()...)
-		}
 		if t.missing() > maxMissing {
 			last := slices.Max(t.numbers())
 			all = append(all, Obstacle{Cause: "most partitions of " + t.name + " are on no disk", Choices: []Choice{
-				{"if the folder " + kafka.TopicPartition{Topic: t.name, Partition: last}.String() + " is not a replica", ignoreFlags(t.name + ":" + humanize.Number(last))}}})
+				{When: "if the folder " + kafka.TopicPartition{Topic: t.name, Partition: last}.String() + " is not a replica", Flags: ignoreFlags(t.name + ":" + humanize.Number(last))}}})
 		}
 	}
 	if len(b.signs) > 0 && len(b.Options.Brokers) == 0 {
 		all = append(all, Obstacle{Cause: "the scan of a broker or of a log directory may be missing: " + strings.Join(b.signs, "; "), Choices: []Choice{
 			{When: "if there is another, scan it: it may have records that no other broker has"},
-			{"if these are all brokers whose disks survive, with all their log directories", []string{"--brokers", humanize.BrokerIDs(b.brokers)}}}})
+			{When: "if these are all brokers whose disks survive, with all their log directories", Flags: []string{"--brokers", humanize.BrokerIDs(b.brokers)}}}})
 	}
-	return all
+	return append(all, b.countObstacles(topics)...)
 }
 
 // put adds a znode. All have zxid 1, which is enough for a server with this data to win an election
@@ -174,12 +186,8 @@ func (b *builder) putTopic(t *topic, nth int) error {
 	} else {
 		b.tally.withoutID++
 	}
-	count := slices.Max(t.numbers()) + 1
-	if old != nil && !payload.ID.IsZero() && payload.ID == old.Payload.ID { // the number of partitions never falls
-		count = max(count, int32(len(old.Partitions)))
-	}
 	fewest, most := t.replicaCounts()
-	for n := range count {
+	for n := range b.partitionCount(t).n {
 		tp := kafka.TopicPartition{Topic: t.name, Partition: n}
 		replicas, gone := surviving(t.partitions[n]), onlyGone(t.partitions[n])
 		if len(replicas) == 0 {
@@ -191,7 +199,8 @@ func (b *builder) putTopic(t *topic, nth int) error {
 		replicas = b.order(tp, replicas, nth, old != nil)
 		leader := surviving(leaders(slices.Concat(replicas, gone)))[0]
 		b.tally.countGone(gone, leader)
-		replicas = completeFirst(leader, replicas)
+		b.tally.countErased(leader, slices.Concat(replicas, gone))
+		replicas = completeFirst(leader, b.withoutUncleaned(leader, replicas, gone))
 		b.count(replicas, leader)
 		p := Partition{t.name, n, brokersOf(replicas), leader.broker, inSync(leader, replicas), leader.Start, leader.End}
 		b.result.Partitions = append(b.result.Partitions, p)
@@ -210,7 +219,7 @@ func (b *builder) putTopic(t *topic, nth int) error {
 // emptyReplicas places a partition that is on no disk, away from the folders that were ignored.
 func (b *builder) emptyReplicas(tp kafka.TopicPartition, count, nth int) (replicas []replica) {
 	for _, id := range rotated(kafka.Without(b.brokers, b.Gone), nth+int(tp.Partition)) {
-		if r := emptyReplica(tp, id); !b.isIgnored[r.selector()] && len(replicas) < count {
+		if r := emptyReplica(tp, id); !b.isLeftOut[r.selector()] && len(replicas) < count {
 			replicas = append(replicas, r)
 		}
 	}

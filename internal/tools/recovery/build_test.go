@@ -97,7 +97,6 @@ func TestAccount(t *testing.T) {
 		{[]string{plain, "1 t-0.a-future future"}, nil, "lost: unfinished moves between log directories: t-0"},
 		{[]string{plain, "1 empty foreign"}, nil, "lost: folders that are not replicas: empty"},
 		{[]string{"1,2 u-0 0..0"}, oldTopic("1", nil), "lost: topics of the backup that are on no disk, as after a deletion: t"},
-		{[]string{plain}, oldTopic("1", znodes{"/admin/delete_topics/t": ""}), "lost: the requests to delete topic t"},
 		{[]string{"1 t-0 0..5 damaged"}, nil, "warning: These damaged replicas are the only ones, so they lead: t-0 on broker 1 (a bad batch)"},
 		{[]string{plain}, nil, "warning: THE REBUILT CLUSTER HAS NO ACLS"},
 		{[]string{plain}, oldTopic("1", znodes{"/config/users/u": config("a", "b")}), "warning: THE REBUILT CLUSTER HAS NO ACLS"},

@@ -31,8 +31,12 @@ type Loss struct {
 // Check compares a backup with the disks. It assumes the worst order in which the brokers can
 // start. If the newest replicas cannot be told, the error is an Undecided.
 func Check(d *Disks, b *Backup) (*Comparison, error) {
-	if obstacles := d.conflicts(); len(obstacles) > 0 {
-		return nil, Undecided(obstacles)
+	d, err := d.decide(b, func(d *Disks) []Obstacle {
+		obstacles, _ := d.conflicts(b)
+		return obstacles
+	})
+	if err != nil {
+		return nil, err
 	}
 	c := &Comparison{Brokers: d.brokers, Losses: []Loss{}, Problems: slices.Concat([]string{}, b.header.Warnings)}
 	var outdated []kafka.TopicPartition

@@ -95,28 +95,14 @@ func TestEvidenceAgainstALeader(t *testing.T) {
 			wantError(t, err, "do not agree on the newest replica of t-0")
 			var led []kafka.BrokerID
 			for _, c := range obstacles[0].Choices {
-				if values := slices.DeleteFunc(slices.Clone(c.Flags), func(word string) bool { return word == "--ignore" }); len(values) > 0 {
-					led = append(led, stateOf(t, rebuilt(t, must(combine(scansOf(lines...), values)), nil)).ISR...)
+				if len(c.Flags) > 0 {
+					r, _ := answered(t, lines, nil, c.Flags...)
+					led = append(led, stateOf(t, r).ISR...)
 				}
 			}
 			if rescan := len(obstacles[0].Choices[0].Flags) == 0; !slices.Contains(led, 1) || !slices.Contains(led, 2) || rescan != strings.Contains(test.name, "released") {
 				t.Errorf("%s: the choices %+v lead to the ISRs %v", test.name, obstacles[0].Choices, led)
 			}
-		}
-	}
-}
-
-func TestLikeliestChoiceIsFirst(t *testing.T) {
-	for name, replicas := range map[string][]string{
-		"a wrong clock":              {"0..5000 e0@0 time=1..5 hw=5000", "0..2000 e0@0 time=1..9"},
-		"down for a week":            {"300..300 e1@300", "100..200 e0@100"},
-		"started empty":              {"0..30 e0@0 time=6..9", "0..100 e3@0 time=1..5 hw=100"},
-		"started empty, and expired": {"0..30 e4@0", "100..100 e3@100"},
-		"a deposed leader":           {"0..120 own=100 time=1..9 hw=120", "0..130 own=100 time=1..5 hw=100"},
-	} {
-		_, err := Build(disksOf(linesOf([]int{2, 1}, replicas...)...), Options{})
-		if obstacles, _ := errors.AsType[Undecided](err); len(obstacles) != 1 || fmt.Sprint(obstacles[0].Choices[0].Flags) != "[--ignore t@1]" {
-			t.Errorf("%s: %+v", name, obstacles)
 		}
 	}
 }

@@ -123,6 +123,11 @@ func (c comparison) ofEpochs() string {
 	case c.hasTail() && !l.knowsEpoch(f.LastEpoch):
 		return fmt.Sprintf("has records of leader epoch %d, of which the other has none", f.LastEpoch)
 	}
+	return c.ofEpochStarts()
+}
+
+func (c comparison) ofEpochStarts() string {
+	l, f := c.leader, c.follower
 	if l.Compacted || f.Compacted { // a replica begins an epoch with the first batch that it fetched
 		return ""
 	}
@@ -180,7 +185,6 @@ func (c comparison) hasOldScan() bool { return c.leader.isOfOldScan() || c.follo
 // ofTimes is not asked where checksums prove the answer, since producers' clocks differ.
 func (c comparison) ofTimes() string {
 	l, f := c.leader, c.follower
-	uncompacted := !l.Compacted && !f.Compacted
 	switch {
 	case c.contained:
 		return ""
@@ -188,10 +192,16 @@ func (c comparison) ofTimes() string {
 		return "has records, and no timestamp shows that they are older than the other's"
 	case f.LastTime > l.lastWrite():
 		return "has the later last record, of " + formatTime(f.LastTime)
-	case uncompacted && c.shared > l.Start && (f.LastTime < l.FirstTime || l.Start+f.Start == 0 && f.FirstTime != l.FirstTime):
+	case c.hasOtherTimes():
 		return "has records of other times at the same offsets"
 	}
 	return ""
+}
+
+func (c comparison) hasOtherTimes() bool {
+	l, f := c.leader, c.follower
+	uncompacted := !l.Compacted && !f.Compacted
+	return uncompacted && c.shared > l.Start && (f.LastTime < l.FirstTime || l.Start+f.Start == 0 && f.FirstTime != l.FirstTime)
 }
 
 // lastWrite returns the time of the last record, also if that was deleted, or 0.
@@ -211,6 +221,14 @@ func (r replica) has(b logscan.Batch) (has, known bool) {
 		return false, false
 	}
 	return slices.Contains(r.LastBatches, b), true
+}
+
+// batches returns those that the scan has, in order.
+func (r replica) batches() []logscan.Batch {
+	if r.FirstBatch == nil {
+		return r.LastBatches
+	}
+	return append([]logscan.Batch{*r.FirstBatch}, r.LastBatches...)
 }
 
 // firstDifference returns the offset of the first batch of a that b is known to lack, or math.MaxInt64.

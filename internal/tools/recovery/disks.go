@@ -19,14 +19,18 @@ type Disks struct {
 	clusterID     string
 	brokers       []kafka.BrokerID // sorted
 	oldScans      []kafka.BrokerID // whose scans lack some evidence
+	undatedScans  []kafka.BrokerID // whose scans lack only the evidence of deletions
 	topics        []*topic         // sorted by name
 	maxEpoch      int32
 	maxProducerID int64
-	ignored       []replica
-	isIgnored     map[string]bool     // by selector
+	lastActive    int64 // of any broker
+	leftOut       []leftOut
+	isLeftOut     map[string]bool     // by selector
 	setAside      map[string][]folder // by kind
 	unknown       map[string][]string // places, by the name that --disregard takes
 	disregarded   []string
+	answers       []string        // the values of --answer
+	accepted      map[string]bool // the risks that they take
 
 	hasRemoteIndexCache bool
 }
@@ -40,7 +44,7 @@ type replica struct {
 
 func (r replica) isEmpty() bool { return r.Start == r.End }
 
-func (r replica) isOfOldScan() bool { return r.scan.Revision < logscan.Revision }
+func (r replica) isOfOldScan() bool { return r.scan.Revision < logscan.RevisionChecksums }
 
 func (r replica) String() string { return fmt.Sprintf("%s on broker %d", r.TopicPartition(), r.broker) }
 
@@ -62,6 +66,18 @@ type topic struct {
 	name       string
 	partitions map[int32][]replica    // each sorted by broker
 	perBroker  map[kafka.BrokerID]int // the number of replicas
+	size       int                    // on all brokers
+	leftOut    []leftOut
+}
+
+func (t *topic) compareName(name string) int { return strings.Compare(t.name, name) }
+
+// topic returns nil if no replica of the topic is kept.
+func (d *Disks) topic(name string) *topic {
+	if i, found := slices.BinarySearchFunc(d.topics, name, (*topic).compareName); found {
+		return d.topics[i]
+	}
+	return nil
 }
 
 // numbers returns the partitions that have a replica, in order.
@@ -120,14 +136,15 @@ func Open(files, ignore []string) (*Disks, error) {
 
 func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 	slices.SortFunc(scans, func(a, b *logscan.Scan) int { return cmp.Compare(a.Broker, b.Broker) })
-	d := &Disks{maxProducerID: -1, isIgnored: map[string]bool{}, setAside: map[string][]folder{}, unknown: map[string][]string{}}
-	topics, used := map[string]*topic{}, map[string]bool{}
+	d := &Disks{maxProducerID: -1, accepted: map[string]bool{}, setAside: map[string][]folder{}, unknown: map[string][]string{}}
+	var all []replica
+	used := map[string]bool{}
 	for _, selector := range ignore {
 		used[selector] = false
 	}
 	for _, s := range scans {
 		d.brokers, d.clusterID = append(d.brokers, s.Broker), cmp.Or(d.clusterID, s.ClusterID)
-		d.maxProducerID = max(d.maxProducerID, s.MaxProducerID)
+		d.maxProducerID, d.lastActive = max(d.maxProducerID, s.MaxProducerID), max(d.lastActive, s.LastActive)
 		for _, f := range s.SetAside {
 			if isRemoteIndexCache(f) { // brokers fill it again
 				d.hasRemoteIndexCache = true
@@ -136,21 +153,18 @@ func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 			d.setAside[f.Kind] = append(d.setAside[f.Kind], folder{f, s.Broker, s})
 		}
 		d.noteUnknown(s)
-		if s.Revision < logscan.Revision {
+		if s.Revision < logscan.RevisionChecksums {
 			d.oldScans = append(d.oldScans, s.Broker)
+		} else if s.Revision < logscan.RevisionDeletions {
+			d.undatedScans = append(d.undatedScans, s.Broker)
 		}
 		for i := range s.Replicas {
 			r := replica{&s.Replicas[i], s.Broker, s, false}
 			d.maxEpoch = max(d.maxEpoch, r.maxEpoch())
 			if len(used) > 0 && r.selectedBy(used) {
-				d.ignored, d.isIgnored[r.selector()] = append(d.ignored, r), true
-				continue
+				d.leftOut = append(d.leftOut, leftOut{replica: r, by: byIgnore})
 			}
-			if topics[r.Topic] == nil {
-				topics[r.Topic] = &topic{name: r.Topic, partitions: map[int32][]replica{}, perBroker: map[kafka.BrokerID]int{}}
-			}
-			topics[r.Topic].partitions[r.Partition] = append(topics[r.Topic].partitions[r.Partition], r)
-			topics[r.Topic].perBroker[r.broker]++
+			all = append(all, r)
 		}
 	}
 	for _, selector := range ignore {
@@ -159,7 +173,7 @@ func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 				selector, humanize.Brokers(d.brokers))
 		}
 	}
-	d.topics = slices.SortedFunc(maps.Values(topics), func(a, b *topic) int { return strings.Compare(a.name, b.name) })
+	d.arrange(all)
 	return d, nil
 }
 

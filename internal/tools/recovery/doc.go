@@ -12,6 +12,14 @@
 //  3. Every topic starts with settings that delete nothing, since a backup's may be outdated.
 //  4. A folder that a broker will truncate or remove comes with a command that copies it (save.go).
 //
-// Where the first rule finds no leader, or the scans suggest that a replica is missing, damaged or left
-// from an earlier topic of the same name, Build refuses, and names the flag with which the operator decides.
+// Two more keep the cluster as it was:
+//
+//  5. Nothing that was deleted returns unasked: no topic (deleted.go), and no compacted key, aborted
+//     record or record below a deliberate start (revival.go).
+//  6. No topic's number of partitions falls in silence (counts.go).
+//
+// A backup settles only what concerns folders that are older than itself (superseded.go). Where a rule
+// still leaves a doubt, or the scans suggest that a replica is missing, damaged or left from an earlier
+// topic of the same name, Build refuses. It asks one question for each cause (questions.go), with the
+// price of each answer (price.go).
 package recovery

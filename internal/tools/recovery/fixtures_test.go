@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"maps"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -35,6 +37,7 @@ func must[T any](v T, err error) T {
 // Each record is a batch, whose checksum follows from its offset and epoch, and from "own=OFFSET" on
 // from the line. The time of the last one is 1000*epoch+offset unless it is given. "untimed" stands
 // for format v0, "fell" for epochs that went back, and "released" for a scan of the first revision.
+// "mod=", "cleaned=", "raised", "unlisted" and the broker's "active=" are what "undated" scans lack.
 func scansOf(lines ...string) []*logscan.Scan {
 	scans := map[string]*logscan.Scan{}
 	for _, line := range lines {
@@ -47,9 +50,14 @@ func scansOf(lines ...string) []*logscan.Scan {
 				s.SetAside = append(s.SetAside, logscan.Folder{Name: words[1], Kind: words[2], Topic: words[1][:1], HasRecords: !strings.Contains(line, "empty")})
 			} else if len(words) > 1 {
 				s.Replicas = append(s.Replicas, replicaOf(words[1:]))
+				r := &s.Replicas[len(s.Replicas)-1]
 				if slices.Contains(words, "released") {
-					r := &s.Replicas[len(s.Replicas)-1]
-					s.Revision, r.FirstBatch, r.LastBatches = 0, nil, nil
+					s.Revision, r.FirstBatch, r.LastBatches, r.StartRaised = 0, nil, nil, false
+				} else if slices.Contains(words, "undated") {
+					s.Revision, r.Cleaned, r.StartRaised = logscan.RevisionChecksums, 0, false
+				}
+				if _, active, ok := strings.Cut(line, "active="); ok {
+					must(fmt.Sscan(active, &s.LastActive))
 				}
 			}
 		}
@@ -76,7 +84,15 @@ func replicaOf(words []string) logscan.Replica {
 			r.StartNotRaised = true
 		case "fell":
 			r.EpochFell = true
-		case "untimed", "released":
+		case "untimed", "released", "undated", "active":
+		case "mod":
+			r.Modified = must(strconv.ParseInt(value, 10, 64))
+		case "cleaned":
+			r.Compacted, r.Cleaned = true, must(strconv.ParseInt(value, 10, 64))
+		case "raised":
+			r.StartRaised = true
+		case "unlisted":
+			r.Unlisted = true
 		case "id":
 			r.TopicID = topicIDs[value]
 		case "compacted":
@@ -93,7 +109,7 @@ func replicaOf(words []string) logscan.Replica {
 		}
 	}
 	epochAt := func(offset int64) int64 { return int64(replica{Replica: &r}.epochAt(offset)) + 1 }
-	for offset := r.Start; offset < r.End; offset++ {
+	for offset := max(r.Start, r.Cleaned); offset < r.End; offset++ {
 		b := logscan.Batch{Offset: offset, Checksum: uint32(1000*epochAt(offset) + offset)}
 		if offset >= own {
 			b.Checksum += crc32.ChecksumIEEE([]byte(strings.Join(words, " ")))
@@ -104,6 +120,9 @@ func replicaOf(words []string) logscan.Replica {
 		if offset >= r.End-32 {
 			r.LastBatches = append(r.LastBatches, b)
 		}
+	}
+	if r.StartRaised { // the first segment begins with a deleted batch
+		r.FirstBatch = &logscan.Batch{Checksum: uint32(1000 * (r.Epochs[0].Epoch + 1))}
 	}
 	if r.LastTime == 0 && r.Start < r.End && !slices.Contains(words, "untimed") {
 		r.FirstTime, r.LastTime = 1000*epochAt(r.Start)+r.Start+1, 1000*epochAt(r.End-1)+r.End
@@ -166,6 +185,72 @@ func (z znodes) backup(t *testing.T) *Backup {
 	}
 	tree := z.tree("")
 	return &Backup{tree: tree, cluster: must(zkmeta.Read(t.Context(), tree))}
+}
+
+// backupAt returns a backup whose last change was at a time.
+func (z znodes) backupAt(t *testing.T, millis int64) *Backup {
+	b := z.backup(t)
+	if b != nil {
+		b.cluster.Mtime = millis
+	}
+	return b
+}
+
+// assigning returns the znodes of a topic with the id "A", "B" or "", and the replicas of each partition, such as "1,2".
+func assigning(name, id string, replicas ...string) znodes {
+	topic := zkpaths.Topic{Version: 1}
+	if id != "" {
+		topic.Version, topic.ID = 3, must(kafka.ParseTopicID(topicIDs[id]))
+	}
+	for n, list := range replicas {
+		p := zkpaths.PartitionAssignment{Partition: int32(n)}
+		for id := range strings.SplitSeq(list, ",") {
+			p.Replicas = append(p.Replicas, kafka.BrokerID(must(strconv.Atoi(id))))
+		}
+		topic.Partitions = append(topic.Partitions, p)
+	}
+	return znodes{zkpaths.TopicPath(name): string(zkpaths.EncodeTopic(topic))}
+}
+
+func (z znodes) and(more znodes) znodes {
+	all := maps.Clone(z)
+	maps.Copy(all, more)
+	return all
+}
+
+// answered builds with the flags that questions have printed, and the operator's word that no scan is missing.
+// It returns either the result or the open questions.
+func answered(t *testing.T, lines []string, b *Backup, flags ...string) (*Result, Undecided) {
+	t.Helper()
+	values, o := map[string][]string{}, Options{Backup: b, Partitions: map[string]int32{}}
+	for pair := range slices.Chunk(flags, 2) {
+		values[pair[0]] = append(values[pair[0]], pair[1])
+		if name, n, ok := strings.Cut(pair[1], "="); ok {
+			o.Partitions[name] = int32(must(strconv.Atoi(n)))
+		}
+	}
+	d := must(combine(scansOf(lines...), values["--ignore"]))
+	d.Answer(values["--answer"])
+	o.Brokers = d.brokers
+	r, err := Build(d, o)
+	open, ok := errors.AsType[Undecided](err)
+	if err != nil && !ok {
+		t.Fatal(err)
+	}
+	return r, open
+}
+
+// layout lists the partitions with their sorted replicas and their ISRs, which begin with the leader unless all are in sync.
+func (r *Result) layout() string {
+	if r == nil {
+		return "nothing"
+	}
+	return strings.Join(slicesx.Map(r.Partitions, func(p Partition) string {
+		if len(p.ISR) == len(p.Replicas) {
+			p.ISR = slicesx.SortedSet(p.ISR)
+		}
+		return fmt.Sprintf("%s-%d %v %v", p.Topic, p.Partition, slicesx.SortedSet(p.Replicas), p.ISR)
+	}), ", ")
 }
 
 // rebuilt builds with the operator's word that no scan is missing.

@@ -36,20 +36,21 @@ func onlyGone(replicas []replica) []replica {
 }
 
 // onlyOnGone returns an obstacle if only brokers that will not start again could lead some partitions.
-func (t *topic) onlyOnGone() []Obstacle {
-	var replicas []replica
-	for _, n := range t.numbers() {
-		if able := leaders(t.partitions[n]); len(surviving(able)) == 0 && slices.ContainsFunc(able, func(r replica) bool { return r.End > 0 }) {
-			replicas = append(replicas, t.partitions[n]...)
+func (d *Disks) onlyOnGone(topics []*topic) []Obstacle {
+	var v revival
+	for _, t := range topics {
+		for _, n := range t.numbers() {
+			if able := leaders(t.partitions[n]); len(surviving(able)) == 0 && slices.ContainsFunc(able, func(r replica) bool { return r.End > 0 }) {
+				v.add("", t.partitions[n], func(r replica) bool { return r.gone }, 0)
+			}
 		}
 	}
-	if len(replicas) == 0 {
+	if len(v.risky) == 0 {
 		return nil
 	}
-	gone := onlyGone(replicas)
-	return []Obstacle{{Cause: "the newest records of topic " + t.name + " are on a broker that --gone names: " + humanize.List(gone), Candidates: candidates(replicas), Choices: []Choice{
+	return []Obstacle{{Cause: "the newest records of some partitions are on a broker that --gone names: " + humanize.List(v.risky), Candidates: candidates(v.replicas, nil), Choices: []Choice{
 		{When: "to keep them, copy these folders into the log directory of another broker, in place of its own, and scan that broker again"},
-		{"to do without them", ignoreFlags(t.selectors(gone)...)}}}}
+		d.choice("to do without them", effect{leaveOut: v.risky}, &v.leave)}}}
 }
 
 // countGone notes the older records that stay behind on brokers that are gone.

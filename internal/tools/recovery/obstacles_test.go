@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -21,7 +22,7 @@ func TestObstacles(t *testing.T) {
 		disks   []string
 		backup  znodes
 		cause   string // "" if Build must not refuse
-		choices string // their flags without the word --ignore, in order
+		choices string // their flags without the word --ignore; TestPrices has their order
 	}{
 		{"a replica behind", []string{"1 t-0 0..3 e0@0 time=1..3", "2 t-0 0..9 e0@0 e1@3 time=1..9"}, nil, "", ""},
 		{"behind the leader's start", []string{"1 t-0 0..3 e0@0 time=1..3", "2 t-0 3..9 e0@3 time=4..9"}, nil, "", ""},
@@ -43,9 +44,9 @@ func TestObstacles(t *testing.T) {
 		{"emptied folder would lead", []string{"1 t-0 9..9 e5@9", "2 t-0 0..2 e0@0 time=4..5"}, nil, emptied, "t@2 | t@1"},
 		{"emptied folder would skip records", []string{"1 t-0 3..3 e0@3", "2 t-0 0..9 e0@0 time=4..5"}, nil, emptied, "t@1 | t@2"},
 
-		{"damaged", []string{"1 t-0 0..9 e0@0 damaged", "2 t-0 0..9 e0@0"}, nil, "t-0 on broker 1 is damaged: a bad batch", "t:0@1 | "},
-		{"damaged and still the newest", []string{"1 t-0 0..9 e0@0 damaged", "2 t-0 0..5 e0@0"}, nil, "is damaged", " | t:0@2 | t:0@1"},
-		{"all damaged", []string{"1 t-0 0..4 e0@0 damaged", "2 t-0 0..5 e0@0 damaged"}, nil, "t-0 on broker 2 is damaged", " | t:0@1"},
+		{"damaged", []string{"1 t-0 0..9 e0@0 damaged", "2 t-0 0..9 e0@0"}, nil, "t-0 on broker 1 is damaged: a bad batch", "t@1 | "},
+		{"damaged and still the newest", []string{"1 t-0 0..9 e0@0 damaged", "2 t-0 0..5 e0@0"}, nil, "is damaged", " | t@2 | t@1"},
+		{"all damaged", []string{"1 t-0 0..4 e0@0 damaged", "2 t-0 0..5 e0@0 damaged"}, nil, "t-0 on broker 2 is damaged", " | t@1"},
 		{"migration", []string{"1 __cluster_metadata-0 0..0"}, nil, "migration to KRaft", " | __cluster_metadata"},
 
 		{"gap in ids", []string{"1,3 t-0 0..0"}, nil, "ids have a gap", " | --brokers 1,3"},
@@ -67,28 +68,19 @@ func TestObstacles(t *testing.T) {
 			}
 			var choices []string
 			for _, c := range obstacles[0].Choices {
-				values := slices.DeleteFunc(slices.Clone(c.Flags), func(word string) bool { return word == "--ignore" })
-				choices = append(choices, strings.Join(values, " "))
-				if slices.Contains(c.Flags, "--ignore") { // each choice leads past the obstacle
-					rebuilt(t, must(combine(scansOf(test.disks...), values)), nil)
+				if len(c.Ignore) == 0 {
+					choices = append(choices, strings.TrimPrefix(strings.Join(c.Flags, " "), "--ignore "))
+					continue
+				}
+				choices = append(choices, strings.Join(c.Ignore, " "))
+				if _, open := answered(t, test.disks, nil, c.Flags...); open != nil && !strings.Contains(open.Error(), "the last partitions") {
+					t.Errorf("%v leads to %v", c.Flags, open)
 				}
 			}
-			if got := strings.Join(choices, " | "); got != test.choices {
+			if got, want := slicesx.SortedSet(choices), slicesx.SortedSet(strings.Split(test.choices, " | ")); !slices.Equal(got, want) {
 				t.Errorf("the choices are %q, want %q", got, test.choices)
 			}
 		})
-	}
-}
-
-// The newer topic may be the mistake, so the operator must see what each choice keeps.
-func TestTopicCreatedAgainAfterTheLoss(t *testing.T) {
-	_, err := Build(disksOf("1 t-0 2..9 e5@2 time=1..3 id=A", "2 t-0 2..8 e5@2 time=1..2 id=A", "1,2 t-1 0..3 e5@0 time=1..3 id=A", "1,2 t-2 0..1 e0@0 time=4..4 id=B"), Options{})
-	wantError(t, err, "created again after ZooKeeper's data was lost")
-	obstacles, _ := errors.AsType[Undecided](err)
-	for i, want := range []string{"(about 1 record,", "(about 10 records,"} {
-		if got := obstacles[0].Choices[i].When; !strings.Contains(got, want) {
-			t.Errorf("%q is not in %q", want, got)
-		}
 	}
 }
 

@@ -56,7 +56,7 @@ func (b *builder) endanger(s *logscan.Scan, nth int, name, why string) {
 	c.Folders = append(c.Folders, Endangered{name, why})
 	for n, dir := range s.LogDirs {
 		from := report.Quote(path.Join(dir, name))
-		if command := "save " + from; s.Revision < logscan.Revision && len(s.LogDirs) > 1 {
+		if command := "save " + from; s.Revision < logscan.RevisionChecksums && len(s.LogDirs) > 1 {
 			c.Commands = append(c.Commands, "[ ! -d "+from+" ] || "+command)
 		} else if n == nth {
 			c.Commands = append(c.Commands, command)
@@ -73,9 +73,9 @@ func saveFunction(s *logscan.Scan) string {
 
 // endangerLeftOut adds the folders that are not rebuilt as replicas, and that a broker still works on.
 func (b *builder) endangerLeftOut() {
-	for _, r := range b.ignored {
+	for _, r := range slices.Concat(b.leftOut, b.tally.uncleaned) {
 		if !r.isEmpty() || r.startsPastItsBatches() {
-			b.endangerReplica(r, "it is ignored, but the broker still applies retention to it")
+			b.endangerReplica(r.replica, "it is ignored, but the broker still applies retention to it")
 		}
 	}
 	for _, f := range b.setAside[logscan.Future] {
@@ -84,7 +84,7 @@ func (b *builder) endangerLeftOut() {
 		}
 	}
 	for _, f := range b.setAside[logscan.Deleted] {
-		if f.HasRecords || f.scan.Revision < logscan.Revision {
+		if f.HasRecords || f.scan.Revision < logscan.RevisionChecksums {
 			b.endanger(f.scan, f.LogDir, f.Name, "it was deleted, and the broker will remove it")
 		}
 	}

@@ -86,7 +86,7 @@ func TestUnknownFilesNeedADecision(t *testing.T) {
 		if err := d.Disregard(patterns); err != nil {
 			return nil, err
 		}
-		return Build(d, Options{Brokers: d.brokers})
+		return Build(d, Options{Brokers: d.brokers, Partitions: map[string]int32{"t": 1}})
 	}
 	_, err := open()
 	wantError(t, err, "/data/t-0/0.tierstate on broker 1 (and 2 like it)")

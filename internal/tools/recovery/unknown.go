@@ -25,7 +25,7 @@ func (d *Disks) noteUnknown(s *logscan.Scan) {
 	}
 	for _, f := range s.SetAside {
 		switch {
-		case f.Kind == logscan.Stray && (f.HasRecords || s.Revision < logscan.Revision):
+		case f.Kind == logscan.Stray && (f.HasRecords || s.Revision < logscan.RevisionChecksums):
 			d.unknown["*-stray"] = append(d.unknown["*-stray"], folder{f, s.Broker, s}.String())
 		case f.Kind == logscan.Future && f.HasRecords && (folder{f, s.Broker, s}).isOrphan():
 			d.unknown["*-future"] = append(d.unknown["*-future"], folder{f, s.Broker, s}.String())
@@ -67,6 +67,6 @@ func (d *Disks) unknowns() []Obstacle {
 		return Obstacle{Cause: "the disks have something that is no replica, but could hold or govern records: " + humanize.List(d.unknown[name]), Choices: []Choice{
 			{When: "if it is the folder of a replica that you need, give it the name TOPIC-PARTITION, and scan the broker again"},
 			{When: "if another vendor's broker keeps it, as for tiered storage, ask that vendor: the rebuilt settings will not account for it"},
-			{"if the cluster can do without it", []string{"--disregard", name}}}}
+			{When: "if the cluster can do without it", Flags: []string{"--disregard", name}}}}
 	})
 }

@@ -96,7 +96,11 @@ func TestStaleLogAfterStartEmpty(t *testing.T) {
 	p.start(2) // with its old folders
 	p.stopBoth()
 
-	p.rebuild()
+	// The old folders have more committed records than the new ones, and only the operator knows that they were given up.
+	p.answers = regexp.MustCompile(`(?m)^   - to leave out \d+ folders? on broker 2,.*\n(?:     \S.*\n)*       (--.*)`)
+	if _, decided := p.rebuild(); !decided {
+		t.Error("build must ask")
+	}
 	for _, topic := range topics {
 		stale, newer := p.scanned(2, topic), p.scanned(1, topic)
 		if stale.End != 100 || stale.TopicID != newer.TopicID || (stale.LastEpoch > newer.LastEpoch) != (topic == "state-deleted") {
@@ -203,6 +207,7 @@ type brokerPair struct {
 	zk      *testenv.ZKServer
 	brokers []*testenv.KafkaServer
 	scans   []*logscan.Scan // of the last rebuild
+	answers *regexp.Regexp  // finds the flags to add in a refusal, if they are not the first ones
 }
 
 // No follower leaves the ISR for lagging, so that it can be elected cleanly after crashWithTails.
@@ -387,7 +392,11 @@ func (p *brokerPair) rebuild(flags ...string) (output string, decided bool) {
 		if _, err := os.Stat(rebuilt); !errors.Is(err, os.ErrNotExist) {
 			p.Fatalf("a refusal must write nothing, got %v for %s", err, rebuilt)
 		}
-		for _, point := range firstPrintedFlags.FindAllStringSubmatch(output, -1) {
+		answers := firstPrintedFlags
+		if p.answers != nil {
+			answers = p.answers
+		}
+		for _, point := range answers.FindAllStringSubmatch(output, -1) {
 			args = append(args, strings.Fields(point[1])...)
 		}
 		output, code = program.Run(p.T, args...)
