@@ -91,6 +91,7 @@ func (c *Controller) setAside(p *statemachine.Partition) {
 	c.reportProblem(zkpaths.TopicPath(p.TopicPartition.Topic), aboutMove(p), fmt.Sprintf("the move of partition %d stored here cannot continue: %s", p.Partition, decide.WhyNotResumable(p)),
 		"cancel it or set another target; the partition is left as it is")
 	c.state.SetMoving(p.TopicPartition, false)
+	c.movesSetAside[p.TopicPartition] = true
 }
 
 // fewMoves is the largest number of moves that run one by one, as in Kafka. More share their writes.

@@ -37,6 +37,9 @@ type term struct {
 	damaged     []kafka.TopicPartition // unreadable states that are not watched yet
 	failures    map[string]string      // the last error logged, by event name
 
+	// movesSetAside has the stored reassignments that could not continue. They are listed, so that they can be canceled.
+	movesSetAside map[kafka.TopicPartition]bool
+
 	// The czxids of /admin/reassign_partitions and /admin/preferred_replica_election when they were last carried out.
 	planCzxid, electionCzxid int64
 	plan                     planZnode
@@ -49,7 +52,9 @@ type term struct {
 func newTerm(state *statemachine.Context) term {
 	return term{
 		state: state, unconfirmed: unconfirmed{}, demotions: demotions{}, owed: newOwedDeletions(), diskGuard: newDiskGuard(),
-		dirty:   dirtyTopics{topics: map[string]map[int32]*dirtyPartition{}, done: map[kafka.TopicPartition][]kafka.BrokerID{}},
+		dirty:         dirtyTopics{topics: map[string]map[int32]*dirtyPartition{}, done: map[kafka.TopicPartition][]kafka.BrokerID{}},
+		movesSetAside: map[kafka.TopicPartition]bool{},
+
 		removed: map[string]removedTopic{}, undeletable: map[string]bool{}, lingering: map[string]time.Time{},
 		byHand: map[kafka.BrokerID]bool{}, damage: map[string]string{}, failures: map[string]string{},
 		scheduled: timerSet{}, retries: timerSet{}, stopTimer: func() {}, problems: newLastingProblems(),

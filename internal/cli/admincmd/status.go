@@ -25,7 +25,8 @@ func statusCommand() *cobra.Command {
 		Use: "status", Short: "Show brokers, controller, pending operations and problems", Args: cobra.NoArgs,
 		Long: `Show brokers, controller, pending operations and problems. The exit code is 1
 if there is no controller, a partition has no live leader, a replica is down or
-out of sync, a znode cannot be read, or a migration to KRaft has gone wrong.
+out of sync, a znode cannot be read, a reassignment contradicts itself, a
+recovery is unfinished, or a migration to KRaft has gone wrong.
 Epochs, pending znodes and the migration are not available through brokers. If
 nothing is wrong but the brokers' ACLs hide something, the exit code is 4.
 

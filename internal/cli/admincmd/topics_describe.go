@@ -24,6 +24,7 @@ func topicsList() *cobra.Command {
 	format, at := cmdutil.FormatFlag(cmd), cmdutil.TargetFlags(cmd).ForReading(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return at.Act(cmd, func(ctx context.Context, admin clusteradmin.Admin) error {
+			warnIfRebuilding(ctx, admin, cmd.ErrOrStderr())
 			topics, err := selection.list(ctx, admin, cmd.ErrOrStderr())
 			if err != nil {
 				return err
@@ -67,6 +68,7 @@ func topicsDescribe() *cobra.Command {
 			return cmdutil.UsageError("--summary counts all partitions of a topic; leave it out to select partitions")
 		}
 		return at.Act(cmd, func(ctx context.Context, admin clusteradmin.Admin) error {
+			warnIfRebuilding(ctx, admin, cmd.ErrOrStderr())
 			topics, err := selection.describe(ctx, admin, cmd.ErrOrStderr())
 			if err != nil {
 				return err
@@ -105,6 +107,12 @@ func explainNoTopics(ctx context.Context, admin clusteradmin.Reader, topics []cl
 	}
 	if err := clusteradmin.HiddenTopics(ctx, admin); clusteradmin.NotAuthorized(err) {
 		report.PrintLine(notes, "warning:", err)
+	}
+}
+
+func warnIfRebuilding(ctx context.Context, admin clusteradmin.Reader, notes io.Writer) {
+	if clusteradmin.IsRebuilding(ctx, admin) {
+		report.PrintLine(notes, "warning:", clusteradmin.UnfinishedRecovery)
 	}
 }
 

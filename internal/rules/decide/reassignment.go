@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -121,10 +122,10 @@ func Resume(c *statemachine.Context, p *statemachine.Partition) kafka.ReplicaAss
 
 // WhyNotResumable returns why a stored move cannot continue, or "".
 func WhyNotResumable(p *statemachine.Partition) string {
-	switch {
-	case len(p.Assignment.Target()) == 0:
-		return "its target has no replicas"
-	case !p.HasLeadership:
+	if why := health.Contradiction(p.Assignment); why != "" {
+		return why
+	}
+	if !p.HasLeadership {
 		return "the partition has no readable state"
 	}
 	return ""

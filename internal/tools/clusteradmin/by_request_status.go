@@ -47,7 +47,7 @@ func (a ByRequest) Status(ctx context.Context) (*Status, error) {
 	defer cancel()
 	switch moves, err := a.ListMoves(limited); {
 	case err == nil:
-		s.Reassignments = append([]Move{}, moves...)
+		s.setReassignments(moves)
 		markMoves(topics, moves)
 	case !errors.Is(err, errMovesUnknown):
 		s.addError("reassignments are missing: ", err)

@@ -22,6 +22,19 @@ func (a ByZnode) CheckHealth(ctx context.Context, broker kafka.BrokerID) error {
 	return checkRegistered(ctx, a, broker)
 }
 
+// UnfinishedRecovery is what commands say while "recover build" has not written all znodes.
+const UnfinishedRecovery = `a recovery is unfinished, so topics may be missing; let "zkcontroller recover build" finish, or run it again`
+
+// IsRebuilding reports whether admin reads znodes that are known to be an UnfinishedRecovery. Brokers do not start on those.
+func IsRebuilding(ctx context.Context, admin Reader) bool {
+	a, ok := admin.(ByZnode)
+	if !ok {
+		return false
+	}
+	node, _, _ := adminzk.Get(ctx, a.Store, zkpaths.ClusterID) // the command does not depend on it
+	return string(node.Data) == zkmeta.RebuildGuard
+}
+
 // Status reads the cluster once. Unreadable znodes are listed in Problems.
 func (a ByZnode) Status(ctx context.Context) (*Status, error) {
 	c, err := zkmeta.Read(ctx, a.Store)
@@ -29,6 +42,9 @@ func (a ByZnode) Status(ctx context.Context) (*Status, error) {
 		return nil, fmt.Errorf("read the cluster: %w", err)
 	}
 	s := newStatus()
+	if c.Rebuilding() {
+		s.Problems = append(s.Problems, UnfinishedRecovery)
+	}
 	s.addController(c)
 	s.addBrokers(c)
 	s.addProblems(c, zkpaths.BrokerTopics)
@@ -91,7 +107,7 @@ func (s *Status) addBrokers(c *zkmeta.Cluster) {
 
 func (s *Status) addPending(c *zkmeta.Cluster, topics []Topic) {
 	s.addProblems(c, zkpaths.ReassignPartitions, zkpaths.DeleteTopics, zkpaths.PreferredElection)
-	s.Reassignments = append([]Move{}, joinOngoing(topics, c.Reassignments.Payload)...)
+	s.setReassignments(joinOngoing(topics, c.Reassignments.Payload))
 	s.Deletions = append([]string{}, c.Children[zkpaths.DeleteTopics]...)
 	s.Elections, s.Notifications = []string{}, map[string]int{}
 	for _, tp := range c.Elections.Payload {

@@ -24,6 +24,9 @@ func (a ByZnode) syncState(ctx context.Context, w Wait) (s SyncState, _ error) {
 	if phase.Of(c).KRaft() {
 		return s, errkind.Refused.Errorf("a KRaft controller is in charge, so the znodes may be out of date and lack brokers; give --bootstrap-server")
 	}
+	if c.Rebuilding() {
+		return SyncState{Broker: w.Broker, WaitingFor: UnfinishedRecovery}, nil
+	}
 	paths := []string{zkpaths.Controller, zkpaths.BrokerIDs, zkpaths.BrokerTopics}
 	var live []kafka.BrokerID
 	epochs := map[kafka.BrokerID]int64{}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -122,6 +123,16 @@ func (s *Status) add(t Topic) {
 			if len(p.Replicas) > 0 && p.Leader != p.Replicas[0] {
 				s.NotPreferred++
 			}
+		}
+	}
+}
+
+// setReassignments lists the reassignments, and reports those that no controller could carry out as they are stored.
+func (s *Status) setReassignments(moves []Move) {
+	s.Reassignments = append([]Move{}, moves...)
+	for _, m := range moves {
+		if why := health.Contradiction(kafka.ReplicaAssignment{Replicas: m.Replicas, Adding: m.Adding, Removing: m.Removing}); why != "" {
+			s.Problems = append(s.Problems, fmt.Sprintf("the reassignment of %s contradicts itself: %s; run doctor before the next controller election", m.Partition, why))
 		}
 	}
 }

@@ -60,7 +60,7 @@ func (c Restart) rehearse(r *rehearsal) {
 
 // The takeover was the change.
 func (Failover) rehearse(r *rehearsal) {
-	r.checkRequestZnode()
+	r.checkFailover()
 	for _, name := range r.state().QueuedTopics() {
 		r.warn("deletion-waits", name, "the deletion would still not end: "+r.stuckDeletion(name).Why, "")
 	}
@@ -93,9 +93,10 @@ func (r *rehearsal) checkBrokers(ids []kafka.BrokerID, qualifies func(kafka.Brok
 	if c := r.report.Controller; c == nil {
 		r.fail("no-controller", zkpaths.Controller, "no controller is known to be in charge, and without one no leader would change", "run doctor on the same source")
 	} else if slices.Contains(ids, c.ID) {
-		r.checkRequestZnode() // the next controller reads it
+		r.checkFailover()
 		r.limit("broker %d is the controller: the failover that follows is not included (see rehearse failover)", c.ID)
 	}
+	r.checkBrokerIDs()
 	return distinct
 }
 

@@ -80,6 +80,9 @@ func (r *rehearsal) checkRequestZnode() {
 	if r.cluster.Reassignments.Status == zkmeta.Unusable {
 		r.differs(zkpaths.ReassignPartitions, "leaves requests unanswered and cannot fail over while this znode is malformed")
 	}
+	if r.hasUnknownField() {
+		r.differs(zkpaths.ReassignPartitions, "rejects the whole request for its unknown field, from release 2.4 on, and cannot fail over")
+	}
 	r.checkEntries(r.cluster.Reassignments.Payload)
 }
 

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -44,6 +45,10 @@ func (c *Change) protectAssignment(ctx context.Context, name string) error {
 	if !before.ID.IsZero() && !after.ID.IsZero() && before.ID != after.ID {
 		return refuse(c.Path, "the topic's id is %s, not %s, so the payload may be that of an earlier topic; --force writes it", before.ID, after.ID)
 	}
+	if tp, why := newContradiction(name, before, after); why != "" && damaged == nil {
+		return refuse(c.Path, `the reassignment of %s would contradict itself (%s), and Kafka's next controller could delete replicas or fail; `+
+			`use "zkcontroller reassign cancel", or empty adding_replicas and removing_replicas too; --force writes it`, tp, why)
+	}
 	leaders, err := c.liveLeaders(ctx, name)
 	if err != nil {
 		return err
@@ -55,6 +60,21 @@ func (c *Change) protectAssignment(ctx context.Context, name string) error {
 		}
 	}
 	return nil
+}
+
+// newContradiction returns a partition whose assignment a change would make contradictory. Those that are so already
+// must not block the repair of others.
+func newContradiction(topic string, before, after zkpaths.Topic) (_ kafka.TopicPartition, why string) {
+	already := map[int32]string{}
+	for _, p := range before.Partitions {
+		already[p.Partition] = health.Contradiction(p.ReplicaAssignment)
+	}
+	for _, p := range after.Partitions {
+		if why := health.Contradiction(p.ReplicaAssignment); why != "" && why != already[p.Partition] {
+			return kafka.TopicPartition{Topic: topic, Partition: p.Partition}, why
+		}
+	}
+	return kafka.TopicPartition{}, ""
 }
 
 func (c *Change) protectState(ctx context.Context, tp kafka.TopicPartition) error {
