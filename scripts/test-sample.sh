@@ -31,7 +31,7 @@ sample internal/security/kerberos TestKDCIsAskedOnceForManyConnections TestKDCSc
 sample $system/kerberos TestCluster
 
 echo "=== the wrappers"
-sample $system/pytest TestExamples TestCluster TestUsersTests
+sample $system/pytest TestExamples TestCluster TestTableOfCalls TestUsersTests
 sample $system/junit TestJUnit
 
 echo "=== the browser"

@@ -105,6 +105,13 @@ func TestCluster(t *testing.T) {
 	expect(t, pytest(t, read(t, "testdata/methods.py")), 0, allPassed)
 }
 
+// Go and Java make the same calls, and must get the same results.
+func TestTableOfCalls(t *testing.T) {
+	cmd := pytest(t, read(t, "testdata/calls.py"))
+	cmd.Env = append(cmd.Env, "CALLS_TABLE="+filepath.Join(testenv.Root(), "internal/node/fixture/testdata/calls.txt"))
+	expect(t, cmd, 0, allPassed)
+}
+
 // TestUsersTests runs the tests that were written for earlier releases.
 func TestUsersTests(t *testing.T) {
 	paths, err := filepath.Glob(filepath.Join(testenv.Root(), "internal/tests/compat/testdata/*/users/test_*.py"))

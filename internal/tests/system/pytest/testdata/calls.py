@@ -1,0 +1,75 @@
+"""Makes the calls of the table in CALLS_TABLE, which must give the same results in Go and Java."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable
+from pathlib import Path
+
+from zkcontroller import Cluster, ClusterError
+
+
+def pairs(words: list[str]) -> dict[str, str]:
+    return dict(word.split("=", 1) for word in words)
+
+
+def fields(words: list[str]) -> dict[str, object]:
+    return {
+        key: value.split(",") if key == "partitions" else int(value) if value.isdigit() else value
+        for key, value in pairs(words).items()
+    }
+
+
+def call(k: Cluster, name: str, a: list[str]) -> object:
+    if name in ("kill", "stop", "start", "restart", "pause", "resume", "freeze", "thaw"):
+        return getattr(k, name)(int(a[0]))
+    limit = int(a[-1]) / 1000 if name.startswith("wait-") else 0
+    calls: dict[str, Callable[[], object]] = {
+        "controller": k.controller,
+        "leader": lambda: k.leader(a[0], int(a[1])),
+        "isr": lambda: " ".join(map(str, sorted(k.isr(a[0], int(a[1]))))),
+        "wait-other-leader": lambda: k.wait_for_leader(a[0], int(a[1]), other_than=int(a[2]), timeout=limit),
+        "wait-isr": lambda: k.wait_for_isr(a[0], int(a[1]), map(int, a[2].split(",")), timeout=limit),
+        "coordinator": lambda: k.coordinator(a[0]),
+        "wait-group": lambda: k.wait_for_group(a[0], int(a[1]), timeout=limit),
+        "wait-commit": lambda: k.wait_for_commit(a[0], a[1], int(a[2]), int(a[3]), timeout=limit),
+        "fault": lambda: k.fault(a[0], **fields(a[1:])),
+        "faults": lambda: " ".join(f"{f['op']}:{f['broker']}" for f in k.faults()),
+        "heal": k.heal,
+        "fail": lambda: k.fail(a[0], a[1]),
+        "fail-topic": lambda: k.fail(a[0], a[1], topic=a[2]),
+        "lose-answer": lambda: k.lose_answer(a[0]),
+        "last-fault": lambda: [e.message for e in k.timeline() if e.message.startswith("all brokers: ")][-1],
+        "create-topic": lambda: k.create_topic(a[0], int(a[1]), int(a[2]), pairs(a[3:])),
+        "delete-topic": lambda: k.delete_topic(a[0]),
+        "add-broker": lambda: k.add_broker(*a),
+        "move-leader": lambda: k.move_leader(a[0], int(a[1]), int(a[2])),
+        "change-address": lambda: k.change_address(int(a[0])),
+    }
+    return calls[name]()
+
+
+def test_table() -> None:
+    lines = [line for line in Path(os.environ["CALLS_TABLE"]).read_text().splitlines() if line and line[0] != "#"]
+    assert len(lines) >= 30
+    wrong = []
+    clusters: list[Cluster] = []
+    for line in lines:
+        words, has_result, want = line.partition(" =>")
+        name, *args = words.split()
+        fails = want.startswith(" error: ")
+        try:
+            got = None
+            if name == "new":
+                topics, settings = [a for a in args if ":" in a], [a for a in args if ":" not in a]
+                clusters.append(Cluster(*topics, settings=pairs(settings)))
+            else:
+                got = call(clusters[-1], name, args)
+            if fails or (has_result and str(got) != want.strip()):
+                wrong.append(f"{line}\nhas the result {got}")
+        except ClusterError as e:
+            if not fails or want.removeprefix(" error: ") not in str(e):
+                wrong.append(f"{line}\nhas the error {e}")
+    for cluster in clusters:
+        cluster.close()
+    assert not wrong, "\n".join(wrong)
