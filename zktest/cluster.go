@@ -139,21 +139,27 @@ const controllerHost = "controller"
 
 func brokerHost(id kafka.BrokerID) string { return fmt.Sprintf("broker-%d", id) }
 
-func (c *Cluster) begin(ctx context.Context, topics []topic) error {
+func (c *Cluster) begin(ctx context.Context, topics []cluster.ConfiguredTopic) error {
 	if err := c.parts.Ready(ctx); err != nil {
 		return err
 	}
-	if c.fixture && c.inside().KeepsRecords() {
-		if err := cluster.CreateInternalTopics(ctx, c.parts); err != nil {
-			return err
-		}
-	}
-	for _, t := range topics {
-		if err := cluster.CreateConfiguredTopic(ctx, c.parts, t.Topic, t.configs); err != nil && !errors.Is(err, kafka.TopicAlreadyExists) { // it may exist in the DataDir
-			return err
-		}
+	if err := c.createFirstTopics(ctx, topics); err != nil {
+		return err
 	}
 	cluster.Narrate(c.parts, cluster.NewNarrator(nil))
+	return nil
+}
+
+func (c *Cluster) createFirstTopics(ctx context.Context, topics []cluster.ConfiguredTopic) error {
+	if c.fixture && c.inside().KeepsRecords() {
+		return cluster.EnsureTopics(ctx, c.parts, append(cluster.InternalTopics(c.parts), topics...))
+	}
+	for _, t := range topics {
+		err := cluster.CreateConfiguredTopic(ctx, c.parts, t.Topic, t.Configs)
+		if err != nil && !errors.Is(err, kafka.TopicAlreadyExists) { // it may exist in the DataDir
+			return err
+		}
+	}
 	return nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
@@ -61,7 +62,7 @@ func (s settings) checkCluster() (warning string, err error) {
 		return "", errors.New("zktest: virtual time stands still while a goroutine waits on a socket, so the start would never end; add the option InMemory")
 	}
 	for i, t := range s.topics {
-		if s.fixture && slices.ContainsFunc(s.topics[:i], func(other topic) bool { return other.Name == t.Name }) {
+		if s.fixture && slices.ContainsFunc(s.topics[:i], func(other cluster.ConfiguredTopic) bool { return other.Name == t.Name }) {
 			return "", fmt.Errorf("zktest: the topic %s is given twice; keep one", t.Name)
 		}
 	}

@@ -31,17 +31,12 @@ type settings struct {
 	releaseGiven   bool
 	protocol       *string // nil means the release's own
 	kraft          *cluster.KRaftOptions
-	topics         []topic
+	topics         []cluster.ConfiguredTopic
 	records        bool
 	keys           fixture.Keys
 	fixture        bool
 	sessionTimeout time.Duration
 	log            logrus.FieldLogger
-}
-
-type topic struct {
-	cluster.Topic
-	configs map[string]string
 }
 
 // The defaults allow session timeouts from 200 ms to 40 s, checked every 100 ms.
@@ -169,9 +164,9 @@ func Topic(name string, partitions, replication int) Option {
 
 // TopicWith is [Topic] for a topic with settings of its own, such as min.insync.replicas.
 func TopicWith(name string, partitions, replication int, configs map[string]string) Option {
-	configs = maps.Clone(configs)
+	t := cluster.ConfiguredTopic{Topic: cluster.Topic{Name: name, Partitions: partitions, Replication: replication}, Configs: maps.Clone(configs)}
 	return func(s *settings) {
-		s.topics = append(s.topics, topic{cluster.Topic{Name: name, Partitions: partitions, Replication: replication}, configs})
+		s.topics = append(s.topics, t)
 	}
 }
 

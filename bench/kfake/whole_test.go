@@ -22,13 +22,11 @@ import (
 // BenchmarkWholeTest measures all that an ordinary test waits for. ../whole-test.sh runs it.
 func BenchmarkWholeTest(b *testing.B) {
 	b.Run("fixture", func(b *testing.B) { compare(b, startFixture, wholeTest, 100, nil) })
-	b.Run("zktest", func(b *testing.B) { compare(b, startOurs, wholeTest, 100, nil) })
-	b.Run("zktest+offsets", func(b *testing.B) { compare(b, startWithOffsetsTopic, wholeTest, 100, nil) })
+	b.Run("zktest", func(b *testing.B) { compare(b, startWithFixtureOption, wholeTest, 100, nil) })
 }
 
-// startWithOffsetsTopic spares the first group a COORDINATOR_NOT_AVAILABLE, and the client its backoff.
-func startWithOffsetsTopic(ctx context.Context) ([]string, func() error, error) {
-	return startZktest(ctx, zktest.Topic("__consumer_offsets", brokers, brokers))
+func startWithFixtureOption(ctx context.Context) ([]string, func() error, error) {
+	return startZktest(ctx, zktest.Fixture())
 }
 
 // startFixture starts the program as the wrappers do.

@@ -404,7 +404,7 @@ func (d *dev) prepare(ctx context.Context, out io.Writer, c *assembly.Cluster) e
 	}
 	d.loading.Store(false)
 	if d.fixture && d.records {
-		if err := cluster.CreateInternalTopics(ctx, c); err != nil {
+		if err := cluster.EnsureTopics(ctx, c, cluster.InternalTopics(c)); err != nil {
 			return err
 		}
 	}

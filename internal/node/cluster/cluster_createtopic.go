@@ -2,12 +2,15 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 const (
@@ -34,20 +37,65 @@ func CreateConfiguredTopic(ctx context.Context, c *Cluster, t Topic, configs map
 	return nil
 }
 
-func (c controllerClient) createTopic(ctx context.Context, t Topic, configs map[string]string) error {
-	row := kmsg.NewCreateTopicsRequestTopic()
-	row.Topic, row.NumPartitions, row.ReplicationFactor = t.Name, int32(t.Partitions), int16(t.Replication)
-	for _, key := range slices.Sorted(maps.Keys(configs)) {
-		row.Configs = append(row.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: new(configs[key])})
+// ConfiguredTopic is a Topic with settings of its own.
+type ConfiguredTopic struct {
+	Topic
+	Configs map[string]string
+}
+
+// EnsureTopics is CreateConfiguredTopic for those of the topics that do not exist. It needs one request
+// and one wait for all of them. Of two topics with one name, the first counts.
+func EnsureTopics(ctx context.Context, c *Cluster, topics []ConfiguredTopic) error {
+	var missing []ConfiguredTopic
+	for _, t := range topics {
+		_, exists := Inside{c}.Assignment(t.Name)
+		if !exists && !slices.ContainsFunc(missing, func(other ConfiguredTopic) bool { return other.Name == t.Name }) {
+			missing = append(missing, t)
+		}
 	}
+	if len(missing) == 0 {
+		return nil
+	}
+	err := c.toController().createTopics(ctx, missing, func(name string, refusal error) error {
+		if errors.Is(refusal, kafka.TopicAlreadyExists) { // a client was faster, or the request was sent again
+			return nil
+		}
+		return fmt.Errorf("create topic %s: %w", name, refusal)
+	})
+	if err != nil {
+		return err
+	}
+	return c.settle(ctx, "")
+}
+
+func (c controllerClient) createTopic(ctx context.Context, t Topic, configs map[string]string) error {
+	return c.createTopics(ctx, []ConfiguredTopic{{t, configs}}, func(_ string, refusal error) error { return refusal })
+}
+
+// createTopics sends one request. refused returns the error, if any, for a topic that was not created.
+func (c controllerClient) createTopics(ctx context.Context, topics []ConfiguredTopic, refused func(name string, refusal error) error) error {
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.SetVersion(createTopicsVersion)
-	req.TimeoutMillis, req.Topics = int32(createTimeout.Milliseconds()), []kmsg.CreateTopicsRequestTopic{row}
+	req.TimeoutMillis = int32(createTimeout.Milliseconds())
+	for _, t := range topics {
+		row := kmsg.NewCreateTopicsRequestTopic()
+		row.Topic, row.NumPartitions, row.ReplicationFactor = t.Name, int32(t.Partitions), int16(t.Replication)
+		for _, key := range slices.Sorted(maps.Keys(t.Configs)) {
+			row.Configs = append(row.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: new(t.Configs[key])})
+		}
+		req.Topics = append(req.Topics, row)
+	}
 	return c.ask(ctx, req, func(answer kmsg.Response) error {
 		resp, ok := answer.(*kmsg.CreateTopicsResponse)
-		if !ok || len(resp.Topics) != 1 {
-			return fmt.Errorf("answered by a %T that is not about one topic", answer)
+		if !ok || len(resp.Topics) != len(topics) {
+			return fmt.Errorf("answered by a %T that is not about the topics of the request", answer)
 		}
-		return answerError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
+		var first error
+		for _, row := range resp.Topics {
+			if refusal := answerError(row.ErrorCode, row.ErrorMessage); refusal != nil && first == nil {
+				first = refused(row.Topic, refusal)
+			}
+		}
+		return first
 	})
 }

@@ -1,30 +1,23 @@
 package cluster
 
 import (
-	"context"
-	"errors"
-
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// CreateInternalTopics creates the coordinators' topics as their first use would, unless they exist. That
+// InternalTopics returns the coordinators' topics as their first use would create them. In Kafka, that
 // use fails while fewer brokers are up than the topics have replicas.
-func CreateInternalTopics(ctx context.Context, c *Cluster) error {
+func InternalTopics(c *Cluster) []ConfiguredTopic {
 	settings := c.o.Brokers[0].Settings.ForBrokers(len(c.o.Brokers))
 	topics := []events.NewTopic{settings.OffsetsTopic()}
 	if c.o.Version.AtLeast(kafka.V0_11_0IV0) {
 		topics = append(topics, settings.TransactionTopic())
 	}
-	for _, t := range topics {
-		err := CreateConfiguredTopic(ctx, c, Topic{Name: t.Name, Partitions: int(t.Partitions), Replication: int(t.ReplicationFactor)}, t.Configs)
-		if err != nil && !errors.Is(err, kafka.TopicAlreadyExists) {
-			return err
-		}
-	}
-	return nil
+	return slicesx.Map(topics, func(t events.NewTopic) ConfiguredTopic {
+		return ConfiguredTopic{Topic{t.Name, int(t.Partitions), int(t.ReplicationFactor)}, t.Configs}
+	})
 }
 
 // spareBrokers returns what brokerport needs for InternalTopicsUseDownBrokers, or nil. c may be nil.
