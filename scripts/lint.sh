@@ -23,7 +23,7 @@ if [ ! -x "$bin/staticcheck-$staticcheck" ]; then
   fi
   mv "$bin/staticcheck" "$bin/staticcheck-$staticcheck"
 fi
-for module in . bench/kfake conformance internal/tests/system; do
+for module in . bench/kfake conformance examples/virtual-time internal/tests/system; do
   (cd $module && $go vet ./...) || code=1
   (cd $module && "$bin/staticcheck-$staticcheck" ./...) || code=1
 done

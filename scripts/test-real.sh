@@ -33,6 +33,9 @@ tests+='|^TestApache|^TestKafka(LoadsOurs|Tools|Agrees)$|^TestReal(Log|Stories)$
 CGO_ENABLED=$([ -n "${RACE:-}" ] && echo 1 || echo 0) GORACE=atexit_sleep_ms=0 gotest ${RACE:+"$RACE"} -run "$tests" . ./brokerport \
   ./brokers/commitlog ./brokers/groups ./dispatch ./endpoint ./internal/dashboard/actions ./internal/inspect/report ./internal/node/cluster ./internal/security/kerberos ./internal/tests/manual ./internal/tests/testenv ./zkpaths ./zkserver/zkfiles ./zkstore
 
+echo "=== three Go clients on virtual time"
+gotest -C examples/virtual-time -tags synctests
+
 echo "=== on Apache ZooKeeper, what asks the most of a ZooKeeper"
 TEST_ZOOKEEPER=apache gotest -skip BulkRead ./zkstore ./brokers ./internal/cli
 TEST_ZOOKEEPER=apache TEST_FULL=1 gotest -run RealProcesses ./internal/tests/failover

@@ -18,11 +18,14 @@
 // controller. They elect leaders, replicate, and shrink and expand ISRs as Kafka's brokers do.
 // They serve producers, consumers and consumer groups, and keep records in memory:
 //
-//	c := zktest.StartCluster(t, zktest.Topic("orders", 3, 2))
+//	c := zktest.StartCluster(t, zktest.Fixture(), zktest.Topic("orders", 3, 2))
 //	client, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...))
 //
-// Kill, Crash, Bounce, Pause, Slow, Cut, FailLogDir and Skew inject faults into a broker.
-// Restart undoes Kill and Crash, Resume undoes Pause and Slow, and Mend undoes Cut.
+// [Fixture] selects the defaults, checks and limits that suit a test. [Set] and [TopicWith] give brokers
+// and topics settings.
+//
+// Kill, Crash, Stop, Bounce, Pause, Slow, Cut, FailLogDir and Skew inject faults into a broker.
+// Start undoes Kill, Crash and Stop, Resume undoes Pause and Slow, and Mend undoes Cut.
 // ExpireBroker and ExpireController expire sessions, and [Cluster.Fault] offers all other
 // operations. A fault has the same effect on every broker, because the controller role moves
 // away before a broker is stopped, expired or made unreachable.
@@ -40,7 +43,7 @@
 //
 // With [Secure], every port asks for credentials:
 //
-//	c := zktest.StartCluster(t, zktest.Secure(), zktest.Topic("orders", 3, 2))
+//	c := zktest.StartCluster(t, zktest.Fixture(), zktest.Secure(), zktest.Topic("orders", 3, 2))
 //	client := c.Client(t, "alice", kgo.ConsumeTopics("orders"))
 //
 // Other clients use [Cluster.TLS] and [Cluster.Password], or the files in [Cluster.SecureDir].
@@ -54,9 +57,12 @@
 // # Virtual time
 //
 // With [InMemory] no port is opened. Clients connect through [ZooKeeper.Dial],
-// [ZooKeeper.DialTimeout] (go-zookeeper) or [Cluster.DialKafka] (franz-go), with the same
+// [ZooKeeper.DialTimeout] (go-zookeeper) or [Cluster.DialKafka] (Kafka's clients), with the same
 // protocol, sessions and timeouts as over TCP. Start such a server or cluster inside a
 // [testing/synctest] bubble, and a session timeout or 30 seconds of replica lag pass at once.
+//
+// Two clients would stop that clock. For franz-go, run "go test -tags synctests". For sarama, set
+// UseNilMetrics of github.com/rcrowley/go-metrics. docs/go-tests.md has examples, also for kafka-go.
 //
 // # Outside tests
 //

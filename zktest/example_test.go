@@ -56,7 +56,7 @@ func ExampleZooKeeper_Expire() {
 // A leader dies and another broker leads.
 func ExampleNewCluster() {
 	ctx := context.Background()
-	c, err := zktest.NewCluster(ctx, zktest.InMemory(), zktest.Topic("orders", 1, 2))
+	c, err := zktest.NewCluster(ctx, zktest.Fixture(), zktest.InMemory(), zktest.Topic("orders", 1, 2))
 	if err != nil {
 		log.Fatal(err)
 	}
