@@ -124,7 +124,7 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	warnOfUnusedBatching(c, d.protocol(), log)
-	warnOfKafkaVariables(os.Environ(), log)
+	warnOfKafkaVariables(os.Environ(), d.secure, log)
 	d.warnings = warnings()
 	if err := d.awaitAdvertised(cmd.Context(), cmd.ErrOrStderr()); err != nil {
 		return cmdutil.UnlessInterrupted(cmd.Context(), err)
