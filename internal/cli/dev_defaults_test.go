@@ -107,6 +107,18 @@ func TestDevTakesAListOfTopics(t *testing.T) {
 	}
 }
 
+func TestDevTakesOnlyThePortsOfItsBrokers(t *testing.T) {
+	base := testenv.FreePorts(t, 4)
+	startFixtureProcess(t, fmt.Sprint("--brokers 1 --ports ", base))
+	f := startFixtureProcess(t, fmt.Sprintf("--ports %d,%d,0 --advertise localhost", base+1, base+3))
+	if want := fmt.Sprintf("localhost:%d,localhost:%d,localhost:", base+1, base+3); !strings.HasPrefix(f.Bootstrap, want) {
+		t.Errorf("the brokers are at %s, want %s", f.Bootstrap, want)
+	}
+	if brokers, err := kadm.NewClient(f.client(t)).ListBrokers(t.Context()); err != nil || len(brokers) != 3 {
+		t.Error(brokers, err)
+	}
+}
+
 func TestDevServesClientsUnderTwoNames(t *testing.T) {
 	base := testenv.FreePorts(t, 7)
 	for _, flags := range []string{

@@ -57,7 +57,8 @@ func devCommand() *cobra.Command {
 	f.StringVar(&d.load, "load", "", "start with the brokers and topics of snapshot `FILE`")
 	cmdutil.ListenVar(f, &d.listen, "listen", "", "port or HOST:PORT of ZooKeeper (default: a free one)")
 	cmdutil.KeyFlag(f, "zookeeper", "zookeeper.connect", "use your own ZooKeeper at `HOST:PORT[/CHROOT]`; only this flag selects it")
-	f.IntVar(&d.portBase, "port-base", 0, "broker N listens on this port + N (default: free ports)")
+	f.IntVar(&d.portBase, "port-base", 0, "broker N listens on this port + N, not a free one")
+	f.IntSliceVar(&d.ports, "ports", nil, "a `LIST` of the brokers' ports; 0 is a free one")
 	d.network.add(f)
 	f.BoolVar(&d.records, "records", true, "serve producers and consumers")
 	f.StringVar(&d.profile, "profile", "2.6", "Kafka `RELEASE` to emulate")
@@ -156,6 +157,7 @@ func (d *dev) checkPlatform() error {
 // dev is one run of the command.
 type dev struct {
 	brokers, portBase               int
+	ports                           []int
 	topicTexts, racks               []string
 	dataDir, listen, profile, admin string
 	load, kafka                     string
@@ -201,6 +203,9 @@ func (d *dev) check() error {
 	}
 	if d.portBase < 0 || last > 65535 {
 		return cmdutil.UsageError("--port-base %d: broker %d would have port %d", d.portBase, d.brokers, last)
+	}
+	if err := d.checkPorts(); err != nil {
+		return err
 	}
 	for _, text := range splitTopics(d.topicTexts) {
 		t, err := parseTopic(text)
@@ -340,7 +345,7 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 	o.Security = d.security
 	o.Network, o.ControllerBind = d.network.kafkaNetwork(d.portBase), d.network.advertised(0, d.portBase).String()
 	for n := 1; n <= d.brokers; n++ {
-		b, at := d.broker(n), d.network.advertised(n, d.portBase)
+		b, at := d.broker(n), d.brokerAddress(n)
 		p := assembly.LocalBroker(b.ID, at.Host, at.Port, protocol)
 		if second := d.network.secondOf(n); second.Host != "" {
 			p.AddListener(secondListener, second.Host, second.Port)
