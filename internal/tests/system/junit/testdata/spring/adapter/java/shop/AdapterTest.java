@@ -1,6 +1,7 @@
 package shop;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -27,8 +28,10 @@ import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.TestContextManager;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 
-/** Tests what only zkcontroller-spring does. The system property "port" names a free port. */
+/** Tests what only zkcontroller-spring does. The system property "port" names the first of four free ports. */
 class AdapterTest {
+  private static final int PORT = Integer.getInteger("port");
+
   private static EmulatedKafkaBroker start(Map<String, Object> attributes) {
     EmbeddedKafka annotation = AnnotationUtils.synthesizeAnnotation(new HashMap<>(attributes), EmbeddedKafka.class, null);
     return (EmulatedKafkaBroker) EmbeddedKafkaBrokerFactory.create(annotation, text -> text.replace("${wanted}", "2"));
@@ -55,19 +58,76 @@ class AdapterTest {
     refused("topics", list("a:b"), "a:b");
     refused("brokerPropertiesLocation", "classpath:missing", "does not exist");
     refused("brokerProperties", list("listeners=SASL_PLAINTEXT://localhost:0"), "SASL_PLAINTEXT");
-    refused("brokerProperties", list("listeners=PLAINTEXT://localhost:2", "port=3"), "port=3");
-    refused("brokerProperties", list("sasl.enabled.mechanisms=PLAIN"), "sasl.enabled.mechanisms");
-    refused("brokerProperties", list("no.such.key=1"), "no.such.key");
+    refused("brokerProperties", list("advertised.listeners=PLAINTEXT://localhost:2", "listeners=PLAINTEXT://localhost:3"), "localhost:3");
+    refused("brokerProperties", list("listener.security.protocol.map=CONTROLLER:PLAINTEXT,EXTERNAL:SASL_PLAINTEXT"), "protocol.map");
+    refused("brokerProperties", list("min.insync.replicas=many"), "min.insync.replicas");
+  }
+
+  /** Returns what is printed to standard error meanwhile. */
+  private static String printedBy(Runnable work) {
+    PrintStream err = System.err;
+    ByteArrayOutputStream printed = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(printed, true));
+    try {
+      work.run();
+    } finally {
+      System.setErr(err);
+    }
+    return printed.toString();
+  }
+
+  @Test
+  void keysThatKafkaIgnoresOnlyWarn() {
+    String[] keys = list("offset.storage.replication.factor=1", "share.coordinator.state.topic.replication.factor=1",
+        "sasl.enabled.mechanisms=PLAIN", "security.protocol=PLAINTEXT", "listener.security.protocol.map=PLAINTEXT:PLAINTEXT, SSL:SSL");
+    String printed = printedBy(() -> start(Map.of("brokerProperties", keys)).destroy());
+    for (String key : keys) {
+      assertTrue(printed.contains(key.split("=")[0]), printed);
+    }
+  }
+
+  private static Map<String, Object> listenOn(int port) {
+    return Map.of("brokerProperties", list("listeners=PLAINTEXT://localhost:" + port, "port=" + port));
+  }
+
+  /** Starts a cluster beside one that listens on the first port, and returns its addresses. */
+  private static String besideAnother(Map<String, Object> attributes) {
+    EmulatedKafkaBroker other = start(listenOn(PORT));
+    try {
+      EmulatedKafkaBroker broker = start(attributes);
+      broker.destroy();
+      return broker.getBrokersAsString();
+    } finally {
+      other.destroy();
+    }
+  }
+
+  @Test
+  void clusterTakesOnlyThePortsThatItNames() {
+    assertEquals("127.0.0.1:" + (PORT + 1), besideAnother(listenOn(PORT + 1)));
+    assertEquals("127.0.0.1:" + (PORT + 3) + ",127.0.0.1:" + (PORT + 1), besideAnother(Map.of("count", 2, "ports", new int[] {PORT + 3, PORT + 1})));
+    assertEquals("127.0.0.1:" + (PORT + 1), besideAnother(Map.of("brokerProperties", list("listeners=PLAINTEXT://:" + (PORT + 1), "port=" + PORT))));
+  }
+
+  @Test
+  void takenPortFailsOnlyIfSpringWouldUseIt() {
+    assertThrows(IllegalStateException.class, () -> besideAnother(listenOn(PORT)));
+    assertNotEquals("127.0.0.1:" + PORT, besideAnother(Map.of("brokerProperties", list("port=" + PORT))));
+    assertNotEquals("127.0.0.1:" + PORT, besideAnother(Map.of("ports", new int[] {PORT}, "kraft", true)));
+    if (AnnotationUtils.getDefaultValue(EmbeddedKafka.class, "kraft") != null) { // a release that has ZooKeeper
+      assertThrows(IllegalStateException.class, () -> besideAnother(Map.of("ports", new int[] {PORT})));
+      assertThrows(IllegalStateException.class, () -> besideAnother(Map.of("zookeeperPort", PORT)));
+      besideAnother(Map.of("zookeeperPort", PORT, "kraft", true));
+    }
   }
 
   @Test
   void portIsHonored() {
-    int port = Integer.getInteger("port");
-    for (Map<String, Object> attributes : List.<Map<String, Object>>of(Map.of("ports", new int[] {port}),
-        Map.of("brokerProperties", list("listeners=PLAINTEXT://localhost:" + port, "port=" + port)))) {
+    for (Map<String, Object> attributes : List.<Map<String, Object>>of(Map.of("ports", new int[] {PORT}),
+        listenOn(PORT), Map.of("brokerProperties", list("port=" + PORT)))) {
       EmulatedKafkaBroker broker = start(attributes);
       broker.destroy();
-      assertEquals("127.0.0.1:" + port, broker.getBrokersAsString());
+      assertEquals("127.0.0.1:" + PORT, broker.getBrokersAsString());
     }
   }
 
@@ -117,15 +177,9 @@ class AdapterTest {
   @Test
   void bootWarnsWithoutPerClass() {
     System.clearProperty("spring.kafka.bootstrap-servers");
-    PrintStream err = System.err;
-    ByteArrayOutputStream printed = new ByteArrayOutputStream();
-    System.setErr(new PrintStream(printed, true));
-    try { // the application's own address is no valid one, so its beans cannot start
-      assertThrows(IllegalStateException.class,
-          () -> new TestContextManager(WithoutPerClass.class).prepareTestInstance(new WithoutPerClass()));
-    } finally {
-      System.setErr(err);
-    }
-    assertTrue(printed.toString().contains("perClass = true"), printed.toString());
+    // The application's own address is no valid one, so its beans cannot start.
+    String printed = printedBy(() -> assertThrows(IllegalStateException.class,
+        () -> new TestContextManager(WithoutPerClass.class).prepareTestInstance(new WithoutPerClass())));
+    assertTrue(printed.contains("perClass = true"), printed);
   }
 }

@@ -41,7 +41,7 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
     adminTimeout = annotation.adminTimeout();
     Arrays.stream(annotation.topics()).map(placeholders).forEach(topics::add);
     try {
-      cluster = Cluster.start(Flags.of(annotation, placeholders));
+      cluster = new Flags(annotation, placeholders).start();
     } catch (ClusterException e) {
       throw new IllegalStateException(
           "zkcontroller cannot start a cluster with the count, ports and brokerProperties of @EmbeddedKafka: " + e.getMessage(), e);

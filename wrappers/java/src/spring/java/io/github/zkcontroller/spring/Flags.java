@@ -1,54 +1,109 @@
 package io.github.zkcontroller.spring;
 
+import io.github.zkcontroller.Cluster;
+import io.github.zkcontroller.ClusterException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.StringReader;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.kafka.test.context.EmbeddedKafka;
 
-/** Translates the attributes of {@code @EmbeddedKafka} into flags of {@code zkcontroller dev}. */
+/** Translates the attributes of {@code @EmbeddedKafka} into flags of {@code zkcontroller dev}, and starts it. */
 final class Flags {
-  private static final Pattern PORT = Pattern.compile("(\\d{1,5})");
   private static final Pattern LISTENER = Pattern.compile("PLAINTEXT://(?:localhost|127\\.0\\.0\\.1|):(\\d{1,5})");
-  // The program only warns of keys without effect. Without these, a test would wait in vain or prove nothing.
-  private static final Pattern REFUSED =
-      Pattern.compile("(listener|sasl|ssl|security)\\..*|group\\.coordinator\\.rebalance\\.protocols");
+  // SSL:SSL, as in Kafka's default, secures only a listener of that name, which LISTENER refuses.
+  private static final Pattern PLAIN_PROTOCOLS = Pattern.compile("(?i)(\\s*([^:,]+:\\s*PLAINTEXT|(SSL|SASL_\\w+):\\3)\\s*(,|$))*");
 
-  private final List<String> flags = new ArrayList<>();
+  private final Properties settings = new Properties();
   private final int count;
-  private int firstPort; // 0 stands for free ports
+  private final boolean kraft;
+  private int[] ports; // of the attribute, or null
+  private int listenerPort; // 0 stands for a free port, here and below
+  private int portKey;
+  private int zooKeeperPort;
 
-  private Flags(int count) {
-    this.count = count;
-  }
-
-  static String[] of(EmbeddedKafka annotation, Function<String, String> placeholders) {
-    Flags result = new Flags(annotation.count());
-    // By name, because the attributes differ between releases.
-    AnnotationUtils.getAnnotationAttributes(annotation).forEach((name, value) -> {
+  Flags(EmbeddedKafka annotation, Function<String, String> placeholders) {
+    count = annotation.count();
+    // By name, because the attributes differ between releases. Those without "kraft" have only KRaft.
+    Map<String, Object> attributes = AnnotationUtils.getAnnotationAttributes(annotation);
+    kraft = (Boolean) attributes.getOrDefault("kraft", true);
+    attributes.forEach((name, value) -> {
       if (!Objects.deepEquals(value, AnnotationUtils.getDefaultValue(EmbeddedKafka.class, name))) {
-        result.attribute(name, value);
+        attribute(name, value);
       }
     });
-    Properties settings = settings(annotation, placeholders);
-    for (String key : new TreeSet<>(settings.stringPropertyNames())) {
-      result.setting(key, settings.getProperty(key).strip());
+    Properties given = settings(annotation, placeholders);
+    for (String key : new TreeSet<>(given.stringPropertyNames())) {
+      setting(key, given.getProperty(key).strip());
     }
-    result.flags.add("--brokers=" + result.count);
-    if (result.firstPort != 0) {
-      result.flags.add("--port-base=" + (result.firstPort - 1));
+  }
+
+  /** Starts the cluster. It does without the ports that Spring's own broker ignores, if they are taken. */
+  Cluster start() {
+    List<String> wished = portFlags(true);
+    List<String> needed = portFlags(false);
+    try {
+      return start(wished);
+    } catch (ClusterException e) {
+      if (wished.equals(needed)) {
+        throw e;
+      }
+      Cluster cluster = start(needed);
+      System.err.println("zkcontroller: warning: a port of @EmbeddedKafka is not available, so the cluster has a free one, as Spring's own broker would");
+      return cluster;
     }
-    return result.flags.toArray(new String[0]);
+  }
+
+  // The settings go into a file, where a key that Kafka does not know causes a warning. --set would refuse it.
+  private Cluster start(List<String> portFlags) {
+    try {
+      Path file = Files.createTempFile("brokerProperties", ".properties");
+      try {
+        try (OutputStream out = Files.newOutputStream(file)) {
+          settings.store(out, null);
+        }
+        List<String> flags = new ArrayList<>(List.of("--brokers=" + count, "--config=" + file));
+        flags.addAll(portFlags);
+        return Cluster.start(flags.toArray(new String[0]));
+      } finally {
+        file.toFile().delete();
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot write the brokers' settings; set java.io.tmpdir to a writable folder", e);
+    }
+  }
+
+  /** Spring's KRaft broker ignores the attributes for ports, and Kafka 3 and later the key "port". */
+  private List<String> portFlags(boolean withIgnored) {
+    boolean withAttributes = withIgnored || !kraft;
+    List<String> flags = new ArrayList<>();
+    if (listenerPort != 0) {
+      flags.add("--ports=" + listenerPort);
+    } else if (ports != null && withAttributes) {
+      flags.add("--ports=" + Arrays.stream(ports).mapToObj(String::valueOf).collect(Collectors.joining(",")));
+    } else if (portKey != 0 && count == 1 && withIgnored) {
+      flags.add("--ports=" + portKey);
+    }
+    if (zooKeeperPort != 0 && withAttributes) {
+      flags.add("--listen=" + zooKeeperPort);
+    }
+    return flags;
   }
 
   private void attribute(String name, Object value) {
@@ -62,10 +117,13 @@ final class Flags {
         }
         break;
       case "ports":
-        ports((int[]) value);
+        ports = (int[]) value;
+        if (ports.length != count) {
+          throw refusal(name, Arrays.toString(ports) + " do not fit count = " + count + "; give a port for each broker, or none");
+        }
         break;
       case "zookeeperPort":
-        flags.add("--listen=" + value);
+        zooKeeperPort = (Integer) value;
         break;
       case "zkSessionTimeout":
         setting("zookeeper.session.timeout.ms", value.toString());
@@ -86,31 +144,27 @@ final class Flags {
     }
   }
 
-  private void ports(int[] ports) {
-    boolean fit = ports.length == count;
-    for (int i = 0; fit && i < count; i++) {
-      fit = ports[i] == (ports[0] == 0 ? 0 : ports[0] + i);
-    }
-    if (!fit) {
-      throw refusal("ports", Arrays.toString(ports) + " are not consecutive ports for count = " + count + "; give such, or none");
-    }
-    firstPort = ports[0];
-  }
-
   private void setting(String key, String value) {
-    if (List.of("port", "listeners", "advertised.listeners").contains(key)) {
-      Matcher match = (key.equals("port") ? PORT : LISTENER).matcher(value);
+    if (key.equals("port")) {
+      portKey = value.matches("\\d{1,5}") ? Integer.parseInt(value) : 0;
+    } else if (key.equals("listeners") || key.equals("advertised.listeners")) {
+      Matcher match = LISTENER.matcher(value);
       int port = match.matches() ? Integer.parseInt(match.group(1)) : -1;
-      if (port < 0 || port != 0 && (count != 1 || firstPort != 0 && firstPort != port)) {
+      if (port < 0 || port != 0 && (count != 1 || listenerPort != 0 && listenerPort != port)) {
         throw refusal("brokerProperties", key + "=" + value
             + ": each broker has one PLAINTEXT listener on localhost, with a port of its own; leave the key out, or use ports");
       }
-      firstPort = Math.max(firstPort, port);
-    } else if (REFUSED.matcher(key).matches()) {
+      listenerPort = Math.max(listenerPort, port);
+    } else if (securesListener(key, value) || key.equals("group.coordinator.rebalance.protocols")) {
+      // The program only warns of keys without effect. Without these, a test would wait in vain or prove nothing.
       throw refusal("brokerProperties", key + " would have no effect; leave it out, or run this test on Kafka");
     } else {
-      flags.add("--set=" + key + "=" + value);
+      settings.setProperty(key, value);
     }
+  }
+
+  private static boolean securesListener(String key, String value) {
+    return key.equals("listener.security.protocol.map") && !PLAIN_PROTOCOLS.matcher(value).matches();
   }
 
   /** Returns the brokers' settings. As in Spring, the annotation's own win over those of its file. */
