@@ -72,13 +72,14 @@ func mavenInstall(t *testing.T) (cache, version string) {
 	return cache, version
 }
 
-// pageBlock returns the first block of code in that language from a page of the manual.
-func pageBlock(t *testing.T, name, language, version string) string {
-	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", name))
+// pageBlock returns the first block of code in that language below a heading of docs/junit.md.
+func pageBlock(t *testing.T, heading, language, version string) string {
+	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", "junit.md"))
 	must(t, err)
-	block := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(string(page))
+	_, below, _ := strings.Cut(string(page), heading)
+	block := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(below)
 	if block == nil {
-		t.Fatalf("%s has no block of %s", name, language)
+		t.Fatalf("%q has no block of %s", heading, language)
 	}
 	return strings.ReplaceAll(block[1], "VERSION", version)
 }
@@ -97,7 +98,7 @@ func mavenCache(t *testing.T) string {
 func testPage(t *testing.T, project, cache, version string) {
 	must(t, os.MkdirAll(filepath.Join(project, "src/test/java"), 0o755))
 	for language, file := range map[string]string{"xml": "pom.xml", "java": "src/test/java/OrdersTest.java"} {
-		must(t, os.WriteFile(filepath.Join(project, file), []byte(pageBlock(t, "junit.md", language, version)), 0o644))
+		must(t, os.WriteFile(filepath.Join(project, file), []byte(pageBlock(t, "# Kafka", language, version)), 0o644))
 	}
 	if out := run(t, project, "mvn", "-B", "-Dmaven.repo.local="+cache, "test"); !strings.Contains(out, "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0") {
 		t.Errorf("the test did not run:\n%s", out)

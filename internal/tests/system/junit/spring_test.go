@@ -14,13 +14,13 @@ import (
 
 var turns = flag.Int("turns", 1, "how often TestSpring runs the project on each kind of broker")
 
-// TestSpring runs a Spring Boot project with and without the dependency of docs/spring.md, and logs what each run costs.
+// TestSpring runs a Spring Boot project with and without the adapter's dependency of docs/junit.md, and logs what each run costs.
 func TestSpring(t *testing.T) {
 	testenv.Require(t, testenv.Java)
 	testenv.Require(t, testenv.Bash)
 	t.Setenv("MAVEN_OPTS", os.Getenv("MAVEN_OPTS")+" "+strings.Join(quickJVM, " "))
 	cache, version := mavenInstall(t)
-	dependency := pageBlock(t, "spring.md", "xml", version)
+	dependency := pageBlock(t, "## Spring", "xml", version)
 	first := []string{"<dependencies>", "<dependencies>" + dependency}
 	hideGo(t)
 
@@ -87,10 +87,9 @@ func (s shop) passes(t *testing.T, onKafka bool) {
 // adapterPasses adds the tests that cannot run on Kafka, and runs them.
 func (s shop) adapterPasses(t *testing.T) {
 	must(t, os.CopyFS(filepath.Join(s.dir, "src/test"), os.DirFS("testdata/spring/adapter")))
-	port, err := testenv.FreePort()
-	must(t, err)
+	port := testenv.FreePorts(t, 4)
 	out, _, err := s.mvn(t, "test", "-Dtest=AdapterTest", fmt.Sprint("-Dport=", port), "-DargLine="+strings.Join(quickJVM, " "))
-	if err != nil || !strings.Contains(out, "Tests run: 5, Failures: 0, Errors: 0, Skipped: 0") {
+	if err != nil || !strings.Contains(out, "Tests run: 8, Failures: 0, Errors: 0, Skipped: 0") {
 		t.Errorf("error %v:\n%s", err, out)
 	}
 }
