@@ -35,7 +35,7 @@ With the flag --zookeeper, it asks and then writes them into a path of a running
 	f.StringVar(&out.Chroot, "chroot", "", "the `PATH` at the end of the brokers' zookeeper.connect (default: that in a --backup folder, or /)")
 	all := f.String("brokers", "", "confirm that these `IDS` are all brokers whose disks survive")
 	listing := f.String("acls", "", "take the ACLs from this `FILE`, the output of kafka-acls.sh --list, and not from the backup")
-	keepMarks := f.Bool("keep-question-marks", false, "confirm that the question marks in --acls are part of the names, and not letters that Java could not print")
+	keepMarks := f.Bool("keep-question-marks", false, "confirm that no ? in --acls is a replaced letter")
 	var live liveOutput
 	live.addFlags(cmd)
 	gone := f.String("gone", "", "the `IDS` of scanned brokers that will not start again; they get no replicas")
