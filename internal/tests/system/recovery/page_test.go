@@ -20,24 +20,38 @@ type operator struct {
 
 var shellBlock = regexp.MustCompile("(?ms)^```sh\n(.*?)^```")
 
+// blocks returns the code blocks of the section whose heading begins so, or of the whole page for "".
+func (o operator) blocks(heading string) (all []string) {
+	o.Helper()
+	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", "recovery.md"))
+	must(o.T, err)
+	text := string(page)
+	if heading != "" {
+		_, text, _ = strings.Cut(text, "\n## "+heading)
+		text, _, _ = strings.Cut(text, "\n## ")
+	}
+	for _, block := range shellBlock.FindAllStringSubmatch(text, -1) {
+		all = append(all, block[1])
+	}
+	return all
+}
+
 // try runs the page's code block that contains key. The edits are pairs of the page's text, which
 // must be in the block, and what takes its place.
 func (o operator) try(key string, edits ...string) (output string, code int) {
 	o.Helper()
-	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", "recovery.md"))
-	must(o.T, err)
-	for _, block := range shellBlock.FindAllStringSubmatch(string(page), -1) {
-		if !strings.Contains(block[1], key) {
+	for _, block := range o.blocks("") {
+		if !strings.Contains(block, key) {
 			continue
 		}
 		for i := 0; i < len(edits); i += 2 {
-			if !strings.Contains(block[1], edits[i]) {
-				o.Fatalf("the page no longer has %q in\n%s", edits[i], block[1])
+			if !strings.Contains(block, edits[i]) {
+				o.Fatalf("the page no longer has %q in\n%s", edits[i], block)
 			}
 		}
-		script := strings.NewReplacer(edits...).Replace(block[1])
+		script := strings.NewReplacer(edits...).Replace(block)
 		cmd := testenv.Command(o.Context(), "sh", "-ec", `zkcontroller() { "$PROGRAM" "$@"; }; `+script)
-		cmd.Dir, cmd.Env = o.dir, append(os.Environ(), "PROGRAM="+program.Path, "ZKC_ZOOKEEPER="+o.zk)
+		cmd.Dir, cmd.Env = o.dir, append(os.Environ(), "PROGRAM="+program.Path, "ZKC_ZOOKEEPER="+o.zk, "LC_ALL=C") // as in many containers
 		out, err := cmd.CombinedOutput()
 		if cmd.ProcessState == nil {
 			o.Fatal(err)

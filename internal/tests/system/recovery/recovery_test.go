@@ -59,12 +59,17 @@ type cluster struct {
 	brokers             []*broker
 }
 
-func startCluster(t *testing.T, release string, members int, chroot string) *cluster {
+func startEmptyCluster(t *testing.T, release string, members int, chroot string, settings ...string) *cluster {
 	testenv.KafkaJars(t, release)
 	c := &cluster{release: release, chroot: chroot, members: startEnsemble(t, members)}
 	c.zk = c.members.addresses() + chroot
-	c.brokers = startBrokers(t, release, c.zk)
+	c.brokers = startBrokers(t, release, c.zk, settings...)
 	c.clients = openClients(t, c.brokers)
+	return c
+}
+
+func startCluster(t *testing.T, release string, members int, chroot string) *cluster {
+	c := startEmptyCluster(t, release, members, chroot)
 	c.create("orders")
 	c.create("payments")
 	c.create("prices", "--config", "cleanup.policy=compact", "--config", "segment.bytes=512", "--config", "min.cleanable.dirty.ratio=0")
@@ -84,8 +89,17 @@ func startCluster(t *testing.T, release string, members int, chroot string) *clu
 // create makes a topic of which each broker leads one partition.
 func (c *cluster) create(topic string, flags ...string) {
 	c.Helper()
-	program.Must(c.T, append([]string{"topics", "create", topic, "--replica-assignment", "1:2:3,2:3:1,3:1:2", "--zookeeper", c.zk,
-		"--inter-broker-protocol-version", c.release}, flags...)...)
+	c.createOn(topic, "1:2:3,2:3:1,3:1:2", flags...)
+}
+
+func (c *cluster) createOn(topic, assignment string, flags ...string) {
+	c.Helper()
+	c.run(append([]string{"topics", "create", topic, "--replica-assignment", assignment, "--inter-broker-protocol-version", c.release}, flags...)...)
+}
+
+func (c *cluster) run(args ...string) string {
+	c.Helper()
+	return program.Must(c.T, append(args, "--zookeeper", c.zk)...)
 }
 
 func (c *cluster) survive(l loss) {

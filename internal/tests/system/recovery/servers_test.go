@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -126,8 +127,8 @@ transaction.state.log.replication.factor=3 transaction.state.log.min.isr=2 trans
 min.insync.replicas=2 auto.leader.rebalance.enable=false auto.create.topics.enable=false
 replica.fetch.backoff.ms=100 zookeeper.session.timeout.ms=40000 log.index.size.max.bytes=4096`
 
-// startBrokers starts brokers 1 to 3.
-func startBrokers(t *testing.T, release, zk string) (all []*broker) {
+// startBrokers starts brokers 1 to 3. The settings replace those of brokerSettings.
+func startBrokers(t *testing.T, release, zk string, settings ...string) (all []*broker) {
 	for id := 1; id <= 3; id++ {
 		b := &broker{id: id, dir: t.TempDir()}
 		all = append(all, b)
@@ -142,7 +143,7 @@ func startBrokers(t *testing.T, release, zk string) (all []*broker) {
 	}
 	together(t, all, func(b *broker) (err error) {
 		own := []string{fmt.Sprint("broker.id=", b.id), "log.dirs=" + strings.Join(b.logDirs(), ",")}
-		b.KafkaServer, err = testenv.StartKafka(b.dir, zk, release, append(own, strings.Fields(brokerSettings)...)...)
+		b.KafkaServer, err = testenv.StartKafka(b.dir, zk, release, slices.Concat(own, strings.Fields(brokerSettings), settings)...)
 		return err
 	})
 	t.Logf("real: 3 brokers of Apache Kafka %s", release)

@@ -1,0 +1,74 @@
+package recovery
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+)
+
+// leaveOutFlags matches the flags of each choice that says that topics were deleted.
+var leaveOutFlags = regexp.MustCompile(`(?m)^   - if they were, .*\n(?:     \S.*\n)*       (--.*)`)
+
+// Broker 3 is down until the loss, and has missed the deletion of two topics and of some records.
+func TestBrokerHasMissedDeletions(t *testing.T) {
+	t.Parallel()
+	c := startEmptyCluster(t, "3.9.1", 1, "", "log.segment.delete.delay.ms=100", "log.flush.start.offset.checkpoint.interval.ms=200",
+		"replica.high.watermark.checkpoint.interval.ms=200")
+	for _, topic := range []string{"moved", "deleted", "erased"} {
+		c.createOn(topic, "3:1:2")
+		c.acknowledge(c.producer, numbered(topic, 0, 100))
+		c.awaitCheckpoint(highWatermarks, topic, 100, c.brokers...)
+	}
+	c.brokers[2].Stop()
+
+	c.reassign([]string{"moved"}, func([]int) []int { return []int{1, 2} })
+	c.deleteTopic("moved")
+	testenv.Eventually(t, "the deletion has ended", func() bool {
+		s, ok := program.StatusOf(t, c.zk)
+		return ok && len(s.Deletions) == 0
+	})
+	backup := c.members.backUp(t)
+	c.deleteTopic("deleted") // it waits for broker 3
+	var upTo kadm.Offsets
+	upTo.AddOffset("erased", 0, 60, -1)
+	erased, err := c.admin().DeleteRecords(c.patiently(), upTo)
+	must(t, err)
+	must(t, erased.Error())
+	c.acked["erased"] = c.acked["erased"][60:]
+	c.awaitCheckpoint("log-start-offset-checkpoint", "erased", 60, c.brokers[:2]...)
+
+	c.eachRecovery(backup, func(o operator, backupFlag string) {
+		flags := []string{"--brokers 1,2,3", backupFlag}
+		out, _ := o.preview(flags...)
+		o.wantText(out, `may have been deleted, [^:]*: (deleted, )?moved`, `may have been deleted, [^:]*: deleted`)
+		for _, choice := range leaveOutFlags.FindAllStringSubmatch(out, -1) {
+			flags = append(flags, choice[1])
+		}
+		o.write(flags...)
+		c.startAndCheck(o, c.brokers)
+		if topics := strings.Fields(o.paste("topics list")); slices.Contains(topics, "moved") || slices.Contains(topics, "deleted") {
+			t.Error("a deleted topic is back")
+		}
+		c.readAll()
+	})
+}
+
+// deleteTopic asks for a deletion, and waits until brokers 1 and 2 have removed their folders.
+func (c *cluster) deleteTopic(topic string) {
+	c.Helper()
+	c.run("zk", "create", "/admin/delete_topics/"+topic)
+	delete(c.acked, topic)
+	for _, b := range c.brokers[:2] {
+		testenv.Eventually(c.T, topic+" is removed", func() bool {
+			folders, _ := filepath.Glob(filepath.Join(b.dir, "*", topic+"-0*"))
+			return len(folders) == 0
+		})
+	}
+}
