@@ -3,6 +3,7 @@ package cmdutil
 import (
 	"context"
 	"errors"
+	"net"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -11,7 +12,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/ensemble"
+	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -34,6 +37,21 @@ func EnsembleClient(c *config.Config, timeout time.Duration) *ensemble.Client {
 		}
 		return session, readOnly, nil
 	}}
+}
+
+// AskQuorum asks each server of the configured ZooKeeper whether it has a quorum. It takes a second at most.
+func AskQuorum(ctx context.Context, c *config.Config) ensemble.Quorum {
+	opt, err := StoreOptions(c, logging.Discard(logrus.PanicLevel))
+	if err != nil {
+		return ensemble.Quorum{}
+	}
+	return ensemble.AskQuorum(ctx, opt.Servers, time.Second, func(ctx context.Context, server string) (net.Conn, error) {
+		conn, err := testhook.Dial(ctx, "tcp", server)
+		if err != nil || opt.TLS == nil {
+			return conn, err
+		}
+		return tlsconn.Handshake(ctx, conn, opt.TLS, server)
+	})
 }
 
 var errNoEnsemble = errors.New("ZooKeeper's servers hold different data")

@@ -173,6 +173,8 @@ func (e *doctorFlags) check(cmd *cobra.Command, o doctor.Options, runChecks chec
 	}
 	if cmdutil.ExitStatus(cmd, err) == report.Usage {
 		return nil, err
+	} else if cmdutil.ExitStatus(cmd, err) == report.Unreachable && !cmd.Flags().Changed("snapshot") {
+		return doctor.WithoutQuorum(r.Info, cmdutil.AskQuorum(cmd.Context(), r.Config)), err
 	} else if err != nil {
 		return doctor.Unread(r.Info, report.Unreachable), err
 	}

@@ -81,6 +81,9 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 	if q.views {
 		q.askViews(ctx, result)
 	}
+	if q.views && parts&Commits != 0 {
+		q.askCommits(ctx, result)
+	}
 	if b := result.informant(); b != nil && result.needsTopics(parts) {
 		result.Topics = answer(q.topics(ctx, b.Address))
 	}

@@ -3,6 +3,7 @@ package brokermeta
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"iter"
 	"slices"
 
@@ -30,6 +31,8 @@ const (
 	Transactions
 	// Views is Broker.View and Cluster.Uneven, if HasViews. With LogDirs, it covers stray replicas.
 	Views
+	// Commits, with Views, is Cluster.Overruns. From Kafka 0.10.2.
+	Commits
 
 	All = Settings | LogDirs | Leaders | Topics
 )
@@ -47,6 +50,19 @@ var (
 	ErrNotAuthorized = errors.New("not authorized")
 	ErrNoMetadata    = errors.New("it has no metadata, so it is refusing the controller or has not heard from one")
 )
+
+// OtherCluster is the ErrOtherCluster of a broker that has answered.
+type OtherCluster struct {
+	Address  string
+	ID, Want string
+	Peers    []Peer // the live brokers that it lists
+}
+
+func (e *OtherCluster) Error() string {
+	return fmt.Sprintf("%v at %s: its cluster id is %s, not %s", ErrOtherCluster, e.Address, e.ID, e.Want)
+}
+
+func (*OtherCluster) Unwrap() error { return ErrOtherCluster }
 
 // Answer is one part of what was asked. The zero value means that it is not known.
 type Answer[T any] struct {
@@ -83,6 +99,9 @@ type Cluster struct {
 	// Uneven is sorted. NotReadTwice counts the partitions that may belong to it, but were too many to find out.
 	Uneven       []Uneven
 	NotReadTwice int
+	// Overruns is sorted. GroupsNotRead counts the groups that were too many to read.
+	Overruns      []Overrun
+	GroupsNotRead int
 	// Ensemble has the answers of ZooKeeper's servers; see Client.Ensemble.
 	Ensemble ensemble.Answers
 	// BootstrapErr says why no bootstrap server was of use.

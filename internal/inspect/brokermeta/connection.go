@@ -59,7 +59,7 @@ func (q *inquiry) greet(ctx context.Context, address string) (connection, Broker
 	}
 	b, err := conn.identify(ctx)
 	if err == nil && q.clusterID != "" && b.ClusterID != "" && b.ClusterID != q.clusterID {
-		err = fmt.Errorf("%w at %s: its cluster id is %s, not %s", ErrOtherCluster, address, b.ClusterID, q.clusterID)
+		err = &OtherCluster{Address: address, ID: b.ClusterID, Want: q.clusterID, Peers: b.Peers}
 	}
 	if err != nil {
 		conn.Close()

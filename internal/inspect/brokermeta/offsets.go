@@ -130,17 +130,26 @@ func (c connection) readReplicas(ctx context.Context, id kafka.BrokerID, r *read
 		return err
 	}
 	v.NoEpochs = len(all) > 0 && !c.offers(kmsg.ListOffsets, epochChecked)
-	// An assigned replica at the znode's epoch has the znode's role, unless that was edited, which the metadata shows.
+	upToDate := func(s slot) bool {
+		tp := r.id(s)
+		return !v.NoEpochs && v.Errors[tp] == kafka.NoError && v.Partitions[tp] == nil && slices.Contains(r.partition(s).Replicas, id)
+	}
+	// If such a replica leads in place of the znode's leader, that one's answer shows it.
 	all = slices.DeleteFunc(all, func(s slot) bool {
-		p, tp := r.partition(s), r.id(s)
-		return p.Leader() != id && !v.NoEpochs && v.Errors[tp] == kafka.NoError && v.Partitions[tp] == nil && slices.Contains(p.Replicas, id)
+		leader := r.partition(s).Leader()
+		return leader != id && leader != kafka.NoLeader && upToDate(s)
 	})
 	leaders := offsetQuery{asConsumer, len(all), func(i int) (kafka.TopicPartition, int32) { return r.id(all[i]), -1 }}
 	return c.endOffsets(ctx, leaders, func(i int, code kafka.ErrorCode, offset int64) {
 		// A new leader withholds its high watermark until that has caught up. The code for it came with version 5.
 		leads := code == kafka.NoError || code == kafka.OffsetNotAvailable || code == kafka.LeaderNotAvailable
-		switch p := r.partition(all[i]); {
-		case p.Leader() != id && leads:
+		p := r.partition(all[i])
+		followsInstead, leadsInstead := p.Leader() == id && code == kafka.NotLeaderOrFollower, p.Leader() != id && leads
+		if (followsInstead || leadsInstead) && upToDate(all[i]) {
+			v.OtherRole = append(v.OtherRole, r.id(all[i]))
+		}
+		switch {
+		case leadsInstead:
 			v.Leads = append(v.Leads, r.id(all[i]))
 		case p.Leader() == id && !leads:
 			v.refused[r.id(all[i])] = code

@@ -27,9 +27,12 @@ type View struct {
 	Partitions map[kafka.TopicPartition]*PartitionView // nil for one that its topic lacks
 
 	// From its replicas, including those on its disks that are not assigned to it.
-	Errors  map[kafka.TopicPartition]kafka.ErrorCode // when asked at the znode's leader epoch; see Ahead and Behind
-	Leads   []kafka.TopicPartition                   // although the znodes name another leader
-	OtherID []string                                 // topics whose logs have another id than its metadata
+	Errors map[kafka.TopicPartition]kafka.ErrorCode // when asked at the znode's leader epoch; see Ahead and Behind
+	Leads  []kafka.TopicPartition                   // although the znodes name another leader
+	// OtherRole has those that run at the znode's leader epoch and have the znode's leader in the metadata, but lead
+	// where they should follow, or follow where they should lead.
+	OtherRole []kafka.TopicPartition
+	OtherID   []string // topics whose logs have another id than its metadata
 
 	// What it could not show.
 	Hidden     bool // ACLs hide some topics

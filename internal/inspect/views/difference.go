@@ -25,7 +25,7 @@ type Kind uint8
 const (
 	Servers      Kind = iota + 1 // ZooKeeper's servers differ among themselves
 	Emptied                      // the brokers have topics, and ZooKeeper has lost all trace of them
-	Ahead                        // a broker knows a later leader epoch than ZooKeeper
+	Ahead                        // a broker knows a later leader epoch than ZooKeeper, or knew one before it
 	ClusterID                    // a broker has another one
 	TopicID                      // a broker's metadata or log has another one
 	NoMetadata                   // a broker has none at all

@@ -40,6 +40,9 @@ func (c *comparer) listGaps() {
 	if n := c.answers.NotReadTwice; n > 0 {
 		c.Gaps = append(c.Gaps, report.Gap{What: "the end offsets of " + humanize.Counted(n, "busy partition") + ", since only a sample of those is compared"})
 	}
+	if n := c.answers.GroupsNotRead; n > 0 {
+		c.Gaps = append(c.Gaps, report.Gap{What: "the committed offsets of " + humanize.Counted(n, "group") + ", since only a sample of each coordinator's is read"})
+	}
 	for _, g := range []gap{gapHidden, gapRead, gapEpochs, gapLogIDs, gapISR} {
 		if ids := c.gaps[g]; ids != nil {
 			c.Gaps = append(c.Gaps, report.Gap{What: fmt.Sprintf(g.what, humanize.Brokers(ids)), How: g.how})

@@ -86,12 +86,23 @@ func (c *comparer) compareReplicas(b *brokermeta.Broker) {
 			c.addPartition(b.ID, NotRunning, tp, "the replica is in ZooKeeper's ISR, but answers %v", code)
 		}
 	}
+	for _, tp := range v.OtherRole {
+		if state := c.zk.Partition(tp).State; c.writtenInThisTerm(state) && !c.otherTopic(v, tp.Topic) {
+			c.addPartition(b.ID, Ahead, tp, "the replica had leader epoch %d, with another leader, before the controller gave out that epoch again", state.Payload.LeaderEpoch)
+		}
+	}
 	for _, tp := range v.Leads {
 		// The controller does not tell the last in-sync replica that it has lost its role, as in a controlled shutdown.
 		if state := c.zk.Partition(tp).State.Payload; state.Leader != kafka.NoLeader || !slices.Contains(state.ISR, b.ID) {
 			c.addPartition(b.ID, SecondLeader, tp, "it acts as the leader, but ZooKeeper names %d", state.Leader)
 		}
 	}
+}
+
+// writtenInThisTerm reports whether the controller has written a state since its election. One that it has only
+// loaded may have been edited by hand, which also gives an epoch two leaders.
+func (c *comparer) writtenInThisTerm(state zkmeta.Value[kafka.Leadership]) bool {
+	return c.zk.Controller.Status == zkmeta.Present && state.Stat.Mzxid > c.zk.Controller.Stat.Czxid && state.Stat.Version > 0
 }
 
 // compareOffsets holds each first reading against a second one, which records that arrive can only raise.

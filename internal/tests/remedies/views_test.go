@@ -136,7 +136,7 @@ func TestAReplicaThatOnlyZooKeeperCallsInSync(t *testing.T) {
 	onScene(t, oldRelease, "ab", func(s scene) {
 		s.fault(s.id('b'), "pause", s.first().String())
 		_ = s.produce(s.first()) // it times out
-		s.says("doctor --probe", 1, `views-differ t1-0: .*the high watermark stays at 1`)
+		s.says("doctor --probe", 1, `high-watermark-stalled t1-0: .*the high watermark stays at 1`)
 		time.Sleep(time.Minute)
 		s.must(s.produce(s.first()))
 		s.editState(func(state *kafka.Leadership) { state.ISR = s.ids("ab") })
@@ -145,7 +145,7 @@ func TestAReplicaThatOnlyZooKeeperCallsInSync(t *testing.T) {
 }
 
 func TestViewsAgreeDuringOrdinaryWork(t *testing.T) {
-	alarm := regexp.MustCompile(`views-differ|zookeeper-behind|data-lost|broker-out-of-date|topic-id-|broker-not-compared|metadata and replicas`)
+	alarm := regexp.MustCompile(`views-differ|high-watermark|controller-loop|inconsistent|cluster-id|producer-ids|log-behind|not-authorized|zookeeper-behind|data-lost|broker-out-of-date|topic-id-|broker-not-compared|metadata and replicas`)
 	for _, version := range []kafka.ProtocolVersion{kafka.V3_9IV0, oldRelease, kafka.V0_10_2IV0} {
 		onScene(t, version, "ab,ca", func(s scene) {
 			check := func(when string) {

@@ -17,6 +17,8 @@ import (
 // answerRules apply only if the brokers are asked.
 var answerRules = []rule{
 	{"zookeeper-behind", report.Error, findZooKeeperBehind, "a broker knows a later leader epoch than ZooKeeper", "restart nothing, and use `recover`"},
+	{"cluster-id-changed", report.Error, findClusterIDChanged, "all brokers have another id than /cluster/id", "restart no broker, and write their id back"},
+	{"brokers-not-authorized", report.Error, findBrokersNotAuthorized, "the cluster's ACL denies the brokers ClusterAction", "allow it to their principal"},
 	{"broker-unreachable", report.Error, findBrokerUnreachable, "a registered broker accepts no connections", "check the process and its network"},
 	{"broker-login-fails", report.Error, findBrokerLoginFails, "TLS or SASL fails on the connection to a broker", "check `--command-config` and the listener"},
 	{"broker-not-answering", report.Error, findBrokerNotAnswering, "a broker does not answer, or the wrong one does", "check the process and `advertised.listeners`"},
@@ -29,9 +31,13 @@ var answerRules = []rule{
 	{"controller-not-heard", report.Error, findControllerNotHeard, "all brokers name another controller than ZooKeeper", "repair its connections, or elect a new controller"},
 	{"controller-address-wrong", report.Error, findControllerAddressWrong, "the address of a dedicated controller leads to another server", "correct `--advertised-listener` of `run`"},
 	{"broker-out-of-date", report.Error, findBrokerOutOfDate, "a broker no longer hears the controller", "repair the connection, or restart the broker"},
+	{"high-watermark-stalled", report.Error, findHighWatermarkStalled, "a high watermark stays below the end of the log", "find out why the followers do not fetch; look at the cluster's ACL"},
 	{"views-differ", report.Error, findViewsDiffer, "brokers and ZooKeeper differ for an unknown reason", "restart nothing until you know which side is right"},
 	{"reassignment-stalled", report.Error, findReassignmentStalled, "the new replicas of a reassignment do not grow", "read the broker's log, or raise the throttle"},
 	{"hanging-transaction", report.Error, findHangingTransactions, "a transaction is open beyond the brokers' maximum timeout", "abort it with `kafka-transactions.sh`, unless its coordinator still has it; this is a warning if only the producer's timestamp shows its age"},
+	{"log-behind-consumers", report.Error, findLogBehindConsumers, "a log ends before a committed offset", "look for a disk that is not mounted, or reset the group"},
+	{"producer-ids-lost", report.Error, findProducerIDsLost, "/latest_producer_id_block is missing", "create it with a block beyond all ids in use, before any broker restarts"},
+	{"quota-too-low", report.Error, findQuotaTooLow, "a default quota is below 1 KiB per second", "raise or delete it; this is a warning if some users or clients have settings of their own"},
 	{"controller-unreachable", report.Warning, findControllerUnreachable, "a dedicated controller accepts no connection from a host that reaches the brokers", "check the process, `--advertised-listener` and the network"},
 	{"controller-lacks-listener", report.Warning, findControllerLacksListener, "a dedicated controller lacks one of the brokers' listeners", "add the listener to `run`, or leave the role to the brokers"},
 	{"stray-replica", report.Warning, findStrayReplicas, "a broker stores a replica that is not assigned to it", "move its files away while the broker is stopped"},
@@ -47,7 +53,7 @@ type Client struct {
 }
 
 // askedParts leaves out the large answer about all topics if the disks agree with the znodes.
-const askedParts = views.Parts | brokermeta.Leaders | brokermeta.TopicsIfNeeded | brokermeta.ControllerListeners | brokermeta.LeaderlessLogs | brokermeta.Transactions
+const askedParts = views.Parts | brokermeta.Leaders | brokermeta.TopicsIfNeeded | brokermeta.ControllerListeners | brokermeta.LeaderlessLogs | brokermeta.Transactions | brokermeta.Commits
 
 // askBrokers adds the brokers' answers to the facts.
 func (c *check) askBrokers(ctx context.Context) {
@@ -89,7 +95,7 @@ func (c *check) brokerGaps() []report.Gap {
 	case c.answers != nil && !c.comparable():
 		gaps = append(gaps, report.Gap{What: "whether the brokers' leaders, topics and replicas match the znodes, which are only a copy under KRaft"})
 	}
-	return slices.Concat(gaps, c.views.Gaps, c.progressGaps, c.transactionGaps(), c.migrationGaps())
+	return slices.Concat(gaps, c.views.Gaps, c.restoreGaps(), c.progressGaps, c.transactionGaps(), c.migrationGaps())
 }
 
 // loginFails reports whether the client that the user gave does not fit a broker. Without one, a
@@ -110,12 +116,14 @@ func findBrokerLoginFails(c *check) {
 
 func findBrokerNotAnswering(c *check) {
 	answered := func(b brokermeta.Broker) bool { return b.Err == nil }
+	agreed := c.brokersClusterID() != ""
 	if c.answers != nil && c.answers.BootstrapErr != nil && !slices.ContainsFunc(c.answers.Brokers, answered) && c.holds("bootstrap server", 0) {
 		c.add("bootstrap server", "%v", c.answers.BootstrapErr).remedy("", "give --bootstrap-server another broker, or add --probe")
 	}
 	for _, b := range c.asked() {
 		name := humanize.Broker(b.ID)
 		switch {
+		case agreed && errors.Is(b.Err, brokermeta.ErrOtherCluster): // cluster-id-changed
 		case errors.Is(b.Err, brokermeta.ErrNoAnswer) && c.holds(name, 0):
 			c.add(name, "it accepts connections, but no request succeeds: %v", b.Err).
 				remedy("it has just started", "wait until it has loaded its logs").

@@ -138,6 +138,7 @@ func (s answerScenario) stage(g tree, o *Options) {
 			return a.Cluster
 		}
 		without := *a.Cluster
+		without.Uneven = nil
 		without.Brokers = slicesx.Map(a.Brokers, func(b brokermeta.Broker) brokermeta.Broker { b.View = brokermeta.Answer[brokermeta.View]{}; return b })
 		return &without
 	}

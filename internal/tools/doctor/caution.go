@@ -84,7 +84,7 @@ func (c *check) harmsFailover(f finding) bool {
 	switch f.Name {
 	case "no-auth": // what cannot be read may hide any of the others
 		return f.Severity == report.Error && c.cluster.Problem(f.About) != nil
-	case "topic-id-lost", "topic-id-changed", "duplicate-topic-id", "invalid-broker-id", "controller-epoch-missing":
+	case "topic-id-lost", "topic-id-changed", "duplicate-topic-id", "invalid-broker-id", "controller-epoch-missing", "reassignment-inconsistent":
 		return true
 	case "invalid-json", "wrong-type", "missing-field", "unsupported-version", "topic-without-data", "listener-without-protocol":
 		return f.Severity == report.Error && f.About != zkpaths.Controller

@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/ensemble"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -33,6 +34,8 @@ type check struct {
 	readOnly      map[string]bool         // by path
 	markers       map[string]zkpaths.Stat // of deletions, by topic
 	vanished      []string                // topics; see readVanished
+	writePath     map[string]zkpaths.Node // by path; see readWritePath
+	quorum        ensemble.Quorum         // asked only if there is no session
 	unreachable   map[kafka.BrokerID]error
 	views         views.Comparison
 	unclaimed     []views.Difference // see claim
@@ -45,6 +48,9 @@ type check struct {
 	suspects map[string]bool // topics to read again
 
 	progressGaps []report.Gap // reassignments that could not be judged
+
+	elections []election // as each check so far saw them
+	watching  bool       // a rule needs another check, whatever else was found
 
 	unconfirmed bool // an error was left out because no earlier check saw it
 	unsettled   bool // the same, not counting views, which differ for a moment in every busy cluster

@@ -91,14 +91,14 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 	}
 	r := c.applyRules(ctx, cluster, err)
 	err = c.err
-	unsure := r.Has(report.Warning) || r.Has(o.FailOn) || c.unconfirmed
+	unsure := r.Has(report.Warning) || r.Has(o.FailOn) || c.unconfirmed || c.watching
 	for n := 1; n < maxChecks && unsure && err == nil && o.Wait != nil && r.Exit == report.OK; n++ {
 		r.Answers = nil // they are large, and the next check asks again
 		next := newCheck(root, o)
 		var confirmed *Report
 		if confirmed, err = next.confirm(ctx, c); err == nil {
 			c, r = next, confirmed
-			unsure = c.unconfirmed && !r.Has(report.Error)
+			unsure = c.unconfirmed && !r.Has(report.Error) || c.watching
 		}
 	}
 	if err != nil {
@@ -126,7 +126,7 @@ func (c *check) confirm(ctx context.Context, previous *check) (*Report, error) {
 	if err := c.Wait(ctx); err != nil {
 		return nil, err
 	}
-	c.earlier = previous.seen
+	c.earlier, c.elections = previous.seen, previous.elections
 	maps.Copy(c.earlier, previous.earlier)
 	before := previous.cluster
 	previous.facts = nil

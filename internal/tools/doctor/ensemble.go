@@ -8,6 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/ensemble"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 )
@@ -62,6 +63,32 @@ func findServerNotServing(c *check) {
 			remedy("it is a member", "start it, or read its log and check its network; restart no other member meanwhile").
 			remedy("it is gone for good", "take it out of the ensemble and of zookeeper.connect")
 	}
+}
+
+// WithoutQuorum returns the report of a check that got no session, with a finding if ZooKeeper lacks a quorum.
+func WithoutQuorum(source report.Source, q ensemble.Quorum) *Report {
+	c := newCheck(nil, Options{Source: source})
+	c.rule, c.quorum = &noQuorum, q
+	c.rule.find(c)
+	r := Unread(source, report.Unreachable)
+	r.Findings = append(r.Findings, published(c.findings)...)
+	r.conclude(report.Error) // it keeps the exit status
+	return r
+}
+
+func findNoQuorum(c *check) {
+	q := c.quorum
+	if !q.Lost() {
+		return
+	}
+	d := c.add("servers", "servers that answer: %d of %d (%s), without a quorum. Running brokers go on serving, but no leader can be elected, and a broker that stops cannot start again",
+		len(q.Waiting), len(q.Waiting)+len(q.Silent), humanize.Series(q.Waiting)).remedy("", "restart no broker")
+	if len(q.Silent) == 0 {
+		d.remedy("this lasts longer than an election", "read the servers' logs, and check the network between them on the ports of the server.N lines")
+		return
+	}
+	d.remedy("the servers that do not answer ("+humanize.Series(q.Silent)+") still have their data", "start them, or repair their network").
+		remedy("they have lost it", "save the data of the others first; never let empty servers form a majority without those")
 }
 
 // keepOnlyServers drops the other findings if the servers differ, and reports whether they do. Those

@@ -30,7 +30,9 @@ func findStuckReassignment(c *check) {
 		}
 		return p.String()
 	}
-	stuck := c.partitions(about, func(p partition) bool { return (p.Reassigning() || inRequest(p)) && len(c.awaitedBrokers(p)) > 0 })
+	stuck := c.partitions(about, func(p partition) bool {
+		return (p.Reassigning() || inRequest(p)) && len(c.awaitedBrokers(p)) > 0 && p.contradiction() == ""
+	})
 	for _, ps := range groups(stuck, func(p partition) string {
 		return fmt.Sprint(c.awaitedBrokers(p), inRequest(p), p.Reassigning(), c.liveCopies(p) != nil, c.cancelKeepsCopy(p))
 	}) {

@@ -69,7 +69,8 @@ var sampledPairs = []string{"D-002/under KRaft", "D-042/under KRaft", "D-015/wit
 	"D-009/alone", "a copied topic/alone", "a move before Kafka 2.4/alone", "an unclean election is due/alone"}
 
 func TestKnowingLessIsNeverMoreDestructive(t *testing.T) {
-	found := map[string]bool{chrootNotAtEnd.name: true} // it reads no znode
+	// The first two read no znode. The last needs znodes that change, and has no commands.
+	found := map[string]bool{chrootNotAtEnd.name: true, noQuorum.name: true, "controller-loop": true}
 	cross := func(name string, change func(tree, *Options), always bool) {
 		for i, background := range backgrounds {
 			g, o, pair := healthy(), Options{}, name+"/"+background.name

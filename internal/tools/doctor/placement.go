@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -83,6 +84,9 @@ func findMinISRUnreachable(c *check) {
 			if want := c.minISR(p); want > len(p.Replicas) && c.holds(t.Name, 0, t.Name) {
 				d := c.add(t.Name, "min.insync.replicas is %d, but %s has %s; brokers before Kafka 3.7 refuse every write with acks=all",
 					want, p, humanize.Counted(len(p.Replicas), "replica"))
+				if b := c.answers.Broker(p.Leader()); b != nil && b.Err == nil && b.Release != (kafka.ProtocolVersion{}) && b.Release.Less(kafka.ProtocolVersion{Major: 3, Minor: 7}) {
+					d.Severity, d.Says = report.Error, d.Says+", and its leader is one of those"
+				}
 				c.setFactor(d, "the setting is right", max(want, usualFactor(t)))
 				d.remedy("the number of replicas is right", fmt.Sprintf("lower min.insync.replicas to %d or less with kafka-configs.sh", len(p.Replicas)))
 				break

@@ -17,16 +17,16 @@ type Step struct {
 // destroy records in another order, so each group says why it comes before the next.
 var remedyOrder = slices.Concat(
 	// No other remedy can be trusted until the right cluster is seen, and all of it.
-	[]string{"chroot-not-at-end", "zookeeper-servers-differ", "chroot-missing", "no-kafka-here", "data-lost", "zookeeper-behind", "no-brokers", "no-auth", "topic-not-in-zookeeper", "kraft-controller", "migration-left-over"},
+	[]string{"chroot-not-at-end", "zookeeper-no-quorum", "zookeeper-servers-differ", "chroot-missing", "no-kafka-here", "data-lost", "zookeeper-behind", "cluster-id-changed", "no-brokers", "no-auth", "topic-not-in-zookeeper", "kraft-controller", "migration-left-over"},
 	// Later steps write to ZooKeeper, which one more failure could stop.
 	[]string{"zookeeper-server-down"},
 	// Any new controller carries out these deletions, so whether a topic must stay is decided before the first election.
 	pendingDeletions,
 	// Later steps start brokers and elect controllers, which fail on this damage or make it worse.
-	[]string{"fatal-setting", "invalid-broker-id", "topic-id-lost", "topic-id-changed", "cluster-id-missing", "invalid-json", "wrong-type", "missing-field", "unsupported-version",
-		"topic-without-data", "listener-without-protocol", "duplicate-topic-id"},
+	[]string{"fatal-setting", "brokers-not-authorized", "producer-ids-lost", "invalid-broker-id", "topic-id-lost", "topic-id-changed", "cluster-id-missing", "invalid-json", "wrong-type", "missing-field", "unsupported-version",
+		"topic-without-data", "listener-without-protocol", "duplicate-topic-id", "reassignment-inconsistent"},
 	// Every later step needs a controller that can write and that reaches the brokers.
-	[]string{"controller-epoch-missing", "controller-epoch-behind", "persistent-registration", "no-controller", "stale-controller",
+	[]string{"controller-epoch-missing", "controller-epoch-behind", "persistent-registration", "controller-loop", "no-controller", "stale-controller",
 		"duplicate-endpoint", "incompatible-features", "broker-unreachable", "broker-login-fails", "broker-not-answering", "broker-without-metadata",
 		"controller-address-wrong", "controller-unreachable", "controller-not-heard", "broker-out-of-date", "views-differ"},
 	// An election chooses from the replica list, so that must name the brokers with the records.
@@ -38,7 +38,7 @@ var remedyOrder = slices.Concat(
 		"nothing-to-do", "stuck-reassignment", "election-left-over", "too-many-children", "throttle-left-over"},
 	// A reassignment ends only when all its replicas are in sync.
 	[]string{"loopback-address", "isolated-broker", "log-dir-failed", "leader-not-serving", "broker-down", "unknown-broker", "under-replicated",
-		"reassignment-stalled", "under-min-isr"},
+		"reassignment-stalled", "under-min-isr", "high-watermark-stalled", "quota-too-low", "log-behind-consumers"},
 	// A coordinator ends its transactions by itself once their partitions take writes.
 	[]string{"hanging-transaction"},
 	// These restart brokers, which is safe only now.

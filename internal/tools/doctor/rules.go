@@ -20,6 +20,9 @@ type rule struct {
 // chrootNotAtEnd is applied by CheckConnect, before there is a cluster to check.
 var chrootNotAtEnd = rule{"chroot-not-at-end", report.Error, nil, "the chroot is not at the end of ZooKeeper's address", "write the chroot once, after the last server"}
 
+// noQuorum is applied by WithoutQuorum, when there is no session.
+var noQuorum = rule{"zookeeper-no-quorum", report.Error, findNoQuorum, "ZooKeeper runs, but has no quorum", "restart no broker; start the other servers with their data"}
+
 // sections has all rules. They are applied in order: under-replicated leaves out
 // what isolated-broker has explained.
 var sections = []struct {
@@ -28,6 +31,7 @@ var sections = []struct {
 }{
 	{"Address", []rule{
 		chrootNotAtEnd,
+		noQuorum,
 		{"chroot-missing", report.Error, findChrootMissing, "the chroot does not exist", "use one of the chroots that `doctor` found"},
 		{"no-kafka-here", report.Error, findNoKafka, "there is no Kafka cluster at this chroot", "use one of the chroots that `doctor` found"},
 		{"zookeeper-servers-differ", report.Error, findServersDiffer, "ZooKeeper's servers hold different data (needs --probe)", "restart nothing; save each server's data, and join the others to the one with the right data"},
@@ -48,6 +52,7 @@ var sections = []struct {
 	}},
 	{"Controller", []rule{
 		{"no-controller", report.Error, findNoController, "there are brokers, but no controller", "start a Kafka broker or `run`"},
+		{"controller-loop", report.Error, findControllerLoop, "the controller epoch keeps rising", "repair the znode on which each controller fails; their logs name it"},
 		{"stale-controller", report.Warning, findStaleController, "/controller may belong to a dead process", "wait for the broker's old session to expire, or elect a new controller"},
 		{"persistent-registration", report.Error, findPersistentRegistration, "/controller or a broker's znode is not ephemeral", "delete the znode"},
 		{"kraft-controller", report.Error, findKRaftController, "a KRaft controller is active, but not in dual write", "read the KRaft controller's log; after a rollback, delete `/migration` and `/controller`; this is a warning once the migration is over"},
@@ -90,7 +95,7 @@ var sections = []struct {
 		{"single-replica", report.Info, findSingleReplica, "a topic is not replicated", "raise the replication factor"},
 		{"internal-topic-replicas", report.Warning, findInternalTopicReplicas, "an internal topic has too few replicas", "raise its replication factor"},
 		{"internal-not-compacted", report.Warning, findInternalNotCompacted, "an internal topic is not compacted", "set `cleanup.policy=compact`"},
-		{"min-isr-unreachable", report.Warning, findMinISRUnreachable, "min.insync.replicas exceeds the number of replicas", "change either number"},
+		{"min-isr-unreachable", report.Warning, findMinISRUnreachable, "min.insync.replicas exceeds the number of replicas", "change either number; this is an error if the leader answers, and is older than Kafka 3.7"},
 		{"state-without-partition", report.Warning, findStrayStates, "a znode exists for a partition that its topic lacks", "delete the znode"},
 		{"config-without-topic", report.Warning, findConfigWithoutTopic, "a configuration belongs to no topic", "delete it, unless brokers have the topic's records"},
 	}},
@@ -104,6 +109,7 @@ var sections = []struct {
 		{"leaders-unbalanced", report.Warning, findUnbalancedLeaders, "a broker leads under 90% of its preferred partitions", "elect the preferred leaders"},
 	}},
 	{"Operations in progress", []rule{
+		{"reassignment-inconsistent", report.Error, findContradictoryReassignment, "the fields of a reassignment contradict each other", "empty `adding_replicas` and `removing_replicas`, and elect a new controller"},
 		{"stuck-reassignment", report.Error, findStuckReassignment, "a reassignment waits for an unregistered broker", "start the broker, or cancel the reassignment"},
 		{"request-ignored", report.Error, findRequestIgnored, "a requested reassignment has not begun", "elect a new controller, or withdraw the request"},
 		{"unknown-partition", report.Warning, findUnknownPartition, "a reassignment names a partition that does not exist", "elect a new controller"},

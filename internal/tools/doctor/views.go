@@ -58,6 +58,19 @@ func findZooKeeperBehind(c *check) {
 	}
 }
 
+// restoreGaps admits that a restored backup can no longer be ruled out. The elections after a broker's death raise
+// ZooKeeper's leader epochs to those of the brokers, and leave only symptoms that have other causes too.
+func (c *check) restoreGaps() []report.Gap {
+	has := func(names ...string) bool {
+		return slices.ContainsFunc(c.findings, func(f finding) bool { return slices.Contains(names, f.Name) })
+	}
+	if !c.comparable() || c.lostData() || !has("broker-down") || !has("views-differ", "leader-not-serving", "election-overdue", "controller-not-heard", "broker-out-of-date") {
+		return nil
+	}
+	return []report.Gap{{What: "whether ZooKeeper was restored from a backup, which the elections since a broker went down can hide",
+		How: "find that out first; if it was, restart nothing and follow docs/recovery.md"}}
+}
+
 // provesLoss reports whether a finding says that the znodes are older than the brokers' state.
 func provesLoss(f report.Finding) bool { return f.Name == "zookeeper-behind" || f.Name == "data-lost" }
 
@@ -227,6 +240,9 @@ func (c *check) reportedElsewhere(d views.Difference) bool {
 		return c.onlyOnBrokers(d.Topic)
 	case views.TopicID: // topic-id-lost
 		return !hasID(c.cluster.Topic(d.Topic)) && !c.idOnBrokers(d.Topic).IsZero()
+	case views.Metadata: // reassignment-inconsistent
+		p := partition{c.cluster.Topic(d.Topic), c.cluster.Partition(d.Partition)}
+		return p.Partition != nil && p.validReplicas() && p.contradiction() != ""
 	case views.NotRunning: // log-dir-failed, leader-not-serving
 		p := partition{c.cluster.Topic(d.Topic), c.cluster.Partition(d.Partition)}
 		return !slices.ContainsFunc(d.Brokers, func(id kafka.BrokerID) bool {

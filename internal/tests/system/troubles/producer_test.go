@@ -108,12 +108,12 @@ func (p *producer) check() {
 
 // commit commits an offset for a topic, which creates the offsets topic. The result checks that it is still there.
 func (c *cluster) commit(topic string) (check func()) {
-	const group, offset = "readers", 7
+	const group, note = "readers", "kept" // the offset is 0, since doctor takes one beyond the log for lost records
 	client := c.client()
 	c.Cleanup(client.Close)
 	testenv.Eventually(c, "an offset is committed", func() bool {
 		req, partition := kmsg.NewPtrOffsetCommitRequest(), kmsg.NewOffsetCommitRequestTopicPartition()
-		partition.Offset = offset
+		partition.Metadata = new(note)
 		req.Group, req.Topics = group, []kmsg.OffsetCommitRequestTopic{{Topic: topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{partition}}}
 		resp, err := req.RequestWith(c.Context(), client)
 		return err == nil && resp.Topics[0].Partitions[0].ErrorCode == 0
@@ -121,7 +121,7 @@ func (c *cluster) commit(topic string) (check func()) {
 	return func() {
 		testenv.Eventually(c, "the committed offset is read back", func() bool {
 			offsets, err := kadm.NewClient(client).FetchOffsets(c.Context(), group)
-			return err == nil && offsets[topic][0].At == offset
+			return err == nil && offsets[topic][0].Metadata == note
 		})
 	}
 }
