@@ -114,9 +114,18 @@ func othersBefore(all []report.Finding, own func(report.Finding) bool) (before i
 	return before
 }
 
+// asksFirst reports whether a remedy only has the brokers asked, so that the one after it is the first to change anything.
+func asksFirst(r report.Remedy) bool {
+	return r.Course != nil && len(r.Actions) == 1 && r.Actions[0].Kind == report.Probe
+}
+
 // newFindingView lists the page's own names first, so that the finding does not seem to be about something else.
 func newFindingView(f report.Finding, names []string) findingView {
-	n := min(len(f.Remedy), 1)
+	n := 0
+	for n < len(f.Remedy) && asksFirst(f.Remedy[n]) {
+		n++
+	}
+	n = min(len(f.Remedy), n+1)
 	for n < len(f.Remedy) && f.Remedy[n].If == "" {
 		n++
 	}

@@ -37,7 +37,7 @@ func difference(a, b Address, x, y clusteradmin.Identity) string {
 		return fmt.Sprintf("have the cluster ids %s and %s", cmp.Or(x.Id, "(none)"), cmp.Or(y.Id, "(none)"))
 	case !a.ZooKeeper && !b.ZooKeeper: // they may be two listeners
 	case len(x.Endpoints) > 0 && len(y.Endpoints) > 0 && !shared:
-		return "have the same cluster id but no broker in common, like a cluster and its copy"
+		return "have the same cluster id but no broker in common, like a cluster and its copy, or a restored ZooKeeper and brokers that it locks out (then restart nothing, and follow docs/recovery.md)"
 	}
 	return ""
 }

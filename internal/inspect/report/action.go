@@ -38,7 +38,7 @@ const (
 	DeleteTopic        ActionKind = "delete-topic" // create the marker
 	KeepTopic          ActionKind = "keep-topic"   // delete the marker
 	Write              ActionKind = "write"        // any other change
-	Probe              ActionKind = "probe"        // run doctor so that it asks the brokers
+	Probe              ActionKind = "probe"        // run doctor with --probe, or with the addresses of Brokers in --bootstrap-server
 	Read               ActionKind = "read"         // change nothing in the cluster
 )
 
@@ -60,8 +60,8 @@ const (
 	DisksKept  Fact = "disks-kept" // one of Brokers can run again with its records; of Partitions, if there are any
 	DisksLost  Fact = "disks-lost" // none of them can
 	Running    Fact = "running"    // the process of one of Brokers runs, although it is not registered
-	Renumbered Fact = "renumbered" // the one of Brokers runs under another id, with its records
-	LongestLog Fact = "longest"    // of the logs of Partitions that are left, those of Brokers have the most records
+	Renumbered Fact = "renumbered" // the one of Brokers runs under another id
+	LongestLog Fact = "longest"    // of the logs of Partitions that are left, those of Brokers have the latest records
 	Otherwise  Fact = "otherwise"  // no earlier alternative applies
 	InWords    Fact = "words"      // only Says tells
 )

@@ -22,6 +22,9 @@ const (
 
 func (s Severity) rank() int { return slices.Index([]Severity{Info, Warning, Error, Never}, s) }
 
+// Compare puts the graver severity first.
+func (s Severity) Compare(other Severity) int { return other.rank() - s.rank() }
+
 // Set, String and Type make a Severity the value of a flag.
 func (s *Severity) Set(word string) error {
 	if Severity(word).rank() < 0 {

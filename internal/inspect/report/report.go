@@ -90,7 +90,7 @@ func NewHeader(name string, c *zkmeta.Cluster) Header {
 // already ended another way.
 func (h *Header) Conclude(failOn Severity) {
 	slices.SortStableFunc(h.Findings, func(a, b Finding) int {
-		return cmp.Or(b.Severity.rank()-a.Severity.rank(), cmp.Compare(a.Name, b.Name), cmp.Compare(a.About, b.About))
+		return cmp.Or(a.Severity.Compare(b.Severity), cmp.Compare(a.Name, b.Name), cmp.Compare(a.About, b.About))
 	})
 	switch {
 	case h.Exit != OK:

@@ -107,7 +107,7 @@ var (
 	readsOnly     = regexp.MustCompile(`^zkcontroller (doctor|rehearse|timeline|reassign generate|zk (acl|get|ls))\b[^|]*$`)
 	destroys      = regexp.MustCompile(`(?i)\b(are lost|lose|delete|discard\w*|drop|empty|remove|lower|roll back|move the directory|start a new one|format)\b`)
 	withheld      = regexp.MustCompile(`\((no commands|not through ZooKeeper)`)
-	addedWarnings = regexp.MustCompile(`(?s); (BEFORE the election|Kafka's controller should be idle).*`)
+	addedWarnings = regexp.MustCompile(`(?s)^FIRST (check|copy) .*?; then |; (BEFORE the election|Kafka's controller should be idle|leave the election|(ALL RECORDS|the records) of \S+-\d).*`)
 	// Neither the way to a broker nor the name of a plan's directory changes what a command does.
 	incidental = regexp.MustCompile(` --bootstrap-server \S+|(plan-\S+)-[[:xdigit:]]+\b`)
 )
@@ -120,8 +120,11 @@ func destructiveSteps(findings []report.Finding) (steps []step) {
 		for _, r := range f.Remedy {
 			if r.Do != "" {
 				course = r
+				if r.Course != nil && len(r.When) > 0 && r.When[0].Fact == report.Otherwise { // which questions precede it may differ
+					course.If = strings.TrimPrefix(strings.TrimPrefix(r.If, "not"), ", and ")
+				}
 			}
-			s := step{finding: f, condition: course.If, warned: strings.Contains(course.Do, "BEFORE")}
+			s := step{finding: f, condition: course.If, warned: strings.Contains(course.Do, "BEFORE") || strings.Contains(course.Do, "leave the election")}
 			switch {
 			case strings.Contains(r.Run, uncleanElection): // how partitions are grouped depends on what is known of their logs
 				for _, about := range f.All {
@@ -131,7 +134,7 @@ func destructiveSteps(findings []report.Finding) (steps []step) {
 			case r.Run != "" && !readsOnly.MatchString(r.Run):
 				s.action = incidental.ReplaceAllString(r.Run, "$1")
 				steps = append(steps, s)
-			case destroys.MatchString(strings.ReplaceAll(r.Do, "do not delete", "")) && !withheld.MatchString(r.Do):
+			case destroys.MatchString(strings.ReplaceAll(addedWarnings.ReplaceAllString(r.Do, ""), "do not delete", "")) && (r.Course == nil || !r.Question) && !withheld.MatchString(r.Do):
 				do, _, _ := strings.Cut(r.Do, " (")
 				do = addedWarnings.ReplaceAllString(do, "") // they make no other action
 				for _, about := range f.All {               // unlike a command, the text does not name what it destroys

@@ -36,6 +36,7 @@ type trial struct {
 	t       *testing.T
 	dir     string // in which commands run; it also has the log directories
 	zk      *zktest.ZooKeeper
+	serving atomic.Pointer[zktest.ZooKeeper] // zk, for the goroutines that dial it
 	conn    *zk.Conn
 	network *cluster.Memory
 	loops   *testenv.LoopGuard
@@ -51,16 +52,16 @@ type trial struct {
 	epochs map[kafka.TopicPartition]int32 // the highest leader epochs so far
 
 	circumstances
-	address    string            // that doctor is given
-	flags      []string          // of doctor
-	staged     []string          // the names of findings that the troubles cause
-	facts      []string          // conditions of remedies that the troubles have made true
-	intact     map[string]string // payloads before a trouble overwrote them, by path
-	combined   bool              // there are several troubles
-	outdated   bool              // a step has said to run doctor again
-	election   string            // a command that a step has said to put off
-	afterwards []func()          // what happens after the remedies
-	story      strings.Builder   // printed if the test fails
+	address        string            // that doctor is given
+	flags          []string          // of doctor
+	staged         []string          // the names of findings that the troubles cause
+	facts          []string          // conditions of remedies that the troubles have made true
+	intact         map[string]string // payloads before a trouble overwrote them, by path
+	combined       bool              // there are several troubles
+	outdated       bool              // a step has said to run doctor again
+	refusedLongest bool              // the last command was an election that a reassignment keeps from the longest log
+	afterwards     []func()          // what happens after the remedies
+	story          strings.Builder   // printed if the test fails
 }
 
 // host is the machine of a broker.
@@ -72,6 +73,7 @@ type host struct {
 	offline          []string       // partitions whose disk has failed under the running process
 	wiped            bool
 	withoutZooKeeper atomic.Bool // its link is cut
+	lockedOut        atomic.Bool // ZooKeeper refuses this process
 	gone             bool        // for good, as far as the operator knows; if it is up, only the offline partitions are
 }
 
@@ -84,17 +86,17 @@ func newTrial(t *testing.T, how circumstances) *trial {
 	c := &trial{t: t, circumstances: how, address: zooKeeperAddress, intact: map[string]string{}, dir: t.TempDir(), network: cluster.NewMemory(), hosts: map[kafka.BrokerID]*host{}}
 	c.epochs, c.loops = map[kafka.TopicPartition]int32{}, testenv.NewLoopGuard(t)
 	t.Chdir(c.dir)
-	c.zk = zktest.StartZooKeeper(t, zktest.InMemory(), zktest.Server(func(o *zkserver.Options) { o.TickTime = 2 * time.Second }))
+	c.startZooKeeper()
 	t.Cleanup(testhook.Redirect(c.dial))
-	var err error
-	c.conn, _, err = zk.Connect([]string{"127.0.0.1:2181"}, 40*time.Second, zk.WithDialer(c.zk.DialTimeout), zk.WithLogger(quietLogger{}))
-	c.must(err)
 	t.Cleanup(func() {
 		for _, id := range c.live() {
 			c.hosts[id].stop()
 		}
 		c.conn.Close()
 		time.Sleep(time.Minute) // clients end in the background
+		if err := c.zk.Close(); err != nil {
+			t.Error(err)
+		}
 		if t.Failed() {
 			t.Logf("what happened:\n%s", &c.story)
 		}
@@ -103,6 +105,42 @@ func newTrial(t *testing.T, how circumstances) *trial {
 		c.install(id)
 	}
 	return c
+}
+
+func (c *trial) zooKeeperDir() string { return filepath.Join(c.dir, "zookeeper") }
+
+func (c *trial) startZooKeeper() {
+	var err error
+	c.zk, err = zktest.NewZooKeeper(zktest.InMemory(), zktest.Server(func(o *zkserver.Options) {
+		if o.TickTime = 2 * time.Second; c.durable {
+			o.DataDir, o.NoForceSync = c.zooKeeperDir(), true
+		}
+	}))
+	c.must(err)
+	c.serving.Store(c.zk)
+	c.conn, _, err = zk.Connect([]string{"127.0.0.1:2181"}, 40*time.Second, zk.WithDialer(c.zk.DialTimeout), zk.WithLogger(quietLogger{}))
+	c.must(err)
+}
+
+// backUpZooKeeper copies ZooKeeper's data directory, and returns what starts ZooKeeper on that copy. With lockOut,
+// the brokers that run get no session until they restart, as if they had seen many more writes than the copy has.
+func (c *trial) backUpZooKeeper() (restore func(lockOut bool)) {
+	c.tell("back ZooKeeper up")
+	backup := c.t.TempDir()
+	c.must(os.CopyFS(backup, os.DirFS(c.zooKeeperDir())))
+	return func(lockOut bool) {
+		c.tell("restore ZooKeeper from the backup; it locks the brokers out: %v", lockOut)
+		for _, id := range c.live() {
+			c.hosts[id].lockedOut.Store(lockOut)
+		}
+		c.conn.Close()
+		c.must(c.zk.Close())
+		c.must(os.RemoveAll(c.zooKeeperDir()))
+		c.must(os.CopyFS(c.zooKeeperDir(), os.DirFS(backup)))
+		c.startZooKeeper()
+		clear(c.epochs)
+		time.Sleep(time.Minute) // the sessions of the backup expire
+	}
 }
 
 type quietLogger struct{}
@@ -120,7 +158,7 @@ func (c *trial) tell(format string, args ...any) { fmt.Fprintf(&c.story, format+
 // dial connects the tools.
 func (c *trial) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if address == zooKeeperAddress {
-		return c.zk.Dial(ctx, network, address)
+		return c.serving.Load().Dial(ctx, network, address)
 	}
 	if strings.HasPrefix(address, hostName(kafka.BrokerID(c.silent.Load()))+":") {
 		return nil, &net.OpError{Op: "dial", Net: network, Err: errors.New("no route to host")}
@@ -163,12 +201,13 @@ func (c *trial) start(ids ...kafka.BrokerID) {
 func (c *trial) launch(h *host) {
 	o := h.options
 	o.KeepRecords()
+	h.lockedOut.Store(false)
 	o.Broker.Logs.Checkpoint = time.Hour // each one waits for the disk
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		if h.withoutZooKeeper.Load() {
+		if h.withoutZooKeeper.Load() || h.lockedOut.Load() {
 			return nil, &net.OpError{Op: "dial", Net: network, Err: errors.New("no route to host")}
 		}
-		return c.zk.Dial(ctx, network, address)
+		return c.serving.Load().Dial(ctx, network, address)
 	}
 	store := zkstore.Options{Servers: []string{zooKeeperAddress}, Dialer: c.loops.Watch(dial), SessionTimeout: 18 * time.Second}
 	rules := cluster.Defaults(o.Broker.ID, c.version)
@@ -184,7 +223,8 @@ func (c *trial) launch(h *host) {
 		Patience: time.Second, Candidate: &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: c.network.Network()}}, nil)
 	if err != nil {
 		cancel()
-		c.t.Fatalf("broker %d does not start: %v", o.Broker.ID, err)
+		c.tell("it does not start: %v", err)
+		return
 	}
 	done := make(chan error)
 	go func() { done <- process.Run(ctx) }()

@@ -8,7 +8,7 @@
 // disks or empty.
 //
 // Every command must succeed, the findings must go away, and the leaders must serve every acknowledged record
-// that a broker still had, other than those that a remedy called lost. No leader epoch may fall (epochs_test.go).
+// that a broker still had. No leader epoch may fall, and in the end every leader must be able to change its ISR (epochs_test.go).
 //
 // A rebuild of ZooKeeper's data from the disks as the remedies leave them must keep those records too (rebuild_test.go).
 //
@@ -20,7 +20,7 @@
 //  1. Add a row to troubles that causes the finding. TestEveryFindingWithCommandsHasATrouble demands it.
 //  2. Make each condition true: by a row in conditions if it follows from the state of the cluster, otherwise
 //     by naming it in the trouble's facts. TestEveryRemedy reports the alternatives that nothing has run.
-//  3. Add what is only words to actions, and a loss that the remedy announces to losses.
+//  3. Add what is only words, and no typed action, to actions.
 //
 // "make test" runs a sample, and TEST_FULL=1 everything. For more combinations, give -seeds=FROM-TO.
 // A seed changes its meaning when a list grows, so what one has found is written out in found_test.go.

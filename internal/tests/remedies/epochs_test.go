@@ -2,9 +2,11 @@ package remedies
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
@@ -30,6 +32,33 @@ func (c *trial) checkEpochs() {
 	}
 }
 
+// checkISRChanges has a follower of each partition stop fetching and go on again. Only the leader notices that, and it
+// can change the ISR only if it knows the version of the state. A broker that dies would have the controller renew it.
+func (c *trial) checkISRChanges() {
+	followers := map[kafka.TopicPartition]kafka.BrokerID{}
+	for _, tp := range c.partitions() {
+		state, _ := c.state(tp)
+		if others := kafka.Without(state.ISR, ids{state.Leader}); len(others) > 0 && tp.Topic != kafka.OffsetsTopic { // that takes no write
+			followers[tp] = others[0]
+		}
+	}
+	for _, op := range []string{"pause", "resume"} {
+		for _, tp := range slices.SortedFunc(maps.Keys(followers), kafka.TopicPartition.Compare) {
+			c.fault(followers[tp], op, tp.String())
+		}
+		if op == "pause" {
+			c.produceAll() // a follower that lacks nothing stays in the ISR
+			time.Sleep(50 * time.Second)
+		}
+		c.settle()
+		for tp, id := range followers {
+			if state, _ := c.state(tp); slices.Contains(state.ISR, id) != (op == "resume") {
+				c.t.Fatalf("NOT CURED: after a %s of broker %d, the ISR of %s is %v", op, id, tp, state.ISR)
+			}
+		}
+	}
+}
+
 // The operator stops after each command of "start empty", or the broker that was given up returns at that point.
 func TestStartEmptyIsInterrupted(t *testing.T) {
 	const commands = 3 // the assignment, the state and the election
@@ -39,7 +68,7 @@ func TestStartEmptyIsInterrupted(t *testing.T) {
 				if !testenv.Full() && done != i+1 {
 					continue
 				}
-				how.lost, how.coverage = 1, &coverage{ran: map[string]bool{}}
+				how.unreached, how.lost, how.coverage = true, 1, &coverage{ran: map[string]bool{}}
 				inBubble(t, fmt.Sprintf("%v,guarded=%v,done=%d,returns=%v", how.version, how.guarded, done, returns), func(t *testing.T) {
 					c := stage(t, how, role{trouble{replicas: "c", cause: func(s scene) { s.down("c") }}, "t1", brokerIDs})
 					old, tp := brokerIDs[2], kafka.TopicPartition{Topic: "t1"}

@@ -27,13 +27,11 @@ func TestFoundCombinations(t *testing.T) {
 	}
 	for _, found := range []struct {
 		name  string
-		skip  string // why it still fails
 		how   circumstances
 		parts []part
 	}{
 		{
 			name: "the ISR grows after a state znode is repaired",
-			skip: "known fault: doctor's repair of a state znode keeps the leader epoch, so the leader cannot change its ISR",
 			how:  circumstances{version: kafka.V3_9IV0, choice: 2},
 			parts: []part{
 				{"D-055 a registration is persistent", ids{12, 14, 11, 13}},
@@ -43,7 +41,6 @@ func TestFoundCombinations(t *testing.T) {
 		},
 		{
 			name: "an election request waits for a hung controller",
-			skip: "known fault: doctor has a request that no controller handles deleted and written again, without end",
 			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1011},
 			parts: []part{
 				{"D-058 a topic has lost its id", ids{14, 13, 11, 12}},
@@ -52,7 +49,6 @@ func TestFoundCombinations(t *testing.T) {
 		},
 		{
 			name: "the cluster id is missing and the controller's node is unusable",
-			skip: "known fault: the first step of doctor's plan waits for the second",
 			how:  circumstances{version: kafka.V3_9IV0, lost: 0b10, choice: 4, probe: true},
 			parts: []part{
 				{"the controller's node is no JSON", ids{14, 11, 12, 13}},
@@ -62,7 +58,6 @@ func TestFoundCombinations(t *testing.T) {
 		},
 		{
 			name: "a lost broker is replaced while another replica is out of sync",
-			skip: "known fault: the rehearsal in doctor's plan refuses the plan's own reassignment",
 			how:  circumstances{version: oldRelease, lost: 0b1101, choice: 1},
 			parts: []part{
 				{"D-018 a deletion waits for a broker", ids{14, 13, 12, 11}},
@@ -71,7 +66,6 @@ func TestFoundCombinations(t *testing.T) {
 		},
 		{
 			name: "a broker restarts while the cluster id is missing",
-			skip: "known fault of the staging: it starts a broker, which makes up a new cluster id and then refuses its own disks",
 			how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, choice: 1, probe: true},
 			parts: []part{
 				{"the snapshot has the cluster id", ids{13, 12, 11, 14}},
@@ -83,9 +77,6 @@ func TestFoundCombinations(t *testing.T) {
 			var roles []role
 			for i, p := range found.parts {
 				roles = append(roles, role{troubleNamed(t, p.trouble), fmt.Sprint("t", i+1), p.brokers})
-			}
-			if found.skip != "" {
-				t.Skip(found.skip)
 			}
 			found.how.coverage = &coverage{ran: map[string]bool{}}
 			c := stage(t, found.how, roles...)
@@ -114,7 +105,6 @@ func TestISRChangeWithoutAStateZnode(t *testing.T) {
 // The same as TestKnowingLess, for a case that a seed has found.
 func TestUnreadableTopicAddsNoCommand(t *testing.T) {
 	inBubble(t, "two topics have one replica", func(t *testing.T) {
-		t.Skip("known fault: doctor prints a reassignment for single-replica only if it cannot read the other topic of that finding")
 		c := stage(t, circumstances{version: kafka.V3_9IV0, lost: 0b101, choice: 4, probe: true, coverage: &coverage{ran: map[string]bool{}}},
 			role{troubleNamed(t, "D-005 no replica ever ran"), "t1", ids{14, 11, 12, 13}},
 			role{troubleNamed(t, "D-062 a topic has one replica"), "t2", ids{11, 13, 12, 14}},

@@ -2,6 +2,7 @@ package remedies
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -88,6 +89,7 @@ func (c *trial) typeIn(line, dir string) int {
 		c.address = words[slices.Index(words, "--zookeeper")+1]
 	}
 	stdout, stderr, code := c.call(stdin, words...)
+	c.refusedLongest = strings.Contains(stdout+stderr, "cannot be put first")
 	if code != 0 {
 		c.tell("%.2000s%.2000sexit code %d", stdout, stderr, code)
 	}
@@ -118,13 +120,14 @@ type alternative struct {
 	report.Finding
 	condition, words string
 	commands         []string
+	means            *report.Course
 }
 
 // alternativesOf returns them in their printed order. A remedy without words continues the one before it.
 func alternativesOf(f report.Finding) (all []alternative) {
 	for _, r := range f.Remedy {
 		if r.Do != "" || all == nil {
-			all = append(all, alternative{Finding: f, condition: r.If, words: r.Do})
+			all = append(all, alternative{Finding: f, condition: r.If, words: r.Do, means: cmp.Or(r.Course, new(report.Course))})
 		}
 		if last := &all[len(all)-1]; r.Run != "" {
 			last.commands = append(last.commands, r.Run)
@@ -133,11 +136,16 @@ func alternativesOf(f report.Finding) (all []alternative) {
 	return all
 }
 
-var particulars = regexp.MustCompile(`\d+((, | and | or )\d+)*|\bt\d\b`)
+var particulars = regexp.MustCompile(`\d+((, | and | or )\d+)*|\bt\d(-\d)?(, t\d-\d)*\b`)
+
+var precautions = regexp.MustCompile(`^FIRST (check|copy) .*?; then `)
+
+// gist returns the words without what is to be checked or saved first.
+func (a alternative) gist() string { return precautions.ReplaceAllString(a.words, "") }
 
 // String is the same for alternatives that differ only in the brokers and topics that they name.
 func (a alternative) String() string {
-	words, _, _ := strings.Cut(a.words, ";")
+	words, _, _ := strings.Cut(a.gist(), ";")
 	return strings.ReplaceAll(particulars.ReplaceAllString(a.Name+": if "+a.condition+": "+words, "N"), "brokers N", "broker N")
 }
 
@@ -167,36 +175,28 @@ func (c *trial) choose(f report.Finding) []alternative {
 // carryOut reports whether all commands succeeded.
 func (c *trial) carryOut(a alternative) bool {
 	c.tell("%s: if %q: %s", a.Name, a.condition, a.words)
-	commandsFirst := strings.Contains(a.words, "once this rehearsal passes")
-	if !commandsFirst {
-		c.actOut(a)
-	}
-	dir := c.dir
+	c.actOut(a)
+	dir, commands := c.dir, a.commands
 	if strings.Contains(a.words, "run this in a log directory") {
 		dir = c.hosts[c.live()[0]].options.LogDirs[0]
 	}
-	for _, line := range a.commands {
-		if isElection(line) && strings.Contains(a.words, "BEFORE the election, repair") && c.failoverHazard() != "" {
-			c.election = line
-		} else if code := c.typeIn(line, dir); code != 0 && !strings.Contains(a.words, fmt.Sprint("the exit code is ", code)) {
-			return false
+	for _, action := range a.means.Actions {
+		switch {
+		case !action.Command:
+			c.doByHand(a, action)
+			continue
+		case action.Kind == report.Probe:
+			c.flags = append(c.flags, "--probe")
+		default:
+			if code := c.typeIn(commands[0], dir); code != 0 && !strings.Contains(a.words, fmt.Sprint("the exit code is ", code)) {
+				return false
+			}
 		}
+		commands = commands[1:]
 	}
-	if commandsFirst {
-		c.actOut(a)
-	}
-	if c.election != "" && c.failoverHazard() == "" {
-		c.settle()
-		c.typeIn(c.election, dir)
-		c.election = ""
-	}
+	c.outdated = c.outdated || a.means.Rerun && a.means.Actions != nil || strings.Contains(a.words, "before any later step")
 	c.taken(a)
 	c.settle()
-	c.acceptLosses(a)
-	if _, rest, ok := strings.Cut(a.words, "; afterwards start "); ok {
-		c.start(brokersIn(rest)...)
-		c.settle()
-	}
 	c.checkDisks()
 	c.checkEpochs()
 	c.produceAll()
@@ -231,7 +231,7 @@ func (c *trial) follow(r doctor.Report) (done int, failed bool) {
 }
 
 // maxPlans allows for remedies that make others possible, such as an election before a reassignment.
-const maxPlans = 6
+const maxPlans = 8
 
 // cure follows doctor's plans, beginning with r, until it finds nothing.
 func (c *trial) cure(r doctor.Report) {
@@ -241,6 +241,8 @@ func (c *trial) cure(r doctor.Report) {
 		}
 		switch done, failed := c.follow(r); {
 		case !failed:
+		case c.refusedLongest && !slices.Contains(c.flags, "--probe"): // with the lengths, doctor can do what the refusal asks for
+			c.flags = append(c.flags, "--probe")
 		case c.combined && c.controllerHangs(): // which the znodes need not show; the command has now shown it
 			c.typeIn(report.Command("zk", "delete", zkpaths.Controller, "--zookeeper", c.address), c.dir)
 			c.settle()

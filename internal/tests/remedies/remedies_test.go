@@ -28,17 +28,19 @@ var seeds = flag.String("seeds", "", "try the combinations `FROM-TO` instead of 
 
 // circumstances are all that a trial depends on besides its troubles.
 type circumstances struct {
-	version kafka.ProtocolVersion
-	lost    int  // a bit for each broker that is down: it is gone for good
-	choice  int  // among the alternatives whose conditions hold
-	empty   bool // brokers that were given up return without their disks
-	probe   bool // doctor asks the brokers
-	guarded bool // the controller keeps the guards that Kafka's lacks
+	version   kafka.ProtocolVersion
+	lost      int  // a bit for each broker that is down: it is gone for good
+	choice    int  // among the alternatives whose conditions hold
+	empty     bool // brokers that were given up return without their disks
+	probe     bool // doctor asks the brokers
+	unreached bool // the operator does not take the advice to ask them, unless a step has no other
+	durable   bool // ZooKeeper has a data directory, which backUpZooKeeper needs
+	guarded   bool // the controller keeps the guards that Kafka's lacks
 	*coverage
 }
 
 func (c circumstances) String() string {
-	return fmt.Sprintf("%s,lost=%b,choice=%d,empty=%v,probe=%v", c.version, c.lost, c.choice, c.empty, c.probe)
+	return fmt.Sprintf("%s,lost=%b,choice=%d,empty=%v,probe=%v,unreached=%v", c.version, c.lost, c.choice, c.empty, c.probe, c.unreached)
 }
 
 // coverage is what trials have met.
@@ -80,9 +82,9 @@ func stage(t *testing.T, how circumstances, roles ...role) *trial {
 	if len(c.records) != len(c.partitions()) {
 		t.Fatalf("the healthy cluster took %d records", len(c.records))
 	}
-	for _, hung := range []bool{false, true} {
-		some := slicesx.Filter(roles, func(r role) bool { return r.hung == hung })
-		if hung && some != nil {
+	for phase := range 3 {
+		some := slicesx.Filter(roles, func(r role) bool { return r.phase() == phase })
+		if some != nil && some[0].hung {
 			c.usurp(zk.FlagEphemeral, zkpaths.ControllerNode{Version: 1, Broker: 500})
 		}
 		for _, r := range some {
@@ -113,6 +115,10 @@ func stage(t *testing.T, how circumstances, roles ...role) *trial {
 // finish cures the cluster, lets the brokers that were given up return, and checks the records after each.
 func (c *trial) finish(r doctor.Report) {
 	c.cure(r)
+	if c.controllerHangs() { // only the brokers can show it
+		c.flags = append(c.flags, "--probe")
+		c.cure(c.diagnose())
+	}
 	c.checkRecords("after the remedies")
 	c.checkRebuild()
 	away := slices.DeleteFunc(kafka.Without(slices.Sorted(maps.Keys(c.hosts)), c.live()), func(id kafka.BrokerID) bool { return c.successor(id) != 0 })
@@ -136,6 +142,7 @@ func (c *trial) finish(r doctor.Report) {
 			c.t.Fatalf("NOT CURED: doctor finds nothing, but %s takes no write: %v", tp, err)
 		}
 	}
+	c.checkISRChanges()
 }
 
 func inBubble(t *testing.T, name string, test func(*testing.T)) {
@@ -170,8 +177,11 @@ func TestEveryRemedy(t *testing.T) {
 		for lost := 0; lost < 1<<met.down; lost++ {
 			met.widest = 1
 			for choice := 0; choice < met.widest; choice++ {
-				how := circumstances{version: kafka.V3_9IV0, lost: lost, choice: choice, probe: trouble.probe, coverage: met}
+				how := circumstances{version: kafka.V3_9IV0, lost: lost, choice: choice, probe: trouble.probe, unreached: true, coverage: met}
 				try(how)
+				if how.unreached = false; lost == 0 && choice == 0 && !how.probe && testenv.Full() {
+					try(how)
+				}
 				if how.empty = true; lost != 0 && testenv.Full() {
 					try(how)
 				}
@@ -223,6 +233,7 @@ func TestCombinedTroubles(t *testing.T) {
 	for _, seed := range seedsToTry(t, 40, 1, 2) {
 		inBubble(t, fmt.Sprint("seed ", seed), func(t *testing.T) {
 			how, roles := combination(rand.New(rand.NewSource(seed)))
+			how.unreached = seed%2 == 0
 			c := stage(t, how, roles...)
 			c.finish(c.diagnose())
 		})

@@ -23,10 +23,14 @@ type trouble struct {
 	replicas string // of its topic, in the letters of a scene; "" is "ab,ca"
 	facts    string // parts of conditions that it makes true, separated by "|"
 	hung     bool   // it lasts only while the controller does nothing
+	last     bool   // any broker that another trouble starts would turn it into a different one
 	probe    bool   // only the brokers can tell doctor
 	alone    bool   // it is not combined with others
 	cause    func(scene)
 }
+
+// phase says when a trouble is caused: under a working controller, under one that hangs, or after all others.
+func (t trouble) phase() int { return slices.Index([]bool{!t.hung && !t.last, !t.last, true}, true) }
 
 // scene gives a trouble its topic and its brokers. In replica lists they are a to d, and x is one that never ran.
 type scene struct {
@@ -275,7 +279,9 @@ var troubles = []trouble{
 		})
 	}},
 	{name: "a state may not be written", findings: "no-auth", alone: true, cause: func(s scene) { s.setACL(s.statePath(), zk.PermRead|zk.PermAdmin); s.down("a") }},
-	{name: "D-032 the epoch is behind", findings: "controller-epoch-behind", cause: func(s scene) { s.editState(func(l *kafka.Leadership) { l.ControllerEpoch = 20 }) }},
+	{name: "D-032 the epoch is behind", findings: "controller-epoch-behind", cause: func(s scene) {
+		s.editState(func(l *kafka.Leadership) { l.ControllerEpoch, l.LeaderEpoch = 20, l.LeaderEpoch+1 })
+	}},
 	{name: "D-033 the epoch is missing", findings: "controller-epoch-missing", hung: true, cause: func(s scene) { s.remove(zkpaths.ControllerEpoch) }},
 	{name: "the epoch is no number", findings: "wrong-type", hung: true, alone: true, cause: func(s scene) { s.put(zkpaths.ControllerEpoch, "x") }},
 	{name: "the controller's node is no JSON", findings: "invalid-json", hung: true, cause: func(s scene) { s.put(zkpaths.Controller, "{") }},
@@ -301,8 +307,8 @@ var troubles = []trouble{
 		s.usurp(zk.FlagEphemeral, zkpaths.ControllerNode{Version: 1, Broker: s.id('d')})
 		s.start(s.id('d'))
 	}},
-	{name: "D-057 the cluster id is missing", findings: "cluster-id-missing", cause: func(s scene) { s.remove(zkpaths.ClusterID) }},
-	{name: "the snapshot has the cluster id", findings: "cluster-id-missing", cause: func(s scene) { s.backup(); s.remove(zkpaths.ClusterID) }},
+	{name: "D-057 the cluster id is missing", findings: "cluster-id-missing", last: true, cause: func(s scene) { s.remove(zkpaths.ClusterID) }},
+	{name: "the snapshot has the cluster id", findings: "cluster-id-missing", last: true, cause: func(s scene) { s.backup(); s.remove(zkpaths.ClusterID) }},
 	{name: "notifications pile up", findings: "too-many-children", hung: true, alone: true, cause: func(s scene) {
 		create := &zk.CreateRequest{Path: zkpaths.ISRNotifications + "/isr_change_", Data: []byte(`{"version":1,"partitions":[]}`), Acl: openACL, Flags: zk.FlagSequence}
 		_, err := s.conn.Multi(slices.Repeat([]any{create}, 1001)...)

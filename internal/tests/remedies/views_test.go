@@ -99,7 +99,8 @@ func TestABrokerThatNoLongerHearsTheController(t *testing.T) {
 				s.says("wait --timeout 20s --bootstrap-server broker-12:9092", 3, `gave up.*new-0: only some brokers know`)
 			}
 			s.ask("bd", "")
-			s.call(nil, "elect", "preferred", "t1", "--zookeeper", zooKeeperAddress)
+			s.settle() // the reassignment has ended, and no longer holds the election back
+			s.do("elect", "preferred", "t1")
 			s.says("doctor --probe", 1, `broker-out-of-date broker 14: .*t1-0 on broker 14: it acts as the leader.*acks=1`)
 		})
 	}

@@ -152,6 +152,9 @@ func restartWithout(brokers ids, tps []kafka.TopicPartition) (all []action) {
 	return all
 }
 
+// askDirectly is doctor with the address of one of the brokers, which only the reader knows.
+func askDirectly(brokers ids) action { return action{kind: report.Probe, brokers: brokers} }
+
 func editByHand(path string) action { return action{kind: report.EditZnode, path: path} }
 
 // electionByHand is a controller election that follows from something else, such as stopping "run".

@@ -174,7 +174,8 @@ func findLeaderNotServing(c *check) {
 			example(ps[0]).becauseOf(ids{b.ID}).
 			remedy("it has just started", "wait").
 			remedy("it logs that a topic ID does not match, and the topic was deleted and created again while it was down",
-				"it still has the old topic's replicas: stop it, move that topic's directories out of its log directories, and start it").
+				"it still has the old topic's replicas: stop it, move that topic's directories out of its log directories, and start it",
+				restartWithout(ids{b.ID}, slicesx.Map(ps, partition.id))...).
 			remedy("it logs that, but the topic was never deleted", "the id in ZooKeeper has changed: keep the files, and restore the id of their partition.metadata").
 			remedy("neither", "read its state-change.log; after a restart, the controller sends it all states again")
 	}
@@ -198,6 +199,6 @@ func findTopicNotInZooKeeper(c *check) {
 	if topics != nil {
 		c.addAll(slicesx.Map(topics, zkpaths.TopicPath), "the brokers serve %s, but there is no znode; a broker that restarts no longer serves its replicas", humanize.List(topics)).
 			remedy("the records are needed", "restart no broker, keep the controller, and create no topic of that name; copy the records now, or restore the znodes with \"recover topic\"").
-			remedy("they are not", "restart the brokers one by one, and run doctor again to find the files")
+			remedy("they are not", "restart the brokers one by one, and run doctor again to find the files", restart(c.eligible.BrokerIDs()...)...)
 	}
 }

@@ -38,7 +38,7 @@ func agreeing(zk *zkmeta.Cluster) answers {
 		a.Topics.Value = append(a.Topics.Value, brokermeta.Topic{Name: t.Name})
 		for p := range partitionsOf(&t) {
 			for _, id := range p.Replicas {
-				a.store(id, p.String(), 0)
+				a.store(id, p.String(), 1)
 			}
 		}
 	}
@@ -188,17 +188,17 @@ var answerScenarios = []answerScenario{
 		a.GuardsLostDisks = brokermeta.Known(true)
 	}, "e offline-partition|log-1|; e replicas-missing|log-1|broker 13 was the last in sync", "create the empty folder log-1"},
 	{"no election ends the guard while it may withhold a leader", func(g tree) { g.Controller(1000); g.State("log", 1, -1, 13) },
-		func(a answers) { a.GuardsLostDisks = brokermeta.Known(true) }, "e election-overdue|log-1|13", "not while the guard"},
+		func(a answers) { a.GuardsLostDisks = brokermeta.Known(true); a.silence(13, brokermeta.ErrNoListener) }, "e election-overdue|log-1|13", "no commands, because that broker's answer"},
 	{"the controller has not said whether it has the guard", func(g tree) { g.Controller(1000); g.State("log", 1, -1, 13) }, func(a answers) { a.withhold(13, "log-1") },
 		"e log-dir-failed|broker 13|--guard-lost-disks; e offline-partition|log-1|", ""},
 	{"it has the last in-sync replica", func(g tree) { g.State("log", 1, -1, 13) }, func(a answers) { a.fail(13, "log-1") },
-		"e log-dir-failed|broker 13|log-1; e offline-partition|log-1|", "files are lost: FIRST get log-1 a leader"},
+		"e log-dir-failed|broker 13|log-1; e offline-partition|log-1|", "files are lost: FIRST get log-1 led"},
 	{"it could be elected uncleanly when it is empty", tree.waitFor13, func(a answers) { a.fail(11, "log-1") },
-		"e broker-down|broker 13|; e log-dir-failed|broker 11|; e offline-partition|log-1|", "files are lost: FIRST get log-1 a leader"},
+		"e broker-down|broker 13|; e log-dir-failed|broker 11|; e offline-partition|log-1|", "if its files are lost, and the disks of broker 13 are gone for good: replace the disk"},
 	{"it cannot be elected uncleanly", func(g tree) { g.lose13(); g.State("pay", 0, -1, 13) }, func(a answers) { a.fail(11, "pay-0") },
-		"e broker-down|broker 13|; e log-dir-failed|broker 11|; e offline-partition|pay-0|", "gone for good: elect broker 12"},
+		"e broker-down|broker 13|; e log-dir-failed|broker 11|; e offline-partition|pay-0|", "broker 11 are gone for good: elect broker 12"},
 	{"it may have that of an unreadable topic", func(g tree) { g.deny(logPath) }, func(a answers) { a.fail(13) },
-		"e log-dir-failed|broker 13|; e no-auth|" + logPath + "|", "files are lost: do not restart"},
+		"e log-dir-failed|broker 13|; e no-auth|" + logPath + "|", "files are lost: FIRST make sure"},
 	{"a deletion waits for it", func(g tree) { g.solo13(); g.Set(zkpaths.DeleteTopicPath("solo"), nil) }, func(a answers) { a.fail(13, "solo-0") },
 		"e log-dir-failed|broker 13|the deletion of solo waits", ""},
 	{"a reassignment waits for it", tree.copyTo14, func(a answers) { a.fail(14, "pay-0") }, "e log-dir-failed|broker 14|the reassignment of pay-0 waits", ""},
@@ -237,7 +237,7 @@ var answerScenarios = []answerScenario{
 		a.Broker(11).LogDirs = brokermeta.Answer[[]brokermeta.LogDir]{}
 	},
 		"w stray-replica|log-0|", "last copy of some records: keep them"},
-	{"that log is empty", nil, func(a answers) { a.store(13, "log-0", 1) }, "e stray-replica|log-0|empty", `see "recover"`},
+	{"that log is empty", nil, func(a answers) { a.store(13, "log-0", 1); a.store(11, "log-0", 0) }, "e stray-replica|log-0|empty", `see "recover"`},
 	{"its partition lacks a replica", func(g tree) { g.State("log", 0, 11, 11) }, func(a answers) { a.store(13, "log-0", 1) },
 		"e under-replicated|log-0|; w stray-replica|log-0|", "keep the files"},
 	{"its leader was not asked", nil, func(a answers) { a.store(13, "log-0", 1); a.silence(11, brokermeta.ErrNoListener) }, "w stray-replica|log-0|", "keep the files"},

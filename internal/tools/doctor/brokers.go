@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -81,43 +82,30 @@ func findUnknownBroker(c *check) {
 }
 
 func (c *check) replaceBroker(d draft, gone string, id kafka.BrokerID, ps []partition) {
-	condition := disksLost(gone, ids{id})
 	if idle := c.idleBrokers(); idle != nil {
-		d.remedy("it came back under a new id (no replicas are on "+humanize.Brokers(idle)+")", fmt.Sprintf("restart it with broker.id=%d, also in meta.properties", id), renumber(idle, id))
-	}
-	// An unusable state may have only this broker in its ISR.
-	offline, movable := split(ps, func(p partition) bool { return !p.hasState() || c.leaderless(p) })
-	first := c.beforeReplacing(id, ps)
-	switch {
-	case movable == nil, !c.whole:
-		d.remedyIf(condition, cmp.Or(first, "its partitions need a leader before they can move (see their findings); ")+"then run doctor again")
-	case slices.ContainsFunc(movable, func(p partition) bool { return len(p.Target()) > c.liveBrokers() }):
-		d.remedyIf(condition, fmt.Sprintf("%stoo few brokers are left to take its replicas, so once this rehearsal passes, start a new one with broker.id=%d, "+
-			"which copies them from the leaders", first, id), c.command("rehearse", "wipe", humanize.Number(id)), startWithoutRecords(id))
-	default:
-		if first == "" && offline != nil {
-			first = "partitions without a leader need one first; "
+		d.remedyIf(fact(report.Renumbered, "it came back under a new id (no replicas are on "+humanize.Brokers(idle)+")", ids{id}, nil),
+			fmt.Sprintf("restart it with broker.id=%d, also in meta.properties", id), renumber(idle, id))
+		if blank := slicesx.Filter(idle, func(other kafka.BrokerID) bool {
+			return !slices.ContainsFunc(ps, func(p partition) bool { return c.logOf(p, other) != noFolder })
+		}); blank != nil {
+			d.Says += "; none of them is on the disks of " + humanize.Brokers(blank)
 		}
-		d.remedyIf(condition, first+"move its replicas to other brokers", c.move("broker-"+humanize.Number(id), nil, "--decommission", humanize.Number(id))...)
 	}
-}
-
-// beforeReplacing returns the warning that must precede any advice on a broker whose disks are gone, or "".
-// ZooKeeper cannot tell an empty broker from the one that it replaces. Wherever that one could be elected,
-// the empty one can too, and the other replicas then truncate their logs to match it.
-func (c *check) beforeReplacing(id kafka.BrokerID, ps []partition) string {
-	atRisk := slicesx.Filter(ps, func(p partition) bool {
-		return len(p.Replicas)+len(p.strangers()) > 1 && (!p.hasState() || c.leaderless(p) || p.inSync(id))
-	})
+	lost := disksLost(gone, ids{id})
+	offline, movable := split(ps, func(p partition) bool { return !p.hasState() || c.leaderless(p) })
 	switch {
-	case atRisk != nil:
-		return fmt.Sprintf("FIRST get %s led by another broker, with %d out of the ISR: a replacement with this id and no records could be elected "+
-			"and would ERASE the other replicas; ", humanize.List(names(atRisk)), id)
-	case !c.whole:
-		return "FIRST make all topics and states usable: a replacement with this id and no records would ERASE " +
-			"the other replicas of any partition that waits for it; "
+	case movable == nil:
+		d.remedyIf(lost, "its partitions need a leader before they can move (see their findings); then run doctor again")
+	case slices.ContainsFunc(movable, func(p partition) bool { return len(p.Target()) > c.liveBrokers() }):
+		d.remedyIf(lost, fmt.Sprintf("too few brokers are left to take its replicas, so once this rehearsal passes, start a new one with broker.id=%d, "+
+			"which copies them from the leaders", id), c.command("rehearse", "wipe", humanize.Number(id)), startWithoutRecords(id))
+	default:
+		do := "move its replicas to other brokers"
+		if offline != nil {
+			do = "once its partitions all have a leader, " + do
+		}
+		d.remedyIf(lost, do, c.move("broker-"+humanize.Number(id), nil, "--decommission", humanize.Number(id))...)
 	}
-	return ""
 }
 
 func findUnderReplicated(c *check) {
@@ -132,13 +120,14 @@ func findUnderReplicated(c *check) {
 			d := c.addAll(names(ps), "broker %d is missing from the ISR of %s", id, humanize.Counted(len(ps), "partition")).example(ps[0]).becauseOf(ids{id})
 			c.suspectListener(d)
 			d.remedy("the broker has just started", "wait until it has caught up").
-				remedy("it does not catch up", "look for fetcher and disk errors in its log").
-				remedy("a replica list was written without a reassignment, and its leader logs that it does not know the replica",
-					`restart the leader, which ignores a new list until its leader epoch rises; "rehearse stop" shows what goes offline meanwhile`).
-				remedy("a leader logs that its ISR changes are refused", "elect a new controller, which sends it the current versions", c.newElection())
+				remedy("its log has fetcher or disk errors", "repair what they name").
+				remedy("it stays out without such errors", "raise the leader epoch and elect a new controller; after a znode was written by hand, "+
+					"a leader takes the new version or replica list only with a new epoch", append(slicesx.Map(ps, c.renewState), c.newElection())...)
 		}
 	}
 }
+
+func (c *check) renewState(p partition) action { return c.setState(p, p.Leader(), p.isr()) }
 
 // idleBrokers returns the registered brokers without replicas, if others have some.
 func (f *facts) idleBrokers() ids {
@@ -209,7 +198,7 @@ func findBrokerUnreachable(c *check) {
 	for _, b := range c.cluster.Brokers {
 		if err := c.unreachable[b.ID]; err != nil && c.holds(humanize.Broker(b.ID), 0) {
 			c.add(humanize.Broker(b.ID), "registered, but none of its endpoints accepts a connection from here: %v", err).
-				remedy("the process has died", "start it once its ZooKeeper session has expired", restart(b.ID)...).
+				remedy("the process has died", "start it once its ZooKeeper session has expired", start(b.ID)).
 				remedy("it runs", "check advertised.listeners, DNS and firewalls")
 		}
 	}

@@ -47,6 +47,9 @@ type check struct {
 	ignored  map[symptom]bool
 	suspects map[string]bool // topics to read again
 
+	exposed    *exposed // see exposure
+	knownRisks map[string][]risk
+
 	progressGaps []report.Gap // reassignments that could not be judged
 
 	elections []election // as each check so far saw them

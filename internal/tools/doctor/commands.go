@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -77,10 +78,35 @@ func (c *check) ifUnchanged(stat zkpaths.Stat, args ...string) action {
 }
 
 func (c *check) set(path string, stat zkpaths.Stat, data []byte) action {
+	if tp, ok := zkpaths.ParsePartitionStatePath(path); ok {
+		data = c.withNextEpoch(tp, data)
+	}
 	if len(data) > maxArgument {
 		return piped(data, c.ifUnchanged(stat, "zk", "set", path, "-"))
 	}
 	return c.ifUnchanged(stat, "zk", "set", path, string(data))
+}
+
+// withNextEpoch raises the leader epoch of a state. Every write raises the znode's version, and a leader
+// takes the new version only along with a new epoch. With the old one it could never change its ISR again.
+func (c *check) withNextEpoch(tp kafka.TopicPartition, data []byte) []byte {
+	state, _ := zkpaths.DecodePartitionState(tp, data, 0)
+	if p := c.cluster.Partition(tp); p != nil && p.State.Status == zkmeta.Present {
+		state.LeaderEpoch = max(state.LeaderEpoch, p.State.Payload.LeaderEpoch)
+	}
+	return leaderEpochField.ReplaceAll(data, fmt.Appendf(nil, `"leader_epoch":%d`, state.LeaderEpoch+1))
+}
+
+var leaderEpochField = regexp.MustCompile(`"leader_epoch"\s*:\s*[-+.\deE]+`)
+
+// setState writes another leader and ISR into a usable state.
+func (c *check) setState(p partition, leader kafka.BrokerID, isr ids) action {
+	state := p.State.Payload
+	if leader != state.Leader {
+		state.Recovery = kafka.Recovered
+	}
+	state.Leader, state.ISR = leader, isr
+	return c.set(p.statePath(), p.State.Stat, zkpaths.EncodePartitionState(state))
 }
 
 func (c *check) delete(path string, stat zkpaths.Stat) action {

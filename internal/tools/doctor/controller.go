@@ -140,9 +140,9 @@ func findElectionOverdue(c *check) {
 
 func findElectionLeftOver(c *check) {
 	if node := c.cluster.Elections; node.Status == zkmeta.Present && c.holds(zkpaths.PreferredElection, node.Stat.Czxid) {
-		c.add(zkpaths.PreferredElection, "the request for %s is still there%s and blocks the next one",
-			cmp.Or(humanize.List(slicesx.Map(node.Payload, kafka.TopicPartition.String)), "no partition"), c.age(node.Stat)).
-			remedy("", "delete it; its elections are not held", c.delete(zkpaths.PreferredElection, node.Stat))
+		// A working controller removes the request within moments. Without it, a hung one would go unnoticed.
+		c.wakeController(c.add(zkpaths.PreferredElection, "the request for %s is still there%s and blocks the next one, so the controller is not doing its work",
+			cmp.Or(humanize.List(slicesx.Map(node.Payload, kafka.TopicPartition.String)), "no partition"), c.age(node.Stat)))
 	}
 }
 

@@ -24,6 +24,7 @@ type course struct {
 
 	// Set by judge.
 	first    []report.Check
+	before   []string // first, in words
 	givesUp  []string
 	question bool
 }
@@ -59,8 +60,8 @@ func disksLost(says string, brokers ids, ps ...partition) condition {
 	return fact(report.DisksLost, says, brokers, ps)
 }
 
-func canComeBack(brokers ids) condition {
-	return disksKept(anyOf(brokers)+" can come back with its disks", brokers)
+func canComeBack(brokers ids, ps ...partition) condition {
+	return disksKept(anyOf(brokers)+" can come back with its disks", brokers, ps...)
 }
 
 // anyOf returns "broker 1 or 2".
@@ -86,6 +87,14 @@ func (d draft) remedyIf(when condition, do string, actions ...action) draft {
 	return d
 }
 
+// prepend puts an alternative before all others. What had no condition must not seem to continue it.
+func (f *finding) prepend(first course) {
+	if len(f.courses) > 0 && f.courses[0].when == nil {
+		f.courses[0].when = inWords("not")
+	}
+	f.courses = slices.Insert(f.courses, 0, first)
+}
+
 func (k course) has(kinds ...report.ActionKind) bool {
 	return slices.ContainsFunc(k.actions, func(a action) bool { return slices.Contains(kinds, a.kind) })
 }
@@ -97,10 +106,23 @@ func (k course) withheld(why string) course {
 	return course{when: k.when, do: k.do + " (" + why + ")", question: true}
 }
 
+func (k course) withoutElection(when string) course {
+	k.actions = slicesx.Filter(k.actions, func(a action) bool { return a.kind != report.ElectController })
+	k.do += "; leave the election " + when
+	return k
+}
+
+func (k course) words() string {
+	if k.before == nil {
+		return k.do
+	}
+	return "FIRST " + strings.Join(k.before, "; and ") + "; then " + k.do
+}
+
 // remedies returns the course as a report has it: the words with the first command, and then the other commands.
 func (k course) remedies() []report.Remedy {
-	all := []report.Remedy{{If: k.when.String(), Do: k.do, Course: &report.Course{When: k.when, First: k.first, GivesUp: k.givesUp,
-		Question: k.question, Rerun: strings.Contains(k.do, "run doctor again")}}}
+	all := []report.Remedy{{If: k.when.String(), Do: k.words(), Course: &report.Course{When: k.when, First: k.first, GivesUp: k.givesUp,
+		Question: k.question, Rerun: strings.Contains(k.do, beforeLaterSteps) || strings.HasSuffix(k.do, "run doctor again")}}}
 	for _, a := range k.actions {
 		all[0].Actions = append(all[0].Actions, a.public())
 		switch {

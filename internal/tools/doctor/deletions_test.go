@@ -58,7 +58,7 @@ func TestRemedyForADeletionDuringAMove(t *testing.T) {
 	g.moveTo14()
 	g.text(request, `{"version":1,"partitions":[{"topic":"pay","partition":0,"replicas":[14,12,13]}]}`)
 	g.mark(0)
-	remedy := mustCheck(t, g.Tree, Options{}).Findings[0].Remedy[1:] // the first is to wait
+	remedy := mustCheck(t, g.Tree, Options{}).Findings[0].Remedy[2:] // after asking the brokers, and waiting
 	for i, want := range []string{`{"0":[14,12,13,11],"1":[12,13,11]},"adding_replicas":{},"removing_replicas":{}`, "zk delete " + request, "zk delete " + zkpaths.Controller} {
 		if !strings.Contains(remedy[i].Run, want) {
 			t.Errorf("step %d is %q, want %s", i+1, remedy[i].Run, want)

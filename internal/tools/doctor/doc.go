@@ -4,8 +4,10 @@
 // [Check] reads the cluster and runs a check (check.go). A check gathers the facts
 // that rules share (facts.go), reads the few details that they need beyond those
 // (read.go), and applies each rule of the table in rules.go. A rule adds findings.
-// reviewRemedies (caution.go) then adjusts their remedies to the findings as a whole,
-// and orderRemedies (plan.go) puts them into one plan.
+// It proposes courses of typed actions (course.go, action.go), and words no caution.
+// judge (judge.go) puts the findings into the order of the plan (plan.go), and decides what
+// is printed of each course. It plays the actions (outcome.go), finds which records each new
+// leader may lack (risk.go, logs.go), and puts a way to keep them or a question first (keep.go).
 // If there are warnings or errors and Options.Wait is set, a second check follows, and
 // only what both found is reported; errors that only the second saw get a third check.
 // The command (internal/cli/inspectcmd/doctor.go) prints the result with
@@ -24,7 +26,9 @@
 //     ask holds or holdsAt, which apply --ignore and the second check. If it says yes,
 //     call add, and remedy on the result. A rule does no I/O: if it needs more than
 //     the facts, add a step to readDetails.
-//     Give it its place in remedyOrder (plan.go).
+//     Pass an action for all that the words tell the reader to do, also for starting or
+//     stopping a broker, and use remedyIf for a condition about disks.
+//     Say how urgent it is in remedyOrder (plan.go).
 //     If it prints commands, prove them in internal/tests/remedies.
 //  3. Add a row to scenarios in findings_test.go, which damages a healthy cluster and
 //     names the findings to expect. If the rule needs Options, add a case to

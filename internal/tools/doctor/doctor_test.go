@@ -255,7 +255,8 @@ func TestPairsOfScenarios(t *testing.T) {
 			g := healthy()
 			apply(g, a.change)
 			apply(g, b.change)
-			if once, twice := mustCheck(t, g.Tree, Options{}), mustCheck(t, g.Tree, Options{Wait: noPause}); !reflect.DeepEqual(once, twice) {
+			once, twice := mustCheck(t, g.Tree, Options{}), mustCheck(t, g.Tree, Options{Wait: noPause})
+			if checkOrder(t, once); !reflect.DeepEqual(once, twice) {
 				t.Fatalf("%s and %s:\n%s\nbut then:\n%s", a.name, b.name, printed(t, once, true), printed(t, twice, true))
 			}
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // gatherFailedReplicas marks the replicas that are in failed log directories, so that no rule
@@ -69,27 +68,15 @@ func findLogDirFailed(c *check) {
 		if moving := slicesx.Filter(ps, func(p partition) bool { return c.moving(p) && slices.Contains(p.Target(), b.ID) }); moving != nil {
 			d.Says += "; the reassignment of " + humanize.List(names(moving)) + " waits for it"
 		}
-		d.remedy("it can be repaired with its files", "do so and restart "+name+"; Kafka uses the directory again only after a restart").
-			remedy("its files are lost", c.replaceLogDir(b.ID, ps))
+		replace := restart(b.ID)
+		if ps != nil {
+			replace = []action{stop(b.ID), startWithoutRecords(b.ID, ps...)}
+		} else if !c.whole { // the topics that could not be read may have been there
+			replace = []action{stop(b.ID), startWithoutRecords(b.ID)}
+		}
+		d.remedyIf(disksKept("it can be repaired with its files", ids{b.ID}, ps...), "do so and restart "+name+"; Kafka uses the directory again only after a restart", restart(b.ID)...).
+			remedyIf(disksLost("its files are lost", ids{b.ID}, ps...), "replace the disk, or take the directory out of log.dirs, and restart "+name+", which copies its replicas from their leaders", replace...)
 	}
-}
-
-// replaceLogDir says how to go on without the files of a broker's replicas of ps. A broker that
-// returns empty can be elected from the ISR or uncleanly, and its followers then truncate to nothing.
-func (c *check) replaceLogDir(id kafka.BrokerID, ps []partition) string {
-	if !c.whole || !c.comparable() || c.cluster.Problem(zkpaths.DeleteTopics) != nil {
-		return "do not restart " + humanize.Broker(id) + " until every partition with other replicas is known to have its leader on another broker"
-	}
-	only, shared := split(ps, func(p partition) bool { return len(p.Replicas) == 1 })
-	endangered := slicesx.Filter(shared, func(p partition) bool { return !p.hasState() || p.inSync(id) || c.leaderless(p) })
-	do := "replace the disk, or take the directory out of log.dirs, and restart " + humanize.Broker(id) + ", which copies its replicas from their leaders"
-	if endangered != nil {
-		do = fmt.Sprintf("FIRST get %s a leader on another broker (see offline-partition), or the empty replicas would lead and erase the others; then %s", humanize.List(names(endangered)), do)
-	}
-	if only != nil {
-		do += "; ALL RECORDS of " + humanize.List(names(only)) + " are lost, since there is no other replica"
-	}
-	return do
 }
 
 // strayKind says what the files of a replica that is not assigned may be good for.
@@ -163,20 +150,23 @@ func findStrayReplicas(c *check) {
 		for dir, r := range b.Replicas() {
 			kind := c.strayKind(b.ID, r.TopicPartition)
 			if kind == straySpare {
-				kind = sizes.judge(r, c.answers.Broker(c.cluster.Partition(r.TopicPartition).Leader()))
+				kind = sizes.kindOf(r, c.answers.Broker(c.cluster.Partition(r.TopicPartition).Leader()))
 			}
 			if kind != notStray && c.holds(r.String(), int64(b.ID), r.Topic) {
 				strays[kind] = append(strays[kind], stray{dir, r})
 			}
 		}
 		remove := "stop " + humanize.Broker(b.ID) + ", move these directories out of its log directories, and start it"
+		without := func(found []stray) []action {
+			return restartWithout(ids{b.ID}, slicesx.Map(found, func(s stray) kafka.TopicPartition { return s.TopicPartition }))
+		}
 		if found := strays[strayDeleted]; found != nil {
 			c.addStrays(b.ID, found, "no such partition exists, and a new one of that name would get the old records or take no writes").
-				remedy("the topic was deleted on purpose", "before it is created again, "+remove).
+				remedy("the topic was deleted on purpose", "before it is created again, "+remove, without(found)...).
 				remedy("not", "ZooKeeper has lost it, and these files may be the last copy: keep them, create no topic of that name, and see \"recover\" in docs/recovery.md")
 		}
 		if found := strays[straySpare]; found != nil {
-			c.addStrays(b.ID, found, "the partitions are assigned to other brokers, so these files stay unless zkcontroller has just reassigned them").remedy("the assignment is right", remove)
+			c.addStrays(b.ID, found, "the partitions are assigned to other brokers, so these files stay unless zkcontroller has just reassigned them").remedy("the assignment is right", remove, without(found)...)
 		}
 		const lastCopy = `they may be the last copy of some records: keep them. If ZooKeeper lost data or was restored, restart nothing, and see "recover" in docs/recovery.md`
 		if found := strays[strayLarger]; found != nil {
@@ -197,8 +187,8 @@ func findStrayReplicas(c *check) {
 // logSizes has the sizes of the logs of those brokers that it has been asked about.
 type logSizes map[kafka.BrokerID]map[kafka.TopicPartition]int64
 
-// judge compares a stray replica of a healthy partition with the log of its leader.
-func (s logSizes) judge(r brokermeta.Replica, leader *brokermeta.Broker) strayKind {
+// kindOf compares a stray replica of a healthy partition with the log of its leader.
+func (s logSizes) kindOf(r brokermeta.Replica, leader *brokermeta.Broker) strayKind {
 	if s[leader.ID] == nil {
 		s[leader.ID] = map[kafka.TopicPartition]int64{}
 		for _, own := range leader.Replicas() {

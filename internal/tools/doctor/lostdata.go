@@ -61,5 +61,5 @@ func findNoBrokers(c *check) {
 			"as when its meta.properties has the id of an earlier cluster"
 	}
 	d.remedy("this cluster had topics, so ZooKeeper lost its data", afterDataLoss).
-		remedy("it never had any", "start the brokers; the log of one that exits says why")
+		remedy("it never had any", "start the brokers; the log of one that exits says why", start())
 }

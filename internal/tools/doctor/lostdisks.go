@@ -1,13 +1,9 @@
 package doctor
 
 import (
-	"fmt"
-	"slices"
-
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -24,35 +20,6 @@ func (f *facts) mayGuard() bool {
 	return !f.answers.GuardsLostDisks.Known && node.Status == zkmeta.Present && f.absent(node.Payload.Broker)
 }
 
-// keepGuardInCharge deals with the remedies that delete /controller while the guard may be keeping a partition offline.
-// A broker could win that election, and would let the empty replica lead.
-func (c *check) keepGuardInCharge() {
-	node := c.cluster.Controller
-	known := c.answers != nil && c.answers.GuardsLostDisks.Known
-	if !c.hasController() || node.Status != zkmeta.Present || !c.absent(node.Payload.Broker) || known && !c.answers.GuardsLostDisks.Value {
-		return
-	}
-	waiting := slicesx.Filter(c.notable, func(p partition) bool {
-		liveMember := slices.ContainsFunc(p.isr(), func(id kafka.BrokerID) bool { return !c.absent(id) })
-		return p.hasState() && !p.topic.Deleting && p.Leader() == kafka.NoLeader && (liveMember || c.overdue(p))
-	})
-	if len(waiting) == 0 {
-		return
-	}
-	harm := "a successor could ERASE the records of " + humanize.List(names(waiting))
-	for _, f := range c.findings {
-		for i, k := range f.courses {
-			switch {
-			case !k.has(report.ElectController):
-			case known:
-				f.courses[i] = k.withheld("not while the guard against lost disks may withhold a leader: " + harm + "; see the controller's log")
-			default:
-				f.courses[i].do += fmt.Sprintf("; NOT if controller %d runs with --guard-lost-disks, since %s; doctor --probe shows that", node.Payload.Broker, harm)
-			}
-		}
-	}
-}
-
 func findReplicasMissing(c *check) {
 	for _, b := range slicesx.Filter(c.asked(), c.withheldOn) {
 		ps := slicesx.Filter(c.failedOn(b.ID), func(p partition) bool {
@@ -62,7 +29,8 @@ func findReplicasMissing(c *check) {
 			w := c.diskWait(ps[0], b.ID)
 			d := c.addAll(names(ps), "the controller keeps %s offline, because an empty replica would erase the others: %s", humanize.List(names(ps)), w.Reason()).example(ps[0])
 			d.remedy("the records are needed", "let a replica with records lead (see offline-partition); "+humanize.Broker(b.ID)+" then copies them").
-				remedy("they are not", fmt.Sprintf("start empty, which ERASES them: %s", w.StartEmpty(ps[0].id())))
+				remedyIf(disksLost("they are not", brokersOf(ps), ps...), "start empty: "+w.StartEmpty(ps[0].id()),
+					stop(b.ID), startWithoutRecords(b.ID, ps...))
 		}
 	}
 }

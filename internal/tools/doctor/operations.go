@@ -192,7 +192,7 @@ func findDeletionWaits(c *check) {
 func findDeletionWithoutTopic(c *check) {
 	if topics, paths := c.orphans(zkpaths.DeleteTopics); paths != nil {
 		c.addAll(paths, "there is no topic %s; a new topic of that name could be deleted at once", humanize.List(topics)).
-			remedy("", "delete the marker", c.deleteAll(paths)...)
+			remedy("", "delete the marker and elect a new controller, since a working one would have removed it", append(c.deleteAll(paths), c.newElection())...)
 	}
 }
 

@@ -3,13 +3,10 @@ package doctor
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/statemachine"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // stranded reports whether a partition has no leader and no controller can give it one.
@@ -22,20 +19,23 @@ func (f *facts) neverLed(p partition) bool { return f.hasBrokers && !p.hasState(
 func findOffline(c *check) {
 	offline := c.partitions(partition.String, func(p partition) bool { return p.hasState() && c.stranded(p) })
 	if offline != nil && c.liveBrokers() == 0 {
-		d := c.addAll(names(offline), "no leader; the last in-sync replicas were on %s", humanize.Brokers(slicesx.SortedSet(slices.Concat(slicesx.Map(offline, partition.isr)...))))
-		d.example(offline[0]).remedy("", "start those that still have their disks, then run doctor again; a replacement without records could ERASE the other replicas").BecauseOf = "brokers"
+		isr := slicesx.SortedSet(slices.Concat(slicesx.Map(offline, partition.isr)...))
+		d := c.addAll(names(offline), "no leader; the last in-sync replicas were on %s", humanize.Brokers(isr))
+		d.example(offline[0]).remedyIf(canComeBack(isr), "start it, then run doctor again", start(isr...)).BecauseOf = "brokers"
+		if others := kafka.Without(brokersOf(offline), isr); len(others) > 0 {
+			d.remedyIf(disksLost("the in-sync replicas are gone for good", isr).and(canComeBack(others)), "start it, then run doctor again", start(others...))
+		}
 		return
 	}
 	awaited := func(p partition) ids { return slicesx.SortedSet(kafka.Without(p.isr(), p.strangers())) }
 	alike := func(p partition) string {
-		live := c.candidates(p)
-		return fmt.Sprint(slicesx.SortedSet(p.isr()), awaited(p), live[:min(1, len(live))], slicesx.SortedSet(live), c.anyFailed(p), c.uncleanChoice(p))
+		return fmt.Sprint(slicesx.SortedSet(p.isr()), awaited(p), slicesx.SortedSet(c.candidates(p)), c.anyFailed(p), c.aheadOfLongest(p))
 	}
 	for _, ps := range groups(offline, alike) {
 		isr := awaited(ps[0])
 		d := c.addAll(names(ps), "no leader, and no member of the ISR %s can lead", humanize.BrokerList(slicesx.SortedSet(ps[0].isr()))).example(ps[0]).becauseOf(isr)
 		if len(isr) > 0 {
-			d.remedyIf(canComeBack(isr), "start or restart it; all records that reached those disks are kept", start(isr...))
+			d.remedyIf(canComeBack(isr, ps...), "start or restart it; all records that reached those disks are kept", start(isr...))
 		}
 		if strangers := ps[0].strangers(); strangers != nil {
 			d.remedy("not", "FIRST put "+humanize.Brokers(strangers)+" back into the replica list (see isr-outside-assignment), then run doctor again")
@@ -45,15 +45,15 @@ func findOffline(c *check) {
 			c.electUnclean(d, ps)
 			continue
 		}
-		if slices.ContainsFunc(ps, func(p partition) bool { return len(p.Replicas) > len(isr) }) {
-			d.remedy("only a replica outside the ISR can come back", "start it and run doctor again")
+		if others := kafka.Without(brokersOf(ps), isr); len(others) > 0 {
+			d.remedyIf(inSyncLost(ps).and(canComeBack(others, ps...)), "start it and run doctor again", start(others...))
 		}
 		if c.anyFailed(ps[0]) { // a new assignment could name the same broker, where the replica would stay offline
 			see := "see log-dir-failed"
 			if c.answers.GuardsLostDisks.Value {
 				see += " or replicas-missing"
 			}
-			d.remedy("all replicas are gone for good", see)
+			d.remedyIf(disksLost("all replicas are gone for good", brokersOf(ps), ps...), see)
 			continue
 		}
 		c.startEmpty(d, ps)
@@ -67,14 +67,10 @@ func findOffline(c *check) {
 // still names the replicas with the records. If one of those is elected meanwhile, the write fails, and the remedy of
 // isr-outside-assignment keeps the records. The state names no leader, so nothing is served before the election.
 func (c *check) startEmpty(d draft, ps []partition) {
-	states := slicesx.Map(ps, func(p partition) action {
-		state := kafka.Leadership{ControllerEpoch: p.State.Payload.ControllerEpoch,
-			LeaderAndISR: kafka.LeaderAndISR{Leader: kafka.NoLeader, LeaderEpoch: p.State.Payload.LeaderEpoch + 1, ISR: c.freshReplicas(p)}}
-		return c.set(p.statePath(), p.State.Stat, zkpaths.EncodePartitionState(state))
-	})
-	old := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, func(p partition) ids { return p.Replicas })...))
-	d.remedyIf(disksLost("all replicas are gone for good", old, ps...), "start empty on live brokers; ALL RECORDS of these partitions are lost, and offsets restart at 0; "+
-		"before broker "+strings.Join(slicesx.Map(old, humanize.Number), " or ")+" starts again, move its folders of these partitions out of its log directories",
+	states := slicesx.Map(ps, func(p partition) action { return c.setState(p, kafka.NoLeader, c.freshReplicas(p)) })
+	old := brokersOf(ps)
+	d.remedyIf(disksLost("all replicas are gone for good", old, ps...), "start empty on live brokers; "+
+		"before "+anyOf(old)+" starts again, move its folders of these partitions out of its log directories",
 		slices.Concat(c.assign(ps, c.freshReplicas), states, []action{c.newElection(), removeFolders(old, slicesx.Map(ps, partition.id))})...)
 }
 
@@ -127,16 +123,12 @@ func findISROutsideAssignment(c *check) {
 
 func findLeaderOutsideISR(c *check) {
 	for _, p := range c.partitions(partition.statePath, func(p partition) bool { return p.leaderOutsideISR() && !c.leaderless(p) }) {
-		// A new controller alone would keep a leader that is live.
-		state, do := p.State.Payload, ""
-		state.LeaderEpoch++
-		if _, ok := c.successor(p, statemachine.OfflineElection, false); ok || !c.hasBrokers {
-			state.Leader, do = kafka.NoLeader, "have a new controller elect a leader from the ISR; records that only "+humanize.Broker(p.Leader())+" has are lost"
+		d := c.add(p.statePath(), "the leader %d is not in the ISR %s", p.Leader(), humanize.BrokerList(p.isr())).example(p)
+		if c.refuses(p) { // a new controller alone would keep a leader that is live
+			d.remedy("", humanize.Broker(p.Leader())+" does not act as the leader, so have a new controller elect one from the ISR", c.setState(p, kafka.NoLeader, p.isr()), c.newElection())
 		} else {
-			state.ISR, do = ids{p.Leader()}, "no member of the ISR can lead, so make the leader its only member; the records that it lacks are lost"
+			d.remedy("", "make the leader the only member of the ISR until the others have caught up, and elect a new controller", c.setState(p, p.Leader(), ids{p.Leader()}), c.newElection())
 		}
-		c.add(p.statePath(), "the leader %d is not in the ISR %s", p.Leader(), humanize.BrokerList(p.isr())).example(p).
-			remedy("", do, c.set(p.statePath(), p.State.Stat, zkpaths.EncodePartitionState(state)), c.newElection())
 	}
 }
 

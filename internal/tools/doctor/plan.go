@@ -1,9 +1,12 @@
 package doctor
 
 import (
+	"cmp"
+	"regexp"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Step is one step of the plan: the remedies of a finding.
@@ -13,8 +16,7 @@ type Step struct {
 	Index   int    `json:"index"` // in the report's findings
 }
 
-// remedyOrder is the order in which findings are dealt with. Remedies that are safe alone can
-// destroy records in another order, so each group says why it comes before the next.
+// remedyOrder says which findings are more urgent. A step still comes after all that it needs; see needs.
 var remedyOrder = slices.Concat(
 	// No other remedy can be trusted until the right cluster is seen, and all of it.
 	[]string{"chroot-not-at-end", "zookeeper-no-quorum", "zookeeper-servers-differ", "chroot-missing", "no-kafka-here", "data-lost", "zookeeper-behind", "cluster-id-changed", "no-brokers", "no-auth", "topic-not-in-zookeeper", "kraft-controller", "migration-left-over"},
@@ -52,7 +54,114 @@ var remedyOrder = slices.Concat(
 
 var pendingDeletions = []string{"deletion-during-move", "deletion-overdue"}
 
-// orderRemedies returns the plan.
+// precedesElections reports whether a finding is damage that a running Kafka controller survives, but that the
+// next one fails on or makes worse, or a deletion that the next one would carry out.
+func (c *check) precedesElections(f finding) bool {
+	switch f.Name {
+	case "no-auth": // what cannot be read may hide any of the others
+		return f.Severity == report.Error && c.cluster.Problem(f.About) != nil
+	case "topic-id-lost", "topic-id-changed", "duplicate-topic-id", "invalid-broker-id", "controller-epoch-missing":
+		return true
+	case "reassignment-inconsistent": // unless it leaves the repair to another step
+		return f.proposes(report.WriteAssignment)
+	case "topic-vanished": // a new controller makes the brokers forget what its commands restore
+		return f.proposes(report.WriteAssignment)
+	case "invalid-json", "wrong-type", "missing-field", "unsupported-version", "topic-without-data", "listener-without-protocol":
+		return f.Severity == report.Error && f.About != zkpaths.Controller
+	}
+	return slices.Contains(pendingDeletions, f.Name)
+}
+
+func (f finding) proposes(kinds ...report.ActionKind) bool {
+	return slices.ContainsFunc(f.courses, func(k course) bool { return k.has(kinds...) })
+}
+
+// printsElection reports whether a finding has the command that elects a new controller.
+func (f finding) printsElection() bool {
+	return slices.ContainsFunc(f.courses, func(k course) bool { return k.writes() && k.has(report.ElectController) })
+}
+
+// reference matches a step that leaves its work to that of another finding.
+var reference = regexp.MustCompile(`^see ([a-z0-9-]+)`)
+
+// needs returns a test for the steps that must come before that of f, from what its actions are.
+func (c *check) needs(f finding) func(finding) bool {
+	var paths, earlier []string
+	for _, k := range f.courses {
+		if p := c.awaited(&f, k); p != nil {
+			paths = append(paths, p.Path)
+		}
+		if m := reference.FindStringSubmatch(k.do); m != nil && k.when == nil {
+			earlier = append(earlier, m[1])
+		}
+	}
+	repair, elects := c.precedesElections(f), f.proposes(report.ElectController) && !f.endsMigration()
+	if !repair && f.proposes(report.StartBroker, report.StartEmpty, report.Renumber) { // it would exit, or make up a cluster id
+		earlier = append(earlier, "fatal-setting", "cluster-id-missing", "cluster-id-changed")
+	}
+	if f.proposes(report.StartEmpty, report.Renumber, report.Reassign) && !f.proposes(report.ElectController) {
+		earlier = append(earlier, "election-overdue", "offline-partition")
+	}
+	if f.proposes(report.Reassign) && !f.proposes(report.ElectController) && f.Name != "stuck-reassignment" { // it ends only when all replicas are in sync
+		earlier = append(earlier, "stuck-reassignment", "under-replicated")
+	}
+	if paths == nil && earlier == nil && !elects {
+		return nil
+	}
+	prints := f.printsElection()
+	return func(g finding) bool {
+		if elects && c.precedesElections(g) && (!repair || prints && !g.printsElection()) {
+			return true
+		}
+		return slices.Contains(earlier, g.Name) || slices.ContainsFunc(paths, func(path string) bool { return slices.Contains(g.All, path) })
+	}
+}
+
+// orderFindings puts the findings into the order of the plan: the most urgent first, and before each the steps that it needs.
+func (c *check) orderFindings() {
+	rank := func(f finding) int { return slices.Index(remedyOrder, f.Name) }
+	slices.SortStableFunc(c.findings, func(a, b finding) int {
+		return cmp.Or(rank(a)-rank(b), a.Severity.Compare(b.Severity), cmp.Compare(a.About, b.About))
+	})
+	waiting, visited := c.findings, make([]bool, len(c.findings))
+	c.findings = nil
+	var visit func(int)
+	visit = func(i int) {
+		if visited[i] {
+			return
+		}
+		visited[i] = true
+		if needs := c.needs(waiting[i]); needs != nil {
+			for j := range waiting {
+				if !visited[j] && needs(waiting[j]) {
+					visit(j)
+				}
+			}
+		}
+		c.findings = append(c.findings, waiting[i])
+	}
+	for i := range waiting {
+		visit(i)
+	}
+}
+
+// leaveElectionsToLastRepair takes the election out of each repair that others must follow before it.
+func (c *check) leaveElectionsToLastRepair() {
+	later := ""
+	for _, f := range slices.Backward(c.findings) {
+		if !c.precedesElections(f) {
+			continue
+		}
+		for i, k := range f.courses {
+			if later != "" && k.has(report.ElectController) {
+				f.courses[i] = k.withoutElection("to the step for " + later)
+			}
+		}
+		later = cmp.Or(later, f.Name+" "+f.About)
+	}
+}
+
+// orderRemedies returns a step for each finding that has a remedy.
 func orderRemedies(findings []report.Finding) []Step {
 	plan := []Step{}
 	for i, f := range findings {
@@ -60,15 +169,20 @@ func orderRemedies(findings []report.Finding) []Step {
 			plan = append(plan, Step{f.Name, f.About, i})
 		}
 	}
-	rank := func(s Step) int { return slices.Index(remedyOrder, s.Finding) }
-	slices.SortStableFunc(plan, func(a, b Step) int { return rank(a) - rank(b) })
 	return plan
 }
 
-// conclude sorts the findings, sets the exit status and makes the plan.
+// conclude sorts the findings and sets the exit status. The plan keeps the order that they had.
 func (r *Report) conclude(failOn report.Severity) {
+	place := map[*report.Remedy]int{}
+	for _, s := range orderRemedies(r.Findings) {
+		place[&r.Findings[s.Index].Remedy[0]] = s.Index
+	}
 	r.Conclude(failOn)
 	losses, others := split(r.Findings, provesLoss)
 	r.Findings = append(append(r.Findings[:0], losses...), others...)
 	r.Plan = orderRemedies(r.Findings)
+	slices.SortFunc(r.Plan, func(a, b Step) int {
+		return place[&r.Findings[a.Index].Remedy[0]] - place[&r.Findings[b.Index].Remedy[0]]
+	})
 }

@@ -42,30 +42,30 @@ func TestWhatRemediesSay(t *testing.T) {
 		want, not string
 	}{
 		"a new broker comes after the election": {tree.waitFor13,
-			`1\. offline-partition .* elect unclean .* 2\. broker-down .* FIRST get log-1 .* ERASE .* start a new one with broker.id=13.* rehearse wipe 13 `, "nothing is lost"},
+			`1\. offline-partition .* elect unclean .* 2\. broker-down .* FIRST get log-1 .* ERASE `, "start a new one"},
 		"the controller may be a service of ours": {func(g tree) { g.Delete(zkpaths.Controller) }, `start the server that runs "zkcontroller run"`, "the brokers' controller.log"},
 		"the guard against lost disks may withhold the due leader": {func(g tree) { g.Controller(1000); g.State("log", 1, -1, 13) },
-			`elect a new controller.*; NOT if controller 1000 runs with --guard-lost-disks.* ERASE .* doctor --probe`, "; ok"},
-		"a broker has no such guard":                 {func(g tree) { g.State("log", 1, -1, 13) }, "zk delete /controller", "guard"},
-		"a new broker is harmless":                   {tree.lose13, "start a new one with broker.id=13", "FIRST"},
-		"a hidden partition may wait for the broker": {func(g tree) { g.waitFor13(); g.deny(logPath) }, "FIRST make all topics", "start a new one"},
+			`whether broker 13 has the records of log-1.* ERASE .* zkcontroller doctor --probe`, "zk delete"},
+		"a dead leader's successor has stayed in sync": {func(g tree) { g.Topic("log", ids{14, 12}, ids{13, 11}) }, "if the brokers can be reached .* doctor --probe .* zk delete /controller", "find out"},
+		"a new broker is harmless":                     {tree.lose13, "start a new one with broker.id=13", "ERASE"},
+		"a hidden partition may wait for the broker":   {func(g tree) { g.waitFor13(); g.deny(logPath) }, "FIRST make sure", "start a new one"},
 		"the only copy is a new replica": {func(g tree) { g.raiseSolo(12, 12) },
 			`"replicas":\[12,13,11\].* reassign execute .* --additional`, "reassign cancel"},
 		"a topic is an argument": {func(g tree) { g.mixedFactor("solo-0") }, `reassign generate solo-0 --replication-factor`, "json-file"},
 		"a topic looks like a flag": {func(g tree) { g.mixedFactor("--all-topics") },
 			`"topic":"--all-topics".* reassign generate --topics-to-move-json-file - `, "generate --all-topics --repl"},
-		"a partition looks like a flag": {func(g tree) { g.onePartition("-y", "14,12", -1, 14) }, `elect unclean --partition -y-0 `, "unclean -y"},
+		"a partition looks like a flag": {func(g tree) { g.onePartition("-y", "14,12", -1, 14) }, `elect unclean --longest --partition -y-0 `, "unclean -y"},
 		"a partition to explain looks like a flag": {func(g tree) {
 			g.onePartition("-y", "11", 11, 11)
 			g.text("/brokers/topics/-y/partitions/0/state", `{"version":1,"leader":11,"leader_epoch":1,"controller_epoch":1,"isr":[11],"leader_recovery_state":1}`)
 		}, `timeline explain .*-- -y-0`, "explain -y"},
 		"a move has no leader": {func(g tree) { g.raiseSolo(-1, 14) },
-			"longer on broker 13 than on broker 12 .* stop broker 12 .*only if .rehearse stop 12.* broker 12 has the longest log.* FIRST get it a leader", "reassign (cancel|execute)"},
+			"elect broker 12 or 13, whichever has the longest log.* --longest .* FIRST get it a leader", "reassign (cancel|execute)"},
 		"a move is canceled before the broker's replicas move": {func(g tree) {
 			g.Topic("far", ids{11, 14})
 			g.State("far", 0, 11, 11)
 			g.moveTo14()
-		}, `THROTTLE .* reassign cancel .* rehearse reassign \S+ --by-znode .* --wait --throttle "\$\{THROTTLE:--1\}"`, "FIRST"},
+		}, `THROTTLE .* reassign cancel .* rehearse reassign \S+ --by-znode .* --wait --throttle "\$\{THROTTLE:--1\}"`, "FIRST get"},
 		"a live broker outside the replica list has the records": {func(g tree) { g.State("log", 0, -1, 13) },
 			`1\. isr-outside-assignment .* FIRST put broker 13 back`, "elect unclean"},
 		"a deletion leaves folders behind": {func(g tree) { g.lose13(); g.Set(zkpaths.DeleteTopicPath("log"), nil) },
@@ -80,7 +80,13 @@ func TestWhatRemediesSay(t *testing.T) {
 			g.mark(time.Hour)
 			g.text(logPath, `{"version":2,"partitions":{"0":[11,12,13],"1":[13,11]},"adding_replicas":{"0":[13]},"removing_replicas":{}}`)
 			g.Set(zkpaths.DeleteTopicPath("log"), nil)
-		}, `1\. deletion-during-move .* BEFORE the election, delete the marker of every other topic that must stay.* 2\. deletion-overdue`, "; ok"},
+		}, `1\. deletion-during-move .* leave the election to the step for deletion-overdue.* 2\. deletion-overdue .* zk delete /controller`, `zk delete /controller .* 2\. `},
+		"a request that nobody handles points to the controller": {func(g tree) { g.text(zkpaths.PreferredElection, `{"partitions":[]}`) }, "zk delete /controller", "zk delete /admin"},
+		"a repaired state has a new leader epoch":                {func(g tree) { g.replace(logState, `"leader":11`, `"leader":"11"`) }, `"leader":11,"leader_epoch":3,`, `"leader_epoch":2`},
+		"a broker that is not registered may still run":          {tree.lose13, `1\. broker-down broker 13 - if the process of broker 13 still runs .* --bootstrap-server`, "; ok"},
+		"an in-sync replica may have lost its disk":              {tree.waitFor13, "with its disks: FIRST check that broker 13 still has its folders of log-1,", "; ok"},
+		"a replica that is down may be ahead of the live ones": {func(g tree) { g.onePartition("solo", "14,15,11", -1, 14) },
+			"gone for good, and broker 15 can come back with its disks: start it.* and the disks of broker 15 are gone for good: elect broker 11", "; ok"},
 		"a deletion is pending": {func(g tree) { g.Set(zkpaths.DeleteTopicPath("log"), nil) }, "; unfinished: 1 deletion$", "; ok"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -101,6 +107,44 @@ func TestPlanPointsToTheFindings(t *testing.T) {
 	got := slicesx.Map(r.Plan, func(s Step) string { return s.Finding + " " + r.Findings[s.Index].About })
 	if want := []string{"offline-partition log-1", "broker-down broker 13"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+var awaitedPath = regexp.MustCompile(`no commands until (\S+) is repaired`)
+
+// checkOrder fails the test if a step waits for a later one, or if an election comes before a repair that it needs.
+func checkOrder(t *testing.T, r *Report) {
+	t.Helper()
+	steps := slicesx.Map(r.Plan, func(s Step) report.Finding { return r.Findings[s.Index] })
+	for i, f := range steps {
+		for course := range courses(f.Remedy) {
+			awaited := awaitedPath.FindStringSubmatch(course[0].Do)
+			elects := slices.ContainsFunc(course[0].Actions, func(a report.Action) bool { return a.Kind == report.ElectController })
+			for _, later := range steps[i+1:] {
+				if awaited != nil && later.About == awaited[1] || elects && later.Name == "topic-id-lost" && f.Name != "kraft-controller" {
+					t.Errorf("%s %s needs %s %s:\n%s", f.Name, f.About, later.Name, later.About, printed(t, r, true))
+				}
+			}
+		}
+	}
+}
+
+func TestNoStepWaitsForALaterOne(t *testing.T) {
+	for want, change := range map[string]func(tree){
+		"invalid-json cluster-id-missing":       func(g tree) { g.Delete(zkpaths.ClusterID) },
+		"invalid-json fatal-setting":            func(g tree) { g.config("topics/log", "retention.ms", "7d") },
+		"topic-id-lost invalid-json":            func(g tree) { g.identify("log", someID) },
+		"wrong-type invalid-json":               func(g tree) { g.replace(logState, `"leader":11`, `"leader":"11"`) },
+		"controller-epoch-missing invalid-json": func(g tree) { g.Delete(zkpaths.ControllerEpoch) },
+	} {
+		g := healthy()
+		g.text(zkpaths.Controller, "{")
+		change(g)
+		r := mustCheck(t, g.Tree, Options{})
+		if got := strings.Join(slicesx.Map(r.Plan, func(s Step) string { return s.Finding }), " "); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+		checkOrder(t, r)
 	}
 }
 

@@ -22,7 +22,7 @@ const (
 
 // FormatFindings returns findings as text, each with its remedies. Unless style.All is set, it shortens long lists.
 func FormatFindings(all []report.Finding, style report.Style) string {
-	return formatByRule(all, style, func(f report.Finding) string {
+	return formatByRule(slices.Concat(groups(all, ruleOf)...), style, func(f report.Finding) string {
 		var b strings.Builder
 		_ = report.PrintFindings(&b, []report.Finding{f}, style) // a Builder does not fail
 		return b.String()
@@ -33,25 +33,30 @@ func FormatFindings(all []report.Finding, style report.Style) string {
 func formatByRule(all []report.Finding, style report.Style, format func(report.Finding) string) string {
 	var b strings.Builder
 	all = slicesx.Filter(all, func(f report.Finding) bool { return style.All || f.Severity != report.Info })
-	for _, findings := range groups(all, func(f report.Finding) string { return f.Name + string(f.Severity) }) {
-		shown := findings
-		if !style.All {
-			shown = slicesx.Map(findings[:min(len(findings), maxFindingsOfRule)], abridged)
-		}
-		for _, f := range shown {
+	total, shown := map[string]int{}, map[string]int{}
+	for _, f := range all {
+		total[ruleOf(f)]++
+	}
+	for _, f := range all {
+		key := ruleOf(f)
+		switch shown[key]++; {
+		case style.All:
 			b.WriteString(format(f))
-		}
-		if more := len(findings) - len(shown); more > 0 {
-			fmt.Fprintf(&b, "and %d more of %s; --all prints them\n\n", more, findings[0].Name)
+		case shown[key] <= maxFindingsOfRule:
+			b.WriteString(format(abridged(f)))
+		case shown[key] == maxFindingsOfRule+1:
+			fmt.Fprintf(&b, "and %d more of %s; --all prints them\n\n", total[key]-maxFindingsOfRule, f.Name)
 		}
 	}
 	return b.String()
 }
 
+func ruleOf(f report.Finding) string { return f.Name + string(f.Severity) }
+
 // formatPlan returns the remedies of all findings as numbered steps.
-func formatPlan(findings []report.Finding, style report.Style) string {
+func formatPlan(findings []report.Finding, plan []Step, style report.Style) string {
 	n := 0
-	steps := formatByRule(slicesx.Map(orderRemedies(findings), func(s Step) report.Finding { return findings[s.Index] }), style, func(f report.Finding) string {
+	steps := formatByRule(slicesx.Map(plan, func(s Step) report.Finding { return findings[s.Index] }), style, func(f report.Finding) string {
 		n++
 		return report.Wrap(fmt.Sprintf("%d. %s  ", n, f.Name), "   ", humanize.List(f.All)) + report.FormatRemedies("   ", f.Remedy) + "\n"
 	})
@@ -81,7 +86,7 @@ func (r *Report) Print(w io.Writer, style report.Style, took time.Duration) erro
 		b.WriteString(views.RestartNothing + "\n\n")
 	}
 	b.WriteString(FormatFindings(slicesx.Map(r.Findings, func(f report.Finding) report.Finding { f.Remedy = nil; return f }), style))
-	b.WriteString(formatPlan(r.Findings, style))
+	b.WriteString(formatPlan(r.Findings, r.Plan, style))
 	if len(r.Unreadable) > 0 {
 		b.WriteString(report.Wrap("could not be read: ", "  ", humanize.List(r.Unreadable)))
 	}

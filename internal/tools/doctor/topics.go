@@ -151,7 +151,7 @@ func findTopicIDLost(c *check) {
 	if unknown != nil {
 		c.addAll(unknown, "no topic id, although other topics have one; Kafka's next controller makes up a new id, which the brokers reject").
 			remedy("you have a snapshot or a backup of ZooKeeper's data directory", "pass it to --baseline to get the command that restores the id").
-			remedy("you have neither", `take topic_id from the file partition.metadata of any replica and add it with "zk set"`)
+			remedy("you have neither", `take topic_id from the file partition.metadata of any replica and add it with "zk set"`, slicesx.Map(unknown, editByHand)...)
 	}
 }
 
@@ -197,7 +197,7 @@ func findDuplicateReplica(c *check) {
 func (c *check) repairReplicas(d draft, ps []partition) {
 	d.example(ps[0])
 	if c.liveBrokers() == 0 {
-		d.remedy("", "start the brokers, then run doctor again for the command that repairs the list")
+		d.remedy("", "start the brokers, then run doctor again for the command that repairs the list", start(brokersOf(ps)...))
 		return
 	}
 	if unknown := slicesx.Filter(ps, func(p partition) bool { return p.State.Status == zkmeta.Unusable }); unknown != nil {

@@ -27,7 +27,7 @@ func findHangingTransactions(c *check) {
 			case brokermeta.Overdue:
 				d.Says += fmt.Sprintf("its coordinator began it for %q more than transaction.max.timeout.ms (%v) ago", t.ID, t.Limit)
 				d.remedy("", fmt.Sprintf("do not abort it, since it may be committed in other partitions; get all its partitions and those of %s a leader and enough in-sync replicas; "+
-					"if it stays open, restart its coordinator, %s", kafka.TransactionTopic, humanize.Broker(t.Coordinator)))
+					"if it stays open, restart its coordinator, %s", kafka.TransactionTopic, humanize.Broker(t.Coordinator)), restart(t.Coordinator)...)
 			default:
 				d.Severity = report.Warning
 				d.Says += fmt.Sprintf("its last timestamp is older than transaction.max.timeout.ms (%v), but the producer chose that, and the coordinators could not confirm it", t.Limit)

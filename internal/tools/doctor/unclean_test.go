@@ -9,7 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-func TestLengthsOfLogsChooseTheRemedy(t *testing.T) {
+func TestTheElectionComparesTheLogsItself(t *testing.T) {
 	of := func(first, second int64) map[kafka.TopicPartition]int64 {
 		return map[kafka.TopicPartition]int64{parsed("two-0"): first, parsed("two-1"): second}
 	}
@@ -18,10 +18,9 @@ func TestLengthsOfLogsChooseTheRemedy(t *testing.T) {
 		want, not  string
 	}{
 		"end offsets": {brokermeta.Logs{Ends: of(300, 200), Sizes: of(1, 9)}, brokermeta.Logs{Ends: of(200, 300), Sizes: of(9, 1)},
-			`two-1 has end offset 200 on broker 11 and 300 on broker 12 .*gone for good: elect broker 11, which has the longest .* --partition two-0 ` +
-				`.*gone for good: FIRST stop broker 11, .* then elect broker 12, .*afterwards start broker 11 again .* --partition two-1 `, "log is longer|kafka-log-dirs"},
-		"sizes decide nothing": {brokermeta.Logs{Ends: of(3, 3), Sizes: of(1024, 1024)}, brokermeta.Logs{Sizes: of(2048, 2048)},
-			`two-0 has size 1 KiB on broker 11 and 2 KiB on broker 12; two-1 has .*log is longer on broker 12 than on broker 11 .*compaction`, "longest live log|kafka-log-dirs"},
+			`two-1 has end offset 200 on broker 11 and 300 on broker 12 .*gone for good: elect broker 11 or 12, .* elect unclean --longest --path-to-json-file `, "stop broker"},
+		"sizes": {brokermeta.Logs{Ends: of(3, 3), Sizes: of(1024, 1024)}, brokermeta.Logs{Sizes: of(2048, 2048)},
+			`two-0 has size 1 KiB on broker 11 and 2 KiB on broker 12; two-1 has .* elect unclean --longest `, "elect broker 12"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g, o := healthy(), Options{}

@@ -78,7 +78,7 @@ func findTopicVanished(c *check) {
 			c.adviseWithoutLeaders(d)
 			continue
 		}
-		d.remedy("a broker stays out of the ISRs afterwards", "restart it; it has seen a higher version of the state")
+		d.remedy("a broker stays out of the ISRs afterwards", "restart it; it has seen a higher version of the state", restart(c.eligible.BrokerIDs()...)...)
 	}
 }
 

@@ -21,8 +21,13 @@ func TestHandEdits(t *testing.T) {
 		"the znodes were removed": {func(g tree) { g.Delete(logPath) }, vanished, []string{"reassign verify", "!zk delete /config",
 			`"leader":13,"leader_epoch":1005002,"controller_epoch":5,"isr":[13]}' --at-version 1000`, `"partitions":{"0":[11,12],"1":[13,11]}`}},
 		"a leader has restarted since": {func(g tree) { g.Delete(logPath); g.Delete("/brokers/ids/13"); g.Broker(13, "c") }, vanished, []string{"--probe", "!zkcontroller zk"}},
-		"a follower has restarted":     {func(g tree) { g.Delete(logPath); g.Delete("/brokers/ids/12"); g.Broker(12, "b") }, vanished, []string{"zk create"}},
-		"it was deleted":               {func(g tree) { g.Delete(logPath); g.Delete("/config/topics/log") }, "", nil},
+		"a follower has restarted": {func(g tree) {
+			g.Delete(logPath)
+			g.Delete("/brokers/ids/12")
+			g.Broker(12, "b")
+			g.State("pay", 1, 12, 12, 13, 11)
+		}, vanished, []string{"zk create"}},
+		"it was deleted": {func(g tree) { g.Delete(logPath); g.Delete("/config/topics/log") }, "", nil},
 		"its deletion was cut short": {func(g tree) { g.Delete(logPath); g.Set(zkpaths.DeleteTopicPath("log"), nil) },
 			leftOver + "; w deletion-without-topic|/admin/delete_topics/log|log", nil},
 		"it was deleted, and a creation failed": {func(g tree) { g.Delete(logPath); g.Delete("/config/topics/log"); g.config("topics/log", "a", "b") },

@@ -137,7 +137,7 @@ func findTopicIDChanged(c *check) {
 		const clients = "; then restart clients that still fail, since some give up on a topic whose id has changed"
 		if payload.ID.IsZero() {
 			d.remedy(kept, `restart no broker. Give --baseline an earlier snapshot for the command that restores the id, or take topic_id from `+
-				`the file partition.metadata of any replica, write it with "zk set --force", and elect a new controller`+clients)
+				`the file partition.metadata of any replica, write it with "zk set --force", and elect a new controller`+clients, editByHand(topicPath(t)), electionByHand())
 		} else {
 			// "zk set" refuses another id unless it is forced.
 			d.remedy(kept, "restart no broker; restore the id and elect a new controller"+clients, c.setTopic(t, payload).forced(), c.newElection())

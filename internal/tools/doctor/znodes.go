@@ -45,8 +45,7 @@ func findNoAuth(c *check) {
 	}
 	if paths := slicesx.Filter(slices.Sorted(maps.Keys(c.readOnly)), c.holdsAt); paths != nil {
 		c.addAll(paths, "its ACL does not let the controller write, so the election that is due cannot take place").
-			remedy("", "look at the ACL", c.command("zk", "acl", paths[0])).
-			remedy("", resetACLs+", then elect a new controller", c.newElection()).Severity = report.Error
+			remedy("", resetACLs+`, see the result with "zk acl", and then elect a new controller`, c.newElection()).Severity = report.Error
 	}
 }
 
@@ -90,7 +89,11 @@ func findBadPayload(c *check) {
 }
 
 func (c *check) repairByHand(d draft, p zkmeta.Problem) {
-	d.remedy("", `print the payload, correct it, and write it back with "zk set"`, c.command("zk", "get", "--raw", p.Path), editByHand(p.Path))
+	do, actions := `print the payload, correct it, and write it back with "zk set"`, []action{c.command("zk", "get", "--raw", p.Path), editByHand(p.Path)}
+	if _, isState := zkpaths.ParsePartitionStatePath(p.Path); isState { // see withNextEpoch
+		do, actions = do+"; raise leader_epoch in it, or the leader can never change its ISR again; then elect a new controller", append(actions, electionByHand())
+	}
+	d.remedy("", do, actions...)
 }
 
 // repair adds the best remedy that the tree and the snapshot allow.

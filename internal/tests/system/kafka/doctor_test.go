@@ -15,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // The remedies that depend on what the controller does work as printed when Kafka is the
@@ -97,8 +98,10 @@ type patient struct {
 // cureDamagedZnodes damages the healthy cluster in three ways, and repairs each.
 func (p *patient) cureDamagedZnodes() {
 	p.edit(firstState("ahead"), `"isr":\[.*?\]`, `"isr":[1]`)
+	p.flags = append(p.flags, "--probe") // only the leader can tell which field is wrong
 	p.cure("leader-outside-isr", firstState("ahead"))
-	p.awaitState("ahead", `leader 1,.* ISR \[\d,\d\]`)
+	p.flags = p.flags[:len(p.flags)-1]
+	p.awaitState("ahead", `leader \d,.* ISR \[\d,\d\]`)
 
 	p.run("zk", "delete", "/controller_epoch", "--force")
 	p.cure("controller-epoch-missing", "/controller_epoch")
@@ -187,6 +190,9 @@ func (p *patient) cure(name, about string) {
 	for _, remedy := range f.Remedy {
 		if ran && remedy.If != "" {
 			break
+		}
+		if remedy.Course != nil && len(remedy.Actions) > 0 && remedy.Actions[0].Kind == report.Probe {
+			continue
 		}
 		if remedy.Run != "" {
 			p.t.Log(remedy.Run)

@@ -35,11 +35,8 @@ func shorterLogComesFirst(c *cluster) {
 	const lengths = "end offset 1 on broker 2 and 2 on broker 3"
 	plan := c.diagnose("offline-partition t-0: .*"+lengths, "(broker-down|unknown-broker) ")
 	c.want(0, "warning: t-0: .*broker 3 would lose its longer log .*"+lengths, "elect", "unclean", "t-0", "--dry-run", "--bootstrap-server", c.brokers[3].Addr())
-	c.brokers[2].Stop()
-	c.awaitNode("/controller", `"brokerid":3`)
-	c.follow(plan[0], "FIRST stop broker 2, .* elect broker 3")
+	c.follow(plan[0], "elect broker 2 or 3, whichever has the longest log")
 	c.awaitState("t", `"leader":3`)
-	c.start(2)
 	c.start(1)
 	c.awaitInSync()
 }

@@ -74,7 +74,7 @@ func (c *cluster) follow(f report.Finding, pattern string) {
 			if taking = regexp.MustCompile(pattern).MatchString(text); taking {
 				chosen = append(chosen, text)
 			}
-			if r.Run != "" {
+			if r.Run != "" && r.Actions[0].Kind != report.Probe {
 				c.wasRun[key] = c.wasRun[key] || taking
 			}
 		}

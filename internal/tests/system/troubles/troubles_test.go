@@ -155,7 +155,8 @@ func lastReplicaDies(c *cluster, returns bool) {
 		c.start(1)
 	} else {
 		c.follow(plan[0], "if the in-sync replicas are gone for good: elect broker 2")
-		c.follow(plan[1], "FIRST get ledger-0 .* start a new one with broker.id=1")
+		c.follow(plan[1], "FIRST get ledger-0 led by another broker")
+		c.follow(c.diagnose("broker-down broker 1:", "under-min-isr ledger-0")[0], "start a new one with broker.id=1")
 		c.startEmpty(1)
 	}
 	c.wantHealthy()
@@ -267,7 +268,7 @@ func fatalSetting(c *cluster) {
 	}
 	plan := c.diagnose("\\S+ /config/topics/hb:", "(unknown-broker|broker-down)")
 	c.follow(plan[0], "before any broker is started")
-	c.follow(plan[1], "with its disks: start it|has its disks: start it")
+	c.follow(plan[1], "(with|has) its disks: (FIRST .* then )?start it")
 	c.start(4)
 	c.wantHealthy()
 	c.awaitNode("/config/topics/hb", `"segment.bytes":"1000000"`)

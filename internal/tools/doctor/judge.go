@@ -1,0 +1,276 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// rerun ends a step after which the rest of the plan is out of date.
+const (
+	beforeLaterSteps = "before any later step"
+	rerun            = "then run doctor again, " + beforeLaterSteps
+)
+
+// judge decides what is printed of the courses that the rules propose. It returns the findings with
+// those remedies, in the order of the plan.
+func (c *check) judge() []report.Finding {
+	c.adaptToKRaft()
+	c.dropRemediesAfterLoss()
+	c.orderFindings()
+	c.leaveElectionsToLastRepair()
+	c.knownRisks = map[string][]risk{}
+	var repairs []string // the earlier steps that an election needs
+	for i := range c.findings {
+		f := &c.findings[i]
+		var judged []course
+		for _, k := range f.courses {
+			judged = append(judged, c.judgeCourse(f, k, repairs)...)
+		}
+		if f.courses = judged; c.precedesElections(*f) {
+			repairs = slicesx.SortedSet(append(repairs, f.Name))
+		}
+	}
+	c.endPlanAtElection()
+	c.offerProbe()
+	c.askAboutUnregistered()
+	return published(c.findings)
+}
+
+// published gives each finding the remedies of its courses, in place of any that a rule has set.
+func published(findings []finding) []report.Finding {
+	return slicesx.Map(findings, func(f finding) report.Finding {
+		f.Remedy = slices.Concat(slicesx.Map(f.courses, course.remedies)...)
+		return f.Finding
+	})
+}
+
+// judgeCourse returns what takes the place of a course: itself with its cautions, ways that keep more records, or a question.
+func (c *check) judgeCourse(f *finding, proposed course, repairs []string) []course {
+	if why := c.doubt(f, proposed); why != "" {
+		return []course{proposed.withheld(why)}
+	}
+	all := []course{proposed}
+	if c.precedesElections(*f) {
+		proposed = c.withoutRiskyElection(proposed)
+	}
+	if !f.endsMigration() {
+		all = c.keepRecords(proposed)
+	}
+	for i, k := range all {
+		if why := c.doubt(f, k); why != "" { // it may have gained commands
+			all[i] = k.withheld(why)
+		} else if !f.endsMigration() {
+			all[i] = c.cautionElection(c.checkDisksFirst(k), repairs)
+		}
+	}
+	return all
+}
+
+// withoutRiskyElection lets a repair go ahead alone. Whatever would make its election safe needs the repair first.
+func (c *check) withoutRiskyElection(k course) course {
+	if !k.has(report.ElectController) {
+		return k
+	}
+	risks := slicesx.Filter(c.risksUnder(k), func(r risk) bool { return r.grave() && c.leaderless(r.partition) })
+	if risks == nil {
+		return k
+	}
+	return k.withoutElection("until doctor has no other advice on " + listed(risks) + ", since it could ERASE records there; " + rerun)
+}
+
+// withhold replaces the commands of each course that writes with a note.
+func (f *finding) withhold(note string) {
+	for i, k := range f.courses {
+		if k.writes() {
+			f.courses[i] = k.withheld(note)
+		}
+	}
+}
+
+// doubt returns why the znodes that were read are no basis for a course, or "".
+func (c *check) doubt(f *finding, k course) string {
+	switch p := c.awaited(f, k); {
+	case k.writes() && c.Source.Kind == "snapshot": // it may be old, and the environment may name another cluster
+		return "for the commands, run doctor on the live cluster"
+	case k.writes() && (c.kraft() || c.migration.Phase == phase.Split) && !f.endsMigration():
+		return "not through ZooKeeper while a KRaft controller is in charge"
+	case p == nil:
+		return ""
+	case p.Code != zkpaths.OK:
+		return "no commands, because " + p.Path + " could not be read"
+	default:
+		return "no commands until " + p.Path + " is repaired; " + rerun
+	}
+}
+
+// awaited returns an unusable znode that could change the verdict on a course, or nil.
+func (c *check) awaited(f *finding, k course) *zkmeta.Problem {
+	if !k.writes() {
+		return nil
+	}
+	for _, path := range []string{zkpaths.Controller, zkpaths.Migration, zkpaths.BrokerIDs, zkpaths.DeleteTopics, zkpaths.ReassignPartitions} {
+		if p := c.cluster.Problem(path); p != nil && p.Code != zkpaths.OK {
+			return p
+		}
+	}
+	// It may be a KRaft controller's. If it cannot be, what must precede the election that replaces it does not wait for that.
+	if p := c.cluster.Problem(zkpaths.Controller); p != nil && f.About != p.Path && (c.mayBeKRaft() || !c.precedesElections(*f)) {
+		return p
+	}
+	// Before Kafka 2.4, only the request shows that a partition moves.
+	if p := c.cluster.Problem(zkpaths.ReassignPartitions); p != nil && (k.has(report.Reassign) || f.Name == "under-replicated") {
+		return p
+	}
+	// An election or a reassignment may concern any partition, and any state may have a higher controller epoch.
+	writesEpoch := slices.ContainsFunc(k.actions, func(a action) bool { return a.path == zkpaths.ControllerEpoch })
+	elects := k.has(report.ElectController) && !c.precedesElections(*f)
+	if !f.endsMigration() && (writesEpoch || elects || k.has(report.Reassign, report.ElectPreferred)) {
+		return c.hidden
+	}
+	return nil
+}
+
+// cautionElection adds what every controller election needs.
+func (c *check) cautionElection(k course, repairs []string) course {
+	if !k.has(report.ElectController) {
+		return k
+	}
+	if repairs != nil {
+		k.do += "; BEFORE the election, finish the earlier steps for " + humanize.Series(repairs) + ", which a failover makes worse"
+		k.first = append(k.first, report.Check{Kind: report.Repaired, Findings: repairs})
+	}
+	k.do += ElectionCaution(c.cluster)
+	return k
+}
+
+// ElectionCaution returns what to add to a remedy that deletes /controller, or "" if that cannot be Kafka's. Kafka's
+// controller shares the session of its broker, and does not recover from being deposed while it takes replicas offline.
+func ElectionCaution(cluster *zkmeta.Cluster) string {
+	node := cluster.Controller
+	b := cluster.Broker(node.Payload.Broker)
+	if node.Status != zkmeta.Present || node.Payload.KRaftEpoch != zkpaths.NoKRaftEpoch || b == nil || b.Stat.EphemeralOwner != node.Stat.EphemeralOwner {
+		return ""
+	}
+	return fmt.Sprintf(`; Kafka's controller should be idle at the election: if broker %d then logs "Controller moved to another broker when moving some replicas", restart it`, b.ID)
+}
+
+// checkDisksFirst has the reader look at the disks of each broker that a course starts, if it would do harm without records.
+// Nothing in ZooKeeper shows that a volume was lost or not mounted while the broker was down.
+func (c *check) checkDisksFirst(k course) course {
+	var where ids
+	var needed []string
+	for _, a := range k.actions {
+		if a.kind != report.StartBroker && a.kind != report.Renumber || k.has(report.StopBroker) {
+			continue
+		}
+		for _, id := range a.brokers {
+			ps := c.reliedOn(id)
+			if ps == nil && c.whole {
+				continue
+			}
+			disks := ids{id}
+			if a.kind == report.Renumber {
+				disks = a.from
+			}
+			k.first = append(k.first, report.Check{Kind: report.HasRecords, Brokers: ids{id}, Partitions: ps})
+			where, needed = append(where, disks...), append(needed, ps...)
+		}
+	}
+	if where == nil {
+		return k
+	}
+	what := "its folders"
+	if c.whole {
+		what += " of " + humanize.List(slicesx.SortedSet(needed))
+	}
+	k.before = append(k.before, fmt.Sprintf("check that %s still has %s, since without those records it could lead and would ERASE the other replicas", anyOf(slicesx.SortedSet(where)), what))
+	return k
+}
+
+// reliedOn returns the partitions that a broker could come to lead, and of which others may have records.
+func (c *check) reliedOn(id kafka.BrokerID) (all []string) {
+	anyFailed := len(c.eligible.FailedReplicas(id)) > 0
+	for _, r := range c.risksOf([]action{startWithoutRecords(id)}) {
+		electable := r.inSync(id) || !r.hasState() || c.mayAllowUnclean(r.topic)
+		inUse := anyFailed && !c.failed(r.partition, id) // in a log directory that still works
+		if r.kind == emptyLeader && r.leader == id && len(r.holders) > 0 && electable && !inUse {
+			all = append(all, r.String())
+		}
+	}
+	return all
+}
+
+// endPlanAtElection has doctor run again after an election if later commands rest on znodes that a new controller rewrites.
+func (c *check) endPlanAtElection() {
+	outdates := false
+	for _, f := range slices.Backward(c.findings) {
+		rests := false
+		for i, k := range f.courses {
+			if outdates && k.writes() && k.has(report.ElectController) && !strings.Contains(k.do, rerun) {
+				f.courses[i].do += "; " + rerun
+			}
+			rests = rests || slices.ContainsFunc(k.actions, func(a action) bool {
+				return a.kind == report.WriteState || a.kind == report.KeepTopic || a.path == zkpaths.ReassignPartitions
+			})
+		}
+		outdates = outdates || rests
+	}
+}
+
+// offerProbe begins the first step that can change a leader with the advice to ask the brokers. The znodes do not
+// show that one of them was edited or put back, or that a deletion was called off.
+func (c *check) offerProbe() {
+	if c.Ask != nil || c.Source.Kind == "snapshot" || c.liveBrokers() == 0 || c.mayBeKRaft() {
+		return
+	}
+	offline := slices.ContainsFunc(c.notable, func(p partition) bool { return p.hasState() && c.leaderless(p) })
+	for i, f := range c.findings {
+		if f.proposes(report.Probe) {
+			return
+		}
+		if f.proposes(report.ElectController, report.ElectUnclean, report.WriteState) || offline && f.proposes(report.StartBroker, report.StartEmpty, report.Renumber) {
+			c.findings[i].prepend(course{when: inWords("the brokers can be reached from here"), actions: []action{c.command("doctor", "--probe")},
+				do: "run doctor again with --probe, before any later step; the znodes alone do not show which replicas have the records"})
+			return
+		}
+	}
+}
+
+// askAboutUnregistered begins the first step that takes brokers for stopped with the case that they are not. ZooKeeper gives
+// no session to a client that has seen later data than it has, so after a restore the brokers with the most records look dead.
+func (c *check) askAboutUnregistered() {
+	var answering ids
+	unregistered := c.unregistered()
+	for _, id := range unregistered {
+		if b := c.answers.Broker(id); b != nil && b.Err == nil {
+			answering = append(answering, id)
+		}
+	}
+	takesForStopped := func(k course) bool {
+		return slices.ContainsFunc(unregistered, func(id kafka.BrokerID) bool {
+			return slices.ContainsFunc(k.actions, func(a action) bool { return slices.Contains(a.brokers, id) }) ||
+				slices.ContainsFunc(k.when, func(part report.Condition) bool { return slices.Contains(part.Brokers, id) })
+		})
+	}
+	i := slices.IndexFunc(c.findings, func(f finding) bool { return slices.ContainsFunc(f.courses, takesForStopped) })
+	if i < 0 {
+		return
+	}
+	const leave = "do not stop it, and start no other broker, since it may have records that ZooKeeper does not know of; "
+	ask := course{when: fact(report.Running, "the process of "+anyOf(unregistered)+" still runs (check this FIRST)", unregistered, nil), actions: []action{askDirectly(unregistered)},
+		do: leave + "run doctor again with its address in --bootstrap-server, before any later step"}
+	if answering != nil {
+		ask = course{when: fact(report.Running, anyOf(answering)+" still answers, as it just did", answering, nil), question: true,
+			do: leave + "if ZooKeeper was restored from a backup, follow docs/recovery.md, and otherwise repair the broker's connection to ZooKeeper; " + rerun}
+	}
+	c.findings[i].prepend(ask)
+}

@@ -1,0 +1,267 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// keepRecords returns a course with what it gives up, after any way to keep more. If it could erase
+// records that a running broker has, or if that is not known, the course gives way to another or to a question.
+func (c *check) keepRecords(k course) []course {
+	if k.has(report.StartEmpty) && (!c.whole || !c.hasBrokers || c.mayBeKRaft() || c.cluster.Problem(zkpaths.DeleteTopics) != nil) {
+		return []course{k.ask("FIRST make sure that each of its partitions has a leader on another broker, since an empty replica could be elected and would ERASE the others; " +
+			"the znodes that could be used do not show that")}
+	}
+	risks := c.risksUnder(k)
+	grave := slicesx.Filter(risks, risk.grave)
+	if grave == nil {
+		return []course{c.disclose(k, risks)}
+	}
+	kind := slices.Min(slicesx.Map(grave, func(r risk) riskKind { return r.kind }))
+	first := slicesx.Filter(grave, func(r risk) bool { return r.kind == kind })
+	switch {
+	case kind == undecided:
+		return []course{c.askLeaders(k, first)}
+	case kind == deletesCopies:
+		return []course{k.ask("FIRST get " + listed(first) + " a leader on another broker, or this could ERASE the only copy; " + rerun)}
+	case kind == wrongLeader:
+		return c.leadWithRecords(k, first)
+	case kind == stillDeleting:
+		k.do = "FIRST elect a new controller, since the present one may still be deleting " + listed(first) + ", which the brokers no longer know; then " + k.do
+		k.actions = slices.Insert(slices.Clone(k.actions), 0, c.newElection())
+		return c.keepRecords(k)
+	case slices.ContainsFunc(grave, c.hasLiveHolder):
+		return []course{c.awaitOtherLeader(k, first)}
+	}
+	return c.startHoldersFirst(k, risks)
+}
+
+func (f *facts) hasLiveHolder(r risk) bool {
+	return slices.ContainsFunc(r.holders, func(id kafka.BrokerID) bool { return f.reachable(r.partition, id) })
+}
+
+func partitionsAt(risks []risk) []partition {
+	return slicesx.Distinct(slicesx.Map(risks, func(r risk) partition { return r.partition }))
+}
+
+func (r risk) grave() bool { return r.kind != mayHaveMore && len(r.holders) > 0 }
+
+// risksUnder leaves out the holders whose disks are gone if the course's condition holds.
+func (c *check) risksUnder(k course) []risk {
+	risks := c.risksOf(k.actions)
+	for _, part := range k.when {
+		if part.Fact != report.DisksLost {
+			continue
+		}
+		about := map[string]bool{}
+		for _, name := range part.Partitions {
+			about[name] = true
+		}
+		for i, r := range risks {
+			if len(about) == 0 || about[r.String()] {
+				risks[i].holders = kafka.Without(r.holders, part.Brokers)
+			}
+		}
+	}
+	return risks
+}
+
+func riskNames(risks []risk) []string { return slicesx.SortedSet(slicesx.Map(risks, risk.String)) }
+func listed(risks []risk) string      { return humanize.List(riskNames(risks)) }
+
+func leadersOf(risks []risk) ids {
+	return slicesx.SortedSet(slicesx.Map(risks, func(r risk) kafka.BrokerID { return r.leader }))
+}
+
+func holdersOf(risks []risk) ids {
+	return slicesx.SortedSet(slices.Concat(slicesx.Map(risks, func(r risk) ids { return r.holders })...))
+}
+
+// ask returns a question in place of a course.
+func (k course) ask(words string) course { return course{when: k.when, do: words, question: true} }
+
+// disclose adds to a course which records it gives up, and which folders to save.
+func (c *check) disclose(k course, risks []risk) course {
+	if !slices.ContainsFunc(k.when, func(part report.Condition) bool { return part.Fact == report.DisksLost }) {
+		// Nobody has more than such a leader.
+		risks = slicesx.Filter(risks, func(r risk) bool { return r.kind != outOfSync || len(r.holders) > 0 })
+	}
+	of := func(kind riskKind) []risk { return slicesx.Filter(risks, func(r risk) bool { return r.kind == kind }) }
+	if all := of(emptyLeader); all != nil {
+		k.do += "; ALL RECORDS of " + listed(all) + " are lost, and offsets restart at 0"
+	}
+	if some := slices.Concat(of(outOfSync), of(wrongLeader)); len(some) > 0 {
+		k.do += "; the records of " + listed(some) + " that the new leader lacks are lost"
+	}
+	var unsaved []risk
+	for _, r := range risks {
+		if r.kind != mayHaveMore && r.kind != undecided {
+			k.givesUp, r.holders = append(k.givesUp, r.String()), slices.Concat(r.holders, c.strayCopies(r.partition))
+		}
+		if len(r.holders) > 0 {
+			unsaved = append(unsaved, r)
+		}
+	}
+	if k.givesUp = append(k.givesUp, c.deleted(k)...); k.givesUp != nil {
+		k.givesUp = slicesx.SortedSet(k.givesUp)
+	}
+	if unsaved != nil {
+		holders := holdersOf(unsaved)
+		k.before = append(k.before, fmt.Sprintf("copy the folders of %s from %s, since a follower truncates any records that its leader lacks", listed(unsaved), humanize.Brokers(holders)))
+		k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: holders, Partitions: riskNames(unsaved)})
+	}
+	return k
+}
+
+// deleted returns the partitions that a course is meant to delete, or whose deletion it calls off too late.
+func (c *check) deleted(k course) (all []string) {
+	for _, a := range k.actions {
+		switch t := c.cluster.Topic(topicOf(a.path)); {
+		case t != nil && (a.kind == report.DeleteTopic || a.kind == report.KeepTopic):
+			all = append(all, names(slices.Collect(partitionsOf(t)))...)
+		case a.kind == report.RemoveFolders:
+			all = append(all, partitionNames(slicesx.Filter(a.partitions, func(tp kafka.TopicPartition) bool {
+				return c.cluster.Partition(tp) == nil || c.cluster.Topic(tp.Topic).Deleting
+			}))...)
+		}
+	}
+	return all
+}
+
+// askLeaders is the question of whether replicas that would lead have the records.
+func (c *check) askLeaders(k course, risks []risk) course {
+	leaders := leadersOf(risks)
+	what := fmt.Sprintf("FIRST find out whether %s has the records of %s, since it would lead and could ERASE the other replicas", anyOf(leaders), listed(risks))
+	q := k.ask(what + "; only if it has, " + k.do + " (no commands, because that broker's answer does not settle it)")
+	q.first = []report.Check{{Kind: report.HasRecords, Brokers: leaders, Partitions: riskNames(risks)}}
+	if c.answers == nil {
+		q = k.ask(what + ": run doctor again and let it ask the brokers, before any later step")
+		if c.Source.Kind != "snapshot" {
+			q.actions = []action{c.command("doctor", "--probe")}
+		}
+	}
+	return q
+}
+
+// awaitOtherLeader is for a course that would hand partitions to a replica with fewer records than a running broker has.
+func (c *check) awaitOtherLeader(k course, risks []risk) course {
+	leaders := humanize.Brokers(leadersOf(risks))
+	switch {
+	case risks[0].kind == emptyLeader && k.has(report.Renumber):
+		q := k.ask(fmt.Sprintf("do NOT give it the old id: it has no folder of %s, so it would lead and ERASE the other replicas; unless the old disks can be mounted, they are gone for good", listed(risks)))
+		q.first = []report.Check{{Kind: report.HasRecords, Brokers: leadersOf(risks), Partitions: riskNames(risks)}}
+		return q
+	case risks[0].kind == emptyLeader:
+		return k.ask(fmt.Sprintf("FIRST get %s led by another broker, with %s out of the ISR: its empty replica could be elected and would ERASE the others; %s", listed(risks), leaders, rerun))
+	case !risks[0].hasState():
+		return k.ask(fmt.Sprintf("FIRST write the state of %s again, with the replica that has the latest records (kafka-dump-log.sh) alone in the ISR, and a leader epoch above theirs: "+
+			"a controller would let %s lead, which could ERASE them; %s", listed(risks), leaders, rerun))
+	}
+	return k.ask(fmt.Sprintf("FIRST turn unclean.leader.election.enable off for %s, or %s would be elected although it is out of sync, and could ERASE records; %s", listed(risks), leaders, rerun))
+}
+
+// startHoldersFirst is for a course that erases records only if brokers return that are down now. It comes after
+// starting them. If that would be as bad, their folders have to be saved.
+func (c *check) startHoldersFirst(k course, risks []risk) []course {
+	grave := slicesx.Filter(risks, risk.grave)
+	holders, ps := holdersOf(grave), partitionsAt(grave)
+	keep := course{when: k.when.and(canComeBack(holders, ps...)), actions: []action{start(holders...)},
+		do: fmt.Sprintf("start it, since it may have records of %s that %s lacks; %s", listed(grave), anyOf(leadersOf(grave)), rerun)}
+	own := c.risksUnder(keep)
+	if slices.ContainsFunc(own, func(r risk) bool { return r.kind == stillDeleting }) {
+		keep.actions, keep.do = slices.Insert(keep.actions, 0, c.newElection()), "elect a new controller, which ends a deletion that was called off, and "+keep.do
+		own = c.risksUnder(keep)
+	}
+	if slices.ContainsFunc(own, risk.grave) {
+		return []course{c.disclose(k, risks)}
+	}
+	k.when = k.when.and(disksLost("the disks of "+humanize.Brokers(holders)+" are gone for good", holders, ps...))
+	return []course{c.disclose(keep, own), c.disclose(k, c.risksUnder(k))}
+}
+
+// leadWithRecords is for a course after which the znodes would make a replica lead that lacks records. It rewrites
+// the states first. A new controller must follow before any broker starts: the present one may still be deleting replicas.
+func (c *check) leadWithRecords(k course, risks []risk) []course {
+	why := fmt.Sprintf("%s would lead %s with fewer records than other replicas may have, and ERASE theirs", anyOf(leadersOf(risks)), listed(risks))
+	if slices.ContainsFunc(risks, func(r risk) bool { return c.logOf(r.partition, r.leader) == noFolder }) {
+		why += " (it has no folder: a deletion had begun, or a disk was lost)"
+	}
+	question := k.ask("FIRST make the replica with the latest records (kafka-dump-log.sh) the only member of the ISR, and raise the leader epoch, since " + why + "; " + rerun)
+	open := slicesx.Filter(risks, func(r risk) bool { return len(c.inSyncInstead(r)) == 0 })
+	choices := ids{kafka.NoLeader}
+	if open != nil {
+		choices = c.contenders(open[0])
+	}
+	var all []course
+	for _, choice := range choices {
+		keep := course{when: k.when}
+		var members ids
+		for _, r := range risks {
+			isr := c.inSyncInstead(r)
+			if len(isr) == 0 && slices.Contains(c.contenders(r), choice) {
+				isr = ids{choice}
+			}
+			// Without a usable /controller, a replica that is offline may be in a failed log directory, and not lost.
+			mayBeIntact := c.failed(r.partition, r.leader) && c.cluster.Controller.Status != zkmeta.Present
+			if len(isr) == 0 || !r.hasState() || mayBeIntact {
+				return []course{question}
+			}
+			members = append(members, isr...)
+			keep.actions = append(keep.actions, c.setState(r.partition, kafka.NoLeader, isr))
+			keep.givesUp = append(keep.givesUp, r.String())
+		}
+		if open != nil {
+			keep.when = keep.when.and(fact(report.LongestLog, fmt.Sprintf("of %s, broker %d has the latest records of %s (kafka-dump-log.sh)", humanize.Brokers(choices), choice, listed(open)), ids{choice}, partitionsAt(open)))
+		}
+		keep.do = fmt.Sprintf("FIRST leave only %s in the ISR, since %s; what that broker lacks is lost; ", anyOf(slicesx.SortedSet(members)), why)
+		if k.has(report.ElectController) && k.writes() && !k.has(report.WriteState) {
+			keep.do, keep.actions = keep.do+"next, "+k.do+"; "+rerun, append(keep.actions, k.actions...)
+		} else {
+			keep.do, keep.actions = keep.do+"elect a new controller before any broker starts; "+rerun, append(keep.actions, c.newElection())
+		}
+		// The chosen replicas are out of sync by the znodes, and that is intended. Any other leader is not.
+		other := slicesx.Filter(c.risksUnder(keep), func(r risk) bool {
+			return !slices.Contains(keep.givesUp, r.String()) || !slices.Contains(members, r.leader)
+		})
+		if slices.ContainsFunc(other, risk.grave) {
+			keep.actions = slicesx.Filter(keep.actions[:len(risks)], action.writes)
+			keep.do, _, _ = strings.Cut(keep.do, "what that broker lacks is lost; ")
+			keep.do, other = keep.do+"what that broker lacks is lost; start no broker yet; "+rerun, nil
+			if slices.ContainsFunc(risks, func(r risk) bool { return c.mayAllowUnclean(r.topic) }) {
+				return []course{k.ask("FIRST turn unclean.leader.election.enable off for " + listed(risks) + ", since " + why + "; " + rerun)}
+			}
+		}
+		all = append(all, c.disclose(keep, other))
+	}
+	return all
+}
+
+// inSyncInstead returns the ISR that keeps the records of a partition with the wrong leader, if the facts show one.
+func (c *check) inSyncInstead(r risk) ids {
+	if r.leaderOutsideISR() && c.serves(r.partition) {
+		return ids{r.Leader()}
+	}
+	if members := slicesx.Filter(r.holders, r.inSync); members != nil {
+		return members
+	}
+	if all := c.contenders(r); len(all) == 1 {
+		return all
+	}
+	return nil
+}
+
+// contenders returns the replicas of which one has the latest records. A longer log may be of an older epoch.
+func (c *check) contenders(r risk) ids {
+	if c.logOf(r.partition, r.leader).nothing() {
+		return r.holders
+	}
+	return slices.Concat(r.holders, ids{r.leader})
+}

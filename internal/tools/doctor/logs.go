@@ -1,0 +1,153 @@
+package doctor
+
+import (
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// content is what is known about a replica's log.
+type content uint8
+
+const (
+	unknownLog content = iota // its broker is down, was not asked, or could not tell
+	noFolder
+	emptyLog
+	someRecords
+)
+
+func (n content) nothing() bool { return n == noFolder || n == emptyLog }
+
+// folder is a log that a broker has listed, whether or not the replica is assigned to it.
+type folder struct {
+	broker kafka.BrokerID
+	size   int64
+}
+
+// exposed has the partitions whose leader an action could change for the worse. In all others, every replica is
+// live and in sync, and no broker has contradicted that. It is gathered only if a remedy has such an action.
+type exposed struct {
+	partitions []partition
+	onBroker   map[kafka.BrokerID][]partition
+	folders    map[kafka.TopicPartition][]folder // has a key for each of the partitions
+	pending    []partition                       // those that a controller may change without any other action
+}
+
+func (c *check) exposure() *exposed {
+	if c.exposed != nil {
+		return c.exposed
+	}
+	e := &exposed{onBroker: map[kafka.BrokerID][]partition{}, folders: map[kafka.TopicPartition][]folder{}}
+	c.exposed = e
+	disputed := map[kafka.TopicPartition]bool{}
+	for _, d := range c.views.Differences {
+		disputed[d.Partition] = true
+	}
+	for i := range c.cluster.Topics {
+		for p := range partitionsOf(&c.cluster.Topics[i]) {
+			if c.atRest(p) && !disputed[p.id()] && !c.anyFailed(p) && !c.returnedUnnoticed(p) {
+				continue
+			}
+			e.partitions, e.folders[p.id()] = append(e.partitions, p), nil
+			for _, id := range p.brokers() {
+				e.onBroker[id] = append(e.onBroker[id], p)
+			}
+			anyLive := slices.ContainsFunc(p.Replicas, c.eligible.Registered)
+			if c.leaderless(p) && anyLive || c.anyFailed(p) || c.returnedUnnoticed(p) || p.leaderOutsideISR() {
+				e.pending = append(e.pending, p)
+			}
+		}
+	}
+	for _, b := range c.asked() {
+		for _, r := range b.Replicas() {
+			if others, ok := e.folders[r.TopicPartition]; ok {
+				e.folders[r.TopicPartition] = append(others, folder{b.ID, r.Size})
+			}
+		}
+	}
+	return e
+}
+
+// brokers returns all that the znodes connect with a partition.
+func (p partition) brokers() ids {
+	all := slices.Clip(p.Replicas)
+	if strangers := p.strangers(); strangers != nil {
+		all = append(all, strangers...)
+	}
+	if p.Leader() >= 0 && !slices.Contains(all, p.Leader()) {
+		all = append(all, p.Leader())
+	}
+	return all
+}
+
+func brokersOf(ps []partition) ids {
+	return slicesx.SortedSet(slices.Concat(slicesx.Map(ps, partition.brokers)...))
+}
+
+// unregistered returns the brokers that are not registered, and that seem to have run.
+func (f *facts) unregistered() (all ids) {
+	for id, b := range f.brokers {
+		if f.absent(id) && id >= 0 && (b.lived || b.firstLed != nil) {
+			all = append(all, id)
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+// returnedUnnoticed reports whether a partition's leader has restarted, and the controller has not dealt with that.
+// The next one would let it lead with whatever its disks have now.
+func (f *facts) returnedUnnoticed(p partition) bool {
+	b := f.cluster.Broker(p.Leader())
+	return b != nil && b.Stat.Czxid > p.State.Stat.Mzxid && b.Stat.Czxid > f.cluster.Controller.Stat.Czxid
+}
+
+// logOf returns what a broker has said about its replica of an exposed partition.
+func (c *check) logOf(p partition, id kafka.BrokerID) content {
+	b := c.answers.Broker(id)
+	folders, listed := c.exposure().folders[p.id()]
+	if b == nil || c.absent(id) || !listed {
+		return unknownLog
+	}
+	end, toldEnd := b.Leaderless.Ends[p.id()]
+	i := slices.IndexFunc(folders, func(f folder) bool { return f.broker == id })
+	switch {
+	case end > 0, i >= 0 && folders[i].size > 0: // retention may have emptied a log that is up to date
+		return someRecords
+	case toldEnd, i >= 0:
+		return emptyLog
+	case !b.LogDirs.Known, b.FailedLogDirs() != nil, c.failed(p, id) && !c.guarded(id):
+		return unknownLog
+	}
+	return noFolder
+}
+
+// guarded reports whether a broker's offline replicas may be those that the guard against lost disks withholds.
+func (f *facts) guarded(id kafka.BrokerID) bool {
+	b := f.answers.Broker(id)
+	return b != nil && b.FailedLogDirs() == nil && (f.answers.GuardsLostDisks.Value || f.mayGuard())
+}
+
+// longer reports whether the log of one broker is known to be longer than that of another, and whether that is known at all.
+func (c *check) longer(p partition, id, than kafka.BrokerID) (longer, known bool) {
+	if c.logOf(p, id) == someRecords && c.logOf(p, than).nothing() {
+		return true, true
+	}
+	l := c.answers.Lengths(p.id(), ids{than, id})
+	if !l.Exact {
+		return false, false
+	}
+	longest, _ := l.Longest()
+	return longest == id, true
+}
+
+// strayCopies returns the brokers that have records of a partition which is not assigned to them.
+func (c *check) strayCopies(p partition) (all ids) {
+	for _, f := range c.exposure().folders[p.id()] {
+		if f.size > 0 && !slices.Contains(p.brokers(), f.broker) {
+			all = append(all, f.broker)
+		}
+	}
+	return all
+}

@@ -1,0 +1,154 @@
+package doctor
+
+import (
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// risk says that some brokers may have acknowledged records of a partition which its next leader lacks. As
+// followers they would truncate those.
+type risk struct {
+	partition
+	kind    riskKind
+	leader  kafka.BrokerID
+	holders ids // none if the records are gone already
+}
+
+type riskKind uint8
+
+// The judge deals with the first kind that a course has.
+const (
+	undecided     riskKind = iota // the leader has not said what it has, and its place in the znode proves nothing
+	deletesCopies                 // the action deletes the replicas of the holders
+	wrongLeader                   // the leader is known to have less than the znodes suggest
+	stillDeleting                 // the controller goes on with a deletion whose marker is gone, when the holders return
+	emptyLeader                   // the action itself leaves the leader without records
+	outOfSync                     // the leader was not in the ISR
+	mayHaveMore                   // the holders are down, and nothing but their disks can tell
+)
+
+func (o *outcome) add(p *played, leader kafka.BrokerID, kind riskKind, holders ids) {
+	o.risks = append(o.risks, risk{p.partition, kind, leader, holders})
+}
+
+func (o *outcome) addIfAny(p *played, leader kafka.BrokerID, kind riskKind, holders ids) {
+	if len(holders) > 0 {
+		o.add(p, leader, kind, holders)
+	}
+}
+
+// holders returns the other brokers that may have records of a partition.
+func (o *outcome) holders(p *played, leader kafka.BrokerID) ids {
+	all := p.brokers()
+	if !p.validReplicas() || p.strangers() != nil { // the edit may have dropped any broker
+		all = slices.Concat(all, o.unregistered())
+	}
+	return slicesx.Filter(slicesx.Distinct(all), func(id kafka.BrokerID) bool {
+		return id != leader && !o.lacks(p, id) && !o.logOf(p.partition, id).nothing()
+	})
+}
+
+// leads judges a replica that becomes the leader.
+func (o *outcome) leads(p *played, id kafka.BrokerID) {
+	if slices.Contains(p.judged, id) || o.neverHadRecords(p.partition) {
+		return
+	}
+	p.judged = append(p.judged, id)
+	log, holders := o.logOf(p.partition, id), o.holders(p, id)
+	live, down := split(holders, func(h kafka.BrokerID) bool { return o.reachable(p.partition, h) })
+	longer := slicesx.Filter(live, func(h kafka.BrokerID) bool {
+		longer, _ := o.longer(p.partition, h, id)
+		return longer && (!p.inSync(h) || log.nothing()) // members of the ISR differ only in records that were not acknowledged
+	})
+	unasked := log == unknownLog && o.reachable(p.partition, id)
+	switch {
+	case o.lacks(p, id), p.State.Status != zkmeta.Unusable && !slices.Contains(p.brokers(), id):
+		o.add(p, id, emptyLeader, holders)
+	case log == noFolder:
+		o.addIfAny(p, id, wrongLeader, holders)
+	case p.leaderOutsideISR() && o.eligible.Registered(p.Leader()):
+		o.leadsDespiteDamage(p, id, holders)
+	case p.hasState() && !p.inSync(id), p.State.Status == zkmeta.Missing && !unasked:
+		o.add(p, id, outOfSync, slicesx.Filter(holders, func(h kafka.BrokerID) bool {
+			longer, known := o.longer(p.partition, h, id)
+			return longer || !known
+		}))
+	case longer != nil:
+		o.add(p, id, wrongLeader, holders)
+	case unasked && o.mayHaveLostLog(p.partition, id):
+		o.addIfAny(p, id, undecided, holders)
+	case log == emptyLog && o.leaderless(p.partition):
+		o.addIfAny(p, id, mayHaveMore, down)
+	}
+}
+
+// reachable reports whether a replica could have been asked.
+func (f *facts) reachable(p partition, id kafka.BrokerID) bool {
+	return f.eligible.Registered(id) && (!f.failed(p, id) || f.guarded(id))
+}
+
+// mayHaveLostLog reports whether something has happened to a live member of the ISR that can cost a replica. A controller
+// that leaves it in the ISR without a leader has begun a deletion, or guards against a lost disk.
+func (f *facts) mayHaveLostLog(p partition, id kafka.BrokerID) bool {
+	return p.State.Status != zkmeta.Unusable && (p.Leader() < 0 || p.strangers() != nil || f.startedSince(id, p))
+}
+
+// forgotten reports whether all brokers have dropped a topic from their metadata, as they do when its deletion begins.
+func (f *facts) forgotten(t *zkmeta.Topic) bool {
+	compared := slicesx.Filter(f.asked(), func(b brokermeta.Broker) bool { return b.View.Known })
+	return compared != nil && !slices.ContainsFunc(compared, func(b brokermeta.Broker) bool {
+		_, missing := slices.BinarySearch(b.View.Value.Missing, t.Name)
+		return !missing
+	})
+}
+
+// neverHadRecords tells a new partition from one whose state was deleted.
+func (c *check) neverHadRecords(p partition) bool {
+	if p.State.Status != zkmeta.Missing {
+		return false
+	}
+	live := slicesx.Filter(p.Replicas, c.eligible.Registered)
+	noLogs := live != nil && !slices.ContainsFunc(live, func(id kafka.BrokerID) bool { return !c.logOf(p, id).nothing() })
+	anyLog := slices.ContainsFunc(live, func(id kafka.BrokerID) bool { return c.logOf(p, id) == someRecords })
+	return noLogs || p.topic.Stat.NumChildren == 0 && !anyLog
+}
+
+// leadsDespiteDamage judges a partition whose leader is outside its ISR. One of the two was edited, and only the leader can tell which.
+func (o *outcome) leadsDespiteDamage(p *played, id kafka.BrokerID, holders ids) {
+	switch serves := o.serves(p.partition); {
+	case !serves && !o.refuses(p.partition):
+		o.addIfAny(p, p.Leader(), undecided, holders)
+	case serves && id == p.Leader():
+		o.addIfAny(p, id, mayHaveMore, slicesx.Filter(holders, func(h kafka.BrokerID) bool { return o.absent(h) && p.inSync(h) }))
+	case serves, !p.inSync(id):
+		o.addIfAny(p, id, wrongLeader, holders)
+	}
+}
+
+// refuses reports whether a partition's leader is known not to act as one.
+func (f *facts) refuses(p partition) bool {
+	leader := f.answers.Broker(p.Leader())
+	return leader != nil && leader.Leaders.Known && !f.serves(p) && leader.Leaders.Value[p.id()] != kafka.TopicAuthorizationFailed
+}
+
+// confirms judges a state that is written with a leader. Until now the brokers may have ignored that leader,
+// as they do if somebody has edited the znode or put an old one back.
+func (o *outcome) confirms(p *played, id kafka.BrokerID) {
+	switch {
+	case id != p.Leader() || p.leaderOutsideISR():
+		o.leads(p, id)
+	case !o.serves(p.partition):
+		o.addIfAny(p, id, undecided, o.holders(p, id))
+	}
+}
+
+// follows judges a broker that starts while a partition has a leader.
+func (o *outcome) follows(p *played, id kafka.BrokerID) {
+	if o.absent(id) && o.logOf(p.partition, p.state.Leader).nothing() {
+		o.add(p, p.state.Leader, mayHaveMore, ids{id})
+	}
+}
