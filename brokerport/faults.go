@@ -76,7 +76,7 @@ func (l *Listener) meetFaults(ctx context.Context, r *wire.Request) (requestfaul
 	// is still carried out after its client has given up. ctx ends if the broker does.
 	r.Bill.Pause()
 	defer r.Bill.Resume()
-	return l.takeFaults(ctx, r, requestfault.Arrival{Broker: l.node.ID(), Request: r.Kafka, Topics: l.topicsOf(r.Kafka)})
+	return l.takeFaults(ctx, r, requestfault.Arrival{Broker: l.node.ID(), Request: r.Kafka, ClientID: r.ClientID, Parts: l.partsOf(r.Kafka)})
 }
 
 // meetLateFaults calls answer with what the faults that were set after mark do to a Fetch that has
@@ -87,8 +87,7 @@ func (l *Listener) meetLateFaults(ctx context.Context, r *wire.Request, rows []f
 		return
 	}
 	err := l.background(ctx, r, func(ctx context.Context) error {
-		topics := slicesx.Map(rows, func(row fetchedRow) string { return row.topic })
-		outcome, err := l.takeFaults(ctx, r, requestfault.Arrival{Broker: l.node.ID(), Request: r.Kafka, Topics: topics, After: mark})
+		outcome, err := l.takeFaults(ctx, r, requestfault.Arrival{Broker: l.node.ID(), Request: r.Kafka, ClientID: r.ClientID, Parts: slicesx.Map(rows, fetchedRow.part), After: mark})
 		if err == nil {
 			answer(outcome)
 		}
@@ -128,27 +127,41 @@ func (l *Listener) fromClient(r *wire.Request) bool {
 	return true
 }
 
-// topicsOf returns the topics that a request is about, including those that it does not name.
-func (l *Listener) topicsOf(req kmsg.Request) []string {
-	var topics []string
+// partsOf returns the parts that a request is about, including those that it does not name.
+func (l *Listener) partsOf(req kmsg.Request) (parts []requestfault.Part) {
 	switch req := req.(type) {
 	case *kmsg.FetchRequest:
 		for _, key := range l.sessions.preview(req) {
 			if key.topic == "" {
 				key.topic = l.topicName(key.id)
 			}
-			topics = append(topics, key.topic)
+			parts = append(parts, requestfault.Part{Topic: key.topic, Partition: key.partition})
 		}
-		return topics
+		return parts
 	case *kmsg.MetadataRequest:
+		cache, topics := l.node.Metadata(), requestfault.Parts(req, l.topicName)
 		if requestfault.WantsAllTopics(req) {
-			for _, t := range l.node.Metadata().Topics() {
-				topics = append(topics, t.Name)
+			for _, t := range cache.Topics() {
+				topics = append(topics, requestfault.Part{Topic: t.Name, Partition: requestfault.NoPartition})
 			}
-			return topics
 		}
+		for _, topic := range topics {
+			t := cache.Topic(topic.Topic)
+			if t == nil {
+				parts = append(parts, topic)
+				continue
+			}
+			for _, p := range t.Partitions {
+				parts = append(parts, requestfault.Part{Topic: t.Name, Partition: p.Partition})
+			}
+		}
+		return parts
 	}
-	return requestfault.Topics(req, l.topicName)
+	return requestfault.Parts(req, l.topicName)
+}
+
+func (f fetchedRow) part() requestfault.Part {
+	return requestfault.Part{Topic: f.topic, Partition: f.row.partition}
 }
 
 func (p *Port) topicName(id kafka.TopicID) string {

@@ -35,7 +35,8 @@ func newFaulted(t *testing.T) *faulted {
 }
 
 func (f *faulted) apply(r requestfault.Request) error {
-	_, err := f.Apply(r, requestfault.Cluster{Topics: []string{"orders", "secret"}, Serves: func(kmsg.Key) bool { return true }})
+	_, err := f.Apply(r, requestfault.Cluster{Topics: []string{"orders", "secret"}, Partitions: func(string) int { return 9 },
+		Serves: func(kmsg.Key) bool { return true }})
 	return err
 }
 

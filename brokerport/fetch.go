@@ -56,7 +56,7 @@ func (l *Listener) fetchWithFaults(ctx context.Context, r *wire.Request, req *km
 	ask.MaxBytes = r.Bill.FetchBytes(min(int(max(req.MaxBytes, 0)), l.fetchMaxBytes))
 	ask.MinBytes = min(int(req.MinBytes), ask.MaxBytes)
 	all := l.resolve(req.Version, fc.rows, ask, access.NewFetcher(l.authorizer, r), faults)
-	if len(faults.Topics) > 0 {
+	if faults.Fails() {
 		ask.MaxWait = 0 // Kafka answers at once if a partition has an error
 	}
 	answer := func(results []brokers.FetchResult, late requestfault.Outcome) {
@@ -151,8 +151,8 @@ func (l *Listener) resolve(version int16, rows []*cachedRow, ask *brokers.FetchR
 		switch {
 		case !fetcher.Allows(a.topic):
 			a.result = refusedRow(kafka.TopicAuthorizationFailed)
-		case faults.ErrorOf(a.topic) != kafka.NoError:
-			a.result = refusedRow(faults.ErrorOf(a.topic))
+		case faults.ErrorOf(a.part()) != kafka.NoError:
+			a.result = refusedRow(faults.ErrorOf(a.part()))
 		case t == nil && version >= 13:
 			a.result = refusedRow(kafka.UnknownTopicID)
 		default:
@@ -184,7 +184,7 @@ func (l *Listener) fetchAnswer(resp *fetchResponse, bill *throttling.Bill, req *
 		}
 		a.result = results[next]
 		next++
-		if code := late.ErrorOf(a.topic); code != kafka.NoError {
+		if code := late.ErrorOf(a.part()); code != kafka.NoError {
 			a.result = refusedRow(code)
 		}
 		a.result.Error = apierror.ForVersion(a.result.Error, kmsg.Fetch, req.Version)

@@ -13,14 +13,23 @@ import (
 
 // Requests selects the requests of clients that a fault hits. Traffic between brokers is never hit.
 type Requests struct {
-	// API is Kafka's name of the request, such as "Produce" or "EndTxn". It is required.
+	// API is Kafka's name of the request, such as "Produce" or "EndTxn". It is required. DelayRequests and
+	// LoseAnswers also take "all".
 	API string
 	// Broker limits the fault to one broker. If it is nil, all brokers share the count of Times.
 	Broker *kafka.BrokerID
 	// Topic limits the fault to requests about one topic. Empty means all.
 	Topic string
-	// NewTopic accepts a Topic that does not exist yet.
+	// Partition limits the fault to requests about one partition, such as "orders-0". It replaces Topic.
+	Partition string
+	// NewTopic accepts a Topic or a Partition that does not exist yet.
 	NewTopic bool
+	// Group, TransactionalID and ClientID limit the fault to the requests that carry them. Empty means all.
+	Group, TransactionalID, ClientID string
+	// Skip is the number of matching requests that pass before the fault acts.
+	Skip int
+	// Name tells the fault from others on its API in [Cluster.Hits] and [Cluster.AwaitHits]. It is optional.
+	Name string
 	// Times is the number of requests to hit. [UntilCleared] means all until [Cluster.ClearRequestFaults].
 	// 0 means one with [Fixture], and otherwise all.
 	Times int
@@ -32,7 +41,7 @@ type Requests struct {
 }
 
 // FailRequests answers requests with the error of the given name, such as "NOT_ENOUGH_REPLICAS", and
-// does not carry them out. With a Topic, the other topics of a request are served. If the error
+// does not carry them out. With a Topic or a Partition, the rest of a request is served. If the error
 // reports a state that only Applied brings about, the test's log gets a warning.
 func (c *Cluster) FailRequests(which Requests, errorName string) error {
 	return c.faultRequests(which, requestfault.Request{Op: requestfault.OpFail, Error: errorName})
@@ -60,8 +69,33 @@ func (c *Cluster) RequestFaults() []string {
 	return slicesx.Map(cluster.RequestFaultsOf(c.parts).List(), requestfault.Request.String)
 }
 
+// Hits returns the number of requests that a fault has hit, even if it has ended. The name is its Name or
+// its API; if several faults have it, the latest counts.
+func (c *Cluster) Hits(name string) (int, error) {
+	tally, err := c.checked(context.Background()).AwaitHits(context.Background(), name, 0)
+	return tally.Hits, named(err)
+}
+
+// AwaitHits waits until the fault that [Cluster.Hits] finds has hit at least n requests. A delay hits when it
+// begins. The wait ends at the deadline of ctx, or after 30 seconds if that has none.
+func (c *Cluster) AwaitHits(ctx context.Context, name string, n int) error {
+	if n < 1 {
+		return fmt.Errorf("zktest: AwaitHits: %d: give a number of hits from 1", n)
+	}
+	_, err := c.checked(ctx).AwaitHits(ctx, name, n)
+	return named(err)
+}
+
+// MissedFaults describes each fault on requests that has hit nothing, even if it has been cleared.
+// [StartCluster] logs them if the test fails.
+func (c *Cluster) MissedFaults() []string { return cluster.RequestFaultsOf(c.parts).Missed() }
+
 func (c *Cluster) faultRequests(which Requests, r requestfault.Request) error {
 	r.API, r.Broker, r.Topic, r.NewTopic = which.API, which.Broker, which.Topic, which.NewTopic
+	r.Group, r.TransactionalID, r.ClientID, r.Skip, r.Name = which.Group, which.TransactionalID, which.ClientID, which.Skip, which.Name
+	if which.Partition != "" {
+		r.Partitions = []string{which.Partition}
+	}
 	if c.fixture && which.Times == 0 && r.Op != requestfault.OpClear {
 		which.Times = 1
 	}

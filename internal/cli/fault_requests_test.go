@@ -25,7 +25,14 @@ func TestRequestFaultUsage(t *testing.T) {
 		"fault lose-answer all --api EndTxn --topic t":             "EndTxn cannot be limited to a topic",
 		"fault lose-answer all --api Fetch --topic=":               "--topic is empty",
 		"fault lose-answer all --api Fetch --times 0":              "give at least 1",
-		"fault lose-answer all --api Fetch --partitions t-0":       "--partitions does not apply",
+		"fault lose-answer all --api Fetch --partitions t":         `"t" is not a partition`,
+		"fault lose-answer all --api Fetch --peer 1":               "--peer does not apply",
+		"fault lose-answer all --api Fetch --client-id=":           "--client-id is empty",
+		"fault clear-requests all --skip 1":                        "takes no skip",
+		"fault kill 2 --group g":                                   "--group does not apply to fault kill",
+		"fault hits":                                               "give one fault's --name or --api",
+		"fault hits Fetch --times 0":                               "give at least 1",
+		"fault hits Fetch --skip 1":                                "--skip does not apply",
 		"fault lose-answer all --api Fetch --error NOT_CONTROLLER": "takes no error",
 		"fault lose-answer all --api Fetch --delay 1s":             "takes no delay",
 		"fault delay-request all --api Fetch":                      "needs a delay",
@@ -72,6 +79,8 @@ func TestRequestFaultCommand(t *testing.T) {
 	do("fault status 2", "broker 2 is running\n"+left+"fault on broker 2: InitProducerId requests wait 2s\nPARTITION")
 	do("fault clear-requests 2", "broker 2: faults on requests cleared\n")
 	do("fault status 2", "broker 2 is running\n"+left+"PARTITION")
+	do("fault lose-answer all --api TxnOffsetCommit --partitions t-0 --group g --transactional-id id --client-id c --skip 2 --name n",
+		`all brokers (n): after 2 skipped, TxnOffsetCommit requests of client "c", group "g" and transactional id "id" for t-0 are carried out`)
 	const timeout = "fault fail-request all --api Produce --error REQUEST_TIMED_OUT"
 	do(timeout+" --applied", "all brokers: Produce requests fail with REQUEST_TIMED_OUT after the records are appended\n")
 	for flag, warns := range map[string]bool{"": true, " --applied": false, " --applied=false": false} {
@@ -89,6 +98,42 @@ func TestRequestFaultCommand(t *testing.T) {
 	} {
 		if err := run(t.Context(), strings.Fields(args), io.Discard); cmdutil.ExitCode(err) != 1 || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v; want %s", args, err, want)
+		}
+	}
+}
+
+func TestFaultHitsCommand(t *testing.T) {
+	f := startFixtureProcess(t, "--brokers 1 --topic t:1:1")
+	fault := func(args string) []string { return strings.Fields("fault " + args + " --admin " + f.Admin) }
+	printedBy(t, fault("fail-request all --api Produce --error INVALID_RECORD --partitions t-0 --name n")...)
+	if err := run(t.Context(), fault("hits n --times 1 --timeout 1ms"), io.Discard); err == nil || !strings.Contains(err.Error(), "waited 1ms for 1 hit") {
+		t.Errorf("before the hit: %v", err)
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers(f.fields["bootstrap_servers"].(string)), kgo.DefaultProduceTopic("t"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	client.Produce(t.Context(), kgo.StringRecord("v"), nil)
+	if got := printedBy(t, fault("hits n --times 1")...); !strings.HasPrefix(got, "1 hit ") {
+		t.Errorf("it printed %q", got)
+	}
+	for _, tc := range []struct {
+		path, body string
+		status     int
+	}{
+		{"hits/Produce?at_least=1", "", 200},
+		{"hits/Produce?at_least=0", "", 400},
+		{"hits/Fetch", "", 404},
+		{"hits/n?at_least=2&timeout_ms=0", "", 504},
+		{"faults", `{"op":"lose-answer","api":"Produce","partitions":["t-1"]}`, 404},
+		{"faults", `{"op":"lose-answer","api":"Produce","partitions":[]}`, 400},
+		{"faults", `{"op":"lose-answer","api":"Heartbeat","group":""}`, 400},
+		{"faults", `{"op":"clear-requests","name":"n"}`, 200},
+		{"hits/n?at_least=2", "", 409},
+	} {
+		if status, text := (fixtureClient{t, f.Admin}).send(tc.path, tc.body); status != tc.status {
+			t.Errorf("%s %s: %d %s, want %d", tc.path, tc.body, status, text, tc.status)
 		}
 	}
 }

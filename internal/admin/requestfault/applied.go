@@ -140,34 +140,33 @@ func GroupFault(req kmsg.Request, e Effect) *groupfault.Request {
 type Applied struct {
 	Effect Effect
 	code   kafka.ErrorCode
-	topics []string
-	fault  *fault
+	rules  rules // its own is the last
+	whole  bool  // the request has no parts
 	broker kafka.BrokerID
 	clears int // of the Set at that time
 }
+
+func (a Applied) fault() *fault { return a.rules[len(a.rules)-1].fault }
 
 // FailAfterwards lets r be served, and then puts the error of a on the rows that have succeeded. If
 // none has, the fault is refunded.
 func (s *Set) FailAfterwards(r *wire.Request, a Applied, name Namer) {
 	r.Amend(func(resp kmsg.Response) {
 		failed := false
-		fail := func(row reflect.Value) {
-			if code := row.FieldByName("ErrorCode"); code.IsZero() {
+		fail := func(row reflect.Value, p Part) {
+			if code := row.FieldByName("ErrorCode"); code.IsZero() && a.rules.indexOf(p) == len(a.rules)-1 {
 				code.SetInt(int64(a.code))
 				failed = true
 			}
 		}
 		for _, topic := range reflect.ValueOf(resp).Elem().FieldByName("Topics").Seq2() {
-			if !slices.Contains(a.topics, topicOf(topic, name)) {
-				continue
-			}
-			partitions := topic.FieldByName("Partitions")
+			topicName, partitions := topicOf(topic, name), partitionsOf(topic)
 			if !partitions.IsValid() {
-				fail(topic)
+				fail(topic, Part{Topic: topicName, Partition: NoPartition})
 				continue
 			}
 			for _, partition := range partitions.Seq2() {
-				fail(partition)
+				fail(partition, Part{Topic: topicName, Partition: numberOf(partition)})
 			}
 		}
 		if failed {
@@ -178,28 +177,26 @@ func (s *Set) FailAfterwards(r *wire.Request, a Applied, name Namer) {
 	})
 }
 
-// Confirm adds the error of a to o: for its topics, or for the whole request if that is not about topics.
+// Confirm adds the error of a to o: for its parts, or for the whole request if that has none.
 func (s *Set) Confirm(a Applied, o *Outcome) {
-	if len(a.topics) == 0 {
+	if a.whole {
 		o.Whole = a.code
 	}
-	for _, topic := range a.topics {
-		o.Topics[topic] = a.code
-	}
+	o.rules[len(a.rules)-1].sent = a.code
 	s.confirm(a)
 }
 
 func (s *Set) confirm(a Applied) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.noteHit(a.fault, a.broker)
+	s.noteHit(a.fault(), a.broker, a.fault().API)
 }
 
 // Refund undoes the counting of a request against a fault, unless faults have been cleared since.
 func (s *Set) Refund(a Applied) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f := a.fault
+	f := a.fault()
 	at := slices.IndexFunc(s.faults, func(other *fault) bool { return other.id >= f.id })
 	if at < 0 {
 		at = len(s.faults)
@@ -212,5 +209,8 @@ func (s *Set) Refund(a Applied) {
 		*f.Times++
 		s.faults = slices.Insert(s.faults, at, f)
 		s.any.Store(true)
+	default:
+		f.cleared = true
+		s.wake()
 	}
 }

@@ -36,8 +36,15 @@ func (s *Set) Broker(id kafka.BrokerID) Broker {
 // endFetchWaits makes the fetches that wait meet a new fault now, and not when records arrive.
 func (s *Set) endFetchWaits(f *fault) {
 	for id, b := range s.brokers {
-		if f.key == kmsg.Fetch && f.ActsOn(id) && b.EndFetchWaits != nil {
-			b.EndFetchWaits(f.Topic)
+		if !f.isFor(kmsg.Fetch) || !f.ActsOn(id) || b.EndFetchWaits == nil {
+			continue
+		}
+		topics := f.scope.topics()
+		if topics == nil {
+			b.EndFetchWaits("")
+		}
+		for _, topic := range topics {
+			b.EndFetchWaits(topic)
 		}
 	}
 }

@@ -8,5 +8,8 @@
 // that the request does not name. A fault with Applied first brings about the state that its error
 // reports; applied.go lists those states.
 //
+// A request consists of [Part]s, such as partitions, which fail one by one. aim.go says which requests
+// and parts a fault selects, and hits.go counts what it has acted on.
+//
 // Faults of brokers themselves and of the traffic between them are in package brokers.
 package requestfault

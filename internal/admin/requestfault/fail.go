@@ -1,13 +1,13 @@
 package requestfault
 
 import (
-	"maps"
 	"reflect"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -31,12 +31,12 @@ func carries(a Arrival, code kafka.ErrorCode) bool {
 		if IsSessionError(code) {
 			return req.Version >= 7
 		}
-		return len(a.Topics) > 0
+		return len(a.Parts) > 0
 	case *kmsg.MetadataRequest:
-		return len(a.Topics) > 0
+		return len(a.Parts) > 0
 	case *kmsg.OffsetFetchRequest:
 		if isOffsetError(code) {
-			return len(a.Topics) > 0
+			return slices.ContainsFunc(a.Parts, func(p Part) bool { return p.Topic != "" })
 		}
 	}
 	sent := a.Request.ResponseKind()
@@ -62,11 +62,8 @@ func hasError(v reflect.Value) bool {
 }
 
 // Fail puts the errors of o into the response to r, which is not a Fetch. It reports whether it has
-// answered. If not, the caller must serve r, from which the failed topics have been removed.
+// answered. If not, the caller must serve r, from which the failed parts have been removed.
 func Fail(r *wire.Request, o Outcome, name Namer) (answered bool) {
-	if len(o.behind) > 0 {
-		failBehind(r, o.behind)
-	}
 	if !o.Fails() {
 		return false
 	}
@@ -87,9 +84,9 @@ func Fail(r *wire.Request, o Outcome, name Namer) (answered bool) {
 		var more bool
 		switch resp, more = removeFailed(r, o, name); {
 		case more && r.Key == int16(kmsg.AddPartitionsToTxn): // partitions are added all or none
-			apierror.AppendRows(resp, apierror.Rows(r.Kafka, events.RowError{Error: kafka.OperationNotAttempted}))
+			merge(resp, apierror.Rows(r.Kafka, events.RowError{Error: kafka.OperationNotAttempted}), name)
 		case more:
-			r.Amend(func(served kmsg.Response) { apierror.AppendRows(served, resp) })
+			r.Amend(func(served kmsg.Response) { merge(served, resp, name) })
 			return false
 		}
 	}
@@ -101,31 +98,56 @@ func Fail(r *wire.Request, o Outcome, name Namer) (answered bool) {
 	return true
 }
 
-// removeFailed takes the failed topics out of r. It returns their response, and whether others are left.
+// removeFailed takes the failed parts out of r. It returns their response, and whether others are left.
 func removeFailed(r *wire.Request, o Outcome, name Namer) (failed kmsg.Response, more bool) {
 	failed = r.Kafka.ResponseKind()
-	codes := append(slices.Sorted(maps.Values(o.Topics)), o.Whole)
-	for _, code := range slices.Compact(codes) {
+	for _, code := range slicesx.SortedSet(slicesx.Map(Parts(r.Kafka, name), o.ErrorOf)) {
 		if code != kafka.NoError {
-			part, _ := only(r.Kafka, name, func(topic string) bool { return o.ErrorOf(topic) == code })
-			apierror.AppendRows(failed, apierror.Rows(part, events.RowError{Error: code}))
+			part, _ := only(r.Kafka, name, func(p Part) bool { return o.ErrorOf(p) == code })
+			merge(failed, apierror.Rows(part, events.RowError{Error: code}), name)
 		}
 	}
-	r.Kafka, more = only(r.Kafka, name, func(topic string) bool { return o.ErrorOf(topic) == kafka.NoError })
+	r.Kafka, more = only(r.Kafka, name, func(p Part) bool { return o.ErrorOf(p) == kafka.NoError })
 	return failed, more
 }
 
-// failMetadata fails topics only. As in Kafka, the response still lists the brokers.
+// merge adds the rows of more to resp. A topic gets only one row, since some clients keep only the last.
+func merge(resp, more kmsg.Response, name Namer) {
+	apierror.AppendRows(resp, more)
+	topics := reflect.ValueOf(resp).Elem().FieldByName("Topics")
+	if !topics.IsValid() || topics.Len() == 0 || !partitionsOf(topics.Index(0)).IsValid() {
+		return
+	}
+	merged, at := reflect.MakeSlice(topics.Type(), 0, topics.Len()), map[string]int{}
+	for _, row := range topics.Seq2() {
+		topic := topicOf(row, name)
+		if i, ok := at[topic]; ok && topic != "" {
+			partitions := partitionsOf(merged.Index(i))
+			partitions.Set(reflect.AppendSlice(partitions, partitionsOf(row)))
+			continue
+		}
+		at[topic] = merged.Len()
+		merged = reflect.Append(merged, row)
+	}
+	topics.Set(merged)
+}
+
+// failMetadata fails topics and partitions only. As in Kafka, the response still lists the brokers.
 func failMetadata(r *wire.Request, req *kmsg.MetadataRequest, o Outcome, name Namer) {
-	if WantsAllTopics(req) {
-		r.Amend(func(resp kmsg.Response) {
-			topics := resp.(*kmsg.MetadataResponse).Topics
-			for i := range topics {
-				if code := o.ErrorOf(topicOf(reflect.ValueOf(topics[i]), name)); code != kafka.NoError {
-					topics[i].ErrorCode, topics[i].Partitions = int16(code), nil
-				}
+	r.Amend(func(resp kmsg.Response) {
+		topics := resp.(*kmsg.MetadataResponse).Topics
+		for i := range topics {
+			t := &topics[i]
+			topic := topicOf(reflect.ValueOf(*t), name)
+			if code := o.ErrorOf(Part{Topic: topic, Partition: NoPartition}); code != kafka.NoError {
+				t.ErrorCode, t.Partitions = int16(code), nil
 			}
-		})
+			for j := range t.Partitions {
+				failPartition(&t.Partitions[j], o.ErrorOf(Part{Topic: topic, Partition: t.Partitions[j].Partition}))
+			}
+		}
+	})
+	if WantsAllTopics(req) {
 		return
 	}
 	failed, more := removeFailed(r, o, name) // so that they are not created either
@@ -137,22 +159,38 @@ func failMetadata(r *wire.Request, req *kmsg.MetadataRequest, o Outcome, name Na
 	})
 }
 
-// failOffsets replaces the offsets of the failed topics.
+func failPartition(p *kmsg.MetadataResponseTopicPartition, code kafka.ErrorCode) {
+	if code != kafka.NoError {
+		p.ErrorCode = int16(code)
+	}
+	if code == kafka.LeaderNotAvailable { // clients go by the leader, not by the error
+		p.Leader = int32(kafka.NoLeader)
+	}
+}
+
+// failOffsets replaces the offsets of the failed partitions, and those of the failed groups.
 func failOffsets(resp *kmsg.OffsetFetchResponse, o Outcome) {
 	for _, t := range resp.Topics {
 		for i, p := range t.Partitions {
-			if code := o.ErrorOf(t.Topic); code != kafka.NoError {
+			if code := o.ErrorOf(Part{Topic: t.Topic, Partition: p.Partition}); code != kafka.NoError {
 				t.Partitions[i] = kmsg.OffsetFetchResponseTopicPartition{Partition: p.Partition, Offset: -1, LeaderEpoch: -1, Metadata: new(""), ErrorCode: int16(code)}
 			}
 		}
 	}
-	for _, g := range resp.Groups {
+	for n, g := range resp.Groups {
+		ofGroup := o.ErrorOf(idPart(g.Group))
+		wholeGroup := ofGroup != kafka.NoError && !isOffsetError(ofGroup)
 		for _, t := range g.Topics {
 			for i, p := range t.Partitions {
-				if code := o.ErrorOf(t.Topic); code != kafka.NoError {
+				code := o.ErrorOf(Part{t.Topic, p.Partition, true, g.Group})
+				wholeGroup = wholeGroup && code == ofGroup // an older fault may have taken the partition
+				if code != kafka.NoError {
 					t.Partitions[i] = kmsg.OffsetFetchResponseGroupTopicPartition{Partition: p.Partition, Offset: -1, LeaderEpoch: -1, Metadata: new(""), ErrorCode: int16(code)}
 				}
 			}
+		}
+		if wholeGroup {
+			resp.Groups[n] = kmsg.OffsetFetchResponseGroup{Group: g.Group, ErrorCode: int16(ofGroup)}
 		}
 	}
 }

@@ -17,21 +17,47 @@ var (
 	betweenBrokers = []kmsg.Key{kmsg.ControlledShutdown, kmsg.AlterPartition, kmsg.AllocateProducerIDs, kmsg.Envelope}
 )
 
-// byTopic lists the requests whose faults can be limited to a topic.
-var byTopic = []kmsg.Key{
-	kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.Metadata, kmsg.OffsetForLeaderEpoch, kmsg.DeleteRecords, kmsg.DescribeProducers,
-	kmsg.OffsetCommit, kmsg.OffsetFetch, kmsg.OffsetDelete, kmsg.AddPartitionsToTxn, kmsg.TxnOffsetCommit,
-	kmsg.CreateTopics, kmsg.DeleteTopics, kmsg.CreatePartitions, kmsg.ElectLeaders, kmsg.AlterPartitionAssignments,
-	kmsg.DescribeConfigs, kmsg.AlterConfigs, kmsg.IncrementalAlterConfigs,
-}
+// These list the requests whose faults can be limited to a topic, partitions, a group or a transactional id.
+var (
+	byTopic = slices.Concat(byPartition, []kmsg.Key{
+		kmsg.CreateTopics, kmsg.DeleteTopics, kmsg.CreatePartitions, kmsg.DescribeConfigs, kmsg.AlterConfigs, kmsg.IncrementalAlterConfigs,
+	})
+	byPartition = []kmsg.Key{
+		kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.Metadata, kmsg.OffsetForLeaderEpoch, kmsg.DeleteRecords, kmsg.DescribeProducers,
+		kmsg.OffsetCommit, kmsg.OffsetFetch, kmsg.OffsetDelete, kmsg.AddPartitionsToTxn, kmsg.TxnOffsetCommit,
+		kmsg.ElectLeaders, kmsg.AlterPartitionAssignments,
+	}
+	byGroup = []kmsg.Key{
+		kmsg.FindCoordinator, kmsg.JoinGroup, kmsg.SyncGroup, kmsg.Heartbeat, kmsg.LeaveGroup, kmsg.OffsetCommit, kmsg.OffsetFetch, kmsg.OffsetDelete,
+		kmsg.DescribeGroups, kmsg.DeleteGroups, kmsg.AddOffsetsToTxn, kmsg.TxnOffsetCommit, kmsg.ConsumerGroupHeartbeat, kmsg.ConsumerGroupDescribe,
+	}
+	byTransactionalID = []kmsg.Key{
+		kmsg.FindCoordinator, kmsg.InitProducerID, kmsg.Produce, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.TxnOffsetCommit, kmsg.EndTxn,
+		kmsg.DescribeTransactions,
+	}
+)
+
+// allAPIs is the API of a fault on every kind of request, and allKeys its key.
+const (
+	allAPIs          = "all"
+	allKeys kmsg.Key = -1
+)
 
 // kafkaSpelling turns kmsg's names of requests into Kafka's.
 var kafkaSpelling = strings.NewReplacer("ID", "Id", "ISR", "Isr", "ACL", "Acl", "SASL", "Sasl", "SCRAM", "Scram", "PartitionAssignments", "PartitionReassignments")
 
-func apiName(key kmsg.Key) string { return kafkaSpelling.Replace(key.Name()) }
+func apiName(key kmsg.Key) string {
+	if key == allKeys {
+		return allAPIs
+	}
+	return kafkaSpelling.Replace(key.Name())
+}
 
 // parseAPI accepts Kafka's and kmsg's names, in any case and with or without underscores.
 func parseAPI(name string) (kmsg.Key, error) {
+	if spelling.Letters(name) == allAPIs {
+		return allKeys, nil
+	}
 	var names []string
 	for key := range kmsg.Key(kmsg.MaxKey + 1) {
 		if key.Request() == nil {

@@ -3,7 +3,6 @@ package requestfault
 import (
 	"maps"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 // A broker accepts any sequence number from a producer that it does not know yet. If only the first
@@ -59,17 +57,22 @@ func numberedBatches(req *kmsg.ProduceRequest) (all []batch) {
 	return all
 }
 
-// keepOrder notes the gaps that the faults in by, which are listed by topic, leave. It returns the
+// keepOrder notes the gaps that the faults of a request leave. It returns the
 // errors of the other batches that would overtake a failed one.
-func (s *Set) keepOrder(req *kmsg.ProduceRequest, by map[string]*fault) map[kafka.TopicPartition]kafka.ErrorCode {
-	now, behind := time.Now(), map[kafka.TopicPartition]kafka.ErrorCode{}
+func (s *Set) keepOrder(req *kmsg.ProduceRequest, by rules) map[Part]kafka.ErrorCode {
+	now, behind := time.Now(), map[Part]kafka.ErrorCode{}
 	maps.DeleteFunc(s.gaps, func(_ stream, g gap) bool { return now.After(g.until) })
 	for _, b := range numberedBatches(req) {
 		g, open := s.gaps[b.stream]
-		switch f := by[b.Topic]; {
+		part := Part{Topic: b.Topic, Partition: b.Partition}
+		var f *fault // the one that refuses the batch
+		if i := by.indexOf(part); i >= 0 && by[i].Op == OpFail && !by[i].applied() {
+			f = by[i].fault
+		}
+		switch {
 		case open && g.precedes(b.sequence):
 			if f == nil {
-				behind[b.TopicPartition] = g.code
+				behind[part] = g.code
 			}
 		case f != nil && !f.Overtake && kerr.IsRetriable(kerr.ErrorForCode(int16(f.code))):
 			if s.gaps == nil {
@@ -82,29 +85,4 @@ func (s *Set) keepOrder(req *kmsg.ProduceRequest, by map[string]*fault) map[kafk
 	}
 	s.noteAny()
 	return behind
-}
-
-// failBehind takes the partitions in behind out of r, a Produce, and adds their errors to its response.
-func failBehind(r *wire.Request, behind map[kafka.TopicPartition]kafka.ErrorCode) {
-	req := r.Kafka.(*kmsg.ProduceRequest)
-	failed := map[string][]kmsg.ProduceResponseTopicPartition{}
-	for i := range req.Topics {
-		t := &req.Topics[i]
-		t.Partitions = slices.DeleteFunc(t.Partitions, func(p kmsg.ProduceRequestTopicPartition) bool {
-			code, found := behind[kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}]
-			if found {
-				row := kmsg.NewProduceResponseTopicPartition()
-				row.Partition, row.ErrorCode, row.BaseOffset = p.Partition, int16(code), -1
-				failed[t.Topic] = append(failed[t.Topic], row)
-			}
-			return found
-		})
-	}
-	r.Amend(func(resp kmsg.Response) {
-		topics := resp.(*kmsg.ProduceResponse).Topics
-		for i := range topics {
-			topics[i].Partitions = append(topics[i].Partitions, failed[topics[i].Topic]...)
-			delete(failed, topics[i].Topic)
-		}
-	})
 }

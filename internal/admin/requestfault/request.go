@@ -37,12 +37,12 @@ func IsOp(op string) bool {
 }
 
 // Request sets or clears a fault. Its JSON form is what the admin port takes. With OpClear, the
-// fields Broker, API and Topic select the faults that were set with the same values.
+// fields that aim or name a fault select the faults that were set with the same values.
 type Request struct {
 	Op      string          `json:"op"`
 	Broker  *kafka.BrokerID `json:"broker,omitempty"` // nil means all
-	API     string          `json:"api,omitempty"`
-	Topic   string          `json:"topic,omitempty"` // empty means all
+	API     string          `json:"api,omitempty"`    // or "all"
+	Topic   string          `json:"topic,omitempty"`  // empty means all
 	Error   string          `json:"error,omitempty"`
 	DelayMS int64           `json:"delay_ms,omitempty"`
 	Times   *int            `json:"times,omitempty"` // nil means until cleared
@@ -52,6 +52,16 @@ type Request struct {
 	Overtake bool `json:"overtake,omitempty"`
 	// NewTopic accepts a Topic that does not exist yet. Otherwise that is taken for a typing error.
 	NewTopic bool `json:"new_topic,omitempty"`
+
+	// Each of these limits the fault, unless it is empty. Partitions are written as orders-0.
+	Partitions      []string `json:"partitions,omitempty"`
+	Group           string   `json:"group,omitempty"`
+	TransactionalID string   `json:"transactional_id,omitempty"`
+	ClientID        string   `json:"client_id,omitempty"`
+	// Skip is the number of matching requests that pass before the fault acts.
+	Skip int `json:"skip,omitempty"`
+	// Name tells the fault from others on its API when a test asks for its hits.
+	Name string `json:"name,omitempty"`
 }
 
 // Response is the admin port's answer to a Request.
@@ -66,6 +76,9 @@ type Response struct {
 // maxDelay is far beyond any client's timeout.
 const maxDelay = 24 * time.Hour
 
+// maxName keeps a name short enough for a URL and a sentence.
+const maxName = 100
+
 // Check returns an error if r is invalid in every cluster.
 func (r Request) Check() error {
 	_, err := r.parse()
@@ -79,13 +92,26 @@ func (r Request) NeedsTopic() bool {
 	return r.Topic != "" && !r.NewTopic && r.Op != OpClear && key != kmsg.CreateTopics
 }
 
-// fault is a valid Request, with names in Kafka's spelling. Times counts down.
+// NeededPartitions returns the partitions of r that must exist, for the reasons of NeedsTopic.
+func (r Request) NeededPartitions() []kafka.TopicPartition {
+	s, err := r.parseScope() // Check reports the error
+	if err != nil || r.NewTopic || r.Op == OpClear {
+		return nil
+	}
+	return s.partitions
+}
+
+// fault is a valid Request, with names in Kafka's spelling. Times and Skip count down.
 type fault struct {
 	Request
-	id   Mark
-	key  kmsg.Key
-	code kafka.ErrorCode
-	hit  bool // it has acted on a request
+	id    Mark
+	key   kmsg.Key
+	code  kafka.ErrorCode
+	scope scope
+
+	original Request // as it was set
+	hits     int
+	cleared  bool
 }
 
 func (r Request) parse() (f fault, err error) {
@@ -102,38 +128,41 @@ func (r Request) parse() (f fault, err error) {
 		return f, errors.New("with applied, no batch is left to overtake; leave out applied or overtake")
 	case r.DelayMS != 0 && r.Op != OpDelay:
 		return f, fmt.Errorf("%s takes no delay; leave it out, or also set %s", r.Op, OpDelay)
-	case r.NewTopic && kafka.ValidTopicName(r.Topic) != "":
-		return f, fmt.Errorf("a new topic needs a valid name: %s", kafka.ValidTopicName(r.Topic))
 	case r.Op == OpDelay && (r.DelayMS < 1 || r.DelayMS > maxDelay.Milliseconds()):
 		return f, fmt.Errorf("%s needs a delay from 1 ms to 24 hours, not %d ms", r.Op, r.DelayMS)
 	case r.Times != nil && r.Op == OpClear:
 		return f, fmt.Errorf("%s takes no times; leave it out", r.Op)
 	case r.Times != nil && *r.Times < 1:
 		return f, fmt.Errorf("times is %d; give at least 1, or leave it out to keep the fault until %s", *r.Times, OpClear)
-	case r.Topic != "" && kafka.ValidTopicName(r.Topic) != "":
-		return f, fmt.Errorf("%q is not a topic's name; give one name, or leave it out to act on all topics", r.Topic)
-	case r.API == "" && r.Op == OpClear:
-		return fault{Request: r}, nil
-	case r.API == "":
+	case r.Skip != 0 && r.Op == OpClear:
+		return f, fmt.Errorf("%s takes no skip; leave it out", r.Op)
+	case r.Skip < 0:
+		return f, fmt.Errorf("skip is %d; give the number of requests that pass first, or leave it out", r.Skip)
+	case r.Name != "" && (kafka.ValidTopicName(r.Name) != "" || len(r.Name) > maxName):
+		return f, fmt.Errorf("%.200q cannot name a fault; give up to %d letters, digits, dots, dashes and underscores", r.Name, maxName)
+	case r.API == "" && r.Op != OpClear:
 		return f, fmt.Errorf("%s needs an api: the name of a request, such as Produce or Fetch", r.Op)
 	}
 	f.Request = r.clone()
+	if f.scope, err = r.parseScope(); err != nil || r.API == "" {
+		return f, err
+	}
 	if f.key, err = parseAPI(r.API); err != nil {
 		return f, err
 	}
 	f.API = apiName(f.key)
-	if r.Topic != "" && !slices.Contains(byTopic, f.key) {
-		return f, fmt.Errorf("a fault on %s cannot be limited to a topic; leave the topic out", f.API)
+	if err := f.checkAim(); err != nil || r.Op != OpFail {
+		return f, err
 	}
-	if r.Op != OpFail {
-		return f, nil
+	if f.key == allKeys {
+		return f, fmt.Errorf("no error suits every kind of request; name one api, or use %s or %s", OpDelay, OpLose)
 	}
 	if f.code, err = parseError(r.Error); err != nil {
 		return f, err
 	}
 	f.Error = f.code.String()
-	if r.Topic != "" && f.key == kmsg.Fetch && IsSessionError(f.code) {
-		return f, fmt.Errorf("%s is about a whole fetch session; leave the topic out", f.Error)
+	if f.scope.topics() != nil && f.key == kmsg.Fetch && IsSessionError(f.code) {
+		return f, fmt.Errorf("%s is about a whole fetch session; leave the topic or partition out", f.Error)
 	}
 	if r.Overtake && f.key != kmsg.Produce {
 		return f, fmt.Errorf("overtake is about the batches of Produce, not about %s; leave it out", f.API)
@@ -151,6 +180,7 @@ func (r Request) clone() Request {
 	if r.Applied != nil {
 		r.Applied = new(*r.Applied)
 	}
+	r.Partitions = slices.Clone(r.Partitions)
 	return r
 }
 
@@ -180,7 +210,7 @@ func (r Request) String() string {
 	if r.Broker != nil {
 		where = humanize.Broker(*r.Broker)
 	}
-	if r.API != "" {
+	if r.API != "" && r.API != allAPIs {
 		what = r.API + " request"
 	}
 	one := r.Times != nil && *r.Times == 1
@@ -196,8 +226,12 @@ func (r Request) String() string {
 	case r.Times != nil:
 		what = fmt.Sprintf("the next %d %s", *r.Times, what)
 	}
-	if r.Topic != "" {
-		what += " for " + r.Topic
+	what += r.aimText()
+	if r.Skip > 0 {
+		what = fmt.Sprintf("after %d skipped, %s", r.Skip, what)
+	}
+	if r.Name != "" {
+		where += " (" + r.Name + ")"
 	}
 	switch r.Op {
 	case OpFail:

@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -29,13 +28,17 @@ type Set struct {
 	clears  int                      // how often faults have been cleared
 	gaps    map[stream]gap           // they outlast their faults
 	brokers map[kafka.BrokerID]Broker
+	history []*fault      // also those that have ended, oldest first
+	changed chan struct{} // closed at the next hit or clearing; nil if nobody waits
 }
 
 // Cluster is what a Request is checked against.
 type Cluster struct {
 	Brokers []kafka.BrokerID
 	Topics  []string
-	Serves  func(kmsg.Key) bool
+	// Partitions returns the number of partitions of one of Topics.
+	Partitions func(topic string) int
+	Serves     func(kmsg.Key) bool
 }
 
 // maxFaults bounds the work that each request causes.
@@ -54,13 +57,14 @@ func (s *Set) Apply(r Request, c Cluster) (Request, error) {
 	defer s.mu.Unlock()
 	switch {
 	case f.Op == OpClear:
-		s.clear(f)
+		s.clear(&f)
 	case len(s.faults) >= maxFaults:
 		return r, fmt.Errorf("%d faults on requests are set already; end them with %s", maxFaults, OpClear)
 	default:
 		s.faults = append(s.faults, &f)
 		s.any.Store(true)
 		f.id = Mark(s.last.Add(1))
+		s.remember(&f)
 		s.endFetchWaits(&f)
 	}
 	return f.clone(), nil
@@ -72,23 +76,38 @@ func (c Cluster) check(f fault) error {
 		return fmt.Errorf("broker %d does not run in this process, which has %s", *f.Broker, humanize.Brokers(c.Brokers))
 	case f.Op == OpClear:
 		return nil
-	case !c.Serves(f.key):
+	case f.key != allKeys && !c.Serves(f.key):
 		return fmt.Errorf("these brokers do not serve %s, so no client sends it to them; it may need a later profile", f.API)
-	case f.NeedsTopic() && !slices.Contains(c.Topics, f.Topic):
-		return fmt.Errorf("unknown topic %q; %s", f.Topic, suggest(f.Topic, c.Topics, "create it first, mark it as new (--new-topic, NewTopic), or leave it out to act on all topics"))
+	case f.NeedsTopic():
+		return c.checkTopic(f.Topic)
+	}
+	for _, tp := range f.NeededPartitions() {
+		if err := c.checkTopic(tp.Topic); err != nil {
+			return err
+		}
+		if n := c.Partitions(tp.Topic); int(tp.Partition) >= n {
+			return fmt.Errorf("unknown partition %s; the topic has %s, numbered from 0", tp, humanize.Counted(n, "partition"))
+		}
 	}
 	return nil
 }
 
-func (s *Set) clear(by fault) {
-	selected := func(f *fault) bool {
-		return (by.Broker == nil || f.Broker != nil && *f.Broker == *by.Broker) &&
-			(by.API == "" || f.key == by.key) && (by.Topic == "" || f.Topic == by.Topic)
+func (c Cluster) checkTopic(topic string) error {
+	if slices.Contains(c.Topics, topic) {
+		return nil
 	}
-	s.remove(selected)
+	return fmt.Errorf("unknown topic %q; %s", topic, suggest(topic, c.Topics, "create it first, mark it as new (--new-topic, NewTopic), or leave it out to act on all topics"))
+}
+
+func (s *Set) clear(by *fault) {
+	for _, f := range s.faults {
+		f.cleared = by.clears(f)
+	}
+	s.remove(by.clears)
+	s.wake()
 	s.clears++
 	for release, f := range s.waiting {
-		if selected(f) {
+		if by.clears(f) {
 			close(release)
 			delete(s.waiting, release)
 		}
@@ -116,7 +135,7 @@ func (s *Set) Mark() Mark {
 // Any reports whether a fault may act on a request. s may be nil.
 func (s *Set) Any() bool { return s != nil && s.any.Load() }
 
-// List returns the faults in force, with the times that are left.
+// List returns the faults in force, with the times and skips that are left.
 func (s *Set) List() []Request {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -134,7 +153,7 @@ func (r Request) ActsOn(broker kafka.BrokerID) bool { return r.Broker == nil || 
 func (s *Set) Has(broker kafka.BrokerID, key kmsg.Key) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return key == kmsg.Produce && len(s.gaps) > 0 || slices.ContainsFunc(s.faults, func(f *fault) bool { return f.key == key && f.ActsOn(broker) })
+	return key == kmsg.Produce && len(s.gaps) > 0 || slices.ContainsFunc(s.faults, func(f *fault) bool { return f.isFor(key) && f.ActsOn(broker) })
 }
 
 // OwnClientID is the client id of the requests that a cluster sends to itself. No fault hits them.
@@ -142,44 +161,32 @@ const OwnClientID = "zkcontroller-cluster"
 
 // Arrival is a client's request at a broker.
 type Arrival struct {
-	Broker  kafka.BrokerID
-	Request kmsg.Request
-	Topics  []string // that it is about
-	After   Mark     // only faults that were set later act on it
+	Broker   kafka.BrokerID
+	Request  kmsg.Request
+	ClientID string
+	Parts    []Part // that it is about
+	After    Mark   // only faults that were set later act on it
 }
 
-func (f *fault) matches(a Arrival) bool {
-	return f.id > a.After && int16(f.key) == a.Request.Key() && f.ActsOn(a.Broker) && (f.Topic == "" || slices.Contains(a.Topics, f.Topic))
-}
-
-// Hit says that a fault has acted on a request.
-type Hit struct {
-	Fault  Request
-	Broker kafka.BrokerID
-}
-
-func (h Hit) String() string {
-	what := "lost the answer to its first"
-	switch h.Fault.Op {
-	case OpFail:
-		what = "gave " + h.Fault.Error + " to its first"
-	case OpDelay:
-		what = "delayed its first"
+// armed returns the faults that match a request and are of a kind, oldest first. Those that still skip
+// count the request instead, even if an older fault acts on it.
+func (s *Set) armed(a Arrival, ofKind func(*fault) bool) (all []*fault) {
+	for _, f := range s.faults {
+		switch {
+		case !f.matches(a) || !ofKind(f):
+		case f.Skip > 0:
+			f.Skip--
+		default:
+			all = append(all, f)
+		}
 	}
-	return fmt.Sprintf("broker %d: a fault %s %s request", h.Broker, what, h.Fault.API)
-}
-
-func (s *Set) noteHit(f *fault, broker kafka.BrokerID) {
-	if !f.hit && s.FirstHit != nil {
-		s.FirstHit(Hit{f.clone(), broker})
-	}
-	f.hit = true
+	return all
 }
 
 // count uses up one of a fault's times.
 func (s *Set) count(f *fault, a Arrival) {
 	if !f.applied() { // that may yet be refunded
-		s.noteHit(f, a.Broker)
+		s.noteHit(f, a.Broker, apiName(kmsg.Key(a.Request.Key())))
 	}
 	if f.Times == nil {
 		return
@@ -193,12 +200,12 @@ func (s *Set) count(f *fault, a Arrival) {
 // Wait applies the oldest delay that matches. It returns early if that is cleared or ctx ends.
 func (s *Set) Wait(ctx context.Context, a Arrival) {
 	s.mu.Lock()
-	i := slices.IndexFunc(s.faults, func(f *fault) bool { return f.Op == OpDelay && f.matches(a) })
-	if i < 0 {
+	delays := s.armed(a, func(f *fault) bool { return f.Op == OpDelay })
+	if len(delays) == 0 {
 		s.mu.Unlock()
 		return
 	}
-	f, release := s.faults[i], make(chan struct{})
+	f, release := delays[0], make(chan struct{})
 	s.count(f, a)
 	if s.waiting == nil {
 		s.waiting = map[chan struct{}]*fault{}
@@ -214,78 +221,4 @@ func (s *Set) Wait(ctx context.Context, a Arrival) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.waiting, release)
-}
-
-// Outcome is what the faults do to one request.
-type Outcome struct {
-	// Whole is the error of the whole request. If it is set, Topics is empty.
-	Whole kafka.ErrorCode
-	// Topics has the errors of single topics.
-	Topics map[string]kafka.ErrorCode
-	// Lose means that the connection is closed in place of the answer.
-	Lose bool
-	// Applied has the faults that bring about a state. Their errors are not in the other fields.
-	Applied []Applied
-
-	behind map[kafka.TopicPartition]kafka.ErrorCode // batches that must not overtake a failed one
-}
-
-// Fails reports whether the request or one of its topics gets an error.
-func (o Outcome) Fails() bool { return o.Whole != kafka.NoError || len(o.Topics) > 0 }
-
-// ErrorOf returns the error for a topic's part of the request, if any.
-func (o Outcome) ErrorOf(topic string) kafka.ErrorCode {
-	if o.Whole != kafka.NoError {
-		return o.Whole
-	}
-	return o.Topics[topic]
-}
-
-// Take returns the outcome for a request, and counts the request against the faults that cause it.
-// The oldest fault that matches a topic decides about it, so faults on the same requests take turns.
-// A request whose response has no place for an error does not count as failed.
-func (s *Set) Take(a Arrival) Outcome {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	o, first := Outcome{Topics: map[string]kafka.ErrorCode{}}, true
-	a.Topics = slices.Clone(a.Topics)
-	refusedBy := map[string]*fault{}
-	for _, f := range slices.Clone(s.faults) {
-		if f.Op == OpDelay || !f.matches(a) || f.Op == OpFail && !carries(a, f.code) {
-			continue
-		}
-		code, topics := apierror.ForVersion(f.code, f.key, a.Request.GetVersion()), a.Topics
-		if f.Topic != "" {
-			topics = []string{f.Topic}
-		}
-		switch {
-		case f.Op == OpLose:
-			o.Lose = true
-		case f.applied():
-			o.Applied = append(o.Applied, Applied{f.effect(), code, slices.Clone(topics), f, a.Broker, s.clears})
-		case f.Topic == "" && first:
-			o.Whole = code
-		case f.Topic == "" && IsSessionError(code):
-			continue
-		default:
-			for _, topic := range topics {
-				o.Topics[topic] = code
-			}
-		}
-		if f.Op == OpFail && !f.applied() {
-			for _, topic := range topics {
-				refusedBy[topic] = f
-			}
-		}
-		s.count(f, a)
-		first = false
-		a.Topics = slices.DeleteFunc(a.Topics, func(topic string) bool { return f.Topic == "" || topic == f.Topic })
-		if len(a.Topics) == 0 {
-			break
-		}
-	}
-	if req, ok := a.Request.(*kmsg.ProduceRequest); ok {
-		o.behind = s.keepOrder(req, refusedBy)
-	}
-	return o
 }

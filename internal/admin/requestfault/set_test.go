@@ -19,10 +19,10 @@ func TestClearLeavesOtherFaults(t *testing.T) {
 		fault Request
 		held  Arrival // no earlier fault matches it
 	}{
-		{Request{Broker: one, API: "Produce", Topic: "a"}, Arrival{Broker: 1, Request: produce, Topics: []string{"a"}}},
-		{Request{Broker: two, API: "Produce", Topic: "b"}, Arrival{Broker: 2, Request: produce, Topics: []string{"b"}}},
-		{Request{Broker: one, API: "Fetch", Topic: "b"}, Arrival{Broker: 1, Request: fetch, Topics: []string{"b"}}},
-		{Request{API: "Produce"}, Arrival{Broker: 2, Request: produce, Topics: []string{"a"}}},
+		{Request{Broker: one, API: "Produce", Topic: "a", Name: "n"}, Arrival{Broker: 1, Request: produce, Parts: []Part{{Topic: "a"}}}},
+		{Request{Broker: two, API: "Produce", Topic: "b"}, Arrival{Broker: 2, Request: produce, Parts: []Part{{Topic: "b"}}}},
+		{Request{Broker: one, API: "Fetch", Topic: "b"}, Arrival{Broker: 1, Request: fetch, Parts: []Part{{Topic: "b"}}}},
+		{Request{API: "Produce", ClientID: "c"}, Arrival{Broker: 2, ClientID: "c", Request: produce, Parts: []Part{{Topic: "a"}}}},
 	}
 	for name, tc := range map[string]struct {
 		clear Request
@@ -33,6 +33,8 @@ func TestClearLeavesOtherFaults(t *testing.T) {
 		"an API":          {Request{API: "Produce"}, []int{2}},
 		"a topic":         {Request{Topic: "b"}, []int{0, 3}},
 		"API and topic":   {Request{API: "Produce", Topic: "b"}, []int{0, 2, 3}},
+		"a client":        {Request{ClientID: "c"}, []int{0, 1, 2}},
+		"a name":          {Request{Name: "n"}, []int{1, 2, 3}},
 		"nothing matches": {Request{Broker: two, API: "Fetch"}, []int{0, 1, 2, 3}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -73,5 +75,19 @@ func TestClearLeavesOtherFaults(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestHistoryIsBoundedAndKeepsTheFaultsInForce(t *testing.T) {
+	var s Set
+	cluster := Cluster{Serves: func(kmsg.Key) bool { return true }}
+	requests := slices.Repeat([]Request{{Op: OpLose, API: "Fetch"}, {Op: OpClear, API: "Fetch"}}, 3*maxFaults)
+	for _, r := range slices.Insert(requests, 0, Request{Op: OpLose, API: "Produce"}) {
+		if _, err := s.Apply(r, cluster); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := s.AwaitHits(t.Context(), "Produce", 0); err != nil || len(s.Missed()) != 2*maxFaults {
+		t.Errorf("%d faults are remembered; the first: %v", len(s.Missed()), err)
 	}
 }

@@ -31,7 +31,6 @@ func faultCommand() *cobra.Command {
 		Use: "fault OP BROKER", Short: "Kill, stop, slow down or cut off an emulated broker", Args: cobra.ArbitraryArgs, ValidArgs: completions,
 		Long: "Acts on a dev or broker process. In the last four OPs, BROKER may be all:\n" + faultOpsHelp(),
 		Example: `  zkcontroller fault kill 2   # "fault start 2" brings broker 2 back
-  zkcontroller fault pause 3  # broker 3 lags, until "fault resume 3"
   zkcontroller fault fail-request all --api Produce --error CORRUPT_MESSAGE`,
 	}
 	f := addFaultFlags(cmd)
@@ -39,6 +38,7 @@ func faultCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&f.newTopic, "new-topic", false, "--topic need not exist yet")
 	cmd.Flags().StringVar(&f.topic, "topic", "", "the topic to hit or delete")
 	f.cluster.add(cmd)
+	f.addAim(cmd)
 	cmd.Flags().BoolVar(&f.applied, "applied", false, "fail-request: also cause what the error reports")
 	cmd.Flags().BoolVar(&f.overtake, "overtake", false, "fail-request: let later batches pass a failed one")
 	_ = cmd.RegisterFlagCompletionFunc("api", completeAPI) // it fails only without that flag
@@ -53,7 +53,7 @@ func faultCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		for _, flag := range []string{"topic", "applied", "overtake"} {
+		for _, flag := range append([]string{"topic", "applied", "overtake"}, aimFlags...) {
 			if cmd.Flags().Changed(flag) {
 				return cmdutil.UsageError("--%s does not apply to fault %s; leave it out", flag, op)
 			}
@@ -170,6 +170,7 @@ type faultFlags struct {
 	fields         brokers.FaultRequest // those that a flag sets as they are
 
 	applied, overtake bool
+	aim               requestfault.Request // the fields of aimFlags
 }
 
 func addFaultFlags(cmd *cobra.Command) *faultFlags {

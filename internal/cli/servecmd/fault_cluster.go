@@ -25,6 +25,7 @@ import (
 var faultQueries = []struct{ Op, Does string }{
 	{"cluster", "show the controller, and each broker's address and rack"},
 	{"group", "show a group's coordinator, or wait for the group"},
+	{"hits", "count the hits of a --name or --api, or wait for --times"},
 }
 
 // clusterFlags are the flags of the operations on a whole cluster.
@@ -51,6 +52,8 @@ func (f *faultFlags) runOnCluster(cmd *cobra.Command, args []string, format stri
 		run = f.showCluster
 	case op == "group":
 		takes, run = []string{"members", "committed"}, f.showGroup
+	case op == "hits":
+		takes, run = []string{"times"}, f.showHits
 	case op == "status" && (len(args) == 0 || slices.Equal(args, []string{allBrokers})):
 		run = f.showFaults
 	case op == "clear" && slices.Equal(args, []string{allBrokers}):

@@ -19,8 +19,14 @@ var faultPairs = []struct{ first, second, does string }{
 	{"refuse", "accept", "close the port; open it again"},
 	{"freeze", "thaw", "accept connections but answer nothing; go on"},
 	{"hang", "unhang", "stop answering the controller's requests; answer them"},
+	{"answer", "clear", "fail control requests; end answer, hang, cut and skew"},
 	{"status", "heal", "list the faults, of all brokers if none is named; end all"},
 	{"cluster", "group", "show brokers and controller; show or wait for a group"},
+	{"expire-session", "fail-log-dir", "get a new session; take partitions offline"},
+	{"change-address", "add-broker", "restart on a new port; start one more broker"},
+	{"move-leader", "delete-topic", "lead --partitions; delete --topic (no BROKER)"},
+	{"fail-request", "delay-request", "give clients an --error; make them wait"},
+	{"lose-answer", "clear-requests", "serve clients but hang up; end these faults"},
 }
 
 // faultOpsHelp lists all operations with what they do.
@@ -35,7 +41,11 @@ func faultOpsHelp() string {
 			}
 		}
 		if !slices.Contains(shown, op.Op) {
-			text.WriteString(cmdutil.WrapAfter(fmt.Sprintf("  %-15s ", op.Op), op.Does))
+			width := 15
+			if len(op.Op) > width {
+				width = 28
+			}
+			text.WriteString(cmdutil.WrapAfter(fmt.Sprintf("  %-*s ", width, op.Op), op.Does))
 		}
 	}
 	return text.String()

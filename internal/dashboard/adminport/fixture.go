@@ -35,6 +35,7 @@ var fixtureRoutes = map[string]func(testCluster, *http.Request) (any, error){
 	"GET /fixture/partitions/{topic}/{partition}": testCluster.partition,
 	"POST /fixture/topics":                        testCluster.createTopic,
 	"GET /fixture/faults":                         testCluster.activeFaults,
+	"GET /fixture/hits/{name}":                    testCluster.hits,
 	"GET /fixture/groups/{group}":                 testCluster.group,
 	"GET /fixture/cluster":                        testCluster.shape,
 	"GET /fixture/timeline":                       testCluster.timeline,
@@ -163,9 +164,10 @@ func fieldsOf(t reflect.Type) (names []string) {
 
 // timelineBody is the answer of GET /fixture/timeline.
 type timelineBody struct {
-	Events []Event `json:"events"`
+	Events []Event  `json:"events"`
+	Missed []string `json:"missed_faults"`
 }
 
 func (f testCluster) timeline(r *http.Request) (any, error) {
-	return timelineBody{f.Timeline(r.Context())}, nil
+	return timelineBody{f.Timeline(r.Context()), cluster.RequestFaultsOf(f.Cluster).Missed()}, nil
 }

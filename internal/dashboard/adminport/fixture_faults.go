@@ -3,6 +3,7 @@ package adminport
 import (
 	"context"
 	"net/http"
+	"strconv"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
@@ -41,6 +42,11 @@ func (f testCluster) requestFault(body object) (any, error) {
 	if err := body.decode(&req); err != nil {
 		return nil, err
 	}
+	for _, field := range []string{"group", "transactional_id", "client_id", "name"} {
+		if body.fields[field] == "" { // it would mean all
+			return nil, refuse(http.StatusBadRequest, "%s is empty; give one, or leave it out", field)
+		}
+	}
 	if err := f.within(fixture.Timeout).CheckRequestFault(req, body.has("topic")); err != nil {
 		return nil, err
 	}
@@ -49,4 +55,24 @@ func (f testCluster) requestFault(body object) (any, error) {
 		return nil, refusal{err, http.StatusBadRequest}
 	}
 	return requestfault.Response{Op: req.Op, Broker: req.Broker, Message: set.String(), Warning: set.Warning()}, nil
+}
+
+// hitParameters says what each parameter of the query takes.
+var hitParameters = map[string]string{"at_least": "a number of hits from 1", "timeout_ms": timeoutTakes}
+
+func (f testCluster) hits(r *http.Request) (any, error) {
+	atLeast, timeout := 0, fixture.Timeout
+	err := parseQuery(r.URL.RawQuery, hitParameters, func(name, value string) (ok bool) {
+		if name == "timeout_ms" {
+			timeout, ok = parseTimeout(value)
+			return ok
+		}
+		n, err := strconv.ParseUint(value, 10, 31)
+		atLeast = int(n)
+		return err == nil && n > 0
+	})
+	if err != nil {
+		return nil, err
+	}
+	return f.within(timeout).AwaitHits(r.Context(), r.PathValue("name"), atLeast)
 }

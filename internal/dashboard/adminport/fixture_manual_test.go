@@ -34,6 +34,7 @@ func TestManualListsEveryFixtureField(t *testing.T) {
 		}{}),
 		"GET /fixture/faults":                         fields(cluster.ActiveFaults{}),
 		"GET /fixture/groups/{group}":                 slices.AppendSeq(fields(cluster.Group{}), maps.Keys(groupParameters)),
+		"GET /fixture/hits/{name}":                    slices.AppendSeq(fields(requestfault.Tally{}), maps.Keys(hitParameters)),
 		"GET /fixture/cluster":                        fields(ClusterBody{}),
 		"GET /fixture/partitions/{topic}/{partition}": slices.AppendSeq(fields(partitionBody{}), maps.Keys(partitionParameters)),
 		"POST /fixture/topics":                        fields(topicBody{}),

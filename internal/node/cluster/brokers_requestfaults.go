@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -27,15 +28,17 @@ func (f RequestFaults) Apply(r requestfault.Request) (requestfault.Request, erro
 	b := f.brokers
 	var c requestfault.Cluster
 	var served []wire.APIVersion
+	partitions := map[string]int{}
 	for _, e := range b.nodes() {
 		c.Brokers = append(c.Brokers, e.node.ID())
 		for _, t := range e.node.Metadata().Topics() {
-			c.Topics = append(c.Topics, t.Name)
+			c.Topics, partitions[t.Name] = append(c.Topics, t.Name), max(partitions[t.Name], len(t.Partitions))
 		}
 		if r.ActsOn(e.node.ID()) {
 			served = append(served, e.port.Table()...)
 		}
 	}
+	c.Partitions = func(topic string) int { return partitions[topic] }
 	c.Serves = func(key kmsg.Key) bool {
 		return slices.ContainsFunc(served, func(v wire.APIVersion) bool { return v.Key == int16(key) })
 	}
@@ -50,3 +53,11 @@ func (f RequestFaults) Apply(r requestfault.Request) (requestfault.Request, erro
 
 // List returns the faults in force, oldest first, with the times that are left.
 func (f RequestFaults) List() []requestfault.Request { return f.brokers.o.requestFaults.List() }
+
+// AwaitHits waits until the latest fault with a name or an API has hit at least n requests.
+func (f RequestFaults) AwaitHits(ctx context.Context, name string, n int) (requestfault.Tally, error) {
+	return f.brokers.o.requestFaults.AwaitHits(ctx, name, n)
+}
+
+// Missed describes each fault that has hit nothing.
+func (f RequestFaults) Missed() []string { return f.brokers.o.requestFaults.Missed() }
