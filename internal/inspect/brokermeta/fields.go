@@ -48,6 +48,13 @@ func (r *fields) int32() int32 {
 	return 0
 }
 
+func (r *fields) int64() int64 {
+	if b := r.take(8); b != nil {
+		return int64(binary.BigEndian.Uint64(b))
+	}
+	return 0
+}
+
 // uvarint reads a tag, length or count. The limit keeps it an int.
 func (r *fields) uvarint() int {
 	n, size := binary.Uvarint(r.src[r.at:])

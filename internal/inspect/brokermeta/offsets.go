@@ -228,7 +228,7 @@ func (w *walkedOffsets) ReadFrom(src []byte) error {
 				r.take(8 * r.count()) // where segments begin
 			} else {
 				r.take(8) // timestamp
-				a.offset = int64(r.int32())<<32 | int64(uint32(r.int32()))
+				a.offset = r.int64()
 			}
 			r.skipSince(4, 4) // leader epoch
 			r.tags()

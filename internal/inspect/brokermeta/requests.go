@@ -93,31 +93,6 @@ func newSetting(value *string, source kmsg.ConfigSource, sensitive bool) Setting
 	return s
 }
 
-func (c connection) logDirs(ctx context.Context) ([]LogDir, error) {
-	resp, err := kmsg.NewPtrDescribeLogDirsRequest().RequestWith(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	if resp.ErrorCode == 0 && len(resp.Dirs) == 0 { // how Kafka refuses before version 3
-		resp.ErrorCode = int16(kafka.ClusterAuthorizationFailed)
-	}
-	dirs := make([]LogDir, len(resp.Dirs))
-	for i, d := range resp.Dirs {
-		n := 0
-		for _, t := range d.Topics {
-			n += len(t.Partitions)
-		}
-		dirs[i] = LogDir{Path: d.Dir, Error: kafka.ErrorCode(d.ErrorCode), Replicas: make([]Replica, 0, n)}
-		for _, t := range d.Topics {
-			for _, p := range t.Partitions {
-				dirs[i].Replicas = append(dirs[i].Replicas, Replica{kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}, p.Size, p.IsFuture})
-			}
-		}
-	}
-	slices.SortFunc(dirs, func(a, b LogDir) int { return cmp.Compare(a.Path, b.Path) })
-	return dirs, refusal(resp.ErrorCode, "Describe")
-}
-
 // earliest asks for a log's first offset. Unlike the last, a new leader knows it at once.
 const earliest = -2
 

@@ -1,0 +1,39 @@
+package brokermeta
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+func TestLogDirsAreReadInEveryVersion(t *testing.T) {
+	type partitions = []kmsg.DescribeLogDirsResponseDirTopicPartition
+	resp := kmsg.DescribeLogDirsResponse{Dirs: []kmsg.DescribeLogDirsResponseDir{
+		{Dir: "/a", TotalBytes: 9, Topics: []kmsg.DescribeLogDirsResponseDirTopic{
+			{Topic: "t", Partitions: partitions{{Partition: 1, Size: 1<<40 + 1<<31}, {Partition: 2, OffsetLag: 7, IsFuture: true}}},
+			{Topic: "u", Partitions: partitions{{Size: 3}}}}},
+		{Dir: "/b", ErrorCode: int16(kafka.KafkaStorageError)}}}
+	want := []LogDir{
+		{Path: "/a", Replicas: []Replica{{kafka.TopicPartition{Topic: "t", Partition: 1}, 1<<40 + 1<<31, false},
+			{kafka.TopicPartition{Topic: "t", Partition: 2}, 0, true}, {kafka.TopicPartition{Topic: "u"}, 3, false}}},
+		{Path: "/b", Error: kafka.KafkaStorageError, Replicas: []Replica{}}}
+	for resp.Version = 0; resp.Version <= (logDirsWalk{}).MaxVersion(); resp.Version++ {
+		read := func(data []byte) ([]LogDir, error) {
+			w := logDirsWalk{&kmsg.DescribeLogDirsRequest{Version: resp.Version}}.ResponseKind().(*walkedLogDirs)
+			err := w.ReadFrom(data)
+			return w.dirs, err
+		}
+		data := resp.AppendTo(nil)
+		if got, err := read(data); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("version %d: %+v, %v", resp.Version, got, err)
+		}
+		for n := range len(data) - 1 { // the last byte may be the response's own tags
+			if _, err := read(data[:n]); err == nil {
+				t.Errorf("version %d: %d of %d bytes are accepted", resp.Version, n, len(data))
+			}
+		}
+	}
+}
