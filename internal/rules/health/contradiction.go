@@ -12,7 +12,8 @@ const EmptyTarget = "its target has no replicas"
 
 // Contradiction says why the fields of a stored reassignment cannot all be true, or returns "". No controller writes
 // such an assignment, but an edit of the replica list alone leaves one. Kafka's next controller resumes it
-// unchecked: it deletes the replicas in Removing, and fails at every election if that leaves none.
+// unchecked: it deletes the replicas in Removing. If that leaves none, 3.9 fails at every election, and 2.4 stores an
+// empty list.
 func Contradiction(a kafka.ReplicaAssignment) string {
 	if !a.Reassigning() {
 		return ""

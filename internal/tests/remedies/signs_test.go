@@ -1,13 +1,14 @@
 package remedies
 
 import (
+	"context"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -41,19 +42,9 @@ func (s scene) wantNoAlarm() {
 	s.says("doctor --probe --ignore leaders-unbalanced --ignore internal-* --ignore single-replica", 0, `0 errors, 0 warnings.* ok$`)
 }
 
-// commit stores an offset of the first partition for a group without members.
-func (s scene) commit(group string, offset int64) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(hostName(s.live()[0])+":9092"), kgo.Dialer(s.dial))
-	s.must(err)
-	defer client.Close()
-	req := kmsg.NewPtrOffsetCommitRequest()
-	req.Group, req.Generation = group, -1
-	req.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: s.topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: offset, LeaderEpoch: -1}}}}
-	resp, err := req.RequestWith(s.t.Context(), client)
-	s.must(err)
-	if code := kafka.ErrorCode(resp.Topics[0].Partitions[0].ErrorCode); code != kafka.NoError {
-		s.t.Fatal(code)
-	}
+// commit stores an offset of a topic's first partition for the group "billing".
+func commit(ctx context.Context, client *kgo.Client, topic string, offset int64) error {
+	return kadm.NewClient(client).CommitAllOffsets(ctx, "billing", kadm.Offsets{topic: {0: {Topic: topic, At: offset, LeaderEpoch: -1}}})
 }
 
 func TestAReassignmentThatContradictsItself(t *testing.T) {
@@ -119,7 +110,10 @@ func TestALogDirectoryThatIsNotMounted(t *testing.T) {
 		onScene(t, version, "d", func(s scene) {
 			s.create(kafka.OffsetsTopic, "ab")
 			s.settle()
-			s.commit("billing", 1)
+			client, err := kgo.NewClient(kgo.SeedBrokers("broker-11:9092"), kgo.Dialer(s.dial))
+			s.must(err)
+			defer client.Close()
+			s.must(commit(s.t.Context(), client, s.topic, 1))
 			s.restart(s.id('d'))
 			s.wantNoAlarm()
 			s.kill(s.id('d'))
@@ -177,4 +171,65 @@ func TestDoctorSaysWhenItCannotTellARestoredBackup(t *testing.T) {
 		s.settle()
 		s.says("doctor --probe", 1, `not checked: whether ZooKeeper was restored from a backup`)
 	})
+}
+
+// A producer and a group that commits each record work throughout, also between doctor's checks.
+func TestSignsRaiseNoFalseAlarm(t *testing.T) {
+	alarm := regexp.MustCompile(`(?m)^(error|warning) +(high-watermark|controller-loop|reassignment-inconsistent|cluster-id|producer-ids|log-behind|brokers-not|quota|zookeeper-|views-differ)|restored from a backup`)
+	for _, version := range []kafka.ProtocolVersion{kafka.V3_9IV0, oldRelease} {
+		onScene(t, version, "abc", func(s scene) {
+			s.create(kafka.OffsetsTopic, "abc")
+			s.settle()
+			defer s.keepBusy()()
+			check := func(when string) {
+				for range 2 {
+					if stdout, stderr, code := s.call(nil, "doctor", "--probe", "--zookeeper", zooKeeperAddress); code > 1 || alarm.MatchString(stdout) {
+						s.t.Errorf("%s:\n%s%s", when, stdout, stderr)
+					}
+					time.Sleep(time.Second)
+				}
+			}
+			check("under traffic")
+			for _, id := range brokerIDs { // the controller moves each time, or nearly
+				s.hosts[id].stop()
+				s.hosts[id].process = nil
+				check("while a broker is stopped")
+				s.launch(s.hosts[id])
+				check("while it returns")
+				s.says("wait --timeout 2m", 0, `in sync$`)
+			}
+			plan := zkpaths.EncodeReassignments([]zkpaths.Reassignment{{Partition: s.first(), Replicas: s.ids("dbc")}})
+			s.fault(s.id('d'), "pause", s.first().String())
+			if stdout, stderr, code := s.call(plan, "reassign", "execute", "-", "--throttle", "1000", "--zookeeper", zooKeeperAddress); code != 0 {
+				s.t.Fatal(stdout, stderr)
+			}
+			check("during a throttled reassignment")
+			s.fault(s.id('d'), "resume", s.first().String())
+			check("at its end")
+		})
+	}
+}
+
+// keepBusy writes to the first partition, and commits the offset after each record, until stop is called.
+func (s scene) keepBusy() (stop func()) {
+	client, err := kgo.NewClient(kgo.SeedBrokers("broker-11:9092", "broker-12:9092"), kgo.Dialer(s.dial), kgo.DisableIdempotentWrite(), kgo.DefaultProduceTopic(s.topic))
+	s.must(err)
+	ctx, cancel := context.WithCancel(s.t.Context())
+	committed := make(chan int)
+	go func() {
+		n := 0
+		for ; ctx.Err() == nil; time.Sleep(700 * time.Millisecond) {
+			if r, err := client.ProduceSync(ctx, kgo.StringRecord("busy")).First(); err == nil && commit(ctx, client, s.topic, r.Offset+1) == nil {
+				n++
+			}
+		}
+		committed <- n
+	}()
+	return func() {
+		cancel()
+		client.Close()
+		if n := <-committed; n < 10 {
+			s.t.Errorf("only %d records were committed", n)
+		}
+	}
 }

@@ -16,7 +16,7 @@ func findContradictoryReassignment(c *check) {
 	for _, ps := range byTopic(all) {
 		harm := "delete the replicas in removing_replicas"
 		if slices.ContainsFunc(ps, func(p partition) bool { return p.contradiction() == health.EmptyTarget }) {
-			harm = "fail at every election"
+			harm = "fail at every election or, as in Kafka 2.4, take away all replicas"
 		}
 		d := c.addAll(names(ps), "the stored reassignment of %s contradicts itself, as after an edit of the replica list alone: %s. Kafka's next controller would %s",
 			ps[0], ps[0].contradiction(), harm).example(ps[0])

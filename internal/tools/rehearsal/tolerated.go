@@ -29,7 +29,7 @@ func (r *rehearsal) checkFailover() {
 		for _, p := range t.Partitions {
 			highestEpoch = max(highestEpoch, p.State.Payload.ControllerEpoch)
 			if why := health.Contradiction(p.ReplicaAssignment); why == health.EmptyTarget {
-				warn(kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}.String(), "fails at every election, because the stored reassignment removes all replicas")
+				warn(kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}.String(), "fails at every election or, as in Kafka 2.4, takes away all replicas, because the stored reassignment has an empty target")
 			} else if why != "" {
 				warn(kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}.String(), "resumes a reassignment whose fields contradict each other, and deletes the replicas in removing_replicas")
 			}

@@ -13,23 +13,38 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // TestSigns has the findings that notice a trouble without knowing its cause.
 func TestSigns(t *testing.T) {
 	for _, release := range []string{"3.9.1", "2.4.1"} {
 		t.Run(release, func(t *testing.T) {
-			c := startCluster(t, release, []string{"a", "b", "c"}, "offsets.topic.num.partitions=1",
-				"authorizer.class.name=kafka.security.authorizer.AclAuthorizer", "allow.everyone.if.no.acl.found=true")
+			c := startBrokers(t, release, []string{"a", "b", "c"}, func(id int) []string {
+				props := []string{"offsets.topic.num.partitions=1", "offsets.topic.replication.factor=3",
+					"replica.lag.time.max.ms=600000", // or an old leader soon removes the followers that it refuses
+					"authorizer.class.name=kafka.security.authorizer.AclAuthorizer", "allow.everyone.if.no.acl.found=true"}
+				if id == 1 {
+					props = append(props, "super.users=User:root")
+				}
+				return props
+			})
 			c.flags = []string{"--probe", "--ignore", "leaders-unbalanced"}
-			minISRIsUnreachable(c)
-			znodesAreLost(c)
-			reassignmentIsUndone(c)
-			diskIsNotMounted(c)
-			firstClusterACL(c)
-			deathFollowsARestore(c)
+			c.create("t", "1:2")
+			for _, step := range []struct {
+				name string
+				play func(*cluster)
+			}{{"minimum ISR", minISRIsUnreachable}, {"lost znodes", znodesAreLost}, {"disk", diskIsNotMounted}, {"ACL", firstClusterACL},
+				{"undone reassignment", reassignmentIsUndone}, {"restore", deathFollowsARestore}} {
+				t.Run(step.name, func(t *testing.T) {
+					own := *c
+					own.T = t
+					step.play(&own)
+				})
+			}
 		})
 	}
 }
@@ -80,7 +95,6 @@ func minISRIsUnreachable(c *cluster) {
 }
 
 func znodesAreLost(c *cluster) {
-	c.create("t", "1:2")
 	c.session(func(z *zk.Conn) { c.must(z.Delete("/latest_producer_id_block", -1)) })
 	c.follow(c.awaitFinding("producer-ids-lost"), "create it")
 	c.produce("t").check()
@@ -98,17 +112,15 @@ func reassignmentIsUndone(c *cluster) {
 	c.awaitNode(path, `\[7,8,1,2\]`)
 	c.session(func(z *zk.Conn) { c.must(z.Delete("/admin/reassign_partitions", -1)) })
 	c.edit(path, `\[7,8,1,2\]`, `[1,2]`)
-	c.diagnose("reassignment-inconsistent t-0: .*fail at every election")
+	repair := c.awaitFinding("reassignment-inconsistent t-0: .*fail at every election")
 	c.want(0, "^possible, with warnings.*differs-from-kafka t-0", "rehearse", "failover", "--zookeeper", c.zk.Addr())
-	c.session(func(z *zk.Conn) { c.must(z.Delete("/controller", -1)) })
-
-	flags := c.flags
-	c.flags = append(slices.Clone(flags), "--confirm", "2s")
-	c.awaitFinding("controller-loop")
-	c.flags = flags
-	// In the loop, the election that follows may find no /controller to delete.
-	repair := c.awaitFinding("reassignment-inconsistent")
-	repair.Remedy = repair.Remedy[:1]
+	if c.brokers[1].Version != "2.4.1" { // whose next controller would store an empty list instead
+		c.session(func(z *zk.Conn) { c.must(z.Delete("/controller", -1)) })
+		c.flags = append(slices.Clone(c.flags), "--confirm", "2s")
+		c.awaitFinding("controller-loop")
+		repair = c.awaitFinding("reassignment-inconsistent")
+		repair.Remedy = repair.Remedy[:1] // in the loop, there may be no /controller to delete
+	}
 	c.follow(repair, "empty adding_replicas")
 	c.wantHealthy()
 	c.must(c.write("t", testenv.Patience))
@@ -137,8 +149,14 @@ func firstClusterACL(c *cluster) {
 	acl := kadm.NewACLs().Clusters().Allow("User:ANONYMOUS").AllowHosts("*").Operations(kadm.OpAlter).ResourcePatternType(kadm.ACLPatternLiteral)
 	_, err := admin.CreateACLs(c.Context(), acl)
 	c.must(err)
-	c.awaitFinding("brokers-not-authorized")
-	testenv.Eventually(c, "writes time out", func() bool { return c.write("t", time.Second) != nil })
+	c.awaitFinding("brokers-not-authorized .* on " + humanize.Brokers([]kafka.BrokerID{1, 2, 3}))
+	// Now the brokers show their settings, and those hide who the super users of broker 1 are.
+	_, err = admin.CreateACLs(c.Context(), acl.Operations(kadm.OpAlter, kadm.OpDescribeConfigs))
+	c.must(err)
+	c.awaitFinding("brokers-not-authorized .* on " + humanize.Brokers([]kafka.BrokerID{2, 3}))
+	testenv.Eventually(c, "a write that the leader has taken times out", func() bool {
+		return c.write("t", 3*time.Second) != nil && slices.ContainsFunc(c.doctor().Findings, func(f report.Finding) bool { return f.Name == "high-watermark-stalled" })
+	})
 	c.awaitFinding("high-watermark-stalled t-0: .*ClusterAction to nobody")
 	_, err = admin.DeleteACLs(c.Context(), acl)
 	c.must(err)
