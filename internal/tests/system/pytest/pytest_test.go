@@ -112,6 +112,10 @@ func TestTableOfCalls(t *testing.T) {
 	expect(t, cmd, 0, allPassed)
 }
 
+func TestAiming(t *testing.T) {
+	expect(t, pytest(t, read(t, "testdata/aiming.py")), 0, allPassed)
+}
+
 // TestUsersTests runs the tests that were written for earlier releases.
 func TestUsersTests(t *testing.T) {
 	paths, err := filepath.Glob(filepath.Join(testenv.Root(), "internal/tests/compat/testdata/*/users/test_*.py"))
@@ -136,6 +140,8 @@ func TestFailureShowsTheTimeline(t *testing.T) {
 		out := expect(t, pytest(t, read(t, "testdata/failing.py"), "-n", workers, "-rP"), 1, `= 5 failed, 1 passed, 2 errors in `)
 		for text, want := range map[string]int{
 			"- Kafka timeline -":                              5,
+			`hit nothing -+\n.*EndTxn request`:                1,
+			`hit nothing`:                                     1,
 			`only-address-0: leader 2 -> \d`:                  1,
 			`Kafka warnings -+\n.*controlled shutdown failed`: 1,
 			`in-test-0: leader \d -> \d, .*left the`:          1,

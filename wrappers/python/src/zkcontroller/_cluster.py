@@ -211,14 +211,24 @@ class Cluster:
         topic: str | None = None,
         new_topic: bool | None = None,
         applied: bool | None = None,
+        overtake: bool | None = None,
+        partition: str | None = None,
+        group: str | None = None,
+        transactional_id: str | None = None,
+        client_id: str | None = None,
+        skip: int | None = None,
+        name: str | None = None,
     ) -> None:
         """Answer the next requests of a kind with a Kafka error. With times=None, answer all of them so.
 
+        The broker, topic, partition (such as "orders-0"), group, transactional_id and client_id narrow the
+        fault, and the rest of a request is served. The first skip requests pass. The name is for hits.
         With applied=True, the state that the error reports comes about first: the records are appended,
         the member is evicted or the producer is fenced. False asks for the error alone, without a warning.
+        With overtake=True, an idempotent producer's later batches may pass the one that has failed.
         """
-        which = {"api": api, "times": times, "broker": broker, "topic": topic, "new_topic": new_topic}
-        self.fault("fail-request", error=error, applied=applied, **which)
+        which = _which(api, times, broker, topic, new_topic, partition, group, transactional_id, client_id, skip, name)
+        self.fault("fail-request", error=error, applied=applied, overtake=overtake, **which)
 
     def delay(
         self,
@@ -229,10 +239,16 @@ class Cluster:
         broker: int | None = None,
         topic: str | None = None,
         new_topic: bool | None = None,
+        partition: str | None = None,
+        group: str | None = None,
+        transactional_id: str | None = None,
+        client_id: str | None = None,
+        skip: int | None = None,
+        name: str | None = None,
     ) -> None:
-        """Delay the next requests of a kind."""
-        ms = round(duration * 1000)
-        self.fault("delay-request", api=api, delay_ms=ms, times=times, broker=broker, topic=topic, new_topic=new_topic)
+        """Delay the next requests of a kind, or of any with the api "all". The keywords are those of fail."""
+        which = _which(api, times, broker, topic, new_topic, partition, group, transactional_id, client_id, skip, name)
+        self.fault("delay-request", delay_ms=round(duration * 1000), **which)
 
     def lose_answer(
         self,
@@ -242,9 +258,32 @@ class Cluster:
         broker: int | None = None,
         topic: str | None = None,
         new_topic: bool | None = None,
+        partition: str | None = None,
+        group: str | None = None,
+        transactional_id: str | None = None,
+        client_id: str | None = None,
+        skip: int | None = None,
+        name: str | None = None,
     ) -> None:
-        """Carry out the next requests of a kind, but do not answer them."""
-        self.fault("lose-answer", api=api, times=times, broker=broker, topic=topic, new_topic=new_topic)
+        """Carry out the next requests of a kind, but do not answer them. The keywords are those of fail."""
+        which = _which(api, times, broker, topic, new_topic, partition, group, transactional_id, client_id, skip, name)
+        self.fault("lose-answer", **which)
+
+    def clear_request_faults(self) -> None:
+        """Undo fail, delay and lose_answer. Delayed requests go on at once."""
+        self.fault("clear-requests")
+
+    def hits(self, name: str) -> int:
+        """Return how many requests the latest fault with this name, or on this api, has hit."""
+        return int(self._request(f"hits/{quote(name, safe='')}")["hits"])
+
+    def wait_for_hits(self, name: str, count: int = 1, *, timeout: float = 30) -> None:
+        """Wait until that fault has hit at least count requests. A delay hits when it begins."""
+        self._await(f"hits/{quote(name, safe='')}", {"at_least": count}, timeout)
+
+    def missed_faults(self) -> list[str]:
+        """Describe each fault on requests that has hit nothing, even if it has been cleared."""
+        return list(self._request("timeline")["missed_faults"])
 
     def fault(self, op: str, **fields: object) -> dict[str, Any]:
         """Apply any operation of "zkcontroller fault", and return the answer. Fields that are None are left out."""
@@ -261,12 +300,14 @@ class Cluster:
         return [Event(e["time"], e["event"], e["message"]) for e in self._request("timeline")["events"]]
 
     def _wait(self, topic: str, partition: int, condition: Mapping[str, object], timeout: float) -> dict[str, Any]:
-        query = urlencode({**condition, "timeout_ms": round(timeout * 1000)})
-        return self._request(f"{_partition_path(topic, partition)}?{query}", wait=max(timeout, 0))
+        return self._await(_partition_path(topic, partition), condition, timeout)
 
     def _group(self, group: str, condition: Mapping[str, object], timeout: float) -> dict[str, Any]:
+        return self._await(f"groups/{quote(group, safe='')}", condition, timeout)
+
+    def _await(self, path: str, condition: Mapping[str, object], timeout: float) -> dict[str, Any]:
         query = urlencode({**condition, "timeout_ms": round(timeout * 1000)})
-        return self._request(f"groups/{quote(group, safe='')}?{query}", wait=max(timeout, 0))
+        return self._request(f"{path}?{query}", wait=max(timeout, 0))
 
     def _request(self, path: str, body: object = None, wait: float = 0) -> dict[str, Any]:
         # Unlike urllib, http.client ignores proxy settings.
@@ -304,6 +345,27 @@ def _admin_tls(secure_dir: str) -> ssl.SSLContext:
 
 def _partition_path(topic: str, partition: int) -> str:
     return f"partitions/{quote(topic, safe='')}/{quote(str(partition), safe='')}"
+
+
+def _which(
+    api: str,
+    times: int | None,
+    broker: int | None,
+    topic: str | None,
+    new_topic: bool | None,
+    partition: str | None,
+    group: str | None,
+    transactional_id: str | None,
+    client_id: str | None,
+    skip: int | None,
+    name: str | None,
+) -> dict[str, object]:
+    """Return the fields that all faults on requests have."""
+    if partition is not None and not isinstance(partition, str):
+        raise TypeError(f"give the partition with its topic, such as 'orders-0', not {partition!r}")
+    where = _given(broker=broker, topic=topic, partitions=None if partition is None else [partition])
+    whose = _given(group=group, transactional_id=transactional_id, client_id=client_id)
+    return _given(api=api, times=times, new_topic=new_topic, skip=skip, name=name, **where, **whose)
 
 
 def _given(**fields: object) -> dict[str, object]:

@@ -1,4 +1,4 @@
-"""The fixture kafka, its marker, and a failed test's timeline and warnings. Needs pytest 7 or later."""
+"""The fixture kafka, its marker, and a failed test's timeline, missed faults and warnings. Needs pytest 7 or later."""
 
 from __future__ import annotations
 
@@ -57,12 +57,15 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     for cluster in dict.fromkeys(value for value in values if isinstance(value, Cluster)):
         try:
             text = "\n".join(map(_line, cluster.timeline())) or "no events"
+            missed = cluster.missed_faults()
         except ClusterError as e:
             _add_section(report, "Kafka timeline", str(e))  # it ends with the program's output
             continue
         if output := cluster._process.output():
             _add_section(report, "Kafka warnings", output)
         _add_section(report, "Kafka timeline", text)
+        if missed:
+            _add_section(report, "Kafka faults that hit nothing", "\n".join(missed))
 
 
 def _add_section(report: Any, title: str, text: str) -> None:

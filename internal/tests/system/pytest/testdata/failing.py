@@ -24,6 +24,7 @@ def own():
 
 def test_fails(kafka):
     kill_leader(kafka, "in-test")
+    kafka.lose_answer("EndTxn")
     raise RuntimeError
 
 

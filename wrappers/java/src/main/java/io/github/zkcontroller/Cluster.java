@@ -10,6 +10,7 @@ import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeFormatter;
@@ -27,23 +28,31 @@ import java.util.stream.Stream;
  * {@link ClusterException} with the program's message if it refuses a request or a wait times out.
  */
 public final class Cluster implements AutoCloseable {
+  /** As the {@code times} of a fault on requests, keeps it until {@link #clearRequestFaults}. */
+  public static final int UNTIL_CLEARED = Integer.MIN_VALUE;
+
   private static final Duration WAIT = Duration.ofSeconds(30);
   private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("HH:mm:ss.SSS");
-  private static final HttpClient HTTP =
-      HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).version(HttpClient.Version.HTTP_1_1).build();
+  private static final HttpClient HTTP = newClient().build();
 
   private final DevProcess process;
   private final Object ready;
+  private final HttpClient http;
   private volatile Object addresses; // the ready line, until a broker gets a new address
   private volatile boolean closed;
 
-  private Cluster(DevProcess process) {
+  private Cluster(DevProcess process, boolean secure) {
     this.process = process;
     this.ready = process.awaitReady();
     this.addresses = ready;
-    if (Json.field(ready, "secure_dir") != null) {
+    try {
+      if (!secure && secureDir() != null) {
+        throw new ClusterException("--secure is not for Cluster.start; use Cluster.startSecure or @KafkaCluster(secure = true)");
+      }
+      this.http = secure ? newClient().sslContext(AdminTls.of(secureDir())).build() : HTTP;
+    } catch (ClusterException e) {
       process.stop();
-      throw new ClusterException("this library cannot control a cluster with --secure; run: zkcontroller dev --secure -- mvn test");
+      throw e;
     }
     for (Object warning : Json.list(ready, "warnings")) {
       System.err.println("zkcontroller: warning: " + warning);
@@ -52,7 +61,18 @@ public final class Cluster implements AutoCloseable {
 
   /** Starts a cluster without {@link KafkaCluster}, with flags of {@code zkcontroller dev}. The caller closes it. */
   public static Cluster start(String... flags) {
-    return new Cluster(new DevProcess(flags));
+    return new Cluster(new DevProcess(flags), false);
+  }
+
+  /** Starts a cluster that requires TLS, SASL and ACLs. Its clients need the files in {@link #secureDir}. */
+  public static Cluster startSecure(String... flags) {
+    return new Cluster(new DevProcess(Stream.concat(Stream.of("--secure"), Stream.of(flags)).toArray(String[]::new)), true);
+  }
+
+  /** Returns the folder with the credentials of a secured cluster, such as {@code alice.properties}, or else null. */
+  public Path secureDir() {
+    Object folder = Json.field(ready, "secure_dir");
+    return folder == null ? null : Path.of((String) folder);
   }
 
   /** Returns the value for a client's {@code bootstrap.servers}. */
@@ -270,6 +290,31 @@ public final class Cluster implements AutoCloseable {
     requestFault("lose-answer", Map.of("api", api, "times", times), only);
   }
 
+  /** Undoes {@code fail}, {@code delay} and {@code loseAnswer}. Delayed requests go on at once. */
+  public void clearRequestFaults() {
+    fault("clear-requests", Map.of());
+  }
+
+  /** Returns how many requests the latest fault with this {@linkplain Only#named name}, or on this API, has hit. */
+  public int hits(String name) {
+    return id(Json.field(call("hits/" + escape(name), null, WAIT), "hits"));
+  }
+
+  /** Waits until that fault has hit at least count requests. A delay hits when it begins. */
+  public void waitForHits(String name, int count, Duration timeout) {
+    call("hits/" + escape(name) + "?at_least=" + count + "&timeout_ms=" + timeout.toMillis(), null, timeout);
+  }
+
+  /** Waits up to 30 seconds until that fault has hit at least count requests. */
+  public void waitForHits(String name, int count) {
+    waitForHits(name, count, WAIT);
+  }
+
+  /** Describes each fault on requests that has hit nothing, even if it has been cleared. */
+  public List<String> missedFaults() {
+    return Json.list(call("timeline", null, WAIT), "missed_faults").stream().map(String::valueOf).collect(toUnmodifiableList());
+  }
+
   /** Causes any fault, such as {@code fault("slow", Map.of("broker", 2, "delay_ms", 500))}, and returns the JSON answer. */
   public Map<?, ?> fault(String op, Map<String, ?> fields) {
     Map<String, Object> body = new HashMap<>(fields);
@@ -305,9 +350,10 @@ public final class Cluster implements AutoCloseable {
 
   private void requestFault(String op, Map<String, ?> fields, Only... only) {
     Map<String, Object> all = new HashMap<>(fields);
+    all.remove("times", UNTIL_CLEARED);
     for (Only limit : only) {
       if (all.put(limit.field, limit.value) != null) {
-        throw new IllegalArgumentException("Only." + limit.field + " is given twice; cause one fault for each " + limit.field);
+        throw new IllegalArgumentException("Only sets " + limit.field + " twice; cause one fault for each value");
       }
     }
     fault(op, all);
@@ -322,6 +368,10 @@ public final class Cluster implements AutoCloseable {
     return call("groups/" + escape(group) + "?" + conditions + "timeout_ms=" + timeout.toMillis(), null, timeout);
   }
 
+  private static HttpClient.Builder newClient() {
+    return HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).version(HttpClient.Version.HTTP_1_1);
+  }
+
   private static String escape(String name) {
     return URLEncoder.encode(name, UTF_8).replace("+", "%20");
   }
@@ -331,14 +381,15 @@ public final class Cluster implements AutoCloseable {
     if (closed) {
       throw new ClusterException("the cluster is closed"); // and another one may have its port
     }
-    HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://" + Json.field(ready, "admin") + "/fixture/" + route))
+    String scheme = secureDir() == null ? "http://" : "https://";
+    HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(scheme + Json.field(ready, "admin") + "/fixture/" + route))
         .timeout(wait.abs().plusMinutes(1));
     if (body != null) {
       request.header("Content-Type", "application/json").POST(HttpRequest.BodyPublishers.ofString(Json.write(body)));
     }
     HttpResponse<String> response;
     try {
-      response = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString(UTF_8));
+      response = http.send(request.build(), HttpResponse.BodyHandlers.ofString(UTF_8));
     } catch (IOException e) {
       throw new ClusterException("zkcontroller does not answer (" + e + "); " + process.state(), e);
     } catch (InterruptedException e) {

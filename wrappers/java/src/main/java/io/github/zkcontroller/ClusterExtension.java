@@ -100,7 +100,7 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
     Running running = store.get(Running.class, Running.class);
     // A store also returns what its parents hold.
     if (running == null || !running.owner.equals(owner.getUniqueId())) {
-      running = new Running(owner.getUniqueId(), Cluster.start(flags(wanted)));
+      running = new Running(owner.getUniqueId(), wanted.secure() ? Cluster.startSecure(flags(wanted)) : Cluster.start(flags(wanted)));
       store.put(Running.class, running);
     }
     return running.cluster;
@@ -131,6 +131,10 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
     StringBuilder text = new StringBuilder("Kafka cluster timeline of " + context.getDisplayName() + ":\n");
     try {
       running.cluster.timeline().forEach(event -> text.append("  ").append(event).append('\n'));
+      List<String> missed = running.cluster.missedFaults();
+      if (!missed.isEmpty()) {
+        text.append("Kafka faults that hit nothing:\n  ").append(String.join("\n  ", missed)).append('\n');
+      }
       String output = running.cluster.output();
       if (!output.isEmpty()) {
         text.append("Kafka cluster warnings:\n  ").append(output.replace("\n", "\n  ")).append('\n');

@@ -33,6 +33,9 @@ public @interface KafkaCluster {
   /** The Kafka release to emulate, if not the program's default. */
   String profile() default "";
 
+  /** Whether the cluster requires TLS, SASL and ACLs. The credentials are in {@link Cluster#secureDir}. */
+  boolean secure() default false;
+
   /** Whether all tests of the annotated class share one cluster. */
   boolean perClass() default false;
 }

@@ -1,8 +1,9 @@
 package io.github.zkcontroller;
 
+import java.util.List;
 import java.util.Objects;
 
-/** Limits a fault on client requests to one broker or one topic. */
+/** Aims or names a fault on client requests. A request must meet all limits, and its other parts are served. */
 public final class Only {
   final String field;
   final Object value;
@@ -22,7 +23,42 @@ public final class Only {
     return new Only("topic", Objects.requireNonNull(name, "topic"));
   }
 
-  /** Lets {@link #topic} name a topic that does not exist yet. */
+  /** Only requests about this partition, such as {@code orders-0}. It replaces {@link #topic}. */
+  public static Only partition(String name) {
+    return new Only("partitions", List.of(Objects.requireNonNull(name, "partition")));
+  }
+
+  /** Only requests that name this group. */
+  public static Only group(String id) {
+    return new Only("group", Objects.requireNonNull(id, "group"));
+  }
+
+  /** Only requests that name this transactional id. */
+  public static Only transactionalId(String id) {
+    return new Only("transactional_id", Objects.requireNonNull(id, "transactional id"));
+  }
+
+  /** Only requests with this {@code client.id}. */
+  public static Only clientId(String id) {
+    return new Only("client_id", Objects.requireNonNull(id, "client id"));
+  }
+
+  /** Only after that many matching requests have passed. */
+  public static Only skip(int requests) {
+    return new Only("skip", requests);
+  }
+
+  /** Tells the fault from others on its API in {@link Cluster#hits}. */
+  public static Only named(String name) {
+    return new Only("name", Objects.requireNonNull(name, "name"));
+  }
+
+  /** Lets an idempotent producer's later batches pass the one that has failed. */
+  public static Only overtake() {
+    return new Only("overtake", true);
+  }
+
+  /** Lets {@link #topic} or {@link #partition} name a topic that does not exist yet. */
   public static Only evenIfTopicIsNew() {
     return new Only("new_topic", true);
   }

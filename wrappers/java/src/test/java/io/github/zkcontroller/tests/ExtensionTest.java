@@ -238,6 +238,7 @@ class ExtensionTest {
   static class Failing {
     @Test
     void afterKill(Cluster kafka) {
+      kafka.loseAnswer("EndTxn");
       kafka.kill(kafka.leader("orders", 0));
       kafka.waitForLeaderOtherThan("orders", 0, 2);
       kafka.waitForIsr("orders", 0, List.of(1, 3));
@@ -268,7 +269,8 @@ class ExtensionTest {
   void failurePrintsTheTimeline() {
     String output = run(0, 3, Failing.class);
     for (String part : List.of("timeline of afterKill(Cluster):", " killed\n", "orders-0: leader ", "left the cluster",
-        "warnings:", "controlled shutdown failed", "still reported", "not available: the cluster is closed", "timeline of dynamic:")) {
+        "warnings:", "controlled shutdown failed", "still reported", "not available: the cluster is closed", "timeline of dynamic:",
+        "hit nothing:\n  all brokers: the next EndTxn request")) {
       assertContains(output, part);
     }
     assertFalse(output.contains("skipped"), output);

@@ -1,0 +1,90 @@
+package io.github.zkcontroller.tests;
+
+import static io.github.zkcontroller.tests.ClusterTest.PATIENCE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.github.zkcontroller.Cluster;
+import io.github.zkcontroller.ClusterException;
+import io.github.zkcontroller.KafkaCluster;
+import io.github.zkcontroller.Only;
+import java.io.Reader;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Test;
+
+/** Faults that are aimed, their hits, and a secured cluster. */
+@KafkaCluster(topics = "orders:2:1", brokers = 1)
+class AimTest {
+  private static KafkaProducer<String, String> producer(Cluster kafka, Map<?, ?> settings) {
+    Properties all = new Properties();
+    all.putAll(settings);
+    all.put("bootstrap.servers", kafka.bootstrapServers());
+    return new KafkaProducer<>(all, new StringSerializer(), new StringSerializer());
+  }
+
+  private static Future<RecordMetadata> send(KafkaProducer<String, String> producer, int partition) {
+    return producer.send(new ProducerRecord<>("orders", partition, null, "v"));
+  }
+
+  @Test
+  void onePartitionOfARequestFails(Cluster kafka) throws Exception {
+    kafka.fail("Produce", "INVALID_RECORD", Only.partition("orders-1"), Only.clientId("app"), Only.skip(1), Only.named("second"));
+    try (var producer = producer(kafka, Map.of("client.id", "app", "linger.ms", 60_000))) {
+      send(producer, 1);
+      producer.flush();
+      assertEquals(0, kafka.hits("second"));
+      assertTrue(kafka.missedFaults().get(0).contains("orders-1"));
+      var sent = List.of(send(producer, 0), send(producer, 1));
+      producer.flush();
+      assertEquals(0, sent.get(0).get().offset());
+      assertThrows(ExecutionException.class, sent.get(1)::get);
+    }
+    assertEquals(1, kafka.hits("Produce"));
+    assertEquals(List.of(), kafka.missedFaults());
+  }
+
+  @Test
+  void faultWithoutEnd(Cluster kafka) throws Exception {
+    kafka.fail("Produce", "NOT_ENOUGH_REPLICAS", Cluster.UNTIL_CLEARED, Only.transactionalId("checkout"), Only.overtake());
+    assertEquals(true, kafka.faults().get(0).get("overtake"));
+    assertThrows(ClusterException.class, () -> kafka.waitForHits("Produce", 1, Duration.ofMillis(1)));
+    try (var producer = producer(kafka, Map.of("transactional.id", "checkout", "retry.backoff.ms", 10))) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      Future<RecordMetadata> sent = send(producer, 0);
+      kafka.waitForHits("Produce", 3, PATIENCE);
+      assertFalse(sent.isDone());
+      kafka.clearRequestFaults();
+      producer.commitTransaction();
+    }
+    kafka.loseAnswer("Heartbeat", Only.group("billing"));
+    assertEquals("billing", kafka.faults().get(0).get("group"));
+    assertNull(kafka.secureDir());
+  }
+
+  @Test
+  @KafkaCluster(topics = "orders:1:3", secure = true)
+  void secured(Cluster kafka) throws Exception {
+    Properties alice = new Properties();
+    try (Reader file = Files.newBufferedReader(kafka.secureDir().resolve("alice.properties"))) {
+      alice.load(file);
+    }
+    kafka.kill(kafka.leader("orders", 0));
+    try (var producer = producer(kafka, alice)) {
+      assertEquals(0, send(producer, 0).get().offset());
+    }
+  }
+}
