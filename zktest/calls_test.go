@@ -156,6 +156,19 @@ func (c *caller) call(name string, args []string) (any, error) {
 		return nil, k.FailRequests(zktest.Requests{API: args[0], Topic: args[2]}, args[1])
 	case "lose-answer":
 		return nil, k.LoseAnswers(zktest.Requests{API: args[0]})
+	case "aim":
+		return nil, k.FailRequests(zktest.Requests{API: args[0], Partition: args[2], Group: args[3], TransactionalID: args[4], ClientID: args[5],
+			Skip: c.number(args[6]), Name: args[7]}, args[1])
+	case "hits":
+		return k.Hits(args[0])
+	case "wait-hits":
+		return nil, k.AwaitHits(ctx, args[0], c.number(args[1]))
+	case "last-missed":
+		missed := k.MissedFaults()
+		return missed[len(missed)-1], nil
+	case "clear-requests":
+		k.ClearRequestFaults()
+		return nil, nil
 	case "last-fault":
 		lines := slicesx.Filter(k.Timeline(), func(line string) bool { return strings.Contains(line, "  all brokers: ") })
 		_, message, _ := strings.Cut(lines[len(lines)-1], "  ")

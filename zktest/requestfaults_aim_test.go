@@ -168,7 +168,7 @@ func TestFailedTestNamesTheFaultsThatHitNothing(t *testing.T) {
 	check(t, c.FailRequests(zktest.Requests{API: "Heartbeat", Group: "typo", Times: 1}, "NOT_COORDINATOR"))
 	c.ClearRequestFaults()
 	check(t, c.DelayRequests(zktest.Requests{API: "Produce", Times: 1}, time.Millisecond))
-	check(t, c.LoseAnswers(zktest.Requests{API: "Produce", Partition: "one-0", Skip: 2}))
+	check(t, c.LoseAnswers(zktest.Requests{API: "Produce", Partition: "one-0", Skip: 2, Times: 1}))
 	check(t, produceOne(t.Context(), c.Client(t, "")))
 	inner.failure = "as planned"
 	for _, cleanup := range slices.Backward(inner.cleanups) {
@@ -176,7 +176,7 @@ func TestFailedTestNamesTheFaultsThatHitNothing(t *testing.T) {
 	}
 	const want = `Kafka faults that hit nothing:
 all brokers: the next Heartbeat request of group "typo" fails with NOT_COORDINATOR
-all brokers: after 2 skipped, Produce requests for one-0 are carried out, but not answered (it has skipped 1)
+all brokers: after 2 skipped, the next Produce request for one-0 is carried out, but not answered (it has skipped 1)
 `
 	if !strings.HasSuffix(inner.log, want) {
 		t.Errorf("the log is\n%s\nand should end with\n%s", inner.log, want)

@@ -39,6 +39,13 @@ def call(k: Cluster, name: str, a: list[str]) -> object:
         "fail": lambda: k.fail(a[0], a[1]),
         "fail-topic": lambda: k.fail(a[0], a[1], topic=a[2]),
         "lose-answer": lambda: k.lose_answer(a[0]),
+        "aim": lambda: k.fail(
+            a[0], a[1], partition=a[2], group=a[3], transactional_id=a[4], client_id=a[5], skip=int(a[6]), name=a[7]
+        ),
+        "hits": lambda: k.hits(a[0]),
+        "wait-hits": lambda: k.wait_for_hits(a[0], int(a[1]), timeout=limit),
+        "last-missed": lambda: k.missed_faults()[-1],
+        "clear-requests": k.clear_request_faults,
         "last-fault": lambda: [e.message for e in k.timeline() if e.message.startswith("all brokers: ")][-1],
         "create-topic": lambda: k.create_topic(a[0], int(a[1]), int(a[2]), pairs(a[3:])),
         "delete-topic": lambda: k.delete_topic(a[0]),

@@ -70,6 +70,8 @@ class CallsTest {
       case "faults": return kafka.faults().stream().map(f -> f.get("op") + ":" + ((Number) f.get("broker")).intValue()).collect(joining(" "));
       case "last-fault":
         return kafka.timeline().stream().filter(line -> line.contains("  all brokers: ")).reduce((x, y) -> y).orElseThrow().split("  ", 2)[1];
+      case "hits": return kafka.hits(a[0]);
+      case "last-missed": return kafka.missedFaults().stream().reduce((x, y) -> y).orElseThrow();
       case "add-broker": return a.length > 0 ? kafka.addBroker(a[0]) : kafka.addBroker();
       case "change-address": return kafka.changeAddress(parseInt(a[0]));
       case "new":
@@ -91,6 +93,12 @@ class CallsTest {
       case "fail": kafka.fail(a[0], a[1]); break;
       case "fail-topic": kafka.fail(a[0], a[1], Only.topic(a[2])); break;
       case "lose-answer": kafka.loseAnswer(a[0]); break;
+      case "aim":
+        kafka.fail(a[0], a[1], Only.partition(a[2]), Only.group(a[3]), Only.transactionalId(a[4]), Only.clientId(a[5]), Only.skip(parseInt(a[6])),
+            Only.named(a[7]));
+        break;
+      case "wait-hits": kafka.waitForHits(a[0], parseInt(a[1]), limit); break;
+      case "clear-requests": kafka.clearRequestFaults(); break;
       case "create-topic": kafka.createTopic(a[0], parseInt(a[1]), parseInt(a[2]), pairs(a)); break;
       case "delete-topic": kafka.deleteTopic(a[0]); break;
       case "move-leader": kafka.moveLeader(a[0], parseInt(a[1]), parseInt(a[2])); break;
