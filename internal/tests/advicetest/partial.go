@@ -107,7 +107,7 @@ var (
 	readsOnly     = regexp.MustCompile(`^zkcontroller (doctor|rehearse|timeline|reassign generate|zk (acl|get|ls))\b[^|]*$`)
 	destroys      = regexp.MustCompile(`(?i)\b(are lost|lose|delete|discard\w*|drop|empty|remove|lower|roll back|move the directory|start a new one|format)\b`)
 	withheld      = regexp.MustCompile(`\((no commands|not through ZooKeeper)`)
-	addedWarnings = regexp.MustCompile(`(?s)^FIRST (check|copy) .*?; then |; (BEFORE the election|Kafka's controller should be idle|leave the election|(ALL RECORDS|the records) of \S+-\d).*`)
+	addedWarnings = regexp.MustCompile(`(?s)^FIRST (check|copy|repair every) .*?; then |; (BEFORE the election|Kafka's controller should be idle|leave the election|(ALL RECORDS|the records) of \S+-\d).*`)
 	// Neither the way to a broker nor the name of a plan's directory changes what a command does.
 	incidental = regexp.MustCompile(` --bootstrap-server \S+|(plan-\S+)-[[:xdigit:]]+\b`)
 )

@@ -65,6 +65,30 @@ func TestFoundCombinations(t *testing.T) {
 			},
 		},
 		{
+			name: "a failed replica looks like one that the guard withholds",
+			how:  circumstances{version: kafka.V3_9IV0, probe: true},
+			parts: []part{
+				{"the disk of the last in-sync replica fails", ids{11, 14, 13, 12}},
+				{"D-006 a new topic gets no leader", ids{12, 14, 11, 13}},
+			},
+		},
+		{
+			name: "the only copy is on a broker that an edit has dropped",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 1, choice: 1, probe: true},
+			parts: []part{
+				{"only a new replica is in sync, and dies", ids{11, 12, 13, 14}},
+				{"D-042 a replica is listed twice", ids{12, 11, 13, 14}},
+			},
+		},
+		{
+			name: "a leader has had an ISR change refused for the wrong topic id",
+			how:  circumstances{version: kafka.V3_9IV0, choice: 1, probe: true},
+			parts: []part{
+				{"a new controller has spread that id", ids{13, 12, 14, 11}},
+				{"D-013 a new replica dies", ids{14, 13, 12, 11}},
+			},
+		},
+		{
 			name: "a broker restarts while the cluster id is missing",
 			how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, choice: 1, probe: true},
 			parts: []part{

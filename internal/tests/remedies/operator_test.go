@@ -89,6 +89,9 @@ func (c *trial) typeIn(line, dir string) int {
 		c.address = words[slices.Index(words, "--zookeeper")+1]
 	}
 	stdout, stderr, code := c.call(stdin, words...)
+	if words[0] == "doctor" && code == report.Findings.Code() {
+		return 0
+	}
 	c.refusedLongest = strings.Contains(stdout+stderr, "cannot be put first")
 	if code != 0 {
 		c.tell("%.2000s%.2000sexit code %d", stdout, stderr, code)

@@ -205,7 +205,7 @@ func combination(rng *rand.Rand) (circumstances, []role) {
 	if rng.Intn(4) == 0 {
 		how.version = oldRelease
 	}
-	pool := slicesx.Filter(troubles, func(t trouble) bool { return !t.alone })
+	pool := slicesx.Filter(troubles, func(t trouble) bool { return t.alone == "" })
 	var roles []role
 	for i, n := range rng.Perm(len(pool))[:2+rng.Intn(2)] {
 		cast := slicesx.Map(rng.Perm(len(brokerIDs)), func(i int) kafka.BrokerID { return brokerIDs[i] })

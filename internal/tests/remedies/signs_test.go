@@ -19,8 +19,7 @@ func init() {
 	troubles = append(troubles,
 		trouble{name: "a reassignment is undone in the replica list alone", findings: "reassignment-inconsistent", cause: func(s scene) { s.undoByHand("x", "b") }},
 		trouble{name: "that leaves the target empty", findings: "reassignment-inconsistent", cause: func(s scene) { s.undoByHand("x", "ab") }},
-		trouble{name: "the cluster id is replaced", findings: "cluster-id-changed", probe: true, cause: scene.replaceClusterID,
-			alone: true}, // most others restart a broker, which would exit
+		trouble{name: "the cluster id is replaced", findings: "cluster-id-changed", probe: true, last: true, cause: scene.replaceClusterID},
 		trouble{name: "the producer ids are deleted", findings: "producer-ids-lost", probe: true, cause: func(s scene) { s.remove(zkpaths.ProducerIDBlock) }},
 	)
 }

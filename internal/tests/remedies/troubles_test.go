@@ -9,7 +9,6 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -25,7 +24,7 @@ type trouble struct {
 	hung     bool   // it lasts only while the controller does nothing
 	last     bool   // any broker that another trouble starts would turn it into a different one
 	probe    bool   // only the brokers can tell doctor
-	alone    bool   // it is not combined with others
+	alone    string // why it cannot be staged with others
 	cause    func(scene)
 }
 
@@ -63,9 +62,43 @@ func (s scene) create(topic, replicas string) {
 	s.do("topics", "create", "--topic", topic, "--replica-assignment", strings.Join(assignment, ","))
 }
 
+func (s scene) createOffsets(replicas string) {
+	if !s.zk.Exists(zkpaths.TopicPath(kafka.OffsetsTopic)) {
+		s.putTopic(kafka.OffsetsTopic, replicas)
+	}
+}
+
+// putTopic creates a topic without a controller, and on brokers that may be down.
+func (s scene) putTopic(topic, replicas string) {
+	var partitions []string
+	for n, letters := range strings.Split(replicas, ",") {
+		partitions = append(partitions, fmt.Sprintf(`"%d":[%s]`, n, s.list(letters, ",")))
+	}
+	s.put(zkpaths.TopicConfigPath(topic), string(zkpaths.EncodeConfig(nil)))
+	s.put(zkpaths.TopicPath(topic), `{"partitions":{`+strings.Join(partitions, ",")+`}}`)
+	s.settle()
+}
+
+// editRegistration does nothing to a broker that is down.
+func (s scene) editRegistration(pattern, with string) {
+	if id := s.id('d'); s.up(id) {
+		s.replace(zkpaths.BrokerPath(id), pattern, with)
+	}
+}
+
 func (s scene) first() kafka.TopicPartition { return kafka.TopicPartition{Topic: s.topic} }
 func (s scene) path() string                { return zkpaths.TopicPath(s.topic) }
 func (s scene) statePath() string           { return zkpaths.PartitionStatePath(s.first()) }
+
+// start leaves out a broker whose machine runs under another id.
+func (s scene) start(brokers ...kafka.BrokerID) {
+	s.trial.start(slicesx.Filter(brokers, func(id kafka.BrokerID) bool { return s.successor(id) == 0 })...)
+}
+
+func (s scene) restart(id kafka.BrokerID) {
+	s.kill(id)
+	s.start(id)
+}
 
 // down kills brokers one by one, with writes after each.
 func (s scene) down(letters string) {
@@ -186,11 +219,13 @@ func (s scene) giveRacks(racks string) {
 	}
 }
 
+const needsItsLeaders = `once a broker of the topic stops or the controller changes, as in most other troubles, only "recover topic" can restore it`
+
 var troubles = []trouble{
 	// The address.
-	{name: "the chroot does not exist", findings: "chroot-missing", facts: "you mean /", alone: true, cause: func(s scene) { s.address += "/kafka" }},
-	{name: "the chroot has no cluster", findings: "no-kafka-here", facts: "you mean /", alone: true, cause: func(s scene) { s.put("/other", ""); s.address += "/other" }},
-	{name: "a chroot comes too early", findings: "chroot-not-at-end", alone: true, cause: func(s scene) { s.address += "/," + zooKeeperAddress }},
+	{name: "the chroot does not exist", findings: "chroot-missing", facts: "you mean /", cause: func(s scene) { s.address = zooKeeperAddress + "/kafka" }},
+	{name: "the chroot has no cluster", findings: "no-kafka-here", facts: "you mean /", cause: func(s scene) { s.put("/other", ""); s.address = zooKeeperAddress + "/other" }},
+	{name: "a chroot comes too early", findings: "chroot-not-at-end", cause: func(s scene) { s.address = zooKeeperAddress + "/," + zooKeeperAddress }},
 
 	// Brokers that are down.
 	{name: "D-002 a broker is down", findings: "broker-down", cause: func(s scene) { s.down("c") }},
@@ -214,11 +249,8 @@ var troubles = []trouble{
 	}},
 	{name: "D-008 a replica never ran", findings: "unknown-broker", cause: func(s scene) { s.put(s.path()+"-new", `{"partitions":{"0":[`+s.list("ax", ",")+`]}}`) }},
 	{name: "D-039 too few replicas for writes", findings: "broker-down", replicas: "abc", cause: func(s scene) { s.configure("min.insync.replicas", "3"); s.down("c") }},
-	{name: "D-009 a leader is cut off", findings: "isolated-broker", facts: "you consider a restart", alone: true, cause: func(s scene) {
-		for _, peer := range s.ids("bcd") {
-			_, err := s.hosts[s.id('a')].process.Fault(s.t.Context(), brokers.FaultRequest{Broker: s.id('a'), Op: "cut", Peer: &peer})
-			s.must(err)
-		}
+	{name: "D-009 a leader is cut off", findings: "isolated-broker", facts: "you consider a restart", cause: func(s scene) {
+		s.cut(s.id('a'), s.ids("bcd")...)
 		s.produceAll()
 		time.Sleep(time.Minute)
 	}},
@@ -278,18 +310,19 @@ var troubles = []trouble{
 			}
 		})
 	}},
-	{name: "a state may not be written", findings: "no-auth", alone: true, cause: func(s scene) { s.setACL(s.statePath(), zk.PermRead|zk.PermAdmin); s.down("a") }},
+	{name: "a state may not be written", findings: "no-auth", alone: "it shows only while an election is due, and most other troubles take that away with a broker",
+		cause: func(s scene) { s.setACL(s.statePath(), zk.PermRead|zk.PermAdmin); s.down("a") }},
 	{name: "D-032 the epoch is behind", findings: "controller-epoch-behind", cause: func(s scene) {
 		s.editState(func(l *kafka.Leadership) { l.ControllerEpoch, l.LeaderEpoch = 20, l.LeaderEpoch+1 })
 	}},
 	{name: "D-033 the epoch is missing", findings: "controller-epoch-missing", hung: true, cause: func(s scene) { s.remove(zkpaths.ControllerEpoch) }},
-	{name: "the epoch is no number", findings: "wrong-type", hung: true, alone: true, cause: func(s scene) { s.put(zkpaths.ControllerEpoch, "x") }},
+	{name: "the epoch is no number", findings: "wrong-type", hung: true, cause: func(s scene) { s.put(zkpaths.ControllerEpoch, "x") }},
 	{name: "the controller's node is no JSON", findings: "invalid-json", hung: true, cause: func(s scene) { s.put(zkpaths.Controller, "{") }},
-	{name: "D-034 a migration was rolled back", findings: "kraft-controller", facts: "it was rolled back", alone: true, cause: func(s scene) {
+	{name: "D-034 a migration was rolled back", findings: "kraft-controller", facts: "it was rolled back", alone: "under KRaft, doctor has no commands for the repairs that its election needs", cause: func(s scene) {
 		s.usurp(0, zkpaths.ControllerNode{Broker: 500, KRaftEpoch: 4})
 		s.put(zkpaths.Migration, string(zkpaths.EncodeMigration(zkpaths.MigrationState{})))
 	}},
-	{name: "a rollback left a node", findings: "migration-left-over", facts: "it was rolled back", alone: true, cause: func(s scene) {
+	{name: "a rollback left a node", findings: "migration-left-over", facts: "it was rolled back", cause: func(s scene) {
 		s.put(zkpaths.Migration, string(zkpaths.EncodeMigration(zkpaths.MigrationState{})))
 	}},
 	{name: "D-047 an election request remains", findings: "election-left-over", hung: true, cause: func(s scene) {
@@ -302,34 +335,34 @@ var troubles = []trouble{
 			s.put(path, data)
 		}
 	}},
-	{name: "D-056 the controller's process is dead", findings: "stale-controller", facts: "it outlasts the session timeout", alone: true, cause: func(s scene) {
+	{name: "D-056 the controller's process is dead", findings: "stale-controller", facts: "it outlasts the session timeout", cause: func(s scene) {
 		s.down("d")
 		s.usurp(zk.FlagEphemeral, zkpaths.ControllerNode{Version: 1, Broker: s.id('d')})
 		s.start(s.id('d'))
 	}},
 	{name: "D-057 the cluster id is missing", findings: "cluster-id-missing", last: true, cause: func(s scene) { s.remove(zkpaths.ClusterID) }},
 	{name: "the snapshot has the cluster id", findings: "cluster-id-missing", last: true, cause: func(s scene) { s.backup(); s.remove(zkpaths.ClusterID) }},
-	{name: "notifications pile up", findings: "too-many-children", hung: true, alone: true, cause: func(s scene) {
+	{name: "notifications pile up", findings: "too-many-children", hung: true, cause: func(s scene) {
 		create := &zk.CreateRequest{Path: zkpaths.ISRNotifications + "/isr_change_", Data: []byte(`{"version":1,"partitions":[]}`), Acl: openACL, Flags: zk.FlagSequence}
 		_, err := s.conn.Multi(slices.Repeat([]any{create}, 1001)...)
 		s.must(err)
 	}},
 
 	// Placement.
-	{name: "D-011 a broker has no replicas", findings: "broker-without-replicas", alone: true, cause: func(scene) {}},
+	{name: "D-011 a broker has no replicas", findings: "broker-without-replicas", cause: func(scene) {}},
 	{name: "D-040 writes need more replicas than there are", findings: "min-isr-unreachable", facts: "the setting is right|the number of replicas is right",
 		cause: func(s scene) { s.configure("min.insync.replicas", "3") }},
 	{name: "D-041 one partition has fewer replicas", findings: "mixed-replication-factor", cause: func(s scene) { s.ask("a", "") }},
 	{name: "one partition has more replicas", findings: "mixed-replication-factor", replicas: "ab,bc,ca", facts: "the longest replica lists are right|fewer replicas are enough",
 		cause: func(s scene) { s.ask("abc", "") }},
 	{name: "D-048 leaders have not returned", findings: "leaders-unbalanced", cause: func(s scene) { s.restart(s.id('a')) }},
-	{name: "D-061 replicas share a rack", findings: "one-rack", alone: true, cause: func(s scene) { s.giveRacks("abab") }},
-	{name: "replicas are uneven over the racks", findings: "uneven-racks", replicas: "abc", alone: true, cause: func(s scene) { s.giveRacks("aabc") }},
-	{name: "the offsets have one replica", findings: "internal-topic-replicas", alone: true, cause: func(s scene) {
-		s.create(kafka.OffsetsTopic, "a,b")
+	{name: "D-061 replicas share a rack", findings: "one-rack", cause: func(s scene) { s.giveRacks("abab") }},
+	{name: "replicas are uneven over the racks", findings: "uneven-racks", replicas: "abc", cause: func(s scene) { s.giveRacks("aabc") }},
+	{name: "the offsets have one replica", findings: "internal-topic-replicas", cause: func(s scene) {
+		s.createOffsets("a,b")
 	}},
-	{name: "the offsets are not compacted", findings: "internal-not-compacted", alone: true, cause: func(s scene) {
-		s.create(kafka.OffsetsTopic, "abc")
+	{name: "the offsets are not compacted", findings: "internal-not-compacted", cause: func(s scene) {
+		s.createOffsets("abc")
 		s.put(zkpaths.TopicConfigPath(kafka.OffsetsTopic), string(zkpaths.EncodeConfig(map[string]string{"cleanup.policy": "delete"})))
 	}},
 	{name: "D-062 a topic has one replica", findings: "single-replica", replicas: "b", cause: func(scene) {}},
@@ -338,10 +371,10 @@ var troubles = []trouble{
 	{name: "D-020 a configuration has no topic", findings: "config-without-topic", cause: func(s scene) { s.put("/config/topics/it's gone", "{}") }},
 	{name: "a configuration is no JSON", findings: "invalid-json", facts: "its settings are not needed", cause: func(s scene) { s.put(zkpaths.TopicConfigPath(s.topic), "a=b") }},
 	{name: "a setting keeps brokers from starting", findings: "fatal-setting", cause: func(s scene) { s.configure("retention.ms", "7d") }},
-	{name: "a topic's znodes were deleted", findings: "topic-vanished", probe: true, alone: true, cause: func(s scene) { s.remove(s.path()) }},
-	{name: "the snapshot has a topic whose znodes were deleted", findings: "topic-vanished", facts: "no log directory has failed|no partition was added", alone: true,
+	{name: "a topic's znodes were deleted", findings: "topic-vanished", probe: true, alone: needsItsLeaders, cause: func(s scene) { s.remove(s.path()) }},
+	{name: "the snapshot has a topic whose znodes were deleted", findings: "topic-vanished", facts: "no log directory has failed|no partition was added", alone: needsItsLeaders,
 		cause: func(s scene) { s.backup(); s.remove(s.path()) }},
-	{name: "a replica was added by hand", findings: "replicas-edited", facts: "the new list is right|it is not", alone: true, cause: func(s scene) { s.backup(); s.assign("abd") }},
+	{name: "a replica was added by hand", findings: "replicas-edited", facts: "the new list is right|it is not", cause: func(s scene) { s.backup(); s.assign("abd") }},
 	{name: "the same without a snapshot", findings: "under-replicated", cause: func(s scene) { s.assign("abd") }},
 	{name: "D-021 a partition is missing", findings: "partition-gap", replicas: "ab,cd,ba", hung: true, cause: func(s scene) {
 		s.editTopic(func(t *zkpaths.Topic) {
@@ -355,12 +388,12 @@ var troubles = []trouble{
 	{name: "an empty node is no topic", findings: "topic-without-data", cause: func(s scene) { s.put(s.path()+"-void", "") }},
 	{name: "D-024 a topic's node is no JSON", findings: "invalid-json", hung: true, cause: func(s scene) { s.backup(); s.put(s.path(), "{") }},
 	{name: "D-025 a state lacks a field", findings: "missing-field", hung: true, cause: func(s scene) { s.replace(s.statePath(), "isr", "x") }},
-	{name: "a registration has an unknown version", findings: "unsupported-version", alone: true, cause: func(s scene) {
-		s.replace(zkpaths.BrokerPath(s.id('d')), `"version":\d+`, `"version":0`)
+	{name: "a registration has an unknown version", findings: "unsupported-version", cause: func(s scene) {
+		s.editRegistration(`"version":\d+`, `"version":0`)
 	}},
 	{name: "D-027 a broker id is no number", findings: "invalid-broker-id", cause: func(s scene) { s.put("/brokers/ids/x1", "") }},
-	{name: "a listener has no protocol", findings: "listener-without-protocol", alone: true, cause: func(s scene) {
-		s.replace(zkpaths.BrokerPath(s.id('d')), `PLAINTEXT://`, "OTHER://")
+	{name: "a listener has no protocol", findings: "listener-without-protocol", cause: func(s scene) {
+		s.editRegistration(`PLAINTEXT://`, "OTHER://")
 	}},
 	{name: "D-030 a replica list lacks an in-sync replica", findings: "isr-outside-assignment", hung: true, cause: func(s scene) { s.assign("ad") }},
 	{name: "a replica list lacks all in-sync replicas", findings: "isr-outside-assignment", hung: true, cause: func(s scene) { s.assign("cd") }},
@@ -371,13 +404,13 @@ var troubles = []trouble{
 		s.down("b")
 		s.editState(func(l *kafka.Leadership) { l.ISR = s.ids("b") })
 	}},
-	{name: "D-038 a name is illegal", findings: "illegal-topic-name", facts: "you have copied what you need", alone: true, cause: func(s scene) {
+	{name: "D-038 a name is illegal", findings: "illegal-topic-name", facts: "you have copied what you need", cause: func(s scene) {
 		s.put(s.path()+" new", `{"partitions":{"0":[`+s.list("ab", ",")+`]}}`)
 		s.deleted = append(s.deleted, s.topic+" new")
 	}},
 	{name: "D-042 a replica is listed twice", findings: "duplicate-replica", hung: true, cause: func(s scene) { s.assign("aa") }},
 	{name: "D-043 a replica list is empty", findings: "empty-replicas", hung: true, cause: func(s scene) { s.assign("") }},
-	{name: "D-044 a leader is recovering", findings: "leader-recovering", alone: true, cause: func(s scene) {
+	{name: "D-044 a leader is recovering", findings: "leader-recovering", cause: func(s scene) {
 		s.editState(func(l *kafka.Leadership) { l.Recovery = kafka.Recovering })
 	}},
 	{name: "D-045 a state has no partition", findings: "state-without-partition", cause: func(s scene) {
@@ -385,32 +418,31 @@ var troubles = []trouble{
 		s.put(s.path()+"/partitions/7/state", s.zk.Data(s.statePath()))
 	}},
 	{name: "D-058 a topic has lost its id", findings: "topic-id-lost", hung: true, cause: func(s scene) { s.backup(); s.replace(s.path(), `,"topic_id":"[^"]*"`, "") }},
-	{name: "the brokers have the id that a topic has lost", findings: "topic-id-lost", probe: true, hung: true, alone: true, cause: func(s scene) { s.loseID() }},
-	{name: "a topic's znode has another id", findings: "topic-id-changed", facts: "the topic was never deleted", probe: true, alone: true, cause: func(s scene) { s.changeID() }},
-	{name: "a new controller has spread that id", findings: "topic-id-changed", facts: "the topic was never deleted", probe: true, alone: true, cause: func(s scene) {
+	{name: "the brokers have the id that a topic has lost", findings: "topic-id-lost", probe: true, hung: true, cause: func(s scene) { s.loseID() }},
+	{name: "a topic's znode has another id", findings: "topic-id-changed", facts: "the topic was never deleted", probe: true, cause: func(s scene) { s.changeID() }},
+	{name: "a new controller has spread that id", findings: "topic-id-changed", facts: "the topic was never deleted", probe: true, cause: func(s scene) {
 		s.backup()
 		s.changeID()
 		s.remove(zkpaths.Controller)
 	}},
-	{name: "a broker has restarted with that id", findings: "topic-id-changed", facts: "the topic was never deleted", probe: true, alone: true, cause: func(s scene) {
+	{name: "a broker has restarted with that id", findings: "topic-id-changed", facts: "the topic was never deleted", probe: true, cause: func(s scene) {
 		s.backup()
 		s.changeID()
 		s.remove(zkpaths.Controller)
 		s.settle()
 		s.restart(s.id('b'))
 	}},
-	{name: "no broker hears the controller", findings: "controller-not-heard", probe: true, hung: true, alone: true, cause: func(scene) {}},
-	{name: "a broker no longer hears the controller", findings: "broker-out-of-date", replicas: "db", facts: "the controller logs failed", probe: true, alone: true,
-		cause: func(s scene) { s.deafen('d'); s.create("new", "bc") }},
+	{name: "no broker hears the controller", findings: "controller-not-heard", probe: true, hung: true, cause: func(scene) {}},
+	{name: "a broker no longer hears the controller", findings: "broker-out-of-date", replicas: "db", facts: "the controller logs failed", probe: true,
+		cause: func(s scene) { s.deafen('d'); s.putTopic("new", "bc") }},
 	{name: "D-059 a topic's node was copied", findings: "duplicate-topic-id", facts: "-copy is a copy", hung: true, cause: func(s scene) {
 		s.put(s.path()+"-copy", s.zk.Data(s.path()))
 		s.deleted = append(s.deleted, s.topic+"-copy")
 	}},
 	{name: "D-072 a number is quoted", findings: "wrong-type", hung: true, cause: func(s scene) { s.replace(s.statePath(), `"leader":(\d+)`, `"leader":"$1"`) }},
-	{name: "a payload is too long for an argument", findings: "wrong-type", alone: true, cause: func(s scene) {
+	{name: "a payload is too long for an argument", findings: "wrong-type", cause: func(s scene) {
 		s.replace(s.statePath(), `"leader":(\d+)`, `"note":"`+strings.Repeat("x", 140_000)+`","leader":"$1"`)
 	}},
-	// Combinations have these already, since half of them probe.
-	{name: "brokers tell that the first live replica has the longest log", findings: "offline-partition", replicas: "abd", probe: true, alone: true, cause: func(s scene) { s.strand("ba", "d") }},
-	{name: "brokers tell that it has the shortest log of one partition", findings: "offline-partition", replicas: "abd,bad", probe: true, alone: true, cause: func(s scene) { s.strand("ab", "d") }},
+	{name: "brokers tell that the first live replica has the longest log", findings: "offline-partition", replicas: "abd", probe: true, cause: func(s scene) { s.strand("ba", "d") }},
+	{name: "brokers tell that it has the shortest log of one partition", findings: "offline-partition", replicas: "abd,bad", probe: true, cause: func(s scene) { s.strand("ab", "d") }},
 }

@@ -16,12 +16,26 @@ import (
 
 func (s scene) loseID() { s.replace(s.path(), `,"topic_id":"[^"]*"`, "") }
 
-func (s scene) changeID() { s.editTopic(func(t *zkpaths.Topic) { t.ID = kafka.TopicID{7, 7, 7} }) }
+func (s scene) changeID() {
+	s.editTopic(func(t *zkpaths.Topic) {
+		if !t.ID.IsZero() {
+			t.ID = kafka.TopicID{7, 7, s.topic[1]}
+		}
+	})
+}
 
 // deafen cuts a broker off from the controller, which is on the first broker.
-func (s scene) deafen(letter rune) {
-	_, err := s.hosts[s.id(letter)].process.Fault(s.t.Context(), brokers.FaultRequest{Broker: s.id(letter), Op: "cut", Peer: &brokerIDs[0]})
-	s.must(err)
+func (s scene) deafen(letter rune) { s.cut(s.id(letter), brokerIDs[0]) }
+
+// cut breaks the links between a broker and others, until it restarts.
+func (c *trial) cut(id kafka.BrokerID, peers ...kafka.BrokerID) {
+	for _, peer := range peers {
+		if c.up(id) && peer != id {
+			c.tell("broker %d is cut off from %d", id, peer)
+			_, err := c.hosts[id].process.Fault(c.t.Context(), brokers.FaultRequest{Broker: id, Op: "cut", Peer: &peer})
+			c.must(err)
+		}
+	}
 }
 
 // says runs a command, and checks its exit code and what it prints, without line breaks.

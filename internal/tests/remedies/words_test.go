@@ -75,7 +75,7 @@ var conditions = []phrase[func(*trial, alternative) bool]{
 	{`^no broker has$`, func(c *trial, a alternative) bool { return !c.hasFolders(a) }},
 	{`^the controller logs CLUSTER_AUTHORIZATION_FAILED$`, func(c *trial, _ alternative) bool { return c.controllerHangs() }},
 	{`^the brokers can be reached from here$`, func(c *trial, _ alternative) bool { return !c.unreached }},
-	{`^(it stays out without such errors|that is not intended|the assignment is right|the topic was deleted on purpose|the replica list was overwritten by mistake|no "reassign execute" is running)$`, func(*trial, alternative) bool { return true }},
+	{`^(the new list is right|it stays out without such errors|that is not intended|the assignment is right|the topic was deleted on purpose|the replica list was overwritten by mistake|no "reassign execute" is running)$`, func(*trial, alternative) bool { return true }},
 }
 
 // holds evaluates a condition. first says that no earlier one of the finding holds.
@@ -100,6 +100,8 @@ func (c *trial) isTrue(a alternative, part report.Condition, first bool) bool {
 		return slices.ContainsFunc(part.Brokers, c.exists)
 	case report.DisksLost:
 		return !slices.ContainsFunc(part.Brokers, c.hasDisks)
+	case report.Otherwise:
+		return first
 	case report.Running:
 		return slices.ContainsFunc(part.Brokers, c.up)
 	case report.Renumbered:
@@ -224,6 +226,11 @@ func (c *trial) correct(path string, raiseEpoch bool) {
 
 // actions are what an operator does by hand, and doctor does not judge.
 var actions = []phrase[func(*trial, alternative)]{
+	{`^set broker\.rack`, func(c *trial, a alternative) {
+		for _, id := range brokersIn(a.words) {
+			c.hosts[id].options.Broker.Rack, c.hosts[id].options.Broker.HasRack = "a", true
+		}
+	}},
 	{`^check the network|^repair the connection`, func(c *trial, _ alternative) {
 		for _, id := range c.live() {
 			c.fault(id, "mend")
@@ -247,7 +254,7 @@ var actions = []phrase[func(*trial, alternative)]{
 		c.deleted = slices.DeleteFunc(c.deleted, func(topic string) bool { return slices.Contains(a.All, zkpaths.DeleteTopicPath(topic)) })
 	}},
 	// These leave the work to time or to other steps.
-	{`^(wait|see |restart nothing until|they may be the last copy|get the commands from|keep the (files|node)|get brokers? .* back in sync|this is the controller's work)|^FIRST .*then run doctor again|^its partitions need a leader|, once that many brokers`, func(*trial, alternative) {}},
+	{`^(wait|see |restart nothing until|they may be the last copy|get the commands from|keep the (files|node)|the id in ZooKeeper has changed|get brokers? .* back in sync|this is the controller's work)|^FIRST .*then run doctor again|^its partitions need a leader|, once that many brokers`, func(*trial, alternative) {}},
 }
 
 func (c *trial) actOut(a alternative) {

@@ -68,7 +68,9 @@ func (c *check) judgeCourse(f *finding, proposed course, repairs []string) []cou
 	for i, k := range all {
 		if why := c.doubt(f, k); why != "" { // it may have gained commands
 			all[i] = k.withheld(why)
-		} else if !f.endsMigration() {
+		} else if f.endsMigration() {
+			all[i] = c.cautionRollback(k)
+		} else {
 			all[i] = c.cautionElection(c.checkDisksFirst(k), repairs)
 		}
 	}
@@ -149,6 +151,16 @@ func (c *check) cautionElection(k course, repairs []string) course {
 		k.first = append(k.first, report.Check{Kind: report.Repaired, Findings: repairs})
 	}
 	k.do += ElectionCaution(c.cluster)
+	return k
+}
+
+// cautionRollback names what the election at the end of a rollback needs. No step can have commands for that while a KRaft controller may run.
+func (c *check) cautionRollback(k course) course {
+	repairs := slicesx.SortedSet(slicesx.Map(slicesx.Filter(c.findings, c.precedesElections), func(f finding) string { return f.Name }))
+	if len(repairs) > 0 && k.has(report.ElectController) {
+		k.before = append(k.before, "repair every "+humanize.Series(repairs)+" by hand, since a failover makes that worse")
+		k.first = append(k.first, report.Check{Kind: report.Repaired, Findings: repairs})
+	}
 	return k
 }
 

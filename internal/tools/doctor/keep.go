@@ -21,6 +21,12 @@ func (c *check) keepRecords(k course) []course {
 			"the znodes that could be used do not show that")}
 	}
 	risks := c.risksUnder(k)
+	if !slices.ContainsFunc(k.when, func(part report.Condition) bool { return part.Says == noStrays }) {
+		if keep, ok := c.adoptStrays(k, risks); ok {
+			k.when = k.when.and(condition{{Fact: report.Otherwise, Says: noStrays}})
+			return append([]course{keep}, c.keepRecords(k)...)
+		}
+	}
 	grave := slicesx.Filter(risks, risk.grave)
 	if grave == nil {
 		return []course{c.disclose(k, risks)}
@@ -33,6 +39,13 @@ func (c *check) keepRecords(k course) []course {
 	case kind == deletesCopies:
 		return []course{k.ask("FIRST get " + listed(first) + " a leader on another broker, or this could ERASE the only copy; " + rerun)}
 	case kind == wrongLeader:
+		if unclear := slicesx.Filter(first, c.mayBeIntact); unclear != nil {
+			leaders, ps := leadersOf(unclear), partitionsAt(unclear)
+			intact := k
+			intact.when = k.when.and(disksKept(anyOf(leaders)+" still has its folders of "+listed(unclear)+", in a log directory that has failed", leaders, ps...))
+			k.when = k.when.and(disksLost(anyOf(leaders)+" has lost its folders of "+listed(unclear), leaders, ps...))
+			return slices.Concat(c.keepRecords(intact), c.leadWithRecords(k, first))
+		}
 		return c.leadWithRecords(k, first)
 	case kind == stillDeleting:
 		k.do = "FIRST elect a new controller, since the present one may still be deleting " + listed(first) + ", which the brokers no longer know; then " + k.do
@@ -54,20 +67,28 @@ func partitionsAt(risks []risk) []partition {
 
 func (r risk) grave() bool { return r.kind != mayHaveMore && len(r.holders) > 0 }
 
-// risksUnder leaves out the holders whose disks are gone if the course's condition holds.
+// mayBeIntact reports whether a leader's replica is offline, and the controller has not said whether its guard against lost disks is why.
+func (f *facts) mayBeIntact(r risk) bool {
+	return r.kind == wrongLeader && f.failed(r.partition, r.leader) && !f.answers.GuardsLostDisks.Known
+}
+
+// risksUnder leaves out what cannot happen if the course's condition holds.
 func (c *check) risksUnder(k course) []risk {
 	risks := c.risksOf(k.actions)
 	for _, part := range k.when {
-		if part.Fact != report.DisksLost {
-			continue
-		}
 		about := map[string]bool{}
 		for _, name := range part.Partitions {
 			about[name] = true
 		}
-		for i, r := range risks {
-			if len(about) == 0 || about[r.String()] {
-				risks[i].holders = kafka.Without(r.holders, part.Brokers)
+		concerns := func(r risk) bool { return len(about) == 0 || about[r.String()] }
+		switch part.Fact {
+		case report.DisksKept:
+			risks = slices.DeleteFunc(risks, func(r risk) bool { return c.mayBeIntact(r) && concerns(r) && slices.Contains(part.Brokers, r.leader) })
+		case report.DisksLost:
+			for i, r := range risks {
+				if concerns(r) {
+					risks[i].holders = kafka.Without(r.holders, part.Brokers)
+				}
 			}
 		}
 	}
@@ -119,6 +140,29 @@ func (c *check) disclose(k course, risks []risk) course {
 		k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: holders, Partitions: riskNames(unsaved)})
 	}
 	return k
+}
+
+const noStrays = "no other broker has such folders"
+
+// adoptStrays returns a way to keep records that a course would give up, although a running broker has folders of those
+// partitions. An edit may have dropped it from the replica list, or it may have come back under a new id.
+func (c *check) adoptStrays(k course, risks []risk) (keep course, ok bool) {
+	risks = slicesx.Filter(risks, func(r risk) bool {
+		return (r.kind == outOfSync || r.kind == emptyLeader) && c.leaderless(r.partition) && r.hasState() && c.strayCopies(r.partition) != nil
+	})
+	if risks == nil || !k.has(report.ElectUnclean, report.WriteState) {
+		return keep, false
+	}
+	ps := partitionsAt(risks)
+	strays := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, c.strayCopies)...))
+	keep = course{when: k.when.and(disksKept(fmt.Sprintf("the folders of %s on %s are not those of a deleted topic", listed(risks), anyOf(strays)), strays, ps...)),
+		do:      "add that broker to the replica list and elect a new controller, so that its log is among those to choose from; " + rerun,
+		actions: append(c.assign(ps, func(p partition) ids { return slices.Concat(p.Replicas, c.strayCopies(p)) }), c.newElection())}
+	own := c.risksUnder(keep)
+	if slices.ContainsFunc(own, risk.grave) {
+		return keep.ask("FIRST deal with the other findings, since that log can be elected only after a change of controller, which is not safe yet"), true
+	}
+	return c.disclose(keep, own), true
 }
 
 // deleted returns the partitions that a course is meant to delete, or whose deletion it calls off too late.
@@ -209,9 +253,8 @@ func (c *check) leadWithRecords(k course, risks []risk) []course {
 			if len(isr) == 0 && slices.Contains(c.contenders(r), choice) {
 				isr = ids{choice}
 			}
-			// Without a usable /controller, a replica that is offline may be in a failed log directory, and not lost.
-			mayBeIntact := c.failed(r.partition, r.leader) && c.cluster.Controller.Status != zkmeta.Present
-			if len(isr) == 0 || !r.hasState() || mayBeIntact {
+			guardUnknown := c.failed(r.partition, r.leader) && c.cluster.Controller.Status != zkmeta.Present
+			if len(isr) == 0 || !r.hasState() || guardUnknown {
 				return []course{question}
 			}
 			members = append(members, isr...)

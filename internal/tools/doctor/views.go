@@ -140,7 +140,10 @@ func findTopicIDChanged(c *check) {
 				`the file partition.metadata of any replica, write it with "zk set --force", and elect a new controller`+clients, editByHand(topicPath(t)), electionByHand())
 		} else {
 			// "zk set" refuses another id unless it is forced.
-			d.remedy(kept, "restart no broker; restore the id and elect a new controller"+clients, c.setTopic(t, payload).forced(), c.newElection())
+			// A leader whose ISR change was refused for the id makes no other until its epoch rises.
+			led := slicesx.Filter(slices.Collect(partitionsOf(t)), func(p partition) bool { return p.consistent() && c.serves(p) })
+			d.remedy(kept, "restart no broker; restore the id and elect a new controller"+clients,
+				slices.Concat([]action{c.setTopic(t, payload).forced()}, slicesx.Map(led, c.renewState), []action{c.newElection()})...)
 		}
 		if c.idInSnapshot(t).IsZero() {
 			d.remedy("it was deleted and created again", "those brokers still have the old topic: stop each, move that topic's directories out of its log directories, and start it",
