@@ -42,7 +42,7 @@ func TestAbandonedFoldersReviveNothing(t *testing.T) {
 
 	c.brokers[2].Stop()
 	must(t, transactional.EndTransaction(c.patiently(), kgo.TryAbort))
-	c.reassign(topics, func([]int) []int { return []int{1, 2} })
+	c.reassign(topics, offBroker3)
 	c.flush(c.producer, inEachPartition("accounts", deletedKeys, nil))
 	// A replica that has missed the abort takes this commit for that of the earlier records.
 	must(t, transactional.BeginTransaction())
@@ -64,12 +64,25 @@ func TestAbandonedFoldersReviveNothing(t *testing.T) {
 			t.Error("the backup shows that the folders were abandoned, so build must not ask")
 		}
 		o.writeWithFirstAnswers(backupFlag)
+		// The operator removes the old folders of partition 0, to give broker 3 that partition again.
+		for _, topic := range topics {
+			folders, _ := filepath.Glob(filepath.Join(c.brokers[2].dir, "*", topic+"-0"))
+			together(t, folders, os.RemoveAll)
+		}
 		c.startAndCheck(o, c.brokers)
 		c.checkNothingRevived()
 
 		// Any replica may lead one day, so broker 3 leads wherever it has one.
-		c.reassign(topics, func(replicas []int) []int { return slices.SortedFunc(slices.Values(replicas), func(a, b int) int { return b - a }) })
+		c.reassign(topics, func(partition int32, replicas []int) []int {
+			if partition == 0 || slices.Contains(replicas, 3) {
+				return []int{3, 1, 2}
+			}
+			return replicas
+		})
 		c.run("elect", "preferred", "--all")
+		for _, topic := range topics {
+			testenv.Eventually(t, "broker 3 leads "+topic+"-0", func() bool { return c.state(topic, 0).Leader == 3 })
+		}
 		c.checkNothingRevived()
 	})
 }
@@ -95,12 +108,12 @@ func fillers(topic string) []*kgo.Record {
 }
 
 // reassign gives each partition of the topics the replicas that to makes of its present ones.
-func (c *cluster) reassign(topics []string, to func([]int) []int) {
+func (c *cluster) reassign(topics []string, to func(partition int32, replicas []int) []int) {
 	c.Helper()
 	var moves []map[string]any
 	for _, topic := range topics {
 		for p, replicas := range c.assignment(topic) {
-			moves = append(moves, map[string]any{"topic": topic, "partition": p, "replicas": to(replicas)})
+			moves = append(moves, map[string]any{"topic": topic, "partition": p, "replicas": to(p, replicas)})
 		}
 	}
 	request, err := json.Marshal(map[string]any{"version": 1, "partitions": moves})
@@ -112,6 +125,8 @@ func (c *cluster) reassign(topics []string, to func([]int) []int) {
 		return code != 0 && ok && len(s.Reassignments) == 0
 	})
 }
+
+func offBroker3(int32, []int) []int { return []int{1, 2} }
 
 // holdsAny reports whether a segment of the topic on broker 1 or 2 still has a record in a range of offsets.
 func (c *cluster) holdsAny(topic string, from, to int64) bool {

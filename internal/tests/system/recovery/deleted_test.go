@@ -28,7 +28,7 @@ func TestBrokerHasMissedDeletions(t *testing.T) {
 	}
 	c.brokers[2].Stop()
 
-	c.reassign([]string{"moved"}, func([]int) []int { return []int{1, 2} })
+	c.reassign([]string{"moved"}, offBroker3)
 	c.deleteTopic("moved")
 	testenv.Eventually(t, "the deletion has ended", func() bool {
 		s, ok := program.StatusOf(t, c.zk)
