@@ -232,6 +232,11 @@ func TestGuardKeepsNothingElseOffline(t *testing.T) {
 				}
 				return outcomes
 			})
+			// A broker that "run" cannot ask is not elected, and what only that broker had is lost. The manual states it.
+			v.differences = slices.DeleteFunc(v.differences, func(d difference) bool {
+				losesAcksOne := strings.HasSuffix(d.kind, acksOne.String())
+				return losesAcksOne && v.ours.Rounds[d.round-1].Troubles.brokenLink
+			})
 			totals.add(s, v, nil)
 			if len(v.differences) > 0 {
 				report(t, s, v)
