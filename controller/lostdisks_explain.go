@@ -148,8 +148,6 @@ func (c *Controller) diskWait(r statemachine.Replica) (decide.DiskWait, bool) {
 			w.Have = append(w.Have, o.Broker)
 		case said != noRecords:
 			w.MayHave = append(w.MayHave, o.Broker)
-		case len(w.Have) == 0 && c.state.Verified(o.Partition, o.Broker):
-			w.Ahead = append(w.Ahead, o.Broker)
 		}
 	}
 	return w, true

@@ -2,7 +2,6 @@ package decide
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -39,13 +38,11 @@ type DiskWait struct {
 	InSync []kafka.BrokerID // the members of the ISR that are down; none if Empty is its last member
 	// If Empty is the last member, these are the other replicas that have records, and those that cannot say.
 	Have, MayHave []kafka.BrokerID
-	// Ahead are the live replicas without records that an unclean election would prefer to those of Have.
-	Ahead []kafka.BrokerID
 }
 
 // Key is equal for equal waits.
 func (w DiskWait) Key() string {
-	return humanize.Number(w.Empty) + humanize.BrokerList(w.InSync) + humanize.BrokerList(w.Have) + humanize.BrokerList(w.MayHave) + humanize.BrokerList(w.Ahead)
+	return humanize.Number(w.Empty) + humanize.BrokerList(w.InSync) + humanize.BrokerList(w.Have) + humanize.BrokerList(w.MayHave)
 }
 
 // Reason names the empty broker, and those with records.
@@ -61,17 +58,13 @@ func (w DiskWait) Reason() string {
 
 // Remedy says how to let a replica with records lead tps, and how to start empty.
 func (w DiskWait) Remedy(tps []kafka.TopicPartition) string {
-	elect := electUnclean(tps[0])
-	if len(w.Ahead) > 0 {
-		elect = fmt.Sprintf("first stop %s, or a replica without records would be elected; then %s", humanize.Brokers(w.Ahead), elect)
-	}
+	elect := electUnclean(tps[0]) + " --longest"
 	var keep string
 	switch {
 	case len(w.InSync) > 0:
 		keep = "start " + humanize.Brokers(w.InSync)
-	case len(w.Have) > 0 && len(w.Have)+len(w.MayHave) > 1:
-		keep = fmt.Sprintf("to let a replica with records lead, %s; what broker %d lacks is lost, also on %s, so compare the logs with doctor --probe before",
-			elect, w.Have[0], humanize.Brokers(slices.Concat(w.Have[1:], w.MayHave)))
+	case len(w.Have) > 0 && len(w.MayHave) > 0:
+		keep = fmt.Sprintf("to let a replica with records lead, bring %s back, then %s; what the elected replica lacks is lost", humanize.Brokers(w.MayHave), elect)
 	case len(w.Have) > 0:
 		keep = fmt.Sprintf("to let a replica with records lead, %s; what only broker %d had is lost", elect, w.Empty)
 	default:

@@ -520,7 +520,7 @@
     mend run 1
     await-move moving
 
-# An unclean election takes the first live replica, and broker 2 has a folder without records.
+# A plain unclean election takes the first live replica, and broker 2 has a folder without records.
 - name: the-remedy-keeps-an-empty-follower-from-being-elected
   virtual: true
   kafka: 3.9.1
@@ -540,14 +540,14 @@
     start 3
     start 2
     start 1
-    expect-log 1 first stop broker 2, or a replica without records would be elected
+    expect-log 1 elect unclean --partition orders-0 --longest; what only broker 1 had is lost
     kill 2
     unclean orders
     expect orders 3 1,3
     start 2
     expect-records orders 2 20
 
-- name: the-remedy-says-that-a-longer-log-may-be-cut
+- name: the-remedy-waits-for-a-replica-that-may-have-more
   virtual: true
   kafka: 3.9.1
   brokers: 4
@@ -560,9 +560,12 @@
     expect orders 1 1
     kill 1
     wipe 1
-    start 2 3
+    start 2
     start 1
-    expect-log 1 what broker 2 lacks is lost, also on broker 3
+    expect-log 1 to let a replica with records lead, bring broker 3 back, then run
+    start 3
+    expect-log 1 there are records on brokers 2 and 3
+    kill 2
     unclean orders
-    expect orders 2 1,2,3
-    expect-records orders 3 1
+    start 2
+    expect-records orders 2 21
