@@ -32,6 +32,7 @@ var (
 		{"a deletion is called off", hand.callOffDeletion},
 		{"a reassignment is called off", hand.callOffReassignment},
 		{"znodes are put back", hand.putBackZnodes},
+		{"ZooKeeper is restored", hand.restoreZooKeeper},
 	}
 	outages = []handiwork{
 		{"brokers stop", hand.stopSome},
@@ -145,6 +146,26 @@ func (h hand) putBackZnodes() {
 	}
 }
 
+func (h hand) restoreZooKeeper() {
+	restore := h.backUpZooKeeper()
+	h.goOn()
+	restore(h.rng.Intn(2) == 0)
+}
+
+// failPower ends all brokers at once, so that the ISRs stay as they are. One may lose its disks.
+func (h hand) failPower() {
+	for _, id := range h.live() {
+		h.fault(id, "crash")
+	}
+	for _, id := range h.live() {
+		h.hosts[id].stop()
+		h.hosts[id].process, h.hosts[id].offline = nil, nil
+	}
+	if id := h.ids(h.letters(1, 1))[0]; h.rng.Intn(3) > 0 {
+		h.wipe(id)
+	}
+}
+
 // mishaps returns up to two troubles and what people and disks add to them, often on the same topic.
 func mishaps(rng *rand.Rand) (circumstances, []role) {
 	how, roles := combination(rng)
@@ -152,7 +173,12 @@ func mishaps(rng *rand.Rand) (circumstances, []role) {
 	how.probe = rng.Intn(3) > 0
 	roles = roles[:rng.Intn(3)]
 	work := []handiwork{oneOf(rng, slices.Concat(edits, outages)...), oneOf(rng, outages...), oneOf(rng, edits...)}[:1+rng.Intn(3)]
+	// The other troubles need a broker that runs, and those with a hung controller come last.
+	if rng.Intn(6) == 0 && !slices.ContainsFunc(roles, func(r role) bool { return r.hung }) {
+		work = append(work, handiwork{"the power fails", hand.failPower})
+	}
 	for _, w := range work {
+		how.durable = how.durable || w.name == "ZooKeeper is restored"
 		r := role{w.trouble(rng), fmt.Sprint("t", len(roles)+1), slicesx.Map(rng.Perm(len(brokerIDs)), func(i int) kafka.BrokerID { return brokerIDs[i] })}
 		if len(roles) > 0 && rng.Intn(2) == 0 {
 			other := oneOf(rng, roles...)

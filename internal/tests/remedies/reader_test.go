@@ -157,19 +157,19 @@ func (o *reader) checksPass(k course) bool {
 func (o *reader) take(k course) bool {
 	commands := k.commands
 	for _, a := range k.Actions {
+		if a.Kind == report.Probe {
+			o.flags = append(o.flags, "--probe")
+			for _, id := range slicesx.Filter(a.Brokers, o.up) {
+				o.flags = append(o.flags, "--bootstrap-server", hostName(id)+":9092")
+			}
+			return false
+		}
 		if !a.Command {
 			o.byHand(a)
 			continue
 		}
 		line, dir := commands[0], o.dir
 		commands = commands[1:]
-		if a.Kind == report.Probe {
-			o.flags = append(o.flags, "--probe")
-			if _, rest, ok := strings.Cut(line, "--bootstrap-server "); ok {
-				o.flags = append(o.flags, "--bootstrap-server", strings.Fields(rest)[0])
-			}
-			return false
-		}
 		if strings.Contains(k.words, "run this in a log directory") {
 			dir = o.hosts[o.live()[0]].options.LogDirs[0]
 		}
