@@ -78,7 +78,7 @@ type Condition struct {
 type CheckKind string
 
 const (
-	HasRecords  CheckKind = "has-records"  // Brokers have the records of Partitions
+	HasRecords  CheckKind = "has-records"  // Brokers have the records of Partitions, and no other replica has later ones
 	SaveFolders CheckKind = "save-folders" // copy the folders of Partitions from the disks of Brokers
 	Repaired    CheckKind = "repaired"     // the steps for Findings are done
 )

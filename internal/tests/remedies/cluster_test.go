@@ -317,9 +317,13 @@ func (c *trial) setACL(path string, permissions int32) {
 // usurp replaces the controller with one that does nothing, and fences the old one.
 func (c *trial) usurp(flags int32, node zkpaths.ControllerNode) {
 	c.tell("controller %d takes over and does nothing", node.Broker)
-	_, err := c.conn.Multi(&zk.DeleteRequest{Path: zkpaths.Controller, Version: -1},
+	ops := []any{&zk.DeleteRequest{Path: zkpaths.Controller, Version: -1},
 		&zk.CreateRequest{Path: zkpaths.Controller, Data: zkpaths.EncodeController(node), Acl: openACL, Flags: flags},
-		&zk.SetDataRequest{Path: zkpaths.ControllerEpoch, Data: []byte(c.zk.Data(zkpaths.ControllerEpoch)), Version: -1})
+		&zk.SetDataRequest{Path: zkpaths.ControllerEpoch, Data: []byte(c.zk.Data(zkpaths.ControllerEpoch)), Version: -1}}
+	if !c.zk.Exists(zkpaths.Controller) {
+		ops = ops[1:]
+	}
+	_, err := c.conn.Multi(ops...)
 	c.must(err)
 	c.settle()
 }

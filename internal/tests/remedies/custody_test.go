@@ -24,52 +24,75 @@ type custody struct {
 
 type tally struct{ seeds, cured, steps, acknowledged, lostBefore, givenUp int }
 
-// lost returns the records that were expected, but are on no disk that is left. It adds those that a working leader
-// has overruled: they are only on stopped brokers, which truncate them when they return.
-func (c *custody) lost() []*record {
-	leaderLogs := map[kafka.TopicPartition][]byte{}
-	for _, tp := range c.partitions() {
-		if state, _ := c.state(tp); c.up(state.Leader) {
-			if _, err := c.consume(tp); err == nil {
-				leaderLogs[tp] = append([]byte{}, c.log(state.Leader, tp)...)
+// disks has the logs that are left, by partition and broker.
+type disks map[kafka.TopicPartition]map[kafka.BrokerID][]byte
+
+func (c *custody) readDisks() disks {
+	d := disks{}
+	for _, r := range c.expected() {
+		if tp := r.TopicPartition; d[tp] == nil {
+			d[tp] = map[kafka.BrokerID][]byte{}
+			for _, id := range slicesx.Filter(slices.Collect(maps.Keys(c.hosts)), c.counts) {
+				d[tp][id] = c.log(id, tp)
 			}
 		}
 	}
+	return d
+}
+
+func (d disks) holders(r *record) ids {
+	logs := d[r.TopicPartition]
+	return slicesx.Filter(slices.Sorted(maps.Keys(logs)), func(id kafka.BrokerID) bool { return bytes.Contains(logs[id], r.value) })
+}
+
+// lost returns the records that were expected, but are on no disk that is left. It adds those that a working leader
+// has overruled: they are only on stopped replicas, which truncate them when they return.
+func (c *custody) lost(d disks) []*record {
 	return slicesx.Filter(c.expected(), func(r *record) bool {
-		holders := slicesx.Filter(c.holders(r.TopicPartition, r.value), c.counts)
-		log, led := leaderLogs[r.TopicPartition]
-		overruled := led && !bytes.Contains(log, r.value) && !slices.ContainsFunc(holders, c.up)
-		return len(holders) == 0 || overruled
+		holders := d.holders(r)
+		if len(holders) == 0 || slices.ContainsFunc(holders, c.up) {
+			return len(holders) == 0
+		}
+		state, _ := c.state(r.TopicPartition)
+		if !c.up(state.Leader) || len(kafka.Without(holders, c.assignment(r.TopicPartition))) > 0 {
+			return false
+		}
+		_, err := c.consume(r.TopicPartition)
+		return err == nil
 	})
 }
 
-// open leaves out what was lost before doctor was asked.
+// open leaves out what was lost before doctor was asked. That includes a record whose place a later one has taken:
+// consumers have lost it, and a replica that returns to such a leader looks like any other.
 func (c *custody) open() {
-	for _, r := range c.lost() {
+	d, all := c.readDisks(), c.expected()
+	for _, r := range c.lost(d) {
 		r.givenUp = true
+	}
+	for i, r := range all {
+		r.givenUp = r.givenUp || slices.ContainsFunc(all[i+1:], func(later *record) bool {
+			return later.TopicPartition == r.TopicPartition && len(kafka.Without(d.holders(later), d.holders(r))) > 0
+		})
 	}
 	c.lostBefore += len(slicesx.Filter(c.records, func(r *record) bool { return r.givenUp }))
 }
 
-// canKeepAll reports whether one log that is left has all records of a partition. That replica could be made to lead.
-func (c *custody) canKeepAll(tp kafka.TopicPartition) bool {
-	return slices.ContainsFunc(slicesx.Filter(slices.Collect(maps.Keys(c.hosts)), c.counts), func(id kafka.BrokerID) bool {
-		log := c.log(id, tp)
-		return !slices.ContainsFunc(c.expected(), func(r *record) bool { return r.TopicPartition == tp && !bytes.Contains(log, r.value) })
-	})
-}
-
+// before notes where a step gives up records and has no choice, because no log has them all.
 func (c *custody) before(k course) {
-	for _, tp := range partitionsNamed(k.GivesUp) {
-		c.divided[tp] = c.divided[tp] || !c.canKeepAll(tp)
+	if k.GivesUp == nil {
+		return
 	}
-	for _, r := range c.expected() {
-		r.holders = c.holders(r.TopicPartition, r.value)
+	d, all := c.readDisks(), c.expected()
+	for _, tp := range partitionsNamed(k.GivesUp) {
+		complete := func(log []byte) bool {
+			return !slices.ContainsFunc(all, func(r *record) bool { return r.TopicPartition == tp && !bytes.Contains(log, r.value) })
+		}
+		c.divided[tp] = c.divided[tp] || d[tp] != nil && !slices.ContainsFunc(slices.Collect(maps.Values(d[tp])), complete)
 	}
 }
 
 func (c *custody) after(k course) {
-	for _, r := range c.lost() {
+	for _, r := range c.lost(c.readDisks()) {
 		if !c.divided[r.TopicPartition] {
 			how := "without a word"
 			if slices.Contains(k.GivesUp, r.TopicPartition.String()) {
@@ -97,7 +120,7 @@ func TestAdviceKeepsRecords(t *testing.T) {
 }
 
 func followAdvice(c *trial, sum *tally) {
-	o := &reader{trial: c, custody: &custody{c, map[kafka.TopicPartition]bool{}, sum}, seenBare: map[replica]bool{}}
+	o := &reader{trial: c, custody: &custody{c, map[kafka.TopicPartition]bool{}, sum}, hasRecords: map[replica]bool{}}
 	time.Sleep(time.Minute) // what the mishaps do by themselves is over
 	r := c.diagnose()
 	o.custody.open()

@@ -16,9 +16,9 @@ import (
 // which machines can be started, but believes that they have their records until a step says to look.
 type reader struct {
 	*trial
-	custody  *custody
-	seenBare map[replica]bool // has looked, and found no records
-	steps    int
+	custody    *custody
+	hasRecords map[replica]bool // where the reader has looked
+	steps      int
 }
 
 type replica struct {
@@ -55,8 +55,8 @@ func (o *reader) followPlan(r doctor.Report) (acted bool) {
 			o.tell("%s: if %q: %s", k.Name, k.condition, k.words)
 			o.custody.before(k)
 			goOn := o.take(k)
-			o.custody.after(k)
-			if len(k.Actions) > 0 {
+			if slices.ContainsFunc(k.Actions, func(a report.Action) bool { return a.Kind != report.Read }) {
+				o.custody.after(k)
 				acted, o.steps = true, o.steps+1
 				o.produceAll()
 			}
@@ -89,14 +89,17 @@ func (o *reader) pick(f report.Finding) (picked []course) {
 
 func (o *reader) believes(k course, c report.Condition) bool {
 	tps := partitionsNamed(c.Partitions)
-	kept := func(id kafka.BrokerID) bool {
-		return (o.exists(id) || o.successor(id) != 0) && !o.seenWithout(id, tps)
+	// A broker that lacks only some of the records has neither kept nor lost its disks.
+	kept := func(id kafka.BrokerID) bool { return !slices.Contains(o.seen(id, tps), false) }
+	lost := func(id kafka.BrokerID) bool {
+		seen := o.seen(id, tps)
+		return !o.exists(id) && o.successor(id) == 0 || seen != nil && !slices.Contains(seen, true)
 	}
 	switch c.Fact {
 	case report.DisksKept:
 		return slices.ContainsFunc(slicesx.Filter(c.Brokers, o.exists), kept)
 	case report.DisksLost:
-		return !slices.ContainsFunc(c.Brokers, kept)
+		return len(slicesx.Filter(c.Brokers, lost)) == len(c.Brokers)
 	case report.Renumbered:
 		return o.successor(c.Brokers[0]) != 0 && kept(c.Brokers[0])
 	case report.Running:
@@ -112,14 +115,14 @@ func (o *reader) believes(k course, c report.Condition) bool {
 	return o.holds(k.alternative, true)
 }
 
-// seenWithout reports whether the reader has found that a broker lacks one of tps, or anything if there are none.
-func (o *reader) seenWithout(id kafka.BrokerID, tps []kafka.TopicPartition) bool {
-	for r := range o.seenBare {
+// seen returns what the reader has found on a broker's disks, of tps or of all partitions if there are none.
+func (o *reader) seen(id kafka.BrokerID, tps []kafka.TopicPartition) (all []bool) {
+	for r, hasRecords := range o.hasRecords {
 		if r.broker == id && (len(tps) == 0 || slices.Contains(tps, r.partition)) {
-			return true
+			all = append(all, hasRecords)
 		}
 	}
-	return false
+	return all
 }
 
 func (o *reader) longest(tp kafka.TopicPartition, among ids) (size int) {
@@ -139,10 +142,10 @@ func (o *reader) checksPass(k course) bool {
 		case report.HasRecords:
 			for _, id := range slicesx.Filter(check.Brokers, func(id kafka.BrokerID) bool { return o.counts(id) || o.successor(id) != 0 }) {
 				for _, tp := range partitionsNamed(check.Partitions) {
-					written := slices.ContainsFunc(o.records, func(r *record) bool { return r.TopicPartition == tp })
-					if written && o.longest(tp, ids{id, o.successor(id)}) == 0 {
-						o.tell("%s: broker %d has no records of %s", k.Name, id, tp)
-						o.seenBare[replica{id, tp}], pass = true, false
+					has := o.longest(tp, ids{id, o.successor(id)}) >= o.longest(tp, slicesx.Filter(o.assignment(tp), o.counts))
+					if o.hasRecords[replica{cmp.Or(o.hosts[id].origin, id), tp}] = has; !has {
+						o.tell("%s: broker %d lacks records of %s", k.Name, id, tp)
+						pass = false
 					}
 				}
 			}

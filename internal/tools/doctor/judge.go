@@ -176,7 +176,7 @@ func ElectionCaution(cluster *zkmeta.Cluster) string {
 }
 
 // checkDisksFirst has the reader look at the disks of each broker that a course starts, if it would do harm without records.
-// Nothing in ZooKeeper shows that a volume was lost or not mounted while the broker was down.
+// Nothing in ZooKeeper shows that a volume was lost or not mounted while the broker was down, or that an old ISR was put back.
 func (c *check) checkDisksFirst(k course) course {
 	var where ids
 	var needed []string
@@ -204,7 +204,8 @@ func (c *check) checkDisksFirst(k course) course {
 	if c.whole {
 		what += " of " + humanize.List(slicesx.SortedSet(needed))
 	}
-	k.before = append(k.before, fmt.Sprintf("check that %s still has %s, since without those records it could lead and would ERASE the other replicas", anyOf(slicesx.SortedSet(where)), what))
+	k.before = append(k.before, fmt.Sprintf("check that %s still has %s, and that no other replica has later records (kafka-dump-log.sh); "+
+		"otherwise count its disks as lost, since it could lead and would ERASE those records", anyOf(slicesx.SortedSet(where)), what))
 	return k
 }
 
