@@ -22,7 +22,7 @@ type custody struct {
 	*tally
 }
 
-type tally struct{ seeds, cured, steps, acknowledged, lostBefore, givenUp int }
+type tally struct{ seeds, cured, steps, acknowledged, lostBefore, setAside, givenUp int }
 
 // disks has the logs that are left, by partition and broker.
 type disks map[kafka.TopicPartition]map[kafka.BrokerID][]byte
@@ -78,11 +78,23 @@ func (c *custody) open() {
 }
 
 // before notes where a step gives up records and has no choice, because no log has them all.
+//
+// A saved copy counts only for a folder that is no replica. Otherwise every step could pass by asking for one.
 func (c *custody) before(k course) {
-	if k.GivesUp == nil {
+	if k.GivesUp == nil && k.First == nil {
 		return
 	}
 	d, all := c.readDisks(), c.expected()
+	for _, check := range k.First {
+		for _, r := range all {
+			holders := d.holders(r)
+			asked := check.Kind == report.SaveFolders && slices.Contains(check.Partitions, r.String()) && len(kafka.Without(holders, check.Brokers)) < len(holders)
+			if asked && len(kafka.Without(holders, c.assignment(r.TopicPartition))) == len(holders) {
+				r.givenUp = true
+				c.setAside++
+			}
+		}
+	}
 	for _, tp := range partitionsNamed(k.GivesUp) {
 		complete := func(log []byte) bool {
 			return !slices.ContainsFunc(all, func(r *record) bool { return r.TopicPartition == tp && !bytes.Contains(log, r.value) })
@@ -115,8 +127,8 @@ func TestAdviceKeepsRecords(t *testing.T) {
 			followAdvice(stage(t, how, roles...), &sum)
 		})
 	}
-	fmt.Printf("%s: %d seeds, %d of them cured, in %d steps; of %d acknowledged records, %d were lost before the first step, and %d given up by a step that said so\n",
-		t.Name(), sum.seeds, sum.cured, sum.steps, sum.acknowledged, sum.lostBefore, sum.givenUp)
+	fmt.Printf("%s: %d seeds, %d of them cured, in %d steps; of %d acknowledged records, %d were lost before the first step, %d set aside in a stray folder, and %d given up by a step that said so\n",
+		t.Name(), sum.seeds, sum.cured, sum.steps, sum.acknowledged, sum.lostBefore, sum.setAside, sum.givenUp)
 }
 
 func followAdvice(c *trial, sum *tally) {
@@ -124,7 +136,7 @@ func followAdvice(c *trial, sum *tally) {
 	time.Sleep(time.Minute) // what the mishaps do by themselves is over
 	r := c.diagnose()
 	o.custody.open()
-	for plans := 0; plans < maxPlans && o.followPlan(r); plans++ {
+	for plans := 0; plans < maxPlans && o.followPlan(r) && !o.toldToRestartNothing(); plans++ {
 		r = c.diagnose()
 	}
 	o.custody.after(course{alternative{Finding: report.Finding{Name: "the last step"}}, new(report.Course)})

@@ -68,6 +68,15 @@ func (o *reader) followPlan(r doctor.Report) (acted bool) {
 	return acted
 }
 
+// toldToRestartNothing reports whether doctor refuses the brokers that ZooKeeper has locked out, and points to the page.
+func (o *reader) toldToRestartNothing() bool {
+	if !slices.Contains(o.flags, "--bootstrap-server") {
+		return false
+	}
+	stdout, stderr, _ := o.call(nil, append([]string{"doctor", "--zookeeper", o.address, "-o", "json"}, o.flags...)...)
+	return stdout == "" && strings.Contains(stderr, "restart nothing, and follow docs/recovery.md")
+}
+
 // pick returns the courses without a condition, and the first one whose condition holds.
 func (o *reader) pick(f report.Finding) (picked []course) {
 	chosen := false
@@ -134,7 +143,7 @@ func (o *reader) longest(tp kafka.TopicPartition, among ids) (size int) {
 	return size
 }
 
-// checksPass looks where the course says to look. A saved copy is not counted, or every course could pass by asking for one.
+// checksPass looks where the course says to look.
 func (o *reader) checksPass(k course) bool {
 	pass := true
 	for _, check := range k.First {

@@ -139,6 +139,19 @@ func (c *check) disclose(k course, risks []risk) course {
 		k.before = append(k.before, fmt.Sprintf("copy the folders of %s from %s, since a follower truncates any records that its leader lacks", listed(unsaved), humanize.Brokers(holders)))
 		k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: holders, Partitions: riskNames(unsaved)})
 	}
+	return c.keepMovedFolders(k)
+}
+
+// keepMovedFolders is for a course that takes away folders of partitions which go on. Doctor knows their sizes, but not
+// their records: after a replica list was overwritten, a stray folder may have the only copy of some.
+func (c *check) keepMovedFolders(k course) course {
+	for _, a := range k.actions {
+		moved := slices.DeleteFunc(partitionNames(a.partitions), func(name string) bool { return slices.Contains(k.givesUp, name) })
+		if a.kind == report.RemoveFolders && len(moved) > 0 {
+			k.do += fmt.Sprintf("; keep the folders from broker %d, unless kafka-dump-log.sh shows that the leaders have their records", a.brokers[0])
+			k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: a.brokers, Partitions: moved})
+		}
+	}
 	return k
 }
 

@@ -117,7 +117,7 @@ func (c *check) logOf(p partition, id kafka.BrokerID) content {
 		return someRecords
 	case toldEnd, i >= 0:
 		return emptyLog
-	case !b.LogDirs.Known, b.FailedLogDirs() != nil, c.failed(p, id) && !c.guarded(id):
+	case !b.LogDirs.Known, b.FailedLogDirs() != nil, c.failed(p, id) && !c.answers.GuardsLostDisks.Value:
 		return unknownLog
 	}
 	return noFolder
