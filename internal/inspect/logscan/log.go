@@ -55,6 +55,9 @@ func (s *scanner) readLog(dir string, r *Replica, c checkpoints) error {
 			producers = filepath.Join(dir, e.Name())
 		}
 	}
+	if len(segments) == 0 { // an emulated broker makes the first one with the first record
+		created = modified(dir)
+	}
 	r.Modified, s.LastActive = cmp.Or(r.Modified, created), max(s.LastActive, r.Modified, created)
 	if err := cmp.Or(readTopicID(dir, r), readEpochs(dir, r), s.readProducers(producers, r)); err != nil {
 		return err
@@ -118,7 +121,7 @@ func (s *scanner) readSegments(segments []segment, r *Replica, c checkpoints) er
 		return err
 	}
 	first, ok, err := s.readFirst(segments[0], r)
-	if shown := t.cleaned(first, segments[0].base, r.Compacted); shown > r.Cleaned {
+	if shown := t.cleaned(first, segments[0], r.Compacted); shown > r.Cleaned {
 		r.Cleaned, r.Compacted = shown, true
 	}
 	if ok && first.lastOffset >= r.Cleaned {

@@ -114,6 +114,7 @@ func TestSignsOfCompaction(t *testing.T) {
 		"a checkpoint":                 {files{file(0, "log"): run(3, 50), cleanerFile: checkpoint(9)}, 9},
 		"a checkpoint of a longer log": {files{file(0, "log"): run(0, 5), cleanerFile: checkpoint(9)}, 5},
 		"a gap among the last batches": {files{file(0, "log"): run(0, 5) + run(20, 25), cleanerFile: checkpoint(3)}, 20},
+		"an empty first segment":       {files{file(0, "log"): "", file(7, "log"): run(7, 9)}, 7},
 		"a gap before the first batch": {files{file(0, "log"): run(3, 50)}, 50 - lastBatches},
 	} {
 		r := only(t, test.files.write(t, t.TempDir()), Options{})
@@ -128,7 +129,7 @@ func TestTimesOfFiles(t *testing.T) {
 		marks    string
 		savedAt  time.Duration
 		unlisted bool
-	}{{checkpoint(1), time.Hour, false}, {"0\n1\nu 0 1\n", time.Hour, true}, {"0\n1\nu 0 1\n", -time.Hour, false}, {"malformed", time.Hour, false}} {
+	}{{checkpoint(1), time.Hour, false}, {"0\n1\nu 0 1\n", time.Hour, true}, {"0\n1\nu 0 1\n", -time.Hour, false}, {"0\n0\n", time.Hour, true}, {"malformed", time.Hour, false}} {
 		dir := files{file(0, "log"): batch(0, 1, "a"), file(1, "log"): "", commitlog.HighWatermarkFile: test.marks}.write(t, t.TempDir())
 		for name, after := range map[string]time.Duration{file(0, "log"): 0, file(1, "log"): time.Minute, commitlog.HighWatermarkFile: test.savedAt} {
 			must(t, os.Chtimes(filepath.Join(dir, name), noon, noon.Add(after)))

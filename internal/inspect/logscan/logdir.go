@@ -122,7 +122,7 @@ func (s *scanner) readDir(ctx context.Context, dir string, nth int) error {
 		return unreadable
 	}
 	listed := modified(filepath.Join(dir, commitlog.HighWatermarkFile))
-	s.LastActive = max(s.LastActive, listed, modified(filepath.Join(dir, commitlog.RecoveryPointFile)), modified(filepath.Join(dir, commitlog.LogStartOffsetFile)))
+	s.LastActive = max(s.LastActive, listed)
 	for i, e := range entries {
 		if err := context.Cause(ctx); err != nil {
 			return err
@@ -157,7 +157,7 @@ func (s *scanner) readDir(ctx context.Context, dir string, nth int) error {
 		}
 		mark, hasMark := committed[tp]
 		r.HighWatermark = max(min(mark, r.End), 0)
-		r.Unlisted = !hasMark && len(committed) > 0 && r.Modified > 0 && listed > r.Modified+checkpointDelay.Milliseconds()
+		r.Unlisted = !hasMark && err4 == nil && r.Modified > 0 && listed > r.Modified+checkpointDelay.Milliseconds()
 		s.Replicas = append(s.Replicas, r)
 	}
 	return nil

@@ -26,7 +26,7 @@ func TestSeveralDirectories(t *testing.T) {
 	s, err := Read(t.Context(), []string{a, b}, Options{Progress: func(_ string, done, total int) { progress = append(progress, fmt.Sprint(done, "/", total)) }})
 	must(t, err)
 	want := &Scan{Version: 1, Revision: 3, LastActive: s.LastActive, Taken: s.Taken, Host: s.Host, Broker: 1, ClusterID: "c", LogDirs: s.LogDirs, MaxProducerID: -1,
-		Replicas: []Replica{{Topic: "a-1.b-delete", Partition: 7, LastEpoch: -1, LogDir: 1},
+		Replicas: []Replica{{Topic: "a-1.b-delete", Partition: 7, LastEpoch: -1, LogDir: 1, Modified: s.Replicas[0].Modified},
 			{Topic: "t", TopicID: id, End: 2, LastEpoch: 2, Epochs: []Epoch{{1, 0}, {2, 1}}, FirstTime: 1000, LastTime: 1001, Compacted: true,
 				Cleaned: 1, Modified: s.Replicas[1].Modified, Bytes: 138, HighWatermark: 1, LastBatches: []Batch{identify(batch(1, 2, "b"))}}},
 		SetAside: []Folder{{"gone-1-3.0a1b-delete", Deleted, "gone-1", 0, false}, {"lost+found", Foreign, "", 0, false}, {"t-01", Foreign, "", 0, false},

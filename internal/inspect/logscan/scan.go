@@ -52,7 +52,8 @@ type Scan struct {
 	Unknown       []Unknown `json:"unknown,omitempty"`
 	// Unverified counts the replicas with records that were not flushed, unless Options.Verify was set.
 	Unverified int `json:"unverified,omitempty"`
-	// LastActive is when the broker last wrote a segment or a checkpoint, in milliseconds by its own clock.
+	// LastActive is when the broker last wrote a segment or its high watermarks, in milliseconds by its own
+	// clock. It saves other checkpoints also while it has no replicas, as on an empty ZooKeeper.
 	LastActive int64 `json:"last_active,omitempty"`
 }
 

@@ -94,9 +94,10 @@ func (t *tail) extend(segments []segment) error {
 
 // cleaned returns the offset below which the batches that were read show the log cleaner's work, or 0.
 // A replica that has fetched a compacted log has no checkpoint of the cleaner, and neither has an
-// emulated broker. If only the first batch shows it, all up to the tail may be compacted.
-func (t *tail) cleaned(first entry, base int64, hasCheckpoint bool) (offset int64) {
-	if !hasCheckpoint && (first.rewritten || first.baseOffset > base) {
+// emulated broker. If only the first segment shows it, all up to the tail may be compacted.
+func (t *tail) cleaned(first entry, in segment, hasCheckpoint bool) (offset int64) {
+	emptied := in.size == 0 && t.last[0].baseOffset > in.base
+	if !hasCheckpoint && (emptied || first.rewritten || first.baseOffset > in.base) {
 		offset = max(t.last[0].baseOffset, 0)
 	}
 	for i, e := range t.last {

@@ -31,10 +31,14 @@ func (b *builder) carryBackup() {
 	say(&a.Lost, len(others) > 0 && !b.Live, "OTHER APPLICATIONS' ZNODES in the backup, which are not rebuilt: %s; installing a data folder takes them from a running ZooKeeper too, whereas --zookeeper leaves them alone",
 		humanize.Series(others))
 	var gone, deleting []string
+	onDisk := map[string]bool{}
+	for _, r := range b.leftOut {
+		onDisk[r.Topic] = true
+	}
 	for _, t := range old.cluster.Topics {
-		if _, ok := b.result.Tree.Get(zkpaths.TopicPath(t.Name)); !ok {
+		if _, ok := b.result.Tree.Get(zkpaths.TopicPath(t.Name)); !ok && !onDisk[t.Name] {
 			gone = append(gone, t.Name)
-		} else if t.Deleting {
+		} else if ok && t.Deleting {
 			deleting = append(deleting, t.Name)
 		}
 	}

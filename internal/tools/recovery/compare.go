@@ -111,6 +111,8 @@ func (c comparison) ofEpochs() string {
 	switch {
 	case !c.hasEpochs():
 		return ""
+	case c.contained && f.LastEpoch == l.epochAt(f.End-1): // later epochs have added nothing to the follower
+		return ""
 	case f.LastEpoch > l.LastEpoch, f.LastEpoch < l.LastEpoch && f.reachedEpoch() > l.reachedEpoch():
 		if c.contained {
 			return fmt.Sprintf("has reached the later leader epoch %d, although the other has its last batch too", f.reachedEpoch())
@@ -120,10 +122,24 @@ func (c comparison) ofEpochs() string {
 		return ""
 	case f.EpochFell || l.EpochFell && c.hasTail():
 		return "cannot be ranked by leader epochs, because those have gone back"
-	case c.hasTail() && !l.knowsEpoch(f.LastEpoch):
+	case c.hasTail() && !l.knowsEpoch(f.LastEpoch) && !c.tailWasResent():
 		return fmt.Sprintf("has records of leader epoch %d, of which the other has none", f.LastEpoch)
 	}
 	return c.ofEpochStarts()
+}
+
+// tailWasResent reports whether a producer has sent the first batch of the follower's tail again, to the
+// leader in a later epoch. The follower had then not committed it, nor anything after it. Times alone
+// cannot show this: after a restored backup, the stale replica also writes later, and in a later epoch.
+func (c comparison) tailWasResent() bool {
+	l, f := c.leader, c.follower
+	first := slices.IndexFunc(f.LastBatches, func(b logscan.Batch) bool { return b.Offset >= c.shared })
+	isFirst := first > 0 || first == 0 && f.FirstBatch != nil && *f.FirstBatch == f.LastBatches[0]
+	inLaterEpoch := f.epochAt(c.shared) == f.LastEpoch && l.epochAt(c.shared) > f.LastEpoch
+	if !isFirst || !inLaterEpoch || f.Modified == 0 || l.Modified <= f.Modified { // epochs may have begun again
+		return false
+	}
+	return slices.ContainsFunc(l.LastBatches, func(b logscan.Batch) bool { return b.Offset >= c.shared && b.Checksum == f.LastBatches[first].Checksum })
 }
 
 func (c comparison) ofEpochStarts() string {
@@ -170,8 +186,10 @@ func (c comparison) ofHighWatermarks() string {
 	l, f := c.leader, c.follower
 	blind := !c.hasEpochs() && !c.contained
 	switch {
-	case f.HighWatermark > c.shared:
-		return fmt.Sprintf("has committed the records from offset %d to %d, which the other lacks", max(c.shared, f.Start), f.HighWatermark-1)
+	case f.committed() > c.shared:
+		return fmt.Sprintf("has committed the records from offset %d to %d, which the other lacks", max(c.shared, f.Start), f.committed()-1)
+	case f.Unlisted && c.hasTail():
+		return "has records that the other lacks, and its broker has dropped its high watermark"
 	case c.hasOldScan() && (c.hasTail() || blind && (f.End != l.End || f.LastTime != l.LastTime)):
 		return "cannot be compared without high watermarks and checksums"
 	case !c.hasOldScan() && blind && l.HighWatermark < f.End:
@@ -179,6 +197,9 @@ func (c comparison) ofHighWatermarks() string {
 	}
 	return ""
 }
+
+// committed returns the offset below which r's records were committed. The cleaner leaves later ones alone.
+func (r replica) committed() int64 { return max(r.HighWatermark, r.Cleaned) }
 
 func (c comparison) hasOldScan() bool { return c.leader.isOfOldScan() || c.follower.isOfOldScan() }
 

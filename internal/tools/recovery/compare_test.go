@@ -12,6 +12,13 @@ func TestDoubtsAtTheirLimits(t *testing.T) {
 		{"0..15 e1@0 e2@10", "0..30 e1@0 hw=9", ""},
 		{"0..15 e1@0 e2@10", "0..30 e1@0 hw=10", ""},
 		{"0..15 e1@0 e2@10", "0..30 e1@0 hw=11", "has committed the records from offset 10 to 10"},
+		{"0..15 e1@0 e2@10", "0..30 e1@0 hw=0 unlisted", "has dropped its high watermark"},
+		{"0..15 e1@0 e2@10", "0..30 e1@0 cleaned=11", "has committed the records from offset 10 to 10"},
+		// The follower was elected last, but took no record.
+		{"0..15 e1@0 e2@10", "0..10 e1@0 e3@10", ""},
+		{"0..15 e1@0 e2@10", "0..11 e1@0 e3@11", "has reached the later leader epoch 3"},
+		// Only the follower knows its last epoch, and the leader may come from a restored backup.
+		{"0..15 e1@0 e3@10 mod=6", "0..12 e1@0 e2@10 mod=5", "of which the other has none"},
 		// Neither epochs nor checksums can be compared.
 		{"0..600 hw=6", "0..5", ""},
 		{"0..600 hw=5", "0..5", ""},
@@ -31,6 +38,17 @@ func TestDoubtsAtTheirLimits(t *testing.T) {
 		got := doubts(replicas[0], replicas)[replicas[1]]
 		if !strings.Contains(got, test.doubt) || test.doubt == "" && got != "" {
 			t.Errorf("%q beside %q: the doubt is %q, want %q", test.follower, test.leader, got, test.doubt)
+		}
+	}
+}
+
+// The follower has the offsets 10 and 11 in an epoch that the leader lacks.
+func TestResentBatchShowsThatATailWasNotCommitted(t *testing.T) {
+	for resent, asks := range map[int]bool{10: false, 11: true} {
+		replicas := disksOf(linesOf([]int{1, 2}, "0..15 e1@0 e3@10 mod=6", "0..12 e1@0 e2@10 mod=5")...).topics[0].partitions[0]
+		replicas[0].LastBatches[13].Checksum = replicas[1].LastBatches[resent].Checksum
+		if got := doubts(replicas[0], replicas)[replicas[1]]; (got != "") != asks {
+			t.Errorf("the leader has the batch of offset %d, and the doubt is %q", resent, got)
 		}
 	}
 }

@@ -117,7 +117,7 @@ func (d *Disks) conflictObstacle(group []conflict, b *Backup) Obstacle {
 		if last := lastWritten(s.kept); last > 0 {
 			when += ", last written " + formatTime(last)
 		}
-		o.Choices = append(o.Choices, d.choice(when, effect{leaveOut: s.losers, otherLife: len(recreated) > 0}, &s.price))
+		o.Choices = append(o.Choices, d.choice(when, effect{leaveOut: s.losers}, &s.price))
 	}
 	o.Choices = slices.Concat(rescanChoice(replicas, logscan.RevisionChecksums), rank(o.Choices))
 	return o

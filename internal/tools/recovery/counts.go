@@ -26,6 +26,7 @@ type partitionCount struct {
 	n, onDisks int32
 	by         string // "--partitions" or byBackup, or "" if only the disks give it
 	rival      int32  // a higher number that may be right instead, or 0
+	newer      bool   // than the rival, since all records that the topic ever had are later than the backup
 }
 
 const byFlag = "--partitions"
@@ -46,9 +47,10 @@ func (b *builder) partitionCount(t *topic) partitionCount {
 	}
 	if old := b.Backup.topic(t); old != nil {
 		switch saved := int32(len(old.Partitions)); {
-		case saved == c.n, saved > c.n && b.isSameTopic(t): // the number of partitions never falls
+		case saved == c.n, saved > c.n && b.Backup.isSameTopic(t): // the number of partitions never falls
 			c.n, c.by = saved, byBackup
 		case saved > c.n:
+			c.newer = c.rival == 0 && !slices.ContainsFunc(t.replicas(), func(r replica) bool { return r.Start > 0 || r.Compacted })
 			c.rival = max(c.rival, saved)
 		}
 	}
@@ -56,17 +58,6 @@ func (b *builder) partitionCount(t *topic) partitionCount {
 		c.rival = 0
 	}
 	return c
-}
-
-// isSameTopic reports whether t is the backup's topic of its name, and not one that was created again since.
-func (b *builder) isSameTopic(t *topic) bool {
-	if b.Backup.topicID(t.name) != "" && len(t.ids()) > 0 || isInternal(t.name) {
-		return true
-	}
-	return slices.ContainsFunc(t.replicas(), func(r replica) bool {
-		began := 0 < r.FirstTime && r.FirstTime < b.Backup.taken() || 0 < r.Modified && r.Modified < b.Backup.taken()
-		return began && b.Backup.assigns(r)
-	})
 }
 
 func (b *builder) checkPartitionFlags() error {
@@ -90,15 +81,19 @@ func (b *builder) lacksADisk() bool {
 	for _, r := range b.leftOut {
 		used[r.broker] = true
 	}
+	exposed := false // to the loss of one disk
 	for _, t := range b.topics {
-		if _, most := t.replicaCounts(); t.missing() > 0 && (most == 1 && len(t.partitions) > 1 || isInternal(t.name)) && len(t.leftOut) == 0 {
+		_, most := t.replicaCounts()
+		if t.missing() > 0 && (most == 1 && len(t.partitions) > 1 || isInternal(t.name)) && len(t.leftOut) == 0 {
 			return true
 		}
+		exposed = exposed || most == 1 || t.missing() > 0
 		for id := range t.perBroker {
 			used[id] = true
 		}
 	}
-	return len(used) < len(b.brokers) || len(b.unscanned(b.Backup)) > 0 || b.hasGapInIDs() || slices.ContainsFunc(b.setAside[logscan.Future], folder.isOrphan)
+	replaced := exposed && len(used) < len(b.brokers)
+	return replaced || len(b.unscanned(b.Backup)) > 0 || b.hasGapInIDs() || slices.ContainsFunc(b.setAside[logscan.Future], folder.isOrphan)
 }
 
 // mayLackLastPartition reports whether t's last partition could have been on missing disks alone.
@@ -117,7 +112,8 @@ func (b *builder) countObstacles(topics []*topic) []Obstacle {
 	for _, t := range topics {
 		c := b.partitionCount(t)
 		name := risk(riskCount, fmt.Sprint(t.name, "=", c.n))
-		if b.accepted[name] || c.rival == 0 && !(c.by == "" && lacksADisk && t.mayLackLastPartition(c.n)) {
+		contested, exposed := c.rival > 0 && (lacksADisk || !c.newer), c.by == "" && lacksADisk && t.mayLackLastPartition(c.n)
+		if b.accepted[name] || !contested && !exposed {
 			continue
 		}
 		text := fmt.Sprintf("%s has %d", t.name, c.n)

@@ -1,8 +1,11 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -14,10 +17,14 @@ import (
 
 const riskDeleted = "deleted"
 
+// checkpointInterval is Kafka's default for high watermarks. A broker may have run so long after its last write.
+const checkpointInterval = 5 * time.Second
+
 // deletionSigns compares topics with the rest of the cluster.
 type deletionSigns struct {
 	*Disks
 	backup      *Backup
+	end         int64                   // the last activity of any broker
 	replicated  bool                    // some partition has several replicas
 	inUse       map[kafka.BrokerID]bool // it has replicas, so its disk was not replaced
 	halfDeleted map[string]bool         // topics with a folder that a broker was removing
@@ -33,6 +40,7 @@ func (d *Disks) deletions(topics []*topic, b *Backup) (all []Obstacle, others []
 			s.inUse[id] = true
 		}
 	}
+	s.end = slices.Max(slices.Collect(maps.Values(d.lastActive)))
 	for _, f := range d.setAside[logscan.Deleted] {
 		s.halfDeleted[f.Topic] = true
 	}
@@ -57,6 +65,9 @@ type suspect struct {
 
 // of returns the first sign that t was deleted and the folders that it concerns, or "".
 func (s deletionSigns) of(t *topic) (string, []replica) {
+	if isInternal(t.name) { // Kafka's tools refuse to delete them
+		return "", nil
+	}
 	all, b := t.replicas(), s.backup
 	old, namesake := b.topic(t), b.namesake(t.name)
 	before := slicesx.Filter(all, func(r replica) bool {
@@ -65,28 +76,34 @@ func (s deletionSigns) of(t *topic) (string, []replica) {
 	if len(before) > 0 && len(t.ids()) > 0 { // the others are of the same topic
 		before = all
 	}
+	const requested = "the backup has the request for it"
 	unreadable := b != nil && namesake == nil && b.cluster.Topic(t.name) != nil
 	switch {
 	case old != nil && old.Deleting && b.topicID(t.name) != "" && len(t.ids()) > 0:
-		return "the backup has a request to delete them", all
+		return requested, all
 	case old != nil && old.Deleting && len(before) > 0:
-		return "the backup has a request to delete them", before
+		return requested, before
 	case old == nil && !unreadable && len(before) > 0:
-		return "the backup is newer than their folders, and lacks them or has another topic id", before
+		return "the backup is newer than the folders, and lacks the topic or has another id for it", before
 	}
 	scanned := slices.Concat(all, t.leftOutOfThisLife())
 	if !slices.ContainsFunc(scanned, func(r replica) bool { return !r.Unlisted }) {
-		return "their brokers have run without being assigned them, as also on an empty or restored ZooKeeper", all
+		return "the brokers have run without these replicas, as also on an empty or restored ZooKeeper", all
 	}
-	// Brokers that are up remove their folders, so none is left on the one that ran last.
-	onlyOnStopped := !slices.ContainsFunc(scanned, func(r replica) bool {
-		return !r.Unlisted && (r.scan.LastActive == 0 || r.scan.LastActive == s.lastActive)
-	})
-	if assigned, removed := s.removedSinceBackup(t, scanned); removed > 0 && (onlyOnStopped || 2*removed >= assigned) {
-		return "scanned brokers lack replicas that the backup assigns to them", all
+	// Brokers that are up remove their folders, so all that have one must have stopped before another.
+	var heldUntil int64
+	for _, r := range slicesx.Filter(scanned, func(r replica) bool { return !r.Unlisted }) {
+		heldUntil = max(heldUntil, cmp.Or(r.scan.LastActive, s.end))
 	}
-	if onlyOnStopped && s.looksPartial(t, scanned) {
-		return "only brokers that stopped before others have them, and replicas seem to be missing", all
+	ranLater := func(id kafka.BrokerID) bool { return s.lastActive[id] > heldUntil+checkpointInterval.Milliseconds() }
+	missing, assigned, asAssigned := s.missingSinceBackup(t, scanned)
+	// Copies and earlier scans do not show which broker ran later, so it is enough if half of the replicas are gone.
+	if slices.ContainsFunc(missing, ranLater) || asAssigned && 2*len(missing) >= assigned {
+		return "scanned brokers lack replicas that the backup assigns there", all
+	}
+	explained := asAssigned && len(missing) == 0 && b.taken() >= heldUntil // an older backup decides nothing
+	if slices.ContainsFunc(s.brokers, ranLater) && (s.halfDeleted[t.name] || !explained && s.looksPartial(t, scanned)) {
+		return "only brokers that stopped before others have folders, and replicas seem to be missing", all
 	}
 	return "", nil
 }
@@ -102,33 +119,40 @@ func (t *topic) leftOutOfThisLife() (replicas []replica) {
 	return replicas
 }
 
-// removedSinceBackup counts the backup's replicas of t, and those that are gone from a broker that has other
-// topics but nothing of this one. One that a reassignment has moved to another broker is not gone.
-func (s deletionSigns) removedSinceBackup(t *topic, scanned []replica) (assigned, removed int) {
-	old := s.backup.topic(t)
-	if old == nil {
-		return 0, 0
+// missingSinceBackup returns the broker of each replica of the backup that is gone, where that broker has other
+// topics but nothing of t. A broker that was out of sync and has not run since may never have had a folder, and a
+// partition with a folder on a new broker has been reassigned, so neither counts. It also returns the number of
+// the backup's replicas, and whether the backup assigns all folders.
+func (s deletionSigns) missingSinceBackup(t *topic, scanned []replica) (missing []kafka.BrokerID, assigned int, asAssigned bool) {
+	if !s.backup.isSameTopic(t) {
+		return nil, 0, false
 	}
-	holders, folders := brokerSet(scanned), map[int32]int{}
+	holders, moved := brokerSet(scanned), map[int32]bool{}
 	for _, r := range scanned {
-		folders[r.Partition]++
+		if !s.backup.assigns(r) {
+			moved[r.Partition] = true
+		}
 	}
-	for _, p := range old.Partitions {
-		target := p.Target()
-		lacking := slicesx.Filter(kafka.Without(target, holders), func(id kafka.BrokerID) bool {
-			return s.inUse[id] || len(s.topics) == 1 && slices.Contains(s.brokers, id)
-		})
-		assigned, removed = assigned+len(target), removed+max(0, min(len(lacking), len(target)-folders[p.Partition]))
+	for _, p := range s.backup.topic(t).Partitions {
+		assigned += len(p.Target())
+		for _, id := range kafka.Without(p.Target(), holders) {
+			hasItsDisk := s.inUse[id] || len(s.topics) == 1 && slices.Contains(s.brokers, id)
+			hadIt := slices.Contains(p.State.Payload.ISR, id) || s.lastActive[id] > s.backup.taken()+checkpointInterval.Milliseconds()
+			if hasItsDisk && hadIt && !moved[p.Partition] {
+				missing = append(missing, id)
+			}
+		}
 	}
-	return assigned, removed
+	return missing, assigned, len(moved) == 0
 }
 
 // looksPartial reports whether t's folders look like the rest of a larger topic.
 func (s deletionSigns) looksPartial(t *topic, scanned []replica) bool {
 	partitions := grouped(scanned, func(r replica) string { return humanize.Number(r.Partition) })
-	counts := slicesx.Map(partitions, func(replicas []replica) int { return len(replicas) })
-	isSingle := slices.Min(counts) == 1 && s.replicated && s.backup.topic(t) == nil
-	return len(partitions) <= int(slices.Max(t.numbers())) || isSingle || s.halfDeleted[t.name]
+	hasHole := len(partitions) <= int(slices.Max(t.numbers()))
+	return hasHole || s.replicated && slices.ContainsFunc(partitions, func(replicas []replica) bool {
+		return len(replicas) == 1 && len(s.backup.replicas(replicas[0].TopicPartition())) != 1
+	})
 }
 
 func (d *Disks) deletionObstacle(group []suspect, b *Backup) Obstacle {
@@ -139,9 +163,9 @@ func (d *Disks) deletionObstacle(group []suspect, b *Backup) Obstacle {
 	}
 	leave := priceOfAll(folders)
 	// Neither is recommended: an empty topic that is wrongly left out or kept costs no record, but is still wrong.
-	return Obstacle{Cause: fmt.Sprintf("these topics may have been deleted, since %s: %s", group[0].sign, humanize.List(names)),
+	return Obstacle{Cause: fmt.Sprintf("%s may have been deleted, since %s: %s", humanize.Counted(len(names), "topic"), group[0].sign, humanize.List(names)),
 		Candidates: candidates(folders, b), Evidence: b.evidence(group[0].folders), Choices: []Choice{
-			d.choice("if they were not deleted, to keep them", effect{accept: risks}, &Price{Revived: offsets(folders)}),
-			d.choice(fmt.Sprintf("if they were, to leave out their %s on %s", humanize.Counted(len(folders), "folder"), humanize.Brokers(brokerSet(folders))),
+			d.choice("if there was no deletion, to keep the folders", effect{accept: risks}, &Price{Revived: offsets(folders)}),
+			d.choice(fmt.Sprintf("if there was, to leave out %s on %s with the deleted records", humanize.Counted(len(folders), "folder"), humanize.Brokers(brokerSet(folders))),
 				effect{leaveOut: folders, otherLife: true}, &leave)}}
 }

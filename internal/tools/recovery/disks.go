@@ -23,7 +23,7 @@ type Disks struct {
 	topics        []*topic         // sorted by name
 	maxEpoch      int32
 	maxProducerID int64
-	lastActive    int64 // of any broker
+	lastActive    map[kafka.BrokerID]int64
 	leftOut       []leftOut
 	isLeftOut     map[string]bool     // by selector
 	setAside      map[string][]folder // by kind
@@ -136,7 +136,7 @@ func Open(files, ignore []string) (*Disks, error) {
 
 func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 	slices.SortFunc(scans, func(a, b *logscan.Scan) int { return cmp.Compare(a.Broker, b.Broker) })
-	d := &Disks{maxProducerID: -1, accepted: map[string]bool{}, setAside: map[string][]folder{}, unknown: map[string][]string{}}
+	d := &Disks{maxProducerID: -1, lastActive: map[kafka.BrokerID]int64{}, accepted: map[string]bool{}, setAside: map[string][]folder{}, unknown: map[string][]string{}}
 	var all []replica
 	used := map[string]bool{}
 	for _, selector := range ignore {
@@ -144,7 +144,7 @@ func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 	}
 	for _, s := range scans {
 		d.brokers, d.clusterID = append(d.brokers, s.Broker), cmp.Or(d.clusterID, s.ClusterID)
-		d.maxProducerID, d.lastActive = max(d.maxProducerID, s.MaxProducerID), max(d.lastActive, s.LastActive)
+		d.maxProducerID, d.lastActive[s.Broker] = max(d.maxProducerID, s.MaxProducerID), s.LastActive
 		for _, f := range s.SetAside {
 			if isRemoteIndexCache(f) { // brokers fill it again
 				d.hasRemoteIndexCache = true

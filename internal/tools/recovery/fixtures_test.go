@@ -202,14 +202,18 @@ func assigning(name, id string, replicas ...string) znodes {
 	if id != "" {
 		topic.Version, topic.ID = 3, must(kafka.ParseTopicID(topicIDs[id]))
 	}
+	all := znodes{}
 	for n, list := range replicas {
 		p := zkpaths.PartitionAssignment{Partition: int32(n)}
 		for id := range strings.SplitSeq(list, ",") {
 			p.Replicas = append(p.Replicas, kafka.BrokerID(must(strconv.Atoi(id))))
 		}
 		topic.Partitions = append(topic.Partitions, p)
+		all[zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: name, Partition: p.Partition})] = string(zkpaths.EncodePartitionState(kafka.Leadership{
+			LeaderAndISR: kafka.LeaderAndISR{Leader: p.Replicas[0], ISR: p.Replicas}}))
 	}
-	return znodes{zkpaths.TopicPath(name): string(zkpaths.EncodeTopic(topic))}
+	all[zkpaths.TopicPath(name)] = string(zkpaths.EncodeTopic(topic))
+	return all
 }
 
 func (z znodes) and(more znodes) znodes {

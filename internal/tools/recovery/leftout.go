@@ -75,8 +75,12 @@ func (b *builder) accountLeftOut() {
 		b.result.LeftOut = append(b.result.LeftOut, LeftOut{candidates([]replica{r.replica}, b.Backup)[0], r.by})
 	}
 	for _, flag := range []string{byIgnore, byAnswer} {
-		say(&a.Lost, len(by[flag]) > 0, "by %s, %s; reassign their partitions to restore the replication factor, but first move these folders out of the log directories",
-			flag, humanize.List(by[flag]))
+		isKept := func(r replica) bool { return b.topic(r.Topic) != nil }
+		replicas, topics := slicesx.Filter(by[flag], isKept), slices.DeleteFunc(by[flag], isKept)
+		say(&a.Lost, len(replicas) > 0, "by %s, %s; move these folders out of the log directories before you assign their partitions there again, "+
+			"as to restore the replication factor", flag, humanize.List(replicas))
+		say(&a.Lost, len(topics) > 0, "by %s, %s; move these folders out of the log directories before a topic of the same name is created, "+
+			"or their records can return", flag, humanize.List(topics))
 	}
 	if old := by[byBackup]; len(old) > 0 {
 		topics := grouped(old, func(r replica) string { return r.Topic })

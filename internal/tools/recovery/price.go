@@ -51,7 +51,7 @@ func priceBeside(leader replica, out []replica) (p Price) {
 	for _, r := range out {
 		c := compare(leader, r)
 		from := max(c.commonEnd(), r.Start)
-		committed := max(r.HighWatermark-from, 0)
+		committed := max(r.committed()-from, 0)
 		if c.ofStarts() != "" {
 			committed += min(leader.Start, from) - r.Start
 		}
@@ -118,7 +118,7 @@ func (c comparison) epochsHold() bool {
 // so the brokers' clocks must agree.
 func (c comparison) overtaken(from int64) bool {
 	l, f := c.leader, c.follower
-	if !c.epochsHold() || f.Unlisted || f.HighWatermark > from || f.Modified == 0 {
+	if !c.epochsHold() || f.Unlisted || f.committed() > from || f.Modified == 0 {
 		return false
 	}
 	return from == commonEnd(l, f) && l.knowsEpoch(f.LastEpoch) && l.reachedEpoch() > f.reachedEpoch() && l.Modified >= f.Modified

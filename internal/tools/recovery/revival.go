@@ -33,13 +33,17 @@ func (r replica) mayBeErased() bool {
 
 // erasedBelow returns the start that DeleteRecords has surely given a partition, and the one that it may
 // have. A follower also gets a start inside a segment from its leader's retention, so every replica
-// with that start must show it.
+// with that start must show it, unless those with an earlier start had accepted it and only not saved it.
 func erasedBelow(replicas []replica) (surely, maybe int64) {
 	for _, r := range replicas {
 		if r.mayBeErased() {
 			maybe = max(maybe, r.Start)
 		}
-		if r.erased() && !slices.ContainsFunc(replicas, func(other replica) bool { return other.Start == r.Start && !other.erased() }) {
+		likeRetention := slices.ContainsFunc(replicas, func(other replica) bool { return other.Start == r.Start && !other.erased() })
+		missed := slices.ContainsFunc(replicas, func(other replica) bool {
+			return other.Start < r.Start && (len(other.Epochs) == 0 || other.Epochs[0].Start < r.Start)
+		})
+		if r.erased() && !(likeRetention && missed) {
 			surely = max(surely, r.Start)
 		}
 	}

@@ -96,6 +96,7 @@ func TestErasedRecords(t *testing.T) {
 		{"the first scans cannot tell", []string{"1,2 " + erased + " released", whole + " released"}, nil, question, nil, ""},
 		{"retention on every broker", []string{"1,2 t-0 60..100 e0@60", whole}, nil, "", []string{"t-0 [1 2 3] [3]"}, "guessed: that retention has deleted"},
 		{"perhaps the retention of a leader with other segments", []string{"1 " + erased, "2 t-0 60..100 e0@60", whole}, nil, question, []string{"t-0 [1 2] [1 2]", "t-0 [1 2 3] [3]"}, ""},
+		{"the same, but the third had accepted the start", []string{"1 " + erased, "2 t-0 60..100 e0@60", "3 t-0 0..100 e0@60"}, nil, "", []string{"t-0 [1 2 3] [2 1]"}, ""},
 		{"a checkpoint of an earlier log", []string{"1,2 t-0 60..100 e0@0 raised", whole}, nil, "", []string{"t-0 [1 2 3] [3]"}, ""},
 		{"the newest replica has not saved its start", []string{"1,2 t-0 6..99 e0@6 raised", whole}, nil, question, []string{"t-0 [1 2 3] [3]", "t-0 [1 2] [1 2]"},
 			"warning: Records that may have been erased are served again: t-0 below offset 6"},
@@ -105,20 +106,32 @@ func TestErasedRecords(t *testing.T) {
 func TestDeletedTopics(t *testing.T) {
 	const other, left, question = "1,2,3 u-0 0..0 id=B mod=10 active=9000", "3 t-0 0..9 e0@0 hw=9 id=A mod=10", "may have been deleted, since "
 	u := assigning("u", "B", "1,2,3")
+	outOfSync := znodes{"/brokers/topics/t/partitions/0/state": `{"controller_epoch":1,"leader":3,"version":1,"leader_epoch":0,"isr":[3]}`}
 	both := []string{"t-0 [3] [3], u-0 [1 2 3] [1 2 3]", "u-0 [1 2 3] [1 2 3]"}
 	checkOutcomes(t, []outcome{
 		{"a newer backup lacks it", []string{other, left}, u, question + "the backup is newer", both, ""},
 		{"the same, in an earlier scan", []string{other, "3 t-0 0..9 e0@0 id=A undated"}, u, question + "the backup is newer", both, ""},
 		{"a newer backup has another id", []string{other, left}, u.and(assigning("t", "B", "1")), question + "the backup is newer", nil, ""},
 		{"created after the backup", []string{other, "3 t-0 0..9 e0@0 id=A mod=6000 time=6000..6000"}, u, "", both[:1], ""},
-		{"the backup has the request", []string{other, left}, u.and(assigning("t", "A", "3")).and(znodes{zkpaths.DeleteTopicPath("t"): ""}), question + "the backup has a request", both, "lost: the requests to delete topic t"},
+		{"the backup has the request", []string{other, left}, u.and(assigning("t", "A", "3")).and(znodes{zkpaths.DeleteTopicPath("t"): ""}), question + "the backup has the request", both, "lost: the requests to delete topic t"},
 		{"two of three replicas are gone", []string{other, left}, u.and(assigning("t", "A", "1,2,3")), question + "scanned brokers lack replicas", both, ""},
 		{"one is gone, and the others were down", []string{other, "2,3 t-0 0..9 e0@0 id=A active=20"}, u.and(assigning("t", "A", "1,2,3")), question + "scanned brokers lack replicas", nil, ""},
+		{"gone from a broker that has run since the backup", []string{"1,2 u-0 0..0 id=B active=20000", left + " active=20"}, u.and(assigning("t", "A", "1,3")).and(outOfSync), question + "scanned brokers", nil, ""},
+		{"never on a broker that has stayed down", []string{other, left + " active=20"}, u.and(assigning("t", "A", "1,3")).and(outOfSync), "", both[:1], ""},
+		{"the same, by a backup from before the last holder stopped", []string{"1,2 u-0 0..0 id=B", "4 u-0 0..0 id=B active=20000", left + " active=6000"}, u.and(assigning("t", "A", "1,3")).and(outOfSync),
+			question + "only brokers that stopped", nil, ""},
 		{"one is gone, and the others were up", []string{other, "2,3 t-0 0..9 e0@0 id=A"}, u.and(assigning("t", "A", "1,2,3")), "", nil, ""},
-		{"moved to another broker", []string{other, "3 t-0 0..9 e0@0 id=A mod=6000 active=7000"}, u.and(assigning("t", "A", "1")), "", both[:1], ""},
-		{"its broker has run without it", []string{other, left + " unlisted"}, nil, question + "their brokers have run without", both, ""},
+		{"moved to another broker", []string{other, "3 t-0 0..9 e0@0 id=A mod=6000 active=20"}, u.and(assigning("t", "A", "1")), "", both[:1], ""},
+		{"its broker has run without it", []string{other, left + " unlisted"}, nil, question + "the brokers have run without", both, ""},
 		{"one folder on a broker that was down", []string{other, left + " active=20"}, nil, question + "only brokers that stopped before others", both, ""},
+		{"one folder on a broker that stopped with the others", []string{other, left + " active=4000"}, nil, "", both[:1], ""},
+		{"one folder, as in the backup", []string{other, left + " active=20"}, u.and(assigning("t", "A", "3")), "", both[:1], ""},
 		{"one folder on a broker that was up", []string{other, left}, nil, "", both[:1], ""},
 		{"another broker was removing it", []string{other, "2,3 t-0 0..9 e0@0 id=A active=20", "1 t-0.a-delete delete"}, nil, question + "only brokers that stopped", nil, ""},
 	})
+}
+
+func TestAccountOfATopicThatIsLeftOut(t *testing.T) {
+	r, _ := answered(t, []string{"1 u-0 0..0", "1 t-0 0..5"}, assigning("t", "", "1").backupAt(t, 0), "--ignore", "t")
+	wantSentences(t, r.Lost, "by --ignore, t-0 on broker 1; move these folders out of the log directories before a topic of the same name", "!on no disk", "!replication factor")
 }

@@ -69,6 +69,18 @@ func (b *Backup) hasOtherID(r replica) bool {
 	return id != "" && r.TopicID != "" && r.TopicID != id
 }
 
+// isSameTopic reports whether t is the backup's topic of its name, and not one that was created again since.
+func (b *Backup) isSameTopic(t *topic) bool {
+	if b.topic(t) == nil {
+		return false
+	}
+	hasID := b.topicID(t.name) != "" && len(t.ids()) > 0
+	return hasID || isInternal(t.name) || slices.ContainsFunc(t.replicas(), func(r replica) bool {
+		began := 0 < r.FirstTime && r.FirstTime <= b.taken() || 0 < r.Modified && r.Modified <= b.taken()
+		return began && b.assigns(r)
+	})
+}
+
 // withoutSuperseded leaves out the folders that the backup shows to be old, where others have taken their place.
 func (d *Disks) withoutSuperseded(b *Backup) *Disks {
 	var out []leftOut

@@ -14,7 +14,7 @@ import (
 )
 
 // leaveOutFlags matches the flags of each choice that says that topics were deleted.
-var leaveOutFlags = regexp.MustCompile(`(?m)^   - if they were, .*\n(?:     \S.*\n)*       (--.*)`)
+var leaveOutFlags = regexp.MustCompile(`(?m)^   - if there was, .*\n(?:     \S.*\n)*       (--.*)`)
 
 // Broker 3 is down until the loss, and has missed the deletion of two topics and of some records.
 func TestBrokerHasMissedDeletions(t *testing.T) {
