@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"encoding/binary"
-	"hash/crc32"
 	"io"
 	"time"
 
@@ -54,15 +53,6 @@ func (s *site) newProducerID(broker kafka.BrokerID) (int64, error) {
 	return resp.ProducerID, kerr.ErrorForCode(resp.ErrorCode)
 }
 
-func encodeBatch(producer int64, sequence int32, value string) []byte {
-	record, now := kmsg.Record{Key: []byte("key"), Value: []byte(value)}, time.Now().UnixMilli()
-	record.Length = int32(len(record.AppendTo(nil)) - 1)
-	data := (&kmsg.RecordBatch{Magic: 2, FirstTimestamp: now, MaxTimestamp: now, ProducerID: producer, FirstSequence: sequence, NumRecords: 1, Records: record.AppendTo(nil)}).AppendTo(nil)
-	binary.BigEndian.PutUint32(data[8:], uint32(len(data)-12))
-	binary.BigEndian.PutUint32(data[17:], crc32.Checksum(data[21:], crc32.MakeTable(crc32.Castagnoli)))
-	return data
-}
-
 const acksAll = -1
 
 // produce returns the offset of a batch.
@@ -86,7 +76,7 @@ func (s *site) fetch(id kafka.BrokerID, tp kafka.TopicPartition, from int64) (ma
 			return values, err
 		}
 		got, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: from}, &resp.Topics[0].Partitions[0], kgo.DefaultDecompressor(), nil)
-		if len(got.Records) == 0 {
+		if next <= from {
 			return values, got.Err
 		}
 		for _, r := range got.Records {

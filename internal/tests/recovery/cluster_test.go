@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -38,8 +39,12 @@ type site struct {
 	network *cluster.Memory
 	loops   *testenv.LoopGuard
 	running map[kafka.BrokerID]process
+	// strays has the folders of which a broker has not heard since it started, with their times before that.
+	strays map[kafka.BrokerID]map[kafka.TopicPartition]time.Time
 	// checkpoint is the brokers' interval. Each checkpoint waits for the disk, so they are rare where no scan follows.
 	checkpoint time.Duration
+	// cleanerBackoff is short until the loss, so that a history of seconds has compactions. 0 is the default.
+	cleanerBackoff time.Duration
 }
 
 type process struct {
@@ -65,6 +70,9 @@ func (s *site) open(dataDir string) {
 
 // close stops ZooKeeper first, so that the cluster cannot react to the end of its brokers.
 func (s *site) close() {
+	if len(s.running) > 0 {
+		s.settle()
+	}
 	_ = s.zk.Close() // it may be closed already
 	for _, id := range s.live() {
 		s.fault(id, "kill")
@@ -72,6 +80,7 @@ func (s *site) close() {
 	for _, p := range s.running {
 		p.stop()
 	}
+	s.stamp(s.live()...)
 	clear(s.running)
 }
 
@@ -105,12 +114,13 @@ func (s *site) start(id kafka.BrokerID) {
 		return
 	}
 	s.tell("start broker %d", id)
+	s.noteStrays(id, true)
 	o := cluster.LocalBroker(id, hostName(id), 9092, s.version)
 	o.LikeReal, o.LogDirs = true, []string{s.logDir(id)}
 	o.Settings = brokerport.Settings{"log.retention.hours": "1", "unclean.leader.election.enable": "true"}
 	o.KeepRecords()
 	o.Broker.ReplicaFetchWait, o.Broker.ReplicaLagTimeMax = 5*time.Second, 10*time.Second // idle fetches are most of the cost
-	o.Broker.Logs.Checkpoint = s.checkpoint
+	o.Broker.Logs.Checkpoint, o.Broker.Logs.CleanerBackoff, o.Broker.Transactions.NoVerification = s.checkpoint, s.cleanerBackoff, true
 	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, Dialer: s.loops.Watch(s.zk.Dial), SessionTimeout: 18 * time.Second}
 	rules := cluster.Defaults(id, s.version)
 	rules.UncleanElection = true
@@ -126,11 +136,18 @@ func (s *site) start(id kafka.BrokerID) {
 	go func() { done <- p.Run(ctx) }()
 	s.running[id] = process{p, func() { cancel(); <-done }}
 	time.Sleep(time.Second)
+	if slices.ContainsFunc(slices.Collect(maps.Values(s.assignments())), func(replicas ids) bool { return slices.Contains(replicas, id) }) {
+		synctest.Wait()
+		s.noteStrays(id, false)
+		s.unlistStrays(id) // Kafka saves its first checkpoint as soon as it has a replica
+	}
 }
 
 func (s *site) kill(id kafka.BrokerID) {
 	s.fault(id, "kill")
 	s.running[id].stop()
+	s.noteStrays(id, false)
+	s.stamp(id)
 	delete(s.running, id)
 }
 

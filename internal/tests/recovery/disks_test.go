@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
@@ -67,9 +68,7 @@ func (h *history) scan(dir string, f formats) (files []string) {
 		if f != current {
 			logDir = filepath.Join(dir, "converted", hostName(id))
 			h.must(os.CopyFS(logDir, os.DirFS(h.logDir(id))))
-			for _, replica := range h.glob(logDir, "*", "leader-epoch-checkpoint") {
-				h.convert(filepath.Dir(replica), f)
-			}
+			h.convertAll(id, logDir, f)
 		}
 		scan, err := logscan.Read(h.t.Context(), []string{logDir}, logscan.Options{})
 		h.must(err)
@@ -85,8 +84,31 @@ func (h *history) scan(dir string, f formats) (files []string) {
 	return files
 }
 
-// convert rewrites a replica's folder. As in Kafka, only the batches after the last old message have epochs.
-func (h *history) convert(dir string, f formats) {
+// convertAll rewrites the copy of a broker's log directory. Only the cleaner's checkpoint, which Kafka writes
+// and emulated brokers do not, shows that old messages were compacted.
+func (h *history) convertAll(id kafka.BrokerID, copied string, f formats) {
+	original, err := logscan.Read(h.t.Context(), []string{h.logDir(id)}, logscan.Options{})
+	h.must(err)
+	cleaned := map[kafka.TopicPartition]int64{}
+	for _, r := range original.Replicas {
+		cleaned[r.TopicPartition()] = r.Cleaned
+		var start int64
+		if len(r.Epochs) > 0 {
+			start = r.Epochs[0].Start
+		}
+		h.convert(filepath.Join(copied, r.TopicPartition().String()), f, start)
+	}
+	h.must(commitlog.WriteOffsets(filepath.Join(copied, "cleaner-offset-checkpoint"), cleaned))
+	for _, name := range h.datedFiles(id) {
+		info, err := os.Stat(name)
+		h.must(err)
+		h.must(os.Chtimes(copied+strings.TrimPrefix(name, h.logDir(id)), info.ModTime(), info.ModTime()))
+	}
+}
+
+// convert rewrites a replica's folder. As in Kafka, only the batches after the last old message have epochs,
+// and none begins before start.
+func (h *history) convert(dir string, f formats, start int64) {
 	var epochs []string
 	epoch := int32(-1)
 	for _, name := range h.glob(dir, "*.log") {
@@ -103,7 +125,10 @@ func (h *history) convert(dir string, f formats) {
 				continue
 			}
 			if converted = append(converted, b...); b.LeaderEpoch() != epoch {
-				epoch, epochs = b.LeaderEpoch(), append(epochs, fmt.Sprintln(b.LeaderEpoch(), b.BaseOffset()))
+				if b.BaseOffset() <= start {
+					epochs = nil
+				}
+				epoch, epochs = b.LeaderEpoch(), append(epochs, fmt.Sprintln(b.LeaderEpoch(), max(b.BaseOffset(), start)))
 			}
 		}
 		h.must(os.WriteFile(name, converted, 0o600))

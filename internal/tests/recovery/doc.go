@@ -8,6 +8,10 @@
 // must have been offered for copying. Some histories also start on a backup, where only the records
 // that Check has named may be missing.
 //
+// Histories also delete topics, keys and records, and abort transactions (deletions_test.go). None of that
+// may come back, unless Build has asked or the manual names the limit (revival_test.go). Each history is
+// built without a backup, with an older one and with a current one, and once more without half of its disks.
+//
 // HISTORIES=FIRST-LAST selects other seeds. With 500 ordinary histories or more, at most 5% of them
-// may need a decision. About a third are ordinary, so a run of 2,000 or more must reach that number.
+// may need a decision with each of these backups. About a third are ordinary, so a run of 2,000 or more must reach that number.
 package recovery

@@ -2,15 +2,16 @@ package recovery
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -25,12 +26,19 @@ type history struct {
 	partitions map[kafka.TopicPartition]*partition // of the topics that exist and are not being deleted
 	leftOver   map[folder]bool                     // from an earlier topic of the same name
 	abandoned  []folder                            // left over when their topic or partition began again
-	unwanted   map[string]bool                     // values that DeleteRecords was asked to delete
+	unwanted   map[string]bool                     // values that may have been deleted
 	producers  map[int64]bool                      // the ids that were given out
 	serial     int64                               // numbers values and commits
 	lastCommit int64                               // that was acknowledged
 	remedied   bool                                // records were given up
 	wrongMove  string                              // after the loss, or ""
+
+	// What must not come back.
+	erased, ofDeletedTopic map[string]bool    // values
+	removed                map[string]removal // by value
+	topicDeleted           bool               // recreatedTopic was not created again
+	knowsDeletion          map[string]bool    // the backups from after its last deletion
+	transaction            int64              // the serial of the open one, or 0
 }
 
 type folder struct {
@@ -67,19 +75,20 @@ func (h *history) play(backup string) {
 	h.create(groupTopic, 2, 3, "retention.ms", "-1")
 	h.recreate()
 	h.createDeleting()
+	h.createKeyed()
 	steps := []func(){h.killOne, h.killOne, h.startOne, h.startOne, h.stall, h.elect, h.reassign, h.reassign, h.recreate, h.recreate, h.addPartition, h.deleteRecords}
 	count := 4 + h.rng.IntN(20)
 	backupAt, remedyAt := h.rng.IntN(count), h.rng.IntN(5*count)
 	for i := range count {
 		if i == backupAt {
-			h.tell("back up")
-			h.zk.Server().Look(func(t *zkserver.Tree) { h.must(snapshot.Load(backup, snapshot.FromServer(t))) })
+			h.backUp(backup)
 			h.stopDeleting()
 		}
 		if i == remedyAt {
 			h.strandAndRemedy()
 		}
 		pick(h, steps)()
+		pick(h, []func(){h.deleteKeys, h.transact, func() {}})()
 		time.Sleep(pick(h, []time.Duration{10 * time.Millisecond, 100 * time.Millisecond, 2 * time.Second}))
 		h.writeSome()
 	}
@@ -88,6 +97,20 @@ func (h *history) play(backup string) {
 		h.reassign()
 		h.writeSome()
 	}
+}
+
+// backUp writes a snapshot if the name ends in .jsonl, and else a data folder.
+func (h *history) backUp(name string) {
+	h.tell("back up")
+	h.settle()
+	h.zk.Server().Look(func(t *zkserver.Tree) {
+		if strings.HasSuffix(name, ".jsonl") {
+			h.must(snapshot.Save(h.t.Context(), name, snapshot.FromServer(t), snapshot.Header{Taken: time.Now()}))
+		} else {
+			h.must(snapshot.Load(name, snapshot.FromServer(t)))
+		}
+	})
+	h.knowsDeletion[name] = true
 }
 
 // lose ends the cluster. The brokers may have time for a last checkpoint.
@@ -112,6 +135,7 @@ func (h *history) writeSome() {
 	if h.serial++; h.rng.IntN(3) == 0 && h.commit(h.serial) == nil {
 		h.lastCommit = h.serial
 	}
+	h.settle()
 }
 
 func (h *history) write(tp kafka.TopicPartition) error {
@@ -128,8 +152,12 @@ func (h *history) write(tp kafka.TopicPartition) error {
 	}
 	if p.batch == nil {
 		h.serial++
-		p.value = fmt.Sprint("<record ", h.serial, ">")
-		p.batch = encodeBatch(p.producer, p.sequence, p.value)
+		p.value = valueOf(h.serial)
+		key := "key"
+		if tp.Topic == keyedTopic {
+			key = p.value
+		}
+		p.batch = h.encode(commitlog.BatchSpec{ProducerID: p.producer, BaseSequence: p.sequence}, key, []byte(p.value))
 	}
 	time.Sleep(time.Millisecond)
 	offset, err := h.produce(tp, p.batch, acksAll)
@@ -162,8 +190,8 @@ func (h *history) stall() {
 	id := pick(h, h.live())
 	h.fault(id, "pause")
 	h.writeSome()
-	h.serial++                                                                                                     // unlike the others, this record is not sent again
-	_, _ = h.produce(pick(h, sorted(h.partitions)), encodeBatch(-1, -1, fmt.Sprint("<record ", h.serial, ">")), 1) // there may be no leader
+	h.serial++                                                                                                                 // unlike the others, this record is not sent again
+	_, _ = h.produce(pick(h, sorted(h.partitions)), h.encode(commitlog.NoProducerSpec(), "key", []byte(valueOf(h.serial))), 1) // there may be no leader
 	h.killOne()
 	h.writeSome()
 	if slices.Contains(h.live(), id) {
@@ -252,12 +280,15 @@ func (h *history) addPartition() {
 
 func (h *history) deleteRecords() {
 	tp := pick(h, sorted(h.partitions))
+	if tp.Topic == keyedTopic { // Kafka refuses it for a compacted topic
+		return
+	}
 	p := h.partitions[tp]
 	p.deleted = max(p.deleted, p.end-pick(h, []int64{0, 0, 1, 3}))
 	for value, offset := range p.acked {
 		if offset < p.deleted {
 			delete(p.acked, value)
-			h.unwanted[value] = true
+			h.unwanted[value], h.erased[value] = true, true
 		}
 	}
 	h.tell("delete the records of %s below %d", tp, p.deleted)
@@ -265,12 +296,23 @@ func (h *history) deleteRecords() {
 		Topic: tp.Topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: tp.Partition, Offset: p.deleted}}}}}) // there may be no leader
 }
 
-// recreate deletes topic b, and mostly creates it again.
+const recreatedTopic = "b"
+
+// recreate deletes a topic, and mostly creates it again.
 func (h *history) recreate() {
-	const name = "b"
+	const name = recreatedTopic
 	exists := func() bool { return h.zk.Exists(zkpaths.TopicPath(name)) }
 	if exists() {
 		h.tell("delete %s", name)
+		for f, values := range h.onDisks() {
+			if f.Topic == name {
+				maps.Copy(h.ofDeletedTopic, values)
+			}
+		}
+		if !h.topicDeleted {
+			clear(h.knowsDeletion)
+		}
+		h.topicDeleted = true
 		h.admin(&kmsg.DeleteTopicsRequest{Version: 3, TimeoutMillis: 100, TopicNames: []string{name}})
 		time.Sleep(time.Second)
 		maps.DeleteFunc(h.partitions, func(tp kafka.TopicPartition, _ *partition) bool { return tp.Topic == name })
@@ -298,5 +340,6 @@ func (h *history) recreate() {
 			}
 		}
 		h.create(name, 1+h.rng.Int32N(3), 2, "retention.ms", "-1")
+		h.topicDeleted = h.topicDeleted && !exists()
 	}
 }

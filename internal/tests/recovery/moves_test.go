@@ -118,6 +118,7 @@ const (
 func (h *history) moveWrongly(backup string) {
 	h.wrongMove = pick(h, []string{restoredBackup, restoredBackup, emptyZooKeeper, createdAgain, createdAgain})
 	h.tell("wrong move: %s", h.wrongMove)
+	defer h.noteUndone(maps.Clone(h.partitions[kafka.TopicPartition{Topic: keyedTopic}].acked))
 	if h.wrongMove == restoredBackup {
 		restored := h.t.TempDir()
 		h.must(os.CopyFS(restored, os.DirFS(backup)))
@@ -136,7 +137,7 @@ func (h *history) moveWrongly(backup string) {
 	}
 	if h.wrongMove == createdAgain {
 		clear(h.leftOver)
-		for _, name := range []string{groupTopic, "b", changedTopic} {
+		for _, name := range []string{groupTopic, recreatedTopic, changedTopic} {
 			if h.rng.IntN(2) == 0 {
 				h.create(name, 1+h.rng.Int32N(2), 1+h.rng.IntN(3), "retention.ms", "-1")
 			}

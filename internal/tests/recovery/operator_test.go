@@ -7,6 +7,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/tools/recovery"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // operator says that no scan is missing, and takes the first choice that has flags until Build succeeds.
@@ -77,5 +78,14 @@ func (o *operator) causes() []string {
 			return q.Evidence[0]
 		}
 		return q.Cause
+	})
+}
+
+// wasAskedAbout reports whether a question has shown a partition, or the topic if that can be deleted.
+func (o *operator) wasAskedAbout(tp kafka.TopicPartition) bool {
+	return slices.ContainsFunc(o.questions, func(q recovery.Obstacle) bool {
+		return slices.ContainsFunc(q.Candidates, func(c recovery.Candidate) bool {
+			return c.Topic == tp.Topic && (c.Partition == tp.Partition || tp.Topic == recreatedTopic)
+		})
 	})
 }

@@ -34,32 +34,45 @@ func (c *counts) add(what string) {
 	c.of[what]++
 }
 
-// A history is ordinary if it has the current format, no wrong move, and no partition that began again
-// beside its old folder. Build has to ask about such a folder: no disk shows that it was given up.
-const ordinary, ordinaryDecided = "ordinary histories", "ordinary histories that need a decision"
+// A history is ordinary if it has the current format, no wrong move, and no old folder: none of a deleted
+// topic, and none beside which its partition began again. Without further evidence, Build has to ask about those.
+const ordinary = "ordinary histories"
 
-var particulars = regexp.MustCompile(`Beside broker \d, broker \d |\d\S*| the topic ids .*|, so .*`)
+// The backups with which each history is built. The cluster starts on one of the results.
+const noBackup, oldBackup, currentBackup = "without a backup", "with an older backup", "with a current backup"
 
-func (c *counts) addHistory(h *history, f formats, causes []string) {
-	kind := ordinary
-	if h.wrongMove != "" {
-		kind = "histories with " + h.wrongMove
-	} else if f != current {
-		kind = "histories with " + f.String()
-	} else if slices.ContainsFunc(h.abandoned, func(f folder) bool { return len(h.onDisk(f)) > 0 }) {
-		kind = "histories with an abandoned folder that has records"
-	} else if slices.ContainsFunc(h.abandoned, func(f folder) bool { return h.hasFolder(f.broker, f.TopicPartition) }) {
-		kind = "histories with an abandoned folder that is empty"
+var backups = []string{noBackup, oldBackup, currentBackup}
+
+func decided(kind, backup string) string { return kind + " that need a decision " + backup }
+
+var particulars = regexp.MustCompile(`Beside broker \d, broker \d |\d\S*| the topic ids .*|, so .*|: .*`)
+
+func (h *history) kind(f formats) string {
+	old := slices.Clone(h.abandoned)
+	for f := range h.onDisks() {
+		if f.Topic == recreatedTopic && h.topicDeleted {
+			old = append(old, f)
+		}
 	}
-	c.add(kind)
-	if h.remedied {
-		c.add(kind + " and a remedy")
+	switch {
+	case h.wrongMove != "":
+		return "histories with " + h.wrongMove
+	case f != current:
+		return "histories with an old message format"
+	case slices.ContainsFunc(old, func(f folder) bool { return len(h.onDisk(f)) > 0 }):
+		return "histories with an old folder that has records"
+	case slices.ContainsFunc(old, func(f folder) bool { return h.hasFolder(f.broker, f.TopicPartition) }):
+		return "histories with an old folder that is empty"
 	}
-	if len(causes) > 0 {
-		c.add(kind + " that need a decision")
-	}
-	if len(causes) > 0 && kind == ordinary {
-		c.add(fmt.Sprint("ordinary, remedy ", h.remedied, ": ", particulars.ReplaceAllString(causes[0], "")))
+	return ordinary
+}
+
+func (c *counts) addQuestions(kind, backup string, o *operator) {
+	if causes := o.causes(); len(causes) > 0 {
+		c.add(decided(kind, backup))
+		if kind == ordinary {
+			c.add(fmt.Sprintf("ordinary, %s, remedy %t: %s", backup, o.remedied, particulars.ReplaceAllString(causes[0], "")))
+		}
 	}
 }
 
@@ -77,9 +90,13 @@ func TestRecoveredHistories(t *testing.T) {
 		for _, what := range slices.Sorted(maps.Keys(seen.of)) {
 			t.Logf("%4d %s", seen.of[what], what)
 		}
-		if all, decided := seen.of[ordinary], seen.of[ordinaryDecided]; all >= 500 && decided*20 > all {
-			t.Errorf("%d of %d ordinary histories need a decision, which is more than 5%%", decided, all)
-		} else if all < 500 && last-first+1 >= 2000 && !t.Failed() {
+		all := seen.of[ordinary]
+		for _, backup := range backups {
+			if n := seen.of[decided(ordinary, backup)]; all >= 500 && n*20 > all {
+				t.Errorf("%s, %d of %d ordinary histories need a decision, which is more than 5%%", backup, n, all)
+			}
+		}
+		if all < 500 && last-first+1 >= 2000 && !t.Failed() {
 			t.Errorf("only %d histories were ordinary, too few to check the limit of 5%%", all)
 		}
 	})
@@ -94,8 +111,10 @@ func TestRecoveredHistories(t *testing.T) {
 func run(t *testing.T, seed uint64, seen *counts) {
 	dir := t.TempDir()
 	in := func(name string) string { return filepath.Join(dir, name) }
-	h := &history{site: &site{t: t, story: &strings.Builder{}, version: []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_4IV1}[seed%2], disks: in("disks"), checkpoint: 5 * time.Second},
-		rng: rand.New(rand.NewPCG(seed, 0)), partitions: map[kafka.TopicPartition]*partition{}, leftOver: map[folder]bool{}, unwanted: map[string]bool{}, producers: map[int64]bool{}, lastCommit: -1}
+	h := &history{site: &site{t: t, story: &strings.Builder{}, version: []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_4IV1}[seed%2], disks: in("disks"), checkpoint: 5 * time.Second, cleanerBackoff: time.Second,
+		strays: map[kafka.BrokerID]map[kafka.TopicPartition]time.Time{}},
+		rng: rand.New(rand.NewPCG(seed, 0)), partitions: map[kafka.TopicPartition]*partition{}, leftOver: map[folder]bool{}, unwanted: map[string]bool{}, producers: map[int64]bool{}, lastCommit: -1,
+		erased: map[string]bool{}, ofDeletedTopic: map[string]bool{}, removed: map[string]removal{}, knowsDeletion: map[string]bool{}}
 	h.open("")
 	t.Cleanup(func() {
 		h.close()
@@ -106,7 +125,10 @@ func run(t *testing.T, seed uint64, seen *counts) {
 	})
 	begin := time.Now()
 	h.play(in("backup"))
+	h.backUp(in("current.jsonl"))
+	assigned := h.assignments()
 	h.lose()
+	h.cleanerBackoff = 0
 	if h.rng.IntN(3) == 0 {
 		h.moveWrongly(in("backup"))
 	}
@@ -119,20 +141,35 @@ func run(t *testing.T, seed uint64, seen *counts) {
 	time.Sleep(2 * time.Hour) // longer than the brokers' default retention
 	h.checkpoint = time.Hour
 
-	o := &operator{history: h, scans: h.scan(dir, format)}
-	if seed%4 >= 2 {
-		o.backup = in("backup")
+	scans, kind := h.scan(dir, format), h.kind(format)
+	seen.add(kind)
+	var o *operator
+	var disks *recovery.Disks
+	var result *recovery.Result
+	asked := false
+	for i, backup := range []string{"", in("backup"), in("current.jsonl")} {
+		h.tell("build %s", backups[i])
+		other := &operator{history: h, scans: scans, backup: backup}
+		d, r := other.build()
+		asked = asked || other.questions != nil
+		if seen.addQuestions(kind, backups[i], other); uint64(i) == seed/2%3 {
+			o, disks, result = other, d, r
+		}
 	}
-	disks, result := o.build()
-	if seen.addHistory(h, format, o.causes()); result == nil {
+	if h.wrongMove == "" {
+		h.checkCounts(scans[:2], in("current.jsonl"), assigned)
+	}
+	if result == nil {
+		seen.add("histories in which a folder must be moved by hand")
 		return
 	}
+	scanned := h.readLogs()
 	_, err := recovery.Output{DataDir: in("rebuilt")}.Write(t.Context(), result, nil)
 	h.must(err)
 	before := h.onDisks()
 	h.forgetUnowed(before, o.givenUp)
 
-	if h.wrongMove == "" && !h.remedied && format == current && o.questions == nil && seed%3 == 0 {
+	if h.wrongMove == "" && !h.remedied && format == current && !asked && seed%5 < 2 {
 		backup, err := recovery.OpenBackup(t.Context(), in("backup"), disks)
 		h.must(err)
 		verdict, err := recovery.Check(disks, backup)
@@ -147,6 +184,29 @@ func run(t *testing.T, seed uint64, seen *counts) {
 	h.restart(in("rebuilt"), 31*time.Second) // compaction first runs after 15 s, and retention after 30 s
 	h.checkCopies(before, result.Copies)
 	h.checkRebuilt(o.givenUp == nil && h.wrongMove == "", h.wrongMove == "" || format == current)
+	for what := range o.checkRevivals(scanned, result) {
+		seen.add(what)
+	}
+}
+
+// checkCounts builds as if some disks were lost. With a current backup, no topic may have fewer partitions
+// than were assigned, unless Build has asked.
+func (h *history) checkCounts(scans []string, backup string, assigned map[kafka.TopicPartition]ids) {
+	h.tell("build from %d disks", len(scans))
+	o := &operator{history: h, scans: scans, backup: backup}
+	_, result := o.build()
+	if result == nil || slices.ContainsFunc(o.causes(), func(cause string) bool { return strings.Contains(cause, "last partitions") }) {
+		return
+	}
+	counts := map[string]int32{}
+	for _, p := range result.Partitions {
+		counts[p.Topic]++
+	}
+	for tp := range assigned {
+		if n, ok := counts[tp.Topic]; ok && n <= tp.Partition && !o.wasAskedAbout(tp) {
+			h.t.Errorf("the rebuilt topic has %d partitions, but there was %s", n, tp)
+		}
+	}
 }
 
 // forgetUnowed takes from the acknowledged records those that the operator has decided against, and
@@ -266,6 +326,12 @@ func (h *history) checkRebuilt(straight, catchUp bool) {
 		h.must(err)
 		for _, id := range assignments[tp] {
 			got, err := h.fetch(id, tp, from)
+			for _, values := range []map[int64]string{want, got} { // each replica is compacted at its own pace
+				maps.DeleteFunc(values, func(_ int64, value string) bool {
+					_, acked := h.partitions[tp].acked[value]
+					return tp.Topic == keyedTopic && !acked
+				})
+			}
 			if errors.Is(err, kerr.OffsetOutOfRange) && !straight { // a wrong move has cost it the first records
 				continue
 			}
