@@ -89,6 +89,23 @@ func TestFoundCombinations(t *testing.T) {
 			},
 		},
 		{
+			name: "the broker that would lead cannot be asked until it restarts",
+			how:  circumstances{version: kafka.V3_9IV0, choice: 1, unreached: true},
+			parts: []part{
+				{"a registration has an unknown version", ids{14, 13, 11, 12}},
+				{"no spare broker", ids{12, 14, 11, 13}},
+				{"D-016 a request asks for nothing", ids{12, 11, 13, 14}},
+			},
+		},
+		{
+			name: "a missing partition has its last copy outside the ISR",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 1, choice: 1, probe: true},
+			parts: []part{
+				{"the only old replica and a new one die", ids{11, 14, 12, 13}},
+				{"D-021 a partition is missing", ids{11, 14, 12, 13}},
+			},
+		},
+		{
 			name: "a broker restarts while the cluster id is missing",
 			how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, choice: 1, probe: true},
 			parts: []part{

@@ -141,7 +141,7 @@ func alternativesOf(f report.Finding) (all []alternative) {
 
 var particulars = regexp.MustCompile(`\d+((, | and | or )\d+)*|\bt\d(-\d)?(, t\d-\d)*\b`)
 
-var precautions = regexp.MustCompile(`^FIRST (check|copy) .*?; then `)
+var precautions = regexp.MustCompile(`^FIRST (check|copy|find out) .*?; then `)
 
 // gist returns the words without what is to be checked or saved first.
 func (a alternative) gist() string { return precautions.ReplaceAllString(a.words, "") }

@@ -19,7 +19,8 @@ func init() {
 	troubles = append(troubles,
 		trouble{name: "a reassignment is undone in the replica list alone", findings: "reassignment-inconsistent", cause: func(s scene) { s.undoByHand("x", "b") }},
 		trouble{name: "that leaves the target empty", findings: "reassignment-inconsistent", cause: func(s scene) { s.undoByHand("x", "ab") }},
-		trouble{name: "the cluster id is replaced", findings: "cluster-id-changed", probe: true, last: true, cause: scene.replaceClusterID},
+		trouble{name: "the cluster id is replaced", findings: "cluster-id-changed", probe: true, cause: scene.replaceClusterID,
+			alone: "most others restart a broker, which would exit, or give doctor a snapshot, which it would refuse"},
 		trouble{name: "the producer ids are deleted", findings: "producer-ids-lost", probe: true, cause: func(s scene) { s.remove(zkpaths.ProducerIDBlock) }},
 	)
 }

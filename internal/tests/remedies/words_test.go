@@ -235,6 +235,7 @@ var actions = []phrase[func(*trial, alternative)]{
 		for _, id := range c.live() {
 			c.fault(id, "mend")
 		}
+		c.facts = slices.DeleteFunc(c.facts, func(fact string) bool { return fact == "the controller logs failed" })
 	}},
 	{`^first see which partitions would go offline`, func(c *trial, _ alternative) { c.facts = nil }}, // and think better of it
 	{`^the leader clears the mark at its next ISR change`, func(c *trial, a alternative) { c.restart(c.replicas(a)[1]) }},
@@ -254,7 +255,7 @@ var actions = []phrase[func(*trial, alternative)]{
 		c.deleted = slices.DeleteFunc(c.deleted, func(topic string) bool { return slices.Contains(a.All, zkpaths.DeleteTopicPath(topic)) })
 	}},
 	// These leave the work to time or to other steps.
-	{`^(wait|see |restart nothing until|they may be the last copy|get the commands from|keep the (files|node)|the id in ZooKeeper has changed|get brokers? .* back in sync|this is the controller's work)|^FIRST .*then run doctor again|^its partitions need a leader|, once that many brokers`, func(*trial, alternative) {}},
+	{`^(wait|see |restart nothing until|they may be the last copy|get the commands from|keep the (files|node)|the id in ZooKeeper has changed|get brokers? .* back in sync|this is the controller's work)|^FIRST .*then run doctor again|^its partitions need a leader|; leave the election |, once that many brokers`, func(*trial, alternative) {}},
 }
 
 func (c *trial) actOut(a alternative) {

@@ -197,8 +197,15 @@ func (c *check) deleted(k course) (all []string) {
 func (c *check) askLeaders(k course, risks []risk) course {
 	leaders := leadersOf(risks)
 	what := fmt.Sprintf("FIRST find out whether %s has the records of %s, since it would lead and could ERASE the other replicas", anyOf(leaders), listed(risks))
+	check := report.Check{Kind: report.HasRecords, Brokers: leaders, Partitions: riskNames(risks)}
+	if c.answers != nil && len(leaders) == 1 && !k.writes() && slices.ContainsFunc(k.actions, func(a action) bool {
+		return a.kind == report.StopBroker && slices.Equal(a.brokers, leaders)
+	}) { // it may never answer without this restart
+		k.before, k.first = append(k.before, strings.TrimPrefix(what, "FIRST ")+", and go on only if it has"), append(k.first, check)
+		return k
+	}
 	q := k.ask(what + "; only if it has, " + k.do + " (no commands, because that broker's answer does not settle it)")
-	q.first = []report.Check{{Kind: report.HasRecords, Brokers: leaders, Partitions: riskNames(risks)}}
+	q.first = []report.Check{check}
 	if c.answers == nil {
 		q = k.ask(what + ": run doctor again and let it ask the brokers, before any later step")
 		if c.Source.Kind != "snapshot" {
