@@ -92,5 +92,5 @@ func (b *builder) accountLeftOut() {
 	}
 	say(&a.Warnings, len(by[byCompaction]) > 0, "These replicas are left out, because they have missed a compaction and could bring back deleted keys and aborted records: %s. "+
 		"Their leaders have all their committed records, but the partitions now have fewer replicas, perhaps fewer than min.insync.replicas. "+
-		"To have them start empty instead, move all files out of these folders, keep the folders, and scan again.", humanize.List(by[byCompaction]))
+		"Move these folders out of the log directories before their brokers start, and then reassign the partitions.", humanize.List(by[byCompaction]))
 }
