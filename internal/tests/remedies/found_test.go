@@ -106,6 +106,14 @@ func TestFoundCombinations(t *testing.T) {
 			},
 		},
 		{
+			name: "an edit has put a stale replica into the ISR of an offline partition",
+			how:  circumstances{version: kafka.V3_9IV0, choice: 4, probe: true},
+			parts: []part{
+				{"no spare broker, and the last in-sync replica is down", ids{13, 12, 14, 11}},
+				{"D-031 the leader is not in sync", ids{13, 12, 11, 14}},
+			},
+		},
+		{
 			name: "a broker restarts while the cluster id is missing",
 			how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, choice: 1, probe: true},
 			parts: []part{

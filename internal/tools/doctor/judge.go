@@ -82,7 +82,7 @@ func (c *check) withoutRiskyElection(k course) course {
 	if !k.has(report.ElectController) {
 		return k
 	}
-	risks := slicesx.Filter(c.risksUnder(k), func(r risk) bool { return r.grave() && c.leaderless(r.partition) })
+	risks := slicesx.Filter(c.risksUnder(k), func(r risk) bool { return r.grave() && r.kind != outOfSync && c.leaderless(r.partition) })
 	if risks == nil {
 		return k
 	}

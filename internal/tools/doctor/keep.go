@@ -312,6 +312,9 @@ func (c *check) inSyncInstead(r risk) ids {
 	if r.leaderOutsideISR() && c.serves(r.partition) {
 		return ids{r.Leader()}
 	}
+	if isr := c.isrOnBrokers(r.partition); isr != nil && !slices.Contains(isr, r.leader) {
+		return isr
+	}
 	if members := slicesx.Filter(r.holders, r.inSync); members != nil {
 		return members
 	}

@@ -72,6 +72,8 @@ func (o *outcome) leads(p *played, id kafka.BrokerID) {
 		o.addIfAny(p, id, wrongLeader, holders)
 	case p.leaderOutsideISR() && o.eligible.Registered(p.Leader()):
 		o.leadsDespiteDamage(p, id, holders)
+	case o.isrOnBrokers(p.partition) != nil && !slices.Contains(o.isrOnBrokers(p.partition), id) && p.inSync(id):
+		o.addIfAny(p, id, wrongLeader, holders)
 	case p.hasState() && !p.inSync(id), p.State.Status == zkmeta.Missing && !unasked:
 		o.add(p, id, outOfSync, slicesx.Filter(holders, func(h kafka.BrokerID) bool {
 			longer, known := o.longer(p.partition, h, id)
@@ -84,6 +86,20 @@ func (o *outcome) leads(p *played, id kafka.BrokerID) {
 	case log == emptyLog && o.leaderless(p.partition):
 		o.addIfAny(p, id, mayHaveMore, down)
 	}
+}
+
+// isrOnBrokers returns the ISR that brokers have for a partition without a leader, if the state was edited since. Only
+// a controller changes such an ISR, and it raises the leader epoch when it does.
+func (f *facts) isrOnBrokers(p partition) ids {
+	if !p.hasState() || p.Leader() != kafka.NoLeader || f.answers == nil {
+		return nil
+	}
+	for i := range f.answers.Brokers {
+		if v := f.answers.Brokers[i].View.Value.Partitions[p.id()]; v != nil && v.Leader < 0 && v.LeaderEpoch == p.State.Payload.LeaderEpoch && len(v.ISR) > 0 {
+			return v.ISR
+		}
+	}
+	return nil
 }
 
 // reachable reports whether a replica could have been asked.
