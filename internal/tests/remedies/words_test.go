@@ -75,7 +75,7 @@ var conditions = []phrase[func(*trial, alternative) bool]{
 	{`^no broker has$`, func(c *trial, a alternative) bool { return !c.hasFolders(a) }},
 	{`^the controller logs CLUSTER_AUTHORIZATION_FAILED$`, func(c *trial, _ alternative) bool { return c.controllerHangs() }},
 	{`^the brokers can be reached from here$`, func(c *trial, _ alternative) bool { return !c.unreached }},
-	{`^(the new list is right|it stays out without such errors|that is not intended|the assignment is right|the topic was deleted on purpose|the replica list was overwritten by mistake|no "reassign execute" is running)$`, func(*trial, alternative) bool { return true }},
+	{`^(no KRaft controller is running|the longest replica lists are right|the new list is right|it stays out without such errors|that is not intended|the assignment is right|the topic was deleted on purpose|the replica list was overwritten by mistake|no "reassign execute" is running)$`, func(*trial, alternative) bool { return true }},
 }
 
 // holds evaluates a condition. first says that no earlier one of the finding holds.
