@@ -133,7 +133,7 @@ func (r Request) parse() (f fault, err error) {
 	case r.Times != nil && r.Op == OpClear:
 		return f, fmt.Errorf("%s takes no times; leave it out", r.Op)
 	case r.Times != nil && *r.Times < 1:
-		return f, fmt.Errorf("times is %d; give at least 1, or leave it out to keep the fault until %s", *r.Times, OpClear)
+		return f, fmt.Errorf("times is %d; give at least 1, or leave it out", *r.Times) // what that means differs between the callers
 	case r.Skip != 0 && r.Op == OpClear:
 		return f, fmt.Errorf("%s takes no skip; leave it out", r.Op)
 	case r.Skip < 0:
