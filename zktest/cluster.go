@@ -78,12 +78,14 @@ func newCluster(ctx context.Context, t testing.TB, options []Option) (*Cluster, 
 	if err != nil {
 		return nil, err
 	}
-	warning, err := s.checkCluster()
+	warnings, err := s.checkCluster()
 	if err != nil {
 		return nil, err
 	}
 	c := &Cluster{test: t, log: s.log, fixture: s.fixture}
-	c.warn(warning)
+	for _, warning := range warnings {
+		c.warn(warning)
+	}
 	if s.secure {
 		if c.credentials, err = newCredentials(s); err != nil {
 			return nil, fmt.Errorf("zktest: Secure: %w", err)

@@ -15,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // Fixture gives a Cluster the defaults, checks and limits of "zkcontroller dev --fixture", which the wrappers
@@ -24,7 +25,7 @@ import (
 //     Replicas are placed the same way on every start, and leaders do not move back by themselves.
 //   - A call ends after 30 s, unless its context has a deadline of its own.
 //   - A call fails if it names a broker, topic or partition that does not exist, or has a field that does not
-//     apply. Only a wait for a leader or an ISR waits for its topic.
+//     apply. But a wait for a leader or an ISR waits for its topic, and one for a commit for its partition.
 //   - A fault returns when the cluster has reacted. If it ends another fault, followers get up to 5 s to catch up.
 //   - [Cluster.Restart] first stops a broker that is up.
 //   - A fault on requests hits one request, unless it has Times. See [UntilCleared].
@@ -47,26 +48,50 @@ func Set(key, value string) Option {
 
 const protocolKey = "inter.broker.protocol.version"
 
-// checkCluster refuses the settings with which no cluster may start, and returns a warning about others, or "".
-func (s settings) checkCluster() (warning string, err error) {
-	if warning, err = s.keys.Check(); err != nil {
-		return "", fmt.Errorf("zktest: Set: %w", err)
+// checkCluster refuses the settings with which no cluster may start, and returns warnings about others. Some may be "".
+func (s settings) checkCluster() ([]string, error) {
+	warning, err := s.keys.Check()
+	if err != nil {
+		return nil, fmt.Errorf("zktest: Set: %w", err)
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.keys)) {
 		prefix, bare := configkeys.Split(name)
 		if key, _ := configkeys.Find(bare); !s.secure && (key.Security() || prefix != "") {
-			return "", fmt.Errorf("zktest: Set: %s would protect nothing in a cluster without credentials; add the option Secure", name)
+			return nil, fmt.Errorf("zktest: Set: %s would protect nothing in a cluster without credentials; add the option Secure", name)
+		}
+	}
+	if s.fixture {
+		if err := s.checkTopics(); err != nil {
+			return nil, err
 		}
 	}
 	if !s.inMemory && inBubble() {
-		return "", errors.New("zktest: virtual time stands still while a goroutine waits on a socket, so the start would never end; add the option InMemory")
+		const stopped = "virtual time stands still while a goroutine waits on a socket, so no timer would ever fire; add the option InMemory"
+		if s.fixture {
+			return nil, errors.New("zktest: " + stopped)
+		}
+		return []string{warning, stopped}, nil // a test that needs no timer passes
 	}
+	return []string{warning}, nil
+}
+
+// internalTopicKeys has the prefix of the keys that shape each internal topic.
+var internalTopicKeys = map[string]string{kafka.OffsetsTopic: "offsets.topic", kafka.TransactionTopic: "transaction.state.log"}
+
+// checkTopics refuses the topics that a fixture would not create as they are given.
+func (s settings) checkTopics() error {
 	for i, t := range s.topics {
-		if s.fixture && slices.ContainsFunc(s.topics[:i], func(other cluster.ConfiguredTopic) bool { return other.Name == t.Name }) {
-			return "", fmt.Errorf("zktest: the topic %s is given twice; keep one", t.Name)
+		if err := fixture.CheckTopic(t.Topic); err != nil {
+			return named(err)
+		}
+		if slices.ContainsFunc(s.topics[:i], func(other cluster.ConfiguredTopic) bool { return other.Name == t.Name }) {
+			return fmt.Errorf("zktest: the topic %s is given twice; keep one", t.Name)
+		}
+		if prefix, internal := internalTopicKeys[t.Name]; internal && s.records {
+			return fmt.Errorf("zktest: a Fixture creates %s itself; leave the topic out, and Set %s.num.partitions or %[2]s.replication.factor", t.Name, prefix)
 		}
 	}
-	return warning, nil
+	return nil
 }
 
 // inBubble reports whether this goroutine runs under testing/synctest, which only the head of its stack trace tells.

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	logtest "github.com/sirupsen/logrus/hooks/test"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -162,9 +163,36 @@ func TestBrokerKeepsItsAddressInMemory(t *testing.T) {
 	}
 }
 
-func TestBubbleNeedsInMemory(t *testing.T) {
+func TestFixtureInABubbleNeedsInMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, err := zktest.NewCluster(t.Context())
+		_, err := zktest.NewCluster(t.Context(), zktest.Fixture())
 		wantError(t, err, "add the option InMemory")
 	})
+}
+
+// A test that waits for no timer passes on sockets, so only Fixture may refuse it. Here a bad address ends the
+// start, which would hang if it ever waited for one.
+func TestPlainClusterInABubbleOnlyWarns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log, hook := logtest.NewNullLogger()
+		_, err := zktest.NewCluster(t.Context(), zktest.Log(log), zktest.Address("127.0.0.1:99999"))
+		wantError(t, err, "99999")
+		if e := hook.LastEntry(); e == nil || !strings.Contains(e.Message, "add the option InMemory") {
+			t.Errorf("the last warning is %v", e)
+		}
+	})
+}
+
+func TestFixtureRefusesTopicsThatItWouldNotCreateAsGiven(t *testing.T) {
+	for want, topic := range map[string]zktest.Option{
+		"65537 replicas each; give fewer":          zktest.Topic("one", 1, 1<<16+1),
+		"Set offsets.topic.num.partitions":         zktest.Topic(kafka.OffsetsTopic, 7, 1),
+		"Set transaction.state.log.num.partitions": zktest.Topic(kafka.TransactionTopic, 7, 1),
+	} {
+		c, err := zktest.NewCluster(t.Context(), zktest.Fixture(), zktest.InMemory(), topic)
+		if err == nil {
+			check(t, c.Close())
+		}
+		wantError(t, err, want)
+	}
 }
