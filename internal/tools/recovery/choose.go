@@ -43,7 +43,7 @@ func leaders(replicas []replica) []replica {
 		if a.isOfOldScan() || b.isOfOldScan() { // these give the leaders that their release gave
 			return cmp.Compare(a.Start, b.Start)
 		}
-		return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(b.reachedEpoch(), a.reachedEpoch()))
+		return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(min(a.Cleaned, 1), min(b.Cleaned, 1)), cmp.Compare(b.reachedEpoch(), a.reachedEpoch()))
 	})
 	return all
 }
@@ -58,10 +58,10 @@ func inSync(leader replica, replicas []replica) []kafka.BrokerID {
 	return brokersOf(append([]replica{leader}, equal...))
 }
 
-// completeFirst moves the replicas that lack the leader's first records to the end, so that none is the
+// completeFirst moves the replicas that lack the leader's first or uncompacted records to the end, so that none is the
 // preferred leader.
 func completeFirst(leader replica, replicas []replica) []replica {
-	return toEnd(replicas, func(r replica) bool { return compare(leader, r).lacksHead() })
+	return toEnd(replicas, func(r replica) bool { c := compare(leader, r); return c.lacksHead() || c.lacksCleaned() })
 }
 
 func toEnd(replicas []replica, moves func(replica) bool) []replica {

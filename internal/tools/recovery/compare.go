@@ -65,12 +65,15 @@ func (c comparison) unproved() bool {
 // equal reports whether the follower is proved to be as complete as the leader.
 func (c comparison) equal() bool {
 	l, f := c.leader, c.follower
-	return l.End == f.End && !c.lacksHead() && (l.isEmpty() && f.isEmpty() || c.contained && l.LastEpoch == f.LastEpoch)
+	return l.End == f.End && !c.lacksHead() && !c.lacksCleaned() && (l.isEmpty() && f.isEmpty() || c.contained && l.LastEpoch == f.LastEpoch)
 }
 
 // lacksHead reports whether the follower lacks the leader's first records. It never fetches them, and if
 // it leads, the others delete them too. Mostly retention has run on one broker and not yet on the other.
 func (c comparison) lacksHead() bool { return c.follower.firstOffset() > c.leader.firstOffset() }
+
+// lacksCleaned reports whether only the follower has been compacted, perhaps by a restored backup's outdated policy.
+func (c comparison) lacksCleaned() bool { return c.follower.Cleaned > 0 && !c.leader.Compacted }
 
 // firstOffset is the start of a log, including what only tiered storage has.
 func (r replica) firstOffset() int64 {
