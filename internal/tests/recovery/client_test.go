@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -57,7 +58,11 @@ const acksAll = -1
 
 // produce returns the offset of a batch.
 func (s *site) produce(tp kafka.TopicPartition, batch []byte, acks int16) (int64, error) {
-	resp, err := ask[*kmsg.ProduceResponse](s, s.state(tp).Leader, &kmsg.ProduceRequest{Version: 7, Acks: acks, TimeoutMillis: 200,
+	var transaction *string
+	if commitlog.Batch(batch).Transactional() {
+		transaction = kmsg.StringPtr("writer")
+	}
+	resp, err := ask[*kmsg.ProduceResponse](s, s.state(tp).Leader, &kmsg.ProduceRequest{Version: 7, TransactionID: transaction, Acks: acks, TimeoutMillis: 200,
 		Topics: []kmsg.ProduceRequestTopic{{Topic: tp.Topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: tp.Partition, Records: batch}}}}})
 	if err != nil {
 		return 0, err
