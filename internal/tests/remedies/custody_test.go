@@ -53,12 +53,12 @@ func (c *custody) lost(d disks) []*record {
 		if len(holders) == 0 || slices.ContainsFunc(holders, c.up) {
 			return len(holders) == 0
 		}
-		state, _ := c.state(r.TopicPartition)
-		if !c.up(state.Leader) || len(kafka.Without(holders, c.assignment(r.TopicPartition))) > 0 {
-			return false
-		}
-		_, err := c.consume(r.TopicPartition)
-		return err == nil
+		assigned := c.assignment(r.TopicPartition) // nil if the znode is unusable
+		inStrayFolder := assigned != nil && len(kafka.Without(holders, assigned)) > 0
+		return !inStrayFolder && slices.ContainsFunc(c.live(), func(id kafka.BrokerID) bool {
+			_, err := c.consumeAt(id, r.TopicPartition)
+			return err == nil
+		})
 	})
 }
 
@@ -134,14 +134,14 @@ func TestAdviceKeepsRecords(t *testing.T) {
 func followAdvice(c *trial, sum *tally) {
 	o := &reader{trial: c, custody: &custody{c, map[kafka.TopicPartition]bool{}, sum}, hasRecords: map[replica]bool{}}
 	time.Sleep(time.Minute) // what the mishaps do by themselves is over
-	r := c.diagnose()
 	o.custody.open()
-	for plans := 0; plans < maxPlans && o.followPlan(r) && !o.toldToRestartNothing(); plans++ {
-		r = c.diagnose()
+	r, answered := o.consult()
+	for plans := 0; answered && plans < maxPlans && o.followPlan(r); plans++ {
+		r, answered = o.consult()
 	}
 	o.custody.after(course{alternative{Finding: report.Finding{Name: "the last step"}}, new(report.Course)})
 	sum.seeds, sum.steps, sum.acknowledged = sum.seeds+1, sum.steps+o.steps, sum.acknowledged+len(c.records)
-	if !slices.ContainsFunc(r.Findings, func(f report.Finding) bool { return f.Severity == report.Error }) {
+	if answered && !slices.ContainsFunc(r.Findings, func(f report.Finding) bool { return f.Severity == report.Error }) {
 		sum.cured++
 	}
 }

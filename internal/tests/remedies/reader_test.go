@@ -68,13 +68,15 @@ func (o *reader) followPlan(r doctor.Report) (acted bool) {
 	return acted
 }
 
-// toldToRestartNothing reports whether doctor refuses the brokers that ZooKeeper has locked out, and points to the page.
-func (o *reader) toldToRestartNothing() bool {
-	if !slices.Contains(o.flags, "--bootstrap-server") {
-		return false
+// consult returns false if doctor refuses brokers or a snapshot that do not fit ZooKeeper, and points to the recovery.
+func (o *reader) consult() (doctor.Report, bool) {
+	if slices.Contains(o.flags, "--bootstrap-server") || slices.Contains(o.flags, "--baseline") {
+		stdout, stderr, _ := o.call(nil, append([]string{"doctor", "--zookeeper", o.address, "-o", "json"}, o.flags...)...)
+		if stdout == "" && strings.Contains(stderr, "docs/recovery.md") {
+			return doctor.Report{}, false
+		}
 	}
-	stdout, stderr, _ := o.call(nil, append([]string{"doctor", "--zookeeper", o.address, "-o", "json"}, o.flags...)...)
-	return stdout == "" && strings.Contains(stderr, "restart nothing, and follow docs/recovery.md")
+	return o.diagnose(), true
 }
 
 // pick returns the courses without a condition, and the first one whose condition holds.

@@ -93,7 +93,11 @@ func (c *trial) produceAll() {
 // consume returns all that the leader serves.
 func (c *trial) consume(tp kafka.TopicPartition) ([]byte, error) {
 	state, _ := c.state(tp)
-	resp, err := c.request(state.Leader, &kmsg.FetchRequest{Version: 6, ReplicaID: -1, MaxBytes: 1 << 20, Topics: []kmsg.FetchRequestTopic{{
+	return c.consumeAt(state.Leader, tp)
+}
+
+func (c *trial) consumeAt(leader kafka.BrokerID, tp kafka.TopicPartition) ([]byte, error) {
+	resp, err := c.request(leader, &kmsg.FetchRequest{Version: 6, ReplicaID: -1, MaxBytes: 1 << 20, Topics: []kmsg.FetchRequestTopic{{
 		Topic: tp.Topic, Partitions: []kmsg.FetchRequestTopicPartition{{Partition: tp.Partition, PartitionMaxBytes: 1 << 20}}}}})
 	if err != nil {
 		return nil, err

@@ -142,6 +142,19 @@ func (c *check) longer(p partition, id, than kafka.BrokerID) (longer, known bool
 	return longest == id, true
 }
 
+// anyLarger reports whether another replica's folder is larger than a broker's. That proves nothing, but it is a reason to look.
+func (c *check) anyLarger(p partition, than kafka.BrokerID) bool {
+	var own, other int64
+	for _, f := range c.exposure().folders[p.id()] {
+		if f.broker == than {
+			own = max(own, f.size)
+		} else if slices.Contains(p.brokers(), f.broker) {
+			other = max(other, f.size)
+		}
+	}
+	return other > own
+}
+
 // strayCopies returns the brokers that have records of a partition which is not assigned to them.
 func (c *check) strayCopies(p partition) (all ids) {
 	for _, f := range c.exposure().folders[p.id()] {

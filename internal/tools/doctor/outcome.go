@@ -212,6 +212,16 @@ func (o *outcome) electController() {
 			o.leads(p, p.Leader())
 		}
 	}
+	// A new controller tells each leader of the znodes to lead, which creates an empty log where there is none.
+	for _, p := range o.each(slicesx.Filter(o.exposure().partitions, o.leaderMayLackLog)) {
+		if p.state.Leader == p.Leader() && slices.Contains(p.replicas, p.Leader()) && o.online(p, p.Leader()) {
+			o.leads(p, p.Leader())
+		}
+	}
+}
+
+func (c *check) leaderMayLackLog(p partition) bool {
+	return p.hasState() && (!slices.Contains(p.Replicas, p.Leader()) || c.logOf(p, p.Leader()) == noFolder)
 }
 
 // dropOffline does what a controller does about replicas that are offline. It raises the leader epoch, so the

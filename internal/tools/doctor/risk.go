@@ -157,7 +157,7 @@ func (o *outcome) confirms(p *played, id kafka.BrokerID) {
 	switch {
 	case id != p.Leader() || p.leaderOutsideISR():
 		o.leads(p, id)
-	case !o.serves(p.partition):
+	case !o.serves(p.partition), o.anyLarger(p.partition, id):
 		o.addIfAny(p, id, undecided, o.holders(p, id))
 	}
 }
