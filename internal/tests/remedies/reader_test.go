@@ -122,6 +122,9 @@ func (o *reader) believes(k course, c report.Condition) bool {
 	case report.Otherwise:
 		return true
 	}
+	if c.Says == "the topic was deleted on purpose" {
+		return !slices.ContainsFunc(partitionsNamed(k.All), func(tp kafka.TopicPartition) bool { return !slices.Contains(o.deleted, tp.Topic) })
+	}
 	k.condition = c.Says
 	return o.holds(k.alternative, true)
 }

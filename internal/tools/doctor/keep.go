@@ -139,7 +139,22 @@ func (c *check) disclose(k course, risks []risk) course {
 		k.before = append(k.before, fmt.Sprintf("copy the folders of %s from %s, since a follower truncates any records that its leader lacks", listed(unsaved), humanize.Brokers(holders)))
 		k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: holders, Partitions: riskNames(unsaved)})
 	}
-	return c.keepMovedFolders(k)
+	return c.keepMovedFolders(c.compareBeforeElection(k, of(mayHaveMore)))
+}
+
+// compareBeforeElection is for a course that would elect a replica while others are down that may have more. Unlike
+// with a leader that serves already, their records can still be kept in place.
+func (c *check) compareBeforeElection(k course, risks []risk) course {
+	if risks = slicesx.Filter(risks, func(r risk) bool { return c.leaderless(r.partition) }); risks == nil {
+		return k
+	}
+	k.before = append(k.before, fmt.Sprintf("go on only if those have no records that %s lacks (kafka-dump-log.sh); otherwise make the broker that has them the only member of the ISR, and raise the leader epoch",
+		anyOf(leadersOf(risks))))
+	for _, id := range leadersOf(risks) {
+		led := slicesx.Filter(risks, func(r risk) bool { return r.leader == id })
+		k.first = append(k.first, report.Check{Kind: report.HasRecords, Brokers: ids{id}, Partitions: riskNames(led)})
+	}
+	return k
 }
 
 // keepMovedFolders is for a course that takes away folders of partitions which go on. Doctor knows their sizes, but not

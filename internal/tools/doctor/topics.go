@@ -35,6 +35,18 @@ func gaps(t *zkmeta.Topic) (missing []int32) {
 func findPartitionZeroMissing(c *check) { c.findGaps(true) }
 func findPartitionGap(c *check)         { c.findGaps(false) }
 
+// leaderOutsideStrayISR returns the path of such a state of a partition that the assignment lacks, or "".
+func (c *check) leaderOutsideStrayISR(t *zkmeta.Topic, missing []int32) string {
+	for _, n := range missing {
+		tp := kafka.TopicPartition{Topic: t.Name, Partition: n}
+		path := zkpaths.PartitionStatePath(tp)
+		if state, err := zkpaths.DecodePartitionState(tp, c.raw[path], 0); err == nil && state.Leader >= 0 && !slices.Contains(state.ISR, state.Leader) {
+			return path
+		}
+	}
+	return ""
+}
+
 func (c *check) findGaps(atZero bool) {
 	for _, t := range c.topics {
 		missing := gaps(t)
@@ -52,6 +64,10 @@ func (c *check) findGaps(atZero bool) {
 		}
 		if c.noReads && len(t.Strays) > 0 { // a guessed assignment could leave out the brokers with the records
 			d.remedy("", "get the repair, which depends on the states of the missing partitions", c.command("doctor"))
+			continue
+		}
+		if path := c.leaderOutsideStrayISR(t, missing); path != "" {
+			d.remedy("", "FIRST correct "+path+": its leader is not in its ISR, and as a replica without records it would ERASE the others; "+rerun, c.command("zk", "get", "--raw", path))
 			continue
 		}
 		payload, factor := t.Payload, usualFactor(t)
