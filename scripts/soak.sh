@@ -36,7 +36,7 @@ while read -r package tests; do
 done < <(seeded_tests)
 try ./sim -first-seed "$seed" -seeds $((rounds * 5))
 try ./internal/tests/badinput -attack-first "$seed" -attack-seeds $((rounds * 5))
-try ./internal/tests/remedies -run '^Test(CombinedTroubles|KnowingLess|VerdictsAfterAnyDamage)$' -seeds "$seed-$((seed + rounds - 1))"
+try ./internal/tests/remedies -run '^Test(CombinedTroubles|AdviceKeepsRecords|KnowingLess|VerdictsAfterAnyDamage)$' -seeds "$seed-$((seed + rounds - 1))"
 # The limit on decisions is checked from 2,000 histories on.
 HISTORIES=$seed-$((seed + rounds * 10 - 1)) try ./internal/tests/recovery -run '^TestRecoveredHistories$'
 try ./internal/tests/incidents -run 'TestGeneratedIncidents|TestGuardErasesNothing|TestGuardKeepsNothingElseOffline' -incidents.seed "$seed" -incidents.count "$rounds"

@@ -12,6 +12,10 @@
 //
 // A rebuild of ZooKeeper's data from the disks as the remedies leave them must keep those records too (rebuild_test.go).
 //
+// TestAdviceKeepsRecords adds what nobody has written a rule for: edits by hand, restored backups, stopped brokers and
+// lost disks (hands_test.go). Its operator (reader_test.go) knows only what the steps say to check, and need not reach
+// a cure. After each step, custody_test.go looks for the acknowledged records on the disks.
+//
 // The same rig tests the verdicts of doctor and rehearse on damage that no rule was written for (vandal_test.go), by what
 // a client and a restart then find (verdicts_test.go).
 //
