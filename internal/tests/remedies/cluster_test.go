@@ -71,6 +71,7 @@ type host struct {
 	stop             func()
 	origin           kafka.BrokerID // the id that this machine had before, or 0
 	offline          []string       // partitions whose disk has failed under the running process
+	cutFrom          ids            // the peers that the running process cannot reach
 	wiped            bool
 	withoutZooKeeper atomic.Bool // its link is cut
 	lockedOut        atomic.Bool // ZooKeeper refuses this process
@@ -246,7 +247,7 @@ func (c *trial) kill(id kafka.BrokerID) {
 	h := c.hosts[id]
 	c.fault(id, "kill")
 	h.stop()
-	h.process, h.offline = nil, nil
+	h.process, h.offline, h.cutFrom = nil, nil, nil
 	c.settle()
 }
 

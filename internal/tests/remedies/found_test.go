@@ -121,6 +121,23 @@ func TestFoundCombinations(t *testing.T) {
 				{"the first live replica has the longest log", ids{14, 13, 12, 11}},
 			},
 		},
+		{
+			name: "a stuck request blocks the reassignment that replaces an edit",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1011, choice: 4, empty: true, probe: true},
+			parts: []part{
+				{"the chroot does not exist", ids{11, 12, 14, 13}},
+				{"such a request has not begun", ids{11, 13, 14, 12}},
+				{"a replica was added by hand", ids{13, 12, 11, 14}},
+			},
+		},
+		{
+			name: "a follower is cut off from its leader, which is no longer the controller",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1000, empty: true, probe: true, unreached: true},
+			parts: []part{
+				{"a broker no longer hears the controller", ids{11, 13, 14, 12}},
+				{"D-006 a new topic gets no leader", ids{13, 12, 14, 11}},
+			},
+		},
 	} {
 		inBubble(t, found.name, func(t *testing.T) {
 			var roles []role

@@ -34,6 +34,7 @@ func (c *trial) cut(id kafka.BrokerID, peers ...kafka.BrokerID) {
 			c.tell("broker %d is cut off from %d", id, peer)
 			_, err := c.hosts[id].process.Fault(c.t.Context(), brokers.FaultRequest{Broker: id, Op: "cut", Peer: &peer})
 			c.must(err)
+			c.hosts[id].cutFrom = append(c.hosts[id].cutFrom, peer)
 		}
 	}
 }

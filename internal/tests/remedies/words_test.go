@@ -73,9 +73,11 @@ var conditions = []phrase[func(*trial, alternative) bool]{
 	{`^brokers? .* can be started$`, func(c *trial, a alternative) bool { return !slices.ContainsFunc(a.brokers(), c.gone) }},
 	{`^a broker has folders of that name`, (*trial).hasFolders},
 	{`^no broker has$`, func(c *trial, a alternative) bool { return !c.hasFolders(a) }},
+	{`^its log has fetcher or disk errors$`, (*trial).cannotFetch},
+	{`^it stays out without such errors$`, func(c *trial, a alternative) bool { return !c.cannotFetch(a) }},
 	{`^the controller logs CLUSTER_AUTHORIZATION_FAILED$`, func(c *trial, _ alternative) bool { return c.controllerHangs() }},
 	{`^the brokers can be reached from here$`, func(c *trial, _ alternative) bool { return !c.unreached }},
-	{`^(no KRaft controller is running|the longest replica lists are right|the new list is right|it stays out without such errors|that is not intended|the assignment is right|the topic was deleted on purpose|the replica list was overwritten by mistake|no "reassign execute" is running)$`, func(*trial, alternative) bool { return true }},
+	{`^(no KRaft controller is running|the longest replica lists are right|the new list is right|that is not intended|the assignment is right|the topic was deleted on purpose|the replica list was overwritten by mistake|no "reassign execute" is running)$`, func(*trial, alternative) bool { return true }},
 }
 
 // holds evaluates a condition. first says that no earlier one of the finding holds.
@@ -117,6 +119,16 @@ func (c *trial) isTrue(a alternative, part report.Condition, first bool) bool {
 func (c *trial) hasFolders(a alternative) bool {
 	return slices.ContainsFunc(c.expected(), func(r *record) bool {
 		return slices.Contains(a.All, zkpaths.TopicConfigPath(r.Topic)) && slices.ContainsFunc(c.holders(r.TopicPartition, r.value), c.up)
+	})
+}
+
+// cannotFetch reports whether the follower that a is about is cut off from one of its leaders.
+func (c *trial) cannotFetch(a alternative) bool {
+	follower := brokersIn(a.Says)[0]
+	cut := func(id, from kafka.BrokerID) bool { return c.up(id) && slices.Contains(c.hosts[id].cutFrom, from) }
+	return slices.ContainsFunc(slicesx.Filter(c.partitions(), a.concerns), func(tp kafka.TopicPartition) bool {
+		state, _ := c.state(tp)
+		return cut(follower, state.Leader) || cut(state.Leader, follower)
 	})
 }
 
@@ -231,14 +243,19 @@ var actions = []phrase[func(*trial, alternative)]{
 			c.hosts[id].options.Broker.Rack, c.hosts[id].options.Broker.HasRack = "a", true
 		}
 	}},
-	{`^check the network|^repair the connection`, func(c *trial, _ alternative) {
+	{`^check the network|^repair the connection|^repair what they name`, func(c *trial, _ alternative) {
 		for _, id := range c.live() {
 			c.fault(id, "mend")
+			c.hosts[id].cutFrom = nil
 		}
 		c.facts = slices.DeleteFunc(c.facts, func(fact string) bool { return fact == "the controller logs failed" })
 	}},
 	{`^first see which partitions would go offline`, func(c *trial, _ alternative) { c.facts = nil }}, // and think better of it
-	{`^the leader clears the mark at its next ISR change`, func(c *trial, a alternative) { c.restart(c.replicas(a)[1]) }},
+	{`^the leader clears the mark at its next ISR change`, func(c *trial, a alternative) {
+		if replicas := c.replicas(a); len(replicas) > 1 { // an earlier step may have taken the follower away
+			c.restart(replicas[1])
+		}
+	}},
 	{`^reset the ACLs`, func(c *trial, a alternative) {
 		for _, path := range a.All {
 			c.setACL(path, openACL[0].Perms)

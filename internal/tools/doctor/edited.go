@@ -6,6 +6,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // addedByHand returns the replicas that were written into a partition's list since the snapshot, and are
@@ -32,8 +33,12 @@ func findReplicasEdited(c *check) {
 		d := c.addAll(names(ps), "the replica list was edited from %s to %s without a reassignment, so the leader does not know %s, which cannot join the ISR",
 			humanize.BrokerList(former(ps[0])), humanize.BrokerList(ps[0].Replicas), humanize.Brokers(c.addedByHand(ps[0]))).example(ps[0])
 		undo := append(c.assign(ps, former), c.newElection())
-		d.remedy("the new list is right", "write the earlier one back, elect a new controller, and reassign",
-			append(slices.Clone(undo), piped(currentPlan(ps), c.command("reassign", "execute", "-", "--wait")).throttled())...)
+		if c.cluster.Reassignments.Status == zkmeta.Present { // the steps that clear it elect a controller, which would adopt the edit
+			d.remedy("the new list is right", "write the earlier one back and elect a new controller; reassign once "+zkpaths.ReassignPartitions+" is gone, which blocks that", undo...)
+		} else {
+			d.remedy("the new list is right", "write the earlier one back, elect a new controller, and reassign",
+				append(slices.Clone(undo), piped(currentPlan(ps), c.command("reassign", "execute", "-", "--wait")).throttled())...)
+		}
 		d.remedy("it is not", "write the earlier one back and elect a new controller", undo...)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // stranded reports whether a partition has no leader and no controller can give it one.
@@ -134,8 +135,17 @@ func findLeaderOutsideISR(c *check) {
 
 func findLeaderRecovering(c *check) {
 	all := c.partitions(partition.String, func(p partition) bool { return p.State.Payload.Recovery == kafka.Recovering && !c.leaderless(p) })
-	for _, ps := range groups(all, partition.Leader) {
-		c.addAll(names(ps), "broker %d became leader in an unclean election%s; records may be lost", ps[0].Leader(), c.age(ps[0].State.Stat)).example(ps[0]).
-			remedy("", "the leader clears the mark at its next ISR change; see what is known about the election", c.explain(ps[0]))
+	alone := func(p partition) bool { return slices.Equal(p.Replicas, ids{p.Leader()}) }
+	for _, ps := range groups(all, func(p partition) string { return fmt.Sprint(p.Leader(), alone(p)) }) {
+		d := c.addAll(names(ps), "broker %d became leader in an unclean election%s; records may be lost", ps[0].Leader(), c.age(ps[0].State.Stat)).example(ps[0])
+		if !alone(ps[0]) {
+			d.remedy("", "the leader clears the mark at its next ISR change; see what is known about the election", c.explain(ps[0]))
+			continue
+		}
+		d.remedy("", "without a follower, no ISR change clears the mark; write the state without it and elect a new controller", append(slicesx.Map(ps, func(p partition) action {
+			state := p.State.Payload
+			state.Recovery = kafka.Recovered
+			return c.set(p.statePath(), p.State.Stat, zkpaths.EncodePartitionState(state))
+		}), c.newElection())...)
 	}
 }
