@@ -138,6 +138,15 @@ func TestFoundCombinations(t *testing.T) {
 				{"D-006 a new topic gets no leader", ids{13, 12, 14, 11}},
 			},
 		},
+		{
+			name: "a canceled move leaves a recovering leader without followers",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, choice: 5, probe: true},
+			parts: []part{
+				{"only a new replica is in sync, and dies", ids{11, 14, 13, 12}},
+				{"D-040 writes need more replicas than there are", ids{13, 11, 12, 14}},
+				{"D-039 too few replicas for writes", ids{11, 12, 13, 14}},
+			},
+		},
 	} {
 		inBubble(t, found.name, func(t *testing.T) {
 			var roles []role

@@ -156,7 +156,7 @@ func lastReplicaDies(c *cluster, returns bool) {
 	} else {
 		c.follow(plan[0], "if the in-sync replicas are gone for good: elect broker 2")
 		c.follow(plan[1], "FIRST get ledger-0 led by another broker")
-		c.follow(c.diagnose("broker-down broker 1:", "under-min-isr ledger-0")[0], "start a new one with broker.id=1")
+		c.follow(c.diagnose("broker-down broker 1:", "under-min-isr ledger-0", "leader-recovering ledger-0")[0], "start a new one with broker.id=1")
 		c.startEmpty(1)
 	}
 	c.wantHealthy()
