@@ -147,6 +147,15 @@ func TestFoundCombinations(t *testing.T) {
 				{"D-039 too few replicas for writes", ids{11, 12, 13, 14}},
 			},
 		},
+		{
+			name: "a broker with a new id is added to a replica list that has its old one",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b11, choice: 3, empty: true, probe: true},
+			parts: []part{
+				{"a broker has a new id", ids{12, 11, 13, 14}},
+				{"only a new replica is in sync, and dies", ids{11, 12, 13, 14}},
+				{"D-015 a request is ignored", ids{13, 12, 11, 14}},
+			},
+		},
 	} {
 		inBubble(t, found.name, func(t *testing.T) {
 			var roles []role

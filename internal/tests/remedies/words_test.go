@@ -240,7 +240,9 @@ func (c *trial) correct(path string, raiseEpoch bool) {
 var actions = []phrase[func(*trial, alternative)]{
 	{`^set broker\.rack`, func(c *trial, a alternative) {
 		for _, id := range brokersIn(a.words) {
-			c.hosts[id].options.Broker.Rack, c.hosts[id].options.Broker.HasRack = "a", true
+			if h := c.hosts[id]; h != nil { // an earlier step may have renumbered it
+				h.options.Broker.Rack, h.options.Broker.HasRack = "a", true
+			}
 		}
 	}},
 	{`^check the network|^repair the connection|^repair what they name`, func(c *trial, _ alternative) {
@@ -254,6 +256,13 @@ var actions = []phrase[func(*trial, alternative)]{
 	{`^the leader clears the mark at its next ISR change`, func(c *trial, a alternative) {
 		if replicas := c.replicas(a); len(replicas) > 1 { // an earlier step may have taken the follower away
 			c.restart(replicas[1])
+		}
+	}},
+	{`count the disks of that id as gone for good`, func(c *trial, a alternative) {
+		for _, part := range a.means.When {
+			for _, id := range slicesx.Filter(part.Brokers, func(id kafka.BrokerID) bool { return part.Fact == report.DisksKept && c.up(id) }) {
+				c.hosts[id].origin = 0
+			}
 		}
 	}},
 	{`^reset the ACLs`, func(c *trial, a alternative) {

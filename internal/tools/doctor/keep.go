@@ -184,7 +184,8 @@ func (c *check) adoptStrays(k course, risks []risk) (keep course, ok bool) {
 	ps := partitionsAt(risks)
 	strays := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, c.strayCopies)...))
 	keep = course{when: k.when.and(disksKept(fmt.Sprintf("the folders of %s on %s are not those of a deleted topic", listed(risks), anyOf(strays)), strays, ps...)),
-		do:      "add that broker to the replica list and elect a new controller, so that its log is among those to choose from; " + rerun,
+		do: "add that broker to the replica list and elect a new controller, so that its log is among those to choose from; " +
+			"if it had another id before, count the disks of that id as gone for good from now on; " + rerun,
 		actions: append(c.assign(ps, func(p partition) ids { return slices.Concat(p.Replicas, c.strayCopies(p)) }), c.newElection())}
 	own := c.risksUnder(keep)
 	if slices.ContainsFunc(own, risk.grave) {
