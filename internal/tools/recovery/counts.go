@@ -39,9 +39,11 @@ func (b *builder) partitionCount(t *topic) partitionCount {
 		return c
 	}
 	for _, r := range t.leftOutOfThisLife() {
-		if r.TopicID != "" {
+		switch {
+		case r.Partition-last > maxMissing: // a copy with a date in its name
+		case r.TopicID != "":
 			c.n = max(c.n, r.Partition+1)
-		} else if len(t.ids()) == 0 && r.Partition-last <= maxMissing { // it may be of an earlier topic
+		case len(t.ids()) == 0: // it may be of an earlier topic
 			c.rival = max(c.rival, r.Partition+1)
 		}
 	}

@@ -60,3 +60,14 @@ func TestPartitionCounts(t *testing.T) {
 		wantError(t, err, want)
 	}
 }
+
+// A copy of a replica's folder has its topic id.
+func TestIgnoredCopyWithADateIsNoPartition(t *testing.T) {
+	r, open := answered(t, []string{"1 t-0 0..5 e0@0 id=A", "1 t-261229 0..5 e0@0 id=A"}, nil, "--ignore", "t:261229")
+	if open != nil {
+		t.Fatal(open)
+	}
+	if len(r.Partitions) != 1 {
+		t.Errorf("the topic has %d partitions", len(r.Partitions))
+	}
+}
