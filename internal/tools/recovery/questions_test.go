@@ -142,3 +142,14 @@ func TestAnswersFitOnlyTheirQuestion(t *testing.T) {
 	wantError(t, err, "has the topic ids")
 	wantError(t, err, first[1]+" fits no question")
 }
+
+// Broker 3 may follow broker 1, but shows that the first record of broker 2's tail was replicated.
+func TestTailThatAKeptReplicaSharesMayBeCommitted(t *testing.T) {
+	_, open := answered(t, []string{"1 t-0 0..15 e1@0 e2@10 hw=15 mod=6", "2 t-0 0..12 e1@0 hw=10 mod=5 time=2001..9000", "3 t-0 0..11 e1@0 hw=10 mod=4"}, nil)
+	if len(open) != 1 {
+		t.Fatalf("the questions are %+v", open)
+	}
+	if c := open[0].Choices[0]; c.Recommended || *c.Price != (Price{MaybeCommitted: 2}) {
+		t.Errorf("%s %v (recommended: %t)", c.When, c.Price, c.Recommended)
+	}
+}
