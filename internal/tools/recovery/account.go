@@ -21,7 +21,7 @@ type Account struct {
 type tally struct {
 	replicas, reordered, withoutID      int
 	behind                              []replica
-	unproved                            []replica
+	unproved, compacted, hindered       []replica
 	firstProducerID                     int64
 	empty                               []kafka.TopicPartition
 	damaged, diverged, headless, onGone []string
@@ -47,6 +47,12 @@ func (b *builder) count(replicas []replica, leader replica) {
 		}
 		if c.unproved() && !c.hasOldScan() {
 			t.unproved = append(t.unproved, r)
+		}
+		if c.lacksCleaned() {
+			t.compacted = append(t.compacted, r)
+		}
+		if leader.EpochFell && c.shared < leader.End {
+			t.hindered = append(t.hindered, r)
 		}
 		if c.lacksHead() {
 			t.headless = append(t.headless, fmt.Sprintf("%s (offsets %d to %d)", r, leader.firstOffset(), r.firstOffset()-1))
@@ -95,6 +101,10 @@ func (b *builder) account() {
 	say(&a.Guessed, len(t.unproved) > 0, "that these replicas, whose checksums cannot be compared, have the same records as their leaders at the same offsets: %s; "+
 		"if a broker took writes after the loss, compare them with kafka-dump-log.sh", humanize.List(t.unproved))
 	say(&a.Guessed, len(t.headless) > 0, "that retention has deleted the first records of these replicas: %s; the leader still serves them, until one of those replicas leads", humanize.List(t.headless))
+	say(&a.Guessed, len(t.compacted) > 0, "that the topic's own cleanup policy, and not a restored backup's, has compacted these replicas: %s; "+
+		"the leader still serves the records that they lack, until one of those replicas leads", humanize.List(t.compacted))
+	say(&a.Guessed, len(t.hindered) > 0, "that these replicas can catch up, although the epochs in their leaders' logs have gone back: %s; "+
+		"check that they join the ISR", humanize.List(t.hindered))
 	say(&a.Guessed, t.withoutID > 0, "for %s without an id, that no folder is left from an earlier topic of the same name; only a comparison with another replica could show that", humanize.Counted(t.withoutID, "topic"))
 	say(&a.Guessed, t.reordered > 0, "the order of replicas, and so the preferred leader, of %s", humanize.Counted(t.reordered, "partition"))
 	say(&a.Guessed, true, "that no epoch has reached %d and no producer id %d, where they now continue", b.epoch, t.firstProducerID)

@@ -43,7 +43,7 @@ func leaders(replicas []replica) []replica {
 		if a.isOfOldScan() || b.isOfOldScan() { // these give the leaders that their release gave
 			return cmp.Compare(a.Start, b.Start)
 		}
-		return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(min(a.Cleaned, 1), min(b.Cleaned, 1)), cmp.Compare(b.reachedEpoch(), a.reachedEpoch()))
+		return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(a.Cleaned, b.Cleaned), cmp.Compare(b.reachedEpoch(), a.reachedEpoch()))
 	})
 	return all
 }

@@ -147,11 +147,22 @@ func (c comparison) tailWasResent() bool {
 
 func (c comparison) ofEpochStarts() string {
 	l, f := c.leader, c.follower
-	if l.Compacted || f.Compacted { // a replica begins an epoch with the first batch that it fetched
-		return ""
+	if l.Compacted || f.Compacted {
+		return cmp.Or(c.ofBatchEpochs(l, f), c.ofBatchEpochs(f, l))
 	}
 	for _, e := range slices.Concat(l.Epochs, f.Epochs) {
 		if at := max(e.Start, l.Epochs[0].Start, f.Epochs[0].Start); at < c.shared && l.epochAt(at) != f.epochAt(at) {
+			return fmt.Sprintf("has offset %d in another leader epoch", at)
+		}
+	}
+	return ""
+}
+
+// ofBatchEpochs compares the epochs of compacted logs. A replica begins an epoch with the first batch that it
+// fetched, which may be late. But b cannot have begun a later epoch where a has a batch of an earlier one.
+func (c comparison) ofBatchEpochs(a, b replica) string {
+	for _, batch := range a.LastBatches {
+		if at := batch.Offset; max(a.Epochs[0].Start, b.Epochs[0].Start) <= at && at < c.shared && a.epochAt(at) < b.epochAt(at) {
 			return fmt.Sprintf("has offset %d in another leader epoch", at)
 		}
 	}

@@ -19,6 +19,12 @@ func TestDoubtsAtTheirLimits(t *testing.T) {
 		{"0..15 e1@0 e2@10", "0..11 e1@0 e3@11", "has reached the later leader epoch 3"},
 		// Only the follower knows its last epoch, and the leader may come from a restored backup.
 		{"0..15 e1@0 e3@10 mod=6", "0..12 e1@0 e2@10 mod=5", "of which the other has none"},
+		// Compaction can make an epoch seem to begin later, but not before a batch of an earlier one.
+		{"0..25 e4@0 e5@23 cleaned=13", "0..23 e4@0 e5@22 cleaned=23", "has offset 22 in another leader epoch"},
+		{"0..25 e4@0 e5@23 cleaned=23", "0..23 e4@0 e5@22 cleaned=23", ""},
+		{"0..25 e4@0 e5@21 cleaned=13", "0..23 e4@0 e5@22 cleaned=23", ""},
+		{"0..25 e4@0 e5@22 cleaned=23", "0..24 e4@0 e5@23 cleaned=24", ""},
+		{"0..99 e4@0 e5@22 cleaned=60", "0..24 e4@0 e5@23 cleaned=13", "has offset 22 in another leader epoch"},
 		// Neither epochs nor checksums can be compared.
 		{"0..600 hw=6", "0..5", ""},
 		{"0..600 hw=5", "0..5", ""},
@@ -49,6 +55,15 @@ func TestResentBatchShowsThatATailWasNotCommitted(t *testing.T) {
 		replicas[0].LastBatches[13].Checksum = replicas[1].LastBatches[resent].Checksum
 		if got := doubts(replicas[0], replicas)[replicas[1]]; (got != "") != asks {
 			t.Errorf("the leader has the batch of offset %d, and the doubt is %q", resent, got)
+		}
+	}
+}
+
+func TestFollowerOfEpochsThatWentBackIsNamed(t *testing.T) {
+	for follower, named := range map[string]bool{"2 t-0 0..0": true, "2 t-0 0..10 e3@0 fell": false} {
+		guessed := strings.Join(rebuilt(t, disksOf("1 t-0 0..10 e3@0 fell", follower), nil).Guessed, "\n")
+		if strings.Contains(guessed, "have gone back: t-0 on broker 2") != named {
+			t.Errorf("with %q, the guesses are:\n%s", follower, guessed)
 		}
 	}
 }
