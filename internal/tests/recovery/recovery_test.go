@@ -183,7 +183,7 @@ func run(t *testing.T, seed uint64, seen *counts) {
 
 	h.restart(in("rebuilt"), 31*time.Second) // compaction first runs after 15 s, and retention after 30 s
 	h.checkCopies(before, result.Copies)
-	h.checkRebuilt(o.givenUp == nil && h.wrongMove == "", h.wrongMove == "" || format == current)
+	h.checkRebuilt(scanned, o.givenUp == nil && h.wrongMove == "", h.wrongMove == "" || format == current)
 	for what := range o.checkRevivals(scanned, result) {
 		seen.add(what)
 	}
@@ -288,7 +288,7 @@ func (h *history) checkRestored(verdict *recovery.Comparison) string {
 
 // checkRebuilt expects the group's offset only if the history was straight. Followers need not catch up
 // if they are hindered by epochs that went back, and that the scan of an old format did not show.
-func (h *history) checkRebuilt(straight, catchUp bool) {
+func (h *history) checkRebuilt(scanned logs, straight, catchUp bool) {
 	assignments := h.assignments()
 	for _, tp := range sorted(h.partitions) {
 		p := h.partitions[tp]
@@ -316,7 +316,11 @@ func (h *history) checkRebuilt(straight, catchUp bool) {
 	}
 	// Where a wrong move has set epochs back, followers catch up only once the leader has a record of a new epoch.
 	for _, tp := range sorted(assignments) {
-		if state := h.state(tp); len(state.ISR) != len(assignments[tp]) && (straight || h.partitions[tp] != nil) {
+		state := h.state(tp)
+		lags := func(id kafka.BrokerID) bool {
+			return !slices.Contains(state.ISR, id) && !h.isStuck(scanned, folder{tp, id})
+		}
+		if slices.ContainsFunc(assignments[tp], lags) && (straight || h.partitions[tp] != nil) {
 			h.t.Errorf("%s has %+v, but the replicas %v", tp, state, assignments[tp])
 		}
 	}
@@ -335,6 +339,12 @@ func (h *history) checkRebuilt(straight, catchUp bool) {
 			if errors.Is(err, kerr.OffsetOutOfRange) && !straight { // a wrong move has cost it the first records
 				continue
 			}
+			stuck := h.isStuck(scanned, folder{tp, id})
+			for offset, value := range want {
+				if _, has := got[offset]; !has && err == nil && (stuck || h.wasCompactedByBackup(scanned, folder{tp, id}, offset)) {
+					got[offset] = value
+				}
+			}
 			if err != nil || !maps.Equal(got, want) {
 				h.t.Errorf("%s on broker %d has %v (%v), but its leader %v", tp, id, got, err, want)
 			}
@@ -347,4 +357,20 @@ func (h *history) checkRebuilt(straight, catchUp bool) {
 	if got := h.committed(); got != h.serial+1 {
 		h.t.Errorf("the group commits %d, and then has %d", h.serial+1, got)
 	}
+}
+
+// isStuck recognizes a limit of docs/recovery.md: a follower outside the ISR had yet to fetch the offset at
+// which a restored backup has set its leader's epochs back.
+func (h *history) isStuck(scanned logs, f folder) bool {
+	state := h.state(f.TopicPartition)
+	fell := scanned[folder{f.TopicPartition, state.Leader}].fell
+	return h.wrongMove == restoredBackup && !slices.Contains(state.ISR, f.broker) && fell > 0 && scanned[f].end <= fell
+}
+
+// wasCompactedByBackup recognizes another: a restored backup's cleanup policy had removed an offset from a folder
+// before the scan.
+func (h *history) wasCompactedByBackup(scanned logs, f folder, offset int64) bool {
+	l := scanned[f]
+	return h.wrongMove == restoredBackup && f.Topic == changedTopic && l.start <= offset && offset < l.end &&
+		!slices.Contains(slices.Collect(maps.Values(l.served)), offset)
 }

@@ -20,6 +20,7 @@ import (
 // log is what a folder holds.
 type log struct {
 	base, start, end int64            // base is the first segment's
+	fell             int64            // the last offset at which the leader epoch goes back, or 0
 	listed           bool             // in the checkpoint of high watermarks
 	active           time.Time        // the last write of its broker
 	served           map[string]int64 // the offsets of the values that neither a tombstone nor an abort marker follows
@@ -27,6 +28,7 @@ type log struct {
 
 func (s *site) readLog(f folder) log {
 	l, open := log{base: -1, served: map[string]int64{}}, map[int64]string{}
+	var epoch int32
 	for _, name := range s.glob(s.logDir(f.broker), f.TopicPartition.String(), "*.log") {
 		base, err := strconv.ParseInt(strings.TrimSuffix(filepath.Base(name), ".log"), 10, 64)
 		s.must(err)
@@ -36,6 +38,10 @@ func (s *site) readLog(f folder) log {
 		data, err := os.ReadFile(name)
 		s.must(err)
 		for b := range commitlog.Batches(data) {
+			if b.LeaderEpoch() < epoch {
+				l.fell = b.BaseOffset()
+			}
+			epoch = b.LeaderEpoch()
 			if l.end = b.LastOffset() + 1; b.Control() {
 				if _, ok := b.Marker(); ok {
 					delete(l.served, open[b.ProducerID()])
