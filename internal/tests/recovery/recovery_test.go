@@ -168,6 +168,7 @@ func run(t *testing.T, seed uint64, seen *counts) {
 	h.must(err)
 	before := h.onDisks()
 	h.forgetUnowed(before, o.givenUp)
+	h.forgetHidden(scanned, result.Copies)
 
 	if h.wrongMove == "" && !h.remedied && format == current && !asked && seed%5 < 2 {
 		backup, err := recovery.OpenBackup(t.Context(), in("backup"), disks)
@@ -226,19 +227,38 @@ func (h *history) forgetUnowed(disks map[folder]map[string]bool, ignore []string
 	}
 }
 
+// forgetHidden recognizes a limit of docs/recovery.md: after a wrong move, each folder with a record has it below
+// the start in its checkpoint. One of them must be among the copies.
+func (h *history) forgetHidden(scanned logs, copies []recovery.Copies) {
+	for tp, p := range h.partitions {
+		maps.DeleteFunc(p.acked, func(value string, _ int64) bool {
+			copied := false
+			for _, id := range brokerIDs {
+				l := scanned[folder{tp, id}]
+				if offset, has := l.served[value]; has && offset >= l.start {
+					return false
+				} else if has {
+					copied = copied || isCopied(copies, folder{tp, id})
+				}
+			}
+			return copied && h.wrongMove != ""
+		})
+	}
+}
+
+func isCopied(copies []recovery.Copies, f folder) bool {
+	return slices.ContainsFunc(copies, func(c recovery.Copies) bool {
+		return c.Broker == f.broker && slices.ContainsFunc(c.Folders, func(e recovery.Endangered) bool { return e.Name == f.TopicPartition.String() })
+	})
+}
+
 // checkCopies requires that each folder was to be copied aside if it has lost a record that its leader lacks too.
 func (h *history) checkCopies(before map[folder]map[string]bool, copies []recovery.Copies) {
-	announced := map[string]bool{}
-	for _, c := range copies {
-		for _, f := range c.Folders {
-			announced[fmt.Sprint(f.Name, c.Broker)] = true
-		}
-	}
 	for f, values := range before {
 		now := h.onDisk(f)
 		maps.Copy(now, h.onDisk(folder{f.TopicPartition, h.state(f.TopicPartition).Leader}))
 		for value := range values {
-			if !now[value] && !h.unwanted[value] && !announced[fmt.Sprint(f.TopicPartition.String(), f.broker)] {
+			if !now[value] && !h.unwanted[value] && !isCopied(copies, f) {
 				h.t.Errorf("%s on broker %d has lost %s, but the copies are %+v", f.TopicPartition, f.broker, value, copies)
 			}
 		}

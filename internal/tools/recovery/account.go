@@ -26,7 +26,7 @@ type tally struct {
 	empty                               []kafka.TopicPartition
 	damaged, diverged, headless, onGone []string
 	uneven                              []string // names of topics
-	erased, unerased                    []string
+	erased, unerased, hidden            []string
 	uncleaned                           []leftOut
 }
 
@@ -39,7 +39,7 @@ func (b *builder) count(replicas []replica, leader replica) {
 			b.endangerReplica(r, "its checkpoint starts it after its last record, so the broker will delete its segments")
 		}
 		c := compare(leader, r)
-		if r == leader || c.equal() {
+		if r == leader || c.equal() && r.Start >= leader.Start {
 			continue
 		}
 		if r.End != leader.End || r.LastEpoch != leader.LastEpoch {
@@ -61,6 +61,10 @@ func (b *builder) count(replicas []replica, leader replica) {
 			t.diverged = append(t.diverged, fmt.Sprintf("%s (offsets %s)", r, ranges))
 			b.endangerReplica(r, "the broker will truncate the offsets "+ranges)
 		}
+	}
+	if leader.StartRaised && leader.beginsBelowDisk() && !leader.startsPastItsBatches() {
+		t.hidden = append(t.hidden, fmt.Sprintf("%s below offset %d", leader, leader.Start))
+		b.endangerReplica(leader, "it has records that only its checkpoint calls deleted")
 	}
 	if leader.Damage != "" {
 		t.damaged = append(t.damaged, fmt.Sprintf("%s (%s)", leader, leader.Damage))
@@ -113,6 +117,7 @@ func (b *builder) account() {
 	say(&a.Lost, len(t.empty) > 0, "the records of %s, which are on no disk and start empty", humanize.List(t.empty))
 	say(&a.Lost, len(t.diverged) > 0, "records that followers will truncate, and that the leader may lack: %s; they are older than its last record, "+
 		"but disks cannot show whether a producer had them acknowledged", humanize.List(t.diverged))
+	say(&a.Lost, len(t.hidden) > 0, "records that only a checkpoint calls deleted, which may be from before the log was truncated and written again: %s", humanize.List(t.hidden))
 	say(&a.Lost, len(b.Gone) > 0, "by --gone, the replicas on %s; reassign their partitions to restore the replication factor", humanize.Brokers(b.Gone))
 	say(&a.Lost, len(t.onGone) > 0, "by --gone, older records that the leader lacks: %s", humanize.List(t.onGone))
 	say(&a.Lost, len(b.disregarded) > 0, "by --disregard, %s", humanize.List(b.disregarded))

@@ -33,6 +33,9 @@ func TestDoubtsAtTheirLimits(t *testing.T) {
 		{"0..600 e0@0 time=1..9", "0..5 e0@0 time=1..8", ""},
 		{"0..600 e0@0 time=1..9", "0..5 e0@0 time=1..9", ""},
 		{"0..600 e0@0 time=1..9", "0..5 e0@0 time=1..10", "has the later last record"},
+		// The leader's start may be from before its log was truncated.
+		{"9..10 e0@9", "0..10 e0@0", ""},
+		{"9..10 e0@9", "0..10 e0@0 fell", "may be from an earlier log"},
 		// The follower has deleted all its records.
 		{"5..9 e0@5", "5..5 e0@5", ""},
 		{"5..9 e0@5", "6..6 e0@6", "would never fetch those below offset 6"},
@@ -64,6 +67,22 @@ func TestFollowerOfEpochsThatWentBackIsNamed(t *testing.T) {
 		guessed := strings.Join(rebuilt(t, disksOf("1 t-0 0..10 e3@0 fell", follower), nil).Guessed, "\n")
 		if strings.Contains(guessed, "have gone back: t-0 on broker 2") != named {
 			t.Errorf("with %q, the guesses are:\n%s", follower, guessed)
+		}
+	}
+}
+
+func TestRecordsBelowALeadersStartAreCopied(t *testing.T) {
+	for _, test := range []struct {
+		lines []string
+		why   string
+	}{
+		{[]string{"1 t-0 2..3 e5@0 raised"}, "only its checkpoint"},
+		{[]string{"1 t-0 2..3 e5@2 raised"}, ""},
+		{[]string{"1 t-0 2..3 e5@2 raised", "2 t-0 0..3 e5@0"}, "truncate the offsets 0 to 1"},
+	} {
+		copies := rebuilt(t, disksOf(test.lines...), nil).Copies
+		if (len(copies) > 0) != (test.why != "") || len(copies) > 0 && !strings.Contains(copies[0].Folders[0].Why, test.why) {
+			t.Errorf("%q: the copies are %+v, want %q", test.lines, copies, test.why)
 		}
 	}
 }
