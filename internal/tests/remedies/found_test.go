@@ -156,6 +156,14 @@ func TestFoundCombinations(t *testing.T) {
 				{"D-015 a request is ignored", ids{13, 12, 11, 14}},
 			},
 		},
+		{
+			name: "a broker gets its old id back before it gets a rack",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b11, choice: 4, probe: true},
+			parts: []part{
+				{"replicas are uneven over the racks", ids{14, 11, 12, 13}},
+				{"a broker has a new id", ids{12, 13, 14, 11}},
+			},
+		},
 	} {
 		inBubble(t, found.name, func(t *testing.T) {
 			var roles []role

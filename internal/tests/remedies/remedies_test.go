@@ -153,7 +153,7 @@ func inBubble(t *testing.T, name string, test func(*testing.T)) {
 // The plan, followed as printed, must end the finding, and lose no acknowledged record unless it says so.
 func TestEveryRemedy(t *testing.T) {
 	ran, all := map[string]bool{}, true
-	for i, trouble := range troubles {
+	for i, trouble := range slices.Concat(troubles, withStrayFolders) {
 		if !testenv.Full() && i%8 != 3 {
 			all = false
 			continue
@@ -188,8 +188,9 @@ func TestEveryRemedy(t *testing.T) {
 			}
 		}
 	}
+	all = all && !t.Failed()
 	for _, a := range slices.Sorted(maps.Keys(ran)) {
-		if all && !ran[a] && !t.Failed() {
+		if all && !ran[a] {
 			t.Errorf("no trial has run the commands of %s", a)
 		}
 	}

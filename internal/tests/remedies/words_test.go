@@ -99,6 +99,12 @@ func (c *trial) holds(a alternative, first bool) bool {
 func (c *trial) isTrue(a alternative, part report.Condition, first bool) bool {
 	switch part.Fact {
 	case report.DisksKept:
+		if strings.HasSuffix(part.Says, "are not those of a deleted topic") {
+			return slices.ContainsFunc(c.records, func(r *record) bool {
+				return slices.Contains(part.Partitions, r.String()) &&
+					slices.ContainsFunc(c.holders(r.TopicPartition, r.value), func(id kafka.BrokerID) bool { return slices.Contains(part.Brokers, id) })
+			})
+		}
 		return slices.ContainsFunc(part.Brokers, c.exists)
 	case report.DisksLost:
 		return !slices.ContainsFunc(part.Brokers, c.hasDisks)
