@@ -189,6 +189,10 @@ func TestKRaftCheckRemedies(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := admitPatient(t)
+			// The election that ends these repairs is advised only once the brokers have said what they have.
+			if slices.Contains([]string{"topic-unreadable", "duplicate-topic-id", "empty-replicas"}, strings.Fields(name)[1]) {
+				p.flags = append(p.flags, "--probe")
+			}
 			damage(p)
 			p.cure(strings.Fields(name)[1])
 			p.afterwards()

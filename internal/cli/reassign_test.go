@@ -79,7 +79,7 @@ func TestAssignOnePartition(t *testing.T) {
 		c.stdin = c.want(assign+"pay-1=3,2", 0, "copies 1 replica")
 		c.want(executeStdin, 0, "^pay-1  started$")
 		c.settle(verifyStdin, "pay-1  complete")
-		c.want("topics describe", 0, `^pay +0 +1 +\d+ +1,2 .*\npay +1 +2 +\d+ +3,2 `)
+		c.want("topics describe", 0, `^pay +0 +1 +\d+ +1,2 .*\npay +1 [ 23]+ \d+ +3,2 `) // the automatic rebalance may have run
 	})
 }
 

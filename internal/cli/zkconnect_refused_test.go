@@ -61,7 +61,11 @@ func TestToolsTryAClosedZooKeeperOnce(t *testing.T) {
 			attempts.Store(0)
 			out, took, err := timed(t, line+" --zookeeper closed:1,typo:1,closed:2", terminal)
 			printed := out + screen()
-			if cmdutil.ExitCode(err) != 3 || !strings.Contains(printed+err.Error(), "give --timeout") || attempts.Load() != 3 ||
+			want := int32(3)
+			if strings.HasPrefix(line, "doctor") || line == "kraft status" { // these then ask each server whether it has a quorum
+				want *= 2
+			}
+			if cmdutil.ExitCode(err) != 3 || !strings.Contains(printed+err.Error(), "give --timeout") || attempts.Load() != want ||
 				took >= time.Second || strings.Contains(printed, "level=") || strings.Contains(printed, waitingLine) {
 				t.Errorf("%s: %d attempts in %v, exit code %d, %v\n%s", line, attempts.Load(), took, cmdutil.ExitCode(err), err, printed)
 			}

@@ -82,6 +82,9 @@ func (c *check) withoutRiskyElection(k course) course {
 	if !k.has(report.ElectController) {
 		return k
 	}
+	if topic := c.restoredWithoutFolders(k); topic != "" {
+		return k.withoutElection("until doctor has no other advice on " + topic + ", since a replica that has no folder could be elected and ERASE the others; " + rerun)
+	}
 	risks := slicesx.Filter(c.risksUnder(k), func(r risk) bool { return r.grave() && r.kind != outOfSync && c.leaderless(r.partition) })
 	if risks == nil {
 		return k

@@ -4,7 +4,10 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // content is what is known about a replica's log.
@@ -44,9 +47,13 @@ func (c *check) exposure() *exposed {
 	for _, d := range c.views.Differences {
 		disputed[d.Partition] = true
 	}
+	suspect := map[kafka.BrokerID]bool{} // their folders are not those of their replicas
+	for _, b := range c.asked() {
+		suspect[b.ID] = b.LogDirs.Known && !b.AsAssigned
+	}
 	for i := range c.cluster.Topics {
 		for p := range partitionsOf(&c.cluster.Topics[i]) {
-			if c.atRest(p) && !disputed[p.id()] && !c.anyFailed(p) && !c.returnedUnnoticed(p) {
+			if c.atRest(p) && !disputed[p.id()] && !suspect[p.Leader()] && !c.anyFailed(p) && !c.returnedUnnoticed(p) {
 				continue
 			}
 			e.partitions, e.folders[p.id()] = append(e.partitions, p), nil
@@ -153,6 +160,33 @@ func (c *check) anyLarger(p partition, than kafka.BrokerID) bool {
 		}
 	}
 	return other > own
+}
+
+// restoredWithoutFolders returns a topic whose unusable znode a course repairs, if a broker lacks one of the replicas
+// that it would name. The partitions of such a topic are not among the facts, so no election can be judged yet.
+func (c *check) restoredWithoutFolders(k course) string {
+	for _, a := range k.actions {
+		name, _ := zkpaths.ParseTopicPath(a.path)
+		if t := c.cluster.Topic(name); a.kind != report.WriteAssignment || t == nil || t.Status == zkmeta.Present || t.Stat.NumChildren == 0 {
+			continue
+		}
+		topic, _ := zkpaths.DecodeTopic(name, a.data)
+		for _, b := range c.asked() {
+			folders := map[int32]bool{}
+			for _, r := range b.Replicas() {
+				if r.Topic == name {
+					folders[r.Partition] = true
+				}
+			}
+			lacks := func(p zkpaths.PartitionAssignment) bool {
+				return slices.Contains(p.Replicas, b.ID) && !folders[p.Partition]
+			}
+			if b.LogDirs.Known && slices.ContainsFunc(topic.Partitions, lacks) {
+				return name
+			}
+		}
+	}
+	return ""
 }
 
 // strayCopies returns the brokers that have records of a partition which is not assigned to them.

@@ -183,6 +183,8 @@ func (o *outcome) start(id kafka.BrokerID, a action) {
 			o.leads(p, id)
 		case leaderless:
 			o.elect(p, statemachine.OfflineElection)
+		case a.kind == report.Renumber: // its folders have been strays, and nobody has compared them with the leader's
+			o.addIfAny(p, p.state.Leader, mayHaveMore, slicesx.Filter(a.from, func(other kafka.BrokerID) bool { return !o.logOf(p.partition, other).nothing() }))
 		case !o.lacks(p, id):
 			o.follows(p, id)
 		}
