@@ -164,6 +164,15 @@ func TestFoundCombinations(t *testing.T) {
 				{"a broker has a new id", ids{12, 13, 14, 11}},
 			},
 		},
+		{
+			name: "all brokers have restarted with a changed topic id",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1, empty: true, probe: true},
+			parts: []part{
+				{"D-045 a state has no partition", ids{14, 11, 12, 13}},
+				{"a broker has restarted with that id", ids{14, 13, 11, 12}},
+				{"D-061 replicas share a rack", ids{13, 14, 12, 11}},
+			},
+		},
 	} {
 		inBubble(t, found.name, func(t *testing.T) {
 			var roles []role

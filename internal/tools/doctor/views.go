@@ -154,7 +154,8 @@ func findTopicIDChanged(c *check) {
 
 // logsHaveID reports whether the brokers have confirmed a topic's id, as after a repair of their files.
 func (c *check) logsHaveID(t *zkmeta.Topic) bool {
-	if len(t.Partitions) == 0 {
+	// A leader that has restarted with the wrong id has not opened the log, so it reports no other id either.
+	if len(t.Partitions) == 0 || c.refuses(partition{t, &t.Partitions[0]}) {
 		return false
 	}
 	b := c.answers.Broker(t.Partitions[0].Leader())

@@ -15,7 +15,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // The remedies that depend on what the controller does work as printed when Kafka is the
