@@ -142,10 +142,12 @@ func findLeaderRecovering(c *check) {
 			d.remedy("", "the leader clears the mark at its next ISR change; see what is known about the election", c.explain(ps[0]))
 			continue
 		}
-		d.remedy("", "without a follower, no ISR change clears the mark; write the state without it and elect a new controller", append(slicesx.Map(ps, func(p partition) action {
+		unmark := slicesx.Map(ps, func(p partition) action {
 			state := p.State.Payload
 			state.Recovery = kafka.Recovered
 			return c.set(p.statePath(), p.State.Stat, zkpaths.EncodePartitionState(state))
-		}), c.newElection())...)
+		})
+		d.remedy("", "see what is known about the election; since no follower's return can clear the mark, write the state without it and elect a new controller",
+			slices.Concat([]action{c.explain(ps[0])}, unmark, []action{c.newElection()})...)
 	}
 }
