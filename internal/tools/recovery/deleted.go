@@ -71,7 +71,7 @@ func (s deletionSigns) of(t *topic) (string, []replica) {
 	all, b := t.replicas(), s.backup
 	old, namesake := b.topic(t), b.namesake(t.name)
 	before := slicesx.Filter(all, func(r replica) bool {
-		return 0 < r.Modified && r.Modified < b.taken() || 0 < r.lastWrite() && r.lastWrite() < b.taken()
+		return 0 < r.Modified && r.Modified <= b.taken() || 0 < r.lastWrite() && r.lastWrite() < b.taken()
 	})
 	if len(before) > 0 && len(t.ids()) > 0 { // the others are of the same topic
 		before = all

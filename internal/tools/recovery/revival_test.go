@@ -138,3 +138,9 @@ func TestAccountOfATopicThatIsLeftOut(t *testing.T) {
 	r, _ := answered(t, []string{"1 u-0 0..0", "1 t-0 0..5"}, assigning("t", "", "1").backupAt(t, 0), "--ignore", "t")
 	wantSentences(t, r.Lost, "by --ignore, t-0 on broker 1; move these folders out of the log directories before a topic of the same name", "!on no disk", "!replication factor")
 }
+
+func TestBackupOfTheSameMillisecondRaisesAQuestion(t *testing.T) {
+	if _, open := answered(t, []string{"1,2 t-0 0..0 mod=5"}, assigning("u", "", "1").backupAt(t, 5)); !strings.Contains(open.Error(), "may have been deleted") {
+		t.Errorf("the questions are %q", open.Error())
+	}
+}
