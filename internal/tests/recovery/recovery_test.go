@@ -183,6 +183,14 @@ func run(t *testing.T, seed uint64, seen *counts) {
 	}
 
 	h.restart(in("rebuilt"), 31*time.Second) // compaction first runs after 15 s, and retention after 30 s
+	if format.after < 2 {                    // the brokers still have their epochs; without them, they would keep what is below the high watermark
+		for f, l := range scanned {
+			maps.DeleteFunc(before[f], func(value string, _ bool) bool {
+				offset, has := l.served[value]
+				return has && offset < l.committed && offset >= scanned[folder{f.TopicPartition, leaderOf(result, f.TopicPartition)}].start
+			})
+		}
+	}
 	h.checkCopies(before, result.Copies)
 	h.checkRebuilt(scanned, o.givenUp == nil && h.wrongMove == "", h.wrongMove == "" || format == current)
 	for what := range o.checkRevivals(scanned, result) {
@@ -244,6 +252,15 @@ func (h *history) forgetHidden(scanned logs, copies []recovery.Copies) {
 			return copied && h.wrongMove != ""
 		})
 	}
+}
+
+func leaderOf(r *recovery.Result, tp kafka.TopicPartition) kafka.BrokerID {
+	for _, p := range r.Partitions {
+		if p.Topic == tp.Topic && p.Partition == tp.Partition {
+			return p.Leader
+		}
+	}
+	return -1
 }
 
 func isCopied(copies []recovery.Copies, f folder) bool {

@@ -20,6 +20,7 @@ import (
 // log is what a folder holds.
 type log struct {
 	base, start, end int64            // base is the first segment's
+	committed        int64            // the saved high watermark
 	fell             int64            // the last offset at which the leader epoch goes back, or 0
 	listed           bool             // in the checkpoint of high watermarks
 	active           time.Time        // the last write of its broker
@@ -74,7 +75,7 @@ func (h *history) readLogs() logs {
 		l := h.readLog(f)
 		marks, err := commitlog.ReadOffsets(filepath.Join(h.logDir(f.broker), commitlog.HighWatermarkFile))
 		h.must(err)
-		_, l.listed = marks[f.TopicPartition]
+		l.committed, l.listed = marks[f.TopicPartition]
 		_, isStray := h.strays[f.broker][f.TopicPartition]
 		l.listed = l.listed || !isStray // it is younger than the checkpoint
 		for _, name := range h.datedFiles(f.broker) {
