@@ -173,6 +173,14 @@ func TestFoundCombinations(t *testing.T) {
 				{"D-061 replicas share a rack", ids{13, 14, 12, 11}},
 			},
 		},
+		{
+			name: "the network is mended under a hung controller",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1110, choice: 4, unreached: true},
+			parts: []part{
+				{"D-009 a leader is cut off", ids{11, 13, 14, 12}},
+				{"D-058 a topic has lost its id", ids{11, 13, 14, 12}},
+			},
+		},
 	} {
 		inBubble(t, found.name, func(t *testing.T) {
 			var roles []role

@@ -82,9 +82,19 @@ func findIsolatedBroker(c *check) {
 		}
 	}
 	if halves != nil && c.holds("brokers", 0, suspects...) {
-		c.add("brokers", "the cluster has split into groups that share no ISR: %s", strings.Join(halves, "; ")).
-			remedy("", "check the network between them; stop none of them, since each group has records that the others lack")
+		d := c.add("brokers", "the cluster has split into groups that share no ISR: %s", strings.Join(halves, "; "))
+		c.checkNetwork(d, "them; stop none of them, since each group has records that the others lack")
 	}
+}
+
+// checkNetwork adds the remedy for brokers that do not replicate. The znodes look the same once the network works again.
+func (c *check) checkNetwork(d draft, between string) {
+	do := "check the network between " + between
+	if c.Ask != nil || c.Source.Kind == "snapshot" {
+		d.remedy("", do)
+		return
+	}
+	d.remedy("", do+"; once it works, let doctor ask the brokers, since a stuck controller also keeps ISRs from growing", c.command("doctor", "--probe"))
 }
 
 func (c *check) blame(members ids) {
@@ -95,7 +105,7 @@ func (c *check) blame(members ids) {
 	for _, id := range members {
 		leads += c.broker(id).leads
 	}
-	c.addAll(slicesx.Map(members, humanize.Broker), "registered and leading %s, but in no ISR together with the other brokers", humanize.Counted(leads, "partition")).
-		remedy("", "check the network between "+humanize.Brokers(members)+" and the others").
-		remedy("you consider a restart", "first see which partitions would go offline; the exit code is 1 if there are any", c.command("rehearse", "stop", humanize.BrokerIDs(members)))
+	d := c.addAll(slicesx.Map(members, humanize.Broker), "registered and leading %s, but in no ISR together with the other brokers", humanize.Counted(leads, "partition"))
+	c.checkNetwork(d, humanize.Brokers(members)+" and the others")
+	d.remedy("you consider a restart", "first see which partitions would go offline; the exit code is 1 if there are any", c.command("rehearse", "stop", humanize.BrokerIDs(members)))
 }
