@@ -97,7 +97,9 @@ func (c *custody) before(k course) {
 	}
 	for _, tp := range partitionsNamed(k.GivesUp) {
 		complete := func(log []byte) bool {
-			return !slices.ContainsFunc(all, func(r *record) bool { return r.TopicPartition == tp && !bytes.Contains(log, r.value) })
+			return !slices.ContainsFunc(c.records, func(r *record) bool {
+				return r.TopicPartition == tp && !bytes.Contains(log, r.value) && len(d.holders(r)) > 0
+			})
 		}
 		c.divided[tp] = c.divided[tp] || d[tp] != nil && !slices.ContainsFunc(slices.Collect(maps.Values(d[tp])), complete)
 	}

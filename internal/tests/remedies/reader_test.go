@@ -2,6 +2,7 @@ package remedies
 
 import (
 	"cmp"
+	"encoding/binary"
 	"slices"
 	"strings"
 
@@ -117,7 +118,7 @@ func (o *reader) believes(k course, c report.Condition) bool {
 		return slices.ContainsFunc(c.Brokers, o.up)
 	case report.LongestLog:
 		return !slices.ContainsFunc(tps, func(tp kafka.TopicPartition) bool {
-			return o.longest(tp, c.Brokers) < o.longest(tp, slicesx.Filter(o.assignment(tp), o.counts))
+			return o.latest(tp, c.Brokers) < o.latest(tp, slicesx.Filter(o.assignment(tp), o.counts))
 		})
 	case report.Otherwise:
 		return true
@@ -139,13 +140,17 @@ func (o *reader) seen(id kafka.BrokerID, tps []kafka.TopicPartition) (all []bool
 	return all
 }
 
-func (o *reader) longest(tp kafka.TopicPartition, among ids) (size int) {
-	for _, id := range among {
-		if o.hosts[id] != nil {
-			size = max(size, len(o.log(id, tp)))
+// latest ranks the last of some brokers' logs as the steps say to: by the leader epoch of its last batch, then by its length.
+func (o *reader) latest(tp kafka.TopicPartition, among ids) (rank int64) {
+	const lengthAt, epochAt = 8, 12
+	for _, id := range slicesx.Filter(among, func(id kafka.BrokerID) bool { return o.hosts[id] != nil }) {
+		log, epoch := o.log(id, tp), uint32(0)
+		for rest := log; len(rest) > 0; rest = rest[epochAt+binary.BigEndian.Uint32(rest[lengthAt:]):] {
+			epoch = binary.BigEndian.Uint32(rest[epochAt:])
 		}
+		rank = max(rank, int64(epoch)<<32+int64(len(log)))
 	}
-	return size
+	return rank
 }
 
 // checksPass looks where the course says to look.
@@ -156,7 +161,7 @@ func (o *reader) checksPass(k course) bool {
 		case report.HasRecords:
 			for _, id := range slicesx.Filter(check.Brokers, func(id kafka.BrokerID) bool { return o.counts(id) || o.successor(id) != 0 }) {
 				for _, tp := range partitionsNamed(check.Partitions) {
-					has := o.longest(tp, ids{id, o.successor(id)}) >= o.longest(tp, slicesx.Filter(o.assignment(tp), o.counts))
+					has := o.latest(tp, ids{id, o.successor(id)}) >= o.latest(tp, slicesx.Filter(o.assignment(tp), o.counts))
 					if o.hasRecords[replica{cmp.Or(o.hosts[id].origin, id), tp}] = has; !has {
 						o.tell("%s: broker %d lacks records of %s", k.Name, id, tp)
 						pass = false
