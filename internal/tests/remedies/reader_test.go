@@ -161,7 +161,8 @@ func (o *reader) checksPass(k course) bool {
 		case report.HasRecords:
 			for _, id := range slicesx.Filter(check.Brokers, func(id kafka.BrokerID) bool { return o.counts(id) || o.successor(id) != 0 }) {
 				for _, tp := range partitionsNamed(check.Partitions) {
-					has := o.latest(tp, ids{id, o.successor(id)}) >= o.latest(tp, slicesx.Filter(o.assignment(tp), o.counts))
+					hasFolder := o.log(cmp.Or(o.successor(id), id), tp) != nil
+					has := hasFolder && o.latest(tp, ids{id, o.successor(id)}) >= o.latest(tp, slicesx.Filter(o.assignment(tp), o.counts))
 					if o.hasRecords[replica{cmp.Or(o.hosts[id].origin, id), tp}] = has; !has {
 						o.tell("%s: broker %d lacks records of %s", k.Name, id, tp)
 						pass = false

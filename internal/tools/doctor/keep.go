@@ -139,7 +139,23 @@ func (c *check) disclose(k course, risks []risk) course {
 		k.before = append(k.before, fmt.Sprintf("copy the folders of %s from %s, since a follower truncates any records that its leader lacks", listed(unsaved), humanize.Brokers(holders)))
 		k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: holders, Partitions: riskNames(unsaved)})
 	}
-	return c.keepMovedFolders(c.compareBeforeElection(k, of(mayHaveMore)))
+	return c.saveStrays(c.keepMovedFolders(c.compareBeforeElection(k, of(mayHaveMore))))
+}
+
+// saveStrays is for a reassignment, whose plan may choose a broker that has a stray folder of the partition.
+func (c *check) saveStrays(k course) course {
+	if !k.has(report.Reassign) {
+		return k
+	}
+	ps := slicesx.Filter(c.exposure().partitions, func(p partition) bool { return c.strayCopies(p) != nil })
+	if len(ps) == 0 {
+		return k
+	}
+	holders := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, c.strayCopies)...))
+	k.before = append(k.before, fmt.Sprintf("copy the stray folders of %s from %s, since a new replica there truncates any records that its leader lacks",
+		humanize.List(names(ps)), humanize.Brokers(holders)))
+	k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: holders, Partitions: names(ps)})
+	return k
 }
 
 // compareBeforeElection is for a course that would elect a replica while others are down that may have more. Unlike
