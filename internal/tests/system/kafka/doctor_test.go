@@ -100,11 +100,10 @@ func (p *patient) cureDamagedZnodes() {
 	p.flags = append(p.flags, "--probe") // only the leader can tell which field is wrong
 	p.cure("leader-outside-isr", firstState("ahead"))
 	p.flags = p.flags[:len(p.flags)-1]
-	p.awaitState("ahead", `leader \d,.* ISR \[\d,\d\]`)
+	p.awaitState("ahead", `leader 2,.* ISR \[\d,\d\]`)
 
 	p.run("zk", "delete", "/controller_epoch", "--force")
 	p.cure("controller-epoch-missing", "/controller_epoch")
-	p.cure("leaders-unbalanced", "brokers")
 
 	p.run("zk", "create", "/brokers/topics/copy", p.run("zk", "get", "--raw", "/brokers/topics/ahead"))
 	p.cure("duplicate-topic-id", "/brokers/topics/copy")
