@@ -110,7 +110,14 @@ func (c comparison) commonEnd() int64 {
 func (c comparison) epochsHold() bool {
 	l, f := c.leader, c.follower
 	beginAlike := l.FirstBatch != nil && f.FirstBatch != nil && *l.FirstBatch == *f.FirstBatch // producers may set any time later
-	return c.hasEpochs() && !l.EpochFell && !f.EpochFell && c.differs >= c.shared && c.ofEpochStarts() == "" && (beginAlike || !c.hasOtherTimes())
+	timesFit := beginAlike || !c.hasOtherTimes() && !l.endsLaterWithin(f, c.shared) && !f.endsLaterWithin(l, c.shared)
+	return c.hasEpochs() && !l.EpochFell && !f.EpochFell && c.differs >= c.shared && c.ofEpochStarts() == "" && timesFit
+}
+
+// endsLaterWithin reports whether r ends at or below an offset that the other log has too, and yet has the later last
+// record. Epochs begin at 0 again when a topic is created again, and compacted logs have no first batch to show that.
+func (r replica) endsLaterWithin(other replica, shared int64) bool {
+	return r.End <= shared && r.End < other.End && r.LastTime > other.lastWrite()
 }
 
 // overtaken reports whether the follower's records from an offset on are those of a deposed leader: they

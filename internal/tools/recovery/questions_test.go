@@ -45,6 +45,8 @@ func TestPrices(t *testing.T) {
 			"[t@1] gives up 30 records that may have been committed | [t@2] gives up 20 committed records"},
 		{"created again after the loss", []string{"1,2 t-0 0..100 e5@0 hw=100 id=A mod=1", "3 t-0 0..5 e0@0 hw=5 id=B mod=2"},
 			"[t@3] gives up 5 committed records, and serves 100 records that may have been deleted | [t@1 t@2] gives up 100 committed records"},
+		{"compacted, and created again without topic ids", []string{"2 t-0 0..23 e0@0 e1@18 e2@20 time=0..5 cleaned=22 mod=6", "1 t-0 0..18 e0@0 time=0..9 hw=18 cleaned=15 mod=10"},
+			"[t@1] gives up 18 committed records | [t@2] gives up 22 committed records and 1 record that may have been committed"},
 		{"created again beside empty folders", []string{"3 t-0 0..0 id=A mod=1", "1,2 t-0 0..5 e0@0 hw=5 id=B mod=2"}, "*[t@3] " + none + " | [t@1 t@2] gives up 5 committed records"},
 		{"created again, and not yet used", []string{"3 t-0 0..9 e0@0 hw=9 id=A mod=1", "1,2 t-0 0..0 id=B mod=2"},
 			"[t@1 t@2] " + none + ", and serves 9 records that may have been deleted | [t@3] gives up 9 committed records"},
