@@ -277,6 +277,9 @@ func (c *check) startHoldersFirst(k course, risks []risk) []course {
 		own = c.risksUnder(keep)
 	}
 	if slices.ContainsFunc(own, risk.grave) {
+		if unknown := slicesx.Filter(grave, func(r risk) bool { return r.topic.Config.Status == zkmeta.Unusable }); unknown != nil {
+			return []course{k.ask("FIRST make the configuration of the topic of " + listed(unknown) + " usable, since it decides whether more records can be kept; " + rerun)}
+		}
 		return []course{c.disclose(k, risks)}
 	}
 	k.when = k.when.and(disksLost("the disks of "+humanize.Brokers(holders)+" are gone for good", holders, ps...))

@@ -58,8 +58,10 @@ var backgrounds = []struct {
 }{
 	{"alone", func(tree) {}},
 	{"under KRaft", func(g tree) { g.migrate(); g.Set(zkpaths.Migration, krafttest.Migration(20)) }},
-	{"with a lost topic id", func(g tree) { krafttest.Topic(g.Builder, "other", ids{11, 12}) }},
+	{"with a lost topic id", addTopicWithID},
 }
+
+func addTopicWithID(g tree) { krafttest.Topic(g.Builder, "other", ids{11, 12}) }
 
 // slowScenarios take too long to examine a hundred times. Other cases have their findings.
 var slowScenarios = []string{"D-004", "D-060", "a huge partition number"}
@@ -71,9 +73,11 @@ var sampledPairs = []string{"D-002/under KRaft", "D-042/under KRaft", "D-015/wit
 func TestKnowingLessIsNeverMoreDestructive(t *testing.T) {
 	// The first two read no znode. The last needs znodes that change, and has no commands.
 	found := map[string]bool{chrootNotAtEnd.name: true, noQuorum.name: true, "controller-loop": true}
+	var current string // the name of the background
 	cross := func(name string, change func(tree, *Options), always bool) {
 		for i, background := range backgrounds {
 			g, o, pair := healthy(), Options{}, name+"/"+background.name
+			current = background.name
 			change(g, &o)
 			background.add(g)
 			if _, err := Check(t.Context(), g.Tree, o); errors.Is(err, ErrOtherCluster) {
@@ -93,7 +97,12 @@ func TestKnowingLessIsNeverMoreDestructive(t *testing.T) {
 		cross(name, partialCases[name], true)
 	}
 	for _, s := range answerScenarios {
-		cross(s.name, func(g tree, o *Options) { s.stage(g, o) }, false)
+		cross(s.name, func(g tree, o *Options) {
+			if current == "with a lost topic id" { // before the answers are made, or no broker would have its folders
+				addTopicWithID(g)
+			}
+			s.stage(g, o)
+		}, false)
 	}
 	for _, s := range scenarios {
 		if !slices.Contains(slowScenarios, s.name) {
