@@ -50,6 +50,8 @@ type following struct {
 	asked      int64 // offset of the request in flight
 	askedEpoch int32 // its leader epoch
 	lag        int64 // behind the leader's last known high watermark
+	cutBack    bool  // a fetch has shown a divergence
+	cutTo      int64 // the log's end after that
 	retryAt    time.Time
 	refused    time.Duration // the last short backoff; 0 after a successful fetch
 }
@@ -381,7 +383,7 @@ func (e fetched) apply(b *Broker, now time.Time) {
 			continue
 		}
 		if res.Diverging {
-			b.diverged(p, res.DivergingEpoch, res.DivergingEnd)
+			b.fetchDiverged(now, p, res)
 			continue
 		}
 		b.appendFetched(now, p, res)
@@ -498,6 +500,21 @@ func (b *Broker) truncate(p *partition, to int64) bool {
 		b.report(log, logrus.InfoLevel, "log truncated")
 	}
 	return true
+}
+
+// fetchDiverged backs off unless the log gets shorter than after the last divergence. A leader whose epoch was set
+// back serves records of epochs that it no longer knows, so its follower copies and truncates them without end.
+func (b *Broker) fetchDiverged(now time.Time, p *partition, res *FetchResult) {
+	w := p.follow
+	b.diverged(p, res.DivergingEpoch, res.DivergingEnd)
+	if p.follow != w { // the disk has failed
+		return
+	}
+	end := p.log.LogEndOffset()
+	if w.cutBack && end >= w.cutTo {
+		b.backOff(now, p)
+	}
+	w.cutBack, w.cutTo = true, end
 }
 
 // diverged truncates the log towards the point of divergence, given the leader's end offset
