@@ -124,13 +124,15 @@ func (c *custody) after(k course) {
 func TestAdviceKeepsRecords(t *testing.T) {
 	var sum tally
 	for _, seed := range seedsToTry(t, 60, 1, 2, 3, 4) {
-		inBubble(t, fmt.Sprint("seed ", seed), func(t *testing.T) {
-			how, roles := mishaps(rand.New(rand.NewSource(seed)))
-			followAdvice(stage(t, how, roles...), &sum)
-		})
+		inBubble(t, fmt.Sprint("seed ", seed), func(t *testing.T) { tryMishaps(t, seed, &sum) })
 	}
 	fmt.Printf("%s: %d seeds, %d of them cured, in %d steps; of %d acknowledged records, %d were lost before the first step, %d set aside in a stray folder, and %d given up by a step that said so\n",
 		t.Name(), sum.seeds, sum.cured, sum.steps, sum.acknowledged, sum.lostBefore, sum.setAside, sum.givenUp)
+}
+
+func tryMishaps(t *testing.T, seed int64, sum *tally) {
+	how, roles := mishaps(rand.New(rand.NewSource(seed)))
+	followAdvice(stage(t, how, roles...), sum)
 }
 
 func followAdvice(c *trial, sum *tally) {

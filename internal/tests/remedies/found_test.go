@@ -181,6 +181,23 @@ func TestFoundCombinations(t *testing.T) {
 				{"D-058 a topic has lost its id", ids{11, 13, 14, 12}},
 			},
 		},
+		{
+			name: "a broker with a new id gets a replica before it gets its old id back",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1000, choice: 1, empty: true, probe: true},
+			parts: []part{
+				{"a broker has a new id", ids{11, 13, 14, 12}},
+				{"brokers tell that it has the shortest log of one partition", ids{14, 12, 13, 11}},
+				{"D-022 the first partition is missing", ids{12, 14, 13, 11}},
+			},
+		},
+		{
+			name: "a topic with an illegal name is offline among others",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b101, empty: true, probe: true, unreached: true},
+			parts: []part{
+				{"D-038 a name is illegal", ids{11, 12, 13, 14}},
+				{"brokers tell that the first live replica has the longest log", ids{12, 13, 14, 11}},
+			},
+		},
 	} {
 		inBubble(t, found.name, func(t *testing.T) {
 			var roles []role
@@ -191,6 +208,22 @@ func TestFoundCombinations(t *testing.T) {
 			c := stage(t, found.how, roles...)
 			c.finish(c.diagnose())
 		})
+	}
+}
+
+// Seeds of TestAdviceKeepsRecords that have failed. A change to mishaps gives them other stories.
+func TestFoundMishaps(t *testing.T) {
+	for _, found := range []struct {
+		name string
+		seed int64
+	}{
+		{"two leaders have written in one epoch, and a reassignment waits", 22190113},
+		{"a follower copies records of an epoch that its leader has forgotten", 22190475},
+		{"elections after a restore have raised the leader epoch past that of the brokers", 23370141},
+		{"a way to keep records has an election, and the controller epoch is missing", 23370171},
+		{"an old state hides an offline partition", 23370345},
+	} {
+		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}
 }
 

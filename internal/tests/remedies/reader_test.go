@@ -142,15 +142,43 @@ func (o *reader) seen(id kafka.BrokerID, tps []kafka.TopicPartition) (all []bool
 
 // latest ranks the last of some brokers' logs as the steps say to: by the leader epoch of its last batch, then by its length.
 func (o *reader) latest(tp kafka.TopicPartition, among ids) (rank int64) {
-	const lengthAt, epochAt = 8, 12
 	for _, id := range slicesx.Filter(among, func(id kafka.BrokerID) bool { return o.hosts[id] != nil }) {
 		log, epoch := o.log(id, tp), uint32(0)
-		for rest := log; len(rest) > 0; rest = rest[epochAt+binary.BigEndian.Uint32(rest[lengthAt:]):] {
-			epoch = binary.BigEndian.Uint32(rest[epochAt:])
+		for _, b := range batchesOf(log) {
+			epoch = b.epoch
 		}
 		rank = max(rank, int64(epoch)<<32+int64(len(log)))
 	}
 	return rank
+}
+
+type batch struct {
+	epoch uint32
+	data  string
+}
+
+// batchesOf splits a log. Each batch has one record, so its index is its offset.
+func batchesOf(log []byte) (all []batch) {
+	const lengthAt, epochAt = 8, 12
+	for len(log) > 0 {
+		end := epochAt + binary.BigEndian.Uint32(log[lengthAt:])
+		all, log = append(all, batch{binary.BigEndian.Uint32(log[epochAt:]), string(log[:end])}), log[end:]
+	}
+	return all
+}
+
+// contradictsISR reports whether a member of the ISR has another batch than a broker at some offset, and not of a higher epoch.
+func (o *reader) contradictsISR(id kafka.BrokerID, tp kafka.TopicPartition) bool {
+	state, _ := o.state(tp)
+	own := batchesOf(o.log(id, tp))
+	for _, member := range slicesx.Filter(state.ISR, o.counts) {
+		for i, b := range batchesOf(o.log(member, tp)) {
+			if i < len(own) && b != own[i] && b.epoch <= own[i].epoch {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // checksPass looks where the course says to look.
@@ -169,6 +197,13 @@ func (o *reader) checksPass(k course) bool {
 					}
 				}
 			}
+		case report.SameHistory:
+			for _, tp := range partitionsNamed(check.Partitions) {
+				if id := cmp.Or(o.successor(check.Brokers[0]), check.Brokers[0]); o.hosts[id] != nil && o.contradictsISR(id, tp) {
+					o.tell("%s: broker %d has other records of %s than the ISR", k.Name, id, tp)
+					pass = false
+				}
+			}
 		case report.Repaired:
 			pass = pass && !slices.ContainsFunc(o.examine().Findings, func(f report.Finding) bool { return slices.Contains(check.Findings, f.Name) })
 		}
@@ -179,6 +214,9 @@ func (o *reader) checksPass(k course) bool {
 // take reports whether the rest of the plan still applies.
 func (o *reader) take(k course) bool {
 	commands := k.commands
+	if strings.Contains(k.words, "count the disks of the old id as gone for good") {
+		o.actOut(alternative{Finding: k.Finding, words: k.words, means: k.Course})
+	}
 	for _, a := range k.Actions {
 		if a.Kind == report.Probe {
 			o.flags = append(o.flags, "--probe")

@@ -36,6 +36,9 @@ func (a alternative) brokers() ids {
 	return brokersIn(a.condition, a.words, a.About, a.BecauseOf, a.Says)
 }
 
+// absentBroker returns the one that a broker-down or an unknown-broker is about.
+func (a alternative) absentBroker() kafka.BrokerID { return brokersIn(a.About, a.BecauseOf)[0] }
+
 func (a alternative) concerns(tp kafka.TopicPartition) bool {
 	return slices.Contains(a.All, tp.String()) || slices.Contains(a.All, zkpaths.PartitionStatePath(tp))
 }
@@ -71,6 +74,7 @@ func meanings[F any](phrases []phrase[F], text string) (found []F) {
 // conditions are those that follow from the cluster. Any other holds only if it is among the troubles' facts.
 var conditions = []phrase[func(*trial, alternative) bool]{
 	{`^brokers? .* can be started$`, func(c *trial, a alternative) bool { return !slices.ContainsFunc(a.brokers(), c.gone) }},
+	{`^it came back as broker`, func(c *trial, a alternative) bool { return slices.Contains(a.brokers(), c.successor(a.absentBroker())) }},
 	{`^a broker has folders of that name`, (*trial).hasFolders},
 	{`^no broker has$`, func(c *trial, a alternative) bool { return !c.hasFolders(a) }},
 	{`^its log has fetcher or disk errors$`, (*trial).cannotFetch},
@@ -271,6 +275,7 @@ var actions = []phrase[func(*trial, alternative)]{
 			}
 		}
 	}},
+	{`count the disks of the old id as gone for good`, func(c *trial, a alternative) { c.hosts[c.successor(a.absentBroker())].origin = 0 }},
 	{`^reset the ACLs`, func(c *trial, a alternative) {
 		for _, path := range a.All {
 			c.setACL(path, openACL[0].Perms)

@@ -163,6 +163,14 @@ func electionByHand() action { return action{kind: report.ElectController} }
 // writes reports whether an action is a command that may change the cluster.
 func (a action) writes() bool { return a.line != "" && a.kind != report.Read && a.kind != report.Probe }
 
+// namesIllegalTopic reports whether a command would be refused for a topic's name. Only "zk" takes any name.
+func (a action) namesIllegalTopic() bool {
+	return (a.kind == report.ElectUnclean || a.kind == report.Reassign || a.kind == report.CancelReassignment) &&
+		slices.ContainsFunc(a.partitions, func(tp kafka.TopicPartition) bool { return !legalName(tp.Topic) })
+}
+
+func legalName(topic string) bool { return kafka.ValidTopicName(topic) == "" }
+
 func (a action) public() report.Action {
 	return report.Action{Kind: a.kind, Brokers: a.brokers, From: a.from, Partitions: partitionNames(a.partitions), Path: a.path, Command: a.line != ""}
 }

@@ -82,6 +82,11 @@ func findUnknownBroker(c *check) {
 }
 
 func (c *check) replaceBroker(d draft, gone string, id kafka.BrokerID, ps []partition) {
+	// Such a broker cannot take the old id without leaving its own replicas behind.
+	if busy := kafka.Without(slicesx.SortedSet(slices.Concat(slicesx.Map(ps, c.strayCopies)...)), c.idleBrokers()); len(busy) > 0 {
+		d.remedy("it came back as "+anyOf(busy)+", which has other replicas by now",
+			"keep the new id and its stray folders, and count the disks of the old id as gone for good from now on; then run doctor again")
+	}
 	if idle := c.idleBrokers(); idle != nil {
 		d.remedyIf(fact(report.Renumbered, "it came back under a new id (no replicas are on "+humanize.Brokers(idle)+")", ids{id}, nil),
 			fmt.Sprintf("restart it with broker.id=%d, also in meta.properties", id), renumber(idle, id))

@@ -99,6 +99,13 @@ func (k course) has(kinds ...report.ActionKind) bool {
 	return slices.ContainsFunc(k.actions, func(a action) bool { return slices.Contains(kinds, a.kind) })
 }
 
+// includes reports whether a course has all the actions of another.
+func (k course) includes(other course) bool {
+	return !slices.ContainsFunc(other.actions, func(a action) bool {
+		return !slices.ContainsFunc(k.actions, func(own action) bool { return own.kind == a.kind && own.line == a.line })
+	})
+}
+
 func (k course) writes() bool { return slices.ContainsFunc(k.actions, action.writes) }
 
 // withheld returns the course without its actions, and with the reason.

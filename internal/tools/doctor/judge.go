@@ -66,12 +66,15 @@ func (c *check) judgeCourse(f *finding, proposed course, repairs []string) []cou
 		all = c.keepRecords(proposed)
 	}
 	for i, k := range all {
+		if c.precedesElections(*f) && k.has(report.ElectController) && !(proposed.has(report.ElectController) && k.includes(proposed)) {
+			k = k.withoutEarlyElection()
+		}
 		if why := c.doubt(f, k); why != "" { // it may have gained commands
 			all[i] = k.withheld(why)
 		} else if f.endsMigration() {
 			all[i] = c.cautionRollback(k)
 		} else {
-			all[i] = c.cautionElection(c.checkDisksFirst(k), repairs)
+			all[i] = c.cautionElection(c.compareHistoryFirst(c.checkDisksFirst(k)), repairs)
 		}
 	}
 	return all
@@ -92,6 +95,16 @@ func (c *check) withoutRiskyElection(k course) course {
 	return k.withoutElection("until doctor has no other advice on " + listed(risks) + ", since it could ERASE records there; " + rerun)
 }
 
+// withoutEarlyElection is for a way to keep records that has taken the place of a repair, and would elect a controller before that.
+func (k course) withoutEarlyElection() course {
+	if !strings.Contains(k.do, electBeforeStarts) {
+		return k.withheld("no commands, because a new controller would fail on what is not repaired yet, or make it worse")
+	}
+	k.actions = slicesx.Filter(k.actions, func(a action) bool { return a.kind != report.ElectController })
+	k.do = strings.Replace(k.do, electBeforeStarts, startNoBroker, 1)
+	return k
+}
+
 // withhold replaces the commands of each course that writes with a note.
 func (f *finding) withhold(note string) {
 	for i, k := range f.courses {
@@ -108,6 +121,8 @@ func (c *check) doubt(f *finding, k course) string {
 		return "for the commands, run doctor on the live cluster"
 	case k.writes() && (c.kraft() || c.migration.Phase == phase.Split) && !f.endsMigration():
 		return "not through ZooKeeper while a KRaft controller is in charge"
+	case slices.ContainsFunc(k.actions, action.namesIllegalTopic):
+		return "no commands, because they refuse a topic's name; see illegal-topic-name"
 	case p == nil:
 		return ""
 	case p.Code != zkpaths.OK:
@@ -212,6 +227,35 @@ func (c *check) checkDisksFirst(k course) course {
 	return k
 }
 
+// compareHistoryFirst is for a course that starts a broker for which a reassignment waits. A follower finds the records to
+// truncate by their leader epochs. After an old state was put back, two leaders may have written in the same epoch, so it
+// can join the ISR with other records than its leader's. The reassignment would then delete the last copies of those.
+func (c *check) compareHistoryFirst(k course) course {
+	var where ids
+	var all []string
+	for _, a := range k.actions {
+		if a.kind != report.StartBroker && a.kind != report.Renumber {
+			continue
+		}
+		for _, id := range slicesx.Filter(c.unregistered(), func(id kafka.BrokerID) bool { return slices.Contains(a.brokers, id) }) {
+			ps := slicesx.Filter(c.exposure().onBroker[id], func(p partition) bool {
+				move := c.health(p).Assignment
+				return p.hasState() && !p.inSync(id) && len(move.Removing) > 0 && slices.Contains(move.Target(), id)
+			})
+			if ps != nil {
+				k.first = append(k.first, report.Check{Kind: report.SameHistory, Brokers: ids{id}, Partitions: names(ps)})
+				where, all = append(where, id), append(all, names(ps)...)
+			}
+		}
+	}
+	if where != nil {
+		k.before = append(k.before, fmt.Sprintf("check that wherever %s has another batch of %s than the ISR at the same offset, the ISR's has the higher leader epoch (kafka-dump-log.sh); "+
+			"otherwise do not start it with that folder, since it could pass for in sync, and the reassignment would ERASE the other replicas",
+			anyOf(slicesx.SortedSet(where)), humanize.List(slicesx.SortedSet(all))))
+	}
+	return k
+}
+
 // reliedOn returns the partitions that a broker could come to lead, and of which others may have records.
 func (c *check) reliedOn(id kafka.BrokerID) (all []string) {
 	anyFailed := len(c.eligible.FailedReplicas(id)) > 0
@@ -248,17 +292,26 @@ func (c *check) offerProbe() {
 	if c.Ask != nil || c.Source.Kind == "snapshot" || c.liveBrokers() == 0 || c.mayBeKRaft() {
 		return
 	}
-	offline := slices.ContainsFunc(c.notable, func(p partition) bool { return p.hasState() && c.leaderless(p) })
+	// When any broker starts, the controller holds an election for each partition that it takes for offline.
+	mayBeOffline := slices.ContainsFunc(c.notable, func(p partition) bool { return p.hasState() && (c.leaderless(p) || c.mayBePutBack(p)) })
 	for i, f := range c.findings {
 		if f.proposes(report.Probe) {
 			return
 		}
-		if f.proposes(report.ElectController, report.ElectUnclean, report.WriteState) || offline && f.proposes(report.StartBroker, report.StartEmpty, report.Renumber) {
+		if f.proposes(report.ElectController, report.ElectUnclean, report.WriteState) || mayBeOffline && f.proposes(report.StartBroker, report.StartEmpty, report.Renumber) {
 			c.findings[i].prepend(course{when: inWords("the brokers can be reached from here"), actions: []action{c.command("doctor", "--probe")},
 				do: "run doctor again with --probe, before any later step; the znodes alone do not show which replicas have the records"})
 			return
 		}
 	}
+}
+
+// mayBePutBack reports whether the state of a partition with a replica that is down is not what the controller would have written.
+func (f *facts) mayBePutBack(p partition) bool {
+	controller := f.cluster.Controller
+	writtenInThisTerm := controller.Status == zkmeta.Present && p.State.Stat.Mzxid > controller.Stat.Czxid
+	ofEarlierTerm := p.State.Payload.ControllerEpoch < f.cluster.ControllerEpoch.Payload
+	return writtenInThisTerm && slices.ContainsFunc(p.brokers(), f.absent) && (ofEarlierTerm || slices.ContainsFunc(p.isr(), f.absent))
 }
 
 // askAboutUnregistered begins the first step that takes brokers for stopped with the case that they are not. ZooKeeper gives

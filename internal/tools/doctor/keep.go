@@ -286,6 +286,12 @@ func (c *check) startHoldersFirst(k course, risks []risk) []course {
 	return []course{c.disclose(keep, own), c.disclose(k, c.risksUnder(k))}
 }
 
+// What follows the states that leadWithRecords writes.
+const (
+	electBeforeStarts = "elect a new controller before any broker starts"
+	startNoBroker     = "start no broker yet"
+)
+
 // leadWithRecords is for a course after which the znodes would make a replica lead that lacks records. It rewrites
 // the states first. A new controller must follow before any broker starts: the present one may still be deleting replicas.
 func (c *check) leadWithRecords(k course, risks []risk) []course {
@@ -323,7 +329,7 @@ func (c *check) leadWithRecords(k course, risks []risk) []course {
 		if k.has(report.ElectController) && k.writes() && !k.has(report.WriteState) {
 			keep.do, keep.actions = keep.do+"next, "+k.do+"; "+rerun, append(keep.actions, k.actions...)
 		} else {
-			keep.do, keep.actions = keep.do+"elect a new controller before any broker starts; "+rerun, append(keep.actions, c.newElection())
+			keep.do, keep.actions = keep.do+electBeforeStarts+"; "+rerun, append(keep.actions, c.newElection())
 		}
 		// The chosen replicas are out of sync by the znodes, and that is intended. Any other leader is not.
 		other := slicesx.Filter(c.risksUnder(keep), func(r risk) bool {
@@ -332,7 +338,7 @@ func (c *check) leadWithRecords(k course, risks []risk) []course {
 		if slices.ContainsFunc(other, risk.grave) {
 			keep.actions = slicesx.Filter(keep.actions[:len(risks)], action.writes)
 			keep.do, _, _ = strings.Cut(keep.do, "what that broker lacks is lost; ")
-			keep.do, other = keep.do+"what that broker lacks is lost; start no broker yet; "+rerun, nil
+			keep.do, other = keep.do+"what that broker lacks is lost; "+startNoBroker+"; "+rerun, nil
 			if slices.ContainsFunc(risks, func(r risk) bool { return c.mayAllowUnclean(r.topic) }) {
 				return []course{k.ask("FIRST turn unclean.leader.election.enable off for " + listed(risks) + ", since " + why + "; " + rerun)}
 			}

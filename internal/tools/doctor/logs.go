@@ -61,7 +61,7 @@ func (c *check) exposure() *exposed {
 				e.onBroker[id] = append(e.onBroker[id], p)
 			}
 			anyLive := slices.ContainsFunc(p.Replicas, c.eligible.Registered)
-			if c.leaderless(p) && anyLive || c.anyFailed(p) || c.returnedUnnoticed(p) || p.leaderOutsideISR() {
+			if c.leaderless(p) && anyLive || c.anyFailed(p) || c.returnedUnnoticed(p) || p.leaderOutsideISR() || c.disputed(p, p.Leader()) {
 				e.pending = append(e.pending, p)
 			}
 		}

@@ -34,7 +34,7 @@ func findStuckReassignment(c *check) {
 		return (p.Reassigning() || inRequest(p)) && len(c.awaitedBrokers(p)) > 0 && p.contradiction() == ""
 	})
 	for _, ps := range groups(stuck, func(p partition) string {
-		return fmt.Sprint(c.awaitedBrokers(p), inRequest(p), p.Reassigning(), c.liveCopies(p) != nil, c.cancelKeepsCopy(p))
+		return fmt.Sprint(c.awaitedBrokers(p), inRequest(p), p.Reassigning(), c.liveCopies(p) != nil, c.cancelKeepsCopy(p), legalName(p.topic.Name))
 	}) {
 		awaited := c.awaitedBrokers(ps[0])
 		d := c.addAll(slicesx.Map(ps, about), "the reassignment of %s waits for %s (not registered)", humanize.List(names(ps)), humanize.Brokers(awaited))

@@ -192,6 +192,8 @@ func (o *outcome) start(id kafka.BrokerID, a action) {
 	for _, p := range o.each(o.exposure().pending) { // a controller tries all offline partitions when any broker starts
 		if !o.online(p, p.state.Leader) {
 			o.elect(p, statemachine.OfflineElection)
+		} else if o.disputed(p.partition, p.state.Leader) {
+			o.leads(p, p.state.Leader)
 		}
 	}
 }
@@ -223,7 +225,7 @@ func (o *outcome) electController() {
 }
 
 func (c *check) leaderMayLackLog(p partition) bool {
-	return p.hasState() && (!slices.Contains(p.Replicas, p.Leader()) || c.logOf(p, p.Leader()) == noFolder)
+	return p.hasState() && (!slices.Contains(p.Replicas, p.Leader()) || c.logOf(p, p.Leader()) == noFolder || c.disputed(p, p.Leader()))
 }
 
 // dropOffline does what a controller does about replicas that are offline. It raises the leader epoch, so the

@@ -30,7 +30,7 @@ func findOffline(c *check) {
 	}
 	awaited := func(p partition) ids { return slicesx.SortedSet(kafka.Without(p.isr(), p.strangers())) }
 	alike := func(p partition) string {
-		return fmt.Sprint(slicesx.SortedSet(p.isr()), awaited(p), slicesx.SortedSet(c.candidates(p)), c.anyFailed(p), c.aheadOfLongest(p))
+		return fmt.Sprint(slicesx.SortedSet(p.isr()), awaited(p), slicesx.SortedSet(c.candidates(p)), c.anyFailed(p), c.aheadOfLongest(p), legalName(p.topic.Name))
 	}
 	for _, ps := range groups(offline, alike) {
 		isr := awaited(ps[0])

@@ -81,7 +81,7 @@ func (o *outcome) leads(p *played, id kafka.BrokerID) {
 		}))
 	case longer != nil:
 		o.add(p, id, wrongLeader, holders)
-	case unasked && o.mayHaveLostLog(p.partition, id):
+	case unasked && o.mayHaveLostLog(p.partition, id), o.disputed(p.partition, id):
 		o.addIfAny(p, id, undecided, holders)
 	case log == emptyLog && o.leaderless(p.partition):
 		o.addIfAny(p, id, mayHaveMore, down)
@@ -100,6 +100,15 @@ func (f *facts) isrOnBrokers(p partition) ids {
 		}
 	}
 	return nil
+}
+
+// disputed reports whether a partition's leader does not act as one, and some broker has an ISR without a replica. After
+// a restore, elections from the old ISR can raise ZooKeeper's leader epoch past that of the brokers, who ignore them.
+func (f *facts) disputed(p partition, id kafka.BrokerID) bool {
+	return p.hasState() && f.refuses(p) && slices.ContainsFunc(f.answers.Brokers, func(b brokermeta.Broker) bool {
+		v := b.View.Value.Partitions[p.id()]
+		return v != nil && len(v.ISR) > 0 && !slices.Contains(v.ISR, id)
+	})
 }
 
 // reachable reports whether a replica could have been asked.
