@@ -221,7 +221,7 @@ func useFourLetterWord(ctx context.Context, address string, s wire.ClientSecurit
 // Every port of dev --secure is tried with no, wrong, expired and foreign credentials, with
 // rights for something else, and with the right ones.
 func TestEveryDoor(t *testing.T) {
-	d := startSecureDev(t, "--log-level=error", "--config", testenv.PropertiesFile(t, "connection.failed.authentication.delay.ms=0"))
+	d := startSecureDev(t, "--log-level=error", "--topic=pay", "--config", testenv.PropertiesFile(t, "connection.failed.authentication.delay.ms=0"))
 	asAdmin := d.certificateAttempts("admin", doorDenied)
 	for listener, attempts := range map[string][]doorAttempt{
 		"SASL_SSL": d.loginAttempts(d.trusting()), "SASL_PLAINTEXT": d.loginAttempts(nil),
@@ -242,6 +242,7 @@ func TestEveryDoor(t *testing.T) {
 	needs := map[string]kmsg.ACLOperation{"GET " + feed.Path: kmsg.ACLOperationDescribe, "POST /fault": kmsg.ACLOperationAlter,
 		"POST /kraft/migrate": kmsg.ACLOperationAlter, "GET /debug/pprof/": kmsg.ACLOperationAlter, "GET /debug/pprof/cmdline": kmsg.ACLOperationAlter,
 		"GET /": kmsg.ACLOperationAlter, "GET /actions": kmsg.ACLOperationAlter, "GET /api/v1/cluster": kmsg.ACLOperationAlter,
+		"GET /partition/pay-0": kmsg.ACLOperationAlter, "GET /groups": kmsg.ACLOperationAlter,
 		"GET /api/v1/znodes/config/users": kmsg.ACLOperationAlter, "POST /fixture/faults": kmsg.ACLOperationAlter, "GET /fixture/timeline": kmsg.ACLOperationAlter}
 	for route := range needs {
 		d.tryDoor("admin/"+route, d.admin, useAdminRoute(route), asAdmin)

@@ -52,6 +52,7 @@ type frame struct {
 	Source  string
 	Live    bool
 	Acts    bool
+	Groups  bool
 	Loading bool
 	Lost    time.Time
 	Why     error
@@ -125,7 +126,8 @@ func (s *Server) render(w http.ResponseWriter, r *http.Request, handle func(*req
 }
 
 func (s *Server) frame(q *request, p *page) frame {
-	f := frame{links: q.links, page: p, Source: s.o.Title, Live: s.o.Source.Changed() != nil && !p.still, Acts: s.o.Actions != nil, Loading: p.template == "loading"}
+	f := frame{links: q.links, page: p, Source: s.o.Title, Live: s.o.Source.Changed() != nil && !p.still, Acts: s.o.Actions != nil,
+		Groups: s.o.Contents != nil, Loading: p.template == "loading"}
 	if s.o.Notes != nil {
 		f.Notes = s.o.Notes()
 	}

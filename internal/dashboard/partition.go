@@ -26,6 +26,7 @@ type partitionView struct {
 	Advice      adviceView
 	Unresolved  unresolvedView
 	Map         *mapView
+	Records     *recordsView    // nil without Options.Contents
 	Election    *history.Period // nil if the timeline does not have it
 	Written     time.Time
 	Outages     []history.Outage // newest first
@@ -91,8 +92,14 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
+	wanted, err := q.recordsQuery()
+	if err != nil {
+		return nil, err
+	}
 	v := partitionView{links: q.links, Acts: s.o.Actions != nil}
+	var down func(kafka.BrokerID) bool
 	tp, history, err := s.partitionOf(q, func(now sight, row overview.Row) {
+		down = now.Down
 		v.Row, v.Map = &row, &mapView{links: q.links, Detailed: true, Page: overview.Page{Rows: []overview.Row{row}}}
 		s.fill(v.Map, now)
 	})
@@ -106,6 +113,7 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 		if v.Election = history.Election(v.Row.Leader); v.Row.Mtime > 0 {
 			v.Written = time.UnixMilli(v.Row.Mtime)
 		}
+		v.Records = s.records(q, *v.Row, down, wanted)
 		v.Node, _ = s.nodeView(q, zkpaths.PartitionStatePath(tp), false) // the rest of the page says why there is none
 	}
 	v.setOutages(history.Outages, q.query.Get("outages") == "all")

@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/feed"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -21,12 +22,13 @@ type Options struct {
 	Title  string   // says what is shown, such as the address of ZooKeeper
 	Names  []string // host names that requests may use, besides localhost and addresses
 
-	Connect    func() []string  // the flags that lead a printed command to the cluster
-	Notes      func() []string  // what a reader must know about the source
-	Candidates []kafka.BrokerID // the controllers whose events are in Events, unless those are all there are
-	Brokers    Brokers          // the emulated brokers of this process
-	Faults     *Faults          // of those brokers, if they can have any
-	Actions    *actions.Runner  // without it, nothing can be changed
+	Connect    func() []string   // the flags that lead a printed command to the cluster
+	Notes      func() []string   // what a reader must know about the source
+	Candidates []kafka.BrokerID  // the controllers whose events are in Events, unless those are all there are
+	Brokers    Brokers           // the emulated brokers of this process
+	Faults     *Faults           // of those brokers, if they can have any
+	Contents   *cluster.Contents // without it, neither records nor consumer groups are shown
+	Actions    *actions.Runner   // without it, nothing can be changed
 }
 
 // Server is the dashboard of one cluster.
@@ -57,6 +59,8 @@ func New(o Options) *Server {
 		"GET /topic/{name}":      s.topicPage,
 		"GET /partitions":        s.partitionsPage,
 		"GET /partition/{name}":  s.partitionPage,
+		"GET /groups":            s.groupsPage,
+		"GET /group":             s.groupPage,
 		"GET /timeline":          s.timelinePage,
 		"GET /timeline/{seq}":    s.eventPage,
 		"GET /znodes/{path...}":  s.znodePage,

@@ -38,9 +38,12 @@ func newDashboard(address string, shown cluster.Shown) (server *dashboard.Server
 	switch {
 	case shown.Cluster != nil:
 		o.Title, o.Connect = "dev cluster", func() []string { return cluster.ZooKeeperFlags(shown.Cluster) }
-		// Writing znodes would bypass the ACLs of a secured cluster, unless the port asks for credentials too.
+		// Writing znodes and reading records would bypass the ACLs of a secured cluster, unless the port asks for credentials too.
 		if (parse.IsLoopback(host) || shown.PublishedAs != "") && (!shown.SecuredNode || shown.Security != nil) {
 			o.Actions = actions.New(shown.Cluster)
+			if (cluster.Inside{Cluster: shown.Cluster}).KeepsRecords() {
+				o.Contents = cluster.ContentsOf(shown.Cluster)
+			}
 		}
 	case shown.Controller != nil:
 		o.Candidates = shown.Controller.IDs()

@@ -38,12 +38,15 @@ type shownCluster struct {
 }
 
 // startShown opens the admin port only if port is not nil.
-func startShown(t testing.TB, port cluster.AdminPort, topic cluster.Topic) *shownCluster {
+func startShown(t testing.TB, port cluster.AdminPort, topic cluster.Topic, change ...func(*cluster.BrokerOptions)) *shownCluster {
 	c := &shownCluster{z: zktest.StartZooKeeper(t, zktest.InMemory())}
 	o := cluster.ClusterOptions{Server: c.z.Server(), ControllerID: 1000, ControllerBind: "controller:0", Version: kafka.V3_9IV0,
 		SessionTimeout: 40 * time.Second, Admin: "127.0.0.1:0", Network: cluster.NewMemory().Network()}
 	for id := range kafka.BrokerID(3) {
 		o.Brokers = append(o.Brokers, cluster.LocalBroker(id+1, fmt.Sprint("broker", id+1), 9092, o.Version))
+		for _, f := range change {
+			f(&o.Brokers[id])
+		}
 	}
 	var err error
 	c.Cluster, err = cluster.StartCluster(t.Context(), o, func(address string, shown cluster.Shown, log logrus.FieldLogger) (net.Addr, func(), error) {
@@ -111,10 +114,10 @@ func TestDashboardCostsNothingWhileNobodyLooks(t *testing.T) {
 	})
 }
 
-// Only dev offers actions, and not if its port is exposed by accident or a secured node leaves it open.
+// Only dev offers actions, records and groups, and not if its port is exposed by accident or a secured node leaves it open.
 func TestWhoGetsActions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := startShown(t, nil, cluster.Topic{Name: "orders", Partitions: 1, Replication: 1})
+		c := startShown(t, nil, cluster.Topic{Name: "orders", Partitions: 1, Replication: 1}, (*cluster.BrokerOptions).KeepRecords)
 		for _, tc := range []struct {
 			name, address string
 			change        func(*cluster.Shown)
@@ -142,6 +145,10 @@ func TestWhoGetsActions(t *testing.T) {
 			ask(pages, requestFor("/api/v1/cluster"))
 			if home := ask(pages, requestFor("/")).Body.String(); !strings.Contains(home, "orders-0") || strings.Contains(home, `href="/actions`) != tc.acts {
 				t.Errorf("%s: the page is\n%s", tc.name, home)
+			}
+			records := strings.Contains(ask(pages, requestFor("/partition/orders-0")).Body.String(), `id="records"`)
+			if groups := ask(pages, requestFor("/groups")).Code == http.StatusOK; records != tc.acts || groups != tc.acts {
+				t.Errorf("%s: records: %t, groups: %t", tc.name, records, groups)
 			}
 			stop()
 		}

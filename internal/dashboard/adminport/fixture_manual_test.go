@@ -26,7 +26,7 @@ func TestManualListsEveryFixtureField(t *testing.T) {
 			names = append(names, fieldsOf(reflect.TypeOf(body))...)
 		}
 		slices.Sort(names)
-		return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "error" || name == "" }) // see errorBody
+		return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "error" || name == "" || name == "-" }) // see errorBody
 	}
 	want := map[string][]string{
 		"POST /fixture/faults": fields(brokers.FaultResponse{}, requestfault.Response{}, Changed{}, struct {

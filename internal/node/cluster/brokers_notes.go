@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
@@ -25,7 +26,8 @@ type notes struct {
 	cluster *Cluster         // may be nil
 	file    *eventlog.Writer // may be nil; it gets only the announcements
 
-	refusals refusal.Reports
+	refusals   refusal.Reports
+	rebalances rebalances
 
 	mu       sync.Mutex
 	expected []*expectedFault
@@ -150,6 +152,9 @@ func (e *brokerNode) FaultSet(r brokers.FaultRequest) {
 
 // GroupChanged is called by the broker's loop. Clients choose the group's id and part of the reason, so both are cut.
 func (e *brokerNode) GroupChanged(t groups.Transition) {
+	if e.notes.ring != nil { // only a dashboard reads them
+		e.notes.rebalances.note(e.node.ID(), t, time.Now())
+	}
 	var what string
 	switch t.To {
 	case groups.PreparingRebalance:

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -14,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -24,6 +26,7 @@ type Group struct {
 	State       string           `json:"state"`
 	Members     []GroupMember    `json:"members"`
 	Offsets     map[string]int64 `json:"offsets"` // by partition, such as orders-0
+	Protocol    string           `json:"-"`       // such as the assignor "range"; only while it is stable
 
 	assigned bool // the members have got their assignments, and not all of these are empty
 }
@@ -32,6 +35,9 @@ type Group struct {
 type GroupMember struct {
 	ClientID   string   `json:"client_id"`
 	Partitions []string `json:"partitions"`
+	ID         string   `json:"-"`
+	InstanceID *string  `json:"-"` // of a static member
+	Host       string   `json:"-"`
 }
 
 // String describes the group's state after the words "it is".
@@ -161,9 +167,9 @@ func (in Inside) group(ctx context.Context, name string) (Group, error) {
 	if d.State == groups.Dead.String() {
 		return g, missing
 	}
-	g.Coordinator, g.State = l.Leader, d.State
+	g.Coordinator, g.State, g.Protocol = l.Leader, d.State, d.Protocol
 	for _, m := range d.Members {
-		member := GroupMember{m.ClientID, assignedPartitions(d.ProtocolType, m.MemberAssignment)}
+		member := GroupMember{m.ClientID, assignedPartitions(d.ProtocolType, m.MemberAssignment), m.MemberID, m.InstanceID, m.ClientHost}
 		g.Members = append(g.Members, member)
 		g.assigned = g.assigned || len(member.Partitions) > 0 || d.ProtocolType != consumerProtocol && len(m.MemberAssignment) > 0
 	}
@@ -194,18 +200,29 @@ func assignedPartitions(protocolType string, assignment []byte) []string {
 
 // knownGroups names the groups of the live brokers, for an error message.
 func (in Inside) knownGroups(ctx context.Context) string {
-	var names []string
-	for _, e := range in.registered() {
-		if listed, err := coordinate[*kmsg.ListGroupsResponse](ctx, e, &kmsg.ListGroupsRequest{}); err == nil {
-			for _, g := range listed.Groups {
-				names = append(names, fmt.Sprintf("%q", g.Group))
-			}
-		}
-	}
-	if slices.Sort(names); len(names) == 0 {
+	names, _ := in.groupNames(ctx)
+	if len(names) == 0 {
 		return "no consumer has joined a group or committed an offset yet"
 	}
-	return "the cluster has " + humanize.List(names)
+	return "the cluster has " + humanize.List(slicesx.Map(names, strconv.Quote))
+}
+
+// groupNames returns the groups of the live brokers, sorted, and the brokers that have listed all of theirs.
+func (in Inside) groupNames(ctx context.Context) (names []string, complete []kafka.BrokerID) {
+	for _, e := range in.registered() {
+		listed, err := coordinate[*kmsg.ListGroupsResponse](ctx, e, &kmsg.ListGroupsRequest{})
+		if err != nil {
+			continue
+		}
+		for _, g := range listed.Groups {
+			names = append(names, g.Group)
+		}
+		if listed.ErrorCode == 0 {
+			complete = append(complete, e.node.ID())
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names), complete // a replaced coordinator may not know it yet
 }
 
 // coordinate asks a broker's group coordinator.

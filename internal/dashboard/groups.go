@@ -1,0 +1,186 @@
+package dashboard
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+const (
+	pageGroupPartitions  = 500
+	pageMemberPartitions = 10
+)
+
+var errNoContents = failure{http.StatusNotFound, errors.New("this dashboard shows no consumer groups; only that of dev does, " +
+	"if it offers actions and its brokers keep records")}
+
+type groupView struct {
+	Name, Link  string // Name may be cut
+	Err         error  // why the coordinator tells nothing
+	State       string
+	Protocol    string
+	Coordinator kafka.BrokerID
+	Lag         int64 // of the partitions whose lag is known
+	Unknown     int   // the other partitions
+	Members     []memberView
+	Partitions  []progressView
+	Rebalances  []cluster.Rebalance
+
+	AllMembers, AllPartitions int
+}
+
+type memberView struct {
+	ID, Instance, Client, Host string
+	Partitions                 []string
+	More                       int
+}
+
+// progressView is how far a group has read one partition. Offsets are -1 if there is none, or it is unknown.
+type progressView struct {
+	tp                  kafka.TopicPartition
+	Name, Link          string // Link is "" if there is no such partition
+	Client              string // of the member that it is assigned to
+	Assigned            bool
+	Committed, End, Lag int64
+}
+
+// Tone returns the color of the group's state.
+func (v groupView) Tone() string {
+	return map[string]string{"Stable": "good", "PreparingRebalance": "warn", "CompletingRebalance": "warn"}[v.State]
+}
+
+// groupKey stands for a group in an address. A name may have 32 KB, which is too long for a list of links.
+func groupKey(name string) string {
+	if short := shortened(name); short != name {
+		return fmt.Sprintf("%s%x", short, sha256.Sum256([]byte(name)))
+	}
+	return name
+}
+
+func (s *Server) groupsPage(q *request) (*page, error) {
+	if s.o.Contents == nil {
+		return nil, errNoContents
+	}
+	names, unread, err := s.o.Contents.Groups(q.Context())
+	if err != nil {
+		return nil, err
+	}
+	v := struct {
+		Filter                  string
+		Groups                  []groupView
+		Total, Matching, Unread int
+	}{Filter: q.query.Get("filter"), Total: len(names), Unread: unread}
+	names = slices.DeleteFunc(names, func(name string) bool { return !strings.Contains(strings.ToLower(name), strings.ToLower(v.Filter)) })
+	v.Matching = len(names)
+	for _, name := range names[:min(len(names), pageRows)] {
+		g, err := s.group(q, name)
+		if err != nil {
+			return nil, err
+		}
+		v.Groups = append(v.Groups, g)
+	}
+	return &page{Title: "Consumer groups", Section: "groups", template: "groups", view: v}, nil
+}
+
+func (s *Server) groupPage(q *request) (*page, error) {
+	if s.o.Contents == nil {
+		return nil, errNoContents
+	}
+	name := q.query.Get("name")
+	if shortened(name) != name {
+		names, _, _ := s.o.Contents.Groups(q.Context()) // s.group meets the same error
+		if i := slices.IndexFunc(names, func(n string) bool { return groupKey(n) == name }); i >= 0 {
+			name = names[i]
+		}
+	}
+	v, err := s.group(q, name)
+	if errors.As(v.Err, new(cluster.NotFoundError)) {
+		return nil, notFound("there is no group %q; it appears when a consumer joins it or commits an offset", v.Name)
+	}
+	return &page{Title: v.Name, Section: "groups", template: "group", view: v}, err
+}
+
+func (s *Server) group(q *request, name string) (groupView, error) {
+	g, rebalances, err := s.o.Contents.Group(q.Context(), name)
+	v := groupView{Name: shortened(name), Link: q.To("/group", "name", groupKey(name)), Err: err, State: g.State, Protocol: shortened(g.Protocol),
+		Coordinator: g.Coordinator, Rebalances: rebalances, AllMembers: len(g.Members)}
+	progress := map[string]*progressView{}
+	of := func(partition string) *progressView {
+		if progress[partition] == nil {
+			tp, _ := overview.ParseName(partition) // a group's leader may assign anything; that then does not exist
+			progress[partition] = &progressView{tp: tp, Name: shortened(partition), Committed: -1, End: -1, Lag: -1}
+		}
+		return progress[partition]
+	}
+	for partition, offset := range g.Offsets {
+		of(partition).Committed = offset
+	}
+	for i, m := range g.Members {
+		for _, partition := range m.Partitions {
+			p := of(partition)
+			p.Client, p.Assigned = shortened(m.ClientID), true
+		}
+		if i < pageRows {
+			v.Members = append(v.Members, newMemberView(m))
+		}
+	}
+	all := slices.SortedFunc(maps.Values(progress), func(a, b *progressView) int {
+		return cmp.Or(a.tp.Compare(b.tp), cmp.Compare(a.Name, b.Name))
+	})
+	if err := s.measureLag(q, all); err != nil {
+		return v, err
+	}
+	for i, p := range all {
+		if v.Lag += max(p.Lag, 0); p.Lag < 0 {
+			v.Unknown++
+		}
+		if i < pageGroupPartitions {
+			v.Partitions = append(v.Partitions, *p)
+		}
+	}
+	v.AllPartitions = len(all)
+	return v, nil
+}
+
+func newMemberView(m cluster.GroupMember) memberView {
+	shown := m.Partitions[:min(len(m.Partitions), pageMemberPartitions)]
+	v := memberView{ID: shortened(m.ID), Client: shortened(m.ClientID), Host: strings.TrimPrefix(m.Host, "/"),
+		Partitions: slicesx.Map(shown, shortened), More: len(m.Partitions) - len(shown)}
+	if m.InstanceID != nil {
+		v.Instance = shortened(*m.InstanceID)
+	}
+	return v
+}
+
+// measureLag compares committed offsets with the leaders' high watermarks, as kafka-consumer-groups.sh does.
+func (s *Server) measureLag(q *request, all []*progressView) error {
+	if s.samples.get().Brokers == nil {
+		s.takeSample(q.Context())
+	}
+	return s.look(q, func(now sight) error {
+		logs := s.samples.get().Logs
+		for _, p := range all {
+			row, exists := now.Row(now.cluster, p.tp)
+			if !exists {
+				continue
+			}
+			p.Link = q.Partition(p.tp)
+			if log, ok := logs[p.tp][row.Leader]; ok {
+				if p.End = log.HighWatermark; p.Committed >= 0 {
+					p.Lag = max(p.End-p.Committed, 0) // the sample may be older than the commit
+				}
+			}
+		}
+		return nil
+	})
+}

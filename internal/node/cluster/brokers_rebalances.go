@@ -1,0 +1,78 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers/groups"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+const (
+	rebalancesPerGroup = 20
+	rebalancesInAll    = 1000
+)
+
+// Rebalance is one rebalance of a consumer group.
+type Rebalance struct {
+	Began, Ended time.Time // Ended is zero while it lasts
+	Cause        string
+	Aborted      string // why it ended without an assignment, or ""
+	Generation   int32  // that it has led to
+	Members      int
+
+	group       string
+	coordinator kafka.BrokerID
+}
+
+// rebalances keeps the latest rebalances of a process's brokers, so that they outlast a change of coordinator.
+type rebalances struct {
+	mu  sync.Mutex
+	all []Rebalance // oldest first
+}
+
+func (r *rebalances) note(by kafka.BrokerID, t groups.Transition, now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var own []int
+	for i := range r.all {
+		if r.all[i].group == t.Group {
+			own = append(own, i)
+		}
+	}
+	if n := len(own); n > 0 && r.all[own[n-1]].Ended.IsZero() && t.To != groups.CompletingRebalance {
+		last := &r.all[own[n-1]]
+		switch {
+		case t.To == groups.PreparingRebalance:
+			last.Aborted = "another rebalance began"
+		case by != last.coordinator: // a replaced coordinator resigns late
+			return
+		case t.To == groups.Dead:
+			last.Aborted = t.Reason
+		}
+		last.Ended, last.Generation, last.Members = now, t.Generation, t.Members
+	}
+	if t.To != groups.PreparingRebalance {
+		return
+	}
+	if len(own) == rebalancesPerGroup {
+		r.all = slices.Delete(r.all, own[0], own[0]+1)
+	} else if len(r.all) == rebalancesInAll {
+		r.all = slices.Delete(r.all, 0, 1)
+	}
+	r.all = append(r.all, Rebalance{Began: now, Cause: fmt.Sprintf("%.1000s", t.Reason), group: t.Group, coordinator: by})
+}
+
+// of returns a group's rebalances, newest first.
+func (r *rebalances) of(group string) (own []Rebalance) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, b := range slices.Backward(r.all) {
+		if b.group == group {
+			own = append(own, b)
+		}
+	}
+	return own
+}
