@@ -28,7 +28,7 @@ type producedRow struct {
 // produce runs the stateless checks of spec/broker.md §7.6 and leaves the rest to the Node.
 func (l *Listener) produce(r *wire.Request, req *kmsg.ProduceRequest) {
 	ask := &brokers.ProduceRequest{Acks: req.Acks, Timeout: time.Duration(max(req.TimeoutMillis, 0)) * time.Millisecond,
-		TransactionalID: req.TransactionID, KnowsAbortable: req.Version >= 11}
+		TransactionalID: req.TransactionID, KnowsAbortable: req.Version >= 11, ClientID: r.ClientID}
 	rows := l.producedRows(req, r.ClientID, ask)
 	answer := func(results []brokers.ProduceResult) {
 		if req.Acks == brokers.AcksNone {

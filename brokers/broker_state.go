@@ -8,6 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -23,6 +24,7 @@ type setup struct {
 	isLocal      func(kafka.BrokerID) bool // reports whether a broker runs in this process; may be nil
 	unkind       bool                      // zkc.unkind
 	observer     observer                  // may be nil
+	ledger       *acked.Ledger             // may be nil
 	cache        *MetadataCache            // other goroutines hold it, so forget empties it in place
 
 	// A broker without records gives all its partitions the same log and topic.
@@ -96,13 +98,14 @@ type process struct {
 	unconfigured []Event                // wait for those reads
 
 	// As a leader.
-	repl       Replication
-	aliveSince map[kafka.BrokerID]time.Time
-	local      map[*FetchRequest]*delayedFetch // waiting fetches of followers in this process
-	suspects   []*partition                    // led partitions whose ISR may have to shrink
-	shrinkAt   time.Time
-	alter      alterQueue
-	writes     []ISRWrite // of this step
+	repl        Replication
+	aliveSince  map[kafka.BrokerID]time.Time
+	local       map[*FetchRequest]*delayedFetch // waiting fetches of followers in this process
+	suspects    []*partition                    // led partitions whose ISR may have to shrink
+	shrinkAt    time.Time
+	alter       alterQueue
+	writes      []ISRWrite // of this step
+	holdsLosses bool       // see lateLossInterval
 
 	// As a leader that announces its ISR changes.
 	checkAt     time.Time
@@ -152,6 +155,7 @@ func (b *Broker) forget() {
 	b.cache.clear()
 	b.releaseLogs()
 	b.failPeerRequests()
+	b.reportHeldLosses()
 
 	b.process = newProcess(&b.setup)
 	// These call back into the broker, so they come after the old state is gone.

@@ -254,6 +254,7 @@ func (b *Broker) stop(p *partition, s control.StopPartition) {
 		b.wake(p, wakeFetches|wakeProduces|wakeDeletes)
 	}
 	if s.Delete {
+		b.closeAccount(s)
 		b.repl.Unlead(s.TopicPartition)
 		b.deleteLog(s.TopicPartition, p)
 		delete(b.alter.unsent, s.TopicPartition)

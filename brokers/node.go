@@ -54,7 +54,7 @@ func NewNode(b *Broker, w World) *Node {
 	n.peers = func(kafka.BrokerID) *Node { return nil }
 	private.Open(&n.Private).node = n
 	own := private.Open(&w.Private)
-	b.unkind, b.observer = own.Unkind, own.Observer
+	b.unkind, b.observer, b.ledger = own.Unkind, own.Observer, own.Ledger
 	n.died.Store(newLife())
 	n.Post(Start{}) // before anything else that is posted
 	return n

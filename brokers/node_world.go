@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -51,8 +52,9 @@ type World struct {
 }
 
 type privateWorld struct {
-	Unkind   bool     // zkc.unkind
-	Observer observer // may be nil
+	Unkind   bool          // zkc.unkind
+	Observer observer      // may be nil
+	Ledger   *acked.Ledger // shared by all brokers of the cluster; may be nil
 }
 
 // observer follows a broker, whose loop calls it.
@@ -68,6 +70,8 @@ type observer interface {
 	ISRProposed(tp kafka.TopicPartition, result kafka.LeaderAndISR, change ISRChange)
 	ISRConfirmed(tp kafka.TopicPartition, result kafka.LeaderAndISR)
 	ISRChangesAnnounced(changes int, by isrnotify.Rule)
+	// CommittedRecordsDropped reports that a follower's truncation has lowered its high watermark.
+	CommittedRecordsDropped(tp kafka.TopicPartition, from, to int64)
 }
 
 // Perform executes an effect and returns its result event, or nil if it has none. Errors,

@@ -496,6 +496,9 @@ func (b *Broker) truncate(p *partition, to int64) bool {
 	if end < high {
 		b.counters.CommittedRecordsLost += high - end
 		b.report(log.WithField("high_watermark", high), logrus.WarnLevel, "log truncated below its high watermark: committed records are lost, as after an unclean leader election")
+		if b.observer != nil {
+			b.observer.CommittedRecordsDropped(p.tp, high, end)
+		}
 	} else {
 		b.report(log, logrus.InfoLevel, "log truncated")
 	}

@@ -16,6 +16,7 @@ func (b *Broker) lead(now time.Time, p *partition, newLeader bool) {
 	p.reassign(b.opts.ID, b.does, b.wall(now))
 	p.epochStart = p.log.LogEndOffset()
 	if b.keepsRecords() {
+		b.showLog(now, p)
 		if err := p.log.AssignEpoch(p.leaderEpoch, p.epochStart); err != nil {
 			b.report(b.about(p.tp).WithError(err), logrus.ErrorLevel, "the leader epoch could not be saved")
 			b.storageFailed(now, p, err)

@@ -7,6 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -53,7 +54,8 @@ type partition struct {
 	produces   []produceWait
 	deletes    []*delayedDelete
 	flaps      *flaps
-	ownLag     time.Duration // see ownLagTime; mostly 0
+	account    *acked.Account // of a leader; nil without a ledger
+	ownLag     time.Duration  // see ownLagTime; mostly 0
 }
 
 func newPartition(tp kafka.TopicPartition) *partition {

@@ -21,6 +21,7 @@ type delayedProduce struct {
 	results []ProduceResult
 	open    int // rows that wait
 	reply   func([]ProduceResult)
+	request *ProduceRequest // nil for a coordinator's records
 }
 
 // produceWait is one row of a delayedProduce, listed at its partition.
@@ -72,6 +73,7 @@ func (e Produce) apply(b *Broker, now time.Time) {
 			continue
 		}
 		results[i].BaseOffset, results[i].LogStartOffset = info.BaseOffset, p.log.LogStartOffset()
+		row.appended = p.appendedRow(info)
 		if p.topic.config.LogAppendTime || info.Duplicate {
 			results[i].AppendTime = info.MaxTimestamp
 		}
@@ -83,7 +85,7 @@ func (e Produce) apply(b *Broker, now time.Time) {
 			continue
 		}
 		if d == nil {
-			d = &delayedProduce{results: results, reply: e.Reply}
+			d = &delayedProduce{results: results, reply: e.Reply, request: r}
 		}
 		d.open++
 		results[i].Error = kafka.RequestTimedOut // until it is settled
@@ -91,6 +93,7 @@ func (e Produce) apply(b *Broker, now time.Time) {
 		p.await(produceWait{d, i, info.LastOffset + 1})
 	}
 	if d == nil {
+		b.enterAcks(r, results)
 		e.Reply(results)
 		return
 	}
@@ -253,6 +256,7 @@ func (b *Broker) settleProduce(w produceWait, code kafka.ErrorCode) {
 	d.results[w.row].Error = code
 	if d.open--; d.open == 0 {
 		b.alarms.stop(d)
+		b.enterAcks(d.request, d.results)
 		d.reply(d.results)
 	}
 }
@@ -266,6 +270,7 @@ func (d *delayedProduce) ring(b *Broker, _ time.Time) {
 			p.dropAnswered()
 		}
 	}
+	b.enterAcks(d.request, d.results)
 	d.reply(d.results)
 }
 

@@ -33,6 +33,8 @@ type ProduceRequest struct {
 	// TransactionalID, if not nil, has transactional records verified with its coordinator.
 	TransactionalID *string
 	KnowsAbortable  bool // the producer understands TRANSACTION_ABORTABLE
+	// ClientID names the producer in reports of lost records.
+	ClientID string
 
 	verified bool // verification has been started
 }
@@ -50,6 +52,8 @@ type ProduceRow struct {
 	reason  string // why verification refused it
 	guarded bool   // guard is to be checked
 	guard   commitlog.VerificationGuard
+
+	appended appendedRow
 }
 
 // ProduceResult answers one row.

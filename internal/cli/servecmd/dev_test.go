@@ -85,6 +85,15 @@ func TestDevLogReportsLostRecordsBesideACommand(t *testing.T) {
 	}
 }
 
+// The broker reports the truncation itself, so the wording of its log does not matter.
+func TestDevLogMakesNoEventOfATruncation(t *testing.T) {
+	events := newDevEvents()
+	got, _ := devLog{events: events}.Format(&logrus.Entry{Level: logrus.WarnLevel, Message: truncatedLog, Data: logrus.Fields{"topic": "t"}})
+	if got != nil || len(events.queue) > 0 {
+		t.Errorf("%q and %d events", got, len(events.queue))
+	}
+}
+
 // A problem is printed once: as an event if dev is going to print that, and otherwise from the log.
 func TestDevLogKeepsTheProblemsThatNoEventReports(t *testing.T) {
 	line := &logrus.Entry{Level: logrus.ErrorLevel, Message: "reassignment refused", Data: logrus.Fields{logging.OutcomeField: "refused"}}

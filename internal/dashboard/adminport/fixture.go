@@ -39,6 +39,7 @@ var fixtureRoutes = map[string]func(testCluster, *http.Request) (any, error){
 	"GET /fixture/groups/{group}":                 testCluster.group,
 	"GET /fixture/cluster":                        testCluster.shape,
 	"GET /fixture/timeline":                       testCluster.timeline,
+	"GET /fixture/lost-records":                   testCluster.lostRecords,
 }
 
 func addFixtureRoutes(routes map[string]http.HandlerFunc, c *cluster.Cluster) {

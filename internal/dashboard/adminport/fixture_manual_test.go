@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 )
 
 // The page has a section for each route, whose tables list its parameters and fields. A test in package
@@ -39,6 +40,7 @@ func TestManualListsEveryFixtureField(t *testing.T) {
 		"GET /fixture/partitions/{topic}/{partition}": slices.AppendSeq(fields(partitionBody{}), maps.Keys(partitionParameters)),
 		"POST /fixture/topics":                        fields(topicBody{}),
 		"GET /fixture/timeline":                       fields(Event{}),
+		"GET /fixture/lost-records":                   fields(acked.Loss{}),
 	}
 	sections := map[string]string{}
 	for _, section := range strings.Split(string(page), "\n### `")[1:] {

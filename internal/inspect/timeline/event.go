@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -73,6 +74,9 @@ type Event struct {
 	Orderly      bool                 `json:"-"`                  // it is a step of a controlled shutdown of brokers
 	Omitted      int                  `json:"omitted_changes,omitempty"`
 	Changes      []Change             `json:"changes,omitempty"`
+	Partition    string               `json:"partition,omitempty"` // of a note about records
+	Losses       []acked.Loss         `json:"losses,omitempty"`    // new ones, or those that have ended
+	MoreLosses   int                  `json:"omitted_losses,omitempty"`
 
 	transition.List // of the state machines
 

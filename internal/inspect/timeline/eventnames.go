@@ -46,6 +46,10 @@ var byName = map[string]struct{ subject, words string }{
 	FaultEvent:                           {"fault", "a fault was injected"},
 	GroupEvent:                           {"group", "a consumer group changed"},
 	RefusalEvent:                         {"problem", "a client was refused"},
+	RecordsLostEvent:                     {"problem", "acknowledged records were lost"},
+	RecordsBackEvent:                     {"problem", "lost records are back"},
+	AcksForgottenEvent:                   {"problem", "acknowledgments were forgotten"},
+	TruncationEvent:                      {"problem", "a follower dropped committed records"},
 }
 
 // Subject returns what the event is about: controller, broker, topic, reassignment, leader, isr, fault, group, problem or "".

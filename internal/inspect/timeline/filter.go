@@ -61,6 +61,9 @@ func (s Scope) narrow(e *Event) bool {
 	if s.Topic == "" {
 		return true
 	}
+	if e.isAboutRecords() {
+		return e.Partition == "" || s.HasName(e.Partition)
+	}
 	e.Changes = slicesx.Filter(e.Changes, func(c Change) bool { return s.has(c.Name()) })
 	e.List = s.transitionsIn(&e.List)
 	e.Failures = slicesx.Filter(e.Failures, func(f Failure) bool { return s.HasName(f.Partition) })

@@ -2,10 +2,12 @@ package timeline
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -15,11 +17,20 @@ const (
 	FaultEvent   = "Fault"         // a fault was injected, or has hit
 	GroupEvent   = "GroupChange"   // a consumer group began or ended a rebalance
 	RefusalEvent = "ClientRefused" // a client asked for something that no retry will get
+
+	RecordsLostEvent   = "RecordsLost"             // a leader lacks acknowledged records
+	RecordsBackEvent   = "RecordsBack"             // a later leader has them
+	AcksForgottenEvent = "AcksForgotten"           // further losses may go unreported
+	TruncationEvent    = "CommittedRecordsDropped" // a follower truncated its log below its high watermark
 )
 
 // IsNote reports whether the event is one of those, or a leader's announcement.
 func (e *Event) IsNote() bool {
-	return e.Name == FaultEvent || e.Name == GroupEvent || e.Name == RefusalEvent || e.Name == eventlog.AnnouncementEvent
+	return e.Name == FaultEvent || e.Name == GroupEvent || e.Name == RefusalEvent || e.Name == eventlog.AnnouncementEvent || e.isAboutRecords()
+}
+
+func (e *Event) isAboutRecords() bool {
+	return e.Name == RecordsLostEvent || e.Name == RecordsBackEvent || e.Name == AcksForgottenEvent || e.Name == TruncationEvent
 }
 
 func announcementEvent(a *eventlog.Announcement, source string) Event {
@@ -39,6 +50,25 @@ func AnnouncementText(leader kafka.BrokerID, changes int, by isrnotify.Rule) str
 // Note adds a FaultEvent, GroupEvent or RefusalEvent that concerns the given brokers.
 func (r *Ring) Note(name, sentence string, brokers ...kafka.BrokerID) {
 	e := Event{Source: FromAdmin, Time: time.Now(), Name: name, Controller: unknown, Because: sentence, Brokers: brokers}
+	r.store(&Kept{event: e, worded: true})
+}
+
+// RecordsNote is an event about lost records.
+type RecordsNote struct {
+	Name, Sentence string
+	Partition      string // such as "orders-0"; "" if it concerns all
+	Brokers        []kafka.BrokerID
+	Losses         []acked.Loss
+}
+
+// listedLosses is how many ranges of records an event lists.
+const listedLosses = 100
+
+// NoteRecords adds an event about lost records.
+func (r *Ring) NoteRecords(n RecordsNote) {
+	listed := min(len(n.Losses), listedLosses)
+	e := Event{Source: FromAdmin, Time: time.Now(), Name: n.Name, Controller: unknown, Because: n.Sentence, Brokers: n.Brokers,
+		Partition: n.Partition, Losses: slices.Clone(n.Losses[:listed]), MoreLosses: len(n.Losses) - listed}
 	r.store(&Kept{event: e, worded: true})
 }
 

@@ -84,6 +84,9 @@ func (r *Ring) store(k *Kept) (seq uint64) {
 	for _, p := range e.Problems {
 		k.bytes += 4*perRow + len(p.Subject) + len(p.Reason) + len(p.Remedy) + 4*len(p.Partitions)
 	}
+	for _, l := range e.Losses {
+		k.bytes += 2*perRow + len(l.ClientID)
+	}
 	if e.Cause != nil {
 		k.bytes += len(e.Cause.Path)
 	}
@@ -94,7 +97,7 @@ func (r *Ring) store(k *Kept) (seq uint64) {
 	r.unresolved.apply(e)
 	r.roles.apply(e)
 	q := &r.others
-	if k.election || e.Name == FaultEvent || slices.ContainsFunc(e.Problems, func(p controller.Problem) bool { return p.Key != "" }) {
+	if k.election || e.Name == FaultEvent || e.isAboutRecords() || slices.ContainsFunc(e.Problems, func(p controller.Problem) bool { return p.Key != "" }) {
 		q = &r.elections
 	}
 	q.items, q.bytes = append(q.items, k), q.bytes+k.bytes

@@ -169,7 +169,7 @@ func (e *brokerNode) join(host *brokers.Host) error {
 		Transactions: watchedTransactions{e.leaders, &peerWarnings{message: "cannot reach a broker about transactions", principal: self, log: e.log}}}
 	own := private.Open(&world.Private)
 	own.Unkind = strings.EqualFold(strings.TrimSpace(e.plan.Settings[configkeys.Unkind]), "true")
-	own.Observer = e
+	own.Observer, own.Ledger = e, e.notes.ledger
 	node, err := host.Add(broker, world)
 	if err != nil {
 		return misconfigured(err)

@@ -12,10 +12,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// notes passes the faults, rebalances and refusals of a process to its ring and its Narrator.
+// notes passes the faults, rebalances, refusals and lost records of a process to its ring and its Narrator.
 //
 // A fault must come before its effects, but only if it is accepted. A broker reports a fault when it
 // accepts it, which is too late if the controller has first moved out of its way, and an operation on the
@@ -28,6 +29,7 @@ type notes struct {
 
 	refusals   refusal.Reports
 	rebalances rebalances
+	ledger     *acked.Ledger // nil outside a Cluster, where leaders may be in other processes
 
 	mu       sync.Mutex
 	expected []*expectedFault
@@ -42,6 +44,9 @@ type expectedFault struct {
 func newNotes(ring *timeline.Ring, c *Cluster) *notes {
 	n := &notes{ring: ring, cluster: c}
 	n.refusals.Note = func(by kafka.BrokerID, sentence string) { n.add(timeline.RefusalEvent, sentence, by) }
+	if c != nil {
+		n.ledger = acked.New(acked.MaxRanges, n.lossChanged)
+	}
 	if ring != nil && c != nil { // only in a Cluster does anything react before the broker
 		ring.Before(n.flush)
 	}

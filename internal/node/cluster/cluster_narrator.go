@@ -35,16 +35,57 @@ type Narrator struct {
 	mu     sync.Mutex
 	latest []Line // a ring, in which line i has the index i % TimelineSize
 	count  int    // of all lines so far
+
+	deciding map[kafka.BrokerID]bool // the controllers with decisions that they have yet to report
+	effects  []Line                  // they wait for those reports
 }
 
 // NewNarrator returns a Narrator for Narrate. The audience may be nil.
-func NewNarrator(l Audience) *Narrator { return &Narrator{audience: l} }
+func NewNarrator(l Audience) *Narrator {
+	return &Narrator{audience: l, deciding: map[kafka.BrokerID]bool{}}
+}
 
 // Put adds a line.
 func (n *Narrator) Put(kind, format string, args ...any) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	line := Line{Time: time.Now(), Event: kind, Message: fmt.Sprintf(format, args...)}
+	n.put(Line{Event: kind, Message: fmt.Sprintf(format, args...)})
+}
+
+// putEffect adds a line that must follow the election that caused it. A broker may act on a controller's
+// request before that controller has finished its event and reported it.
+func (n *Narrator) putEffect(kind, sentence string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.effects = append(n.effects, Line{Event: kind, Message: sentence})
+	n.putEffects()
+}
+
+func (n *Narrator) setDeciding(controller kafka.BrokerID, deciding bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if deciding {
+		n.deciding[controller] = true
+		return
+	}
+	delete(n.deciding, controller)
+	n.putEffects()
+}
+
+// putEffects needs n.mu.
+func (n *Narrator) putEffects() {
+	if len(n.deciding) > 0 {
+		return
+	}
+	for _, line := range n.effects {
+		n.put(line)
+	}
+	n.effects = nil
+}
+
+// put needs n.mu.
+func (n *Narrator) put(line Line) {
+	line.Time = time.Now()
 	if n.count < TimelineSize {
 		n.latest = append(n.latest, line)
 	} else {
@@ -109,6 +150,7 @@ func (in Inside) Timeline(ctx context.Context) []Line {
 	if active := in.handover.inCharge(); active != nil {
 		active.onLoop(ctx, func() {}) // it reports at the end of each event
 	}
+	in.brokers.o.notes.ledger.ReportLate()
 	return in.narrator.Load().Timeline()
 }
 

@@ -86,6 +86,7 @@ func (o *leadershipObserver) Decided(d controller.Decision) {
 		d.Before = earlier.Before
 	}
 	if o.decided == nil {
+		o.narrate(func(n *Narrator) { n.setDeciding(o.id, true) })
 		o.decided = map[kafka.TopicPartition]controller.Decision{}
 	}
 	o.decided[tp] = d
@@ -121,6 +122,7 @@ func (o *leadershipObserver) Handled(rec controller.Record) {
 			o.report(change)
 		}
 	}
+	o.narrate(func(n *Narrator) { n.setDeciding(o.id, false) })
 	for _, tp := range slices.SortedFunc(maps.Keys(o.completed), kafka.TopicPartition.Compare) {
 		o.narrate(func(n *Narrator) { n.ReassignmentCompleted(tp, o.completed[tp]) })
 	}

@@ -1,0 +1,103 @@
+package brokers
+
+import (
+	"sort"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// appendedRow is what the ledger needs to know of a row, once that is acknowledged.
+type appendedRow struct {
+	account     *acked.Account // nil if there is nothing to enter
+	last        int64
+	epoch       int32 // of the batch
+	leaderEpoch int32
+}
+
+// lateLossInterval is the least time between two reports of what this broker acknowledged as a deposed leader.
+const lateLossInterval = time.Second
+
+// showLog lets the ledger compare a new leader's log with what was acknowledged.
+func (b *Broker) showLog(now time.Time, p *partition) {
+	if b.ledger == nil {
+		return
+	}
+	log := acked.Log{Start: p.log.LogStartOffset(), End: p.log.LogEndOffset()}
+	for _, e := range p.log.Epochs() {
+		log.Epochs = append(log.Epochs, acked.Epoch(e))
+	}
+	gaps := map[int64]int64{} // many ranges ask for the same one
+	log.GapBefore = func(offset int64) int64 {
+		if _, known := gaps[offset]; !known {
+			gaps[offset] = gapBefore(p.log, offset)
+		}
+		return gaps[offset]
+	}
+	p.account = b.ledger.Elected(p.tp, p.topicID, acked.Election{Leader: b.opts.ID, LeaderEpoch: p.leaderEpoch, Time: now}, log)
+}
+
+// gapBefore returns the lowest offset from which the log has no batch below end.
+func gapBefore(log *commitlog.Log, end int64) int64 {
+	start := log.LogStartOffset()
+	return start + int64(sort.Search(int(end-start), func(i int) bool {
+		batches, err := log.Read(start+int64(i), 1, end, true)
+		return err == nil && len(batches) == 0
+	}))
+}
+
+func (p *partition) appendedRow(info commitlog.AppendInfo) appendedRow {
+	row := appendedRow{account: p.account, last: info.LastOffset, epoch: p.leaderEpoch, leaderEpoch: p.leaderEpoch}
+	if info.Duplicate {
+		if info.BaseOffset < p.log.LogStartOffset() {
+			return appendedRow{}
+		}
+		row.epoch = p.log.EpochAt(info.BaseOffset)
+	}
+	return row
+}
+
+// enterAcks enters the successful rows of a request in the ledger. It comes before the reply, so that
+// the ledger knows whatever a client knows.
+func (b *Broker) enterAcks(r *ProduceRequest, results []ProduceResult) {
+	if r == nil || r.Acks == AcksNone {
+		return
+	}
+	for i := range r.Rows {
+		row := &r.Rows[i].appended
+		if row.account == nil || results[i].Error != kafka.NoError {
+			continue
+		}
+		ack := acked.Ack{First: results[i].BaseOffset, Last: row.last, Epoch: row.epoch, Acks: r.Acks, Client: r.ClientID}
+		if row.account.Acknowledge(row.leaderEpoch, ack) && !b.holdsLosses {
+			b.ledger.ReportLate()
+			b.holdsLosses = true
+			b.later(b.now.Add(lateLossInterval), func(b *Broker, _ time.Time) { b.reportHeldLosses() })
+		}
+	}
+}
+
+func (b *Broker) reportHeldLosses() {
+	if b.holdsLosses {
+		b.holdsLosses = false
+		b.ledger.ReportLate()
+	}
+}
+
+// closeAccount tells the ledger if a replica is deleted with its topic, and not by a reassignment.
+// The topic cannot be created again before this broker has answered.
+func (b *Broker) closeAccount(s control.StopPartition) {
+	// Before Kafka 2.6, only the UpdateMetadata that comes first shows the difference.
+	unlisted := s.LeaderEpoch == kafka.NoEpoch && !b.cache.Knows(s.TopicPartition)
+	if b.ledger == nil || !unlisted && s.LeaderEpoch != kafka.EpochDuringDelete {
+		return
+	}
+	var id kafka.TopicID
+	if st := b.disk[s.TopicPartition]; st != nil {
+		id = st.id
+	}
+	b.ledger.TopicDeleted(s.TopicPartition, id)
+}

@@ -1,0 +1,59 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// lossEvents has the timeline's name for each kind of change.
+var lossEvents = map[acked.Kind]string{acked.Lost: timeline.RecordsLostEvent, acked.LostLate: timeline.RecordsLostEvent,
+	acked.Back: timeline.RecordsBackEvent, acked.Forgotten: timeline.AcksForgottenEvent}
+
+// lossChanged is called by the ledger.
+func (n *notes) lossChanged(c acked.Change) {
+	note := timeline.RecordsNote{Name: lossEvents[c.Kind], Sentence: c.String(), Losses: c.Losses}
+	if c.Kind != acked.Forgotten {
+		note.Partition, note.Brokers = c.Partition.String(), []kafka.BrokerID{c.Election.Leader}
+	}
+	n.addRecordsNote("loss", note)
+}
+
+// CommittedRecordsDropped is called by the broker's loop.
+func (e *brokerNode) CommittedRecordsDropped(tp kafka.TopicPartition, from, to int64) {
+	id := e.node.ID()
+	e.notes.addRecordsNote("partition", timeline.RecordsNote{Name: timeline.TruncationEvent, Partition: tp.String(), Brokers: []kafka.BrokerID{id},
+		Sentence: fmt.Sprintf("%s: broker %d dropped committed records that the new leader lacks (its high watermark fell from %d to %d)", tp, id, from, to)})
+}
+
+// addRecordsNote is like add. kind is the Event of the Narrator's line.
+func (n *notes) addRecordsNote(kind string, note timeline.RecordsNote) {
+	n.flush()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.ring != nil {
+		n.ring.NoteRecords(note)
+	}
+	if n.cluster == nil {
+		return
+	}
+	if narrator := n.cluster.narrator.Load(); narrator != nil {
+		narrator.putEffect(kind, note.Sentence)
+	}
+}
+
+// LostRecords returns the acknowledged records that the newest leaders of their partitions lack. It first waits
+// until the brokers know of the elections so far. A StateError means that the list is incomplete.
+func (in Inside) LostRecords(ctx context.Context) ([]acked.Loss, error) {
+	if err := in.AwaitMetadata(ctx); err != nil {
+		return nil, fmt.Errorf("wait until the brokers know their leaders: %w", err)
+	}
+	losses, err := in.brokers.o.notes.ledger.Losses()
+	if err != nil {
+		return losses, notNow("%v", err)
+	}
+	return losses, nil
+}

@@ -1,0 +1,124 @@
+package acked
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Election is the start of a leader epoch, as the new leader saw it.
+type Election struct {
+	Leader      kafka.BrokerID `json:"leader"`
+	LeaderEpoch int32          `json:"leader_epoch"`
+	Time        time.Time      `json:"time"`
+}
+
+// Log describes a new leader's log, before its own epoch is added.
+type Log struct {
+	Start, End int64
+	Epochs     []Epoch // ascending
+	// GapBefore returns where the offsets without a batch that end at offset begin, or offset if there are none.
+	GapBefore func(offset int64) int64
+}
+
+// Epoch is a leader epoch and its first offset in a log.
+type Epoch struct {
+	Epoch int32
+	Start int64
+}
+
+type finding int
+
+const (
+	has finding = iota
+	lacks
+	cannotTell // retention or compaction has removed whatever was there
+)
+
+// find looks for the record of an epoch at an offset. The finding holds for the offsets below until too.
+func (l Log) find(epoch int32, offset int64) (f finding, until int64) {
+	// The log's records of the epoch are from begin to end.
+	i, present := slices.BinarySearchFunc(l.Epochs, epoch, func(e Epoch, epoch int32) int { return int(e.Epoch) - int(epoch) })
+	begin := l.startOf(i)
+	end := begin
+	if present {
+		end = l.startOf(i + 1)
+	}
+	switch {
+	case offset < l.Start && i > 0: // epochs only rise, and the log begins with an older one
+		return lacks, l.Start
+	case offset < l.Start:
+		return cannotTell, l.Start
+	case offset >= end:
+		return lacks, math.MaxInt64
+	case offset >= begin:
+		return has, end
+	}
+	// A follower that copies a compacted log never sees the first batches of an epoch, or any of them.
+	gap := begin
+	if l.GapBefore != nil {
+		gap = l.GapBefore(begin)
+	}
+	if offset >= gap {
+		return cannotTell, begin
+	}
+	return lacks, gap
+}
+
+func (l Log) startOf(i int) int64 {
+	if i < len(l.Epochs) {
+		return min(l.Epochs[i].Start, l.End)
+	}
+	return l.End
+}
+
+// Elected compares a new leader's log with what was acknowledged, reports what is lost or back, and returns the
+// account for the leader's acknowledgments. A leader that hears of its election after a later one changes nothing.
+func (l *Ledger) Elected(tp kafka.TopicPartition, topic kafka.TopicID, e Election, log Log) *Account {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	id := partitionID{tp, topic}
+	a := l.open[id]
+	if a == nil {
+		a = &Account{ledger: l, partition: tp}
+		l.open[id] = a
+	} else if e.LeaderEpoch < a.election.LeaderEpoch {
+		return a
+	}
+	l.reportLate()
+	a.dropDeleted()
+	a.election = &e
+	a.compare(log)
+	// A leader that has restarted within its epoch gives the same epoch and offsets to other records.
+	a.closeLosses(func(s span) bool { return s.epoch == e.LeaderEpoch })
+	log.GapBefore = nil // only the leader's loop may read its log
+	a.log, a.deleted = log, log.Start
+	l.makeRoom()
+	return a
+}
+
+func (a *Account) compare(log Log) {
+	var all, lost, back []span
+	for _, rest := range a.ranges {
+		for rest.first < rest.next {
+			found, until := log.find(rest.epoch, rest.first)
+			s := rest
+			s.next = min(s.next, until)
+			rest.first = s.next
+			switch {
+			case found == lacks && s.lostIn == nil:
+				s.lostIn = a.election
+				lost = append(lost, s)
+			case found == has && s.lostIn != nil:
+				back = append(back, s)
+				s.lostIn = nil
+			}
+			all = appendSpan(all, s)
+		}
+	}
+	a.setRanges(all)
+	a.reportChange(Back, back)
+	a.reportChange(Lost, lost)
+}

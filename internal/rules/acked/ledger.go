@@ -1,0 +1,267 @@
+// Package acked finds the acknowledged records that a partition's newest leader lacks.
+//
+// All brokers of a cluster share one Ledger. A leader enters the offsets that it acknowledges, and each
+// new leader shows its log. A record is known by its offset and the leader epoch in which it was
+// appended, so nothing is concluded from an ISR or from the kind of an election. A loss is not final:
+// a later leader may have the records again.
+package acked
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// MaxRanges is the number of ranges of offsets at which the Ledger of a cluster makes room.
+const MaxRanges = 100_000
+
+// maxClientID is where a client id is cut, in bytes.
+const maxClientID = 255
+
+// Ledger holds ranges of acknowledged offsets. It is safe for concurrent use.
+type Ledger struct {
+	limit  int
+	report func(Change)
+
+	mu         sync.Mutex
+	open       map[partitionID]*Account
+	closed     []*Account // they have only losses that are final
+	unreported []*Account
+	ranges     int   // in all accounts
+	forgotten  int64 // offsets that were dropped at the limit
+}
+
+// partitionID tells the partitions of a topic that was created again apart, if topics have ids.
+type partitionID struct {
+	kafka.TopicPartition
+	topic kafka.TopicID
+}
+
+// Account is one partition's part of a Ledger.
+type Account struct {
+	ledger    *Ledger
+	partition kafka.TopicPartition
+	ranges    []span    // sorted by epoch and offset
+	election  *Election // the newest; nil once the account is closed
+	log       Log       // of that leader, when it was elected
+	deleted   int64     // that leader's log start offset
+	listed    bool      // it is in Ledger.unreported
+}
+
+// span is a range of offsets from first up to next, which it does not include.
+type span struct {
+	first, next int64
+	client      string
+	lostIn      *Election // nil while the newest leader has the records
+	epoch       int32
+	acks        int16
+	merged      bool // see Loss.Merged
+	unreported  bool
+}
+
+// continuedBy reports whether s and t differ only in their offsets, and t begins where s ends.
+func (s span) continuedBy(t span) bool {
+	adjacent := s.next == t.first
+	t.first, t.next = s.first, s.next
+	return adjacent && s == t
+}
+
+// New returns a Ledger of at most limit ranges. report is called with the Ledger locked, so changes come in order.
+func New(limit int, report func(Change)) *Ledger {
+	return &Ledger{limit: limit, report: report, open: map[partitionID]*Account{}}
+}
+
+// Ack is a leader's acknowledgment of one batch.
+type Ack struct {
+	First, Last int64
+	Epoch       int32 // in which the batch was appended
+	Acks        int16
+	Client      string
+}
+
+// Acknowledge enters an acknowledgment by the leader of an epoch. It returns true if the records are lost
+// already, because that leader has been deposed. Such losses wait for ReportLate.
+func (a *Account) Acknowledge(leaderEpoch int32, ack Ack) (lost bool) {
+	s := span{first: ack.First, next: ack.Last + 1, epoch: ack.Epoch, acks: ack.Acks, client: ack.Client}
+	if len(s.client) > maxClientID {
+		s.client = strings.Clone(s.client[:maxClientID])
+	}
+	l := a.ledger
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if a.election == nil {
+		return false
+	}
+	if leaderEpoch < a.election.LeaderEpoch {
+		found, _ := a.log.find(s.epoch, s.first)
+		// If the log cannot tell, only acks=all has given the records time to reach it.
+		lost = found == lacks || found == cannotTell && s.acks != acksAll
+	}
+	if lost {
+		s.lostIn, s.unreported = a.election, true
+	}
+	if !a.insert(s) {
+		return false
+	}
+	if lost && !a.listed {
+		a.listed, l.unreported = true, append(l.unreported, a)
+	}
+	l.makeRoom()
+	return lost
+}
+
+// insert adds s, unless an earlier answer to an idempotent producer has entered it.
+func (a *Account) insert(s span) bool {
+	i := len(a.ranges)
+	if i > 0 && compareStarts(a.ranges[i-1], s) > 0 {
+		i, _ = slices.BinarySearchFunc(a.ranges, s, compareStarts)
+		if after := &a.ranges[i]; after.epoch == s.epoch && after.first < s.next {
+			return false
+		}
+	}
+	if i > 0 {
+		before := &a.ranges[i-1]
+		if before.epoch == s.epoch && before.next > s.first {
+			return false
+		}
+		if before.continuedBy(s) {
+			before.next = s.next
+			return true
+		}
+	}
+	a.ranges = slices.Insert(a.ranges, i, s)
+	a.ledger.ranges++
+	return true
+}
+
+func compareStarts(a, b span) int {
+	return cmp.Or(cmp.Compare(a.epoch, b.epoch), cmp.Compare(a.first, b.first))
+}
+
+func (a *Account) setRanges(ranges []span) {
+	a.ledger.ranges += len(ranges) - len(a.ranges)
+	a.ranges = ranges
+}
+
+// Deleted notes that the leader of an epoch has deleted the records below start, by retention or on request.
+func (a *Account) Deleted(leaderEpoch int32, start int64) {
+	a.ledger.mu.Lock()
+	defer a.ledger.mu.Unlock()
+	if a.election != nil && leaderEpoch >= a.election.LeaderEpoch {
+		a.deleted = start
+	}
+}
+
+// dropDeleted removes what Deleted has noted. Records that were lost before stay lost.
+func (a *Account) dropDeleted() {
+	var kept []span
+	for _, s := range a.ranges {
+		if s.lostIn == nil {
+			s.first = max(s.first, a.deleted)
+		}
+		if s.first < s.next {
+			kept = appendSpan(kept, s)
+		}
+	}
+	a.setRanges(kept)
+}
+
+func appendSpan(ranges []span, s span) []span {
+	if n := len(ranges); n > 0 && ranges[n-1].continuedBy(s) {
+		ranges[n-1].next = s.next
+		return ranges
+	}
+	return append(ranges, s)
+}
+
+// TopicDeleted closes a partition's account. Its losses stay.
+func (l *Ledger) TopicDeleted(tp kafka.TopicPartition, topic kafka.TopicID) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	id := partitionID{tp, topic}
+	a := l.open[id]
+	if a == nil {
+		return
+	}
+	l.reportLate()
+	delete(l.open, id)
+	a.closeLosses(func(span) bool { return true })
+	a.setRanges(nil)
+	a.election = nil
+}
+
+// closeLosses moves the lost ranges that final selects to a closed account.
+func (a *Account) closeLosses(final func(span) bool) {
+	closed := &Account{ledger: a.ledger, partition: a.partition}
+	a.ranges = slices.DeleteFunc(a.ranges, func(s span) bool {
+		moves := s.lostIn != nil && final(s)
+		if moves {
+			closed.ranges = append(closed.ranges, s)
+		}
+		return moves
+	})
+	if len(closed.ranges) > 0 {
+		a.ledger.closed = append(a.ledger.closed, closed)
+	}
+}
+
+// ReportLate reports the losses for which Acknowledge has returned true.
+func (l *Ledger) ReportLate() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.reportLate()
+}
+
+func (l *Ledger) reportLate() {
+	for _, a := range l.unreported {
+		var late []span
+		for i := range a.ranges {
+			if s := &a.ranges[i]; s.unreported {
+				s.unreported = false
+				late = append(late, *s)
+			}
+		}
+		a.listed = false
+		a.reportChange(LostLate, late)
+	}
+	l.unreported = nil
+}
+
+func (a *Account) reportChange(kind Kind, ranges []span) {
+	if len(ranges) > 0 {
+		a.ledger.report(Change{Kind: kind, Partition: a.partition, Election: *a.election, Losses: a.losses(ranges)})
+	}
+}
+
+func (l *Ledger) accounts() []*Account {
+	all := slices.Clone(l.closed)
+	for _, a := range l.open {
+		all = append(all, a)
+	}
+	return all
+}
+
+// Losses returns the records that are lost now, by partition, election and offset. If ranges had to be
+// forgotten, it returns the losses that it knows and an error.
+func (l *Ledger) Losses() ([]Loss, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.reportLate()
+	all := []Loss{}
+	for _, a := range l.accounts() {
+		all = append(all, a.losses(a.ranges)...)
+	}
+	slices.SortStableFunc(all, func(a, b Loss) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), a.Election.Time.Compare(b.Election.Time),
+			cmp.Compare(a.Election.LeaderEpoch, b.Election.LeaderEpoch), cmp.Compare(a.FirstOffset, b.FirstOffset))
+	})
+	if l.forgotten > 0 {
+		return all, fmt.Errorf("the list of lost records is incomplete: the cluster keeps %d ranges of acknowledged offsets, and has forgotten %d offsets; "+
+			"use a new cluster, or fewer partitions and elections", l.limit, l.forgotten)
+	}
+	return all, nil
+}

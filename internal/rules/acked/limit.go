@@ -1,0 +1,60 @@
+package acked
+
+import "slices"
+
+// makeRoom frees a quarter of a Ledger that is over its limit. It gives up detail before it gives up
+// offsets, and what is old before what is new.
+func (l *Ledger) makeRoom() {
+	if l.ranges <= l.limit {
+		return
+	}
+	l.reportLate()
+	complete := l.forgotten == 0
+	steps := []func(*Account){
+		(*Account).dropDeleted,
+		func(a *Account) { a.merge(len(a.ranges) / 2) },
+		func(a *Account) { a.merge(len(a.ranges)) },
+		(*Account).forgetOlderHalf,
+	}
+	for _, step := range steps {
+		if l.ranges <= l.limit-l.limit/4 {
+			break
+		}
+		for _, a := range l.accounts() {
+			step(a)
+		}
+	}
+	l.closed = slices.DeleteFunc(l.closed, func(a *Account) bool { return len(a.ranges) == 0 })
+	if complete && l.forgotten > 0 {
+		l.report(Change{Kind: Forgotten})
+	}
+}
+
+// merge joins the neighbors among the first n ranges that have the same epoch and the same fate.
+func (a *Account) merge(n int) {
+	var out []span
+	for i, s := range a.ranges {
+		last := len(out) - 1
+		if i == 0 || i >= n || out[last].epoch != s.epoch || out[last].lostIn != s.lostIn {
+			out = append(out, s)
+			continue
+		}
+		m := &out[last]
+		m.next, m.merged = s.next, true
+		if m.client != s.client {
+			m.client = ""
+		}
+		if m.acks != s.acks {
+			m.acks = 0
+		}
+	}
+	a.setRanges(out)
+}
+
+func (a *Account) forgetOlderHalf() {
+	n := (len(a.ranges) + 1) / 2
+	for _, s := range a.ranges[:n] {
+		a.ledger.forgotten += s.next - s.first
+	}
+	a.setRanges(slices.Clone(a.ranges[n:]))
+}
