@@ -94,14 +94,15 @@ func mavenCache(t *testing.T) string {
 	return cache
 }
 
-// testPage runs the POM and the test of docs/junit.md.
+// testPage runs the POM and the tests of docs/junit.md.
 func testPage(t *testing.T, project, cache, version string) {
 	must(t, os.MkdirAll(filepath.Join(project, "src/test/java"), 0o755))
 	for language, file := range map[string]string{"xml": "pom.xml", "java": "src/test/java/OrdersTest.java"} {
 		must(t, os.WriteFile(filepath.Join(project, file), []byte(pageBlock(t, "# Kafka", language, version)), 0o644))
 	}
-	if out := run(t, project, "mvn", "-B", "-Dmaven.repo.local="+cache, "test"); !strings.Contains(out, "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0") {
-		t.Errorf("the test did not run:\n%s", out)
+	must(t, os.WriteFile(filepath.Join(project, "src/test/java/AcksTest.java"), []byte(pageBlock(t, "## Lost records", "java", version)), 0o644))
+	if out := run(t, project, "mvn", "-B", "-Dmaven.repo.local="+cache, "test"); !strings.Contains(out, "Tests run: 3, Failures: 0, Errors: 0, Skipped: 0") {
+		t.Errorf("the tests did not run:\n%s", out)
 	}
 }
 

@@ -1,6 +1,6 @@
 """A replicating Kafka cluster for tests, whose brokers and requests fail on demand."""
 
-from ._cluster import Cluster, Event
+from ._cluster import Cluster, Event, Loss
 from ._process import ClusterError
 
-__all__ = ["Cluster", "ClusterError", "Event"]
+__all__ = ["Cluster", "ClusterError", "Event", "Loss"]

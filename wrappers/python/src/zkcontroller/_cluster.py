@@ -23,6 +23,25 @@ class Event(NamedTuple):
     message: str
 
 
+class Loss(NamedTuple):
+    """A range of records that were acknowledged to one client, and that their partition's leader lacks.
+
+    acks is 1, or -1 for "all". leader is the broker that was elected without the records, in leader_epoch.
+    If merged is true, ranges were joined to save memory, and records is an upper bound.
+    """
+
+    topic: str
+    partition: int
+    first_offset: int
+    last_offset: int
+    records: int
+    acks: int
+    client_id: str
+    leader: int
+    leader_epoch: int
+    merged: bool
+
+
 # The clusters that are running, for the plugin's reports.
 open_clusters: list[Cluster] = []
 
@@ -294,6 +313,11 @@ class Cluster:
         if "warning" in answer:
             warnings.warn(f"zkcontroller: {answer['warning']}", stacklevel=2)
         return answer
+
+    def lost_records(self) -> list[Loss]:
+        """Return the acknowledged records that are lost now. Retention, compaction and deletions are no loss."""
+        found = ({**loss, **loss["election"]} for loss in self._request("lost-records")["losses"])
+        return [Loss._make(loss[name] for name in Loss._fields) for loss in found]
 
     def timeline(self) -> list[Event]:
         """Return the faults and changes so far, oldest first."""

@@ -6,7 +6,7 @@ import pytest
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource
 
-from zkcontroller import Cluster, ClusterError
+from zkcontroller import Cluster, ClusterError, Loss
 
 PATIENCE = 120
 
@@ -219,3 +219,16 @@ def test_group(kafka):
     admin = AdminClient({"bootstrap.servers": kafka.bootstrap_servers})
     assert kafka.coordinator("a/b") == admin.describe_consumer_groups(["a/b"])["a/b"].result(PATIENCE).coordinator.id
     consumer.close()
+
+
+@pytest.mark.kafka("orders:1:2", args=["--lag-time", "10m"])
+def test_lost_records(kafka):
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "acks": 1, "client.id": "shop"})
+    leader, follower = kafka.isr("orders", 0)
+    kafka.pause(follower)
+    for _ in range(3):
+        producer.produce("orders", b"hello")
+    assert producer.flush(PATIENCE) == 0
+    assert kafka.lost_records() == []
+    kafka.kill(leader)
+    assert kafka.lost_records() == [Loss("orders", 0, 0, 2, 3, 1, "shop", follower, 1, False)]

@@ -329,6 +329,11 @@ public final class Cluster implements AutoCloseable {
     return answer;
   }
 
+  /** Returns the acknowledged records that are lost now. Retention, compaction and deletions are no loss. */
+  public List<Loss> lostRecords() {
+    return Json.list(call("lost-records", null, WAIT), "losses").stream().map(Loss::new).collect(toUnmodifiableList());
+  }
+
   /** Returns a line for each fault and each change in the cluster, with its time and cause, oldest first. */
   public List<String> timeline() {
     return Json.list(call("timeline", null, WAIT), "events").stream()

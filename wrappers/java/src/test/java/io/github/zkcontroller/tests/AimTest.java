@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.github.zkcontroller.Cluster;
 import io.github.zkcontroller.ClusterException;
 import io.github.zkcontroller.KafkaCluster;
+import io.github.zkcontroller.Loss;
 import io.github.zkcontroller.Only;
 import java.io.Reader;
 import java.nio.file.Files;
@@ -25,7 +26,7 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 
-/** Faults that are aimed, their hits, and a secured cluster. */
+/** Faults that are aimed, their hits, lost records, and a secured cluster. */
 @KafkaCluster(topics = "orders:2:1", brokers = 1)
 class AimTest {
   private static KafkaProducer<String, String> producer(Cluster kafka, Map<?, ?> settings) {
@@ -54,6 +55,24 @@ class AimTest {
     }
     assertEquals(1, kafka.hits("Produce"));
     assertEquals(List.of(), kafka.missedFaults());
+  }
+
+  @Test
+  @KafkaCluster(topics = "orders:1:2", brokers = 2, settings = "replica.lag.time.max.ms=600000")
+  void lostRecords(Cluster kafka) throws Exception {
+    List<Integer> isr = kafka.isr("orders", 0);
+    try (var producer = producer(kafka, Map.of("client.id", "shop", "acks", "1"))) {
+      kafka.pause(isr.get(1));
+      for (int i = 0; i < 3; i++) {
+        send(producer, 0).get();
+      }
+    }
+    assertEquals(List.of(), kafka.lostRecords());
+    kafka.kill(isr.get(0));
+    Loss loss = kafka.lostRecords().get(0);
+    assertEquals("orders-0: offsets 0-2 with acks=1 from client \"shop\" (broker " + isr.get(1) + " was elected in leader epoch 1)", loss.toString());
+    assertEquals(3, loss.records());
+    assertFalse(loss.merged());
   }
 
   @Test
