@@ -98,6 +98,7 @@ var pure = map[string]bool{
 	"reassign": true, "deletion": true, "isrnotify": true,
 
 	rules:                       true,
+	rules + "/acked":            false, // brokers share its ledger under a lock
 	rules + "/cause":            false, // it travels in a context
 	rules + "/configkeys":       false, // its tables are built lazily
 	rules + "/quota/throttling": false, // it has locks

@@ -12,6 +12,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -33,6 +35,12 @@ type fleet struct {
 
 func newFleet(tb testing.TB, n int, version kafka.ProtocolVersion) *fleet {
 	tb.Helper()
+	return newFleetWith(tb, n, version, nil)
+}
+
+// newFleetWith returns a fleet that enters its acknowledgments in a ledger, unless that is nil.
+func newFleetWith(tb testing.TB, n int, version kafka.ProtocolVersion, ledger *acked.Ledger) *fleet {
+	tb.Helper()
 	c := &cluster{zk: sim.NewZooKeeper()}
 	c.controller = c.zk.NewSession()
 	f := &fleet{host: brokers.NewHost(nil), done: make(chan error, 1), zk: c}
@@ -42,8 +50,9 @@ func newFleet(tb testing.TB, n int, version kafka.ProtocolVersion) *fleet {
 		e := []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: int32(id)}}
 		topic := brokers.DefaultTopicConfig()
 		topic.RetentionBytes = 64 << 20
-		node, err := f.host.Add(brokers.Options{ID: id, Version: version, Endpoints: e, Logs: &brokers.LogOptions{Topic: topic}},
-			brokers.World{Store: s, Controller: s, Process: s})
+		world := brokers.World{Store: s, Controller: s, Process: s}
+		private.Open(&world.Private).Ledger = ledger
+		node, err := f.host.Add(brokers.Options{ID: id, Version: version, Endpoints: e, Logs: &brokers.LogOptions{Topic: topic}}, world)
 		if err != nil {
 			tb.Fatal(err)
 		}
@@ -113,8 +122,18 @@ func produceAll(b *testing.B, inFlight, partitions int) {
 	f := newFleet(b, 3, kafka.V3_9IV0)
 	defer f.close()
 	f.assign(b, 1, partitions, 3)
-	value := make([]byte, 1024)
 	const records = 16
+	run := f.producer(b, inFlight, records, 1024, "")
+	b.SetBytes(records * 1024)
+	b.ReportAllocs()
+	b.ResetTimer()
+	run(b.N)
+	b.StopTimer()
+}
+
+// producer returns a function that sends n batches with acks=all to six partitions. The clients take turns in each.
+func (f *fleet) producer(b *testing.B, inFlight, records, size int, clients ...string) func(n int) {
+	value := make([]byte, size)
 	var rs []commitlog.Record
 	for range records {
 		rs = append(rs, commitlog.Record{Timestamp: time.Now().UnixMilli(), Value: value})
@@ -129,7 +148,7 @@ func produceAll(b *testing.B, inFlight, partitions int) {
 		for i := range n {
 			slot := <-slots
 			p := i % 6
-			r := &brokers.ProduceRequest{Acks: brokers.AcksAll, Timeout: 30 * time.Second, Rows: []brokers.ProduceRow{{
+			r := &brokers.ProduceRequest{Acks: brokers.AcksAll, ClientID: clients[i/6%len(clients)], Timeout: 30 * time.Second, Rows: []brokers.ProduceRow{{
 				Partition: kafka.TopicPartition{Topic: "topic-00000", Partition: int32(p)}, Records: append([]byte(nil), batch...)}}}
 			f.nodes[p%3].Produce(r, func(res []brokers.ProduceResult) {
 				if res[0].Error != kafka.NoError {
@@ -146,11 +165,7 @@ func produceAll(b *testing.B, inFlight, partitions int) {
 		}
 	}
 	run(6) // followers that came before their leader begin after a rest of a second
-	b.SetBytes(records * 1024)
-	b.ReportAllocs()
-	b.ResetTimer()
-	run(b.N)
-	b.StopTimer()
+	return run
 }
 
 // BenchmarkFollowerFetch is what a leader does with a fetch of a follower in

@@ -81,10 +81,22 @@ func (b *Broker) enterAcks(r *ProduceRequest, results []ProduceResult) {
 }
 
 func (b *Broker) reportHeldLosses() {
-	if b.holdsLosses {
+	if b.holdsLosses && b.ledger != nil {
 		b.holdsLosses = false
 		b.ledger.ReportLate()
 	}
+}
+
+// enterDeletion tells the ledger that this broker has raised a log's start on request, by retention or for lack of memory.
+func (b *Broker) enterDeletion(p *partition) {
+	if b.ledger == nil || p.log == nil {
+		return
+	}
+	leaderEpoch := kafka.NoEpoch
+	if p.role == leader {
+		leaderEpoch = p.leaderEpoch
+	}
+	b.ledger.Deleted(p.tp, p.topicID, b.opts.ID, leaderEpoch, p.log.LogStartOffset())
 }
 
 // closeAccount tells the ledger if a replica is deleted with its topic, and not by a reassignment.

@@ -368,9 +368,6 @@ func (b *Broker) endProlongedWaits(now time.Time, p *partition) {
 // logStartMoved does the same for the log start offset. Consumers may get on too: the last stable
 // offset is never below it.
 func (b *Broker) logStartMoved(now time.Time, p *partition) {
-	if p.account != nil && p.role == leader {
-		p.account.Deleted(p.leaderEpoch, p.log.LogStartOffset())
-	}
 	if len(p.fetches) > 0 {
 		b.wake(p, wakeFetches)
 	}

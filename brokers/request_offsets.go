@@ -177,6 +177,7 @@ func (b *Broker) deleteTo(now time.Time, tp kafka.TopicPartition, offset int64) 
 		return 0, code
 	}
 	b.markDirty(p)
+	b.enterDeletion(p)
 	b.logStartMoved(now, p)
 	return offset, kafka.NoError
 }

@@ -35,6 +35,7 @@ func (b *Broker) retainLog(now time.Time, tp kafka.TopicPartition, st *stored, c
 		return
 	}
 	if freed > 0 && p != nil {
+		b.enterDeletion(p)
 		b.logStartMoved(now, p)
 	}
 }

@@ -39,6 +39,7 @@ func (b *Broker) enforceMemoryLimit(now time.Time) {
 	kafka.SortPartitions(tps)
 	for _, tp := range tps {
 		if p := b.partitions[tp]; p != nil {
+			b.enterDeletion(p)
 			b.logStartMoved(now, p)
 		}
 	}

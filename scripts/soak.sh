@@ -40,7 +40,8 @@ try ./internal/tests/remedies -run '^Test(CombinedTroubles|AdviceKeepsRecords|Kn
 # The limit on decisions is checked from 2,000 histories on.
 HISTORIES=$seed-$((seed + rounds * 10 - 1)) try ./internal/tests/recovery -run '^TestRecoveredHistories$'
 try ./internal/tests/incidents -run 'TestGeneratedIncidents|TestGuardErasesNothing|TestGuardKeepsNothingElseOffline' -incidents.seed "$seed" -incidents.count "$rounds"
-try ./internal/tests/durability -lossless.realtime -lossless.seed "$seed" -lossless.rounds "$rounds" -copy.seed "$seed" -copy.rounds "$rounds"
+try ./internal/tests/durability -lossless.realtime -lossless.seed "$seed" -lossless.rounds "$rounds" -copy.seed "$seed" -copy.rounds "$rounds" \
+  -losses.seed "$seed" -losses.rounds "$rounds"
 try -C internal/tests/system ./kafka -run '^Test(Lossless|ExactlyOnce)$' \
   -lossless.seed "$seed" -lossless.rounds $(((rounds + 9) / 10)) -copy.seed "$seed" -copy.rounds $(((rounds + 9) / 10))
 scripts/fuzz.sh || code=1

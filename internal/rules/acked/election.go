@@ -21,6 +21,8 @@ type Log struct {
 	Epochs     []Epoch // ascending
 	// GapBefore returns where the offsets without a batch that end at offset begin, or offset if there are none.
 	GapBefore func(offset int64) int64
+
+	trimmed int64 // see Account.trimmed
 }
 
 // Epoch is a leader epoch and its first offset in a log.
@@ -47,10 +49,10 @@ func (l Log) find(epoch int32, offset int64) (f finding, until int64) {
 		end = l.startOf(i + 1)
 	}
 	switch {
-	case offset < l.Start && i > 0: // epochs only rise, and the log begins with an older one
+	case offset < min(l.Start, l.trimmed) && i == 0: // epochs only rise, so a log that begins with an older one never had it
+		return cannotTell, min(l.Start, l.trimmed)
+	case offset < l.Start: // what leaders have deleted is no longer in the account
 		return lacks, l.Start
-	case offset < l.Start:
-		return cannotTell, l.Start
 	case offset >= end:
 		return lacks, math.MaxInt64
 	case offset >= begin:
@@ -89,7 +91,7 @@ func (l *Ledger) Elected(tp kafka.TopicPartition, topic kafka.TopicID, e Electio
 	}
 	l.reportLate()
 	a.dropDeleted()
-	a.election = &e
+	a.election, log.trimmed = &e, a.trimmed[e.Leader]
 	a.compare(log)
 	// A leader that has restarted within its epoch gives the same epoch and offsets to other records.
 	a.closeLosses(func(s span) bool { return s.epoch == e.LeaderEpoch })

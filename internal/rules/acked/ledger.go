@@ -45,11 +45,12 @@ type partitionID struct {
 type Account struct {
 	ledger    *Ledger
 	partition kafka.TopicPartition
-	ranges    []span    // sorted by epoch and offset
-	election  *Election // the newest; nil once the account is closed
-	log       Log       // of that leader, when it was elected
-	deleted   int64     // that leader's log start offset
-	listed    bool      // it is in Ledger.unreported
+	ranges    []span                   // sorted by epoch and offset
+	election  *Election                // the newest; nil once the account is closed
+	log       Log                      // of that leader, when it was elected
+	deleted   int64                    // that leader's log start offset
+	trimmed   map[kafka.BrokerID]int64 // up to where other replicas have deleted records on their own
+	listed    bool                     // it is in Ledger.unreported
 }
 
 // span is a range of offsets from first up to next, which it does not include.
@@ -98,8 +99,7 @@ func (a *Account) Acknowledge(leaderEpoch int32, ack Ack) (lost bool) {
 	}
 	if leaderEpoch < a.election.LeaderEpoch {
 		found, _ := a.log.find(s.epoch, s.first)
-		// If the log cannot tell, only acks=all has given the records time to reach it.
-		lost = found == lacks || found == cannotTell && s.acks != acksAll
+		lost = found != has // they are too new to have been deleted
 	}
 	if lost {
 		s.lostIn, s.unreported = a.election, true
@@ -147,18 +147,26 @@ func (a *Account) setRanges(ranges []span) {
 	a.ranges = ranges
 }
 
-// Deleted notes that the leader of an epoch has deleted the records below start, by retention or on request.
-func (a *Account) Deleted(leaderEpoch int32, start int64) {
-	a.ledger.mu.Lock()
-	defer a.ledger.mu.Unlock()
-	if a.election != nil && leaderEpoch >= a.election.LeaderEpoch {
+// Deleted notes that a broker has deleted its records below start, by retention or on request. leaderEpoch is the
+// epoch in which it leads, or kafka.NoEpoch.
+func (l *Ledger) Deleted(tp kafka.TopicPartition, topic kafka.TopicID, by kafka.BrokerID, leaderEpoch int32, start int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	a := l.open[partitionID{tp, topic}]
+	switch {
+	case a == nil:
+	case leaderEpoch >= a.election.LeaderEpoch:
 		a.deleted = start
+	case a.trimmed == nil:
+		a.trimmed = map[kafka.BrokerID]int64{by: start}
+	default:
+		a.trimmed[by] = start
 	}
 }
 
-// dropDeleted removes what Deleted has noted. Records that were lost before stay lost.
+// dropDeleted removes what the newest leader has deleted. Records that were lost before stay lost.
 func (a *Account) dropDeleted() {
-	var kept []span
+	kept := a.ranges[:0]
 	for _, s := range a.ranges {
 		if s.lostIn == nil {
 			s.first = max(s.first, a.deleted)

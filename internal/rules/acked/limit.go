@@ -32,7 +32,7 @@ func (l *Ledger) makeRoom() {
 
 // merge joins the neighbors among the first n ranges that have the same epoch and the same fate.
 func (a *Account) merge(n int) {
-	var out []span
+	out := a.ranges[:0]
 	for i, s := range a.ranges {
 		last := len(out) - 1
 		if i == 0 || i >= n || out[last].epoch != s.epoch || out[last].lostIn != s.lostIn {

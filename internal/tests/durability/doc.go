@@ -15,7 +15,11 @@
 // no transaction may hang, and CopyHistory.Check demands every record exactly once and in order:
 // from each replica, and from a reader that ran all the time. "make exactly-once" plays 200 rounds.
 //
-// Seeds are constants unless -lossless.seed or -copy.seed is given. The tests of Run use virtual time
+// TestReportedLossesAreTheMissingRecords provokes losses instead, with acks=1, unclean elections, deposed
+// leaders and damaged disks, and compares the cluster's report with what its producers find missing.
+// -losses.seed and -losses.rounds select its rounds, which always use virtual time.
+//
+// Seeds are constants unless such a flag is given. The tests of Run use virtual time
 // and an in-memory network, so the load of the machine makes no timeout expire; -lossless.realtime
 // selects the real clock and TCP. Rounds of Copy use the real clock, wait for states, and run only
 // with TEST_FULL or a -copy flag. A seed determines the faults but not the order in which goroutines
