@@ -28,7 +28,7 @@ type Loss struct {
 
 // LostRecords returns the acknowledged records that are lost now, by partition, election and offset.
 // Retention, compaction and deletions on request are no loss, and a partition without a leader has not lost
-// anything yet. It fails if the list is incomplete; docs/reference/lost-records.md has the limit.
+// anything yet. It fails if the list may be wrong; docs/reference/lost-records.md says when that is.
 func (c *Cluster) LostRecords(ctx context.Context) ([]Loss, error) {
 	losses, err := c.checked(ctx).LostRecords(ctx)
 	if err != nil {

@@ -48,7 +48,7 @@ var byName = map[string]struct{ subject, words string }{
 	RefusalEvent:                         {"problem", "a client was refused"},
 	RecordsLostEvent:                     {"problem", "acknowledged records were lost"},
 	RecordsBackEvent:                     {"problem", "lost records are back"},
-	AcksForgottenEvent:                   {"problem", "acknowledgments were forgotten"},
+	LossesUncertainEvent:                 {"problem", "the list of lost records may be wrong"},
 	TruncationEvent:                      {"problem", "a follower dropped committed records"},
 }
 

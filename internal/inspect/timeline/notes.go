@@ -18,10 +18,10 @@ const (
 	GroupEvent   = "GroupChange"   // a consumer group began or ended a rebalance
 	RefusalEvent = "ClientRefused" // a client asked for something that no retry will get
 
-	RecordsLostEvent   = "RecordsLost"             // a leader lacks acknowledged records
-	RecordsBackEvent   = "RecordsBack"             // a later leader has them
-	AcksForgottenEvent = "AcksForgotten"           // further losses may go unreported
-	TruncationEvent    = "CommittedRecordsDropped" // a follower truncated its log below its high watermark
+	RecordsLostEvent     = "RecordsLost"             // a leader lacks acknowledged records
+	RecordsBackEvent     = "RecordsBack"             // a later leader has them
+	LossesUncertainEvent = "LossesUncertain"         // the list of lost records may be wrong from now on
+	TruncationEvent      = "CommittedRecordsDropped" // a follower truncated its log below its high watermark
 )
 
 // IsNote reports whether the event is one of those, or a leader's announcement.
@@ -30,7 +30,7 @@ func (e *Event) IsNote() bool {
 }
 
 func (e *Event) isAboutRecords() bool {
-	return e.Name == RecordsLostEvent || e.Name == RecordsBackEvent || e.Name == AcksForgottenEvent || e.Name == TruncationEvent
+	return e.Name == RecordsLostEvent || e.Name == RecordsBackEvent || e.Name == LossesUncertainEvent || e.Name == TruncationEvent
 }
 
 func announcementEvent(a *eventlog.Announcement, source string) Event {

@@ -11,12 +11,12 @@ import (
 
 // lossEvents has the timeline's name for each kind of change.
 var lossEvents = map[acked.Kind]string{acked.Lost: timeline.RecordsLostEvent, acked.LostLate: timeline.RecordsLostEvent,
-	acked.Back: timeline.RecordsBackEvent, acked.Forgotten: timeline.AcksForgottenEvent}
+	acked.Back: timeline.RecordsBackEvent, acked.Uncertain: timeline.LossesUncertainEvent}
 
 // lossChanged is called by the ledger.
 func (n *notes) lossChanged(c acked.Change) {
 	note := timeline.RecordsNote{Name: lossEvents[c.Kind], Sentence: c.String(), Losses: c.Losses}
-	if c.Kind != acked.Forgotten {
+	if c.Partition.Topic != "" {
 		note.Partition, note.Brokers = c.Partition.String(), []kafka.BrokerID{c.Election.Leader}
 	}
 	n.addRecordsNote("loss", note)
@@ -46,7 +46,7 @@ func (n *notes) addRecordsNote(kind string, note timeline.RecordsNote) {
 }
 
 // LostRecords returns the acknowledged records that the newest leaders of their partitions lack. It first waits
-// until the brokers know of the elections so far. A StateError means that the list is incomplete.
+// until the brokers know of the elections so far. A StateError means that the list may be wrong.
 func (in Inside) LostRecords(ctx context.Context) ([]acked.Loss, error) {
 	if err := in.AwaitMetadata(ctx); err != nil {
 		return nil, fmt.Errorf("wait until the brokers know their leaders: %w", err)

@@ -1,6 +1,7 @@
 package acked
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -93,12 +94,37 @@ func (l *Ledger) Elected(tp kafka.TopicPartition, topic kafka.TopicID, e Electio
 	a.dropDeleted()
 	a.election, log.trimmed = &e, a.trimmed[e.Leader]
 	a.compare(log)
-	// A leader that has restarted within its epoch gives the same epoch and offsets to other records.
-	a.closeLosses(func(s span) bool { return s.epoch == e.LeaderEpoch })
+	a.checkReuse(log)
 	log.GapBefore = nil // only the leader's loop may read its log
 	a.log, a.deleted = log, log.Start
 	l.makeRoom()
 	return a
+}
+
+// reuse is a leader that has restarted within its epoch, and lacked records of that epoch from an offset on.
+// It gives the same epoch and offsets to other records, and not even its followers can tell the two apart.
+type reuse struct {
+	Election
+	from int64
+}
+
+// checkReuse keeps such a leader's losses from being mixed up with its new records. It gives up if another
+// broker is elected that may have either.
+func (a *Account) checkReuse(log Log) {
+	e := *a.election
+	a.reuses = slices.DeleteFunc(a.reuses, func(r reuse) bool {
+		i := slices.IndexFunc(log.Epochs, func(x Epoch) bool { return x.Epoch == r.LeaderEpoch })
+		ambiguous := r.Leader != e.Leader && i >= 0 && log.startOf(i+1) > r.from
+		if ambiguous {
+			a.ledger.giveUp(Change{Partition: a.partition, Election: e, Reason: fmt.Sprintf(
+				"broker %d lost the end of %s and wrote other records in the same leader epoch %d, and the new leader %d may have either",
+				r.Leader, a.partition, r.LeaderEpoch, e.Leader)})
+		}
+		return ambiguous
+	})
+	if a.closeLosses(func(s span) bool { return s.epoch == e.LeaderEpoch }) {
+		a.reuses = append(a.reuses, reuse{e, log.End})
+	}
 }
 
 func (a *Account) compare(log Log) {

@@ -31,8 +31,8 @@ type Ledger struct {
 	open       map[partitionID]*Account
 	closed     []*Account // they have only losses that are final
 	unreported []*Account
-	ranges     int   // in all accounts
-	forgotten  int64 // offsets that were dropped at the limit
+	ranges     int    // in all accounts
+	doubt      string // why Losses may be wrong, or ""
 }
 
 // partitionID tells the partitions of a topic that was created again apart, if topics have ids.
@@ -50,7 +50,8 @@ type Account struct {
 	log       Log                      // of that leader, when it was elected
 	deleted   int64                    // that leader's log start offset
 	trimmed   map[kafka.BrokerID]int64 // up to where other replicas have deleted records on their own
-	listed    bool                     // it is in Ledger.unreported
+	reuses    []reuse
+	listed    bool // it is in Ledger.unreported
 }
 
 // span is a range of offsets from first up to next, which it does not include.
@@ -202,8 +203,8 @@ func (l *Ledger) TopicDeleted(tp kafka.TopicPartition, topic kafka.TopicID) {
 	a.election = nil
 }
 
-// closeLosses moves the lost ranges that final selects to a closed account.
-func (a *Account) closeLosses(final func(span) bool) {
+// closeLosses moves the lost ranges that final selects to a closed account, and reports whether there were any.
+func (a *Account) closeLosses(final func(span) bool) bool {
 	closed := &Account{ledger: a.ledger, partition: a.partition}
 	a.ranges = slices.DeleteFunc(a.ranges, func(s span) bool {
 		moves := s.lostIn != nil && final(s)
@@ -215,6 +216,7 @@ func (a *Account) closeLosses(final func(span) bool) {
 	if len(closed.ranges) > 0 {
 		a.ledger.closed = append(a.ledger.closed, closed)
 	}
+	return len(closed.ranges) > 0
 }
 
 // ReportLate reports the losses for which Acknowledge has returned true.
@@ -253,8 +255,8 @@ func (l *Ledger) accounts() []*Account {
 	return all
 }
 
-// Losses returns the records that are lost now, by partition, election and offset. If ranges had to be
-// forgotten, it returns the losses that it knows and an error.
+// Losses returns the records that are lost now, by partition, election and offset. If the list may be
+// wrong, an error comes with it.
 func (l *Ledger) Losses() ([]Loss, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -267,9 +269,16 @@ func (l *Ledger) Losses() ([]Loss, error) {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), a.Election.Time.Compare(b.Election.Time),
 			cmp.Compare(a.Election.LeaderEpoch, b.Election.LeaderEpoch), cmp.Compare(a.FirstOffset, b.FirstOffset))
 	})
-	if l.forgotten > 0 {
-		return all, fmt.Errorf("the list of lost records is incomplete: the cluster keeps %d ranges of acknowledged offsets, and has forgotten %d offsets; "+
-			"use a new cluster, or fewer partitions and elections", l.limit, l.forgotten)
+	if l.doubt != "" {
+		return all, fmt.Errorf("the list of lost records may be wrong: %s; read the records to find out, or use a new cluster", l.doubt)
 	}
 	return all, nil
+}
+
+// giveUp reports the first reason for which Losses may be wrong.
+func (l *Ledger) giveUp(c Change) {
+	if l.doubt == "" {
+		l.doubt, c.Kind = c.Reason, Uncertain
+		l.report(c)
+	}
 }

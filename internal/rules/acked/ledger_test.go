@@ -106,8 +106,12 @@ func TestLeaderThatRestartsEmptyInItsEpoch(t *testing.T) {
 	r.ack(0, 0, 4, "a")
 	r.elect(1, 0, Log{})
 	r.ack(0, 0, 6, "b")
-	r.elect(2, 1, Log{End: 6, Epochs: []Epoch{{0, 0}}})
+	r.elect(1, 1, Log{End: 6, Epochs: []Epoch{{0, 0}}})
 	r.wantLost("0-4 a", "6 b")
+	r.elect(2, 2, Log{End: 5, Epochs: []Epoch{{0, 0}}}) // with the records of a, or those of b
+	if _, err := r.Losses(); err == nil || !strings.Contains(r.said[len(r.said)-1], "leader 2 may have either") {
+		t.Errorf("error %v, events %q", err, r.said)
+	}
 }
 
 func TestOneProducerNeedsOneRange(t *testing.T) {
@@ -151,7 +155,7 @@ func TestForgettingIsNotSilent(t *testing.T) {
 			t.Fatalf("%d of %d losses, error %v", len(losses), epoch+1, err)
 		}
 	}
-	if n := strings.Count(strings.Join(r.said, "\n"), "may go unreported"); n != 1 {
+	if n := strings.Count(strings.Join(r.said, "\n"), "may be wrong"); n != 1 {
 		t.Errorf("%d warnings", n)
 	}
 }

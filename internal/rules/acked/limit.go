@@ -1,6 +1,9 @@
 package acked
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // makeRoom frees a quarter of a Ledger that is over its limit. It gives up detail before it gives up
 // offsets, and what is old before what is new.
@@ -9,7 +12,6 @@ func (l *Ledger) makeRoom() {
 		return
 	}
 	l.reportLate()
-	complete := l.forgotten == 0
 	steps := []func(*Account){
 		(*Account).dropDeleted,
 		func(a *Account) { a.merge(len(a.ranges) / 2) },
@@ -25,9 +27,6 @@ func (l *Ledger) makeRoom() {
 		}
 	}
 	l.closed = slices.DeleteFunc(l.closed, func(a *Account) bool { return len(a.ranges) == 0 })
-	if complete && l.forgotten > 0 {
-		l.report(Change{Kind: Forgotten})
-	}
 }
 
 // merge joins the neighbors among the first n ranges that have the same epoch and the same fate.
@@ -53,8 +52,6 @@ func (a *Account) merge(n int) {
 
 func (a *Account) forgetOlderHalf() {
 	n := (len(a.ranges) + 1) / 2
-	for _, s := range a.ranges[:n] {
-		a.ledger.forgotten += s.next - s.first
-	}
+	a.ledger.giveUp(Change{Reason: fmt.Sprintf("the cluster keeps %d ranges of acknowledged offsets, and has had to forget some", a.ledger.limit)})
 	a.setRanges(slices.Clone(a.ranges[n:]))
 }

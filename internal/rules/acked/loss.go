@@ -51,7 +51,7 @@ const (
 	Lost      Kind = iota // a new leader lacks the records
 	LostLate              // a deposed leader has acknowledged them after the election
 	Back                  // a new leader has records that were lost
-	Forgotten             // the Ledger has begun to forget offsets; the Change has no other field
+	Uncertain             // the Ledger can no longer tell what is lost
 )
 
 // Change is news about acknowledged records.
@@ -60,12 +60,13 @@ type Change struct {
 	Partition kafka.TopicPartition
 	Election  Election
 	Losses    []Loss
+	Reason    string // with Uncertain, which has no Partition if it concerns all
 }
 
 // String returns a sentence of limited length.
 func (c Change) String() string {
-	if c.Kind == Forgotten {
-		return "there are too many ranges of acknowledged offsets to keep: from now on, lost records may go unreported"
+	if c.Kind == Uncertain {
+		return "the list of lost records may be wrong from now on: " + c.Reason
 	}
 	count, atMost := 0, ""
 	var senders []string

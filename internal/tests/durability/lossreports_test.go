@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -61,6 +62,8 @@ type lossRound struct {
 	dir  string // of the logs, or "" if they are in memory
 	down map[int32]bool
 
+	damaged bool // a disk
+
 	mu         sync.Mutex
 	acked      map[string]sentRecord // by value, which is unique
 	unanswered map[lossSender]int    // records
@@ -70,11 +73,12 @@ type lossRound struct {
 // lossTally counts over all rounds.
 type lossTally struct {
 	acked, lostWithOne, lostWithAll, unanswered int
-	lossy                                       int // rounds
+	lossy, undecided                            int // rounds
 }
 
 // The cluster's list of lost records equals what the producers find missing in the end. It may have more
-// only where a producer got no answer.
+// only where a producer got no answer. If a damaged disk has made a leader use an epoch and offset twice,
+// the cluster may say that it cannot tell.
 func TestReportedLossesAreTheMissingRecords(t *testing.T) {
 	var tally lossTally
 	for seed := *lossSeed; seed < *lossSeed+*lossRounds; seed++ {
@@ -82,8 +86,9 @@ func TestReportedLossesAreTheMissingRecords(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { playLossRound(t, seed, &tally) })
 		})
 	}
-	t.Logf("%d of %d rounds lost records: of %d acknowledged, %d with acks=1 and %d with acks=all; %d more were reported whose answer never arrived",
-		tally.lossy, *lossRounds, tally.acked, tally.lostWithOne, tally.lostWithAll, tally.unanswered)
+	t.Logf("%d of %d rounds lost records: of %d acknowledged, %d with acks=1 and %d with acks=all; %d more were reported whose answer never arrived; "+
+		"in %d rounds the cluster said that it cannot tell",
+		tally.lossy, *lossRounds, tally.acked, tally.lostWithOne, tally.lostWithAll, tally.unanswered, tally.undecided)
 	if *lossRounds >= 8 && (tally.lostWithOne == 0 || tally.lostWithAll == 0) {
 		t.Error("the faults must lose records of both kinds, or nothing is tested")
 	}
@@ -240,9 +245,11 @@ func (r *lossRound) damageDisk(id int32, tp kafka.TopicPartition) {
 	dir := filepath.Join(r.dir, fmt.Sprint(id))
 	switch r.rng.IntN(3) {
 	case 0:
+		r.damaged = true
 		r.must(os.RemoveAll(dir))
 	case 1:
 		if segments, _ := filepath.Glob(filepath.Join(dir, tp.String(), "*.log")); len(segments) > 0 {
+			r.damaged = true
 			last := segments[len(segments)-1]
 			info, err := os.Stat(last)
 			r.must(err)
@@ -319,6 +326,11 @@ func (r *lossRound) compare(tally *lossTally) {
 		}
 	}
 	losses, err := r.in.LostRecords(r.t.Context())
+	if err != nil && r.damaged && strings.Contains(err.Error(), "in the same leader epoch") {
+		r.t.Log(err)
+		tally.undecided++
+		return
+	}
 	r.must(err)
 	reported := map[sentRecord]int{} // an offset can be lost several times
 	for _, l := range losses {
