@@ -26,8 +26,8 @@ type tally struct {
 	empty                               []kafka.TopicPartition
 	damaged, diverged, headless, onGone []string
 	uneven                              []string // names of topics
-	erased, unerased, hidden            []string
-	uncleaned                           []leftOut
+	erased, unerased, unsaved, hidden   []string
+	unfit                               []leftOut // to follow their leaders
 }
 
 // count notes how the replicas of a partition stand to its leader.
@@ -132,6 +132,9 @@ func (b *builder) account() {
 
 	say(&a.Known, len(t.erased) > 0, "that DeleteRecords has erased the records of %s; replicas that still have them neither lead nor join the ISR before they have deleted them", humanize.List(t.erased))
 	say(&a.Warnings, len(t.unerased) > 0, "Records that may have been erased are served again: %s. Erase them with kafka-delete-records.sh before clients connect.", humanize.Series(t.unerased))
+	say(&a.Warnings, len(t.unsaved) > 0, "These records are served, but lie before the first leader epoch of a replica: %s. "+
+		"If DeleteRecords had erased them, the brokers died before they saved that, so erase them again with kafka-delete-records.sh before clients connect. "+
+		"Otherwise keep them: an earlier message format, or epochs that were removed or went back, leave the same state.", humanize.List(t.unsaved))
 	b.accountLeftOut()
 	b.accountCounts()
 	b.accountSettings()

@@ -200,7 +200,7 @@ func (b *builder) putTopic(t *topic, nth int) error {
 		leader := surviving(leaders(slices.Concat(replicas, gone)))[0]
 		b.tally.countGone(gone, leader)
 		b.tally.countErased(leader, slices.Concat(replicas, gone))
-		replicas = completeFirst(leader, b.withoutUncleaned(leader, replicas, gone))
+		replicas = completeFirst(leader, b.withoutEmptied(leader, b.withoutUncleaned(leader, replicas, gone)))
 		b.count(replicas, leader)
 		p := Partition{t.name, n, brokersOf(replicas), leader.broker, inSync(leader, replicas), leader.Start, leader.End}
 		b.result.Partitions = append(b.result.Partitions, p)

@@ -74,7 +74,8 @@ func Check(d *Disks, b *Backup) (*Comparison, error) {
 	say(&c.Problems, len(unscanned) > 0, "there is no scan of %s, so records that are only there were not compared, and its replicas count as empty", humanize.Brokers(unscanned))
 	say(&c.Problems, len(absent) > 0, "topics would vanish: %s", humanize.List(absent))
 	say(&c.Problems, len(deleting) > 0, "topics would be deleted: %s", humanize.List(deleting))
-	say(&c.Problems, len(outdated) > 0, "the leader epochs of %s would go back, so replicas can diverge and running clients ignore the new leaders", humanize.List(outdated))
+	say(&c.Problems, len(outdated) > 0, "the leader epochs of %s would go back, so replicas can diverge, followers can truncate the records of later epochs and then lead, "+
+		"and running clients ignore the new leaders", humanize.List(outdated))
 	say(&c.Problems, d.maxProducerID > b.producerIDs(), "the producer ids from %d to %d would be given out again, and producers that get them fail or lose records", b.producerIDs()+1, d.maxProducerID)
 	c.Problems = append(c.Problems, d.contradictions(b)...)
 	return c, nil

@@ -95,10 +95,21 @@ func (c comparison) ofEmptied() string {
 	switch {
 	case f.End > l.End:
 		return fmt.Sprintf("has no records, but has reached offset %d", f.End)
-	case l.Start < f.End && f.End < l.End:
+	case l.Start < f.End && f.End < l.End && !c.startWasDropped():
 		return fmt.Sprintf("has deleted its records, and would never fetch those below offset %d", f.End)
 	}
 	return ""
+}
+
+// startWasDropped reports whether the follower has deleted all its records, and the cluster went on without that
+// start: the leader's log is older, has never accepted it, and has later records of a later epoch.
+func (c comparison) startWasDropped() bool {
+	l, f := c.leader, c.follower
+	if !f.isEmpty() || f.End <= l.Start || l.End <= f.End || !c.hasEpochs() || l.EpochFell {
+		return false
+	}
+	wentOn := l.LastEpoch > f.maxEpoch() && f.Modified < min(l.Modified, l.LastTime)
+	return wentOn && l.Epochs[0].Start <= l.Start && 0 < l.FirstTime && l.FirstTime <= f.Modified
 }
 
 // ofChecksums finds differences that brokers do not: a follower truncates only where the epochs differ.
@@ -220,11 +231,12 @@ func (r replica) committed() int64 { return max(r.HighWatermark, r.Cleaned) }
 
 func (c comparison) hasOldScan() bool { return c.leader.isOfOldScan() || c.follower.isOfOldScan() }
 
-// ofTimes is not asked where checksums prove the answer, since producers' clocks differ.
+// ofTimes is not asked where checksums prove the answer, since producers' clocks differ, and a batch that is sent
+// again keeps its timestamp.
 func (c comparison) ofTimes() string {
 	l, f := c.leader, c.follower
 	switch {
-	case c.contained:
+	case c.contained, c.hasEpochs() && c.tailWasResent():
 		return ""
 	case l.lastWrite() == 0 || f.LastTime == 0:
 		return "has records, and no timestamp shows that they are older than the other's"

@@ -62,6 +62,18 @@ func TestResentBatchShowsThatATailWasNotCommitted(t *testing.T) {
 	}
 }
 
+// The leader's last record is the one that was sent again, so the follower's next one has a later timestamp.
+func TestResentBatchOutweighsTimestamps(t *testing.T) {
+	replicas := disksOf(linesOf([]int{1, 2}, "0..11 e1@0 e2@10 mod=6 time=1..3", "0..12 e1@0 mod=5 time=1..4")...).topics[0].partitions[0]
+	if got := doubts(replicas[0], replicas)[replicas[1]]; !strings.Contains(got, "has the later last record") {
+		t.Errorf("without a resent batch, the doubt is %q", got)
+	}
+	replicas[0].LastBatches[10] = replicas[1].LastBatches[10]
+	if got := doubts(replicas[0], replicas)[replicas[1]]; got != "" {
+		t.Errorf("with one, the doubt is %q", got)
+	}
+}
+
 func TestFollowerOfEpochsThatWentBackIsNamed(t *testing.T) {
 	for follower, named := range map[string]bool{"2 t-0 0..0": true, "2 t-0 0..10 e3@0 fell": false} {
 		guessed := strings.Join(rebuilt(t, disksOf("1 t-0 0..10 e3@0 fell", follower), nil).Guessed, "\n")

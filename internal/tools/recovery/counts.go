@@ -52,7 +52,7 @@ func (b *builder) partitionCount(t *topic) partitionCount {
 		case saved == c.n, saved > c.n && b.Backup.isSameTopic(t): // the number of partitions never falls
 			c.n, c.by = saved, byBackup
 		case saved > c.n:
-			c.newer = c.rival == 0 && !slices.ContainsFunc(t.replicas(), func(r replica) bool { return r.Start > 0 || r.Compacted })
+			c.newer = c.rival == 0 && t.beganAfter(b.Backup.taken())
 			c.rival = max(c.rival, saved)
 		}
 	}
@@ -60,6 +60,17 @@ func (b *builder) partitionCount(t *topic) partitionCount {
 		c.rival = 0
 	}
 	return c
+}
+
+// beganAfter reports whether each partition has had no record, or has its very first one on some replica, with a later time.
+func (t *topic) beganAfter(millis int64) bool {
+	for _, replicas := range t.partitions {
+		hasFirst := slices.ContainsFunc(replicas, func(r replica) bool { return r.Start == 0 && !r.Compacted && r.FirstTime > millis })
+		if !hasFirst && slices.ContainsFunc(replicas, func(r replica) bool { return r.Start > 0 || r.Compacted }) {
+			return false
+		}
+	}
+	return true
 }
 
 func (b *builder) checkPartitionFlags() error {

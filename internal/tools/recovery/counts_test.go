@@ -26,6 +26,8 @@ func TestPartitionCounts(t *testing.T) {
 		{"probably created again since the backup", recreated, assigning("t", "", "1,2", "1,2"), nil, "", "guessed: the numbers of partitions", 1},
 		{"the same, but a disk is missing", recreated, assigning("t", "", "1,2", "3,4"), nil, "t has 1 (the backup or an ignored folder shows 2)", "guessed: the numbers of partitions", 1},
 		{"the same, but earlier records have expired", []string{"1,2 t-0 3..5 e0@3 time=6000..6000 mod=6000"}, assigning("t", "", "1,2", "1,2"), nil, "t has 1 (the backup", "", 1},
+		{"the same, but one replica still has them", []string{"1 t-0 3..5 e0@3 time=6000..6000 mod=6000", "2 t-0 0..5 e0@0 time=6000..6000 mod=6000"}, assigning("t", "", "1,2", "1,2"), nil, "", "guessed: the numbers of partitions", 1},
+		{"the same, but that one never had a record", []string{"1 t-0 3..5 e0@3 time=6000..6000 mod=6000", "2 t-0 0..0 mod=6000"}, assigning("t", "", "1,2", "1,2"), nil, "t has 1 (the backup", "", 1},
 		{"surely created again", []string{recreated[0] + " id=B"}, assigning("t", "A", "1,2", "1,2"), nil, "", "", 1},
 		{"more than an outdated backup has", survivors, assigning("t", "", "1").and(assigning("u", "", "3")), nil, "t has 2", "", 2},
 		{"a hole", []string{"1 t-0 0..0", "2 t-1 0..0", "1 t-3 0..0", "2 t-4 0..0"}, nil, nil, "t has 5", "a missing disk may have had the last ones: 5 for t;", 5},

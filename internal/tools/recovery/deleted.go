@@ -120,15 +120,18 @@ func (t *topic) leftOutOfThisLife() (replicas []replica) {
 }
 
 // missingSinceBackup returns the broker of each replica of the backup that is gone, where that broker has other
-// topics but nothing of t. A broker that was out of sync and has not run since may never have had a folder, and a
-// partition with a folder on a new broker has been reassigned, so neither counts. It also returns the number of
-// the backup's replicas, and whether the backup assigns all folders.
+// topics but nothing of t. A broker that was out of sync and has not run since may never have had a folder, one that
+// stopped before t's last record cannot have deleted t, and a partition with a folder on a new broker has been
+// reassigned, so these do not count. It also returns the number of the backup's replicas, and whether the backup
+// assigns all folders.
 func (s deletionSigns) missingSinceBackup(t *topic, scanned []replica) (missing []kafka.BrokerID, assigned int, asAssigned bool) {
 	if !s.backup.isSameTopic(t) {
 		return nil, 0, false
 	}
 	holders, moved := brokerSet(scanned), map[int32]bool{}
+	var lastRecord int64 // by the clocks of both the broker and the producer
 	for _, r := range scanned {
+		lastRecord = max(lastRecord, min(r.Modified, r.LastTime))
 		if !s.backup.assigns(r) {
 			moved[r.Partition] = true
 		}
@@ -138,7 +141,8 @@ func (s deletionSigns) missingSinceBackup(t *topic, scanned []replica) (missing 
 		for _, id := range kafka.Without(p.Target(), holders) {
 			hasItsDisk := s.inUse[id] || len(s.topics) == 1 && slices.Contains(s.brokers, id)
 			hadIt := slices.Contains(p.State.Payload.ISR, id) || s.lastActive[id] > s.backup.taken()+checkpointInterval.Milliseconds()
-			if hasItsDisk && hadIt && !moved[p.Partition] {
+			stoppedBefore := s.lastActive[id] > 0 && s.lastActive[id]+checkpointInterval.Milliseconds() < lastRecord
+			if hasItsDisk && hadIt && !stoppedBefore && !moved[p.Partition] {
 				missing = append(missing, id)
 			}
 		}

@@ -14,6 +14,7 @@ const (
 	byAnswer     = answerFlag
 	byBackup     = "backup"
 	byCompaction = "compaction"
+	byStart      = "start offset"
 )
 
 // LeftOut is a folder that stays on its disk, but is not assigned.
@@ -70,7 +71,7 @@ func (d *Disks) arrange(replicas []replica) {
 func (b *builder) accountLeftOut() {
 	a, by := &b.result.Account, map[string][]replica{}
 	b.result.LeftOut = []LeftOut{}
-	for _, r := range slices.Concat(b.leftOut, b.tally.uncleaned) {
+	for _, r := range slices.Concat(b.leftOut, b.tally.unfit) {
 		by[r.by] = append(by[r.by], r.replica)
 		b.result.LeftOut = append(b.result.LeftOut, LeftOut{candidates([]replica{r.replica}, b.Backup)[0], r.by})
 	}
@@ -93,4 +94,7 @@ func (b *builder) accountLeftOut() {
 	say(&a.Warnings, len(by[byCompaction]) > 0, "These replicas are left out, because they have missed a compaction and could bring back deleted keys and aborted records: %s. "+
 		"Their leaders have all their committed records, but the partitions now have fewer replicas, perhaps fewer than min.insync.replicas. "+
 		"Move these folders out of the log directories before their brokers start, and then reassign the partitions.", humanize.List(by[byCompaction]))
+	say(&a.Warnings, len(by[byStart]) > 0, "These replicas are left out, because they have deleted all their records, and later leaders went on with the earlier ones: %s. "+
+		"If DeleteRecords was used there, it has not finished; repeat it. The partitions now have fewer replicas, perhaps fewer than min.insync.replicas. "+
+		"Move these folders out of the log directories before their brokers start, and then reassign the partitions.", humanize.List(by[byStart]))
 }

@@ -80,9 +80,21 @@ func (b *builder) withoutUncleaned(leader replica, replicas, gone []replica) []r
 	return slices.DeleteFunc(replicas, func(r replica) bool {
 		misses := compare(leader, r).missesBelow(cleaned)
 		if misses {
-			b.tally.uncleaned = append(b.tally.uncleaned, leftOut{replica: r, by: byCompaction})
+			b.tally.unfit = append(b.tally.unfit, leftOut{replica: r, by: byCompaction})
 		}
 		return misses
+	})
+}
+
+// withoutEmptied leaves out the replicas whose start the cluster has dropped. They have no records, and once
+// they led, the others would delete theirs below that start.
+func (b *builder) withoutEmptied(leader replica, replicas []replica) []replica {
+	return slices.DeleteFunc(replicas, func(r replica) bool {
+		dropped := compare(leader, r).startWasDropped()
+		if dropped {
+			b.tally.unfit = append(b.tally.unfit, leftOut{replica: r, by: byStart})
+		}
+		return dropped
 	})
 }
 
@@ -166,4 +178,21 @@ func (t *tally) countErased(leader replica, replicas []replica) {
 	case slices.ContainsFunc(replicas, func(r replica) bool { return r.Start < surely }):
 		t.erased = append(t.erased, fmt.Sprintf("%s below offset %d", leader.TopicPartition(), surely))
 	}
+	if start := unsavedStart(replicas); leader.Start < start {
+		t.unsaved = append(t.unsaved, fmt.Sprintf("%s below offset %d", leader.TopicPartition(), start))
+	}
+}
+
+// unsavedStart returns the offset at which a replica's epochs begin, if no replica starts that late, or 0. A broker
+// cuts its epochs as soon as it accepts a start, but saves the start only once a minute.
+func unsavedStart(replicas []replica) (start int64) {
+	for _, r := range replicas {
+		if len(r.Epochs) > 0 && !r.Compacted {
+			start = max(start, min(r.Epochs[0].Start, r.End))
+		}
+	}
+	if slices.ContainsFunc(replicas, func(r replica) bool { return r.Start >= start }) {
+		return 0
+	}
+	return start
 }

@@ -103,6 +103,21 @@ func TestErasedRecords(t *testing.T) {
 		{"a checkpoint of an earlier log", []string{"1,2 t-0 60..100 e0@0 raised", whole}, nil, "", []string{"t-0 [1 2 3] [3]"}, ""},
 		{"the newest replica has not saved its start", []string{"1,2 t-0 6..99 e0@6 raised", whole}, nil, question, []string{"t-0 [1 2 3] [3]", "t-0 [1 2] [1 2]"},
 			"warning: Records that may have been erased are served again: t-0 below offset 6"},
+		{"no replica has saved its start", []string{"1,2 t-0 0..100 e0@60"}, nil, "", nil, "warning: These records are served, but lie before the first leader epoch of a replica: t-0 below offset 60."},
+	})
+}
+
+func TestEmptiedReplica(t *testing.T) {
+	const emptied, question = "3 t-0 8..8 e1@8 mod=50", "do not agree"
+	checkOutcomes(t, []outcome{
+		{"a later leader went on without its start", []string{"1,2 t-0 0..14 e1@0 e3@8 time=50..51 mod=51", emptied}, nil, "", []string{"t-0 [1 2] [1 2]"},
+			"later leaders went on with the earlier ones: t-0 on broker 3"},
+		{"in the same epoch", []string{"1,2 t-0 0..14 e1@0 time=50..51 mod=51", emptied}, nil, question, nil, ""},
+		{"the others had accepted the start", []string{"1,2 t-0 0..14 e3@8 time=50..51 mod=51", emptied}, nil, question, nil, ""},
+		{"the others began later", []string{"1,2 t-0 0..14 e1@0 e3@8 time=51..52 mod=52", emptied}, nil, question, nil, ""},
+		{"their last record is not later", []string{"1,2 t-0 0..14 e1@0 e3@8 time=9..50 mod=51", emptied}, nil, question, nil, ""},
+		{"their last write is not later", []string{"1,2 t-0 0..14 e1@0 e3@8 time=9..51 mod=50", emptied}, nil, question, nil, ""},
+		{"their epochs went back", []string{"1,2 t-0 0..14 e1@0 e3@8 time=50..51 mod=51 fell", emptied}, nil, question, nil, ""},
 	})
 }
 
@@ -123,6 +138,8 @@ func TestDeletedTopics(t *testing.T) {
 		{"never on a broker that has stayed down", []string{other, left + " active=20"}, u.and(assigning("t", "A", "1,3")).and(outOfSync), "", both[:1], ""},
 		{"the same, by a backup from before the last holder stopped", []string{"1,2 u-0 0..0 id=B", "4 u-0 0..0 id=B active=20000", left + " active=6000"}, u.and(assigning("t", "A", "1,3")).and(outOfSync),
 			question + "only brokers that stopped", nil, ""},
+		{"gone from brokers that stopped before its last record", []string{other, "4 t-0 0..9 e0@0 id=A mod=14001 time=1..14001 active=14001"}, u.and(assigning("t", "A", "1,2,4")), "", nil, ""},
+		{"the same, but they may have run until then", []string{other, "4 t-0 0..9 e0@0 id=A mod=14001 time=1..14000 active=14001"}, u.and(assigning("t", "A", "1,2,4")), question + "scanned brokers", nil, ""},
 		{"one is gone, and the others were up", []string{other, "2,3 t-0 0..9 e0@0 id=A"}, u.and(assigning("t", "A", "1,2,3")), "", nil, ""},
 		{"moved to another broker", []string{other, "3 t-0 0..9 e0@0 id=A mod=6000 active=20"}, u.and(assigning("t", "A", "1")), "", both[:1], ""},
 		{"its broker has run without it", []string{other, left + " unlisted"}, nil, question + "the brokers have run without", both, ""},
