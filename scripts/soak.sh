@@ -37,7 +37,7 @@ done < <(seeded_tests)
 try ./sim -first-seed "$seed" -seeds $((rounds * 5))
 try ./internal/tests/badinput -attack-first "$seed" -attack-seeds $((rounds * 5))
 try ./internal/tests/remedies -run '^Test(CombinedTroubles|AdviceKeepsRecords|KnowingLess|VerdictsAfterAnyDamage)$' -seeds "$seed-$((seed + rounds - 1))"
-# The limit on decisions is checked from 2,000 histories on.
+# The limit on decisions is checked from 500 ordinary histories on, which are a third of all.
 HISTORIES=$seed-$((seed + rounds * 10 - 1)) try ./internal/tests/recovery -run '^TestRecoveredHistories$'
 try ./internal/tests/incidents -run 'TestGeneratedIncidents|TestGuardErasesNothing|TestGuardKeepsNothingElseOffline' -incidents.seed "$seed" -incidents.count "$rounds"
 try ./internal/tests/durability -lossless.realtime -lossless.seed "$seed" -lossless.rounds "$rounds" -copy.seed "$seed" -copy.rounds "$rounds" \

@@ -45,6 +45,8 @@ type site struct {
 	checkpoint time.Duration
 	// cleanerBackoff is short until the loss, so that a history of seconds has compactions. 0 is the default.
 	cleanerBackoff time.Duration
+	// fetchDelay is longer once the disks are scanned, since a follower that truncates without end is then most of the cost.
+	fetchDelay time.Duration
 }
 
 type process struct {
@@ -124,7 +126,7 @@ func (s *site) start(id kafka.BrokerID) {
 	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, Dialer: s.loops.Watch(s.zk.Dial), SessionTimeout: 18 * time.Second}
 	rules := cluster.Defaults(id, s.version)
 	rules.UncleanElection = true
-	network := cluster.Network{Listen: s.network.Listen, Dial: testenv.SlowFetches(s.loops.Watch(s.network.Dial), 2*time.Millisecond)}
+	network := cluster.Network{Listen: s.network.Listen, Dial: testenv.SlowFetches(s.loops.Watch(s.network.Dial), s.fetchDelay)}
 	ctx, cancel := context.WithCancel(context.Background())
 	p, err := cluster.NewBrokers(ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store, Network: network,
 		Patience: time.Second, Candidate: &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: s.network.Network()}}, nil)

@@ -23,20 +23,22 @@ import (
 type history struct {
 	*site
 	rng        *rand.Rand
-	partitions map[kafka.TopicPartition]*partition // of the topics that exist and are not being deleted
-	leftOver   map[folder]bool                     // from an earlier topic of the same name
-	abandoned  []folder                            // left over when their topic or partition began again
-	unwanted   map[string]bool                     // values that may have been deleted
-	producers  map[int64]bool                      // the ids that were given out
-	serial     int64                               // numbers values and commits
-	lastCommit int64                               // that was acknowledged
-	remedied   bool                                // records were given up
-	wrongMove  string                              // after the loss, or ""
+	partitions map[kafka.TopicPartition]*partition       // of the topics that exist and are not being deleted
+	leftOver   map[folder]bool                           // from an earlier topic of the same name
+	abandoned  []folder                                  // left over when their topic or partition began again
+	unwanted   map[string]bool                           // values that may have been deleted
+	producers  map[int64]bool                            // the ids that were given out
+	backedUp   map[kafka.TopicPartition]kafka.Leadership // the states in the older backup
+	serial     int64                                     // numbers values and commits
+	lastCommit int64                                     // that was acknowledged
+	remedied   bool                                      // records were given up
+	wrongMove  string                                    // after the loss, or ""
 
 	// What must not come back.
 	erased, ofDeletedTopic map[string]bool    // values
 	removed                map[string]removal // by value
 	topicDeleted           bool               // recreatedTopic was not created again
+	topicReturned          bool               // a wrong move had a topic of its name
 	knowsDeletion          map[string]bool    // the backups from after its last deletion
 	transaction            int64              // the serial of the open one, or 0
 }
@@ -82,6 +84,9 @@ func (h *history) play(backup string) {
 	for i := range count {
 		if i == backupAt {
 			h.backUp(backup)
+			for tp := range h.assignments() {
+				h.backedUp[tp] = h.state(tp)
+			}
 			h.stopDeleting()
 		}
 		if i == remedyAt {

@@ -143,6 +143,7 @@ func (h *history) moveWrongly(backup string) {
 			}
 		}
 	}
+	h.topicReturned = h.zk.Exists(zkpaths.TopicPath(recreatedTopic))
 	h.resetProducers()
 	for range 1 + h.rng.IntN(4) {
 		h.writeSome()

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -76,6 +77,13 @@ func (c *counts) addQuestions(kind, backup string, o *operator) {
 	}
 }
 
+// exceedsLimit reports whether n of all are more than 5%, by over two standard deviations of such a sample.
+func exceedsLimit(n, all int) bool {
+	const limit = 0.05
+	expected := limit * float64(all)
+	return float64(n) > expected+2*math.Sqrt(expected*(1-limit))
+}
+
 func TestRecoveredHistories(t *testing.T) {
 	first, last := uint64(1), uint64(12)
 	if seeds := os.Getenv("HISTORIES"); seeds != "" {
@@ -92,8 +100,8 @@ func TestRecoveredHistories(t *testing.T) {
 		}
 		all := seen.of[ordinary]
 		for _, backup := range backups {
-			if n := seen.of[decided(ordinary, backup)]; all >= 500 && n*20 > all {
-				t.Errorf("%s, %d of %d ordinary histories need a decision, which is more than 5%%", backup, n, all)
+			if n := seen.of[decided(ordinary, backup)]; all >= 500 && exceedsLimit(n, all) {
+				t.Errorf("%s, %d of %d ordinary histories need a decision, which is too far above 5%% for chance", backup, n, all)
 			}
 		}
 		if all < 500 && last-first+1 >= 2000 && !t.Failed() {
@@ -108,13 +116,27 @@ func TestRecoveredHistories(t *testing.T) {
 	}
 }
 
+// Fresh seeds have found these. They keep their meaning only while the steps of a history stay the same.
+func TestFoundHistories(t *testing.T) {
+	for name, seed := range map[string]uint64{
+		"a follower takes the start of a truncated leader": 17985873670078,
+		"a restore truncates the records of later epochs":  17985880420100,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) { run(t, seed, &counts{of: map[string]int{}}) })
+		})
+	}
+}
+
 func run(t *testing.T, seed uint64, seen *counts) {
 	dir := t.TempDir()
 	in := func(name string) string { return filepath.Join(dir, name) }
-	h := &history{site: &site{t: t, story: &strings.Builder{}, version: []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_4IV1}[seed%2], disks: in("disks"), checkpoint: 5 * time.Second, cleanerBackoff: time.Second,
+	h := &history{site: &site{t: t, story: &strings.Builder{}, version: []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_4IV1}[seed%2], disks: in("disks"), checkpoint: 5 * time.Second, cleanerBackoff: time.Second, fetchDelay: 2 * time.Millisecond,
 		strays: map[kafka.BrokerID]map[kafka.TopicPartition]time.Time{}},
 		rng: rand.New(rand.NewPCG(seed, 0)), partitions: map[kafka.TopicPartition]*partition{}, leftOver: map[folder]bool{}, unwanted: map[string]bool{}, producers: map[int64]bool{}, lastCommit: -1,
-		erased: map[string]bool{}, ofDeletedTopic: map[string]bool{}, removed: map[string]removal{}, knowsDeletion: map[string]bool{}}
+		erased: map[string]bool{}, ofDeletedTopic: map[string]bool{}, removed: map[string]removal{}, knowsDeletion: map[string]bool{},
+		backedUp: map[kafka.TopicPartition]kafka.Leadership{}}
 	h.open("")
 	t.Cleanup(func() {
 		h.close()
@@ -139,7 +161,7 @@ func run(t *testing.T, seed uint64, seen *counts) {
 	}
 	h.tell("%v", format)
 	time.Sleep(2 * time.Hour) // longer than the brokers' default retention
-	h.checkpoint = time.Hour
+	h.checkpoint, h.fetchDelay = time.Hour, 30*time.Millisecond
 
 	scans, kind := h.scan(dir, format), h.kind(format)
 	seen.add(kind)
@@ -177,7 +199,7 @@ func run(t *testing.T, seed uint64, seen *counts) {
 		h.must(err)
 		h.must(os.CopyFS(in("copy"), os.DirFS(h.disks)))
 		h.restart(in("backup"), 0)
-		seen.add(h.checkRestored(verdict))
+		seen.add(h.checkRestored(verdict, scanned))
 		h.close()
 		h.disks = in("copy")
 	}
@@ -193,7 +215,7 @@ func run(t *testing.T, seed uint64, seen *counts) {
 	}
 	h.checkCopies(before, result.Copies)
 	h.checkRebuilt(scanned, o.givenUp == nil && h.wrongMove == "", h.wrongMove == "" || format == current)
-	for what := range o.checkRevivals(scanned, result) {
+	for what := range o.checkRevivals(scanned, result, format) {
 		seen.add(what)
 	}
 }
@@ -236,20 +258,21 @@ func (h *history) forgetUnowed(disks map[folder]map[string]bool, ignore []string
 }
 
 // forgetHidden recognizes a limit of docs/recovery.md: after a wrong move, each folder with a record has it below
-// the start in its checkpoint. One of them must be among the copies.
+// the start in its checkpoint. One of them must be among the copies, unless it took that start from a leader and
+// cut its epochs there, as after DeleteRecords.
 func (h *history) forgetHidden(scanned logs, copies []recovery.Copies) {
 	for tp, p := range h.partitions {
 		maps.DeleteFunc(p.acked, func(value string, _ int64) bool {
-			copied := false
+			hidden := false
 			for _, id := range brokerIDs {
 				l := scanned[folder{tp, id}]
 				if offset, has := l.served[value]; has && offset >= l.start {
 					return false
 				} else if has {
-					copied = copied || isCopied(copies, folder{tp, id})
+					hidden = hidden || isCopied(copies, folder{tp, id}) || offset < l.firstEpoch
 				}
 			}
-			return copied && h.wrongMove != ""
+			return hidden && h.wrongMove != ""
 		})
 	}
 }
@@ -306,7 +329,7 @@ func (h *history) lost(tp kafka.TopicPartition) (offsets []int64) {
 }
 
 // checkRestored requires that a restored backup has lost only what the verdict names, and says how it went.
-func (h *history) checkRestored(verdict *recovery.Comparison) string {
+func (h *history) checkRestored(verdict *recovery.Comparison, scanned logs) string {
 	time.Sleep(10 * time.Second) // a replica that cannot follow holds back the high watermark until it leaves the ISR
 	anyLost := false
 	for _, tp := range sorted(h.partitions) {
@@ -314,13 +337,31 @@ func (h *history) checkRestored(verdict *recovery.Comparison) string {
 			anyLost = true
 			if !slices.ContainsFunc(verdict.Losses, func(l recovery.Loss) bool {
 				return l.Topic == tp.Topic && l.Partition == tp.Partition && l.From <= offset && offset < l.To
-			}) {
+			}) && !h.fellWithEpochs(verdict, scanned, tp, offset) {
 				h.t.Errorf("the restore loses offset %d of %s (%+v), but Check says %+v", offset, tp, h.state(tp), verdict)
 				break
 			}
 		}
 	}
 	return fmt.Sprintf("restores: Check names losses %t, records are lost %t", len(verdict.Losses) > 0, anyLost)
+}
+
+// fellWithEpochs reports whether every replica that the backup could elect had an offset, and the verdict says that
+// the partition's epochs go back. A follower can then truncate the offset, stay in the ISR, and lead.
+func (h *history) fellWithEpochs(verdict *recovery.Comparison, scanned logs, tp kafka.TopicPartition, offset int64) bool {
+	isr := h.backedUp[tp].ISR
+	lacks := func(id kafka.BrokerID) bool {
+		l := scanned[folder{tp, id}]
+		for value, at := range l.served {
+			if acked, ok := h.partitions[tp].acked[value]; ok && at == offset && acked == offset {
+				return false
+			}
+		}
+		return true
+	}
+	return len(isr) > 0 && !slices.ContainsFunc(isr, lacks) && slices.ContainsFunc(verdict.Problems, func(p string) bool {
+		return strings.HasPrefix(p, "the leader epochs of") && strings.Contains(p, tp.String())
+	})
 }
 
 // checkRebuilt expects the group's offset only if the history was straight. Followers need not catch up

@@ -22,6 +22,7 @@ type log struct {
 	base, start, end int64            // base is the first segment's
 	committed        int64            // the saved high watermark
 	fell             int64            // the last offset at which the leader epoch goes back, or 0
+	firstEpoch       int64            // the offset at which the checkpoint of epochs begins, or 0
 	listed           bool             // in the checkpoint of high watermarks
 	active           time.Time        // the last write of its broker
 	served           map[string]int64 // the offsets of the values that neither a tombstone nor an abort marker follows
@@ -63,6 +64,11 @@ func (s *site) readLog(f folder) log {
 	starts, err := commitlog.ReadOffsets(filepath.Join(s.logDir(f.broker), commitlog.LogStartOffsetFile))
 	s.must(err)
 	l.start = max(l.base, starts[f.TopicPartition])
+	epochs, _ := os.ReadFile(filepath.Join(s.logDir(f.broker), f.TopicPartition.String(), "leader-epoch-checkpoint")) // it may not exist
+	if words := strings.Fields(string(epochs)); len(words) > 3 {
+		l.firstEpoch, err = strconv.ParseInt(words[3], 10, 64)
+		s.must(err)
+	}
 	return l
 }
 
@@ -103,6 +109,7 @@ func (all logs) of(tp kafka.TopicPartition) (some []log) {
 const (
 	revivedBefore   = "limit: a replica had it again before the scan, or the deletion is on no disk"
 	likeRetention   = "limit: no disk has a start inside a segment"
+	unsavedStart    = "limit: no broker has saved the start, and build warns"
 	looksLikeATopic = "limit: the folders look like a whole topic, and no backup shows more"
 	ranToTheEnd     = "limit: a broker that ran until the loss still had the topic, and no backup shows more"
 	onlyFolder      = "limit: without topic ids, the only folder of its partition"
@@ -112,6 +119,8 @@ const (
 type revivals struct {
 	*operator
 	scanned logs
+	result  *recovery.Result
+	format  formats
 	seen    map[string]bool
 }
 
@@ -128,8 +137,8 @@ func (v revivals) note(kind string, tp kafka.TopicPartition, limit, detail strin
 
 // checkRevivals requires that nothing deleted has come back, unless Build has asked or a limit applies. It
 // looks at every replica in an ISR, since each may lead one day. It returns what it has seen.
-func (o *operator) checkRevivals(scanned logs, result *recovery.Result) map[string]bool {
-	v := revivals{o, scanned, map[string]bool{}}
+func (o *operator) checkRevivals(scanned logs, result *recovery.Result, f formats) map[string]bool {
+	v := revivals{o, scanned, result, f, map[string]bool{}}
 	for _, p := range result.Partitions {
 		tp := kafka.TopicPartition{Topic: p.Topic, Partition: p.Partition}
 		v.checkTopic(tp, p)
@@ -169,16 +178,25 @@ func (v revivals) checkStart(tp kafka.TopicPartition, p recovery.Partition) {
 			if !v.erased[value] || offset < l.start {
 				continue
 			}
-			limit := likeRetention
-			if slices.ContainsFunc(v.scanned.of(tp), func(other log) bool {
-				at, has := other.served[value]
-				return has && at < other.start
-			}) {
-				limit = ""
-			}
-			v.note("erased records", tp, limit, value+" on "+hostName(id))
+			v.note("erased records", tp, v.limitOfErased(tp, value, offset), value+" on "+hostName(id))
 		}
 	}
+}
+
+// limitOfErased returns the limit that lets an erased record return, or "".
+func (v revivals) limitOfErased(tp kafka.TopicPartition, value string, offset int64) string {
+	some := func(matches func(log) bool) bool { return slices.ContainsFunc(v.scanned.of(tp), matches) }
+	switch {
+	case some(func(l log) bool { at, has := l.served[value]; return has && at < l.start }):
+		return ""
+	case some(func(l log) bool { return offset < l.start }):
+		return likeRetention
+	case v.format != current || !some(func(l log) bool { _, has := l.served[value]; return has && offset < l.firstEpoch }):
+		return revivedBefore
+	case slices.ContainsFunc(v.result.Warnings, func(w string) bool { return strings.Contains(w, tp.String()+" below offset") }):
+		return unsavedStart
+	}
+	return ""
 }
 
 // checkTopic looks for a topic that was deleted, and for its records in a later one of the same name.
@@ -193,7 +211,7 @@ func (v revivals) checkTopic(tp kafka.TopicPartition, p recovery.Partition) {
 	}
 	limit := ""
 	switch {
-	case v.wrongMove == restoredBackup || v.wrongMove == createdAgain:
+	case v.topicReturned:
 		limit = revivedBefore
 	case v.knowsDeletion[v.backup]:
 	case v.topicDeleted && v.looksWhole():
