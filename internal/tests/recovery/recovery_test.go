@@ -121,6 +121,7 @@ func TestFoundHistories(t *testing.T) {
 	for name, seed := range map[string]uint64{
 		"a follower takes the start of a truncated leader": 17985873670078,
 		"a restore truncates the records of later epochs":  17985880420100,
+		"compaction hides that two logs have parted":       17985884040161,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

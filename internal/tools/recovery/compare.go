@@ -44,7 +44,7 @@ func (c comparison) doubt() string {
 	case c.follower.isEmpty():
 		return c.ofEmptied()
 	}
-	return cmp.Or(c.ofChecksums(), c.ofEpochs(), c.ofEnds(), c.ofStarts(), c.ofHighWatermarks(), c.ofTimes())
+	return cmp.Or(c.ofChecksums(), c.ofEpochs(), c.ofFork(), c.ofEnds(), c.ofStarts(), c.ofHighWatermarks(), c.ofTimes())
 }
 
 // hasTail reports whether the follower has records at offsets where the leader has others, or none.
@@ -178,6 +178,45 @@ func (c comparison) ofBatchEpochs(a, b replica) string {
 		}
 	}
 	return ""
+}
+
+// ofFork finds logs that parted and then took the same batches again, as after a restored backup, where
+// compaction has left no checksums to show it.
+func (c comparison) ofFork() string {
+	if at := c.fork(); at < math.MaxInt64 {
+		return fmt.Sprintf("has offset %d in another leader epoch", at)
+	}
+	return ""
+}
+
+// fork returns the offset at which such logs part, or math.MaxInt64.
+func (c comparison) fork() int64 {
+	if !c.hasEpochs() {
+		return math.MaxInt64
+	}
+	return min(forkBelowCleaner(c.leader, c.follower), forkBelowCleaner(c.follower, c.leader))
+}
+
+// forkBelowCleaner compares the epochs of a's batches with those that b has at the offsets that it has compacted.
+// b may have begun an epoch late because it fetched a compacted log, but then some replica must have that log.
+func forkBelowCleaner(a, b replica) int64 {
+	if b.Cleaned <= a.Cleaned {
+		return math.MaxInt64
+	}
+	from, to := max(a.Epochs[0].Start, b.Epochs[0].Start), min(b.Cleaned, commonEnd(a, b))
+	for _, batch := range a.LastBatches {
+		at := batch.Offset
+		inA, inB := a.epochAt(at), b.epochAt(at)
+		isSource := func(r *logscan.Replica) bool { return r.Cleaned > at && replica{Replica: r}.epochAt(at) == inA }
+		switch {
+		case at < from || at >= to:
+		case inA < inB:
+			return b.epochStart(inB)
+		case inA > inB && !slices.ContainsFunc(*b.folders, isSource):
+			return a.epochStart(inA)
+		}
+	}
+	return math.MaxInt64
 }
 
 // ofEnds accepts a longer follower only if the epochs show where it was overtaken.

@@ -22,7 +22,7 @@ func TestDoubtsAtTheirLimits(t *testing.T) {
 		// Compaction can make an epoch seem to begin later, but not before a batch of an earlier one.
 		{"0..25 e4@0 e5@23 cleaned=13", "0..23 e4@0 e5@22 cleaned=23", "has offset 22 in another leader epoch"},
 		{"0..25 e4@0 e5@23 cleaned=23", "0..23 e4@0 e5@22 cleaned=23", ""},
-		{"0..25 e4@0 e5@21 cleaned=13", "0..23 e4@0 e5@22 cleaned=23", ""},
+		{"0..25 e4@0 e5@21 cleaned=22", "0..23 e4@0 e5@22 cleaned=23", ""},
 		{"0..25 e4@0 e5@22 cleaned=23", "0..24 e4@0 e5@23 cleaned=24", ""},
 		{"0..99 e4@0 e5@22 cleaned=60", "0..24 e4@0 e5@23 cleaned=13", "has offset 22 in another leader epoch"},
 		// Neither epochs nor checksums can be compared.
@@ -47,6 +47,29 @@ func TestDoubtsAtTheirLimits(t *testing.T) {
 		got := doubts(replicas[0], replicas)[replicas[1]]
 		if !strings.Contains(got, test.doubt) || test.doubt == "" && got != "" {
 			t.Errorf("%q beside %q: the doubt is %q, want %q", test.follower, test.leader, got, test.doubt)
+		}
+	}
+}
+
+// On a restored backup, broker 2 has kept its own offsets 27 to 29, has fetched the later ones, and has compacted.
+func TestForkThatCompactionHides(t *testing.T) {
+	const first, second = "1 t-0 0..32 e2@0 e3@27 hw=32 time=1..2 cleaned=25", "2 t-0 0..32 e2@0 e3@30 hw=32 time=1..2 cleaned=30"
+	for _, test := range []struct {
+		name  string
+		disks []string
+		want  string
+	}{
+		{"no log to fetch it from", []string{first, second}, "[t@2] gives up 5 committed records | [t@1] gives up 5 committed records"},
+		{"the other one has compacted", []string{"1 t-0 0..32 e2@0 e3@27 hw=32 time=1..2 cleaned=30", "2 t-0 0..32 e2@0 e3@30 hw=32 time=1..2 cleaned=25"},
+			"[t@2] gives up 5 committed records | [t@1] gives up 5 committed records"},
+		{"fetched from a compacted log", []string{first, second, "3 t-0 0..32 e2@0 e3@27 hw=32 time=1..2 cleaned=30"}, ""},
+	} {
+		got := ""
+		if _, open := answered(t, test.disks, nil); open != nil {
+			got = open[0].summary()
+		}
+		if got != test.want {
+			t.Errorf("%s: got the choices %q, want %q", test.name, got, test.want)
 		}
 	}
 }

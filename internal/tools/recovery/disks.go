@@ -40,6 +40,8 @@ type replica struct {
 	broker kafka.BrokerID
 	scan   *logscan.Scan
 	gone   bool // its broker will not start again
+	// folders has all of its partition that were scanned, also those that are left out. It is nil if r has no folder.
+	folders *[]*logscan.Replica
 }
 
 func (r replica) isEmpty() bool { return r.Start == r.End }
@@ -138,7 +140,7 @@ func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 	slices.SortFunc(scans, func(a, b *logscan.Scan) int { return cmp.Compare(a.Broker, b.Broker) })
 	d := &Disks{maxProducerID: -1, lastActive: map[kafka.BrokerID]int64{}, accepted: map[string]bool{}, setAside: map[string][]folder{}, unknown: map[string][]string{}}
 	var all []replica
-	used := map[string]bool{}
+	used, folders := map[string]bool{}, map[kafka.TopicPartition]*[]*logscan.Replica{}
 	for _, selector := range ignore {
 		used[selector] = false
 	}
@@ -159,7 +161,12 @@ func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 			d.undatedScans = append(d.undatedScans, s.Broker)
 		}
 		for i := range s.Replicas {
-			r := replica{&s.Replicas[i], s.Broker, s, false}
+			r := replica{Replica: &s.Replicas[i], broker: s.Broker, scan: s}
+			if r.folders = folders[r.TopicPartition()]; r.folders == nil {
+				r.folders = new([]*logscan.Replica)
+				folders[r.TopicPartition()] = r.folders
+			}
+			*r.folders = append(*r.folders, r.Replica)
 			d.maxEpoch = max(d.maxEpoch, r.maxEpoch())
 			if len(used) > 0 && r.selectedBy(used) {
 				d.leftOut = append(d.leftOut, leftOut{replica: r, by: byIgnore})
@@ -189,5 +196,5 @@ func (r replica) selectedBy(selectors map[string]bool) (selected bool) {
 
 // emptyReplica returns what a broker has of a partition for which it has no folder.
 func emptyReplica(tp kafka.TopicPartition, broker kafka.BrokerID) replica {
-	return replica{&logscan.Replica{Topic: tp.Topic, Partition: tp.Partition, LastEpoch: -1}, broker, &logscan.Scan{Revision: logscan.Revision}, false}
+	return replica{Replica: &logscan.Replica{Topic: tp.Topic, Partition: tp.Partition, LastEpoch: -1}, broker: broker, scan: &logscan.Scan{Revision: logscan.Revision}}
 }

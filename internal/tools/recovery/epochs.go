@@ -41,6 +41,11 @@ func (r replica) epochAt(offset int64) int32 {
 	return epoch
 }
 
+// epochStart returns the first offset of an epoch that r has.
+func (r replica) epochStart(epoch int32) int64 {
+	return r.Epochs[slices.IndexFunc(r.Epochs, func(e logscan.Epoch) bool { return e.Epoch == epoch })].Start
+}
+
 // maxEpoch returns the highest leader epoch that r knows of, with or without records.
 func (r replica) maxEpoch() int32 {
 	highest := r.LastEpoch

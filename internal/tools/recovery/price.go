@@ -90,16 +90,16 @@ func (c comparison) commonEnd() int64 {
 	case l.TopicID != "" && f.TopicID != "" && l.TopicID != f.TopicID:
 		return f.Start
 	case c.contained:
-		return f.End
+		return min(f.End, c.fork())
 	case c.doubt() == "":
 		return c.shared
 	}
 	if end := commonEnd(l, f); c.epochsHold() && end > max(l.Start, f.Start) {
 		return min(end, c.shared)
 	}
-	end := f.Start
+	end, parted := f.Start, min(c.differs, c.fork())
 	for _, b := range f.batches() {
-		if has, _ := l.has(b); has && b.Offset < c.differs {
+		if has, _ := l.has(b); has && b.Offset < parted {
 			end = max(end, b.Offset+1)
 		}
 	}
@@ -111,7 +111,7 @@ func (c comparison) epochsHold() bool {
 	l, f := c.leader, c.follower
 	beginAlike := l.FirstBatch != nil && f.FirstBatch != nil && *l.FirstBatch == *f.FirstBatch // producers may set any time later
 	timesFit := beginAlike || !c.hasOtherTimes() && !l.endsLaterWithin(f, c.shared) && !f.endsLaterWithin(l, c.shared)
-	return c.hasEpochs() && !l.EpochFell && !f.EpochFell && c.differs >= c.shared && c.ofEpochStarts() == "" && timesFit
+	return c.hasEpochs() && !l.EpochFell && !f.EpochFell && c.differs >= c.shared && c.ofEpochStarts() == "" && c.ofFork() == "" && timesFit
 }
 
 // endsLaterWithin reports whether r ends at or below an offset that the other log has too, and yet has the later last
