@@ -17,6 +17,7 @@ type guardSetUp struct {
 	Guard     bool `yaml:",omitempty"`          // "run" has --guard-lost-disks
 	OnlyRun   bool `yaml:"onlyRun,omitempty"`   // emulated brokers do not stand for election
 	SecondDir bool `yaml:"secondDir,omitempty"` // emulated brokers have two log directories
+	Versioned bool `yaml:",omitempty"`          // "run" knows the brokers' version without the guard too
 }
 
 // logDirs returns all log directories of a broker, given its first.
@@ -28,7 +29,7 @@ func (g guardSetUp) logDirs(first string) []string {
 }
 
 // knowsVersion reports whether "run" gets --inter-broker-protocol-version, with which it leads before any broker is up.
-func (g guardSetUp) knowsVersion() bool { return g.Guard || g.OnlyRun }
+func (g guardSetUp) knowsVersion() bool { return g.Guard || g.OnlyRun || g.Versioned }
 
 // guardVerbs are further steps. They need a guardedSite. Those that begin with "expect" abandon the play if they fail.
 var guardVerbs = map[string]verb{
@@ -58,7 +59,7 @@ type guardedSite struct {
 	erased       int             // the other records with acks=all that no assigned replica has
 	rescued      int             // partitions that waited for an operator
 
-	lateFolder map[kafka.TopicPartition]bool // a broker has started without its folder
+	lateFolder map[kafka.TopicPartition]bool // the guard may have asked for a folder before it was created
 }
 
 func newGuardedSite(s site, log func() string) *guardedSite {
@@ -135,13 +136,20 @@ func (p *play) awaitRole([]string) {
 	p.await("run has the role", func() bool { return p.holder() == ourID && p.holderSession() != p.role.dead })
 }
 
-// noteLateFolders notes the partitions that were created while a broker was away.
-func (p *play) noteLateFolders(starting []kafka.BrokerID) {
+// noteLateFolders notes the partitions that have yet to get a folder on a broker that is about to be asked for it.
+func (p *play) noteLateFolders(asked []kafka.BrokerID) {
 	if s, ok := p.site.(*guardedSite); ok {
 		for tp, assigned := range p.replicas {
 			lacks := func(id kafka.BrokerID) bool { return slices.Contains(assigned, id) && !p.hasFolder(replica{tp, id}) }
-			s.lateFolder[tp] = s.lateFolder[tp] || slices.ContainsFunc(starting, lacks)
+			s.lateFolder[tp] = s.lateFolder[tp] || slices.ContainsFunc(asked, lacks)
 		}
+	}
+}
+
+// noteFailover precedes every step. After these, the guard may ask all brokers.
+func (p *play) noteFailover(verb string) {
+	if slices.Contains([]string{"start-controller", "crash-controller", "depose", "mend", "zk-up"}, verb) {
+		p.noteLateFolders(p.script.ids())
 	}
 }
 
@@ -150,7 +158,8 @@ func (p *play) noteLateFolders(starting []kafka.BrokerID) {
 //
 // A replica that gets its folder late also joins the ISR a moment later, and may leave the leadership to another. The
 // next failure can then hit a different leader than without the guard. That is excused only where the guard withholds
-// nothing: the leader that it has elected is away, or all of the ISR is.
+// nothing: the leader that it has elected is away, or all of the ISR is. A broker that is cut off from "run" may leave
+// the leadership to another too, which is excused only while that leader is registered.
 func (p *play) noteLeaderless([]string) {
 	sessions, result := p.brokerSessions(), recovery{Creates: true}
 	present := func(id kafka.BrokerID) bool {
@@ -162,10 +171,15 @@ func (p *play) noteLeaderless([]string) {
 		if len(state.ISR) > 0 && present(state.Leader) {
 			continue
 		}
-		neverCreated := slices.ContainsFunc(p.replicas[tp], func(id kafka.BrokerID) bool { return !p.hasFolder(replica{tp, id}) })
-		anyAway := len(slicesx.Filter(p.replicas[tp], present)) < len(p.replicas[tp])
+		assigned := p.assignments(tp.Topic)[tp].Replicas // during a move, the old replicas too
+		neverCreated := slices.ContainsFunc(assigned, func(id kafka.BrokerID) bool { return !p.hasFolder(replica{tp, id}) })
+		anyAway := len(slicesx.Filter(assigned, present)) < len(assigned)
+		if neverCreated && anyAway {
+			p.round.NeverCreated = append(p.round.NeverCreated, tp)
+		}
 		withheld := state.Leader == kafka.NoLeader && slices.ContainsFunc(state.ISR, present)
-		tookAnotherCourse := p.site.(*guardedSite).lateFolder[tp] && !withheld
+		hasLeader := sessions[state.Leader] != 0
+		tookAnotherCourse := p.site.(*guardedSite).lateFolder[tp] && !withheld || p.round.Troubles.brokenLink && hasLeader
 		if excused := p.script.Guard && anyAway && (neverCreated || tookAnotherCourse); !excused {
 			result.Leaderless = append(result.Leaderless, tp)
 		}

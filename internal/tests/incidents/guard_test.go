@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // The guard against lost disks needs no comparison with Kafka's controller. Its written scripts say what they expect,
@@ -192,7 +193,7 @@ func TestGuardErasesNothing(t *testing.T) {
 // leaders are checked after each longer pause.
 func withoutLostDisks(seed int) script {
 	s, w := generate(seed, false), &walk{Rand: rand.New(rand.NewPCG(uint64(seed), 2))}
-	s.Guard, s.SecondDir, w.script = true, w.oneIn(3), s
+	s.Guard, s.Versioned, s.SecondDir, w.script = true, true, w.oneIn(3), s
 	var steps [][]string
 	zkUp := true
 	for i, words := range s.steps() {
@@ -208,6 +209,23 @@ func withoutLostDisks(seed int) script {
 		}
 	}
 	return s.withSteps(steps)
+}
+
+// guardStates reports whether a difference is among the limits that docs/lost-disks.md states. A broker that does not
+// answer is not elected, which can cost records with acks=1. One that hangs also delays writes, since it stays in ISRs,
+// or is elected in place of one that "run" cannot reach. And a partition may wait if a folder was never created.
+func guardStates(d difference, r round) bool {
+	t := r.Troubles
+	switch {
+	case strings.HasSuffix(d.kind, acksOne.String()):
+		return t.brokenLink || t.anyHung && t.anyFailed
+	case d.kind == "pause":
+		waited := slices.ContainsFunc(r.NeverCreated, func(tp kafka.TopicPartition) bool {
+			return strings.HasPrefix(d.subject, fmt.Sprintf("of %s ", tp))
+		})
+		return waited || t.anyHung && (t.brokenLink || t.anyFailed)
+	}
+	return false
 }
 
 func TestGuardKeepsNothingElseOffline(t *testing.T) {
@@ -232,10 +250,8 @@ func TestGuardKeepsNothingElseOffline(t *testing.T) {
 				}
 				return outcomes
 			})
-			// A broker that "run" cannot ask is not elected, and what only that broker had is lost. The manual states it.
 			v.differences = slices.DeleteFunc(v.differences, func(d difference) bool {
-				losesAcksOne := strings.HasSuffix(d.kind, acksOne.String())
-				return losesAcksOne && v.ours.Rounds[d.round-1].Troubles.brokenLink
+				return d.round <= len(v.ours.Rounds) && guardStates(d, v.ours.Rounds[d.round-1])
 			})
 			totals.add(s, v, nil)
 			if len(v.differences) > 0 {

@@ -38,6 +38,8 @@ type round struct {
 	Leftovers []string
 	Deleted   []string // folders that a broker should have kept, since it was down when a move ended
 
+	NeverCreated []kafka.TopicPartition // had no leader at a check, while a replica had yet to get its folder and another was away
+
 	Controller   kafka.BrokerID // at the end
 	Partitions   int
 	Elected      int32 // unclean elections that the operator has asked for and got

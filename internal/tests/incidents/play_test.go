@@ -116,6 +116,7 @@ func perform(s script, c cast, site site, story io.Writer) (result outcome) {
 			time.Sleep(time.Duration(rand.NewPCG(uint64(c.chance), uint64(i)).Uint64()%250) * time.Millisecond)
 		}
 		p.tell("%s", step)
+		p.noteFailover(words[0])
 		verbs[words[0]].do(p, words[1:])
 		p.noteSilence()
 		p.noteTroubles(words)

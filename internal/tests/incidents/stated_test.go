@@ -15,6 +15,7 @@ type troubles struct {
 	brokenLink       bool // between "run" and a broker
 	brokersApart     bool // a link between two brokers is broken
 	survivorsHung    bool // all brokers that reached ZooKeeper
+	anyHung          bool // a broker hung
 	anyFailed        bool // a broker was down or cut off from ZooKeeper
 	allFailed        bool // no broker ran and reached ZooKeeper
 	recovering       bool // after that, one did again
@@ -44,6 +45,7 @@ func (p *play) noteTroubles(words []string) {
 		reachesZooKeeper := p.links[linkOf(id, zooKeeperID)] == open
 		t.brokenLink = t.brokenLink || p.links[linkOf(id, ourID)] != open
 		t.brokersApart = t.brokersApart || slices.ContainsFunc(p.script.ids(), func(other party) bool { return p.links[linkOf(id, other)] != open })
+		t.anyHung = t.anyHung || p.hung[id]
 		t.anyFailed = t.anyFailed || !p.running[id] || !reachesZooKeeper
 		anySurvives = anySurvives || p.running[id] && reachesZooKeeper
 		anyAway = anyAway || !reachesZooKeeper || !p.running[id] && !slices.Contains(t.brokersStopping, id)
