@@ -18,6 +18,8 @@ type Brokers func(context.Context) Sample
 type Sample struct {
 	Brokers map[kafka.BrokerID]BrokerState
 	Logs    map[kafka.TopicPartition]overview.Logs
+	// Contents changes when a replica's own view of its log does. Logs lacks that of a follower, and what is removed.
+	Contents uint64
 }
 
 // BrokerState is what only a broker itself knows.
@@ -88,7 +90,7 @@ func (s *samples) put(next Sample, now time.Time) (changed bool) {
 			s.traces[tp] = trace
 		}
 	}
-	changed = changed || !maps.Equal(next.Brokers, s.latest.Brokers)
+	changed = changed || !maps.Equal(next.Brokers, s.latest.Brokers) || next.Contents != s.latest.Contents
 	s.latest = next
 	return changed
 }

@@ -101,6 +101,9 @@ func sample(ctx context.Context, host *brokers.Host) dashboard.Sample {
 				s.Logs[p.Partition] = overview.Logs{}
 			}
 			s.Logs[p.Partition][n.ID()] = overview.Log{End: p.Log.End, HighWatermark: p.Log.HighWatermark}
+			for _, figure := range []int64{p.Log.Start, p.Log.End, p.Log.HighWatermark, p.Log.Size} {
+				s.Contents = s.Contents*1_000_003 + uint64(figure)
+			}
 			if p.Leader == n.ID() {
 				led = append(led, p)
 			}
