@@ -110,7 +110,8 @@ func (l *Line) is(kind string) bool {
 // shuts down in good order, the lack of a leader and what waits for it are no errors.
 func (l *Line) isError() bool {
 	switch {
-	case l.Error != "" && !l.Interrupted(), l.has(controller.Refused, controller.Ignored, controller.Accepted), l.counts[uncleanLeader] > 0:
+	case l.Error != "" && !l.Interrupted(), l.has(controller.Refused, controller.Ignored, controller.Accepted), l.counts[uncleanLeader] > 0,
+		l.Name == timeline.RecordsLostEvent:
 		return true
 	case l.Orderly:
 		return slices.ContainsFunc(l.Failures, func(f timeline.Failure) bool { return !f.NoCandidate() })
@@ -131,7 +132,7 @@ func mayBe(kind string, e *timeline.Event, election bool) bool {
 	case "leader", "outage":
 		return election
 	case "error":
-		return election || e.Error != "" || len(e.Failures)+len(e.Problems) > 0
+		return election || e.Error != "" || len(e.Failures)+len(e.Problems) > 0 || e.Name == timeline.RecordsLostEvent
 	}
 	return e.Name != timeline.ISRChangeEvent
 }

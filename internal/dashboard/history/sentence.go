@@ -173,8 +173,10 @@ func (l *Line) Inferred() bool { return l.Cause != nil && l.Cause.Inferred }
 func (l *Line) Tone() string {
 	left, joined := l.BrokerChanges()
 	switch {
-	case l.Error != "" || len(l.Failures) > 0 || l.has(controller.Refused, controller.Ignored):
+	case l.Error != "" || len(l.Failures) > 0 || l.has(controller.Refused, controller.Ignored) || l.Name == timeline.RecordsLostEvent:
 		return "bad"
+	case l.Name == timeline.TruncationEvent || l.Name == timeline.LossesUncertainEvent:
+		return "warn"
 	case l.has(controller.Waits, controller.Accepted) && (l.beginsDeletion() || l.Lost() == 0):
 		return "warn"
 	case l.beginsDeletion():
