@@ -113,7 +113,7 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 		if v.Election = history.Election(v.Row.Leader); v.Row.Mtime > 0 {
 			v.Written = time.UnixMilli(v.Row.Mtime)
 		}
-		v.Records = s.records(q, *v.Row, down, wanted)
+		v.Records = s.records(q, *v.Row, down, history, wanted)
 		v.Node, _ = s.nodeView(q, zkpaths.PartitionStatePath(tp), false) // the rest of the page says why there is none
 	}
 	v.setOutages(history.Outages, q.query.Get("outages") == "all")

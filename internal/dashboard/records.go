@@ -8,13 +8,16 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/logview"
+	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 const (
 	pageRecords = 20
+	pageLosses  = 3
 	pageEpochs  = 3        // of each replica
 	listedBytes = 400      // of a value; a key and each header get a quarter
 	chosenBytes = 32 << 10 // the same for the record that the reader has gone to
@@ -29,10 +32,12 @@ type recordsQuery struct {
 	chosen int64 // Offset, or -1
 }
 
+var newestRecords = recordsQuery{Window: logview.Window{Below: logview.Newest, Count: pageRecords}, chosen: -1}
+
 // recordsQuery reads the parameters. Both offset and top name the first row, but only offset shows that record in full.
 func (q *request) recordsQuery() (recordsQuery, error) {
-	w := recordsQuery{Window: logview.Window{Below: logview.Newest, Count: pageRecords}, Offset: q.query.Get("offset"), Top: q.query.Get("top"),
-		Format: q.query.Get("as"), chosen: -1}
+	w := newestRecords
+	w.Offset, w.Top, w.Format = q.query.Get("offset"), q.query.Get("top"), q.query.Get("as")
 	if !slices.Contains(formats, w.Format) {
 		return w, badRequest("as: give text, json or hex")
 	}
@@ -55,6 +60,8 @@ type recordsView struct {
 	Path                 string // of the partition's page
 	Replicas             []replicaView
 	Rows                 []recordView
+	Losses               []acked.Loss // the latest
+	MoreLosses           int
 	Start, End           int64
 	Outside              bool // the reader asks for an offset that is not within these
 	Newest, Newer, Older string
@@ -71,6 +78,7 @@ type recordView struct {
 	logview.Row
 	Time          time.Time // zero if the record has none
 	Chosen        bool
+	Lost          bool // although it was acknowledged
 	Open, Aborted bool
 	Cells         []copyView
 	Key, Value    field
@@ -111,7 +119,7 @@ func (v *recordsView) link(pairs ...any) string {
 }
 
 // records returns a page of a partition's records, or nil if this dashboard shows none.
-func (s *Server) records(q *request, row overview.Row, down func(kafka.BrokerID) bool, wanted recordsQuery) *recordsView {
+func (s *Server) records(q *request, row overview.Row, down func(kafka.BrokerID) bool, past *history.History, wanted recordsQuery) *recordsView {
 	if s.o.Contents == nil {
 		return nil
 	}
@@ -131,8 +139,14 @@ func (s *Server) records(q *request, row overview.Row, down func(kafka.BrokerID)
 		}
 		v.Replicas = append(v.Replicas, view)
 	}
+	losses := s.lostRecords(q, row.Name(), past)
+	v.Losses, v.MoreLosses = losses[max(len(losses)-pageLosses, 0):], max(len(losses)-pageLosses, 0)
 	for _, r := range page.Rows {
-		v.Rows = append(v.Rows, wanted.show(r, replicas))
+		record := wanted.show(r, replicas)
+		record.Lost = r.Diverged && slices.ContainsFunc(losses, func(l acked.Loss) bool {
+			return !l.Merged && l.FirstOffset <= r.Offset && r.Offset <= l.LastOffset && r.Epoch < l.Election.LeaderEpoch
+		})
+		v.Rows = append(v.Rows, record)
 	}
 	if wanted.Below != logview.Newest {
 		v.Newest = v.link()
@@ -144,6 +158,17 @@ func (s *Server) records(q *request, row overview.Row, down func(kafka.BrokerID)
 		v.Older = v.link("top", page.Older)
 	}
 	return v
+}
+
+// lostRecords returns a partition's lost records, without those of a deleted topic that had the same name.
+func (s *Server) lostRecords(q *request, tp kafka.TopicPartition, past *history.History) []acked.Loss {
+	var deleted time.Time
+	for _, p := range past.Periods {
+		if p.Deleted {
+			deleted = p.Time
+		}
+	}
+	return slices.DeleteFunc(s.o.Contents.Losses(q.Context(), tp), func(l acked.Loss) bool { return l.Election.Time.Before(deleted) })
 }
 
 func (w recordsQuery) show(r logview.Row, replicas []logview.Replica) recordView {

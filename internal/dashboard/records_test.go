@@ -13,6 +13,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 func keepingRecords(o *assembly.ClusterOptions) {
@@ -92,6 +93,53 @@ func TestHugeRecordsMakeASmallPage(t *testing.T) {
 		if body := d.want(http.StatusOK, want.phrase, "GET /partition/orders-0"+query, "").body; len(body) > want.size || !strings.Contains(body, "more headers") {
 			t.Errorf("the page %q has %d bytes", query, len(body))
 		}
+	}
+}
+
+func TestRowsThatStandForManyOffsets(t *testing.T) {
+	t.Parallel()
+	d := startDev(t, keepingRecords, func(o *assembly.ClusterOptions) {
+		for i := range o.Brokers {
+			o.Brokers[i].Broker.Logs.CleanerBackoff = 50 * time.Millisecond
+		}
+	})
+	c := d.client(kgo.ProducerBatchMaxBytes(32<<20), kgo.ProducerBatchCompression(kgo.ZstdCompression()))
+	d.produce(c, kgo.SliceRecord(make([]byte, 17<<20)))
+	d.want(http.StatusOK, "not shown: the records unpack to more than 16777216 bytes", "GET /partition/orders-0", "")
+
+	d.zk.Set(zkpaths.TopicConfigPath("latest"), zkpaths.EncodeConfig(map[string]string{"cleanup.policy": "compact", "segment.bytes": "100", "min.cleanable.dirty.ratio": "0"}))
+	d.zk.Set(zkpaths.TopicPath("latest"), []byte(`{"version":2,"partitions":{"0":[1,2]}}`))
+	for _, key := range []string{"a", "b", "b", "b", "c", "d"} {
+		d.produce(c, &kgo.Record{Topic: "latest", Key: []byte(key)})
+	}
+	await(t, "the gap", func() bool {
+		return slices.Equal(d.page("/partition/latest-0").offsets(), []string{"5", "4", "3", "1 to 2", "0"})
+	})
+}
+
+func TestLossesAreShownUntilTheirTopicIsDeleted(t *testing.T) {
+	t.Parallel()
+	d := startDev(t, keepingRecords)
+	d.fault("pause", 2)
+	d.produce(d.client(kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite(), kgo.ClientID("shop")), numbered(1)...)
+	d.fault("kill", 1)
+	d.fault("resume", 2)
+	await(t, "the loss", func() bool {
+		return strings.Contains(d.page("/partition/orders-0").one("#lost").text(), "offset 0 with acks=1 from client “shop”, by the election of broker 2")
+	})
+	for query, want := range map[string]bool{"partition=orders-0": true, "topic=orders": true, "kind=error": true, "partition=orders-1": false} {
+		if got := strings.Contains(d.get("/timeline?"+query), "orders-0: 1 acknowledged record lost"); got != want {
+			t.Errorf("the timeline with %s has the loss: %t", query, got)
+		}
+	}
+	d.fault("start", 1)
+	d.zk.Set(zkpaths.DeleteTopicPath("orders"), nil)
+	d.awaitMap("")
+	await(t, "the end of the deletion", func() bool { return !d.z.Exists(zkpaths.DeleteTopicPath("orders")) })
+	d.zk.Set(zkpaths.TopicPath("orders"), []byte(`{"version":2,"partitions":{"0":[1,2]}}`))
+	d.awaitMap("orders-0 1 [1 2]")
+	if got := d.page("/partition/orders-0").one("#lost").text(); got != "" {
+		t.Errorf("the new topic has lost %s", got)
 	}
 }
 

@@ -9,7 +9,9 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 type storyView struct {
@@ -19,7 +21,8 @@ type storyView struct {
 	Seconds  int    // since the step began
 	Token    string
 	Drawing  *drawing
-	Axis     *timeAxis // in place of Drawing
+	Axis     *timeAxis    // in place of Drawing
+	Logs     *recordsView // in place of Drawing
 	Timeline *timelineView
 	Loads    []actions.Load
 }
@@ -48,6 +51,8 @@ func (s *Server) storiesPage(q *request) (*page, error) {
 	var err error
 	if axis, ok := progress.Axis(); ok {
 		v.Axis = newTimeAxis(axis)
+	} else if progress.Records {
+		v.Logs, err = s.storyRecords(q, progress.Topic)
 	} else {
 		trace := progress.Trace()
 		err = s.look(q, func(now sight) error {
@@ -62,6 +67,22 @@ func (s *Server) storiesPage(q *request) (*page, error) {
 	}
 	v.Timeline = s.recent(q, history.Filter{Scope: timeline.Scope{Topic: progress.Topic}, Since: progress.Since, Surroundings: true}, homeLines)
 	return &page{Title: progress.Story.Title, Section: "stories", template: "story", view: v}, err
+}
+
+// storyRecords returns nil while the story's topic does not exist.
+func (s *Server) storyRecords(q *request, topic string) (*recordsView, error) {
+	var row overview.Row
+	var exists bool
+	var down func(kafka.BrokerID) bool
+	err := s.look(q, func(now sight) error {
+		row, exists = now.Row(now.cluster, kafka.TopicPartition{Topic: topic})
+		down = now.Down
+		return nil
+	})
+	if !exists {
+		return nil, err
+	}
+	return s.records(q, row, down, s.chronicle.History(row.Name(), q.at, row.Replicas, down), newestRecords), err
 }
 
 func (s *Server) storyStep(q *request) (*page, error) {

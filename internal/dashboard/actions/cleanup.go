@@ -24,6 +24,9 @@ func (s *scene) cleanUp(r *Runner) error {
 		s.endTrace()
 	}
 	r.stopLoad(s.tp.Topic)
+	for _, stop := range s.orders.stop {
+		stop()
+	}
 	err := r.withSession(r.ctx, callTimeout, func(ctx context.Context, v *session) error {
 		if err := errors.Join(s.undoFaults(ctx, v), s.markTopic(ctx, v)); err != nil || !s.created {
 			return err

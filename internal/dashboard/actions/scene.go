@@ -24,6 +24,7 @@ type script struct {
 	topic                       string // the topic's name without "story-"
 	moves                       bool   // it needs /admin/reassign_partitions
 	batches                     bool   // it shows a leader's announcements on a time axis, and has many partitions
+	records                     bool   // it shows the replicas' records, and sets the lag time itself
 	steps                       []scriptStep
 }
 
@@ -66,6 +67,7 @@ type scene struct {
 	plans    [][]*Plan // by step
 	waits    []string  // by step
 	tp       kafka.TopicPartition
+	since    uint64 // see Progress
 	// If the controller is one of them, it is c, which no story kills: a failover would distract.
 	a, b, c kafka.BrokerID
 	batches *batchRecorder // nil unless script.batches
@@ -77,7 +79,8 @@ type scene struct {
 	frozen         *cluster.Frozen
 	frozenEpoch    int32
 	answer         chan kafka.ErrorCode // of the frozen controller to the work that it was given
-	endTrace       func()               // restores the batching of broker a
+	orders         orders
+	endTrace       func() // restores the batching of broker a
 }
 
 // newScene checks that the cluster can play a script. It changes nothing but the faults that stand in the way.

@@ -44,15 +44,18 @@ func (s stage) load(acks string) *Plan {
 	ackTimeout := s.ShortLagTime() / 4
 	p := s.v.loadPlan(Load{Topic: s.tp.Topic, Acks: acks, Rate: storyRate, Size: storySize}, ackTimeout)
 	return &Plan{Commands: p.Commands, act: func(ctx context.Context, v *session) error {
-		err := poll(ctx, func() (bool, error) {
-			w, err := s.look(ctx, v)
-			return err == nil && w.led(), err
-		})
-		if err != nil {
+		if err := s.await(ctx, v, view.led); err != nil {
 			return err
 		}
 		return p.carryOut(ctx, v)
 	}}
+}
+
+func (s *scene) await(ctx context.Context, v *session, there func(view) bool) error {
+	return poll(ctx, func() (bool, error) {
+		w, err := s.look(ctx, v)
+		return err == nil && there(w), err
+	})
 }
 
 // fault limits pause and resume to the story's topic. That keeps the usual lag time until a follower is paused.
@@ -64,7 +67,7 @@ func (s stage) fault(op string, id kafka.BrokerID) *Plan {
 	return &Plan{Commands: s.v.faultPlan(r).Commands, act: func(ctx context.Context, v *session) error {
 		switch op {
 		case "pause":
-			for i := range r.Partitions {
+			for i := 0; i < len(r.Partitions) && !s.script.records; i++ {
 				s.ShortenLagTime(kafka.TopicPartition{Topic: s.tp.Topic, Partition: int32(i)})
 			}
 			s.paused = append(s.paused, id)

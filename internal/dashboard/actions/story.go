@@ -41,6 +41,7 @@ type Progress struct {
 	Began    time.Time // of the step
 	Cleaning bool      // the last step is over
 	Finished bool      // it has cleaned up after its last step
+	Records  bool      // it shows the replicas' records instead of a drawing
 	Since    uint64    // the RingSeq before the story's first event
 
 	// For Trace.
@@ -139,9 +140,9 @@ func (r *Runner) start(s *scene) error {
 	ctx, leave := context.WithCancel(r.ctx)
 	t := &telling{next: make(chan struct{}, 1), leave: leave, done: make(chan struct{}), waits: s.waits,
 		progress: Progress{Story: s.story, Topic: s.tp.Topic, Brokers: slices.Sorted(slices.Values([]kafka.BrokerID{s.a, s.b, s.c})),
-			Prepared: s.prepared, Waiting: s.waits[0], events: s.Events(), leadersWrite: leadersWrite(s.Inside), batches: s.batches}}
+			Prepared: s.prepared, Records: s.script.records, Waiting: s.waits[0], events: s.Events(), leadersWrite: leadersWrite(s.Inside), batches: s.batches}}
 	t.progress.beginStep()
-	t.progress.Since = t.progress.stepBegan
+	t.progress.Since, s.since = t.progress.stepBegan, t.progress.stepBegan
 	r.story = t
 	r.tasks.Go(func() {
 		defer close(t.done)

@@ -82,6 +82,7 @@ var sights = map[string][]string{
 	"reassignment":        {"[8 20] of [8 20]", "[8 20] of [8 20]", "[8 20] of [7 8 20]", "[7 20] of [7 20]"},
 	"deletion":            {whole, "[7 8] of [7 8 20]", "marked", "gone"},
 	"controller-failover": {whole, whole, whole},
+	"lost-records":        {whole, whole, "[7 20] of [7 8 20]", "[7 20] of [7 8 20]", whole, whole, "[7 20] of [7 8 20]"},
 	"batching":            {whole, "[7 8] of [7 8 20]", whole, whole},
 }
 

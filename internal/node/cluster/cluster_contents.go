@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/logview"
+	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -36,6 +37,16 @@ func (c *Contents) Log(ctx context.Context, id kafka.BrokerID, tp kafka.TopicPar
 		return logview.Replica{Broker: id, Err: err}
 	}
 	return r
+}
+
+// Losses returns the lost records of a partition as far as they are known now, oldest first.
+func (c *Contents) Losses(ctx context.Context, tp kafka.TopicPartition) []acked.Loss {
+	in, err := Enter(ctx, c.cluster)
+	if err != nil {
+		return nil
+	}
+	all, _ := in.brokers.o.notes.ledger.Losses() // the timeline says if the list is incomplete
+	return slices.DeleteFunc(all, func(l acked.Loss) bool { return l.Topic != tp.Topic || l.Partition != tp.Partition })
 }
 
 // Groups returns the names of the groups, sorted. unread counts the partitions of the offsets topic whose groups may

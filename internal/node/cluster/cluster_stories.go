@@ -26,6 +26,11 @@ func (in Inside) ShortenLagTime(tp kafka.TopicPartition) {
 	}
 }
 
+// SetLagTime makes one broker apply another lag time to tp, until its process or the partition ends.
+func (in Inside) SetLagTime(id kafka.BrokerID, tp kafka.TopicPartition, lag time.Duration) {
+	private.Open(&in.brokers.host.Node(id).Private).SetLagTime(tp, lag)
+}
+
 // BatchingTimes returns the configured times by which leaders batch their announcements. A zero field means Kafka's.
 func (in Inside) BatchingTimes() isrnotify.Options { return in.o.Brokers[0].Broker.Announcements }
 

@@ -72,7 +72,7 @@ func TestRecordsShowLagAndDivergence(t *testing.T) {
 	p.seesCopies("29 committed committed committed")
 	p.hears(spoken{"table", "Records of each replica"}, spoken{"columnheader", "Broker 2"}, spoken{"rowheader", "29"}, spoken{"image", "committed, leader epoch 0"})
 
-	hasty := dev.client(kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
+	hasty := dev.client(kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite(), kgo.ClientID(hostileImage))
 	dev.fault("pause", 3)
 	dev.produce(hasty, orders(30, 30)...)
 	p.seesCopies("30 pending pending -")
@@ -89,12 +89,15 @@ func TestRecordsShowLagAndDivergence(t *testing.T) {
 	dev.produce(hasty, orders(33, 33)...)
 	p.seesCopies("32 diverged - -", "31 - committed committed", "31 diverged - -", "30 pending committed committed")
 	p.untilText("#replica-2", "e1 from 31")
+	p.staysText("#lost", "offsets 31 to 32 with acks=1 from client “"+hostileImage)
+	p.untilText(`[data-key="32-0"]`, "acknowledged, but lost")
 	p.pictures("diverged", "#records")
 	dev.fault("start", 1)
 	p.seesCopies("31 committed committed committed")
 
 	p.click("#records-pager [rel=next]")
 	p.seesCopies("11 committed committed committed")
+	p.until(`document.readyState === "complete"`) // until then the script is missing, and the link's fragment may take the focus
 	p.fill("#offset", "5")
 	p.seesCopies("5 committed committed committed")
 	for format, text := range map[string]string{"json": `"order": 5,`, "hex": "7b 22 6f 72"} {

@@ -16,6 +16,7 @@ type sight struct {
 	says    []string // phrases of one line of the timeline, in which {a} is broker A
 	also    func(s screen, cast []int) bool
 	drawn   map[string]string // a phrase of each of some parts of the drawing
+	copies  []string          // the first rows of the table of records, if that replaces the drawing; see seesCopies
 	axis    string            // a part of the time axis, if that replaces the drawing
 }
 
@@ -55,6 +56,16 @@ var sights = map[string][]sight{
 		{roles: "leader isr isr", drawn: map[string]string{".elected": "epoch 2", "#controller-{c}.replaced": "epoch 1, has not noticed"}},
 		{roles: "leader isr isr", says: []string{"refused", "controller {c} resigned"},
 			drawn: map[string]string{".elected": "epoch 2", "#controller-{c} .box": "epoch 1, has resigned", "#controller-{c} .wire": "write refused"}}},
+	// The columns are those of the brokers A, B and C.
+	"lost-records": {{copies: []string{"2 committed committed committed"}},
+		{copies: []string{"5 pending - -", "4 pending - -", "3 pending - -", "2 committed committed committed"}},
+		{copies: []string{"5 diverged - -"}, says: []string{"3 acknowledged records lost", "offsets 3-5 with acks=1", "broker {b} was elected"},
+			drawn: map[string]string{`[data-key="5-0"]`: "acknowledged, but lost"}},
+		{copies: []string{"5 - committed committed", "5 diverged - -"}, drawn: map[string]string{`[data-key="5-0"]`: "order 6", `[data-key="5-1"]`: "order 9"}},
+		{copies: []string{"5 committed committed committed", "4 committed committed committed"}},
+		{copies: []string{"8 pending - -"}},
+		{copies: []string{"8 - committed committed", "8 diverged - -"}, drawn: map[string]string{`[data-key="8-2"]`: "diverged from the leader", `[data-key="8-3"]`: "order 12"},
+			also: func(s screen, _ []int) bool { return len(s.saying("records lost")) <= 1 }}},
 	// Which rule acts depends on the machine's speed. Package actions checks that on virtual time.
 	"batching": {{axis: ".max-delay .over"}, {axis: ".releases circle"}, {axis: ".linger rect"}, {axis: ".changes circle"}},
 }
@@ -129,6 +140,10 @@ func (want sight) await(p *tab, cast []int) {
 	for _, phrase := range want.says {
 		phrases = append(phrases, names.Replace(phrase))
 	}
+	if want.copies != nil {
+		want.awaitRecords(p, cast, phrases)
+		return
+	}
 	first := p.sees(fmt.Sprintf("brokers %v as %q, and a line with %q", cast, want.roles, phrases), func(s screen) bool {
 		return want.hasRoles(s, cast) && s.says(phrases...) && (want.also == nil || want.also(s, cast))
 	})
@@ -143,6 +158,24 @@ func (want sight) await(p *tab, cast []int) {
 			return s.Rows[0].Cells[id].End <= first.Rows[0].Cells[id].End
 		})
 	})
+}
+
+func (want sight) awaitRecords(p *tab, cast []int, phrases []string) {
+	p.t.Helper()
+	var rows []string
+	for _, row := range want.copies {
+		cells := strings.Fields(row)
+		byID := slices.Clone(cells)
+		for i, id := range cast {
+			byID[id] = cells[i+1]
+		}
+		rows = append(rows, strings.Join(byID, " "))
+	}
+	p.seesCopies(rows...)
+	p.sees(fmt.Sprintf("a line with %q", phrases), func(s screen) bool { return s.says(phrases...) && (want.also == nil || want.also(s, cast)) })
+	for part, phrase := range want.drawn {
+		p.untilText("#record-table "+part, phrase)
+	}
 }
 
 // hasRoles compares the map with the roles, of which "*" is any.
