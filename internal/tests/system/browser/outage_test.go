@@ -33,7 +33,7 @@ func TestFirstScreenSaysWhichBrokerToStart(t *testing.T) {
 	}
 	dev.fault("kill", last)
 
-	remedy := fmt.Sprintf("If broker %d can come back with its disks: start", last)
+	remedy := fmt.Sprintf("If broker %d can come back with its disks: FIRST check that broker %[1]d still has", last)
 	p.visit("/")
 	p.untilText("#findings li:first-child .remedy", remedy)
 	p.onFirstScreen("#findings li:first-child")
