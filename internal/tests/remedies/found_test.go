@@ -222,6 +222,9 @@ func TestFoundMishaps(t *testing.T) {
 		{"elections after a restore have raised the leader epoch past that of the brokers", 23370141},
 		{"a way to keep records has an election, and the controller epoch is missing", 23370171},
 		{"an old state hides an offline partition", 23370345},
+		{"the same with one partition", 23370658},
+		{"a fenced follower has more than its leader, and leaders are unbalanced", 23440281},
+		{"a leader outside its ISR is down, and has lost its disks", 23440333},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

@@ -162,6 +162,19 @@ func (c *check) anyLarger(p partition, than kafka.BrokerID) bool {
 	return other > own
 }
 
+// outgrown reports whether a live replica outside the ISR has a larger folder than a working leader. It may have stopped
+// fetching because it knows a later leader epoch. Then the next epoch makes it truncate.
+func (c *check) outgrown(p partition) bool {
+	if !p.hasState() || !c.serves(p) {
+		return false
+	}
+	folders := c.exposure().folders[p.id()]
+	own := slices.IndexFunc(folders, func(f folder) bool { return f.broker == p.Leader() })
+	return own >= 0 && slices.ContainsFunc(folders, func(f folder) bool {
+		return f.size > folders[own].size && slices.Contains(p.Replicas, f.broker) && !p.inSync(f.broker)
+	})
+}
+
 // restoredWithoutFolders returns a topic whose unusable znode a course repairs, if a broker lacks one of the replicas
 // that it would name. The partitions of such a topic are not among the facts, so no election can be judged yet.
 func (c *check) restoredWithoutFolders(k course) string {

@@ -91,6 +91,9 @@ func (o *outcome) apply(a action) {
 				o.elect(p, statemachine.PreferredElection)
 			}
 		}
+		o.raiseAnyEpoch()
+	case report.Reassign:
+		o.raiseAnyEpoch()
 	case report.WriteState:
 		for _, p := range o.named(a) {
 			o.writeState(p, a.data)
@@ -105,6 +108,13 @@ func (o *outcome) apply(a action) {
 				o.add(p, p.Leader(), deletesCopies, p.Adding)
 			}
 		}
+	}
+}
+
+// raiseAnyEpoch is for a command that chooses its partitions when it runs, which may be after earlier steps have changed them.
+func (o *outcome) raiseAnyEpoch() {
+	for _, p := range o.each(slicesx.Filter(o.exposure().partitions, o.leaderInDoubt)) {
+		o.leads(p, p.Leader())
 	}
 }
 
@@ -178,7 +188,7 @@ func (o *outcome) start(id kafka.BrokerID, a action) {
 			o.add(p, kafka.NoLeader, stillDeleting, ids{id})
 		}
 		switch {
-		case o.lacks(p, id) && (slices.Contains(p.state.ISR, id) || leaderless):
+		case o.lacks(p, id) && (slices.Contains(p.state.ISR, id) || leaderless || p.state.Leader == id):
 			// ZooKeeper cannot tell it from the broker that it replaces, and settings that doctor has not seen may let it lead.
 			o.leads(p, id)
 		case leaderless:
@@ -236,7 +246,7 @@ func (o *outcome) dropOffline(p *played) {
 	case !o.online(p, p.state.Leader):
 		o.elect(p, statemachine.OfflineElection)
 	case len(live) < len(p.state.ISR):
-		if p.state.ISR = live; p.leaderOutsideISR() {
+		if p.state.ISR = live; p.leaderOutsideISR() || o.leaderInDoubt(p.partition) {
 			o.leads(p, p.state.Leader)
 		}
 	}

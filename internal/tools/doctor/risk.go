@@ -81,7 +81,7 @@ func (o *outcome) leads(p *played, id kafka.BrokerID) {
 		}))
 	case longer != nil:
 		o.add(p, id, wrongLeader, holders)
-	case unasked && o.mayHaveLostLog(p.partition, id), o.disputed(p.partition, id):
+	case unasked && o.mayHaveLostLog(p.partition, id), o.disputed(p.partition, id), o.outgrown(p.partition):
 		o.addIfAny(p, id, undecided, holders)
 	case log == emptyLog && o.leaderless(p.partition):
 		o.addIfAny(p, id, mayHaveMore, down)
@@ -110,6 +110,8 @@ func (f *facts) disputed(p partition, id kafka.BrokerID) bool {
 		return v != nil && len(v.ISR) > 0 && !slices.Contains(v.ISR, id)
 	})
 }
+
+func (c *check) leaderInDoubt(p partition) bool { return c.disputed(p, p.Leader()) || c.outgrown(p) }
 
 // reachable reports whether a replica could have been asked.
 func (f *facts) reachable(p partition, id kafka.BrokerID) bool {
@@ -145,7 +147,7 @@ func (c *check) neverHadRecords(p partition) bool {
 // leadsDespiteDamage judges a partition whose leader is outside its ISR. One of the two was edited, and only the leader can tell which.
 func (o *outcome) leadsDespiteDamage(p *played, id kafka.BrokerID, holders ids) {
 	switch serves := o.serves(p.partition); {
-	case !serves && !o.refuses(p.partition):
+	case !serves && !o.refuses(p.partition), serves && o.anyLarger(p.partition, p.Leader()):
 		o.addIfAny(p, p.Leader(), undecided, holders)
 	case serves && id == p.Leader():
 		o.addIfAny(p, id, mayHaveMore, slicesx.Filter(holders, func(h kafka.BrokerID) bool { return o.absent(h) && p.inSync(h) }))
