@@ -198,6 +198,14 @@ func TestFoundCombinations(t *testing.T) {
 				{"brokers tell that the first live replica has the longest log", ids{12, 13, 14, 11}},
 			},
 		},
+		{
+			name: "all replicas have restarted with a changed topic id, and there is no snapshot",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b10, choice: 4, probe: true},
+			parts: []part{
+				{"a topic's znode has another id", ids{11, 13, 14, 12}},
+				{"brokers tell that the first live replica has the longest log", ids{13, 14, 12, 11}},
+			},
+		},
 	} {
 		inBubble(t, found.name, func(t *testing.T) {
 			var roles []role

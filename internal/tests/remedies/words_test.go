@@ -222,7 +222,11 @@ func (c *trial) doByHand(a alternative, action report.Action) {
 			c.removeFolders(cmp.Or(c.successor(id), id), action.Partitions...)
 		}
 	case report.EditZnode:
-		c.correct(action.Path, strings.Contains(a.words, "raise leader_epoch"))
+		if strings.Contains(a.words, "partition.metadata") {
+			c.restoreTopicID(action.Path)
+		} else {
+			c.correct(action.Path, strings.Contains(a.words, "raise leader_epoch"))
+		}
 	case report.ElectController:
 		c.typeIn(report.Command("zk", "delete", zkpaths.Controller, "--zookeeper", c.address), c.dir)
 	default:
@@ -232,6 +236,16 @@ func (c *trial) doByHand(a alternative, action report.Action) {
 
 func (a alternative) stops(id kafka.BrokerID) bool {
 	return slices.ContainsFunc(a.means.Actions, func(x report.Action) bool { return x.Kind == report.StopBroker && slices.Contains(x.Brokers, id) })
+}
+
+// restoreTopicID writes the id that a topic had before a trouble changed it, and keeps the other fields.
+func (c *trial) restoreTopicID(path string) {
+	name, _ := zkpaths.ParseTopicPath(path)
+	before, _ := zkpaths.DecodeTopic(name, []byte(c.intact[path]))
+	if now, err := zkpaths.DecodeTopic(name, []byte(c.zk.Data(path))); err == nil && !before.ID.IsZero() && now.ID != before.ID {
+		now.ID = before.ID
+		c.put(path, string(zkpaths.EncodeTopic(now)))
+	}
 }
 
 // correct writes what a znode had before a trouble damaged it.
@@ -292,7 +306,7 @@ var actions = []phrase[func(*trial, alternative)]{
 		c.deleted = slices.DeleteFunc(c.deleted, func(topic string) bool { return slices.Contains(a.All, zkpaths.DeleteTopicPath(topic)) })
 	}},
 	// These leave the work to time or to other steps.
-	{`^(wait|see |restart nothing until|they may be the last copy|get the commands from|keep the (files|node)|the id in ZooKeeper has changed|get brokers? .* back in sync|this is the controller's work)|^FIRST .*then run doctor again|^its partitions need a leader|; leave the election |, once that many brokers`, func(*trial, alternative) {}},
+	{`^(wait|see |restart nothing until|they may be the last copy|get the commands from|keep the (files|node)|get brokers? .* back in sync|this is the controller's work)|^FIRST .*then run doctor again|^its partitions need a leader|; leave the election |, once that many brokers`, func(*trial, alternative) {}},
 }
 
 func (c *trial) actOut(a alternative) {

@@ -170,13 +170,15 @@ func findLeaderNotServing(c *check) {
 			continue
 		}
 		name := humanize.Broker(b.ID)
+		restoreIDs := slicesx.Map(byTopic(ps), func(ps []partition) action { return editByHand(topicPath(ps[0].topic)) })
 		c.addAll(names(ps), "%s is the leader of %s but answers %v, so clients can neither write nor read", name, humanize.List(names(ps)), b.Leaders.Value[ps[0].id()]).
 			example(ps[0]).becauseOf(ids{b.ID}).
 			remedy("it has just started", "wait").
 			remedy("it logs that a topic ID does not match, and the topic was deleted and created again while it was down",
 				"it still has the old topic's replicas: stop it, move that topic's directories out of its log directories, and start it",
 				restartWithout(ids{b.ID}, slicesx.Map(ps, partition.id))...).
-			remedy("it logs that, but the topic was never deleted", "the id in ZooKeeper has changed: keep the files, and restore the id of their partition.metadata").
+			remedy("it logs that, but the topic was never deleted", `the id in ZooKeeper has changed: keep the files, write the topic_id of their partition.metadata back with "zk set --force", `+
+				"and elect a new controller, since the brokers now have the wrong id in their metadata", append(restoreIDs, electionByHand())...).
 			remedy("neither", "read its state-change.log; after a restart, the controller sends it all states again")
 	}
 }
