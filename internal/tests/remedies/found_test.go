@@ -206,6 +206,23 @@ func TestFoundCombinations(t *testing.T) {
 				{"brokers tell that the first live replica has the longest log", ids{13, 14, 12, 11}},
 			},
 		},
+		{
+			name: "a follower of a topic with an illegal name has left the ISR",
+			how:  circumstances{version: oldRelease, choice: 1, empty: true, probe: true},
+			parts: []part{
+				{"D-038 a name is illegal", ids{13, 11, 14, 12}},
+				{"a listener has no protocol", ids{13, 12, 14, 11}},
+				{"the same without a snapshot", ids{13, 12, 14, 11}},
+			},
+		},
+		{
+			name: "a registration is both persistent and unusable",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, probe: true, unreached: true},
+			parts: []part{
+				{"a registration has an unknown version", ids{13, 12, 14, 11}},
+				{"D-055 a registration is persistent", ids{12, 14, 13, 11}},
+			},
+		},
 	} {
 		inBubble(t, found.name, func(t *testing.T) {
 			var roles []role

@@ -119,7 +119,8 @@ func findUnderReplicated(c *check) {
 			continue
 		}
 		ps = slicesx.Filter(ps, func(p partition) bool {
-			return !c.separated(id, p.Leader()) && !slices.Contains(c.addedByHand(p), id) && c.holds(p.String(), int64(id), p.topic.Name)
+			explained := c.separated(id, p.Leader()) || slices.Contains(c.addedByHand(p), id) || !legalName(p.topic.Name)
+			return !explained && c.holds(p.String(), int64(id), p.topic.Name)
 		})
 		if ps != nil {
 			d := c.addAll(names(ps), "broker %d is missing from the ISR of %s", id, humanize.Counted(len(ps), "partition")).example(ps[0]).becauseOf(ids{id})

@@ -77,8 +77,10 @@ func findPersistentRegistration(c *check) {
 	if node := c.cluster.Controller; node.Status == zkmeta.Present && !c.kraft() {
 		consider(zkpaths.Controller, node.Stat, node.Payload.Broker, "no other controller can be elected")
 	}
-	for _, b := range c.registrations() {
-		consider(zkpaths.BrokerPath(b.ID), b.Stat, b.ID, "the broker cannot register")
+	for _, b := range c.cluster.Brokers {
+		if b.Status == zkmeta.Present || b.Stat.Czxid != 0 { // its data may be unusable too
+			consider(zkpaths.BrokerPath(b.ID), b.Stat, b.ID, "the broker cannot register")
+		}
 	}
 }
 

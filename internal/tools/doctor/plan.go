@@ -99,6 +99,9 @@ func (c *check) needs(f finding) func(finding) bool {
 	if !repair && f.proposes(report.StartBroker, report.StartEmpty, report.Renumber) { // it would exit, or make up a cluster id
 		earlier = append(earlier, "fatal-setting", "cluster-id-missing", "cluster-id-changed")
 	}
+	if repair && f.proposes(report.StartBroker) { // a registration is written again only if it is ephemeral
+		paths = append(paths, f.About)
+	}
 	if f.proposes(report.StartEmpty, report.Renumber, report.Reassign) && !f.proposes(report.ElectController) {
 		earlier = append(earlier, "election-overdue", "offline-partition")
 	}
