@@ -18,7 +18,7 @@ type appendedRow struct {
 	leaderEpoch int32
 }
 
-// lateLossInterval is the least time between two reports of what this broker acknowledged as a deposed leader.
+// lateLossInterval is how long a deposed leader holds back further losses after it has reported one.
 const lateLossInterval = time.Second
 
 // showLog lets the ledger compare a new leader's log with what was acknowledged.

@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 
@@ -66,10 +67,9 @@ type span struct {
 }
 
 // continuedBy reports whether s and t differ only in their offsets, and t begins where s ends.
-func (s span) continuedBy(t span) bool {
-	adjacent := s.next == t.first
-	t.first, t.next = s.first, s.next
-	return adjacent && s == t
+func (s *span) continuedBy(t *span) bool {
+	return s.next == t.first && s.epoch == t.epoch && s.acks == t.acks && s.lostIn == t.lostIn &&
+		s.merged == t.merged && s.unreported == t.unreported && s.client == t.client
 }
 
 // New returns a Ledger of at most limit ranges. report is called with the Ledger locked, so changes come in order.
@@ -105,7 +105,7 @@ func (a *Account) Acknowledge(leaderEpoch int32, ack Ack) (lost bool) {
 	if lost {
 		s.lostIn, s.unreported = a.election, true
 	}
-	if !a.insert(s) {
+	if !a.insert(&s) {
 		return false
 	}
 	if lost && !a.listed {
@@ -116,10 +116,10 @@ func (a *Account) Acknowledge(leaderEpoch int32, ack Ack) (lost bool) {
 }
 
 // insert adds s, unless an earlier answer to an idempotent producer has entered it.
-func (a *Account) insert(s span) bool {
+func (a *Account) insert(s *span) bool {
 	i := len(a.ranges)
-	if i > 0 && compareStarts(a.ranges[i-1], s) > 0 {
-		i, _ = slices.BinarySearchFunc(a.ranges, s, compareStarts)
+	if i > 0 && a.ranges[i-1].startsAfter(s) {
+		i = sort.Search(i, func(j int) bool { return a.ranges[j].startsAfter(s) })
 		if after := &a.ranges[i]; after.epoch == s.epoch && after.first < s.next {
 			return false
 		}
@@ -134,13 +134,20 @@ func (a *Account) insert(s span) bool {
 			return true
 		}
 	}
-	a.ranges = slices.Insert(a.ranges, i, s)
+	if i == len(a.ranges) { // the usual case, for which Insert is slower
+		a.ranges = append(a.ranges, *s)
+	} else {
+		a.ranges = slices.Insert(a.ranges, i, *s)
+	}
 	a.ledger.ranges++
 	return true
 }
 
-func compareStarts(a, b span) int {
-	return cmp.Or(cmp.Compare(a.epoch, b.epoch), cmp.Compare(a.first, b.first))
+func (s *span) startsAfter(t *span) bool {
+	if s.epoch != t.epoch {
+		return s.epoch > t.epoch
+	}
+	return s.first > t.first
 }
 
 func (a *Account) setRanges(ranges []span) {
@@ -167,6 +174,9 @@ func (l *Ledger) Deleted(tp kafka.TopicPartition, topic kafka.TopicID, by kafka.
 
 // dropDeleted removes what the newest leader has deleted. Records that were lost before stay lost.
 func (a *Account) dropDeleted() {
+	if a.deleted == 0 {
+		return
+	}
 	kept := a.ranges[:0]
 	for _, s := range a.ranges {
 		if s.lostIn == nil {
@@ -180,7 +190,7 @@ func (a *Account) dropDeleted() {
 }
 
 func appendSpan(ranges []span, s span) []span {
-	if n := len(ranges); n > 0 && ranges[n-1].continuedBy(s) {
+	if n := len(ranges); n > 0 && ranges[n-1].continuedBy(&s) {
 		ranges[n-1].next = s.next
 		return ranges
 	}

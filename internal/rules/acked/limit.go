@@ -32,10 +32,10 @@ func (l *Ledger) makeRoom() {
 // merge joins the neighbors among the first n ranges that have the same epoch and the same fate.
 func (a *Account) merge(n int) {
 	out := a.ranges[:0]
-	for i, s := range a.ranges {
-		last := len(out) - 1
-		if i == 0 || i >= n || out[last].epoch != s.epoch || out[last].lostIn != s.lostIn {
-			out = append(out, s)
+	for i := range n {
+		s, last := &a.ranges[i], len(out)-1
+		if i == 0 || out[last].epoch != s.epoch || out[last].lostIn != s.lostIn {
+			out = append(out, *s)
 			continue
 		}
 		m := &out[last]
@@ -47,7 +47,7 @@ func (a *Account) merge(n int) {
 			m.acks = 0
 		}
 	}
-	a.setRanges(out)
+	a.setRanges(append(out, a.ranges[n:]...))
 }
 
 func (a *Account) forgetOlderHalf() {
