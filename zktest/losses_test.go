@@ -143,8 +143,6 @@ func TestRetriedAndTransactionalRecordsAreLostOnce(t *testing.T) {
 		s.strand()
 		check(s.t, s.LoseAnswers(zktest.Requests{API: "Produce"}))
 		s.send(s.producer("retrying", kgo.AllISRAcks()), 2)
-		check(s.t, s.Resume(s.ctx, s.follower))
-		check(s.t, s.Cut(s.ctx, s.follower, s.leader))
 		copier := s.producer("copier", kgo.AllISRAcks(), kgo.TransactionalID("x"))
 		for range 2 {
 			check(s.t, copier.BeginTransaction())
@@ -152,7 +150,7 @@ func TestRetriedAndTransactionalRecordsAreLostOnce(t *testing.T) {
 			check(s.t, copier.EndTransaction(s.ctx, kgo.TryCommit))
 		}
 		check(s.t, s.Kill(s.ctx, s.leader))
-		s.wantLost("4-4 acks=-1 copier", "6-6 acks=-1 copier") // 5 is a marker
+		s.wantLost("2-3 acks=-1 retrying", "4-4 acks=-1 copier", "6-6 acks=-1 copier") // 5 is a marker
 	})
 }
 

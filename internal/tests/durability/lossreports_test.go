@@ -73,7 +73,7 @@ type lossRound struct {
 // lossTally counts over all rounds.
 type lossTally struct {
 	acked, lostWithOne, lostWithAll, unanswered int
-	lossy, undecided                            int // rounds
+	lossy, late, back, undecided                int // rounds
 }
 
 // The cluster's list of lost records equals what the producers find missing in the end. It may have more
@@ -87,8 +87,8 @@ func TestReportedLossesAreTheMissingRecords(t *testing.T) {
 		})
 	}
 	t.Logf("%d of %d rounds lost records: of %d acknowledged, %d with acks=1 and %d with acks=all; %d more were reported whose answer never arrived; "+
-		"in %d rounds the cluster said that it cannot tell",
-		tally.lossy, *lossRounds, tally.acked, tally.lostWithOne, tally.lostWithAll, tally.unanswered, tally.undecided)
+		"a deposed leader lost records in %d rounds, records came back in %d, and the cluster could not tell in %d",
+		tally.lossy, *lossRounds, tally.acked, tally.lostWithOne, tally.lostWithAll, tally.unanswered, tally.late, tally.back, tally.undecided)
 	if *lossRounds >= 8 && (tally.lostWithOne == 0 || tally.lostWithAll == 0) {
 		t.Error("the faults must lose records of both kinds, or nothing is tested")
 	}
@@ -361,4 +361,7 @@ func (r *lossRound) compare(tally *lossTally) {
 	tally.lostWithOne += missing[brokers.AcksLeader]
 	tally.lostWithAll += missing[brokers.AcksAll]
 	tally.lossy += min(1, len(missing))
+	lines := fmt.Sprint(r.in.Timeline(r.t.Context()))
+	tally.late += min(1, strings.Count(lines, "a deposed leader took them"))
+	tally.back += min(1, strings.Count(lines, " back: "))
 }
