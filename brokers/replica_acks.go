@@ -26,10 +26,7 @@ func (b *Broker) showLog(now time.Time, p *partition) {
 	if b.ledger == nil {
 		return
 	}
-	log := acked.Log{Start: p.log.LogStartOffset(), End: p.log.LogEndOffset()}
-	for _, e := range p.log.Epochs() {
-		log.Epochs = append(log.Epochs, acked.Epoch(e))
-	}
+	log := acked.Log{Start: p.log.LogStartOffset(), End: p.log.LogEndOffset(), Epochs: epochsOf(p.log)}
 	gaps := map[int64]int64{} // many ranges ask for the same one
 	log.GapBefore = func(offset int64) int64 {
 		if _, known := gaps[offset]; !known {
@@ -40,13 +37,52 @@ func (b *Broker) showLog(now time.Time, p *partition) {
 	p.account = b.ledger.Elected(p.tp, p.topicID, acked.Election{Leader: b.opts.ID, LeaderEpoch: p.leaderEpoch, Time: now}, log)
 }
 
+// epochsOf returns the leader epochs of all records in a log. Those that the log's own list lacks are read from
+// the batches: a crash can bring back deleted records, but not their epochs.
+func epochsOf(log *commitlog.Log) (epochs []acked.Epoch) {
+	listed, end := log.Epochs(), log.LogEndOffset()
+	unlisted := end
+	if len(listed) > 0 {
+		unlisted = min(listed[0].Start, end)
+	}
+	for at := log.LogStartOffset(); at < unlisted; {
+		first := batchFrom(log, at, end)
+		if first == nil || first.BaseOffset() >= unlisted {
+			break
+		}
+		epochs = append(epochs, acked.Epoch{Epoch: first.LeaderEpoch(), Start: first.BaseOffset()})
+		at = searchOffsets(at+1, unlisted, func(offset int64) bool {
+			b := batchFrom(log, offset, end)
+			return b == nil || b.LeaderEpoch() > first.LeaderEpoch()
+		})
+	}
+	for _, e := range listed {
+		if len(epochs) == 0 || e.Epoch > epochs[len(epochs)-1].Epoch {
+			epochs = append(epochs, acked.Epoch(e))
+		}
+	}
+	return epochs
+}
+
 // gapBefore returns the lowest offset from which the log has no batch below end.
 func gapBefore(log *commitlog.Log, end int64) int64 {
-	start := log.LogStartOffset()
-	return start + int64(sort.Search(int(end-start), func(i int) bool {
-		batches, err := log.Read(start+int64(i), 1, end, true)
+	return searchOffsets(log.LogStartOffset(), end, func(offset int64) bool {
+		batches, err := log.Read(offset, 1, end, true)
 		return err == nil && len(batches) == 0
-	}))
+	})
+}
+
+// batchFrom returns the first batch from offset up to end, or nil if none can be read.
+func batchFrom(log *commitlog.Log, offset, end int64) commitlog.Batch {
+	if batches, err := log.Read(offset, 1, end, true); err == nil && len(batches) > 0 {
+		return batches[0]
+	}
+	return nil
+}
+
+// searchOffsets is sort.Search for the offsets from one up to another.
+func searchOffsets(from, to int64, found func(offset int64) bool) int64 {
+	return from + int64(sort.Search(int(to-from), func(i int) bool { return found(from + int64(i)) }))
 }
 
 func (p *partition) appendedRow(info commitlog.AppendInfo) appendedRow {
