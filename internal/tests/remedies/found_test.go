@@ -250,6 +250,7 @@ func TestFoundMishaps(t *testing.T) {
 		{"the same with one partition", 23370658},
 		{"a fenced follower has more than its leader, and leaders are unbalanced", 23440281},
 		{"a leader outside its ISR is down, and has lost its disks", 23440333},
+		{"a state names a leader that is down and no replica", 30001469},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

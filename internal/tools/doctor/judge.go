@@ -260,7 +260,8 @@ func (c *check) compareHistoryFirst(k course) course {
 func (c *check) reliedOn(id kafka.BrokerID) (all []string) {
 	anyFailed := len(c.eligible.FailedReplicas(id)) > 0
 	for _, r := range c.risksOf([]action{startWithoutRecords(id)}) {
-		electable := r.inSync(id) || r.Leader() == id || !r.hasState() || c.mayAllowUnclean(r.topic)
+		leads := r.Leader() == id && slices.Contains(r.Replicas, id) // a controller tells only replicas to lead
+		electable := r.inSync(id) || leads || !r.hasState() || c.mayAllowUnclean(r.topic)
 		inUse := anyFailed && !c.failed(r.partition, id) // in a log directory that still works
 		if r.kind == emptyLeader && r.leader == id && len(r.holders) > 0 && electable && !inUse {
 			all = append(all, r.String())
