@@ -122,6 +122,7 @@ func TestFoundHistories(t *testing.T) {
 		"a follower takes the start of a truncated leader": 17985873670078,
 		"a restore truncates the records of later epochs":  17985880420100,
 		"compaction hides that two logs have parted":       17985884040161,
+		"a waiting deletion has empty folders made again":  17985887551425,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

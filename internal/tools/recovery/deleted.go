@@ -83,6 +83,8 @@ func (s deletionSigns) of(t *topic) (string, []replica) {
 		return requested, all
 	case old != nil && old.Deleting && len(before) > 0:
 		return requested, before
+	case old != nil && old.Deleting && !slices.ContainsFunc(all, func(r replica) bool { return r.End > 0 || !b.assigns(r) }):
+		return requested, all // a new controller can make brokers create the folders again while a deletion waits
 	case old == nil && !unreadable && len(before) > 0:
 		return "the backup is newer than the folders, and lacks the topic or has another id for it", before
 	}

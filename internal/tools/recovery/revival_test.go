@@ -132,6 +132,8 @@ func TestDeletedTopics(t *testing.T) {
 		{"a newer backup has another id", []string{other, left}, u.and(assigning("t", "B", "1")), question + "the backup is newer", nil, ""},
 		{"created after the backup", []string{other, "3 t-0 0..9 e0@0 id=A mod=6000 time=6000..6000"}, u, "", both[:1], ""},
 		{"the backup has the request", []string{other, left}, u.and(assigning("t", "A", "3")).and(znodes{zkpaths.DeleteTopicPath("t"): ""}), question + "the backup has the request", both, "lost: the requests to delete topic t"},
+		{"the same, and the folder was made again since", []string{other, "3 t-0 0..0 mod=6000"}, u.and(assigning("t", "", "3")).and(znodes{zkpaths.DeleteTopicPath("t"): ""}), question + "the backup has the request", both, ""},
+		{"the same, but it has taken records", []string{other, "3 t-0 0..9 e0@0 mod=6000 time=6000..6000"}, u.and(assigning("t", "", "3")).and(znodes{zkpaths.DeleteTopicPath("t"): ""}), "", both[:1], ""},
 		{"two of three replicas are gone", []string{other, left}, u.and(assigning("t", "A", "1,2,3")), question + "scanned brokers lack replicas", both, ""},
 		{"one is gone, and the others were down", []string{other, "2,3 t-0 0..9 e0@0 id=A active=20"}, u.and(assigning("t", "A", "1,2,3")), question + "scanned brokers lack replicas", nil, ""},
 		{"gone from a broker that has run since the backup", []string{"1,2 u-0 0..0 id=B active=20000", left + " active=20"}, u.and(assigning("t", "A", "1,3")).and(outOfSync), question + "scanned brokers", nil, ""},
