@@ -29,10 +29,11 @@ type history struct {
 	unwanted   map[string]bool                           // values that may have been deleted
 	producers  map[int64]bool                            // the ids that were given out
 	backedUp   map[kafka.TopicPartition]kafka.Leadership // the states in the older backup
-	serial     int64                                     // numbers values and commits
-	lastCommit int64                                     // that was acknowledged
-	remedied   bool                                      // records were given up
-	wrongMove  string                                    // after the loss, or ""
+	backedUpAt time.Time
+	serial     int64  // numbers values and commits
+	lastCommit int64  // that was acknowledged
+	remedied   bool   // records were given up
+	wrongMove  string // after the loss, or ""
 
 	// What must not come back.
 	erased, ofDeletedTopic map[string]bool    // values
@@ -84,6 +85,7 @@ func (h *history) play(backup string) {
 	for i := range count {
 		if i == backupAt {
 			h.backUp(backup)
+			h.backedUpAt = time.Now()
 			for tp := range h.assignments() {
 				h.backedUp[tp] = h.state(tp)
 			}

@@ -123,6 +123,7 @@ func TestFoundHistories(t *testing.T) {
 		"a restore truncates the records of later epochs":  17985880420100,
 		"compaction hides that two logs have parted":       17985884040161,
 		"a waiting deletion has empty folders made again":  17985887551425,
+		"a deletion after the backup reaches no disk":      17985887551418,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

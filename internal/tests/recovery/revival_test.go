@@ -112,6 +112,7 @@ const (
 	unsavedStart    = "limit: no broker has saved the start, and build warns"
 	looksLikeATopic = "limit: the folders look like a whole topic, and no backup shows more"
 	ranToTheEnd     = "limit: a broker that ran until the loss still had the topic, and no backup shows more"
+	untouched       = "limit: the deletion came after the backup, and has reached no disk"
 	onlyFolder      = "limit: without topic ids, the only folder of its partition"
 )
 
@@ -218,6 +219,8 @@ func (v revivals) checkTopic(tp kafka.TopicPartition, p recovery.Partition) {
 		limit = looksLikeATopic
 	case v.topicDeleted && v.ranToTheEnd():
 		limit = ranToTheEnd
+	case v.topicDeleted && v.backup != "" && v.isAsBackedUp():
+		limit = untouched
 	case !v.topicDeleted && !v.version.AtLeast(kafka.V2_8IV1) && v.isAlone(tp):
 		limit = onlyFolder
 	}
@@ -233,6 +236,23 @@ func (v revivals) ranToTheEnd() bool {
 		}
 	}
 	return false
+}
+
+// isAsBackedUp reports whether the older backup has recreatedTopic, each of its in-sync replicas still has its folder,
+// and no broker with a folder has run since.
+func (v revivals) isAsBackedUp() bool {
+	for f, l := range v.scanned {
+		if _, ok := v.backedUp[f.TopicPartition]; f.Topic == recreatedTopic && (!ok || l.active.After(v.backedUpAt)) {
+			return false
+		}
+	}
+	for tp, state := range v.backedUp {
+		isGone := func(id kafka.BrokerID) bool { _, ok := v.scanned[folder{tp, id}]; return !ok }
+		if tp.Topic == recreatedTopic && slices.ContainsFunc(state.ISR, isGone) {
+			return false
+		}
+	}
+	return true
 }
 
 // isAlone reports whether no folder of a partition has records of the topic that exists.
