@@ -54,8 +54,8 @@ func laggingFollower() script {
 
 func leaderDies() script {
 	return script{name: "leader-dies", topic: "leader", title: "A leader dies",
-		teaches: "How the controller chooses a new leader, and why no acknowledged record is lost.",
-		recap:   "A new leader comes from the ISR, so it has every acknowledged record. The old one returns as a follower.",
+		teaches: "How the controller chooses a new leader, and why acks=all loses no acknowledged record.",
+		recap:   "A new leader comes from the ISR, so it has every record that was acknowledged with acks=all. The old one returns as a follower.",
 		steps: []scriptStep{{
 			title: "The controller picks a leader",
 			text: "One broker is also the controller, which decides who leads each partition. It learns of changes through watches: ZooKeeper notifies it when a znode that it has read changes.\n" +
