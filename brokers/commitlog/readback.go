@@ -5,8 +5,11 @@ import (
 	"sort"
 )
 
-// StoredBatch is a batch with the state of its transaction in the log that it was read from.
-type StoredBatch struct {
+// privateLog has the functions on a Log that only this module needs. It is empty, since there may be millions of logs.
+type privateLog struct{}
+
+// storedBatch is a batch with the state of its transaction in the log that it was read from.
+type storedBatch struct {
 	Batch
 	Open    bool // no marker has ended its transaction yet
 	Aborted bool
@@ -16,7 +19,7 @@ type StoredBatch struct {
 // it has maxBytes. floor is the offset from which on no record is left out. Batches stay valid as those of Read do.
 //
 // It follows the index backwards, so its cost depends neither on the log's length nor on the gaps of compaction.
-func (l *Log) ReadBack(below int64, count, maxBytes int) (batches []StoredBatch, floor int64, err error) {
+func (privateLog) ReadBack(l *Log, below int64, count, maxBytes int) (batches []storedBatch, floor int64, err error) {
 	if below = min(below, l.end); below <= l.start {
 		return nil, l.start, nil
 	}
@@ -77,34 +80,27 @@ func (s *segment) batchesBetween(pos, end int64) (batches []Batch, err error) {
 	return batches, nil
 }
 
-func (l *Log) withTransaction(b Batch) StoredBatch {
+func (l *Log) withTransaction(b Batch) storedBatch {
 	if !b.Transactional() || b.Control() {
-		return StoredBatch{Batch: b}
+		return storedBatch{Batch: b}
 	}
 	first := l.txns.firstOffset(b.ProducerID())
 	own := func(t AbortedTransaction) bool { return t.ProducerID == b.ProducerID() }
-	return StoredBatch{Batch: b, Open: first >= 0 && first <= b.BaseOffset(), Aborted: slices.ContainsFunc(l.Aborted(b.BaseOffset(), [][]byte{b}), own)}
+	return storedBatch{Batch: b, Open: first >= 0 && first <= b.BaseOffset(), Aborted: slices.ContainsFunc(l.Aborted(b.BaseOffset(), [][]byte{b}), own)}
 }
 
-// Excerpt selects records of a batch, and limits the work and the memory that decoding them takes.
-type Excerpt struct {
-	Below           int64 // only records below this offset
-	Records         int   // only the last that many of those
-	Headers         int   // only the first that many of each record
-	MaxDecompressed int   // see CheckOptions
-}
-
-// Excerpt is like Records for a part of the batch. It also returns the size of all records after decompression.
-func (b Batch) Excerpt(e Excerpt) (records []Record, size int, err error) {
-	body, err := b.body(nil, e.MaxDecompressed)
+// Excerpt is like Records, with limits on its work and memory. It returns the last count records below an offset, each
+// with its first headers, and the size of all records after decompression, which bound limits.
+func (b storedBatch) Excerpt(below int64, count, headers, bound int) (records []Record, size int, err error) {
+	body, err := b.body(nil, bound)
 	if err != nil {
 		return nil, 0, err
 	}
 	var last []raw
 	err = eachRecord(body, int(b.Count()), func(r *raw) error {
-		if b.BaseOffset()+int64(r.offsetDelta) < e.Below {
-			if len(last) >= 2*e.Records {
-				last = slices.Delete(last, 0, e.Records)
+		if b.BaseOffset()+int64(r.offsetDelta) < below {
+			if len(last) >= 2*count {
+				last = slices.Delete(last, 0, count)
 			}
 			last = append(last, *r)
 		}
@@ -113,10 +109,10 @@ func (b Batch) Excerpt(e Excerpt) (records []Record, size int, err error) {
 	if err != nil {
 		return nil, len(body), err
 	}
-	for _, r := range last[max(len(last)-e.Records, 0):] {
+	for _, r := range last[max(len(last)-count, 0):] {
 		record := Record{Offset: b.BaseOffset() + int64(r.offsetDelta), Timestamp: b.timestamp(&r), Key: r.key, Value: r.value}
 		_ = r.eachHeader(func(key, value []byte) { // eachRecord has validated them
-			if len(record.Headers) < e.Headers {
+			if len(record.Headers) < headers {
 				record.Headers = append(record.Headers, Header{string(key), value})
 			}
 		})

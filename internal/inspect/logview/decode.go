@@ -29,12 +29,12 @@ type replicaRow struct {
 func (d *decoder) rows(r Replica) (rows []replicaRow, floor int64) {
 	unpacked := 0
 	for _, b := range r.batches {
-		batch := d.decode(b.Batch)
+		batch := d.decode(b)
 		for _, row := range slices.Backward(batch.rows) {
 			if row.Offset < r.Start {
 				return rows, r.Start
 			}
-			if rows = append(rows, replicaRow{row, Copy{true, row.Offset < r.HighWatermark, b.Open, b.Aborted}}); len(rows) == d.Count {
+			if rows = append(rows, replicaRow{row, Copy{true, row.Offset < r.HighWatermark, b.open, b.aborted}}); len(rows) == d.Count {
 				return rows, row.From
 			}
 		}
@@ -45,12 +45,12 @@ func (d *decoder) rows(r Replica) (rows []replicaRow, floor int64) {
 	return rows, r.floor
 }
 
-func (d *decoder) decode(b commitlog.Batch) decoded {
-	if known := d.done[b.BaseOffset()]; bytes.Equal(known.batch, b) {
+func (d *decoder) decode(b storedBatch) decoded {
+	if known := d.done[b.BaseOffset()]; bytes.Equal(known.batch, b.Batch) {
 		return known
 	}
-	records, size, err := b.Excerpt(commitlog.Excerpt{Below: d.Below, Records: d.Count, Headers: MaxHeaders, MaxDecompressed: maxUnpacked})
-	out, row := decoded{batch: b, size: size}, Row{Epoch: b.LeaderEpoch(), Producer: b.ProducerID(), Marker: markerOf(b)}
+	records, size, err := b.excerpt(d.Below, d.Count, MaxHeaders, maxUnpacked)
+	out, row := decoded{batch: b.Batch, size: size}, Row{Epoch: b.LeaderEpoch(), Producer: b.ProducerID(), Marker: markerOf(b.Batch)}
 	if err != nil {
 		row.From, row.Offset, row.Timestamp, row.Err = b.BaseOffset(), min(b.LastOffset(), d.Below-1), b.MaxTimestamp(), err
 		out.rows, out.size = []Row{row}, maxUnpacked

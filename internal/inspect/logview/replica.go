@@ -8,6 +8,7 @@ import (
 	"math"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -36,15 +37,26 @@ type Replica struct {
 	Start, End, HighWatermark int64
 	Epochs                    []commitlog.EpochEntry
 
-	batches []commitlog.StoredBatch // newest first
-	floor   int64                   // batches lack no record of the window from here on
-	next    int64                   // no record lies between the window and this offset
+	batches []storedBatch // newest first
+	floor   int64         // batches lack no record of the window from here on
+	next    int64         // no record lies between the window and this offset
+}
+
+// storedBatch is a batch with the state of its transaction in one replica.
+type storedBatch struct {
+	commitlog.Batch
+	open, aborted bool
+	excerpt       func(below int64, count, headers, bound int) ([]commitlog.Record, int, error)
 }
 
 // Read returns a window of a broker's log.
 func Read(id kafka.BrokerID, log *commitlog.Log, w Window) Replica {
 	r := Replica{Broker: id, Start: log.LogStartOffset(), End: log.LogEndOffset(), HighWatermark: log.HighWatermark(), Epochs: log.Epochs()}
-	r.batches, r.floor, r.Err = log.ReadBack(w.Below, w.Count, pageBytes)
+	batches, floor, err := private.Open(&log.Private).ReadBack(log, w.Below, w.Count, pageBytes)
+	for _, b := range batches {
+		r.batches = append(r.batches, storedBatch{b.Batch, b.Open, b.Aborted, b.Excerpt})
+	}
+	r.floor, r.Err = floor, err
 	if r.next = max(w.Below, r.Start); r.Err == nil && r.next < r.End {
 		var above [][]byte
 		if above, r.Err = log.Read(r.next, 0, r.End, true); len(above) > 0 {
