@@ -24,7 +24,7 @@ func processorTime(tb testing.TB) time.Duration {
 
 // BenchmarkLedger reports the processor time of brokers with a ledger, over that of brokers without one. Both
 // get the same batches in turns, so that the machine's load hits them alike. With two clients, each batch needs a
-// range of its own, and the ledger has to make room again and again. Run it with -benchtime 300x.
+// range of its own, and the ledger has to make room again and again. Run it with -benchtime 150x.
 func BenchmarkLedger(b *testing.B) {
 	for _, v := range []struct{ records, size, clients int }{{16, 1024, 1}, {16, 1024, 2}, {1, 100, 1}, {1, 100, 2}} {
 		b.Run(fmt.Sprintf("batch=%dx%dB/clients=%d", v.records, v.size, v.clients), func(b *testing.B) {
