@@ -83,6 +83,14 @@ func (c *client) metadata(address string) view {
 	return v
 }
 
+// leads reports whether a broker acts as the leader of a partition.
+func (c *client) leads(address string, tp kafka.TopicPartition) bool {
+	const consumer, earliest = -1, -2
+	resp := ask[*kmsg.ListOffsetsResponse](c, address, &kmsg.ListOffsetsRequest{Version: 1, ReplicaID: consumer, Topics: []kmsg.ListOffsetsRequestTopic{{
+		Topic: tp.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{{Partition: tp.Partition, Timestamp: earliest}}}}})
+	return resp != nil && resp.Topics[0].Partitions[0].ErrorCode == 0
+}
+
 // createTopic asks for a topic of one partition, and does not wait for its leader.
 func (c *client) createTopic(controller, name string, on kafka.BrokerID) {
 	ask[*kmsg.CreateTopicsResponse](c, controller, &kmsg.CreateTopicsRequest{Version: 3, Topics: []kmsg.CreateTopicsRequestTopic{{

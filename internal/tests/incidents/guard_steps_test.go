@@ -165,10 +165,11 @@ func (p *play) noteLeaderless([]string) {
 	present := func(id kafka.BrokerID) bool {
 		return sessions[id] != 0 && slices.Contains(p.serving(), id) && p.links[linkOf(id, ourID)] == open
 	}
-	states := p.states()
+	states, c := p.states(), newClient(p.site.dial)
+	defer c.close()
 	for _, tp := range p.partitions("") {
 		state := states[tp]
-		if len(state.ISR) > 0 && present(state.Leader) {
+		if len(state.ISR) > 0 && present(state.Leader) && c.leads(p.site.address(state.Leader), tp) { // it may not have been told
 			continue
 		}
 		assigned := p.assignments(tp.Topic)[tp].Replicas // during a move, the old replicas too
@@ -177,9 +178,9 @@ func (p *play) noteLeaderless([]string) {
 		if neverCreated && anyAway {
 			p.round.NeverCreated = append(p.round.NeverCreated, tp)
 		}
-		withheld := state.Leader == kafka.NoLeader && slices.ContainsFunc(state.ISR, present)
-		hasLeader := sessions[state.Leader] != 0
-		tookAnotherCourse := p.site.(*guardedSite).lateFolder[tp] && !withheld || p.round.Troubles.brokenLink && hasLeader
+		withheld := (state.Leader == kafka.NoLeader || present(state.Leader)) && slices.ContainsFunc(state.ISR, present)
+		leaderAway := sessions[state.Leader] != 0 && !present(state.Leader)
+		tookAnotherCourse := p.site.(*guardedSite).lateFolder[tp] && !withheld || p.round.Troubles.brokenLink && leaderAway
 		if excused := p.script.Guard && anyAway && (neverCreated || tookAnotherCourse); !excused {
 			result.Leaderless = append(result.Leaderless, tp)
 		}

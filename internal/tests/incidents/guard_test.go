@@ -219,6 +219,8 @@ func guardStates(d difference, r round) bool {
 	switch {
 	case strings.HasSuffix(d.kind, acksOne.String()):
 		return t.brokenLink || t.anyHung && t.anyFailed
+	case d.kind == "role": // not compared, so it shows without the guard too
+		return t.statedCause(d) != ""
 	case d.kind == "pause":
 		waited := slices.ContainsFunc(r.NeverCreated, func(tp kafka.TopicPartition) bool {
 			return strings.HasPrefix(d.subject, fmt.Sprintf("of %s ", tp))
