@@ -298,6 +298,11 @@ func (h *history) deleteRecords() {
 			h.unwanted[value], h.erased[value] = true, true
 		}
 	}
+	if leader := h.state(tp).Leader; leader > 0 {
+		for value, offset := range h.readLog(folder{tp, leader}).served { // also those that were never acknowledged
+			h.unwanted[value] = h.unwanted[value] || offset < p.deleted
+		}
+	}
 	h.tell("delete the records of %s below %d", tp, p.deleted)
 	_, _ = ask[kmsg.Response](h.site, h.state(tp).Leader, &kmsg.DeleteRecordsRequest{TimeoutMillis: 100, Topics: []kmsg.DeleteRecordsRequestTopic{{
 		Topic: tp.Topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: tp.Partition, Offset: p.deleted}}}}}) // there may be no leader

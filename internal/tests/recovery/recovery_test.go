@@ -124,6 +124,7 @@ func TestFoundHistories(t *testing.T) {
 		"compaction hides that two logs have parted":       17985884040161,
 		"a waiting deletion has empty folders made again":  17985887551425,
 		"a deletion after the backup reaches no disk":      17985887551418,
+		"records that were never acknowledged are erased":  17985903730925,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
