@@ -223,6 +223,15 @@ func TestFoundCombinations(t *testing.T) {
 				{"D-055 a registration is persistent", ids{12, 14, 13, 11}},
 			},
 		},
+		{
+			name: "a topic id is restored by hand after an ISR change was refused for it",
+			how:  circumstances{version: kafka.V3_9IV0, choice: 3, empty: true, probe: true, unreached: true},
+			parts: []part{
+				{"a topic's znode has another id", ids{14, 11, 12, 13}},
+				{"only a new replica is in sync, and dies", ids{11, 13, 12, 14}},
+				{"the offsets are not compacted", ids{12, 14, 11, 13}},
+			},
+		},
 	} {
 		inBubble(t, found.name, func(t *testing.T) {
 			var roles []role

@@ -135,13 +135,14 @@ func findTopicIDChanged(c *check) {
 		}
 		const kept = "the topic was never deleted"
 		const clients = "; then restart clients that still fail, since some give up on a topic whose id has changed"
+		// A leader whose ISR change was refused for the id makes no other until its epoch rises.
+		led := slicesx.Filter(slices.Collect(partitionsOf(t)), func(p partition) bool { return p.consistent() && c.serves(p) })
 		if payload.ID.IsZero() {
 			d.remedy(kept, `restart no broker. Give --baseline an earlier snapshot for the command that restores the id, or take topic_id from `+
-				`the file partition.metadata of any replica, write it with "zk set --force", and elect a new controller`+clients, editByHand(topicPath(t)), electionByHand())
+				`the file partition.metadata of any replica, write it with "zk set --force", raise the leader epochs, and elect a new controller`+clients,
+				slices.Concat([]action{editByHand(topicPath(t))}, slicesx.Map(led, c.renewState), []action{electionByHand()})...)
 		} else {
 			// "zk set" refuses another id unless it is forced.
-			// A leader whose ISR change was refused for the id makes no other until its epoch rises.
-			led := slicesx.Filter(slices.Collect(partitionsOf(t)), func(p partition) bool { return p.consistent() && c.serves(p) })
 			d.remedy(kept, "restart no broker; restore the id and elect a new controller"+clients,
 				slices.Concat([]action{c.setTopic(t, payload).forced()}, slicesx.Map(led, c.renewState), []action{c.newElection()})...)
 		}
