@@ -232,6 +232,15 @@ func TestFoundCombinations(t *testing.T) {
 				{"the offsets are not compacted", ids{12, 14, 11, 13}},
 			},
 		},
+		{
+			name: "a lost broker is replaced while another has no rack",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1001, choice: 5, empty: true, unreached: true},
+			parts: []part{
+				{"D-005 no replica ever ran", ids{12, 14, 13, 11}},
+				{"replicas are uneven over the racks", ids{14, 12, 13, 11}},
+				{"D-039 too few replicas for writes", ids{14, 11, 12, 13}},
+			},
+		},
 	} {
 		inBubble(t, found.name, func(t *testing.T) {
 			var roles []role

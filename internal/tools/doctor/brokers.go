@@ -109,7 +109,11 @@ func (c *check) replaceBroker(d draft, gone string, id kafka.BrokerID, ps []part
 		if offline != nil {
 			do = "once its partitions all have a leader, " + do
 		}
-		d.remedyIf(lost, do, c.move("broker-"+humanize.Number(id), nil, "--decommission", humanize.Number(id))...)
+		goal := []string{"--decommission", humanize.Number(id)}
+		if with, without := c.byHavingRack(); with != nil && without != nil { // setting a rack takes a restart, which can wait
+			do, goal = do+"; racks are ignored, since only some brokers have one", append(goal, "--disable-rack-aware")
+		}
+		d.remedyIf(lost, do, c.move("broker-"+humanize.Number(id), nil, goal...)...)
 	}
 }
 
@@ -178,8 +182,12 @@ func findDuplicateEndpoint(c *check) {
 	}
 }
 
+func (f *facts) byHavingRack() (with, without []zkmeta.Broker) {
+	return split(f.registrations(), func(b zkmeta.Broker) bool { return b.Payload.HasRack })
+}
+
 func findRackMissing(c *check) {
-	with, without := split(c.registrations(), func(b zkmeta.Broker) bool { return b.Payload.HasRack })
+	with, without := c.byHavingRack()
 	var lacking ids
 	for _, b := range without {
 		if with != nil && c.holdsAt(zkpaths.BrokerPath(b.ID)) {
