@@ -55,10 +55,14 @@ func (c *custody) lost(d disks) []*record {
 		}
 		assigned := c.assignment(r.TopicPartition) // nil if the znode is unusable
 		inStrayFolder := assigned != nil && len(kafka.Without(holders, assigned)) > 0
-		return !inStrayFolder && slices.ContainsFunc(c.live(), func(id kafka.BrokerID) bool {
-			_, err := c.consumeAt(id, r.TopicPartition)
-			return err == nil
-		})
+		return !inStrayFolder && c.served(r.TopicPartition)
+	})
+}
+
+func (c *custody) served(tp kafka.TopicPartition) bool {
+	return slices.ContainsFunc(c.live(), func(id kafka.BrokerID) bool {
+		_, err := c.consumeAt(id, tp)
+		return err == nil
 	})
 }
 
@@ -87,9 +91,14 @@ func (c *custody) before(k course) {
 	d, all := c.readDisks(), c.expected()
 	for _, check := range k.First {
 		for _, r := range all {
-			holders := d.holders(r)
-			asked := check.Kind == report.SaveFolders && slices.Contains(check.Partitions, r.String()) && len(kafka.Without(holders, check.Brokers)) < len(holders)
-			if asked && len(kafka.Without(holders, c.assignment(r.TopicPartition))) == len(holders) {
+			if check.Kind != report.SaveFolders || !slices.Contains(check.Partitions, r.String()) {
+				continue
+			}
+			strays := kafka.Without(d.holders(r), c.assignment(r.TopicPartition))
+			replicas := kafka.Without(d.holders(r), strays)
+			asked := len(kafka.Without(strays, check.Brokers)) < len(strays)
+			// As in lost, the copy of a stopped replica does not count once a leader works without the record.
+			if asked && (len(replicas) == 0 || !slices.ContainsFunc(replicas, c.up) && c.served(r.TopicPartition)) {
 				r.givenUp = true
 				c.setAside++
 			}

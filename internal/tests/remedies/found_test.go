@@ -269,6 +269,8 @@ func TestFoundMishaps(t *testing.T) {
 		{"a fenced follower has more than its leader, and leaders are unbalanced", 23440281},
 		{"a leader outside its ISR is down, and has lost its disks", 23440333},
 		{"a state names a leader that is down and no replica", 30001469},
+		{"a stray folder and a stopped replica have what an empty leader lacks", 30003769},
+		{"an unclean election is due, and no broker can be reached", 30004064},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

@@ -283,6 +283,12 @@ func (o *reader) byHand(a report.Action) {
 		if data, known := o.intact[a.Path]; known {
 			o.put(a.Path, data)
 		}
+	case report.ElectUnclean: // doctor has reached no broker
+		for _, tp := range a.Partitions {
+			if live := o.live(); len(live) > 0 {
+				o.typeIn(report.Command("elect", "unclean", "--longest", "--partition", tp, "--bootstrap-server", hostName(live[0])+":9092"), o.dir)
+			}
+		}
 	case report.ElectController:
 		o.remove(zkpaths.Controller)
 	default:
