@@ -125,6 +125,7 @@ func TestFoundHistories(t *testing.T) {
 		"a waiting deletion has empty folders made again":  17985887551425,
 		"a deletion after the backup reaches no disk":      17985887551418,
 		"records that were never acknowledged are erased":  17985903730925,
+		"a partition starts empty beside a compacted log":  17985903731535,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

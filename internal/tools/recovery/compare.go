@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
 )
@@ -289,8 +290,26 @@ func (c comparison) ofTimes() string {
 
 func (c comparison) hasOtherTimes() bool {
 	l, f := c.leader, c.follower
-	uncompacted := !l.Compacted && !f.Compacted
-	return uncompacted && c.shared > l.Start && (f.LastTime < l.FirstTime || l.Start+f.Start == 0 && f.FirstTime != l.FirstTime)
+	if l.Compacted || f.Compacted {
+		return c.beganLater()
+	}
+	return c.shared > l.Start && (f.LastTime < l.FirstTime || l.Start+f.Start == 0 && f.FirstTime != l.FirstTime)
+}
+
+// batchSpan allows for a batch whose timestamp fell because the cleaner removed its last records.
+const batchSpan = 5 * time.Second
+
+// beganLater reports whether the follower's offset 0 is later than a record of the leader's compacted log, as when
+// the partition was started empty. The leader's first segment may be empty, so replicas of its log count too.
+func (c comparison) beganLater() bool {
+	l, f := c.leader, c.follower
+	if f.Compacted || f.Start > 0 || f.End == 0 {
+		return false
+	}
+	return slices.ContainsFunc(*f.folders, func(r *logscan.Replica) bool {
+		ofLeader := r == l.Replica || len(r.LastBatches) > 0 && slices.Contains(l.LastBatches, r.LastBatches[len(r.LastBatches)-1])
+		return ofLeader && r.FirstTime > 0 && r.FirstTime+batchSpan.Milliseconds() < f.FirstTime
+	})
 }
 
 // lastWrite returns the time of the last record, also if that was deleted, or 0.
