@@ -27,12 +27,21 @@ export function parse(html) {
  */
 function show(page, marking) {
   const focused = document.activeElement;
+  const followed = focused?.matches(":focus-visible") && inWindow(focused);
   for (const id of ["views", "content"]) {
     const [old, fresh] = [document.getElementById(id), page.getElementById(id)];
     if (old && fresh) patch(old, fresh, marking);
   }
   document.title = page.title;
   if (focused instanceof HTMLElement && focused.isConnected && focused !== document.activeElement) focused.focus({ preventScroll: true }); // its row has moved
+  // New findings can push the keyboard's place out of the window.
+  if (followed && focused?.isConnected && !inWindow(focused)) focused.scrollIntoView({ block: "center" });
+}
+
+/** @param {Element} element */
+function inWindow(element) {
+  const box = element.getBoundingClientRect();
+  return box.bottom > 0 && box.top < innerHeight;
 }
 
 /**

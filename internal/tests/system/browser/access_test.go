@@ -104,8 +104,8 @@ func TestNarrowWindowAndKeyboardOnly(t *testing.T) {
 	seesBroker2Dead(p, before)
 	p.fits()
 	p.hears(spoken{"heading", "2 is down"}, spoken{"columnheader", "down"}, spoken{"cell", "down"})
-	// The reader has not lost their place, although the findings, which come a second later, may push it out of the window.
-	p.until(`document.getElementById("findings") && document.activeElement.matches('[aria-label="Start broker 2"]')`)
+	p.focusIsOn(`[aria-label="Start broker 2"]`)   // the reader has not lost their place
+	p.until(`document.getElementById("findings")`) // they come a second later, and could push the focus out of the window
 	p.tabTo("#lines summary")
 	p.press(kb.Enter)
 	p.untilText("#lines details[open] .steps", "/brokers/ids")
