@@ -119,13 +119,14 @@ func TestRecoveredHistories(t *testing.T) {
 // Fresh seeds have found these. They keep their meaning only while the steps of a history stay the same.
 func TestFoundHistories(t *testing.T) {
 	for name, seed := range map[string]uint64{
-		"a follower takes the start of a truncated leader": 17985873670078,
-		"a restore truncates the records of later epochs":  17985880420100,
-		"compaction hides that two logs have parted":       17985884040161,
-		"a waiting deletion has empty folders made again":  17985887551425,
-		"a deletion after the backup reaches no disk":      17985887551418,
-		"records that were never acknowledged are erased":  17985903730925,
-		"a partition starts empty beside a compacted log":  17985903731535,
+		"a follower takes the start of a truncated leader":    17985873670078,
+		"a restore truncates the records of later epochs":     17985880420100,
+		"compaction hides that two logs have parted":          17985884040161,
+		"a waiting deletion has empty folders made again":     17985887551425,
+		"a deletion after the backup reaches no disk":         17985887551418,
+		"records that were never acknowledged are erased":     17985903730925,
+		"a partition starts empty beside a compacted log":     17985903731535,
+		"a restore keeps only an earlier attempt of a record": 17985916930357,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -196,6 +197,7 @@ func run(t *testing.T, seed uint64, seen *counts) {
 	before := h.onDisks()
 	h.forgetUnowed(before, o.givenUp)
 	h.forgetHidden(scanned, result.Copies)
+	h.forgetTruncated(scanned)
 
 	if h.wrongMove == "" && !h.remedied && format == current && !asked && seed%5 < 2 {
 		backup, err := recovery.OpenBackup(t.Context(), in("backup"), disks)
@@ -278,6 +280,22 @@ func (h *history) forgetHidden(scanned logs, copies []recovery.Copies) {
 				}
 			}
 			return hidden && h.wrongMove != ""
+		})
+	}
+}
+
+// forgetTruncated takes away the records that a wrong move has left only at another offset, from an earlier attempt
+// that was not acknowledged.
+func (h *history) forgetTruncated(scanned logs) {
+	for tp, p := range h.partitions {
+		maps.DeleteFunc(p.acked, func(value string, offset int64) bool {
+			var offsets []int64
+			for _, l := range scanned.of(tp) {
+				if at, has := l.served[value]; has {
+					offsets = append(offsets, at)
+				}
+			}
+			return h.wrongMove != "" && len(offsets) > 0 && !slices.Contains(offsets, offset)
 		})
 	}
 }
