@@ -59,6 +59,7 @@ type trial struct {
 	intact         map[string]string // payloads before a trouble overwrote them, by path
 	combined       bool              // there are several troubles
 	outdated       bool              // a step has said to run doctor again
+	networkChecked bool              // by the operator, as a step has asked
 	refusedLongest bool              // the last command was an election that a reassignment keeps from the longest log
 	afterwards     []func()          // what happens after the remedies
 	story          strings.Builder   // printed if the test fails

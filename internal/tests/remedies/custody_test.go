@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // custody answers for the acknowledged records while a reader follows doctor.
@@ -22,7 +23,7 @@ type custody struct {
 	*tally
 }
 
-type tally struct{ seeds, cured, steps, acknowledged, lostBefore, setAside, givenUp int }
+type tally struct{ seeds, cured, whole, steps, acknowledged, lostBefore, setAside, givenUp int }
 
 // disks has the logs that are left, by partition and broker.
 type disks map[kafka.TopicPartition]map[kafka.BrokerID][]byte
@@ -135,8 +136,8 @@ func TestAdviceKeepsRecords(t *testing.T) {
 	for _, seed := range seedsToTry(t, 60, 1, 2, 3, 4) {
 		inBubble(t, fmt.Sprint("seed ", seed), func(t *testing.T) { tryMishaps(t, seed, &sum) })
 	}
-	fmt.Printf("%s: %d seeds, %d of them cured, in %d steps; of %d acknowledged records, %d were lost before the first step, %d set aside in a stray folder, and %d given up by a step that said so\n",
-		t.Name(), sum.seeds, sum.cured, sum.steps, sum.acknowledged, sum.lostBefore, sum.setAside, sum.givenUp)
+	fmt.Printf("%s: %d seeds, %d of them without an error in the end and %d without a warning, in %d steps; of %d acknowledged records, %d were lost before the first step, %d set aside in a stray folder, and %d given up by a step that said so\n",
+		t.Name(), sum.seeds, sum.cured, sum.whole, sum.steps, sum.acknowledged, sum.lostBefore, sum.setAside, sum.givenUp)
 }
 
 func tryMishaps(t *testing.T, seed int64, sum *tally) {
@@ -144,10 +145,24 @@ func tryMishaps(t *testing.T, seed int64, sum *tally) {
 	followAdvice(stage(t, how, roles...), sum)
 }
 
+// editedStates returns the last change of each state znode that was ever written by hand.
+func (c *trial) editedStates() map[kafka.TopicPartition]int64 {
+	zxids := map[kafka.TopicPartition]int64{}
+	for path := range c.intact {
+		if tp, ok := zkpaths.ParsePartitionStatePath(path); ok {
+			if exists, stat, _ := c.conn.Exists(path); exists {
+				zxids[tp] = stat.Mzxid
+			}
+		}
+	}
+	return zxids
+}
+
 func followAdvice(c *trial, sum *tally) {
 	o := &reader{trial: c, custody: &custody{c, map[kafka.TopicPartition]bool{}, sum}, hasRecords: map[replica]bool{}}
 	time.Sleep(time.Minute) // what the mishaps do by themselves is over
 	o.custody.open()
+	edited := c.editedStates()
 	r, answered := o.consult()
 	for plans := 0; answered && plans < maxPlans && o.followPlan(r); plans++ {
 		r, answered = o.consult()
@@ -156,5 +171,12 @@ func followAdvice(c *trial, sum *tally) {
 	sum.seeds, sum.steps, sum.acknowledged = sum.seeds+1, sum.steps+o.steps, sum.acknowledged+len(c.records)
 	if answered && !slices.ContainsFunc(r.Findings, func(f report.Finding) bool { return f.Severity == report.Error }) {
 		sum.cured++
+	}
+	if answered && len(o.todo(r)) == 0 && !c.controllerHangs() { // without --probe, doctor cannot see that
+		// An edit that leaves a sound state shows only once the ISR has to change, so no step has tried to cure it.
+		unseen := c.editedStates()
+		maps.DeleteFunc(unseen, func(tp kafka.TopicPartition, zxid int64) bool { return zxid != edited[tp] })
+		c.checkISRChanges(slices.Collect(maps.Keys(unseen))...)
+		sum.whole++
 	}
 }

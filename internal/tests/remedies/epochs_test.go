@@ -34,11 +34,11 @@ func (c *trial) checkEpochs() {
 
 // checkISRChanges has a follower of each partition stop fetching and go on again. Only the leader notices that, and it
 // can change the ISR only if it knows the version of the state. A broker that dies would have the controller renew it.
-func (c *trial) checkISRChanges() {
+func (c *trial) checkISRChanges(except ...kafka.TopicPartition) {
 	followers := map[kafka.TopicPartition]kafka.BrokerID{}
 	for _, tp := range c.partitions() {
 		state, _ := c.state(tp)
-		if others := kafka.Without(state.ISR, ids{state.Leader}); len(others) > 0 && tp.Topic != kafka.OffsetsTopic { // that takes no write
+		if others := kafka.Without(state.ISR, ids{state.Leader}); len(others) > 0 && !slices.Contains(except, tp) && tp.Topic != kafka.OffsetsTopic { // that takes no write
 			followers[tp] = others[0]
 		}
 	}

@@ -241,6 +241,23 @@ func TestFoundCombinations(t *testing.T) {
 				{"D-039 too few replicas for writes", ids{14, 11, 12, 13}},
 			},
 		},
+		{
+			name: "an edited state makes a leader look cut off",
+			how:  circumstances{version: oldRelease, lost: 0b10, choice: 5, empty: true, unreached: true},
+			parts: []part{
+				{"D-031 the leader is not in sync", ids{13, 14, 12, 11}},
+				{"the first live replica has the longest log", ids{13, 11, 14, 12}},
+			},
+		},
+		{
+			name: "the broker that would lead turns out to have no folder",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1011, choice: 1, empty: true, probe: true, unreached: true},
+			parts: []part{
+				{"D-021 a partition is missing", ids{11, 14, 13, 12}},
+				{"a registration has an unknown version", ids{14, 12, 13, 11}},
+				{"the disk of the last in-sync replica fails", ids{11, 14, 12, 13}},
+			},
+		},
 	} {
 		inBubble(t, found.name, func(t *testing.T) {
 			var roles []role

@@ -164,7 +164,8 @@ func (c *trial) choose(f report.Finding) []alternative {
 			open = append(open, []alternative{a})
 		}
 	}
-	if always != nil {
+	checked := func(as []alternative) bool { return strings.HasPrefix(as[0].condition, networkWorks) }
+	if always != nil && !slices.ContainsFunc(open, checked) {
 		open = slices.Insert(open, 0, always)
 	}
 	if open == nil {
@@ -178,6 +179,10 @@ func (c *trial) choose(f report.Finding) []alternative {
 // carryOut reports whether all commands succeeded.
 func (c *trial) carryOut(a alternative) bool {
 	c.tell("%s: if %q: %s", a.Name, a.condition, a.words)
+	if c.replaceEmptyLeaders(a) {
+		c.outdated = true
+		return true
+	}
 	c.actOut(a)
 	dir, commands := c.dir, a.commands
 	if strings.Contains(a.words, "run this in a log directory") {

@@ -71,6 +71,8 @@ func meanings[F any](phrases []phrase[F], text string) (found []F) {
 	return found
 }
 
+const networkWorks = "the followers stay out although the network works"
+
 // conditions are those that follow from the cluster. Any other holds only if it is among the troubles' facts.
 var conditions = []phrase[func(*trial, alternative) bool]{
 	{`^brokers? .* can be started$`, func(c *trial, a alternative) bool { return !slices.ContainsFunc(a.brokers(), c.gone) }},
@@ -79,6 +81,7 @@ var conditions = []phrase[func(*trial, alternative) bool]{
 	{`^no broker has$`, func(c *trial, a alternative) bool { return !c.hasFolders(a) }},
 	{`^its log has fetcher or disk errors$`, (*trial).cannotFetch},
 	{`^it stays out without such errors$`, func(c *trial, a alternative) bool { return !c.cannotFetch(a) }},
+	{"^" + networkWorks, func(c *trial, _ alternative) bool { return c.networkChecked }},
 	{`^the controller logs CLUSTER_AUTHORIZATION_FAILED$`, func(c *trial, _ alternative) bool { return c.controllerHangs() }},
 	{`^the brokers can be reached from here$`, func(c *trial, _ alternative) bool { return !c.unreached }},
 	{`^(no KRaft controller is running|the longest replica lists are right|the new list is right|that is not intended|the assignment is right|the topic was deleted on purpose|the replica list was overwritten by mistake|no "reassign execute" is running)$`, func(*trial, alternative) bool { return true }},
@@ -238,6 +241,48 @@ func (a alternative) stops(id kafka.BrokerID) bool {
 	return slices.ContainsFunc(a.means.Actions, func(x report.Action) bool { return x.Kind == report.StopBroker && slices.Contains(x.Brokers, id) })
 }
 
+// replaceEmptyLeaders follows a step that asks whether a replica has the records, if it has no folder. It reports whether it has acted.
+func (c *trial) replaceEmptyLeaders(a alternative) (acted bool) {
+	if !strings.Contains(a.words, "if it lacks them, make the replica with the latest records the leader") {
+		return false
+	}
+	for _, check := range slicesx.Filter(a.means.First, func(check report.Check) bool { return check.Kind == report.HasRecords }) {
+		for _, tp := range partitionsNamed(check.Partitions) {
+			state, usable := c.state(tp)
+			empty := func(id kafka.BrokerID) bool {
+				return c.up(id) && slices.Contains(state.ISR, id) && c.log(id, tp) == nil
+			}
+			longest := slicesx.Filter(c.assignment(tp), func(id kafka.BrokerID) bool {
+				return c.up(id) && c.log(id, tp) != nil && c.hasLongestLog([]kafka.TopicPartition{tp}, id)
+			})
+			if usable && slices.ContainsFunc(check.Brokers, empty) && len(longest) > 0 {
+				state.Leader, state.ISR, state.LeaderEpoch = longest[0], longest[:1], state.LeaderEpoch+1
+				c.put(zkpaths.PartitionStatePath(tp), string(zkpaths.EncodePartitionState(state)))
+				acted = true
+			}
+		}
+	}
+	return acted
+}
+
+var onceAnswered = regexp.MustCompile(`only if it has, (elect a new controller|look at the registration, then restart broker \d+)`)
+
+// goAheadByHand does the simple steps that have no command until the operator has seen that a replica has the records.
+func (c *trial) goAheadByHand(a alternative) {
+	step := onceAnswered.FindString(a.words)
+	if step == "" || slices.ContainsFunc(a.means.First, func(check report.Check) bool {
+		return slices.ContainsFunc(check.Brokers, func(id kafka.BrokerID) bool { return !c.hasLongestLog(partitionsNamed(check.Partitions), id) })
+	}) {
+		return
+	}
+	if restarted := brokersIn(step); restarted != nil {
+		c.restart(restarted[0])
+	} else if c.failoverHazard() == "" {
+		c.doByHand(a, report.Action{Kind: report.ElectController})
+	}
+	c.outdated = true
+}
+
 // restoreTopicID writes the id that a topic had before a trouble changed it, and keeps the other fields.
 func (c *trial) restoreTopicID(path string) {
 	name, _ := zkpaths.ParseTopicPath(path)
@@ -274,6 +319,7 @@ var actions = []phrase[func(*trial, alternative)]{
 			c.fault(id, "mend")
 			c.hosts[id].cutFrom = nil
 		}
+		c.networkChecked = true
 		c.facts = slices.DeleteFunc(c.facts, func(fact string) bool { return fact == "the controller logs failed" })
 	}},
 	{`^first see which partitions would go offline`, func(c *trial, _ alternative) { c.facts = nil }}, // and think better of it
@@ -311,6 +357,7 @@ var actions = []phrase[func(*trial, alternative)]{
 
 func (c *trial) actOut(a alternative) {
 	if a.means.Question {
+		c.goAheadByHand(a)
 		return
 	}
 	found := meanings(actions, a.gist())

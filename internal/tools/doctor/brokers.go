@@ -131,11 +131,13 @@ func findUnderReplicated(c *check) {
 			c.suspectListener(d)
 			d.remedy("the broker has just started", "wait until it has caught up").
 				remedy("its log has fetcher or disk errors", "repair what they name").
-				remedy("it stays out without such errors", "raise the leader epoch and elect a new controller; after a znode was written by hand, "+
-					"a leader takes the new version or replica list only with a new epoch", append(slicesx.Map(ps, c.renewState), c.newElection())...)
+				remedy("it stays out without such errors", renewLeaders, append(slicesx.Map(ps, c.renewState), c.newElection())...)
 		}
 	}
 }
+
+const renewLeaders = "raise the leader epoch and elect a new controller; after a znode was written by hand, " +
+	"a leader takes the new version or replica list only with a new epoch"
 
 func (c *check) renewState(p partition) action { return c.setState(p, p.Leader(), p.isr()) }
 

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -107,5 +108,9 @@ func (c *check) blame(members ids) {
 	}
 	d := c.addAll(slicesx.Map(members, humanize.Broker), "registered and leading %s, but in no ISR together with the other brokers", humanize.Counted(leads, "partition"))
 	c.checkNetwork(d, humanize.Brokers(members)+" and the others")
+	led := slicesx.Filter(c.notable, func(p partition) bool { return len(c.behind(p)) > 0 && slices.Contains(members, p.Leader()) })
+	if c.Ask != nil && len(led) > 0 {
+		d.remedy("the followers stay out although the network works", renewLeaders, append(slicesx.Map(led, c.renewState), c.newElection())...)
+	}
 	d.remedy("you consider a restart", "first see which partitions would go offline; the exit code is 1 if there are any", c.command("rehearse", "stop", humanize.BrokerIDs(members)))
 }

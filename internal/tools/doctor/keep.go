@@ -225,6 +225,9 @@ func (c *check) deleted(k course) (all []string) {
 	return all
 }
 
+// otherwiseLead is the way out if a replica that would lead turns out to lack the records.
+const otherwiseLead = "if it lacks them, make the replica with the latest records the leader and the only member of the ISR, raise the leader epoch, and run doctor again"
+
 // askLeaders is the question of whether replicas that would lead have the records.
 func (c *check) askLeaders(k course, risks []risk) course {
 	leaders := leadersOf(risks)
@@ -233,10 +236,10 @@ func (c *check) askLeaders(k course, risks []risk) course {
 	if c.answers != nil && len(leaders) == 1 && !k.writes() && slices.ContainsFunc(k.actions, func(a action) bool {
 		return a.kind == report.StopBroker && slices.Equal(a.brokers, leaders)
 	}) { // it may never answer without this restart
-		k.before, k.first = append(k.before, strings.TrimPrefix(what, "FIRST ")+", and go on only if it has"), append(k.first, check)
+		k.before, k.first = append(k.before, strings.TrimPrefix(what, "FIRST ")+", and go on only if it has; "+otherwiseLead), append(k.first, check)
 		return k
 	}
-	q := k.ask(what + "; only if it has, " + k.do + " (no commands, because that broker's answer does not settle it)")
+	q := k.ask(what + "; only if it has, " + k.do + " (no commands, because that broker's answer does not settle it); " + otherwiseLead)
 	q.first = []report.Check{check}
 	if c.answers == nil {
 		q = k.ask(what + ": run doctor again and let it ask the brokers, before any later step")
