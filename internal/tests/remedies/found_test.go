@@ -288,6 +288,8 @@ func TestFoundMishaps(t *testing.T) {
 		{"a state names a leader that is down and no replica", 30001469},
 		{"a stray folder and a stopped replica have what an empty leader lacks", 30003769},
 		{"an unclean election is due, and no broker can be reached", 30004064},
+		{"a state is corrected by hand, with a higher leader epoch", 30031084},
+		{"an overwritten replica list has only a broker that has lost its disks", 30031141},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

@@ -226,7 +226,7 @@ func (o *reader) take(k course) bool {
 			return false
 		}
 		if !a.Command {
-			o.byHand(a)
+			o.byHand(k, a)
 			continue
 		}
 		line, dir := commands[0], o.dir
@@ -245,7 +245,7 @@ func (o *reader) take(k course) bool {
 	return true
 }
 
-func (o *reader) byHand(a report.Action) {
+func (o *reader) byHand(k course, a report.Action) {
 	known := slicesx.Filter(a.Brokers, func(id kafka.BrokerID) bool { return o.hosts[id] != nil })
 	switch a.Kind {
 	case report.StartBroker:
@@ -280,8 +280,8 @@ func (o *reader) byHand(a report.Action) {
 			o.removeFolders(id, a.Partitions...)
 		}
 	case report.EditZnode:
-		if data, known := o.intact[a.Path]; known {
-			o.put(a.Path, data)
+		if _, known := o.intact[a.Path]; known {
+			o.correct(a.Path, strings.Contains(k.words, "raise leader_epoch"))
 		}
 	case report.ElectUnclean: // doctor has reached no broker
 		for _, tp := range a.Partitions {

@@ -263,7 +263,9 @@ func (c *check) reliedOn(id kafka.BrokerID) (all []string) {
 		leads := r.Leader() == id && slices.Contains(r.Replicas, id) // a controller tells only replicas to lead
 		electable := r.inSync(id) || leads || !r.hasState() || c.mayAllowUnclean(r.topic)
 		inUse := anyFailed && !c.failed(r.partition, id) // in a log directory that still works
-		if r.kind == emptyLeader && r.leader == id && len(r.holders) > 0 && electable && !inUse {
+		// After a replica list was overwritten, the controller still has the old replicas follow.
+		othersMayHave := len(r.holders) > 0 || c.exposure().differing[r.id()] || c.strayCopies(r.partition) != nil
+		if r.kind == emptyLeader && r.leader == id && othersMayHave && electable && !inUse {
 			all = append(all, r.String())
 		}
 	}

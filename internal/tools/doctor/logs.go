@@ -35,17 +35,17 @@ type exposed struct {
 	onBroker   map[kafka.BrokerID][]partition
 	folders    map[kafka.TopicPartition][]folder // has a key for each of the partitions
 	pending    []partition                       // those that a controller may change without any other action
+	differing  map[kafka.TopicPartition]bool     // a broker describes them differently than the znodes
 }
 
 func (c *check) exposure() *exposed {
 	if c.exposed != nil {
 		return c.exposed
 	}
-	e := &exposed{onBroker: map[kafka.BrokerID][]partition{}, folders: map[kafka.TopicPartition][]folder{}}
+	e := &exposed{onBroker: map[kafka.BrokerID][]partition{}, folders: map[kafka.TopicPartition][]folder{}, differing: map[kafka.TopicPartition]bool{}}
 	c.exposed = e
-	disputed := map[kafka.TopicPartition]bool{}
 	for _, d := range c.views.Differences {
-		disputed[d.Partition] = true
+		e.differing[d.Partition] = true
 	}
 	suspect := map[kafka.BrokerID]bool{} // their folders are not those of their replicas
 	for _, b := range c.asked() {
@@ -53,7 +53,7 @@ func (c *check) exposure() *exposed {
 	}
 	for i := range c.cluster.Topics {
 		for p := range partitionsOf(&c.cluster.Topics[i]) {
-			if c.atRest(p) && !disputed[p.id()] && !suspect[p.Leader()] && !c.anyFailed(p) && !c.returnedUnnoticed(p) {
+			if c.atRest(p) && !e.differing[p.id()] && !suspect[p.Leader()] && !c.anyFailed(p) && !c.returnedUnnoticed(p) {
 				continue
 			}
 			e.partitions, e.folders[p.id()] = append(e.partitions, p), nil
