@@ -158,6 +158,13 @@ func (c *trial) editedStates() map[kafka.TopicPartition]int64 {
 	return zxids
 }
 
+func (c *trial) anyMoves() bool {
+	return slices.ContainsFunc(c.zk.Children(zkpaths.BrokerTopics), func(name string) bool {
+		topic, _ := zkpaths.DecodeTopic(name, []byte(c.zk.Data(zkpaths.TopicPath(name))))
+		return slices.ContainsFunc(topic.Partitions, func(a zkpaths.PartitionAssignment) bool { return len(a.Adding)+len(a.Removing) > 0 })
+	})
+}
+
 func followAdvice(c *trial, sum *tally) {
 	o := &reader{trial: c, custody: &custody{c, map[kafka.TopicPartition]bool{}, sum}, hasRecords: map[replica]bool{}}
 	time.Sleep(time.Minute) // what the mishaps do by themselves is over
@@ -172,7 +179,11 @@ func followAdvice(c *trial, sum *tally) {
 	if answered && !slices.ContainsFunc(r.Findings, func(f report.Finding) bool { return f.Severity == report.Error }) {
 		sum.cured++
 	}
-	if answered && len(o.todo(r)) == 0 && !c.controllerHangs() { // without --probe, doctor cannot see that
+	if answered && len(o.todo(r)) == 0 && !slices.Contains(o.flags, "--probe") { // only the brokers can confirm a cure
+		o.flags = append(o.flags, "--probe")
+		r, answered = o.consult()
+	}
+	if answered && len(o.todo(r)) == 0 && !c.anyMoves() { // doctor gives a reassignment time before it calls it stuck
 		// An edit that leaves a sound state shows only once the ISR has to change, so no step has tried to cure it.
 		unseen := c.editedStates()
 		maps.DeleteFunc(unseen, func(tp kafka.TopicPartition, zxid int64) bool { return zxid != edited[tp] })

@@ -242,6 +242,15 @@ func TestFoundCombinations(t *testing.T) {
 			},
 		},
 		{
+			name: "a lost broker has a replica of a topic with an illegal name",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b11, choice: 4, empty: true},
+			parts: []part{
+				{"D-038 a name is illegal", ids{11, 14, 13, 12}},
+				{"several live replicas are out of sync", ids{13, 14, 12, 11}},
+				{"D-027 a broker id is no number", ids{12, 11, 13, 14}},
+			},
+		},
+		{
 			name: "an edited state makes a leader look cut off",
 			how:  circumstances{version: oldRelease, lost: 0b10, choice: 5, empty: true, unreached: true},
 			parts: []part{

@@ -352,7 +352,7 @@ var actions = []phrase[func(*trial, alternative)]{
 		c.deleted = slices.DeleteFunc(c.deleted, func(topic string) bool { return slices.Contains(a.All, zkpaths.DeleteTopicPath(topic)) })
 	}},
 	// These leave the work to time or to other steps.
-	{`^(wait|see |restart nothing until|they may be the last copy|get the commands from|keep the (files|node)|get brokers? .* back in sync|this is the controller's work)|^FIRST .*then run doctor again|^its partitions need a leader|; leave the election |, once that many brokers`, func(*trial, alternative) {}},
+	{`^(wait|see |restart nothing until|they may be the last copy|get the commands from|keep the (files|node)|get brokers? .* back in sync|this is the controller's work)|^FIRST .*then run doctor again|^its partitions (need a leader|cannot move)|; leave the election |, once that many brokers`, func(*trial, alternative) {}},
 }
 
 func (c *trial) actOut(a alternative) {

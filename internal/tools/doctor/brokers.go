@@ -101,6 +101,8 @@ func (c *check) replaceBroker(d draft, gone string, id kafka.BrokerID, ps []part
 	switch {
 	case movable == nil:
 		d.remedyIf(lost, "its partitions need a leader before they can move (see their findings); then run doctor again")
+	case !slices.ContainsFunc(movable, func(p partition) bool { return legalName(p.topic.Name) }):
+		d.remedyIf(lost, "its partitions cannot move, because reassign refuses their topics' names (see their findings); then run doctor again")
 	case slices.ContainsFunc(movable, func(p partition) bool { return len(p.Target()) > c.liveBrokers() }):
 		d.remedyIf(lost, fmt.Sprintf("too few brokers are left to take its replicas, so once this rehearsal passes, start a new one with broker.id=%d, "+
 			"which copies them from the leaders", id), c.command("rehearse", "wipe", humanize.Number(id)), startWithoutRecords(id))

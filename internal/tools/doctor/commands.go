@@ -178,6 +178,9 @@ func (c *check) move(name string, topics []string, goal ...string) []action {
 	generate := func(selection ...string) action {
 		return c.command(slices.Concat([]string{"reassign", "generate"}, selection, goal, []string{"--out-dir", dir})...)
 	}
+	if legal := slicesx.Filter(slicesx.Map(c.topics, topicName), legalName); topics == nil && len(legal) < len(c.topics) {
+		topics = legal // one illegal name would spoil the whole plan
+	}
 	first := generate("--all-topics")
 	if len(strings.Join(topics, " ")) > maxArgument || slices.ContainsFunc(topics, unfitForArgument) {
 		entries := slicesx.Map(topics, func(name string) string { return fmt.Sprintf(`{"topic":%q}`, name) })

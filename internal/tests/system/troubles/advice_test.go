@@ -49,6 +49,7 @@ func TestDeletionIsCalledOffByHand(t *testing.T) {
 	p.stop()
 	c.brokers[3].Stop()
 	c.awaitState("pay", `"isr":\[\d,\d\]`)
+	c.create("later", "1:2") // a controller that found the marker at its election would not begin while a replica is down
 	const marker = "/admin/delete_topics/pay"
 	c.session(func(z *zk.Conn) { _, err := z.Create(marker, nil, 0, zk.WorldACL(zk.PermAll)); c.must(err) })
 	testenv.Eventually(c, "the live replicas are deleted", func() bool { return c.folders(1, "pay-0") == nil && c.folders(2, "pay-0") == nil })
