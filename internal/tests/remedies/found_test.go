@@ -251,6 +251,14 @@ func TestFoundCombinations(t *testing.T) {
 			},
 		},
 		{
+			name: "a follower is cut off from a leader that has just been elected",
+			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1001, choice: 2, probe: true},
+			parts: []part{
+				{"the only old replica and a new one die", ids{12, 13, 14, 11}},
+				{"a broker no longer hears the controller", ids{12, 14, 11, 13}},
+			},
+		},
+		{
 			name: "an edited state makes a leader look cut off",
 			how:  circumstances{version: oldRelease, lost: 0b10, choice: 5, empty: true, unreached: true},
 			parts: []part{
@@ -299,6 +307,8 @@ func TestFoundMishaps(t *testing.T) {
 		{"an unclean election is due, and no broker can be reached", 30004064},
 		{"a state is corrected by hand, with a higher leader epoch", 30031084},
 		{"an overwritten replica list has only a broker that has lost its disks", 30031141},
+		{"a restored ISR has only a broker without metadata, and another has more", 30070042},
+		{"the longest log ends in a leader epoch that was set back", 30071471},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

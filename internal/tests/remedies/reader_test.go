@@ -140,12 +140,12 @@ func (o *reader) seen(id kafka.BrokerID, tps []kafka.TopicPartition) (all []bool
 	return all
 }
 
-// latest ranks the last of some brokers' logs as the steps say to: by the leader epoch of its last batch, then by its length.
+// latest ranks the last of some brokers' logs as the steps say to: by its highest leader epoch, then by its length.
 func (o *reader) latest(tp kafka.TopicPartition, among ids) (rank int64) {
 	for _, id := range slicesx.Filter(among, func(id kafka.BrokerID) bool { return o.hosts[id] != nil }) {
 		log, epoch := o.log(id, tp), uint32(0)
 		for _, b := range batchesOf(log) {
-			epoch = b.epoch
+			epoch = max(epoch, b.epoch)
 		}
 		rank = max(rank, int64(epoch)<<32+int64(len(log)))
 	}

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
@@ -81,6 +82,9 @@ var conditions = []phrase[func(*trial, alternative) bool]{
 	{`^no broker has$`, func(c *trial, a alternative) bool { return !c.hasFolders(a) }},
 	{`^its log has fetcher or disk errors$`, (*trial).cannotFetch},
 	{`^it stays out without such errors$`, func(c *trial, a alternative) bool { return !c.cannotFetch(a) }},
+	{`^a follower hangs or is cut off$`, func(c *trial, _ alternative) bool {
+		return slices.ContainsFunc(c.live(), func(id kafka.BrokerID) bool { return len(c.hosts[id].cutFrom) > 0 })
+	}},
 	{"^" + networkWorks, func(c *trial, _ alternative) bool { return c.networkChecked }},
 	{`^the controller logs CLUSTER_AUTHORIZATION_FAILED$`, func(c *trial, _ alternative) bool { return c.controllerHangs() }},
 	{`^the brokers can be reached from here$`, func(c *trial, _ alternative) bool { return !c.unreached }},
@@ -322,6 +326,7 @@ var actions = []phrase[func(*trial, alternative)]{
 		c.networkChecked = true
 		c.facts = slices.DeleteFunc(c.facts, func(fact string) bool { return fact == "the controller logs failed" })
 	}},
+	{`^wait for replica\.lag\.time\.max\.ms`, func(*trial, alternative) { time.Sleep(50 * time.Second) }},
 	{`^first see which partitions would go offline`, func(c *trial, _ alternative) { c.facts = nil }}, // and think better of it
 	{`^the leader clears the mark at its next ISR change`, func(c *trial, a alternative) {
 		if replicas := c.replicas(a); len(replicas) > 1 { // an earlier step may have taken the follower away

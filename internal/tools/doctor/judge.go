@@ -222,7 +222,7 @@ func (c *check) checkDisksFirst(k course) course {
 	if c.whole {
 		what += " of " + humanize.List(slicesx.SortedSet(needed))
 	}
-	k.before = append(k.before, fmt.Sprintf("check that %s still has %s, and that no other replica has later records (in kafka-dump-log.sh, a higher leader epoch, or the same and a higher offset); "+
+	k.before = append(k.before, fmt.Sprintf("check that %s still has %s, and that no other replica has later records (in kafka-dump-log.sh, a leader epoch above all of its own, or the same and a higher offset); "+
 		"otherwise do not start it, and count those replicas as lost, since it could lead and would ERASE those records", anyOf(slicesx.SortedSet(where)), what))
 	return k
 }

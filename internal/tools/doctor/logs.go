@@ -149,6 +149,20 @@ func (c *check) longer(p partition, id, than kafka.BrokerID) (longer, known bool
 	return longest == id, true
 }
 
+// mayBeLonger reports whether a replica outside the ISR has a larger folder than another, and the lengths of their logs
+// are not known. A broker without metadata tells only sizes, and an ISR from a backup proves nothing.
+func (c *check) mayBeLonger(p partition, id, than kafka.BrokerID) bool {
+	sizes := map[kafka.BrokerID]int64{}
+	for _, f := range c.exposure().folders[p.id()] {
+		sizes[f.broker] = max(sizes[f.broker], f.size)
+	}
+	if own, told := sizes[than]; p.inSync(id) || !told || sizes[id] <= own {
+		return false
+	}
+	_, known := c.longer(p, id, than)
+	return !known
+}
+
 // anyLarger reports whether another replica's folder is larger than a broker's. That proves nothing, but it is a reason to look.
 func (c *check) anyLarger(p partition, than kafka.BrokerID) bool {
 	var own, other int64

@@ -83,6 +83,8 @@ func (o *outcome) leads(p *played, id kafka.BrokerID) {
 		o.add(p, id, wrongLeader, holders)
 	case unasked && o.mayHaveLostLog(p.partition, id), o.disputed(p.partition, id), o.outgrown(p.partition):
 		o.addIfAny(p, id, undecided, holders)
+	case o.leaderless(p.partition) && slices.ContainsFunc(live, func(h kafka.BrokerID) bool { return o.mayBeLonger(p.partition, h, id) }):
+		o.add(p, id, undecided, holders)
 	case log == emptyLog && o.leaderless(p.partition):
 		o.addIfAny(p, id, mayHaveMore, down)
 	}
