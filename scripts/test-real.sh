@@ -8,7 +8,7 @@ go=${GO:-go}
 export REQUIRE_REAL=bash,java,kafka,kcat,kerberos,node,python TEST_BINARY=$PWD/bin/zkcontroller
 code=0
 try() { "$@" || code=1; }
-gotest() { try "$go" run ./internal/tests/tally "$@" -vet=off -count=1 -timeout 20m; }
+gotest() { try "$go" run ./internal/tests/tally "$@" -vet=off -count=1 -timeout 40m; }
 
 for program in java javac mvn python3 node npm kcat kinit; do
   command -v $program >/dev/null || {

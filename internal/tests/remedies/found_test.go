@@ -309,6 +309,7 @@ func TestFoundMishaps(t *testing.T) {
 		{"an overwritten replica list has only a broker that has lost its disks", 30031141},
 		{"a restored ISR has only a broker without metadata, and another has more", 30070042},
 		{"the longest log ends in a leader epoch that was set back", 30071471},
+		{"an edit has put a broker without a folder into the ISR", 30080246},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

@@ -118,8 +118,23 @@ func findISROutsideAssignment(c *check) {
 			d.remedy("a reassignment has just ended", "wait; the leader corrects the ISR at its next change")
 		}
 		commands := c.assign(ps, func(p partition) ids { return slices.Concat(p.Replicas, slicesx.SortedSet(p.strangers())) })
-		d.remedy("the replica list was overwritten by mistake", "add the members of the ISR to it and elect a new controller", append(commands, c.newElection())...)
+		do := "add the members of the ISR to it and elect a new controller"
+		if states := c.withoutEmptyStrangers(ps); states != nil && working(ps[0]) {
+			do, commands = do+"; those without a folder leave the ISR first, since they could be elected", append(states, commands...)
+		}
+		d.remedy("the replica list was overwritten by mistake", do, append(commands, c.newElection())...)
 	}
+}
+
+// withoutEmptyStrangers takes the brokers out of ISRs that are no replicas, and have said that they have no folder.
+func (c *check) withoutEmptyStrangers(ps []partition) (states []action) {
+	for _, p := range ps {
+		empty := slicesx.Filter(p.strangers(), func(id kafka.BrokerID) bool { return id != p.Leader() && c.logOf(p, id) == noFolder })
+		if rest := kafka.Without(p.isr(), empty); empty != nil && slices.Contains(rest, p.Leader()) {
+			states = append(states, c.setState(p, p.Leader(), rest))
+		}
+	}
+	return states
 }
 
 func findLeaderOutsideISR(c *check) {
