@@ -149,6 +149,15 @@ func incidentsWithLostDisks(s script) (n int) {
 	return n
 }
 
+// isRefusedMove reports whether all that is unhealed is a move that "run" has refused. That takes another play, with a log.
+func isRefusedMove(t *testing.T, s script, c cast, d difference) bool {
+	if d.kind != "unhealed" || !strings.HasSuffix(d.text, "but not the move of moving-0") {
+		return false
+	}
+	_, site := playGuarded(t, s.firstRounds(d.round), c, true)
+	return strings.Contains(site.log(), "it would remove every live in-sync replica")
+}
+
 func TestGuardErasesNothing(t *testing.T) {
 	var mu sync.Mutex
 	var scripts, incidents, disks, rescued, erased, erasedWithout, scriptsWithout int
@@ -173,6 +182,7 @@ func TestGuardErasesNothing(t *testing.T) {
 			}
 			o, with := playGuarded(t, s, c, false)
 			failures := slices.DeleteFunc(o.brokenPromises(), func(d difference) bool { return d.kind == "role" }) // a standby may have it
+			failures = slices.DeleteFunc(failures, func(d difference) bool { return isRefusedMove(t, s, c, d) })
 			if with.erased > 0 {
 				failures = append(failures, difference{round: len(o.Rounds), kind: "erased", text: fmt.Sprint(with.erased, " records, in this round or an earlier one")})
 			}
