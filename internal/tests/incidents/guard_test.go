@@ -186,7 +186,7 @@ func TestGuardErasesNothing(t *testing.T) {
 			if with.erased > 0 {
 				failures = append(failures, difference{round: len(o.Rounds), kind: "erased", text: fmt.Sprint(with.erased, " records, in this round or an earlier one")})
 			}
-			if failures != nil {
+			if len(failures) > 0 {
 				report(t, s, verdict{differences: failures})
 			}
 			_, without := playGuarded(t, unguarded, cast{ours: true, favorite: 1, chance: c.chance + 2}, false)
