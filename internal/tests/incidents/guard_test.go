@@ -221,10 +221,10 @@ func withoutLostDisks(seed int) script {
 	return s.withSteps(steps)
 }
 
-// guardStates reports whether a difference is among the limits that docs/lost-disks.md states. A broker that does not
+// isStatedLimit reports whether a difference is among the limits that docs/lost-disks.md states. A broker that does not
 // answer is not elected, which can cost records with acks=1. One that hangs also delays writes, since it stays in ISRs,
 // or is elected in place of one that "run" cannot reach. And a partition may wait if a folder was never created.
-func guardStates(d difference, r round) bool {
+func isStatedLimit(d difference, r round) bool {
 	t := r.Troubles
 	switch {
 	case strings.HasSuffix(d.kind, acksOne.String()):
@@ -263,7 +263,7 @@ func TestGuardKeepsNothingElseOffline(t *testing.T) {
 				return outcomes
 			})
 			v.differences = slices.DeleteFunc(v.differences, func(d difference) bool {
-				return d.round <= len(v.ours.Rounds) && guardStates(d, v.ours.Rounds[d.round-1])
+				return d.round <= len(v.ours.Rounds) && isStatedLimit(d, v.ours.Rounds[d.round-1])
 			})
 			totals.add(s, v, nil)
 			if len(v.differences) > 0 {

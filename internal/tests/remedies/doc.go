@@ -27,5 +27,6 @@
 //  3. Add what is only words, and no typed action, to actions.
 //
 // "make test" runs a sample, and TEST_FULL=1 everything. For more combinations, give -seeds=FROM-TO.
-// A seed changes its meaning when a list grows, so what one has found is written out in found_test.go.
+// A seed changes its meaning when a list grows, so found_test.go writes out the combinations that seeds have
+// found. The mishaps there are still kept as seeds.
 package remedies

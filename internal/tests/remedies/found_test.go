@@ -19,263 +19,267 @@ func troubleNamed(t *testing.T, name string) trouble {
 	return troubles[i]
 }
 
-// Combinations that seeds have found. The story of a failed seed has all that a row needs.
+// part is a trouble, by its name, with the brokers that it is cast on.
+type part struct {
+	trouble string
+	brokers ids
+}
+
+// foundCombinations are those that seeds have found. The story of a failed seed has all that a row needs.
+var foundCombinations = []struct {
+	name  string
+	how   circumstances
+	parts []part
+}{
+	{
+		name: "the ISR grows after a state znode is repaired",
+		how:  circumstances{version: kafka.V3_9IV0, choice: 2},
+		parts: []part{
+			{"D-055 a registration is persistent", ids{12, 14, 11, 13}},
+			{"the controller's node is no JSON", ids{12, 13, 11, 14}},
+			{"D-072 a number is quoted", ids{13, 11, 12, 14}},
+		},
+	},
+	{
+		name: "an election request waits for a hung controller",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1011},
+		parts: []part{
+			{"D-058 a topic has lost its id", ids{14, 13, 11, 12}},
+			{"D-048 leaders have not returned", ids{11, 12, 14, 13}},
+		},
+	},
+	{
+		name: "the cluster id is missing and the controller's node is unusable",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b10, choice: 4, probe: true},
+		parts: []part{
+			{"the controller's node is no JSON", ids{14, 11, 12, 13}},
+			{"the snapshot has the cluster id", ids{13, 14, 11, 12}},
+			{"D-035 a broker is throttled", ids{13, 11, 14, 12}},
+		},
+	},
+	{
+		name: "a lost broker is replaced while another replica is out of sync",
+		how:  circumstances{version: oldRelease, lost: 0b1101, choice: 1},
+		parts: []part{
+			{"D-018 a deletion waits for a broker", ids{14, 13, 12, 11}},
+			{"the same without a snapshot", ids{12, 13, 11, 14}},
+		},
+	},
+	{
+		name: "a failed replica looks like one that the guard withholds",
+		how:  circumstances{version: kafka.V3_9IV0, probe: true},
+		parts: []part{
+			{"the disk of the last in-sync replica fails", ids{11, 14, 13, 12}},
+			{"D-006 a new topic gets no leader", ids{12, 14, 11, 13}},
+		},
+	},
+	{
+		name: "the only copy is on a broker that an edit has dropped",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 1, choice: 1, probe: true},
+		parts: []part{
+			{"only a new replica is in sync, and dies", ids{11, 12, 13, 14}},
+			{"D-042 a replica is listed twice", ids{12, 11, 13, 14}},
+		},
+	},
+	{
+		name: "a leader has had an ISR change refused for the wrong topic id",
+		how:  circumstances{version: kafka.V3_9IV0, choice: 1, probe: true},
+		parts: []part{
+			{"a new controller has spread that id", ids{13, 12, 14, 11}},
+			{"D-013 a new replica dies", ids{14, 13, 12, 11}},
+		},
+	},
+	{
+		name: "the broker that would lead cannot be asked until it restarts",
+		how:  circumstances{version: kafka.V3_9IV0, choice: 1, unreached: true},
+		parts: []part{
+			{"a registration has an unknown version", ids{14, 13, 11, 12}},
+			{"no spare broker", ids{12, 14, 11, 13}},
+			{"D-016 a request asks for nothing", ids{12, 11, 13, 14}},
+		},
+	},
+	{
+		name: "a missing partition has its last copy outside the ISR",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 1, choice: 1, probe: true},
+		parts: []part{
+			{"the only old replica and a new one die", ids{11, 14, 12, 13}},
+			{"D-021 a partition is missing", ids{11, 14, 12, 13}},
+		},
+	},
+	{
+		name: "an edit has put a stale replica into the ISR of an offline partition",
+		how:  circumstances{version: kafka.V3_9IV0, choice: 4, probe: true},
+		parts: []part{
+			{"no spare broker, and the last in-sync replica is down", ids{13, 12, 14, 11}},
+			{"D-031 the leader is not in sync", ids{13, 12, 11, 14}},
+		},
+	},
+	{
+		name: "a broker restarts while the cluster id is missing",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, choice: 1, probe: true},
+		parts: []part{
+			{"the snapshot has the cluster id", ids{13, 12, 11, 14}},
+			{"the first live replica has the longest log", ids{14, 13, 12, 11}},
+		},
+	},
+	{
+		name: "a stuck request blocks the reassignment that replaces an edit",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1011, choice: 4, empty: true, probe: true},
+		parts: []part{
+			{"the chroot does not exist", ids{11, 12, 14, 13}},
+			{"such a request has not begun", ids{11, 13, 14, 12}},
+			{"a replica was added by hand", ids{13, 12, 11, 14}},
+		},
+	},
+	{
+		name: "a follower is cut off from its leader, which is no longer the controller",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1000, empty: true, probe: true, unreached: true},
+		parts: []part{
+			{"a broker no longer hears the controller", ids{11, 13, 14, 12}},
+			{"D-006 a new topic gets no leader", ids{13, 12, 14, 11}},
+		},
+	},
+	{
+		name: "a canceled move leaves a recovering leader without followers",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, choice: 5, probe: true},
+		parts: []part{
+			{"only a new replica is in sync, and dies", ids{11, 14, 13, 12}},
+			{"D-040 writes need more replicas than there are", ids{13, 11, 12, 14}},
+			{"D-039 too few replicas for writes", ids{11, 12, 13, 14}},
+		},
+	},
+	{
+		name: "a broker with a new id is added to a replica list that has its old one",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b11, choice: 3, empty: true, probe: true},
+		parts: []part{
+			{"a broker has a new id", ids{12, 11, 13, 14}},
+			{"only a new replica is in sync, and dies", ids{11, 12, 13, 14}},
+			{"D-015 a request is ignored", ids{13, 12, 11, 14}},
+		},
+	},
+	{
+		name: "a broker gets its old id back before it gets a rack",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b11, choice: 4, probe: true},
+		parts: []part{
+			{"replicas are uneven over the racks", ids{14, 11, 12, 13}},
+			{"a broker has a new id", ids{12, 13, 14, 11}},
+		},
+	},
+	{
+		name: "all brokers have restarted with a changed topic id",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1, empty: true, probe: true},
+		parts: []part{
+			{"D-045 a state has no partition", ids{14, 11, 12, 13}},
+			{"a broker has restarted with that id", ids{14, 13, 11, 12}},
+			{"D-061 replicas share a rack", ids{13, 14, 12, 11}},
+		},
+	},
+	{
+		name: "the network is mended under a hung controller",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1110, choice: 4, unreached: true},
+		parts: []part{
+			{"D-009 a leader is cut off", ids{11, 13, 14, 12}},
+			{"D-058 a topic has lost its id", ids{11, 13, 14, 12}},
+		},
+	},
+	{
+		name: "a broker with a new id gets a replica before it gets its old id back",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1000, choice: 1, empty: true, probe: true},
+		parts: []part{
+			{"a broker has a new id", ids{11, 13, 14, 12}},
+			{"brokers tell that it has the shortest log of one partition", ids{14, 12, 13, 11}},
+			{"D-022 the first partition is missing", ids{12, 14, 13, 11}},
+		},
+	},
+	{
+		name: "a topic with an illegal name is offline among others",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b101, empty: true, probe: true, unreached: true},
+		parts: []part{
+			{"D-038 a name is illegal", ids{11, 12, 13, 14}},
+			{"brokers tell that the first live replica has the longest log", ids{12, 13, 14, 11}},
+		},
+	},
+	{
+		name: "all replicas have restarted with a changed topic id, and there is no snapshot",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b10, choice: 4, probe: true},
+		parts: []part{
+			{"a topic's znode has another id", ids{11, 13, 14, 12}},
+			{"brokers tell that the first live replica has the longest log", ids{13, 14, 12, 11}},
+		},
+	},
+	{
+		name: "a follower of a topic with an illegal name has left the ISR",
+		how:  circumstances{version: oldRelease, choice: 1, empty: true, probe: true},
+		parts: []part{
+			{"D-038 a name is illegal", ids{13, 11, 14, 12}},
+			{"a listener has no protocol", ids{13, 12, 14, 11}},
+			{"the same without a snapshot", ids{13, 12, 14, 11}},
+		},
+	},
+	{
+		name: "a registration is both persistent and unusable",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, probe: true, unreached: true},
+		parts: []part{
+			{"a registration has an unknown version", ids{13, 12, 14, 11}},
+			{"D-055 a registration is persistent", ids{12, 14, 13, 11}},
+		},
+	},
+	{
+		name: "a topic id is restored by hand after an ISR change was refused for it",
+		how:  circumstances{version: kafka.V3_9IV0, choice: 3, empty: true, probe: true, unreached: true},
+		parts: []part{
+			{"a topic's znode has another id", ids{14, 11, 12, 13}},
+			{"only a new replica is in sync, and dies", ids{11, 13, 12, 14}},
+			{"the offsets are not compacted", ids{12, 14, 11, 13}},
+		},
+	},
+	{
+		name: "a lost broker is replaced while another has no rack",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1001, choice: 5, empty: true, unreached: true},
+		parts: []part{
+			{"D-005 no replica ever ran", ids{12, 14, 13, 11}},
+			{"replicas are uneven over the racks", ids{14, 12, 13, 11}},
+			{"D-039 too few replicas for writes", ids{14, 11, 12, 13}},
+		},
+	},
+	{
+		name: "a lost broker has a replica of a topic with an illegal name",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b11, choice: 4, empty: true},
+		parts: []part{
+			{"D-038 a name is illegal", ids{11, 14, 13, 12}},
+			{"several live replicas are out of sync", ids{13, 14, 12, 11}},
+			{"D-027 a broker id is no number", ids{12, 11, 13, 14}},
+		},
+	},
+	{
+		name: "a follower is cut off from a leader that has just been elected",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1001, choice: 2, probe: true},
+		parts: []part{
+			{"the only old replica and a new one die", ids{12, 13, 14, 11}},
+			{"a broker no longer hears the controller", ids{12, 14, 11, 13}},
+		},
+	},
+	{
+		name: "an edited state makes a leader look cut off",
+		how:  circumstances{version: oldRelease, lost: 0b10, choice: 5, empty: true, unreached: true},
+		parts: []part{
+			{"D-031 the leader is not in sync", ids{13, 14, 12, 11}},
+			{"the first live replica has the longest log", ids{13, 11, 14, 12}},
+		},
+	},
+	{
+		name: "the broker that would lead turns out to have no folder",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1011, choice: 1, empty: true, probe: true, unreached: true},
+		parts: []part{
+			{"D-021 a partition is missing", ids{11, 14, 13, 12}},
+			{"a registration has an unknown version", ids{14, 12, 13, 11}},
+			{"the disk of the last in-sync replica fails", ids{11, 14, 12, 13}},
+		},
+	},
+}
+
 func TestFoundCombinations(t *testing.T) {
-	type part struct {
-		trouble string
-		brokers ids
-	}
-	for _, found := range []struct {
-		name  string
-		how   circumstances
-		parts []part
-	}{
-		{
-			name: "the ISR grows after a state znode is repaired",
-			how:  circumstances{version: kafka.V3_9IV0, choice: 2},
-			parts: []part{
-				{"D-055 a registration is persistent", ids{12, 14, 11, 13}},
-				{"the controller's node is no JSON", ids{12, 13, 11, 14}},
-				{"D-072 a number is quoted", ids{13, 11, 12, 14}},
-			},
-		},
-		{
-			name: "an election request waits for a hung controller",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1011},
-			parts: []part{
-				{"D-058 a topic has lost its id", ids{14, 13, 11, 12}},
-				{"D-048 leaders have not returned", ids{11, 12, 14, 13}},
-			},
-		},
-		{
-			name: "the cluster id is missing and the controller's node is unusable",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b10, choice: 4, probe: true},
-			parts: []part{
-				{"the controller's node is no JSON", ids{14, 11, 12, 13}},
-				{"the snapshot has the cluster id", ids{13, 14, 11, 12}},
-				{"D-035 a broker is throttled", ids{13, 11, 14, 12}},
-			},
-		},
-		{
-			name: "a lost broker is replaced while another replica is out of sync",
-			how:  circumstances{version: oldRelease, lost: 0b1101, choice: 1},
-			parts: []part{
-				{"D-018 a deletion waits for a broker", ids{14, 13, 12, 11}},
-				{"the same without a snapshot", ids{12, 13, 11, 14}},
-			},
-		},
-		{
-			name: "a failed replica looks like one that the guard withholds",
-			how:  circumstances{version: kafka.V3_9IV0, probe: true},
-			parts: []part{
-				{"the disk of the last in-sync replica fails", ids{11, 14, 13, 12}},
-				{"D-006 a new topic gets no leader", ids{12, 14, 11, 13}},
-			},
-		},
-		{
-			name: "the only copy is on a broker that an edit has dropped",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 1, choice: 1, probe: true},
-			parts: []part{
-				{"only a new replica is in sync, and dies", ids{11, 12, 13, 14}},
-				{"D-042 a replica is listed twice", ids{12, 11, 13, 14}},
-			},
-		},
-		{
-			name: "a leader has had an ISR change refused for the wrong topic id",
-			how:  circumstances{version: kafka.V3_9IV0, choice: 1, probe: true},
-			parts: []part{
-				{"a new controller has spread that id", ids{13, 12, 14, 11}},
-				{"D-013 a new replica dies", ids{14, 13, 12, 11}},
-			},
-		},
-		{
-			name: "the broker that would lead cannot be asked until it restarts",
-			how:  circumstances{version: kafka.V3_9IV0, choice: 1, unreached: true},
-			parts: []part{
-				{"a registration has an unknown version", ids{14, 13, 11, 12}},
-				{"no spare broker", ids{12, 14, 11, 13}},
-				{"D-016 a request asks for nothing", ids{12, 11, 13, 14}},
-			},
-		},
-		{
-			name: "a missing partition has its last copy outside the ISR",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 1, choice: 1, probe: true},
-			parts: []part{
-				{"the only old replica and a new one die", ids{11, 14, 12, 13}},
-				{"D-021 a partition is missing", ids{11, 14, 12, 13}},
-			},
-		},
-		{
-			name: "an edit has put a stale replica into the ISR of an offline partition",
-			how:  circumstances{version: kafka.V3_9IV0, choice: 4, probe: true},
-			parts: []part{
-				{"no spare broker, and the last in-sync replica is down", ids{13, 12, 14, 11}},
-				{"D-031 the leader is not in sync", ids{13, 12, 11, 14}},
-			},
-		},
-		{
-			name: "a broker restarts while the cluster id is missing",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, choice: 1, probe: true},
-			parts: []part{
-				{"the snapshot has the cluster id", ids{13, 12, 11, 14}},
-				{"the first live replica has the longest log", ids{14, 13, 12, 11}},
-			},
-		},
-		{
-			name: "a stuck request blocks the reassignment that replaces an edit",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1011, choice: 4, empty: true, probe: true},
-			parts: []part{
-				{"the chroot does not exist", ids{11, 12, 14, 13}},
-				{"such a request has not begun", ids{11, 13, 14, 12}},
-				{"a replica was added by hand", ids{13, 12, 11, 14}},
-			},
-		},
-		{
-			name: "a follower is cut off from its leader, which is no longer the controller",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1000, empty: true, probe: true, unreached: true},
-			parts: []part{
-				{"a broker no longer hears the controller", ids{11, 13, 14, 12}},
-				{"D-006 a new topic gets no leader", ids{13, 12, 14, 11}},
-			},
-		},
-		{
-			name: "a canceled move leaves a recovering leader without followers",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, choice: 5, probe: true},
-			parts: []part{
-				{"only a new replica is in sync, and dies", ids{11, 14, 13, 12}},
-				{"D-040 writes need more replicas than there are", ids{13, 11, 12, 14}},
-				{"D-039 too few replicas for writes", ids{11, 12, 13, 14}},
-			},
-		},
-		{
-			name: "a broker with a new id is added to a replica list that has its old one",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b11, choice: 3, empty: true, probe: true},
-			parts: []part{
-				{"a broker has a new id", ids{12, 11, 13, 14}},
-				{"only a new replica is in sync, and dies", ids{11, 12, 13, 14}},
-				{"D-015 a request is ignored", ids{13, 12, 11, 14}},
-			},
-		},
-		{
-			name: "a broker gets its old id back before it gets a rack",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b11, choice: 4, probe: true},
-			parts: []part{
-				{"replicas are uneven over the racks", ids{14, 11, 12, 13}},
-				{"a broker has a new id", ids{12, 13, 14, 11}},
-			},
-		},
-		{
-			name: "all brokers have restarted with a changed topic id",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1, empty: true, probe: true},
-			parts: []part{
-				{"D-045 a state has no partition", ids{14, 11, 12, 13}},
-				{"a broker has restarted with that id", ids{14, 13, 11, 12}},
-				{"D-061 replicas share a rack", ids{13, 14, 12, 11}},
-			},
-		},
-		{
-			name: "the network is mended under a hung controller",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1110, choice: 4, unreached: true},
-			parts: []part{
-				{"D-009 a leader is cut off", ids{11, 13, 14, 12}},
-				{"D-058 a topic has lost its id", ids{11, 13, 14, 12}},
-			},
-		},
-		{
-			name: "a broker with a new id gets a replica before it gets its old id back",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1000, choice: 1, empty: true, probe: true},
-			parts: []part{
-				{"a broker has a new id", ids{11, 13, 14, 12}},
-				{"brokers tell that it has the shortest log of one partition", ids{14, 12, 13, 11}},
-				{"D-022 the first partition is missing", ids{12, 14, 13, 11}},
-			},
-		},
-		{
-			name: "a topic with an illegal name is offline among others",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b101, empty: true, probe: true, unreached: true},
-			parts: []part{
-				{"D-038 a name is illegal", ids{11, 12, 13, 14}},
-				{"brokers tell that the first live replica has the longest log", ids{12, 13, 14, 11}},
-			},
-		},
-		{
-			name: "all replicas have restarted with a changed topic id, and there is no snapshot",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b10, choice: 4, probe: true},
-			parts: []part{
-				{"a topic's znode has another id", ids{11, 13, 14, 12}},
-				{"brokers tell that the first live replica has the longest log", ids{13, 14, 12, 11}},
-			},
-		},
-		{
-			name: "a follower of a topic with an illegal name has left the ISR",
-			how:  circumstances{version: oldRelease, choice: 1, empty: true, probe: true},
-			parts: []part{
-				{"D-038 a name is illegal", ids{13, 11, 14, 12}},
-				{"a listener has no protocol", ids{13, 12, 14, 11}},
-				{"the same without a snapshot", ids{13, 12, 14, 11}},
-			},
-		},
-		{
-			name: "a registration is both persistent and unusable",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, probe: true, unreached: true},
-			parts: []part{
-				{"a registration has an unknown version", ids{13, 12, 14, 11}},
-				{"D-055 a registration is persistent", ids{12, 14, 13, 11}},
-			},
-		},
-		{
-			name: "a topic id is restored by hand after an ISR change was refused for it",
-			how:  circumstances{version: kafka.V3_9IV0, choice: 3, empty: true, probe: true, unreached: true},
-			parts: []part{
-				{"a topic's znode has another id", ids{14, 11, 12, 13}},
-				{"only a new replica is in sync, and dies", ids{11, 13, 12, 14}},
-				{"the offsets are not compacted", ids{12, 14, 11, 13}},
-			},
-		},
-		{
-			name: "a lost broker is replaced while another has no rack",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1001, choice: 5, empty: true, unreached: true},
-			parts: []part{
-				{"D-005 no replica ever ran", ids{12, 14, 13, 11}},
-				{"replicas are uneven over the racks", ids{14, 12, 13, 11}},
-				{"D-039 too few replicas for writes", ids{14, 11, 12, 13}},
-			},
-		},
-		{
-			name: "a lost broker has a replica of a topic with an illegal name",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b11, choice: 4, empty: true},
-			parts: []part{
-				{"D-038 a name is illegal", ids{11, 14, 13, 12}},
-				{"several live replicas are out of sync", ids{13, 14, 12, 11}},
-				{"D-027 a broker id is no number", ids{12, 11, 13, 14}},
-			},
-		},
-		{
-			name: "a follower is cut off from a leader that has just been elected",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1001, choice: 2, probe: true},
-			parts: []part{
-				{"the only old replica and a new one die", ids{12, 13, 14, 11}},
-				{"a broker no longer hears the controller", ids{12, 14, 11, 13}},
-			},
-		},
-		{
-			name: "an edited state makes a leader look cut off",
-			how:  circumstances{version: oldRelease, lost: 0b10, choice: 5, empty: true, unreached: true},
-			parts: []part{
-				{"D-031 the leader is not in sync", ids{13, 14, 12, 11}},
-				{"the first live replica has the longest log", ids{13, 11, 14, 12}},
-			},
-		},
-		{
-			name: "the broker that would lead turns out to have no folder",
-			how:  circumstances{version: kafka.V3_9IV0, lost: 0b1011, choice: 1, empty: true, probe: true, unreached: true},
-			parts: []part{
-				{"D-021 a partition is missing", ids{11, 14, 13, 12}},
-				{"a registration has an unknown version", ids{14, 12, 13, 11}},
-				{"the disk of the last in-sync replica fails", ids{11, 14, 12, 13}},
-			},
-		},
-	} {
+	for _, found := range foundCombinations {
 		inBubble(t, found.name, func(t *testing.T) {
 			var roles []role
 			for i, p := range found.parts {

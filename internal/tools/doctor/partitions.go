@@ -126,7 +126,7 @@ func findISROutsideAssignment(c *check) {
 	}
 }
 
-// withoutEmptyStrangers takes the brokers out of ISRs that are no replicas, and have said that they have no folder.
+// withoutEmptyStrangers removes from each ISR the members that are no replicas and have said that they have no folder.
 func (c *check) withoutEmptyStrangers(ps []partition) (states []action) {
 	for _, p := range ps {
 		empty := slicesx.Filter(p.strangers(), func(id kafka.BrokerID) bool { return id != p.Leader() && c.logOf(p, id) == noFolder })
