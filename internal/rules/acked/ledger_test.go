@@ -159,3 +159,21 @@ func TestForgettingIsNotSilent(t *testing.T) {
 		t.Errorf("%d warnings", n)
 	}
 }
+
+func TestPartitionsThatWereBusyGiveMemoryBack(t *testing.T) {
+	const limit = 1000
+	l := New(limit, func(c Change) { t.Error(c) })
+	for partition := range int32(100) {
+		a := l.Elected(kafka.TopicPartition{Topic: "orders", Partition: partition}, kafka.TopicID{}, Election{}, Log{})
+		for offset := range int64(5 * limit) {
+			a.Acknowledge(0, Ack{First: offset, Last: offset, Acks: 1, Client: fmt.Sprint(offset % 2)})
+		}
+	}
+	allocated := 0
+	for _, a := range l.accounts() {
+		allocated += cap(a.ranges)
+	}
+	if allocated > 6*limit {
+		t.Errorf("%d ranges take the memory of %d", l.ranges, allocated)
+	}
+}

@@ -13,6 +13,7 @@ func (l *Ledger) makeRoom() {
 	}
 	l.reportLate()
 	steps := []func(*Account){
+		(*Account).shrink,
 		(*Account).dropDeleted,
 		func(a *Account) { a.merge(len(a.ranges) / 2) },
 		func(a *Account) { a.merge(len(a.ranges)) },
@@ -27,6 +28,14 @@ func (l *Ledger) makeRoom() {
 		}
 	}
 	l.closed = slices.DeleteFunc(l.closed, func(a *Account) bool { return len(a.ranges) == 0 })
+}
+
+// shrink frees the memory of ranges that earlier rounds have removed. Otherwise each partition that was once
+// busy would keep enough for the whole limit.
+func (a *Account) shrink() {
+	if cap(a.ranges) > 4*len(a.ranges) {
+		a.ranges = slices.Clone(a.ranges)
+	}
 }
 
 // merge joins the neighbors among the first n ranges that have the same epoch and the same fate.
