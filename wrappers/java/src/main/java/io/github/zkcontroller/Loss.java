@@ -1,7 +1,13 @@
 package io.github.zkcontroller;
 
+import static java.util.stream.Collectors.joining;
+
+import java.util.regex.Pattern;
+
 /** A range of records that were acknowledged to one client, and that their partition's leader lacks. */
 public final class Loss {
+  private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}]");
+
   private final Object json;
 
   Loss(Object json) {
@@ -33,12 +39,12 @@ public final class Loss {
     return number(json, "records").longValue();
   }
 
-  /** Returns 1, or -1 for {@code acks=all}. */
+  /** Returns 1, or -1 for {@code acks=all}. It is 0 if {@link #merged} ranges differed in it. */
   public int acks() {
     return number(json, "acks").intValue();
   }
 
-  /** Returns the producer's {@code client.id}. */
+  /** Returns the producer's {@code client.id}. It is empty if {@link #merged} ranges differed in it. */
   public String clientId() {
     return (String) Json.field(json, "client_id");
   }
@@ -60,8 +66,16 @@ public final class Loss {
 
   @Override
   public String toString() {
-    return topic() + "-" + partition() + ": offsets " + firstOffset() + "-" + lastOffset() + " with acks=" + (acks() < 0 ? "all" : acks())
-        + " from client \"" + clientId() + "\" (broker " + leader() + " was elected in leader epoch " + leaderEpoch() + ")";
+    String acks = acks() < 0 ? "all" : acks() == 0 ? "1 or all" : "1";
+    String sender = merged() && clientId().isEmpty() ? "several clients" : "client \"" + printable(clientId()) + "\"";
+    return topic() + "-" + partition() + (merged() ? ": some of offsets " : ": offsets ") + firstOffset() + "-" + lastOffset()
+        + " with acks=" + acks + " from " + sender + " (broker " + leader() + " was elected in leader epoch " + leaderEpoch() + ")";
+  }
+
+  /** Escapes what a terminal would act on, since a failed assertion prints its losses. */
+  private static String printable(String text) {
+    return UNPRINTABLE.matcher(text)
+        .replaceAll(found -> found.group().chars().mapToObj(c -> String.format("\\\\u%04x", c)).collect(joining()));
   }
 
   private static Number number(Object object, String name) {

@@ -60,8 +60,9 @@ class AimTest {
   @Test
   @KafkaCluster(topics = "orders:1:2", brokers = 2, settings = "replica.lag.time.max.ms=600000")
   void lostRecords(Cluster kafka) throws Exception {
+    String client = "shop\033[2J\u202e"; // would clear a terminal, and reverse the rest of the line
     List<Integer> isr = kafka.isr("orders", 0);
-    try (var producer = producer(kafka, Map.of("client.id", "shop", "acks", "1"))) {
+    try (var producer = producer(kafka, Map.of("client.id", client, "acks", "1"))) {
       kafka.pause(isr.get(1));
       for (int i = 0; i < 3; i++) {
         send(producer, 0).get();
@@ -70,7 +71,9 @@ class AimTest {
     assertEquals(List.of(), kafka.lostRecords());
     kafka.kill(isr.get(0));
     Loss loss = kafka.lostRecords().get(0);
-    assertEquals("orders-0: offsets 0-2 with acks=1 from client \"shop\" (broker " + isr.get(1) + " was elected in leader epoch 1)", loss.toString());
+    assertEquals(client, loss.clientId());
+    assertEquals("orders-0: offsets 0-2 with acks=1 from client \"shop\\u001b[2J\\u202e\" (broker " + isr.get(1) + " was elected in leader epoch 1)",
+        loss.toString());
     assertEquals(3, loss.records());
     assertFalse(loss.merged());
   }
