@@ -276,6 +276,41 @@ var foundCombinations = []struct {
 			{"the disk of the last in-sync replica fails", ids{11, 14, 12, 13}},
 		},
 	},
+	{
+		name: "a missing partition has its last copy on a live broker that was not asked",
+		how:  circumstances{version: oldRelease, lost: 0b1111, choice: 4, empty: true, unreached: true},
+		parts: []part{
+			{"the first live replica has the shortest log", ids{14, 13, 12, 11}},
+			{"D-022 the first partition is missing", ids{14, 11, 12, 13}},
+		},
+	},
+	{
+		name: "a deletion waits for an election that another partition holds up",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b110, choice: 2, empty: true, probe: true},
+		parts: []part{
+			{"the disk of the last in-sync replica fails", ids{13, 14, 12, 11}},
+			{"D-014 a request names a broker that never ran", ids{11, 12, 13, 14}},
+			{"a deletion is ignored", ids{12, 14, 13, 11}},
+		},
+	},
+	{
+		name: "a topic with an illegal name has all replicas in one rack",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1011, choice: 4, probe: true, unreached: true},
+		parts: []part{
+			{"replicas are uneven over the racks", ids{12, 11, 14, 13}},
+			{"D-038 a name is illegal", ids{11, 12, 14, 13}},
+			{"only a new replica is in sync, and dies", ids{11, 13, 14, 12}},
+		},
+	},
+	{
+		name: "an unclean election puts the whole target of a move into the ISR",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b100, choice: 1, empty: true},
+		parts: []part{
+			{"two brokers are down", ids{13, 12, 14, 11}},
+			{"D-041 one partition has fewer replicas", ids{12, 13, 14, 11}},
+			{"D-055 a registration is persistent", ids{13, 14, 12, 11}},
+		},
+	},
 }
 
 func TestFoundCombinations(t *testing.T) {

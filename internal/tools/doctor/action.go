@@ -152,6 +152,11 @@ func restartWithout(brokers ids, tps []kafka.TopicPartition) (all []action) {
 	return all
 }
 
+// refusedMove is a reassignment of a topic whose name no command takes.
+func refusedMove(topic string) action {
+	return action{kind: report.Reassign, partitions: []kafka.TopicPartition{{Topic: topic}}}
+}
+
 // askDirectly is doctor with the address of one of the brokers, which only the reader knows.
 func askDirectly(brokers ids) action { return action{kind: report.Probe, brokers: brokers} }
 

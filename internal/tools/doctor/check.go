@@ -137,6 +137,15 @@ func (c *check) holds(about string, detail int64, topics ...string) bool {
 
 func (c *check) holdsAt(path string) bool { return c.holds(path, 0, topicOf(path)) }
 
+// elapsed returns the time since a znode was written. In an idle cluster that may be the last write, so the local clock counts too.
+func (c *check) elapsed(stat zkpaths.Stat) time.Duration {
+	now := c.cluster.Mtime
+	if c.Now != nil {
+		now = max(now, c.Now().UnixMilli())
+	}
+	return time.Duration(now-stat.Mtime) * time.Millisecond
+}
+
 // partitions returns the notable partitions that match and hold under the given name.
 func (c *check) partitions(name func(partition) string, match func(partition) bool) []partition {
 	return slicesx.Filter(c.notable, func(p partition) bool { return match(p) && c.holds(name(p), 0, p.topic.Name) })

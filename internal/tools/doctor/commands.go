@@ -178,11 +178,16 @@ func (c *check) move(name string, topics []string, goal ...string) []action {
 	generate := func(selection ...string) action {
 		return c.command(slices.Concat([]string{"reassign", "generate"}, selection, goal, []string{"--out-dir", dir})...)
 	}
-	if legal := slicesx.Filter(slicesx.Map(c.topics, topicName), legalName); topics == nil && len(legal) < len(c.topics) {
-		topics = legal // one illegal name would spoil the whole plan
+	if all := slicesx.Map(c.topics, topicName); topics == nil && len(slicesx.Filter(all, legalName)) < len(all) {
+		topics = all
 	}
+	legal := slicesx.Filter(topics, legalName) // one illegal name would spoil the whole plan
+	if legal == nil && topics != nil {
+		return []action{refusedMove(topics[0])}
+	}
+	topics = legal
 	first := generate("--all-topics")
-	if len(strings.Join(topics, " ")) > maxArgument || slices.ContainsFunc(topics, unfitForArgument) {
+	if len(strings.Join(topics, " ")) > maxArgument || slices.ContainsFunc(topics, looksLikeFlag) {
 		entries := slicesx.Map(topics, func(name string) string { return fmt.Sprintf(`{"topic":%q}`, name) })
 		first = piped([]byte(`{"topics":[`+strings.Join(entries, ",")+`]}`), generate("--topics-to-move-json-file", "-"))
 	} else if len(topics) > 0 {
@@ -192,14 +197,11 @@ func (c *check) move(name string, topics []string, goal ...string) []action {
 		c.command("reassign", "execute", dir, "--wait").throttled()}
 }
 
-// unfitForArgument reports whether a topic's name could be read as a flag, a pattern or a list.
-func unfitForArgument(topic string) bool {
-	return strings.HasPrefix(topic, "-") || kafka.ValidTopicName(topic) != ""
-}
+func looksLikeFlag(arg string) bool { return strings.HasPrefix(arg, "-") }
 
 // explain returns the command that says why a partition has its leader.
 func (c *check) explain(p partition) action {
-	if strings.HasPrefix(p.String(), "-") {
+	if looksLikeFlag(p.String()) {
 		return commandLine(slices.Concat([]string{"timeline", "explain"}, c.Connect, []string{"--", p.String()}), nil)
 	}
 	return c.command("timeline", "explain", p.String())

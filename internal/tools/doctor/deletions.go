@@ -63,13 +63,7 @@ func findDeletionDuringMove(c *check) {
 }
 
 func findDeletionOverdue(c *check) {
-	now := c.cluster.Mtime
-	if c.Now != nil { // in an idle cluster the marker may be the last write
-		now = max(now, c.Now().UnixMilli())
-	}
-	age := func(t *zkmeta.Topic) time.Duration {
-		return time.Duration(now-c.markers[t.Name].Mtime) * time.Millisecond
-	}
+	age := func(t *zkmeta.Topic) time.Duration { return c.elapsed(c.markers[t.Name]) }
 	topics := slicesx.Filter(c.deletable(), func(t *zkmeta.Topic) bool {
 		return c.markers[t.Name].Mtime != 0 && age(t) > deletionPatience && c.movingPartitions(t) == nil && c.holdsAt(markerPath(t))
 	})

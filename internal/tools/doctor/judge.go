@@ -85,14 +85,18 @@ func (c *check) withoutRiskyElection(k course) course {
 	if !k.has(report.ElectController) {
 		return k
 	}
+	then := "; " + rerun
+	if len(k.actions) == 1 { // nothing is done, and the advice that it waits for is in later steps
+		then = ""
+	}
 	if topic := c.restoredWithoutFolders(k); topic != "" {
-		return k.withoutElection("until doctor has no other advice on " + topic + ", since a replica that has no folder could be elected and ERASE the others; " + rerun)
+		return k.withoutElection("until doctor has no other advice on " + topic + ", since a replica that has no folder could be elected and ERASE the others" + then)
 	}
 	risks := slicesx.Filter(c.risksUnder(k), func(r risk) bool { return r.grave() && r.kind != outOfSync && c.leaderless(r.partition) })
 	if risks == nil {
 		return k
 	}
-	return k.withoutElection("until doctor has no other advice on " + listed(risks) + ", since it could ERASE records there; " + rerun)
+	return k.withoutElection("until doctor has no other advice on " + listed(risks) + ", since it could ERASE records there" + then)
 }
 
 // withoutEarlyElection is for a way to keep records that has taken the place of a repair, and would elect a controller before that.

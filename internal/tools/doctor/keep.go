@@ -20,6 +20,10 @@ func (c *check) keepRecords(k course) []course {
 		return []course{k.ask("FIRST make sure that each of its partitions has a leader on another broker, since an empty replica could be elected and would ERASE the others; " +
 			"the znodes that could be used do not show that")}
 	}
+	if guessed := c.guessedLists(k); guessed != nil {
+		return []course{c.askForProbe(k, "FIRST find out which brokers have folders of "+humanize.List(guessed)+
+			", since no member of the ISR is live, and a replica list without them could lose the last copy")}
+	}
 	risks := c.risksUnder(k)
 	if !slices.ContainsFunc(k.when, func(part report.Condition) bool { return part.Says == noStrays }) {
 		if keep, ok := c.adoptStrays(k, risks); ok {
@@ -239,13 +243,19 @@ func (c *check) askLeaders(k course, risks []risk) course {
 		k.before, k.first = append(k.before, strings.TrimPrefix(what, "FIRST ")+", and go on only if it has; "+otherwiseLead), append(k.first, check)
 		return k
 	}
+	if c.answers == nil {
+		return c.askForProbe(k, what)
+	}
 	q := k.ask(what + "; only if it has, " + k.do + " (no commands, because that broker's answer does not settle it); " + otherwiseLead)
 	q.first = []report.Check{check}
-	if c.answers == nil {
-		q = k.ask(what + ": run doctor again and let it ask the brokers, before any later step")
-		if c.Source.Kind != "snapshot" {
-			q.actions = []action{c.command("doctor", "--probe")}
-		}
+	return q
+}
+
+// askForProbe is a question that the brokers can answer.
+func (c *check) askForProbe(k course, what string) course {
+	q := k.ask(what + ": run doctor again and let it ask the brokers, " + beforeLaterSteps)
+	if c.Source.Kind != "snapshot" {
+		q.actions = []action{c.command("doctor", "--probe")}
 	}
 	return q
 }

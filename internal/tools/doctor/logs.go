@@ -149,14 +149,26 @@ func (c *check) longer(p partition, id, than kafka.BrokerID) (longer, known bool
 	return longest == id, true
 }
 
+// largerThan returns the brokers whose folder of a partition is larger than that of one broker, and whether that one has listed any.
+func (c *check) largerThan(p partition, id kafka.BrokerID) (larger ids, listed bool) {
+	folders, own := c.exposure().folders[p.id()], int64(0)
+	for _, f := range folders {
+		if f.broker == id {
+			own, listed = max(own, f.size), true
+		}
+	}
+	for _, f := range folders {
+		if f.size > own {
+			larger = append(larger, f.broker)
+		}
+	}
+	return larger, listed
+}
+
 // mayBeLonger reports whether a replica outside the ISR has a larger folder than another, and the lengths of their logs
 // are not known. A broker without metadata tells only sizes, and an ISR from a backup proves nothing.
 func (c *check) mayBeLonger(p partition, id, than kafka.BrokerID) bool {
-	sizes := map[kafka.BrokerID]int64{}
-	for _, f := range c.exposure().folders[p.id()] {
-		sizes[f.broker] = max(sizes[f.broker], f.size)
-	}
-	if own, told := sizes[than]; p.inSync(id) || !told || sizes[id] <= own {
+	if larger, listed := c.largerThan(p, than); p.inSync(id) || !listed || !slices.Contains(larger, id) {
 		return false
 	}
 	_, known := c.longer(p, id, than)
@@ -165,15 +177,8 @@ func (c *check) mayBeLonger(p partition, id, than kafka.BrokerID) bool {
 
 // anyLarger reports whether another replica's folder is larger than a broker's. That proves nothing, but it is a reason to look.
 func (c *check) anyLarger(p partition, than kafka.BrokerID) bool {
-	var own, other int64
-	for _, f := range c.exposure().folders[p.id()] {
-		if f.broker == than {
-			own = max(own, f.size)
-		} else if slices.Contains(p.brokers(), f.broker) {
-			other = max(other, f.size)
-		}
-	}
-	return other > own
+	larger, _ := c.largerThan(p, than)
+	return slices.ContainsFunc(larger, func(id kafka.BrokerID) bool { return slices.Contains(p.brokers(), id) })
 }
 
 // outgrown reports whether a live replica outside the ISR has a larger folder than a working leader. It may have stopped
@@ -182,11 +187,8 @@ func (c *check) outgrown(p partition) bool {
 	if !p.hasState() || !c.serves(p) {
 		return false
 	}
-	folders := c.exposure().folders[p.id()]
-	own := slices.IndexFunc(folders, func(f folder) bool { return f.broker == p.Leader() })
-	return own >= 0 && slices.ContainsFunc(folders, func(f folder) bool {
-		return f.size > folders[own].size && slices.Contains(p.Replicas, f.broker) && !p.inSync(f.broker)
-	})
+	larger, listed := c.largerThan(p, p.Leader())
+	return listed && slices.ContainsFunc(larger, func(id kafka.BrokerID) bool { return slices.Contains(p.Replicas, id) && !p.inSync(id) })
 }
 
 // restoredWithoutFolders returns a topic whose unusable znode a course repairs, if a broker lacks one of the replicas

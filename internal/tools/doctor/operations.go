@@ -161,6 +161,19 @@ func findNothingToDo(c *check) {
 	if tps, text := c.entries(entryDone); tps != nil {
 		c.wakeController(c.add(zkpaths.ReassignPartitions, "the replicas of %s are already as requested; the request blocks the next one", text))
 	}
+	if ps := c.partitions(partition.String, c.awaitsCompletion); ps != nil {
+		c.wakeController(c.addAll(names(ps), "the reassignment of %s has not ended, although the ISR is its target", humanize.List(names(ps))).example(ps[0]))
+	}
+}
+
+// awaitsCompletion reports whether only the controller's last step of a move is missing. From Kafka 2.7 on, it takes
+// that step when a leader asks to change the ISR, and not when an election of its own has changed it.
+func (c *check) awaitsCompletion(p partition) bool {
+	if !p.Reassigning() || p.contradiction() != "" || c.liveCopies(p) == nil || !slices.Equal(slicesx.SortedSet(c.liveCopies(p)), slicesx.SortedSet(p.Target())) {
+		return false
+	}
+	// Every move passes through this state for a moment. Brokers before 3.2 do not mark an unclean election.
+	return len(p.isr()) == len(p.Target()) && (p.State.Payload.Recovery == kafka.Recovering || c.hasStats && c.elapsed(p.State.Stat) > copyPatience)
 }
 
 func findDeletionWaits(c *check) {

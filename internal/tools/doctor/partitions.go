@@ -117,7 +117,9 @@ func findISROutsideAssignment(c *check) {
 		if working(ps[0]) {
 			d.remedy("a reassignment has just ended", "wait; the leader corrects the ISR at its next change")
 		}
-		commands := c.assign(ps, func(p partition) ids { return slices.Concat(p.Replicas, slicesx.SortedSet(p.strangers())) })
+		commands := c.assign(ps, func(p partition) ids {
+			return slices.Concat(p.Replicas, slicesx.SortedSet(kafka.Without(c.withPossibleHolders(p.isr()), p.Replicas)))
+		})
 		do := "add the members of the ISR to it and elect a new controller"
 		if states := c.withoutEmptyStrangers(ps); states != nil && working(ps[0]) {
 			do, commands = do+"; those without a folder leave the ISR first, since they could be elected", append(states, commands...)

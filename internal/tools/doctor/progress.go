@@ -37,12 +37,8 @@ func (p partition) mayBeThrottled() bool {
 // few at a time. Their total size must be the same in three checks: a slow reassignment is no
 // fault, and one pause can fall into a garbage collection.
 func findReassignmentStalled(c *check) {
-	now := c.cluster.Mtime
-	if c.Now != nil {
-		now = max(now, c.Now().UnixMilli())
-	}
 	// A topic's znode is written when a reassignment of any of its partitions begins or ends.
-	recent := func(p partition) bool { return now-p.topic.Stat.Mtime < copyPatience.Milliseconds() }
+	recent := func(p partition) bool { return c.elapsed(p.topic.Stat) < copyPatience }
 	for id, ps := range c.byBroker(c.copying) {
 		name, b := humanize.Broker(id), c.answers.Broker(id)
 		notChecked := func(how string) {

@@ -73,20 +73,10 @@ func (c *check) findGaps(atZero bool) {
 		payload, factor := t.Payload, usualFactor(t)
 		payload.Partitions = slices.Concat(payload.Partitions, slicesx.Map(missing, func(n int32) zkpaths.PartitionAssignment {
 			tp := kafka.TopicPartition{Topic: t.Name, Partition: n}
-			state, _ := zkpaths.DecodePartitionState(tp, c.raw[zkpaths.PartitionStatePath(tp)], 0) // if there is one, its ISR has the records
-			return zkpaths.PartitionAssignment{Partition: n, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: c.topUp(tp, c.withPossibleHolders(state.ISR), factor)}}
+			return zkpaths.PartitionAssignment{Partition: n, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: c.topUp(tp, c.withPossibleHolders(c.strayState(tp).ISR), factor)}}
 		}))
 		d.remedy("", "add what is missing and elect a new controller; producers may then map keys to other partitions", c.setTopic(t, payload), c.newElection())
 	}
-}
-
-// withPossibleHolders adds all brokers that are down to an ISR without a live member. A replica list that is written anew
-// must not leave out a replica that is out of sync, since it may have the last copy.
-func (f *facts) withPossibleHolders(isr ids) ids {
-	if len(isr) == 0 || !f.hasBrokers || slices.ContainsFunc(isr, f.eligible.Registered) {
-		return isr
-	}
-	return slicesx.Distinct(slices.Concat(isr, f.unregistered()))
 }
 
 // hiddenState returns a znode that may tell where a missing partition's records

@@ -14,7 +14,7 @@ import (
 // An election raises no leader epoch, so the leader would never learn of a replica that the remedy adds.
 func TestRepairedListOfALedPartitionGetsNoNewReplica(t *testing.T) {
 	b := treetest.Healthy()
-	b.Topic("twice", ids{2, 2})
+	b.Topic("twice", ids{12, 12})
 	cluster, err := zkmeta.Load(t.Context(), b.Tree)
 	if err != nil {
 		t.Fatal(err)
@@ -24,7 +24,7 @@ func TestRepairedListOfALedPartitionGetsNoNewReplica(t *testing.T) {
 	if i < 0 {
 		t.Fatalf("the findings are %v", all)
 	}
-	if got := fmt.Sprint(all[i].Remedy); !strings.Contains(got, `"partitions":{"0":[2]}`) || !strings.Contains(got, "reassign") {
+	if got := fmt.Sprint(all[i].Remedy); !strings.Contains(got, `"partitions":{"0":[12]}`) || !strings.Contains(got, "reassign") {
 		t.Errorf("the remedy is %s", got)
 	}
 }
