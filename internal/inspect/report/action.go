@@ -80,7 +80,7 @@ type CheckKind string
 const (
 	HasRecords  CheckKind = "has-records"  // Brokers have the records of Partitions, and no other replica has later ones
 	SameHistory CheckKind = "same-history" // where Brokers have other batches of Partitions than the ISR, the ISR's have a higher leader epoch
-	SaveFolders CheckKind = "save-folders" // copy the folders of Partitions from the disks of Brokers
+	SaveFolders CheckKind = "save-folders" // copy the folders of Partitions, or all if none is named, from the disks of Brokers
 	Repaired    CheckKind = "repaired"     // the steps for Findings are done
 )
 

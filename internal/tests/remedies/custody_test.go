@@ -92,7 +92,7 @@ func (c *custody) before(k course) {
 	d, all := c.readDisks(), c.expected()
 	for _, check := range k.First {
 		for _, r := range all {
-			if check.Kind != report.SaveFolders || !slices.Contains(check.Partitions, r.String()) {
+			if check.Kind != report.SaveFolders || check.Partitions != nil && !slices.Contains(check.Partitions, r.String()) {
 				continue
 			}
 			strays := kafka.Without(d.holders(r), c.assignment(r.TopicPartition))

@@ -349,6 +349,10 @@ func TestFoundMishaps(t *testing.T) {
 		{"a restored ISR has only a broker without metadata, and another has more", 30070042},
 		{"the longest log ends in a leader epoch that was set back", 30071471},
 		{"an edit has put a broker without a folder into the ISR", 30080246},
+		{"a broker that is replaced has the last copy in a stray folder", 31100490},
+		{"a topic's znode is restored while its state is old and a replica is down", 31100602},
+		{"a broker lacks one folder, and has the last copy in another", 31100935},
+		{"deleting a registration makes the controller elect from an edited ISR", 31101086},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

@@ -105,6 +105,10 @@ func (o *reader) believes(k course, c report.Condition) bool {
 	kept := func(id kafka.BrokerID) bool { return !slices.Contains(o.seen(id, tps), false) }
 	lost := func(id kafka.BrokerID) bool {
 		seen := o.seen(id, tps)
+		if seen != nil && len(tps) == 0 { // nobody gives up whole disks after a look at one folder
+			replicas := slicesx.Filter(o.partitions(), func(tp kafka.TopicPartition) bool { return slices.Contains(o.assignment(tp), id) })
+			seen = append(seen, slicesx.Map(replicas, func(tp kafka.TopicPartition) bool { return o.hasLatest(id, tp) })...)
+		}
 		return !o.exists(id) && o.successor(id) == 0 || seen != nil && !slices.Contains(seen, true)
 	}
 	switch c.Fact {
@@ -152,6 +156,12 @@ func (o *reader) latest(tp kafka.TopicPartition, among ids) (rank int64) {
 	return rank
 }
 
+// hasLatest reports whether a broker's machine has a folder, and no other replica has later records.
+func (o *reader) hasLatest(id kafka.BrokerID, tp kafka.TopicPartition) bool {
+	machine := cmp.Or(o.successor(id), id)
+	return o.hosts[machine] != nil && o.log(machine, tp) != nil && o.latest(tp, ids{id, machine}) >= o.latest(tp, slicesx.Filter(o.assignment(tp), o.counts))
+}
+
 type batch struct {
 	epoch uint32
 	data  string
@@ -189,8 +199,7 @@ func (o *reader) checksPass(k course) bool {
 		case report.HasRecords:
 			for _, id := range slicesx.Filter(check.Brokers, func(id kafka.BrokerID) bool { return o.counts(id) || o.successor(id) != 0 }) {
 				for _, tp := range partitionsNamed(check.Partitions) {
-					hasFolder := o.log(cmp.Or(o.successor(id), id), tp) != nil
-					has := hasFolder && o.latest(tp, ids{id, o.successor(id)}) >= o.latest(tp, slicesx.Filter(o.assignment(tp), o.counts))
+					has := o.hasLatest(id, tp)
 					if o.hasRecords[replica{cmp.Or(o.hosts[id].origin, id), tp}] = has; !has {
 						o.tell("%s: broker %d lacks records of %s", k.Name, id, tp)
 						pass = false

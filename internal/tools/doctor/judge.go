@@ -89,8 +89,8 @@ func (c *check) withoutRiskyElection(k course) course {
 	if len(k.actions) == 1 { // nothing is done, and the advice that it waits for is in later steps
 		then = ""
 	}
-	if topic := c.restoredWithoutFolders(k); topic != "" {
-		return k.withoutElection("until doctor has no other advice on " + topic + ", since a replica that has no folder could be elected and ERASE the others" + then)
+	if topic := c.restoredWithoutReplicas(k); topic != "" {
+		return k.withoutElection("until doctor has no other advice on " + topic + ", since a replica that lacks records could be elected and ERASE the others" + then)
 	}
 	risks := slicesx.Filter(c.risksUnder(k), func(r risk) bool { return r.grave() && r.kind != outOfSync && c.leaderless(r.partition) })
 	if risks == nil {

@@ -143,7 +143,18 @@ func (c *check) disclose(k course, risks []risk) course {
 		k.before = append(k.before, fmt.Sprintf("copy the folders of %s from %s, since a follower truncates any records that its leader lacks", listed(unsaved), humanize.Brokers(holders)))
 		k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: holders, Partitions: riskNames(unsaved)})
 	}
-	return c.saveStrays(c.keepMovedFolders(c.compareBeforeElection(k, of(mayHaveMore))))
+	return c.saveStrays(saveOldDisks(c.keepMovedFolders(c.compareBeforeElection(k, of(mayHaveMore)))))
+}
+
+// saveOldDisks is for a course that replaces a broker. Its disks also count as lost if they only lack records.
+func saveOldDisks(k course) course {
+	for _, a := range k.actions {
+		if a.kind == report.StartEmpty && len(a.partitions) == 0 {
+			k.before = append(k.before, "copy whatever is left on the old disks of "+humanize.Brokers(a.brokers)+", since a folder that no znode names may be a last copy")
+			k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: a.brokers})
+		}
+	}
+	return k
 }
 
 // saveStrays is for a reassignment, whose plan may choose a broker that has a stray folder of the partition.

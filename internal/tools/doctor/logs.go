@@ -191,15 +191,18 @@ func (c *check) outgrown(p partition) bool {
 	return listed && slices.ContainsFunc(larger, func(id kafka.BrokerID) bool { return slices.Contains(p.Replicas, id) && !p.inSync(id) })
 }
 
-// restoredWithoutFolders returns a topic whose unusable znode a course repairs, if a broker lacks one of the replicas
-// that it would name. The partitions of such a topic are not among the facts, so no election can be judged yet.
-func (c *check) restoredWithoutFolders(k course) string {
+// restoredWithoutReplicas returns a topic whose unusable znode a course repairs, if one of the replicas that it would name
+// is down or has no folder. The partitions of such a topic are not among the facts, so no election can be judged yet.
+func (c *check) restoredWithoutReplicas(k course) string {
 	for _, a := range k.actions {
 		name, _ := zkpaths.ParseTopicPath(a.path)
 		if t := c.cluster.Topic(name); a.kind != report.WriteAssignment || t == nil || t.Status == zkmeta.Present || t.Stat.NumChildren == 0 {
 			continue
 		}
 		topic, _ := zkpaths.DecodeTopic(name, a.data)
+		if slices.ContainsFunc(topic.Partitions, func(p zkpaths.PartitionAssignment) bool { return slices.ContainsFunc(p.Replicas, c.absent) }) {
+			return name
+		}
 		for _, b := range c.asked() {
 			folders := map[int32]bool{}
 			for _, r := range b.Replicas() {

@@ -77,6 +77,10 @@ func (o *outcome) apply(a action) {
 		for _, id := range a.brokers {
 			o.stop(id)
 		}
+	case report.Write:
+		if id, ok := zkpaths.ParseBrokerPath(a.path); ok && a.data == nil { // to the controller, the broker has stopped
+			o.stop(id)
+		}
 	case report.RemoveFolders:
 		o.removeFolders(a)
 	case report.ElectController:
@@ -199,7 +203,12 @@ func (o *outcome) start(id kafka.BrokerID, a action) {
 			o.follows(p, id)
 		}
 	}
-	for _, p := range o.each(o.exposure().pending) { // a controller tries all offline partitions when any broker starts
+	o.retryOffline()
+}
+
+// retryOffline does what a controller does when any broker comes or goes: it tries all offline partitions.
+func (o *outcome) retryOffline() {
+	for _, p := range o.each(o.exposure().pending) {
 		if !o.online(p, p.state.Leader) {
 			o.elect(p, statemachine.OfflineElection)
 		} else if o.disputed(p.partition, p.state.Leader) {
@@ -216,6 +225,7 @@ func (o *outcome) stop(id kafka.BrokerID) {
 	for _, p := range o.each(o.exposure().onBroker[id]) {
 		o.dropOffline(p)
 	}
+	o.retryOffline()
 }
 
 func (o *outcome) electController() {
