@@ -11,7 +11,7 @@ import (
 
 // doubts returns the replicas that may have something newer than the leader, each with the evidence.
 func doubts(leader replica, replicas []replica) map[replica]string {
-	all, tails := map[replica]string{}, []replica{}
+	all, tails := map[replica]string{}, []comparison{}
 	for _, r := range replicas {
 		if r == leader {
 			continue
@@ -19,16 +19,26 @@ func doubts(leader replica, replicas []replica) map[replica]string {
 		if c := compare(leader, r); c.doubt() != "" {
 			all[r] = c.doubt()
 		} else if c.hasTail() {
-			tails = append(tails, r)
+			tails = append(tails, c)
 		}
 	}
 	// High watermarks are saved only every few seconds, so records that were replicated may be committed.
-	for _, r := range tails {
-		if len(tails) > 1 {
-			all[r] = "is one of several replicas with records that the other lacks"
+	for _, c := range tails {
+		if slices.ContainsFunc(tails, c.mayShareTail) {
+			all[c.follower] = "is one of several replicas with records that the other lacks"
 		}
 	}
 	return all
+}
+
+// mayShareTail reports whether another follower of the same leader may have a record of this one's tail. Two
+// leaders that were deposed one after the other each have a tail of their own, in an epoch of its own.
+func (c comparison) mayShareTail(other comparison) bool {
+	a, b := c.follower, other.follower
+	if a == b {
+		return false
+	}
+	return !c.hasEpochs() || !other.hasEpochs() || a.LastEpoch >= b.epochAt(other.shared) && b.LastEpoch >= a.epochAt(c.shared)
 }
 
 // leaders returns the replicas against which nothing speaks (rule 1). The first has the most records,

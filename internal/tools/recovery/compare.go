@@ -30,8 +30,30 @@ func compare(leader, follower replica) comparison {
 	if c.shared = min(leader.End, follower.End); c.contained || !c.hasEpochs() {
 		return c
 	}
-	c.shared = min(c.shared, max(commonEnd(leader, follower), leader.Start))
+	if !c.epochWasCompactedAway() {
+		c.shared = min(c.shared, max(commonEnd(leader, follower), leader.Start))
+	}
 	return c
+}
+
+// epochWasCompactedAway reports whether the leader lacks the follower's last epoch only because it fetched a log
+// in which the cleaner had left no batch of it. A third folder must show that: it has the follower's whole log by its
+// epochs, is compacted that far, and is the leader's log by its checksums.
+func (c comparison) epochWasCompactedAway() bool {
+	l, f := c.leader, c.follower
+	if l.Cleaned < f.End || l.epochAt(f.End-1) >= f.LastEpoch || l.EpochFell {
+		return false
+	}
+	return slices.ContainsFunc(*f.folders, func(r *logscan.Replica) bool {
+		source := replica{Replica: r}
+		return r.Cleaned >= f.End && !r.EpochFell && commonEnd(source, f) == f.End && (l.hasEndOf(source) || source.hasEndOf(l))
+	})
+}
+
+// hasEndOf reports whether r has the other's last batch, in the same epoch.
+func (r replica) hasEndOf(other replica) bool {
+	last := len(other.LastBatches) - 1
+	return last >= 0 && slices.Contains(r.LastBatches, other.LastBatches[last]) && r.epochAt(other.End-1) == other.LastEpoch
 }
 
 // doubt returns the first evidence that the follower may have something newer than the leader, or "".

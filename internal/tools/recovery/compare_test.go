@@ -74,6 +74,27 @@ func TestForkThatCompactionHides(t *testing.T) {
 	}
 }
 
+// Broker 1 has fetched a log in which the cleaner had left nothing of epoch 1, which broker 2 ends in.
+func TestEpochThatWasCompactedAway(t *testing.T) {
+	const leader, behind, question = "1 t-0 0..34 e0@0 e2@8 cleaned=23", "2 t-0 0..8 e0@0 e1@6 hw=8", "do not agree"
+	checkOutcomes(t, []outcome{
+		{"a third replica has the epoch", []string{leader, behind, "3 t-0 0..32 e0@0 e1@6 e2@8 cleaned=23"}, nil, "", []string{"t-0 [1 3] [1]"}, ""},
+		{"no third replica", []string{leader, behind}, nil, question, nil, ""},
+		{"the third has only a part of it", []string{leader, behind, "3 t-0 0..32 e0@0 e1@6 e2@7 cleaned=23"}, nil, question, nil, ""},
+		{"the third is not compacted that far", []string{leader, behind, "3 t-0 0..32 e0@0 e1@6 e2@8 cleaned=7"}, nil, question, nil, ""},
+		{"no checksum ties the third to the leader", []string{leader, behind, "3 t-0 0..23 e0@0 e1@6 e2@8 cleaned=23"}, nil, question, nil, ""},
+	})
+}
+
+func TestTailsOfSeveralReplicas(t *testing.T) {
+	const leader, first = "1 t-0 0..30 e0@0 e1@10 e2@20", "2 t-0 0..12 e0@0"
+	checkOutcomes(t, []outcome{
+		{"each in its own epoch", []string{leader, first, "3 t-0 0..22 e0@0 e1@10"}, nil, "", []string{"t-0 [1 2 3] [1]"}, ""},
+		{"both in one epoch", []string{leader, first, "3 t-0 0..11 e0@0"}, nil, "do not agree", nil, ""},
+		{"one goes on in a later epoch", []string{leader, first, "3 t-0 0..14 e0@0 e1@11"}, nil, "do not agree", nil, ""},
+	})
+}
+
 // The follower has the offsets 10 and 11 in an epoch that the leader lacks.
 func TestResentBatchShowsThatATailWasNotCommitted(t *testing.T) {
 	for resent, asks := range map[int]bool{10: false, 11: true} {
