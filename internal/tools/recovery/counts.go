@@ -1,8 +1,10 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -97,7 +99,7 @@ func (b *builder) lacksADisk() bool {
 	exposed := false // to the loss of one disk
 	for _, t := range b.topics {
 		_, most := t.replicaCounts()
-		if t.missing() > 0 && (most == 1 && len(t.partitions) > 1 || isInternal(t.name)) && len(t.leftOut) == 0 {
+		if t.missing() > 0 && (most == 1 && len(t.partitions) > 1 && !b.explainsHoles(t) || isInternal(t.name)) && len(t.leftOut) == 0 {
 			return true
 		}
 		exposed = exposed || most == 1 || t.missing() > 0
@@ -107,6 +109,28 @@ func (b *builder) lacksADisk() bool {
 	}
 	replaced := exposed && len(used) < len(b.brokers)
 	return replaced || len(b.unscanned(b.Backup)) > 0 || b.hasGapInIDs() || slices.ContainsFunc(b.setAside[logscan.Future], folder.isOrphan)
+}
+
+// explainsHoles reports whether t's partitions without a folder are no sign of a lost disk. A scanned broker has been
+// down since before t began, so it never made its folders, and the replicated topics have lost none of theirs.
+func (d *Disks) explainsHoles(t *topic) bool {
+	began := int64(math.MaxInt64)
+	for _, r := range t.replicas() {
+		if r.Start > 0 || r.Compacted {
+			return false
+		}
+		began = min(began, r.Modified, cmp.Or(r.FirstTime, r.Modified))
+	}
+	missedIt := func(id kafka.BrokerID) bool { return 0 < d.lastActive[id] && d.lastActive[id] < began }
+	witnesses := slicesx.Filter(d.topics, func(other *topic) bool {
+		_, most := other.replicaCounts()
+		return most > 1 && len(other.partitions) > 1
+	})
+	lacksFolders := func(other *topic) bool {
+		fewest, most := other.replicaCounts()
+		return fewest < most || other.missing() > 0
+	}
+	return slices.ContainsFunc(d.brokers, missedIt) && len(witnesses) > 0 && !slices.ContainsFunc(witnesses, lacksFolders)
 }
 
 // mayLackLastPartition reports whether t's last partition could have been on missing disks alone.

@@ -12,6 +12,7 @@ func TestPartitionCounts(t *testing.T) {
 	// Broker 3 had the last partition, and is lost.
 	survivors := []string{"1 t-0 0..5 e0@0 mod=6000", "2 t-1 0..5 e0@0 mod=6000"}
 	recreated := []string{"1,2 t-0 0..5 e0@0 time=6000..6000 mod=6000"}
+	holed := []string{"1 t-0 0..5 e0@0 time=6000..7000 mod=7000", "2 t-2 0..0 mod=6000", "1 u-0 0..0", "2 u-1 0..0"}
 	const offsets = kafka.OffsetsTopic
 	for _, test := range []struct {
 		name       string
@@ -31,6 +32,9 @@ func TestPartitionCounts(t *testing.T) {
 		{"surely created again", []string{recreated[0] + " id=B"}, assigning("t", "A", "1,2", "1,2"), nil, "", "", 1},
 		{"more than an outdated backup has", survivors, assigning("t", "", "1").and(assigning("u", "", "3")), nil, "t has 2", "", 2},
 		{"a hole", []string{"1 t-0 0..0", "2 t-1 0..0", "1 t-3 0..0", "2 t-4 0..0"}, nil, nil, "t has 5", "a missing disk may have had the last ones: 5 for t;", 5},
+		{"a hole that a stopped broker explains", append(holed, "3 u-0 0..0 active=5999", "3 u-1 0..0"), nil, nil, "", "a missing disk may have had the last ones: 3 for t;", 5},
+		{"the same, but it ran when the topic began", append(holed, "3 u-0 0..0 active=6000", "3 u-1 0..0"), nil, nil, "t has 3", "", 5},
+		{"the same, but another topic lacks a folder", append(holed, "3 u-0 0..0 active=5999"), nil, nil, "t has 3", "", 5},
 		{"a gap in the ids", []string{"1 t-0 0..0", "3 t-1 0..0"}, nil, nil, "t has 2", "2 for t;", 2},
 		{"a replaced disk", append(survivors, "3"), nil, nil, "t has 2", "2 for t;", 2},
 		{"replicated", []string{"1,3 t-0 0..0", "1 t-1 0..0"}, nil, nil, "", "2 for t;", 2},
