@@ -127,6 +127,7 @@ func TestFoundHistories(t *testing.T) {
 		"records that were never acknowledged are erased":     17985903730925,
 		"a partition starts empty beside a compacted log":     17985903731535,
 		"a restore keeps only an earlier attempt of a record": 17985916930357,
+		"a restored policy compacts the leader":               17985916931011,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -198,6 +199,7 @@ func run(t *testing.T, seed uint64, seen *counts) {
 	h.forgetUnowed(before, o.givenUp)
 	h.forgetHidden(scanned, result.Copies)
 	h.forgetTruncated(scanned)
+	o.forgetCompacted(scanned, result)
 
 	if h.wrongMove == "" && !h.remedied && format == current && !asked && seed%5 < 2 {
 		backup, err := recovery.OpenBackup(t.Context(), in("backup"), disks)
@@ -296,6 +298,28 @@ func (h *history) forgetTruncated(scanned logs) {
 				}
 			}
 			return h.wrongMove != "" && len(offsets) > 0 && !slices.Contains(offsets, offset)
+		})
+	}
+}
+
+// forgetCompacted recognizes another limit: a restored backup's cleanup policy has removed a record from the leader, and
+// only replicas that have missed that compaction have it. With a current backup, Build must have asked. Otherwise one of
+// them must be among the copies.
+func (o *operator) forgetCompacted(scanned logs, result *recovery.Result) {
+	for tp, p := range o.partitions {
+		leader := folder{tp, leaderOf(result, tp)}
+		maps.DeleteFunc(p.acked, func(value string, offset int64) bool {
+			copied := false
+			for _, id := range brokerIDs {
+				f := folder{tp, id}
+				if _, has := scanned[f].served[value]; has && scanned[f].end >= scanned[leader].end {
+					return false
+				} else if has {
+					copied = copied || isCopied(result.Copies, f)
+				}
+			}
+			knowsPolicy := strings.HasSuffix(o.backup, ".jsonl")
+			return o.wasCompactedByBackup(scanned, leader, offset) && (o.wasAskedAbout(tp) || copied && !knowsPolicy)
 		})
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/retention"
 )
 
 // This file finds the replicas that would serve deleted records again (rule 5).
@@ -16,6 +18,7 @@ const (
 	riskErased    = "erased"
 	riskUncleaned = "uncleaned"
 	riskAbandoned = "abandoned"
+	riskPolicy    = "policy"
 )
 
 // erased reports whether r's start was raised into its segments, which retention does not do. The epochs
@@ -74,8 +77,11 @@ func (c comparison) missesBelow(cleaned int64) bool {
 }
 
 // withoutUncleaned leaves out the replicas that have missed a compaction. The leader has all their
-// committed records, so there is nothing to ask.
+// committed records, so there is nothing to ask unless the backup speaks against the compaction.
 func (b *builder) withoutUncleaned(leader replica, replicas, gone []replica) []replica {
+	if b.accepted[risk(riskPolicy, leader.TopicPartition())] {
+		return replicas
+	}
 	cleaned, _ := cleanedBelow(slices.Concat(replicas, gone))
 	return slices.DeleteFunc(replicas, func(r replica) bool {
 		misses := compare(leader, r).missesBelow(cleaned)
@@ -133,9 +139,16 @@ func (b *Backup) isAbandoned(r replica) bool {
 	return r.Unlisted || b.namesake(r.Topic) != nil && !b.assigns(r) && 0 < r.written() && r.written() < b.taken()
 }
 
+// deniesCompaction reports whether the backup has settings of t that do not compact it. Another backup with an
+// outdated policy may then have been restored, and the cleaner has removed records that were to stay.
+func (b *Backup) deniesCompaction(t *topic) bool {
+	old := b.topic(t)
+	return old != nil && old.Config.Status == zkmeta.Present && !isInternal(t.name) && !retention.RulesOf(old.Config.Payload, b.cluster).Compact
+}
+
 // revivals asks about the partitions of some topics that could serve deleted records. Each has a leader.
 func (d *Disks) revivals(topics []*topic, b *Backup) []Obstacle {
-	var abandoned, erased, uncleaned revival
+	var abandoned, erased, uncleaned, spared revival
 	for _, t := range topics {
 		for _, n := range t.numbers() {
 			replicas := t.partitions[n]
@@ -151,6 +164,7 @@ func (d *Disks) revivals(topics []*topic, b *Backup) []Obstacle {
 			mayMiss := func(r replica) bool {
 				return cleaned > surelyCleaned && compare(leader, r).missesBelow(cleaned) && !compare(leader, r).missesBelow(surelyCleaned)
 			}
+			wasSpared := func(r replica) bool { return compare(leader, r).missesBelow(surelyCleaned) }
 			switch {
 			case allAbandoned && isOpen(riskAbandoned) && !d.accepted[risk(riskDeleted, t.name)]:
 				abandoned.add(riskAbandoned, replicas, b.isAbandoned, leader.End-leader.Start)
@@ -158,6 +172,10 @@ func (d *Disks) revivals(topics []*topic, b *Backup) []Obstacle {
 				erased.add(riskErased, replicas, func(r replica) bool { return r.Start < start }, start-leader.Start)
 			case slices.ContainsFunc(replicas, mayMiss) && isOpen(riskUncleaned):
 				uncleaned.add(riskUncleaned, replicas, mayMiss, offsets(slicesx.Filter(replicas, mayMiss)))
+			case b.deniesCompaction(t) && slices.ContainsFunc(replicas, wasSpared) && isOpen(riskPolicy):
+				all := priceOfAll(slicesx.Filter(replicas, wasSpared))
+				spared.add(riskPolicy, replicas, wasSpared, all.lost())
+				spared.leave.Committed += all.lost() // the cleaner works only on committed records
 			}
 		}
 	}
@@ -167,7 +185,9 @@ func (d *Disks) revivals(topics []*topic, b *Backup) []Obstacle {
 		erased.obstacle(d, b, "these replicas would serve records below another replica's start, which DeleteRecords may have set: %s",
 			"to keep them, and erase those records again before clients connect"),
 		uncleaned.obstacle(d, b, "these replicas may have missed a compaction, and could then bring back deleted keys and aborted records: %s",
-			"if they were down for less than delete.retention.ms, to keep them"))
+			"if they were down for less than delete.retention.ms, to keep them"),
+		spared.obstacle(d, b, "these replicas have missed a compaction that the backup's settings do not call for, so they may have the last copies of the records that it removed: %s",
+			"if the topic was not to be compacted, to keep them; they serve those records once they have caught up and you make them the leaders"))
 }
 
 // countErased notes what becomes of the records below a deliberate start.

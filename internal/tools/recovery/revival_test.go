@@ -75,6 +75,9 @@ func TestBackupAsEvidence(t *testing.T) {
 func TestMissedCompaction(t *testing.T) {
 	const cleaned, left = "1,2 t-0 0..90 e0@0 cleaned=70", "t-0 [1 2] [1 2]"
 	kept := []string{"t-0 [1 2 3] [1 2]"}
+	withPolicy := func(policy string) znodes {
+		return assigning("t", "", "1,2,3").and(znodes{zkpaths.TopicConfigPath("t"): config("cleanup.policy", policy)})
+	}
 	checkOutcomes(t, []outcome{
 		{"ends below the cleaner", []string{cleaned, "3 t-0 0..69 e0@0"}, nil, "", []string{left}, "could bring back deleted keys and aborted records: t-0 on broker 3"},
 		{"ends at the cleaner", []string{cleaned, "3 t-0 0..70 e0@0"}, nil, "", kept, ""},
@@ -86,6 +89,8 @@ func TestMissedCompaction(t *testing.T) {
 		{"is assigned in the backup", []string{cleaned + " mod=9000", "3 t-0 0..9 e0@0 mod=10"}, assigning("t", "", "1,2,3"), "", []string{left}, ""},
 		{"was started empty in the same epoch", []string{"1 t-0 0..90 e0@0 cleaned=70 time=0..9000", "2 t-0 0..90 e0@0 cleaned=70 time=1..9000", "3 t-0 0..1 e0@0 time=5002..5002"}, nil, "do not agree", nil, ""},
 		{"has the first batch that the cleaner has shortened", []string{cleaned + " time=1..9000", "3 t-0 0..1 e0@0 time=5001..5001"}, nil, "", []string{left}, ""},
+		{"the backup compacts the topic", []string{cleaned, "3 t-0 0..9 e0@0"}, withPolicy("compact"), "", []string{left}, ""},
+		{"the backup does not", []string{cleaned, "3 t-0 0..9 e0@0"}, withPolicy("delete"), "the backup's settings do not call for", []string{kept[0], left}, ""},
 		{"starts empty", []string{cleaned, "3 t-0 0..0"}, nil, "", kept, ""},
 		{"ends below the leader's start", []string{"1,2 t-0 20..90 e0@20 cleaned=70", "3 t-0 0..20 e0@0"}, nil, "", kept, ""},
 		{"an earlier scan leaves it open", []string{cleaned + " undated", "3 t-0 0..69 e0@0 undated"}, nil, "may have missed a compaction", []string{left, kept[0]}, ""},
