@@ -57,6 +57,7 @@ func Read(ctx context.Context, dirs []string, o Options) (*Scan, error) {
 			return nil, err
 		}
 	}
+	s.RecoveryPointsSaved = lastModified(dirs, commitlog.RecoveryPointFile)
 	slices.SortFunc(s.Replicas, func(a, b Replica) int { return a.TopicPartition().Compare(b.TopicPartition()) })
 	return &s.Scan, nil
 }
@@ -173,4 +174,16 @@ func modified(path string) int64 {
 		return 0
 	}
 	return info.ModTime().UnixMilli()
+}
+
+// lastModified returns the latest time of a file in several directories, or 0 if one of them lacks it.
+func lastModified(dirs []string, name string) (last int64) {
+	for _, dir := range dirs {
+		at := modified(filepath.Join(dir, name))
+		if at == 0 {
+			return 0
+		}
+		last = max(last, at)
+	}
+	return last
 }

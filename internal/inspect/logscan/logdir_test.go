@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -132,6 +133,22 @@ func TestChangesNothing(t *testing.T) {
 		}
 		if diff := cmp.Diff(before, state()); diff != "" {
 			t.Errorf("mode %v: %s", mode, diff)
+		}
+	}
+}
+
+func TestTimeOfTheRecoveryPoints(t *testing.T) {
+	var dirs []string
+	for _, after := range []time.Duration{time.Hour, 0} {
+		dir := files{commitlog.RecoveryPointFile: "0\n0\n"}.write(t, t.TempDir())
+		must(t, os.Chtimes(filepath.Join(dir, commitlog.RecoveryPointFile), noon, noon.Add(after)))
+		dirs = append(dirs, dir)
+	}
+	for want, dirs := range map[int64][]string{noon.Add(time.Hour).UnixMilli(): dirs, 0: append(dirs, files{}.write(t, t.TempDir()))} {
+		s, err := Read(t.Context(), dirs, Options{})
+		must(t, err)
+		if s.RecoveryPointsSaved != want {
+			t.Errorf("%d directories: got %d, want %d", len(dirs), s.RecoveryPointsSaved, want)
 		}
 	}
 }

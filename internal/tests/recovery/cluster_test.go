@@ -13,9 +13,11 @@ import (
 	"time"
 
 	"github.com/go-zookeeper/zk"
+	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -41,6 +43,9 @@ type site struct {
 	running map[kafka.BrokerID]process
 	// strays has the folders of which a broker has not heard since it started, with their times before that.
 	strays map[kafka.BrokerID]map[kafka.TopicPartition]time.Time
+	points map[kafka.BrokerID]*recoveryPoints
+	// removedAt is when a broker last removed a folder, by topic.
+	removedAt map[string]time.Time
 	// checkpoint is the brokers' interval. Each checkpoint waits for the disk, so they are rare where no scan follows.
 	checkpoint time.Duration
 	// cleanerBackoff is short until the loss, so that a history of seconds has compactions. 0 is the default.
@@ -127,8 +132,11 @@ func (s *site) start(id kafka.BrokerID) {
 	rules := cluster.Defaults(id, s.version)
 	rules.UncleanElection = true
 	network := cluster.Network{Listen: s.network.Listen, Dial: testenv.SlowFetches(s.loops.Watch(s.network.Dial), s.fetchDelay)}
+	s.points[id] = &recoveryPoints{saved: time.Now(), due: time.Now().Add(firstRecoveryPoints), folders: s.folders(id)}
+	log := logging.Discard(logrus.InfoLevel)
+	log.SetFormatter(s.points[id])
 	ctx, cancel := context.WithCancel(context.Background())
-	p, err := cluster.NewBrokers(ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store, Network: network,
+	p, err := cluster.NewBrokers(ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store, Network: network, Log: log,
 		Patience: time.Second, Candidate: &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: s.network.Network()}}, nil)
 	if err != nil {
 		cancel()

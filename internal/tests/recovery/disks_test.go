@@ -64,7 +64,7 @@ func (f formats) String() string { return fmt.Sprintf("format v%d, then v%d", f.
 // formats it scans a copy of their disks with the same batches as old messages.
 func (h *history) scan(dir string, f formats) (files []string) {
 	for _, id := range brokerIDs {
-		logDir := h.logDir(id)
+		logDir, points := h.logDir(id), h.saveRecoveryPoints(id)
 		if f != current {
 			logDir = filepath.Join(dir, "converted", hostName(id))
 			h.must(os.CopyFS(logDir, os.DirFS(h.logDir(id))))
@@ -72,6 +72,7 @@ func (h *history) scan(dir string, f formats) (files []string) {
 		}
 		scan, err := logscan.Read(h.t.Context(), []string{logDir}, logscan.Options{})
 		h.must(err)
+		h.must(os.Remove(points))
 		for _, r := range scan.Replicas {
 			r.FirstBatch, r.LastBatches = nil, r.LastBatches[max(0, len(r.LastBatches)-3):]
 			h.tell("broker %d has %+v", id, r)

@@ -5,8 +5,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"testing/synctest"
 	"time"
+
+	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -18,6 +22,7 @@ import (
 // brokers save their checkpoints at the same moment.
 func (s *site) stamp(brokers ...kafka.BrokerID) {
 	synctest.Wait()
+	s.noteRecoveryPoints(brokers...)
 	for _, id := range brokers {
 		for _, name := range s.datedFiles(id) {
 			info, err := os.Stat(name)
@@ -41,7 +46,7 @@ func (s *site) stamp(brokers ...kafka.BrokerID) {
 // datedFiles returns those whose times a scan reads. Only emulated brokers leave a folder without a segment.
 func (s *site) datedFiles(id kafka.BrokerID) []string {
 	names := s.glob(s.logDir(id), "*-offset-checkpoint")
-	for _, dir := range s.glob(s.logDir(id), "*-[0-9]") {
+	for _, dir := range s.folders(id) {
 		if segments := s.glob(dir, "*.log"); len(segments) > 0 {
 			names = append(names, segments...)
 		} else {
@@ -88,4 +93,51 @@ func (s *site) settle() {
 		s.noteStrays(id, false)
 	}
 	s.stamp(s.live()...)
+}
+
+// recoveryPoints follows the times at which Kafka would save that checkpoint: at the start, on a schedule, and when it
+// removes or truncates a log. Emulated brokers save it only when they shut down.
+type recoveryPoints struct {
+	saved, due time.Time
+	folders    []string
+	truncated  atomic.Bool
+}
+
+// Format reads the broker's log, which is the only trace of a truncation.
+func (p *recoveryPoints) Format(line *logrus.Entry) ([]byte, error) {
+	if strings.Contains(line.Message, "truncated") || strings.Contains(line.Message, "restarting the log") {
+		p.truncated.Store(true)
+	}
+	return nil, nil
+}
+
+const firstRecoveryPoints, recoveryPointInterval = 30 * time.Second, time.Minute
+
+func (s *site) folders(id kafka.BrokerID) []string { return s.glob(s.logDir(id), "*-[0-9]") }
+
+// noteRecoveryPoints looks for what some running brokers have done since the last call.
+func (s *site) noteRecoveryPoints(brokers ...kafka.BrokerID) {
+	for _, id := range brokers {
+		p, now, folders := s.points[id], time.Now(), s.folders(id)
+		if p.truncated.Swap(false) {
+			p.saved = now
+		}
+		for ; p.due.Before(now); p.due = p.due.Add(recoveryPointInterval) {
+			p.saved = now
+		}
+		for _, dir := range p.folders {
+			if tp, err := kafka.ParseTopicPartition(filepath.Base(dir)); err == nil && !slices.Contains(folders, dir) {
+				p.saved, s.removedAt[tp.Topic] = now, now
+			}
+		}
+		p.folders = folders
+	}
+}
+
+// saveRecoveryPoints writes a broker's checkpoint for its scan, and returns the file. No log was flushed.
+func (s *site) saveRecoveryPoints(id kafka.BrokerID) string {
+	name := filepath.Join(s.logDir(id), commitlog.RecoveryPointFile)
+	s.must(commitlog.WriteOffsets(name, nil))
+	s.must(os.Chtimes(name, s.points[id].saved, s.points[id].saved))
+	return name
 }

@@ -39,6 +39,7 @@ type history struct {
 	erased, ofDeletedTopic map[string]bool    // values
 	removed                map[string]removal // by value
 	topicDeleted           bool               // recreatedTopic was not created again
+	deletedAt              time.Time          // when its deletion was first requested
 	topicReturned          bool               // a wrong move had a topic of its name
 	knowsDeletion          map[string]bool    // the backups from after its last deletion
 	transaction            int64              // the serial of the open one, or 0
@@ -323,10 +324,12 @@ func (h *history) recreate() {
 		}
 		if !h.topicDeleted {
 			clear(h.knowsDeletion)
+			h.deletedAt = time.Now()
 		}
 		h.topicDeleted = true
 		h.admin(&kmsg.DeleteTopicsRequest{Version: 3, TimeoutMillis: 100, TopicNames: []string{name}})
 		time.Sleep(time.Second)
+		h.noteRecoveryPoints(h.live()...) // before the folders are made again
 		maps.DeleteFunc(h.partitions, func(tp kafka.TopicPartition, _ *partition) bool { return tp.Topic == name })
 	}
 	inUse := false

@@ -140,7 +140,7 @@ func run(t *testing.T, seed uint64, seen *counts) {
 	dir := t.TempDir()
 	in := func(name string) string { return filepath.Join(dir, name) }
 	h := &history{site: &site{t: t, story: &strings.Builder{}, version: []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_4IV1}[seed%2], disks: in("disks"), checkpoint: 5 * time.Second, cleanerBackoff: time.Second, fetchDelay: 2 * time.Millisecond,
-		strays: map[kafka.BrokerID]map[kafka.TopicPartition]time.Time{}},
+		strays: map[kafka.BrokerID]map[kafka.TopicPartition]time.Time{}, points: map[kafka.BrokerID]*recoveryPoints{}, removedAt: map[string]time.Time{}},
 		rng: rand.New(rand.NewPCG(seed, 0)), partitions: map[kafka.TopicPartition]*partition{}, leftOver: map[folder]bool{}, unwanted: map[string]bool{}, producers: map[int64]bool{}, lastCommit: -1,
 		erased: map[string]bool{}, ofDeletedTopic: map[string]bool{}, removed: map[string]removal{}, knowsDeletion: map[string]bool{},
 		backedUp: map[kafka.TopicPartition]kafka.Leadership{}}

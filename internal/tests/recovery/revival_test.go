@@ -113,6 +113,7 @@ const (
 	looksLikeATopic = "limit: the folders look like a whole topic, and no backup shows more"
 	ranToTheEnd     = "limit: a broker that ran until the loss still had the topic, and no backup shows more"
 	untouched       = "limit: the deletion came after the backup, and has reached no disk"
+	nothingRemoved  = "limit: no broker has removed a folder of the topic, and no backup shows more"
 	onlyFolder      = "limit: without topic ids, the only folder of its partition"
 )
 
@@ -221,6 +222,8 @@ func (v revivals) checkTopic(tp kafka.TopicPartition, p recovery.Partition) {
 		limit = ranToTheEnd
 	case v.topicDeleted && v.backup != "" && v.isAsBackedUp():
 		limit = untouched
+	case v.topicDeleted && v.removedAt[recreatedTopic].Before(v.deletedAt) && l.listed:
+		limit = nothingRemoved
 	case !v.topicDeleted && !v.version.AtLeast(kafka.V2_8IV1) && v.isAlone(tp):
 		limit = onlyFolder
 	}

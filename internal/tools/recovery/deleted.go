@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -104,7 +105,9 @@ func (s deletionSigns) of(t *topic) (string, []replica) {
 		return "scanned brokers lack replicas that the backup assigns there", all
 	}
 	explained := asAssigned && len(missing) == 0 && b.taken() >= heldUntil // an older backup decides nothing
-	if slices.ContainsFunc(s.brokers, ranLater) && (s.halfDeleted[t.name] || !explained && s.looksPartial(t, scanned)) {
+	// If no broker has removed a replica since the last record, no deletion has taken the folders that seem to be missing.
+	looksRemoved := !explained && s.looksPartial(t, scanned) && lastRecord(scanned) <= s.removedUntil
+	if slices.ContainsFunc(s.brokers, ranLater) && (s.halfDeleted[t.name] || looksRemoved) {
 		return "only brokers that stopped before others have folders, and replicas seem to be missing", all
 	}
 	return "", nil
@@ -131,9 +134,8 @@ func (s deletionSigns) missingSinceBackup(t *topic, scanned []replica) (missing 
 		return nil, 0, false
 	}
 	holders, moved := brokerSet(scanned), map[int32]bool{}
-	var lastRecord int64 // by the clocks of both the broker and the producer
+	last := lastRecord(scanned)
 	for _, r := range scanned {
-		lastRecord = max(lastRecord, min(r.Modified, r.LastTime))
 		if !s.backup.assigns(r) {
 			moved[r.Partition] = true
 		}
@@ -143,7 +145,7 @@ func (s deletionSigns) missingSinceBackup(t *topic, scanned []replica) (missing 
 		for _, id := range kafka.Without(p.Target(), holders) {
 			hasItsDisk := s.inUse[id] || len(s.topics) == 1 && slices.Contains(s.brokers, id)
 			hadIt := slices.Contains(p.State.Payload.ISR, id) || s.lastActive[id] > s.backup.taken()+checkpointInterval.Milliseconds()
-			stoppedBefore := s.lastActive[id] > 0 && s.lastActive[id]+checkpointInterval.Milliseconds() < lastRecord
+			stoppedBefore := s.lastActive[id] > 0 && s.lastActive[id]+checkpointInterval.Milliseconds() < last
 			if hasItsDisk && hadIt && !stoppedBefore && !moved[p.Partition] {
 				missing = append(missing, id)
 			}
@@ -159,6 +161,23 @@ func (s deletionSigns) looksPartial(t *topic, scanned []replica) bool {
 	return hasHole || s.replicated && slices.ContainsFunc(partitions, func(replicas []replica) bool {
 		return len(replicas) == 1 && len(s.backup.replicas(replicas[0].TopicPartition())) != 1
 	})
+}
+
+// lastRecord returns the time of the last record in some folders by the clocks of both the broker and the producer, or 0.
+func lastRecord(folders []replica) (last int64) {
+	for _, r := range folders {
+		last = max(last, min(r.Modified, r.LastTime))
+	}
+	return last
+}
+
+// removedUntil returns a time after which a broker has removed no replica.
+func removedUntil(s *logscan.Scan) int64 {
+	// Old releases remove replicas without saving their recovery points. A cluster id on the disk shows 2.4 or later.
+	if s.RecoveryPointsSaved == 0 || s.ClusterID == "" {
+		return math.MaxInt64
+	}
+	return s.RecoveryPointsSaved
 }
 
 func (d *Disks) deletionObstacle(group []suspect, b *Backup) Obstacle {

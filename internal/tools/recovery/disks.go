@@ -24,6 +24,7 @@ type Disks struct {
 	maxEpoch      int32
 	maxProducerID int64
 	lastActive    map[kafka.BrokerID]int64
+	removedUntil  int64 // no scanned broker has removed a replica since
 	leftOut       []leftOut
 	isLeftOut     map[string]bool     // by selector
 	setAside      map[string][]folder // by kind
@@ -147,6 +148,7 @@ func combine(scans []*logscan.Scan, ignore []string) (*Disks, error) {
 	for _, s := range scans {
 		d.brokers, d.clusterID = append(d.brokers, s.Broker), cmp.Or(d.clusterID, s.ClusterID)
 		d.maxProducerID, d.lastActive[s.Broker] = max(d.maxProducerID, s.MaxProducerID), s.LastActive
+		d.removedUntil = max(d.removedUntil, removedUntil(s))
 		for _, f := range s.SetAside {
 			if isRemoteIndexCache(f) { // brokers fill it again
 				d.hasRemoteIndexCache = true

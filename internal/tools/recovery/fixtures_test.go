@@ -38,6 +38,7 @@ func must[T any](v T, err error) T {
 // from the line. The time of the last one is 1000*epoch+offset unless it is given. "untimed" stands
 // for format v0, "fell" for epochs that went back, and "released" for a scan of the first revision.
 // "mod=", "cleaned=", "raised", "unlisted" and the broker's "active=" are what "undated" scans lack.
+// "points=" is when the broker saved its recovery points.
 func scansOf(lines ...string) []*logscan.Scan {
 	scans := map[string]*logscan.Scan{}
 	for _, line := range lines {
@@ -58,6 +59,9 @@ func scansOf(lines ...string) []*logscan.Scan {
 				}
 				if _, active, ok := strings.Cut(line, "active="); ok {
 					must(fmt.Sscan(active, &s.LastActive))
+				}
+				if _, saved, ok := strings.Cut(line, "points="); ok {
+					must(fmt.Sscan(saved, &s.RecoveryPointsSaved))
 				}
 			}
 		}
@@ -84,7 +88,7 @@ func replicaOf(words []string) logscan.Replica {
 			r.StartNotRaised = true
 		case "fell":
 			r.EpochFell = true
-		case "untimed", "released", "undated", "active":
+		case "untimed", "released", "undated", "active", "points":
 		case "mod":
 			r.Modified = must(strconv.ParseInt(value, 10, 64))
 		case "cleaned":
