@@ -128,6 +128,7 @@ func TestFoundHistories(t *testing.T) {
 		"a partition starts empty beside a compacted log":     17985903731535,
 		"a restore keeps only an earlier attempt of a record": 17985916930357,
 		"a restored policy compacts the leader":               17985916931011,
+		"a follower has compacted its side of a fork":         17985997221855,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -466,7 +467,7 @@ func (h *history) checkRebuilt(scanned logs, straight, catchUp bool) {
 			}
 			stuck := h.isStuck(scanned, folder{tp, id})
 			for offset, value := range want {
-				if _, has := got[offset]; !has && err == nil && (stuck || h.wasCompactedByBackup(scanned, folder{tp, id}, offset)) {
+				if _, has := got[offset]; !has && err == nil && (stuck || h.wasCompactedByBackup(scanned, folder{tp, id}, offset) || h.hidesFork(scanned, folder{tp, id}, offset)) {
 					got[offset] = value
 				}
 			}
@@ -495,7 +496,15 @@ func (h *history) isStuck(scanned logs, f folder) bool {
 // wasCompactedByBackup recognizes another: a restored backup's cleanup policy had removed an offset from a folder
 // before the scan.
 func (h *history) wasCompactedByBackup(scanned logs, f folder, offset int64) bool {
-	l := scanned[f]
-	return h.wrongMove == restoredBackup && f.Topic == changedTopic && l.start <= offset && offset < l.end &&
-		!slices.Contains(slices.Collect(maps.Values(l.served)), offset)
+	return h.wrongMove == restoredBackup && f.Topic == changedTopic && scanned[f].hasGapAt(offset)
+}
+
+// hidesFork recognizes a third: a restored backup has used an offset again, and a follower has kept its own record
+// there, which the cleaner has removed. Nothing else takes an acknowledged record from keyedTopic.
+func (h *history) hidesFork(scanned logs, f folder, offset int64) bool {
+	return h.wrongMove == restoredBackup && f.Topic == keyedTopic && scanned[f].hasGapAt(offset)
+}
+
+func (l log) hasGapAt(offset int64) bool {
+	return l.start <= offset && offset < l.end && !slices.Contains(slices.Collect(maps.Values(l.served)), offset)
 }
