@@ -22,11 +22,34 @@ func (f *facts) withPossibleHolders(isr ids) ids {
 	if !f.allDown(isr) {
 		return isr
 	}
-	silent := slicesx.Filter(f.eligible.BrokerIDs(), func(id kafka.BrokerID) bool {
+	return slicesx.Distinct(slices.Concat(isr, f.unlisted()))
+}
+
+// unlisted returns the brokers that are down, and those that were asked for their folders in vain.
+func (f *facts) unlisted() ids {
+	return slices.Concat(f.unregistered(), slicesx.Filter(f.eligible.BrokerIDs(), func(id kafka.BrokerID) bool {
 		b := f.answers.Broker(id)
 		return f.answers != nil && (b == nil || !b.LogDirs.Known)
+	}))
+}
+
+// saveFormerReplicas is for a course that gives up records of a topic whose replica lists may have changed. A broker that
+// is down when a reassignment takes its replica away keeps the folder.
+func (c *check) saveFormerReplicas(k course, risks []risk) course {
+	var where ids
+	risks = slicesx.Filter(risks, func(r risk) bool {
+		if !slices.Contains(k.givesUp, r.String()) || !c.leaderless(r.partition) || c.hasStats && r.topic.Stat.Version == 0 {
+			return false
+		}
+		others := kafka.Without(c.unlisted(), slices.Concat(r.brokers(), r.holders))
+		where = append(where, others...)
+		return len(others) > 0
 	})
-	return slicesx.Distinct(slices.Concat(isr, f.unregistered(), silent))
+	if where = slicesx.SortedSet(where); risks != nil {
+		k.before = append(k.before, "copy any folders of "+listed(risks)+" that "+anyOf(where)+" still has from an earlier replica list, since they may be the last copy")
+		k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: where, Partitions: riskNames(risks)})
+	}
+	return k
 }
 
 // guessedLists returns the partitions for which a course writes such a list, although no broker was asked.

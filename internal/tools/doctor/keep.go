@@ -143,7 +143,8 @@ func (c *check) disclose(k course, risks []risk) course {
 		k.before = append(k.before, fmt.Sprintf("copy the folders of %s from %s, since a follower truncates any records that its leader lacks", listed(unsaved), humanize.Brokers(holders)))
 		k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: holders, Partitions: riskNames(unsaved)})
 	}
-	return c.saveStrays(saveOldDisks(c.keepMovedFolders(c.compareBeforeElection(k, of(mayHaveMore)))))
+	k = c.saveFormerReplicas(c.compareBeforeElection(k, of(mayHaveMore)), risks)
+	return c.saveStrays(saveOldDisks(c.keepMovedFolders(k)))
 }
 
 // saveOldDisks is for a course that replaces a broker. Its disks also count as lost if they only lack records.

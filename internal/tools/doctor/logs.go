@@ -29,7 +29,8 @@ type folder struct {
 }
 
 // exposed has the partitions whose leader an action could change for the worse. In all others, every replica is
-// live and in sync, and no broker has contradicted that. It is gathered only if a remedy has such an action.
+// live and in sync, no broker has contradicted that, and none has a stray copy.
+// It is gathered only if a remedy has such an action.
 type exposed struct {
 	partitions []partition
 	onBroker   map[kafka.BrokerID][]partition
@@ -48,12 +49,20 @@ func (c *check) exposure() *exposed {
 		e.differing[d.Partition] = true
 	}
 	suspect := map[kafka.BrokerID]bool{} // their folders are not those of their replicas
+	strays := map[kafka.TopicPartition]bool{}
 	for _, b := range c.asked() {
-		suspect[b.ID] = b.LogDirs.Known && !b.AsAssigned
+		if suspect[b.ID] = b.LogDirs.Known && !b.AsAssigned; !suspect[b.ID] {
+			continue
+		}
+		for _, r := range b.Replicas() {
+			if p := c.cluster.Partition(r.TopicPartition); p != nil && r.Size > 0 && !slices.Contains(p.Replicas, b.ID) {
+				strays[r.TopicPartition] = true
+			}
+		}
 	}
 	for i := range c.cluster.Topics {
 		for p := range partitionsOf(&c.cluster.Topics[i]) {
-			if c.atRest(p) && !e.differing[p.id()] && !suspect[p.Leader()] && !c.anyFailed(p) && !c.returnedUnnoticed(p) {
+			if c.atRest(p) && !e.differing[p.id()] && !suspect[p.Leader()] && !strays[p.id()] && !c.anyFailed(p) && !c.returnedUnnoticed(p) {
 				continue
 			}
 			e.partitions, e.folders[p.id()] = append(e.partitions, p), nil
