@@ -354,6 +354,7 @@ func TestFoundMishaps(t *testing.T) {
 		{"a broker lacks one folder, and has the last copy in another", 31100935},
 		{"deleting a registration makes the controller elect from an edited ISR", 31101086},
 		{"a replica that was down during a move has the last copy", 31300550},
+		{"a failed log directory hides the last copy of a dropped replica", 31410098},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

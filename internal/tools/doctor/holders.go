@@ -25,11 +25,11 @@ func (f *facts) withPossibleHolders(isr ids) ids {
 	return slicesx.Distinct(slices.Concat(isr, f.unlisted()))
 }
 
-// unlisted returns the brokers that are down, and those that were asked for their folders in vain.
+// unlisted returns the brokers that are down, and those that were asked and could not list all their folders.
 func (f *facts) unlisted() ids {
 	return slices.Concat(f.unregistered(), slicesx.Filter(f.eligible.BrokerIDs(), func(id kafka.BrokerID) bool {
 		b := f.answers.Broker(id)
-		return f.answers != nil && (b == nil || !b.LogDirs.Known)
+		return f.answers != nil && (b == nil || !b.LogDirs.Known || b.FailedLogDirs() != nil)
 	}))
 }
 
