@@ -78,6 +78,11 @@ func (c *custody) open() {
 		r.givenUp = r.givenUp || slices.ContainsFunc(all[i+1:], func(later *record) bool {
 			return later.TopicPartition == r.TopicPartition && len(kafka.Without(d.holders(later), d.holders(r))) > 0
 		})
+		// Kafka would report the failed directory. The fault fails single replicas, and nothing shows one that is no longer assigned.
+		r.givenUp = r.givenUp || !slices.ContainsFunc(d.holders(r), func(id kafka.BrokerID) bool {
+			assigned := c.assignment(r.TopicPartition)
+			return assigned == nil || slices.Contains(assigned, id) || !slices.Contains(c.hosts[id].offline, r.String())
+		})
 	}
 	c.lostBefore += len(slicesx.Filter(c.records, func(r *record) bool { return r.givenUp }))
 }

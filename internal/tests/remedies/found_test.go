@@ -351,10 +351,9 @@ func TestFoundMishaps(t *testing.T) {
 		{"an edit has put a broker without a folder into the ISR", 30080246},
 		{"a broker that is replaced has the last copy in a stray folder", 31100490},
 		{"a topic's znode is restored while its state is old and a replica is down", 31100602},
-		{"a broker lacks one folder, and has the last copy in another", 31100935},
 		{"deleting a registration makes the controller elect from an edited ISR", 31101086},
 		{"a replica that was down during a move has the last copy", 31300550},
-		{"a failed log directory hides the last copy of a dropped replica", 31410098},
+		{"a follower that is cut off has what an empty leader lacks, and is restarted", 31400234},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

@@ -105,8 +105,10 @@ func (o *reader) believes(k course, c report.Condition) bool {
 	kept := func(id kafka.BrokerID) bool { return !slices.Contains(o.seen(id, tps), false) }
 	lost := func(id kafka.BrokerID) bool {
 		seen := o.seen(id, tps)
-		if seen != nil && len(tps) == 0 { // nobody gives up whole disks after a look at one folder
-			replicas := slicesx.Filter(o.partitions(), func(tp kafka.TopicPartition) bool { return slices.Contains(o.assignment(tp), id) })
+		if seen != nil { // nobody gives up several replicas after a look at one
+			replicas := slicesx.Filter(o.partitions(), func(tp kafka.TopicPartition) bool {
+				return slices.Contains(o.assignment(tp), id) && (len(tps) == 0 || slices.Contains(tps, tp))
+			})
 			seen = append(seen, slicesx.Map(replicas, func(tp kafka.TopicPartition) bool { return o.hasLatest(id, tp) })...)
 		}
 		return !o.exists(id) && o.successor(id) == 0 || seen != nil && !slices.Contains(seen, true)

@@ -177,7 +177,11 @@ func (o *outcome) confirms(p *played, id kafka.BrokerID) {
 
 // follows judges a broker that starts while a partition has a leader.
 func (o *outcome) follows(p *played, id kafka.BrokerID) {
-	if o.absent(id) && o.logOf(p.partition, p.state.Leader).nothing() {
+	switch {
+	case !o.logOf(p.partition, p.state.Leader).nothing():
+	case o.absent(id):
 		o.add(p, p.state.Leader, mayHaveMore, ids{id})
+	case p.state.Leader == p.Leader() && !p.inSync(id) && o.logOf(p.partition, id) == someRecords: // it has not been fetching, or it would have truncated
+		o.add(p, p.state.Leader, wrongLeader, o.holders(p, p.state.Leader))
 	}
 }
