@@ -20,6 +20,8 @@ type custody struct {
 	*trial
 	// The partitions of which a step has said that it gives up records, when no log had them all.
 	divided map[kafka.TopicPartition]bool
+	// The records that a working leader lacked before the first step.
+	overruled []*record
 	*tally
 }
 
@@ -60,11 +62,36 @@ func (c *custody) lost(d disks) []*record {
 	})
 }
 
-func (c *custody) served(tp kafka.TopicPartition) bool {
-	return slices.ContainsFunc(c.live(), func(id kafka.BrokerID) bool {
+// leaders returns the brokers that serve a partition.
+func (c *custody) leaders(tp kafka.TopicPartition) ids {
+	return slicesx.Filter(c.live(), func(id kafka.BrokerID) bool {
 		_, err := c.consumeAt(id, tp)
 		return err == nil
 	})
+}
+
+func (c *custody) served(tp kafka.TopicPartition) bool { return c.leaders(tp) != nil }
+
+// overwritten reports whether a log has a later record, but not r.
+func (d disks) overwritten(r *record, all []*record) bool {
+	return slices.ContainsFunc(all[slices.Index(all, r)+1:], func(later *record) bool {
+		return later.TopicPartition == r.TopicPartition && len(kafka.Without(d.holders(later), d.holders(r))) > 0
+	})
+}
+
+// writeOn lets the clients write between two steps. What a leader lacked from the start, they overwrite whatever the advice is.
+func (c *custody) writeOn() {
+	c.produceAll()
+	if c.overruled == nil {
+		return
+	}
+	d := c.readDisks()
+	for _, r := range c.overruled {
+		if !r.givenUp && d.overwritten(r, c.records) {
+			r.givenUp = true
+			c.lostBefore++
+		}
+	}
 }
 
 // open leaves out what was lost before doctor was asked. That includes a record whose place a later one has taken:
@@ -74,10 +101,11 @@ func (c *custody) open() {
 	for _, r := range c.lost(d) {
 		r.givenUp = true
 	}
-	for i, r := range all {
-		r.givenUp = r.givenUp || slices.ContainsFunc(all[i+1:], func(later *record) bool {
-			return later.TopicPartition == r.TopicPartition && len(kafka.Without(d.holders(later), d.holders(r))) > 0
-		})
+	for _, r := range all {
+		if len(kafka.Without(c.leaders(r.TopicPartition), d.holders(r))) > 0 {
+			c.overruled = append(c.overruled, r)
+		}
+		r.givenUp = r.givenUp || d.overwritten(r, all)
 		// Kafka would report the failed directory. The fault fails single replicas, and nothing shows one that is no longer assigned.
 		r.givenUp = r.givenUp || !slices.ContainsFunc(d.holders(r), func(id kafka.BrokerID) bool {
 			assigned := c.assignment(r.TopicPartition)
@@ -171,7 +199,7 @@ func (c *trial) anyMoves() bool {
 }
 
 func followAdvice(c *trial, sum *tally) {
-	o := &reader{trial: c, custody: &custody{c, map[kafka.TopicPartition]bool{}, sum}, hasRecords: map[replica]bool{}}
+	o := &reader{trial: c, custody: &custody{trial: c, divided: map[kafka.TopicPartition]bool{}, tally: sum}, hasRecords: map[replica]bool{}}
 	time.Sleep(time.Minute) // what the mishaps do by themselves is over
 	o.custody.open()
 	edited := c.editedStates()

@@ -353,10 +353,28 @@ func TestFoundMishaps(t *testing.T) {
 		{"a topic's znode is restored while its state is old and a replica is down", 31100602},
 		{"deleting a registration makes the controller elect from an edited ISR", 31101086},
 		{"a replica that was down during a move has the last copy", 31300550},
-		{"a follower that is cut off has what an empty leader lacks, and is restarted", 31400234},
+		{"another repair has the election for a restored topic whose deletion was called off", 31600167},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}
+}
+
+func TestRestartKeepsWhatAnEmptyLeaderLacks(t *testing.T) {
+	inBubble(t, "the follower is cut off", func(t *testing.T) {
+		emptied := trouble{name: "the leader loses its disks", cause: func(s scene) {
+			s.kill(s.id('c'))
+			s.wipe(s.id('c'))
+			s.start(s.id('c'))
+		}}
+		brokers := ids{13, 11, 12, 14}
+		c := stage(t, circumstances{version: oldRelease, probe: true, coverage: &coverage{ran: map[string]bool{}}},
+			role{troubleNamed(t, "D-009 a leader is cut off"), "t1", brokers}, role{emptied, "t1", brokers})
+		last := c.records[slices.IndexFunc(c.records, func(r *record) bool { return r.String() == "t1-1" })]
+		followAdvice(c, new(tally))
+		if last.givenUp || !slices.Contains(c.holders(last.TopicPartition, last.value), 13) {
+			t.Errorf("%s is lost", last.value)
+		}
+	})
 }
 
 // A leader must drop a follower from an ISR that the controller cannot write.

@@ -59,7 +59,7 @@ func (o *reader) followPlan(r doctor.Report) (acted bool) {
 			if slices.ContainsFunc(k.Actions, func(a report.Action) bool { return a.Kind != report.Read }) {
 				o.custody.after(k)
 				acted, o.steps = true, o.steps+1
-				o.produceAll()
+				o.custody.writeOn()
 			}
 			if !goOn || k.Rerun {
 				return acted

@@ -28,7 +28,7 @@ func (c *check) judge() []report.Finding {
 	c.orderFindings()
 	c.leaveElectionsToLastRepair()
 	c.knownRisks = map[string][]risk{}
-	var repairs []string // the earlier steps that an election needs
+	var repairs earlierRepairs
 	for i := range c.findings {
 		f := &c.findings[i]
 		var judged []course
@@ -36,13 +36,28 @@ func (c *check) judge() []report.Finding {
 			judged = append(judged, c.judgeCourse(f, k, repairs)...)
 		}
 		if f.courses = judged; c.precedesElections(*f) {
-			repairs = slicesx.SortedSet(append(repairs, f.Name))
+			repairs.add(*f)
 		}
 	}
 	c.endPlanAtElection()
 	c.offerProbe()
 	c.askAboutUnregistered()
 	return published(c.findings)
+}
+
+// earlierRepairs are the steps that an election needs.
+type earlierRepairs struct {
+	names  []string
+	writes []action // what they do to the znodes of topics
+}
+
+func (r *earlierRepairs) add(f finding) {
+	r.names = slicesx.SortedSet(append(r.names, f.Name))
+	for _, k := range f.courses {
+		r.writes = append(r.writes, slicesx.Filter(k.actions, func(a action) bool {
+			return a.kind == report.WriteState || a.kind == report.WriteAssignment || a.kind == report.EditZnode
+		})...)
+	}
 }
 
 // published gives each finding the remedies of its courses, in place of any that a rule has set.
@@ -54,13 +69,13 @@ func published(findings []finding) []report.Finding {
 }
 
 // judgeCourse returns what takes the place of a course: itself with its cautions, ways that keep more records, or a question.
-func (c *check) judgeCourse(f *finding, proposed course, repairs []string) []course {
+func (c *check) judgeCourse(f *finding, proposed course, repairs earlierRepairs) []course {
 	if why := c.doubt(f, proposed); why != "" {
 		return []course{proposed.withheld(why)}
 	}
 	all := []course{proposed}
 	if c.precedesElections(*f) {
-		proposed = c.withoutRiskyElection(proposed)
+		proposed = c.withoutRiskyElection(proposed, repairs)
 	}
 	if !f.endsMigration() {
 		all = c.keepRecords(proposed)
@@ -74,14 +89,14 @@ func (c *check) judgeCourse(f *finding, proposed course, repairs []string) []cou
 		} else if f.endsMigration() {
 			all[i] = c.cautionRollback(k)
 		} else {
-			all[i] = c.cautionElection(c.compareHistoryFirst(c.checkDisksFirst(k)), repairs)
+			all[i] = c.cautionElection(c.compareHistoryFirst(c.checkDisksFirst(k)), repairs.names)
 		}
 	}
 	return all
 }
 
 // withoutRiskyElection lets a repair go ahead alone. Whatever would make its election safe needs the repair first.
-func (c *check) withoutRiskyElection(k course) course {
+func (c *check) withoutRiskyElection(k course, repairs earlierRepairs) course {
 	if !k.has(report.ElectController) {
 		return k
 	}
@@ -89,10 +104,11 @@ func (c *check) withoutRiskyElection(k course) course {
 	if len(k.actions) == 1 { // nothing is done, and the advice that it waits for is in later steps
 		then = ""
 	}
-	if topic := c.restoredWithoutReplicas(k); topic != "" {
+	whole := course{when: k.when, actions: slices.Concat(repairs.writes, k.actions)} // they have left their elections to this step
+	if topic := c.restoredWithoutReplicas(whole); topic != "" {
 		return k.withoutElection("until doctor has no other advice on " + topic + ", since a replica that lacks records could be elected and ERASE the others" + then)
 	}
-	risks := slicesx.Filter(c.risksUnder(k), func(r risk) bool { return r.grave() && r.kind != outOfSync && c.leaderless(r.partition) })
+	risks := slicesx.Filter(c.risksUnder(whole), func(r risk) bool { return r.grave() && r.kind != outOfSync && c.leaderless(r.partition) })
 	if risks == nil {
 		return k
 	}

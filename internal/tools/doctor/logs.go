@@ -205,8 +205,11 @@ func (c *check) outgrown(p partition) bool {
 func (c *check) restoredWithoutReplicas(k course) string {
 	for _, a := range k.actions {
 		name, _ := zkpaths.ParseTopicPath(a.path)
-		if t := c.cluster.Topic(name); a.kind != report.WriteAssignment || t == nil || t.Status == zkmeta.Present || t.Stat.NumChildren == 0 {
+		if t := c.cluster.Topic(name); t == nil || t.Status == zkmeta.Present || t.Stat.NumChildren == 0 {
 			continue
+		}
+		if a.kind == report.EditZnode && c.unregistered() != nil { // its replicas may be anywhere
+			return name
 		}
 		topic, _ := zkpaths.DecodeTopic(name, a.data)
 		if slices.ContainsFunc(topic.Partitions, func(p zkpaths.PartitionAssignment) bool { return slices.ContainsFunc(p.Replicas, c.absent) }) {
