@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -52,29 +53,49 @@ func (c *check) saveFormerReplicas(k course, risks []risk) course {
 	return k
 }
 
-// guessedLists returns the partitions for which a course writes such a list, although no broker was asked.
-func (c *check) guessedLists(k course) (all []string) {
-	for _, a := range k.actions {
-		name, _ := zkpaths.ParseTopicPath(a.path)
-		t := c.cluster.Topic(name)
-		if a.kind != report.WriteAssignment || c.answers != nil || t == nil || t.Status != zkmeta.Present || t.Deleting {
-			continue
-		}
-		written, _ := zkpaths.DecodeTopic(name, a.data)
-		for _, assigned := range written.Partitions {
-			tp := kafka.TopicPartition{Topic: name, Partition: assigned.Partition}
-			isr := c.strayState(tp).ISR
-			if p := (partition{t, c.cluster.Partition(tp)}); p.Partition != nil {
-				if isr = p.isr(); p.validReplicas() && p.strangers() == nil || slices.Equal(p.Replicas, assigned.Replicas) {
-					continue
-				}
+// writtenLists yields each replica list that a course changes in a usable topic, with the partition as it is. That has no Partition if it is missing.
+func (c *check) writtenLists(k course) iter.Seq2[partition, zkpaths.PartitionAssignment] {
+	return func(yield func(partition, zkpaths.PartitionAssignment) bool) {
+		for _, a := range k.actions {
+			name, _ := zkpaths.ParseTopicPath(a.path)
+			t := c.cluster.Topic(name)
+			if a.kind != report.WriteAssignment || t == nil || t.Status != zkmeta.Present || t.Deleting {
+				continue
 			}
-			if c.allDown(isr) {
-				all = append(all, tp.String())
+			written, _ := zkpaths.DecodeTopic(name, a.data)
+			for _, list := range written.Partitions {
+				p := partition{t, c.cluster.Partition(kafka.TopicPartition{Topic: name, Partition: list.Partition})}
+				if (p.Partition == nil || !slices.Equal(p.Replicas, list.Replicas)) && !yield(p, list) {
+					return
+				}
 			}
 		}
 	}
+}
+
+// guessedLists returns the partitions for which a course writes such a list, although no broker was asked.
+func (c *check) guessedLists(k course) (all []string) {
+	if c.answers != nil {
+		return nil
+	}
+	for p, list := range c.writtenLists(k) {
+		tp := kafka.TopicPartition{Topic: p.topic.Name, Partition: list.Partition}
+		missing := p.Partition == nil
+		if missing && c.allDown(c.strayState(tp).ISR) || !missing && (!p.validReplicas() || p.strangers() != nil) && c.allDown(p.isr()) {
+			all = append(all, tp.String())
+		}
+	}
 	return all
+}
+
+// assignsAbsentBroker reports whether a course gives a replica to a broker that is down. Later steps have judged its start without that.
+func (c *check) assignsAbsentBroker(k course) bool {
+	for p, list := range c.writtenLists(k) {
+		if slices.ContainsFunc(list.Replicas, func(id kafka.BrokerID) bool { return c.absent(id) && (p.Partition == nil || !slices.Contains(p.Replicas, id)) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // strayState returns the state of a partition that its topic's assignment lacks, or the zero value.

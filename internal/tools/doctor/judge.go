@@ -39,7 +39,7 @@ func (c *check) judge() []report.Finding {
 			repairs.add(*f)
 		}
 	}
-	c.endPlanAtElection()
+	c.endPlanEarly()
 	c.offerProbe()
 	c.askAboutUnregistered()
 	return published(c.findings)
@@ -292,13 +292,14 @@ func (c *check) reliedOn(id kafka.BrokerID) (all []string) {
 	return all
 }
 
-// endPlanAtElection has doctor run again after an election if later commands rest on znodes that a new controller rewrites.
-func (c *check) endPlanAtElection() {
+// endPlanEarly has doctor run again after an election if later commands rest on znodes that a new controller rewrites,
+// and after a step that changes what the start of a broker can do.
+func (c *check) endPlanEarly() {
 	outdates := false
 	for _, f := range slices.Backward(c.findings) {
 		rests := false
 		for i, k := range f.courses {
-			if outdates && k.writes() && k.has(report.ElectController) && !strings.Contains(k.do, rerun) {
+			if (outdates && k.writes() && k.has(report.ElectController) || c.assignsAbsentBroker(k)) && !strings.Contains(k.do, rerun) {
 				f.courses[i].do += "; " + rerun
 			}
 			rests = rests || slices.ContainsFunc(k.actions, func(a action) bool {
