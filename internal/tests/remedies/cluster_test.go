@@ -242,7 +242,14 @@ func (c *trial) launch(h *host) {
 
 // kill ends a broker without a controlled shutdown, unless it is the last one.
 func (c *trial) kill(id kafka.BrokerID) {
-	if !c.up(id) || len(c.live()) == 1 {
+	if len(c.live()) > 1 {
+		c.halt(id)
+	}
+}
+
+// halt is kill for any broker, also the last one.
+func (c *trial) halt(id kafka.BrokerID) {
+	if !c.up(id) {
 		return
 	}
 	h := c.hosts[id]

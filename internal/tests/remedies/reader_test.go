@@ -284,7 +284,7 @@ func (o *reader) byHand(k course, a report.Action) {
 		}
 	case report.StopBroker:
 		for _, id := range known {
-			o.kill(id)
+			o.halt(id)
 		}
 	case report.RemoveFolders:
 		for _, id := range known {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -93,6 +94,11 @@ func (c *check) withNextEpoch(tp kafka.TopicPartition, data []byte) []byte {
 	state, _ := zkpaths.DecodePartitionState(tp, data, 0)
 	if p := c.cluster.Partition(tp); p != nil && p.State.Status == zkmeta.Present {
 		state.LeaderEpoch = max(state.LeaderEpoch, p.State.Payload.LeaderEpoch)
+	}
+	for _, b := range c.asked() { // an unusable state may be an old one. Only its epoch is out of date if a broker has the same leader and ISR.
+		if v := b.View.Value.Partitions[tp]; v != nil && v.Leader == state.Leader && brokermeta.SameBrokers(v.ISR, state.ISR) {
+			state.LeaderEpoch = max(state.LeaderEpoch, v.LeaderEpoch)
+		}
 	}
 	return leaderEpochField.ReplaceAll(data, fmt.Appendf(nil, `"leader_epoch":%d`, state.LeaderEpoch+1))
 }

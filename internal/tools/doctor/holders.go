@@ -91,7 +91,9 @@ func (c *check) guessedLists(k course) (all []string) {
 // assignsAbsentBroker reports whether a course gives a replica to a broker that is down. Later steps have judged its start without that.
 func (c *check) assignsAbsentBroker(k course) bool {
 	for p, list := range c.writtenLists(k) {
-		if slices.ContainsFunc(list.Replicas, func(id kafka.BrokerID) bool { return c.absent(id) && (p.Partition == nil || !slices.Contains(p.Replicas, id)) }) {
+		if slices.ContainsFunc(list.Replicas, func(id kafka.BrokerID) bool {
+			return c.absent(id) && (p.Partition == nil || !slices.Contains(p.Replicas, id))
+		}) {
 			return true
 		}
 	}
