@@ -57,7 +57,9 @@ func Read(ctx context.Context, dirs []string, o Options) (*Scan, error) {
 			return nil, err
 		}
 	}
-	s.RecoveryPointsSaved = lastModified(dirs, commitlog.RecoveryPointFile)
+	if len(s.pointsSaved) > 0 && !slices.Contains(s.pointsSaved, 0) {
+		s.RecoveryPointsSaved = slices.Max(s.pointsSaved)
+	}
 	slices.SortFunc(s.Replicas, func(a, b Replica) int { return a.TopicPartition().Compare(b.TopicPartition()) })
 	return &s.Scan, nil
 }
@@ -67,6 +69,8 @@ type scanner struct {
 	Options
 	found map[kafka.TopicPartition]string // the directory of each replica
 	chunk []byte                          // a buffer
+
+	pointsSaved []int64 // for each directory; see recoveryPointsSaved
 }
 
 // identify reads meta.properties, and checks it against the directories before.
@@ -161,7 +165,22 @@ func (s *scanner) readDir(ctx context.Context, dir string, nth int) error {
 		r.Unlisted = !hasMark && err4 == nil && r.Modified > 0 && listed > r.Modified+checkpointDelay.Milliseconds()
 		s.Replicas = append(s.Replicas, r)
 	}
+	s.pointsSaved = append(s.pointsSaved, s.recoveryPointsSaved(dir, nth, flushed))
 	return nil
+}
+
+// recoveryPointsSaved returns the time of that checkpoint, or 0 if a replica may have left the directory since.
+// Kafka 2.4 does not save it when it removes a directory's last replica.
+func (s *scanner) recoveryPointsSaved(dir string, nth int, listed map[kafka.TopicPartition]int64) int64 {
+	if len(s.Replicas) == 0 || s.Replicas[len(s.Replicas)-1].LogDir != nth {
+		return 0
+	}
+	for tp := range listed {
+		if s.found[tp] != dir {
+			return 0
+		}
+	}
+	return modified(filepath.Join(dir, commitlog.RecoveryPointFile))
 }
 
 // checkpointDelay allows for a log that began while the broker was writing a checkpoint.
@@ -174,16 +193,4 @@ func modified(path string) int64 {
 		return 0
 	}
 	return info.ModTime().UnixMilli()
-}
-
-// lastModified returns the latest time of a file in several directories, or 0 if one of them lacks it.
-func lastModified(dirs []string, name string) (last int64) {
-	for _, dir := range dirs {
-		at := modified(filepath.Join(dir, name))
-		if at == 0 {
-			return 0
-		}
-		last = max(last, at)
-	}
-	return last
 }

@@ -138,17 +138,31 @@ func TestChangesNothing(t *testing.T) {
 }
 
 func TestTimeOfTheRecoveryPoints(t *testing.T) {
-	var dirs []string
-	for _, after := range []time.Duration{time.Hour, 0} {
-		dir := files{commitlog.RecoveryPointFile: "0\n0\n"}.write(t, t.TempDir())
-		must(t, os.Chtimes(filepath.Join(dir, commitlog.RecoveryPointFile), noon, noon.Add(after)))
-		dirs = append(dirs, dir)
+	saved := func(f files, at time.Time) string {
+		dir := f.write(t, t.TempDir())
+		if _, ok := f[commitlog.RecoveryPointFile]; ok {
+			must(t, os.Chtimes(filepath.Join(dir, commitlog.RecoveryPointFile), at, at))
+		}
+		return dir
 	}
-	for want, dirs := range map[int64][]string{noon.Add(time.Hour).UnixMilli(): dirs, 0: append(dirs, files{}.write(t, t.TempDir()))} {
+	first := saved(files{"a-0/x": "", commitlog.RecoveryPointFile: "0\n0\n"}, noon)
+	for name, c := range map[string]struct {
+		second files
+		known  bool
+	}{
+		"the later of two":            {files{"t-0/x": "", commitlog.RecoveryPointFile: checkpoint(0)}, true},
+		"no checkpoint":               {files{"t-0/x": ""}, false},
+		"no replica":                  {files{commitlog.RecoveryPointFile: "0\n0\n"}, false},
+		"a listed replica is missing": {files{"u-0/x": "", commitlog.RecoveryPointFile: checkpoint(0)}, false},
+	} {
+		dirs, want := []string{first, saved(c.second, noon.Add(time.Hour))}, int64(0)
+		if c.known {
+			want = noon.Add(time.Hour).UnixMilli()
+		}
 		s, err := Read(t.Context(), dirs, Options{})
 		must(t, err)
 		if s.RecoveryPointsSaved != want {
-			t.Errorf("%d directories: got %d, want %d", len(dirs), s.RecoveryPointsSaved, want)
+			t.Errorf("%s: got %d, want %d", name, s.RecoveryPointsSaved, want)
 		}
 	}
 }

@@ -55,8 +55,8 @@ type Scan struct {
 	// LastActive is when the broker last wrote a segment or its high watermarks, in milliseconds by its own
 	// clock. It saves other checkpoints also while it has no replicas, as on an empty ZooKeeper.
 	LastActive int64 `json:"last_active,omitempty"`
-	// RecoveryPointsSaved is when the broker last wrote that checkpoint, or 0 if a log directory lacks it. Kafka
-	// writes it once a minute and whenever it removes a replica, so it has removed none since.
+	// RecoveryPointsSaved is when the broker last wrote that checkpoint, and it has removed no replica since.
+	// It is 0 if a log directory does not show that.
 	RecoveryPointsSaved int64 `json:"recovery_points_saved,omitempty"`
 }
 

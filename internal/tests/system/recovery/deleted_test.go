@@ -1,14 +1,17 @@
 package recovery
 
 import (
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
@@ -58,6 +61,33 @@ func TestBrokerHasMissedDeletions(t *testing.T) {
 		}
 		c.readAll()
 	})
+}
+
+// build takes a checkpoint from before a topic's last record for proof that its broker has removed no replica since.
+func TestKafkaSavesRecoveryPointsWhenItRemovesAReplica(t *testing.T) {
+	for _, release := range []string{"3.9.1", "2.4.1"} {
+		t.Run(release, func(t *testing.T) {
+			c := startEmptyCluster(t, release, 1, "", "log.segment.delete.delay.ms=100", "log.flush.offset.checkpoint.interval.ms=3600000", "min.insync.replicas=1")
+			topics := []string{"a", "b", "c"} // the broker has two log directories, so the first has a neighbor
+			for _, topic := range topics {
+				c.createOn(topic, "1")
+				c.acknowledge(c.producer, numbered(topic, 0, 1))
+			}
+			for _, topic := range topics {
+				folders, _ := filepath.Glob(filepath.Join(c.brokers[0].dir, "*", topic+"-0"))
+				file, longAgo := filepath.Join(filepath.Dir(folders[0]), commitlog.RecoveryPointFile), time.Now().Add(-time.Hour)
+				must(t, os.Chtimes(file, longAgo, longAgo))
+				c.deleteTopic(topic)
+				left, _ := filepath.Glob(filepath.Join(filepath.Dir(file), "*-0"))
+				info, err := os.Stat(file)
+				must(t, err)
+				// A scan makes no use of the time if the directory is empty.
+				if saved := info.ModTime().After(longAgo.Add(time.Minute)); !saved && len(left) > 0 {
+					t.Errorf("%s was removed, %v are left, and the checkpoint is not saved", topic, left)
+				}
+			}
+		})
+	}
 }
 
 // deleteTopic asks for a deletion, and waits until brokers 1 and 2 have removed their folders.
