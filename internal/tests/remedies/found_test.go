@@ -356,6 +356,7 @@ func TestFoundMishaps(t *testing.T) {
 		{"another repair has the election for a restored topic whose deletion was called off", 31600167},
 		{"the ISR of a missing partition has lost its disks, and is started later in the plan", 31700485},
 		{"an unusable state is one leader epoch behind the brokers", 31800510},
+		{"an old ISR has the brokers from before a move, and the new replica is down", 31900060},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

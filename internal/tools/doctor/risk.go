@@ -85,7 +85,7 @@ func (o *outcome) leads(p *played, id kafka.BrokerID) {
 		o.addIfAny(p, id, undecided, holders)
 	case o.leaderless(p.partition) && slices.ContainsFunc(live, func(h kafka.BrokerID) bool { return o.mayBeLonger(p.partition, h, id) }):
 		o.add(p, id, undecided, holders)
-	case log == emptyLog && o.leaderless(p.partition):
+	case o.leaderless(p.partition) && (log == emptyLog || p.strangers() != nil): // either the list or the ISR was edited
 		o.addIfAny(p, id, mayHaveMore, down)
 	}
 }
