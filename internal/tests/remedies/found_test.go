@@ -357,6 +357,8 @@ func TestFoundMishaps(t *testing.T) {
 		{"the ISR of a missing partition has lost its disks, and is started later in the plan", 31700485},
 		{"an unusable state is one leader epoch behind the brokers", 31800510},
 		{"an old ISR has the brokers from before a move, and the new replica is down", 31900060},
+		{"a new controller begins a move to the broker that an edit has made the leader", 31900119},
+		{"a state is corrected by hand after a deletion was called off", 32010021},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

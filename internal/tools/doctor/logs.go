@@ -200,10 +200,17 @@ func (c *check) outgrown(p partition) bool {
 	return listed && slices.ContainsFunc(larger, func(id kafka.BrokerID) bool { return slices.Contains(p.Replicas, id) && !p.inSync(id) })
 }
 
-// restoredWithoutReplicas returns a topic whose unusable znode a course repairs, if one of the replicas that it would name
-// is down or has no folder. The partitions of such a topic are not among the facts, so no election can be judged yet.
+// restoredWithoutReplicas returns a topic whose unusable znode a course repairs, or whose state is corrected by hand, if one
+// of its replicas is down or has no folder. What is written is not among the facts, so no election can be judged yet.
 func (c *check) restoredWithoutReplicas(k course) string {
 	for _, a := range k.actions {
+		if tp, ok := zkpaths.ParsePartitionStatePath(a.path); ok && a.kind == report.EditZnode { // any replica may be in the ISR afterwards
+			for _, p := range c.existing([]kafka.TopicPartition{tp}) {
+				if slices.ContainsFunc(p.Replicas, func(id kafka.BrokerID) bool { return c.absent(id) || c.logOf(p, id) == noFolder }) {
+					return tp.Topic
+				}
+			}
+		}
 		name, _ := zkpaths.ParseTopicPath(a.path)
 		if t := c.cluster.Topic(name); t == nil || t.Status == zkmeta.Present || t.Stat.NumChildren == 0 {
 			continue

@@ -230,6 +230,13 @@ func (o *outcome) stop(id kafka.BrokerID) {
 
 func (o *outcome) electController() {
 	o.reelected = true
+	// It begins the moves that are requested. That raises the leader epoch, and can make a replica of any leader in the znode.
+	for _, p := range o.each(slicesx.Filter(o.exposure().partitions, func(p partition) bool { return o.requested[p.id()] != nil && !p.Reassigning() })) {
+		p.replicas = slicesx.Distinct(slices.Concat(p.replicas, o.requested[p.id()]))
+		if p.hasState() && p.state.Leader == p.Leader() && o.online(p, p.Leader()) && (p.leaderOutsideISR() || o.leaderInDoubt(p.partition)) {
+			o.leads(p, p.Leader())
+		}
+	}
 	written := slicesx.Filter(o.exposure().partitions, func(p partition) bool { return o.played[p.id()] != nil || o.kept[p.topic.Name] })
 	for _, p := range o.each(slices.Concat(o.exposure().pending, written)) {
 		if o.dropOffline(p); o.returnedUnnoticed(p.partition) && p.state.Leader == p.Leader() {
