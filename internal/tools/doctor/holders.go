@@ -38,11 +38,12 @@ func (f *facts) unlisted() ids {
 // is down when a reassignment takes its replica away keeps the folder.
 func (c *check) saveFormerReplicas(k course, risks []risk) course {
 	var where ids
+	unlisted := c.unlisted()
 	risks = slicesx.Filter(risks, func(r risk) bool {
-		if !slices.Contains(k.givesUp, r.String()) || !c.leaderless(r.partition) || c.hasStats && r.topic.Stat.Version == 0 {
+		if _, givenUp := slices.BinarySearch(k.givesUp, r.String()); !givenUp || !c.leaderless(r.partition) || c.hasStats && r.topic.Stat.Version == 0 {
 			return false
 		}
-		others := kafka.Without(c.unlisted(), slices.Concat(r.brokers(), r.holders))
+		others := kafka.Without(unlisted, slices.Concat(r.brokers(), r.holders))
 		where = append(where, others...)
 		return len(others) > 0
 	})
