@@ -311,6 +311,14 @@ var foundCombinations = []struct {
 			{"D-055 a registration is persistent", ids{13, 14, 12, 11}},
 		},
 	},
+	{
+		name: "a topic with an illegal name is offline, and its lost broker is to be replaced",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b11, choice: 2, probe: true},
+		parts: []part{
+			{"two brokers are down", ids{11, 13, 14, 12}},
+			{"D-038 a name is illegal", ids{12, 11, 13, 14}},
+		},
+	},
 }
 
 func TestFoundCombinations(t *testing.T) {

@@ -91,6 +91,9 @@ func (c *check) needs(f finding) func(finding) bool {
 		if p := c.awaited(&f, k); p != nil {
 			paths = append(paths, p.Path)
 		}
+		if slices.ContainsFunc(k.actions, action.namesIllegalTopic) { // it has no commands, and later steps may wait for it
+			earlier = append(earlier, "illegal-topic-name")
+		}
 		if m := reference.FindStringSubmatch(k.do); m != nil && k.when == nil {
 			earlier = append(earlier, m[1])
 		}
