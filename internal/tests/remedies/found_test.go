@@ -319,6 +319,23 @@ var foundCombinations = []struct {
 			{"D-038 a name is illegal", ids{12, 11, 13, 14}},
 		},
 	},
+	{
+		name: "a deletion waits for a dead broker whose registration is persistent",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1101, choice: 2},
+		parts: []part{
+			{"D-055 a registration is persistent", ids{14, 12, 11, 13}},
+			{"D-009 a leader is cut off", ids{14, 13, 12, 11}},
+			{"a deletion is ignored", ids{13, 12, 14, 11}},
+		},
+	},
+	{
+		name: "a leader with a full ISR is marked as recovering, and the controller hangs",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b10, choice: 2, unreached: true},
+		parts: []part{
+			{"D-044 a leader is recovering", ids{11, 13, 12, 14}},
+			{"D-058 a topic has lost its id", ids{14, 11, 13, 12}},
+		},
+	},
 }
 
 func TestFoundCombinations(t *testing.T) {

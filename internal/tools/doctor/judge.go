@@ -27,6 +27,7 @@ func (c *check) judge() []report.Finding {
 	c.dropRemediesAfterLoss()
 	c.orderFindings()
 	c.leaveElectionsToLastRepair()
+	c.leaveElectionOfHeldUpDeletion()
 	c.knownRisks = map[string][]risk{}
 	var repairs earlierRepairs
 	for i := range c.findings {

@@ -152,10 +152,10 @@ func findLeaderOutsideISR(c *check) {
 
 func findLeaderRecovering(c *check) {
 	all := c.partitions(partition.String, func(p partition) bool { return p.State.Payload.Recovery == kafka.Recovering && !c.leaderless(p) })
-	alone := func(p partition) bool { return slices.Equal(p.Replicas, ids{p.Leader()}) }
-	for _, ps := range groups(all, func(p partition) string { return fmt.Sprint(p.Leader(), alone(p)) }) {
+	noneToReturn := func(p partition) bool { return len(kafka.Without(p.Replicas, p.isr())) == 0 }
+	for _, ps := range groups(all, func(p partition) string { return fmt.Sprint(p.Leader(), noneToReturn(p)) }) {
 		d := c.addAll(names(ps), "broker %d became leader in an unclean election%s; records may be lost", ps[0].Leader(), c.age(ps[0].State.Stat)).example(ps[0])
-		if !alone(ps[0]) {
+		if !noneToReturn(ps[0]) {
 			d.remedy("", "the leader clears the mark at its next ISR change; see what is known about the election", c.explain(ps[0]))
 			continue
 		}

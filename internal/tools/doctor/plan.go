@@ -170,6 +170,21 @@ func (c *check) leaveElectionsToLastRepair() {
 	}
 }
 
+// leaveElectionOfHeldUpDeletion takes the election from a deletion that waits for a broker. Under a new controller it would
+// wait again, and a plan that ends at this election would never reach the step for that broker.
+func (c *check) leaveElectionOfHeldUpDeletion() {
+	cause := slices.IndexFunc(c.findings, func(f finding) bool {
+		return slices.Contains([]string{"persistent-registration", "broker-unreachable", "broker-out-of-date", "isolated-broker"}, f.Name)
+	})
+	for _, f := range c.findings {
+		for i, k := range f.courses {
+			if cause >= 0 && f.Name == "deletion-overdue" && len(k.actions) == 1 && k.has(report.ElectController) {
+				f.courses[i] = k.withoutElection("until " + c.findings[cause].Name + " is gone, since the deletion may be waiting for that broker")
+			}
+		}
+	}
+}
+
 // orderRemedies returns a step for each finding that has a remedy.
 func orderRemedies(findings []report.Finding) []Step {
 	plan := []Step{}
