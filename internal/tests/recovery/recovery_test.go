@@ -129,6 +129,8 @@ func TestFoundHistories(t *testing.T) {
 		"a restore keeps only an earlier attempt of a record": 17985916930357,
 		"a restored policy compacts the leader":               17985916931011,
 		"a follower has compacted its side of a fork":         17985997221855,
+		"a restore makes a leader forget an epoch":            32500760,
+		"a log that began again is below the leader's start":  32500261,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -1,7 +1,9 @@
 package recovery
 
 import (
+	"fmt"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,7 +23,7 @@ import (
 type log struct {
 	base, start, end int64            // base is the first segment's
 	committed        int64            // the saved high watermark
-	fell             int64            // the last offset at which the leader epoch goes back, or 0
+	fell             int64            // the last offset at which the leader epoch goes back, in the batches or in the checkpoint, or 0
 	firstEpoch       int64            // the offset at which the checkpoint of epochs begins, or 0
 	listed           bool             // in the checkpoint of high watermarks
 	active           time.Time        // the last write of its broker
@@ -31,6 +33,7 @@ type log struct {
 func (s *site) readLog(f folder) log {
 	l, open := log{base: -1, served: map[string]int64{}}, map[int64]string{}
 	var epoch int32
+	epochs, _ := os.ReadFile(filepath.Join(s.logDir(f.broker), f.TopicPartition.String(), "leader-epoch-checkpoint")) // it may not exist
 	for _, name := range s.glob(s.logDir(f.broker), f.TopicPartition.String(), "*.log") {
 		base, err := strconv.ParseInt(strings.TrimSuffix(filepath.Base(name), ".log"), 10, 64)
 		s.must(err)
@@ -42,6 +45,8 @@ func (s *site) readLog(f folder) log {
 		for b := range commitlog.Batches(data) {
 			if b.LeaderEpoch() < epoch {
 				l.fell = b.BaseOffset()
+			} else if epochAt(epochs, b.BaseOffset()) < b.LeaderEpoch() { // a leader that is given an old epoch again forgets the later ones
+				l.fell = b.LastOffset() + 1
 			}
 			epoch = b.LeaderEpoch()
 			if l.end = b.LastOffset() + 1; b.Control() {
@@ -64,12 +69,24 @@ func (s *site) readLog(f folder) log {
 	starts, err := commitlog.ReadOffsets(filepath.Join(s.logDir(f.broker), commitlog.LogStartOffsetFile))
 	s.must(err)
 	l.start = max(l.base, starts[f.TopicPartition])
-	epochs, _ := os.ReadFile(filepath.Join(s.logDir(f.broker), f.TopicPartition.String(), "leader-epoch-checkpoint")) // it may not exist
 	if words := strings.Fields(string(epochs)); len(words) > 3 {
 		l.firstEpoch, err = strconv.ParseInt(words[3], 10, 64)
 		s.must(err)
 	}
 	return l
+}
+
+// epochAt returns the epoch that a checkpoint has for an offset, or the highest possible one if it has none.
+func epochAt(checkpoint []byte, offset int64) int32 {
+	found := int32(math.MaxInt32)
+	for line := range strings.Lines(string(checkpoint)) {
+		var epoch int32
+		var start int64
+		if n, _ := fmt.Sscan(line, &epoch, &start); n == 2 && start <= offset {
+			found = epoch
+		}
+	}
+	return found
 }
 
 // logs holds all folders as they were scanned.

@@ -312,7 +312,7 @@ func (c comparison) ofTimes() string {
 
 func (c comparison) hasOtherTimes() bool {
 	l, f := c.leader, c.follower
-	if l.Compacted || f.Compacted {
+	if l.Compacted || f.Compacted || f.End <= l.Start {
 		return c.beganLater()
 	}
 	return c.shared > l.Start && (f.LastTime < l.FirstTime || l.Start+f.Start == 0 && f.FirstTime != l.FirstTime)
@@ -321,7 +321,7 @@ func (c comparison) hasOtherTimes() bool {
 // batchSpan allows for a batch whose timestamp fell because the cleaner removed its last records.
 const batchSpan = 5 * time.Second
 
-// beganLater reports whether the follower's offset 0 is later than a record of the leader's compacted log, as when
+// beganLater reports whether the follower's offset 0 is later than a record of a leader that has compacted or deleted its own, as when
 // the partition was started empty. The leader's first segment may be empty, so replicas of its log count too.
 func (c comparison) beganLater() bool {
 	l, f := c.leader, c.follower

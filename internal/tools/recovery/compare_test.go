@@ -33,6 +33,9 @@ func TestDoubtsAtTheirLimits(t *testing.T) {
 		{"0..600 e0@0 time=1..9", "0..5 e0@0 time=1..8", ""},
 		{"0..600 e0@0 time=1..9", "0..5 e0@0 time=1..9", ""},
 		{"0..600 e0@0 time=1..9", "0..5 e0@0 time=1..10", "has the later last record"},
+		// The follower is below the leader's start, but was written after the leader's first record: it was started empty.
+		{"6..12 e2@6 time=10000..40000", "0..1 e0@0 time=30000..30000", "has records of other times"},
+		{"6..12 e2@6 time=10000..40000", "0..1 e0@0 time=9000..9000", ""},
 		// The leader's start may be from before its log was truncated.
 		{"9..10 e0@9", "0..10 e0@0", ""},
 		{"9..10 e0@9", "0..10 e0@0 fell", "may be from an earlier log"},

@@ -30,6 +30,7 @@ func TestBrokerHasMissedDeletions(t *testing.T) {
 		c.awaitCheckpoint(highWatermarks, topic, 100, c.brokers...)
 	}
 	c.brokers[2].Stop()
+	stopped := time.Now()
 
 	c.reassign([]string{"moved"}, offBroker3)
 	c.deleteTopic("moved")
@@ -46,6 +47,7 @@ func TestBrokerHasMissedDeletions(t *testing.T) {
 	must(t, erased.Error())
 	c.acked["erased"] = c.acked["erased"][60:]
 	c.awaitCheckpoint("log-start-offset-checkpoint", "erased", 60, c.brokers[:2]...)
+	time.Sleep(time.Until(stopped.Add(7 * time.Second))) // without a backup, the others must have run over five seconds longer
 
 	c.eachRecovery(backup, func(o operator, backupFlag string) {
 		flags := []string{"--brokers 1,2,3", backupFlag}
