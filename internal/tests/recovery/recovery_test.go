@@ -119,18 +119,19 @@ func TestRecoveredHistories(t *testing.T) {
 // Fresh seeds have found these. They keep their meaning only while the steps of a history stay the same.
 func TestFoundHistories(t *testing.T) {
 	for name, seed := range map[string]uint64{
-		"a follower takes the start of a truncated leader":    17985873670078,
-		"a restore truncates the records of later epochs":     17985880420100,
-		"compaction hides that two logs have parted":          17985884040161,
-		"a waiting deletion has empty folders made again":     17985887551425,
-		"a deletion after the backup reaches no disk":         17985887551418,
-		"records that were never acknowledged are erased":     17985903730925,
-		"a partition starts empty beside a compacted log":     17985903731535,
-		"a restore keeps only an earlier attempt of a record": 17985916930357,
-		"a restored policy compacts the leader":               17985916931011,
-		"a follower has compacted its side of a fork":         17985997221855,
-		"a restore makes a leader forget an epoch":            32500760,
-		"a log that began again is below the leader's start":  32500261,
+		"a follower takes the start of a truncated leader":     17985873670078,
+		"a restore truncates the records of later epochs":      17985880420100,
+		"compaction hides that two logs have parted":           17985884040161,
+		"a waiting deletion has empty folders made again":      17985887551425,
+		"a deletion after the backup reaches no disk":          17985887551418,
+		"records that were never acknowledged are erased":      17985903730925,
+		"a partition starts empty beside a compacted log":      17985903731535,
+		"a restore keeps only an earlier attempt of a record":  17985916930357,
+		"a restored policy compacts the leader":                17985916931011,
+		"a follower has compacted its side of a fork":          17985997221855,
+		"a restore makes a leader forget an epoch":             32500760,
+		"a log that began again is below the leader's start":   32500261,
+		"an old format hides that a start is an earlier log's": 32701355,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

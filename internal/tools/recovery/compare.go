@@ -258,6 +258,9 @@ func (c comparison) ofStarts() string {
 	if f.Start < l.Start && !l.isOfOldScan() && (len(l.Epochs) > 0 && l.Epochs[0].Start < l.firstOffset() || l.startsPastItsBatches()) {
 		return fmt.Sprintf("has records below offset %d, which only a checkpoint of the other calls deleted", l.Start)
 	}
+	if f.Start < min(l.Start, f.End) && l.StartRaised && len(l.Epochs) == 0 {
+		return fmt.Sprintf("has records below offset %d, and no leader epochs show that the other's start is that of its present log", l.Start)
+	}
 	if f.Start < min(l.Start, f.End) && (l.EpochFell || f.EpochFell) {
 		return fmt.Sprintf("has records below offset %d, and epochs have gone back, so the other's start may be from an earlier log", l.Start)
 	}

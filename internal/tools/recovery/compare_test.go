@@ -36,6 +36,9 @@ func TestDoubtsAtTheirLimits(t *testing.T) {
 		// The follower is below the leader's start, but was written after the leader's first record: it was started empty.
 		{"6..12 e2@6 time=10000..40000", "0..1 e0@0 time=30000..30000", "has records of other times"},
 		{"6..12 e2@6 time=10000..40000", "0..1 e0@0 time=9000..9000", ""},
+		// Without epochs, nothing tells a start that was raised from one that an earlier folder has left in the checkpoint.
+		{"5..6 hw=6 raised", "0..6 hw=6", "no leader epochs show"},
+		{"5..6 hw=6", "0..6 hw=6", ""},
 		// The leader's start may be from before its log was truncated.
 		{"9..10 e0@9", "0..10 e0@0", ""},
 		{"9..10 e0@9", "0..10 e0@0 fell", "may be from an earlier log"},

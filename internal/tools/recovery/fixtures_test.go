@@ -125,7 +125,7 @@ func replicaOf(words []string) logscan.Replica {
 			r.LastBatches = append(r.LastBatches, b)
 		}
 	}
-	if r.StartRaised { // the first segment begins with a deleted batch
+	if r.StartRaised && r.Epochs != nil { // the first segment begins with a deleted batch
 		r.FirstBatch = &logscan.Batch{Checksum: uint32(1000 * (r.Epochs[0].Epoch + 1))}
 	}
 	if r.LastTime == 0 && r.Start < r.End && !slices.Contains(words, "untimed") {
