@@ -336,6 +336,24 @@ var foundCombinations = []struct {
 			{"D-058 a topic has lost its id", ids{14, 11, 13, 12}},
 		},
 	},
+	{
+		name: "a replica was added by hand beside one that is down",
+		how:  circumstances{version: oldRelease, lost: 0b1111, choice: 2, empty: true},
+		parts: []part{
+			{"the only old replica and a new one die", ids{11, 13, 12, 14}},
+			{"D-017 a request is no JSON", ids{11, 13, 14, 12}},
+			{"a replica was added by hand", ids{13, 14, 12, 11}},
+		},
+	},
+	{
+		name: "a leader's disk fails under a controller that does nothing",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1000, choice: 5, probe: true, unreached: true},
+		parts: []part{
+			{"D-056 the controller's process is dead", ids{13, 11, 12, 14}},
+			{"a follower's disk fails", ids{14, 12, 11, 13}},
+			{"notifications pile up", ids{12, 14, 11, 13}},
+		},
+	},
 }
 
 func TestFoundCombinations(t *testing.T) {

@@ -133,6 +133,8 @@ func (c *check) logOf(p partition, id kafka.BrokerID) content {
 		return someRecords
 	case toldEnd, i >= 0:
 		return emptyLog
+	case b.Leaders.Value[p.id()] == kafka.KafkaStorageError: // a stuck controller has not marked the replica as offline
+		return unknownLog
 	case !b.LogDirs.Known, b.FailedLogDirs() != nil, c.failed(p, id) && !c.answers.GuardsLostDisks.Value:
 		return unknownLog
 	}
