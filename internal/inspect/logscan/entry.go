@@ -24,6 +24,9 @@ type entry struct {
 	rewritten      bool  // by the log cleaner
 }
 
+// isWhole reports whether the cleaner is known to have left e as it was written. The old formats do not show that.
+func (e entry) isWhole() bool { return e.magic == 2 && !e.rewritten }
+
 // Byte positions in all formats, in v0 and v1, and in v2.
 const (
 	lengthAt, lengthEnd, magicAt = 8, 12, 16

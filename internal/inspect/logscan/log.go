@@ -126,6 +126,8 @@ func (s *scanner) readSegments(segments []segment, r *Replica, c checkpoints) er
 	}
 	if ok && first.lastOffset >= r.Cleaned {
 		r.FirstBatch = &Batch{first.lastOffset, first.checksum}
+	} else if ok && first.isWhole() && first.lastOffset < t.last[0].lastOffset {
+		r.SparedBatches = append(r.SparedBatches, Batch{first.lastOffset, first.checksum})
 	}
 	highest := first.epoch
 	for _, e := range t.last {
@@ -133,6 +135,8 @@ func (s *scanner) readSegments(segments []segment, r *Replica, c checkpoints) er
 		r.EpochFell, highest = r.EpochFell || 0 <= e.epoch && e.epoch < highest, max(highest, e.epoch)
 		if e.lastOffset >= r.Cleaned {
 			r.LastBatches = append(r.LastBatches, Batch{e.lastOffset, e.checksum})
+		} else if e.isWhole() {
+			r.SparedBatches = append(r.SparedBatches, Batch{e.lastOffset, e.checksum})
 		}
 	}
 	return err

@@ -124,6 +124,14 @@ func TestSignsOfCompaction(t *testing.T) {
 	}
 }
 
+func TestSparedBatches(t *testing.T) {
+	first, second := batch(0, 1, "a"), batch(4, 1, "b")
+	r := only(t, files{file(0, "log"): first + second + batch(9, 1, "c")}.write(t, t.TempDir()), Options{})
+	if want := []Batch{identify(first), identify(second)}; !slices.Equal(r.SparedBatches, want) {
+		t.Errorf("got %v, want %v", r.SparedBatches, want)
+	}
+}
+
 func TestTimesOfFiles(t *testing.T) {
 	for _, test := range []struct {
 		marks    string

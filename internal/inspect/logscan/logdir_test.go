@@ -29,7 +29,7 @@ func TestSeveralDirectories(t *testing.T) {
 	want := &Scan{Version: 1, Revision: 3, LastActive: s.LastActive, Taken: s.Taken, Host: s.Host, Broker: 1, ClusterID: "c", LogDirs: s.LogDirs, MaxProducerID: -1,
 		Replicas: []Replica{{Topic: "a-1.b-delete", Partition: 7, LastEpoch: -1, LogDir: 1, Modified: s.Replicas[0].Modified},
 			{Topic: "t", TopicID: id, End: 2, LastEpoch: 2, Epochs: []Epoch{{1, 0}, {2, 1}}, FirstTime: 1000, LastTime: 1001, Compacted: true,
-				Cleaned: 1, Modified: s.Replicas[1].Modified, Bytes: 138, HighWatermark: 1, LastBatches: []Batch{identify(batch(1, 2, "b"))}}},
+				Cleaned: 1, SparedBatches: []Batch{identify(batch(0, 1, "a"))}, Modified: s.Replicas[1].Modified, Bytes: 138, HighWatermark: 1, LastBatches: []Batch{identify(batch(1, 2, "b"))}}},
 		SetAside: []Folder{{"gone-1-3.0a1b-delete", Deleted, "gone-1", 0, false}, {"lost+found", Foreign, "", 0, false}, {"t-01", Foreign, "", 0, false},
 			{"t-0.0a1b-future", Future, "t", 1, false}, {"u-0.0a1b-stray", Stray, "u", 1, true}}}
 	if diff := cmp.Diff(want, s); diff != "" || len(s.LogDirs) != 2 || progress[len(progress)-1] != "3/4" {

@@ -55,10 +55,17 @@ func TestAgainstCommitLog(t *testing.T) {
 func checkLastBatches(t *rapid.T, l *commitlog.Log, r Replica) {
 	read, err := l.Read(r.Start, 1<<30, r.End, true)
 	must(t, err)
-	var want []Batch
+	var want, whole []Batch
 	for b := range commitlog.Batches(bytes.Join(read, nil)) {
 		if b.LastOffset() >= r.Cleaned {
 			want = append(want, identify(string(b)))
+		} else if b.Count() > b.LastOffsetDelta() {
+			whole = append(whole, identify(string(b)))
+		}
+	}
+	for _, b := range r.SparedBatches {
+		if b.Offset >= r.Start && !slices.Contains(whole, b) {
+			t.Fatalf("the cleaner has spared the batches %v, but the scan has %v", whole, r.SparedBatches)
 		}
 	}
 	got := slices.DeleteFunc(slices.Clone(r.LastBatches), func(b Batch) bool { return b.Offset < r.Start })

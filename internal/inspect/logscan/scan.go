@@ -31,7 +31,7 @@ const (
 	// RevisionChecksums added high watermarks, checksums, sizes, the host, the log directory of each
 	// folder, and the list of unknown files.
 	RevisionChecksums = 2
-	// RevisionDeletions added LastActive, Modified, Cleaned, StartRaised and Unlisted.
+	// RevisionDeletions added LastActive, Modified, Cleaned, SparedBatches, StartRaised and Unlisted.
 	RevisionDeletions = 3
 	Revision          = RevisionDeletions
 )
@@ -99,6 +99,9 @@ type Replica struct {
 	// Cleaned is the offset below which the log cleaner may have removed records, here or on the broker
 	// from which they were fetched.
 	Cleaned int64 `json:"cleaned,omitempty"`
+	// SparedBatches are those at the ends of the log that are below Cleaned and still have all their records.
+	// The cleaner copies such a batch unchanged, so its checksum still identifies it.
+	SparedBatches []Batch `json:"spared_batches,omitempty"`
 	// StartRaised says that Start is above the first segment's offset. Retention removes whole segments,
 	// so this comes from DeleteRecords, or from a leader's start.
 	StartRaised bool `json:"start_raised,omitempty"`

@@ -132,6 +132,9 @@ func TestFoundHistories(t *testing.T) {
 		"a restore makes a leader forget an epoch":             32500760,
 		"a log that began again is below the leader's start":   32500261,
 		"an old format hides that a start is an earlier log's": 32701355,
+		"a leader starts above the offset where two logs part": 32800629,
+		"a compacted log keeps its own record at an offset":    32801867,
+		"a topic that was created again has reached no disk":   32801870,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -228,23 +228,34 @@ func (v revivals) checkTopic(tp kafka.TopicPartition, p recovery.Partition) {
 	if !v.topicDeleted && !hasRecords {
 		return
 	}
-	limit := ""
+	limit, deleted := "", v.topicDeleted || v.hasOnlyOldFolders()
 	switch {
 	case v.topicReturned:
 		limit = revivedBefore
 	case v.knowsDeletion[v.backup]:
-	case v.topicDeleted && v.looksWhole():
+	case deleted && v.looksWhole():
 		limit = looksLikeATopic
-	case v.topicDeleted && v.ranToTheEnd():
+	case deleted && v.ranToTheEnd():
 		limit = ranToTheEnd
-	case v.topicDeleted && v.backup != "" && v.isAsBackedUp():
+	case deleted && v.backup != "" && v.isAsBackedUp():
 		limit = untouched
-	case v.topicDeleted && v.removedAt[recreatedTopic].Before(v.deletedAt) && l.listed:
+	case deleted && v.removedAt[recreatedTopic].Before(v.deletedAt) && l.listed:
 		limit = nothingRemoved
 	case !v.topicDeleted && !v.version.AtLeast(kafka.V2_8IV1) && v.isAlone(tp):
 		limit = onlyFolder
 	}
 	v.note("deleted topics", tp, limit, "on "+hostName(p.Leader))
+}
+
+// hasOnlyOldFolders reports whether recreatedTopic has reached no disk since it was created again. The disks then
+// are those of a topic that was only deleted.
+func (v revivals) hasOnlyOldFolders() bool {
+	for f := range v.scanned {
+		if f.Topic == recreatedTopic && !v.leftOver[f] {
+			return false
+		}
+	}
+	return true
 }
 
 // ranToTheEnd reports whether a broker that had recreatedTopic as a replica wrote within a checkpoint's interval of the last one.

@@ -3,6 +3,7 @@ package recovery
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -18,6 +19,8 @@ func doubts(leader replica, replicas []replica) map[replica]string {
 		}
 		if c := compare(leader, r); c.doubt() != "" {
 			all[r] = c.doubt()
+		} else if at := c.forkBelowStart(replicas); at < leader.Start {
+			all[r] = fmt.Sprintf("has another record than a third replica at offset %d, below the other's start", at)
 		} else if c.hasTail() {
 			tails = append(tails, c)
 		}
@@ -29,6 +32,21 @@ func doubts(leader replica, replicas []replica) map[replica]string {
 		}
 	}
 	return all
+}
+
+// forkBelowStart returns the offset at which the follower parts from a third replica although their epochs agree, or
+// math.MaxInt64. If the leader starts above it, that start may be from either log, and would delete the records of both.
+func (c comparison) forkBelowStart(replicas []replica) int64 {
+	at := int64(math.MaxInt64)
+	for _, third := range replicas {
+		if max(third.Start, c.follower.Start) >= c.leader.Start || third == c.follower {
+			continue
+		}
+		if other := compare(third, c.follower); other.ofChecksums() != "" {
+			at = min(at, other.differs)
+		}
+	}
+	return at
 }
 
 // mayShareTail reports whether another follower of the same leader may have a record of this one's tail. Two

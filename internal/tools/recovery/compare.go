@@ -261,10 +261,17 @@ func (c comparison) ofStarts() string {
 	if f.Start < min(l.Start, f.End) && l.StartRaised && len(l.Epochs) == 0 {
 		return fmt.Sprintf("has records below offset %d, and no leader epochs show that the other's start is that of its present log", l.Start)
 	}
-	if f.Start < min(l.Start, f.End) && (l.EpochFell || f.EpochFell) {
+	if f.Start < min(l.Start, f.End) && (l.EpochFell || f.EpochFell || c.forgotEpochs()) {
 		return fmt.Sprintf("has records below offset %d, and epochs have gone back, so the other's start may be from an earlier log", l.Start)
 	}
 	return ""
+}
+
+// forgotEpochs reports whether the follower's epochs begin later than any start that the leader has accepted. A broker
+// that is told to lead in an old epoch drops the later ones, so they no longer show which starts it has accepted.
+func (c comparison) forgotEpochs() bool {
+	l, f := c.leader, c.follower
+	return c.hasEpochs() && !f.Compacted && f.Epochs[0].Start > max(l.Start, l.Epochs[0].Start)
 }
 
 // startsPastItsBatches reports whether the checkpoint has a start that the log never reached. The broker
@@ -366,13 +373,10 @@ func (r replica) batches() []logscan.Batch {
 
 // firstDifference returns the offset of the first batch of a that b is known to lack, or math.MaxInt64.
 func firstDifference(a, b replica) int64 {
-	if a.FirstBatch != nil {
-		if has, known := b.has(*a.FirstBatch); known && !has {
-			return a.FirstBatch.Offset
-		}
-	}
-	for _, batch := range a.LastBatches {
-		if has, known := b.has(batch); known && !has {
+	for _, batch := range slices.Concat(a.SparedBatches, a.batches()) {
+		has, known := b.has(batch)
+		isOther := func(spared logscan.Batch) bool { return spared.Offset == batch.Offset && spared != batch }
+		if known && !has || slices.ContainsFunc(b.SparedBatches, isOther) {
 			return batch.Offset
 		}
 	}

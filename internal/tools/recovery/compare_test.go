@@ -3,6 +3,8 @@ package recovery
 import (
 	"strings"
 	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
 )
 
 // One record or one millisecond decides whether the first replica may lead without asking.
@@ -76,6 +78,50 @@ func TestForkThatCompactionHides(t *testing.T) {
 		}
 		if got != test.want {
 			t.Errorf("%s: got the choices %q, want %q", test.name, got, test.want)
+		}
+	}
+}
+
+// Both have offset 11 in the same epoch, which a restored backup has given out twice. Broker 1 has compacted it.
+func TestForkThatASparedBatchShows(t *testing.T) {
+	for _, cleaned := range []string{"cleaned=2", "cleaned=13"} {
+		for checksum, asks := range map[uint32]bool{1: false, 2: true} {
+			replicas := disksOf(linesOf([]int{1, 2}, "0..14 e2@0 cleaned=13", "0..14 e2@0 "+cleaned)...).topics[0].partitions[0]
+			replicas[0].SparedBatches = []logscan.Batch{{Offset: 11, Checksum: checksum}}
+			if other := replicas[1]; other.Cleaned > 11 {
+				other.SparedBatches = []logscan.Batch{{Offset: 11, Checksum: 1}}
+			} else {
+				other.LastBatches[11-other.Cleaned].Checksum = 1
+			}
+			if got := leaders(replicas); (len(got) == 0) != asks {
+				t.Errorf("with %s and the checksum %d, the leaders are %v", cleaned, checksum, got)
+			}
+		}
+	}
+}
+
+// Brokers 2 and 3 have other records at offset 0, which broker 1 would make them both delete.
+func TestForkBelowTheLeadersStart(t *testing.T) {
+	for differs, asks := range map[uint32]bool{0: false, 1: true} {
+		replicas := disksOf("1 t-0 1..2 e0@1", "2,3 t-0 0..2 e0@0").topics[0].partitions[0]
+		replicas[2].FirstBatch.Checksum += differs
+		replicas[2].LastBatches[0].Checksum += differs
+		if got := leaders(replicas); (len(got) == 0) != asks {
+			t.Errorf("the checksums differ by %d, and the leaders are %v", differs, got)
+		}
+		if got := priceBeside(replicas[0], replicas[1:]); got.Committed != int64(differs) {
+			t.Errorf("the checksums differ by %d, and the price is %+v", differs, got)
+		}
+	}
+}
+
+// A follower cuts its epochs at the start that it accepts. If they begin later still, it has dropped them.
+func TestStartBesideEpochsThatWereDropped(t *testing.T) {
+	for begin, asks := range map[int64]bool{0: false, 5: false, 6: true} {
+		replicas := disksOf("1 t-0 5..7 e1@5", "2 t-0 0..7 e1@0").topics[0].partitions[0]
+		replicas[1].Epochs[0].Start = begin
+		if got := doubts(replicas[0], replicas)[replicas[1]]; strings.Contains(got, "may be from an earlier log") != asks {
+			t.Errorf("its epochs begin at %d, and the doubt is %q", begin, got)
 		}
 	}
 }

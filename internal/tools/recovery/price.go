@@ -52,7 +52,7 @@ func priceBeside(leader replica, out []replica) (p Price) {
 		c := compare(leader, r)
 		from := max(c.commonEnd(), r.Start)
 		committed := max(r.committed()-from, 0)
-		if c.ofStarts() != "" {
+		if c.ofStarts() != "" || c.forkBelowStart(out) < leader.Start {
 			committed += min(leader.Start, from) - r.Start
 		}
 		if from < r.End {
