@@ -402,6 +402,8 @@ func TestFoundMishaps(t *testing.T) {
 		{"an old ISR has the brokers from before a move, and the new replica is down", 31900060},
 		{"a new controller begins a move to the broker that an edit has made the leader", 31900119},
 		{"a state is corrected by hand after a deletion was called off", 32010021},
+		{"an edit makes a move look complete while its target is down", 34110091},
+		{"the same under a controller that does nothing", 34110412},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

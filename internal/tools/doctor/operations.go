@@ -31,7 +31,7 @@ func findStuckReassignment(c *check) {
 		return p.String()
 	}
 	stuck := c.partitions(about, func(p partition) bool {
-		return (p.Reassigning() || inRequest(p)) && len(c.awaitedBrokers(p)) > 0 && p.contradiction() == ""
+		return (p.Reassigning() || inRequest(p)) && len(c.awaitedBrokers(p)) > 0 && c.unsoundMove(p) == ""
 	})
 	for _, ps := range groups(stuck, func(p partition) string {
 		return fmt.Sprint(c.awaitedBrokers(p), inRequest(p), p.Reassigning(), c.liveCopies(p) != nil, c.cancelKeepsCopy(p), legalName(p.topic.Name))

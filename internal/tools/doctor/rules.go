@@ -109,7 +109,7 @@ var sections = []struct {
 		{"leaders-unbalanced", report.Warning, findUnbalancedLeaders, "a broker leads under 90% of its preferred partitions", "elect the preferred leaders"},
 	}},
 	{"Operations in progress", []rule{
-		{"reassignment-inconsistent", report.Error, findContradictoryReassignment, "the fields of a reassignment contradict each other", "empty `adding_replicas` and `removing_replicas`, and elect a new controller"},
+		{"reassignment-inconsistent", report.Error, findContradictoryReassignment, "the fields of a reassignment contradict each other, or it would end without a replica that is online", "empty `adding_replicas` and `removing_replicas`, and elect a new controller"},
 		{"stuck-reassignment", report.Error, findStuckReassignment, "a reassignment waits for an unregistered broker", "start the broker, or cancel the reassignment"},
 		{"request-ignored", report.Error, findRequestIgnored, "a requested reassignment has not begun", "elect a new controller, or withdraw the request"},
 		{"unknown-partition", report.Warning, findUnknownPartition, "a reassignment names a partition that does not exist", "elect a new controller"},
