@@ -50,7 +50,7 @@ func (d disks) holders(r *record) ids {
 
 // lost returns the records that were expected, but are on no disk that is left. It adds those that a working leader
 // has overruled: they are only on stopped replicas, which truncate them when they return.
-func (c *custody) lost(d disks) []*record {
+func (c *custody) lost(d disks, led func(kafka.TopicPartition) bool) []*record {
 	return slicesx.Filter(c.expected(), func(r *record) bool {
 		holders := d.holders(r)
 		if len(holders) == 0 || slices.ContainsFunc(holders, c.up) {
@@ -58,7 +58,7 @@ func (c *custody) lost(d disks) []*record {
 		}
 		assigned := c.assignment(r.TopicPartition) // nil if the znode is unusable
 		inStrayFolder := assigned != nil && len(kafka.Without(holders, assigned)) > 0
-		return !inStrayFolder && c.served(r.TopicPartition)
+		return !inStrayFolder && led(r.TopicPartition)
 	})
 }
 
@@ -71,6 +71,11 @@ func (c *custody) leaders(tp kafka.TopicPartition) ids {
 }
 
 func (c *custody) served(tp kafka.TopicPartition) bool { return c.leaders(tp) != nil }
+
+// followed leaves out the leaders that ZooKeeper has locked out, since no controller makes a replica follow those.
+func (c *custody) followed(tp kafka.TopicPartition) bool {
+	return slices.ContainsFunc(c.leaders(tp), c.registered)
+}
 
 // overwritten reports whether a log has a later record, but not r.
 func (d disks) overwritten(r *record, all []*record) bool {
@@ -98,7 +103,7 @@ func (c *custody) writeOn() {
 // consumers have lost it, and a replica that returns to such a leader looks like any other.
 func (c *custody) open() {
 	d, all := c.readDisks(), c.expected()
-	for _, r := range c.lost(d) {
+	for _, r := range c.lost(d, c.served) {
 		r.givenUp = true
 	}
 	for _, r := range all {
@@ -149,7 +154,7 @@ func (c *custody) before(k course) {
 }
 
 func (c *custody) after(k course) {
-	for _, r := range c.lost(c.readDisks()) {
+	for _, r := range c.lost(c.readDisks(), c.followed) {
 		if !c.divided[r.TopicPartition] {
 			how := "without a word"
 			if slices.Contains(k.GivesUp, r.TopicPartition.String()) {

@@ -404,6 +404,7 @@ func TestFoundMishaps(t *testing.T) {
 		{"a state is corrected by hand after a deletion was called off", 32010021},
 		{"an edit makes a move look complete while its target is down", 34110091},
 		{"the same under a controller that does nothing", 34110412},
+		{"a stray folder becomes a replica while a locked-out broker still serves", 34120161},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}
