@@ -135,6 +135,7 @@ func TestFoundHistories(t *testing.T) {
 		"a leader starts above the offset where two logs part": 32800629,
 		"a compacted log keeps its own record at an offset":    32801867,
 		"a topic that was created again has reached no disk":   32801870,
+		"a follower has not saved a truncated leader's start":  34010914,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -275,14 +276,15 @@ func (h *history) forgetUnowed(disks map[folder]map[string]bool, ignore []string
 
 // forgetHidden recognizes a limit of docs/recovery.md: after a wrong move, each folder with a record has it below
 // the start in its checkpoint. One of them must be among the copies, unless it took that start from a leader and
-// cut its epochs there, as after DeleteRecords.
+// cut its epochs there, as after DeleteRecords. Such a follower need not have saved the start.
 func (h *history) forgetHidden(scanned logs, copies []recovery.Copies) {
 	for tp, p := range h.partitions {
 		maps.DeleteFunc(p.acked, func(value string, _ int64) bool {
 			hidden := false
 			for _, id := range brokerIDs {
 				l := scanned[folder{tp, id}]
-				if offset, has := l.served[value]; has && offset >= l.start {
+				accepted := slices.ContainsFunc(scanned.of(tp), func(other log) bool { return other.start == l.firstEpoch })
+				if offset, has := l.served[value]; has && offset >= l.start && !(accepted && offset < l.firstEpoch) {
 					return false
 				} else if has {
 					hidden = hidden || isCopied(copies, folder{tp, id}) || offset < l.firstEpoch
