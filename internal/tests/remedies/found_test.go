@@ -405,6 +405,7 @@ func TestFoundMishaps(t *testing.T) {
 		{"an edit makes a move look complete while its target is down", 34110091},
 		{"the same under a controller that does nothing", 34110412},
 		{"a stray folder becomes a replica while a locked-out broker still serves", 34120161},
+		{"a restored ISR's last member has returned under a controller that does nothing", 34120623},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

@@ -87,6 +87,9 @@ func (o *outcome) leads(p *played, id kafka.BrokerID) {
 		o.add(p, id, undecided, holders)
 	case o.leaderless(p.partition) && (log == emptyLog || p.strangers() != nil): // either the list or the ISR was edited
 		o.addIfAny(p, id, mayHaveMore, down)
+	case o.leaderless(p.partition) && p.hasState() && o.eligible.Registered(id) && o.startedSince(id, p.partition):
+		// It has returned without the check that doctor asks for before a start, and the ISR may be from a backup.
+		o.addIfAny(p, id, mayHaveMore, down)
 	}
 }
 
