@@ -151,8 +151,9 @@ func (c *check) neverHadRecords(p partition) bool {
 
 // leadsDespiteDamage judges a partition whose leader is outside its ISR. One of the two was edited, and only the leader can tell which.
 func (o *outcome) leadsDespiteDamage(p *played, id kafka.BrokerID, holders ids) {
+	denies := o.refuses(p.partition) && !o.startedSince(p.Leader(), p.partition) // a restart forgets what it has led
 	switch serves := o.serves(p.partition); {
-	case !serves && !o.refuses(p.partition), serves && o.anyLarger(p.partition, p.Leader()):
+	case !serves && !denies, serves && o.anyLarger(p.partition, p.Leader()):
 		o.addIfAny(p, p.Leader(), undecided, holders)
 	case serves && id == p.Leader():
 		o.addIfAny(p, id, mayHaveMore, slicesx.Filter(holders, func(h kafka.BrokerID) bool { return o.absent(h) && p.inSync(h) }))
