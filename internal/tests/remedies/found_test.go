@@ -407,6 +407,7 @@ func TestFoundMishaps(t *testing.T) {
 		{"a stray folder becomes a replica while a locked-out broker still serves", 34120161},
 		{"a restored ISR's last member has returned under a controller that does nothing", 34120623},
 		{"a leader outside its ISR has restarted, and has no metadata", 34130676},
+		{"the longest log is on a replica that the controller does not know", 34140085},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

@@ -55,6 +55,9 @@ func (c *check) keepRecords(k course) []course {
 		k.do = "FIRST elect a new controller, since the present one may still be deleting " + listed(first) + ", which the brokers no longer know; then " + k.do
 		k.actions = slices.Insert(slices.Clone(k.actions), 0, c.newElection())
 		return c.keepRecords(k)
+	case kind == otherReplicas:
+		return c.keepRecords(course{when: k.when, actions: []action{c.newElection()},
+			do: fmt.Sprintf("FIRST elect a new controller, since the present one does not know that %s has a replica of %s; %s", anyOf(holdersOf(first)), listed(first), rerun)})
 	case slices.ContainsFunc(grave, c.hasLiveHolder):
 		return []course{c.awaitOtherLeader(k, first)}
 	}

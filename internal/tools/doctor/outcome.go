@@ -301,6 +301,11 @@ func (f *facts) mayAllowUnclean(t *zkmeta.Topic) bool {
 // electLongest relies on "elect unclean --longest", which refuses unless one live log contains all others.
 func (o *outcome) electLongest(p *played) {
 	live := slicesx.Filter(p.replicas, func(id kafka.BrokerID) bool { return o.online(p, id) })
+	if !o.reelected {
+		o.addIfAny(p, kafka.NoLeader, otherReplicas, slicesx.Filter(live, func(id kafka.BrokerID) bool {
+			return o.unknownToController(p.partition, id) && !o.logOf(p.partition, id).nothing()
+		}))
+	}
 	if len(live) > 0 {
 		p.state = kafka.LeaderAndISR{Leader: live[0], ISR: live[:1]}
 		o.add(p, live[0], outOfSync, slicesx.Filter(kafka.Without(o.holders(p, live[0]), live), func(h kafka.BrokerID) bool {

@@ -26,6 +26,7 @@ const (
 	deletesCopies                 // the action deletes the replicas of the holders
 	wrongLeader                   // the leader is known to have less than the znodes suggest
 	stillDeleting                 // the controller goes on with a deletion whose marker is gone, when the holders return
+	otherReplicas                 // the controller does not know that the holders are replicas, and would elect without them
 	emptyLeader                   // the action itself leaves the leader without records
 	outOfSync                     // the leader was not in the ISR
 	mayHaveMore                   // the holders are down, and nothing but their disks can tell
@@ -105,6 +106,14 @@ func (f *facts) isrOnBrokers(p partition) ids {
 		}
 	}
 	return nil
+}
+
+// unknownToController reports whether some broker's metadata lacks a replica, as when the list was edited by hand.
+func (f *facts) unknownToController(p partition, id kafka.BrokerID) bool {
+	return slices.ContainsFunc(f.asked(), func(b brokermeta.Broker) bool {
+		v := b.View.Value.Partitions[p.id()]
+		return v != nil && !slices.Contains(v.Replicas, id)
+	})
 }
 
 // disputed reports whether a partition's leader does not act as one, and some broker has an ISR without a replica. After
