@@ -136,6 +136,7 @@ func TestFoundHistories(t *testing.T) {
 		"a compacted log keeps its own record at an offset":    32801867,
 		"a topic that was created again has reached no disk":   32801870,
 		"a follower has not saved a truncated leader's start":  34010914,
+		"a log without epochs began again, and was compacted":  34401073,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

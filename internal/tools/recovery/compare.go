@@ -333,9 +333,10 @@ const batchSpan = 5 * time.Second
 
 // beganLater reports whether the follower's offset 0 is later than a record of a leader that has compacted or deleted its own, as when
 // the partition was started empty. The leader's first segment may be empty, so replicas of its log count too.
+// Without epochs, a compacted follower counts as well if the leader is compacted past its end, and so has kept no more of it.
 func (c comparison) beganLater() bool {
 	l, f := c.leader, c.follower
-	if f.Compacted || f.Start > 0 || f.End == 0 {
+	if f.Compacted && (c.hasEpochs() || l.Cleaned < f.End) || f.Start > 0 || f.End == 0 {
 		return false
 	}
 	return slices.ContainsFunc(*f.folders, func(r *logscan.Replica) bool {

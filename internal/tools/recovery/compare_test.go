@@ -38,6 +38,9 @@ func TestDoubtsAtTheirLimits(t *testing.T) {
 		// The follower is below the leader's start, but was written after the leader's first record: it was started empty.
 		{"6..12 e2@6 time=10000..40000", "0..1 e0@0 time=30000..30000", "has records of other times"},
 		{"6..12 e2@6 time=10000..40000", "0..1 e0@0 time=9000..9000", ""},
+		// The same between compacted logs without epochs.
+		{"0..44 hw=44 cleaned=37 time=10000..40000", "0..5 cleaned=4 time=30000..31000", "has records of other times"},
+		{"0..44 hw=44 cleaned=37 time=10000..40000", "0..5 cleaned=4 time=9000..31000", ""},
 		// Without epochs, nothing tells a start that was raised from one that an earlier folder has left in the checkpoint.
 		{"5..6 hw=6 raised", "0..6 hw=6", "no leader epochs show"},
 		{"5..6 hw=6", "0..6 hw=6", ""},
