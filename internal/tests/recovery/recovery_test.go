@@ -137,6 +137,7 @@ func TestFoundHistories(t *testing.T) {
 		"a topic that was created again has reached no disk":   32801870,
 		"a follower has not saved a truncated leader's start":  34010914,
 		"a log without epochs began again, and was compacted":  34401073,
+		"a folder that is left out hides records by its start": 34501409,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -74,7 +74,7 @@ func saveFunction(s *logscan.Scan) string {
 // endangerLeftOut adds the folders that are not rebuilt as replicas, and that a broker still works on.
 func (b *builder) endangerLeftOut() {
 	for _, r := range slices.Concat(b.leftOut, b.tally.unfit) {
-		if !r.isEmpty() || r.startsPastItsBatches() {
+		if !r.isEmpty() || r.startsPastItsBatches() || r.StartRaised && r.beginsBelowDisk() {
 			b.endangerReplica(r.replica, "it is ignored, but the broker still applies retention to it")
 		}
 	}
