@@ -354,6 +354,15 @@ var foundCombinations = []struct {
 			{"notifications pile up", ids{12, 14, 11, 13}},
 		},
 	},
+	{
+		name: "the longest log is on a dead broker with a persistent registration",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b10, choice: 3, empty: true, probe: true},
+		parts: []part{
+			{"the first live replica has the longest log", ids{11, 14, 12, 13}},
+			{"a payload is too long for an argument", ids{14, 13, 11, 12}},
+			{"D-055 a registration is persistent", ids{14, 13, 12, 11}},
+		},
+	},
 }
 
 func TestFoundCombinations(t *testing.T) {

@@ -168,6 +168,12 @@ func electionByHand() action { return action{kind: report.ElectController} }
 // writes reports whether an action is a command that may change the cluster.
 func (a action) writes() bool { return a.line != "" && a.kind != report.Read && a.kind != report.Probe }
 
+// deregisters reports whether an action deletes a broker's registration.
+func (a action) deregisters() bool {
+	_, ok := zkpaths.ParseBrokerPath(a.path)
+	return ok && a.kind == report.Write && a.data == nil
+}
+
 // namesIllegalTopic reports whether a command would be refused for a topic's name. Only "zk" takes any name.
 func (a action) namesIllegalTopic() bool {
 	return (a.kind == report.ElectUnclean || a.kind == report.Reassign || a.kind == report.CancelReassignment) &&

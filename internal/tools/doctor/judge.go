@@ -294,20 +294,21 @@ func (c *check) reliedOn(id kafka.BrokerID) (all []string) {
 }
 
 // endPlanEarly has doctor run again after an election if later commands rest on znodes that a new controller rewrites,
-// and after a step that changes what the start of a broker can do.
+// after a step that changes what the start of a broker can do, and after one that takes a candidate from an unclean election.
 func (c *check) endPlanEarly() {
-	outdates := false
+	outdates, electsUnclean := false, false
 	for _, f := range slices.Backward(c.findings) {
 		rests := false
 		for i, k := range f.courses {
-			if (outdates && k.writes() && k.has(report.ElectController) || c.assignsAbsentBroker(k)) && !strings.Contains(k.do, rerun) {
+			dropsCandidate := electsUnclean && slices.ContainsFunc(k.actions, action.deregisters)
+			if (outdates && k.writes() && k.has(report.ElectController) || c.assignsAbsentBroker(k) || dropsCandidate) && !strings.Contains(k.do, rerun) {
 				f.courses[i].do += "; " + rerun
 			}
 			rests = rests || slices.ContainsFunc(k.actions, func(a action) bool {
 				return a.kind == report.WriteState || a.kind == report.KeepTopic || a.path == zkpaths.ReassignPartitions
 			})
 		}
-		outdates = outdates || rests
+		outdates, electsUnclean = outdates || rests, electsUnclean || f.proposes(report.ElectUnclean)
 	}
 }
 

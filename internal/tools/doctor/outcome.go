@@ -78,7 +78,7 @@ func (o *outcome) apply(a action) {
 			o.stop(id)
 		}
 	case report.Write:
-		if id, ok := zkpaths.ParseBrokerPath(a.path); ok && a.data == nil { // to the controller, the broker has stopped
+		if id, _ := zkpaths.ParseBrokerPath(a.path); a.deregisters() { // to the controller, the broker has stopped
 			o.stop(id)
 		}
 	case report.RemoveFolders:
