@@ -363,6 +363,15 @@ var foundCombinations = []struct {
 			{"D-055 a registration is persistent", ids{14, 13, 12, 11}},
 		},
 	},
+	{
+		name: "the only live replica has another topic id, and tells only its size",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1001, choice: 4, empty: true, probe: true},
+		parts: []part{
+			{"a topic's znode has another id", ids{12, 14, 11, 13}},
+			{"D-061 replicas share a rack", ids{14, 13, 12, 11}},
+			{"the only old replica and a new one die", ids{11, 13, 14, 12}},
+		},
+	},
 }
 
 func TestFoundCombinations(t *testing.T) {
