@@ -402,7 +402,9 @@ var troubles = []trouble{
 	}},
 	{name: "the leader is not in sync, and the ISR is down", findings: "leader-outside-isr", hung: true, cause: func(s scene) {
 		s.down("b")
-		s.editState(func(l *kafka.Leadership) { l.ISR = s.ids("b") })
+		if s.up(s.id('a')) { // otherwise only the disks show the edit, and only the reader of TestAdviceKeepsRecords looks at them
+			s.editState(func(l *kafka.Leadership) { l.ISR = s.ids("b") })
+		}
 	}},
 	{name: "D-038 a name is illegal", findings: "illegal-topic-name", facts: "you have copied what you need", cause: func(s scene) {
 		s.put(s.path()+" new", `{"partitions":{"0":[`+s.list("ab", ",")+`]}}`)
