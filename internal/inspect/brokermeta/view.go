@@ -1,6 +1,7 @@
 package brokermeta
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"math"
@@ -207,13 +208,14 @@ func (c connection) readLogIDs(ctx context.Context, id kafka.BrokerID, zk *zkmet
 		if !ask && len(t.Partitions) > 0 {
 			number, ask = t.Partitions[0].Partition, slices.Contains(t.Partitions[0].Replicas, id)
 		}
-		if !ask || !inUse(t) || t.Payload.ID.IsZero() || names[t.Payload.ID] != "" {
+		known := cmp.Or(v.TopicIDs[t.Name], t.Payload.ID) // it answers only for the id in its metadata
+		if !ask || !inUse(t) || t.Payload.ID.IsZero() || names[known] != "" {
 			continue
 		}
 		row := kmsg.NewFetchRequestTopicPartition()
 		row.Partition, row.CurrentLeaderEpoch = number, math.MaxInt32
-		names[t.Payload.ID] = t.Name
-		req.Topics = append(req.Topics, kmsg.FetchRequestTopic{TopicID: t.Payload.ID, Partitions: []kmsg.FetchRequestTopicPartition{row}})
+		names[known] = t.Name
+		req.Topics = append(req.Topics, kmsg.FetchRequestTopic{TopicID: known, Partitions: []kmsg.FetchRequestTopicPartition{row}})
 	}
 	if len(names) == 0 {
 		return nil

@@ -162,7 +162,9 @@ func (c *comparer) compareTopics(b *brokermeta.Broker) {
 		add(TopicID, name, id, fmt.Sprintf("the topic id is %v, but %s in ZooKeeper", id, want))
 	}
 	for _, name := range v.OtherID {
-		add(TopicID, name, none, fmt.Sprintf("the log has another topic id than ZooKeeper's %v", c.zk.Topic(name).Payload.ID))
+		if _, differs := v.TopicIDs[name]; !differs {
+			add(TopicID, name, none, fmt.Sprintf("the log has another topic id than ZooKeeper's %v", c.zk.Topic(name).Payload.ID))
+		}
 	}
 }
 

@@ -372,6 +372,15 @@ var foundCombinations = []struct {
 			{"the only old replica and a new one die", ids{11, 13, 14, 12}},
 		},
 	},
+	{
+		name: "a topic's id is restored, and the election has to wait",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1100, choice: 3, probe: true, unreached: true},
+		parts: []part{
+			{"a broker has restarted with that id", ids{12, 11, 13, 14}},
+			{"the disk of the last in-sync replica fails", ids{13, 11, 14, 12}},
+			{"the brokers have the id that a topic has lost", ids{12, 14, 11, 13}},
+		},
+	},
 }
 
 func TestFoundCombinations(t *testing.T) {

@@ -130,11 +130,16 @@ func findTopicIDChanged(c *check) {
 			says = humanize.Brokers(found[0].Brokers) + ": " + found[0].Says
 		}
 		d := c.add(topicPath(t), "%s. Brokers refuse the controller's requests for such a topic, and one that restarts no longer serves it", says)
-		if id := c.idOnBrokers(t.Name); !id.IsZero() {
-			payload.ID = id
-		}
 		const kept = "the topic was never deleted"
 		const clients = "; then restart clients that still fail, since some give up on a topic whose id has changed"
+		switch id := c.idOnBrokers(t.Name); {
+		case id.IsZero():
+		case !c.logsRefuseMetadata(t):
+			payload.ID = id
+		case payload.ID.IsZero(): // the znode has been changed again since the controller spread a wrong id
+			d.remedy("", "restart no broker; elect a new controller, since the id in the brokers' metadata is not that of their logs"+clients, c.newElection())
+			continue
+		}
 		// A leader whose ISR change was refused for the id makes no other until its epoch rises.
 		led := slicesx.Filter(slices.Collect(partitionsOf(t)), func(p partition) bool { return p.consistent() && c.serves(p) })
 		if payload.ID.IsZero() {
@@ -151,6 +156,11 @@ func findTopicIDChanged(c *check) {
 				restartWithout(slicesx.SortedSet(slices.Concat(slicesx.Map(found, func(d views.Difference) ids { return d.Brokers })...)), slicesx.Map(slices.Collect(partitionsOf(t)), partition.id))...)
 		}
 	}
+}
+
+// logsRefuseMetadata reports whether some broker's logs of a topic have another id than its metadata.
+func (c *check) logsRefuseMetadata(t *zkmeta.Topic) bool {
+	return slices.ContainsFunc(c.asked(), func(b brokermeta.Broker) bool { return slices.Contains(b.View.Value.OtherID, t.Name) })
 }
 
 // logsHaveID reports whether the brokers have confirmed a topic's id, as after a repair of their files.
