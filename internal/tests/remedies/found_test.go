@@ -381,6 +381,15 @@ var foundCombinations = []struct {
 			{"the brokers have the id that a topic has lost", ids{12, 14, 11, 13}},
 		},
 	},
+	{
+		name: "the operator thinks better of a restart, and has another trouble",
+		how:  circumstances{version: oldRelease, lost: 0b10, choice: 1, probe: true},
+		parts: []part{
+			{"D-040 writes need more replicas than there are", ids{13, 11, 14, 12}},
+			{"the chroot has no cluster", ids{13, 14, 11, 12}},
+			{"D-009 a leader is cut off", ids{12, 14, 13, 11}},
+		},
+	},
 }
 
 func TestFoundCombinations(t *testing.T) {

@@ -327,7 +327,9 @@ var actions = []phrase[func(*trial, alternative)]{
 		c.facts = slices.DeleteFunc(c.facts, func(fact string) bool { return fact == "the controller logs failed" })
 	}},
 	{`^wait for replica\.lag\.time\.max\.ms`, func(*trial, alternative) { time.Sleep(50 * time.Second) }},
-	{`^first see which partitions would go offline`, func(c *trial, _ alternative) { c.facts = nil }}, // and think better of it
+	{`^first see which partitions would go offline`, func(c *trial, _ alternative) { // and think better of it
+		c.facts = slices.DeleteFunc(c.facts, func(fact string) bool { return fact == "you consider a restart" })
+	}},
 	{`^the leader clears the mark at its next ISR change`, func(c *trial, a alternative) {
 		if replicas := c.replicas(a); len(replicas) > 1 && c.hosts[replicas[1]] != nil { // an earlier step may have taken the follower away, or renumbered it
 			c.restart(replicas[1])
