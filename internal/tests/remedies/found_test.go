@@ -444,6 +444,7 @@ func TestFoundMishaps(t *testing.T) {
 		{"a restored ISR's last member has returned under a controller that does nothing", 34120623},
 		{"a leader outside its ISR has restarted, and has no metadata", 34130676},
 		{"the longest log is on a replica that the controller does not know", 34140085},
+		{"a deleted topic's znode is made again with a payload that is no JSON", 35110045},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

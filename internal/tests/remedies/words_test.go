@@ -300,6 +300,10 @@ func (c *trial) restoreTopicID(path string) {
 // correct writes what a znode had before a trouble damaged it.
 func (c *trial) correct(path string, raiseEpoch bool) {
 	data := c.intact[path]
+	if _, isTopic := zkpaths.ParseTopicPath(path); isTopic && data == "" { // it had been deleted, and the damage has made it again
+		c.remove(path)
+		return
+	}
 	if tp, ok := zkpaths.ParsePartitionStatePath(path); ok && raiseEpoch {
 		state, err := zkpaths.DecodePartitionState(tp, []byte(data), 0)
 		c.must(err)
