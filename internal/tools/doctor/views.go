@@ -137,7 +137,9 @@ func findTopicIDChanged(c *check) {
 		case !c.logsRefuseMetadata(t):
 			payload.ID = id
 		case payload.ID.IsZero(): // the znode has been changed again since the controller spread a wrong id
-			d.remedy("", "restart no broker; elect a new controller, since the id in the brokers' metadata is not that of their logs"+clients, c.newElection())
+			// Brokers answer only for the id in their metadata, so the election is also how to ask about the znode's.
+			d.remedy("", "restart no broker. The id in the brokers' metadata is not that of their logs, and they cannot yet say whether the znode's is: "+
+				"elect a new controller, and run doctor again"+clients, c.newElection())
 			continue
 		}
 		// A leader whose ISR change was refused for the id makes no other until its epoch rises.
