@@ -123,11 +123,16 @@ race-core-compile:
 
 # These only compute, so .ci/run can give them the lowest priority.
 ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged|PowerFailure|EveryAnswer|LargeOperations|BehindPostponed|EveryRemedy|CombinedTroubles|RecoveredHistories|CutAtEveryByte|CutFirst|AtAllLevels|GeneratedIncidents|NoWorseThanItself|EveryPair|Damage$$
+FULL = TEST_FULL=1 $(RARE_GC) $(TEST) $(FLAGS) -timeout 60m
 .PHONY: test-full
-test-full: build ## in full, the enumerations that "make test" samples, such as the crash points
-	TEST_FULL=1 $(RARE_GC) $(TEST) $(FLAGS) -timeout 60m ./sim ./internal/tests/roundtrips
-	TEST_FULL=1 $(RARE_GC) $(TEST) $(FLAGS) -timeout 60m -run '^Test.*($(ENUMERATIONS))' \
-		./internal/tests/failover ./internal/tests/incidents ./internal/tests/durability ./internal/tests/remedies ./internal/tests/recovery ./internal/node/cluster ./internal/tools/doctor ./internal/tools/kraft/readiness ./zkserver/zkfiles ./brokers/groups ./zktest
+test-full: test-full-core ## in full, the enumerations that "make test" samples, such as the crash points
+	$(FULL) -run '^Test.*($(ENUMERATIONS))' ./internal/tests/remedies ./internal/tests/recovery ./zktest \
+		./internal/tools/doctor ./internal/tools/kraft/readiness ./zkserver/zkfiles ./brokers/groups
+
+.PHONY: test-full-core
+test-full-core: build ## the same for the controller and replication alone
+	$(FULL) ./sim ./internal/tests/roundtrips
+	$(FULL) -run '^Test.*($(ENUMERATIONS))' ./internal/tests/failover ./internal/node/cluster ./internal/tests/incidents ./internal/tests/durability
 
 .PHONY: lint
 lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts, the Python and Java wrappers
