@@ -55,9 +55,22 @@ func CheckNoWorse(t *testing.T, informed, partial []report.Finding, circumstance
 	known := destructiveSteps(informed)
 	for _, s := range destructiveSteps(partial) {
 		if !slices.ContainsFunc(known, s.noWorseThan) {
-			t.Errorf("only if %s: %s", circumstance, s)
+			t.Errorf("only if %s: %s\nknowing less:%s\nknowing all:%s", circumstance, s, advice(partial, s.finding.Name), advice(informed, s.finding.Name))
 		}
 	}
+}
+
+// advice returns the remedies of the findings with a name, a line for each.
+func advice(findings []report.Finding, name string) string {
+	var b strings.Builder
+	for _, f := range findings {
+		for _, r := range f.Remedy {
+			if f.Name == name {
+				fmt.Fprintf(&b, "\n  %s: if %q: %s $ %s", f.About, r.If, r.Do, r.Run)
+			}
+		}
+	}
+	return b.String()
 }
 
 // recorder notes the paths that are read.
@@ -107,9 +120,9 @@ var (
 	readsOnly     = regexp.MustCompile(`^zkcontroller (doctor|rehearse|timeline|reassign generate|zk (acl|get|ls))\b[^|]*$`)
 	destroys      = regexp.MustCompile(`(?i)\b(are lost|lose|delete|discard\w*|drop|empty|remove|lower|roll back|move the directory|start a new one|format)\b`)
 	withheld      = regexp.MustCompile(`\((no commands|not through ZooKeeper)`)
-	addedWarnings = regexp.MustCompile(`(?s)^FIRST (check|copy|repair every) .*?; then |; (BEFORE the election|Kafka's controller should be idle|leave the election|(ALL RECORDS|the records) of \S+-\d).*`)
-	// Neither the way to a broker nor the name of a plan's directory changes what a command does.
-	incidental = regexp.MustCompile(` --bootstrap-server \S+|(plan-\S+)-[[:xdigit:]]+\b`)
+	addedWarnings = regexp.MustCompile(`(?s)^FIRST (check|copy|repair every) .*?; then |; (then run doctor again|BEFORE the election|Kafka's controller should be idle|leave the election|(ALL RECORDS|the records) of \S+-\d).*`)
+	// What does not change the effect of a command: the way to the cluster, the time in new producer ids, and the name of a plan's directory.
+	incidental = regexp.MustCompile(` --(?:bootstrap-server|zookeeper) \S+|,"block_(?:start|end)":"\d{15,}"|(plan-\S+)-[[:xdigit:]]+\b`)
 )
 
 const uncleanElection = " elect unclean "
@@ -128,7 +141,7 @@ func destructiveSteps(findings []report.Finding) (steps []step) {
 			switch {
 			case strings.Contains(r.Run, uncleanElection): // how partitions are grouped depends on what is known of their logs
 				for _, about := range f.All {
-					s.action = "zkcontroller" + uncleanElection + about
+					s.action, s.condition = "zkcontroller"+uncleanElection+about, conditionFor(course, about)
 					steps = append(steps, s)
 				}
 			case r.Run != "" && !readsOnly.MatchString(r.Run):
@@ -147,12 +160,27 @@ func destructiveSteps(findings []report.Finding) (steps []step) {
 	return steps
 }
 
+// conditionFor returns the condition of a remedy for several partitions, without the parts that concern only the others.
+func conditionFor(r report.Remedy, partition string) string {
+	if r.Course == nil {
+		return r.If
+	}
+	condition := r.If
+	for _, part := range r.When {
+		if len(part.Partitions) > 0 && !slices.Contains(part.Partitions, partition) {
+			condition = strings.Replace(condition, ", and "+part.Says, "", 1)
+		}
+	}
+	return condition
+}
+
 // noWorseThan reports whether s does the same as other, and has lost neither its condition nor its warning.
 func (s step) noWorseThan(other step) bool {
 	if other.finding.Name == "election-overdue" && other.finding.About == s.finding.About && strings.Contains(s.action, uncleanElection) {
 		return true // the configuration allows that election, and the new controller would hold it
 	}
-	asCareful := s.condition == other.condition || other.condition == "" || strings.HasPrefix(s.condition, other.condition+", and ")
+	own := strings.Split(s.condition, ", and ")
+	asCareful := other.condition == "" || !slices.ContainsFunc(strings.Split(other.condition, ", and "), func(part string) bool { return !slices.Contains(own, part) })
 	return s.action == other.action && asCareful && (s.warned || !other.warned)
 }
 
