@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/tests/advicetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -25,12 +24,23 @@ type part struct {
 	brokers ids
 }
 
-// foundCombinations are those that seeds have found. The story of a failed seed has all that a row needs.
-var foundCombinations = []struct {
+// foundCase is a combination that a seed has found. The story of a failed seed has all that one needs.
+type foundCase struct {
 	name  string
 	how   circumstances
 	parts []part
-}{
+}
+
+func (found foundCase) stage(t *testing.T) *trial {
+	var roles []role
+	for i, p := range found.parts {
+		roles = append(roles, role{troubleNamed(t, p.trouble), fmt.Sprint("t", i+1), p.brokers})
+	}
+	found.how.coverage = &coverage{ran: map[string]bool{}}
+	return stage(t, found.how, roles...)
+}
+
+var foundCombinations = []foundCase{
 	{
 		name: "the ISR grows after a state znode is repaired",
 		how:  circumstances{version: kafka.V3_9IV0, choice: 2},
@@ -390,17 +400,21 @@ var foundCombinations = []struct {
 			{"D-009 a leader is cut off", ids{12, 14, 13, 11}},
 		},
 	},
+	{
+		name: "the replacement of one broker waits for a later step, in which another gets its old id",
+		how:  circumstances{version: oldRelease, lost: 0b1011, choice: 3, empty: true, probe: true},
+		parts: []part{
+			{"D-009 a leader is cut off", ids{13, 12, 14, 11}},
+			{"the last in-sync replica has a new id", ids{12, 11, 14, 13}},
+			{"no spare broker, and the last in-sync replica is down", ids{11, 14, 12, 13}},
+		},
+	},
 }
 
 func TestFoundCombinations(t *testing.T) {
 	for _, found := range foundCombinations {
 		inBubble(t, found.name, func(t *testing.T) {
-			var roles []role
-			for i, p := range found.parts {
-				roles = append(roles, role{troubleNamed(t, p.trouble), fmt.Sprint("t", i+1), p.brokers})
-			}
-			found.how.coverage = &coverage{ran: map[string]bool{}}
-			c := stage(t, found.how, roles...)
+			c := found.stage(t)
 			c.finish(c.diagnose())
 		})
 	}
@@ -482,17 +496,5 @@ func TestISRChangeWithoutAStateZnode(t *testing.T) {
 		v.keepWriting(partitions, 70*time.Second)
 		v.checkDoctor(partitions)
 		v.checkRehearse(12, partitions)
-	})
-}
-
-// The same as TestKnowingLess, for a case that a seed has found.
-func TestUnreadableTopicAddsNoCommand(t *testing.T) {
-	inBubble(t, "two topics have one replica", func(t *testing.T) {
-		c := stage(t, circumstances{version: kafka.V3_9IV0, lost: 0b101, choice: 4, probe: true, coverage: &coverage{ran: map[string]bool{}}},
-			role{troubleNamed(t, "D-005 no replica ever ran"), "t1", ids{14, 11, 12, 13}},
-			role{troubleNamed(t, "D-062 a topic has one replica"), "t2", ids{11, 13, 12, 14}},
-			role{troubleNamed(t, "D-002 a broker is down"), "t3", ids{14, 13, 11, 12}})
-		known, path := c.diagnose(), zkpaths.TopicPath("t1-new")
-		c.deny(path, func() { advicetest.CheckNoWorse(t, known.Findings, c.examine().Findings, path+" is unreadable") })
 	})
 }

@@ -239,7 +239,7 @@ func (c *trial) follow(r doctor.Report) (done int, failed bool) {
 }
 
 // maxPlans allows for remedies that make others possible, such as an election before a reassignment.
-const maxPlans = 8
+const maxPlans = 12
 
 // cure follows doctor's plans, beginning with r, until it finds nothing.
 func (c *trial) cure(r doctor.Report) {

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand"
-	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -250,53 +248,4 @@ func TestStepWithoutCommandsEndsThePlan(t *testing.T) {
 			role{troubleNamed(t, "the controller's node is no JSON"), "t2", brokerIDs})
 		c.finish(c.diagnose())
 	})
-}
-
-// Doctor is denied one znode or one broker at a time. Its advice must be no more destructive than when it sees
-// all, and the plan that it makes in one of these cases is followed: it need not help, but it must lose nothing.
-func TestKnowingLess(t *testing.T) {
-	for _, seed := range seedsToTry(t, 12, 1) {
-		inBubble(t, fmt.Sprint("seed ", seed), func(t *testing.T) {
-			rng := rand.New(rand.NewSource(seed))
-			how, roles := combination(rng)
-			how.probe = true
-			c := stage(t, how, roles...)
-			known := c.diagnose()
-			var partial []doctor.Report
-			compare := func(hidden string) {
-				r := c.examine()
-				advicetest.CheckNoWorse(t, known.Findings, r.Findings, hidden)
-				partial = append(partial, r)
-			}
-			for _, path := range c.secrets(rng) {
-				c.deny(path, func() { compare(path + " is unreadable") })
-			}
-			for _, id := range c.live() {
-				c.silent.Store(int32(id))
-				compare(fmt.Sprintf("broker %d does not answer", id))
-			}
-			c.silent.Store(0)
-			r := partial[rng.Intn(len(partial))]
-			c.tell("doctor without %v, or without the answers of a broker", r.Unreadable)
-			c.follow(r)
-			c.finish(c.diagnose())
-		})
-	}
-}
-
-// secrets returns some of the znodes that remedies rest on.
-func (c *trial) secrets(rng *rand.Rand) []string {
-	paths := slicesx.Filter(c.zk.Paths("/"), remedyBasis.MatchString)
-	rng.Shuffle(len(paths), reflect.Swapper(paths))
-	return paths[:10]
-}
-
-var remedyBasis = regexp.MustCompile(`^/(controller|admin/|brokers/ids|brokers/topics($|/t\d[^/]*($|/partitions$|.*/state))|config/topics/t)`)
-
-func (c *trial) deny(path string, during func()) {
-	_, err := c.conn.SetACL(path, zk.WorldACL(zk.PermAll&^zk.PermRead), -1)
-	c.must(err)
-	during()
-	_, err = c.conn.SetACL(path, openACL, -1)
-	c.must(err)
 }

@@ -132,8 +132,13 @@ func findUnderReplicated(c *check) {
 			d := c.addAll(names(ps), "broker %d is missing from the ISR of %s", id, humanize.Counted(len(ps), "partition")).example(ps[0]).becauseOf(ids{id})
 			c.suspectListener(d)
 			d.remedy("the broker has just started", "wait until it has caught up").
-				remedy("its log has fetcher or disk errors", "repair what they name").
-				remedy("it stays out without such errors", renewLeaders, append(slicesx.Map(ps, c.renewState), c.newElection())...)
+				remedy("its log has fetcher or disk errors", "repair what they name")
+			const staysOut = "it stays out without such errors"
+			if slices.Contains(c.unheard(), id) {
+				d.remedy(staysOut, "FIRST get it to answer doctor, since it may have records that a new leader epoch would make it truncate; then run doctor again")
+			} else {
+				d.remedy(staysOut, renewLeaders, append(slicesx.Map(ps, c.renewState), c.newElection())...)
+			}
 		}
 	}
 }

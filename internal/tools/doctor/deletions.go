@@ -20,7 +20,10 @@ func (c *check) readMarkers(ctx context.Context) {
 	names := c.cluster.Children[zkpaths.DeleteTopics]
 	c.markers = map[string]zkpaths.Stat{}
 	for i, n := range c.read(ctx, c.src, zkpaths.Exists, slicesx.Map(names, zkpaths.DeleteTopicPath)...) {
-		c.markers[names[i]] = n.Stat
+		// Only its age shows that the controller has ignored a deletion, which the next one would carry out.
+		if c.markers[names[i]] = n.Stat; n.Code == zkpaths.NoAuth && c.denied == nil {
+			c.denied = &zkmeta.Problem{Path: zkpaths.DeleteTopicPath(names[i]), Code: n.Code}
+		}
 	}
 }
 

@@ -91,6 +91,7 @@ type facts struct {
 	hasTopics  bool                         // /brokers/topics could be listed, or is missing
 	whole      bool                         // every assignment and state is known
 	hidden     *zkmeta.Problem              // the first unusable znode of the topics and their states
+	denied     *zkmeta.Problem              // the first znode that a controller acts on and doctor could not read
 
 	answers *brokermeta.Cluster // nil unless the brokers were asked
 	static  map[string]string   // Options.Static
@@ -119,6 +120,9 @@ func gather(cluster *zkmeta.Cluster) *facts {
 	f.whole = f.hasTopics
 	if i := slices.IndexFunc(cluster.Problems, func(p zkmeta.Problem) bool { return strings.HasPrefix(p.Path, zkpaths.BrokerTopics) }); i >= 0 {
 		f.hidden = &cluster.Problems[i]
+	}
+	if i := slices.IndexFunc(cluster.Problems, func(p zkmeta.Problem) bool { return p.Code != zkpaths.OK && !private(p.Path) }); i >= 0 {
+		f.denied = &cluster.Problems[i]
 	}
 	for _, b := range cluster.Brokers {
 		if f.incompatibility(b) == "" {

@@ -1,9 +1,11 @@
 package doctor
 
 import (
+	"fmt"
 	"iter"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -32,6 +34,53 @@ func (f *facts) unlisted() ids {
 		b := f.answers.Broker(id)
 		return f.answers != nil && (b == nil || !b.LogDirs.Known || b.FailedLogDirs() != nil)
 	}))
+}
+
+// unheard returns the registered brokers that were asked and did not answer.
+func (f *facts) unheard() ids {
+	return slicesx.Filter(f.eligible.BrokerIDs(), func(id kafka.BrokerID) bool {
+		b := f.answers.Broker(id)
+		return f.answers != nil && (b == nil || b.Err != nil)
+	})
+}
+
+const noStrays = "no other broker has such folders"
+
+// otherCopies returns the alternative to an election or a new state that gives up records, although a running broker
+// outside the replica list has folders of those partitions, or has not said whether it has.
+func (c *check) otherCopies(k course, risks []risk) (keep course, ok bool) {
+	unheard := c.unheard()
+	mayHave := func(r risk) ids {
+		return slices.Concat(c.strayCopies(r.partition), kafka.Without(unheard, r.brokers()))
+	}
+	risks = slicesx.Filter(risks, func(r risk) bool {
+		return (r.kind == outOfSync || r.kind == emptyLeader) && c.leaderless(r.partition) && r.hasState() && len(mayHave(r)) > 0
+	})
+	if risks == nil || !k.has(report.ElectUnclean, report.WriteState) {
+		return keep, false
+	}
+	where := slicesx.SortedSet(slices.Concat(slicesx.Map(risks, mayHave)...))
+	silent := slicesx.Filter(where, func(id kafka.BrokerID) bool { return slices.Contains(unheard, id) })
+	if silent == nil {
+		return c.adoptStrays(k, risks, where), true
+	}
+	k.when = k.when.and(disksKept(anyOf(where)+" has folders of "+listed(risks)+" that are not those of a deleted topic", where, partitionsAt(risks)...))
+	return k.ask("FIRST get " + humanize.Brokers(silent) + " to answer doctor, since such a folder may be the last copy; " + rerun), true
+}
+
+// adoptStrays makes replicas of the brokers with stray folders. An edit may have dropped one from the replica list, or
+// it may have come back under a new id.
+func (c *check) adoptStrays(k course, risks []risk, strays ids) course {
+	ps := partitionsAt(risks)
+	keep := course{when: k.when.and(disksKept(fmt.Sprintf("the folders of %s on %s are not those of a deleted topic", listed(risks), anyOf(strays)), strays, ps...)),
+		do: "add that broker to the replica list and elect a new controller, so that its log is among those to choose from; " +
+			"if it had another id before, count the disks of that id as gone for good from now on; " + rerun,
+		actions: append(c.assign(ps, func(p partition) ids { return slices.Concat(p.Replicas, c.strayCopies(p)) }), c.newElection())}
+	own := c.risksUnder(keep)
+	if slices.ContainsFunc(own, risk.grave) {
+		return keep.ask("FIRST deal with the other findings, since that log can be elected only after a change of controller, which is not safe yet")
+	}
+	return c.disclose(keep, own)
 }
 
 // saveFormerReplicas is for a course that gives up records of a topic whose replica lists may have changed. A broker that

@@ -146,6 +146,8 @@ func (c *check) doubt(f *finding, k course) string {
 		return "no commands, because they refuse a topic's name; see illegal-topic-name"
 	case p == nil:
 		return ""
+	case !k.writes():
+		return "but not before doctor can read " + p.Path
 	case p.Code != zkpaths.OK:
 		return "no commands, because " + p.Path + " could not be read"
 	default:
@@ -155,6 +157,10 @@ func (c *check) doubt(f *finding, k course) string {
 
 // awaited returns an unusable znode that could change the verdict on a course, or nil.
 func (c *check) awaited(f *finding, k course) *zkmeta.Problem {
+	// What is denied may have to be repaired before any election, also one by hand or one that ends the other repairs.
+	if c.denied != nil && k.has(report.ElectController) && !f.endsMigration() {
+		return c.denied
+	}
 	if !k.writes() {
 		return nil
 	}

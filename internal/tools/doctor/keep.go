@@ -26,7 +26,7 @@ func (c *check) keepRecords(k course) []course {
 	}
 	risks := c.risksUnder(k)
 	if !slices.ContainsFunc(k.when, func(part report.Condition) bool { return part.Says == noStrays }) {
-		if keep, ok := c.adoptStrays(k, risks); ok {
+		if keep, ok := c.otherCopies(k, risks); ok {
 			k.when = k.when.and(condition{{Fact: report.Otherwise, Says: noStrays}})
 			return append([]course{keep}, c.keepRecords(k)...)
 		}
@@ -205,30 +205,6 @@ func (c *check) keepMovedFolders(k course) course {
 	return k
 }
 
-const noStrays = "no other broker has such folders"
-
-// adoptStrays returns a way to keep records that a course would give up, although a running broker has folders of those
-// partitions. An edit may have dropped it from the replica list, or it may have come back under a new id.
-func (c *check) adoptStrays(k course, risks []risk) (keep course, ok bool) {
-	risks = slicesx.Filter(risks, func(r risk) bool {
-		return (r.kind == outOfSync || r.kind == emptyLeader) && c.leaderless(r.partition) && r.hasState() && c.strayCopies(r.partition) != nil
-	})
-	if risks == nil || !k.has(report.ElectUnclean, report.WriteState) {
-		return keep, false
-	}
-	ps := partitionsAt(risks)
-	strays := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, c.strayCopies)...))
-	keep = course{when: k.when.and(disksKept(fmt.Sprintf("the folders of %s on %s are not those of a deleted topic", listed(risks), anyOf(strays)), strays, ps...)),
-		do: "add that broker to the replica list and elect a new controller, so that its log is among those to choose from; " +
-			"if it had another id before, count the disks of that id as gone for good from now on; " + rerun,
-		actions: append(c.assign(ps, func(p partition) ids { return slices.Concat(p.Replicas, c.strayCopies(p)) }), c.newElection())}
-	own := c.risksUnder(keep)
-	if slices.ContainsFunc(own, risk.grave) {
-		return keep.ask("FIRST deal with the other findings, since that log can be elected only after a change of controller, which is not safe yet"), true
-	}
-	return c.disclose(keep, own), true
-}
-
 // deleted returns the partitions that a course is meant to delete, or whose deletion it calls off too late.
 func (c *check) deleted(k course) (all []string) {
 	for _, a := range k.actions {
@@ -284,7 +260,11 @@ func (c *check) awaitOtherLeader(k course, risks []risk) course {
 		q.first = []report.Check{{Kind: report.HasRecords, Brokers: leadersOf(risks), Partitions: riskNames(risks)}}
 		return q
 	case risks[0].kind == emptyLeader:
-		return k.ask(fmt.Sprintf("FIRST get %s led by another broker, with %s out of the ISR: its empty replica could be elected and would ERASE the others; %s", listed(risks), leaders, rerun))
+		then := rerun
+		if slices.ContainsFunc(risks, func(r risk) bool { return c.leaderless(r.partition) }) { // a later step may be what ends the outage
+			then = "go on with the other steps, and then run doctor again"
+		}
+		return k.ask(fmt.Sprintf("FIRST get %s led by another broker, with %s out of the ISR: its empty replica could be elected and would ERASE the others; %s", listed(risks), leaders, then))
 	case !risks[0].hasState():
 		return k.ask(fmt.Sprintf("FIRST write the state of %s again, with the replica that has the latest records (kafka-dump-log.sh) alone in the ISR, and a leader epoch above theirs: "+
 			"a controller would let %s lead, which could ERASE them; %s", listed(risks), leaders, rerun))
@@ -305,7 +285,7 @@ func (c *check) startHoldersFirst(k course, risks []risk) []course {
 		own = c.risksUnder(keep)
 	}
 	if slices.ContainsFunc(own, risk.grave) {
-		if unknown := slicesx.Filter(grave, func(r risk) bool { return r.topic.Config.Status == zkmeta.Unusable }); unknown != nil {
+		if unknown := slicesx.Filter(slices.Concat(grave, own), func(r risk) bool { return r.grave() && r.topic.Config.Status == zkmeta.Unusable }); unknown != nil {
 			return []course{k.ask("FIRST make the configuration of the topic of " + listed(unknown) + " usable, since it decides whether more records can be kept; " + rerun)}
 		}
 		return []course{c.disclose(k, risks)}

@@ -120,6 +120,7 @@ func findTopicIDChanged(c *check) {
 	for _, d := range changed {
 		byTopic[d.Topic] = append(byTopic[d.Topic], d)
 	}
+	unheard := c.unheard()
 	for _, t := range c.topics {
 		found, payload := byTopic[t.Name], t.Payload
 		if payload.ID = c.idInSnapshot(t); found == nil && (payload.ID.IsZero() || !hasID(t) || c.logsHaveID(t) || !c.holdsAt(topicPath(t))) {
@@ -142,8 +143,10 @@ func findTopicIDChanged(c *check) {
 				"elect a new controller, and run doctor again"+clients, c.newElection())
 			continue
 		}
-		// A leader whose ISR change was refused for the id makes no other until its epoch rises.
-		led := slicesx.Filter(slices.Collect(partitionsOf(t)), func(p partition) bool { return p.consistent() && c.serves(p) })
+		// A leader whose ISR change was refused for the id makes no other until its epoch rises. That may be one that did not answer.
+		led := slicesx.Filter(slices.Collect(partitionsOf(t)), func(p partition) bool {
+			return p.consistent() && (c.serves(p) || slices.Contains(unheard, p.Leader()))
+		})
 		if payload.ID.IsZero() {
 			d.remedy(kept, `restart no broker. Give --baseline an earlier snapshot for the command that restores the id, or take topic_id from `+
 				`the file partition.metadata of any replica, write it with "zk set --force", raise the leader epochs, and elect a new controller`+clients,

@@ -22,16 +22,17 @@ const (
 	maxNotifications = 1000
 )
 
+// private reports whether a node may hold passwords. A secured Kafka hides those, and no others.
+func private(path string) bool {
+	return strings.HasPrefix(path, zkpaths.ConfigUsers) || strings.HasPrefix(path, zkpaths.ConfigBrokers)
+}
+
 func findNoAuth(c *check) {
 	var denied []string
 	for _, p := range c.cluster.Problems {
 		if p.Code == zkpaths.NoAuth && c.holdsAt(p.Path) {
 			denied = append(denied, p.Path)
 		}
-	}
-	// A secured Kafka hides the nodes that may hold passwords, and no others.
-	private := func(path string) bool {
-		return strings.HasPrefix(path, zkpaths.ConfigUsers) || strings.HasPrefix(path, zkpaths.ConfigBrokers)
 	}
 	const resetACLs = "reset the ACLs with Kafka's zookeeper-security-migration.sh"
 	for _, paths := range groups(denied, private) {
