@@ -183,6 +183,10 @@ func (c *trial) carryOut(a alternative) bool {
 		c.outdated = true
 		return true
 	}
+	if c.failsCheckOfDisks(a) {
+		c.tell("the check fails")
+		return true
+	}
 	c.actOut(a)
 	dir, commands := c.dir, a.commands
 	if strings.Contains(a.words, "run this in a log directory") {

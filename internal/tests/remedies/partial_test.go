@@ -130,6 +130,20 @@ func TestRepairByHandWaitsForUnreadableTopic(t *testing.T) {
 	})
 }
 
+// The restart would bring the log directory back, and its empty replica would lead.
+func TestRestartWithUnreadableStateChecksDisks(t *testing.T) {
+	inBubble(t, "a broker has lost a folder", func(t *testing.T) {
+		c := foundCase{how: circumstances{version: oldRelease, lost: 0b1, probe: true}, parts: []part{
+			{"a listener has no protocol", ids{14, 11, 13, 12}},
+			{"the disk of the last in-sync replica fails", ids{12, 13, 14, 11}},
+		}}.stage(t)
+		var r doctor.Report
+		c.deny(zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: "t2"}), func() { r = c.diagnose() })
+		c.follow(r)
+		c.finish(c.diagnose())
+	})
+}
+
 // If only the other leaders got a new epoch, this one could never change its ISR again.
 func TestTopicIDWaitsForUnheardLeader(t *testing.T) {
 	inBubble(t, "a leader does not answer", func(t *testing.T) {

@@ -245,6 +245,16 @@ func (a alternative) stops(id kafka.BrokerID) bool {
 	return slices.ContainsFunc(a.means.Actions, func(x report.Action) bool { return x.Kind == report.StopBroker && slices.Contains(x.Brokers, id) })
 }
 
+// failsCheckOfDisks reports whether a broker that is to restart only if it has all its folders lacks one.
+func (c *trial) failsCheckOfDisks(a alternative) bool {
+	return slices.ContainsFunc(a.means.First, func(check report.Check) bool {
+		return check.Kind == report.HasRecords && check.Partitions == nil && a.stops(check.Brokers[0]) &&
+			slices.ContainsFunc(c.partitions(), func(tp kafka.TopicPartition) bool {
+				return slices.Contains(c.assignment(tp), check.Brokers[0]) && c.log(check.Brokers[0], tp) == nil
+			})
+	})
+}
+
 // replaceEmptyLeaders follows a step that asks whether a replica has the records, if it has no folder. It reports whether it has acted.
 func (c *trial) replaceEmptyLeaders(a alternative) (acted bool) {
 	if !strings.Contains(a.words, "if it lacks them, make the replica with the latest records the leader") {
@@ -269,7 +279,7 @@ func (c *trial) replaceEmptyLeaders(a alternative) (acted bool) {
 	return acted
 }
 
-var onceAnswered = regexp.MustCompile(`only if it has, (elect a new controller|look at the registration, then restart broker \d+)`)
+var onceAnswered = regexp.MustCompile(`only if it has, (elect a new controller|look at the registration, then restart broker \d+|add the listener to \S+ of broker \d+ and restart it)`)
 
 // goAheadByHand does the simple steps that have no command until the operator has seen that a replica has the records.
 func (c *trial) goAheadByHand(a alternative) {

@@ -225,14 +225,20 @@ func ElectionCaution(cluster *zkmeta.Cluster) string {
 func (c *check) checkDisksFirst(k course) course {
 	var where ids
 	var needed []string
+	// A restart has been judged on the broker's answers, but only for the partitions that could be read.
+	blind := !c.whole && c.denied != nil
+	judged := k.has(report.StopBroker) && !blind
 	for _, a := range k.actions {
-		if a.kind != report.StartBroker && a.kind != report.Renumber || k.has(report.StopBroker) {
+		if a.kind != report.StartBroker && a.kind != report.Renumber || judged {
 			continue
 		}
 		for _, id := range a.brokers {
 			ps := c.reliedOn(id)
 			if ps == nil && c.whole {
 				continue
+			}
+			if blind { // it may be relied on for any partition
+				ps = nil
 			}
 			disks := ids{id}
 			if a.kind == report.Renumber {
