@@ -23,7 +23,9 @@ func TestEveryViewOfTheHistoryHasTheFaults(t *testing.T) {
 	page, _ := io.ReadAll(resp.Body)
 	for _, view := range []struct{ name, text, want string }{
 		{"route", strings.Join(c.timeline(), "\n"), `^broker 1 killed.*took over.*broker 1 left.*broker 3 paused.*EndTxn`},
-		{"command", printedBy(t, "timeline", "show", "--admin", c.admin), `Fault: broker 1 killed.*controller [23] took over.*Fault: broker 3 paused.*EndTxn`},
+		// It sorts by when events began, and a standby that is still starting takes over in its Startup event.
+		{"command", printedBy(t, "timeline", "show", "--admin", c.admin),
+			`(Fault: broker 1 killed.*controller [23] took over|Startup: controller [23] took over.*Fault: broker 1 killed).*broker 1 left.*Fault: broker 3 paused.*EndTxn`},
 		{"dashboard, newest first", string(page), `EndTxn.*broker 3 paused.*broker 1 left.*controller [23] took over.*broker 1 killed`},
 	} {
 		if !regexp.MustCompile(`(?si)` + view.want).MatchString(view.text) {
