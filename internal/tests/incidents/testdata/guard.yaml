@@ -542,6 +542,7 @@
     start 1
     expect-log 1 elect unclean --partition orders-0 --longest; what only broker 1 had is lost
     kill 2
+    pause 2
     unclean orders
     expect orders 3 1,3
     start 2
@@ -566,6 +567,8 @@
     start 3
     expect-log 1 there are records on brokers 2 and 3
     kill 2
+    pause 2
     unclean orders
+    expect orders 3 1,3
     start 2
     expect-records orders 2 21
