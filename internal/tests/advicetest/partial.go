@@ -148,9 +148,8 @@ func destructiveSteps(findings []report.Finding) (steps []step) {
 				s.action = incidental.ReplaceAllString(r.Run, "$1")
 				steps = append(steps, s)
 			case destroys.MatchString(strings.ReplaceAll(addedWarnings.ReplaceAllString(r.Do, ""), "do not delete", "")) && (r.Course == nil || !r.Question) && !withheld.MatchString(r.Do):
-				do, _, _ := strings.Cut(r.Do, " (")
-				do = addedWarnings.ReplaceAllString(do, "") // they make no other action
-				for _, about := range f.All {               // unlike a command, the text does not name what it destroys
+				do, _, _ := strings.Cut(addedWarnings.ReplaceAllString(r.Do, ""), " (") // they make no other action
+				for _, about := range f.All {                                           // unlike a command, the text does not name what it destroys
 					s.action = about + ": " + do
 					steps = append(steps, s)
 				}
