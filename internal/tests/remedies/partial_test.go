@@ -114,6 +114,47 @@ var foundWhenKnowingLess = []foundCase{
 			{"D-072 a number is quoted", ids{11, 12, 14, 13}},
 		},
 	},
+	{
+		name: "a replica that was added by hand does not answer",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1110, probe: true},
+		parts: []part{
+			{"only a new replica is in sync, and dies", ids{12, 13, 14, 11}},
+			{"a replica was added by hand", ids{12, 13, 14, 11}},
+		},
+	},
+	{
+		name: "only a broker that does not answer shows what must precede an election",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1110, probe: true},
+		parts: []part{
+			{"a topic's znode has another id", ids{11, 14, 13, 12}},
+			{"a broker has restarted with that id", ids{12, 14, 13, 11}},
+		},
+	},
+	{
+		name: "the only live replica has a failed disk, and does not answer",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b100, probe: true},
+		parts: []part{
+			{"a follower's disk fails", ids{11, 12, 14, 13}},
+			{"the only old replica dies before any copy", ids{12, 14, 13, 11}},
+		},
+	},
+	{
+		name: "a follower of an isolated leader does not answer",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1111, probe: true},
+		parts: []part{
+			{"D-009 a leader is cut off", ids{11, 14, 12, 13}},
+			{"a rollback left a node", ids{13, 11, 12, 14}},
+			{"the offsets are not compacted", ids{11, 12, 13, 14}},
+		},
+	},
+	{
+		name: "a topic id is to be repaired by hand before a reassignment",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1010, probe: true},
+		parts: []part{
+			{"a topic's znode has another id", ids{11, 14, 12, 13}},
+			{"D-061 replicas share a rack", ids{14, 11, 13, 12}},
+		},
+	},
 }
 
 // The operator would repair the state that doctor can read, and then elect a controller that fails on the other.
@@ -144,6 +185,18 @@ func TestRestartWithUnreadableStateChecksDisks(t *testing.T) {
 	})
 }
 
+// The restarted leader can no longer confirm that it leads, so the repair of another topic has to be done by hand.
+func TestRepairByHandOnceLeaderHasRecords(t *testing.T) {
+	inBubble(t, "a leader outside its ISR is restarted", func(t *testing.T) {
+		c := foundCase{how: circumstances{version: kafka.V3_9IV0, lost: 0b111, empty: true, probe: true}, parts: []part{
+			{"a registration has an unknown version", ids{12, 13, 11, 14}},
+			{"a payload is too long for an argument", ids{14, 13, 11, 12}},
+			{"the leader is not in sync, and the ISR is down", ids{14, 11, 12, 13}},
+		}}.stage(t)
+		c.finish(c.diagnose())
+	})
+}
+
 // If only the other leaders got a new epoch, this one could never change its ISR again.
 func TestTopicIDWaitsForUnheardLeader(t *testing.T) {
 	inBubble(t, "a leader does not answer", func(t *testing.T) {
@@ -152,6 +205,32 @@ func TestTopicIDWaitsForUnheardLeader(t *testing.T) {
 			{"a listener has no protocol", ids{13, 14, 11, 12}},
 		}}.stage(t)
 		c.silent.Store(14)
+		r := c.diagnose()
+		c.silent.Store(0)
+		c.follow(r)
+		c.finish(c.diagnose())
+	})
+}
+
+// A new replica would get the wrong id, and keep it after the repair.
+func TestNewReplicasWaitForTopicID(t *testing.T) {
+	inBubble(t, "an empty broker", func(t *testing.T) {
+		c := foundCase{how: circumstances{version: kafka.V3_9IV0, lost: 0b11, choice: 4, empty: true, probe: true}, parts: []part{
+			{"a broker has restarted with that id", ids{14, 13, 12, 11}},
+			{"D-039 too few replicas for writes", ids{13, 11, 12, 14}},
+			{"D-013 a new replica dies", ids{11, 12, 13, 14}},
+		}}.stage(t)
+		var r doctor.Report
+		c.deny("/config/topics/t3", func() { r = c.diagnose() })
+		c.follow(r)
+		c.finish(c.diagnose())
+	})
+	inBubble(t, "a reassignment", func(t *testing.T) {
+		c := foundCase{how: circumstances{version: kafka.V3_9IV0, choice: 2, empty: true, probe: true}, parts: []part{
+			{"D-061 replicas share a rack", ids{12, 11, 13, 14}},
+			{"a new controller has spread that id", ids{11, 14, 12, 13}},
+		}}.stage(t)
+		c.silent.Store(12)
 		r := c.diagnose()
 		c.silent.Store(0)
 		c.follow(r)

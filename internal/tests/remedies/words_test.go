@@ -279,7 +279,7 @@ func (c *trial) replaceEmptyLeaders(a alternative) (acted bool) {
 	return acted
 }
 
-var onceAnswered = regexp.MustCompile(`only if it has, (elect a new controller|look at the registration, then restart broker \d+|add the listener to \S+ of broker \d+ and restart it)`)
+var onceAnswered = regexp.MustCompile(`only if it has, ((write the corrected payload and )?elect a new controller|look at the registration, then restart broker \d+|add the listener to \S+ of broker \d+ and restart it)`)
 
 // goAheadByHand does the simple steps that have no command until the operator has seen that a replica has the records.
 func (c *trial) goAheadByHand(a alternative) {
@@ -288,6 +288,9 @@ func (c *trial) goAheadByHand(a alternative) {
 		return slices.ContainsFunc(check.Brokers, func(id kafka.BrokerID) bool { return !c.hasLongestLog(partitionsNamed(check.Partitions), id) })
 	}) {
 		return
+	}
+	if strings.Contains(step, "corrected payload") {
+		c.correct(a.About, false)
 	}
 	if restarted := brokersIn(step); restarted != nil {
 		c.restart(restarted[0])

@@ -133,18 +133,20 @@ func findUnderReplicated(c *check) {
 			c.suspectListener(d)
 			d.remedy("the broker has just started", "wait until it has caught up").
 				remedy("its log has fetcher or disk errors", "repair what they name")
-			const staysOut = "it stays out without such errors"
-			if slices.Contains(c.unheard(), id) {
-				d.remedy(staysOut, "FIRST get it to answer doctor, since it may have records that a new leader epoch would make it truncate; then run doctor again")
-			} else {
-				d.remedy(staysOut, renewLeaders, append(slicesx.Map(ps, c.renewState), c.newElection())...)
-			}
+			c.renewLeaders(d, "it stays out without such errors", ps, ids{id})
 		}
 	}
 }
 
-const renewLeaders = "raise the leader epoch and elect a new controller; after a znode was written by hand, " +
-	"a leader takes the new version or replica list only with a new epoch"
+// renewLeaders adds the last resort for followers that stay out of the ISR.
+func (c *check) renewLeaders(d draft, when string, ps []partition, followers ids) {
+	if unheard := c.unheardOf(followers); unheard != nil {
+		d.remedy(when, "FIRST get "+humanize.Brokers(unheard)+" to answer doctor, since a new leader epoch makes a follower truncate any records that its leader lacks; then run doctor again")
+		return
+	}
+	d.remedy(when, "raise the leader epoch and elect a new controller; after a znode was written by hand, "+
+		"a leader takes the new version or replica list only with a new epoch", append(slicesx.Map(ps, c.renewState), c.newElection())...)
+}
 
 func (c *check) renewState(p partition) action { return c.setState(p, p.Leader(), p.isr()) }
 

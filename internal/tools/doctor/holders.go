@@ -44,6 +44,27 @@ func (f *facts) unheard() ids {
 	})
 }
 
+// unheardOf returns those of some brokers that were asked and did not answer.
+func (f *facts) unheardOf(brokers ids) ids {
+	return slicesx.Filter(f.unheard(), func(id kafka.BrokerID) bool { return slices.Contains(brokers, id) })
+}
+
+// unheardCandidates returns the unheard replicas of the partitions for which a course holds an unclean election.
+func (f *facts) unheardCandidates(k course) ids {
+	var replicas ids
+	for _, a := range k.actions {
+		if a.kind == report.ElectUnclean {
+			replicas = append(replicas, brokersOf(f.existing(a.partitions))...)
+		}
+	}
+	return f.unheardOf(replicas)
+}
+
+// awaitAnswers is the step that takes the place of one whose effect depends on the logs of unheard brokers.
+func awaitAnswers(unheard ids, since string) string {
+	return "FIRST get " + humanize.Brokers(unheard) + " to answer doctor, since " + since + "; " + rerun
+}
+
 const noStrays = "no other broker has such folders"
 
 // otherCopies returns the alternative to an election or a new state that gives up records, although a running broker
@@ -60,12 +81,12 @@ func (c *check) otherCopies(k course, risks []risk) (keep course, ok bool) {
 		return keep, false
 	}
 	where := slicesx.SortedSet(slices.Concat(slicesx.Map(risks, mayHave)...))
-	silent := slicesx.Filter(where, func(id kafka.BrokerID) bool { return slices.Contains(unheard, id) })
+	silent := c.unheardOf(where)
 	if silent == nil {
 		return c.adoptStrays(k, risks, where), true
 	}
 	k.when = k.when.and(disksKept(anyOf(where)+" has folders of "+listed(risks)+" that are not those of a deleted topic", where, partitionsAt(risks)...))
-	return k.ask("FIRST get " + humanize.Brokers(silent) + " to answer doctor, since such a folder may be the last copy; " + rerun), true
+	return k.ask(awaitAnswers(silent, "such a folder may be the last copy")), true
 }
 
 // adoptStrays makes replicas of the brokers with stray folders. An edit may have dropped one from the replica list, or

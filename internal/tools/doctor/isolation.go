@@ -110,7 +110,7 @@ func (c *check) blame(members ids) {
 	c.checkNetwork(d, humanize.Brokers(members)+" and the others")
 	led := slicesx.Filter(c.notable, func(p partition) bool { return len(c.behind(p)) > 0 && slices.Contains(members, p.Leader()) })
 	if c.Ask != nil && len(led) > 0 {
-		d.remedy("the followers stay out although the network works", renewLeaders, append(slicesx.Map(led, c.renewState), c.newElection())...)
+		c.renewLeaders(d, "the followers stay out although the network works", led, slices.Concat(slicesx.Map(led, c.behind)...))
 	}
 	d.remedy("you consider a restart", "first see which partitions would go offline; the exit code is 1 if there are any", c.command("rehearse", "stop", humanize.BrokerIDs(members)))
 }

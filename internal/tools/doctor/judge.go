@@ -144,6 +144,8 @@ func (c *check) doubt(f *finding, k course) string {
 		return "not through ZooKeeper while a KRaft controller is in charge"
 	case slices.ContainsFunc(k.actions, action.namesIllegalTopic):
 		return "no commands, because they refuse a topic's name; see illegal-topic-name"
+	case p == nil && k.has(report.Reassign, report.StartEmpty) && f.Name != "topic-id-changed" && slices.ContainsFunc(c.findings, leavesWrongID):
+		return "no commands until topic-id-changed is gone, since a new replica would keep the wrong id"
 	case p == nil:
 		return ""
 	case !k.writes():
@@ -153,6 +155,11 @@ func (c *check) doubt(f *finding, k course) string {
 	default:
 		return "no commands until " + p.Path + " is repaired; " + rerun
 	}
+}
+
+// leavesWrongID reports whether the step for a changed topic id, which has been judged already, is withheld.
+func leavesWrongID(f finding) bool {
+	return f.Name == "topic-id-changed" && !slices.ContainsFunc(f.courses, func(k course) bool { return k.writes() || k.has(report.EditZnode) })
 }
 
 // awaited returns an unusable znode that could change the verdict on a course, or nil.
@@ -194,6 +201,10 @@ func (c *check) cautionElection(k course, repairs []string) course {
 	if repairs != nil {
 		k.do += "; BEFORE the election, finish the earlier steps for " + humanize.Series(repairs) + ", which a failover makes worse"
 		k.first = append(k.first, report.Check{Kind: report.Repaired, Findings: repairs})
+	}
+	// Unlike an unreadable znode, this does not hold the election back: it may be the only way to depose a broker that hangs.
+	if unheard := c.unheard(); unheard != nil {
+		k.do += "; BEFORE the election, get " + humanize.Brokers(unheard) + " to answer doctor if you can, since an answer may show what a failover makes worse"
 	}
 	k.do += ElectionCaution(c.cluster)
 	return k
@@ -255,8 +266,12 @@ func (c *check) checkDisksFirst(k course) course {
 	if c.whole {
 		what += " of " + humanize.List(slicesx.SortedSet(needed))
 	}
+	refrain := "start"
+	if k.has(report.StopBroker) {
+		refrain = "restart"
+	}
 	k.before = append(k.before, fmt.Sprintf("check that %s still has %s, and that no other replica has later records (in kafka-dump-log.sh, a leader epoch above all of its own, or the same and a higher offset); "+
-		"otherwise do not start it, and count those replicas as lost, since it could lead and would ERASE those records", anyOf(slicesx.SortedSet(where)), what))
+		"otherwise do not %s it, and count those replicas as lost, since it could lead and would ERASE those records", anyOf(slicesx.SortedSet(where)), what, refrain))
 	return k
 }
 

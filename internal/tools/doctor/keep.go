@@ -24,6 +24,9 @@ func (c *check) keepRecords(k course) []course {
 		return []course{c.askForProbe(k, "FIRST find out which brokers have folders of "+humanize.List(guessed)+
 			", since no member of the ISR is live, and a replica list without them could lose the last copy")}
 	}
+	if unheard := c.unheardCandidates(k); unheard != nil {
+		return []course{k.ask(awaitAnswers(unheard, "an unclean election needs to know what each live replica has"))}
+	}
 	risks := c.risksUnder(k)
 	if !slices.ContainsFunc(k.when, func(part report.Condition) bool { return part.Says == noStrays }) {
 		if keep, ok := c.otherCopies(k, risks); ok {
