@@ -92,10 +92,12 @@ test-sample: build ## a short, fixed sample of test-real and browser
 test-all: ## every tier in full, as root on Debian; .ci/run is the shorter gate
 	.ci/run all
 
-.PHONY: test-containers
+.PHONY: test-containers test-containers-sample
 test-containers: build ## the five watchers and dev in containers, docker-compose.yml and "make up"; needs a Docker daemon, a JDK and Maven
 	$(JARS) zk-3.9.5
-	REQUIRE_REAL=bash,docker,java scripts/test-containers.sh env $(TEST) $(SYSTEM) -parallel 4 -timeout 20m ./docker
+	REQUIRE_REAL=bash,docker,java scripts/test-containers.sh env $(TEST) $(SYSTEM) -parallel 4 -timeout 20m $(CONTAINER_TESTS) ./docker
+test-containers-sample: CONTAINER_TESTS = -run '^Test(Watchers|EnsembleFailover|ZooKeeperRestarts|SessionsExpireOffNetwork|Compose|ImageDefaults)$$'
+test-containers-sample: test-containers ## of these, the watchers, ZooKeeper's faults, docker-compose.yml and the image
 
 .PHONY: browser
 browser: build ## the dashboard in Chromium; screenshots go to .cache/test/screenshots
