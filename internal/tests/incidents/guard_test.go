@@ -112,16 +112,22 @@ func playGuarded(t *testing.T, s script, c cast, keepLog bool) (result outcome, 
 	return result, site
 }
 
+// withoutUncleanElections drops the settings that allow them and the steps that ask for one.
+func withoutUncleanElections(s script) script {
+	s.File = slices.DeleteFunc(slices.Clone(s.File), func(line string) bool { return strings.HasPrefix(line, "unclean") })
+	return s.withSteps(slices.DeleteFunc(s.steps(), func(words []string) bool { return strings.Contains(strings.Join(words, " "), "unclean") }))
+}
+
 // withLostDisks turns a random walk into one in which only "run" leads, no election is unclean, and every other broker
 // that starts has lost a disk.
 func withLostDisks(seed int) script {
 	s, random := generate(seed, false), rand.New(rand.NewPCG(uint64(seed), 1))
 	s.OnlyRun, s.SecondDir = true, random.IntN(3) == 0
-	s.File = slices.DeleteFunc(s.File, func(line string) bool { return strings.HasPrefix(line, "unclean") })
+	s = withoutUncleanElections(s)
 	var steps [][]string
 	for _, words := range s.steps() {
 		switch {
-		case words[0] == "wipe" || strings.Contains(strings.Join(words, " "), "unclean"):
+		case words[0] == "wipe":
 			continue
 		case words[0] == "next":
 			steps = append(steps, []string{"rescue"})
@@ -240,35 +246,87 @@ func isStatedLimit(d difference, r round) bool {
 	return false
 }
 
-func TestGuardKeepsNothingElseOffline(t *testing.T) {
-	var totals totals
-	t.Cleanup(func() { fmt.Printf("%s: %v\n", t.Name(), &totals) })
+// isPriceOfUncleanElection reports whether a difference is the stated loss of records with acks=all. The guard lets a
+// member of the ISR serve in place of one that "run" cannot reach, and an unclean election can then erase what it took.
+// The proof is another play, which allows no such election and must lose nothing.
+func isPriceOfUncleanElection(t *testing.T, s script, d difference, r round) bool {
+	if !strings.HasSuffix(d.kind, acksAll.String()) || !r.Troubles.brokenLink {
+		return false
+	}
+	clean := withoutUncleanElections(s.firstRounds(d.round))
+	if clean.String() == s.firstRounds(d.round).String() {
+		return false
+	}
+	o, _ := playGuarded(t, clean, cast{ours: true, favorite: 1}, false)
+	return len(o.Rounds) == d.round && o.Rounds[d.round-1].Lost[acksAll].Gone == 0
+}
+
+// compareWithUnguarded leaves out the stated limits.
+func compareWithUnguarded(t *testing.T, s script) verdict {
 	var schedule [][]cast
 	for chance := range 8 {
 		schedule = append(schedule, []cast{{ours: true, favorite: 1, chance: chance}, {favorite: 1, chance: chance}})
 	}
+	v := judge(s, schedule, func(s script, casts ...cast) (outcomes []outcome) {
+		for _, c := range casts { // the reference is "run" without the guard
+			s.Guard, c.ours = c.ours, true
+			if len(outcomes) > 0 {
+				c.follows = outcomes[0].Cues
+			}
+			o, _ := playGuarded(t, s, c, false)
+			outcomes = append(outcomes, o)
+		}
+		return outcomes
+	})
+	v.differences = slices.DeleteFunc(v.differences, func(d difference) bool {
+		if d.round > len(v.ours.Rounds) {
+			return false
+		}
+		r := v.ours.Rounds[d.round-1]
+		return isStatedLimit(d, r) || isPriceOfUncleanElection(t, s, d, r)
+	})
+	return v
+}
+
+func TestGuardKeepsNothingElseOffline(t *testing.T) {
+	var totals totals
+	t.Cleanup(func() { fmt.Printf("%s: %v\n", t.Name(), &totals) })
 	for i := range sampleSize(3, 60) {
 		s := withoutLostDisks(*firstSeed + i)
 		t.Run(s.Name, func(t *testing.T) {
 			t.Parallel()
-			v := judge(s, schedule, func(s script, casts ...cast) (outcomes []outcome) {
-				for _, c := range casts { // the reference is "run" without the guard
-					s.Guard, c.ours = c.ours, true
-					if len(outcomes) > 0 {
-						c.follows = outcomes[0].Cues
-					}
-					o, _ := playGuarded(t, s, c, false)
-					outcomes = append(outcomes, o)
-				}
-				return outcomes
-			})
-			v.differences = slices.DeleteFunc(v.differences, func(d difference) bool {
-				return d.round <= len(v.ours.Rounds) && isStatedLimit(d, v.ours.Rounds[d.round-1])
-			})
+			v := compareWithUnguarded(t, s)
 			totals.add(s, v, nil)
 			if len(v.differences) > 0 {
 				report(t, s, v)
 			}
 		})
+	}
+}
+
+// After a power failure, "run" reaches only broker 2, which leads alone until it stops.
+func TestGuardLosesOnlyByUncleanElection(t *testing.T) {
+	s := script{Name: "unreached-member", Kafka: "2.4.1", Brokers: 3, Sessions: []int{60, 60, 60}, RunSession: 60,
+		File: []string{"unclean.leader.election.enable=true"}, guardSetUp: guardSetUp{Guard: true, Versioned: true},
+		Steps: `topic orders 1,2 2,3 3,1
+traffic
+cut run 3,1
+pause 57
+crash 3,1,2
+pause 4
+start 1,2,3
+pause 39
+stop 2
+pause 91
+mend run 3,1
+finish 2
+start 2
+`}
+	o, _ := playGuarded(t, s, cast{ours: true, favorite: 1}, false)
+	if lost := o.Rounds[0].Lost[acksAll]; lost.Gone == 0 {
+		t.Fatalf("the script shows nothing: lost %v", lost)
+	}
+	if !isPriceOfUncleanElection(t, s, difference{round: 1, kind: "lost acks=all"}, o.Rounds[0]) {
+		t.Error("records are lost without an unclean election too")
 	}
 }
