@@ -155,6 +155,15 @@ var foundWhenKnowingLess = []foundCase{
 			{"D-061 replicas share a rack", ids{14, 11, 13, 12}},
 		},
 	},
+	{
+		name: "only the unreadable one of two offline partitions has a stray folder",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b110, probe: true},
+		parts: []part{
+			{"D-011 a broker has no replicas", ids{11, 13, 14, 12}},
+			{"a broker has a new id", ids{12, 11, 14, 13}},
+			{"the first live replica has the shortest log", ids{14, 12, 13, 11}},
+		},
+	},
 }
 
 // The operator would repair the state that doctor can read, and then elect a controller that fails on the other.
@@ -236,6 +245,29 @@ func TestNewReplicasWaitForTopicID(t *testing.T) {
 		c.follow(r)
 		c.finish(c.diagnose())
 	})
+}
+
+// The broker would exit, or make up another id with which no broker that has data could start.
+func TestStartWaitsForClusterID(t *testing.T) {
+	for _, trouble := range []string{"the snapshot has the cluster id", "the cluster id is replaced"} {
+		inBubble(t, trouble, func(t *testing.T) {
+			c := foundCase{how: circumstances{version: kafka.V3_9IV0, probe: true}, parts: []part{
+				{"D-003 the only replica is down", ids{11, 14, 12, 13}},
+				{trouble, ids{11, 13, 12, 14}},
+			}}.stage(t)
+			var r doctor.Report
+			c.deny(zkpaths.DeleteTopics, func() { r = c.diagnose() })
+			for _, f := range r.Findings {
+				for _, a := range alternativesOf(f) {
+					if slices.ContainsFunc(a.means.Actions, func(x report.Action) bool { return x.Kind == report.StartBroker }) {
+						t.Errorf("a broker is to start: %v", a)
+					}
+				}
+			}
+			c.follow(r)
+			c.finish(c.diagnose())
+		})
+	}
 }
 
 // examineWithout runs doctor without each of the znodes and without each broker, and compares its advice with the informed one.

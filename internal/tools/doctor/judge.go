@@ -144,10 +144,8 @@ func (c *check) doubt(f *finding, k course) string {
 		return "not through ZooKeeper while a KRaft controller is in charge"
 	case slices.ContainsFunc(k.actions, action.namesIllegalTopic):
 		return "no commands, because they refuse a topic's name; see illegal-topic-name"
-	case p == nil && k.has(report.Reassign, report.StartEmpty) && f.Name != "topic-id-changed" && slices.ContainsFunc(c.findings, leavesWrongID):
-		return "no commands until topic-id-changed is gone, since a new replica would keep the wrong id"
 	case p == nil:
-		return ""
+		return c.awaitedID(f, k)
 	case !k.writes():
 		return "but not before doctor can read " + p.Path
 	case p.Code != zkpaths.OK:
@@ -157,9 +155,22 @@ func (c *check) doubt(f *finding, k course) string {
 	}
 }
 
-// leavesWrongID reports whether the step for a changed topic id, which has been judged already, is withheld.
-func leavesWrongID(f finding) bool {
-	return f.Name == "topic-id-changed" && !slices.ContainsFunc(f.courses, func(k course) bool { return k.writes() || k.has(report.EditZnode) })
+// awaitedID returns why a course must wait for the repair of an id, whose own step comes earlier but is withheld, or "".
+func (c *check) awaitedID(f *finding, k course) string {
+	withheld := func(name string) bool {
+		return f.Name != name && slices.ContainsFunc(c.findings, func(g finding) bool {
+			return g.Name == name && !slices.ContainsFunc(g.courses, func(k course) bool { return k.writes() || k.has(report.EditZnode) })
+		})
+	}
+	switch {
+	case k.has(report.StartBroker, report.StartEmpty, report.Renumber) && withheld("cluster-id-missing"):
+		return "but not before cluster-id-missing is gone, since the broker would make up another cluster id"
+	case k.has(report.StartBroker, report.StartEmpty, report.Renumber) && withheld("cluster-id-changed"):
+		return "but not before cluster-id-changed is gone, since the broker would exit or take the wrong cluster id"
+	case k.has(report.Reassign, report.StartEmpty) && withheld("topic-id-changed"):
+		return "no commands until topic-id-changed is gone, since a new replica would keep the wrong id"
+	}
+	return ""
 }
 
 // awaited returns an unusable znode that could change the verdict on a course, or nil.

@@ -30,7 +30,7 @@ func (c *check) keepRecords(k course) []course {
 	risks := c.risksUnder(k)
 	if !slices.ContainsFunc(k.when, func(part report.Condition) bool { return part.Says == noStrays }) {
 		if keep, ok := c.otherCopies(k, risks); ok {
-			k.when = k.when.and(condition{{Fact: report.Otherwise, Says: noStrays}})
+			k.when = k.when.and(condition{{Fact: report.Otherwise, Says: noStrays, Partitions: keep.when[len(keep.when)-1].Partitions}})
 			return append([]course{keep}, c.keepRecords(k)...)
 		}
 	}
