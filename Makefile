@@ -128,13 +128,14 @@ ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|Ordina
 FULL = TEST_FULL=1 $(RARE_GC) $(TEST) $(FLAGS) -timeout 60m
 .PHONY: test-full
 test-full: test-full-core ## in full, the enumerations that "make test" samples, such as the crash points
-	$(FULL) -run '^Test.*($(ENUMERATIONS))' ./internal/tests/remedies ./internal/tests/recovery ./zktest \
+	$(FULL) ./sim
+	$(FULL) -run '^Test.*($(ENUMERATIONS))' ./internal/tests/remedies ./internal/node/cluster ./internal/tests/recovery ./zktest \
 		./internal/tools/doctor ./internal/tools/kraft/readiness ./zkserver/zkfiles ./brokers/groups
 
 .PHONY: test-full-core
-test-full-core: build ## the same for the controller and replication alone
-	$(FULL) ./sim ./internal/tests/roundtrips
-	$(FULL) -run '^Test.*($(ENUMERATIONS))' ./internal/tests/failover ./internal/node/cluster ./internal/tests/incidents ./internal/tests/durability
+test-full-core: build ## of these, the controller's crash points and round trips, incidents, and durability
+	$(FULL) ./internal/tests/roundtrips
+	$(FULL) -run '^Test.*($(ENUMERATIONS))' ./internal/tests/failover ./internal/tests/incidents ./internal/tests/durability
 
 .PHONY: lint
 lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts, the Python and Java wrappers
