@@ -39,12 +39,15 @@ type Shown struct {
 	Read func(ctx context.Context, paths ...string) ([]map[string]string, error)
 
 	readBroker func(ctx context.Context, paths ...string) ([]map[string]string, error) // if set, it replaces Read for a broker's resource
+	// parsesTopics makes a topic with an invalid stored value fail, as on Kafka's brokers. A controller shows the value.
+	parsesTopics bool
 }
 
-func (p *Port) shown() Shown {
-	o := p.node.Options()
-	return Shown{ID: p.node.ID(), Release: o.Release, Version: o.Version, Settings: p.settings, Log: p.log, Read: p.awaitConfigs, readBroker: p.brokerConfigsAtHand,
-		HasTopic: func(_ context.Context, topic string) (bool, error) { return p.node.Metadata().Topic(topic) != nil, nil }}
+func (l *Listener) shown() Shown {
+	o := l.node.Options()
+	return Shown{ID: l.node.ID(), Release: o.Release, Version: o.Version, Settings: l.settings, Log: l.log,
+		Read: l.awaitConfigs, readBroker: l.brokerConfigsAtHand, parsesTopics: true,
+		HasTopic: func(_ context.Context, topic string) (bool, error) { return l.node.Metadata().Topic(topic) != nil, nil }}
 }
 
 // layers returns the sources by precedence: this broker's znode, that of all brokers, the static configuration.
@@ -104,6 +107,11 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 		if err != nil {
 			return nil, err
 		}
+		if s.parsesTopics {
+			if err := checkStoredTopic(sets[2], s.Release); err != nil {
+				return nil, err
+			}
+		}
 		return s.topic(sets[2], s.layers(sets[0], sets[1])), nil
 	case kmsg.ConfigResourceTypeBrokerLogger:
 		if err := checkBrokerName(s.ID, r.ResourceName); err != nil {
@@ -141,6 +149,17 @@ func (s Shown) resource(ctx context.Context, r *kmsg.DescribeConfigsRequestResou
 	return nil, apierror.New(kafka.InvalidRequest, "resources of type %d have no configuration here", r.ResourceType)
 }
 
+// checkStoredTopic returns an error if a release of Kafka cannot parse a topic's stored configuration. Kafka parses all
+// of it, whichever keys the client has asked for.
+func checkStoredTopic(set map[string]string, release kafka.ProtocolVersion) error {
+	for _, key := range slices.Sorted(maps.Keys(set)) {
+		if why, since := configkeys.CheckStoredTopicValue(key, set[key]); why != "" && release.AtLeast(since) {
+			return apierror.New(kafka.UnknownServerError, "the topic's stored configuration %s is invalid: %s", key, why)
+		}
+	}
+	return nil
+}
+
 // TopicDefaults returns the configuration of a topic without overrides.
 func (s Shown) TopicDefaults(ctx context.Context) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
 	sets, err := s.Read(ctx, zkpaths.BrokerConfigPath(s.ID), adminzk.AllBrokers)
@@ -163,9 +182,9 @@ func checkBrokerName(self kafka.BrokerID, name string) error {
 }
 
 // awaitConfigs reads for a topic. Its answer proves that the broker reaches ZooKeeper.
-func (p *Port) awaitConfigs(_ context.Context, paths ...string) (sets []map[string]string, err error) {
-	err = p.awaitZooKeeper(func(ctx context.Context) error {
-		sets, err = adminzk.Configs(ctx, p.store, paths...)
+func (l *Listener) awaitConfigs(_ context.Context, paths ...string) (sets []map[string]string, err error) {
+	err = l.awaitZooKeeper(func(ctx context.Context) error {
+		sets, err = adminzk.Configs(ctx, l.store, paths...)
 		return err
 	})
 	return sets, err

@@ -87,6 +87,31 @@ func TestDescribeTopicConfigs(t *testing.T) {
 	}
 }
 
+// Kafka parses all of a topic's stored values, whichever the client asks for, and ignores keys that it does not know.
+func TestDescribeTopicWithAnInvalidValue(t *testing.T) {
+	for _, c := range []struct {
+		release, stored string
+		want            kafka.ErrorCode
+	}{
+		{"3.9", `"retention.ms":"7d"`, kafka.UnknownServerError},
+		{"2.4", `"retention.ms":"7d"`, kafka.UnknownServerError},
+		{"3.9", `"min.insync.replicas":"0"`, kafka.UnknownServerError},
+		{"3.9", `"local.retention.ms":"7d"`, kafka.UnknownServerError},
+		{"2.4", `"local.retention.ms":"7d"`, kafka.NoError},
+		{"3.9", `"retention":"7d"`, kafka.NoError},
+		{"3.9", `"retention.ms":" 7 "`, kafka.NoError},
+		{"3.9", `"remote.storage.enable":"true"`, kafka.NoError},
+	} {
+		s := newSite(t, nil, c.release)
+		s.host(t, orders)
+		s.put(t, "/config/topics/orders", `{"version":1,"config":{`+c.stored+`}}`)
+		r := s.describe(t, 2, ofTopic, "orders", "cleanup.policy")
+		if got := kafka.ErrorCode(r.ErrorCode); got != c.want || (len(r.Configs) == 1) != (c.want == kafka.NoError) {
+			t.Errorf("%s on %s: %v with %d entries, want %v", c.stored, c.release, got, len(r.Configs), c.want)
+		}
+	}
+}
+
 // An empty list of names asks for all of them, as none does.
 func TestDescribeConfigsWithoutNames(t *testing.T) {
 	s := newSite(t, nil, "3.9")

@@ -15,7 +15,8 @@
 // log's memory without copying.
 //
 // A broker that is cut off from ZooKeeper behaves as Kafka does (threads.go). DescribeConfigs for a
-// topic and OffsetFetch v0 wait, and num.io.threads such requests stop its servers.
+// topic and OffsetFetch v0 wait, and num.io.threads such requests stop its servers. The control
+// plane listener has one thread of its own, so a single such request stops it, and no other listener.
 //
 // Four types meter a request or its memory. wire.Room bounds the bytes of requests that
 // are read but not yet answered; one that does not fit waits. [Unpacking] bounds the

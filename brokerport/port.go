@@ -103,8 +103,8 @@ type privateOptions struct {
 	Connected func() bool
 	// LastConfigs has the dynamic broker configurations as last read, by path. It may be nil.
 	LastConfigs *sync.Map
-	// Stalled, if not nil, receives the function with which the port's servers must wait for a request thread.
-	Stalled *func() <-chan struct{}
+	// Stalled, if not nil, receives the function with which a listener's server must wait for a request thread.
+	Stalled *func(listener string) <-chan struct{}
 }
 
 // Port answers the requests of one broker, on all its listeners.
@@ -133,7 +133,10 @@ type Port struct {
 	refusals     *refusal.Reports
 	draw         func(n int) int
 
-	threads     requestThreads
+	dataThreads   requestThreads
+	controlThread requestThreads // of the control plane listener
+	controlPlane  string         // its name; "" if there is none
+
 	connected   func() bool // may be nil
 	lastConfigs *sync.Map   // see LastConfigs
 
@@ -183,9 +186,11 @@ func New(o Options) (*Port, error) {
 	p.faults, p.draw = own.Faults, own.Draw
 	p.refusals = cmp.Or(own.Refusals, new(refusal.Reports))
 	p.connected, p.lastConfigs = own.Connected, cmp.Or(own.LastConfigs, new(sync.Map))
-	p.threads.free = o.Settings.number("num.io.threads")
+	p.dataThreads.free = o.Settings.number("num.io.threads")
+	p.controlThread.free = 1
+	p.controlPlane = o.Settings.text("control.plane.listener.name")
 	if own.Stalled != nil {
-		*own.Stalled = p.threads.untilFree
+		*own.Stalled = func(listener string) <-chan struct{} { return p.threadsOf(listener).untilFree() }
 	}
 	p.registerForFaults()
 	if p.draw == nil {

@@ -3,6 +3,7 @@ package brokerport
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,7 +21,8 @@ const (
 )
 
 // requestThreads counts the requests that wait for ZooKeeper. In Kafka each holds one of
-// num.io.threads threads, and a broker without a free one answers nothing.
+// num.io.threads threads, and a broker without a free one answers nothing. The control plane
+// listener does not use those threads. It has a single one of its own.
 type requestThreads struct {
 	mu    sync.Mutex
 	free  int64
@@ -53,6 +55,14 @@ func (t *requestThreads) untilFree() <-chan struct{} {
 	return nil
 }
 
+// threadsOf returns the threads that serve a listener. It is called for every request.
+func (p *Port) threadsOf(listener string) *requestThreads {
+	if p.controlPlane != "" && strings.EqualFold(p.controlPlane, listener) {
+		return &p.controlThread
+	}
+	return &p.dataThreads
+}
+
 // patience returns how long a read may take before the broker counts as cut off.
 func (p *Port) patience() time.Duration {
 	if p.connected != nil && !p.connected() {
@@ -61,24 +71,36 @@ func (p *Port) patience() time.Duration {
 	return slowRead
 }
 
-// awaitZooKeeper repeats read until ZooKeeper answers it, in this session or a later one. As in
-// Kafka, a client that disconnects does not end the wait; only Close does. The wait holds a request
-// thread only while the broker is cut off, so that reads never delay a healthy broker's other requests.
-func (p *Port) awaitZooKeeper(read func(context.Context) error) error {
+// holdThread takes a request thread for a read. A data thread is held only while the broker is cut
+// off, so that reads never delay a healthy broker's other requests. The control plane's thread is
+// held at once: otherwise a control request could overtake a read on a link that has just gone silent.
+func (l *Listener) holdThread() (release func()) {
+	threads := l.threadsOf(l.name)
+	if threads == &l.controlThread {
+		threads.hold()
+		return threads.release
+	}
 	held := make(chan struct{})
-	cutOff := time.AfterFunc(p.patience(), func() {
-		p.threads.hold()
+	cutOff := time.AfterFunc(l.patience(), func() {
+		threads.hold()
 		close(held)
 	})
-	defer func() {
+	return func() {
 		if !cutOff.Stop() {
 			<-held
-			p.threads.release()
+			threads.release()
 		}
-	}()
+	}
+}
+
+// awaitZooKeeper repeats read until ZooKeeper answers it, in this session or a later one. As in
+// Kafka, a client that disconnects does not end the wait; only Close does.
+func (l *Listener) awaitZooKeeper(read func(context.Context) error) error {
+	release := l.holdThread()
+	defer release()
 	for {
-		err := p.withZooKeeper(p.ctx, func() error { return read(p.ctx) })
-		if !errors.Is(err, zkpaths.ErrSessionExpired) || ctxtime.Sleep(p.ctx, sessionRetry) != nil {
+		err := l.withZooKeeper(l.ctx, func() error { return read(l.ctx) })
+		if !errors.Is(err, zkpaths.ErrSessionExpired) || ctxtime.Sleep(l.ctx, sessionRetry) != nil {
 			return err
 		}
 	}

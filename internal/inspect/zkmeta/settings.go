@@ -110,53 +110,9 @@ func (s FatalSetting) String() string {
 	return text
 }
 
-// laterBounds has the keys whose lower bound was raised: the earlier one, and the first release known to have the present one.
-var laterBounds = map[string]struct {
-	least int64
-	since kafka.ProtocolVersion
-}{
-	"flush.messages":      {0, kafka.V3_3IV0},
-	"retention.ms":        {-1 << 63, kafka.V2_4IV0},
-	"segment.index.bytes": {0, kafka.V3_3IV0},
-	"segment.ms":          {0, kafka.ProtocolVersion{Major: 2}},
-}
-
 func checkTopicSetting(key, value string) FatalSetting {
-	known, ok := kafka.TopicConfigFor(key)
-	if !ok {
-		return FatalSetting{}
-	}
-	value = strings.TrimSpace(value)
-	if known.Check(value) == "" || toleratedAtStartup(key, value, known) {
-		return FatalSetting{}
-	}
-	s := FatalSetting{Why: known.Check(value), Since: configkeys.TopicKeySince(key)}
-	if n, err := strconv.ParseInt(value, 10, 64); err == nil && n < 4 {
-		if bound, raised := laterBounds[key]; raised && n >= bound.least {
-			s.Since = bound.since
-		}
-	}
-	return s
-}
-
-// toleratedAtStartup reports whether a broker may start with a value that TopicConfig.Check refuses.
-func toleratedAtStartup(key, value string, known kafka.TopicConfig) bool {
-	switch {
-	case key == kafka.RemoteStorage: // it depends on the brokers' files
-		_, isBool := kafka.ParseBool(value)
-		return isBool
-	case key == "message.format.version": // Kafka does not look at the patch number or at what follows it
-		parts, significant := strings.Split(value, "."), 2
-		if parts[0] == "0" {
-			significant = 3
-		}
-		value = strings.Join(parts[:min(significant, len(parts))], ".")
-	case strings.HasSuffix(key, ".throttled.replicas"):
-		value = strings.TrimRight(value, ",")
-	case known.Type == kafka.DoubleConfig: // Java's literals
-		value = strings.TrimRight(value, "dDfF")
-	}
-	return known.Check(value) == ""
+	why, since := configkeys.CheckStoredTopicValue(key, value)
+	return FatalSetting{Why: why, Since: since}
 }
 
 // checkBrokerSetting knows the values that get past the validation with which a broker drops the others.

@@ -18,6 +18,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
+const controlPlaneKey = "control.plane.listener.name"
+
 // cutOffRig has broker 1, which knows the topic t and whose line to ZooKeeper can be cut.
 type cutOffRig struct {
 	runRig
@@ -25,6 +27,7 @@ type cutOffRig struct {
 	passOne    *atomic.Bool // lets the next connection bypass the line
 	controller runningController
 	broker     string // its address
+	control    string // that of its listener CONTROL, which it has if the settings name a control plane
 	stopBroker func()
 }
 
@@ -32,6 +35,9 @@ func withCutOffRig(t *testing.T, settings brokerport.Settings, test func(cutOffR
 	withRunRig(t, func(r runRig) {
 		c := cutOffRig{runRig: r, line: new(zkLine), passOne: new(atomic.Bool)}
 		c.stopBroker = r.startBroker(1, "3.9", settings, func(o *BrokersOptions) {
+			if settings[controlPlaneKey] != "" {
+				o.Brokers[0].AddListener("CONTROL", "127.0.0.1", 0)
+			}
 			direct := o.ZooKeeper.Dialer
 			c.line.carry(&o.ZooKeeper)
 			carried := o.ZooKeeper.Dialer
@@ -42,8 +48,15 @@ func withCutOffRig(t *testing.T, settings brokerport.Settings, test func(cutOffR
 				return carried(ctx, network, address)
 			}
 		})
-		c.broker = address(must(zkpaths.DecodeBroker(1, r.node(zkpaths.BrokerPath(1)).Data)).Endpoints[0])
-		c.controller = r.startController(1000)
+		endpoints := must(zkpaths.DecodeBroker(1, r.node(zkpaths.BrokerPath(1)).Data)).Endpoints
+		c.broker = address(endpoints[0])
+		c.controller = r.startController(1000, func(o *ControllerOptions) {
+			if len(endpoints) > 1 {
+				c.control = address(endpoints[1])
+				o.Listeners = append(o.Listeners, Listener{Name: "CONTROL", Bind: "127.0.0.1:0",
+					Advertise: []kafka.Endpoint{{Listener: "CONTROL", Host: "127.0.0.1"}}})
+			}
+		})
 		r.untilReady(c.controller, 1)
 		r.createDefault(c.controller, "t")
 		test(c)
@@ -169,6 +182,39 @@ func TestRequestsThatWaitForZooKeeperUseUpTheThreads(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestControlPlaneHasOneThreadOfItsOwn(t *testing.T) {
+	settings := brokerport.Settings{controlPlaneKey: "CONTROL", "num.io.threads": "2"}
+	controlAnswers := func(r cutOffRig) bool {
+		return r.answerWithin(time.Millisecond, r.control, &kmsg.ApiVersionsRequest{}) != nil
+	}
+	t.Run("one request blocks it at once", func(t *testing.T) {
+		withCutOffRig(t, settings, func(r cutOffRig) {
+			r.server.Pause()
+			r.answerWithin(time.Millisecond, r.control, configsOf(kmsg.ConfigResourceTypeTopic, "t"))
+			if controlAnswers(r) {
+				r.Error("the control plane answers while its thread waits")
+			}
+			r.answerWithin(time.Second, r.broker, offsetInZooKeeper())
+			if !r.brokerAnswers() {
+				r.Error("the control plane has used a thread of the other listeners")
+			}
+			r.server.Resume()
+			r.until("the control plane answers again", func() bool { return controlAnswers(r) })
+		})
+	})
+	t.Run("it outlasts the other listeners", func(t *testing.T) {
+		withCutOffRig(t, settings, func(r cutOffRig) {
+			r.line.cut(true)
+			for range 2 {
+				r.answerWithin(time.Second, r.broker, offsetInZooKeeper())
+			}
+			if data, control := r.brokerAnswers(), controlAnswers(r); data || !control {
+				r.Errorf("the data listener answers: %v; the control plane answers: %v", data, control)
+			}
+		})
+	})
 }
 
 // The session has not noticed yet that ZooKeeper is silent.

@@ -3,10 +3,10 @@ package cluster
 // FrozenUntil is called by the broker's loop.
 func (e *brokerNode) FrozenUntil(thawed <-chan struct{}) { e.thawed.Store(&thawed) }
 
-// untilThaw returns nil unless the broker is frozen, or has no free request thread.
-func (e *brokerNode) untilThaw() <-chan struct{} {
+// untilThaw returns nil unless the broker is frozen, or has no free request thread for a listener.
+func (e *brokerNode) untilThaw(listener string) <-chan struct{} {
 	if thawed := e.thawed.Load(); thawed != nil && *thawed != nil {
 		return *thawed
 	}
-	return e.stalled()
+	return e.stalled(listener)
 }

@@ -54,7 +54,7 @@ type brokerNode struct {
 	tasks     sync.WaitGroup
 	closed    atomic.Pointer[chan struct{}]   // closed when all calls of closeInBackground so far are done
 	thawed    atomic.Pointer[<-chan struct{}] // see FrozenUntil
-	stalled   func() <-chan struct{}          // like untilThaw, while all request threads wait for ZooKeeper; set by serve
+	stalled   func(string) <-chan struct{}    // like untilThaw, while all of a listener's request threads wait for ZooKeeper; set by serve
 
 	cluster atomic.Pointer[string]  // /cluster/id, once it was read
 	configs *configWatch            // nil if the broker does not follow configuration changes
@@ -413,7 +413,8 @@ func (e *brokerNode) Listen(open bool) error {
 			OpenEnvelopes:  e.plan.Migration != nil && e.candidate != nil, // real brokers in migration mode forward to any controller
 			MaxConnections: e.plan.Settings.MaxConnections(), Limits: e.limits, Log: e.log}
 		own := private.Open(&o.Private)
-		own.Frozen, own.RefusesNewGroups = e.untilThaw, true
+		own.Frozen = func() <-chan struct{} { return e.untilThaw(name) }
+		own.RefusesNewGroups = true
 		e.open = append(e.open, openPort{ln, wire.Serve(ln, e.port.Listener(name), o)})
 	}
 	return nil
