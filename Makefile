@@ -154,10 +154,10 @@ judges: build ## the conformance tests in full
 	scripts/judges.sh full
 
 .PHONY: incidents
-incidents: build ## incidents on real Kafka, under its controller and under ours; ONLY, SEED, COUNT and AT_ONCE change it
+incidents: build ## incidents on real Kafka, under its controller and under ours; ONLY, SEED, COUNT, PAIRS and AT_ONCE change it
 	$(JARS) zk-3.9.5 3.9.1 2.4.1
 	REQUIRE_REAL=java,kafka TEST_BINARY="$(CURDIR)/bin/zkcontroller" $(GO) test $(FLAGS) -v -parallel $(or $(AT_ONCE),1) -timeout 4h -run '^Test(BesideKafka|GuardOnKafka)$$/$(ONLY)' \
-		./internal/tests/incidents -incidents.all -incidents.seed $(or $(SEED),1) -incidents.count $(or $(COUNT),3)
+		./internal/tests/incidents -incidents.all -incidents.seed $(or $(SEED),1) -incidents.count $(or $(COUNT),3) -incidents.pairs $(or $(PAIRS),0)
 
 .PHONY: clients
 clients: build ## producers and consumers of five languages, and two clients' own suites, over emulated brokers

@@ -55,7 +55,8 @@ func ask[R kmsg.Response](c *client, address string, req kmsg.Request) (none R) 
 
 // view is what one broker tells clients.
 type view struct {
-	controller string // its address; "" if there is none
+	controller string           // its address; "" if there is none
+	nodes      map[party]string // the addresses of the brokers that it lists
 	leaders    map[kafka.TopicPartition]leadership
 }
 
@@ -65,16 +66,15 @@ type leadership struct {
 }
 
 func (c *client) metadata(address string) view {
-	v := view{leaders: map[kafka.TopicPartition]leadership{}}
+	v := view{nodes: map[party]string{}, leaders: map[kafka.TopicPartition]leadership{}}
 	resp := ask[*kmsg.MetadataResponse](c, address, &kmsg.MetadataRequest{Version: 7})
 	if resp == nil {
 		return v
 	}
 	for _, b := range resp.Brokers {
-		if b.NodeID == resp.ControllerID {
-			v.controller = net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
-		}
+		v.nodes[party(b.NodeID)] = net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
 	}
+	v.controller = v.nodes[party(resp.ControllerID)]
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			v.leaders[kafka.TopicPartition{Topic: *t.Topic, Partition: p.Partition}] = leadership{kafka.BrokerID(p.Leader), p.LeaderEpoch}
@@ -89,6 +89,13 @@ func (c *client) leads(address string, tp kafka.TopicPartition) bool {
 	resp := ask[*kmsg.ListOffsetsResponse](c, address, &kmsg.ListOffsetsRequest{Version: 1, ReplicaID: consumer, Topics: []kmsg.ListOffsetsRequestTopic{{
 		Topic: tp.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{{Partition: tp.Partition, Timestamp: earliest}}}}})
 	return resp != nil && resp.Topics[0].Partitions[0].ErrorCode == 0
+}
+
+// describeFails reports whether a broker answers DescribeConfigs for a topic with a certain error.
+func (c *client) describeFails(address, topic string, with kafka.ErrorCode) bool {
+	resp := ask[*kmsg.DescribeConfigsResponse](c, address, &kmsg.DescribeConfigsRequest{Version: 1, Resources: []kmsg.DescribeConfigsRequestResource{{
+		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic, ConfigNames: []string{"cleanup.policy"}}}})
+	return resp != nil && kafka.ErrorCode(resp.Resources[0].ErrorCode) == with
 }
 
 // createTopic asks for a topic of one partition, and does not wait for its leader.

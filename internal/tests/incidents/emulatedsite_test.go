@@ -17,7 +17,9 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -29,8 +31,7 @@ const (
 	// writesPerStep bounds the work of a play, so that a loop among the servers ends it.
 	writesPerStep = 10_000
 
-	zooKeeperAddress           = "zookeeper:2181"
-	internalPort, externalPort = 9092, 9093
+	zooKeeperAddress = "zookeeper:2181"
 )
 
 // emulatedSite has the embedded ZooKeeper, emulated brokers that stand for election, and the controller of "run", on
@@ -112,8 +113,11 @@ func (e *emulatedSite) must(err error) {
 }
 
 func (e *emulatedSite) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	return e.network.dialer(clientID, false)(ctx, network, address)
+	return e.script.clientDialer(e.network.dialer(clientID, false))(ctx, network, address)
 }
+
+// storedACLs is none, since thousands of reads would cost more than the rest of a play. See loadACLs.
+func (e *emulatedSite) storedACLs() int { return 0 }
 
 func (e *emulatedSite) zooKeeper(from party) zkstore.Options {
 	return zkstore.Options{Servers: []string{zooKeeperAddress}, Chroot: e.script.chroot(), SessionTimeout: e.script.session(from),
@@ -162,10 +166,7 @@ func (e *emulatedSite) electZooKeeper() {
 func hostName(id party) string { return fmt.Sprint("host-", id) }
 
 func (e *emulatedSite) address(id kafka.BrokerID) string {
-	if e.script.Listeners {
-		return fmt.Sprint(hostName(id), ":", externalPort)
-	}
-	return fmt.Sprint(hostName(id), ":", internalPort)
+	return fmt.Sprint(hostName(id), ":", portNumbers[e.script.portForClients()])
 }
 
 func (e *emulatedSite) logDir(id kafka.BrokerID) string { return filepath.Join(e.dir, hostName(id)) }
@@ -208,8 +209,13 @@ func (e *emulatedSite) exits() []string {
 // startBrokers lets a moment of chance pass before each, since the time of a session's pings decides when it expires.
 func (e *emulatedSite) startBrokers(ids ...kafka.BrokerID) error {
 	time.Sleep(jvmStart - time.Second)
+	var loads sync.WaitGroup
+	defer loads.Wait()
 	for _, id := range ids {
 		time.Sleep(time.Duration(e.random.Int64N(int64(2*time.Second) / int64(len(ids)))))
+		if restarts := e.hosts[id] != nil; restarts && e.script.ACLs > 0 {
+			e.loadACLs(id, &loads)
+		}
 		if err := e.startBroker(id); err != nil {
 			return err
 		}
@@ -218,33 +224,70 @@ func (e *emulatedSite) startBrokers(ids ...kafka.BrokerID) error {
 	return nil
 }
 
+// loadACLs keeps a broker that is about to register from serving, for as long as Kafka would read the ACLs. Meanwhile
+// Kafka 3.9 refuses connections, and 2.4 leaves them unanswered.
+func (e *emulatedSite) loadACLs(id kafka.BrokerID, loads *sync.WaitGroup) {
+	state := cut
+	if e.version.Major < 3 {
+		state = held
+	}
+	e.network.change(func() { e.network.starting[id] = state })
+	loads.Go(func() {
+		time.Sleep(time.Duration(e.script.ACLs) * aclReadTime)
+		e.network.change(func() { delete(e.network.starting, id) })
+	})
+}
+
+func settingsOf(lines []string) brokerport.Settings {
+	settings := brokerport.Settings{}
+	for _, line := range lines {
+		key, value, _ := strings.Cut(line, "=")
+		settings[key] = value
+	}
+	return settings
+}
+
+// security returns a node's settings for logins and ACLs.
+func (e *emulatedSite) security(id party) *nodesecurity.Settings {
+	source := nodesecurity.Source{Keys: settingsOf(e.script.securityKeys()), ControllerOnly: isOurs(id)}
+	for _, p := range e.script.ports() {
+		source.Listeners = append(source.Listeners, e.script.listenerName(p))
+	}
+	settings, err := nodesecurity.Load(source)
+	e.must(err)
+	return settings
+}
+
+// rules returns the settings of a controller that has read a file.
+func rules(id party, version kafka.ProtocolVersion, file brokerport.Settings) controller.Options {
+	o := cluster.Defaults(id, version)
+	o.UncleanElection = file["unclean.leader.election.enable"] == "true"
+	o.AutoRebalance = file["auto.leader.rebalance.enable"] != "false"
+	return o
+}
+
 func (e *emulatedSite) startBroker(id kafka.BrokerID) error {
 	h, store := e.boot(id)
 	store.ConnectTimeout = time.Minute
-	o := cluster.LocalBroker(id, hostName(id), internalPort, e.version)
-	if e.script.Listeners {
-		o.AddListener(clientListener, hostName(id), externalPort)
+	o := cluster.LocalBroker(id, hostName(id), portNumbers[interBrokerPort], e.version)
+	o.Broker.Endpoints[0].Listener = e.script.listenerName(interBrokerPort)
+	for _, p := range e.script.ports()[1:] {
+		o.AddListener(e.script.listenerName(p), hostName(id), portNumbers[p])
 	}
-	o.LikeReal, o.LogDirs, o.Settings = true, e.script.logDirs(e.logDir(id)), brokerport.Settings{}
-	for _, line := range e.script.File {
-		key, value, _ := strings.Cut(line, "=")
-		o.Settings[key] = value
-	}
+	o.LikeReal, o.LogDirs = true, e.script.logDirs(e.logDir(id))
+	o.Settings = settingsOf(append(e.script.securityKeys(), e.script.File...))
 	o.Settings["leader.imbalance.check.interval.seconds"] = fmt.Sprint(e.balanceCheck.Seconds())
 	o.KeepRecords()
 	o.Broker.ControlledShutdown = brokers.ControlledShutdownOptions{RetryBackoff: 500 * time.Millisecond}
 	o.Broker.Logs.Checkpoint = time.Hour // each one waits for the disk
-	rules := cluster.Defaults(id, e.version)
-	rules.UncleanElection = o.Settings["unclean.leader.election.enable"] == "true"
-	rules.AutoRebalance = o.Settings["auto.leader.rebalance.enable"] != "false"
-	rules.ImbalanceCheck = e.balanceCheck
 	log := e.log.WithField("host", id)
-	candidate := &cluster.ControllerOptions{Rules: rules, ZooKeeper: store, Network: e.networkOf(h, id, true), Log: log}
+	candidate := &cluster.ControllerOptions{Rules: rules(id, e.version, o.Settings), ZooKeeper: store, Network: e.networkOf(h, id, true), Log: log}
+	candidate.Rules.ImbalanceCheck = e.balanceCheck
 	if e.script.OnlyRun {
 		candidate = nil
 	}
 	b, err := cluster.NewBrokers(h.ctx, cluster.BrokersOptions{Brokers: []cluster.BrokerOptions{o}, ZooKeeper: store,
-		Network: e.networkOf(h, id, false), Log: log, Patience: time.Minute, Candidate: candidate}, nil)
+		Security: e.security(id), Network: e.networkOf(h, id, false), Log: log, Patience: time.Minute, Candidate: candidate}, nil)
 	if err != nil {
 		close(h.exited)
 		return err
@@ -274,18 +317,19 @@ func (e *emulatedSite) beforeFault(of party) {
 
 func (e *emulatedSite) startController(id party, takeOver bool) {
 	h, store := e.boot(id)
-	listener := func(name string, port int) cluster.Listener {
-		return cluster.Listener{Name: name, Bind: fmt.Sprint(hostName(id), ":", port), Advertise: []kafka.Endpoint{{Listener: name, Host: hostName(id)}}}
-	}
-	o := cluster.ControllerOptions{Rules: cluster.Defaults(id, kafka.V3_9IV0), Preflight: true, ZooKeeper: store, Network: e.networkOf(h, id, true),
-		Log: e.log.WithField("host", id), Listeners: []cluster.Listener{listener("PLAINTEXT", internalPort)}}
-	if e.script.Listeners {
-		o.Listeners = append(o.Listeners, listener(clientListener, externalPort))
+	file := settingsOf(e.script.keysOfRun())
+	o := cluster.ControllerOptions{Rules: rules(id, kafka.V3_9IV0, file), Settings: file, Security: e.security(id), Preflight: true,
+		ZooKeeper: store, Network: e.networkOf(h, id, true), Log: e.log.WithField("host", id)}
+	for _, p := range e.script.ports() {
+		name := e.script.listenerName(p)
+		o.Listeners = append(o.Listeners, cluster.Listener{Name: name, Bind: fmt.Sprint(hostName(id), ":", portNumbers[p]),
+			Advertise: []kafka.Endpoint{{Listener: name, Host: hostName(id)}}})
 	}
 	o.Rules.TakeOver, o.Rules.Register = takeOver, e.script.needsRegistration()
 	o.GuardLostDisks = e.script.Guard
-	if e.script.knowsVersion() {
-		o.Rules.Version, o.Settings = e.version, brokerport.Settings{"inter.broker.protocol.version": e.version.String()}
+	if e.script.knowsVersion() || e.script.LeastRights {
+		o.Rules.Version = e.version
+		o.Settings["inter.broker.protocol.version"] = e.version.String()
 	}
 	e.run(h, id, func(ctx context.Context) error {
 		c, err := cluster.NewController(ctx, o, nil)

@@ -43,6 +43,8 @@ var guardVerbs = map[string]verb{
 	"rescue":      {(*play).rescue, 0, false},         // count the erased records, then elect uncleanly where the guard waits
 
 	"expect":           {(*play).expectState, 3, false},    // TOPIC LEADER ISR: -1 is no leader
+	"expect-role":      {(*play).expectRole, 1, false},     // "run" or "broker": who has it, or soon will
+	"expect-writes":    {(*play).expectWrites, 0, false},   // every partition takes a record with acks=all
 	"expect-no-folder": {(*play).expectNoFolder, 2, false}, // TOPIC ID
 	"expect-records":   {(*play).expectRecords, 3, false},  // TOPIC ID N: that many acknowledged ones are on the broker's disk
 	"expect-log":       {(*play).expectLog, 2, false},      // N TEXT: that many lines of "run" contain it
@@ -230,6 +232,23 @@ func (p *play) expectState(args []string) {
 		})
 	}) {
 		p.abandon("the leader is %d, and the ISR %v", found.Leader, found.ISR)
+	}
+}
+
+func (p *play) expectRole(args []string) {
+	has := map[string]func(party) bool{"run": isOurs, "broker": isBroker}[args[0]]
+	if has == nil {
+		p.abandon(`give "run" or "broker"`)
+	}
+	if !p.poll(checkLimit, func() bool { return has(p.holder()) }) {
+		p.abandon("%d has it", p.holder())
+	}
+}
+
+func (p *play) expectWrites([]string) {
+	tps := p.partitions("")
+	if taken, _ := p.writeUntil(time.Now().Add(checkLimit), tps, 1, nil); taken < len(tps) {
+		p.abandon("only %d of %d partitions take writes", taken, len(tps))
 	}
 }
 

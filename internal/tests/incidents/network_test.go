@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,12 +30,13 @@ type network struct {
 	listeners map[string]*listener
 	conns     map[*connection]bool
 	links     map[link]linkState
-	hung      map[party]bool // all connections to these are held
+	hung      map[party]bool      // all connections to these are held
+	starting  map[party]linkState // of all connections to brokers that do not serve yet
 }
 
 func newNetwork(budget int, mirror bool, latency func(from, to party) time.Duration) *network {
 	return &network{latency: latency, mirror: mirror, budget: budget, listeners: map[string]*listener{},
-		conns: map[*connection]bool{}, links: map[link]linkState{}, hung: map[party]bool{}}
+		conns: map[*connection]bool{}, links: map[link]linkState{}, hung: map[party]bool{}, starting: map[party]linkState{}}
 }
 
 func (n *network) exhausted() bool {
@@ -76,20 +79,27 @@ const (
 
 type connection struct {
 	from, to       party
+	port           port // of a broker; otherwise anyPort
 	purpose        purpose
 	client, server *socket
 	answered       bool // the server has written
 }
 
+// way returns the state of the way to a port. It needs n.mu.
+func (n *network) way(from, to party, p port) linkState {
+	l := linkOf(from, to)
+	return max(n.links[l], n.links[l.to(p)], n.starting[to])
+}
+
 // state needs n.mu.
 func (n *network) state(c *connection) linkState {
-	state := n.links[linkOf(c.from, c.to)]
+	state := n.way(c.from, c.to, c.port)
 	if n.hung[c.to] || n.budget <= 0 {
 		state = max(state, held)
 	}
 	switch {
 	case n.mirror && c.purpose == fromController:
-		state = max(state, n.links[linkOf(ourID, c.to)])
+		state = max(state, n.way(ourID, c.to, c.port))
 	case n.mirror && c.purpose == toController:
 		state = max(state, n.links[linkOf(ourID, c.from)])
 	}
@@ -182,11 +192,11 @@ func (n *network) dialer(from party, asController bool) dialer {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		l := n.listeners[address]
-		if l == nil || n.links[linkOf(from, l.owner)] == cut {
+		if l == nil || n.way(from, l.owner, l.port()) == cut {
 			return nil, &net.OpError{Op: "dial", Net: "memory", Addr: memoryAddr(address), Err: errRefused}
 		}
 		client, server := memconn.Pipe(memconn.Options{Buffer: 1 << 30})
-		c := &connection{from: from, to: l.owner, purpose: replication}
+		c := &connection{from: from, to: l.owner, port: l.port(), purpose: replication}
 		c.client, c.server = &socket{Conn: client, network: n, connection: c}, &socket{Conn: server, network: n, connection: c}
 		switch {
 		case from == clientID:
@@ -224,6 +234,18 @@ func (n *network) listen(owner party, address string) (net.Listener, error) {
 	l := &listener{n, owner, memoryAddr(address), make(chan *socket, 128)}
 	n.listeners[address] = l
 	return l, nil
+}
+
+// portNumbers are the same on every host.
+var portNumbers = map[port]int{interBrokerPort: 9092, clientPort: 9093, controlPort: 9094}
+
+func (l *listener) port() port {
+	for p, number := range portNumbers {
+		if isBroker(l.owner) && strings.HasSuffix(string(l.address), ":"+strconv.Itoa(number)) {
+			return p
+		}
+	}
+	return anyPort
 }
 
 func (l *listener) Accept() (net.Conn, error) {

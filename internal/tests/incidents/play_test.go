@@ -104,10 +104,15 @@ func perform(s script, c cast, site site, story io.Writer) (result outcome) {
 	if !c.ours && s.count("move") > 0 {
 		p.forbidDeletionNotes()
 	}
+	p.grantRights()
 	p.startBrokers([]kafka.BrokerID{c.favorite})
 	p.startBrokers(slices.DeleteFunc(s.ids(), func(id kafka.BrokerID) bool { return id == c.favorite }))
+	p.addOtherACLs(site.storedACLs())
 	if s.count("take-over") == 0 {
 		p.restoreRole()
+	}
+	if s.Typo {
+		p.createTopicWithTypo()
 	}
 	p.keepTime()
 	for i, words := range s.steps() {

@@ -13,7 +13,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
-var all = flag.Bool("incidents.all", false, "play all scripts on real brokers, and compare the times too")
+var (
+	all   = flag.Bool("incidents.all", false, "play all scripts on real brokers, and compare the times too")
+	pairs = flag.Int("incidents.pairs", 0, "play a script on real brokers at most so often on each side; a difference may then be chance")
+)
 
 var program string
 
@@ -43,7 +46,11 @@ func TestBesideKafka(t *testing.T) {
 			}
 			t.Parallel()
 			began := time.Now()
-			v := judge(s, realSchedule(s), realStage(t, *all && s.Slower == ""))
+			schedule := realSchedule(s)
+			if *pairs > 0 {
+				schedule = schedule[:min(*pairs, len(schedule))]
+			}
+			v := judge(s, schedule, realStage(t, *all && s.Slower == ""))
 			stated := v.withoutStated(s)
 			result := "ok"
 			if stated != nil {

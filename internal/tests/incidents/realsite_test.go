@@ -3,10 +3,12 @@ package incidents
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -27,14 +29,14 @@ type realSite struct {
 	brokers     map[kafka.BrokerID]*realBroker
 	controllers map[party]*testenv.Process // unless they were told to end
 	stopping    map[party]*testenv.Process
-	firstPort   int // each party has two from here on
+	firstPort   int // each party has portsPerParty from here on
 	toZooKeeper map[party][]*testenv.Proxy
 	dir         string
 }
 
 type realBroker struct {
-	*testenv.KafkaServer                  // nil before the first start
-	relays               []*testenv.Proxy // in front of its two ports, or none
+	*testenv.KafkaServer                         // nil before the first start
+	relays               map[port]*testenv.Proxy // in front of its ports, or none
 }
 
 // unreal says why real servers cannot play a script, or returns "".
@@ -44,6 +46,9 @@ func (s script) unreal() string {
 	}
 	if s.Kafka != "3.9.1" && s.Kafka != "2.4.1" {
 		return "there are no jars of Kafka " + s.Kafka
+	}
+	if s.Typo && s.count("start") > 0 {
+		return "Kafka does not start while a topic has a value that it cannot parse"
 	}
 	for _, words := range s.steps() {
 		if (words[0] == "cut" || words[0] == "hold") && words[2] != "zk" {
@@ -55,20 +60,26 @@ func (s script) unreal() string {
 
 func newRealSite(t *testing.T, s script) *realSite {
 	testenv.KafkaJars(t, s.Kafka)
-	r := &realSite{t: t, script: s, dir: t.TempDir(), firstPort: testenv.FreePorts(t, 2*(s.Brokers+2)), brokers: map[kafka.BrokerID]*realBroker{},
+	r := &realSite{t: t, script: s, dir: t.TempDir(), firstPort: testenv.FreePorts(t, portsPerParty*(s.Brokers+2)), brokers: map[kafka.BrokerID]*realBroker{},
 		controllers: map[party]*testenv.Process{}, stopping: map[party]*testenv.Process{}, toZooKeeper: map[party][]*testenv.Proxy{},
 		ensemble: testenv.Ensemble(t, testenv.WithTick(tickTime), testenv.WithKey("maxSessionTimeout", fmt.Sprint(s.longestGrant().Milliseconds())))}
-	if s.count("cut", "hold") > 0 {
+	if s.count("cut", "hold") > 0 || s.ACLs > 0 {
 		for _, id := range append(s.ids(), ourID) {
 			for _, server := range r.ensemble.Addrs() {
-				r.toZooKeeper[id] = append(r.toZooKeeper[id], testenv.NewProxy(t, server))
+				relay := testenv.NewProxy(t, server)
+				if isBroker(id) {
+					relay.DelayAt(testenv.Up, topicACLs+"/", aclReadTime)
+				}
+				r.toZooKeeper[id] = append(r.toZooKeeper[id], relay)
 			}
 		}
 	}
 	for _, id := range s.ids() {
-		b := &realBroker{}
+		b := &realBroker{relays: map[port]*testenv.Proxy{}}
 		if s.count("hang") > 0 {
-			b.relays = []*testenv.Proxy{testenv.NewProxy(t, r.ports(id)[0]), testenv.NewProxy(t, r.ports(id)[1])}
+			for _, p := range s.ports() {
+				b.relays[p] = testenv.NewProxy(t, r.bound(id, p))
+			}
 		}
 		r.brokers[id] = b
 		t.Cleanup(func() {
@@ -84,15 +95,18 @@ func newRealSite(t *testing.T, s script) *realSite {
 }
 
 func (r *realSite) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	return new(net.Dialer).DialContext(ctx, network, address)
+	return r.script.clientDialer(new(net.Dialer).DialContext)(ctx, network, address)
 }
+
+func (r *realSite) storedACLs() int { return r.script.ACLs }
 
 func (r *realSite) zooKeeper(from party) zkstore.Options {
 	servers := r.ensemble.Addrs()
 	for i, relay := range r.toZooKeeper[from] {
 		servers[i] = relay.Addr()
 	}
-	return zkstore.Options{Servers: servers, Chroot: r.script.chroot(), SessionTimeout: r.script.session(from), Dialer: r.dial}
+	return zkstore.Options{Servers: servers, Chroot: r.script.chroot(), SessionTimeout: r.script.session(from),
+		Dialer: new(net.Dialer).DialContext}
 }
 
 func (r *realSite) connect(from party) string {
@@ -102,10 +116,11 @@ func (r *realSite) connect(from party) string {
 func (r *realSite) setLink(l link, state linkState) { setRelays(r.toZooKeeper[l.low], state) }
 
 func (r *realSite) setHung(id kafka.BrokerID, hung bool) {
+	relays := slices.Collect(maps.Values(r.brokers[id].relays))
 	if hung {
-		setRelays(r.brokers[id].relays, held)
+		setRelays(relays, held)
 	} else {
-		setRelays(r.brokers[id].relays, open)
+		setRelays(relays, open)
 	}
 }
 
@@ -141,28 +156,28 @@ func (r *realSite) regainQuorum() {
 	r.ensemble.Leader()
 }
 
-// ports returns where a party listens: for the cluster, and for clients if they have a listener of their own.
-func (r *realSite) ports(of party) []string {
+func (r *realSite) portNumber(of party, p port) int {
 	i := int(of) + 1
 	if isOurs(of) {
 		i = int(of - ourID)
 	}
-	return []string{fmt.Sprint("127.0.0.1:", r.firstPort+2*i), fmt.Sprint("127.0.0.1:", r.firstPort+2*i+1)}
+	return r.firstPort + portsPerParty*i + int(p-interBrokerPort)
 }
 
-func (r *realSite) advertised(id kafka.BrokerID) []string {
-	ports := r.ports(id)
-	for i, relay := range r.brokers[id].relays {
-		ports[i] = relay.Addr()
+// bound returns where a party listens.
+func (r *realSite) bound(of party, p port) string {
+	return fmt.Sprint("127.0.0.1:", r.portNumber(of, p))
+}
+
+func (r *realSite) advertised(id kafka.BrokerID, p port) string {
+	if relay := r.brokers[id].relays[p]; relay != nil {
+		return relay.Addr()
 	}
-	return ports
+	return r.bound(id, p)
 }
 
 func (r *realSite) address(id kafka.BrokerID) string {
-	if r.script.Listeners {
-		return r.advertised(id)[1]
-	}
-	return r.advertised(id)[0]
+	return r.advertised(id, r.script.portForClients())
 }
 
 func (r *realSite) home(id kafka.BrokerID) string {
@@ -170,20 +185,17 @@ func (r *realSite) home(id kafka.BrokerID) string {
 }
 func (r *realSite) logDir(id kafka.BrokerID) string { return r.brokers[id].LogDir() }
 
-func (r *realSite) listeners(ports []string) string {
-	if r.script.Listeners {
-		return fmt.Sprintf("PLAINTEXT://%s,%s://%s", ports[0], clientListener, ports[1])
+func (r *realSite) listeners(of party, address func(party, port) string) string {
+	var all []string
+	for _, p := range r.script.ports() {
+		all = append(all, r.script.listenerName(p)+"://"+address(of, p))
 	}
-	return "PLAINTEXT://" + ports[0]
+	return strings.Join(all, ",")
 }
 
 // keys are the lines that both brokers and controllers need.
 func (r *realSite) keys(id party) []string {
-	keys := []string{"listeners=" + r.listeners(r.ports(id)), fmt.Sprint("zookeeper.session.timeout.ms=", r.script.session(id).Milliseconds())}
-	if r.script.Listeners {
-		keys = append(keys, "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,"+clientListener+":PLAINTEXT")
-	}
-	return keys
+	return []string{"listeners=" + r.listeners(id, r.bound), fmt.Sprint("zookeeper.session.timeout.ms=", r.script.session(id).Milliseconds())}
 }
 
 func (r *realSite) startBrokers(ids ...kafka.BrokerID) error {
@@ -202,8 +214,9 @@ func (r *realSite) startBroker(id kafka.BrokerID) (err error) {
 	if err := os.Mkdir(r.home(id), 0o755); err != nil {
 		return err
 	}
-	keys := append(r.keys(id), fmt.Sprint("broker.id=", id), "advertised.listeners="+r.listeners(r.advertised(id)), "zookeeper.connection.timeout.ms=60000")
-	b.KafkaServer, err = testenv.StartKafkaAt(r.firstPort+2*(int(id)+1), r.home(id), r.connect(id), r.script.Kafka, append(keys, r.script.File...)...)
+	keys := append(r.keys(id), fmt.Sprint("broker.id=", id), "advertised.listeners="+r.listeners(id, r.advertised), "zookeeper.connection.timeout.ms=60000")
+	keys = slices.Concat(keys, r.script.securityKeys(), r.script.File)
+	b.KafkaServer, err = testenv.StartKafkaAt(r.portNumber(id, interBrokerPort), r.home(id), r.connect(id), r.script.Kafka, keys...)
 	return err
 }
 
@@ -219,10 +232,11 @@ func (r *realSite) killBroker(id kafka.BrokerID) { r.brokers[id].Kill() }
 func (r *realSite) startController(id party, takeOver bool) {
 	args := []string{"run", "--broker-id", fmt.Sprint(id)}
 	if r.script.OwnFile { // as docs/security.md shows
-		args = append(args, "--config", filepath.Join(r.home(1), "server.properties"), "--listener", r.listeners(r.ports(id)))
+		args = append(args, "--config", filepath.Join(r.home(1), "server.properties"), "--listener", r.listeners(id, r.bound))
 	} else {
 		file := filepath.Join(r.dir, fmt.Sprint("controller-", id, ".properties"))
-		if err := os.WriteFile(file, []byte(strings.Join(r.keys(id), "\n")), 0o644); err != nil {
+		keys := append(r.keys(id), r.script.keysOfRun()...)
+		if err := os.WriteFile(file, []byte(strings.Join(keys, "\n")), 0o644); err != nil {
 			r.t.Fatal(err)
 		}
 		args = append(args, "--config", file, "--zookeeper", r.connect(id))

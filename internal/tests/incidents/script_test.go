@@ -21,6 +21,7 @@ type script struct {
 	Slower     string   `yaml:",omitempty"` // why real brokers are known to recover more slowly; docs/performance.md says so too
 	Virtual    bool     `yaml:",omitempty"` // it is not worth the time of real servers
 	Kafka      string   // the release
+	AlsoOn     []string `yaml:"alsoOn,omitempty,flow"` // further releases on which a script of scripts.yaml is played
 	Brokers    int      // their ids begin with 1
 	Sessions   []int    `yaml:",omitempty,flow"`      // the brokers' session timeouts in seconds; by default 7, 8, 9 and so on
 	RunSession int      `yaml:"runSession,omitempty"` // that of "run"; by default 10
@@ -31,6 +32,7 @@ type script struct {
 	File       []string `yaml:",omitempty,flow"`      // KEY=VALUE in every broker's file
 	Steps      string   // one on each line
 
+	production `yaml:",inline"`
 	guardSetUp `yaml:",inline"`
 }
 
@@ -123,7 +125,20 @@ func (s script) String() string {
 	return text.String()
 }
 
-func writtenScripts(t *testing.T) []script { return scriptsOf(t, scriptsFile) }
+// writtenScripts returns a script that has several releases once for each, with the release at the end of its name.
+func writtenScripts(t *testing.T) (scripts []script) {
+	for _, s := range scriptsOf(t, scriptsFile) {
+		for _, release := range append([]string{s.Kafka}, s.AlsoOn...) {
+			one := s
+			one.Kafka, one.AlsoOn = release, nil
+			if s.AlsoOn != nil {
+				one.Name += "-" + release
+			}
+			scripts = append(scripts, one)
+		}
+	}
+	return scripts
+}
 
 // scriptsOf reads a file of scripts, unless -incidents.file names another.
 func scriptsOf(t *testing.T, usual string) (scripts []script) {
@@ -141,6 +156,9 @@ func scriptsOf(t *testing.T, usual string) (scripts []script) {
 	for _, s := range scripts { // before minutes are spent on the steps that precede a mistake
 		if s.Brokers < 1 || s.Sessions != nil && len(s.Sessions) != s.Brokers {
 			t.Fatalf("%s: %s has %d brokers and %d sessions; give at least one broker, and a session for each or none", path, s.Name, s.Brokers, len(s.Sessions))
+		}
+		if err := s.production.check(); err != nil {
+			t.Fatalf("%s: %s: %v", path, s.Name, err)
 		}
 		for _, words := range s.steps() {
 			if verb, known := verbs[words[0]]; !known || len(words)-1 < verb.needs {

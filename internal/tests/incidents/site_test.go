@@ -11,10 +11,13 @@ import (
 
 // site is the servers on which a script is played: real ones, or emulated ones in virtual time.
 type site interface {
-	dial(ctx context.Context, network, address string) (net.Conn, error) // as a client, whose links never fail
+	dial(ctx context.Context, network, address string) (net.Conn, error) // as a client, which is logged in and whose links never fail
 	zooKeeper(from party) zkstore.Options
 	setLink(l link, state linkState)
 	setHung(id kafka.BrokerID, hung bool)
+
+	// storedACLs returns how many of the script's ACLs must exist in ZooKeeper. A site may only model the time for them.
+	storedACLs() int
 
 	killZooKeeper()
 	loseQuorum()
@@ -50,9 +53,14 @@ func isBroker(p party) bool { return p > 0 && p < ourID }
 func isOurs(p party) bool   { return p == ourID || p == standbyID }
 
 // link is the network between two parties, in both directions.
-type link struct{ low, high party }
+type link struct {
+	low, high party
+	only      port // unless it is anyPort, the link is only the way to this port of a broker
+}
 
-func linkOf(a, b party) link { return link{min(a, b), max(a, b)} }
+func linkOf(a, b party) link { return link{low: min(a, b), high: max(a, b)} }
+
+func (l link) to(p port) link { return link{l.low, l.high, p} }
 
 type linkState int
 
@@ -62,9 +70,6 @@ const (
 	cut            // connections are closed, and new ones refused
 )
 
-const (
-	clientListener = "EXTERNAL"
-	tickTime       = time.Second
-)
+const tickTime = time.Second
 
 type dialer = func(ctx context.Context, network, address string) (net.Conn, error)

@@ -107,6 +107,8 @@ func (p *play) setHung(id kafka.BrokerID, hung bool) {
 
 var partyNames = map[string]party{"run": ourID, "zk": zooKeeperID}
 
+var portNames = map[string]port{"control": controlPort, "inter-broker": interBrokerPort}
+
 func (p *play) parties(list string) (all []party) {
 	for word := range strings.SplitSeq(list, ",") {
 		named, ok := partyNames[word]
@@ -121,10 +123,17 @@ func (p *play) parties(list string) (all []party) {
 var runToZooKeeper = linkOf(ourID, zooKeeperID)
 
 func (p *play) setLinks(args []string, state linkState) {
+	only := anyPort
+	if len(args) > 2 {
+		only = portNames[args[2]]
+		if !slices.Contains(p.script.ports(), only) {
+			p.abandon("the brokers have no port %q", args[2])
+		}
+	}
 	var links []link
 	for _, a := range p.parties(args[0]) {
 		for _, b := range p.parties(args[1]) {
-			links = append(links, linkOf(a, b))
+			links = append(links, linkOf(a, b).to(only))
 		}
 	}
 	isolatesRun := slices.Contains(links, runToZooKeeper)

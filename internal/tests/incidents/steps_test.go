@@ -10,6 +10,7 @@ type verb struct {
 }
 
 // verbs are the steps of a script. REPLICAS is a list such as 1,2. PARTIES is a list of brokers' ids, "run" and "zk".
+// PORT is "control" or "inter-broker": only the connections to that port of the brokers are meant.
 var verbs = map[string]verb{
 	"topic":       {(*play).topic, 2, false},      // NAME REPLICAS... [xN]: a partition for each list, N times over
 	"set-topic":   {(*play).setTopic, 2, false},   // TOPIC KEY=VALUE
@@ -33,9 +34,9 @@ var verbs = map[string]verb{
 	"wake":   {(*play).wake, 1, false},   // IDS: undo that
 	"expire": {(*play).expire, 1, false}, // IDS: wait until the sessions of brokers have ended
 
-	"cut":  {func(p *play, args []string) { p.setLinks(args, cut) }, 2, true},   // PARTIES PARTIES: each link between the two lists
-	"hold": {func(p *play, args []string) { p.setLinks(args, held) }, 2, true},  // PARTIES PARTIES
-	"mend": {func(p *play, args []string) { p.setLinks(args, open) }, 2, false}, // PARTIES PARTIES
+	"cut":  {func(p *play, args []string) { p.setLinks(args, cut) }, 2, true},   // PARTIES PARTIES [PORT]: each link between the two lists
+	"hold": {func(p *play, args []string) { p.setLinks(args, held) }, 2, true},  // PARTIES PARTIES [PORT]
+	"mend": {func(p *play, args []string) { p.setLinks(args, open) }, 2, false}, // PARTIES PARTIES [PORT]
 
 	"power-off":   {(*play).powerOff, 0, true}, // kill ZooKeeper, the brokers and the controllers
 	"power-on":    {func(p *play, _ []string) { p.onZooKeeper(p.site.startZooKeeper, false) }, 0, false},

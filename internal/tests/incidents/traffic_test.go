@@ -19,7 +19,8 @@ type stream struct {
 }
 
 // traffic is two producers, with acks=all and with acks=1. Like real clients, they stay with a leader for as long as it
-// takes their records, and then accept the leader with the highest epoch that a broker has named.
+// takes their records, and then accept the leader with the highest epoch that a broker has named. If the script says
+// so, they also refresh their metadata without a reason (refresh_test.go).
 //
 // Each producer has a goroutine for each broker, and another one asks that broker for metadata. So a broker that hangs
 // delays only its own partitions.
@@ -27,9 +28,10 @@ type traffic struct {
 	done  chan struct{}
 	tasks sync.WaitGroup
 
-	mu      sync.Mutex
-	newest  map[kafka.TopicPartition]leadership
-	streams map[stream]*progress
+	mu        sync.Mutex
+	newest    map[kafka.TopicPartition]leadership
+	streams   map[stream]*progress
+	refresher *refresher // nil if the producers keep their metadata
 }
 
 type progress struct {
@@ -49,9 +51,14 @@ func (p *play) beginTraffic([]string) {
 			t.streams[stream{tp, a}] = &progress{leader: kafka.NoLeader, doubtful: true, last: time.Now()}
 		}
 	}
+	if p.script.Refresh > 0 {
+		t.beginRefreshing(p)
+	}
 	for _, id := range p.script.ids() {
 		address := p.site.address(id)
-		t.everyBeat(p.site.dial, 0, func(c *client) { t.refresh(c, address) })
+		if t.refresher == nil {
+			t.everyBeat(p.site.dial, 0, func(c *client) { t.refresh(c, address) })
+		}
 		for _, a := range allAcks {
 			t.everyBeat(p.site.dial, beat/10, func(c *client) {
 				if tps := t.ledBy(id, a); len(tps) > 0 {
@@ -82,9 +89,19 @@ func (t *traffic) everyBeat(dial dialer, first time.Duration, work func(*client)
 	})
 }
 
+// anyDoubt reports whether a stream needs a leader. It needs t.mu.
+func (t *traffic) anyDoubt() bool {
+	for _, s := range t.streams {
+		if s.doubtful || s.leader == kafka.NoLeader {
+			return true
+		}
+	}
+	return false
+}
+
 func (t *traffic) refresh(c *client, address string) {
 	t.mu.Lock()
-	needed := slices.ContainsFunc(slices.Collect(maps.Values(t.streams)), func(s *progress) bool { return s.doubtful })
+	needed := t.anyDoubt()
 	t.mu.Unlock()
 	if !needed {
 		return

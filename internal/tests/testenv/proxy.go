@@ -5,6 +5,7 @@ import (
 	"net"
 	"sync"
 	"testing"
+	"time"
 )
 
 // Proxy is a TCP relay on 127.0.0.1 whose connections a test can cut, hold and refuse. Use Cut
@@ -19,9 +20,16 @@ type Proxy struct {
 	refuse bool // connections are closed at once
 	hold   [2]bool
 	holdAt [2][]byte
+	delays [2]delay
 	conns  map[net.Conn]struct{}
 	closed bool
 	accept int
+}
+
+// delay slows down the packets that contain a text.
+type delay struct {
+	text []byte
+	by   time.Duration
 }
 
 // Direction is the direction of traffic through a Proxy.
@@ -82,6 +90,13 @@ func (p *Proxy) HoldAt(d Direction, text string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.holdAt[d] = []byte(text)
+}
+
+// DelayAt delays each packet of one direction that contains text, and with it those that follow.
+func (p *Proxy) DelayAt(d Direction, text string, by time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.delays[d] = delay{[]byte(text), by}
 }
 
 // Holds reports whether a direction is held.
@@ -189,7 +204,11 @@ func (p *Proxy) copy(wg *sync.WaitGroup, d Direction, from, to net.Conn) {
 		for p.hold[d] && !p.refuse && !p.closed {
 			p.cond.Wait()
 		}
+		slow := p.delays[d]
 		p.mu.Unlock()
+		if slow.by > 0 && bytes.Contains(buf[:n], slow.text) {
+			time.Sleep(slow.by)
+		}
 		if _, err := to.Write(buf[:n]); err != nil {
 			return
 		}

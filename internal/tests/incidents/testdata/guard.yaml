@@ -572,3 +572,71 @@
     expect orders 3 1,3
     start 2
     expect-records orders 2 21
+
+# The brokers register and stand for election, but serve only when they have read all ACLs, after more than 30 s.
+- name: saves-all-in-production-while-the-brokers-load-their-acls
+  kafka: 3.9.1
+  brokers: 2
+  sessions: [6, 6]
+  runSession: 6
+  sasl: true
+  acls: 8000
+  guard: true
+  steps: |
+    topic orders 1,2
+    write 99
+    power-off
+    wipe 1
+    power-on
+    start-controller
+    await-role
+    start 1 2
+
+# The guard must not keep the role merely because a member of an ISR has yet to answer. These partitions have leaders.
+- name: run-yields-behind-a-firewall-although-a-broker-restarts
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1,2 2,1 x2
+    write 10
+    cut run 1,2
+    crash 2
+    start 2
+    pause 30
+    expect-role broker
+    expect-writes
+
+# Answers on the inter-broker listener must not hide that no control request gets through.
+- name: run-yields-when-only-the-control-plane-is-closed
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  controlPlane: true
+  steps: |
+    topic orders 1,2 2,1
+    write 10
+    cut run 1,2 control
+    kill 2
+    pause 30
+    expect-role broker
+    expect-writes
+
+# A firewall may let a controller reach nothing but the control plane. It must take the role, keep it, and find a witness.
+- name: run-leads-when-only-the-inter-broker-port-is-closed
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  sessions: [18, 18]
+  controlPlane: true
+  steps: |
+    topic orders 1,2 2,1
+    write 10
+    cut run 1,2 inter-broker
+    take-over
+    pause 60
+    expect-role run
+    kill 2
+    expect-writes
+    expect-role run

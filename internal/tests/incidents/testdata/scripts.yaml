@@ -801,3 +801,102 @@
     start 1
     pause 2
     start 2
+
+# Broker 2 leads, but is not preferred. Its control plane has one thread, so a request that waits for ZooKeeper there
+# would keep it from learning that it leads no more. The cut ends well before its session would.
+- name: in-production-a-leader-with-a-control-plane-briefly-loses-zookeeper
+  kafka: 3.9.1
+  alsoOn: [2.4.1]
+  brokers: 2
+  sessions: [7, 30]
+  file: [auto.leader.rebalance.enable=false]
+  sasl: true
+  acls: 100
+  controlPlane: true
+  steps: |
+    topic orders 2,1 x4
+    move orders 1,2
+    settle
+    traffic
+    cut 2 zk
+    pause 1
+    prefer
+    pause 12
+    mend 2 zk
+
+# Broker 2 denies a request before it would read from ZooKeeper, so its answer does not show that broker 1 has failed.
+- name: in-production-brokers-with-the-least-rights-lose-zookeeper
+  kafka: 3.9.1
+  alsoOn: [2.4.1]
+  brokers: 2
+  sessions: [6, 12]
+  sasl: true
+  acls: 100
+  leastRights: true
+  steps: |
+    topic orders 1,2 2,1 x2
+    traffic
+    cut 1,2 zk
+    pause 22
+    mend 1,2 zk
+
+# Both leaders go on serving. A producer that is told otherwise stops, and knows no other node to ask.
+- name: in-production-producers-refresh-while-the-brokers-lack-zookeeper
+  kafka: 3.9.1
+  alsoOn: [2.4.1]
+  brokers: 2
+  sessions: [6, 6]
+  sasl: true
+  acls: 100
+  refresh: 2
+  steps: |
+    topic orders 1,2 2,1
+    traffic
+    cut 1,2 zk
+    pause 25
+    mend 1,2 zk
+
+# Broker 1 reads ZooKeeper, and then fails to describe the oldest topic. Broker 2 stays down, since Kafka would not start.
+- name: in-production-a-leader-dies-while-the-oldest-topic-has-a-typo
+  kafka: 3.9.1
+  alsoOn: [2.4.1]
+  brokers: 2
+  sessions: [8, 6]
+  sasl: true
+  acls: 100
+  typo: true
+  steps: |
+    topic orders 2,1
+    kill 2
+    check
+
+# If a denial never counted as a witness, these failovers would wait for ZooKeeper's longest session.
+- name: a-broker-with-the-least-rights-crashes
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  sasl: true
+  acls: 100
+  leastRights: true
+  steps: |
+    topic orders 1,2 2,1
+    traffic
+    kill 2
+    check
+    start 2
+
+# The leaders move during the shutdown. It is the new topic of the check that shows a controller that waits.
+- name: a-broker-with-the-least-rights-stops
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  sasl: true
+  acls: 100
+  leastRights: true
+  steps: |
+    topic orders 1,2 2,1
+    traffic
+    stop 2
+    expire 2
+    check
+    start 2
