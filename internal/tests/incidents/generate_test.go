@@ -3,6 +3,7 @@ package incidents
 import (
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -58,7 +59,23 @@ func generate(seed int, real bool) script {
 		w.round()
 	}
 	w.script.Steps = strings.Join(w.lines, "")
+	w.script.production = drawProduction(seed)
+	if real && w.script.count("start") > 0 { // see unreal
+		w.script.Typo = false
+	}
 	return w.script
+}
+
+// drawProduction has a random stream of its own, so that a seed's steps do not depend on it.
+func drawProduction(seed int) (p production) {
+	w := &walk{Rand: rand.New(rand.NewPCG(uint64(seed), 3))}
+	p.ControlPlane, p.Typo, p.SASL = w.oneIn(3), w.oneIn(5), w.oneIn(3)
+	p.Refresh = pick(w, 0, 0, 0, 0, 3, 20)
+	if p.SASL {
+		p.ACLs = pick(w, 0, 100, 100, 2000, 6000) // the last take longer than "run" waits for a silent broker
+		p.LeastRights = p.ACLs > 0 && w.oneIn(3)
+	}
+	return p
 }
 
 func (w *walk) setUp(seed int) {
@@ -326,6 +343,24 @@ func TestTheWalkTakesEveryStep(t *testing.T) {
 		}
 		if taken == slices.Contains(unused, name) {
 			t.Errorf("%s: taken is %v", name, taken)
+		}
+	}
+}
+
+func TestTheWalkDrawsEverySetUp(t *testing.T) {
+	for field := range reflect.TypeFor[production]().NumField() {
+		drawn := 0
+		for seed := 1; seed <= 100; seed++ {
+			p := drawProduction(seed)
+			if err := p.check(); err != nil {
+				t.Fatalf("seed %d: %v", seed, err)
+			}
+			if !reflect.ValueOf(p).Field(field).IsZero() {
+				drawn++
+			}
+		}
+		if drawn == 0 || drawn > 50 {
+			t.Errorf("%d of 100 scripts have %s", drawn, reflect.TypeFor[production]().Field(field).Name)
 		}
 	}
 }

@@ -123,6 +123,7 @@ func withoutUncleanElections(s script) script {
 func withLostDisks(seed int) script {
 	s, random := generate(seed, false), rand.New(rand.NewPCG(uint64(seed), 1))
 	s.OnlyRun, s.SecondDir = true, random.IntN(3) == 0
+	s.LeastRights = false // the guard must be allowed to ask for the folders
 	s = withoutUncleanElections(s)
 	var steps [][]string
 	for _, words := range s.steps() {
