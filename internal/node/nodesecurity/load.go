@@ -19,7 +19,7 @@ type Source struct {
 	Keys map[string]string
 	// Listeners names the listeners that the node opens. A hidden controller has none.
 	Listeners []string
-	// ControllerOnly means that the node is not a broker, and connects only to the control listener.
+	// ControllerOnly means that the node is not a broker, and must be able to connect only to the control listener.
 	ControllerOnly bool
 	JAASFile       string           // "" if there is none
 	Decoder        keystore.Decoder // nil accepts only PEM stores
@@ -39,6 +39,7 @@ type loader struct {
 	out       *Settings
 	protocols map[string]kafka.SecurityProtocol // by listener name in upper case
 	read      map[string]bool                   // the keys whose values were used
+	needed    map[string]bool                   // if not nil, those of them without which the node cannot start
 }
 
 // Load returns a node's settings. Every error is an *Error.
@@ -50,7 +51,10 @@ func Load(src Source) (*Settings, error) {
 			return nil, err
 		}
 	}
-	l.out.Used = slices.DeleteFunc(l.sortedKeys(), func(name string) bool { return !l.read[name] })
+	if l.needed == nil {
+		l.needed = l.read
+	}
+	l.out.Used = slices.DeleteFunc(l.sortedKeys(), func(name string) bool { return !l.needed[name] })
 	return l.out, nil
 }
 
@@ -143,29 +147,36 @@ func (l *loader) loadServers() (err error) {
 // loadClients prepares the connections between brokers and the controller. If the node has
 // such a listener itself, it must be able to connect to it.
 func (l *loader) loadClients() error {
-	const mechanismKey = "sasl.mechanism.inter.broker.protocol"
-	names := []string{l.out.ControlListener}
+	if err := l.loadClient(l.out.ControlListener); err != nil || !l.out.HasControlPlane() {
+		return err
+	}
 	if !l.ControllerOnly {
-		names = append(names, l.out.InterBrokerListener)
+		return l.loadClient(l.out.InterBrokerListener)
 	}
-	for _, name := range slices.Compact(names) {
-		s, own := l.scope(name), l.out.servers[name]
-		// A controller may name the brokers' listener alone, which means PLAINTEXT unless other keys suggest more.
-		if err := s.requireProtocol(); err != nil && l.ControllerOnly && l.hasCredentials() {
-			return err
-		}
-		if s.protocol() == kafka.Plaintext {
-			continue
-		}
-		if own == nil && !l.ControllerOnly {
-			return refuse(l.keyNaming(name), "the broker has no listener "+name, "name one of "+strings.Join(l.Listeners, ", "))
-		}
-		client, err := s.client(mechanismKey, own)
-		if err != nil {
-			return err
-		}
-		l.out.clients[name] = client
+	// A controller can do without this listener, so nothing about its keys may keep the controller from starting.
+	l.needed = maps.Clone(l.read)
+	l.out.InterBrokerError = l.loadClient(l.out.InterBrokerListener)
+	return nil
+}
+
+func (l *loader) loadClient(name string) error {
+	const mechanismKey = "sasl.mechanism.inter.broker.protocol"
+	s, own := l.scope(name), l.out.servers[name]
+	// A controller may name the brokers' listener alone, which means PLAINTEXT unless other keys suggest more.
+	if err := s.requireProtocol(); err != nil && l.ControllerOnly && l.hasCredentials() {
+		return err
 	}
+	if s.protocol() == kafka.Plaintext {
+		return nil
+	}
+	if own == nil && !l.ControllerOnly {
+		return refuse(l.keyNaming(name), "the broker has no listener "+name, "name one of "+strings.Join(l.Listeners, ", "))
+	}
+	client, err := s.client(mechanismKey, own)
+	if err != nil {
+		return err
+	}
+	l.out.clients[name] = client
 	return nil
 }
 

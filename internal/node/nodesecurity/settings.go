@@ -18,11 +18,14 @@ type Settings struct {
 	// InterBrokerListener is inter.broker.listener.name, or else security.inter.broker.protocol.
 	// ControlListener is control.plane.listener.name, or else the same. Both are in upper case.
 	InterBrokerListener, ControlListener string
+	// InterBrokerError says why a node that is no broker cannot connect to InterBrokerListener. It can do without, if
+	// it has a control plane listener.
+	InterBrokerError error
 
 	// Admin, if not nil, has the TLS and Rules of the admin port, which then requires certificates.
 	Admin *wire.ServerSecurity
 
-	Used     []string // keys that were set and read
+	Used     []string // keys that were set and read, and that the node cannot do without
 	Unused   []string // keys that these listeners do not need, in Kafka or here
 	Warnings []string // to be logged once at the start
 }
@@ -42,7 +45,7 @@ func (s *Settings) Server(listener string) *wire.ServerSecurity {
 	return new(*s.servers[strings.ToUpper(listener)])
 }
 
-// InterBroker returns how a broker connects to InterBrokerListener, or nil for PLAINTEXT.
+// InterBroker returns how the node connects to InterBrokerListener, or nil for PLAINTEXT.
 func (s *Settings) InterBroker() *wire.ClientSecurity {
 	if s == nil {
 		return nil
@@ -56,6 +59,11 @@ func (s *Settings) Control() *wire.ClientSecurity {
 		return nil
 	}
 	return s.clients[s.ControlListener]
+}
+
+// HasControlPlane reports whether control requests have a listener of their own.
+func (s *Settings) HasControlPlane() bool {
+	return s != nil && s.ControlListener != s.InterBrokerListener
 }
 
 // Quorum returns how a broker connects to the first of controller.listener.names, or nil for PLAINTEXT.
