@@ -18,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
@@ -121,6 +122,15 @@ type Hooks struct {
 	Suspended func() bool
 	// TieredStorage replaces Options.TieredStorage in a process that learns it from the brokers.
 	TieredStorage func() bool
+
+	Private private.Of[privateHooks] // for this module only
+}
+
+type privateHooks struct {
+	// FormerBrokersMayServe is asked while no broker is registered. If it is true, no client is told so.
+	FormerBrokersMayServe func(context.Context) bool
+	// Connect opens the relay's connections, in place of those to Relay.Listener.
+	Connect connector
 }
 
 const (
@@ -131,24 +141,25 @@ const (
 
 // Endpoint answers the requests of one listener.
 type Endpoint struct {
-	id            kafka.BrokerID
-	listener      string
-	loop          Loop
-	configs       Configs
-	producers     Producers
-	internal      map[string]*events.NewTopic // templates by name; they may be nil
-	auto          *events.NewTopic            // may be nil
-	suspended     func() bool                 // may be nil
-	tiered        func() bool                 // the brokers have tiered storage
-	relay         *relay                      // may be nil
-	accounts      Accounts
-	authorizer    *authorizer.Authorizer // may be nil
-	shown         func(context.Context, *kmsg.DescribeConfigsRequest) (kmsg.Response, error)
-	topicDefaults func(context.Context) (describedConfigs, error)
-	awaitAcks     func(context.Context)
-	log           logrus.FieldLogger
-	served        []api // by key, ascending
-	server        *wire.Server
+	id             kafka.BrokerID
+	listener       string
+	loop           Loop
+	configs        Configs
+	producers      Producers
+	internal       map[string]*events.NewTopic // templates by name; they may be nil
+	auto           *events.NewTopic            // may be nil
+	suspended      func() bool                 // may be nil
+	tiered         func() bool                 // the brokers have tiered storage
+	formerMayServe func(context.Context) bool  // may be nil
+	relay          *relay                      // may be nil
+	accounts       Accounts
+	authorizer     *authorizer.Authorizer // may be nil
+	shown          func(context.Context, *kmsg.DescribeConfigsRequest) (kmsg.Response, error)
+	topicDefaults  func(context.Context) (describedConfigs, error)
+	awaitAcks      func(context.Context)
+	log            logrus.FieldLogger
+	served         []api // by key, ascending
+	server         *wire.Server
 
 	mu       sync.Mutex // guards closed, and handlers against Close
 	closed   bool
@@ -193,6 +204,8 @@ func newEndpoint(o Options) *Endpoint {
 		tiered:   hooks.TieredStorage, suspended: hooks.Suspended, accounts: o.Accounts, shown: hooks.Shown, topicDefaults: hooks.TopicDefaults, awaitAcks: hooks.Told, log: o.Log,
 		clients: make(limiter, o.MaxClientEvents), brokers: make(limiter, o.MaxBrokerEvents),
 		authorizer: o.Authorizer, whole: make(limiter, 4), reads: make(limiter, 8)}
+	own := private.Open(&hooks.Private)
+	e.formerMayServe = own.FormerBrokersMayServe
 	if e.tiered == nil {
 		e.tiered = func() bool { return o.TieredStorage }
 	}
@@ -201,6 +214,7 @@ func newEndpoint(o Options) *Endpoint {
 	}
 	if o.Relay != nil {
 		e.relay = newRelay(*o.Relay, o.ID, o.Listener, e.log)
+		e.relay.connect = own.Connect
 		e.relay.unchecked = o.Authorizer == nil && (o.Relay.Listener != "" || o.Relay.Security != nil)
 	}
 	for _, a := range allAPIs() {

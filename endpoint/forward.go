@@ -29,7 +29,7 @@ func (e *Endpoint) pass(ctx context.Context, p relayedRequest) (kmsg.Response, e
 	if err != nil {
 		return nil, err
 	}
-	otherListener := e.relay.listener != e.listener
+	otherListener := e.relay.listener != e.listener || e.relay.connect != nil
 	if e.authorizer != nil || otherListener {
 		p.raw = nil // it has the rows that the authorizer removed, and its response would not be decoded
 	}

@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -101,11 +102,21 @@ func (e *Endpoint) createMissing(ctx context.Context, refs []events.TopicRef, to
 	return err
 }
 
-func (e *Endpoint) look(ctx context.Context, refs []events.TopicRef, all bool) (events.Cluster, error) {
+var errNoBrokerRegistered = errors.New("no broker is registered, but the former ones may still serve")
+
+// look fails if the answer would tell a client that its brokers are gone, although they may only have lost ZooKeeper.
+// The client would forget them. After a closed connection it keeps what it knows, and asks another node.
+func (e *Endpoint) look(ctx context.Context, refs []events.TopicRef, all bool) (c events.Cluster, err error) {
 	if all {
-		return e.describeAll(ctx)
+		c, err = e.describeAll(ctx)
+	} else {
+		c, err = e.describe(ctx, refs)
 	}
-	return e.describe(ctx, refs)
+	anyBroker := slices.ContainsFunc(c.Brokers, func(b kafka.Broker) bool { return b.ID != e.id })
+	if err == nil && !anyBroker && e.formerMayServe != nil && e.formerMayServe(ctx) {
+		return events.Cluster{}, errNoBrokerRegistered
+	}
+	return c, err
 }
 
 // Look returns what a node knows of the cluster and of the named topics, or of all.

@@ -50,6 +50,7 @@ type relay struct {
 	o         Relay
 	self      kafka.BrokerID
 	listener  string
+	connect   connector // nil uses listener
 	log       logrus.FieldLogger
 	slots     limiter
 	unchecked bool // it acts under its own name for clients whose rights were not checked
@@ -61,6 +62,9 @@ type relay struct {
 	known map[kafka.BrokerID]knownBroker
 	next  int // rotates the first broker to spread the load
 }
+
+// connector opens a connection to a broker, and logs in.
+type connector func(ctx context.Context, b kafka.Broker, clientID string) (*wire.Conn, error)
 
 // knownBroker is what is known of a broker that was asked before.
 type knownBroker struct {
@@ -177,9 +181,7 @@ func (r *relay) askOne(ctx context.Context, b kafka.Broker, p relayedRequest, tr
 			r.markFailed(b.ID, p, err)
 		}
 	}()
-	ep, _ := b.Endpoint(r.listener)
-	conn, err := wire.Dial(bounded, net.JoinHostPort(ep.Host, strconv.Itoa(int(ep.Port))),
-		wire.DialOptions{ClientID: p.clientID, ConnectTimeout: readTimeout, Dialer: r.o.Dialer, Security: r.o.Security})
+	conn, err := r.dial(bounded, b, p.clientID)
 	if err != nil {
 		return nil, false, err
 	}
@@ -206,6 +208,16 @@ func (r *relay) askOne(ctx context.Context, b kafka.Broker, p relayedRequest, tr
 		return resp, err
 	})
 	return resp, !errors.Is(err, zkwait.ErrNotSent) && !errors.Is(err, errNotServed), err
+}
+
+func (r *relay) dial(ctx context.Context, b kafka.Broker, clientID string) (*wire.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	if r.connect != nil {
+		return r.connect(ctx, b, clientID)
+	}
+	ep, _ := b.Endpoint(r.listener)
+	return wire.Dial(ctx, net.JoinHostPort(ep.Host, strconv.Itoa(int(ep.Port))), wire.DialOptions{ClientID: clientID, Dialer: r.o.Dialer, Security: r.o.Security})
 }
 
 // exchange calls send, which takes over conn, or else closes conn. A request that may wait for
