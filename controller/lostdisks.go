@@ -51,10 +51,11 @@ const disksPatience = 10 * time.Second
 
 // diskGuard is the guard's state in one term. It remembers only questions and answers.
 type diskGuard struct {
-	epochs  map[kafka.BrokerID]int64                     // of the registrations that were asked for their folders
-	asked   map[kafka.BrokerID][]*statemachine.Partition // the open questions for records
-	content map[statemachine.Replica]content             // of the other replicas, while a partition waits
-	told    []string                                     // the keys of explainWaits' problems
+	epochs   map[kafka.BrokerID]int64                     // of the registrations that were asked for their folders
+	asked    map[kafka.BrokerID][]*statemachine.Partition // the open questions for records
+	content  map[statemachine.Replica]content             // of the other replicas, while a partition waits
+	outdated map[*statemachine.Partition]bool             // see noteOutdatedLeader
+	told     []string                                     // the keys of explainWaits' problems
 }
 
 // content is what a broker has said about the records of a replica.
@@ -69,7 +70,7 @@ const (
 
 func newDiskGuard() diskGuard {
 	return diskGuard{epochs: map[kafka.BrokerID]int64{}, asked: map[kafka.BrokerID][]*statemachine.Partition{},
-		content: map[statemachine.Replica]content{}}
+		content: map[statemachine.Replica]content{}, outdated: map[*statemachine.Partition]bool{}}
 }
 
 // askForFolders makes new registrations unverified, and asks their brokers. No process stands behind one that was
@@ -147,7 +148,7 @@ func (c *Controller) verify(ids []kafka.BrokerID) (verified []kafka.BrokerID) {
 		if answer.Refusal != "" {
 			refusals = append(refusals, answer)
 		}
-		c.explainMissing(answer, len(ps))
+		c.explainMissing(id, lacking, len(ps))
 	}
 	c.explainRefusals(refusals)
 	return verified

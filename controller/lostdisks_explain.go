@@ -33,15 +33,22 @@ func (c *Controller) waitsBecauseOf(r statemachine.Replica) bool {
 	return !c.state.OnlineOrShutting(r.Partition, r.Leader) && !c.state.Queued(r.TopicPartition.Topic)
 }
 
-// explainMissing names a broker that lacks some of its assigned replicas.
-func (c *Controller) explainMissing(a decide.DiskAnswer, assigned int) {
-	if len(a.Lacking) == 0 {
+// explainMissing names a broker that lacks some of its assigned replicas. It leaves out the topics that are younger than
+// the broker's registration, of which the broker has yet to be told.
+func (c *Controller) explainMissing(id kafka.BrokerID, lacking []*statemachine.Partition, assigned int) {
+	var tps []kafka.TopicPartition
+	for _, p := range lacking {
+		if created := p.Topic.Czxid; created != 0 && created < c.diskGuard.epochs[id] { // 0 is a topic that was just created
+			tps = append(tps, p.TopicPartition)
+		}
+	}
+	if len(tps) == 0 {
 		return
 	}
-	c.tell(warning("a broker lacks replicas; they are offline until another replica leads", logrus.Fields{"broker": a.Broker}), Problem{
-		Subject: humanize.Broker(a.Broker), Outcome: Waits, Brokers: []kafka.BrokerID{a.Broker},
+	c.tell(warning("a broker lacks replicas; they are offline until another replica leads", logrus.Fields{"broker": id}), Problem{
+		Subject: humanize.Broker(id), Outcome: Waits, Brokers: []kafka.BrokerID{id},
 		Reason: fmt.Sprintf("it has no folder for %d of its %s (%s): it has lost a disk, or was away when they were created",
-			len(a.Lacking), humanize.Counted(assigned, "replica"), humanize.List(a.Lacking))})
+			len(tps), humanize.Counted(assigned, "replica"), humanize.List(tps))})
 }
 
 // explainRefusals warns of brokers that cannot be asked, each once in the life of the process.

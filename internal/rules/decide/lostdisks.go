@@ -32,6 +32,14 @@ type MissingReplicas struct {
 	Leaderless int // how many of their partitions have no leader
 }
 
+// DoubtfulMember is a registered member of an ISR that a controller without the guard could let lead, although it may
+// be empty.
+type DoubtfulMember struct {
+	Broker    kafka.BrokerID
+	Partition kafka.TopicPartition
+	Empty     bool // it has no folder; otherwise its broker has yet to answer
+}
+
 // DiskWait says why the guard against lost disks keeps a partition offline. The controller and doctor explain it alike.
 type DiskWait struct {
 	Empty  kafka.BrokerID   // has no folder for the partition
@@ -66,7 +74,7 @@ func (w DiskWait) Remedy(tps []kafka.TopicPartition) string {
 	case len(w.Have) > 0 && len(w.MayHave) > 0:
 		keep = fmt.Sprintf("to let a replica with records lead, bring %s back, then %s; what the elected replica lacks is lost", humanize.Brokers(w.MayHave), elect)
 	case len(w.Have) > 0:
-		keep = fmt.Sprintf("to let a replica with records lead, %s; what only broker %d had is lost", elect, w.Empty)
+		keep = fmt.Sprintf("to let a replica with records lead, %s; if broker %d alone had some records, those are lost", elect, w.Empty)
 	default:
 		keep = fmt.Sprintf("bring %s back, then %s", humanize.Brokers(w.MayHave), elect)
 	}

@@ -24,6 +24,8 @@ const (
 //  2. It stays away if it would do harm, unless the cluster would be worse off without it.
 //  3. If it reaches a broker, it leads.
 //  4. Otherwise it lets the other candidates go first, and takes nothing on a guess.
+//
+// But it keeps the role, whatever speaks against that, while its guard against lost disks is needed.
 func Decide(s Situation) Decision {
 	if s.Rebuilding { // a controller would complete the half-written topics with leaders of its own choice
 		return Decision{Action: Refuse, Closed: true, Reasons: []Reason{{"recovery", "a recovery is unfinished",
@@ -36,6 +38,12 @@ func Decide(s Situation) Decision {
 	// Whoever leads, the cluster's ACLs must not be bypassed.
 	v.Closed = !s.Self.AllowUnsafe && slices.ContainsFunc(v.Reasons, func(r Reason) bool { return r.Subject == authorizerSubject })
 	switch {
+	case s.Holder == We && s.Self.GuardNeeded:
+		for i := range v.Reasons {
+			v.Reasons[i].Severity = Outweighed
+		}
+		v.Action = Lead
+		return v
 	case s.Holder != We && s.answersUnderWay():
 		return Decision{Action: Wait, Asking: true, Closed: v.Closed}
 	case has(Harm) && !s.Self.AllowUnsafe && s.starting():

@@ -36,6 +36,9 @@ type Self struct {
 	AwaitsWitness bool
 	// FailoverLosesRecords means that it holds the role, and a successor would elect an empty replica.
 	FailoverLosesRecords bool
+	// GuardNeeded means that it holds the role, and its guard against lost disks keeps a replica from leading that may
+	// be empty. Nothing outweighs that.
+	GuardNeeded bool
 
 	WrongAddress string // why an address that it publishes leads to another server
 	BrokenLink   error  // it has found a working broker that does not reach it, or that it does not reach
@@ -124,6 +127,7 @@ const (
 	Unknown                    // it waits for a broker's answer
 	Tolerated                  // it leads, because nobody else can
 	Overridden                 // it leads, because of --allow-unsafe
+	Outweighed                 // it keeps the role, because its guard is needed
 	Forbidden                  // it stays on standby, even with --allow-unsafe
 )
 

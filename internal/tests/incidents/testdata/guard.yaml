@@ -540,7 +540,7 @@
     start 3
     start 2
     start 1
-    expect-log 1 elect unclean --partition orders-0 --longest; what only broker 1 had is lost
+    expect-log 1 elect unclean --partition orders-0 --longest; if broker 1 alone had some records, those are lost
     kill 2
     pause 2
     unclean orders
