@@ -31,7 +31,7 @@ func (c *Controller) onBrokerChange(ctx context.Context, _ events.BrokerChange) 
 		c.ch.Remove(b.ID) // also if the failure waits: no old request may reach the broker when it is back
 	}
 	c.askForFolders(slices.Concat(added, bounced))
-	inOrder, ok := c.mayChangeBrokers(gone, remaining)
+	inOrder, ok := c.mayChangeBrokers(gone, dead, remaining)
 	if !ok {
 		return nil // a later BrokerChange finds the same differences
 	}
@@ -101,7 +101,7 @@ func (c *Controller) brokersStarted(ctx context.Context, ids []kafka.BrokerID) e
 	for _, id := range ids {
 		c.state.ForgetFailedReplicas(id)
 	}
-	if len(c.wait.held) > 0 {
+	if c.wait.holdsAny() {
 		c.queue.Put(events.BrokerChange{}) // the held events may have been waiting for these brokers
 	}
 	c.outbox.Metadata(kafka.Without(c.state.BrokerIDs(), ids))

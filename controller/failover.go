@@ -59,8 +59,8 @@ func (c *Controller) failover(ctx context.Context) error {
 	c.outbox.Metadata(c.state.BrokerIDs())
 	c.outbox.FlushUnlessHeld()
 	c.awaitFolders(c.state.BrokerIDs())
-	anyAbsent := len(c.absentMembers(func(kafka.BrokerID) bool { return true })) > 0
-	if unsettled := anyAbsent || c.state.AnyMoving(); unsettled && !c.hasWitness(c.state.Brokers()) {
+	absent := c.allAbsentMembers()
+	if unsettled := len(absent) > 0 || c.state.AnyMoving(); unsettled && !c.hasWitness(c.state.Brokers(), absent) {
 		c.wait.failover = true
 		c.warnNoWitness("leaders and ISRs stay as they are", c.state.Brokers())
 	}

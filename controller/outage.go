@@ -35,6 +35,11 @@ func (c *Controller) absentMembers(chosen func(kafka.BrokerID) bool) []kafka.Bro
 	return slices.Sorted(maps.Keys(absent))
 }
 
+// allAbsentMembers returns the brokers that are in an ISR, but not registered.
+func (c *Controller) allAbsentMembers() []kafka.BrokerID {
+	return c.absentMembers(func(kafka.BrokerID) bool { return true })
+}
+
 // replaceBrokers handles a change that has waited, or that no known broker has outlived. Kafka's order for one event,
 // restarts before deaths, would elect a broker that failed first in place of one that is back. So the failures go
 // first, one group after the other.

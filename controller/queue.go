@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -25,6 +26,7 @@ type queued struct {
 	event events.Event
 	at    time.Time
 	done  chan struct{} // closed when processing has started; nil unless set by ClearAndPut
+	last  bool          // no batch goes on behind it
 }
 
 // NewQueue returns an empty queue that measures waiting times with now, or with time.Now if now is nil.
@@ -44,6 +46,26 @@ func (q *Queue) Put(ev events.Event) {
 		return
 	}
 	q.items = append(q.items, queued{event: ev, at: q.now()})
+	q.mu.Unlock()
+	q.signal()
+}
+
+// putFirst puts events before all that wait. They share no batch with those.
+func (q *Queue) putFirst(evs []events.Event) {
+	if len(evs) == 0 {
+		return
+	}
+	q.mu.Lock()
+	if q.closed {
+		q.mu.Unlock()
+		for _, ev := range evs {
+			Preempt(ev)
+		}
+		return
+	}
+	first := slicesx.Map(evs, func(ev events.Event) queued { return queued{event: ev, at: q.now()} })
+	first[len(first)-1].last = true
+	q.items, q.head = append(first, q.items[q.head:]...), 0
 	q.mu.Unlock()
 	q.signal()
 }
@@ -167,6 +189,9 @@ func (q *Queue) take() ([]events.Event, time.Duration) {
 	var passed []queued
 	end := q.head + 1
 	for batched := handlerOf(first.event).batched; batched && len(batch) < maxTogether && end < len(q.items); end++ {
+		if q.items[end-1].last {
+			break
+		}
 		if next := q.items[end]; next.event.Name() == first.event.Name() {
 			batch = append(batch, next.event)
 			next.start()

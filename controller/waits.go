@@ -228,11 +228,11 @@ const witnessRemedy = "check that the brokers run, and reach ZooKeeper and this 
 func (c *Controller) tellHeld(ev events.Event) {
 	if _, watched := ev.(events.Retryable); watched && c.wait.open && c.wait.opener != ev.Name() {
 		c.tellWhile("held "+ev.Name(), logLine{logrus.InfoLevel, "event is held", logrus.Fields{"event": ev.Name()}}, Problem{Subject: ev.Name(), Outcome: Waits,
-			Reason: "no broker has shown that it still reaches ZooKeeper", Remedy: witnessRemedy}, func() bool { return len(c.wait.held) > 0 })
+			Reason: "no broker has shown that it still reaches ZooKeeper", Remedy: witnessRemedy}, c.wait.holdsAny)
 	}
 }
 
 // tellHeldPlan tells why the admin znode is not started yet.
 func (c *Controller) tellHeldPlan(why, remedy string) {
-	c.tellWhile("held plan", warning("the reassignment waits, because "+why, nil), problemAt(zkpaths.ReassignPartitions, Waits, why, remedy), func() bool { return len(c.wait.held) > 0 })
+	c.tellWhile("held plan", warning("the reassignment waits, because "+why, nil), problemAt(zkpaths.ReassignPartitions, Waits, why, remedy), c.wait.holdsAny)
 }

@@ -27,11 +27,11 @@ func (w *World) powerOff(id kafka.BrokerID) (expire func()) {
 // late, and nobody runs without being registered.
 type witnesses struct{ *World }
 
-func (witnesses) Ask(kafka.TopicPartition)         {}
+func (witnesses) Ask([]kafka.TopicPartition)       {}
 func (witnesses) Withdraw()                        {}
 func (witnesses) AllRunning([]kafka.BrokerID) bool { return false }
 
-func (w witnesses) Witnessed(by []kafka.Broker) bool {
+func (w witnesses) Witnessed(by []kafka.Broker, _ []kafka.BrokerID) bool {
 	return slices.ContainsFunc(by, func(b kafka.Broker) bool { return w.Brokers[b.ID] == nil || w.up(b.ID) })
 }
 

@@ -104,10 +104,10 @@ func (p *player) Store(controller.Store) controller.Store { return p }
 func (p *player) Sent(r control.Request)                  { p.step.sent = append(p.step.sent, r) }
 
 // These repeat what the controller learned by asking the brokers.
-func (p *player) Ask(kafka.TopicPartition)         {}
-func (p *player) Withdraw()                        {}
-func (p *player) Witnessed([]kafka.Broker) bool    { return !p.rest.NoBrokerAnswered }
-func (p *player) AllRunning([]kafka.BrokerID) bool { return p.rest.AbsentBrokersAnswered }
+func (p *player) Ask([]kafka.TopicPartition)                      {}
+func (p *player) Withdraw()                                       {}
+func (p *player) Witnessed([]kafka.Broker, []kafka.BrokerID) bool { return !p.rest.NoBrokerAnswered }
+func (p *player) AllRunning([]kafka.BrokerID) bool                { return p.rest.AbsentBrokersAnswered }
 
 func (p *player) AskDisks(kafka.Broker, decide.DiskQuestion, events.Event) {}
 func (p *player) AwaitDisks([]kafka.BrokerID)                              {}

@@ -11,13 +11,13 @@ import (
 // ownBrokers takes the place of dedicated.Inquiries for the reserve of a Cluster, whose brokers are in the same process.
 type ownBrokers struct{ *Cluster }
 
-func (ownBrokers) Ask(kafka.TopicPartition)         {}
+func (ownBrokers) Ask([]kafka.TopicPartition)       {}
 func (ownBrokers) Withdraw()                        {}
 func (ownBrokers) AllRunning([]kafka.BrokerID) bool { return false } // one process loses ZooKeeper as a whole
 
 // Witnessed is called by the controller. A broker that has crashed does not return with the same registration. But one
 // that is just registering learns of its success later than the controller may.
-func (c ownBrokers) Witnessed(by []kafka.Broker) bool {
+func (c ownBrokers) Witnessed(by []kafka.Broker, _ []kafka.BrokerID) bool {
 	if c.anyStanding(by, brokers.Registered) {
 		return true
 	}

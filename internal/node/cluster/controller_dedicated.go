@@ -1,8 +1,13 @@
 package cluster
 
 import (
+	"context"
+	"fmt"
+	"slices"
 	"strconv"
+	"sync/atomic"
 
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/node/dedicated"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
@@ -20,14 +25,43 @@ func (p *controllerNode) newPreflight() *dedicated.Preflight {
 		Shown:      p.shown,
 		Brokers:    p.inquiries,
 		State:      func() *statemachine.Context { return p.controller.State() },
+		Gauges:     func() controller.Gauges { return p.controller.Gauges() },
 		SetVersion: func(v kafka.ProtocolVersion) { p.dispatcher.setVersion(v) },
 		Put:        func(ev events.Event) { p.queue.Put(ev) }})
 }
 
 func (p *controllerNode) newInquiries() *dedicated.Inquiries {
-	dial := wire.DialOptions{ClientID: strconv.Itoa(int(p.o.Rules.ID)), Dialer: p.o.Network.Dial, Security: p.o.Security.Control()}
-	return dedicated.NewInquiries(dedicated.InquiryOptions{Listener: p.o.Rules.ControlListener, Dial: dial, ZooKeeper: p.o.ZooKeeper,
-		Session: p.session.Load, Witnessed: func() { p.queue.Put(p.brokerAnswered()) }, Put: func(ev events.Event) { p.queue.Put(ev) }})
+	s := p.o.Security
+	o := dedicated.InquiryOptions{Control: p.brokersListener(p.o.Rules.ControlListener, s.Control()), ZooKeeper: p.o.ZooKeeper, Log: p.log,
+		Session: p.session.Load, Witnessed: func() { p.queue.Put(p.brokerAnswered()) }, Put: func(ev events.Event) { p.queue.Put(ev) }}
+	if s.HasControlPlane() {
+		l := p.brokersListener(s.InterBrokerListener, s.InterBroker())
+		l.Unusable = s.InterBrokerError
+		// Rights that were granted for the control plane listener must go on counting.
+		if a := s.Authorizer(); l.Unusable == nil && a != nil && l.Principal != o.Control.Principal && !slices.Contains(a.SuperUsers, l.Principal) {
+			l.Unusable = fmt.Errorf("this controller would be %s there, which is neither %s nor in super.users", l.Principal, o.Control.Principal)
+		}
+		o.InterBroker = &l
+	}
+	return dedicated.NewInquiries(o)
+}
+
+// brokersListener says how the controller connects to a listener of the brokers.
+func (p *controllerNode) brokersListener(name string, credentials *wire.ClientSecurity) dedicated.Listener {
+	return dedicated.Listener{Name: name, Principal: principalOn(p.o.Security, name, credentials),
+		Dial: wire.DialOptions{ClientID: strconv.Itoa(int(p.o.Rules.ID)), Dialer: p.o.Network.Dial, Security: credentials}}
+}
+
+// formerBrokersMayServe reports whether a partition has had a leader. That broker goes on serving if it has only lost
+// ZooKeeper, and from here it cannot be told from a dead one.
+func (p *controllerNode) formerBrokersMayServe(ctx context.Context) bool {
+	var anyLed atomic.Bool
+	looked := p.onLoop(ctx, func() {
+		anyLed.Store(slices.ContainsFunc(p.controller.State().Topics(), func(t *statemachine.Topic) bool {
+			return slices.ContainsFunc(t.Partitions(), func(p *statemachine.Partition) bool { return p.HasLeadership })
+		}))
+	})
+	return !looked || anyLed.Load()
 }
 
 // brokerAnswered returns the event that makes the controller look for its witness again.

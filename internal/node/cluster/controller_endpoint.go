@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/admin/accounts"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -63,7 +64,7 @@ func (p *controllerNode) hooks() *endpoint.Hooks {
 	if f == nil {
 		return &endpoint.Hooks{Suspended: p.cutOff, Shown: p.shown().Answer, TopicDefaults: p.shown().TopicDefaults, Told: p.dispatcher.Told}
 	}
-	return &endpoint.Hooks{Told: p.dispatcher.Told, Suspended: func() bool { return f.Closed() || p.cutOff() },
+	hooks := &endpoint.Hooks{Told: p.dispatcher.Told, Suspended: func() bool { return f.Closed() || p.cutOff() },
 		TieredStorage: f.TieredStorage,
 		Shown: func(ctx context.Context, req *kmsg.DescribeConfigsRequest) (kmsg.Response, error) {
 			return f.Shown().Answer(ctx, req)
@@ -71,6 +72,8 @@ func (p *controllerNode) hooks() *endpoint.Hooks {
 		TopicDefaults: func(ctx context.Context) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
 			return f.Shown().TopicDefaults(ctx)
 		}}
+	private.Open(&hooks.Private).FormerBrokersMayServe = p.formerBrokersMayServe
+	return hooks
 }
 
 // shown returns the configuration that a standalone controller reports in DescribeConfigs.

@@ -159,3 +159,20 @@ func TestGuardIsReplayedAndCounted(t *testing.T) {
 		}
 	})
 }
+
+func TestGuardDoesNotWarnOfATopicThatIsYoungerThanTheBroker(t *testing.T) {
+	withRunRig(t, func(r runRig) {
+		w := r.firewall(false)
+		r.startBroker(2, "3.9", noCandidate)
+		r.untilReady(r.startController(900, guarding, w.around), 1)
+		w.shut.Store(true) // for new connections
+		r.startBroker(1, "3.9", noCandidate)
+		r.write(zkpaths.Create, zkpaths.TopicPath("t"), `{"version":1,"partitions":{"0":[1,2]}}`)
+		r.until("t has a state", func() bool { return r.isLed("t") })
+		w.shut.Store(false)
+		time.Sleep(10 * time.Second)
+		if warnings := r.lines("has lost a disk"); warnings != nil {
+			r.Errorf("the log has %q", warnings)
+		}
+	})
+}

@@ -294,6 +294,7 @@ func TestFurtherFailureDoesNotEndTheTerm(t *testing.T) {
 func TestAnErrorIsNoWitness(t *testing.T) {
 	withWitnessRig(t, "3.9", func(r *witnessRig) {
 		r.write(zkpaths.Create, zkpaths.TopicConfigPath("t"), "damaged, so that DescribeConfigs fails")
+		r.write(zkpaths.Create, zkpaths.ConsumerOffsetPath("zkcontroller", kafka.TopicPartition{Topic: "t"}), "and OffsetFetch too")
 		r.zkLines[1].cut(true)
 		r.untilGone(1)
 		time.Sleep(time.Second)
@@ -314,5 +315,62 @@ func TestEveryReturnWaitsForTheOthers(t *testing.T) {
 		r.zkLines[2].cut(false)
 		time.Sleep(2 * time.Second)
 		r.wantState("both are back", 2, 1, 2)
+	})
+}
+
+func TestInvalidTopicSettingsDoNotSilenceTheWitness(t *testing.T) {
+	t.Parallel()
+	for name, prepare := range map[string]func(*witnessRig){
+		"the only topic": func(*witnessRig) {},
+		"the oldest topic, and no offset can be read": func(r *witnessRig) {
+			r.write(zkpaths.Create, zkpaths.ConsumerOffsetPath("zkcontroller", kafka.TopicPartition{Topic: "t"}), "damaged")
+			r.write(zkpaths.Create, zkpaths.TopicPath("u"), `{"version":1,"partitions":{"0":[2]}}`)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withWitnessRig(t, "3.9", func(r *witnessRig) {
+				r.write(zkpaths.Create, zkpaths.TopicConfigPath("t"), `{"version":1,"config":{"retention.ms":"7d"}}`)
+				prepare(r)
+				r.zkLines[1].cut(true)
+				r.untilGone(1)
+				r.wantState("broker 1 is gone", 2, 2)
+			})
+		})
+	}
+}
+
+func TestClientsAreNotToldThatTheBrokersAreGone(t *testing.T) {
+	withWitnessRig(t, "3.9", func(r *witnessRig) {
+		want := func(when string, answered bool) {
+			r.Helper()
+			for _, topics := range [][]kmsg.MetadataRequestTopic{nil, {}, {{Topic: new("t")}}} {
+				if _, err := r.send(r.controller, &kmsg.MetadataRequest{Version: 8, Topics: topics}); (err == nil) != answered {
+					r.Errorf("%s: Metadata for %v ends with %v", when, topics, err)
+				}
+			}
+		}
+		r.cutBrokers(true)
+		r.untilGone(1)
+		want("one broker is left", true)
+		r.untilGone(2)
+		want("both are gone", false)
+		r.controller.stop()
+		r.controller = r.startController(1000, givenVersion(kafka.V3_9IV0))
+		r.untilReady(r.controller, 0)
+		want("after a restart", false)
+		r.cutBrokers(false)
+		r.untilReady(r.controller, 2)
+		want("both are back", true)
+	})
+}
+
+func TestMetadataIsAnsweredBeforeTheFirstBroker(t *testing.T) {
+	withRunRig(t, func(r runRig) {
+		c := r.startController(1000)
+		r.untilReady(c, 0)
+		r.write(zkpaths.Create, zkpaths.TopicPath("t"), `{"version":1,"partitions":{"0":[1]}}`)
+		if _, err := r.send(c, &kmsg.MetadataRequest{Version: 8}); err != nil {
+			r.Error(err)
+		}
 	})
 }

@@ -159,6 +159,8 @@ func (v *Vitals) Refused() bool {
 func (v *Vitals) Working(g controller.Gauges) error {
 	p := v.present()
 	switch {
+	case g.Active && p.preflight != nil && p.preflight.KeepsRole() != nil:
+		return p.preflight.KeepsRole()
 	case p.preflight != nil && p.preflight.BrokenLink() != nil:
 		return p.preflight.BrokenLink()
 	case g.Active && !g.Ready:

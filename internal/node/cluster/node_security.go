@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/endpoint"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apiversions"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
@@ -113,11 +114,16 @@ func (p *controllerNode) addRelay(o *endpoint.Options) {
 	if o.Authorizer != nil { // it decides whether a missing topic is forbidden or just unknown
 		o.AutoTopic = cmp.Or(o.AutoTopic, p.o.Settings.AutoTopic())
 	}
+	hasControlPlane := p.o.Security.HasControlPlane()
+	onControlPlane := hasControlPlane && strings.EqualFold(o.Listener, control)
 	switch {
-	case o.Security == nil && o.Authorizer == nil: // as anonymous as its clients
+	case o.Security == nil && o.Authorizer == nil && !onControlPlane: // as anonymous as its clients
 		o.Relay = &endpoint.Relay{Dialer: p.o.Network.Dial}
 	case o.Authorizer == nil || o.Authorizer.IsSuperUser(self):
 		o.Relay = &endpoint.Relay{Dialer: p.o.Network.Dial, Listener: control, Security: p.o.Security.Control()}
+		if hasControlPlane {
+			private.Open(&o.Hooks.Private).Connect = p.inquiries.Connect
+		}
 	default: // brokers would refuse requests that the client is entitled to
 		o.OffsetsTopic = cmp.Or(o.OffsetsTopic, new(p.o.Settings.OffsetsTopic()))
 		o.TransactionTopic = cmp.Or(o.TransactionTopic, new(p.o.Settings.TransactionTopic()))

@@ -11,7 +11,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 // The guard against lost disks (controller/lostdisks.go) asks with DescribeLogDirs. A failing disk can block that
@@ -38,7 +37,7 @@ func (q *Inquiries) AskDisks(b kafka.Broker, kind decide.DiskQuestion, late even
 	defer q.mu.Unlock()
 	q.disks[b.ID] = &diskQuestion{epoch: b.Epoch, kind: kind, event: late, answered: make(chan struct{}), late: kind == decide.WhichLackRecords}
 	if i := q.last[b.ID]; i != nil {
-		signal(i.wake)
+		signal(i.control.wake)
 	}
 }
 
@@ -137,11 +136,8 @@ func (q *Inquiries) sendDiskQuestion(ctx context.Context, i *inquiry, l *link, b
 
 // describeLogDirs asks again whenever the connection fails. It returns nil if ctx ends first.
 func (q *Inquiries) describeLogDirs(ctx context.Context, b kafka.Broker, version int16) *kmsg.DescribeLogDirsResponse {
-	e, _ := q.endpoint(b) // the inquiry has reached it there
-	dial := q.o.Dial
-	dial.ConnectTimeout = inquiryTimeout
 	for pause := minInquiryPause; ; pause = min(2*pause, maxInquiryPause) {
-		if conn, err := wire.Dial(ctx, address(e), dial); err == nil {
+		if conn, err := q.Connect(ctx, b, q.o.Control.Dial.ClientID); err == nil {
 			resp, err := (&kmsg.DescribeLogDirsRequest{Version: version}).RequestWith(ctx, conn)
 			conn.Close()
 			if err == nil {

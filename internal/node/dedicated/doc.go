@@ -8,7 +8,8 @@
 //
 //   - Preflight.Run owns the znodes that it has read, the adopted settings and the decision. It reaches the controller
 //     through events, and everybody else through atomic fields.
-//   - One inquiry for each registered broker owns its connection and what that broker has said, and shares copies.
+//   - One inquiry for each registered broker owns its connection and what that broker has said, and shares copies. If
+//     the brokers have a control plane listener, a second goroutine owns a connection to the inter-broker listener.
 //   - While the controller waits for a witness, one goroutine watches for it. Another may ask ZooKeeper how long
 //     sessions last.
 //   - With the guard against lost disks, one goroutine for each DescribeLogDirs waits for its answer.
@@ -27,4 +28,5 @@
 //     to the channels, because a controller inside a broker needs it too.
 //
 // The link check and the question for folders open connections of their own, which last for one request.
+// listeners.go says which of the brokers' listeners each connection uses.
 package dedicated

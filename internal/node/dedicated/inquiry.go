@@ -12,9 +12,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sirupsen/logrus"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
@@ -65,19 +65,19 @@ type brokerFacts struct {
 	since       time.Time         // when the attempts that have not reached it began
 	alive       bool              // see role.Broker
 	silent      bool              // it is unlikely to answer
-
-	testimony testimony // its last answer to whether it reaches ZooKeeper
-	askedAt   time.Time // when it got the question that it has yet to answer, or zero
 }
+
+func (b brokerFacts) reached() bool { return role.Broker{Contact: b.contact}.Reached() }
 
 // InquiryOptions is what Inquiries needs of its process.
 type InquiryOptions struct {
-	Listener  string           // the brokers' control listener
-	Dial      wire.DialOptions // for that listener
-	ZooKeeper zkstore.Options
-	Session   func() *zkstore.Session // returns the current session
-	Witnessed func()                  // called when a witness is found for which the controller no longer waits
-	Put       func(events.Event)      // into the controller's queue
+	Control     Listener  // takes the controller's requests
+	InterBroker *Listener // nil unless Control is a control plane listener
+	ZooKeeper   zkstore.Options
+	Log         logrus.FieldLogger
+	Session     func() *zkstore.Session // returns the current session
+	Witnessed   func()                  // called when a witness is found for which the controller no longer waits
+	Put         func(events.Event)      // into the controller's queue
 }
 
 // Inquiries is the process's one view of whether brokers are alive. It keeps a connection to each registered broker,
@@ -93,6 +93,11 @@ type Inquiries struct {
 	cancel   context.CancelFunc
 	tasks    sync.WaitGroup
 
+	// failedAnswered means that a broker whose failure waits has answered since its registration ended.
+	failedAnswered atomic.Bool
+
+	warnedOfDenial, warnedOfFallback sync.Once
+
 	mu       sync.Mutex
 	current  []*inquiry                  // of the registered brokers
 	last     map[kafka.BrokerID]*inquiry // also of those that have left
@@ -102,16 +107,23 @@ type Inquiries struct {
 
 type inquiry struct {
 	cancel context.CancelFunc
-	wake   chan struct{} // has a token when there is a new question
-	facts  brokerFacts   // guarded by Inquiries.mu
+	// Each link belongs to one goroutine. The second is used only beside a control plane listener (listeners.go).
+	control, interBroker link
+	fallsBack            atomic.Bool // the inter-broker listener is out of reach
+
+	// Guarded by Inquiries.mu.
+	facts     brokerFacts
+	testimony testimony // the broker's last answer to whether it reaches ZooKeeper
 }
 
-// link is the connection of an inquiry.
+// link is a connection of an inquiry.
 type link struct {
+	wake       chan struct{}                // has a token when there is a new question
 	conn       *wire.Conn                   // nil if there is none
 	offered    map[int16]kafka.VersionRange // nil if the broker is older than ApiVersions
 	unanswered int                          // questions in a row
 	lastAsked  time.Time
+	askedAt    time.Time // of the question that has no answer yet, or zero; guarded by Inquiries.mu
 }
 
 func (l *link) close() {
@@ -172,9 +184,11 @@ func (q *Inquiries) facts() []brokerFacts {
 	current := q.current
 	q.mu.Unlock()
 	return slicesx.Map(current, func(i *inquiry) brokerFacts {
-		b := q.snapshot(i)
-		if !b.askedAt.IsZero() { // no broker can answer the question while ZooKeeper is down
-			if waited := q.sessions.upSince(b.askedAt); waited >= inquiryTimeout {
+		q.mu.Lock()
+		b, askedAt := i.facts, i.control.askedAt
+		q.mu.Unlock()
+		if !askedAt.IsZero() { // no broker can answer the question while ZooKeeper is down
+			if waited := q.sessions.upSince(askedAt); waited >= inquiryTimeout {
 				b.contact, b.err, b.since = role.Slow, errNoAnswerYet, time.Now().Add(-waited)
 			}
 		}
@@ -192,14 +206,14 @@ func (q *Inquiries) facts() []brokerFacts {
 	})
 }
 
-// factsOf returns what is known about one registration of a broker. The Preflight may not have read it yet.
-func (q *Inquiries) factsOf(b kafka.Broker) brokerFacts {
+// inquiryOf returns the inquiry of one registration of a broker, or nil if the Preflight has not read that yet.
+func (q *Inquiries) inquiryOf(b kafka.Broker) *inquiry {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if i := q.last[b.ID]; i != nil && i.facts.Epoch == b.Epoch {
-		return i.facts
+		return i
 	}
-	return brokerFacts{contact: role.Asking}
+	return nil
 }
 
 func (q *Inquiries) snapshot(i *inquiry) brokerFacts {
@@ -230,22 +244,24 @@ func (q *Inquiries) begin(r registration, before *inquiry) *inquiry {
 	if before != nil {
 		b.settings, b.before3, b.noCandidate = before.facts.settings, before.facts.before3, before.facts.noCandidate
 	}
-	i := &inquiry{cancel: cancel, wake: make(chan struct{}, 1), facts: b}
+	i := &inquiry{cancel: cancel, facts: b}
+	i.control.wake, i.interBroker.wake = make(chan struct{}, 1), make(chan struct{}, 1)
 	q.tasks.Go(func() { q.follow(ctx, i, b) })
 	return i
 }
 
 // follow repeats the attempt until it settles the matter, and then as a probe. In between it puts the questions.
 func (q *Inquiries) follow(ctx context.Context, i *inquiry, b brokerFacts) {
-	var l link
+	l := &i.control
 	defer l.close()
+	followInterBroker := sync.OnceFunc(func() { q.tasks.Go(func() { q.followInterBroker(ctx, i) }) })
 	for ctx.Err() == nil {
 		before, began := b, time.Now()
 		if b.settled() {
 			b.since = began
 		}
 		reused := l.conn != nil
-		b.err = q.ask(ctx, &l, &b)
+		b.err = q.ask(ctx, i, &b)
 		if reused && l.conn == nil && !timedOut(b.err) { // the broker may have closed only this connection
 			b = before
 			continue
@@ -258,14 +274,17 @@ func (q *Inquiries) follow(ctx context.Context, i *inquiry, b brokerFacts) {
 		if ctx.Err() == nil {
 			q.publish(i, b)
 		}
+		if q.o.InterBroker != nil && b.reached() {
+			followInterBroker()
+		}
 		next := time.After(pauseAfter(b))
 		for waits := true; waits; {
-			q.sendDiskQuestion(ctx, i, &l, b)
-			if l.conn != nil && q.testify(ctx, i, &l, &b) != nil {
+			q.sendDiskQuestion(ctx, i, l, b)
+			if l.conn != nil && !q.usesInterBroker(i) && q.testify(ctx, i, l) != nil {
 				break
 			}
 			select {
-			case <-i.wake:
+			case <-l.wake:
 				waits = l.conn != nil
 			case <-next:
 				waits = false
@@ -290,7 +309,7 @@ func pauseAfter(b brokerFacts) time.Duration {
 
 // contact classifies the last attempt.
 func (q *Inquiries) contact(b brokerFacts) role.Contact {
-	_, mismatch := q.endpoint(b.Broker)
+	_, mismatch := q.o.Control.endpoint(b.Broker)
 	_, login := errors.AsType[*wire.AuthError](b.err)
 	handshake, tls := errors.AsType[*tlsconn.Error](b.err)
 	if tls && handshake.Closed && b.settings != nil {
@@ -319,22 +338,11 @@ func timedOut(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-// endpoint returns where the controller would send its requests to a broker.
-func (q *Inquiries) endpoint(b kafka.Broker) (kafka.Endpoint, error) {
-	e, ok := control.PickEndpoint(b, q.o.Listener)
-	switch ours := q.o.Dial.Security.Protocol(); {
-	case !ok:
-		return e, fmt.Errorf("it has no listener %s", q.o.Listener)
-	case e.Protocol != ours:
-		return e, fmt.Errorf("its listener %s expects %s, and this controller is set up for %s", e.Listener, e.Protocol, ours)
-	}
-	return e, nil
-}
-
 // ask makes one attempt to fill in b. If that is settled, it only checks that the broker is there. It leaves the link
 // open if the broker has answered.
-func (q *Inquiries) ask(ctx context.Context, l *link, b *brokerFacts) error {
-	e, err := q.endpoint(b.Broker)
+func (q *Inquiries) ask(ctx context.Context, i *inquiry, b *brokerFacts) error {
+	l := &i.control
+	_, err := q.o.Control.endpoint(b.Broker)
 	if err != nil {
 		return err
 	}
@@ -345,7 +353,7 @@ func (q *Inquiries) ask(ctx context.Context, l *link, b *brokerFacts) error {
 		l.close()
 	}
 	if l.conn == nil {
-		l.conn, err = wire.Dial(ctx, address(e), q.o.Dial)
+		l.conn, err = q.o.Control.connect(ctx, b.Broker)
 		if b.connected = err == nil; err != nil {
 			return err
 		}
@@ -378,15 +386,43 @@ func (q *Inquiries) ask(ctx context.Context, l *link, b *brokerFacts) error {
 	if !ok {
 		return errNoDescribeConfigs
 	}
-	version := min(versions.Max, 2)
-	settings, err := describeBroker(ctx, l.conn, version, b.ID)
-	if err != nil {
-		if _, refused := errors.AsType[kafka.ErrorCode](err); !refused {
-			l.close()
-		}
-		return fmt.Errorf("%w: %w", errNotDescribed, err)
+	err = q.askSettings(ctx, i, min(versions.Max, 2), b)
+	if err == nil {
+		return nil
 	}
-	own, err := describeBroker(ctx, l.conn, version, b.ID, configkeys.NoCandidate)
-	b.settings, b.noCandidate = settings, err == nil && own[configkeys.NoCandidate] == "true"
-	return nil
+	if !isRefusal(err) {
+		l.close()
+	}
+	return fmt.Errorf("%w: %w", errNotDescribed, err)
+}
+
+// askSettings fills in the settings of b. Kafka answers from memory, so the control plane listener may step in
+// whenever the inter-broker listener gives no answer.
+func (q *Inquiries) askSettings(ctx context.Context, i *inquiry, version int16, b *brokerFacts) error {
+	askOn := func(ctx context.Context, conn *wire.Conn) error {
+		settings, err := describeBroker(ctx, conn, version, b.ID)
+		if err != nil {
+			return err
+		}
+		own, err := describeBroker(ctx, conn, version, b.ID, configkeys.NoCandidate)
+		b.settings, b.noCandidate = settings, err == nil && own[configkeys.NoCandidate] == "true"
+		return nil
+	}
+	if q.usesInterBroker(i) {
+		ctx, cancel := withHalfTheTime(ctx)
+		defer cancel()
+		if conn, err := q.o.InterBroker.connect(ctx, b.Broker); err == nil {
+			defer conn.Close()
+			if err := askOn(ctx, conn); err == nil || isRefusal(err) {
+				return err
+			}
+		}
+	}
+	return askOn(ctx, i.control.conn)
+}
+
+// isRefusal reports whether err is a broker's answer, and no failure of the connection.
+func isRefusal(err error) bool {
+	_, refused := errors.AsType[kafka.ErrorCode](err)
+	return refused
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
-	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
@@ -69,6 +68,18 @@ func (f *Preflight) arrivedAfter(leader kafka.BrokerID, t time.Time) bool {
 	return ok && !at.(time.Time).Before(t)
 }
 
+// forgetHealedLink does not wait for the next round. The first answer of a slow broker may also end the need for the
+// guard, and the controller would then yield over a link that works.
+func (f *Preflight) forgetHealedLink(brokers []brokerFacts) {
+	link := f.broken.Load()
+	if link == nil || link.inbound || f.znodes.holder != role.We {
+		return
+	}
+	if slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.ID == link.broker.ID && b.reached() }) {
+		f.broken.CompareAndSwap(link, nil)
+	}
+}
+
 // checkLinks runs until ctx ends. A standby cannot test a link, so it keeps the last result.
 func (f *Preflight) checkLinks(ctx context.Context) {
 	c := linkCheck{Preflight: f, previous: time.Now()}
@@ -90,7 +101,7 @@ func (c *linkCheck) round(ctx context.Context, known *brokenLink) *brokenLink {
 	brokers, unreached := map[kafka.BrokerID]brokerFacts{}, map[kafka.BrokerID]bool{}
 	for _, b := range c.o.Brokers.facts() {
 		brokers[b.ID] = b
-		if !(role.Broker{Contact: b.contact}).Reached() {
+		if !b.reached() {
 			unreached[b.ID] = true
 		}
 	}
@@ -212,11 +223,12 @@ func (c *linkCheck) offsets(ctx context.Context, brokers map[kafka.BrokerID]brok
 
 // listOffsets returns nil without an answer. The rows must be grouped by topic and partition.
 func (c *linkCheck) listOffsets(ctx context.Context, b kafka.Broker, replicaID int32, rows []follower) map[kafka.TopicPartition]int64 {
-	e, err := c.o.Brokers.endpoint(b)
-	if err != nil {
+	q := c.o.Brokers
+	// An answer counts as proof that the broker is reached, which the inter-broker listener cannot give.
+	if q.o.InterBroker != nil && q.o.Control.ping(ctx, b) != nil {
 		return nil
 	}
-	conn, err := wire.Dial(ctx, address(e), c.o.Dial)
+	conn, err := q.Connect(ctx, b, q.o.Control.Dial.ClientID)
 	if err != nil {
 		return nil
 	}

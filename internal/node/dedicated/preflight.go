@@ -53,6 +53,7 @@ type Options struct {
 	SetVersion func(kafka.ProtocolVersion)  // of the control channels; called on the controller's loop
 	Put        func(events.Event)           // queues an event for the controller
 	State      func() *statemachine.Context // returns the controller's state; called on its loop
+	Gauges     func() controller.Gauges     // likewise
 }
 
 // Preflight decides, off the controller's loop, whether a dedicated controller may have the role, and with which
@@ -72,6 +73,7 @@ type Preflight struct {
 	foreign   atomic.Pointer[kafka.Endpoint] // a published address at which another server answers
 	arrivals  sync.Map                       // the time of each leader's last ISR change
 	broken    atomic.Pointer[brokenLink]
+	keeping   atomic.Pointer[keptRole]
 
 	// These belong to Start, and then to Run.
 	znodes   roleZnodes
@@ -280,6 +282,7 @@ func (f *Preflight) send(c controller.Clearance) {
 func (f *Preflight) judge(ctx context.Context, beforeElection bool) {
 	brokers := f.o.Brokers.facts()
 	f.checked.Store(&brokers)
+	f.forgetHealedLink(brokers)
 	s := f.situation(brokers)
 	v := f.decide(ctx, s, brokers)
 	f.cutOff.Store(len(s.Brokers) > 0 && !slices.ContainsFunc(s.Brokers, func(b role.Broker) bool { return b.Reached() || b.Contact == role.Asking }))

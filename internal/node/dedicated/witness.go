@@ -2,17 +2,17 @@ package dedicated
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"slices"
+	"sync"
 	"time"
 
+	"github.com/sirupsen/logrus"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"golang.org/x/sync/errgroup"
 
-	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 // A broker is a witness (controller/witness.go) in one of three ways:
@@ -20,6 +20,8 @@ import (
 //   - It answers a request for which it has to read from ZooKeeper. One that is cut off does not answer.
 //   - It stays registered for longer than its session could last without it (sessions.go).
 //   - It gives any answer, and no other broker can be asked: the request is denied, or they lack it or the topic.
+//     But a broker denies a request before it reads ZooKeeper. If the failed broker still answers, it has only lost
+//     ZooKeeper, and so may all others. A denial then counts for nothing.
 //
 // A request that waits for ZooKeeper holds one of the broker's request threads even after its connection is closed,
 // and a broker has only eight. So the question has no timeout, and is repeated only if the connection breaks.
@@ -33,7 +35,7 @@ const (
 
 // question asks all brokers whether they reach ZooKeeper.
 type question struct {
-	about     kafka.TopicPartition
+	about     []kafka.TopicPartition // of different topics
 	posed     time.Time
 	news      chan struct{} // has a token when a broker has answered, or an attempt has failed
 	overdue   bool          // the loop waits no longer; belongs to the loop
@@ -42,12 +44,12 @@ type question struct {
 
 // testimony is a broker's answer to a question.
 type testimony struct {
-	to            *question
-	readZooKeeper bool
+	to   *question
+	kind evidence
 }
 
 // Ask implements the controller's witnesses.
-func (q *Inquiries) Ask(about kafka.TopicPartition) {
+func (q *Inquiries) Ask(about []kafka.TopicPartition) {
 	q.replaceQuestion(&question{about: about, posed: time.Now(), news: make(chan struct{}, 1), stopWatch: func() {}})
 }
 
@@ -55,6 +57,7 @@ func (q *Inquiries) Ask(about kafka.TopicPartition) {
 func (q *Inquiries) Withdraw() {
 	q.replaceQuestion(nil)
 	q.awaited.Store(false)
+	q.failedAnswered.Store(false)
 }
 
 func (q *Inquiries) replaceQuestion(next *question) {
@@ -65,7 +68,8 @@ func (q *Inquiries) replaceQuestion(next *question) {
 	}
 	if q.question = next; next != nil {
 		for _, i := range q.current {
-			signal(i.wake)
+			signal(i.control.wake)
+			signal(i.interBroker.wake)
 		}
 	}
 }
@@ -77,7 +81,7 @@ func (q *Inquiries) openQuestion() *question {
 }
 
 // Witnessed implements the controller's witnesses. The caller has just read that the brokers are registered.
-func (q *Inquiries) Witnessed(by []kafka.Broker) bool {
+func (q *Inquiries) Witnessed(by []kafka.Broker, absent []kafka.BrokerID) bool {
 	if len(by) == 0 {
 		return false
 	}
@@ -88,7 +92,7 @@ func (q *Inquiries) Witnessed(by []kafka.Broker) bool {
 	}
 	open.stopWatch()
 	limit := time.After(answerWait)
-	for !q.anyWitness(open, by) {
+	for !q.isWitnessed(open, by, absent) {
 		if open.overdue {
 			ctx, cancel := context.WithCancel(q.ctx)
 			open.stopWatch = cancel
@@ -107,7 +111,7 @@ func (q *Inquiries) Witnessed(by []kafka.Broker) bool {
 
 // watch tells the controller when one of the brokers has become a witness.
 func (q *Inquiries) watch(ctx context.Context, open *question, by []kafka.Broker) {
-	for !q.anyWitness(open, by) {
+	for q.bestEvidence(open, by) == noEvidence {
 		select {
 		case <-ctx.Done():
 			return
@@ -118,109 +122,119 @@ func (q *Inquiries) watch(ctx context.Context, open *question, by []kafka.Broker
 	q.o.Witnessed()
 }
 
-func (q *Inquiries) anyWitness(open *question, among []kafka.Broker) bool {
-	anyAnswered, anyMayAnswer := false, false
-	for _, b := range among {
-		f := q.factsOf(b)
-		answered := f.testimony.to == open
-		if answered && f.testimony.readZooKeeper || q.sessions.outlasted(f.settings, open.posed) {
-			return true
-		}
-		anyAnswered = anyAnswered || answered
-		anyMayAnswer = anyMayAnswer || !answered && f.contact <= role.Slow
+// isWitnessed asks the absent brokers if only a denial speaks for their failure.
+func (q *Inquiries) isWitnessed(open *question, by []kafka.Broker, absent []kafka.BrokerID) bool {
+	best := q.bestEvidence(open, by)
+	if best == denied && slices.Contains(q.running(absent), true) {
+		q.failedAnswered.Store(true)
+		return false
 	}
-	return anyAnswered && !anyMayAnswer
+	return best != noEvidence
+}
+
+// bestEvidence returns noEvidence unless one of the brokers is a witness.
+func (q *Inquiries) bestEvidence(open *question, among []kafka.Broker) evidence {
+	best, anyMayAnswer := noEvidence, false
+	for _, b := range among {
+		f, said := q.answerOf(b, open)
+		if said == readZooKeeper || q.sessions.outlasted(f.settings, open.posed) {
+			return readZooKeeper
+		}
+		best = max(best, said)
+		anyMayAnswer = anyMayAnswer || said == noEvidence && f.contact <= role.Slow
+	}
+	if anyMayAnswer || best == denied && q.failedAnswered.Load() {
+		return noEvidence
+	}
+	return best
+}
+
+// answerOf returns what is known about one registration of a broker, and its answer to a question.
+func (q *Inquiries) answerOf(b kafka.Broker, open *question) (brokerFacts, evidence) {
+	i := q.inquiryOf(b)
+	if i == nil {
+		return brokerFacts{contact: role.Asking}, noEvidence
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if i.testimony.to != open {
+		return i.facts, noEvidence
+	}
+	return i.facts, i.testimony.kind
 }
 
 // testify puts the open question to a broker, unless it has answered it.
-func (q *Inquiries) testify(ctx context.Context, i *inquiry, l *link, b *brokerFacts) error {
-	open := q.openQuestion()
-	if open == nil || b.testimony.to == open {
+func (q *Inquiries) testify(ctx context.Context, i *inquiry, l *link) error {
+	q.mu.Lock()
+	open, answered, settings := q.question, i.testimony.to, i.facts.settings
+	q.mu.Unlock()
+	if open == nil || open == answered {
 		return nil
 	}
-	if l.unanswered >= maxUnanswered && !q.sessions.outlasted(b.settings, l.lastAsked) {
+	if l.unanswered >= maxUnanswered && !q.sessions.outlasted(settings, l.lastAsked) {
 		return nil
 	}
 	l.unanswered, l.lastAsked = l.unanswered%maxUnanswered+1, time.Now()
-	b.askedAt = l.lastAsked
-	q.publish(i, *b)
-	read, err := l.readsZooKeeper(ctx, open.about)
-	b.askedAt = time.Time{}
-	code, answered := errors.AsType[kafka.ErrorCode](err)
-	if err != nil && !answered {
+	q.mu.Lock()
+	l.askedAt = l.lastAsked
+	q.mu.Unlock()
+
+	said, err := l.askForEvidence(ctx, open.about)
+
+	q.mu.Lock()
+	l.askedAt = time.Time{}
+	if said != noEvidence && q.question == open {
+		i.testimony = testimony{open, said}
+		signal(open.news)
+	}
+	q.mu.Unlock()
+	if err != nil {
 		l.close()
 		return err
 	}
-	// Any other error may be the broker's own trouble with ZooKeeper, such as a failed login.
-	if err == nil || slices.Contains(cannotBeAsked, code) {
-		b.testimony = testimony{open, read}
-	}
 	l.unanswered = 0
-	q.publish(i, *b)
+	if said == denied {
+		q.warnOfDenial(i, l)
+	}
 	return nil
 }
 
-// cannotBeAsked are the errors of a broker that does not get as far as reading from ZooKeeper.
-var cannotBeAsked = []kafka.ErrorCode{kafka.TopicAuthorizationFailed, kafka.ClusterAuthorizationFailed, apierror.GroupAuthorizationFailed,
-	kafka.UnknownTopicOrPartition, kafka.InvalidTopicException, kafka.InvalidRequest, kafka.UnsupportedVersion}
-
-// readsZooKeeper sends the best request that the broker serves, and reports whether the answer came from ZooKeeper.
-// An error in the answer is returned as a kafka.ErrorCode.
-func (l *link) readsZooKeeper(ctx context.Context, tp kafka.TopicPartition) (bool, error) {
-	_, fetches := l.offered[int16(kmsg.OffsetFetch)]
-	switch describes, ok := l.offered[int16(kmsg.DescribeConfigs)]; {
-	case ok:
-		_, err := describe(ctx, l.conn, min(describes.Max, 2), kmsg.DescribeConfigsRequestResource{
-			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: tp.Topic, ConfigNames: []string{"cleanup.policy"}})
-		return err == nil, err
-	case fetches || l.offered == nil: // version 0 reads the offset from a znode
-		resp, err := l.conn.Request(ctx, &kmsg.OffsetFetchRequest{Group: "zkcontroller",
-			Topics: []kmsg.OffsetFetchRequestTopic{{Topic: tp.Topic, Partitions: []int32{tp.Partition}}}})
-		if err != nil {
-			return false, err
-		}
-		topics := resp.(*kmsg.OffsetFetchResponse).Topics
-		if len(topics) != 1 || len(topics[0].Partitions) != 1 {
-			return false, nil
-		}
-		// An unknown partition is also the answer if the group has no offset.
-		if code := kafka.ErrorCode(topics[0].Partitions[0].ErrorCode); code != kafka.NoError && code != kafka.UnknownTopicOrPartition {
-			return false, code
-		}
-		return true, nil
+// warnOfDenial names the ACL with which the question on l would be answered.
+func (q *Inquiries) warnOfDenial(i *inquiry, l *link) {
+	principal := q.o.Control.Principal
+	if l == &i.interBroker {
+		principal = q.o.InterBroker.Principal
 	}
-	_, err := l.conn.APIVersions(ctx)
-	return false, err
+	right := "--operation DescribeConfigs --topic '*'"
+	if _, ok := l.offered[int16(kmsg.DescribeConfigs)]; !ok {
+		right = "--operation Describe --topic '*' --group " + witnessGroup
+	}
+	q.warnedOfDenial.Do(func() {
+		q.o.Log.WithFields(logrus.Fields{"broker": q.snapshot(i).ID,
+			"remedy": fmt.Sprintf("run kafka-acls.sh --add --allow-principal %s %s, or add that user to super.users", report.Quote(principal), right)}).
+			Warn("a broker denies the request that shows whether it reaches ZooKeeper; if a broker loses ZooKeeper, its failover may wait for a long time or lose acks=1 records")
+	})
 }
 
 // AllRunning implements the controller's witnesses. It knows only brokers that it has seen registered.
 func (q *Inquiries) AllRunning(ids []kafka.BrokerID) bool {
-	ctx, cancel := context.WithTimeout(q.ctx, answerWait)
-	defer cancel()
-	asking, ctx := errgroup.WithContext(ctx)
-	for _, id := range ids {
-		asking.Go(func() error { return q.ping(ctx, id) })
-	}
-	return asking.Wait() == nil
+	return !slices.Contains(q.running(ids), false)
 }
 
-// ping asks a broker at its last address, on a new connection.
-func (q *Inquiries) ping(ctx context.Context, id kafka.BrokerID) error {
-	q.mu.Lock()
-	i := q.last[id]
-	q.mu.Unlock()
-	if i == nil {
-		return errNoAnswerYet
+// running reports for each broker whether it answers at its last address. It waits only briefly.
+func (q *Inquiries) running(ids []kafka.BrokerID) []bool {
+	ctx, cancel := context.WithTimeout(q.ctx, answerWait)
+	defer cancel()
+	answers := make([]bool, len(ids))
+	var asking sync.WaitGroup
+	for n, id := range ids {
+		q.mu.Lock()
+		i := q.last[id]
+		q.mu.Unlock()
+		if i != nil {
+			asking.Go(func() { answers[n] = q.o.Control.ping(ctx, q.snapshot(i).Broker) == nil })
+		}
 	}
-	e, err := q.endpoint(q.snapshot(i).Broker)
-	if err != nil {
-		return err
-	}
-	conn, err := wire.Dial(ctx, address(e), q.o.Dial)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	_, err = conn.APIVersions(ctx)
-	return err
+	asking.Wait()
+	return answers
 }

@@ -2,65 +2,108 @@ package dedicated
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
-	"github.com/sirupsen/logrus"
-
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
+	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// decide applies the rule for the role. To give the role up over a broken link is our own idea, so it must not cost
-// records. It would if a reassignment has added a replica to a leaderless partition that allows unclean elections:
-// nothing elects that empty replica now, but a failover does. It would also if the guard against lost disks withholds a
-// member of an ISR.
+// decide applies the rule for the role. To give the role up is our own idea, so it must not cost records. It could while
+// the guard against lost disks is needed. It also would if a reassignment has added a replica to a leaderless partition
+// that allows unclean elections: nothing elects that empty replica now, but a failover does.
+//
+// Both are asked only when the rule says to leave. If the answer is unknown, the controller stays until the next check.
 func (f *Preflight) decide(ctx context.Context, s role.Situation, brokers []brokerFacts) role.Decision {
 	v := role.Decide(s)
 	if v.Action != role.Refuse || s.Holder != role.We {
-		delete(f.said, "yield")
+		f.keeping.Store(nil)
 		return v
 	}
+	against := v.Reasons[len(v.Reasons)-1]
+
+	guarding := s
+	guarding.Self.GuardNeeded = true
+	if staying := role.Decide(guarding); staying.Action == role.Lead {
+		danger, err := f.whyGuardIsNeeded(ctx, brokers)
+		if danger != "" {
+			f.keep(against, danger, "keep this controller running until that partition has a leader: start its brokers and let this host reach them; "+
+				"a broker answers only after it has loaded its ACLs. To replace this controller, start another with the guard and --take-over")
+		}
+		if danger != "" || err != nil {
+			return staying
+		}
+	}
+
 	s.Self.FailoverLosesRecords = true
-	staying := role.Decide(s)
-	if staying.Action != role.Lead {
-		return v
+	if staying := role.Decide(s); staying.Action == role.Lead {
+		tp, due, err := f.uncleanElectionDue(ctx, brokers)
+		if due {
+			f.keep(against, fmt.Sprint("a successor would elect an empty replica of ", tp),
+				"repair the link or start a broker of that partition's ISR; to give its records up, stop this controller")
+		}
+		if due || err != nil {
+			return staying
+		}
 	}
-	tp, due, err := f.emptyMemberWithheld(ctx)
-	if !due && err == nil {
-		tp, due, err = f.uncleanElectionDue(ctx, brokers)
-	}
-	if due {
-		f.say("yield", logrus.ErrorLevel, fmt.Sprintf("keeping the role although %s, because a successor would elect an empty replica of %s",
-			v.Reasons[len(v.Reasons)-1].Why, tp), "repair the link or start a broker of that partition's ISR; to give its records up, stop this controller")
-	}
-	if due || err != nil { // the next check tries again
-		return staying
-	}
+	f.keeping.Store(nil)
 	return v
 }
 
-// emptyMemberWithheld looks for a partition whose ISR has a member without a folder.
-func (f *Preflight) emptyMemberWithheld(ctx context.Context) (_ kafka.TopicPartition, found bool, _ error) {
+// keptRole says why the controller keeps the role against the rule.
+type keptRole struct{ subject, danger, message string }
+
+// keep logs each reason once, although the text of a connection's error varies.
+func (f *Preflight) keep(against role.Reason, danger, remedy string) {
+	now := &keptRole{against.Subject, danger, fmt.Sprintf("keeping the role although %s, because %s", against.Why, danger)}
+	if before := f.keeping.Swap(now); before == nil || before.subject != now.subject || before.danger != now.danger {
+		f.o.Log.WithField("remedy", remedy).Error(now.message)
+	}
+}
+
+// KeepsRole says why the controller keeps a role that it would otherwise give up, or returns nil.
+func (f *Preflight) KeepsRole() error {
+	if kept := f.keeping.Load(); kept != nil {
+		return errors.New(kept.message)
+	}
+	return nil
+}
+
+// whyGuardIsNeeded says what a controller without the guard could do to a partition, or returns "".
+func (f *Preflight) whyGuardIsNeeded(ctx context.Context, brokers []brokerFacts) (string, error) {
 	if private.Open(&f.o.Rules.Private).Disks == nil {
-		return kafka.TopicPartition{}, false, nil
+		return "", nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, inquiryTimeout)
 	defer cancel()
-	tp, err := onLoop(ctx, f.o, func(state *statemachine.Context) kafka.TopicPartition {
-		for _, r := range state.MissingFolders() {
-			if slices.Contains(r.ISR, r.Broker) && !state.Queued(r.TopicPartition.Topic) {
-				return r.TopicPartition
-			}
+	members, err := onLoop(ctx, f.o, func(*statemachine.Context) []decide.DoubtfulMember { return f.o.Gauges().Doubtful })
+	for _, m := range members {
+		if m.Empty {
+			return fmt.Sprint("a successor would elect an empty replica of ", m.Partition), nil
 		}
-		return kafka.TopicPartition{}
-	})
-	return tp, tp.Topic != "", err
+	}
+	for _, m := range members {
+		if !slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.ID == m.Broker && b.turnsUsAway() }) {
+			return fmt.Sprintf("broker %d has yet to say whether it has its folder of %v, and a successor would let it lead without asking", m.Broker, m.Partition), nil
+		}
+	}
+	return "", err
+}
+
+// turnsUsAway reports whether waiting for the broker's answer is of no use. A closed connection does not show that: a
+// proxy in front of a broker that is starting closes it too.
+func (b brokerFacts) turnsUsAway() bool {
+	handshake, tls := errors.AsType[*tlsconn.Error](b.err)
+	onlyClosed := tls && handshake.Closed
+	return b.contact == role.Mismatch || b.contact == role.LoginFailed && !onlyClosed
 }
 
 // uncleanElectionDue looks for a partition that a failover on one of the brokers would give to an added replica.
