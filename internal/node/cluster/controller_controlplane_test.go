@@ -95,7 +95,7 @@ func TestQuestionsFallBackToTheControlPlane(t *testing.T) {
 			withProductionRig(t, func(r *productionRig) {
 				r.ports.set(internalPort, c.port)
 				r.lead(productionSettings("kafka", true, c.keys), guarding)
-				r.forwardedRequest(1)
+				r.forwardedRequest(0)
 				r.zkLines[1].cut(true)
 				r.untilGone(1)
 				r.wantState("broker 1 is gone", 2, 2)
