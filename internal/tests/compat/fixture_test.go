@@ -10,6 +10,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // A fixture is a running "dev --fixture".
@@ -141,6 +144,42 @@ func TestFixture(t *testing.T) {
 
 	must(t, f.stdin.Close())
 	checkFacts(t, "fixture", append(facts, "standard input closes: "+f.end(t)))
+}
+
+// TestFixtureReports checks the routes that report hits, lost records, groups, faults and the cluster.
+func TestFixtureReports(t *testing.T) {
+	t.Parallel()
+	f := startFixture(t, "--brokers=2 --topic=orders:2:2 --set=replica.lag.time.max.ms=600000")
+	var facts []string
+	call := func(req string, values ...string) {
+		for _, fact := range f.call(t, req, values...) {
+			if !strings.Contains(fact, "$.state.partitions[].") { // which of these are set depends on timing
+				facts = append(facts, fact)
+			}
+		}
+	}
+	ctx, client := connect(t, f.ready.ZooKeeper, kgo.ClientID("shop"), kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
+	var offsets kadm.Offsets
+	offsets.Add(kadm.Offset{Topic: topic, LeaderEpoch: -1})
+	eventually(t, func() error { return kadm.NewClient(client).CommitAllOffsets(ctx, group, offsets) })
+	call("GET groups/billing?committed=orders-0:0", "group", "state", "offsets")
+	call("GET cluster")
+
+	call(`POST faults {"op":"delay-request","api":"Produce","delay_ms":1,"times":1,"partitions":["orders-0"],"client_id":"shop","name":"late"}`)
+	call(`POST faults {"op":"lose-answer","api":"Heartbeat","group":"billing","skip":1}`)
+	call(`POST faults {"op":"fail-request","api":"Produce","error":"NOT_ENOUGH_REPLICAS","transactional_id":"writer","overtake":true}`)
+	call("GET faults")
+	call(`POST faults {"op":"pause","broker":1}`)
+	must(t, client.ProduceSync(ctx, nthRecord(0)).FirstErr())
+	call("GET hits/late?at_least=1", "hits")
+	call("GET hits/late?at_least=2")
+	call("GET hits/Heartbeat", "hits")
+	call("GET hits/Heartbeat?at_least=1&timeout_ms=10")
+	call("GET hits/missing")
+	call(`POST faults {"op":"kill","broker":2}`)
+	call("GET lost-records")
+	call("GET timeline")
+	checkFacts(t, "fixture-reports", facts)
 }
 
 // TestSecureFixture also checks the files that the Python package opens.

@@ -15,20 +15,22 @@ func devOnFolder(t *testing.T, dir, zk string) string {
 	return "dev --brokers 2 --profile 3.9 --data-dir " + dir + " --listen " + zk + " --config " + brokerConfig(t, "")
 }
 
-// leaveNote returns the data folder of a cluster in which a reassignment removed a replica from a stopped broker.
-func leaveNote(t *testing.T) []byte {
+// leaveNote returns the data folder of a cluster in which a reassignment removed a replica from a broker that does
+// not answer. It packs the folder while the cluster runs, because the note ends with the broker's registration.
+func leaveNote(t *testing.T) (archive []byte) {
 	dir := t.TempDir()
 	t.Run("record", func(t *testing.T) {
 		zk, admin, plan := freeAddress(t), freeAddress(t), filepath.Join(t.TempDir(), "plan.json")
 		start(t, devOnFolder(t, dir, zk)+" --admin "+admin)
 		fill(t, zk, "1:2")
-		awaitOutput(t, "fault stop 2 --admin "+admin, "")
+		awaitOutput(t, "fault hang 2 --admin "+admin, "")
 		must(t, os.WriteFile(plan, []byte(`{"version":1,"partitions":[{"topic":"`+topic+`","partition":0,"replicas":[1]}]}`), 0o644))
 		awaitOutput(t, "reassign execute --reassignment-json-file "+plan+" --zookeeper "+zk, "")
 		awaitOutput(t, "reassign verify --reassignment-json-file "+plan+" --zookeeper "+zk, "")
 		awaitOutput(t, "zk ls "+deletionNotes+" --zookeeper "+zk, topic)
+		archive = pack(t, dir)
 	})
-	return pack(t, dir)
+	return archive
 }
 
 // TestDeletionNotes checks that each release's note is understood, and finally removed. Whether the returning
@@ -50,7 +52,7 @@ func TestDeletionNotes(t *testing.T) {
 			var log strings.Builder
 			t.Run("serve", func(t *testing.T) {
 				zk := freeAddress(t)
-				start(t, devOnFolder(t, dir, zk), &log)
+				start(t, devOnFolder(t, dir, zk)+" --log-level info", &log) // by default, dev logs problems only until it is ready
 				readBack(t, zk)
 				eventually(t, func() error {
 					if out, code := run(t, "zk ls /admin --zookeeper "+zk); code != 0 || strings.Contains(out, filepath.Base(deletionNotes)) {
