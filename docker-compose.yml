@@ -54,11 +54,10 @@ x-ready: &ready
 
 x-broker: &broker
   <<: *zkcontroller
-  # Brokers start after both controllers, and stop before them.
+  # Brokers stop before the controller. They must not wait until it is healthy, or for the standby, which does:
+  # while a broker is registered by hand, the controller is healthy only once it reaches one.
   depends_on:
     controller:
-      condition: service_healthy
-    standby:
       condition: service_started
   command: ["broker", "--profile", "3.9", "--event-log", "/events/events.jsonl", *wait-for-zookeeper]
   # One that starts again before its old session has expired finds its id taken and ends.
@@ -104,6 +103,7 @@ services:
 
   standby:
     <<: *zkcontroller
+    # So that the other controller is elected.
     depends_on:
       controller:
         condition: service_healthy

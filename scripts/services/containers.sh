@@ -48,8 +48,16 @@ containers_ready() {
   case $1 in
     dashboard) [ -n "$id" ] ;;
     broker?) containers_fault "$1" status "${1#broker}" && registered "$1" ;;
-    *) [ "$(docker inspect --format '{{.State.Health.Status}}' "$id")" = healthy ] ;;
+    controller | standby) is_healthy "$id" || needs_a_broker "$1" ;;
+    *) is_healthy "$id" ;;
   esac
+}
+
+is_healthy() { [ "$(docker inspect --format '{{.State.Health.Status}}' "$1")" = healthy ]; }
+
+# An active controller may be unhealthy until a broker answers it, and the brokers are started later.
+needs_a_broker() { # CONTROLLER-SERVICE
+  [[ $(inside "$1" /zkcontroller status --health --admin 127.0.0.1:9097 --timeout 5s </dev/null 2>&1) = *"this controller is active, but "* ]]
 }
 
 containers_end() {
