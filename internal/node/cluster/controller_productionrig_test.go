@@ -56,7 +56,9 @@ func productionSettings(user string, isController bool, more map[string]string) 
 func withProductionRig(t *testing.T, test func(*productionRig)) {
 	withRunRig(t, func(base runRig) {
 		r := &productionRig{witnessRig{runRig: base, zkLines: [3]*zkLine{{}, {}, {}}}, &portWall{states: map[string]portState{}}}
-		r.ctx = r.Context() // some tests outlast the rig's limit
+		ctx, cancel := context.WithTimeout(r.Context(), 5*time.Minute) // some tests outlast the rig's limit
+		defer cancel()
+		r.ctx = ctx
 		r.write(zkpaths.Create, zkpaths.ACLs+"/Cluster/kafka-cluster",
 			`{"version":1,"acls":[{"principal":"User:modest","permissionType":"Allow","operation":"ClusterAction","host":"*"}]}`)
 		r.start(1)

@@ -160,7 +160,7 @@ func (v *Vitals) Working(g controller.Gauges) error {
 	p := v.present()
 	switch {
 	case g.Active && p.preflight != nil && p.preflight.KeepsRole() != nil:
-		return p.preflight.KeepsRole()
+		return fmt.Errorf("this controller is active, but only %w", p.preflight.KeepsRole())
 	case p.preflight != nil && p.preflight.BrokenLink() != nil:
 		return p.preflight.BrokenLink()
 	case g.Active && !g.Ready:
