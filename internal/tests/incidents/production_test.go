@@ -35,9 +35,13 @@ func (p production) check() error {
 	return nil
 }
 
-// aclReadTime is how long a broker needs for each ACL znode. Kafka reads them one by one, after it has registered and
-// stood for election, and serves only afterwards.
-const aclReadTime = 4 * time.Millisecond
+const (
+	// aclReadTime is how long a broker needs for each ACL. Kafka reads the znodes one by one, after it has registered
+	// and stood for election, and serves only afterwards.
+	aclReadTime = 4 * time.Millisecond
+	// aclsPerZnode keeps the reads few. On a busy machine each costs far more than the relay adds to it.
+	aclsPerZnode = 20
+)
 
 const (
 	brokerUser, brokerPassword = "broker", "broker-secret"
@@ -156,10 +160,14 @@ func (p *play) addOtherACLs(n int) {
 	ctx, cancel := context.WithTimeout(context.Background(), testenv.Patience)
 	defer cancel()
 	var writes []zkpaths.Write
+	var entries []zkpaths.ACLEntry
 	for i := range n {
-		writes = append(writes, createACLs(fmt.Sprint(topicACLs, "/other-", i), allow("other", "Read")))
+		entries = append(entries, allow(fmt.Sprint("other-", i), "Read"))
 	}
-	for batch := range slices.Chunk(writes, 500) {
+	for some := range slices.Chunk(entries, aclsPerZnode) {
+		writes = append(writes, createACLs(fmt.Sprint(topicACLs, "/other-", len(writes)), some...))
+	}
+	for batch := range slices.Chunk(writes, 100) {
 		out, err := p.zk().Transact(ctx, batch)
 		p.must(err)
 		p.must(out[0].Error(batch[0].Path))

@@ -68,7 +68,7 @@ func newRealSite(t *testing.T, s script) *realSite {
 			for _, server := range r.ensemble.Addrs() {
 				relay := testenv.NewProxy(t, server)
 				if isBroker(id) {
-					relay.DelayAt(testenv.Up, topicACLs+"/", aclReadTime)
+					relay.DelayAt(testenv.Up, topicACLs+"/other-", aclsPerZnode*aclReadTime)
 				}
 				r.toZooKeeper[id] = append(r.toZooKeeper[id], relay)
 			}
