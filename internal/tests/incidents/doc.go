@@ -9,6 +9,17 @@
 //   - TestBesideKafka plays them on real brokers and an Apache ensemble. The gate plays one, and "make incidents" all
 //     that real servers can play.
 //   - guard_test.go plays the scripts and random walks of "run --guard-lost-disks", which need no reference.
+//     testdata/guard.yaml also has other scripts that say themselves what they expect.
+//
+// # Production set-ups
+//
+// A script may add SASL, an authorizer with many ACLs, the least rights, a control plane listener, a typo in the oldest
+// topic's settings (production_test.go), and producers that refresh their metadata (refresh_test.go). These combine, and
+// the random walks draw them. The written scripts that show what each can break have "in-production" in their names.
+//
+// Real brokers read their ACLs through a relay that delays each read. Emulated ones do not read them, but do not serve
+// for as long. Unlike Kafka's, they start although a topic has a typo, and send ISR changes to the controller's
+// inter-broker listener even if there is a control plane.
 //
 // # The comparison
 //
@@ -43,8 +54,11 @@
 //	go test ./internal/tests/incidents -run TestGeneratedIncidents -incidents.seed 5000 -incidents.count 300
 //	go test ./internal/tests/incidents -run TestGeneratedIncidents -incidents.seed 5017 -incidents.count 1 -incidents.shrink
 //	go test ./internal/tests/incidents -run TestWrittenIncidents -incidents.file /path/to/scripts.yaml
+//	make incidents ONLY=in-production PAIRS=1
 //
-// A failure prints its differences and its script, which can be copied to a file. The last command plays such a file with
+// PAIRS limits how often each side plays a script on real brokers. A difference may then be chance.
+//
+// A failure prints its differences and its script, which can be copied to a file. The third command plays such a file with
 // the logs of both sides; -incidents.logs adds them to the others. -incidents.self compares the reference with itself.
 // A seed fixes the script, but not the order in which goroutines run, so two plays may differ.
 package incidents

@@ -40,6 +40,21 @@ func say(c net.Conn, line string) (string, error) {
 	return bufio.NewReader(c).ReadString('\n')
 }
 
+func TestProxyDelaysPacketsWithAText(t *testing.T) {
+	const delay = 50 * time.Millisecond
+	p := NewProxy(t, echo(t))
+	p.DelayAt(Up, "slow", delay)
+	c, err := net.Dial("tcp", p.Addr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	began := time.Now()
+	if s, err := say(c, "slow"); s != "slow\n" || time.Since(began) < delay {
+		t.Errorf("%q and %v after %v", s, err, time.Since(began))
+	}
+}
+
 func TestProxy(t *testing.T) {
 	p := NewProxy(t, echo(t))
 	dial := func() net.Conn {

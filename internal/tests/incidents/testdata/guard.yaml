@@ -1,6 +1,7 @@
 # The guard against lost disks. guard_steps_test.go has the steps that these scripts add to those of scripts.yaml.
 # Those that are not virtual are also played on real 2.4.1 and 3.9.1, and the gate plays the first on 3.9.1.
 # A script whose name begins with "saves" must end with every record readable. "topic" writes one record.
+# Scripts without the guard are here if they expect something that a comparison with Kafka's controller cannot show.
 
 - name: saves-all-when-the-empty-broker-starts-first-after-a-power-failure
   kafka: 3.9.1
