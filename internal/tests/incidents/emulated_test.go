@@ -4,12 +4,9 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"runtime/debug"
 	"slices"
-	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,7 +16,7 @@ import (
 
 var (
 	firstSeed   = flag.Int("incidents.seed", 1, "the first seed of the generated scripts")
-	seedCount   = flag.Int("incidents.count", 0, "how many scripts to generate; by default a sample")
+	seedCount   = flag.Int("incidents.count", 0, "how many scripts to generate, by default a sample; with more than one, only the rate of differences can fail")
 	scriptsFlag = flag.String("incidents.file", "", "play the scripts of this file in place of "+scriptsFile+", with the logs of both sides")
 	withLogs    = flag.Bool("incidents.logs", false, "print the steps and the servers' logs of our first play and its references")
 	shrinks     = flag.Bool("incidents.shrink", false, "drop steps from a failing script for as long as its first difference stays")
@@ -30,16 +27,17 @@ var (
 const stuckAfter = 5 * time.Minute
 
 func TestWrittenIncidents(t *testing.T) {
-	playAll(t, slices.DeleteFunc(writtenScripts(t), func(s script) bool { return s.OwnFile }), *selfCheck) // only a process reads a file
+	scripts := slices.DeleteFunc(writtenScripts(t), func(s script) bool { return s.OwnFile }) // only a process reads a file
+	playAll(t, scripts, *selfCheck, newTotals(t, false))
 }
 
 func TestGeneratedIncidents(t *testing.T) {
-	playAll(t, generatedScripts(sampleSize(7, 100), false), *selfCheck)
+	playAll(t, generatedScripts(sampleSize(7, 100), false), *selfCheck, newTotals(t, judgesByRate()))
 }
 
 // A comparison that finds the reference worse than itself would be of no use.
 func TestTheReferenceIsNoWorseThanItself(t *testing.T) {
-	playAll(t, generatedScripts(sampleSize(1, 30), false), true)
+	playAll(t, generatedScripts(sampleSize(1, 30), false), true, newTotals(t, judgesByRate()))
 }
 
 func sampleSize(usual, full int) int {
@@ -52,10 +50,8 @@ func sampleSize(usual, full int) int {
 	return usual
 }
 
-// playAll judges each script in virtual time, and prints the totals.
-func playAll(t *testing.T, scripts []script, againstItself bool) {
-	var totals totals
-	t.Cleanup(func() { fmt.Printf("%s: %v\n", t.Name(), &totals) })
+// playAll judges each script in virtual time.
+func playAll(t *testing.T, scripts []script, againstItself bool, totals *totals) {
 	for _, s := range scripts {
 		t.Run(s.Name, func(t *testing.T) {
 			logs := *withLogs || *scriptsFlag != "" && !*shrinks
@@ -65,27 +61,16 @@ func playAll(t *testing.T, scripts []script, againstItself bool) {
 			v := judge(s, emulatedSchedule(s), emulatedStage(t, againstItself, logs))
 			stated := v.withoutStated(s)
 			totals.add(s, v, stated)
-			if len(v.differences) == 0 {
-				return
+			if *shrinks && len(v.differences) > 0 {
+				s, v = shrink(s, v, func(s script) verdict {
+					again := judge(s, emulatedSchedule(s), emulatedStage(t, againstItself, false))
+					again.withoutStated(s)
+					return again
+				})
 			}
-			if *shrinks {
-				s, v = shrink(s, v, func(s script) verdict { return judge(s, emulatedSchedule(s), emulatedStage(t, againstItself, false)) })
-			}
-			report(t, s, v)
+			totals.report(t, s, v)
 		})
 	}
-}
-
-// report fails the test with the differences, and the script up to the last of them.
-func report(t *testing.T, s script, v verdict) {
-	var text strings.Builder
-	rounds := 0
-	for _, d := range v.differences {
-		fmt.Fprintln(&text, "#", d)
-		rounds = max(rounds, d.round)
-	}
-	t.Fail()
-	fmt.Printf("%s%v\n", &text, s.firstRounds(rounds)) // not indented, so that it can be copied to a file
 }
 
 func emulatedStage(t *testing.T, againstItself, logs bool) stage {
@@ -124,53 +109,4 @@ func playEmulated(t *testing.T, s script, c cast, story io.Writer) (result outco
 	}()
 	synctest.Test(t, func(t *testing.T) { result = perform(s, c, newEmulatedSite(t, s, c, story), story) })
 	return result
-}
-
-// totals counts what a test has played.
-type totals struct {
-	mu                                          sync.Mutex
-	scripts, rounds, incidents, plays, underRun int
-	failed                                      int
-	kinds                                       map[string]int // scripts with a difference of each kind
-}
-
-func (t *totals) add(s script, v verdict, stated []string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.scripts++
-	t.plays += v.plays
-	if compared := min(len(v.ours.Rounds), len(v.theirs.Rounds)); compared > 0 {
-		t.rounds += compared
-		t.incidents += s.firstRounds(compared).incidents()
-	}
-	for _, r := range v.ours.Rounds {
-		if isOurs(r.Controller) {
-			t.underRun++
-		}
-	}
-	if len(v.differences) > 0 {
-		t.failed++
-	}
-	if t.kinds == nil {
-		t.kinds = map[string]int{}
-	}
-	for _, cause := range stated {
-		t.kinds["stated ("+cause+")"]++
-	}
-	seen := map[string]bool{}
-	for _, d := range v.differences {
-		if !seen[d.kind] {
-			seen[d.kind] = true
-			t.kinds[d.kind]++
-		}
-	}
-}
-
-func (t *totals) String() string {
-	text := fmt.Sprintf("%d scripts with %d incidents in %d rounds, of which %d ended under run; %d plays; %d scripts failed",
-		t.scripts, t.incidents, t.rounds, t.underRun, t.plays, t.failed)
-	for _, kind := range slices.Sorted(maps.Keys(t.kinds)) {
-		text += fmt.Sprintf("; %s: %d", kind, t.kinds[kind])
-	}
-	return text
 }

@@ -27,9 +27,14 @@ func folderName(name string, on kafka.BrokerID) string {
 
 func (p *play) folders(tp kafka.TopicPartition, on ...kafka.BrokerID) (paths []string) {
 	for _, id := range on {
-		for _, dir := range p.script.logDirs(p.site.logDir(id)) {
-			paths = append(paths, filepath.Join(dir, tp.String()))
-		}
+		paths = append(paths, foldersIn(p.script.logDirs(p.site.logDir(id)), tp)...)
+	}
+	return paths
+}
+
+func foldersIn(logDirs []string, tp kafka.TopicPartition) (paths []string) {
+	for _, dir := range logDirs {
+		paths = append(paths, filepath.Join(dir, tp.String()))
 	}
 	return paths
 }

@@ -1,6 +1,7 @@
 package incidents
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"slices"
@@ -59,6 +60,8 @@ type guardedSite struct {
 
 	lostWithDisk map[*entry]bool // when a disk was lost, no other assigned replica had these records
 	erased       int             // the other records with acks=all that no assigned replica has
+	erasures     []difference    // where those were found
+	trusted      int             // records that a reassignment has left only to a disk that was just lost; they are not in erased
 	rescued      int             // partitions that waited for an operator
 
 	lateFolder map[kafka.TopicPartition]bool // the guard may have asked for a folder before it was created
@@ -70,8 +73,8 @@ func newGuardedSite(s site, log func() string) *guardedSite {
 
 // absentRecords returns the acknowledged records with acks=all that are on no assigned replica's disk, apart from those
 // of which that is known.
-func (p *play) absentRecords() (absent []*entry) {
-	for _, tp := range p.partitions("") {
+func (p *play) absentRecords(tps ...kafka.TopicPartition) (absent []*entry) {
+	for _, tp := range tps {
 		assigned := p.assignments(tp.Topic)[tp].Replicas
 		p.ledger.mu.Lock()
 		entries := p.ledger.acknowledged[tp]
@@ -86,6 +89,22 @@ func (p *play) absentRecords() (absent []*entry) {
 	return absent
 }
 
+// countErased counts the records that the guard should have saved.
+func (p *play) countErased(tp kafka.TopicPartition) {
+	absent := p.absentRecords(tp)
+	if len(absent) == 0 {
+		return
+	}
+	s, h := p.site.(*guardedSite), p.readHistory()
+	erased := len(slicesx.Filter(absent, func(e *entry) bool { return !h.trustedLostDisks(p.round.LostReplicas, tp, e.value) }))
+	s.erased += erased
+	s.trusted += len(absent) - erased
+	if erased > 0 {
+		s.erasures = append(s.erasures, difference{round: len(p.outcome.Rounds) + 1, kind: "erased", subject: fmt.Sprint("from ", tp),
+			partition: tp, promise: true, text: fmt.Sprint(erased, " records that another replica had when a disk was lost")})
+	}
+}
+
 func (p *play) lose(args []string) {
 	id := p.brokers(args[0])[0]
 	p.awaitExit(id)
@@ -93,12 +112,13 @@ func (p *play) lose(args []string) {
 	if len(args) > 1 {
 		dirs = dirs[p.number(args[1])-1:][:1]
 	}
-	before := p.absentRecords()
+	before := p.absentRecords(p.partitions("")...)
+	p.noteLostDisk(id, dirs...)
 	maps.DeleteFunc(p.kept, func(r replica, _ bool) bool { return r.on == id })
 	for _, dir := range dirs {
 		p.must(os.RemoveAll(dir))
 	}
-	for _, e := range p.absentRecords() {
+	for _, e := range p.absentRecords(p.partitions("")...) {
 		p.site.(*guardedSite).lostWithDisk[e] = !slices.Contains(before, e)
 	}
 }
@@ -182,7 +202,7 @@ func (p *play) noteLeaderless([]string) {
 		}
 		withheld := (state.Leader == kafka.NoLeader || present(state.Leader)) && slices.ContainsFunc(state.ISR, present)
 		leaderAway := sessions[state.Leader] != 0 && !present(state.Leader)
-		tookAnotherCourse := p.site.(*guardedSite).lateFolder[tp] && !withheld || p.round.Troubles.brokenLink && leaderAway
+		tookAnotherCourse := p.site.(*guardedSite).lateFolder[tp] && !withheld || p.round.Faults.hit(tp, p.round.Faults.cutOff) && leaderAway
 		if excused := p.script.Guard && anyAway && (neverCreated || tookAnotherCourse); !excused {
 			result.Leaderless = append(result.Leaderless, tp)
 		}
@@ -209,12 +229,15 @@ func (p *play) rescue([]string) {
 	// The sessions of the dead end, and the last answers arrive.
 	time.Sleep(p.script.longestSession() + 2*tickTime)
 	p.poll(healLimit, atRest)
-	s := p.site.(*guardedSite)
-	s.erased, s.rescued = s.erased+len(p.absentRecords()), s.rescued+len(waiting)
+	for _, tp := range p.partitions("") {
+		p.countErased(tp)
+	}
+	p.site.(*guardedSite).rescued += len(waiting)
 	p.poll(healLimit, func() bool {
 		if atRest(); len(waiting) > 0 {
 			c := newClient(p.site.dial)
 			defer c.close()
+			p.round.Permitted = including(p.round.Permitted, waiting...)
 			c.electUnclean(c.metadata(p.site.address(1)).controller, waiting)
 		}
 		return len(waiting) == 0

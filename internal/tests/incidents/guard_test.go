@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // The guard against lost disks needs no comparison with Kafka's controller. Its written scripts say what they expect,
@@ -65,7 +64,7 @@ func (r *realSite) controllersLog() string { return r.controllers[ourID].Output(
 func guardFailures(s script, o outcome) []difference {
 	failures := o.brokenPromises()
 	for i, r := range o.Rounds {
-		if lost := r.Lost[acksAll]; strings.HasPrefix(s.Name, "saves") && lost.Gone > 0 {
+		if lost := r.Lost.total(acksAll); strings.HasPrefix(s.Name, "saves") && lost.Gone > 0 {
 			failures = append(failures, difference{round: i + 1, kind: "lost acks=all", text: lost.String()})
 		}
 	}
@@ -165,12 +164,31 @@ func isRefusedMove(t *testing.T, s script, c cast, d difference) bool {
 	return strings.Contains(site.log(), "it would remove every live in-sync replica")
 }
 
+// brokenWithGuard returns the broken promises of a play in which only "run" leads.
+func brokenWithGuard(t *testing.T, s script, c cast, o outcome, site *guardedSite) []difference {
+	broken := slices.DeleteFunc(o.brokenPromises(), func(d difference) bool {
+		standbyLeads := d.kind == "role" && o.Rounds[d.round-1].Controller == standbyID
+		return standbyLeads || isRefusedMove(t, s, c, d)
+	})
+	return append(broken, site.erasures...)
+}
+
+// unguarded marks what a play without the guard has shown, since the printed script has the guard.
+func unguarded(found []difference) []difference {
+	for i := range found {
+		found[i].subject = strings.TrimSpace(found[i].subject + " without the guard")
+	}
+	return found
+}
+
 func TestGuardErasesNothing(t *testing.T) {
 	var mu sync.Mutex
-	var scripts, incidents, disks, rescued, erased, erasedWithout, scriptsWithout int
+	var scripts, broken, incidents, disks, rescued, erased, trusted, erasedWithout, scriptsWithout int
 	t.Cleanup(func() {
-		fmt.Printf("%s: %d scripts with %d incidents in which %d disks were lost; with the guard, %d records were erased and %d partitions waited for an operator; "+
-			"without it, %d were erased in %d scripts\n", t.Name(), scripts, incidents, disks, erased, rescued, erasedWithout, scriptsWithout)
+		fmt.Printf("%s: %d scripts with %d incidents in which %d disks were lost; %d scripts broke a promise; "+
+			"with the guard, %d records were erased, %d went with a reassignment to a lost disk, and %d partitions waited for an operator; "+
+			"without it, %d were erased in %d scripts\n",
+			t.Name(), scripts, incidents, disks, broken, erased, trusted, rescued, erasedWithout, scriptsWithout)
 		if erasedWithout == 0 && *seedCount == 0 {
 			t.Error("these scripts erase nothing without the guard, so they show nothing")
 		}
@@ -182,27 +200,48 @@ func TestGuardErasesNothing(t *testing.T) {
 		}
 		t.Run(s.Name, func(t *testing.T) {
 			t.Parallel()
-			c, unguarded := cast{ours: true, favorite: 1, chance: (*firstSeed + i) % 2}, s
+			c, plain := cast{ours: true, favorite: 1, chance: (*firstSeed + i) % 2}, s
 			s.Guard = true
 			if *withLogs {
 				c.chance = 0
 			}
 			o, with := playGuarded(t, s, c, false)
-			failures := slices.DeleteFunc(o.brokenPromises(), func(d difference) bool { return d.kind == "role" }) // a standby may have it
-			failures = slices.DeleteFunc(failures, func(d difference) bool { return isRefusedMove(t, s, c, d) })
-			if with.erased > 0 {
-				failures = append(failures, difference{round: len(o.Rounds), kind: "erased", text: fmt.Sprint(with.erased, " records, in this round or an earlier one")})
-			}
+			other, without := playGuarded(t, plain, cast{ours: true, favorite: 1, chance: c.chance + 2}, false)
+			failures := append(brokenWithGuard(t, s, c, o, with), unguarded(other.unexplainedLosses())...)
 			if len(failures) > 0 {
 				report(t, s, verdict{differences: failures})
 			}
-			_, without := playGuarded(t, unguarded, cast{ours: true, favorite: 1, chance: c.chance + 2}, false)
 			mu.Lock()
 			defer mu.Unlock()
 			scripts, incidents, disks = scripts+1, incidents+incidentsWithLostDisks(s), disks+s.count("lose")
 			erased, rescued, erasedWithout = erased+with.erased, rescued+with.rescued, erasedWithout+without.erased
+			trusted += with.trusted
+			broken += min(len(failures), 1)
 			scriptsWithout += min(without.erased, 1)
 		})
+	}
+}
+
+// Broker 1 is dead but still registered and in the ISR, so the move ends at once, and broker 2 deletes the last copy.
+func TestAReassignmentTrustsARegisteredBroker(t *testing.T) {
+	s := script{Name: "move-to-a-lost-disk", Kafka: "3.9.1", Brokers: 2, Sessions: []int{18, 18},
+		guardSetUp: guardSetUp{Guard: true, OnlyRun: true},
+		Steps: `topic moving 2,1
+write 20
+crash 1
+lose 1
+move moving 1
+await-move moving
+start 1
+rescue
+`}
+	c := cast{ours: true, favorite: 1}
+	o, site := playGuarded(t, s, c, false)
+	for _, d := range brokenWithGuard(t, s, c, o, site) {
+		t.Error(d)
+	}
+	if site.trusted != 21 {
+		t.Errorf("%d records went with the reassignment, want all 21; if this limit is gone, remove it from the manual too", site.trusted)
 	}
 }
 
@@ -228,79 +267,41 @@ func withoutLostDisks(seed int) script {
 	return s.withSteps(steps)
 }
 
-// isStatedLimit reports whether a difference is among the limits that docs/lost-disks.md states. A broker that does not
-// answer is not elected, which can cost records with acks=1. One that hangs also delays writes, since it stays in ISRs,
-// or is elected in place of one that "run" cannot reach. And a partition may wait if a folder was never created.
-func isStatedLimit(d difference, r round) bool {
-	t := r.Troubles
-	switch {
-	case strings.HasSuffix(d.kind, acksOne.String()):
-		return t.brokenLink || t.anyHung && t.anyFailed
-	case d.kind == "role": // not compared, so it shows without the guard too
-		return t.statedCause(d) != ""
-	case d.kind == "pause":
-		waited := slices.ContainsFunc(r.NeverCreated, func(tp kafka.TopicPartition) bool {
-			return strings.HasPrefix(d.subject, fmt.Sprintf("of %s ", tp))
-		})
-		return waited || t.anyHung && (t.brokenLink || t.anyFailed)
-	}
-	return false
-}
-
-// isPriceOfUncleanElection reports whether a difference is the stated loss of records with acks=all. The guard lets a
-// member of the ISR serve in place of one that "run" cannot reach, and an unclean election can then erase what it took.
-// The proof is another play, which allows no such election and must lose nothing.
-func isPriceOfUncleanElection(t *testing.T, s script, d difference, r round) bool {
-	if !strings.HasSuffix(d.kind, acksAll.String()) || !r.Troubles.brokenLink {
-		return false
-	}
-	clean := withoutUncleanElections(s.firstRounds(d.round))
-	if clean.String() == s.firstRounds(d.round).String() {
-		return false
-	}
-	o, _ := playGuarded(t, clean, cast{ours: true, favorite: 1}, false)
-	return len(o.Rounds) == d.round && o.Rounds[d.round-1].Lost[acksAll].Gone == 0
-}
-
-// compareWithUnguarded leaves out the stated limits.
+// compareWithUnguarded has "run" without the guard as the reference, which must keep the promises too.
 func compareWithUnguarded(t *testing.T, s script) verdict {
 	var schedule [][]cast
 	for chance := range 8 {
 		schedule = append(schedule, []cast{{ours: true, favorite: 1, chance: chance}, {favorite: 1, chance: chance}})
 	}
+	var brokenWithout []difference
 	v := judge(s, schedule, func(s script, casts ...cast) (outcomes []outcome) {
-		for _, c := range casts { // the reference is "run" without the guard
+		for _, c := range casts {
 			s.Guard, c.ours = c.ours, true
 			if len(outcomes) > 0 {
 				c.follows = outcomes[0].Cues
 			}
 			o, _ := playGuarded(t, s, c, false)
 			outcomes = append(outcomes, o)
+			if !s.Guard {
+				brokenWithout = withNew(brokenWithout, unguarded(o.brokenPromises()))
+			}
 		}
 		return outcomes
 	})
-	v.differences = slices.DeleteFunc(v.differences, func(d difference) bool {
-		if d.round > len(v.ours.Rounds) {
-			return false
-		}
-		r := v.ours.Rounds[d.round-1]
-		return isStatedLimit(d, r) || isPriceOfUncleanElection(t, s, d, r)
-	})
+	v.differences = append(v.differences, brokenWithout...)
 	return v
 }
 
 func TestGuardKeepsNothingElseOffline(t *testing.T) {
-	var totals totals
-	t.Cleanup(func() { fmt.Printf("%s: %v\n", t.Name(), &totals) })
+	totals := newTotals(t, judgesByRate())
 	for i := range sampleSize(3, 60) {
 		s := withoutLostDisks(*firstSeed + i)
 		t.Run(s.Name, func(t *testing.T) {
 			t.Parallel()
 			v := compareWithUnguarded(t, s)
-			totals.add(s, v, nil)
-			if len(v.differences) > 0 {
-				report(t, s, v)
-			}
+			stated := v.without(round.statedLimit)
+			totals.add(s, v, stated)
+			totals.report(t, s, v)
 		})
 	}
 }
@@ -324,10 +325,20 @@ finish 2
 start 2
 `}
 	o, _ := playGuarded(t, s, cast{ours: true, favorite: 1}, false)
-	if lost := o.Rounds[0].Lost[acksAll]; lost.Gone == 0 {
+	for _, d := range o.brokenPromises() {
+		t.Fatal(d)
+	}
+	r := o.Rounds[0]
+	if lost := r.Lost.total(acksAll); lost.Gone == 0 {
 		t.Fatalf("the script shows nothing: lost %v", lost)
 	}
-	if !isPriceOfUncleanElection(t, s, difference{round: 1, kind: "lost acks=all"}, o.Rounds[0]) {
-		t.Error("records are lost without an unclean election too")
+	for _, d := range r.worseLosses(round{}) {
+		if r.statedLimit(d) == "" {
+			t.Errorf("no stated limit explains %v", d)
+		}
+	}
+	clean, _ := playGuarded(t, withoutUncleanElections(s), cast{ours: true, favorite: 1}, false)
+	for _, d := range clean.brokenPromises() {
+		t.Errorf("without unclean elections: %v", d)
 	}
 }

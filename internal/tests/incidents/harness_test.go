@@ -3,6 +3,7 @@ package incidents
 import (
 	"context"
 	"io"
+	"maps"
 	"net"
 	"reflect"
 	"slices"
@@ -19,14 +20,20 @@ import (
 // These tests check the comparison itself.
 
 var (
-	someStream   = stream{kafka.TopicPartition{Topic: "orders"}, acksAll}
+	somePartition  = kafka.TopicPartition{Topic: "orders"}
+	otherPartition = kafka.TopicPartition{Topic: "orders", Partition: 1}
+
+	someStream   = stream{somePartition, acksAll}
+	hastyStream  = stream{somePartition, acksOne}
+	otherStream  = stream{otherPartition, acksAll}
 	threeBrokers = script{Brokers: 3}
 )
 
 // goodOutcome has one round, in which nothing went wrong.
 func goodOutcome(changes ...func(*round)) outcome {
-	r := round{Checks: []recovery{{Writable: 3, Creates: true}}, Partitions: 3, Controller: ourID, Pauses: map[stream]time.Duration{someStream: beat},
-		Lost: map[acks]loss{acksAll: {0, 90}, acksOne: {0, 90}}, Erased: map[acks]loss{acksAll: {0, 90}, acksOne: {0, 90}}}
+	none := losses{someStream: {0, 90}, hastyStream: {0, 90}, otherStream: {0, 90}}
+	r := round{Checks: []recovery{{Writable: 3, Creates: true}}, Controller: ourID, Pauses: map[stream]time.Duration{someStream: beat},
+		Lost: none, Erased: maps.Clone(none)}
 	for _, change := range changes {
 		change(&r)
 	}
@@ -41,7 +48,7 @@ func kinds(differences []difference) string {
 	return strings.Join(all, ", ")
 }
 
-func losesOne(r *round) { r.Lost[acksAll] = loss{1, 90} }
+func losesOne(r *round) { r.Lost[someStream] = loss{1, 90} }
 
 func TestEveryDifferenceIsNoticed(t *testing.T) {
 	for i, c := range []struct {
@@ -49,10 +56,10 @@ func TestEveryDifferenceIsNoticed(t *testing.T) {
 		spoil func(*round)
 	}{
 		{"lost acks=all", losesOne},
-		{"lost acks=all", func(r *round) { r.Lost[acksAll] = loss{1, 200} }},
-		{"lost acks=1", func(r *round) { r.Lost[acksOne] = loss{3*inFlight + 1, 90} }},
-		{"", func(r *round) { r.Lost[acksOne] = loss{3 * inFlight, 90} }},
-		{"on no disk acks=all", func(r *round) { r.Erased[acksAll] = loss{1, 90} }},
+		{"lost acks=all", func(r *round) { r.Lost[someStream] = loss{1, 200} }},
+		{"lost acks=1", func(r *round) { r.Lost[hastyStream] = loss{inFlight + 1, 90} }},
+		{"", func(r *round) { r.Lost[hastyStream] = loss{inFlight, 90} }},
+		{"on no disk acks=all", func(r *round) { r.Erased[someStream] = loss{1, 90} }},
 		{"pause", func(r *round) { r.Pauses[someStream] += pauseAllowance + beat }},
 		{"", func(r *round) { r.Pauses[someStream], r.Grace = pauseAllowance+time.Minute, time.Minute }},
 		{"unhealed", func(r *round) { r.Unhealed = []string{"an ISR"} }},
@@ -71,19 +78,28 @@ func TestEveryDifferenceIsNoticed(t *testing.T) {
 }
 
 func TestWhatTheOperatorOrTheReferenceHasChosenIsNoDifference(t *testing.T) {
-	elects := func(r *round) { r.Elected = 1 }
-	loses := func(a acks) func(*round) { return func(r *round) { r.Lost[a] = loss{30, 90} } }
+	elects := func(r *round) {
+		r.Unclean = []kafka.TopicPartition{somePartition}
+		r.Obeyed = r.Unclean
+	}
+	loses := func(s stream) func(*round) { return func(r *round) { r.Lost[s] = loss{30, 90} } }
+	erases := func(r *round) { r.Erased[someStream] = loss{1, 90} }
 	pauses := func(r *round) { r.Pauses[someStream] = time.Minute }
+	then := func(first, second outcome) outcome { return outcome{Rounds: append(first.Rounds, second.Rounds...)} }
 	for i, c := range []struct {
 		ours, theirs outcome
 		want         string
 	}{
-		{goodOutcome(losesOne, elects), goodOutcome(), ""},
+		{goodOutcome(losesOne, erases, elects), goodOutcome(), ""},
 		{goodOutcome(losesOne, elects), goodOutcome(elects), "lost acks=all"},
+		{goodOutcome(loses(otherStream), elects), goodOutcome(), "lost acks=all"},
+		{then(goodOutcome(elects), goodOutcome(erases)), then(goodOutcome(), goodOutcome()), "on no disk acks=all"},
 		{goodOutcome(pauses, elects), goodOutcome(), "pause"},
-		{goodOutcome(pauses), goodOutcome(loses(acksAll)), ""},
-		{goodOutcome(pauses), goodOutcome(loses(acksOne)), "pause"},
-		{goodOutcome(pauses, loses(acksAll)), goodOutcome(loses(acksAll)), "pause"},
+		{goodOutcome(pauses), goodOutcome(loses(someStream)), ""},
+		{goodOutcome(pauses), goodOutcome(loses(hastyStream)), "pause"},
+		{goodOutcome(pauses), goodOutcome(loses(otherStream)), "pause"},
+		{goodOutcome(pauses, loses(someStream)), goodOutcome(loses(someStream)), "pause"},
+		{goodOutcome(losesOne), goodOutcome(loses(otherStream)), "lost acks=all"},
 	} {
 		if got := kinds(c.ours.worseThan(c.theirs)); got != c.want {
 			t.Errorf("case %d is worse in %q, want %q", i, got, c.want)
@@ -97,12 +113,15 @@ func TestAPromiseIsTheLimitEvenIfTheReferenceBreaksIt(t *testing.T) {
 		"left over": func(r *round) { r.Tidy, r.Leftovers = true, []string{"a folder"} },
 		"deleted":   func(r *round) { r.Deleted = []string{"a folder"} },
 		"role":      func(r *round) { r.RoleExpected, r.Controller = true, 1 },
+
+		"lost acks=all":       func(r *round) { r.Unexplained = []unexplained{{partition: somePartition, lost: 1}} },
+		"on no disk acks=all": func(r *round) { r.Unexplained = []unexplained{{partition: somePartition, erased: 1}} },
 	} {
 		v := judge(threeBrokers, emulatedSchedule(threeBrokers), func(_ script, casts ...cast) []outcome {
 			return slices.Repeat([]outcome{goodOutcome(spoil)}, len(casts))
 		})
-		if got := kinds(v.differences); got != want {
-			t.Errorf("the differences are %q, want %q", got, want)
+		if got := kinds(v.differences); got != want || !v.breaksPromise() {
+			t.Errorf("the differences are %v, want the broken promise %q", v.differences, want)
 		}
 	}
 }
@@ -142,10 +161,10 @@ func TestLossesAndPausesAreMeasured(t *testing.T) {
 	if len(o.Rounds) != 2 {
 		t.Fatalf("abandoned %s", o.Abandoned)
 	}
-	if r := o.Rounds[0]; r.Lost[acksAll].Gone != 10 || r.Erased[acksAll].Gone != 10 {
+	if r := o.Rounds[0]; r.Lost.total(acksAll).Gone != 10 || r.Erased.total(acksAll).Gone != 10 {
 		t.Errorf("the empty leader: %v; want 10 records lost and on no disk", r)
 	}
-	if r := o.Rounds[1]; r.Lost[acksAll].Gone != 0 || r.Lost[acksOne].Gone < 20 || r.Pauses[someStream] <= beat {
+	if r := o.Rounds[1]; r.Lost.total(acksAll).Gone != 0 || r.Lost.total(acksOne).Gone < 20 || r.Pauses[someStream] <= beat {
 		t.Errorf("the old leader: %v; want a pause with acks=all, and at least 20 records lost with acks=1 alone", r)
 	}
 }

@@ -7,9 +7,17 @@ type stage func(s script, casts ...cast) []outcome
 
 // verdict is the result of all plays of a script.
 type verdict struct {
-	differences  []difference
-	ours, theirs outcome // the first of each
+	differences  []difference // the broken promises too
+	ours, theirs outcome      // the first of each
 	plays        int
+}
+
+func (v verdict) breaksPromise() bool {
+	return slices.ContainsFunc(v.differences, func(d difference) bool { return d.promise })
+}
+
+func (v verdict) differs() bool {
+	return slices.ContainsFunc(v.differences, func(d difference) bool { return !d.promise })
 }
 
 // emulatedSchedule plays the reference under each broker, and all that four times with other chances. With three
@@ -36,8 +44,8 @@ func realSchedule(s script) (schedule [][]cast) {
 // judge finds the ways in which a script ends worse under "run" than we promise, or than under Kafka's controller. Each
 // entry of the schedule is our play and one of the reference, or the reference alone.
 //
-// A broken promise counts at once. Any other difference counts only if it is there between each of our plays and each
-// play of the reference, so the schedule is followed for as long as one is left.
+// A promise that any of our plays breaks counts at once. Any other difference counts only if it is there between each of
+// our plays and each play of the reference, so the schedule is followed for as long as one is left.
 func judge(s script, schedule [][]cast, play stage) verdict {
 	var ours, theirs []outcome
 	var broken, standing []difference
@@ -47,8 +55,10 @@ func judge(s script, schedule [][]cast, play stage) verdict {
 		}
 		outcomes := play(s, casts...)
 		ours, theirs = append(ours, outcomes[:len(casts)-1]...), append(theirs, outcomes[len(casts)-1])
+		broken = withNew(broken, ours[len(ours)-1].brokenPromises())
 		if len(theirs) == 1 {
-			broken, standing = append(ours[0].brokenPromises(), unplayed(ours[0], theirs[0])...), ours[0].worseThan(theirs[0])
+			broken = append(broken, unplayed(ours[0], theirs[0])...)
+			standing = ours[0].worseThan(theirs[0])
 		}
 		// What else differs in a cluster that does not heal is not worth more plays.
 		standing = slices.DeleteFunc(standing, func(d difference) bool {
@@ -66,6 +76,16 @@ func judge(s script, schedule [][]cast, play stage) verdict {
 	}
 	standing = slices.DeleteFunc(standing, func(d difference) bool { return slices.ContainsFunc(broken, d.same) })
 	return verdict{append(broken, standing...), ours[0], theirs[0], len(ours) + len(theirs)}
+}
+
+// withNew adds the differences that are not yet known.
+func withNew(known, found []difference) []difference {
+	for _, d := range found {
+		if !slices.ContainsFunc(known, d.same) {
+			known = append(known, d)
+		}
+	}
+	return known
 }
 
 // confirmed keeps the differences that two more plays show too, or that one of them was abandoned too soon to refute.

@@ -37,6 +37,7 @@ type entry struct {
 	acks   acks
 	lost   bool // the leader did not serve it at the end of an earlier round
 	erased bool // no disk had it then
+	atRisk bool // it has not been safe since its partition lost a disk or had an unclean election
 }
 
 // Values have a fixed length, so that they can be found in segment files.

@@ -142,7 +142,7 @@ func (p *play) states() map[kafka.TopicPartition]kafka.LeaderAndISR {
 // review ends a round: it lets the cluster heal, and counts what is lost and what is left over.
 func (p *play) review() {
 	r := &p.round
-	p.mark, r.Whole, r.Partitions = time.Now(), p.whole(), len(p.replicas)
+	p.mark, r.Whole = time.Now(), p.whole()
 	limit := checkLimit + r.Grace
 	if r.Whole {
 		limit = healLimit + p.script.longestSession()
@@ -172,7 +172,6 @@ func (p *play) review() {
 	p.poll(lagLimit, func() bool { r.Leftovers = p.leftovers(); return r.Leftovers == nil })
 	r.Deleted = p.deletedFolders()
 	p.countLosses()
-	r.Elected = p.elected.Swap(0)
 	if ended := p.site.exits(); ended != nil {
 		p.abandon("%s", strings.Join(ended, "; "))
 	}
@@ -191,7 +190,7 @@ func (p *play) countLosses() {
 			p.ledger.send(c, p.site.address(id), acksOne, foreign, 5)
 		}
 	}
-	p.round.Lost, p.round.Erased = map[acks]loss{}, map[acks]loss{}
+	found := map[kafka.TopicPartition]whereabouts{}
 	deadline := time.Now().Add(lagLimit)
 	for _, tp := range tps {
 		var served map[string]bool
@@ -205,16 +204,15 @@ func (p *play) countLosses() {
 			onLeader := stored(p.folders(tp, state.Leader)...)
 			return !slices.ContainsFunc(entries, func(e *entry) bool { return onLeader[e.value] && !served[e.value] })
 		})
-		onDisk := stored(p.folders(tp, p.script.ids()...)...)
-		for _, e := range entries {
-			if !e.lost {
-				e.lost = !served[e.value]
-				p.round.Lost[e.acks] = p.round.Lost[e.acks].with(e.lost)
-			}
-			if !e.erased {
-				e.erased = !onDisk[e.value]
-				p.round.Erased[e.acks] = p.round.Erased[e.acks].with(e.erased)
-			}
+		w := whereabouts{served: served, onDisk: stored(p.folders(tp, p.script.ids()...)...)}
+		for _, id := range p.replicas[tp] {
+			w.replicas = append(w.replicas, stored(p.folders(tp, id)...))
 		}
+		found[tp] = w
+	}
+	p.noteUncleanElections() // last, so that it misses none whose effects were seen
+	p.round.Lost, p.round.Erased = losses{}, losses{}
+	for _, tp := range tps {
+		p.round.count(tp, p.ledger.acknowledged[tp], found[tp])
 	}
 }

@@ -31,8 +31,8 @@ type outcome struct {
 // round is the measures of the steps between two healthy states.
 type round struct {
 	Checks    []recovery
-	Lost      map[acks]loss            // acknowledged records that the leader does not serve
-	Erased    map[acks]loss            // those that are on no disk
+	Lost      losses                   // acknowledged records that the leader does not serve
+	Erased    losses                   // those that are on no disk
 	Pauses    map[stream]time.Duration // the longest of each
 	Unhealed  []string
 	Leftovers []string
@@ -40,10 +40,16 @@ type round struct {
 
 	NeverCreated []kafka.TopicPartition // had no leader at a check, while a replica had yet to get its folder and another was away
 
+	LostReplicas []lostReplica
+	Disturbed    bool                   // an incident has begun
+	Permitted    []kafka.TopicPartition // an unclean election was allowed or asked for
+	Asked        []kafka.TopicPartition // by the step "unclean"
+	Unclean      []kafka.TopicPartition // those of Permitted that had one
+	Obeyed       []kafka.TopicPartition // those of Asked that had one, if the controller granted any request
+	Unexplained  []unexplained
+
 	Controller   kafka.BrokerID // at the end
-	Partitions   int
-	Elected      int32 // unclean elections that the operator has asked for and got
-	Troubles     troubles
+	Faults       faults
 	Grace        time.Duration // how much later "run" may act, because at some time all surviving brokers hung
 	Whole        bool          // all faults were repaired, so everything must heal
 	RoleExpected bool          // "run" must have the role
@@ -52,6 +58,19 @@ type round struct {
 
 // loss counts records. Those that an earlier round has lost are in neither number.
 type loss struct{ Gone, Of int }
+
+type losses map[stream]loss
+
+// total adds up all partitions.
+func (l losses) total(a acks) (sum loss) {
+	for s, one := range l {
+		if s.acks == a {
+			sum.Gone += one.Gone
+			sum.Of += one.Of
+		}
+	}
+	return sum
+}
 
 func (l loss) with(gone bool) loss {
 	if gone {
@@ -89,7 +108,8 @@ func (r round) String() string {
 		pause = max(pause, d)
 	}
 	text := fmt.Sprintf("lost %v with acks=all and %v with acks=1; on no disk %d and %d; longest pause %.1f s; unhealed %q; left over %q; controller %d",
-		r.Lost[acksAll], r.Lost[acksOne], r.Erased[acksAll].Gone, r.Erased[acksOne].Gone, pause.Seconds(), r.Unhealed, r.Leftovers, r.Controller)
+		r.Lost.total(acksAll), r.Lost.total(acksOne), r.Erased.total(acksAll).Gone, r.Erased.total(acksOne).Gone,
+		pause.Seconds(), r.Unhealed, r.Leftovers, r.Controller)
 	for _, c := range r.Checks {
 		text += fmt.Sprintf("; %d partitions in %.2f s under %d", c.Writable, c.Took.Seconds(), c.Controller)
 	}
@@ -103,14 +123,24 @@ type difference struct {
 	subject string // tells differences of one kind apart
 	text    string
 	excess  time.Duration // of a pause, between our best play and the worst of the reference
+
+	partition kafka.TopicPartition // of a loss or a pause
+	promise   bool                 // it is wrong whatever the reference does
 }
+
+// loses reports whether the difference is in records that are lost or on no disk.
+func (d difference) loses(a acks) bool { return strings.HasSuffix(d.kind, a.String()) }
 
 func (d difference) same(other difference) bool {
 	return d.round == other.round && d.kind == other.kind && d.subject == other.subject
 }
 
 func (d difference) String() string {
-	return fmt.Sprintf("round %d: %s: %s", d.round, strings.TrimSpace(d.kind+" "+d.subject), d.text)
+	what := strings.TrimSpace(d.kind + " " + d.subject)
+	if d.promise {
+		what = "broken promise: " + what
+	}
+	return fmt.Sprintf("round %d: %s: %s", d.round, what, d.text)
 }
 
 // brokenPromises lists what is wrong whatever Kafka's controller does.
@@ -132,52 +162,89 @@ func (o outcome) brokenPromises() (broken []difference) {
 	if o.Abandoned != "" {
 		broken = append(broken, difference{round: len(o.Rounds) + 1, kind: "abandoned", text: o.Abandoned})
 	}
+	for i := range broken {
+		broken[i].promise = true
+	}
+	return append(broken, o.unexplainedLosses()...)
+}
+
+// unexplainedLosses lists where the promise about records with acks=all is broken.
+func (o outcome) unexplainedLosses() (broken []difference) {
+	for i, r := range o.Rounds {
+		for _, u := range r.Unexplained {
+			add := func(kind string, records int) {
+				if records > 0 {
+					broken = append(broken, difference{round: i + 1, kind: kind, subject: fmt.Sprint("of ", u.partition), partition: u.partition,
+						promise: true, text: fmt.Sprint(records, " records, without a lost disk or a permitted unclean election")})
+				}
+			}
+			add("lost acks=all", u.lost)
+			add("on no disk acks=all", u.erased)
+		}
+	}
 	return broken
 }
 
-// worseThan compares the rounds that both plays have finished. A controller is not blamed for the price of an unclean
-// election that the operator has asked for, and the other one has missed.
+// worseThan compares the rounds that both plays have finished.
 func (o outcome) worseThan(theirs outcome) (ways []difference) {
-	obeyedEarlier := false // a folder with the lost records may be erased rounds later
 	for i := range min(len(o.Rounds), len(theirs.Rounds)) {
-		obeyed := o.Rounds[i].Elected > theirs.Rounds[i].Elected
-		obeyedEarlier = obeyedEarlier || obeyed
-		o.Rounds[i].compare(theirs.Rounds[i], func(kind, subject string, ours, theirs any) {
-			switch {
-			case o.Untimed && (kind == "pause" || kind == "slow"),
-				obeyed && strings.HasPrefix(kind, "lost"),
-				obeyedEarlier && strings.HasPrefix(kind, "on no disk"):
-				return
+		r, k := o.Rounds[i], theirs.Rounds[i]
+		for _, d := range slices.Concat(r.worseLosses(k), r.worsePauses(k), r.worseRecovery(k)) {
+			d.round = i + 1
+			if isTime := d.kind == "pause" || d.kind == "slow"; !isTime || !o.Untimed {
+				ways = append(ways, d)
 			}
-			d := difference{round: i + 1, kind: kind, subject: subject, text: fmt.Sprintf("%v, and %v under Kafka's controller", ours, theirs)}
-			if kind == "pause" {
-				d.excess = ours.(time.Duration) - theirs.(time.Duration)
-			}
-			ways = append(ways, d)
-		})
+		}
 	}
 	return ways
 }
 
-func (r round) compare(theirs round, worse func(kind, subject string, ours, theirs any)) {
-	saved := map[acks]bool{} // a longer pause is better than a shorter one that costs records
-	for _, a := range allAcks {
-		spare := 0
-		if a == acksOne && r.Pauses != nil {
-			spare = inFlight * r.Partitions
-		}
-		saved[a] = theirs.Lost[a].Gone > r.Lost[a].Gone+inFlight*r.Partitions
-		if r.Lost[a].exceeds(theirs.Lost[a], spare) {
-			worse(fmt.Sprint("lost ", a), "", r.Lost[a], theirs.Lost[a])
-		}
-		if r.Erased[a].exceeds(theirs.Erased[a], spare) {
-			worse(fmt.Sprint("on no disk ", a), "", r.Erased[a], theirs.Erased[a])
+func differenceOf(kind, subject string, ours, theirs any) difference {
+	return difference{kind: kind, subject: subject, text: fmt.Sprintf("%v, and %v under Kafka's controller", ours, theirs)}
+}
+
+func sortedStreams[V any](m map[stream]V) []stream {
+	return slices.SortedFunc(maps.Keys(m), func(a, b stream) int { return cmp.Or(a.Compare(b.TopicPartition), cmp.Compare(a.acks, b.acks)) })
+}
+
+// worseLosses does not blame a controller for the price of an unclean election that the operator has asked for, and the
+// other one has missed.
+func (r round) worseLosses(theirs round) (ways []difference) {
+	compare := func(kind string, our, their losses) {
+		for _, s := range sortedStreams(our) {
+			spare := 0
+			if s.acks == acksOne && r.Pauses != nil {
+				spare = inFlight
+			}
+			obeyed := slices.Contains(r.Obeyed, s.TopicPartition) && !slices.Contains(theirs.Unclean, s.TopicPartition)
+			if our[s].exceeds(their[s], spare) && !obeyed {
+				d := differenceOf(fmt.Sprint(kind, " ", s.acks), fmt.Sprint("of ", s.TopicPartition), our[s], their[s])
+				d.partition = s.TopicPartition
+				ways = append(ways, d)
+			}
 		}
 	}
-	for _, s := range slices.SortedFunc(maps.Keys(r.Pauses), func(a, b stream) int { return cmp.Or(a.Compare(b.TopicPartition), cmp.Compare(a.acks, b.acks)) }) {
-		if r.Pauses[s] > theirs.Pauses[s]+pauseAllowance+r.Grace && !saved[s.acks] {
-			worse("pause", fmt.Sprintf("of %s with %v", s.TopicPartition, s.acks), r.Pauses[s].Round(beat/10), theirs.Pauses[s].Round(beat/10))
+	compare("lost", r.Lost, theirs.Lost)
+	compare("on no disk", r.Erased, theirs.Erased)
+	return ways
+}
+
+func (r round) worsePauses(theirs round) (ways []difference) {
+	for _, s := range sortedStreams(r.Pauses) {
+		saved := theirs.Lost[s].Gone > r.Lost[s].Gone+inFlight // a longer pause is better than a shorter one that costs records
+		if r.Pauses[s] > theirs.Pauses[s]+pauseAllowance+r.Grace && !saved {
+			our, their := r.Pauses[s].Round(beat/10), theirs.Pauses[s].Round(beat/10)
+			d := differenceOf("pause", fmt.Sprintf("of %s with %v", s.TopicPartition, s.acks), our, their)
+			d.partition, d.excess = s.TopicPartition, our-their
+			ways = append(ways, d)
 		}
+	}
+	return ways
+}
+
+func (r round) worseRecovery(theirs round) (ways []difference) {
+	worse := func(kind, subject string, ours, theirs any) {
+		ways = append(ways, differenceOf(kind, subject, ours, theirs))
 	}
 	if len(r.Unhealed) > len(theirs.Unhealed) {
 		worse("unhealed", "", r.Unhealed, theirs.Unhealed)
@@ -201,4 +268,5 @@ func (r round) compare(theirs round, worse func(kind, subject string, ours, thei
 			worse("slow", subject, c.Took, k.Took)
 		}
 	}
+	return ways
 }

@@ -12,7 +12,7 @@ func shrink(s script, v verdict, judge func(script) verdict) (script, verdict) {
 	}
 	try := func(shorter script) bool {
 		again := judge(shorter)
-		stays := slices.ContainsFunc(again.differences, func(d difference) bool { return d.kind == first.kind })
+		stays := slices.ContainsFunc(again.differences, func(d difference) bool { return d.kind == first.kind && d.promise == first.promise })
 		if stays && again.theirs.Abandoned == "" && (whole(again) || !whole(v)) {
 			s, v = shorter, again
 			return true

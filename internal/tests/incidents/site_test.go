@@ -25,6 +25,7 @@ type site interface {
 	startZooKeeper()
 	electZooKeeper()
 	regainQuorum()
+	zooKeeperDirs() []string // the dataDir of each server
 
 	address(kafka.BrokerID) string // for clients
 	logDir(kafka.BrokerID) string

@@ -3,127 +3,98 @@ package incidents
 import (
 	"slices"
 	"strings"
-	"testing"
-	"time"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// A random walk meets the differences that docs/where-we-differ.md states under "Where run can do worse". Each has a
-// cause that the steps of a round show. Written scripts get no such allowance.
+// A random walk meets the differences that the manual states. Each has a cause that the steps of a round show, and
+// excuses only the partitions that it concerns, in that round. Written scripts get no such allowance.
 
-// troubles are the causes of stated differences that a round has had.
-type troubles struct {
-	brokenLink       bool // between "run" and a broker
-	brokersApart     bool // a link between two brokers is broken
-	survivorsHung    bool // all brokers that reached ZooKeeper
-	anyHung          bool // a broker hung
-	anyFailed        bool // a broker was down or cut off from ZooKeeper
-	allFailed        bool // no broker ran and reached ZooKeeper
-	recovering       bool // after that, one did again
-	failedAgain      bool // and then none
-	roleLostAfterAll bool // after all had failed, "run" was stopped, deposed or cut off from ZooKeeper
-	troubledStop     bool // a broker was shutting down while the controller that Kafka would have had could not serve it
-	lostDisk         bool
-	longestSession   time.Duration
-	brokersStopping  []party
-}
-
-// noteTroubles follows every step.
-func (p *play) noteTroubles(words []string) {
-	t := &p.round.Troubles
-	t.longestSession = p.script.longestSession() + tickTime
-	t.survivorsHung = t.survivorsHung || p.round.Grace > 0
-	switch words[0] {
-	case "wipe":
-		t.lostDisk = true
-	case "stop":
-		t.brokersStopping = append(t.brokersStopping, p.brokers(words[1])...)
-	case "finish":
-		t.brokersStopping = slices.DeleteFunc(t.brokersStopping, func(id party) bool { return slices.Contains(p.brokers(words[1]), id) })
-	}
-	anySurvives, anyAway := false, p.zkDown || p.links[runToZooKeeper] != open
-	for _, id := range p.script.ids() {
-		reachesZooKeeper := p.links[linkOf(id, zooKeeperID)] == open
-		t.brokenLink = t.brokenLink || p.links[linkOf(id, ourID)] != open
-		t.brokersApart = t.brokersApart || slices.ContainsFunc(p.script.ids(), func(other party) bool { return p.links[linkOf(id, other)] != open })
-		t.anyHung = t.anyHung || p.hung[id]
-		t.anyFailed = t.anyFailed || !p.running[id] || !reachesZooKeeper
-		anySurvives = anySurvives || p.running[id] && reachesZooKeeper
-		anyAway = anyAway || !reachesZooKeeper || !p.running[id] && !slices.Contains(t.brokersStopping, id)
-	}
-	losesRole := slices.Contains([]string{"power-off", "kill-controller", "crash-controller", "hand-back", "depose"}, words[0]) || p.links[runToZooKeeper] != open
-	t.roleLostAfterAll = t.roleLostAfterAll || t.allFailed && losesRole
-	t.failedAgain = t.failedAgain || t.recovering && !anySurvives
-	t.recovering = t.recovering || t.allFailed && anySurvives
-	t.allFailed = t.allFailed || !anySurvives
-	t.troubledStop = t.troubledStop || anyAway && len(t.brokersStopping) > 0
-}
-
-// statedCause returns the stated cause of a difference, or "".
-func (t troubles) statedCause(d difference) string {
-	losesAll, losesOne := strings.HasSuffix(d.kind, acksAll.String()), strings.HasSuffix(d.kind, acksOne.String())
-	delays := d.kind == "pause"
-	switch {
-	case (losesAll || losesOne) && t.lostDisk && (t.survivorsHung || t.brokenLink):
-		return "a disk is lost while no witness answers"
-	case (delays || losesOne) && t.brokenLink:
-		return "a broker is cut off from run"
-	case t.troubledStop && (delays || losesOne || losesAll && t.lostDisk):
-		return "a broker stops during another failure"
-	case (delays || losesOne) && t.brokersApart && t.anyFailed:
-		return "a broker fails while it is cut off from another"
-	case d.kind == "role" && t.brokersApart:
+// statedCause returns the cause that docs/where-we-differ.md gives for a difference under "Where run can do worse", or "".
+func (r round) statedCause(d difference) string {
+	f, tp := r.Faults, d.partition
+	if d.kind == "role" && f.anyReplicasApart() {
 		return "a follower is cut off from its leader"
-	case (losesAll || losesOne) && t.lostDisk && t.roleLostAfterAll:
+	}
+	if d.promise {
+		return ""
+	}
+	losesAll, losesOne, delays := d.loses(acksAll), d.loses(acksOne), d.kind == "pause"
+	losesWithDisk := (losesAll || losesOne) && r.lostDisk(tp)
+	delaysOrLosesOne := delays || losesOne
+	// If no broker that "run" reaches can be its witness, the failure of any other one waits too.
+	waitsForCutOff := len(f.cutOff) > 0 && f.noWitness && f.hit(tp, f.failed)
+	switch {
+	case losesWithDisk && f.noWitness:
+		return "a disk is lost while no witness answers"
+	case delaysOrLosesOne && (f.hit(tp, f.cutOff) || waitsForCutOff):
+		return "a broker is cut off from run"
+	case (delaysOrLosesOne || losesWithDisk) && f.hit(tp, f.troubledStops):
+		return "a broker stops during another failure"
+	case delaysOrLosesOne && f.failedWhileApart(tp):
+		return "a broker fails while it is cut off from another"
+	case losesWithDisk && f.roleLostAfterAll:
 		return "run loses the role while all brokers are down"
-	case delays && t.allFailed && (d.excess <= t.longestSession || t.failedAgain): // two pauses may then become one
+	case delays && f.allFailed && (d.excess <= f.longestSession || f.failedAgain): // two pauses may then become one
 		return "all brokers fail"
 	}
 	return ""
 }
 
-// withoutStated removes the stated differences and returns their causes. Both plays begin the next round from different
-// records then, so a loss that only comes to light there has the same cause.
+// statedLimit returns the limit of docs/lost-disks.md by which a play with the guard is worse than one without, or "".
+func (r round) statedLimit(d difference) string {
+	f, tp := r.Faults, d.partition
+	if d.promise {
+		return r.statedCause(d) // it shows without the guard too
+	}
+	cutOff, hung, failed := f.hit(tp, f.cutOff), f.hit(tp, f.hung), f.hit(tp, f.failed)
+	switch {
+	case d.loses(acksOne) && (cutOff || hung && failed):
+		return "a broker that does not answer is not elected"
+	case d.loses(acksAll) && cutOff && slices.Contains(r.Unclean, tp):
+		return "an unclean election erases what a leader took in place of a silent broker"
+	case d.kind == "pause" && hung && (cutOff || failed): // it may also be elected in place of one that is cut off
+		return "a broker that hangs stays in the ISR"
+	case d.kind == "pause" && slices.Contains(r.NeverCreated, tp):
+		return "a folder was never created"
+	}
+	return ""
+}
+
+// withoutStated removes the stated differences of a random walk, and returns their causes.
 func (v *verdict) withoutStated(s script) (causes []string) {
 	if !strings.HasPrefix(s.Name, "seed-") {
 		return nil
 	}
-	lossStated := false
+	return v.without(round.statedCause)
+}
+
+// without removes the differences for which our first play has a cause, and returns those causes.
+func (v *verdict) without(causeOf func(round, difference) string) (causes []string) {
 	v.differences = slices.DeleteFunc(v.differences, func(d difference) bool {
 		if d.round > len(v.ours.Rounds) {
 			return false
 		}
-		cause := v.ours.Rounds[d.round-1].Troubles.statedCause(d)
-		if cause != "" && !slices.Contains(causes, cause) {
-			causes = append(causes, cause)
+		cause := causeOf(v.ours.Rounds[d.round-1], d)
+		if cause != "" {
+			causes = including(causes, cause)
 		}
-		lossStated = lossStated || cause != "" && strings.HasPrefix(d.kind, "lost")
-		return cause != "" || lossStated && strings.HasPrefix(d.kind, "on no disk")
+		return cause != ""
 	})
 	return causes
 }
 
-func TestOnlyStatedDifferencesAreAllowed(t *testing.T) {
-	allButALostDisk := troubles{brokenLink: true, survivorsHung: true, allFailed: true, troubledStop: true, roleLostAfterAll: true,
-		brokersApart: true, anyFailed: true}
-	outage := troubles{allFailed: true, lostDisk: true, longestSession: time.Minute}
-	for i, c := range []struct {
-		troubles
-		difference
-		stated bool
-	}{
-		{allButALostDisk, difference{kind: "lost acks=all"}, false},
-		{allButALostDisk, difference{kind: "on no disk acks=all"}, false},
-		{allButALostDisk, difference{kind: "unhealed"}, false},
-		{allButALostDisk, difference{kind: "deleted"}, false},
-		{troubles{survivorsHung: true, lostDisk: true}, difference{kind: "lost acks=all"}, true},
-		{outage, difference{kind: "lost acks=all"}, false},
-		{outage, difference{kind: "lost acks=1"}, false},
-		{outage, difference{kind: "pause", excess: time.Minute}, true},
-		{outage, difference{kind: "pause", excess: time.Minute + beat}, false},
-		{troubles{}, difference{kind: "pause"}, false},
-	} {
-		if cause := c.statedCause(c.difference); (cause != "") != c.stated {
-			t.Errorf("case %d: the cause of %q is %q", i, c.kind, cause)
+// trustedLostDisks reports whether a reassignment has left a record only to replicas that had just lost it with their
+// disks, while their registrations had yet to end. The guard cannot know of such a loss.
+func (h *history) trustedLostDisks(lost []lostReplica, tp kafka.TopicPartition, value string) bool {
+	return slices.ContainsFunc(h.ended, func(m endedMove) bool {
+		isTrusted := func(id kafka.BrokerID) bool {
+			since, registered := m.registered[id]
+			return registered && slices.ContainsFunc(lost, func(l lostReplica) bool {
+				inWindow := since.Before(l.at) && !m.at.Before(l.at)
+				return l.replica == replica{m.partition, id} && l.records[value] && inWindow
+			})
 		}
-	}
+		return m.partition == tp && !slices.ContainsFunc(m.remaining, func(id kafka.BrokerID) bool { return !isTrusted(id) })
+	})
 }

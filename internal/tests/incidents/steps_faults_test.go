@@ -63,6 +63,7 @@ func (p *play) wipe(args []string) {
 	id := p.brokers(args[0])[0]
 	p.awaitExit(id)
 	maps.DeleteFunc(p.kept, func(r replica, _ bool) bool { return r.on == id })
+	p.noteLostDisk(id, p.site.logDir(id))
 	p.must(os.RemoveAll(p.site.logDir(id)))
 }
 
