@@ -39,7 +39,8 @@ try ./internal/tests/badinput -attack-first "$seed" -attack-seeds $((rounds * 5)
 try ./internal/tests/remedies -run '^Test(CombinedTroubles|AdviceKeepsRecords|KnowingLess|VerdictsAfterAnyDamage)$' -seeds "$seed-$((seed + rounds - 1))"
 # The limit on decisions is checked from 500 ordinary histories on, which are a third of all.
 HISTORIES=$seed-$((seed + rounds * 10 - 1)) try ./internal/tests/recovery -run '^TestRecoveredHistories$'
-try ./internal/tests/incidents -run 'TestGeneratedIncidents|TestGuardErasesNothing|TestGuardKeepsNothingElseOffline' -incidents.seed "$seed" -incidents.count "$rounds"
+# With -C, go test prints the rates and the differing scripts of a run that passes too. A rate is judged from 200 scripts on.
+try -C internal/tests/incidents -run 'TestGeneratedIncidents|TestGuardErasesNothing|TestGuardKeepsNothingElseOffline' -incidents.seed "$seed" -incidents.count "$rounds"
 try ./internal/tests/durability -lossless.realtime -lossless.seed "$seed" -lossless.rounds "$rounds" -copy.seed "$seed" -copy.rounds "$rounds" \
   -losses.seed "$seed" -losses.rounds "$rounds"
 try -C internal/tests/system ./kafka -run '^Test(Lossless|ExactlyOnce)$' \
