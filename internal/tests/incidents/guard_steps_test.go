@@ -64,6 +64,8 @@ type guardedSite struct {
 	trusted      int             // records that a reassignment has left only to a disk that was just lost; they are not in erased
 	rescued      int             // partitions that waited for an operator
 
+	refusals []int // the rounds in which "run" has refused a move, if its log was kept
+
 	lateFolder map[kafka.TopicPartition]bool // the guard may have asked for a folder before it was created
 }
 

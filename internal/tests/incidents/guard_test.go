@@ -75,11 +75,20 @@ func guardFailures(s script, o outcome) []difference {
 type runLog struct {
 	mu   sync.Mutex
 	text strings.Builder
+
+	rounds   int   // that have ended
+	refusals []int // the rounds, from 1, in which any instance has refused a move
 }
 
 func (l *runLog) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if strings.Contains(string(line), " == round ") {
+		l.rounds++
+	}
+	if strings.Contains(string(line), "it would remove every live in-sync replica") {
+		l.refusals = including(l.refusals, l.rounds+1)
+	}
 	if strings.HasSuffix(string(line), "== start-controller\n") {
 		l.text.Reset()
 	} else if strings.Contains(string(line), fmt.Sprint(" host=", ourID)) {
@@ -108,6 +117,7 @@ func playGuarded(t *testing.T, s script, c cast, keepLog bool) (result outcome, 
 		site = newGuardedSite(newEmulatedSite(t, s, c, story), log.String)
 		result = perform(s, c, site, story)
 	})
+	site.refusals = log.refusals
 	return result, site
 }
 
@@ -155,20 +165,18 @@ func incidentsWithLostDisks(s script) (n int) {
 	return n
 }
 
-// isRefusedMove reports whether all that is unhealed is a move that "run" has refused. That takes another play, with a log.
-func isRefusedMove(t *testing.T, s script, c cast, d difference) bool {
-	if d.kind != "unhealed" || !strings.HasSuffix(d.text, "but not the move of moving-0") {
-		return false
-	}
-	_, site := playGuarded(t, s.firstRounds(d.round), c, true)
-	return strings.Contains(site.log(), "it would remove every live in-sync replica")
+// isRefusedMove reports whether all that is unhealed is a move that "run" has refused in that round. The play must have
+// kept its log.
+func (s *guardedSite) isRefusedMove(d difference) bool {
+	onlyTheMove := d.kind == "unhealed" && strings.HasSuffix(d.text, "but not the move of moving-0")
+	return onlyTheMove && slices.Contains(s.refusals, d.round)
 }
 
 // brokenWithGuard returns the broken promises of a play in which only "run" leads.
-func brokenWithGuard(t *testing.T, s script, c cast, o outcome, site *guardedSite) []difference {
+func brokenWithGuard(o outcome, site *guardedSite) []difference {
 	broken := slices.DeleteFunc(o.brokenPromises(), func(d difference) bool {
 		standbyLeads := d.kind == "role" && o.Rounds[d.round-1].Controller == standbyID
-		return standbyLeads || isRefusedMove(t, s, c, d)
+		return standbyLeads || site.isRefusedMove(d)
 	})
 	return append(broken, site.erasures...)
 }
@@ -205,9 +213,9 @@ func TestGuardErasesNothing(t *testing.T) {
 			if *withLogs {
 				c.chance = 0
 			}
-			o, with := playGuarded(t, s, c, false)
+			o, with := playGuarded(t, s, c, true)
 			other, without := playGuarded(t, plain, cast{ours: true, favorite: 1, chance: c.chance + 2}, false)
-			failures := append(brokenWithGuard(t, s, c, o, with), unguarded(other.unexplainedLosses())...)
+			failures := append(brokenWithGuard(o, with), unguarded(other.unexplainedLosses())...)
 			if len(failures) > 0 {
 				report(t, s, verdict{differences: failures})
 			}
@@ -235,13 +243,41 @@ await-move moving
 start 1
 rescue
 `}
-	c := cast{ours: true, favorite: 1}
-	o, site := playGuarded(t, s, c, false)
-	for _, d := range brokenWithGuard(t, s, c, o, site) {
+	o, site := playGuarded(t, s, cast{ours: true, favorite: 1}, false)
+	for _, d := range brokenWithGuard(o, site) {
 		t.Error(d)
 	}
 	if site.trusted != 21 {
 		t.Errorf("%d records went with the reassignment, want all 21; if this limit is gone, remove it from the manual too", site.trusted)
+	}
+}
+
+// Broker 1 is dead, but stays in the ISR because broker 2 has not answered.
+func TestARefusedMoveExcusesOnlyItsRound(t *testing.T) {
+	s := script{Name: "move-to-a-dead-member", Kafka: "3.9.1", Brokers: 3, guardSetUp: guardSetUp{Guard: true, OnlyRun: true},
+		Steps: `topic moving 2,1
+next
+kill-controller
+kill 1
+hold run 2
+start-controller
+await-role
+pause 3
+move moving 1
+pause 3
+mend run 2
+start 1
+next
+`}
+	o, site := playGuarded(t, s, cast{ours: true, favorite: 1}, true)
+	broken := o.brokenPromises()
+	if len(broken) != 1 || !site.isRefusedMove(broken[0]) {
+		t.Fatalf("the broken promises are %v, want only the refused move", broken)
+	}
+	later := broken[0]
+	later.round++
+	if site.isRefusedMove(later) {
+		t.Error("the refusal excuses a later round too")
 	}
 }
 
