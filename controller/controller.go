@@ -57,6 +57,10 @@ type Controller struct {
 // putter is where the controller queues events for itself.
 type putter interface{ Put(events.Event) }
 
+// firstPutter is a putter that can return held events to the front, as a Queue can. New cannot demand it, since
+// released programs pass queues of their own.
+type firstPutter interface{ PutFirst([]events.Event) }
+
 // New returns a controller that is idle until it handles an events.Startup. It puts its own events in queue.
 func New(opts Options, store Store, ch Channels, timers Timers, queue putter, log logrus.FieldLogger) *Controller {
 	c := &Controller{

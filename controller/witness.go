@@ -226,24 +226,19 @@ func (c *Controller) releaseHeld() {
 	if w.open {
 		return
 	}
-	// The events that came after the question must not share a batch, and so the witness, with those before it.
-	c.putBack(w.held[w.covered:])
-	c.putBack(w.held[:w.covered])
+	if q, ok := c.queue.(firstPutter); ok {
+		// The events that came after the question must not share a batch, and so the witness, with those before it.
+		q.PutFirst(w.held[w.covered:])
+		q.PutFirst(w.held[:w.covered])
+	} else {
+		for _, ev := range w.held {
+			c.queue.Put(ev)
+		}
+	}
 	if w.planWaits {
 		c.queue.Put(events.ZkPartitionReassignment{}) // behind the elections
 	}
 	w.held, w.covered, w.planWaits = nil, 0, false
-}
-
-// putBack returns events to the front of the queue. Other queues than ours can only append them.
-func (c *Controller) putBack(evs []events.Event) {
-	if q, ok := c.queue.(*Queue); ok {
-		q.putFirst(evs)
-		return
-	}
-	for _, ev := range evs {
-		c.queue.Put(ev)
-	}
 }
 
 // warnNoWitness tells what is left undone for lack of a witness.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -371,6 +372,33 @@ func TestMetadataIsAnsweredBeforeTheFirstBroker(t *testing.T) {
 		r.write(zkpaths.Create, zkpaths.TopicPath("t"), `{"version":1,"partitions":{"0":[1]}}`)
 		if _, err := r.send(c, &kmsg.MetadataRequest{Version: 8}); err != nil {
 			r.Error(err)
+		}
+	})
+}
+
+// The rig's controller writes an event log, so its queue is wrapped. The second request arrives when the first has got
+// its witness, and the loop has yet to see that.
+func TestLaterRequestDoesNotOvertakeAHeldOne(t *testing.T) {
+	withWitnessRig(t, "3.9", func(r *witnessRig) {
+		var answered []string
+		elect := func(name string) {
+			r.controller.queue.Put(events.ElectLeaders{All: true, Reply: func(kafka.ErrorCode, []events.ElectionResult) {
+				answered = append(answered, name)
+			}})
+		}
+		r.cutBrokers(true)
+		synctest.Wait()
+		elect("first")
+		time.Sleep(time.Second)
+		r.controller.queue.Put(events.Inspect{Look: func() {
+			r.cutBrokers(false)
+			time.Sleep(2 * time.Second)
+			elect("second")
+		}})
+		time.Sleep(5 * time.Second)
+		r.controller.onLoop(r.ctx, func() {})
+		if !slices.Equal(answered, []string{"first", "second"}) {
+			r.Errorf("the requests were answered as %q", answered)
 		}
 	})
 }
