@@ -142,3 +142,29 @@ func TestOnlyTheControlPlaneDecidesWhetherBrokersAreReached(t *testing.T) {
 		r.wantNoLine(fallsBack)
 	})
 }
+
+func TestRestartedBrokerIsAskedAtOnceBehindAFirewall(t *testing.T) {
+	t.Parallel()
+	withProductionRig(t, func(r *productionRig) {
+		r.ports.set(internalPort, portDrops)
+		r.lead(productionSettings("kafka", true, nil), guarding)
+		r.stop[2]()
+		r.untilGone(2)
+		r.start(2)
+		time.Sleep(time.Second)
+		r.wantState("broker 2 is back", 1, 1, 2)
+	})
+}
+
+// A hidden controller needs no authorizer, so it cannot tell which users the brokers' one lets in.
+func TestHiddenControllerKeepsItsUserOfTheControlPlane(t *testing.T) {
+	t.Parallel()
+	withProductionRig(t, func(r *productionRig) {
+		r.startController(1000, hidden, func(o *ControllerOptions) {
+			o.Security = productionSettings("kafka", true, map[string]string{"authorizer.class.name": "", "super.users": "",
+				"listener.name.internal.plain.sasl.jaas.config": loginAs("modest")})
+		})
+		r.untilLogged(fallsBack, "would be User:modest there")
+		r.wantNoLine("authorizer that refuses this controller")
+	})
+}

@@ -37,13 +37,21 @@ func (p *controllerNode) newInquiries() *dedicated.Inquiries {
 	if s.HasControlPlane() {
 		l := p.brokersListener(s.InterBrokerListener, s.InterBroker())
 		l.Unusable = s.InterBrokerError
-		// Rights that were granted for the control plane listener must go on counting.
-		if a := s.Authorizer(); l.Unusable == nil && a != nil && l.Principal != o.Control.Principal && !slices.Contains(a.SuperUsers, l.Principal) {
-			l.Unusable = fmt.Errorf("this controller would be %s there, which is neither %s nor in super.users", l.Principal, o.Control.Principal)
+		if l.Unusable == nil && l.Principal != o.Control.Principal && p.mayLackRights(l.Principal) {
+			l.Unusable = fmt.Errorf("this controller would be %s there, which is neither %s nor in its super.users", l.Principal, o.Control.Principal)
 		}
 		o.InterBroker = &l
 	}
 	return dedicated.NewInquiries(o)
+}
+
+// mayLackRights reports whether the brokers' ACLs may refuse a user. A controller with listeners and without an authorizer
+// leads only brokers that have none either.
+func (p *controllerNode) mayLackRights(principal string) bool {
+	if a := p.o.Security.Authorizer(); a != nil {
+		return !slices.Contains(a.SuperUsers, principal)
+	}
+	return len(p.o.Listeners) == 0 || p.o.AllowUnsafe
 }
 
 // brokersListener says how the controller connects to a listener of the brokers.

@@ -89,8 +89,9 @@ func (r *productionRig) lead(security *nodesecurity.Settings, edits ...func(*Con
 		}
 	})...)
 	r.untilReady(r.controller, 2)
+	time.Sleep(15 * time.Second) // to find out whether a port drops packets
 	r.write(zkpaths.Create, zkpaths.TopicPath("t"), `{"version":1,"partitions":{"0":[1,2]}}`)
-	time.Sleep(10 * time.Second)
+	time.Sleep(time.Second)
 	r.wantState("at first", 1, 1, 2)
 }
 

@@ -246,6 +246,9 @@ func (q *Inquiries) begin(r registration, before *inquiry) *inquiry {
 	}
 	i := &inquiry{cancel: cancel, facts: b}
 	i.control.wake, i.interBroker.wake = make(chan struct{}, 1), make(chan struct{}, 1)
+	if before != nil { // to find out again would take seconds, if a firewall drops the packets
+		i.fallsBack.Store(before.fallsBack.Load())
+	}
 	q.tasks.Go(func() { q.follow(ctx, i, b) })
 	return i
 }
@@ -409,7 +412,7 @@ func (q *Inquiries) askSettings(ctx context.Context, i *inquiry, version int16, 
 		return nil
 	}
 	if q.usesInterBroker(i) {
-		ctx, cancel := withHalfTheTime(ctx)
+		ctx, cancel := context.WithTimeout(ctx, inquiryTimeout/2)
 		defer cancel()
 		if conn, err := q.o.InterBroker.connect(ctx, b.Broker); err == nil {
 			defer conn.Close()

@@ -73,26 +73,17 @@ func (q *Inquiries) usesInterBroker(i *inquiry) bool {
 
 // Connect opens a connection to a broker for requests that may block there.
 func (q *Inquiries) Connect(ctx context.Context, b kafka.Broker, clientID string) (*wire.Conn, error) {
-	connect := func(ctx context.Context, l Listener) (*wire.Conn, error) {
+	connect := func(l Listener) (*wire.Conn, error) {
 		l.Dial.ClientID = clientID
 		return l.connect(ctx, b)
 	}
-	if q.usesInterBroker(q.inquiryOf(b)) {
-		ctx, cancel := withHalfTheTime(ctx)
-		defer cancel()
-		if conn, err := connect(ctx, *q.o.InterBroker); err == nil {
-			return conn, nil
+	if i := q.inquiryOf(b); q.usesInterBroker(i) {
+		conn, err := connect(*q.o.InterBroker)
+		if err == nil || i == nil || !q.fallBack(ctx, i, err) {
+			return conn, err
 		}
 	}
-	return connect(ctx, q.o.Control)
-}
-
-// withHalfTheTime leaves time for a second attempt before the deadline of ctx, if it has one.
-func withHalfTheTime(ctx context.Context) (context.Context, context.CancelFunc) {
-	if deadline, ok := ctx.Deadline(); ok {
-		return context.WithTimeout(ctx, time.Until(deadline)/2)
-	}
-	return context.WithCancel(ctx)
+	return connect(q.o.Control)
 }
 
 // followInterBroker puts the questions for a witness to a broker's inter-broker listener. While that is out of reach, it
@@ -141,17 +132,20 @@ func (q *Inquiries) probeInterBroker(ctx context.Context, i *inquiry) bool {
 	return false
 }
 
-// fallBack moves a broker's questions to the control plane listener, unless the broker is down.
-func (q *Inquiries) fallBack(ctx context.Context, i *inquiry, why error) {
-	b := q.snapshot(i)
-	asking, cancel := context.WithTimeout(ctx, inquiryTimeout)
-	defer cancel()
-	if i.fallsBack.Load() || !b.reached() || q.o.Control.ping(asking, b.Broker) != nil {
-		return
+// fallBack moves a broker's questions to the control plane listener, and reports whether it has. It does not if the
+// broker is down, or if a second attempt on the inter-broker listener succeeds, as when the broker has just come up.
+func (q *Inquiries) fallBack(ctx context.Context, i *inquiry, why error) bool {
+	if i.fallsBack.Load() {
+		return true
 	}
-	// The broker, or the network, may have come back between the two attempts.
-	if q.o.InterBroker.ping(asking, b.Broker) == nil || ctx.Err() != nil {
-		return
+	b := q.snapshot(i)
+	answersOn := func(l Listener) bool {
+		asking, cancel := context.WithTimeout(ctx, inquiryTimeout)
+		defer cancel()
+		return l.ping(asking, b.Broker) == nil
+	}
+	if !b.reached() || !answersOn(q.o.Control) || answersOn(*q.o.InterBroker) || ctx.Err() != nil {
+		return false
 	}
 	i.fallsBack.Store(true)
 	signal(i.control.wake)
@@ -160,6 +154,7 @@ func (q *Inquiries) fallBack(ctx context.Context, i *inquiry, why error) {
 			"remedy": "let this host reach that listener, and put the brokers' inter.broker.listener.name and its security keys into the file of --config"}).
 			Warn("cannot use the inter-broker listener, so questions go to the control plane listener; while a broker lacks ZooKeeper, they keep leader changes from it, which can lose acks=1 records")
 	})
+	return true
 }
 
 // testifyUntilNextProbe also returns when the link breaks.

@@ -35,8 +35,8 @@ func (f *Preflight) decide(ctx context.Context, s role.Situation, brokers []brok
 	if staying := role.Decide(guarding); staying.Action == role.Lead {
 		danger, err := f.whyGuardIsNeeded(ctx, brokers)
 		if danger != "" {
-			f.keep(against, danger, "keep this controller running until that partition has a leader: start its brokers and let this host reach them; "+
-				"a broker answers only after it has loaded its ACLs. To replace this controller, start another with the guard and --take-over")
+			f.keep(against, danger, "keep this controller running until that partition has a leader; start its brokers, and let this host reach them. "+
+				"A broker answers only after it has loaded its ACLs")
 		}
 		if danger != "" || err != nil {
 			return staying
