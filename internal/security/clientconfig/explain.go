@@ -45,7 +45,8 @@ func (c Config) Explain(err error) *tlsconn.Error {
 		return c.requiresTLS(err)
 	case e.Closed && c.login == nil && says(saslMissing):
 		e.Cause = "the broker closed the connection at the first request, as a listener with SASL does"
-		e.Remedy = "set security.protocol to SASL_SSL or SASL_PLAINTEXT, with credentials, in " + file
+		e.Remedy = "set security.protocol to SASL_SSL or SASL_PLAINTEXT, with credentials, in " + file +
+			"; if the address is that of zkcontroller run, no broker may be registered, so use --zookeeper"
 	case e.Closed:
 		e.Cause = fmt.Sprintf("the server closed the connection, so it is not a Kafka broker with a %s listener", c.Protocol)
 		e.Remedy = "if the port is ZooKeeper's, use --zookeeper"
