@@ -41,7 +41,7 @@ func (r round) statedCause(d difference) string {
 	return ""
 }
 
-// statedLimit returns the limit of docs/lost-disks.md by which a play with the guard is worse than one without, or "".
+// statedLimit returns the limit of docs/reference/lost-disks.md by which a play with the guard is worse than one without, or "".
 func (r round) statedLimit(d difference) string {
 	f, tp := r.Faults, d.partition
 	if d.promise {
