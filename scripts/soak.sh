@@ -35,6 +35,7 @@ while read -r package tests; do
   try "$package" -run "$tests" </dev/null
 done < <(seeded_tests)
 try ./sim -first-seed "$seed" -seeds $((rounds * 5))
+try ./sim -run '^TestEveryOrderOfFaults$' -search.faults 4
 try ./internal/tests/badinput -attack-first "$seed" -attack-seeds $((rounds * 5))
 try ./internal/tests/remedies -run '^Test(CombinedTroubles|AdviceKeepsRecords|KnowingLess|VerdictsAfterAnyDamage)$' -seeds "$seed-$((seed + rounds - 1))"
 # The limit on decisions is checked from 500 ordinary histories on, which are a third of all.

@@ -20,4 +20,7 @@
 //
 // A failing seed prints its transcript when run alone. TestBothPathsAgree plays each seed with
 // shared writes and in Kafka's order, and compares the results.
+//
+// TestEveryOrderOfFaults needs no seed. It tries every order of a few faults on one partition, under
+// a controller outside the brokers; search_test.go explains how.
 package sim
