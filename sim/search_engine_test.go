@@ -18,20 +18,18 @@ func playPath(mode searchMode, path actionPath) (*scenario, error) {
 		mode.guard = false
 		s.worlds = append(s.worlds, newSearchWorld(mode))
 	}
-	for _, w := range s.worlds {
-		for _, a := range path {
-			if !slices.Contains(w.possibleActions(), action{kind: a.kind, broker: a.broker}) {
-				return nil, fmt.Errorf("%q is not possible in the path %s", a, path)
-			}
-			if a.early {
-				for range a.afterSteps {
-					w.step()
-				}
-			} else {
-				w.settle()
-			}
-			w.apply(a)
+	for _, a := range path {
+		if !slices.Contains(s.worlds[0].possibleActions(), action{kind: a.kind, broker: a.broker}) {
+			return nil, fmt.Errorf("%q is not possible in the path %s", a, path)
 		}
+		if a.early {
+			for range a.afterSteps {
+				s.worlds[0].step()
+			}
+		} else {
+			s.settle()
+		}
+		s.apply(a)
 	}
 	return s, nil
 }
@@ -47,6 +45,11 @@ func (s *scenario) discard() {
 func (s *scenario) settle() {
 	for _, w := range s.worlds {
 		w.settle()
+	}
+	if len(s.worlds) == 2 {
+		guarded, plain := s.worlds[0], s.worlds[1]
+		leadsAlone := guarded.hasLeader() && len(guarded.leadership().ISR) == 1
+		guarded.tookWritesAlone = guarded.tookWritesAlone || leadsAlone && !plain.hasLeader()
 	}
 }
 
@@ -70,8 +73,8 @@ func (s *scenario) heal() {
 	for _, w := range s.worlds {
 		w.heal()
 	}
-	if len(s.worlds) == 2 && s.worlds[0].erased && !s.worlds[1].erased {
-		s.worlds[0].report("an acknowledged record is erased with the guard, but not without", noException)
+	if guarded := s.worlds[0]; len(s.worlds) == 2 && guarded.erased && !s.worlds[1].erased {
+		guarded.report("an acknowledged record is erased with the guard, but not without", guarded.exceptionForErasure())
 	}
 }
 

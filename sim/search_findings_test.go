@@ -56,7 +56,7 @@ func (w *searchWorld) remainingTrouble() string {
 	switch {
 	case l.Leader == kafka.NoLeader && lastInSyncLostDisk:
 		return "" // the guard rightly waits for an operator
-	case l.Leader == kafka.NoLeader || w.ledBy(l.Leader) == nil:
+	case !w.hasLeader():
 		return "the partition has no leader"
 	case len(l.ISR) != len(a.Replicas):
 		return "the ISR lacks a replica"
@@ -64,6 +64,12 @@ func (w *searchWorld) remainingTrouble() string {
 		return "the reassignment has not ended"
 	}
 	return ""
+}
+
+// hasLeader reports whether the broker that the state znode names acts as the leader.
+func (w *searchWorld) hasLeader() bool {
+	leader := w.leadership().Leader
+	return leader != kafka.NoLeader && w.ledBy(leader) != nil
 }
 
 // exception is a known limit of the controller, whose findings do not fail the search. TestSearchExceptionsStillShow
@@ -79,6 +85,9 @@ const (
 	// The guard withholds that broker's LeaderAndIsr until it has described its disks, so there is no answer to wait
 	// for. The broker goes on acting as the leader, but can acknowledge nothing with acks=all.
 	cutOffLeaderNotAwaited exception = "a restarted controller ends a reassignment without its cut-off old leader"
+	// The guard can keep a partition writable that would be offline without it. An unclean election may then erase what
+	// its only replica has taken. That breaks no promise, but shows in the comparison with the cluster without the guard.
+	uncleanAfterWritesAlone exception = "an unclean election erases records that would not have been taken without the guard"
 )
 
 // moveHistory is what the exceptions need to know about the reassignment.
@@ -123,6 +132,14 @@ func (w *searchWorld) noteRestartDuringMove() {
 func (w *searchWorld) exceptionForDeletion(id kafka.BrokerID) exception {
 	if id != w.move.target && w.move.endedInGoodFaith && w.machines[w.move.target].lostDiskAfter != 0 {
 		return remainingReplicaLosesDisk
+	}
+	return noException
+}
+
+// exceptionForErasure returns the exception, if any, for a record that is erased only with the guard.
+func (w *searchWorld) exceptionForErasure() exception {
+	if w.tookWritesAlone {
+		return uncleanAfterWritesAlone
 	}
 	return noException
 }

@@ -130,12 +130,34 @@ func TestSearchExceptionsStillShow(t *testing.T) {
 			{kind: moveToBroker, broker: 2}, // elects broker 2, and waits for broker 1 to confirm that
 			{kind: restartController},
 		},
+		uncleanAfterWritesAlone: {
+			{kind: crashBroker, broker: 1},
+			{kind: restartController},
+			{kind: moveToBroker, broker: 1}, // without the guard, it ends at once in favor of the dead broker
+			{kind: expireSession, broker: 1},
+			{kind: crashBroker, broker: 2},
+			{kind: startBroker, broker: 1},
+		},
 	}
 	for want, path := range paths {
-		found := playToEnd(t, mainSearchMode, path).findings()
+		mode := mainSearchMode
+		mode.unclean = want == uncleanAfterWritesAlone
+		found := playToEnd(t, mode, path).findings()
 		if len(found) != 1 || found[0].exception != want {
 			t.Errorf("%s has the findings %q, want only the exception %q", path, found, want)
 		}
+	}
+}
+
+// Broker 2 is a witness by its session, and dies before the controller acts on that. No question can rule this out.
+func TestSearchAcceptsAWitnessThatDiesAfterItsAnswer(t *testing.T) {
+	path, err := parseActionPath("crash:1,cut:2,expire:1,time,crash:2@0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := playToEnd(t, searchMode{version: kafka.V3_9IV0}, path)
+	if found, objections := s.findings(), s.worlds[0].Violations(); len(found) > 0 || len(objections) != 1 {
+		t.Errorf("found %q, and the checker has %q", found, objections)
 	}
 }
 

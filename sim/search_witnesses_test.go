@@ -18,6 +18,7 @@ type searchWitnesses struct {
 	// reached ZooKeeper since, even if it has not answered.
 	outlasted bool
 	awaited   []kafka.Broker // the controller has been told that none of them is a witness yet
+	late      bool           // the question has outlasted its event
 }
 
 func (s *searchWitnesses) Ask([]kafka.TopicPartition) {
@@ -35,9 +36,10 @@ func (s *searchWitnesses) Witnessed(by []kafka.Broker, _ []kafka.BrokerID) bool 
 	s.collectAnswers()
 	if slices.ContainsFunc(by, s.isWitness) {
 		s.awaited = nil
+		s.world.hasLateWitness = s.late
 		return true
 	}
-	s.awaited = slices.Clone(by)
+	s.awaited, s.late = slices.Clone(by), true
 	return false
 }
 
