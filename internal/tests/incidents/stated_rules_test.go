@@ -34,6 +34,7 @@ func TestAnExcuseIsOnlyForThePartitionsOfItsCause(t *testing.T) {
 		{cause, plain.withFaults(faults{cutOff: []kafka.BrokerID{5}, noWitness: true, failed: one}), "pause"},
 		{cause, plain.withFaults(faults{apart: []link{linkOf(1, 2)}, failed: []kafka.BrokerID{1, 3}}), "pause"},
 		{cause, plain.withFaults(faults{apart: []link{linkOf(1, 3)}, failed: one}), "pause"},
+		{cause, plain.withFaults(faults{denialWait: time.Second, failed: one}), "pause"},
 		{limit, plain.withFaults(faults{cutOff: one}), "lost acks=1"},
 		{limit, plain.withFaults(faults{hung: one, failed: []kafka.BrokerID{2, 3}}), "lost acks=1"},
 		{limit, plain.withFaults(faults{hung: []kafka.BrokerID{1, 3}, failed: two}), "pause"},

@@ -37,6 +37,8 @@ func (r round) statedCause(d difference) string {
 		return "run loses the role while all brokers are down"
 	case delays && f.allFailed && (d.excess <= f.longestSession || f.failedAgain): // two pauses may then become one
 		return "all brokers fail"
+	case delays && f.denialWait > 0 && f.hit(tp, f.failed) && d.excess <= f.denialWait+f.outageWait():
+		return "a broker loses ZooKeeper, and the others deny the question"
 	}
 	return ""
 }

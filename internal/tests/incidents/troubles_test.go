@@ -24,6 +24,9 @@ type faults struct {
 	failedAgain      bool // and then none
 	roleLostAfterAll bool // after all had failed, "run" was stopped, deposed or cut off from ZooKeeper
 	longestSession   time.Duration
+	// denialWait is how long a failure may have waited, because a broker ran without ZooKeeper while the others denied
+	// the question for a witness.
+	denialWait time.Duration
 }
 
 func including[T comparable](set []T, members ...T) []T {
@@ -85,11 +88,22 @@ func (p *play) noteBroker(id kafka.BrokerID) {
 	if !p.running[id] || p.links[linkOf(id, zooKeeperID)] != open {
 		f.failed = including(f.failed, id)
 	}
+	if p.script.LeastRights && p.running[id] && p.links[linkOf(id, zooKeeperID)] != open {
+		f.denialWait = p.script.longestGrant() + tickTime
+	}
 	for _, other := range p.script.ids() {
 		if l := linkOf(id, other); p.links[l] != open {
 			f.apart = including(f.apart, l)
 		}
 	}
+}
+
+// outageWait is how much longer a partition may pause because all brokers have failed.
+func (f faults) outageWait() time.Duration {
+	if f.allFailed {
+		return f.longestSession
+	}
+	return 0
 }
 
 // hit reports whether one of the brokers had a replica of the partition.
