@@ -5,92 +5,41 @@ import (
 	"slices"
 )
 
-// scenario is the cluster that a path is played on. With unclean elections there is a second one without the guard,
-// which gets the same actions: records may be erased then, but not because of the guard.
-type scenario struct {
-	worlds []*searchWorld
-}
-
-// playPath returns the scenario right after the last action of a path, before any step.
-func playPath(mode searchMode, path actionPath) (*scenario, error) {
-	s := &scenario{worlds: []*searchWorld{newSearchWorld(mode)}}
-	if mode.unclean {
-		mode.guard = false
-		s.worlds = append(s.worlds, newSearchWorld(mode))
-	}
+// playPath returns the world right after the last action of a path, before any step.
+func playPath(mode searchMode, path actionPath) (*searchWorld, error) {
+	w := newSearchWorld(mode)
 	for _, a := range path {
-		if !slices.Contains(s.worlds[0].possibleActions(), action{kind: a.kind, broker: a.broker}) {
+		if !slices.Contains(w.possibleActions(), action{kind: a.kind, broker: a.broker}) {
 			return nil, fmt.Errorf("%q is not possible in the path %s", a, path)
 		}
 		if a.early {
 			for range a.afterSteps {
-				s.worlds[0].step()
+				w.step()
 			}
 		} else {
-			s.settle()
+			w.settle()
 		}
-		s.apply(a)
-	}
-	return s, nil
-}
-
-// discard lets go of the worlds' memory. Each logger is kept alive by its sync.Pool for two more garbage collections,
-// and with it its world, so the heap would grow with every collection.
-func (s *scenario) discard() {
-	for _, w := range s.worlds {
-		*w.World = World{}
-	}
-}
-
-func (s *scenario) settle() {
-	for _, w := range s.worlds {
-		w.settle()
-	}
-	if len(s.worlds) == 2 {
-		guarded, plain := s.worlds[0], s.worlds[1]
-		leadsAlone := guarded.hasLeader() && len(guarded.leadership().ISR) == 1
-		guarded.tookWritesAlone = guarded.tookWritesAlone || leadsAlone && !plain.hasLeader()
-	}
-}
-
-func (s *scenario) apply(a action) {
-	for _, w := range s.worlds {
 		w.apply(a)
 	}
+	return w, nil
 }
 
+// discard lets go of the world's memory. Each logger is kept alive by its sync.Pool for two more garbage collections,
+// and with it its world, so the heap would grow with every collection.
+func (w *searchWorld) discard() { *w.World = World{} }
+
 // actionsAtRest returns the actions that can lead to another state.
-func (s *scenario) actionsAtRest() []action {
-	actions := s.worlds[0].possibleActions()
-	if slices.ContainsFunc(s.worlds, (*searchWorld).waitsForTime) {
+func (w *searchWorld) actionsAtRest() []action {
+	actions := w.possibleActions()
+	if w.waitsForTime() {
 		return actions
 	}
 	return slices.DeleteFunc(actions, func(a action) bool { return a.kind == passTime })
 }
 
-// heal repairs a scenario that is at rest, and makes the checks that need a repaired one.
-func (s *scenario) heal() {
-	for _, w := range s.worlds {
-		w.heal()
-	}
-	if guarded := s.worlds[0]; len(s.worlds) == 2 && guarded.erased && !s.worlds[1].erased {
-		guarded.report("an acknowledged record is erased with the guard, but not without", guarded.exceptionForErasure())
-	}
-}
-
-func (s *scenario) findings() (all []finding) {
-	for _, w := range s.worlds {
-		all = append(all, w.findings...)
-	}
-	return all
-}
-
-// worthContinuing reports whether longer paths can show anything new. They cannot after a failure. Nor can they once
-// an unclean election has erased a record, since the two clusters no longer have the same records to lose.
-func (s *scenario) worthContinuing() bool {
-	failed := slices.ContainsFunc(s.findings(), func(f finding) bool { return f.exception == noException })
-	diverged := slices.ContainsFunc(s.worlds, func(w *searchWorld) bool { return w.mode.unclean && w.erased })
-	return !failed && !diverged
+// worthContinuing reports whether longer paths can show anything new. They cannot after a failure.
+func (w *searchWorld) worthContinuing() bool {
+	return !slices.ContainsFunc(w.findings, func(f finding) bool { return f.exception == noException })
 }
 
 // faultSearch visits the states of one mode breadth first, those with the fewest faults first.
@@ -127,36 +76,36 @@ func searchFaults(mode searchMode, maxFaults int) (*faultSearch, error) {
 
 // visit plays a path, checks it, and queues its continuations from each new state.
 func (s *faultSearch) visit(path actionPath, faults int) error {
-	sc, err := playPath(s.mode, path)
+	w, err := playPath(s.mode, path)
 	if err != nil {
 		return err
 	}
-	defer sc.discard()
+	defer w.discard()
 	s.played++
 	for {
-		s.settleAndQueueEarlyActions(sc, path, faults)
-		if !s.markSeen(sc) {
+		s.settleAndQueueEarlyActions(w, path, faults)
+		if !s.markSeen(w) {
 			break
 		}
-		if !sc.worthContinuing() {
-			sc.heal()
+		if !w.worthContinuing() {
+			w.heal()
 			break
 		}
-		next := sc.actionsAtRest()
+		next := w.actionsAtRest()
 		i := slices.IndexFunc(next, action.isRepair)
 		if i < 0 {
 			s.queue(path, faults, next)
-			sc.heal()
+			w.heal()
 			break
 		}
-		// Playing a path from the start is most of the cost, so one repair goes on with this scenario.
+		// Playing a path from the start is most of the cost, so one repair goes on with this world.
 		repair := next[i]
 		s.queue(path, faults, slices.Delete(next, i, i+1))
 		path = slices.Concat(path, actionPath{repair})
-		sc.apply(repair)
+		w.apply(repair)
 	}
 	// Findings count even in a known state, since the fingerprint does not show how it was reached.
-	for _, f := range sc.findings() {
+	for _, f := range w.findings {
 		if s.pathCount[f] == 0 {
 			s.firstPath[f] = path
 		}
@@ -165,9 +114,8 @@ func (s *faultSearch) visit(path actionPath, faults int) error {
 	return nil
 }
 
-// settleAndQueueEarlyActions brings a scenario to rest. Each step on the way could be preceded by an action.
-func (s *faultSearch) settleAndQueueEarlyActions(sc *scenario, path actionPath, faults int) {
-	w := sc.worlds[0]
+// settleAndQueueEarlyActions brings a world to rest. Each step on the way could be preceded by an action.
+func (s *faultSearch) settleAndQueueEarlyActions(w *searchWorld, path actionPath, faults int) {
 	var early []action
 	for _, a := range w.possibleActions() {
 		a.early = true
@@ -176,13 +124,12 @@ func (s *faultSearch) settleAndQueueEarlyActions(sc *scenario, path actionPath, 
 			early = append(early, a)
 		}
 	}
-	// Two clusters take different steps, so "after three steps" would not be the same moment in both.
-	if len(early) == 0 || len(sc.worlds) > 1 {
-		sc.settle()
+	if len(early) == 0 {
+		w.settle()
 		return
 	}
 	for taken := range stepsToRest {
-		before, worthContinuing := s.fingerprinter.of(sc.worlds), sc.worthContinuing()
+		before, worthContinuing := s.fingerprinter.of(w), w.worthContinuing()
 		if !w.step() {
 			return
 		}
@@ -198,9 +145,9 @@ func (s *faultSearch) settleAndQueueEarlyActions(sc *scenario, path actionPath, 
 	w.settle() // reports the loop
 }
 
-// markSeen reports whether the scenario's state is new.
-func (s *faultSearch) markSeen(sc *scenario) bool {
-	state := s.fingerprinter.of(sc.worlds)
+// markSeen reports whether the world's state is new.
+func (s *faultSearch) markSeen(w *searchWorld) bool {
+	state := s.fingerprinter.of(w)
 	isNew := !s.seen[state]
 	s.seen[state] = true
 	return isNew

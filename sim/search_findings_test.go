@@ -19,12 +19,27 @@ func (w *searchWorld) report(text string, e exception) {
 	w.Add("finding: " + text)
 }
 
-// reportErasure notes that the last copy of an acknowledged record is gone. Unclean elections may cause that, so there
-// only the comparison in scenario.heal makes it a finding.
+// reportErasure notes that the last copy of an acknowledged record is gone. Only an unclean election may cause that.
 func (w *searchWorld) reportErasure(by string, e exception) {
-	w.erased = true
-	if !w.mode.unclean {
+	if !w.unclean {
 		w.report(by+" erases the last copy of an acknowledged record", e)
+	}
+}
+
+// noteUncleanElection is called after each event, with the ISR and the controller's brokers from before it. A member
+// that has stayed registered must prevent such an election, even if the guard has no answer from it yet.
+func (w *searchWorld) noteUncleanElection(isr []kafka.BrokerID, brokers []kafka.Broker) {
+	leader := w.leadership().Leader
+	if len(isr) == 0 || leader == kafka.NoLeader || slices.Contains(isr, leader) {
+		return
+	}
+	w.unclean = true
+	memberStayed := slices.ContainsFunc(brokers, func(before kafka.Broker) bool {
+		now, registered := w.candidate().Controller().State().Broker(before.ID)
+		return slices.Contains(isr, before.ID) && registered && now.Epoch == before.Epoch
+	})
+	if !w.mode.unclean || memberStayed {
+		w.report("an election is unclean without need or permission", noException)
 	}
 }
 
@@ -56,7 +71,7 @@ func (w *searchWorld) remainingTrouble() string {
 	switch {
 	case l.Leader == kafka.NoLeader && lastInSyncLostDisk:
 		return "" // the guard rightly waits for an operator
-	case !w.hasLeader():
+	case l.Leader == kafka.NoLeader || w.ledBy(l.Leader) == nil:
 		return "the partition has no leader"
 	case len(l.ISR) != len(a.Replicas):
 		return "the ISR lacks a replica"
@@ -64,12 +79,6 @@ func (w *searchWorld) remainingTrouble() string {
 		return "the reassignment has not ended"
 	}
 	return ""
-}
-
-// hasLeader reports whether the broker that the state znode names acts as the leader.
-func (w *searchWorld) hasLeader() bool {
-	leader := w.leadership().Leader
-	return leader != kafka.NoLeader && w.ledBy(leader) != nil
 }
 
 // exception is a known limit of the controller, whose findings do not fail the search. TestSearchExceptionsStillShow
@@ -85,9 +94,6 @@ const (
 	// The guard withholds that broker's LeaderAndIsr until it has described its disks, so there is no answer to wait
 	// for. The broker goes on acting as the leader, but can acknowledge nothing with acks=all.
 	cutOffLeaderNotAwaited exception = "a restarted controller ends a reassignment without its cut-off old leader"
-	// The guard can keep a partition writable that would be offline without it. An unclean election may then erase what
-	// its only replica has taken. That breaks no promise, but shows in the comparison with the cluster without the guard.
-	uncleanAfterWritesAlone exception = "an unclean election erases records that would not have been taken without the guard"
 )
 
 // moveHistory is what the exceptions need to know about the reassignment.
@@ -132,14 +138,6 @@ func (w *searchWorld) noteRestartDuringMove() {
 func (w *searchWorld) exceptionForDeletion(id kafka.BrokerID) exception {
 	if id != w.move.target && w.move.endedInGoodFaith && w.machines[w.move.target].lostDiskAfter != 0 {
 		return remainingReplicaLosesDisk
-	}
-	return noException
-}
-
-// exceptionForErasure returns the exception, if any, for a record that is erased only with the guard.
-func (w *searchWorld) exceptionForErasure() exception {
-	if w.tookWritesAlone {
-		return uncleanAfterWritesAlone
 	}
 	return noException
 }

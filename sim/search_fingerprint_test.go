@@ -138,11 +138,9 @@ func privateField(pointer any, name string) reflect.Value {
 	return v.FieldByIndex(mustFindField(v.Type(), name).Index)
 }
 
-func (f *fingerprinter) of(worlds []*searchWorld) fingerprint {
+func (f *fingerprinter) of(w *searchWorld) fingerprint {
 	f.out = f.out[:0]
-	for _, w := range worlds {
-		f.writeWorld(w)
-	}
+	f.writeWorld(w)
 	return sha256.Sum256(f.out)
 }
 

@@ -10,16 +10,16 @@ package sim
 // not continue from a state whose fingerprint it has seen. A controller cannot be copied, so each path is played from
 // the start.
 //
-// No step may violate an invariant of the checker, or erase the last copy of an acknowledged record. With unclean
-// elections, records may be erased only if that also happens without the guard. Repairs lead from every state to one
-// in which everything runs, and there the partition must recover.
+// No step may violate an invariant of the checker, or erase the last copy of an acknowledged record unless there has
+// been an unclean election. Repairs lead from every state to one in which everything runs, and there the partition
+// must recover.
 //
 // The search knows only its own actions and brokers, so it replaces no test on real ones. It does not cover:
 //   - more brokers, partitions or controllers, or a reassignment that adds a replica or is canceled;
 //   - a controller that dies or is interrupted within an event, and errors from ZooKeeper;
 //   - brokers that run without ZooKeeper, shut down cleanly, deny a question or lose only the end of a log;
 //   - package dedicated, which asks the brokers and judges their answers;
-//   - other orders of steps, early actions with unclean elections, and states that the fingerprint takes for the same.
+//   - other orders of steps, and states that the fingerprint takes for the same.
 
 import (
 	"flag"
@@ -90,15 +90,15 @@ func TestEveryOrderOfFaults(t *testing.T) {
 }
 
 // playToEnd plays a path as the search does, with the repairs that follow it.
-func playToEnd(t *testing.T, mode searchMode, path actionPath) *scenario {
+func playToEnd(t *testing.T, mode searchMode, path actionPath) *searchWorld {
 	t.Helper()
-	s, err := playPath(mode, path)
+	w, err := playPath(mode, path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.settle()
-	s.heal()
-	return s
+	w.settle()
+	w.heal()
+	return w
 }
 
 func replaySearchPath(t *testing.T, mode searchMode, text string) {
@@ -106,11 +106,9 @@ func replaySearchPath(t *testing.T, mode searchMode, text string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := playToEnd(t, mode, path)
-	for _, w := range s.worlds {
-		t.Logf("guard: %t\n%s", w.mode.guard, transcript(w.World))
-	}
-	for _, f := range s.findings() {
+	w := playToEnd(t, mode, path)
+	t.Log(transcript(w.World))
+	for _, f := range w.findings {
 		if f.exception == noException {
 			t.Error(f.text)
 		}
@@ -130,19 +128,9 @@ func TestSearchExceptionsStillShow(t *testing.T) {
 			{kind: moveToBroker, broker: 2}, // elects broker 2, and waits for broker 1 to confirm that
 			{kind: restartController},
 		},
-		uncleanAfterWritesAlone: {
-			{kind: crashBroker, broker: 1},
-			{kind: restartController},
-			{kind: moveToBroker, broker: 1}, // without the guard, it ends at once in favor of the dead broker
-			{kind: expireSession, broker: 1},
-			{kind: crashBroker, broker: 2},
-			{kind: startBroker, broker: 1},
-		},
 	}
 	for want, path := range paths {
-		mode := mainSearchMode
-		mode.unclean = want == uncleanAfterWritesAlone
-		found := playToEnd(t, mode, path).findings()
+		found := playToEnd(t, mainSearchMode, path).findings
 		if len(found) != 1 || found[0].exception != want {
 			t.Errorf("%s has the findings %q, want only the exception %q", path, found, want)
 		}
@@ -155,8 +143,8 @@ func TestSearchAcceptsAWitnessThatDiesAfterItsAnswer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := playToEnd(t, searchMode{version: kafka.V3_9IV0}, path)
-	if found, objections := s.findings(), s.worlds[0].Violations(); len(found) > 0 || len(objections) != 1 {
+	w := playToEnd(t, searchMode{version: kafka.V3_9IV0}, path)
+	if found, objections := w.findings, w.Violations(); len(found) > 0 || len(objections) != 1 {
 		t.Errorf("found %q, and the checker has %q", found, objections)
 	}
 }
@@ -174,10 +162,10 @@ func TestSearchFindsLossesWithoutGuard(t *testing.T) {
 		{kind: startBroker, broker: 1},
 	}
 	want := []finding{{text: "a truncation erases the last copy of an acknowledged record"}}
-	if found := playToEnd(t, mode, returnsEmpty).findings(); !slices.Equal(found, want) {
+	if found := playToEnd(t, mode, returnsEmpty).findings; !slices.Equal(found, want) {
 		t.Errorf("without the guard: found %q, want %q", found, want)
 	}
-	if found := playToEnd(t, mainSearchMode, returnsEmpty).findings(); len(found) > 0 {
+	if found := playToEnd(t, mainSearchMode, returnsEmpty).findings; len(found) > 0 {
 		t.Errorf("with the guard: found %q", found)
 	}
 }

@@ -43,15 +43,13 @@ type searchWorld struct {
 
 	machines  perBroker[machine]
 	records   ackedRecords
-	erased    bool // the cluster has removed the last copy of an acknowledged record
+	unclean   bool // there has been an unclean election
 	move      moveHistory
 	witnesses searchWitnesses
 	disks     searchDisks
 
 	// hasLateWitness is true in the event that takes a late answer, and in the held event that the question was for.
 	hasLateWitness bool
-	// tookWritesAlone means that one replica has acknowledged records while the cluster without the guard had no leader.
-	tookWritesAlone bool
 }
 
 // machine is what the search knows about a broker beyond its Broker.
@@ -159,10 +157,12 @@ func (w *searchWorld) step() bool {
 }
 
 func (w *searchWorld) handleEvent() bool {
+	isr, brokers := w.leadership().ISR, w.candidate().Controller().State().Brokers()
 	if !w.candidate().Step() {
 		return false
 	}
 	w.check.stepped()
+	w.noteUncleanElection(isr, brokers)
 	w.noteEndOfMove()
 	return true
 }
