@@ -76,7 +76,7 @@ func (c *Controller) onDisksOverdue(_ context.Context, e disksOverdue) error {
 	for _, id := range slicesx.Filter(c.state.BrokerIDs(), c.state.Unverified) {
 		c.tellWhile(fmt.Sprint("unverified ", id), warning("a broker does not list its replicas, so it is not elected and follows no new leader", logrus.Fields{"broker": id}),
 			Problem{Subject: humanize.Broker(id), Outcome: Waits, Brokers: []kafka.BrokerID{id}, Reason: "it has not answered DescribeLogDirs",
-				Remedy: "check the broker, its disks and its link to this controller; or restart run without --guard-lost-disks"},
+				Remedy: "if the broker has just started, wait: it answers only after it has loaded its ACLs. Otherwise check the broker, its disks and its link to this controller"},
 			func() bool { return c.state.Registered(id) && c.state.Unverified(id) })
 	}
 	return nil

@@ -136,6 +136,9 @@ func (a *adoption) reportSilence(brokers []brokerFacts, beforeElection, hasTopic
 		if _, given := a.given[versionKey]; !given && b.Version < role.FeatureRegistration {
 			remedy += "; their registrations show that " + versionKey + " is below 2.7"
 		}
+		if b.contact == role.Denied {
+			remedy += "; or grant this controller's user DescribeConfigs on the cluster and on all topics"
+		}
 		a.say("silence", logrus.WarnLevel, fmt.Sprintf("cannot ask any broker for its settings (broker %d: %v)%s", b.ID, b.err, defaults), remedy)
 	}
 }
