@@ -56,7 +56,8 @@ func TestSoakReachesEveryGenerator(t *testing.T) {
 		if !strings.HasSuffix(name, "_test.go") || name == "gates_test.go" || !strings.Contains(text, "rand.New") {
 			continue
 		}
-		hasOwnLine := strings.Contains(texts["scripts/soak.sh"], "try ./"+path.Dir(name)+" ")
+		soak, dir := texts["scripts/soak.sh"], path.Dir(name)
+		hasOwnLine := strings.Contains(soak, "try ./"+dir+" ") || strings.Contains(soak, "try -C "+dir+" ")
 		if !hasOwnLine && !strings.Contains(text, "sampling.Seed") && notGenerators[name] == "" {
 			t.Errorf("%s gets no fresh seeds from make soak; take them from sampling.Seed or sampling.Seeds", name)
 		}
