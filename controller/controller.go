@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -27,6 +28,7 @@ type Controller struct {
 	ch     Channels
 	timers Timers
 	queue  putter
+	front  queueFront
 	log    logrus.FieldLogger
 
 	witnesses witnesses // nil in a broker
@@ -57,9 +59,18 @@ type Controller struct {
 // putter is where the controller queues events for itself.
 type putter interface{ Put(events.Event) }
 
-// firstPutter is a putter that can return held events to the front, as a Queue can. New cannot demand it, since
-// released programs pass queues of their own.
-type firstPutter interface{ PutFirst([]events.Event) }
+// queueFront is where the controller returns the events that it has held.
+type queueFront struct {
+	Queue *Queue                          // nil if a program has passed a putter of its own to New
+	Wrap  func(events.Event) events.Event // what the putter does to an event; may be nil
+}
+
+func (f queueFront) put(evs []events.Event) {
+	if f.Wrap != nil {
+		evs = slicesx.Map(evs, f.Wrap)
+	}
+	f.Queue.putFirst(evs)
+}
 
 // New returns a controller that is idle until it handles an events.Startup. It puts its own events in queue.
 func New(opts Options, store Store, ch Channels, timers Timers, queue putter, log logrus.FieldLogger) *Controller {
@@ -74,6 +85,13 @@ func New(opts Options, store Store, ch Channels, timers Timers, queue putter, lo
 	c.candidacy.quiet.limit = own.TakeOverWait
 	c.revision1, c.unguarded, c.noCorrections = own.Revision1, own.Unguarded, own.NoCorrections
 	c.witnesses, c.disks = own.Witnesses, own.Disks
+	c.front = own.Front
+	if q, ok := queue.(*Queue); ok {
+		c.front.Queue = q
+	}
+	if own.DoubtfulMembers != nil {
+		*own.DoubtfulMembers = c.doubtfulMembers
+	}
 	c.rec = &recorder{c: c, limit: math.MaxInt, reassignments: own.Reassignments}
 	c.changes.observer = own.Transitions
 	c.outbox = outbox{state: c.state, send: c.sendBatch, neverHold: opts.KafkaOrder}

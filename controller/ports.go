@@ -7,6 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -109,4 +110,8 @@ type privateOptions struct {
 	Witnesses witnesses
 	// Disks turns the guard against lost disks on (lostdisks.go).
 	Disks disks
+	// DoubtfulMembers, if not nil, receives the function that says on the loop why the guard is needed (lostdisks_role.go).
+	DoubtfulMembers *func() []decide.DoubtfulMember
+	// Front is needed if the queue that New gets is a wrapper.
+	Front queueFront
 }

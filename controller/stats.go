@@ -102,14 +102,13 @@ type Gauges struct {
 	EndingMoves      bool              // topic znodes have yet to show that reassignments have ended
 	GuardsLostDisks  bool
 	Missing          []decide.MissingReplicas // only with that guard
-	Doubtful         []decide.DoubtfulMember  // the same; one for each broker that has any
 }
 
 // Gauges returns the current gauges. It must run on the event loop: call it from an events.Inspect.
 func (c *Controller) Gauges() Gauges {
 	g := Gauges{Active: c.active, Ready: c.ready, AwaitsWitness: c.wait.open, ControllerEpoch: c.state.Epoch, Controller: int32(c.known),
 		UncleanElections: c.stats.unclean, Failures: c.stats.failures, Damaged: maps.Clone(c.damage)}
-	g.GuardsLostDisks, g.Missing, g.Doubtful = c.disks != nil, c.countMissing(), c.doubtfulMembers()
+	g.GuardsLostDisks, g.Missing = c.disks != nil, c.countMissing()
 	if c.active {
 		g.Gauges, g.EndingMoves = c.state.Gauges(), len(c.dirty.topics) > 0
 	}

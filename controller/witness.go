@@ -226,10 +226,10 @@ func (c *Controller) releaseHeld() {
 	if w.open {
 		return
 	}
-	if q, ok := c.queue.(firstPutter); ok {
+	if c.front.Queue != nil {
 		// The events that came after the question must not share a batch, and so the witness, with those before it.
-		q.PutFirst(w.held[w.covered:])
-		q.PutFirst(w.held[:w.covered])
+		c.front.put(w.held[w.covered:])
+		c.front.put(w.held[:w.covered])
 	} else {
 		for _, ev := range w.held {
 			c.queue.Put(ev)

@@ -107,7 +107,8 @@ func NewController(ctx context.Context, o ControllerOptions, admin AdminPort) (*
 	c.inquiries = c.newInquiries()
 	private.Open(&c.o.Rules.Private).Witnesses = c.inquiries
 	if o.GuardLostDisks {
-		private.Open(&c.o.Rules.Private).Disks = c.inquiries
+		guard := private.Open(&c.o.Rules.Private)
+		guard.Disks, guard.DoubtfulMembers = c.inquiries, new(func() []decide.DoubtfulMember)
 	}
 	if o.Preflight {
 		c.preflight = c.newPreflight()

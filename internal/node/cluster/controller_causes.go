@@ -7,7 +7,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/node/dedicated"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -31,8 +30,6 @@ func (p *causingPorts) After(d time.Duration, ev events.Event) func() {
 }
 
 func (p *causingPorts) Put(ev events.Event) { p.queue.Put(p.own(ev)) }
-
-func (p *causingPorts) PutFirst(evs []events.Event) { p.queue.PutFirst(slicesx.Map(evs, p.own)) }
 
 func (p *causingPorts) own(ev events.Event) events.Event {
 	return cause.Wrap(ev, cause.Cause{Own: true, SetBy: p.seq})

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"sync/atomic"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/node/dedicated"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -25,7 +25,6 @@ func (p *controllerNode) newPreflight() *dedicated.Preflight {
 		Shown:      p.shown,
 		Brokers:    p.inquiries,
 		State:      func() *statemachine.Context { return p.controller.State() },
-		Gauges:     func() controller.Gauges { return p.controller.Gauges() },
 		SetVersion: func(v kafka.ProtocolVersion) { p.dispatcher.setVersion(v) },
 		Put:        func(ev events.Event) { p.queue.Put(ev) }})
 }
@@ -34,9 +33,9 @@ func (p *controllerNode) newInquiries() *dedicated.Inquiries {
 	s := p.o.Security
 	o := dedicated.InquiryOptions{Control: p.brokersListener(p.o.Rules.ControlListener, s.Control()), ZooKeeper: p.o.ZooKeeper, Log: p.log,
 		Session: p.session.Load, Witnessed: func() { p.queue.Put(p.brokerAnswered()) }, Put: func(ev events.Event) { p.queue.Put(ev) }}
-	if s.HasControlPlane() {
+	if nodesecurity.HasControlPlane(s) {
 		l := p.brokersListener(s.InterBrokerListener, s.InterBroker())
-		l.Unusable = s.InterBrokerError
+		l.Unusable = nodesecurity.InterBrokerError(s)
 		if l.Unusable == nil && l.Principal != o.Control.Principal && p.mayLackRights(l.Principal) {
 			l.Unusable = fmt.Errorf("this controller would be %s there, which is neither %s nor in its super.users", l.Principal, o.Control.Principal)
 		}

@@ -46,6 +46,8 @@ func (r *recordFile) newController(o controller.Options, store controller.Store,
 		private.Open(&o.Private).Transitions = decisions
 	}
 	ports := &causingPorts{Channels: ch, timers: timers, queue: queue, seq: 1}
+	front := &private.Open(&o.Private).Front
+	front.Queue, front.Wrap = queue, ports.own
 	c := controller.New(o, store, ports, ports, ports, log)
 	c.AddDecisionObserver(ports)
 	if decisions != nil {

@@ -114,7 +114,7 @@ func (p *controllerNode) addRelay(o *endpoint.Options) {
 	if o.Authorizer != nil { // it decides whether a missing topic is forbidden or just unknown
 		o.AutoTopic = cmp.Or(o.AutoTopic, p.o.Settings.AutoTopic())
 	}
-	hasControlPlane := p.o.Security.HasControlPlane()
+	hasControlPlane := nodesecurity.HasControlPlane(p.o.Security)
 	onControlPlane := hasControlPlane && strings.EqualFold(o.Listener, control)
 	switch {
 	case o.Security == nil && o.Authorizer == nil && !onControlPlane: // as anonymous as its clients

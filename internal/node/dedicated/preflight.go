@@ -53,7 +53,6 @@ type Options struct {
 	SetVersion func(kafka.ProtocolVersion)  // of the control channels; called on the controller's loop
 	Put        func(events.Event)           // queues an event for the controller
 	State      func() *statemachine.Context // returns the controller's state; called on its loop
-	Gauges     func() controller.Gauges     // likewise
 }
 
 // Preflight decides, off the controller's loop, whether a dedicated controller may have the role, and with which

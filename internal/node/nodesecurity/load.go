@@ -147,7 +147,7 @@ func (l *loader) loadServers() (err error) {
 // loadClients prepares the connections between brokers and the controller. If the node has
 // such a listener itself, it must be able to connect to it.
 func (l *loader) loadClients() error {
-	if err := l.loadClient(l.out.ControlListener); err != nil || !l.out.HasControlPlane() {
+	if err := l.loadClient(l.out.ControlListener); err != nil || !HasControlPlane(l.out) {
 		return err
 	}
 	if !l.ControllerOnly {
@@ -155,7 +155,7 @@ func (l *loader) loadClients() error {
 	}
 	// A controller can do without this listener, so nothing about its keys may keep the controller from starting.
 	l.needed = maps.Clone(l.read)
-	l.out.InterBrokerError = l.loadClient(l.out.InterBrokerListener)
+	l.out.interBrokerErr = l.loadClient(l.out.InterBrokerListener)
 	return nil
 }
 

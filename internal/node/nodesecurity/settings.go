@@ -15,12 +15,11 @@ type Settings struct {
 	quorum     *wire.ClientSecurity
 	authorizer *Authorizer
 
+	interBrokerErr error // see InterBrokerError
+
 	// InterBrokerListener is inter.broker.listener.name, or else security.inter.broker.protocol.
 	// ControlListener is control.plane.listener.name, or else the same. Both are in upper case.
 	InterBrokerListener, ControlListener string
-	// InterBrokerError says why a node that is no broker cannot connect to InterBrokerListener. It can do without, if
-	// it has a control plane listener.
-	InterBrokerError error
 
 	// Admin, if not nil, has the TLS and Rules of the admin port, which then requires certificates.
 	Admin *wire.ServerSecurity
@@ -61,11 +60,6 @@ func (s *Settings) Control() *wire.ClientSecurity {
 	return s.clients[s.ControlListener]
 }
 
-// HasControlPlane reports whether control requests have a listener of their own.
-func (s *Settings) HasControlPlane() bool {
-	return s != nil && s.ControlListener != s.InterBrokerListener
-}
-
 // Quorum returns how a broker connects to the first of controller.listener.names, or nil for PLAINTEXT.
 func (s *Settings) Quorum() *wire.ClientSecurity {
 	if s == nil {
@@ -86,3 +80,12 @@ func (s *Settings) Authorizer() *Authorizer {
 func (s *Settings) Secured() bool {
 	return s != nil && (s.authorizer != nil || len(s.servers)+len(s.clients) > 0)
 }
+
+// These are no methods, because users can reach a Settings, and its methods would be part of the API.
+
+// HasControlPlane reports whether control requests have a listener of their own.
+func HasControlPlane(s *Settings) bool { return s != nil && s.ControlListener != s.InterBrokerListener }
+
+// InterBrokerError says why a node that is no broker cannot connect to InterBrokerListener, or returns nil. Such a
+// node can do without that listener if it has a control plane listener.
+func InterBrokerError(s *Settings) error { return s.interBrokerErr }
