@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -30,7 +31,8 @@ func (w *searchWorld) reportErasure(by string, e exception) {
 // that has stayed registered must prevent such an election, even if the guard has no answer from it yet.
 func (w *searchWorld) noteUncleanElection(isr []kafka.BrokerID, brokers []kafka.Broker) {
 	leader := w.leadership().Leader
-	if len(isr) == 0 || leader == kafka.NoLeader || slices.Contains(isr, leader) {
+	_, expands := w.candidate().handling.(events.AlterPartition) // a reassignment may then elect the new member
+	if expands || len(isr) == 0 || leader == kafka.NoLeader || slices.Contains(isr, leader) {
 		return
 	}
 	w.unclean = true
