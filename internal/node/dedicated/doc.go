@@ -12,6 +12,7 @@
 //     the brokers have a control plane listener, a second goroutine owns a connection to the inter-broker listener.
 //   - While the controller waits for a witness, one goroutine watches for it. Another may ask ZooKeeper how long
 //     sessions last.
+//   - While a question blocks a connection, one goroutine probes that broker on new ones.
 //   - With the guard against lost disks, one goroutine for each DescribeLogDirs waits for its answer.
 //   - The address check connects to the controller's own published addresses, until each has led back to it.
 //   - The link check owns what followers have said about their leaders. It asks only while a follower is outside

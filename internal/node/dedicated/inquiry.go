@@ -123,7 +123,8 @@ type link struct {
 	offered    map[int16]kafka.VersionRange // nil if the broker is older than ApiVersions
 	unanswered int                          // questions in a row
 	lastAsked  time.Time
-	askedAt    time.Time // of the question that has no answer yet, or zero; guarded by Inquiries.mu
+	// silentSince is zero unless a question has no answer yet. It is guarded by Inquiries.mu.
+	silentSince time.Time
 }
 
 func (l *link) close() {
@@ -185,10 +186,10 @@ func (q *Inquiries) facts() []brokerFacts {
 	q.mu.Unlock()
 	return slicesx.Map(current, func(i *inquiry) brokerFacts {
 		q.mu.Lock()
-		b, askedAt := i.facts, i.control.askedAt
+		b, silentSince := i.facts, i.control.silentSince
 		q.mu.Unlock()
-		if !askedAt.IsZero() { // no broker can answer the question while ZooKeeper is down
-			if waited := q.sessions.upSince(askedAt); waited >= inquiryTimeout {
+		if !silentSince.IsZero() { // no broker can answer the question while ZooKeeper is down
+			if waited := q.sessions.upSince(silentSince); waited >= inquiryTimeout {
 				b.contact, b.err, b.since = role.Slow, errNoAnswerYet, time.Now().Add(-waited)
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -166,9 +167,9 @@ func (q *Inquiries) answerOf(b kafka.Broker, open *question) (brokerFacts, evide
 // testify puts the open question to a broker, unless it has answered it.
 func (q *Inquiries) testify(ctx context.Context, i *inquiry, l *link) error {
 	q.mu.Lock()
-	open, answered, settings := q.question, i.testimony.to, i.facts.settings
+	open, last, settings := q.question, i.testimony.to, i.facts.settings
 	q.mu.Unlock()
-	if open == nil || open == answered {
+	if open == nil || open == last {
 		return nil
 	}
 	if l.unanswered >= maxUnanswered && !q.sessions.outlasted(settings, l.lastAsked) {
@@ -176,13 +177,18 @@ func (q *Inquiries) testify(ctx context.Context, i *inquiry, l *link) error {
 	}
 	l.unanswered, l.lastAsked = l.unanswered%maxUnanswered+1, time.Now()
 	q.mu.Lock()
-	l.askedAt = l.lastAsked
+	l.silentSince = l.lastAsked
 	q.mu.Unlock()
 
+	asking, answered := context.WithCancel(ctx)
+	if l == &i.control && l.offered != nil {
+		q.tasks.Go(func() { q.probeBesideQuestion(asking, i) })
+	}
 	said, err := l.askForEvidence(ctx, open.about)
+	answered()
 
 	q.mu.Lock()
-	l.askedAt = time.Time{}
+	l.silentSince = time.Time{}
 	if said != noEvidence && q.question == open {
 		i.testimony = testimony{open, said}
 		signal(open.news)
@@ -199,6 +205,21 @@ func (q *Inquiries) testify(ctx context.Context, i *inquiry, l *link) error {
 	return nil
 }
 
+// probeBesideQuestion takes the place of the inquiry's probes while a question blocks its connection. A broker that
+// only lacks ZooKeeper must not count as silent, or the controller would give up a role that no broker can take.
+func (q *Inquiries) probeBesideQuestion(ctx context.Context, i *inquiry) {
+	for ctxtime.Sleep(ctx, probeInterval/2) == nil {
+		pinging, cancel := context.WithTimeout(ctx, inquiryTimeout)
+		err := q.o.Control.ping(pinging, q.snapshot(i).Broker)
+		cancel()
+		q.mu.Lock()
+		if err == nil && ctx.Err() == nil {
+			i.control.silentSince = time.Now()
+		}
+		q.mu.Unlock()
+	}
+}
+
 // warnOfDenial names the ACL with which the question on l would be answered.
 func (q *Inquiries) warnOfDenial(i *inquiry, l *link) {
 	principal := q.o.Control.Principal
@@ -211,7 +232,7 @@ func (q *Inquiries) warnOfDenial(i *inquiry, l *link) {
 	}
 	q.warnedOfDenial.Do(func() {
 		q.o.Log.WithFields(logrus.Fields{"broker": q.snapshot(i).ID,
-			"remedy": fmt.Sprintf("run kafka-acls.sh --add --allow-principal %s %s, or add that user to super.users", report.Quote(principal), right)}).
+			"remedy": fmt.Sprintf("run kafka-acls.sh --bootstrap-server HOST:PORT --command-config FILE --add --allow-principal %s %s, or add that user to super.users", report.Quote(principal), right)}).
 			Warn("a broker denies the request that shows whether it reaches ZooKeeper; if a broker loses ZooKeeper, its failover may wait for a long time or lose acks=1 records")
 	})
 }
