@@ -62,6 +62,9 @@ func (p *controllerNode) brokersListener(name string, credentials *wire.ClientSe
 // formerBrokersMayServe reports whether a partition has had a leader. That broker goes on serving if it has only lost
 // ZooKeeper, and from here it cannot be told from a dead one.
 func (p *controllerNode) formerBrokersMayServe(ctx context.Context) bool {
+	if p.preflight.Deserted() { // a standby knows only this
+		return true
+	}
 	var anyLed atomic.Bool
 	looked := p.onLoop(ctx, func() {
 		anyLed.Store(slices.ContainsFunc(p.controller.State().Topics(), func(t *statemachine.Topic) bool {

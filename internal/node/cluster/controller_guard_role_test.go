@@ -58,10 +58,11 @@ func TestGuardKeepsTheRoleOnlyWhileItIsNeeded(t *testing.T) {
 
 // stopBoth leaves t-0 without a leader, with broker 2 as the last in sync.
 func (r *productionRig) stopBoth() {
-	for _, id := range []kafka.BrokerID{1, 2} {
-		r.stop[id]()
-		r.untilGone(id)
-	}
+	r.stop[1]()
+	r.untilGone(1)
+	r.wantState("broker 1 has stopped", 2, 2)
+	r.stop[2]()
+	r.untilGone(2)
 	r.wantState("both have stopped", kafka.NoLeader, 2)
 }
 
@@ -118,6 +119,7 @@ func TestGuardKeepsTheRoleAfterASlowBrokerHasAnswered(t *testing.T) {
 	t.Parallel()
 	withLinkRig(t, "3.9", true, func(r *linkRig) {
 		r.stop[1]()
+		time.Sleep(time.Second)
 		r.stop[2]()
 		r.cut(true, link{900, 2})
 		r.start(2)

@@ -350,12 +350,18 @@ func TestClientsAreNotToldThatTheBrokersAreGone(t *testing.T) {
 				}
 			}
 		}
+		standby := r.startController(1001)
 		r.cutBrokers(true)
 		r.untilGone(1)
 		want("one broker is left", true)
 		r.untilGone(2)
+		synctest.Wait()
 		want("both are gone", false)
+		r.loggedOnce("no broker is registered any more")
+		r.controller, standby = standby, r.controller
+		want("on standby", false)
 		r.controller.stop()
+		standby.stop()
 		r.controller = r.startController(1000, givenVersion(kafka.V3_9IV0))
 		r.untilReady(r.controller, 0)
 		want("after a restart", false)
@@ -400,5 +406,20 @@ func TestLaterRequestDoesNotOvertakeAHeldOne(t *testing.T) {
 		if !slices.Equal(answered, []string{"first", "second"}) {
 			r.Errorf("the requests were answered as %q", answered)
 		}
+	})
+}
+
+// The brokers lose ZooKeeper with a question under way, for which nothing waits. They still answer everything else.
+func TestUnansweredQuestionIsNoSilence(t *testing.T) {
+	withWitnessRig(t, "3.9", func(r *witnessRig) {
+		r.stop[1]()
+		r.untilGone(1)
+		r.wantState("broker 1 has stopped", 2, 2)
+		r.zkLines[2].cut(true)
+		synctest.Wait()
+		r.controller.queue.Put(events.Inspect{Look: func() { r.controller.inquiries.Ask([]kafka.TopicPartition{{Topic: "t"}}) }})
+		time.Sleep(sessionOf2 - 2*time.Second)
+		r.wantHolder(1000, "1")
+		r.wantWorking(r.controller, "<nil>")
 	})
 }

@@ -58,3 +58,13 @@ func (f *Preflight) warnOfLimits(brokers []brokerFacts) {
 			"give --rack with the name of one of the brokers' racks")
 	}
 }
+
+// noteDesertion warns when the last registration ends, which looks the same whether the brokers are dead or still serve.
+func (f *Preflight) noteDesertion(s role.Situation) {
+	deserted := len(s.Brokers) == 0 && len(s.Former) > 0 && s.HasTopics
+	wasDeserted := f.deserted.Swap(deserted)
+	if deserted && !wasDeserted && s.Holder == role.We {
+		f.o.Log.WithField("remedy", "start the brokers, or repair their link to ZooKeeper; leave this controller running").
+			Warn("no broker is registered any more. Brokers that have only lost ZooKeeper still serve, so the ISRs stay whole, and clients that ask this controller for metadata are sent away")
+	}
+}

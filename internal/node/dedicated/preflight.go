@@ -65,6 +65,7 @@ type Preflight struct {
 	refused   atomic.Bool   // see role.Decision.Declines
 	closed    atomic.Bool   // the listeners serve no request
 	cutOff    atomic.Bool   // brokers are registered, and none is reached
+	deserted  atomic.Bool   // the cluster has topics, and all registrations that were seen have ended
 	mayLead   atomic.Bool   // the controller is active, or is handling a Clearance
 	inForce   atomic.Pointer[portSettings]
 	checked   atomic.Pointer[[]brokerFacts]  // the brokers of the last check
@@ -110,6 +111,9 @@ func (f *Preflight) Closed() bool { return f.closed.Load() }
 
 // CutOff reports whether brokers are registered, and none is reached.
 func (f *Preflight) CutOff() bool { return f.cutOff.Load() }
+
+// Deserted reports whether the cluster has topics, and has had brokers of which none is registered any more.
+func (f *Preflight) Deserted() bool { return f.deserted.Load() }
 
 // BrokenLink says which working broker was found to be cut off from this controller, or returns nil.
 func (f *Preflight) BrokenLink() error {
@@ -285,6 +289,7 @@ func (f *Preflight) judge(ctx context.Context, beforeElection bool) {
 	s := f.situation(brokers)
 	v := f.decide(ctx, s, brokers)
 	f.cutOff.Store(len(s.Brokers) > 0 && !slices.ContainsFunc(s.Brokers, func(b role.Broker) bool { return b.Reached() || b.Contact == role.Asking }))
+	f.noteDesertion(s)
 	if v.Asking {
 		f.decision.Action, f.decision.Asking = v.Action, true // the last reasons stand until the answers are in
 		return
