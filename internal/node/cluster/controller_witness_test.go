@@ -40,7 +40,10 @@ type delayedConn struct {
 }
 
 func (c delayedConn) Write(p []byte) (int, error) {
-	ctxtime.Sleep(c.closed, time.Duration(c.delay.Load()))
+	// Timers that are due at once make the race detector crash now and then in virtual time (golang/go issue 78156).
+	if delay := time.Duration(c.delay.Load()); delay > 0 {
+		ctxtime.Sleep(c.closed, delay)
+	}
 	return c.Conn.Write(p)
 }
 
