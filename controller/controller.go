@@ -61,13 +61,18 @@ type putter interface{ Put(events.Event) }
 
 // queueFront is where the controller returns the events that it has held.
 type queueFront struct {
-	Queue *Queue                          // nil if a program has passed a putter of its own to New
-	Wrap  func(events.Event) events.Event // what the putter does to an event; may be nil
+	Queue   *Queue  // nil if a program has passed a putter of its own to New
+	Wrapper wrapper // may be nil
+}
+
+// wrapper is a putter that changes each event on its way into a Queue.
+type wrapper interface {
+	Wrap(events.Event) events.Event
 }
 
 func (f queueFront) put(evs []events.Event) {
-	if f.Wrap != nil {
-		evs = slicesx.Map(evs, f.Wrap)
+	if f.Wrapper != nil {
+		evs = slicesx.Map(evs, f.Wrapper.Wrap)
 	}
 	f.Queue.putFirst(evs)
 }

@@ -14,6 +14,7 @@ import (
 // stands by, and why. Every other field, a future one too, has to be reset.
 var outlivesTerm = map[string]string{
 	"opts": "given", "store": "given", "ahead.Store": "given", "ch": "given", "witnesses": "given", "timers": "given", "queue": "given", "log": "given",
+	"front":              "given",
 	"rec":                "the history of the process",
 	"stats":              "the counters of the process",
 	"clusterID":          "never changes",

@@ -29,9 +29,10 @@ func (p *causingPorts) After(d time.Duration, ev events.Event) func() {
 	return p.timers.After(d, cause.Wrap(ev, cause.Cause{Timer: d.String(), SetBy: p.seq}))
 }
 
-func (p *causingPorts) Put(ev events.Event) { p.queue.Put(p.own(ev)) }
+func (p *causingPorts) Put(ev events.Event) { p.queue.Put(p.Wrap(ev)) }
 
-func (p *causingPorts) own(ev events.Event) events.Event {
+// Wrap marks an event that the controller queues for itself.
+func (p *causingPorts) Wrap(ev events.Event) events.Event {
 	return cause.Wrap(ev, cause.Cause{Own: true, SetBy: p.seq})
 }
 

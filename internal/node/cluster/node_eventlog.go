@@ -47,7 +47,7 @@ func (r *recordFile) newController(o controller.Options, store controller.Store,
 	}
 	ports := &causingPorts{Channels: ch, timers: timers, queue: queue, seq: 1}
 	front := &private.Open(&o.Private).Front
-	front.Queue, front.Wrap = queue, ports.own
+	front.Queue, front.Wrapper = queue, ports
 	c := controller.New(o, store, ports, ports, ports, log)
 	c.AddDecisionObserver(ports)
 	if decisions != nil {
