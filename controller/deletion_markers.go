@@ -5,6 +5,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -21,7 +22,7 @@ func (c *Controller) tellUnusableMarkers(names []string) {
 	for _, name := range names {
 		path := zkpaths.DeleteTopicPath(name)
 		refuse := func(reason, remedy string) {
-			c.tell(warning("deletion refused", logrus.Fields{"topic": name}),
+			c.problems.Report(problem.Warning("deletion refused", logrus.Fields{"topic": name}),
 				Problem{Subject: deletionWait + name, Outcome: Refused, Reason: reason, Remedy: remedy, Path: path, Topic: name})
 		}
 		known := c.state.Topic(name) != nil
@@ -47,10 +48,10 @@ const checkName = "create the marker again with the right name"
 func (c *Controller) tellHeldMarkers(names []string) {
 	const key = "held markers"
 	if len(names) == 0 {
-		c.endProblem(key)
+		c.problems.End(key)
 		return
 	}
-	c.tellWhile(key, warning("deletions wait", nil), Problem{Subject: deletionWait + humanize.List(names), Outcome: Waits, Path: zkpaths.DeleteTopics,
+	c.problems.ReportWhile(key, problem.Warning("deletions wait", nil), Problem{Subject: deletionWait + humanize.List(names), Outcome: Waits, Path: zkpaths.DeleteTopics,
 		Reason: "no broker has said yet whether it allows deletions", Remedy: "start a broker, and check that it answers this controller"},
 		func() bool { return c.candidacy.holdDeletions })
 }
@@ -58,13 +59,13 @@ func (c *Controller) tellHeldMarkers(names []string) {
 // tellMissingMarker warns if a queued topic is not among the sorted markers.
 func (c *Controller) tellMissingMarker(name string, markers []string) {
 	if _, listed := slices.BinarySearch(markers, name); listed {
-		if len(c.problems.open) > 0 {
-			c.endProblem("marker of " + name)
+		if c.problems.AnyOpen() {
+			c.problems.End("marker of " + name)
 		}
 		return
 	}
 	path := zkpaths.DeleteTopicPath(name)
-	c.tellWhile("marker of "+name, warning("removal of a deletion's marker ignored", logrus.Fields{"topic": name}), Problem{Subject: "removal of " + path, Outcome: Ignored,
+	c.problems.ReportWhile("marker of "+name, problem.Warning("removal of a deletion's marker ignored", logrus.Fields{"topic": name}), Problem{Subject: "removal of " + path, Outcome: Ignored,
 		Reason: "the deletion has begun, and cannot be canceled", Remedy: "create the marker again, so that the next controller would finish the deletion too", Path: path, Topic: name},
 		func() bool { return c.state.Queued(name) })
 }

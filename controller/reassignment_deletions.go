@@ -8,6 +8,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -76,7 +77,7 @@ func (c *Controller) deleteRemoved(r kafka.PartitionReplica, leaderEpoch int32) 
 // keepRemoved gives up the deletion of a replica.
 func (c *Controller) keepRemoved(r kafka.PartitionReplica, why string) {
 	c.owed.forget(r)
-	line := c.log.WithFields(partitionFields(r.TopicPartition)).WithField("broker", r.Broker).WithField("reason", why).WithField("remedy", strayRemedy)
+	line := c.log.WithFields(problem.Fields(r.TopicPartition)).WithField("broker", r.Broker).WithField("reason", why).WithField("remedy", strayRemedy)
 	c.repeats.Log(line, logrus.WarnLevel, "broker may keep a replica that a reassignment has removed")
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -23,7 +24,7 @@ func (c *Controller) refused(broker kafka.BrokerID, request string, code kafka.E
 		fields["partitions"] = humanize.List(tps)
 		p.Subject, p.Path, p.Topic = "LeaderAndIsr for "+humanize.List(tps), zkpaths.TopicPath(tps[0].Topic), tps[0].Topic
 	}
-	c.tell(failure("broker refused "+request, fields), p)
+	c.problems.Report(problem.Failure("broker refused "+request, fields), p)
 }
 
 // remedyOf advises nothing that destroys records: one broker's answer says nothing about the other replicas.

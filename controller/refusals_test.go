@@ -12,7 +12,7 @@ import (
 
 func TestL076RefusalNamesThePrincipal(t *testing.T) {
 	log, hook := test.NewNullLogger()
-	c := &Controller{rec: &recorder{}, log: log, opts: Options{Principal: "User:CN=a b"}}
+	c := New(Options{Principal: "User:CN=a b"}, nil, nil, nil, nil, log)
 	c.refused(1, "an UpdateMetadata", kafka.ClusterAuthorizationFailed, nil)
 	if got := hook.LastEntry().Data["remedy"].(string); !strings.Contains(got, "--allow-principal 'User:CN=a b' --operation ClusterAction --cluster") {
 		t.Error(got)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/spelling"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
@@ -29,7 +30,7 @@ func (c *Controller) tellOddPartitions(t *statemachine.Topic, ps []*statemachine
 	path := zkpaths.TopicPath(t.Name)
 	tell := func(p *Problem, reason, remedy string) {
 		p.Outcome, p.Path, p.Topic, p.Reason, p.Remedy = cmp.Or(p.Outcome, Accepted), path, t.Name, reason, remedy
-		c.tell(warning("new partitions look like a mistake", logrus.Fields{"topic": t.Name}), *p)
+		c.problems.Report(problem.Warning("new partitions look like a mistake", logrus.Fields{"topic": t.Name}), *p)
 	}
 	const recreate, reassign = "delete the topic and create it again", "change the replicas with " + zkpaths.ReassignPartitions
 	if why := kafka.ValidTopicName(t.Name); why != "" && len(ps) > 0 {
@@ -64,10 +65,10 @@ func (c *Controller) tellOddPartitions(t *statemachine.Topic, ps []*statemachine
 		}
 	}
 	if len(repeating) > 0 {
-		tell(aboutPartitions("", repeating, nil), "the replica list "+humanize.BrokerList(repeating[0].Assignment.Replicas)+" names a broker twice", reassign)
+		tell(problem.OfPartitions("", repeating, nil), "the replica list "+humanize.BrokerList(repeating[0].Assignment.Replicas)+" names a broker twice", reassign)
 	}
 	if len(incomplete) > 0 {
-		p := aboutPartitions("", incomplete, absent)
+		p := problem.OfPartitions("", incomplete, absent)
 		tell(p, c.absence(p.Brokers), "start "+humanize.Brokers(p.Brokers)+"; if an id is wrong, "+reassign)
 	}
 }
@@ -75,7 +76,7 @@ func (c *Controller) tellOddPartitions(t *statemachine.Topic, ps []*statemachine
 // tellOddJSON warns if a part of a readable znode has no effect.
 func (c *Controller) tellOddJSON(path string, data []byte) {
 	if p, odd := oddJSON(path, data); odd {
-		c.tell(warning(partUnread, nil), p)
+		c.problems.Report(problem.Warning(partUnread, nil), p)
 	}
 }
 
@@ -83,9 +84,9 @@ func (c *Controller) tellOddJSON(path string, data []byte) {
 func (c *Controller) tellOddRegistration(id kafka.BrokerID, data []byte) {
 	path := zkpaths.BrokerPath(id)
 	if p, odd := oddJSON(path, data); odd {
-		c.tellWhile("JSON of "+path, warning(partUnread, nil), p, func() bool { return c.state.Registered(id) })
+		c.problems.ReportWhile("JSON of "+path, problem.Warning(partUnread, nil), p, func() bool { return c.state.Registered(id) })
 	} else {
-		c.endProblem("JSON of " + path)
+		c.problems.End("JSON of " + path)
 	}
 }
 
@@ -97,9 +98,9 @@ func oddJSON(path string, data []byte) (p Problem, odd bool) {
 	}
 	d := json.NewDecoder(bytes.NewReader(data))
 	if key, ok := repeatedKey(d); ok {
-		p = problemAt(path, Ignored, fmt.Sprintf("the key %q comes twice, and only the last one counts", key), "check that the result is what you meant")
+		p = problem.At(path, Ignored, fmt.Sprintf("the key %q comes twice, and only the last one counts", key), "check that the result is what you meant")
 	} else if rest := bytes.TrimSpace(data[d.InputOffset():]); len(rest) > 0 {
-		p = problemAt(path, Ignored, fmt.Sprintf("the JSON ends before %.40q", rest), "check the brackets, and that the result is what you meant")
+		p = problem.At(path, Ignored, fmt.Sprintf("the JSON ends before %.40q", rest), "check the brackets, and that the result is what you meant")
 	}
 	p.Subject = "a part of " + path
 	return p, p.Reason != ""
@@ -141,8 +142,8 @@ func (c *Controller) tellRepeatedEntries(data []byte) {
 	count := map[kafka.TopicPartition]int{}
 	for _, tp := range plan.Partitions {
 		if count[tp]++; count[tp] == 2 {
-			c.tell(warning("reassignment lists a partition twice", partitionFields(tp)),
-				entryProblem(tp, Accepted, "the partition is listed more than once, and only the last entry counts", "if another partition was meant, ask for it in the next request"))
+			c.problems.Report(problem.Warning("reassignment lists a partition twice", problem.Fields(tp)),
+				problem.OfReassignment(tp, Accepted, "the partition is listed more than once, and only the last entry counts", "if another partition was meant, ask for it in the next request"))
 		}
 	}
 }
@@ -181,7 +182,7 @@ func (c *Controller) tellOddAnnouncements(all []isrnotify.Announcement, partitio
 // announce a change of a topic that was just deleted.
 func (c *Controller) tellUnknownAnnounced(tp kafka.TopicPartition) {
 	if !c.deleted[tp.Topic] {
-		c.tell(warning("ISR change notification ignored", partitionFields(tp)), Problem{Subject: "ISR change of " + tp.String(), Outcome: Ignored,
+		c.problems.Report(problem.Warning("ISR change notification ignored", problem.Fields(tp)), Problem{Subject: "ISR change of " + tp.String(), Outcome: Ignored,
 			Reason: "there is no such partition", Remedy: "create another notification with the right name, unless the topic was just deleted",
 			Path: zkpaths.ISRNotifications, Topic: tp.Topic, Partitions: []int32{tp.Partition}})
 	}
@@ -190,8 +191,8 @@ func (c *Controller) tellUnknownAnnounced(tp kafka.TopicPartition) {
 // tellIgnoredRack warns of a registration of which only the rack was changed in place.
 func (c *Controller) tellIgnoredRack(known, written kafka.Broker) {
 	if known.Rack != written.Rack && slices.Equal(known.Endpoints, written.Endpoints) && maps.Equal(known.Features, written.Features) {
-		p := problemAt(zkpaths.BrokerPath(known.ID), Ignored, "a rack is read only when its broker registers", "set broker.rack, and restart the broker")
+		p := problem.At(zkpaths.BrokerPath(known.ID), Ignored, "a rack is read only when its broker registers", "set broker.rack, and restart the broker")
 		p.Subject = fmt.Sprintf("new rack of broker %d", known.ID)
-		c.tell(warning("edit of a broker's registration ignored", logrus.Fields{"broker": known.ID}), p)
+		c.problems.Report(problem.Warning("edit of a broker's registration ignored", logrus.Fields{"broker": known.ID}), p)
 	}
 }

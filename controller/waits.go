@@ -8,6 +8,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -39,7 +40,7 @@ func (c *Controller) review(topic string) {
 
 // reviewEndedMove is review for a move that has ended. It saves the work in a large plan that nothing holds up.
 func (c *Controller) reviewEndedMove(topic string) {
-	if len(c.problems.open) > 0 && c.problems.open[moveWait+topic] != nil {
+	if c.problems.AnyOpen() && c.problems.IsOpen(moveWait+topic) {
 		c.review(topic)
 	}
 }
@@ -68,7 +69,7 @@ func (c *Controller) tellWaits(ev events.Event) {
 			continue
 		}
 		for _, kind := range []string{creationWait, moveWait, deletionWait} {
-			c.endProblem(kind + name)
+			c.problems.End(kind + name)
 		}
 	}
 	c.toReview = topicReview{started: true}
@@ -85,9 +86,9 @@ func (c *Controller) tellWaitsOf(t *statemachine.Topic) {
 	} {
 		if p := w.find(c, t); p != nil {
 			p.Outcome, p.Topic = Waits, t.Name
-			c.tellWhile(w.kind+t.Name, warning(w.message, logrus.Fields{"topic": t.Name}), *p, nil)
-		} else if len(c.problems.open) > 0 {
-			c.endProblem(w.kind + t.Name)
+			c.problems.ReportWhile(w.kind+t.Name, problem.Warning(w.message, logrus.Fields{"topic": t.Name}), *p, nil)
+		} else if c.problems.AnyOpen() {
+			c.problems.End(w.kind + t.Name)
 		}
 	}
 }
@@ -121,7 +122,7 @@ func (c *Controller) creationWait(t *statemachine.Topic) *Problem {
 	if len(ps) == 0 {
 		return nil
 	}
-	p := aboutPartitions(creationWait, ps, absent)
+	p := problem.OfPartitions(creationWait, ps, absent)
 	p.Path = zkpaths.TopicPath(t.Name)
 	correct := "correct " + p.Path + " with set"
 	if !correctable {
@@ -163,7 +164,7 @@ func (c *Controller) moveWait(t *statemachine.Topic) *Problem {
 	if len(ps) == 0 {
 		return nil
 	}
-	p := aboutPartitions(moveWait, ps, absent)
+	p := problem.OfPartitions(moveWait, ps, absent)
 	p.Path, p.Reason = zkpaths.ReassignPartitions, c.absence(p.Brokers)
 	p.Remedy = "start " + humanize.Brokers(p.Brokers) + "; if an id is wrong, " + c.howToReplaceMove()
 	return p
@@ -204,12 +205,6 @@ func (c *Controller) deletionWait(t *statemachine.Topic) *Problem {
 	return p
 }
 
-// aboutPartitions returns a problem of some partitions of one topic, whose subject begins with what.
-func aboutPartitions(what string, ps []*statemachine.Partition, brokers []kafka.BrokerID) *Problem {
-	return &Problem{Subject: what + humanize.List(slicesx.Map(ps, func(p *statemachine.Partition) kafka.TopicPartition { return p.TopicPartition })),
-		Topic: ps[0].Topic.Name, Partitions: slicesx.Map(ps, func(p *statemachine.Partition) int32 { return p.Partition }), Brokers: slicesx.SortedSet(brokers)}
-}
-
 // absence says why brokers cannot serve their replicas.
 func (c *Controller) absence(ids []kafka.BrokerID) string {
 	verb, state := " is ", ""
@@ -227,12 +222,12 @@ const witnessRemedy = "check that the brokers run, and reach ZooKeeper and this 
 // tellHeld tells that an event for a watched znode is held behind the one that lacks a witness.
 func (c *Controller) tellHeld(ev events.Event) {
 	if _, watched := ev.(events.Retryable); watched && c.wait.open && c.wait.opener != ev.Name() {
-		c.tellWhile("held "+ev.Name(), logLine{logrus.InfoLevel, "event is held", logrus.Fields{"event": ev.Name()}}, Problem{Subject: ev.Name(), Outcome: Waits,
+		c.problems.ReportWhile("held "+ev.Name(), problem.Info("event is held", logrus.Fields{"event": ev.Name()}), Problem{Subject: ev.Name(), Outcome: Waits,
 			Reason: "no broker has shown that it still reaches ZooKeeper", Remedy: witnessRemedy}, c.wait.holdsAny)
 	}
 }
 
 // tellHeldPlan tells why the admin znode is not started yet.
 func (c *Controller) tellHeldPlan(why, remedy string) {
-	c.tellWhile("held plan", warning("the reassignment waits, because "+why, nil), problemAt(zkpaths.ReassignPartitions, Waits, why, remedy), c.wait.holdsAny)
+	c.problems.ReportWhile("held plan", problem.Warning("the reassignment waits, because "+why, nil), problem.At(zkpaths.ReassignPartitions, Waits, why, remedy), c.wait.holdsAny)
 }

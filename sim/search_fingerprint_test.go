@@ -63,7 +63,7 @@ func newFingerprinter() *fingerprinter {
 		row     = reflect.TypeFor[events.AlterPartitionRow]()
 	)
 	// These only shape the log and the list of problems.
-	f.setRule(leftOut, term, "problems", "damage", "failures", "toReview")
+	f.setRule(leftOut, term, "damage", "failures", "toReview")
 	f.setRule(leftOut, structAt(term, "diskGuard"), "told")
 	// No action changes these, or the topic and its id.
 	f.setRule(leftOut, term, "watches", "configs", "features")
@@ -107,6 +107,11 @@ func (f *fingerprinter) rulesOf(t reflect.Type) []fieldRule {
 	rules, ok := f.rules[t]
 	if !ok {
 		rules = make([]fieldRule, t.NumField())
+		for i := range rules {
+			if isReference("", t.Field(i).Type) {
+				rules[i] = leftOut
+			}
+		}
 		f.rules[t] = rules
 	}
 	return rules
