@@ -27,9 +27,9 @@ func (c *Controller) tellUnusableMarkers(names []string) {
 		}
 		known := c.state.Topic(name) != nil
 		switch {
-		case !known && c.damage[zkpaths.TopicPath(name)] != "":
-			c.reportProblem(path, "deletion", "the topic's znode cannot be read, so its replicas are not known; the marker waits", "repair the topic's znode")
-		case c.damage[problemKey(path, "deletion")] != "": // it has waited, or cannot be removed, and that was reported
+		case !known && c.damage.TopicUnusable(name):
+			c.damage.Block(path, "deletion", "the topic's znode cannot be read, so its replicas are not known; the marker waits", "repair the topic's znode")
+		case c.damage.Blocked(path, "deletion"): // it has waited, or cannot be removed, and that was reported
 		case !known && len(names) <= fewMarkers:
 			refuse("there is no such topic", checkName+c.suggestTopic(name))
 		case !known:

@@ -169,9 +169,9 @@ func (c *Controller) suggestTopic(name string) string {
 func (c *Controller) tellOddAnnouncements(all []isrnotify.Announcement, partitions int) {
 	for _, a := range all {
 		switch {
-		case c.damage[a.Path] != "":
+		case c.damage.Unusable(a.Path):
 		case partitions == 0:
-			c.reportOnce(a.Path, "lists no partitions", "create another notification that names them")
+			c.damage.ReportUnusable(a.Path, "lists no partitions", "create another notification that names them")
 		default:
 			c.tellOddJSON(a.Path, a.Data)
 		}

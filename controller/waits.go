@@ -106,7 +106,7 @@ func (c *Controller) creationWait(t *statemachine.Topic) *Problem {
 	var absent []kafka.BrokerID
 	correctable, unwritten := true, false
 	for _, p := range t.Partitions() {
-		if p.State != statemachine.NewPartition || p.HasLeadership || c.damage[statePath(p)] != "" {
+		if p.State != statemachine.NewPartition || p.HasLeadership || c.damage.StateUnusable(p.TopicPartition) {
 			continue
 		}
 		if slices.ContainsFunc(p.Assignment.Replicas, func(id kafka.BrokerID) bool { return c.state.Online(p, id) }) {

@@ -63,7 +63,7 @@ func newFingerprinter() *fingerprinter {
 		row     = reflect.TypeFor[events.AlterPartitionRow]()
 	)
 	// These only shape the log and the list of problems.
-	f.setRule(leftOut, term, "damage", "failures", "toReview")
+	f.setRule(leftOut, term, "failures", "toReview")
 	f.setRule(leftOut, structAt(term, "diskGuard"), "told")
 	// No action changes these, or the topic and its id.
 	f.setRule(leftOut, term, "watches", "configs", "features")
