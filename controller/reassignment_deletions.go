@@ -13,6 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // owedDeletions has the replicas that reassignments have removed, until their brokers answer the deletion. They are
@@ -25,7 +26,7 @@ type owedDeletions struct {
 	emptied map[string]bool          // topics whose note may have to be removed
 	loaded  bool                     // the notes in ZooKeeper have been read in this term
 	hasDir  bool                     // their parent znode exists
-	noDir   *keptRead                // the failover's read, if it showed that there are none
+	noDir   *zkpaths.Node            // the failover's read, if it showed that there are none
 }
 
 // deletionNote has the deletions that are owed for one topic.
