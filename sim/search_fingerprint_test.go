@@ -62,6 +62,7 @@ func newFingerprinter() *fingerprinter {
 		state   = reflect.TypeFor[kafka.LeaderAndISR]()
 		row     = reflect.TypeFor[events.AlterPartitionRow]()
 	)
+	f.setRule(asIs, term, "state") // the parts of the term only refer to it
 	// These only shape the log and the list of problems.
 	f.setRule(leftOut, term, "failures", "toReview")
 	f.setRule(leftOut, structAt(term, "diskGuard"), "told")
