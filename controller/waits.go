@@ -110,7 +110,7 @@ func (c *Controller) creationWait(t *statemachine.Topic) *Problem {
 			continue
 		}
 		if slices.ContainsFunc(p.Assignment.Replicas, func(id kafka.BrokerID) bool { return c.state.Online(p, id) }) {
-			if c.wait.holdsAll() || slices.ContainsFunc(p.Assignment.Replicas, c.state.Unverified) {
+			if c.witness.HoldsAll() || slices.ContainsFunc(p.Assignment.Replicas, c.state.Unverified) {
 				continue // the election is yet to come
 			}
 			unwritten = true
@@ -215,19 +215,4 @@ func (c *Controller) absence(ids []kafka.BrokerID) string {
 		state = "down, shutting down or without a log directory"
 	}
 	return humanize.Brokers(ids) + verb + cmp.Or(state, "not registered")
-}
-
-const witnessRemedy = "check that the brokers run, and reach ZooKeeper and this controller; the wait ends when one answers or outlasts its session timeout, or when all are gone"
-
-// tellHeld tells that an event for a watched znode is held behind the one that lacks a witness.
-func (c *Controller) tellHeld(ev events.Event) {
-	if _, watched := ev.(events.Retryable); watched && c.wait.open && c.wait.opener != ev.Name() {
-		c.problems.ReportWhile("held "+ev.Name(), problem.Info("event is held", logrus.Fields{"event": ev.Name()}), Problem{Subject: ev.Name(), Outcome: Waits,
-			Reason: "no broker has shown that it still reaches ZooKeeper", Remedy: witnessRemedy}, c.wait.holdsAny)
-	}
-}
-
-// tellHeldPlan tells why the admin znode is not started yet.
-func (c *Controller) tellHeldPlan(why, remedy string) {
-	c.problems.ReportWhile("held plan", problem.Warning("the reassignment waits, because "+why, nil), problem.At(zkpaths.ReassignPartitions, Waits, why, remedy), c.wait.holdsAny)
 }

@@ -83,8 +83,8 @@ func numberOf(request events.Event) int {
 // handleNext does what the handlers do about the witness.
 func (w *witnessWorld) handleNext() {
 	batch, _ := w.events.TryNext()
-	w.wait.beginEvent(batch[0].Name())
-	defer w.withdrawQuestion()
+	w.witness.BeginEvent(batch[0].Name())
+	defer w.witness.EndEvent()
 	if _, ok := batch[0].(events.BrokerChange); ok {
 		w.handleBrokerChange()
 		return
@@ -93,9 +93,9 @@ func (w *witnessWorld) handleNext() {
 		n := numberOf(ev)
 		w.see(n)
 		switch {
-		case w.wait.holdsAll():
-			w.hold(ev)
-		case w.witnessed(ev):
+		case w.witness.HoldsAll():
+			w.witness.Hold(ev)
+		case w.witness.Allows(ev):
 			w.pass(n)
 			w.passed++
 			if n != w.passed && len(w.listed) > 0 {
@@ -106,13 +106,15 @@ func (w *witnessWorld) handleNext() {
 }
 
 func (w *witnessWorld) handleBrokerChange() {
-	w.askForWitness()
+	w.witness.AskEarly()
 	known := w.state.Brokers()
 	gone := known[:len(known)-len(w.listed)]
 	for _, b := range gone {
 		w.see(b.ID)
 	}
-	if _, ok := w.mayChangeBrokers(gone, gone, w.listed); !ok {
+	verdict := w.witness.CheckBrokerChange(gone, gone, w.listed)
+	w.requeue(verdict.Released)
+	if verdict.Waits {
 		return
 	}
 	for _, b := range gone {
@@ -192,20 +194,5 @@ func TestHeldEventsKeepTheirOrderAndTheirWitness(t *testing.T) {
 		if w.wrong != nil {
 			t.Fatalf("after %q: %s", names, w.wrong[0])
 		}
-	}
-}
-
-func TestTheQuestionNamesTheOldestTopicsWithALeadership(t *testing.T) {
-	w := newWitnessWorld(logging.Discard(logrus.PanicLevel)) // its topic has not been read yet
-	for name, czxid := range map[string]int64{"a": 40, "b": 20, "c": 50, "d": 30, "never-led": 10} {
-		topic := w.state.AddTopic(name)
-		topic.Czxid = czxid
-		p := w.state.SetAssignment(topic, 0, kafka.ReplicaAssignment{})
-		if name != "never-led" {
-			p.SetLeadership(kafka.Leadership{})
-		}
-	}
-	if got := fmt.Sprint(w.oldestLedPartitions()); got != "[b-0 d-0 a-0]" {
-		t.Errorf("the question is about %s", got)
 	}
 }
