@@ -87,7 +87,7 @@ func (c *Controller) planTopic(planner *topicplan.Planner, t events.NewTopic) (n
 	if c.state.Topic(t.Name) != nil {
 		return node, topicplan.Exists(t.Name)
 	}
-	if _, ok := c.removed[t.Name]; ok {
+	if c.edits.BrokersKeep(t.Name) {
 		return node, apierror.New(kafka.TopicAlreadyExists, "%s was removed by hand, and brokers still have the replicas of topic %q: create that znode again to get the topic back with its records; topics delete can remove it then", zkpaths.TopicPath(t.Name), t.Name)
 	}
 	node.Version = c.policy.TopicVersion()

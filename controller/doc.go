@@ -14,7 +14,7 @@
 //   - Unlike Kafka's, this controller can outlive all brokers. So it shrinks no ISR without a broker as its witness
 //     (witness.go, outage.go).
 //   - Whatever it refuses, ignores or waits for goes into the event's record and the log through package problem.
-//   - Unlike Kafka's, it reads a corrected znode again if no record is at risk (topicedits.go, reassignment_edits.go).
+//   - Unlike Kafka's, it reads a corrected znode again if no record is at risk (package edits).
 //   - With the guard against lost disks, a replica without a folder is offline and gets no LeaderAndIsr (lostdisks.go).
 //   - Steps of a handler may share requests, so brokers may skip leader epochs (adr/0009, Options.KafkaOrder).
 //   - A read may be answered with what an earlier step of the event has read ahead (adr/0019).

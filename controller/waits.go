@@ -8,6 +8,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/edits"
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -117,7 +118,7 @@ func (c *Controller) creationWait(t *statemachine.Topic) *Problem {
 		} else {
 			absent = append(absent, p.Assignment.Replicas...)
 		}
-		ps, correctable = append(ps, p), correctable && c.neverLed(p)
+		ps, correctable = append(ps, p), correctable && c.edits.NeverLed(p)
 	}
 	if len(ps) == 0 {
 		return nil
@@ -126,7 +127,7 @@ func (c *Controller) creationWait(t *statemachine.Topic) *Problem {
 	p.Path = zkpaths.TopicPath(t.Name)
 	correct := "correct " + p.Path + " with set"
 	if !correctable {
-		correct += " and " + rereadByElection
+		correct += " and " + edits.RereadByElection
 	}
 	switch {
 	case len(absent) > 0:
@@ -198,7 +199,7 @@ func (c *Controller) deletionWait(t *statemachine.Topic) *Problem {
 		return p
 	}
 	otherwise := "if that is not possible, run doctor"
-	if !slices.ContainsFunc(t.Partitions(), func(p *statemachine.Partition) bool { return !c.neverLed(p) }) {
+	if !slices.ContainsFunc(t.Partitions(), func(p *statemachine.Partition) bool { return !c.edits.NeverLed(p) }) {
 		otherwise = "or delete " + zkpaths.TopicPath(t.Name) + " itself, since the topic has never had a leader"
 	}
 	p.Reason, p.Remedy = c.absence(p.Brokers), fmt.Sprintf("start %s; %s", humanize.Brokers(p.Brokers), otherwise)

@@ -1,0 +1,95 @@
+package edits
+
+import (
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+)
+
+// Topics remembers what the controller has seen at first hand of its topics in this term.
+//
+// A partition counts as never led only if this controller has seen it appear, has never given it a leader, and so has
+// sent it to no broker. A partition that is loaded without a state does not qualify: its znodes may have been lost while
+// brokers that are down still have its records.
+type Topics struct {
+	state    *statemachine.Context
+	problems *problem.Reporter
+	log      logrus.FieldLogger
+
+	unled   map[*statemachine.Topic]map[int32]bool
+	removed map[string]removedTopic
+}
+
+// NewTopics returns Topics that has seen nothing.
+func NewTopics(state *statemachine.Context, problems *problem.Reporter, log logrus.FieldLogger) *Topics {
+	return &Topics{state: state, problems: problems, log: log,
+		unled: map[*statemachine.Topic]map[int32]bool{}, removed: map[string]removedTopic{}}
+}
+
+// Created notes new partitions after their first election. Those without a leader count as never led.
+func (e *Topics) Created(ps []*statemachine.Partition) {
+	for _, p := range ps {
+		if p.HasLeadership || p.Topic.UsedEpochs != 0 { // brokers have replicas, if only of an earlier topic of this name
+			continue
+		}
+		if e.unled[p.Topic] == nil {
+			e.unled[p.Topic] = map[int32]bool{}
+		}
+		e.unled[p.Topic][p.Partition] = true
+	}
+}
+
+// NeverLed reports whether p was created in this term and has had no leader since.
+func (e *Topics) NeverLed(p *statemachine.Partition) bool {
+	return !p.HasLeadership && e.unled[p.Topic][p.Partition]
+}
+
+// ForgetCreation makes no partition of t count as never led.
+func (e *Topics) ForgetCreation(t *statemachine.Topic) { delete(e.unled, t) }
+
+// removedTopic is what brokers still know of a topic whose znode was removed by hand. They keep its replicas, and
+// refuse lower leader epochs and another id.
+type removedTopic struct {
+	id     kafka.TopicID
+	epochs int32
+}
+
+// Removed notes that a client has deleted the znode of t. Call it before t leaves memory.
+func (e *Topics) Removed(t *statemachine.Topic) {
+	left := removedTopic{id: t.ID, epochs: t.UsedEpochs}
+	for _, p := range t.Partitions() {
+		if p.HasLeadership {
+			left.epochs = max(left.epochs, p.LeaderEpoch+1)
+		}
+	}
+	if left.epochs > 0 && !e.state.DeletionStarted(t.Name) {
+		e.removed[t.Name] = left
+	}
+}
+
+// BrokersKeep reports whether brokers still have the replicas of a removed topic of this name.
+func (e *Topics) BrokersKeep(name string) bool {
+	_, ok := e.removed[name]
+	return ok
+}
+
+// KeptID returns the id under which brokers keep a removed topic, unless another topic has that id now.
+func (e *Topics) KeptID(name string) (kafka.TopicID, bool) {
+	id := e.removed[name].id
+	return id, !id.IsZero() && e.state.TopicByID(id) == nil
+}
+
+// Restore lets a topic continue above the epochs of a removed one of the same name, and reports whether there was one.
+func (e *Topics) Restore(t *statemachine.Topic) bool {
+	left, ok := e.removed[t.Name]
+	if !ok {
+		return false
+	}
+	delete(e.removed, t.Name)
+	t.UsedEpochs = left.epochs
+	e.log.WithField("topic", t.Name).WithField("leader_epoch", left.epochs).
+		Info("the znode of a topic that was removed by hand is back; brokers continue with the replicas that they still have")
+	return true
+}
