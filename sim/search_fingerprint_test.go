@@ -64,7 +64,7 @@ func newFingerprinter() *fingerprinter {
 	)
 	f.setRule(asIs, term, "state") // the parts of the term only refer to it
 	// These only shape the log and the list of problems.
-	f.setRule(leftOut, term, "failures", "toReview")
+	f.setRule(leftOut, term, "failures", "explain")
 	f.setRule(leftOut, structAt(term, "diskGuard"), "told")
 	// No action changes these, or the topic and its id.
 	f.setRule(leftOut, term, "watches", "configs", "features")
