@@ -1,0 +1,141 @@
+// Package migration keeps the controller out of the way of a cluster that migrates to KRaft.
+//
+// Such a cluster has another kind of controller, which writes what it does to ZooKeeper as well. It holds /controller
+// by a persistent znode, and changes /migration at least twice a second. This process never writes /migration, and
+// reads it at elections only: a watch would fire all the time.
+package migration
+
+import (
+	"context"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+const (
+	// pulse is how long /migration must stay unchanged for the KRaft controller to count as gone.
+	pulse = 2500 * time.Millisecond
+	// poll is the interval at which /migration is read meanwhile, since a rollback deletes it.
+	poll = 250 * time.Millisecond
+	// splitRecheck is the delay before a running KRaft controller is checked again.
+	splitRecheck = 30 * time.Second
+)
+
+// Signs has what a process has seen of a migration. It outlives a term.
+type Signs struct {
+	log logrus.FieldLogger
+
+	afterKRaft bool // the last other controller was a KRaft controller
+
+	// The last read of /migration.
+	exists  bool
+	czxid   int64
+	version int32
+	at      time.Time // zero if no migration has begun
+	waiting bool      // for the pulse to pass
+
+	loggedSplit    bool
+	warnedLeftover int64 // the czxid
+}
+
+// New returns Signs that has seen nothing.
+func New(log logrus.FieldLogger) *Signs { return &Signs{log: log} }
+
+// HoldsRole reports whether /controller is a KRaft controller's, whose id may equal ours.
+func HoldsRole(controller zkpaths.Node) bool {
+	holder, err := zkpaths.DecodeController(controller.Data)
+	return err == nil && holder.KRaftEpoch != zkpaths.NoKRaftEpoch
+}
+
+// SawController notes another holder of /controller, and whether this is its first sight.
+func (s *Signs) SawController(controller zkpaths.Node, first bool) {
+	s.afterKRaft = HoldsRole(controller)
+	if first {
+		s.loggedSplit = false
+	}
+}
+
+// Check takes a read of /migration before an election. It returns how long to pause before the next read, or 0 if no
+// KRaft controller is running.
+func (s *Signs) Check(n zkpaths.Node, clock func() time.Time) (pause time.Duration) {
+	s.exists = n.Code != zkpaths.NoNode
+	state, err := zkpaths.DecodeMigration(n.Data)
+	notBegun := err == nil && state.MetadataOffset <= 0
+	if n.Code != zkpaths.OK || len(n.Data) == 0 || notBegun {
+		s.at, s.waiting = time.Time{}, false
+		return 0
+	}
+	now := clock()
+	elapsed := now.Sub(s.at)
+	same := !s.at.IsZero() && s.czxid == n.Stat.Czxid && s.version == n.Stat.Version
+	switch {
+	case same && elapsed >= pulse:
+		s.waiting, s.loggedSplit = false, false
+		return 0
+	case same, s.waiting && elapsed < pulse:
+		return min(poll, pulse-elapsed)
+	case s.waiting && elapsed < 2*pulse: // it has changed, and recently
+		s.at, s.waiting = time.Time{}, false
+		s.logSplit(state)
+		return splitRecheck
+	}
+	s.czxid, s.version, s.at, s.waiting = n.Stat.Czxid, n.Stat.Version, now, true
+	return poll
+}
+
+// logSplit logs once that /controller is missing while a KRaft controller is running.
+func (s *Signs) logSplit(state zkpaths.MigrationState) {
+	if s.loggedSplit {
+		return
+	}
+	s.loggedSplit = true
+	s.log.WithFields(logrus.Fields{"path": zkpaths.Migration, "phase": "split",
+		"remedy": "restart the active KRaft controller: it claims the role again"}).
+		Errorf("/controller is missing, but a KRaft controller (%d, epoch %d) is still writing /migration: after an election its changes would no longer reach ZooKeeper. Not standing for election",
+			state.KRaftController, state.KRaftEpoch)
+}
+
+// WarnOfLeftover warns once about a /migration that remains after a rollback.
+func (s *Signs) WarnOfLeftover() {
+	if s.at.IsZero() || s.warnedLeftover == s.czxid {
+		return
+	}
+	s.warnedLeftover = s.czxid
+	s.log.WithFields(logrus.Fields{"path": zkpaths.Migration, "phase": "rolled-back",
+		"remedy": "run zkcontroller zk delete /migration before any KRaft controller starts"}).
+		Warn("/migration is left over from a migration that was rolled back: the next one would skip the copy and delete every topic")
+}
+
+// Reader reads znodes.
+type Reader func(context.Context, []zkpaths.Read) ([]zkpaths.Node, error)
+
+// WarnOfOldRequests warns about requests below /admin that may date from a migration, when no controller read them.
+// Like Kafka, we execute them after a rollback, however old they are.
+func (s *Signs) WarnOfOldRequests(ctx context.Context, read Reader, wallClock func() time.Time) error {
+	if !s.exists && !s.afterKRaft {
+		return nil
+	}
+	markers, err := read(ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: zkpaths.DeleteTopics}})
+	if err != nil {
+		return err
+	}
+	paths := []string{zkpaths.ReassignPartitions, zkpaths.PreferredElection}
+	paths = append(paths, slicesx.Map(markers[0].Children, zkpaths.DeleteTopicPath)...)
+	nodes, err := read(ctx, slicesx.Map(paths, func(path string) zkpaths.Read { return zkpaths.Read{Op: zkpaths.Exists, Path: path} }))
+	if err != nil {
+		return err
+	}
+	s.afterKRaft = false
+	for i, n := range nodes {
+		if n.Code != zkpaths.OK {
+			continue
+		}
+		age := wallClock().Sub(time.UnixMilli(n.Stat.Mtime)).Round(time.Second)
+		s.log.WithFields(logrus.Fields{"path": paths[i], "age": age.String()}).
+			Warnf("%s was written %v ago, perhaps while a KRaft controller was in charge; it is carried out now", paths[i], age)
+	}
+	return nil
+}
