@@ -6,6 +6,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/unclean"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
@@ -37,6 +38,10 @@ type Clearance struct {
 	// Applied is called on the loop with the version in force, before any election. It may be nil.
 	Applied func(kafka.ProtocolVersion) `json:"-"`
 }
+
+// BrokerFile is what a broker has said about unclean.leader.election.enable in its file. Its fields are the Broker, the
+// Epoch of its registration, the value Unclean, and Fixed for a broker before 1.1, which has no dynamic settings.
+type BrokerFile = unclean.BrokerFile
 
 // Kind implements events.Event.
 func (Clearance) Kind() events.Kind { return events.ControllerChangeKind }

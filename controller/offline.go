@@ -27,11 +27,11 @@ func (c *Controller) electAndTakeOffline(ctx context.Context, ps []*statemachine
 	if err != nil {
 		return nil, fmt.Errorf("move to %s: %w", online, err)
 	}
-	unclean, err := c.uncleanConfigs(ctx, need, zk, s)
+	mayBeUnclean, err := c.uncleanConfigs(ctx, need, zk, s)
 	if err != nil {
 		return nil, fmt.Errorf("move to %s: %w", online, err)
 	}
-	election := c.state.PlanPartitions(ps, online, s, zk, unclean)
+	election := c.state.PlanPartitions(ps, online, s, zk, mayBeUnclean)
 	for _, f := range election.Failures {
 		delete(electing, c.state.Partition(f.Partition))
 	}

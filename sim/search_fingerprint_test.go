@@ -67,7 +67,7 @@ func newFingerprinter() *fingerprinter {
 	f.setRule(leftOut, term, "failures", "explain")
 	f.setRule(leftOut, structAt(term, "diskGuard"), "told")
 	// No action changes these, or the topic and its id.
-	f.setRule(leftOut, term, "watches", "configs", "features")
+	f.setRule(leftOut, term, "watches", "configs", "votes", "features")
 	f.setRule(leftOut, reflect.TypeFor[kafka.Broker](), "Endpoints", "Features", "Rack")
 	f.setRule(leftOut, broker, "absentFrom")
 	// These repeat what is written elsewhere.
