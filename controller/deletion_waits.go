@@ -54,7 +54,7 @@ func (c *Controller) onConfirmTimeout(ctx context.Context, e confirmTimeout) err
 			"brokers have not confirmed that the topic is gone; it is deleted without them")
 	}
 	if othersRemain {
-		c.startConfirmTimer()
+		c.startConfirmTimer() // event logs have its read of the clock
 	}
 	if len(overdue) == 0 {
 		return nil

@@ -23,7 +23,7 @@ func (c *Controller) onAlterReassignments(ctx context.Context, e events.AlterRea
 	var moves []decide.Move
 	index := map[kafka.TopicPartition]int{}
 	for i, row := range e.Partitions {
-		m, refusal := c.guard(decide.RequestedMove(c.state, row))
+		m, refusal := c.unlessUnguarded(decide.RequestedMove(c.state, row))
 		if refusal != nil {
 			rows[i] = events.RowError{Error: refusal.Code, Message: refusal.Reason}
 			continue

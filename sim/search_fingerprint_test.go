@@ -65,7 +65,7 @@ func newFingerprinter() *fingerprinter {
 	f.setRule(asIs, term, "state") // the parts of the term only refer to it
 	// These only shape the log and the list of problems.
 	f.setRule(leftOut, term, "failures", "explain")
-	f.setRule(leftOut, structAt(term, "diskGuard"), "told")
+	f.setRule(leftOut, structAt(term, "guard", "inquiry"), "reported")
 	// No action changes these, or the topic and its id.
 	f.setRule(leftOut, term, "watches", "configs", "votes", "features")
 	f.setRule(leftOut, reflect.TypeFor[kafka.Broker](), "Endpoints", "Features", "Rack")

@@ -1,0 +1,14 @@
+// Package lostdisks has the state and the decisions of the guard against lost disks (spec/controller.md §5.7).
+// controller/lostdisks.go asks the brokers, and drives the state machines accordingly.
+//
+// A member of the ISR that returns with an empty disk can be elected, and the intact replicas then truncate their logs
+// to match. Until it gets a LeaderAndIsr, such a broker reports that it has no folder for the replica. The guard uses that:
+//
+//  1. It asks each broker for its folders, when the broker registers and at a failover. Until the answer comes, the
+//     broker is unverified (statemachine/folders.go).
+//  2. A replica without a folder is offline. The outbox withholds its LeaderAndIsr, so the folder stays missing, and
+//     every later controller with the guard finds the same.
+//  3. The replica is released when another one leads without it, or when all others say that they have no records.
+//
+// Only this package marks brokers as unverified and folders as missing in the statemachine.Context.
+package lostdisks
