@@ -39,12 +39,12 @@ func (c *Controller) createTopics(ctx context.Context, planned []plannedTopic, r
 	var drafts []draft
 	var stepwise []plannedTopic
 	for _, p := range planned {
-		if c.opts.KafkaOrder || c.revision1 && 2*len(p.node.Partitions) > maxTransactionOps { // even if few get a state
+		if c.opts.KafkaOrder || c.rec.replaysRevision1() && 2*len(p.node.Partitions) > maxTransactionOps { // even if few get a state
 			stepwise = append(stepwise, p)
 			continue
 		}
 		d := c.draftTopic(p)
-		if len(d.rest) > 0 && c.revision1 {
+		if len(d.rest) > 0 && c.rec.replaysRevision1() {
 			c.forgetStates(p.name)
 			stepwise = append(stepwise, p)
 			continue
@@ -68,7 +68,7 @@ func (c *Controller) draftTopic(p plannedTopic) draft {
 	c.state.SetTopicID(d.Topic, p.node.ID)
 	for _, part := range p.node.Partitions {
 		fresh := c.state.SetAssignment(d.Topic, part.Partition, part.ReplicaAssignment)
-		c.notePartition(fresh, statemachine.NewPartition, "")
+		c.stateLog.partition(fresh, statemachine.NewPartition, "")
 		fresh.State = statemachine.NewPartition
 	}
 	d.plan = c.state.PlanPartitions(d.Partitions(), statemachine.OnlinePartition, statemachine.OfflineElection, nil, nil)
@@ -235,7 +235,7 @@ func (c *Controller) commitDrafts(ctx context.Context, group []draft, out []zkpa
 		delete(c.watches.inDoubt, d.name)
 		c.armLater(d)
 		c.announce(res.Done)
-		c.reportPartitions(statemachine.OnlinePartition, firstLeader, nil, res)
+		c.stateLog.partitions(statemachine.OnlinePartition, firstLeader, nil, res)
 		c.setReplicasOf(d, statemachine.OnlineReplica)
 	}
 	return nil

@@ -38,6 +38,14 @@ func (c *Controller) SetTap(t Tap) {
 	c.opts.UUID = func() kafka.TopicID { return t.UUID(o.UUID()) }
 }
 
+// tapped returns the store to use in place of s.
+func (r *recorder) tapped(s Store) Store {
+	if r.tap == nil {
+		return s
+	}
+	return r.tap.Store(s)
+}
+
 // EventTypes returns the types of all events that a controller handles, including its own timers, by type name.
 func EventTypes() map[string]reflect.Type {
 	types := map[string]reflect.Type{}

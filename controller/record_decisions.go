@@ -42,6 +42,18 @@ type reassignmentObserver interface {
 	ReassignmentCompleted(tp kafka.TopicPartition, replicas []kafka.BrokerID)
 }
 
+func (r *recorder) reassignmentStored(p *statemachine.Partition, to kafka.ReplicaAssignment) {
+	if r.reassignments != nil {
+		r.reassignments.ReassignmentStored(p.TopicPartition, p.Assignment, to)
+	}
+}
+
+func (r *recorder) reassignmentCompleted(p *statemachine.Partition) {
+	if r.reassignments != nil {
+		r.reassignments.ReassignmentCompleted(p.TopicPartition, p.Assignment.Replicas)
+	}
+}
+
 // reason says why state znodes are written.
 type reason struct {
 	cause, rule, chosen string
