@@ -40,7 +40,7 @@ func (c *Controller) onCreateTopics(ctx context.Context, e events.CreateTopics) 
 	}
 	planned, err := c.checkAbsent(ctx, planned, rows, e.ValidateOnly)
 	if err == nil && !e.ValidateOnly {
-		planned, err = c.createTopics(ctx, planned, rows)
+		planned, err = c.fast.createTopics(ctx, planned, rows)
 	}
 	for _, p := range planned {
 		row := &rows[p.row]

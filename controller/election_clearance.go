@@ -72,7 +72,7 @@ func (c *Controller) onClearance(ctx context.Context, e Clearance) error {
 	}
 	c.requeue(c.witness.Release()) // after the elections that the line above has queued
 	if !c.active {
-		c.readAhead(ctx, controllerReads, claimReads)
+		c.fast.readAhead(ctx, controllerReads, claimReads)
 	}
 	err := c.electIf(ctx, true)
 	if err != nil && !isFatal(err) {

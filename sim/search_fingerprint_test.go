@@ -67,7 +67,8 @@ func newFingerprinter() *fingerprinter {
 	f.setRule(leftOut, term, "failures", "explain")
 	f.setRule(leftOut, structAt(term, "guard", "inquiry"), "reported")
 	// No action changes these, or the topic and its id.
-	f.setRule(leftOut, term, "watches", "configs", "votes", "features")
+	f.setRule(leftOut, structAt(term, "fast"), "watches")
+	f.setRule(leftOut, term, "configs", "votes", "features")
 	f.setRule(leftOut, reflect.TypeFor[kafka.Broker](), "Endpoints", "Features", "Rack")
 	f.setRule(leftOut, broker, "absentFrom")
 	// These repeat what is written elsewhere.

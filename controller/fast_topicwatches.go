@@ -45,22 +45,26 @@ func (armTopics) Name() string      { return "ArmTopics" }
 func (armTopics) Retryable()        {}
 
 // armLater postpones the watch on a topic that was just created.
-func (c *Controller) armLater(d draft) {
-	c.watches.unarmed = append(c.watches.unarmed, unarmedTopic{d.Topic, d.writes[1].Data})
-	c.schedule(armDelay, armTopics{})
+func (f *fastPaths) armLater(d draft) {
+	f.watches.unarmed = append(f.watches.unarmed, unarmedTopic{d.Topic, d.writes[1].Data})
+	f.c.schedule(armDelay, armTopics{})
 }
 
 func (c *Controller) onArmTopics(ctx context.Context, e armTopics) error {
 	c.scheduled.cancel(e)
-	if err := c.arm(ctx); err != nil || !c.watches.list {
+	if err := c.fast.arm(ctx); err != nil || !c.fast.watches.list {
 		return err
 	}
-	return c.listUnlessBurst(ctx)
+	if postponed, err := c.fast.postponeByCount(ctx); postponed || err != nil {
+		return err
+	}
+	return c.onTopicChange(ctx, events.TopicChange{})
 }
 
 // arm reads and watches the topics created since the last call, and handles changes made meanwhile.
-func (c *Controller) arm(ctx context.Context) error {
-	w := &c.watches
+func (f *fastPaths) arm(ctx context.Context) error {
+	c := f.c
+	w := &f.watches
 	w.unarmed = slices.DeleteFunc(w.unarmed, func(u unarmedTopic) bool { return c.state.Topic(u.Name) != u.Topic })
 	nodes, err := c.read(ctx, readsOf(zkpaths.GetData, w.unarmed, func(u unarmedTopic) string { return zkpaths.TopicPath(u.Name) }, true))
 	if err != nil {
@@ -90,9 +94,9 @@ func (c *Controller) arm(ctx context.Context) error {
 // partitions, which another client may have created just before; Kafka's controller would know them.
 func caughtUp[E events.Event](handle func(*Controller, context.Context, E) error) func(*Controller, context.Context, E) error {
 	return func(c *Controller, ctx context.Context, e E) error {
-		err := c.arm(ctx)
-		if err == nil && c.watches.list {
-			err = c.listTopics(ctx)
+		err := c.fast.arm(ctx)
+		if err == nil && c.fast.watches.list {
+			err = c.onTopicChange(ctx, events.TopicChange{})
 		}
 		if err != nil {
 			Preempt(e)
@@ -102,14 +106,33 @@ func caughtUp[E events.Event](handle func(*Controller, context.Context, E) error
 	}
 }
 
-// onTopicChange handles created and deleted topics. During a burst of creations it postpones the listing.
-func (c *Controller) onTopicChange(ctx context.Context, _ events.TopicChange) error {
-	if !c.opts.KafkaOrder && len(c.watches.unarmed) > 0 && c.opts.Now().Sub(c.watches.listed) < armDelay {
-		c.watches.list = true
-		c.schedule(armDelay, armTopics{})
-		return nil
+// unlessBurst wraps the handler that lists /brokers/topics. During a burst of the controller's own creations or
+// deletions it postpones the listing, since one for each of n changes would cost n².
+func unlessBurst(list func(*Controller, context.Context, events.TopicChange) error) func(*Controller, context.Context, events.TopicChange) error {
+	return func(c *Controller, ctx context.Context, e events.TopicChange) error {
+		if c.fast.postponeAfterCreation() {
+			return nil
+		}
+		if postponed, err := c.fast.postponeByCount(ctx); postponed || err != nil {
+			return err
+		}
+		return list(c, ctx, e)
 	}
-	return c.listUnlessBurst(ctx)
+}
+
+// postponeAfterCreation postpones the listing if the controller has just created topics, and has just listed them.
+func (f *fastPaths) postponeAfterCreation() bool {
+	w := &f.watches
+	if f.c.opts.KafkaOrder || len(w.unarmed) == 0 || f.c.opts.Now().Sub(w.listed) >= armDelay {
+		return false
+	}
+	f.postponeListing()
+	return true
+}
+
+func (f *fastPaths) postponeListing() {
+	f.watches.list = true
+	f.c.schedule(armDelay, armTopics{})
 }
 
 const (
@@ -120,21 +143,40 @@ const (
 	burstPerTopic = time.Millisecond
 )
 
-// listUnlessBurst lists the topics, unless the controller's own creations and
-// deletions explain the number of children of /brokers/topics. Then it counts them
-// again after armDelay: a listing for each of n changes would cost n².
-func (c *Controller) listUnlessBurst(ctx context.Context) error {
-	w, known := &c.watches, len(c.state.Topics())
-	if !c.opts.KafkaOrder && known >= manyTopics && known != w.known && c.opts.Now().Sub(w.listed) < time.Duration(known)*burstPerTopic {
-		n, err := c.readOne(ctx, zkpaths.Exists, zkpaths.BrokerTopics, false)
-		if err != nil {
-			return err
-		}
-		if n.Code == zkpaths.OK && int(n.Stat.NumChildren) == known+w.unknown {
-			w.known, w.list = known, true
-			c.schedule(armDelay, armTopics{})
-			return nil
-		}
+// postponeByCount postpones the listing of many topics if the controller's own creations and deletions explain the
+// number of children of /brokers/topics. It counts them again after armDelay.
+func (f *fastPaths) postponeByCount(ctx context.Context) (bool, error) {
+	c := f.c
+	w, known := &f.watches, len(c.state.Topics())
+	if c.opts.KafkaOrder || known < manyTopics || known == w.known {
+		return false, nil
 	}
-	return c.listTopics(ctx)
+	if c.opts.Now().Sub(w.listed) >= time.Duration(known)*burstPerTopic {
+		return false, nil
+	}
+	n, err := c.readOne(ctx, zkpaths.Exists, zkpaths.BrokerTopics, false)
+	if err != nil || n.Code != zkpaths.OK || int(n.Stat.NumChildren) != known+w.unknown {
+		return false, err
+	}
+	w.known = known
+	f.postponeListing()
+	return true, nil
+}
+
+// beginListing and endListing surround each listing of /brokers/topics, whose children are names.
+func (f *fastPaths) beginListing() { f.watches.listed = f.c.opts.Now() }
+
+func (f *fastPaths) endListing(names []string) {
+	w := &f.watches
+	w.list, w.known = false, len(f.c.state.Topics())
+	w.unknown = len(names) - w.known
+}
+
+// catchUpFor makes a postponed listing if it may have one of the topics.
+func (f *fastPaths) catchUpFor(ctx context.Context, topics []string) error {
+	unknown := func(name string) bool { return f.c.state.Topic(name) == nil }
+	if !f.watches.list || !slices.ContainsFunc(topics, unknown) {
+		return nil
+	}
+	return f.c.onTopicChange(ctx, events.TopicChange{})
 }

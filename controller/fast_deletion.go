@@ -17,7 +17,8 @@ const fewDeletions = 16
 // Kafka reads each state and writes it once per replica, although no broker is told the results. A large deletion
 // writes each state once, from memory and conditional on the cached version. That write must precede the
 // StopReplica: a later controller would otherwise have the old leader serve an empty log (adr/0018).
-func (c *Controller) offlineForDeletion(ctx context.Context, rs []statemachine.Replica) error {
+func (f *fastPaths) offlineForDeletion(ctx context.Context, rs []statemachine.Replica) error {
+	c := f.c
 	// Where leaders write ISRs themselves, memory may be behind, and each conflict costs a round trip.
 	if c.opts.KafkaOrder || c.watchesStates() || len(partitionsOf(rs)) <= fewDeletions {
 		return c.moveReplicas(ctx, rs, statemachine.OfflineReplica)

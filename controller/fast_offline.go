@@ -11,7 +11,8 @@ import (
 // electAndTakeOffline is movePartitions to OnlinePartition followed by moveReplicas to OfflineReplica, as when a
 // broker stops or fails. It returns the elections. A replica whose partition gets no new leader does not depend on
 // them, so it leaves the ISR in the same read and the same write (adr/0019). rs must be sorted by partition.
-func (c *Controller) electAndTakeOffline(ctx context.Context, ps []*statemachine.Partition, s statemachine.Strategy, rs []statemachine.Replica) ([]statemachine.PartitionChange, error) {
+func (f *fastPaths) electAndTakeOffline(ctx context.Context, ps []*statemachine.Partition, s statemachine.Strategy, rs []statemachine.Replica) ([]statemachine.PartitionChange, error) {
+	c := f.c
 	const online, offline = statemachine.OnlinePartition, statemachine.OfflineReplica
 	if c.opts.KafkaOrder {
 		elected, err := c.movePartitions(ctx, ps, online, s)
@@ -32,8 +33,8 @@ func (c *Controller) electAndTakeOffline(ctx context.Context, ps []*statemachine
 		return nil, fmt.Errorf("move to %s: %w", online, err)
 	}
 	election := c.state.PlanPartitions(ps, online, s, zk, mayBeUnclean)
-	for _, f := range election.Failures {
-		delete(electing, c.state.Partition(f.Partition))
+	for _, failure := range election.Failures {
+		delete(electing, c.state.Partition(failure.Partition))
 	}
 	now, later := make([]statemachine.Replica, 0, len(rs)), make([]statemachine.Replica, 0, len(need))
 	for _, r := range rs {

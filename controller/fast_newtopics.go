@@ -35,7 +35,8 @@ type draft struct {
 
 // createTopics writes topics, elects their leaders and notifies brokers. It returns the created topics; the others
 // have an error in their row.
-func (c *Controller) createTopics(ctx context.Context, planned []plannedTopic, rows []events.NewTopicResult) ([]plannedTopic, error) {
+func (f *fastPaths) createTopics(ctx context.Context, planned []plannedTopic, rows []events.NewTopicResult) ([]plannedTopic, error) {
+	c := f.c
 	var drafts []draft
 	var stepwise []plannedTopic
 	for _, p := range planned {
@@ -43,7 +44,7 @@ func (c *Controller) createTopics(ctx context.Context, planned []plannedTopic, r
 			stepwise = append(stepwise, p)
 			continue
 		}
-		d := c.draftTopic(p)
+		d := f.draftTopic(p)
 		if len(d.rest) > 0 && c.rec.replaysRevision1() {
 			c.forgetStates(p.name)
 			stepwise = append(stepwise, p)
@@ -51,7 +52,7 @@ func (c *Controller) createTopics(ctx context.Context, planned []plannedTopic, r
 		}
 		drafts = append(drafts, d)
 	}
-	created, err := c.writeDrafts(ctx, drafts, rows)
+	created, err := f.writeDrafts(ctx, drafts, rows)
 	if err != nil {
 		return planned, err
 	}
@@ -63,7 +64,8 @@ func (c *Controller) createTopics(ctx context.Context, planned []plannedTopic, r
 }
 
 // draftTopic puts a topic into memory as new and plans its first leaders.
-func (c *Controller) draftTopic(p plannedTopic) draft {
+func (f *fastPaths) draftTopic(p plannedTopic) draft {
+	c := f.c
 	d := draft{plannedTopic: p, Topic: c.state.AddTopic(p.name)}
 	c.state.SetTopicID(d.Topic, p.node.ID)
 	for _, part := range p.node.Partitions {
@@ -92,7 +94,7 @@ func sizeOf(writes []zkpaths.Write) int {
 }
 
 // writeDrafts writes as many topics per transaction as fit. If one fails, the rest is retried without it.
-func (c *Controller) writeDrafts(ctx context.Context, drafts []draft, rows []events.NewTopicResult) ([]plannedTopic, error) {
+func (f *fastPaths) writeDrafts(ctx context.Context, drafts []draft, rows []events.NewTopicResult) ([]plannedTopic, error) {
 	var created []plannedTopic
 	for len(drafts) > 0 {
 		n, ops, bytes := 0, 0, 0
@@ -103,13 +105,13 @@ func (c *Controller) writeDrafts(ctx context.Context, drafts []draft, rows []eve
 		group := slices.Clone(drafts[:n])
 		drafts = drafts[n:]
 		for len(group) > 0 {
-			out, failed, err := c.transact(ctx, group)
+			out, failed, err := f.transact(ctx, group)
 			if err == nil && failed < 0 {
-				err = c.commitDrafts(ctx, group, out)
+				err = f.commitDrafts(ctx, group, out)
 			}
 			if err != nil {
 				for _, d := range append(group, drafts...) {
-					c.forgetStates(d.name)
+					f.c.forgetStates(d.name)
 				}
 				return created, err
 			}
@@ -119,16 +121,17 @@ func (c *Controller) writeDrafts(ctx context.Context, drafts []draft, rows []eve
 				}
 				break
 			}
-			group = c.withoutFailed(group, failed, out, rows)
+			group = f.withoutFailed(group, failed, out, rows)
 		}
 	}
-	c.outbox.FlushUnlessHeld()
+	f.c.outbox.FlushUnlessHeld()
 	return created, nil
 }
 
 // transact carries out one fenced transaction. failed is the index, among all
 // writes of the group, of the one that kept it from happening, or -1.
-func (c *Controller) transact(ctx context.Context, group []draft) (out []zkpaths.Outcome, failed int, err error) {
+func (f *fastPaths) transact(ctx context.Context, group []draft) (out []zkpaths.Outcome, failed int, err error) {
+	c := f.c
 	writes := []zkpaths.Write{{Op: zkpaths.Check, Path: zkpaths.ControllerEpoch, Version: c.state.EpochVersion}}
 	for _, d := range group {
 		writes = append(writes, d.writes...)
@@ -138,8 +141,8 @@ func (c *Controller) transact(ctx context.Context, group []draft) (out []zkpaths
 		if !errors.Is(err, zkpaths.ErrUnknownOutcome) {
 			break
 		}
-		c.doubt(group)
-		applied, err := c.draftsApplied(ctx, group)
+		f.doubt(group)
+		applied, err := f.draftsApplied(ctx, group)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -167,20 +170,27 @@ func (c *Controller) transact(ctx context.Context, group []draft) (out []zkpaths
 
 // doubt notes that the topics may exist, whatever the controller concludes: a transaction whose response was lost
 // can still be applied later. If a listing finds them, they have states that no broker has been sent.
-func (c *Controller) doubt(group []draft) {
-	if c.watches.inDoubt == nil {
-		c.watches.inDoubt = map[string]bool{}
+func (f *fastPaths) doubt(group []draft) {
+	if f.watches.inDoubt == nil {
+		f.watches.inDoubt = map[string]bool{}
 	}
 	for _, d := range group {
-		c.watches.inDoubt[d.name] = true
+		f.watches.inDoubt[d.name] = true
 	}
+}
+
+// resolveDoubt reports whether such a transaction may have created a topic that a listing has found.
+func (f *fastPaths) resolveDoubt(topic string) bool {
+	ours := f.watches.inDoubt[topic]
+	delete(f.watches.inDoubt, topic)
+	return ours
 }
 
 // draftsApplied reports whether a transaction whose response was lost is known to have been applied. Without
 // topic ids, another client may have written the same payload, but not in one transaction with the configuration.
-func (c *Controller) draftsApplied(ctx context.Context, group []draft) (bool, error) {
+func (f *fastPaths) draftsApplied(ctx context.Context, group []draft) (bool, error) {
 	reads := readsOf(zkpaths.GetData, group, func(d draft) string { return zkpaths.TopicPath(d.name) }, false)
-	nodes, err := c.read(ctx, append(reads, zkpaths.Read{Op: zkpaths.Exists, Path: zkpaths.TopicConfigPath(group[0].name)}))
+	nodes, err := f.c.read(ctx, append(reads, zkpaths.Read{Op: zkpaths.Exists, Path: zkpaths.TopicConfigPath(group[0].name)}))
 	if err != nil {
 		return false, err
 	}
@@ -195,7 +205,7 @@ func (c *Controller) draftsApplied(ctx context.Context, group []draft) (bool, er
 
 // withoutFailed removes the topic that failed from a group. If the cause was a configuration left by an earlier
 // topic of that name, the topic stays and overwrites it.
-func (c *Controller) withoutFailed(group []draft, failed int, out []zkpaths.Outcome, rows []events.NewTopicResult) []draft {
+func (f *fastPaths) withoutFailed(group []draft, failed int, out []zkpaths.Outcome, rows []events.NewTopicResult) []draft {
 	at := failed
 	for i := range group {
 		d := &group[i]
@@ -213,7 +223,7 @@ func (c *Controller) withoutFailed(group []draft, failed int, out []zkpaths.Outc
 		default:
 			rows[d.row].RowError = apierror.Row(kafka.UnknownServerError, "%v", out[failed].Error(w.Path))
 		}
-		c.forgetStates(d.name)
+		f.c.forgetStates(d.name)
 		return slices.Delete(group, i, i+1)
 	}
 	return nil
@@ -221,7 +231,8 @@ func (c *Controller) withoutFailed(group []draft, failed int, out []zkpaths.Outc
 
 // commitDrafts writes what did not fit into the transaction, makes the topics part of the cluster and fills the
 // batch. Its errors end the term, and the next controller creates the states that are missing.
-func (c *Controller) commitDrafts(ctx context.Context, group []draft, out []zkpaths.Outcome) error {
+func (f *fastPaths) commitDrafts(ctx context.Context, group []draft, out []zkpaths.Outcome) error {
+	c := f.c
 	for _, d := range group {
 		rest, err := c.write(ctx, d.rest)
 		if err != nil {
@@ -230,21 +241,21 @@ func (c *Controller) commitDrafts(ctx context.Context, group []draft, out []zkpa
 		c.repeats.Log(c.log.WithField("topic", d.name).WithField("partitions", len(d.Partitions())), logrus.InfoLevel, "created topic")
 		res := d.plan.Settle(slices.Concat(out[2:len(d.writes)], rest))
 		out = out[len(d.writes):]
-		c.setReplicasOf(d, statemachine.NewReplica)
+		f.setReplicasOf(d, statemachine.NewReplica)
 		c.state.CommitPartitions(res.Done)
-		delete(c.watches.inDoubt, d.name)
-		c.armLater(d)
+		delete(f.watches.inDoubt, d.name)
+		f.armLater(d)
 		c.announce(res.Done)
 		c.stateLog.partitions(statemachine.OnlinePartition, firstLeader, nil, res)
-		c.setReplicasOf(d, statemachine.OnlineReplica)
+		f.setReplicasOf(d, statemachine.OnlineReplica)
 	}
 	return nil
 }
 
-func (c *Controller) setReplicasOf(d draft, to statemachine.ReplicaState) {
+func (f *fastPaths) setReplicasOf(d draft, to statemachine.ReplicaState) {
 	for _, p := range d.Partitions() {
 		for _, id := range p.Assignment.Replicas {
-			c.setReplica(statemachine.Replica{Partition: p, Broker: id}, to)
+			f.c.setReplica(statemachine.Replica{Partition: p, Broker: id}, to)
 		}
 	}
 }
