@@ -63,7 +63,7 @@ func (c *Controller) onListReassignments(_ context.Context, e events.ListReassig
 	tps, ending := e.Partitions, c.endingMoves()
 	if e.All {
 		tps = slices.AppendSeq(c.state.MovingPartitions(), maps.Keys(ending))
-		tps = slices.AppendSeq(tps, maps.Keys(c.movesSetAside))
+		tps = slices.AppendSeq(tps, c.repair.movesSetAside())
 		kafka.SortPartitions(tps)
 		tps = slices.Compact(tps)
 	}
