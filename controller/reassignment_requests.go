@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -20,10 +19,10 @@ func (c *Controller) onAlterReassignments(ctx context.Context, e events.AlterRea
 		return nil
 	}
 	rows := make([]events.RowError, len(e.Partitions))
-	var moves []decide.Move
+	var moves []reassign.Move
 	index := map[kafka.TopicPartition]int{}
 	for i, row := range e.Partitions {
-		m, refusal := c.unlessUnguarded(decide.RequestedMove(c.state, row))
+		m, refusal := c.unlessUnguarded(reassign.FromRequest(c.state, row.Partition, row.Target, row.Cancel))
 		if refusal != nil {
 			rows[i] = events.RowError{Error: refusal.Code, Message: refusal.Reason}
 			continue

@@ -14,7 +14,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // TestCases runs testdata/decide. Each file starts with the live brokers 1 to 4, of broker epoch 10.
@@ -82,17 +81,17 @@ func (d directive) run() (out string) {
 			}
 		}
 	case "request":
-		return formatMove(decide.RequestedMove(d.c, events.ReassignmentRow{Partition: d.name(), Target: d.ids("target"), Cancel: d.HasArg("cancel")}))
+		return formatMove(reassign.FromRequest(d.c, d.name(), d.ids("target"), d.HasArg("cancel")))
 	case "znode":
 		policy := reassign.KIP455
 		if d.HasArg("before-2.4") {
 			policy = reassign.TwelveSteps
 		}
-		return formatMove(decide.ZnodeMove(d.c, policy, zkpaths.Reassignment{Partition: d.name(), Replicas: d.ids("target")}))
+		return formatMove(reassign.FromZnode(d.c, policy, d.name(), d.ids("target")))
 	case "abandon":
-		return formatAssignment(decide.Abandon(d.partition().Assignment, d.ids("on")))
+		return formatAssignment(reassign.Abandon(d.partition().Assignment, d.ids("on")))
 	case "resume":
-		return cmp.Or(decide.WhyNotResumable(d.partition()), formatAssignment(decide.Resume(d.c, d.partition())))
+		return cmp.Or(decide.WhyNotResumable(d.partition()), formatAssignment(reassign.Resume(d.c, d.partition())))
 	default:
 		d.Fatalf(d.t, "unknown directive %s", d.Cmd)
 	}
@@ -160,7 +159,7 @@ func (d directive) planReplicas() (out string) {
 	return out
 }
 
-func formatMove(m decide.Move, r *reassign.Refusal) string {
+func formatMove(m reassign.Move, r *reassign.Refusal) string {
 	switch {
 	case r != nil:
 		return r.Code.String()

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -137,7 +136,7 @@ func (r *rehearsal) moveByZnode(rows []events.ReassignmentRow) []events.RowError
 	for i, row := range rows {
 		entries, named[row.Partition] = append(entries, zkpaths.Reassignment{Partition: row.Partition, Replicas: row.Target}), true
 		a := r.state().Partition(row.Partition).Assignment
-		if _, no := decide.ZnodeMove(r.state(), r.policy(), entries[i]); no != nil && !a.Equal(kafka.ReplicaAssignment{Replicas: row.Target}) {
+		if _, no := reassign.FromZnode(r.state(), r.policy(), entries[i].Partition, entries[i].Replicas); no != nil && !a.Equal(kafka.ReplicaAssignment{Replicas: row.Target}) {
 			answers[i] = events.RowError{Error: no.Code, Message: no.Reason}
 		}
 	}
