@@ -6,6 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/notes"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -43,12 +44,12 @@ func (f *fastPaths) readAheadOfFailover(ctx context.Context) {
 }
 
 // readStatesExcept is readStates, but takes the states in written from there. It reuses ps.
-func (f *fastPaths) readStatesExcept(ctx context.Context, ps []*statemachine.Partition, written []statemachine.PartitionChange) (map[*statemachine.Partition]statemachine.ZKState, error) {
+func (f *fastPaths) readStatesExcept(ctx context.Context, ps []*statemachine.Partition, written []statemachine.PartitionChange) (states, error) {
 	c := f.c
 	if len(written) == 0 || c.opts.KafkaOrder {
 		return c.readStates(ctx, ps, false)
 	}
-	zk := make(map[*statemachine.Partition]statemachine.ZKState, len(ps))
+	zk := make(states, len(ps))
 	for _, ch := range written {
 		if ch.Leadership != nil {
 			zk[ch.Partition] = statemachine.ZKState{Leadership: *ch.Leadership}
@@ -90,4 +91,13 @@ func (f *fastPaths) endingBatches(ps []*statemachine.Partition) [][]*statemachin
 		slices.SortFunc(ps, func(a, b *statemachine.Partition) int { return a.TopicPartition.Compare(b.TopicPartition) })
 	}
 	return batches
+}
+
+// reusable returns the states that phase U has read if phase A may plan from them, and otherwise nil. Kafka reads them
+// again. So must the flow before 2.4, which may have written since its read.
+func (f *fastPaths) reusable(zk states) states {
+	if f.c.opts.KafkaOrder || f.c.policy == reassign.TwelveSteps {
+		return nil
+	}
+	return zk
 }

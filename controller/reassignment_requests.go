@@ -9,7 +9,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // onAlterReassignments starts or cancels moves by request (spec/controller.md §7.9).
@@ -34,12 +33,9 @@ func (c *Controller) onAlterReassignments(ctx context.Context, e events.AlterRea
 		index[row.Partition] = i
 		moves = append(moves, m)
 	}
-	var err error
-	if len(moves) > 0 {
-		err = c.rewriteReassignments(ctx, func(z zkpaths.Reassignment) bool { _, ok := index[z.Partition]; return ok })
-	}
+	err := c.removeEntriesOf(ctx, slices.Collect(maps.Keys(index))) // a request overrides the admin znode
 	if err == nil {
-		for tp, why := range c.tryMoves(ctx, moves) {
+		for tp, why := range c.triggerMoves(ctx, moves) {
 			rows[index[tp]] = events.RowError{Error: kafka.UnknownServerError, Message: why.Error()}
 			if r, ok := errors.AsType[*reassign.Refusal](why); ok {
 				rows[index[tp]] = events.RowError{Error: r.Code, Message: r.Reason}
@@ -59,7 +55,7 @@ func (c *Controller) onAlterReassignments(ctx context.Context, e events.AlterRea
 
 // onListReassignments answers from memory. A move is in progress until its topic znode may be written.
 func (c *Controller) onListReassignments(_ context.Context, e events.ListReassignments) error {
-	tps, ending := e.Partitions, c.endingMoves()
+	tps, ending := e.Partitions, c.late.endingMoves()
 	if e.All {
 		tps = slices.AppendSeq(c.state.MovingPartitions(), maps.Keys(ending))
 		tps = slices.AppendSeq(tps, c.repair.movesSetAside())

@@ -83,7 +83,7 @@ func (r *recorder) decided(p *statemachine.Partition, before, after kafka.Leader
 }
 
 // partition records a committed change. zk holds the states that it was planned from.
-func (r *recorder) partition(ch statemachine.PartitionChange, why reason, zk map[*statemachine.Partition]statemachine.ZKState) {
+func (r *recorder) partition(ch statemachine.PartitionChange, why reason, zk states) {
 	if ch.Leadership == nil {
 		r.routine(partitionStep(ch.TopicPartition, ch.From, ch.To, ""))
 		return

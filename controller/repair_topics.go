@@ -71,7 +71,7 @@ func (rp *repairs) adoptIfKnown(ctx context.Context, t *statemachine.Topic) (boo
 // compareTopic compares a topic znode that another client has written with memory.
 func (rp *repairs) compareTopic(t *statemachine.Topic, node zkpaths.Topic) edits.Diff {
 	c := rp.c
-	return c.edits.Compare(t, node, c.policy, c.dirty.behind)
+	return c.edits.Compare(t, node, c.policy, c.late.behind)
 }
 
 // takeCorrections lets partitions that have never had a leader start over with their edited replicas. It returns the

@@ -126,7 +126,7 @@ func (l *stateLog) logEvent(event string, now time.Time) {
 }
 
 // partitions records and logs the transitions of partitions and their failures (spec/controller.md §8.3).
-func (l *stateLog) partitions(to statemachine.PartitionState, why reason, zk map[*statemachine.Partition]statemachine.ZKState, res statemachine.PartitionResult) {
+func (l *stateLog) partitions(to statemachine.PartitionState, why reason, zk states, res statemachine.PartitionResult) {
 	c := l.c
 	for _, ch := range res.Done {
 		if ch.Unclean {

@@ -145,7 +145,7 @@ func (c *Controller) topicNode(t *statemachine.Topic, assignment func(*statemach
 	parts := t.Partitions()
 	node.Partitions = make([]zkpaths.PartitionAssignment, 0, len(parts)+len(extra))
 	for _, p := range parts {
-		node.Partitions = append(node.Partitions, zkpaths.PartitionAssignment{Partition: p.Partition, ReplicaAssignment: c.policy.Stored(c.withLeftReplicas(p.TopicPartition, assignment(p)))})
+		node.Partitions = append(node.Partitions, zkpaths.PartitionAssignment{Partition: p.Partition, ReplicaAssignment: c.policy.Stored(c.late.withLeftReplicas(p.TopicPartition, assignment(p)))})
 	}
 	node.Partitions = append(node.Partitions, extra...)
 	slices.SortFunc(node.Partitions, func(a, b zkpaths.PartitionAssignment) int { return cmp.Compare(a.Partition, b.Partition) })

@@ -90,7 +90,7 @@ func newFingerprinter() *fingerprinter {
 		f.setRule(sinceZKVersion, t, "ZKVersion")
 	}
 	f.setRule(sinceLeaderEpoch, reflect.TypeFor[control.StopPartition](), "LeaderEpoch")
-	f.setRule(sinceLeaderEpoch, structAt(term, "dirty", "topics", "left"), "leaderEpoch")
+	f.setRule(sinceLeaderEpoch, structAt(term, "late", "topics", "left"), "leaderEpoch")
 	f.setRule(sinceLeaderEpoch, structAt(term, "owed", "notes", "replicas"), "leaderEpoch")
 	for _, t := range []reflect.Type{reflect.TypeFor[kafka.Leadership](), reflect.TypeFor[control.Header](), hosted, broker} {
 		f.setRule(sinceControllerEpoch, t, "ControllerEpoch")

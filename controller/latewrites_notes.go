@@ -3,7 +3,6 @@ package controller
 import (
 	"context"
 
-	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller/internal/notes"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -19,19 +18,20 @@ func (deletionNotesFound) Name() string      { return "DeletionNotesFound" }
 
 // lookForNotes queues a deletionNotesFound unless the failover's read-ahead shows that there are none. That read is
 // not part of the event log, and need not be: a replay takes its events from the log.
-func (c *Controller) lookForNotes(ctx context.Context) {
+func (l *lateWrites) lookForNotes(ctx context.Context) {
+	c := l.c
 	if c.opts.KafkaOrder {
 		c.ahead.Fetch(ctx, []zkpaths.Read{notes.List})
 	}
 	if list, ok := c.ahead.Peek(notes.List); ok && list.Code == zkpaths.NoNode {
-		c.dirty.noNotes = &list
+		l.noNotes = &list
 	} else {
 		c.queue.Put(deletionNotesFound{})
 	}
 }
 
 func (c *Controller) onDeletionNotesFound(ctx context.Context, _ deletionNotesFound) error {
-	if err := c.loadNotes(ctx); err != nil {
+	if err := c.late.loadNotes(ctx); err != nil {
 		return err
 	}
 	_, err := c.write(ctx, c.owed.RemoveEmptyDir())
@@ -39,12 +39,13 @@ func (c *Controller) onDeletionNotesFound(ctx context.Context, _ deletionNotesFo
 }
 
 // loadNotes reads the notes once in a term, and repeats their deletions.
-func (c *Controller) loadNotes(ctx context.Context) error {
+func (l *lateWrites) loadNotes(ctx context.Context) error {
+	c := l.c
 	if c.owed.Loaded() {
 		return nil
 	}
-	if c.dirty.noNotes != nil { // still true, since only this controller creates them
-		c.ahead.KeepOnly(notes.List, *c.dirty.noNotes)
+	if l.noNotes != nil { // still true, since only this controller creates them
+		c.ahead.KeepOnly(notes.List, *l.noNotes)
 	}
 	list, err := c.readOne(ctx, notes.List.Op, notes.List.Path, false)
 	if err != nil {
@@ -60,37 +61,30 @@ func (c *Controller) loadNotes(ctx context.Context) error {
 		}
 	}
 	inherited := c.owed.Load(list, nodes)
-	for _, d := range inherited.Repeat {
-		c.sendDeletion(d)
-	}
+	c.sendDeletions(inherited.Repeat)
 	_, err = c.bumpAndAnnounce(ctx, inherited.Withdrawn)
 	c.outbox.FlushUnlessHeld()
 	return err
 }
 
 // noteDeletions stores the replicas that topic znodes are about to drop.
-func (c *Controller) noteDeletions(ctx context.Context, deletions []notes.Deletion) error {
+func (l *lateWrites) noteDeletions(ctx context.Context, deletions []notes.Deletion) error {
 	if len(deletions) == 0 {
 		return nil
 	}
-	if err := c.loadNotes(ctx); err != nil {
+	if err := l.loadNotes(ctx); err != nil {
 		return err
 	}
-	return c.writeNotes(ctx, c.owed.Add(deletions))
+	return l.writeNotes(ctx, l.c.owed.Add(deletions))
 }
 
-func (c *Controller) writeNotes(ctx context.Context, plan notes.Plan) error {
+func (l *lateWrites) writeNotes(ctx context.Context, plan notes.Plan) error {
 	for len(plan.Writes) > 0 {
-		out, err := c.write(ctx, plan.Writes)
+		out, err := l.c.write(ctx, plan.Writes)
 		if err != nil {
 			return err
 		}
-		plan = c.owed.Settle(plan, out)
+		plan = l.c.owed.Settle(plan, out)
 	}
 	return nil
-}
-
-// sendDeletion has a broker delete a replica that the topic znode does not list.
-func (c *Controller) sendDeletion(d notes.Deletion) {
-	c.outbox.Stop(d.Broker, control.StopPartition{TopicPartition: d.TopicPartition, LeaderEpoch: d.LeaderEpoch, Delete: true})
 }

@@ -1,0 +1,186 @@
+package controller
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// How /admin/reassign_partitions, the plan, is read, checked and rewritten. Its watcher is in watchers.go.
+
+// isEditOfStartedPlan reports whether e is a change in place of the plan that was started, which is ignored as in
+// Kafka, or of a plan that is gone by now. No watch was set between that change and this read, so the znode may also
+// have been replaced meanwhile.
+func (c *Controller) isEditOfStartedPlan(ctx context.Context, e events.ZkPartitionReassignment) (bool, error) {
+	if !e.Changed || c.policy != reassign.KIP455 {
+		return false, nil
+	}
+	n, err := c.readOne(ctx, zkpaths.Exists, zkpaths.ReassignPartitions, true)
+	switch {
+	case err != nil:
+		return false, err
+	case n.Code == zkpaths.NoNode:
+		c.planGone()
+		return true, nil
+	case c.plan.Is(n.Stat), c.rec.replaysWithoutCorrections() && n.Stat.Czxid == c.planCzxid:
+		c.plan.NoticeEdit(n.Stat, c.policy)
+		return true, nil
+	}
+	return false, nil
+}
+
+// readPlan reads the admin znode, and watches it whether it is there or not. One that is unreadable or empty is reported.
+func (c *Controller) readPlan(ctx context.Context) (entries []zkpaths.Reassignment, n zkpaths.Node, err error) {
+	nodes, err := c.read(ctx, []zkpaths.Read{
+		{Op: zkpaths.Exists, Path: zkpaths.ReassignPartitions, Watch: true},
+		{Op: zkpaths.GetData, Path: zkpaths.ReassignPartitions},
+	})
+	if err != nil {
+		return nil, n, err
+	}
+	n = nodes[1]
+	if n.Code == zkpaths.NoNode {
+		c.planGone()
+		return nil, n, nil
+	}
+	if n.Code != zkpaths.OK {
+		return nil, n, c.damage.Denied(zkpaths.ReassignPartitions, n)
+	}
+	entries, err = zkpaths.DecodeReassignments(n.Data, c.policy.Strict())
+	if len(entries) > 0 {
+		c.damage.Repaired(zkpaths.ReassignPartitions)
+		return entries, n, nil
+	}
+	reason := "lists no partitions"
+	if bad := (*zkpaths.PayloadError)(nil); errors.As(err, &bad) {
+		reason = bad.Reason
+	}
+	c.damage.ReportUnusable(zkpaths.ReassignPartitions, reason, "correct it with set, or delete it; while it exists, no other request can be created")
+	c.plan.Forget() // so that a correction is read
+	return nil, n, nil
+}
+
+// planGone notes that there is no admin znode.
+func (c *Controller) planGone() {
+	c.plan.Gone()
+	c.damage.Repaired(zkpaths.ReassignPartitions)
+	c.damage.Unblock(zkpaths.ReassignPartitions, "size")
+}
+
+// notePlan notes the version of the admin znode that is being carried out. It may be missing, or have no entries.
+func (c *Controller) notePlan(entries []zkpaths.Reassignment, node zkpaths.Node) {
+	c.planCzxid = node.Stat.Czxid
+	if len(entries) > 0 && c.plan.Start(node.Stat) {
+		c.explain.Plan(node.Data)
+	}
+	c.plan.EndEditWarning()
+}
+
+// checkEntries returns the moves that entries ask for, and the partitions whose entries are invalid.
+func (c *Controller) checkEntries(entries []zkpaths.Reassignment) (moves []reassign.Move, invalid []kafka.TopicPartition) {
+	for _, e := range entries {
+		if reassign.CheckTarget(e.Replicas) == nil && c.late.completed(e) {
+			continue // the entry is removed with the last write of the topic znode
+		}
+		switch m, refusal := c.unlessUnguarded(reassign.FromZnode(c.state, c.policy, e.Partition, e.Replicas)); {
+		case refusal != nil:
+			c.explain.RefusedEntry(e.Partition, refusal, len(entries) == 1)
+			invalid = append(invalid, e.Partition)
+		case m.Partition == nil:
+			c.plan.ReportSkipped(e)
+		default:
+			moves = append(moves, m)
+		}
+	}
+	return moves, invalid
+}
+
+// startEntries triggers the moves of checkEntries. It adds the partitions to started, or returns them if they fail.
+func (c *Controller) startEntries(ctx context.Context, moves []reassign.Move, started map[kafka.TopicPartition]bool) (failed []kafka.TopicPartition, err error) {
+	errs := c.triggerMoves(ctx, moves)
+	for _, m := range moves {
+		started[m.TopicPartition] = errs[m.TopicPartition] == nil
+	}
+	failed = slices.SortedFunc(maps.Keys(errs), kafka.TopicPartition.Compare)
+	for _, tp := range failed {
+		if isFatal(errs[tp]) {
+			return nil, errs[tp]
+		}
+		c.explain.FailedEntry(tp, errs[tp])
+	}
+	return failed, nil
+}
+
+// removeEntriesOf removes the entries of some partitions from the admin znode.
+func (c *Controller) removeEntriesOf(ctx context.Context, tps []kafka.TopicPartition) error {
+	if len(tps) == 0 {
+		return nil
+	}
+	chosen := setOf(tps)
+	_, err := c.removeFromPlan(ctx, func(e zkpaths.Reassignment) bool { return chosen[e.Partition] })
+	return err
+}
+
+// removeEntriesOfDeleted removes the entries of deleted topics from the admin znode.
+func (c *Controller) removeEntriesOfDeleted(ctx context.Context, topics []string) error {
+	_, err := c.removeFromPlan(ctx, func(e zkpaths.Reassignment) bool {
+		return slices.Contains(topics, e.Partition.Topic) && c.state.Topic(e.Partition.Topic) == nil
+	})
+	return err
+}
+
+// removeFromPlan is Kafka's maybeRemoveFromZkReassignment. It removes entries from the admin znode, and deletes that if
+// none remain. An unreadable znode is left unchanged. So is one whose rest is too large to be written, which is reported.
+func (c *Controller) removeFromPlan(ctx context.Context, drop func(zkpaths.Reassignment) bool) (tooLarge bool, err error) {
+	const path = zkpaths.ReassignPartitions
+	for range maxRetries {
+		entries, node, err := c.readPlan(ctx)
+		if errors.Is(err, damage.ErrDenied) {
+			return false, nil // its entries stay
+		}
+		if err != nil {
+			return false, err
+		}
+		stat := node.Stat
+		c.plan.NoticeEdit(stat, c.policy)
+		rest := slices.DeleteFunc(slices.Clone(entries), drop)
+		if len(rest) == len(entries) {
+			return false, nil
+		}
+		w := zkpaths.Write{Op: zkpaths.Set, Path: path, Data: zkpaths.EncodeReassignments(rest), Version: stat.Version}
+		if len(rest) == 0 {
+			w = zkpaths.Write{Op: zkpaths.Delete, Path: path, Version: stat.Version}
+		}
+		out, err := c.write(ctx, []zkpaths.Write{w})
+		if err != nil {
+			return false, err
+		}
+		switch out[0].Code {
+		case zkpaths.BadVersion:
+			continue
+		case zkpaths.TooLarge:
+			if !c.damage.Blocked(path, "size") { // once, although the size changes
+				c.damage.Block(path, "size", "entries cannot be taken out: "+out[0].Error(path).Error(),
+					"completed moves are taken out when the rest fits; delete the znode if entries remain after the last move")
+			}
+			return true, nil
+		case zkpaths.OK:
+			c.damage.Unblock(path, "size")
+			c.plan.Wrote(out[0].Version)
+			if w.Op == zkpaths.Delete {
+				c.plan.Forget()
+				c.queue.Put(events.ZkPartitionReassignment{}) // a client may have created the next one meanwhile
+			}
+		}
+		return false, nil
+	}
+	return false, fmt.Errorf("%s: other writers won too often", path)
+}
