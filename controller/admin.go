@@ -173,7 +173,7 @@ func (c *Controller) leadNewTopics(ctx context.Context, planned []plannedTopic) 
 	if err != nil {
 		return err
 	}
-	return c.createTopicsFound(ctx, topics)
+	return c.startNewTopics(ctx, topics)
 }
 
 // leaderless reports whether a topic is unknown or has a partition without a leader.
@@ -248,7 +248,7 @@ func (c *Controller) addPartitions(ctx context.Context, topics []*statemachine.T
 			ps = append(ps, c.state.SetAssignment(t, p.Partition, p.ReplicaAssignment))
 		}
 	}
-	return c.createPartitions(ctx, ps)
+	return c.onNewPartitionCreation(ctx, ps)
 }
 
 // onDeleteTopics marks topics for deletion and starts deleting them (spec/admin-api.md §3).

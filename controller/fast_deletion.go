@@ -21,7 +21,7 @@ func (f *fastPaths) offlineForDeletion(ctx context.Context, rs []statemachine.Re
 	c := f.c
 	// Where leaders write ISRs themselves, memory may be behind, and each conflict costs a round trip.
 	if c.opts.KafkaOrder || c.watchesStates() || len(partitionsOf(rs)) <= fewDeletions {
-		return c.moveReplicas(ctx, rs, statemachine.OfflineReplica)
+		return c.changeReplicas(ctx, rs, statemachine.OfflineReplica)
 	}
 	var rest []statemachine.Replica // take Kafka's steps
 	var groups [][]statemachine.Replica
@@ -53,5 +53,5 @@ func (f *fastPaths) offlineForDeletion(ctx context.Context, rs []statemachine.Re
 			c.setReplica(r, statemachine.OfflineReplica)
 		}
 	}
-	return c.moveReplicas(ctx, rest, statemachine.OfflineReplica)
+	return c.changeReplicas(ctx, rest, statemachine.OfflineReplica)
 }

@@ -8,19 +8,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// electAndTakeOffline is movePartitions to OnlinePartition followed by moveReplicas to OfflineReplica, as when a
-// broker stops or fails. It returns the elections. A replica whose partition gets no new leader does not depend on
-// them, so it leaves the ISR in the same read and the same write (adr/0019). rs must be sorted by partition.
+// electAndTakeOffline is Controller.electAndTakeOffline in fewer round trips. A replica whose partition gets no new
+// leader does not depend on the elections, so it leaves the ISR in the same read and the same write (adr/0019).
 func (f *fastPaths) electAndTakeOffline(ctx context.Context, ps []*statemachine.Partition, s statemachine.Strategy, rs []statemachine.Replica) ([]statemachine.PartitionChange, error) {
 	c := f.c
 	const online, offline = statemachine.OnlinePartition, statemachine.OfflineReplica
-	if c.opts.KafkaOrder {
-		elected, err := c.movePartitions(ctx, ps, online, s)
-		if err != nil {
-			return nil, err
-		}
-		return elected.done, c.moveReplicas(ctx, rs, offline)
-	}
 	need := statemachine.NeedState(ps, online)
 	electing := setOf(ps)
 	followed := slices.DeleteFunc(partitionsOf(ableTo(rs, offline)), func(p *statemachine.Partition) bool { return electing[p] || !p.HasLeadership })
@@ -65,5 +57,5 @@ func (f *fastPaths) electAndTakeOffline(ctx context.Context, ps []*statemachine.
 		return nil, err
 	}
 	done := append(elected.Done, again.done...)
-	return done, c.moveReplicas(ctx, later, offline, done...)
+	return done, c.changeReplicas(ctx, later, offline, done...)
 }

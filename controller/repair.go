@@ -79,7 +79,7 @@ func (rp *repairs) resumeStates(ctx context.Context, ps []*statemachine.Partitio
 		return err
 	}
 	c.outbox.FlushUnlessHeld()
-	if _, err := c.movePartitions(ctx, leaderless, statemachine.OnlinePartition, statemachine.OfflineElection); err != nil {
+	if _, err := c.changePartitions(ctx, leaderless, statemachine.OnlinePartition, statemachine.OfflineElection); err != nil {
 		return err
 	}
 	return rp.resumeMoves(ctx, unknown) // they were set aside at failover
@@ -106,7 +106,7 @@ func (rp *repairs) createOrAdopt(ctx context.Context, ps []*statemachine.Partiti
 	if err != nil {
 		return err
 	}
-	return rp.c.createPartitions(ctx, fresh)
+	return rp.c.onNewPartitionCreation(ctx, fresh)
 }
 
 // adopt takes partitions that have a leader already into service, as a new
@@ -132,13 +132,13 @@ func (rp *repairs) adopt(ctx context.Context, ps []*statemachine.Partition) erro
 			c.loadPartition(p, statemachine.OfflinePartition)
 		}
 	}
-	if err := c.moveReplicas(ctx, online, statemachine.OnlineReplica); err != nil {
+	if err := c.changeReplicas(ctx, online, statemachine.OnlineReplica); err != nil {
 		return err
 	}
-	if err := c.moveReplicas(ctx, offline, statemachine.OfflineReplica); err != nil {
+	if err := c.changeReplicas(ctx, offline, statemachine.OfflineReplica); err != nil {
 		return err
 	}
-	_, err := c.movePartitions(ctx, slices.DeleteFunc(slices.Clone(ps), func(p *statemachine.Partition) bool {
+	_, err := c.changePartitions(ctx, slices.DeleteFunc(slices.Clone(ps), func(p *statemachine.Partition) bool {
 		return p.State != statemachine.OfflinePartition
 	}), statemachine.OnlinePartition, statemachine.OfflineElection)
 	return err

@@ -9,7 +9,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -17,77 +16,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// onControlledShutdown removes a broker that is about to stop from leaderships and ISRs
-// (spec/controller.md §7.11).
-func (c *Controller) onControlledShutdown(ctx context.Context, e events.ControlledShutdown) error {
-	b, registered := c.state.Broker(e.Broker)
-	switch {
-	case !registered && e.BrokerEpoch == kafka.NoBrokerEpoch:
-		e.Reply(kafka.BrokerNotAvailable, nil)
-		return nil
-	case !registered:
-		e.Reply(kafka.UnknownServerError, nil)
-		return nil
-	case e.BrokerEpoch != kafka.NoBrokerEpoch && e.BrokerEpoch < b.Epoch:
-		e.Reply(kafka.StaleBrokerEpoch, nil)
-		return nil
-	}
-	c.log.WithField("broker", e.Broker).Info("broker asks to shut down")
-	c.state.SetShuttingDown(e.Broker)
-	if err := c.drainBroker(ctx, e.Broker); err != nil {
-		code := kafka.UnknownServerError
-		if isFatal(err) {
-			code = kafka.StaleControllerEpoch
-		}
-		e.Reply(code, nil)
-		return err
-	}
-	var remaining []kafka.TopicPartition
-	c.eachOn(e.Broker, func(p *statemachine.Partition) {
-		if p.Leader == e.Broker {
-			remaining = append(remaining, p.TopicPartition)
-		}
-	})
-	e.Reply(kafka.NoError, remaining)
-	return nil
-}
+// Changes of ISRs that leaders ask for or announce.
 
-// eachOn calls f for every led partition on a broker that has other replicas
-// and is not being deleted.
-func (c *Controller) eachOn(id kafka.BrokerID, f func(*statemachine.Partition)) {
-	c.state.EachPartition(func(p *statemachine.Partition) {
-		if len(p.Assignment.Replicas) > 1 && p.HasLeadership && slices.Contains(p.Assignment.Replicas, id) && !c.state.Queued(p.TopicPartition.Topic) {
-			f(p)
-		}
-	})
-}
-
-func (c *Controller) drainBroker(ctx context.Context, id kafka.BrokerID) error {
-	var led []*statemachine.Partition
-	var followed []statemachine.Replica
-	c.eachOn(id, func(p *statemachine.Partition) {
-		if p.Leader == id {
-			led = append(led, p)
-		} else {
-			followed = append(followed, statemachine.Replica{Partition: p, Broker: id})
-		}
-	})
-	return c.outbox.Hold(func() error {
-		_, err := c.fast.electAndTakeOffline(ctx, led, statemachine.ControlledShutdownElection, followed)
-		return err
-	})
-}
-
-// isrChange is one accepted row of an AlterPartition, before it is written.
-type isrChange struct {
-	*statemachine.Partition
-	next     kafka.Leadership
-	req, row int
-}
-
-// onAlterPartition decides ISR changes that leaders ask for (spec/controller.md
-// §7.12). Requests that came together are written together, unless two of them
-// are about the same partition.
+// onAlterPartition is Kafka's processAlterPartition. It decides ISR changes that leaders ask for (spec/controller.md
+// §7.12). Requests that came together are written together, unless two of them are about the same partition.
 func (c *Controller) onAlterPartition(ctx context.Context, reqs []events.AlterPartition) error {
 	reqs = slices.DeleteFunc(reqs, c.lacksWitness)
 	for len(reqs) > 0 {
@@ -101,6 +33,13 @@ func (c *Controller) onAlterPartition(ctx context.Context, reqs []events.AlterPa
 		reqs = reqs[n:]
 	}
 	return nil
+}
+
+// isrChange is one accepted row of an AlterPartition, before it is written.
+type isrChange struct {
+	*statemachine.Partition
+	next     kafka.Leadership
+	req, row int
 }
 
 func (c *Controller) alterPartitionsTogether(ctx context.Context, reqs []events.AlterPartition) error {
@@ -229,73 +168,18 @@ func (ch isrChange) stored() bool {
 	return ch.ZKVersion == ch.next.ZKVersion+1 && bytes.Equal(zkpaths.EncodePartitionState(ch.Leadership), zkpaths.EncodePartitionState(ch.next))
 }
 
-// onISRChangeNotification reads the announcements of leaders that write their
-// ISRs themselves (spec/controller.md §7.7).
-func (c *Controller) onISRChangeNotification(ctx context.Context, _ events.ISRChangeNotification) error {
-	list, nodes, err := c.readChildren(ctx, zkpaths.ISRNotifications)
-	if err != nil || len(list) == 0 {
-		return err
-	}
-	announced := make([]isrnotify.Announcement, 0, len(list))
+// decodeAnnouncements returns the partitions that the children of /isr_change_notification name.
+func (c *Controller) decodeAnnouncements(names []string, nodes []zkpaths.Node) []kafka.TopicPartition {
+	announcements := make([]isrnotify.Announcement, 0, len(names))
 	for i, n := range nodes {
 		if n.Code == zkpaths.OK {
-			announced = append(announced, isrnotify.Announcement{Path: zkpaths.ISRNotificationPath(list[i]), Data: n.Data})
+			announcements = append(announcements, isrnotify.Announcement{Path: zkpaths.ISRNotificationPath(names[i]), Data: n.Data})
 		}
 	}
-	tps, bad := isrnotify.Union(announced)
+	tps, bad := isrnotify.Union(announcements)
 	for _, err := range bad {
 		c.damage.Report(err)
 	}
-	c.explain.Announcements(announced, len(tps))
-	work := c.isrsChanged(ctx, tps)
-	if err := c.deleteAll(ctx, zkpaths.ISRNotifications, list); err != nil {
-		return err
-	}
-	return work
-}
-
-func (c *Controller) isrsChanged(ctx context.Context, tps []kafka.TopicPartition) error {
-	if len(tps) == 0 {
-		return nil
-	}
-	var ps []*statemachine.Partition
-	for _, tp := range tps {
-		if p := c.state.Partition(tp); p != nil {
-			ps = append(ps, p)
-		} else {
-			c.explain.UnknownAnnounced(tp)
-		}
-	}
-	if err := c.cacheStates(ctx, ps); err != nil {
-		return err
-	}
-	c.addMetadata(c.state.BrokerIDs(), ps)
-	if err := c.completeMoves(ctx, ps); err != nil {
-		return err
-	}
-	c.outbox.FlushUnlessHeld()
-	return nil
-}
-
-// onAllocateProducerIDs hands out the next block (spec/controller.md §7.17).
-func (c *Controller) onAllocateProducerIDs(ctx context.Context, e events.AllocateProducerIDs) error {
-	b, ok := c.state.Broker(e.Broker)
-	switch {
-	case !ok:
-		e.Reply(kafka.BrokerIDNotRegistered, 0, 0)
-		return nil
-	case b.Epoch != e.BrokerEpoch:
-		e.Reply(kafka.StaleBrokerEpoch, 0, 0)
-		return nil
-	}
-	block, err := adminzk.TakeProducerIDs(ctx, recordingStore{c}, e.Broker)
-	if err != nil {
-		e.Reply(topLevel(err), 0, 0)
-		if c.damage.Report(err) {
-			return nil
-		}
-		return err
-	}
-	e.Reply(kafka.NoError, block.Start, zkpaths.ProducerBlockSize)
-	return nil
+	c.explain.Announcements(announcements, len(tps))
+	return tps
 }

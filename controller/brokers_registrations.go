@@ -1,0 +1,166 @@
+package controller
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// How /brokers/ids is read, and compared with memory.
+
+// brokerChange is how /brokers/ids differs from memory.
+type brokerChange struct {
+	listed []kafka.Broker // all that are registered now
+
+	// Kafka's three cases. A bounced broker has registered again since the last read.
+	added, bounced, dead []kafka.Broker
+
+	// The brokers in memory: gone are the dead and the old registrations of the bounced, and remaining the others.
+	gone, remaining []kafka.Broker
+}
+
+func (c *Controller) readBrokerChange(ctx context.Context) (brokerChange, error) {
+	listed, unreadable, err := c.readBrokers(ctx)
+	if err != nil {
+		return brokerChange{}, err
+	}
+	change := brokerChange{listed: listed}
+	change.added, change.bounced, change.dead = decide.DiffBrokers(c.state, listed, unreadable)
+	failed := setOf(brokerIDs(slices.Concat(change.bounced, change.dead)))
+	for _, b := range c.state.Brokers() {
+		if failed[b.ID] {
+			change.gone = append(change.gone, b)
+		} else {
+			change.remaining = append(change.remaining, b)
+		}
+	}
+	return change, nil
+}
+
+// registered returns the new registrations: those of the added brokers, and then those of the bounced ones.
+func (ch brokerChange) registered() []kafka.Broker { return slices.Concat(ch.added, ch.bounced) }
+
+func (ch brokerChange) log(log logrus.FieldLogger) {
+	if len(ch.added)+len(ch.gone) > 0 {
+		log.WithFields(logrus.Fields{"new": brokerIDs(ch.added), "bounced": brokerIDs(ch.bounced), "dead": brokerIDs(ch.dead),
+			"live": brokerIDs(ch.listed)}).Info("brokers changed")
+	}
+}
+
+func brokerIDs(bs []kafka.Broker) []kafka.BrokerID {
+	return slicesx.Map(bs, func(b kafka.Broker) kafka.BrokerID { return b.ID })
+}
+
+// readBrokers reads and watches /brokers/ids. Invalid or unusable registrations are reported and left out;
+// unreadable has their czxids.
+func (c *Controller) readBrokers(ctx context.Context) (brokers []kafka.Broker, unreadable map[kafka.BrokerID]int64, err error) {
+	names, err := c.listRequired(ctx, zkpaths.BrokerIDs)
+	if err != nil {
+		return nil, nil, err
+	}
+	c.damage.ForgetUnlisted(zkpaths.BrokerIDs, names)
+	ids, others := parseBrokerIDs(names)
+	for _, child := range others {
+		c.damage.ReportUnusable(zkpaths.BrokerIDs+"/"+child, "the name is not a broker id", "remove this znode; it is ignored meanwhile")
+	}
+	nodes, err := c.read(ctx, registrationReads(ids))
+	if err != nil {
+		return nil, nil, err
+	}
+	unreadable = map[kafka.BrokerID]int64{}
+	for i, id := range ids {
+		if nodes[i].Code == zkpaths.NoNode || decide.IsControllerRegistration(nodes[i].Data) {
+			continue
+		}
+		if b, ok := c.decodeBroker(id, nodes[i]); ok {
+			brokers = append(brokers, b)
+		} else {
+			unreadable[id] = nodes[i].Stat.Czxid
+		}
+	}
+	return brokers, unreadable, nil
+}
+
+// parseBrokerIDs returns the sorted ids among the children of /brokers/ids, and the other names.
+func parseBrokerIDs(names []string) (ids []kafka.BrokerID, others []string) {
+	for _, name := range names {
+		if id, ok := zkpaths.ParseBrokerID(name); ok {
+			ids = append(ids, id)
+		} else {
+			others = append(others, name)
+		}
+	}
+	slices.Sort(ids)
+	return ids, others
+}
+
+func registrationReads(ids []kafka.BrokerID) []zkpaths.Read {
+	return readsOf(zkpaths.GetData, ids, zkpaths.BrokerPath, true)
+}
+
+func (c *Controller) decodeBroker(id kafka.BrokerID, n zkpaths.Node) (kafka.Broker, bool) {
+	path := zkpaths.BrokerPath(id)
+	if n.Code != zkpaths.OK {
+		c.damage.ReportFailedRead(path, n)
+		return kafka.Broker{}, false
+	}
+	r, err := zkpaths.DecodeBroker(id, n.Data)
+	if err != nil {
+		c.damage.Report(err)
+		return kafka.Broker{}, false
+	}
+	b := r.Broker
+	b.ID, b.Epoch = id, n.Stat.Czxid
+	if _, ok := control.PickEndpoint(b, c.opts.ControlListener); !ok {
+		c.damage.ReportUnusable(path, fmt.Sprintf("no endpoint for listener %q", c.opts.ControlListener),
+			"let the broker advertise that listener, or set control.plane.listener.name; until then it gets no requests and counts as dead")
+		return kafka.Broker{}, false
+	}
+	if reason := decide.Incompatibility(c.features, b); reason != "" {
+		c.damage.ReportUnusable(path, reason, "upgrade the broker; until then it counts as dead")
+		return kafka.Broker{}, false
+	}
+	c.damage.Repaired(path)
+	c.explain.Registration(id, n.Data)
+	c.byHand[id] = n.Stat.EphemeralOwner == 0
+	return b, true
+}
+
+// registeredByHand reports whether a broker's znode is persistent, so that no process stands behind it.
+func (c *Controller) registeredByHand(id kafka.BrokerID) bool { return c.byHand[id] }
+
+// onBrokerModifications handles a registration that was rewritten in place (spec/controller.md §7.4).
+func (c *Controller) onBrokerModifications(ctx context.Context, e events.BrokerModifications) error {
+	n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.BrokerPath(e.Broker), true)
+	if err != nil || n.Code == zkpaths.NoNode {
+		return err
+	}
+	b, ok := c.decodeBroker(e.Broker, n)
+	if !ok {
+		return nil // reported; the cached registration stays
+	}
+	known, registered := c.state.Broker(e.Broker)
+	if !registered {
+		return c.onBrokerChange(ctx, events.BrokerChange{}) // it was unreadable when it came, and is repaired now
+	}
+	c.explain.ChangedRack(known, b)
+	if slices.Equal(known.Endpoints, b.Endpoints) && maps.Equal(known.Features, b.Features) {
+		return nil
+	}
+	c.log.WithField("broker", e.Broker).Info("broker changed its endpoints or features")
+	b.Epoch = known.Epoch // only onBrokerChange detects a restart
+	c.state.SetBroker(b)
+	c.outbox.Metadata(c.state.BrokerIDs())
+	c.outbox.FlushUnlessHeld()
+	return nil
+}

@@ -1,0 +1,96 @@
+package controller
+
+import (
+	"context"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/deletion"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// What brokers report back: the answers to LeaderAndIsr and UpdateMetadata, and failed log directories.
+
+// onLogDirEvent sends the brokers that reported a failed log directory a LeaderAndIsr for all their replicas. The
+// responses show which replicas are affected (spec/controller.md §7.5).
+func (c *Controller) onLogDirEvent(ctx context.Context, _ events.LogDirEvent) error {
+	list, nodes, err := c.readChildren(ctx, zkpaths.LogDirNotifications)
+	if err != nil || len(list) == 0 {
+		return err
+	}
+	var ids []kafka.BrokerID
+	for i, n := range nodes {
+		path := zkpaths.LogDirNotificationPath(list[i])
+		if n.Code != zkpaths.OK {
+			continue
+		}
+		ev, err := zkpaths.DecodeLogDirEvent(path, n.Data)
+		if err != nil {
+			c.damage.Report(err)
+		} else if !slices.Contains(ids, ev.Broker) {
+			ids = append(ids, ev.Broker)
+		}
+	}
+	probe := c.changeReplicas(ctx, ableTo(c.state.ReplicasOn(ids), statemachine.OnlineReplica), statemachine.OnlineReplica)
+	if err := c.deleteAll(ctx, zkpaths.LogDirNotifications, list); err != nil {
+		return err
+	}
+	return probe
+}
+
+// onLeaderAndISRResponse learns which replicas are in offline log directories (spec/controller.md §7.5 step 2).
+func (c *Controller) onLeaderAndISRResponse(ctx context.Context, e events.LeaderAndISRResponse) error {
+	c.demotions.Answered(e)
+	if e.Error != kafka.NoError {
+		c.explain.Refusal(e.Broker, "a LeaderAndIsr", e.Error, nil)
+		return nil
+	}
+	c.explain.RefusedPartitions(e)
+	failedBefore := c.state.FailedReplicas(e.Broker)
+	if e.Request != nil { // only failures are listed: a partition without a row is healthy
+		for _, tp := range failedBefore {
+			if _, failed := e.Errors[tp]; !failed && asksFor(e.Request, tp) {
+				c.state.SetReplicaFailed(e.Broker, tp, false)
+			}
+		}
+	}
+	var offline []statemachine.Replica
+	for tp, code := range e.Errors {
+		failed := c.state.ReplicaFailed(e.Broker, tp)
+		switch {
+		case code == kafka.KafkaStorageError && !failed:
+			c.state.SetReplicaFailed(e.Broker, tp, true)
+			if p := c.state.Partition(tp); p != nil {
+				offline = append(offline, statemachine.Replica{Partition: p, Broker: e.Broker})
+			}
+		case code == kafka.NoError && failed:
+			c.state.SetReplicaFailed(e.Broker, tp, false)
+		}
+	}
+	if len(offline) > 0 {
+		slices.SortFunc(offline, compareReplicas)
+		c.log.WithField("broker", e.Broker).WithField("replicas", len(offline)).Info("replicas are in an offline log directory")
+		if err := c.onReplicasBecomeOffline(ctx, offline); err != nil {
+			return err
+		}
+	}
+	return c.completeRecovered(ctx, e.Broker, failedBefore)
+}
+
+func asksFor(r *control.LeaderAndISRRequest, tp kafka.TopicPartition) bool {
+	_, ok := slices.BinarySearchFunc(r.Partitions, tp, func(p *control.PartitionState, tp kafka.TopicPartition) int { return p.Compare(tp) })
+	return ok
+}
+
+func (c *Controller) onUpdateMetadataResponse(ctx context.Context, e events.UpdateMetadataResponse) error {
+	if e.Error != kafka.NoError {
+		c.explain.Refusal(e.Broker, "an UpdateMetadata", e.Error, nil)
+	}
+	if !c.deletionWait.Confirm(e) {
+		return nil
+	}
+	return c.completeDueDeletions(ctx, deletion.Resume(c.state).Complete)
+}
