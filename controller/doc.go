@@ -1,9 +1,24 @@
 // Package controller implements Kafka's ZooKeeper-mode controller as one queue, one goroutine and one handler per
-// event. Start reading at the table in handlers.go; package events explains how to add an event.
+// event. A handler reads ZooKeeper, lets a pure package decide (statemachine, reassign, deletion,
+// internal/rules/decide), writes the result and then sends requests. It finishes before the next handler starts.
 //
-// A handler reads ZooKeeper, which also renews the watch, lets a pure package decide (statemachine, reassign,
-// deletion, internal/rules/decide), writes the result and then sends requests through the outbox. It reaches ZooKeeper
-// and the brokers only through [Store] and [Channels], and finishes before the next handler starts.
+// # The core, in reading order
+//
+//	controller.go    the loop: Run and process
+//	handlers.go      one row for each event; package events explains how to add one
+//	watchers.go      the handlers of the five main watchers
+//	brokers.go       a broker starts or fails
+//	transitions.go   drives the partition and the replica state machine
+//	outbox.go        collects LeaderAndIsr, UpdateMetadata and StopReplica
+//	topics.go        new partitions
+//	reassignment.go  the phases of a reassignment
+//	deletion.go      the deletion of a topic
+//	isr.go           the ISR changes that leaders ask for
+//	leaders.go       preferred and unclean elections on request
+//	election.go      standing for the role, and resigning
+//	failover.go      the start of a term
+//
+// A file with one of these names as its prefix has details of the same subject.
 //
 // Some behavior is easy to miss:
 //   - Writes are fenced by the znode version of /controller_epoch, not by its value.
@@ -11,18 +26,24 @@
 //   - A standby runs the same loop; the table says which events it handles. Shutdown is an event too.
 //   - With Options.Preflight, a candidate stands for election only after a [Clearance] event, which can change Options.
 //   - A failure of one partition, topic or broker does not end an event. A failed read is retried after a second.
-//   - Unlike Kafka's, this controller can outlive all brokers. So it shrinks no ISR without a broker as its witness
-//     (witness.go, outage.go).
-//   - Whatever it refuses, ignores or waits for goes into the event's record and the log through package problem.
-//   - Unlike Kafka's, it reads a corrected znode again if no record is at risk (package edits).
-//   - With the guard against lost disks, a replica without a folder is offline and gets no LeaderAndIsr (lostdisks.go).
 //   - Steps of a handler may share requests, so brokers may skip leader epochs (adr/0009, Options.KafkaOrder).
-//   - A read may be answered with what an earlier step of the event has read ahead (adr/0019).
-//   - A deleted topic stays in ZooKeeper until brokers have responded, for at most a second (adr/0008).
-//   - A reassignment deletes a replica only after the topic znode has dropped it. One whose addition is canceled
-//     is briefly both adding and removing (adr/0011).
-//   - A large deletion writes each state once, from memory, instead of once per replica (adr/0018).
-//   - A replaced move transfers leadership and fences the leader before it deletes replicas.
 //   - A topic znode is identified by its czxid, because it may be recreated between two reads.
-//   - Topics created by request are watched 100 ms later (adr/0010).
+//
+// # What we add
+//
+// Kafka's steps call each addition through a field of [Controller], such as c.witness. docs/ARCHITECTURE.md has one
+// line for each, with its reason. Most are packages below internal/ that own their state. Five drive the state machines
+// or are released, so they stay here, each with one struct whose fields only its own files use:
+//
+//	c.guard   lostdisks.go    the guard against lost disks
+//	c.repair  repair*.go      znodes that are readable again, corrected or restored
+//	c.late    latewrites*.go  the last steps of a reassignment
+//	c.fast    fast*.go        fewer round trips
+//	c.rec     record*.go      the record of each event, and its replay
+//
+// The core reaches ZooKeeper through [Store] and the brokers through [Channels]. The witness and the guard ask brokers
+// through private ports of their own, and a handler may wait briefly for those answers.
+//
+// A [Problem] goes to the log and into the event's [Record]. Some warnings go only to the log, such as those about the
+// role and about replicas that a reassignment leaves behind.
 package controller

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -115,7 +116,7 @@ func (rp *repairs) adopt(ctx context.Context, ps []*statemachine.Partition) erro
 	c := rp.c
 	var online, offline []statemachine.Replica
 	for _, p := range ps {
-		for _, id := range uniqueIDs(p.Assignment.Replicas) {
+		for _, id := range slicesx.Distinct(p.Assignment.Replicas) {
 			r := statemachine.Replica{Partition: p, Broker: id}
 			if c.state.Online(p, id) {
 				c.loadReplica(r, statemachine.OnlineReplica)
@@ -191,13 +192,14 @@ func (rp *repairs) resumeMoves(ctx context.Context, ps []*statemachine.Partition
 
 // setMoveAside reports a stored move that cannot continue, and leaves its partition unchanged.
 func (rp *repairs) setMoveAside(p *statemachine.Partition) {
-	rp.c.damage.Block(zkpaths.TopicPath(p.TopicPartition.Topic), aboutMove(p), fmt.Sprintf("the move of partition %d stored here cannot continue: %s", p.Partition, decide.WhyNotResumable(p)),
+	reason := fmt.Sprintf("the move of partition %d stored here cannot continue: %s", p.Partition, decide.WhyNotResumable(p))
+	rp.c.damage.Block(zkpaths.TopicPath(p.TopicPartition.Topic), aboutMove(p), reason,
 		"cancel it or set another target; the partition is left as it is")
 	rp.c.state.SetMoving(p.TopicPartition, false)
 	rp.setAside[p.TopicPartition] = true
 }
 
-// aboutMove returns the aspect under which a reassignment that cannot continue is reported.
+// aboutMove names the work that setMoveAside blocks.
 func aboutMove(p *statemachine.Partition) string { return fmt.Sprintf("move of %d", p.Partition) }
 
 // movesSetAside returns the partitions of setMoveAside.

@@ -8,6 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller/internal/edits"
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -96,7 +97,7 @@ func (rp *repairs) takeCorrections(ctx context.Context, t *statemachine.Topic, n
 // startOver takes a partition that has never had a leader out of the state machines. Without replicas, it counts as new.
 func (rp *repairs) startOver(p *statemachine.Partition) {
 	c := rp.c
-	for _, r := range replicas(p, uniqueIDs(p.Assignment.Replicas)) {
+	for _, r := range replicas(p, slicesx.Distinct(p.Assignment.Replicas)) {
 		c.stateLog.replica(r, statemachine.NonExistentReplica, transition.Forgotten)
 		c.state.ForgetReplica(r)
 	}
