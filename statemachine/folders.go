@@ -6,7 +6,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// A controller that guards against lost disks (controller/lostdisks.go) knows two more things about replicas. Without
+// A controller that guards against lost disks (controller/internal/lostdisks) knows two more things about replicas. Without
 // the guard, nothing is marked and nothing here has an effect.
 //
 //   - A replica without a folder is offline, like one in a failed log directory.

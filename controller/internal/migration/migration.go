@@ -58,8 +58,8 @@ func (s *Signs) SawController(controller zkpaths.Node, first bool) {
 	}
 }
 
-// Check takes a read of /migration before an election. It returns how long to pause before the next read, or 0 if no
-// KRaft controller is running.
+// Check takes a read of /migration before an election. It returns how long to pause before the next read, or 0 if it
+// shows no running KRaft controller. A read that has failed shows none.
 func (s *Signs) Check(n zkpaths.Node, clock func() time.Time) (pause time.Duration) {
 	s.exists = n.Code != zkpaths.NoNode
 	state, err := zkpaths.DecodeMigration(n.Data)
