@@ -1,0 +1,77 @@
+package reassign_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+)
+
+// moving returns a partition that broker 1 leads, on its way from [1,2] to target. Brokers 1 to 4 are live.
+func moving(target ...kafka.BrokerID) (*statemachine.Context, *statemachine.Partition) {
+	c := statemachine.NewContext(true, true)
+	for _, id := range ids(1, 2, 3, 4) {
+		c.SetBroker(kafka.Broker{ID: id})
+	}
+	p := c.SetAssignment(c.AddTopic("t"), 0, kafka.ReplicaAssignment{Replicas: ids(1, 2)}.ReassignTo(target))
+	p.SetLeadership(kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: 1, ISR: ids(1, 2)}})
+	return c, p
+}
+
+func TestPhaseURemovesOnlyWhatAnEarlierMoveWasAdding(t *testing.T) {
+	for _, test := range []struct {
+		target   []kafka.BrokerID // nil cancels
+		unneeded []kafka.BrokerID
+	}{
+		{ids(3, 4), nil},
+		{ids(4), ids(3)},
+		{ids(2), ids(3, 4)},
+		{nil, ids(3, 4)},
+	} {
+		c, p := moving(3, 4)
+		m, refusal := reassign.FromRequest(c, p.TopicPartition, test.target, test.target == nil)
+		if refusal != nil || !slices.Equal(m.Unneeded(), test.unneeded) {
+			t.Errorf("target %v: %v are unneeded (%v), want %v", test.target, m.Unneeded(), refusal, test.unneeded)
+		}
+	}
+}
+
+func TestPhaseBBeginsWhenTheTargetHasReallyCaughtUp(t *testing.T) {
+	c, p := moving(3)
+	expect := func(want bool, when string, zk statemachine.ZKState) {
+		t.Helper()
+		if got := reassign.Ready(c, p, p.Assignment, zk); got != want {
+			t.Errorf("%s: ready is %t", when, got)
+		}
+	}
+	behind := statemachine.ZKState{Leadership: p.Leadership}
+	inSync := behind
+	inSync.ISR = ids(1, 2, 3)
+	unreadable := statemachine.ZKState{Leadership: inSync.Leadership, Err: statemachine.ErrNoState}
+
+	expect(false, "the ISR names broker 3 before it has a replica", inSync)
+	p.SetReplica(3, statemachine.NewReplica)
+	expect(false, "broker 3 is copying", behind)
+	expect(false, "the state is unreadable", unreadable)
+	expect(true, "broker 3 has joined", inSync)
+	c.RemoveBroker(3)
+	expect(false, "broker 3 has died", inSync)
+	p.Assignment = kafka.ReplicaAssignment{Replicas: ids(2, 1)}
+	expect(true, "only the order changes", unreadable)
+}
+
+func TestPhaseBKeepsALiveLeaderOfTheTarget(t *testing.T) {
+	if c, p := moving(2, 3); reassign.KeepsLeader(c, p) {
+		t.Error("a leader that is being removed stays")
+	}
+	c, p := moving(3, 1)
+	if !reassign.KeepsLeader(c, p) {
+		t.Error("a leader of the target is replaced")
+	}
+	c.RemoveBroker(1)
+	if reassign.KeepsLeader(c, p) {
+		t.Error("a dead leader stays")
+	}
+}
