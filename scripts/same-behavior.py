@@ -36,9 +36,26 @@ SEARCH_TEST = "sim/search_transcript_test.go"
 HOOK = f"""package controller
 
 import (
+	"time"
+
+	"{MODULE}/control"
+	"{MODULE}/events"
 	"{MODULE}/internal/base/private"
 	"{MODULE}/{TRANSCRIPT}"
+	"{MODULE}/kafka"
 )
+
+// transcribingTap shows which readings of the clock an event log has. The others are only for statistics.
+type transcribingTap struct{{}}
+
+func (transcribingTap) Time(now time.Time) time.Time        {{ transcript.Line("tap.Time"); return now }}
+func (transcribingTap) Decided(Decision)                    {{}}
+func (transcribingTap) Handled(Record)                      {{}}
+func (transcribingTap) Begin([]events.Event)                {{}}
+func (transcribingTap) Store(s Store) Store                 {{ return s }}
+func (transcribingTap) Rand(_, drawn int) int               {{ return drawn }}
+func (transcribingTap) UUID(id kafka.TopicID) kafka.TopicID {{ return id }}
+func (transcribingTap) Sent(control.Request)                {{}}
 
 func transcribeOptions(o *Options) {{
 	// An event log has every reading of the clock, so their number matters to its replay.
@@ -65,6 +82,9 @@ func transcribeEvents(c *Controller) {{
 	}}
 	if transcript.Mode == transcript.Limited {{
 		c.SetRecordLimit(2)
+	}}
+	if transcript.Mode == transcript.Tapped {{
+		c.SetTap(transcribingTap{{}})
 	}}
 	c.SetRecorder(func(Record) {{}}) // without a recorder, observers get no details
 	c.AddDecisionObserver(transcript.Observer[Decision, Record]{{AfterEvent: func() {{
@@ -112,6 +132,7 @@ def suites(seeds, full):
         Suite("seeds", "sim", "^TestSimulation$", seeds=seeds),
         Suite("seeds-limited", "sim", "^TestSimulation$", seeds=few_seeds, mode="limited"),
         Suite("seeds-bare", "sim", "^TestSimulation$", seeds=few_seeds, mode="bare"),
+        Suite("seeds-tapped", "sim", "^TestSimulation$", seeds=few_seeds, mode="tapped"),
         Suite("search", "sim", "^TestSearchPaths$", search=True, faults=3 if full else 2),
         Suite("scenarios", "internal/tools/cases", "^TestScenarios$"),
         Suite("controller", "controller"),
@@ -366,6 +387,8 @@ def compare_run(old, work, suite, run, expected=None):
     if expected and before.runs[run] != expected:
         print(f"  {run} is not deterministic: {old.name} differs from itself")
     if before.text == after.text:
+        if after.failure:
+            raise CheckError(f"{run} fails in {work.name}:\n{after.failure}")
         print(f"  {run}: {before.runs[run][1]:,} lines, the same when played alone")
         return True
     print(f"  {run} differs (- {old.name}, + {work.name})")

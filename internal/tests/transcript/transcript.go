@@ -20,14 +20,15 @@ import (
 	"sync"
 )
 
-// The controller takes other branches depending on who watches it, so there are three ways to watch.
+// The controller takes other branches depending on who watches it, so there are four ways to watch.
 const (
 	Recorded = "recorded" // complete records, and a log at level debug
 	Limited  = "limited"  // records of few rows, and a log at level trace
 	Bare     = "bare"     // only the ports, and a log at level info
+	Tapped   = "tapped"   // as Recorded, and with a Tap, as for an event log
 )
 
-// Mode is Recorded, Limited or Bare.
+// Mode is one of those ways.
 var Mode = os.Getenv("TRANSCRIPT_MODE")
 
 type run struct {
