@@ -169,7 +169,7 @@ func (c *Controller) leadNewTopics(ctx context.Context, planned []plannedTopic) 
 	for i, p := range planned {
 		names[i] = p.name
 	}
-	topics, err := c.loadTopics(ctx, names, false)
+	topics, err := c.loadTopics(ctx, names, asNew)
 	if err != nil {
 		return err
 	}

@@ -25,8 +25,8 @@ type brokerChange struct {
 	// Kafka's three cases. A bounced broker has registered again since the last read.
 	added, bounced, dead []kafka.Broker
 
-	// The brokers in memory: gone are the dead and the old registrations of the bounced, and remaining the others.
-	gone, remaining []kafka.Broker
+	// The registrations in memory: those of the dead and the bounced brokers have ended, and the others remain.
+	ended, remaining []kafka.Broker
 }
 
 func (c *Controller) readBrokerChange(ctx context.Context) (brokerChange, error) {
@@ -39,7 +39,7 @@ func (c *Controller) readBrokerChange(ctx context.Context) (brokerChange, error)
 	failed := setOf(brokerIDs(slices.Concat(change.bounced, change.dead)))
 	for _, b := range c.state.Brokers() {
 		if failed[b.ID] {
-			change.gone = append(change.gone, b)
+			change.ended = append(change.ended, b)
 		} else {
 			change.remaining = append(change.remaining, b)
 		}
@@ -47,11 +47,11 @@ func (c *Controller) readBrokerChange(ctx context.Context) (brokerChange, error)
 	return change, nil
 }
 
-// registered returns the new registrations: those of the added brokers, and then those of the bounced ones.
-func (ch brokerChange) registered() []kafka.Broker { return slices.Concat(ch.added, ch.bounced) }
+// started returns the new registrations: those of the added brokers, and then those of the bounced ones.
+func (ch brokerChange) started() []kafka.Broker { return slices.Concat(ch.added, ch.bounced) }
 
 func (ch brokerChange) log(log logrus.FieldLogger) {
-	if len(ch.added)+len(ch.gone) > 0 {
+	if len(ch.added)+len(ch.ended) > 0 {
 		log.WithFields(logrus.Fields{"new": brokerIDs(ch.added), "bounced": brokerIDs(ch.bounced), "dead": brokerIDs(ch.dead),
 			"live": brokerIDs(ch.listed)}).Info("brokers changed")
 	}
@@ -161,6 +161,6 @@ func (c *Controller) onBrokerModifications(ctx context.Context, e events.BrokerM
 	b.Epoch = known.Epoch // only onBrokerChange detects a restart
 	c.state.SetBroker(b)
 	c.outbox.Metadata(c.state.BrokerIDs())
-	c.outbox.FlushUnlessHeld()
+	c.outbox.SendUnlessMerging()
 	return nil
 }

@@ -41,7 +41,8 @@ func (c *Controller) onLogDirEvent(ctx context.Context, _ events.LogDirEvent) er
 	return probe
 }
 
-// onLeaderAndISRResponse learns which replicas are in offline log directories (spec/controller.md §7.5 step 2).
+// onLeaderAndISRResponse learns which replicas are in offline log directories (spec/controller.md §7.5 step 2). It also
+// counts the answer, for which a reassignment may wait: process then has c.late run its last steps.
 func (c *Controller) onLeaderAndISRResponse(ctx context.Context, e events.LeaderAndISRResponse) error {
 	c.demotions.Answered(e)
 	if e.Error != kafka.NoError {
@@ -77,7 +78,7 @@ func (c *Controller) onLeaderAndISRResponse(ctx context.Context, e events.Leader
 			return err
 		}
 	}
-	return c.completeRecovered(ctx, e.Broker, failedBefore)
+	return c.endRecoveredMoves(ctx, e.Broker, failedBefore)
 }
 
 func asksFor(r *control.LeaderAndISRRequest, tp kafka.TopicPartition) bool {

@@ -64,7 +64,7 @@ func (c *Controller) drainBroker(ctx context.Context, id kafka.BrokerID) error {
 			followed = append(followed, statemachine.Replica{Partition: p, Broker: id})
 		}
 	})
-	return c.outbox.Hold(func() error {
+	return c.outbox.Merge(func() error {
 		_, err := c.electAndTakeOffline(ctx, led, statemachine.ControlledShutdownElection, followed)
 		return err
 	})

@@ -112,3 +112,12 @@ func (c *Controller) applySettings(e Clearance) {
 			Warn("the brokers have another inter.broker.protocol.version, which applies from the next election on")
 	}
 }
+
+// awaitsDeletionSetting reports whether deletion markers must be left alone, because no broker has said yet whether it
+// allows deletions.
+func (c *Controller) awaitsDeletionSetting(markers []string) bool {
+	if c.candidacy.holdDeletions {
+		c.explain.HeldMarkers(markers, func() bool { return c.candidacy.holdDeletions })
+	}
+	return c.candidacy.holdDeletions
+}

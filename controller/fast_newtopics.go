@@ -124,7 +124,7 @@ func (f *fastPaths) writeDrafts(ctx context.Context, drafts []draft, rows []even
 			group = f.withoutFailed(group, failed, out, rows)
 		}
 	}
-	f.c.outbox.FlushUnlessHeld()
+	f.c.outbox.SendUnlessMerging()
 	return created, nil
 }
 
@@ -245,7 +245,7 @@ func (f *fastPaths) commitDrafts(ctx context.Context, group []draft, out []zkpat
 		c.state.CommitPartitions(res.Done)
 		delete(f.watches.inDoubt, d.name)
 		f.armLater(d)
-		c.announce(res.Done)
+		c.tellBrokers(res.Done)
 		c.stateLog.partitions(statemachine.OnlinePartition, firstLeader, nil, res)
 		f.setReplicasOf(d, statemachine.OnlineReplica)
 	}

@@ -96,10 +96,10 @@ func (c *Controller) alterPartitionsTogether(ctx context.Context, reqs []events.
 	for i, r := range reqs {
 		r.Reply(top[i], answers[i])
 	}
-	if err := c.completeMoves(ctx, written); err != nil {
+	if err := c.maybeEndMoves(ctx, written); err != nil {
 		return err
 	}
-	c.outbox.FlushUnlessHeld() // unless a completed move has already sent the metadata
+	c.outbox.SendUnlessMerging() // unless a completed move has already sent the metadata
 	return nil
 }
 

@@ -103,7 +103,7 @@ func (l *lateWrites) markLeft(r statemachine.Replica) {
 	d := l.mark(r.TopicPartition)
 	b, _ := c.state.Broker(r.Broker)
 	left := leftReplica{leaderEpoch: c.state.StopEntry(r.Partition, true).LeaderEpoch, brokerEpoch: b.Epoch}
-	if !c.rec.replaysRevision1() {
+	if !c.rec.replaysRevision1() { // the event logs of that release have no wait for old leaders
 		left.after = c.demotions.Last(r.Broker)
 	}
 	d.left[r.Broker] = left

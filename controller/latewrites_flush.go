@@ -81,7 +81,7 @@ func (l *lateWrites) flush(ctx context.Context, now time.Time) error {
 	l.c.scheduled.cancel(flushTopics{})
 	topics, err := l.release(ctx, now)
 	if err == nil {
-		err = l.c.finishMoves(ctx, topics)
+		err = l.c.writeTargets(ctx, topics)
 	}
 	if err != nil {
 		l.pauseAfterFailure()
@@ -190,7 +190,7 @@ func (l *lateWrites) removeEntries(ctx context.Context) error {
 	if len(written) == 0 {
 		return nil
 	}
-	tooLarge, err := c.removeFromPlan(ctx, func(e zkpaths.Reassignment) bool {
+	tooLarge, err := c.removeFromZkReassignment(ctx, func(e zkpaths.Reassignment) bool {
 		target, ok := written[e.Partition]
 		// The old flow takes the partition's entry out whatever its target is now (C-154).
 		return ok && (c.policy == reassign.TwelveSteps || slices.Equal(target, e.Replicas))

@@ -62,8 +62,8 @@ func (l *lateWrites) loadNotes(ctx context.Context) error {
 	}
 	inherited := c.owed.Load(list, nodes)
 	c.sendDeletions(inherited.Repeat)
-	_, err = c.bumpAndAnnounce(ctx, inherited.Withdrawn)
-	c.outbox.FlushUnlessHeld()
+	_, err = c.bumpAndTellBrokers(ctx, inherited.Withdrawn)
+	c.outbox.SendUnlessMerging()
 	return err
 }
 

@@ -55,22 +55,22 @@ func (c *Controller) makeSafe(ctx context.Context, moves []reassign.Move, refuse
 func (c *Controller) dropStaleMembers(ctx context.Context, moves []reassign.Move, refused map[kafka.TopicPartition]error) error {
 	var ps []*statemachine.Partition
 	for _, m := range moves {
-		if slices.ContainsFunc(m.Want.Adding, func(id kafka.BrokerID) bool { return slices.Contains(m.ISR, id) && m.Stale(id) }) {
+		if slices.ContainsFunc(m.Want.Adding, func(id kafka.BrokerID) bool { return slices.Contains(m.Partition.ISR, id) && m.Partition.Stale(id) }) {
 			ps = append(ps, m.Partition)
-			refused[m.TopicPartition] = errStaleMember
+			refused[m.Partition.TopicPartition] = errStaleMember
 		}
 	}
 	if len(ps) == 0 {
 		return nil
 	}
-	bumped, err := c.bumpAndAnnounce(ctx, ps)
+	bumped, err := c.bumpAndTellBrokers(ctx, ps)
 	if err != nil {
 		return err
 	}
 	for _, p := range bumped {
 		delete(refused, p.TopicPartition)
 	}
-	c.outbox.FlushUnlessHeld()
+	c.outbox.SendUnlessMerging()
 	return nil
 }
 
@@ -101,8 +101,8 @@ func (c *Controller) handOver(ctx context.Context, moves []reassign.Move, refuse
 		res := plan.Settle(out)
 		c.demotions.ExpectOldLeaders(res.Done)
 		c.state.CommitPartitions(res.Done)
-		c.announce(res.Done)
-		c.outbox.FlushUnlessHeld()
+		c.tellBrokers(res.Done)
+		c.outbox.SendUnlessMerging()
 		c.stateLog.partitions(statemachine.OnlinePartition, handOver, zk, statemachine.PartitionResult{Done: res.Done})
 		for _, f := range res.Failures {
 			refused[f.Partition] = &reassign.Refusal{Code: kafka.InvalidReplicaAssignment, Reason: f.Err.Error()}
@@ -112,7 +112,7 @@ func (c *Controller) handOver(ctx context.Context, moves []reassign.Move, refuse
 	for _, p := range ps {
 		refused[p.TopicPartition] = errTooManyConflicts
 	}
-	return slices.DeleteFunc(slices.Clone(moves), func(m reassign.Move) bool { return refused[m.TopicPartition] != nil }), nil
+	return slices.DeleteFunc(slices.Clone(moves), func(m reassign.Move) bool { return refused[m.Partition.TopicPartition] != nil }), nil
 }
 
 // fenceLeaders keeps leaders that write their own ISRs from adding replicas that are
@@ -144,7 +144,7 @@ func (c *Controller) demote(elected []statemachine.PartitionChange, before map[*
 		c.outbox.LeaderAndISR(p, []kafka.BrokerID{old}, entry)
 		c.demotions.Expect(old)
 	}
-	c.outbox.FlushUnlessHeld()
+	c.outbox.SendUnlessMerging()
 }
 
 // revertFailedElections restores the assignments of moves whose election in B3 failed because the target has left

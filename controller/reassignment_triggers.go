@@ -13,20 +13,19 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// What starts or continues reassignments, besides the watchers and the requests. Each leads to the phases in
-// reassignment.go.
+// The ways into the phases of reassignment.go: a new move, an ISR that has grown, a broker that is back, and a failover.
 
 // triggerMoves is Kafka's maybeTriggerPartitionReassignment. It takes moves through their phases, and returns the
 // errors by partition. A fatal error is returned for every partition.
 func (c *Controller) triggerMoves(ctx context.Context, moves []reassign.Move) map[kafka.TopicPartition]error {
 	for _, m := range moves {
-		c.explain.MoveTried(m.TopicPartition)
+		c.explain.MoveTried(m.Partition.TopicPartition)
 	}
-	slices.SortStableFunc(moves, func(a, b reassign.Move) int { return a.TopicPartition.Compare(b.TopicPartition) })
+	slices.SortStableFunc(moves, func(a, b reassign.Move) int { return a.Partition.Compare(b.Partition.TopicPartition) })
 	failed := map[kafka.TopicPartition]error{}
 	failAll := func(moves []reassign.Move, err error) {
 		for _, m := range moves {
-			failed[m.TopicPartition] = err
+			failed[m.Partition.TopicPartition] = err
 		}
 	}
 	for _, some := range moveBatches(&c.fast, moves) {
@@ -43,9 +42,9 @@ func (c *Controller) triggerMoves(ctx context.Context, moves []reassign.Move) ma
 	return failed
 }
 
-// completeMoves is Kafka's maybeCompleteReassignment, which follows each change of an ISR. It runs phase B for the
-// moves among ps whose target is in sync. The cached leadership must be current.
-func (c *Controller) completeMoves(ctx context.Context, ps []*statemachine.Partition) error {
+// maybeEndMoves is Kafka's maybeCompleteReassignment. It runs phase B for the moves among ps whose target is in sync.
+// The cached leadership must be current.
+func (c *Controller) maybeEndMoves(ctx context.Context, ps []*statemachine.Partition) error {
 	ready := slicesx.Filter(ps, func(p *statemachine.Partition) bool {
 		if !c.state.Moving(p.TopicPartition) || !p.HasLeadership {
 			return false
@@ -59,7 +58,7 @@ func (c *Controller) completeMoves(ctx context.Context, ps []*statemachine.Parti
 func (c *Controller) watchesStates() bool { return c.opts.Version.Less(kafka.V2_7IV2) }
 
 // onReassignmentISRChange is Kafka's processPartitionReassignmentIsrChange. It handles changes of watched state znodes:
-// those of moving partitions (before 2.7-IV2) and unreadable ones.
+// those of moving partitions (before 2.7-IV2), whose phase B it runs if the target is in sync, and unreadable ones.
 func (c *Controller) onReassignmentISRChange(ctx context.Context, batch []events.PartitionReassignmentISRChange) error {
 	tps := slicesx.Map(batch, func(e events.PartitionReassignmentISRChange) kafka.TopicPartition { return e.Partition })
 	kafka.SortPartitions(tps)
@@ -91,9 +90,9 @@ func (c *Controller) onReassignmentISRChange(ctx context.Context, batch []events
 	}))
 }
 
-// completeRecovered ends the moves that waited only for a broker's failed replicas, if those are healthy now. They
+// endRecoveredMoves ends the moves that waited only for a broker's failed replicas, if those are healthy now. They
 // may have joined the ISR already, and then no other event would end the moves.
-func (c *Controller) completeRecovered(ctx context.Context, id kafka.BrokerID, failedBefore []kafka.TopicPartition) error {
+func (c *Controller) endRecoveredMoves(ctx context.Context, id kafka.BrokerID, failedBefore []kafka.TopicPartition) error {
 	var ps []*statemachine.Partition
 	for _, tp := range failedBefore {
 		if p := c.state.Partition(tp); p != nil && c.state.Moving(tp) && !c.state.ReplicaFailed(id, tp) && slices.Contains(p.ISR, id) {
@@ -106,7 +105,7 @@ func (c *Controller) completeRecovered(ctx context.Context, id kafka.BrokerID, f
 	if err := c.cacheStates(ctx, ps); err != nil {
 		return err
 	}
-	return c.completeMoves(ctx, ps)
+	return c.maybeEndMoves(ctx, ps)
 }
 
 // continueMovesTo continues the reassignments whose target includes one of the brokers.
@@ -134,7 +133,7 @@ func (c *Controller) continueMoves(ctx context.Context, ps []*statemachine.Parti
 // resumeReassignments is Kafka's initializePartitionReassignments. It continues reassignments at failover: first those
 // in the admin znode, then the others in topic znodes (spec/controller.md §3.3 step 12).
 func (c *Controller) resumeReassignments(ctx context.Context) error {
-	started, err := c.startPlan(ctx)
+	started, err := c.startZkReassignment(ctx)
 	if err := c.retryIfDenied(events.ZkPartitionReassignment{}, err); err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// recorder fills a Record while an event runs. Without a sink or observers all its methods do nothing.
+// recorder fills a Record while an event runs. Without a sink or observers it collects nothing.
 type recorder struct {
 	c             *Controller
 	sink          func(Record)

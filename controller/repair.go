@@ -76,10 +76,10 @@ func (rp *repairs) resumeStates(ctx context.Context, ps []*statemachine.Partitio
 	if err := rp.adopt(ctx, unknown); err != nil {
 		return err
 	}
-	if _, err := c.bumpAndAnnounce(ctx, led); err != nil {
+	if _, err := c.bumpAndTellBrokers(ctx, led); err != nil {
 		return err
 	}
-	c.outbox.FlushUnlessHeld()
+	c.outbox.SendUnlessMerging()
 	if _, err := c.changePartitions(ctx, leaderless, statemachine.OnlinePartition, statemachine.OfflineElection); err != nil {
 		return err
 	}
@@ -184,7 +184,7 @@ func (rp *repairs) resumeMoves(ctx context.Context, ps []*statemachine.Partition
 			rp.setMoveAside(p)
 			continue
 		}
-		rp.moveReplaced(p)
+		rp.clearSetAsideReport(p)
 		stored = append(stored, p)
 	}
 	return rp.c.continueMoves(ctx, stored)
@@ -205,7 +205,7 @@ func aboutMove(p *statemachine.Partition) string { return fmt.Sprintf("move of %
 // movesSetAside returns the partitions of setMoveAside.
 func (rp *repairs) movesSetAside() iter.Seq[kafka.TopicPartition] { return maps.Keys(rp.setAside) }
 
-// moveReplaced ends the report of setMoveAside.
-func (rp *repairs) moveReplaced(p *statemachine.Partition) {
+// clearSetAsideReport ends the report of setMoveAside, when the move is replaced or continues.
+func (rp *repairs) clearSetAsideReport(p *statemachine.Partition) {
 	rp.c.damage.Unblock(zkpaths.TopicPath(p.TopicPartition.Topic), aboutMove(p))
 }

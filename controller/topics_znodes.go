@@ -17,6 +17,9 @@ import (
 
 // How topic znodes are read into memory, and written from it.
 
+// When a topic is loaded.
+const asNew, atFailover = false, true
+
 // loadTopics reads and watches topic znodes and returns the topics added to memory. Unreadable ones are reported
 // and left out.
 func (c *Controller) loadTopics(ctx context.Context, names []string, failover bool) ([]*statemachine.Topic, error) {

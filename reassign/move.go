@@ -9,8 +9,8 @@ import (
 
 // Move is a partition and the assignment that it is to get in phase U.
 type Move struct {
-	*statemachine.Partition
-	Want kafka.ReplicaAssignment
+	Partition *statemachine.Partition
+	Want      kafka.ReplicaAssignment
 }
 
 // FromZnode checks an entry of /admin/reassign_partitions (spec/controller.md §7.9, §7.10). It returns the zero Move
@@ -87,7 +87,7 @@ func movable(c *statemachine.Context, tp kafka.TopicPartition) (*statemachine.Pa
 
 // Unneeded returns the replicas that an earlier move was adding and this one is not. Phase U removes them at once.
 func (m Move) Unneeded() []kafka.BrokerID {
-	return kafka.Without(m.Assignment.Replicas, m.Want.Replicas)
+	return kafka.Without(m.Partition.Assignment.Replicas, m.Want.Replicas)
 }
 
 // Abandon adds replicas to an assignment as both adding and removing. Any controller, including Kafka's, then

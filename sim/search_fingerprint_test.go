@@ -64,7 +64,7 @@ func newFingerprinter() *fingerprinter {
 	)
 	f.setRule(asIs, term, "state") // the parts of the term only refer to it
 	// These only shape the log and the list of problems.
-	f.setRule(leftOut, term, "failures", "explain")
+	f.setRule(leftOut, term, "damage", "failures", "explain")
 	f.setRule(leftOut, structAt(term, "guard", "inquiry"), "reported")
 	// No action changes these, or the topic and its id.
 	f.setRule(leftOut, structAt(term, "fast"), "watches")

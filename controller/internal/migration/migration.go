@@ -50,10 +50,10 @@ func HoldsRole(controller zkpaths.Node) bool {
 	return err == nil && holder.KRaftEpoch != zkpaths.NoKRaftEpoch
 }
 
-// SawController notes another holder of /controller, and whether this is its first sight.
-func (s *Signs) SawController(controller zkpaths.Node, first bool) {
+// SawController notes another holder of /controller, and whether it is a new one.
+func (s *Signs) SawController(controller zkpaths.Node, isNew bool) {
 	s.afterKRaft = HoldsRole(controller)
-	if first {
+	if isNew {
 		s.loggedSplit = false
 	}
 }
