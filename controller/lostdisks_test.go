@@ -1,0 +1,123 @@
+package controller_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// fakeDisks answers the guard's questions. A broker has all its folders and no records, unless a test says otherwise.
+type fakeDisks struct {
+	noFolder map[kafka.BrokerID][]kafka.TopicPartition
+	silent   map[kafka.BrokerID]bool
+
+	asked map[kafka.BrokerID]decide.DiskQuestion
+	late  events.Event
+}
+
+func (d *fakeDisks) AskDisks(b kafka.Broker, q decide.DiskQuestion, late events.Event) {
+	d.asked[b.ID], d.late = q, late
+}
+
+func (d *fakeDisks) AwaitDisks([]kafka.BrokerID) {}
+
+func (d *fakeDisks) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (decide.DiskAnswer, bool) {
+	if d.asked[id] == decide.WhichLackRecords {
+		return decide.DiskAnswer{Broker: id, Lacking: about}, !d.silent[id]
+	}
+	return decide.DiskAnswer{Broker: id, Lacking: d.noFolder[id]}, !d.silent[id]
+}
+
+// guarded is a simulated cluster whose controller has the guard against lost disks.
+type guarded struct {
+	simulated
+	disks *fakeDisks
+}
+
+func newGuarded(t *testing.T) guarded {
+	disks := &fakeDisks{
+		noFolder: map[kafka.BrokerID][]kafka.TopicPartition{},
+		silent:   map[kafka.BrokerID]bool{},
+		asked:    map[kafka.BrokerID]decide.DiskQuestion{},
+	}
+	var o controller.Options
+	private.Open(&o.Private).Disks = disks
+	return guarded{newSimulated(t, o), disks}
+}
+
+// loseLastInSyncFolder makes broker 1 the only member of the ISR of gone-0, and restarts it without that folder.
+// Brokers 2 and 3 are up. The controller takes their answers about records only when it gets fakeDisks.late.
+func (s guarded) loseLastInSyncFolder() {
+	for _, id := range []kafka.BrokerID{3, 2, 1} {
+		s.Kill(id)
+		s.must(s.Stabilize())
+	}
+	s.disks.noFolder[1] = []kafka.TopicPartition{gone0}
+	for _, id := range []kafka.BrokerID{2, 3, 1} {
+		s.must(s.Start(id, nil))
+		s.must(s.Stabilize())
+	}
+}
+
+func (s simulated) wantReplicasOfGone(when string, want ...kafka.BrokerID) {
+	s.t.Helper()
+	got := s.Active().Controller().State().Partition(gone0).Assignment.Replicas
+	if !slices.Equal(slices.Sorted(slices.Values(got)), want) {
+		s.t.Fatalf("%s, %s has the replicas %v, want %v", when, gone0, got, want)
+	}
+}
+
+// An empty start is followed by the elections of all leaderless partitions, which would shrink their ISRs.
+func TestNoPartitionStartsEmptyWhileTheFailoverWaitsForAWitness(t *testing.T) {
+	s := newGuarded(t)
+	s.reassignGone(2)
+	s.Crash(100)
+	s.disks.noFolder[2] = []kafka.TopicPartition{gone0}
+	s.killAll()(1)
+	s.Candidate(101).Put(events.Startup{})
+	s.must(s.Stabilize())
+
+	if g := s.Active().Controller().Gauges(); !g.AwaitsWitness || len(g.Missing) != 1 {
+		t.Errorf("the failover waits: %t; the missing folders are %+v, want that of %s", g.AwaitsWitness, g.Missing, gone0)
+	}
+	if l, _ := s.Leadership(kafka.TopicPartition{Topic: "kept"}); l.Leader != 1 || len(l.ISR) != 3 {
+		t.Errorf("without a witness, kept-0 has got the leader %d and the ISR %v", l.Leader, l.ISR)
+	}
+}
+
+// No follower joins the ISR here, so no later event would end the reassignment.
+func TestReassignmentEndsWhenItsTargetStartsEmpty(t *testing.T) {
+	s := newGuarded(t)
+	s.Lagging[2], s.Lagging[3] = true, true
+	s.loseLastInSyncFolder()
+	s.reassignGone(1)
+	s.wantReplicasOfGone("while the old replicas may have records", 1, 2, 3)
+
+	s.Active().Put(s.disks.late)
+	s.must(s.Stabilize())
+	s.wantReplicasOfGone("after the empty start", 1)
+}
+
+func TestReassignmentEndsWhenTheFailureOfItsUnverifiedLeaderGetsAWitness(t *testing.T) {
+	s := newGuarded(t)
+	s.Crash(100)
+	s.disks.silent[1] = true
+	s.Candidate(101).Put(events.Startup{})
+	s.must(s.Stabilize())
+	s.reassignGone(2)
+	s.wantReplicasOfGone("while the leader is unverified", 1, 2, 3)
+
+	session := s.Brokers[2].Session
+	s.killAll()(1)
+	s.wantReplicasOfGone("without a witness", 1, 2, 3)
+
+	s.Brokers[2].Session = session // broker 2 answers again
+	s.Active().Put(events.BrokerChange{})
+	s.must(s.Stabilize())
+	s.wantReplicasOfGone("with a witness", 2)
+}
