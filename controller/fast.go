@@ -11,8 +11,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// fastPaths saves round trips to ZooKeeper where Kafka's controller takes one step at a time. Each path ends in the
-// same znodes as Kafka's steps, and Options.KafkaOrder turns them all off, so that tests can compare the two.
+// fastPaths saves round trips to ZooKeeper where Kafka's controller takes one step at a time. Each path ends with the
+// leaders and ISRs of Kafka's steps, and Options.KafkaOrder turns them all off, so that tests can compare the two.
 //
 //	fast.go               reading ahead (adr/0019), and reassignments that share their writes (adr/0011)
 //	fast_offline.go       the elections and ISR changes of a broker's failure in one write (adr/0019)
@@ -73,7 +73,8 @@ func moveBatches[T any](f *fastPaths, all []T) [][]T {
 // movesStart notes that a group of n moves starts.
 func (f *fastPaths) movesStart(n int) {
 	large := n > fewMoves && !f.c.rec.replaysRevision1()
-	f.manyMoves = large || f.manyMoves && f.c.state.AnyMoving()
+	earlierGoesOn := f.manyMoves && f.c.state.AnyMoving()
+	f.manyMoves = large || earlierGoesOn
 }
 
 // inLargePlan reports whether the moves in progress share their writes.

@@ -159,6 +159,7 @@ func (q *Inquiry) Release(review Review, configs []zkpaths.Node) (released, star
 func mayBeTiered(path string, n zkpaths.Node) bool {
 	config, err := zkpaths.DecodeConfig(path, n.Data)
 	enabled, _ := kafka.ParseBool(config[kafka.RemoteStorage])
-	readable := n.Code == zkpaths.NoNode || n.Code == zkpaths.OK && err == nil
-	return enabled || !readable
+	decoded := n.Code == zkpaths.OK && err == nil
+	unknown := !decoded && n.Code != zkpaths.NoNode
+	return enabled || unknown
 }

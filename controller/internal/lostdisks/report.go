@@ -87,12 +87,23 @@ func (q *Inquiry) ReportWaits(answersExpected bool) {
 	}
 	q.reported = keys
 	for _, key := range keys {
-		w, tps := waits[key], partitions[key]
-		q.problems.ReportWhile(key, problem.Warning("partitions stay offline, because an empty replica would erase the others", logrus.Fields{"broker": w.Empty, "partitions": humanize.List(tps)}),
-			problem.Problem{Subject: "election of " + humanize.List(tps), Outcome: problem.Waits, Reason: w.Reason(), Remedy: w.Remedy(tps) + "; meanwhile keep this controller running",
-				Topic: tps[0].Topic, Partitions: slicesx.Map(tps, func(tp kafka.TopicPartition) int32 { return tp.Partition }),
-				Brokers: slices.Concat([]kafka.BrokerID{w.Empty}, w.InSync, w.Have, w.MayHave)}, nil)
+		q.reportWait(key, waits[key], partitions[key])
 	}
+}
+
+func (q *Inquiry) reportWait(key string, w decide.DiskWait, tps []kafka.TopicPartition) {
+	line := problem.Warning("partitions stay offline, because an empty replica would erase the others",
+		logrus.Fields{"broker": w.Empty, "partitions": humanize.List(tps)})
+	p := problem.Problem{
+		Subject:    "election of " + humanize.List(tps),
+		Outcome:    problem.Waits,
+		Reason:     w.Reason(),
+		Remedy:     w.Remedy(tps) + "; meanwhile keep this controller running",
+		Topic:      tps[0].Topic,
+		Partitions: slicesx.Map(tps, func(tp kafka.TopicPartition) int32 { return tp.Partition }),
+		Brokers:    slices.Concat([]kafka.BrokerID{w.Empty}, w.InSync, w.Have, w.MayHave),
+	}
+	q.problems.ReportWhile(key, line, p, nil)
 }
 
 // diskWait returns what r's partition waits for. It returns false if it has a leader, or an answer is still to be expected.
@@ -121,10 +132,15 @@ func (q *Inquiry) diskWait(r statemachine.Replica, answersExpected bool) (decide
 // ReportUnverified reports the brokers that have not listed their folders, until they do.
 func (q *Inquiry) ReportUnverified() {
 	for _, id := range slicesx.Filter(q.state.BrokerIDs(), q.state.Unverified) {
-		q.problems.ReportWhile(fmt.Sprint("unverified ", id), problem.Warning("a broker does not list its replicas, so it is not elected and follows no new leader", logrus.Fields{"broker": id}),
-			problem.Problem{Subject: humanize.Broker(id), Outcome: problem.Waits, Brokers: []kafka.BrokerID{id}, Reason: "it has not answered DescribeLogDirs",
-				Remedy: "if the broker has just started, wait: it answers only after it has loaded its ACLs. Otherwise check the broker, its disks and its link to this controller"},
-			func() bool { return q.state.Registered(id) && q.state.Unverified(id) })
+		line := problem.Warning("a broker does not list its replicas, so it is not elected and follows no new leader", logrus.Fields{"broker": id})
+		p := problem.Problem{
+			Subject: humanize.Broker(id), Outcome: problem.Waits, Brokers: []kafka.BrokerID{id},
+			Reason: "it has not answered DescribeLogDirs",
+			Remedy: "if the broker has just started, wait: it answers only after it has loaded its ACLs. " +
+				"Otherwise check the broker, its disks and its link to this controller",
+		}
+		lasts := func() bool { return q.state.Registered(id) && q.state.Unverified(id) }
+		q.problems.ReportWhile(fmt.Sprint("unverified ", id), line, p, lasts)
 	}
 }
 

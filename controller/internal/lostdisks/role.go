@@ -31,8 +31,11 @@ func (q *Inquiry) hasSoundLeader(p *statemachine.Partition) bool {
 		return false
 	}
 	leader, _ := q.state.Broker(p.Leader)
+	if !q.state.Unverified(leader.ID) {
+		return true
+	}
 	returned := leader.Epoch != q.epochs[leader.ID] // while its failure waits for a witness
-	return !q.state.Unverified(leader.ID) || !returned && !q.outdated[p]
+	return !returned && !q.outdated[p]
 }
 
 // DoubtfulMembers returns, for each broker that makes the guard needed, one partition for which it does.
