@@ -10,6 +10,7 @@ Exit code: 0 if nothing differs, 1 if something does, 2 if the check could not b
 import argparse
 import difflib
 import hashlib
+import io
 import os
 import re
 import shlex
@@ -19,6 +20,7 @@ import sys
 import tempfile
 import time
 from collections import Counter
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
@@ -119,14 +121,14 @@ class Suite:
     name: str
     package: str
     run: str = ""
-    skip: tuple = ()
+    skip: tuple[str, ...] = ()
     mode: str = "recorded"
     seeds: int = 0
     search: bool = False
     faults: int = 0  # of the search
 
 
-def suites(seeds, full):
+def suites(seeds: int, full: bool) -> list[Suite]:
     few_seeds = max(5, seeds // 20)
     quick = [
         Suite("seeds", "sim", "^TestSimulation$", seeds=seeds),
@@ -150,23 +152,23 @@ def suites(seeds, full):
     return quick + slow if full else quick
 
 
-def execute(command, cwd, **options):
+def execute(command: Sequence[str | Path], cwd: Path, stdin: bytes | None = None) -> bytes:
     """Returns the output of a command that must succeed."""
-    done = subprocess.run(command, cwd=cwd, capture_output=True, check=False, **options)
+    done = subprocess.run(command, cwd=cwd, capture_output=True, check=False, input=stdin)
     if done.returncode != 0:
         output = (done.stdout + done.stderr).decode(errors="replace")
         raise CheckError(f"{shlex.join(map(str, command))} failed:\n{output[-4000:]}")
     return done.stdout
 
 
-def write_with_import(path, text):
+def write_with_import(path: Path, text: str) -> None:
     """Imports package transcript if text uses it. Like every insertion, this keeps the line numbers."""
     if "transcript_." in text and "import transcript_" not in text:
         text = re.sub(r"(?m)^package \w+", rf'\g<0>; import transcript_ "{MODULE}/{TRANSCRIPT}"', text, count=1)
     path.write_text(text)
 
 
-def rewrite(files, declaration, replacement):
+def rewrite(files: list[Path], declaration: str, replacement: str | Callable[[re.Match[str]], str]) -> None:
     """Replaces the head of a function, in whichever of the files it is. NAME and TYPE in declaration are wildcards."""
     pattern = re.compile("(?m)^" + re.escape(declaration).replace("NAME", r"(\w+)").replace("TYPE", r"[\w.*]+"))
     found = [path for path in files if pattern.search(path.read_text())]
@@ -175,7 +177,7 @@ def rewrite(files, declaration, replacement):
     write_with_import(found[0], pattern.sub(replacement, found[0].read_text()))
 
 
-def insert_calls(tree):
+def insert_calls(tree: Path) -> None:
     product = [path for path in tree.glob("controller/**/*.go") if not path.name.endswith("_test.go")]
     rewrite(
         list(tree.glob("sim/search*_test.go")),
@@ -209,27 +211,27 @@ def insert_calls(tree):
             write_with_import(path, text)
 
 
-def hook_files():
+def hook_files() -> list[Path]:
     return [*sorted((ROOT / TRANSCRIPT).glob("*.go")), ROOT / SEARCH_TEST]
 
 
 class Version:
     """A commit, or the working tree if commit is None. It is copied and built when it is first needed."""
 
-    def __init__(self, commit, folder, cover=False):
+    def __init__(self, commit: str | None, folder: Path, cover: bool = False) -> None:
         self.commit = commit
         self.name = commit[:8] if commit else "the working tree"
         self.folder = folder
         self.tree = folder / "tree"
         self.cover = cover
 
-    def copy(self):
+    def copy(self) -> None:
         tree = self.tree
         if tree.exists():
             return
         tree.mkdir(parents=True)
         if self.commit:
-            execute(["tar", "-x"], tree, input=execute(["git", "archive", self.commit], ROOT))
+            execute(["tar", "-x"], tree, stdin=execute(["git", "archive", self.commit], ROOT))
         else:
             listed = execute(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"], ROOT)
             copy_files([ROOT / name for name in os.fsdecode(listed).split("\0")], tree)
@@ -241,11 +243,11 @@ class Version:
         except CheckError as error:
             raise CheckError(f"{self.name}: {error}") from None
 
-    def binary(self, package):
+    def binary(self, package: str) -> Path:
         binary = self.folder / (package.replace("/", "-") + ".test")
         if not binary.exists():
             # With -trimpath, the build cache serves every copy.
-            command = [GO, "test", "-c", "-trimpath", "-vet=off", "-tags=transcript", "-o", binary]
+            command: list[str | Path] = [GO, "test", "-c", "-trimpath", "-vet=off", "-tags=transcript", "-o", binary]
             if self.cover:
                 command.append("-coverpkg=./controller/...")
             self.copy()
@@ -256,7 +258,7 @@ class Version:
                 raise CheckError(f"{self.name} does not compile with the transcript; {hint}.\n{error}") from None
         return binary
 
-    def test(self, suite, flags, **variables):
+    def test(self, suite: Suite, flags: list[str], **variables: str) -> str:
         """Runs a suite's binary. Returns the output if a test fails, and else an empty string."""
         binary = self.binary(suite.package)
         # TEST_FULL and TEST_SEED would change what is played. TEST_BINARY saves building a program that is not run.
@@ -270,11 +272,11 @@ class Version:
             return ""
         return (done.stdout + done.stderr).decode(errors="replace")[:3000] + f"\nexit code {done.returncode}"
 
-    def play(self, suite, paths, only=None):
+    def play(self, suite: Suite, paths: str, only: str | None = None) -> "Played":
         """Plays a suite, or as little of it as contains the run only, whose text is then kept."""
         self.binary(suite.package)
         folder = Path(tempfile.mkdtemp(dir=self.folder))
-        run, first_seed, seeds = suite.run, 1, suite.seeds
+        run, first_seed, seeds = suite.run, "1", suite.seeds
         if only:
             # The subtests of other tests may share a generator, so none is left out.
             test, _, subtest = only.partition("/")
@@ -296,7 +298,7 @@ class Version:
         )
         return Played(sums.read_text(), text.read_text(), failure)
 
-    def list_paths(self, suite):
+    def list_paths(self, suite: Suite) -> str:
         paths = self.folder / "paths"
         flags = ["-test.run=^TestListSearchPaths$", f"-search.faults={suite.faults}"]
         failure = self.test(suite, [*flags, f"-search.paths={paths}"])
@@ -305,7 +307,7 @@ class Version:
         return "\n".join(dict.fromkeys(paths.read_text().split()))
 
 
-def copy_files(paths, tree):
+def copy_files(paths: list[Path], tree: Path) -> None:
     for path in paths:
         if path.is_file():  # git also lists deleted files
             target = tree / path.relative_to(ROOT)
@@ -320,17 +322,17 @@ class Played:
     failure: str = ""
 
     @cached_property
-    def runs(self):
+    def runs(self) -> dict[str, tuple[str, int]]:
         """Maps the name of each run to its hash and its number of lines."""
         return {name: (digest, int(lines)) for name, digest, lines in map(str.split, self.sums.splitlines())}
 
 
-def cached(old, suite, kind, compute):
+def cached(old: Version, suite: Suite, kind: str, compute: Callable[[], str]) -> str:
     """Returns a result of the old version, which also depends on the check itself and on Go."""
     key = hashlib.sha256(repr(suite).encode() + execute([GO, "version"], ROOT))
     for path in [SCRIPT, *hook_files()]:
         key.update(path.read_bytes())
-    path = CACHE / old.commit / f"{suite.name}-{key.hexdigest()[:16]}.{kind}"
+    path = CACHE / str(old.commit) / f"{suite.name}-{key.hexdigest()[:16]}.{kind}"
     if not path.exists():
         text = compute()
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -340,7 +342,7 @@ def cached(old, suite, kind, compute):
     return path.read_text()
 
 
-def play_old(old, suite, paths):
+def play_old(old: Version, suite: Suite, paths: str) -> str:
     played = old.play(suite, paths)
     if played.failure:
         raise CheckError(f"{suite.name} fails in {old.name}:\n{played.failure}")
@@ -353,7 +355,7 @@ def play_old(old, suite, paths):
     return played.sums
 
 
-def show_difference(before, after):
+def show_difference(before: str, after: str) -> None:
     """Prints where two texts begin to differ. What follows is mostly a consequence."""
     a, b = before.splitlines(), after.splitlines()
     first = common_prefix(a, b)
@@ -374,12 +376,12 @@ def show_difference(before, after):
             print(f"  +...{b[first][column - 100 : column + 100]}")
 
 
-def common_prefix(a, b):
+def common_prefix(a: Sequence[str], b: Sequence[str]) -> int:
     shorter = min(len(a), len(b))
     return next((i for i in range(shorter) if a[i] != b[i]), shorter)
 
 
-def compare_run(old, work, suite, run, expected=None):
+def compare_run(old: Version, work: Version, suite: Suite, run: str, expected: tuple[str, int] | None = None) -> bool:
     """Plays one run in both versions, shows any difference, and reports whether they agree."""
     before, after = old.play(suite, "", run), work.play(suite, "", run)
     if not before.text:
@@ -401,7 +403,7 @@ def compare_run(old, work, suite, run, expected=None):
     return False
 
 
-def compare_suite(old, work, suite, totals):
+def compare_suite(old: Version, work: Version, suite: Suite, totals: Counter[str]) -> None:
     start = time.monotonic()
     paths = cached(old, suite, "paths", lambda: old.list_paths(suite)) if suite.search else ""
     before = Played(cached(old, suite, "sums", lambda: play_old(old, suite, paths)))
@@ -430,16 +432,17 @@ def compare_suite(old, work, suite, totals):
         compare_run(old, work, suite, shortest, before.runs[shortest])
 
 
-def report_coverage(work):
+def report_coverage(work: Version) -> None:
     statements, reached = {}, set()
     for profile in work.folder.glob("*/coverage"):
         for line in profile.read_text().splitlines()[1:]:
-            block, size, count = line.split()
+            block, length, count = line.split()
             if "transcript_hook.go" not in block:
-                statements[block] = int(size)
+                statements[block] = int(length)
                 if count != "0":
                     reached.add(block)
-    total, covered = Counter(), Counter()
+    total: Counter[str] = Counter()
+    covered: Counter[str] = Counter()
     for block, size in statements.items():
         for name in (block.partition(":")[0].removeprefix(MODULE + "/"), "total"):
             total[name] += size
@@ -454,7 +457,7 @@ def report_coverage(work):
     print(f"profile: {os.path.relpath(profile)}")
 
 
-def parse_arguments():
+def parse_arguments() -> argparse.Namespace:
     names = [suite.name for suite in suites(1, full=True)]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("commit", metavar="COMMIT")
@@ -472,7 +475,7 @@ def parse_arguments():
     return args
 
 
-def check(args, folder):
+def check(args: argparse.Namespace, folder: Path) -> int:
     commit = execute(["git", "rev-parse", "--verify", args.commit + "^{commit}"], ROOT).decode().strip()
     old, work = Version(commit, folder / "old"), Version(None, folder / "work", args.cover)
     work.copy()  # now, so that later edits do not count
@@ -485,7 +488,7 @@ def check(args, folder):
     if args.run:
         return 0 if compare_run(old, work, chosen[0], args.run) else 1
 
-    totals = Counter()
+    totals: Counter[str] = Counter()
     for suite in chosen:
         compare_suite(old, work, suite, totals)
     if args.cover:
@@ -499,9 +502,10 @@ def check(args, folder):
     return 0
 
 
-def main():
+def main() -> int:
     args = parse_arguments()
-    sys.stdout.reconfigure(line_buffering=True)
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(line_buffering=True)
     try:
         with tempfile.TemporaryDirectory(prefix="same-behavior-") as folder:
             return check(args, Path(folder))
