@@ -5,17 +5,20 @@
 // # The core, in reading order
 //
 //	controller.go    the loop: Run and process
+//	queue.go         the event queue
 //	handlers.go      one row for each event; package events explains how to add one
 //	watchers.go      the handlers of the five main watchers
 //	brokers.go       a broker starts or fails
 //	transitions.go   drives the partition and the replica state machine
-//	zookeeper.go     its reads and fenced writes
+//	zookeeper.go     reads and fenced writes
 //	outbox.go        collects LeaderAndIsr, UpdateMetadata and StopReplica
 //	topics.go        new partitions
 //	reassignment.go  the phases of a reassignment
 //	deletion.go      the deletion of a topic
 //	isr.go           the ISR changes that leaders ask for
 //	leaders.go       preferred and unclean elections on request
+//	admin.go         the requests that create, grow and delete topics
+//	configs.go       dynamic settings, which may allow unclean elections
 //	election.go      standing for the role, and resigning
 //	failover.go      the start of a term, which is the time from an election to the resignation
 //	term.go          all that the controller keeps in memory for a term

@@ -11,8 +11,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// The checks and steps that keep a reassignment from losing records where Kafka's controller can, in the order in which
-// the phases call them (reference/differences.md).
+// The checks and steps that keep a reassignment from losing records where Kafka's controller can lose them
+// (reference/differences.md).
 
 // unlessUnguarded passes on a decision about a move. With privateOptions.Unguarded, it drops a refusal that Kafka does
 // not make.
