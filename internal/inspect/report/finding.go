@@ -48,6 +48,8 @@ type Finding struct {
 	BecauseOf string     `json:"because_of,omitempty"`
 	Evidence  []Evidence `json:"evidence,omitempty"`
 	Remedy    []Remedy   `json:"remedy,omitempty"`
+
+	OfPartitions bool `json:"-"` // All names partitions, which text groups by topic
 }
 
 // Evidence is a znode that a finding rests on.

@@ -32,7 +32,7 @@ func PrintFindings(w io.Writer, findings []Finding, style Style) error {
 		if f.Severity == Info && !style.All {
 			continue
 		}
-		text := Wrap(fmt.Sprintf("%-*s%s  ", len(indent), f.Severity, f.Name), indent, humanize.List(f.All)+": "+f.Says)
+		text := Wrap(fmt.Sprintf("%-*s%s  ", len(indent), f.Severity, f.Name), indent, f.Subject(FewItems)+": "+f.Says)
 		if style.Color {
 			text = colors[f.Severity] + string(f.Severity) + "\x1b[0m" + text[len(f.Severity):]
 		}

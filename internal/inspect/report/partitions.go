@@ -1,0 +1,76 @@
+package report
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// FewItems is the limit of a list of partitions in a sentence.
+const FewItems = 8
+
+// namedOfTopic is how many partitions of a topic are named. More are counted.
+const namedOfTopic = 3
+
+// Partitions lists partitions for people: "clicks-1, and 17 partitions of __consumer_offsets". The user's
+// topics come first. A topic that would take the list beyond limit items is only counted, like all after it.
+func Partitions(tps []kafka.TopicPartition, limit int) string {
+	tps = slices.Clone(tps)
+	slices.SortFunc(tps, func(a, b kafka.TopicPartition) int { return cmp.Or(placeOf(a.Topic)-placeOf(b.Topic), a.Compare(b)) })
+	tps = slices.Compact(tps)
+
+	var items []string
+	endsInCount := false
+	for len(tps) > 0 {
+		n := ofFirstTopic(tps)
+		next := []string{humanize.Counted(n, "partition") + " of " + tps[0].Topic}
+		if n <= namedOfTopic {
+			next = next[:0]
+			for _, tp := range tps[:n] {
+				next = append(next, tp.String())
+			}
+		}
+		if items != nil && len(items)+len(next) > limit {
+			items, endsInCount = append(items, humanize.Counted(len(tps), "more partition")), true
+			break
+		}
+		items, endsInCount, tps = append(items, next...), n > namedOfTopic, tps[n:]
+	}
+	if last := len(items) - 1; endsInCount && last > 0 {
+		items[last] = "and " + items[last]
+	}
+	return strings.Join(items, ", ")
+}
+
+// placeOf puts the topics of Kafka and of its vendors last.
+func placeOf(topic string) int {
+	if strings.HasPrefix(topic, "_") {
+		return 1
+	}
+	return 0
+}
+
+func ofFirstTopic(sorted []kafka.TopicPartition) int {
+	if i := slices.IndexFunc(sorted, func(tp kafka.TopicPartition) bool { return tp.Topic != sorted[0].Topic }); i >= 0 {
+		return i
+	}
+	return len(sorted)
+}
+
+// Subject returns what a finding is about, for people. limit applies if that is partitions.
+func (f Finding) Subject(limit int) string {
+	if !f.OfPartitions {
+		return humanize.List(f.All)
+	}
+	tps := make([]kafka.TopicPartition, len(f.All))
+	for i, name := range f.All {
+		var err error
+		if tps[i], err = kafka.ParseTopicPartition(name); err != nil { // a znode may have a negative number
+			return humanize.List(f.All)
+		}
+	}
+	return Partitions(tps, limit)
+}
