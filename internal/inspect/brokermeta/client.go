@@ -63,6 +63,12 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 	} else {
 		close(servers)
 	}
+	// These run beside the other requests, so that a broker that hangs costs the time limit only once.
+	var unregistered []Broker
+	var unheard []Unheard
+	var looking sync.WaitGroup
+	own := *q // bootstrap sets the cluster id
+	looking.Go(func() { unregistered, unheard = own.askUnregistered(ctx) })
 	listed, err := q.bootstrap(ctx)
 	targets := q.withPeers(nil, listed)
 	for _, b := range q.zk.Brokers {
@@ -71,6 +77,9 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 		}
 	}
 	result := &Cluster{Brokers: q.askEach(ctx, targets), BootstrapErr: err}
+	looking.Wait()
+	result.addAll(unregistered)
+	result.Unheard = unheard
 	if b := result.informant(); b != nil && q.zk.Migration.Status == zkmeta.Present {
 		result.Brokers = append(result.Brokers, q.askEach(ctx, q.withPeers(targets, b.Peers)[len(targets):])...)
 	}
@@ -160,11 +169,9 @@ func (c *Client) registered(b zkmeta.Broker) target {
 		return target{id: b.ID, err: errors.New("its registration gives no address")}
 	}
 	t := target{id: b.ID, tooOld: b.Payload.Version < 3}
-	// A control plane listener comes last. Its single thread serves the controller, whose requests would wait
-	// for ours, and it hangs when they do. No znode says which listener that is, so the name must tell.
-	var controlPlane []endpoint
+	var controlPlane []endpoint // they come last
 	for _, e := range b.Payload.Endpoints {
-		if at := (endpoint{hostPort(e.Host, e.Port), e.Protocol}); strings.Contains(strings.ToUpper(e.Listener), "CONTROL") {
+		if at := (endpoint{hostPort(e.Host, e.Port), e.Protocol}); IsControlPlane(e) {
 			controlPlane = append(controlPlane, at)
 		} else {
 			t.endpoints = append(t.endpoints, at)
@@ -172,6 +179,12 @@ func (c *Client) registered(b zkmeta.Broker) target {
 	}
 	t.endpoints = append(t.endpoints, controlPlane...)
 	return t
+}
+
+// IsControlPlane reports whether a listener is one that tools should avoid. Its single thread serves the controller, whose
+// requests would wait for ours, and it hangs when they do. No znode says which listener that is, so the name must tell.
+func IsControlPlane(e kafka.Endpoint) bool {
+	return strings.Contains(strings.ToUpper(e.Listener), "CONTROL")
 }
 
 func hostPort(host string, port int32) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }

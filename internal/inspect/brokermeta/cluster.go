@@ -33,6 +33,8 @@ const (
 	Views
 	// Commits, with Views, is Cluster.Overruns. From Kafka 0.10.2.
 	Commits
+	// Unregistered, with Views, asks every bootstrap server if brokers with replicas are not registered. It is Cluster.Unheard too.
+	Unregistered
 
 	All = Settings | LogDirs | Leaders | Topics
 )
@@ -106,6 +108,8 @@ type Cluster struct {
 	Ensemble ensemble.Answers
 	// BootstrapErr says why no bootstrap server was of use.
 	BootstrapErr error
+	// Unheard has the bootstrap servers that may be brokers without a registration; see Unregistered.
+	Unheard []Unheard
 }
 
 // Broker is what one broker answered.
