@@ -57,13 +57,18 @@ type Action struct {
 type Fact string
 
 const (
-	DisksKept  Fact = "disks-kept" // one of Brokers can run again with its records; of Partitions, if there are any
-	DisksLost  Fact = "disks-lost" // none of them can
-	Running    Fact = "running"    // the process of one of Brokers runs, although it is not registered
-	Renumbered Fact = "renumbered" // the one of Brokers runs under another id
-	LongestLog Fact = "longest"    // of the logs of Partitions that are left, those of Brokers have the latest records
-	Otherwise  Fact = "otherwise"  // no earlier alternative applies
-	InWords    Fact = "words"      // only Says tells
+	DisksKept   Fact = "disks-kept"   // one of Brokers can run again with its records; of Partitions, if there are any
+	DisksLost   Fact = "disks-lost"   // none of them can
+	Running     Fact = "running"      // the process of one of Brokers runs, although it is not registered
+	Stopped     Fact = "stopped"      // no process of Brokers runs
+	Hangs       Fact = "hangs"        // some do, and each of those has one of Addresses, where doctor has got no answer
+	CutOff      Fact = "cut-off"      // one of Brokers logs that it cannot reach ZooKeeper
+	Restored    Fact = "restored"     // ZooKeeper was started on a backup
+	NotRestored Fact = "not-restored" // it has its latest data
+	Renumbered  Fact = "renumbered"   // the one of Brokers runs under another id
+	LongestLog  Fact = "longest"      // of the logs of Partitions that are left, those of Brokers have the latest records
+	Otherwise   Fact = "otherwise"    // no earlier alternative applies
+	InWords     Fact = "words"        // only Says tells
 )
 
 // Condition is a part of a remedy's "if".
@@ -71,6 +76,7 @@ type Condition struct {
 	Fact       Fact             `json:"fact"`
 	Brokers    []kafka.BrokerID `json:"brokers,omitempty"`
 	Partitions []string         `json:"partitions,omitempty"`
+	Addresses  []string         `json:"addresses,omitempty"`
 	Says       string           `json:"says"`
 }
 
@@ -79,7 +85,7 @@ type CheckKind string
 
 const (
 	HasRecords  CheckKind = "has-records"  // Brokers have the records of Partitions, and no other replica has later ones
-	SameHistory CheckKind = "same-history" // where Brokers have other batches of Partitions than the ISR, the ISR's have a higher leader epoch
+	HasFolders  CheckKind = "has-folders"  // Brokers have their folders of Partitions; the start leaves out one that has not, whose disks count as lost
 	SaveFolders CheckKind = "save-folders" // copy the folders of Partitions, or all if none is named, from the disks of Brokers
 	Repaired    CheckKind = "repaired"     // the steps for Findings are done
 )

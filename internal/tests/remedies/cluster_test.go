@@ -58,6 +58,7 @@ type trial struct {
 	facts          []string          // conditions of remedies that the troubles have made true
 	intact         map[string]string // payloads before a trouble overwrote them, by path
 	combined       bool              // there are several troubles
+	restored       bool              // ZooKeeper was started on a backup, which the operator can find out
 	outdated       bool              // a step has said to run doctor again
 	networkChecked bool              // by the operator, as a step has asked
 	refusedLongest bool              // the last command was an election that a reassignment keeps from the longest log
@@ -141,6 +142,7 @@ func (c *trial) backUpZooKeeper() (restore func(lockOut bool)) {
 		c.must(os.CopyFS(c.zooKeeperDir(), os.DirFS(backup)))
 		c.startZooKeeper()
 		clear(c.epochs)
+		c.restored = true
 		time.Sleep(time.Minute) // the sessions of the backup expire
 	}
 }

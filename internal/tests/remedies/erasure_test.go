@@ -58,9 +58,10 @@ func TestBrokersThatARestoreLocksOutAreNotTakenForStopped(t *testing.T) {
 		s.down("a")
 		restore(true)
 		for i, when := range []string{"no broker is registered", "the stopped broker has started"} {
-			first := alternativesOf(s.todo(s.diagnose())[0])[0]
-			if c := first.means.When; len(c) != 1 || c[0].Fact != report.Running || !slices.Contains(c[0].Brokers, s.id('b')) || !strings.Contains(first.words, "--bootstrap-server") {
-				t.Fatalf("%s, and the plan begins with %s", when, first)
+			s.restored = false // this operator does not know of it
+			first := (&reader{trial: s.trial, hasRecords: map[replica]bool{}}).pick(s.todo(s.diagnose())[0])[0]
+			if c := first.When; len(c) != 1 || c[0].Fact != report.Running || !slices.Contains(c[0].Brokers, s.id('b')) || !strings.Contains(first.words, "--bootstrap-server") {
+				t.Fatalf("%s, and the first true alternative is %s", when, first.alternative)
 			}
 			// The second time, the two have no broker in common, which is an error of usage.
 			s.says("doctor --zookeeper "+zooKeeperAddress+" --bootstrap-server broker-12:9092", 1+i, "restart nothing, and follow docs/recovery.md")

@@ -206,7 +206,7 @@ func (c *trial) carryOut(a alternative) bool {
 		}
 		commands = commands[1:]
 	}
-	c.outdated = c.outdated || a.means.Rerun && a.means.Actions != nil || strings.Contains(a.words, "before any later step")
+	c.outdated = c.outdated || a.means.Rerun && (a.means.Actions != nil || a.means.Question)
 	c.taken(a)
 	c.settle()
 	c.checkDisks()

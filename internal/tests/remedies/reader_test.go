@@ -120,8 +120,8 @@ func (o *reader) believes(k course, c report.Condition) bool {
 		return len(slicesx.Filter(c.Brokers, lost)) == len(c.Brokers)
 	case report.Renumbered:
 		return o.successor(c.Brokers[0]) != 0 && kept(c.Brokers[0])
-	case report.Running:
-		return slices.ContainsFunc(c.Brokers, o.up)
+	case report.Running, report.Stopped, report.Hangs, report.CutOff, report.Restored, report.NotRestored:
+		return o.sees(c)
 	case report.LongestLog:
 		return !slices.ContainsFunc(tps, func(tp kafka.TopicPartition) bool {
 			return o.latest(tp, c.Brokers) < o.latest(tp, slicesx.Filter(o.assignment(tp), o.counts))
@@ -179,40 +179,22 @@ func batchesOf(log []byte) (all []batch) {
 	return all
 }
 
-// contradictsISR reports whether a member of the ISR has another batch than a broker at some offset, and not of a higher epoch.
-func (o *reader) contradictsISR(id kafka.BrokerID, tp kafka.TopicPartition) bool {
-	state, _ := o.state(tp)
-	own := batchesOf(o.log(id, tp))
-	for _, member := range slicesx.Filter(state.ISR, o.counts) {
-		for i, b := range batchesOf(o.log(member, tp)) {
-			if i < len(own) && b != own[i] && b.epoch <= own[i].epoch {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // checksPass looks where the course says to look.
 func (o *reader) checksPass(k course) bool {
 	pass := true
 	for _, check := range k.First {
 		switch check.Kind {
-		case report.HasRecords:
+		case report.HasRecords, report.HasFolders:
 			for _, id := range slicesx.Filter(check.Brokers, func(id kafka.BrokerID) bool { return o.counts(id) || o.successor(id) != 0 }) {
 				for _, tp := range partitionsNamed(check.Partitions) {
 					has := o.hasLatest(id, tp)
+					if check.Kind == report.HasFolders {
+						has = o.log(cmp.Or(o.successor(id), id), tp) != nil
+					}
 					if o.hasRecords[replica{cmp.Or(o.hosts[id].origin, id), tp}] = has; !has {
 						o.tell("%s: broker %d lacks records of %s", k.Name, id, tp)
 						pass = false
 					}
-				}
-			}
-		case report.SameHistory:
-			for _, tp := range partitionsNamed(check.Partitions) {
-				if id := cmp.Or(o.successor(check.Brokers[0]), check.Brokers[0]); o.hosts[id] != nil && o.contradictsISR(id, tp) {
-					o.tell("%s: broker %d has other records of %s than the ISR", k.Name, id, tp)
-					pass = false
 				}
 			}
 		case report.Repaired:

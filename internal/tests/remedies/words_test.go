@@ -121,8 +121,8 @@ func (c *trial) isTrue(a alternative, part report.Condition, first bool) bool {
 		return !slices.ContainsFunc(part.Brokers, c.hasDisks)
 	case report.Otherwise:
 		return first
-	case report.Running:
-		return slices.ContainsFunc(part.Brokers, c.up)
+	case report.Running, report.Stopped, report.Hangs, report.CutOff, report.Restored, report.NotRestored:
+		return c.sees(part)
 	case report.Renumbered:
 		return c.successor(part.Brokers[0]) != 0 && (c.hasDisks(part.Brokers[0]) || a.means.First == nil)
 	case report.LongestLog:
@@ -130,6 +130,24 @@ func (c *trial) isTrue(a alternative, part report.Condition, first bool) bool {
 	}
 	a.condition, a.means = part.Says, nil
 	return c.holds(a, first)
+}
+
+// sees evaluates a fact about processes, which any operator can look up.
+func (c *trial) sees(part report.Condition) bool {
+	running := slicesx.Filter(part.Brokers, c.up)
+	switch part.Fact {
+	case report.Stopped:
+		return running == nil
+	case report.Hangs:
+		return running != nil && !slices.ContainsFunc(running, func(id kafka.BrokerID) bool { return !slices.Contains(part.Addresses, hostName(id)+":9092") })
+	case report.CutOff:
+		return slices.ContainsFunc(running, func(id kafka.BrokerID) bool {
+			return c.hosts[id].withoutZooKeeper.Load() || c.hosts[id].lockedOut.Load()
+		})
+	case report.Restored, report.NotRestored:
+		return c.restored == (part.Fact == report.Restored)
+	}
+	return running != nil
 }
 
 // hasFolders reports whether a live broker has records of a topic whose configuration a is about.
@@ -248,7 +266,7 @@ func (a alternative) stops(id kafka.BrokerID) bool {
 // failsCheckOfDisks reports whether a broker that is to restart only if it has all its folders lacks one.
 func (c *trial) failsCheckOfDisks(a alternative) bool {
 	return slices.ContainsFunc(a.means.First, func(check report.Check) bool {
-		return check.Kind == report.HasRecords && check.Partitions == nil && a.stops(check.Brokers[0]) &&
+		return check.Kind == report.HasFolders && check.Partitions == nil && a.stops(check.Brokers[0]) &&
 			slices.ContainsFunc(c.partitions(), func(tp kafka.TopicPartition) bool {
 				return slices.Contains(c.assignment(tp), check.Brokers[0]) && c.log(check.Brokers[0], tp) == nil
 			})
@@ -376,7 +394,7 @@ var actions = []phrase[func(*trial, alternative)]{
 		c.deleted = slices.DeleteFunc(c.deleted, func(topic string) bool { return slices.Contains(a.All, zkpaths.DeleteTopicPath(topic)) })
 	}},
 	// These leave the work to time or to other steps.
-	{`^(wait|see |restart nothing until|they may be the last copy|get the commands from|keep the (files|node)|get brokers? .* back in sync|this is the controller's work)|^FIRST .*then run doctor again|^its partitions (need a leader|cannot move)|; leave the election |, once that many brokers`, func(*trial, alternative) {}},
+	{`^(wait|see |restart nothing until|they may be the last copy|get the commands from|keep the (files|node)|get brokers? .* back in sync|this is the controller's work)|^FIRST .*then run doctor again|^read the logs of its leaders|^its partitions (need a leader|cannot move)|; leave the election |, once that many brokers`, func(*trial, alternative) {}},
 }
 
 func (c *trial) actOut(a alternative) {

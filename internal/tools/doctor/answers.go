@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -17,6 +18,7 @@ import (
 // answerRules apply only if the brokers are asked.
 var answerRules = []rule{
 	{"zookeeper-behind", report.Error, findZooKeeperBehind, "a broker knows a later leader epoch than ZooKeeper", "restart nothing, and use `recover`"},
+	{"broker-unregistered", report.Error, findBrokerUnregistered, "a broker answers, but is not registered", "repair its connection to ZooKeeper, or restart it"},
 	{"cluster-id-changed", report.Error, findClusterIDChanged, "all brokers have another id than /cluster/id", "restart no broker, and write their id back"},
 	{"brokers-not-authorized", report.Error, findBrokersNotAuthorized, "the cluster's ACL denies the brokers ClusterAction", "allow it to their principal"},
 	{"broker-unreachable", report.Error, findBrokerUnreachable, "a registered broker accepts no connections", "check the process and its network"},
@@ -53,7 +55,7 @@ type Client struct {
 }
 
 // askedParts leaves out the large answer about all topics if the disks agree with the znodes.
-const askedParts = views.Parts | brokermeta.Leaders | brokermeta.TopicsIfNeeded | brokermeta.ControllerListeners | brokermeta.LeaderlessLogs | brokermeta.Transactions | brokermeta.Commits
+const askedParts = views.Parts | brokermeta.Leaders | brokermeta.TopicsIfNeeded | brokermeta.ControllerListeners | brokermeta.LeaderlessLogs | brokermeta.Transactions | brokermeta.Commits | brokermeta.Unregistered
 
 // askBrokers adds the brokers' answers to the facts.
 func (c *check) askBrokers(ctx context.Context) {
@@ -118,7 +120,11 @@ func findBrokerNotAnswering(c *check) {
 	answered := func(b brokermeta.Broker) bool { return b.Err == nil }
 	agreed := c.brokersClusterID() != ""
 	if c.answers != nil && c.answers.BootstrapErr != nil && !slices.ContainsFunc(c.answers.Brokers, answered) && c.holds("bootstrap server", 0) {
-		c.add("bootstrap server", "%v", c.answers.BootstrapErr).remedy("", "give --bootstrap-server another broker, or add --probe")
+		d := c.add("bootstrap server", "%v", c.answers.BootstrapErr)
+		notAsked := slices.ContainsFunc(c.answers.Brokers, func(b brokermeta.Broker) bool { return errors.Is(b.Err, brokermeta.ErrNotListed) })
+		if notAsked || len(c.answers.Brokers) == 0 && c.unregistered() == nil { // otherwise the brokers have steps of their own
+			d.remedy("", "give --bootstrap-server another broker, or add --probe", askDirectly(nil)).thenRerun()
+		}
 	}
 	for _, b := range c.asked() {
 		name := humanize.Broker(b.ID)
@@ -127,11 +133,11 @@ func findBrokerNotAnswering(c *check) {
 		case errors.Is(b.Err, brokermeta.ErrNoAnswer) && c.holds(name, 0):
 			c.add(name, "it accepts connections, but no request succeeds: %v", b.Err).
 				remedy("it has just started", "wait until it has loaded its logs").
-				remedy("not", "look for long garbage collections, blocked request threads or a hanging disk, and check that the port is Kafka's")
+				otherwise("look for long garbage collections, blocked request threads or a hanging disk, and check that the port is Kafka's")
 		case (errors.Is(b.Err, brokermeta.ErrOtherCluster) || errors.Is(b.Err, brokermeta.ErrOtherBroker)) && c.holds(name, 0):
 			c.add(name, "%v", b.Err).
 				remedy("the address means another host where the clients run", "run doctor from there").
-				remedy("not", "correct advertised.listeners of "+name+", or the DNS entry or proxy behind it")
+				otherwise("correct advertised.listeners of " + name + ", or the DNS entry or proxy behind it")
 		}
 	}
 }
@@ -171,11 +177,12 @@ func findLeaderNotServing(c *check) {
 		}
 		name := humanize.Broker(b.ID)
 		restoreIDs := slicesx.Map(byTopic(ps), func(ps []partition) action { return editByHand(topicPath(ps[0].topic)) })
-		c.addAll(names(ps), "%s is the leader of %s but answers %v, so clients can neither write nor read", name, humanize.List(names(ps)), b.Leaders.Value[ps[0].id()]).
+		moveOld := []string{"it still has the old topic's replicas: stop it, move that topic's directories out of its log directories, and start it"}
+		c.addPartitions(ps, "%s is the leader of %s but answers %v, so clients can neither write nor read", name, listOf(ps), b.Leaders.Value[ps[0].id()]).
 			example(ps[0]).becauseOf(ids{b.ID}).
 			remedy("it has just started", "wait").
 			remedy("it logs that a topic ID does not match, and the topic was deleted and created again while it was down",
-				"it still has the old topic's replicas: stop it, move that topic's directories out of its log directories, and start it",
+				strings.Join(append(moveOld, whoNotices(idsOf(ps))...), "; "),
 				restartWithout(ids{b.ID}, slicesx.Map(ps, partition.id))...).
 			remedy("it logs that, but the topic was never deleted", `the id in ZooKeeper has changed: keep the files, write the topic_id of their partition.metadata back with "zk set --force", `+
 				"and elect a new controller, since the brokers now have the wrong id in their metadata", append(restoreIDs, electionByHand())...).

@@ -109,6 +109,12 @@ func (a answers) views(change func(*brokermeta.View), of ...kafka.BrokerID) {
 	}
 }
 
+// stillRuns adds the answer of a broker that is not registered.
+func (a answers) stillRuns(id kafka.BrokerID) {
+	a.Brokers = append(a.Brokers, brokermeta.Broker{ID: id, Address: "k13:9092", Controller: 11, Peers: a.Brokers[0].Peers})
+	a.views(nil)
+}
+
 func (g tree) solo13()   { g.Topic("solo", ids{13}); g.State("solo", 0, -1, 13) }
 func (g tree) copyTo14() { g.Broker(14, "a"); g.moveTo14() }
 
@@ -286,6 +292,25 @@ var answerScenarios = []answerScenario{
 		"e broker-out-of-date|broker 12|the topic is unknown", "or you are not sure: restart no broker"},
 	{"all do", nil, func(a answers) { a.views(func(v *brokermeta.View) { v.Missing = []string{"log"} }, 11, 12, 13) },
 		"e views-differ|" + logPath + "|the topic is unknown", "restart nothing"},
+
+	{"a broker without a registration answers", tree.lose13, func(a answers) { a.stillRuns(13) },
+		"e broker-down|broker 13|; e broker-unregistered|broker 13|it answers at k13:9092", "1. broker-unregistered broker 13 - if it logs that it cannot reach ZooKeeper"},
+	{"it had dropped a member of ZooKeeper's ISR", tree.lose13, func(a answers) {
+		a.stillRuns(13)
+		a.Broker(13).View.Value.Partitions = map[kafka.TopicPartition]*brokermeta.PartitionView{parsed("log-1"): {Leader: 13, Replicas: ids{13, 11}, ISR: ids{13}}}
+	}, "e broker-down|broker 13|; e broker-unregistered|broker 13|", "1. broker-unregistered broker 13 - if ZooKeeper was restored from a backup: start and stop no broker"},
+	{"its address is silent", tree.lose13, func(a answers) { a.Unheard = []brokermeta.Unheard{{Address: "k13:9092", Silent: true}} },
+		"e broker-down|broker 13|", "if its process runs at k13:9092, where nothing answers: it hangs, so kill it, unless its log shows that it is still starting; then start it"},
+	{"its address refuses the client", tree.lose13, func(a answers) { a.Unheard = []brokermeta.Unheard{{Address: "k13:9092", Err: brokermeta.ErrLogin}} },
+		"e broker-down|broker 13|", "a --command-config that it accepts (TLS or SASL fails)"},
+	{"an assignment was overwritten", func(g tree) { g.text(logPath, "{'partitions':1}") }, func(a answers) {
+		a.Topic("log").Partitions = []brokermeta.Partition{{Partition: 1, Replicas: ids{13, 11}}, {Partition: 0, Replicas: ids{11, 12}}}
+	}, "e invalid-json|" + logPath + "|", `zk set /brokers/topics/log '{"version":2,"partitions":{"0":[11,12],"1":[13,11]}`},
+	{"the brokers know only a part of it", func(g tree) { g.text(logPath, "{'partitions':1}") }, func(a answers) {
+		a.Topic("log").Partitions = []brokermeta.Partition{{Partition: 0, Replicas: ids{11, 12}}}
+	}, "e invalid-json|" + logPath + "|", "print the payload, correct it"},
+	{"a follower is behind for no known reason", tree.lag13, func(a answers) { a.store(11, "pay-0", 900) },
+		"e under-replicated|log-1|", "without such errors: read the logs of its leaders, since doctor sees no cause 1 error"},
 
 	{"a reassignment stands still", tree.copyTo14, nil, "e reassignment-stalled|broker 14|pay-0", ""},
 	{"a throttled one pauses", func(g tree) { g.copyTo14(); g.config("topics/pay", "follower.replication.throttled.replicas", "0:14") }, nil, "", "add --confirm 15s"},

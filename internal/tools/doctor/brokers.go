@@ -55,11 +55,17 @@ func (c *check) mayHaveShrunk(p partition) bool {
 	return c.hasStats && p.hasState() && p.State.Stat.Version > 0 && p.State.Stat.Mzxid > p.topic.Stat.Mzxid
 }
 
+// startIt allows for a broker with one log directory, which exits when that fails.
+const startIt = "start it; if it exits, repair what its log names, such as a full disk"
+
 func findBrokerDown(c *check) {
 	for id, ps := range c.byBroker(c.absentReplicas) {
 		if c.lived(id, ps) && c.holds(humanize.Broker(id), 0) {
-			d := c.add(humanize.Broker(id), "not registered; it has replicas of %s: %s", humanize.Counted(len(ps), "partition"), humanize.List(names(ps)))
-			d.example(ps[0]).remedyIf(disksKept("it can come back with its disks", ids{id}), "start it", start(id))
+			d := c.add(humanize.Broker(id), "not registered")
+			if c.liveBrokers() > 0 { // otherwise offline-partition lists them all
+				d.Says += "; it has replicas of " + humanize.Counted(len(ps), "partition") + ": " + listOf(ps)
+			}
+			d.example(ps[0]).remedyIf(disksKept("it can come back with its disks", ids{id}), startIt, start(id))
 			c.replaceBroker(d, "its disks are gone for good", id, ps)
 		}
 	}
@@ -74,7 +80,7 @@ func findUnknownBroker(c *check) {
 			return !c.neverLed(p) && c.holds(p.String(), int64(id), p.topic.Name)
 		})
 		if ps != nil {
-			d := c.addAll(names(ps), "broker %d has a replica but is not registered; it is down, or the id is wrong", id)
+			d := c.addPartitions(ps, "broker %d has a replica but is not registered; it is down, or the id is wrong", id)
 			d.example(ps[0]).becauseOf(ids{id}).remedyIf(disksKept("it exists and has its disks", ids{id}), "start it", start(id))
 			c.replaceBroker(d, "it does not exist, or its disks are gone", id, ps)
 		}
@@ -85,7 +91,7 @@ func (c *check) replaceBroker(d draft, gone string, id kafka.BrokerID, ps []part
 	// Such a broker cannot take the old id without leaving its own replicas behind.
 	if busy := kafka.Without(slicesx.SortedSet(slices.Concat(slicesx.Map(ps, c.strayCopies)...)), c.idleBrokers()); len(busy) > 0 {
 		d.remedy("it came back as "+anyOf(busy)+", which has other replicas by now",
-			"keep the new id and its stray folders, and count the disks of the old id as gone for good from now on; then run doctor again")
+			"keep the new id and its stray folders, and count the disks of the old id as gone for good from now on").thenRerun()
 	}
 	if idle := c.idleBrokers(); idle != nil {
 		d.remedyIf(fact(report.Renumbered, "it came back under a new id (no replicas are on "+humanize.Brokers(idle)+")", ids{id}, nil),
@@ -100,9 +106,9 @@ func (c *check) replaceBroker(d draft, gone string, id kafka.BrokerID, ps []part
 	offline, movable := split(ps, func(p partition) bool { return !p.hasState() || c.leaderless(p) })
 	switch {
 	case movable == nil:
-		d.remedyIf(lost, "its partitions need a leader before they can move (see their findings); then run doctor again")
+		d.remedyIf(lost, "its partitions need a leader before they can move (see their findings)").thenRerun()
 	case !slices.ContainsFunc(movable, func(p partition) bool { return legalName(p.topic.Name) }):
-		d.remedyIf(lost, "its partitions cannot move, because reassign refuses their topics' names (see their findings); then run doctor again")
+		d.remedyIf(lost, "its partitions cannot move, because reassign refuses their topics' names (see their findings)").thenRerun()
 	case slices.ContainsFunc(movable, func(p partition) bool { return len(p.Target()) > c.liveBrokers() }):
 		d.remedyIf(lost, fmt.Sprintf("too few brokers are left to take its replicas, so once this rehearsal passes, start a new one with broker.id=%d, "+
 			"which copies them from the leaders", id), c.command("rehearse", "wipe", humanize.Number(id)), startWithoutRecords(id))
@@ -129,7 +135,7 @@ func findUnderReplicated(c *check) {
 			return !explained && c.holds(p.String(), int64(id), p.topic.Name)
 		})
 		if ps != nil {
-			d := c.addAll(names(ps), "broker %d is missing from the ISR of %s", id, humanize.Counted(len(ps), "partition")).example(ps[0]).becauseOf(ids{id})
+			d := c.addPartitions(ps, "broker %d is missing from the ISR of %s", id, humanize.Counted(len(ps), "partition")).example(ps[0]).becauseOf(ids{id})
 			c.suspectListener(d)
 			d.remedy("the broker has just started", "wait until it has caught up").
 				remedy("its log has fetcher or disk errors", "repair what they name")
@@ -138,14 +144,32 @@ func findUnderReplicated(c *check) {
 	}
 }
 
-// renewLeaders adds the last resort for followers that stay out of the ISR.
+// renewLeaders adds the last resort for followers that stay out of the ISR. Its commands need a sign that the leader is at fault.
 func (c *check) renewLeaders(d draft, when string, ps []partition, followers ids) {
-	if unheard := c.unheardOf(followers); unheard != nil {
-		d.remedy(when, "FIRST get "+humanize.Brokers(unheard)+" to answer doctor, since a new leader epoch makes a follower truncate any records that its leader lacks; then run doctor again")
-		return
+	open := course{when: inWords(when)}
+	stuck := ps
+	if slices.ContainsFunc(ps, c.anyBehind) {
+		stuck = slicesx.Filter(ps, func(p partition) bool { return c.exposure().differing[p.id()] })
 	}
-	d.remedy(when, "raise the leader epoch and elect a new controller; after a znode was written by hand, "+
-		"a leader takes the new version or replica list only with a new epoch", append(slicesx.Map(ps, c.renewState), c.newElection())...)
+	switch unheard := c.unheardOf(followers); {
+	case c.answers == nil:
+		d.courses = append(d.courses, c.askForProbe(open, "find out whether it fetches"))
+	case unheard != nil:
+		d.courses = append(d.courses, open.awaitAnswers(unheard, "a new leader epoch makes a follower truncate any records that its leader lacks"))
+	case stuck == nil:
+		d.remedy(when, "read the logs of its leaders, since doctor sees no cause")
+	default:
+		d.remedy(when, "raise the leader epoch and elect a new controller; after a znode was written by hand, "+
+			"a leader takes the new version or replica list only with a new epoch", append(slicesx.Map(stuck, c.renewState), c.newElection())...)
+	}
+}
+
+// anyBehind reports whether a live replica outside the ISR may lack some of the leader's log. If none does, the leader keeps them out.
+func (c *check) anyBehind(p partition) bool {
+	return slices.ContainsFunc(slicesx.Filter(c.behind(p), c.eligible.Registered), func(id kafka.BrokerID) bool {
+		larger, listed := c.largerThan(p, id)
+		return !listed || slices.Contains(larger, p.Leader())
+	})
 }
 
 func (c *check) renewState(p partition) action { return c.setState(p, p.Leader(), p.isr()) }

@@ -174,6 +174,12 @@ func (c *check) addAll(about []string, format string, args ...any) draft {
 	return draft{&c.findings[len(c.findings)-1]}
 }
 
+func (c *check) addPartitions(ps []partition, format string, args ...any) draft {
+	d := c.addAll(names(ps), format, args...)
+	d.OfPartitions = true
+	return d
+}
+
 func (d draft) evidence(path string, stat zkpaths.Stat, format string, args ...any) draft {
 	d.Evidence = append(d.Evidence, report.Evidence{Path: path, Version: stat.Version, Has: fmt.Sprintf(format, args...)})
 	return d

@@ -53,5 +53,5 @@ func findClusterIDChanged(c *check) {
 			remedy("neither", `write the id of the brokers' meta.properties back with "zk set --force"`)
 		return
 	}
-	d.remedy("", "restart no broker yet; write their id back, and run doctor again", c.set(zkpaths.ClusterID, node.Stat, zkpaths.EncodeClusterID(id)).forced())
+	d.remedy("", "restart no broker yet; write their id back", c.set(zkpaths.ClusterID, node.Stat, zkpaths.EncodeClusterID(id)).forced()).thenRerun()
 }

@@ -62,7 +62,7 @@ func (c *check) viaBrokersOrZooKeeper(args ...string) action {
 func (c *check) bootstrapServers(protocol kafka.SecurityProtocol) string {
 	var servers []string
 	for _, b := range c.registrations() {
-		i := slices.IndexFunc(b.Payload.Endpoints, func(e kafka.Endpoint) bool { return e.Protocol == protocol })
+		i := slices.IndexFunc(b.Payload.Endpoints, func(e kafka.Endpoint) bool { return e.Protocol == protocol && !brokermeta.IsControlPlane(e) })
 		if i >= 0 && len(servers) < 3 && c.unreachable[b.ID] == nil {
 			servers = append(servers, address(b.Payload.Endpoints[i]))
 		}

@@ -3,7 +3,6 @@ package doctor
 import (
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
@@ -40,12 +39,12 @@ func findContradictoryReassignment(c *check) {
 		if slices.ContainsFunc(ps, func(p partition) bool { return p.contradiction() == health.EmptyTarget }) {
 			harm = "fail at every election or, as in Kafka 2.4, take away all replicas"
 		}
-		d := c.addAll(names(ps), "the stored reassignment of %s %s. Kafka's next controller would %s", ps[0], c.unsoundMove(ps[0]), harm).example(ps[0])
+		d := c.addPartitions(ps, "the stored reassignment of %s %s. Kafka's next controller would %s", ps[0], c.unsoundMove(ps[0]), harm).example(ps[0])
 		if slices.ContainsFunc(ps, func(p partition) bool { return p.strangers() != nil }) { // a second command that writes the znode would fail
-			d.remedy("", "see isr-outside-assignment, whose remedy also ends the reassignment; then run doctor again")
+			d.see("isr-outside-assignment", ", whose remedy also ends the reassignment").thenRerun()
 			continue
 		}
-		d.remedy("", "empty adding_replicas and removing_replicas of "+humanize.List(names(ps))+", which keeps every replica in the list, and elect a new controller",
+		d.remedy("", "empty adding_replicas and removing_replicas of "+listOf(ps)+", which keeps every replica in the list, and elect a new controller",
 			append(c.assign(ps, func(p partition) ids { return p.Replicas }), c.newElection())...)
 	}
 }

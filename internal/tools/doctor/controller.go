@@ -135,7 +135,7 @@ func findElectionOverdue(c *check) {
 		return
 	}
 	due := humanize.Brokers(slicesx.SortedSet(slicesx.Map(ps, func(p partition) kafka.BrokerID { id, _ := c.dueLeader(p); return id })))
-	d := c.addAll(names(ps), "no live leader, although %s could lead", due).example(ps[0])
+	d := c.addPartitions(ps, "no live leader, although %s could lead", due).example(ps[0])
 	c.wakeController(d)
 	d.remedy("that does not help", "look for a failed log directory or an unfinished shutdown on "+due)
 }
@@ -144,7 +144,7 @@ func findElectionLeftOver(c *check) {
 	if node := c.cluster.Elections; node.Status == zkmeta.Present && c.holds(zkpaths.PreferredElection, node.Stat.Czxid) {
 		// A working controller removes the request within moments. Without it, a hung one would go unnoticed.
 		c.wakeController(c.add(zkpaths.PreferredElection, "the request for %s is still there%s and blocks the next one, so the controller is not doing its work",
-			cmp.Or(humanize.List(slicesx.Map(node.Payload, kafka.TopicPartition.String)), "no partition"), c.age(node.Stat)))
+			cmp.Or(listIDs(node.Payload), "no partition"), c.age(node.Stat)))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // finding is a report.Finding with the courses that its rule proposes. Its Remedy is what judge makes of those.
@@ -16,31 +17,96 @@ type finding struct {
 	courses []course
 }
 
-// course is one alternative of a remedy.
+// course is one alternative of a remedy. The judge reads and changes only its typed fields, and words.go
+// puts them into sentences when all is decided.
 type course struct {
 	when    condition
-	do      string
+	do      string // the actions in words, which no code reads
 	actions []action
+	rerun   bool   // the rest of the plan is out of date afterwards
+	leftTo  string // the finding whose step does the work
 
-	// Set by judge.
-	first    []report.Check
-	before   []string // first, in words
-	givesUp  []string
-	question bool
+	// Set by the judge.
+	before   []precaution
+	loses    losses
+	givesUp  []string // sorted: the partitions of loses, and those that the course deletes
+	election electionNotes
+	// holdsStarts is set if no broker may start until a new controller has read what the course writes.
+	holdsStarts bool
+	noStrays    bool // its condition says that no broker outside the replica list has the records
+	question    bool
+	withheldWhy string
+}
+
+// losses are the partitions whose new leader lacks records.
+type losses struct{ all, some []kafka.TopicPartition }
+
+// electionNotes are what the reader must know about the controller election of a course.
+type electionNotes struct {
+	leftOut string // until when, if the course has none any more
+	unheard ids    // they should answer first
+	caution string // see ElectionCaution
+}
+
+// precaution is something to check or to save along with a course.
+type precaution struct {
+	reason     reason
+	brokers    ids
+	partitions []kafka.TopicPartition // nil means all
+	findings   []string
+}
+
+type reason uint8
+
+// The reasons are worded in this order.
+const (
+	repairByHand      reason = iota // no step can have the commands
+	saveTruncated                   // a follower would truncate them
+	compareWithSaved                // a replica is elected while others are down
+	saveFormerReplica               // an earlier replica list may have left the last copy
+	saveStray                       // a new replica would take over the folder
+	leaderHasRecords                // it has not answered, and restarts
+	foldersThere                    // a broker that starts would lead
+	latestRecords                   // the same, and the ISR seems edited
+	keepMoved                       // the course takes folders away
+	repairedFirst                   // earlier steps must precede the election
+	asked                           // the question of the course is about it
+)
+
+var checkKinds = map[reason]report.CheckKind{
+	repairByHand: report.Repaired, repairedFirst: report.Repaired,
+	saveTruncated: report.SaveFolders, saveFormerReplica: report.SaveFolders, saveStray: report.SaveFolders, keepMoved: report.SaveFolders,
+	compareWithSaved: report.HasRecords, leaderHasRecords: report.HasRecords, latestRecords: report.HasRecords, asked: report.HasRecords,
+	foldersThere: report.HasFolders,
+}
+
+func (p precaution) public() report.Check {
+	return report.Check{Kind: checkKinds[p.reason], Brokers: p.brokers, Partitions: slicesx.SortedSet(partitionNames(p.partitions)), Findings: p.findings}
+}
+
+// with returns the course with a further precaution. Courses are copied, so it leaves the old list alone.
+func (k course) with(p precaution) course {
+	k.before = append(slices.Clip(k.before), p)
+	return k
+}
+
+func (k course) thenRerun() course {
+	k.rerun = true
+	return k
 }
 
 // condition is what must hold for a course to apply. The judge relies on the facts in it.
 type condition []report.Condition
 
 func inWords(says string) condition {
-	switch says {
-	case "":
+	if says == "" {
 		return nil
-	case "not":
-		return condition{{Fact: report.Otherwise, Says: says}}
 	}
 	return condition{{Fact: report.InWords, Says: says}}
 }
+
+// noOther holds if no earlier alternative applies.
+func noOther() condition { return condition{{Fact: report.Otherwise, Says: "not"}} }
 
 func fact(kind report.Fact, says string, brokers ids, ps []partition) condition {
 	c := report.Condition{Fact: kind, Brokers: brokers, Says: says}
@@ -87,12 +153,28 @@ func (d draft) remedyIf(when condition, do string, actions ...action) draft {
 	return d
 }
 
-// prepend puts an alternative before all others. What had no condition must not seem to continue it.
-func (f *finding) prepend(first course) {
-	if len(f.courses) > 0 && f.courses[0].when == nil {
-		f.courses[0].when = inWords("not")
+func (d draft) otherwise(do string, actions ...action) draft {
+	return d.remedyIf(noOther(), do, actions...)
+}
+
+// thenRerun ends the plan after the course that was added last.
+func (d draft) thenRerun() draft {
+	d.courses[len(d.courses)-1].rerun = true
+	return d
+}
+
+// see adds a course that leaves the work to the step of another finding.
+func (d draft) see(other, more string) draft {
+	d.courses = append(d.courses, course{do: "see " + other + more, leftTo: other})
+	return d
+}
+
+// insert puts alternatives before the one at i. If that had no condition, it must not seem to continue them.
+func (f *finding) insert(i int, others ...course) {
+	if i < len(f.courses) && f.courses[i].when == nil {
+		f.courses[i].when = noOther()
 	}
-	f.courses = slices.Insert(f.courses, 0, first)
+	f.courses = slices.Insert(f.courses, i, others...)
 }
 
 func (k course) has(kinds ...report.ActionKind) bool {
@@ -110,26 +192,24 @@ func (k course) writes() bool { return slices.ContainsFunc(k.actions, action.wri
 
 // withheld returns the course without its actions, and with the reason.
 func (k course) withheld(why string) course {
-	return course{when: k.when, do: k.do + " (" + why + ")", question: true}
+	return course{when: k.when, do: k.do, rerun: k.rerun, loses: k.loses, election: electionNotes{leftOut: k.election.leftOut}, question: true, withheldWhy: why}
 }
+
+func (k course) starts() bool { return k.has(report.StartBroker, report.StartEmpty, report.Renumber) }
 
 func (k course) withoutElection(when string) course {
 	k.actions = slicesx.Filter(k.actions, func(a action) bool { return a.kind != report.ElectController })
-	k.do += "; leave the election " + when
+	k.election.leftOut = when
 	return k
-}
-
-func (k course) words() string {
-	if k.before == nil {
-		return k.do
-	}
-	return "FIRST " + strings.Join(k.before, "; and ") + "; then " + k.do
 }
 
 // remedies returns the course as a report has it: the words with the first command, and then the other commands.
 func (k course) remedies() []report.Remedy {
-	all := []report.Remedy{{If: k.when.String(), Do: k.words(), Course: &report.Course{When: k.when, First: k.first, GivesUp: k.givesUp,
-		Question: k.question, Rerun: strings.Contains(k.do, beforeLaterSteps) || strings.HasSuffix(k.do, "run doctor again")}}}
+	all := []report.Remedy{{If: k.when.String(), Do: k.words(), Course: &report.Course{When: k.when, GivesUp: k.givesUp,
+		Question: k.question, Rerun: k.rerun}}}
+	for _, p := range k.before {
+		all[0].First = append(all[0].First, p.public())
+	}
 	for _, a := range k.actions {
 		all[0].Actions = append(all[0].Actions, a.public())
 		switch {

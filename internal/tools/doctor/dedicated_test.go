@@ -28,7 +28,7 @@ func TestISRsThatNeedTheControllersListener(t *testing.T) {
 			g.lag13()
 			r := mustCheck(t, g.Tree, Options{})
 			f := r.Findings[0]
-			if named := strings.Contains(f.Says, "controller 1000") && strings.Contains(f.Remedy[0].Do, "--listener"); f.Name != "under-replicated" || named != c.named {
+			if named := strings.Contains(f.Says, "controller 1000") && strings.Contains(f.Remedy[1].Do, "--listener"); f.Name != "under-replicated" || named != c.named {
 				t.Errorf("the listener is named: %t\n%s", named, printed(t, r, true))
 			}
 			if c.named && f.Evidence[len(f.Evidence)-1].Path != zkpaths.Controller {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -52,7 +51,7 @@ func findDeletionDuringMove(c *check) {
 	}
 	ps := slices.Concat(slicesx.Map(topics, c.movingPartitions)...)
 	d := c.addAll(slicesx.Map(topics, markerPath), "the deletion waits for the reassignment of %s; under Kafka's controller, neither ends after a failover",
-		humanize.List(names(ps))).example(ps[0])
+		listOf(ps)).example(ps[0])
 	d.remedy("the new replicas are catching up", "wait; the topic is deleted when the reassignment ends")
 	// Kafka refuses to cancel the reassignment of such a topic. All replicas stay assigned, so that all are deleted.
 	commands := c.assign(slicesx.Filter(ps, func(p partition) bool { return p.Reassigning() }), func(p partition) ids { return p.Replicas })

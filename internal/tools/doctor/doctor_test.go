@@ -234,8 +234,12 @@ func TestLongReportsAreAbridged(t *testing.T) {
 	}
 	r := mustCheck(t, g.Tree, Options{})
 	short, all := printed(t, r, false), printed(t, r, true)
-	if !strings.Contains(short, "90 more of invalid-broker-id") || !strings.Contains(short, "201 commands") || strings.Contains(short, "/state") || strings.Count(all, "/state") != 100 {
+	if !strings.Contains(short, "90 more of invalid-broker-id") || strings.Contains(short, "/state") || strings.Count(all, "/state") != 100 {
 		t.Errorf("short:\n%s", short)
+	}
+	ignore, _ := ParsePattern("invalid-broker-id")
+	if short = printed(t, mustCheck(t, g.Tree, Options{Ignore: []Pattern{ignore}}), false); !strings.Contains(short, "201 commands") || strings.Contains(short, "/state") {
+		t.Errorf("with the long step first:\n%s", short)
 	}
 }
 

@@ -30,7 +30,7 @@ func (c *check) addedByHand(p partition) ids {
 func findReplicasEdited(c *check) {
 	for _, ps := range byTopic(c.partitions(partition.String, func(p partition) bool { return len(c.addedByHand(p)) > 0 })) {
 		former := func(p partition) ids { return c.Since.Partition(p.id()).Replicas }
-		d := c.addAll(names(ps), "the replica list was edited from %s to %s without a reassignment, so the leader does not know %s, which cannot join the ISR",
+		d := c.addPartitions(ps, "the replica list was edited from %s to %s without a reassignment, so the leader does not know %s, which cannot join the ISR",
 			humanize.BrokerList(former(ps[0])), humanize.BrokerList(ps[0].Replicas), humanize.Brokers(c.addedByHand(ps[0]))).example(ps[0])
 		undo := append(c.assign(ps, former), c.newElection())
 		lags := func(p partition) bool {

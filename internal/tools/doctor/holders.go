@@ -60,12 +60,10 @@ func (f *facts) unheardCandidates(k course) ids {
 	return f.unheardOf(replicas)
 }
 
-// awaitAnswers is the step that takes the place of one whose effect depends on the logs of unheard brokers.
-func awaitAnswers(unheard ids, since string) string {
-	return "FIRST get " + humanize.Brokers(unheard) + " to answer doctor, since " + since + "; " + rerun
+// awaitAnswers takes the place of a course whose effect depends on the logs of unheard brokers.
+func (k course) awaitAnswers(unheard ids, since string) course {
+	return k.ask("FIRST get " + humanize.Brokers(unheard) + " to answer doctor, since " + since).thenRerun()
 }
-
-const noStrays = "no other broker has such folders"
 
 // otherCopies returns the alternative to an election or a new state that gives up records, although a running broker
 // outside the replica list has folders of those partitions, or has not said whether it has.
@@ -77,7 +75,7 @@ func (c *check) otherCopies(k course, risks []risk) (keep course, ok bool) {
 	risks = slicesx.Filter(risks, func(r risk) bool {
 		return (r.kind == outOfSync || r.kind == emptyLeader) && c.leaderless(r.partition) && r.hasState() && len(mayHave(r)) > 0
 	})
-	if risks == nil || !k.has(report.ElectUnclean, report.WriteState) {
+	if risks == nil || k.noStrays || !k.has(report.ElectUnclean, report.WriteState) {
 		return keep, false
 	}
 	where := slicesx.SortedSet(slices.Concat(slicesx.Map(risks, mayHave)...))
@@ -86,7 +84,7 @@ func (c *check) otherCopies(k course, risks []risk) (keep course, ok bool) {
 		return c.adoptStrays(k, risks, where), true
 	}
 	k.when = k.when.and(disksKept(anyOf(where)+" has folders of "+listed(risks)+" that are not those of a deleted topic", where, partitionsAt(risks)...))
-	return k.ask(awaitAnswers(silent, "such a folder may be the last copy")), true
+	return k.awaitAnswers(silent, "such a folder may be the last copy"), true
 }
 
 // adoptStrays makes replicas of the brokers with stray folders. An edit may have dropped one from the replica list, or
@@ -95,7 +93,8 @@ func (c *check) adoptStrays(k course, risks []risk, strays ids) course {
 	ps := partitionsAt(risks)
 	keep := course{when: k.when.and(disksKept(fmt.Sprintf("the folders of %s on %s are not those of a deleted topic", listed(risks), anyOf(strays)), strays, ps...)),
 		do: "add that broker to the replica list and elect a new controller, so that its log is among those to choose from; " +
-			"if it had another id before, count the disks of that id as gone for good from now on; " + rerun,
+			"if it had another id before, count the disks of that id as gone for good from now on",
+		rerun:   true,
 		actions: append(c.assign(ps, func(p partition) ids { return slices.Concat(p.Replicas, c.strayCopies(p)) }), c.newElection())}
 	own := c.risksUnder(keep)
 	if slices.ContainsFunc(own, risk.grave) {
@@ -118,8 +117,7 @@ func (c *check) saveFormerReplicas(k course, risks []risk) course {
 		return len(others) > 0
 	})
 	if where = slicesx.SortedSet(where); risks != nil {
-		k.before = append(k.before, "copy any folders of "+listed(risks)+" that "+anyOf(where)+" still has from an earlier replica list, since they may be the last copy")
-		k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: where, Partitions: riskNames(risks)})
+		return k.with(precaution{reason: saveFormerReplica, brokers: where, partitions: idsAt(risks)})
 	}
 	return k
 }
@@ -145,7 +143,7 @@ func (c *check) writtenLists(k course) iter.Seq2[partition, zkpaths.PartitionAss
 }
 
 // guessedLists returns the partitions for which a course writes such a list, although no broker was asked.
-func (c *check) guessedLists(k course) (all []string) {
+func (c *check) guessedLists(k course) (all []kafka.TopicPartition) {
 	if c.answers != nil {
 		return nil
 	}
@@ -153,7 +151,7 @@ func (c *check) guessedLists(k course) (all []string) {
 		tp := kafka.TopicPartition{Topic: p.topic.Name, Partition: list.Partition}
 		missing := p.Partition == nil
 		if missing && c.allDown(c.strayState(tp).ISR) || !missing && (!p.validReplicas() || p.strangers() != nil) && c.allDown(p.isr()) {
-			all = append(all, tp.String())
+			all = append(all, tp)
 		}
 	}
 	return all

@@ -3,7 +3,6 @@ package doctor
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -21,18 +20,17 @@ func (c *check) keepRecords(k course) []course {
 			"the znodes that could be used do not show that")}
 	}
 	if guessed := c.guessedLists(k); guessed != nil {
-		return []course{c.askForProbe(k, "FIRST find out which brokers have folders of "+humanize.List(guessed)+
+		return []course{c.askForProbe(k, "FIRST find out which brokers have folders of "+listIDs(guessed)+
 			", since no member of the ISR is live, and a replica list without them could lose the last copy")}
 	}
 	if unheard := c.unheardCandidates(k); unheard != nil {
-		return []course{k.ask(awaitAnswers(unheard, "an unclean election needs to know what each live replica has"))}
+		return []course{k.awaitAnswers(unheard, "an unclean election needs to know what each live replica has")}
 	}
 	risks := c.risksUnder(k)
-	if !slices.ContainsFunc(k.when, func(part report.Condition) bool { return part.Says == noStrays }) {
-		if keep, ok := c.otherCopies(k, risks); ok {
-			k.when = k.when.and(condition{{Fact: report.Otherwise, Says: noStrays, Partitions: keep.when[len(keep.when)-1].Partitions}})
-			return append([]course{keep}, c.keepRecords(k)...)
-		}
+	if keep, ok := c.otherCopies(k, risks); ok {
+		k.when = k.when.and(condition{{Fact: report.Otherwise, Says: "no other broker has such folders", Partitions: keep.when[len(keep.when)-1].Partitions}})
+		k.noStrays = true
+		return append([]course{keep}, c.keepRecords(k)...)
 	}
 	grave := slicesx.Filter(risks, risk.grave)
 	if grave == nil {
@@ -44,7 +42,7 @@ func (c *check) keepRecords(k course) []course {
 	case kind == undecided:
 		return []course{c.askLeaders(k, first)}
 	case kind == deletesCopies:
-		return []course{k.ask("FIRST get " + listed(first) + " a leader on another broker, or this could ERASE the only copy; " + rerun)}
+		return []course{k.ask("FIRST get " + listed(first) + " a leader on another broker, or this could ERASE the only copy").thenRerun()}
 	case kind == wrongLeader:
 		if unclear := slicesx.Filter(first, c.mayBeIntact); unclear != nil {
 			leaders, ps := leadersOf(unclear), partitionsAt(unclear)
@@ -59,8 +57,8 @@ func (c *check) keepRecords(k course) []course {
 		k.actions = slices.Insert(slices.Clone(k.actions), 0, c.newElection())
 		return c.keepRecords(k)
 	case kind == otherReplicas:
-		return c.keepRecords(course{when: k.when, actions: []action{c.newElection()},
-			do: fmt.Sprintf("FIRST elect a new controller, since the present one does not know that %s has a replica of %s; %s", anyOf(holdersOf(first)), listed(first), rerun)})
+		return c.keepRecords(course{when: k.when, noStrays: k.noStrays, actions: []action{c.newElection()}, rerun: true,
+			do: fmt.Sprintf("FIRST elect a new controller, since the present one does not know that %s has a replica of %s", anyOf(holdersOf(first)), listed(first))})
 	case slices.ContainsFunc(grave, c.hasLiveHolder):
 		return []course{c.awaitOtherLeader(k, first)}
 	}
@@ -105,8 +103,14 @@ func (c *check) risksUnder(k course) []risk {
 	return risks
 }
 
-func riskNames(risks []risk) []string { return slicesx.SortedSet(slicesx.Map(risks, risk.String)) }
-func listed(risks []risk) string      { return humanize.List(riskNames(risks)) }
+func idsAt(risks []risk) []kafka.TopicPartition {
+	if len(risks) == 0 {
+		return nil
+	}
+	return slicesx.Map(risks, risk.id)
+}
+
+func listed(risks []risk) string { return listIDs(idsAt(risks)) }
 
 func leadersOf(risks []risk) ids {
 	return slicesx.SortedSet(slicesx.Map(risks, func(r risk) kafka.BrokerID { return r.leader }))
@@ -126,12 +130,7 @@ func (c *check) disclose(k course, risks []risk) course {
 		risks = slicesx.Filter(risks, func(r risk) bool { return r.kind != outOfSync || len(r.holders) > 0 })
 	}
 	of := func(kind riskKind) []risk { return slicesx.Filter(risks, func(r risk) bool { return r.kind == kind }) }
-	if all := of(emptyLeader); all != nil {
-		k.do += "; ALL RECORDS of " + listed(all) + " are lost, and offsets restart at 0"
-	}
-	if some := slices.Concat(of(outOfSync), of(wrongLeader)); len(some) > 0 {
-		k.do += "; the records of " + listed(some) + " that the new leader lacks are lost"
-	}
+	k.loses = losses{all: idsAt(of(emptyLeader)), some: idsAt(slices.Concat(of(outOfSync), of(wrongLeader)))}
 	var unsaved []risk
 	for _, r := range risks {
 		if r.kind != mayHaveMore && r.kind != undecided {
@@ -145,23 +144,10 @@ func (c *check) disclose(k course, risks []risk) course {
 		k.givesUp = slicesx.SortedSet(k.givesUp)
 	}
 	if unsaved != nil {
-		holders := holdersOf(unsaved)
-		k.before = append(k.before, fmt.Sprintf("copy the folders of %s from %s, since a follower truncates any records that its leader lacks", listed(unsaved), humanize.Brokers(holders)))
-		k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: holders, Partitions: riskNames(unsaved)})
+		k = k.with(precaution{reason: saveTruncated, brokers: holdersOf(unsaved), partitions: idsAt(unsaved)})
 	}
 	k = c.saveFormerReplicas(c.compareBeforeElection(k, of(mayHaveMore)), risks)
-	return c.saveStrays(saveOldDisks(c.keepMovedFolders(k)))
-}
-
-// saveOldDisks is for a course that replaces a broker. Its disks also count as lost if they only lack records.
-func saveOldDisks(k course) course {
-	for _, a := range k.actions {
-		if a.kind == report.StartEmpty && len(a.partitions) == 0 {
-			k.before = append(k.before, "copy whatever is left on the old disks of "+humanize.Brokers(a.brokers)+", since a folder that no znode names may be a last copy")
-			k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: a.brokers})
-		}
-	}
-	return k
+	return c.saveStrays(c.keepMovedFolders(k))
 }
 
 // saveStrays is for a reassignment, whose plan may choose a broker that has a stray folder of the partition.
@@ -174,10 +160,7 @@ func (c *check) saveStrays(k course) course {
 		return k
 	}
 	holders := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, c.strayCopies)...))
-	k.before = append(k.before, fmt.Sprintf("copy the stray folders of %s from %s, since a new replica there truncates any records that its leader lacks",
-		humanize.List(names(ps)), humanize.Brokers(holders)))
-	k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: holders, Partitions: names(ps)})
-	return k
+	return k.with(precaution{reason: saveStray, brokers: holders, partitions: idsOf(ps)})
 }
 
 // compareBeforeElection is for a course that would elect a replica while others are down that may have more. Unlike
@@ -186,11 +169,9 @@ func (c *check) compareBeforeElection(k course, risks []risk) course {
 	if risks = slicesx.Filter(risks, func(r risk) bool { return c.leaderless(r.partition) }); risks == nil {
 		return k
 	}
-	k.before = append(k.before, fmt.Sprintf("go on only if those have no records that %s lacks (kafka-dump-log.sh); otherwise make the broker that has them the only member of the ISR, and raise the leader epoch",
-		anyOf(leadersOf(risks))))
 	for _, id := range leadersOf(risks) {
 		led := slicesx.Filter(risks, func(r risk) bool { return r.leader == id })
-		k.first = append(k.first, report.Check{Kind: report.HasRecords, Brokers: ids{id}, Partitions: riskNames(led)})
+		k = k.with(precaution{reason: compareWithSaved, brokers: ids{id}, partitions: idsAt(led)})
 	}
 	return k
 }
@@ -199,10 +180,15 @@ func (c *check) compareBeforeElection(k course, risks []risk) course {
 // their records: after a replica list was overwritten, a stray folder may have the only copy of some.
 func (c *check) keepMovedFolders(k course) course {
 	for _, a := range k.actions {
-		moved := slices.DeleteFunc(partitionNames(a.partitions), func(name string) bool { return slices.Contains(k.givesUp, name) })
-		if a.kind == report.RemoveFolders && len(moved) > 0 {
-			k.do += fmt.Sprintf("; keep the folders from broker %d, unless kafka-dump-log.sh shows that the leaders have their records", a.brokers[0])
-			k.first = append(k.first, report.Check{Kind: report.SaveFolders, Brokers: a.brokers, Partitions: moved})
+		if a.kind != report.RemoveFolders {
+			continue
+		}
+		moved := slicesx.Filter(a.partitions, func(tp kafka.TopicPartition) bool {
+			_, givenUp := slices.BinarySearch(k.givesUp, tp.String())
+			return !givenUp
+		})
+		if moved != nil {
+			k = k.with(precaution{reason: keepMoved, brokers: a.brokers, partitions: moved})
 		}
 	}
 	return k
@@ -223,31 +209,24 @@ func (c *check) deleted(k course) (all []string) {
 	return all
 }
 
-// otherwiseLead is the way out if a replica that would lead turns out to lack the records.
-const otherwiseLead = "if it lacks them, make the replica with the latest records the leader and the only member of the ISR, raise the leader epoch, and run doctor again"
-
 // askLeaders is the question of whether replicas that would lead have the records.
 func (c *check) askLeaders(k course, risks []risk) course {
-	leaders := leadersOf(risks)
-	what := fmt.Sprintf("FIRST find out whether %s has the records of %s, since it would lead and could ERASE the other replicas", anyOf(leaders), listed(risks))
-	check := report.Check{Kind: report.HasRecords, Brokers: leaders, Partitions: riskNames(risks)}
-	if c.answers != nil && len(leaders) == 1 && !k.writes() && slices.ContainsFunc(k.actions, func(a action) bool {
-		return a.kind == report.StopBroker && slices.Equal(a.brokers, leaders)
-	}) { // it may never answer without this restart
-		k.before, k.first = append(k.before, strings.TrimPrefix(what, "FIRST ")+", and go on only if it has; "+otherwiseLead), append(k.first, check)
-		return k
-	}
+	leaders, tps := leadersOf(risks), idsAt(risks)
+	what := "FIRST " + whetherItHas(leaders, tps)
 	if c.answers == nil {
 		return c.askForProbe(k, what)
 	}
+	restartsIt := slices.ContainsFunc(k.actions, func(a action) bool { return a.kind == report.StopBroker && slices.Equal(a.brokers, leaders) })
+	if len(leaders) == 1 && !k.writes() && restartsIt { // it may never answer without this restart
+		return k.with(precaution{reason: leaderHasRecords, brokers: leaders, partitions: tps})
+	}
 	q := k.ask(what + "; only if it has, " + k.do + " (no commands, because that broker's answer does not settle it); " + otherwiseLead)
-	q.first = []report.Check{check}
-	return q
+	return q.with(precaution{reason: asked, brokers: leaders, partitions: tps})
 }
 
 // askForProbe is a question that the brokers can answer.
 func (c *check) askForProbe(k course, what string) course {
-	q := k.ask(what + ": run doctor again and let it ask the brokers, " + beforeLaterSteps)
+	q := k.ask(what + ": let doctor ask the brokers").thenRerun()
 	if c.Source.Kind != "snapshot" {
 		q.actions = []action{c.command("doctor", "--probe")}
 	}
@@ -260,19 +239,18 @@ func (c *check) awaitOtherLeader(k course, risks []risk) course {
 	switch {
 	case risks[0].kind == emptyLeader && k.has(report.Renumber):
 		q := k.ask(fmt.Sprintf("do NOT give it the old id: it has no folder of %s, so it would lead and ERASE the other replicas; unless the old disks can be mounted, they are gone for good", listed(risks)))
-		q.first = []report.Check{{Kind: report.HasRecords, Brokers: leadersOf(risks), Partitions: riskNames(risks)}}
-		return q
+		return q.with(precaution{reason: asked, brokers: leadersOf(risks), partitions: idsAt(risks)})
 	case risks[0].kind == emptyLeader:
-		then := rerun
+		what := fmt.Sprintf("FIRST get %s led by another broker, with %s out of the ISR: its empty replica could be elected and would ERASE the others", listed(risks), leaders)
 		if slices.ContainsFunc(risks, func(r risk) bool { return c.leaderless(r.partition) }) { // a later step may be what ends the outage
-			then = "go on with the other steps, and then run doctor again"
+			return k.ask(what + "; go on with the other steps")
 		}
-		return k.ask(fmt.Sprintf("FIRST get %s led by another broker, with %s out of the ISR: its empty replica could be elected and would ERASE the others; %s", listed(risks), leaders, then))
+		return k.ask(what).thenRerun()
 	case !risks[0].hasState():
 		return k.ask(fmt.Sprintf("FIRST write the state of %s again, with the replica that has the latest records (kafka-dump-log.sh) alone in the ISR, and a leader epoch above theirs: "+
-			"a controller would let %s lead, which could ERASE them; %s", listed(risks), leaders, rerun))
+			"a controller would let %s lead, which could ERASE them", listed(risks), leaders)).thenRerun()
 	}
-	return k.ask(fmt.Sprintf("FIRST turn unclean.leader.election.enable off for %s, or %s would be elected although it is out of sync, and could ERASE records; %s", listed(risks), leaders, rerun))
+	return k.ask(fmt.Sprintf("FIRST turn unclean.leader.election.enable off for %s, or %s would be elected although it is out of sync, and could ERASE records", listed(risks), leaders)).thenRerun()
 }
 
 // startHoldersFirst is for a course that erases records only if brokers return that are down now. It comes after
@@ -280,8 +258,8 @@ func (c *check) awaitOtherLeader(k course, risks []risk) course {
 func (c *check) startHoldersFirst(k course, risks []risk) []course {
 	grave := slicesx.Filter(risks, risk.grave)
 	holders, ps := holdersOf(grave), partitionsAt(grave)
-	keep := course{when: k.when.and(canComeBack(holders, ps...)), actions: []action{start(holders...)},
-		do: fmt.Sprintf("start it, since it may have records of %s that %s lacks; %s", listed(grave), anyOf(leadersOf(grave)), rerun)}
+	keep := course{when: k.when.and(canComeBack(holders, ps...)), actions: []action{start(holders...)}, rerun: true,
+		do: fmt.Sprintf("start it, since it may have records of %s that %s lacks", listed(grave), anyOf(leadersOf(grave)))}
 	own := c.risksUnder(keep)
 	if slices.ContainsFunc(own, func(r risk) bool { return r.kind == stillDeleting }) {
 		keep.actions, keep.do = slices.Insert(keep.actions, 0, c.newElection()), "elect a new controller, which ends a deletion that was called off, and "+keep.do
@@ -289,19 +267,13 @@ func (c *check) startHoldersFirst(k course, risks []risk) []course {
 	}
 	if slices.ContainsFunc(own, risk.grave) {
 		if unknown := slicesx.Filter(slices.Concat(grave, own), func(r risk) bool { return r.grave() && r.topic.Config.Status == zkmeta.Unusable }); unknown != nil {
-			return []course{k.ask("FIRST make the configuration of the topic of " + listed(unknown) + " usable, since it decides whether more records can be kept; " + rerun)}
+			return []course{k.ask("FIRST make the configuration of the topic of " + listed(unknown) + " usable, since it decides whether more records can be kept").thenRerun()}
 		}
 		return []course{c.disclose(k, risks)}
 	}
 	k.when = k.when.and(disksLost("the disks of "+humanize.Brokers(holders)+" are gone for good", holders, ps...))
 	return []course{c.disclose(keep, own), c.disclose(k, c.risksUnder(k))}
 }
-
-// What follows the states that leadWithRecords writes.
-const (
-	electBeforeStarts = "elect a new controller before any broker starts"
-	startNoBroker     = "start no broker yet"
-)
 
 // leadWithRecords is for a course after which the znodes would make a replica lead that lacks records. It rewrites
 // the states first. A new controller must follow before any broker starts: the present one may still be deleting replicas.
@@ -310,7 +282,7 @@ func (c *check) leadWithRecords(k course, risks []risk) []course {
 	if slices.ContainsFunc(risks, func(r risk) bool { return c.logOf(r.partition, r.leader) == noFolder }) {
 		why += " (it has no folder: a deletion had begun, or a disk was lost)"
 	}
-	question := k.ask("FIRST make the replica with the latest records (kafka-dump-log.sh) the only member of the ISR, and raise the leader epoch, since " + why + "; " + rerun)
+	question := k.ask("FIRST make the replica with the latest records (kafka-dump-log.sh) the only member of the ISR, and raise the leader epoch, since " + why).thenRerun()
 	open := slicesx.Filter(risks, func(r risk) bool { return len(c.inSyncInstead(r)) == 0 })
 	choices := ids{kafka.NoLeader}
 	if open != nil {
@@ -318,7 +290,7 @@ func (c *check) leadWithRecords(k course, risks []risk) []course {
 	}
 	var all []course
 	for _, choice := range choices {
-		keep := course{when: k.when}
+		keep := course{when: k.when, rerun: true}
 		var members ids
 		for _, r := range risks {
 			isr := c.inSyncInstead(r)
@@ -336,22 +308,22 @@ func (c *check) leadWithRecords(k course, risks []risk) []course {
 		if open != nil {
 			keep.when = keep.when.and(fact(report.LongestLog, fmt.Sprintf("of %s, broker %d has the latest records of %s (kafka-dump-log.sh)", humanize.Brokers(choices), choice, listed(open)), ids{choice}, partitionsAt(open)))
 		}
-		keep.do = fmt.Sprintf("FIRST leave only %s in the ISR, since %s; what that broker lacks is lost; ", anyOf(slicesx.SortedSet(members)), why)
+		keep.do = fmt.Sprintf("FIRST leave only %s in the ISR, since %s; what that broker lacks is lost", anyOf(slicesx.SortedSet(members)), why)
+		statesOnly := keep
+		statesOnly.actions, statesOnly.holdsStarts = slicesx.Filter(keep.actions, action.writes), true
 		if k.has(report.ElectController) && k.writes() && !k.has(report.WriteState) {
-			keep.do, keep.actions = keep.do+"next, "+k.do+"; "+rerun, append(keep.actions, k.actions...)
+			keep.do, keep.actions = keep.do+"; next, "+k.do, append(keep.actions, k.actions...)
 		} else {
-			keep.do, keep.actions = keep.do+electBeforeStarts+"; "+rerun, append(keep.actions, c.newElection())
+			keep.holdsStarts, keep.actions = true, append(keep.actions, c.newElection())
 		}
 		// The chosen replicas are out of sync by the znodes, and that is intended. Any other leader is not.
 		other := slicesx.Filter(c.risksUnder(keep), func(r risk) bool {
 			return !slices.Contains(keep.givesUp, r.String()) || !slices.Contains(members, r.leader)
 		})
 		if slices.ContainsFunc(other, risk.grave) {
-			keep.actions = slicesx.Filter(keep.actions[:len(risks)], action.writes)
-			keep.do, _, _ = strings.Cut(keep.do, "what that broker lacks is lost; ")
-			keep.do, other = keep.do+"what that broker lacks is lost; "+startNoBroker+"; "+rerun, nil
+			keep, other = statesOnly, nil
 			if slices.ContainsFunc(risks, func(r risk) bool { return c.mayAllowUnclean(r.topic) }) {
-				return []course{k.ask("FIRST turn unclean.leader.election.enable off for " + listed(risks) + ", since " + why + "; " + rerun)}
+				return []course{k.ask("FIRST turn unclean.leader.election.enable off for " + listed(risks) + ", since " + why).thenRerun()}
 			}
 		}
 		all = append(all, c.disclose(keep, other))

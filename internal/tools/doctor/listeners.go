@@ -69,7 +69,7 @@ func findControllerAddressWrong(c *check) {
 		c.add(zkpaths.Controller, "the address of controller %d leads to another server (%v); ISR changes and requests to create, delete or reassign topics go there",
 			c.cluster.Controller.Payload.Broker, c.answers.ControllerErr).
 			remedy("the address means another host where the brokers run", "run doctor from there").
-			remedy("not", "correct its --advertised-listener and restart it, or stop it so that a broker takes the role", electionByHand())
+			otherwise("correct its --advertised-listener and restart it, or stop it so that a broker takes the role", electionByHand())
 	}
 }
 

@@ -2,12 +2,20 @@ package doctor
 
 import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 type ids = []kafka.BrokerID
 
 func names(ps []partition) []string { return slicesx.Map(ps, partition.String) }
+
+func idsOf(ps []partition) []kafka.TopicPartition { return slicesx.Map(ps, partition.id) }
+
+// listOf names partitions in a sentence.
+func listOf(ps []partition) string { return listIDs(idsOf(ps)) }
+
+func listIDs(tps []kafka.TopicPartition) string { return report.Partitions(tps, report.FewItems) }
 
 func split[T any](items []T, match func(T) bool) (matching, others []T) {
 	for _, item := range items {

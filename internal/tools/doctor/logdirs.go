@@ -59,14 +59,14 @@ func findLogDirFailed(c *check) {
 		}
 		deleting, ps := split(all, func(p partition) bool { return p.topic.Deleting })
 		if ps != nil {
-			d.Says += fmt.Sprintf("; its replicas of %s are offline: %s", humanize.Counted(len(ps), "partition"), humanize.List(names(ps)))
+			d.Says += fmt.Sprintf("; its replicas of %s are offline: %s", humanize.Counted(len(ps), "partition"), listOf(ps))
 			d.example(ps[0])
 		}
 		if deleting != nil {
 			d.Says += "; the deletion of " + humanize.List(slicesx.SortedSet(slicesx.Map(deleting, partition.topicName))) + " waits for it"
 		}
 		if moving := slicesx.Filter(ps, func(p partition) bool { return c.moving(p) && slices.Contains(p.Target(), b.ID) }); moving != nil {
-			d.Says += "; the reassignment of " + humanize.List(names(moving)) + " waits for it"
+			d.Says += "; the reassignment of " + listOf(moving) + " waits for it"
 		}
 		replace := restart(b.ID)
 		if ps != nil {
@@ -163,7 +163,7 @@ func findStrayReplicas(c *check) {
 		if found := strays[strayDeleted]; found != nil {
 			c.addStrays(b.ID, found, "no such partition exists, and a new one of that name would get the old records or take no writes").
 				remedy("the topic was deleted on purpose", "before it is created again, "+remove, without(found)...).
-				remedy("not", "ZooKeeper has lost it, and these files may be the last copy: keep them, create no topic of that name, and see \"recover\" in docs/recovery.md")
+				otherwise("ZooKeeper has lost it, and these files may be the last copy: keep them, create no topic of that name, and see \"recover\" in docs/recovery.md")
 		}
 		if found := strays[straySpare]; found != nil {
 			c.addStrays(b.ID, found, "the partitions are assigned to other brokers, so these files stay unless zkcontroller has just reassigned them").remedy("the assignment is right", remove, without(found)...)
@@ -216,6 +216,8 @@ func (c *check) addStrays(id kafka.BrokerID, strays []stray, meaning string) dra
 		size += s.Size
 	}
 	paths := slicesx.Map(strays, func(s stray) string { return s.dir + "/" + s.String() })
-	return c.addAll(slicesx.Map(strays, stray.String), "broker %d has %s on disk (%s): %s; %s",
+	d := c.addAll(slicesx.Map(strays, stray.String), "broker %d has %s on disk (%s): %s; %s",
 		id, humanize.Counted(len(strays), "stray replica"), humanize.Bytes(size), humanize.List(paths), meaning)
+	d.OfPartitions = true
+	return d
 }

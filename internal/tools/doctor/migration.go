@@ -63,7 +63,7 @@ func findMigration(c *check) {
 	case m.KRaft():
 		d.Severity, d.BecauseOf = report.Warning, zkpaths.Controller
 		d.Says = "a rollback must delete this node too, or the next migration to KRaft may skip the copy"
-		d.remedy("", "see kraft-controller")
+		d.see("kraft-controller", "")
 	case m.Migration.Payload.MetadataOffset <= 0:
 		d.Severity = report.Warning
 		do := "restart all brokers in migration mode"

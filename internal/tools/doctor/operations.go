@@ -37,21 +37,21 @@ func findStuckReassignment(c *check) {
 		return fmt.Sprint(c.awaitedBrokers(p), inRequest(p), p.Reassigning(), c.liveCopies(p) != nil, c.cancelKeepsCopy(p), legalName(p.topic.Name))
 	}) {
 		awaited := c.awaitedBrokers(ps[0])
-		d := c.addAll(slicesx.Map(ps, about), "the reassignment of %s waits for %s (not registered)", humanize.List(names(ps)), humanize.Brokers(awaited))
+		d := c.addAll(slicesx.Map(ps, about), "the reassignment of %s waits for %s (not registered)", listOf(ps), humanize.Brokers(awaited))
 		d.example(ps[0]).becauseOf(awaited).remedy(humanize.Brokers(awaited)+" can be started", "do so; the reassignment then continues", start(awaited...))
 		// Through ZooKeeper, Kafka would carry out a cancellation at its next failover, whatever the ISR is then.
 		switch p := ps[0]; {
 		case !p.Reassigning():
-			d.remedy("not", "take it out of the request and elect a new controller", c.withdraw(slicesx.Map(ps, partition.id))...)
+			d.otherwise("take it out of the request and elect a new controller", c.withdraw(slicesx.Map(ps, partition.id))...)
 		case c.liveCopies(p) == nil:
-			d.remedy("not", "FIRST get it a leader, then run doctor again; canceling now could cost the only replica that is left")
+			d.otherwise("FIRST get it a leader, since canceling now could cost the only replica that is left").thenRerun()
 		case c.cancelKeepsCopy(p):
-			d.remedy("not", "cancel the reassignment; what it has copied is discarded", piped(currentPlan(ps), c.viaBrokersOrZooKeeper("reassign", "cancel", "-")))
+			d.otherwise("cancel the reassignment; what it has copied is discarded", piped(currentPlan(ps), c.viaBrokersOrZooKeeper("reassign", "cancel", "-")))
 		default:
 			target := func(p partition) ids {
 				return c.topUp(p.id(), slices.Concat(c.liveCopies(p), kafka.Without(p.Target(), awaited)), len(p.Target()))
 			}
-			d.remedy("not", "give the reassignment a target of live brokers; do NOT cancel it, which would delete the only replicas in sync",
+			d.otherwise("give the reassignment a target of live brokers; do NOT cancel it, which would delete the only replicas in sync",
 				piped(planOf(ps, target), c.viaBrokersOrZooKeeper("reassign", "execute", "-", "--additional", "--wait").throttled()))
 		}
 	}
@@ -119,7 +119,7 @@ func (c *check) entries(state entryState) (tps []kafka.TopicPartition, text stri
 			tps = append(tps, m.Partition)
 		}
 	}
-	return tps, humanize.List(slicesx.Map(tps, kafka.TopicPartition.String))
+	return tps, listIDs(tps)
 }
 
 func findRequestIgnored(c *check) {
@@ -162,7 +162,7 @@ func findNothingToDo(c *check) {
 		c.wakeController(c.add(zkpaths.ReassignPartitions, "the replicas of %s are already as requested; the request blocks the next one", text))
 	}
 	if ps := c.partitions(partition.String, c.awaitsCompletion); ps != nil {
-		c.wakeController(c.addAll(names(ps), "the reassignment of %s has not ended, although the ISR is its target", humanize.List(names(ps))).example(ps[0]))
+		c.wakeController(c.addPartitions(ps, "the reassignment of %s has not ended, although the ISR is its target", listOf(ps)).example(ps[0]))
 	}
 }
 
@@ -195,9 +195,9 @@ func findDeletionWaits(c *check) {
 		if c.liveBrokers() > 0 {
 			commands := c.assign(ps, func(p partition) ids { return c.topUp(p.id(), kafka.Without(p.Replicas, brokers), 1) })
 			// A pattern such as old-* would also match the folders of a topic old-orders.
-			d.remedy("not", fmt.Sprintf("drop those replicas from the assignment and elect a new controller. BEFORE %s ever starts again, remove the folders "+
+			d.otherwise(fmt.Sprintf("drop those replicas from the assignment and elect a new controller. BEFORE %s ever starts again, remove the folders "+
 				"of these partitions (%s) from its log directories, or a new topic of the same name takes no writes there or serves the deleted records",
-				humanize.Brokers(brokers), humanize.List(names(ps))), append(commands, c.newElection(), removeFolders(brokers, slicesx.Map(ps, partition.id)))...)
+				humanize.Brokers(brokers), listOf(ps)), append(commands, c.newElection(), removeFolders(brokers, slicesx.Map(ps, partition.id)))...)
 		}
 	}
 }

@@ -17,11 +17,12 @@ import (
 // partitions that the actions touch, since a report has many remedies.
 type outcome struct {
 	*check
-	running map[kafka.BrokerID]bool // the brokers that were started or stopped
-	emptied map[kafka.BrokerID]func(partition) bool
-	kept    map[string]bool // topics whose marker was deleted
-	played  map[kafka.TopicPartition]*played
-	elector *statemachine.Context
+	running    map[kafka.BrokerID]bool // the brokers that were started or stopped
+	emptied    map[kafka.BrokerID]func(partition) bool
+	kept       map[string]bool // topics whose marker was deleted
+	played     map[kafka.TopicPartition]*played
+	elector    *statemachine.Context
+	anyRecords map[[2]kafka.BrokerID]bool // see cameBackEmpty
 	// reelected is set after a controller election. The winner may be a broker, which has no guard against lost disks.
 	reelected bool
 	risks     []risk
@@ -60,7 +61,7 @@ func (c *check) risksOf(actions []action) (all []risk) {
 
 func (c *check) play(actions []action) []risk {
 	o := &outcome{check: c, running: map[kafka.BrokerID]bool{}, emptied: map[kafka.BrokerID]func(partition) bool{}, kept: map[string]bool{},
-		played: map[kafka.TopicPartition]*played{}, elector: statemachine.NewContext(false, true)}
+		played: map[kafka.TopicPartition]*played{}, elector: statemachine.NewContext(false, true), anyRecords: map[[2]kafka.BrokerID]bool{}}
 	for _, a := range actions {
 		o.apply(a)
 	}

@@ -21,10 +21,10 @@ func findOffline(c *check) {
 	offline := c.partitions(partition.String, func(p partition) bool { return p.hasState() && c.stranded(p) })
 	if offline != nil && c.liveBrokers() == 0 {
 		isr := slicesx.SortedSet(slices.Concat(slicesx.Map(offline, partition.isr)...))
-		d := c.addAll(names(offline), "no leader; the last in-sync replicas were on %s", humanize.Brokers(isr))
-		d.example(offline[0]).remedyIf(canComeBack(isr), "start it, then run doctor again", start(isr...)).BecauseOf = "brokers"
+		d := c.addPartitions(offline, "no leader; the last in-sync replicas were on %s", humanize.Brokers(isr))
+		d.example(offline[0]).remedyIf(canComeBack(isr), "start each that can", start(isr...)).thenRerun().BecauseOf = "brokers"
 		if others := kafka.Without(brokersOf(offline), isr); len(others) > 0 {
-			d.remedyIf(disksLost("the in-sync replicas are gone for good", isr).and(canComeBack(others)), "start it, then run doctor again", start(others...))
+			d.remedyIf(disksLost("the in-sync replicas are gone for good", isr).and(canComeBack(others)), "start each that can", start(others...)).thenRerun()
 		}
 		return
 	}
@@ -34,12 +34,10 @@ func findOffline(c *check) {
 	}
 	for _, ps := range groups(offline, alike) {
 		isr := awaited(ps[0])
-		d := c.addAll(names(ps), "no leader, and no member of the ISR %s can lead", humanize.BrokerList(slicesx.SortedSet(ps[0].isr()))).example(ps[0]).becauseOf(isr)
-		if len(isr) > 0 {
-			d.remedyIf(canComeBack(isr, ps...), "start or restart it; all records that reached those disks are kept", start(isr...))
-		}
+		d := c.addPartitions(ps, "no leader, and no member of the ISR %s can lead", humanize.BrokerList(slicesx.SortedSet(ps[0].isr()))).example(ps[0]).becauseOf(isr)
+		c.reviveISR(d, isr, ps)
 		if strangers := ps[0].strangers(); strangers != nil {
-			d.remedy("not", "FIRST put "+humanize.Brokers(strangers)+" back into the replica list (see isr-outside-assignment), then run doctor again")
+			d.otherwise("FIRST put " + humanize.Brokers(strangers) + " back into the replica list (see isr-outside-assignment)").thenRerun()
 			continue
 		}
 		if c.candidates(ps[0]) != nil {
@@ -47,7 +45,7 @@ func findOffline(c *check) {
 			continue
 		}
 		if others := kafka.Without(brokersOf(ps), isr); len(others) > 0 {
-			d.remedyIf(inSyncLost(ps).and(canComeBack(others, ps...)), "start it and run doctor again", start(others...))
+			d.remedyIf(inSyncLost(ps).and(canComeBack(others, ps...)), "start it", start(others...)).thenRerun()
 		}
 		if c.anyFailed(ps[0]) { // a new assignment could name the same broker, where the replica would stay offline
 			see := "see log-dir-failed"
@@ -58,6 +56,20 @@ func findOffline(c *check) {
 			continue
 		}
 		c.startEmpty(d, ps)
+	}
+}
+
+// reviveISR adds the remedy that keeps all records.
+func (c *check) reviveISR(d draft, isr ids, ps []partition) {
+	switch {
+	case len(isr) == 0:
+	case len(isr) == 1 && c.eligible.Registered(isr[0]) && c.answers.Broker(isr[0]).FailedLogDirs() != nil:
+		d.remedyIf(disksKept("the failed log directory of "+anyOf(isr)+" still has its files", isr, ps...),
+			"repair "+humanize.List(c.answers.Broker(isr[0]).FailedLogDirs())+", which may only be full, and restart the broker", restart(isr...)...)
+	case slices.ContainsFunc(isr, c.eligible.Registered):
+		d.remedyIf(canComeBack(isr, ps...), "start or restart it; all records that reached those disks are kept", start(isr...))
+	default:
+		d.remedyIf(canComeBack(isr, ps...), startIt, start(isr...))
 	}
 }
 
@@ -80,7 +92,7 @@ func (c *check) freshReplicas(p partition) ids { return c.topUp(p.id(), nil, max
 func findNoLeaderYet(c *check) {
 	for _, ps := range groups(c.partitions(partition.String, c.neverLed), func(p partition) string { return humanize.BrokerList(slicesx.SortedSet(p.Replicas)) }) {
 		replicas := slicesx.SortedSet(ps[0].Replicas)
-		d := c.addAll(names(ps), "there has never been a leader, because none of the replicas %s is live", humanize.BrokerList(replicas)).example(ps[0]).becauseOf(replicas)
+		d := c.addPartitions(ps, "there has never been a leader, because none of the replicas %s is live", humanize.BrokerList(replicas)).example(ps[0]).becauseOf(replicas)
 		d.remedyIf(disksKept(anyOf(replicas)+" exists", replicas), "start it", start(replicas...))
 		if c.liveBrokers() > 0 {
 			d.remedyIf(disksLost("the assignment is wrong", replicas), "assign live brokers and elect a new controller", append(c.assign(ps, c.freshReplicas), c.newElection())...)
@@ -97,7 +109,7 @@ func findUnderMinISR(c *check) {
 		if slices.ContainsFunc(ps, func(p partition) bool { return len(p.isr()) >= c.minISR(p) }) {
 			isr = "without the brokers that are down, the ISR"
 		}
-		c.addAll(names(ps), "%s is smaller than min.insync.replicas=%d, so writes with acks=all are refused", isr, c.minISR(ps[0])).example(ps[0]).becauseOf(missing).
+		c.addPartitions(ps, "%s is smaller than min.insync.replicas=%d, so writes with acks=all are refused", isr, c.minISR(ps[0])).example(ps[0]).becauseOf(missing).
 			remedy("", "get "+humanize.Brokers(missing)+" back in sync").
 			remedy("writes cannot wait", "lower min.insync.replicas with kafka-configs.sh; one more failure can then lose acknowledged records")
 	}
@@ -111,7 +123,7 @@ func findISROutsideAssignment(c *check) {
 		strangers := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, partition.strangers)...))
 		d := c.addAll(slicesx.Map(ps, partition.statePath), "the ISR has %s, but the replica list does not", humanize.Brokers(strangers)).example(ps[0])
 		if empty(ps[0]) { // a second command that writes the list would fail
-			d.remedy("", "see empty-replicas, whose remedy includes the ISR")
+			d.see("empty-replicas", ", whose remedy includes the ISR")
 			continue
 		}
 		if working(ps[0]) {
@@ -154,7 +166,7 @@ func findLeaderRecovering(c *check) {
 	all := c.partitions(partition.String, func(p partition) bool { return p.State.Payload.Recovery == kafka.Recovering && !c.leaderless(p) })
 	noneToReturn := func(p partition) bool { return len(kafka.Without(p.Replicas, p.isr())) == 0 }
 	for _, ps := range groups(all, func(p partition) string { return fmt.Sprint(p.Leader(), noneToReturn(p)) }) {
-		d := c.addAll(names(ps), "broker %d became leader in an unclean election%s; records may be lost", ps[0].Leader(), c.age(ps[0].State.Stat)).example(ps[0])
+		d := c.addPartitions(ps, "broker %d became leader in an unclean election%s; records may be lost", ps[0].Leader(), c.age(ps[0].State.Stat)).example(ps[0])
 		if !noneToReturn(ps[0]) {
 			d.remedy("", "the leader clears the mark at its next ISR change; see what is known about the election", c.explain(ps[0]))
 			continue

@@ -116,17 +116,18 @@ func findUnbalancedLeaders(c *check) {
 			}
 		}
 	}
-	var shares, electable []string
+	var shares []string
+	var electable []kafka.TopicPartition
 	for _, id := range slices.Sorted(maps.Keys(preferring)) {
 		for _, b := range c.imbalances(id, preferring[id]) {
 			if c.holds("brokers", int64(id), slicesx.Map(b.Electable, func(p *statemachine.Partition) string { return p.Topic.Name })...) {
 				shares = append(shares, fmt.Sprintf("broker %d leads %d of its %d", id, b.Preferred-b.NotLed, b.Preferred))
-				electable = append(electable, slicesx.Map(b.Electable, func(p *statemachine.Partition) string { return p.TopicPartition.String() })...)
+				electable = append(electable, slicesx.Map(b.Electable, func(p *statemachine.Partition) kafka.TopicPartition { return p.TopicPartition })...)
 			}
 		}
 	}
 	if shares != nil {
-		c.add("brokers", "the preferred replica could lead %s, but does not: %s", humanize.List(electable), humanize.List(shares)).
+		c.add("brokers", "the preferred replica could lead %s, but does not: %s", listIDs(electable), humanize.List(shares)).
 			remedy("", "elect the preferred leaders; with auto.leader.rebalance.enable the controller does so within minutes", c.command("elect", "preferred", "--all"))
 	}
 }

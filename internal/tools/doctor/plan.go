@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
@@ -29,7 +28,7 @@ var remedyOrder = slices.Concat(
 		"topic-without-data", "listener-without-protocol", "duplicate-topic-id", "reassignment-inconsistent"},
 	// Every later step needs a controller that can write and that reaches the brokers.
 	[]string{"controller-epoch-missing", "controller-epoch-behind", "persistent-registration", "controller-loop", "no-controller", "stale-controller",
-		"duplicate-endpoint", "incompatible-features", "broker-unreachable", "broker-login-fails", "broker-not-answering", "broker-without-metadata",
+		"broker-unregistered", "duplicate-endpoint", "incompatible-features", "broker-unreachable", "broker-login-fails", "broker-not-answering", "broker-without-metadata",
 		"controller-address-wrong", "controller-unreachable", "controller-not-heard", "broker-out-of-date", "views-differ"},
 	// An election chooses from the replica list, so that must name the brokers with the records.
 	[]string{"topic-vanished", "replicas-edited", "partition-0-missing", "partition-gap", "empty-replicas", "duplicate-replica", "isr-outside-assignment", "leader-outside-isr"},
@@ -81,9 +80,6 @@ func (f finding) printsElection() bool {
 	return slices.ContainsFunc(f.courses, func(k course) bool { return k.writes() && k.has(report.ElectController) })
 }
 
-// reference matches a step that leaves its work to that of another finding.
-var reference = regexp.MustCompile(`^see ([a-z0-9-]+)`)
-
 // needs returns a test for the steps that must come before that of f, from what its actions are.
 func (c *check) needs(f finding) func(finding) bool {
 	var paths, earlier []string
@@ -94,8 +90,8 @@ func (c *check) needs(f finding) func(finding) bool {
 		if slices.ContainsFunc(k.actions, action.namesIllegalTopic) { // it has no commands, and later steps may wait for it
 			earlier = append(earlier, "illegal-topic-name")
 		}
-		if m := reference.FindStringSubmatch(k.do); m != nil && k.when == nil {
-			earlier = append(earlier, m[1])
+		if k.leftTo != "" {
+			earlier = append(earlier, k.leftTo)
 		}
 	}
 	repair, elects := c.precedesElections(f), f.proposes(report.ElectController) && !f.endsMigration()

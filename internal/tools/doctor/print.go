@@ -53,30 +53,15 @@ func formatByRule(all []report.Finding, style report.Style, format func(report.F
 
 func ruleOf(f report.Finding) string { return f.Name + string(f.Severity) }
 
-// formatPlan returns the remedies of all findings as numbered steps.
-func formatPlan(findings []report.Finding, plan []Step, style report.Style) string {
-	n := 0
-	steps := formatByRule(slicesx.Map(plan, func(s Step) report.Finding { return findings[s.Index] }), style, func(f report.Finding) string {
-		n++
-		return report.Wrap(fmt.Sprintf("%d. %s  ", n, f.Name), "   ", humanize.List(f.All)) + report.FormatRemedies("   ", f.Remedy) + "\n"
+// joinAlike makes one finding of those that say the same about different objects.
+func joinAlike(all []report.Finding) []report.Finding {
+	return slicesx.Map(groups(all, func(f report.Finding) [2]string { return [2]string{ruleOf(f), f.Says} }), func(alike []report.Finding) report.Finding {
+		one := alike[0]
+		if len(alike) > 1 {
+			one.All = slicesx.SortedSet(slices.Concat(slicesx.Map(alike, func(f report.Finding) []string { return f.All })...))
+		}
+		return one
 	})
-	if steps == "" {
-		return ""
-	}
-	intro := `What to do, in this order. Lines that begin with "- if" are alternatives. ` +
-		"Run doctor again if a command fails, and after a step that may have cured later ones."
-	if advice := ThrottleAdvice(steps); advice != "" {
-		intro += " " + advice
-	}
-	return report.Wrap("", "", intro) + "\n" + steps
-}
-
-// ThrottleAdvice returns the sentence that explains THROTTLE, or "" if the commands do not read it.
-func ThrottleAdvice(commands string) string {
-	if !strings.Contains(commands, throttleFlag) {
-		return ""
-	}
-	return "To limit the copying of replicas, first set THROTTLE to bytes a second for each broker."
 }
 
 // Print writes the report for people: the findings, the plan and the verdict.
@@ -85,8 +70,12 @@ func (r *Report) Print(w io.Writer, style report.Style, took time.Duration) erro
 	if r.Answers != nil && slices.ContainsFunc(r.Findings, provesLoss) {
 		b.WriteString(views.RestartNothing + "\n\n")
 	}
-	b.WriteString(FormatFindings(slicesx.Map(r.Findings, func(f report.Finding) report.Finding { f.Remedy = nil; return f }), style))
-	b.WriteString(formatPlan(r.Findings, r.Plan, style))
+	findings := slicesx.Map(r.Findings, func(f report.Finding) report.Finding { f.Remedy = nil; return f })
+	if !style.All {
+		findings = joinAlike(findings)
+	}
+	b.WriteString(FormatFindings(findings, style))
+	b.WriteString(formatPlan(slicesx.Map(r.Plan, func(s Step) report.Finding { return r.Findings[s.Index] }), style))
 	if len(r.Unreadable) > 0 {
 		b.WriteString(report.Wrap("could not be read: ", "  ", humanize.List(r.Unreadable)))
 	}

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -40,7 +39,7 @@ func findOneRack(c *check) {
 		}
 	}
 	if ps != nil {
-		d := c.addAll(slicesx.Map(ps, partition.topicName), "all replicas of %s are in one rack", humanize.List(names(ps))).example(ps[0])
+		d := c.addAll(slicesx.Map(ps, partition.topicName), "all replicas of %s are in one rack", listOf(ps)).example(ps[0])
 		do := "spread them over the racks"
 		if racks[0] == "" {
 			do = "give every broker a rack, then " + do
@@ -81,7 +80,7 @@ func findUnevenRacks(c *check) {
 	}
 	p := ps[0]
 	d := c.addAll(slicesx.SortedSet(slicesx.Map(ps, partition.topicName)), "the replicas of %s are spread unevenly over the racks: %s has %s instead of %s",
-		humanize.List(names(ps)), p, racks.Spread(p.Replicas), best(len(p.Replicas))).example(p)
+		listOf(ps), p, racks.Spread(p.Replicas), best(len(p.Replicas))).example(p)
 	d.remedy("", "spread them evenly", c.move("even-racks", d.All, "--balance", "racks")...)
 	if harmful == nil {
 		d.Severity = report.Info

@@ -193,7 +193,9 @@ func (o *outcome) follows(p *played, id kafka.BrokerID) {
 	switch {
 	case !o.logOf(p.partition, p.state.Leader).nothing():
 	case o.absent(id):
-		o.add(p, p.state.Leader, mayHaveMore, ids{id})
+		if o.logOf(p.partition, p.state.Leader) == noFolder || o.seemsEdited(p.partition) || o.cameBackEmpty(p.partition, p.state.Leader, id) {
+			o.add(p, p.state.Leader, mayHaveMore, ids{id})
+		}
 	case p.state.Leader == p.Leader() && !p.inSync(id) && o.logOf(p.partition, id) == someRecords: // it has not been fetching, or it would have truncated
 		o.add(p, p.state.Leader, wrongLeader, o.holders(p, p.state.Leader))
 	}

@@ -67,7 +67,7 @@ func (c *check) findGaps(atZero bool) {
 			continue
 		}
 		if path := c.leaderOutsideStrayISR(t, missing); path != "" {
-			d.remedy("", "FIRST correct "+path+": its leader is not in its ISR, and as a replica without records it would ERASE the others; "+rerun, c.command("zk", "get", "--raw", path))
+			d.remedy("", "FIRST correct "+path+": its leader is not in its ISR, and as a replica without records it would ERASE the others", c.command("zk", "get", "--raw", path)).thenRerun()
 			continue
 		}
 		payload, factor := t.Payload, usualFactor(t)
@@ -98,7 +98,7 @@ func (c *check) hiddenState(t *zkmeta.Topic, missing []int32) string {
 
 // refuseToGuess replaces a remedy whose replica list could leave out every broker with the records.
 func (c *check) refuseToGuess(d draft, path string) {
-	d.remedy("", "it is unknown which brokers have the records: make "+path+" usable, then run doctor again", c.command("zk", "get", "--raw", path))
+	d.remedy("", "it is unknown which brokers have the records: make "+path+" usable", c.command("zk", "get", "--raw", path)).thenRerun()
 }
 
 // usualFactor returns a topic's most common replication factor, the larger in a tie.
@@ -198,21 +198,21 @@ func findDuplicateTopicID(c *check) {
 
 func findEmptyReplicas(c *check) {
 	for _, ps := range byTopic(c.partitions(partition.String, func(p partition) bool { return len(p.Replicas) == 0 })) {
-		c.repairReplicas(c.addAll(names(ps), "the replica list is empty"), ps)
+		c.repairReplicas(c.addPartitions(ps, "the replica list is empty"), ps)
 	}
 }
 
 func findDuplicateReplica(c *check) {
 	for _, ps := range byTopic(c.partitions(partition.String, func(p partition) bool { return p.duplicates() != nil })) {
 		twice := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, partition.duplicates)...))
-		c.repairReplicas(c.addAll(names(ps), "the replica list names %s more than once", humanize.Brokers(twice)), ps)
+		c.repairReplicas(c.addPartitions(ps, "the replica list names %s more than once", humanize.Brokers(twice)), ps)
 	}
 }
 
 func (c *check) repairReplicas(d draft, ps []partition) {
 	d.example(ps[0])
 	if c.liveBrokers() == 0 {
-		d.remedy("", "start the brokers, then run doctor again for the command that repairs the list", start(brokersOf(ps)...))
+		d.remedy("", "start the brokers, which the command that repairs the list needs", start(brokersOf(ps)...)).thenRerun()
 		return
 	}
 	if unknown := slicesx.Filter(ps, func(p partition) bool { return p.State.Status == zkmeta.Unusable }); unknown != nil {

@@ -84,7 +84,7 @@ func findTopicVanished(c *check) {
 
 func (c *check) adviseWithoutLeaders(d draft) {
 	if c.cluster.ControllerEpoch.Status != zkmeta.Present {
-		d.remedy("", "see to "+zkpaths.ControllerEpoch+" first, then run doctor again")
+		d.remedy("", "see to "+zkpaths.ControllerEpoch+" first").thenRerun()
 		return
 	}
 	if c.answers == nil {

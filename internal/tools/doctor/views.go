@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -140,7 +141,7 @@ func findTopicIDChanged(c *check) {
 		case payload.ID.IsZero(): // the znode has been changed again since the controller spread a wrong id
 			// Brokers answer only for the id in their metadata, so the election is also how to ask about the znode's.
 			d.remedy("", "restart no broker. The id in the brokers' metadata is not that of their logs, and they cannot yet say whether the znode's is: "+
-				"elect a new controller, and run doctor again"+clients, c.newElection())
+				"elect a new controller"+clients, c.newElection()).thenRerun()
 			continue
 		}
 		// A leader whose ISR change was refused for the id makes no other until its epoch rises. That may be one that did not answer.
@@ -157,7 +158,8 @@ func findTopicIDChanged(c *check) {
 				slices.Concat([]action{c.setTopic(t, payload).forced()}, slicesx.Map(led, c.renewState), []action{c.newElection()})...)
 		}
 		if c.idInSnapshot(t).IsZero() {
-			d.remedy("it was deleted and created again", "those brokers still have the old topic: stop each, move that topic's directories out of its log directories, and start it",
+			do := []string{"those brokers still have the old topic: stop each, move that topic's directories out of its log directories, and start it"}
+			d.remedy("it was deleted and created again", strings.Join(append(do, whoNotices([]kafka.TopicPartition{{Topic: t.Name}})...), "; "),
 				restartWithout(slicesx.SortedSet(slices.Concat(slicesx.Map(found, func(d views.Difference) ids { return d.Brokers })...)), slicesx.Map(slices.Collect(partitionsOf(t)), partition.id))...)
 		}
 	}
@@ -208,7 +210,7 @@ const longestFailover = 10 * time.Minute
 // report no leader epochs, so those that look out of date may be the ones that are right.
 func (c *check) unlessRestored(d draft, do string, commands ...action) {
 	if !slices.ContainsFunc(c.asked(), func(b brokermeta.Broker) bool { return b.View.Value.NoEpochs }) {
-		d.remedy("not", do, commands...)
+		d.otherwise(do, commands...)
 		return
 	}
 	d.remedy("ZooKeeper was restored from a backup, or you are not sure", restoredBackup).remedy("it certainly was not", do, commands...)

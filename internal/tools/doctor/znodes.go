@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -14,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -112,7 +114,10 @@ func (c *check) repair(d draft, p zkmeta.Problem) {
 	if len(t.Strays) > 0 {
 		d.Says += "; there are znodes for partitions " + humanize.List(t.Strays)
 	}
+	served, isServed := c.assignmentOnBrokers(t)
 	switch old := c.formerTopic(name); {
+	case isServed:
+		d.remedy("", "restore the assignment that the brokers still have, and elect a new controller", c.setTopic(t, served), c.newElection())
 	case old != nil:
 		d.remedy("", "restore the assignment of the snapshot, which lacks any later change, and elect a new controller", c.setTopic(t, old.Payload), c.newElection())
 	case t.Size == 0 && t.Stat.NumChildren == 0:
@@ -124,6 +129,24 @@ func (c *check) repair(d draft, p zkmeta.Problem) {
 	default:
 		d.remedy("you have a snapshot or a backup of ZooKeeper's data directory", "pass it to --baseline to get the command that restores the assignment")
 	}
+}
+
+// assignmentOnBrokers returns a topic's assignment as the controller last sent it, if that has every partition with a state.
+// The metadata does not show a reassignment, which then ends with all its replicas.
+func (c *check) assignmentOnBrokers(t *zkmeta.Topic) (payload zkpaths.Topic, ok bool) {
+	served := c.answers.Topic(t.Name)
+	if !c.comparable() || served == nil || served.ID.IsZero() && slices.ContainsFunc(c.topics, hasID) {
+		return payload, false
+	}
+	payload = zkpaths.Topic{Version: 2, ID: served.ID}
+	for _, p := range served.Partitions {
+		if len(p.Replicas) == 0 {
+			return payload, false
+		}
+		payload.Partitions = append(payload.Partitions, zkpaths.PartitionAssignment{Partition: p.Partition, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: p.Replicas}})
+	}
+	slices.SortFunc(payload.Partitions, func(a, b zkpaths.PartitionAssignment) int { return cmp.Compare(a.Partition, b.Partition) })
+	return payload, len(payload.Partitions) > 0 && len(payload.Partitions) >= len(t.Strays)
 }
 
 var quotedNumber = regexp.MustCompile(`"(-?\d+)"(\s*[,\]}])`)

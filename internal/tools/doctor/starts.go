@@ -1,0 +1,116 @@
+package doctor
+
+import (
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// This file has the cautions for starting a broker. Each needs a sign of its danger: after a crash or a power
+// failure, the members of an ISR have all acknowledged records, and the advice is to start them.
+
+// checkDisksFirst has the reader look at the disks of each broker that a course starts, if it would do harm without records.
+// Nothing in ZooKeeper shows that a volume was lost or not mounted while the broker was down.
+//
+// It asks only whether the folders are there. Logs that end differently prove nothing: a leader that dies has records
+// that nobody has acknowledged, whether or not it is still in the ISR.
+func (c *check) checkDisksFirst(k course) course {
+	// A restart has been judged on the broker's answers, but only for the partitions that could be read.
+	blind := !c.whole && c.denied != nil
+	if k.has(report.StopBroker) && !blind {
+		return k
+	}
+	for _, a := range k.actions {
+		if a.kind != report.StartBroker && a.kind != report.Renumber {
+			continue
+		}
+		for _, id := range a.brokers {
+			edited, others := split(c.reliedOn(id), c.seemsEdited)
+			switch {
+			case blind, !c.whole && edited == nil && others == nil: // it may be relied on for any partition
+				k = k.with(precaution{reason: foldersThere, brokers: ids{id}})
+			case others != nil:
+				k = k.with(precaution{reason: foldersThere, brokers: ids{id}, partitions: idsOf(others)})
+			}
+			if edited != nil {
+				k = k.with(precaution{reason: latestRecords, brokers: ids{id}, partitions: idsOf(edited)})
+			}
+		}
+	}
+	return k
+}
+
+// reliedOn returns the partitions that a broker could come to lead, and of which others may have records.
+func (c *check) reliedOn(id kafka.BrokerID) (all []partition) {
+	anyFailed := len(c.eligible.FailedReplicas(id)) > 0
+	for _, r := range c.risksOf([]action{startWithoutRecords(id)}) {
+		leads := r.Leader() == id && slices.Contains(r.Replicas, id) // a controller tells only replicas to lead
+		electable := r.inSync(id) || leads || !r.hasState() || c.mayAllowUnclean(r.topic)
+		inUse := anyFailed && !c.failed(r.partition, id) // in a log directory that still works
+		// After a replica list was overwritten, the controller still has the old replicas follow.
+		othersMayHave := len(r.holders) > 0 || c.exposure().differing[r.id()] || c.strayCopies(r.partition) != nil
+		if r.kind == emptyLeader && r.leader == id && othersMayHave && electable && !inUse {
+			all = append(all, r.partition)
+		}
+	}
+	return all
+}
+
+// seemsEdited reports whether the znodes of a partition are not as a controller leaves them, so that its ISR proves nothing.
+func (c *check) seemsEdited(p partition) bool {
+	if !p.consistent() {
+		return true
+	}
+	controller := c.cluster.Controller
+	writtenInThisTerm := controller.Status == zkmeta.Present && p.State.Stat.Mzxid > controller.Stat.Czxid
+	if !writtenInThisTerm || !slices.ContainsFunc(p.brokers(), c.absent) || c.unheardOf(ids{controller.Payload.Broker}) != nil {
+		return false
+	}
+	// A controller takes each broker that is down out of the ISR, except for the last, and then names no leader.
+	lastMember := len(p.isr()) == 1 && p.Leader() == kafka.NoLeader
+	ofEarlierTerm := p.State.Payload.ControllerEpoch < c.cluster.ControllerEpoch.Payload
+	return ofEarlierTerm || slices.ContainsFunc(p.isr(), c.absent) && !lastMember
+}
+
+// cameBackEmpty reports whether a leader seems to have lost the disks that it had when a follower left. An empty log
+// alone is no sign, since many partitions never get a record. But the leader has restarted, and all partitions of that
+// follower which it leads alone are empty.
+func (o *outcome) cameBackEmpty(p partition, leader, follower kafka.BrokerID) bool {
+	pair := [2]kafka.BrokerID{leader, follower}
+	alone := func(p partition) bool { return slices.Equal(p.isr(), ids{leader}) }
+	if _, known := o.anyRecords[pair]; !known {
+		o.anyRecords[pair] = slices.ContainsFunc(o.exposure().onBroker[follower], func(p partition) bool {
+			return alone(p) && o.logOf(p, leader) == someRecords
+		})
+	}
+	b := o.cluster.Broker(leader)
+	return b != nil && b.Stat.Czxid > p.State.Stat.Czxid && alone(p) && !o.anyRecords[pair]
+}
+
+// offerProbe puts the advice to ask the brokers before each step's first alternative that depends on their answers.
+func (c *check) offerProbe() {
+	if c.Ask != nil || c.Source.Kind == "snapshot" || c.liveBrokers() == 0 || c.mayBeKRaft() {
+		return
+	}
+	// When any broker starts, the controller holds an election for each partition that it takes for offline.
+	// Only a running replica can show that a deletion had begun there, or that it has more than the ISR.
+	startsMatter := slices.ContainsFunc(c.notable, func(p partition) bool {
+		return p.hasState() && (c.seemsEdited(p) || c.leaderless(p) && c.candidates(p) != nil)
+	})
+	for i := range c.findings {
+		f := &c.findings[i]
+		n := slices.IndexFunc(f.courses, func(k course) bool {
+			return k.has(report.Probe, report.ElectController, report.ElectUnclean, report.WriteState) || startsMatter && k.starts()
+		})
+		if n < 0 || f.courses[n].has(report.Probe) {
+			continue
+		}
+		for n > 0 && f.courses[n].when == nil { // it continues the one before it
+			n--
+		}
+		f.insert(n, course{when: inWords("the brokers can be reached from here"), actions: []action{c.command("doctor", "--probe")}, rerun: true,
+			do: "run doctor again with --probe; the znodes alone do not show which replicas have the records"})
+	}
+}

@@ -1,0 +1,151 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// lossItems is the limit of a list of what is lost. It is high, since a topic that is left out would be lost without a word.
+const lossItems = 60
+
+// words returns the sentences of a course. This file is the only one that joins them, and nothing reads them afterwards.
+func (k course) words() string {
+	var first, after []string
+	for _, p := range merged(k.before) {
+		before, then := p.words(k)
+		first, after = appendText(first, before), appendText(after, then)
+	}
+	text := k.do
+	if first != nil {
+		text = "FIRST " + strings.Join(first, "; and ") + "; then " + text
+	}
+	parts := []string{text}
+	if k.holdsStarts && k.has(report.ElectController) {
+		parts = append(parts, "elect a new controller before any broker starts")
+	} else if k.holdsStarts {
+		parts = append(parts, "start no broker yet")
+	}
+	parts = slices.Concat(parts, k.loses.words(), after, k.election.words())
+	text = strings.Join(parts, "; ") + k.election.caution
+	if k.withheldWhy != "" {
+		text += " (" + k.withheldWhy + ")"
+	}
+	if k.rerun && !k.has(report.Probe) { // which is doctor itself
+		text += "; then run doctor again"
+	}
+	return text
+}
+
+func appendText(all []string, text string) []string {
+	if text == "" {
+		return all
+	}
+	return append(all, text)
+}
+
+// merged joins the precautions that have the same reason, so that each is said once.
+func merged(all []precaution) []precaution {
+	joined := slicesx.Map(groups(all, func(p precaution) reason { return p.reason }), func(same []precaution) precaution {
+		one, whole := precaution{reason: same[0].reason, findings: same[0].findings}, false
+		for _, p := range same {
+			one.brokers, one.partitions = append(one.brokers, p.brokers...), append(one.partitions, p.partitions...)
+			whole = whole || p.partitions == nil
+		}
+		if whole {
+			one.partitions = nil
+		}
+		one.brokers = slicesx.SortedSet(one.brokers)
+		return one
+	})
+	slices.SortFunc(joined, func(a, b precaution) int { return cmp.Compare(a.reason, b.reason) })
+	return joined
+}
+
+// words returns what goes before the actions of k, and what follows them.
+func (p precaution) words(k course) (before, after string) {
+	list, all, one := listIDs(p.partitions), humanize.Brokers(p.brokers), anyOf(p.brokers)
+	folders := "its folders of " + list
+	if p.partitions == nil {
+		folders = "its partition folders"
+	}
+	start := "start"
+	if k.has(report.StopBroker) {
+		start = "restart"
+	}
+	switch p.reason {
+	case repairByHand:
+		before = "repair every " + humanize.Series(p.findings) + " by hand, since a failover makes that worse"
+	case saveTruncated:
+		before = fmt.Sprintf("copy the folders of %s from %s, since a follower truncates any records that its leader lacks", list, all)
+	case compareWithSaved:
+		before = fmt.Sprintf("go on only if those have no records that %s lacks (kafka-dump-log.sh); otherwise make the broker that has them the only member of the ISR, and raise the leader epoch", one)
+	case saveFormerReplica:
+		before = fmt.Sprintf("copy any folders of %s that %s still has from an earlier replica list, since they may be the last copy", list, one)
+	case saveStray:
+		before = fmt.Sprintf("copy the stray folders of %s from %s, since a new replica there truncates any records that its leader lacks", list, all)
+	case leaderHasRecords:
+		before = whetherItHas(p.brokers, p.partitions) + ", and go on only if it has; " + otherwiseLead
+	case foldersThere:
+		if len(p.brokers) > 1 {
+			one, folders = "each", "its partition folders"
+		}
+		before = fmt.Sprintf("check that %s still has %s (%s no broker without them, which could lead and ERASE the other replicas, but count its disks as lost)", one, folders, start)
+	case latestRecords:
+		before = fmt.Sprintf("check that %s still has %s, whose znodes seem edited, and that no other replica has later records "+
+			"(in kafka-dump-log.sh, a leader epoch above all of its own, or the same and a higher offset); "+
+			"otherwise do not %s it, and count those replicas as lost, since it could lead and would ERASE those records", one, folders, start)
+	case keepMoved:
+		after = fmt.Sprintf("keep the folders from %s, unless kafka-dump-log.sh shows that the leaders have their records", all)
+	case repairedFirst:
+		after = "BEFORE the election, finish the earlier steps for " + humanize.Series(p.findings) + ", which a failover makes worse"
+	}
+	return before, after
+}
+
+// otherwiseLead is the way out if a replica that would lead turns out to lack the records.
+const otherwiseLead = "if it lacks them, make the replica with the latest records the leader and the only member of the ISR, raise the leader epoch, and run doctor again"
+
+func whetherItHas(leaders ids, tps []kafka.TopicPartition) string {
+	return fmt.Sprintf("find out whether %s has the records of %s, since it would lead and could ERASE the other replicas", anyOf(leaders), listIDs(tps))
+}
+
+func (l losses) words() (parts []string) {
+	if l.all != nil {
+		parts = append(parts, "ALL RECORDS of "+report.Partitions(l.all, lossItems)+" are lost, and offsets restart at 0")
+	}
+	if l.some != nil {
+		parts = append(parts, "the records of "+report.Partitions(l.some, lossItems)+" that the new leader lacks are lost")
+	}
+	return append(parts, whoNotices(slices.Concat(l.all, l.some))...)
+}
+
+// whoNotices says what it means to lose partitions of Kafka's own topics, whose records nobody reads as such.
+func whoNotices(lost []kafka.TopicPartition) (parts []string) {
+	has := func(topic string) bool {
+		return slices.ContainsFunc(lost, func(tp kafka.TopicPartition) bool { return tp.Topic == topic })
+	}
+	if has(kafka.OffsetsTopic) {
+		parts = append(parts, "consumer groups lose committed offsets, and fall back on older ones or on auto.offset.reset")
+	}
+	if has(kafka.TransactionTopic) {
+		parts = append(parts, "open transactions may never end")
+	}
+	return parts
+}
+
+func (e electionNotes) words() (parts []string) {
+	if e.leftOut != "" {
+		parts = append(parts, "leave the election "+e.leftOut)
+	}
+	if e.unheard != nil {
+		parts = append(parts, "BEFORE the election, get "+humanize.Brokers(e.unheard)+" to answer doctor if you can, since an answer may show what a failover makes worse")
+	}
+	return parts
+}
