@@ -21,6 +21,7 @@ var answerRules = []rule{
 	{"broker-unregistered", report.Error, findBrokerUnregistered, "a broker answers, but is not registered", "repair its connection to ZooKeeper, or restart it"},
 	{"cluster-id-changed", report.Error, findClusterIDChanged, "all brokers have another id than /cluster/id", "restart no broker, and write their id back"},
 	{"brokers-not-authorized", report.Error, findBrokersNotAuthorized, "the cluster's ACL denies the brokers ClusterAction", "allow it to their principal"},
+	{"protocol-too-new", report.Error, findProtocolTooNew, "a broker speaks a protocol that an older one cannot read", "set `inter.broker.protocol.version` on it and restart it; elect no controller before that"},
 	{"broker-unreachable", report.Error, findBrokerUnreachable, "a registered broker accepts no connections", "check the process and its network"},
 	{"broker-login-fails", report.Error, findBrokerLoginFails, "TLS or SASL fails on the connection to a broker", "check `--command-config` and the listener"},
 	{"broker-not-answering", report.Error, findBrokerNotAnswering, "a broker does not answer, or the wrong one does", "check the process and `advertised.listeners`"},
@@ -43,6 +44,7 @@ var answerRules = []rule{
 	{"controller-unreachable", report.Warning, findControllerUnreachable, "a dedicated controller accepts no connection from a host that reaches the brokers", "check the process, `--advertised-listener` and the network"},
 	{"controller-lacks-listener", report.Warning, findControllerLacksListener, "a dedicated controller lacks one of the brokers' listeners", "add the listener to `run`, or leave the role to the brokers"},
 	{"stray-replica", report.Warning, findStrayReplicas, "a broker stores a replica that is not assigned to it", "move its files away while the broker is stopped"},
+	{"settings-differ", report.Info, findSettingsDiffer, "the brokers differ in their release or a key setting", "nothing is needed during a rolling change; otherwise give all brokers the same value"},
 }
 
 // AllowController is the remedy for a broker whose ACLs refuse the controller.

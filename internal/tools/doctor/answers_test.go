@@ -168,6 +168,8 @@ var answerScenarios = []answerScenario{
 		a.Broker(11).NoMetadata = true
 		a.Broker(11).Leaders.Value[parsed("pay-0")] = kafka.UnknownTopicOrPartition
 	}, "e broker-without-metadata|broker 11|", ""},
+	{"an upgrade without a pinned protocol", nil, func(a answers) { a.upgrade(kafka.V2_8IV1, 12, 13) },
+		"e protocol-too-new|broker 12|broker 11 (2.8)", "settings-differ release: it is 2.8 (broker 11) or 3.9 (brokers 12 and 13)"},
 
 	{"min.insync.replicas in the brokers' files", tree.lose13, func(a answers) { a.setting("min.insync.replicas", "2") },
 		"e broker-down|broker 13|; e under-min-isr|log-1|replicas=2", ""},

@@ -26,6 +26,8 @@ var remedyOrder = slices.Concat(
 	// Later steps start brokers and elect controllers, which fail on this damage or make it worse.
 	[]string{"fatal-setting", "brokers-not-authorized", "producer-ids-lost", "invalid-broker-id", "topic-id-lost", "topic-id-changed", "cluster-id-missing", "invalid-json", "wrong-type", "missing-field", "unsupported-version",
 		"topic-without-data", "listener-without-protocol", "duplicate-topic-id", "reassignment-inconsistent"},
+	// Until then followers cannot fetch, and an election may choose a controller that the older brokers cannot hear.
+	[]string{"protocol-too-new"},
 	// Every later step needs a controller that can write and that reaches the brokers.
 	[]string{"controller-epoch-missing", "controller-epoch-behind", "persistent-registration", "controller-loop", "no-controller", "stale-controller",
 		"broker-unregistered", "duplicate-endpoint", "incompatible-features", "broker-unreachable", "broker-login-fails", "broker-not-answering", "broker-without-metadata",
@@ -48,7 +50,7 @@ var remedyOrder = slices.Concat(
 	[]string{"internal-not-compacted", "internal-topic-replicas", "mixed-replication-factor", "min-isr-unreachable", "single-replica", "one-rack",
 		"uneven-racks", "broker-without-replicas", "leaders-unbalanced"},
 	// What only tidies up comes last, since it removes traces that another repair may need.
-	[]string{"leader-recovering", "name-collision", "znode-near-limit", "illegal-topic-name", "state-without-partition", "config-without-topic"},
+	[]string{"leader-recovering", "name-collision", "znode-near-limit", "illegal-topic-name", "state-without-partition", "config-without-topic", "settings-differ"},
 )
 
 var pendingDeletions = []string{"deletion-during-move", "deletion-overdue"}
