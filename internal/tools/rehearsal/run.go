@@ -73,6 +73,7 @@ func (r *rehearsal) checkInput(change Change) bool {
 		r.reportProblems()
 	}
 	r.reportHidden()
+	r.reportProtocols(change)
 	if c := r.report.Controller; c != nil && c.KRaft {
 		return r.underKRaft(change) && ok
 	}

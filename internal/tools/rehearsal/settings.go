@@ -9,9 +9,14 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/releases"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -30,10 +35,10 @@ type Settings struct {
 }
 
 const (
-	versionKey = "inter.broker.protocol.version"
-	uncleanKey = setting.UncleanKey
-	minISRKey  = "min.insync.replicas"
-	deleteKey  = "delete.topic.enable"
+	versionKey = releases.VersionKey
+	uncleanKey = releases.UncleanKey
+	minISRKey  = releases.MinISRKey
+	deleteKey  = releases.DeleteKey
 )
 
 // DefaultSettings returns the defaults of Kafka 3.9.
@@ -47,76 +52,87 @@ func (r *rehearsal) learnSettings() {
 	given := s.Origins
 	s.Origins = map[string]string{} // the caller's map stays as it is
 	maps.Copy(s.Origins, given)
-	takeAnswers(r, versionKey, &s.Version, kafka.ParseProtocolVersion, kafka.ProtocolVersion.Less)
-	r.takeSwitch(uncleanKey, &s.UncleanElection)
-	takeAnswers(r, minISRKey, &s.MinISR, strconv.Atoi, func(a, b int) bool { return a > b })
-	r.takeSwitch(deleteKey, &s.DeleteTopics)
+	takeAnswers(r, releases.Version, &s.Version, kafka.ProtocolVersion.Less)
+	r.takeSwitch(releases.Unclean, &s.UncleanElection)
+	takeAnswers(r, releases.MinISR, &s.MinISR, func(a, b int) bool { return a > b })
+	r.takeSwitch(releases.Delete, &s.DeleteTopics)
 	if r.opts.InferRelease {
 		r.inferRelease()
 	}
 }
 
-func parseBool(s string) (bool, error) { return strconv.ParseBool(strings.ToLower(s)) }
-
 // takeSwitch is takeAnswers for a switch that only the controller applies. One that is no broker keeps the value
 // that it was given, and otherwise adopts the most cautious one.
-func (r *rehearsal) takeSwitch(key string, value *bool) {
+func (r *rehearsal) takeSwitch(k releases.Key[bool], value *bool) {
 	if !r.dedicated() {
-		takeAnswers(r, key, value, parseBool, func(a, b bool) bool { return a && !b })
+		takeAnswers(r, k, value, func(a, b bool) bool { return a && !b })
 		return
 	}
-	var files []string
-	who := map[bool][]kafka.BrokerID{}
-	for _, b := range r.askedBrokers() {
-		text, known := b.Static(key)
-		// The rehearsal's controller has one file for all brokers, so a file that a dynamic value hides must not count.
-		hidden := key == uncleanKey && inforce.Settings{Cluster: r.cluster}.Of(nil, b.ID, key).From == setting.Broker
-		if on, valid := kafka.ParseBool(text); known && valid && !hidden {
-			files, who[on] = append(files, text), append(who[on], b.ID)
-		}
-	}
-	origins := r.opts.Settings.Origins
+	key, origins := k.Name, r.opts.Settings.Origins
+	// The rehearsal's controller has one file for all brokers, so a file that a dynamic value hides must not count.
+	groups := k.Static(slicesx.Filter(r.askedBrokers(), func(b brokermeta.Broker) bool {
+		return key != uncleanKey || inforce.Settings{Cluster: r.cluster}.Of(nil, b.ID, key).From != setting.Broker
+	}))
+	files := slicesx.Map(groups, func(g releases.Group[bool]) string { return strconv.FormatBool(g.Value) })
 	if i := setting.Adopted(key, files); i >= 0 && origins[key] == "" {
-		*value, _ = kafka.ParseBool(files[i])
-		origins[key] = humanize.Brokers(who[*value])
+		*value, origins[key] = groups[i].Value, humanize.Brokers(groups[i].Brokers)
 	}
-	if others := who[!*value]; others != nil {
-		r.warn("settings-differ", key, fmt.Sprintf("it is %v (%s) or %v (%s); controller %d applies %[1]v, and the result may change if broker %[6]d becomes the controller",
-			*value, origins[key], !*value, humanize.Brokers(others), r.controllerID(), others[0]), "")
+	for _, others := range groups {
+		if others.Value != *value {
+			r.warn("settings-differ", key, fmt.Sprintf("it is %v (%s) or %v; controller %d applies %[1]v, and the result may change if broker %[5]d becomes the controller",
+				*value, origins[key], others, r.controllerID(), others.Brokers[0]), "")
+		}
 	}
 }
 
 // takeAnswers sets a value to the one that the brokers have. Any broker can become controller
 // or leader, so where they differ, also from a value that was given, it takes the riskiest.
-func takeAnswers[T comparable](r *rehearsal, key string, value *T, parse func(string) (T, error), riskier func(a, b T) bool) {
-	var values []T
-	who := map[T][]kafka.BrokerID{}
-	for _, b := range r.askedBrokers() {
-		text, known := b.Static(key)
-		v, err := parse(strings.TrimSpace(text))
-		if !known || err != nil {
-			continue
-		}
-		if who[v] == nil {
-			values = append(values, v)
-		}
-		who[v] = append(who[v], b.ID)
-	}
-	origins := r.opts.Settings.Origins
+func takeAnswers[T comparable](r *rehearsal, k releases.Key[T], value *T, riskier func(a, b T) bool) {
+	key, origins := k.Name, r.opts.Settings.Origins
+	groups := k.Static(r.askedBrokers())
 	var voices []string
-	if origins[key] != "" && who[*value] == nil {
+	if origins[key] != "" && !slices.ContainsFunc(groups, func(g releases.Group[T]) bool { return g.Value == *value }) {
 		voices = append(voices, fmt.Sprintf("%v (%s)", *value, origins[key]))
 	}
-	for _, v := range values {
-		origin := humanize.Brokers(who[v])
-		voices = append(voices, fmt.Sprintf("%v (%s)", v, origin))
-		if origins[key] == "" || v == *value || riskier(v, *value) {
-			*value, origins[key] = v, origin
+	for _, g := range groups {
+		voices = append(voices, g.String())
+		if origins[key] == "" || g.Value == *value || riskier(g.Value, *value) {
+			*value, origins[key] = g.Value, humanize.Brokers(g.Brokers)
 		}
 	}
 	if len(voices) > 1 {
 		r.warn("settings-differ", key, fmt.Sprintf("it is %s; the rehearsal assumes the riskiest, %v", strings.Join(voices, " or "), *value), "")
 	}
+}
+
+// reportProtocols reports a botched upgrade, which the simulated brokers do not suffer from.
+// It is no reason against the restart that repairs it.
+func (r *rehearsal) reportProtocols(change Change) {
+	mismatches := releases.TooNew(r.cluster, r.askedBrokers())
+	var tooNew []kafka.BrokerID
+	for _, m := range mismatches {
+		tooNew = append(tooNew, m.Protocol.Brokers...)
+	}
+	severity := report.Error
+	if restarted := restartedBy(change); restarted != nil && len(kafka.Without(restarted, tooNew)) == 0 {
+		severity = report.Warning
+	}
+	for _, m := range mismatches {
+		f := report.NewFinding("protocol-too-new", severity, m.String(), slicesx.Map(m.Protocol.Brokers, humanize.Broker)...)
+		f.Remedy = []report.Remedy{{Do: doctor.PinProtocol(m)}}
+		r.report.Findings = append(r.report.Findings, f)
+	}
+}
+
+// restartedBy returns the brokers that a change restarts, or stops as the first half of a restart.
+func restartedBy(change Change) []kafka.BrokerID {
+	switch c := change.(type) {
+	case Restart:
+		return c.Brokers
+	case Stop:
+		return c.Brokers
+	}
+	return nil
 }
 
 // inferRelease fills in the settings without an origin from the release that the cluster runs.
