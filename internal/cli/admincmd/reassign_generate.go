@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -166,23 +164,7 @@ func printProposal(w io.Writer, r *reassignplan.Report, dir string) error {
 		_, err := fmt.Fprintf(w, "%s\n%s\n\n%s\n%s\n", planfile.CurrentHeading, r.Current, planfile.ProposedHeading, r.Proposed)
 		return err
 	}
-	change := func(before, after any) string {
-		if before == after {
-			return fmt.Sprint(after)
-		}
-		return fmt.Sprintf("%v -> %v", before, after)
-	}
-	head := []string{"BROKER", "REPLICAS", "LEADERS"}
-	if r.Cost.Bytes != nil {
-		head = append(head, "SIZE")
-	}
-	var rows [][]string
-	for _, id := range slices.Sorted(maps.Keys(r.Spread)) {
-		a, b := r.Spread[id].Before, r.Spread[id].After
-		row := []string{fmt.Sprint(id), change(a.Replicas, b.Replicas), change(a.Leaders, b.Leaders), change(humanize.Bytes(a.Bytes), humanize.Bytes(b.Bytes))}
-		rows = append(rows, row[:len(head)])
-	}
-	if err := cmdutil.PrintTable(w, head, rows); err != nil {
+	if err := r.Spread.Print(w, r.Cost.Bytes != nil); err != nil {
 		return err
 	}
 	moves := humanize.Counted(len(r.Folder.All.Moves), "reassignment")

@@ -96,7 +96,9 @@ func rehearseBrokers(name, short, example string, change func([]kafka.BrokerID) 
 
 func rehearseReassign() *cobra.Command {
 	cmd := rehearseAction("reassign PLAN", "Rehearse the reassignments of a plan", "reassign plan.json", readReassign)
-	cmd.Long = "PLAN is Kafka's reassignment file, the output or folder of reassign generate, or - for standard input."
+	cmd.Long = `PLAN is Kafka's reassignment file, the output or folder of reassign generate, or - for standard input.
+
+The report counts each broker's replicas and preferred leaders in the plan's topics. It warns if the plan concentrates the preferred leaders, because automatic leader balancing then moves the leaders there too.`
 	f := cmd.Flags()
 	f.String(cmdutil.PlanFlag, "", "the plan")
 	cmdutil.ArgumentFor(cmd, cmdutil.PlanFlag, "PLAN")

@@ -19,6 +19,20 @@ const maxSize = 1 << 50
 // Sizes has the size of partitions in bytes.
 type Sizes = map[kafka.TopicPartition]int64
 
+// SizeOrMedian returns a function that gives a partition's size, or the median of known if it has none there.
+func SizeOrMedian(known Sizes) func(kafka.TopicPartition) int64 {
+	var median int64
+	if len(known) > 0 {
+		median = slices.Sorted(maps.Values(known))[len(known)/2]
+	}
+	return func(tp kafka.TopicPartition) int64 {
+		if size, ok := known[tp]; ok {
+			return size
+		}
+		return median
+	}
+}
+
 // ParseSizes reads an object of sizes by partition, or the output of
 // kafka-log-dirs.sh --describe. Of several replicas the largest counts.
 func ParseSizes(name string, data []byte) (Sizes, error) {

@@ -44,29 +44,9 @@ type Cost struct {
 	basis    string // what the number of writes depends on
 }
 
-// sizer returns the median for a partition whose size is unknown.
-type sizer struct {
-	known  planfile.Sizes
-	median int64
-}
-
-func newSizer(known planfile.Sizes) sizer {
-	if len(known) == 0 {
-		return sizer{}
-	}
-	return sizer{known, slices.Sorted(maps.Values(known))[len(known)/2]}
-}
-
-func (s sizer) of(tp kafka.TopicPartition) int64 {
-	if n, ok := s.known[tp]; ok {
-		return n
-	}
-	return s.median
-}
-
 // Estimate returns the cost of moves. It ignores partitions that c does not have.
 func Estimate(ctx context.Context, c *zkmeta.Cluster, moves []zkpaths.Reassignment, on Conditions) Cost {
-	cost, sizes := Cost{throttle: on.Throttle, basis: rehearsal.Route(on.ByZnode)}, newSizer(on.Sizes)
+	cost, sizeOf := Cost{throttle: on.Throttle, basis: rehearsal.Route(on.ByZnode)}, planfile.SizeOrMedian(on.Sizes)
 	if len(on.Sizes) > 0 {
 		cost.Bytes, cost.In, cost.Out, cost.ByPartition = new(int64), map[kafka.BrokerID]int64{}, map[kafka.BrokerID]int64{}, planfile.Sizes{}
 	}
@@ -90,7 +70,7 @@ func Estimate(ctx context.Context, c *zkmeta.Cluster, moves []zkpaths.Reassignme
 			cost.Guessed++
 		}
 		for _, id := range empty {
-			size := sizes.of(m.Partition)
+			size := sizeOf(m.Partition)
 			*cost.Bytes += size
 			cost.ByPartition[m.Partition] += size
 			cost.In[id] += size

@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
+	"github.com/zkcontroller/zkcontroller/internal/tools/spread"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -44,35 +45,22 @@ func (g Goals) OnlyBrokers() bool {
 // Report is a plan with its findings (reference/reassign.md#what-it-gives).
 type Report struct {
 	report.Header
-	Current  planfile.Plan              `json:"current"`
-	Proposed planfile.Plan              `json:"proposed"`
-	Topics   []string                   `json:"topics"`
-	Skipped  []string                   `json:"skipped"` // topics and partitions
-	Cost     Cost                       `json:"cost"`
-	Spread   map[kafka.BrokerID]*Spread `json:"spread"`
+	Current  planfile.Plan `json:"current"`
+	Proposed planfile.Plan `json:"proposed"`
+	Topics   []string      `json:"topics"`
+	Skipped  []string      `json:"skipped"` // topics and partitions
+	Cost     Cost          `json:"cost"`
+	Spread   spread.Table  `json:"spread"` // of the selected topics
 
 	// Folder has the partitions that change.
 	Folder planfile.Folder `json:"-"`
-}
-
-// Spread is a broker's share of the selected topics.
-type Spread struct {
-	Before Share `json:"before"`
-	After  Share `json:"after"`
-}
-
-// Share is what a broker holds.
-type Share struct {
-	Replicas int   `json:"replicas"`
-	Leaders  int   `json:"leaders"` // first replicas
-	Bytes    int64 `json:"bytes,omitempty"`
 }
 
 // generator is one call of Generate.
 type generator struct {
 	cluster *zkmeta.Cluster
 	goals   Goals
-	sizes   sizer
+	sizeOf  func(kafka.TopicPartition) int64
 	report  *Report
 	notes   map[note][]string // the objects of each finding
 
@@ -107,13 +95,13 @@ func (g *generator) flush() {
 // that is not accepted. The caller fills in its Source.
 func Generate(ctx context.Context, c *zkmeta.Cluster, goals Goals) (*Report, error) {
 	r := &Report{Header: report.NewHeader("generate", c), Current: planfile.Of(nil), Proposed: planfile.Of(nil),
-		Topics: []string{}, Skipped: []string{}, Spread: map[kafka.BrokerID]*Spread{}}
+		Topics: []string{}, Skipped: []string{}, Spread: spread.Table{}}
 	r.Complete = true // unless a node that the plan depends on is unusable
 	listAll := goals.Brokers != nil && goals.OnlyBrokers()
 	if listAll {
 		goals.Balance.Replicas = true
 	}
-	g := &generator{cluster: c, goals: goals, sizes: newSizer(goals.Sizes), report: r, notes: map[note][]string{}}
+	g := &generator{cluster: c, goals: goals, sizeOf: planfile.SizeOrMedian(goals.Sizes), report: r, notes: map[note][]string{}}
 	if goals.Assign != nil {
 		g.selectAssigned()
 	}
@@ -230,31 +218,10 @@ func (g *generator) checkCompletion(m move, target []kafka.BrokerID) {
 }
 
 func (g *generator) measureSpread(lists [][]kafka.BrokerID) {
-	of := func(id kafka.BrokerID) *Spread {
-		s := g.report.Spread[id]
-		if s == nil {
-			s = new(Spread)
-			g.report.Spread[id] = s
-		}
-		return s
-	}
 	for _, b := range g.brokers {
-		of(b.ID)
+		g.report.Spread.Include(b.ID)
 	}
 	for i, p := range g.partitions {
-		for place, id := range p.Replicas {
-			of(id).Before.add(place, p.Size)
-		}
-		for place, id := range lists[i] {
-			of(id).After.add(place, p.Size)
-		}
-	}
-}
-
-func (s *Share) add(place int, size int64) {
-	s.Replicas++
-	s.Bytes += size
-	if place == 0 {
-		s.Leaders++
+		g.report.Spread.Add(p.Replicas, lists[i], p.Size)
 	}
 }

@@ -144,7 +144,7 @@ func (g *generator) selectPartitions() {
 			if g.goals.Assign != nil && g.goals.Assign[tp] == nil {
 				continue
 			}
-			p := placement.Partition{Topic: t.Name, Replicas: state.Replicas, Factor: cmp.Or(g.goals.Factor, len(state.Replicas)), Size: g.sizes.of(tp), Fixed: true}
+			p := placement.Partition{Topic: t.Name, Replicas: state.Replicas, Factor: cmp.Or(g.goals.Factor, len(state.Replicas)), Size: g.sizeOf(tp), Fixed: true}
 			switch {
 			case state.Reassigning() || requested[tp]:
 				p.Replicas = state.Target()

@@ -47,6 +47,7 @@ func (c Reassign) rehearse(r *rehearsal) {
 	}
 	started := r.move(rows)
 	r.checkPlacement(started)
+	r.checkSpread(c.Moves, started)
 	r.estimateCopy(started)
 }
 

@@ -96,7 +96,7 @@ func TestLargeTopic(t *testing.T) {
 		c.Moves = append(c.Moves, plan(kafka.TopicPartition{Topic: "big", Partition: p}, 13, 14).Moves...)
 	}
 	r := run(t, given(func(g *treetest.Builder) { g.Topic("big", slices.Repeat([]ids{{11, 12}, {12, 11}}, 75)...) }), c, Options{})
-	found(t, r)
+	found(t, r, "warning concentrated-leaders broker 13: 150 of the 150")
 	equal(t, "150,300", len(r.Moves), r.Copy.Replicas)
 	for _, m := range r.Moves {
 		equal(t, "[13,14],13", m.Replicas, m.LeaderAfter)

@@ -26,6 +26,10 @@ func (r *Report) Print(w io.Writer, style report.Style) error {
 		return err
 	}
 	r.printMoves(&b)
+	if r.Spread != nil {
+		_ = r.Spread.Print(&b, r.Copy.Bytes != nil) // a buffer takes every write
+		b.WriteByte('\n')
+	}
 	r.printSteps(&b)
 	r.printWrites(&b)
 	line := func(label, text string) {

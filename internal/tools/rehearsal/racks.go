@@ -20,7 +20,7 @@ func (r *rehearsal) checkRacks(started []events.ReassignmentRow) {
 	racks := placement.NewRacks(brokers)
 	for _, row := range started {
 		before := r.partition(row.Partition).before.Original()
-		if len(before) == len(row.Target) && len(kafka.Without(row.Target, before)) == 0 {
+		if sameBrokers(row.Target, before) {
 			continue
 		}
 		name, spread := row.Partition.String(), racks.Spread(row.Target)

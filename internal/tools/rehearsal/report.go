@@ -3,6 +3,7 @@ package rehearsal
 import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/spread"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -21,6 +22,7 @@ type Report struct {
 	Requests  map[kafka.BrokerID]*Requests `json:"requests"`
 	Writes    map[string]int               `json:"writes"` // by kind of znode
 	Copy      Copy                         `json:"copy"`
+	Spread    spread.Table                 `json:"spread,omitempty"` // of the topics that a plan names
 	Steps     int                          `json:"steps"`
 	Takeover  Takeover                     `json:"takeover"`
 

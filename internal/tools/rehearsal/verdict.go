@@ -2,6 +2,7 @@ package rehearsal
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -76,13 +77,18 @@ func (r *Report) verdict(provisos []string) string {
 		word, effect = "destructive", "it would succeed, and "+r.losses()
 	case !r.Complete:
 		word = "possible as far as the znodes could be read"
-	case r.Has(report.Warning):
+	case slices.ContainsFunc(r.Findings, qualifiesAnswer):
 		word = "possible, with warnings"
 	}
 	if len(provisos) > 0 {
 		word += ", if " + strings.Join(provisos, " and ")
 	}
 	return word + ": " + effect
+}
+
+// qualifiesAnswer reports whether f is a warning about what was rehearsed.
+func qualifiesAnswer(f report.Finding) bool {
+	return f.Severity == report.Warning && f.Name != concentratedLeaders
 }
 
 func (r *Report) firstFinding() string {
