@@ -27,9 +27,13 @@ func reassignGenerate() *cobra.Command {
 		Long: `The command prints a plan and its cost, and writes nothing to the cluster.
 It reassigns only what the goal requires, unless --balance asks for more.
 --broker-list without another goal spreads the named topics evenly over those
-brokers and their racks. Other goals apply to all topics unless some are named.`,
+brokers and their racks. Other goals apply to all topics unless some are named.
+
+--demote takes the leaderships off brokers without copying. The leaders move
+with a preferred election after the plan; the command prints both steps.`,
 		Example: `  export ZKC_BOOTSTRAP_SERVERS=localhost:9092
   zkcontroller reassign generate --decommission 4 --batch 50 --out-dir plan
+  zkcontroller reassign generate --demote 3 --out-dir plan
   zkcontroller reassign generate orders 'log*' --balance bytes >plan.json`,
 		Args: cobra.ArbitraryArgs, ValidArgsFunction: cmdutil.CompleteTopics,
 	}
@@ -71,7 +75,12 @@ brokers and their racks. Other goals apply to all topics unless some are named.`
 				return fmt.Errorf("--out-dir: %w", err)
 			}
 		}
-		defer explainProposal(cmd.ErrOrStderr(), r)
+		defer func() {
+			explainProposal(cmd.ErrOrStderr(), r)
+			if goals.Demote != nil {
+				printDemotionSteps(cmd, goals, r, *out)
+			}
+		}()
 		return cmdutil.PrintReport(cmd, *format, r, r.Exit, func(w io.Writer, _ report.Style) error { return printProposal(w, r, *out) })
 	}
 	return cmd

@@ -23,6 +23,7 @@ func goalFlags(cmd *cobra.Command) {
 	f.StringArray("assign", nil, "give a partition exactly these replicas, such as orders-0=3,1; may be repeated")
 	f.String("broker-list", "", "the only brokers that may have replicas, such as 1,2,3")
 	f.StringArray("decommission", nil, "move all replicas off these `BROKERS`, such as 4,5")
+	f.StringArray("demote", nil, "put these `BROKERS` last in each replica list, so that others lead; copies nothing")
 	cmdutil.NumberFlag[int16](f, "replication-factor", 0, "give every partition `N` replicas")
 	f.StringArray("balance", nil, "`WHAT` to spread evenly: replicas, leaders, bytes or racks; may be repeated")
 	f.Bool("disable-rack-aware", false, "place replicas as if brokers had no racks")
@@ -54,10 +55,11 @@ func readGoals(cmd *cobra.Command) (g reassignplan.Goals, err error) {
 	if g.Balance, err = readBalance(f); err != nil {
 		return g, err
 	}
-	if list := strings.Join(f.List("decommission"), ","); f.Set.Changed("decommission") {
-		if g.Decommission, err = cmdutil.ParseIDs(list); err != nil {
-			return g, cmdutil.UsageError("--decommission %q: give ids and ranges such as 1-3,7, each broker once", list)
-		}
+	if g.Demote, err = readDemote(f, g.Balance); err != nil {
+		return g, err
+	}
+	if g.Decommission, err = readIDs(f, "decommission"); err != nil {
+		return g, err
 	}
 	if g.Topics, err = readTopicSelection(cmd, g.OnlyBrokers() || g.Balance.FromScratch); err != nil {
 		return g, err
@@ -65,7 +67,7 @@ func readGoals(cmd *cobra.Command) (g reassignplan.Goals, err error) {
 	if f.Set.Changed("broker-list") {
 		g.Brokers, err = cmdutil.ParseBrokers(f.Text("broker-list"))
 	} else if g.OnlyBrokers() {
-		err = cmdutil.UsageError("no goal: give --broker-list, --decommission, --replication-factor or --balance, or --assign for single partitions")
+		err = cmdutil.UsageError("no goal: give --broker-list, --decommission, --demote, --replication-factor or --balance, or --assign for single partitions")
 	}
 	for _, id := range g.Decommission {
 		if slices.Contains(g.Brokers, id) {
@@ -75,12 +77,25 @@ func readGoals(cmd *cobra.Command) (g reassignplan.Goals, err error) {
 	return g, err
 }
 
+// readIDs returns the brokers of a repeatable flag, or nil if it is not set.
+func readIDs(f cmdutil.ParsedFlags, name string) ([]kafka.BrokerID, error) {
+	if !f.Set.Changed(name) {
+		return nil, nil
+	}
+	list := strings.Join(f.List(name), ",")
+	ids, err := cmdutil.ParseIDs(list)
+	if err != nil {
+		return nil, cmdutil.UsageError("--%s %q: give ids and ranges such as 1-3,7, each broker once", name, list)
+	}
+	return ids, nil
+}
+
 // readAssign reads --assign, which leaves nothing for other goals to decide.
 func readAssign(f cmdutil.ParsedFlags) (map[kafka.TopicPartition][]kafka.BrokerID, error) {
 	if f.Set.NArg() > 0 {
 		return nil, cmdutil.UsageError("--assign names the partitions: leave out %q", f.Set.Arg(0))
 	}
-	for _, other := range []string{"topics", cmdutil.TopicsFileFlag, "all-topics", "broker-list", "decommission", "replication-factor", "balance", "from-scratch"} {
+	for _, other := range []string{"topics", cmdutil.TopicsFileFlag, "all-topics", "broker-list", "decommission", "demote", "replication-factor", "balance", "from-scratch"} {
 		if f.Set.Changed(other) {
 			return nil, cmdutil.UsageError("give --assign or --%s, not both", other)
 		}

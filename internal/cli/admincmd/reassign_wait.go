@@ -51,10 +51,7 @@ func executeAndWait(cmd *cobra.Command, m *cmdutil.Mutation, r *clusteradmin.Rol
 func nextCommands(cmd *cobra.Command, r *clusteradmin.Rollout) []string {
 	f := cmdutil.FlagsOf(cmd)
 	command := func(verb, plan string, flags ...string) string {
-		if plan != "-" && strings.HasPrefix(plan, "-") { // it would be read as a flag
-			plan = "./" + plan
-		}
-		words := append([]string{"reassign", verb, plan, "--wait"}, cmdutil.ConnectFlags(cmd)...)
+		words := append([]string{"reassign", verb, notAFlag(plan), "--wait"}, cmdutil.ConnectFlags(cmd)...)
 		for _, name := range append([]string{"bootstrap-server", cmdutil.CommandConfig, "inter-broker-protocol-version", "timeout"}, flags...) {
 			if cmd.Flags().Changed(name) {
 				words = append(words, "--"+name, f.Text(name))
@@ -78,4 +75,12 @@ func nextCommands(cmd *cobra.Command, r *clusteradmin.Rollout) []string {
 		lines = append(lines, "to roll back, when no reassignment is in progress:", execute(filepath.Join(dir, planfile.BackFile)))
 	}
 	return lines
+}
+
+// notAFlag returns the name of a plan in a form that a command does not read as a flag.
+func notAFlag(plan string) string {
+	if plan != "-" && strings.HasPrefix(plan, "-") {
+		return "./" + plan
+	}
+	return plan
 }

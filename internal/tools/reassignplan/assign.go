@@ -41,6 +41,9 @@ func (g *generator) unregistered(id kafka.BrokerID, flag string) {
 
 // propose returns the new replicas of each selected partition.
 func (g *generator) propose() ([][]kafka.BrokerID, error) {
+	if g.goals.Demote != nil {
+		return g.demote(), nil
+	}
 	if g.goals.Assign == nil {
 		return placement.Propose(g.partitions, g.brokers, g.goals.Balance)
 	}

@@ -23,6 +23,14 @@ type Conditions struct {
 	Settings rehearsal.Settings // the zero value means Kafka's defaults
 }
 
+// settingsOf returns the settings with the protocol version of c, and whether that is known.
+func (on Conditions) settingsOf(c *zkmeta.Cluster) (rehearsal.Settings, bool) {
+	if on.Settings.MinISR == 0 {
+		on.Settings = rehearsal.DefaultSettings()
+	}
+	return on.Settings.WithVersionOf(c)
+}
+
 // Cost is what a plan takes. Bytes, In, Out and Seconds need sizes.
 type Cost struct {
 	Copies  int                      `json:"copies"`
@@ -83,12 +91,9 @@ func Estimate(ctx context.Context, c *zkmeta.Cluster, moves []zkpaths.Reassignme
 	if cost.Bytes != nil && on.Throttle > 0 {
 		cost.Seconds = new(float64(busiest) / float64(on.Throttle))
 	}
-	if on.Settings.MinISR == 0 {
-		on.Settings = rehearsal.DefaultSettings()
-	}
 	// Before protocol version 2.7, each change of an ISR also creates and deletes a notification.
 	var known bool
-	on.Settings, known = on.Settings.WithVersionOf(c)
+	on.Settings, known = on.settingsOf(c)
 	if !known {
 		cost.basis += ", assuming protocol version " + on.Settings.Version.String()
 	}

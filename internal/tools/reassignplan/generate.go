@@ -30,6 +30,9 @@ type Goals struct {
 	Balance      placement.Options
 	IgnoreRacks  bool
 
+	// Demote puts these brokers last in each list. Of the goals above, it allows only Balance.Leaders.
+	Demote []kafka.BrokerID
+
 	// Assign gives the replicas of some partitions outright, in place of all the above.
 	Assign map[kafka.TopicPartition][]kafka.BrokerID
 
@@ -39,7 +42,7 @@ type Goals struct {
 
 // OnlyBrokers reports whether g has no goal other than Brokers.
 func (g Goals) OnlyBrokers() bool {
-	return g.Assign == nil && len(g.Decommission) == 0 && g.Factor == 0 && g.Balance == placement.Options{}
+	return g.Assign == nil && g.Demote == nil && len(g.Decommission) == 0 && g.Factor == 0 && g.Balance == placement.Options{}
 }
 
 // Report is a plan with its findings (reference/reassign.md#what-it-gives).
@@ -51,6 +54,9 @@ type Report struct {
 	Skipped  []string      `json:"skipped"` // topics and partitions
 	Cost     Cost          `json:"cost"`
 	Spread   spread.Table  `json:"spread"` // of the selected topics
+
+	// NeedsElection says that a demotion takes effect only after a preferred election.
+	NeedsElection bool `json:"-"`
 
 	// Folder has the partitions that change.
 	Folder planfile.Folder `json:"-"`
@@ -106,6 +112,7 @@ func Generate(ctx context.Context, c *zkmeta.Cluster, goals Goals) (*Report, err
 		g.selectAssigned()
 	}
 	g.selectBrokers()
+	g.checkDemoted()
 	g.selectPartitions()
 	if g.flush(); !r.Has(report.Error) {
 		if err := g.plan(ctx, listAll); err != nil {
@@ -125,7 +132,11 @@ func (g *generator) plan(ctx context.Context, listAll bool) error {
 	}
 	moves := g.moves(lists)
 	if len(moves) == 0 {
-		g.find(report.Info, "nothing-to-do", "plan", "nothing to do: no partition would change")
+		says := "nothing to do: no partition would change"
+		if g.goals.Demote != nil {
+			says = "no replica list would change"
+		}
+		g.find(report.Info, "nothing-to-do", "plan", says)
 	}
 	moves = g.limit(moves, lists)
 	r := g.report
@@ -145,6 +156,17 @@ func (g *generator) plan(ctx context.Context, listAll bool) error {
 	}
 	r.Current, r.Proposed = planfile.Of(listed.Back), planfile.Of(listed.Moves)
 	g.measureSpread(lists)
+	if g.goals.Demote != nil {
+		r.NeedsElection = g.needsElection(lists)
+	} else {
+		g.checkPlacement(moves, lists)
+	}
+	r.Cost = Estimate(ctx, g.cluster, r.Folder.All.Moves, g.goals.Conditions)
+	return nil
+}
+
+// checkPlacement adds the warnings about a plan that may move replicas to other brokers.
+func (g *generator) checkPlacement(moves []move, lists [][]kafka.BrokerID) {
 	if len(moves) > 0 && g.goals.Assign == nil {
 		g.explainSkew()
 	}
@@ -152,10 +174,8 @@ func (g *generator) plan(ctx context.Context, listAll bool) error {
 		g.checkCompletion(m, lists[m.index])
 	}
 	g.checkRacks(lists)
-	g.checkShrinking(r.Folder.All)
-	g.checkDecommission(r.Folder.All)
-	r.Cost = Estimate(ctx, g.cluster, r.Folder.All.Moves, g.goals.Conditions)
-	return nil
+	g.checkShrinking(g.report.Folder.All)
+	g.checkDecommission(g.report.Folder.All)
 }
 
 func (g *generator) name(i int) kafka.TopicPartition {

@@ -42,7 +42,8 @@ func (g *generator) selectBrokers() {
 			g.brokers = append(g.brokers, reassign.BrokerRack{ID: b.ID, Rack: b.Payload.Rack, HasRack: true})
 		}
 	}
-	if g.goals.Assign == nil && len(rackless) > 0 && len(rackless) < len(g.brokers) {
+	choosesBrokers := g.goals.Assign == nil && g.goals.Demote == nil
+	if choosesBrokers && len(rackless) > 0 && len(rackless) < len(g.brokers) {
 		g.find(report.Error, "mixed-racks", "brokers",
 			"some have a rack, but not "+humanize.List(rackless)+"; set broker.rack on all of them, or give --disable-rack-aware")
 	}
@@ -152,11 +153,11 @@ func (g *generator) selectPartitions() {
 			case state.State.Status == zkmeta.Unusable && g.unusable(report.Warning, zkpaths.PartitionStatePath(tp)):
 				g.report.Skipped = append(g.report.Skipped, tp.String())
 			case !g.registered[state.Leader()] || len(p.Replicas) == 0:
-				g.skip("offline-partition", tp.String(), "no leader to copy from")
+				g.skip("offline-partition", tp.String(), "it has no leader")
 			case t.HasObservers():
 				g.skip("placement-constraints", tp.String(), "its topic has observers, which only Confluent's tools can place")
-			case g.goals.Assign != nil:
-				p.Fixed, p.Factor = false, 0 // its brokers have been checked
+			case g.goals.Assign != nil || g.goals.Demote != nil:
+				p.Fixed, p.Factor = false, 0 // its brokers are given
 			default:
 				g.constrain(&p, tp, state)
 			}
