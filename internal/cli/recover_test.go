@@ -4,8 +4,11 @@ import (
 	"context"
 	"maps"
 	"os"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,6 +23,7 @@ func TestRecoverScripts(t *testing.T) {
 	t.Parallel()
 	cmds := maps.Clone(commands)
 	cmds["findbroker"], cmds["consume"], cmds["scan"] = findBroker, consume, scanBrokers
+	cmds["put"], cmds["holds"] = putKeys, holdsValues
 	cmds["copydir"] = func(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Check(os.CopyFS(ts.MkAbs(args[1]), os.DirFS(ts.MkAbs(args[0]))))
 	}
@@ -57,6 +61,43 @@ func consume(ts *testscript.TestScript, _ bool, args []string) {
 		missing -= client.PollFetches(ctx).NumRecords()
 		if ctx.Err() != nil {
 			ts.Fatalf("%d records are missing", missing)
+		}
+	}
+}
+
+// putKeys writes one batch for each record; one without a value is a tombstone: put BROKER TOPIC KEY=VALUE...
+func putKeys(ts *testscript.TestScript, _ bool, args []string) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(args[0]), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	ts.Check(err)
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	for _, pair := range args[2:] {
+		key, value, _ := strings.Cut(pair, "=")
+		record := &kgo.Record{Topic: args[1], Key: []byte(key)}
+		if value != "" {
+			record.Value = []byte(value)
+		}
+		ts.Check(client.ProduceSync(ctx, record).FirstErr())
+	}
+}
+
+// holdsValues waits until a replica's segments have exactly these values, which begin with "value-": holds FOLDER VALUE...
+func holdsValues(ts *testscript.TestScript, _ bool, args []string) {
+	value := regexp.MustCompile(`value-[a-z]+`)
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		segments, err := filepath.Glob(filepath.Join(ts.MkAbs(args[0]), "*.log"))
+		ts.Check(err)
+		var got []string
+		for _, name := range segments {
+			data, _ := os.ReadFile(name) // the cleaner may have replaced it
+			got = append(got, value.FindAllString(string(data), -1)...)
+		}
+		if slices.Equal(got, args[1:]) {
+			return
+		}
+		if time.Now().After(deadline) {
+			ts.Fatalf("%s has %q", args[0], got)
 		}
 	}
 }

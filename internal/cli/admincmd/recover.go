@@ -17,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/recovery"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 func recoverCommand() *cobra.Command {
@@ -121,13 +122,32 @@ func printCopies(w io.Writer, copies []recovery.Copies) {
 	fmt.Fprint(w, report.Wrap("", "", "These folders can lose records when their broker starts. To save them first, "+
 		"set SAVE to a folder outside the log directories, and run on each broker's host:"))
 	for _, c := range copies {
-		heading := humanize.Broker(c.Broker)
-		if c.Host != "" {
-			heading += ", scanned on " + report.Printable(c.Host)
-		}
-		fmt.Fprintf(w, "  # %s\n  %s\n", heading, strings.Join(c.Commands, "\n  "))
+		printOnHost(w, c.Broker, c.Host, c.Commands)
 	}
 	fmt.Fprintln(w)
+}
+
+// printRefill prints the commands that restore the replication factor where replicas were left out.
+func printRefill(w io.Writer, refill *recovery.Refill) {
+	if refill == nil {
+		return
+	}
+	fmt.Fprint(w, report.Wrap("", "", "To replace the replicas that are left out, move their folders away before the brokers start. "+
+		"Set SAVE to a folder outside the log directories, and run on each broker's host:"))
+	for _, m := range refill.Moves {
+		printOnHost(w, m.Broker, m.Host, m.Commands)
+	}
+	fmt.Fprint(w, report.Wrap("", "", "Once the folders are moved and the brokers run, assign the replicas again. They fetch all records from their leaders:"))
+	fmt.Fprintf(w, "  %s\n\n", strings.Join(refill.Reassignments, "\n  "))
+}
+
+// printOnHost prints commands under a comment that says where to run them.
+func printOnHost(w io.Writer, broker kafka.BrokerID, host string, commands []string) {
+	heading := humanize.Broker(broker)
+	if host != "" {
+		heading += ", scanned on " + report.Printable(host)
+	}
+	fmt.Fprintf(w, "  # %s\n  %s\n", heading, strings.Join(commands, "\n  "))
 }
 
 // printSentences prints a list under a heading, unless it is empty.

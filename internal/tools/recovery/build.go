@@ -52,6 +52,7 @@ type Result struct {
 	Partitions []Partition      `json:"partitions"`
 	LeftOut    []LeftOut        `json:"left_out"`
 	Copies     []Copies         `json:"copies"`
+	Refill     *Refill          `json:"refill,omitempty"`
 	Deferred   []Deferred       `json:"deferred"`
 	Tree       *zkmeta.Tree     `json:"-"`
 
@@ -97,6 +98,7 @@ func Build(d *Disks, o Options) (*Result, error) {
 		}
 	}
 	b.endangerLeftOut()
+	b.result.Refill = b.refill()
 	b.account()
 	return &b.result, nil
 }

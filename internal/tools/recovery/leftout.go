@@ -93,8 +93,8 @@ func (b *builder) accountLeftOut() {
 	}
 	say(&a.Warnings, len(by[byCompaction]) > 0, "These replicas are left out, because they have missed a compaction and could bring back deleted keys and aborted records: %s. "+
 		"Their leaders have all their committed records, but the partitions now have fewer replicas, perhaps fewer than min.insync.replicas. "+
-		"Move these folders out of the log directories before their brokers start, and then reassign the partitions.", humanize.List(by[byCompaction]))
+		"Run the printed commands, which move these folders away before their brokers start, and then reassign the partitions.", humanize.List(by[byCompaction]))
 	say(&a.Warnings, len(by[byStart]) > 0, "These replicas are left out, because they have deleted all their records, and later leaders went on with the earlier ones: %s. "+
 		"If DeleteRecords was used there, it has not finished; repeat it. The partitions now have fewer replicas, perhaps fewer than min.insync.replicas. "+
-		"Move these folders out of the log directories before their brokers start, and then reassign the partitions.", humanize.List(by[byStart]))
+		"Run the printed commands, which move these folders away before their brokers start, and then reassign the partitions.", humanize.List(by[byStart]))
 }

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -70,6 +71,27 @@ func TestBackupAsEvidence(t *testing.T) {
 			[]string{"t-0 [3] [3], t-1 [1 2] [1 2]", "t-0 [1 2] [1 2], t-1 [1 2] [1 2]"}, ""},
 		{"one assigned disk is lost and one is empty", []string{"1 t-0 0..0 id=A mod=20", "2", old + "mod=10"}, moved, "these folders would lead", nil, ""},
 	})
+}
+
+func TestRefillOfManyPartitions(t *testing.T) {
+	var disks []string
+	for p := range 100 {
+		disks = append(disks, fmt.Sprintf("1,2 t-%d 0..90 e0@0 cleaned=70", p), fmt.Sprintf("3 t-%d 0..9 e0@0", p))
+	}
+	r, _ := answered(t, disks, nil)
+	if moves := r.Refill.Moves; len(moves) != 1 || moves[0].Broker != 3 {
+		t.Errorf("the moves are %v", moves)
+	}
+	assigned := 0
+	for _, command := range r.Refill.Reassignments {
+		assigned += strings.Count(command, ",3]")
+		if len(command) > 4000 {
+			t.Errorf("a command of %d bytes cannot be pasted", len(command))
+		}
+	}
+	if assigned != 100 {
+		t.Errorf("%d replicas are assigned again: %q", assigned, r.Refill.Reassignments)
+	}
 }
 
 func TestMissedCompaction(t *testing.T) {

@@ -54,21 +54,33 @@ func (b *builder) endanger(s *logscan.Scan, nth int, name, why string) {
 	}
 	c := &b.result.Copies[i]
 	c.Folders = append(c.Folders, Endangered{name, why})
+	c.Commands = append(c.Commands, onFolder("save", s, nth, name)...)
+}
+
+// onFolder returns the calls of a shell function for a folder in the nth log directory of a scan. An
+// earlier scan does not say which directory has the folder.
+func onFolder(function string, s *logscan.Scan, nth int, name string) (commands []string) {
 	for n, dir := range s.LogDirs {
 		from := report.Quote(path.Join(dir, name))
-		if command := "save " + from; s.Revision < logscan.RevisionChecksums && len(s.LogDirs) > 1 {
-			c.Commands = append(c.Commands, "[ ! -d "+from+" ] || "+command)
+		if command := function + " " + from; s.Revision < logscan.RevisionChecksums && len(s.LogDirs) > 1 {
+			commands = append(commands, "[ ! -d "+from+" ] || "+command)
 		} else if n == nth {
-			c.Commands = append(c.Commands, command)
+			commands = append(commands, command)
 		}
 	}
+	return commands
 }
 
 // saveFunction returns a shell function that copies a folder. It can be repeated after the disk was full,
 // and never replaces a finished copy, because the broker may have truncated the folder since.
 func saveFunction(s *logscan.Scan) string {
-	return fmt.Sprintf(`save() { to="${SAVE:?}/broker-%d-%s/${1##*/}"; [ -e "$to" ] || { mkdir -p "$to.part" && cp -RpL "$1/." "$to.part" && mv "$to.part" "$to"; }; }`,
-		s.Broker, s.Taken.UTC().Format("20060102-150405"))
+	return fmt.Sprintf(`save() { to="%s/${1##*/}"; [ -e "$to" ] || { mkdir -p "$to.part" && cp -RpL "$1/." "$to.part" && mv "$to.part" "$to"; }; }`,
+		saveFolder(s))
+}
+
+// saveFolder returns the folder below SAVE for what is taken from a scan's broker.
+func saveFolder(s *logscan.Scan) string {
+	return fmt.Sprintf("${SAVE:?}/broker-%d-%s", s.Broker, s.Taken.UTC().Format("20060102-150405"))
 }
 
 // endangerLeftOut adds the folders that are not rebuilt as replicas, and that a broker still works on.
