@@ -149,7 +149,7 @@ func (c *check) renewLeaders(d draft, when string, ps []partition, followers ids
 	open := course{when: inWords(when)}
 	stuck := ps
 	if slices.ContainsFunc(ps, c.anyBehind) {
-		stuck = slicesx.Filter(ps, func(p partition) bool { return c.exposure().differing[p.id()] })
+		stuck = slicesx.Filter(ps, func(p partition) bool { return c.exposure().differing[p.id()] || c.neverAccepted(p) })
 	}
 	switch unheard := c.unheardOf(followers); {
 	case c.answers == nil:
@@ -162,6 +162,11 @@ func (c *check) renewLeaders(d draft, when string, ps []partition, followers ids
 		d.remedy(when, "raise the leader epoch and elect a new controller; after a znode was written by hand, "+
 			"a leader takes the new version or replica list only with a new epoch", append(slicesx.Map(stuck, c.renewState), c.newElection())...)
 	}
+}
+
+// neverAccepted reports whether a follower has copied nothing, and the replica list has changed since the last leader epoch began.
+func (c *check) neverAccepted(p partition) bool {
+	return p.topic.Stat.Mzxid > p.State.Stat.Mzxid && slices.ContainsFunc(c.behind(p), func(id kafka.BrokerID) bool { return c.logOf(p, id).nothing() })
 }
 
 // anyBehind reports whether a live replica outside the ISR may lack some of the leader's log. If none does, the leader keeps them out.

@@ -8,10 +8,13 @@
 // judge (judge.go) puts the findings into the order of the plan (plan.go), and decides what
 // is printed of each course. It plays the actions (outcome.go), finds which records each new
 // leader may lack (risk.go, logs.go), and puts a way to keep them or a question first (keep.go).
+// starts.go and unregistered.go have its cautions for brokers that are down. Each needs a sign of its danger: where a
+// crash and an edited znode need different advice, the crash wins. The judge reads only typed fields, and words.go
+// writes the sentences last.
 // If there are warnings or errors and Options.Wait is set, a second check follows, and
 // only what both found is reported; errors that only the second saw get a third check.
 // The command (internal/cli/inspectcmd/doctor.go) prints the result with
-// [Report.Print], which leaves the layout of a finding to package report.
+// [Report.Print] (print.go, printplan.go), which leaves the layout of a finding to package report.
 //
 // A rule must not conclude anything from a node that could not be read: an
 // unreadable /brokers/ids does not mean that all brokers are down.
@@ -27,7 +30,8 @@
 //     call add, and remedy on the result. A rule does no I/O: if it needs more than
 //     the facts, add a step to readDetails.
 //     Pass an action for all that the words tell the reader to do, also for starting or
-//     stopping a broker, and use remedyIf for a condition about disks.
+//     stopping a broker, and use remedyIf for a condition about disks. Call thenRerun if
+//     later steps are out of date afterwards. Print no command for a cause that is only guessed.
 //     Say how urgent it is in remedyOrder (plan.go).
 //     If it prints commands, prove them in internal/tests/remedies.
 //  3. Add a row to scenarios in findings_test.go, which damages a healthy cluster and

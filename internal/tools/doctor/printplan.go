@@ -20,23 +20,42 @@ func formatPlan(steps []report.Finding, style report.Style) string {
 	if len(steps) == 0 {
 		return ""
 	}
-	first, intro := abridged(steps[0]), "What to do:"
-	if slices.ContainsFunc(first.Remedy, func(r report.Remedy) bool { return r.If != "" }) {
-		intro = "What to do; take the first case that is true:"
+	n := InFull(steps)
+	full := slicesx.Map(steps[:n], abridged)
+	text := "What to do:\n\n"
+	if slices.ContainsFunc(full, hasCases) {
+		text = "What to do; take the first case that is true:\n\n"
 	}
-	text := intro + "\n\n" + formatStep(1, first)
-	if advice := throttleAdviceFor(first); advice != "" {
+	for i, f := range full {
+		text += formatStep(i+1, f)
+	}
+	if advice := throttleAdviceFor(full...); advice != "" {
 		text += report.Wrap("", "", advice) + "\n"
 	}
-	if len(steps) == 1 {
+	if n == len(steps) {
 		return text
 	}
-	n := 1
-	later := formatByRule(steps[1:], style, func(f report.Finding) string {
+	later := formatByRule(steps[n:], style, func(f report.Finding) string {
 		n++
 		return report.Wrap(fmt.Sprintf("%d. %s  ", n, f.Name), "   ", f.Subject(1)+likelyWork(f))
 	})
 	return text + "Then run doctor again. These steps may remain; --all prints their cases and cautions:\n" + strings.TrimRight(later, "\n") + "\n\n"
+}
+
+// InFull returns how many of a plan's steps the short report prints in full. That is the first, unless it may only warn, or
+// leave the work to the next one.
+func InFull(steps []report.Finding) int {
+	const most = 3
+	acts := func(r report.Remedy) bool { return r.Course != nil && (r.Actions != nil || r.Rerun) }
+	n := 1
+	for n < min(most, len(steps)) && !slices.ContainsFunc(steps[n-1].Remedy, acts) {
+		n++
+	}
+	return min(n, len(steps))
+}
+
+func hasCases(f report.Finding) bool {
+	return slices.ContainsFunc(f.Remedy, func(r report.Remedy) bool { return r.If != "" })
 }
 
 func formatWholePlan(steps []report.Finding) string {

@@ -17,7 +17,7 @@ func findProtocolTooNew(c *check) {
 		}
 		m.Protocol.Brokers = brokers
 		c.addAll(slicesx.Map(brokers, humanize.Broker), "%v", m).
-			remedy("", PinProtocol(m)+"; then run doctor again", restart(brokers...)...)
+			remedy("", PinProtocol(m), restart(brokers...)...).thenRerun()
 	}
 }
 
