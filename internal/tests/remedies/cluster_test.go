@@ -214,7 +214,7 @@ func (c *trial) launch(h *host) {
 		return c.serving.Load().Dial(ctx, network, address)
 	}
 	store := zkstore.Options{Servers: []string{zooKeeperAddress}, Dialer: c.loops.Watch(dial), SessionTimeout: 18 * time.Second}
-	rules := cluster.Defaults(o.Broker.ID, c.version)
+	rules := cluster.Defaults(o.Broker.ID, o.Broker.Version)
 	rules.AutoRebalance = false // it would cure leaders-unbalanced by itself
 	private.Open(&rules.Private).Unguarded = !c.guarded
 	network := c.network.Network()
