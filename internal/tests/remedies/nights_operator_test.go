@@ -1,0 +1,297 @@
+package remedies
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+const (
+	factStopped     report.Fact = "stopped"
+	factHangs       report.Fact = "hangs"
+	factRestored    report.Fact = "restored"
+	factNotRestored report.Fact = "not-restored"
+	factCutOff      report.Fact = "cut-off"
+
+	checkHasFolders report.CheckKind = "has-folders"
+)
+
+// onCall is the operator of a night, who does what a step says and nothing else. The operator knows which processes
+// run and which machines are gone, but believes that a machine has its records until a step says to look.
+type onCall struct {
+	*site
+	*nightResult
+	probes    bool
+	addresses []string                // of brokers, for --bootstrap-server
+	diskless  map[kafka.BrokerID]bool // brokers that have failed a check, so that their disks count as lost
+	waited    bool                    // a step has said to wait
+}
+
+// applies evaluates the conditions of an alternative.
+func (o *onCall) applies(k course) bool {
+	return !slices.ContainsFunc(k.When, func(c report.Condition) bool { return !o.isSo(k, c) })
+}
+
+func (o *onCall) isSo(k course, c report.Condition) bool {
+	switch c.Fact {
+	case report.DisksKept:
+		o.lookIfAsked(c)
+		return slices.ContainsFunc(c.Brokers, o.canStart)
+	case report.DisksLost:
+		o.lookIfAsked(c)
+		return !slices.ContainsFunc(c.Brokers, func(id kafka.BrokerID) bool { return o.hasDisks(id) && !o.diskless[id] })
+	case report.Renumbered:
+		return o.successor(c.Brokers[0]) != 0
+	case report.Running:
+		return slices.ContainsFunc(c.Brokers, func(id kafka.BrokerID) bool { return o.runs(id) && !o.registered(id) })
+	case factStopped:
+		return !slices.ContainsFunc(c.Brokers, o.runs)
+	case factHangs:
+		running, silent := slicesx.Filter(c.Brokers, o.runs), o.silentAddresses(c)
+		return running != nil && !slices.ContainsFunc(running, func(id kafka.BrokerID) bool { return !slices.Contains(silent, addressOf(id)) })
+	case factCutOff:
+		return slices.ContainsFunc(c.Brokers, o.isCutOff)
+	case factRestored:
+		return false
+	case factNotRestored, report.Otherwise:
+		return true
+	case report.LongestLog:
+		return !slices.ContainsFunc(partitionsNamed(c.Partitions), func(tp kafka.TopicPartition) bool { return !o.hasLatest(c.Brokers, tp) })
+	case report.InWords:
+		return o.isSoInWords(k, c.Says)
+	}
+	o.fail(unknownAdvice, "the fact %s", c.Fact)
+	return false
+}
+
+// logs compares replicas as kafka-dump-log.sh would.
+func (o *onCall) logs() *reader { return &reader{trial: o.trial} }
+
+// hasLatest reports whether no replica that is left has later records than one of some brokers.
+func (o *onCall) hasLatest(among ids, tp kafka.TopicPartition) bool {
+	return o.logs().latest(tp, among) >= o.logs().latest(tp, slicesx.Filter(o.assignment(tp), o.counts))
+}
+
+func (o *onCall) canStart(id kafka.BrokerID) bool { return o.exists(id) && !o.diskless[id] }
+
+// silentAddresses returns those that a condition names, or else those that doctor was given.
+func (o *onCall) silentAddresses(c report.Condition) []string {
+	var named struct{ Addresses []string }
+	data, err := json.Marshal(c)
+	o.must(err)
+	o.must(json.Unmarshal(data, &named))
+	if named.Addresses == nil {
+		return o.addresses
+	}
+	return named.Addresses
+}
+
+// lookIfAsked looks at the disks if a condition is about what is on them.
+func (o *onCall) lookIfAsked(c report.Condition) {
+	if !aboutFiles.MatchString(c.Says) {
+		return
+	}
+	for _, id := range slicesx.Filter(c.Brokers, o.exists) {
+		wholeDirLost := len(c.Partitions) == 0 && o.badDirs[id].lost
+		if wholeDirLost || !o.passes(report.Check{Kind: checkHasFolders, Partitions: c.Partitions}, id) {
+			o.diskless[id] = true
+		}
+	}
+}
+
+// passes looks at one broker's replicas of the partitions of a check, or at all of them if it names none.
+func (o *onCall) passes(check report.Check, id kafka.BrokerID) bool {
+	machine := cmp.Or(o.successor(id), id)
+	for _, tp := range o.partitions() {
+		named := len(check.Partitions) == 0 || slices.Contains(check.Partitions, tp.String())
+		if !named || !slices.Contains(o.assignment(tp), id) {
+			continue
+		}
+		var good bool
+		switch check.Kind {
+		case checkHasFolders:
+			good = o.dirOf(machine, tp) != ""
+		case report.HasRecords:
+			good = o.dirOf(machine, tp) != "" && o.hasLatest(ids{machine}, tp)
+		case report.SameHistory:
+			good = !o.logs().contradictsISR(machine, tp)
+		}
+		if !good {
+			o.tell("  broker %d fails %s for %s", id, check.Kind, tp)
+			return false
+		}
+	}
+	return true
+}
+
+// makeChecks does what comes before the actions. It returns the brokers to leave out, and whether the alternative still applies.
+func (o *onCall) makeChecks(k course) (failed ids, ok bool) {
+	for _, check := range k.First {
+		o.chores[check.Kind]++
+		switch check.Kind {
+		case report.SaveFolders: // a copy cures nothing, so its records do not count as kept
+		case report.Repaired:
+			if slices.ContainsFunc(o.examine().Findings, func(f report.Finding) bool { return slices.Contains(check.Findings, f.Name) }) {
+				return nil, false
+			}
+		case checkHasFolders, report.HasRecords, report.SameHistory:
+			failed = append(failed, slicesx.Filter(check.Brokers, func(id kafka.BrokerID) bool {
+				return (o.exists(id) || o.successor(id) != 0) && !o.passes(check, id)
+			})...)
+		default:
+			o.fail(unknownAdvice, "the check %s", check.Kind)
+		}
+	}
+	if failed == nil {
+		return nil, true
+	}
+	starts := brokersOfActions(k, report.StartBroker, report.Renumber)
+	if len(kafka.Without(failed, starts)) > 0 { // the check was a condition of the whole step
+		return failed, false
+	}
+	for _, id := range failed {
+		o.diskless[id] = true
+	}
+	return failed, slices.ContainsFunc(starts, o.canStart)
+}
+
+func brokersOfActions(k course, kinds ...report.ActionKind) (all ids) {
+	for _, a := range k.Actions {
+		if slices.Contains(kinds, a.Kind) {
+			all = append(all, a.Brokers...)
+		}
+	}
+	return all
+}
+
+// doStep takes the first alternative that is true, and those without a condition. It returns what it has taken.
+func (o *onCall) doStep(f report.Finding) (taken []course) {
+	chosen := false
+	for _, k := range coursesOf(f) {
+		conditional := len(k.When) > 0
+		if conditional && (chosen || !o.applies(k)) {
+			continue
+		}
+		o.tell("%s %s: if %q: %s", k.Name, k.About, k.condition, k.words)
+		failed, ok := o.makeChecks(k)
+		if !ok {
+			continue
+		}
+		o.act(k, failed)
+		taken, chosen = append(taken, k), chosen || conditional
+		if endsPlan(k) {
+			break
+		}
+	}
+	return taken
+}
+
+func endsPlan(k course) bool {
+	return k.Rerun || slices.ContainsFunc(k.Actions, func(a report.Action) bool { return a.Kind == report.Probe })
+}
+
+func (o *onCall) act(k course, failed ids) {
+	cut := slices.IndexFunc(k.When, func(c report.Condition) bool { return c.Fact == factCutOff })
+	switch {
+	case cut >= 0:
+		o.repairLinks(k.When[cut].Brokers)
+	case len(k.Actions) == 0:
+		o.doInWords(k)
+	}
+	commands := k.commands
+	for _, a := range k.Actions {
+		switch {
+		case a.Kind == report.Probe:
+			o.askBrokers(a.Brokers)
+		case !a.Command:
+			o.useHands(k, a, failed)
+		case o.typeIn(commands[0], o.dir) != 0 && !expectsExitCode.MatchString(k.words):
+			o.fail(failedCommand, "%s: %.200s", k.Name, commands[0])
+		}
+		if a.Command {
+			commands = commands[1:]
+		}
+	}
+}
+
+// askBrokers changes doctor's flags for the rest of the night. It adds the addresses of those brokers that run, or --probe if none is named.
+func (o *onCall) askBrokers(named ids) {
+	o.probes = o.probes || len(named) == 0
+	if running := slicesx.Filter(named, o.runs); running != nil {
+		named = running
+	}
+	o.addresses = slicesx.SortedSet(append(o.addresses, slicesx.Map(named, addressOf)...))
+	o.flags = nil
+	if o.probes {
+		o.flags = append(o.flags, "--probe")
+	}
+	if len(o.addresses) > 0 {
+		o.flags = append(o.flags, "--bootstrap-server", strings.Join(o.addresses, ","))
+	}
+}
+
+// useHands does an action that has no command.
+func (o *onCall) useHands(k course, a report.Action, failed ids) {
+	known := slicesx.Filter(a.Brokers, func(id kafka.BrokerID) bool { return o.hosts[id] != nil })
+	switch a.Kind {
+	case report.StopBroker:
+		for _, id := range known {
+			o.shutDown(id)
+		}
+	case report.StartBroker:
+		restarted := brokersOfActions(k, report.StopBroker)
+		o.startAsTold(k, slicesx.Filter(kafka.Without(known, failed), func(id kafka.BrokerID) bool {
+			return o.canStart(id) || o.exists(id) && slices.Contains(restarted, id)
+		}))
+	case report.StartEmpty:
+		for _, id := range known {
+			o.startWithout(id, a.Partitions)
+		}
+	case report.Renumber:
+		if id, machine := a.Brokers[0], o.successor(a.Brokers[0]); machine != 0 {
+			o.shutDown(machine)
+			o.giveID(machine, id)
+			delete(o.hosts, machine)
+		}
+	case report.RemoveFolders:
+		for _, id := range known {
+			o.takeOutFolders(cmp.Or(o.successor(id), id), a.Partitions)
+		}
+	default:
+		o.fail(unknownAdvice, "how to %s without a command: %s", a.Kind, k.words)
+	}
+}
+
+func (o *onCall) startAsTold(k course, brokers ids) {
+	for _, id := range slices.DeleteFunc(slices.Clone(brokers), o.runs) {
+		if k.Name == "log-dir-failed" || saysRepair.MatchString(k.condition+" "+k.words) {
+			o.repairLogDir(id)
+		}
+		if k.Name == "protocol-too-new" {
+			o.pinProtocol(id)
+		}
+		delete(o.diskless, id)
+	}
+	o.boot(brokers...)
+}
+
+// startWithout starts a broker without some partitions, or without any. A machine that is gone is replaced by a new one.
+func (o *onCall) startWithout(id kafka.BrokerID, partitions []string) {
+	if !o.runs(id) {
+		o.replaceLogDir(id)
+		if len(partitions) == 0 {
+			o.wipe(id)
+		}
+		o.takeOutFolders(id, partitions)
+		delete(o.diskless, id)
+	}
+	if machine := o.successor(id); machine != 0 {
+		o.hosts[machine].origin = 0
+	}
+	o.boot(id)
+}

@@ -1,0 +1,87 @@
+package remedies
+
+import (
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// This file has all of doctor's words that the operator of a night understands.
+
+var (
+	aboutFiles      = regexp.MustCompile(`\b(files|folders?)\b`) // in a condition about disks, which cannot be answered without a look
+	saysRepair      = regexp.MustCompile(`\brepair`)
+	expectsExitCode = regexp.MustCompile(`the exit code is 1`)
+)
+
+// nightConditions are those with the fact "words". named has the brokers of the condition, or else those of its finding.
+var nightConditions = []phrase[func(o *onCall, named ids) bool]{
+	{`^brokers? .* can be started$`, func(o *onCall, named ids) bool { return len(slicesx.Filter(named, o.canStart)) == len(named) }},
+	{`^(the broker|it) has just started$`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.justStarted) }},
+	{`^its log has fetcher or disk errors$`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.logsErrors) }},
+	{`^it stays out without such errors$`, func(o *onCall, named ids) bool { return !slices.ContainsFunc(named, o.logsErrors) }},
+	{`^a broker has a failed log directory$`, func(o *onCall, _ ids) bool { return len(o.badDirs) > 0 }},
+	{`^the brokers can be reached from here$`, alwaysSo},
+	{`^that is not intended`, alwaysSo},
+	{`^the (assignment is|setting is|longest replica lists are) right$`, alwaysSo},
+	{`^the topic was deleted on purpose$`, alwaysSo},
+	{`^the followers stay out although the network works$`, alwaysSo},
+	{`^(writes cannot wait|you consider a restart)$`, neverSo},
+}
+
+func alwaysSo(*onCall, ids) bool { return true }
+func neverSo(*onCall, ids) bool  { return false }
+
+// nightSteps are those without actions. named has the brokers of the condition, or else those of the finding.
+var nightSteps = []phrase[func(o *onCall, named ids)]{
+	{`repair the broker's connection to ZooKeeper`, func(o *onCall, named ids) { o.repairLinks(named) }},
+	{`^give --bootstrap-server another broker, or add --probe`, func(o *onCall, _ ids) { o.askBrokers(nil) }},
+	{`^repair what they name`, (*onCall).mendDisks},
+	{`^wait\b`, func(o *onCall, _ ids) { o.waited = true }},
+	// The network between brokers is sound in every night.
+	{`^check the network`, doNothing},
+	// These leave the work to other steps.
+	{`^see |^get brokers? .* back in sync|^its partitions need a leader|, once that many brokers are running`, doNothing},
+	{`^FIRST get .* (a leader|led by another broker)`, doNothing},
+}
+
+func doNothing(*onCall, ids) {}
+
+func (o *onCall) isSoInWords(k course, says string) bool {
+	found := meanings(nightConditions, says)
+	if found == nil {
+		o.fail(unknownAdvice, "add to nightConditions what this means in %s: %s", k.Name, says)
+	}
+	return found[0](o, brokersIn(says, k.About, k.BecauseOf, k.Says))
+}
+
+func (o *onCall) doInWords(k course) {
+	found := meanings(nightSteps, k.words)
+	if found == nil {
+		o.fail(unknownAdvice, "add to nightSteps what this means in %s: %s", k.Name, k.words)
+	}
+	found[0](o, brokersIn(k.condition, k.About, k.BecauseOf, k.Says))
+}
+
+func (o *onCall) justStarted(id kafka.BrokerID) bool { return time.Since(o.launched[id]) < time.Minute }
+
+// logsErrors reports whether a follower's log shows a failed disk.
+func (o *onCall) logsErrors(id kafka.BrokerID) bool {
+	_, bad := o.badDirs[id]
+	return bad
+}
+
+// mendDisks repairs or replaces failed log directories, which takes a restart.
+func (o *onCall) mendDisks(named ids) {
+	for _, id := range named {
+		if _, bad := o.badDirs[id]; bad {
+			o.shutDown(id)
+			o.repairLogDir(id)
+			o.replaceLogDir(id)
+			o.boot(id)
+		}
+	}
+}

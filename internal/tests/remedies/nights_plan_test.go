@@ -1,0 +1,181 @@
+package remedies
+
+import (
+	"fmt"
+	"math/rand"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// night is all that an ordinary night depends on. Brokers are the letters of a scene, and a is the first controller.
+type night struct {
+	version  kafka.ProtocolVersion
+	brokers  int
+	topics   []nightTopic // the consumer group reads the first partition of the first
+	offsets  string       // the replicas of __consumer_offsets
+	rolled   bool         // there was a rolling restart
+	move     *nightMove   // in progress when the mishaps begin
+	deletion string       // the replicas of a topic that is deleted after the first mishap, or ""
+	mishaps  []nightMishap
+
+	probe         bool // doctor asks the brokers from the start
+	firstStepOnly bool // the operator runs doctor again after each step
+}
+
+type nightTopic struct {
+	name, replicas string
+	config         string  // KEY=VALUE, or ""
+	empty          []int32 // partitions that nobody writes to
+}
+
+const twoInSync = "min.insync.replicas=2"
+
+// nightMove reassigns the first partition of a topic.
+type nightMove struct {
+	topic, to string
+	slow      rune // the new replica, which copies nothing until the mishaps are over
+	throttled bool
+}
+
+type nightMishap struct {
+	kind   mishapKind
+	victim rune // a power failure has none
+}
+
+type mishapKind string
+
+const (
+	upgradedPinned   mishapKind = "is upgraded with its protocol version pinned"
+	upgradedUnpinned mishapKind = "is upgraded without a pinned protocol version"
+	stopsForPatching mishapKind = "is stopped for patching"
+	crashes          mishapKind = "crashes"
+	freezes          mishapKind = "hangs"
+	losesZooKeeper   mishapKind = "loses its link to ZooKeeper"
+	fillsLogDir      mishapKind = "fills a log directory"
+	losesLogDir      mishapKind = "loses a log directory"
+	powerFails       mishapKind = "the power fails"
+	goneForGood      mishapKind = "is gone for good"
+	losesDisks       mishapKind = "goes down, and loses its disks unnoticed"
+	newIDOldDisks    mishapKind = "is replaced under a new id, with its disks"
+	newIDEmptyDisks  mishapKind = "is replaced under a new id, with empty disks"
+)
+
+func (m nightMishap) String() string {
+	if m.kind == powerFails {
+		return string(m.kind)
+	}
+	return fmt.Sprintf("%c %s", m.victim, m.kind)
+}
+
+func (n night) String() string {
+	return fmt.Sprintf("%v; Kafka %s, %d brokers, rolled=%v, move=%v, deletion=%v, probe=%v, firstStepOnly=%v",
+		n.mishaps, n.version, n.brokers, n.rolled, n.move != nil, n.deletion != "", n.probe, n.firstStepOnly)
+}
+
+// The mishaps to choose from. Those that are listed twice are twice as likely.
+var (
+	upgrades         = []mishapKind{upgradedPinned, upgradedUnpinned}
+	whileRunning     = []mishapKind{crashes, crashes, freezes, losesZooKeeper, fillsLogDir, losesLogDir}
+	powerFailures    = []mishapKind{powerFails, powerFails}
+	lossesOfMachines = []mishapKind{goneForGood, losesDisks, newIDOldDisks, newIDEmptyDisks}
+)
+
+// nightOf returns the night of a seed.
+func nightOf(seed int64) night {
+	rng := rand.New(rand.NewSource(seed))
+	n := night{version: oneOf(rng, kafka.V3_9IV0, kafka.V3_9IV0, oldRelease), brokers: 3 + rng.Intn(2)}
+	n.rolled, n.probe, n.firstStepOnly = rng.Intn(4) == 0, rng.Intn(2) == 0, seed%2 == 0
+
+	// The first topic gives each broker a replica in both log directories.
+	n.topics = []nightTopic{{name: "pay", replicas: n.spread(rng, n.brokers, 2+rng.Intn(2))}}
+	for i := range 1 + rng.Intn(2) {
+		n.topics = append(n.topics, nightTopic{name: fmt.Sprint("t", i+1), replicas: n.spread(rng, 2+rng.Intn(2), 1+rng.Intn(3))})
+	}
+	for i := range n.topics {
+		n.topics[i].vary(rng)
+	}
+	n.offsets = n.spread(rng, 4, oneOf(rng, 3, 3, 3, 3, 2, 1))
+
+	switch rng.Intn(8) {
+	case 0, 1:
+		n.move = n.someMove(rng)
+	case 2:
+		n.deletion = n.spread(rng, 2, 2)
+	case 3:
+		n.move, n.deletion = n.someMove(rng), n.spread(rng, 2, 2)
+	}
+	n.mishaps = n.someMishaps(rng)
+	if slices.Contains(upgrades, n.mishaps[0].kind) {
+		n.version = oldRelease
+	}
+	return n
+}
+
+// shuffled returns the letters of all brokers.
+func (n night) shuffled(rng *rand.Rand) []rune {
+	return slicesx.Map(rng.Perm(n.brokers), func(i int) rune { return rune('a' + i) })
+}
+
+// spread assigns replicas in turn, as Kafka does.
+func (n night) spread(rng *rand.Rand, partitions, factor int) string {
+	ring := slices.Repeat(n.shuffled(rng), 3)
+	var lists []string
+	for first := range partitions {
+		lists = append(lists, string(ring[first:first+factor]))
+	}
+	return strings.Join(lists, ",")
+}
+
+func (t *nightTopic) vary(rng *rand.Rand) {
+	lists := strings.Split(t.replicas, ",")
+	switch chance := rng.Intn(12); {
+	case len(lists[0]) == 1:
+	case chance < 4:
+		t.config = twoInSync
+	case chance == 4:
+		t.config = "unclean.leader.election.enable=true"
+	}
+	if rng.Intn(2) == 0 {
+		t.empty = []int32{int32(len(lists) - 1)}
+	}
+}
+
+// someMove replaces one replica. It returns nil if the partition is on all brokers.
+func (n night) someMove(rng *rand.Rand) *nightMove {
+	topic := n.topics[1]
+	from, _, _ := strings.Cut(topic.replicas, ",")
+	spare := slicesx.Filter(n.shuffled(rng), func(letter rune) bool { return !strings.ContainsRune(from, letter) })
+	if spare == nil {
+		return nil
+	}
+	to := []rune(from)
+	to[rng.Intn(len(to))] = spare[0]
+	return &nightMove{topic: topic.name, to: string(to), slow: spare[0], throttled: rng.Intn(2) == 0}
+}
+
+// someMishaps returns one or two, which happen to different brokers.
+func (n night) someMishaps(rng *rand.Rand) []nightMishap {
+	victims := n.shuffled(rng)
+	if rng.Intn(12) == 0 {
+		return []nightMishap{{stopsForPatching, victims[0]}, {kind: powerFails}}
+	}
+	pool := slices.Concat(upgrades, whileRunning, powerFailures, lossesOfMachines)
+	kinds := []mishapKind{oneOf(rng, pool...)}
+	second := oneOf(rng, pool...)
+	repeats := second == powerFails && kinds[0] == powerFails
+	if rng.Intn(3) > 0 && !repeats {
+		kinds = append(kinds, second)
+	}
+	// An upgrade comes first, and only a lost machine can follow a power failure.
+	if slices.Contains(kinds, powerFails) || slices.Contains(upgrades, second) {
+		slices.SortStableFunc(kinds, func(a, b mishapKind) int { return slices.Index(pool, a) - slices.Index(pool, b) })
+	}
+	var all []nightMishap
+	for i, kind := range kinds {
+		all = append(all, nightMishap{kind, victims[i]})
+	}
+	return all
+}

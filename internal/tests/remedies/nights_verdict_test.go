@@ -1,0 +1,232 @@
+package remedies
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// nightFailure is a way in which a night can end badly.
+type nightFailure string
+
+const (
+	lostRecord    nightFailure = "LOST"
+	circle        nightFailure = "CIRCLE"
+	deadEnd       nightFailure = "DEAD END"
+	failedCommand nightFailure = "FAILED"
+	notCured      nightFailure = "NOT CURED"
+	unknownAdvice nightFailure = "UNKNOWN"
+)
+
+const (
+	maxRounds = 30
+	// Each wait is twice as long as the last, and together they outlast the 10 minutes that doctor gives a deletion.
+	maxWaits = 4
+)
+
+// nightResult is what one night adds to the summary.
+type nightResult struct {
+	failure                         nightFailure
+	steps, acknowledged, lostBefore int
+	chores                          map[report.CheckKind]int
+}
+
+func (o *onCall) fail(kind nightFailure, format string, args ...any) {
+	o.t.Helper()
+	o.failure = kind
+	o.t.Fatalf("%s: %s", kind, fmt.Sprintf(format, args...))
+}
+
+// shift is a night from the first run of doctor on.
+type shift struct {
+	*onCall
+	usual    []report.Finding // of the healthy cluster
+	followed map[string]int   // how often, by the advice and the state that it was followed in
+}
+
+// beginShift lets a night happen.
+func beginShift(t *testing.T, n night, result *nightResult) *shift {
+	result.chores = map[report.CheckKind]int{}
+	o := &onCall{site: newSite(t, n), nightResult: result, diskless: map[kafka.BrokerID]bool{}}
+	s := &shift{onCall: o, followed: map[string]int{}}
+	s.usual = s.probeOnce().Findings
+	if i := slices.IndexFunc(s.usual, func(f report.Finding) bool { return f.Severity == report.Error }); i >= 0 {
+		t.Fatalf("the healthy cluster has the error %s: %s", s.usual[i].Name, s.usual[i].Says)
+	}
+	s.sufferMishaps()
+	s.lostBefore, s.acknowledged = s.writeOff(), len(s.records)
+	if n.probe {
+		s.askBrokers(nil)
+	}
+	return s
+}
+
+// probeOnce runs doctor --probe, whatever flags the operator has come to use.
+func (s *shift) probeOnce() doctor.Report {
+	defer func(flags []string) { s.flags = flags }(s.flags)
+	s.flags = []string{"--probe"}
+	return s.examine()
+}
+
+// isNew reports whether a finding is an error or a warning that the healthy cluster did not have.
+func (s *shift) isNew(f report.Finding) bool {
+	usual := slices.ContainsFunc(s.usual, func(u report.Finding) bool {
+		return u.Name == f.Name && u.About == f.About && u.Severity == f.Severity
+	})
+	return f.Severity != report.Info && !usual
+}
+
+func (s *shift) stepsOf(r doctor.Report) []report.Finding {
+	return slicesx.Filter(slicesx.Map(r.Plan, func(step doctor.Step) report.Finding { return r.Findings[step.Index] }), s.isNew)
+}
+
+// work follows doctor until the cluster is cured.
+func (s *shift) work() {
+	for range maxRounds {
+		r := s.diagnose()
+		left := slicesx.Filter(r.Findings, s.isNew)
+		switch steps := s.stepsOf(r); {
+		case steps != nil:
+			s.followRound(steps)
+		case left != nil:
+			s.fail(deadEnd, "%s has no step", left[0].Name)
+		case !s.probes: // only the brokers can confirm a cure
+			s.askBrokers(nil)
+		case s.unfinished() != "":
+			s.waitUnlessRepeated(s.unfinished(), notCured)
+		default:
+			s.checkCure()
+			return
+		}
+	}
+	s.fail(notCured, "doctor has run %d times", maxRounds)
+}
+
+// situation returns what a step can change, in the cluster or in what the operator knows.
+func (s *shift) situation() string { return fmt.Sprint(s.describe(), s.flags, s.diskless) }
+
+// followRound does the steps of one report.
+func (s *shift) followRound(steps []report.Finding) {
+	if s.plan.firstStepOnly {
+		steps = steps[:1]
+	}
+	before := s.situation()
+	s.waited = false
+	var advice []string
+	for _, f := range steps {
+		outdated := s.situation() != before
+		taken := s.doStep(f)
+		if taken == nil && !outdated {
+			s.tellAlternatives(f)
+			s.fail(deadEnd, "%s %s has no alternative that is true", f.Name, f.About)
+		}
+		if taken == nil {
+			break
+		}
+		s.steps++
+		s.settle()
+		s.checkKept(f.Name)
+		_ = s.clientsWrite()
+		s.acknowledged = len(s.records)
+		for _, k := range taken {
+			advice = append(advice, fmt.Sprintf("%s %s: if %q: %.160s", k.Name, k.About, k.condition, k.words))
+		}
+		if slices.ContainsFunc(taken, endsPlan) {
+			break
+		}
+	}
+	s.checkProgress(strings.Join(advice, "; "), before)
+}
+
+func (s *shift) tellAlternatives(f report.Finding) {
+	for _, k := range coursesOf(f) {
+		s.tell("  not taken: if %q: %s", k.condition, k.words)
+	}
+}
+
+// checkProgress fails if the same advice was followed in the same situation before, and has led back to it.
+func (s *shift) checkProgress(advice, before string) {
+	if s.waited {
+		s.waitUnlessRepeated(advice, circle)
+		return
+	}
+	key := advice + before
+	if s.followed[key] > 0 {
+		s.fail(circle, "%s", advice)
+	}
+	s.followed[key]++
+	if s.situation() == before { // the effect may take a while
+		time.Sleep(untilNoticed)
+	}
+}
+
+func (s *shift) waitUnlessRepeated(reason string, otherwise nightFailure) {
+	key := reason + s.situation()
+	waits := s.followed[key]
+	if waits == maxWaits {
+		s.fail(otherwise, "waiting does not help: %s", reason)
+	}
+	s.followed[key]++
+	time.Sleep(time.Minute << waits)
+}
+
+func (s *shift) checkKept(step string) {
+	if lost := s.forfeited(); lost != nil {
+		r := lost[0]
+		s.fail(lostRecord, "by %s, %d in all: %s of %s was on brokers %v, and is on %v; the leader is %d",
+			step, len(lost), r.value, r.TopicPartition, r.holders, s.holders(r.TopicPartition, r.value), s.leaderOf(r.TopicPartition))
+	}
+}
+
+// unfinished returns the work that is still in progress, or "".
+func (s *shift) unfinished() string {
+	switch {
+	case s.anyMoves():
+		return "a reassignment has not ended"
+	case s.zk.Exists(zkpaths.TopicPath(doomedTopic)):
+		return "the deletion has not ended"
+	}
+	return ""
+}
+
+// checkCure asks the clients, once doctor has nothing more to say.
+func (s *shift) checkCure() {
+	if len(s.addresses) > 0 {
+		if left := slicesx.Filter(s.probeOnce().Findings, s.isNew); left != nil {
+			s.fail(notCured, "with --probe alone, doctor finds %s: %s", left[0].Name, left[0].Says)
+		}
+	}
+	for _, tp := range s.userPartitions() {
+		if err := s.writeTo(tp); err != nil && !s.tooFewMachines(tp) {
+			s.fail(notCured, "doctor finds nothing, but %v", err)
+		}
+	}
+	if err := s.commitOffset(); err != nil {
+		s.fail(notCured, "doctor finds nothing, but %v", err)
+	}
+	s.acknowledged = len(s.records)
+	s.checkKept("the last step")
+	served := map[kafka.TopicPartition][]byte{}
+	for _, r := range s.expected() {
+		if served[r.TopicPartition] == nil {
+			served[r.TopicPartition], _ = s.consume(r.TopicPartition)
+		}
+		if !bytes.Contains(served[r.TopicPartition], r.value) {
+			s.fail(lostRecord, "%s of %s is not served", r.value, r.TopicPartition)
+		}
+	}
+}
+
+func (s *shift) tooFewMachines(tp kafka.TopicPartition) bool {
+	needsTwo := slices.ContainsFunc(s.plan.topics, func(t nightTopic) bool { return t.name == tp.Topic && t.config == twoInSync })
+	return needsTwo && len(slicesx.Filter(s.machines(), s.exists)) < 2
+}
