@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
@@ -199,7 +200,7 @@ func (o *onCall) act(k course, failed ids) {
 	cut := slices.IndexFunc(k.When, func(c report.Condition) bool { return c.Fact == factCutOff })
 	switch {
 	case cut >= 0:
-		o.repairLinks(k.When[cut].Brokers)
+		o.reconnect(k.When[cut].Brokers)
 	case len(k.Actions) == 0:
 		o.doInWords(k)
 	}
@@ -217,6 +218,12 @@ func (o *onCall) act(k course, failed ids) {
 			commands = commands[1:]
 		}
 	}
+}
+
+// reconnect repairs the links to ZooKeeper, and outlasts the brokers' backoff.
+func (o *onCall) reconnect(brokers ids) {
+	o.repairLinks(brokers)
+	time.Sleep(untilNoticed)
 }
 
 // askBrokers changes doctor's flags for the rest of the night. It adds the addresses of those brokers that run, or --probe if none is named.

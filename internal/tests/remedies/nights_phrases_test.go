@@ -29,6 +29,10 @@ var nightConditions = []phrase[func(o *onCall, named ids) bool]{
 	{`^the (assignment is|setting is|longest replica lists are) right$`, alwaysSo},
 	{`^the topic was deleted on purpose$`, alwaysSo},
 	{`^the followers stay out although the network works$`, alwaysSo},
+	{`^it certainly was not$`, alwaysSo},
+	{`^ZooKeeper was restored from a backup`, neverSo},
+	{`^the controller logs failed or slow requests`, neverSo},
+	{`^producers write faster than the throttle allows$`, neverSo},
 	{`^(writes cannot wait|you consider a restart)$`, neverSo},
 }
 
@@ -37,15 +41,15 @@ func neverSo(*onCall, ids) bool  { return false }
 
 // nightSteps are those without actions. named has the brokers of the condition, or else those of the finding.
 var nightSteps = []phrase[func(o *onCall, named ids)]{
-	{`repair the broker's connection to ZooKeeper`, func(o *onCall, named ids) { o.repairLinks(named) }},
+	{`repair the broker's connection to ZooKeeper`, (*onCall).reconnect},
 	{`^give --bootstrap-server another broker, or add --probe`, func(o *onCall, _ ids) { o.askBrokers(nil) }},
-	{`^repair what they name`, (*onCall).mendDisks},
+	{`^repair what they name|^look for fetcher and disk errors`, (*onCall).mendDisks},
 	{`^wait\b`, func(o *onCall, _ ids) { o.waited = true }},
 	// The network between brokers is sound in every night.
 	{`^check the network`, doNothing},
 	// These leave the work to other steps.
 	{`^see |^get brokers? .* back in sync|^its partitions need a leader|, once that many brokers are running`, doNothing},
-	{`^FIRST get .* (a leader|led by another broker)`, doNothing},
+	{`^FIRST get .* (a leader|led by another broker)|^keep the files until`, doNothing},
 }
 
 func doNothing(*onCall, ids) {}

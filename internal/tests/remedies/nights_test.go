@@ -17,6 +17,7 @@ import (
 //
 // A seed decides the night (nights_plan_test.go), and the mishaps happen (nights_mishaps_test.go). An operator then
 // does what the steps say (nights_operator_test.go), until the night is cured or has failed (nights_verdict_test.go).
+// Only the race for the controller's role is left to chance.
 func TestOrdinaryNights(t *testing.T) {
 	sum := nightsSummary{chores: map[report.CheckKind]int{}, failures: map[nightFailure]int{}}
 	for _, seed := range seedsToTry(t, 60, 1, 2, 3, 4) {
