@@ -23,6 +23,7 @@ var nightConditions = []phrase[func(o *onCall, named ids) bool]{
 	{`^(the broker|it) has just started$`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.justStarted) }},
 	{`^its log has fetcher or disk errors$`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.logsErrors) }},
 	{`^it stays out without such errors$`, func(o *onCall, named ids) bool { return !slices.ContainsFunc(named, o.logsErrors) }},
+	{`^it came back as broker`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.hasNewID) }},
 	{`^a broker has a failed log directory$`, func(o *onCall, _ ids) bool { return len(o.badDirs) > 0 }},
 	{`^the brokers can be reached from here$`, alwaysSo},
 	{`^that is not intended`, alwaysSo},
@@ -44,7 +45,8 @@ var nightSteps = []phrase[func(o *onCall, named ids)]{
 	{`repair the broker's connection to ZooKeeper`, (*onCall).reconnect},
 	{`^give --bootstrap-server another broker, or add --probe`, func(o *onCall, _ ids) { o.askBrokers(nil) }},
 	{`^repair what they name|^look for fetcher and disk errors`, (*onCall).mendDisks},
-	{`^wait\b`, func(o *onCall, _ ids) { o.waited = true }},
+	{`count the disks of the old id as gone for good`, (*onCall).keepNewIDs},
+	{`^wait\b|^restart nothing until`, func(o *onCall, _ ids) { o.waited = true }},
 	// The network between brokers is sound in every night.
 	{`^check the network`, doNothing},
 	// These leave the work to other steps.
@@ -71,6 +73,14 @@ func (o *onCall) doInWords(k course) {
 }
 
 func (o *onCall) justStarted(id kafka.BrokerID) bool { return time.Since(o.launched[id]) < time.Minute }
+
+func (o *onCall) hasNewID(id kafka.BrokerID) bool { return o.up(id) && o.hosts[id].origin != 0 }
+
+func (o *onCall) keepNewIDs(named ids) {
+	for _, id := range slicesx.Filter(named, o.hasNewID) {
+		o.hosts[id].origin = 0
+	}
+}
 
 // logsErrors reports whether a follower's log shows a failed disk.
 func (o *onCall) logsErrors(id kafka.BrokerID) bool {
