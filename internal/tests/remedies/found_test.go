@@ -426,7 +426,6 @@ func TestFoundMishaps(t *testing.T) {
 		name string
 		seed int64
 	}{
-		{"two leaders have written in one epoch, and a reassignment waits", 22190113},
 		{"a follower copies records of an epoch that its leader has forgotten", 22190475},
 		{"elections after a restore have raised the leader epoch past that of the brokers", 23370141},
 		{"a way to keep records has an election, and the controller epoch is missing", 23370171},

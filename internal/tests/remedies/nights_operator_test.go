@@ -2,7 +2,6 @@ package remedies
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -10,16 +9,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
-)
-
-const (
-	factStopped     report.Fact = "stopped"
-	factHangs       report.Fact = "hangs"
-	factRestored    report.Fact = "restored"
-	factNotRestored report.Fact = "not-restored"
-	factCutOff      report.Fact = "cut-off"
-
-	checkHasFolders report.CheckKind = "has-folders"
 )
 
 // onCall is the operator of a night, who does what a step says and nothing else. The operator knows which processes
@@ -50,16 +39,16 @@ func (o *onCall) isSo(k course, c report.Condition) bool {
 		return o.successor(c.Brokers[0]) != 0
 	case report.Running:
 		return slices.ContainsFunc(c.Brokers, func(id kafka.BrokerID) bool { return o.runs(id) && !o.registered(id) })
-	case factStopped:
+	case report.Stopped:
 		return !slices.ContainsFunc(c.Brokers, o.runs)
-	case factHangs:
-		running, silent := slicesx.Filter(c.Brokers, o.runs), o.silentAddresses(c)
-		return running != nil && !slices.ContainsFunc(running, func(id kafka.BrokerID) bool { return !slices.Contains(silent, addressOf(id)) })
-	case factCutOff:
+	case report.Hangs:
+		running := slicesx.Filter(c.Brokers, o.runs)
+		return running != nil && !slices.ContainsFunc(running, func(id kafka.BrokerID) bool { return !slices.Contains(c.Addresses, addressOf(id)) })
+	case report.CutOff:
 		return slices.ContainsFunc(c.Brokers, o.isCutOff)
-	case factRestored:
+	case report.Restored:
 		return false
-	case factNotRestored, report.Otherwise:
+	case report.NotRestored, report.Otherwise:
 		return true
 	case report.LongestLog:
 		return !slices.ContainsFunc(partitionsNamed(c.Partitions), func(tp kafka.TopicPartition) bool { return !o.hasLatest(c.Brokers, tp) })
@@ -80,18 +69,6 @@ func (o *onCall) hasLatest(among ids, tp kafka.TopicPartition) bool {
 
 func (o *onCall) canStart(id kafka.BrokerID) bool { return o.exists(id) && !o.diskless[id] }
 
-// silentAddresses returns those that a condition names, or else those that doctor was given.
-func (o *onCall) silentAddresses(c report.Condition) []string {
-	var named struct{ Addresses []string }
-	data, err := json.Marshal(c)
-	o.must(err)
-	o.must(json.Unmarshal(data, &named))
-	if named.Addresses == nil {
-		return o.addresses
-	}
-	return named.Addresses
-}
-
 // lookIfAsked looks at the disks if a condition is about what is on them.
 func (o *onCall) lookIfAsked(c report.Condition) {
 	if !aboutFiles.MatchString(c.Says) {
@@ -99,7 +76,7 @@ func (o *onCall) lookIfAsked(c report.Condition) {
 	}
 	for _, id := range slicesx.Filter(c.Brokers, o.exists) {
 		wholeDirLost := len(c.Partitions) == 0 && o.badDirs[id].lost
-		if wholeDirLost || !o.passes(report.Check{Kind: checkHasFolders, Partitions: c.Partitions}, id) {
+		if wholeDirLost || !o.passes(report.Check{Kind: report.HasFolders, Partitions: c.Partitions}, id) {
 			o.diskless[id] = true
 		}
 	}
@@ -115,12 +92,10 @@ func (o *onCall) passes(check report.Check, id kafka.BrokerID) bool {
 		}
 		var good bool
 		switch check.Kind {
-		case checkHasFolders:
+		case report.HasFolders:
 			good = o.dirOf(machine, tp) != ""
 		case report.HasRecords:
 			good = o.dirOf(machine, tp) != "" && o.hasLatest(ids{machine}, tp)
-		case report.SameHistory:
-			good = !o.logs().contradictsISR(machine, tp)
 		}
 		if !good {
 			o.tell("  broker %d fails %s for %s", id, check.Kind, tp)
@@ -140,7 +115,7 @@ func (o *onCall) makeChecks(k course) (failed ids, ok bool) {
 			if slices.ContainsFunc(o.examine().Findings, func(f report.Finding) bool { return slices.Contains(check.Findings, f.Name) }) {
 				return nil, false
 			}
-		case checkHasFolders, report.HasRecords, report.SameHistory:
+		case report.HasFolders, report.HasRecords:
 			failed = append(failed, slicesx.Filter(check.Brokers, func(id kafka.BrokerID) bool {
 				return (o.exists(id) || o.successor(id) != 0) && !o.passes(check, id)
 			})...)
@@ -197,7 +172,7 @@ func endsPlan(k course) bool {
 }
 
 func (o *onCall) act(k course, failed ids) {
-	cut := slices.IndexFunc(k.When, func(c report.Condition) bool { return c.Fact == factCutOff })
+	cut := slices.IndexFunc(k.When, func(c report.Condition) bool { return c.Fact == report.CutOff })
 	switch {
 	case cut >= 0:
 		o.reconnect(k.When[cut].Brokers)
@@ -226,9 +201,9 @@ func (o *onCall) reconnect(brokers ids) {
 	time.Sleep(untilNoticed)
 }
 
-// askBrokers changes doctor's flags for the rest of the night. It adds the addresses of those brokers that run, or --probe if none is named.
+// askBrokers changes doctor's flags for the rest of the night. It adds --probe, and the addresses of the named brokers that run.
 func (o *onCall) askBrokers(named ids) {
-	o.probes = o.probes || len(named) == 0
+	o.probes = true
 	if running := slicesx.Filter(named, o.runs); running != nil {
 		named = running
 	}

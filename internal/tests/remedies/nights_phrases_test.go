@@ -13,7 +13,7 @@ import (
 
 var (
 	aboutFiles      = regexp.MustCompile(`\b(files|folders?)\b`) // in a condition about disks, which cannot be answered without a look
-	saysRepair      = regexp.MustCompile(`\brepair`)
+	saysRepair      = regexp.MustCompile(`failed log directory .* repair`)
 	expectsExitCode = regexp.MustCompile(`the exit code is 1`)
 )
 
@@ -42,13 +42,11 @@ func neverSo(*onCall, ids) bool  { return false }
 
 // nightSteps are those without actions. named has the brokers of the condition, or else those of the finding.
 var nightSteps = []phrase[func(o *onCall, named ids)]{
-	{`repair the broker's connection to ZooKeeper`, (*onCall).reconnect},
-	{`^give --bootstrap-server another broker, or add --probe`, func(o *onCall, _ ids) { o.askBrokers(nil) }},
 	{`^repair what they name|^look for fetcher and disk errors`, (*onCall).mendDisks},
 	{`count the disks of the old id as gone for good`, (*onCall).keepNewIDs},
 	{`^wait\b|^restart nothing until`, func(o *onCall, _ ids) { o.waited = true }},
 	// The network between brokers is sound in every night.
-	{`^check the network`, doNothing},
+	{`^check the network|^read the logs of its leaders`, doNothing},
 	// These leave the work to other steps.
 	{`^see |^get brokers? .* back in sync|^its partitions need a leader|, once that many brokers are running`, doNothing},
 	{`^FIRST get .* (a leader|led by another broker)|^keep the files until`, doNothing},

@@ -22,7 +22,7 @@ type night struct {
 	mishaps  []nightMishap
 
 	probe         bool // doctor asks the brokers from the start
-	firstStepOnly bool // the operator runs doctor again after each step
+	firstStepOnly bool // the operator does only what the short report prints in full, and runs doctor again
 }
 
 type nightTopic struct {

@@ -117,7 +117,7 @@ func (s *shift) situation() string { return fmt.Sprint(s.describe(), s.flags, s.
 // followRound does the steps of one report.
 func (s *shift) followRound(steps []report.Finding) {
 	if s.plan.firstStepOnly {
-		steps = steps[:1]
+		steps = steps[:doctor.InFull(steps)]
 	}
 	before := s.situation()
 	s.waited = false

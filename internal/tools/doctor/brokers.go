@@ -94,8 +94,7 @@ func (c *check) replaceBroker(d draft, gone string, id kafka.BrokerID, ps []part
 			"keep the new id and its stray folders, and count the disks of the old id as gone for good from now on").thenRerun()
 	}
 	if idle := c.idleBrokers(); idle != nil {
-		d.remedyIf(fact(report.Renumbered, "it came back under a new id (no replicas are on "+humanize.Brokers(idle)+")", ids{id}, nil),
-			fmt.Sprintf("restart it with broker.id=%d, also in meta.properties", id), renumber(idle, id))
+		c.offerOldID(d, id)
 		if blank := slicesx.Filter(idle, func(other kafka.BrokerID) bool {
 			return !slices.ContainsFunc(ps, func(p partition) bool { return c.logOf(p, other) != noFolder })
 		}); blank != nil {
@@ -122,6 +121,14 @@ func (c *check) replaceBroker(d draft, gone string, id kafka.BrokerID, ps []part
 			do, goal = do+"; racks are ignored, since only some brokers have one", append(goal, "--disable-rack-aware")
 		}
 		d.remedyIf(lost, do, c.move("broker-"+humanize.Number(id), nil, goal...)...)
+	}
+}
+
+// offerOldID adds the remedy for a machine that runs under a new id, if some broker could be that one.
+func (c *check) offerOldID(d draft, id kafka.BrokerID) {
+	if idle := c.idleBrokers(); idle != nil && c.absent(id) {
+		d.remedyIf(fact(report.Renumbered, "it came back under a new id (no replicas are on "+humanize.Brokers(idle)+")", ids{id}, nil),
+			fmt.Sprintf("restart it with broker.id=%d, also in meta.properties", id), renumber(idle, id))
 	}
 }
 

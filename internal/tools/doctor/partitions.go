@@ -70,6 +70,9 @@ func (c *check) reviveISR(d draft, isr ids, ps []partition) {
 		d.remedyIf(canComeBack(isr, ps...), "start or restart it; all records that reached those disks are kept", start(isr...))
 	default:
 		d.remedyIf(canComeBack(isr, ps...), startIt, start(isr...))
+		if len(isr) == 1 {
+			c.offerOldID(d, isr[0])
+		}
 	}
 }
 

@@ -92,7 +92,7 @@ func (c *check) askAboutUnregistered() {
 	likeliest := f.courses[n]
 	var others []course
 	var current condition
-	if c.liveBrokers() == 0 { // as after a power failure, but a restore looks the same
+	if c.liveBrokers() == 0 || c.mayHideRestore() { // in the first case, a restore looks like a power failure
 		others, current = []course{{when: restored(), do: afterRestore, question: true, rerun: true}}, notRestored()
 	}
 	f.courses[n].when = slices.Concat(likeliest.when, fact(report.Stopped, "no process of "+anyOf(unknown)+" runs", unknown, nil), current)

@@ -59,13 +59,17 @@ func findZooKeeperBehind(c *check) {
 	}
 }
 
-// restoreGaps admits that a restored backup can no longer be ruled out. The elections after a broker's death raise
+// mayHideRestore reports whether a restored backup can no longer be ruled out. The elections after a broker's death raise
 // ZooKeeper's leader epochs to those of the brokers, and leave only symptoms that have other causes too.
-func (c *check) restoreGaps() []report.Gap {
+func (c *check) mayHideRestore() bool {
 	has := func(names ...string) bool {
 		return slices.ContainsFunc(c.findings, func(f finding) bool { return slices.Contains(names, f.Name) })
 	}
-	if !c.comparable() || c.lostData() || !has("broker-down") || !has("views-differ", "leader-not-serving", "election-overdue", "controller-not-heard", "broker-out-of-date") {
+	return c.comparable() && !c.lostData() && has("broker-down") && has("views-differ", "leader-not-serving", "election-overdue", "controller-not-heard", "broker-out-of-date")
+}
+
+func (c *check) restoreGaps() []report.Gap {
+	if !c.mayHideRestore() {
 		return nil
 	}
 	return []report.Gap{{What: "whether ZooKeeper was restored from a backup, which the elections since a broker went down can hide",
