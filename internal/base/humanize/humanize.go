@@ -82,6 +82,8 @@ func Seconds(s float64) string {
 		return fmt.Sprintf("%.0f s", math.Ceil(s))
 	case s < 7200:
 		return fmt.Sprintf("%.0f min", s/60)
+	case s < 48*3600:
+		return fmt.Sprintf("%.1f h", s/3600)
 	}
-	return fmt.Sprintf("%.1f h", s/3600)
+	return fmt.Sprintf("%.1f days", s/(24*3600))
 }

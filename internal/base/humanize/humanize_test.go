@@ -33,6 +33,7 @@ func TestFormats(t *testing.T) {
 		{Seconds(0.1), "1 s"},
 		{Seconds(120), "2 min"},
 		{Seconds(7200), "2.0 h"},
+		{Seconds(60 * 3600), "2.5 days"},
 	} {
 		if c.got != c.want {
 			t.Errorf("got %q, want %q", c.got, c.want)
