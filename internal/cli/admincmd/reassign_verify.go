@@ -17,7 +17,11 @@ func reassignVerify() *cobra.Command {
 		Long: `PLAN is what "execute" was given. The exit code is 5 if some reassignments are
 in progress, and 1 if some failed. When none at all is in progress, the command
 removes the replication throttles of the plan's topics and of all brokers, as
-Kafka's tool does, and lists them on standard error.`,
+Kafka's tool does, and lists them on standard error.
+
+It asks the brokers how much is left to copy. It warns if a throttle would need
+over a day for that; only --zookeeper shows the rates. With --wait, it also warns
+if it measures no progress or too little, and keeps waiting.`,
 		Example: "  zkcontroller reassign verify plan.json --wait --zookeeper localhost:2181",
 	}
 	f := cmd.Flags()
@@ -30,19 +34,31 @@ Kafka's tool does, and lists them on standard error.`,
 		if err != nil {
 			return err
 		}
+		at.Probes = true
 		conn, err := at.Open(cmd)
 		if err != nil {
 			return err
 		}
 		defer conn.Close()
 		var v clusteradmin.Verification
+		pace := clusteradmin.Pace{Client: conn.ClientSettings()}
+		noteOf := pace.Note
+		if *wait {
+			noteOf = pace.Follow
+		}
 		poll := func() ([]clusteradmin.Result, error) {
 			err := conn.Step(cmd.Context(), func(ctx context.Context, admin clusteradmin.Admin) (err error) {
 				v, err = clusteradmin.VerifyMoves(ctx, admin, moves, *keep)
 				for _, line := range v.Removed {
 					report.PrintLine(cmd.ErrOrStderr(), line)
 				}
-				return err
+				if err != nil {
+					return err
+				}
+				if note := noteOf(ctx, admin, v); note != "" {
+					report.PrintLine(cmd.ErrOrStderr(), note)
+				}
+				return nil
 			})
 			return v.Results, err
 		}

@@ -16,12 +16,13 @@ import (
 
 // executeAndWait is "reassign execute --wait".
 func executeAndWait(cmd *cobra.Command, m *cmdutil.Mutation, r *clusteradmin.Rollout) error {
+	m.Target.Probes = true
 	conn, err := m.Target.Open(cmd)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	r.Step, r.DirPlan = conn.Step, m.Target.DirPlan
+	r.Step, r.DirPlan, r.Pace.Client = conn.Step, m.Target.DirPlan, conn.ClientSettings()
 	r.Notes, r.Terminal = cmd.ErrOrStderr(), cmdutil.OnTerminal(cmd.ErrOrStderr())
 	var c clusteradmin.Change
 	err = conn.Step(cmd.Context(), func(ctx context.Context, admin clusteradmin.Admin) (err error) {

@@ -27,6 +27,7 @@ func waitCommand() *cobra.Command {
 		Use: "wait [--broker N]", Short: "Wait until all replicas, or those of one broker, are in sync", Args: cobra.NoArgs,
 		Long: `Wait until all replicas are in sync, or until one broker is registered and in
 all its ISRs. The exit code is 0 then, and 3 if --timeout passes first.
+If copying makes no progress or would need over a day, it warns and keeps waiting.
 
 A broker that was just killed is still registered and in its ISRs, so the
 brokers must also answer, and agree with ZooKeeper or each other. If this machine

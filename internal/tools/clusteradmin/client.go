@@ -18,7 +18,7 @@ import (
 type Client struct {
 	*kgo.Client
 	settings clientconfig.Config
-	seed     string // the first bootstrap server
+	seeds    []string // the bootstrap servers
 
 	// Unanswered limits the requests that may wait for ZooKeeper. A client that replaces another must take it over.
 	Unanswered *zkwait.Limit
@@ -35,7 +35,7 @@ func NewClient(servers string, timeout time.Duration, settings clientconfig.Conf
 	if err != nil {
 		return Client{}, errkind.Usage.Errorf("--bootstrap-server %s: %w", servers, err)
 	}
-	return Client{client, settings, seeds[0], new(zkwait.Limit)}, nil
+	return Client{client, settings, seeds, new(zkwait.Limit)}, nil
 }
 
 func (c Client) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
@@ -58,7 +58,7 @@ func (c Client) explain(ctx context.Context, req kmsg.Request, err error) error 
 	if strings.Contains(err.Error(), "broker is too old") { // kgo has sent nothing, and does not export this error
 		return fmt.Errorf("the brokers are too old for %s; use --zookeeper", kmsg.NameForKey(req.Key()))
 	}
-	switch e := c.settings.Diagnose(ctx, c.seed, err); {
+	switch e := c.settings.Diagnose(ctx, c.seeds[0], err); {
 	case e == nil:
 		return errkind.Unreachable.Errorf("ask the brokers (%s): %w", kmsg.NameForKey(req.Key()), err)
 	case e.Closed:

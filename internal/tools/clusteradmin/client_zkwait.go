@@ -71,7 +71,7 @@ func (c Client) addressesOf(ctx context.Context, id int) ([]string, error) {
 		}
 	}
 	if id == anyBroker {
-		return []string{c.seed}, nil
+		return c.seeds[:1], nil
 	}
 	return nil, fmt.Errorf("broker %d is not in the metadata", id)
 }

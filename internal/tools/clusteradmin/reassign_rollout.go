@@ -29,6 +29,7 @@ type Rollout struct {
 	Step     func(ctx context.Context, do func(context.Context, Admin) error) error
 	Notes    io.Writer // for warnings, the cost and the progress
 	Terminal bool      // notes is one
+	Pace     Pace
 
 	brokers  []kafka.BrokerID // registered at the start
 	throttle throttleLease
@@ -212,6 +213,13 @@ func (r *Rollout) await(ctx context.Context, moves []zkpaths.Reassignment) error
 				return err
 			}
 			results = v.Results
+			if note := r.Pace.Follow(ctx, admin, v); note != "" {
+				r.progress.endLine()
+				report.PrintLine(r.Notes, note)
+			}
+			if r.Pace.warned() { // an estimate of the time left would contradict the warning
+				remark = "too slow"
+			}
 			live, err := LiveBrokers(ctx, admin)
 			if down := missingBrokers(nil, moves, live); down != "" {
 				remark = "not registered: " + down

@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/catchup"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -19,6 +20,8 @@ type Verification struct {
 	Results []Result
 	topics  TopicIndex
 	Removed []string // throttles
+
+	lagging []catchup.Replica // that the moves in progress wait for
 }
 
 // Outcome returns the worst of the results.
@@ -47,6 +50,11 @@ func VerifyMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment,
 	markMoves(topics, moving)
 	v.topics = IndexTopics(topics)
 	v.Results = verify(topics, moving, moves)
+	for i, m := range moves {
+		if p, _ := v.topics.partition(m.Partition); v.Results[i].Result == ResultInProgress {
+			v.lagging = append(v.lagging, v.topics[m.Partition.Topic].lagging(p, m.Replicas)...)
+		}
+	}
 	copying, err := v.addDirs(ctx, admin, moves)
 	if err != nil {
 		return Verification{}, err

@@ -19,7 +19,7 @@ func (a ByRequest) Sizes(ctx context.Context) (planfile.Sizes, error) {
 		return sizes, nil
 	}
 	kind := errkind.Unreachable
-	if e := a.Client.settings.Diagnose(ctx, a.Client.seed, err); e != nil {
+	if e := a.Client.settings.Diagnose(ctx, a.Client.seeds[0], err); e != nil {
 		if err = e; !e.Closed {
 			kind = errkind.Refused
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/catchup"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 	"github.com/zkcontroller/zkcontroller/internal/rules/health"
@@ -49,6 +50,7 @@ type SyncState struct {
 	epochs map[kafka.BrokerID]int64 // of the registrations; only ZooKeeper has them
 
 	differences []views.Difference // that this check saw
+	lagging     []catchup.Replica  // of live brokers
 }
 
 func (s SyncState) String() string {
@@ -77,9 +79,10 @@ func (w Wait) Run(ctx context.Context) (SyncState, error) {
 	var goodSince, printedAt time.Time
 	var printed string
 	var checkedAgain bool
+	pace := &Pace{Client: w.Probe.Config}
 	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
 		began := time.Now()
-		s, err := w.check(ctx)
+		s, err := w.check(ctx, pace)
 		switch {
 		case ctx.Err() != nil:
 			return last, context.Cause(ctx)
@@ -121,10 +124,16 @@ func (w Wait) Run(ctx context.Context) (SyncState, error) {
 	}
 }
 
-func (w Wait) check(ctx context.Context) (s SyncState, _ error) {
+func (w Wait) check(ctx context.Context, pace *Pace) (s SyncState, _ error) {
 	err := w.Step(ctx, func(ctx context.Context, admin Admin) (err error) {
 		s, err = admin.syncState(ctx, w)
-		return err
+		if err != nil || w.SessionTimeout > 0 { // the latter means that brokers must not be asked
+			return err
+		}
+		if note := pace.follow(ctx, admin, s.lagging); note != "" {
+			report.PrintLine(w.Notes, note)
+		}
+		return nil
 	})
 	return s, err
 }
@@ -160,6 +169,7 @@ func (w Wait) assess(topics []Topic, live []kafka.BrokerID) (SyncState, error) {
 				leaderless = append(leaderless, tp)
 			case len(kafka.Without(awaited, facts.OutOfSync)) < len(awaited):
 				behind = append(behind, tp)
+				s.lagging = append(s.lagging, t.lagging(p, slices.DeleteFunc(slices.Clone(awaited), isDown))...)
 			default:
 				s.InSync++
 			}
