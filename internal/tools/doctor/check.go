@@ -50,6 +50,7 @@ type check struct {
 	exposed    *exposed // see exposure
 	knownRisks map[string][]risk
 
+	progress     progress     // of reassignments, over all checks so far
 	progressGaps []report.Gap // reassignments that could not be judged
 
 	elections []election // as each check so far saw them
