@@ -316,6 +316,8 @@ var answerScenarios = []answerScenario{
 
 	{"a reassignment stands still", tree.copyTo14, nil, "e reassignment-stalled|broker 14|pay-0", ""},
 	{"a throttled one pauses", func(g tree) { g.copyTo14(); g.config("topics/pay", "follower.replication.throttled.replicas", "0:14") }, nil, "", "add --confirm 15s"},
+	{"its rate is in the wrong unit", func(g tree) { g.copyTo14(); g.throttleCopyTo14("50") }, func(a answers) { a.leadersHave(20 << 20) },
+		"w reassignment-slow|broker 14|50 bytes a second", "reassign execute - --additional"},
 }
 
 func TestAnswers(t *testing.T) {
@@ -346,7 +348,7 @@ func TestOnlyAReassignmentThatStandsStillIsStalled(t *testing.T) {
 		{"two pauses", []int64{5, 5, 5}, false, time.Hour, time.Second, stalled},
 		{"just begun", []int64{0}, false, time.Second, time.Second, ""},
 		{"throttled", []int64{5}, true, time.Hour, time.Second, ""},
-		{"throttled, and watched for long", []int64{5, 5, 5}, true, time.Hour, throttledPause, stalled},
+		{"throttled, and watched for long", []int64{5, 5, 5}, true, time.Hour, 15 * time.Second, stalled},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			g, checks := healthy(), 0

@@ -92,8 +92,8 @@ func TestThrottleStalls(t *testing.T) {
 	execute := []string{"reassign", "execute", "--reassignment-json-file", plan, "--bootstrap-server", c.bootstrap()}
 	program.Must(t, append(execute, "--throttle", "1")...)
 	c.flags = []string{"--probe", "--confirm", "15s", "--ignore", "leaders-unbalanced"}
-	c.follow(c.diagnose("reassignment-stalled broker 2:")[0], "raise it")
-	program.Must(t, append(execute, "--additional", "--throttle", "10000000", "--wait")...)
+	c.follow(c.diagnose("reassignment-stalled broker 2:")[0], "raise the throttle")
+	program.Must(t, "reassign", "verify", plan, "--wait", "--bootstrap-server", c.bootstrap())
 	c.awaitState("t", `"isr":\[2\]`)
 	p.check()
 }
