@@ -12,9 +12,14 @@
 //
 // A rebuild of ZooKeeper's data from the disks as the remedies leave them must keep those records too (rebuild_test.go).
 //
+// TestOrdinaryNights (nights_*_test.go) edits no znode, and matters most. Brokers crash, hang, lose power or a disk, are
+// replaced or upgraded. Following doctor must cure the cluster, and every seed that fails is a fault to mend.
+//
 // TestAdviceKeepsRecords adds what nobody has written a rule for: edits by hand, restored backups, stopped brokers and
 // lost disks (hands_test.go). Its operator (reader_test.go) knows only what the steps say to check, and need not reach
-// a cure. After each step, custody_test.go looks for the acknowledged records on the disks.
+// a cure. After each step, custody_test.go looks for the acknowledged records on the disks. On fresh seeds, the tests
+// that edit znodes are judged by their rate of failures (rate_test.go). If such a seed shows that a command can lose a
+// record, leave the command out, or state the limit in docs/reference/doctor.md if an ordinary night needs it.
 //
 // The same rig tests the verdicts of doctor and rehearse on damage that no rule was written for (vandal_test.go), by what
 // a client and a restart then find (verdicts_test.go).

@@ -409,6 +409,15 @@ var foundCombinations = []foundCase{
 			{"no spare broker, and the last in-sync replica is down", ids{11, 14, 12, 13}},
 		},
 	},
+	{
+		name: "a replica was added by hand on a broker that is cut off",
+		how:  circumstances{version: oldRelease, lost: 0b1000, choice: 4},
+		parts: []part{
+			{"D-009 a leader is cut off", ids{13, 12, 11, 14}},
+			{"a replica was added by hand", ids{11, 14, 12, 13}},
+			{"D-042 a replica is listed twice", ids{13, 12, 14, 11}},
+		},
+	},
 }
 
 func TestFoundCombinations(t *testing.T) {
@@ -458,6 +467,7 @@ func TestFoundMishaps(t *testing.T) {
 		{"a leader outside its ISR has restarted, and has no metadata", 34130676},
 		{"the longest log is on a replica that the controller does not know", 34140085},
 		{"a deleted topic's znode is made again with a payload that is no JSON", 35110045},
+		{"a broker with a lost log directory is restarted for its registration", 61000012},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

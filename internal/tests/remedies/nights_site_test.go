@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/releases"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -86,6 +87,7 @@ func (s *site) createTopic(t nightTopic) {
 func (s *site) setUp(id kafka.BrokerID) {
 	s.install(id)
 	s.hosts[id].options.Broker.LaterRequests = false
+	s.hosts[id].options.Settings[releases.KafkaOnlyKey] = "1"
 }
 
 func (s *site) machines() ids { return slices.Sorted(maps.Keys(s.hosts)) }

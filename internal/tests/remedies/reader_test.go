@@ -242,7 +242,7 @@ func (o *reader) byHand(k course, a report.Action) {
 	known := slicesx.Filter(a.Brokers, func(id kafka.BrokerID) bool { return o.hosts[id] != nil })
 	switch a.Kind {
 	case report.StartBroker:
-		for _, id := range slicesx.Filter(known, o.exists) {
+		for _, id := range slicesx.Filter(known, func(id kafka.BrokerID) bool { return o.exists(id) || k.stops(id) }) {
 			if o.hosts[id].offline != nil {
 				o.kill(id)
 			}

@@ -16,7 +16,7 @@ import (
 func (c *check) wakeController(d draft) {
 	if !c.hasController() {
 		d.BecauseOf = zkpaths.Controller
-		d.remedy("", "this is the controller's work: see to "+zkpaths.Controller+" first")
+		d.remedy("", "this is the controller's work: see to "+zkpaths.Controller+" first").forLater()
 		return
 	}
 	d.remedy("", "elect a new controller, which reads everything again", c.newElection())

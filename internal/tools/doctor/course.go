@@ -163,9 +163,15 @@ func (d draft) thenRerun() draft {
 	return d
 }
 
+// forLater marks the course that was added last as one that does nothing, and leaves the work to later steps.
+func (d draft) forLater() draft {
+	d.courses[len(d.courses)-1].question = true
+	return d
+}
+
 // see adds a course that leaves the work to the step of another finding.
 func (d draft) see(other, more string) draft {
-	d.courses = append(d.courses, course{do: "see " + other + more, leftTo: other})
+	d.courses = append(d.courses, course{do: "see " + other + more, leftTo: other, question: true})
 	return d
 }
 
@@ -199,7 +205,7 @@ func (k course) starts() bool { return k.has(report.StartBroker, report.StartEmp
 
 func (k course) withoutElection(when string) course {
 	k.actions = slicesx.Filter(k.actions, func(a action) bool { return a.kind != report.ElectController })
-	k.election.leftOut = when
+	k.election.leftOut, k.question = when, len(k.actions) == 0
 	return k
 }
 

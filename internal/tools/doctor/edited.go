@@ -34,14 +34,15 @@ func findReplicasEdited(c *check) {
 			humanize.BrokerList(former(ps[0])), humanize.BrokerList(ps[0].Replicas), humanize.Brokers(c.addedByHand(ps[0]))).example(ps[0])
 		undo := append(c.assign(ps, former), c.newElection())
 		lags := func(p partition) bool {
-			return len(kafka.Without(p.Replicas, slices.Concat(p.isr(), c.addedByHand(p)))) > 0 || slices.ContainsFunc(p.Replicas, c.absent)
+			cannotCopy := func(id kafka.BrokerID) bool { return c.absent(id) || c.separated(id, p.Leader()) }
+			return len(kafka.Without(p.Replicas, slices.Concat(p.isr(), c.addedByHand(p)))) > 0 || slices.ContainsFunc(p.Replicas, cannotCopy)
 		}
 		const later = "write the earlier one back and elect a new controller; reassign once "
 		switch {
 		case c.cluster.Reassignments.Status == zkmeta.Present: // the steps that clear it elect a controller, which would adopt the edit
 			d.remedy("the new list is right", later+zkpaths.ReassignPartitions+" is gone, which blocks that", undo...)
 		case slices.ContainsFunc(ps, lags): // the steps for that replica come after this one
-			d.remedy("the new list is right", later+"the replicas that stay are in sync, since a reassignment waits for them", undo...)
+			d.remedy("the new list is right", later+"the steps for its brokers are done, since a reassignment waits for them", undo...)
 		default:
 			d.remedy("the new list is right", "write the earlier one back, elect a new controller, and reassign",
 				append(slices.Clone(undo), piped(currentPlan(ps), c.command("reassign", "execute", "-", "--wait")).throttled())...)

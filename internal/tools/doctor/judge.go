@@ -230,15 +230,16 @@ func ElectionCaution(cluster *zkmeta.Cluster) string {
 }
 
 // endPlanEarly has doctor run again after an election if later commands rest on znodes that a new controller rewrites,
-// after a step that changes what the start of a broker can do, and after one that takes a candidate from an unclean election.
+// after a step that changes what the start of a broker can do, after one that takes a candidate from an unclean election,
+// and between two reassignments.
 func (c *check) endPlanEarly() {
-	outdates, electsUnclean := false, false
+	outdates, electsUnclean, reassigns := false, false, false
 	for _, f := range slices.Backward(c.findings) {
 		rests := false
 		for i, k := range f.courses {
 			dropsCandidate := electsUnclean && slices.ContainsFunc(k.actions, action.deregisters)
 			rewrites := outdates && k.writes() && k.has(report.ElectController)
-			if rewrites || c.assignsAbsentBroker(k) || dropsCandidate {
+			if rewrites || c.assignsAbsentBroker(k) || dropsCandidate || reassigns && k.has(report.Reassign) {
 				f.courses[i].rerun = true
 			}
 			rests = rests || slices.ContainsFunc(k.actions, func(a action) bool {
@@ -246,5 +247,6 @@ func (c *check) endPlanEarly() {
 			})
 		}
 		outdates, electsUnclean = outdates || rests, electsUnclean || f.proposes(report.ElectUnclean)
+		reassigns = reassigns || f.Severity != report.Info && f.proposes(report.Reassign)
 	}
 }

@@ -179,7 +179,7 @@ func findStrayReplicas(c *check) {
 		}
 		if found := strays[strayNeeded]; found != nil {
 			c.addStrays(b.ID, found, "the partitions are assigned to other brokers, which are not known to be healthy").
-				remedy("", "keep the files until those partitions have all their replicas in sync")
+				remedy("", "keep the files until those partitions have all their replicas in sync").forLater()
 		}
 	}
 }

@@ -28,7 +28,7 @@ func findReplicasMissing(c *check) {
 		for _, ps := range groups(ps, func(p partition) string { return c.diskWait(p, b.ID).Key() }) {
 			w := c.diskWait(ps[0], b.ID)
 			d := c.addPartitions(ps, "the controller keeps %s offline, because an empty replica would erase the others: %s", listOf(ps), w.Reason()).example(ps[0])
-			d.remedy("the records are needed", "let a replica with records lead (see offline-partition); "+humanize.Broker(b.ID)+" then copies them").
+			d.remedy("the records are needed", "let a replica with records lead (see offline-partition); "+humanize.Broker(b.ID)+" then copies them").forLater().
 				remedyIf(disksLost("they are not", brokersOf(ps), ps...), "start empty: "+w.StartEmpty(ps[0].id()),
 					stop(b.ID), startWithoutRecords(b.ID, ps...))
 		}

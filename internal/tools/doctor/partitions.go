@@ -52,7 +52,7 @@ func findOffline(c *check) {
 			if c.answers.GuardsLostDisks.Value {
 				see += " or replicas-missing"
 			}
-			d.remedyIf(disksLost("all replicas are gone for good", brokersOf(ps), ps...), see)
+			d.remedyIf(disksLost("all replicas are gone for good", brokersOf(ps), ps...), see).forLater()
 			continue
 		}
 		c.startEmpty(d, ps)
@@ -113,7 +113,7 @@ func findUnderMinISR(c *check) {
 			isr = "without the brokers that are down, the ISR"
 		}
 		c.addPartitions(ps, "%s is smaller than min.insync.replicas=%d, so writes with acks=all are refused", isr, c.minISR(ps[0])).example(ps[0]).becauseOf(missing).
-			remedy("", "get "+humanize.Brokers(missing)+" back in sync").
+			remedy("", "get "+humanize.Brokers(missing)+" back in sync").forLater().
 			remedy("writes cannot wait", "lower min.insync.replicas with kafka-configs.sh; one more failure can then lose acknowledged records")
 	}
 }

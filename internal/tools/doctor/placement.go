@@ -47,7 +47,7 @@ func (f *facts) factors(t *zkmeta.Topic) (least, most int) {
 func (c *check) setFactor(d draft, condition string, factor int) {
 	do := "give every partition " + humanize.Counted(factor, "replica")
 	if factor > c.liveBrokers() {
-		d.remedy(condition, do+", once that many brokers are running")
+		d.remedy(condition, do+", once that many brokers are running").forLater()
 		return
 	}
 	d.remedy(condition, do, c.move(fmt.Sprintf("%.40s-x%d", d.About, factor), d.All, "--replication-factor", humanize.Number(factor))...)

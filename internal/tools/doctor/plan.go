@@ -109,6 +109,9 @@ func (c *check) needs(f finding) func(finding) bool {
 	if f.proposes(report.Reassign) && !f.proposes(report.ElectController) && f.Name != "stuck-reassignment" { // it ends only when all replicas are in sync
 		earlier = append(earlier, "stuck-reassignment", "under-replicated")
 	}
+	if f.proposes(report.Reassign) && !f.proposes(report.ElectController) { // a broker that is cut off copies nothing
+		earlier = append(earlier, "isolated-broker")
+	}
 	if f.proposes(report.Reassign) && f.Name != "stuck-reassignment" { // a request blocks the next one
 		earlier = append(earlier, "request-ignored", "unknown-partition", "nothing-to-do")
 	}

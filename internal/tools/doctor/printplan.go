@@ -21,15 +21,17 @@ func formatPlan(steps []report.Finding, style report.Style) string {
 		return ""
 	}
 	n := InFull(steps)
-	full := slicesx.Map(steps[:n], abridged)
+	full := steps[:n]
 	text := "What to do:\n\n"
 	if slices.ContainsFunc(full, hasCases) {
 		text = "What to do; take the first case that is true:\n\n"
 	}
-	for i, f := range full {
-		text += formatStep(i+1, f)
-	}
-	if advice := throttleAdviceFor(full...); advice != "" {
+	number := 0
+	text += formatByRule(full, style, func(f report.Finding) string {
+		number++
+		return formatStep(number, f)
+	})
+	if advice := throttleAdviceFor(slicesx.Map(full, abridged)...); advice != "" {
 		text += report.Wrap("", "", advice) + "\n"
 	}
 	if n == len(steps) {
@@ -42,13 +44,12 @@ func formatPlan(steps []report.Finding, style report.Style) string {
 	return text + "Then run doctor again. These steps may remain; --all prints their cases and cautions:\n" + strings.TrimRight(later, "\n") + "\n\n"
 }
 
-// InFull returns how many of a plan's steps the short report prints in full. That is the first, unless it may only warn, or
-// leave the work to the next one.
+// InFull returns how many of a plan's steps the short report prints in full. That is the first, unless one of its
+// alternatives leaves the work to later steps: its reader would then get the same report for ever.
 func InFull(steps []report.Finding) int {
-	const most = 3
-	acts := func(r report.Remedy) bool { return r.Course != nil && (r.Actions != nil || r.Rerun) }
+	goesOn := func(r report.Remedy) bool { return r.Course != nil && r.Question && !r.Rerun && r.First == nil }
 	n := 1
-	for n < min(most, len(steps)) && !slices.ContainsFunc(steps[n-1].Remedy, acts) {
+	for n < len(steps) && slices.ContainsFunc(steps[n-1].Remedy, goesOn) {
 		n++
 	}
 	return min(n, len(steps))

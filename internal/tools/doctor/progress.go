@@ -109,7 +109,7 @@ func findReassignmentStalled(c *check) {
 
 func (c *check) addStalled(o catchup.Outlook, ps []partition) {
 	name := humanize.Broker(o.Broker)
-	d := c.add(name, "the reassignment of %s makes no progress: %v", humanize.List(names(ps)), o).example(ps[0])
+	d := c.add(name, "the reassignment of %s makes no progress: %v", listOf(ps), o).example(ps[0])
 	if o.State == catchup.Stopped {
 		c.suspectListener(d)
 	}
@@ -121,12 +121,12 @@ func (c *check) addStalled(o catchup.Outlook, ps []partition) {
 
 // speedUp adds the remedies for copying that was measured to be too slow, which does not show the cause.
 func (c *check) speedUp(d draft, broker string, ps []partition) {
-	condition := ""
+	var when condition
 	if slices.ContainsFunc(ps, partition.mayBeThrottled) {
 		c.raiseThrottle(d, "the throttle is too low, or producers use it up")
-		condition = "not"
+		when = noOther()
 	}
-	d.remedy(condition, "look for fetcher and disk errors in the log of "+broker+", and check its network to the leaders")
+	d.remedyIf(when, "look for fetcher and disk errors in the log of "+broker+", and check its network to the leaders")
 }
 
 // findReassignmentSlow reports only the slowest broker, since one command raises the throttles of all.

@@ -283,6 +283,6 @@ func findViewsDiffer(c *check) {
 	if found != nil {
 		c.addAll(slicesx.Map(found, subject), "%s", views.Describe(found)).
 			remedy("", "restart nothing until you know which side is right. Deal with the other findings, and run doctor again, since a busy controller can be late. "+
-				"If this remains, read the state-change.log of those brokers, and find out whether a znode was written by hand: a new controller makes the znodes the truth")
+				"If this remains, read the state-change.log of those brokers, and find out whether a znode was written by hand: a new controller makes the znodes the truth").forLater()
 	}
 }
