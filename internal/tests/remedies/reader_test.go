@@ -36,7 +36,8 @@ type course struct {
 func coursesOf(f report.Finding) (all []course) {
 	for _, r := range f.Remedy {
 		if r.Do != "" || all == nil {
-			all = append(all, course{alternative{Finding: f, condition: r.If, words: r.Do}, cmp.Or(r.Course, new(report.Course))})
+			means := cmp.Or(r.Course, new(report.Course))
+			all = append(all, course{alternative{Finding: f, condition: r.If, words: r.Do, means: means}, means})
 		}
 		if last := &all[len(all)-1]; r.Run != "" {
 			last.commands = append(last.commands, r.Run)
@@ -132,7 +133,7 @@ func (o *reader) believes(k course, c report.Condition) bool {
 	if c.Says == "the topic was deleted on purpose" {
 		return !slices.ContainsFunc(partitionsNamed(k.All), func(tp kafka.TopicPartition) bool { return !slices.Contains(o.deleted, tp.Topic) })
 	}
-	k.condition = c.Says
+	k.condition, k.means = c.Says, nil
 	return o.holds(k.alternative, true)
 }
 
