@@ -10,7 +10,7 @@ import (
 )
 
 // Tap sees every input and output of a controller, and may replace the inputs. Record files are written and
-// replayed through it (docs/timeline.md). Its methods run on the event loop.
+// replayed through it (docs/reference/timeline.md). Its methods run on the event loop.
 type Tap interface {
 	DecisionObserver
 	// Begin starts an event, which Handled ends.

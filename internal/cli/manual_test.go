@@ -33,8 +33,8 @@ func TestManualUsesCurrentSpellings(t *testing.T) {
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("no pages: %v", err)
 	}
-	// The page on upgrading is left out, since it has to name old spellings.
-	for _, name := range []string{"configuration", "exit-codes", "limits", "metrics"} {
+	// The pages on upgrading and on the tools are left out, since they have to name old spellings.
+	for _, name := range strings.Fields("configuration doctor exit-codes limits metrics reassign rehearse snapshot timeline") {
 		pages = append(pages, "../../docs/reference/"+name+".md")
 	}
 	for _, page := range append(pages, "../../README.md") {

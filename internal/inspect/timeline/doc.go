@@ -1,5 +1,5 @@
-// Package timeline lists what a controller did, and explains why a partition has its leader (docs/timeline.md,
-// reference/timeline.md).
+// Package timeline lists what a controller did, and explains why a partition has its leader
+// (docs/reference/timeline.md).
 //
 // Record files, imported transaction logs and the Ring of a running process all yield the same Event. A Selection
 // filters events, and a History explains one partition from them. The package decides nothing again: reasons come

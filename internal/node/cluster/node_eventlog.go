@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// recordFile records every event as JSON lines (docs/timeline.md).
+// recordFile records every event as JSON lines (docs/reference/timeline.md).
 type recordFile struct {
 	file *eventlog.Writer // nil: nothing is recorded
 	run  string           // distinguishes this run's lines from those of other writers

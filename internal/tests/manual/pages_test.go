@@ -10,7 +10,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/releases"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 var program string
@@ -27,7 +30,31 @@ func TestFirstStepsWithDev(t *testing.T) {
 	followWithDev(t, page, codeBlock.FindString(Read(t, page))+Section(t, page, "First steps"))
 }
 
-func TestBadNight(t *testing.T) { followWithDev(t, "docs/bad-night.md", Read(t, "docs/bad-night.md")) }
+const diagnosis = "docs/diagnose.md"
+
+func TestBadNight(t *testing.T) {
+	_, night, found := strings.Cut(Read(t, diagnosis), "\n## The evening\n")
+	if !found {
+		t.Fatal("the night has no beginning")
+	}
+	// A reader repeats doctor until it prints what the page has, so its own second check only takes time.
+	followWithDev(t, diagnosis, strings.ReplaceAll(night, "$ zkcontroller doctor", "$ zkcontroller doctor --confirm 0"))
+}
+
+// Emulated brokers cannot stage this trouble, so the page quotes doctor's sentences.
+func TestQuotesOfABotchedUpgrade(t *testing.T) {
+	mismatch := releases.Mismatch{
+		Protocol: releases.Group[kafka.ProtocolVersion]{Value: kafka.V3_9IV0, Brokers: []kafka.BrokerID{2}},
+		Oldest:   releases.Group[kafka.ProtocolVersion]{Value: kafka.V2_8IV1, Brokers: []kafka.BrokerID{1}},
+		Pin:      kafka.V2_8IV1,
+	}
+	section := Section(t, diagnosis, "An upgrade goes wrong")
+	for _, sentence := range []string{mismatch.String(), doctor.PinProtocol(mismatch)} {
+		if !strings.Contains(section, "> "+sentence+"\n") {
+			t.Errorf("%s does not quote %q", diagnosis, sentence)
+		}
+	}
+}
 
 func TestWatchedZnodes(t *testing.T) { followWithDev(t, "docs/znodes.md", Read(t, "docs/znodes.md")) }
 

@@ -35,7 +35,7 @@ var (
 	// varying matches progress lines, times, durations, a lagging follower's offsets, topic ids, and the
 	// numbers of events, announcements and a log line's znode version.
 	varying = regexp.MustCompile(`(?m)^still .*|^[\d:.]{12} +\d+  |\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d(\.\d+)?|in [\d.]+ s;|[\d.]+ s ago, LEO \d+ of \d+|` +
-		`"topic_id": ?"[^"]+"|plan-broker-4-\w+|event\s+\d+|isr_change_\d+|zk_version=\d+`)
+		`"topic_id": ?"[^"]+"|plan-broker-\d-\w+|event\s+\d+|isr_change_\d+|zk_version=\d+`)
 )
 
 // Read returns a file of the repository.
