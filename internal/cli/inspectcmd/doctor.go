@@ -41,13 +41,19 @@ func doctorCommand() *cobra.Command {
 	e := &doctorFlags{failOn: report.Error}
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Say what is wrong with a cluster, why, and what to type", Args: cobra.NoArgs, RunE: e.run,
-		Long: `Checks the cluster's znodes, and prints each finding with its remedy. It never
-writes. The exit code is 1 if a finding is at least as severe as --fail-on.
-"zkcontroller help findings" lists all findings.
+		Long: `Checks the cluster's znodes, and never writes. It prints the findings, the first
+step of the repair in full, and one line for each later step. Take that step,
+and run doctor again. --all and -o json have the whole plan.
 
 With --probe or --bootstrap-server it also asks the brokers for their settings,
-log directories and offsets. Each has a fifth of --timeout to answer.`,
+log directories and offsets. Each has a fifth of --timeout to answer. It asks
+every address in --bootstrap-server, so name a broker there that runs but is not
+registered, to learn whether it hangs.
+
+The exit code is 1 if a finding is at least as severe as --fail-on.
+"zkcontroller help findings" lists all findings. See docs/diagnose.md.`,
 		Example: `  zkcontroller doctor --zookeeper localhost:2181 --probe
+  zkcontroller doctor --zookeeper zk1:2181 --bootstrap-server k1:9092,k2:9092
   zkcontroller doctor --zookeeper localhost:2181 --fail-on warning \
     --ignore 'one-rack@test-*' -o json`,
 	}
@@ -64,7 +70,7 @@ func (e *doctorFlags) sharedFlags(cmd *cobra.Command) {
 	e.from.Access = cmdutil.AnyChroot
 	f := cmd.Flags()
 	f.Var(&e.failOn, "fail-on", "the lowest `SEVERITY` that gives exit code 1: error, warning, info or never")
-	f.BoolVar(&e.all, "all", false, "also print findings of severity info, and long lists of findings and commands")
+	f.BoolVar(&e.all, "all", false, "print every step in full, findings of severity info, and long lists")
 	f.StringArrayVar(&e.ignore, "ignore", nil, "hide the findings that match `NAME[@ABOUT]`, with * and ? as wildcards; @FILE reads one pattern per line; may be repeated")
 	cmdutil.DurationVar(f, &e.confirm, "confirm", defaultConfirm, "check again after this time and report only what still holds; 0 checks once")
 }
