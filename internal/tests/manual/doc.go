@@ -1,7 +1,7 @@
 // Package manual checks the README and the pages under docs/ against the program.
 //
-// A [Reader] runs a page as printed, except that ports are free ones. The tests here follow the pages that
-// start dev, and those of package system/docker the ones that start Apache ZooKeeper.
+// A [Reader] runs a page as printed, except that ports are free ones and doctor waits less. The tests here
+// follow the pages that start dev, and those of package system/docker the ones that start Apache ZooKeeper.
 // The language of a code block says what is checked:
 //
 //   - sh: every command succeeds. dev, run, or a command with --follow, keeps running in another terminal.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/catchup"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/releases"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
@@ -37,20 +38,21 @@ func TestBadNight(t *testing.T) {
 	if !found {
 		t.Fatal("the night has no beginning")
 	}
-	// A reader repeats doctor until it prints what the page has, so its own second check only takes time.
-	followWithDev(t, diagnosis, strings.ReplaceAll(night, "$ zkcontroller doctor", "$ zkcontroller doctor --confirm 0"))
+	// doctor waits a fifth of this time for the broker that hangs.
+	followWithDev(t, diagnosis, strings.Replace(night, "--timeout 5s", "--timeout 2s", 1))
 }
 
-// Emulated brokers cannot stage this trouble, so the page quotes doctor's sentences.
-func TestQuotesOfABotchedUpgrade(t *testing.T) {
+// The night's cluster has no records and no mixed releases, so the page only quotes doctor on these troubles.
+func TestQuotesOfTheBadNight(t *testing.T) {
+	slow := catchup.Outlook{State: catchup.Slow, Broker: 3, Left: 1 << 30, Rate: 50, Throttle: true}
 	mismatch := releases.Mismatch{
 		Protocol: releases.Group[kafka.ProtocolVersion]{Value: kafka.V3_9IV0, Brokers: []kafka.BrokerID{2}},
 		Oldest:   releases.Group[kafka.ProtocolVersion]{Value: kafka.V2_8IV1, Brokers: []kafka.BrokerID{1}},
 		Pin:      kafka.V2_8IV1,
 	}
-	section := Section(t, diagnosis, "An upgrade goes wrong")
-	for _, sentence := range []string{mismatch.String(), doctor.PinProtocol(mismatch)} {
-		if !strings.Contains(section, "> "+sentence+"\n") {
+	page := Read(t, diagnosis)
+	for _, sentence := range []string{slow.String(), mismatch.String(), doctor.PinProtocol(mismatch)} {
+		if !strings.Contains(page, "\n> "+sentence+"\n") {
 			t.Errorf("%s does not quote %q", diagnosis, sentence)
 		}
 	}
@@ -89,6 +91,8 @@ func followWithDev(t *testing.T, page, text string) (dev *testenv.Process) {
 	}
 	r := &Reader{T: t, Dir: t.TempDir(), Env: append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH")+":/bin:/usr/bin")}
 	r.startDev(first[2])
+	// The reader repeats doctor until it prints what the page has, so its own second check would only take time.
+	text = strings.ReplaceAll(text, "$ zkcontroller doctor", "$ zkcontroller doctor --confirm 0")
 	r.Follow(page, strings.Replace(text, first[0], "", 1))
 	return r.watched
 }
