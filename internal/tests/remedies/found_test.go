@@ -468,6 +468,8 @@ func TestFoundMishaps(t *testing.T) {
 		{"the longest log is on a replica that the controller does not know", 34140085},
 		{"a deleted topic's znode is made again with a payload that is no JSON", 35110045},
 		{"a broker with a lost log directory is restarted for its registration", 61000012},
+		{"ZooKeeper is restored while all replicas of a topic are down", 23},
+		{"a restart would end a deletion that was called off", 39},
 	} {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

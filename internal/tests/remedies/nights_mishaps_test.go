@@ -74,6 +74,9 @@ func (s *site) suffer(m nightMishap) {
 		s.endProcess(id, "crash")
 	case freezes:
 		s.hang(id)
+		s.cutFromZooKeeper(id)
+	case stalls:
+		s.hang(id)
 	case losesZooKeeper:
 		s.loseZooKeeper(id)
 	case fillsLogDir, losesLogDir:

@@ -23,6 +23,7 @@ var nightConditions = []phrase[func(o *onCall, named ids) bool]{
 	{`^(the broker|it) has just started$`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.justStarted) }},
 	{`^its log has fetcher or disk errors$`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.logsErrors) }},
 	{`^it stays out without such errors$`, func(o *onCall, named ids) bool { return !slices.ContainsFunc(named, o.logsErrors) }},
+	{`^its clients get no answer either$`, func(o *onCall, named ids) bool { return o.hung[named[0]] != nil }},
 	{`^it came back as broker`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.hasNewID) }},
 	{`^a broker has a failed log directory$`, func(o *onCall, _ ids) bool { return len(o.badDirs) > 0 }},
 	{`^the brokers can be reached from here$`, alwaysSo},
@@ -33,7 +34,7 @@ var nightConditions = []phrase[func(o *onCall, named ids) bool]{
 	{`^it certainly was not$`, alwaysSo},
 	{`^ZooKeeper was restored from a backup`, neverSo},
 	{`^the controller logs failed or slow requests`, neverSo},
-	{`^producers write faster than the throttle allows$`, neverSo},
+	{`^the throttle is too low`, neverSo},
 	{`^(writes cannot wait|you consider a restart)$`, neverSo},
 }
 

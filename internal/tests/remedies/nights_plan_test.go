@@ -53,6 +53,7 @@ const (
 	stopsForPatching mishapKind = "is stopped for patching"
 	crashes          mishapKind = "crashes"
 	freezes          mishapKind = "hangs"
+	stalls           mishapKind = "hangs, but keeps its session"
 	losesZooKeeper   mishapKind = "loses its link to ZooKeeper"
 	fillsLogDir      mishapKind = "fills a log directory"
 	losesLogDir      mishapKind = "loses a log directory"
@@ -78,7 +79,7 @@ func (n night) String() string {
 // The mishaps to choose from. Those that are listed twice are twice as likely.
 var (
 	upgrades         = []mishapKind{upgradedPinned, upgradedUnpinned}
-	whileRunning     = []mishapKind{crashes, crashes, freezes, losesZooKeeper, fillsLogDir, losesLogDir}
+	whileRunning     = []mishapKind{crashes, crashes, freezes, stalls, losesZooKeeper, fillsLogDir, losesLogDir}
 	powerFailures    = []mishapKind{powerFails, powerFails}
 	lossesOfMachines = []mishapKind{goneForGood, losesDisks, newIDOldDisks, newIDEmptyDisks}
 )

@@ -131,10 +131,9 @@ func (s *site) endProcess(id kafka.BrokerID, op string) {
 	h.process = nil
 }
 
-// hang freezes a broker. The fault alone would keep its session alive.
+// hang freezes a broker. Its session stays alive.
 func (s *site) hang(id kafka.BrokerID) {
 	s.fault(id, "freeze")
-	s.cutFromZooKeeper(id)
 	s.hung[id], s.hosts[id].process = s.hosts[id].process, nil
 }
 

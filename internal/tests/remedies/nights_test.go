@@ -87,11 +87,14 @@ var namedNights = []struct {
 	{"power failure under traffic", plainNight(nightMishap{kind: powerFails})},
 	{"power failure with a broker stopped for patching", plainNight(nightMishap{stopsForPatching, 'c'}, nightMishap{kind: powerFails}).with(onOldRelease)},
 	{"hung broker", plainNight(nightMishap{freezes, 'b'})},
+	{"hung broker that keeps its session", plainNight(nightMishap{stalls, 'a'})},
 	{"broker without its link to ZooKeeper", plainNight(nightMishap{losesZooKeeper, 'b'})},
 	{"full disk of the last ISR member", plainNight(nightMishap{stopsForPatching, 'b'}, nightMishap{fillsLogDir, 'a'})},
 	{"target of a move dies while a deletion waits", plainNight(nightMishap{crashes, 'c'}).with(func(n *night) {
 		n.move, n.deletion = &nightMove{topic: "pay", to: "ac", slow: 'c', throttled: true}, "bc,ca"
 	})},
+	{"lost log directory with an only replica", plainNight(nightMishap{losesLogDir, 'a'}).with(func(n *night) { n.topics[0].replicas = "a,a,b,c" })},
+	{"new id for the disks of an only replica", plainNight(nightMishap{newIDOldDisks, 'c'}).with(func(n *night) { n.topics[0].replicas = "a,b,c" })},
 	{"pinned upgrade", plainNight(nightMishap{upgradedPinned, 'b'}).with(onOldRelease)},
 	{"unpinned upgrade and a crash", plainNight(nightMishap{upgradedUnpinned, 'b'}, nightMishap{crashes, 'c'}).with(onOldRelease)},
 }

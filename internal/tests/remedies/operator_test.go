@@ -149,6 +149,9 @@ func (a alternative) gist() string { return precautions.ReplaceAllString(a.words
 // String is the same for alternatives that differ only in the brokers and topics that they name.
 func (a alternative) String() string {
 	words, _, _ := strings.Cut(a.gist(), ";")
+	if a.condition == "the brokers can be reached from here" { // the judge adds the same to any step
+		return words
+	}
 	return strings.ReplaceAll(particulars.ReplaceAllString(a.Name+": if "+a.condition+": "+words, "N"), "brokers N", "broker N")
 }
 

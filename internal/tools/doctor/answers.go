@@ -136,7 +136,8 @@ func findBrokerNotAnswering(c *check) {
 		case errors.Is(b.Err, brokermeta.ErrNoAnswer) && c.holds(name, 0):
 			c.add(name, "it accepts connections, but no request succeeds: %v", b.Err).
 				remedy("it has just started", "wait until it has loaded its logs").
-				otherwise("look for long garbage collections, blocked request threads or a hanging disk, and check that the port is Kafka's")
+				remedy("its clients get no answer either", "it hangs, so kill it and start it; look for long garbage collections or a failing disk afterwards", restart(b.ID)...).thenRerun().
+				otherwise("check that the port is Kafka's, and the network from this host")
 		case (errors.Is(b.Err, brokermeta.ErrOtherCluster) || errors.Is(b.Err, brokermeta.ErrOtherBroker)) && c.holds(name, 0):
 			c.add(name, "%v", b.Err).
 				remedy("the address means another host where the clients run", "run doctor from there").

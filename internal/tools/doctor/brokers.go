@@ -171,9 +171,13 @@ func (c *check) renewLeaders(d draft, when string, ps []partition, followers ids
 	}
 }
 
-// neverAccepted reports whether a follower has copied nothing, and the replica list has changed since the last leader epoch began.
+// neverAccepted reports whether a replica list has changed without a new leader epoch, and a follower has no other reason to lag.
 func (c *check) neverAccepted(p partition) bool {
-	return p.topic.Stat.Mzxid > p.State.Stat.Mzxid && slices.ContainsFunc(c.behind(p), func(id kafka.BrokerID) bool { return c.logOf(p, id).nothing() })
+	changed := p.topic.Stat.Mzxid
+	return changed > p.State.Stat.Mzxid && slices.ContainsFunc(c.behind(p), func(id kafka.BrokerID) bool {
+		b := c.cluster.Broker(id)
+		return c.logOf(p, id).nothing() || b != nil && b.Stat.Czxid < changed
+	})
 }
 
 // anyBehind reports whether a live replica outside the ISR may lack some of the leader's log. If none does, the leader keeps them out.

@@ -205,7 +205,10 @@ func (k course) starts() bool { return k.has(report.StartBroker, report.StartEmp
 
 func (k course) withoutElection(when string) course {
 	k.actions = slicesx.Filter(k.actions, func(a action) bool { return a.kind != report.ElectController })
-	k.election.leftOut, k.question = when, len(k.actions) == 0
+	k.election.leftOut = when
+	if len(k.actions) == 0 { // the advice that it waits for is in later steps
+		k.question, k.rerun = true, false
+	}
 	return k
 }
 

@@ -92,17 +92,15 @@ func (c *check) withoutRiskyElection(k course, repairs earlierRepairs) course {
 	if !k.has(report.ElectController) {
 		return k
 	}
-	alone := k
-	alone.rerun = k.rerun || len(k.actions) > 1                                      // otherwise nothing is done, and the advice that it waits for is in later steps
 	whole := course{when: k.when, actions: slices.Concat(repairs.writes, k.actions)} // they have left their elections to this step
 	if topic := c.restoredWithoutReplicas(whole); topic != "" {
-		return alone.withoutElection("until doctor has no other advice on " + topic + ", since a replica that lacks records could be elected and ERASE the others")
+		return k.thenRerun().withoutElection("until doctor has no other advice on " + topic + ", since a replica that lacks records could be elected and ERASE the others")
 	}
 	risks := slicesx.Filter(c.risksUnder(whole), func(r risk) bool { return r.grave() && r.kind != outOfSync && c.leaderless(r.partition) })
 	if risks == nil {
 		return k
 	}
-	return alone.withoutElection("until doctor has no other advice on " + listed(risks) + ", since it could ERASE records there")
+	return k.thenRerun().withoutElection("until doctor has no other advice on " + listed(risks) + ", since it could ERASE records there")
 }
 
 // withoutEarlyElection is for a way to keep records that has taken the place of a repair, and would elect a controller before that.

@@ -39,6 +39,9 @@ func (c *check) keepRecords(k course) []course {
 	kind := slices.Min(slicesx.Map(grave, func(r risk) riskKind { return r.kind }))
 	first := slicesx.Filter(grave, func(r risk) bool { return r.kind == kind })
 	switch {
+	case kind == undecided && len(first) < len(grave) && k.has(report.StopBroker):
+		known := slicesx.Filter(grave, func(r risk) bool { return r.kind != undecided })
+		return []course{k.ask("FIRST deal with the steps for " + listed(known) + ", since the elections after a restart could ERASE records there")}
 	case kind == undecided:
 		return []course{c.askLeaders(k, first)}
 	case kind == deletesCopies:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
@@ -21,6 +22,8 @@ func (f *facts) awaitedBrokers(p partition) ids {
 	}
 	return slicesx.SortedSet(slicesx.Filter(f.requested[p.id()], f.absent))
 }
+
+func cannotStart() condition { return fact(report.Otherwise, "it cannot be started", nil, nil) }
 
 func findStuckReassignment(c *check) {
 	inRequest := func(p partition) bool { return c.requested[p.id()] != nil }
@@ -38,20 +41,20 @@ func findStuckReassignment(c *check) {
 	}) {
 		awaited := c.awaitedBrokers(ps[0])
 		d := c.addAll(slicesx.Map(ps, about), "the reassignment of %s waits for %s (not registered)", listOf(ps), humanize.Brokers(awaited))
-		d.example(ps[0]).becauseOf(awaited).remedy(humanize.Brokers(awaited)+" can be started", "do so; the reassignment then continues", start(awaited...))
+		d.example(ps[0]).becauseOf(awaited).remedy(humanize.Brokers(awaited)+" can be started", "start it; the reassignment then continues", start(awaited...))
 		// Through ZooKeeper, Kafka would carry out a cancellation at its next failover, whatever the ISR is then.
 		switch p := ps[0]; {
 		case !p.Reassigning():
-			d.otherwise("take it out of the request and elect a new controller", c.withdraw(slicesx.Map(ps, partition.id))...)
+			d.remedyIf(cannotStart(), "take it out of the request and elect a new controller", c.withdraw(slicesx.Map(ps, partition.id))...)
 		case c.liveCopies(p) == nil:
-			d.otherwise("FIRST get it a leader, since canceling now could cost the only replica that is left").thenRerun()
+			d.remedyIf(cannotStart(), "FIRST get it a leader, since canceling now could cost the only replica that is left").thenRerun()
 		case c.cancelKeepsCopy(p):
-			d.otherwise("cancel the reassignment; what it has copied is discarded", piped(currentPlan(ps), c.viaBrokersOrZooKeeper("reassign", "cancel", "-")))
+			d.remedyIf(cannotStart(), "cancel the reassignment; what it has copied is discarded", piped(currentPlan(ps), c.viaBrokersOrZooKeeper("reassign", "cancel", "-")))
 		default:
 			target := func(p partition) ids {
 				return c.topUp(p.id(), slices.Concat(c.liveCopies(p), kafka.Without(p.Target(), awaited)), len(p.Target()))
 			}
-			d.otherwise("give the reassignment a target of live brokers; do NOT cancel it, which would delete the only replicas in sync",
+			d.remedyIf(cannotStart(), "give the reassignment a target of live brokers; do NOT cancel it, which would delete the only replicas in sync",
 				piped(planOf(ps, target), c.viaBrokersOrZooKeeper("reassign", "execute", "-", "--additional", "--wait").throttled()))
 		}
 	}
@@ -191,11 +194,11 @@ func findDeletionWaits(c *check) {
 	for _, ps := range groups(waiting, func(p partition) string { return humanize.BrokerList(awaited[p.topic]) }) {
 		brokers := awaited[ps[0].topic]
 		d := c.addAll(slicesx.Map(slicesx.Map(ps, partition.topicName), zkpaths.DeleteTopicPath), "the deletion waits for %s (not registered)", humanize.Brokers(brokers))
-		d.example(ps[0]).becauseOf(brokers).remedy(humanize.Brokers(brokers)+" can be started", "do so; the deletion then completes", start(brokers...))
+		d.example(ps[0]).becauseOf(brokers).remedy(humanize.Brokers(brokers)+" can be started", "start it; the deletion then completes", start(brokers...))
 		if c.liveBrokers() > 0 {
 			commands := c.assign(ps, func(p partition) ids { return c.topUp(p.id(), kafka.Without(p.Replicas, brokers), 1) })
 			// A pattern such as old-* would also match the folders of a topic old-orders.
-			d.otherwise(fmt.Sprintf("drop those replicas from the assignment and elect a new controller. BEFORE %s ever starts again, remove the folders "+
+			d.remedyIf(cannotStart(), fmt.Sprintf("drop those replicas from the assignment and elect a new controller. BEFORE %s ever starts again, remove the folders "+
 				"of these partitions (%s) from its log directories, or a new topic of the same name takes no writes there or serves the deleted records",
 				humanize.Brokers(brokers), listOf(ps)), append(commands, c.newElection(), removeFolders(brokers, slicesx.Map(ps, partition.id)))...)
 		}

@@ -78,10 +78,10 @@ func formatStep(n int, f report.Finding) string {
 	return report.Wrap(fmt.Sprintf("%d. %s  ", n, f.Name), "   ", f.Subject(1)) + report.FormatRemedies("   ", f.Remedy) + "\n"
 }
 
-// likelyWork returns a hint at the likeliest case of a step, or "" if that must not be done without reading more.
+// likelyWork returns a hint at the likeliest case of a step, or "" if a few words could mislead.
 func likelyWork(f report.Finding) string {
 	k := f.Remedy[0].Course
-	if k == nil || len(k.Actions) == 0 || k.First != nil || k.GivesUp != nil {
+	if k == nil || len(k.Actions) == 0 || k.GivesUp != nil {
 		return ""
 	}
 	var work string
@@ -96,6 +96,9 @@ func likelyWork(f report.Finding) string {
 		work = "elect the preferred leaders"
 	default:
 		return ""
+	}
+	if k.First != nil {
+		work += ", but only after a check"
 	}
 	return ": probably " + work
 }

@@ -92,11 +92,16 @@ func (c *check) askAboutUnregistered() {
 	likeliest := f.courses[n]
 	var others []course
 	var current condition
-	if c.liveBrokers() == 0 || c.mayHideRestore() { // in the first case, a restore looks like a power failure
+	if c.liveBrokers() == 0 || c.mayHideRestore() || slices.ContainsFunc(c.notable, c.restsOnISR) {
 		others, current = []course{{when: restored(), do: afterRestore, question: true, rerun: true}}, notRestored()
 	}
-	f.courses[n].when = slices.Concat(likeliest.when, fact(report.Stopped, "no process of "+anyOf(unknown)+" runs", unknown, nil), current)
+	f.courses[n].when = slices.Concat(likeliest.when, fact(report.Stopped, "no process of "+humanize.Brokers(unknown)+" runs", unknown, nil), current)
 	f.insert(n+1, slices.Concat(others, c.whileRunning(unknown, likeliest))...)
+}
+
+// restsOnISR reports whether several replicas of an offline partition are down. A restore looks the same, but its ISR may be out of date.
+func (f *facts) restsOnISR(p partition) bool {
+	return f.leaderless(p) && len(slicesx.Filter(p.Replicas, f.absent)) > 1
 }
 
 // whileRunning returns the alternatives for brokers whose process may run. then is what to do once it has ended.
@@ -131,8 +136,10 @@ func (c *check) whileRunning(brokers ids, then course) (all []course) {
 		all, runs[0].Says = append(all, k), who+" runs at another address"
 	}
 	ask := course{when: runs, actions: []action{askDirectly(brokers)}, rerun: true,
-		do: "run doctor again with --probe, and with its address in --bootstrap-server, to see whether it hangs"}
-	if refusal != nil {
+		do: "run doctor again with its address in --bootstrap-server, to see whether it hangs"}
+	if c.Ask == nil {
+		ask.do = "run doctor again with --probe, and with its address in --bootstrap-server, to see whether it hangs"
+	} else if refusal != nil {
 		ask.do = fmt.Sprintf("run doctor again with its address in --bootstrap-server, and with a --command-config that it accepts (%v); if you have none, restart it", refusal)
 	}
 	return append(all, ask)

@@ -93,10 +93,11 @@ func (p precaution) words(k course) (before, after string) {
 	case leaderHasRecords:
 		before = whetherItHas(p.brokers, p.partitions) + ", and go on only if it has; " + otherwiseLead
 	case foldersThere:
+		const why = "it could lead and ERASE the other replicas"
+		before = fmt.Sprintf("check that %s still has %s (if not, do not %s it, since %s: its disks count as lost)", one, folders, start, why)
 		if len(p.brokers) > 1 {
-			one, folders = "each", "its partition folders"
+			before = "check that each still has its partition folders (leave out one that has not, since " + why + ": its disks count as lost)"
 		}
-		before = fmt.Sprintf("check that %s still has %s (%s no broker without them, which could lead and ERASE the other replicas, but count its disks as lost)", one, folders, start)
 	case latestRecords:
 		before = fmt.Sprintf("check that %s still has %s, whose znodes seem edited, and that no other replica has later records "+
 			"(in kafka-dump-log.sh, a leader epoch above all of its own, or the same and a higher offset); "+
