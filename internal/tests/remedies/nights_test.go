@@ -95,6 +95,8 @@ var namedNights = []struct {
 	})},
 	{"lost log directory with an only replica", plainNight(nightMishap{losesLogDir, 'a'}).with(func(n *night) { n.topics[0].replicas = "a,a,b,c" })},
 	{"new id for the disks of an only replica", plainNight(nightMishap{newIDOldDisks, 'c'}).with(func(n *night) { n.topics[0].replicas = "a,b,c" })},
+	{"the last ISR member loses its disks, and the other replica's is full", plainNight(nightMishap{fillsLogDir, 'a'}, nightMishap{losesDisks, 'b'})},
+	{"new ids for two brokers, of which one has its disks", plainNight(nightMishap{newIDOldDisks, 'a'}, nightMishap{newIDEmptyDisks, 'b'})},
 	{"pinned upgrade", plainNight(nightMishap{upgradedPinned, 'b'}).with(onOldRelease)},
 	{"unpinned upgrade and a crash", plainNight(nightMishap{upgradedUnpinned, 'b'}, nightMishap{crashes, 'c'}).with(onOldRelease)},
 }

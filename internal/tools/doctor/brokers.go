@@ -10,7 +10,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -55,9 +54,6 @@ func (c *check) mayHaveShrunk(p partition) bool {
 	return c.hasStats && p.hasState() && p.State.Stat.Version > 0 && p.State.Stat.Mzxid > p.topic.Stat.Mzxid
 }
 
-// startIt allows for a broker with one log directory, which exits when that fails.
-const startIt = "start it; if it exits, repair what its log names, such as a full disk"
-
 func findBrokerDown(c *check) {
 	for id, ps := range c.byBroker(c.absentReplicas) {
 		if c.lived(id, ps) && c.holds(humanize.Broker(id), 0) {
@@ -94,7 +90,7 @@ func (c *check) replaceBroker(d draft, gone string, id kafka.BrokerID, ps []part
 			"keep the new id and its stray folders, and count the disks of the old id as gone for good from now on").thenRerun()
 	}
 	if idle := c.idleBrokers(); idle != nil {
-		c.offerOldID(d, id)
+		d.courses = append(d.courses, c.oldID(id)...)
 		if blank := slicesx.Filter(idle, func(other kafka.BrokerID) bool {
 			return !slices.ContainsFunc(ps, func(p partition) bool { return c.logOf(p, other) != noFolder })
 		}); blank != nil {
@@ -121,14 +117,6 @@ func (c *check) replaceBroker(d draft, gone string, id kafka.BrokerID, ps []part
 			do, goal = do+"; racks are ignored, since only some brokers have one", append(goal, "--disable-rack-aware")
 		}
 		d.remedyIf(lost, do, c.move("broker-"+humanize.Number(id), nil, goal...)...)
-	}
-}
-
-// offerOldID adds the remedy for a machine that runs under a new id, if some broker could be that one.
-func (c *check) offerOldID(d draft, id kafka.BrokerID) {
-	if idle := c.idleBrokers(); idle != nil && c.absent(id) {
-		d.remedyIf(fact(report.Renumbered, "it came back under a new id (no replicas are on "+humanize.Brokers(idle)+")", ids{id}, nil),
-			fmt.Sprintf("restart it with broker.id=%d, also in meta.properties", id), renumber(idle, id))
 	}
 }
 

@@ -261,21 +261,25 @@ func (c *check) awaitOtherLeader(k course, risks []risk) course {
 func (c *check) startHoldersFirst(k course, risks []risk) []course {
 	grave := slicesx.Filter(risks, risk.grave)
 	holders, ps := holdersOf(grave), partitionsAt(grave)
-	keep := course{when: k.when.and(canComeBack(holders, ps...)), actions: []action{start(holders...)}, rerun: true,
-		do: fmt.Sprintf("start it, since it may have records of %s that %s lacks", listed(grave), anyOf(leadersOf(grave)))}
-	own := c.risksUnder(keep)
-	if slices.ContainsFunc(own, func(r risk) bool { return r.kind == stillDeleting }) {
-		keep.actions, keep.do = slices.Insert(keep.actions, 0, c.newElection()), "elect a new controller, which ends a deletion that was called off, and "+keep.do
-		own = c.risksUnder(keep)
-	}
-	if slices.ContainsFunc(own, risk.grave) {
-		if unknown := slicesx.Filter(slices.Concat(grave, own), func(r risk) bool { return r.grave() && r.topic.Config.Status == zkmeta.Unusable }); unknown != nil {
-			return []course{k.ask("FIRST make the configuration of the topic of " + listed(unknown) + " usable, since it decides whether more records can be kept").thenRerun()}
+	var all []course
+	for _, keep := range c.waysBack(holders, ps) {
+		keep.when, keep.rerun = k.when.and(keep.when), true
+		keep.do = fmt.Sprintf("it may have records of %s that %s lacks, so %s", listed(grave), anyOf(leadersOf(grave)), keep.do)
+		own := c.risksUnder(keep)
+		if slices.ContainsFunc(own, func(r risk) bool { return r.kind == stillDeleting }) {
+			keep.actions, keep.do = slices.Insert(keep.actions, 0, c.newElection()), "elect a new controller, which ends a deletion that was called off; "+keep.do
+			own = c.risksUnder(keep)
 		}
-		return []course{c.disclose(k, risks)}
+		if slices.ContainsFunc(own, risk.grave) {
+			if unknown := slicesx.Filter(slices.Concat(grave, own), func(r risk) bool { return r.grave() && r.topic.Config.Status == zkmeta.Unusable }); unknown != nil {
+				return []course{k.ask("FIRST make the configuration of the topic of " + listed(unknown) + " usable, since it decides whether more records can be kept").thenRerun()}
+			}
+			return []course{c.disclose(k, risks)}
+		}
+		all = append(all, c.disclose(keep, own))
 	}
 	k.when = k.when.and(disksLost("the disks of "+humanize.Brokers(holders)+" are gone for good", holders, ps...))
-	return []course{c.disclose(keep, own), c.disclose(k, c.risksUnder(k))}
+	return append(all, c.disclose(k, c.risksUnder(k)))
 }
 
 // leadWithRecords is for a course after which the znodes would make a replica lead that lacks records. It rewrites

@@ -35,7 +35,7 @@ func findOffline(c *check) {
 	for _, ps := range groups(offline, alike) {
 		isr := awaited(ps[0])
 		d := c.addPartitions(ps, "no leader, and no member of the ISR %s can lead", humanize.BrokerList(slicesx.SortedSet(ps[0].isr()))).example(ps[0]).becauseOf(isr)
-		c.reviveISR(d, isr, ps)
+		d.courses = c.revivals(isr, ps)
 		if strangers := ps[0].strangers(); strangers != nil {
 			d.otherwise("FIRST put " + humanize.Brokers(strangers) + " back into the replica list (see isr-outside-assignment)").thenRerun()
 			continue
@@ -44,8 +44,8 @@ func findOffline(c *check) {
 			c.electUnclean(d, ps)
 			continue
 		}
-		if others := kafka.Without(brokersOf(ps), isr); len(others) > 0 {
-			d.remedyIf(inSyncLost(ps).and(canComeBack(others, ps...)), "start it", start(others...)).thenRerun()
+		for _, k := range c.revivals(kafka.Without(brokersOf(ps), isr), ps) {
+			d.remedyIf(inSyncLost(ps).and(k.when), k.do, k.actions...).thenRerun()
 		}
 		if c.anyFailed(ps[0]) { // a new assignment could name the same broker, where the replica would stay offline
 			see := "see log-dir-failed"
@@ -59,21 +59,9 @@ func findOffline(c *check) {
 	}
 }
 
-// reviveISR adds the remedy that keeps all records.
-func (c *check) reviveISR(d draft, isr ids, ps []partition) {
-	switch {
-	case len(isr) == 0:
-	case len(isr) == 1 && c.eligible.Registered(isr[0]) && c.answers.Broker(isr[0]).FailedLogDirs() != nil:
-		d.remedyIf(disksKept("the failed log directory of "+anyOf(isr)+" still has its files", isr, ps...),
-			"repair "+humanize.List(c.answers.Broker(isr[0]).FailedLogDirs())+", which may only be full, and restart the broker", restart(isr...)...)
-	case slices.ContainsFunc(isr, c.eligible.Registered):
-		d.remedyIf(canComeBack(isr, ps...), "start or restart it; all records that reached those disks are kept", start(isr...))
-	default:
-		d.remedyIf(canComeBack(isr, ps...), startIt, start(isr...))
-		if len(isr) == 1 {
-			c.offerOldID(d, isr[0])
-		}
-	}
+// revivals returns the alternatives that bring back the replicas of ps on some brokers, under their id or from a new one.
+func (c *check) revivals(brokers ids, ps []partition) []course {
+	return slices.Concat(c.waysBack(brokers, ps), slices.Concat(slicesx.Map(brokers, c.oldID)...))
 }
 
 // startEmpty gives partitions new replicas. It rewrites each state instead of deleting it, so that the leader epoch

@@ -1,15 +1,51 @@
 package doctor
 
 import (
+	"fmt"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// This file has the cautions for starting a broker. Each needs a sign of its danger: after a crash or a power
+// This file has the advice to start a broker. Each caution needs a sign of its danger: after a crash or a power
 // failure, the members of an ISR have all acknowledged records, and the advice is to start them.
+
+// startIt allows for a broker with one log directory, which exits when that fails.
+const startIt = "start it; if it exits, repair what its log names, such as a full disk"
+
+// waysBack returns the alternatives that bring some brokers' replicas of ps back. A start would do nothing for
+// one that runs with a failed log directory.
+func (c *check) waysBack(brokers ids, ps []partition) (all []course) {
+	failing, others := split(brokers, func(id kafka.BrokerID) bool {
+		return c.eligible.Registered(id) && c.answers.Broker(id).FailedLogDirs() != nil
+	})
+	if others != nil {
+		k := course{when: canComeBack(others, ps...), do: startIt, actions: []action{start(others...)}}
+		if slices.ContainsFunc(others, c.eligible.Registered) {
+			k.do = "start or restart it"
+		}
+		all = append(all, k)
+	}
+	for _, id := range failing {
+		all = append(all, course{when: disksKept("the failed log directory of "+humanize.Broker(id)+" still has its files", ids{id}, ps...), actions: restart(id),
+			do: "repair " + humanize.List(c.answers.Broker(id).FailedLogDirs()) + ", which may only be full, and restart the broker"})
+	}
+	return all
+}
+
+// oldID returns the alternative for a machine that runs under a new id, if some broker could be that one.
+func (c *check) oldID(id kafka.BrokerID) []course {
+	idle := c.idleBrokers()
+	if idle == nil || !c.absent(id) {
+		return nil
+	}
+	says := fmt.Sprintf("broker %d came back under a new id (no replicas are on %s)", id, humanize.Brokers(idle))
+	return []course{{when: fact(report.Renumbered, says, ids{id}, nil), actions: []action{renumber(idle, id)}, rerun: true,
+		do: fmt.Sprintf("restart it with broker.id=%d, also in meta.properties", id)}}
+}
 
 // checkDisksFirst has the reader look at the disks of each broker that a course starts, if it would do harm without records.
 // Nothing in ZooKeeper shows that a volume was lost or not mounted while the broker was down.
