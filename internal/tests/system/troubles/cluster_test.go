@@ -161,9 +161,14 @@ func (c *cluster) awaitState(topic, pattern string) {
 	c.awaitNode("/brokers/topics/"+topic+"/partitions/0/state", pattern)
 }
 
-// kill ends a broker with SIGKILL, and deletes its ephemeral znodes as the end of its session would.
+// kill ends a broker with SIGKILL, and its session too.
 func (c *cluster) kill(id int) {
 	c.brokers[id].Kill()
+	c.endSession(id)
+}
+
+// endSession deletes a broker's ephemeral znodes, as the end of its session would.
+func (c *cluster) endSession(id int) {
 	registration := "/brokers/ids/" + strconv.Itoa(id)
 	c.session(func(z *zk.Conn) {
 		_, own, err := z.Exists(registration)

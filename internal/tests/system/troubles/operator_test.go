@@ -86,10 +86,16 @@ func (c *cluster) follow(f report.Finding, pattern string) {
 		c.Fatalf("%d remedies match %q in %+v", len(chosen), pattern, f)
 	}
 	c.Logf("%s: %s\n%s", f.Name, chosen[0], strings.Join(script, "\n"))
+	c.typeIn(c.TempDir(), strings.Join(script, "\n"))
+}
+
+// typeIn gives commands to a shell in dir. They must succeed.
+func (c *cluster) typeIn(dir, script string) {
+	c.Helper()
 	ctx, cancel := context.WithTimeout(c.Context(), testenv.Patience)
 	defer cancel()
-	sh := testenv.Command(ctx, "sh", "-ec", strings.Join(script, "\n"))
-	sh.Dir = c.TempDir()
+	sh := testenv.Command(ctx, "sh", "-ec", script)
+	sh.Dir = dir
 	sh.Env = append(os.Environ(), "THROTTLE=10000000", "PATH="+filepath.Dir(program.Path)+string(os.PathListSeparator)+os.Getenv("PATH"))
 	if out, err := sh.CombinedOutput(); err != nil {
 		c.Fatalf("%v:\n%s", err, out)
