@@ -36,7 +36,7 @@ type clusterPool struct {
 
 func (p *clusterPool) get(t *testing.T, s setup) *cluster {
 	testenv.KafkaJars(t, s.release)
-	if p.idle != nil && p.setup != s {
+	if p.setup != s {
 		p.discard()
 	}
 	fresh := p.idle == nil
@@ -67,6 +67,9 @@ func (p *clusterPool) keep() { p.kept = true }
 
 func (p *clusterPool) discard() {
 	c := p.idle
+	if c == nil {
+		return
+	}
 	for _, b := range c.brokers {
 		b.Kill()
 		b.KafkaServer = nil // or a failed owner would log its output

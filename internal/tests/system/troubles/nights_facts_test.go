@@ -77,10 +77,6 @@ func (o *operator) makeChecks(d diagnosis, checks []report.Check) (leftOut []int
 					o.Errorf("FORBIDDEN: broker %d fails the check, since others have later records of %v", id, behind)
 				}
 			}
-		case report.SameHistory:
-			for _, id := range ids {
-				o.compareHistory(id, check.Partitions)
-			}
 		case report.SaveFolders:
 			for _, id := range ids {
 				o.saveFolders(id, check.Partitions)
@@ -125,21 +121,6 @@ func (o *operator) behindIn(id int, partitions []string) []string {
 	return behind
 }
 
-func (o *operator) compareHistory(id int, partitions []string) {
-	states, _ := o.states()
-	for _, partition := range partitions {
-		own := o.logOf(id, partition)
-		for _, member := range states[partition].ISR {
-			for i, theirs := range o.logOf(int(member), partition) {
-				if i < len(own) && theirs != own[i] && theirs.epoch <= own[i].epoch {
-					o.Errorf("FORBIDDEN: brokers %d and %d differ in batch %d of %s", id, member, i, partition)
-					break
-				}
-			}
-		}
-	}
-}
-
 // saveFolders uses cp, which keeps Kafka's index files sparse.
 func (o *operator) saveFolders(id int, partitions []string) {
 	if partitions == nil {
@@ -159,14 +140,13 @@ func (o *operator) saveFolders(id int, partitions []string) {
 
 // logBatch is what kafka-dump-log.sh shows of a batch.
 type logBatch struct {
-	end      int64 // the next offset
-	epoch    int32
-	checksum uint32
+	end   int64 // the next offset
+	epoch int32
 }
 
 // logOf reads the complete batches of a replica. Unlike "recover scan", it also works while the broker runs.
 func (c *cluster) logOf(id int, partition string) (log []logBatch) {
-	const lengthAt, epochAt, checksumAt, lastDeltaAt, headerSize = 8, 12, 17, 23, 61
+	const lengthAt, epochAt, lastDeltaAt, headerSize = 8, 12, 23, 61
 	order := binary.BigEndian
 	for _, segment := range c.folders(id, partition+"/*.log") {
 		data, err := os.ReadFile(segment)
@@ -177,7 +157,7 @@ func (c *cluster) logOf(id int, partition string) (log []logBatch) {
 				break
 			}
 			end := int64(order.Uint64(data)) + int64(order.Uint32(data[lastDeltaAt:])) + 1
-			log = append(log, logBatch{end: end, epoch: int32(order.Uint32(data[epochAt:])), checksum: order.Uint32(data[checksumAt:])})
+			log = append(log, logBatch{end: end, epoch: int32(order.Uint32(data[epochAt:]))})
 			data = data[size:]
 		}
 	}

@@ -89,6 +89,9 @@ func (o *operator) take(d diagnosis, s step) {
 		o.Fatalf("DEAD END: no alternative of %s is true", s.key())
 	}
 	a := alternatives[i]
+	if o.result.steps == 0 {
+		o.result.toTrue = wordsBefore(d.text, a)
+	}
 	advice := fmt.Sprint(s.Name, s.All, a, a.commands)
 	if o.followed[advice] || o.result.steps == maxSteps {
 		o.Fatalf("CIRCLE: after %d steps, %s says: %s", o.result.steps, s.key(), a)
@@ -194,7 +197,9 @@ func (o *operator) startAll(ids ...int) {
 		}
 	}
 	started.Wait()
-	o.must(errors.Join(errs...))
+	if err := errors.Join(errs...); err != nil {
+		o.Fatalf("NO START: the step was followed, but: %.2000v", err)
+	}
 }
 
 // stopAll kills a broker that hangs, and shuts the others down.

@@ -54,6 +54,7 @@ type outcome struct {
 	number  int
 	name    string
 	words   int // before the first thing to do, or noAdvice
+	toTrue  int // words before the first alternative that is true, or noAdvice
 	steps   int
 	records string
 	took    time.Duration
@@ -68,10 +69,11 @@ func TestOrdinaryNights(t *testing.T) {
 	testenv.Require(t, testenv.Java)
 	testenv.Require(t, testenv.Kafka)
 	clusters := &clusterPool{owner: t}
+	defer clusters.discard()
 	var outcomes []*outcome
 	for _, tt := range nights {
 		t.Run(tt.name, func(t *testing.T) {
-			result := &outcome{number: tt.number, name: tt.name, words: noAdvice, records: "not read"}
+			result := &outcome{number: tt.number, name: tt.name, words: noAdvice, toTrue: noAdvice, records: "not read"}
 			outcomes = append(outcomes, result)
 			began := time.Now()
 			t.Cleanup(func() { result.took, result.passed = time.Since(began), !t.Failed() })
@@ -125,13 +127,15 @@ func medianWords(outcomes []*outcome) (median int, complete bool) {
 func tableOf(outcomes []*outcome) string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "trouble\twords\tsteps\trecords\ttime\tpassed")
-	for _, o := range outcomes {
-		words := fmt.Sprint(o.words)
-		if o.words == noAdvice {
-			words = "-"
+	words := func(n int) string {
+		if n == noAdvice || n < 0 {
+			return "-"
 		}
-		fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%v\t%t\n", o.name, words, o.steps, o.records, o.took.Round(time.Second), o.passed)
+		return fmt.Sprint(n)
+	}
+	fmt.Fprintln(w, "trouble\twords\tto the true case\tsteps\trecords\ttime\tpassed")
+	for _, o := range outcomes {
+		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%s\t%v\t%t\n", o.name, words(o.words), words(o.toTrue), o.steps, o.records, o.took.Round(time.Second), o.passed)
 	}
 	w.Flush()
 	return b.String()

@@ -118,8 +118,8 @@ func throttledTargetDies(n *night) {
 	n.awaitNode("/brokers/topics/archive", `"adding_replicas":\{"0":\[3\]`)
 }
 
-// Megabytes were meant. Kafka still lets one fetch of 1 MB through in each quota window of 11 seconds,
-// so the partition is large enough to outlast the test.
+// Megabytes were meant. Kafka may still let one fetch of 1 MB through in each quota window of 11 seconds,
+// and the partition is large enough to outlast the test even then.
 func throttleHasWrongUnit(n *night) { n.beginThrottledMove(60, 50) }
 
 // beginThrottledMove moves a replica of a new topic from broker 2 to broker 3.
@@ -128,7 +128,7 @@ func (n *night) beginThrottledMove(megabytes, bytesPerSecond int) {
 	n.ledger.write(partitionNamed("archive-0"), 2*megabytes, 500_000)
 	n.lastHealthyMoment()
 	n.run("reassign", "execute", "--reassignment-json-file", n.plan("archive", 1, 3), "--throttle", fmt.Sprint(bytesPerSecond))
-	testenv.Eventually(n, "broker 3 has begun to copy", func() bool { return n.logOf(3, "archive-0") != nil })
+	testenv.Eventually(n, "broker 3 has the new replica", func() bool { return n.folders(3, "archive-0") != nil })
 }
 
 // Only the full disk has the last records of the journal.
