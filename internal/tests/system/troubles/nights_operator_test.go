@@ -3,7 +3,6 @@ package troubles
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -155,9 +154,10 @@ func (o *operator) byHand(a report.Action, leftOut []int) {
 	case report.StartEmpty:
 		o.stopAll(ids...)
 		for _, id := range ids {
-			if o.removeFolders(id, a.Partitions); a.Partitions == nil {
+			if a.Partitions == nil {
 				o.wipe(id)
 			}
+			o.removeFolders(id, a.Partitions)
 			delete(o.gone, id)
 		}
 		o.startAll(ids...)
@@ -180,9 +180,7 @@ func numbers(ids []kafka.BrokerID) []int {
 
 func (o *operator) removeFolders(id int, partitions []string) {
 	for _, partition := range partitions {
-		for _, folder := range o.folders(id, partition) {
-			o.must(os.RemoveAll(folder))
-		}
+		o.removeReplicas(id, partition)
 	}
 }
 

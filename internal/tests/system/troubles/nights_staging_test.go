@@ -162,6 +162,7 @@ func (n *night) limitDisk(id int, dir string) (fill func() (free func())) {
 		n.must(exec.Command("umount", disk).Run())
 	})
 	n.brokers[id].Stop()
+	n.removeReplicas(id, "*-delete") // the large topics of earlier nights would not fit
 	n.must(os.CopyFS(disk, os.DirFS(dir)))
 	n.must(os.RemoveAll(dir))
 	n.must(os.Symlink(disk, dir))
