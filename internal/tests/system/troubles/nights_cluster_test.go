@@ -110,7 +110,6 @@ type night struct {
 	unusual bool // the next night must not get these machines
 
 	// Set while the trouble lasts.
-	fullDisk    int // the broker that has it
 	freeDisk    func()
 	correctPort func() (id int)
 }

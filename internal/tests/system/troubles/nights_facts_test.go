@@ -10,25 +10,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
 
-const (
-	factStopped     report.Fact = "stopped"
-	factHangs       report.Fact = "hangs"
-	factRestored    report.Fact = "restored"
-	factNotRestored report.Fact = "not-restored"
-	factCutOff      report.Fact = "cut-off"
-
-	checkHasFolders report.CheckKind = "has-folders"
-)
-
 func (o *operator) applies(s step, a alternative) bool {
 	if a.If != "" && a.When == nil {
 		return o.holdsInWords(s, a, a.If)
 	}
-	return !slices.ContainsFunc(a.When, func(c condition) bool { return !o.holds(s, a, c) })
+	return !slices.ContainsFunc(a.When, func(c report.Condition) bool { return !o.holds(s, a, c) })
 }
 
 // holds finds a fact out from the real processes and disks.
-func (o *operator) holds(s step, a alternative, c condition) bool {
+func (o *operator) holds(s step, a alternative, c report.Condition) bool {
 	ids := numbers(c.Brokers)
 	running := slicesx.Filter(ids, o.runs)
 	switch c.Fact {
@@ -38,19 +28,15 @@ func (o *operator) holds(s step, a alternative, c condition) bool {
 		return !slices.ContainsFunc(ids, o.hasDisks)
 	case report.Running:
 		return len(running) > 0
-	case factStopped:
+	case report.Stopped:
 		return len(running) == 0
-	case factHangs:
-		asked := c.Addresses
-		if asked == nil {
-			asked = o.given
-		}
-		return len(running) > 0 && !slices.ContainsFunc(running, func(id int) bool { return !slices.Contains(asked, o.brokers[id].Addr()) })
+	case report.Hangs:
+		return len(running) > 0 && !slices.ContainsFunc(running, func(id int) bool { return !slices.Contains(c.Addresses, o.brokers[id].Addr()) })
 	case report.LongestLog:
 		return slices.ContainsFunc(ids, func(id int) bool { return o.behindIn(id, c.Partitions) == nil })
-	case report.Otherwise, factNotRestored:
+	case report.Otherwise, report.NotRestored:
 		return true
-	case factRestored, factCutOff:
+	case report.Restored, report.CutOff:
 		return false
 	case report.Renumbered: // a broker with a new id is a new machine here
 		return false
@@ -69,7 +55,7 @@ func (o *operator) makeChecks(d diagnosis, checks []report.Check) (leftOut []int
 		o.Logf("checking %s of %d partitions on brokers %v", check.Kind, len(check.Partitions), check.Brokers)
 		ids := slicesx.Filter(numbers(check.Brokers), o.hasDisks)
 		switch check.Kind {
-		case checkHasFolders:
+		case report.HasFolders:
 			leftOut = append(leftOut, slicesx.Filter(ids, func(id int) bool { return o.lacksFolders(id, check.Partitions) })...)
 		case report.HasRecords:
 			for _, id := range ids {

@@ -11,7 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 )
 
-// diagnosis is doctor's report as JSON and as text. It and the types below add "addresses" to conditions.
+// diagnosis is doctor's report as JSON and as text. It and the types below keep an alternative's commands together.
 type diagnosis struct {
 	doctor.Report
 	Findings []step `json:"findings"`
@@ -28,14 +28,8 @@ type alternative struct {
 	Do  string `json:"do"`
 	Run string `json:"run"`
 	report.Course
-	When []condition `json:"when"`
 
 	commands []string // its own, and those of the remedies that continue it
-}
-
-type condition struct {
-	report.Condition
-	Addresses []string `json:"addresses"`
 }
 
 func (c *cluster) runDoctor(flags ...string) string {

@@ -140,7 +140,7 @@ func lastDiskFills(n *night) {
 	n.brokers[2].Stop()
 	n.awaitState("journal", `"isr":\[1\]`)
 	n.ledger.writeEverywhere(10)
-	n.fullDisk, n.freeDisk = 1, fill()
+	n.freeDisk = fill()
 	n.awaitState("journal", `"leader":-1`) // at the latest, the next checkpoint of the high watermarks fails
 }
 

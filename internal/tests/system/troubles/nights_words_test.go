@@ -65,12 +65,9 @@ var protocolSetting = regexp.MustCompile(`inter\.broker\.protocol\.version=\d+(\
 // prepareAsItSays does what an alternative's words ask for before its actions stop and start brokers.
 func (o *operator) prepareAsItSays(s step, a alternative) {
 	ids := brokersOf(s, a)
-	if o.freeDisk != nil && (s.Name == "log-dir-failed" || strings.Contains(a.String(), "repair")) {
+	if o.freeDisk != nil && (s.Name == "log-dir-failed" || strings.Contains(a.Do, "which may only be full")) {
 		o.freeDisk()
 		o.freeDisk = nil
-	}
-	if strings.Contains(a.Do, "start or restart") && slices.Contains(ids, o.fullDisk) {
-		o.stopAll(o.fullDisk)
 	}
 	if strings.Contains(a.Do, "advertised.listeners") {
 		o.correctListeners()

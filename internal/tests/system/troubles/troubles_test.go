@@ -268,7 +268,7 @@ func fatalSetting(c *cluster) {
 	}
 	plan := c.diagnose("\\S+ /config/topics/hb:", "(unknown-broker|broker-down)")
 	c.follow(plan[0], "before any broker is started")
-	c.follow(plan[1], "(with|has) its disks: (FIRST .* then )?start it")
+	c.follow(plan[1], "(with|has) its disks[^:]*: (FIRST .* then )?start it")
 	c.start(4)
 	c.wantHealthy()
 	c.awaitNode("/config/topics/hb", `"segment.bytes":"1000000"`)
