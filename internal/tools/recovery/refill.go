@@ -49,9 +49,9 @@ func (b *builder) refill() *Refill {
 }
 
 // moveFunction returns a shell function that moves a folder away. It does so only once, because a
-// folder of that name may later be the new replica.
+// folder of that name may later be the new replica. It copies first, so that it can be repeated after a full disk.
 func moveFunction(s *logscan.Scan) string {
-	return fmt.Sprintf(`move_out() { to="%s/moved/${1##*/}"; [ -e "$to" ] || { mkdir -p "${to%%/*}" && mv "$1" "$to.part" && mv "$to.part" "$to"; }; }`, saveFolder(s))
+	return fmt.Sprintf(`move_out() { to="%s/moved/${1##*/}"; [ -e "$to" ] || { mkdir -p "$to.part" && cp -RpL "$1/." "$to.part" && rm -rf "$1" && mv "$to.part" "$to"; }; }`, saveFolder(s))
 }
 
 // maxPlan limits the bytes of the plan in one command. A terminal cuts a pasted line at 4,096.
