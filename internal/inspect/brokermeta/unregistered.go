@@ -3,6 +3,7 @@ package brokermeta
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -79,7 +80,7 @@ func (q *inquiry) askUnregistered(ctx context.Context) (found []Broker, unheard 
 	return found, unheard
 }
 
-// askAt asks the broker at an address, if it is one of those wanted. Otherwise the error is ErrOtherBroker.
+// askAt asks the broker at an address, if it is one of those wanted. If it is known not to be, the error is ErrOtherBroker.
 func (q *inquiry) askAt(ctx context.Context, address string, wanted []kafka.BrokerID) Broker {
 	if _, err := q.reachable(ctx, []endpoint{{address, q.Config.Protocol}}); err != nil {
 		return Broker{Err: err}
@@ -89,6 +90,7 @@ func (q *inquiry) askAt(ctx context.Context, address string, wanted []kafka.Brok
 		return b
 	}
 	defer conn.Close()
+	unknown := ErrOtherBroker
 	for _, id := range wanted {
 		// No answer has the broker's own id. But it describes only its own settings, and usually lists its own address.
 		_, err := conn.settings(ctx, id)
@@ -96,8 +98,11 @@ func (q *inquiry) askAt(ctx context.Context, address string, wanted []kafka.Brok
 			b.ID = id
 			return q.askParts(ctx, conn, b)
 		}
+		if !errors.Is(err, ErrOtherBroker) {
+			unknown = fmt.Errorf("%s does not say which broker it is: %w", address, err)
+		}
 	}
-	return Broker{Err: ErrOtherBroker}
+	return Broker{Err: unknown}
 }
 
 // addAll adds the brokers that have not answered in another way.

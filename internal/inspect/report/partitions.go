@@ -6,14 +6,18 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // FewItems is the limit of a list of partitions in a sentence.
 const FewItems = 8
 
-// namedOfTopic is how many partitions of a topic are named. More are counted.
-const namedOfTopic = 3
+// How many partitions of a topic are named in full, and how many by their numbers. More are counted.
+const (
+	namedOfTopic    = 3
+	numberedOfTopic = 8
+)
 
 // Partitions lists partitions for people: "clicks-1, and 17 partitions of __consumer_offsets". The user's
 // topics come first. A topic that would take the list beyond limit items is only counted, like all after it.
@@ -26,23 +30,29 @@ func Partitions(tps []kafka.TopicPartition, limit int) string {
 	endsInCount := false
 	for len(tps) > 0 {
 		n := ofFirstTopic(tps)
-		next := []string{humanize.Counted(n, "partition") + " of " + tps[0].Topic}
-		if n <= namedOfTopic {
-			next = next[:0]
-			for _, tp := range tps[:n] {
-				next = append(next, tp.String())
-			}
-		}
+		next := itemsOf(tps[:n])
 		if items != nil && len(items)+len(next) > limit {
 			items, endsInCount = append(items, humanize.Counted(len(tps), "more partition")), true
 			break
 		}
-		items, endsInCount, tps = append(items, next...), n > namedOfTopic, tps[n:]
+		items, endsInCount, tps = append(items, next...), n > numberedOfTopic, tps[n:]
 	}
 	if last := len(items) - 1; endsInCount && last > 0 {
 		items[last] = "and " + items[last]
 	}
 	return strings.Join(items, ", ")
+}
+
+func itemsOf(ofTopic []kafka.TopicPartition) []string {
+	topic := ofTopic[0].Topic
+	switch n := len(ofTopic); {
+	case n <= namedOfTopic:
+		return slicesx.Map(ofTopic, kafka.TopicPartition.String)
+	case n <= numberedOfTopic:
+		numbers := slicesx.Map(ofTopic, func(tp kafka.TopicPartition) string { return humanize.Number(tp.Partition) })
+		return []string{topic + "-{" + strings.Join(numbers, ",") + "}"}
+	}
+	return []string{humanize.Counted(len(ofTopic), "partition") + " of " + topic}
 }
 
 // placeOf puts the topics of Kafka and of its vendors last.

@@ -17,8 +17,8 @@ func TestPartitionsAreGroupedByTopic(t *testing.T) {
 	for want, tps := range map[string][]kafka.TopicPartition{
 		"":                        nil,
 		"a-9, a-10":               slices.Concat(of("a", 2), of("a", 1)),
-		"4 partitions of a":       of("a", 4),
-		"4 partitions of a, b-10": slices.Concat(of("b", 1), of("a", 4)),
+		"a-{7,8,9,10}":            of("a", 4),
+		"9 partitions of a, b-10": slices.Concat(of("b", 1), of("a", 9)),
 		"clicks-10, and 17 partitions of __consumer_offsets":     slices.Concat(of(kafka.OffsetsTopic, 17), of("clicks", 1)),
 		"a-8, a-9, a-10, b-8, b-9, b-10, and 53 more partitions": slices.Concat(of(kafka.OffsetsTopic, 50), of("c", 3), of("b", 3), of("a", 3)),
 	} {
@@ -34,7 +34,7 @@ func TestTopicsThatLookLikePartitionsAreNotGrouped(t *testing.T) {
 		t.Errorf("as topics: %s", got)
 	}
 	f.OfPartitions = true
-	if got := f.Subject(FewItems); got != "4 partitions of app" {
+	if got := f.Subject(FewItems); got != "app-{1,2,3,4}" {
 		t.Errorf("as partitions: %s", got)
 	}
 }

@@ -61,7 +61,12 @@ func findBrokerDown(c *check) {
 			if c.liveBrokers() > 0 { // otherwise offline-partition lists them all
 				d.Says += "; it has replicas of " + humanize.Counted(len(ps), "partition") + ": " + listOf(ps)
 			}
-			d.example(ps[0]).remedyIf(disksKept("it can come back with its disks", ids{id}), startIt, start(id))
+			d.example(ps[0])
+			if c.answersUnregistered(id) {
+				d.see("broker-unregistered", "")
+				continue
+			}
+			d.remedyIf(disksKept("it can come back with its disks", ids{id}), startIt, start(id))
 			c.replaceBroker(d, "its disks are gone for good", id, ps)
 		}
 	}

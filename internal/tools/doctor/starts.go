@@ -3,6 +3,7 @@ package doctor
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
@@ -111,18 +112,22 @@ func (c *check) seemsEdited(p partition) bool {
 }
 
 // cameBackEmpty reports whether a leader seems to have lost the disks that it had when a follower left. An empty log
-// alone is no sign, since many partitions never get a record. But the leader has restarted, and all partitions of that
-// follower which it leads alone are empty.
+// alone is no sign, since many partitions never get a record. But the leader has been alone in the ISR since it started,
+// and all partitions of that follower which it leads alone are empty.
 func (o *outcome) cameBackEmpty(p partition, leader, follower kafka.BrokerID) bool {
-	pair := [2]kafka.BrokerID{leader, follower}
+	const electedAtStart = time.Minute
 	alone := func(p partition) bool { return slices.Equal(p.isr(), ids{leader}) }
+	b := o.cluster.Broker(leader)
+	if b == nil || !alone(p) || b.Stat.Czxid < p.State.Stat.Czxid || p.State.Stat.Mtime-b.Stat.Mtime > electedAtStart.Milliseconds() {
+		return false
+	}
+	pair := [2]kafka.BrokerID{leader, follower}
 	if _, known := o.anyRecords[pair]; !known {
 		o.anyRecords[pair] = slices.ContainsFunc(o.exposure().onBroker[follower], func(p partition) bool {
 			return alone(p) && o.logOf(p, leader) == someRecords
 		})
 	}
-	b := o.cluster.Broker(leader)
-	return b != nil && b.Stat.Czxid > p.State.Stat.Czxid && alone(p) && !o.anyRecords[pair]
+	return !o.anyRecords[pair]
 }
 
 // offerProbe puts the advice to ask the brokers before each step's first alternative that depends on their answers.

@@ -16,10 +16,9 @@ import (
 // A broker without a registration has usually died. But it may hang, be cut off from ZooKeeper, or be locked out: a
 // restored ZooKeeper gives no session to a client that has seen later data. This file tells those apart.
 
-const afterRestore = "start and stop no broker, since the znodes may name replicas that lack records; follow docs/recovery.md"
-
-func restored() condition {
-	return fact(report.Restored, "ZooKeeper was restored from a backup", nil, nil)
+func afterRestore() course {
+	return course{when: fact(report.Restored, "ZooKeeper was restored from a backup", nil, nil), question: true, rerun: true,
+		do: "start and stop no broker, since the znodes may name replicas that lack records; follow docs/recovery.md"}
 }
 
 func notRestored() condition {
@@ -51,9 +50,6 @@ func findBrokerUnregistered(c *check) {
 		if len(b.View.Value.Leads) > 0 {
 			d.Says += "; records that it acknowledges as a second leader with acks=1 will be lost"
 		}
-		if c.mayKnowMore(b) {
-			d.courses = append(d.courses, course{when: restored(), do: afterRestore, question: true, rerun: true})
-		}
 		d.remedyIf(fact(report.CutOff, "it logs that it cannot reach ZooKeeper", ids{id}, nil), "repair that connection, and it registers again").thenRerun().
 			otherwise("restart it, since it does not register again by itself", restart(id)...).thenRerun()
 	}
@@ -74,8 +70,19 @@ func (f *facts) mayKnowMore(b *brokermeta.Broker) bool {
 	return false
 }
 
-// askAboutUnregistered makes the first step that takes brokers for stopped say so, and adds what to do if they are not.
-// Its first alternative stays the first, since it is the likeliest.
+// restsOnISR reports whether several replicas of an offline partition are down, so that only its ISR says which may lead.
+func (f *facts) restsOnISR(p partition) bool {
+	return f.leaderless(p) && len(slicesx.Filter(p.Replicas, f.absent)) > 1
+}
+
+// mayBeRestored reports whether the cluster looks as it would after a restore. It also does after a power failure, so doctor asks.
+func (c *check) mayBeRestored() bool {
+	knowsMore := func(id kafka.BrokerID) bool { return c.answersUnregistered(id) && c.mayKnowMore(c.answers.Broker(id)) }
+	return c.liveBrokers() == 0 || c.mayHideRestore() || slices.ContainsFunc(c.notable, c.restsOnISR) || slices.ContainsFunc(c.unregistered(), knowsMore)
+}
+
+// askAboutUnregistered says what the first steps about brokers without a registration take for granted, and adds
+// what to do if it is not so. The likeliest alternative stays the first.
 func (c *check) askAboutUnregistered() {
 	unknown := slicesx.Filter(c.unregistered(), func(id kafka.BrokerID) bool { return !c.answersUnregistered(id) })
 	names := func(brokers ids) bool { return len(kafka.Without(brokers, unknown)) < len(brokers) }
@@ -83,25 +90,25 @@ func (c *check) askAboutUnregistered() {
 		return slices.ContainsFunc(k.actions, func(a action) bool { return names(a.brokers) }) ||
 			slices.ContainsFunc(k.when, func(part report.Condition) bool { return names(part.Brokers) })
 	}
-	i := slices.IndexFunc(c.findings, func(f finding) bool { return slices.ContainsFunc(f.courses, takesForStopped) })
-	if i < 0 {
-		return
+	askedAboutProcess := false
+	for i := range c.findings {
+		f := &c.findings[i]
+		n := slices.IndexFunc(f.courses, takesForStopped)
+		switch {
+		case f.Name == "broker-unregistered" && f.courses != nil:
+			n = 0
+		case n < 0 || askedAboutProcess:
+			continue
+		default:
+			askedAboutProcess = true
+			f.insert(n+1, c.whileRunning(unknown, f.courses[n])...)
+			f.courses[n].when = f.courses[n].when.and(fact(report.Stopped, "no process of "+humanize.Brokers(unknown)+" runs", unknown, nil))
+		}
+		if c.mayBeRestored() {
+			f.courses[n].when = f.courses[n].when.and(notRestored())
+			f.insert(n+1, afterRestore())
+		}
 	}
-	f := &c.findings[i]
-	n := slices.IndexFunc(f.courses, takesForStopped)
-	likeliest := f.courses[n]
-	var others []course
-	var current condition
-	if c.liveBrokers() == 0 || c.mayHideRestore() || slices.ContainsFunc(c.notable, c.restsOnISR) {
-		others, current = []course{{when: restored(), do: afterRestore, question: true, rerun: true}}, notRestored()
-	}
-	f.courses[n].when = slices.Concat(likeliest.when, fact(report.Stopped, "no process of "+humanize.Brokers(unknown)+" runs", unknown, nil), current)
-	f.insert(n+1, slices.Concat(others, c.whileRunning(unknown, likeliest))...)
-}
-
-// restsOnISR reports whether several replicas of an offline partition are down. A restore looks the same, but its ISR may be out of date.
-func (f *facts) restsOnISR(p partition) bool {
-	return f.leaderless(p) && len(slicesx.Filter(p.Replicas, f.absent)) > 1
 }
 
 // whileRunning returns the alternatives for brokers whose process may run. then is what to do once it has ended.
@@ -123,24 +130,40 @@ func (c *check) whileRunning(brokers ids, then course) (all []course) {
 	}
 	runs := fact(report.Running, who+" runs", brokers, nil)
 	if silent != nil {
-		const kill = "it hangs, so kill it, unless its log shows that it is still starting"
-		hangs := condition{{Fact: report.Hangs, Brokers: brokers, Addresses: silent, Says: who + " runs at " + strings.Join(silent, " or ") + ", where nothing answers"}}
-		if len(brokers) > 1 {
-			hangs[0].Says += ", and none runs elsewhere"
-		}
-		k := course{when: hangs, do: kill, actions: []action{stop(brokers...)}, rerun: true}
-		if len(brokers) == 1 && then.has(report.StartBroker) && then.before == nil && !then.writes() {
-			k = then
-			k.when, k.do, k.actions = hangs, kill+"; then "+then.do, slices.Concat([]action{stop(brokers...)}, then.actions)
-		}
-		all, runs[0].Says = append(all, k), who+" runs at another address"
+		all = whileHanging(brokers, who, silent, then)
+		runs[0].Says += " at another address"
 	}
 	ask := course{when: runs, actions: []action{askDirectly(brokers)}, rerun: true,
 		do: "run doctor again with its address in --bootstrap-server, to see whether it hangs"}
-	if c.Ask == nil {
+	switch {
+	case c.Ask == nil:
 		ask.do = "run doctor again with --probe, and with its address in --bootstrap-server, to see whether it hangs"
-	} else if refusal != nil {
-		ask.do = fmt.Sprintf("run doctor again with its address in --bootstrap-server, and with a --command-config that it accepts (%v); if you have none, restart it", refusal)
+	case refusal != nil:
+		ask.when = runs.and(inWords("you can give doctor an address and a --command-config that it accepts"))
+		ask.do = fmt.Sprintf("run doctor again with those, since it was refused (%v)", refusal)
+		blind := course{when: runs.and(notRestored()), do: "stop it", actions: []action{stop(brokers...)}, rerun: true}
+		return append(all, ask, blind)
 	}
 	return append(all, ask)
+}
+
+// whileHanging is whileRunning for addresses at which nothing answers. A broker that is locked out would answer, so the others may start.
+func whileHanging(brokers ids, who string, silent []string, then course) (all []course) {
+	says := who + " runs at " + strings.Join(silent, " or ") + ", where nothing answers"
+	if len(brokers) > 1 {
+		says += ", and none runs elsewhere"
+	}
+	kill := course{when: condition{{Fact: report.Hangs, Brokers: brokers, Addresses: silent, Says: says}}, actions: []action{stop(brokers...)}, rerun: true,
+		do: "it hangs, so kill it, unless its log shows that it is still starting"}
+	if !then.has(report.StartBroker) || then.writes() {
+		return []course{kill}
+	}
+	both := then
+	both.do, both.actions = kill.do+"; then "+then.do, slices.Concat(kill.actions, then.actions)
+	if len(brokers) == 1 {
+		both.when = kill.when
+		return []course{both}
+	}
+	both.when, both.rerun = kill.when.and(then.when), true
+	return []course{both, kill}
 }

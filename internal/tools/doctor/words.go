@@ -94,9 +94,9 @@ func (p precaution) words(k course) (before, after string) {
 		before = whetherItHas(p.brokers, p.partitions) + ", and go on only if it has; " + otherwiseLead
 	case foldersThere:
 		const why = "it could lead and ERASE the other replicas"
-		before = fmt.Sprintf("check that %s still has %s (if not, do not %s it, since %s: its disks count as lost)", one, folders, start, why)
+		before = fmt.Sprintf("check that %s still has %s (if not, do not %s it, since %s; take the case for lost disks, for the missing partitions only)", one, folders, start, why)
 		if len(p.brokers) > 1 {
-			before = "check that each still has its partition folders (leave out one that has not, since " + why + ": its disks count as lost)"
+			before = "check that each still has its partition folders, in every directory of log.dirs (leave out one that has not, since " + why + ")"
 		}
 	case latestRecords:
 		before = fmt.Sprintf("check that %s still has %s, whose znodes seem edited, and that no other replica has later records "+
