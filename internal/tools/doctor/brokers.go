@@ -89,20 +89,26 @@ func findUnknownBroker(c *check) {
 }
 
 func (c *check) replaceBroker(d draft, gone string, id kafka.BrokerID, ps []partition) {
+	idle := c.idleBrokers()
+	d.courses = c.withOldID(d.courses, id, ps)
+	if likely := c.successors(ps); likely != nil {
+		d.Says += "; " + anyOf(likely) + " has folders of them, and may be the same machine"
+	} else if blank := slicesx.Filter(idle, func(other kafka.BrokerID) bool {
+		return !slices.ContainsFunc(ps, func(p partition) bool { return c.logOf(p, other) != noFolder })
+	}); blank != nil {
+		d.Says += "; none of them is on the disks of " + humanize.Brokers(blank)
+	}
 	// Such a broker cannot take the old id without leaving its own replicas behind.
-	if busy := kafka.Without(slicesx.SortedSet(slices.Concat(slicesx.Map(ps, c.strayCopies)...)), c.idleBrokers()); len(busy) > 0 {
-		d.remedy("it came back as "+anyOf(busy)+", which has other replicas by now",
-			"keep the new id and its stray folders, and count the disks of the old id as gone for good from now on").thenRerun()
+	if busy := kafka.Without(c.strayHolders(ps), idle); len(busy) > 0 {
+		c.abandonID(d, inWords("it came back as "+anyOf(busy)+", which has other replicas by now"), id, ps)
+		last := &d.courses[len(d.courses)-1]
+		last.do = "keep the new id and its stray folders, and count the disks of the old id as gone for good; " + last.do
 	}
-	if idle := c.idleBrokers(); idle != nil {
-		d.courses = append(d.courses, c.oldID(id)...)
-		if blank := slicesx.Filter(idle, func(other kafka.BrokerID) bool {
-			return !slices.ContainsFunc(ps, func(p partition) bool { return c.logOf(p, other) != noFolder })
-		}); blank != nil {
-			d.Says += "; none of them is on the disks of " + humanize.Brokers(blank)
-		}
-	}
-	lost := disksLost(gone, ids{id})
+	c.abandonID(d, disksLost(gone, ids{id}), id, ps)
+}
+
+// abandonID adds the remedy that does without the disks of a broker.
+func (c *check) abandonID(d draft, lost condition, id kafka.BrokerID, ps []partition) {
 	offline, movable := split(ps, func(p partition) bool { return !p.hasState() || c.leaderless(p) })
 	switch {
 	case movable == nil:

@@ -28,7 +28,7 @@ func (c *check) keepRecords(k course) []course {
 	}
 	risks := c.risksUnder(k)
 	if keep, ok := c.otherCopies(k, risks); ok {
-		k.when = k.when.and(condition{{Fact: report.Otherwise, Says: "no other broker has such folders", Partitions: keep.when[len(keep.when)-1].Partitions}})
+		k.when = k.when.and(condition{{Fact: report.Otherwise, Says: "any such folders are those of a deleted topic", Partitions: keep.when[len(keep.when)-1].Partitions}})
 		k.noStrays = true
 		return append([]course{keep}, c.keepRecords(k)...)
 	}
@@ -162,8 +162,7 @@ func (c *check) saveStrays(k course) course {
 	if len(ps) == 0 {
 		return k
 	}
-	holders := slicesx.SortedSet(slices.Concat(slicesx.Map(ps, c.strayCopies)...))
-	return k.with(precaution{reason: saveStray, brokers: holders, partitions: idsOf(ps)})
+	return k.with(precaution{reason: saveStray, brokers: c.strayHolders(ps), partitions: idsOf(ps)})
 }
 
 // compareBeforeElection is for a course that would elect a replica while others are down that may have more. Unlike
@@ -241,7 +240,7 @@ func (c *check) awaitOtherLeader(k course, risks []risk) course {
 	leaders := humanize.Brokers(leadersOf(risks))
 	switch {
 	case risks[0].kind == emptyLeader && k.has(report.Renumber):
-		q := k.ask(fmt.Sprintf("do NOT give it the old id: it has no folder of %s, so it would lead and ERASE the other replicas; unless the old disks can be mounted, they are gone for good", listed(risks)))
+		q := k.ask(fmt.Sprintf("do NOT give it the old id: it has no folder of %s, so it would lead and ERASE the other replicas; unless the old disks can be mounted, take the case for disks that are gone for good", listed(risks)))
 		return q.with(precaution{reason: asked, brokers: leadersOf(risks), partitions: idsAt(risks)})
 	case risks[0].kind == emptyLeader:
 		what := fmt.Sprintf("FIRST get %s led by another broker, with %s out of the ISR: its empty replica could be elected and would ERASE the others", listed(risks), leaders)

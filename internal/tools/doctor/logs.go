@@ -242,6 +242,10 @@ func (c *check) restoredWithoutReplicas(k course) string {
 	return ""
 }
 
+func (c *check) strayHolders(ps []partition) ids {
+	return slicesx.SortedSet(slices.Concat(slicesx.Map(ps, c.strayCopies)...))
+}
+
 // strayCopies returns the brokers that have records of a partition which is not assigned to them.
 func (c *check) strayCopies(p partition) (all ids) {
 	for _, f := range c.exposure().folders[p.id()] {

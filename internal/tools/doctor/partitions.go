@@ -61,7 +61,11 @@ func findOffline(c *check) {
 
 // revivals returns the alternatives that bring back the replicas of ps on some brokers, under their id or from a new one.
 func (c *check) revivals(brokers ids, ps []partition) []course {
-	return slices.Concat(c.waysBack(brokers, ps), slices.Concat(slicesx.Map(brokers, c.oldID)...))
+	all := c.waysBack(brokers, ps)
+	for _, id := range brokers {
+		all = c.withOldID(all, id, ps)
+	}
+	return all
 }
 
 // startEmpty gives partitions new replicas. It rewrites each state instead of deleting it, so that the leader epoch
@@ -73,7 +77,11 @@ func (c *check) revivals(brokers ids, ps []partition) []course {
 func (c *check) startEmpty(d draft, ps []partition) {
 	states := slicesx.Map(ps, func(p partition) action { return c.setState(p, kafka.NoLeader, c.freshReplicas(p)) })
 	old := brokersOf(ps)
-	d.remedyIf(disksLost("all replicas are gone for good", old, ps...), "start empty on live brokers; "+
+	gone := "all replicas are gone for good"
+	if len(c.strayHolders(ps)) > 0 {
+		gone = "no replica can come back under its own id"
+	}
+	d.remedyIf(disksLost(gone, old, ps...), "start empty on live brokers; "+
 		"before "+anyOf(old)+" starts again, move its folders of these partitions out of its log directories",
 		slices.Concat(c.assign(ps, c.freshReplicas), states, []action{c.newElection(), removeFolders(old, slicesx.Map(ps, partition.id))})...)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -37,15 +38,29 @@ func (c *check) waysBack(brokers ids, ps []partition) (all []course) {
 	return all
 }
 
-// oldID returns the alternative for a machine that runs under a new id, if some broker could be that one.
-func (c *check) oldID(id kafka.BrokerID) []course {
+// withOldID adds the alternative for a machine that runs under a new id, if some broker could be that one. It comes
+// first if that broker has folders of ps.
+func (c *check) withOldID(others []course, id kafka.BrokerID, ps []partition) []course {
 	idle := c.idleBrokers()
 	if idle == nil || !c.absent(id) {
-		return nil
+		return others
 	}
 	says := fmt.Sprintf("broker %d came back under a new id (no replicas are on %s)", id, humanize.Brokers(idle))
-	return []course{{when: fact(report.Renumbered, says, ids{id}, nil), actions: []action{renumber(idle, id)}, rerun: true,
-		do: fmt.Sprintf("restart it with broker.id=%d, also in meta.properties", id)}}
+	k := course{when: fact(report.Renumbered, says, ids{id}, nil), actions: []action{renumber(idle, id)}, rerun: true,
+		do: fmt.Sprintf("restart that machine with broker.id=%d, also in meta.properties", id)}
+	if c.successors(ps) != nil {
+		return slices.Insert(others, 0, k)
+	}
+	return append(others, k)
+}
+
+// successors returns the brokers without replicas that have records of ps.
+func (c *check) successors(ps []partition) ids {
+	idle := c.idleBrokers()
+	if idle == nil {
+		return nil
+	}
+	return slicesx.Filter(c.strayHolders(ps), func(id kafka.BrokerID) bool { return slices.Contains(idle, id) })
 }
 
 // checkDisksFirst has the reader look at the disks of each broker that a course starts, if it would do harm without records.

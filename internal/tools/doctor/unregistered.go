@@ -47,8 +47,8 @@ func findBrokerUnregistered(c *check) {
 			continue
 		}
 		d := c.add(name, "it answers at %s, but is not registered", b.Address)
-		if len(b.View.Value.Leads) > 0 {
-			d.Says += "; records that it acknowledges as a second leader with acks=1 will be lost"
+		if twice := slicesx.Filter(c.existing(b.View.Value.Leads), func(p partition) bool { return !c.leaderless(p) }); twice != nil {
+			d.Says += "; it is a second leader of " + listOf(twice) + ", so its return drops what it has taken there with acks=1, unless you copy those folders"
 		}
 		d.remedyIf(fact(report.CutOff, "it logs that it cannot reach ZooKeeper", ids{id}, nil), "repair that connection, and it registers again").thenRerun().
 			otherwise("restart it, since it does not register again by itself", restart(id)...).thenRerun()
@@ -134,11 +134,8 @@ func (c *check) whileRunning(brokers ids, then course) (all []course) {
 		runs[0].Says += " at another address"
 	}
 	ask := course{when: runs, actions: []action{askDirectly(brokers)}, rerun: true,
-		do: "run doctor again with its address in --bootstrap-server, to see whether it hangs"}
-	switch {
-	case c.Ask == nil:
-		ask.do = "run doctor again with --probe, and with its address in --bootstrap-server, to see whether it hangs"
-	case refusal != nil:
+		do: "run doctor again with --probe --bootstrap-server ITS-ADDRESS, to see whether it hangs"}
+	if refusal != nil {
 		ask.when = runs.and(inWords("you can give doctor an address and a --command-config that it accepts"))
 		ask.do = fmt.Sprintf("run doctor again with those, since it was refused (%v)", refusal)
 		blind := course{when: runs.and(notRestored()), do: "stop it", actions: []action{stop(brokers...)}, rerun: true}
@@ -149,7 +146,7 @@ func (c *check) whileRunning(brokers ids, then course) (all []course) {
 
 // whileHanging is whileRunning for addresses at which nothing answers. A broker that is locked out would answer, so the others may start.
 func whileHanging(brokers ids, who string, silent []string, then course) (all []course) {
-	says := who + " runs at " + strings.Join(silent, " or ") + ", where nothing answers"
+	says := who + " runs, and its address is " + strings.Join(silent, " or ") + ", where nothing answers"
 	if len(brokers) > 1 {
 		says += ", and none runs elsewhere"
 	}

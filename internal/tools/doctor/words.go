@@ -83,7 +83,7 @@ func (p precaution) words(k course) (before, after string) {
 	case repairByHand:
 		before = "repair every " + humanize.Series(p.findings) + " by hand, since a failover makes that worse"
 	case saveTruncated:
-		before = fmt.Sprintf("copy the folders of %s from %s, since a follower truncates any records that its leader lacks", list, all)
+		before = fmt.Sprintf("copy the folders of %s from %s to a safe place, since a follower truncates any records that its leader lacks", list, all)
 	case compareWithSaved:
 		before = fmt.Sprintf("go on only if those have no records that %s lacks (kafka-dump-log.sh); otherwise make the broker that has them the only member of the ISR, and raise the leader epoch", one)
 	case saveFormerReplica:

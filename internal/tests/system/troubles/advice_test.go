@@ -1,6 +1,7 @@
 package troubles
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -150,9 +151,10 @@ func (o *reader) applies(r report.Remedy) bool {
 	}
 	for _, check := range r.First {
 		for _, id := range check.Brokers {
-			machine := o.machines[id]
+			machine := cmp.Or(o.machines[id], o.machines[o.successors[id]])
 			lacks := func(partition string) bool { return o.folders(machine, partition) == nil }
-			if check.Kind == report.HasRecords && machine != 0 && slices.ContainsFunc(check.Partitions, lacks) {
+			looks := check.Kind == report.HasRecords || check.Kind == report.HasFolders
+			if looks && machine != 0 && slices.ContainsFunc(check.Partitions, lacks) {
 				o.seenEmpty[machine] = true
 				return false
 			}
@@ -173,6 +175,12 @@ func (o *reader) believes(c report.Condition) bool {
 		return slices.ContainsFunc(c.Brokers, renumbered)
 	case report.Running:
 		return slices.ContainsFunc(c.Brokers, o.runs)
+	case report.Stopped:
+		return !slices.ContainsFunc(c.Brokers, o.runs)
+	case report.NotRestored: // this reader does not know of any restore
+		return true
+	case report.Restored, report.Hangs, report.CutOff:
+		return false
 	}
 	return c.Fact == report.Otherwise
 }
