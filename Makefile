@@ -124,7 +124,7 @@ race-core-compile:
 	$(RACED) $(COMPILE) -race $(CONCURRENT) >/dev/null
 
 # These only compute, so .ci/run can give them the lowest priority.
-ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged|PowerFailure|EveryAnswer|LargeOperations|BehindPostponed|EveryRemedy|CombinedTroubles|Nights|RecoveredHistories|CutAtEveryByte|CutFirst|AtAllLevels|GeneratedIncidents|NoWorseThanItself|EveryPair|Damage$$
+ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged|PowerFailure|EveryAnswer|LargeOperations|BehindPostponed|EveryRemedy|CombinedTroubles|Nights|FoundCombinations|FoundMishaps|AdviceKeepsRecords|RecoveredHistories|CutAtEveryByte|CutFirst|AtAllLevels|GeneratedIncidents|NoWorseThanItself|EveryPair|Damage$$
 FULL = TEST_FULL=1 $(RARE_GC) $(TEST) $(FLAGS) -timeout 60m
 .PHONY: test-full
 test-full: test-full-core ## in full, the enumerations that "make test" samples, such as the crash points

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -420,8 +421,18 @@ var foundCombinations = []foundCase{
 	},
 }
 
+// sampled returns all cases in a full run, and otherwise every third and the three latest.
+func sampled[T any](cases []T) (some []T) {
+	for i, c := range cases {
+		if testenv.Full() || i%3 == 0 || i >= len(cases)-3 {
+			some = append(some, c)
+		}
+	}
+	return some
+}
+
 func TestFoundCombinations(t *testing.T) {
-	for _, found := range foundCombinations {
+	for _, found := range sampled(foundCombinations) {
 		inBubble(t, found.name, func(t *testing.T) {
 			c := found.stage(t)
 			c.finish(c.diagnose())
@@ -431,7 +442,7 @@ func TestFoundCombinations(t *testing.T) {
 
 // Seeds of TestAdviceKeepsRecords that have failed. A change to mishaps gives them other stories.
 func TestFoundMishaps(t *testing.T) {
-	for _, found := range []struct {
+	for _, found := range sampled([]struct {
 		name string
 		seed int64
 	}{
@@ -470,7 +481,7 @@ func TestFoundMishaps(t *testing.T) {
 		{"a broker with a lost log directory is restarted for its registration", 61000012},
 		{"ZooKeeper is restored while all replicas of a topic are down", 23},
 		{"a restart would end a deletion that was called off", 39},
-	} {
+	}) {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}
 }
