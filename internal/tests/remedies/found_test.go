@@ -478,9 +478,10 @@ func TestFoundMishaps(t *testing.T) {
 		{"a leader outside its ISR has restarted, and has no metadata", 34130676},
 		{"the longest log is on a replica that the controller does not know", 34140085},
 		{"a deleted topic's znode is made again with a payload that is no JSON", 35110045},
-		{"a broker with a lost log directory is restarted for its registration", 61000012},
 		{"ZooKeeper is restored while all replicas of a topic are down", 23},
 		{"a restart would end a deletion that was called off", 39},
+		{"a deletion is called off while all replicas are down", 81231006},
+		{"a broker with a lost log directory is restarted for its registration", 61000012},
 	}) {
 		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
 	}

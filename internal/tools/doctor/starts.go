@@ -151,9 +151,9 @@ func (c *check) offerProbe() {
 		return
 	}
 	// When any broker starts, the controller holds an election for each partition that it takes for offline.
-	// Only a running replica can show that a deletion had begun there, or that it has more than the ISR.
+	// One that is offline despite several replicas has had more than a crash, and only the brokers know of a deletion that had begun.
 	startsMatter := slices.ContainsFunc(c.notable, func(p partition) bool {
-		return p.hasState() && (c.seemsEdited(p) || c.leaderless(p) && c.candidates(p) != nil)
+		return p.hasState() && (c.seemsEdited(p) || c.leaderless(p) && len(p.Replicas) > 1)
 	})
 	for i := range c.findings {
 		f := &c.findings[i]
