@@ -15,16 +15,16 @@ import (
 
 var judgeRates = flag.Bool("rates", false, "run the generators that edit znodes on -seeds, and judge only how often they fail")
 
-// recordedRates are the failures among fresh seeds. No advice is safe after every edit by hand, and a caution for each
+// recordedRates are the failures among the seeds 81231000 to 81231199, which were fresh. No advice is safe after every edit by hand, and a caution for each
 // rare seed would spoil the advice for a plain crash. So a failing seed is no reason for a new case in doctor's judge.
 var recordedRates = []struct {
 	test          string
 	failed, seeds int
 }{
-	{"TestCombinedTroubles", 0, 0},
-	{"TestAdviceKeepsRecords", 0, 0},
-	{"TestKnowingLess", 0, 0},
-	{"TestVerdictsAfterAnyDamage", 0, 0},
+	{"TestCombinedTroubles", 0, 200},
+	{"TestAdviceKeepsRecords", 2, 200},
+	{"TestKnowingLess", 1, 200},
+	{"TestVerdictsAfterAnyDamage", 0, 200},
 }
 
 // Each generator runs in a process of its own, so that its failing seeds do not fail this test.

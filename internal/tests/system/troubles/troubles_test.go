@@ -130,7 +130,7 @@ func sourceDies(c *cluster, returns bool) {
 		c.follow(plan[0], "if broker 5 can be started")
 		c.start(5)
 	} else {
-		c.follow(plan[0], "if not: give the reassignment a target of live brokers")
+		c.follow(plan[0], "if it cannot be started: give the reassignment a target of live brokers")
 		c.wantHealthy()
 		c.cleanUpAfter(5, "uno-0")
 	}
@@ -202,7 +202,7 @@ func targetDies(c *cluster) {
 	c.beginMove("busy", dead, 1, dead)
 	c.kill(dead)
 	plan := c.diagnose("stuck-reassignment .* busy-0 waits", "broker-down")
-	c.follow(plan[0], "if not: cancel the reassignment")
+	c.follow(plan[0], "if it cannot be started: cancel the reassignment")
 	c.follow(plan[1], "if its disks are gone for good: move its replicas")
 	c.wantHealthy()
 	c.startEmpty(dead)
@@ -229,7 +229,7 @@ func deletionResumes(c *cluster) {
 }
 
 func deletionIsForced(c *cluster, heedWarning bool) {
-	deleteWithout4(c, `if not: .* BEFORE broker 4 ever starts again, remove the folders of these partitions \(old-0, old-1\)`)
+	deleteWithout4(c, `if it cannot be started: .* BEFORE broker 4 ever starts again, remove the folders of these partitions \(old-0, old-1\)`)
 	c.awaitNode("/brokers/topics/old", "^missing$")
 	if heedWarning {
 		c.removeReplicas(4, "old-[01]")
