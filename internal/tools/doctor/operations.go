@@ -23,7 +23,12 @@ func (f *facts) awaitedBrokers(p partition) ids {
 	return slicesx.SortedSet(slicesx.Filter(f.requested[p.id()], f.absent))
 }
 
-func cannotStart() condition { return fact(report.Otherwise, "it cannot be started", nil, nil) }
+func cannotStart(brokers ids) condition {
+	if len(brokers) > 1 {
+		return fact(report.Otherwise, "one of them cannot be started", nil, nil)
+	}
+	return fact(report.Otherwise, "it cannot be started", nil, nil)
+}
 
 func findStuckReassignment(c *check) {
 	inRequest := func(p partition) bool { return c.requested[p.id()] != nil }
@@ -45,16 +50,16 @@ func findStuckReassignment(c *check) {
 		// Through ZooKeeper, Kafka would carry out a cancellation at its next failover, whatever the ISR is then.
 		switch p := ps[0]; {
 		case !p.Reassigning():
-			d.remedyIf(cannotStart(), "take it out of the request and elect a new controller", c.withdraw(slicesx.Map(ps, partition.id))...)
+			d.remedyIf(cannotStart(awaited), "take it out of the request and elect a new controller", c.withdraw(slicesx.Map(ps, partition.id))...)
 		case c.liveCopies(p) == nil:
-			d.remedyIf(cannotStart(), "FIRST get it a leader, since canceling now could cost the only replica that is left").thenRerun()
+			d.remedyIf(cannotStart(awaited), "FIRST get it a leader, since canceling now could cost the only replica that is left").thenRerun()
 		case c.cancelKeepsCopy(p):
-			d.remedyIf(cannotStart(), "cancel the reassignment; what it has copied is discarded", piped(currentPlan(ps), c.viaBrokersOrZooKeeper("reassign", "cancel", "-")))
+			d.remedyIf(cannotStart(awaited), "cancel the reassignment; what it has copied is discarded", piped(currentPlan(ps), c.viaBrokersOrZooKeeper("reassign", "cancel", "-")))
 		default:
 			target := func(p partition) ids {
 				return c.topUp(p.id(), slices.Concat(c.liveCopies(p), kafka.Without(p.Target(), awaited)), len(p.Target()))
 			}
-			d.remedyIf(cannotStart(), "give the reassignment a target of live brokers; do NOT cancel it, which would delete the only replicas in sync",
+			d.remedyIf(cannotStart(awaited), "give the reassignment a target of live brokers; do NOT cancel it, which would delete the only replicas in sync",
 				piped(planOf(ps, target), c.viaBrokersOrZooKeeper("reassign", "execute", "-", "--additional", "--wait").throttled()))
 		}
 	}
@@ -198,7 +203,7 @@ func findDeletionWaits(c *check) {
 		if c.liveBrokers() > 0 {
 			commands := c.assign(ps, func(p partition) ids { return c.topUp(p.id(), kafka.Without(p.Replicas, brokers), 1) })
 			// A pattern such as old-* would also match the folders of a topic old-orders.
-			d.remedyIf(cannotStart(), fmt.Sprintf("drop those replicas from the assignment and elect a new controller. BEFORE %s ever starts again, remove the folders "+
+			d.remedyIf(cannotStart(brokers), fmt.Sprintf("drop those replicas from the assignment and elect a new controller. BEFORE %s ever starts again, remove the folders "+
 				"of these partitions (%s) from its log directories, or a new topic of the same name takes no writes there or serves the deleted records",
 				humanize.Brokers(brokers), listOf(ps)), append(commands, c.newElection(), removeFolders(brokers, slicesx.Map(ps, partition.id)))...)
 		}

@@ -35,7 +35,7 @@ func findOffline(c *check) {
 	for _, ps := range groups(offline, alike) {
 		isr := awaited(ps[0])
 		d := c.addPartitions(ps, "no leader, and no member of the ISR %s can lead", humanize.BrokerList(slicesx.SortedSet(ps[0].isr()))).example(ps[0]).becauseOf(isr)
-		d.courses = c.revivals(isr, ps)
+		d.courses = slicesx.Map(c.revivals(isr, ps), course.thenRerun) // the broker also ends what else has waited for it
 		if strangers := ps[0].strangers(); strangers != nil {
 			d.otherwise("FIRST put " + humanize.Brokers(strangers) + " back into the replica list (see isr-outside-assignment)").thenRerun()
 			continue
