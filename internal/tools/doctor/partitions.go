@@ -77,11 +77,7 @@ func (c *check) revivals(brokers ids, ps []partition) []course {
 func (c *check) startEmpty(d draft, ps []partition) {
 	states := slicesx.Map(ps, func(p partition) action { return c.setState(p, kafka.NoLeader, c.freshReplicas(p)) })
 	old := brokersOf(ps)
-	gone := "all replicas are gone for good"
-	if len(c.strayHolders(ps)) > 0 {
-		gone = "no replica can come back under its own id"
-	}
-	d.remedyIf(disksLost(gone, old, ps...), "start empty on live brokers; "+
+	d.remedyIf(disksLost("no replica can ever come back on "+anyOf(old), old, ps...), "start empty on live brokers; "+
 		"before "+anyOf(old)+" starts again, move its folders of these partitions out of its log directories",
 		slices.Concat(c.assign(ps, c.freshReplicas), states, []action{c.newElection(), removeFolders(old, slicesx.Map(ps, partition.id))})...)
 }

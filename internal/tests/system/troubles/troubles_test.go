@@ -180,7 +180,7 @@ func startsEmpty(c *cluster) {
 		return state.LeaderEpoch
 	}
 	before := epoch()
-	c.follow(plan[0], fmt.Sprintf("if all replicas are gone for good: start empty .* before broker %d starts again, move", old))
+	c.follow(plan[0], fmt.Sprintf("if no replica can ever come back on .*: start empty .* before broker %d starts again, move", old))
 	p := c.produce("solo")
 	if after := epoch(); after <= before {
 		c.Fatalf("the leader epoch went from %d to %d", before, after)
