@@ -57,5 +57,6 @@ func TestRatesAfterEditsByHand(t *testing.T) {
 // and one failure is added so that a record of none allows some.
 func mostFailures(failed, seeds, n int) int {
 	expected := float64(failed+1) / float64(seeds) * float64(n)
-	return int(expected + 3*math.Sqrt(expected*(1+float64(n)/float64(seeds))))
+	deviation := math.Sqrt(expected * (1 + float64(n)/float64(seeds)))
+	return int(math.Ceil(expected + 3*deviation))
 }
