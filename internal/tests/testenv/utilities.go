@@ -9,7 +9,7 @@ import (
 
 // utilities are the POSIX programs that tests of shell commands may use. Like the /bin/sh that
 // make itself needs, they count as part of the operating system.
-var utilities = []string{"cat", "env", "find", "grep", "head", "ls", "mkdir", "sed", "sh", "sleep", "tr", "true"}
+var utilities = []string{"cat", "cp", "env", "find", "grep", "head", "ls", "mkdir", "mv", "rm", "sed", "sh", "sleep", "tr", "true"}
 
 // RunWithUtilities runs the tests with the utilities of /bin and /usr/bin at the end of the PATH,
 // and nothing else from there. It returns their exit code.
