@@ -421,10 +421,10 @@ var foundCombinations = []foundCase{
 	},
 }
 
-// sampled returns all cases in a full run, and otherwise every third and the three latest.
+// sampled returns all cases in a full run, and otherwise every sixth and the three latest.
 func sampled[T any](cases []T) (some []T) {
 	for i, c := range cases {
-		if testenv.Full() || i%3 == 0 || i >= len(cases)-3 {
+		if testenv.Full() || i%6 == 0 || i >= len(cases)-3 {
 			some = append(some, c)
 		}
 	}
