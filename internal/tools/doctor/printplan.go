@@ -10,8 +10,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
 
-// formatPlan returns the remedies of findings as numbered steps. Unless style.All is set, only the first is printed in
-// full: it often cures the later ones, or changes them.
+// formatPlan returns the remedies of findings as numbered steps. Unless style.All is set, it prints only the first in
+// full (see InFull), since that often cures or changes the later ones.
 func formatPlan(steps []report.Finding, style report.Style) string {
 	if style.All {
 		return formatWholePlan(steps)

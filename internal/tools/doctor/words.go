@@ -15,7 +15,7 @@ import (
 // lossItems is the limit of a list of what is lost. It is high, since a topic that is left out would be lost without a word.
 const lossItems = 60
 
-// words returns the sentences of a course. This file is the only one that joins them, and nothing reads them afterwards.
+// words returns the sentences of a course. It adds what the typed fields say to the words of its actions.
 func (k course) words() string {
 	var first, after []string
 	for _, p := range merged(k.before) {
@@ -94,7 +94,7 @@ func (p precaution) words(k course) (before, after string) {
 		before = whetherItHas(p.brokers, p.partitions) + ", and go on only if it has; " + otherwiseLead
 	case foldersThere:
 		const why = "it could lead and ERASE the other replicas"
-		before = fmt.Sprintf("check that %s still has %s (if not, do not %s it, since %s; take the case for lost disks, for the missing partitions only)", one, folders, start, why)
+		before = fmt.Sprintf("check that %s still has %s (if not, do not %s it, since %s; take the case for lost disks, but leave the partitions that it still has out of those commands)", one, folders, start, why)
 		if len(p.brokers) > 1 {
 			before = "check that each still has its partition folders, in every directory of log.dirs (leave out one that has not, since " + why + ")"
 		}
