@@ -113,6 +113,7 @@ type Announcement struct {
 	Changes    int            `json:"changes"`
 	ReleasedBy isrnotify.Rule `json:"released_by"`
 	Run        string         `json:"run"`
+	Batch      *Batch         `json:"batch,omitempty"`
 }
 
 // ISRChange is a confirmed change of an ISR as its leader saw it.
@@ -126,4 +127,5 @@ type ISRChange struct {
 	To        []kafka.BrokerID `json:"to"`
 	Cause     string           `json:"cause"`
 	Run       string           `json:"run"`
+	Proposal  *Proposal        `json:"proposal,omitempty"`
 }

@@ -68,6 +68,7 @@ type Event struct {
 	Failures     []Failure            `json:"failures,omitempty"`
 	Problems     []controller.Problem `json:"problems,omitempty"`
 	MoreProblems int                  `json:"omitted_problems,omitempty"`
+	Result       *controller.Result   `json:"result,omitempty"`
 	Error        string               `json:"error,omitempty"`
 	Resigned     bool                 `json:"resigned,omitempty"` // the controller gave up its role in this event
 	TookOver     bool                 `json:"-"`                  // it won its election in this event
@@ -77,6 +78,10 @@ type Event struct {
 	Partition    string               `json:"partition,omitempty"` // of a note about records
 	Losses       []acked.Loss         `json:"losses,omitempty"`    // new ones, or those that have ended
 	MoreLosses   int                  `json:"omitted_losses,omitempty"`
+
+	// A leader's own line. An event named eventlog.ProposalEvent has no Changes, so only ISR has its partition.
+	ISR          *eventlog.ISRChange    `json:"isr_change,omitempty"`
+	Announcement *eventlog.Announcement `json:"announcement,omitempty"`
 
 	transition.List // of the state machines
 
@@ -168,7 +173,7 @@ func changeOf(d *controller.Decision) Change {
 
 func eventOf(rec *controller.Record, source, run string, id kafka.BrokerID) Event {
 	e := Event{Source: source, Run: run, Seq: rec.Seq, Time: rec.Time, Micros: rec.Micros, Name: rec.Event,
-		Controller: id, Epoch: rec.Epoch, Cause: rec.Cause, Error: rec.Error, Problems: rec.Problems, MoreProblems: rec.OmittedProblems,
+		Controller: id, Epoch: rec.Epoch, Cause: rec.Cause, Error: rec.Error, Problems: rec.Problems, MoreProblems: rec.OmittedProblems, Result: rec.Result,
 		Requests: make([]Request, len(rec.Requests))}
 	for i, r := range rec.Requests {
 		e.Requests[i] = Request{r.Kind, kafka.BrokerID(r.To), r.Partitions, r.Omitted}
@@ -177,7 +182,7 @@ func eventOf(rec *controller.Record, source, run string, id kafka.BrokerID) Even
 }
 
 func isrEvent(c *eventlog.ISRChange, source string) Event {
-	return Event{Source: source, Run: c.Run, Time: c.Time, Name: ISRChangeEvent, Controller: unknown, Because: c.Cause,
+	return Event{Source: source, Run: c.Run, Time: c.Time, Name: ISRChangeEvent, Controller: unknown, Because: c.Cause, ISR: c,
 		Brokers: []kafka.BrokerID{c.Broker}, Changes: []Change{{Topic: c.Topic, Partition: c.Partition, Cause: ByLeader,
 			From: &State{c.Broker, unknown, c.From, unknown}, To: State{c.Broker, unknown, c.To, unknown}}}}
 }

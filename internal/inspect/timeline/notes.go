@@ -35,7 +35,7 @@ func (e *Event) isAboutRecords() bool {
 
 func announcementEvent(a *eventlog.Announcement, source string) Event {
 	return Event{Source: source, Run: a.Run, Time: a.Time, Name: eventlog.AnnouncementEvent, Controller: unknown,
-		Because: AnnouncementText(a.Broker, a.Changes, a.ReleasedBy), Brokers: []kafka.BrokerID{a.Broker}}
+		Because: AnnouncementText(a.Broker, a.Changes, a.ReleasedBy), Brokers: []kafka.BrokerID{a.Broker}, Announcement: a}
 }
 
 // AnnouncementText says that a leader has announced its ISR changes, and which rule released them.
