@@ -3,6 +3,7 @@ package controller
 import (
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -19,6 +20,7 @@ type Decision struct {
 	Chosen  string `json:"chosen,omitempty"` // for an election: see statemachine.Context.Why
 	Rule    string `json:"rule"`             // a section of the specification
 	Unclean bool   `json:"outside_isr,omitempty"`
+	Order   int    `json:"order,omitempty"` // as in Transition
 }
 
 // DecisionObserver follows a controller at a fraction of the cost of SetRecorder. Its methods run on the event loop
@@ -76,16 +78,17 @@ func electedBy(s statemachine.Strategy) reason {
 
 // decided tells the observers of a write that has just succeeded.
 func (r *recorder) decided(p *statemachine.Partition, before, after kafka.Leadership, why reason, unclean bool) {
+	order := r.nextOrder()
 	for _, o := range r.observers {
 		o.Decided(Decision{Topic: p.TopicPartition.Topic, Partition: p.TopicPartition.Partition, Replicas: p.Assignment.Replicas,
-			Before: before, After: after, Cause: why.cause, Chosen: why.chosen, Rule: why.rule, Unclean: unclean})
+			Before: before, After: after, Cause: why.cause, Chosen: why.chosen, Rule: why.rule, Unclean: unclean, Order: order})
 	}
 }
 
-// partition records a committed change. zk holds the states that it was planned from.
-func (r *recorder) partition(ch statemachine.PartitionChange, why reason, zk states) {
+// partition records a committed change, whose transition is s. zk holds the states that it was planned from.
+func (r *recorder) partition(ch statemachine.PartitionChange, s transition.Step, why reason, zk states) {
 	if ch.Leadership == nil {
-		r.routine(partitionStep(ch.TopicPartition, ch.From, ch.To, ""))
+		r.routine(s)
 		return
 	}
 	before := zk[ch.Partition].Leadership
@@ -101,6 +104,6 @@ func (r *recorder) partition(ch statemachine.PartitionChange, why reason, zk sta
 		l := *ch.Leadership // copied: the record outlives the event
 		l.ISR = slices.Clone(l.ISR)
 		r.now.Transitions = append(r.now.Transitions, Transition{Who: ch.TopicPartition.String(), From: ch.From.String(), To: ch.To.String(),
-			Cause: strategy, Chosen: why.chosen, Rule: why.rule, Leadership: &l, Unclean: ch.Unclean})
+			Cause: strategy, Chosen: why.chosen, Rule: why.rule, Leadership: &l, Unclean: ch.Unclean, Order: s.Order})
 	}
 }

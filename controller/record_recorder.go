@@ -26,6 +26,8 @@ type recorder struct {
 	now           Record
 	limit         int
 	notable       int // elections and failures in now
+	order         int // of the latest row of now; see nextOrder
+	unrecorded    int // how many partitions a request may have to be listed without a sink or a tap
 	old           oldRevisions
 }
 
@@ -41,8 +43,15 @@ func (r *recorder) replaysRevision1() bool { return r.old.first }
 // replaysWithoutCorrections means that a corrected znode is not read again.
 func (r *recorder) replaysWithoutCorrections() bool { return r.old.noCorrections }
 
+// smallRequest is the most partitions that the timeline of an admin port names of a request.
+const smallRequest = 16
+
 func newRecorder(c *Controller, o *privateOptions) *recorder {
-	return &recorder{c: c, limit: math.MaxInt, reassignments: o.Reassignments, old: oldRevisions{o.Revision1, o.NoCorrections}}
+	r := &recorder{c: c, limit: math.MaxInt, reassignments: o.Reassignments, old: oldRevisions{o.Revision1, o.NoCorrections}}
+	if o.Transitions != nil {
+		r.unrecorded = smallRequest
+	}
+	return r
 }
 
 // SetRecorder passes each event's Record to sink, which must not block; nil disables recording. Call it before
@@ -64,6 +73,7 @@ func (r *recorder) observed() bool { return r.sink != nil || len(r.observers) > 
 // begin starts a record, and strips the events in batch of their causes.
 func (r *recorder) begin(batch []events.Event, start time.Time) {
 	r.seq++
+	r.order = 0
 	for i := range batch {
 		ev, why := cause.Unwrap(batch[i])
 		if why != nil {
@@ -186,7 +196,7 @@ func (r *recorder) routine(s transition.Step) {
 	if s.OfReplica() {
 		who = kafka.PartitionReplica{TopicPartition: s.Name(), Broker: s.Broker}.String()
 	}
-	r.now.Transitions = append(r.now.Transitions, Transition{Who: who, From: s.From, To: s.To, Cause: s.Cause})
+	r.now.Transitions = append(r.now.Transitions, Transition{Who: who, From: s.From, To: s.To, Cause: s.Cause, Order: s.Order})
 }
 
 // failure records a transition that has failed.
@@ -208,13 +218,14 @@ func (r *recorder) request(a control.Addressed) {
 	if r.tap != nil {
 		r.tap.Sent(a.Request)
 	}
-	limit := 0
-	if r.on() {
-		limit = r.limit
-	}
-	rec := RecordedRequest{Kind: a.Request.Kind().String(), To: int32(a.To)}
+	rec := RecordedRequest{Kind: a.Request.Kind().String(), To: int32(a.To), Order: r.nextOrder()}
 	list := func(n int, partition func(int) kafka.TopicPartition) {
-		rec.Omitted = max(0, n-limit)
+		if r.on() {
+			rec.Omitted = max(0, n-r.limit)
+		} else if n > r.unrecorded {
+			rec.Omitted = n
+		}
+		rec.Partitions = slices.Grow(rec.Partitions, n-rec.Omitted)
 		for i := range n - rec.Omitted {
 			rec.Partitions = append(rec.Partitions, partition(i).String())
 		}
@@ -226,6 +237,11 @@ func (r *recorder) request(a control.Addressed) {
 		list(len(q.Partitions), func(i int) kafka.TopicPartition { return q.Partitions[i].TopicPartition })
 	case *control.StopReplicaRequest:
 		list(len(q.Partitions), func(i int) kafka.TopicPartition { return q.Partitions[i].TopicPartition })
+		for i := range q.Partitions {
+			if q.Partitions[i].Delete {
+				rec.Deletes++
+			}
+		}
 	}
 	r.now.Requests = append(r.now.Requests, rec)
 }

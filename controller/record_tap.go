@@ -29,7 +29,7 @@ type Tap interface {
 func (c *Controller) SetTap(t Tap) {
 	c.rec.tap = t
 	c.AddDecisionObserver(t)
-	c.store = t.Store(c.ahead)
+	c.store = c.rec.tapped(c.ahead)
 	o, start := c.opts, c.opts.Now()
 	// A monotonic reading cannot be stored, so deadlines use a wall time that advances like the monotonic clock.
 	c.opts.Now = func() time.Time { return t.Time(start.Add(o.Now().Sub(start)).Round(0)) }
@@ -40,10 +40,10 @@ func (c *Controller) SetTap(t Tap) {
 
 // tapped returns the store to use in place of s.
 func (r *recorder) tapped(s Store) Store {
-	if r.tap == nil {
-		return s
+	if r.tap != nil {
+		s = r.tap.Store(s)
 	}
-	return r.tap.Store(s)
+	return orderedStore{s, r}
 }
 
 // EventTypes returns the types of all events that a controller handles, including its own timers, by type name.

@@ -51,9 +51,7 @@ func partitionStep(tp kafka.TopicPartition, from, to statemachine.PartitionState
 
 // partition reports that p is about to enter a state without a plan of the state machine.
 func (l *stateLog) partition(p *statemachine.Partition, to statemachine.PartitionState, cause string) {
-	s := partitionStep(p.TopicPartition, p.State, to, cause)
-	l.step(s)
-	l.c.rec.routine(s)
+	l.c.rec.routine(l.step(partitionStep(p.TopicPartition, p.State, to, cause)))
 }
 
 // replica reports that r is about to enter a state.
@@ -65,18 +63,20 @@ func (l *stateLog) replica(r statemachine.Replica, to statemachine.ReplicaState,
 	}
 	s := transition.Step{Topic: r.TopicPartition.Topic, Partition: r.TopicPartition.Partition, Broker: r.Broker,
 		Kind: transition.Kind{From: from.String(), To: to.String(), Cause: cause}}
-	l.step(s)
-	l.c.rec.routine(s)
+	l.c.rec.routine(l.step(s))
 	if l.event.OmittedTransitions > 0 && !l.traced {
 		*run = replicaRun{open: true, from: from, to: to, cause: cause, index: l.event.IndexOf(s.Kind)}
 	}
 }
 
-func (l *stateLog) step(s transition.Step) {
+// step returns the transition with its place in the event.
+func (l *stateLog) step(s transition.Step) transition.Step {
+	s.Order = l.c.rec.nextOrder()
 	l.event.Add(s)
 	if l.traced {
 		l.c.log.WithField("controller_epoch", l.c.state.Epoch).Trace("state change: " + s.String())
 	}
+	return s
 }
 
 // beginEvent starts an event.
@@ -134,11 +134,12 @@ func (l *stateLog) partitions(to statemachine.PartitionState, why reason, zk sta
 			c.repeats.Log(l.logOf(ch.TopicPartition).WithFields(logrus.Fields{"leader": ch.Leadership.Leader, "leader_epoch": ch.Leadership.LeaderEpoch, "strategy": why.cause}),
 				logrus.WarnLevel, "unclean leader election: the leader is from outside the ISR, so committed records that it lacks are lost")
 		}
+		s := partitionStep(ch.TopicPartition, ch.From, ch.To, "")
 		if why.cause != epochBump.cause { // that is no step of the state machine
-			l.step(partitionStep(ch.TopicPartition, ch.From, ch.To, ""))
+			s = l.step(s)
 		}
 		if c.rec.observed() {
-			c.rec.partition(ch, why, zk)
+			c.rec.partition(ch, s, why, zk)
 		}
 		if debug(c.log) {
 			l.logOf(ch.TopicPartition).WithFields(logrus.Fields{"from": ch.From.String(), "to": ch.To.String(), "leadership": leadershipText(ch.Leadership)}).Debug("partition changed state")

@@ -63,6 +63,12 @@ func (c *capture) Handled(rec controller.Record) {
 	rec.Reads, rec.OmittedReads, rec.Writes = e.Reads, e.OmittedReads, e.Writes
 	rec.Requests = slices.Clone(rec.Requests) // Encode adds hashes, and other observers may keep the original
 	e.Record, e.Packed, c.event = rec, c.pack.take(), nil
+	orders := rec.WriteOrder
+	for i := range e.Calls {
+		if e.Calls[i].Op != "read" && len(orders) > 0 {
+			e.Calls[i].Order, orders = orders[0], orders[1:]
+		}
+	}
 	for i := range e.Clock {
 		e.Clock[i] -= e.Time.UnixNano()
 	}

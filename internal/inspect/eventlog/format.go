@@ -100,6 +100,7 @@ type Call struct {
 	Fence int32    `json:"fence,omitempty"`
 	Error string   `json:"error,omitempty"` // if set, the rows have the code "unknown"
 	Is    []string `json:"is,omitempty"`    // the kinds of Error
+	Order int      `json:"order,omitempty"` // of a call that writes, as in controller.Transition
 }
 
 // AnnouncementEvent is the Event of an Announcement.

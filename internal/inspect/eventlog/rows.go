@@ -50,6 +50,11 @@ func nodeOf(r controller.RecordedRead) zkpaths.Node {
 	return n
 }
 
+// ReadOf returns the read in a row, and its answer.
+func ReadOf(r controller.RecordedRead) (zkpaths.Read, zkpaths.Node) {
+	return zkpaths.Read{Op: zkpaths.ReadOp(slices.Index(readNames[:], r.Op)), Path: r.Path, Watch: r.Watch}, nodeOf(r)
+}
+
 func writeRow(w zkpaths.Write, o zkpaths.Outcome) controller.RecordedWrite {
 	return controller.RecordedWrite{Op: writeNames[w.Op], Path: w.Path, Data: text(w.Data), Expect: w.Version,
 		Code: codeName(o.Code), Version: o.Version, Created: o.Path, Error: errorText(o.Err)}

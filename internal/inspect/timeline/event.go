@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
@@ -85,6 +86,11 @@ type Event struct {
 
 	transition.List // of the state machines
 
+	// For the dashboard's drawing.
+	Waited   time.Duration       `json:"-"` // in the queue
+	Together []*controller.Cause `json:"-"` // of the other events that were handled with this one
+	Values   []Value             `json:"-"`
+
 	// Summary is what Reason returns for a deduced event, if that differs from Because.
 	Summary string `json:"-"`
 }
@@ -100,6 +106,7 @@ type Change struct {
 	Chosen    string           `json:"chosen,omitempty"`
 	Rule      string           `json:"rule,omitempty"`
 	Unclean   bool             `json:"unclean,omitempty"`
+	Order     int              `json:"-"` // as in controller.Transition
 }
 
 // State is a partition's leadership. In a leader's own report, Epoch and Version are -1.
@@ -126,6 +133,8 @@ type Write struct {
 	Op      string `json:"op"`
 	Path    string `json:"path"`
 	Version int32  `json:"version,omitempty"` // after a set
+	Data    []byte `json:"-"`                 // nil unless it is kept like that of a Value
+	Order   int    `json:"-"`                 // as in controller.Transition
 }
 
 // Request is a control request.
@@ -134,6 +143,8 @@ type Request struct {
 	To         kafka.BrokerID `json:"to"`
 	Partitions []string       `json:"partitions,omitempty"`
 	Omitted    int            `json:"omitted_partitions,omitempty"`
+	Deletes    int            `json:"deletes,omitempty"` // how many of the partitions of a StopReplica are to be deleted
+	Order      int            `json:"-"`                 // as in controller.Transition
 }
 
 // Failure is a failed state change, or an error in a broker's answer.
@@ -164,7 +175,7 @@ func (c *Change) MovesLeader() bool {
 // changeOf shares the slices of d.
 func changeOf(d *controller.Decision) Change {
 	c := Change{Topic: d.Topic, Partition: d.Partition, Replicas: d.Replicas, To: stateOf(d.After),
-		Cause: d.Cause, Chosen: d.Chosen, Rule: d.Rule, Unclean: d.Unclean}
+		Cause: d.Cause, Chosen: d.Chosen, Rule: d.Rule, Unclean: d.Unclean, Order: d.Order}
 	if d.Cause != CauseNew && d.Cause != Seen {
 		c.From = new(stateOf(d.Before))
 	}
@@ -174,9 +185,12 @@ func changeOf(d *controller.Decision) Change {
 func eventOf(rec *controller.Record, source, run string, id kafka.BrokerID) Event {
 	e := Event{Source: source, Run: run, Seq: rec.Seq, Time: rec.Time, Micros: rec.Micros, Name: rec.Event,
 		Controller: id, Epoch: rec.Epoch, Cause: rec.Cause, Error: rec.Error, Problems: rec.Problems, MoreProblems: rec.OmittedProblems, Result: rec.Result,
-		Requests: make([]Request, len(rec.Requests))}
+		Waited: time.Duration(rec.Waited) * time.Microsecond, Requests: make([]Request, len(rec.Requests))}
 	for i, r := range rec.Requests {
-		e.Requests[i] = Request{r.Kind, kafka.BrokerID(r.To), r.Partitions, r.Omitted}
+		e.Requests[i] = Request{r.Kind, kafka.BrokerID(r.To), r.Partitions, r.Omitted, r.Deletes, r.Order}
+	}
+	if len(rec.Together) > 0 {
+		e.Together = slicesx.Map(rec.Together, func(other controller.RecordedEvent) *controller.Cause { return other.Cause })
 	}
 	return e
 }

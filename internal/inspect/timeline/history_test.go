@@ -17,7 +17,7 @@ func TestHistory(t *testing.T) {
 	first, second := State{2, 0, ids{2, 3}, 0}, State{3, 1, ids{3}, 1}
 	change := func(source, cause string, from *State, to State) Event {
 		return Event{Source: source, Name: "E", Epoch: 1, Changes: []Change{{Topic: "orders", Partition: 2, Cause: cause, From: from, To: to}},
-			Requests: []Request{{"LeaderAndIsr", to.Leader, []string{"orders-2"}, 0}}}
+			Requests: []Request{{Kind: "LeaderAndIsr", To: to.Leader, Partitions: []string{"orders-2"}}}}
 	}
 	created, elected := change(FromRecord, CauseNew, nil, first), change(FromRecord, "offline", &first, second)
 	retried := elected

@@ -20,7 +20,9 @@ type Observer struct {
 	election  bool
 	reads     []Read
 	moreReads int
-	writes    []Write
+	values    []Value
+	writes    []Write // until the event ends, Order is the index of their call
+	calls     int
 	counts    transition.List
 	steps     *packed
 }
@@ -37,6 +39,9 @@ func (o *Observer) Read(reads []zkpaths.Read, nodes []zkpaths.Node) {
 		o.reads = append(o.reads, Read{reads[i].Path, reads[i].Op == zkpaths.GetChildren, n.Code == zkpaths.NoNode, n.Stat.Version})
 	}
 	o.moreReads += len(nodes) - listed
+	for i := range nodes[:min(len(nodes), keptValues)] { // a longer call reads only topics or partitions
+		o.values = withValue(o.values, reads[i], &nodes[i])
+	}
 }
 
 // writeNames are those of record files.
@@ -47,9 +52,10 @@ var writeNames = map[zkpaths.WriteOp]string{zkpaths.Create: "create", zkpaths.Cr
 func (o *Observer) Wrote(writes []zkpaths.Write, outcomes []zkpaths.Outcome) {
 	for i, out := range outcomes {
 		if w := &writes[i]; len(o.writes) < listedRows && out.OK() && w.Op != zkpaths.Check && !belowTopic(w.Path) {
-			o.writes = append(o.writes, Write{writeNames[w.Op], w.Path, out.Version})
+			o.writes = withWrite(o.writes, Write{writeNames[w.Op], w.Path, out.Version, w.Data, o.calls})
 		}
 	}
+	o.calls++
 }
 
 // Decided implements controller.DecisionObserver.
@@ -70,7 +76,7 @@ func (o *Observer) Transitioned(l *transition.List) { o.counts, o.steps = packTr
 func (o *Observer) Handled(rec controller.Record) {
 	defer func() {
 		o.omitted, o.election, o.reads, o.moreReads, o.writes = 0, false, nil, 0, nil
-		o.counts, o.steps = transition.List{}, nil
+		o.values, o.calls, o.counts, o.steps = nil, 0, transition.List{}, nil
 	}()
 	changes := o.packer.take()
 	switch rec.Event {
@@ -82,7 +88,12 @@ func (o *Observer) Handled(rec controller.Record) {
 	k := &Kept{event: o.describer.Event(&rec), changes: changes}
 	e := &k.event
 	e.Requests, e.Reads, e.MoreReads, e.Writes, e.Omitted = counted(e.Requests), o.reads, o.moreReads, o.writes, o.omitted
-	e.List, k.steps = o.counts, o.steps
+	e.Values, e.List, k.steps = o.values, o.counts, o.steps
+	for i := range e.Writes {
+		if w := &e.Writes[i]; w.Order < len(rec.WriteOrder) {
+			w.Order = rec.WriteOrder[w.Order]
+		}
+	}
 	e.Resigned, o.active = o.active && !rec.Active, rec.Active
 	o.ring.put(k, o.election)
 }

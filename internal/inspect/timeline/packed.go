@@ -29,6 +29,7 @@ func (p *packer) add(c *Change) {
 		p.word(word)
 	}
 	p.number(c.Partition)
+	p.number(int32(c.Order))
 	p.ids(c.Replicas)
 	p.state(&c.To)
 	p.flag(c.Unclean)
@@ -108,7 +109,7 @@ func (p *packed) all(yield func(*Change) bool) {
 	for _, block := range p.blocks {
 		for u := unpacker(block); len(u) > 0; {
 			c.Topic, c.Cause, c.Chosen, c.Rule = p.words[u.number()], p.words[u.number()], p.words[u.number()], p.words[u.number()]
-			c.Partition, c.Replicas = u.number(), u.ids(c.Replicas)
+			c.Partition, c.Order, c.Replicas = u.number(), int(u.number()), u.ids(c.Replicas)
 			u.state(&c.To)
 			c.Unclean, c.From = u.number() == 1, nil
 			if u.number() == 1 {

@@ -56,7 +56,7 @@ func (c *converter) event(rec *eventlog.Event) Event {
 	}
 	c.addChanges(&e, rec)
 	addReads(&e, rec.Reads)
-	addWrites(&e, rec.Writes)
+	addWrites(&e, rec.Writes, rec.Calls)
 	e.Resigned, c.active[e.Run] = c.active[e.Run] && !rec.Active, rec.Active
 	if rec.Txn != nil {
 		e.addTransaction(rec.Txn)
@@ -121,12 +121,29 @@ func seenState(path string, data *string, version int32) (Change, bool) {
 }
 
 // addWrites leaves out the znodes below a topic, which Changes or the topic's deletion stand for.
-func addWrites(e *Event, writes []controller.RecordedWrite) {
-	for _, w := range writes {
-		if w.Code == zkpaths.OK.String() && w.Op != "check" && !belowTopic(w.Path) {
-			e.Writes = append(e.Writes, Write{w.Op, w.Path, w.Version})
+func addWrites(e *Event, writes []controller.RecordedWrite, calls []eventlog.Call) {
+	add := func(rows []controller.RecordedWrite, order int) {
+		for _, w := range rows {
+			if w.Code == zkpaths.OK.String() && w.Op != "check" && !belowTopic(w.Path) {
+				e.Writes = withWrite(e.Writes, Write{w.Op, w.Path, w.Version, payload(w.Data), order})
+			}
 		}
 	}
+	for _, call := range calls {
+		if call.Op != "read" {
+			n := max(0, min(call.Rows, len(writes)))
+			add(writes[:n], call.Order)
+			writes = writes[n:]
+		}
+	}
+	add(writes, 0) // form 1 has no calls
+}
+
+func payload(data *string) []byte {
+	if data == nil {
+		return nil
+	}
+	return []byte(*data)
 }
 
 func belowTopic(path string) bool {
@@ -139,6 +156,12 @@ func addReads(e *Event, reads []controller.RecordedRead) {
 		e.Reads = append(e.Reads, Read{r.Path, r.Op == "getChildren", r.Code == zkpaths.NoNode.String(), r.Version})
 	}
 	e.MoreReads = len(reads) - len(e.Reads)
+	for _, r := range reads {
+		if isKept(r.Path, len(e.Values)) {
+			read, node := eventlog.ReadOf(r)
+			e.Values = withValue(e.Values, read, &node)
+		}
+	}
 }
 
 // listedBrokers returns the brokers that an event found, or nil if it did not look.

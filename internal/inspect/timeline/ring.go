@@ -76,8 +76,18 @@ func (r *Ring) store(k *Kept) (seq uint64) {
 		k.bytes += perRow + len(read.Path)
 	}
 	for _, w := range e.Writes {
-		k.bytes += perRow + len(w.Path)
+		k.bytes += 2*perRow + len(w.Path) + len(w.Data)
 	}
+	for i := range e.Values {
+		k.bytes += e.Values[i].bytes()
+	}
+	for _, r := range e.Requests {
+		k.bytes += perRow / 2
+		for _, name := range r.Partitions {
+			k.bytes += 24 + len(name)
+		}
+	}
+	k.bytes += 3 * perRow * len(e.Together)
 	for _, f := range e.Failures {
 		k.bytes += perRow + len(f.Partition) + len(f.Error)
 	}
@@ -194,6 +204,15 @@ func (k *Kept) Event() Event {
 	return e
 }
 
+// Head is a cheaper Event for searches. The result may lack the text of its cause, and must not be changed.
+func (k *Kept) Head() *Event { return &k.event }
+
+// Idle reports whether the event had no effect and no error.
+func (k *Kept) Idle() bool { return k.changes.bytes == 0 && k.event.idle() }
+
+// Large reports whether the event has so many changes, about a thousand, that a search should not unpack them.
+func (k *Kept) Large() bool { return len(k.changes.blocks) > 1 }
+
 // Changes yields the event's changes within a scope. Each is valid only until yield returns.
 func (k *Kept) Changes(s Scope) iter.Seq[*Change] {
 	return func(yield func(*Change) bool) {
@@ -217,7 +236,7 @@ func (r *Ring) Announced(a eventlog.Announcement) { r.Add(announcementEvent(&a, 
 // listedRows is how many writes and failures of an event a ring keeps.
 const listedRows = 1000
 
-// Add adds a complete event and returns its RingSeq. Its requests then only count their partitions.
+// Add adds a complete event and returns its RingSeq. Its large requests then only count their partitions.
 func (r *Ring) Add(e Event) uint64 {
 	var p packer
 	election := false
@@ -239,11 +258,16 @@ func (r *Ring) Add(e Event) uint64 {
 // tooLarge reports whether an event has to end here to fit its queue's half.
 func (r *Ring) tooLarge(p *packer) bool { return p.bytes > r.maxBytes*2/5 }
 
-// counted returns the requests without the names of their partitions.
+// listedPartitions is the most partitions that a ring names of a request.
+const listedPartitions = 16
+
+// counted returns the requests, of which the large ones only count their partitions.
 func counted(requests []Request) []Request {
 	requests = slices.Clone(requests)
-	for i, r := range requests {
-		requests[i] = Request{Kind: r.Kind, To: r.To, Omitted: r.Omitted + len(r.Partitions)}
+	for i := range requests {
+		if r := &requests[i]; r.Omitted > 0 || len(r.Partitions) > listedPartitions {
+			r.Partitions, r.Omitted = nil, r.Omitted+len(r.Partitions)
+		}
 	}
 	return requests
 }

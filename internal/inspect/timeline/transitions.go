@@ -40,7 +40,7 @@ func (e *Event) addTransitions(rec *eventlog.Event) {
 			delete(bumps, write{tp, t.Leadership.LeaderEpoch})
 			continue
 		}
-		s := transition.Step{Topic: tp.Topic, Partition: tp.Partition, Broker: transition.NoBroker, Kind: transition.Kind{From: t.From, To: t.To}}
+		s := transition.Step{Topic: tp.Topic, Partition: tp.Partition, Broker: transition.NoBroker, Kind: transition.Kind{From: t.From, To: t.To}, Order: t.Order}
 		if id, err := strconv.ParseInt(broker, 10, 32); err == nil {
 			s.Broker = kafka.BrokerID(id)
 		}
@@ -97,7 +97,7 @@ func (e *Event) transitionsOn(id kafka.BrokerID) transition.List {
 	return e.List.Only(func(s transition.Step) bool { return s.Broker == id || !s.OfReplica() && its[s.Name()] })
 }
 
-// packTransitions returns a copy of l that omits all steps, and the steps at about five bytes each, or nil if it has none.
+// packTransitions returns a copy of l that omits all steps, and the steps at about seven bytes each, or nil if it has none.
 func packTransitions(l *transition.List) (transition.List, *packed) {
 	rest := transition.List{OmittedTransitions: l.Total()}
 	if len(l.Transitions) == 0 {
@@ -110,6 +110,7 @@ func packTransitions(l *transition.List) (transition.List, *packed) {
 		p.number(s.Partition)
 		p.number(int32(s.Broker))
 		p.number(int32(l.IndexOf(s.Kind)))
+		p.number(int32(s.Order))
 	}
 	return rest, new(p.take())
 }
@@ -143,7 +144,9 @@ func (k *Kept) eachTransition(yield func(transition.Step) bool) {
 	for _, block := range k.steps.blocks {
 		for u := unpacker(block); len(u) > 0; {
 			topic, partition, broker, kind := u.number(), u.number(), u.number(), u.number()
-			if !yield(transition.Step{Topic: k.steps.words[topic], Partition: partition, Broker: kafka.BrokerID(broker), Kind: k.event.TransitionCounts[kind].Kind}) {
+			s := transition.Step{Topic: k.steps.words[topic], Partition: partition, Broker: kafka.BrokerID(broker),
+				Kind: k.event.TransitionCounts[kind].Kind, Order: int(u.number())}
+			if !yield(s) {
 				return
 			}
 		}

@@ -37,6 +37,7 @@ type Step struct {
 	Partition int32          `json:"partition"`
 	Broker    kafka.BrokerID `json:"broker"`
 	Kind
+	Order int `json:"-"` // as in controller.Transition
 }
 
 // Name returns the partition.
