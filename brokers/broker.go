@@ -220,6 +220,11 @@ func (b *Broker) logsDue(now time.Time) {
 
 // flushWrites sends the direct writes of one step together, except those of partitions deleted in it.
 func (b *Broker) flushWrites() {
+	for _, w := range b.writes {
+		if w.proposal.of.gone {
+			b.reportUnconfirmed(b.now, w.proposal, overtakenByDeletion, false)
+		}
+	}
 	b.writes = slices.DeleteFunc(b.writes, func(w ISRWrite) bool { return w.proposal.of.gone })
 	if len(b.writes) > 0 {
 		b.deletions.sent(b.writes)

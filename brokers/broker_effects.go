@@ -5,6 +5,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
+	"github.com/zkcontroller/zkcontroller/internal/rules/isrreport"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -69,6 +70,7 @@ type (
 	// Announce creates one /isr_change_notification node per batch.
 	Announce struct {
 		Batches [][]kafka.TopicPartition
+		clocks  isrreport.Clocks // at the check that released it
 		run     run
 	}
 	// NotifyLogDirFailure creates a /log_dir_event_notification node.
@@ -255,9 +257,11 @@ type (
 		err     error // the outcome is unknown
 	}
 	announced struct {
-		run  run
-		sent [][]kafka.TopicPartition
-		err  error
+		run    run
+		sent   [][]kafka.TopicPartition
+		znodes []string // one for each batch that was sent
+		clocks isrreport.Clocks
+		err    error
 	}
 	alterPartitionAnswered struct {
 		run     run

@@ -148,6 +148,7 @@ func newProcess(s *setup) process {
 
 // forget releases what the process holds and replaces it with a new one.
 func (b *Broker) forget() {
+	b.reportStopped()
 	for _, p := range b.partitions {
 		p.gone = true
 	}

@@ -166,6 +166,9 @@ func (b *Broker) becomeLeader(now time.Time, s *control.PartitionState) kafka.Er
 	if p.fromKRaft && !p.offline {
 		b.confirmProposal(now, p, pending)
 	}
+	if p.isr.pending != pending {
+		b.reportOvertaken(now, pending, overtakenByLeaderAndISR)
+	}
 	b.scriptLead(now, p, newLeader)
 	b.logTransition(p)
 	return kafka.NoError
@@ -190,6 +193,7 @@ func (b *Broker) becomeFollower(now time.Time, s *control.PartitionState) kafka.
 	if b.does.forgetsUnsent {
 		delete(b.alter.unsent, p.tp)
 	}
+	b.reportOvertaken(now, before.isr.pending, overtakenByLeaderAndISR)
 	b.repl.Unlead(p.tp)
 	p.fetching = b.phase == running // no new fetchers during controlled shutdown
 	b.followLeader(now, p, &before)
@@ -254,6 +258,9 @@ func (b *Broker) stop(p *partition, s control.StopPartition) {
 		b.wake(p, wakeFetches|wakeProduces|wakeDeletes)
 	}
 	if s.Delete {
+		if p != nil {
+			b.reportOvertaken(b.now, p.isr.pending, overtakenByDeletion)
+		}
 		b.closeAccount(s)
 		b.repl.Unlead(s.TopicPartition)
 		b.deleteLog(s.TopicPartition, p)

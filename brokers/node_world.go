@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
+	"github.com/zkcontroller/zkcontroller/internal/rules/isrreport"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -69,7 +70,9 @@ type observer interface {
 	// ISRProposed comes before a leader sends the change. result is the partition's state if it succeeds.
 	ISRProposed(tp kafka.TopicPartition, result kafka.LeaderAndISR, change ISRChange)
 	ISRConfirmed(tp kafka.TopicPartition, result kafka.LeaderAndISR)
-	ISRChangesAnnounced(changes int, by isrnotify.Rule)
+	// ISRProposalEnded comes once for each proposal, but not for the repetitions of a refused one.
+	ISRProposalEnded(isrreport.End)
+	ISRChangesAnnounced(changes int, by isrnotify.Rule, batch isrreport.Batch)
 	// CommittedRecordsDropped reports that a follower's truncation has lowered its high watermark.
 	CommittedRecordsDropped(tp kafka.TopicPartition, from, to int64)
 }
@@ -98,8 +101,8 @@ func (w World) Perform(ctx context.Context, e Effect) Event {
 	case WriteISRs:
 		return isrsWritten{run: e.run, rows: w.writeISRs(ctx, e.Rows)}
 	case Announce:
-		sent, err := w.announce(ctx, e.Batches)
-		return announced{run: e.run, sent: sent, err: err}
+		sent, znodes, err := w.announce(ctx, e.Batches)
+		return announced{run: e.run, sent: sent, znodes: znodes, clocks: e.clocks, err: err}
 	case NotifyLogDirFailure:
 		return logDirNotified{run: e.run, err: w.notifyLogDir(ctx, e)}
 	case AskAlterPartition:
@@ -298,7 +301,7 @@ func sameLeadership(a, b kafka.Leadership) bool {
 		a.Recovery == b.Recovery && a.ControllerEpoch == b.ControllerEpoch
 }
 
-func (w World) announce(ctx context.Context, batches [][]kafka.TopicPartition) (sent [][]kafka.TopicPartition, err error) {
+func (w World) announce(ctx context.Context, batches [][]kafka.TopicPartition) (sent [][]kafka.TopicPartition, znodes []string, err error) {
 	writes := make([]zkpaths.Write, len(batches))
 	for i, batch := range batches {
 		writes[i] = zkpaths.Write{Op: zkpaths.CreateSequential, Path: zkpaths.ISRNotificationPrefix, Data: zkpaths.EncodeISRNotification(batch)}
@@ -306,7 +309,7 @@ func (w World) announce(ctx context.Context, batches [][]kafka.TopicPartition) (
 	out, err := w.Store.Write(ctx, zkpaths.Unfenced, writes)
 	for i, o := range out {
 		if o.OK() {
-			sent = append(sent, batches[i])
+			sent, znodes = append(sent, batches[i]), append(znodes, o.Path)
 		} else if err == nil {
 			err = o.Error(writes[i].Path)
 		}
@@ -314,7 +317,7 @@ func (w World) announce(ctx context.Context, batches [][]kafka.TopicPartition) (
 	if err != nil {
 		err = fmt.Errorf("announcing ISR changes: %w", err)
 	}
-	return sent, err
+	return sent, znodes, err
 }
 
 type logDirNotified struct {

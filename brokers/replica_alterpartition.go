@@ -194,12 +194,16 @@ func (b *Broker) completeProposal(now time.Time, item *alterItem, r AlterPartiti
 		return // a LeaderAndIsr follows; see confirmProposal
 	}
 	if r.Error == kafka.NoError {
-		b.commit(now, p, item.proposal, r.LeaderAndISR)
+		b.commit(now, p, p.isr.pending, r.LeaderAndISR)
 		return
 	}
 	b.counters.FailedISRUpdates++
 	log := b.about(p.tp).WithError(r.Error)
-	switch b.does.classifyError(r.Error) {
+	kind := b.does.classifyError(r.Error)
+	if kind != askedAgain {
+		b.reportUnconfirmed(now, p.isr.pending, "the controller answered "+r.Error.String(), false)
+	}
+	switch kind {
 	case takenBack:
 		p.isr = isrState{isr: item.proposal.committed}
 		b.report(log, logrus.InfoLevel, "ISR change rolled back")

@@ -5,6 +5,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/isrreport"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -27,7 +28,7 @@ func (b *Broker) checkAnnouncements(now time.Time) {
 	}
 	if batches, ok := b.announcer.Check(b.wall(now)); ok {
 		b.announcing = b.announcer.ReleasedBy()
-		b.emit(Announce{Batches: batches, run: b.run})
+		b.emit(Announce{Batches: batches, clocks: b.batchClocks(), run: b.run})
 	}
 }
 
@@ -42,7 +43,7 @@ func (e announced) apply(b *Broker, now time.Time) {
 		changes += len(batch)
 	}
 	if changes > 0 {
-		b.reportAnnouncement(now, changes, by)
+		b.reportAnnouncement(now, changes, by, e.batch())
 	}
 	if e.err != nil {
 		b.announcer.Failed()
@@ -50,11 +51,20 @@ func (e announced) apply(b *Broker, now time.Time) {
 	}
 }
 
+// batch copies the first partitions, so that a report does not keep all of them in memory.
+func (e announced) batch() isrreport.Batch {
+	var first []kafka.TopicPartition
+	for _, sent := range e.sent {
+		first = append(first, sent[:min(len(sent), isrreport.ListedInBatch-len(first))]...)
+	}
+	return isrreport.Batch{Znodes: e.znodes, Partitions: first, Clocks: e.clocks}
+}
+
 // reportAnnouncement counts a partition as one change, however often its ISR was written, as the znode does.
-func (b *Broker) reportAnnouncement(now time.Time, changes int, by isrnotify.Rule) {
+func (b *Broker) reportAnnouncement(now time.Time, changes int, by isrnotify.Rule, batch isrreport.Batch) {
 	b.log.WithFields(logrus.Fields{"changes": changes, "released_by": string(by)}).Info("announced ISR changes")
 	if b.observer != nil {
-		b.observer.ISRChangesAnnounced(changes, by)
+		b.observer.ISRChangesAnnounced(changes, by, batch)
 	}
 	if b.batchTracer != nil {
 		b.batchTracer.Announced(now, changes, by)

@@ -1,6 +1,7 @@
 package brokers
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -125,13 +126,13 @@ func (b *Broker) resultOf(change *proposal) kafka.LeaderAndISR {
 
 // submit puts a change in flight (spec/broker.md §5).
 func (b *Broker) submit(now time.Time, p *partition, change *proposal) {
-	p.isr.pending = change
+	p.isr.pending, change.began = change, b.wall(now)
 	b.about(p.tp).
 		WithField("isr", change.isr).WithField("zk_version", change.partitionEpoch).Debug("ISR change proposed: " + change.kind.String())
 	if b.observer != nil {
 		b.observer.ISRProposed(p.tp, b.resultOf(change), ISRChange{At: b.wall(now).UnixMilli(), From: change.committed, To: change.isr, Cause: change.cause})
 	}
-	if b.does.profile != ProfileC {
+	if b.writesISRs() {
 		b.writes = append(b.writes, ISRWrite{Partition: p.tp, Leadership: p.leading(change.isr), proposal: change})
 		return
 	}
@@ -139,6 +140,7 @@ func (b *Broker) submit(now time.Time, p *partition, change *proposal) {
 		// An older proposal of this partition still waits for its answer (spec/broker.md §5.6).
 		p.isr = isrState{isr: change.committed}
 		b.counters.FailedISRUpdates++
+		b.reportUnconfirmed(now, change, "it was not sent, because an older proposal still waits for its answer", false)
 		return
 	}
 	b.propagate(now)
@@ -151,6 +153,7 @@ func (b *Broker) commit(now time.Time, p *partition, change *proposal, got kafka
 	if got.LeaderEpoch != p.leaderEpoch || got.ZKVersion < p.partitionEpoch {
 		b.counters.FailedISRUpdates++
 		b.report(log.WithField("leader_epoch", got.LeaderEpoch).WithField("zk_version", got.ZKVersion), logrus.WarnLevel, "ISR change answered for other epochs: ignored")
+		b.reportUnconfirmed(now, change, "the answer was for other epochs", b.writesISRs())
 		return
 	}
 	b.mark(change.kind)
@@ -161,6 +164,7 @@ func (b *Broker) commit(now time.Time, p *partition, change *proposal, got kafka
 	if b.observer != nil {
 		b.observer.ISRConfirmed(p.tp, b.resultOf(change))
 	}
+	b.reportConfirmed(now, change, got.ISR)
 	if b.opts.ISRChanged != nil {
 		b.opts.ISRChanged(p.tp, ISRChange{At: b.wall(now).UnixMilli(), From: change.committed, To: got.ISR, Cause: change.cause})
 	}
@@ -190,7 +194,7 @@ func (e isrsWritten) apply(b *Broker, now time.Time) {
 	for _, row := range e.rows {
 		failed := row.err != nil && row.proposal.kind == shrink
 		if broken && failed && !b.does.errorIsRefusal {
-			b.skip(row)
+			b.skip(now, row)
 			continue
 		}
 		broken = broken || failed
@@ -200,10 +204,22 @@ func (e isrsWritten) apply(b *Broker, now time.Time) {
 
 // skip abandons a shrink that Kafka would not have attempted after an earlier error in the
 // same round. The next check retries it (spec/broker.md §3.1, §5.2).
-func (b *Broker) skip(row isrWritten) {
+func (b *Broker) skip(now time.Time, row isrWritten) {
+	b.reportUnconfirmed(now, row.proposal, row.refusal(), false)
 	if p := b.partitions[row.Partition]; p != nil && p.isr.pending.equal(row.proposal) {
 		p.isr = isrState{isr: row.proposal.committed}
 	}
+}
+
+// refusal says why the znode was not written, or is "" if it was.
+func (row isrWritten) refusal() string {
+	switch {
+	case row.ok:
+		return ""
+	case row.err != nil:
+		return "the write to ZooKeeper failed: " + row.err.Error()
+	}
+	return "ZooKeeper refused the write, because the state znode has changed or is gone"
 }
 
 func (b *Broker) settle(now time.Time, row isrWritten) {
@@ -213,15 +229,17 @@ func (b *Broker) settle(now time.Time, row isrWritten) {
 	}
 	p := b.partitions[row.Partition]
 	if p == nil || !p.isr.pending.equal(row.proposal) {
+		b.reportUnconfirmed(now, row.proposal, cmp.Or(row.refusal(), row.proposal.overtakenBy, overtakenByLeaderAndISR), row.ok)
 		return
 	}
 	log := b.about(p.tp).
 		WithField("zk_version", p.partitionEpoch)
 	if row.ok {
-		b.commit(now, p, row.proposal, kafka.LeaderAndISR{Leader: p.leader, LeaderEpoch: row.Leadership.LeaderEpoch,
+		b.commit(now, p, p.isr.pending, kafka.LeaderAndISR{Leader: p.leader, LeaderEpoch: row.Leadership.LeaderEpoch,
 			ISR: row.proposal.isr, ZKVersion: row.version})
 		return
 	}
+	b.reportUnconfirmed(now, p.isr.pending, row.refusal(), false)
 	if row.err == nil {
 		b.report(log, logrus.InfoLevel, "ISR change refused: ZooKeeper has another version")
 	} else {

@@ -44,18 +44,19 @@ type partition struct {
 	wake            uint8
 	loads           uint16 // how often a coordinator has begun to load it
 
-	topic      *topicState
-	stored     *stored
-	log        *commitlog.Log
-	epochStart int64    // the log's end when we became leader in this epoch; -1 on a follower
-	remotes    []remote // of a leader: the assignment without us, in its order
-	follow     *following
-	fetches    []fetchWait // of consumers
-	produces   []produceWait
-	deletes    []*delayedDelete
-	flaps      *flaps
-	account    *acked.Account // of a leader; nil without a ledger
-	ownLag     time.Duration  // see ownLagTime; mostly 0
+	topic       *topicState
+	stored      *stored
+	log         *commitlog.Log
+	epochStart  int64    // the log's end when we became leader in this epoch; -1 on a follower
+	remotes     []remote // of a leader: the assignment without us, in its order
+	follow      *following
+	fetches     []fetchWait // of consumers
+	produces    []produceWait
+	deletes     []*delayedDelete
+	flaps       *flaps
+	unconfirmed []*proposal    // reported, and based on the same epochs; see reportUnconfirmed
+	account     *acked.Account // of a leader; nil without a ledger
+	ownLag      time.Duration  // see ownLagTime; mostly 0
 }
 
 func newPartition(tp kafka.TopicPartition) *partition {
@@ -96,6 +97,7 @@ type proposal struct {
 	leaderEpoch    int32
 	partitionEpoch int32
 	cause          string // in words, for the log; not compared
+	progress              // not compared
 }
 
 func (p *proposal) equal(o *proposal) bool {

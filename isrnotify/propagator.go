@@ -63,6 +63,15 @@ func NewPropagator(opts Options, now time.Time) *Propagator {
 // CheckPeriod returns how often to call Check, starting at construction.
 func (p *Propagator) CheckPeriod() time.Duration { return p.opts.CheckPeriod }
 
+// Options returns the options in force, with their defaults.
+func (p *Propagator) Options() Options { return p.opts }
+
+// LastChange returns the time from which Options.Linger runs.
+func (p *Propagator) LastChange() time.Time { return p.lastChange }
+
+// LastAnnouncement returns the time from which Options.MaxDelay runs. At first it is the broker's start.
+func (p *Propagator) LastAnnouncement() time.Time { return p.lastPropagation }
+
 // Record notes that the ISR of tp was written.
 func (p *Propagator) Record(tp kafka.TopicPartition, now time.Time) {
 	p.recorded++

@@ -39,6 +39,8 @@ var firstLines = []string{
 	`{"record":0,"run":"`,
 	`{"seq":0,"time":"0","micros":`, // form 1 has no header
 	`{"time":"0","event":"IsrChange"`,
+	`{"time":"0","event":"IsrProposal"`,
+	`{"time":"0","event":"IsrAnnouncement"`,
 	`{"gap":0,"run":"`,
 	`{"at":"0","imported":true`,
 }

@@ -117,10 +117,10 @@ type Announcement struct {
 	Batch      *Batch         `json:"batch,omitempty"`
 }
 
-// ISRChange is a confirmed change of an ISR as its leader saw it.
+// ISRChange is a change of an ISR as its leader saw it. It was confirmed unless its Proposal has a Result.
 type ISRChange struct {
 	Time      time.Time        `json:"time"`
-	Event     string           `json:"event"` // IsrChange
+	Event     string           `json:"event"` // see Kind
 	Broker    kafka.BrokerID   `json:"broker"`
 	Topic     string           `json:"topic"`
 	Partition int32            `json:"partition"`

@@ -1,52 +1,30 @@
 package eventlog
 
-import (
-	"time"
-
-	"github.com/zkcontroller/zkcontroller/kafka"
-)
+import "github.com/zkcontroller/zkcontroller/internal/rules/isrreport"
 
 // What emulated leaders add to their lines about ISRs. Older logs have none of it.
 
 // ProposalEvent is the Event of an ISRChange that its leader proposed, but never saw confirmed.
 const ProposalEvent = "IsrProposal"
 
-// The two ways to change an ISR.
-const (
-	ViaZnode          = "znode"           // the leader writes the state znode, and announces that later
-	ViaAlterPartition = "alter-partition" // it asks the controller
+// Brokers fill these in, and may not import this package.
+type (
+	Proposal = isrreport.Proposal
+	Clocks   = isrreport.Clocks
+	Batch    = isrreport.Batch
 )
 
-// Proposal says how a leader tried to change an ISR. From Began until its result, the high watermark waits for the
-// members of both the old and the new ISR, which Kafka calls the maximal ISR.
-type Proposal struct {
-	Began       time.Time `json:"began"`
-	Via         string    `json:"via"`
-	LeaderEpoch int32     `json:"leader_epoch"`
-	// Version is that of the state znode on which the proposal is based. It orders the proposal among the events of
-	// other processes, whose clocks may differ.
-	Version int32 `json:"version"`
-	// Result says why a proposal was not confirmed, such as "the controller answered NEW_LEADER_ELECTED".
-	Result string `json:"result,omitempty"`
-	// Clocks is set if the leader has written the znode, and has yet to announce that.
-	Clocks *Clocks `json:"clocks,omitempty"`
-}
+// The constants that belong to them.
+const (
+	ViaZnode          = isrreport.ViaZnode
+	ViaAlterPartition = isrreport.ViaAlterPartition
+	ListedInBatch     = isrreport.ListedInBatch
+)
 
-// Clocks has the two timers of a broker's batch of ISR changes; see package isrnotify.
-type Clocks struct {
-	LastChange       time.Time     `json:"last_change"`       // the linger runs from here
-	LastAnnouncement time.Time     `json:"last_announcement"` // the max delay runs from here; at first it is the broker's start
-	Linger           time.Duration `json:"linger_nanos"`
-	MaxDelay         time.Duration `json:"max_delay_nanos"`
-	CheckPeriod      time.Duration `json:"check_period_nanos"`
-}
-
-// ListedInBatch is how many partitions a Batch names.
-const ListedInBatch = 20
-
-// Batch is what an Announcement has written.
-type Batch struct {
-	Znodes     []string               `json:"znodes"`     // their paths, by which the controller's event is found
-	Partitions []kafka.TopicPartition `json:"partitions"` // the first ListedInBatch
-	Clocks     Clocks                 `json:"clocks"`     // at the check that released it
+// Kind returns the Event of c's line.
+func (c *ISRChange) Kind() string {
+	if c.Proposal != nil && c.Proposal.Result != "" {
+		return ProposalEvent
+	}
+	return "IsrChange"
 }

@@ -88,9 +88,13 @@ func (r *Reader) parse(line []byte) error {
 	}
 	err := json.Unmarshal(line, &l)
 	e := Entry{Line: r.line, Run: l.Run}
+	ofLeader := l.Record.Event == "IsrChange" || l.Record.Event == ProposalEvent
 	switch {
-	case l.Record.Event == "IsrChange" && l.Seq == 0: // its cause is text, so err is set
+	case ofLeader && l.Seq == 0: // its cause is text, so err is set
 		err = json.Unmarshal(line, &e.ISR)
+		if err == nil && e.ISR.Kind() != e.ISR.Event {
+			err = errors.New(`its "event" does not match its "result"`)
+		}
 	case err != nil:
 	case l.Record.Event == AnnouncementEvent && l.Seq == 0:
 		err = json.Unmarshal(line, &e.Announcement)

@@ -66,9 +66,9 @@ func (w *Writer) SetHeader(h Header) { w.header = &h }
 // counted in a gap line.
 func (w *Writer) PutEvent(e *Event) { w.put(e.Weight(), e.Encode) }
 
-// PutISRChange is like PutEvent for a change that a leader made. It sets c.Event and c.Run.
+// PutISRChange is like PutEvent for a change that a leader made or proposed. It sets c.Event and c.Run.
 func (w *Writer) PutISRChange(c ISRChange) {
-	c.Event, c.Run = "IsrChange", w.run
+	c.Event, c.Run = c.Kind(), w.run
 	w.putLine(c)
 }
 

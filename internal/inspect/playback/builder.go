@@ -47,7 +47,7 @@ func newBuilder(began time.Time) *builder {
 }
 
 func (b *builder) apply(e *event) {
-	if e.IsNote() {
+	if e.IsNote() || e.IsProposal() {
 		return // it says nothing about znodes
 	}
 	b.from = &source{seq: e.RingSeq, run: e.Run, start: e.Time, end: e.Time.Add(time.Duration(e.Micros) * time.Microsecond)}

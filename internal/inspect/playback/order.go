@@ -11,6 +11,7 @@ import (
 func inOrder[T any](all []T, event func(T) *timeline.Event) []T {
 	type identity struct {
 		run, topic string
+		words      string
 		seq        uint64
 		nanos      int64
 		partition  int32
@@ -20,9 +21,11 @@ func inOrder[T any](all []T, event func(T) *timeline.Event) []T {
 	all = slices.DeleteFunc(all, func(item T) bool {
 		e := event(item)
 		id := identity{run: e.Run, seq: e.Seq, nanos: e.Time.UnixNano()}
-		if e.Seq == 0 && !e.IsNote() { // a leader's report
-			c := &e.Changes[0]
-			id.topic, id.partition, id.isrSize = c.Topic, c.Partition, len(c.To.ISR)
+		if e.Seq == 0 { // one turn of a broker's loop can write several lines
+			id.words = e.Because
+		}
+		if c := e.ISR; c != nil {
+			id.topic, id.partition, id.isrSize = c.Topic, c.Partition, len(c.To)
 		}
 		again := seen[id]
 		seen[id] = true

@@ -76,11 +76,11 @@ type Event struct {
 	Orderly      bool                 `json:"-"`                  // it is a step of a controlled shutdown of brokers
 	Omitted      int                  `json:"omitted_changes,omitempty"`
 	Changes      []Change             `json:"changes,omitempty"`
-	Partition    string               `json:"partition,omitempty"` // of a note about records
+	Partition    string               `json:"partition,omitempty"` // of a note about records, or of a proposal
 	Losses       []acked.Loss         `json:"losses,omitempty"`    // new ones, or those that have ended
 	MoreLosses   int                  `json:"omitted_losses,omitempty"`
 
-	// A leader's own line. An event named eventlog.ProposalEvent has no Changes, so only ISR has its partition.
+	// A leader's own line. An event named eventlog.ProposalEvent has no Changes.
 	ISR          *eventlog.ISRChange    `json:"isr_change,omitempty"`
 	Announcement *eventlog.Announcement `json:"announcement,omitempty"`
 
@@ -196,6 +196,9 @@ func eventOf(rec *controller.Record, source, run string, id kafka.BrokerID) Even
 }
 
 func isrEvent(c *eventlog.ISRChange, source string) Event {
+	if c.Kind() == eventlog.ProposalEvent {
+		return proposalEvent(c, source)
+	}
 	return Event{Source: source, Run: c.Run, Time: c.Time, Name: ISRChangeEvent, Controller: unknown, Because: c.Cause, ISR: c,
 		Brokers: []kafka.BrokerID{c.Broker}, Changes: []Change{{Topic: c.Topic, Partition: c.Partition, Cause: ByLeader,
 			From: &State{c.Broker, unknown, c.From, unknown}, To: State{c.Broker, unknown, c.To, unknown}}}}
@@ -208,6 +211,9 @@ func (e *Event) isPeriodic() bool { return e.Name == events.AutoPreferredElectio
 
 // idle reports whether the event had no effect and no error.
 func (e *Event) idle() bool {
+	if e.IsProposal() {
+		return true
+	}
 	return !e.IsNote() && len(e.Changes)+len(e.Writes)+len(e.Requests)+len(e.Failures)+len(e.Problems)+e.List.Total() == 0 && e.Error == "" && (len(e.Brokers) == 0 || e.IsAnswer())
 }
 

@@ -42,6 +42,7 @@ var byName = map[string]struct{ subject, words string }{
 	"IsrChangeNotification":              {"isr", "a leader announced its ISR changes to the controller"},
 	"AlterPartitionReceived":             {"isr", "a leader asked the controller to change an ISR"},
 	ISRChangeEvent:                       {"isr", "a leader changed an ISR"},
+	eventlog.ProposalEvent:               {"isr", "a leader proposed an ISR change that it did not see confirmed"},
 	eventlog.AnnouncementEvent:           {"isr", "a leader announced its ISR changes"},
 	FaultEvent:                           {"fault", "a fault was injected"},
 	GroupEvent:                           {"group", "a consumer group changed"},

@@ -61,7 +61,7 @@ func (s Scope) narrow(e *Event) bool {
 	if s.Topic == "" {
 		return true
 	}
-	if e.isAboutRecords() {
+	if e.isAboutRecords() || e.IsProposal() {
 		return e.Partition == "" || s.HasName(e.Partition)
 	}
 	e.Changes = slicesx.Filter(e.Changes, func(c Change) bool { return s.has(c.Name()) })

@@ -69,6 +69,7 @@ func (r *Ring) store(k *Kept) (seq uint64) {
 	const fixed, perRow = 768, 56 // a Kept with its Cause; a Request, Read, Write, Failure or Count
 	e := &k.event
 	k.bytes = fixed + k.changes.bytes + perRow*len(e.Requests) + 8*len(e.Brokers) + len(e.Because) + len(e.Summary) + len(e.Error)
+	k.bytes += e.leaderBytes() + len(e.Partition)
 	if k.steps != nil {
 		k.bytes += k.steps.bytes + perRow*(2+len(e.TransitionCounts))
 	}
@@ -228,10 +229,16 @@ func (k *Kept) Changes(s Scope) iter.Seq[*Change] {
 }
 
 // ISRChanged adds a leader's report.
-func (r *Ring) ISRChanged(c eventlog.ISRChange) { r.Add(isrEvent(&c, FromAdmin)) }
+func (r *Ring) ISRChanged(c eventlog.ISRChange) {
+	c.Event = c.Kind()
+	r.Add(isrEvent(&c, FromAdmin))
+}
 
 // Announced adds a leader's announcement.
-func (r *Ring) Announced(a eventlog.Announcement) { r.Add(announcementEvent(&a, FromAdmin)) }
+func (r *Ring) Announced(a eventlog.Announcement) {
+	a.Event = eventlog.AnnouncementEvent
+	r.Add(announcementEvent(&a, FromAdmin))
+}
 
 // listedRows is how many writes and failures of an event a ring keeps.
 const listedRows = 1000

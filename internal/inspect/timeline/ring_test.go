@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 
@@ -48,6 +49,28 @@ func TestRingStaysWithinItsMemory(t *testing.T) {
 		if kept, _ := r.After(uint64(rounds-1), 1); len(kept) != 1 || (kept[0].Event().Omitted > 0) != (partitions == 50_000) {
 			t.Errorf("%d partitions per event: the last event is missing or wrongly cut", partitions)
 		}
+	}
+}
+
+func TestRingCountsTheLinesOfLeaders(t *testing.T) {
+	for name, add := range map[string]func(*Ring, int){
+		"changes": func(r *Ring, i int) {
+			r.ISRChanged(eventlog.ISRChange{Topic: "t" + strconv.Itoa(i), From: ids{1}, To: ids{1, 2}, Cause: strings.Repeat("x", 90),
+				Proposal: &eventlog.Proposal{Clocks: &eventlog.Clocks{}, Result: strings.Repeat("x", i%2*50)}})
+		},
+		"announcements": func(r *Ring, i int) {
+			r.Announced(eventlog.Announcement{Batch: &eventlog.Batch{Partitions: make([]kafka.TopicPartition, eventlog.ListedInBatch)}})
+		},
+	} {
+		before, r := liveHeap(), NewRing()
+		r.maxBytes /= 32
+		for i := range 8000 {
+			add(r, i)
+		}
+		if size := liveHeap() - before; size > 2e6 || size < 1e6 {
+			t.Errorf("%s: %d bytes", name, size)
+		}
+		runtime.KeepAlive(r)
 	}
 }
 

@@ -231,7 +231,6 @@ func shareMemory(all []BrokerOptions, total int64) []BrokerOptions {
 
 // build assembles a broker. The caller must close the result, unless it is nil, even on error.
 func (b *Brokers) build(ctx context.Context, p BrokerOptions) (*brokerNode, error) {
-	p.Broker.ISRChanged = b.reportISRChanges(p.Broker.ID, p.Broker.ISRChanged)
 	e, err := newBrokerNode(ctx, b.o, p)
 	if err == nil {
 		err = e.join(b.host)

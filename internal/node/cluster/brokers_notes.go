@@ -25,7 +25,7 @@ import (
 type notes struct {
 	ring    *timeline.Ring   // may be nil
 	cluster *Cluster         // may be nil
-	file    *eventlog.Writer // may be nil; it gets only the announcements
+	file    *eventlog.Writer // may be nil
 
 	refusals   refusal.Reports
 	rebalances rebalances

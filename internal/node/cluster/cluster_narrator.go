@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/rules/isrreport"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -163,8 +164,8 @@ func (c *Cluster) narrate(report func(*Narrator)) {
 }
 
 // ISRChangesAnnounced is called by the broker's loop.
-func (e *brokerNode) ISRChangesAnnounced(changes int, by isrnotify.Rule) {
-	e.notes.announced(eventlog.Announcement{Time: time.Now(), Broker: e.node.ID(), Changes: changes, ReleasedBy: by})
+func (e *brokerNode) ISRChangesAnnounced(changes int, by isrnotify.Rule, batch isrreport.Batch) {
+	e.notes.announced(eventlog.Announcement{Time: time.Now(), Broker: e.node.ID(), Changes: changes, ReleasedBy: by, Batch: &batch})
 	if e.handover != nil {
 		e.handover.narrate(func(n *Narrator) { n.ISRChangesAnnounced(e.node.ID(), changes, by) })
 	}

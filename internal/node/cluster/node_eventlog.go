@@ -3,16 +3,14 @@ package cluster
 import (
 	"fmt"
 	"math/rand/v2"
-	"time"
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
-	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/internal/rules/isrreport"
 )
 
 // recordFile records every event as JSON lines (docs/reference/timeline.md).
@@ -72,24 +70,16 @@ func (r *recordFile) close() {
 	}
 }
 
-// reportISRChanges returns a callback that adds a broker's ISR changes to the event log and the
-// ring, as far as the process has them, and then calls next, which may be nil.
-func (b *Brokers) reportISRChanges(self kafka.BrokerID, next func(kafka.TopicPartition, brokers.ISRChange)) func(kafka.TopicPartition, brokers.ISRChange) {
-	file, ring := b.recorder.file, b.o.ring
-	if file == nil && ring == nil {
-		return next
+// ISRProposalEnded is called by the broker's loop. It adds a line to the event log and the ring, as far as the process
+// has them.
+func (e *brokerNode) ISRProposalEnded(end isrreport.End) {
+	change := eventlog.ISRChange{Time: end.Time, Broker: e.node.ID(), Topic: end.Partition.Topic, Partition: end.Partition.Partition,
+		From: end.From, To: end.To, Cause: end.Cause, Proposal: new(end.Proposal)}
+	if e.notes.file != nil {
+		e.notes.file.PutISRChange(change)
 	}
-	return func(tp kafka.TopicPartition, c brokers.ISRChange) {
-		change := eventlog.ISRChange{Time: time.UnixMilli(c.At), Broker: self, Topic: tp.Topic, Partition: tp.Partition, From: c.From, To: c.To, Cause: c.Cause}
-		if file != nil {
-			file.PutISRChange(change)
-		}
-		if ring != nil {
-			ring.ISRChanged(change)
-		}
-		if next != nil {
-			next(tp, c)
-		}
+	if e.notes.ring != nil {
+		e.notes.ring.ISRChanged(change)
 	}
 }
 

@@ -1,0 +1,104 @@
+package brokers
+
+import (
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/rules/isrreport"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// The observer learns how each proposed ISR change ends. Nothing in this file affects what the broker does.
+
+// Why a proposal ends before it is answered.
+const (
+	overtakenByLeaderAndISR = "a LeaderAndIsr came before the answer"
+	overtakenByDeletion     = "a StopReplica deleted the replica before the answer"
+	overtakenByStop         = "the broker stopped before the answer"
+)
+
+// progress is what the observer has yet to learn about a proposal.
+type progress struct {
+	began       time.Time
+	overtakenBy string // set while the write of the znode is still in flight
+	reported    bool
+}
+
+// writesISRs reports whether the broker writes the state znode itself.
+func (b *Broker) writesISRs() bool { return b.does.profile != ProfileC }
+
+// reportConfirmed reports that a proposal has become the ISR.
+func (b *Broker) reportConfirmed(now time.Time, change *proposal, isr []kafka.BrokerID) {
+	change.reported, change.of.unconfirmed = true, nil
+	if b.observer == nil {
+		return
+	}
+	end := b.endOf(now, change, b.writesISRs())
+	end.To = isr
+	b.observer.ISRProposalEnded(end)
+}
+
+// reportUnconfirmed reports why a proposal has not become the ISR. written says that it is in the znode all the same.
+//
+// A leader may propose a refused change again after each fetch, until it learns of a new state. Only the first
+// refusal is reported.
+func (b *Broker) reportUnconfirmed(now time.Time, change *proposal, result string, written bool) {
+	if change == nil || change.reported || b.observer == nil {
+		return
+	}
+	change.reported = true
+	p := change.of
+	if !written && slices.ContainsFunc(p.unconfirmed, change.equal) {
+		return
+	}
+	p.unconfirmed = slices.DeleteFunc(p.unconfirmed, func(earlier *proposal) bool {
+		return earlier.leaderEpoch != change.leaderEpoch || earlier.partitionEpoch != change.partitionEpoch
+	})
+	p.unconfirmed = append(p.unconfirmed, change)
+	end := b.endOf(now, change, written)
+	end.Result = result
+	b.observer.ISRProposalEnded(end)
+}
+
+// reportOvertaken reports that the leader has given up a proposal, which may be nil. A write of the znode may still
+// succeed and join the batch, so its report waits for the outcome.
+func (b *Broker) reportOvertaken(now time.Time, change *proposal, by string) {
+	if change != nil && b.writesISRs() {
+		change.overtakenBy = by
+		return
+	}
+	b.reportUnconfirmed(now, change, by, false)
+}
+
+// reportStopped reports the proposals that are in flight when the broker's process ends.
+func (b *Broker) reportStopped() {
+	var open []*proposal
+	for _, p := range b.partitions {
+		if p.isr.pending != nil {
+			open = append(open, p.isr.pending)
+		}
+	}
+	slices.SortFunc(open, func(x, y *proposal) int { return x.of.tp.Compare(y.of.tp) })
+	for _, change := range open {
+		b.reportUnconfirmed(b.now, change, overtakenByStop, false)
+	}
+}
+
+func (b *Broker) endOf(now time.Time, change *proposal, written bool) isrreport.End {
+	end := isrreport.End{Time: b.wall(now), Partition: change.of.tp, From: change.committed, To: change.isr, Cause: change.cause}
+	end.Proposal = isrreport.Proposal{Began: change.began, Via: isrreport.ViaAlterPartition,
+		LeaderEpoch: change.leaderEpoch, Version: change.partitionEpoch}
+	if b.writesISRs() {
+		end.Via = isrreport.ViaZnode
+	}
+	if written && b.does.announces {
+		end.Clocks = new(b.batchClocks())
+	}
+	return end
+}
+
+func (b *Broker) batchClocks() isrreport.Clocks {
+	times := b.announcer.Options()
+	return isrreport.Clocks{LastChange: b.announcer.LastChange(), LastAnnouncement: b.announcer.LastAnnouncement(),
+		Linger: times.Linger, MaxDelay: times.MaxDelay, CheckPeriod: times.CheckPeriod}
+}
