@@ -20,7 +20,7 @@ const (
 	fewNames     = 3 // of what a finding is about
 )
 
-// adviceView shows findings in the order of doctor's plan. The advice is doctor's own, except in withFaults.
+// adviceView shows findings in the order of doctor's plan.
 type adviceView struct {
 	links
 	Findings []findingView
@@ -41,27 +41,16 @@ type findingView struct {
 // findingsFor returns the findings for a page. It waits for the first examination only briefly if all seems well,
 // and to its end if the page will not be fetched again. Call it outside a look, which would hold the examination up.
 func (s *Server) findingsFor(q *request, seemsWell bool) []report.Finding {
+	if s.o.Practice {
+		return nil
+	}
 	patience := time.Second
 	if s.o.Source.Changed() == nil {
 		patience = firstReading
 	} else if seemsWell {
 		patience = homePatience / 4
 	}
-	return s.withFaults(q, s.awaitFindings(q.Context(), patience))
-}
-
-// withFaults replaces the advice for a broker that an injected fault keeps out of ISRs. Doctor cannot know of that.
-func (s *Server) withFaults(q *request, all []report.Finding) []report.Finding {
-	all = slices.Clone(all)
-	for id, state := range s.samples.get().Brokers {
-		for i := range all {
-			if f := &all[i]; state.Impaired != "" && f.Name == "under-replicated" && f.BecauseOf == humanize.Broker(id) {
-				f.Remedy = []report.Remedy{{Do: fmt.Sprintf("an injected fault holds broker %d back. End it, and the broker catches up", id),
-					Run: report.Command("fault", "heal", humanize.Number(id), "--admin", q.Host)}}
-			}
-		}
-	}
-	return all
+	return s.awaitFindings(q.Context(), patience)
 }
 
 // advice returns the findings that are about any of the names. Without names, it returns all.

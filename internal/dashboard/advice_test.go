@@ -143,14 +143,27 @@ func TestAFindingNamesThePagesOwnSubjectFirst(t *testing.T) {
 
 func TestACommandThatReadsThrottleIsExplained(t *testing.T) {
 	d := startDev(t)
+	advising := d.asRealCluster()
 	d.fault("kill", 3)
 	var text string
 	await(t, "a command with a throttle", func() bool {
-		text = d.page("/").text()
+		text = advising.page("/").text()
 		return strings.Contains(text, "${THROTTLE")
 	})
 	if strings.Count(text, "first set THROTTLE") != strings.Count(text, "${THROTTLE") {
 		t.Errorf("the page says %q", text)
+	}
+}
+
+func TestDevShowsNoAdvice(t *testing.T) {
+	t.Parallel()
+	d := startDev(t)
+	d.fault("kill", 2)
+	await(t, "findings in the JSON", func() bool { return strings.Contains(d.get("/api/v1/cluster"), `"broker-down"`) })
+	for _, address := range []string{"/", "/topic/orders", "/partition/orders-0", "/partitions?broker=2"} {
+		if text := d.page(address).one("#findings").text(); text != "" {
+			t.Errorf("%s advises: %s", address, text)
+		}
 	}
 }
 

@@ -31,6 +31,7 @@ type clusterView struct {
 	Standbys   []kafka.BrokerID // all that the timeline knows of
 	Unresolved unresolvedView
 	Refused    refusedView
+	Lost       lostView
 	Cards      cardsView
 	Dense      *denseView
 	Map        *mapView
@@ -67,7 +68,7 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 		v.Summary, v.Standby, v.Cards = now.Summary, s.standby(now), s.cardsView(q, now)
 		v.Standbys = s.standbys(q, now)
 		v.Losses, v.Dense = s.losses(q, now), q.denseView(now)
-		v.Map, err = s.mapView(q, now, "", homeRows)
+		v.Map, err = s.homeMap(q, now)
 		return err
 	})
 	if err != nil {
@@ -75,7 +76,8 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 	}
 	findings := s.findingsFor(q, v.Summary.Health(nil).Level == "well")
 	v.Timeline, v.Unresolved, v.Refused = s.recent(q, history.Filter{}, homeLines), s.unresolved(q, timeline.Scope{}), s.refused(q)
-	v.Health, v.Advice = v.Summary.Health(findings), q.advice(findings).after(v.Unresolved)
+	v.Lost = s.lostView(q)
+	v.Health, v.Advice = v.Lost.amend(v.Summary.Health(findings)), q.advice(findings).after(v.Unresolved)
 	if v.Acts {
 		v.Loads, v.Stories = s.o.Actions.Loads(), s.o.Actions.HasStories()
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"html/template"
 	"net/http"
-	"slices"
 	"sort"
 	"strings"
 	"sync"
@@ -28,8 +27,7 @@ var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"clock": clock, "span": span, "sentence": sentence, "counted": humanize.Counted, "ids": humanize.BrokerList[kafka.BrokerID], "join": strings.Join, "split": strings.Split,
 		"brokers": timeline.BrokersText, "list": humanize.List[kafka.BrokerID], "throttleAdvice": doctor.ThrottleAdvice,
-		"sorted": func(ids []kafka.BrokerID) []kafka.BrokerID { return slices.Sorted(slices.Values(ids)) },
-		"static": staticPath, "icon": icon, "inc": func(n int) int { return n + 1 },
+		"pieces": pieces, "static": staticPath, "icon": icon, "inc": func(n int) int { return n + 1 },
 	}).ParseFS(web, "web/*.html"))
 })
 

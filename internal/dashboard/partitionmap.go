@@ -12,6 +12,8 @@ import (
 const (
 	pageRows = 100
 	maxRows  = 1000 // of the JSON interface
+	// foldedRows is how many internal topics get a row each on the first page.
+	foldedRows = 10
 	// fewBrokers is how many brokers get a card each, and a column each in the map.
 	fewBrokers = 8
 )
@@ -22,6 +24,8 @@ type mapView struct {
 	Query       overview.Query
 	Columns     []column
 	Lines       []mapRow
+	Folded      []overview.Topic // internal topics, which have one row each
+	MoreFolded  int
 	Listed      bool // there are no columns, and each row lists its own replicas
 	HasBars     bool
 	HasLast     bool
@@ -50,6 +54,22 @@ type mapRow struct {
 	Bar   *overview.Bar // any of the cells'
 }
 
+// pieces cuts a name after its dots and underscores, where a browser would not break the line by itself.
+func pieces(name string) (all []string) {
+	separates := func(i int) bool { return name[i] == '.' || name[i] == '_' }
+	start, inWord := 0, false
+	for i := range len(name) {
+		if separates(i) {
+			continue
+		}
+		if inWord && separates(i-1) {
+			all, start = append(all, name[start:i]), i
+		}
+		inWord = true
+	}
+	return append(all, name[start:])
+}
+
 // rowQuery reads the parameters that select partitions.
 func (q *request) rowQuery(limit int, order string) (query overview.Query, err error) {
 	query = overview.Query{Filter: strings.TrimSpace(q.query.Get("filter")), Topic: q.query.Get("topic")}
@@ -67,6 +87,27 @@ func (q *request) rowQuery(limit int, order string) (query overview.Query, err e
 	return query, err
 }
 
+// homeMap returns the map of the first page. It folds the internal topics, unless the reader looks for something.
+func (s *Server) homeMap(q *request, now sight) (*mapView, error) {
+	v := &mapView{links: q.links, Total: now.Partitions, Form: q.URL.Path}
+	var err error
+	if v.Query, err = q.rowQuery(homeRows, "name"); err != nil {
+		return nil, err
+	}
+	if v.Filtered() {
+		return s.mapView(q, now, "", homeRows)
+	}
+	v.Paged = now.UserPartitions() > homeRows
+	if v.Query, err = q.rowQuery(homeRows, v.defaultOrder()); err != nil {
+		return nil, err
+	}
+	v.Query.NoInternal = true
+	folded, all := now.InternalTopics(now.cluster, foldedRows)
+	v.Folded, v.MoreFolded = folded, all-len(folded)
+	s.addRows(v, q, now)
+	return v, nil
+}
+
 // mapView returns a page of the partition map, of one topic unless that is "".
 func (s *Server) mapView(q *request, now sight, topic string, limit int) (*mapView, error) {
 	v := &mapView{links: q.links, Detailed: topic != "", Total: now.Partitions}
@@ -78,15 +119,24 @@ func (s *Server) mapView(q *request, now sight, topic string, limit int) (*mapVi
 		v.Total = 0
 	}
 	v.Paged = v.Total > limit
-	order := "name"
-	if v.Paged {
-		order = "unwell" // they could be on any page otherwise
-	}
 	var err error
-	if v.Query, err = q.rowQuery(limit, order); err != nil {
+	if v.Query, err = q.rowQuery(limit, v.defaultOrder()); err != nil {
 		return nil, err
 	}
 	v.Query.Topic = cmp.Or(topic, v.Query.Topic)
+	s.addRows(v, q, now)
+	return v, nil
+}
+
+func (v *mapView) defaultOrder() string {
+	if v.Paged {
+		return "unwell" // they could be on any page otherwise
+	}
+	return "name"
+}
+
+// addRows answers v.Query.
+func (s *Server) addRows(v *mapView, q *request, now sight) {
 	v.Page = now.Rows(now.cluster, v.Query)
 	v.First, v.Last = v.Skipped+1, v.Skipped+len(v.Rows)
 	if v.Skipped > 0 {
@@ -96,7 +146,6 @@ func (s *Server) mapView(q *request, now sight, topic string, limit int) (*mapVi
 		v.More = q.same("after", v.Next)
 	}
 	s.fill(v, now)
-	return v, nil
 }
 
 // fill draws the cells of v.Rows.

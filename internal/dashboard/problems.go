@@ -37,6 +37,9 @@ func (v unresolvedView) answers(f report.Finding) bool {
 	return !slices.Contains(aboutService, f.Name) && !slices.ContainsFunc(f.All, unanswered)
 }
 
+// recentFor is how long the first page lists what is over.
+const recentFor = 5 * time.Minute
+
 // refusedView shows recent problems that ended with their event, newest first.
 type refusedView struct {
 	links
@@ -44,7 +47,7 @@ type refusedView struct {
 }
 
 func (s *Server) refused(q *request) refusedView {
-	const listed, recent, searched = 3, 5 * time.Minute, 2000
+	const listed, searched = 3, 2000
 	v, events := refusedView{links: q.links}, 0
 	var now time.Time // of an event log, it is that of the event shown
 	if s.o.Source.Changed() != nil {
@@ -56,7 +59,7 @@ func (s *Server) refused(q *request) refusedView {
 			now = e.Time
 		}
 		events++
-		if events > searched || now.Sub(e.Time) > recent {
+		if events > searched || now.Sub(e.Time) > recentFor {
 			break
 		}
 		for _, p := range e.Problems {

@@ -183,22 +183,10 @@ func TestAnnouncementNamesItsRule(t *testing.T) {
 	}
 }
 
-func TestAdviceForAPausedBroker(t *testing.T) {
-	t.Parallel()
-	d := startDev(t)
-	d.fault("pause", 3)
-	d.fault("expire-session", 3) // an idle follower would stay in sync
-	await(t, "advice to end the fault", func() bool {
-		return strings.Contains(d.page("/").text(), "An injected fault holds broker 3 back")
-	})
-	if got := d.page("/").one("#findings").text(); !strings.Contains(got, "zkcontroller fault heal 3 --admin "+d.parts.Admin()) || strings.Contains(got, "has just started") {
-		t.Errorf("the advice is %q", got)
-	}
-}
-
 func TestFirstPageBeginsWithTheControllersAnswers(t *testing.T) {
 	t.Parallel()
 	d := startDev(t)
+	advising := d.asRealCluster()
 	d.zk.Set(zkpaths.TopicPath("inv"), []byte(`{`))
 	d.zk.Set(zkpaths.TopicPath("ship"), []byte(`{"version":1,"partitions":{"0":[11,12]}}`))
 	d.zk.Set(zkpaths.TopicPath("lone"), []byte(`{"version":1,"partitions":{"0":[3]}}`))
@@ -209,7 +197,7 @@ func TestFirstPageBeginsWithTheControllersAnswers(t *testing.T) {
 	var home *element
 	remedies := map[string]string{}
 	await(t, "the findings and the refusal", func() bool {
-		home = d.page("/?findings=all")
+		home = advising.page("/?findings=all")
 		for _, li := range home.one("#findings").all("li") {
 			remedies[li.attrs["data-key"]] = li.one("div").text()
 		}

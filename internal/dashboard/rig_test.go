@@ -16,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/mirror"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tests/leaks"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -166,6 +167,13 @@ func startDev(t testing.TB, change ...func(*assembly.ClusterOptions)) dev {
 	d.zk.Set(zkpaths.TopicPath("orders"), []byte(`{"version":2,"partitions":{"0":[1,2],"1":[2,3]}}`))
 	d.awaitMap(healthyOrders)
 	return d
+}
+
+// asRealCluster starts a second dashboard, which has the same events, but does not know that the cluster is for practice.
+func (d dev) asRealCluster() site {
+	tree := mirror.New(mirror.Options{ZooKeeper: inMemory(d.z)})
+	d.t.Cleanup(tree.Close)
+	return serve(d.t, dashboard.Options{Source: dashboard.Live(tree), Events: cluster.Inside{Cluster: d.parts}.Events()})
 }
 
 func localBroker(id kafka.BrokerID, version kafka.ProtocolVersion) assembly.BrokerOptions {

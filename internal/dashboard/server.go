@@ -29,6 +29,10 @@ type Options struct {
 	Faults     *Faults           // of those brokers, if they can have any
 	Contents   *cluster.Contents // without it, neither records nor consumer groups are shown
 	Actions    *actions.Runner   // without it, nothing can be changed
+
+	// Practice leaves doctor's findings off the pages. They are written for an outage of unknown cause, whereas this
+	// process runs the cluster and has injected its faults. The JSON interface still has them.
+	Practice bool
 }
 
 // Server is the dashboard of one cluster.

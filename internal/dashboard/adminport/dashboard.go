@@ -38,6 +38,7 @@ func newDashboard(address string, shown cluster.Shown) (server *dashboard.Server
 	switch {
 	case shown.Cluster != nil:
 		o.Title, o.Connect = "dev cluster", func() []string { return cluster.ZooKeeperFlags(shown.Cluster) }
+		o.Practice = true
 		// Writing znodes and reading records would bypass the ACLs of a secured cluster, unless the port asks for credentials too.
 		if (parse.IsLoopback(host) || shown.PublishedAs != "") && (!shown.SecuredNode || shown.Security != nil) {
 			o.Actions = actions.New(shown.Cluster)

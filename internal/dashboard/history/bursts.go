@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 )
 
@@ -87,13 +88,15 @@ func (l *Line) absorb(earlier *Line) {
 		l.Writes = slices.Concat(earlier.Writes[:min(room, len(earlier.Writes))], l.Writes)
 	}
 	if l.Seq == 0 && earlier.Seq > 0 { // the controller's account has the details
-		l.Event, l.Examples = earlier.Event, slices.Concat(earlier.Examples, l.Examples)
-		l.keep()
+		l.Event = earlier.Event
+		l.Examples, l.own = mostNotable(earlier.Examples, l.Examples), mostNotable(earlier.own, l.own)
 	} else {
 		l.Micros, l.Omitted = l.Micros+earlier.Micros, l.Omitted+earlier.Omitted
-		l.keep(earlier.Examples...)
+		l.Examples, l.own = mostNotable(l.Examples, earlier.Examples), mostNotable(l.own, earlier.own)
 	}
-	if l.report == "" {
+	l.absorbFolds(earlier.folds)
+	ofUser := earlier.report != "" && report.UsersFirst(earlier.reportOf, l.reportOf) < 0
+	if l.report == "" || ofUser {
 		l.report, l.reportOf = earlier.report, earlier.reportOf
 	}
 	l.Oldest, l.began, l.Events = earlier.Oldest, earlier.began, l.Events+earlier.Events

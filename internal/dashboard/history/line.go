@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -40,10 +41,13 @@ type tally struct {
 	counts    [effects]int
 	shrankToo int // ISRs that shrank in a change that counts as one of the leader
 	Examples  []Change
+	own       []Change // like Examples, without the partitions that are folded
+	folds     []Fold
 	mixed     bool // the ISR changes are not all of the same followers in the same direction
 }
 
-func (t *tally) add(c *timeline.Change) {
+// add counts a change. With fold, a line does not name its partition.
+func (t *tally) add(c *timeline.Change, fold bool) {
 	e := effectOf(c)
 	t.counts[e]++
 	if e < firstLeader && len(c.To.ISR) < len(c.From.ISR) {
@@ -53,16 +57,33 @@ func (t *tally) add(c *timeline.Change) {
 		first := &t.Examples[0]
 		t.mixed = first.effect != e || !slices.Equal(followers(&first.Change), followers(c))
 	}
-	if len(t.Examples) < listedChanges || e < t.Examples[listedChanges-1].effect {
-		t.keep(NewChange(c))
+	t.Examples = withExample(t.Examples, c, e)
+	if fold {
+		t.fold(c, e)
+	} else {
+		t.own = withExample(t.own, c, e)
 	}
 }
 
-func (t *tally) keep(changes ...Change) {
-	t.Examples = slices.Concat(t.Examples, changes) // a cached tally shares the old slice
-	slices.SortStableFunc(t.Examples, func(a, b Change) int { return cmp.Or(cmp.Compare(a.effect, b.effect), a.Name().Compare(b.Name())) })
-	t.Examples = slices.CompactFunc(t.Examples, func(a, b Change) bool { return a.Of() == b.Of() && a.Says() == b.Says() })
-	t.Examples = t.Examples[:min(len(t.Examples), listedChanges)]
+// withExample adds a change if there is room, or if it is more notable than the last example.
+func withExample(examples []Change, c *timeline.Change, e effect) []Change {
+	if len(examples) == listedChanges {
+		last := &examples[listedChanges-1]
+		if cmp.Or(cmp.Compare(e, last.effect), report.UsersFirst(c.Topic, last.Topic)) >= 0 {
+			return examples
+		}
+	}
+	return mostNotable(examples, []Change{NewChange(c)})
+}
+
+// mostNotable returns a new slice, since a cached tally shares the old ones.
+func mostNotable(first, second []Change) []Change {
+	all := slices.Concat(first, second)
+	slices.SortStableFunc(all, func(a, b Change) int {
+		return cmp.Or(cmp.Compare(a.effect, b.effect), report.UsersFirst(a.Topic, b.Topic), a.Name().Compare(b.Name()))
+	})
+	all = slices.CompactFunc(all, func(a, b Change) bool { return a.Name() == b.Name() && a.Says() == b.Says() })
+	return all[:min(len(all), listedChanges)]
 }
 
 func (t *tally) total() (n int) {
@@ -72,12 +93,12 @@ func (t *tally) total() (n int) {
 	return n
 }
 
-// More returns how many changes are not Listed.
+// More returns how many changes are neither Listed nor Folded.
 func (l *Line) More() int {
 	if l.beginsDeletion() {
 		return max(l.Lost()-len(l.Listed()), 0)
 	}
-	return l.total() + l.Omitted - len(l.Listed())
+	return l.total() + l.Omitted - len(l.Listed()) - l.foldedBefore(effects)
 }
 
 // onlyISR reports whether the line is about a leader that changed ISRs.
@@ -153,8 +174,8 @@ func (l *Line) idle() bool {
 func newLine(e timeline.Event, t tally) *Line {
 	l := &Line{Event: e, tally: t, Oldest: e.RingSeq, Events: 1, began: e.Time}
 	l.sides[min(e.Seq, 1)] = t.counts // only a leader's report has no Seq
-	if report := e.LeaderReport(); report != "" && len(t.Examples) > 0 {
-		l.report, l.reportOf = report, t.Examples[0].Of()
+	if words := e.LeaderReport(); words != "" && len(t.Examples) > 0 {
+		l.report, l.reportOf = words, t.Examples[0].Of()
 	}
 	return l
 }

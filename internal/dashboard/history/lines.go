@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -215,7 +216,7 @@ func (c *Chronicle) tally(k *timeline.Kept, scope timeline.Scope, broker *kafka.
 	var t tally
 	for change := range k.Changes(scope) {
 		if broker == nil || involves(change, *broker) {
-			t.add(change)
+			t.add(change, scope.Topic == "" && report.Internal(change.Topic))
 		}
 	}
 	if whole && t.total() > large {

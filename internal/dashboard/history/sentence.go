@@ -127,13 +127,13 @@ func (l *Line) beginsDeletion() bool {
 
 // Listed returns the changes that stand below the sentence.
 func (l *Line) Listed() []Change {
-	n, leaders := 3, l.Lost()+l.counts[uncleanLeader]+l.counts[leaderBack]+l.counts[leaderMoved]
+	n, leaders := 3, l.Lost()+l.counts[uncleanLeader]+l.counts[leaderBack]+l.counts[leaderMoved]-l.foldedBefore(firstLeader)
 	if l.beginsDeletion() {
 		n = min(n, l.Lost())
 	} else if leaders <= listedChanges { // then each is named
 		n = max(n, leaders)
 	}
-	return l.Examples[:min(n, len(l.Examples))]
+	return l.own[:min(n, len(l.own))]
 }
 
 func (l *Line) recipients() (ids []kafka.BrokerID) {

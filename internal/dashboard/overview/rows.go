@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -39,6 +40,7 @@ type Query struct {
 	Filter      string // part of the name, such as "ders-1"; case is ignored
 	Topic       string
 	Broker      *kafka.BrokerID // it has a replica
+	NoInternal  bool            // see report.Internal
 	UnwellFirst bool
 	After       Cursor
 	Limit       int
@@ -131,7 +133,9 @@ func (s *Summary) matching(c *zkmeta.Cluster, q Query, found func(place)) {
 	for i := range c.Topics {
 		t := &c.Topics[i]
 		own := each[:len(t.Partitions)]
-		if each = each[len(own):]; q.Topic != "" && q.Topic != t.Name {
+		each = each[len(own):]
+		otherTopic := q.Topic != "" && q.Topic != t.Name
+		if otherTopic || q.NoInternal && report.Internal(t.Name) {
 			continue
 		}
 		name = slices.Grow(append(append(name[:0], strings.ToLower(t.Name)...), '-'), 11) // with room for any number

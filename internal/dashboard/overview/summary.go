@@ -26,6 +26,7 @@ type Summary struct {
 
 	counts       [conditions]int
 	each         []Condition // in the order of the cluster's topics and partitions
+	internal     int         // partitions of internal topics
 	starts       []int       // where each topic begins in each
 	index        map[kafka.BrokerID]int
 	znodes       *zkhealth.Cluster
@@ -110,6 +111,9 @@ func (s *Summary) add(id kafka.BrokerID) *Broker {
 
 func (s *Summary) count(c *zkmeta.Cluster, t *zkmeta.Topic) {
 	s.starts = append(s.starts, len(s.each))
+	if report.Internal(t.Name) {
+		s.internal += len(t.Partitions)
+	}
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
 		for _, id := range p.Replicas {
@@ -134,6 +138,9 @@ func (s *Summary) count(c *zkmeta.Cluster, t *zkmeta.Topic) {
 
 // Down reports whether a broker is known not to be registered.
 func (s *Summary) Down(id kafka.BrokerID) bool { return s.down(id) }
+
+// UserPartitions returns how many partitions are not of internal topics.
+func (s *Summary) UserPartitions() int { return s.Partitions - s.internal }
 
 // Each returns the condition of every partition, by topic and number. The caller must not change it.
 func (s *Summary) Each() []Condition { return s.each }

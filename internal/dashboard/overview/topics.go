@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 )
 
@@ -35,18 +36,35 @@ func (t Trouble) Says() string {
 }
 
 // ListTopics returns up to limit of the topics whose name has the filter, after skipping some, and how many there are.
-// Those in the worst condition come first.
+// Those in the worst condition come first, and among equals the user's.
 func (s *Summary) ListTopics(c *zkmeta.Cluster, filter string, skip, limit int) (page []Topic, matching int) {
-	var ranks [conditions][]int
 	filter = strings.ToLower(filter)
+	return s.listTopics(c, func(name string) bool { return strings.Contains(strings.ToLower(name), filter) }, skip, limit)
+}
+
+// InternalTopics is like ListTopics for the internal ones.
+func (s *Summary) InternalTopics(c *zkmeta.Cluster, limit int) (page []Topic, matching int) {
+	return s.listTopics(c, report.Internal, 0, limit)
+}
+
+func (s *Summary) listTopics(c *zkmeta.Cluster, wanted func(name string) bool, skip, limit int) (page []Topic, matching int) {
+	var users, internal [conditions][]int
 	for i := range c.Topics {
-		if t := &c.Topics[i]; strings.Contains(strings.ToLower(t.Name), filter) {
-			worst := worstOf(t, s.ofTopic(c, i))
-			ranks[worst] = append(ranks[worst], i)
+		t := &c.Topics[i]
+		if !wanted(t.Name) {
+			continue
 		}
+		ranks := &users
+		if report.Internal(t.Name) {
+			ranks = &internal
+		}
+		worst := worstOf(t, s.ofTopic(c, i))
+		ranks[worst] = append(ranks[worst], i)
 	}
-	slices.Reverse(ranks[:])
-	all := slices.Concat(ranks[:]...)
+	var all []int
+	for rank := range slices.Backward(users[:]) {
+		all = append(append(all, users[rank]...), internal[rank]...)
+	}
 	rest := all[min(skip, len(all)):]
 	for _, i := range rest[:min(limit, len(rest))] {
 		page = append(page, s.topicAt(c, i))

@@ -23,7 +23,7 @@ const (
 // topics come first. A topic that would take the list beyond limit items is only counted, like all after it.
 func Partitions(tps []kafka.TopicPartition, limit int) string {
 	tps = slices.Clone(tps)
-	slices.SortFunc(tps, func(a, b kafka.TopicPartition) int { return cmp.Or(placeOf(a.Topic)-placeOf(b.Topic), a.Compare(b)) })
+	slices.SortFunc(tps, func(a, b kafka.TopicPartition) int { return cmp.Or(UsersFirst(a.Topic, b.Topic), a.Compare(b)) })
 	tps = slices.Compact(tps)
 
 	var items []string
@@ -55,9 +55,14 @@ func itemsOf(ofTopic []kafka.TopicPartition) []string {
 	return []string{humanize.Counted(len(ofTopic), "partition") + " of " + topic}
 }
 
-// placeOf puts the topics of Kafka and of its vendors last.
+// Internal reports whether a topic's name marks it as one of Kafka or of a vendor, and not of the user.
+func Internal(topic string) bool { return strings.HasPrefix(topic, "_") }
+
+// UsersFirst orders the user's topics before the internal ones, and is 0 within each group.
+func UsersFirst(a, b string) int { return placeOf(a) - placeOf(b) }
+
 func placeOf(topic string) int {
-	if strings.HasPrefix(topic, "_") {
+	if Internal(topic) {
 		return 1
 	}
 	return 0

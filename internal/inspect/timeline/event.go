@@ -79,6 +79,7 @@ type Event struct {
 	Partition    string               `json:"partition,omitempty"` // of a note about records, or of a proposal
 	Losses       []acked.Loss         `json:"losses,omitempty"`    // new ones, or those that have ended
 	MoreLosses   int                  `json:"omitted_losses,omitempty"`
+	lossTotals   []lossTotal          // of all its losses, including the omitted
 
 	// A leader's own line. An event named eventlog.ProposalEvent has no Changes.
 	ISR          *eventlog.ISRChange    `json:"isr_change,omitempty"`

@@ -68,7 +68,7 @@ const listedLosses = 100
 func (r *Ring) NoteRecords(n RecordsNote) {
 	listed := min(len(n.Losses), listedLosses)
 	e := Event{Source: FromAdmin, Time: time.Now(), Name: n.Name, Controller: unknown, Because: n.Sentence, Brokers: n.Brokers,
-		Partition: n.Partition, Losses: slices.Clone(n.Losses[:listed]), MoreLosses: len(n.Losses) - listed}
+		Partition: n.Partition, Losses: slices.Clone(n.Losses[:listed]), MoreLosses: len(n.Losses) - listed, lossTotals: totalsOf(n.Losses)}
 	r.store(&Kept{event: e, worded: true})
 }
 

@@ -31,7 +31,8 @@ type Ring struct {
 	mu                sync.Mutex
 	elections, others queue
 	last              uint64
-	unresolved        unresolved // outlives the events that it came from
+	unresolved        unresolved  // outlives the events that it came from
+	lost              lostRecords // so do these
 	roles             roles
 	grown             chan struct{} // nil unless somebody waits
 }
@@ -106,6 +107,7 @@ func (r *Ring) store(k *Kept) (seq uint64) {
 	r.last++
 	e.RingSeq = r.last
 	r.unresolved.apply(e)
+	r.lost.apply(e)
 	r.roles.apply(e)
 	q := &r.others
 	if k.election || e.Name == FaultEvent || e.isAboutRecords() || slices.ContainsFunc(e.Problems, func(p controller.Problem) bool { return p.Key != "" }) {

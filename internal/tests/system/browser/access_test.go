@@ -104,8 +104,7 @@ func TestNarrowWindowAndKeyboardOnly(t *testing.T) {
 	seesBroker2Dead(p, before)
 	p.fits()
 	p.hears(spoken{"heading", "2 is down"}, spoken{"columnheader", "down"}, spoken{"cell", "down"})
-	p.focusIsOn(`[aria-label="Start broker 2"]`)   // the reader has not lost their place
-	p.until(`document.getElementById("findings")`) // they come a second later, and could push the focus out of the window
+	p.focusIsOn(`[aria-label="Start broker 2"]`) // the reader has not lost their place
 	p.tabTo("#lines summary")
 	p.press(kb.Enter)
 	p.untilText("#lines details[open] .steps", "/brokers/ids")

@@ -33,6 +33,10 @@ func TestFirstScreenSaysWhichBrokerToStart(t *testing.T) {
 	}
 	dev.fault("kill", last)
 
+	// The pages of dev itself have no advice.
+	ofDev := p
+	p = newTab(t, startDashboard(t, "--zookeeper", dev.zooKeeper).host)
+	p.resize(1440, 900)
 	remedy := fmt.Sprintf("If broker %d can come back with its disks: FIRST check that broker %[1]d still has", last)
 	p.visit("/")
 	p.untilText("#findings li:first-child .remedy", remedy)
@@ -54,6 +58,7 @@ func TestFirstScreenSaysWhichBrokerToStart(t *testing.T) {
 	p.untilText("#findings .remedy", remedy)
 	p.onFirstScreen("#findings li")
 
+	p = ofDev
 	p.visit(fmt.Sprint("/partitions?broker=", last))
 	p.act(fmt.Sprint("Start broker ", last))
 	p.visit("/partition/orders-0")
