@@ -35,12 +35,12 @@ type clusterView struct {
 	Cards      cardsView
 	Dense      *denseView
 	Map        *mapView
+	Replay     *replayView
 	Timeline   *timelineView
 	Losses     []loss // the latest, first
 	Loads      []actions.Load
 	Acts       bool
 	Stories    bool // the cluster can play them
-	Token      string
 }
 
 // cardsView shows brokers.
@@ -63,7 +63,7 @@ type card struct {
 
 func (s *Server) clusterPage(q *request) (*page, error) {
 	q.patience = homePatience
-	v := clusterView{links: q.links, Acts: s.o.Actions != nil, Token: s.token}
+	v := clusterView{links: q.links, Acts: s.o.Actions != nil}
 	err := s.look(q, func(now sight) (err error) {
 		v.Summary, v.Standby, v.Cards = now.Summary, s.standby(now), s.cardsView(q, now)
 		v.Standbys = s.standbys(q, now)
@@ -76,7 +76,7 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 	}
 	findings := s.findingsFor(q, v.Summary.Health(nil).Level == "well")
 	v.Timeline, v.Unresolved, v.Refused = s.recent(q, history.Filter{}, homeLines), s.unresolved(q, timeline.Scope{}), s.refused(q)
-	v.Lost = s.lostView(q)
+	v.Lost, v.Replay = s.lostView(q), s.latestReplay(q)
 	v.Health, v.Advice = v.Lost.amend(v.Summary.Health(findings)), q.advice(findings).after(v.Unresolved)
 	if v.Acts {
 		v.Loads, v.Stories = s.o.Actions.Loads(), s.o.Actions.HasStories()

@@ -30,7 +30,7 @@ func serveStatic(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "private, max-age=604800, immutable")
 	}
 	if name := r.PathValue("file"); name == "styles.css" { // one request, since the first paint waits for it
-		http.ServeContent(w, r, name, time.Time{}, strings.NewReader(asset("page.css")+asset("cluster.css")+asset("story.css")))
+		http.ServeContent(w, r, name, time.Time{}, strings.NewReader(asset("page.css")+asset("cluster.css")+asset("replay.css")+asset("story.css")))
 	} else {
 		http.ServeFileFS(w, r, web, "web/static/"+name)
 	}

@@ -20,9 +20,10 @@ type storyView struct {
 	Then     string // the title of the next step; "" at the last
 	Seconds  int    // since the step began
 	Token    string
-	Drawing  *drawing
-	Axis     *timeAxis    // in place of Drawing
-	Logs     *recordsView // in place of Drawing
+	Map      *mapView     // the present
+	Axis     *timeAxis    // in place of Map
+	Logs     *recordsView // in place of Map
+	Replay   *replayView
 	Timeline *timelineView
 	Loads    []actions.Load
 }
@@ -54,12 +55,12 @@ func (s *Server) storiesPage(q *request) (*page, error) {
 	} else if progress.Records {
 		v.Logs, err = s.storyRecords(q, progress.Topic)
 	} else {
-		trace := progress.Trace()
-		err = s.look(q, func(now sight) error {
-			v.Drawing = s.drawing(q, now, progress, trace)
-			return nil
+		err = s.look(q, func(now sight) (err error) {
+			v.Map, err = s.mapView(q, now, progress.Topic, 1)
+			return err
 		})
 	}
+	v.Replay = s.storyReplay(q, kafka.TopicPartition{Topic: progress.Topic}, progress.Since, progress.StepSince)
 	for _, load := range s.o.Actions.Loads() {
 		if load.Topic == progress.Topic {
 			v.Loads = append(v.Loads, load)

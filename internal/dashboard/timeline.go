@@ -149,13 +149,18 @@ func (s *Server) eventPage(q *request) (*page, error) {
 	if !ok {
 		return nil, notFound("there is no such event: of the events 1 to %d, the timeline has dropped %d", last, dropped)
 	}
+	drawn, err := s.eventReplay(q, seq)
+	if err != nil {
+		return nil, err
+	}
 	changes, more := s.chronicle.Changes(seq, skip, pageChanges)
 	view := struct {
 		Line    lineView
+		Replay  *replayView
 		Changes []history.Change
 		States  statesView
 		More    string
-	}{Line: lineView{q.links, l}, Changes: changes, States: newStatesView(s.chronicle.Transitions(seq), skip)}
+	}{Line: lineView{q.links, l}, Replay: drawn, Changes: changes, States: newStatesView(s.chronicle.Transitions(seq), skip)}
 	if more || view.States.more {
 		view.More = q.same("skip", skip+pageChanges)
 	}

@@ -42,12 +42,12 @@ func laggingFollower() script {
 			title: "Broker {b} stops copying",
 			text: "We pause broker {b}, for this partition only. While it is in the ISR, the high watermark cannot pass it, so consumers get nothing new.\n" +
 				"The leader removes a follower that has not caught up for replica.lag.time.max.ms. " + aboutLagTime + "\n{isr change}",
-			look:    "The bar of broker {b} falls behind. Then broker {b} leaves the ISR in the state znode, and the high watermark moves on.",
+			look:    "The bar of broker {b} falls behind. Then broker {b} leaves the ISR in the state znode, and the high watermark moves on. Its replica stays OnlineReplica: the state machines take no part.",
 			waiting: awaitDrop, plans: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.b)} }, condition: seeDropped,
 		}, {
 			title: "Broker {b} catches up",
 			text:  "We let broker {b} copy again. When its log reaches the high watermark, the leader adds it to the ISR, in the same way as it removed it.",
-			look:  "The bar of broker {b} is full, and the ISR has three members again.", waiting: "broker {b} copies what it missed",
+			look:  "The bar of broker {b} is full. Below, it first joins the maximal ISR, which becomes the ISR when the change is confirmed.", waiting: "broker {b} copies what it missed",
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("resume", s.b)} }, condition: seeAllBack,
 		}}}
 }
@@ -60,7 +60,7 @@ func leaderDies() script {
 			title: "The controller picks a leader",
 			text: "One broker is also the controller, which decides who leads each partition. It learns of changes through watches: ZooKeeper notifies it when a znode that it has read changes.\n" +
 				"We create {topic} by writing its znode. The controller makes the first replica the leader, in leader epoch 0.",
-			look: "Follow the numbers: the watch fires, the controller writes the state znode, and LeaderAndIsr gives each replica its role.", waiting: awaitLeader,
+			look: "Below, the watcher on /brokers/topics fires. The partition goes to NewPartition and OnlinePartition, its replicas to NewReplica and OnlineReplica, and LeaderAndIsr gives each its role.", waiting: awaitLeader,
 			plans: createOnThree(1), condition: seeCreated,
 		}, {
 			title: "Records are acknowledged", text: "A producer writes with acks=all, so the leader acknowledges a record only when the whole ISR has it.",
@@ -69,14 +69,14 @@ func leaderDies() script {
 			title: "Broker {a} dies",
 			text: "We kill broker {a}, which affects your other topics on it too. Its ZooKeeper session ends, and its znode below /brokers/ids goes with it.\n" +
 				"The controller picks the first replica that is up and in the ISR, which has every acknowledged record. It also raises the leader epoch, so that brokers can tell the new leader from the old one.",
-			look:    "The watch on /brokers/ids fires, and the ★ moves to broker {b}. No request goes to the dead broker.",
+			look:    "The watcher on /brokers/ids fires. The partition passes through OfflinePartition, the ★ moves to broker {b}, and replica {a} goes to OfflineReplica. No request goes to the dead broker.",
 			waiting: "the controller elects a leader and the producer finds it",
 			plans:   func(s stage) []*Plan { return []*Plan{s.fault("kill", s.a)} }, condition: seeNewLeader,
 		}, {
 			title: "Broker {a} returns",
 			text: "Broker {a} registers again, and the controller makes it a follower. It drops any records that the new leader never got, copies what it missed and rejoins the ISR.\n" +
 				"It leads again only after a preferred election. You can ask for one, and by default the controller holds one every five minutes.",
-			look: "The same watch fires again. Broker {a} gets its role, and the leader adds it to the ISR.", waiting: "broker {a} starts and catches up",
+			look: "The same watcher fires again. Replica {a} goes back to OnlineReplica, and the leader adds it to the maximal ISR and then to the ISR.", waiting: "broker {a} starts and catches up",
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("start", s.a)} }, condition: seeAllBack,
 		}}}
 }
@@ -130,13 +130,13 @@ func reassignment() script {
 			title: "First the new replica is added",
 			text: "We write the new replicas, [{c},{b}], to /admin/reassign_partitions, which the controller watches. It adds broker {c} and keeps broker {a} for now, so that there are never fewer copies.\n" +
 				"Copying a large log can take hours. We pause broker {c} to hold that moment.",
-			look: "The topic's znode lists three replicas. Broker {c} has an empty bar, and broker {a} still leads.", waiting: "the controller adds the replica",
+			look: "The topic's znode lists three replicas. Replica {c} is in NewReplica and has an empty bar, and broker {a} still leads.", waiting: "the controller adds the replica",
 			// The paused broker comes first: the periodic election would make any other first replica the leader at once.
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("pause", s.c), s.move(s.c, s.b)} }, condition: seeAdding,
 		}, {
 			title: "Then the old one is removed",
 			text:  "Broker {c} copies the log and joins the ISR. Only then does the controller make it the leader, as the first of the new list, and have broker {a} delete its copy.",
-			look:  "The ★ moves to broker {c}, broker {a} gets StopReplica, and /admin/reassign_partitions is deleted.", waiting: "broker {c} copies the log",
+			look:  "Replica {c} goes to OnlineReplica and gets the ★. Replica {a} passes through the deletion states to NonExistentReplica, and /admin/reassign_partitions is deleted.", waiting: "broker {c} copies the log",
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("resume", s.c)} }, condition: seeMoved,
 		}}}
 }
@@ -151,17 +151,17 @@ func deletion() script {
 			look:  "The topic has two znodes in the drawing, and each broker has a replica.", waiting: awaitLeader, plans: createOnThree(1), condition: seeCreated,
 		}, {
 			title: "Broker {b} dies", text: "We kill broker {b}, which affects your other topics on it too. Its replica stays with it, where nobody can reach it.",
-			look: "Broker {b} is gone from /brokers/ids and from the ISR. Broker {a} still leads.", waiting: "the controller takes broker {b} out of the ISR",
+			look: "Broker {b} is gone from /brokers/ids and from the ISR, and its replica is in OfflineReplica. Broker {a} still leads.", waiting: "the controller takes broker {b} out of the ISR",
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("kill", s.b)} }, condition: seeFollowerDown,
 		}, {
 			title: "The topic is marked for deletion",
 			text: "We create the znode /admin/delete_topics/{topic}, and the controller asks the brokers to delete their replicas.\n" +
 				"Broker {b} cannot answer, so the topic stays. Otherwise that broker could bring old records into a new topic of the same name.",
-			look: "StopReplica goes to brokers {a} and {c}. The topic's znodes and its mark stay.", waiting: "the live brokers delete their replicas",
+			look: "Replicas {a} and {c} get StopReplica and end in ReplicaDeletionSuccessful, but replica {b} waits in ReplicaDeletionIneligible. The topic's znodes and its mark stay.", waiting: "the live brokers delete their replicas",
 			plans: func(s stage) []*Plan { return []*Plan{s.remove()} }, condition: seeDeletionWaits,
 		}, {
 			title: "Broker {b} returns", text: "The controller sees broker {b} register, and asks it to delete its replica. When it has answered, the controller removes the topic's znodes and the mark.",
-			look: "StopReplica reaches broker {b}. Once the brokers have answered, the znodes are deleted.", waiting: "broker {b} starts and deletes its replica",
+			look: "StopReplica reaches broker {b}. Once it has answered, all replicas go to NonExistentReplica, and the znodes are deleted.", waiting: "broker {b} starts and deletes its replica",
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("start", s.b)} }, condition: seeDeleted,
 		}}}
 }
@@ -174,13 +174,13 @@ func controllerFailover() script {
 			title: "One broker is the controller",
 			text: "The controller is the broker that created the znode /controller first. Each new controller raises a counter in ZooKeeper, the controller epoch.\n" +
 				"We give it something to decide, by creating the topic {topic}.",
-			look: "/controller names the controller, and /controller_epoch holds its epoch.", waiting: awaitLeader,
+			look: "The controller's box below has its id, from /controller, and its epoch, from /controller_epoch.", waiting: awaitLeader,
 			plans: createOnThree(1), condition: seeController,
 		}, {
 			title: "It freezes and is replaced",
 			text: "We freeze the controller, as a long pause for garbage collection would, just as it is asked to add a partition to {topic}. No command does that.\n" +
 				"Then we delete /controller, as ZooKeeper does when a session times out. The other brokers race to create it again, and the winner raises the epoch. The frozen one knows nothing of this.",
-			look: "There are two controllers, with different epochs. The leader ★ is where it was, so clients notice nothing.", waiting: "another broker wins the election and notifies all brokers",
+			look: "The watcher on /controller fires in another broker. It raises the epoch, and fills its state machines from ZooKeeper. The leader ★ is where it was, so clients notice nothing.", waiting: "another broker wins the election and notifies all brokers",
 			plans: func(s stage) []*Plan { return []*Plan{s.freeze(), s.depose()} }, condition: seeSuccessor,
 		}, {
 			title: "The old controller wakes up",

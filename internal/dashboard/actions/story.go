@@ -11,7 +11,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // Story is a guided run on a topic of its own.
@@ -29,34 +28,30 @@ type Step struct {
 
 // Progress is where a story stands.
 type Progress struct {
-	Story    Story // with the real brokers, topic and addresses
-	Topic    string
-	Brokers  []kafka.BrokerID // the three that take part, sorted
-	Prepared string           // what was done to brokers before the first step; mostly ""
-	Step     int
-	Seen     bool      // what the step promises is there
-	Waiting  string    // what it waits for, until Seen
-	Saw      string    // what really happened, with figures
-	Failed   string    // why the story cannot go on; Leave still cleans up
-	Began    time.Time // of the step
-	Cleaning bool      // the last step is over
-	Finished bool      // it has cleaned up after its last step
-	Records  bool      // it shows the replicas' records instead of a drawing
-	Since    uint64    // the RingSeq before the story's first event
+	Story     Story // with the real brokers, topic and addresses
+	Topic     string
+	Prepared  string // what was done to brokers before the first step; mostly ""
+	Step      int
+	Seen      bool      // what the step promises is there
+	Waiting   string    // what it waits for, until Seen
+	Saw       string    // what really happened, with figures
+	Failed    string    // why the story cannot go on; Leave still cleans up
+	Began     time.Time // of the step
+	Cleaning  bool      // the last step is over
+	Finished  bool      // it has cleaned up after its last step
+	Records   bool      // it shows the replicas' records instead of the map
+	Since     uint64    // the RingSeq before the story's first event
+	StepSince uint64    // the same for the step
 
-	// For Trace.
-	events       *timeline.Ring // nil without an admin port
-	stepBegan    uint64         // the RingSeq before the step's first event
-	leadersWrite bool
-
+	events  *timeline.Ring // nil without an admin port
 	batches *batchRecorder // for Axis; mostly nil
 }
 
-// beginStep starts the step's clock, its trace and its axis.
+// beginStep starts the step's clock, its events and its axis.
 func (p *Progress) beginStep() {
 	p.Began = time.Now()
 	if p.events != nil {
-		p.stepBegan, _ = p.events.Extent()
+		p.StepSince, _ = p.events.Extent()
 	}
 	if p.batches != nil {
 		p.batches.beginStep(p.Began)
@@ -139,10 +134,10 @@ func (r *Runner) start(s *scene) error {
 	}
 	ctx, leave := context.WithCancel(r.ctx)
 	t := &telling{next: make(chan struct{}, 1), leave: leave, done: make(chan struct{}), waits: s.waits,
-		progress: Progress{Story: s.story, Topic: s.tp.Topic, Brokers: slices.Sorted(slices.Values([]kafka.BrokerID{s.a, s.b, s.c})),
-			Prepared: s.prepared, Records: s.script.records, Waiting: s.waits[0], events: s.Events(), leadersWrite: leadersWrite(s.Inside), batches: s.batches}}
+		progress: Progress{Story: s.story, Topic: s.tp.Topic,
+			Prepared: s.prepared, Records: s.script.records, Waiting: s.waits[0], events: s.Events(), batches: s.batches}}
 	t.progress.beginStep()
-	t.progress.Since, s.since = t.progress.stepBegan, t.progress.stepBegan
+	t.progress.Since, s.since = t.progress.StepSince, t.progress.StepSince
 	r.story = t
 	r.tasks.Go(func() {
 		defer close(t.done)

@@ -1,5 +1,6 @@
 // The keys that /help lists.
 import { openDialog } from "./dialog.js";
+import { stepReplay } from "./replay.js";
 
 /** @param {number} step */
 function moveRow(step) {
@@ -17,16 +18,22 @@ const keys = {
   "?": () => openDialog("/help"),
 };
 
+/** @type {Record<string, number | undefined>} */
+const arrows = { ArrowLeft: -1, ArrowRight: 1 };
+
 export function startKeys() {
   document.addEventListener("keydown", (event) => {
     const { target } = event;
     if (!(target instanceof HTMLElement) || event.ctrlKey || event.metaKey || event.altKey || target.closest("dialog")) return;
-    const action = keys[event.key];
+    const [action, by] = [keys[event.key], arrows[event.key]];
     if (target.matches("input:not([type=range]), textarea, select")) {
       if (event.key === "Escape") target.blur();
     } else if (action) {
       event.preventDefault();
       action();
+    } else if (by && document.getElementById("replay") && !target.closest("input, .scroll")) { // those use the arrows themselves
+      event.preventDefault();
+      stepReplay(by);
     }
   });
 }

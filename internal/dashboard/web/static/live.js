@@ -13,6 +13,15 @@ let fetching;
 let stale = false;
 let paused = false;
 let retry = 0;
+/** @type {(page: Document) => void} */
+let prepare = () => {};
+
+export const isPaused = () => paused;
+
+/** @param {(page: Document) => void} hook may change each new rendering of the page before that is shown */
+export function beforePatch(hook) {
+  prepare = hook;
+}
 
 /** @param {string} html */
 export function parse(html) {
@@ -28,6 +37,7 @@ export function parse(html) {
 function show(page, marking) {
   const focused = document.activeElement;
   const followed = focused?.matches(":focus-visible") && inWindow(focused);
+  prepare(page);
   for (const id of ["views", "content"]) {
     const [old, fresh] = [document.getElementById(id), page.getElementById(id)];
     if (old && fresh) patch(old, fresh, marking);

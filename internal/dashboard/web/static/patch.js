@@ -31,6 +31,8 @@ function patchAttributes(shown, fresh, marking) {
     if (shown.getAttribute(name) !== value) shown.setAttribute(name, value);
   }
   if (shown instanceof HTMLInputElement && shown.type === "range" && shown !== document.activeElement) shown.value = shown.defaultValue;
+  if (shown instanceof HTMLOptionElement && shown.closest("#replay")) shown.selected = shown.defaultSelected;
+  if (shown instanceof HTMLInputElement && shown.closest("#replay") && shown !== document.activeElement) shown.value = shown.defaultValue;
 }
 
 /**

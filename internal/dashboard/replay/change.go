@@ -1,0 +1,139 @@
+package replay
+
+import (
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+)
+
+// A change is what one cause from outside leads to: a client's write or request, a fault, a broker that comes or goes,
+// or a follower that falls behind. Answers, timers, growing ISRs and announcements belong to the change before them.
+const (
+	searched = 3000                   // events, in each direction
+	together = 250 * time.Millisecond // brokers and controllers that come or go within this are one change
+	quiet    = 2 * time.Minute        // any event after this begins a change; it exceeds the max delay
+)
+
+// Latest returns the first event of the last change that had begun by the event upTo, or 0.
+func Latest(ring *timeline.Ring, upTo uint64) uint64 {
+	n := 0
+	for k := range ring.Back(upTo) {
+		if matters(k) {
+			return changeAround(ring, k.Seq())[0].Seq()
+		}
+		if n++; n == searched {
+			break
+		}
+	}
+	return 0
+}
+
+// changeAround returns the events of the change that has the event seq, or nil if the ring has dropped that.
+func changeAround(ring *timeline.Ring, seq uint64) []*timeline.Kept {
+	var all []*timeline.Kept
+	for k := range ring.Back(seq) {
+		if all = append(all, k); len(all) == searched {
+			break
+		}
+	}
+	if len(all) == 0 || all[0].Seq() != seq {
+		return nil
+	}
+	slices.Reverse(all)
+	if !matters(all[len(all)-1]) {
+		return all[len(all)-1:]
+	}
+	later, _ := ring.After(seq, searched)
+	all = behindTheirCauses(slices.DeleteFunc(append(all, later...), func(k *timeline.Kept) bool { return !matters(k) }))
+	own := slices.IndexFunc(all, func(k *timeline.Kept) bool { return k.Seq() == seq })
+	announced, first := announcedZnodes(all), 0
+	for i := 1; i < len(all); i++ {
+		switch {
+		case !beginsChange(all[i], all[i-1].Head(), announced):
+		case i > own:
+			return all[first:i]
+		default:
+			first = i
+		}
+	}
+	return all[first:]
+}
+
+// matters reports whether an event can be part of a change.
+func matters(k *timeline.Kept) bool {
+	switch e := k.Head(); e.Name {
+	case timeline.GroupEvent, timeline.RefusalEvent, timeline.LossesUncertainEvent:
+		return false
+	case eventlog.ProposalEvent:
+		return true
+	}
+	return !k.Idle()
+}
+
+// beginsChange reports whether k has a cause of its own. previous is the last event before it that matters.
+func beginsChange(k *timeline.Kept, previous *timeline.Event, announced map[string]bool) bool {
+	e := k.Head()
+	gap := e.Time.Sub(previous.Time)
+	switch {
+	case gap > quiet, isAskedFor(e):
+		return true
+	case e.Name == events.ISRChangeNotification{}.Name():
+		byLeader := slices.ContainsFunc(e.Values, func(v timeline.Value) bool { return announced[v.Path] })
+		return !byLeader && previous.Announcement == nil
+	case e.Name == timeline.FaultEvent:
+		return previous.Name != timeline.FaultEvent || gap > together
+	case previous.Name == timeline.FaultEvent, gap < together:
+		return false
+	}
+	return e.Deduced() || isAboutMembers(e) || shrinksISR(k)
+}
+
+// isAskedFor reports whether an event carries out a client's write or request, or a periodic election.
+func isAskedFor(e *timeline.Event) bool {
+	c := e.Cause
+	switch e.Name {
+	case events.AutoPreferredElection{}.Name():
+		return true
+	case events.PartitionReassignmentISRChange{}.Name():
+		return false
+	}
+	subject := e.Subject()
+	ofClients := subject == "topic" || subject == "reassignment" || subject == "leader"
+	return ofClients && c != nil && !e.Deduced() && (c.Notice != "" || c.Request != "")
+}
+
+// isAboutMembers reports whether a broker or a controller has come, gone or changed.
+func isAboutMembers(e *timeline.Event) bool {
+	return e.Subject() == "broker" || e.Subject() == "controller" || e.Resigned
+}
+
+// shrinksISR reports whether an event is the first that shows a leader's removal of a follower.
+func shrinksISR(k *timeline.Kept) bool {
+	e := k.Head()
+	if c := e.ISR; c != nil {
+		toldByController := c.Proposal != nil && c.Proposal.Via == eventlog.ViaAlterPartition
+		return len(c.To) < len(c.From) && !toldByController
+	}
+	if e.Subject() == "isr" {
+		for c := range k.Changes(timeline.Scope{}) {
+			return c.Cause == timeline.CauseAlterPartition && c.From != nil && len(c.To.ISR) < len(c.From.ISR)
+		}
+	}
+	return false
+}
+
+// announcedZnodes returns the paths of the announcements that leaders have reported.
+func announcedZnodes(all []*timeline.Kept) map[string]bool {
+	paths := map[string]bool{}
+	for _, k := range all {
+		if a := k.Head().Announcement; a != nil && a.Batch != nil {
+			for _, path := range a.Batch.Znodes {
+				paths[path] = true
+			}
+		}
+	}
+	return paths
+}

@@ -1,0 +1,239 @@
+package replay
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// toldProblems is how many problems of an event get a step.
+const toldProblems = 3
+
+// handle tells an event of the controller: its cause, its rows, the other partitions, and how it ended.
+func (t *teller) handle(e *event) {
+	t.begin(e)
+	if e.told && !e.Deduced() {
+		t.scene.hand = Hand{Name: e.Name, Event: e.RingSeq, Together: len(e.Together)}
+		t.scene.queue = queueAt(t.ring, e.Event)
+	}
+	t.tellCause(e)
+	isCut := e.List.Total() > transition.MaxListed || e.Uncounted() > 0
+	lastListed := 0
+	if len(e.steps) > 0 {
+		lastListed = e.steps[len(e.steps)-1].Order
+	}
+	for _, r := range t.rowsOf(e) {
+		if isCut && r.order > lastListed {
+			t.forgetStates()
+		}
+		switch {
+		case r.requests != nil:
+			t.send(r.requests)
+		case r.writes != nil:
+			t.tellWrites(r.writes)
+		default:
+			t.move(r.moved, r.change)
+		}
+	}
+	if isCut {
+		t.forgetStates()
+	}
+	if e.told {
+		t.tellOthers(e, isCut)
+		t.tellEnd(e)
+	}
+}
+
+func (t *teller) tellCause(e *event) {
+	if !e.told {
+		return
+	}
+	a, c := act{taken: !e.Deduced()}, t.causeOf(e)
+	switch {
+	case c == nil || e.Deduced():
+		t.step(a, "%s", capital(e.Reason()))
+	case c.Notice != "":
+		t.scene.fired = c.Path
+		t.usePath(c.Path)
+		why := strings.Replace(e.Reason(), c.Path, "it", 1)
+		if e.TookOver {
+			why = strings.Replace(e.Trigger(), c.Path, "it", 1) + ", and " + timeline.ControllerText(e.Controller) + " takes over"
+		}
+		t.step(a, "The watcher on %s fires and queues %s: %s", t.nameOf(c.Path), e.Name, why)
+	case c.Answer != "" && len(e.Brokers) > 0:
+		a.received = map[kafka.BrokerID]string{e.Brokers[0]: "answers"}
+		t.step(a, "Broker %d answers %s", e.Brokers[0], c.Answer)
+	case c.Request != "" && e.Subject() == "isr" && len(e.changes) > 0 && e.read != nil:
+		a.received = map[kafka.BrokerID]string{e.read.Leader: c.Request} // the cause has only an address, but nobody else may ask
+		t.step(a, "The controller takes the %s request of broker %d from its queue", c.Request, e.read.Leader)
+	case c.Request != "":
+		if len(e.Brokers) > 0 {
+			a.received = map[kafka.BrokerID]string{e.Brokers[0]: c.Request}
+		}
+		t.step(a, "%s, and the controller takes its %s request from the queue", capital(e.Reason()), c.Request)
+	case c.Timer != "":
+		t.step(a, "A timer of the controller runs out: %s", e.Reason())
+	default:
+		t.step(a, "%s", capital(e.Reason()))
+	}
+}
+
+// causeOf returns the cause of an event or, of several that were handled together, that of the followed partition.
+func (t *teller) causeOf(e *event) *controller.Cause {
+	for _, c := range e.Together {
+		if c != nil && t.follows != nil && c.Path == zkpaths.PartitionStatePath(*t.follows) {
+			return c
+		}
+	}
+	return e.Cause
+}
+
+// move tells transitions of one kind, a change of the state znode, or both.
+func (t *teller) move(moved []transition.Step, c *timeline.Change) {
+	a := act{moved: moved}
+	for _, s := range moved {
+		t.enter(s, s.To)
+	}
+	if c != nil {
+		t.change(c)
+		a.written = []string{zkpaths.PartitionStatePath(c.Name())}
+	}
+	switch {
+	case !t.event.told:
+	case c == nil:
+		t.step(a, "%s", movedText(moved))
+	case moved == nil:
+		t.step(a, "%s", capital(t.changeText(c)))
+	default:
+		t.step(a, "%s, and %s", movedText(moved), t.changeText(c))
+	}
+}
+
+func (t *teller) tellWrites(writes []timeline.Write) {
+	for _, w := range writes {
+		t.write(w)
+	}
+	if !t.event.told {
+		return
+	}
+	shown := slicesx.Filter(writes, t.isShownWrite)
+	if len(shown) == 0 {
+		return
+	}
+	var a act
+	for _, w := range shown {
+		a.written = append(a.written, t.usePath(t.rowOfWrite(w.Path)))
+	}
+	t.step(a, "%s", t.writesText(shown))
+}
+
+func (t *teller) send(requests []timeline.Request) {
+	a, to := act{sent: map[kafka.BrokerID][]string{}}, map[string][]kafka.BrokerID{}
+	for _, r := range requests {
+		label, carries := r.Kind, t.carries(r)
+		switch b := t.broker(r.To); {
+		case r.Kind == control.StopReplicaKey.String():
+			deletesAll := r.Deletes > 0 && r.Deletes == len(r.Partitions)+r.Omitted
+			deletes := deletesAll || carries && t.replicas[r.To] == statemachine.ReplicaDeletionStarted.String()
+			if deletes {
+				label += " (delete)"
+			}
+			if carries {
+				b.stopped, b.deleted = true, deletes || b.deleted
+			}
+		case r.Kind == control.LeaderAndISRKey.String() && carries:
+			b.knows, b.stopped, b.deleted = t.state, false, false
+		}
+		if !slices.Contains(to[label], r.To) {
+			a.sent[r.To], to[label] = append(a.sent[r.To], label), append(to[label], r.To)
+		}
+	}
+	if !t.event.told {
+		return
+	}
+	parts := slicesx.Map(slices.Sorted(maps.Keys(to)), func(label string) string {
+		return label + " to " + timeline.BrokersText(slicesx.SortedSet(to[label]))
+	})
+	t.step(a, "The controller sends %s", strings.Join(parts, ", "))
+}
+
+// otherCounts returns how often an event made each kind of transition, apart from the steps that it tells.
+func otherCounts(e *event) map[transition.Kind]int {
+	counts := map[transition.Kind]int{}
+	for _, c := range e.TransitionCounts {
+		counts[c.Kind] = c.Count
+	}
+	for _, s := range e.steps {
+		counts[s.Kind]--
+	}
+	maps.DeleteFunc(counts, func(_ transition.Kind, n int) bool { return n <= 0 })
+	return counts
+}
+
+// tellOthers lights the arrows that only other partitions took, or that the event did not keep in order.
+func (t *teller) tellOthers(e *event, isCut bool) {
+	counts, total, isNew := otherCounts(e), 0, false
+	for kind, n := range counts {
+		if kind.Cause == "" {
+			total, isNew = total+n, isNew || !slices.Contains(t.scene.passed, kind)
+		}
+	}
+	switch {
+	case isCut:
+		counted := "the others"
+		if e.Uncounted() > 0 {
+			counted = "those that it has"
+		}
+		t.step(act{counts: counts}, "The timeline does not list all %d transitions of this event, and the arrows count %s", e.List.Total(), counted)
+	case isNew:
+		t.step(act{counts: counts}, "In the same event, other partitions and their replicas make %s, which the arrows count", humanize.Counted(total, "transition"))
+	}
+}
+
+// tellEnd gives failures, problems and a needless event a step each. The last step has the event's outcome.
+func (t *teller) tellEnd(e *event) {
+	for _, f := range e.Failures {
+		if t.follows != nil && f.Partition == t.follows.String() {
+			t.step(act{}, "A change of %s fails: %s", f.Partition, f.Error)
+			break
+		}
+	}
+	var outcome controller.Outcome
+	problems := slicesx.Filter(e.Problems, func(p controller.Problem) bool { return !p.Ended })
+	if t.follows != nil && !isAskedFor(e.Event) {
+		problems = slicesx.Filter(problems, func(p controller.Problem) bool { return p.Topic == "" || timeline.ScopeOf(*t.follows).HasProblem(p) })
+	}
+	for _, p := range problems[:min(len(problems), toldProblems)] {
+		t.scene.hand.Outcome, outcome = p.Outcome, p.Outcome
+		t.step(act{}, "%s", capital(p.String()))
+	}
+	t.scene.hand.Outcome = ""
+	switch r := e.Result; {
+	case e.Fenced():
+		t.scene.hand.Resigned = e.Resigned
+		t.step(act{written: []string{t.usePath(zkpaths.ControllerEpoch)}, refused: true},
+			"ZooKeeper refuses the write of %s, because a newer one was elected, and it resigns", timeline.ControllerText(e.Controller))
+	case e.Error != "":
+		t.step(act{}, "The event fails: %s", e.Error)
+	case e.Resigned:
+		t.scene.hand.Resigned = true
+		t.step(act{}, "%s resigns", capital(timeline.ControllerText(e.Controller)))
+	case r != nil && r.Outcome == controller.NothingToDo:
+		t.step(act{}, "There is nothing to do: %s", r.Reason)
+	}
+	if outcome == "" && e.Result != nil {
+		outcome = e.Result.Outcome
+	}
+	t.steps[len(t.steps)-1].Hand.Outcome = cmp.Or(t.steps[len(t.steps)-1].Hand.Outcome, outcome)
+}

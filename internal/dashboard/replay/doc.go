@@ -1,0 +1,13 @@
+// Package replay turns the events of a timeline.Ring into the steps of the dashboard's drawing: watchers, queue, both
+// state machines and brokers (reference/dashboard.md#the-drawing).
+//
+// Build takes four stages:
+//
+//  1. It finds the events of one change, such as a reassignment (change.go), and a partition to follow (partitions.go).
+//  2. It orders the leaders' lines among the controller's events by the versions of the state znode (order.go).
+//  3. It applies earlier events to a world, which then knows what the change began with (world.go).
+//  4. It tells the change row by row (controller.go, leader.go), and draws the world after each step (picture.go).
+//
+// A step's picture is complete, so it does not matter from which step a reader comes to it. What no event has
+// recorded stays unknown, and is left out of the picture.
+package replay

@@ -1,0 +1,113 @@
+package replay
+
+import (
+	"path"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// event is an event with the rows of the followed partition.
+type event struct {
+	*timeline.Event
+	kept    *timeline.Kept
+	changes []timeline.Change // that it wrote
+	steps   []transition.Step
+	read    *timeline.State // what it found in the state znode, or nil
+	told    bool            // it gets steps; the others only change the world
+}
+
+func newEvent(k *timeline.Kept, follow *kafka.TopicPartition) *event {
+	e := &event{Event: k.Head(), kept: k}
+	if follow != nil {
+		e.narrow(*follow)
+	}
+	hasOwnCause := isAskedFor(e.Event) || isAboutMembers(e.Event) || e.Name == timeline.FaultEvent
+	if e.told = matters(k) && (hasOwnCause || follow == nil || e.concerns(*follow)); e.told {
+		e.Event = new(k.Event())
+	}
+	return e
+}
+
+func (e *event) narrow(tp kafka.TopicPartition) {
+	scope := timeline.ScopeOf(tp)
+	for c := range e.kept.Changes(scope) {
+		own := history.NewChange(c).Change
+		if own.Cause == timeline.Seen && !e.Deduced() {
+			e.read = &own.To
+		} else {
+			e.changes = append(e.changes, own)
+		}
+	}
+	if e.kept.HasTransition(scope, nil) {
+		e.steps = e.kept.Transitions(scope).Transitions
+	}
+	if len(e.Values) > 0 && e.read == nil {
+		e.read = stateIn(e.Values, tp)
+	}
+	if len(e.changes) > 0 { // a read may have come after the event's own write
+		e.read = e.changes[0].From
+	}
+}
+
+func stateIn(values []timeline.Value, tp kafka.TopicPartition) *timeline.State {
+	statePath := zkpaths.PartitionStatePath(tp)
+	for _, v := range values {
+		if v.Path != statePath {
+			continue
+		}
+		if l, err := zkpaths.DecodePartitionState(tp, v.Data, v.Version); err == nil {
+			return &timeline.State{Leader: l.Leader, Epoch: l.LeaderEpoch, ISR: l.ISR, Version: l.ZKVersion}
+		}
+	}
+	return nil
+}
+
+// concerns reports whether the event did something to a partition, or to a znode that the partition shares.
+func (e *event) concerns(tp kafka.TopicPartition) bool {
+	switch a := e.Announcement; {
+	case e.ISR != nil:
+		return partitionOf(e.ISR) == tp
+	case a != nil:
+		return a.Batch == nil || a.Changes > len(a.Batch.Partitions) || slices.Contains(a.Batch.Partitions, tp)
+	case e.IsNote():
+		return e.Partition == "" || e.Partition == tp.String()
+	}
+	name, scope := tp.String(), timeline.ScopeOf(tp)
+	return len(e.changes)+len(e.steps) > 0 ||
+		slices.ContainsFunc(e.Requests, func(r timeline.Request) bool { return slices.Contains(r.Partitions, name) }) ||
+		slices.ContainsFunc(e.Writes, func(w timeline.Write) bool {
+			return topicOf(w.Path) == tp.Topic || w.Path == zkpaths.ReassignPartitions
+		}) ||
+		slices.ContainsFunc(e.Problems, func(p controller.Problem) bool { return !p.Ended && scope.HasProblem(p) }) ||
+		e.Name == events.ISRChangeNotification{}.Name() && slices.ContainsFunc(e.Requests, func(r timeline.Request) bool { return r.Omitted > 0 })
+}
+
+// topicOf returns the topic that a znode is named after, or "".
+func topicOf(znode string) string {
+	switch path.Dir(znode) {
+	case zkpaths.BrokerTopics, zkpaths.ConfigTopics, zkpaths.DeleteTopics, decide.DeletionNotes:
+		return path.Base(znode)
+	}
+	return ""
+}
+
+func partitionOf(c *eventlog.ISRChange) kafka.TopicPartition {
+	return kafka.TopicPartition{Topic: c.Topic, Partition: c.Partition}
+}
+
+// ofLeader reports whether the event is a leader's own line about an ISR or an announcement.
+func (e *event) ofLeader() bool { return e.ISR != nil || e.Announcement != nil }
+
+// unordered reports whether the event has rows without their place in it.
+func (e *event) unordered() bool {
+	return len(e.steps) > 0 && e.steps[0].Order == 0 || len(e.Requests) > 0 && e.Requests[0].Order == 0
+}

@@ -1,0 +1,130 @@
+package replay
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/isrnotify"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// propose tells the beginning of a leader's change of an ISR.
+func (t *teller) propose(c *eventlog.ISRChange) {
+	a := act{at: c.Proposal.Began, brokers: []kafka.BrokerID{c.Broker}}
+	if t.isFollowed(c) {
+		t.lead(c, c.From, c.Proposal.Version).proposal = c
+	}
+	how := "proposes"
+	if c.Proposal.Via == eventlog.ViaAlterPartition {
+		how, a.received = "asks the controller for", map[kafka.BrokerID]string{c.Broker: "AlterPartition"}
+	}
+	if joined := kafka.Without(c.To, c.From); len(joined) > 0 {
+		t.step(a, "%s has caught up, so the leader %s the ISR %s, and the high watermark already waits for this maximal ISR",
+			capital(timeline.BrokersText(joined)), how, humanize.BrokerList(c.To))
+		return
+	}
+	t.step(a, "The leader %s the ISR %s, without %s; until that is confirmed, the high watermark waits for the maximal ISR, which is the old one",
+		how, humanize.BrokerList(c.To), timeline.BrokersText(kafka.Without(c.From, c.To)))
+}
+
+func (t *teller) isFollowed(c *eventlog.ISRChange) bool {
+	return t.follows != nil && partitionOf(c) == *t.follows
+}
+
+// lead notes the ISR that a leader has reported as its own. A line without a Proposal has no epoch.
+func (t *teller) lead(c *eventlog.ISRChange, isr []kafka.BrokerID, version int32) *broker {
+	b, epoch := t.broker(c.Broker), int32(-1)
+	if c.Proposal != nil {
+		epoch = c.Proposal.LeaderEpoch
+	} else if b.knows != nil {
+		epoch = b.knows.Epoch
+	}
+	if b.knows == nil || b.knows.Epoch <= epoch { // otherwise the controller has overtaken it
+		b.knows = &timeline.State{Leader: c.Broker, Epoch: epoch, ISR: isr, Version: version}
+	}
+	return b
+}
+
+// endProposal tells how a leader's change of an ISR has ended.
+func (t *teller) endProposal(c *eventlog.ISRChange) {
+	p, b := c.Proposal, t.broker(c.Broker)
+	confirmed := t.event.Name == timeline.ISRChangeEvent
+	if p != nil && p.Clocks != nil {
+		b.announces, b.clocks = true, p.Clocks
+		if !slices.Contains(b.batch, partitionOf(c)) {
+			b.batch = append(b.batch, partitionOf(c))
+		}
+	}
+	if t.isFollowed(c) {
+		t.settle(c, confirmed)
+	}
+	if !t.event.told {
+		return
+	}
+	a, isr := act{brokers: []kafka.BrokerID{c.Broker}}, humanize.BrokerList(c.To)
+	if writesZnode(t.event.Event) {
+		a.written, a.writer = []string{t.usePath(zkpaths.PartitionStatePath(partitionOf(c)))}, &c.Broker
+	}
+	switch {
+	case p == nil:
+		t.step(a, "Broker %d changes the ISR of %s to %s: %s", c.Broker, partitionOf(c), isr, t.event.LeaderReport())
+	case p.Clocks != nil:
+		t.step(a, "Broker %d writes the ISR %s itself, and will announce that %s after its last change (the linger) or %s after its last announcement (the max delay)",
+			c.Broker, isr, seconds(p.Clocks.Linger), seconds(p.Clocks.MaxDelay))
+	case !confirmed:
+		t.step(a, "The proposal of broker %d ends: %s", c.Broker, p.Result)
+	case p.Via == eventlog.ViaZnode:
+		t.step(a, "Broker %d writes the ISR %s to the state znode itself", c.Broker, isr)
+	default:
+		a.sent = map[kafka.BrokerID][]string{c.Broker: {"answer"}}
+		t.step(a, "The controller's answer confirms the change, so %s is now the ISR of broker %d", isr, c.Broker)
+	}
+}
+
+// settle applies the end of a proposal for the followed partition.
+func (t *teller) settle(c *eventlog.ISRChange, confirmed bool) {
+	p, version := c.Proposal, int32(-1)
+	if p != nil {
+		version = p.Version + 1
+	}
+	b := t.broker(c.Broker)
+	b.proposal = nil
+	if confirmed {
+		t.lead(c, c.To, version)
+	}
+	switch {
+	case p == nil && (t.state == nil || t.state.Leader == c.Broker):
+		t.state = b.knows
+	case writesZnode(t.event.Event) && (t.state == nil || t.state.Version < version):
+		t.state = &timeline.State{Leader: c.Broker, Epoch: p.LeaderEpoch, ISR: c.To, Version: version}
+	}
+}
+
+// announce tells a leader's write below /isr_change_notification.
+func (t *teller) announce(n *eventlog.Announcement) {
+	b := t.broker(n.Broker)
+	a := act{brokers: []kafka.BrokerID{n.Broker}, announces: true, written: []string{zkpaths.ISRNotifications}, writer: &n.Broker}
+	changes := humanize.Counted(n.Changes, "ISR change")
+	defer func() { b.announces, b.batch, b.clocks = true, nil, nil }()
+	if n.Batch == nil {
+		t.step(a, "%s", capital(t.event.Because))
+		return
+	}
+	for _, znode := range n.Batch.Znodes {
+		t.write(timeline.Write{Op: "create", Path: znode, Data: zkpaths.EncodeISRNotification(n.Batch.Partitions)})
+	}
+	clocks := n.Batch.Clocks
+	b.batch, b.clocks = n.Batch.Partitions, &clocks
+	why := fmt.Sprintf("no ISR has changed for %s (the linger)", seconds(clocks.Linger))
+	if n.ReleasedBy == isrnotify.ByMaxDelay {
+		why = fmt.Sprintf("it has announced nothing for %s (the max delay)", seconds(clocks.MaxDelay))
+	}
+	t.step(a, "Broker %d checks every %s: %s, so it announces %s", n.Broker, seconds(clocks.CheckPeriod), why, changes)
+}
+
+func seconds(d time.Duration) string { return fmt.Sprintf("%g s", d.Seconds()) }

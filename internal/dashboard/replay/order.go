@@ -1,0 +1,138 @@
+package replay
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Times do not give the order of a leader's lines and the controller's events. The clocks of two hosts differ, and even
+// in one process a leader learns that its write has succeeded only after the controller has handled the watch.
+//
+// So the controller's events keep their order, and each line of a leader is moved as little as it must: behind the
+// events that wrote the version which it is based on, and before those that read what it wrote.
+
+// behindTheirCauses moves each leader's line behind the event that wrote the version which it is based on. That must be
+// done for all partitions before the events are divided into changes, or a quick leader's line ends the change before.
+func behindTheirCauses(all []*timeline.Kept) []*timeline.Kept {
+	type base struct {
+		kafka.TopicPartition
+		epoch, version int32
+	}
+	lines, behind := map[base][]*timeline.Kept{}, map[*timeline.Kept]int{}
+	for i, k := range all {
+		behind[k] = 2 * i
+		e := k.Head()
+		if c := e.ISR; c != nil && c.Proposal != nil {
+			on := base{partitionOf(c), c.Proposal.LeaderEpoch, c.Proposal.Version}
+			lines[on] = append(lines[on], k)
+		}
+		if e.Seq == 0 || len(lines) == 0 {
+			continue
+		}
+		for c := range k.Changes(timeline.Scope{}) {
+			for _, line := range lines[base{c.Name(), c.To.Epoch, c.To.Version}] {
+				if c.Cause != timeline.Seen {
+					behind[line] = 2*i + 1
+				}
+			}
+		}
+		for _, w := range e.Writes { // a new topic of the same name counts its versions from 0 again
+			if topic, ok := zkpaths.ParseTopicPath(w.Path); ok && w.Op == "delete" {
+				maps.DeleteFunc(lines, func(on base, _ []*timeline.Kept) bool { return on.Topic == topic })
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *timeline.Kept) int { return cmp.Compare(behind[a], behind[b]) })
+	return all
+}
+
+// moment is an event, or the beginning of a leader's proposal. The event of a proposal is its end.
+type moment struct {
+	*event
+	proposes bool
+	slot     int // how many of the controller's events come before it
+}
+
+func inOrder(all []*event) []moment {
+	var spine []*event
+	var leaders []moment
+	for _, e := range all {
+		if !e.ofLeader() {
+			spine = append(spine, e)
+			continue
+		}
+		if e.ISR != nil && e.ISR.Proposal != nil && e.told {
+			leaders = append(leaders, moment{e, true, len(spine)})
+		}
+		leaders = append(leaders, moment{e, false, len(spine)})
+	}
+	next := map[kafka.BrokerID]int{} // the slot of each broker's following line
+	for i := len(leaders) - 1; i >= 0; i-- {
+		m := &leaders[i]
+		if m.told {
+			m.slot = m.slotAmong(spine)
+		}
+		if slot, ok := next[m.Brokers[0]]; ok {
+			m.slot = min(m.slot, slot)
+		}
+		next[m.Brokers[0]] = m.slot
+	}
+	for i, e := range spine {
+		leaders = append(leaders, moment{event: e, slot: i})
+	}
+	slices.SortStableFunc(leaders, func(a, b moment) int { return cmp.Compare(a.slot, b.slot) })
+	return leaders
+}
+
+func (m *moment) slotAmong(spine []*event) int {
+	slot := m.slot
+	if first := slices.IndexFunc(spine, m.precedes); first >= 0 {
+		slot = min(slot, first)
+	}
+	for i := slot; i < len(spine); i++ {
+		if m.follows(spine[i]) {
+			slot = i + 1
+		}
+	}
+	return slot
+}
+
+// writesZnode reports whether a proposal has ended with the leader's own write of the state znode.
+func writesZnode(e *timeline.Event) bool {
+	p := e.ISR.Proposal
+	return p != nil && p.Via == eventlog.ViaZnode && (e.Name == timeline.ISRChangeEvent || p.Clocks != nil)
+}
+
+// precedes reports whether the controller's event e has seen the effect of m.
+func (m *moment) precedes(e *event) bool {
+	if a := m.Announcement; a != nil {
+		return a.Batch != nil && slices.ContainsFunc(e.Values, func(v timeline.Value) bool { return slices.Contains(a.Batch.Znodes, v.Path) })
+	}
+	p := m.ISR.Proposal
+	if p == nil || !m.proposes && !writesZnode(m.Event) {
+		return false
+	}
+	grants := func(c timeline.Change) bool {
+		return c.Cause == timeline.CauseAlterPartition && c.To.Version == p.Version+1
+	}
+	readsNewer := e.read != nil && e.read.Epoch >= p.LeaderEpoch && e.read.Version > p.Version
+	return readsNewer || slices.ContainsFunc(e.changes, grants)
+}
+
+// follows reports whether m has seen the effect of the controller's event e.
+func (m *moment) follows(e *event) bool {
+	if m.ISR == nil || m.ISR.Proposal == nil {
+		return false
+	}
+	seen := m.ISR.Proposal.Version
+	if !m.proposes && !writesZnode(m.Event) { // it ends with the controller's answer, or with the write that overtook it
+		seen++
+	}
+	return slices.ContainsFunc(e.changes, func(c timeline.Change) bool { return c.To.Version == seen })
+}

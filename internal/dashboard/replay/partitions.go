@@ -1,0 +1,117 @@
+package replay
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+const (
+	listedChoices     = 60
+	countedPartitions = 1000
+)
+
+// Partitions says which partitions a change concerns.
+type Partitions struct {
+	Choices []kafka.TopicPartition // the first few, of which the first is the most worth following
+	Total   int
+	AtLeast bool // counting has stopped at Total
+}
+
+// candidate is a partition with its reasons to be followed. In each field, the lower value wins.
+type candidate struct {
+	kafka.TopicPartition
+	unasked int // 0 if the event that was asked for concerns it
+	weight  int
+	event   int // the first that concerns it
+}
+
+// Weights of a candidate.
+const (
+	leaderMoved = iota
+	changed
+	mentioned
+)
+
+func partitionsOf(kept []*timeline.Kept, asked uint64) (p Partitions) {
+	found := map[kafka.TopicPartition]candidate{}
+	search := func(event, unasked int) {
+		for tp, weight := range concerned(kept[event]) {
+			c, known := found[tp]
+			if !known && len(found) == countedPartitions {
+				p.AtLeast = true
+				return
+			}
+			if !known {
+				c = candidate{tp, unasked, weight, event}
+			}
+			c.weight = min(c.weight, weight)
+			found[tp] = c
+		}
+	}
+	own := slices.IndexFunc(kept, func(k *timeline.Kept) bool { return k.Seq() == asked })
+	if own >= 0 {
+		search(own, 0)
+	}
+	for i := 0; i < len(kept) && !p.AtLeast; i++ {
+		if i != own {
+			search(i, 1)
+		}
+	}
+	all := slices.SortedFunc(maps.Values(found), func(a, b candidate) int {
+		return cmp.Or(a.unasked-b.unasked, report.UsersFirst(a.Topic, b.Topic), a.weight-b.weight, a.event-b.event, a.Compare(b.TopicPartition))
+	})
+	p.Total = len(all)
+	p.Choices = slicesx.Map(all[:min(len(all), listedChoices)], func(c candidate) kafka.TopicPartition { return c.TopicPartition })
+	return p
+}
+
+// concerned yields the partitions that an event names, some of them more than once, each with a weight.
+func concerned(k *timeline.Kept) iter.Seq2[kafka.TopicPartition, int] {
+	return func(yield func(kafka.TopicPartition, int) bool) {
+		for c := range k.Changes(timeline.Scope{}) {
+			weight := changed
+			if c.MovesLeader() {
+				weight = leaderMoved
+			} else if c.Cause == timeline.Seen {
+				weight = mentioned
+			}
+			if !yield(c.Name(), weight) {
+				return
+			}
+		}
+		for _, tp := range namedBy(k) {
+			if !yield(tp, mentioned) {
+				return
+			}
+		}
+	}
+}
+
+// namedBy returns the partitions of an event's transitions, small requests and leader's line.
+func namedBy(k *timeline.Kept) (names []kafka.TopicPartition) {
+	e := k.Head()
+	for _, s := range k.Transitions(timeline.Scope{}).Transitions {
+		names = append(names, s.Name())
+	}
+	for _, r := range e.Requests {
+		for _, name := range r.Partitions {
+			if tp, err := kafka.ParseTopicPartition(name); err == nil {
+				names = append(names, tp)
+			}
+		}
+	}
+	if e.ISR != nil {
+		names = append(names, partitionOf(e.ISR))
+	}
+	if a := e.Announcement; a != nil && a.Batch != nil {
+		names = append(names, a.Batch.Partitions...)
+	}
+	return names
+}

@@ -1,0 +1,187 @@
+package replay
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
+	"github.com/zkcontroller/zkcontroller/isrnotify"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Mark says when a part of the drawing was used, under the name that the style sheet has for that.
+type Mark string
+
+// The marks. An unused part has none.
+const (
+	Lit     Mark = "lit" // in this step
+	Earlier Mark = "was" // earlier in this event
+)
+
+func markIf(now bool) Mark {
+	if now {
+		return Lit
+	}
+	return Earlier
+}
+
+// Picture is the drawing in one step.
+type Picture struct {
+	Watchers, Own, Others []Znode // Own are those of the followed partition
+
+	Controller kafka.BrokerID // -1 if unknown
+	Epoch      int32
+	Queue      Queue
+	Hand       Hand
+	Taken      bool // the event leaves the queue in this step
+
+	Partition, Replica Machine
+
+	Brokers     []Broker
+	MoreBrokers int
+}
+
+// Hand is the event that the controller is handling. It is zero in the steps of brokers.
+type Hand struct {
+	Name     string
+	Event    uint64
+	Together int                // other events that are handled with it
+	Outcome  controller.Outcome // only at its end
+	Resigned bool
+}
+
+// Broker is a broker's box.
+type Broker struct {
+	ID       kafka.BrokerID
+	Lit      bool
+	Writes   bool // to ZooKeeper, in this step
+	Passed   bool // the wire of that write runs below this box
+	Sent     []string
+	Received string
+
+	Role    overview.Role // "" without a working replica
+	Adding  bool
+	Says    string // the role in words, or "" if it is unknown
+	ISR     string // of a leader
+	Maximal string // while its change is unconfirmed
+	Follows string
+	Behind  bool // ZooKeeper has a newer leader epoch than it knows of
+
+	Batch *Batch // nil unless it is known to announce its ISR changes
+}
+
+// Batch is the ISR changes that wait for their announcement.
+type Batch struct {
+	Partitions string // "" if none waits
+	Announced  bool   // in this step
+	Clocks     []Clock
+}
+
+// Clock is the linger or the max delay.
+type Clock struct {
+	Name, Says string
+	Percent    int
+	Lit        bool
+}
+
+// Znodes returns all rows of the ZooKeeper box.
+func (p Picture) Znodes() []Znode { return slices.Concat(p.Watchers, p.Own, p.Others) }
+
+// Heads returns the sizes of the arrows' heads, by Mark.
+func (Picture) Heads() map[Mark]int { return map[Mark]int{"legal": 8, Earlier: 8, Lit: 11} }
+
+func (t *teller) draw(a *act) Picture {
+	p := Picture{Controller: t.controller, Epoch: t.epoch, Queue: t.scene.queue, Hand: t.scene.hand, Taken: a.taken,
+		Watchers: t.drawZnodes(watchers, watchersAt, a), Own: t.drawZnodes(t.ownPaths(), ownAt, a), Others: t.drawZnodes(t.scene.otherPaths, othersAt, a)}
+	if e := t.event; p.Hand.Name != "" && e.Controller >= 0 { // it may be one that was replaced
+		p.Controller, p.Epoch = e.Controller, e.Epoch
+	}
+	p.Partition, p.Replica = t.drawMachines(a)
+	for _, id := range t.cast {
+		p.Brokers = append(p.Brokers, t.drawBroker(id, a))
+	}
+	for id, b := range t.brokers {
+		if !b.down && !slices.Contains(t.cast, id) {
+			p.MoreBrokers++
+		}
+	}
+	return p
+}
+
+func (t *teller) drawBroker(id kafka.BrokerID, a *act) Broker {
+	b := t.broker(id)
+	box := Broker{ID: id, Lit: slices.Contains(a.brokers, id), Sent: a.sent[id], Received: a.received[id]}
+	if a.writer != nil {
+		box.Writes, box.Passed = *a.writer == id, id < *a.writer
+	}
+	t.drawRole(&box, b)
+	if b.announces && !b.down {
+		box.Batch = t.drawBatch(b, box.Lit, a)
+	}
+	return box
+}
+
+// drawRole shows the followed partition as the broker was last told, which may lag behind ZooKeeper.
+func (t *teller) drawRole(box *Broker, b *broker) {
+	assigned := slices.Contains(t.assignment.Replicas, box.ID)
+	switch {
+	case b.down:
+		box.Role, box.Says = overview.Down, overview.Down.Words()
+	case t.follows == nil:
+	case b.stopped && !b.deleted:
+		box.Says = "replica stopped"
+	case b.deleted, b.knows == nil && !assigned && t.assignment.Replicas != nil:
+		box.Says = "no replica"
+	case b.knows != nil:
+		isr := b.knows.ISR
+		if leader := t.brokers[b.knows.Leader]; leader != nil && leader.knows != nil && leader.knows.Leader == b.knows.Leader {
+			isr = leader.knows.ISR // followers are not told when their leader changes it
+		}
+		box.Role = overview.RoleOf(box.ID, b.knows.Leader, isr, false)
+		box.Says, box.Behind = box.Role.Words(), t.state != nil && b.knows.Epoch >= 0 && b.knows.Epoch < t.state.Epoch
+		t.drawISR(box, b)
+	}
+}
+
+func (t *teller) drawISR(box *Broker, b *broker) {
+	switch {
+	case box.Role == overview.Leader:
+		box.ISR = humanize.BrokerList(b.knows.ISR)
+		if c := b.proposal; c != nil {
+			box.Maximal = humanize.BrokerList(slicesx.Distinct(slices.Concat(c.From, c.To)))
+		}
+	case b.knows.Leader >= 0:
+		box.Follows = humanize.Broker(b.knows.Leader)
+	}
+	if box.Adding = box.Role == overview.OutOfSync && slices.Contains(t.assignment.Adding, box.ID); box.Adding {
+		box.Says = "being added"
+	}
+}
+
+// drawBatch shows the clocks at the time of the step. acts is set if the step is this broker's own.
+func (t *teller) drawBatch(b *broker, acts bool, a *act) *Batch {
+	batch := &Batch{Announced: acts && a.announces}
+	if b.clocks == nil {
+		return batch
+	}
+	total, byMaxDelay := len(b.batch), false
+	if n := t.event.Announcement; batch.Announced {
+		total, byMaxDelay = n.Changes, n.ReleasedBy == isrnotify.ByMaxDelay
+	}
+	batch.Partitions = someOf(b.batch, total)
+	restartsLinger := acts && a.writer != nil && !a.announces
+	batch.Clocks = []Clock{
+		clock("Linger", a.at.Sub(b.clocks.LastChange), b.clocks.Linger, restartsLinger || batch.Announced && !byMaxDelay),
+		clock("Max delay", a.at.Sub(b.clocks.LastAnnouncement), b.clocks.MaxDelay, byMaxDelay)}
+	return batch
+}
+
+func clock(name string, elapsed, length time.Duration, lit bool) Clock {
+	elapsed = min(max(elapsed, 0), length)
+	says := fmt.Sprintf("%g of %s", elapsed.Round(100*time.Millisecond).Seconds(), seconds(length))
+	return Clock{name, says, int(100 * elapsed / max(length, 1)), lit}
+}

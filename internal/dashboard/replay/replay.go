@@ -1,0 +1,106 @@
+package replay
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// maxSteps ends a replay after the event that reaches it.
+const maxSteps = 150
+
+// Query selects a replay. Events are named by their RingSeq.
+type Query struct {
+	Event  uint64                // the change that has this event; it gets steps even if it had no effect
+	From   uint64                // if set, all events from this one on take the place of that change
+	Follow *kafka.TopicPartition // nil follows the partition that the change affects most
+}
+
+// Replay is one change in steps.
+type Replay struct {
+	Title   string
+	Events  int                   // also those without steps
+	Steps   []Step                // at least one
+	Follows *kafka.TopicPartition // nil if the change concerns no partition
+	Partitions
+
+	Cut       bool // later events of the change have no steps
+	Unordered bool // the source is too old to have the order within an event
+	Inferred  bool // the events were deduced from znodes, so they have neither a queue nor transitions
+}
+
+// Step is one sentence with its picture.
+type Step struct {
+	Event uint64
+	Part  int // counts the steps of Event, from 1
+	Time  time.Time
+	Says  string
+	Picture
+}
+
+// Name identifies a step. It stays the same while the change goes on.
+func (s *Step) Name() string { return fmt.Sprintf("%d.%d", s.Event, s.Part) }
+
+// Index returns the position of the step with a Name, or -1.
+func (r *Replay) Index(name string) int {
+	return slices.IndexFunc(r.Steps, func(s Step) bool { return s.Name() == name })
+}
+
+// Build returns nil if the ring has nothing to replay for the query.
+func Build(ring *timeline.Ring, q Query) *Replay {
+	if q.From > 0 {
+		kept, _ := ring.After(q.From-1, searched)
+		return build(ring, kept, 0, q.Follow)
+	}
+	change := changeAround(ring, q.Event)
+	r := build(ring, change, q.Event, q.Follow)
+	if r != nil && r.Index(fmt.Sprint(q.Event, ".1")) < 0 { // it came after maxSteps
+		at := slices.IndexFunc(change, func(k *timeline.Kept) bool { return k.Seq() == q.Event })
+		return build(ring, change[at:], q.Event, q.Follow)
+	}
+	return r
+}
+
+func build(ring *timeline.Ring, kept []*timeline.Kept, asked uint64, follow *kafka.TopicPartition) *Replay {
+	if len(kept) == 0 {
+		return nil
+	}
+	r := &Replay{Events: len(kept), Follows: follow, Partitions: partitionsOf(kept, asked)}
+	if follow == nil && len(r.Choices) > 0 {
+		r.Follows = new(r.Choices[0])
+	}
+	all := make([]*event, len(kept))
+	for i, k := range kept {
+		all[i] = newEvent(k, r.Follows)
+		all[i].told = all[i].told || k.Seq() == asked
+	}
+	t := newTeller(ring, r.Follows)
+	t.recall(kept)
+	t.assume(all)
+	t.cast = t.castOf(all)
+	for _, m := range inOrder(all) {
+		if r.Cut = len(t.steps) >= maxSteps && m.told; r.Cut {
+			break
+		}
+		t.tell(m)
+		if m.told {
+			r.describe(m.event)
+		}
+	}
+	if r.Steps = t.steps; len(r.Steps) == 0 {
+		return nil
+	}
+	return r
+}
+
+// describe adds what an event with steps says about the replay as a whole.
+func (r *Replay) describe(e *event) {
+	if r.Title == "" {
+		r.Title = e.Reason()
+	}
+	r.Inferred = r.Inferred || e.Deduced()
+	r.Unordered = r.Unordered || !e.Deduced() && e.unordered()
+}

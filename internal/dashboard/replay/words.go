@@ -1,0 +1,131 @@
+package replay
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// The sentences for the rows of a controller's event.
+
+// movedText words transitions of one kind.
+func movedText(moved []transition.Step) string {
+	s := moved[0]
+	who, ending := s.Name().String(), "s"
+	if s.OfReplica() {
+		ids := slicesx.Map(slicesx.SortedSet(slicesx.Map(moved, func(s transition.Step) kafka.BrokerID { return s.Broker })), humanize.Number)
+		who = "Replica " + ids[0]
+		if len(ids) > 1 {
+			who, ending = "Replicas "+humanize.Series(ids), ""
+		}
+	}
+	switch {
+	case s.Cause == transition.Loaded:
+		return fmt.Sprintf("%s start%s as %s, by what the controller has read from ZooKeeper", who, ending, s.To)
+	case s.Cause == transition.Forgotten:
+		return fmt.Sprintf("%s drop%s from %s to %s without a deletion, because the topic's znode is gone", who, ending, s.From, s.To)
+	case s.From == s.To:
+		return fmt.Sprintf("%s stay%s %s", who, ending, s.To)
+	case ending == "":
+		return fmt.Sprintf("%s go from %s to %s", who, s.From, s.To)
+	}
+	return fmt.Sprintf("%s goes from %s to %s", who, s.From, s.To)
+}
+
+// changeText words a write of the state znode, as the end of a sentence.
+func (t *teller) changeText(c *timeline.Change) string {
+	_, rule := c.LeaderRule()
+	var left []kafka.BrokerID
+	if c.From != nil {
+		left = kafka.Without(c.From.ISR, c.To.ISR)
+	}
+	switch {
+	case t.event.Deduced():
+		return "the state znode now has " + stateText(&c.To)
+	case c.Cause == timeline.CauseEpochBump:
+		return fmt.Sprintf("the controller raises the leader epoch of %s to %d, so that the brokers act on its next LeaderAndIsr", c.Name(), c.To.Epoch)
+	case c.Cause == timeline.CauseAlterPartition:
+		return "the controller writes the ISR " + humanize.BrokerList(c.To.ISR) + " to the state znode, as the leader has asked"
+	case c.Cause == timeline.CauseReplicaOffline && len(left) > 0 && !c.MovesLeader():
+		return "the controller removes " + timeline.BrokersText(left) + " from the ISR in ZooKeeper"
+	case c.Cause != timeline.CauseReplicaOffline && c.To.Leader >= 0 && rule != "":
+		return strings.Replace(rule, "was chosen", "is elected", 1) // a step is told in the present
+	}
+	return "the controller writes the state znode: " + stateText(&c.To)
+}
+
+func stateText(s *timeline.State) string {
+	text := fmt.Sprintf("leader %d, ISR %s", s.Leader, humanize.BrokerList(s.ISR))
+	if s.Leader < 0 {
+		text = "no leader, ISR " + humanize.BrokerList(s.ISR)
+	}
+	if s.Epoch >= 0 {
+		text += fmt.Sprintf(", leader epoch %d", s.Epoch)
+	}
+	return text
+}
+
+// writesText words the writes of one call.
+func (t *teller) writesText(writes []timeline.Write) string {
+	const named = 3
+	deeds := slicesx.Distinct(slicesx.Map(writes, t.deed))
+	if len(deeds) > named {
+		deeds = append(deeds[:named-1], "writes "+humanize.Counted(len(deeds)-named+1, "more znode"))
+	}
+	verb, _, _ := strings.Cut(deeds[0], " ")
+	if !slices.ContainsFunc(deeds, func(deed string) bool { return !strings.HasPrefix(deed, verb+" ") }) { // it need not be repeated
+		for i := 1; i < len(deeds); i++ {
+			deeds[i] = deeds[i][len(verb)+1:]
+		}
+	}
+	if t.event.Deduced() {
+		return "A client of ZooKeeper " + humanize.Series(deeds)
+	}
+	return "The controller " + humanize.Series(deeds)
+}
+
+func (t *teller) deed(w timeline.Write) string {
+	deletes := w.Op == "delete"
+	switch dir := path.Dir(w.Path); {
+	case dir == decide.DeletionNotes && deletes:
+		return "removes its note of the replicas to delete"
+	case dir == decide.DeletionNotes:
+		return "notes the replicas to delete, in case it dies first"
+	case dir == zkpaths.ISRNotifications && deletes:
+		return "deletes the announcement"
+	case deletes:
+		return "deletes " + w.Path
+	case dir == zkpaths.BrokerTopics && t.follows != nil && t.assignment.Replicas != nil && w.Data != nil:
+		return "saves the replicas " + humanize.BrokerList(t.assignment.Replicas) + " in " + w.Path
+	case w.Op == "set":
+		return "writes " + w.Path
+	}
+	return "creates " + w.Path
+}
+
+// nameOf returns a path as a sentence names it.
+func (t *teller) nameOf(znode string) string {
+	if tp, ok := zkpaths.ParsePartitionStatePath(znode); ok {
+		return "the state znode of " + tp.String()
+	}
+	return znode
+}
+
+// someOf names the first few items, and counts the others up to a total.
+func someOf[T any](items []T, total int) string {
+	const named = 3
+	text := humanize.List(slices.Clip(items[:min(len(items), named)]))
+	if more := total - min(len(items), named); more > 0 {
+		return fmt.Sprintf("%s and %d more", text, more)
+	}
+	return text
+}

@@ -1,0 +1,169 @@
+package replay
+
+import (
+	"path"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// world is what the events so far have recorded. Nil, "" and missing keys mean unknown.
+type world struct {
+	follows *kafka.TopicPartition
+	znodes  map[string]timeline.Value
+
+	controller kafka.BrokerID
+	epoch      int32
+
+	// Of the followed partition.
+	state      *timeline.State // in ZooKeeper
+	assignment kafka.ReplicaAssignment
+	partition  string // in the state machine
+	replicas   map[kafka.BrokerID]string
+
+	brokers map[kafka.BrokerID]*broker
+}
+
+// broker is what one broker has been sent, and has reported.
+type broker struct {
+	down bool
+
+	// Of the followed partition.
+	knows            *timeline.State
+	stopped, deleted bool
+	proposal         *eventlog.ISRChange // that is unconfirmed
+
+	announces bool // it is known to announce its ISR changes
+	batch     []kafka.TopicPartition
+	clocks    *eventlog.Clocks // nil while the batch is empty
+}
+
+func newWorld(follows *kafka.TopicPartition) world {
+	return world{follows: follows, controller: kafka.NoController, znodes: map[string]timeline.Value{},
+		replicas: map[kafka.BrokerID]string{}, brokers: map[kafka.BrokerID]*broker{}}
+}
+
+func (w *world) broker(id kafka.BrokerID) *broker {
+	if w.brokers[id] == nil {
+		w.brokers[id] = &broker{}
+	}
+	return w.brokers[id]
+}
+
+// forgetStates is for an event that may have made transitions that it does not list.
+func (w *world) forgetStates() {
+	w.partition = ""
+	clear(w.replicas)
+}
+
+// forgetPartition is for an event that is too large to be searched, and for a topic that is gone.
+func (w *world) forgetPartition() {
+	w.state, w.assignment = nil, kafka.ReplicaAssignment{}
+	for _, b := range w.brokers {
+		b.knows, b.stopped, b.deleted = nil, false, false
+	}
+}
+
+// begin applies what an event of the controller found at its start.
+func (w *world) begin(e *event) {
+	if e.Epoch > 0 && e.Epoch >= w.epoch {
+		w.controller, w.epoch = e.Controller, e.Epoch
+	}
+	if e.TookOver {
+		w.forgetStates()
+	}
+	for _, v := range e.Values {
+		createdHere := slices.ContainsFunc(e.Writes, func(write timeline.Write) bool { return write.Path == v.Path && write.Op == "create" })
+		if v.Missing || !createdHere {
+			w.setZnode(v)
+		}
+	}
+	left, joined := e.BrokerChanges()
+	for _, id := range left {
+		*w.broker(id) = broker{down: true}
+	}
+	for _, id := range joined {
+		*w.broker(id) = broker{}
+	}
+	if e.read != nil {
+		w.setState(*e.read)
+	}
+	for _, s := range slices.Backward(e.steps) { // each was in the state that it first leaves
+		if s.Cause == transition.Loaded {
+			w.enter(s, "")
+		} else {
+			w.enter(s, s.From)
+		}
+	}
+}
+
+func (w *world) enter(s transition.Step, state string) {
+	if s.OfReplica() {
+		w.replicas[s.Broker] = state
+	} else {
+		w.partition = state
+	}
+}
+
+// setState also gives the leader a changed ISR, unless it waits for that: it has made the change itself.
+func (w *world) setState(s timeline.State) {
+	w.state = &s
+	if b := w.brokers[s.Leader]; b != nil && b.proposal == nil && b.knows != nil && b.knows.Epoch == s.Epoch {
+		b.knows = w.state
+	}
+}
+
+func (w *world) change(c *timeline.Change) {
+	w.setState(c.To)
+	if w.assignment.Replicas == nil || w.znodes[zkpaths.TopicPath(c.Topic)].Data == nil && len(c.Replicas) > 0 {
+		w.assignment = kafka.ReplicaAssignment{Replicas: c.Replicas}
+	}
+}
+
+func (w *world) setZnode(v timeline.Value) {
+	w.znodes[v.Path] = v
+	switch {
+	case v.Path == zkpaths.BrokerIDs && v.Listed && v.Count == len(v.Children):
+		for _, name := range v.Children {
+			if id, ok := zkpaths.ParseBrokerID(name); ok {
+				w.broker(id)
+			}
+		}
+		for id, b := range w.brokers {
+			b.down = !slices.Contains(v.Children, humanize.Number(id))
+		}
+	case w.follows == nil || v.Path != zkpaths.TopicPath(w.follows.Topic):
+	case v.Missing:
+		w.forgetPartition()
+		delete(w.znodes, zkpaths.PartitionStatePath(*w.follows))
+	default:
+		topic, _ := zkpaths.DecodeTopic(w.follows.Topic, v.Data) // a large or damaged one has no partitions
+		for _, p := range topic.Partitions {
+			if p.Partition == w.follows.Partition {
+				w.assignment = p.ReplicaAssignment
+			}
+		}
+	}
+}
+
+// write applies a write to a znode, and to the list of its parent.
+func (w *world) write(write timeline.Write) {
+	w.setZnode(timeline.Value{Path: write.Path, Missing: write.Op == "delete", Data: write.Data, Version: write.Version})
+	parent, name := w.znodes[path.Dir(write.Path)], path.Base(write.Path)
+	if !parent.Listed || write.Op == "set" {
+		return
+	}
+	others := slicesx.Filter(parent.Children, func(child string) bool { return child != name })
+	if write.Op == "delete" {
+		parent.Children, parent.Count = others, max(parent.Count-1, len(others))
+	} else if len(others) == len(parent.Children) {
+		parent.Children, parent.Count = append(others, name), parent.Count+1
+	}
+	w.znodes[parent.Path] = parent
+}
