@@ -37,7 +37,7 @@ func TestAnEventsPageShowsItsTransitionsAndEachChangeOnce(t *testing.T) {
 	}; !slices.Equal(got, want) {
 		t.Errorf("the transitions are %q, want %q", got, want)
 	}
-	text := page.one("main").text()
+	text := page.one("main").textBeside("#replay")
 	for phrase, want := range map[string]int{"leader 1, ISR [1,2]": 1, "broker 1 was chosen": 1, "orders-0": 3, "spec/": 0} {
 		if n := strings.Count(text, phrase); n != want {
 			t.Errorf("%q occurs %d times, want %d, in %s", phrase, n, want, text)
@@ -85,7 +85,7 @@ func TestALeadersReportDoesNotRepeatTheCause(t *testing.T) {
 		events.ISRChanged(eventlog.ISRChange{Broker: 1, Topic: "pay", From: []kafka.BrokerID{1}, To: []kafka.BrokerID{1, 3}, Cause: report})
 		s := saved(t, treetest.Healthy().Tree, events)
 		for _, address := range []string{"/partition/pay-0", "/timeline", "/timeline/1"} {
-			if text := strings.ToLower(s.page(address).one("main").text()); strings.Count(text, "broker 3 caught up") != 1 || !strings.Contains(text, want) {
+			if text := strings.ToLower(s.page(address).one("main").textBeside("#replay")); strings.Count(text, "broker 3 caught up") != 1 || !strings.Contains(text, want) {
 				t.Errorf("%s should have the cause once, and %q: %s", address, want, text)
 			}
 		}

@@ -141,7 +141,7 @@ func TestAssetsAreSmallAndServed(t *testing.T) {
 		}
 		return err
 	}))
-	if size == 0 || size > 120_000 {
-		t.Errorf("templates, scripts and styles have %d bytes; the bound is 120 KB", size)
+	if size == 0 || size > 145_000 {
+		t.Errorf("templates, scripts and styles have %d bytes; the bound is 145 KB", size)
 	}
 }

@@ -72,6 +72,11 @@ func (e *element) text() string {
 	return strings.Join(parts, "")
 }
 
+// textBeside returns the text without that of the element with an id.
+func (e *element) textBeside(id string) string {
+	return strings.Replace(e.text(), e.one(id).text(), "", 1)
+}
+
 // rows returns the names of the partitions in the map of a page.
 func (e *element) rows() (names []string) {
 	for _, tr := range e.one("#map").one("tbody").all("tr") {

@@ -20,10 +20,10 @@ func TestStoryIsDrawnAndSaysWhichBrokerItStarted(t *testing.T) {
 	var page *element
 	await(t, "the first step", func() bool {
 		page = d.page("/stories")
-		return strings.Contains(page.one("#hops").text(), "LeaderAndIsr") && page.one("#drawn-partition").text() != ""
+		return strings.Contains(page.one("#replay-steps").text(), "LeaderAndIsr") && len(page.rows()) == 1
 	})
 	wantInert(t, "/stories", page)
-	for part, want := range map[string]string{"#prepared": "started broker 2", "#drawing": "/controller_epoch", "#drawn-partition": "story-delete-0"} {
+	for part, want := range map[string]string{"#prepared": "started broker 2", "#says": "The watcher on /brokers/topics fires", "#map": "story-delete-0"} {
 		if got := page.one(part).text(); !strings.Contains(got, want) {
 			t.Errorf("%s says %q, want %q", part, got, want)
 		}
@@ -37,8 +37,13 @@ func TestStoryIsDrawnAndSaysWhichBrokerItStarted(t *testing.T) {
 	}
 	await(t, "a drawing without the deleted replicas", func() bool {
 		page = d.page("/stories")
-		return strings.Contains(page.text(), "have deleted their replicas") && strings.Count(page.one("#drawing").text(), "no replica") == 2
+		steps := page.steps()
+		last := d.page(steps[len(steps)-1].attrs["href"])
+		return strings.Contains(page.text(), "have deleted their replicas") && strings.Count(last.one("#drawing").text(), "no replica") == 2
 	})
+	if got := page.one("#says").text(); !strings.Contains(got, "/admin/delete_topics fires") {
+		t.Errorf("the story's step begins with %q", got)
+	}
 }
 
 func TestStoryThatTheProtocolRulesOutSaysWhy(t *testing.T) {

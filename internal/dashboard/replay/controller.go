@@ -121,6 +121,7 @@ func (t *teller) move(moved []transition.Step, c *timeline.Change) {
 }
 
 func (t *teller) tellWrites(writes []timeline.Write) {
+	before := t.assignment
 	for _, w := range writes {
 		t.write(w)
 	}
@@ -135,7 +136,7 @@ func (t *teller) tellWrites(writes []timeline.Write) {
 	for _, w := range shown {
 		a.written = append(a.written, t.usePath(t.rowOfWrite(w.Path)))
 	}
-	t.step(a, "%s", t.writesText(shown))
+	t.step(a, "%s", t.writesText(shown, !t.assignment.Equal(before)))
 }
 
 func (t *teller) send(requests []timeline.Request) {

@@ -72,7 +72,7 @@ func (t *teller) endProposal(c *eventlog.ISRChange) {
 	}
 	switch {
 	case p == nil:
-		t.step(a, "Broker %d changes the ISR of %s to %s: %s", c.Broker, partitionOf(c), isr, t.event.LeaderReport())
+		t.step(a, "Broker %d changes the ISR of %s to %s", c.Broker, partitionOf(c), isr)
 	case p.Clocks != nil:
 		t.step(a, "Broker %d writes the ISR %s itself, and will announce that %s after its last change (the linger) or %s after its last announcement (the max delay)",
 			c.Broker, isr, seconds(p.Clocks.Linger), seconds(p.Clocks.MaxDelay))

@@ -134,7 +134,7 @@ func (t *teller) drawRole(box *Broker, b *broker) {
 	case t.follows == nil:
 	case b.stopped && !b.deleted:
 		box.Says = "replica stopped"
-	case b.deleted, b.knows == nil && !assigned && t.assignment.Replicas != nil:
+	case b.deleted, b.knows == nil && !assigned && len(t.assignment.Replicas) > 0:
 		box.Says = "no replica"
 	case b.knows != nil:
 		isr := b.knows.ISR

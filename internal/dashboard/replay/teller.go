@@ -99,7 +99,7 @@ func (t *teller) assume(all []*event) {
 			continue
 		}
 		t.state = e.read
-		if t.assignment.Replicas == nil && len(e.changes) > 0 {
+		if len(t.assignment.Replicas) == 0 && len(e.changes) > 0 {
 			t.assignment.Replicas = e.changes[0].Replicas
 		}
 		for _, id := range slices.Concat(e.read.ISR, t.assignment.Replicas) {

@@ -74,10 +74,10 @@ func stateText(s *timeline.State) string {
 	return text
 }
 
-// writesText words the writes of one call.
-func (t *teller) writesText(writes []timeline.Write) string {
+// writesText words the writes of one call. assigns is set if they have changed the followed partition's replicas.
+func (t *teller) writesText(writes []timeline.Write, assigns bool) string {
 	const named = 3
-	deeds := slicesx.Distinct(slicesx.Map(writes, t.deed))
+	deeds := slicesx.Distinct(slicesx.Map(writes, func(w timeline.Write) string { return t.deed(w, assigns) }))
 	if len(deeds) > named {
 		deeds = append(deeds[:named-1], "writes "+humanize.Counted(len(deeds)-named+1, "more znode"))
 	}
@@ -93,7 +93,7 @@ func (t *teller) writesText(writes []timeline.Write) string {
 	return "The controller " + humanize.Series(deeds)
 }
 
-func (t *teller) deed(w timeline.Write) string {
+func (t *teller) deed(w timeline.Write, assigns bool) string {
 	deletes := w.Op == "delete"
 	switch dir := path.Dir(w.Path); {
 	case dir == decide.DeletionNotes && deletes:
@@ -104,7 +104,7 @@ func (t *teller) deed(w timeline.Write) string {
 		return "deletes the announcement"
 	case deletes:
 		return "deletes " + w.Path
-	case dir == zkpaths.BrokerTopics && t.follows != nil && t.assignment.Replicas != nil && w.Data != nil:
+	case dir == zkpaths.BrokerTopics && assigns:
 		return "saves the replicas " + humanize.BrokerList(t.assignment.Replicas) + " in " + w.Path
 	case w.Op == "set":
 		return "writes " + w.Path

@@ -121,7 +121,8 @@ func (w *world) setState(s timeline.State) {
 
 func (w *world) change(c *timeline.Change) {
 	w.setState(c.To)
-	if w.assignment.Replicas == nil || w.znodes[zkpaths.TopicPath(c.Topic)].Data == nil && len(c.Replicas) > 0 {
+	hasPayload := len(w.assignment.Replicas) > 0 && w.znodes[zkpaths.TopicPath(c.Topic)].Data != nil
+	if !hasPayload && len(c.Replicas) > 0 {
 		w.assignment = kafka.ReplicaAssignment{Replicas: c.Replicas}
 	}
 }

@@ -127,7 +127,7 @@ func (t *teller) contentOf(p string) string {
 	case i == 1:
 		v, known = t.znodes[own[0]]
 		known = known && v.Missing
-	case i == 0 && t.assignment.Replicas != nil:
+	case i == 0 && len(t.assignment.Replicas) > 0:
 		return assignmentText(t.assignment)
 	}
 	switch {

@@ -2,69 +2,120 @@ package browser
 
 import (
 	"fmt"
+	"slices"
 	"testing"
+
+	"github.com/chromedp/chromedp/kb"
 )
 
-// The window of a small phone, without the browser's own bars.
-const phoneWidth, phoneHeight = 390, 664
+// openReassignment shows the first page after a whole reassignment, from its first step.
+func openReassignment(t *testing.T) (*server, *tab) {
+	dev := startDev(t)
+	dev.createTopic("orders", "1:2,2:3")
+	p := open(t, dev.host, "/")
+	dev.write("/admin/reassign_partitions", moveOrders)
+	p.untilStep("deletes the announcement")
+	return dev, p
+}
 
-// playTo begins a story and presses Next until the given step, counted from 1, is over.
-func (p *tab) playTo(story string, last int) {
+// stepsBackAlike checks that each picture of a walk is the same on the way back.
+func (p *tab) stepsBackAlike(walk []picture) {
 	p.t.Helper()
-	p.click(script("#stories button[value=%s]", story))
-	for step := 1; ; step++ {
-		p.untilText("#guide", fmt.Sprintf("step %d of", step))
-		p.until(`document.querySelector("#sight.good")`)
-		if step == last {
-			return
+	for _, want := range slices.Backward(walk[:len(walk)-1]) {
+		if got := p.step(kb.ArrowLeft); got.HTML != want.HTML || got.Says != want.Says {
+			p.t.Errorf("step %d was\n%s\n%s\nand on the way back it is\n%s\n%s", want.Number, want.Says, want.HTML, got.Says, got.HTML)
 		}
-		p.click("#next")
 	}
 }
 
-// arrowsAreInSight checks that the window shows all wires or lanes, and the step's title.
-func (p *tab) arrowsAreInSight() {
-	p.t.Helper()
-	if hidden := eval[[]string](p, `[...document.querySelectorAll("#stage-title, .wire, .lanes")].map((e) => [e, e.getBoundingClientRect()])
-		.filter(([, box]) => box.top < 0 || box.bottom > innerHeight).map(([e, box]) => e.tagName + " from " + box.top + " to " + box.bottom)`); len(hidden) > 0 {
-		p.t.Errorf("%s: outside the window: %q", p.text("#guide h1"), hidden)
-	}
-}
-
-func TestPhoneShowsTheArrowsAfterNext(t *testing.T) {
+func TestBoxesStayAndWiresMeetInEveryStep(t *testing.T) {
 	t.Parallel()
-	p := open(t, startDev(t).host, "/stories")
-	p.resize(phoneWidth, phoneHeight)
-	p.playTo("leader-dies", 3)
-	p.untilText("#hops", "LeaderAndIsr")
-	p.arrowsAreInSight()
+	_, p := openReassignment(t)
+	const places = `[...document.querySelectorAll("#drawing .box, .state > rect, #watchers li")].map((e) => JSON.stringify(e.getBoundingClientRect())).join()`
+	first, walk := eval[string](p, places), []picture{p.picture()}
+	for !walk[len(walk)-1].Last {
+		walk = append(walk, p.step(kb.ArrowRight))
+		now := walk[len(walk)-1]
+		if eval[string](p, places) != first {
+			t.Errorf("a box has moved in step %d", now.Number)
+		}
+		if fault := eval[string](p, `((row, wire) => {
+			if (!row) return "";
+			const [ends, box] = [[0, wire.getTotalLength()].map((at) => wire.getPointAtLength(at).matrixTransform(wire.getScreenCTM())), row.getBoundingClientRect()];
+			return ends.some((end) => Math.abs(end.y - box.top - box.height / 2) < 3 && end.x < box.right + 20) ? "" : row.dataset.path;
+		})(document.querySelector(".zk li.lit"), document.querySelector(".wires > path.lit"))`); fault != "" {
+			t.Errorf("in step %d, the wire misses %s", now.Number, fault)
+		}
+		p.screenshot(fmt.Sprint(now.Number))
+	}
+	p.stepsBackAlike(walk)
 }
 
-// The two steps have different leaders, and neither is in the first column, since stories spare the controller, broker 1.
-func TestISRWriteStartsAtItsBroker(t *testing.T) {
+func TestPhoneOpensWhatTheStepUses(t *testing.T) {
+	t.Parallel()
+	_, p := openReassignment(t)
+	p.resize(phoneWidth, phoneHeight)
+	for _, want := range []struct{ says, shown string }{
+		{"to NewReplica", "replica-machine"}, {"maximal ISR", ""}, {"is elected", "partition-machine"}, {"so it announces", ""},
+	} {
+		p.stepTo(want.says)
+		if got := eval[string](p, `[...document.querySelectorAll("#controller figure")].filter((e) => e.querySelector("svg").checkVisibility()).map((e) => e.id).join()`); got != want.shown {
+			t.Errorf("at %q the phone shows the machines %q, want %q", want.says, got, want.shown)
+		}
+		p.fits()
+		eval[any](p, `document.getElementById("drawn-3").scrollIntoView({ block: "end" })`)
+		p.until(`document.getElementById("says").getBoundingClientRect().top >= 0`) // the sentence stays in sight
+		p.screenshot(want.says)
+	}
+}
+
+func TestReplayPlaysUnlessTheReaderObjects(t *testing.T) {
+	t.Parallel()
+	dev := startDev(t, "--topic", "orders:1:3")
+	p := open(t, dev.host, "/")
+	p.untilText("#replay-play", "Play") // the tab prefers reduced motion, and "Stop" would mean that it plays
+	p.hears(spoken{"region", "ZooKeeper"}, spoken{"image", "Replica state machine"}, spoken{"link", "Back"}, spoken{"combobox", "Partition to follow"})
+	p.prefers("light", "no-preference")
+	dev.fault("kill", 2)
+	p.untilText("#says", "The watcher on /brokers/ids fires")
+	p.step(kb.ArrowLeft)
+	p.untilText("#replay-play", "Play")
+
+	// The reader is in the middle of a change, so the next one waits.
+	dev.fault("start", 2)
+	p.untilText("#replay-newer", "latest change")
+	p.untilText("#says", "Broker 2 killed")
+	p.click("#replay-newer")
+	p.untilText("#says", "broker 2 joined")
+
+	// The reader's own action does not wait.
+	p.step(kb.ArrowLeft)
+	p.act("Kill broker 3")
+	p.untilText("#replay .title", "broker 3 killed")
+}
+
+func TestEachStepHasAnAddress(t *testing.T) {
 	t.Parallel()
 	dev := startDev(t)
-	p := open(t, dev.host, "/stories")
-	for _, tc := range []struct {
-		story string
-		step  int
-	}{{"lagging-follower", 3}, {"leader-dies", 4}} {
-		p.resize(1200, 800)
-		p.playTo(tc.story, tc.step)
-		p.untilText(".bypass", "writes")
-		writer := eval[string](p, `document.querySelector(".bypass p").innerText.match(/broker (\d+)/)[1]`)
-		for _, width := range []int64{1200, phoneWidth} {
-			p.resize(width, 800)
-			if fault := eval[string](p, `((wire, broker, controller) => {
-				const x = (wire.left + wire.right) / 2;
-				if (x < broker.left || x > broker.right || Math.abs(wire.bottom - broker.top) > 10) return "starts at another place";
-				return x > controller.left && x < controller.right ? "runs through the controller" : "";
-			})(...[".bypass .track", %s, ".elected .box"].map((s) => document.querySelector(s).getBoundingClientRect()))`, "#broker-"+writer); fault != "" {
-				t.Errorf("at %d px, the arrow of broker %s %s", width, writer, fault)
-			}
-			p.screenshot(fmt.Sprint(writer, "-", width))
-		}
-		p.click(`#turn button:last-of-type`)
-		p.until(`document.getElementById("stories")`)
+	dev.createTopic("orders", "1:2,2:3")
+	dev.fault("kill", 2)
+	p := open(t, dev.host, "/")
+	p.untilStep("orders-1 goes from OnlinePartition to OfflinePartition")
+	p.stepTo("watcher on /brokers/ids")
+	p.click("#hand a")
+	p.untilText("h1", "Broker 2 left")
+	p.untilText("#replay-play", "Play")
+	eval[any](p, `((menu) => { menu.value = "orders-0"; menu.dispatchEvent(new Event("change", { bubbles: true })); })(document.querySelector("#replay select"))`)
+	p.untilStep("removes broker 2 from the ISR")
+	want := p.stepTo("removes broker 2 from the ISR")
+	address := eval[string](p, "location.pathname + location.search")
+
+	plain := openUnscripted(t, dev.host, address)
+	if got := plain.picture(); got.HTML != want.HTML {
+		t.Errorf("without scripts, %s says %q, want %q", address, got.Says, want.Says)
 	}
+	plain.click("#replay-next")
+	plain.untilText("#says", "The controller sends")
+	plain.click("#replay-steps summary")
+	plain.untilText("#replay-steps", "The watcher on /brokers/ids fires")
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"flag"
-	"fmt"
 	"image"
 	"image/color"
 	"image/draw"
@@ -14,35 +13,28 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write docs/story.png")
+var rewrite = flag.Bool("rewrite", false, "write docs/drawing.png")
 
 const (
-	pictureFile  = "docs/story.png"
+	pictureFile  = "docs/drawing.png"
 	pictureWidth = 1200
 	pictureBytes = 150_000
 )
 
-// TestPictureOfTheReadme takes the picture of the story in which a leader dies, just after the election.
+// TestPictureOfTheReadme takes the picture of a reassignment, at the step in which the old replica goes offline.
 func TestPictureOfTheReadme(t *testing.T) {
 	t.Parallel()
-	p := open(t, startDev(t, "--topic", "orders:3:2").host, "/stories")
-	call(p, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-reduced-motion", Value: "reduce"}}})
-	p.click("#stories button[value=leader-dies]")
-	for step := 1; step <= 3; step++ {
-		if step > 1 {
-			p.click("#next")
-		}
-		p.untilText("#guide", fmt.Sprint("step ", step, " of"))
-		p.until(`document.querySelector("#sight.good")`)
-	}
-	p.untilText("#hops", "The watch on /brokers/ids fires")
-	p.untilText("#hops", "LeaderAndIsr")
+	dev := startDev(t)
+	dev.createTopic("orders", "1:2,2:3,3:1")
+	p := open(t, dev.host, "/")
+	dev.write("/admin/reassign_partitions", moveOrders)
+	p.untilStep("removes its note")
+	p.stepTo("OnlineReplica to OfflineReplica")
 	p.until(`!document.querySelector("[data-changed]") && !document.getElementById("toast").textContent`)
-	p.resize(pictureWidth, eval[int64](p, `Math.ceil(document.getElementById("hops").closest("figure").getBoundingClientRect().bottom) + 8`))
+	p.resize(pictureWidth, eval[int64](p, `Math.ceil(document.getElementById("replay").getBoundingClientRect().bottom + scrollY) + 10`))
 	picture := withPalette(t, must(p, chromedp.CaptureScreenshot()))
 	keepPicture(t, "small", picture)
 	checkPicture(t, "the new picture", picture)

@@ -65,6 +65,12 @@ func (s *server) createTopic(name, replicas string) {
 	run(s.t, program, "topics", "create", "--yes", "--bootstrap-server", s.brokers, "--topic", name, "--replica-assignment", replicas)
 }
 
+// write creates a znode, as a user's zkCli would.
+func (s *server) write(path, data string) {
+	s.t.Helper()
+	run(s.t, program, "zk", "create", "--yes", "--zookeeper", s.zooKeeper, path, data)
+}
+
 // run runs a command that must succeed, and returns its output.
 func run(t testing.TB, name string, args ...string) string {
 	t.Helper()

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/chromedp/cdproto/emulation"
 )
 
 // sight is what a step of a story tells its reader to look at.
@@ -15,26 +13,28 @@ type sight struct {
 	growing bool     // the bars of all that are in sync grow
 	says    []string // phrases of one line of the timeline, in which {a} is broker A
 	also    func(s screen, cast []int) bool
-	drawn   map[string]string // a phrase of each of some parts of the drawing
-	copies  []string          // the first rows of the table of records, if that replaces the drawing; see seesCopies
-	axis    string            // a part of the time axis, if that replaces the drawing
+	lights  []string          // some of what the replay lights from this step's beginning on; see picture.Lit
+	drawn   map[string]string // a phrase of each of some parts of the table of records
+	copies  []string          // the first rows of the table of records, if that replaces the map; see seesCopies
+	axis    string            // a part of the time axis, if that replaces the map
 }
 
 var (
 	created = sight{roles: "leader isr isr", says: []string{"leader {a}"},
-		drawn: map[string]string{".touched dt": "/brokers/topics", "#controller-{c} .wire": "watch fires", ".bus": "LeaderAndIsr"}}
+		lights: []string{"/brokers/topics watcher fired", "NewPartition -> OnlinePartition", "NewReplica -> OnlineReplica", "broker {a} LeaderAndIsr UpdateMetadata"}}
 	written = sight{roles: "leader isr isr", growing: true}
 )
 
 var sights = map[string][]sight{
 	"lagging-follower": {created, written,
-		{roles: "leader out isr", growing: true, says: []string{"broker {b}", "behind", "ago"}, drawn: map[string]string{".bypass": "broker {a} writes"},
+		{roles: "leader out isr", growing: true, says: []string{"broker {b}", "behind", "ago"}, lights: []string{"state broker {a} writes"},
 			also: func(s screen, cast []int) bool { return s.Rows[0].Cells[cast[1]].Fill < 1 }},
-		{roles: "leader isr isr", growing: true, says: []string{"broker {b}", "grew"}}},
+		{roles: "leader isr isr", growing: true, says: []string{"broker {b}", "grew"}, lights: []string{"broker {a} maximal ISR"}}},
 	"leader-dies": {created, written,
-		{roles: "down leader isr", growing: true, says: []string{"broker {a}", "leader {a} → {b}"}},
+		{roles: "down leader isr", growing: true, says: []string{"broker {a}", "leader {a} → {b}"},
+			lights: []string{"/brokers/ids watcher fired", "OnlinePartition -> OfflinePartition", "OnlineReplica -> OfflineReplica"}},
 		// The controller's periodic election may let A lead again.
-		{roles: "* * isr", growing: true, also: func(s screen, _ []int) bool {
+		{roles: "* * isr", growing: true, lights: []string{"OfflineReplica -> OnlineReplica", "maximal ISR"}, also: func(s screen, _ []int) bool {
 			return len(s.Rows[0].with("isr")) == 2 && len(s.Rows[0].with("leader")) == 1
 		}}},
 	"min-isr": {created, written,
@@ -42,20 +42,22 @@ var sights = map[string][]sight{
 		{roles: "leader out out", also: func(s screen, _ []int) bool { return strings.Contains(s.Load, "NOT_ENOUGH_REPLICAS") }},
 		written},
 	"reassignment": {{roles: "leader isr -"}, {roles: "leader isr -", growing: true},
-		{roles: "leader+removing isr out+adding", also: func(s screen, cast []int) bool {
+		{roles: "leader+removing isr out+adding", lights: []string{"/admin/reassign_partitions watcher fired", "NonExistentReplica -> NewReplica"}, also: func(s screen, cast []int) bool {
 			c := s.Rows[0].Cells[cast[2]]
 			return c.Behind > 0 && c.Fill == 0
 		}},
-		{roles: "- isr leader", growing: true, says: []string{"leader {a} → {c}"}}},
+		{roles: "- isr leader", growing: true, says: []string{"leader {a} → {c}"},
+			lights: []string{"NewReplica -> OnlineReplica", "ReplicaDeletionSuccessful -> NonExistentReplica"}}},
 	"deletion": {created, {roles: "leader down isr"},
 		{roles: "* down *", says: []string{"marked for deletion"},
-			also: func(s screen, _ []int) bool { return s.Rows[0].Condition == "deleting" && !s.says("deleted story-") }},
-		{says: []string{"deleted story-"}}},
+			lights: []string{"/admin/delete_topics watcher fired", "-> ReplicaDeletionSuccessful", "-> ReplicaDeletionIneligible"},
+			also:   func(s screen, _ []int) bool { return s.Rows[0].Condition == "deleting" && !s.says("deleted story-") }},
+		{says: []string{"deleted story-"}, lights: []string{"broker {b} StopReplica", "-> NonExistentReplica"}}},
 	"controller-failover": {
-		{roles: "leader isr isr", says: []string{"leader {a}"}, drawn: map[string]string{".elected": "Controller {c}"}},
-		{roles: "leader isr isr", drawn: map[string]string{".elected": "epoch 2", "#controller-{c}.replaced": "epoch 1, has not noticed"}},
+		{roles: "leader isr isr", says: []string{"leader {a}"}, lights: []string{"Controller {c} epoch 1"}},
+		{roles: "leader isr isr", lights: []string{"/controller watcher fired", "epoch 2"}},
 		{roles: "leader isr isr", says: []string{"refused", "controller {c} resigned"},
-			drawn: map[string]string{".elected": "epoch 2", "#controller-{c} .box": "epoch 1, has resigned", "#controller-{c} .wire": "write refused"}}},
+			lights: []string{"Controller {c} epoch 1 has resigned", "/controller_epoch write refused"}}},
 	// The columns are those of the brokers A, B and C.
 	"lost-records": {{copies: []string{"2 committed committed committed"}},
 		{copies: []string{"5 pending - -", "4 pending - -", "3 pending - -", "2 committed committed committed"}},
@@ -67,7 +69,7 @@ var sights = map[string][]sight{
 		{copies: []string{"8 - committed committed", "8 diverged - -"}, drawn: map[string]string{`[data-key="8-2"]`: "diverged from the leader", `[data-key="8-3"]`: "order 12"},
 			also: func(s screen, _ []int) bool { return len(s.saying("records lost")) <= 1 }}},
 	// Which rule acts depends on the machine's speed. Package actions checks that on virtual time.
-	"batching": {{axis: ".max-delay .over"}, {axis: ".releases circle"}, {axis: ".linger rect"}, {axis: ".changes circle"}},
+	"batching": {{axis: ".max-delay .over"}, {axis: ".releases circle", lights: []string{"/isr_change_notification broker {a} writes"}}, {axis: ".linger rect"}, {axis: ".changes circle"}},
 }
 
 func TestStoriesShowWhatTheyPromise(t *testing.T) {
@@ -90,14 +92,10 @@ func TestStoriesShowWhatTheyPromise(t *testing.T) {
 					t.Fatalf("step %d: %s", i+1, p.text("#sight"))
 				}
 				want.await(p, cast)
+				p.seesLit(naming(cast, want.lights)...)
 				p.screenshot(fmt.Sprint(i + 1))
-				if i == len(steps)-1 {
-					p.resize(phoneWidth, phoneHeight)
-					p.arrowsAreInSight()
-					p.resize(phoneWidth, 1500)
-					p.scheme("dark")
-					p.fits()
-					p.screenshot("phone")
+				if i == len(steps)-2 {
+					p.screenshotsOfEachLook()
 				}
 				p.click("#next")
 			}
@@ -111,20 +109,27 @@ func TestStoriesShowWhatTheyPromise(t *testing.T) {
 	}
 }
 
-func TestMessagesTravelUnlessTheReaderObjects(t *testing.T) {
-	t.Parallel()
-	p := open(t, startDev(t).host, "/stories")
-	p.click("#stories button")
-	p.untilText("#hops", "LeaderAndIsr")
-	const moving = `document.getElementById("drawing").getAnimations({ subtree: true }).some((a) => a.animationName === "travel" && a.playState === "running")`
-	p.until(moving)
-	p.click("#pause")
-	p.until("!" + moving)
-	p.click("#pause")
-	p.until(moving)
-	call(p, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-reduced-motion", Value: "reduce"}}})
-	p.until("!" + moving)
-	p.hears(spoken{"region", "ZooKeeper"}, spoken{"list", "What the drawing shows"}, spoken{"StaticText", "The watch on /brokers/topics fires"})
+// screenshotsOfEachLook keeps the page on a desktop and a phone, light and dark.
+func (p *tab) screenshotsOfEachLook() {
+	p.t.Helper()
+	for _, scheme := range []string{"dark", "light"} {
+		p.scheme(scheme)
+		for _, window := range [][2]int64{{phoneWidth, 1700}, {1200, 1200}} {
+			p.resize(window[0], window[1])
+			eval[any](p, "scrollTo(0, 0)")
+			p.fits()
+			p.screenshot(fmt.Sprint(window[0], "-", scheme))
+		}
+	}
+}
+
+// naming puts the ids of a story's brokers into phrases.
+func naming(cast []int, phrases []string) (named []string) {
+	names := strings.NewReplacer("{a}", fmt.Sprint(cast[0]), "{b}", fmt.Sprint(cast[1]), "{c}", fmt.Sprint(cast[2]))
+	for _, phrase := range phrases {
+		named = append(named, names.Replace(phrase))
+	}
+	return named
 }
 
 func (want sight) await(p *tab, cast []int) {
@@ -135,11 +140,7 @@ func (want sight) await(p *tab, cast []int) {
 		p.until(`document.querySelectorAll("#hops li").length === document.querySelectorAll("#axis .releases circle").length`)
 		return
 	}
-	names := strings.NewReplacer("{a}", fmt.Sprint(cast[0]), "{b}", fmt.Sprint(cast[1]), "{c}", fmt.Sprint(cast[2]))
-	var phrases []string
-	for _, phrase := range want.says {
-		phrases = append(phrases, names.Replace(phrase))
-	}
+	phrases := naming(cast, want.says)
 	if want.copies != nil {
 		want.awaitRecords(p, cast, phrases)
 		return
@@ -147,9 +148,6 @@ func (want sight) await(p *tab, cast []int) {
 	first := p.sees(fmt.Sprintf("brokers %v as %q, and a line with %q", cast, want.roles, phrases), func(s screen) bool {
 		return want.hasRoles(s, cast) && s.says(phrases...) && (want.also == nil || want.also(s, cast))
 	})
-	for part, phrase := range want.drawn {
-		p.untilText("#drawing "+names.Replace(part), names.Replace(phrase))
-	}
 	if !want.growing {
 		return
 	}

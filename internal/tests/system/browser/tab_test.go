@@ -130,10 +130,13 @@ func (p *tab) resize(width, height int64) {
 	must(p, chromedp.EmulateViewport(width, height))
 }
 
-// scheme sets the system's colours to light or dark.
-func (p *tab) scheme(name string) {
+// scheme sets the system's colours to light or dark. It also asks for reduced motion, so that no replay plays by itself.
+func (p *tab) scheme(name string) { p.prefers(name, "reduce") }
+
+func (p *tab) prefers(scheme, motion string) {
 	p.t.Helper()
-	call(p, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: name}}})
+	call(p, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{
+		{Name: "prefers-color-scheme", Value: scheme}, {Name: "prefers-reduced-motion", Value: motion}}})
 }
 
 // screenshot keeps what the window shows, under the test's name and a suffix.

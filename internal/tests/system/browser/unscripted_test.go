@@ -71,7 +71,7 @@ func TestEveryLinkWorksWithoutScripts(t *testing.T) {
 	t.Logf("%d pages", len(queued))
 }
 
-// checkUnscripted visits a page, and returns its kind and its links.
+// checkUnscripted visits a page, and returns its kind and its links. Those to the steps of a replay have their own test.
 func checkUnscripted(p *tab, address string) (kind string, links []string) {
 	p.t.Helper()
 	at, err := url.Parse(address)
@@ -88,7 +88,7 @@ func checkUnscripted(p *tab, address string) (kind string, links []string) {
 	page := eval[struct{ Missing, Twice, Links []string }](p, `({
 		Missing: %s.filter((selector) => ![...document.querySelectorAll(selector)].some((e) => e.checkVisibility())),
 		Twice: [...document.querySelectorAll("[id]")].filter((e) => e !== document.getElementById(e.id)).map((e) => e.id),
-		Links: [...document.links].map((a) => a.href)})`, append([]string{"h1"}, contents[kind]...))
+		Links: [...document.links].filter((a) => !a.matches("#replay :is(.controls, .marks, #replay-steps) a")).map((a) => a.href)})`, append([]string{"h1"}, contents[kind]...))
 	if len(page.Missing)+len(page.Twice) > 0 {
 		p.t.Errorf("%s lacks %q, and has the ids %q twice", address, page.Missing, page.Twice)
 	}

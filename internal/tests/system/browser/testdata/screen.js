@@ -9,22 +9,17 @@
     const [fill, track] = [".fill", ".track"].map((part) => e.querySelector(part)?.getBoundingClientRect().width);
     return { Role: [...e.classList].slice(1).join("+"), End: Number(end ?? 0), Behind: Number(behind ?? 0), Fill: track ? fill / track : 0 };
   };
-  const drawn = (e) => ({
-    Name: e.querySelector("a").innerText,
-    Condition: e.dataset.condition,
-    Cells: Object.fromEntries(all("#drawing .cell").map((e) => [e.dataset.broker, cell(e)])),
-  });
   return {
     Health: text("#health"),
     Load: text(".load"),
     Brokers: all("#brokers .card").length,
     Controller: number(all("#brokers .card").find((e) => all(".tag", e).some((tag) => tag.textContent === "controller"))?.querySelector("h3")),
     Dead: heads.filter((e) => e.matches(".down")).map(number),
-    Rows: [...all("#drawn-partition").map(drawn), ...all("#map tbody tr").map((row) => ({
-      Name: row.querySelector("a").innerText,
+    Rows: all("#map tbody tr").map((row) => ({
+      Name: row.querySelector("a").textContent,
       Condition: row.className,
       Cells: Object.fromEntries(all("td", row).flatMap((td, i) => all(".cell", td).map((e) => [e.dataset.broker ?? number(heads[i]), cell(e)]))),
-    }))],
+    })),
     Lines: all("#lines > li").map((line) => ({ Key: line.dataset.key, Says: line.querySelector("summary .says").innerText })),
   };
 })()

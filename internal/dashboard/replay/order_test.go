@@ -1,0 +1,80 @@
+package replay
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/isrnotify"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+const statePath = "/brokers/topics/orders/partitions/0/state"
+
+func reassignment() timeline.Event {
+	return changing(watch(1, 0, "ZkPartitionReassignment", zkpaths.ReassignPartitions), timeline.CauseEpochBump, 1, 1, ids{1, 2}, ids{1, 2})
+}
+
+// A leader's lines can reach the timeline anywhere among the controller's events, with any time.
+func TestVersionsOrderALeadersOwnWrite(t *testing.T) {
+	const znode = zkpaths.ISRNotifications + "/isr_change_0000000000"
+	notified := watch(3, 7, "IsrChangeNotification", zkpaths.ISRNotifications)
+	notified.Values = []timeline.Value{{Path: znode}}
+	notified.Requests = []timeline.Request{{Kind: "UpdateMetadata", To: 2, Partitions: []string{"orders-0"}, Order: 1}}
+	events := []any{reassignment(),
+		changing(watch(2, 0.1, "PartitionReassignmentIsrChange", statePath), timeline.CauseReplicaOffline, 3, 2, ids{1, 2, 3}, ids{1, 3}), notified}
+	for written := range len(events) + 1 {
+		for announced := max(written, 2); announced <= len(events); announced++ {
+			t.Run(fmt.Sprint(written, announced), func(t *testing.T) {
+				skew := float64(written-1) * 3
+				change := proposal(skew, eventlog.ViaZnode, 1, 1, ids{1, 2}, ids{1, 2, 3})
+				batch := eventlog.Announcement{Time: at(skew + 7), Broker: 1, Changes: 1, ReleasedBy: isrnotify.ByLinger,
+					Batch: &eventlog.Batch{Znodes: []string{znode}, Partitions: []kafka.TopicPartition{{Topic: "orders"}}, Clocks: *change.Proposal.Clocks}}
+				r := latest(t, ringOf(slices.Insert(slices.Insert(slices.Clone(events), announced, any(batch)), written, any(change))...))
+				wantSteps(t, r, "queues ZkPartitionReassignment", "raises the leader epoch", "maximal ISR", "Broker 1 writes the ISR [1,2,3] itself",
+					"queues PartitionReassignmentIsrChange", "removes broker 2 from the ISR", "(the linger), so it announces 1 ISR change",
+					"queues IsrChangeNotification", "sends UpdateMetadata")
+				for i, want := range map[int]string{0: "[1,2] ", 2: "[1,2] [1,2,3]", 3: "[1,2,3] "} {
+					if b := r.Steps[i].Brokers[0]; b.ISR+" "+b.Maximal != want {
+						t.Errorf("in step %d the leader has the ISR %s and the maximal ISR %s, want %s", i+1, b.ISR, b.Maximal, want)
+					}
+				}
+				for i, want := range map[int]string{3: "orders-0 0 of 5 s", 6: "orders-0 5 of 5 s"} {
+					if b := r.Steps[i].Brokers[0].Batch; b.Partitions+" "+b.Clocks[0].Says != want || !b.Clocks[0].Lit || b.Clocks[1].Lit {
+						t.Errorf("step %d has the batch %+v, want %s", i+1, b, want)
+					}
+				}
+				if before, after := r.Steps[0].Brokers[0].Batch, r.Steps[7].Brokers[0].Batch; before != nil || after.Clocks != nil {
+					t.Errorf("the batch is %+v at first, and %+v after its announcement", before, after)
+				}
+			})
+		}
+	}
+}
+
+func TestVersionsPutAlterPartitionAroundItsEvent(t *testing.T) {
+	granted := changing(watch(2, 0.1, "AlterPartitionReceived", ""), timeline.CauseAlterPartition, 2, 1, ids{1, 2}, ids{1, 2, 3})
+	granted.Cause = &controller.Cause{Request: "AlterPartition"}
+	for place := range 3 {
+		change := proposal(0, eventlog.ViaAlterPartition, 1, 1, ids{1, 2}, ids{1, 2, 3})
+		r := latest(t, ringOf(slices.Insert([]any{reassignment(), granted}, place, any(change))...))
+		wantSteps(t, r, "queues ZkPartitionReassignment", "raises the leader epoch", "asks the controller for the ISR [1,2,3]",
+			"takes the AlterPartition request of broker 1", "writes the ISR [1,2,3]", "answer confirms")
+		written, confirmed := r.Steps[4].Brokers[0], r.Steps[5].Brokers[0]
+		if written.ISR != "[1,2]" || written.Maximal != "[1,2,3]" || confirmed.ISR != "[1,2,3]" || confirmed.Maximal != "" || confirmed.Batch != nil {
+			t.Errorf("the leader is %+v after the write, and %+v after the answer", written, confirmed)
+		}
+	}
+}
+
+func TestMaximalISRKeepsALeavingFollower(t *testing.T) {
+	r := latest(t, ringOf(reassignment(), proposal(30, eventlog.ViaZnode, 1, 1, ids{1, 2}, ids{1})))
+	wantSteps(t, r, "without broker 2", "writes the ISR [1] itself")
+	if b := r.Steps[0].Brokers[0]; b.Maximal != "[1,2]" {
+		t.Errorf("the leader is %+v", b)
+	}
+}
