@@ -26,9 +26,10 @@ func (c *Controller) endHandler() {
 	c.ahead.Forget()
 }
 
-// reportEvent ends an event in the log, the record and the statistics. err is that of its handler.
-func (c *Controller) reportEvent(ev events.Event, start time.Time, err error) {
+// reportEvent ends an event in the log, the record and the statistics. result and err are those of its handler.
+func (c *Controller) reportEvent(ev events.Event, start time.Time, result Result, err error) {
 	c.explainTopicWaits(ev)
+	c.recordResult(ev, result, err)
 	problems, omitted := c.problems.EndEvent()
 	c.repeats.Flush(c.log)
 	c.stateLog.endEvent(ev.Name(), start)

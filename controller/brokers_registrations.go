@@ -50,6 +50,13 @@ func (c *Controller) readBrokerChange(ctx context.Context) (brokerChange, error)
 // started returns the new registrations: those of the added brokers, and then those of the bounced ones.
 func (ch brokerChange) started() []kafka.Broker { return slices.Concat(ch.added, ch.bounced) }
 
+func (ch brokerChange) result() Result {
+	if len(ch.added)+len(ch.ended) == 0 {
+		return nothingToDo("no broker has come or gone")
+	}
+	return done
+}
+
 func (ch brokerChange) log(log logrus.FieldLogger) {
 	if len(ch.added)+len(ch.ended) > 0 {
 		log.WithFields(logrus.Fields{"new": brokerIDs(ch.added), "bounced": brokerIDs(ch.bounced), "dead": brokerIDs(ch.dead),
@@ -140,14 +147,14 @@ func (c *Controller) decodeBroker(id kafka.BrokerID, n zkpaths.Node) (kafka.Brok
 func (c *Controller) registeredByHand(id kafka.BrokerID) bool { return c.byHand[id] }
 
 // onBrokerModifications handles a registration that was rewritten in place (spec/controller.md §7.4).
-func (c *Controller) onBrokerModifications(ctx context.Context, e events.BrokerModifications) error {
+func (c *Controller) onBrokerModifications(ctx context.Context, e events.BrokerModifications) (Result, error) {
 	n, err := c.readOne(ctx, zkpaths.GetData, zkpaths.BrokerPath(e.Broker), true)
 	if err != nil || n.Code == zkpaths.NoNode {
-		return err
+		return nothingToDo("the broker is gone"), err
 	}
 	b, ok := c.decodeBroker(e.Broker, n)
 	if !ok {
-		return nil // reported; the cached registration stays
+		return stillUnusable, nil // the cached registration stays
 	}
 	known, registered := c.state.Broker(e.Broker)
 	if !registered {
@@ -155,12 +162,12 @@ func (c *Controller) onBrokerModifications(ctx context.Context, e events.BrokerM
 	}
 	c.explain.ChangedRack(known, b)
 	if slices.Equal(known.Endpoints, b.Endpoints) && maps.Equal(known.Features, b.Features) {
-		return nil
+		return needless("the broker has the same endpoints and features as before"), nil
 	}
 	c.log.WithField("broker", e.Broker).Info("broker changed its endpoints or features")
 	b.Epoch = known.Epoch // only onBrokerChange detects a restart
 	c.state.SetBroker(b)
 	c.outbox.Metadata(c.state.BrokerIDs())
 	c.outbox.SendUnlessMerging()
-	return nil
+	return done, nil
 }

@@ -16,15 +16,15 @@ import (
 
 // onLogDirEvent sends the brokers that reported a failed log directory a LeaderAndIsr for all their replicas. The
 // responses show which replicas are affected (spec/controller.md §7.5).
-func (c *Controller) onLogDirEvent(ctx context.Context, _ events.LogDirEvent) error {
+func (c *Controller) onLogDirEvent(ctx context.Context, _ events.LogDirEvent) (Result, error) {
 	list, nodes, err := c.readChildren(ctx, zkpaths.LogDirNotifications)
 	if err != nil || len(list) == 0 {
-		return err
+		return nothingToDo("no notification is left"), err
 	}
 	var ids []kafka.BrokerID
 	for i, n := range nodes {
 		path := zkpaths.LogDirNotificationPath(list[i])
-		if n.Code != zkpaths.OK {
+		if !c.canReadNotification(path, n) {
 			continue
 		}
 		ev, err := zkpaths.DecodeLogDirEvent(path, n.Data)
@@ -34,11 +34,15 @@ func (c *Controller) onLogDirEvent(ctx context.Context, _ events.LogDirEvent) er
 			ids = append(ids, ev.Broker)
 		}
 	}
-	probe := c.changeReplicas(ctx, ableTo(c.state.ReplicasOn(ids), statemachine.OnlineReplica), statemachine.OnlineReplica)
+	rs := ableTo(c.state.ReplicasOn(ids), statemachine.OnlineReplica)
+	probe := c.changeReplicas(ctx, rs, statemachine.OnlineReplica)
 	if err := c.deleteAll(ctx, zkpaths.LogDirNotifications, list); err != nil {
-		return err
+		return Result{}, err
 	}
-	return probe
+	if len(rs) == 0 {
+		return needless("no broker that the notification names has a replica to check"), probe
+	}
+	return done, probe
 }
 
 // onLeaderAndISRResponse learns which replicas are in offline log directories (spec/controller.md §7.5 step 2). It also

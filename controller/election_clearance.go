@@ -67,7 +67,7 @@ func (c *Controller) onClearance(ctx context.Context, e Clearance) error {
 	if e.Refused {
 		return nil
 	}
-	if err := c.reconsiderUnclean(ctx); err != nil {
+	if _, err := c.reconsiderUnclean(ctx); err != nil {
 		return err
 	}
 	c.requeue(c.witness.Release()) // after the elections that the line above has queued

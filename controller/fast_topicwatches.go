@@ -58,7 +58,7 @@ func (c *Controller) onArmTopics(ctx context.Context, e armTopics) error {
 	if postponed, err := c.fast.postponeByCount(ctx); postponed || err != nil {
 		return err
 	}
-	return c.onTopicChange(ctx, events.TopicChange{})
+	return c.fast.listTopics(ctx)
 }
 
 // arm reads and watches the topics created since the last call, and handles changes made meanwhile.
@@ -80,7 +80,7 @@ func (f *fastPaths) arm(ctx context.Context) error {
 		case n.Code == zkpaths.OK && n.Stat.Version == u.ZKVersion:
 			u.Czxid = n.Stat.Czxid
 		default:
-			if err := c.topicRead(ctx, u.Name, n); err != nil {
+			if _, err := c.topicRead(ctx, u.Name, n); err != nil {
 				c.retryLater(events.PartitionModifications{Topic: u.Name}) // no notification will come for this change
 				return fmt.Errorf("topic %s: %w", u.Name, err)
 			}
@@ -94,11 +94,7 @@ func (f *fastPaths) arm(ctx context.Context) error {
 // partitions, which another client may have created just before; Kafka's controller would know them.
 func caughtUp[E events.Event](handle func(*Controller, context.Context, E) error) func(*Controller, context.Context, E) error {
 	return func(c *Controller, ctx context.Context, e E) error {
-		err := c.fast.arm(ctx)
-		if err == nil && c.fast.watches.list {
-			err = c.onTopicChange(ctx, events.TopicChange{})
-		}
-		if err != nil {
+		if err := c.fast.catchUp(ctx); err != nil {
 			Preempt(e)
 			return err
 		}
@@ -106,15 +102,33 @@ func caughtUp[E events.Event](handle func(*Controller, context.Context, E) error
 	}
 }
 
+// caughtUpWatch is caughtUp for the handler of a watch.
+func caughtUpWatch[E events.Retryable](handle watchHandler[E]) watchHandler[E] {
+	return func(c *Controller, ctx context.Context, e E) (Result, error) {
+		if err := c.fast.catchUp(ctx); err != nil {
+			return Result{}, err
+		}
+		return handle(c, ctx, e)
+	}
+}
+
+func (f *fastPaths) catchUp(ctx context.Context) error {
+	if err := f.arm(ctx); err != nil || !f.watches.list {
+		return err
+	}
+	return f.listTopics(ctx)
+}
+
 // unlessBurst wraps the handler that lists /brokers/topics. During a burst of the controller's own creations or
 // deletions it postpones the listing, since one for each of n changes would cost n².
-func unlessBurst(list func(*Controller, context.Context, events.TopicChange) error) func(*Controller, context.Context, events.TopicChange) error {
-	return func(c *Controller, ctx context.Context, e events.TopicChange) error {
+func unlessBurst(list watchHandler[events.TopicChange]) watchHandler[events.TopicChange] {
+	later := nothingToDo("the controller has just created or deleted topics itself, and lists them a little later")
+	return func(c *Controller, ctx context.Context, e events.TopicChange) (Result, error) {
 		if c.fast.postponeAfterCreation() {
-			return nil
+			return later, nil
 		}
 		if postponed, err := c.fast.postponeByCount(ctx); postponed || err != nil {
-			return err
+			return later, err
 		}
 		return list(c, ctx, e)
 	}
@@ -178,5 +192,11 @@ func (f *fastPaths) catchUpFor(ctx context.Context, topics []string) error {
 	if !f.watches.list || !slices.ContainsFunc(topics, unknown) {
 		return nil
 	}
-	return f.c.onTopicChange(ctx, events.TopicChange{})
+	return f.listTopics(ctx)
+}
+
+// listTopics makes the postponed listing as a part of another event.
+func (f *fastPaths) listTopics(ctx context.Context) error {
+	_, err := f.c.onTopicChange(ctx, events.TopicChange{})
+	return err
 }

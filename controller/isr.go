@@ -172,8 +172,8 @@ func (ch isrChange) stored() bool {
 func (c *Controller) decodeAnnouncements(names []string, nodes []zkpaths.Node) []kafka.TopicPartition {
 	announcements := make([]isrnotify.Announcement, 0, len(names))
 	for i, n := range nodes {
-		if n.Code == zkpaths.OK {
-			announcements = append(announcements, isrnotify.Announcement{Path: zkpaths.ISRNotificationPath(names[i]), Data: n.Data})
+		if path := zkpaths.ISRNotificationPath(names[i]); c.canReadNotification(path, n) {
+			announcements = append(announcements, isrnotify.Announcement{Path: path, Data: n.Data})
 		}
 	}
 	tps, bad := isrnotify.Union(announcements)

@@ -59,11 +59,12 @@ func (c *Controller) watchesStates() bool { return c.opts.Version.Less(kafka.V2_
 
 // onReassignmentISRChange is Kafka's processPartitionReassignmentIsrChange. It handles changes of watched state znodes:
 // those of moving partitions (before 2.7-IV2), whose phase B it runs if the target is in sync, and unreadable ones.
-func (c *Controller) onReassignmentISRChange(ctx context.Context, batch []events.PartitionReassignmentISRChange) error {
+func (c *Controller) onReassignmentISRChange(ctx context.Context, batch []events.PartitionReassignmentISRChange) (Result, error) {
 	tps := slicesx.Map(batch, func(e events.PartitionReassignmentISRChange) kafka.TopicPartition { return e.Partition })
 	kafka.SortPartitions(tps)
+	tps = slices.Compact(tps)
 	var ps, repaired []*statemachine.Partition
-	for _, tp := range slices.Compact(tps) {
+	for _, tp := range tps {
 		p := c.state.Partition(tp)
 		switch {
 		case p == nil:
@@ -74,7 +75,7 @@ func (c *Controller) onReassignmentISRChange(ctx context.Context, batch []events
 		}
 	}
 	if err := c.repair.resumeStates(ctx, repaired); err != nil {
-		return err
+		return Result{}, err
 	}
 	for _, p := range repaired {
 		if c.state.Moving(p.TopicPartition) {
@@ -83,11 +84,23 @@ func (c *Controller) onReassignmentISRChange(ctx context.Context, batch []events
 	}
 	zk, err := c.readStates(ctx, ps, true)
 	if err != nil {
-		return err
+		return Result{}, err
 	}
-	return c.endMoves(ctx, slices.DeleteFunc(ps, func(p *statemachine.Partition) bool {
+	ready := slices.DeleteFunc(ps, func(p *statemachine.Partition) bool {
 		return zk[p].Err != nil || !c.mayEnd(p, p.Assignment, zk[p])
-	}))
+	})
+	if err := c.endMoves(ctx, ready); err != nil {
+		return Result{}, err
+	}
+	switch {
+	case len(ready) > 0:
+		return done, nil
+	case slices.ContainsFunc(tps, c.damage.StateUnusable):
+		return stillUnusable, nil
+	case len(ps) > 0:
+		return nothingToDo("not all target replicas are in sync yet"), nil
+	}
+	return nothingToDo("the partition is not being reassigned"), nil
 }
 
 // endRecoveredMoves ends the moves that waited only for a broker's failed replicas, if those are healthy now. They
@@ -133,7 +146,8 @@ func (c *Controller) continueMoves(ctx context.Context, ps []*statemachine.Parti
 // resumeReassignments is Kafka's initializePartitionReassignments. It continues reassignments at failover: first those
 // in the admin znode, then the others in topic znodes (spec/controller.md §3.3 step 12).
 func (c *Controller) resumeReassignments(ctx context.Context) error {
-	started, err := c.startZkReassignment(ctx)
+	started := map[kafka.TopicPartition]bool{}
+	_, err := c.startZkReassignment(ctx, started)
 	if err := c.retryIfDenied(events.ZkPartitionReassignment{}, err); err != nil {
 		return err
 	}

@@ -118,6 +118,10 @@ func (r *recorder) end(problems []Problem, omittedProblems int, err error) {
 	r.now, r.notable = Record{}, 0
 }
 
+func (r *recorder) result(result Result) { r.now.Result = &result }
+
+func (r *recorder) anyRequest() bool { return len(r.now.Requests) > 0 }
+
 func (r *recorder) noBrokerAnswered() { r.now.NoBrokerAnswered = true }
 
 func (r *recorder) absentBrokersAnswered() { r.now.AbsentBrokersAnswered = true }

@@ -24,7 +24,7 @@ func (rp *repairs) retryTopics(ctx context.Context, names []string) error {
 		if n.Code == zkpaths.NoNode {
 			continue
 		}
-		if err := rp.c.topicRead(ctx, names[i], n); err != nil {
+		if _, err := rp.c.topicRead(ctx, names[i], n); err != nil {
 			return fmt.Errorf("topic %s: %w", names[i], err)
 		}
 	}

@@ -82,6 +82,9 @@ func (l *stateLog) step(s transition.Step) transition.Step {
 // beginEvent starts an event.
 func (l *stateLog) beginEvent() { l.traced = enabled(l.c.log, logrus.TraceLevel) }
 
+// anyTransition reports whether the present event has changed a state.
+func (l *stateLog) anyTransition() bool { return l.event.Total() > 0 }
+
 // endEvent ends an event that began at now.
 func (l *stateLog) endEvent(event string, now time.Time) {
 	c := l.c

@@ -46,11 +46,11 @@ func (p *Plan) Wrote(version int32) { p.version = version }
 func (p *Plan) Forget() { p.czxid, p.version = 0, 0 }
 
 // NoticeEdit warns if another client has written the znode since its entries were started. Before 2.4, every change of
-// the znode is read.
-func (p *Plan) NoticeEdit(stat zkpaths.Stat, policy reassign.Policy) {
+// the znode is read. It reports whether there was such a write since the last call.
+func (p *Plan) NoticeEdit(stat zkpaths.Stat, policy reassign.Policy) (edited bool) {
 	started := p.czxid != 0 && p.Is(stat)
 	if policy != reassign.KIP455 || !started || stat.Version == p.version {
-		return
+		return false
 	}
 	p.version = stat.Version
 	ignored := problem.Problem{
@@ -59,6 +59,7 @@ func (p *Plan) NoticeEdit(stat zkpaths.Stat, policy reassign.Policy) {
 		Remedy: "delete the znode and create it again; its entries then replace the running reassignments",
 	}
 	p.problems.ReportWhile(editedPlan, problem.Warning("edit of a reassignment request ignored", nil), ignored, func() bool { return p.Is(stat) })
+	return true
 }
 
 // Gone notes that there is no znode, and warns if a client has deleted it to stop its reassignments.

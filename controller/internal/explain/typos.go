@@ -11,6 +11,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
+	"github.com/zkcontroller/zkcontroller/controller/internal/takeover"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/spelling"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
@@ -168,7 +169,7 @@ func (x *Explainer) SuggestTopic(name string) string {
 func (x *Explainer) Announcements(all []isrnotify.Announcement, partitions int) {
 	for _, a := range all {
 		switch {
-		case x.damage.Unusable(a.Path):
+		case x.damage.Unusable(a.Path), takeover.IsProbe(a.Data):
 		case partitions == 0:
 			x.damage.ReportUnusable(a.Path, "lists no partitions", "create another notification that names them")
 		default:

@@ -92,6 +92,12 @@ func (r *Reporter) Log(line Line) {
 // Report reports a problem that ends with its event.
 func (r *Reporter) Report(line Line, p Problem) { r.report(line, p) }
 
+// Record is Report for a problem that the log has already. It only adds the row.
+func (r *Reporter) Record(p Problem) { r.event.add(p) }
+
+// AnyRecorded reports whether the present event has a row other than the end of a problem.
+func (r *Reporter) AnyRecorded() bool { return r.event.begun > 0 }
+
 // ReportUndone reports a client's write to a znode that the controller undoes at once.
 func (r *Reporter) ReportUndone(path, reason, remedy string) {
 	p := At(path, Refused, reason, remedy)

@@ -10,4 +10,16 @@ const (
 type Result struct {
 	Outcome Outcome `json:"outcome"`
 	Reason  string  `json:"reason,omitempty"` // such as "broker 1 already leads orders-0"
+
+	// Notable marks the answer to a client's write that may leave no other trace. Timelines list such an event by
+	// default, but not the many watches that the controller's own writes fire.
+	Notable bool `json:"notable,omitempty"`
+}
+
+// String returns the outcome with its reason.
+func (r Result) String() string {
+	if r.Reason == "" {
+		return string(r.Outcome)
+	}
+	return string(r.Outcome) + ": " + r.Reason
 }

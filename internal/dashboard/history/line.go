@@ -163,7 +163,7 @@ func (l *Line) idle() bool {
 	switch {
 	case l.total()+len(l.Requests)+len(l.Failures)+len(l.Problems)+l.List.Total() > 0, l.Error != "", l.Resigned, l.Source == timeline.FromWatch, l.IsNote():
 		return false
-	case len(l.Brokers) > 0 && !l.IsAnswer() && !l.IsProposal():
+	case len(l.Brokers) > 0 && !l.IsAnswer() && !l.IsProposal(), l.HasNotableResult():
 		return false
 	}
 	return !slices.ContainsFunc(l.Writes, func(w timeline.Write) bool {

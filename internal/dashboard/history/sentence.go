@@ -67,6 +67,8 @@ func (l *Line) Effects() string {
 	}
 	switch saved := l.topics("set"); {
 	case len(parts) > 0, l.Source == timeline.FromWatch:
+	case l.Result != nil && l.Result.Reason != "": // it says more than the removal of the request does
+		return l.Result.String()
 	case len(saved) > 0:
 		return "saved the replicas of " + humanize.List(saved)
 	case len(l.Requests) > 0:
@@ -75,6 +77,8 @@ func (l *Line) Effects() string {
 		return l.Writes[0].Op + " " + l.Writes[0].Path
 	case l.List.Total() > 0:
 		return l.transitionsText()
+	case l.Result != nil:
+		return l.Result.String()
 	}
 	return strings.Join(parts, "; ")
 }

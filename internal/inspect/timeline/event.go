@@ -210,12 +210,18 @@ func (e *Event) IsAnswer() bool { return strings.HasSuffix(e.Name, "ResponseRece
 
 func (e *Event) isPeriodic() bool { return e.Name == events.AutoPreferredElection{}.Name() }
 
+// HasNotableResult reports whether the event answers a client's write, and so is listed even without an effect.
+func (e *Event) HasNotableResult() bool { return e.Result != nil && e.Result.Notable }
+
 // idle reports whether the event had no effect and no error.
 func (e *Event) idle() bool {
-	if e.IsProposal() {
+	switch {
+	case e.IsProposal():
 		return true
+	case e.IsNote(), e.HasNotableResult(), e.Error != "", len(e.Brokers) > 0 && !e.IsAnswer():
+		return false
 	}
-	return !e.IsNote() && len(e.Changes)+len(e.Writes)+len(e.Requests)+len(e.Failures)+len(e.Problems)+e.List.Total() == 0 && e.Error == "" && (len(e.Brokers) == 0 || e.IsAnswer())
+	return len(e.Changes)+len(e.Writes)+len(e.Requests)+len(e.Failures)+len(e.Problems)+e.List.Total() == 0
 }
 
 // inOrder sorts events by time, and drops those that were read twice.

@@ -96,6 +96,9 @@ func (r *Ring) store(k *Kept) (seq uint64) {
 	for _, p := range e.Problems {
 		k.bytes += 4*perRow + len(p.Subject) + len(p.Reason) + len(p.Remedy) + 4*len(p.Partitions)
 	}
+	if e.Result != nil {
+		k.bytes += perRow + len(e.Result.Reason)
+	}
 	for _, l := range e.Losses {
 		k.bytes += 2*perRow + len(l.ClientID)
 	}

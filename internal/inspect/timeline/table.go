@@ -54,6 +54,9 @@ func (t *Table) Print(w io.Writer, all []Event) error {
 		if len(e.Requests) > 0 {
 			line(e.Told())
 		}
+		if e.Result != nil {
+			line(e.Result.String())
+		}
 		if e.Error != "" {
 			line("error: " + e.Error)
 		}
