@@ -7,9 +7,12 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/listeners"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // notRetried lists the events that are deliberately neither retryable nor requests.
@@ -52,6 +55,19 @@ func TestEveryEvent(t *testing.T) {
 	}
 	if len(declared) > 0 {
 		t.Errorf("%v: no row in handlers", declared)
+	}
+}
+
+// No write may go unanswered, so whatever a watch causes needs a handler that must return a Result.
+func TestEveryWatchHasAHandlerWithAResult(t *testing.T) {
+	examples := strings.NewReplacer("{broker}", "1", "{topic}", "t", "{partition}", "0")
+	for _, row := range listeners.Paths {
+		for _, notice := range row.On {
+			ev, ok := listeners.Event(zkpaths.Notice{Type: notice, Path: examples.Replace(row.Pattern)})
+			if !ok || !handlerOf(ev).ofWatch {
+				t.Errorf("%s of %s needs a row onWatch in handlers", row.Event, row.Pattern)
+			}
+		}
 	}
 }
 

@@ -98,14 +98,19 @@ func (c *chaos) storm() []string {
 
 func runSeed(t *testing.T, seed int64) (*World, *chaos, []string) {
 	c := newChaos(t, seed, optionsOf(seed))
+	return c.w, c, c.run()
+}
+
+// run returns what is wrong after the first phase that has gone wrong.
+func (c *chaos) run() []string {
 	c.startAll()
 	// Twice, because flags and timers that are not reset show only the second time.
 	for _, phase := range []func() []string{c.storm, c.heal, c.storm, c.heal} {
 		if bad := phase(); len(bad) > 0 {
-			return c.w, c, bad
+			return bad
 		}
 	}
-	return c.w, c, nil
+	return nil
 }
 
 // transcript returns all that happened, a line for each note.

@@ -257,3 +257,29 @@ func TestIgnoredRegistrationIsNotUp(t *testing.T) {
 		t.Errorf("without the controller's events, the card says %q", got)
 	}
 }
+
+// The timeline knows the state of pay-0 already, and only that of orders-0 is news to it.
+func TestAFailoverCountsAllPartitionsThatItLoads(t *testing.T) {
+	s := simulate(t)
+	s.create(zkpaths.TopicPath("orders"), `{"version":1,"partitions":{"0":[1,2]}}`)
+	state := zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: "orders"})
+	data, _, _ := s.ZK.Tree.GetData(zkserver.Who{}, state)
+	s.ZK.Write(s.Admin, zkserver.Op{Kind: zkserver.OpSet, Path: state, Data: data, Version: zkserver.AnyVersion})
+	s.Crash(1000)
+	s.settle()
+	if got := play(t, s.log.String()).page("/timeline").one("#lines").text(); !strings.Contains(got, "it loaded 2 partitions from ZooKeeper") {
+		t.Errorf("the timeline has %q", got)
+	}
+}
+
+func TestANeedlessElectionHasOneLineWithItsReason(t *testing.T) {
+	s := simulate(t)
+	s.create(zkpaths.PreferredElection, `{"version":1,"partitions":[{"topic":"pay","partition":0}]}`)
+	s.create(zkpaths.ConfigChangePrefix+"0000000007", `{"version":2,"entity_path":"topics/pay"}`)
+	for name, site := range s.sites() {
+		got := site.page("/timeline").one("#lines").text()
+		if strings.Count(got, "nothing to do") != 2 || !strings.Contains(got, "nothing to do: broker 1, the preferred replica, already leads pay-0") {
+			t.Errorf("the timeline of the %s has %q", name, got)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -47,7 +48,7 @@ func (l *Line) Effects() string {
 	if l.beginsDeletion() {
 		parts = append(parts, "its replicas were taken offline")
 	} else if n := l.counts[stateRead]; l.TookOver && n > 0 && n == l.total() {
-		parts = append(parts, "it loaded "+humanize.Counted(n, "partition")+" from ZooKeeper, and no leader changed")
+		parts = append(parts, "it loaded "+l.loadedText()+" from ZooKeeper, and no leader changed")
 	} else if changed := l.changesText(); changed != "" {
 		parts = append(parts, changed)
 	}
@@ -67,12 +68,12 @@ func (l *Line) Effects() string {
 	}
 	switch saved := l.topics("set"); {
 	case len(parts) > 0, l.Source == timeline.FromWatch:
-	case l.Result != nil && l.Result.Reason != "": // it says more than the removal of the request does
-		return l.Result.String()
 	case len(saved) > 0:
 		return "saved the replicas of " + humanize.List(saved)
 	case len(l.Requests) > 0:
 		return "notified " + timeline.BrokersText(l.recipients())
+	case l.Result != nil && l.Result.Reason != "": // it says more than the removal of the request does
+		return l.Result.String()
 	case len(l.Writes) > 0 && l.Subject() != "controller": // an election's writes are routine
 		return l.Writes[0].Op + " " + l.Writes[0].Path
 	case l.List.Total() > 0:
@@ -81,6 +82,22 @@ func (l *Line) Effects() string {
 		return l.Result.String()
 	}
 	return strings.Join(parts, "; ")
+}
+
+// loadedText counts the partitions that a new controller has loaded. The line's changes have only the states that were
+// new to the timeline, and the event log of a large failover lacks some transitions.
+func (l *Line) loadedText() string {
+	loaded := 0
+	for _, c := range l.TransitionCounts {
+		if c.Cause == transition.Loaded && !c.OfReplica() {
+			loaded += c.Count
+		}
+	}
+	text := humanize.Counted(max(loaded, l.counts[stateRead]), "partition")
+	if loaded == 0 || l.Uncounted() > 0 {
+		return "at least " + text
+	}
+	return text
 }
 
 // problemsText names the line's problems, or counts them if they are many.
