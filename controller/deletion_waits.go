@@ -8,8 +8,10 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
 	"github.com/zkcontroller/zkcontroller/controller/internal/deletionwait"
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/deletion"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -50,8 +52,10 @@ func (c *Controller) onConfirmTimeout(ctx context.Context, e confirmTimeout) err
 	c.scheduled.cancel(e)
 	overdue, othersRemain := c.deletionWait.Expire(c.opts.Now())
 	for _, o := range overdue {
-		c.repeats.Log(c.log.WithField("topic", o.Topic).WithField("brokers", o.Silent), logrus.WarnLevel,
-			"brokers have not confirmed that the topic is gone; it is deleted without them")
+		line := problem.Warning("brokers have not confirmed that the topic is gone; it is deleted without them", logrus.Fields{"topic": o.Topic, "brokers": o.Silent})
+		c.problems.Report(line, Problem{Subject: "deletion of " + o.Topic, Outcome: Accepted, Topic: o.Topic, Brokers: o.Silent,
+			Reason: humanize.Brokers(o.Silent) + " did not confirm that the topic is gone",
+			Remedy: "if clients still see the topic there, restart " + humanize.Brokers(o.Silent)})
 	}
 	if othersRemain {
 		c.startConfirmTimer() // event logs have its read of the clock

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/controller/internal/unclean"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -108,8 +109,10 @@ func (c *Controller) applySettings(e Clearance) {
 		c.scheduleElection(firstBalance, events.AutoPreferredElection{})
 	}
 	if e.Version != o.Version {
-		c.log.WithFields(logrus.Fields{"in_force": o.Version.String(), "brokers": e.Version.String(), "remedy": "restart this controller"}).
-			Warn("the brokers have another inter.broker.protocol.version, which applies from the next election on")
+		line := problem.Warning("the brokers have another inter.broker.protocol.version, which applies from the next election on",
+			logrus.Fields{"in_force": o.Version.String(), "brokers": e.Version.String()})
+		c.problems.Report(line, Problem{Subject: "inter.broker.protocol.version " + e.Version.String(), Outcome: Waits,
+			Reason: o.Version.String() + " stays in force until the next election", Remedy: "restart this controller"})
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -65,7 +66,9 @@ func (c *Controller) currentEpoch(ctx context.Context) (value, version int32, er
 
 func (c *Controller) warnLostEpoch(start int32) {
 	if start > 0 {
-		c.log.WithField("controller_epoch", start).Warn("/controller_epoch was missing; continuing above the highest epoch known")
+		line := problem.Warning("/controller_epoch was missing; continuing above the highest epoch known", logrus.Fields{"controller_epoch": start})
+		c.problems.Report(line, Problem{Subject: "removal of " + zkpaths.ControllerEpoch, Outcome: Refused, Path: zkpaths.ControllerEpoch,
+			Reason: "brokers ignore a controller of a lower epoch", Remedy: "none is needed; the znode is back with the highest epoch known"})
 	}
 }
 
@@ -123,8 +126,11 @@ func (c *Controller) raiseEpochAboveStates(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.log.WithFields(logrus.Fields{"controller_epoch": epoch, "was": c.state.Epoch}).
-		Warn("partitions were written by a controller of a later epoch than ours, as after a migration that was rolled back; continuing above it")
+	line := problem.Warning("partitions were written by a controller of a later epoch than ours, as after a migration that was rolled back; continuing above it",
+		logrus.Fields{"controller_epoch": epoch, "was": c.state.Epoch})
+	c.problems.Report(line, Problem{Subject: "the election", Outcome: Accepted, Path: zkpaths.ControllerEpoch,
+		Reason: fmt.Sprintf("a partition's state has the controller epoch %d", highest),
+		Remedy: fmt.Sprintf("none is needed; the controller continues with epoch %d", epoch)})
 	c.state.Epoch, c.state.EpochVersion = epoch, version
 	c.lastEpoch = max(c.lastEpoch, epoch)
 	return nil

@@ -5,8 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/sirupsen/logrus"
-
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
@@ -145,8 +143,8 @@ func (c *Controller) writeISRs(ctx context.Context, changes []isrChange, answers
 			stale = append(stale, ch.Partition)
 		default:
 			answer.Error = kafka.UnknownServerError
-			c.repeats.Log(c.log.WithFields(problem.Fields(ch.TopicPartition)).WithError(out[i].Error(writes[i].Path)), logrus.ErrorLevel,
-				"an ISR change could not be written")
+			c.problems.ReportFailedWrite(problem.Failure("an ISR change could not be written", problem.Fields(ch.TopicPartition)),
+				writes[i].Path, out[i].Error(writes[i].Path), "check that the znode exists, and its ACL; the leader asks again")
 		}
 	}
 	if err := c.cacheStates(ctx, stale); err != nil {

@@ -139,7 +139,7 @@ func (rp *repairs) keepTopicID(ctx context.Context, t *statemachine.Topic, node 
 	if out[0].OK() {
 		t.ZKVersion = out[0].Version
 	} else { // another client wrote first; the watch triggers a retry
-		c.log.WithError(out[0].Error(path)).Warn("could not put the topic_id back yet")
+		c.problems.ReportFailedWrite(problem.Warning("could not put the topic_id back yet", nil), path, out[0].Error(path), retriedOnChange)
 	}
 	return nil
 }

@@ -2,12 +2,15 @@ package controller
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // unassignSelf replaces our own id in new topics' assignments by that of a live broker. A visible controller is
@@ -31,8 +34,9 @@ func (c *Controller) unassignSelf(ctx context.Context, topics []*statemachine.To
 		}
 	}
 	failed, err := c.writeTopics(ctx, changed, asKnown)
-	for name, why := range failed {
-		c.repeats.Log(c.log.WithField("topic", name).WithError(why), logrus.ErrorLevel, "cannot move replicas off this controller")
+	for _, name := range slices.Sorted(maps.Keys(failed)) {
+		c.problems.ReportFailedWrite(problem.Failure("cannot move replicas off this controller", logrus.Fields{"topic": name}),
+			zkpaths.TopicPath(name), failed[name], "reassign the partitions that name this controller, which hosts no replicas")
 	}
 	return err
 }

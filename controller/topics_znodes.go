@@ -8,6 +8,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -112,12 +113,14 @@ func (c *Controller) assignTopicIDs(ctx context.Context, topics []*statemachine.
 			given[i].ZKVersion = o.Version
 		} else { // another client wrote first; the watch triggers a retry
 			c.state.SetTopicID(given[i], kafka.TopicID{})
-			c.repeats.Log(c.log.WithField("topic", given[i].Name).WithError(o.Error(writes[i].Path)), logrus.WarnLevel,
-				"could not write the topic's new id; trying again when the node changes")
+			line := problem.Warning("could not write the topic's new id; trying again when the node changes", logrus.Fields{"topic": given[i].Name})
+			c.problems.ReportFailedWrite(line, writes[i].Path, o.Error(writes[i].Path), retriedOnChange)
 		}
 	}
 	return nil
 }
+
+const retriedOnChange = "none if another client wrote first, since the controller then tries again; otherwise check the znode's ACL, and set it again"
 
 // newTopicID returns the id for a topic whose znode has none.
 func (c *Controller) newTopicID(name string) kafka.TopicID {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller/internal/demotion"
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -29,7 +30,7 @@ type cluster struct {
 func newCluster(log logrus.FieldLogger, brokers ...kafka.BrokerID) *cluster {
 	c := &cluster{state: statemachine.NewContext(false, true), now: time.Unix(1000, 0)}
 	c.state.Epoch = 7
-	c.Tracker = demotion.New(c.state, log)
+	c.Tracker = demotion.New(c.state, problem.NewReporter(log, new(logging.Repeats)))
 	for _, id := range brokers {
 		c.register(id)
 	}

@@ -30,7 +30,7 @@ func newFixture(t *testing.T) *fixture {
 	problems.BeginTerm()
 	problems.BeginEvent(true)
 	return &fixture{t: t, state: state, problems: problems,
-		topics: edits.NewTopics(state, problems, silent), plan: edits.NewPlan(state, problems)}
+		topics: edits.NewTopics(state, problems), plan: edits.NewPlan(state, problems)}
 }
 
 func (f *fixture) failf(format string, args ...any) {

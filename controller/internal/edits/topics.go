@@ -6,6 +6,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Topics remembers what the controller has seen at first hand of its topics in this term.
@@ -16,15 +17,14 @@ import (
 type Topics struct {
 	state    *statemachine.Context
 	problems *problem.Reporter
-	log      logrus.FieldLogger
 
 	unled   map[*statemachine.Topic]map[int32]bool
 	removed map[string]removedTopic
 }
 
 // NewTopics returns Topics that has seen nothing.
-func NewTopics(state *statemachine.Context, problems *problem.Reporter, log logrus.FieldLogger) *Topics {
-	return &Topics{state: state, problems: problems, log: log,
+func NewTopics(state *statemachine.Context, problems *problem.Reporter) *Topics {
+	return &Topics{state: state, problems: problems,
 		unled: map[*statemachine.Topic]map[int32]bool{}, removed: map[string]removedTopic{}}
 }
 
@@ -66,7 +66,16 @@ func (e *Topics) Removed(t *statemachine.Topic) {
 	}
 	if left.epochs > 0 && !e.state.DeletionStarted(t.Name) {
 		e.removed[t.Name] = left
+		e.reportRemoval(t.Name)
 	}
+}
+
+func (e *Topics) reportRemoval(topic string) {
+	path := zkpaths.TopicPath(topic)
+	p := problem.At(path, problem.Accepted, "the brokers keep the records",
+		"use "+zkpaths.DeleteTopics+": create the topic's znode again with the same replicas, and then create "+zkpaths.DeleteTopicPath(topic))
+	p.Subject = "removal of " + path
+	e.problems.Report(problem.Warning("a topic's znode was removed by hand; brokers keep its records", logrus.Fields{"topic": topic}), p)
 }
 
 // BrokersKeep reports whether brokers still have the replicas of a removed topic of this name.
@@ -89,7 +98,11 @@ func (e *Topics) Restore(t *statemachine.Topic) bool {
 	}
 	delete(e.removed, t.Name)
 	t.UsedEpochs = left.epochs
-	e.log.WithField("topic", t.Name).WithField("leader_epoch", left.epochs).
-		Info("the znode of a topic that was removed by hand is back; brokers continue with the replicas that they still have")
+	line := problem.Info("the znode of a topic that was removed by hand is back; brokers continue with the replicas that they still have",
+		logrus.Fields{"topic": t.Name, "leader_epoch": left.epochs})
+	p := problem.At(zkpaths.TopicPath(t.Name), problem.Accepted, "the brokers still have the records of the removed topic of this name",
+		"none if you want them back; otherwise give it its old replicas, and then create "+zkpaths.DeleteTopicPath(t.Name))
+	p.Subject = "topic " + t.Name
+	e.problems.Report(line, p)
 	return true
 }

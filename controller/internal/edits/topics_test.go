@@ -1,13 +1,13 @@
 package edits_test
 
 import (
-	"maps"
 	"testing"
 
-	"github.com/sirupsen/logrus"
 	"github.com/sirupsen/logrus/hooks/test"
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/edits"
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -132,12 +132,12 @@ func TestPartitionThatGotALeaderAtOnceStaysLedWithoutItsState(t *testing.T) {
 func TestRestoredTopicIsLoggedWithItsNextEpoch(t *testing.T) {
 	log, hook := test.NewNullLogger()
 	f := newFixture(t)
-	topics := edits.NewTopics(f.state, f.problems, log)
+	topics := edits.NewTopics(f.state, problem.NewReporter(log, new(logging.Repeats)))
 	topics.Removed(lead(f.load(0, replicas(1)), 4).Topic)
 	f.state.ForgetTopic("t")
 	topics.Restore(f.state.AddTopic("t"))
-	if want := (logrus.Fields{"topic": "t", "leader_epoch": int32(5)}); len(hook.Entries) != 1 || !maps.Equal(hook.LastEntry().Data, want) {
-		t.Errorf("got %v, want one line with %v", hook.Entries, want)
+	if last := hook.LastEntry(); len(hook.Entries) != 2 || last.Data["topic"] != "t" || last.Data["leader_epoch"] != int32(5) {
+		t.Errorf("got %v, want a line for the removal, and one with the epoch 5 of t", hook.Entries)
 	}
 }
 

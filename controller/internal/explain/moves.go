@@ -4,8 +4,10 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -28,6 +30,21 @@ func (x *Explainer) MoveTried(tp kafka.TopicPartition) {
 	}
 }
 
+// AbandonedMoves reports the reassignments that end with the deletion of t. Call it while they still count as running.
+func (x *Explainer) AbandonedMoves(t *statemachine.Topic) {
+	if !x.state.AnyMoving() {
+		return
+	}
+	moving := slicesx.Filter(t.Partitions(), func(p *statemachine.Partition) bool { return x.state.Moving(p.TopicPartition) })
+	if len(moving) == 0 {
+		return
+	}
+	p := problem.OfPartitions("the reassignment of ", moving, nil)
+	p.Subject, p.Outcome, p.Reason = deletionWait+t.Name, problem.Accepted, p.Subject+" is abandoned"
+	p.Path, p.Remedy = zkpaths.TopicPath(t.Name), "none is needed; a deletion does not wait for reassignments"
+	x.problems.Report(problem.Info("reassignment is abandoned, because its topic is deleted", logrus.Fields{"topic": t.Name}), *p)
+}
+
 const askAgain = "correct the entry and ask again"
 
 // RefusedEntry reports an entry of /admin/reassign_partitions that is invalid. With suggest, it looks for a topic of a
@@ -36,7 +53,8 @@ func (x *Explainer) RefusedEntry(tp kafka.TopicPartition, refusal *reassign.Refu
 	p := x.state.Partition(tp)
 	fields := problem.Fields(tp)
 	if p != nil && p.Assignment.Reassigning() && x.state.Queued(tp.Topic) {
-		x.problems.Log(problem.Info("reassignment ends, because its topic is being deleted", fields))
+		x.problems.Report(problem.Info("reassignment ends, because its topic is being deleted", fields),
+			problem.OfReassignment(tp, problem.Refused, "its topic is being deleted", "none is needed; the entry is removed"))
 		return
 	}
 	remedy := askAgain

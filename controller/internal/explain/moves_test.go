@@ -27,7 +27,7 @@ func TestWhatARefusedEntryIsTold(t *testing.T) {
 			p := f.led("orders", 0, 1)
 			p.Assignment = p.Assignment.ReassignTo([]kafka.BrokerID{2})
 			f.state.Queue("orders")
-		}, nil},
+		}, rows("reassignment of orders-0 refused: its topic is being deleted")},
 	})
 
 	try(t, func(f *fixture) { f.RefusedEntry(firstOfOrders, refusal, false) }, []situation{

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/sirupsen/logrus"
 
@@ -146,6 +147,15 @@ func (x *Explainer) Plan(data []byte) {
 				problem.OfReassignment(tp, problem.Accepted, "the partition is listed more than once, and only the last entry counts", "if another partition was meant, ask for it in the next request"))
 		}
 	}
+}
+
+// RemedyOfUnusablePlan returns the remedy for an admin znode that the decoder has refused for this reason.
+func RemedyOfUnusablePlan(reason string) string {
+	const remedy = "correct it with set, or delete it; while it exists, no other request can be created"
+	if strings.Contains(reason, `integer: "`) { // Kafka accepts that, so tools and examples have it
+		return "write the number without quotes: " + remedy
+	}
+	return remedy
 }
 
 // SuggestTopic returns the end of a remedy that names the topic of which name may be a misspelling, or "".

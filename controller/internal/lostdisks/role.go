@@ -5,6 +5,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
@@ -59,13 +60,16 @@ func (q *Inquiry) DoubtfulMembers() (members []decide.DoubtfulMember) {
 }
 
 // WarnOfLeaving names the partitions that a successor without the guard would give to an empty replica.
-func (q *Inquiry) WarnOfLeaving(log logrus.FieldLogger) {
+func (q *Inquiry) WarnOfLeaving() {
 	inISR := slicesx.Filter(q.state.MissingFolders(), func(r statemachine.Replica) bool {
 		return slices.Contains(r.ISR, r.Broker) && q.waitsBecauseOf(r)
 	})
 	if len(inISR) > 0 {
 		tps := slicesx.Map(inISR, func(r statemachine.Replica) kafka.TopicPartition { return r.TopicPartition })
-		log.WithField("partitions", humanize.List(tps)).WithField("remedy", "next time, start another run with the guard and --take-over first").
-			Error("leaving the role: unless the next controller has the guard too, it elects an empty replica, which erases the others")
+		line := problem.Failure("leaving the role: unless the next controller has the guard too, it elects an empty replica, which erases the others",
+			logrus.Fields{"partitions": humanize.List(tps)})
+		q.problems.Report(line, problem.Problem{Subject: "the controller's shutdown", Outcome: problem.Accepted,
+			Reason: "a successor without the guard elects an empty replica of " + humanize.List(tps) + ", which erases the others",
+			Remedy: "next time, start another run with the guard and --take-over first"})
 	}
 }

@@ -2,10 +2,8 @@ package lostdisks_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
-
-	"github.com/sirupsen/logrus"
-	logtest "github.com/sirupsen/logrus/hooks/test"
 
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -98,18 +96,15 @@ func TestEachDoubtfulBrokerIsListedOnce(t *testing.T) {
 
 func TestLeavingNamesThePartitionsThatASuccessorWouldErase(t *testing.T) {
 	t.Parallel()
-	log, lines := logtest.NewNullLogger()
 	f := newFixture(2)
 	p := f.addPartition("t", 0, ids{1, 2}, 2, 1, 2)
 	f.restartWithout(1, p, f.addPartition("out-of-sync", 0, ids{1, 3}, none, 3), f.addPartition("deleted", 0, ids{1, 3}, none, 1))
 	f.state.Queue("deleted")
-	f.WarnOfLeaving(log)
-	if len(lines.Entries) > 0 {
-		t.Fatalf("nothing is at risk, but the log has %v", lines.Entries)
+	if rows := f.event(f.WarnOfLeaving); len(rows) > 0 {
+		t.Fatalf("nothing is at risk, but it reports %v", rows)
 	}
 	lead(p, none, 1)
-	f.WarnOfLeaving(log)
-	if line := lines.LastEntry(); line == nil || line.Level != logrus.ErrorLevel || line.Data["partitions"] != "t-0" {
-		t.Errorf("want an error about t-0, got %v", lines.Entries)
+	if rows := f.event(f.WarnOfLeaving); len(rows) != 1 || !strings.Contains(rows[0].Reason, "replica of t-0, which") {
+		t.Errorf("want a problem of t-0, got %v", rows)
 	}
 }

@@ -7,10 +7,12 @@ package migration
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -26,7 +28,7 @@ const (
 
 // Signs has what a process has seen of a migration. It outlives a term.
 type Signs struct {
-	log logrus.FieldLogger
+	problems *problem.Reporter
 
 	afterKRaft bool // the last other controller was a KRaft controller
 
@@ -42,7 +44,7 @@ type Signs struct {
 }
 
 // New returns Signs that has seen nothing.
-func New(log logrus.FieldLogger) *Signs { return &Signs{log: log} }
+func New(problems *problem.Reporter) *Signs { return &Signs{problems: problems} }
 
 // HoldsRole reports whether /controller is a KRaft controller's, whose id may equal ours.
 func HoldsRole(controller zkpaths.Node) bool {
@@ -92,10 +94,12 @@ func (s *Signs) logSplit(state zkpaths.MigrationState) {
 		return
 	}
 	s.loggedSplit = true
-	s.log.WithFields(logrus.Fields{"path": zkpaths.Migration, "phase": "split",
-		"remedy": "restart the active KRaft controller: it claims the role again"}).
-		Errorf("/controller is missing, but a KRaft controller (%d, epoch %d) is still writing /migration: after an election its changes would no longer reach ZooKeeper. Not standing for election",
-			state.KRaftController, state.KRaftEpoch)
+	reason := fmt.Sprintf("a KRaft controller (%d, epoch %d) is still writing /migration", state.KRaftController, state.KRaftEpoch)
+	message := "/controller is missing, but " + reason + ": after an election its changes would no longer reach ZooKeeper. Not standing for election"
+	s.problems.Report(problem.Failure(message, logrus.Fields{"phase": "split"}), problem.Problem{
+		Subject: "the election", Outcome: problem.Waits, Path: zkpaths.Migration,
+		Reason: reason, Remedy: "restart the active KRaft controller: it claims the role again",
+	})
 }
 
 // WarnOfLeftover warns once about a /migration that remains after a rollback.
@@ -104,9 +108,9 @@ func (s *Signs) WarnOfLeftover() {
 		return
 	}
 	s.warnedLeftover = s.czxid
-	s.log.WithFields(logrus.Fields{"path": zkpaths.Migration, "phase": "rolled-back",
-		"remedy": "run zkcontroller zk delete /migration before any KRaft controller starts"}).
-		Warn("/migration is left over from a migration that was rolled back: the next one would skip the copy and delete every topic")
+	const reason = "is left over from a migration that was rolled back: the next one would skip the copy and delete every topic"
+	s.problems.Report(problem.Warning(zkpaths.Migration+" "+reason, logrus.Fields{"phase": "rolled-back"}),
+		problem.At(zkpaths.Migration, problem.Ignored, reason, "run zkcontroller zk delete /migration before any KRaft controller starts"))
 }
 
 // Reader reads znodes.
@@ -134,8 +138,9 @@ func (s *Signs) WarnOfOldRequests(ctx context.Context, read Reader, wallClock fu
 			continue
 		}
 		age := wallClock().Sub(time.UnixMilli(n.Stat.Mtime)).Round(time.Second)
-		s.log.WithFields(logrus.Fields{"path": paths[i], "age": age.String()}).
-			Warnf("%s was written %v ago, perhaps while a KRaft controller was in charge; it is carried out now", paths[i], age)
+		written := fmt.Sprintf("was written %v ago, perhaps while a KRaft controller was in charge", age)
+		s.problems.Report(problem.Warning(paths[i]+" "+written+"; it is carried out now", logrus.Fields{"age": age.String()}),
+			problem.At(paths[i], problem.Accepted, "it "+written, "check that its effect is still wanted"))
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/sirupsen/logrus/hooks/test"
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/migration"
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -52,7 +53,7 @@ type candidate struct {
 func newCandidate() *candidate {
 	log := logging.Discard(logrus.WarnLevel)
 	now := time.Unix(1000, 0)
-	return &candidate{Signs: migration.New(log), hook: test.NewLocal(log), now: now, node: begun, changed: now}
+	return &candidate{Signs: migration.New(problem.NewReporter(log, new(logging.Repeats))), hook: test.NewLocal(log), now: now, node: begun, changed: now}
 }
 
 func (c *candidate) clock() time.Time     { return c.now }

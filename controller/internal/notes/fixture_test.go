@@ -97,7 +97,7 @@ func newFixture(log logrus.FieldLogger) *fixture {
 		f.register(id)
 	}
 	f.p = f.addPartition("t", 0)
-	f.cfg = notes.Config{State: f.state, Log: log, Problems: problem.NewReporter(log, &logging.Repeats{})}
+	f.cfg = notes.Config{State: f.state, Problems: problem.NewReporter(log, &logging.Repeats{})}
 	f.cfg.Damage = damage.New(f.cfg.Problems, log)
 	f.cfg.Leaving = func(r kafka.PartitionReplica) bool { return slices.Contains(f.leaving, r) }
 	f.failover()

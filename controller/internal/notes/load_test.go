@@ -14,7 +14,7 @@ func TestASuccessorSaysWhyItKeepsAReplica(t *testing.T) {
 	t.Parallel()
 	const (
 		repeated  = ""
-		down      = "reason:the broker has been down"
+		down      = "replica: the broker has been down"
 		otherDown = "another broker of the partition has been down"
 		noState   = "state is missing, or older"
 		newLeader = "leader has changed"

@@ -8,6 +8,7 @@
 package notes
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -17,7 +18,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -31,7 +31,6 @@ type Config struct {
 
 	Problems *problem.Reporter
 	Damage   *damage.Znodes
-	Log      logrus.FieldLogger
 }
 
 // Owed has the owed deletions of one term.
@@ -174,8 +173,11 @@ func (o *Owed) Confirm(e events.StopReplicaResponse) {
 		}
 	}
 	for _, code := range slices.Sorted(maps.Keys(refused)) {
-		o.cfg.Log.WithField("broker", e.Broker).WithField("error", code.String()).WithField("partitions", humanize.List(refused[code])).
-			WithField("remedy", strayRemedy).Warn("broker did not delete replicas that a reassignment has removed")
+		partitions := humanize.List(refused[code])
+		line := problem.Warning("broker did not delete replicas that a reassignment has removed",
+			logrus.Fields{"broker": e.Broker, "error": code.String(), "partitions": partitions})
+		o.cfg.Problems.Report(line, problem.Problem{Subject: "deletion of the old replicas of " + partitions, Outcome: problem.Refused,
+			Reason: fmt.Sprintf("broker %d answers %s", e.Broker, code), Remedy: strayRemedy, Brokers: []kafka.BrokerID{e.Broker}})
 	}
 }
 
@@ -210,8 +212,12 @@ const strayRemedy = "zkcontroller doctor --probe lists such a replica as stray-r
 func (o *Owed) giveUp(r kafka.PartitionReplica, why string) {
 	o.Forget(r)
 	fields := problem.Fields(r.TopicPartition)
-	fields["broker"], fields["reason"], fields["remedy"] = r.Broker, why, strayRemedy
-	o.cfg.Problems.Log(problem.Warning("broker may keep a replica that a reassignment has removed", fields))
+	fields["broker"] = r.Broker
+	o.cfg.Problems.Report(problem.Warning("broker may keep a replica that a reassignment has removed", fields), problem.Problem{
+		Subject: "reassignment of " + r.TopicPartition.String(), Outcome: problem.Accepted,
+		Reason: fmt.Sprintf("broker %d may keep its old replica: %s", r.Broker, why), Remedy: strayRemedy,
+		Topic: r.Topic, Partitions: []int32{r.Partition}, Brokers: []kafka.BrokerID{r.Broker},
+	})
 }
 
 // unanswered returns the deletions that were sent and not answered, sorted.
@@ -230,8 +236,10 @@ func (o *Owed) unanswered() (rs []kafka.PartitionReplica) {
 // WarnOfUnanswered says at the end of a term which deletions are left to a successor that may not know of them.
 func (o *Owed) WarnOfUnanswered() {
 	if rs := o.unanswered(); len(rs) > 0 {
-		o.cfg.Log.WithField("replicas", humanize.List(slicesx.Map(rs, kafka.PartitionReplica.String))).
-			WithField("remedy", "zkcontroller repeats the request if it leads next, and Kafka's controller does not; "+strayRemedy).
-			Warn("brokers have not confirmed the deletion of replicas that a reassignment has removed")
+		replicas := humanize.List(rs)
+		line := problem.Warning("brokers have not confirmed the deletion of replicas that a reassignment has removed", logrus.Fields{"replicas": replicas})
+		o.cfg.Problems.Report(line, problem.Problem{Subject: "deletion of the old replicas " + replicas, Outcome: problem.Waits,
+			Reason: "the controller resigns before their brokers have confirmed it",
+			Remedy: "zkcontroller repeats the request if it leads next, and Kafka's controller does not; " + strayRemedy})
 	}
 }

@@ -1,6 +1,7 @@
 package problem
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -103,6 +104,15 @@ func (r *Reporter) ReportUndone(path, reason, remedy string) {
 	p := At(path, Refused, reason, remedy)
 	p.Subject = "write to " + path
 	r.Report(Warning(path+": "+reason, nil), p)
+}
+
+// ReportFailedWrite reports a write of the controller that ZooKeeper has refused with err.
+func (r *Reporter) ReportFailedWrite(line Line, path string, err error, remedy string) {
+	p := At(path, Refused, err.Error(), remedy)
+	p.Subject = "the controller's write to " + path
+	line.Fields = maps.Collect(maps.All(line.Fields)) // a copy that is not nil
+	line.Fields[logrus.ErrorKey] = err
+	r.Report(line, p)
 }
 
 // ReportWhile reports a problem that stays visible while lasts returns true. It is reported again only if its subject

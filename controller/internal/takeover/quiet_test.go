@@ -12,6 +12,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"github.com/sirupsen/logrus/hooks/test"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/controller/internal/takeover"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
@@ -52,7 +53,7 @@ type cluster struct {
 
 func newCluster(t *testing.T, limit time.Duration, log logrus.FieldLogger) *cluster {
 	return &cluster{
-		t: t, attempt: takeover.New(true, limit, log), now: time.Unix(1000, 0),
+		t: t, attempt: takeover.New(true, limit, problem.NewReporter(log, new(logging.Repeats)), log), now: time.Unix(1000, 0),
 		controller: zkpaths.Node{Data: []byte("7"), Stat: zkpaths.Stat{Czxid: 100}}, // the oldest format decodes fastest
 		brokers:    []string{"7"}, deletions: []string{"t"},
 	}

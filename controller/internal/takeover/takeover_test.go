@@ -6,6 +6,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"github.com/sirupsen/logrus/hooks/test"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/controller/internal/takeover"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
@@ -43,7 +44,7 @@ func TestAttemptThatHasEndedNeverDeposes(t *testing.T) {
 	hook := test.NewLocal(log)
 	for path := range choices.All() {
 		wanted := path.Pick(2) == 1
-		a, pending := takeover.New(wanted, 0, log), wanted
+		a, pending := takeover.New(wanted, 0, problem.NewReporter(log, new(logging.Repeats)), log), wanted
 		var names []string
 		for range 3 {
 			step := steps[path.Pick(len(steps))]

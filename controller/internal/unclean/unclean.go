@@ -160,10 +160,10 @@ func (v *Votes) count(b Ballot, nodes []zkpaths.Node) bool {
 	allowed, against := setting.UncleanForAll(own, brokers)
 	if 0 < len(against) && len(against) < len(b.voters) {
 		ids := slicesx.Map(against, func(i int) kafka.BrokerID { return b.voters[i] })
-		v.problems.Log(problem.Info("no unclean election, because not all brokers are known to allow it", logrus.Fields{
-			"against": humanize.Brokers(ids),
-			"remedy":  "to lose records rather than wait, set " + setting.UncleanKey + "=true for the topic",
-		}))
+		line := problem.Info("no unclean election, because not all brokers are known to allow it", logrus.Fields{"against": humanize.Brokers(ids)})
+		v.problems.Report(line, problem.Problem{Subject: "an unclean election", Outcome: problem.Waits, Brokers: ids,
+			Reason: "it is not known to be allowed by " + humanize.Brokers(ids),
+			Remedy: "to lose records rather than wait, set " + setting.UncleanKey + "=true for the topic"})
 	}
 	return allowed
 }

@@ -49,7 +49,11 @@ func playTypo(t *testing.T, seed int64) string {
 
 	notes := len(u.w.Notes)
 	u.write(typed.path, typed.data)
-	done, told := r.done(u, typed, notes), hasReason(u.answers())
+	isProbe := typed.data == string(zkpaths.EncodeISRNotification(nil)) && strings.HasPrefix(typed.path, zkpaths.ISRNotifications)
+	if isProbe {
+		u.expectNeedless("the notification lists no partitions")
+	}
+	done, told := r.done(u, typed, notes), hasReason(u.answers()) || isProbe
 	if !told && (!done || kind == "duplicate") {
 		u.fail("no answer to a typo of the kind %q", kind)
 	}

@@ -104,6 +104,13 @@ func (u *user) write(path, data string) {
 	u.settle()
 }
 
+// rewrite sets a znode to the data that it has.
+func (u *user) rewrite(path string) {
+	u.t.Helper()
+	data, _, _ := u.w.ZK.Tree.GetData(zkserver.Who{}, path)
+	u.write(path, string(data))
+}
+
 func (u *user) remove(path string) {
 	u.story = append(u.story, "deleteall "+path)
 	u.w.ZK.RemoveAll(u.w.Admin, path)
