@@ -13,14 +13,14 @@ import (
 // Each event that a watch can cause ends with an error, a problem or a result, also on standby and while it is held.
 func TestEveryWatchEndsWithAnOutcome(t *testing.T) {
 	seen := map[string]bool{}
-	for seed := range int64(6) {
-		c := newChaos(t, seed+1, optionsOf(seed+1))
+	for seed := int64(8); seed <= 13; seed++ { // in the last two, events are held behind one that already waits
+		c := newChaos(t, seed, optionsOf(seed))
 		c.w.recorder = func(ev events.Event, r controller.Record) {
 			if r.Result != nil {
 				seen[r.Event] = true
 			}
 			if why := wrongOutcome(ev, r); why != "" {
-				t.Fatalf("seed %d: %s %s: %+v", seed+1, r.Event, why, r)
+				t.Fatalf("seed %d: %s %s: %+v", seed, r.Event, why, r)
 			}
 		}
 		c.run()

@@ -46,15 +46,16 @@ type Problem struct {
 
 // String returns the problem as a sentence, without the remedy.
 func (p Problem) String() string {
+	reason := strings.TrimSuffix(p.Reason, ".") // some of Kafka's messages have a period, and a remedy may follow
 	switch {
 	case p.Ended && p.Outcome == Waits:
 		return p.Subject + " no longer waits"
 	case p.Ended:
 		return p.Subject + " is no longer " + string(p.Outcome)
 	case p.Outcome == Accepted:
-		return p.Subject + " accepted, although " + p.Reason
+		return p.Subject + " accepted, although " + reason
 	}
-	return p.Subject + " " + string(p.Outcome) + ": " + withSubject(p.Reason)
+	return p.Subject + " " + string(p.Outcome) + ": " + withSubject(reason)
 }
 
 // withSubject completes a reason that was written to follow a path, such as "is not JSON".

@@ -79,3 +79,10 @@ func TestProblemOfAReassignmentNamesThePlanAndThePartition(t *testing.T) {
 		t.Errorf("got %#v, want %#v", got, want)
 	}
 }
+
+func TestASentenceLeavesItsPeriodToTheCaller(t *testing.T) {
+	p := problem.Problem{Subject: "it", Outcome: problem.Refused, Reason: "The partition does not exist."}
+	if got := p.String(); got != "it refused: The partition does not exist" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -3,17 +3,13 @@ package timeline
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller"
 )
 
 // ProblemText returns a problem with its remedy.
-func ProblemText(p controller.Problem) string {
-	sentence := strings.TrimSuffix(p.String(), ".") // Kafka's own messages have a period
-	return join(". Remedy: ", sentence, p.Remedy)
-}
+func ProblemText(p controller.Problem) string { return join(". Remedy: ", p.String(), p.Remedy) }
 
 // Unresolved is a problem that has outlasted the event that told it.
 type Unresolved struct {
