@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	byDefault = "default"  // the origin of a key that is not set
-	hidden    = "(hidden)" // in place of a secret
+	byDefault = "default" // the origin of a key that is not set
+	hidden    = configkeys.Hidden
 )
 
 // Refuse returns a *ValueError about the setting. It does not contain a secret value.
@@ -22,9 +22,7 @@ func (s Setting) Refuse(reason, remedy string) error {
 }
 
 func (s Setting) redacted() Setting {
-	if _, joined := configkeys.JoinedSecret(s.Key, s.Value); joined || s.Value != "" && configkeys.Secret(s.Key) {
-		s.Value = hidden
-	}
+	s.Value = configkeys.Printable(s.Key, s.Value)
 	return s
 }
 

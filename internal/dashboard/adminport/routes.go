@@ -25,8 +25,8 @@ func newRoutes(shown cluster.Shown) (map[string]http.HandlerFunc, error) {
 		"GET /debug/pprof/trace":   pprof.Trace,
 		"GET /debug/pprof/symbol":  pprof.Symbol,
 	}
-	if shown.PublishedAs == "" || shown.Security != nil { // --set may hold passwords, which other machines must not read
-		routes["GET /debug/pprof/cmdline"] = pprof.Cmdline
+	if shown.PublishedAs == "" || shown.Security != nil { // even without secrets, it is nothing for other machines
+		routes["GET /debug/pprof/cmdline"] = serveCmdline
 	}
 	if shown.Brokers != nil {
 		m := brokerMetrics{shown.Brokers}

@@ -57,6 +57,17 @@ func Secret(name string) bool {
 	return !known || k.Secret()
 }
 
+// Hidden is printed in place of a secret.
+const Hidden = "(hidden)"
+
+// Printable returns the value of a key, or Hidden if it may be or contain a secret.
+func Printable(name, value string) string {
+	if _, joined := JoinedSecret(name, value); joined || value != "" && Secret(name) {
+		return Hidden
+	}
+	return value
+}
+
 // securityRefusals has the unsupported security features (docs/reference/security.md#unsupported-features).
 // They stop the start only of a node that would use them.
 // A name that ends in * stands for all other keys that begin like it.
