@@ -257,7 +257,7 @@ func (n *devNetwork) publishAdmin(shown cluster.Shown, log logrus.FieldLogger) (
 		return nil, nil, err
 	}
 	if shown.Security == nil {
-		log.WithField("address", n.admin).Warn("any client that reaches the admin port can stop brokers, and read and write znodes; give --admin only a port unless others need it")
+		log.WithField("address", n.admin).Warnf("any client that reaches the admin port can %s; give --admin only a port unless others need it", adminport.Exposure(shown))
 	}
 	return n.reachable(at), stop, nil
 }

@@ -39,8 +39,7 @@ func newDashboard(address string, shown cluster.Shown) (server *dashboard.Server
 	case shown.Cluster != nil:
 		o.Title, o.Connect = "dev cluster", func() []string { return cluster.ZooKeeperFlags(shown.Cluster) }
 		o.Practice = true
-		// Writing znodes and reading records would bypass the ACLs of a secured cluster, unless the port asks for credentials too.
-		if (parse.IsLoopback(host) || shown.PublishedAs != "") && (!shown.SecuredNode || shown.Security != nil) {
+		if (parse.IsLoopback(host) || shown.PublishedAs != "") && !bypassesACLs(shown) {
 			o.Actions = actions.New(shown.Cluster)
 			if (cluster.Inside{Cluster: shown.Cluster}).KeepsRecords() {
 				o.Contents = cluster.ContentsOf(shown.Cluster)

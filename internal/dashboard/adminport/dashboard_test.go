@@ -127,6 +127,7 @@ func TestWhoGetsActions(t *testing.T) {
 			{"dev on localhost", "localhost:0", func(*cluster.Shown) {}, true},
 			{"dev on all interfaces", "0.0.0.0:0", func(*cluster.Shown) {}, false},
 			{"dev, published on request", "0.0.0.0:0", func(s *cluster.Shown) { s.PublishedAs = "kafka" }, true},
+			{"secured, published with an open port", "0.0.0.0:0", func(s *cluster.Shown) { s.PublishedAs, s.SecuredNode = "kafka", true }, false},
 			{"dev without a host", ":0", func(*cluster.Shown) {}, false},
 			{"secured, with an open port", "127.0.0.1:0", func(s *cluster.Shown) { s.SecuredNode = true }, false},
 			{"secured, with a secured port", "127.0.0.1:0", func(s *cluster.Shown) { s.SecuredNode, s.Security = true, &wire.ServerSecurity{} }, true},
@@ -150,7 +151,21 @@ func TestWhoGetsActions(t *testing.T) {
 			if groups := ask(pages, requestFor("/groups")).Code == http.StatusOK; records != tc.acts || groups != tc.acts {
 				t.Errorf("%s: records: %t, groups: %t", tc.name, records, groups)
 			}
+			if shown.PublishedAs != "" {
+				if warning := Exposure(shown); strings.Contains(warning, "records") != records || strings.Contains(warning, "write znodes") != tc.acts {
+					t.Errorf("%s: the warning says that a client can %s", tc.name, warning)
+				}
+			}
 			stop()
+		}
+	})
+}
+
+func TestWarningNamesNoRecordsIfThereAreNone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startShown(t, nil, cluster.Topic{Name: "orders", Partitions: 1, Replication: 1})
+		if warning := Exposure(c.shown); strings.Contains(warning, "records") || !strings.Contains(warning, "write znodes") {
+			t.Errorf("the warning says that a client can %s", warning)
 		}
 	})
 }
