@@ -23,6 +23,10 @@ const (
 	chosenBytes = 32 << 10 // the same for the record that the reader has gone to
 )
 
+// recordReaders is how many requests read records at a time. Each may need tens of megabytes for
+// its batches, so the others wait.
+const recordReaders = 2
+
 // recordsQuery is what a reader asks of a partition's records.
 type recordsQuery struct {
 	logview.Window
@@ -118,9 +122,16 @@ func (v *recordsView) link(pairs ...any) string {
 	return links{}.To(v.Path, append(pairs, "as", v.Format)...) + "#records"
 }
 
-// records returns a page of a partition's records, or nil if this dashboard shows none.
+// records returns a page of a partition's records, or nil if this dashboard shows none or the reader has gone.
+// The result refers to no batch, since it outlives the request's slot.
 func (s *Server) records(q *request, row overview.Row, down func(kafka.BrokerID) bool, past *history.History, wanted recordsQuery) *recordsView {
 	if s.o.Contents == nil {
+		return nil
+	}
+	select {
+	case s.recordSlots <- struct{}{}:
+		defer func() { <-s.recordSlots }()
+	case <-q.Context().Done():
 		return nil
 	}
 	ids := slices.Compact(slices.Sorted(slices.Values(row.Replicas)))
@@ -133,7 +144,7 @@ func (s *Server) records(q *request, row overview.Row, down func(kafka.BrokerID)
 	v := &recordsView{recordsQuery: wanted, Path: "/partition/" + row.Name().String(), Start: page.Start, End: page.End,
 		Outside: wanted.chosen >= page.End || wanted.Below <= page.Start}
 	for _, r := range replicas {
-		view := replicaView{Replica: r, Role: overview.RoleOf(r.Broker, row.Leader, row.ISR, down(r.Broker)), Latest: r.Epochs[max(len(r.Epochs)-pageEpochs, 0):]}
+		view := replicaView{Replica: r.WithoutBatches(), Role: overview.RoleOf(r.Broker, row.Leader, row.ISR, down(r.Broker)), Latest: r.Epochs[max(len(r.Epochs)-pageEpochs, 0):]}
 		if lead >= 0 && replicas[lead].Err == nil {
 			view.Behind = max(replicas[lead].End-r.End, 0)
 		}
@@ -173,6 +184,7 @@ func (s *Server) lostRecords(q *request, tp kafka.TopicPartition, past *history.
 
 func (w recordsQuery) show(r logview.Row, replicas []logview.Replica) recordView {
 	v, limit := recordView{Row: r, Chosen: r.Offset == w.chosen}, listedBytes
+	v.Record = commitlog.Record{Offset: r.Offset, Timestamp: r.Timestamp} // its other fields would keep the whole batch in memory
 	if v.Chosen {
 		limit = chosenBytes
 	}

@@ -48,11 +48,14 @@ type Server struct {
 	caughtUp  atomic.Uint64 // the Faults.Count that samples and source are known to show
 	beats     beats
 	derived   signal // findings or samples have changed
+
+	recordSlots chan struct{} // has an element for each request that is reading records
 }
 
 // New returns a server that does nothing until its first request. Close it after the last.
 func New(o Options) *Server {
 	s := &Server{o: o, token: rand.Text(), mux: http.NewServeMux(), chronicle: history.New(o.Events)}
+	s.recordSlots = make(chan struct{}, recordReaders)
 	s.audience.source, s.audience.work = o.Source, []func(context.Context){s.beat, s.examine}
 	if o.Brokers != nil {
 		s.audience.work = append(s.audience.work, s.sample)

@@ -66,6 +66,12 @@ func Read(id kafka.BrokerID, log *commitlog.Log, w Window) Replica {
 	return r
 }
 
+// WithoutBatches returns only the offsets and epochs, so that the batches' memory can be freed.
+func (r Replica) WithoutBatches() Replica {
+	r.batches = nil
+	return r
+}
+
 // supersedes reports whether r has given an offset to a later leader epoch than that of a record there.
 func (r *Replica) supersedes(offset int64, epoch int32) bool {
 	for _, e := range r.Epochs {
