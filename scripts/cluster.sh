@@ -86,6 +86,8 @@ fault() {
   local n
   if [[ " $* " =~ \ (--help|-h)\  ]]; then
     "${kind}_program" fault --help
+    echo
+    "${kind}_program" help operations
     printf '\n%s\n%s\n' "Only dev has change-address, add-broker, move-leader, delete-topic, cluster" "and group."
     return
   fi

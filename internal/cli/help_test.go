@@ -46,6 +46,21 @@ func TestFaultHelpBeginsWithKill(t *testing.T) {
 	}
 }
 
+func TestFaultHelpShowsTheUsualOperations(t *testing.T) {
+	t.Parallel()
+	row := regexp.MustCompile(`(?m)^  ([a-z][a-z-]*)  `)
+	if page := printedBy(t, "fault", "--help"); len(row.FindAllString(page, -1)) != 10 || !strings.Contains(page, `"zkcontroller help operations"`) {
+		t.Errorf("want ten operations, and the way to the others:\n%s", page)
+	}
+	fault, _, _ := rootCommand().Find([]string{"fault"})
+	all := printedBy(t, "help", "operations")
+	for _, completion := range fault.ValidArgs {
+		if op, _, _ := strings.Cut(completion, "\t"); !strings.Contains(all, "\n  "+op+"  ") {
+			t.Errorf("help operations lacks %s", op)
+		}
+	}
+}
+
 func rootWithBuiltins() *cobra.Command {
 	root := rootCommand()
 	root.InitDefaultHelpCmd()

@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"slices"
-
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/admincmd"
@@ -55,20 +53,15 @@ var purposes = []struct {
 	title    string
 	commands []string
 }{
-	{"Commands to test with", []string{"dev", "fault"}},
+	{"Commands to run the controller", []string{"run", "dev", "config"}},
+	{"Commands to test with", []string{"fault", "broker", "zookeeper"}},
 	{"Commands to diagnose a cluster", []string{"dashboard", "doctor", "kraft", "rehearse", "snapshot", "status", "timeline", "wait"}},
 	{"Commands to change a cluster", []string{"elect", "reassign", "recover", "topics", "zk"}},
-	{"Commands to run a server", []string{"broker", "config", "run", "zookeeper"}},
 }
 
 func groupByPurpose(root *cobra.Command) {
 	for _, p := range purposes {
-		root.AddGroup(&cobra.Group{ID: p.title, Title: p.title})
-		for _, cmd := range root.Commands() {
-			if slices.Contains(p.commands, cmd.Name()) {
-				cmd.GroupID = p.title
-			}
-		}
+		cmdutil.AddGroup(root, p.title, p.commands)
 	}
 }
 

@@ -121,10 +121,23 @@ func OldCommandName(cmd *cobra.Command, name string) {
 	cmd.Annotations[oldNamesAnnotation] += " " + name
 }
 
+// AddGroup makes the help list these subcommands of cmd under a title, in the given order.
+func AddGroup(cmd *cobra.Command, title string, names []string) {
+	id := strings.Join(names, " ") // commandList takes the order from it
+	cmd.AddGroup(&cobra.Group{ID: id, Title: title})
+	for _, c := range cmd.Commands() {
+		if slices.Contains(names, c.Name()) {
+			c.GroupID = id
+		}
+	}
+}
+
 // commandList lists the subcommands of cmd that belong to a group.
 func commandList(cmd *cobra.Command, group string) string {
+	order, commands := strings.Fields(group), slices.Clone(cmd.Commands())
+	slices.SortStableFunc(commands, func(a, b *cobra.Command) int { return slices.Index(order, a.Name()) - slices.Index(order, b.Name()) })
 	list := ""
-	for _, c := range cmd.Commands() {
+	for _, c := range commands {
 		if c.IsAvailableCommand() && c.GroupID == group {
 			list += WrapAfter(fmt.Sprintf("  %-*s ", c.NamePadding(), c.Name()), c.Short)
 		}

@@ -6,5 +6,5 @@ import "github.com/spf13/cobra"
 
 // Commands returns the commands of this group.
 func Commands() []*cobra.Command {
-	return []*cobra.Command{devCommand(), faultCommand(), zookeeperCommand(), runCommand(), brokerCommand(), configCommand()}
+	return []*cobra.Command{devCommand(), faultCommand(), zookeeperCommand(), runCommand(), brokerCommand(), configCommand(), operationsTopic()}
 }

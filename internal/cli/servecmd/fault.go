@@ -29,7 +29,7 @@ func faultCommand() *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use: "fault OP BROKER", Short: "Kill, stop, slow down or cut off an emulated broker", Args: cobra.ArbitraryArgs, ValidArgs: completions,
-		Long: "Acts on a dev or broker process. In the last four OPs, BROKER may be all:\n" + faultOpsHelp(),
+		Long: faultHelp(),
 		Example: `  zkcontroller fault kill 2   # "fault start 2" brings broker 2 back
   zkcontroller fault fail-request all --api Produce --error CORRUPT_MESSAGE`,
 	}
@@ -136,7 +136,7 @@ func brokerFaultCommand() *cobra.Command {
 	}
 	f := addFaultFlags(cmd)
 	broker := cmd.Flags().Int32("broker", -1, "id of the broker")
-	op := cmd.Flags().String("op", "", "one of the operations of zkcontroller fault --help")
+	op := cmd.Flags().String("op", "", "one of those in zkcontroller help operations")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
 		case *op == "":

@@ -5,48 +5,42 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 )
 
-// faultPairs has the operations that share a line of the help, which must fit two screens.
-var faultPairs = []struct{ first, second, does string }{
-	{"kill", "crash", "end the process; its session closes at once, or times out"},
-	{"stop", "start", "do a controlled shutdown; start a broker that is down"},
-	{"restart", "bounce", "stop and start; kill and start"},
-	{"pause", "resume", "stop fetching from leaders; fetch at full speed again"},
-	{"slow", "skew", "delay or throttle fetching; shift the clock by --delay"},
-	{"cut", "mend", "block fetches and control requests with a peer; end that"},
-	{"refuse", "accept", "close the port; open it again"},
-	{"freeze", "thaw", "accept connections but answer nothing; go on"},
-	{"hang", "unhang", "stop answering the controller's requests; answer them"},
-	{"answer", "clear", "fail control requests; end answer, hang, cut and skew"},
-	{"status", "heal", "list the faults, of all brokers if none is named; end all"},
-	{"cluster", "group", "show brokers and controller; show or wait for a group"},
-	{"expire-session", "fail-log-dir", "get a new session; take partitions offline"},
-	{"change-address", "add-broker", "restart on a new port; start one more broker"},
-	{"move-leader", "delete-topic", "lead --partitions; delete --topic (no BROKER)"},
-	{"fail-request", "delay-request", "give clients an --error; make them wait"},
-	{"lose-answer", "clear-requests", "serve clients but hang up; end these faults"},
+// usualFaultOps are those that the help of fault shows, in its order.
+var usualFaultOps = []string{"kill", "crash", "stop", "start", "bounce", "pause", "slow", "resume", "status", "heal"}
+
+// faultHelp is the description of the fault command.
+func faultHelp() string {
+	return "Acts on a dev or broker process. The usual OPs are:\n" + faultOpsTable(usualFaultOps) +
+		fmt.Sprintf("\n\"zkcontroller help operations\" lists all %d. The others cut links, fail disks, add brokers, and fail or delay clients' requests.", len(allFaultOps))
 }
 
-// faultOpsHelp lists all operations with what they do.
-func faultOpsHelp() string {
-	var text strings.Builder
-	var shown []string
+// operationsTopic returns the page "help operations".
+func operationsTopic() *cobra.Command {
+	var onCluster, onRequests []string
 	for _, op := range allFaultOps {
-		for _, pair := range faultPairs {
-			if pair.first == op.Op {
-				shown = append(shown, pair.second)
-				op.Op, op.Does = pair.first+", "+pair.second, pair.does
-			}
-		}
-		if !slices.Contains(shown, op.Op) {
-			width := 15
-			if len(op.Op) > width {
-				width = 28
-			}
-			text.WriteString(cmdutil.WrapAfter(fmt.Sprintf("  %-*s ", width, op.Op), op.Does))
+		if requestfault.IsOp(op.Op) {
+			onRequests = append(onRequests, op.Op)
+		} else {
+			onCluster = append(onCluster, op.Op)
 		}
 	}
-	return text.String()
+	return &cobra.Command{Use: "operations", Short: "All operations of fault",
+		Long: "On brokers and the cluster:\n" + faultOpsTable(onCluster) +
+			"\nOn clients' requests, where BROKER may be all:\n" + faultOpsTable(onRequests) +
+			"\n\"zkcontroller fault --help\" has the flags. See docs/reference/faults.md."}
+}
+
+// faultOpsTable has a line for each operation, with what it does.
+func faultOpsTable(names []string) string {
+	var table strings.Builder
+	for _, name := range names {
+		i := slices.IndexFunc(allFaultOps, func(op struct{ Op, Does string }) bool { return op.Op == name })
+		fmt.Fprintf(&table, "  %-14s  %s\n", name, allFaultOps[i].Does)
+	}
+	return table.String()
 }
