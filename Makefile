@@ -58,7 +58,7 @@ test-install: ## package a tagged clone of the last commit, install it in every 
 	scripts/package-test-install.sh
 
 # Packages start in the order in which they are named, so these do not run alone at the end.
-SLOWEST = ./internal/cli ./internal/node/cluster ./internal/tests/compat ./zkserver/zkfiles
+SLOWEST = ./internal/tests/remedies ./internal/cli ./internal/node/cluster ./internal/tests/compat ./zkserver/zkfiles
 # The tests of the benchmark programs gate no commit. "make race" runs them.
 PRODUCT = $(filter-out $(shell $(GO) list ./bench/...),$(shell $(GO) list ./...))
 # Go's test cache sees neither other programs nor variables that are read before the first test starts.
@@ -109,11 +109,11 @@ race: build ## the tests of "make test" with the race detector, and durability r
 	$(RACED) TEST_FULL=1 $(TEST) $(FLAGS) -race ./internal/tests/durability -lossless.realtime
 	$(RACED) $(TEST) -C conformance $(FLAGS) -race ./...
 
-# The packages in which the servers' goroutines meet.
-CONCURRENT = ./internal/node/cluster ./internal/node/dedicated ./zktest ./brokers ./brokerport ./controller ./dispatch ./endpoint ./wire \
-	./zkstore ./zkserver ./internal/inspect/mirror ./internal/base/heldport ./internal/base/memconn ./internal/base/logging
+# The packages in which the goroutines of controllers and brokers meet. Their tests also run zkserver.
+CONCURRENT = ./internal/node/cluster ./internal/node/dedicated ./brokers ./zkstore ./brokerport ./controller ./dispatch ./endpoint ./wire \
+	./internal/base/heldport ./internal/base/memconn ./internal/base/logging
 .PHONY: race-core
-race-core: build ## the race detector on the concurrent packages alone
+race-core: build ## the race detector on the controller, the brokers and their connections
 	$(RACED) $(TEST) $(FLAGS) -race -timeout 20m $(CONCURRENT)
 
 # These compile what the two targets above need, so that .ci/run can do that while other tests wait.
@@ -125,21 +125,26 @@ race-core-compile:
 
 # These only compute, so .ci/run can give them the lowest priority.
 ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged|PowerFailure|EveryAnswer|LargeOperations|BehindPostponed|EveryRemedy|CombinedTroubles|Nights|FoundCombinations|FoundMishaps|AdviceKeepsRecords|RecoveredHistories|CutAtEveryByte|CutFirst|AtAllLevels|GeneratedIncidents|NoWorseThanItself|EveryPair|Damage$$
+# Those of ./internal/tests/failover that take minutes.
+LONG_FAILOVERS = Shuffled|TwoDeaths|LargeOperations
 FULL = TEST_FULL=1 $(RARE_GC) $(TEST) $(FLAGS) -timeout 60m
 .PHONY: test-full
 test-full: test-full-core ## in full, the enumerations that "make test" samples, such as the crash points
 	$(FULL) ./sim
-	$(FULL) -run '^Test.*($(ENUMERATIONS))' ./internal/tests/remedies ./internal/node/cluster ./internal/tests/recovery ./zktest \
+	$(FULL) -run '^Test.*($(LONG_FAILOVERS))' ./internal/tests/failover
+	$(FULL) -run '^Test.*($(ENUMERATIONS))' ./internal/tests/incidents ./internal/tests/remedies ./internal/node/cluster ./internal/tests/recovery ./zktest \
 		./internal/tools/doctor ./internal/tools/kraft/readiness ./zkserver/zkfiles ./brokers/groups
 
 .PHONY: test-full-core
-test-full-core: build ## of these, the controller's crash points and round trips, incidents, and durability
+test-full-core: build ## of these, each single crash point and lost answer of the controller, its round trips, and durability
 	$(FULL) ./internal/tests/roundtrips
-	$(FULL) -run '^Test.*($(ENUMERATIONS))' ./internal/tests/failover ./internal/tests/incidents ./internal/tests/durability
+	$(FULL) -run '^Test.*($(ENUMERATIONS))' -skip '^Test.*($(LONG_FAILOVERS))' ./internal/tests/failover ./internal/tests/durability
 
-.PHONY: lint
+.PHONY: lint lint-core
 lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts, the Python and Java wrappers
 	$(RARE_GC) scripts/lint.sh
+lint-core: ## the same, but vet for macOS only where it has files of its own
+	$(RARE_GC) scripts/lint.sh core
 
 .PHONY: vulncheck
 vulncheck: ## known vulnerabilities in the code that the module calls; needs vuln.go.dev

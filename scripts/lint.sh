@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Formatting, vet, staticcheck, shellcheck, types of the dashboard's scripts, and the wrappers' linters.
-# Prints findings; exit code 1 if any.
+# Prints findings; exit code 1 if any. With the argument "core", vet for macOS covers only the packages
+# with files that neither Linux nor Windows builds, which saves compiling the module once more.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 go=${GO:-go}
@@ -17,7 +18,8 @@ if [ -n "$unformatted" ]; then
   code=1
 fi
 if [ ! -x "$bin/staticcheck-$staticcheck" ]; then
-  if ! GOBIN=$bin GOFLAGS=-mod=mod $go install honnef.co/go/tools/cmd/staticcheck@$staticcheck; then
+  # With other flags than ours, Go would compile its standard library again.
+  if ! GOBIN=$bin GOFLAGS="${GOFLAGS:-} -mod=mod" $go install honnef.co/go/tools/cmd/staticcheck@$staticcheck; then
     echo "lint: staticcheck $staticcheck cannot be installed"
     exit 1
   fi
@@ -27,10 +29,28 @@ for module in . bench/kfake conformance examples/virtual-time internal/tests/sys
   (cd $module && $go vet ./...) || code=1
   (cd $module && "$bin/staticcheck-$staticcheck" ./...) || code=1
 done
-# Vet has everything compiled for the other system. Nothing runs that code, so it need not be optimized.
-for os in darwin windows; do
-  GOOS=$os CGO_ENABLED=0 $go vet -gcflags='all=-N -l -dwarf=false' ./... || { echo "lint: vet fails with GOOS=$os"; code=1; }
+# Files behind a tag. Those of bufpool are named, because the tag "race" would rebuild the standard library.
+for tagged in "-tags transcript ./sim" "internal/base/bufpool/bufpool.go internal/base/bufpool/race.go"; do
+  read -ra arguments <<<"$tagged"
+  $go vet "${arguments[@]}" || code=1
+  "$bin/staticcheck-$staticcheck" "${arguments[@]}" || code=1
 done
+
+# Vet has everything compiled for the other system. Nothing runs that code, so it need not be optimized.
+vet_for() { # SYSTEM PACKAGE...
+  GOOS=$1 CGO_ENABLED=0 $go vet -gcflags='all=-N -l -dwarf=false' "${@:2}" || { echo "lint: vet fails with GOOS=$1"; code=1; }
+}
+files_for() { # SYSTEM; prints lines of PACKAGE FILE
+  local each='{{$.ImportPath}} {{println .}}{{end}}'
+  GOOS=$1 CGO_ENABLED=0 $go list -f "{{range .GoFiles}}$each{{range .TestGoFiles}}$each{{range .XTestGoFiles}}$each" ./...
+}
+vet_for windows ./...
+if [ "${1:-}" = core ]; then
+  # shellcheck disable=SC2046 # a list of words
+  vet_for darwin $(files_for darwin | grep -vxFf <(files_for linux && files_for windows) | cut -d' ' -f1 | sort -u)
+else
+  vet_for darwin ./...
+fi
 if command -v shellcheck >/dev/null; then
   shellcheck scripts/*.sh scripts/services/*.sh bench/*.sh examples/*/*.sh wrappers/*/*.sh conformance/*/*.sh conformance/zkdiff/suites/*.sh conformance/peersuite/clients.d/*.sh .ci/run || code=1
 else

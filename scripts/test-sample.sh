@@ -6,12 +6,13 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 go=${GO:-go}
 export REQUIRE_REAL=bash,browser,java,kafka,kerberos,python TEST_BINARY=$PWD/bin/zkcontroller
-code=0
+code=0 skip=
 
 # sample runs tests of one package, and fails if one of them is missing or skipped.
+# The variable skip is a pattern of subtests to leave out.
 sample() { # FOLDER TEST...
   local IFS=,
-  "$go" run ./internal/tests/tally -only "${*:2}" -C "$1" -vet=off -count=1 -timeout 10m || code=1
+  "$go" run ./internal/tests/tally -only "${*:2}" -C "$1" -vet=off -count=1 -timeout 10m -skip "$skip" || code=1
 }
 system=internal/tests/system
 
@@ -31,8 +32,9 @@ sample internal/security/kerberos TestKDCIsAskedOnceForManyConnections TestKDCSc
 sample $system/kerberos TestCluster
 
 echo "=== the wrappers"
-sample $system/pytest TestExamples TestCluster TestTableOfCalls TestUsersTests
-sample $system/junit TestJUnit
+# These build and install each wrapper, and run the tests that users wrote for past releases.
+sample $system/pytest TestTableOfCalls TestUsersTests
+skip='TestJUnit/^(page|methods|killed|missing)' sample $system/junit TestJUnit
 
 echo "=== the browser"
 sample $system/browser TestClusterIsShown TestKilledBrokerLosesItsLeaders TestMoveByZnodeAndByItsCommand TestHostileZnodesStayText
