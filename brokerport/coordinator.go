@@ -69,7 +69,7 @@ func (l *Listener) coordinatorOf(ctx context.Context, clientID string, kind int8
 	}
 	t := cache.Topic(topic)
 	if t == nil {
-		l.createTopic(ctx, topic, clientID, nil) // it logs failures, and the client retries
+		l.createTopic(ctx, topic, asker{kmsg.FindCoordinator, clientID}, nil) // it logs failures, and the client retries
 		return refuse(kafka.CoordinatorNotAvailable, "the topic "+topic+" is being created")
 	}
 	p := findPartition(t, kafka.GroupPartition(key, int32(len(t.Partitions))))

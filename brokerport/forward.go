@@ -101,7 +101,7 @@ func (p *Port) askQuorumAs(ctx context.Context, client *wire.Request, req kmsg.R
 
 // createInKRaft asks the KRaft controller for a topic that a client needs. Failures are only
 // logged, since the client asks again.
-func (p *Port) createInKRaft(ctx context.Context, t events.NewTopic, client *wire.Request) {
+func (p *Port) createInKRaft(ctx context.Context, t events.NewTopic, client *wire.Request) bool {
 	bounded, cancel := context.WithTimeout(ctx, autoCreateTimeout)
 	defer cancel()
 	topic := kmsg.CreateTopicsRequestTopic{Topic: t.Name, NumPartitions: t.Partitions, ReplicationFactor: t.ReplicationFactor}
@@ -120,4 +120,5 @@ func (p *Port) createInKRaft(ctx context.Context, t events.NewTopic, client *wir
 	case ctx.Err() == nil && !errors.Is(err, kafka.TopicAlreadyExists):
 		p.log.WithFields(logrus.Fields{"topic": t.Name, "error": err}).Warn("a topic that a client asked for was not created")
 	}
+	return err == nil
 }

@@ -32,7 +32,7 @@ func (l *Listener) metadata(ctx context.Context, r *wire.Request) error {
 	return slow(func(l *Listener, ctx context.Context, req *kmsg.MetadataRequest) (kmsg.Response, error) {
 		codes := map[string]kafka.ErrorCode{}
 		for _, name := range create {
-			codes[name] = l.createTopic(ctx, name, r.ClientID, r)
+			codes[name] = l.createTopic(ctx, name, asker{kmsg.Metadata, r.ClientID}, r)
 			if ctx.Err() != nil {
 				return nil, ctx.Err()
 			}

@@ -99,6 +99,8 @@ type privateOptions struct {
 	// SpareBrokers, if not nil, returns the brokers, up or down, that may get replicas of an internal topic
 	// for which too few are up.
 	SpareBrokers func() []kafka.Broker
+	// Creating, if not nil, is called before a topic is created for a client's request, and end afterwards.
+	Creating func(topic, request, clientID string) (end func(created bool))
 	// Connected reports whether Store has a session that is connected. It may be nil.
 	Connected func() bool
 	// LastConfigs has the dynamic broker configurations as last read, by path. It may be nil.
@@ -119,9 +121,10 @@ type Port struct {
 	topicID    func() kafka.TopicID
 	accounts   *accounts.Accounts
 	producers  *ProducerIDs
-	replicates bool                   // see ReplicatesAutoTopics
-	spare      func() []kafka.Broker  // see SpareBrokers
-	authorizer *authorizer.Authorizer // may be nil
+	replicates bool                                                           // see ReplicatesAutoTopics
+	spare      func() []kafka.Broker                                          // see SpareBrokers
+	creating   func(topic, request, clientID string) (end func(created bool)) // may be nil
+	authorizer *authorizer.Authorizer                                         // may be nil
 	// quorum and toController may be nil.
 	quorum       Quorum
 	toController Controller
@@ -183,7 +186,7 @@ func New(o Options) (*Port, error) {
 	own := private.Open(&o.Private)
 	p.producers.asked.Store(own.HasProducerIDs)
 	p.replicates, p.spare = own.ReplicatesAutoTopics, own.SpareBrokers
-	p.faults, p.draw = own.Faults, own.Draw
+	p.faults, p.draw, p.creating = own.Faults, own.Draw, own.Creating
 	p.refusals = cmp.Or(own.Refusals, new(refusal.Reports))
 	p.connected, p.lastConfigs = own.Connected, cmp.Or(own.LastConfigs, new(sync.Map))
 	p.dataThreads.free = o.Settings.number("num.io.threads")

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/sirupsen/logrus"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/events"
@@ -73,18 +74,33 @@ func (s Settings) ForBrokers(n int) Settings {
 	return out
 }
 
+// asker is the request for which a topic is created.
+type asker struct {
+	request  kmsg.Key
+	clientID string
+}
+
+// reportCreation is called before a topic is created, and end afterwards.
+func (p *Port) reportCreation(topic string, by asker) (end func(created bool)) {
+	if p.creating == nil {
+		return func(bool) {}
+	}
+	return p.creating(topic, by.request.Name(), by.clientID)
+}
+
 // createTopic creates a topic and returns the code for the client: LEADER_NOT_AVAILABLE if it
 // now exists but is not yet in the cache. client is nil for a topic that the broker itself needs.
-func (p *Port) createTopic(ctx context.Context, name, clientID string, client *wire.Request) kafka.ErrorCode {
+func (p *Port) createTopic(ctx context.Context, name string, by asker, client *wire.Request) kafka.ErrorCode {
 	t := p.settings.topicToCreate(name)
 	if p.replicates && name != groups.Topic && name != kafka.TransactionTopic {
 		t.ReplicationFactor = int16(max(1, min(3, len(p.node.Metadata().Brokers()))))
 	}
 	if p.underKRaft() {
-		p.createInKRaft(ctx, t, client)
+		end := p.reportCreation(name, by)
+		end(p.createInKRaft(ctx, t, client))
 		return kafka.UnknownTopicOrPartition
 	}
-	err := p.withZooKeeper(ctx, func() error { return p.writeTopic(ctx, t) })
+	err := p.withZooKeeper(ctx, func() error { return p.writeTopic(ctx, t, by) })
 	code := apierror.RowOf(err).Error
 	switch code {
 	case kafka.NoError:
@@ -96,7 +112,7 @@ func (p *Port) createTopic(ctx context.Context, name, clientID string, client *w
 	case kafka.TopicAlreadyExists:
 		return kafka.LeaderNotAvailable
 	case kafka.InvalidReplicationFactor:
-		p.explainTooFewBrokers(clientID, name, t.ReplicationFactor)
+		p.explainTooFewBrokers(by.clientID, name, t.ReplicationFactor)
 		return code
 	}
 	if ctx.Err() == nil {
@@ -106,7 +122,7 @@ func (p *Port) createTopic(ctx context.Context, name, clientID string, client *w
 }
 
 // writeTopic validates and writes a topic. An error wraps the code to answer.
-func (p *Port) writeTopic(ctx context.Context, t events.NewTopic) error {
+func (p *Port) writeTopic(ctx context.Context, t events.NewTopic, by asker) error {
 	// Existence is checked first: a broker that has just started knows no topics and no
 	// brokers, and clients give up on a topic after INVALID_REPLICATION_FACTOR.
 	planner, err := adminzk.TopicPlanner(ctx, p.store, t.Name, p.node.Metadata().Brokers(), p.draw)
@@ -127,7 +143,9 @@ func (p *Port) writeTopic(ctx context.Context, t events.NewTopic) error {
 	if o.Version.AtLeast(kafka.V2_8IV0) {
 		topic.ID = p.topicID()
 	}
+	end := p.reportCreation(t.Name, by)
 	err = adminzk.CreateTopic(ctx, adminzk.Guard{Store: p.store}, t.Name, topic, t.Configs, p.topicID())
+	end(err == nil)
 	if _, kraft := errors.AsType[*adminzk.KRaftError](err); kraft { // the client retries, perhaps at a broker that can create it
 		return apierror.New(kafka.UnknownTopicOrPartition, "%v", err)
 	}

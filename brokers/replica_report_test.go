@@ -160,8 +160,10 @@ func TestUnconfirmedRequestsAreReportedOnce(t *testing.T) {
 			r.elect(1)
 			r.refuse(kafka.FencedLeaderEpoch)
 		},
-		"a StopReplica":      func(r *reports) { r.step(deletion(new(0))) },
-		"the broker stopped": func(r *reports) { r.step(brokers.Fault{Request: brokers.FaultRequest{Op: "crash"}, Reply: func(brokers.FaultResponse) {}}) },
+		"a StopReplica": func(r *reports) { r.step(deletion(new(0))) },
+		"the broker stopped": func(r *reports) {
+			r.step(brokers.Fault{Request: brokers.FaultRequest{Op: "crash"}, Reply: func(brokers.FaultResponse) {}})
+		},
 	} {
 		t.Run(result, func(t *testing.T) {
 			r := observe[brokers.AskAlterPartition](t, kafka.V3_9IV0)

@@ -232,7 +232,7 @@ func involves(c *timeline.Change, id kafka.BrokerID) bool {
 // touches reports whether an event without changes in a scope still concerns it.
 func touches(e *timeline.Event, s timeline.Scope) bool {
 	paths := []string{zkpaths.TopicPath(s.Topic), zkpaths.TopicConfigPath(s.Topic), zkpaths.DeleteTopicPath(s.Topic)}
-	return e.Partition != "" && s.HasName(e.Partition) ||
+	return e.Topic != "" && e.Topic == s.Topic || e.Partition != "" && s.HasName(e.Partition) ||
 		slices.ContainsFunc(e.Writes, func(w timeline.Write) bool { return slices.Contains(paths, w.Path) }) ||
 		slices.ContainsFunc(e.Failures, func(f timeline.Failure) bool { return s.HasName(f.Partition) })
 }

@@ -41,6 +41,7 @@ var firstLines = []string{
 	`{"time":"0","event":"IsrChange"`,
 	`{"time":"0","event":"IsrProposal"`,
 	`{"time":"0","event":"IsrAnnouncement"`,
+	`{"time":"0","note":"`,
 	`{"gap":0,"run":"`,
 	`{"at":"0","imported":true`,
 }

@@ -11,7 +11,7 @@ import (
 	"slices"
 )
 
-// Entry is one item of a record file. Exactly one of Header, Event, ISR, Announcement, Gap and Warning is set.
+// Entry is one item of a record file. Exactly one of Header, Event, ISR, Announcement, Note, Gap and Warning is set.
 type Entry struct {
 	Line int    // where it ends, from 1
 	Run  string // "" in form 1
@@ -20,6 +20,7 @@ type Entry struct {
 	Event        *Event
 	ISR          *ISRChange
 	Announcement *Announcement
+	Note         *Note
 	Gap          int    // the number of events that were not recorded here
 	Warning      string // why a line or an event was skipped
 }
@@ -83,8 +84,9 @@ func (r *Reader) parse(line []byte) error {
 	}
 	var l struct {
 		Event
-		Form int `json:"record"`
-		Gap  int `json:"gap"`
+		Form int    `json:"record"`
+		Gap  int    `json:"gap"`
+		Note string `json:"note"`
 	}
 	err := json.Unmarshal(line, &l)
 	e := Entry{Line: r.line, Run: l.Run}
@@ -98,6 +100,8 @@ func (r *Reader) parse(line []byte) error {
 	case err != nil:
 	case l.Record.Event == AnnouncementEvent && l.Seq == 0:
 		err = json.Unmarshal(line, &e.Announcement)
+	case l.Note != "" && l.Seq == 0:
+		err = json.Unmarshal(line, &e.Note)
 	case l.Form > 0:
 		err = json.Unmarshal(line, &e.Header)
 	case l.Gap > 0:

@@ -213,3 +213,21 @@ func TestFollower(t *testing.T) {
 		t.Errorf("events at %v", times)
 	}
 }
+
+func TestProposalsAndNotesAreEventsButNoSteps(t *testing.T) {
+	note := func(sentence string) string {
+		return lineOf(eventlog.Note{Time: at(20), Event: timeline.FaultEvent, Sentence: sentence, Run: "b"})
+	}
+	proposal := lineOf(eventlog.ISRChange{Time: at(20), Event: eventlog.ProposalEvent, Topic: "t", Run: "b", Proposal: &eventlog.Proposal{Result: "refused"}})
+	path := filepath.Join(t.TempDir(), "events")
+	if err := os.WriteFile(path, []byte(eventLine("a", 1, 0, nil, nil)+note("one")+note("another")+proposal), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	r, err := Open(t.Context(), []string{path, path})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if last, _ := r.Events().Extent(); last != 4 || len(r.Steps()) != 1 {
+		t.Errorf("%d events, steps: %v", last, r.Steps())
+	}
+}

@@ -76,10 +76,11 @@ type Event struct {
 	Orderly      bool                 `json:"-"`                  // it is a step of a controlled shutdown of brokers
 	Omitted      int                  `json:"omitted_changes,omitempty"`
 	Changes      []Change             `json:"changes,omitempty"`
+	Topic        string               `json:"topic,omitempty"`     // of an AutoTopicEvent
 	Partition    string               `json:"partition,omitempty"` // of a note about records, or of a proposal
 	Losses       []acked.Loss         `json:"losses,omitempty"`    // new ones, or those that have ended
 	MoreLosses   int                  `json:"omitted_losses,omitempty"`
-	lossTotals   []lossTotal          // of all its losses, including the omitted
+	lossTotals   []eventlog.LossTotal // of all its losses, including the omitted
 
 	// A leader's own line. An event named eventlog.ProposalEvent has no Changes.
 	ISR          *eventlog.ISRChange    `json:"isr_change,omitempty"`

@@ -45,6 +45,7 @@ var byName = map[string]struct{ subject, words string }{
 	eventlog.ProposalEvent:               {"isr", "a leader proposed an ISR change that it did not see confirmed"},
 	eventlog.AnnouncementEvent:           {"isr", "a leader announced its ISR changes"},
 	FaultEvent:                           {"fault", "a fault was injected"},
+	AutoTopicEvent:                       {"topic", "a broker created a topic for a client"},
 	GroupEvent:                           {"group", "a consumer group changed"},
 	RefusalEvent:                         {"problem", "a client was refused"},
 	RecordsLostEvent:                     {"problem", "acknowledged records were lost"},

@@ -61,6 +61,9 @@ func (s Scope) narrow(e *Event) bool {
 	if s.Topic == "" {
 		return true
 	}
+	if e.Topic != "" {
+		return s.hasTopic(e.Topic)
+	}
 	if e.isAboutRecords() || e.IsProposal() {
 		return e.Partition == "" || s.HasName(e.Partition)
 	}

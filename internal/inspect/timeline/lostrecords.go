@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -21,28 +22,17 @@ type LostRecords struct {
 	BackSeq       uint64 // of the latest event that brought some back
 	BackAt        time.Time
 
-	in lossElection
+	in eventlog.LossElection
 }
 
-// lossElection identifies the election in which records were lost. A RecordsBackEvent names the same one.
-type lossElection struct {
-	topic            string
-	partition, epoch int32
-}
-
-type lossTotal struct {
-	in      lossElection
-	records int64
-}
-
-func totalsOf(losses []acked.Loss) (totals []lossTotal) {
+func totalsOf(losses []acked.Loss) (totals []eventlog.LossTotal) {
 	for _, l := range losses {
-		in := lossElection{l.Topic, l.Partition, l.Election.LeaderEpoch}
-		i := slices.IndexFunc(totals, func(t lossTotal) bool { return t.in == in })
+		in := eventlog.LossElection{Topic: l.Topic, Partition: l.Partition, LeaderEpoch: l.Election.LeaderEpoch}
+		i := slices.IndexFunc(totals, func(t eventlog.LossTotal) bool { return t.LossElection == in })
 		if i < 0 {
-			i, totals = len(totals), append(totals, lossTotal{in: in})
+			i, totals = len(totals), append(totals, eventlog.LossTotal{LossElection: in})
 		}
-		totals[i].records += l.Records
+		totals[i].Records += l.Records
 	}
 	return totals
 }
@@ -55,7 +45,7 @@ func (all *lostRecords) apply(e *Event) {
 		switch e.Name {
 		case RecordsLostEvent:
 			kept := (*all)[max(len(*all)+1-keptLosses, 0):]
-			*all = append(kept, LostRecords{RingSeq: e.RingSeq, Time: e.Time, Sentence: e.Because, Missing: t.records, in: t.in})
+			*all = append(kept, LostRecords{RingSeq: e.RingSeq, Time: e.Time, Sentence: e.Because, Missing: t.Records, in: t.LossElection})
 		case RecordsBackEvent:
 			all.bringBack(t, e)
 		}
@@ -65,17 +55,17 @@ func (all *lostRecords) apply(e *Event) {
 	}
 	for _, w := range e.Writes {
 		if topic, ok := zkpaths.ParseTopicPath(w.Path); ok && w.Op == "delete" {
-			*all = slices.DeleteFunc(*all, func(l LostRecords) bool { return l.in.topic == topic })
+			*all = slices.DeleteFunc(*all, func(l LostRecords) bool { return l.in.Topic == topic })
 		}
 	}
 }
 
 // bringBack may find several losses of one election, because a deposed leader can go on acknowledging.
-func (all *lostRecords) bringBack(t lossTotal, by *Event) {
+func (all *lostRecords) bringBack(t eventlog.LossTotal, by *Event) {
 	for i := range *all {
 		l := &(*all)[i]
-		if n := min(l.Missing, t.records); n > 0 && l.in == t.in {
-			l.Missing, l.Back, t.records = l.Missing-n, l.Back+n, t.records-n
+		if n := min(l.Missing, t.Records); n > 0 && l.in == t.LossElection {
+			l.Missing, l.Back, t.Records = l.Missing-n, l.Back+n, t.Records-n
 			l.BackSeq, l.BackAt = by.RingSeq, by.Time
 		}
 	}

@@ -14,9 +14,10 @@ import (
 
 // Names of the events that emulated brokers note as a sentence, which is in Because.
 const (
-	FaultEvent   = "Fault"         // a fault was injected, or has hit
-	GroupEvent   = "GroupChange"   // a consumer group began or ended a rebalance
-	RefusalEvent = "ClientRefused" // a client asked for something that no retry will get
+	FaultEvent     = "Fault"            // a fault was injected, or has hit
+	GroupEvent     = "GroupChange"      // a consumer group began or ended a rebalance
+	RefusalEvent   = "ClientRefused"    // a client asked for something that no retry will get
+	AutoTopicEvent = "TopicAutoCreated" // a broker created a topic because a client asked about it
 
 	RecordsLostEvent     = "RecordsLost"             // a leader lacks acknowledged records
 	RecordsBackEvent     = "RecordsBack"             // a later leader has them
@@ -25,12 +26,21 @@ const (
 )
 
 // IsNote reports whether the event is one of those, or a leader's announcement.
-func (e *Event) IsNote() bool {
-	return e.Name == FaultEvent || e.Name == GroupEvent || e.Name == RefusalEvent || e.Name == eventlog.AnnouncementEvent || e.isAboutRecords()
+func (e *Event) IsNote() bool { return isNote(e.Name) || e.Name == eventlog.AnnouncementEvent }
+
+func isNote(name string) bool {
+	return name == FaultEvent || name == GroupEvent || name == RefusalEvent || name == AutoTopicEvent || isAboutRecords(name)
 }
 
-func (e *Event) isAboutRecords() bool {
-	return e.Name == RecordsLostEvent || e.Name == RecordsBackEvent || e.Name == LossesUncertainEvent || e.Name == TruncationEvent
+func (e *Event) isAboutRecords() bool { return isAboutRecords(e.Name) }
+
+func isAboutRecords(name string) bool {
+	return name == RecordsLostEvent || name == RecordsBackEvent || name == LossesUncertainEvent || name == TruncationEvent
+}
+
+func noteEvent(n *eventlog.Note, source string) Event {
+	return Event{Source: source, Run: n.Run, Time: n.Time, Name: n.Event, Controller: unknown, Because: n.Sentence, Brokers: n.Brokers,
+		Topic: n.Topic, Partition: n.Partition, Losses: n.Losses, MoreLosses: n.MoreLosses, lossTotals: n.LossTotals}
 }
 
 func announcementEvent(a *eventlog.Announcement, source string) Event {
@@ -47,11 +57,16 @@ func AnnouncementText(leader kafka.BrokerID, changes int, by isrnotify.Rule) str
 	return fmt.Sprintf("broker %d announced %s (%s)", leader, humanize.Counted(changes, "ISR change"), cause)
 }
 
-// Note adds a FaultEvent, GroupEvent or RefusalEvent that concerns the given brokers.
+// Noted adds a note.
+func (r *Ring) Noted(n eventlog.Note) { r.store(&Kept{event: noteEvent(&n, FromAdmin), worded: true}) }
+
+// Note is Noted for a sentence of the present moment that concerns the given brokers.
 func (r *Ring) Note(name, sentence string, brokers ...kafka.BrokerID) {
-	e := Event{Source: FromAdmin, Time: time.Now(), Name: name, Controller: unknown, Because: sentence, Brokers: brokers}
-	r.store(&Kept{event: e, worded: true})
+	r.Noted(eventlog.Note{Time: time.Now(), Event: name, Sentence: sentence, Brokers: brokers})
 }
+
+// NoteRecords is Noted for an event about lost records.
+func (r *Ring) NoteRecords(n RecordsNote) { r.Noted(n.Note()) }
 
 // RecordsNote is an event about lost records.
 type RecordsNote struct {
@@ -64,12 +79,11 @@ type RecordsNote struct {
 // listedLosses is how many ranges of records an event lists.
 const listedLosses = 100
 
-// NoteRecords adds an event about lost records.
-func (r *Ring) NoteRecords(n RecordsNote) {
+// Note returns n as a note of the present moment.
+func (n RecordsNote) Note() eventlog.Note {
 	listed := min(len(n.Losses), listedLosses)
-	e := Event{Source: FromAdmin, Time: time.Now(), Name: n.Name, Controller: unknown, Because: n.Sentence, Brokers: n.Brokers,
-		Partition: n.Partition, Losses: slices.Clone(n.Losses[:listed]), MoreLosses: len(n.Losses) - listed, lossTotals: totalsOf(n.Losses)}
-	r.store(&Kept{event: e, worded: true})
+	return eventlog.Note{Time: time.Now(), Event: n.Name, Sentence: n.Sentence, Brokers: n.Brokers,
+		Partition: n.Partition, Losses: slices.Clone(n.Losses[:listed]), MoreLosses: len(n.Losses) - listed, LossTotals: totalsOf(n.Losses)}
 }
 
 // Before makes r call f before it adds any event but a note, so that f can first note a cause.

@@ -38,6 +38,10 @@ func (c *converter) convert(file string, entry *eventlog.Entry, to Sink) {
 		to.Add(isrEvent(entry.ISR, FromRecord))
 	case entry.Announcement != nil:
 		to.Add(announcementEvent(entry.Announcement, FromRecord))
+	case entry.Note != nil:
+		if isNote(entry.Note.Event) { // a later release may have more kinds
+			to.Add(noteEvent(entry.Note, FromRecord))
+		}
 	case entry.Event != nil:
 		to.Add(c.event(entry.Event))
 	default:

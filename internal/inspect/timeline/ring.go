@@ -70,7 +70,7 @@ func (r *Ring) store(k *Kept) (seq uint64) {
 	const fixed, perRow = 768, 56 // a Kept with its Cause; a Request, Read, Write, Failure or Count
 	e := &k.event
 	k.bytes = fixed + k.changes.bytes + perRow*len(e.Requests) + 8*len(e.Brokers) + len(e.Because) + len(e.Summary) + len(e.Error)
-	k.bytes += e.leaderBytes() + len(e.Partition)
+	k.bytes += e.leaderBytes() + len(e.Topic) + len(e.Partition)
 	if k.steps != nil {
 		k.bytes += k.steps.bytes + perRow*(2+len(e.TransitionCounts))
 	}

@@ -188,7 +188,7 @@ func (e *brokerNode) serve() error {
 	own := private.Open(&o.Private)
 	own.Faults, own.Refusals, own.OffersRelease = e.requestFaults, &e.notes.refusals, e.plan.offersRelease
 	own.HasProducerIDs, own.ReplicatesAutoTopics = e.plan.hasProducerIDs, e.plan.replicatesAutoTopics
-	own.SpareBrokers = spareBrokers(e.notes.cluster)
+	own.SpareBrokers, own.Creating = spareBrokers(e.notes.cluster), e.creatingTopic
 	own.Connected, own.LastConfigs, own.Stalled = e.connected, &e.lastConfigs, &e.stalled
 	if e.candidate != nil { // so that the port places the topics that it creates as the controller would
 		own.Draw = e.candidate.o.Rules.Rand

@@ -276,6 +276,7 @@ func TestISRChangesAreRecorded(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	leader := w.leader(ctx)
+	faultsFirst := false
 	await := func(lines int) []eventlog.ISRChange {
 		t.Helper()
 		for {
@@ -286,18 +287,24 @@ func TestISRChangesAreRecorded(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if strings.Count(string(data), "\n") < lines {
-				continue
-			}
 			var all []eventlog.ISRChange
 			for line := range strings.Lines(string(data)) {
+				if !strings.HasSuffix(line, "\n") {
+					break
+				}
 				var r eventlog.ISRChange
 				if err := json.Unmarshal([]byte(line), &r); err != nil {
 					t.Fatalf("%q: %v", line, err)
 				}
+				if r.Event == "Fault" {
+					faultsFirst = faultsFirst || len(all) == 0
+					continue
+				}
 				all = append(all, r)
 			}
-			return all
+			if len(all) >= lines {
+				return all
+			}
 		}
 	}
 	w.fault(ctx, brokers.FaultRequest{Broker: 3 - leader, Op: "pause"})
@@ -311,5 +318,11 @@ func TestISRChangesAreRecorded(t *testing.T) {
 			t.Errorf("%+v", r)
 		}
 		t.Logf("%v to %v: %s", r.From, r.To, r.Cause)
+		if p := r.Proposal; p == nil || p.Via != eventlog.ViaAlterPartition || p.Began.After(r.Time) || p.Clocks != nil {
+			t.Errorf("proposed as %+v", p)
+		}
+	}
+	if !faultsFirst {
+		t.Error("the fault is not recorded before its effect")
 	}
 }

@@ -75,8 +75,8 @@ type BrokersOptions struct {
 	Patience  time.Duration // timeout for controlled shutdown; 0 means none
 	Admin     string        // loopback HOST:PORT of faults, metrics and probes; optional
 	Network   Network
-	// Record, if set, is a file that receives one JSON line per confirmed ISR change. Candidate has
-	// its own Record.
+	// Record, if set, is a file that receives one JSON line per ISR change, announcement or fault.
+	// Candidate has its own Record.
 	Record    string
 	RecordMax int64              // see ControllerOptions
 	Log       logrus.FieldLogger // nil discards the log

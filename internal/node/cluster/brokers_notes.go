@@ -16,12 +16,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// notes passes the faults, rebalances, refusals and lost records of a process to its ring and its Narrator.
+// notes passes the faults, rebalances, refusals and lost records of a process to its ring, its Narrator and
+// its event log.
 //
 // A fault must come before its effects, but only if it is accepted. A broker reports a fault when it
 // accepts it, which is too late if the controller has first moved out of its way, and an operation on the
 // whole cluster is reported by no broker. So a fault is expected from when it is requested, and noted by
-// whichever comes first: the broker's report, any other event, or the operation's success.
+// whichever comes first: the broker's report, any other event, or the operation's success. Its note has the time of
+// the request, because the readers of an event log sort by time.
 type notes struct {
 	ring    *timeline.Ring   // may be nil
 	cluster *Cluster         // may be nil
@@ -37,6 +39,7 @@ type notes struct {
 
 type expectedFault struct {
 	brokers.FaultRequest
+	asked    time.Time
 	doubtful bool // it may well be refused, so another event is no sign of it
 	noted    bool
 }
@@ -53,17 +56,39 @@ func newNotes(ring *timeline.Ring, c *Cluster) *notes {
 	return n
 }
 
-// put needs n.mu.
-func (n *notes) put(event, sentence string, ids ...kafka.BrokerID) {
-	if n.ring != nil {
-		n.ring.Note(event, sentence, ids...)
-	}
+// narrator returns nil if there is none.
+func (n *notes) narrator() *Narrator {
 	if n.cluster == nil {
-		return
+		return nil
 	}
-	if narrator := n.cluster.narrator.Load(); narrator != nil {
+	return n.cluster.narrator.Load()
+}
+
+// keep adds a note to the ring and the event log. It needs n.mu.
+func (n *notes) keep(note eventlog.Note) {
+	if n.ring != nil {
+		n.ring.Noted(note)
+	}
+	aboutClients := note.Event == timeline.GroupEvent || note.Event == timeline.RefusalEvent
+	if n.file != nil && !aboutClients { // a restless client must not fill the disk
+		n.file.PutNote(note)
+	}
+}
+
+// put needs n.mu.
+func (n *notes) put(at time.Time, event, sentence string, ids ...kafka.BrokerID) {
+	n.keep(eventlog.Note{Time: at, Event: event, Sentence: sentence, Brokers: ids})
+	if narrator := n.narrator(); narrator != nil {
 		narrator.Put((&timeline.Event{Name: event}).Subject(), "%s", sentence)
 	}
+}
+
+// addUnnarrated is like add for a note that has no line of its own in the Narrator.
+func (n *notes) addUnnarrated(note eventlog.Note) {
+	n.flush()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.keep(note)
 }
 
 // add notes a timeline.FaultEvent, GroupEvent or RefusalEvent.
@@ -71,7 +96,7 @@ func (n *notes) add(event, sentence string, ids ...kafka.BrokerID) {
 	n.flush()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.put(event, sentence, ids...)
+	n.put(time.Now(), event, sentence, ids...)
 }
 
 // announced adds a leader's announcement to the ring and the event log.
@@ -94,12 +119,12 @@ func (n *notes) putFault(f *expectedFault) {
 	if f.Op == "stop" { // the events of its controlled shutdown are still to come
 		sentence = humanize.Broker(f.Broker) + " is stopping"
 	}
-	n.put(timeline.FaultEvent, sentence, f.Broker)
+	n.put(f.asked, timeline.FaultEvent, sentence, f.Broker)
 }
 
 // expect is called before a fault is applied, and end afterwards, with the reason if it failed.
 func (n *notes) expect(r brokers.FaultRequest, doubtful bool) (end func(failure string)) {
-	f := &expectedFault{FaultRequest: r, doubtful: doubtful}
+	f := &expectedFault{FaultRequest: r, asked: time.Now(), doubtful: doubtful}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.expected = append(n.expected, f)
@@ -110,7 +135,7 @@ func (n *notes) expect(r brokers.FaultRequest, doubtful bool) (end func(failure 
 		if failure == "" {
 			n.putFault(f)
 		} else if f.noted {
-			n.put(timeline.FaultEvent, failure, f.Broker)
+			n.put(time.Now(), timeline.FaultEvent, failure, f.Broker)
 		}
 	}
 }
@@ -132,7 +157,7 @@ func (n *notes) accepted(r brokers.FaultRequest) {
 	defer n.mu.Unlock()
 	i := slices.IndexFunc(n.expected, func(f *expectedFault) bool { return f.Broker == r.Broker && f.Op == r.Op })
 	if i < 0 {
-		n.putFault(&expectedFault{FaultRequest: r})
+		n.putFault(&expectedFault{FaultRequest: r, asked: time.Now()})
 		return
 	}
 	if !n.expected[i].noted { // of two requests at once, the broker may have taken the other first

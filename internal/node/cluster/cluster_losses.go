@@ -34,13 +34,8 @@ func (n *notes) addRecordsNote(kind string, note timeline.RecordsNote) {
 	n.flush()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.ring != nil {
-		n.ring.NoteRecords(note)
-	}
-	if n.cluster == nil {
-		return
-	}
-	if narrator := n.cluster.narrator.Load(); narrator != nil {
+	n.keep(note.Note())
+	if narrator := n.narrator(); narrator != nil {
 		narrator.putEffect(kind, note.Sentence)
 	}
 }

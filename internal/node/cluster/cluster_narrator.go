@@ -32,6 +32,7 @@ type Narrator struct {
 	audience Audience // may be nil
 	refusing sync.Map // see Refuses
 	canceled sync.Map // the partitions that are returning to their original replicas
+	creators creators
 
 	mu     sync.Mutex
 	latest []Line // a ring, in which line i has the index i % TimelineSize

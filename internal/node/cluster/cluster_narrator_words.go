@@ -44,8 +44,13 @@ func (n *Narrator) problem(p controller.Problem) {
 
 func (n *Narrator) tookOver(id kafka.BrokerID) { n.Put("controller", "controller %d took over", id) }
 
-func (n *Narrator) partitionsCreated(topic string, count int) {
-	n.Put("topic", "%s: %s created", topic, humanize.Counted(count, "partition"))
+// partitionsCreated names the client for which a broker has created the topic, if the controller found it in ZooKeeper.
+func (n *Narrator) partitionsCreated(topic string, count int, found bool) {
+	created := "created"
+	if by := n.creators.take(topic); by != "" && found {
+		created += " " + by
+	}
+	n.Put("topic", "%s: %s %s", topic, humanize.Counted(count, "partition"), created)
 }
 
 func (n *Narrator) topicDeleted(topic string) { n.Put("topic", "%s: deleted", topic) }

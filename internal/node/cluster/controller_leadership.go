@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -100,7 +101,7 @@ func (o *leadershipObserver) Handled(rec controller.Record) {
 			n.tookOver(o.id)
 		}
 		for _, topic := range slices.Sorted(maps.Keys(o.created)) {
-			n.partitionsCreated(topic, o.created[topic])
+			n.partitionsCreated(topic, o.created[topic], event.TookOver || event.Name == events.TopicChange{}.Name())
 		}
 		for _, r := range o.stored {
 			n.ReassignmentStored(r.tp, r.from, r.to, event.Reason())
