@@ -53,7 +53,7 @@ var importOrder = []importRule{
 	{folder: "statemachine", only: []string{"kafka", "zkpaths", "control"}},
 	{folder: "reassign", only: []string{"kafka", "statemachine"}},
 	{folder: "deletion", only: []string{"kafka", "statemachine"}},
-	{folder: "isrnotify", only: []string{"kafka", "zkpaths"}},
+	{folder: "isrnotify", only: []string{base, "kafka", "zkpaths"}},
 	{folder: "brokers/commitlog", only: []string{base, "kafka"}},
 	{folder: rules + "/lostwrite", only: []string{"zkpaths"}},
 	{folder: rules},

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/isrreport"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -98,7 +99,7 @@ func (b *Broker) endOf(now time.Time, change *proposal, written bool) isrreport.
 }
 
 func (b *Broker) batchClocks() isrreport.Clocks {
-	times := b.announcer.Options()
-	return isrreport.Clocks{LastChange: b.announcer.LastChange(), LastAnnouncement: b.announcer.LastAnnouncement(),
+	times, lastChange, lastAnnouncement := private.Open(&b.announcer.Private).Clocks()
+	return isrreport.Clocks{LastChange: lastChange, LastAnnouncement: lastAnnouncement,
 		Linger: times.Linger, MaxDelay: times.MaxDelay, CheckPeriod: times.CheckPeriod}
 }

@@ -3,6 +3,7 @@ package isrnotify
 import (
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -50,27 +51,29 @@ type Propagator struct {
 	offered         uint64 // recorded, when Check last answered yes
 	lastChange      time.Time
 	lastPropagation time.Time
+
+	Private private.Of[privatePropagator] // for this module only
+}
+
+type privatePropagator struct{ of *Propagator }
+
+// Clocks returns the options in force, and the times from which Linger and MaxDelay run.
+func (p privatePropagator) Clocks() (opts Options, lastChange, lastAnnouncement time.Time) {
+	return p.of.opts, p.of.lastChange, p.of.lastPropagation
 }
 
 // NewPropagator returns an empty Propagator for a broker that starts at now (spec/broker.md §6.2).
 func NewPropagator(opts Options, now time.Time) *Propagator {
-	return &Propagator{
+	p := &Propagator{
 		opts: opts.withDefaults(), changes: map[kafka.TopicPartition]uint64{},
 		lastChange: now, lastPropagation: now,
 	}
+	private.Open(&p.Private).of = p
+	return p
 }
 
 // CheckPeriod returns how often to call Check, starting at construction.
 func (p *Propagator) CheckPeriod() time.Duration { return p.opts.CheckPeriod }
-
-// Options returns the options in force, with their defaults.
-func (p *Propagator) Options() Options { return p.opts }
-
-// LastChange returns the time from which Options.Linger runs.
-func (p *Propagator) LastChange() time.Time { return p.lastChange }
-
-// LastAnnouncement returns the time from which Options.MaxDelay runs. At first it is the broker's start.
-func (p *Propagator) LastAnnouncement() time.Time { return p.lastPropagation }
 
 // Record notes that the ISR of tp was written.
 func (p *Propagator) Record(tp kafka.TopicPartition, now time.Time) {
