@@ -16,7 +16,7 @@ func TestDevAnnouncesByTheConfiguredTimes(t *testing.T) {
 			exportAsPrinted(t, nextMatch(t, lines, "^  export .*"))
 			nextMatch(t, lines, "^Ready in ")
 			printedBy(t, "topics", "create", "--topic", "t", "--replica-assignment", "1", "--yes")
-			nextMatch(t, lines, "t: 1 partition created$")
+			nextMatch(t, lines, "t-0: leader 1, ")
 			printedBy(t, "zk", "create", "/admin/reassign_partitions", `{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2]}]}`)
 			if got := nextMatch(t, lines, `broker 1 announced .*`); got != "broker 1 announced 1 ISR change ("+cause+")" {
 				t.Error(got)

@@ -21,20 +21,20 @@ func TestDevReportsAReassignmentAndAFault(t *testing.T) {
 				command string
 				want    []string
 			}{
-				{"topics create --topic t --replica-assignment 1:2 --yes", []string{"t: 1 partition created$"}},
+				{"topics create --topic t --replica-assignment 1:2 --yes", []string{"a topic was created → 1 partition got its first leader", "t-0: leader 1, ISR"}},
 				{`zk create /admin/reassign_partitions {"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[2,3]}]}`, []string{
-					`t-0: reassigning \[1,2\] -> \[2,3\] \(/admin/reassign_partitions was written\)$`,
-					`t-0: leader 1 -> 2, ISR .* \(the new replicas are in sync\)$`,
-					`t-0: reassignment done, replicas \[2,3\]$`}},
-				{"fault kill 2", []string{"broker 2 killed$", `t-0: leader 2 -> 3, ISR \[2,3\] -> \[3\] \(broker 2 left the cluster\)$`}},
-				{"fault start 2", []string{"broker 2 started$", `t-0: ISR \[3\] -> \[3,2\] \(broker 2 caught up\)$`}},
-				{"fault kill 1", []string{`controller \d took over$`}},
+					`/admin/reassign_partitions was written → `,
+					`t-0: leader 1 → 2, ISR `,
+					`t-0: broker 1 left the ISR `}},
+				{"fault kill 2", []string{"broker 2 killed$", `broker 2 left the cluster → 1 leader moved`, `t-0: leader 2 → 3, ISR \[2,3\] → \[3\]$`}},
+				{"fault start 2", []string{"broker 2 started$", `broker 2 caught up → 1 ISR grew`, `t-0: broker 2 joined the ISR \[3\] → \[3,2\]$`}},
+				{"fault kill 1", []string{`controller \d took over`}},
 				{"fault answer 3 --api UpdateMetadata --error STALE_CONTROLLER_EPOCH", nil},
-				{"fault kill 2", []string{`broker 3 refused .*UpdateMetadata \(STALE_CONTROLLER_EPOCH\)$`}},
+				{"fault kill 2", []string{`.*UpdateMetadata refused: broker 3 answers STALE_CONTROLLER_EPOCH. Remedy: `}},
 			} {
 				printedBy(t, strings.Fields(step.command)...)
 				for _, want := range step.want {
-					nextMatch(t, lines, `^\d\d:\d\d:\d\d  `+want)
+					nextMatch(t, lines, `^(\d\d:\d\d:\d\d  | {12})`+want)
 				}
 			}
 		})
@@ -61,6 +61,10 @@ func TestDevPrintsJSONLines(t *testing.T) {
 	if got := next(); got["event"] != "fault" || got["message"] != "broker 2 slowed replication (to 1 MiB/s)" {
 		t.Error(got)
 	}
+	printedBy(t, "topics", "create", "t", "--replica-assignment", "2:1", "--bootstrap-server", ready["bootstrap_servers"])
+	printedBy(t, "fault", "kill", "2", "--admin", ready["admin"])
+	nextMatch(t, lines, `"event":"topic","message":"t: 1 partition created"`)
+	nextMatch(t, lines, `"event":"partition","message":"t-0: leader 2 -> 1, ISR \[2,1\] -> \[1\] \(broker 2 left the cluster`)
 }
 
 func TestServersRefuseBadFlags(t *testing.T) {
@@ -98,7 +102,7 @@ func TestSetOverridesTheEnvironment(t *testing.T) {
 	bootstrap := nextMatch(t, lines, `^Brokers +(\S+)`)
 	nextMatch(t, lines, "^Ready in ")
 	printedBy(t, "topics", "create", "--topic", "t", "--bootstrap-server", bootstrap)
-	if got := nextMatch(t, lines, `t: (\d+) partitions created`); got != "5" {
+	if got := nextMatch(t, lines, `(\d+) partitions got their first leader`); got != "5" {
 		t.Errorf("%s partitions", got)
 	}
 }

@@ -76,7 +76,7 @@ func TestDevOnExternalZooKeeper(t *testing.T) {
 	for _, op := range []string{"kill", "start", "expire-session"} {
 		printedBy(t, "fault", op, "1", "--admin", d.admin)
 	}
-	nextMatch(t, d.lines, `t-0: .*broker 1 left the cluster`)
+	nextMatch(t, d.lines, `broker 1 left the cluster.* → .*shrank`)
 	printedBy(t, "wait", "--zookeeper", zk)
 	d.produce(2)
 	d.end()

@@ -266,16 +266,14 @@ func TestDevPrintsISRChanges(t *testing.T) {
 	produce("all have it")
 	fault("pause")
 	produce("acknowledged as soon as the follower is out")
-	out := next("orders-0: ISR .*")
-	fault("resume")
-	in := next("orders-0: ISR .*")
 	follower := strconv.Itoa(int(leader%3 + 1))
-	if !regexp.MustCompile(`^orders-0: ISR \[\d,\d,\d\] -> \[\d,\d\] \(broker ` + follower + ` last caught up \d+\.\d s ago, LEO 1 of 2\)$`).MatchString(out) {
-		t.Error(out)
-	}
-	if !regexp.MustCompile(`^orders-0: ISR \[\d,\d\] -> \[\d,\d,\d\] \(broker ` + follower + ` reached LEO 2 of 2, high watermark 2\)$`).MatchString(in) {
-		t.Error(in)
-	}
+	next("broker " + follower + " fell behind → 1 ISR shrank")
+	next("broker " + follower + ` last caught up \d+\.\d s ago, log end offset 1 of 2$`)
+	next("orders-0: broker " + follower + ` left the ISR \[\d,\d,\d\] → \[\d,\d\]$`)
+	fault("resume")
+	next("broker " + follower + " caught up → 1 ISR grew")
+	next("broker " + follower + " reached log end offset 2 of 2, high watermark 2$")
+	next("orders-0: broker " + follower + ` joined the ISR \[\d,\d\] → \[\d,\d,\d\]$`)
 	if err := end(); err != nil {
 		t.Error(err)
 	}

@@ -39,14 +39,12 @@ func TestDevTellsOfTheControllersChanges(t *testing.T) {
 	printedBy(t, "topics", "create", "--bootstrap-server", bootstrap, "--topic", "t", "--replica-assignment", "1:2")
 	events := 0
 	for _, step := range []struct{ op, broker, want string }{
-		{"kill", "1", "leader 1 -> 2, ISR [1,2] -> [2] (broker 1 left the cluster"},
-		{"kill", "2", "leader 2 -> none (broker 2 left the cluster"},
-		{"restart", "2", "leader none -> 2 (broker 2 joined the cluster"},
+		{"kill", "1", "leader 1 → 2, ISR [1,2] → [2]"},
+		{"kill", "2", "leader 2 → none, ISR [2]"},
+		{"restart", "2", "leader none → 2, ISR [2]"},
 	} {
 		printedBy(t, "broker", "fault", "--admin", admin, "--broker", step.broker, "--op", step.op)
-		// The change may be made by a new controller. If that missed an epoch, it cannot know which brokers are new.
-		got := nextMatch(t, lines, ` t-0: (.*?)(?:, controller \d+ took over)?\)$`)
-		if got != step.want && got != "leader none -> 2 (controller 2 took over" {
+		if got := nextMatch(t, lines, ` t-0: (leader \w+ → .*)`); got != step.want {
 			t.Errorf("%s %s: %q, want %q", step.op, step.broker, got, step.want)
 		}
 		before := events

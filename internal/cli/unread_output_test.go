@@ -113,13 +113,12 @@ func TestDevKeepsLinesForALateReader(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	cmd := exec.Command(installed(t), "dev", "--topic", fmt.Sprintf("wide:%d:3", partitions))
+	cmd := exec.Command(installed(t), "dev", "-o", "json", "--topic", fmt.Sprintf("wide:%d:3", partitions))
 	cmd.Stdout = w
 	exit := startProgram(t, cmd)
 	w.Close()
 	lines := bufio.NewScanner(r)
-	admin := nextMatch(t, lines, `^Admin +(\S+)`)
-	nextMatch(t, lines, "^Ready")
+	admin := nextMatch(t, lines, `"admin":"([^"]+)"`)
 	resp, err := http.Post("http://"+admin+"/fixture/faults", "application/json", strings.NewReader(`{"op":"kill","broker":2}`))
 	if err != nil {
 		t.Fatal(err)

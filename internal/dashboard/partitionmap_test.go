@@ -52,7 +52,7 @@ func TestSummariesFoldInternalTopics(t *testing.T) {
 	for _, row := range s.page("/timeline?kind=leader").one("#lines").one("summary").all("small") {
 		got = append(got, row.text())
 	}
-	if want := []string{"pay-0 broker 12 left the ISR [11,12] → [11]", "__consumer_offsets 50 leaders moved"}; !slices.Equal(got, want) {
+	if want := []string{"pay-0 broker 12 left the ISR [11,12] → [11]", "__consumer_offsets 50 leaders moved, 50 ISRs shrank"}; !slices.Equal(got, want) {
 		t.Errorf("the summary lists %q, want %q", got, want)
 	}
 	if own := fmt.Sprint(s.page("/topic/__consumer_offsets").lines()); !strings.Contains(own, "__consumer_offsets-0 leader 11 → 12") {

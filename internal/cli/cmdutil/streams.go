@@ -57,6 +57,20 @@ func Unqueued(w io.Writer) io.Writer {
 	return w
 }
 
+// Drained returns a channel that is closed once w has nothing queued. A sole writer that waits for it loses no line.
+func Drained(w io.Writer) <-chan struct{} {
+	if l, ok := w.(*lossyWriter); ok {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if l.idle != nil {
+			return l.idle
+		}
+	}
+	now := make(chan struct{})
+	close(now)
+	return now
+}
+
 const (
 	writePatience = 100 * time.Millisecond // for a reader that has kept up so far
 	flushPatience = 500 * time.Millisecond // for each line at exit

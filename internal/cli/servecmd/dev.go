@@ -47,7 +47,7 @@ func devCommand() *cobra.Command {
   zkcontroller dev --zookeeper localhost:2181/dev
   zkcontroller dev --brokers 5 --topic orders -- zkcontroller topics list`,
 	}
-	d := dev{events: newDevEvents()}
+	var d dev
 	f := cmd.Flags()
 	f.IntVar(&d.brokers, "brokers", 3, "number of brokers; ids start at 1")
 	f.StringSliceVar(&d.racks, "racks", nil, "give the brokers these racks in turn, such as a,b,c")
@@ -92,7 +92,11 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 		return cmdutil.UsageError("%s: a command to run must follow --", args[0])
 	}
 	d.began = time.Now()
-	d.sizeEventQueue(cmd.OutOrStdout())
+	if *d.format == "table" && len(args) == 0 {
+		d.events = newTextEvents()
+	} else {
+		d.events = newDevEvents()
+	}
 	c, log, err := readConfig(cmd)
 	if err != nil {
 		return err
@@ -295,8 +299,10 @@ func (d *dev) serve(serving context.Context, cmd *cobra.Command, o assembly.Clus
 		return runChild(cmd, command, append(d.secureVariables(), "ZKC_ZOOKEEPER="+d.zooKeeper, "ZKC_BOOTSTRAP_SERVERS="+strings.Join(cluster.Bootstrap(), ","),
 			cmdutil.AdminVariable+"="+cluster.Admin(), cmdutil.DevAdminVariable+"="+cluster.Admin()))
 	}
-	if !d.fixture {
-		defer d.events.passTo(func(e devEvent) { d.print(out, e, timedLine(e.Time, e.Message)) })()
+	if text := d.events.text; text != nil {
+		defer text.printTo(out)()
+	} else if !d.fixture {
+		defer d.events.passTo(func(e devEvent) { d.print(out, e, "") })()
 	}
 	select {
 	case <-serving.Done():

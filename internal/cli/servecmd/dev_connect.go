@@ -20,6 +20,9 @@ func (d *dev) setConnectFlags(c *assembly.Cluster) {
 
 // narrate makes the cluster report its events.
 func (d *dev) narrate(c *assembly.Cluster) {
+	if text := d.events.text; text != nil {
+		text.follow(cluster.Inside{Cluster: c}.Events()) // dev always has an admin port, and so a ring
+	}
 	cluster.Narrate(c, d.events.Narrator)
 	d.events.printed.Store(!d.fixture)
 }

@@ -1,22 +1,21 @@
 package servecmd
 
 import (
-	"io"
 	"sync/atomic"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
-// devEvent is a line that dev prints while it runs.
+// devEvent is a line that dev prints as JSON or YAML while it runs.
 type devEvent = cluster.Line
 
-// devEvents queues the Narrator's lines for printing. It never blocks the cluster: events that
+// devEvents queues the Narrator's lines for a program to read. It never blocks the cluster: events that
 // arrive too fast to be printed are only counted.
 type devEvents struct {
 	*cluster.Narrator
+	text   *devText // if not nil, it prints the events, and the queue is not used
 	queue  chan devEvent
 	missed atomic.Int64
 	// printed is set once the Narrator hears of the cluster and its lines are going to be printed.
@@ -24,8 +23,15 @@ type devEvents struct {
 }
 
 func newDevEvents() *devEvents {
-	e := &devEvents{queue: make(chan devEvent, 100)}
+	e := &devEvents{queue: make(chan devEvent, cluster.TimelineSize)}
 	e.Narrator = cluster.NewNarrator(e)
+	return e
+}
+
+// newTextEvents is newDevEvents for people.
+func newTextEvents() *devEvents {
+	e := &devEvents{text: newDevText()}
+	e.Narrator = cluster.NewNarrator(e.text)
 	return e
 }
 
@@ -35,14 +41,6 @@ func (e *devEvents) Hear(event devEvent) {
 	case e.queue <- event:
 	default:
 		e.missed.Add(1)
-	}
-}
-
-// sizeEventQueue lets a program that reads w have every event of a large failover. A terminal gets the first
-// ones and a count. It must be called before the first event.
-func (d *dev) sizeEventQueue(w io.Writer) {
-	if !d.fixture && !cmdutil.OnTerminal(cmdutil.Unqueued(w)) {
-		d.events.queue = make(chan devEvent, cluster.TimelineSize)
 	}
 }
 

@@ -58,7 +58,7 @@ func (l devLog) Format(e *logrus.Entry) ([]byte, error) {
 		}
 	}
 	if _, told := e.Data[logging.OutcomeField]; told && !external && !l.noEvents && l.events.printed.Load() {
-		return nil, nil // the Narrator has it as a sentence
+		return nil, nil // its event has it as a sentence
 	}
 	var fields []string
 	for _, key := range slices.Sorted(maps.Keys(e.Data)) {

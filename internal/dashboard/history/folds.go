@@ -12,21 +12,20 @@ const listedFolds = 3
 
 // Fold counts a line's changes of one internal topic, whose many partitions would bury the user's.
 type Fold struct {
-	Topic string
-	sides [2][effects]int // as in Line
+	Topic     string
+	sides     [2][effects]int // as in Line
+	shrankToo int             // as in tally
 }
 
 func (f Fold) count(e effect) int { return max(f.sides[0][e], f.sides[1][e]) }
 
-// Says tells what changed, such as "17 leaders moved, 33 ISRs shrank".
+// Says tells what changed, such as "17 leaders moved, 50 ISRs shrank".
 func (f Fold) Says() string {
-	var parts []string
+	l := Line{tally: tally{shrankToo: f.shrankToo}}
 	for e := range effects {
-		if n := f.count(e); n > 0 {
-			parts = append(parts, e.words(n))
-		}
+		l.counts[e] = f.count(e)
 	}
-	return strings.Join(parts, ", ")
+	return l.changesText()
 }
 
 // Folded returns the internal topics that stand below the Listed changes.
@@ -54,8 +53,13 @@ func (t *tally) fold(c *timeline.Change, e effect) {
 	if c.To.Epoch < 0 { // a leader's report
 		side = 0
 	}
-	if f := t.foldOf(c.Topic); f != nil {
-		f.sides[side][e]++
+	f := t.foldOf(c.Topic)
+	if f == nil {
+		return
+	}
+	f.sides[side][e]++
+	if shrinksToo(c, e) {
+		f.shrankToo++
 	}
 }
 
@@ -66,6 +70,7 @@ func (t *tally) absorbFolds(earlier []Fold) {
 		if f == nil {
 			continue
 		}
+		f.shrankToo += other.shrankToo
 		for e := range effects {
 			f.sides[0][e] += other.sides[0][e]
 			f.sides[1][e] += other.sides[1][e]

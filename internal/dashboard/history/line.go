@@ -50,7 +50,7 @@ type tally struct {
 func (t *tally) add(c *timeline.Change, fold bool) {
 	e := effectOf(c)
 	t.counts[e]++
-	if e < firstLeader && len(c.To.ISR) < len(c.From.ISR) {
+	if shrinksToo(c, e) {
 		t.shrankToo++
 	}
 	if (e == isrShrank || e == isrGrew) && !t.mixed && len(t.Examples) > 0 {
@@ -63,6 +63,11 @@ func (t *tally) add(c *timeline.Change, fold bool) {
 	} else {
 		t.own = withExample(t.own, c, e)
 	}
+}
+
+// shrinksToo reports whether a change that counts as one of the leader also shrinks the ISR.
+func shrinksToo(c *timeline.Change, e effect) bool {
+	return e < firstLeader && len(c.To.ISR) < len(c.From.ISR)
 }
 
 // withExample adds a change if there is room, or if it is more notable than the last example.

@@ -3,6 +3,8 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
@@ -13,13 +15,21 @@ import (
 var lossEvents = map[acked.Kind]string{acked.Lost: timeline.RecordsLostEvent, acked.LostLate: timeline.RecordsLostEvent,
 	acked.Back: timeline.RecordsBackEvent, acked.Uncertain: timeline.LossesUncertainEvent}
 
+// LossLine is the Event of a Narrator's lines about those changes.
+const LossLine = "loss"
+
+// IsLossLine reports whether the Narrator has a LossLine for each of the ring's events with this name.
+func IsLossLine(event string) bool {
+	return slices.Contains(slices.Collect(maps.Values(lossEvents)), event)
+}
+
 // lossChanged is called by the ledger.
 func (n *notes) lossChanged(c acked.Change) {
 	note := timeline.RecordsNote{Name: lossEvents[c.Kind], Sentence: c.String(), Losses: c.Losses}
 	if c.Partition.Topic != "" {
 		note.Partition, note.Brokers = c.Partition.String(), []kafka.BrokerID{c.Election.Leader}
 	}
-	n.addRecordsNote("loss", note)
+	n.addRecordsNote(LossLine, note)
 }
 
 // CommittedRecordsDropped is called by the broker's loop.

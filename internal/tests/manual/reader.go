@@ -34,7 +34,7 @@ var (
 	experiment = regexp.MustCompile(`^for .* cluster fault bounce .*; cluster logs `)
 	// varying matches progress lines, times, durations, a lagging follower's offsets, topic ids, and the
 	// numbers of events, announcements and a log line's znode version.
-	varying = regexp.MustCompile(`(?m)^still .*|^[\d:.]{12} +\d+  |\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d(\.\d+)?|in [\d.]+ s;|[\d.]+ s ago, LEO \d+ of \d+|` +
+	varying = regexp.MustCompile(`(?m)^still .*|^[\d:.]{12} +\d+  |\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d(\.\d+)?|in [\d.]+ s;|[\d.]+ s ago, (LEO|log end offset) \d+ of \d+|` +
 		`"topic_id": ?"[^"]+"|plan-broker-\d-\w+|event\s+\d+|isr_change_\d+|zk_version=\d+`)
 )
 

@@ -1,0 +1,114 @@
+package servecmd
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+func followedRing() (*devText, *timeline.Ring) {
+	text, ring := newDevText(), timeline.NewRing()
+	ring.Note(timeline.FaultEvent, "before dev was ready")
+	text.follow(ring)
+	return text, ring
+}
+
+func TestTextHasASentenceForEachEvent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		text, ring := followedRing()
+		var out strings.Builder
+		end := text.printTo(&out)
+		both, alone := []kafka.BrokerID{2, 1}, []kafka.BrokerID{1}
+		failover := timeline.Event{Seq: 1, Time: time.Now(), Name: "BrokerChange", Brokers: both[:1], Left: both[:1]}
+		for _, topic := range []string{kafka.OffsetsTopic, "orders"} {
+			for n := range int32(50) {
+				failover.Changes = append(failover.Changes, timeline.Change{Topic: topic, Partition: n,
+					From: &timeline.State{Leader: 2, ISR: both}, To: timeline.State{Leader: 1, ISR: alone}})
+			}
+		}
+		// The ring may get a loss before its election, whereas the Narrator waits.
+		ring.NoteRecords(timeline.RecordsNote{Name: timeline.RecordsLostEvent, Sentence: "orders-7: lost\x1b"})
+		ring.Add(failover)
+		text.Hear(cluster.Line{Time: time.Now(), Event: cluster.LossLine, Message: "orders-7: lost\x1b"})
+		for _, c := range failover.Changes {
+			time.Sleep(time.Millisecond)
+			ring.ISRChanged(eventlog.ISRChange{Time: time.Now(), Broker: 1, Topic: c.Topic, Partition: c.Partition, From: alone, To: both, Cause: "broker 2 caught up"})
+		}
+		ring.Add(timeline.Event{Seq: 2, Time: time.Now(), Name: "TopicDeletion",
+			Problems: []controller.Problem{{Subject: "deletion of a\nb", Outcome: controller.Refused, Reason: "there is no such topic", Remedy: "ask again"}}})
+		time.Sleep(burstLimit)
+		end()
+		const want = `broker 2 left the cluster → 100 leaders moved, 100 ISRs shrank
+  orders-0: leader 2 → 1, ISR [2,1] → [1]
+  orders-1: leader 2 → 1, ISR [2,1] → [1]
+  orders-2: leader 2 → 1, ISR [2,1] → [1]
+  __consumer_offsets: 50 leaders moved, 50 ISRs shrank
+  and 47 more
+orders-7: lost\x1b
+broker 2 caught up → 100 ISRs grew
+  orders-0: broker 2 joined the ISR [1] → [2,1]
+  orders-1: broker 2 joined the ISR [1] → [2,1]
+  orders-2: broker 2 joined the ISR [1] → [2,1]
+  __consumer_offsets: 50 ISRs grew
+  and 47 more
+a topic is marked for deletion → deletion of a\nb refused
+  deletion of a\nb refused: there is no such topic. Remedy: ask again
+`
+		if got := regexp.MustCompile(`(?m)^.{10}`).ReplaceAllString(out.String(), ""); got != want {
+			t.Errorf("got:\n%swant:\n%s", got, want)
+		}
+	})
+}
+
+// Nobody reads until there are more events than the ring keeps, and more text than the queue of standard output takes.
+func TestUnreadTextKeepsEveryLoss(t *testing.T) {
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	defer w.Close()
+	streams := cmdutil.Streams{Out: w, Err: io.Discard}
+	streams.Unblock(&cobra.Command{Annotations: map[string]string{cmdutil.Serving: "yes"}})
+	text, ring := followedRing()
+	const losses = 60
+	lose := func(n int) {
+		text.Hear(cluster.Line{Time: time.Now(), Event: cluster.LossLine, Message: fmt.Sprintf("loss %d;", n) + strings.Repeat(" ", 100_000)})
+	}
+	for n := range losses - 1 {
+		lose(n)
+	}
+	for range 100_001 {
+		ring.Add(timeline.Event{Seq: 1, Name: "Inspect"})
+	}
+	end := text.printTo(streams.Out)
+	defer end()
+	time.Sleep(500 * time.Millisecond) // a printer that does not wait would overfill the queue meanwhile
+	lose(losses - 1)
+
+	lines := bufio.NewScanner(r)
+	lines.Buffer(nil, 1<<20)
+	if lines.Scan(); !strings.HasSuffix(lines.Text(), " dropped because the output was not read") {
+		t.Errorf("the first line is %.80q", lines.Text())
+	}
+	for n := range losses {
+		if lines.Scan(); !strings.Contains(lines.Text(), fmt.Sprintf("loss %d;", n)) {
+			t.Fatalf("in place of loss %d there is %.80q", n, lines.Text())
+		}
+	}
+}
