@@ -75,7 +75,19 @@ a topic is marked for deletion → deletion of a\nb refused
 	})
 }
 
-// Nobody reads until there are more events than the ring keeps, and more text than the queue of standard output takes.
+func TestALossOutlastsTheEventsOfTheRing(t *testing.T) {
+	text, ring := followedRing()
+	text.Hear(cluster.Line{Event: cluster.LossLine, Message: "lost"})
+	for range 100_002 {
+		ring.Add(timeline.Event{Seq: 1, Name: "Inspect"})
+	}
+	got := strings.Join(text.news(), "")
+	if !regexp.MustCompile(`^# \d+ events dropped because the output was not read\n\S+  lost\n$`).MatchString(got) {
+		t.Errorf("got %q", got)
+	}
+}
+
+// Nobody reads until there is more text than the queue of standard output takes.
 func TestUnreadTextKeepsEveryLoss(t *testing.T) {
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -85,27 +97,17 @@ func TestUnreadTextKeepsEveryLoss(t *testing.T) {
 	defer w.Close()
 	streams := cmdutil.Streams{Out: w, Err: io.Discard}
 	streams.Unblock(&cobra.Command{Annotations: map[string]string{cmdutil.Serving: "yes"}})
-	text, ring := followedRing()
+	text, _ := followedRing()
 	const losses = 60
-	lose := func(n int) {
-		text.Hear(cluster.Line{Time: time.Now(), Event: cluster.LossLine, Message: fmt.Sprintf("loss %d;", n) + strings.Repeat(" ", 100_000)})
-	}
-	for n := range losses - 1 {
-		lose(n)
-	}
-	for range 100_001 {
-		ring.Add(timeline.Event{Seq: 1, Name: "Inspect"})
+	for n := range losses {
+		text.Hear(cluster.Line{Event: cluster.LossLine, Message: fmt.Sprintf("loss %d;", n) + strings.Repeat(" ", 100_000)})
 	}
 	end := text.printTo(streams.Out)
 	defer end()
 	time.Sleep(500 * time.Millisecond) // a printer that does not wait would overfill the queue meanwhile
-	lose(losses - 1)
 
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, 1<<20)
-	if lines.Scan(); !strings.HasSuffix(lines.Text(), " dropped because the output was not read") {
-		t.Errorf("the first line is %.80q", lines.Text())
-	}
 	for n := range losses {
 		if lines.Scan(); !strings.Contains(lines.Text(), fmt.Sprintf("loss %d;", n)) {
 			t.Fatalf("in place of loss %d there is %.80q", n, lines.Text())
