@@ -19,9 +19,14 @@ func (s *Server) lostView(q *request) lostView {
 	const listed = 3
 	var lasting, ended []timeline.LostRecords
 	for _, l := range slices.Backward(s.o.Events.LostRecords()) {
-		if l.Missing > 0 {
+		if l.BackSeq > q.at { // an event log is shown at an earlier moment
+			l.Missing, l.Back = l.Missing+l.Back, 0
+		}
+		switch {
+		case l.RingSeq > q.at:
+		case l.Missing > 0:
 			lasting = append(lasting, l)
-		} else if time.Since(l.BackAt) <= recentFor {
+		case time.Since(l.BackAt) <= recentFor:
 			ended = append(ended, l)
 		}
 	}

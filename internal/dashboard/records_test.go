@@ -27,7 +27,8 @@ func keepingRecords(o *assembly.ClusterOptions) {
 func (d dev) client(more ...kgo.Opt) *kgo.Client {
 	access := cluster.Inside{Cluster: d.parts}.ClientAccess()
 	c, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(access.Brokers...), kgo.Dialer(access.Dial), kgo.DefaultProduceTopic("orders"),
-		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(10 * time.Millisecond), kgo.DisableClientMetrics()}, more...)...)
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(10 * time.Millisecond), kgo.DisableClientMetrics(),
+		kgo.UnknownTopicRetries(-1)}, more...)...)
 	must(d.t, err)
 	d.t.Cleanup(c.Close)
 	return c

@@ -78,7 +78,9 @@ func beginsChange(k *timeline.Kept, previous *timeline.Event, announced map[stri
 	e := k.Head()
 	gap := e.Time.Sub(previous.Time)
 	switch {
-	case gap > quiet, isAskedFor(e):
+	case gap < together && isAutoCreation(e, previous):
+		return false
+	case gap > quiet, isAskedFor(e), e.Name == timeline.AutoTopicEvent:
 		return true
 	case e.Name == events.ISRChangeNotification{}.Name():
 		byLeader := slices.ContainsFunc(e.Values, func(v timeline.Value) bool { return announced[v.Path] })
@@ -89,6 +91,12 @@ func beginsChange(k *timeline.Kept, previous *timeline.Event, announced map[stri
 		return false
 	}
 	return e.Deduced() || isAboutMembers(e) || shrinksISR(k)
+}
+
+// isAutoCreation reports whether two events are a broker's note that it created a topic and that creation, in any order.
+func isAutoCreation(a, b *timeline.Event) bool {
+	hasNote := a.Name == timeline.AutoTopicEvent || b.Name == timeline.AutoTopicEvent
+	return hasNote && a.Subject() == "topic" && b.Subject() == "topic"
 }
 
 // isAskedFor reports whether an event carries out a client's write or request, or a periodic election.

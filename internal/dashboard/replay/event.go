@@ -30,7 +30,7 @@ func newEvent(k *timeline.Kept, follow *kafka.TopicPartition) *event {
 	if follow != nil {
 		e.narrow(*follow)
 	}
-	hasOwnCause := isAskedFor(e.Event) || isAboutMembers(e.Event) || e.Name == timeline.FaultEvent
+	hasOwnCause := isAskedFor(e.Event) || isAboutMembers(e.Event) || e.Name == timeline.FaultEvent || e.HasNotableResult()
 	if e.told = matters(k) && (hasOwnCause || follow == nil || e.concerns(*follow)); e.told {
 		e.Event = new(k.Event())
 	}
@@ -79,7 +79,7 @@ func (e *event) concerns(tp kafka.TopicPartition) bool {
 	case a != nil:
 		return a.Batch == nil || a.Changes > len(a.Batch.Partitions) || slices.Contains(a.Batch.Partitions, tp)
 	case e.IsNote():
-		return e.Partition == "" || e.Partition == tp.String()
+		return e.Topic == tp.Topic || e.Partition == tp.String() || e.Topic+e.Partition == ""
 	}
 	name, scope := tp.String(), timeline.ScopeOf(tp)
 	return len(e.changes)+len(e.steps) > 0 ||

@@ -77,7 +77,7 @@ func (t *teller) endProposal(c *eventlog.ISRChange) {
 		t.step(a, "Broker %d writes the ISR %s itself, and will announce that %s after its last change (the linger) or %s after its last announcement (the max delay)",
 			c.Broker, isr, seconds(p.Clocks.Linger), seconds(p.Clocks.MaxDelay))
 	case !confirmed:
-		t.step(a, "The proposal of broker %d ends: %s", c.Broker, p.Result)
+		t.step(a, "Broker %d has waited for the confirmation, but %s", c.Broker, p.Result)
 	case p.Via == eventlog.ViaZnode:
 		t.step(a, "Broker %d writes the ISR %s to the state znode itself", c.Broker, isr)
 	default:
