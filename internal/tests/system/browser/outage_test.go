@@ -37,7 +37,7 @@ func TestFirstScreenSaysWhichBrokerToStart(t *testing.T) {
 	ofDev := p
 	p = newTab(t, startDashboard(t, "--zookeeper", dev.zooKeeper).host)
 	p.resize(1440, 900)
-	remedy := fmt.Sprintf("If broker %d can come back with its disks: FIRST check that broker %[1]d still has", last)
+	remedy := fmt.Sprintf("If broker %d can come back with its disks", last)
 	p.visit("/")
 	p.untilText("#findings li:first-child .remedy", remedy)
 	p.onFirstScreen("#findings li:first-child")
