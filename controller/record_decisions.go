@@ -51,6 +51,9 @@ func (r *recorder) reassignmentStored(p *statemachine.Partition, to kafka.Replic
 }
 
 func (r *recorder) reassignmentCompleted(p *statemachine.Partition) {
+	if r.observed() {
+		r.now.Reassigned++
+	}
 	if r.reassignments != nil {
 		r.reassignments.ReassignmentCompleted(p.TopicPartition, p.Assignment.Replicas)
 	}

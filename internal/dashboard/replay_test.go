@@ -93,6 +93,10 @@ func TestReassignmentIsReplayedAlikeLiveAndFromItsLog(t *testing.T) {
 			t.Errorf("%s: the steps light\n%s\nwant at first\n%s", version, strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 
+		if lines := strings.Join(page.lines(), "\n"); !strings.Contains(lines, "1 reassignment is complete") || strings.Contains(lines, "delete /admin/zk") {
+			t.Errorf("%s: the timeline says:\n%s", version, lines)
+		}
+
 		live := page.sentences()
 		must(t, d.parts.Close())
 		record, err := playback.Open(t.Context(), []string{log})
@@ -116,7 +120,7 @@ func TestReaderChoosesThePartition(t *testing.T) {
 	}
 	form := page.one("#replay-follow").attrs["action"]
 	other := d.page(form + "?follow=orders-0")
-	if got := strings.Join(other.sentences(), "\n"); strings.Contains(got, "orders-1") || !strings.Contains(got, "removes broker 2 from the ISR") {
+	if got := strings.Join(other.sentences(), "\n"); strings.Contains(got, "orders-1") || !strings.Contains(got, "removes it from the ISR") {
 		t.Errorf("it does not follow orders-0:\n%s", got)
 	}
 	if lit := d.allLit(other); !slices.Contains(lit, "OfflinePartition -> OnlinePartition") {
@@ -137,6 +141,13 @@ func TestRefusedWriteIsReplayedWithItsOutcome(t *testing.T) {
 	if first := page.lit(); !slices.Equal(first, []string{zkpaths.DeleteTopics + " watcher fired"}) || last.one("#outcome").text() != "refused" || len(last.all("img")) > 0 {
 		t.Errorf("the first step lights %q, and the last has %s", first, last.one("#hand").text())
 	}
+}
+
+func TestControlledShutdownNamesItsBroker(t *testing.T) {
+	t.Parallel()
+	d := startDev(t)
+	d.fault("stop", 2)
+	await(t, "the broker's name", func() bool { return strings.Contains(d.page("/timeline").text(), "Broker 2 is shutting down") })
 }
 
 func TestFirstPageHasNoDrawingWithoutEvents(t *testing.T) {

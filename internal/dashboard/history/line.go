@@ -108,7 +108,7 @@ func (l *Line) More() int {
 
 // onlyISR reports whether the line is about a leader that changed ISRs.
 func (l *Line) onlyISR() bool {
-	return l.Subject() == "isr" && l.Error == "" && len(l.Problems) == 0 && l.total() > 0 && l.total() == l.counts[isrShrank]+l.counts[isrGrew]
+	return l.Subject() == "isr" && l.Error == "" && len(l.Problems)+l.Reassigned == 0 && l.total() > 0 && l.total() == l.counts[isrShrank]+l.counts[isrGrew]
 }
 
 // is reports whether the line is of a Kind.

@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -52,6 +53,9 @@ func (l *Line) Effects() string {
 	} else if changed := l.changesText(); changed != "" {
 		parts = append(parts, changed)
 	}
+	if l.Reassigned > 0 {
+		parts = append(parts, humanize.Plural(l.Reassigned, "reassignment is complete", "reassignments are complete"))
+	}
 	if len(l.Failures) > l.Lost() { // an election without a candidate counts as a failure
 		parts = append(parts, humanize.Counted(len(l.Failures), "change")+" failed")
 	}
@@ -74,6 +78,8 @@ func (l *Line) Effects() string {
 		return "notified " + timeline.BrokersText(l.recipients())
 	case l.Result != nil && l.Result.Reason != "": // it says more than the removal of the request does
 		return l.Result.String()
+	case len(l.Writes) > 0 && l.Writes[0].Op == "delete" && strings.HasPrefix(l.Writes[0].Path, decide.DeletionNotes):
+		return "the old replicas are deleted"
 	case len(l.Writes) > 0 && l.Subject() != "controller": // an election's writes are routine
 		return l.Writes[0].Op + " " + l.Writes[0].Path
 	case l.List.Total() > 0:

@@ -114,9 +114,9 @@ func (t *teller) move(moved []transition.Step, c *timeline.Change) {
 	case c == nil:
 		t.step(a, "%s", movedText(moved))
 	case moved == nil:
-		t.step(a, "%s", capital(t.changeText(c)))
+		t.step(a, "%s", capital(t.changeText(c, transition.NoBroker)))
 	default:
-		t.step(a, "%s, and %s", movedText(moved), t.changeText(c))
+		t.step(a, "%s, and %s", movedText(moved), t.changeText(c, moved[0].Broker))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
 // Mark says when a part of the drawing was used, under the name that the style sheet has for that.
@@ -127,7 +128,7 @@ func (t *teller) drawBroker(id kafka.BrokerID, a *act) Broker {
 
 // drawRole shows the followed partition as the broker was last told, which may lag behind ZooKeeper.
 func (t *teller) drawRole(box *Broker, b *broker) {
-	assigned := slices.Contains(t.assignment.Replicas, box.ID)
+	assigned, state := slices.Contains(t.assignment.Replicas, box.ID), t.replicas[box.ID]
 	switch {
 	case b.down:
 		box.Role, box.Says = overview.Down, overview.Down.Words()
@@ -136,6 +137,8 @@ func (t *teller) drawRole(box *Broker, b *broker) {
 		box.Says = "replica stopped"
 	case b.deleted, b.knows == nil && !assigned && len(t.assignment.Replicas) > 0:
 		box.Says = "no replica"
+	case b.knows == nil && (state == statemachine.NonExistentReplica.String() || state == statemachine.NewReplica.String()):
+		box.Says = "no replica yet"
 	case b.knows != nil:
 		isr := b.knows.ISR
 		if leader := t.brokers[b.knows.Leader]; leader != nil && leader.knows != nil && leader.knows.Leader == b.knows.Leader {

@@ -41,13 +41,14 @@ func movedText(moved []transition.Step) string {
 	return fmt.Sprintf("%s goes from %s to %s", who, s.From, s.To)
 }
 
-// changeText words a write of the state znode, as the end of a sentence.
-func (t *teller) changeText(c *timeline.Change) string {
+// changeText words a write of the state znode, as the end of a sentence. That may be about the replica of a broker.
+func (t *teller) changeText(c *timeline.Change, about kafka.BrokerID) string {
 	_, rule := c.LeaderRule()
 	var left []kafka.BrokerID
 	if c.From != nil {
 		left = kafka.Without(c.From.ISR, c.To.ISR)
 	}
+	onlyRemoves := c.Cause == timeline.CauseReplicaOffline && len(left) > 0 && !c.MovesLeader()
 	switch {
 	case t.event.Deduced():
 		return "the state znode now has " + stateText(&c.To)
@@ -55,7 +56,9 @@ func (t *teller) changeText(c *timeline.Change) string {
 		return fmt.Sprintf("the controller raises the leader epoch of %s to %d, so that the brokers act on its next LeaderAndIsr", c.Name(), c.To.Epoch)
 	case c.Cause == timeline.CauseAlterPartition:
 		return "the controller writes the ISR " + humanize.BrokerList(c.To.ISR) + " to the state znode, as the leader has asked"
-	case c.Cause == timeline.CauseReplicaOffline && len(left) > 0 && !c.MovesLeader():
+	case onlyRemoves && slices.Equal(left, []kafka.BrokerID{about}):
+		return "the controller removes it from the ISR in ZooKeeper"
+	case onlyRemoves:
 		return "the controller removes " + timeline.BrokersText(left) + " from the ISR in ZooKeeper"
 	case c.Cause != timeline.CauseReplicaOffline && c.To.Leader >= 0 && rule != "":
 		return strings.Replace(rule, "was chosen", "is elected", 1) // a step is told in the present

@@ -70,6 +70,7 @@ type Event struct {
 	Problems     []controller.Problem `json:"problems,omitempty"`
 	MoreProblems int                  `json:"omitted_problems,omitempty"`
 	Result       *controller.Result   `json:"result,omitempty"`
+	Reassigned   int                  `json:"reassigned,omitempty"` // partitions that have reached their target replicas
 	Error        string               `json:"error,omitempty"`
 	Resigned     bool                 `json:"resigned,omitempty"` // the controller gave up its role in this event
 	TookOver     bool                 `json:"-"`                  // it won its election in this event
@@ -186,7 +187,7 @@ func changeOf(d *controller.Decision) Change {
 
 func eventOf(rec *controller.Record, source, run string, id kafka.BrokerID) Event {
 	e := Event{Source: source, Run: run, Seq: rec.Seq, Time: rec.Time, Micros: rec.Micros, Name: rec.Event,
-		Controller: id, Epoch: rec.Epoch, Cause: rec.Cause, Error: rec.Error, Problems: rec.Problems, MoreProblems: rec.OmittedProblems, Result: rec.Result,
+		Controller: id, Epoch: rec.Epoch, Cause: rec.Cause, Error: rec.Error, Problems: rec.Problems, MoreProblems: rec.OmittedProblems, Result: rec.Result, Reassigned: rec.Reassigned,
 		Waited: time.Duration(rec.Waited) * time.Microsecond, Requests: make([]Request, len(rec.Requests))}
 	for i, r := range rec.Requests {
 		e.Requests[i] = Request{r.Kind, kafka.BrokerID(r.To), r.Partitions, r.Omitted, r.Deletes, r.Order}

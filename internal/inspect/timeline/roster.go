@@ -108,10 +108,9 @@ func (d *Describer) Event(rec *controller.Record) Event {
 		}
 		d.roster.update(&e, now)
 	}
-	var asked []kafka.BrokerID
-	if sender, ok := rec.About.(requestSender); ok {
-		asked = append(asked, sender.Broker)
+	if sender, ok := rec.About.(requestSender); ok && rec.Event == (events.ControlledShutdown{}).Name() {
+		e.Brokers = append(e.Brokers, sender.Broker)
 	}
-	d.roster.noteShutdown(&e, rec, asked)
+	d.roster.noteShutdown(&e, rec, e.Brokers)
 	return e
 }

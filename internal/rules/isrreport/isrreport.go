@@ -3,8 +3,10 @@
 package isrreport
 
 import (
+	"encoding/json"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -52,7 +54,32 @@ const ListedInBatch = 20
 
 // Batch is what an Announcement has written.
 type Batch struct {
-	Znodes     []string               `json:"znodes"`     // their paths, by which the controller's event is found
-	Partitions []kafka.TopicPartition `json:"partitions"` // the first ListedInBatch
-	Clocks     Clocks                 `json:"clocks"`     // at the check that released it
+	Znodes     []string   `json:"znodes"`     // their paths, by which the controller's event is found
+	Partitions Partitions `json:"partitions"` // the first ListedInBatch
+	Clocks     Clocks     `json:"clocks"`     // at the check that released it
+}
+
+// Partitions are names such as "orders-0" in JSON, like those of a request in the event log.
+type Partitions []kafka.TopicPartition
+
+// MarshalJSON implements json.Marshaler.
+func (p Partitions) MarshalJSON() ([]byte, error) {
+	return json.Marshal(slicesx.Map(p, kafka.TopicPartition.String))
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (p *Partitions) UnmarshalJSON(data []byte) error {
+	var names []string
+	if err := json.Unmarshal(data, &names); err != nil {
+		return err
+	}
+	*p = nil
+	for _, name := range names {
+		tp, err := kafka.ParseTopicPartition(name)
+		if err != nil {
+			return err
+		}
+		*p = append(*p, tp)
+	}
+	return nil
 }

@@ -74,7 +74,7 @@ func TestReplayPlaysUnlessTheReaderObjects(t *testing.T) {
 	dev := startDev(t, "--topic", "orders:1:3")
 	p := open(t, dev.host, "/")
 	p.untilText("#replay-play", "Play") // the tab prefers reduced motion, and "Stop" would mean that it plays
-	p.hears(spoken{"region", "ZooKeeper"}, spoken{"image", "Replica state machine"}, spoken{"link", "Back"}, spoken{"combobox", "Partition to follow"})
+	p.hears(spoken{"region", "ZooKeeper"}, spoken{"image", "Replica state machine"}, spoken{"link", "Next"}, spoken{"combobox", "Partition to follow"})
 	p.prefers("light", "no-preference")
 	dev.fault("kill", 2)
 	p.untilText("#says", "The watcher on /brokers/ids fires")
@@ -106,8 +106,8 @@ func TestEachStepHasAnAddress(t *testing.T) {
 	p.untilText("h1", "Broker 2 left")
 	p.untilText("#replay-play", "Play")
 	eval[any](p, `((menu) => { menu.value = "orders-0"; menu.dispatchEvent(new Event("change", { bubbles: true })); })(document.querySelector("#replay select"))`)
-	p.untilStep("removes broker 2 from the ISR")
-	want := p.stepTo("removes broker 2 from the ISR")
+	p.untilStep("removes it from the ISR")
+	want := p.stepTo("removes it from the ISR")
 	address := eval[string](p, "location.pathname + location.search")
 
 	plain := openUnscripted(t, dev.host, address)
