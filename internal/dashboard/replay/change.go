@@ -84,7 +84,8 @@ func beginsChange(k *timeline.Kept, previous *timeline.Event, announced map[stri
 		return true
 	case e.Name == events.ISRChangeNotification{}.Name():
 		byLeader := slices.ContainsFunc(e.Values, func(v timeline.Value) bool { return announced[v.Path] })
-		return !byLeader && previous.Announcement == nil
+		inOldLog := previous.Announcement != nil && previous.Announcement.Batch == nil // it does not name its znodes
+		return !byLeader && !inOldLog
 	case e.Name == timeline.FaultEvent:
 		return previous.Name != timeline.FaultEvent || gap > together
 	case previous.Name == timeline.FaultEvent, gap < together:

@@ -112,11 +112,12 @@ type holder struct {
 
 func (t *teller) drawMachines(a *act) (partition, replica Machine) {
 	var partitions, replicas []holder
-	if t.follows != nil {
+	knowsStates := t.drawnController() == t.controller || t.controller == kafka.NoController // the others' are not kept
+	if t.follows != nil && knowsStates {
 		partitions = []holder{{shortName(*t.follows), t.partition, transition.NoBroker}}
-	}
-	for _, id := range slices.Sorted(maps.Keys(t.replicas)) {
-		replicas = append(replicas, holder{humanize.Number(id), t.replicas[id], id})
+		for _, id := range slices.Sorted(maps.Keys(t.replicas)) {
+			replicas = append(replicas, holder{humanize.Number(id), t.replicas[id], id})
+		}
 	}
 	return t.drawMachine(partitionMachine, "partition", partitions, a), t.drawMachine(replicaMachine, "replica", replicas, a)
 }

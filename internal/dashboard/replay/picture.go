@@ -96,11 +96,9 @@ func (p Picture) Znodes() []Znode { return slices.Concat(p.Watchers, p.Own, p.Ot
 func (Picture) Heads() map[Mark]int { return map[Mark]int{"legal": 8, Earlier: 8, Lit: 11} }
 
 func (t *teller) draw(a *act) Picture {
-	p := Picture{Controller: t.controller, Epoch: t.epoch, Queue: t.scene.queue, Hand: t.scene.hand, Taken: a.taken,
+	id := t.drawnController()
+	p := Picture{Controller: id, Epoch: t.epochs[id], Queue: t.scene.queue, Hand: t.scene.hand, Taken: a.taken,
 		Watchers: t.drawZnodes(watchers, watchersAt, a), Own: t.drawZnodes(t.ownPaths(), ownAt, a), Others: t.drawZnodes(t.scene.otherPaths, othersAt, a)}
-	if e := t.event; p.Hand.Name != "" && e.Controller >= 0 { // it may be one that was replaced
-		p.Controller, p.Epoch = e.Controller, e.Epoch
-	}
 	p.Partition, p.Replica = t.drawMachines(a)
 	for _, id := range t.cast {
 		p.Brokers = append(p.Brokers, t.drawBroker(id, a))
@@ -113,9 +111,17 @@ func (t *teller) draw(a *act) Picture {
 	return p
 }
 
+// drawnController returns the one that handles the event, which may have been replaced, or else the latest.
+func (t *teller) drawnController() kafka.BrokerID {
+	if t.scene.hand.Name != "" && t.event.Controller >= 0 {
+		return t.event.Controller
+	}
+	return t.controller
+}
+
 func (t *teller) drawBroker(id kafka.BrokerID, a *act) Broker {
 	b := t.broker(id)
-	box := Broker{ID: id, Lit: slices.Contains(a.brokers, id), Sent: a.sent[id], Received: a.received[id]}
+	box := Broker{ID: id, Lit: slices.Contains(a.brokers, id), Sent: slices.Sorted(slices.Values(a.sent[id])), Received: a.received[id]}
 	if a.writer != nil {
 		box.Writes, box.Passed = *a.writer == id, id < *a.writer
 	}

@@ -53,7 +53,11 @@ func (r *Replay) Index(name string) int {
 func Build(ring *timeline.Ring, q Query) *Replay {
 	if q.From > 0 {
 		kept, _ := ring.After(q.From-1, searched)
-		return build(ring, kept, 0, q.Follow)
+		r := build(ring, kept, 0, q.Follow)
+		if r != nil {
+			r.Title = "" // it may have several changes
+		}
+		return r
 	}
 	change := changeAround(ring, q.Event)
 	r := build(ring, change, q.Event, q.Follow)

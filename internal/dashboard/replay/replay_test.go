@@ -46,6 +46,7 @@ func TestWhereAChangeBegins(t *testing.T) {
 		"a growing ISR belongs to its reassignment":    {[]any{reassignment(), grows}, 1},
 		"unless the copying took long":                 {[]any{reassignment(), late}, 2},
 		"a notification that no leader has reported":   {[]any{reassignment(), byHand}, 2},
+		"also after the report of another":             {[]any{reassignment(), eventlog.Announcement{Time: at(7), Batch: &eventlog.Batch{}}, byHand}, 3},
 		"an event without effect is not a change":      {[]any{reassignment(), watch(2, 50, "TopicChange", zkpaths.BrokerTopics)}, 1},
 		"a second fault":                               {[]any{fault(0, "broker 2 paused"), fault(5, "broker 2 resumed")}, 2},
 		"nothing but events without effect is nothing": {[]any{watch(1, 0, "TopicChange", zkpaths.BrokerTopics)}, 0},

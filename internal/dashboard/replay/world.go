@@ -18,8 +18,8 @@ type world struct {
 	follows *kafka.TopicPartition
 	znodes  map[string]timeline.Value
 
-	controller kafka.BrokerID
-	epoch      int32
+	controller kafka.BrokerID           // the latest to be active
+	epochs     map[kafka.BrokerID]int32 // in which each was last active
 
 	// Of the followed partition.
 	state      *timeline.State // in ZooKeeper
@@ -45,7 +45,7 @@ type broker struct {
 }
 
 func newWorld(follows *kafka.TopicPartition) world {
-	return world{follows: follows, controller: kafka.NoController, znodes: map[string]timeline.Value{},
+	return world{follows: follows, controller: kafka.NoController, epochs: map[kafka.BrokerID]int32{}, znodes: map[string]timeline.Value{},
 		replicas: map[kafka.BrokerID]string{}, brokers: map[kafka.BrokerID]*broker{}}
 }
 
@@ -72,8 +72,11 @@ func (w *world) forgetPartition() {
 
 // begin applies what an event of the controller found at its start.
 func (w *world) begin(e *event) {
-	if e.Epoch > 0 && e.Epoch >= w.epoch {
-		w.controller, w.epoch = e.Controller, e.Epoch
+	if e.Epoch > 0 {
+		if e.TookOver || e.Epoch >= w.epochs[w.controller] {
+			w.controller = e.Controller
+		}
+		w.epochs[e.Controller] = e.Epoch
 	}
 	if e.TookOver {
 		w.forgetStates()

@@ -37,7 +37,7 @@ function settle() {
 /** Plays only what somebody can see. */
 function advance() {
   const box = document.getElementById("says")?.getBoundingClientRect();
-  if (!box || box.top > innerHeight - 200 || box.bottom < 0 || document.hidden || (isPaused() && !held)) settle();
+  if (!box || box.top > innerHeight - 300 || box.bottom < 0 || document.hidden || (isPaused() && !held)) settle();
   else go(wanted + 1);
 }
 
