@@ -75,26 +75,28 @@ func BenchmarkLargeCluster(b *testing.B) {
 	}
 }
 
-// benchmarkFirstPaint loads the page with an empty cache, once the server has read the cluster. Its bound is
+// firstPaint loads a page with an empty cache.
+func (p *tab) firstPaint(path string) time.Duration {
+	call(p, network.SetCacheDisabled, network.SetCacheDisabledParams{CacheDisabled: true})
+	rest()
+	p.visit(path)
+	ms := eval[float64](p, `new Promise((done) => new PerformanceObserver((list) => {
+		for (const entry of list.getEntriesByName("first-contentful-paint")) done(entry.startTime);
+	}).observe({ type: "paint", buffered: true }))`)
+	return time.Duration(ms * float64(time.Millisecond))
+}
+
+// benchmarkFirstPaint loads the page once the server has read the cluster. Its bound is
 // relative to a file of plain text, which is what this browser on this machine needs for any page.
 func benchmarkFirstPaint(b *testing.B, p *tab) {
 	const bound = 1.5
 	p.untilText("#health", "in sync")
-	call(p, network.SetCacheDisabled, network.SetCacheDisabledParams{CacheDisabled: true})
 	call(p, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
 		Source: `document.addEventListener("readystatechange", () => (window.cameWithMap ??= document.getElementById("map") !== null))`})
-	paint := func(path string) time.Duration {
-		rest()
-		p.visit(path)
-		ms := eval[float64](p, `new Promise((done) => new PerformanceObserver((list) => {
-			for (const entry of list.getEntriesByName("first-contentful-paint")) done(entry.startTime);
-		}).observe({ type: "paint", buffered: true }))`)
-		return time.Duration(ms * float64(time.Millisecond))
-	}
 	var plain, whole []time.Duration
 	for b.Loop() {
-		plain = append(plain, paint("/static/any/main.js"))
-		whole = append(whole, paint("/"))
+		plain = append(plain, p.firstPaint("/static/any/main.js"))
+		whole = append(whole, p.firstPaint("/"))
 		if !eval[bool](p, "window.cameWithMap") {
 			b.Error("the first paint was a page without the map")
 		}
