@@ -157,7 +157,7 @@ func deletion() script {
 			title: "The topic is marked for deletion",
 			text: "We create the znode /admin/delete_topics/{topic}, and the controller asks the brokers to delete their replicas.\n" +
 				"Broker {b} cannot answer, so the topic stays. Otherwise that broker could bring old records into a new topic of the same name.",
-			look: "Replicas {a} and {c} get StopReplica and end in ReplicaDeletionSuccessful, but replica {b} waits in ReplicaDeletionIneligible. The topic's znodes and its mark stay.", waiting: "the live brokers delete their replicas",
+			look: "Replicas {a} and {c} get StopReplica and end in ReplicaDeletionSuccessful, but replica {b} becomes ReplicaDeletionIneligible, and then waits in OfflineReplica. The topic's znodes and its mark stay.", waiting: "the live brokers delete their replicas",
 			plans: func(s stage) []*Plan { return []*Plan{s.remove()} }, condition: seeDeletionWaits,
 		}, {
 			title: "Broker {b} returns", text: "The controller sees broker {b} register, and asks it to delete its replica. When it has answered, the controller removes the topic's znodes and the mark.",

@@ -23,7 +23,11 @@ const toldProblems = 3
 // handle tells an event of the controller: its cause, its rows, the other partitions, and how it ended.
 func (t *teller) handle(e *event) {
 	t.begin(e)
-	if e.told && !e.Deduced() {
+	if e.Deduced() {
+		t.tellDeduced(e)
+		return
+	}
+	if e.told {
 		t.scene.hand = Hand{Name: e.Name, Event: e.RingSeq, Together: len(e.Together)}
 		t.scene.queue = queueAt(t.ring, e.Event)
 	}
@@ -59,9 +63,9 @@ func (t *teller) tellCause(e *event) {
 	if !e.told {
 		return
 	}
-	a, c := act{taken: !e.Deduced()}, t.causeOf(e)
+	a, c := act{taken: true}, t.causeOf(e)
 	switch {
-	case c == nil || e.Deduced():
+	case c == nil:
 		t.step(a, "%s", capital(e.Reason()))
 	case c.Notice != "":
 		t.scene.fired = c.Path

@@ -114,6 +114,19 @@ func TestMergedEventsLightTheFollowedPartitionsWatcher(t *testing.T) {
 	}
 }
 
+func TestInferredEventsShowZnodesAndNothingOfTheController(t *testing.T) {
+	moved := changing(timeline.Event{Source: timeline.FromWatch, Time: at(0), Because: "a reassignment"}, "inferred", 1, 1, ids{1, 2}, ids{1, 3})
+	saved := timeline.Event{Source: timeline.FromWatch, Time: at(0), Because: "the assignment was written", Writes: []timeline.Write{{Op: "set", Path: zkpaths.TopicPath("orders")}}}
+	r := latest(t, ringOf(moved, saved))
+	wantSteps(t, r, "A reassignment, and the state znode now has leader 1, ISR [1,3]", "The assignment was written.")
+	if s := r.Steps[0]; !r.Inferred || s.Hand.Name != "" || s.Queue.Known || s.Brokers[0].ISR != "[1,3]" || s.Replica.Short != "" {
+		t.Errorf("the first step is %+v", s)
+	}
+	if topic := r.Steps[1].Own[0]; !topic.Lit() || strings.Contains(topic.Says, "replicas") {
+		t.Errorf("after a write without its payload, the topic's znode is %+v", topic)
+	}
+}
+
 func TestAnEventLateInALongChangeHasItsSteps(t *testing.T) {
 	lines := []any{reassignment()}
 	for i := range int32(2 * maxSteps) {

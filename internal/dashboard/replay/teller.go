@@ -91,6 +91,9 @@ func (t *teller) recall(change []*timeline.Kept) {
 // assume takes the partition's state at the start of a change from the first event that has it, if no earlier one did.
 // Its replicas then know that state, as far as the drawing is concerned.
 func (t *teller) assume(all []*event) {
+	if i := slices.IndexFunc(all, func(e *event) bool { return len(e.changes) > 0 }); i >= 0 && len(t.assignment.Replicas) == 0 && all[i].read != nil {
+		t.assignment.Replicas = all[i].changes[0].Replicas
+	}
 	for _, e := range all {
 		if t.state != nil || len(e.changes) > 0 && e.read == nil { // it is new
 			return
@@ -99,9 +102,6 @@ func (t *teller) assume(all []*event) {
 			continue
 		}
 		t.state = e.read
-		if len(t.assignment.Replicas) == 0 && len(e.changes) > 0 {
-			t.assignment.Replicas = e.changes[0].Replicas
-		}
 		for _, id := range slices.Concat(e.read.ISR, t.assignment.Replicas) {
 			isNew := slices.ContainsFunc(e.steps, func(s transition.Step) bool { return s.Broker == id && s.To == statemachine.NewReplica.String() })
 			if !isNew {

@@ -50,8 +50,6 @@ func (t *teller) changeText(c *timeline.Change, about kafka.BrokerID) string {
 	}
 	onlyRemoves := c.Cause == timeline.CauseReplicaOffline && len(left) > 0 && !c.MovesLeader()
 	switch {
-	case t.event.Deduced():
-		return "the state znode now has " + stateText(&c.To)
 	case c.Cause == timeline.CauseEpochBump:
 		return fmt.Sprintf("the controller raises the leader epoch of %s to %d, so that the brokers act on its next LeaderAndIsr", c.Name(), c.To.Epoch)
 	case c.Cause == timeline.CauseAlterPartition:
@@ -89,9 +87,6 @@ func (t *teller) writesText(writes []timeline.Write, assigns bool) string {
 		for i := 1; i < len(deeds); i++ {
 			deeds[i] = deeds[i][len(verb)+1:]
 		}
-	}
-	if t.event.Deduced() {
-		return "A client of ZooKeeper " + humanize.Series(deeds)
 	}
 	return "The controller " + humanize.Series(deeds)
 }

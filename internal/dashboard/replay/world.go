@@ -159,6 +159,9 @@ func (w *world) setZnode(v timeline.Value) {
 // write applies a write to a znode, and to the list of its parent.
 func (w *world) write(write timeline.Write) {
 	w.setZnode(timeline.Value{Path: write.Path, Missing: write.Op == "delete", Data: write.Data, Version: write.Version})
+	if w.follows != nil && write.Path == zkpaths.TopicPath(w.follows.Topic) && write.Data == nil {
+		w.assignment = kafka.ReplicaAssignment{} // it may have changed
+	}
 	parent, name := w.znodes[path.Dir(write.Path)], path.Base(write.Path)
 	if !parent.Listed || write.Op == "set" {
 		return
