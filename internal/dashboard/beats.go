@@ -93,7 +93,7 @@ func (b *beats) shared(address string, render func() *rendering) *rendering {
 	return page()
 }
 
-// rendered notes the time that the templates of a page took.
+// rendered notes the time that a part of a page took.
 func (b *beats) rendered(d time.Duration) {
 	b.pagesMu.Lock()
 	defer b.pagesMu.Unlock()

@@ -8,10 +8,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/replay"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -65,10 +68,30 @@ func newReplayView(q *request, r *replay.Replay, index int, event uint64, kept u
 	return v
 }
 
+// latestChange keeps the first page's replay until the next event. After a large failover it takes as long to build
+// as all the rest of that page.
+type latestChange struct {
+	mu       sync.Mutex
+	last, at uint64 // the ring's last event then, and the moment
+	event    uint64
+	replay   *replay.Replay
+}
+
+func (c *latestChange) of(ring *timeline.Ring, at uint64) (event uint64, r *replay.Replay) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if last, _ := ring.Extent(); last != c.last || at != c.at {
+		c.last, c.at, c.event = last, at, replay.Latest(ring, at)
+		c.replay = replay.Build(ring, replay.Query{Event: c.event})
+	}
+	return c.event, c.replay
+}
+
 // latestReplay returns the latest change from its first step, or nil if there is none.
 func (s *Server) latestReplay(q *request) *replayView {
-	event := replay.Latest(s.o.Events, q.at)
-	r := replay.Build(s.o.Events, replay.Query{Event: event})
+	began := time.Now()
+	event, r := s.latest.of(s.o.Events, q.at)
+	s.beats.rendered(time.Since(began))
 	if r == nil {
 		return nil
 	}

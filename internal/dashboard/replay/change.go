@@ -138,10 +138,8 @@ func shrinksISR(k *timeline.Kept) bool {
 func announcedZnodes(all []*timeline.Kept) map[string]bool {
 	paths := map[string]bool{}
 	for _, k := range all {
-		if a := k.Head().Announcement; a != nil && a.Batch != nil {
-			for _, path := range a.Batch.Znodes {
-				paths[path] = true
-			}
+		for _, path := range znodesOf(k.Head().Announcement) {
+			paths[path] = true
 		}
 	}
 	return paths

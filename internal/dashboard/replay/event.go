@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/controller"
-	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
@@ -31,11 +30,14 @@ func newEvent(k *timeline.Kept, follow *kafka.TopicPartition) *event {
 		e.narrow(*follow)
 	}
 	hasOwnCause := isAskedFor(e.Event) || isAboutMembers(e.Event) || e.Name == timeline.FaultEvent || e.HasNotableResult()
-	if e.told = matters(k) && (hasOwnCause || follow == nil || e.concerns(*follow)); e.told {
-		e.Event = new(k.Event())
+	if matters(k) && (hasOwnCause || follow == nil || e.concerns(*follow)) {
+		e.markTold()
 	}
 	return e
 }
+
+// markTold also words the event's cause, which the others are spared.
+func (e *event) markTold() { e.Event, e.told = new(e.kept.Event()), true }
 
 func (e *event) narrow(tp kafka.TopicPartition) {
 	scope := timeline.ScopeOf(tp)
@@ -77,7 +79,7 @@ func (e *event) concerns(tp kafka.TopicPartition) bool {
 	case e.ISR != nil:
 		return partitionOf(e.ISR) == tp
 	case a != nil:
-		return a.Batch == nil || a.Changes > len(a.Batch.Partitions) || slices.Contains(a.Batch.Partitions, tp)
+		return a.Batch != nil && slices.Contains(a.Batch.Partitions, tp)
 	case e.IsNote():
 		return e.Topic == tp.Topic || e.Partition == tp.String() || e.Topic+e.Partition == ""
 	}
@@ -87,8 +89,38 @@ func (e *event) concerns(tp kafka.TopicPartition) bool {
 		slices.ContainsFunc(e.Writes, func(w timeline.Write) bool {
 			return topicOf(w.Path) == tp.Topic || w.Path == zkpaths.ReassignPartitions
 		}) ||
-		slices.ContainsFunc(e.Problems, func(p controller.Problem) bool { return !p.Ended && scope.HasProblem(p) }) ||
-		e.Name == events.ISRChangeNotification{}.Name() && slices.ContainsFunc(e.Requests, func(r timeline.Request) bool { return r.Omitted > 0 })
+		slices.ContainsFunc(e.Problems, func(p controller.Problem) bool { return !p.Ended && scope.HasProblem(p) })
+}
+
+// tellBatches marks the announcements that have the followed partition without naming it, being large or old: the next
+// one of the leader that changed its ISR. It also marks the controller's events that read them.
+func tellBatches(all []*event) {
+	waiting, znodes := map[kafka.BrokerID]bool{}, map[string]bool{}
+	for _, e := range all {
+		switch a := e.Announcement; {
+		case e.ISR != nil && e.told:
+			waiting[e.ISR.Broker] = true
+		case a != nil && (e.told || waiting[a.Broker]):
+			e.markTold()
+			delete(waiting, a.Broker)
+			for _, path := range znodesOf(a) {
+				znodes[path] = true
+			}
+		}
+	}
+	for _, e := range all {
+		if slices.ContainsFunc(e.Values, func(v timeline.Value) bool { return znodes[v.Path] }) {
+			e.markTold()
+		}
+	}
+}
+
+// znodesOf returns the paths that an announcement has created. An old log has none.
+func znodesOf(a *eventlog.Announcement) []string {
+	if a == nil || a.Batch == nil {
+		return nil
+	}
+	return a.Batch.Znodes
 }
 
 // topicOf returns the topic that a znode is named after, or "".

@@ -112,7 +112,7 @@ func writesZnode(e *timeline.Event) bool {
 // precedes reports whether the controller's event e has seen the effect of m.
 func (m *moment) precedes(e *event) bool {
 	if a := m.Announcement; a != nil {
-		return a.Batch != nil && slices.ContainsFunc(e.Values, func(v timeline.Value) bool { return slices.Contains(a.Batch.Znodes, v.Path) })
+		return slices.ContainsFunc(e.Values, func(v timeline.Value) bool { return slices.Contains(znodesOf(a), v.Path) })
 	}
 	p := m.ISR.Proposal
 	if p == nil || !m.proposes && !writesZnode(m.Event) {

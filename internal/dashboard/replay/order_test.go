@@ -71,6 +71,18 @@ func TestVersionsPutAlterPartitionAroundItsEvent(t *testing.T) {
 	}
 }
 
+func TestOfLargeBatchesOnlyTheLeadersIsTold(t *testing.T) {
+	lines := []any{reassignment(), proposal(1, eventlog.ViaZnode, 1, 1, ids{1, 2}, ids{1, 2, 3})}
+	for id := range kafka.BrokerID(3) {
+		znode := fmt.Sprint(zkpaths.ISRNotifications, "/", id)
+		notified := watch(uint64(id+2), 7, "IsrChangeNotification", zkpaths.ISRNotifications)
+		notified.Values, notified.Requests = []timeline.Value{{Path: znode}}, []timeline.Request{{Kind: "UpdateMetadata", To: id, Omitted: 500, Order: 1}}
+		lines = append(lines, eventlog.Announcement{Time: at(7), Broker: id, Changes: 500, Batch: &eventlog.Batch{Znodes: []string{znode}}}, notified)
+	}
+	wantSteps(t, latest(t, ringOf(lines...)), "queues ZkPartitionReassignment", "raises the leader epoch", "maximal ISR", "writes the ISR",
+		"Broker 1 checks", "queues IsrChangeNotification", "UpdateMetadata to broker 1")
+}
+
 func TestMaximalISRKeepsALeavingFollower(t *testing.T) {
 	r := latest(t, ringOf(reassignment(), proposal(30, eventlog.ViaZnode, 1, 1, ids{1, 2}, ids{1})))
 	wantSteps(t, r, "without broker 2", "writes the ISR [1] itself")

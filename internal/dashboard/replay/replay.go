@@ -79,8 +79,11 @@ func build(ring *timeline.Ring, kept []*timeline.Kept, asked uint64, follow *kaf
 	all := make([]*event, len(kept))
 	for i, k := range kept {
 		all[i] = newEvent(k, r.Follows)
-		all[i].told = all[i].told || k.Seq() == asked
+		if k.Seq() == asked {
+			all[i].markTold()
+		}
 	}
+	tellBatches(all)
 	t := newTeller(ring, r.Follows)
 	t.recall(kept)
 	t.assume(all)
