@@ -143,6 +143,15 @@ func TestRefusedWriteIsReplayedWithItsOutcome(t *testing.T) {
 	}
 }
 
+func TestReplaySaysWhyThereIsNoLeader(t *testing.T) {
+	t.Parallel()
+	d := startDev(t)
+	d.fault("kill", 2)
+	d.awaitStep("is elected")
+	d.fault("kill", 3)
+	d.awaitStep("no other member of the ISR [3] could take over")
+}
+
 func TestControlledShutdownNamesItsBroker(t *testing.T) {
 	t.Parallel()
 	d := startDev(t)

@@ -22,7 +22,7 @@ func Latest(ring *timeline.Ring, upTo uint64) uint64 {
 	n := 0
 	for k := range ring.Back(upTo) {
 		if matters(k) {
-			return changeAround(ring, k.Seq())[0].Seq()
+			return append(changeAround(ring, k.Seq()), k)[0].Seq() // the ring may have dropped it meanwhile
 		}
 		if n++; n == searched {
 			break
@@ -88,7 +88,7 @@ func beginsChange(k *timeline.Kept, previous *timeline.Event, announced map[stri
 		return !byLeader && !inOldLog
 	case e.Name == timeline.FaultEvent:
 		return previous.Name != timeline.FaultEvent || gap > together
-	case previous.Name == timeline.FaultEvent, gap < together:
+	case previous.Name == timeline.FaultEvent, previous.Resigned && e.TookOver, gap < together:
 		return false
 	}
 	return e.Deduced() || isAboutMembers(e) || shrinksISR(k)

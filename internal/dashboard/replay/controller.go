@@ -71,7 +71,9 @@ func (t *teller) tellCause(e *event) {
 		t.scene.fired = c.Path
 		t.usePath(c.Path)
 		why := strings.Replace(e.Reason(), c.Path, "it", 1)
-		if e.TookOver {
+		if c.Path == zkpaths.ReassignPartitions {
+			why = strings.Replace(e.Trigger(), c.Path, "it", 1) // which tells a creation from a deletion
+		} else if e.TookOver {
 			why = strings.Replace(e.Trigger(), c.Path, "it", 1) + ", and " + timeline.ControllerText(e.Controller) + " takes over"
 		}
 		t.step(a, "The watcher on %s fires and queues %s: %s", t.nameOf(c.Path), e.Name, why)
@@ -146,8 +148,13 @@ func (t *teller) tellWrites(writes []timeline.Write) {
 func (t *teller) send(requests []timeline.Request) {
 	a, to := act{sent: map[kafka.BrokerID][]string{}}, map[string][]kafka.BrokerID{}
 	for _, r := range requests {
-		label, carries := r.Kind, t.carries(r)
-		switch b := t.broker(r.To); {
+		label := r.Kind
+		carries, known := t.carries(r)
+		b := t.broker(r.To)
+		if !known && r.Kind != control.UpdateMetadataKey.String() {
+			b.knows = nil
+		}
+		switch {
 		case r.Kind == control.StopReplicaKey.String():
 			deletesAll := r.Deletes > 0 && r.Deletes == len(r.Partitions)+r.Omitted
 			deletes := deletesAll || carries && t.replicas[r.To] == statemachine.ReplicaDeletionStarted.String()
@@ -156,9 +163,10 @@ func (t *teller) send(requests []timeline.Request) {
 			}
 			if carries {
 				b.stopped, b.deleted = true, deletes || b.deleted
+				b.hasFolder = !b.deleted
 			}
 		case r.Kind == control.LeaderAndISRKey.String() && carries:
-			b.knows, b.stopped, b.deleted = t.state, false, false
+			b.learn(t.state)
 		}
 		if !slices.Contains(to[label], r.To) {
 			a.sent[r.To], to[label] = append(a.sent[r.To], label), append(to[label], r.To)
@@ -170,6 +178,10 @@ func (t *teller) send(requests []timeline.Request) {
 	parts := slicesx.Map(slices.Sorted(maps.Keys(to)), func(label string) string {
 		return label + " to " + timeline.BrokersText(slicesx.SortedSet(to[label]))
 	})
+	namesOthers := slices.ContainsFunc(requests, func(r timeline.Request) bool { return len(r.Partitions) > 0 })
+	if t.follows != nil && namesOthers && !t.anyRequestNames(t.event) {
+		parts = append(parts, "for other partitions")
+	}
 	t.step(a, "The controller sends %s", strings.Join(parts, ", "))
 }
 
@@ -209,7 +221,7 @@ func (t *teller) tellOthers(e *event, isCut bool) {
 // tellEnd gives failures, problems and a needless event a step each. The last step has the event's outcome.
 func (t *teller) tellEnd(e *event) {
 	for _, f := range e.Failures {
-		if t.follows != nil && f.Partition == t.follows.String() {
+		if t.follows != nil && f.Partition == t.follows.String() && !f.NoCandidate() { // the state znode's step says that
 			t.step(act{}, "A change of %s fails: %s", f.Partition, f.Error)
 			break
 		}
@@ -236,6 +248,10 @@ func (t *teller) tellEnd(e *event) {
 		t.step(act{}, "%s resigns", capital(timeline.ControllerText(e.Controller)))
 	case r != nil && r.Outcome == controller.NothingToDo:
 		t.step(act{}, "There is nothing to do: %s", r.Reason)
+	case r != nil && r.Reason != "":
+		t.step(act{}, "It is done: %s", r.Reason)
+	case e.Cause != nil && e.Cause.Request != "" && e.kept.Idle():
+		t.step(act{}, "The controller changes nothing, and only its answer to the client says why")
 	}
 	if outcome == "" && e.Result != nil {
 		outcome = e.Result.Outcome

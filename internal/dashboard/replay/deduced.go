@@ -28,7 +28,7 @@ func (t *teller) tellDeduced(e *event) {
 			}
 		}
 		for _, id := range slices.Concat(t.assignment.Replicas, t.state.ISR) {
-			t.broker(id).knows = t.state
+			t.broker(id).learn(t.state)
 		}
 	}
 	if e.told {

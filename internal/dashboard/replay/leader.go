@@ -44,8 +44,11 @@ func (t *teller) lead(c *eventlog.ISRChange, isr []kafka.BrokerID, version int32
 	} else if b.knows != nil {
 		epoch = b.knows.Epoch
 	}
+	if t.state != nil && t.state.Epoch < epoch { // the timeline lacks its election, as that of a broker's process does
+		t.forgetPartition()
+	}
 	if b.knows == nil || b.knows.Epoch <= epoch { // otherwise the controller has overtaken it
-		b.knows = &timeline.State{Leader: c.Broker, Epoch: epoch, ISR: isr, Version: version}
+		b.learn(&timeline.State{Leader: c.Broker, Epoch: epoch, ISR: isr, Version: version})
 	}
 	return b
 }
@@ -98,9 +101,11 @@ func (t *teller) settle(c *eventlog.ISRChange, confirmed bool) {
 		t.lead(c, c.To, version)
 	}
 	switch {
-	case p == nil && (t.state == nil || t.state.Leader == c.Broker):
-		t.state = b.knows
-	case writesZnode(t.event.Event) && (t.state == nil || t.state.Version < version):
+	case p == nil:
+		if t.state == nil || t.state.Leader == c.Broker {
+			t.state = b.knows
+		}
+	case (confirmed || writesZnode(t.event.Event)) && (t.state == nil || t.state.Version < version):
 		t.state = &timeline.State{Leader: c.Broker, Epoch: p.LeaderEpoch, ISR: c.To, Version: version}
 	}
 }

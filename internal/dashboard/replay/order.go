@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
@@ -32,6 +33,9 @@ func behindTheirCauses(all []*timeline.Kept) []*timeline.Kept {
 			on := base{partitionOf(c), c.Proposal.LeaderEpoch, c.Proposal.Version}
 			lines[on] = append(lines[on], k)
 		}
+		if e.ISR != nil && e.ISR.Proposal == nil {
+			behind[k] = max(2*i, 2*(i+1+causeOfOldLine(e, all[i+1:]))+1)
+		}
 		if e.Seq == 0 || len(lines) == 0 {
 			continue
 		}
@@ -50,6 +54,22 @@ func behindTheirCauses(all []*timeline.Kept) []*timeline.Kept {
 	}
 	slices.SortStableFunc(all, func(a, b *timeline.Kept) int { return cmp.Compare(behind[a], behind[b]) })
 	return all
+}
+
+// causeOfOldLine returns the index of the later event that wrote the ISR which a leader has changed, or -1. The lines
+// of old logs have no version, and their times are cut to milliseconds, so they can precede that event.
+func causeOfOldLine(line *timeline.Event, later []*timeline.Kept) int {
+	for i, k := range later {
+		if k.Head().Time.Sub(line.Time) >= time.Millisecond || i == 16 {
+			break
+		}
+		for c := range k.Changes(timeline.ScopeOf(partitionOf(line.ISR))) {
+			if k.Head().Seq > 0 && c.Cause != timeline.Seen && slices.Equal(c.To.ISR, line.ISR.From) {
+				return i
+			}
+		}
+	}
+	return -1
 }
 
 // moment is an event, or the beginning of a leader's proposal. The event of a proposal is its end.

@@ -83,6 +83,12 @@ func TestOfLargeBatchesOnlyTheLeadersIsTold(t *testing.T) {
 		"Broker 1 checks", "queues IsrChangeNotification", "UpdateMetadata to broker 1")
 }
 
+func TestLineOfAnOldLogFollowsTheEventOfItsMillisecond(t *testing.T) {
+	line, event := proposal(0, "", 0, 0, ids{1, 2}, ids{1, 2, 3}), reassignment()
+	line.Proposal, event.Time = nil, at(0.0004)
+	wantSteps(t, latest(t, ringOf(line, event)), "queues ZkPartitionReassignment", "raises the leader epoch", "changes the ISR of orders-0 to [1,2,3]")
+}
+
 func TestMaximalISRKeepsALeavingFollower(t *testing.T) {
 	r := latest(t, ringOf(reassignment(), proposal(30, eventlog.ViaZnode, 1, 1, ids{1, 2}, ids{1})))
 	wantSteps(t, r, "without broker 2", "writes the ISR [1] itself")

@@ -135,16 +135,17 @@ func (t *teller) drawBroker(id kafka.BrokerID, a *act) Broker {
 // drawRole shows the followed partition as the broker was last told, which may lag behind ZooKeeper.
 func (t *teller) drawRole(box *Broker, b *broker) {
 	assigned, state := slices.Contains(t.assignment.Replicas, box.ID), t.replicas[box.ID]
+	isNew := state == statemachine.NonExistentReplica.String() || state == statemachine.NewReplica.String()
 	switch {
 	case b.down:
 		box.Role, box.Says = overview.Down, overview.Down.Words()
 	case t.follows == nil:
 	case b.stopped && !b.deleted:
 		box.Says = "replica stopped"
-	case b.deleted, b.knows == nil && !assigned && len(t.assignment.Replicas) > 0:
-		box.Says = "no replica"
-	case b.knows == nil && (state == statemachine.NonExistentReplica.String() || state == statemachine.NewReplica.String()):
+	case !b.hasFolder && assigned && isNew && !b.deleted:
 		box.Says = "no replica yet"
+	case b.deleted, !b.hasFolder && !assigned && len(t.assignment.Replicas) > 0:
+		box.Says = "no replica"
 	case b.knows != nil:
 		isr := b.knows.ISR
 		if leader := t.brokers[b.knows.Leader]; leader != nil && leader.knows != nil && leader.knows.Leader == b.knows.Leader {

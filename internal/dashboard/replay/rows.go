@@ -84,21 +84,22 @@ func (t *teller) anyRequestNames(e *event) bool {
 	return slices.ContainsFunc(e.Requests, func(r timeline.Request) bool { return slices.Contains(r.Partitions, t.follows.String()) })
 }
 
-// carries reports whether a request has the followed partition. A large one names none, so there it follows from what
-// the event has done to that partition.
-func (t *teller) carries(r timeline.Request) bool {
+// carries reports whether a request has the followed partition, and whether that is known. A large request names no
+// partition, so there it follows from the state in which the event has left the broker's replica.
+func (t *teller) carries(r timeline.Request) (carries, known bool) {
+	state := t.replicas[r.To]
+	serves := state == statemachine.OnlineReplica.String() || state == statemachine.NewReplica.String()
 	switch {
 	case t.follows == nil:
-		return false
+		return false, true
 	case r.Omitted == 0:
-		return slices.Contains(r.Partitions, t.follows.String())
+		return slices.Contains(r.Partitions, t.follows.String()), true
 	case len(t.event.changes)+len(t.event.steps) == 0:
-		return false
-	case r.Kind == control.StopReplicaKey.String():
-		state := t.replicas[r.To]
-		return state != "" && state != statemachine.OnlineReplica.String() && state != statemachine.NewReplica.String()
+		return false, true
+	case state == "":
+		return false, false
 	}
-	return slices.Contains(t.assignment.Replicas, r.To)
+	return serves != (r.Kind == control.StopReplicaKey.String()), true
 }
 
 // isShownWrite leaves out the znodes of other topics, and the folder of our own notes.

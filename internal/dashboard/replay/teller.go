@@ -105,7 +105,7 @@ func (t *teller) assume(all []*event) {
 		for _, id := range slices.Concat(e.read.ISR, t.assignment.Replicas) {
 			isNew := slices.ContainsFunc(e.steps, func(s transition.Step) bool { return s.Broker == id && s.To == statemachine.NewReplica.String() })
 			if !isNew {
-				t.broker(id).knows = e.read
+				t.broker(id).learn(e.read)
 			}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -58,6 +59,8 @@ func (t *teller) changeText(c *timeline.Change, about kafka.BrokerID) string {
 		return "the controller removes it from the ISR in ZooKeeper"
 	case onlyRemoves:
 		return "the controller removes " + timeline.BrokersText(left) + " from the ISR in ZooKeeper"
+	case c.To.Leader < 0 && c.MovesLeader() && t.partition == statemachine.OfflinePartition.String():
+		return "the controller writes that there is no leader: " + rule
 	case c.Cause != timeline.CauseReplicaOffline && c.To.Leader >= 0 && rule != "":
 		return strings.Replace(rule, "was chosen", "is elected", 1) // a step is told in the present
 	}

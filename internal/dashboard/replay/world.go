@@ -37,6 +37,7 @@ type broker struct {
 	// Of the followed partition.
 	knows            *timeline.State
 	stopped, deleted bool
+	hasFolder        bool                // it has had a replica, and was not told to delete it
 	proposal         *eventlog.ISRChange // that is unconfirmed
 
 	announces bool // it is known to announce its ISR changes
@@ -51,9 +52,19 @@ func newWorld(follows *kafka.TopicPartition) world {
 
 func (w *world) broker(id kafka.BrokerID) *broker {
 	if w.brokers[id] == nil {
-		w.brokers[id] = &broker{}
+		w.brokers[id] = &broker{down: w.isUnregistered(id)}
 	}
 	return w.brokers[id]
+}
+
+func (w *world) isUnregistered(id kafka.BrokerID) bool {
+	ids := w.znodes[zkpaths.BrokerIDs]
+	return ids.Listed && ids.Count == len(ids.Children) && !slices.Contains(ids.Children, humanize.Number(id))
+}
+
+// learn notes that a broker has a replica, with a state that may be unknown.
+func (b *broker) learn(s *timeline.State) {
+	b.knows, b.hasFolder, b.stopped, b.deleted = s, true, false, false
 }
 
 // forgetStates is for an event that may have made transitions that it does not list.
@@ -62,16 +73,25 @@ func (w *world) forgetStates() {
 	clear(w.replicas)
 }
 
-// forgetPartition is for an event that is too large to be searched, and for a topic that is gone.
+// forgetPartition is for a topic that is gone, and for a time whose events are missing or too large to be searched.
 func (w *world) forgetPartition() {
 	w.state, w.assignment = nil, kafka.ReplicaAssignment{}
 	for _, b := range w.brokers {
-		b.knows, b.stopped, b.deleted = nil, false, false
+		b.knows, b.stopped = nil, false
 	}
 }
 
 // begin applies what an event of the controller found at its start.
 func (w *world) begin(e *event) {
+	missedTerm := e.TookOver && e.Epoch != w.epochs[w.controller]+1 // as a standby does
+	missedElection := e.read != nil && w.state != nil && e.read.Epoch != w.state.Epoch
+	if missedTerm {
+		clear(w.znodes)
+		clear(w.brokers)
+	}
+	if missedTerm || missedElection {
+		w.forgetPartition()
+	}
 	if e.Epoch > 0 {
 		if e.TookOver || e.Epoch >= w.epochs[w.controller] {
 			w.controller = e.Controller
@@ -89,10 +109,10 @@ func (w *world) begin(e *event) {
 	}
 	left, joined := e.BrokerChanges()
 	for _, id := range left {
-		*w.broker(id) = broker{down: true}
+		*w.broker(id) = broker{down: true, hasFolder: w.broker(id).hasFolder}
 	}
 	for _, id := range joined {
-		*w.broker(id) = broker{}
+		*w.broker(id) = broker{hasFolder: w.broker(id).hasFolder}
 	}
 	if e.read != nil {
 		w.setState(*e.read)
@@ -140,7 +160,7 @@ func (w *world) setZnode(v timeline.Value) {
 			}
 		}
 		for id, b := range w.brokers {
-			b.down = !slices.Contains(v.Children, humanize.Number(id))
+			b.down = w.isUnregistered(id)
 		}
 	case w.follows == nil || v.Path != zkpaths.TopicPath(w.follows.Topic):
 	case v.Missing:

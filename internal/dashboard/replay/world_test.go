@@ -1,0 +1,71 @@
+package replay
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// sending adds a request for orders-0 to some brokers, after the event's other rows.
+func sending(e timeline.Event, kind string, to ...kafka.BrokerID) timeline.Event {
+	for _, id := range to {
+		e.Requests = append(e.Requests, timeline.Request{Kind: kind, To: id, Partitions: []string{"orders-0"}, Order: 9})
+	}
+	return e
+}
+
+// wantRoles checks the boxes of the brokers 1, 2 and so on in the last step.
+func wantRoles(t *testing.T, ring *timeline.Ring, want ...string) {
+	t.Helper()
+	last, _ := ring.Extent()
+	r := Build(ring, Query{Event: last, Follow: &kafka.TopicPartition{Topic: "orders"}})
+	got := make([]string, len(want))
+	for _, b := range r.Steps[len(r.Steps)-1].Brokers {
+		if int(b.ID) <= len(got) {
+			got[b.ID-1] = b.Says
+		}
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the brokers are %q, want %q", got, want)
+	}
+}
+
+func TestRolesDoNotOutliveMissingEvents(t *testing.T) {
+	led := sending(reassignment(), "LeaderAndIsr", 1, 2)
+	wantRoles(t, ringOf(led), "leader", "in sync")
+
+	again := sending(watch(2, 500, "Reelect", zkpaths.Controller), "UpdateMetadata", 1, 2)
+	again.TookOver, again.Epoch = true, 2
+	wantRoles(t, ringOf(led, again), "leader", "in sync")
+	again.Epoch = 3 // another process had the role meanwhile
+	wantRoles(t, ringOf(led, again), "", "")
+
+	first, second := proposal(0, eventlog.ViaAlterPartition, 0, 0, ids{1}, ids{1, 2}), proposal(500, eventlog.ViaAlterPartition, 2, 1, ids{2}, ids{2, 1})
+	second.Broker = 2
+	wantRoles(t, ringOf(first, second), "", "leader")
+}
+
+func TestNoReplicaMeansThatItWasDeleted(t *testing.T) {
+	led := sending(reassignment(), "LeaderAndIsr", 1, 2)
+	gone := sending(watch(2, 500, "TopicDeletion", zkpaths.DeleteTopics), "StopReplica", 1)
+	gone.Requests[0].Deletes = 1
+	gone.Writes = []timeline.Write{{Op: "delete", Path: zkpaths.TopicPath("orders"), Order: 10}}
+	wantRoles(t, ringOf(led, gone), "no replica", "")
+}
+
+func TestLargeRequestGivesNoRoleToAReplicaOfUnknownState(t *testing.T) {
+	large := changing(watch(2, 500, "ZkPartitionReassignment", zkpaths.ReassignPartitions), timeline.CauseReplicaOffline, 2, 2, ids{1, 2}, ids{1})
+	large.Requests = []timeline.Request{{Kind: "LeaderAndIsr", To: 2, Omitted: 2000, Order: 9}}
+	wantRoles(t, ringOf(sending(reassignment(), "LeaderAndIsr", 1, 2), large), "leader", "")
+}
+
+func TestUnregisteredBrokerIsDown(t *testing.T) {
+	e := sending(reassignment(), "LeaderAndIsr", 1, 2)
+	listed := watch(0, -500, "BrokerChange", zkpaths.BrokerIDs)
+	listed.Values = []timeline.Value{{Path: zkpaths.BrokerIDs, Listed: true, Children: []string{"1", "2"}, Count: 2}}
+	wantRoles(t, ringOf(listed, e), "leader", "in sync", "down")
+}
