@@ -46,7 +46,7 @@ TEST_FULL=1 gotest -run RealProcesses ./internal/tests/failover
 gotest -run 'BesideKafka|GuardOnKafka' ./internal/tests/incidents
 mapfile -t suites < <($go list -C internal/tests/system ./... | grep -vE '/(browser|docker)$')
 TEST_FULL=1 gotest -C internal/tests/system -p 1 "${suites[@]}"
-TEST_FULL=1 gotest -C internal/tests/system -run TutorialWithoutDocker ./docker
+TEST_FULL=1 gotest -C internal/tests/system -run ControllerGuideWithoutDocker ./docker
 
 echo "=== conformance tests, short form"
 try wait "$beside"

@@ -7,8 +7,9 @@
 //   - sh: every command succeeds. dev, run, or a command with --follow, keeps running in another terminal.
 //   - console: each line after "$ " is a command, and the lines below it are its output.
 //   - text: the other terminal has printed each line, with the indented lines below it, during this step.
+//   - steps: the replay on the dashboard's first page has these steps, in this order, among others.
 //   - python: allowed only in the README, whose example package system/pytest runs.
-//   - mermaid: allowed only in the controller's tutorial, and compared with the state machines.
+//   - mermaid: allowed only in the guide to the controller, and compared with the state machines.
 //
 // In output, "..." stands for any text. A test in package cli checks the commands and flags of all pages.
 package manual

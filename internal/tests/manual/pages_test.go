@@ -61,19 +61,25 @@ func TestQuotesOfTheBadNight(t *testing.T) {
 func TestWatchedZnodes(t *testing.T) { followWithDev(t, "docs/znodes.md", Read(t, "docs/znodes.md")) }
 
 // That section starts a cluster of its own.
-const isrTutorial, lostDiskWalk = "docs/tutorial-isr.md", "Lose a disk"
+const replication, alterPartitionWalk = "docs/replication.md", "The leader asks the controller"
+
+func TestReplicationWithKcat(t *testing.T) {
+	testenv.Require(t, testenv.Kcat)
+	dev := followWithDev(t, replication, strings.Replace(Read(t, replication), Section(t, replication, alterPartitionWalk), "", 1))
+	if dev.Printed("took over") {
+		t.Error("the guide kills the controller's broker, but does not explain a failover")
+	}
+}
+
+func TestAlterPartitionWithKcat(t *testing.T) {
+	testenv.Require(t, testenv.Kcat)
+	followWithDev(t, replication, Section(t, replication, alterPartitionWalk))
+}
 
 func TestLostDiskWithKcat(t *testing.T) {
 	testenv.Require(t, testenv.Kcat)
-	followWithDev(t, isrTutorial, Section(t, isrTutorial, lostDiskWalk))
-}
-
-func TestTutorialWithKcat(t *testing.T) {
-	testenv.Require(t, testenv.Kcat)
-	dev := followWithDev(t, isrTutorial, strings.Replace(Read(t, isrTutorial), Section(t, isrTutorial, lostDiskWalk), "", 1))
-	if dev.Printed("took over") {
-		t.Error("the tutorial kills the controller's broker, but does not explain a failover")
-	}
+	const page = "docs/reference/lost-disks.md"
+	followWithDev(t, page, Section(t, page, "See it happen"))
 }
 
 var startsDev = regexp.MustCompile(`(?m)^(?:make build && bin/)?(zkcontroller dev .*)`)
@@ -115,4 +121,5 @@ func (r *Reader) startDev(block string) {
 		pairs = append(pairs, fmt.Sprint("127.0.0.1:", 19091+i), broker)
 	}
 	r.Changes = strings.NewReplacer(pairs...)
+	r.Dashboard = address("Admin")
 }

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// ControllerTutorial is the page that uses the cluster of docker-compose.yml.
-	ControllerTutorial = "docs/tutorial-controller.md"
+	// ControllerGuide is the page that uses the cluster of docker-compose.yml.
+	ControllerGuide = "docs/controller.md"
 	// ReadmeWalk is the heading of the README's section that uses the same cluster.
 	ReadmeWalk = "Watch it on Apache ZooKeeper"
 )
@@ -28,14 +28,11 @@ var (
 	// event matches a line with the indented lines below it.
 	event = regexp.MustCompile(`(?m)^\S.*(\n .*)*`)
 	// readOnly matches the commands that may be repeated until the cluster has caught up.
-	readOnly = regexp.MustCompile(`^(zkcontroller|cluster) (doctor|rehearse|timeline|snapshot diff|topics describe|zk(cli)? (get|ls))[^|]*$`)
-	// experiment matches a loop that shows a rule of timing. A stall of the machine can spoil one
-	// pass, so it may be repeated too.
-	experiment = regexp.MustCompile(`^for .* cluster fault bounce .*; cluster logs `)
+	readOnly = regexp.MustCompile(`^(zkcontroller|cluster) (doctor|rehearse|timeline|snapshot diff|topics describe|zk(cli)? (get|ls))[^|]*$|^zkcontroller fault status `)
 	// varying matches progress lines, times, durations, a lagging follower's offsets, topic ids, and the
-	// numbers of events, announcements and a log line's znode version.
+	// numbers of events and announcements.
 	varying = regexp.MustCompile(`(?m)^still .*|^[\d:.]{12} +\d+  |\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d(\.\d+)?|in [\d.]+ s;|[\d.]+ s ago, (LEO|log end offset) \d+ of \d+|` +
-		`"topic_id": ?"[^"]+"|plan-broker-\d-\w+|event\s+\d+|isr_change_\d+|zk_version=\d+`)
+		`"topic_id": ?"[^"]+"|plan-broker-\d-\w+|event\s+\d+|isr_change_\d+`)
 )
 
 // Read returns a file of the repository.
@@ -66,6 +63,8 @@ type Reader struct {
 	Env     []string
 	Changes *strings.Replacer // what this reader has to type and see differently
 
+	Dashboard string // the host and port that the reader's browser shows
+
 	setUp   string           // the lines that define variables and aliases
 	watched *testenv.Process // what runs in the other terminal
 	seen    int              // how much of its output belongs to earlier steps
@@ -95,8 +94,10 @@ func (r *Reader) Follow(page, text string) {
 			for _, want := range event.FindAllString(code, -1) {
 				r.await(want)
 			}
+		case language == "steps":
+			r.awaitSteps(event.FindAllString(code, -1))
 		case language == "python" && page == "README.md": // package system/pytest runs it
-		case language == "mermaid" && page == ControllerTutorial: // see TestDiagramsAreTheStateMachines
+		case language == "mermaid" && page == ControllerGuide: // see TestDiagramsAreTheStateMachines
 		case language == "" && strings.Contains(code, "─►"): // a drawing
 		default:
 			r.Fatalf("nothing checks this block of %s:\n%s", page, block[0])
@@ -169,7 +170,7 @@ func (r *Reader) compare(command, want string) {
 		wantCode = 1
 	}
 	limit := time.Duration(0)
-	if readOnly.MatchString(command) || experiment.MatchString(command) {
+	if readOnly.MatchString(command) {
 		limit = testenv.Patience
 	}
 	pattern := patternOf(want)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
@@ -18,7 +19,7 @@ var (
 
 func TestDiagramsAreTheStateMachines(t *testing.T) {
 	var diagrams []string
-	for _, block := range codeBlock.FindAllStringSubmatch(Read(t, ControllerTutorial), -1) {
+	for _, block := range codeBlock.FindAllStringSubmatch(Read(t, ControllerGuide), -1) {
 		if block[1] == "mermaid" {
 			diagrams = append(diagrams, block[2])
 		}
@@ -46,8 +47,18 @@ func TestDiagramsAreTheStateMachines(t *testing.T) {
 	}
 }
 
+func TestGuideListsEveryWatcher(t *testing.T) {
+	table := Section(t, ControllerGuide, "All watchers")
+	for _, p := range listeners.Paths {
+		row := regexp.MustCompile("(?m)^\\| `" + regexp.QuoteMeta(p.Pattern) + "` .* `" + p.Event + "` \\|$")
+		if !row.MatchString(table) {
+			t.Errorf("%s has no row for %s with the event %s", ControllerGuide, p.Pattern, p.Event)
+		}
+	}
+}
+
 func TestLinkedNamesAreInTheirFiles(t *testing.T) {
-	for _, page := range []string{"README.md", ControllerTutorial} {
+	for _, page := range []string{"README.md", "docs/reference/names.md"} {
 		links := linkToGo.FindAllStringSubmatch(Read(t, page), -1)
 		if len(links) < 5 {
 			t.Errorf("%s links %d names to Go files, too few for the five watchers", page, len(links))

@@ -8,26 +8,26 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
-func TestTutorial(t *testing.T) { followWalks(t, withDocker) }
+func TestControllerGuide(t *testing.T) { followWalks(t, withDocker) }
 
-func TestTutorialWithoutDocker(t *testing.T) {
+func TestControllerGuideWithoutDocker(t *testing.T) {
 	if !testenv.Full() {
-		t.Skip("repeats TestTutorial with processes: run make test-real, or set TEST_FULL=1")
+		t.Skip("repeats TestControllerGuide with processes: run make test-real, or set TEST_FULL=1")
 	}
 	followWalks(t, withJava)
 }
 
-// followWalks runs the tutorial and the README's short form of it as printed, each on a new cluster.
+// followWalks runs the guide to the controller and the README's short form of it as printed, each on a new cluster.
 func followWalks(t *testing.T, up string) {
 	t.Parallel()
 	for page, text := range map[string]string{
-		manual.ControllerTutorial: manual.Read(t, manual.ControllerTutorial),
-		"README.md":               manual.Section(t, "README.md", manual.ReadmeWalk),
+		manual.ControllerGuide: manual.Read(t, manual.ControllerGuide),
+		"README.md":            manual.Section(t, "README.md", manual.ReadmeWalk),
 	} {
 		t.Run(strings.TrimPrefix(page, "docs/"), func(t *testing.T) {
 			t.Parallel()
 			p := newProject(t, up)
-			r := manual.Reader{T: t, Dir: p.dir, Env: p.env, Changes: p.insteadOfCompose(t, up)}
+			r := manual.Reader{T: t, Dir: p.dir, Env: p.env, Changes: p.insteadOfCompose(t, up), Dashboard: p.addr("dashboard")}
 			r.Follow(page, text)
 		})
 	}
