@@ -43,7 +43,7 @@ artifacts=(junit spring)
 for target in "${@:3}"; do
   artifacts+=("${target/\//-}")
   archive=zkcontroller_${version}_${target/\//_}.tar.gz
-  lists "$archive" "$(tar -tzf "$archive")" /zkcontroller /README.md /docs/install.md /LICENSE /THIRD_PARTY_LICENSES /man/zkcontroller.1
+  lists "$archive" "$(tar -tzf "$archive")" /zkcontroller /README.md /docs/dev.md /LICENSE /THIRD_PARTY_LICENSES /man/zkcontroller.1
   [[ $target == linux/* ]] || continue
   deb=zkcontroller_${version}_${target#*/}.deb
   if command -v dpkg-deb >/dev/null; then

@@ -1,5 +1,5 @@
 // Package dashboard serves the pages and the JSON interface that show a cluster and the decisions of its controller
-// (docs/dashboard.md, reference/dashboard.md).
+// (docs/dev.md, reference/dashboard.md).
 //
 // A [Source] has the znodes, decoded, and a timeline.Ring has the events. Package overview turns the one into the
 // health line and the partition map, and package history the other into sentences. This package adds HTTP.

@@ -26,9 +26,10 @@ func TestReadme(t *testing.T) {
 	followWithDev(t, "README.md", strings.Replace(Read(t, "README.md"), Section(t, "README.md", ReadmeWalk), "", 1))
 }
 
+// Package system/docker runs the section that is left out here.
 func TestFirstStepsWithDev(t *testing.T) {
 	const page = "docs/dev.md"
-	followWithDev(t, page, codeBlock.FindString(Read(t, page))+Section(t, page, "First steps"))
+	followWithDev(t, page, strings.Replace(Read(t, page), Section(t, page, "Compose and `make up`"), "", 1))
 }
 
 const diagnosis = "docs/diagnose.md"
