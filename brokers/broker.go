@@ -112,6 +112,7 @@ func (b *Broker) due(now time.Time) {
 		b.maybeExpand(now, r)
 	}
 	b.logsDue(now)
+	b.reportOverdue(now)
 	if reached(b.shrinkAt, now) {
 		b.shrinkAt = next(b.shrinkAt, b.does.shrinkPeriod(b.opts.ReplicaLagTimeMax), now)
 		b.refreshViews(now)
@@ -155,6 +156,9 @@ func (b *Broker) Deadline() (time.Time, bool) {
 	}
 	sooner(b.shrinkAt)
 	sooner(b.registerAt)
+	if len(b.awaited) > 0 {
+		sooner(b.awaited[0].overdueAt)
+	}
 	sooner(b.alter.lookupAt)
 	sooner(b.alter.retryAt)
 	sooner(b.shutdown.retryAt)

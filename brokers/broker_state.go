@@ -101,6 +101,7 @@ type process struct {
 	repl        Replication
 	aliveSince  map[kafka.BrokerID]time.Time
 	local       map[*FetchRequest]*delayedFetch // waiting fetches of followers in this process
+	awaited     []*proposal                     // oldest first; see reportOverdue
 	suspects    []*partition                    // led partitions whose ISR may have to shrink
 	shrinkAt    time.Time
 	alter       alterQueue

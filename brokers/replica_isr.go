@@ -131,6 +131,7 @@ func (b *Broker) submit(now time.Time, p *partition, change *proposal) {
 		WithField("isr", change.isr).WithField("zk_version", change.partitionEpoch).Debug("ISR change proposed: " + change.kind.String())
 	if b.observer != nil {
 		b.observer.ISRProposed(p.tp, b.resultOf(change), ISRChange{At: b.wall(now).UnixMilli(), From: change.committed, To: change.isr, Cause: change.cause})
+		b.awaitAnswer(now, change)
 	}
 	if b.writesISRs() {
 		b.writes = append(b.writes, ISRWrite{Partition: p.tp, Leadership: p.leading(change.isr), proposal: change})

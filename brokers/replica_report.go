@@ -21,8 +21,31 @@ const (
 // progress is what the observer has yet to learn about a proposal.
 type progress struct {
 	began       time.Time
-	overtakenBy string // set while the write of the znode is still in flight
+	overdueAt   time.Time // by the clock of timers, which no fault skews
+	overtakenBy string    // set while the write of the znode is still in flight
 	reported    bool
+}
+
+// overdueAfter is when a proposal without an answer is reported. Most end within milliseconds, and have one report.
+const overdueAfter = time.Second
+
+// awaitAnswer keeps a proposal for reportOverdue.
+func (b *Broker) awaitAnswer(now time.Time, change *proposal) {
+	change.overdueAt = now.Add(overdueAfter)
+	b.awaited = append(b.awaited, change)
+}
+
+// reportOverdue reports the proposals that still hold the maximal ISR, so that a timeline shows them before they end.
+func (b *Broker) reportOverdue(now time.Time) {
+	for len(b.awaited) > 0 && (b.awaited[0].reported || reached(b.awaited[0].overdueAt, now)) {
+		change := b.awaited[0]
+		b.awaited[0], b.awaited = nil, b.awaited[1:]
+		if !change.reported && change.of.isr.pending == change {
+			end := b.endOf(now, change, false)
+			end.Result, end.Waits = "it has had no answer for a second", true
+			b.observer.ISRProposalEnded(end)
+		}
+	}
 }
 
 // writesISRs reports whether the broker writes the state znode itself.

@@ -23,6 +23,7 @@ import (
 type reports struct {
 	*stepper
 	ends    []isrreport.End
+	overdue []isrreport.End
 	batches []isrreport.Batch
 }
 
@@ -33,7 +34,13 @@ func (*reports) FrozenUntil(<-chan struct{})                                    
 func (*reports) ISRProposed(kafka.TopicPartition, kafka.LeaderAndISR, brokers.ISRChange) {}
 func (*reports) ISRConfirmed(kafka.TopicPartition, kafka.LeaderAndISR)                   {}
 func (*reports) CommittedRecordsDropped(kafka.TopicPartition, int64, int64)              {}
-func (r *reports) ISRProposalEnded(e isrreport.End)                                      { r.ends = append(r.ends, e) }
+func (r *reports) ISRProposalEnded(e isrreport.End) {
+	if e.Waits {
+		r.overdue = append(r.overdue, e)
+	} else {
+		r.ends = append(r.ends, e)
+	}
+}
 func (r *reports) ISRChangesAnnounced(_ int, _ isrnotify.Rule, b isrreport.Batch) {
 	r.batches = append(r.batches, b)
 }
@@ -172,4 +179,23 @@ func TestUnconfirmedRequestsAreReportedOnce(t *testing.T) {
 			r.want(prefix + result)
 		})
 	}
+}
+
+func TestProposalWithoutAnAnswerIsReportedOnceBeforeItEnds(t *testing.T) {
+	r := observe[brokers.WriteISRs](t, kafka.V2_6IV0)
+	r.step(firstFetch(2))
+	r.step(r.performHeld())
+	r.step(firstFetch(3))
+	r.pass(999 * time.Millisecond)
+	early := len(r.overdue)
+	if at, _ := r.b.Deadline(); at.Sub(r.now) > time.Millisecond {
+		t.Errorf("the broker sleeps for %v", at.Sub(r.now))
+	}
+	r.pass(time.Millisecond)
+	r.pass(time.Minute)
+	if early > 0 || len(r.overdue) != 1 || len(r.overdue[0].To) != 3 {
+		t.Errorf("%d reports came early, and then %+v", early, r.overdue)
+	}
+	r.step(r.performHeld())
+	r.want("[1 2] znode clocks=true", "[1 2 3] znode clocks=true")
 }

@@ -106,15 +106,22 @@ func (l *Line) loadedText() string {
 	return text
 }
 
-// problemsText names the line's problems, or counts them if they are many.
+// problemsText names the line's problems, or counts them if they are many. It leaves out those that have ended if
+// that makes room for new ones.
 func (l *Line) problemsText() []string {
-	if n := len(l.Problems) + l.MoreProblems; n > 2 {
-		if ended := len(slicesx.Filter(l.Problems, func(p controller.Problem) bool { return p.Ended })); ended == n {
-			return []string{humanize.Counted(n, "problem") + " ended"}
-		}
-		return []string{humanize.Counted(n, "problem")}
+	const named = 2
+	problems, more := l.Problems, l.MoreProblems
+	begun := slicesx.Filter(problems, func(p controller.Problem) bool { return !p.Ended })
+	switch {
+	case len(problems)+more <= named:
+	case len(begun)+more == 0:
+		return []string{humanize.Counted(len(problems), "problem") + " ended"}
+	case len(begun)+more > named:
+		return []string{humanize.Counted(len(begun)+more, "problem")}
+	default:
+		problems = begun
 	}
-	return slicesx.Map(l.Problems, func(p controller.Problem) string {
+	return slicesx.Map(problems, func(p controller.Problem) string {
 		if p.Ended {
 			return p.String()
 		}

@@ -80,6 +80,8 @@ func beginsChange(k *timeline.Kept, previous *timeline.Event, announced map[stri
 	switch {
 	case gap < together && isAutoCreation(e, previous):
 		return false
+	case e.Name == events.AutoPreferredElection{}.Name():
+		return gap > 10*time.Second // the first comes 5 s after a takeover
 	case gap > quiet, isAskedFor(e), e.Name == timeline.AutoTopicEvent:
 		return true
 	case e.Name == events.ISRChangeNotification{}.Name():

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
@@ -28,6 +29,7 @@ func (t *teller) handle(e *event) {
 		return
 	}
 	if e.told {
+		t.tellElectionWatch(e)
 		t.scene.hand = Hand{Name: e.Name, Event: e.RingSeq, Together: len(e.Together)}
 		t.scene.queue = queueAt(t.ring, e.Event)
 	}
@@ -59,6 +61,29 @@ func (t *teller) handle(e *event) {
 	}
 }
 
+// tellElectionWatch tells the watch that a takeover began with, if that is an earlier event. A dedicated controller
+// first checks whether it may lead, so the watch itself has no effect, and is not part of the change.
+func (t *teller) tellElectionWatch(e *event) {
+	if !e.TookOver || e.Cause == nil || e.Cause.Notice != "" {
+		return
+	}
+	n := 0
+	for k := range t.ring.Back(e.RingSeq - 1) {
+		watch := k.Head()
+		if n++; n > 100 || e.Time.Sub(watch.Time) > quiet || watch.Run == e.Run && watch.Name == (events.Startup{}).Name() {
+			return
+		}
+		if watch.Run == e.Run && watch.Name == (events.Reelect{}).Name() && watch.Cause != nil && watch.Cause.Notice != "" {
+			t.scene.hand, t.scene.queue = Hand{Name: watch.Name, Event: watch.RingSeq}, queueAt(t.ring, watch)
+			t.scene.fired = t.usePath(zkpaths.Controller)
+			t.step(act{taken: true, at: watch.Time}, "The watcher on %s fires and queues %s: it was deleted, so %s checks whether it may lead",
+				zkpaths.Controller, watch.Name, timeline.ControllerText(e.Controller))
+			t.scene.fired = ""
+			return
+		}
+	}
+}
+
 func (t *teller) tellCause(e *event) {
 	if !e.told {
 		return
@@ -79,7 +104,11 @@ func (t *teller) tellCause(e *event) {
 		t.step(a, "The watcher on %s fires and queues %s: %s", t.nameOf(c.Path), e.Name, why)
 	case c.Answer != "" && len(e.Brokers) > 0:
 		a.received = map[kafka.BrokerID]string{e.Brokers[0]: "answers"}
-		t.step(a, "Broker %d answers %s", e.Brokers[0], c.Answer)
+		if f := t.failureOf(e); f != nil {
+			t.step(a, "Broker %d answers %s, with %s for %s", e.Brokers[0], c.Answer, f.Error, f.Partition)
+		} else {
+			t.step(a, "Broker %d answers %s", e.Brokers[0], c.Answer)
+		}
 	case c.Request != "" && e.Subject() == "isr" && len(e.changes) > 0 && e.read != nil:
 		a.received = map[kafka.BrokerID]string{e.read.Leader: c.Request} // the cause has only an address, but nobody else may ask
 		t.step(a, "The controller takes the %s request of broker %d from its queue", c.Request, e.read.Leader)
@@ -88,6 +117,8 @@ func (t *teller) tellCause(e *event) {
 			a.received = map[kafka.BrokerID]string{e.Brokers[0]: c.Request}
 		}
 		t.step(a, "%s, and the controller takes its %s request from the queue", capital(e.Reason()), c.Request)
+	case c.Timer != "" && e.Reason() == e.Trigger():
+		t.step(a, "A timer of the controller runs out and queues %s", e.Name)
 	case c.Timer != "":
 		t.step(a, "A timer of the controller runs out: %s", e.Reason())
 	default:
@@ -117,6 +148,8 @@ func (t *teller) move(moved []transition.Step, c *timeline.Change) {
 	}
 	switch {
 	case !t.event.told:
+	case c == nil && moved[0].To == statemachine.ReplicaDeletionSuccessful.String() && !t.broker(moved[0].Broker).deleted && !t.event.IsAnswer():
+		t.step(a, "%s, without waiting for the deletion itself", movedText(moved))
 	case c == nil:
 		t.step(a, "%s", movedText(moved))
 	case moved == nil:
@@ -152,7 +185,7 @@ func (t *teller) send(requests []timeline.Request) {
 		carries, known := t.carries(r)
 		b := t.broker(r.To)
 		if !known && r.Kind != control.UpdateMetadataKey.String() {
-			b.knows = nil
+			b.knows, b.isNew = nil, false
 		}
 		switch {
 		case r.Kind == control.StopReplicaKey.String():
@@ -220,11 +253,8 @@ func (t *teller) tellOthers(e *event, isCut bool) {
 
 // tellEnd gives failures, problems and a needless event a step each. The last step has the event's outcome.
 func (t *teller) tellEnd(e *event) {
-	for _, f := range e.Failures {
-		if t.follows != nil && f.Partition == t.follows.String() && !f.NoCandidate() { // the state znode's step says that
-			t.step(act{}, "A change of %s fails: %s", f.Partition, f.Error)
-			break
-		}
+	if f := t.failureOf(e); f != nil && !e.IsAnswer() {
+		t.step(act{}, "A change of %s fails: %s", f.Partition, f.Error)
 	}
 	var outcome controller.Outcome
 	problems := slicesx.Filter(e.Problems, func(p controller.Problem) bool { return !p.Ended })
@@ -257,4 +287,15 @@ func (t *teller) tellEnd(e *event) {
 		outcome = e.Result.Outcome
 	}
 	t.steps[len(t.steps)-1].Hand.Outcome = cmp.Or(t.steps[len(t.steps)-1].Hand.Outcome, outcome)
+}
+
+// failureOf returns a failure of the followed partition, or nil. An election without a candidate is none here, since
+// the step that writes the state znode says that.
+func (t *teller) failureOf(e *event) *timeline.Failure {
+	for i, f := range e.Failures {
+		if t.follows != nil && f.Partition == t.follows.String() && !f.NoCandidate() {
+			return &e.Failures[i]
+		}
+	}
+	return nil
 }

@@ -15,6 +15,9 @@ import (
 
 // propose tells the beginning of a leader's change of an ISR.
 func (t *teller) propose(c *eventlog.ISRChange) {
+	if earlier := t.broker(c.Broker).proposal; earlier != nil && earlier.Proposal.Began.Equal(c.Proposal.Began) {
+		return // an interim report has told of it
+	}
 	a := act{at: c.Proposal.Began, brokers: []kafka.BrokerID{c.Broker}}
 	if t.isFollowed(c) {
 		t.lead(c, c.From, c.Proposal.Version).proposal = c
@@ -74,6 +77,8 @@ func (t *teller) endProposal(c *eventlog.ISRChange) {
 		a.written, a.writer = []string{t.usePath(zkpaths.PartitionStatePath(partitionOf(c)))}, &c.Broker
 	}
 	switch {
+	case p != nil && p.Waits:
+		t.step(a, "A second later the change is still unconfirmed, so broker %d keeps the maximal ISR", c.Broker)
 	case p == nil:
 		t.step(a, "Broker %d changes the ISR of %s to %s", c.Broker, partitionOf(c), isr)
 	case p.Clocks != nil:
@@ -96,6 +101,10 @@ func (t *teller) settle(c *eventlog.ISRChange, confirmed bool) {
 		version = p.Version + 1
 	}
 	b := t.broker(c.Broker)
+	if p != nil && p.Waits {
+		t.lead(c, c.From, p.Version).proposal = c
+		return
+	}
 	b.proposal = nil
 	if confirmed {
 		t.lead(c, c.To, version)

@@ -123,6 +123,9 @@ func (m *moment) slotAmong(spine []*event) int {
 	return slot
 }
 
+// isUnanswered reports whether m is of a proposal that has not ended yet.
+func (m *moment) isUnanswered() bool { return m.proposes || m.ISR.Proposal.Waits }
+
 // writesZnode reports whether a proposal has ended with the leader's own write of the state znode.
 func writesZnode(e *timeline.Event) bool {
 	p := e.ISR.Proposal
@@ -135,7 +138,7 @@ func (m *moment) precedes(e *event) bool {
 		return slices.ContainsFunc(e.Values, func(v timeline.Value) bool { return slices.Contains(znodesOf(a), v.Path) })
 	}
 	p := m.ISR.Proposal
-	if p == nil || !m.proposes && !writesZnode(m.Event) {
+	if p == nil || !m.isUnanswered() && !writesZnode(m.Event) {
 		return false
 	}
 	grants := func(c timeline.Change) bool {
@@ -151,7 +154,7 @@ func (m *moment) follows(e *event) bool {
 		return false
 	}
 	seen := m.ISR.Proposal.Version
-	if !m.proposes && !writesZnode(m.Event) { // it ends with the controller's answer, or with the write that overtook it
+	if !m.isUnanswered() && !writesZnode(m.Event) { // it ends with the controller's answer, or with the write that overtook it
 		seen++
 	}
 	return slices.ContainsFunc(e.changes, func(c timeline.Change) bool { return c.To.Version == seen })

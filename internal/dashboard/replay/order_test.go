@@ -89,6 +89,23 @@ func TestLineOfAnOldLogFollowsTheEventOfItsMillisecond(t *testing.T) {
 	wantSteps(t, latest(t, ringOf(line, event)), "queues ZkPartitionReassignment", "raises the leader epoch", "changes the ISR of orders-0 to [1,2,3]")
 }
 
+func TestLastingProposalIsDrawnUntilItsAnswer(t *testing.T) {
+	ended := proposal(60, eventlog.ViaAlterPartition, 1, 1, ids{1, 2}, ids{1, 2, 3})
+	waits := ended
+	waits.Time, waits.Proposal = at(11), new(*ended.Proposal)
+	ended.Proposal.Began, waits.Proposal.Began, waits.Proposal.Waits, waits.Proposal.Result = at(10), at(10), true, "no answer"
+	lines := []any{reassignment(), fault(10, "broker 3 resumed"), waits}
+	r := latest(t, ringOf(lines...))
+	wantSteps(t, r, "Broker 3 resumed", "asks the controller", "still unconfirmed")
+	later := latest(t, ringOf(append(lines, fault(59, "broker 1 healed"), ended)...))
+	wantSteps(t, later, "Broker 1 healed", "answer confirms")
+	for i, s := range []Step{r.Steps[2], later.Steps[0], later.Steps[1]} {
+		if got, want := s.Brokers[0].Maximal, []string{"[1,2,3]", "[1,2,3]", ""}[i]; got != want {
+			t.Errorf("at %q the maximal ISR is %q, want %q", s.Says, got, want)
+		}
+	}
+}
+
 func TestMaximalISRKeepsALeavingFollower(t *testing.T) {
 	r := latest(t, ringOf(reassignment(), proposal(30, eventlog.ViaZnode, 1, 1, ids{1, 2}, ids{1})))
 	wantSteps(t, r, "without broker 2", "writes the ISR [1] itself")

@@ -134,8 +134,8 @@ func (t *teller) drawBroker(id kafka.BrokerID, a *act) Broker {
 
 // drawRole shows the followed partition as the broker was last told, which may lag behind ZooKeeper.
 func (t *teller) drawRole(box *Broker, b *broker) {
-	assigned, state := slices.Contains(t.assignment.Replicas, box.ID), t.replicas[box.ID]
-	isNew := state == statemachine.NonExistentReplica.String() || state == statemachine.NewReplica.String()
+	assigned := slices.Contains(t.assignment.Replicas, box.ID)
+	isNew := b.isNew || t.replicas[box.ID] == statemachine.NonExistentReplica.String()
 	switch {
 	case b.down:
 		box.Role, box.Says = overview.Down, overview.Down.Words()

@@ -30,6 +30,8 @@ type Replay struct {
 	Cut       bool // later events of the change have no steps
 	Unordered bool // the source is too old to have the order within an event
 	Inferred  bool // the events were deduced from znodes, so they have neither a queue nor transitions
+
+	onlyFaults bool // have had steps so far
 }
 
 // Step is one sentence with its picture.
@@ -105,8 +107,10 @@ func build(ring *timeline.Ring, kept []*timeline.Kept, asked uint64, follow *kaf
 
 // describe adds what an event with steps says about the replay as a whole.
 func (r *Replay) describe(e *event) {
-	if r.Title == "" {
-		r.Title = e.Reason()
+	if isFault := e.Name == timeline.FaultEvent; r.Title == "" || r.onlyFaults && isFault { // of a healing, the last says most
+		r.Title, r.onlyFaults = e.Reason(), isFault
+	} else {
+		r.onlyFaults = false
 	}
 	r.Inferred = r.Inferred || e.Deduced()
 	r.Unordered = r.Unordered || !e.Deduced() && e.unordered()

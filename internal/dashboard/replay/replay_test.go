@@ -48,6 +48,7 @@ func TestWhereAChangeBegins(t *testing.T) {
 		"a notification that no leader has reported":   {[]any{reassignment(), byHand}, 2},
 		"also after the report of another":             {[]any{reassignment(), eventlog.Announcement{Time: at(7), Batch: &eventlog.Batch{}}, byHand}, 3},
 		"an event without effect is not a change":      {[]any{reassignment(), watch(2, 50, "TopicChange", zkpaths.BrokerTopics)}, 1},
+		"the rebalance after a takeover":               {[]any{brokerLeft(1, 0), changing(watch(2, 5, "AutoPreferredReplicaLeaderElection", ""), "preferred", 1, 1, ids{1}, ids{1})}, 1},
 		"a second fault":                               {[]any{fault(0, "broker 2 paused"), fault(5, "broker 2 resumed")}, 2},
 		"nothing but events without effect is nothing": {[]any{watch(1, 0, "TopicChange", zkpaths.BrokerTopics)}, 0},
 	} {
@@ -124,6 +125,16 @@ func TestInferredEventsShowZnodesAndNothingOfTheController(t *testing.T) {
 	}
 	if topic := r.Steps[1].Own[0]; !topic.Lit() || strings.Contains(topic.Says, "replicas") {
 		t.Errorf("after a write without its payload, the topic's znode is %+v", topic)
+	}
+}
+
+func TestTakeoverOfADedicatedControllerBeginsWithItsWatcher(t *testing.T) {
+	deleted, cleared := watch(1, 0, "Reelect", zkpaths.Controller), watch(2, 0.1, "Clearance", "")
+	cleared.Cause, cleared.TookOver = &controller.Cause{Process: "cluster checked"}, true
+	r := latest(t, ringOf(deleted, sending(cleared, "UpdateMetadata", 1)))
+	wantSteps(t, r, "The watcher on /controller fires", "Controller 1 took over", "sends UpdateMetadata")
+	if rows := r.Steps[0].Others; len(rows) != 1 || rows[0].Fired != Lit {
+		t.Errorf("the first step has %+v", rows)
 	}
 }
 

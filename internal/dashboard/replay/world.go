@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -37,6 +38,7 @@ type broker struct {
 	// Of the followed partition.
 	knows            *timeline.State
 	stopped, deleted bool
+	isNew            bool                // its replica has entered NewReplica
 	hasFolder        bool                // it has had a replica, and was not told to delete it
 	proposal         *eventlog.ISRChange // that is unconfirmed
 
@@ -129,6 +131,9 @@ func (w *world) begin(e *event) {
 func (w *world) enter(s transition.Step, state string) {
 	if s.OfReplica() {
 		w.replicas[s.Broker] = state
+		if state == statemachine.NewReplica.String() {
+			w.broker(s.Broker).isNew = true
+		}
 	} else {
 		w.partition = state
 	}

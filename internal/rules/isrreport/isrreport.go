@@ -10,7 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// End is a proposal that has ended. It was confirmed if it has no Result.
+// End is a proposal that has ended, unless it Waits. It was confirmed if it has no Result.
 type End struct {
 	Time      time.Time
 	Partition kafka.TopicPartition
@@ -36,6 +36,8 @@ type Proposal struct {
 	Version int32 `json:"version"`
 	// Result says why a proposal was not confirmed, such as "the controller answered NEW_LEADER_ELECTED".
 	Result string `json:"result,omitempty"`
+	// Waits marks an interim report of a proposal that takes long. Another follows when it ends.
+	Waits bool `json:"waits,omitempty"`
 	// Clocks is set if the leader has written the znode, and has yet to announce that.
 	Clocks *Clocks `json:"clocks,omitempty"`
 }

@@ -127,7 +127,7 @@ func (v *Payload) words(label string) (text string) {
 	case v == nil:
 		return ""
 	case v.Problem != "":
-		text = wrap(label, "Kafka cannot use this payload: "+v.Problem)
+		text = wrap(label, "This payload is not valid: "+v.Problem)
 	case v.Means != "":
 		text = wrap(label, v.Means)
 	}

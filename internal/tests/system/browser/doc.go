@@ -6,7 +6,7 @@
 // origin, and leaves screenshots in .cache/test/screenshots. With REQUIRE_REAL=browser:
 //
 //	go test                                  the scenarios
-//	go test -run Picture -rewrite            docs/drawing.png
+//	go test -run Picture -rewrite            the pictures in docs
 //	go test -run - -bench . -benchtime 21x   the bounds, on a quiet machine
 //	go test -run - -bench OpenPage -open-for 1h -timeout 70m
 package browser

@@ -2,10 +2,8 @@ package browser
 
 import (
 	"fmt"
-	"os"
 	"testing"
 
-	"github.com/chromedp/chromedp"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -22,7 +20,7 @@ func TestPictureOfAStory(t *testing.T) {
 			p.click("#next")
 		}
 	}
-	p.pictureForGuide("docs/story.png", "#story")
+	p.pictureForGuide("docs/story.png", "#story", "#story")
 }
 
 // TestPictureOfALostRecord takes the picture of three replicas, after their leader died with two records that only it had.
@@ -45,32 +43,5 @@ func TestPictureOfALostRecord(t *testing.T) {
 	dev.produce(hasty, order(4))
 	p.seesCopies("3 diverged - -", "2 - committed committed", "2 diverged - -")
 	p.untilText(`[data-key="3-0"]`, "acknowledged, but lost")
-	p.pictureForGuide("docs/records.png", "#records")
-}
-
-// pictureForGuide takes the picture of one element. With -rewrite it replaces the file.
-func (p *tab) pictureForGuide(file, selector string) {
-	t := p.t.(*testing.T)
-	t.Helper()
-	const margin = 10
-	p.until(`!document.querySelector("[data-changed]") && !document.getElementById("toast").textContent`)
-	edge := func(side string) int64 {
-		return eval[int64](p, `Math.ceil(document.querySelector(%s).getBoundingClientRect()[%s] + scrollY)`, selector, side)
-	}
-	top := max(edge("top")-margin, 0)
-	p.resize(pictureWidth, edge("bottom")+margin-top)
-	eval[any](p, "scrollTo(0, %s)", top)
-	picture := withPalette(t, must(p, chromedp.CaptureScreenshot()))
-	keepPicture(t, "small", picture)
-	checkPicture(t, "the new picture", picture)
-	if *rewrite && !t.Failed() {
-		if err := os.WriteFile(file, picture, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	kept, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatalf("%v; run this test with -rewrite", err)
-	}
-	checkPicture(t, file, kept)
+	p.pictureForGuide("docs/records.png", "#records", "#records")
 }

@@ -16,10 +16,9 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write docs/drawing.png")
+var rewrite = flag.Bool("rewrite", false, "write the pictures in docs")
 
 const (
-	pictureFile  = "docs/drawing.png"
 	pictureWidth = 1200
 	pictureBytes = 150_000
 )
@@ -33,21 +32,34 @@ func TestPictureOfTheReadme(t *testing.T) {
 	dev.write("/admin/reassign_partitions", moveOrders)
 	p.untilStep("removes its note")
 	p.stepTo("OnlineReplica to OfflineReplica")
+	p.pictureForGuide("docs/drawing.png", "body", "#replay")
+}
+
+// pictureForGuide takes the picture from one element down to another. With -rewrite it replaces the file.
+func (p *tab) pictureForGuide(file, first, last string) {
+	t := p.t.(*testing.T)
+	t.Helper()
+	const margin = 10
 	p.until(`!document.querySelector("[data-changed]") && !document.getElementById("toast").textContent`)
-	p.resize(pictureWidth, eval[int64](p, `Math.ceil(document.getElementById("replay").getBoundingClientRect().bottom + scrollY) + 10`))
+	edge := func(selector, side string) int64 {
+		return eval[int64](p, `Math.ceil(document.querySelector(%s).getBoundingClientRect()[%s] + scrollY)`, selector, side)
+	}
+	top := max(edge(first, "top")-margin, 0)
+	p.resize(pictureWidth, edge(last, "bottom")+margin-top)
+	eval[any](p, "scrollTo(0, %s)", top)
 	picture := withPalette(t, must(p, chromedp.CaptureScreenshot()))
 	keepPicture(t, "small", picture)
 	checkPicture(t, "the new picture", picture)
 	if *rewrite && !t.Failed() {
-		if err := os.WriteFile(pictureFile, picture, 0o644); err != nil {
+		if err := os.WriteFile(file, picture, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	kept, err := os.ReadFile(pictureFile)
+	kept, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatalf("%v; run this test with -rewrite", err)
 	}
-	checkPicture(t, pictureFile, kept)
+	checkPicture(t, file, kept)
 }
 
 func checkPicture(t *testing.T, name string, picture []byte) {
