@@ -37,7 +37,7 @@ sample $system/pytest TestTableOfCalls TestUsersTests
 skip='TestJUnit/^(page|methods|killed|missing)' sample $system/junit TestJUnit
 
 echo "=== the browser"
-sample $system/browser TestClusterIsShown TestKilledBrokerLosesItsLeaders TestMoveByZnodeAndByItsCommand TestHostileZnodesStayText
+sample $system/browser TestClusterIsShown TestKilledBrokerLosesItsLeaders TestMoveByZnodeAndByItsCommand TestHostileZnodesStayText TestEachStepHasAnAddress
 
 echo "=== the scripts"
 sample . TestJudgeThatCannotRunSaysSo TestDepsListsWhatAUserCannotInstall TestUpWithoutRealPartsNamesDev TestImageGetsALinuxBinary

@@ -7,8 +7,8 @@
 //
 // A story is a list of steps on a topic of its own. Each step does something, and then waits until
 // the cluster really shows what the text promises. That state stays until [Runner.Next].
-// [Progress.Trace] turns the events of the step into the messages that the page draws. The story about
-// batching has a [Progress.Axis] instead, made of what the leader reports.
+// The page replays the story's events. The story about batching also has a [Progress.Axis], made of what the
+// leader reports.
 //
 // A page calls Plan twice, for the preview and again for the confirmation. Nothing in a
 // plan may therefore be drawn at random.

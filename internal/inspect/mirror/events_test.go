@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -100,7 +101,7 @@ func TestStoryOfWrites(t *testing.T) {
 		r.remove(zkpaths.TopicPath("t"))
 		r.remove(zkpaths.DeleteTopicPath("t"))
 		all, _ := r.expectStory("TopicDeletion: topic t was marked for deletion", "TopicChange: topic t was deleted")
-		if e := all[1]; !slices.Equal(e.Writes, []timeline.Write{{Op: "delete", Path: "/brokers/topics/t"}}) || e.Controller != 3 {
+		if e := all[1]; !reflect.DeepEqual(e.Writes, []timeline.Write{{Op: "delete", Path: "/brokers/topics/t"}}) || e.Controller != 3 {
 			t.Errorf("%+v", e)
 		}
 	})
