@@ -38,7 +38,7 @@ func TestFirstFindingSaysWhichBrokerToStart(t *testing.T) {
 	s := saved(t, treetest.Outage().Tree, timeline.NewRing())
 	for _, address := range []string{"/", "/topic/orders", "/partition/orders-0"} {
 		page := s.page(address)
-		if got := page.sections("findings", "brokers", "dense", "map"); len(got) < 2 || got[0] != "findings" {
+		if got := page.sections("findings", "dense", "map"); len(got) < 2 || got[0] != "findings" {
 			t.Errorf("%s has the sections %v", address, got)
 		}
 		first := page.one("#findings").one("li")

@@ -189,7 +189,7 @@ func (t *teller) send(requests []timeline.Request) {
 		}
 		switch {
 		case r.Kind == control.StopReplicaKey.String():
-			deletesAll := r.Deletes > 0 && r.Deletes == len(r.Partitions)+r.Omitted
+			deletesAll := r.Deletes > 0 && r.Deletes == r.Omitted
 			deletes := deletesAll || carries && t.replicas[r.To] == statemachine.ReplicaDeletionStarted.String()
 			if deletes {
 				label += " (delete)"
@@ -211,7 +211,7 @@ func (t *teller) send(requests []timeline.Request) {
 	parts := slicesx.Map(slices.Sorted(maps.Keys(to)), func(label string) string {
 		return label + " to " + timeline.BrokersText(slicesx.SortedSet(to[label]))
 	})
-	namesOthers := slices.ContainsFunc(requests, func(r timeline.Request) bool { return len(r.Partitions) > 0 })
+	namesOthers := slices.ContainsFunc(requests, func(r timeline.Request) bool { return len(r.Named) > 0 })
 	if t.follows != nil && namesOthers && !t.anyRequestNames(t.event) {
 		parts = append(parts, "for other partitions")
 	}

@@ -29,7 +29,7 @@ func newEvent(k *timeline.Kept, follow *kafka.TopicPartition) *event {
 	if follow != nil {
 		e.narrow(*follow)
 	}
-	hasOwnCause := isAskedFor(e.Event) || isAboutMembers(e.Event) || e.Name == timeline.FaultEvent || e.HasNotableResult()
+	hasOwnCause := isAskedFor(e.Event) || isAboutMembers(e.Event) || e.HasNotableResult()
 	if matters(k) && (hasOwnCause || follow == nil || e.concerns(*follow)) {
 		e.markTold()
 	}
@@ -80,12 +80,14 @@ func (e *event) concerns(tp kafka.TopicPartition) bool {
 		return partitionOf(e.ISR) == tp
 	case a != nil:
 		return a.Batch != nil && slices.Contains(a.Batch.Partitions, tp)
+	case e.Name == timeline.FaultEvent:
+		return e.Fault == nil || len(e.Fault.Partitions) == 0 || slices.Contains(e.Fault.Partitions, tp.String())
 	case e.IsNote():
 		return e.Topic == tp.Topic || e.Partition == tp.String() || e.Topic+e.Partition == ""
 	}
 	name, scope := tp.String(), timeline.ScopeOf(tp)
 	return len(e.changes)+len(e.steps) > 0 ||
-		slices.ContainsFunc(e.Requests, func(r timeline.Request) bool { return slices.Contains(r.Partitions, name) }) ||
+		slices.ContainsFunc(e.Requests, func(r timeline.Request) bool { return slices.Contains(r.Named, name) }) ||
 		slices.ContainsFunc(e.Writes, func(w timeline.Write) bool {
 			return topicOf(w.Path) == tp.Topic || w.Path == zkpaths.ReassignPartitions
 		}) ||

@@ -94,17 +94,22 @@ func concerned(k *timeline.Kept) iter.Seq2[kafka.TopicPartition, int] {
 	}
 }
 
-// namedBy returns the partitions of an event's transitions, small requests and leader's line.
+// namedBy returns the partitions of an event's transitions, small requests, fault and leader's line.
 func namedBy(k *timeline.Kept) (names []kafka.TopicPartition) {
 	e := k.Head()
 	for _, s := range k.Transitions(timeline.Scope{}).Transitions {
 		names = append(names, s.Name())
 	}
+	var written []string
 	for _, r := range e.Requests {
-		for _, name := range r.Partitions {
-			if tp, err := kafka.ParseTopicPartition(name); err == nil {
-				names = append(names, tp)
-			}
+		written = append(written, r.Named...)
+	}
+	if e.Fault != nil {
+		written = append(written, e.Fault.Partitions...)
+	}
+	for _, name := range written {
+		if tp, err := kafka.ParseTopicPartition(name); err == nil {
+			names = append(names, tp)
 		}
 	}
 	if e.ISR != nil {

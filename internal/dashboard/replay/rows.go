@@ -24,14 +24,17 @@ type row struct {
 // rowsOf returns the rows of an event in their order. Without that, each of the event's lists keeps its own.
 func (t *teller) rowsOf(e *event) (rows []row) {
 	var all []row
+	last := 0 // the packed rows of a large event have no order, but come after those that have one
 	for _, s := range e.steps {
-		all = append(all, row{order: s.Order, moved: []transition.Step{s}})
+		all, last = append(all, row{order: s.Order, moved: []transition.Step{s}}), s.Order
 	}
 	for i, c := range e.changes {
-		all = append(all, row{order: c.Order, change: &e.changes[i]})
+		last = max(last, c.Order)
+		all = append(all, row{order: cmp.Or(c.Order, last), change: &e.changes[i]})
 	}
 	for _, w := range e.Writes {
-		all = append(all, row{order: w.Order, writes: []timeline.Write{w}})
+		last = max(last, w.Order)
+		all = append(all, row{order: cmp.Or(w.Order, last), writes: []timeline.Write{w}})
 	}
 	for _, r := range e.Requests {
 		if t.isShown(e, r) {
@@ -76,12 +79,12 @@ func isElection(s transition.Step, c *timeline.Change) bool {
 
 // isShown leaves out the requests that name only other partitions, unless the event is only about those.
 func (t *teller) isShown(e *event, r timeline.Request) bool {
-	return t.follows == nil || len(r.Partitions) == 0 || slices.Contains(r.Partitions, t.follows.String()) ||
+	return t.follows == nil || len(r.Named) == 0 || slices.Contains(r.Named, t.follows.String()) ||
 		len(e.changes)+len(e.steps) == 0 && e.told && !t.anyRequestNames(e)
 }
 
 func (t *teller) anyRequestNames(e *event) bool {
-	return slices.ContainsFunc(e.Requests, func(r timeline.Request) bool { return slices.Contains(r.Partitions, t.follows.String()) })
+	return slices.ContainsFunc(e.Requests, func(r timeline.Request) bool { return slices.Contains(r.Named, t.follows.String()) })
 }
 
 // carries reports whether a request has the followed partition, and whether that is known. A large request names no
@@ -92,8 +95,8 @@ func (t *teller) carries(r timeline.Request) (carries, known bool) {
 	switch {
 	case t.follows == nil:
 		return false, true
-	case r.Omitted == 0:
-		return slices.Contains(r.Partitions, t.follows.String()), true
+	case len(r.Named) == r.Omitted:
+		return slices.Contains(r.Named, t.follows.String()), true
 	case len(t.event.changes)+len(t.event.steps) == 0:
 		return false, true
 	case state == "":

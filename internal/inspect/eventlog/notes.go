@@ -16,11 +16,21 @@ type Note struct {
 	Brokers    []kafka.BrokerID `json:"brokers,omitempty"`
 	Topic      string           `json:"topic,omitempty"`     // of a note about a whole topic
 	Partition  string           `json:"partition,omitempty"` // such as "orders-0"
+	Fault      *Fault           `json:"fault,omitempty"`     // of a fault on one broker
 	Losses     []acked.Loss     `json:"losses,omitempty"`
 	MoreLosses int              `json:"omitted_losses,omitempty"`
 	LossTotals []LossTotal      `json:"loss_totals,omitempty"` // also of the omitted ones
 	Run        string           `json:"run"`
 }
+
+// Fault is the part of a brokers.FaultRequest that the dashboard's drawing needs.
+type Fault struct {
+	Op         string   `json:"op"`
+	Partitions []string `json:"partitions,omitempty"` // to which it is limited, if they are at most FaultPartitions
+}
+
+// FaultPartitions is the most partitions that a Fault names.
+const FaultPartitions = 16
 
 // LossTotal counts the records that one election has lost, or brought back.
 type LossTotal struct {

@@ -181,6 +181,7 @@ func TestDecisionsHaveReasons(t *testing.T) {
 
 func TestPackedRowsEqualPlainOnes(t *testing.T) {
 	plain, packed := eventsOf(t, night(t, eventlog.PlainRows, nil)), eventsOf(t, night(t, 0, nil))
+	notPacked := cmpopts.IgnoreFields(controller.Decision{}, "Order")
 	for i, e := range plain {
 		for j, r := range e.Reads {
 			if strings.HasSuffix(r.Path, "/state") {
@@ -188,7 +189,7 @@ func TestPackedRowsEqualPlainOnes(t *testing.T) {
 			}
 		}
 		p := packed[i]
-		if diff := cmp.Diff([]any{e.Reads, e.Writes, e.Decisions}, []any{p.Reads, p.Writes, p.Decisions}, cmpopts.EquateEmpty()); diff != "" {
+		if diff := cmp.Diff([]any{e.Reads, e.Writes, e.Decisions}, []any{p.Reads, p.Writes, p.Decisions}, cmpopts.EquateEmpty(), notPacked); diff != "" {
 			t.Error(diff)
 		}
 	}

@@ -93,6 +93,7 @@ type Event struct {
 	Waited   time.Duration       `json:"-"` // in the queue
 	Together []*controller.Cause `json:"-"` // of the other events that were handled with this one
 	Values   []Value             `json:"-"`
+	Fault    *eventlog.Fault     `json:"-"`
 
 	// Summary is what Reason returns for a deduced event, if that differs from Because.
 	Summary string `json:"-"`
@@ -148,6 +149,7 @@ type Request struct {
 	Omitted    int            `json:"omitted_partitions,omitempty"`
 	Deletes    int            `json:"deletes,omitempty"` // how many of the partitions of a StopReplica are to be deleted
 	Order      int            `json:"-"`                 // as in controller.Transition
+	Named      []string       `json:"-"`                 // in a Ring, which omits all partitions: those of a small request
 }
 
 // Failure is a failed state change, or an error in a broker's answer.
@@ -190,7 +192,7 @@ func eventOf(rec *controller.Record, source, run string, id kafka.BrokerID) Even
 		Controller: id, Epoch: rec.Epoch, Cause: rec.Cause, Error: rec.Error, Problems: rec.Problems, MoreProblems: rec.OmittedProblems, Result: rec.Result, Reassigned: rec.Reassigned,
 		Waited: time.Duration(rec.Waited) * time.Microsecond, Requests: make([]Request, len(rec.Requests))}
 	for i, r := range rec.Requests {
-		e.Requests[i] = Request{r.Kind, kafka.BrokerID(r.To), r.Partitions, r.Omitted, r.Deletes, r.Order}
+		e.Requests[i] = Request{r.Kind, kafka.BrokerID(r.To), r.Partitions, r.Omitted, r.Deletes, r.Order, nil}
 	}
 	if len(rec.Together) > 0 {
 		e.Together = slicesx.Map(rec.Together, func(other controller.RecordedEvent) *controller.Cause { return other.Cause })

@@ -40,7 +40,7 @@ func isAboutRecords(name string) bool {
 
 func noteEvent(n *eventlog.Note, source string) Event {
 	return Event{Source: source, Run: n.Run, Time: n.Time, Name: n.Event, Controller: unknown, Because: n.Sentence, Brokers: n.Brokers,
-		Topic: n.Topic, Partition: n.Partition, Losses: n.Losses, MoreLosses: n.MoreLosses, lossTotals: n.LossTotals}
+		Topic: n.Topic, Partition: n.Partition, Fault: n.Fault, Losses: n.Losses, MoreLosses: n.MoreLosses, lossTotals: n.LossTotals}
 }
 
 func announcementEvent(a *eventlog.Announcement, source string) Event {

@@ -84,8 +84,8 @@ func (r *Ring) store(k *Kept) (seq uint64) {
 		k.bytes += e.Values[i].bytes()
 	}
 	for _, r := range e.Requests {
-		k.bytes += perRow / 2
-		for _, name := range r.Partitions {
+		k.bytes += perRow
+		for _, name := range r.Named {
 			k.bytes += 24 + len(name)
 		}
 	}
@@ -248,7 +248,7 @@ func (r *Ring) Announced(a eventlog.Announcement) {
 // listedRows is how many writes and failures of an event a ring keeps.
 const listedRows = 1000
 
-// Add adds a complete event and returns its RingSeq. Its large requests then only count their partitions.
+// Add adds a complete event and returns its RingSeq. Its requests then only count their partitions.
 func (r *Ring) Add(e Event) uint64 {
 	var p packer
 	election := false
@@ -273,13 +273,15 @@ func (r *Ring) tooLarge(p *packer) bool { return p.bytes > r.maxBytes*2/5 }
 // listedPartitions is the most partitions that a ring names of a request.
 const listedPartitions = 16
 
-// counted returns the requests, of which the large ones only count their partitions.
+// counted returns the requests with only the count of their partitions. Small ones keep the names for the drawing.
 func counted(requests []Request) []Request {
 	requests = slices.Clone(requests)
 	for i := range requests {
-		if r := &requests[i]; r.Omitted > 0 || len(r.Partitions) > listedPartitions {
-			r.Partitions, r.Omitted = nil, r.Omitted+len(r.Partitions)
+		r := &requests[i]
+		if r.Omitted == 0 && len(r.Partitions) <= listedPartitions {
+			r.Named = r.Partitions
 		}
+		r.Partitions, r.Omitted = nil, r.Omitted+len(r.Partitions)
 	}
 	return requests
 }

@@ -76,10 +76,10 @@ func (n *notes) keep(note eventlog.Note) {
 }
 
 // put needs n.mu.
-func (n *notes) put(at time.Time, event, sentence string, ids ...kafka.BrokerID) {
-	n.keep(eventlog.Note{Time: at, Event: event, Sentence: sentence, Brokers: ids})
+func (n *notes) put(note eventlog.Note) {
+	n.keep(note)
 	if narrator := n.narrator(); narrator != nil {
-		narrator.Put((&timeline.Event{Name: event}).Subject(), "%s", sentence)
+		narrator.Put((&timeline.Event{Name: note.Event}).Subject(), "%s", note.Sentence)
 	}
 }
 
@@ -96,7 +96,7 @@ func (n *notes) add(event, sentence string, ids ...kafka.BrokerID) {
 	n.flush()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.put(time.Now(), event, sentence, ids...)
+	n.put(eventlog.Note{Time: time.Now(), Event: event, Sentence: sentence, Brokers: ids})
 }
 
 // announced adds a leader's announcement to the ring and the event log.
@@ -119,7 +119,11 @@ func (n *notes) putFault(f *expectedFault) {
 	if f.Op == "stop" { // the events of its controlled shutdown are still to come
 		sentence = humanize.Broker(f.Broker) + " is stopping"
 	}
-	n.put(f.asked, timeline.FaultEvent, sentence, f.Broker)
+	fault := &eventlog.Fault{Op: f.Op}
+	if len(f.Partitions) <= eventlog.FaultPartitions {
+		fault.Partitions = slices.Clone(f.Partitions)
+	}
+	n.put(eventlog.Note{Time: f.asked, Event: timeline.FaultEvent, Sentence: sentence, Brokers: []kafka.BrokerID{f.Broker}, Fault: fault})
 }
 
 // expect is called before a fault is applied, and end afterwards, with the reason if it failed.
@@ -135,7 +139,7 @@ func (n *notes) expect(r brokers.FaultRequest, doubtful bool) (end func(failure 
 		if failure == "" {
 			n.putFault(f)
 		} else if f.noted {
-			n.put(time.Now(), timeline.FaultEvent, failure, f.Broker)
+			n.put(eventlog.Note{Time: time.Now(), Event: timeline.FaultEvent, Sentence: failure, Brokers: []kafka.BrokerID{f.Broker}})
 		}
 	}
 }
