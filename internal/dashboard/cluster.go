@@ -41,6 +41,7 @@ type clusterView struct {
 	Loads      []actions.Load
 	Acts       bool
 	Stories    bool // the cluster can play them
+	Token      string
 }
 
 // cardsView shows brokers.
@@ -79,7 +80,7 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 	v.Lost, v.Replay = s.lostView(q), s.latestReplay(q)
 	v.Health, v.Advice = v.Lost.amend(v.Summary.Health(findings)), q.advice(findings).after(v.Unresolved)
 	if v.Acts {
-		v.Loads, v.Stories = s.o.Actions.Loads(), s.o.Actions.HasStories()
+		v.Loads, v.Stories, v.Token = s.o.Actions.Loads(), s.o.Actions.HasStories(), s.token
 	}
 	return &page{Title: sentence(v.Health.Says), Section: "cluster", Large: v.Dense != nil, template: "cluster", view: v}, nil
 }

@@ -111,7 +111,7 @@ func (s *Server) storyReplay(q *request, tp kafka.TopicPartition, since, began u
 		index = len(r.Steps) - 1
 	}
 	v := newReplayView(q, r, index, r.Steps[0].Event, url.Values{"from": {fmt.Sprint(since + 1)}, "follow": {tp.String()}})
-	v.Key, v.Plays = v.Now.Name(), true
+	v.Key, v.Plays = v.Now.Name()+" "+tp.String(), true
 	return v
 }
 

@@ -60,7 +60,8 @@ func (s *Server) storiesPage(q *request) (*page, error) {
 			return err
 		})
 	}
-	v.Replay = s.storyReplay(q, kafka.TopicPartition{Topic: progress.Topic}, progress.Since, progress.StepSince)
+	follows := kafka.TopicPartition{Topic: progress.Topic, Partition: progress.Story.Steps[progress.Step].Follows}
+	v.Replay = s.storyReplay(q, follows, progress.Since, progress.StepSince)
 	for _, load := range s.o.Actions.Loads() {
 		if load.Topic == progress.Topic {
 			v.Loads = append(v.Loads, load)

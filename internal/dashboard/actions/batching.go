@@ -53,13 +53,13 @@ func batching() script {
 			look: "Checks pass while the linger runs. The first one after it announces the three changes together.", waiting: "broker {b} rejoins four ISRs",
 			plans: func(s stage) []*Plan {
 				return append([]*Plan{s.rejoin(0, 0), s.awaitAnnouncement(1)}, s.rejoinInTurn(1, burstEnd)...)
-			}, paced: true, condition: seeAnnounced(burstEnd),
+			}, paced: true, follows: 1, condition: seeAnnounced(burstEnd),
 		}, {
 			title: "The maximum delay ends the wait",
 			text: "Broker {b} now rejoins the other 16 ISRs, about three a second. As long as changes keep coming, the linger never runs out.\n" +
 				"So that the controller still hears of them, the maximum delay releases all that wait. In Kafka, an old ISR can thus be seen for about a minute.",
 			look: "The linger starts again and again. An announcement comes in the middle of the series, when the maximum delay has run out.", waiting: "broker {b} rejoins one ISR after another",
-			plans: func(s stage) []*Plan { return s.rejoinInTurn(burstEnd, batchedPartitions) }, paced: true, condition: seeAnnounced(batchedPartitions),
+			plans: func(s stage) []*Plan { return s.rejoinInTurn(burstEnd, batchedPartitions) }, paced: true, follows: burstEnd, condition: seeAnnounced(batchedPartitions),
 		}}}
 }
 

@@ -31,7 +31,8 @@ type script struct {
 type scriptStep struct {
 	title, text, look, waiting string
 	plans                      func(stage) []*Plan
-	paced                      bool // the plans take their time, and leave nothing to undo
+	follows                    int32 // see Step
+	paced                      bool  // the plans take their time, and leave nothing to undo
 	// condition describes the cluster once it is in the state that the step promises, and returns "" until then.
 	condition func(view) (string, error)
 }
@@ -53,7 +54,8 @@ func placeholders(topic, a, b, c string, lag time.Duration, isrChange string) *s
 func (s script) story(words *strings.Replacer) Story {
 	story := Story{Name: s.name, Title: s.title, Teaches: s.teaches, Recap: s.recap}
 	for _, step := range s.steps {
-		story.Steps = append(story.Steps, Step{Title: words.Replace(step.title), Text: words.Replace(step.text), Look: words.Replace(step.look)})
+		story.Steps = append(story.Steps, Step{Title: words.Replace(step.title), Text: words.Replace(step.text), Look: words.Replace(step.look),
+			Follows: step.follows})
 	}
 	return story
 }

@@ -24,6 +24,7 @@ type Story struct {
 type Step struct {
 	Title, Text, Look string
 	Commands          []string
+	Follows           int32 // the partition in the drawing
 }
 
 // Progress is where a story stands.

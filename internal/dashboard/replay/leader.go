@@ -82,7 +82,7 @@ func (t *teller) endProposal(c *eventlog.ISRChange) {
 	case p == nil:
 		t.step(a, "Broker %d changes the ISR of %s to %s", c.Broker, partitionOf(c), isr)
 	case p.Clocks != nil:
-		t.step(a, "Broker %d writes the ISR %s itself, and will announce that %s after its last change (the linger) or %s after its last announcement (the max delay)",
+		t.step(a, "Broker %d writes the ISR %s itself, and will announce that at its first check after the linger (%s from its last change) or the max delay (%s from its last announcement)",
 			c.Broker, isr, seconds(p.Clocks.Linger), seconds(p.Clocks.MaxDelay))
 	case !confirmed:
 		t.step(a, "Broker %d has waited for the confirmation, but %s", c.Broker, p.Result)

@@ -173,7 +173,7 @@ func (t Token) Middle() int { return t.X + t.Width/2 }
 
 // shortName leaves out the beginning of a name that would cover the loop beside it.
 func shortName(tp kafka.TopicPartition) string {
-	const most = 9
+	const most = 10
 	if name := []rune(tp.String()); len(name) > most {
 		return "…" + string(name[len(name)-most+1:])
 	}

@@ -72,6 +72,8 @@ type Broker struct {
 	Follows string
 	Behind  bool // ZooKeeper has a newer leader epoch than it knows of
 
+	Unnoticed bool // it is dead, but the controller does not know yet
+
 	Batch *Batch // nil unless it is known to announce its ISR changes
 }
 
@@ -139,6 +141,8 @@ func (t *teller) drawRole(box *Broker, b *broker) {
 	switch {
 	case b.down:
 		box.Role, box.Says = overview.Down, overview.Down.Words()
+	case b.dead:
+		box.Role, box.Says, box.Unnoticed = overview.Down, overview.Down.Words(), true
 	case t.follows == nil:
 	case b.stopped && !b.deleted:
 		box.Says = "replica stopped"

@@ -202,3 +202,23 @@ func TestLogsOfEveryReleaseLightTheirTransitions(t *testing.T) {
 		}
 	}
 }
+
+func TestKilledBrokerIsDownBeforeTheControllerNotices(t *testing.T) {
+	crash := fault(10, "broker 2 crashed")
+	crash.Fault = &eventlog.Fault{Op: "crash"}
+	r := latest(t, ringOf(reassignment(), crash, brokerLeft(2, 28)))
+	for step, unnoticed := range map[int]bool{0: true, len(r.Steps) - 1: false} {
+		brokers := r.Steps[step].Brokers
+		b := brokers[slices.IndexFunc(brokers, func(b Broker) bool { return b.ID == 2 })]
+		if b.Says != "down" || b.Unnoticed != unnoticed {
+			t.Errorf("step %d draws %+v", step+1, b)
+		}
+	}
+}
+
+func TestFaultOfOtherPartitionsHasNoStep(t *testing.T) {
+	own, other := fault(0, "broker 2 paused orders-0"), fault(0.1, "broker 2 paused orders-1")
+	own.Fault = &eventlog.Fault{Op: "pause", Partitions: []string{"orders-0"}}
+	other.Fault = &eventlog.Fault{Op: "pause", Partitions: []string{"orders-1"}}
+	wantSteps(t, latest(t, ringOf(own, other)), "paused orders-0")
+}

@@ -147,6 +147,7 @@ func (t *teller) tell(m moment) {
 	case e.Announcement != nil:
 		t.announce(e.Announcement)
 	case e.IsNote():
+		t.suffer(e.Event)
 		t.step(act{brokers: e.Brokers}, "%s", capital(e.Because))
 	default:
 		t.handle(e)

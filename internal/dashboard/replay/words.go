@@ -100,7 +100,7 @@ func (t *teller) deed(w timeline.Write, assigns bool) string {
 	case dir == decide.DeletionNotes && deletes:
 		return "removes its note of the replicas to delete"
 	case dir == decide.DeletionNotes:
-		return "notes the replicas to delete, in case it dies first"
+		return "notes in ZooKeeper which replicas it must delete, in case it dies first"
 	case dir == zkpaths.ISRNotifications && deletes:
 		return "deletes the announcement"
 	case deletes:

@@ -33,7 +33,8 @@ type world struct {
 
 // broker is what one broker has been sent, and has reported.
 type broker struct {
-	down bool
+	down bool // it is not registered
+	dead bool // it was killed, though it may still be registered
 
 	// Of the followed partition.
 	knows            *timeline.State
@@ -124,6 +125,22 @@ func (w *world) begin(e *event) {
 			w.enter(s, "")
 		} else {
 			w.enter(s, s.From)
+		}
+	}
+}
+
+// suffer applies a fault. A dead broker can take none but a start, so any later one means that it runs.
+func (w *world) suffer(note *timeline.Event) {
+	if note.Name != timeline.FaultEvent {
+		return
+	}
+	for _, id := range note.Brokers {
+		b := w.brokers[id]
+		if f := note.Fault; f != nil && (f.Op == "kill" || f.Op == "crash") {
+			b = w.broker(id)
+			*b = broker{dead: true, down: b.down, hasFolder: b.hasFolder}
+		} else if b != nil {
+			b.dead = false
 		}
 	}
 }

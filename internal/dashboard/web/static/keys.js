@@ -26,7 +26,10 @@ export function startKeys() {
     const { target } = event;
     if (!(target instanceof HTMLElement) || event.ctrlKey || event.metaKey || event.altKey || target.closest("dialog")) return;
     const [action, by] = [keys[event.key], arrows[event.key]];
-    if (target.matches("input:not([type=range]), textarea, select")) {
+    if (by && target.matches("#replay-follow select")) { // it keeps the focus after a choice, and has the other two arrows
+      event.preventDefault();
+      stepReplay(by);
+    } else if (target.matches("input:not([type=range]), textarea, select")) {
       if (event.key === "Escape") target.blur();
     } else if (action) {
       event.preventDefault();
