@@ -173,9 +173,9 @@ func (t Token) Middle() int { return t.X + t.Width/2 }
 
 // shortName leaves out the beginning of a name that would cover the loop beside it.
 func shortName(tp kafka.TopicPartition) string {
-	const most = 10
+	const most, kept = 10, 8 // the ellipsis is as wide as two letters
 	if name := []rune(tp.String()); len(name) > most {
-		return "…" + string(name[len(name)-most+1:])
+		return "…" + string(name[len(name)-kept:])
 	}
 	return tp.String()
 }
