@@ -3,7 +3,9 @@ package dashboard_test
 import (
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
@@ -19,7 +21,7 @@ func TestALossStaysOnTheFirstPage(t *testing.T) {
 		for range records { // a range each, and more than an event lists
 			n.Losses = append(n.Losses, acked.Loss{Topic: "pay", Records: 1, Election: acked.Election{LeaderEpoch: 4}})
 		}
-		ring.NoteRecords(n)
+		ring.Noted(n.Note())
 	}
 	want := func(listed string, warns bool) {
 		t.Helper()
@@ -35,7 +37,7 @@ func TestALossStaysOnTheFirstPage(t *testing.T) {
 	want("", false)
 	note(timeline.RecordsLostEvent, 150)
 	for range 2500 {
-		ring.Note(timeline.GroupEvent, "a rebalance")
+		ring.Noted(eventlog.Note{Time: time.Now(), Event: timeline.GroupEvent, Sentence: "a rebalance"})
 	}
 	want("RecordsLost "+markup, true)
 	note(timeline.RecordsBackEvent, 120)

@@ -23,7 +23,7 @@ import (
 
 func followedRing() (*devText, *timeline.Ring) {
 	text, ring := newDevText(), timeline.NewRing()
-	ring.Note(timeline.FaultEvent, "before dev was ready")
+	ring.Noted(eventlog.Note{Time: time.Now(), Event: timeline.FaultEvent, Sentence: "before dev was ready"})
 	text.follow(ring)
 	return text, ring
 }
@@ -42,7 +42,8 @@ func TestTextHasASentenceForEachEvent(t *testing.T) {
 			}
 		}
 		// The ring may get a loss before its election, whereas the Narrator waits.
-		ring.NoteRecords(timeline.RecordsNote{Name: timeline.RecordsLostEvent, Sentence: "orders-7: lost\x1b"})
+		loss := timeline.RecordsNote{Name: timeline.RecordsLostEvent, Sentence: "orders-7: lost\x1b"}
+		ring.Noted(loss.Note())
 		ring.Add(failover)
 		text.Hear(cluster.Line{Time: time.Now(), Event: cluster.LossLine, Message: "orders-7: lost\x1b"})
 		for _, c := range failover.Changes {

@@ -60,14 +60,6 @@ func AnnouncementText(leader kafka.BrokerID, changes int, by isrnotify.Rule) str
 // Noted adds a note.
 func (r *Ring) Noted(n eventlog.Note) { r.store(&Kept{event: noteEvent(&n, FromAdmin), worded: true}) }
 
-// Note is Noted for a sentence of the present moment that concerns the given brokers.
-func (r *Ring) Note(name, sentence string, brokers ...kafka.BrokerID) {
-	r.Noted(eventlog.Note{Time: time.Now(), Event: name, Sentence: sentence, Brokers: brokers})
-}
-
-// NoteRecords is Noted for an event about lost records.
-func (r *Ring) NoteRecords(n RecordsNote) { r.Noted(n.Note()) }
-
 // RecordsNote is an event about lost records.
 type RecordsNote struct {
 	Name, Sentence string

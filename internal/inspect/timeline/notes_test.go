@@ -1,11 +1,17 @@
 package timeline
 
-import "testing"
+import (
+	"testing"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
 
 func TestISRChangesDoNotDisplaceAFault(t *testing.T) {
 	r := NewRing()
 	r.maxEvents = 10
-	r.Note(FaultEvent, "broker 2 killed", 2)
+	r.Noted(eventlog.Note{Time: time.Now(), Event: FaultEvent, Sentence: "broker 2 killed", Brokers: []kafka.BrokerID{2}})
 	for range 100 {
 		r.Add(Event{Name: ISRChangeEvent})
 	}
