@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/admin/access"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -30,6 +31,11 @@ func (l *Listener) produce(r *wire.Request, req *kmsg.ProduceRequest) {
 	ask := &brokers.ProduceRequest{Acks: req.Acks, Timeout: time.Duration(max(req.TimeoutMillis, 0)) * time.Millisecond,
 		TransactionalID: req.TransactionID, KnowsAbortable: req.Version >= 11, ClientID: r.ClientID}
 	rows := l.producedRows(req, r.ClientID, ask)
+	if faults := private.Open(&r.Private).Faults; faults != nil {
+		for i := range ask.Rows {
+			private.Open(&ask.Rows[i].Private).Withheld = faults.Withholds(ask.Rows[i].Partition)
+		}
+	}
 	answer := func(results []brokers.ProduceResult) {
 		if req.Acks == brokers.AcksNone {
 			if refusedAny(rows, results) {

@@ -4,8 +4,11 @@ import (
 	"sort"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -16,6 +19,7 @@ type appendedRow struct {
 	last        int64
 	epoch       int32 // of the batch
 	leaderEpoch int32
+	transaction *acked.Transaction
 }
 
 // lateLossInterval is how long a deposed leader holds back further losses after it has reported one.
@@ -85,7 +89,7 @@ func searchOffsets(from, to int64, found func(offset int64) bool) int64 {
 	return from + int64(sort.Search(int(to-from), func(i int) bool { return found(from + int64(i)) }))
 }
 
-func (p *partition) appendedRow(info commitlog.AppendInfo) appendedRow {
+func (p *partition) appendedRow(transactionalID *string, records commitlog.Batch, info commitlog.AppendInfo) appendedRow {
 	row := appendedRow{account: p.account, last: info.LastOffset, epoch: p.leaderEpoch, leaderEpoch: p.leaderEpoch}
 	if info.Duplicate {
 		if info.BaseOffset < p.log.LogStartOffset() {
@@ -93,7 +97,44 @@ func (p *partition) appendedRow(info commitlog.AppendInfo) appendedRow {
 		}
 		row.epoch = p.log.EpochAt(info.BaseOffset)
 	}
+	if p.account != nil && transactionalID != nil && len(records) >= commitlog.HeaderSize && records.Transactional() {
+		producer := acked.Producer{TransactionalID: *transactionalID, ID: records.ProducerID(), Epoch: records.ProducerEpoch()}
+		row.transaction = p.account.TransactionOf(producer, info.Duplicate)
+	}
 	return row
+}
+
+// enterMarker tells the ledger of a marker that was appended at an offset. The function that it returns
+// passes the marker's result on to done, after the ledger has it.
+func (p *partition) enterMarker(m commitlog.Marker, offset int64, done func(kafka.ErrorCode)) func(kafka.ErrorCode) {
+	account := p.account
+	if account == nil {
+		return done
+	}
+	marker := acked.Marker{ProducerID: m.ProducerID, Commit: m.Committed, Epoch: p.leaderEpoch, Offset: offset}
+	account.MarkerAppended(marker)
+	return func(code kafka.ErrorCode) {
+		if code == kafka.NoError {
+			account.MarkerAcknowledged(marker)
+		}
+		done(code)
+	}
+}
+
+// enterInit returns r with a Reply that tells the ledger of a producer's new epoch.
+func (b *Broker) enterInit(r TransactionRequest) TransactionRequest {
+	req, isInit := r.Request.(*kmsg.InitProducerIDRequest)
+	if b.ledger == nil || !isInit || req.TransactionalID == nil {
+		return r
+	}
+	reply := r.Reply
+	r.Reply = func(resp kmsg.Response) {
+		if given, ok := resp.(*kmsg.InitProducerIDResponse); ok && given.ErrorCode == 0 {
+			b.ledger.Initialized(acked.Producer{TransactionalID: *req.TransactionalID, ID: given.ProducerID, Epoch: given.ProducerEpoch})
+		}
+		reply(resp)
+	}
+	return r
 }
 
 // enterAcks enters the successful rows of a request in the ledger. It comes before the reply, so that
@@ -107,7 +148,8 @@ func (b *Broker) enterAcks(r *ProduceRequest, results []ProduceResult) {
 		if row.account == nil || results[i].Error != kafka.NoError {
 			continue
 		}
-		ack := acked.Ack{First: results[i].BaseOffset, Last: row.last, Epoch: row.epoch, Acks: r.Acks, Client: r.ClientID}
+		ack := acked.Ack{First: results[i].BaseOffset, Last: row.last, Epoch: row.epoch, Acks: r.Acks, Client: r.ClientID,
+			Transaction: row.transaction, Withheld: private.Open(&r.Rows[i].Private).Withheld}
 		if row.account.Acknowledge(row.leaderEpoch, ack) && !b.holdsLosses {
 			b.ledger.ReportLate()
 			b.holdsLosses = true

@@ -73,7 +73,7 @@ func (e Produce) apply(b *Broker, now time.Time) {
 			continue
 		}
 		results[i].BaseOffset, results[i].LogStartOffset = info.BaseOffset, p.log.LogStartOffset()
-		row.appended = p.appendedRow(info)
+		row.appended = p.appendedRow(r.TransactionalID, row.Records, info)
 		if p.topic.config.LogAppendTime || info.Duplicate {
 			results[i].AppendTime = info.MaxTimestamp
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -49,11 +50,18 @@ type ProduceRow struct {
 	// then: a leader answers this code with its log start offset.
 	Refused kafka.ErrorCode
 
+	Private private.Of[privateProduceRow] // for this module only
+
 	reason  string // why verification refused it
 	guarded bool   // guard is to be checked
 	guard   commitlog.VerificationGuard
 
 	appended appendedRow
+}
+
+type privateProduceRow struct {
+	// Withheld is set if a fault is going to keep the row's success from its producer.
+	Withheld bool
 }
 
 // ProduceResult answers one row.

@@ -38,6 +38,9 @@ func (b *Broker) enforceMemoryLimit(now time.Time) {
 	}
 	kafka.SortPartitions(tps)
 	for _, tp := range tps {
+		if b.ledger != nil {
+			b.ledger.Evicted(tp, b.disk[tp].id, b.opts.ID, b.memory.Limit())
+		}
 		if p := b.partitions[tp]; p != nil {
 			b.enterDeletion(p)
 			b.logStartMoved(now, p)

@@ -37,7 +37,7 @@ type coordinateTransaction struct{ request TransactionRequest }
 
 func (e coordinateTransaction) apply(b *Broker, now time.Time) {
 	if b.ready(e) && b.transactions != nil {
-		b.transactions.Handle(now, e.request)
+		b.transactions.Handle(now, b.enterInit(e.request))
 	}
 }
 
@@ -147,6 +147,12 @@ func (v coordinatorView) MaxBatchBytes() int {
 }
 
 func (v coordinatorView) Wall(now time.Time) time.Time { return v.b.wall(now) }
+
+func (v coordinatorView) Decided(m transactions.Marker) {
+	if v.b.ledger != nil {
+		v.b.ledger.Decided(m.ProducerID, m.ProducerEpoch, m.Committed, m.Partitions)
+	}
+}
 
 func (v coordinatorView) Warn(id, message string, err error) {
 	log := v.b.log.WithField("transactional_id", id)

@@ -111,6 +111,7 @@ func (b *Broker) writeMarker(now, deadline time.Time, tp kafka.TopicPartition, m
 		done(code)
 		return
 	}
+	done = p.enterMarker(m, info.BaseOffset, done)
 	b.groupsMarked(p, m.ProducerID, m.Committed)
 	if info.LastOffset < p.log.HighWatermark() {
 		done(b.committedCode(p))

@@ -8,7 +8,9 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // Request is one request as a Handler gets it: Control is set for LeaderAndIsr,
@@ -40,11 +42,20 @@ type Request struct {
 	// server returns it when the response has been sent.
 	Loan *bufpool.Loan
 
+	Private private.Of[privateRequest] // for this module only
+
 	body     *[]byte // what Kafka was decoded from; a pointer keeps Request comparable
 	answered atomic.Bool
 	answer   chan answer // capacity 1
 
 	amendments *amendment
+}
+
+type privateRequest struct {
+	// Faults tells the handler of a Produce whose success its amendments hide. It is nil without faults.
+	Faults interface {
+		Withholds(kafka.TopicPartition) bool
+	}
 }
 
 // answer is a handler's result. At most one field is set; the zero value closes the connection.

@@ -72,13 +72,16 @@ func (s *lossScene) wantLost(want ...string) {
 	s.t.Helper()
 	losses, err := s.LostRecords(s.ctx)
 	check(s.t, err)
-	var got []string
-	for _, l := range losses {
-		got = append(got, fmt.Sprintf("%d-%d acks=%d %s", l.FirstOffset, l.LastOffset, l.Acks, l.ClientID))
-	}
-	if !slices.Equal(got, want) {
+	if got := describeLosses(losses); !slices.Equal(got, want) {
 		s.t.Errorf("lost %q, want %q", got, want)
 	}
+}
+
+func describeLosses(losses []zktest.Loss) (all []string) {
+	for _, l := range losses {
+		all = append(all, fmt.Sprintf("%d-%d acks=%d %s", l.FirstOffset, l.LastOffset, l.Acks, l.ClientID))
+	}
+	return all
 }
 
 func TestLossInACleanElection(t *testing.T) {

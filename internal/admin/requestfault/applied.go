@@ -148,13 +148,16 @@ type Applied struct {
 
 func (a Applied) fault() *fault { return a.rules[len(a.rules)-1].fault }
 
+// decides reports whether p is in the fault's scope, and in that of no older fault.
+func (a Applied) decides(p Part) bool { return a.rules.indexOf(p) == len(a.rules)-1 }
+
 // FailAfterwards lets r be served, and then puts the error of a on the rows that have succeeded. If
 // none has, the fault is refunded.
 func (s *Set) FailAfterwards(r *wire.Request, a Applied, name Namer) {
 	r.Amend(func(resp kmsg.Response) {
 		failed := false
 		fail := func(row reflect.Value, p Part) {
-			if code := row.FieldByName("ErrorCode"); code.IsZero() && a.rules.indexOf(p) == len(a.rules)-1 {
+			if code := row.FieldByName("ErrorCode"); code.IsZero() && a.decides(p) {
 				code.SetInt(int64(a.code))
 				failed = true
 			}

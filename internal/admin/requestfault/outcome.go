@@ -41,6 +41,13 @@ func (o Outcome) Fails() bool {
 	return o.Whole != kafka.NoError || len(o.behind) > 0 || slices.ContainsFunc(o.rules, func(r rule) bool { return r.sent != kafka.NoError })
 }
 
+// Withholds reports whether the client will not learn that its request has succeeded for a partition.
+func (o *Outcome) Withholds(tp kafka.TopicPartition) bool {
+	return o.Lose || slices.ContainsFunc(o.Applied, func(a Applied) bool {
+		return a.Effect == CarryOut && a.decides(Part{Topic: tp.Topic, Partition: tp.Partition})
+	})
+}
+
 // ErrorOf returns the error for a part of the request, if any.
 func (o Outcome) ErrorOf(p Part) kafka.ErrorCode {
 	if o.Whole != kafka.NoError {

@@ -40,6 +40,7 @@ var fixtureRoutes = map[string]func(testCluster, *http.Request) (any, error){
 	"GET /fixture/cluster":                        testCluster.shape,
 	"GET /fixture/timeline":                       testCluster.timeline,
 	"GET /fixture/lost-records":                   testCluster.lostRecords,
+	"GET /fixture/records/{topic}":                testCluster.records,
 }
 
 func addFixtureRoutes(routes map[string]http.HandlerFunc, c *cluster.Cluster) {

@@ -40,7 +40,8 @@ func TestManualListsEveryFixtureField(t *testing.T) {
 		"GET /fixture/partitions/{topic}/{partition}": slices.AppendSeq(fields(partitionBody{}), maps.Keys(partitionParameters)),
 		"POST /fixture/topics":                        fields(topicBody{}),
 		"GET /fixture/timeline":                       fields(Event{}),
-		"GET /fixture/lost-records":                   fields(acked.Loss{}),
+		"GET /fixture/lost-records":                   slices.AppendSeq(fields(acked.Loss{}, cluster.LossList{}), maps.Keys(lossParameters)),
+		"GET /fixture/records/{topic}":                slices.AppendSeq(fields(cluster.Record{}, cluster.RecordList{}), maps.Keys(recordParameters)),
 	}
 	sections := map[string]string{}
 	for _, section := range strings.Split(string(page), "\n### `")[1:] {

@@ -150,6 +150,7 @@ type Cluster struct {
 	migration *migration // nil without ClusterOptions.KRaft
 	connect   atomic.Pointer[ConnectFlags]
 	narrator  atomic.Pointer[Narrator]
+	resumed   bool // ZooKeeper had the data of an earlier run
 
 	running     chan struct{} // closed when everything is assembled and started
 	closing     chan struct{} // closed when Close begins
@@ -188,6 +189,7 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 	if c.exists(zkpaths.BrokerPath(o.ControllerID)) {
 		return nil, refused("a live broker has the id %d, which is to stand for the controller; give another one", o.ControllerID)
 	}
+	c.resumed = c.exists(zkpaths.ControllerEpoch)
 	var err error
 	if o.KRaft != nil {
 		if c.migration, err = newMigration(ctx, c, store); err != nil {

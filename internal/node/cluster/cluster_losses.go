@@ -9,11 +9,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // lossEvents has the timeline's name for each kind of change.
 var lossEvents = map[acked.Kind]string{acked.Lost: timeline.RecordsLostEvent, acked.LostLate: timeline.RecordsLostEvent,
-	acked.Back: timeline.RecordsBackEvent, acked.Uncertain: timeline.LossesUncertainEvent}
+	acked.Back: timeline.RecordsBackEvent, acked.MarkerLost: timeline.RecordsLostEvent, acked.MarkerBack: timeline.RecordsBackEvent,
+	acked.Uncertain: timeline.LossesUncertainEvent}
 
 // LossLine is the Event of a Narrator's lines about those changes.
 const LossLine = "loss"
@@ -50,15 +52,50 @@ func (n *notes) addRecordsNote(kind string, note timeline.RecordsNote) {
 	}
 }
 
-// LostRecords returns the acknowledged records that the newest leaders of their partitions lack. It first waits
-// until the brokers know of the elections so far. A StateError means that the list may be wrong.
-func (in Inside) LostRecords(ctx context.Context) ([]acked.Loss, error) {
-	if err := in.AwaitMetadata(ctx); err != nil {
-		return nil, fmt.Errorf("wait until the brokers know their leaders: %w", err)
+// LossList is the answer of LostRecords.
+type LossList struct {
+	Losses []acked.Loss `json:"losses"`
+	// Warning says what could not be checked, if anything.
+	Warning string `json:"warning,omitempty"`
+}
+
+// LostRecords returns the acknowledged records that are lost. It first waits until each partition that has any has a
+// leader that has shown its log, or cannot get one. If strict is set, it returns [acked.Ledger.StrictLosses], also waits
+// for the markers of decided transactions, and fails instead of warning. A StateError comes with a list that may be wrong.
+func (in Inside) LostRecords(ctx context.Context, strict bool) (list LossList, err error) {
+	ledger := in.brokers.o.notes.ledger
+	partitions := func() []kafka.TopicPartition { return slices.DeleteFunc(ledger.Partitions(), in.beingDeleted) }
+	unready := func(leader) string { return "" }
+	if strict {
+		unready = unmarked
 	}
-	losses, err := in.brokers.o.notes.ledger.Losses()
+	leaders, err := in.awaitLeaders(ctx, partitions, unready)
 	if err != nil {
-		return losses, notNow("%v", err)
+		return list, err
 	}
-	return losses, nil
+	if strict {
+		list.Losses, err = ledger.StrictLosses(leaders.blocked())
+	} else {
+		list.Losses, err = ledger.Losses()
+	}
+	if err != nil {
+		return list, notNow("%v", err)
+	}
+	unchecked := leaders.missing()
+	if unchecked == "" && in.resumed {
+		unchecked = "the cluster has started on the data of an earlier run, whose acknowledgments it does not know; use a new cluster"
+	}
+	switch {
+	case unchecked == "":
+	case strict:
+		return list, notNow("lost records cannot be ruled out: %s", unchecked)
+	default:
+		list.Warning = "the list of lost records may be incomplete: " + unchecked
+	}
+	return list, nil
+}
+
+// beingDeleted reports whether a partition's topic is gone, or its deletion has been asked for.
+func (in Inside) beingDeleted(tp kafka.TopicPartition) bool {
+	return !in.exists(zkpaths.TopicPath(tp.Topic)) || in.DeletesTopics() && in.exists(zkpaths.DeleteTopicPath(tp.Topic))
 }

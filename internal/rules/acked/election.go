@@ -94,9 +94,11 @@ func (l *Ledger) Elected(tp kafka.TopicPartition, topic kafka.TopicID, e Electio
 	a.dropDeleted()
 	a.election, log.trimmed = &e, a.trimmed[e.Leader]
 	a.compare(log)
+	a.compareMarkers(log)
 	a.checkReuse(log)
 	log.GapBefore = nil // only the leader's loop may read its log
 	a.log, a.deleted = log, log.Start
+	a.checkTransactions()
 	l.makeRoom()
 	return a
 }
@@ -122,7 +124,7 @@ func (a *Account) checkReuse(log Log) {
 		}
 		return ambiguous
 	})
-	if a.closeLosses(func(s span) bool { return s.epoch == e.LeaderEpoch }) {
+	if a.closeLosses(func(s span) bool { return s.epoch == e.LeaderEpoch && !s.inLog() }) {
 		a.reuses = append(a.reuses, reuse{e, log.End})
 	}
 }
@@ -139,7 +141,9 @@ func (a *Account) compare(log Log) {
 			case found == lacks && s.lostIn == nil:
 				s.lostIn = a.election
 				lost = append(lost, s)
-			case found == has && s.lostIn != nil:
+			case found == lacks:
+				s.uncommitted = false // no marker can bring it back now
+			case found == has && !s.inLog():
 				back = append(back, s)
 				s.lostIn = nil
 			}

@@ -3,12 +3,10 @@
 // All brokers of a cluster share one Ledger. A leader enters the offsets that it acknowledges, and each
 // new leader shows its log. A record is known by its offset and the leader epoch in which it was
 // appended, so nothing is concluded from an ISR or from the kind of an election. A loss is not final:
-// a later leader may have the records again.
+// a later leader may have the records again. A transaction's records also need their marker; see transactions.go.
 package acked
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"sort"
 	"strings"
@@ -32,8 +30,11 @@ type Ledger struct {
 	open       map[partitionID]*Account
 	closed     []*Account // they have only losses that are final
 	unreported []*Account
-	ranges     int    // in all accounts
-	doubt      string // why Losses may be wrong, or ""
+	latest     map[int64]*Transaction  // by producer id
+	named      map[string]*Transaction // the same, by transactional id
+	ranges     int                     // in all accounts; a marker counts as one
+	doubt      string                  // why Losses may be wrong, or ""
+	remedy     string                  // for doubt
 }
 
 // partitionID tells the partitions of a topic that was created again apart, if topics have ids.
@@ -53,28 +54,40 @@ type Account struct {
 	trimmed   map[kafka.BrokerID]int64 // up to where other replicas have deleted records on their own
 	reuses    []reuse
 	listed    bool // it is in Ledger.unreported
+	evicted   bool // see Standing.Evicted
+
+	producers       map[int64]*producer // the transactional ones, by id
+	forgottenMarker *position           // the last marker of a range that was joined with others
 }
 
 // span is a range of offsets from first up to next, which it does not include.
 type span struct {
 	first, next int64
 	client      string
-	lostIn      *Election // nil while the newest leader has the records
+	lostIn      *Election    // nil while the newest leader has the records
+	txn         *Transaction // nil outside of transactions
 	epoch       int32
 	acks        int16
 	merged      bool // see Loss.Merged
 	unreported  bool
+	uncommitted bool // it is lost only because its commit marker is
+	withheld    bool // see Ack.Withheld; such a span is a single batch
 }
+
+// inLog reports whether the newest leader has the records, whatever became of their transaction.
+func (s *span) inLog() bool { return s.lostIn == nil || s.uncommitted }
 
 // continuedBy reports whether s and t differ only in their offsets, and t begins where s ends.
 func (s *span) continuedBy(t *span) bool {
 	return s.next == t.first && s.epoch == t.epoch && s.acks == t.acks && s.lostIn == t.lostIn &&
-		s.merged == t.merged && s.unreported == t.unreported && s.client == t.client
+		s.merged == t.merged && s.unreported == t.unreported && s.client == t.client &&
+		s.txn == t.txn && s.uncommitted == t.uncommitted && !s.withheld && !t.withheld
 }
 
 // New returns a Ledger of at most limit ranges. report is called with the Ledger locked, so changes come in order.
 func New(limit int, report func(Change)) *Ledger {
-	return &Ledger{limit: limit, report: report, open: map[partitionID]*Account{}}
+	return &Ledger{limit: limit, report: report, open: map[partitionID]*Account{},
+		latest: map[int64]*Transaction{}, named: map[string]*Transaction{}}
 }
 
 // Ack is a leader's acknowledgment of one batch.
@@ -83,12 +96,15 @@ type Ack struct {
 	Epoch       int32 // in which the batch was appended
 	Acks        int16
 	Client      string
+	Transaction *Transaction // nil outside of transactions
+	// Withheld is set if a fault drops the answer or replaces it by an error.
+	Withheld bool
 }
 
 // Acknowledge enters an acknowledgment by the leader of an epoch. It returns true if the records are lost
 // already, because that leader has been deposed. Such losses wait for ReportLate.
 func (a *Account) Acknowledge(leaderEpoch int32, ack Ack) (lost bool) {
-	s := span{first: ack.First, next: ack.Last + 1, epoch: ack.Epoch, acks: ack.Acks, client: ack.Client}
+	s := span{first: ack.First, next: ack.Last + 1, epoch: ack.Epoch, acks: ack.Acks, client: ack.Client, txn: ack.Transaction, withheld: ack.Withheld}
 	if len(s.client) > maxClientID {
 		s.client = strings.Clone(s.client[:maxClientID])
 	}
@@ -105,7 +121,11 @@ func (a *Account) Acknowledge(leaderEpoch int32, ack Ack) (lost bool) {
 	if lost {
 		s.lostIn, s.unreported = a.election, true
 	}
+	if s.txn != nil {
+		a.producer(s.txn.producerID) // makeRoom may have removed it
+	}
 	if !a.insert(&s) {
+		a.repeated(&s)
 		return false
 	}
 	if lost && !a.listed {
@@ -141,6 +161,14 @@ func (a *Account) insert(s *span) bool {
 	}
 	a.ledger.ranges++
 	return true
+}
+
+// repeated notes another answer for a batch, which may be the first that its producer gets.
+func (a *Account) repeated(s *span) {
+	i := sort.Search(len(a.ranges), func(i int) bool { return !s.startsAfter(&a.ranges[i]) })
+	for ; i < len(a.ranges) && a.ranges[i].epoch == s.epoch && a.ranges[i].first < s.next; i++ {
+		a.ranges[i].withheld = a.ranges[i].withheld && s.withheld
+	}
 }
 
 func (s *span) startsAfter(t *span) bool {
@@ -208,8 +236,10 @@ func (l *Ledger) TopicDeleted(tp kafka.TopicPartition, topic kafka.TopicID) {
 	}
 	l.reportLate()
 	delete(l.open, id)
+	a.checkTransactions()
 	a.closeLosses(func(span) bool { return true })
 	a.setRanges(nil)
+	a.dropMarkers()
 	a.election = nil
 }
 
@@ -263,32 +293,4 @@ func (l *Ledger) accounts() []*Account {
 		all = append(all, a)
 	}
 	return all
-}
-
-// Losses returns the records that are lost now, by partition, election and offset. If the list may be
-// wrong, an error comes with it.
-func (l *Ledger) Losses() ([]Loss, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.reportLate()
-	all := []Loss{}
-	for _, a := range l.accounts() {
-		all = append(all, a.losses(a.ranges)...)
-	}
-	slices.SortStableFunc(all, func(a, b Loss) int {
-		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), a.Election.Time.Compare(b.Election.Time),
-			cmp.Compare(a.Election.LeaderEpoch, b.Election.LeaderEpoch), cmp.Compare(a.FirstOffset, b.FirstOffset))
-	})
-	if l.doubt != "" {
-		return all, fmt.Errorf("the list of lost records may be wrong: %s; read the records to find out, or use a new cluster", l.doubt)
-	}
-	return all, nil
-}
-
-// giveUp reports the first reason for which Losses may be wrong.
-func (l *Ledger) giveUp(c Change) {
-	if l.doubt == "" {
-		l.doubt, c.Kind = c.Reason, Uncertain
-		l.report(c)
-	}
 }

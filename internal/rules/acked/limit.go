@@ -2,6 +2,7 @@ package acked
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -25,8 +26,11 @@ func (l *Ledger) makeRoom() {
 		}
 		for _, a := range l.accounts() {
 			step(a)
+			a.dropMarkers()
 		}
 	}
+	maps.DeleteFunc(l.latest, func(_ int64, t *Transaction) bool { return t.outcome != undecided })
+	maps.DeleteFunc(l.named, func(_ string, t *Transaction) bool { return t.outcome != undecided })
 	l.closed = slices.DeleteFunc(l.closed, func(a *Account) bool { return len(a.ranges) == 0 })
 }
 
@@ -43,12 +47,13 @@ func (a *Account) merge(n int) {
 	out := a.ranges[:0]
 	for i := range n {
 		s, last := &a.ranges[i], len(out)-1
-		if i == 0 || out[last].epoch != s.epoch || out[last].lostIn != s.lostIn {
+		ordinary := a.forgetTransaction(s)
+		if i == 0 || !ordinary || out[last].txn != nil || out[last].epoch != s.epoch || out[last].lostIn != s.lostIn {
 			out = append(out, *s)
 			continue
 		}
 		m := &out[last]
-		m.next, m.merged = s.next, true
+		m.next, m.merged, m.withheld = s.next, true, false
 		if m.client != s.client {
 			m.client = ""
 		}

@@ -11,7 +11,8 @@ import (
 
 const acksAll = -1
 
-// Loss is a range of records that one client had acknowledged, and that an elected leader lacked.
+// Loss is a range of records that one client had acknowledged, and that an elected leader lacked, or had
+// without their commit marker.
 type Loss struct {
 	Topic       string   `json:"topic"`
 	Partition   int32    `json:"partition"`
@@ -31,7 +32,8 @@ func (a *Account) losses(ranges []span) []Loss {
 	var lost []span
 	for _, s := range ranges {
 		if s.lostIn != nil {
-			s.epoch = 0 // so that a range continues over a change of leader
+			// A range continues over what a Loss does not show, such as a change of leader.
+			s.epoch, s.txn, s.uncommitted, s.withheld = 0, nil, false, false
 			lost = appendSpan(lost, s)
 		}
 	}
@@ -48,10 +50,12 @@ type Kind int
 
 // The kinds of changes.
 const (
-	Lost      Kind = iota // a new leader lacks the records
-	LostLate              // a deposed leader has acknowledged them after the election
-	Back                  // a new leader has records that were lost
-	Uncertain             // the Ledger can no longer tell what is lost
+	Lost       Kind = iota // a new leader lacks the records
+	LostLate               // a deposed leader has acknowledged them after the election
+	Back                   // a new leader has records that were lost
+	MarkerLost             // the leader has the records of a committed transaction, but no commit marker for them
+	MarkerBack             // it has one again
+	Uncertain              // the Ledger can no longer tell what is lost
 )
 
 // Change is news about acknowledged records.
@@ -95,6 +99,10 @@ func (c Change) String() string {
 		why = "a deposed leader took them, although broker %d was elected in leader epoch %d"
 	case Back:
 		fate, why = "back", "broker %d was elected in leader epoch %d and has them"
+	case MarkerLost:
+		why = "their transaction was committed, but broker %d, elected in leader epoch %d, has no commit marker for it"
+	case MarkerBack:
+		fate, why = "back", "broker %d, elected in leader epoch %d, now has a commit marker for them"
 	}
 	return fmt.Sprintf("%s: %s%s %s: %s (%s)", c.Partition, atMost, humanize.Counted(count, "acknowledged record"), fate,
 		firstFew(senders, "; "), fmt.Sprintf(why, c.Election.Leader, c.Election.LeaderEpoch))

@@ -27,6 +27,12 @@ type Marker struct {
 	Partitions []kafka.TopicPartition // sorted
 }
 
+// marker returns the marker of a prepared transaction.
+func (t *transaction) marker(coordinatorEpoch int32, tps []kafka.TopicPartition) Marker {
+	return Marker{Partitions: tps, Marker: commitlog.Marker{ProducerID: t.producerID, ProducerEpoch: t.epoch,
+		CoordinatorEpoch: coordinatorEpoch, Committed: t.state == prepareCommit}}
+}
+
 // MarkerRequest is a WriteTxnMarkers. The broker sends it to Leader and calls Marked once.
 type MarkerRequest struct {
 	Token   Token
@@ -121,6 +127,7 @@ func (m *markerChannel) finish(token Token) []unmarked {
 
 // sendMarkers has the markers of a prepared transaction written, and then completes it.
 func (c *Coordinator) sendMarkers(now time.Time, t *transaction) {
+	c.broker.Decided(t.marker(t.home.epoch, t.partitions))
 	if len(t.partitions) == 0 {
 		c.complete(now, t)
 		return
@@ -168,8 +175,7 @@ func (c *Coordinator) routeMarkers(now time.Time) []MarkerRequest {
 		c.last++
 		r, s := MarkerRequest{Token: c.last, Leader: leader}, sentMarkers{leader, joined(rows[leader])}
 		for _, u := range s.rows {
-			r.Markers = append(r.Markers, Marker{Partitions: u.tps, Marker: commitlog.Marker{ProducerID: u.t.producerID,
-				ProducerEpoch: u.t.epoch, CoordinatorEpoch: u.epoch, Committed: u.t.state == prepareCommit}})
+			r.Markers = append(r.Markers, u.t.marker(u.epoch, u.tps))
 		}
 		m.sent[r.Token] = s
 		m.requests[leader]++

@@ -16,7 +16,8 @@
 // from each replica, and from a reader that ran all the time. "make exactly-once" plays 200 rounds.
 //
 // TestReportedLossesAreTheMissingRecords provokes losses instead, with acks=1, unclean elections, deposed
-// leaders and damaged disks, and compares the cluster's report with what its producers find missing.
+// leaders, damaged disks, lost markers and the memory limit. At random moments it compares the cluster's strict list
+// with what a read_committed consumer finds missing.
 // -losses.seed and -losses.rounds select its rounds, which always use virtual time.
 //
 // Seeds are constants unless such a flag is given. The tests of Run use virtual time

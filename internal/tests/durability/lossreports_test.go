@@ -1,7 +1,6 @@
 package durability_test
 
 import (
-	"context"
 	"flag"
 	"fmt"
 	"maps"
@@ -12,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,12 +20,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/assembly"
-	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tests/durability"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -41,44 +39,41 @@ const (
 	lossTick = 20 * time.Millisecond
 )
 
-// sentRecord is what both a client and the cluster's report know of a record.
-type sentRecord struct {
-	lossSender
-	offset int64
-}
-
-type lossSender struct {
-	client    string
-	acks      int16
-	partition int32
-}
-
 // lossRound is a cluster under random faults, with what its clients know.
 type lossRound struct {
-	t    *testing.T
-	c    *inProcess
-	in   cluster.Inside
-	rng  *rand.Rand
-	dir  string // of the logs, or "" if they are in memory
-	down map[int32]bool
+	t     *testing.T
+	c     *inProcess
+	in    cluster.Inside
+	rng   *rand.Rand
+	tally *lossTally
+	dir   string // of the logs, or "" if they are in memory
+	down  map[int32]bool
 
-	damaged bool // a disk
+	transactions bool // two of the producers use them
+	answerFaults bool // faults drop answers, or replace them by errors
+	scarceMemory bool
+	damaged      bool // a disk
+	padding      int  // of each value
+
+	paused atomic.Bool  // the producers send no further request
+	busy   atomic.Int32 // requests in flight
 
 	mu         sync.Mutex
-	acked      map[string]sentRecord // by value, which is unique
-	unanswered map[lossSender]int    // records
-	deleted    map[string]bool       // on request
+	acked      map[string]ackedRecord      // by value, which is unique
+	unanswered map[lossSender]int          // records
+	deleted    map[string]bool             // on request
+	current    map[string]*lossTransaction // by client
 }
 
 // lossTally counts over all rounds.
 type lossTally struct {
-	acked, lostWithOne, lostWithAll, unanswered int
-	lossy, late, back, undecided                int // rounds
+	asked, compared, lossy, waited, refused, evicted, undecided int // questions
+	acked, lostWithOne, lostWithAll, lostCommitted, excused     int // records, at the end of a round
+	late, back, markers                                         int // rounds
 }
 
-// The cluster's list of lost records equals what the producers find missing in the end. It may have more
-// only where a producer got no answer. If a damaged disk has made a leader use an epoch and offset twice,
-// the cluster may say that it cannot tell.
+// At any moment, the strict list of lost records equals what a read_committed consumer then finds missing, or the call
+// fails for a reason that the round has given it. The list may have more only where a producer got no answer.
 func TestReportedLossesAreTheMissingRecords(t *testing.T) {
 	var tally lossTally
 	for seed := *lossSeed; seed < *lossSeed+*lossRounds; seed++ {
@@ -86,33 +81,28 @@ func TestReportedLossesAreTheMissingRecords(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { playLossRound(t, seed, &tally) })
 		})
 	}
-	t.Logf("%d of %d rounds lost records: of %d acknowledged, %d with acks=1 and %d with acks=all; %d more were reported whose answer never arrived; "+
-		"a deposed leader lost records in %d rounds, records came back in %d, and the cluster could not tell in %d",
-		tally.lossy, *lossRounds, tally.acked, tally.lostWithOne, tally.lostWithAll, tally.unanswered, tally.late, tally.back, tally.undecided)
-	if *lossRounds >= 8 && (tally.lostWithOne == 0 || tally.lostWithAll == 0) {
-		t.Error("the faults must lose records of both kinds, or nothing is tested")
+	t.Logf("%d lists were asked for, and %d of them waited. %d were compared, of which %d had losses. "+
+		"%d failed under a fault, %d for the memory limit and %d for a damaged disk",
+		tally.asked, tally.waited, tally.compared, tally.lossy, tally.refused, tally.evicted, tally.undecided)
+	t.Logf("of %d acknowledged records, %d were lost with acks=1, %d with acks=all and %d in committed transactions; "+
+		"%d more were listed whose fate their producer had not learned",
+		tally.acked, tally.lostWithOne, tally.lostWithAll, tally.lostCommitted, tally.excused)
+	t.Logf("a deposed leader lost records in %d rounds, a commit marker was lost in %d, and records came back in %d", tally.late, tally.markers, tally.back)
+	if *lossRounds >= 8 && (tally.lostWithOne == 0 || tally.lostWithAll == 0 || tally.waited == 0) {
+		t.Error("the faults must lose records of both kinds and make a call wait, or nothing is tested")
 	}
 }
 
 func playLossRound(t *testing.T, seed uint64, tally *lossTally) {
 	t.Cleanup(func() { time.Sleep(time.Minute) }) // closed clients leave goroutines that wait for timers
-	r := &lossRound{t: t, rng: rand.New(rand.NewPCG(seed, 0)), down: map[int32]bool{},
-		acked: map[string]sentRecord{}, unanswered: map[lossSender]int{}, deleted: map[string]bool{}}
+	r := &lossRound{t: t, rng: rand.New(rand.NewPCG(seed, 0)), tally: tally, down: map[int32]bool{}, acked: map[string]ackedRecord{},
+		unanswered: map[lossSender]int{}, deleted: map[string]bool{}, current: map[string]*lossTransaction{}}
 	release, unclean := []string{"3.9", "2.6", "3.5", "2.3"}[seed%4], r.rng.IntN(3) > 0
 	if r.rng.IntN(3) == 0 {
 		r.dir = t.TempDir()
 	}
-	r.c = startInProcess(t, 3, release, func(o *assembly.ClusterOptions) {
-		o.Network = assembly.NewMemory().Network()
-		cluster.AllowNarration(o)
-		for i := range o.Brokers {
-			if r.dir != "" {
-				o.Brokers[i].Broker.Logs.Dirs = []string{filepath.Join(r.dir, strconv.Itoa(i+1))}
-			}
-		}
-	})
-	r.in = cluster.Inside{Cluster: r.c.Cluster}
-	cluster.Narrate(r.c.Cluster, cluster.NewNarrator(nil))
+	r.transactions, r.answerFaults, r.scarceMemory = r.rng.IntN(3) > 0, r.rng.IntN(2) == 0, r.dir == "" && r.rng.IntN(5) == 0
+	r.start(release)
 	defer func() {
 		if t.Failed() {
 			t.Logf("release %s, unclean elections %v, on disk %v", release, unclean, r.dir != "")
@@ -123,76 +113,53 @@ func playLossRound(t *testing.T, seed uint64, tally *lossTally) {
 	}()
 	r.must(cluster.CreateConfiguredTopic(t.Context(), r.c.Cluster, cluster.Topic{Name: lossTopic, Partitions: lossPartitions, Replication: 2 + r.rng.IntN(2)},
 		map[string]string{"unclean.leader.election.enable": strconv.FormatBool(unclean)}))
+	r.must(cluster.CreateConfiguredTopic(t.Context(), r.c.Cluster, cluster.Topic{Name: kafka.TransactionTopic, Partitions: 1, Replication: 3},
+		map[string]string{"cleanup.policy": "compact"}))
 	time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
 
-	producing, stop := context.WithCancel(t.Context())
-	var producers sync.WaitGroup
-	for i, acks := range []int16{brokers.AcksLeader, brokers.AcksAll, brokers.AcksLeader, brokers.AcksAll} {
-		producers.Go(func() {
-			r.produce(producing, fmt.Sprint("producer-", i), acks, rand.New(rand.NewPCG(seed, uint64(i+1))))
-		})
-	}
+	stop := r.startProducers(seed)
+	defer stop()
 	for range 25 {
 		time.Sleep(time.Until(time.Now().Truncate(lossTick).Add(time.Duration(1+r.rng.IntN(40)) * lossTick)))
 		r.disturb()
+		if r.rng.IntN(6) == 0 {
+			time.Sleep(time.Duration(r.rng.IntN(3)) * lossTick)
+			r.askForLosses(false)
+		}
 	}
+	r.must(r.in.Faults().Heal(t.Context()))
+	clear(r.down)
+	time.Sleep(2 * time.Second) // in which the producers end their transactions
 	stop()
-	producers.Wait()
-	r.must(r.c.Heal(t.Context()))
 	time.Sleep(10 * time.Second)
-	r.compare(tally)
+	r.askForLosses(true)
+	lines := fmt.Sprint(r.in.Timeline(t.Context()))
+	tally.late += min(1, strings.Count(lines, "a deposed leader took them"))
+	tally.markers += min(1, strings.Count(lines, "has no commit marker"))
+	tally.back += min(1, strings.Count(lines, " back: "))
+}
+
+func (r *lossRound) start(release string) {
+	r.c = startInProcess(r.t, 3, release, func(o *assembly.ClusterOptions) {
+		o.Network = assembly.NewMemory().Network()
+		cluster.AllowNarration(o)
+		if r.scarceMemory { // it is reached at some time in most rounds
+			o.LogMemory, r.padding = 3<<20, 1000*(1+r.rng.IntN(3))
+		}
+		for i := range o.Brokers {
+			if r.dir != "" {
+				o.Brokers[i].Broker.Logs.Dirs = []string{filepath.Join(r.dir, strconv.Itoa(i+1))}
+			}
+		}
+	})
+	r.in = cluster.Inside{Cluster: r.c.Cluster}
+	cluster.Narrate(r.c.Cluster, cluster.NewNarrator(nil))
 }
 
 func (r *lossRound) must(err error) {
 	r.t.Helper()
 	if err != nil {
 		r.t.Fatal(err)
-	}
-}
-
-// ask sends a request on a connection of its own. sent is false if the broker cannot have got it.
-func (r *lossRound) ask(client string, broker int32, req kmsg.Request) (resp kmsg.Response, sent bool) {
-	ctx, cancel := context.WithTimeout(r.t.Context(), 5*time.Second)
-	defer cancel()
-	conn, err := wire.Dial(ctx, r.c.Bootstrap()[broker-1], wire.DialOptions{ClientID: client, Dialer: r.c.net.Dial})
-	if err != nil {
-		return nil, false
-	}
-	defer conn.Close()
-	if resp, err = conn.Request(ctx, req); err != nil {
-		return nil, true
-	}
-	return resp, true
-}
-
-// produce stays with a broker until that refuses, as a client does, even if the broker has been deposed.
-func (r *lossRound) produce(ctx context.Context, client string, acks int16, rng *rand.Rand) {
-	var leaders [lossPartitions]int32
-	for n := 0; ctx.Err() == nil; n++ {
-		time.Sleep(time.Duration(1+rng.IntN(8)) * lossTick)
-		from := lossSender{client, acks, rng.Int32N(lossPartitions)}
-		records := make([]commitlog.Record, 1+rng.IntN(3))
-		for i := range records {
-			records[i] = commitlog.Record{Timestamp: time.Now().UnixMilli(), Value: fmt.Appendf(nil, "%s %d %d", client, n, i)}
-		}
-		resp, sent := r.ask(client, 1+leaders[from.partition], &kmsg.ProduceRequest{Version: 7, Acks: acks, TimeoutMillis: 2000,
-			Topics: []kmsg.ProduceRequestTopic{{Topic: lossTopic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: from.partition, Records: commitlog.Encode(records...)}}}}})
-		answer := kmsg.ProduceResponseTopicPartition{ErrorCode: -1}
-		if resp != nil {
-			answer = resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0]
-		}
-		r.mu.Lock()
-		if answer.ErrorCode == 0 {
-			for i, record := range records {
-				r.acked[string(record.Value)] = sentRecord{from, answer.BaseOffset + int64(i)}
-			}
-		} else {
-			leaders[from.partition] = (leaders[from.partition] + 1) % 3
-		}
-		if sent && resp == nil {
-			r.unanswered[from] += len(records)
-		}
-		r.mu.Unlock()
 	}
 }
 
@@ -207,7 +174,7 @@ func (r *lossRound) disturb() {
 		r.down[id] = !do(durability.Restart, 0)
 		return
 	}
-	switch r.rng.IntN(14) {
+	switch r.rng.IntN(21) {
 	case 0, 1, 2:
 		r.down[id] = do(durability.Kill, 0)
 	case 3:
@@ -217,6 +184,7 @@ func (r *lossRound) disturb() {
 	case 6:
 		do(durability.Resume, 0)
 		do(durability.Mend, 0)
+		do("unhang", 0)
 	case 7:
 		do(durability.Cut, 1+id%3)
 	case 8: // a deposed leader that does not hear of it
@@ -233,7 +201,67 @@ func (r *lossRound) disturb() {
 		_, _ = r.c.zk.Create(zkpaths.ReassignPartitions, plan, 0, zk.WorldACL(zk.PermAll)) // an earlier one may still be there
 	case 13:
 		r.deleteRecords(tp)
+	case 14:
+		do("hang", 0)
+	case 15:
+		if l, _ := r.in.Leadership(tp); l.Leader >= 0 && !r.down[int32(l.Leader)] {
+			id = int32(l.Leader)
+			r.down[id] = do(durability.Crash, 0)
+		}
+	case 16:
+		r.spoilAnswers()
+	case 17, 18, 19, 20:
+		r.strandMarker(tp)
 	}
+}
+
+// spoilAnswers has some requests carried out without telling their senders.
+func (r *lossRound) spoilAnswers() {
+	if !r.answerFaults {
+		return
+	}
+	fault := []requestfault.Request{
+		{Op: requestfault.OpLose, API: "Produce"},
+		{Op: requestfault.OpLose, API: "EndTxn"},
+		{Op: requestfault.OpFail, API: "Produce", Error: "REQUEST_TIMED_OUT", Applied: new(true)},
+	}[r.rng.IntN(3)]
+	fault.Times = new(1 + r.rng.IntN(10))
+	_, err := cluster.RequestFaultsOf(r.c.Cluster).Apply(fault)
+	r.must(err)
+}
+
+// strandMarker stops the followers of a partition while a transaction is open there, and kills the leader once they have
+// left the ISR. The other faults seldom lose a marker.
+func (r *lossRound) strandMarker(tp kafka.TopicPartition) {
+	for end := time.Now().Add(time.Second); time.Now().Before(end) && !r.hasOpenRecords(tp.Partition); {
+		time.Sleep(lossTick)
+	}
+	l, _ := r.in.Leadership(tp)
+	if l.Leader < 0 || !r.hasOpenRecords(tp.Partition) {
+		return
+	}
+	do := func(op durability.Op, id kafka.BrokerID, only string) bool {
+		return r.c.Do(r.t.Context(), durability.Act{Op: op, Broker: int32(id), Only: only}) == nil
+	}
+	for _, follower := range kafka.Without(l.ISR, []kafka.BrokerID{l.Leader}) {
+		do(durability.Pause, follower, tp.String())
+	}
+	time.Sleep(2 * time.Second)
+	if do(durability.Kill, l.Leader, "") {
+		r.down[int32(l.Leader)] = true
+	}
+	r.askForLosses(false)
+}
+
+func (r *lossRound) hasOpenRecords(partition int32) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, record := range r.acked {
+		if t := record.transaction; t != nil && record.partition == partition && !t.ended && !t.commitSent {
+			return true
+		}
+	}
+	return false
 }
 
 // damageDisk may wipe the disk of a broker that is down, or take the end of a log, as a loss of power does.
@@ -258,46 +286,11 @@ func (r *lossRound) damageDisk(id int32, tp kafka.TopicPartition) {
 	}
 }
 
-// read returns the committed values by offset, if the leader in ZooKeeper serves in its present epoch.
-func (r *lossRound) read(tp kafka.TopicPartition) (leader int32, values map[int64]string, ok bool) {
-	l, _ := r.in.Leadership(tp)
-	if l.Leader < 0 {
-		return 0, nil, false
-	}
-	leader, values = int32(l.Leader), map[int64]string{}
-	resp, _ := r.ask("reader", leader, &kmsg.ListOffsetsRequest{Version: 4, ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{{Topic: tp.Topic,
-		Partitions: []kmsg.ListOffsetsRequestTopicPartition{{Partition: tp.Partition, CurrentLeaderEpoch: l.LeaderEpoch, Timestamp: brokers.EarliestOffset}}}}})
-	if resp == nil || resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].ErrorCode != 0 {
-		return 0, nil, false
-	}
-	for next := resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].Offset; ; {
-		resp, _ := r.ask("reader", leader, &kmsg.FetchRequest{Version: 10, ReplicaID: -1, MaxBytes: 1 << 20, SessionEpoch: -1, Topics: []kmsg.FetchRequestTopic{{Topic: tp.Topic,
-			Partitions: []kmsg.FetchRequestTopicPartition{{Partition: tp.Partition, CurrentLeaderEpoch: l.LeaderEpoch, FetchOffset: next, PartitionMaxBytes: 1 << 20}}}}})
-		if resp == nil {
-			return 0, nil, false
-		}
-		answer := resp.(*kmsg.FetchResponse).Topics[0].Partitions[0]
-		if len(answer.RecordBatches) == 0 {
-			return leader, values, answer.ErrorCode == 0
-		}
-		for batch, err := range commitlog.Batches(answer.RecordBatches) {
-			r.must(err)
-			records, err := batch.Records()
-			r.must(err)
-			for _, record := range records {
-				if record.Offset >= next {
-					values[record.Offset] = string(record.Value)
-				}
-			}
-			next = batch.LastOffset() + 1
-		}
-	}
-}
-
 // deleteRecords deletes some or all of the committed records, and notes which those were.
 func (r *lossRound) deleteRecords(tp kafka.TopicPartition) {
 	synctest.Wait() // so that no election comes between reading and deleting
-	leader, values, ok := r.read(tp)
+	log, ok := r.read(tp, readUncommitted)
+	leader, values := log.leader, log.values
 	if !ok || len(values) == 0 {
 		return
 	}
@@ -312,56 +305,9 @@ func (r *lossRound) deleteRecords(tp kafka.TopicPartition) {
 	if code := kafka.ErrorCode(resp.(*kmsg.DeleteRecordsResponse).Topics[0].Partitions[0].ErrorCode); code != kafka.NoError && code != kafka.RequestTimedOut {
 		r.t.Fatal("DeleteRecords:", code)
 	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	for _, offset := range offsets {
 		r.deleted[values[offset]] = true
 	}
-}
-
-func (r *lossRound) compare(tally *lossTally) {
-	var logs [lossPartitions]map[int64]string
-	for p := range int32(lossPartitions) {
-		var ok bool
-		if _, logs[p], ok = r.read(kafka.TopicPartition{Topic: lossTopic, Partition: p}); !ok {
-			r.t.Fatalf("partition %d cannot be read after all faults have ended", p)
-		}
-	}
-	losses, err := r.in.LostRecords(r.t.Context())
-	if err != nil && r.damaged && strings.Contains(err.Error(), "in the same leader epoch") {
-		r.t.Log(err)
-		tally.undecided++
-		return
-	}
-	r.must(err)
-	reported := map[sentRecord]int{} // an offset can be lost several times
-	for _, l := range losses {
-		for offset := l.FirstOffset; offset <= l.LastOffset; offset++ {
-			reported[sentRecord{lossSender{l.ClientID, l.Acks, l.Partition}, offset}]++
-		}
-	}
-	missing := map[int16]int{}
-	for value, record := range r.acked {
-		if logs[record.partition][record.offset] == value || r.deleted[value] {
-			continue
-		}
-		missing[record.acks]++
-		if reported[record]--; reported[record] < 0 {
-			r.t.Errorf("overlooked: %+v", record)
-		}
-	}
-	for record, n := range reported {
-		if n <= 0 {
-			continue
-		}
-		tally.unanswered += n
-		if r.unanswered[record.lossSender] -= n; r.unanswered[record.lossSender] < 0 {
-			r.t.Errorf("invented: %+v", record)
-		}
-	}
-	tally.acked += len(r.acked)
-	tally.lostWithOne += missing[brokers.AcksLeader]
-	tally.lostWithAll += missing[brokers.AcksAll]
-	tally.lossy += min(1, len(missing))
-	lines := fmt.Sprint(r.in.Timeline(r.t.Context()))
-	tally.late += min(1, strings.Count(lines, "a deposed leader took them"))
-	tally.back += min(1, strings.Count(lines, " back: "))
 }

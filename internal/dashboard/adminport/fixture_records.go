@@ -1,0 +1,46 @@
+package adminport
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
+)
+
+// These say what each parameter of the two queries takes.
+var (
+	lossParameters   = map[string]string{"strict": "true or false", "timeout_ms": timeoutTakes}
+	recordParameters = map[string]string{"timeout_ms": timeoutTakes}
+)
+
+// recordsQuery has the parameters of both routes.
+type recordsQuery struct {
+	strict  bool
+	timeout time.Duration
+}
+
+// set applies a parameter, and reports whether its value is valid.
+func (q *recordsQuery) set(name, value string) (ok bool) {
+	if name == "timeout_ms" {
+		q.timeout, ok = parseTimeout(value)
+		return ok
+	}
+	q.strict = value == "true"
+	return q.strict || value == "false"
+}
+
+func (f testCluster) lostRecords(r *http.Request) (any, error) {
+	q := recordsQuery{timeout: fixture.Timeout}
+	if err := parseQuery(r.URL.RawQuery, lossParameters, q.set); err != nil {
+		return nil, err
+	}
+	return f.within(q.timeout).LostRecords(r.Context(), q.strict)
+}
+
+func (f testCluster) records(r *http.Request) (any, error) {
+	q := recordsQuery{timeout: fixture.Timeout}
+	if err := parseQuery(r.URL.RawQuery, recordParameters, q.set); err != nil {
+		return nil, err
+	}
+	return f.within(q.timeout).Records(r.Context(), r.PathValue("topic"))
+}

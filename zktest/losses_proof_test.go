@@ -1,0 +1,223 @@
+package zktest_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/zkcontroller/zkcontroller/zktest"
+)
+
+var strict = zktest.LossOptions{Strict: true}
+
+func (s *lossScene) wantStrictlyLost(want ...string) {
+	s.t.Helper()
+	losses, err := s.LostRecordsWith(s.ctx, strict)
+	check(s.t, err)
+	if got := describeLosses(losses); !slices.Equal(got, want) {
+		s.t.Errorf("lost %q with the strict option, want %q", got, want)
+	}
+}
+
+// transact sends n records in a transaction, and calls meanwhile, which may be nil, before it ends that.
+func (s *lossScene) transact(client *kgo.Client, n int, end kgo.TransactionEndTry, meanwhile func()) {
+	s.t.Helper()
+	check(s.t, client.BeginTransaction())
+	s.send(client, n)
+	if meanwhile != nil {
+		meanwhile()
+	}
+	check(s.t, client.EndTransaction(s.ctx, end))
+}
+
+// loseMarker has offsets 0 to 4 replicated, and then elects a follower that lacks the marker of their transaction.
+func (s *lossScene) loseMarker(end kgo.TransactionEndTry) *kgo.Client {
+	copier := s.producer("copier", kgo.AllISRAcks(), kgo.TransactionalID("x"))
+	s.transact(copier, 5, end, func() {
+		_, err := s.Fault(s.ctx, zktest.FaultRequest{Op: "pause", Broker: s.follower, Partitions: []string{"t-0"}})
+		check(s.t, err)
+	})
+	s.wantStrictlyLost() // it waits for the marker
+	check(s.t, s.Kill(s.ctx, s.leader))
+	check(s.t, s.Heal(s.ctx))
+	return copier
+}
+
+func (s *lossScene) wantRecords(n int) {
+	s.t.Helper()
+	records, err := s.Records(s.ctx, "t")
+	if err != nil || len(records) != n {
+		s.t.Errorf("%d records, error %v; want %d", len(records), err, n)
+	}
+}
+
+func TestLostRecordsWaitForTheElectionAfterACrash(t *testing.T) {
+	onLossScene(t, func(s *lossScene) {
+		s.strand()
+		s.send(s.producer("shop", kgo.LeaderAck()), 3)
+		check(s.t, s.Crash(s.ctx, s.leader))
+		s.wantLost("2-4 acks=1 shop")
+	})
+}
+
+func TestLostRecordsWaitForALeaderThatHangs(t *testing.T) {
+	onLossScene(t, func(s *lossScene) {
+		s.strand()
+		s.send(s.producer("shop", kgo.LeaderAck()), 3)
+		_, err := s.Fault(s.ctx, zktest.FaultRequest{Op: "hang", Broker: s.follower})
+		check(s.t, err)
+		check(s.t, s.Kill(s.ctx, s.leader))
+		ctx, cancel := context.WithTimeout(s.ctx, 3*time.Second)
+		defer cancel()
+		_, err = s.LostRecords(ctx)
+		wantError(s.t, err, fmt.Sprintf("waited 3s for the list of lost records, but t-0 is led by broker %d, which has not taken it up", s.follower))
+		if !errors.Is(err, context.DeadlineExceeded) {
+			s.t.Errorf("%v is no timeout", err)
+		}
+		_, err = s.Fault(s.ctx, zktest.FaultRequest{Op: "unhang", Broker: s.follower})
+		check(s.t, err)
+		s.wantLost("2-4 acks=1 shop")
+	})
+}
+
+// A leader that keeps its role has shown its log, even if it misses a new epoch.
+func TestLostRecordsDoNotWaitForAnOldLeaderThatHangs(t *testing.T) {
+	onLossScene(t, func(s *lossScene) {
+		s.strand()
+		_, err := s.Fault(s.ctx, zktest.FaultRequest{Op: "hang", Broker: s.leader})
+		check(s.t, err)
+		check(s.t, s.Kill(s.ctx, s.follower))
+		s.wantStrictlyLost()
+	})
+}
+
+func TestPartitionWithoutALeaderProvesNothing(t *testing.T) {
+	for _, op := range []string{"kill", "crash"} {
+		synctest.Test(t, func(t *testing.T) {
+			log := &warningLog{TB: t}
+			c := zktest.StartCluster(log, zktest.Fixture(), zktest.InMemory(), zktest.Topic("t", 1, 1), zktest.Topic("empty", 3, 1))
+			s := &lossScene{Cluster: c, ctx: t.Context(), t: t, leader: c.Leader("t", 0)}
+			s.send(s.producer("shop", kgo.AllISRAcks()), 1)
+			_, err := c.Fault(s.ctx, zktest.FaultRequest{Op: op, Broker: s.leader})
+			check(t, err)
+			began := time.Now()
+			s.wantLost()
+			why := fmt.Sprintf("t-0 can get no leader; start broker %d", s.leader)
+			if len(log.lines) != 1 || !strings.Contains(log.lines[0], "may be incomplete: "+why) {
+				t.Errorf("the warnings are %q", log.lines)
+			}
+			_, err = c.LostRecordsWith(s.ctx, strict)
+			wantError(t, err, "lost records cannot be ruled out: "+why)
+			_, err = c.Records(s.ctx, "t")
+			wantError(t, err, why)
+			if waited := time.Since(began); waited > time.Second {
+				t.Errorf("after %s, the calls waited %v of virtual time for a leader that cannot come", op, waited)
+			}
+			check(t, c.Start(s.ctx, s.leader))
+			s.wantStrictlyLost()
+		})
+	}
+}
+
+func TestClusterOnOldDataProvesNothing(t *testing.T) {
+	options := []zktest.Option{zktest.Fixture(), zktest.InMemory(), zktest.DataDir(t.TempDir()), zktest.Topic("t", 1, 2)}
+	for _, resumed := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			log := &warningLog{TB: t}
+			c := zktest.StartCluster(log, options...)
+			_, err := c.LostRecords(t.Context())
+			check(t, err)
+			_, err = c.LostRecordsWith(t.Context(), strict)
+			if warned := strings.Contains(fmt.Sprint(log.lines), "an earlier run"); warned != resumed || (err != nil) != resumed {
+				t.Errorf("resumed %v: warnings %q, strict error %v", resumed, log.lines, err)
+			}
+		})
+	}
+}
+
+func TestMemoryLimitFailsTheCalls(t *testing.T) {
+	inBubble(t, time.Hour, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+		client := c.Client(t, "", kgo.ProducerBatchCompression(kgo.NoCompression()))
+		check(t, client.ProduceSync(ctx, &kgo.Record{Topic: "small"}).FirstErr())
+		for range 40 {
+			check(t, client.ProduceSync(ctx, &kgo.Record{Topic: "t", Value: make([]byte, 100_000)}).FirstErr())
+		}
+		_, err := c.LostRecords(ctx)
+		wantError(t, err, "has dropped records of t-0 at its share of the memory limit, 2 MiB; raise zkc.log.memory.bytes")
+		wantTimeline(t, c, "may be wrong from now on: broker . has dropped records of t-0")
+		_, err = c.Records(ctx, "t")
+		wantError(t, err, "the memory limit has dropped records of t-0")
+		if records, err := c.Records(ctx, "small"); err != nil || len(records) != 1 {
+			t.Errorf("the other topic has %d records, error %v", len(records), err)
+		}
+	}, zktest.Fixture(), zktest.Set("zkc.log.memory.bytes", fmt.Sprint(6<<20)), zktest.Topic("t", 1, 1), zktest.Topic("small", 1, 1))
+}
+
+func TestCommittedTransactionIsLostWithItsMarker(t *testing.T) {
+	const lost = "0-4 acks=-1 copier"
+	t.Run("an abort covers it", func(t *testing.T) {
+		onLossScene(t, func(s *lossScene) {
+			copier := s.loseMarker(kgo.TryCommit)
+			wantTimeline(s.t, s.Cluster, `t-0: 5 acknowledged records lost: offsets 0-4 .*their transaction was committed, but broker ., elected .* has no commit marker`)
+			s.wantLost(lost)
+			s.transact(copier, 1, kgo.TryAbort, nil)
+			s.transact(copier, 2, kgo.TryCommit, nil)
+			s.wantRecords(2)
+			s.wantLost(lost)
+			s.wantStrictlyLost(lost)
+			check(s.t, s.MoveLeader(s.ctx, "t", 0, s.spare))
+			check(s.t, s.DeleteTopic(s.ctx, "t"))
+			s.wantStrictlyLost(lost)
+		})
+	})
+	t.Run("a commit brings it back", func(t *testing.T) {
+		onLossScene(t, func(s *lossScene) {
+			s.transact(s.loseMarker(kgo.TryCommit), 1, kgo.TryCommit, nil)
+			s.wantRecords(6)
+			wantTimeline(s.t, s.Cluster, `5 acknowledged records back`)
+			s.wantStrictlyLost()
+		})
+	})
+}
+
+func TestRecordsBehindAHangingTransactionAreMissing(t *testing.T) {
+	onLossScene(t, func(s *lossScene) {
+		copier := s.loseMarker(kgo.TryAbort)
+		s.send(s.producer("shop", kgo.AllISRAcks()), 2)
+		s.wantRecords(0)
+		s.wantLost()
+		s.wantStrictlyLost("5-6 acks=-1 shop")
+		s.transact(copier, 1, kgo.TryAbort, nil)
+		s.wantRecords(2)
+		s.wantStrictlyLost()
+	})
+}
+
+func TestStrictListHasOnlyWhatWasPromised(t *testing.T) {
+	onLossScene(t, func(s *lossScene) {
+		s.strand()
+		copier := s.producer("copier", kgo.AllISRAcks(), kgo.TransactionalID("x"))
+		s.transact(copier, 2, kgo.TryAbort, nil)
+		s.transact(copier, 1, kgo.TryCommit, nil)
+		s.wantStrictlyLost()
+
+		timeout := zktest.Requests{API: "Produce", Applied: true}
+		check(s.t, s.FailRequests(timeout, "REQUEST_TIMED_OUT"))
+		s.send(s.producer("twice", kgo.LeaderAck()), 1) // offsets 7 and 8
+		check(s.t, s.FailRequests(timeout, "REQUEST_TIMED_OUT"))
+		s.send(s.producer("idempotent", kgo.AllISRAcks()), 1)
+		check(s.t, s.LoseAnswers(zktest.Requests{API: "Produce"}))
+		s.send(s.producer("again", kgo.LeaderAck()), 1) // offsets 10 and 11
+
+		check(s.t, s.Kill(s.ctx, s.leader))
+		s.wantLost("2-3 acks=-1 copier", "5-5 acks=-1 copier", "7-8 acks=1 twice", "9-9 acks=-1 idempotent", "10-11 acks=1 again")
+		s.wantStrictlyLost("5-5 acks=-1 copier", "8-8 acks=1 twice", "9-9 acks=-1 idempotent", "11-11 acks=1 again")
+	})
+}
