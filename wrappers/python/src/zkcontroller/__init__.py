@@ -2,5 +2,6 @@
 
 from ._cluster import Cluster, Event, Loss
 from ._process import ClusterError
+from ._records import Record
 
-__all__ = ["Cluster", "ClusterError", "Event", "Loss"]
+__all__ = ["Cluster", "ClusterError", "Event", "Loss", "Record"]

@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 from urllib.parse import quote, urlencode
 
 from ._process import PATIENCE, ClusterError, Process, __tracebackhide__  # noqa: F401
+from ._records import Record, decode_record
 
 
 class Event(NamedTuple):
@@ -24,7 +25,7 @@ class Event(NamedTuple):
 
 
 class Loss(NamedTuple):
-    """A range of records that were acknowledged to one client, and that their partition's leader lacks.
+    """A range of records that were acknowledged to one client, and that their partition's leader has lost.
 
     acks is 1, or -1 for "all". leader is the broker that was elected without the records, in leader_epoch.
     If merged is true, ranges were joined to save memory, and records is an upper bound.
@@ -314,14 +315,34 @@ class Cluster:
             warnings.warn(f"zkcontroller: {answer['warning']}", stacklevel=2)
         return answer
 
-    def lost_records(self) -> list[Loss]:
-        """Return the acknowledged records that are lost now. Retention, compaction and deletions are no loss."""
-        found = ({**loss, **loss["election"]} for loss in self._request("lost-records")["losses"])
+    def lost_records(self, *, strict: bool = False) -> list[Loss]:
+        """Return the acknowledged records that are lost. Wait for elections that are under way, as after a crash.
+
+        Retention, compaction and deletions are no loss. With strict=True an empty list is a proof: a partition that
+        cannot be checked raises ClusterError instead of a warning, and aborted transactions are left out.
+        """
+        answer = self._read("lost-records?strict=true" if strict else "lost-records")
+        found = ({**loss, **loss["election"]} for loss in answer["losses"])
         return [Loss._make(loss[name] for name in Loss._fields) for loss in found]
+
+    def records(self, topic: str) -> list[Record]:
+        """Return what a read_committed consumer would read from the topic, by partition and offset.
+
+        First wait for elections, for the markers of transactions that have ended, and until the records written so
+        far are replicated. Above 100,000 records or 32 MiB, raise ClusterError.
+        """
+        return [decode_record(record) for record in self._read(f"records/{quote(topic, safe='')}")["records"]]
 
     def timeline(self) -> list[Event]:
         """Return the faults and changes so far, oldest first."""
         return [Event(e["time"], e["event"], e["message"]) for e in self._request("timeline")["events"]]
+
+    def _read(self, path: str) -> dict[str, Any]:
+        """Return an answer that may come with a warning, which never fails a test."""
+        answer = self._request(path)
+        if "warning" in answer:
+            _missed.warn(answer["warning"], _missed.origin())
+        return answer
 
     def _wait(self, topic: str, partition: int, condition: Mapping[str, object], timeout: float) -> dict[str, Any]:
         return self._await(_partition_path(topic, partition), condition, timeout)

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -323,15 +324,33 @@ public final class Cluster implements AutoCloseable {
     if (answer.containsKey("address")) {
       addresses = call("cluster", null, WAIT);
     }
-    if (answer.containsKey("warning")) {
-      System.err.println("zkcontroller: warning: " + answer.get("warning"));
-    }
+    showWarning(answer);
     return answer;
   }
 
-  /** Returns the acknowledged records that are lost now. Retention, compaction and deletions are no loss. */
+  /**
+   * Returns the acknowledged records that are lost. It waits for elections that are under way, as after a crash. Retention,
+   * compaction and deletions are no loss. A partition that cannot be checked only causes a warning; see {@link #lostRecordsStrict}.
+   */
   public List<Loss> lostRecords() {
-    return Json.list(call("lost-records", null, WAIT), "losses").stream().map(Loss::new).collect(toUnmodifiableList());
+    return read("lost-records", "losses", Loss::new);
+  }
+
+  /**
+   * Is like {@link #lostRecords}, but an empty list is a proof: it throws if a partition cannot be checked, and leaves out aborted
+   * transactions.
+   */
+  public List<Loss> lostRecordsStrict() {
+    return read("lost-records?strict=true", "losses", Loss::new);
+  }
+
+  /**
+   * Returns what a {@code read_committed} consumer would read from the topic, by partition and offset. It first waits for elections,
+   * for the markers of transactions that have ended, and until the records written so far are replicated. It throws above 100,000
+   * records or 32 MiB.
+   */
+  public List<StoredRecord> records(String topic) {
+    return read("records/" + escape(topic), "records", StoredRecord::new);
   }
 
   /** Returns a line for each fault and each change in the cluster, with its time and cause, oldest first. */
@@ -351,6 +370,20 @@ public final class Cluster implements AutoCloseable {
   /** Returns the latest warnings and errors that the program has written. */
   String output() {
     return process.output();
+  }
+
+  /** Gets a route whose answer has a list in a field. */
+  private <T> List<T> read(String route, String field, Function<Object, T> element) {
+    Object answer = call(route, null, WAIT);
+    showWarning(answer);
+    return Json.list(answer, field).stream().map(element).collect(toUnmodifiableList());
+  }
+
+  private static void showWarning(Object answer) {
+    Object warning = Json.field(answer, "warning");
+    if (warning != null) {
+      System.err.println("zkcontroller: warning: " + warning);
+    }
   }
 
   private void requestFault(String op, Map<String, ?> fields, Only... only) {

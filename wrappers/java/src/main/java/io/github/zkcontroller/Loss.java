@@ -4,7 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import java.util.regex.Pattern;
 
-/** A range of records that were acknowledged to one client, and that their partition's leader lacks. */
+/** A range of records that were acknowledged to one client, and that their partition's leader has lost. */
 public final class Loss {
   private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}]");
 
@@ -73,7 +73,7 @@ public final class Loss {
   }
 
   /** Escapes what a terminal would act on, since a failed assertion prints its losses. */
-  private static String printable(String text) {
+  static String printable(String text) {
     return UNPRINTABLE.matcher(text)
         .replaceAll(found -> found.group().chars().mapToObj(c -> String.format("\\\\u%04x", c)).collect(joining()));
   }
