@@ -71,6 +71,9 @@ func (l *Listener) mayBeHit(r *wire.Request) bool {
 
 // meetFaults delays a request that has just arrived, and returns what else the faults do to it.
 func (l *Listener) meetFaults(ctx context.Context, r *wire.Request) (requestfault.Outcome, error) {
+	if l.faults.Any() && r.Kafka != nil && l.fromClient(r) { // the controller's requests are decoded elsewhere
+		l.faults.See(r.ClientID, r.Kafka)
+	}
 	if !l.mayBeHit(r) {
 		return requestfault.Outcome{}, nil
 	}
@@ -114,7 +117,7 @@ func (l *Listener) takeFaults(ctx context.Context, r *wire.Request, a requestfau
 
 // fromClient reports whether r comes from a client, as opposed to a broker or the cluster itself.
 func (l *Listener) fromClient(r *wire.Request) bool {
-	if r.Forwarded || r.ClientID == requestfault.OwnClientID || brokerClientID.MatchString(r.ClientID) {
+	if r.Forwarded || requestfault.IsBrokers(r.ClientID) {
 		return false
 	}
 	switch req := r.Kafka.(type) {

@@ -2,12 +2,12 @@ package brokerport
 
 import (
 	"context"
-	"regexp"
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transactions"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -34,15 +34,11 @@ func (l *Listener) coordinateTransaction(_ context.Context, r *wire.Request) err
 	return nil
 }
 
-// brokerClientID matches the client ids under which emulated and real brokers send markers and
-// verifications. The requests themselves do not name their sender.
-var brokerClientID = regexp.MustCompile(`^(?:broker-|AddPartitionsManager-client-)(\d+)(?:-|$)`)
-
 // unlessCut closes the connection of a broker that the fault cut separates from this one. next must
 // only post the request to the Node.
 func unlessCut(next handler) handler {
 	return func(l *Listener, ctx context.Context, r *wire.Request) error {
-		match := brokerClientID.FindStringSubmatch(r.ClientID)
+		match := requestfault.BrokerClientID.FindStringSubmatch(r.ClientID)
 		if match == nil || l.coordinator == nil {
 			return next(l, ctx, r)
 		}

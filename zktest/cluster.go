@@ -38,13 +38,15 @@ type Cluster struct {
 	test        testing.TB               // nil after NewCluster
 	log         logrus.FieldLogger       // may be nil
 	fixture     bool                     // see Fixture
+	warned      *sync.Map                // has the ids of the faults that have had their warning
 	once        sync.Once
 	err         error
 }
 
 // StartCluster starts a cluster that is closed when the test ends, or fails the test. When it
 // returns, the controller is active, every broker knows every topic, and all followers have
-// caught up. If the test fails, its log ends with the [Cluster.Timeline].
+// caught up. If the test fails, its log ends with the [Cluster.Timeline]. In any case it gets a
+// warning for each fault on requests that has hit nothing, which without -v also goes to standard error.
 func StartCluster(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
 	c, err := newCluster(t.Context(), t, options)
@@ -52,6 +54,8 @@ func StartCluster(t testing.TB, options ...Option) *Cluster {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
+		t.Helper()
+		c.warnOfMisses(t, 0)
 		if t.Failed() {
 			c.logTimeline(t)
 		}
@@ -82,7 +86,7 @@ func newCluster(ctx context.Context, t testing.TB, options []Option) (*Cluster, 
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{test: t, log: s.log, fixture: s.fixture}
+	c := &Cluster{test: t, log: s.log, fixture: s.fixture, warned: new(sync.Map)}
 	for _, warning := range warnings {
 		c.warn(warning)
 	}
@@ -168,9 +172,11 @@ func (c *Cluster) createFirstTopics(ctx context.Context, topics []cluster.Config
 func (c *Cluster) inside() cluster.Inside { return cluster.Inside{Cluster: c.parts} }
 
 // Close stops the brokers and ZooKeeper and waits for them. Later calls return the same result.
+// After [NewCluster], warnings about faults that have hit nothing go to the [Log], or else to standard error.
 func (c *Cluster) Close() error {
 	c.once.Do(func() {
 		if c.parts != nil {
+			c.warnOfMisses(c.test, 0)
 			if err := c.parts.Close(); err != nil {
 				c.err = fmt.Errorf("zktest: close the brokers: %w", err)
 			}

@@ -70,7 +70,8 @@ func (c *Cluster) RequestFaults() []string {
 }
 
 // Hits returns the number of requests that a fault has hit, even if it has ended. The name is its Name or
-// its API; if several faults have it, the latest counts.
+// its API; if several faults have it, the latest counts. A fault whose hits a test has asked for causes no
+// warning if it hits nothing, unless it is aimed at a client, group or transactional id that no request had.
 func (c *Cluster) Hits(name string) (int, error) {
 	tally, err := c.checked(context.Background()).AwaitHits(context.Background(), name, 0)
 	return tally.Hits, named(err)

@@ -91,9 +91,14 @@ func (f *fault) checkAim() error {
 // isFor reports whether f is for a kind of request.
 func (f *fault) isFor(key kmsg.Key) bool {
 	if f.key == allKeys {
-		return !slices.Contains(control, key) && !slices.Contains(betweenBrokers, key)
+		return takesFaults(key)
 	}
 	return f.key == key
+}
+
+// takesFaults reports whether clients send a kind of request.
+func takesFaults(key kmsg.Key) bool {
+	return !slices.Contains(control, key) && !slices.Contains(betweenBrokers, key)
 }
 
 // matches reports whether f selects a request, or one of its parts.
@@ -120,12 +125,19 @@ func (f *fault) clears(other *fault) bool {
 		same(f.Group, other.Group) && same(f.TransactionalID, other.TransactionalID) && same(f.ClientID, other.ClientID)
 }
 
+// owner is a name that selects requests, unless it is empty.
+type owner struct{ kind, name string }
+
+func (r Request) owners() []owner {
+	return []owner{{"client", r.ClientID}, {"group", r.Group}, {"transactional id", r.TransactionalID}}
+}
+
 // aimText returns the words that follow "requests", such as ` of group "billing" for orders-0`.
 func (r Request) aimText() string {
 	var owners []string
-	for _, owner := range [][2]string{{"client", r.ClientID}, {"group", r.Group}, {"transactional id", r.TransactionalID}} {
-		if owner[1] != "" {
-			owners = append(owners, fmt.Sprintf("%s %q", owner[0], owner[1]))
+	for _, owner := range r.owners() {
+		if owner.name != "" {
+			owners = append(owners, fmt.Sprintf("%s %q", owner.kind, owner.name))
 		}
 	}
 	var text strings.Builder

@@ -9,7 +9,7 @@
 // reports; applied.go lists those states.
 //
 // A request consists of [Part]s, such as partitions, which fail one by one. aim.go says which requests
-// and parts a fault selects, and hits.go counts what it has acted on.
+// and parts a fault selects, hits.go counts what it has acted on, and warnings.go reports one that hit nothing.
 //
 // Faults of brokers themselves and of the traffic between them are in package brokers.
 package requestfault

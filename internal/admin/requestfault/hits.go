@@ -77,7 +77,7 @@ func (s *Set) Missed() []string {
 	defer s.mu.Unlock()
 	missed := []string{}
 	for _, f := range s.history {
-		if f.hits == 0 {
+		if f.missed() {
 			missed = append(missed, f.tally().Fault)
 		}
 	}
@@ -121,6 +121,7 @@ func (s *Set) AwaitHits(ctx context.Context, name string, n int) (Tally, error) 
 	if err != nil {
 		return Tally{}, err
 	}
+	f.counted = f.counted || n == 0
 	if times := f.original.Times; times != nil && n > *times {
 		return f.tally(), OutOfReachError{fmt.Errorf("the fault ends after %s, so it cannot have %d: %s", humanize.Counted(*times, "hit"), n, f.tally().Fault)}
 	}

@@ -62,12 +62,18 @@ type Request struct {
 	Skip int `json:"skip,omitempty"`
 	// Name tells the fault from others on its API when a test asks for its hits.
 	Name string `json:"name,omitempty"`
+
+	id Mark // once it has been set
 }
+
+// ID returns the number of a fault that Set.Apply has returned, or 0 for OpClear.
+func (r Request) ID() Mark { return r.id }
 
 // Response is the admin port's answer to a Request.
 type Response struct {
 	Broker  *kafka.BrokerID `json:"broker,omitempty"`
 	Op      string          `json:"op"`
+	ID      Mark            `json:"id,omitempty"`      // of a new fault in a fixture, as in its Warning
 	Message string          `json:"message,omitempty"` // what was set or cleared
 	Warning string          `json:"warning,omitempty"`
 	Error   string          `json:"error,omitempty"` // why the Request was refused
@@ -104,7 +110,6 @@ func (r Request) NeededPartitions() []kafka.TopicPartition {
 // fault is a valid Request, with names in Kafka's spelling. Times and Skip count down.
 type fault struct {
 	Request
-	id    Mark
 	key   kmsg.Key
 	code  kafka.ErrorCode
 	scope scope
@@ -112,6 +117,8 @@ type fault struct {
 	original Request // as it was set
 	hits     int
 	cleared  bool
+	counted  bool // a test has asked for its hits
+	seen     seen
 }
 
 func (r Request) parse() (f fault, err error) {
@@ -142,6 +149,9 @@ func (r Request) parse() (f fault, err error) {
 		return f, fmt.Errorf("%.200q cannot name a fault; give up to %d letters, digits, dots, dashes and underscores", r.Name, maxName)
 	case r.API == "" && r.Op != OpClear:
 		return f, fmt.Errorf("%s needs an api: the name of a request, such as Produce or Fetch", r.Op)
+	}
+	if err := r.checkLengths(); err != nil {
+		return f, err
 	}
 	f.Request = r.clone()
 	if f.scope, err = r.parseScope(); err != nil || r.API == "" {

@@ -29,6 +29,7 @@ type Set struct {
 	gaps    map[stream]gap           // they outlast their faults
 	brokers map[kafka.BrokerID]Broker
 	history []*fault      // also those that have ended, oldest first
+	watched []*fault      // for Warnings, oldest first
 	changed chan struct{} // closed at the next hit or clearing; nil if nobody waits
 }
 
@@ -65,12 +66,16 @@ func (s *Set) Apply(r Request, c Cluster) (Request, error) {
 		s.any.Store(true)
 		f.id = Mark(s.last.Add(1))
 		s.remember(&f)
+		s.watch(&f)
 		s.endFetchWaits(&f)
 	}
 	return f.clone(), nil
 }
 
 func (c Cluster) check(f fault) error {
+	if err := c.checkClient(f); err != nil {
+		return err
+	}
 	switch {
 	case f.Broker != nil && !slices.Contains(c.Brokers, *f.Broker):
 		return fmt.Errorf("broker %d does not run in this process, which has %s", *f.Broker, humanize.Brokers(c.Brokers))

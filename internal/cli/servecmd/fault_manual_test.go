@@ -24,7 +24,9 @@ func TestManualListsEveryFault(t *testing.T) {
 	}
 	for _, body := range []any{brokers.FaultRequest{}, requestfault.Request{}} {
 		for field := range reflect.TypeOf(body).Fields() {
-			fields = append(fields, strings.TrimSuffix(field.Tag.Get("json"), ",omitempty"))
+			if field.IsExported() {
+				fields = append(fields, strings.TrimSuffix(field.Tag.Get("json"), ",omitempty"))
+			}
 		}
 	}
 	for section, want := range map[string][]string{operations: ops, http: fields} {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 )
@@ -159,17 +160,21 @@ func describeType(t reflect.Type) string {
 // fieldsOf returns the JSON names of a struct's fields.
 func fieldsOf(t reflect.Type) (names []string) {
 	for field := range t.Fields() {
-		names = append(names, strings.TrimSuffix(field.Tag.Get("json"), ",omitempty"))
+		if field.IsExported() {
+			names = append(names, strings.TrimSuffix(field.Tag.Get("json"), ",omitempty"))
+		}
 	}
 	return names
 }
 
 // timelineBody is the answer of GET /fixture/timeline.
 type timelineBody struct {
-	Events []Event  `json:"events"`
-	Missed []string `json:"missed_faults"`
+	Events   []Event                `json:"events"`
+	Missed   []string               `json:"missed_faults"`
+	Warnings []requestfault.Warning `json:"warnings"`
 }
 
 func (f testCluster) timeline(r *http.Request) (any, error) {
-	return timelineBody{f.Timeline(r.Context()), cluster.RequestFaultsOf(f.Cluster).Missed()}, nil
+	faults := cluster.RequestFaultsOf(f.Cluster)
+	return timelineBody{f.Timeline(r.Context()), faults.Missed(), faults.Warnings()}, nil
 }

@@ -54,7 +54,7 @@ func (f testCluster) requestFault(body object) (any, error) {
 	if err != nil {
 		return nil, refusal{err, http.StatusBadRequest}
 	}
-	return requestfault.Response{Op: req.Op, Broker: req.Broker, Message: set.String(), Warning: set.Warning()}, nil
+	return requestfault.Response{Op: req.Op, Broker: req.Broker, ID: set.ID(), Message: set.String(), Warning: set.Warning()}, nil
 }
 
 // hitParameters says what each parameter of the query takes.

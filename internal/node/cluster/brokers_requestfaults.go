@@ -61,3 +61,9 @@ func (f RequestFaults) AwaitHits(ctx context.Context, name string, n int) (reque
 
 // Missed describes each fault that has hit nothing.
 func (f RequestFaults) Missed() []string { return f.brokers.o.requestFaults.Missed() }
+
+// Warnings returns those about the faults that have hit nothing.
+func (f RequestFaults) Warnings() []requestfault.Warning { return f.brokers.o.requestFaults.Warnings() }
+
+// Mark returns the id of the newest fault, or 0.
+func (f RequestFaults) Mark() requestfault.Mark { return f.brokers.o.requestFaults.Mark() }

@@ -84,7 +84,7 @@ func expect(t *testing.T, cmd *exec.Cmd, code int, pattern string) string {
 	return string(out)
 }
 
-const allPassed = `= \d+ passed in `
+const allPassed = `= \d+ passed(, \d+ warnings?)? in `
 
 func TestExamples(t *testing.T) {
 	blocks := examples(t, "docs/pytest.md", "python")
@@ -137,11 +137,11 @@ func TestFiftyClusters(t *testing.T) {
 
 func TestFailureShowsTheTimeline(t *testing.T) {
 	for _, workers := range []string{"0", "2"} {
-		out := expect(t, pytest(t, read(t, "testdata/failing.py"), "-n", workers, "-rP"), 1, `= 5 failed, 1 passed, 2 errors in `)
+		out := expect(t, pytest(t, read(t, "testdata/failing.py"), "-n", workers, "-rP"), 1, `= 5 failed, 1 passed, 1 warning, 2 errors in `)
 		for text, want := range map[string]int{
 			"- Kafka timeline -":                              5,
 			`hit nothing -+\n.*EndTxn request`:                1,
-			`hit nothing`:                                     1,
+			`that hit nothing`:                                1,
 			`only-address-0: leader 2 -> \d`:                  1,
 			`Kafka warnings -+\n.*controlled shutdown failed`: 1,
 			`in-test-0: leader \d -> \d, .*left the`:          1,
@@ -157,6 +157,22 @@ func TestFailureShowsTheTimeline(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The function pytest gives -W error, which must not fail these tests.
+func TestMissedFaultsWarn(t *testing.T) {
+	source := read(t, "testdata/missing.py")
+	for _, args := range [][]string{nil, {"-n", "1"}} {
+		out := expect(t, pytest(t, source, args...), 0, `= 5 passed, 4 warnings in `)
+		for test, fault := range map[string]string{"own": "own", "healed": "healed", "closed": "closed", "last": "of-module"} {
+			want := `::test_` + test + `\n.*test_it.py:\d+: UserWarning: zkcontroller: a fault hit nothing: all brokers \(` + fault + `\)`
+			if !regexp.MustCompile(want).MatchString(out) {
+				t.Errorf("with %q, the output does not match %q:\n%s", args, want, out)
+			}
+		}
+	}
+	ignoring := source + "\n\npytestmark = pytest.mark.filterwarnings('ignore:zkcontroller. a fault hit nothing')\n"
+	expect(t, pytest(t, ignoring), 0, `= 5 passed in `)
 }
 
 func TestKilledRunnerLeavesNothing(t *testing.T) {

@@ -12,6 +12,7 @@ from contextlib import closing, suppress
 from typing import Any, NamedTuple
 from urllib.parse import quote, urlencode
 
+from . import _missed
 from ._process import PATIENCE, ClusterError, Process, __tracebackhide__  # noqa: F401
 from ._records import Record, decode_record
 
@@ -84,6 +85,7 @@ class Cluster:
         self._process = Process([*flags, *args])
         ready = self._process.ready
         self._admin: str = ready["admin"]
+        self._unchecked: dict[int, _missed.Origin] = {}  # the faults on requests that may yet need a warning, by id
         self.bootstrap_servers: str = ready["bootstrap_servers"]
         """The brokers' addresses, separated by commas."""
         self.zookeeper: str = ready["zookeeper"]
@@ -114,7 +116,10 @@ class Cluster:
         """Stop the cluster and wait until its process has ended. A second call does nothing."""
         with suppress(ValueError):
             open_clusters.remove(self)
-        self._process.stop()
+        try:
+            self._warn_of_misses()
+        finally:
+            self._process.stop()
 
     def create_topic(
         self, name: str, partitions: int, replication_factor: int, configs: Mapping[str, object] | None = None
@@ -311,6 +316,8 @@ class Cluster:
         if "address" in answer:
             self.brokers = {**self.brokers, answer["broker"]: answer["address"]}
             self.bootstrap_servers = ",".join(self.brokers.values())
+        if "id" in answer:
+            self._unchecked[answer["id"]] = _missed.origin()
         if "warning" in answer:
             warnings.warn(f"zkcontroller: {answer['warning']}", stacklevel=2)
         return answer
@@ -343,6 +350,18 @@ class Cluster:
         if "warning" in answer:
             _missed.warn(answer["warning"], _missed.origin())
         return answer
+
+    def _warn_of_misses(self, test: object = None) -> None:
+        """Warn once of each fault that has hit nothing: of those that a test has set, or else of all."""
+        due = {key: origin for key, origin in self._unchecked.copy().items() if test is None or origin.test is test}
+        if not due or self._process.inherited():
+            return
+        for key in due:
+            self._unchecked.pop(key, None)
+        with suppress(ClusterError):  # close reports a program that has crashed
+            for warning in self._request("timeline")["warnings"]:
+                if warning["id"] in due:
+                    _missed.warn(warning["message"], due[warning["id"]])
 
     def _wait(self, topic: str, partition: int, condition: Mapping[str, object], timeout: float) -> dict[str, Any]:
         return self._await(_partition_path(topic, partition), condition, timeout)

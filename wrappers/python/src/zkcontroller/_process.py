@@ -92,6 +92,10 @@ class Process:
             raise self.error(f"zkcontroller printed {line!r} instead of its addresses; check args") from None
         return ready
 
+    def inherited(self) -> bool:
+        """Return whether this is a forked child of the process that has started the program."""
+        return os.getpid() != self._owner
+
     def check_open(self) -> None:
         """Raise an error after stop, because another cluster may have the same ports by now."""
         if self._stopped:
@@ -114,7 +118,7 @@ class Process:
 
     def stop(self) -> None:
         """End the program, and raise an error if it has crashed. In a forked child, do nothing."""
-        if self._stopped or os.getpid() != self._owner:
+        if self._stopped or self.inherited():
             return
         try:
             if sys.platform == "win32":

@@ -1,15 +1,16 @@
-"""The fixture kafka, its marker, and a failed test's timeline, missed faults and warnings. Needs pytest 7 or later."""
+"""The fixture kafka, its marker, warnings of missed faults, and a failed test's timeline. Needs pytest 7 or later."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Generator, Iterator
+from contextlib import nullcontext
 from typing import Any
 from weakref import WeakKeyDictionary
 
 import pytest
 
-from . import Cluster, ClusterError, Event
+from . import Cluster, ClusterError, Event, _missed
 from ._cluster import open_clusters
 
 _CLUSTER = pytest.StashKey[Cluster]()
@@ -35,10 +36,21 @@ def kafka(request: pytest.FixtureRequest) -> Iterator[Cluster]:
         yield cluster
 
 
+# With trylast, this runs inside the hook in which pytest records a test's warnings.
+@pytest.hookimpl(hookwrapper=True, trylast=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, Any, None]:
+    with _missed.postponed(), _missed.owned_by(item):
+        yield
+        for cluster in list(open_clusters):
+            cluster._warn_of_misses(item)
+
+
 @pytest.hookimpl(hookwrapper=True)
 def pytest_fixture_setup(fixturedef: Any) -> Generator[None, Any, None]:
     before = list(open_clusters)
-    yield
+    # Any of the tests that share a fixture may meet its faults.
+    with nullcontext() if fixturedef.scope == "function" else _missed.owned_by(None):
+        yield
     for cluster in open_clusters:
         if cluster not in before:
             _owners.setdefault(cluster, fixturedef.argname)

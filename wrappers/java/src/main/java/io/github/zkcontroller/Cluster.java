@@ -21,7 +21,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -39,6 +41,7 @@ public final class Cluster implements AutoCloseable {
   private final DevProcess process;
   private final Object ready;
   private final HttpClient http;
+  private final Map<Integer, FaultOwner> unchecked = new ConcurrentHashMap<>(); // the faults that may yet need a warning, by id
   private volatile Object addresses; // the ready line, until a broker gets a new address
   private volatile boolean closed;
 
@@ -324,6 +327,9 @@ public final class Cluster implements AutoCloseable {
     if (answer.containsKey("address")) {
       addresses = call("cluster", null, WAIT);
     }
+    if (answer.containsKey("id")) {
+      unchecked.put(id(answer.get("id")), FaultOwner.ofFaultIn(this));
+    }
     showWarning(answer);
     return answer;
   }
@@ -363,8 +369,32 @@ public final class Cluster implements AutoCloseable {
   /** Ends the cluster and waits for its process. Further calls do nothing. */
   @Override
   public void close() {
+    warnOfMisses(owner -> true);
     closed = true;
     process.stop();
+  }
+
+  /** Warns once of each fault of the selected owners that has hit nothing. */
+  void warnOfMisses(Predicate<FaultOwner> selected) {
+    Map<Integer, FaultOwner> due = new HashMap<>();
+    unchecked.forEach((fault, owner) -> {
+      if (selected.test(owner) && unchecked.remove(fault) != null) {
+        due.put(fault, owner);
+      }
+    });
+    if (due.isEmpty()) {
+      return;
+    }
+    try {
+      for (Object warning : Json.list(call("timeline", null, WAIT), "warnings")) {
+        FaultOwner owner = due.get(id(Json.field(warning, "id")));
+        if (owner != null) {
+          owner.warn(Json.field(warning, "message"));
+        }
+      }
+    } catch (ClusterException e) {
+      // The program has ended. A warning must not fail the test.
+    }
   }
 
   /** Returns the latest warnings and errors that the program has written. */

@@ -169,6 +169,14 @@ class AdapterTest {
     assertThrows(ClusterException.class, ((EmulatedKafkaBroker) seen.get(0)).cluster()::timeline);
   }
 
+  // The Go test looks for the warning in Maven's output.
+  @Test
+  void faultHitsNothing() {
+    EmulatedKafkaBroker broker = start(Map.of());
+    broker.cluster().loseAnswer("EndTxn");
+    broker.destroy();
+  }
+
   @SpringBootTest(classes = Shop.class)
   @KafkaCluster
   static class WithoutPerClass {}

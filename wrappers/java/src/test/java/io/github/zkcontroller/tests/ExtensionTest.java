@@ -276,6 +276,44 @@ class ExtensionTest {
     assertFalse(output.contains("skipped"), output);
   }
 
+  @KafkaCluster(brokers = 1, perClass = true)
+  @Execution(ExecutionMode.CONCURRENT)
+  static class Missing {
+    static final CyclicBarrier TOGETHER = new CyclicBarrier(2);
+
+    @BeforeAll
+    static void forAll(Cluster kafka) {
+      kafka.loseAnswer("EndTxn", Only.named("ofClass"));
+    }
+
+    @RepeatedTest(2)
+    void cleared(Cluster kafka) throws Exception {
+      kafka.loseAnswer("Produce", Only.named("cleared"));
+      TOGETHER.await(ClusterTest.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+      kafka.clearRequestFaults();
+    }
+
+    @Test
+    @KafkaCluster(brokers = 1)
+    void own(Cluster kafka) {
+      kafka.loseAnswer("Produce", Only.named("own"));
+    }
+
+    @Test
+    void expected(Cluster kafka) {
+      kafka.loseAnswer("Produce", Only.named("expected"));
+      assertEquals(0, kafka.hits("expected"));
+    }
+  }
+
+  @Test
+  void faultThatHitNothingWarnsOnceForItsTest() {
+    String line = "zkcontroller: warning: " + Missing.class.getName() + "%s: a fault hit nothing: all brokers (%s";
+    String cleared = String.format(line, ".cleared", "cleared");
+    assertEquals(List.of(cleared, cleared, String.format(line, ".own", "own"), String.format(line, "", "ofClass")),
+        List.of(run(4, 0, Missing.class).lines().map(text -> text.split("\\)")[0]).sorted().toArray()));
+  }
+
   static class BadAnnotations {
     @Test
     @KafkaCluster(topics = "orders:many:3")
