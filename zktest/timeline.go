@@ -4,8 +4,6 @@ import (
 	"context"
 	"strings"
 	"testing"
-
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
 
 // Timeline returns a line for each fault, each rebalance of a group and each change in the cluster since it
@@ -13,7 +11,7 @@ import (
 func (c *Cluster) Timeline() []string {
 	var lines []string
 	for _, l := range c.inside().Timeline(context.Background()) {
-		lines = append(lines, l.Time.Format("15:04:05.000")+"  "+report.Printable(l.Message))
+		lines = append(lines, l.Time.Format("15:04:05.000")+"  "+l.Message)
 	}
 	return lines
 }

@@ -46,6 +46,15 @@ func TestTimelineHasRebalances(t *testing.T) {
 	}, zktest.Topic("t", 1, 3))
 }
 
+// The route of the timeline has the same lines, so this also holds for Python and Java.
+func TestTimelineEscapesNamesOnce(t *testing.T) {
+	inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+		c.Client(t, "", kgo.ConsumerGroup("a\x1b[2J\nb"), kgo.ConsumeTopics("t"))
+		check(t, c.AwaitGroup(ctx, "a\x1b[2J\nb", 1))
+		wantTimeline(t, c, regexp.QuoteMeta(`group a\x1b[2J\nb: generation 1`))
+	}, zktest.Topic("t", 1, 3))
+}
+
 // loggingTest is a user's test whose log the real test can read.
 type loggingTest struct {
 	innerTest

@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/rules/isrreport"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -153,7 +154,11 @@ func (in Inside) Timeline(ctx context.Context) []Line {
 		active.onLoop(ctx, func() {}) // it reports at the end of each event
 	}
 	in.brokers.o.notes.ledger.ReportLate()
-	return in.narrator.Load().Timeline()
+	lines := in.narrator.Load().Timeline()
+	for i := range lines {
+		lines[i].Message = report.Printable(lines[i].Message) // clients choose names, and tests print these lines
+	}
+	return lines
 }
 
 // narrate calls report if c has a Narrator.
