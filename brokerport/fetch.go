@@ -50,6 +50,9 @@ func (l *Listener) fetchWithFaults(ctx context.Context, r *wire.Request, req *km
 	if req.Version >= 15 {
 		ask.Replica, ask.ReplicaEpoch = kafka.BrokerID(req.ReplicaState.ID), req.ReplicaState.Epoch
 	}
+	if ask.Replica == brokers.DebugConsumer { // Kafka shows it the log end only in ListOffsets
+		ask.Replica = brokers.Consumer
+	}
 	if l.byRack && ask.Replica < 0 {
 		ask.Rack, ask.Listener = req.Rack, l.name
 	}
