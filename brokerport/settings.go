@@ -93,7 +93,9 @@ func (s Settings) Logs() brokers.LogOptions {
 		FetchMaxBytes: int(s.number("replica.fetch.response.max.bytes")), FetchPartitionBytes: int(s.number("replica.fetch.max.bytes")),
 		FetchBackoff: s.milliseconds("replica.fetch.backoff.ms"), Checkpoint: s.milliseconds("replica.high.watermark.checkpoint.interval.ms"),
 		RetentionCheck: s.milliseconds("log.retention.check.interval.ms"),
-		CleanerBackoff: max(s.milliseconds("log.cleaner.backoff.ms"), time.Millisecond), // Kafka allows 0, which would mean the default here
+		// Kafka allows 0 for these, which would mean the default here.
+		InitialTaskDelay: max(s.milliseconds("log.initial.task.delay.ms"), time.Millisecond),
+		CleanerBackoff:   max(s.milliseconds("log.cleaner.backoff.ms"), time.Millisecond),
 	}
 	for _, dir := range strings.Split(s.text("log.dirs"), ",") {
 		if dir = strings.TrimSpace(dir); dir != "" {

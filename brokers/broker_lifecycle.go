@@ -36,7 +36,7 @@ func (Start) apply(b *Broker, now time.Time) {
 	}
 	b.announcer = isrnotify.NewPropagator(b.opts.Announcements, b.wall(now))
 	b.checkAt, b.shrinkAt = now, now // both tasks run at once, then every period
-	b.retainAt = now.Add(firstCleanup)
+	b.retainAt = now.Add(b.logOpts.InitialTaskDelay)
 	if err := b.loadLogs(); err != nil {
 		b.fail(err, now)
 		return

@@ -34,6 +34,7 @@ type LogOptions struct {
 	FetchBackoff        time.Duration // replica.fetch.backoff.ms: 1 s
 	Checkpoint          time.Duration // replica.high.watermark.checkpoint.interval.ms: 5 s
 	RetentionCheck      time.Duration // log.retention.check.interval.ms: 5 min
+	InitialTaskDelay    time.Duration // log.initial.task.delay.ms, before the first retention check: 30 s
 	CleanerBackoff      time.Duration // log.cleaner.backoff.ms: 15 s
 }
 
@@ -51,16 +52,13 @@ func (o LogOptions) withDefaults() LogOptions {
 	setDefault(&o.FetchBackoff, time.Second)
 	setDefault(&o.Checkpoint, 5*time.Second)
 	setDefault(&o.RetentionCheck, 5*time.Minute)
+	setDefault(&o.InitialTaskDelay, 30*time.Second)
 	setDefault(&o.CleanerBackoff, 15*time.Second)
 	return o
 }
 
-const (
-	// firstCleanup is the delay of the first retention check, as in Kafka.
-	firstCleanup = 30 * time.Second
-	// idFile is where a log on disk keeps its topic's id (Kafka's partition.metadata).
-	idFile = "partition.metadata"
-)
+// idFile is where a log on disk keeps its topic's id (Kafka's partition.metadata).
+const idFile = "partition.metadata"
 
 // stored is a log. It outlives the process: a restarted broker finds it again.
 type stored struct {

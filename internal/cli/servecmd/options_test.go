@@ -171,7 +171,8 @@ func TestBrokersKeys(t *testing.T) {
 	topic.Retention, topic.MaxMessageBytes, topic.SegmentBytes, topic.Delete, topic.Compact = 2*time.Minute, 77, 4096, false, true
 	topic.LogAppendTime, topic.ProducerIDExpiration, topic.MinISR = true, time.Minute, 2
 	if d := cmp.Diff(brokers.LogOptions{Dirs: []string{"/d"}, Topic: topic, Fetchers: 3, FetchMinBytes: 2, FetchMaxBytes: 11, FetchPartitionBytes: 10,
-		FetchBackoff: 12 * time.Millisecond, Checkpoint: 13 * time.Millisecond, RetentionCheck: time.Second, CleanerBackoff: 15 * time.Second}, *p.Broker.Logs); d != "" {
+		FetchBackoff: 12 * time.Millisecond, Checkpoint: 13 * time.Millisecond, RetentionCheck: time.Second, InitialTaskDelay: 30 * time.Second,
+		CleanerBackoff: 15 * time.Second}, *p.Broker.Logs); d != "" {
 		t.Error("logs", d)
 	}
 	if d := cmp.Diff(groups.Options{MinSessionTimeout: 14 * time.Millisecond, MaxSessionTimeout: 15 * time.Millisecond, MaxSize: 16, InitialRebalanceDelay: 17 * time.Millisecond,

@@ -90,6 +90,7 @@ var table = []Key{
 	{"log.dir", text, "/tmp/kafka-logs", noMin, OneBroker, "", Listed},
 	{"log.dirs", text, "", noMin, OneBroker, "", Listed | NoDefault},
 	{"log.flush.interval.messages", long, maxLong, noMin, Brokers, "flush.messages", Listed | Dynamic},
+	{"log.initial.task.delay.ms", long, "30000", 0, Brokers, "", 0}, // internal in Kafka, so not Listed
 	{"log.message.downconversion.enable", boolean, "true", noMin, Brokers, "message.downconversion.enable", Listed | Dynamic},
 	{"log.message.timestamp.after.max.ms", long, maxLong, noMin, Brokers, "message.timestamp.after.max.ms", Listed | Dynamic},
 	{"log.message.timestamp.before.max.ms", long, maxLong, noMin, Brokers, "message.timestamp.before.max.ms", Listed | Dynamic},
