@@ -144,7 +144,8 @@ func BrokerIDs(ids ...kafka.BrokerID) Option { return func(s *settings) { s.brok
 
 // Release sets the Kafka release to emulate, written as in inter.broker.protocol.version. The
 // default is 3.9 with [Fixture], and otherwise 2.6, whose leaders write ISR changes to ZooKeeper themselves;
-// from 2.7-IV2 on they send them to the controller. Brokers follow the rules of the release. From 2.4 on they
+// from 2.7-IV2 on they send them to the controller. The release decides the versions of requests and the rules
+// of replication, but the group coordinator and the defaults of topics are always those of 3.9. From 2.4 on brokers
 // also serve the requests that it lacked altogether, such as those about SCRAM users.
 func Release(version string) Option {
 	return func(s *settings) { s.release, s.releaseGiven = version, true }

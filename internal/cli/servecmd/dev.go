@@ -61,7 +61,7 @@ func devCommand() *cobra.Command {
 	f.IntSliceVar(&d.ports, "ports", nil, "a `LIST` of the brokers' ports; 0 is a free one")
 	d.network.add(f)
 	f.BoolVar(&d.records, "records", true, "serve producers and consumers")
-	f.StringVar(&d.profile, "profile", "2.6", "Kafka `RELEASE` to emulate")
+	f.StringVar(&d.profile, "profile", "2.6", "Kafka `RELEASE` for requests and ISRs")
 	f.BoolVar(&d.secure, "secure", false, "require TLS, SASL and ACLs, and write clients' files")
 	cmdutil.DurationVar(f, &d.secureValid, "secure-valid", devsecurity.DefaultValidity, "lifetime of the certificates")
 	f.BoolVar(&d.kraft, "kraft-migration", false, "allow dev kraft; requires --kafka and Java")

@@ -52,8 +52,8 @@ class Cluster:
     """A Kafka cluster in a child process, which runs until close is called or this process ends.
 
     A topic is NAME:PARTITIONS:REPLICAS[:KEY=VALUE...]. The settings are broker configuration keys,
-    the profile is the Kafka release to emulate, and args are other flags of "zkcontroller dev".
-    The brokers get the racks in turn.
+    the profile is the Kafka release whose request versions and ISR rules the brokers follow,
+    and args are other flags of "zkcontroller dev". The brokers get the racks in turn.
     All durations are in seconds. What the program refuses raises ClusterError with its message.
     """
 

@@ -30,7 +30,7 @@ public @interface KafkaCluster {
   /** The brokers' configuration, each entry as {@code KEY=VALUE}. */
   String[] settings() default {};
 
-  /** The Kafka release to emulate, if not the program's default. */
+  /** The Kafka release whose request versions and ISR rules the brokers follow, if not the program's default. */
   String profile() default "";
 
   /** Whether the cluster requires TLS, SASL and ACLs. The credentials are in {@link Cluster#secureDir}. */
