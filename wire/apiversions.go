@@ -30,7 +30,7 @@ func (p *peer) serves(key, version int16) bool {
 
 // offers returns the versions of a request that this client may send.
 //
-// librdkafka knows only version 1 of ConsumerGroupHeartbeat. If it is offered version 0 alone, as by
+// After 2.8, librdkafka knows only version 1 of ConsumerGroupHeartbeat. If it is offered version 0 alone, as by
 // Kafka 3.9, a consumer with group.protocol=consumer sends nothing and reports nothing. So it is offered
 // version 1 too, and both sides learn of the refusal. Other clients would take that for Kafka 4.
 func (p *peer) offers(key int16) (kafka.VersionRange, bool) {
