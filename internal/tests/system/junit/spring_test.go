@@ -37,6 +37,10 @@ func TestSpring(t *testing.T) {
 			"org.springframework.boot</groupId><artifactId>spring-boot-starter-kafka", "org.springframework.kafka</groupId><artifactId>spring-kafka")...)
 		ours.passes(t, false)
 		ours.adapterPasses(t)
+		out, _, err := ours.mvn(t, "surefire:test", "-Dtest=AdapterTest#takenListener*", "-Dkafka.version=3.7.2", fmt.Sprint("-Dport=", testenv.FreePorts(t, 1)))
+		if err != nil || !strings.Contains(out, "a port of @EmbeddedKafka is not available") {
+			t.Errorf("on Kafka 3.7: error %v:\n%s", err, out)
+		}
 	})
 	t.Run("wrong order", func(t *testing.T) {
 		newShop(t, cache, "</dependencies>", dependency+"</dependencies>").fails(t, "make it the first dependency")
@@ -89,7 +93,7 @@ func (s shop) adapterPasses(t *testing.T) {
 	must(t, os.CopyFS(filepath.Join(s.dir, "src/test"), os.DirFS("testdata/spring/adapter")))
 	port := testenv.FreePorts(t, 4)
 	out, _, err := s.mvn(t, "test", "-Dtest=AdapterTest", fmt.Sprint("-Dport=", port), "-DargLine="+strings.Join(quickJVM, " "))
-	if err != nil || !strings.Contains(out, "Tests run: 9, Failures: 0, Errors: 0, Skipped: 0") {
+	if err != nil || !strings.Contains(out, "Tests run: 10, Failures: 0, Errors: 0, Skipped: 0") {
 		t.Errorf("error %v:\n%s", err, out)
 	}
 	if want := "zkcontroller: warning: shop.AdapterTest.faultHitsNothing: a fault hit nothing"; !strings.Contains(out, want) {

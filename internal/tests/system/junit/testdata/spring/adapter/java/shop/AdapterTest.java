@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.utils.AppInfoParser;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -118,6 +119,17 @@ class AdapterTest {
       assertThrows(IllegalStateException.class, () -> besideAnother(Map.of("ports", new int[] {PORT})));
       assertThrows(IllegalStateException.class, () -> besideAnother(Map.of("zookeeperPort", PORT)));
       besideAnother(Map.of("zookeeperPort", PORT, "kraft", true));
+    }
+  }
+
+  @Test
+  void takenListenerOfKRaftFailsUnlessKafkaOverwritesIt() {
+    Map<String, Object> attributes = new HashMap<>(listenOn(PORT));
+    attributes.put("kraft", true);
+    if (AppInfoParser.getVersion().startsWith("3.7.")) {
+      assertNotEquals("127.0.0.1:" + PORT, besideAnother(attributes));
+    } else {
+      assertThrows(IllegalStateException.class, () -> besideAnother(attributes));
     }
   }
 

@@ -20,6 +20,7 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.utils.AppInfoParser;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.kafka.test.context.EmbeddedKafka;
@@ -89,11 +90,15 @@ final class Flags {
     }
   }
 
-  /** Spring's KRaft broker ignores the attributes for ports, and Kafka 3 and later the key "port". */
+  /**
+   * Spring's KRaft broker ignores the attributes for ports, and on Kafka 3.6 and 3.7 also the listeners. Kafka 3 and
+   * later ignore the key "port".
+   */
   private List<String> portFlags(boolean withIgnored) {
     boolean withAttributes = withIgnored || !kraft;
+    boolean withListeners = withAttributes || !AppInfoParser.getVersion().matches("3\\.[67]\\..*");
     List<String> flags = new ArrayList<>();
-    if (listenerPort != 0) {
+    if (listenerPort != 0 && withListeners) {
       flags.add("--ports=" + listenerPort);
     } else if (ports != null && withAttributes) {
       flags.add("--ports=" + Arrays.stream(ports).mapToObj(String::valueOf).collect(Collectors.joining(",")));
