@@ -133,6 +133,9 @@ func (c *caller) call(name string, args []string) (any, error) {
 	case "isr":
 		p, _ := k.Partition(args[0], partition(1))
 		return strings.Trim(fmt.Sprint(slices.Sorted(slices.Values(p.ISR))), "[]"), nil
+	case "replicas":
+		replicas, err := k.Replicas(args[0], partition(1))
+		return strings.Trim(fmt.Sprint(replicas), "[]"), err
 	case "wait-other-leader":
 		return k.AwaitLeader(ctx, args[0], partition(1), id(args[2]))
 	case "wait-isr":

@@ -229,6 +229,13 @@ func (c *Cluster) Partition(topic string, partition int32) (p Partition, ok bool
 	return c.inside().Leadership(kafka.TopicPartition{Topic: topic, Partition: partition})
 }
 
+// Replicas returns the brokers that a partition is assigned to, with the preferred leader first. It returns
+// an error if the partition does not exist.
+func (c *Cluster) Replicas(topic string, partition int32) ([]kafka.BrokerID, error) {
+	replicas, err := c.inside().Replicas(kafka.TopicPartition{Topic: topic, Partition: partition})
+	return replicas, named(err)
+}
+
 // Leader returns the leader of a partition, or -1 if it has none or does not exist.
 func (c *Cluster) Leader(topic string, partition int32) kafka.BrokerID {
 	p, ok := c.Partition(topic, partition)

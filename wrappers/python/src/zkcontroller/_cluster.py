@@ -136,6 +136,10 @@ class Cluster:
         """Return the partition's in-sync replicas."""
         return list(self._request(_partition_path(topic, partition))["isr"])
 
+    def replicas(self, topic: str, partition: int) -> list[int]:
+        """Return the brokers that the partition is assigned to, with the preferred leader first."""
+        return list(self._request(_partition_path(topic, partition))["replicas"])
+
     def wait_for_leader(
         self,
         topic: str,

@@ -28,6 +28,7 @@ def call(k: Cluster, name: str, a: list[str]) -> object:
         "controller": k.controller,
         "leader": lambda: k.leader(a[0], int(a[1])),
         "isr": lambda: " ".join(map(str, sorted(k.isr(a[0], int(a[1]))))),
+        "replicas": lambda: " ".join(map(str, k.replicas(a[0], int(a[1])))),
         "wait-other-leader": lambda: k.wait_for_leader(a[0], int(a[1]), other_than=int(a[2]), timeout=limit),
         "wait-isr": lambda: k.wait_for_isr(a[0], int(a[1]), map(int, a[2].split(",")), timeout=limit),
         "coordinator": lambda: k.coordinator(a[0]),

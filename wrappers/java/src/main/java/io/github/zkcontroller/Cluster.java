@@ -108,6 +108,11 @@ public final class Cluster implements AutoCloseable {
     return Json.list(partition(topic, partition, "", WAIT), "isr").stream().map(Cluster::id).collect(toUnmodifiableList());
   }
 
+  /** Returns the brokers that the partition is assigned to, with the preferred leader first. */
+  public List<Integer> replicas(String topic, int partition) {
+    return Json.list(partition(topic, partition, "", WAIT), "replicas").stream().map(Cluster::id).collect(toUnmodifiableList());
+  }
+
   /** Waits until this broker leads the partition. */
   public void waitForLeader(String topic, int partition, int broker, Duration timeout) {
     partition(topic, partition, "leader=" + broker, timeout);

@@ -64,6 +64,7 @@ class CallsTest {
       case "controller": return kafka.controller();
       case "leader": return kafka.leader(a[0], parseInt(a[1]));
       case "isr": return kafka.isr(a[0], parseInt(a[1])).stream().sorted().map(String::valueOf).collect(joining(" "));
+      case "replicas": return kafka.replicas(a[0], parseInt(a[1])).stream().map(String::valueOf).collect(joining(" "));
       case "wait-other-leader": return kafka.waitForLeaderOtherThan(a[0], parseInt(a[1]), parseInt(a[2]), limit);
       case "coordinator": return kafka.coordinator(a[0]);
       case "fault": return kafka.fault(a[0], fields(a));
