@@ -12,6 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zktest"
@@ -109,6 +111,29 @@ func (c *caller) faultRequest(op string, args []string) (r zktest.FaultRequest) 
 	return r
 }
 
+func (c *caller) produce(topic, key, value string) error {
+	nullable := func(text string) []byte {
+		if text == "-" {
+			return nil
+		}
+		return []byte(text)
+	}
+	client := c.cluster.Client(c.t, "", kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
+	defer client.Close()
+	record := &kgo.Record{Topic: topic, Key: nullable(key), Value: nullable(value), Headers: []kgo.RecordHeader{{Key: "h", Value: []byte("x")}}}
+	return client.ProduceSync(c.t.Context(), record).FirstErr()
+}
+
+func describeRecord(r zktest.Record) string {
+	text := func(b []byte) string {
+		if b == nil {
+			return "-"
+		}
+		return string(b)
+	}
+	return fmt.Sprintf("%d/%d:%s=%s,%s=%s", r.Partition, r.Offset, text(r.Key), text(r.Value), r.Headers[0].Key, r.Headers[0].Value)
+}
+
 func (c *caller) call(name string, args []string) (any, error) {
 	ctx, k := c.t.Context(), c.cluster
 	if strings.HasPrefix(name, "wait-") {
@@ -184,6 +209,16 @@ func (c *caller) call(name string, args []string) (any, error) {
 		return k.AddBroker(ctx, strings.Join(args, ""))
 	case "move-leader":
 		return nil, k.MoveLeader(ctx, args[0], partition(1), id(args[2]))
+	case "produce":
+		return nil, c.produce(args[0], args[1], args[2])
+	case "records":
+		records, err := k.Records(ctx, args[0])
+		return strings.Join(slicesx.Map(records, describeRecord), " "), err
+	case "lost":
+		losses, err := k.LostRecordsWith(ctx, zktest.LossOptions{Strict: len(args) > 0})
+		return strings.Join(slicesx.Map(losses, func(l zktest.Loss) string {
+			return fmt.Sprintf("%s-%d:%d-%d", l.Topic, l.Partition, l.FirstOffset, l.LastOffset)
+		}), " "), err
 	case "change-address":
 		return k.ChangeAddress(ctx, id(args[0]))
 	}

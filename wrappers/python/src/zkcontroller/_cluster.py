@@ -12,7 +12,7 @@ from contextlib import closing, suppress
 from typing import Any, NamedTuple
 from urllib.parse import quote, urlencode
 
-from . import _missed
+from . import _warn
 from ._process import PATIENCE, ClusterError, Process, __tracebackhide__  # noqa: F401
 from ._records import Record, decode_record
 
@@ -85,7 +85,7 @@ class Cluster:
         self._process = Process([*flags, *args])
         ready = self._process.ready
         self._admin: str = ready["admin"]
-        self._unchecked: dict[int, _missed.Origin] = {}  # the faults on requests that may yet need a warning, by id
+        self._unchecked: dict[int, _warn.Origin] = {}  # the faults on requests that may yet need a warning, by id
         self.bootstrap_servers: str = ready["bootstrap_servers"]
         """The brokers' addresses, separated by commas."""
         self.zookeeper: str = ready["zookeeper"]
@@ -321,7 +321,7 @@ class Cluster:
             self.brokers = {**self.brokers, answer["broker"]: answer["address"]}
             self.bootstrap_servers = ",".join(self.brokers.values())
         if "id" in answer:
-            self._unchecked[answer["id"]] = _missed.origin()
+            self._unchecked[answer["id"]] = _warn.origin()
         if "warning" in answer:
             warnings.warn(f"zkcontroller: {answer['warning']}", stacklevel=2)
         return answer
@@ -352,7 +352,7 @@ class Cluster:
         """Return an answer that may come with a warning, which never fails a test."""
         answer = self._request(path)
         if "warning" in answer:
-            _missed.warn(answer["warning"], _missed.origin())
+            _warn.warn_now(answer["warning"], _warn.origin())
         return answer
 
     def _warn_of_misses(self, test: object = None) -> None:
@@ -365,7 +365,7 @@ class Cluster:
         with suppress(ClusterError):  # close reports a program that has crashed
             for warning in self._request("timeline")["warnings"]:
                 if warning["id"] in due:
-                    _missed.warn(warning["message"], due[warning["id"]])
+                    _warn.warn(warning["message"], due[warning["id"]])
 
     def _wait(self, topic: str, partition: int, condition: Mapping[str, object], timeout: float) -> dict[str, Any]:
         return self._await(_partition_path(topic, partition), condition, timeout)

@@ -10,7 +10,7 @@ from weakref import WeakKeyDictionary
 
 import pytest
 
-from . import Cluster, ClusterError, Event, _missed
+from . import Cluster, ClusterError, Event, _warn
 from ._cluster import open_clusters
 
 _CLUSTER = pytest.StashKey[Cluster]()
@@ -39,7 +39,7 @@ def kafka(request: pytest.FixtureRequest) -> Iterator[Cluster]:
 # With trylast, this runs inside the hook in which pytest records a test's warnings.
 @pytest.hookimpl(hookwrapper=True, trylast=True)
 def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, Any, None]:
-    with _missed.postponed(), _missed.owned_by(item):
+    with _warn.postponed(), _warn.owned_by(item):
         yield
         for cluster in list(open_clusters):
             cluster._warn_of_misses(item)
@@ -49,7 +49,7 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, Any, None]:
 def pytest_fixture_setup(fixturedef: Any) -> Generator[None, Any, None]:
     before = list(open_clusters)
     # Any of the tests that share a fixture may meet its faults.
-    with nullcontext() if fixturedef.scope == "function" else _missed.owned_by(None):
+    with nullcontext() if fixturedef.scope == "function" else _warn.owned_by(None):
         yield
     for cluster in open_clusters:
         if cluster not in before:

@@ -6,7 +6,8 @@ import os
 from collections.abc import Callable
 from pathlib import Path
 
-from zkcontroller import Cluster, ClusterError
+from confluent_kafka import Producer
+from zkcontroller import Cluster, ClusterError, Record
 
 
 def pairs(words: list[str]) -> dict[str, str]:
@@ -18,6 +19,19 @@ def fields(words: list[str]) -> dict[str, object]:
         key: value.split(",") if key == "partitions" else int(value) if value.isdigit() else value
         for key, value in pairs(words).items()
     }
+
+
+def produce(k: Cluster, topic: str, key: str, value: str) -> None:
+    producer = Producer({"bootstrap.servers": k.bootstrap_servers, "acks": 1})
+    producer.list_topics(topic)
+    producer.produce(topic, None if value == "-" else value, None if key == "-" else key, headers=[("h", b"x")])
+    assert producer.flush(60) == 0
+
+
+def describe(r: Record) -> str:
+    [(header, header_value)] = r.headers
+    key, value, x = ("-" if b is None else b.decode() for b in (r.key, r.value, header_value))
+    return f"{r.partition}/{r.offset}:{key}={value},{header}={x}"
 
 
 def call(k: Cluster, name: str, a: list[str]) -> object:
@@ -52,6 +66,11 @@ def call(k: Cluster, name: str, a: list[str]) -> object:
         "delete-topic": lambda: k.delete_topic(a[0]),
         "add-broker": lambda: k.add_broker(*a),
         "move-leader": lambda: k.move_leader(a[0], int(a[1]), int(a[2])),
+        "produce": lambda: produce(k, *a),
+        "records": lambda: " ".join(map(describe, k.records(a[0]))),
+        "lost": lambda: " ".join(
+            f"{x.topic}-{x.partition}:{x.first_offset}-{x.last_offset}" for x in k.lost_records(strict=bool(a))
+        ),
         "change-address": lambda: k.change_address(int(a[0])),
     }
     return calls[name]()

@@ -1,12 +1,13 @@
 import multiprocessing
 import os
 import socket
+import warnings
 
 import pytest
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource
 
-from zkcontroller import Cluster, ClusterError, Loss
+from zkcontroller import Cluster, ClusterError, Loss, Record
 
 PATIENCE = 120
 
@@ -232,3 +233,19 @@ def test_lost_records(kafka):
     assert kafka.lost_records() == []
     kafka.kill(leader)
     assert kafka.lost_records() == [Loss("orders", 0, 0, 2, 3, 1, "shop", follower, 1, False)]
+
+
+@pytest.mark.kafka("orders:1:1")
+def test_partial_list_of_lost_records_warns(kafka):
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
+    producer.list_topics("orders")
+    producer.produce("orders", b"hello", timestamp=1_700_000_000_001)
+    assert producer.flush(PATIENCE) == 0
+    assert kafka.records("orders") == [Record(0, 0, 1_700_000_000_001, None, b"hello", [])]
+    kafka.kill(kafka.leader("orders", 0))
+    with pytest.warns(UserWarning, match="may be incomplete: orders-0 can get no leader"):
+        assert kafka.lost_records() == []
+    with warnings.catch_warnings(record=True) as shown:
+        warnings.simplefilter("error")
+        assert kafka.lost_records() == []
+    assert len(shown) == 1

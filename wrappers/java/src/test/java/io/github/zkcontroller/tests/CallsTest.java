@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.github.zkcontroller.Cluster;
 import io.github.zkcontroller.ClusterException;
 import io.github.zkcontroller.Only;
+import io.github.zkcontroller.StoredRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,10 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -75,6 +80,11 @@ class CallsTest {
       case "last-missed": return kafka.missedFaults().stream().reduce((x, y) -> y).orElseThrow();
       case "add-broker": return a.length > 0 ? kafka.addBroker(a[0]) : kafka.addBroker();
       case "change-address": return kafka.changeAddress(parseInt(a[0]));
+      case "records": return kafka.records(a[0]).stream().map(CallsTest::describe).collect(joining(" "));
+      case "lost":
+        return (a.length > 0 ? kafka.lostRecordsStrict() : kafka.lostRecords()).stream()
+            .map(l -> l.topic() + "-" + l.partition() + ":" + l.firstOffset() + "-" + l.lastOffset()).collect(joining(" "));
+      case "produce": produce(a[0], a[1], a[2]); break;
       case "new":
         close();
         kafka = Cluster.start(Arrays.stream(a).map(arg -> (arg.contains(":") ? "--topic=" : "--set=") + arg).toArray(String[]::new));
@@ -106,6 +116,21 @@ class CallsTest {
       default: throw new IllegalArgumentException("the table has the unknown call " + name);
     }
     return null;
+  }
+
+  private void produce(String topic, String key, String value) {
+    var text = new StringSerializer();
+    var record = new ProducerRecord<>(topic, key.equals("-") ? null : key, value.equals("-") ? null : value);
+    record.headers().add("h", new byte[] {'x'});
+    try (var producer = new KafkaProducer<>(Map.of("bootstrap.servers", kafka.bootstrapServers(), "acks", "1"), text, text)) {
+      producer.send(record); // close waits for the answer
+    }
+  }
+
+  private static String describe(StoredRecord r) {
+    var header = r.headers().get(0);
+    return r.partition() + "/" + r.offset() + ":" + Objects.toString(r.keyText(), "-") + "=" + Objects.toString(r.valueText(), "-") + ","
+        + header.getKey() + "=" + (char) header.getValue()[0];
   }
 
   /** Returns the words of the form KEY=VALUE. */

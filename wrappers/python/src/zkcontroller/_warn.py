@@ -1,4 +1,4 @@
-"""Warnings about faults that hit nothing. Whatever the filters say, they never raise."""
+"""Warnings about faults that hit nothing, and about incomplete results. No filter makes them raise."""
 
 from __future__ import annotations
 
@@ -58,7 +58,11 @@ def postponed() -> Iterator[None]:
 def warn(message: str, where: Origin) -> None:
     if _held is not None:
         _held.append((message, where))
-        return
+    else:
+        warn_now(message, where)
+
+
+def warn_now(message: str, where: Origin) -> None:
     warning = UserWarning(f"zkcontroller: {message}")
     try:
         warnings.warn_explicit(warning, UserWarning, where.filename, where.line)
