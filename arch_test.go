@@ -101,6 +101,7 @@ var pure = map[string]bool{
 	rules + "/acked":            false, // brokers share its ledger under a lock
 	rules + "/cause":            false, // it travels in a context
 	rules + "/configkeys":       false, // its tables are built lazily
+	rules + "/listenerkeys":     false, // it parses addresses with package net
 	rules + "/quota/throttling": false, // it has locks
 
 	base + "/humanize": true, base + "/slicesx": true, base + "/spelling": true,

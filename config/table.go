@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/parse"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/listenerkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -179,54 +179,18 @@ func release(c *Config, value string) error {
 
 func endpoints(field func(*Config) *[]Endpoint) func(*Config, string) error {
 	return func(c *Config, value string) error {
-		var out []Endpoint
-		for _, part := range split(value) {
-			e, err := parseEndpoint(part)
-			if err != nil {
-				return err
-			}
-			for _, o := range out {
-				if strings.EqualFold(o.Name, e.Name) {
-					return fmt.Errorf("the listener %s is named twice", e.Name)
-				}
-			}
-			out = append(out, e)
+		listeners, err := listenerkeys.Parse(value)
+		*field(c) = nil
+		for _, l := range listeners {
+			*field(c) = append(*field(c), Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
 		}
-		*field(c) = out
-		return nil
+		return err
 	}
 }
 
-func parseEndpoint(s string) (Endpoint, error) {
-	name, address, ok := strings.Cut(s, "://")
-	if !ok || name == "" {
-		return Endpoint{}, fmt.Errorf("%q is not NAME://HOST:PORT", s)
-	}
-	host, port, err := net.SplitHostPort(address)
-	if err != nil {
-		return Endpoint{}, fmt.Errorf("%q is not NAME://HOST:PORT", s)
-	}
-	n, err := number(port, 0, math.MaxUint16)
-	if err != nil {
-		return Endpoint{}, fmt.Errorf("%q has a port that is %w", s, err)
-	}
-	return Endpoint{Name: name, Host: host, Port: int(n)}, nil
-}
-
-func protocolMap(c *Config, value string) error {
-	c.ListenerProtocols = map[string]string{}
-	for _, part := range split(value) {
-		name, protocol, ok := strings.Cut(part, ":")
-		protocol = strings.ToUpper(strings.TrimSpace(protocol))
-		switch {
-		case !ok || strings.TrimSpace(name) == "":
-			return fmt.Errorf("%q is not NAME:PROTOCOL", part)
-		case protocol != "PLAINTEXT" && protocol != "SSL" && protocol != "SASL_PLAINTEXT" && protocol != "SASL_SSL":
-			return fmt.Errorf("%q is not a security protocol", protocol)
-		}
-		c.ListenerProtocols[strings.ToUpper(strings.TrimSpace(name))] = protocol
-	}
-	return nil
+func protocolMap(c *Config, value string) (err error) {
+	c.ListenerProtocols, err = listenerkeys.ParseProtocols(value)
+	return err
 }
 
 // zookeeper checks HOST:PORT[,HOST:PORT...][/chroot]; a missing port is 2181.

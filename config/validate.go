@@ -2,9 +2,9 @@ package config
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/listenerkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -15,9 +15,6 @@ func (c *Config) Validate() error {
 	if id := c.Lookup("broker.id").Value; kafka.IntConfig.Understood(id) != kafka.IntConfig.Understood(c.Lookup("node.id").Value) {
 		return bad("node.id", "broker.id, which means the same, is "+id, "keep one of them")
 	}
-	if c.InterBrokerListener != "" && c.Given("security.inter.broker.protocol") {
-		return bad("security.inter.broker.protocol", "inter.broker.listener.name is given too", "keep one of them")
-	}
 	if c.ReplicaFetchWait > c.ReplicaLag {
 		lag, remedy := c.Lookup("replica.lag.time.max.ms"), "give at most replica.lag.time.max.ms"
 		if strings.HasPrefix(lag.Origin, "flag ") {
@@ -26,42 +23,22 @@ func (c *Config) Validate() error {
 		return bad("replica.fetch.wait.max.ms",
 			fmt.Sprintf("longer than %s=%s (%s), so that followers would leave the ISR while they wait", lag.Key, lag.Value, lag.Origin), remedy)
 	}
-	for _, set := range []struct {
-		key string
-		es  []Endpoint
-	}{{"listeners", c.Listeners}, {"advertised.listeners", c.AdvertisedListeners}} {
-		for _, e := range set.es {
-			if _, ok := c.ListenerProtocols[strings.ToUpper(e.Name)]; !ok {
-				return bad(set.key, fmt.Sprintf("the listener %s has no security protocol", e.Name),
-					fmt.Sprintf("add %s:PLAINTEXT to listener.security.protocol.map", e.Name))
-			}
-		}
-	}
-	if len(c.Listeners) == 0 && len(c.AdvertisedListeners) > 0 {
-		return bad("advertised.listeners", "nothing listens there", "give listeners too")
-	}
-	for i, e := range c.Listeners {
-		for _, o := range c.Listeners[:i] {
-			if e.Port != 0 && e.Port == o.Port && e.Host == o.Host {
-				return bad("listeners", fmt.Sprintf("%s and %s have the same address", o.Name, e.Name), "give each its own port")
-			}
-		}
-	}
-	for _, e := range c.AdvertisedListeners {
-		if !slices.ContainsFunc(c.Listeners, func(l Endpoint) bool { return l.Name == e.Name }) {
-			return bad("advertised.listeners", fmt.Sprintf("there is no listener %s", e.Name), "name it in listeners, or take it out here")
-		}
-		if c.Given("advertised.listeners") && (e.Host == "0.0.0.0" || e.Host == "::") {
-			return bad("advertised.listeners", fmt.Sprintf("clients cannot connect to %s", e.Host), "give the address that others use")
-		}
-	}
-	// A controller without a listener may still name the listener on which it reaches brokers.
-	if name := c.InterBrokerListener; name != "" && len(c.Listeners) > 0 &&
-		!slices.ContainsFunc(c.Listeners, func(l Endpoint) bool { return l.Name == name }) {
-		return bad("inter.broker.listener.name", "no such listener", "give the name of one of listeners")
-	}
-	if c.ControlPlaneListener != "" && c.ControlPlaneListener == c.InterBrokerListener {
-		return bad("control.plane.listener.name", "the same as inter.broker.listener.name", "give the two planes different listeners, or leave it out")
+	if wrong := c.listenerKeys().Check(); wrong != nil {
+		return bad(wrong.Key, wrong.Reason, wrong.Remedy)
 	}
 	return nil
+}
+
+func (c *Config) listenerKeys() listenerkeys.Keys {
+	convert := func(endpoints []Endpoint) (all []listenerkeys.Listener) {
+		for _, e := range endpoints {
+			all = append(all, listenerkeys.Listener{Name: e.Name, Host: e.Host, Port: e.Port})
+		}
+		return all
+	}
+	return listenerkeys.Keys{
+		Listeners: convert(c.Listeners), Advertised: convert(c.AdvertisedListeners), Protocols: c.ListenerProtocols,
+		InterBroker: c.InterBrokerListener, ControlPlane: c.ControlPlaneListener,
+		HasAdvertised: c.Given("advertised.listeners"), HasInterBrokerProtocol: c.Given("security.inter.broker.protocol"),
+	}
 }
