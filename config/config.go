@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 )
 
 // Config holds the settings of a process. A controller ignores the fields for brokers and vice versa.
@@ -104,6 +106,13 @@ type Source struct {
 	Also func(key string) bool
 	// ZooKeeperTLSFile is a properties file whose zookeeper.ssl.* keys override all other sources; "" is none.
 	ZooKeeperTLSFile string
+
+	Private private.Of[privateSource] // for this module only
+}
+
+type privateSource struct {
+	// ListensAsAdvertised makes advertised.listeners the default of listeners, as in Confluent's images.
+	ListensAsAdvertised bool
 }
 
 // Flag is a value from the command line.

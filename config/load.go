@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/viper"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
@@ -42,7 +43,7 @@ func Load(src Source) (*Config, error) {
 		return nil, err
 	}
 	c.resolveReferences(file)
-	c.computeDefaults()
+	c.computeDefaults(src)
 	for _, r := range table {
 		s := c.Lookup(r.key)
 		if err := r.store(c, s.Value); err != nil {
@@ -100,7 +101,7 @@ func defaultOf(k configkeys.Key) string {
 }
 
 // computeDefaults fills in the settings that depend on other ones.
-func (c *Config) computeDefaults() {
+func (c *Config) computeDefaults(src Source) {
 	// These are two names of one setting. Validate refuses two values from one source.
 	broker, node := c.Lookup("broker.id"), c.Lookup("node.id")
 	if node.strength() > broker.strength() {
@@ -108,8 +109,11 @@ func (c *Config) computeDefaults() {
 	} else if broker.strength() > node.strength() {
 		c.settings[node.Key] = Setting{node.Key, broker.Value, byDefault}
 	}
-	if !c.Given("listeners") && c.Lookup("advertised.listeners").Value != "" {
+	if advertised := c.Lookup("advertised.listeners").Value; !c.Given("listeners") && advertised != "" {
 		k, _ := configkeys.Find("listeners")
+		if private.Open(&src.Private).ListensAsAdvertised {
+			k.Default = advertised
+		}
 		c.settings[k.Name] = Setting{k.Name, k.Default, byDefault}
 	}
 }

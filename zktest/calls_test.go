@@ -84,11 +84,11 @@ func (c *caller) start(args []string) (err error) {
 	c.close()
 	options := slices.Clone(c.options)
 	for _, arg := range args {
-		if p := strings.Split(arg, ":"); len(p) > 1 {
+		if p := strings.Split(arg, ":"); len(p) > 1 && !strings.Contains(p[0], "=") {
 			options = append(options, zktest.TopicWith(p[0], c.number(p[1]), c.number(p[2]), pairs(p[3:])))
 		} else {
 			key, value, _ := strings.Cut(arg, "=")
-			options = append(options, zktest.Set(key, value))
+			options = append(options, zktest.Set(key, strings.ReplaceAll(value, "+", " ")))
 		}
 	}
 	c.cluster, err = zktest.NewCluster(c.t.Context(), options...)
@@ -151,6 +151,10 @@ func (c *caller) call(name string, args []string) (any, error) {
 	switch name {
 	case "new":
 		return nil, c.start(args)
+	case "listener":
+		servers, err := k.BootstrapServersOn(args[0])
+		kind := map[bool]string{true: "bootstrap", false: "other"}[servers == k.BootstrapServers()]
+		return fmt.Sprint(strings.Count(servers, ",")+1, " ", kind), err
 	case "controller":
 		return k.ActiveController(ctx)
 	case "leader":

@@ -82,6 +82,9 @@ func newCluster(ctx context.Context, t testing.TB, options []Option) (*Cluster, 
 	if err != nil {
 		return nil, err
 	}
+	if err := s.readListeners(); err != nil {
+		return nil, fmt.Errorf("zktest: Set: %w", err)
+	}
 	warnings, err := s.checkCluster()
 	if err != nil {
 		return nil, err
@@ -120,6 +123,10 @@ func newCluster(ctx context.Context, t testing.TB, options []Option) (*Cluster, 
 			p.KeepRecords()
 		}
 		o.Brokers = append(o.Brokers, p)
+	}
+	if s.listeners != nil {
+		o.Security = s.security
+		s.listeners.Apply(&o, 0)
 	}
 	s.keys.Configure(&o)
 	if s.fixture {

@@ -39,6 +39,9 @@ const UntilCleared = math.MaxInt
 // Set sets a key of the brokers' configuration, such as min.insync.replicas or replica.lag.time.max.ms. It
 // may be repeated. An unknown key or an invalid value fails the start, and a key that has no effect here causes a
 // warning in the test's log. docs/reference/configuration.md lists the keys.
+//
+// A [Fixture] also takes Kafka's keys for listeners, SASL, TLS and the authorizer, if one of the listeners is secured. It
+// chooses their hosts and ports; see [Cluster.BootstrapServersOn]. Key stores and trust stores must be unencrypted PEM.
 func Set(key, value string) Option {
 	if key == protocolKey {
 		return ProtocolVersion(value)
@@ -50,14 +53,19 @@ const protocolKey = "inter.broker.protocol.version"
 
 // checkCluster refuses the settings with which no cluster may start, and returns warnings about others. Some may be "".
 func (s settings) checkCluster() ([]string, error) {
-	warning, err := s.keys.Check()
+	warning, err := s.keys.Check(s.security)
 	if err != nil {
 		return nil, fmt.Errorf("zktest: Set: %w", err)
 	}
+	warnings := []string{warning}
+	if s.security != nil {
+		warnings = append(warnings, s.security.Warnings...)
+	}
+	secured := s.secure || s.listeners != nil
 	for _, name := range slices.Sorted(maps.Keys(s.keys)) {
 		prefix, bare := configkeys.Split(name)
-		if key, _ := configkeys.Find(bare); !s.secure && (key.Security() || prefix != "") {
-			return nil, fmt.Errorf("zktest: Set: %s would protect nothing in a cluster without credentials; add the option Secure", name)
+		if key, _ := configkeys.Find(bare); !secured && (key.Security() || prefix != "") {
+			return nil, fmt.Errorf("zktest: Set: %s would protect nothing in a cluster without credentials; add the option Secure, or give a Fixture a secured listener in listeners", name)
 		}
 	}
 	if s.fixture {
@@ -70,9 +78,9 @@ func (s settings) checkCluster() ([]string, error) {
 		if s.fixture {
 			return nil, errors.New("zktest: " + stopped)
 		}
-		return []string{warning, stopped}, nil // a test that needs no timer passes
+		return append(warnings, stopped), nil // a test that needs no timer passes
 	}
-	return []string{warning}, nil
+	return warnings, nil
 }
 
 // internalTopicKeys has the prefix of the keys that shape each internal topic.

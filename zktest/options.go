@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -35,6 +36,8 @@ type settings struct {
 	records        bool
 	keys           fixture.Keys
 	fixture        bool
+	listeners      *fixture.Listeners     // nil unless the keys of a fixture name a secured one
+	security       *nodesecurity.Settings // of those listeners
 	sessionTimeout time.Duration
 	log            logrus.FieldLogger
 }

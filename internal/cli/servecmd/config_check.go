@@ -17,6 +17,9 @@ func checkServerKeys(c *config.Config, parts configkeys.Parts) error {
 	if err := cmdutil.CheckRefusedKeys(c, parts); err != nil {
 		return err
 	}
+	if parts&configkeys.SecuredFixture != 0 { // package fixture has checked its listeners
+		return checkRetention(c)
+	}
 	for _, l := range c.Listeners {
 		if parts&(configkeys.ManyBrokers|configkeys.Dev) != 0 && l.Protocol != kafka.Plaintext.String() {
 			return refuseProtocol(c.Lookup("listeners"), l.Protocol)
@@ -38,7 +41,7 @@ func checkServerKeys(c *config.Config, parts configkeys.Parts) error {
 
 func refuseProtocol(s config.Setting, protocol string) error {
 	return s.Refuse("the command chooses the listeners of these brokers, so "+protocol+" would not be served",
-		"remove the key, and use dev --secure or broker --config without --ids")
+		"remove the key and use dev --secure, or give it to dev --fixture or to broker --config without --ids")
 }
 
 // checkBrokerID rejects an id in the range of generated ids, and a missing id if none is

@@ -3,14 +3,12 @@ package servecmd
 import (
 	"cmp"
 	"errors"
-	"fmt"
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
-	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -33,15 +31,10 @@ func nodeSecurity(c *config.Config, parts configkeys.Parts) (*nodesecurity.Setti
 	return settings, err
 }
 
-// certificateWarnings names the listeners whose certificates clients would refuse. As in Kafka
-// the node starts anyway, since clients may switch the check of the host off.
+// certificateWarnings names the listeners whose certificates clients would refuse.
 func certificateWarnings(settings *nodesecurity.Settings, advertised []config.Endpoint) (warnings []string) {
 	for _, e := range advertised {
-		if server := settings.Server(e.Name); server != nil && server.TLS != nil {
-			if err := tlsconn.CheckServer(server.TLS, e.Host); err != nil {
-				warnings = append(warnings, fmt.Sprintf("clients may refuse the listener %s: %v", e.Name, err))
-			}
-		}
+		warnings = append(warnings, nodesecurity.CertificateWarnings(settings, e.Name, e.Host)...)
 	}
 	return warnings
 }

@@ -112,6 +112,12 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 	if d.external {
 		parts |= configkeys.ZooKeeperClient
 	}
+	if err := d.readListeners(c); err != nil {
+		return err
+	}
+	if d.listeners != nil {
+		parts |= configkeys.SecuredFixture
+	}
 	if err := checkConfig(cmd, c, log, parts, d.loadSecurity); err != nil {
 		return err
 	}
@@ -129,12 +135,12 @@ func (d *dev) start(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	warnOfUnusedBatching(c, d.protocol(), log)
-	warnOfKafkaVariables(os.Environ(), d.secure, log)
+	warnOfKafkaVariables(os.Environ(), d.secure || d.listeners != nil, log)
 	d.warnings = warnings()
 	if err := d.awaitAdvertised(cmd.Context(), cmd.ErrOrStderr()); err != nil {
 		return cmdutil.UnlessInterrupted(cmd.Context(), err)
 	}
-	if err := d.checkSecond(); err != nil {
+	if err := cmp.Or(d.checkSecond(), d.checkListenerPorts()); err != nil {
 		return err
 	}
 	if d.secure {
@@ -173,6 +179,7 @@ type dev struct {
 	events                          *devEvents
 	config                          *config.Config
 	security                        *nodesecurity.Settings
+	listeners                       *fixture.Listeners // nil unless the keys of a fixture name a secured one
 	log                             *logrus.Logger
 
 	secure      bool
@@ -372,6 +379,9 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 			p.Broker.Logs.Dirs = p.LogDirs
 		}
 		o.Brokers = append(o.Brokers, p)
+	}
+	if d.listeners != nil {
+		d.listeners.Apply(&o, d.portStep())
 	}
 	keys := givenKeys(d.config)
 	keys.Configure(&o)

@@ -27,8 +27,9 @@ type devReady struct {
 	SecondServers    string    `json:"second_bootstrap_servers,omitempty"`
 
 	// Only with --fixture, whose standard error the wrappers show only after a failure.
-	Brokers  []readyBroker `json:"brokers,omitempty"`
-	Warnings []string      `json:"warnings,omitempty"`
+	Brokers   []readyBroker     `json:"brokers,omitempty"`
+	Listeners map[string]string `json:"listeners,omitempty"`
+	Warnings  []string          `json:"warnings,omitempty"`
 }
 
 type readyBroker struct {
@@ -38,9 +39,10 @@ type readyBroker struct {
 
 func (d *dev) printReady(w io.Writer, c *assembly.Cluster) {
 	ready := devReady{time.Now(), "ready", d.zooKeeper, strings.Join(c.Bootstrap(), ","), c.Controller(), c.Admin(), d.dashboard(c), d.secureDir,
-		strings.Join(c.BootstrapOn(secondListener), ","), nil, nil}
+		strings.Join(c.BootstrapOn(secondListener), ","), nil, nil, nil}
 	if d.fixture {
 		ready.Warnings = d.warnings
+		ready.Listeners = cluster.Inside{Cluster: c}.Listeners()
 		ids := cluster.Inside{Cluster: c}.BrokerIDs()
 		for i, address := range c.Bootstrap() {
 			ready.Brokers = append(ready.Brokers, readyBroker{ids[i], address})

@@ -47,6 +47,10 @@ func (d *dev) checkSecure(cmd *cobra.Command) error {
 
 // loadSecurity sets and returns the nodes' security settings. With --secure it makes the credentials.
 func (d *dev) loadSecurity(c *config.Config, parts configkeys.Parts) (_ *nodesecurity.Settings, err error) {
+	if d.listeners != nil {
+		d.security, err = d.loadListeners(c)
+		return d.security, err
+	}
 	if !d.secure {
 		d.security, err = nodeSecurity(c, parts)
 		return d.security, err

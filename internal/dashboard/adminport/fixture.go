@@ -39,6 +39,7 @@ var fixtureRoutes = map[string]func(testCluster, *http.Request) (any, error){
 	"GET /fixture/hits/{name}":                    testCluster.hits,
 	"GET /fixture/groups/{group}":                 testCluster.group,
 	"GET /fixture/cluster":                        testCluster.shape,
+	"GET /fixture/listeners/{name}":               testCluster.listener,
 	"GET /fixture/timeline":                       testCluster.timeline,
 	"GET /fixture/lost-records":                   testCluster.lostRecords,
 	"GET /fixture/records/{topic}":                testCluster.records,

@@ -32,14 +32,25 @@ func (f testCluster) change(ctx context.Context, body object) (any, error) {
 
 // ClusterBody is the answer of GET /fixture/cluster.
 type ClusterBody struct {
-	Controller       kafka.BrokerID   `json:"controller"`
-	BootstrapServers string           `json:"bootstrap_servers"`
-	Brokers          []cluster.Member `json:"brokers"`
+	Controller       kafka.BrokerID    `json:"controller"`
+	BootstrapServers string            `json:"bootstrap_servers"`
+	Brokers          []cluster.Member  `json:"brokers"`
+	Listeners        map[string]string `json:"listeners"`
 }
 
 func (f testCluster) shape(r *http.Request) (any, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), cluster.StuckTimeout)
 	defer cancel()
 	controller, _ := f.ActiveController(ctx) // the addresses are of use without one
-	return ClusterBody{controller, strings.Join(f.Bootstrap(), ","), f.Members()}, nil
+	return ClusterBody{controller, strings.Join(f.Bootstrap(), ","), f.Members(), f.Listeners()}, nil
+}
+
+// listenerBody is the answer of GET /fixture/listeners/{name}.
+type listenerBody struct {
+	BootstrapServers string `json:"bootstrap_servers"`
+}
+
+func (f testCluster) listener(r *http.Request) (any, error) {
+	servers, err := f.BootstrapServersOn(r.PathValue("name"))
+	return listenerBody{servers}, err
 }

@@ -37,6 +37,7 @@ func TestManualListsEveryFixtureField(t *testing.T) {
 		"GET /fixture/groups/{group}":                 slices.AppendSeq(fields(cluster.Group{}), maps.Keys(groupParameters)),
 		"GET /fixture/hits/{name}":                    slices.AppendSeq(fields(requestfault.Tally{}), maps.Keys(hitParameters)),
 		"GET /fixture/cluster":                        fields(ClusterBody{}),
+		"GET /fixture/listeners/{name}":               fields(listenerBody{}),
 		"GET /fixture/partitions/{topic}/{partition}": slices.AppendSeq(fields(partitionBody{}), maps.Keys(partitionParameters)),
 		"POST /fixture/topics":                        fields(topicBody{}),
 		"GET /fixture/timeline":                       fields(Event{}),

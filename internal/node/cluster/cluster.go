@@ -77,6 +77,7 @@ type privateClusterOptions struct {
 	// InternalTopicsUseDownBrokers lets the first use of a coordinator create its topic although fewer brokers
 	// are up than it has replicas. Kafka refuses that, but a cluster in production has these topics already.
 	InternalTopicsUseDownBrokers bool
+	StoresInterBrokerUser        bool // see StoreInterBrokerUser
 }
 
 // LocalBroker returns the options of a broker at host and port that emulates the given
@@ -232,6 +233,9 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 		return ControllerOptions{OffsetsTopic: internalTopic(plans, brokerport.Settings.OffsetsTopic), TransactionTopic: internalTopic(plans, brokerport.Settings.TransactionTopic),
 			AutoTopic: autoTopic(plans), Rules: rules, ZooKeeper: store, Network: o.Network,
 			Record: o.Record, RecordMax: o.RecordMax, Log: o.Log.WithField("controller", int32(id)), leadership: leadership}
+	}
+	if err := o.storeInterBrokerUser(ctx, store); err != nil {
+		return err
 	}
 	access, err := startAccessControl(ctx, o.Security, listenerNames(plans...), store, o.Log)
 	if err != nil {

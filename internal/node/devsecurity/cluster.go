@@ -20,9 +20,10 @@ import (
 )
 
 const (
-	portStep = 1000
+	// PortStep is the distance from one of a broker's fixed ports to the next.
+	PortStep = 1000
 	// PortSpan is the distance from a broker's first fixed port to its last.
-	PortSpan = 3 * portStep
+	PortSpan = 3 * PortStep
 )
 
 // Prepare gives the brokers in o, which come from cluster.LocalBroker, their listeners, and
@@ -34,7 +35,7 @@ func (c *Credentials) Prepare(ctx context.Context, o *cluster.ClusterOptions) er
 		b.Bind, b.Broker.Endpoints = nil, nil
 		for _, name := range listeners {
 			if b.AddListener(name, host, port); port != 0 {
-				port += portStep
+				port += PortStep
 			}
 		}
 	}

@@ -45,7 +45,7 @@ type loader struct {
 // Load returns a node's settings. Every error is an *Error.
 func Load(src Source) (*Settings, error) {
 	l := &loader{Source: src, protocols: map[string]kafka.SecurityProtocol{}, read: map[string]bool{},
-		out: &Settings{servers: map[string]*wire.ServerSecurity{}, clients: map[string]*wire.ClientSecurity{}}}
+		out: &Settings{servers: map[string]*wire.ServerSecurity{}, clients: map[string]*wire.ClientSecurity{}, scramLogins: map[string]string{}}}
 	for _, step := range []func() error{l.readProtocols, l.refuseUnsupported, l.loadAuthorizer, l.loadServers, l.loadClients, l.loadQuorum, l.checkUnread} {
 		if err := step(); err != nil {
 			return nil, err

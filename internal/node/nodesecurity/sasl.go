@@ -120,5 +120,8 @@ func (s scope) login(mechanismKey string, own *wire.ServerSecurity) (login *sasl
 	if expected, listed := config.Users()[user]; s.mechanism == sasl.Plain && listed && expected != password {
 		return nil, config.refuse("the options password and user_"+user+" differ, so brokers would refuse this node", "give both the same password")
 	}
+	if s.mechanism == sasl.SCRAMSHA256 || s.mechanism == sasl.SCRAMSHA512 {
+		s.out.scramLogins[user] = password
+	}
 	return login, nil
 }

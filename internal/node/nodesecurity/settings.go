@@ -1,8 +1,10 @@
 package nodesecurity
 
 import (
+	"fmt"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
@@ -15,7 +17,8 @@ type Settings struct {
 	quorum     *wire.ClientSecurity
 	authorizer *Authorizer
 
-	interBrokerErr error // see InterBrokerError
+	interBrokerErr error             // see InterBrokerError
+	scramLogins    map[string]string // see SCRAMLogins
 
 	// InterBrokerListener is inter.broker.listener.name, or else security.inter.broker.protocol.
 	// ControlListener is control.plane.listener.name, or else the same. Both are in upper case.
@@ -89,3 +92,17 @@ func HasControlPlane(s *Settings) bool { return s != nil && s.ControlListener !=
 // InterBrokerError says why a node that is no broker cannot connect to InterBrokerListener, or returns nil. Such a
 // node can do without that listener if it has a control plane listener.
 func InterBrokerError(s *Settings) error { return s.interBrokerErr }
+
+// SCRAMLogins returns the passwords, by user, with which the node logs in to other nodes by SCRAM.
+func SCRAMLogins(s *Settings) map[string]string { return s.scramLogins }
+
+// CertificateWarnings says why clients would refuse the certificate of a listener that is advertised with this host.
+// As in Kafka the node starts anyway, since clients may switch the check of the host off.
+func CertificateWarnings(s *Settings, listener, host string) []string {
+	if server := s.Server(listener); server != nil && server.TLS != nil {
+		if err := tlsconn.CheckServer(server.TLS, host); err != nil {
+			return []string{fmt.Sprintf("clients may refuse the listener %s: %v", listener, err)}
+		}
+	}
+	return nil
+}

@@ -30,7 +30,7 @@ const (
 )
 
 // Parts is a set of commands and of components that commands contain.
-type Parts uint8
+type Parts uint16
 
 // The parts that act on keys.
 const (
@@ -42,6 +42,7 @@ const (
 	Controller                        // in run, broker --controller and dev
 	Port                              // a listener for Kafka's protocol
 	ZooKeeperClient                   // a session with the servers of zookeeper.connect
+	SecuredFixture                    // in dev --fixture, if the keys name a secured listener
 
 	Brokers    = OneBroker | ManyBrokers | Dev
 	Everything = ^Parts(0)

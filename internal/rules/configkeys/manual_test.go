@@ -84,6 +84,9 @@ func writeRefused(b *strings.Builder) {
 	var rows []string
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		row := partNames(all[name].By) + " | " + all[name].Reason
+		if byName()[name].By&SecuredFixture != 0 {
+			row += "; a fixture with a secured listener accepts the key"
+		}
 		if names[row] == nil {
 			rows = append(rows, row)
 		}
@@ -111,7 +114,7 @@ func partNames(parts Parts) string {
 	}{
 		{Controller, "the controller"}, {Run, "`run`"}, {Brokers, "emulated brokers"}, {brokerCommand, "`broker`"},
 		{OneBroker, "`broker --config`"}, {ManyBrokers, "`broker --ids`"}, {ZooKeeperClient, "connections to ZooKeeper"},
-		{Dev, "`dev`"}, {Tools, "the tools"}, {Port, "nodes with a listener"},
+		{Dev, "`dev`"}, {SecuredFixture, "a fixture with a secured listener"}, {Tools, "the tools"}, {Port, "nodes with a listener"},
 	} {
 		if parts&p.parts == p.parts {
 			names = append(names, p.name)

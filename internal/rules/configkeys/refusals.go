@@ -15,7 +15,8 @@ const realBrokers = "remove the key to accept that, or use Kafka's brokers"
 var refusals = map[string]Refusal{
 	"create.topic.policy.class.name": {Port, "Java classes cannot be loaded, so the policy would not check new topics", realBrokers, nil},
 	"alter.config.policy.class.name": {Port, "Java classes cannot be loaded, so the policy would not check configuration changes", realBrokers, nil},
-	"security.inter.broker.protocol": {ManyBrokers | Dev, "this command sets up its brokers' listeners itself", "use broker --config without --ids, or dev --secure", nil},
+	"security.inter.broker.protocol": {ManyBrokers | Dev, "this command sets up its brokers' listeners itself",
+		"use broker --config without --ids, dev --secure, or a fixture with a secured listener in listeners", nil},
 	"zookeeper.ssl.client.enable": {Dev, "dev connects to its ZooKeeper inside the process, not over TLS",
 		"remove the key, or use the commands zookeeper and broker", nil},
 	"zookeeper.set.acl": {Dev, "dev sets no ACLs on its znodes", "remove the key; with dev --secure only admin can reach ZooKeeper", nil},
@@ -30,6 +31,9 @@ var refusals = map[string]Refusal{
 // A key for one listener, listener.name.NAME[.MECHANISM].KEY, is treated like KEY.
 func Refused(name, value string, parts Parts) (Refusal, bool) {
 	_, key := Split(name)
+	if byName()[key].By&parts&SecuredFixture != 0 { // it acts on a key that dev otherwise refuses
+		return Refusal{}, false
+	}
 	return refusals[key], refusals[key].applies(key, value, parts)
 }
 

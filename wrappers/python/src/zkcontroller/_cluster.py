@@ -121,6 +121,10 @@ class Cluster:
         finally:
             self._process.stop()
 
+    def bootstrap_servers_on(self, listener: str) -> str:
+        """Return the brokers' addresses on the listener of this name, such as one that the setting listeners names."""
+        return str(self._request(f"listeners/{quote(listener, safe='')}")["bootstrap_servers"])
+
     def create_topic(
         self, name: str, partitions: int, replication_factor: int, configs: Mapping[str, object] | None = None
     ) -> None:

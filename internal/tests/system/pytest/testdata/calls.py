@@ -34,11 +34,17 @@ def describe(r: Record) -> str:
     return f"{r.partition}/{r.offset}:{key}={value},{header}={x}"
 
 
+def listener(k: Cluster, name: str) -> str:
+    servers = k.bootstrap_servers_on(name)
+    return f"{servers.count(',') + 1} {'bootstrap' if servers == k.bootstrap_servers else 'other'}"
+
+
 def call(k: Cluster, name: str, a: list[str]) -> object:
     if name in ("kill", "stop", "start", "restart", "pause", "resume", "freeze", "thaw"):
         return getattr(k, name)(int(a[0]))
     limit = int(a[-1]) / 1000 if name.startswith("wait-") else 0
     calls: dict[str, Callable[[], object]] = {
+        "listener": lambda: listener(k, a[0]),
         "controller": k.controller,
         "leader": lambda: k.leader(a[0], int(a[1])),
         "isr": lambda: " ".join(map(str, sorted(k.isr(a[0], int(a[1]))))),
@@ -88,7 +94,8 @@ def test_table() -> None:
         try:
             got = None
             if name == "new":
-                topics, settings = [a for a in args if ":" in a], [a for a in args if ":" not in a]
+                topics = [a for a in args if ":" in a.partition("=")[0]]
+                settings = [a.replace("+", " ") for a in args if a not in topics]
                 clusters.append(Cluster(*topics, settings=pairs(settings)))
             else:
                 got = call(clusters[-1], name, args)

@@ -84,6 +84,11 @@ public final class Cluster implements AutoCloseable {
     return (String) Json.field(addresses, "bootstrap_servers");
   }
 
+  /** Returns that value for the listener of this name, such as one that the setting {@code listeners} names. */
+  public String bootstrapServersOn(String listener) {
+    return (String) Json.field(call("listeners/" + escape(listener), null, WAIT), "bootstrap_servers");
+  }
+
   /** Returns ZooKeeper's address. */
   public String zookeeper() {
     return (String) Json.field(ready, "zookeeper");

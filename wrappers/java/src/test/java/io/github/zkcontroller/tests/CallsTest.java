@@ -66,6 +66,7 @@ class CallsTest {
   private Object call(String name, String[] a) {
     Duration limit = name.startsWith("wait-") ? Duration.ofMillis(parseInt(a[a.length - 1])) : null;
     switch (name) {
+      case "listener": return listener(a[0]);
       case "controller": return kafka.controller();
       case "leader": return kafka.leader(a[0], parseInt(a[1]));
       case "isr": return kafka.isr(a[0], parseInt(a[1])).stream().sorted().map(String::valueOf).collect(joining(" "));
@@ -87,7 +88,7 @@ class CallsTest {
       case "produce": produce(a[0], a[1], a[2]); break;
       case "new":
         close();
-        kafka = Cluster.start(Arrays.stream(a).map(arg -> (arg.contains(":") ? "--topic=" : "--set=") + arg).toArray(String[]::new));
+        kafka = Cluster.start(Arrays.stream(a).map(CallsTest::flag).toArray(String[]::new));
         break;
       case "kill": kafka.kill(parseInt(a[0])); break;
       case "stop": kafka.stop(parseInt(a[0])); break;
@@ -131,6 +132,15 @@ class CallsTest {
     var header = r.headers().get(0);
     return r.partition() + "/" + r.offset() + ":" + Objects.toString(r.keyText(), "-") + "=" + Objects.toString(r.valueText(), "-") + ","
         + header.getKey() + "=" + (char) header.getValue()[0];
+  }
+
+  private static String flag(String word) {
+    return word.split("=")[0].contains(":") ? "--topic=" + word : "--set=" + word.replace('+', ' ');
+  }
+
+  private String listener(String name) {
+    String servers = kafka.bootstrapServersOn(name);
+    return servers.split(",").length + (servers.equals(kafka.bootstrapServers()) ? " bootstrap" : " other");
   }
 
   /** Returns the words of the form KEY=VALUE. */
