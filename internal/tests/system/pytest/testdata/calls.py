@@ -6,6 +6,7 @@ import os
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
 from confluent_kafka import Producer
 from zkcontroller import Cluster, ClusterError, Record
 
@@ -82,6 +83,7 @@ def call(k: Cluster, name: str, a: list[str]) -> object:
     return calls[name]()
 
 
+@pytest.mark.filterwarnings("ignore:zkcontroller. 2 keys are not used here.*listener")  # all listeners are plain
 def test_table() -> None:
     lines = [line for line in Path(os.environ["CALLS_TABLE"]).read_text().splitlines() if line and line[0] != "#"]
     assert len(lines) >= 30
