@@ -88,6 +88,7 @@ type loading struct {
 
 func (b *Broker) load(now time.Time, l *loading) {
 	l.p.loads++
+	l.p.loading = true
 	l.number = l.p.loads
 	if b.unkind && l.p.log.LogEndOffset() > 0 { // a new cluster stays quick to start
 		b.later(now.Add(unkindLoadTime), func(b *Broker, now time.Time) { l.readFrom(b, now, 0) })
@@ -119,7 +120,7 @@ func (l *loading) readFrom(b *Broker, now time.Time, from int64) {
 	case next > from && next < log.LogEndOffset():
 		b.later(now.Add(loadPause), func(b *Broker, now time.Time) { l.readFrom(b, now, next) })
 	case !l.committed:
-		l.done(now, l.err)
+		l.finish(now)
 	case log.HighWatermark() < log.LogEndOffset():
 		l.p.awaitCommit(log.LogEndOffset(), func(kafka.ErrorCode) { l.apply(b, b.now) })
 	default:
@@ -130,8 +131,13 @@ func (l *loading) readFrom(b *Broker, now time.Time, from int64) {
 // apply ends a loading whose records are committed.
 func (l *loading) apply(b *Broker, now time.Time) {
 	if l.current(b) && b.configsLoaded(l, func(yield func(kafka.TopicPartition) bool) { yield(l.p.tp) }) {
-		l.done(now, l.err)
+		l.finish(now)
 	}
+}
+
+func (l *loading) finish(now time.Time) {
+	l.p.loading = false
+	l.done(now, l.err)
 }
 
 // lastOffset returns the last offset in records, or -1 if there is no batch.

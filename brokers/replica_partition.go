@@ -41,6 +41,7 @@ type partition struct {
 	suspected       bool // it is in Broker.suspects
 	gone            bool // deleted, or from before a restart
 	fromKRaft       bool // a KRaft controller sent the last LeaderAndIsr entry
+	loading         bool // a coordinator has begun to load it, and has not finished
 	wake            uint8
 	loads           uint16 // how often a coordinator has begun to load it
 

@@ -50,8 +50,8 @@ func (b *Brokers) fault(ctx context.Context, r brokers.FaultRequest) (resp broke
 	if err != nil || resp.Error != "" {
 		return resp, err
 	}
-	if e.awaitEffect(ctx, r.Op, session) == nil && b.o.cluster != nil {
-		Inside{b.o.cluster}.awaitEffect(ctx, r, session)
+	if e.awaitPerformed(ctx, r.Op, session) == nil && b.o.cluster != nil {
+		Inside{b.o.cluster}.awaitReactionBriefly(ctx, e, r.Op, session)
 	}
 	return resp, nil
 }
@@ -81,8 +81,8 @@ func (e *brokerNode) inject(ctx context.Context, r brokers.FaultRequest) (broker
 	return e.node.Fault(ctx, r)
 }
 
-// awaitEffect waits until the broker has done what a fault asks of it. session is the one before the fault.
-func (e *brokerNode) awaitEffect(ctx context.Context, op string, session int64) error {
+// awaitPerformed waits until the broker has done what a fault asks of it. session is the one before the fault.
+func (e *brokerNode) awaitPerformed(ctx context.Context, op string, session int64) error {
 	// A broker replies first, and then closes or opens its ports and its session. It has begun with
 	// that when it answers the next query.
 	if _, err := e.node.Impaired(ctx); err != nil {

@@ -56,7 +56,7 @@ func (e *brokerNode) hasFault(ctx context.Context, ops ...string) bool {
 }
 
 // Heal ends every fault, and starts the brokers that are down. In a Cluster it then waits for the
-// followers, as AwaitReaction does.
+// followers and the coordinators.
 func (f Faults) Heal(ctx context.Context) error {
 	b := f.brokers
 	// Also if none is listed: a delay that has had its last request still holds that one.
@@ -81,7 +81,7 @@ func (f Faults) Heal(ctx context.Context) error {
 	if err := errors.Join(errs...); err != nil || b.o.cluster == nil {
 		return err
 	}
-	return Inside{b.o.cluster}.AwaitReaction(ctx, brokers.FaultRequest{Op: "start"}, 0)
+	return b.o.cluster.awaitSettledAfterFault(ctx, serving)
 }
 
 // endFaults ends those faults of a broker that need no restart.

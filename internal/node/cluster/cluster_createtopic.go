@@ -29,7 +29,7 @@ func (c *Cluster) CreateTopic(ctx context.Context, t Topic) error {
 func CreateConfiguredTopic(ctx context.Context, c *Cluster, t Topic, configs map[string]string) error {
 	err := c.toController().createTopic(ctx, t, configs)
 	if err == nil {
-		err = c.settle(ctx, t.Name)
+		err = c.awaitSettled(ctx, followersOf(t.Name))
 	}
 	if err != nil {
 		return fmt.Errorf("create topic %s: %w", t.Name, err)
@@ -65,7 +65,7 @@ func EnsureTopics(ctx context.Context, c *Cluster, topics []ConfiguredTopic) err
 	if err != nil {
 		return err
 	}
-	return c.settle(ctx, "")
+	return c.awaitSettled(ctx, serving)
 }
 
 func (c controllerClient) createTopic(ctx context.Context, t Topic, configs map[string]string) error {

@@ -27,7 +27,7 @@ func (in Inside) MoveLeader(ctx context.Context, tp kafka.TopicPartition, to kaf
 		return err
 	}
 	bounded, cancel := context.WithTimeout(ctx, catchUpTimeout)
-	_ = in.settle(bounded, tp.Topic) // a broker that has just returned is about to be in sync
+	_ = in.awaitSettled(bounded, followersOf(tp.Topic)) // a broker that has just returned is about to be in sync
 	cancel()
 	now, _ := in.Leadership(tp)
 	if now.Leader == to {
@@ -49,7 +49,7 @@ func (in Inside) MoveLeader(ctx context.Context, tp kafka.TopicPartition, to kaf
 		err = in.electPreferred(ctx, tp)
 	}
 	if err == nil {
-		err = in.settle(ctx, tp.Topic)
+		err = in.awaitSettled(ctx, followersOf(tp.Topic))
 	}
 	if err != nil {
 		return fmt.Errorf("make broker %d the leader of %s: %w", to, tp, err)

@@ -208,7 +208,7 @@ func (m *migration) rollBack(ctx context.Context) error {
 	if err := m.leaveKRaft(ctx); err != nil {
 		return err
 	}
-	return m.c.settle(ctx, "")
+	return m.c.awaitSettled(ctx, followersOf(""))
 }
 
 // leaveKRaft lets ZooKeeper catch up, ends migration mode, and removes the KRaft controller.

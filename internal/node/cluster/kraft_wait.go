@@ -52,7 +52,7 @@ func (m *migration) awaitDualWrite(ctx context.Context) error {
 			return err
 		}
 	}
-	return m.c.settle(ctx, "")
+	return m.c.awaitSettled(ctx, followersOf(""))
 }
 
 // awaitWriteBack waits until ZooKeeper has all that the KRaft controller has acknowledged. It
