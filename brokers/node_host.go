@@ -11,25 +11,46 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/cowlist"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // Host runs many brokers in one process. Run runs those that were added before it; the caller
 // must run a later one itself.
 type Host struct {
+	Private private.Of[privateHost] // for this module only
+
 	board *Board
 	logs  logrus.FieldLogger
 	nodes cowlist.List[*Node] // by id
+
+	replaceable map[kafka.BrokerID]bool // see Renew
 }
+
+// privateHost has the methods of a Host that only this module needs.
+type privateHost struct{ host *Host }
 
 // NewHost returns an empty Host.
 func NewHost(logs logrus.FieldLogger) *Host {
-	return &Host{logs: logs, board: NewBoard(nil)}
+	h := &Host{logs: logs, board: NewBoard(nil)}
+	private.Open(&h.Private).host = h
+	return h
+}
+
+// Renew prepares a Host whose brokers have ended for new ones with these ids. Each old one stays until Add
+// replaces it, so that other goroutines always find a broker. Those with other ids go now.
+func (p privateHost) Renew(ids []kafka.BrokerID) {
+	h := p.host
+	h.board, h.replaceable = NewBoard(nil), map[kafka.BrokerID]bool{}
+	for _, id := range ids {
+		h.replaceable[id] = true
+	}
+	h.nodes.Replace(slices.DeleteFunc(h.Nodes(), func(n *Node) bool { return !h.replaceable[n.ID()] }))
 }
 
 // Add creates a broker and its Node. It fails if opts are invalid or the id is taken.
 func (h *Host) Add(opts Options, w World) (*Node, error) {
-	if h.Node(opts.ID) != nil {
+	if h.Node(opts.ID) != nil && !h.replaceable[opts.ID] {
 		return nil, fmt.Errorf("broker %d is given twice", opts.ID)
 	}
 	b, err := New(opts, h.board, h.logs)
@@ -39,8 +60,14 @@ func (h *Host) Add(opts Options, w World) (*Node, error) {
 	b.isLocal = func(id kafka.BrokerID) bool { return h.Node(id) != nil }
 	n := NewNode(b, w)
 	n.peers = h.Node
-	i, _ := searchNodes(h.nodes.All(), opts.ID)
-	h.nodes.Insert(i, n)
+	nodes := h.Nodes()
+	if i, replaces := searchNodes(nodes, opts.ID); replaces {
+		nodes[i] = n
+		h.nodes.Replace(nodes)
+		delete(h.replaceable, opts.ID)
+	} else {
+		h.nodes.Insert(i, n)
+	}
 	return n, nil
 }
 

@@ -75,3 +75,24 @@ func firstRecord(b *testing.B) time.Duration {
 	check(b, client.ProduceSync(b.Context(), &kgo.Record{Topic: "cargo", Value: []byte("x")}).FirstErr())
 	return time.Since(begun)
 }
+
+// BenchmarkReset measures Reset, and the start and end of a new fixture that it replaces.
+func BenchmarkReset(b *testing.B) {
+	options := []zktest.Option{zktest.Fixture(), zktest.Topic("orders", 3, 3)}
+	shared := zktest.StartCluster(b, options...)
+	var resets, starts time.Duration
+	for b.Loop() {
+		begun := time.Now()
+		check(b, shared.Reset(b.Context()))
+		resets += time.Since(begun)
+
+		begun = time.Now()
+		c, err := zktest.NewCluster(b.Context(), options...)
+		check(b, err)
+		check(b, c.Close())
+		starts += time.Since(begun)
+	}
+	b.ReportMetric(resets.Seconds()*1000/float64(b.N), "reset-ms")
+	b.ReportMetric(starts.Seconds()*1000/float64(b.N), "new-ms")
+	b.ReportMetric(float64(resets)/float64(starts), "reset/new")
+}

@@ -182,6 +182,8 @@ func (c *caller) call(name string, args []string) (any, error) {
 		return strings.Join(slicesx.Map(active, func(r zktest.FaultRequest) string { return fmt.Sprint(r.Op, ":", r.Broker) }), " "), err
 	case "heal":
 		return nil, k.Heal(ctx)
+	case "reset":
+		return nil, k.Reset(ctx)
 	case "fail":
 		return nil, k.FailRequests(zktest.Requests{API: args[0]}, args[1])
 	case "fail-topic":

@@ -159,6 +159,9 @@ func (c *Cluster) begin(ctx context.Context, topics []cluster.ConfiguredTopic) e
 	if err := c.createFirstTopics(ctx, topics); err != nil {
 		return err
 	}
+	if c.fixture {
+		cluster.AllowReset(c.parts)
+	}
 	cluster.Narrate(c.parts, cluster.NewNarrator(nil))
 	return nil
 }

@@ -75,7 +75,7 @@ func disturbances() []disturbance {
 }
 
 func TestEveryOperationIsInThePairs(t *testing.T) {
-	harmless := []string{"start", "resume", "mend", "accept", "thaw", "unhang", "clear", "status", cluster.OpHeal, requestfault.OpClear}
+	harmless := []string{"start", "resume", "mend", "accept", "thaw", "unhang", "clear", "status", cluster.OpHeal, cluster.OpReset, requestfault.OpClear}
 	for _, known := range slices.Concat(brokers.FaultOps, cluster.ChangeOps, requestfault.Ops) {
 		listed := slices.ContainsFunc(disturbances(), func(d disturbance) bool { return strings.Fields(d.name)[0] == known.Op })
 		if !listed && !slices.Contains(harmless, known.Op) {

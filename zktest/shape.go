@@ -108,7 +108,7 @@ func (c *Cluster) Faults(ctx context.Context) ([]FaultRequest, error) {
 }
 
 // Heal ends all faults of brokers and on requests, starts the brokers that are down, and gives the
-// followers up to 5 s to catch up. Tests that share a cluster call it when they end.
+// followers up to 5 s to catch up. Records and topics stay; see [Cluster.Reset].
 func (c *Cluster) Heal(ctx context.Context) error {
 	if c.fixture {
 		_, err := c.change(ctx, cluster.Change{Op: cluster.OpHeal})

@@ -43,3 +43,10 @@ func (r *Reports) Add(by kafka.BrokerID, clientID, reason string) string {
 	}
 	return sentence
 }
+
+// Reset forgets what has been reported.
+func (r *Reports) Reset() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.seen = nil
+}

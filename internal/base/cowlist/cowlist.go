@@ -25,3 +25,6 @@ func (l *List[T]) Insert(i int, item T) {
 
 // Append adds an item at the end.
 func (l *List[T]) Append(item T) { l.Insert(len(l.All()), item) }
+
+// Replace makes items, which the caller must not change afterwards, the whole list.
+func (l *List[T]) Replace(items []T) { l.items.Store(&items) }

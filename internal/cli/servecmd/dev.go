@@ -294,6 +294,7 @@ func (d *dev) serve(serving context.Context, cmd *cobra.Command, o assembly.Clus
 		}
 		return cmdutil.UnlessInterrupted(ctx, err)
 	}
+	d.allowReset(cluster)
 	d.narrate(cluster)
 	d.printReady(out, cluster)
 	if *d.open {

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 )
 
@@ -64,4 +65,11 @@ func (d *dev) checkFixture(cmd *cobra.Command, args []string) error {
 		return cmdutil.UsageError("--load %s: --fixture uses standard input; give a file", d.load)
 	}
 	return nil
+}
+
+// allowReset lets a fixture be reset. Plain dev may have records that a person wants to keep.
+func (d *dev) allowReset(c *cluster.Cluster) {
+	if d.fixture {
+		cluster.AllowReset(c)
+	}
 }

@@ -117,6 +117,8 @@ func (f *faultFlags) runChange(cmd *cobra.Command, op string, args []string, for
 		line = "topic " + c.Topic + " deleted"
 	case cluster.OpHeal:
 		line = "all faults ended"
+	case cluster.OpReset:
+		line = "the cluster is as it started"
 	}
 	return cmdutil.PrintData(cmd.OutOrStdout(), format, answer, nil, [][]string{{line}})
 }

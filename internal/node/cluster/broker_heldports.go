@@ -35,7 +35,7 @@ func (e *brokerNode) openPorts() (open []net.Listener, err error) {
 		open, e.bound = e.bound, nil
 		return open, nil
 	}
-	if len(e.held) < len(e.plan.Bind) {
+	if len(e.held) == 0 || len(e.held) < len(e.plan.Bind) {
 		e.releasePorts()
 		return bindPorts(e.net, &e.plan, e.access.security)
 	}
@@ -55,8 +55,12 @@ func (e *brokerNode) openPorts() (open []net.Listener, err error) {
 
 // releasePorts ends the holds of closePort. The caller holds mu.
 func (e *brokerNode) releasePorts() {
-	for _, port := range e.held {
+	releaseAll(e.held)
+	e.held = nil
+}
+
+func releaseAll(ports []*heldport.Port) {
+	for _, port := range ports {
 		port.Release()
 	}
-	e.held = nil
 }

@@ -109,6 +109,7 @@ func newBrokerNode(ctx context.Context, o BrokersOptions, p BrokerOptions) (*bro
 		e.configs = newConfigWatch()
 	}
 	e.quorum.e = e
+	e.held, e.plan.held = p.held, nil
 	e.ctx, e.stop = context.WithCancel(context.WithoutCancel(ctx))
 	err := e.plan.secure(o.Security)
 	if err != nil {
@@ -124,7 +125,7 @@ func newBrokerNode(ctx context.Context, o BrokersOptions, p BrokerOptions) (*bro
 		}
 		e.unlock = unlock
 	}
-	if e.bound, err = bindPorts(e.net, &e.plan, e.access.security); err != nil {
+	if e.bound, err = e.openPorts(); err != nil {
 		return e, err
 	}
 	s, err := e.dial(ctx)

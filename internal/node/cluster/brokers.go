@@ -17,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/cowlist"
+	"github.com/zkcontroller/zkcontroller/internal/base/heldport"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
@@ -44,6 +45,8 @@ type BrokerOptions struct {
 	offersRelease        bool // see SetRelease
 	hasProducerIDs       bool // see StartWithProducerIDs
 	replicatesAutoTopics bool // see ReplicateAutoTopics
+
+	held []*heldport.Port // for Bind, from the broker that this one replaces
 }
 
 // BrokersOptions configures the emulated brokers of one process.
@@ -99,6 +102,10 @@ type Brokers struct {
 	complete bool            // no broker may be added any more
 	lifetime context.Context // of the brokers; valid once begun is closed
 	added    sync.WaitGroup
+
+	// These are for Inside.Reset.
+	successors atomic.Pointer[func() error] // if set, Run calls it when the brokers have ended, and runs the new ones
+	retired    []*heldport.Port             // of brokers that were replaced
 }
 
 // nodes returns the brokers in the order in which they were added.
@@ -270,10 +277,8 @@ func (b *Brokers) runCandidate(ctx context.Context, e *brokerNode) {
 	}
 }
 
-// Run runs the brokers until all have stopped, and then closes b. One broker's failure does not
-// stop the others. When ctx ends, they begin a controlled shutdown and are killed after Patience.
-func (b *Brokers) Run(ctx context.Context) error {
-	defer b.Close()
+// attend starts what runs beside each broker.
+func (b *Brokers) attend(ctx context.Context) {
 	for _, e := range b.nodes() {
 		e.watchSession()
 		e.watchConfigs()
@@ -281,6 +286,28 @@ func (b *Brokers) Run(ctx context.Context) error {
 	for _, e := range b.nodes() {
 		b.runCandidate(ctx, e)
 	}
+}
+
+// runHost runs the brokers, and after each reset their successors.
+func (b *Brokers) runHost(ctx context.Context) error {
+	for {
+		err := b.host.Run(ctx)
+		build := b.successors.Swap(nil)
+		if build == nil {
+			return err
+		}
+		b.added.Wait()
+		if err := (*build)(); err != nil {
+			return err
+		}
+	}
+}
+
+// Run runs the brokers until all have stopped, and then closes b. One broker's failure does not
+// stop the others. When ctx ends, they begin a controlled shutdown and are killed after Patience.
+func (b *Brokers) Run(ctx context.Context) error {
+	defer b.Close()
+	b.attend(ctx)
 	// The brokers outlive ctx to complete their controlled shutdown.
 	running, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
@@ -298,7 +325,7 @@ func (b *Brokers) Run(ctx context.Context) error {
 	defer stop()
 	var monitor sync.WaitGroup
 	monitor.Go(func() { b.monitorController(ctx, running) })
-	err := b.host.Run(running)
+	err := b.runHost(running)
 	b.stopAdding()
 	b.added.Wait()
 	end()
@@ -318,6 +345,7 @@ func (b *Brokers) Close() {
 		for _, e := range b.nodes() {
 			e.close()
 		}
+		releaseAll(b.retired)
 		b.o.access.close()
 		b.recorder.close()
 	})

@@ -76,3 +76,9 @@ func (r *rebalances) of(group string) (own []Rebalance) {
 	}
 	return own
 }
+
+func (r *rebalances) reset() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.all = nil
+}

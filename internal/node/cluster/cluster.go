@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sirupsen/logrus"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
@@ -153,6 +154,10 @@ type Cluster struct {
 	narrator  atomic.Pointer[Narrator]
 	resumed   bool // ZooKeeper had the data of an earlier run
 
+	origin    atomic.Pointer[origin] // see AllowReset
+	turns     *semaphore.Weighted    // see BeginChange
+	replacing chan struct{}          // a lock that keeps Close out while a reset replaces the brokers
+
 	running     chan struct{} // closed when everything is assembled and started
 	closing     chan struct{} // closed when Close begins
 	stopBrokers context.CancelFunc
@@ -180,6 +185,7 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 		o.ControllerBind = "127.0.0.1:0"
 	}
 	c := &Cluster{o: o, running: make(chan struct{}), closing: make(chan struct{}), brokersDone: make(chan struct{})}
+	c.turns, c.replacing = semaphore.NewWeighted(allTurns), make(chan struct{}, 1)
 	store := o.ZooKeeper
 	store.SessionTimeout, store.Log = o.SessionTimeout, o.Log
 	if o.external == nil {
@@ -245,7 +251,8 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 		access.close()
 		return err
 	}
-	c.handover = &handover{address: c.Controller(), mayEnter: c.mayEnter, narrate: c.narrate, isrOrder: leadership.isrOrder, started: make(chan struct{})}
+	c.handover = &handover{address: c.Controller(), mayEnter: c.mayEnter, narrate: c.narrate, isrOrder: leadership.isrOrder}
+	c.handover.expectStarts()
 	if o.Security != nil {
 		c.handover.address = c.ControllerOn(o.Security.InterBrokerListener)
 	}
@@ -389,6 +396,8 @@ func (c *Cluster) Err() error {
 func (c *Cluster) Close() error {
 	c.once.Do(func() {
 		close(c.closing)
+		c.replacing <- struct{}{}
+		defer func() { <-c.replacing }()
 		c.brokers.stopAdding()
 		if c.o.external != nil {
 			c.o.external.stop() // a candidate may be waiting for a read

@@ -15,6 +15,7 @@ const (
 	OpMoveLeader    = "move-leader"
 	OpDeleteTopic   = "delete-topic"
 	OpHeal          = "heal"
+	OpReset         = "reset"
 )
 
 // ChangeOps lists the operations on a whole Cluster, each with what it does.
@@ -24,6 +25,7 @@ var ChangeOps = []struct{ Op, Does string }{
 	{OpMoveLeader, "make the broker lead --partitions while all stay up"},
 	{OpDeleteTopic, "delete --topic; takes no broker"},
 	{OpHeal, "end all faults, and start the brokers that are down"},
+	{OpReset, "make a fixture as it started; deletes all records"},
 }
 
 // changeOps is like faultOps for ChangeOps, except that all of needs must be given.
@@ -33,6 +35,7 @@ var changeOps = map[string]faultOp{
 	OpMoveLeader:    {done: "is asked to lead", needs: []string{"broker", "partitions"}},
 	OpDeleteTopic:   {needs: []string{"topic"}},
 	OpHeal:          {},
+	OpReset:         {},
 }
 
 // IsChangeOp reports whether op is one of ChangeOps.

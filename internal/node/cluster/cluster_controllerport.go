@@ -22,6 +22,7 @@ type controllerPort struct {
 	log    logrus.FieldLogger
 	limits *throttling.ConnectionLimits // with the first broker's settings
 	ends   []func()                     // of serve
+	drops  []func()                     // likewise; see dropClients
 }
 
 // openControllerPort binds the ports; serve starts accepting requests.
@@ -72,11 +73,12 @@ func (p *controllerPort) serve(h *handover, access *accessControl, forwarder fun
 			}
 			return e.(*endpoint.Endpoint)
 		}
-		p.ends = append(p.ends, func() {
-			for _, e := range mounted.Range {
+		unmount := func() {
+			for c, e := range mounted.Range {
+				mounted.Delete(c)
 				e.(*endpoint.Endpoint).Close()
 			}
-		})
+		}
 		pass := func(ctx context.Context, r *wire.Request) {
 			if broker := forwarder(); broker != nil {
 				broker.Handle(ctx, r)
@@ -88,7 +90,15 @@ func (p *controllerPort) serve(h *handover, access *accessControl, forwarder fun
 		}
 		server := wire.Serve(l.Listener, wire.HandlerFunc(pass), wire.ServerOptions{Table: h.members()[0].mounted.Table(), Security: access.listeners[l.name].OrPlaintext(),
 			MaxFrame: controllerFrame, Room: room, Limits: p.limits, Log: p.log})
-		p.ends = append(p.ends, server.Close)
+		p.ends = append(p.ends, unmount, server.Close)
+		p.drops = append(p.drops, server.DropConnections, unmount)
+	}
+}
+
+// dropClients ends the connections and their requests, and lets go of the candidates. The ports stay open.
+func (p *controllerPort) dropClients() {
+	for _, drop := range p.drops {
+		drop()
 	}
 }
 

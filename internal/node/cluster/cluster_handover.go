@@ -29,12 +29,22 @@ type handover struct {
 	narrate  func(func(*Narrator))
 	isrOrder *isrOrder   // nil if the cluster can have no Narrator
 	begun    atomic.Bool // a broker has taken part
-	// started is closed once the first start of every broker has ended. It only cuts short a pause
-	// between two polls, which on an idle machine lasts a millisecond or more.
-	started      chan struct{}
-	startedCount atomic.Int32
-	startedOnce  sync.Once
+	starts   atomic.Pointer[starts]
 }
+
+// starts counts the brokers whose first start has ended. It only cuts short a pause between two polls,
+// which on an idle machine lasts a millisecond or more.
+type starts struct {
+	count atomic.Int32
+	ended chan struct{} // closed when that is all of them
+	once  sync.Once
+}
+
+// expectStarts is called before a new set of brokers runs.
+func (h *handover) expectStarts() { h.starts.Store(&starts{ended: make(chan struct{})}) }
+
+// started returns a channel that is closed once the first start of every broker has ended.
+func (h *handover) started() <-chan struct{} { return h.starts.Load().ended }
 
 // handoverTimeout bounds the wait for the next controller: faults must also work
 // while ZooKeeper is paused.
@@ -50,8 +60,11 @@ func (h *handover) members() []*candidate { return h.brokers.All() }
 
 // StartEnded is called by the broker's loop.
 func (e *brokerNode) StartEnded() {
-	if h := e.handover; h != nil && int(h.startedCount.Add(1)) == len(h.members()) {
-		h.startedOnce.Do(func() { close(h.started) }) // a broker that is added makes the count again
+	if e.handover == nil {
+		return
+	}
+	if s := e.handover.starts.Load(); int(s.count.Add(1)) == len(e.handover.members()) {
+		s.once.Do(func() { close(s.ended) }) // a broker that is added makes the count again
 	}
 }
 

@@ -86,6 +86,13 @@ func (o *isrOrder) unconfirmed() []kafka.TopicPartition {
 	return slices.SortedFunc(maps.Keys(o.proposed), kafka.TopicPartition.Compare)
 }
 
+func (o *isrOrder) reset() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	clear(o.proposed)
+	clear(o.held)
+}
+
 // ISRProposed is called by the broker's loop.
 func (e *brokerNode) ISRProposed(tp kafka.TopicPartition, result kafka.LeaderAndISR, change brokers.ISRChange) {
 	if e.handover != nil && e.handover.isrOrder != nil {

@@ -38,6 +38,7 @@ type Narrator struct {
 	mu     sync.Mutex
 	latest []Line // a ring, in which line i has the index i % TimelineSize
 	count  int    // of all lines so far
+	muted  bool   // during a reset
 
 	deciding map[kafka.BrokerID]bool // the controllers with decisions that they have yet to report
 	effects  []Line                  // they wait for those reports
@@ -88,6 +89,9 @@ func (n *Narrator) putEffects() {
 
 // put needs n.mu.
 func (n *Narrator) put(line Line) {
+	if n.muted {
+		return
+	}
 	line.Time = time.Now()
 	if n.count < TimelineSize {
 		n.latest = append(n.latest, line)
@@ -96,6 +100,26 @@ func (n *Narrator) put(line Line) {
 	}
 	n.count++
 	n.pass(line)
+}
+
+// mute drops all lines until beginAnew.
+func (n *Narrator) mute() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.muted = true
+}
+
+// beginAnew makes n as NewNarrator returned it.
+func (n *Narrator) beginAnew() {
+	n.refusing.Clear()
+	n.canceled.Clear()
+	n.creators.mu.Lock()
+	n.creators.attempts = nil
+	n.creators.mu.Unlock()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.latest, n.count, n.effects, n.muted = nil, 0, nil, false
+	clear(n.deciding)
 }
 
 func (n *Narrator) pass(line Line) {

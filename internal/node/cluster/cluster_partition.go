@@ -18,10 +18,15 @@ func (c *Cluster) znode(path string) (data []byte, stat zkserver.Stat, ok bool) 
 	}
 	c.o.Server.Look(func(t *zkserver.Tree) {
 		var code zkserver.Code
-		data, stat, code = t.GetData(zkserver.Who{Identities: []zkserver.Identity{{Scheme: "super"}}}, path)
+		data, stat, code = t.GetData(superUser(), path)
 		data, ok = slices.Clone(data), code == zkserver.OK
 	})
 	return data, stat, ok
+}
+
+// superUser passes every ACL of the embedded server.
+func superUser() zkserver.Who {
+	return zkserver.Who{Identities: []zkserver.Identity{{Scheme: "super"}}}
 }
 
 // Znode returns the content of a znode; ok is false if it does not exist.

@@ -81,7 +81,7 @@ const (
 
 // poll calls done until it returns true or an error, or ctx ends.
 func (c *Cluster) poll(ctx context.Context, done func() (bool, error)) error {
-	return poll(ctx, c.handover.started, done)
+	return poll(ctx, c.handover.started(), done)
 }
 
 // poll is Cluster.poll for any process. It cuts one pause short when started, which may be nil, is closed.

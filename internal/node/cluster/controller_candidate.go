@@ -115,7 +115,7 @@ func (c *candidate) awaitRegistration(ctx context.Context) bool {
 	delay := time.Millisecond // registration takes milliseconds, or seconds if an old one must expire
 	var started <-chan struct{}
 	if c.handover != nil {
-		started = c.handover.started
+		started = c.handover.started()
 	}
 	for ; !c.registered(ctx); delay = min(2*delay, 20*time.Millisecond) {
 		select {

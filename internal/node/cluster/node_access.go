@@ -78,6 +78,11 @@ func (a *accessControl) load(ctx context.Context) error {
 	if err := refuseOtherIdentity(ctx, a.session.Load()); err != nil {
 		return err
 	}
+	return a.reload(ctx)
+}
+
+// reload reads all ACLs and users.
+func (a *accessControl) reload(ctx context.Context) error {
 	if a.authorizer != nil {
 		if err := a.authorizer.Load(ctx); err != nil {
 			return fmt.Errorf("load the ACLs: %w", err)

@@ -210,6 +210,10 @@ class Cluster:
         """End all faults, and start the brokers that are down."""
         self.fault("heal")
 
+    def reset(self) -> None:
+        """Give the cluster back as it started, at its first addresses. Nothing is left of earlier tests."""
+        self.fault("reset")
+
     def kill(self, broker: int) -> None:
         """End the broker at once, and wait for the elections that follow."""
         self.fault("kill", broker=broker)
@@ -326,6 +330,9 @@ class Cluster:
             self.bootstrap_servers = ",".join(self.brokers.values())
         if "id" in answer:
             self._unchecked[answer["id"]] = _warn.origin()
+        if op == "reset":
+            self.brokers = {broker["id"]: broker["address"] for broker in self._request("cluster")["brokers"]}
+            self.bootstrap_servers = ",".join(self.brokers.values())
         if "warning" in answer:
             warnings.warn(f"zkcontroller: {answer['warning']}", stacklevel=2)
         return answer

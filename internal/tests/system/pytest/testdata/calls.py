@@ -58,6 +58,7 @@ def call(k: Cluster, name: str, a: list[str]) -> object:
         "fault": lambda: k.fault(a[0], **fields(a[1:])),
         "faults": lambda: " ".join(f"{f['op']}:{f['broker']}" for f in k.faults()),
         "heal": k.heal,
+        "reset": k.reset,
         "fail": lambda: k.fail(a[0], a[1]),
         "fail-topic": lambda: k.fail(a[0], a[1], topic=a[2]),
         "lose-answer": lambda: k.lose_answer(a[0]),

@@ -231,6 +231,11 @@ public final class Cluster implements AutoCloseable {
     fault("heal", Map.of());
   }
 
+  /** Gives the cluster back as it started, at its first addresses. Nothing is left of earlier tests. */
+  public void reset() {
+    fault("reset", Map.of());
+  }
+
   /** Ends the broker at once, and returns when its partitions have new leaders, where they can. */
   public void kill(int broker) {
     fault("kill", Map.of("broker", broker));
@@ -334,7 +339,7 @@ public final class Cluster implements AutoCloseable {
     Map<String, Object> body = new HashMap<>(fields);
     body.put("op", op);
     Map<?, ?> answer = (Map<?, ?>) call("faults", body, WAIT);
-    if (answer.containsKey("address")) {
+    if (answer.containsKey("address") || op.equals("reset")) {
       addresses = call("cluster", null, WAIT);
     }
     if (answer.containsKey("id")) {

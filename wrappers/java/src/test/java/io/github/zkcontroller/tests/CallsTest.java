@@ -102,6 +102,7 @@ class CallsTest {
       case "wait-group": kafka.waitForGroup(a[0], parseInt(a[1]), limit); break;
       case "wait-commit": kafka.waitForCommit(a[0], a[1], parseInt(a[2]), parseInt(a[3]), limit); break;
       case "heal": kafka.heal(); break;
+      case "reset": kafka.reset(); break;
       case "fail": kafka.fail(a[0], a[1]); break;
       case "fail-topic": kafka.fail(a[0], a[1], Only.topic(a[2])); break;
       case "lose-answer": kafka.loseAnswer(a[0]); break;

@@ -1,0 +1,55 @@
+package sharedcluster
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
+	"github.com/zkcontroller/zkcontroller/zktest"
+)
+
+var rounds = flag.Uint64("rounds", 4, "how many seeds each generator plays")
+
+func TestResetLeavesANewCluster(t *testing.T) {
+	for seed := range sampling.Seeds(*rounds) {
+		inBubble(t, fmt.Sprint("seed ", seed), func(t *testing.T) {
+			options := []zktest.Option{zktest.InMemory(), zktest.Release([]string{"3.9", "2.6", "3.9"}[seed%3])}
+			if seed%4 == 3 {
+				options = append(options, zktest.Secure())
+			}
+			fresh := start(t, options...)
+			want := fresh.portrait()
+			check(t, fresh.Close())
+			p := player{start(t, options...), rand.New(rand.NewPCG(seed, 0))}
+			for range 2 { // the second time on a cluster that has been reset
+				p.useAndReset()
+				if d := cmp.Diff(want, p.portrait()); d != "" {
+					t.Fatalf("(-new +reset):\n%s", d)
+				}
+			}
+		})
+	}
+}
+
+// useAndReset plays actions without pauses. It does not wait for those that take long.
+func (p player) useAndReset() {
+	clients, endClients := context.WithCancel(p.t.Context())
+	for range 5 + p.rng.IntN(25) {
+		a := pick(p, p.work(clients), p.work(clients), p.work(clients), p.change(), pick(p, p.change(), p.requestFault()),
+			p.fault("kill", "crash", "stop", "restart", "bounce", "expire-session", "pause", "slow", "cut", "refuse", "freeze", "hang", "answer", "fail-log-dir", "skew"))
+		ctx, cancel := context.WithTimeout(p.t.Context(), 2*time.Second)
+		p.t.Logf("%s: %v", a.name, a.do(ctx))
+		cancel()
+	}
+	if p.rng.IntN(5) == 0 {
+		p.ZooKeeper.Pause()
+	}
+	endClients() // one that is still at work would leave its traces after the reset
+	check(p.t, p.Reset(p.t.Context()))
+}

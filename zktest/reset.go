@@ -1,0 +1,16 @@
+package zktest
+
+import (
+	"context"
+
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+)
+
+// Reset gives the cluster back as it started, at its first addresses: no faults, only the first brokers and
+// topics, and no records, groups, settings or timeline of earlier tests. Clients may stay connected;
+// docs/reference/faults.md says what they meet. It needs [Fixture], and refuses a cluster with [DataDir] or
+// [KRaftMigration].
+func (c *Cluster) Reset(ctx context.Context) error {
+	_, err := c.change(ctx, cluster.Change{Op: cluster.OpReset})
+	return err
+}
