@@ -32,6 +32,7 @@
 //
 // ChangeAddress, AddBroker, MoveLeader and DeleteTopic change the cluster's shape, and Freeze
 // silences a broker until Thaw. [Cluster.Faults] lists the faults, and [Cluster.Heal] ends them all.
+// [Cluster.Reset] also removes the records, topics and groups, so that tests can share a cluster.
 //
 // Faults outlast a change of controller and the expiry of a session. Restart and Bounce end
 // all faults of their broker except Skew.
