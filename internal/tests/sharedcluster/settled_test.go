@@ -21,7 +21,10 @@ func TestEachCallReturnsWhenItsEffectCanBeSeen(t *testing.T) {
 	for seed := range sampling.Seeds(*rounds) {
 		inBubble(t, fmt.Sprint("seed ", seed), func(t *testing.T) { playCalls(t, seed, zktest.InMemory()) })
 		if sampling.Off() { // virtual time lets everything else finish whenever a call pauses
-			t.Run(fmt.Sprint("seed ", seed, " over TCP"), func(t *testing.T) { playCalls(t, seed) })
+			t.Run(fmt.Sprint("seed ", seed, " over TCP"), func(t *testing.T) {
+				t.Parallel() // it mostly waits
+				playCalls(t, seed)
+			})
 		}
 	}
 }
@@ -53,6 +56,12 @@ func (s site) mustBeSettled(after string) {
 		}
 	}
 	serving := after == "heal" || after == "reset"
+	topics := s.ZooKeeper.Children("/brokers/topics")
+	faults, err := s.Faults(s.t.Context())
+	check(s.t, err)
+	if len(faults) > 0 { // a deletion waits for offline replicas
+		topics = slices.DeleteFunc(topics, func(name string) bool { return s.ZooKeeper.Exists("/admin/delete_topics/" + name) })
+	}
 	for _, id := range live {
 		fail := func(format string, args ...any) {
 			s.t.Fatalf("after %s, broker %d %s", after, id, fmt.Sprintf(format, args...))
@@ -64,7 +73,7 @@ func (s site) mustBeSettled(after string) {
 		if len(listed) != len(live) {
 			fail("lists %v, but %v are up", listed, live)
 		}
-		if topics := s.ZooKeeper.Children("/brokers/topics"); len(topics) != len(m.Topics) {
+		if len(topics) != len(m.Topics) {
 			fail("knows %d topics of %s", len(m.Topics), strings.Join(topics, ", "))
 		}
 		for _, t := range m.Topics {
