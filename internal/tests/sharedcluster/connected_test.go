@@ -22,7 +22,7 @@ func TestClientsFromBeforeAResetMissNothing(t *testing.T) {
 			defer cancel()
 			s := start(t, zktest.InMemory(), zktest.Release(release))
 			producer := s.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
-			consumers := []*kgo.Client{s.client(kgo.ConsumeTopics("orders")), s.client(kgo.ConsumeTopics("orders"), kgo.ConsumerGroup("billing"))}
+			consumers := []*kgo.Client{s.client(kgo.ConsumeTopics("orders")), s.client(member("billing", "orders")...)}
 			for round, count := range []int{5, 8, 3} {
 				var values []string
 				for i := range count {

@@ -39,7 +39,7 @@ func (p player) work(life context.Context) action {
 			})
 		}},
 		action{"join a group", func(ctx context.Context) error {
-			client(kgo.ConsumerGroup("billing"), kgo.ConsumeTopics(topic))
+			client(member("billing", topic)...)
 			return p.AwaitGroup(ctx, "billing", 0)
 		}},
 		admin("commit offsets", func(ctx context.Context, a *kadm.Client) (any, error) {
@@ -73,6 +73,12 @@ func (p player) work(life context.Context) action {
 			return a.CreateACLs(ctx, kadm.NewACLs().Deny("User:alice").Topics("orders").Operations(kmsg.ACLOperationAll).ResourcePatternType(kadm.ACLPatternLiteral))
 		}),
 		action{"write foreign znodes", func(ctx context.Context) error { return within(ctx, p.writeZnodes) }})
+}
+
+// member returns the options of a group's consumer. Automatic commits would wait on a mutex during a
+// rebalance, and that stops virtual time.
+func member(group, topic string) []kgo.Opt {
+	return []kgo.Opt{kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit()}
 }
 
 // within returns when ctx ends, also if f does not heed it.
