@@ -90,6 +90,19 @@ func TestSharedClusterWarnsTheTestThatSetTheFault(t *testing.T) {
 	wantOnly(owner.end(), "owners")
 }
 
+func TestFaultThatAResetHasClearedStillWarns(t *testing.T) {
+	c := zktest.StartCluster(t, zktest.Fixture(), zktest.InMemory(), zktest.Brokers(1))
+	for _, name := range []string{"first", "second"} {
+		inner := newLoggingTest(t)
+		c.WarnOfMissedFaults(inner)
+		check(t, c.LoseAnswers(zktest.Requests{API: "EndTxn", Name: name}))
+		check(t, c.Reset(t.Context()))
+		if log := inner.end(); strings.Count(log, "hit nothing") != 1 || !strings.Contains(log, "("+name+")") {
+			t.Errorf("the log should name only the fault %s:\n%s", name, log)
+		}
+	}
+}
+
 func TestWarningReachesStandardErrorWithoutV(t *testing.T) {
 	file, err := os.Create(filepath.Join(t.TempDir(), "stderr"))
 	check(t, err)

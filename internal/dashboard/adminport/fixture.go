@@ -23,7 +23,10 @@ type Event = cluster.Line
 
 // testCluster is a running dev cluster as the tests of other programs use it (docs/reference/fixtures.md). Its routes
 // only translate between HTTP and package fixture, which has the checks and limits.
-type testCluster struct{ cluster.Inside }
+type testCluster struct {
+	cluster.Inside
+	hidesRecords bool
+}
 
 // within returns the fixture with a limit for each call.
 func (f testCluster) within(timeout time.Duration) fixture.Cluster {
@@ -45,11 +48,11 @@ var fixtureRoutes = map[string]func(testCluster, *http.Request) (any, error){
 	"GET /fixture/records/{topic}":                testCluster.records,
 }
 
-func addFixtureRoutes(routes map[string]http.HandlerFunc, c *cluster.Cluster) {
+func addFixtureRoutes(routes map[string]http.HandlerFunc, shown cluster.Shown) {
 	for pattern, serve := range fixtureRoutes {
 		routes[pattern] = func(w http.ResponseWriter, r *http.Request) {
 			var answer any
-			f, err := enterFixture(r.Context(), c)
+			f, err := enterFixture(r.Context(), shown)
 			if err == nil {
 				answer, err = serve(f, r)
 			}
@@ -61,15 +64,15 @@ func addFixtureRoutes(routes map[string]http.HandlerFunc, c *cluster.Cluster) {
 	}
 }
 
-func enterFixture(ctx context.Context, c *cluster.Cluster) (testCluster, error) {
-	in, err := cluster.Enter(ctx, c)
+func enterFixture(ctx context.Context, shown cluster.Shown) (testCluster, error) {
+	in, err := cluster.Enter(ctx, shown.Cluster)
 	if err != nil {
 		return testCluster{}, err
 	}
 	if in.Audience() == nil {
 		return testCluster{}, errors.New("this route needs a dev cluster that is ready; wait until dev says so")
 	}
-	return testCluster{in}, nil
+	return testCluster{in, hidesRecords(shown)}, nil
 }
 
 // refusal is an error with its HTTP status. Other errors get 503, except the refusals of the fixture and the cluster.

@@ -38,6 +38,10 @@ func (f testCluster) lostRecords(r *http.Request) (any, error) {
 }
 
 func (f testCluster) records(r *http.Request) (any, error) {
+	if f.hidesRecords {
+		return nil, refuse(http.StatusConflict, "this cluster is secured, but its admin port asks for no credentials, so it serves no records; "+
+			"use --fixture with the admin port on loopback, or name an SSL listener in zkc.admin.listener")
+	}
 	q := recordsQuery{timeout: fixture.Timeout}
 	if err := parseQuery(r.URL.RawQuery, recordParameters, q.set); err != nil {
 		return nil, err

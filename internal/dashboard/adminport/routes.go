@@ -38,7 +38,7 @@ func newRoutes(shown cluster.Shown) (map[string]http.HandlerFunc, error) {
 		metrics, live, ready = append(metrics, m), append(live, m.live), append(ready, m.ready)
 	}
 	if shown.Cluster != nil {
-		addFixtureRoutes(routes, shown.Cluster)
+		addFixtureRoutes(routes, shown)
 	}
 	if shown.KRaft != nil {
 		routes["POST /kraft/{step}"] = http.NewCrossOriginProtection().Handler(kraftHandler(shown.KRaft)).ServeHTTP

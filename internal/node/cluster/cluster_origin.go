@@ -43,6 +43,9 @@ func AllowReset(c *Cluster) {
 	})
 }
 
+// IsFixture reports whether AllowReset has been called.
+func (in Inside) IsFixture() bool { return in.origin.Load() != nil }
+
 // refuseReset returns an error if c has data that outlasts it, or a controller that Reset cannot replace.
 func (c *Cluster) refuseReset() error {
 	const remedy = "; use heal and delete-topic, or start a new cluster"

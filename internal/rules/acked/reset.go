@@ -5,6 +5,8 @@ func (l *Ledger) Reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	clear(l.open)
+	clear(l.latest)
+	clear(l.named)
 	l.closed, l.unreported = nil, nil
 	l.ranges, l.doubt = 0, ""
 }
