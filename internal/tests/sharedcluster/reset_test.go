@@ -14,7 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
-var rounds = flag.Uint64("rounds", 4, "how many seeds each generator plays")
+var rounds = flag.Uint64("rounds", 3, "how many seeds each generator plays")
 
 func TestResetLeavesANewCluster(t *testing.T) {
 	for seed := range sampling.Seeds(*rounds) {
@@ -37,15 +37,38 @@ func TestResetLeavesANewCluster(t *testing.T) {
 	}
 }
 
-// useAndReset plays actions without pauses. It does not wait for those that take long.
+// The few fixed seeds do not meet every kind of work in a secured cluster.
+func TestResetUndoesEveryKindOfWork(t *testing.T) {
+	inBubble(t, "secured", func(t *testing.T) {
+		p := player{start(t, zktest.InMemory(), zktest.Secure()), rand.New(rand.NewPCG(0, 0))}
+		want := p.portrait()
+		check(t, p.Reset(t.Context()))
+		clients, endClients := context.WithCancel(t.Context())
+		for _, a := range p.work(clients) {
+			p.try(a)
+		}
+		endClients()
+		check(t, p.Reset(t.Context()))
+		if d := cmp.Diff(want, p.portrait()); d != "" {
+			t.Errorf("(-new +reset):\n%s", d)
+		}
+	})
+}
+
+// try does not wait for an action that takes long.
+func (p player) try(a action) {
+	ctx, cancel := context.WithTimeout(p.t.Context(), 2*time.Second)
+	defer cancel()
+	p.t.Logf("%s: %v", a.name, a.do(ctx))
+}
+
+// useAndReset plays actions without pauses.
 func (p player) useAndReset() {
 	clients, endClients := context.WithCancel(p.t.Context())
 	for range 5 + p.rng.IntN(25) {
-		a := pick(p, p.work(clients), p.work(clients), p.work(clients), p.change(), pick(p, p.change(), p.requestFault()),
+		a := pick(p, pick(p, p.work(clients)...), pick(p, p.work(clients)...), pick(p, p.work(clients)...), p.change(), pick(p, p.change(), p.requestFault()),
 			p.fault("kill", "crash", "stop", "restart", "bounce", "expire-session", "pause", "slow", "cut", "refuse", "freeze", "hang", "answer", "fail-log-dir", "skew"))
-		ctx, cancel := context.WithTimeout(p.t.Context(), 2*time.Second)
-		p.t.Logf("%s: %v", a.name, a.do(ctx))
-		cancel()
+		p.try(a)
 	}
 	if p.rng.IntN(5) == 0 {
 		p.ZooKeeper.Pause()

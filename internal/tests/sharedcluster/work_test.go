@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// work returns something that a client does. That client goes on until life ends, and does not say goodbye.
-func (p player) work(life context.Context) action {
+// work returns what clients do. They go on until life ends, and do not say goodbye.
+func (p player) work(life context.Context) []action {
 	client := func(options ...kgo.Opt) *kgo.Client { return p.client(append(options, kgo.WithContext(life))...) }
 	topic, id, other := p.topic(), int32(p.broker()), int32(p.broker())
 	admin := func(name string, do func(context.Context, *kadm.Client) (any, error)) action {
@@ -24,12 +24,12 @@ func (p player) work(life context.Context) action {
 	}
 	set := func(key, value string) []kadm.AlterConfig { return []kadm.AlterConfig{{Name: key, Value: &value}} }
 	commit := p.rng.IntN(2) == 0
-	return pick(p,
-		action{"produce " + topic, func(ctx context.Context) error { return produce(ctx, client(kgo.AllowAutoTopicCreation()), topic) }},
-		action{"produce with acks=1", func(ctx context.Context) error {
+	return []action{
+		{"produce " + topic, func(ctx context.Context) error { return produce(ctx, client(kgo.AllowAutoTopicCreation()), topic) }},
+		{"produce with acks=1", func(ctx context.Context) error {
 			return produce(ctx, client(kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()), "orders")
 		}},
-		action{fmt.Sprint("transaction, commit ", commit), func(ctx context.Context) error {
+		{fmt.Sprint("transaction, commit ", commit), func(ctx context.Context) error {
 			c := client(kgo.TransactionalID("checkout"))
 			return within(ctx, func() error {
 				if err := errors.Join(c.BeginTransaction(), produce(ctx, c, topic)); err != nil || !commit {
@@ -38,7 +38,7 @@ func (p player) work(life context.Context) action {
 				return c.EndTransaction(ctx, kgo.TryCommit)
 			})
 		}},
-		action{"join a group", func(ctx context.Context) error {
+		{"join a group", func(ctx context.Context) error {
 			client(member("billing", topic)...)
 			return p.AwaitGroup(ctx, "billing", 0)
 		}},
@@ -72,7 +72,8 @@ func (p player) work(life context.Context) action {
 		admin("change ACLs", func(ctx context.Context, a *kadm.Client) (any, error) {
 			return a.CreateACLs(ctx, kadm.NewACLs().Deny("User:alice").Topics("orders").Operations(kmsg.ACLOperationAll).ResourcePatternType(kadm.ACLPatternLiteral))
 		}),
-		action{"write foreign znodes", func(ctx context.Context) error { return within(ctx, p.writeZnodes) }})
+		{"write foreign znodes", func(ctx context.Context) error { return within(ctx, p.writeZnodes) }},
+	}
 }
 
 // member returns the options of a group's consumer. Automatic commits would wait on a mutex during a
