@@ -68,17 +68,17 @@ pytest_passes() {
   has_version venv/bin/zkcontroller
   [ "$(echo venv/lib/*/site-packages/zkcontroller-*.dist-info | sed 's,.*/,,')" = "$(cd "$dist" && echo ./*.whl | cut -d- -f1,2 | cut -c3-).dist-info" ] ||
     fail "pip has installed another version than that of the wheel in dist/"
-  block docs/pytest.md python >test_manual.py
+  block docs/testing.md python >test_manual.py
   block wrappers/python/README.md python >test_description.py
   PATH=$(path_of) venv/bin/pytest -q test_manual.py test_description.py
 }
 
 junit_passes() {
   mkdir -p src/test/java
-  block docs/junit.md xml >pom.xml
-  block docs/junit.md java >src/test/java/OrdersTest.java
+  block docs/reference/wrappers.md xml >pom.xml
+  block docs/testing.md java >src/test/java/OrdersTest.java
   if ! mvn -B -Dmaven.repo.local="$maven" test >log 2>&1 || ! grep -q 'Tests run: 1, Failures: 0, Errors: 0, Skipped: 0' log; then
-    fail "the example of docs/junit.md: $(cat log)"
+    fail "the example of docs/testing.md: $(cat log)"
   fi
 }
 

@@ -63,7 +63,7 @@
 // [testing/synctest] bubble, and a session timeout or 30 seconds of replica lag pass at once.
 //
 // Two clients would stop that clock. For franz-go, run "go test -tags synctests". For sarama, set
-// UseNilMetrics of github.com/rcrowley/go-metrics. docs/go-tests.md has examples, also for kafka-go.
+// UseNilMetrics of github.com/rcrowley/go-metrics. examples/virtual-time has examples, also for kafka-go.
 //
 // # Outside tests
 //

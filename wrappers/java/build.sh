@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the JUnit extension and the Spring adapter (docs/junit.md).
+# Builds the JUnit extension and the Spring adapter (docs/testing.md).
 # Needs Maven and a JDK, 17 or later.
 #   build.sh OUTDIR VERSION DIR...  writes OUTDIR/zkcontroller_VERSION_maven.tar.gz, a Maven repository.
 #                                   Each DIR is named ..._OS_ARCH and holds the program and its licenses.

@@ -40,7 +40,7 @@ const devController = 1000
 func devCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "dev [flags] [-- CMD ARGS...]", Annotations: map[string]string{cmdutil.Serving: "yes"}, Short: "Run a whole cluster in one process: ZooKeeper, controller, brokers", Args: cobra.ArbitraryArgs,
-		Long: `Runs ZooKeeper and emulated brokers, by default on loopback, until Ctrl-C, and prints a line for each fault, election and reassignment. A command after -- gets the addresses in ZKC_ZOOKEEPER, ZKC_BOOTSTRAP_SERVERS and ZKC_ADMIN, and dev ends with its exit code. See docs/dev.md and docs/containers.md.`,
+		Long: `Runs ZooKeeper and emulated brokers, by default on loopback, until Ctrl-C, and prints a line for each fault, election and reassignment. A command after -- gets the addresses in ZKC_ZOOKEEPER, ZKC_BOOTSTRAP_SERVERS and ZKC_ADMIN, and dev ends with its exit code. See docs/dev.md and docs/testing.md.`,
 		Example: `  zkcontroller dev --topic orders:6:3 --set min.insync.replicas=2 --open
   zkcontroller dev --data-dir ./cluster --listen 2181 --port-base 19090
   zkcontroller dev --load prod.jsonl.gz

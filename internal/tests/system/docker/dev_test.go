@@ -23,6 +23,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/manual"
 	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
@@ -79,15 +80,14 @@ func send(t *testing.T, method, url, body string, headers ...string) (status int
 	return resp.StatusCode, string(text)
 }
 
-// The two commands of containers.md run as printed, except that the ports are free ones.
+// The command of the guide and the two of the reference run as printed, except that the ports are free ones.
 func TestDockerRunOfTheManual(t *testing.T) {
 	t.Parallel()
 	image := buildImage(t)
-	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", "containers.md"))
-	check(t, err)
-	commands := regexp.MustCompile(`(?m)^docker run (.*)`).FindAllStringSubmatch(strings.ReplaceAll(string(page), "\\\n", ""), -1)
+	pages := manual.Read(t, "docs/testing.md") + manual.Read(t, "docs/reference/containers.md")
+	commands := regexp.MustCompile(`(?m)^docker run (.*)`).FindAllStringSubmatch(strings.ReplaceAll(pages, "\\\n", ""), -1)
 	if len(commands) != 3 {
-		t.Fatalf("the page has %d commands", len(commands))
+		t.Fatalf("the pages have %d commands", len(commands))
 	}
 	base := testenv.FreePorts(t, 6)
 	port := func(n int) string { return strconv.Itoa(base + n) }

@@ -72,14 +72,13 @@ func mavenInstall(t *testing.T) (cache, version string) {
 	return cache, version
 }
 
-// pageBlock returns the first block of code in that language below a heading of docs/junit.md.
-func pageBlock(t *testing.T, heading, language, version string) string {
-	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", "junit.md"))
+// pageBlock returns the first block of code in that language on a page below docs.
+func pageBlock(t *testing.T, name, language, version string) string {
+	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", name))
 	must(t, err)
-	_, below, _ := strings.Cut(string(page), heading)
-	block := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(below)
+	block := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(string(page))
 	if block == nil {
-		t.Fatalf("%q has no block of %s", heading, language)
+		t.Fatalf("%q has no block of %s", name, language)
 	}
 	return strings.ReplaceAll(block[1], "VERSION", version)
 }
@@ -94,15 +93,13 @@ func mavenCache(t *testing.T) string {
 	return cache
 }
 
-// testPage runs the POM and the tests of docs/junit.md.
+// testPage runs the test of docs/testing.md with the POM of the reference.
 func testPage(t *testing.T, project, cache, version string) {
 	must(t, os.MkdirAll(filepath.Join(project, "src/test/java"), 0o755))
-	for language, file := range map[string]string{"xml": "pom.xml", "java": "src/test/java/OrdersTest.java"} {
-		must(t, os.WriteFile(filepath.Join(project, file), []byte(pageBlock(t, "# Kafka", language, version)), 0o644))
-	}
-	must(t, os.WriteFile(filepath.Join(project, "src/test/java/AcksTest.java"), []byte(pageBlock(t, "## Lost records", "java", version)), 0o644))
-	if out := run(t, project, "mvn", "-B", "-Dmaven.repo.local="+cache, "test"); !strings.Contains(out, "Tests run: 3, Failures: 0, Errors: 0, Skipped: 0") {
-		t.Errorf("the tests did not run:\n%s", out)
+	must(t, os.WriteFile(filepath.Join(project, "pom.xml"), []byte(pageBlock(t, "reference/wrappers.md", "xml", version)), 0o644))
+	must(t, os.WriteFile(filepath.Join(project, "src/test/java/OrdersTest.java"), []byte(pageBlock(t, "testing.md", "java", version)), 0o644))
+	if out := run(t, project, "mvn", "-B", "-Dmaven.repo.local="+cache, "test"); !strings.Contains(out, "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0") {
+		t.Errorf("the test did not run:\n%s", out)
 	}
 }
 

@@ -1,4 +1,4 @@
 // Package pytest builds the wheel of wrappers/python, installs it as a user would, and runs pytest
-// on the files in testdata and on the examples of docs/pytest.md. It also runs the example of
-// docs/fixtures.md.
+// on the files in testdata and on the examples of docs/testing.md. It also runs that guide's example
+// for Node.js.
 package pytest

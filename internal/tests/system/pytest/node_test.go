@@ -11,7 +11,7 @@ import (
 
 func TestNodeExample(t *testing.T) {
 	testenv.Require(t, testenv.Node)
-	blocks := examples(t, "docs/fixtures.md", "js")
+	blocks := examples(t, guide, "js")
 	if len(blocks) != 1 {
 		t.Fatalf("the page has %d examples, want 1", len(blocks))
 	}

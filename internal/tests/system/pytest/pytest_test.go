@@ -6,7 +6,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
@@ -85,21 +84,6 @@ func expect(t *testing.T, cmd *exec.Cmd, code int, pattern string) string {
 }
 
 const allPassed = `= \d+ passed(, \d+ warnings?)? in `
-
-func TestExamples(t *testing.T) {
-	blocks := examples(t, "docs/pytest.md", "python")
-	if len(blocks) == 0 || strings.Count(blocks[0], "\n") > 10 {
-		t.Fatalf("the page must begin with an example of at most ten lines; it has %q", blocks)
-	}
-	for _, block := range examples(t, "README.md", "python") {
-		if block != blocks[0] {
-			t.Errorf("the README shows\n%s\nbut docs/pytest.md shows\n%s", block, blocks[0])
-		}
-	}
-	for _, block := range blocks {
-		expect(t, pytest(t, block), 0, allPassed)
-	}
-}
 
 func TestCluster(t *testing.T) {
 	expect(t, pytest(t, read(t, "testdata/methods.py")), 0, allPassed)

@@ -79,7 +79,7 @@ func withoutPath() []string {
 	return append(os.Environ(), "PATH="+filepath.Join(shared, "nothing"), "PYTHONPATH=")
 }
 
-// pipInstall installs the fixture as docs/pytest.md says, with only the given programs on the PATH.
+// pipInstall installs the fixture as docs/testing.md says, with only the given programs on the PATH.
 func pipInstall(programs []string, args ...string) error {
 	path, err := os.MkdirTemp(shared, "path")
 	if err != nil {
