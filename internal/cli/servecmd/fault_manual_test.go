@@ -18,6 +18,7 @@ func TestManualListsEveryFault(t *testing.T) {
 		t.Fatal(err)
 	}
 	operations, http, _ := strings.Cut(string(page), "\n## HTTP\n")
+	operations, _, _ = strings.Cut(operations, "\n## What a fault waits for\n") // its table names them again
 	var ops, fields []string
 	for _, op := range allFaultOps {
 		ops = append(ops, op.Op)
