@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
@@ -130,6 +131,8 @@ func TestFixtureRoutesRefuseBadInput(t *testing.T) {
 		`partitions/t/0?timeout_ms=-1`:                               `400 timeout_ms "-1": give`,
 		`partitions/t/0?isr=1,7`:                                     "404 broker 7 does not exist",
 		`partitions/t/0?isr=1&timeout_ms=0`:                          "504 waited 0s for t-0 to have ISR [1]; it has leader ",
+		`records/t?timeout_ms=0`:                                     `400 timeout_ms "0": give`,
+		`lost-records?timeout_ms=0`:                                  `400 timeout_ms "0": give`,
 		`topics {}`:                                                  "400 no name",
 		`topics {"name":"t"}`:                                        "409 create topic t: TOPIC_ALREADY_EXISTS",
 		`topics {"name":"u","partitions":0}`:                         "400 create topic u: INVALID_PARTITIONS",
@@ -279,5 +282,27 @@ func TestTimelineHasTheLastISRChangeOfALeader(t *testing.T) {
 		}
 		c.partition("isr=1,2,3")
 		c.timelineLeadsToISR()
+	}
+}
+
+// A snapshot has znodes of an earlier run, but no records that were acknowledged in it.
+func TestSnapshotIsNoEarlierRun(t *testing.T) {
+	g := treetest.New()
+	g.Set("/brokers/ids/1", []byte(`{"version":1,"host":"127.0.0.1","port":9092}`))
+	g.Controller(1)
+	g.Topic("t", treetest.IDs{1})
+	load := []string{"--load", savedTree(t, g.Tree)}
+	kept := append([]string{"--data-dir", t.TempDir()}, load...)
+	for _, run := range []struct {
+		name   string
+		flags  []string
+		status int
+	}{{"in memory", load, 200}, {"new folder", kept, 200}, {"used folder", kept, 409}} {
+		t.Run(run.name, func(t *testing.T) {
+			c, _ := devWithRoutes(t, run.flags...)
+			if status, answer := c.send("lost-records?strict=true", ""); status != run.status {
+				t.Errorf("%d %s, want status %d", status, answer, run.status)
+			}
+		})
 	}
 }

@@ -201,6 +201,7 @@ type dev struct {
 	loading atomic.Bool // --data-dir, until the cluster is ready
 	members snapshot.Members
 	saved   *zkmeta.Tree // of --load, until the server has it
+	loaded  bool         // the server has started from --load, and not from the znodes of an earlier run
 }
 
 // check validates and parses the flags.

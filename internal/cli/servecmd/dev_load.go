@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -54,10 +55,12 @@ func (d *dev) loadTree(cmd *cobra.Command, o *zkserver.Options) (err error) {
 		if o.Tree, err = snapshot.Stopped(saved); err != nil {
 			return cmdutil.UsageError("%s: %w", d.load, err)
 		}
+		d.loaded = true
 		return nil
 	}
 	switch err := snapshot.Load(d.dataDir, saved); {
 	case !errors.Is(err, snapshot.ErrHasData):
+		d.loaded = err == nil
 		return err
 	case !snapshot.Loaded(d.dataDir, saved):
 		return errkind.Refused.Wrap(err)
@@ -68,6 +71,9 @@ func (d *dev) loadTree(cmd *cobra.Command, o *zkserver.Options) (err error) {
 
 // matchSnapshot keeps the controller and the leaders where the snapshot has them.
 func (d *dev) matchSnapshot(o *assembly.ClusterOptions) {
+	if d.loaded {
+		cluster.StartFromSnapshot(o)
+	}
 	index := func(id kafka.BrokerID) int {
 		return slices.IndexFunc(o.Brokers, func(b assembly.BrokerOptions) bool { return b.Broker.ID == id })
 	}

@@ -7,10 +7,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 )
 
+// readTimeoutTakes leaves out 0: the time also covers asking the brokers, so such a call could never succeed.
+const readTimeoutTakes = "a whole number of milliseconds above 0"
+
 // These say what each parameter of the two queries takes.
 var (
-	lossParameters   = map[string]string{"strict": "true or false", "timeout_ms": timeoutTakes}
-	recordParameters = map[string]string{"timeout_ms": timeoutTakes}
+	lossParameters   = map[string]string{"strict": "true or false", "timeout_ms": readTimeoutTakes}
+	recordParameters = map[string]string{"timeout_ms": readTimeoutTakes}
 )
 
 // recordsQuery has the parameters of both routes.
@@ -23,7 +26,7 @@ type recordsQuery struct {
 func (q *recordsQuery) set(name, value string) (ok bool) {
 	if name == "timeout_ms" {
 		q.timeout, ok = parseTimeout(value)
-		return ok
+		return ok && q.timeout > 0
 	}
 	q.strict = value == "true"
 	return q.strict || value == "false"

@@ -72,6 +72,7 @@ type ClusterOptions struct {
 
 	external *External // takes the place of Server; see UseExternal
 	narrated bool      // see AllowNarration
+	loaded   bool      // see StartFromSnapshot
 }
 
 type privateClusterOptions struct {
@@ -196,7 +197,7 @@ func StartCluster(ctx context.Context, o ClusterOptions, admin AdminPort) (*Clus
 	if c.exists(zkpaths.BrokerPath(o.ControllerID)) {
 		return nil, refused("a live broker has the id %d, which is to stand for the controller; give another one", o.ControllerID)
 	}
-	c.resumed = c.exists(zkpaths.ControllerEpoch)
+	c.resumed = !o.loaded && c.exists(zkpaths.ControllerEpoch)
 	var err error
 	if o.KRaft != nil {
 		if c.migration, err = newMigration(ctx, c, store); err != nil {

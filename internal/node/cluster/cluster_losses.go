@@ -52,6 +52,9 @@ func (n *notes) addRecordsNote(kind string, note timeline.RecordsNote) {
 	}
 }
 
+// StartFromSnapshot says that the znodes come from a snapshot. Unlike an earlier run, that brings no acknowledged records.
+func StartFromSnapshot(o *ClusterOptions) { o.loaded = true }
+
 // LossList is the answer of LostRecords.
 type LossList struct {
 	Losses []acked.Loss `json:"losses"`
