@@ -35,6 +35,9 @@ func TestRecordsAreWhatWasSent(t *testing.T) {
 			}
 			got[1].Headers[1].Value[0]++ // this must not reach the log
 		}
+		if hits, err := c.Hits("Fetch"); hits != 0 || err != nil {
+			t.Errorf("the fault has %d hits, error %v", hits, err)
+		}
 		_, err = c.Records(ctx, "tt")
 		wantError(t, err, `topic "tt" does not exist`)
 	}, zktest.Fixture(), zktest.Topic("t", 3, 3))
