@@ -148,6 +148,12 @@ func (v coordinatorView) MaxBatchBytes() int {
 
 func (v coordinatorView) Wall(now time.Time) time.Time { return v.b.wall(now) }
 
+func (v coordinatorView) Begun(producerID int64) {
+	if v.b.ledger != nil {
+		v.b.ledger.Begun(producerID)
+	}
+}
+
 func (v coordinatorView) Decided(m transactions.Marker) {
 	if v.b.ledger != nil {
 		v.b.ledger.Decided(m.ProducerID, m.ProducerEpoch, m.Committed, m.Partitions)

@@ -10,8 +10,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -220,4 +223,36 @@ func TestStrictListHasOnlyWhatWasPromised(t *testing.T) {
 		s.wantLost("2-3 acks=-1 copier", "5-5 acks=-1 copier", "7-8 acks=1 twice", "9-9 acks=-1 idempotent", "10-11 acks=1 again")
 		s.wantStrictlyLost("5-5 acks=-1 copier", "8-8 acks=1 twice", "9-9 acks=-1 idempotent", "11-11 acks=1 again")
 	})
+}
+
+// Before Kafka 3.6, a leader takes a batch that is in no transaction of its coordinator. Nobody ends that one.
+func TestRecordsBehindAnUnannouncedTransactionAreMissing(t *testing.T) {
+	inBubble(t, time.Hour, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+		s := &lossScene{Cluster: c, ctx: ctx, t: t}
+		copier, shop := s.producer("copier", kgo.AllISRAcks(), kgo.TransactionalID("x")), s.producer("shop", kgo.AllISRAcks())
+		s.transact(copier, 1, kgo.TryCommit, func() {
+			s.send(shop, 1)
+			s.wantStrictlyLost() // this transaction only delays the consumer
+		})
+		s.wantRecords(2)
+		s.sendLateBatch(copier, 1) // offset 3
+		s.send(shop, 2)
+		s.wantRecords(2)
+		s.wantLost()
+		s.wantStrictlyLost("4-5 acks=-1 shop")
+	}, zktest.Fixture(), zktest.Release("2.4"), zktest.Topic("t", 1, 3))
+}
+
+// sendLateBatch sends a transactional record without AddPartitionsToTxn.
+func (s *lossScene) sendLateBatch(client *kgo.Client, sequence int32) {
+	id, epoch, err := client.ProducerID(s.ctx)
+	check(s.t, err)
+	spec := commitlog.BatchSpec{ProducerID: id, ProducerEpoch: epoch, BaseSequence: sequence, LeaderEpoch: -1, Transactional: true}
+	raw, err := spec.Encode(commitlog.Record{Timestamp: time.Now().UnixMilli()})
+	check(s.t, err)
+	req := &kmsg.ProduceRequest{TransactionID: new("x"), Acks: -1, TimeoutMillis: 1000,
+		Topics: []kmsg.ProduceRequestTopic{{Topic: "t", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: raw}}}}}
+	resp, err := req.RequestWith(s.ctx, client.Broker(int(s.Leader("t", 0))))
+	check(s.t, err)
+	check(s.t, kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode))
 }

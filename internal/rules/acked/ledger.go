@@ -32,6 +32,7 @@ type Ledger struct {
 	unreported []*Account
 	latest     map[int64]*Transaction  // by producer id
 	named      map[string]*Transaction // the same, by transactional id
+	begun      map[int64]bool          // the producers whose coordinator has an open transaction
 	ranges     int                     // in all accounts; a marker counts as one
 	doubt      string                  // why Losses may be wrong, or ""
 	remedy     string                  // for doubt
@@ -87,7 +88,7 @@ func (s *span) continuedBy(t *span) bool {
 // New returns a Ledger of at most limit ranges. report is called with the Ledger locked, so changes come in order.
 func New(limit int, report func(Change)) *Ledger {
 	return &Ledger{limit: limit, report: report, open: map[partitionID]*Account{},
-		latest: map[int64]*Transaction{}, named: map[string]*Transaction{}}
+		latest: map[int64]*Transaction{}, named: map[string]*Transaction{}, begun: map[int64]bool{}}
 }
 
 // Ack is a leader's acknowledgment of one batch.

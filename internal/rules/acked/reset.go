@@ -7,6 +7,7 @@ func (l *Ledger) Reset() {
 	clear(l.open)
 	clear(l.latest)
 	clear(l.named)
+	clear(l.begun)
 	l.closed, l.unreported = nil, nil
 	l.ranges, l.doubt = 0, ""
 }

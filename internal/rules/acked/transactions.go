@@ -116,13 +116,25 @@ func (a *Account) TransactionOf(by Producer, duplicate bool) *Transaction {
 	return t
 }
 
+// Begun notes that a coordinator has opened a producer's transaction, and so is going to end it. Without
+// verification (KIP-890), a leader also takes batches that no coordinator knows of.
+func (l *Ledger) Begun(producerID int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.begun[producerID] = true
+}
+
 // Decided notes that a coordinator has committed or aborted a producer's transaction, and is going to send
 // markers to the partitions, which are sorted. The next coordinator may repeat it.
 func (l *Ledger) Decided(producerID int64, producerEpoch int16, commit bool, partitions []kafka.TopicPartition) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	t := l.latest[producerID]
-	if t == nil || producerEpoch < t.producerEpoch {
+	if t != nil && producerEpoch < t.producerEpoch {
+		return
+	}
+	delete(l.begun, producerID)
+	if t == nil {
 		return
 	}
 	t.producerEpoch = producerEpoch
@@ -145,6 +157,7 @@ func (l *Ledger) Initialized(p Producer) {
 	if t == nil || t.producerID == p.ID && t.producerEpoch == p.Epoch {
 		return
 	}
+	delete(l.begun, t.producerID)
 	if t.outcome == undecided {
 		t.outcome = aborted
 	}
@@ -288,7 +301,10 @@ func (a *Account) Standing(leaderEpoch int32, open map[int64]int64) Standing {
 		s.AwaitsMarker = s.AwaitsMarker || p.unmarked != nil && p.unmarked.outcome != undecided
 	}
 	for id, first := range open {
-		if p := a.producers[id]; p == nil || p.unmarked == nil {
+		p := a.producers[id]
+		unmarked := p != nil && p.unmarked != nil
+		getsMarker := unmarked && (p.unmarked.outcome != undecided || a.ledger.begun[id])
+		if !getsMarker {
 			s.Blocked = min(s.Blocked, first)
 		}
 	}

@@ -11,6 +11,7 @@ var copier = Producer{TransactionalID: "x", ID: 7}
 
 // begin acknowledges a transaction's record in epoch 0.
 func (r *rig) begin(offset int64) {
+	r.Begun(copier.ID)
 	r.account.Acknowledge(0, Ack{First: offset, Last: offset, Acks: acksAll, Client: "a", Transaction: r.account.TransactionOf(copier, false)})
 }
 

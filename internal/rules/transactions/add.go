@@ -127,6 +127,7 @@ func (c *Coordinator) add(now time.Time, who producer, tps []kafka.TopicPartitio
 		next.state, next.partitions = ongoing, union(t.partitions, tps)
 		if t.state != ongoing {
 			next.started, t.inherited = c.millis(now), false
+			c.broker.Begun(t.producerID)
 		} else if len(next.partitions) == len(t.partitions) {
 			done(kafka.NoError)
 			return nil

@@ -43,6 +43,8 @@ type Broker interface {
 	Wall(now time.Time) time.Time
 	// Unkind reports whether zkc.unkind is set: no request waits for a busy id, and markers are sent late.
 	Unkind() bool
+	// Begun reports that a producer's transaction is about to be opened.
+	Begun(producerID int64)
 	// Decided reports a transaction whose markers are about to be sent. It must not keep m.Partitions.
 	Decided(m Marker)
 	// Warn reports something about a transactional id that an operator should know.

@@ -54,6 +54,7 @@ func (r *rig) Partitions(string) int32       { return 1 }
 func (r *rig) OffsetsPartition(string) int32 { return 0 }
 func (r *rig) MaxBatchBytes() int            { return r.maxBatch }
 func (r *rig) Wall(now time.Time) time.Time  { return now }
+func (r *rig) Begun(int64)                   {}
 func (r *rig) Decided(Marker)                {}
 func (r *rig) Warn(_, text string, _ error)  { r.warnings = append(r.warnings, text) }
 
