@@ -68,7 +68,10 @@ func (r *remote) renew(b *Broker) {
 		return
 	}
 	if at := b.wall(f.lastTurn(b.now)).UnixMilli(); at > r.fetchTime {
-		r.fetchTime, r.caughtUp = at, max(r.caughtUp, at)
+		r.fetchTime = at
+		if r.caughtUp != never { // otherwise a new leader epoch has reset it, and the fetch is from before
+			r.caughtUp = max(r.caughtUp, at)
+		}
 		r.fetchLeaderEnd = max(r.fetchLeaderEnd, r.end)
 	}
 }

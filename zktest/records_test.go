@@ -129,3 +129,22 @@ func TestRecordsAreBounded(t *testing.T) {
 		})
 	}
 }
+
+// A follower that has left the ISR while its fetch was waiting must not count as caught up in the new leader epoch.
+func TestDepartedFollowerDoesNotHoldTheHighWatermark(t *testing.T) {
+	onLossScene(t, func(s *lossScene) {
+		shop := s.producer("shop", kgo.LeaderAck())
+		s.send(shop, 1)
+		time.Sleep(3 * time.Second)
+		for _, r := range []zktest.FaultRequest{{Op: "hang", Broker: s.follower}, {Op: "expire-session", Broker: s.follower}} {
+			_, err := s.Fault(s.ctx, r)
+			check(s.t, err)
+		}
+		s.send(shop, 1)
+		ctx, cancel := context.WithTimeout(s.ctx, 2*time.Second)
+		defer cancel()
+		if records, err := s.Records(ctx, "t"); err != nil || len(records) != 2 {
+			s.t.Errorf("%d records, error %v", len(records), err)
+		}
+	})
+}
