@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"testing/synctest"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
@@ -147,6 +148,7 @@ func (r *lossRound) calm() {
 	}
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); {
 		time.Sleep(100 * time.Millisecond)
+		synctest.Wait() // a reassignment that ends at this instant would fence the reader
 		if r.busy.Load() == 0 && r.in.AwaitMetadata(r.t.Context()) == nil && replicated(0) && replicated(1) {
 			return
 		}
