@@ -10,7 +10,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 	"github.com/zkcontroller/zkcontroller/internal/rules/groupfault"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -49,6 +51,13 @@ type Options struct {
 	MemberID func() string
 	// Told, if not nil, is called on each state change. It must not block or call the Coordinator.
 	Told func(Transition)
+
+	Private private.Of[privateOptions] // for this module only
+}
+
+type privateOptions struct {
+	// Consumer turns the consumer protocol (KIP-848) on. Handle then also serves ConsumerGroupHeartbeat and ConsumerGroupDescribe.
+	Consumer *consumergroup.Config
 }
 
 // DefaultOptions returns Kafka's defaults. The caller must set MemberID.

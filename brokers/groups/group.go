@@ -21,6 +21,10 @@ const (
 	CompletingRebalance              // waiting for the leader's assignment
 	Stable                           // every member may fetch its assignment
 	Dead                             // deleted, or moved to another coordinator
+
+	// Only groups of the consumer protocol (KIP-848) have these two.
+	Assigning   // the group's epoch has risen, and it has no target assignment for it yet
+	Reconciling // not all members have reached the target assignment
 )
 
 // String returns Kafka's name.
@@ -36,6 +40,10 @@ func (s State) String() string {
 		return "Stable"
 	case Dead:
 		return "Dead"
+	case Assigning:
+		return "Assigning"
+	case Reconciling:
+		return "Reconciling"
 	}
 	return "State(" + strconv.Itoa(int(s)) + ")"
 }
