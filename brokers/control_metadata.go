@@ -18,6 +18,7 @@ type MetadataCache struct {
 	mu         sync.RWMutex
 	controller kafka.BrokerID
 	kraft      atomic.Bool
+	updates    atomic.Int64   // how often the topics may have changed
 	brokers    []kafka.Broker // sorted by id; shared with other caches, so never changed
 	topics     map[string]*TopicMetadata
 	names      map[kafka.TopicID]string
@@ -40,6 +41,7 @@ func newMetadataCache(board *Board) *MetadataCache {
 func (c *MetadataCache) update(r *control.UpdateMetadataRequest) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.updates.Add(1)
 	c.controller = r.ControllerID
 	c.kraft.Store(r.KRaft)
 	if r.ControllerID < 0 {

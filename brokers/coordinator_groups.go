@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -49,6 +50,7 @@ func (b *Broker) newCoordinator() error {
 	if o.Known == nil {
 		o.Known = b.cache.Knows
 	}
+	private.Open(&o.Private).Topics = knownTopics{b.cache}
 	if o.MemberID == nil {
 		o.MemberID = newUUID
 	}

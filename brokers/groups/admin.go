@@ -13,8 +13,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// groupType is what ListGroups calls groups of this protocol.
-const groupType = "classic"
+// What ListGroups calls the groups of each protocol.
+const (
+	classicType  = "classic"
+	consumerType = "consumer"
+)
 
 // allOperations is the bit set of the ACL operations on a group: READ, DELETE and DESCRIBE.
 const allOperations = 1<<3 | 1<<6 | 1<<8
@@ -32,7 +35,8 @@ func (c *Coordinator) handleDescribe(r Request, req *kmsg.DescribeGroupsRequest)
 	r.Reply(resp)
 }
 
-// describe returns the description of a group. An unknown group is reported as Dead.
+// describe returns the description of a group. An unknown group is reported as Dead, and so is one of the
+// consumer protocol.
 func (c *Coordinator) describe(id string) kmsg.DescribeGroupsResponseGroup {
 	d := kmsg.DescribeGroupsResponseGroup{Group: id}
 	p, code := c.find(id, true)
@@ -41,7 +45,7 @@ func (c *Coordinator) describe(id string) kmsg.DescribeGroupsResponseGroup {
 		return d
 	}
 	g := p.groups[id]
-	if g == nil {
+	if g == nil || g.consumer != nil {
 		d.State = Dead.String()
 		return d
 	}
@@ -61,16 +65,17 @@ func (c *Coordinator) describe(id string) kmsg.DescribeGroupsResponseGroup {
 
 func (c *Coordinator) handleList(r Request, req *kmsg.ListGroupsRequest) {
 	resp := req.ResponseKind().(*kmsg.ListGroupsResponse)
-	is := func(word string) func(string) bool { return func(s string) bool { return strings.EqualFold(s, word) } }
-	typeAsked := len(req.TypesFilter) == 0 || slices.ContainsFunc(req.TypesFilter, is(groupType))
+	passes := func(filter []string, word string) bool {
+		return len(filter) == 0 || slices.ContainsFunc(filter, func(s string) bool { return strings.EqualFold(s, word) })
+	}
 	for _, p := range c.partitions {
 		if p.loader != nil {
 			resp.ErrorCode = int16(kafka.CoordinatorLoadInProgress) // loaded groups are still listed
 		}
 	}
 	c.eachGroup(func(g *group) {
-		if typeAsked && (len(req.StatesFilter) == 0 || slices.ContainsFunc(req.StatesFilter, is(g.state.String()))) {
-			resp.Groups = append(resp.Groups, kmsg.ListGroupsResponseGroup{Group: g.id, ProtocolType: g.protocolType, GroupState: g.state.String(), GroupType: groupType})
+		if s := g.summary(); passes(req.TypesFilter, s.kind) && passes(req.StatesFilter, s.state.String()) {
+			resp.Groups = append(resp.Groups, kmsg.ListGroupsResponseGroup{Group: g.id, ProtocolType: s.protocolType, GroupState: s.state.String(), GroupType: s.kind})
 		}
 	})
 	slices.SortFunc(resp.Groups, func(a, b kmsg.ListGroupsResponseGroup) int { return strings.Compare(a.Group, b.Group) })
@@ -97,7 +102,7 @@ func (c *Coordinator) delete(now time.Time, id string) kafka.ErrorCode {
 	switch {
 	case code != kafka.NoError:
 		return code
-	case g.state != Empty:
+	case g.summary().state != Empty:
 		return apierror.NonEmptyGroup
 	}
 	c.move(now, g, Dead, "deleted on request")

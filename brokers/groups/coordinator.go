@@ -58,6 +58,8 @@ type Options struct {
 type privateOptions struct {
 	// Consumer turns the consumer protocol (KIP-848) on. Handle then also serves ConsumerGroupHeartbeat and ConsumerGroupDescribe.
 	Consumer *consumergroup.Config
+	// Topics is required with Consumer. The broker sets it.
+	Topics consumergroup.Topics
 }
 
 // DefaultOptions returns Kafka's defaults. The caller must set MemberID.
@@ -88,6 +90,9 @@ func (o Options) check() error {
 	case o.OffsetsRetention <= 0:
 		return fmt.Errorf("groups: offsets.retention.minutes=%g must be 1 or more", o.OffsetsRetention.Minutes())
 	}
+	if consumer := private.Open(&o.Private).Consumer; consumer != nil {
+		return consumer.Check()
+	}
 	return nil
 }
 
@@ -95,7 +100,7 @@ func (o Options) check() error {
 type Transition struct {
 	Group      string
 	From, To   State
-	Generation int32
+	Generation int32 // in the consumer protocol, the group's epoch
 	Members    int
 	Reason     string // includes the client's reason (KIP-800)
 }
@@ -145,6 +150,8 @@ func Served() []Versions {
 // leads. It is not safe for concurrent use.
 type Coordinator struct {
 	o          Options
+	consumer   *consumergroup.Config // nil while that protocol is off
+	topics     consumergroup.Topics
 	partitions map[int32]*partition
 	inFlight   map[Token]*inFlight
 	last       Token
@@ -173,7 +180,8 @@ func New(o Options) (*Coordinator, error) {
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	return &Coordinator{o: o, partitions: map[int32]*partition{}, inFlight: map[Token]*inFlight{}}, nil
+	own := private.Open(&o.Private)
+	return &Coordinator{o: o, consumer: own.Consumer, topics: own.Topics, partitions: map[int32]*partition{}, inFlight: map[Token]*inFlight{}}, nil
 }
 
 // PartitionFor returns the partition of Topic that stores a group.
@@ -199,7 +207,11 @@ func (c *Coordinator) Lead(now time.Time, n, epoch int32) (load bool) {
 	if len(c.partitions) == 0 {
 		c.nextCheck = now.Add(c.o.RetentionCheck)
 	}
-	c.partitions[n] = &partition{n: n, epoch: epoch, loader: newLoader(), groups: map[string]*group{}, open: map[int64]map[*group]bool{}}
+	l := newLoader()
+	if c.consumer != nil {
+		l.consumers = consumergroup.NewLoader(c.consumer, c.topics)
+	}
+	c.partitions[n] = &partition{n: n, epoch: epoch, loader: l, groups: map[string]*group{}, open: map[int64]map[*group]bool{}}
 	return true
 }
 
@@ -226,6 +238,10 @@ func (c *Coordinator) Loaded(now time.Time, n int32) []Append {
 	p.loader = nil
 	for _, g := range groups {
 		p.groups[g.id] = g
+		if g.consumer != nil {
+			c.due.set(g, g.consumer.Deadline())
+			continue
+		}
 		if len(g.members) > c.o.MaxSize {
 			c.prepareRebalance(now, g, "the group is larger than group.max.size, as loaded")
 		}
@@ -293,7 +309,7 @@ func (c *Coordinator) Tick(now time.Time) []Append {
 	}
 	if !c.nextCheck.IsZero() && !c.nextCheck.After(now) {
 		c.nextCheck = now.Add(c.o.RetentionCheck)
-		c.eachGroup(func(g *group) { c.writeTombstones(now, g, g.removeExpired(now, c.o.OffsetsRetention)) })
+		c.eachGroup(func(g *group) { c.expireOffsets(now, g) })
 	}
 	return c.take()
 }
@@ -362,6 +378,14 @@ func (c *Coordinator) Handle(now time.Time, r Request) []Append {
 		c.handleList(r, req)
 	case *kmsg.DeleteGroupsRequest:
 		c.handleDelete(now, r, req)
+	case *kmsg.ConsumerGroupHeartbeatRequest:
+		c.handleConsumerHeartbeat(now, r, consumergroup.Authorized{ConsumerGroupHeartbeatRequest: req})
+	case consumergroup.Authorized:
+		c.handleConsumerHeartbeat(now, r, req)
+	case *consumergroup.Authorized:
+		c.handleConsumerHeartbeat(now, r, *req)
+	case *kmsg.ConsumerGroupDescribeRequest:
+		c.handleConsumerDescribe(r, req)
 	case *groupfault.Request:
 		c.handleFault(now, r, req)
 	default:
@@ -406,9 +430,13 @@ func (c *Coordinator) newGroup(now time.Time, p *partition, id string) *group {
 
 // move changes a group's state.
 func (c *Coordinator) move(now time.Time, g *group, to State, reason string) {
-	from := g.state
+	s := g.summary()
 	g.state, g.since = to, now.UnixMilli()
+	c.tell(Transition{Group: g.id, From: s.state, To: to, Generation: s.generation, Members: s.members, Reason: reason})
+}
+
+func (c *Coordinator) tell(t Transition) {
 	if c.o.Told != nil {
-		c.o.Told(Transition{Group: g.id, From: from, To: to, Generation: g.generation, Members: len(g.members), Reason: reason})
+		c.o.Told(t)
 	}
 }

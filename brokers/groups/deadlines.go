@@ -105,6 +105,10 @@ func (g *group) deadlines(now time.Time) (due []deadline, next time.Time) {
 // runDeadlines processes the group's due deadlines until none is left. It runs after requests, so
 // it scans the members only if something may be due; otherwise a mass join would be quadratic.
 func (c *Coordinator) runDeadlines(now time.Time, g *group) {
+	if g.consumer != nil {
+		c.expireConsumers(now, g)
+		return
+	}
 	for g.state != Dead {
 		if g.next.IsZero() || g.next.After(now) {
 			return

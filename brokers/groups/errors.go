@@ -35,3 +35,19 @@ func commitError(code kafka.ErrorCode) kafka.ErrorCode {
 	}
 	return code
 }
+
+// consumerError maps the result of an append to the error code for a member of the consumer protocol.
+func consumerError(code kafka.ErrorCode) kafka.ErrorCode {
+	if code == kafka.RequestTimedOut {
+		return kafka.CoordinatorNotAvailable
+	}
+	return groupError(code)
+}
+
+// commitError is the function of that name, but the members of the consumer protocol never see a timeout.
+func (g *group) commitError(code kafka.ErrorCode) kafka.ErrorCode {
+	if g.consumer != nil && code == kafka.RequestTimedOut {
+		return consumerError(code)
+	}
+	return commitError(code)
+}

@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -11,6 +12,11 @@ import (
 )
 
 func (c *Coordinator) handleFault(now time.Time, r Request, req *groupfault.Request) {
+	if g, _ := c.findGroup(req.Group, false, apierror.UnknownMemberID); g != nil && g.consumer != nil && req.Evict {
+		codes := g.consumer.Remove([]kmsg.LeaveGroupRequestMember{{MemberID: req.MemberID, InstanceID: req.InstanceID}}, "a fault")
+		c.writeChange(now, g, nil, func(code kafka.ErrorCode) { r.Reply(&kmsg.HeartbeatResponse{ErrorCode: int16(cmp.Or(codes[0], code))}) })
+		return
+	}
 	r.Reply(&kmsg.HeartbeatResponse{ErrorCode: int16(c.disturb(now, req))})
 }
 

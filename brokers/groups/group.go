@@ -1,7 +1,6 @@
 package groups
 
 import (
-	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -96,24 +95,6 @@ func (m *member) metadata(name string) []byte {
 	return nil
 }
 
-// offset is a committed offset.
-type offset struct {
-	offset      int64
-	leaderEpoch int32 // -1 if unknown
-	metadata    string
-	committed   int64 // ms
-	expires     int64 // ms; with noExpiry the broker's retention applies
-	token       Token // of the append; zero if loaded from the log
-	at          int64 // the offset of its record, if loaded from the log
-}
-
-// precedes reports whether o was written to the log before other.
-func (o offset) precedes(other offset) bool {
-	return o.token < other.token || o.token == other.token && o.at < other.at
-}
-
-const noExpiry int64 = -1
-
 // group is the state of one group. Its methods do not touch the Coordinator.
 type group struct {
 	id        string
@@ -121,6 +102,16 @@ type group struct {
 	state     State
 	since     int64 // time of the last state change in ms; -1 if unknown
 
+	groupOffsets
+	classicGroup                // without members while consumer is set
+	consumer     *consumerGroup // nil unless the group uses the consumer protocol; state is then Empty or Dead
+
+	next time.Time // not later than the earliest deadline; zero if there is none
+	heap int       // 1 + index in dueGroups; 0 if not scheduled
+}
+
+// classicGroup is what the classic protocol adds to a group.
+type classicGroup struct {
 	protocolType string  // empty if the group never had a member
 	protocol     *string // chosen for this generation
 	generation   int32
@@ -144,19 +135,31 @@ type group struct {
 
 	pendingSync  map[string]bool // members that have not sent SyncGroup yet
 	syncDeadline time.Time
-
-	offsets     map[kafka.TopicPartition]offset
-	uncommitted map[kafka.TopicPartition][]Token     // appends in flight that may still change the offset
-	txnOffsets  map[kafka.TopicPartition][]txnOffset // of open transactions
-
-	next time.Time // not later than the earliest deadline; zero if there is none
-	heap int       // 1 + index in dueGroups; 0 if not scheduled
 }
 
 func newGroup(p *partition, id string, now time.Time) *group {
-	return &group{id: id, partition: p, since: now.UnixMilli(), members: map[string]*member{}, static: map[string]string{},
-		pending: map[string]time.Time{}, supported: map[string]int{}, pendingSync: map[string]bool{},
-		offsets: map[kafka.TopicPartition]offset{}, uncommitted: map[kafka.TopicPartition][]Token{}}
+	return &group{id: id, partition: p, since: now.UnixMilli(), classicGroup: newClassicGroup(),
+		groupOffsets: groupOffsets{offsets: map[kafka.TopicPartition]offset{}, uncommitted: map[kafka.TopicPartition][]Token{}}}
+}
+
+func newClassicGroup() classicGroup {
+	return classicGroup{members: map[string]*member{}, static: map[string]string{}, pending: map[string]time.Time{},
+		supported: map[string]int{}, pendingSync: map[string]bool{}}
+}
+
+// summary is what both protocols can say about a group.
+type summary struct {
+	state              State
+	generation         int32 // or the group's epoch
+	members            int
+	kind, protocolType string
+}
+
+func (g *group) summary() summary {
+	if c := g.consumer; c != nil {
+		return summary{consumerStates[c.State()], c.Epoch(), c.Size(), consumerType, consumerProtocol}
+	}
+	return summary{g.state, g.generation, len(g.members), classicType, g.protocolType}
 }
 
 // each calls f once per protocol name.
@@ -379,63 +382,24 @@ func subscription(metadata []byte) (topics []string, ok bool) {
 	return topics, b.Ok()
 }
 
+// subscribes reports whether a member is known to subscribe to a topic.
+func (g *group) subscribes(topic string) bool {
+	return g.subscribed[topic] || g.consumer != nil && g.consumer.Subscribes(topic)
+}
+
 // mayConsume reports whether members may be reading a topic.
-func (g *group) mayConsume(topic string) bool { return !g.subscribedKnown || g.subscribed[topic] }
-
-// hasOffsets reports whether the group has committed or pending offsets.
-func (g *group) hasOffsets() bool { return len(g.offsets)+len(g.uncommitted)+len(g.txnOffsets) > 0 }
-
-// unstable reports whether an append in flight or an open transaction may change the offset of tp.
-func (g *group) unstable(tp kafka.TopicPartition) bool {
-	_, coming := g.uncommitted[tp]
-	return coming || len(g.txnOffsets[tp]) > 0
-}
-
-// commit applies an offset whose append succeeded.
-func (g *group) commit(tp kafka.TopicPartition, o offset) {
-	if !slices.Contains(g.uncommitted[tp], o.token) {
-		return // a later append has deleted or replaced it
+func (g *group) mayConsume(topic string) bool {
+	if g.state == Empty {
+		return g.consumer != nil && g.consumer.Subscribes(topic)
 	}
-	if g.offsets[tp].token <= o.token {
-		g.offsets[tp] = o
-	}
-	g.dropUncommitted(tp, func(t Token) bool { return t <= o.token })
-}
-
-// failed discards a pending offset whose append failed. Earlier appends may still succeed.
-func (g *group) failed(tp kafka.TopicPartition, failed Token) {
-	g.dropUncommitted(tp, func(t Token) bool { return t == failed })
-}
-
-func (g *group) dropUncommitted(tp kafka.TopicPartition, drop func(Token) bool) {
-	if left := slices.DeleteFunc(g.uncommitted[tp], drop); len(left) > 0 {
-		g.uncommitted[tp] = left
-	} else {
-		delete(g.uncommitted, tp)
-	}
-}
-
-// removeOffsets removes the committed and pending offsets of tps and returns those that had one.
-func (g *group) removeOffsets(tps []kafka.TopicPartition) []kafka.TopicPartition {
-	var had []kafka.TopicPartition
-	for _, tp := range tps {
-		_, stored := g.offsets[tp]
-		coming := g.unstable(tp)
-		delete(g.offsets, tp)
-		delete(g.uncommitted, tp)
-		delete(g.txnOffsets, tp)
-		if stored || coming {
-			had = append(had, tp)
-		}
-	}
-	return had
+	return !g.subscribedKnown || g.subscribed[topic]
 }
 
 // removeExpired removes expired offsets of unsubscribed topics and returns their partitions.
 func (g *group) removeExpired(now time.Time, retention time.Duration) []kafka.TopicPartition {
 	ofGroup := false // the time counts from when the group became empty
 	switch {
-	case g.protocolType == "": // the group only stores offsets
+	case g.protocolType == "": // the group only stores offsets, or uses the consumer protocol
 	case g.state == Empty:
 		ofGroup = g.since >= 0
 	case g.protocolType == consumerProtocol && g.subscribedKnown && g.state == Stable:
@@ -453,24 +417,10 @@ func (g *group) removeExpired(now time.Time, retention time.Duration) []kafka.To
 		if o.expires != noExpiry { // set by the client, with OffsetCommit v2 to v4
 			over = ms >= o.expires
 		}
-		if over && !g.unstable(tp) && !g.subscribed[tp.Topic] {
+		if over && !g.unstable(tp) && !g.subscribes(tp.Topic) {
 			gone = append(gone, tp)
 		}
 	}
 	kafka.SortPartitions(gone)
 	return g.removeOffsets(gone)
-}
-
-// partitions returns the partitions with committed offsets, sorted.
-func (g *group) partitions() []kafka.TopicPartition {
-	tps := slices.Collect(maps.Keys(g.offsets))
-	kafka.SortPartitions(tps)
-	return tps
-}
-
-// allPartitions returns the partitions with committed or pending offsets, sorted.
-func (g *group) allPartitions() []kafka.TopicPartition {
-	tps := slices.AppendSeq(slices.AppendSeq(g.partitions(), maps.Keys(g.uncommitted)), maps.Keys(g.txnOffsets))
-	kafka.SortPartitions(tps)
-	return slices.Compact(tps)
 }

@@ -99,6 +99,10 @@ func (c *Coordinator) handleJoin(now time.Time, r Request, req *kmsg.JoinGroupRe
 		}
 		g = c.newGroup(now, p, req.Group)
 	}
+	if code := c.useClassicProtocol(now, g, j); code != kafka.NoError {
+		j.reply(joinError(j.memberID, code))
+		return
+	}
 	switch {
 	case !c.accepts(g, j.memberID):
 		g.remove(j.memberID)

@@ -12,14 +12,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // loader rebuilds groups and offsets from the log of a partition.
 type loader struct {
-	groups  map[string]*group
-	offsets map[groupPartition]offset
-	open    map[int64]map[groupPartition]offset // transactions neither committed nor aborted, by producer
+	groups    map[string]*group
+	offsets   map[groupPartition]offset
+	open      map[int64]map[groupPartition]offset // transactions neither committed nor aborted, by producer
+	consumers *consumergroup.Loader               // nil while that protocol is off
 }
 
 type groupPartition struct {
@@ -137,9 +139,26 @@ func (l *loader) record(r commitlog.Record, offsets map[groupPartition]offset) e
 			return fmt.Errorf("group %q: %w", k.Group, err)
 		}
 		l.groups[k.Group] = g
+		if l.consumers != nil {
+			l.consumers.Forget(k.Group)
+		}
+	default:
+		return l.consumerRecord(r)
 	}
-	// Other key versions belong to newer group protocols and are ignored.
 	return nil
+}
+
+// consumerRecord replays a record of a newer protocol. If a group has records of both protocols, because the
+// tombstones of one were lost, the last record decides.
+func (l *loader) consumerRecord(r commitlog.Record) error {
+	if l.consumers == nil {
+		return nil
+	}
+	id, err := l.consumers.Load(consumergroup.Record{Key: r.Key, Value: r.Value})
+	if id != "" {
+		delete(l.groups, id)
+	}
+	return err
 }
 
 // finish returns the loaded groups, sorted by id. Offsets without a group record come from
@@ -153,6 +172,12 @@ func (l *loader) finish(p *partition, now time.Time) []*group {
 	}
 	for _, g := range l.groups {
 		g.partition = p
+	}
+	if l.consumers != nil {
+		for id, loaded := range l.consumers.Finish(now) {
+			// The log's end may be above the high watermark.
+			named(id).consumer = &consumerGroup{Group: loaded, unconfirmed: true, told: consumerStates[loaded.State()]}
+		}
 	}
 	for at, o := range l.offsets {
 		named(at.group).offsets[at.tp] = o

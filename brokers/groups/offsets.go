@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -81,7 +82,7 @@ func (c *Coordinator) handleOffsetCommit(now time.Time, r Request, req *kmsg.Off
 		r.Reply(cm.answer(kafka.NoError, false))
 		return
 	}
-	g, code := c.groupForCommit(now, req)
+	g, code := c.groupForCommit(now, cm)
 	if code != kafka.NoError {
 		r.Reply(cm.answer(code, false))
 		return
@@ -112,7 +113,8 @@ func requestedOffset(now time.Time, req *kmsg.OffsetCommitRequest, row kmsg.Offs
 }
 
 // groupForCommit validates a commit and returns its group, creating it for a standalone consumer.
-func (c *Coordinator) groupForCommit(now time.Time, req *kmsg.OffsetCommitRequest) (*group, kafka.ErrorCode) {
+func (c *Coordinator) groupForCommit(now time.Time, cm commit) (*group, kafka.ErrorCode) {
+	req := cm.req
 	generation, memberID, instance := req.Generation, req.MemberID, req.InstanceID
 	if req.Version == 0 {
 		generation = -1
@@ -122,13 +124,18 @@ func (c *Coordinator) groupForCommit(now time.Time, req *kmsg.OffsetCommitReques
 		return nil, code
 	}
 	g := p.groups[req.Group]
-	if g == nil {
-		if generation >= 0 {
-			return nil, apierror.IllegalGeneration
-		}
+	switch {
+	case g != nil:
+	case generation < 0:
 		g = c.newGroup(now, p, req.Group)
+	case c.consumer != nil && req.Version >= 9: // the sender may be of either protocol
+		return nil, apierror.GroupIDNotFound
+	default:
+		return nil, apierror.IllegalGeneration
 	}
 	switch {
+	case g.consumer != nil:
+		return g, g.consumer.CheckCommit(consumergroup.Commit{MemberID: memberID, InstanceID: instance, Epoch: generation, Version: req.Version, Partitions: cm.order})
 	case generation < 0 && g.state == Empty:
 		return g, kafka.NoError
 	case generation < 0 && memberID == "" && instance == nil:
@@ -169,7 +176,7 @@ func (c *Coordinator) storeOffsets(now time.Time, g *group, cm commit, reply fun
 				}
 			}
 		}
-		reply(commitError(code))
+		reply(g.commitError(code))
 	})
 	for _, tp := range cm.order {
 		g.uncommitted[tp] = append(g.uncommitted[tp], token)
@@ -181,12 +188,15 @@ func (c *Coordinator) handleOffsetFetch(r Request, req *kmsg.OffsetFetchRequest)
 	resp := req.ResponseKind().(*kmsg.OffsetFetchResponse)
 	if req.Version >= 8 {
 		for _, want := range req.Groups {
+			if req.Version < 9 {
+				want.MemberID, want.MemberEpoch = nil, -1
+			}
 			resp.Groups = append(resp.Groups, c.fetch(want, req.RequireStable))
 		}
 		r.Reply(resp)
 		return
 	}
-	want := kmsg.OffsetFetchRequestGroup{Group: req.Group}
+	want := kmsg.OffsetFetchRequestGroup{Group: req.Group, MemberEpoch: -1}
 	if req.Topics != nil {
 		want.Topics = []kmsg.OffsetFetchRequestGroupTopic{}
 	}
@@ -226,6 +236,11 @@ func (c *Coordinator) fetch(want kmsg.OffsetFetchRequestGroup, stable bool) kmsg
 		return resp
 	}
 	g := p.groups[want.Group]
+	if g != nil && g.consumer != nil {
+		if resp.ErrorCode = int16(g.consumer.CheckFetch(want.MemberID, want.MemberEpoch)); resp.ErrorCode != 0 {
+			return resp
+		}
+	}
 	topics := want.Topics
 	if topics == nil && g != nil {
 		for _, tp := range g.partitions() {
@@ -306,7 +321,7 @@ func (c *Coordinator) deleteOffsets(now time.Time, id string, tps []kafka.TopicP
 	}
 	var free []kafka.TopicPartition
 	for _, tp := range tps {
-		if g.state != Empty && g.mayConsume(tp.Topic) {
+		if g.mayConsume(tp.Topic) {
 			codes[tp] = apierror.GroupSubscribedToTopic
 			continue
 		}
@@ -318,10 +333,19 @@ func (c *Coordinator) deleteOffsets(now time.Time, id string, tps []kafka.TopicP
 	return kafka.NoError
 }
 
-// writeTombstones appends tombstones for removed offsets. It also deletes the group if that has
-// neither members nor offsets.
+// expireOffsets is the periodic check of a group's offsets.
+func (c *Coordinator) expireOffsets(now time.Time, g *group) {
+	gone := g.removeExpired(now, c.o.OffsetsRetention)
+	if g.consumer != nil && g.consumer.idle() && !g.hasOffsets() {
+		c.move(now, g, Dead, "neither members nor offsets are left")
+	}
+	c.writeTombstones(now, g, gone)
+}
+
+// writeTombstones appends tombstones for removed offsets, and for a group that is Dead. A classic group dies here
+// if it has neither members nor offsets.
 func (c *Coordinator) writeTombstones(now time.Time, g *group, gone []kafka.TopicPartition) {
-	if g.state == Empty && !g.hasOffsets() {
+	if g.consumer == nil && g.state == Empty && !g.hasOffsets() {
 		c.move(now, g, Dead, "neither members nor offsets are left")
 	}
 	records := make([]record, 0, len(gone)+1)
@@ -331,6 +355,9 @@ func (c *Coordinator) writeTombstones(now time.Time, g *group, gone []kafka.Topi
 	if g.state == Dead {
 		delete(g.partition.groups, g.id)
 		c.due.remove(g)
+		if g.consumer != nil {
+			records = append(records, ownRecords(g.consumer.Tombstones())...)
+		}
 		if g.generation > 0 { // otherwise no record of the group was ever written
 			records = append(records, record{key: groupKey(g.id)})
 		}

@@ -158,6 +158,10 @@ func (c *Coordinator) handleLeave(now time.Time, r Request, req *kmsg.LeaveGroup
 		return
 	}
 	g := p.groups[req.Group]
+	if g != nil && g.consumer != nil {
+		c.removeConsumers(now, r, g, members, resp)
+		return
+	}
 	for _, m := range members {
 		code := apierror.UnknownMemberID
 		if g != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -25,7 +26,7 @@ func (c *Coordinator) handleTxnOffsetCommit(now time.Time, r Request, req *kmsg.
 		answer(kafka.NoError, false)
 		return
 	}
-	g, code := c.groupForTxnCommit(now, req)
+	g, code := c.groupForTxnCommit(now, req, cm.order)
 	if code != kafka.NoError || len(cm.order) == 0 {
 		answer(code, code == kafka.NoError)
 		return
@@ -36,7 +37,7 @@ func (c *Coordinator) handleTxnOffsetCommit(now time.Time, r Request, req *kmsg.
 		for _, tp := range cm.order {
 			g.settleTxnOffset(tp, req.ProducerID, token, reachedLog(code))
 		}
-		answer(commitError(code), true)
+		answer(g.commitError(code), true)
 	})
 	for _, tp := range cm.order {
 		o := cm.offsets[tp]
@@ -53,7 +54,7 @@ func reachedLog(code kafka.ErrorCode) bool {
 
 // groupForTxnCommit validates a transactional commit and returns its group, which it creates if
 // need be. Unlike OffsetCommit, it is no heartbeat and is accepted while a rebalance completes.
-func (c *Coordinator) groupForTxnCommit(now time.Time, req *kmsg.TxnOffsetCommitRequest) (*group, kafka.ErrorCode) {
+func (c *Coordinator) groupForTxnCommit(now time.Time, req *kmsg.TxnOffsetCommitRequest, tps []kafka.TopicPartition) (*group, kafka.ErrorCode) {
 	p, code := c.find(req.Group, false)
 	switch {
 	case code != kafka.NoError:
@@ -66,6 +67,9 @@ func (c *Coordinator) groupForTxnCommit(now time.Time, req *kmsg.TxnOffsetCommit
 	g := p.groups[req.Group]
 	if g == nil {
 		g = c.newGroup(now, p, req.Group)
+	}
+	if g.consumer != nil && req.Version >= 3 {
+		return g, g.consumer.CheckCommit(consumergroup.Commit{MemberID: req.MemberID, InstanceID: req.InstanceID, Epoch: req.Generation, Transactional: true, Partitions: tps})
 	}
 	anonymous := req.MemberID == "" && req.InstanceID == nil
 	if req.Version < 3 || req.Generation < 0 && (anonymous || g.state == Empty) { // members came with KIP-447

@@ -47,6 +47,11 @@ const (
 	InconsistentClusterID              kafka.ErrorCode = 104
 	TransactionalIDNotFound            kafka.ErrorCode = 105
 	FetchSessionTopicIDError           kafka.ErrorCode = 106
+	FencedMemberEpoch                  kafka.ErrorCode = 110
+	UnreleasedInstanceID               kafka.ErrorCode = 111
+	UnsupportedAssignor                kafka.ErrorCode = 112
+	StaleMemberEpoch                   kafka.ErrorCode = 113
 	InvalidRegistration                kafka.ErrorCode = 119
 	TransactionAbortable               kafka.ErrorCode = 120
+	InvalidRegularExpression           kafka.ErrorCode = 128
 )
