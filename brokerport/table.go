@@ -126,6 +126,11 @@ func (p *Port) serves(offersRelease bool) map[int16]api {
 			table[int16(a.key)] = a
 		}
 	}
+	if p.consumerProtocol() != nil { // no release on ZooKeeper has these versions
+		for _, key := range []kmsg.Key{kmsg.ConsumerGroupHeartbeat, kmsg.ConsumerGroupDescribe} {
+			table[int16(key)] = api{key, 0, 1, coordinates, (*Listener).groupRequest}
+		}
+	}
 	if o.Logs == nil && !p.standby { // its endpoint refuses producers and groups in a way that clients understand
 		for _, row := range p.controller.Table() {
 			if _, ok := table[row.Key]; !ok {

@@ -105,6 +105,7 @@ func newCluster(ctx context.Context, t testing.TB, options []Option) (*Cluster, 
 		SessionTimeout: s.sessionTimeout, Log: s.log}
 	cluster.AllowNarration(&o)
 	private.Open(&o.Private).InternalTopicsUseDownBrokers = true
+	private.Open(&o.Private).Warn = c.warn
 	if o.KRaft = s.kraft; o.KRaft != nil {
 		o.KRaft.ZooKeeper = c.ZooKeeper.Connect()
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -182,6 +183,10 @@ func WithoutRecords() Option { return func(s *settings) { s.records = false } }
 // CONCURRENT_TRANSACTIONS, where they would otherwise wait or be too fast for a client to see
 // them. Use it to find a client's missing retries.
 func Unkind() Option { return Set(configkeys.Unkind, "true") }
+
+// ConsumerProtocol lets consumers use the group protocol of KIP-848, as with group.protocol=consumer. It sets
+// group.coordinator.rebalance.protocols=classic,consumer, and needs a [Fixture] or a [Release] from 3.7 on.
+func ConsumerProtocol() Option { return Set(consumergroup.ProtocolsKey, consumergroup.BothProtocols) }
 
 // SessionTimeout sets the ZooKeeper session timeout of controller and brokers. The default is 6 s.
 func SessionTimeout(d time.Duration) Option { return func(s *settings) { s.sessionTimeout = d } }

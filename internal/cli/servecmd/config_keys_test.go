@@ -28,6 +28,9 @@ func TestTableSaysWhoActsOnAKey(t *testing.T) {
 		if strings.HasPrefix(k.Name, "zookeeper.ssl.") {
 			continue // only together; see TestClusterOnLockedZooKeeper
 		}
+		if strings.HasPrefix(k.Name, "group.consumer.") || k.Name == "group.coordinator.rebalance.protocols" {
+			continue // read when the cluster starts; see TestConsumerProtocolKeys in zktest
+		}
 		if k.Is(configkeys.Own) || k.Security() || slices.Contains(notInOptions, k.Name) || k.By == 0 && !k.Is(configkeys.Listed) {
 			continue
 		}

@@ -176,7 +176,8 @@ func TestBrokersKeys(t *testing.T) {
 		t.Error("logs", d)
 	}
 	if d := cmp.Diff(groups.Options{MinSessionTimeout: 14 * time.Millisecond, MaxSessionTimeout: 15 * time.Millisecond, MaxSize: 16, InitialRebalanceDelay: 17 * time.Millisecond,
-		OffsetsRetention: 18 * time.Minute, RetentionCheck: 19 * time.Millisecond, CommitTimeout: 20 * time.Millisecond, MaxOffsetMetadata: 21}, *p.Broker.Groups); d != "" {
+		OffsetsRetention: 18 * time.Minute, RetentionCheck: 19 * time.Millisecond, CommitTimeout: 20 * time.Millisecond, MaxOffsetMetadata: 21}, *p.Broker.Groups,
+		cmp.FilterPath(func(p cmp.Path) bool { return p.String() == "Private" }, cmp.Ignore())); d != "" {
 		t.Error("groups", d)
 	}
 	if p.Settings["my.key"] != "x" || p.Settings["num.network.threads"] != "8" || p.LogDirs[0] != "/d" {

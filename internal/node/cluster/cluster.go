@@ -80,6 +80,8 @@ type privateClusterOptions struct {
 	// are up than it has replicas. Kafka refuses that, but a cluster in production has these topics already.
 	InternalTopicsUseDownBrokers bool
 	StoresInterBrokerUser        bool // see StoreInterBrokerUser
+	// Warn receives the warnings about keys, for a cluster whose log nobody may read. Nil means Log.
+	Warn func(string)
 }
 
 // LocalBroker returns the options of a broker at host and port that emulates the given
@@ -225,6 +227,9 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 	for i := range plans {
 		plans[i].Broker.ISRChanged, plans[i].Broker.ControllerPeer = o.ISRChanged, &c.o.ControllerID
 		plans[i].Broker.Restartable = true
+	}
+	if err := o.offerConsumerProtocol(plans); err != nil {
+		return err
 	}
 	rules := Defaults(o.ControllerID, o.Version)
 	if o.Rules != nil {

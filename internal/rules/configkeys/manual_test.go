@@ -52,7 +52,7 @@ func manual() string {
 	}
 	writeUsed(&b, used)
 	writeRefused(&b)
-	fmt.Fprintf(&b, "\n## Keys that are silently ignored\n\nThese keys only tune Kafka's threads, buffers and metrics:\n\n%s\n", strings.Join(harmless, ",\n"))
+	fmt.Fprintf(&b, "\n## Keys that are silently ignored\n\nThese keys only tune Kafka's threads, buffers and metrics, or set bounds for other keys:\n\n%s\n", strings.Join(harmless, ",\n"))
 	slices.Sort(ofTopics)
 	fmt.Fprintf(&b, "\nYou can set these keys on a topic, but emulated brokers do not act on them:\n\n%s\n", strings.Join(ofTopics, ",\n"))
 	return b.String()

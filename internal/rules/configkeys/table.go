@@ -26,7 +26,7 @@ const (
 	brokerCommand = OneBroker | ManyBrokers
 )
 
-// table has this program's keys and every public key of a broker of Kafka 3.9.1.
+// table has this program's keys and every public key of a broker of Kafka 3.9.1, and Kafka 4's keys below group.consumer.
 // Columns: name, type, default, minimum, who acts on it, the topic key that inherits it, traits.
 var table = []Key{
 	// This program's own keys.
@@ -71,6 +71,14 @@ var table = []Key{
 	{"delete.topic.enable", boolean, "true", noMin, Controller, "", Listed},
 	{"fetch.max.bytes", integer, "57671680", 1024, Brokers, "", Listed},
 	{"follower.replication.throttled.rate", long, maxLong, 0, Brokers, "", Listed | Dynamic | Throttle},
+	{"group.consumer.assignment.interval.ms", integer, "1000", 0, Dev, "", 0},
+	{"group.consumer.assignors", list, "org.apache.kafka.coordinator.group.assignor.UniformAssignor,org.apache.kafka.coordinator.group.assignor.RangeAssignor", noMin, Dev, "", 0},
+	{"group.consumer.heartbeat.interval.ms", integer, "5000", 1, Dev, "", 0},
+	{"group.consumer.max.size", integer, "2147483647", 1, Dev, "", 0},
+	{"group.consumer.migration.policy", text, "disabled", noMin, Dev, "", 0},
+	{"group.consumer.regex.refresh.interval.ms", integer, "600000", 1, Dev, "", 0},
+	{"group.consumer.session.timeout.ms", integer, "45000", 1, Dev, "", 0},
+	{"group.coordinator.rebalance.protocols", list, "classic", noMin, Dev, "", 0},
 	{"group.initial.rebalance.delay.ms", integer, "3000", 0, Brokers, "", Listed},
 	{"group.max.session.timeout.ms", integer, "1800000", 0, Brokers, "", Listed},
 	{"group.max.size", integer, "2147483647", 1, Brokers, "", Listed},
@@ -208,16 +216,14 @@ var table = []Key{
 	{"delegation.token.secret.key", password, "", noMin, none, "", NoDefault},
 	{"early.start.listeners", text, "", noMin, none, "", NoDefault},
 	{"eligible.leader.replicas.enable", boolean, "false", noMin, none, "", 0},
-	{"group.consumer.assignors", list, "org.apache.kafka.coordinator.group.assignor.UniformAssignor,org.apache.kafka.coordinator.group.assignor.RangeAssignor", noMin, none, "", 0},
-	{"group.consumer.heartbeat.interval.ms", integer, "5000", noMin, none, "", 0},
-	{"group.consumer.max.heartbeat.interval.ms", integer, "15000", noMin, none, "", 0},
-	{"group.consumer.max.session.timeout.ms", integer, "60000", noMin, none, "", 0},
-	{"group.consumer.max.size", integer, "2147483647", noMin, none, "", 0},
-	{"group.consumer.min.heartbeat.interval.ms", integer, "5000", noMin, none, "", 0},
-	{"group.consumer.min.session.timeout.ms", integer, "45000", noMin, none, "", 0},
-	{"group.consumer.session.timeout.ms", integer, "45000", noMin, none, "", 0},
+	{"group.consumer.assignor.offload.enable", boolean, "true", noMin, none, "", Harmless},
+	{"group.consumer.max.assignment.interval.ms", integer, "15000", noMin, none, "", Harmless},
+	{"group.consumer.max.heartbeat.interval.ms", integer, "15000", noMin, none, "", Harmless},
+	{"group.consumer.max.session.timeout.ms", integer, "60000", noMin, none, "", Harmless},
+	{"group.consumer.min.assignment.interval.ms", integer, "0", noMin, none, "", Harmless},
+	{"group.consumer.min.heartbeat.interval.ms", integer, "5000", noMin, none, "", Harmless},
+	{"group.consumer.min.session.timeout.ms", integer, "45000", noMin, none, "", Harmless},
 	{"group.coordinator.append.linger.ms", integer, "10", noMin, none, "", 0},
-	{"group.coordinator.rebalance.protocols", list, "classic", noMin, none, "", 0},
 	{"group.share.delivery.count.limit", integer, "5", noMin, none, "", 0},
 	{"group.share.heartbeat.interval.ms", integer, "5000", noMin, none, "", 0},
 	{"group.share.max.groups", short, "10", noMin, none, "", 0},

@@ -1,0 +1,59 @@
+package cluster
+
+import (
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// consumerProtocolSince is the release whose OffsetCommit and OffsetFetch both carry a member's epoch.
+var consumerProtocolSince = kafka.ProtocolVersion{Major: 3, Minor: 7}
+
+// offerConsumerProtocol turns the group protocol of KIP-848 on in the plans, if their keys ask for it
+// and the cluster can have it. The brokers of a cluster share these keys, and a group needs the
+// protocol on every broker that may become its coordinator.
+func (o ClusterOptions) offerConsumerProtocol(plans []BrokerOptions) error {
+	config, warnings, err := consumergroup.Keys(plans[0].Settings).Config()
+	if err != nil {
+		return misconfigured(err)
+	}
+	warn := private.Open(&o.Private).Warn
+	if warn == nil {
+		warn = func(warning string) { o.Log.Warn(warning) }
+	}
+	for _, warning := range warnings {
+		warn(warning)
+	}
+	if config == nil {
+		return nil
+	}
+	if why := o.whyNoConsumerProtocol(plans); why != "" {
+		warn("the consumer protocol stays off although " + consumergroup.ProtocolsKey + " names it: " + why)
+		return nil
+	}
+	for i := range plans {
+		groups := *plans[i].Broker.Groups
+		private.Open(&groups.Private).Consumer = config
+		plans[i].Broker.Groups = &groups
+	}
+	return nil
+}
+
+func (o ClusterOptions) whyNoConsumerProtocol(plans []BrokerOptions) string {
+	switch {
+	case o.external != nil:
+		return "real brokers that share the ZooKeeper could not coordinate its groups; leave out --zookeeper"
+	case o.KRaft != nil:
+		return "a migration to KRaft hands the groups to real brokers; use a cluster without --kraft-migration or zktest.KRaftMigration"
+	}
+	for _, p := range plans {
+		switch {
+		case p.Broker.Groups == nil:
+			return "brokers that keep no records coordinate no groups; let them keep records"
+		case p.Broker.Version.Less(consumerProtocolSince):
+			return "it needs the topic ids and requests of Kafka 3.7 or later, and the brokers' protocol version is " + p.Broker.Version.String() +
+				"; choose a later release, with --profile 3.9 or zktest.Release"
+		}
+	}
+	return ""
+}

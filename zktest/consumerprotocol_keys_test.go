@@ -1,0 +1,82 @@
+package zktest_test
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	logtest "github.com/sirupsen/logrus/hooks/test"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/zktest"
+)
+
+const protocolsKey = "group.coordinator.rebalance.protocols"
+
+func TestConsumerProtocolKeys(t *testing.T) {
+	on, fixture := zktest.ConsumerProtocol(), zktest.Fixture()
+	for name, tc := range map[string]struct {
+		options []zktest.Option
+		newest  int16 // version of both requests
+		warning string
+	}{
+		"off by default":      {[]zktest.Option{fixture}, 0, ""},
+		"on":                  {[]zktest.Option{fixture, on}, 1, ""},
+		"the oldest release":  {[]zktest.Option{zktest.Release("3.7"), on}, 1, ""},
+		"no fixture":          {[]zktest.Option{on}, 0, "Kafka 3.7 or later"},
+		"an old protocol":     {[]zktest.Option{fixture, on, zktest.ProtocolVersion("2.7")}, 0, "Kafka 3.7 or later"},
+		"no records":          {[]zktest.Option{fixture, on, zktest.WithoutRecords()}, 0, "keep no records"},
+		"streams":             {[]zktest.Option{fixture, zktest.Set(protocolsKey, "CLASSIC, consumer,streams")}, 1, "no streams groups"},
+		"a migration policy":  {[]zktest.Option{fixture, on, zktest.Set("group.consumer.migration.policy", "upgrade")}, 1, "acts as disabled"},
+		"bounds of the times": {[]zktest.Option{fixture, on, zktest.Set("group.consumer.min.session.timeout.ms", "45000")}, 1, ""},
+		"an assignor's class": {[]zktest.Option{fixture, on,
+			zktest.Set("group.consumer.assignors", "org.apache.kafka.coordinator.group.assignor.RangeAssignor")}, 1, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			log, hook := logtest.NewNullLogger()
+			synctest.Test(t, func(t *testing.T) {
+				c, err := zktest.NewCluster(t.Context(), append(tc.options, zktest.InMemory(), zktest.Log(log))...)
+				check(t, err)
+				t.Cleanup(func() { check(t, c.Close()) })
+				req := &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"}
+				resp := askOnce[*kmsg.ApiVersionsResponse](t.Context(), t, c.Client(t, ""), 1, req)
+				newest := map[kmsg.Key]int16{}
+				for _, k := range resp.ApiKeys {
+					newest[kmsg.Key(k.ApiKey)] = k.MaxVersion
+				}
+				if a, b := newest[kmsg.ConsumerGroupHeartbeat], newest[kmsg.ConsumerGroupDescribe]; a != tc.newest || b != tc.newest {
+					t.Errorf("the newest versions are %d and %d, want %d", a, b, tc.newest)
+				}
+			})
+			var warnings string
+			for _, e := range hook.AllEntries() {
+				if strings.Contains(e.Message, "group.co") {
+					warnings += e.Message
+				}
+			}
+			if (warnings == "") != (tc.warning == "") || !strings.Contains(warnings, tc.warning) {
+				t.Errorf("the warnings are %q, want %q", warnings, tc.warning)
+			}
+		})
+	}
+}
+
+func TestConsumerProtocolRefusesBadKeys(t *testing.T) {
+	for _, tc := range [][3]string{
+		{protocolsKey, "consumer", "lacks classic"},
+		{protocolsKey, "classic,comsumer", `"comsumer", which is no group protocol`},
+		{"group.consumer.heartbeat.interval.ms", "10000", "below group.consumer.session.timeout.ms=10000"},
+		{"group.consumer.session.timeout.ms", "soon", "not a whole number"},
+		{"group.consumer.assignors", "com.example.Mine", "custom classes"},
+		{"group.consumer.max.size", "0", "less than 1"},
+		{"group.consumer.migration.policy", "never", "no policy"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c, err := zktest.NewCluster(t.Context(), zktest.Fixture(), zktest.InMemory(), zktest.ConsumerProtocol(), zktest.Set(tc[0], tc[1]))
+			if err == nil {
+				check(t, c.Close())
+			}
+			wantError(t, err, tc[2])
+		})
+	}
+}
