@@ -45,6 +45,7 @@ HISTORIES=$seed-$((seed + rounds * 10 - 1)) try ./internal/tests/recovery -run '
 try -C internal/tests/incidents -run 'TestGeneratedIncidents|TestGuardErasesNothing|TestGuardKeepsNothingElseOffline' -incidents.seed "$seed" -incidents.count "$rounds"
 try ./internal/tests/durability -lossless.realtime -lossless.seed "$seed" -lossless.rounds "$rounds" -copy.seed "$seed" -copy.rounds "$rounds" \
   -losses.seed "$seed" -losses.rounds "$rounds"
+try ./internal/tests/consumergroups -groups.seed "$seed" -groups.rounds "$rounds"
 try -C internal/tests/system ./kafka -run '^Test(Lossless|ExactlyOnce)$' \
   -lossless.seed "$seed" -lossless.rounds $(((rounds + 9) / 10)) -copy.seed "$seed" -copy.rounds $(((rounds + 9) / 10))
 scripts/fuzz.sh || code=1
