@@ -176,8 +176,7 @@ func TestBrokersKeys(t *testing.T) {
 		t.Error("logs", d)
 	}
 	if d := cmp.Diff(groups.Options{MinSessionTimeout: 14 * time.Millisecond, MaxSessionTimeout: 15 * time.Millisecond, MaxSize: 16, InitialRebalanceDelay: 17 * time.Millisecond,
-		OffsetsRetention: 18 * time.Minute, RetentionCheck: 19 * time.Millisecond, CommitTimeout: 20 * time.Millisecond, MaxOffsetMetadata: 21}, *p.Broker.Groups,
-		cmp.FilterPath(func(p cmp.Path) bool { return p.String() == "Private" }, cmp.Ignore())); d != "" {
+		OffsetsRetention: 18 * time.Minute, RetentionCheck: 19 * time.Millisecond, CommitTimeout: 20 * time.Millisecond, MaxOffsetMetadata: 21}, *p.Broker.Groups, ignorePrivate); d != "" {
 		t.Error("groups", d)
 	}
 	if p.Settings["my.key"] != "x" || p.Settings["num.network.threads"] != "8" || p.LogDirs[0] != "/d" {
@@ -218,7 +217,9 @@ func TestAllKeysOfABroker(t *testing.T) {
 	}
 	want := groups.DefaultOptions()
 	want.InitialRebalanceDelay = 0 // it was started so
-	if d := cmp.Diff(want, *plans[0].Broker.Groups); d != "" {
+	if d := cmp.Diff(want, *plans[0].Broker.Groups, ignorePrivate); d != "" {
 		t.Error("Kafka's defaults are", d)
 	}
 }
+
+var ignorePrivate = cmp.FilterPath(func(p cmp.Path) bool { return p.String() == "Private" }, cmp.Ignore())
