@@ -27,7 +27,8 @@ func (p *Port) authorizeAll() {
 }
 
 func (p *Port) accessNode() access.Node {
-	return access.Node{TopicNames: p.topicNames, AutoCreate: p.settings.bool("auto.create.topics.enable"), UsesFetcher: true}
+	return access.Node{TopicNames: p.topicNames, AutoCreate: p.settings.bool("auto.create.topics.enable"), UsesFetcher: true,
+		ConsumerProtocol: p.consumerProtocol() != nil}
 }
 
 func authorized(node access.Node, next handler) handler {

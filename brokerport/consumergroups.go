@@ -1,8 +1,11 @@
 package brokerport
 
 import (
+	"sync/atomic"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -17,11 +20,25 @@ func (p *Port) consumerProtocol() *consumergroup.Config {
 	return nil
 }
 
+// askForConsumers finds out whether a group has members of the consumer protocol, which the answer to a JoinGroup
+// cannot say. The result is set before the coordinator serves the caller's next request.
+func (p *Port) askForConsumers(group string) *atomic.Bool {
+	has := new(atomic.Bool)
+	if p.consumerProtocol() != nil {
+		p.node.Coordinate(groups.Request{Request: &kmsg.ConsumerGroupDescribeRequest{Groups: []string{group}}, Reply: func(resp kmsg.Response) {
+			has.Store(len(resp.(*kmsg.ConsumerGroupDescribeResponse).Groups[0].Members) > 0)
+		}})
+	}
+	return has
+}
+
 // While the protocol is off, a broker advertises its requests and refuses them, as Kafka does in
 // ZooKeeper mode. Admin clients take UNSUPPORTED_VERSION as the sign to use DescribeGroups.
 
 func (l *Listener) consumerGroupHeartbeat(r *wire.Request, req *kmsg.ConsumerGroupHeartbeatRequest) {
-	l.warnOnce(r.ClientID, "cannot join group %.255q with group.protocol=consumer, which needs Kafka 4; set group.protocol=classic", req.Group)
+	l.warnOnce(r.ClientID, "cannot join group %.255q with group.protocol=consumer, which is off; set group.protocol=classic, or start dev or a fixture with %s=%s "+
+		"(Go: zktest.ConsumerProtocol(), Python: consumer_protocol=True, Java: consumerProtocol = true)",
+		req.Group, consumergroup.ProtocolsKey, consumergroup.BothProtocols)
 	resp := req.ResponseKind().(*kmsg.ConsumerGroupHeartbeatResponse)
 	resp.ErrorCode = int16(kafka.UnsupportedVersion)
 	r.Reply(resp)

@@ -7,6 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
+	"github.com/zkcontroller/zkcontroller/internal/admin/access"
+	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -89,13 +91,23 @@ func (l *Listener) coordinate(_ context.Context, r *wire.Request) error {
 	if err != nil {
 		host = r.Remote.String()
 	}
-	reply := r.Reply
-	if join, ok := r.Kafka.(*kmsg.JoinGroupRequest); ok {
-		reply = func(resp kmsg.Response) {
-			l.explainJoin(r.ClientID, join, resp.(*kmsg.JoinGroupResponse))
+	request := groups.Request{Request: r.Kafka, ClientID: r.ClientID, ClientHost: host, Reply: r.Reply}
+	switch req := r.Kafka.(type) {
+	case *kmsg.JoinGroupRequest:
+		hasConsumers := l.askForConsumers(req.Group)
+		request.Reply = func(resp kmsg.Response) {
+			l.explainJoin(r.ClientID, req, resp.(*kmsg.JoinGroupResponse), hasConsumers.Load())
+			r.Reply(resp)
+		}
+	case *kmsg.ConsumerGroupHeartbeatRequest:
+		if l.authorizer != nil {
+			request.Request = consumergroup.Authorized{ConsumerGroupHeartbeatRequest: req, MayDescribe: access.MayDescribe(l.authorizer, r)}
+		}
+		request.Reply = func(resp kmsg.Response) {
+			l.explainHeartbeat(r.ClientID, req, resp.(*kmsg.ConsumerGroupHeartbeatResponse))
 			r.Reply(resp)
 		}
 	}
-	l.node.Coordinate(groups.Request{Request: r.Kafka, ClientID: r.ClientID, ClientHost: host, Reply: reply})
+	l.node.Coordinate(request)
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -27,7 +28,7 @@ func (p *Port) warnOnce(clientID, format string, args ...any) {
 	log.Warn(sentence)
 }
 
-func (p *Port) explainJoin(clientID string, req *kmsg.JoinGroupRequest, resp *kmsg.JoinGroupResponse) {
+func (p *Port) explainJoin(clientID string, req *kmsg.JoinGroupRequest, resp *kmsg.JoinGroupResponse, hasConsumers bool) {
 	var why string
 	switch o := p.node.Options().Groups; kafka.ErrorCode(resp.ErrorCode) {
 	case apierror.InvalidSessionTimeout:
@@ -35,12 +36,39 @@ func (p *Port) explainJoin(clientID string, req *kmsg.JoinGroupRequest, resp *km
 			req.SessionTimeoutMillis, o.MinSessionTimeout.Milliseconds(), o.MaxSessionTimeout.Milliseconds())
 	case apierror.InconsistentGroupProtocol:
 		why = "it has no protocol in common with the members; give all the same partition.assignment.strategy, or use another group.id"
+		if hasConsumers {
+			why = mixedGroup("consumer")
+		}
 	case apierror.GroupMaxSizeReached:
 		why = fmt.Sprintf("the group is full with %s; raise the brokers' group.max.size", humanize.Counted(o.MaxSize, "member"))
 	default:
 		return
 	}
 	p.warnOnce(clientID, "cannot join group %.255q: %s", req.Group, why)
+}
+
+func (p *Port) explainHeartbeat(clientID string, req *kmsg.ConsumerGroupHeartbeatRequest, resp *kmsg.ConsumerGroupHeartbeatResponse) {
+	if resp.ErrorCode == 0 || req.MemberEpoch != consumergroup.JoinEpoch { // a member that the group has forgotten joins again
+		return
+	}
+	var why string
+	switch config := p.consumerProtocol(); kafka.ErrorCode(resp.ErrorCode) {
+	case apierror.GroupIDNotFound:
+		why = mixedGroup("classic")
+	case apierror.GroupMaxSizeReached:
+		why = fmt.Sprintf("the group is full with %s; raise the brokers' group.consumer.max.size", humanize.Counted(config.MaxSize, "member"))
+	case apierror.UnsupportedAssignor:
+		why = fmt.Sprintf("its group.remote.assignor is %.255q, but the brokers' group.consumer.assignors has only %s; change one of them",
+			*req.ServerAssignor, humanize.Series(config.Assignors))
+	default:
+		return
+	}
+	p.warnOnce(clientID, "cannot join group %.255q: %s", req.Group, why)
+}
+
+func mixedGroup(protocolInUse string) string {
+	return "the members use group.protocol=" + protocolInUse + ", and here a group cannot have live members of both protocols; " +
+		"give all the same group.protocol, stop the others first, or use another group.id"
 }
 
 func (p *Port) explainInit(clientID string, req *kmsg.InitProducerIDRequest, resp *kmsg.InitProducerIDResponse) {

@@ -111,6 +111,10 @@ func checkRepeats(req kmsg.Request) error {
 		for _, group := range req.Groups {
 			rows = append(rows, row{name: group})
 		}
+	case *kmsg.ConsumerGroupDescribeRequest:
+		for _, group := range req.Groups {
+			rows = append(rows, row{name: group})
+		}
 	case *kmsg.OffsetFetchRequest:
 		// Each offset may have 4 KiB of metadata.
 		for _, t := range req.Topics {

@@ -41,7 +41,7 @@ func TestRefusalsForGoodWarnOnce(t *testing.T) {
 					t.Errorf("%s got %+v, %v; want a refusal of version %d", software, resp, err, want)
 				}
 			}
-		}, `group "g" with group.protocol=consumer.*set group.protocol=classic`},
+		}, `group "g" with group.protocol=consumer.*set group.protocol=classic.*rebalance.protocols=classic,consumer.*ConsumerProtocol`},
 		"a share group":       {"3.9", send(&kmsg.FindCoordinatorRequest{CoordinatorType: 2, CoordinatorKey: "g"}), `share group`},
 		"a short session":     {"3.9", send(join("range", 10)), `session.timeout.ms of 10 is outside 6000 to 1800000`},
 		"an ordinary session": {"3.9", send(join("range", 10_000)), ""},

@@ -26,6 +26,8 @@ type Node struct {
 	AutoCreate bool
 	// UsesFetcher declares that the handler of Fetch authorizes its partitions with a Fetcher.
 	UsesFetcher bool
+	// ConsumerProtocol declares that the node coordinates groups of KIP-848.
+	ConsumerProtocol bool
 }
 
 var (

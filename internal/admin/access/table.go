@@ -39,9 +39,9 @@ var rules = map[kmsg.Key]rule{
 	kmsg.DeleteGroups:    on(deleteGroups),
 	kmsg.ListGroups:      listGroups,
 
-	// Groups of KIP-848. In ZooKeeper mode they are refused before any right is checked.
-	kmsg.ConsumerGroupHeartbeat: anyone,
-	kmsg.ConsumerGroupDescribe:  anyone,
+	// Groups of KIP-848
+	kmsg.ConsumerGroupHeartbeat: withConsumerProtocol(on(consumerGroupHeartbeat)),
+	kmsg.ConsumerGroupDescribe:  withConsumerProtocol(on(consumerGroupDescribe)),
 
 	// Transactions
 	kmsg.AddPartitionsToTxn:   on(addPartitionsToTxn),

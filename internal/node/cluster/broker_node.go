@@ -415,7 +415,7 @@ func (e *brokerNode) Listen(open bool) error {
 			MaxConnections: e.plan.Settings.MaxConnections(), Limits: e.limits, Log: e.log}
 		own := private.Open(&o.Private)
 		own.Frozen = func() <-chan struct{} { return e.untilThaw(name) }
-		own.RefusesNewGroups = true
+		own.RefusesNewGroups = e.plan.Broker.Groups == nil || private.Open(&e.plan.Broker.Groups.Private).Consumer == nil
 		e.open = append(e.open, openPort{ln, wire.Serve(ln, e.port.Listener(name), o)})
 	}
 	return nil
