@@ -29,6 +29,7 @@ type groupView struct {
 	Err         error  // why the coordinator tells nothing
 	State       string
 	Protocol    string
+	Consumer    *cluster.ConsumerGroup // nil for a classic group
 	Coordinator kafka.BrokerID
 	Lag         int64 // of the partitions whose lag is known
 	Unknown     int   // the other partitions
@@ -43,6 +44,7 @@ type memberView struct {
 	ID, Instance, Client, Host string
 	Partitions                 []string
 	More                       int
+	Epoch                      int32
 }
 
 // progressView is how far a group has read one partition. Offsets are -1 if there is none, or it is unknown.
@@ -56,7 +58,7 @@ type progressView struct {
 
 // Tone returns the color of the group's state.
 func (v groupView) Tone() string {
-	return map[string]string{"Stable": "good", "PreparingRebalance": "warn", "CompletingRebalance": "warn"}[v.State]
+	return map[string]string{"Stable": "good", "PreparingRebalance": "warn", "CompletingRebalance": "warn", "Assigning": "warn", "Reconciling": "warn"}[v.State]
 }
 
 // groupKey stands for a group in an address. A name may have 32 KB, which is too long for a list of links.
@@ -113,7 +115,7 @@ func (s *Server) groupPage(q *request) (*page, error) {
 func (s *Server) group(q *request, name string) (groupView, error) {
 	g, rebalances, err := s.o.Contents.Group(q.Context(), name)
 	v := groupView{Name: shortened(name), Link: q.To("/group", "name", groupKey(name)), Err: err, State: g.State, Protocol: shortened(g.Protocol),
-		Coordinator: g.Coordinator, Rebalances: rebalances, AllMembers: len(g.Members)}
+		Consumer: g.Consumer, Coordinator: g.Coordinator, Rebalances: rebalances, AllMembers: len(g.Members)}
 	progress := map[string]*progressView{}
 	of := func(partition string) *progressView {
 		if progress[partition] == nil {
@@ -155,7 +157,7 @@ func (s *Server) group(q *request, name string) (groupView, error) {
 func newMemberView(m cluster.GroupMember) memberView {
 	shown := m.Partitions[:min(len(m.Partitions), pageMemberPartitions)]
 	v := memberView{ID: shortened(m.ID), Client: shortened(m.ClientID), Host: strings.TrimPrefix(m.Host, "/"),
-		Partitions: slicesx.Map(shown, shortened), More: len(m.Partitions) - len(shown)}
+		Partitions: slicesx.Map(shown, shortened), More: len(m.Partitions) - len(shown), Epoch: m.Epoch}
 	if m.InstanceID != nil {
 		v.Instance = shortened(*m.InstanceID)
 	}

@@ -2,12 +2,15 @@ package dashboard_test
 
 import (
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -43,5 +46,25 @@ func TestGroupsOfAnyName(t *testing.T) {
 	d.want(http.StatusOK, "Groups may be missing", "GET /groups", "")
 	if page := d.page(links[0].attrs["href"]); page.one("#unavailable").text() == "" || !strings.Contains(page.one("#rebalances").text(), "with 1 member") {
 		t.Errorf("without a coordinator the page says %s", page.one("#main").text())
+	}
+}
+
+func TestGroupOfTheConsumerProtocol(t *testing.T) {
+	t.Parallel()
+	d := startDev(t, keepingRecords, func(o *assembly.ClusterOptions) {
+		for i := range o.Brokers {
+			o.Brokers[i].Settings = map[string]string{consumergroup.ProtocolsKey: consumergroup.BothProtocols}
+		}
+	})
+	d.client(kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.ServerSideBalancer(), kgo.ClientID("reader"),
+		kgo.RetryBackoffFn(func(int) time.Duration { return 10 * time.Millisecond }))
+	await(t, "a rebalance", func() bool { return strings.Contains(d.get("/groups"), "Stable") })
+	await(t, "its end", func() bool { return !strings.Contains(d.get("/group?name=billing"), "in progress") })
+	page := d.page("/group?name=billing")
+	for part, want := range map[string]string{"#facts": `Protocol consumer Assignor uniform Epoch \d`, "#members": `Epoch.*orders-0, orders-1`,
+		"#rebalances": `of client "reader" joined.*Epoch \d.*with 1 member`} {
+		if got := page.one(part).text(); !regexp.MustCompile("(?s)" + want).MatchString(got) {
+			t.Errorf("%s says %q, want %s", part, got, want)
+		}
 	}
 }

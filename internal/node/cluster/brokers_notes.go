@@ -191,10 +191,14 @@ func (e *brokerNode) GroupChanged(t groups.Transition) {
 	}
 	var what string
 	switch t.To {
-	case groups.PreparingRebalance:
+	case groups.PreparingRebalance, groups.Assigning:
 		what = fmt.Sprintf("rebalancing (%.300s)", t.Reason)
 	case groups.Stable:
-		what = fmt.Sprintf("generation %d is stable with %s", t.Generation, humanize.Counted(t.Members, "member"))
+		counter := "generation"
+		if t.From == groups.Assigning || t.From == groups.Reconciling {
+			counter = "epoch"
+		}
+		what = fmt.Sprintf("%s %d is stable with %s", counter, t.Generation, humanize.Counted(t.Members, "member"))
 	case groups.Empty:
 		what = t.Reason
 	default:

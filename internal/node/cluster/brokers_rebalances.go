@@ -21,6 +21,7 @@ type Rebalance struct {
 	Cause        string
 	Aborted      string // why it ended without an assignment, or ""
 	Generation   int32  // that it has led to
+	IsEpoch      bool   // the group uses the consumer protocol, so Generation is its epoch
 	Members      int
 
 	group       string
@@ -42,10 +43,12 @@ func (r *rebalances) note(by kafka.BrokerID, t groups.Transition, now time.Time)
 			own = append(own, i)
 		}
 	}
-	if n := len(own); n > 0 && r.all[own[n-1]].Ended.IsZero() && t.To != groups.CompletingRebalance {
+	begins := t.To == groups.PreparingRebalance || t.To == groups.Assigning
+	goesOn := t.To == groups.CompletingRebalance || t.To == groups.Reconciling
+	if n := len(own); n > 0 && r.all[own[n-1]].Ended.IsZero() && !goesOn {
 		last := &r.all[own[n-1]]
 		switch {
-		case t.To == groups.PreparingRebalance:
+		case begins:
 			last.Aborted = "another rebalance began"
 		case by != last.coordinator: // a replaced coordinator resigns late
 			return
@@ -54,7 +57,7 @@ func (r *rebalances) note(by kafka.BrokerID, t groups.Transition, now time.Time)
 		}
 		last.Ended, last.Generation, last.Members = now, t.Generation, t.Members
 	}
-	if t.To != groups.PreparingRebalance {
+	if !begins {
 		return
 	}
 	if len(own) == rebalancesPerGroup {
@@ -62,7 +65,8 @@ func (r *rebalances) note(by kafka.BrokerID, t groups.Transition, now time.Time)
 	} else if len(r.all) == rebalancesInAll {
 		r.all = slices.Delete(r.all, 0, 1)
 	}
-	r.all = append(r.all, Rebalance{Began: now, Cause: fmt.Sprintf("%.1000s", t.Reason), group: t.Group, coordinator: by})
+	r.all = append(r.all, Rebalance{Began: now, Cause: fmt.Sprintf("%.1000s", t.Reason), IsEpoch: t.To == groups.Assigning,
+		group: t.Group, coordinator: by})
 }
 
 // of returns a group's rebalances, newest first.

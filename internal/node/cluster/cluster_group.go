@@ -27,8 +27,16 @@ type Group struct {
 	Members     []GroupMember    `json:"members"`
 	Offsets     map[string]int64 `json:"offsets"` // by partition, such as orders-0
 	Protocol    string           `json:"-"`       // such as the assignor "range"; only while it is stable
+	// Consumer is set for a group of the consumer protocol (KIP-848), and Protocol is then empty.
+	Consumer *ConsumerGroup `json:"-"`
 
 	assigned bool // the members have got their assignments, and not all of these are empty
+}
+
+// ConsumerGroup has what only a group of the consumer protocol has.
+type ConsumerGroup struct {
+	Assignor string
+	Epoch    int32
 }
 
 // GroupMember is a member of a Group.
@@ -38,6 +46,7 @@ type GroupMember struct {
 	ID         string   `json:"-"`
 	InstanceID *string  `json:"-"` // of a static member
 	Host       string   `json:"-"`
+	Epoch      int32    `json:"-"` // only in the consumer protocol
 }
 
 // String describes the group's state after the words "it is".
@@ -152,50 +161,30 @@ func (in Inside) group(ctx context.Context, name string) (Group, error) {
 	if e == nil {
 		return g, notNow("the coordinator of group %q is broker %d, which runs in another process; ask it with a client", name, l.Leader)
 	}
-	described, err := coordinate[*kmsg.DescribeGroupsResponse](ctx, e, &kmsg.DescribeGroupsRequest{Groups: []string{name}})
+	exists, err := g.describeClassic(ctx, e)
+	if err == nil && !exists {
+		exists, err = g.describeConsumers(ctx, e)
+	}
 	var fetched *kmsg.OffsetFetchResponse
 	if err == nil {
 		fetched, err = coordinate[*kmsg.OffsetFetchResponse](ctx, e, &kmsg.OffsetFetchRequest{Version: 2, Group: name})
 	}
 	if err == nil {
-		err = cmp.Or(answerError(described.Groups[0].ErrorCode, nil), answerError(fetched.ErrorCode, nil))
+		err = answerError(fetched.ErrorCode, nil)
 	}
 	if err != nil {
 		return g, fmt.Errorf("its coordinator is broker %d: %w", l.Leader, err)
 	}
-	d := described.Groups[0]
-	if d.State == groups.Dead.String() {
+	if !exists {
 		return g, missing
 	}
-	g.Coordinator, g.State, g.Protocol = l.Leader, d.State, d.Protocol
-	for _, m := range d.Members {
-		member := GroupMember{m.ClientID, assignedPartitions(d.ProtocolType, m.MemberAssignment), m.MemberID, m.InstanceID, m.ClientHost}
-		g.Members = append(g.Members, member)
-		g.assigned = g.assigned || len(member.Partitions) > 0 || d.ProtocolType != consumerProtocol && len(m.MemberAssignment) > 0
-	}
+	g.Coordinator = l.Leader
 	for _, t := range fetched.Topics {
 		for _, p := range t.Partitions {
 			g.Offsets[kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}.String()] = p.Offset
 		}
 	}
 	return g, nil
-}
-
-// consumerProtocol is the only protocol type whose assignments are partitions.
-const consumerProtocol = "consumer"
-
-func assignedPartitions(protocolType string, assignment []byte) []string {
-	names := []string{}
-	var a kmsg.ConsumerMemberAssignment
-	if protocolType != consumerProtocol || a.ReadFrom(assignment) != nil { // it is empty during a rebalance
-		return names
-	}
-	for _, t := range a.Topics {
-		for _, n := range slices.Sorted(slices.Values(t.Partitions)) {
-			names = append(names, kafka.TopicPartition{Topic: t.Topic, Partition: n}.String())
-		}
-	}
-	return names
 }
 
 // knownGroups names the groups of the live brokers, for an error message.
