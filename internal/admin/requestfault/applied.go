@@ -41,7 +41,7 @@ var states = []state{
 	{[]kmsg.Key{kmsg.CreatePartitions}, []kafka.ErrorCode{kafka.RequestTimedOut}, CarryOut, "the partitions are created"},
 	{[]kmsg.Key{kmsg.DeleteRecords}, []kafka.ErrorCode{kafka.RequestTimedOut}, CarryOut, "the records are deleted"},
 	{[]kmsg.Key{kmsg.OffsetCommit, kmsg.TxnOffsetCommit}, []kafka.ErrorCode{kafka.RequestTimedOut}, CarryOut, "the offsets are stored"},
-	{[]kmsg.Key{kmsg.Heartbeat, kmsg.JoinGroup, kmsg.SyncGroup, kmsg.OffsetCommit, kmsg.TxnOffsetCommit},
+	{[]kmsg.Key{kmsg.Heartbeat, kmsg.JoinGroup, kmsg.SyncGroup, kmsg.ConsumerGroupHeartbeat, kmsg.OffsetCommit, kmsg.TxnOffsetCommit},
 		[]kafka.ErrorCode{apierror.UnknownMemberID}, Evict, "the member is removed from its group"},
 	{[]kmsg.Key{kmsg.Heartbeat, kmsg.SyncGroup, kmsg.OffsetCommit}, []kafka.ErrorCode{apierror.RebalanceInProgress}, Rebalance, "a rebalance begins"},
 	{[]kmsg.Key{kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.EndTxn, kmsg.Produce, kmsg.TxnOffsetCommit},

@@ -57,7 +57,20 @@ func (n *names) describe(kind string) string {
 }
 
 // seen has the senders of the requests that arrived while a fault was in force and had hit nothing.
-type seen struct{ clients, groups, transactionalIDs names }
+type seen struct {
+	clients, groups, transactionalIDs names
+	byProtocol                        [2]names // the groups again, by the protocol of their members
+}
+
+// The group protocols.
+const (
+	classicProtocol = iota
+	consumerProtocol
+)
+
+// protocolOf has the requests that belong to one group protocol.
+var protocolOf = map[kmsg.Key]int{kmsg.JoinGroup: classicProtocol, kmsg.SyncGroup: classicProtocol, kmsg.Heartbeat: classicProtocol,
+	kmsg.LeaveGroup: classicProtocol, kmsg.ConsumerGroupHeartbeat: consumerProtocol}
 
 // See notes who has sent a client's request, for the warnings of the faults in force.
 func (s *Set) See(clientID string, req kmsg.Request) {
@@ -82,6 +95,9 @@ func (s *Set) See(clientID string, req kmsg.Request) {
 	for _, group := range groups {
 		if group != "" { // the field may be unused in this version
 			s.note(group, func(f *fault) *names { return &f.seen.groups })
+		}
+		if protocol, ok := protocolOf[key]; ok {
+			s.note(group, func(f *fault) *names { return &f.seen.byProtocol[protocol] })
 		}
 	}
 	for _, id := range transactional {
@@ -153,5 +169,21 @@ func (f *fault) warning() string {
 	if len(f.seen.clients.first) == 0 {
 		saw = "no request of any client"
 	}
-	return fmt.Sprintf("a fault hit nothing: %s. While it was set, the brokers saw %s", f.tally().Fault, saw)
+	return fmt.Sprintf("a fault hit nothing: %s. While it was set, the brokers saw %s%s", f.tally().Fault, saw, f.otherProtocol())
+}
+
+// otherProtocol returns a sentence if f is on a request of one group protocol, and its groups have used the other.
+func (f *fault) otherProtocol() string {
+	protocol, ok := protocolOf[f.key]
+	if !ok {
+		return ""
+	}
+	other, name, instead := f.seen.byProtocol[consumerProtocol], "consumer", "ConsumerGroupHeartbeat"
+	if protocol == consumerProtocol {
+		other, name, instead = f.seen.byProtocol[classicProtocol], "classic", "JoinGroup, SyncGroup or Heartbeat"
+	}
+	if len(other.first) == 0 || f.Group != "" && !slices.Contains(other.first, cut(f.Group)) {
+		return ""
+	}
+	return fmt.Sprintf(". The members of %s use group.protocol=%s and send no %s; set the fault on %s", other.describe("group"), name, f.API, instead)
 }

@@ -37,7 +37,8 @@ type site struct {
 }
 
 func start(t *testing.T, options ...zktest.Option) site {
-	first := []zktest.Option{zktest.Fixture(), zktest.Topic("orders", 2, 3), zktest.TopicWith("audit", 1, 2, map[string]string{"retention.ms": "86400000"})}
+	first := []zktest.Option{zktest.Fixture(), zktest.ConsumerProtocol(), zktest.Topic("orders", 2, 3),
+		zktest.TopicWith("audit", 1, 2, map[string]string{"retention.ms": "86400000"})}
 	return site{zktest.StartCluster(t, append(first, options...)...), t}
 }
 

@@ -22,7 +22,8 @@ func TestClientsFromBeforeAResetMissNothing(t *testing.T) {
 			defer cancel()
 			s := start(t, zktest.InMemory(), zktest.Release(release))
 			producer := s.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
-			consumers := []*kgo.Client{s.client(kgo.ConsumeTopics("orders")), s.client(member("billing", "orders")...)}
+			consumers := []*kgo.Client{s.client(kgo.ConsumeTopics("orders")), s.client(member("billing", "orders")...),
+				s.client(append(member("shipping", "orders"), kgo.ServerSideBalancer())...)} // under 2.6 it falls back to the classic protocol
 			for round, count := range []int{5, 8, 3} {
 				var values []string
 				for i := range count {

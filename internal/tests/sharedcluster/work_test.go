@@ -23,23 +23,27 @@ func (p player) work(life context.Context) []action {
 		}}
 	}
 	set := func(key, value string) []kadm.AlterConfig { return []kadm.AlterConfig{{Name: key, Value: &value}} }
-	commit := p.rng.IntN(2) == 0
+	coin := p.rng.IntN(2) == 0
 	return []action{
 		{"produce " + topic, func(ctx context.Context) error { return produce(ctx, client(kgo.AllowAutoTopicCreation()), topic) }},
 		{"produce with acks=1", func(ctx context.Context) error {
 			return produce(ctx, client(kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()), "orders")
 		}},
-		{fmt.Sprint("transaction, commit ", commit), func(ctx context.Context) error {
+		{fmt.Sprint("transaction, commit ", coin), func(ctx context.Context) error {
 			c := client(kgo.TransactionalID("checkout"))
 			return within(ctx, func() error {
-				if err := errors.Join(c.BeginTransaction(), produce(ctx, c, topic)); err != nil || !commit {
+				if err := errors.Join(c.BeginTransaction(), produce(ctx, c, topic)); err != nil || !coin {
 					return err
 				}
 				return c.EndTransaction(ctx, kgo.TryCommit)
 			})
 		}},
-		{"join a group", func(ctx context.Context) error {
-			client(member("billing", topic)...)
+		{fmt.Sprint("join a group, consumer protocol ", coin), func(ctx context.Context) error {
+			options := member("billing", topic)
+			if coin {
+				options = append(options, kgo.ServerSideBalancer())
+			}
+			client(options...)
 			return p.AwaitGroup(ctx, "billing", 0)
 		}},
 		admin("commit offsets", func(ctx context.Context, a *kadm.Client) (any, error) {
