@@ -20,6 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/base/neterr"
 	"github.com/zkcontroller/zkcontroller/internal/base/platform"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
@@ -358,6 +359,10 @@ func (d *dev) cluster(server *zkserver.Server) assembly.ClusterOptions {
 	o := assembly.ClusterOptions{Server: server, ControllerID: devController, Version: protocol, Admin: d.admin, Log: d.log}
 	o.Record, o.RecordMax = d.eventLog.path, d.eventLog.max
 	o.Security = d.security
+	private.Open(&o.Private).Warn = func(warning string) {
+		d.log.Warn(warning)
+		d.warnings = append(d.warnings, warning)
+	}
 	o.Network, o.ControllerBind = d.network.kafkaNetwork(d.portBase), d.network.advertised(0, d.portBase).String()
 	for n := 1; n <= d.brokers; n++ {
 		b, at := d.broker(n), d.brokerAddress(n)

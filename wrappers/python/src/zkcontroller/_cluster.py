@@ -54,6 +54,7 @@ class Cluster:
     A topic is NAME:PARTITIONS:REPLICAS[:KEY=VALUE...]. The settings are broker configuration keys,
     the profile is the Kafka release whose request versions and ISR rules the brokers follow,
     and args are other flags of "zkcontroller dev". The brokers get the racks in turn.
+    With consumer_protocol, consumers may use group.protocol=consumer (KIP-848).
     All durations are in seconds. What the program refuses raises ClusterError with its message.
     """
 
@@ -66,6 +67,7 @@ class Cluster:
         secure: bool = False,
         args: Sequence[str] = (),
         racks: Sequence[str] = (),
+        consumer_protocol: bool = False,
     ) -> None:
         if isinstance(racks, str):
             raise TypeError(f"racks must be a list of names, such as {racks.split(',')}")
@@ -77,6 +79,8 @@ class Cluster:
                     f"give each topic as one string, such as 'orders:3:3', not {topic!r}; brokers=N sets the brokers"
                 )
         flags = [f"--topic={topic}" for topic in topics]
+        if consumer_protocol:
+            flags.append("--set=group.coordinator.rebalance.protocols=classic,consumer")
         flags += [f"--set={key}={value}" for key, value in _properties(settings).items()]
         flags += [f"--{name}={value}" for name, value in _given(brokers=brokers, profile=profile).items()]
         flags += [f"--racks={rack}" for rack in racks]

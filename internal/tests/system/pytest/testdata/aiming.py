@@ -65,3 +65,17 @@ def test_new_group_protocol_is_explained(kafka):
     (problem,) = (event.message for event in kafka.timeline() if event.event == "problem")
     assert '"billing"' in problem
     assert "group.protocol=classic" in problem
+    assert "consumer_protocol=True" in problem
+
+
+@pytest.mark.kafka("orders:2:3", consumer_protocol=True)
+def test_new_group_protocol_survives_its_coordinator(kafka):
+    assert written(client(kafka, Producer, {}), 0)
+    consumer = client(kafka, Consumer, {"group.id": "g", "group.protocol": "consumer", "auto.offset.reset": "earliest"})
+    consumer.subscribe(["orders"])
+    assert consumer.poll(60).value() == b"v"
+    kafka.wait_for_group("g", members=1)
+    kafka.kill(kafka.coordinator("g"))
+    consumer.commit(asynchronous=True)
+    kafka.wait_for_commit("g", "orders", 0, 1)
+    consumer.close()

@@ -114,6 +114,9 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
     for (String rack : wanted.racks()) {
       flags.add("--racks=" + rack);
     }
+    if (wanted.consumerProtocol()) {
+      flags.add("--set=group.coordinator.rebalance.protocols=classic,consumer");
+    }
     for (String setting : wanted.settings()) {
       flags.add("--set=" + setting);
     }

@@ -36,6 +36,9 @@ public @interface KafkaCluster {
   /** Whether the cluster requires TLS, SASL and ACLs. The credentials are in {@link Cluster#secureDir}. */
   boolean secure() default false;
 
+  /** Whether consumers may use {@code group.protocol=consumer} (KIP-848). */
+  boolean consumerProtocol() default false;
+
   /** Whether all tests of the annotated class share one cluster. */
   boolean perClass() default false;
 }

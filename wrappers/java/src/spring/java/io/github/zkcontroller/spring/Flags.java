@@ -160,8 +160,8 @@ final class Flags {
             + ": each broker has one PLAINTEXT listener on localhost, with a port of its own; leave the key out, or use ports");
       }
       listenerPort = Math.max(listenerPort, port);
-    } else if (securesListener(key, value) || key.equals("group.coordinator.rebalance.protocols")) {
-      // The program only warns of keys without effect. Without these, a test would wait in vain or prove nothing.
+    } else if (securesListener(key, value)) {
+      // The program only warns of keys without effect. Without this one, a test would wait in vain or prove nothing.
       throw refusal("brokerProperties", key + " would have no effect; leave it out, or run this test on Kafka");
     } else {
       settings.setProperty(key, value);

@@ -60,6 +60,20 @@ class ClusterTest {
   }
 
   @Test
+  @KafkaCluster(topics = "orders:1:3", consumerProtocol = true)
+  void consumerProtocolIsOn(Cluster kafka) {
+    Map<String, Object> settings = Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "billing", "group.protocol", "consumer");
+    try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+      consumer.subscribe(List.of("orders"));
+      for (int i = 0; i < 600 && consumer.assignment().isEmpty(); i++) {
+        consumer.poll(Duration.ofMillis(100));
+      }
+      kafka.waitForGroup("billing", 1, Duration.ofSeconds(30));
+      assertTrue(kafka.timeline().toString().contains("epoch"), kafka.timeline().toString());
+    }
+  }
+
+  @Test
   @KafkaCluster(topics = "orders:1:3", racks = {"a", "b"})
   void shapeChanges(Cluster kafka) throws Exception {
     String old = kafka.brokers().get(2);
