@@ -25,6 +25,7 @@ func TestConsumerProtocolKeys(t *testing.T) {
 		"the oldest release":  {[]zktest.Option{zktest.Release("3.7"), on}, 1, ""},
 		"no fixture":          {[]zktest.Option{on}, 0, "Kafka 3.7 or later"},
 		"an old protocol":     {[]zktest.Option{fixture, on, zktest.ProtocolVersion("2.7")}, 0, "Kafka 3.7 or later"},
+		"a key without it":    {[]zktest.Option{fixture, zktest.Set("group.consumer.max.size", "2")}, 0, "max.size has no effect without"},
 		"no records":          {[]zktest.Option{fixture, on, zktest.WithoutRecords()}, 0, "keep no records"},
 		"streams":             {[]zktest.Option{fixture, zktest.Set(protocolsKey, "CLASSIC, consumer,streams")}, 1, "no streams groups"},
 		"a migration policy":  {[]zktest.Option{fixture, on, zktest.Set("group.consumer.migration.policy", "upgrade")}, 1, "acts as disabled"},

@@ -52,8 +52,11 @@ func items(list string) []string {
 // Config returns the protocol's settings, or nil unless it is wanted. The warnings are about values
 // that Kafka acts on and emulated brokers do not.
 func (k Keys) Config() (c *Config, warnings []string, err error) {
-	if warnings, err = k.checkProtocols(); err != nil || !k.Wanted() {
-		return nil, warnings, err
+	if warnings, err = k.checkProtocols(); err != nil {
+		return nil, nil, err
+	}
+	if !k.Wanted() {
+		return nil, append(warnings, k.idle()...), nil
 	}
 	c = new(DefaultConfig())
 	if err := k.readInto(c); err != nil {
@@ -69,6 +72,16 @@ func (k Keys) Config() (c *Config, warnings []string, err error) {
 		}
 	}
 	return c, warnings, c.Check()
+}
+
+// idle returns a warning for each key that is set although the protocol is off.
+func (k Keys) idle() (warnings []string) {
+	for _, key := range []string{AssignmentIntervalKey, assignorsKey, HeartbeatKey, maxSizeKey, migrationKey, regexRefreshKey, SessionKey} {
+		if _, given := k[key]; given {
+			warnings = append(warnings, fmt.Sprintf("%s has no effect without %s=%s", key, ProtocolsKey, BothProtocols))
+		}
+	}
+	return warnings
 }
 
 func (k Keys) checkProtocols() (warnings []string, err error) {
