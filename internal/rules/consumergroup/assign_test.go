@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -52,7 +53,7 @@ func checkEachPartitionHasOneSubscriber(t *testing.T, all []*assignee) {
 }
 
 func TestUniformIsCompleteBalancedAndSticky(t *testing.T) {
-	for seed := range uint64(2000) {
+	for seed := range sampling.Seeds(2000) {
 		all := randomAssignees(rand.New(rand.NewPCG(seed, 0)), seed%2 == 0)
 		assignUniformly(all)
 		checkEachPartitionHasOneSubscriber(t, all)
@@ -78,7 +79,7 @@ func TestUniformIsCompleteBalancedAndSticky(t *testing.T) {
 }
 
 func TestRangesAreComplete(t *testing.T) {
-	for seed := range uint64(500) {
+	for seed := range sampling.Seeds(500) {
 		all := randomAssignees(rand.New(rand.NewPCG(seed, 0)), seed%2 == 0)
 		assignRanges(all)
 		checkEachPartitionHasOneSubscriber(t, all)

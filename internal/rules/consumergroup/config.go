@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"math"
 	"time"
-
-	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 )
 
 // Config has Kafka's keys below group.consumer. Zero values are not defaults: start from DefaultConfig.
@@ -43,7 +41,7 @@ func (c Config) Check() error {
 	}
 	for _, name := range c.Assignors {
 		if name != Uniform && name != Range {
-			return fmt.Errorf("group.consumer.assignors has %q, but custom classes cannot run here; name %s", name, humanize.List([]string{Uniform, Range}))
+			return fmt.Errorf("group.consumer.assignors has %q, but custom classes cannot run here; name %s, %s or both", name, Uniform, Range)
 		}
 	}
 	return nil
