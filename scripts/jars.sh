@@ -2,7 +2,7 @@
 # Fetches published releases of Kafka and ZooKeeper with Maven: one folder of
 # jars for each, complete when it has the file .ok.
 #
-#   scripts/jars.sh FOLDER RELEASE...      # releases: 2.4.1 2.8.2 3.5.2 3.9.1 ... zk-3.9.5 streams-3.9.1 tiered-3.9.1
+#   scripts/jars.sh FOLDER RELEASE...      # releases: 2.4.1 2.8.2 3.9.1 4.4.0 ... zk-3.9.5 streams-3.9.1 tiered-3.9.1
 #
 # Exit codes: 0 all there; 2 usage; 3 Maven is missing or could not fetch.
 set -euo pipefail

@@ -17,8 +17,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// KafkaServer is a running Apache Kafka broker in ZooKeeper mode on 127.0.0.1,
-// with one PLAINTEXT listener.
+// KafkaServer is a running Apache Kafka broker on 127.0.0.1, with one PLAINTEXT
+// listener for clients. It is in ZooKeeper mode, unless KRaftBroker started it.
 type KafkaServer struct {
 	ID      int
 	Version string // the set of jars: 3.9.1
@@ -36,13 +36,19 @@ type KafkaServer struct {
 // In them, {port} stands for the port of the PLAINTEXT listener.
 func KafkaBroker(t testing.TB, zk, version string, props ...string) *KafkaServer {
 	t.Helper()
+	return kafkaFor(t, version, func(dir string) (*KafkaServer, error) { return StartKafka(dir, zk, version, props...) })
+}
+
+// kafkaFor has start run a broker in a new directory, and removes both when the test ends.
+func kafkaFor(t testing.TB, version string, start func(dir string) (*KafkaServer, error)) *KafkaServer {
+	t.Helper()
 	KafkaJars(t, version)
 	dir, err := os.MkdirTemp("", "kafka") // a test's name may have a comma, which log.dirs would take for the end of a path
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	k, err := StartKafka(dir, zk, version, props...)
+	k, err := start(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +73,7 @@ func StartKafkaAt(port int, dir, zk, version string, props ...string) (*KafkaSer
 	return k, k.Start()
 }
 
-// newKafka writes a broker's files.
+// newKafka writes a broker's files. zk is empty in KRaft mode.
 func newKafka(port int, dir, zk, version string, props []string) (_ *KafkaServer, err error) {
 	if port == 0 {
 		if port, err = FreePort(); err != nil {
@@ -76,8 +82,11 @@ func newKafka(port int, dir, zk, version string, props []string) (_ *KafkaServer
 	}
 	k := &KafkaServer{ID: 1, Version: version, port: port, dir: dir, flags: archiveFlags(version)}
 	var cfg bytes.Buffer
-	fmt.Fprintf(&cfg, "broker.id=1\nlisteners=PLAINTEXT://127.0.0.1:%d\nzookeeper.connect=%s\nlog.dirs=%s\n", port, zk, k.LogDir())
-	cfg.WriteString("zookeeper.session.timeout.ms=18000\nnum.partitions=1\noffsets.topic.replication.factor=1\noffsets.topic.num.partitions=4\n" +
+	fmt.Fprintf(&cfg, "broker.id=1\nlisteners=PLAINTEXT://127.0.0.1:%d\nlog.dirs=%s\n", port, k.LogDir())
+	if zk != "" {
+		fmt.Fprintf(&cfg, "zookeeper.connect=%s\nzookeeper.session.timeout.ms=18000\n", zk)
+	}
+	cfg.WriteString("num.partitions=1\noffsets.topic.replication.factor=1\noffsets.topic.num.partitions=4\n" +
 		"transaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\ntransaction.state.log.num.partitions=4\n" +
 		"group.initial.rebalance.delay.ms=0\nlog.cleaner.dedupe.buffer.size=2097152\ncontrolled.shutdown.retry.backoff.ms=500\n")
 	for _, p := range props { // of a key that comes twice, the last counts
@@ -101,11 +110,8 @@ func newKafka(port int, dir, zk, version string, props []string) (_ *KafkaServer
 // Start starts a stopped broker again, on the same port and data.
 func (k *KafkaServer) Start() error {
 	k.out = &tail{}
-	k.cmd = exec.Command("java", append(slices.Clone(k.flags), "-Xms64m", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-		"-Dlog4j.configuration=file:"+filepath.Join(k.dir, "log4j.properties"), "-cp", filepath.Join(JarsDir(), k.Version, "*"),
-		"kafka.Kafka", filepath.Join(k.dir, "server.properties"))...)
+	k.cmd = k.java("kafka.Kafka", k.properties())
 	k.cmd.Stdout, k.cmd.Stderr = k.out, k.out
-	k.cmd.SysProcAttr = dieWithParent()
 	if err := k.cmd.Start(); err != nil {
 		return fmt.Errorf("start Kafka %s: %w", k.Version, err)
 	}
@@ -114,6 +120,16 @@ func (k *KafkaServer) Start() error {
 	go func() { cmd.Wait(); close(exited) }()
 	return k.awaitAnswer(3 * time.Minute)
 }
+
+// java returns the command that runs a main class of the broker's release.
+func (k *KafkaServer) java(classAndArgs ...string) *exec.Cmd {
+	flags := []string{"-Xms64m", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+		"-Dlog4j2.statusLoggerLevel=OFF", // Kafka 4 logs through reload4j here, and its unused Log4j 2 would complain
+		"-Dlog4j.configuration=file:" + filepath.Join(k.dir, "log4j.properties"), "-cp", filepath.Join(JarsDir(), k.Version, "*")}
+	return Command(context.Background(), "java", slices.Concat(k.flags, flags, classAndArgs)...)
+}
+
+func (k *KafkaServer) properties() string { return filepath.Join(k.dir, "server.properties") }
 
 func (k *KafkaServer) awaitAnswer(timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
