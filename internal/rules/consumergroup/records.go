@@ -110,7 +110,8 @@ func (g *Group) subscriptionRecord(m *member) Record {
 	v = kbin.AppendCompactString(v, m.pattern)
 	v = kbin.AppendInt32(v, m.rebalanceTimeoutMS)
 	v = kbin.AppendCompactNullableString(v, m.assignor)
-	return Record{g.key(subscriptionKey, m.id), appendTags(v, nil)}
+	// The metadata of a classic member must be an explicit null. Kafka takes a member without the field for a classic one.
+	return Record{g.key(subscriptionKey, m.id), appendTags(v, []byte{0})}
 }
 
 func (g *Group) targetRecord(m *member) Record {
