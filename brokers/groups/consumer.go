@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"crypto/sha256"
 	"math"
 	"time"
 
@@ -26,7 +27,7 @@ func (c *Coordinator) handleConsumerHeartbeat(now time.Time, r Request, req cons
 	h := consumergroup.Heartbeat{Authorized: req, ClientID: r.ClientID, ClientHost: "/" + r.ClientHost}
 	if h.MemberID == "" && h.MemberEpoch == consumergroup.JoinEpoch { // version 0
 		h.ConsumerGroupHeartbeatRequest = new(*req.ConsumerGroupHeartbeatRequest)
-		h.MemberID = c.o.MemberID()
+		h.MemberID = c.newConsumerID()
 	}
 	g := p.groups[req.Group]
 	converts := g == nil || g.consumer == nil
@@ -51,6 +52,12 @@ func (c *Coordinator) handleConsumerHeartbeat(now time.Time, r Request, req cons
 		}
 		r.Reply(resp)
 	})
+}
+
+// newConsumerID returns a member id in Kafka's form, which is that of a topic id.
+func (c *Coordinator) newConsumerID() string {
+	random := sha256.Sum256([]byte(c.o.MemberID()))
+	return kafka.TopicID(random[:16]).String()
 }
 
 // admitHeartbeat returns the partition of the heartbeat's group, if that uses the consumer protocol or may begin to.
