@@ -118,19 +118,21 @@ func (c *Coordinator) useConsumerProtocol(now time.Time, p *partition, id string
 	}}
 }
 
-// useClassicProtocol prepares a group for a JoinGroup, or returns why that is refused.
-func (c *Coordinator) useClassicProtocol(now time.Time, g *group, j joinRequest) kafka.ErrorCode {
+// useClassicProtocol prepares a group for a JoinGroup, or refuses the request and returns false.
+func (c *Coordinator) useClassicProtocol(now time.Time, g *group, j joinRequest) bool {
 	switch {
 	case g.consumer == nil:
-		return kafka.NoError
+		return true
 	case g.consumer.Size() > 0:
-		return apierror.InconsistentGroupProtocol
+		j.reply(joinError("", apierror.InconsistentGroupProtocol))
+		return false
 	case j.memberID != "":
-		return apierror.UnknownMemberID
+		j.reply(joinError(j.memberID, apierror.UnknownMemberID))
+		return false
 	}
 	c.append(now, g.partition, acksNone, ownRecords(g.consumer.Tombstones()), nil)
 	g.consumer, g.since = nil, now.UnixMilli()
-	return kafka.NoError
+	return true
 }
 
 // removeConsumers serves LeaveGroup, with which admin clients remove members of either protocol.

@@ -99,8 +99,7 @@ func (c *Coordinator) handleJoin(now time.Time, r Request, req *kmsg.JoinGroupRe
 		}
 		g = c.newGroup(now, p, req.Group)
 	}
-	if code := c.useClassicProtocol(now, g, j); code != kafka.NoError {
-		j.reply(joinError(j.memberID, code))
+	if !c.useClassicProtocol(now, g, j) {
 		return
 	}
 	switch {
