@@ -29,7 +29,7 @@ trap 'kill -- "-$beside" 2>/dev/null' EXIT
 # .ci/run fails if a test that "make test" leaves to this tier is missing here.
 echo "=== tests of the main module that need other programs"
 tests='JudgeThatCannotRun|DepsLists|UpWithoutRealParts|ImageGets|CommandsDoTheSame|CommandSurvivesAShell|Kcat$|^TestServers$|^TestBulkRead$|^TestKDC'
-tests+='|^TestApache|^TestKafka(LoadsOurs|Tools|Agrees)$|^TestReal(Log|Stories)$|DumpLogSegments|RealBrokers$'
+tests+='|^TestApache|^TestKafka(4?LoadsOurs|Tools|Agrees)$|^TestReal(Log|Stories|ConsumerStories)$|DumpLogSegments|RealBrokers$'
 CGO_ENABLED=$([ -n "${RACE:-}" ] && echo 1 || echo 0) GORACE=atexit_sleep_ms=0 gotest ${RACE:+"$RACE"} -run "$tests" . ./brokerport \
   ./brokers/commitlog ./brokers/groups ./dispatch ./endpoint ./internal/dashboard/actions ./internal/inspect/report ./internal/node/cluster ./internal/security/kerberos ./internal/tests/manual ./internal/tests/testenv ./zkpaths ./zkserver/zkfiles ./zkstore
 

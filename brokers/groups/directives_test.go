@@ -286,6 +286,9 @@ func (w *world) offsetFetch(a args, who *client, group string) {
 	for _, g := range strings.Split(group, ",") {
 		fg := kmsg.NewOffsetFetchRequestGroup()
 		fg.Group, fg.Topics = g, topics
+		if a.has("as-member") {
+			fg.MemberID, fg.MemberEpoch = &who.member, who.generation
+		}
 		req.Groups = append(req.Groups, fg)
 	}
 	w.send(who, &req, func(r kmsg.Response) {

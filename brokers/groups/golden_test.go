@@ -142,28 +142,7 @@ func TestKafkaLoadsOurs(t *testing.T) {
 	prepare(t, k.Addr())
 	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
 	defer cancel()
-	// Only an admin client may write to the offsets topic.
-	conn, err := wire.Dial(ctx, k.Addr(), wire.DialOptions{ClientID: "__admin_client"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
-	for b, err := range commitlog.Batches(w.log) {
-		if err != nil {
-			t.Fatal(err)
-		}
-		clear(b[:8]) // the log's offset
-		req := kmsg.NewProduceRequest()
-		req.Version, req.Acks, req.TimeoutMillis = 7, -1, 10_000
-		req.Topics = []kmsg.ProduceRequestTopic{{Topic: groups.Topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b}}}}
-		resp, err := conn.Request(ctx, &req)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if code := resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode; code != 0 {
-			t.Fatalf("produce to %s: %s", groups.Topic, codeName(code))
-		}
-	}
+	produceLog(ctx, t, k.Addr(), w.log)
 	k.Stop()
 	if err := k.Start(); err != nil {
 		t.Fatal(err)
@@ -181,6 +160,33 @@ func TestKafkaLoadsOurs(t *testing.T) {
 	}
 	if got := theirs.out.String(); strings.Count(got, "NONE") != 5 {
 		t.Errorf("members of a loaded group are told:\n%s", got)
+	}
+}
+
+// produceLog appends batches to a broker's offsets topic.
+func produceLog(ctx context.Context, t *testing.T, addr string, log []byte) {
+	t.Helper()
+	// Only an admin client may write to the offsets topic.
+	conn, err := wire.Dial(ctx, addr, wire.DialOptions{ClientID: "__admin_client"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	for b, err := range commitlog.Batches(log) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		clear(b[:8]) // the log's offset
+		req := kmsg.NewProduceRequest()
+		req.Version, req.Acks, req.TimeoutMillis = 7, -1, 10_000
+		req.Topics = []kmsg.ProduceRequestTopic{{Topic: groups.Topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b}}}}
+		resp, err := conn.Request(ctx, &req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if code := resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode; code != 0 {
+			t.Fatalf("produce to %s: %s", groups.Topic, codeName(code))
+		}
 	}
 }
 

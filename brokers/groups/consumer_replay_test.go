@@ -1,0 +1,206 @@
+package groups_test
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/datadriven"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// differences has the values of "differs=", each with the subject of its row in docs/reference/differences.md.
+var differences = map[string]string{
+	"order":        "The order of groups, members, topics and partitions in answers and records",
+	"ties":         "Equally balanced assignments",
+	"limits":       "Very large patterns and subscriptions",
+	"parenthesis":  "A pattern closes a parenthesis that it has not opened",
+	"new-instance": "A member joins again with its member id and a new instance id",
+	"operations":   "The authorized operations of a group",
+	"kafka-3.9":    "Classic groups, missing groups and the records of offsets",
+	"hash":         "A log that Kafka wrote",
+}
+
+// TestConsumerStories checks that our coordinator answers as Kafka 4 did. Where a directive says "differs=", it
+// must answer otherwise. -rewrite changes only those answers of ours; TestRealConsumerStories records Kafka's.
+func TestConsumerStories(t *testing.T) {
+	eachConsumerStory(t, func(t *testing.T, path string) {
+		s, _ := newOwnStory(t, kafkasLogOf(path))
+		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
+			kafkas, _, _ := strings.Cut(d.Expected, butHere)
+			ours := s.play(t, d)
+			switch why := (args{s.world, d}).str("differs", ""); {
+			case why == "" && ours != kafkas:
+				t.Errorf("%s: %s: Kafka:\n%s%s%s", d.Pos, d.Cmd, kafkas, butHere, ours)
+			case why == "":
+			case differences[why] == "":
+				t.Errorf("%s: the reference has no difference %q", d.Pos, why)
+			case ours == kafkas:
+				t.Errorf("%s: the answer is Kafka's; remove differs=%s", d.Pos, why)
+			default:
+				return kafkas + butHere + ours
+			}
+			return kafkas
+		})
+	})
+}
+
+// TestConsumerStoriesAcrossFailovers checks that the log holds all that answers depend on: a coordinator that
+// fails over before each directive answers like one that never does.
+func TestConsumerStoriesAcrossFailovers(t *testing.T) {
+	eachConsumerStory(t, func(t *testing.T, path string) {
+		switch filepath.Base(path) {
+		case "session-timeout", "rebalance-timeout":
+			return // a new coordinator starts the members' timers again
+		case "patterns-changed":
+			return // it also finds at once that the old pattern's topics are gone, and raises the epoch
+		}
+		steady, _ := newOwnStory(t, kafkasLogOf(path))
+		moving, site := newOwnStory(t, kafkasLogOf(path))
+		joining := false // a classic member is stored only with its assignment
+		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
+			if !joining {
+				site.failover()
+			}
+			joining = d.Cmd == "join" || joining && d.Cmd != "sync"
+			if got, want := moving.play(t, d), steady.play(t, d); got != want && d.Cmd != "records" {
+				t.Fatalf("%s: %s:\n%sbut after a failover:\n%s", d.Pos, d.Cmd, want, got)
+			}
+			return d.Expected
+		})
+	})
+}
+
+func TestReferenceListsTheDifferences(t *testing.T) {
+	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs/reference/differences.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, subject := range differences {
+		if !strings.Contains(string(page), "\n| "+subject+" |") {
+			t.Errorf("the reference has no row %q", subject)
+		}
+	}
+}
+
+// ownSite is our coordinator, with the topics that its broker would know.
+type ownSite struct {
+	story     *story
+	config    consumergroup.Config
+	topics    map[string]consumergroup.Topic
+	revision  int64
+	producers []string // transactional ids, by producer id
+	kafkas    kafkasLog
+}
+
+// newOwnStory returns a story on our coordinator. If the file kafkasLog exists, topics get the ids that they have there.
+func newOwnStory(t *testing.T, kafkasLog string) (*story, *ownSite) {
+	s := newStory(t)
+	o := &ownSite{story: s, config: consumergroup.DefaultConfig(), topics: map[string]consumergroup.Topic{}}
+	data, err := os.ReadFile(kafkasLog)
+	if err == nil {
+		err = json.Unmarshal(data, &o.kafkas)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		t.Fatal(err)
+	}
+	o.config.HeartbeatInterval, o.config.MaxSize = 100*time.Millisecond, storyMaxSize
+	s.site, s.quiet, s.o.Told = o, true, nil
+	s.o.Known = func(tp kafka.TopicPartition) bool { return tp.Partition < o.topics[tp.Topic].Partitions }
+	s.o.MemberID = func() string {
+		s.ids++
+		return fmt.Sprintf("00000000-0000-4000-8000-%012d", s.ids)
+	}
+	own := private.Open(&s.o.Private)
+	own.Consumer, own.Topics = &o.config, o
+	o.configure(storySession, 0)
+	return s, o
+}
+
+func (o *ownSite) failover() { o.story.directive(&datadriven.TestData{Cmd: "failover"}) }
+
+func (o *ownSite) configure(session, assignmentInterval time.Duration) {
+	o.config.SessionTimeout, o.config.AssignmentInterval = session, assignmentInterval
+	o.failover()
+}
+
+func (o *ownSite) createTopic(name string, partitions int32) (id [16]byte) {
+	n := len(o.story.topics)
+	binary.BigEndian.PutUint32(id[:], uint32(n+1))
+	if n < len(o.kafkas.TopicIDs) {
+		copy(id[:], o.kafkas.TopicIDs[n])
+	}
+	o.topics[name] = consumergroup.Topic{Name: name, ID: id, Partitions: partitions}
+	o.revision++
+	return id
+}
+
+func (o *ownSite) growTopic(name string, partitions int32) {
+	o.topics[name] = consumergroup.Topic{Name: name, ID: o.topics[name].ID, Partitions: partitions}
+	o.revision++
+}
+
+func (o *ownSite) deleteTopic(name string) {
+	var gone []kafka.TopicPartition
+	for n := range o.topics[name].Partitions {
+		gone = append(gone, kafka.TopicPartition{Topic: name, Partition: n})
+	}
+	delete(o.topics, name)
+	o.revision++
+	o.story.do(o.story.c.TopicsDeleted(o.story.now, gone))
+}
+
+func (o *ownSite) advance(d time.Duration) { o.story.advance(d) }
+
+func (o *ownSite) beginTransaction(id string) (producer int64, epoch int16) {
+	if !slices.Contains(o.producers, id) {
+		o.producers = append(o.producers, id)
+	}
+	return int64(slices.Index(o.producers, id)), 0
+}
+
+func (o *ownSite) endTransaction(id string, commit bool) {
+	line := fmt.Sprintf("marker producer=%d", slices.Index(o.producers, id))
+	if commit {
+		line += " commit"
+	}
+	o.story.directive(mustParse(o.story.t, line))
+}
+
+func (o *ownSite) log() []byte { return o.story.log }
+
+func (o *ownSite) loadKafkas() {
+	o.story.log = slices.Clone(o.kafkas.Batches)
+	o.failover()
+}
+
+func (o *ownSite) Named(name string) (consumergroup.Topic, bool) {
+	t, ok := o.topics[name]
+	return t, ok
+}
+
+func (o *ownSite) WithID(id kafka.TopicID) (consumergroup.Topic, bool) {
+	for _, t := range o.topics {
+		if t.ID == id {
+			return t, true
+		}
+	}
+	return consumergroup.Topic{}, false
+}
+
+func (o *ownSite) All() []consumergroup.Topic { return slices.Collect(maps.Values(o.topics)) }
+
+func (o *ownSite) Revision() int64 { return o.revision + 1 }
