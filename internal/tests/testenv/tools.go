@@ -30,7 +30,7 @@ log4j.appender.stderr.layout.ConversionPattern=[%d] %p %m (%c)%n
 `
 )
 
-// Tools runs the commands of Kafka 3.9.1, one at a time, in one JVM. Starting a JVM takes
+// Tools runs Kafka's commands, one at a time, in one JVM. Starting a JVM takes
 // longer than most commands do.
 type Tools struct {
 	mu      sync.Mutex
@@ -40,13 +40,22 @@ type Tools struct {
 	stderr  tail
 }
 
-// StartTools starts the JVM, which ends with the test.
+// StartTools starts the JVM for Kafka 3.9.1, which ends with the test.
 func StartTools(t testing.TB) *Tools {
 	t.Helper()
-	jars := KafkaJars(t, "3.9.1")
+	return StartToolsOf(t, "3.9.1")
+}
+
+// StartToolsOf is StartTools for another release.
+func StartToolsOf(t testing.TB, release string) *Tools {
+	t.Helper()
+	jars, program := KafkaJars(t, release), toolsSource
+	if release == Kafka4 { // it has moved the class
+		program = strings.Replace(program, "utils.Exit;", "utils.internals.Exit;", 1)
+	}
 	dir := t.TempDir()
 	source, log4j := filepath.Join(dir, "Tools.java"), filepath.Join(dir, "log4j.properties")
-	for path, text := range map[string]string{source: toolsSource, log4j: toolsLog4j} {
+	for path, text := range map[string]string{source: program, log4j: toolsLog4j} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -72,7 +81,7 @@ func StartTools(t testing.TB) *Tools {
 		}
 		_ = cmd.Wait() // it was killed
 	})
-	t.Log("real: tools of Kafka 3.9.1")
+	t.Log("real: tools of Kafka " + release)
 	return k
 }
 
