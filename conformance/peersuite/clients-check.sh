@@ -35,6 +35,7 @@ few_may_fail() {
 
 # The brokers that each suite takes for granted.
 case $suite in
+  kgo) export ZKC_GROUP_COORDINATOR_REBALANCE_PROTOCOLS=classic,consumer ;;
   kafka-python) export ZKC_NUM_PARTITIONS=3 ;;
   sarama) brokers=5 && export ZKC_AUTO_CREATE_TOPICS_ENABLE=false ;;
   librdkafka) export ZKC_NUM_PARTITIONS=4 ZKC_DEFAULT_REPLICATION_FACTOR=3 ;;
