@@ -78,6 +78,8 @@ func (c *Coordinator) admitHeartbeat(req *kmsg.ConsumerGroupHeartbeatRequest) (*
 		return p, nil
 	case joins:
 		return nil, consumergroup.Refuse(apierror.GroupIDNotFound, "Cannot upgrade classic group %s to consumer group because online upgrade is disabled.", req.Group)
+	case c.consumer.AfterReset:
+		return nil, consumergroup.NoMember(req.MemberID, req.Group)
 	case g == nil && req.MemberEpoch > consumergroup.JoinEpoch:
 		return nil, consumergroup.Refuse(apierror.GroupIDNotFound, "Consumer group %s not found.", req.Group)
 	default:

@@ -128,10 +128,12 @@ func (c *Coordinator) groupForCommit(now time.Time, cm commit) (*group, kafka.Er
 	case g != nil:
 	case generation < 0:
 		g = c.newGroup(now, p, req.Group)
-	case c.consumer != nil && req.Version >= 9: // the sender may be of either protocol
-		return nil, apierror.GroupIDNotFound
-	default:
+	case c.consumer == nil || req.Version < 9: // from that version on, the sender may be of either protocol
 		return nil, apierror.IllegalGeneration
+	case c.consumer.AfterReset:
+		return nil, apierror.UnknownMemberID
+	default:
+		return nil, apierror.GroupIDNotFound
 	}
 	switch {
 	case g.consumer != nil:

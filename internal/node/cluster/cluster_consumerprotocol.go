@@ -32,11 +32,28 @@ func (o ClusterOptions) offerConsumerProtocol(plans []BrokerOptions) error {
 		return nil
 	}
 	for i := range plans {
-		groups := *plans[i].Broker.Groups
-		private.Open(&groups.Private).Consumer = config
-		plans[i].Broker.Groups = &groups
+		plans[i].setConsumerProtocol(config)
 	}
 	return nil
+}
+
+// setConsumerProtocol copies the options of groups, which other plans may share.
+func (p *BrokerOptions) setConsumerProtocol(config *consumergroup.Config) {
+	groups := *p.Broker.Groups
+	private.Open(&groups.Private).Consumer = config
+	p.Broker.Groups = &groups
+}
+
+// expectEarlierConsumers prepares the plan of a broker that a reset is going to start.
+func (p *BrokerOptions) expectEarlierConsumers() {
+	if p.Broker.Groups == nil {
+		return
+	}
+	if config := private.Open(&p.Broker.Groups.Private).Consumer; config != nil {
+		afterReset := *config
+		afterReset.AfterReset = true
+		p.setConsumerProtocol(&afterReset)
+	}
 }
 
 func (o ClusterOptions) whyNoConsumerProtocol(plans []BrokerOptions) string {

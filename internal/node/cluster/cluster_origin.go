@@ -30,6 +30,7 @@ func AllowReset(c *Cluster) {
 		e.mu.Lock()
 		p.Bind, p.Broker.Endpoints = slices.Clone(e.plan.Bind), slices.Clone(e.plan.Broker.Endpoints)
 		e.mu.Unlock()
+		p.expectEarlierConsumers()
 		o.brokers = append(o.brokers, p)
 	}
 	c.o.Server.Look(func(t *zkserver.Tree) {

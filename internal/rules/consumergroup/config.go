@@ -14,6 +14,10 @@ type Config struct {
 	RegexRefresh       time.Duration // regex.refresh.interval.ms
 	MaxSize            int           // max.size
 	Assignors          []string      // assignors; the first is the default
+
+	// AfterReset is set in a fixture that has been reset, whose consumers may have outlived their groups. They are
+	// then told that they are no members, and join again. Kafka's answer that the group is missing would end them.
+	AfterReset bool
 }
 
 // The names of the assignors.

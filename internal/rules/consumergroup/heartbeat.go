@@ -87,7 +87,7 @@ func (g *Group) instance(id *string) *member {
 func (g *Group) find(memberID string, instanceID *string) (*member, *Refusal) {
 	switch m := g.instance(instanceID); {
 	case instanceID == nil && g.members[memberID] == nil:
-		return nil, Refuse(apierror.UnknownMemberID, "Member %s is not a member of group %s.", memberID, g.id)
+		return nil, NoMember(memberID, g.id)
 	case instanceID == nil:
 		return g.members[memberID], nil
 	case m == nil:
@@ -97,6 +97,11 @@ func (g *Group) find(memberID string, instanceID *string) (*member, *Refusal) {
 	default:
 		return m, nil
 	}
+}
+
+// NoMember says that a group does not know a member.
+func NoMember(memberID, group string) *Refusal {
+	return Refuse(apierror.UnknownMemberID, "Member %s is not a member of group %s.", memberID, group)
 }
 
 // checkEpoch accepts the member's epoch. It also accepts the one before, whose answer may have been lost, if the
