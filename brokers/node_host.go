@@ -24,7 +24,7 @@ type Host struct {
 	logs  logrus.FieldLogger
 	nodes cowlist.List[*Node] // by id
 
-	replaceable map[kafka.BrokerID]bool // see Renew
+	replaceable cowlist.List[kafka.BrokerID] // see Renew
 }
 
 // privateHost has the methods of a Host that only this module needs.
@@ -41,16 +41,14 @@ func NewHost(logs logrus.FieldLogger) *Host {
 // replaces it, so that other goroutines always find a broker. Those with other ids go now.
 func (p privateHost) Renew(ids []kafka.BrokerID) {
 	h := p.host
-	h.board, h.replaceable = NewBoard(nil), map[kafka.BrokerID]bool{}
-	for _, id := range ids {
-		h.replaceable[id] = true
-	}
-	h.nodes.Replace(slices.DeleteFunc(h.Nodes(), func(n *Node) bool { return !h.replaceable[n.ID()] }))
+	h.board = NewBoard(nil)
+	h.replaceable.Replace(ids)
+	h.nodes.Replace(slices.DeleteFunc(h.Nodes(), func(n *Node) bool { return !slices.Contains(ids, n.ID()) }))
 }
 
 // Add creates a broker and its Node. It fails if opts are invalid or the id is taken.
 func (h *Host) Add(opts Options, w World) (*Node, error) {
-	if h.Node(opts.ID) != nil && !h.replaceable[opts.ID] {
+	if h.Node(opts.ID) != nil && !slices.Contains(h.replaceable.All(), opts.ID) {
 		return nil, fmt.Errorf("broker %d is given twice", opts.ID)
 	}
 	b, err := New(opts, h.board, h.logs)
@@ -64,7 +62,7 @@ func (h *Host) Add(opts Options, w World) (*Node, error) {
 	if i, replaces := searchNodes(nodes, opts.ID); replaces {
 		nodes[i] = n
 		h.nodes.Replace(nodes)
-		delete(h.replaceable, opts.ID)
+		h.replaceable.Replace(kafka.Without(h.replaceable.All(), []kafka.BrokerID{opts.ID}))
 	} else {
 		h.nodes.Insert(i, n)
 	}
