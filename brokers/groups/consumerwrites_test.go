@@ -183,7 +183,7 @@ func TestRefusedJoinLeavesAClassicGroup(t *testing.T) {
 func TestMembersThatVanishLeaveNoMemory(t *testing.T) {
 	r := newWriteRig(t, nil)
 	heap := func() int64 {
-		r.log, r.answers = nil, nil
+		r.log, r.answers, r.inFlight = nil, nil, nil
 		runtime.GC()
 		var stats runtime.MemStats
 		runtime.ReadMemStats(&stats)
