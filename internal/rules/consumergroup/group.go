@@ -23,6 +23,7 @@ type Group struct {
 	// These follow from the members; see put.
 	static   map[string]string    // member ids by instance id
 	owners   map[partition]string // member ids
+	names    map[string]int       // how many members subscribe to each topic by its name
 	patterns map[string]int       // how many members have each
 
 	change Change
@@ -76,12 +77,18 @@ func New(id string, config *Config, topics Topics) *Group {
 }
 
 func (g *Group) clearMembers() {
-	g.members, g.static, g.owners, g.patterns = map[string]*member{}, map[string]string{}, map[partition]string{}, map[string]int{}
+	g.members, g.static, g.owners = map[string]*member{}, map[string]string{}, map[partition]string{}
+	g.names, g.patterns = map[string]int{}, map[string]int{}
 }
 
 // put replaces the member with an id by m, which may be nil.
 func (g *Group) put(id string, m *member) {
-	if old := g.members[id]; old != nil {
+	old := g.members[id]
+	if old == nil || m == nil || !slices.Equal(old.topicNames, m.topicNames) {
+		g.countNames(old, -1)
+		g.countNames(m, 1)
+	}
+	if old != nil {
 		delete(g.members, id)
 		if old.instanceID != nil && g.static[*old.instanceID] == id {
 			delete(g.static, *old.instanceID)
@@ -107,6 +114,18 @@ func (g *Group) put(id string, m *member) {
 		g.owners[p] = id
 	}
 	g.countPattern(m.pattern, 1)
+}
+
+// countNames counts the topics that m names. m may be nil.
+func (g *Group) countNames(m *member, by int) {
+	if m == nil {
+		return
+	}
+	for _, name := range m.topicNames {
+		if g.names[name] += by; g.names[name] == 0 {
+			delete(g.names, name)
+		}
+	}
 }
 
 func (g *Group) countPattern(pattern string, by int) {
@@ -155,25 +174,35 @@ func (g *Group) Size() int { return len(g.members) }
 
 // Subscribes reports whether a member subscribes to a topic, by its name or by a pattern.
 func (g *Group) Subscribes(topic string) bool {
-	for _, m := range g.members {
-		_, named := slices.BinarySearch(m.topicNames, topic)
-		_, matched := slices.BinarySearch(g.resolved[m.pattern].topics, topic)
-		if named || matched {
+	for pattern := range g.patterns {
+		if _, matched := slices.BinarySearch(g.resolved[pattern].topics, topic); matched {
 			return true
 		}
 	}
-	return false
+	return g.names[topic] > 0
 }
 
-// topicsOf returns the existing topics to which some members subscribe, by name.
-func (g *Group) topicsOf(members ...*member) (topics []Topic) {
-	names := map[string]bool{}
-	for _, m := range members {
-		for _, name := range slices.Concat(m.topicNames, g.resolved[m.pattern].topics) {
-			names[name] = true
+// subscribedTopics returns the existing topics to which any member subscribes, in no order.
+func (g *Group) subscribedTopics() []Topic {
+	names := maps.Clone(g.names)
+	for pattern := range g.patterns {
+		for _, name := range g.resolved[pattern].topics {
+			names[name]++
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(names)) {
+	return g.existing(slices.Collect(maps.Keys(names)))
+}
+
+// topicsOf returns the existing topics to which a member subscribes, by name.
+func (g *Group) topicsOf(m *member) []Topic {
+	names := slices.Concat(m.topicNames, g.resolved[m.pattern].topics)
+	slices.Sort(names)
+	return g.existing(slices.Compact(names))
+}
+
+func (g *Group) existing(names []string) []Topic {
+	topics := make([]Topic, 0, len(names))
+	for _, name := range names {
 		if t, exists := g.topics.Named(name); exists {
 			topics = append(topics, t)
 		}
@@ -184,7 +213,7 @@ func (g *Group) topicsOf(members ...*member) (topics []Topic) {
 // raiseEpoch begins a new epoch for a reason. Without one, it does so only if the subscribed topics have changed.
 func (g *Group) raiseEpoch(reason string) {
 	g.begin()
-	hash := hashOf(g.topicsOf(slices.Collect(maps.Values(g.members))...))
+	hash := hashOf(g.subscribedTopics())
 	g.hashedRevision = g.topics.Revision()
 	if reason == "" && hash == g.topicsHash {
 		return
