@@ -13,6 +13,7 @@ type assignee struct {
 	*member
 	topics []Topic
 	gets   []partition
+	holdings
 }
 
 // assignor returns the one that most members prefer. A tie goes to the one that the configuration names first.

@@ -58,7 +58,7 @@ func TestUniformIsCompleteBalancedAndSticky(t *testing.T) {
 		assignUniformly(all)
 		checkEachPartitionHasOneSubscriber(t, all)
 		for _, topic := range audiences(all) {
-			least := slices.MinFunc(topic.members, byLoad)
+			least := slices.MinFunc(topic.members, func(a, b *assignee) int { return len(a.gets) - len(b.gets) })
 			for _, a := range topic.members {
 				hasTopic := slices.ContainsFunc(a.gets, func(p partition) bool { return p.topic == topic.ID })
 				if hasTopic && len(a.gets) > len(least.gets)+1 {
@@ -67,7 +67,7 @@ func TestUniformIsCompleteBalancedAndSticky(t *testing.T) {
 			}
 		}
 		for _, a := range all {
-			a.target, a.gets = a.gets, nil
+			*a = assignee{member: &member{id: a.id, target: a.gets}, topics: a.topics}
 		}
 		assignUniformly(all)
 		for _, a := range all {

@@ -12,7 +12,7 @@ func assignUniformly(all []*assignee) {
 	topics := audiences(all)
 	free := keepTargets(all, topics)
 	if slices.ContainsFunc(topics, func(t *audience) bool { return len(t.members) < len(all) }) {
-		balanceByTopic(topics, free)
+		balanceByTopic(all, topics, free)
 	} else if len(topics) > 0 {
 		fillQuotas(all, topics, free)
 	}
@@ -76,58 +76,74 @@ const balancingRounds = 16
 
 // balanceByTopic is for members with different topics. It hands out the free partitions, and then moves single
 // ones between the subscribers of each topic until no move helps.
-func balanceByTopic(topics []*audience, free map[kafka.TopicID][]partition) {
+func balanceByTopic(all []*assignee, topics []*audience, free map[kafka.TopicID][]partition) {
 	// Topics that load their subscribers most come first, so that the others can make up for them.
 	load := func(t *audience) float64 { return float64(t.Partitions) / float64(len(t.members)) }
 	slices.SortStableFunc(topics, func(a, b *audience) int {
 		return cmp.Or(cmp.Compare(load(b), load(a)), cmp.Compare(len(a.members), len(b.members)))
 	})
+	for _, a := range all {
+		a.held = map[kafka.TopicID][]partition{}
+		for _, p := range a.gets {
+			a.hold(p)
+		}
+		a.gets = nil
+	}
 	for _, t := range topics {
 		for _, p := range free[t.ID] {
-			least := slices.MinFunc(t.members, byLoad)
-			least.gets = append(least.gets, p)
+			slices.MinFunc(t.members, byLoad).hold(p)
 		}
 	}
-	for range balancingRounds {
-		moved := false
+	for round, moved := 0, true; moved && round < balancingRounds; round++ {
+		moved = false
 		for _, t := range topics {
 			moved = t.balance() || moved
 		}
-		if !moved {
-			return
+	}
+	for _, t := range topics {
+		for _, a := range t.members {
+			a.gets = append(a.gets, a.held[t.ID]...)
 		}
 	}
 }
-
-func byLoad(a, b *assignee) int { return cmp.Compare(len(a.gets), len(b.gets)) }
 
 // balance moves partitions of the topic from its most loaded subscribers to the least loaded ones, and reports
 // whether it has moved any.
 func (t *audience) balance() (moved bool) {
-	givers := slices.Clone(t.members)
+	hasNone := func(a *assignee) bool { return len(a.held[t.ID]) == 0 }
+	givers := slices.DeleteFunc(slices.Clone(t.members), hasNone)
 	slices.Reverse(givers) // of equals, the last one gives
 	for len(givers) > 0 {
 		most, least := slices.MaxFunc(givers, byLoad), slices.MinFunc(t.members, byLoad)
-		if len(most.gets)-len(least.gets) <= 1 {
+		if most.load-least.load <= 1 {
 			break
 		}
-		p, ok := most.giveUp(t.ID)
-		if !ok {
+		least.hold(most.giveUp(t.ID))
+		moved = true
+		if hasNone(most) {
 			givers = slices.DeleteFunc(givers, func(a *assignee) bool { return a == most })
-			continue
 		}
-		least.gets, moved = append(least.gets, p), true
 	}
 	return moved
 }
 
+// holdings are a member's partitions while balanceByTopic moves them. They are kept by topic, so a move needs no search.
+type holdings struct {
+	held map[kafka.TopicID][]partition
+	load int // how many they are
+}
+
+func byLoad(a, b *assignee) int { return cmp.Compare(a.load, b.load) }
+
+func (h *holdings) hold(p partition) {
+	h.held[p.topic] = append(h.held[p.topic], p)
+	h.load++
+}
+
 // giveUp removes the partition of a topic that the member has got last, which it is least likely to own already.
-func (a *assignee) giveUp(topic kafka.TopicID) (partition, bool) {
-	for i, p := range slices.Backward(a.gets) {
-		if p.topic == topic {
-			a.gets = slices.Delete(a.gets, i, i+1)
-			return p, true
-		}
-	}
-	return partition{}, false
+func (h *holdings) giveUp(topic kafka.TopicID) partition {
+	held := h.held[topic]
+	h.held[topic] = held[:len(held)-1]
+	h.load--
+	return held[len(held)-1]
 }
