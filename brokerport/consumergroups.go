@@ -36,9 +36,13 @@ func (p *Port) askForConsumers(group string) *atomic.Bool {
 // ZooKeeper mode. Admin clients take UNSUPPORTED_VERSION as the sign to use DescribeGroups.
 
 func (l *Listener) consumerGroupHeartbeat(r *wire.Request, req *kmsg.ConsumerGroupHeartbeatRequest) {
+	tooOld := ""
+	if version := l.node.Options().Version; version.Less(consumergroup.Since) {
+		tooOld = "; that also needs Kafka 3.7 or later (--profile 3.9), and the brokers' protocol version is " + version.String()
+	}
 	l.warnOnce(r.ClientID, "cannot join group %.255q with group.protocol=consumer, which is off; set group.protocol=classic, or start dev or a fixture with %s=%s "+
-		"(Go: zktest.ConsumerProtocol(), Python: consumer_protocol=True, Java: consumerProtocol = true)",
-		req.Group, consumergroup.ProtocolsKey, consumergroup.BothProtocols)
+		"(Go: zktest.ConsumerProtocol(), Python: consumer_protocol=True, Java: consumerProtocol = true)%s",
+		req.Group, consumergroup.ProtocolsKey, consumergroup.BothProtocols, tooOld)
 	resp := req.ResponseKind().(*kmsg.ConsumerGroupHeartbeatResponse)
 	resp.ErrorCode = int16(kafka.UnsupportedVersion)
 	r.Reply(resp)

@@ -1,9 +1,11 @@
 package zktest_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	logtest "github.com/sirupsen/logrus/hooks/test"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -80,4 +82,13 @@ func TestConsumerProtocolRefusesBadKeys(t *testing.T) {
 			wantError(t, err, tc[2])
 		})
 	}
+}
+
+func TestRefusedConsumerLearnsThatTheKeyIsNotEnough(t *testing.T) {
+	inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+		askOnce[*kmsg.ConsumerGroupHeartbeatResponse](ctx, t, c.Client(t, ""), 1, &kmsg.ConsumerGroupHeartbeatRequest{Group: "g"})
+		if timeline := strings.Join(c.Timeline(), "\n"); !strings.Contains(timeline, "also needs Kafka 3.7 or later") {
+			t.Errorf("the timeline is\n%s", timeline)
+		}
+	}, zktest.Fixture(), zktest.ProtocolVersion("2.8"), zktest.ConsumerProtocol())
 }

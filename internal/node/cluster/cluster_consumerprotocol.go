@@ -3,11 +3,7 @@ package cluster
 import (
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
-
-// consumerProtocolSince is the release whose OffsetCommit and OffsetFetch both carry a member's epoch.
-var consumerProtocolSince = kafka.ProtocolVersion{Major: 3, Minor: 7}
 
 // offerConsumerProtocol turns the group protocol of KIP-848 on in the plans, if their keys ask for it
 // and the cluster can have it. The brokers of a cluster share these keys, and a group needs the
@@ -67,7 +63,7 @@ func (o ClusterOptions) whyNoConsumerProtocol(plans []BrokerOptions) string {
 		switch {
 		case p.Broker.Groups == nil:
 			return "brokers that keep no records coordinate no groups; let them keep records"
-		case p.Broker.Version.Less(consumerProtocolSince):
+		case p.Broker.Version.Less(consumergroup.Since):
 			return "it needs the topic ids and requests of Kafka 3.7 or later, and the brokers' protocol version is " + p.Broker.Version.String() +
 				"; choose a later release, with --profile 3.9 or zktest.Release"
 		}

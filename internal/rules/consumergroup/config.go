@@ -4,7 +4,12 @@ import (
 	"fmt"
 	"math"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
+
+// Since is the first release whose OffsetCommit and OffsetFetch both carry a member's epoch. The protocol needs that.
+var Since = kafka.ProtocolVersion{Major: 3, Minor: 7}
 
 // Config has Kafka's keys below group.consumer. Zero values are not defaults: start from DefaultConfig.
 type Config struct {
