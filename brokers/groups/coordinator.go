@@ -353,7 +353,7 @@ func (c *Coordinator) appendBatch(p *partition, acks int16, batch []byte, done f
 	return c.last
 }
 
-// Handle serves a request. It panics if the API is not in Served.
+// Handle serves a request. It panics if the API is neither in Served nor one of the consumer protocol.
 func (c *Coordinator) Handle(now time.Time, r Request) []Append {
 	switch req := r.Request.(type) {
 	case *kmsg.JoinGroupRequest:
