@@ -153,6 +153,22 @@ func TestRefusedChangesAreUndone(t *testing.T) {
 	}
 }
 
+func TestMemberThatTakesOverAnInstanceFreesItsOwnPartitions(t *testing.T) {
+	r := newWriteRig(t, nil)
+	static := func(req *kmsg.ConsumerGroupHeartbeatRequest) kmsg.Request {
+		req.InstanceID = new("i")
+		return req
+	}
+	for _, req := range []kmsg.Request{joining("a"), static(joining("b")), static(beating("b", -2)), static(joining("a"))} {
+		r.send(req)
+		r.finish(kafka.NoError)
+	}
+	if got := r.answers[3].Assignment.Topics; len(got) != 1 || len(got[0].Partitions) != 4 {
+		t.Errorf("the only member gets %+v", got)
+	}
+	r.wantLikeItsLog()
+}
+
 func TestMemberIsRemovedOnceTheLogTakesIt(t *testing.T) {
 	r := newWriteRig(t, nil)
 	r.send(joining("a"))

@@ -122,6 +122,9 @@ func (m *member) checkEpoch(h Heartbeat) *Refusal {
 
 // succeed gives all that a static member has left behind to the next member of its instance.
 func (g *Group) succeed(old *member, id string) *member {
+	if other := g.members[id]; other != nil && other != old { // its partitions must be assigned again
+		g.fence(other.name()+" took over another instance", other)
+	}
 	g.remove(old)
 	m := *old
 	m.id, m.epoch, m.previousEpoch, m.hasTarget = id, JoinEpoch, JoinEpoch, true
