@@ -29,6 +29,8 @@ func TestConsumerProtocolKeys(t *testing.T) {
 		"an old protocol":     {[]zktest.Option{fixture, on, zktest.ProtocolVersion("2.7")}, 0, "Kafka 3.7 or later"},
 		"a key without it":    {[]zktest.Option{fixture, zktest.Set("group.consumer.max.size", "2")}, 0, "max.size has no effect without"},
 		"no records":          {[]zktest.Option{fixture, on, zktest.WithoutRecords()}, 0, "keep no records"},
+		"without classic":     {[]zktest.Option{fixture, zktest.Set(protocolsKey, "consumer")}, 1, "lacks classic, which stays on"},
+		"a typing error":      {[]zktest.Option{fixture, zktest.Set(protocolsKey, "classic,comsumer")}, 0, `"comsumer", which is no group protocol`},
 		"streams":             {[]zktest.Option{fixture, zktest.Set(protocolsKey, "CLASSIC, consumer,streams")}, 1, "no streams groups"},
 		"a migration policy":  {[]zktest.Option{fixture, on, zktest.Set("group.consumer.migration.policy", "upgrade")}, 1, "acts as disabled"},
 		"bounds of the times": {[]zktest.Option{fixture, on, zktest.Set("group.consumer.min.session.timeout.ms", "45000")}, 1, ""},
@@ -66,8 +68,6 @@ func TestConsumerProtocolKeys(t *testing.T) {
 
 func TestConsumerProtocolRefusesBadKeys(t *testing.T) {
 	for _, tc := range [][3]string{
-		{protocolsKey, "consumer", "lacks classic"},
-		{protocolsKey, "classic,comsumer", `"comsumer", which is no group protocol`},
 		{"group.consumer.heartbeat.interval.ms", "10000", "below group.consumer.session.timeout.ms=10000"},
 		{"group.consumer.session.timeout.ms", "soon", "not a whole number"},
 		{"group.consumer.assignors", "com.example.Mine", "custom classes"},

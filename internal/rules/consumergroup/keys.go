@@ -52,9 +52,7 @@ func items(list string) []string {
 // Config returns the protocol's settings, or nil unless it is wanted. The warnings are about values
 // that Kafka acts on and emulated brokers do not.
 func (k Keys) Config() (c *Config, warnings []string, err error) {
-	if warnings, err = k.checkProtocols(); err != nil {
-		return nil, nil, err
-	}
+	warnings = k.checkProtocols()
 	if !k.Wanted() {
 		return nil, append(warnings, k.idle()...), nil
 	}
@@ -84,20 +82,21 @@ func (k Keys) idle() (warnings []string) {
 	return warnings
 }
 
-func (k Keys) checkProtocols() (warnings []string, err error) {
+// checkProtocols only warns, because earlier releases start with any value.
+func (k Keys) checkProtocols() (warnings []string) {
 	for _, name := range k.protocols() {
 		switch name {
 		case "classic", "consumer":
 		case "share", "streams":
 			warnings = append(warnings, fmt.Sprintf("%s names %s, which has no effect: emulated brokers have no %[2]s groups", ProtocolsKey, name))
 		default:
-			return nil, fmt.Errorf("%s names %q, which is no group protocol; set classic or %s", ProtocolsKey, name, BothProtocols)
+			warnings = append(warnings, fmt.Sprintf("%s names %q, which is no group protocol; set classic or %s", ProtocolsKey, name, BothProtocols))
 		}
 	}
 	if value, given := k[ProtocolsKey]; given && !slices.Contains(k.protocols(), "classic") {
-		return nil, fmt.Errorf("%s=%q lacks classic, which Kafka cannot turn off; set classic or %s", ProtocolsKey, value, BothProtocols)
+		warnings = append(warnings, fmt.Sprintf("%s=%q lacks classic, which stays on; set classic or %s", ProtocolsKey, value, BothProtocols))
 	}
-	return warnings, nil
+	return warnings
 }
 
 // readInto replaces the fields of c whose keys are set.
