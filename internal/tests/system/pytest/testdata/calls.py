@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from confluent_kafka import Producer
+
 from zkcontroller import Cluster, ClusterError, Record
 
 
