@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.utils.AppInfoParser;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -126,7 +125,7 @@ class AdapterTest {
   void takenListenerOfKRaftFailsUnlessKafkaOverwritesIt() {
     Map<String, Object> attributes = new HashMap<>(listenOn(PORT));
     attributes.put("kraft", true);
-    if (AppInfoParser.getVersion().startsWith("3.7.")) {
+    if (System.getProperty("kafka.version", "").startsWith("3.7.")) {
       assertNotEquals("127.0.0.1:" + PORT, besideAnother(attributes));
     } else {
       assertThrows(IllegalStateException.class, () -> besideAnother(attributes));

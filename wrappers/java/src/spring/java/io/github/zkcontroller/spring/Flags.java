@@ -20,7 +20,6 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.apache.kafka.common.utils.AppInfoParser;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.kafka.test.context.EmbeddedKafka;
@@ -90,13 +89,26 @@ final class Flags {
     }
   }
 
+  /** Returns the version of Kafka's client, or "". The class that reads this file is in another package since Kafka 4.4. */
+  private static String kafkaVersion() {
+    Properties properties = new Properties();
+    try (InputStream file = Flags.class.getResourceAsStream("/kafka/kafka-version.properties")) {
+      if (file != null) {
+        properties.load(file);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return properties.getProperty("version", "");
+  }
+
   /**
    * Spring's KRaft broker ignores the attributes for ports, and on Kafka 3.6 and 3.7 also the listeners. Kafka 3 and
    * later ignore the key "port".
    */
   private List<String> portFlags(boolean withIgnored) {
     boolean withAttributes = withIgnored || !kraft;
-    boolean withListeners = withAttributes || !AppInfoParser.getVersion().matches("3\\.[67]\\..*");
+    boolean withListeners = withAttributes || !kafkaVersion().matches("3\\.[67]\\..*");
     List<String> flags = new ArrayList<>();
     if (listenerPort != 0 && withListeners) {
       flags.add("--ports=" + listenerPort);
