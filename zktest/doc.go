@@ -22,7 +22,7 @@
 //	client, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...))
 //
 // [Fixture] selects the defaults, checks and limits that suit a test. [Set] and [TopicWith] give brokers
-// and topics settings.
+// and topics settings. [ConsumerProtocol] turns on Kafka 4's group protocol (KIP-848).
 //
 // Kill, Crash, Stop, Bounce, Pause, Slow, Cut, FailLogDir and Skew inject faults into a broker.
 // Start undoes Kill, Crash and Stop, Resume undoes Pause and Slow, and Mend undoes Cut.
@@ -39,6 +39,9 @@
 //
 // A fault is in effect when its method returns, but the cluster reacts asynchronously. Wait
 // for the result with [Cluster.AwaitLeader] or [Cluster.Await].
+//
+// [Cluster.LostRecordsWith] lists the acknowledged records that are lost, and [Cluster.Records]
+// returns a topic's committed records. Both first wait for elections that are under way.
 //
 // # TLS, SASL and ACLs
 //

@@ -88,7 +88,7 @@ func (c *Cluster) AwaitHits(ctx context.Context, name string, n int) error {
 }
 
 // MissedFaults describes each fault on requests that has hit nothing, even if it has been cleared.
-// [StartCluster] logs them if the test fails.
+// [StartCluster] warns of them in the test's log when the test ends.
 func (c *Cluster) MissedFaults() []string { return cluster.RequestFaultsOf(c.parts).Missed() }
 
 func (c *Cluster) faultRequests(which Requests, r requestfault.Request) error {

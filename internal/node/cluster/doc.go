@@ -28,6 +28,7 @@
 //   - broker_: one emulated broker with its ports, session and connections.
 //   - brokers_: faults on the brokers of one process. brokers_faultops.go has a row for each operation.
 //   - cluster_: what only a Cluster does, such as waiting until it is ready and moving the controller.
+//     cluster_settled.go defines what a call waits for before it returns.
 //   - kraft_: the migration to a KRaft controller.
 //   - node_: what controllers and brokers both need: network, security, quotas, event log, admin port.
 package cluster
