@@ -10,7 +10,7 @@ import (
 // A random walk meets the differences that the manual states. Each has a cause that the steps of a round show, and
 // excuses only the partitions that it concerns, in that round. Written scripts get no such allowance.
 
-// statedCause returns the cause that docs/where-we-differ.md gives for a difference under "Where run can do worse", or "".
+// statedCause returns the cause that docs/reference/differences.md gives for a difference under "Where run can do worse", or "".
 func (r round) statedCause(d difference) string {
 	f, tp := r.Faults, d.partition
 	if d.kind == "role" && f.anyReplicasApart() {
