@@ -34,6 +34,16 @@ func TestConsumerProtocolKeys(t *testing.T) {
 		"streams":             {[]zktest.Option{fixture, zktest.Set(protocolsKey, "CLASSIC, consumer,streams")}, 1, "no streams groups"},
 		"a migration policy":  {[]zktest.Option{fixture, on, zktest.Set("group.consumer.migration.policy", "upgrade")}, 1, "acts as disabled"},
 		"bounds of the times": {[]zktest.Option{fixture, on, zktest.Set("group.consumer.min.session.timeout.ms", "45000")}, 1, ""},
+
+		// Releases without the protocol start with all of these values.
+		"a late heartbeat":  {[]zktest.Option{fixture, on, zktest.Set("group.consumer.heartbeat.interval.ms", "10000")}, 0, "below group.consumer.session.timeout.ms=10000"},
+		"no heartbeat":      {[]zktest.Option{fixture, on, zktest.Set("group.consumer.heartbeat.interval.ms", "0")}, 0, "must be at least 1"},
+		"a negative time":   {[]zktest.Option{fixture, on, zktest.Set("group.consumer.session.timeout.ms", "-1")}, 0, "no whole number from 0"},
+		"no members":        {[]zktest.Option{fixture, on, zktest.Set("group.consumer.max.size", "0")}, 0, "admits no members"},
+		"no members, off":   {[]zktest.Option{fixture, zktest.Set("group.consumer.max.size", "0")}, 0, "max.size has no effect without"},
+		"a custom assignor": {[]zktest.Option{fixture, on, zktest.Set("group.consumer.assignors", "com.example.Mine")}, 0, "custom classes"},
+		"an unknown policy": {[]zktest.Option{fixture, on, zktest.Set("group.consumer.migration.policy", "never")}, 0, "no policy"},
+
 		"an assignor's class": {[]zktest.Option{fixture, on,
 			zktest.Set("group.consumer.assignors", "org.apache.kafka.coordinator.group.assignor.RangeAssignor")}, 1, ""},
 	} {
@@ -62,24 +72,6 @@ func TestConsumerProtocolKeys(t *testing.T) {
 			if (warnings == "") != (tc.warning == "") || !strings.Contains(warnings, tc.warning) {
 				t.Errorf("the warnings are %q, want %q", warnings, tc.warning)
 			}
-		})
-	}
-}
-
-func TestConsumerProtocolRefusesBadKeys(t *testing.T) {
-	for _, tc := range [][3]string{
-		{"group.consumer.heartbeat.interval.ms", "10000", "below group.consumer.session.timeout.ms=10000"},
-		{"group.consumer.session.timeout.ms", "soon", "not a whole number"},
-		{"group.consumer.assignors", "com.example.Mine", "custom classes"},
-		{"group.consumer.max.size", "0", "less than 1"},
-		{"group.consumer.migration.policy", "never", "no policy"},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			c, err := zktest.NewCluster(t.Context(), zktest.Fixture(), zktest.InMemory(), zktest.ConsumerProtocol(), zktest.Set(tc[0], tc[1]))
-			if err == nil {
-				check(t, c.Close())
-			}
-			wantError(t, err, tc[2])
 		})
 	}
 }

@@ -228,9 +228,7 @@ func (c *Cluster) assemble(ctx context.Context, store zkstore.Options, admin Adm
 		plans[i].Broker.ISRChanged, plans[i].Broker.ControllerPeer = o.ISRChanged, &c.o.ControllerID
 		plans[i].Broker.Restartable = true
 	}
-	if err := o.offerConsumerProtocol(plans); err != nil {
-		return err
-	}
+	o.offerConsumerProtocol(plans)
 	rules := Defaults(o.ControllerID, o.Version)
 	if o.Rules != nil {
 		rules = *o.Rules

@@ -7,30 +7,32 @@ import (
 
 // offerConsumerProtocol turns the group protocol of KIP-848 on in the plans, if their keys ask for it
 // and the cluster can have it. The brokers of a cluster share these keys, and a group needs the
-// protocol on every broker that may become its coordinator.
-func (o ClusterOptions) offerConsumerProtocol(plans []BrokerOptions) error {
-	config, warnings, err := consumergroup.Keys(plans[0].Settings).Config()
-	if err != nil {
-		return misconfigured(err)
-	}
+// protocol on every broker that may become its coordinator. An unusable value only causes a warning,
+// because releases without the protocol start with it.
+func (o ClusterOptions) offerConsumerProtocol(plans []BrokerOptions) {
 	warn := private.Open(&o.Private).Warn
 	if warn == nil {
 		warn = func(warning string) { o.Log.Warn(warning) }
 	}
+	config, warnings, err := consumergroup.Keys(plans[0].Settings).Config()
 	for _, warning := range warnings {
 		warn(warning)
 	}
+	const staysOff = "the consumer protocol stays off although " + consumergroup.ProtocolsKey + " names it: "
+	if err != nil {
+		warn(staysOff + err.Error())
+		return
+	}
 	if config == nil {
-		return nil
+		return
 	}
 	if why := o.whyNoConsumerProtocol(plans); why != "" {
-		warn("the consumer protocol stays off although " + consumergroup.ProtocolsKey + " names it: " + why)
-		return nil
+		warn(staysOff + why)
+		return
 	}
 	for i := range plans {
 		plans[i].setConsumerProtocol(config)
 	}
-	return nil
 }
 
 // setConsumerProtocol copies the options of groups, which other plans may share.
