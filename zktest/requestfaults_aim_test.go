@@ -143,21 +143,19 @@ func TestDelayOfAllRequests(t *testing.T) {
 func TestBadlyAimedFaults(t *testing.T) {
 	withFaults(t, func(_ context.Context, t *testing.T, c *zktest.Cluster) {
 		for want, which := range map[string]zktest.Requests{
-			"unknown partition t-3":                        {API: "Produce", Partition: "t-3"},
-			"did you mean one?":                            {API: "Produce", Partition: "onee-0"},
-			`"t" is not a partition`:                       {API: "Produce", Partition: "t"},
-			"leave the topic out":                          {API: "Produce", Partition: "t-0", Topic: "t"},
-			"cannot be limited to a partition":             {API: "CreateTopics", Partition: "t-0"},
-			"cannot be limited to a group":                 {API: "Fetch", Group: "g"},
-			"cannot be limited to a transactional id":      {API: "Heartbeat", TransactionalID: "id"},
-			"leave one out":                                {API: "FindCoordinator", Group: "g", TransactionalID: "id"},
-			"skip is -1":                                   {API: "Produce", Skip: -1},
-			"cannot name a fault":                          {API: "Produce", Name: "a/b"},
-			`"broker-7-quotes" has the form of a broker's`: {API: "Produce", ClientID: "broker-7-quotes"},
-			`"1" has the form of a broker's`:               {API: "CreateTopics", ClientID: "1"},
-			"client has 32768 bytes":                       {API: "Produce", ClientID: strings.Repeat("x", 32768)},
-			"group has 32768 bytes":                        {API: "Heartbeat", Group: strings.Repeat("x", 32768)},
-			"name one api":                                 {API: "all"},
+			"unknown partition t-3":                   {API: "Produce", Partition: "t-3"},
+			"did you mean one?":                       {API: "Produce", Partition: "onee-0"},
+			`"t" is not a partition`:                  {API: "Produce", Partition: "t"},
+			"leave the topic out":                     {API: "Produce", Partition: "t-0", Topic: "t"},
+			"cannot be limited to a partition":        {API: "CreateTopics", Partition: "t-0"},
+			"cannot be limited to a group":            {API: "Fetch", Group: "g"},
+			"cannot be limited to a transactional id": {API: "Heartbeat", TransactionalID: "id"},
+			"leave one out":                           {API: "FindCoordinator", Group: "g", TransactionalID: "id"},
+			"skip is -1":                              {API: "Produce", Skip: -1},
+			"cannot name a fault":                     {API: "Produce", Name: "a/b"},
+			"client has 32768 bytes":                  {API: "Produce", ClientID: strings.Repeat("x", 32768)},
+			"group has 32768 bytes":                   {API: "Heartbeat", Group: strings.Repeat("x", 32768)},
+			"name one api":                            {API: "all"},
 		} {
 			wantError(t, c.FailRequests(which, "INVALID_REQUEST"), want)
 		}

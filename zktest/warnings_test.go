@@ -46,6 +46,7 @@ func TestPassingTestWarnsOfAFaultThatHitNothing(t *testing.T) {
 		"group":              {zktest.Requests{API: "JoinGroup", Group: "biling"}, false, `"biling" waits 1ms. While it was set, ` + saw},
 		"client":             {zktest.Requests{API: "Produce", ClientID: "ap"}, false, saw},
 		"transactional id":   {zktest.Requests{API: "EndTxn", TransactionalID: "chekout"}, false, saw + `; the transactional id "checkout"`},
+		"a broker's id":      {zktest.Requests{API: "Produce", ClientID: "broker-7-quotes"}, false, "give the client another client.id"},
 		"never sent":         {zktest.Requests{API: "DeleteGroups", Group: "billing"}, false, saw},
 		"expected to miss":   {zktest.Requests{API: "DeleteGroups", Group: "billing"}, true, ""},
 		"counted, with typo": {zktest.Requests{API: "DeleteGroups", Group: "biling"}, true, saw},

@@ -4,12 +4,6 @@ import (
 	"fmt"
 	"math"
 	"regexp"
-	"slices"
-	"strconv"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // BrokerClientID matches the client ids under which emulated and real brokers send markers and
@@ -27,16 +21,6 @@ func (r Request) checkLengths() error {
 		if n := len(owner.name); n > math.MaxInt16 {
 			return fmt.Errorf("the name of the %s has %d bytes, but a request holds at most %d; give a shorter one", owner.kind, n, math.MaxInt16)
 		}
-	}
-	return nil
-}
-
-// checkClient refuses a fault that is aimed at a client id that no fault hits.
-func (c Cluster) checkClient(f fault) error {
-	// Kafka's brokers create topics automatically, under their id.
-	createsTopics := f.key == kmsg.CreateTopics && slices.ContainsFunc(c.Brokers, func(id kafka.BrokerID) bool { return strconv.Itoa(int(id)) == f.ClientID })
-	if f.Op != OpClear && (IsBrokers(f.ClientID) || createsTopics) {
-		return fmt.Errorf("the client id %.200q has the form of a broker's, and no fault hits brokers' requests; give the client another client.id", f.ClientID)
 	}
 	return nil
 }

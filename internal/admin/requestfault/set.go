@@ -73,9 +73,6 @@ func (s *Set) Apply(r Request, c Cluster) (Request, error) {
 }
 
 func (c Cluster) check(f fault) error {
-	if err := c.checkClient(f); err != nil {
-		return err
-	}
 	switch {
 	case f.Broker != nil && !slices.Contains(c.Brokers, *f.Broker):
 		return fmt.Errorf("broker %d does not run in this process, which has %s", *f.Broker, humanize.Brokers(c.Brokers))

@@ -161,6 +161,10 @@ func (f *fault) expectedToMiss() bool {
 }
 
 func (f *fault) warning() string {
+	if IsBrokers(f.ClientID) {
+		return fmt.Sprintf("a fault hit nothing: %s. That client id has the form of a broker's, and no fault hits brokers' requests; "+
+			"give the client another client.id", f.tally().Fault)
+	}
 	senders := []string{f.seen.clients.describe("client"), f.seen.groups.describe("group")}
 	if f.TransactionalID != "" {
 		senders = append(senders, f.seen.transactionalIDs.describe("transactional id"))
