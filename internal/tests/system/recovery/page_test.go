@@ -3,16 +3,16 @@ package recovery
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/manual"
 	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
-// operator pastes the commands of docs/recovery.md into a shell, in a folder of its own.
+// operator pastes the commands of docs/recovery.md and of its reference into a shell, in a folder of its own.
 type operator struct {
 	*testing.T
 	dir, zk string
@@ -20,12 +20,10 @@ type operator struct {
 
 var shellBlock = regexp.MustCompile("(?ms)^```sh\n(.*?)^```")
 
-// blocks returns the code blocks of the section whose heading begins so, or of the whole page for "".
+// blocks returns the code blocks of the section whose heading begins so, or of both pages for "".
 func (o operator) blocks(heading string) (all []string) {
 	o.Helper()
-	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", "recovery.md"))
-	must(o.T, err)
-	text := string(page)
+	text := manual.Read(o.T, "docs/recovery.md") + manual.Read(o.T, "docs/reference/recover.md")
 	if heading != "" {
 		_, text, _ = strings.Cut(text, "\n## "+heading)
 		text, _, _ = strings.Cut(text, "\n## ")
