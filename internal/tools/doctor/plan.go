@@ -82,7 +82,14 @@ func (f finding) printsElection() bool {
 	return slices.ContainsFunc(f.courses, func(k course) bool { return k.writes() && k.has(report.ElectController) })
 }
 
-// needs returns a test for the steps that must come before that of f, from what its actions are.
+// needs returns a test for the steps that must come before that of f, from what its actions are:
+//
+//   - A step whose commands are withheld follows the repair of the znode or the topic's name that withholds them.
+//   - An election of a controller follows all that precedesElections. If several of those repairs would elect one,
+//     only the last does; see leaveElectionsToLastRepair.
+//   - The start of a broker follows the repair of fatal settings and of the cluster id.
+//   - The start of an empty broker, and a reassignment, follow the steps that give partitions a leader.
+//   - A reassignment also follows the steps about pending ones, and those that bring replicas back in sync.
 func (c *check) needs(f finding) func(finding) bool {
 	var paths, earlier []string
 	for _, k := range f.courses {
