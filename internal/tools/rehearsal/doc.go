@@ -7,6 +7,10 @@
 // goroutine in virtual time, without sockets, so the same tree and change give
 // the same report.
 //
+// In each step the controller handles one event, its requests are delivered in the
+// order of broker ids, and each leader proposes one more follower for each ISR that
+// can grow (loop.go). Timers fire only when no event waits.
+//
 // The election itself writes to the copy, which a running controller would not
 // do. Those writes are reported separately, as the takeover.
 package rehearsal
