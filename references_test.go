@@ -35,7 +35,7 @@ var packaged = flag.String("packaged", "", "an unpacked package, whose links Tes
 // A repository holds the text files of a source tree and what references can point to.
 type repository struct {
 	texts map[string]string
-	// targets contains paths, "path#anchor", "path §1.2", and from docs/ also "§1.2", "C-001" and "adr/0001".
+	// targets contains paths, "path#anchor", "path §1.2", "adr/0001", the specification's "§1.2", and rows such as "C-001".
 	targets map[string]bool
 }
 
@@ -76,7 +76,7 @@ func (r repository) indexPage(name string) {
 		r.targets["adr/"+number] = true
 	}
 	isSpec := path.Dir(name) == "docs/spec"
-	hasRows := isSpec || path.Dir(name) == "docs/reference"
+	hasRows := isSpec || path.Dir(name) == "docs/reference" || path.Base(name) == "scenarios.md"
 	for line := range strings.Lines(blank(codeBlock, r.texts[name])) {
 		marker, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 		first, _, _ := strings.Cut(rest, " ")
@@ -252,6 +252,9 @@ func TestReferencesReportsMissingTargets(t *testing.T) {
 		{"p/x.go", "K-001", "K-001"},
 		{"p/x.go", "K-002", ""},
 		{"p/x.go", "M-001", "M-001"},
+		{"p/x.go", "B-001 in q/scenarios.md §9", ""},
+		{"p/x.go", "B-002", "B-002"},
+		{"p/x.go", "see §9", "§9"},
 		{".ci/run", "decision 0002", "adr/0002"},
 		{".github/workflows/x.yml", "# see gone.md", "x.yml:1: gone.md"},
 		{"p/x.go", "design decision D5", "adr/D5"},
@@ -267,6 +270,7 @@ func TestReferencesReportsMissingTargets(t *testing.T) {
 			"docs/spec/a.md":      {Data: []byte("## 1. One\n### 1.2 The broker's `id`\n| C-001 | unlike C-002 |\n")},
 			"docs/spec/b.md":      {Data: []byte("## 7. Seven\n")},
 			"docs/reference/c.md": {Data: []byte("| K-002 | |\n")},
+			"q/scenarios.md":      {Data: []byte("## 9. Nine\n| B-001 | unlike B-002 |\n")},
 			"docs/guide.md":       {Data: []byte("| C-002 | |\n")},
 			"docs/glossary.md":    {Data: []byte("## leader epoch\n## linger\n")},
 			"docs/adr/0001-x.md":  {},

@@ -19,7 +19,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// profiles are those of spec/broker.md §12: protocol version, release and lag.
+// profiles are those of brokers/scenarios.md: protocol version, release and lag.
 var profiles = map[string]struct {
 	version, release string
 	lag              time.Duration
@@ -92,7 +92,7 @@ func (w *caseRun) number(d *datadriven.TestData, key string, into *int64) bool {
 	return true
 }
 
-// lead is the common start of spec/broker.md §12: broker 1 becomes leader of t-0
+// lead is the common start of brokers/scenarios.md: broker 1 becomes leader of t-0
 // at +0. profile=NAME [log=N] [checkpoint=N] [isr=] [ar=] [alive=] [min-isr=N]
 // [lag=MS] [grid=MS, not above 0: when the periodic tasks begin] [origin=MS].
 func (w *caseRun) lead(d *datadriven.TestData) {
@@ -284,7 +284,7 @@ func (w *caseRun) line(a *actor) {
 	w.printf("%s", out)
 }
 
-// followers prints the tuples of spec/broker.md §12.1.
+// followers prints the tuples of brokers/scenarios.md §1.
 func (w *caseRun) followers(d *datadriven.TestData) {
 	a := w.actor(d)
 	at := func(ms int64) string {

@@ -6,5 +6,5 @@
 // a state znode is conditional on the version read, and a leader is always in the ISR.
 //
 // As in Kafka, RemoveTopic keeps partition and replica states, which prevents creating the topic again
-// (spec/controller.md §10.2, C-038). ForgetTopic drops them too.
+// (C-038 in testdata/scenarios.md). ForgetTopic drops them too.
 package statemachine

@@ -1,3 +1,3 @@
 // Package krafttest has the ZooKeeper trees that the tests of the migration to
-// KRaft share (spec/kraft-migration.md §5). Serve one with treetest.Serve.
+// KRaft share (internal/tests/system/kraft/scenarios.md). Serve one with treetest.Serve.
 package krafttest

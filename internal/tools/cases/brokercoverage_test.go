@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -11,10 +12,7 @@ import (
 	"testing"
 )
 
-// spec/broker.md §12 numbers its rows from 1 to this.
-const lastBrokerScenario = 121
-
-// brokerCases are where those rows are told: case files, and Go tests whose
+// brokerCases are where the rows of brokers/scenarios.md are told: case files, and Go tests whose
 // comment begins with the number.
 var (
 	brokerCases = []string{"brokers/testdata/b/*", "brokers/testdata/*", "isrnotify/testdata/*"}
@@ -113,22 +111,22 @@ func brokerComments(t *testing.T) (out []string) {
 	return out
 }
 
-// TestEveryBrokerScenarioIsTold: each row of spec/broker.md §12 stands at the head of a case or a test.
+// TestEveryBrokerScenarioIsTold: each row of brokers/scenarios.md stands at the head of a case or a test.
 func TestEveryBrokerScenarioIsTold(t *testing.T) {
-	heads := map[int]bool{}
+	heads := map[string]bool{}
 	for _, comment := range brokerComments(t) {
 		for _, row := range numbersOf(comment) {
-			heads[row] = true
+			heads[fmt.Sprintf("B-%03d", row)] = true
 		}
 	}
-	for n := 1; n <= lastBrokerScenario; n++ {
-		if !heads[n] {
-			t.Errorf("B-%03d: no case in %v begins with it, and no test in %v", n, brokerCases, brokerTests)
+	for _, id := range rowsOf(t, "brokers/scenarios.md", "B") {
+		if !heads[id] {
+			t.Errorf("%s: no case in %v begins with it, and no test in %v", id, brokerCases, brokerTests)
 		}
-		delete(heads, n)
+		delete(heads, id)
 	}
 	if len(heads) > 0 {
-		t.Errorf("numbers that spec/broker.md does not have: %v", slices.Sorted(maps.Keys(heads)))
+		t.Errorf("numbers that brokers/scenarios.md does not have: %v", slices.Sorted(maps.Keys(heads)))
 	}
 }
 

@@ -2,7 +2,6 @@ package cases
 
 import (
 	"bytes"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -15,8 +14,6 @@ import (
 const (
 	root        = "../../../"
 	scenarioDir = root + "testdata/scenarios"
-	// spec/controller.md §10 numbers its rows from 1 to this.
-	lastScenario = 159
 )
 
 // told is one scenario of a file: the file's name and the comment above it.
@@ -85,7 +82,7 @@ func notes(t *testing.T) map[string]note {
 	return out
 }
 
-// TestEveryScenarioIsTold: each number of spec/controller.md §10 stands at the
+// TestEveryScenarioIsTold: each number of testdata/scenarios.md stands at the
 // head of a scenario, or is named by a Go test, or has a reason why not.
 func TestEveryScenarioIsTold(t *testing.T) {
 	heads := map[string]bool{}
@@ -95,8 +92,7 @@ func TestEveryScenarioIsTold(t *testing.T) {
 		}
 	}
 	remarks := notes(t)
-	for i := 1; i <= lastScenario; i++ {
-		id := fmt.Sprintf("C-%03d", i)
+	for _, id := range rowsOf(t, "testdata/scenarios.md", "C") {
 		if n := remarks[id]; n.test != "" {
 			checkTestNames(t, id, n)
 		} else if !heads[id] && !strings.HasPrefix(n.text, "not told: ") {
@@ -106,7 +102,7 @@ func TestEveryScenarioIsTold(t *testing.T) {
 		delete(remarks, id)
 	}
 	if len(heads)+len(remarks) > 0 {
-		t.Errorf("numbers that the spec does not have: %v %v", slices.Sorted(maps.Keys(heads)), slices.Sorted(maps.Keys(remarks)))
+		t.Errorf("numbers that testdata/scenarios.md does not have: %v %v", slices.Sorted(maps.Keys(heads)), slices.Sorted(maps.Keys(remarks)))
 	}
 }
 

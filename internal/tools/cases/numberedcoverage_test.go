@@ -21,9 +21,9 @@ func goTestsAnd(more ...string) []string {
 }
 
 var numberedPages = []numberedPage{
-	{"reference/kraft.md", "K", goTestsAnd("testdata/scenarios/migration")},
-	{"spec/kraft-migration.md", "M", goTestsAnd("testdata/scenarios/migration")},
-	{"spec/security.md", "L", goTestsAnd()},
+	{"docs/reference/kraft.md", "K", goTestsAnd("testdata/scenarios/migration")},
+	{"internal/tests/system/kraft/scenarios.md", "M", goTestsAnd("testdata/scenarios/migration")},
+	{"internal/security/scenarios.md", "L", goTestsAnd()},
 }
 
 var (
@@ -53,6 +53,19 @@ var sharedCases = map[string]string{
 	"krafttest.Payloads()":  "internal/tests/krafttest/payloads.go",
 }
 
+// rowsOf returns the numbers of a page's rows that begin with the letter.
+func rowsOf(t *testing.T, page, letter string) (ids []string) {
+	t.Helper()
+	row := regexp.MustCompile(`(?m)^\| (` + letter + `-\d{3}) \|`)
+	for _, m := range row.FindAllStringSubmatch(readText(t, root+page), -1) {
+		ids = append(ids, m[1])
+	}
+	if len(ids) == 0 {
+		t.Fatalf("%s has no %s- rows", page, letter)
+	}
+	return ids
+}
+
 // TestEveryNumberedRowHasATest fails for a row of numberedPages without a test, and for a test without a row.
 func TestEveryNumberedRowHasATest(t *testing.T) {
 	for _, page := range numberedPages {
@@ -62,8 +75,7 @@ func TestEveryNumberedRowHasATest(t *testing.T) {
 
 func (p numberedPage) check(t *testing.T) {
 	t.Helper()
-	n := p.letter + `-\d{3}`
-	number, rows := regexp.MustCompile(n), regexp.MustCompile(`(?m)^\| (`+n+`) \|`)
+	number := regexp.MustCompile(p.letter + `-\d{3}`)
 	tested := map[string]bool{}
 	for _, path := range globbed(t, p.tests) {
 		source := readText(t, path)
@@ -76,8 +88,7 @@ func (p numberedPage) check(t *testing.T) {
 			tested[id] = true
 		}
 	}
-	for _, row := range rows.FindAllStringSubmatch(readText(t, root+"docs/"+p.name), -1) {
-		id := row[1]
+	for _, id := range rowsOf(t, p.name, p.letter) {
 		if !tested[id] {
 			t.Errorf("%s: no subtest is named after it, and no test's comment begins with it", id)
 		}

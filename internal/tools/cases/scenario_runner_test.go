@@ -13,7 +13,7 @@ import (
 )
 
 // Scenario is a World driven by lines of text. Its defaults are those of
-// spec/controller.md §10: brokers 1, 2 and 3 live, each with a candidate, 1 in
+// testdata/scenarios.md: brokers 1, 2 and 3 live, each with a candidate, 1 in
 // charge with epoch 1, partition t-0 on [1,2,3], the latest protocol version.
 //
 // Actions; the world settles after each, unless it is prefixed with "hold":

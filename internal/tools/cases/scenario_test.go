@@ -8,8 +8,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// TestScenarios plays testdata/scenarios: one file a section of
-// spec/controller.md §10. Each "scenario" directive makes a world of its own
+// TestScenarios plays testdata/scenarios: one file for each section of
+// testdata/scenarios.md. Each "scenario" directive makes a world of its own
 // (its arguments are NewScenario's options) and plays its lines; "then" goes on
 // in the same world. Expected values are those of the spec's tables.
 func TestScenarios(t *testing.T) {

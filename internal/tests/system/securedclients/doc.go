@@ -1,4 +1,4 @@
-// Package securedclients runs the rows of docs/spec/security.md §11 that concern clients with
+// Package securedclients runs the rows of internal/security/scenarios.md that concern clients with
 // the Java client 3.9.1, librdkafka and franz-go, against the program started on a
 // server.properties and a JAAS file. It also tries the files that dev --secure writes.
 //
