@@ -59,7 +59,8 @@ func (c *Context) PlanRemovals(rs []Replica, zk map[*Partition]ZKState) *ISRPlan
 }
 
 // PlanOutage is PlanRemovals for a cluster without brokers. Partitions lose their leaders, but replicas stay in
-// their ISRs unless they are being deleted: no record can be written without them (spec/controller.md §5.6).
+// their ISRs unless they are being deleted: no record can be written without them
+// (docs/reference/run.md#when-all-brokers-fail).
 func (c *Context) PlanOutage(rs []Replica, zk map[*Partition]ZKState) *ISRPlan {
 	return c.planOffline(rs, zk, true)
 }

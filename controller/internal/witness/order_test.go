@@ -191,7 +191,7 @@ func (w *world) handleBrokerChange() {
 	}
 }
 
-// checkOrder checks the groups in which the controller is to handle the failures (spec/controller.md §5.6).
+// checkOrder checks the groups in which the controller is to handle the failures (docs/reference/run.md#what-waits).
 func (w *world) checkOrder(inOrder [][]kafka.Broker, hasWaited bool, gone, remaining []kafka.Broker) {
 	var want []ids
 	switch {
