@@ -12,4 +12,8 @@
 //   - mermaid: allowed only in the guide to the controller, and compared with the state machines.
 //
 // In output, "..." stands for any text. A test in package cli checks the commands and flags of all pages.
+//
+// TestReferences, in the repository's root, checks every page that a file names. Messages of past releases name
+// docs/running.md, docs/recovery.md, docs/dev.md, docs/pytest.md, docs/containers.md and docs/fixtures.md,
+// so these must stay, if only as pointers.
 package manual

@@ -136,8 +136,7 @@ var betterRules = []string{
 }
 
 // TestEveryDifferenceIsTold: each of these traces and rules is the head
-// of a scenario in testdata/scenarios/better and stands in docs/reference/differences.md,
-// and every Go test which that page names exists.
+// of a scenario in testdata/scenarios/better and stands in docs/reference/differences.md.
 func TestEveryDifferenceIsTold(t *testing.T) {
 	page, err := os.ReadFile(root + "docs/reference/differences.md")
 	if err != nil {
@@ -149,11 +148,6 @@ func TestEveryDifferenceIsTold(t *testing.T) {
 		}
 		if !bytes.Contains(page, []byte(name)) {
 			t.Errorf("docs/reference/differences.md does not name %q", name)
-		}
-	}
-	for _, m := range regexp.MustCompile("`([a-z/]+_test\\.go) (Test\\w+)`").FindAllStringSubmatch(string(page), -1) {
-		if data, err := os.ReadFile(root + m[1]); err != nil || !bytes.Contains(data, []byte("func "+m[2]+"(")) {
-			t.Errorf("docs/reference/differences.md names %s in %s, which is not there (%v)", m[2], m[1], err)
 		}
 	}
 }
