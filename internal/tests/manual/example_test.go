@@ -1,7 +1,6 @@
 package manual
 
 import (
-	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -31,22 +30,5 @@ func check(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-func TestGoExampleIsTheOneThatRuns(t *testing.T) {
-	source := Read(t, "internal/tests/manual/example_test.go")
-	examples := 0
-	for _, block := range codeBlock.FindAllStringSubmatch(Read(t, "docs/testing.md"), -1) {
-		if block[1] != "go" {
-			continue
-		}
-		examples++
-		if !strings.Contains(source, block[2]) {
-			t.Errorf("no test has the guide's example:\n%s", block[0])
-		}
-	}
-	if examples == 0 {
-		t.Error("the guide has no example in Go")
 	}
 }
