@@ -82,7 +82,7 @@ func findKRaftControllerLeftOver(l *look) {
 	} else {
 		d.advise("that quorum still has its metadata log", "read its errors, repair the other findings and restart it; do not format it")
 	}
-	d.repair("that quorum is stopped for good and all brokers are in ZooKeeper mode",
+	d.repair("that quorum is stopped for good and no broker is in KRaft mode",
 		"let a broker become controller before a new quorum starts; metadata that only KRaft has is lost", append(commands, l.delete(zkpaths.Controller, node.Stat))...)
 }
 
