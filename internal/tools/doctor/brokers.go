@@ -258,11 +258,12 @@ func findIncompatibleFeatures(c *check) {
 	}
 }
 
+// findBrokerUnreachable starts no broker, because only the ISRs that remain after its session show whether it would lead.
 func findBrokerUnreachable(c *check) {
 	for _, b := range c.cluster.Brokers {
 		if err := c.unreachable[b.ID]; err != nil && c.holds(humanize.Broker(b.ID), 0) {
 			c.add(humanize.Broker(b.ID), "registered, but none of its endpoints accepts a connection from here: %v", err).
-				remedy("the process has died", "start it once its ZooKeeper session has expired", start(b.ID)).
+				remedy("the process has died", "wait until its ZooKeeper session has expired, by default within 18 s").thenRerun().
 				remedy("it runs", "check advertised.listeners, DNS and firewalls")
 		}
 	}

@@ -121,9 +121,11 @@ func (c *check) seemsEdited(p partition) bool {
 		return false
 	}
 	// A controller takes each broker that is down out of the ISR, except for the last, and then names no leader.
-	lastMember := len(p.isr()) == 1 && p.Leader() == kafka.NoLeader
+	// One that is no broker keeps the whole ISR if all brokers fail.
+	mayKeepISR := len(p.isr()) == 1 || c.liveBrokers() == 0
+	lastMembers := mayKeepISR && p.Leader() == kafka.NoLeader
 	ofEarlierTerm := p.State.Payload.ControllerEpoch < c.cluster.ControllerEpoch.Payload
-	return ofEarlierTerm || slices.ContainsFunc(p.isr(), c.absent) && !lastMember
+	return ofEarlierTerm || slices.ContainsFunc(p.isr(), c.absent) && !lastMembers
 }
 
 // cameBackEmpty reports whether a leader seems to have lost the disks that it had when a follower left. An empty log
