@@ -94,7 +94,7 @@ func TestThereAndBack(t *testing.T) {
 	})
 	s.step("M-026", func() {
 		s.await("the move", func() bool { return fmt.Sprint(s.cluster().Topic("pay").Partitions[0].Replicas) == "[1 3 2]" })
-		s.equal("warnings", strings.Count(ours.Output(), "s ago, perhaps while a KRaft controller was in charge"), 1)
+		s.equal("warnings", strings.Count(ours.Output(), "s ago, perhaps while a KRaft controller was in charge; it is carried out now"), 1)
 	})
 }
 
