@@ -44,7 +44,7 @@ func neverSo(*onCall, ids) bool  { return false }
 // nightSteps are those without actions. named has the brokers of the condition, or else those of the finding.
 var nightSteps = []phrase[func(o *onCall, named ids)]{
 	{`^repair what they name|^look for fetcher and disk errors`, (*onCall).mendDisks},
-	{`count the disks of the old id as gone for good`, (*onCall).keepNewIDs},
+	{`count the disks of the old id as gone for good|^do NOT give it the old id`, (*onCall).keepNewIDs},
 	{`^wait\b|^restart nothing until`, func(o *onCall, _ ids) { o.waited = true }},
 	// The network between brokers is sound in every night.
 	{`^check the network|^read the logs of its leaders`, doNothing},
