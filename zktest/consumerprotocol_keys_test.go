@@ -35,7 +35,7 @@ func TestConsumerProtocolKeys(t *testing.T) {
 		"a migration policy":  {[]zktest.Option{fixture, on, zktest.Set("group.consumer.migration.policy", "upgrade")}, 1, "acts as disabled"},
 		"bounds of the times": {[]zktest.Option{fixture, on, zktest.Set("group.consumer.min.session.timeout.ms", "45000")}, 1, ""},
 
-		// Releases without the protocol start with all of these values.
+		// Unusable values only warn, because releases without the protocol start with most of them.
 		"a late heartbeat":  {[]zktest.Option{fixture, on, zktest.Set("group.consumer.heartbeat.interval.ms", "10000")}, 0, "below group.consumer.session.timeout.ms=10000"},
 		"no heartbeat":      {[]zktest.Option{fixture, on, zktest.Set("group.consumer.heartbeat.interval.ms", "0")}, 0, "must be at least 1"},
 		"a negative time":   {[]zktest.Option{fixture, on, zktest.Set("group.consumer.session.timeout.ms", "-1")}, 0, "no whole number from 0"},

@@ -186,6 +186,7 @@ func Unkind() Option { return Set(configkeys.Unkind, "true") }
 
 // ConsumerProtocol lets consumers use the group protocol of KIP-848, as with group.protocol=consumer. It sets
 // group.coordinator.rebalance.protocols=classic,consumer, and needs a [Fixture] or a [Release] from 3.7 on.
+// The protocol stays off, with a warning, if a key below group.consumer has a value that no group could work with.
 func ConsumerProtocol() Option { return Set(consumergroup.ProtocolsKey, consumergroup.BothProtocols) }
 
 // SessionTimeout sets the ZooKeeper session timeout of controller and brokers. The default is 6 s.
