@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -111,8 +110,7 @@ func hostName(id kafka.BrokerID) string { return fmt.Sprint("broker-", id) }
 func (s *site) logDir(id kafka.BrokerID) string { return filepath.Join(s.disks, hostName(id)) }
 
 func (s *site) hasFolder(id kafka.BrokerID, tp kafka.TopicPartition) bool {
-	_, err := os.Stat(filepath.Join(s.logDir(id), tp.String()))
-	return err == nil
+	return len(s.glob(s.logDir(id), tp.String())) > 0
 }
 
 // start starts a broker if it is down. Its defaults destroy the records of a topic without settings.

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"testing/synctest"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
@@ -18,7 +19,10 @@ import (
 
 var valuePattern = regexp.MustCompile(`<record \d+>`)
 
+// glob lists files once the brokers are idle. A cleaner that wakes at the same virtual moment as the test
+// would otherwise replace a segment between the listing and the read.
 func (s *site) glob(elements ...string) []string {
+	synctest.Wait()
 	names, err := filepath.Glob(filepath.Join(elements...))
 	s.must(err)
 	return names

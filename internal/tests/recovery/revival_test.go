@@ -33,8 +33,9 @@ type log struct {
 func (s *site) readLog(f folder) log {
 	l, open := log{base: -1, served: map[string]int64{}}, map[int64]string{}
 	var epoch int32
+	segments := s.glob(s.logDir(f.broker), f.TopicPartition.String(), "*.log")
 	epochs, _ := os.ReadFile(filepath.Join(s.logDir(f.broker), f.TopicPartition.String(), "leader-epoch-checkpoint")) // it may not exist
-	for _, name := range s.glob(s.logDir(f.broker), f.TopicPartition.String(), "*.log") {
+	for _, name := range segments {
 		base, err := strconv.ParseInt(strings.TrimSuffix(filepath.Base(name), ".log"), 10, 64)
 		s.must(err)
 		if l.end = max(l.end, base); l.base < 0 {

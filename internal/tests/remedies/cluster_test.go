@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -130,6 +131,7 @@ func (c *trial) startZooKeeper() {
 func (c *trial) backUpZooKeeper() (restore func(lockOut bool)) {
 	c.tell("back ZooKeeper up")
 	backup := c.t.TempDir()
+	synctest.Wait() // until its last writes are done
 	c.must(os.CopyFS(backup, os.DirFS(c.zooKeeperDir())))
 	return func(lockOut bool) {
 		c.tell("restore ZooKeeper from the backup; it locks the brokers out: %v", lockOut)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"testing/synctest"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
 	"github.com/zkcontroller/zkcontroller/internal/tools/recovery"
@@ -47,6 +48,7 @@ func (c *trial) checkRebuild() {
 
 // scan writes name.json, unless the broker has never used its disks. It reads a copy, since the broker may be running.
 func (c *trial) scan(id kafka.BrokerID, name string) bool {
+	synctest.Wait() // or a checkpoint may be renamed during the copy
 	var copies []string
 	for _, logDir := range c.hosts[id].options.LogDirs {
 		if _, err := os.Stat(filepath.Join(logDir, "meta.properties")); err == nil {
