@@ -35,7 +35,7 @@ func agreeing(zk *zkmeta.Cluster) answers {
 			LogDirs: brokermeta.Known([]brokermeta.LogDir{{Path: "/a"}}), Leaders: brokermeta.Known(map[kafka.TopicPartition]kafka.ErrorCode{})})
 	}
 	for _, t := range zk.Topics {
-		a.Topics.Value = append(a.Topics.Value, brokermeta.Topic{Name: t.Name})
+		a.Topics.Value = append(a.Topics.Value, brokermeta.Topic{Name: t.Name, ID: t.Payload.ID})
 		for p := range partitionsOf(&t) {
 			for _, id := range p.Replicas {
 				a.store(id, p.String(), 1)

@@ -68,7 +68,7 @@ var slowScenarios = []string{"D-004", "D-060", "a huge partition number"}
 
 // The sample has partialCases, sampledPairs, and the first scenario of each rule.
 var sampledPairs = []string{"D-002/under KRaft", "D-042/under KRaft", "D-015/with a lost topic id", "D-056/with a lost topic id",
-	"D-009/alone", "a copied topic/alone", "a move before Kafka 2.4/alone", "an unclean election is due/alone"}
+	"an assignment was overwritten/with a lost topic id", "D-009/alone", "a copied topic/alone", "a move before Kafka 2.4/alone", "an unclean election is due/alone"}
 
 func TestKnowingLessIsNeverMoreDestructive(t *testing.T) {
 	// The first two read no znode. The last needs znodes that change, and has no commands.

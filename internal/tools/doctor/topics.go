@@ -7,6 +7,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
@@ -138,6 +139,12 @@ func findNameCollision(c *check) {
 }
 
 func hasID(t *zkmeta.Topic) bool { return t != nil && !t.Payload.ID.IsZero() }
+
+// usesTopicIDs reports whether any topic has an id. The brokers still know those of znodes that are damaged.
+func (c *check) usesTopicIDs() bool {
+	onBrokers := c.answers != nil && slices.ContainsFunc(c.answers.Topics.Value, func(t brokermeta.Topic) bool { return !t.ID.IsZero() })
+	return onBrokers || slices.ContainsFunc(c.topics, hasID)
+}
 
 func findTopicIDLost(c *check) {
 	expected := slices.ContainsFunc(c.topics, hasID)

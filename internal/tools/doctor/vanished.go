@@ -116,7 +116,7 @@ func (c *check) stillAsInSnapshot(name string) (t brokermeta.Topic, verify actio
 
 // canRestore reports whether all leaders of a topic run, and whether the epoch and its id, if it has one, are known.
 func (c *check) canRestore(t brokermeta.Topic) bool {
-	if len(t.Partitions) == 0 || c.cluster.ControllerEpoch.Status != zkmeta.Present || t.ID.IsZero() && (!c.whole || slices.ContainsFunc(c.topics, hasID)) {
+	if len(t.Partitions) == 0 || c.cluster.ControllerEpoch.Status != zkmeta.Present || t.ID.IsZero() && (!c.whole || c.usesTopicIDs()) {
 		return false
 	}
 	return !slices.ContainsFunc(t.Partitions, func(p brokermeta.Partition) bool {

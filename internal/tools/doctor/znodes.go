@@ -135,7 +135,7 @@ func (c *check) repair(d draft, p zkmeta.Problem) {
 // The metadata does not show a reassignment, which then ends with all its replicas.
 func (c *check) assignmentOnBrokers(t *zkmeta.Topic) (payload zkpaths.Topic, ok bool) {
 	served := c.answers.Topic(t.Name)
-	if !c.comparable() || served == nil || served.ID.IsZero() && slices.ContainsFunc(c.topics, hasID) {
+	if !c.comparable() || served == nil || served.ID.IsZero() && c.usesTopicIDs() {
 		return payload, false
 	}
 	payload = zkpaths.Topic{Version: 2, ID: served.ID}
