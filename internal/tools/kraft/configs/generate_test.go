@@ -199,6 +199,19 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
+// A broker of Kafka 2.8 does not start with a later protocol version, and no controller is formatted yet.
+func TestOldBrokersAreToldToUpgradeFirst(t *testing.T) {
+	_, err := Generate(t.Context(), twoBrokers(plain+keyVersion+"=2.8\n"))
+	if err == nil {
+		t.Fatal("the files were accepted")
+	}
+	for _, want := range []string{"; upgrade the brokers first, and then format", "; upgrade every broker to Kafka 3.9 first, as docs/kraft.md says; then set"} {
+		if !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
 func TestWriteAllOrNothing(t *testing.T) {
 	r, files := generate(t, twoBrokers(secured))
 	parent := t.TempDir()

@@ -24,6 +24,12 @@ func (f *File) version() (kafka.ProtocolVersion, bool) {
 	return v, err == nil
 }
 
+// isTooOld reports whether the file names a version from which Kafka 3.9 does not migrate.
+func (f *File) isTooOld() bool {
+	v, ok := f.version()
+	return ok && v.Less(oldestVersion)
+}
+
 // quorumVersion returns the quorum's metadata.version. Without --release-version,
 // kafka-storage.sh takes it from the controller's file.
 func (l *look) quorumVersion() kafka.ProtocolVersion {
@@ -36,14 +42,17 @@ func (l *look) quorumVersion() kafka.ProtocolVersion {
 }
 
 func findVersionMismatch(l *look) {
-	quorum := l.quorumVersion()
+	quorum, brokers := l.quorumVersion(), l.files(Broker, keyVersion)
 	if quorum.Less(oldestVersion) {
-		l.add("metadata.version", "%v is too old; a quorum of Kafka 3.9 migrates from 3.6 on, and otherwise ends at its start", quorum).
-			advise("", "format the controllers with --release-version 3.9")
+		remedy := "format the controllers with --release-version 3.9"
+		if slices.ContainsFunc(brokers, (*File).isTooOld) {
+			remedy = "upgrade the brokers first, and then " + remedy
+		}
+		l.add("metadata.version", "%v is too old; a quorum of Kafka 3.9 migrates from 3.6 on, and otherwise ends at its start", quorum).advise("", remedy)
 		quorum = kafka.V3_9IV0
 	}
 	set := fmt.Sprintf("set %s=%v on every broker and restart them one by one", keyVersion, quorum)
-	l.addFaults(l.files(Broker, keyVersion), func(f *File) (string, string) {
+	l.addFaults(brokers, func(f *File) (string, string) {
 		if !f.has(keyVersion) {
 			l.omit("a broker's file does not set %s; it is 3.9, as assumed here, only if the broker runs Kafka 3.9", keyVersion)
 		}
@@ -53,8 +62,9 @@ func findVersionMismatch(l *look) {
 		switch {
 		case !ok:
 			return fmt.Sprintf("%s=%s is not a version of Kafka up to 3.9; %s", keyVersion, shown(f.get(keyVersion)), failsToStart), set
-		case v.Less(oldestVersion):
-			return fmt.Sprintf("%s is %v; Kafka 3.9 migrates from 3.6 on", keyVersion, v), set
+		case f.isTooOld(): // an older release would not start with the new value
+			return fmt.Sprintf("%s is %v; Kafka 3.9 migrates from 3.6 on", keyVersion, v),
+				"upgrade every broker to Kafka 3.9 first, as docs/kraft.md says; then " + set
 		case v.Less(quorum):
 			return differs, set + "; or " + format
 		case v != quorum: // a broker's version must not be lowered
