@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -45,6 +46,21 @@ func TestZooKeeperWithoutAQuorum(t *testing.T) {
 	}
 	wantNoQuorum(t, strings.Join(down, ",")+","+memberWithoutQuorum(t))
 	wantDiagnosis(t, "unreachable", strings.Join(down, ","), "--timeout=100ms") // the address may be wrong
+}
+
+func TestDoctorNamesTheNextStepIfNoServerAnswers(t *testing.T) {
+	t.Parallel()
+	const step = "If ZooKeeper is down, restart no broker"
+	silent := doctorListener(t).Addr().String()
+	_, err := callDoctor(t.Context(), "--zookeeper", silent, "--timeout=100ms")
+	if cmdutil.ExitCode(err) != 3 || !strings.Contains(err.Error(), step) {
+		t.Errorf("exit code %d: %v", cmdutil.ExitCode(err), err)
+	}
+	// Here the finding zookeeper-no-quorum has the steps.
+	_, err = callDoctor(t.Context(), "--zookeeper", silent+","+memberWithoutQuorum(t), "--timeout=1s")
+	if cmdutil.ExitCode(err) != 3 || strings.Contains(err.Error(), step) {
+		t.Errorf("with a server that answers, exit code %d: %v", cmdutil.ExitCode(err), err)
+	}
 }
 
 func TestApacheEnsembleWithoutAQuorum(t *testing.T) {

@@ -156,6 +156,10 @@ func ignorePatterns(ctx context.Context, word string, more []string) ([]doctor.P
 	return doctor.ParsePatterns(data, more...)
 }
 
+// ifNoServerAnswers excludes servers without data, which would look like a new cluster to the brokers.
+const ifNoServerAnswers = "If ZooKeeper is down, restart no broker; " +
+	"start the servers that still have their data, or follow docs/recovery.md if none has"
+
 // checkFunc runs the rules of doctor, or of kraft check, on a cluster.
 type checkFunc func(context.Context, *cmdutil.OpenSource, doctor.Options) (*doctor.Report, error)
 
@@ -180,7 +184,11 @@ func (e *doctorFlags) check(cmd *cobra.Command, o doctor.Options, runChecks chec
 	if cmdutil.ExitStatus(cmd, err) == report.Usage {
 		return nil, err
 	} else if cmdutil.ExitStatus(cmd, err) == report.Unreachable && !cmd.Flags().Changed("snapshot") {
-		return doctor.WithoutQuorum(r.Info, cmdutil.AskQuorum(cmd.Context(), r.Config)), err
+		quorum := cmdutil.AskQuorum(cmd.Context(), r.Config)
+		if quorum.AllSilent() {
+			err = fmt.Errorf("%w. %s", err, ifNoServerAnswers)
+		}
+		return doctor.WithoutQuorum(r.Info, quorum), err
 	} else if err != nil {
 		return doctor.Unread(r.Info, report.Unreachable), err
 	}

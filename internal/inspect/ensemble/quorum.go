@@ -21,6 +21,9 @@ type Quorum struct {
 // Lost reports whether ZooKeeper runs but lacks a quorum. If no server answers, the address may as well be wrong.
 func (q Quorum) Lost() bool { return len(q.Waiting) > 0 && len(q.Serving) == 0 }
 
+// AllSilent reports whether servers were asked, and none has answered.
+func (q Quorum) AllSilent() bool { return len(q.Silent) > 0 && len(q.Waiting)+len(q.Serving) == 0 }
+
 // AskQuorum sends each server srvr, which ZooKeeper answers without a session and whatever its 4lw.commands.whitelist says.
 func AskQuorum(ctx context.Context, servers []string, timeout time.Duration, dial func(ctx context.Context, server string) (net.Conn, error)) (q Quorum) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
