@@ -16,6 +16,7 @@ func DependOnProgram() { _, _ = os.Stat(os.Getenv("TEST_BINARY")) }
 // exit code. It builds the binary unless TEST_BINARY names one.
 func RunWithProgram(m *testing.M, path *string) int {
 	restoreSignalsForChildren()
+	ClearSettings()
 	if *path = os.Getenv("TEST_BINARY"); *path != "" {
 		return m.Run()
 	}

@@ -15,6 +15,7 @@ var utilities = []string{"cat", "cp", "env", "find", "grep", "head", "ls", "mkdi
 // and nothing else from there. It returns their exit code.
 func RunWithUtilities(m *testing.M) int {
 	restoreSignalsForChildren()
+	ClearSettings()
 	dir, err := os.MkdirTemp("", "utilities")
 	if err == nil {
 		defer os.RemoveAll(dir)

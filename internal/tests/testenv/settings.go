@@ -1,0 +1,18 @@
+package testenv
+
+import (
+	"os"
+	"strings"
+)
+
+// ClearSettings removes the variables that configure zkcontroller. A terminal may have ZKC_ZOOKEEPER
+// set to a cluster in use, which the commands of a plain "go test" must never reach.
+func ClearSettings() {
+	for _, variable := range os.Environ() {
+		name, _, _ := strings.Cut(variable, "=")
+		forTests := name == "ZKC_JARS" || strings.HasPrefix(name, "ZKC_TEST_")
+		if strings.HasPrefix(name, "ZKC_") && !forTests {
+			_ = os.Unsetenv(name) // it fails only for an invalid name
+		}
+	}
+}
