@@ -1,5 +1,5 @@
 # Everything that people and CI run; CONTRIBUTING.md explains the tiers of tests.
-# "make build", "make quick" and "make test" need only Go. The rest calls scripts/.
+# "make build", "make test", "make test-rest" and "make test-full" need only Go.
 .DEFAULT_GOAL := help
 GO ?= go
 FUZZTIME ?= 10s
@@ -14,9 +14,11 @@ export GO GOFLAGS CGO_ENABLED FUZZTIME SEEDS
 # Otherwise each build touches .git, and the tests that list the checkout are never cached.
 export GIT_OPTIONAL_LOCKS := 0
 
+BINARY := bin/zkcontroller$(shell $(GO) env GOEXE)
+
 # "go test" with a count of what was skipped and why. The tests share one build of the program.
 # Vet is part of "make lint".
-TEST = TEST_BINARY="$(CURDIR)/bin/zkcontroller" $(GO) run ./internal/tests/tally
+TEST = TEST_BINARY="$(CURDIR)/$(BINARY)" $(GO) run ./internal/tests/tally
 FLAGS = -vet=off -count=1
 # The compiler, the linters and tests with small heaps spend up to a third of their time collecting garbage.
 # The other tiers leave GOGC alone, since it turns the program's own tuning off.
@@ -27,18 +29,22 @@ SYSTEM = -C internal/tests/system $(FLAGS)
 RACED = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 JARS = scripts/jars.sh "$${ZKC_JARS:-.cache/jars}"
 
+USUAL = build test test-containers lint up
+DESCRIBE = {printf "  make %-23s %s\n", $$1, $$2}
 .PHONY: help
-help: ## this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+help:
+	@for name in $(USUAL); do awk -F ':.*## ' -v name=$$name '$$1 == name $(DESCRIBE)' Makefile; done
+	@printf '\nMore:\n'
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / && !index(" $(USUAL) ", " " $$1 " ") $(DESCRIBE)' Makefile
 
 # Go would touch a binary that is up to date, and so void the cached results of the tests that run it.
-PROGRAM = -o bin/zkcontroller ./cmd/zkcontroller
+PROGRAM = -o $(BINARY) ./cmd/zkcontroller
 .PHONY: build
 build: ## the static binary, bin/zkcontroller
-	@case "$$($(GO) build -n $(PROGRAM) 2>&1)" in *"touch bin/zkcontroller") ;; *) set -x; $(GO) build $(PROGRAM) ;; esac
+	@case "$$($(GO) build -n $(PROGRAM) 2>&1)" in *"touch $(BINARY)") ;; *) set -x; $(GO) build $(PROGRAM) ;; esac
 
 .PHONY: image-binary
-image-binary: ## the same for the container image: Linux, whatever this system is
+image-binary: ## the binary for the container image: for Linux, whatever this system is
 	GOOS=linux $(GO) build -o bin/linux/zkcontroller ./cmd/zkcontroller
 
 .PHONY: package
@@ -57,27 +63,31 @@ maven-install: ## the JUnit and Spring artifacts, into the local Maven repositor
 test-install: ## package a tagged clone of the last commit, install it in every way, and run each result
 	scripts/package-test-install.sh
 
-# Packages start in the order in which they are named, so these do not run alone at the end.
-SLOWEST = ./internal/tests/remedies ./internal/cli ./internal/node/cluster ./internal/tests/compat ./zkserver/zkfiles
-# The tests of the benchmark programs gate no commit. "make race" runs them.
-PRODUCT = $(filter-out $(shell $(GO) list ./bench/...),$(shell $(GO) list ./...))
+# The system itself. Packages start in this order: first quick ones, for an early result, and then
+# the slowest, so that they do not run alone at the end.
+CORE = ./statemachine ./isrnotify ./internal/tests/smoke ./zktest ./internal/tests/failover ./internal/tools/cases \
+	./brokers/... ./controller/... ./zkserver ./zkstore ./zkwire ./zkpaths \
+	./listeners ./reassign ./deletion ./control ./dispatch ./endpoint ./internal/rules/decide
+# All other packages, also with the slowest first.
+REST = ./internal/tests/remedies ./internal/cli ./internal/node/cluster ./internal/tests/compat ./zkserver/zkfiles \
+	$(filter-out $(shell $(GO) list $(CORE)),$(shell $(GO) list ./...))
 # Go's test cache sees neither other programs nor variables that are read before the first test starts.
 UNCACHED = $(FRESH)$(REQUIRE_REAL)$(TEST_FULL)$(TEST_SEED)$(RAPID_SEED)$(RAPID_CHECKS)
-.PHONY: test
-test: compile build ## all tests that need only Go, except in packages that have passed and not changed; FRESH=1 runs those too
-	@$(RARE_GC) $(TEST) $(if $(UNCACHED),$(FLAGS),-vet=off) -parallel 4 $(SLOWEST) $(PRODUCT)
+CACHED_TEST = $(RARE_GC) $(TEST) $(if $(UNCACHED),$(FLAGS),-vet=off) -parallel 4
+.PHONY: test test-rest
+test: build ## the controller, the brokers, ZooKeeper, zktest and a run of each command; needs only Go
+	@$(CACHED_TEST) $(CORE)
+	@echo 'Left out: the tools, the dashboard and other packages (make test-rest), and real servers (make test-containers, make test-real).'
+test-rest: build ## the packages that "make test" leaves out; needs only Go
+	@$(CACHED_TEST) $(REST)
 
-# One run for the program and all tests keeps every core busy; the program alone does not.
-.PHONY: compile
-compile:
-	$(COMPILE) ./... >/dev/null
-
-.PHONY: quick
-quick: build ## the same without the slower tests, and only in packages that have changed
-	$(TEST) -vet=off -short ./...
+# Older names.
+.PHONY: quick compile
+quick: test
+compile: build
 
 .PHONY: deps
-deps: ## list the system packages that the targets below lack, and install them (root on Debian)
+deps: ## list the system packages that other targets lack, and install them (root on Debian)
 	scripts/deps.sh
 
 .PHONY: test-real
@@ -93,18 +103,17 @@ test-all: ## every tier in full, as root on Debian; .ci/run is the shorter gate
 	.ci/run all
 
 .PHONY: test-containers test-containers-sample
-test-containers: build ## the five watchers and dev in containers, docker-compose.yml and "make up"; needs a Docker daemon, a JDK and Maven
-	$(JARS) zk-3.9.5
-	REQUIRE_REAL=bash,docker,java scripts/test-containers.sh env $(TEST) $(SYSTEM) -parallel 4 -timeout 20m $(CONTAINER_TESTS) ./docker
+test-containers: build ## integration tests in containers: the five watchers, the image and Compose; needs Docker
+	REQUIRE_REAL=bash,docker scripts/test-containers.sh env $(TEST) $(SYSTEM) -parallel 4 -timeout 20m $(CONTAINER_TESTS) ./docker
 test-containers-sample: CONTAINER_TESTS = -run '^Test(Watchers|EnsembleFailover|ZooKeeperRestarts|SessionsExpireOffNetwork|Compose|ImageDefaults)$$'
-test-containers-sample: test-containers ## of these, the watchers, ZooKeeper's faults, docker-compose.yml and the image
+test-containers-sample: test-containers ## of test-containers, the watchers, ZooKeeper's faults, docker-compose.yml and the image
 
 .PHONY: browser
 browser: build ## the dashboard in Chromium; screenshots go to .cache/test/screenshots
 	REQUIRE_REAL=browser,$(REQUIRE_REAL) $(TEST) $(SYSTEM) -parallel 4 -timeout 15m ./browser
 
 .PHONY: race
-race: build ## the tests of "make test" with the race detector, and durability rounds over TCP; needs a C compiler
+race: build ## all packages with the race detector, and durability rounds over TCP; needs a C compiler
 	$(RACED) $(TEST) $(FLAGS) -race -timeout 20m $$($(GO) list ./... | grep -vE '/internal/tests/(durability|failover)$$')
 	$(RACED) TEST_FULL=1 $(TEST) $(FLAGS) -race ./internal/tests/durability -lossless.realtime
 	$(RACED) $(TEST) -C conformance $(FLAGS) -race ./...
@@ -123,27 +132,23 @@ race-compile:
 race-core-compile:
 	$(RACED) $(COMPILE) -race $(CONCURRENT) >/dev/null
 
-# These only compute, so .ci/run can give them the lowest priority.
-ENUMERATIONS = EveryWrite|Shuffled|TwoDeaths|UsersAtEveryStep|KnowingLess|OrdinaryOperations|InFlight|FaultsOutlast|NothingAcknowledged|PowerFailure|EveryAnswer|LargeOperations|BehindPostponed|EveryRemedy|CombinedTroubles|Nights|FoundCombinations|FoundMishaps|AdviceKeepsRecords|RecoveredHistories|CutAtEveryByte|CutFirst|AtAllLevels|GeneratedIncidents|NoWorseThanItself|EveryPair|Damage$$
-# Those of ./internal/tests/failover that take minutes.
-LONG_FAILOVERS = Shuffled|TwoDeaths|LargeOperations
-FULL = TEST_FULL=1 $(RARE_GC) $(TEST) $(FLAGS) -timeout 60m
+FULL = TEST_FULL=1 $(RARE_GC) $(TEST)
+FULL_FLAGS = $(FLAGS) -timeout 60m
 .PHONY: test-full
-test-full: test-full-core ## in full, the enumerations that "make test" samples, such as the crash points
-	$(FULL) ./sim
-	$(FULL) -run '^Test.*($(LONG_FAILOVERS))' ./internal/tests/failover
-	$(FULL) -run '^Test.*($(ENUMERATIONS))' ./internal/tests/incidents ./internal/tests/remedies ./internal/node/cluster ./internal/tests/recovery ./zktest \
-		./internal/tools/doctor ./internal/tools/kraft/readiness ./zkserver/zkfiles ./brokers/groups
+test-full: build ## all packages, with every case of the enumerations that are otherwise sampled; needs only Go
+	$(FULL) $(FULL_FLAGS) ./...
 
+# The gate's sample. These only compute, so .ci/run can give them the lowest priority.
 .PHONY: test-full-core
-test-full-core: build ## of these, each single crash point and lost answer of the controller, its round trips, and durability
-	$(FULL) ./internal/tests/roundtrips
-	$(FULL) -run '^Test.*($(ENUMERATIONS))' -skip '^Test.*($(LONG_FAILOVERS))' ./internal/tests/failover ./internal/tests/durability
+test-full-core: build ## of test-full, each single crash point and lost answer of the controller, its round trips, and durability
+	$(FULL) $(FULL_FLAGS) ./internal/tests/roundtrips
+	$(FULL) -only TestEveryWrite,TestEveryAnswer,TestUsersAtEveryStep,TestChangesBehindPostponedWatches $(FULL_FLAGS) ./internal/tests/failover
+	$(FULL) -only TestPowerFailure,TestNothingAcknowledgedIsLost $(FULL_FLAGS) ./internal/tests/durability
 
 .PHONY: lint lint-core
 lint: ## vet, staticcheck, formatting, shell scripts, types of the dashboard's scripts, the Python and Java wrappers
 	$(RARE_GC) scripts/lint.sh
-lint-core: ## the same, but vet for macOS only where it has files of its own
+lint-core: ## lint, but vet for macOS only where it has files of its own
 	$(RARE_GC) scripts/lint.sh core
 
 .PHONY: vulncheck
@@ -161,7 +166,7 @@ judges: build ## the conformance tests in full
 .PHONY: incidents
 incidents: build ## incidents on real Kafka, under its controller and under ours; ONLY, SEED, COUNT, PAIRS and AT_ONCE change it
 	$(JARS) zk-3.9.5 3.9.1 2.4.1
-	REQUIRE_REAL=java,kafka TEST_BINARY="$(CURDIR)/bin/zkcontroller" $(GO) test $(FLAGS) -v -parallel $(or $(AT_ONCE),1) -timeout 4h -run '^Test(BesideKafka|GuardOnKafka)$$/$(ONLY)' \
+	REQUIRE_REAL=java,kafka TEST_BINARY="$(CURDIR)/$(BINARY)" $(GO) test $(FLAGS) -v -parallel $(or $(AT_ONCE),1) -timeout 4h -run '^Test(BesideKafka|GuardOnKafka)$$/$(ONLY)' \
 		./internal/tests/incidents -incidents.all -incidents.seed $(or $(SEED),1) -incidents.count $(or $(COUNT),3) -incidents.pairs $(or $(PAIRS),0)
 
 .PHONY: clients

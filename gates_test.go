@@ -64,7 +64,7 @@ func TestSoakReachesEveryGenerator(t *testing.T) {
 	}
 }
 
-var runsMakeTest = regexp.MustCompile(`(?m)^[^#"\n]*\bmake test( .*)?$`)
+var runsMakeTest = regexp.MustCompile(`(?m)^[^#\n]*\bmake test(-rest)?( .*)?$`)
 
 func TestGateUsesNoCachedResult(t *testing.T) {
 	calls := 0
@@ -73,12 +73,12 @@ func TestGateUsesNoCachedResult(t *testing.T) {
 			continue
 		}
 		for _, line := range runsMakeTest.FindAllString(text, -1) {
-			if calls++; !strings.Contains(line, "make test FRESH=1") {
+			if calls++; !strings.Contains(line, " FRESH=1") {
 				t.Errorf("%s may reuse results from Go's test cache; add FRESH=1 to %q", name, line)
 			}
 		}
 	}
-	if calls < 2 {
-		t.Errorf("found %d calls of make test, but both .ci/run and a workflow have one", calls)
+	if calls < 4 {
+		t.Errorf("found %d calls of make test and make test-rest, but both .ci/run and a workflow have two", calls)
 	}
 }

@@ -38,7 +38,7 @@ var (
 	searchPathFlag   = flag.String("search.path", "", "TestEveryOrderOfFaults plays only this path, and prints its transcript")
 )
 
-// mainSearchMode gets the most faults in "make test". Its paths include all of those without a lost disk.
+// mainSearchMode gets the most faults without TEST_FULL. Its paths include all of those without a lost disk.
 var mainSearchMode = searchMode{name: "lost-disks-3.9", version: kafka.V3_9IV0, guard: true, lostDisks: true}
 
 // In 2.4, leaders write the ISR to ZooKeeper themselves, so a cut link does not stop them.

@@ -28,6 +28,7 @@ jobs:
         with:
           go-version: "1.26"
       - run: make test FRESH=1 # setup-go restores the test cache too
+      - run: make test-rest FRESH=1
 
   gate:
     uses: ./.github/workflows/gate.yml

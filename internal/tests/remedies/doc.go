@@ -31,7 +31,7 @@
 //     by naming it in the trouble's facts. TestEveryRemedy reports the alternatives that nothing has run.
 //  3. Add what is only words, and no typed action, to actions.
 //
-// "make test" runs a sample, and TEST_FULL=1 everything. For more combinations, give -seeds=FROM-TO.
+// "go test" runs a sample, and TEST_FULL=1 everything. For more combinations, give -seeds=FROM-TO.
 // A seed changes its meaning when a list grows, so found_test.go writes out the combinations that seeds have
 // found. The mishaps there are still kept as seeds.
 package remedies

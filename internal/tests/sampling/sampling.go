@@ -1,6 +1,6 @@
-// Package sampling keeps "make test" short: long enumerations run a fixed sample of their cases,
-// unless TEST_FULL is set. A test that samples must be selected by "make test-full" or
-// "make test-real", which set it. Likewise, generators use fixed seeds unless TEST_SEED is set.
+// Package sampling keeps tests short: long enumerations run a fixed sample of their cases, unless
+// TEST_FULL is set, as it is by "make test-full". Likewise, generators use fixed seeds unless
+// TEST_SEED is set.
 // Unlike testenv, this package imports nothing of the module.
 package sampling
 
