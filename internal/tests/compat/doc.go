@@ -11,6 +11,7 @@
 //   - The zip files are data folders, and snapshot.jsonl is a snapshot. events.jsonl and reassignment.jsonl are event logs.
 //     notes.zip has a note of a replica that a broker has yet to delete.
 //   - witness.jsonl is an event log with events that waited for a witness, and guard.jsonl one with a lost disk.
+//     brokers.jsonl has the brokers' notes, proposals and announcements, and brokers.txt what the release showed of it.
 //   - scans.jsonl has the output of "recover scan" for two brokers, and rebuilt.txt what the release built from it.
 //   - users/ has tests as a user of that release would write them, and users.txt their digests. They catch what names
 //     do not show. This package runs those in Go; TestUsersTests in system/pytest runs those in Python, and TestJUnit

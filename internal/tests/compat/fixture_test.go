@@ -182,6 +182,26 @@ func TestFixtureReports(t *testing.T) {
 	checkFacts(t, "fixture-reports", facts)
 }
 
+// TestFixtureRecords checks the routes for records, listeners and the proof that nothing is lost, and a reset.
+func TestFixtureRecords(t *testing.T) {
+	t.Parallel()
+	f := startFixture(t, "--brokers=1 --topic=orders:2:1")
+	var facts []string
+	call := func(req string, values ...string) { facts = append(facts, f.call(t, req, values...)...) }
+	ctx, client := connect(t, f.ready.ZooKeeper)
+	order := nthRecord(0)
+	order.Headers = []kgo.RecordHeader{{Key: "gift", Value: []byte("yes")}}
+	must(t, client.ProduceSync(ctx, order).FirstErr())
+	call("GET records/orders")
+	call("GET records/missing")
+	call("GET listeners/PLAINTEXT")
+	call("GET listeners/SSL")
+	call("GET lost-records?strict=true", "losses")
+	call(`POST faults {"op":"reset"}`, "op")
+	call("GET records/orders", "records")
+	checkFacts(t, "fixture-records", facts)
+}
+
 // TestSecureFixture also checks the files that the Python package opens.
 func TestSecureFixture(t *testing.T) {
 	t.Parallel()
