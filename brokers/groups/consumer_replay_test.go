@@ -58,21 +58,29 @@ func TestConsumerStories(t *testing.T) {
 	})
 }
 
+// noFailovers has the part of a story in which a failover would rightly change the answers. Directives count from 1.
+var noFailovers = map[string]struct{ first, last int }{
+	// A new coordinator starts the members' timers again. The last failover comes just before the time begins to
+	// pass, so the timers that expire are those of loaded members.
+	"session-timeout":   {8, 11},
+	"rebalance-timeout": {8, 9},
+	// It also finds at once that the old pattern's topics are gone, and resolves a new pattern without a delay.
+	"patterns-changed": {5, 10},
+}
+
 // TestConsumerStoriesAcrossFailovers checks that the log holds all that answers depend on: a coordinator that
 // fails over before each directive answers like one that never does.
 func TestConsumerStoriesAcrossFailovers(t *testing.T) {
 	eachConsumerStory(t, func(t *testing.T, path string) {
-		switch filepath.Base(path) {
-		case "session-timeout", "rebalance-timeout":
-			return // a new coordinator starts the members' timers again
-		case "patterns-changed":
-			return // it also finds at once that the old pattern's topics are gone, and raises the epoch
-		}
+		quiet := noFailovers[filepath.Base(path)]
 		steady, _ := newOwnStory(t, kafkasLogOf(path))
 		moving, site := newOwnStory(t, kafkasLogOf(path))
 		joining := false // a classic member is stored only with its assignment
+		directive := 0
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			if !joining {
+			directive++
+			spared := quiet.first <= directive && directive <= quiet.last
+			if !joining && !spared {
 				site.failover()
 			}
 			joining = d.Cmd == "join" || joining && d.Cmd != "sync"
@@ -82,6 +90,34 @@ func TestConsumerStoriesAcrossFailovers(t *testing.T) {
 			return d.Expected
 		})
 	})
+}
+
+// A member gets its whole timeout again from a new coordinator, and no more than that.
+func TestFailoverRestartsMemberTimers(t *testing.T) {
+	for name, setUp := range map[string][]string{
+		"session":                 {"options session=4s", "beat A join topics=t"},
+		"static member that left": {"options session=4s", "beat A join topics=t instance=a", "beat A epoch=-2"},
+		"revocation":              {"beat A join topics=t rebalance=4s", "beat B join topics=t", "beat A"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, site := newOwnStory(t, "")
+			play := func(line string) string { return s.play(t, mustParse(t, line)) }
+			play("create t=2")
+			for _, line := range setUp {
+				play(line)
+			}
+			play("advance by=3s")
+			site.failover()
+			play("advance by=3999ms")
+			if group := play("show admin"); !strings.Contains(group, " A epoch=") {
+				t.Errorf("A was removed before its timeout:\n%s", group)
+			}
+			play("advance by=2ms")
+			if group := play("show admin"); strings.Contains(group, " A epoch=") {
+				t.Errorf("A is still a member after its timeout:\n%s", group)
+			}
+		})
+	}
 }
 
 func TestReferenceListsTheDifferences(t *testing.T) {
