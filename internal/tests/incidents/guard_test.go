@@ -317,10 +317,11 @@ func compareWithUnguarded(t *testing.T, s script) verdict {
 				c.follows = outcomes[0].Cues
 			}
 			o, _ := playGuarded(t, s, c, false)
-			outcomes = append(outcomes, o)
 			if !s.Guard {
+				o.controller = `"run" without the guard`
 				brokenWithout = withNew(brokenWithout, unguarded(o.brokenPromises()))
 			}
+			outcomes = append(outcomes, o)
 		}
 		return outcomes
 	})

@@ -50,6 +50,16 @@ func kinds(differences []difference) string {
 
 func losesOne(r *round) { r.Lost[someStream] = loss{1, 90} }
 
+func TestDifferenceNamesTheReference(t *testing.T) {
+	for controller, want := range map[string]string{"": " under Kafka's controller", "another": " under another"} {
+		reference := goodOutcome()
+		reference.controller = controller
+		if got := goodOutcome(losesOne).worseThan(reference); len(got) != 1 || !strings.HasSuffix(got[0].text, want) {
+			t.Errorf("got %v, want one difference that ends with %q", got, want)
+		}
+	}
+}
+
 func TestEveryDifferenceIsNoticed(t *testing.T) {
 	for i, c := range []struct {
 		want  string

@@ -26,6 +26,8 @@ type outcome struct {
 	Cues      cues
 	Abandoned string // why the next round was not played to its end
 	Untimed   bool   // its times are not compared
+
+	controller string // names a reference other than Kafka's controller
 }
 
 // round is the measures of the steps between two healthy states.
@@ -191,6 +193,7 @@ func (o outcome) worseThan(theirs outcome) (ways []difference) {
 		r, k := o.Rounds[i], theirs.Rounds[i]
 		for _, d := range slices.Concat(r.worseLosses(k), r.worsePauses(k), r.worseRecovery(k)) {
 			d.round = i + 1
+			d.text += " under " + cmp.Or(theirs.controller, "Kafka's controller")
 			if isTime := d.kind == "pause" || d.kind == "slow"; !isTime || !o.Untimed {
 				ways = append(ways, d)
 			}
@@ -200,7 +203,7 @@ func (o outcome) worseThan(theirs outcome) (ways []difference) {
 }
 
 func differenceOf(kind, subject string, ours, theirs any) difference {
-	return difference{kind: kind, subject: subject, text: fmt.Sprintf("%v, and %v under Kafka's controller", ours, theirs)}
+	return difference{kind: kind, subject: subject, text: fmt.Sprintf("%v, and %v", ours, theirs)}
 }
 
 func sortedStreams[V any](m map[stream]V) []stream {
