@@ -183,12 +183,14 @@ func (s *stage) change(name string, rehearse []string, carryOut func()) {
 			t.Errorf("%s (-predicted +live):\n%s", name, diff)
 		}
 	}()
-	testenv.Eventually(t, "as predicted: "+name, func() bool {
+	asPredicted := func() bool {
 		diff = cmp.Diff(want, s.live())
 		return diff == ""
-	})
+	}
+	testenv.Eventually(t, "as predicted: "+name, asPredicted)
 	s.drain() // the tree must not just pass through the prediction
-	diff = cmp.Diff(want, s.live())
+	// The first reading is not atomic, and may have missed a deletion note, which stays until the broker answers.
+	testenv.Eventually(t, "still as predicted: "+name, asPredicted)
 }
 
 // undoElection takes back the one controller epoch that electing the rehearsal's

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -84,11 +85,15 @@ func topicIDChanges(c *cluster) {
 	c.diagnose("topic-id-lost")
 	c.run("zk", "delete", "/controller")
 	c.awaitNode(path, "topic_id")
+	// The followers' fetches may fail for the id, and then doctor rightly reports the high watermark too.
+	usual := c.flags
+	c.flags = slices.Concat(usual, []string{"--ignore", "high-watermark-stalled"})
 	c.diagnose("topic-id-changed " + path)
 	c.wantNotSafe("pay.* topic id")
 
 	c.flags = append(c.flags, "--baseline", before)
 	c.follow(c.diagnose("topic-id-changed " + path)[0], "restore the id.* restart clients")
+	c.flags = slices.Concat(usual, []string{"--baseline", before})
 	c.wantHealthy()
 	c.want(0, "^safe", c.probing("rehearse", "restart", "2")...)
 	c.restartInSync(2)
