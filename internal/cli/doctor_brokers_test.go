@@ -16,6 +16,7 @@ import (
 const patience = "--timeout=10m"
 
 func TestDoctorNamesAFailedLogDirectory(t *testing.T) {
+	t.Parallel()
 	c := startToolCluster(t, "--bootstrap-server")
 	zk := c.ZooKeeper.Connect()
 	if r := wantDiagnosis(t, "ok; broker-without-replicas /brokers/ids/3", zk, patience, "--bootstrap-server", c.BootstrapServers()); r.NotChecked != nil {
@@ -34,6 +35,7 @@ func TestDoctorNamesAFailedLogDirectory(t *testing.T) {
 }
 
 func TestDoctorAsksTheBrokersOfAnEmptyZooKeeper(t *testing.T) {
+	t.Parallel()
 	c := startToolCluster(t, "--bootstrap-server")
 	empty := treetest.New()
 	empty.Delete(zkpaths.ClusterID)

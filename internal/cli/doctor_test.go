@@ -171,7 +171,7 @@ func TestDoctorAddresses(t *testing.T) {
 		}
 	})
 	t.Run("D-064", func(t *testing.T) {
-		c := zktest.StartCluster(t, zktest.BrokerIDs(11, 12, 13), zktest.Topic("pay", 3, 3), longSessions)
+		c := zktest.StartCluster(t, zktest.BrokerIDs(11, 12, 13), zktest.Topic("pay", 3, 3), longSessions, noRebalance)
 		wantDiagnosis(t, "ok", c.ZooKeeper.Connect(), "--probe")
 		if _, err := c.Fault(t.Context(), zktest.FaultRequest{Broker: 12, Op: "refuse"}); err != nil {
 			t.Fatal(err)

@@ -14,7 +14,7 @@ type staleReplicas struct{ *toolCluster }
 
 func startStaleReplicas(t *testing.T, release string) staleReplicas {
 	t.Parallel()
-	c := staleReplicas{&toolCluster{Cluster: zktest.StartCluster(t, zktest.Release(release), zktest.Brokers(4), longSessions), t: t, way: "--bootstrap-server"}}
+	c := staleReplicas{&toolCluster{Cluster: zktest.StartCluster(t, zktest.Release(release), zktest.Brokers(4), longSessions, noRebalance), t: t, way: "--bootstrap-server"}}
 	c.want("topics create t --replica-assignment 2:3:4", 0, "created")
 	c.settle("topics describe", `t +0 +2 `)
 	return c

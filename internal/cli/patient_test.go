@@ -28,7 +28,7 @@ type patient struct {
 }
 
 func admitPatient(t *testing.T) *patient {
-	c := zktest.StartCluster(t, zktest.Release("3.9"), zktest.BrokerIDs(11, 12, 13, 14), longSessions)
+	c := zktest.StartCluster(t, zktest.Release("3.9"), zktest.BrokerIDs(11, 12, 13, 14), longSessions, noRebalance)
 	session, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{c.ZooKeeper.Connect()}}, func(zkpaths.Notice) {})
 	if err != nil {
 		t.Fatal(err)

@@ -27,6 +27,7 @@ func movePay(replicas string) string {
 }
 
 func TestExecuteDryRun(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		before := c.tree()
 		c.stdin = movePay("1,9")
@@ -84,6 +85,7 @@ func TestAssignOnePartition(t *testing.T) {
 }
 
 func TestThrottledMove(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		c.want("topics alter --topic pay --config leader.replication.throttled.replicas=1:2", 0, "")
 		c.fault("pause", 3)
@@ -122,6 +124,7 @@ func (f failingStart) StartMoves(context.Context, []zkpaths.Reassignment) ([]clu
 // After a refusal the throttles go. Without an answer they stay, and the user
 // learns that the moves may be running.
 func TestFailedStart(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		moves := []zkpaths.Reassignment{{Partition: kafka.TopicPartition{Topic: "pay"}, Replicas: []kafka.BrokerID{1, 3}}}
 		for _, tc := range []struct {
@@ -150,6 +153,7 @@ func TestFailedStart(t *testing.T) {
 }
 
 func TestCancel(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(_ *testing.T, c *toolCluster) {
 		c.want("reassign cancel", 1, "no such reassignment")
 		c.fault("pause", 3)
@@ -168,7 +172,6 @@ func TestCancel(t *testing.T) {
 func TestElectPreferred(t *testing.T) {
 	t.Parallel()
 	eachWay(t, func(_ *testing.T, c *toolCluster) {
-		c.preventBalancing()
 		c.stdin = movePay("2,1")
 		c.want(executeStdin, 0, "started")
 		c.settle(verifyStdin, "complete")
@@ -179,6 +182,7 @@ func TestElectPreferred(t *testing.T) {
 }
 
 func TestTopicMarkedForDeletionIsNotMoved(t *testing.T) {
+	t.Parallel()
 	c := startToolCluster(t, "--zookeeper")
 	c.fault("kill", 2) // the deletion waits for it
 	c.want("topics delete --topic pay", 0, "")
@@ -193,6 +197,7 @@ func TestTopicMarkedForDeletionIsNotMoved(t *testing.T) {
 const oneBadMove = `{"partitions":[{"topic":"pay","partition":0,"replicas":[1,3]},{"topic":"pay","partition":1,"replicas":[1,9]}]}`
 
 func TestRefusedPlanHasResults(t *testing.T) {
+	t.Parallel()
 	c := startToolCluster(t, "--zookeeper")
 	c.stdin = oneBadMove
 	var got []clusteradmin.Result
@@ -206,6 +211,7 @@ func TestRefusedPlanHasResults(t *testing.T) {
 }
 
 func TestBrokersStartTheValidMovesOfAPlan(t *testing.T) {
+	t.Parallel()
 	c := startToolCluster(t, "--bootstrap-server")
 	before := c.tree()
 	c.stdin = strings.Replace(oneBadMove, `"partition":1`, `"partition":7`, 1)

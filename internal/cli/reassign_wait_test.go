@@ -54,7 +54,7 @@ func eachStalledRollout(t *testing.T, planFlags string, test func(*testing.T, *s
 			t.Parallel()
 			plan := t.TempDir()
 			printedBy(t, strings.Fields(retire24+" --out "+plan+" "+planFlags+unevenSnapshot(t))...)
-			cluster := zktest.StartCluster(t, zktest.Release("3.9"), zktest.BrokerIDs(21, 22, 23, 24, 25), longSessions)
+			cluster := zktest.StartCluster(t, zktest.Release("3.9"), zktest.BrokerIDs(21, 22, 23, 24, 25), longSessions, noRebalance)
 			c := &stalledRollout{plan: plan, toolCluster: &toolCluster{Cluster: cluster, t: t, way: way}}
 			c.want("topics create --topic pay --replica-assignment 21:22,22:23,23:24,24:22,21:23,21:22 --config retention.ms=7000000", 0, "")
 			c.settle("topics describe", `(pay +\d +2\d .*\n){6}`)
@@ -164,6 +164,7 @@ func TestExecuteAndWait(t *testing.T) {
 }
 
 func TestWaitKeepsOtherThrottles(t *testing.T) {
+	t.Parallel()
 	c := startToolCluster(t, "--zookeeper")
 	c.stdin = `{"partitions":[{"topic":"pay","partition":1,"replicas":[2,1]}]}`
 	c.want(executeStdin+" --throttle 7", 0, "")
@@ -198,6 +199,7 @@ func TestBatchWaitsForMinISR(t *testing.T) {
 }
 
 func TestStandaloneControllerGetsNoReplicas(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(_ *testing.T, c *toolCluster) {
 		c.want("reassign generate --replication-factor 4", 1, "than the 3 available")
 	})

@@ -35,7 +35,7 @@ type lostTopic struct {
 
 func startLostTopic(t *testing.T) *lostTopic {
 	t.Parallel()
-	c := &lostTopic{toolCluster: &toolCluster{Cluster: zktest.StartCluster(t, zktest.Release("3.9"), longSessions), t: t, way: "--zookeeper"}}
+	c := &lostTopic{toolCluster: &toolCluster{Cluster: zktest.StartCluster(t, zktest.Release("3.9"), longSessions, noRebalance), t: t, way: "--zookeeper"}}
 	c.want("topics create --topic a.b --replica-assignment 1:2 --config retention.ms=7000000", 0, "created")
 	c.settle("topics describe", `a.b +0 +1 `)
 	c.produce()

@@ -10,7 +10,8 @@ import (
 )
 
 func TestRehearseAsksTheBrokers(t *testing.T) {
-	c := zktest.StartCluster(t, zktest.Release("3.9"), zktest.BrokerIDs(11, 12), zktest.Topic("log", 1, 2), longSessions)
+	t.Parallel()
+	c := zktest.StartCluster(t, zktest.Release("3.9"), zktest.BrokerIDs(11, 12), zktest.Topic("log", 1, 2), longSessions, noRebalance)
 	live, bootstrap := " --timeout 10m --zookeeper "+c.ZooKeeper.Connect(), " --bootstrap-server "+c.BootstrapServers()
 	rehearsed(t, "rehearse stop 12"+live, 0, "safe, if min.insync.replicas is 1", "not checked: the brokers' static settings")
 	for _, ask := range []string{" --probe", bootstrap} {

@@ -8,6 +8,7 @@ import (
 )
 
 func TestCommandsSayWhenISRsCanBeOld(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		release, protocol string
 		stale             bool
@@ -19,7 +20,7 @@ func TestCommandsSayWhenISRsCanBeOld(t *testing.T) {
 	} {
 		t.Run(tc.release+" with "+tc.protocol, func(t *testing.T) {
 			t.Parallel()
-			cluster := zktest.StartCluster(t, zktest.Release(tc.release), zktest.ProtocolVersion(tc.protocol), zktest.Brokers(2), zktest.Topic("t", 1, 2), longSessions)
+			cluster := zktest.StartCluster(t, zktest.Release(tc.release), zktest.ProtocolVersion(tc.protocol), zktest.Brokers(2), zktest.Topic("t", 1, 2), longSessions, noRebalance)
 			for way, want := range map[string]bool{"--bootstrap-server": tc.stale, "--zookeeper": false} {
 				c := &toolCluster{Cluster: cluster, t: t, way: way}
 				for _, command := range []string{"wait", "status", "topics describe t"} {

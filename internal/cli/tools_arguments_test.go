@@ -15,6 +15,7 @@ import (
 )
 
 func TestTopicsAsArguments(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		c.want("topics create a b --set retention.ms=5 --config segment.ms=9000000 -y", 0, `\Aa  created\nb  created$`)
 		c.settle("topics describe a b", `(?s)(retention.ms=5.*segment.ms=9000000.*){2}`)
@@ -44,6 +45,7 @@ func TestUnsetIsCheckedBeforeConnecting(t *testing.T) {
 }
 
 func TestUnsetOfAnUnknownKey(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		c.want("topics create a --set retention.ms=5", 0, "created")
 		c.settle("topics describe a", "retention.ms=5")
@@ -66,6 +68,7 @@ func TestUnsetOfAnUnknownKey(t *testing.T) {
 }
 
 func TestATopicNamedTwiceIsChangedOnce(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		c.want("topics create z1 z1", 0, `\Az1  created\n\z`)
 		c.settle("topics describe z1", "z1")
@@ -75,6 +78,7 @@ func TestATopicNamedTwiceIsChangedOnce(t *testing.T) {
 }
 
 func TestEmptyOutDir(t *testing.T) {
+	t.Parallel()
 	c := startToolCluster(t, "--zookeeper")
 	const generate = "reassign generate pay --broker-list 2,3 "
 	c.want(generate+"--out-dir=", 2, "--out-dir is empty")
@@ -83,6 +87,7 @@ func TestEmptyOutDir(t *testing.T) {
 }
 
 func TestTopicsTakeAConfigurationFile(t *testing.T) {
+	t.Parallel()
 	c := startToolCluster(t, "--zookeeper")
 	file := testenv.PropertiesFile(t, "num.partitions=7")
 	c.want("topics create seven --config "+file+" --config retention.ms=5", 0, "created")
@@ -114,6 +119,7 @@ func TestTopicGlobs(t *testing.T) {
 }
 
 func TestPlanAsArgument(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		dir := filepath.Join(t.TempDir(), "plan")
 		c.want("reassign generate p* --broker-list 2,3 --throttle 1.5MiB --out-dir "+dir, 0, "wrote 2 ")

@@ -36,6 +36,9 @@ var bothWays = []string{"--zookeeper", "--bootstrap-server"}
 // longSessions keeps sessions from expiring on a busy machine.
 var longSessions = zktest.SessionTimeout(30 * time.Second)
 
+// noRebalance keeps the controller from electing preferred leaders by itself, which it first does after five seconds.
+var noRebalance = zktest.Set("auto.leader.rebalance.enable", "false")
+
 var progressLine = regexp.MustCompile(`(?m)^still .* \(\w+s\)\n`)
 
 // withoutProgress removes the lines that a command prints only if it is slow.
@@ -50,7 +53,7 @@ func eachWay(t *testing.T, test func(*testing.T, *toolCluster)) {
 
 // startToolCluster has the topic pay, with the replicas 1,2 and 2,1.
 func startToolCluster(t testing.TB, way string) *toolCluster {
-	c := &toolCluster{Cluster: zktest.StartCluster(t, zktest.Release("3.9"), longSessions), t: t, way: way}
+	c := &toolCluster{Cluster: zktest.StartCluster(t, zktest.Release("3.9"), longSessions, noRebalance), t: t, way: way}
 	c.want("topics create --topic pay --replica-assignment 1:2,2:1 --config retention.ms=7000000", 0, "^pay  created$")
 	c.settle("topics describe", `pay +0 +1 .*\npay +1 +2 `)
 	return c
@@ -143,13 +146,6 @@ func (c *toolCluster) fault(op string, broker kafka.BrokerID) {
 	}
 }
 
-// preventBalancing keeps broker 2 below an imbalance of 10 %, so that the controller does not elect by itself.
-func (c *toolCluster) preventBalancing() {
-	c.t.Helper()
-	c.want("topics create --topic more --replica-assignment 2"+strings.Repeat(",2", 11), 0, "created")
-	c.settle("topics describe", `(more +\d+ +2 .*\n){12}`)
-}
-
 func (c *toolCluster) tree() string {
 	return c.ZooKeeper.Dump("/brokers/topics") + c.ZooKeeper.Dump("/config") + c.ZooKeeper.Dump("/admin")
 }
@@ -186,6 +182,7 @@ func TestTopicsDryRun(t *testing.T) {
 }
 
 func TestDescribeIsTheSameBothWays(t *testing.T) {
+	t.Parallel()
 	c := startToolCluster(t, "--zookeeper")
 	c.fault("pause", 3)
 	c.stdin = movePay("1,3")
@@ -207,6 +204,7 @@ func TestDescribeIsTheSameBothWays(t *testing.T) {
 }
 
 func TestTopicSelection(t *testing.T) {
+	t.Parallel()
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		c.want("topics create --topic a.b --topic a-b --topic __consumer_offsets", 0, "")
 		c.settle("topics list", "a-b")
@@ -322,6 +320,7 @@ func TestProgress(t *testing.T) {
 }
 
 func TestTieredTopicByZnode(t *testing.T) {
+	t.Parallel()
 	const tiered = " --config remote.storage.enable=true"
 	c := startToolCluster(t, "--zookeeper")
 	c.want("topics create --topic cold"+tiered, 1, "use --bootstrap-server")

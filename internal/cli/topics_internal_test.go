@@ -6,6 +6,7 @@ import (
 )
 
 func TestNoteAboutInternalTopics(t *testing.T) {
+	t.Parallel()
 	c := startToolCluster(t, "--zookeeper")
 	c.want("topics create --topic __transaction_state --replica-assignment 1", 0, `\A\S+  created\n\z`)
 	for line, harm := range map[string]string{

@@ -44,7 +44,6 @@ func TestZKTriggersTheController(t *testing.T) {
 	})
 	t.Run("preferred election", func(t *testing.T) {
 		c := startToolCluster(t, "--zookeeper")
-		c.preventBalancing()
 		c.want(`zk create /admin/reassign_partitions {"version":1,"partitions":[{"topic":"pay","partition":0,"replicas":[2,1]}]}`, 0, `move pay-0 to \[2,1\]`)
 		c.settle("zk ls /admin", `\Adelete_topics\n\z`)
 		c.want(state, 0, "^leader 1,")
@@ -105,6 +104,7 @@ func testZKWatch(t *testing.T) {
 }
 
 func TestZKVerbs(t *testing.T) {
+	t.Parallel()
 	cluster := startToolCluster(t, "--zookeeper")
 	row := func(name string, test func(*toolCluster)) {
 		t.Run(name, func(t *testing.T) { test(&toolCluster{Cluster: cluster.Cluster, t: t, way: cluster.way}) })
