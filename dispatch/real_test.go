@@ -34,9 +34,6 @@ func (quiet) Printf(string, ...any) {}
 
 func startRealBroker(t *testing.T, version string) *realBroker {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("real servers are not for -short")
-	}
 	testenv.Require(t, testenv.Kafka)
 	server := testenv.ZooKeeper(t)
 	z, _, err := zk.Connect([]string{server.Addr()}, 20*time.Second, zk.WithLogger(quiet{}))

@@ -43,9 +43,6 @@ func (k kafkaTools) want(ok bool, contains []string, main string, args ...string
 // Kafka's own tools are content with the endpoint as their only bootstrap
 // server (spec/control-plane.md §5.3).
 func TestKafkaTools(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a JVM; left out with -short")
-	}
 	testenv.Require(t, testenv.Kafka)
 	addr, l, controller := serveSmall(t, nil)
 	k := kafkaTools{t, testenv.StartTools(t), addr}

@@ -13,9 +13,6 @@ import (
 // TestReplay records all controllers of a run with faults in one file, and replays it.
 func TestReplay(t *testing.T) {
 	n := max(1, *seeds/4)
-	if testing.Short() {
-		n = min(n, 3)
-	}
 	for seed := *firstSeed; seed < *firstSeed+n; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			c := newChaos(t, seed, optionsOf(seed))

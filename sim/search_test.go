@@ -56,8 +56,6 @@ func faultLimit(mode searchMode) int {
 	switch {
 	case *searchFaultsFlag > 0:
 		return *searchFaultsFlag
-	case testing.Short():
-		return 2
 	case mode == mainSearchMode || sampling.Off():
 		return 3
 	}

@@ -141,11 +141,7 @@ func transcript(w *World) string {
 
 // eachSeed runs a subtest for each seed that the flags name.
 func eachSeed(t *testing.T, f func(t *testing.T, seed int64)) {
-	n := *seeds
-	if testing.Short() {
-		n = min(n, 10)
-	}
-	for seed := *firstSeed; seed < *firstSeed+n; seed++ {
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			defer func() {
 				if r := recover(); r != nil {

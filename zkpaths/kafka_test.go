@@ -129,9 +129,6 @@ func asNewest(c codec, value any) []byte {
 // TestKafkaAgrees: Kafka 3.9.1 reads what we read as the same value, and writes
 // the same JSON for it. Where it reads less or more, the reason stands here.
 func TestKafkaAgrees(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a JVM; run without -short")
-	}
 	o := startOracle(t)
 	inputs := 0
 	compare := func(c codec, data []byte, differs string) {

@@ -165,9 +165,6 @@ func (p *patient) cure(name string) {
 
 func TestKRaftCheckRemedies(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("runs each remedy in a shell")
-	}
 	served := func(t *testing.T, g *treetest.Builder) *patient {
 		t.Parallel()
 		return &patient{t: t, dir: t.TempDir(), flags: []string{"--zookeeper", treetest.Serve(t, g.Tree)}}

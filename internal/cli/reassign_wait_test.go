@@ -97,9 +97,6 @@ func (c *toolCluster) wantSettings(entity, want string) {
 }
 
 func TestExecuteAndWait(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts ten clusters and child processes; left out with -short")
-	}
 	t.Run("throttles", func(t *testing.T) { // Kafka's own tool is in TestStockTools
 		eachStalledRollout(t, "", func(t *testing.T, c *stalledRollout) {
 			c.wantSettings("topics/pay", followerReplicas+"=2:21,3:23 "+leaderReplicas+"=2:23,2:24,3:24,3:22 retention.ms=7000000")

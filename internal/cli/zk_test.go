@@ -174,9 +174,6 @@ func TestZKVerbs(t *testing.T) {
 func TestZKListsManyChildren(t *testing.T) {
 	t.Parallel()
 	t.Run("many children", func(t *testing.T) {
-		if testing.Short() {
-			t.Skip("builds a tree of 100,000 nodes")
-		}
 		tree, want := zkmeta.NewTree(), new(strings.Builder)
 		for i := range 100_000 {
 			name := fmt.Sprintf("topic-%06d", i)

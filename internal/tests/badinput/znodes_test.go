@@ -469,11 +469,7 @@ func (a *attack) final() []string {
 }
 
 func TestGarbage(t *testing.T) {
-	n := *seeds
-	if testing.Short() {
-		n = min(n, 20)
-	}
-	for seed := *firstSeed; seed < *firstSeed+n; seed++ {
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			opts := controller.Options{Version: versions[int(seed)%len(versions)], DeleteTopics: true, ImbalancePercent: 10, ImbalanceCheck: time.Minute,
 				DefaultPartitions: 1, DefaultReplication: 1}

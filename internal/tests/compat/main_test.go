@@ -123,9 +123,6 @@ func must(t *testing.T, err error) {
 // command returns zkcontroller with the given arguments and without the user's ZKC_ variables.
 func command(t *testing.T, args string) *exec.Cmd {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("builds the program; run without -short")
-	}
 	path, err := binary()
 	must(t, err)
 	cmd := testenv.Command(context.Background(), path, strings.Fields(args)...)

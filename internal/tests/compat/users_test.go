@@ -44,9 +44,6 @@ func TestUsersTestsAreUnchanged(t *testing.T) {
 
 func TestUsersGoTests(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("links a test program; run without -short")
-	}
 	for _, path := range recordings(t, "users/*_test.go") {
 		file, err := filepath.Abs(path)
 		must(t, err)

@@ -23,7 +23,7 @@ var copyRounds = durability.CopyFlags()
 // goroutine that waits for a mutex stops the clock of testing/synctest.
 func skipUnlessCopying(t *testing.T) {
 	t.Helper()
-	asked := testenv.Full() && !testing.Short()
+	asked := testenv.Full()
 	flag.Visit(func(f *flag.Flag) { asked = asked || strings.HasPrefix(f.Name, "copy.") })
 	if !asked {
 		t.Skip("a round of copying takes 10 s or more; set TEST_FULL to run it")

@@ -203,9 +203,6 @@ func losses() []loss {
 // broker that has them, and they are all there again.
 func TestLossIsAllowedSeenAndSaid(t *testing.T) {
 	releases := []string{"2.6", "3.9"}
-	if testing.Short() {
-		releases = releases[1:]
-	}
 	for _, tc := range losses() {
 		for _, release := range releases {
 			t.Run(tc.name+", "+release, func(t *testing.T) {

@@ -25,7 +25,7 @@ import (
 )
 
 var (
-	rounds    = flag.Int("lossless.rounds", 0, "how many rounds are played; 0 means 2, or 10 with TEST_FULL and 1 with -short")
+	rounds    = flag.Int("lossless.rounds", 0, "how many rounds are played; 0 means 2, or 10 with TEST_FULL")
 	seed      = flag.Uint64("lossless.seed", 8, "seed of the first round") // 8 and 9 lose records that are acknowledged too early
 	faultTime = flag.Duration("lossless.time", 2*time.Second, "how long there are faults in a round")
 	realTime  = flag.Bool("lossless.realtime", false, "play on the real clock and over TCP, where faults also hit requests in progress")
@@ -33,10 +33,7 @@ var (
 
 // roundCount returns -lossless.rounds or its default.
 func roundCount() int {
-	switch {
-	case testing.Short():
-		return cmp.Or(*rounds, 1)
-	case testenv.Full():
+	if testenv.Full() {
 		return cmp.Or(*rounds, 10)
 	}
 	return cmp.Or(*rounds, 2)

@@ -382,9 +382,6 @@ func expect(w world, facts map[string]string) error {
 // one of its writes to a ZooKeeper, and lets another process go on. On Apache's
 // the first scenario is enough to see that it makes no difference.
 func TestRealProcesses(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes; run without -short")
-	}
 	scenarios := realStories
 	if testenv.Chosen(t) == testenv.Apache || !testenv.Full() {
 		scenarios = scenarios[:1]

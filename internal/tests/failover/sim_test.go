@@ -99,9 +99,6 @@ func TestEveryWrite(t *testing.T) {
 
 // TestShuffled: the same with events, requests and answers in other orders.
 func TestShuffled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("plays many runs; left out with -short")
-	}
 	seeds := int64(1)
 	if testenv.Full() {
 		seeds = 3
@@ -137,9 +134,6 @@ func TestShuffled(t *testing.T) {
 // TestTwoDeaths kills the next controller as well, after each of its writes,
 // its election included, for each death of the first.
 func TestTwoDeaths(t *testing.T) {
-	if testing.Short() {
-		t.Skip("plays many runs; left out with -short")
-	}
 	points, runs := 0, 0
 	for _, s := range scenarios {
 		if !s.small {

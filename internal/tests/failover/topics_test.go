@@ -68,9 +68,6 @@ var largeScenarios = []struct {
 }
 
 func TestLargeOperations(t *testing.T) {
-	if testing.Short() {
-		t.Skip("plays long runs; left out with -short")
-	}
 	for _, s := range largeScenarios {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()

@@ -87,9 +87,6 @@ var startsDev = regexp.MustCompile(`(?m)^(?:make build && bin/)?(zkcontroller de
 
 // followWithDev follows a text whose first block starts dev.
 func followWithDev(t *testing.T, page, text string) (dev *testenv.Process) {
-	if testing.Short() {
-		t.Skip("runs a page's commands as processes; left out with -short")
-	}
 	t.Parallel()
 	testenv.DependOnProgram()
 	first := codeBlock.FindStringSubmatch(text)

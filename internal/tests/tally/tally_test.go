@@ -10,9 +10,6 @@ import (
 // The events come from the real go command, since their details have changed between releases.
 func TestSummaryCountsSkips(t *testing.T) {
 	t.Setenv("ZKC_ZOOKEEPER", "127.0.0.1:1") // which tests must not see
-	if testing.Short() {
-		t.Skip("runs the go command")
-	}
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"go.mod":           "module m\ngo 1.26\n",

@@ -83,9 +83,6 @@ func (l *ledger) verify(ctx context.Context, when string) {
 // it, and back. The last segment ends in a torn batch then, as after a power cut.
 func TestLogDirectoryThereAndBack(t *testing.T) {
 	requireOurs(t)
-	if testing.Short() {
-		t.Skip("starts Kafka twice")
-	}
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
 	defer cancel()
 	zk, dir := testenv.ZooKeeper(t).Addr(), folder(t)

@@ -163,9 +163,6 @@ func (l *txnLog) wantDumped(dir string, patterns ...string) {
 // Producer 1 is known only from snapshots, since its segments are deleted.
 func TestTransactionsThereAndBack(t *testing.T) {
 	requireOurs(t)
-	if testing.Short() {
-		t.Skip("starts Kafka twice")
-	}
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
 	defer cancel()
 	zk, dir := testenv.ZooKeeper(t).Addr(), folder(t)

@@ -22,9 +22,6 @@ import (
 // kafka39 returns the jars of Kafka 3.9.1, or skips the test.
 func kafka39(t *testing.T) string {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts a JVM")
-	}
 	return testenv.KafkaJars(t, "3.9.1")
 }
 

@@ -69,9 +69,6 @@ log.cleaner.enable=false
 `
 
 func newGuideLab(t *testing.T, brokers, controllers int) *guideLab {
-	if testing.Short() {
-		t.Skip("starts real brokers and a KRaft controller")
-	}
 	jars := testenv.KafkaJars(t, "3.9.1")
 	l := &guideLab{checkLab: &checkLab{T: t, dir: t.TempDir(), zk: testenv.ZooKeeper(t, testenv.WithProgram(binary)).Addr()}, servers: map[kafka.BrokerID]*checkJVM{}}
 	l.write("log4j.properties", "log4j.rootLogger=WARN, out\nlog4j.logger.kafka.server.KafkaServer=INFO\nlog4j.logger.kafka.server.KafkaRaftServer=INFO\n"+

@@ -44,9 +44,6 @@ type stage struct {
 // newStage serves g, whose brokers get the mute port.
 func newStage(t testing.TB, g *treetest.Builder) *stage {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts a real KRaft controller")
-	}
 	jars := testenv.KafkaJars(t, "3.9.1")
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	t.Cleanup(cancel)

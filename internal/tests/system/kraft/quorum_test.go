@@ -29,9 +29,6 @@ func childContext(t *testing.T) context.Context {
 // childOptions returns the options of a KRaft controller, without ZooKeeper.
 func childOptions(t *testing.T) kraftprocess.Options {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts a JVM")
-	}
 	jars := testenv.KafkaJars(t, "3.9.1")
 	kafka, err := kraftprocess.Find(childContext(t), jars)
 	if err != nil {

@@ -50,9 +50,6 @@ var rehearsedDamage = []struct {
 const madeUpState = "pay-1: leader was missing, is 2 pay-1: leader_epoch was missing, is 0 pay-1: isr was missing, is [2 3 1]"
 
 func TestRehearseDamagedTrees(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts KRaft controllers")
-	}
 	for _, want := range rehearsedDamage {
 		d := krafttest.Named(want.name)
 		t.Run("M-062_"+d.String(), func(t *testing.T) {

@@ -47,9 +47,6 @@ func watchedPort(t *testing.T) int32 {
 }
 
 func TestRehearseBaseTree(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a KRaft controller")
-	}
 	tree := krafttest.Base()
 	var addresses []string
 	for id := range kafka.BrokerID(3) {

@@ -38,9 +38,6 @@ type cluster struct {
 }
 
 func newCluster(t *testing.T, s setup) *cluster {
-	if testing.Short() {
-		t.Skip("starts Kafka's brokers")
-	}
 	c := &cluster{T: t, whole: t, setup: s, dir: t.TempDir(), authority: certtest.NewAuthority(t), nodes: map[int]*node{}, addrs: map[int]string{}}
 	jars, err := filepath.Abs(testenv.KafkaJars(t, "3.9.1"))
 	c.check(err)

@@ -61,9 +61,6 @@ type client struct {
 }
 
 func TestClients(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short: starts a JVM and many brokers")
-	}
 	java := startJava(t) // also runs Kafka's tools
 	// This runs first and alone, so that the JVM loads its classes before it competes for the CPU.
 	t.Run("dev --secure", func(t *testing.T) { tryDevFiles(t, java) })
