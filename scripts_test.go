@@ -73,7 +73,38 @@ func TestImageGetsALinuxBinary(t *testing.T) {
 	}
 }
 
+// A script plays Docker, since a real daemon cannot show both a registry and the lack of one.
+func TestImageOfZooKeeperIsThePublicOneIfPossible(t *testing.T) {
+	testenv.Require(t, testenv.Bash)
+	const standIn = "zkcontroller-zookeeper-stand-in"
+	for name, c := range map[string]struct {
+		succeeds string // a shell pattern for Docker's arguments
+		code     int
+		want     string
+	}{
+		"present":         {"image*zookeeper:3.9|image*stand-in*", 0, `^zookeeper:3\.9\n$`},
+		"pulled":          {"pull*zookeeper:3.9|image*stand-in*", 0, `^zookeeper:3\.9\n$`},
+		"only a stand-in": {"image*stand-in*", 0, `cannot pull .*: refused\n.*using the stand-in .*\n` + standIn},
+		"neither":         {"info", 3, `cannot pull .*: refused\n.*images.sh makes one\n$`},
+	} {
+		bin := t.TempDir()
+		docker := "#!/bin/sh\ncase $* in " + c.succeeds + ") exit ;; esac\necho refused >&2\nexit 1\n"
+		if err := os.WriteFile(filepath.Join(bin, "docker"), []byte(docker), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		cmd := exec.Command("bash", "scripts/images.sh", "--no-build")
+		cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"))
+		out, err := cmd.CombinedOutput()
+		if cmd.ProcessState.ExitCode() != c.code || !regexp.MustCompile(c.want).Match(out) {
+			t.Errorf("%s: error %v, output:\n%s", name, err, out)
+		}
+	}
+}
+
 func TestImageFindsTheCommit(t *testing.T) {
+	if _, err := os.Stat("/bin/sh"); err != nil {
+		t.Skip("this system has no /bin/sh to run the script")
+	}
 	const commit, other, branch = "0123456789abcdef", "fedcba9876543210", "refs/heads/main"
 	for name, c := range map[string]struct {
 		files map[string]string

@@ -11,7 +11,7 @@ cd "$(dirname "$0")/.."
 [ $# = 1 ] || { echo "usage: $0 NAME" >&2 && exit 2; }
 go=${GO:-go}
 if [ ! -x /bin/busybox ] || ldd /bin/busybox >/dev/null 2>&1; then
-  echo "go-image: a static /bin/busybox is missing (on Debian: make deps); or name a real image: GO_IMAGE=golang:1.26" >&2
+  echo "go-image: a stand-in needs Linux and a static /bin/busybox (on Debian: make deps); or name a Go image that you have in GO_IMAGE" >&2
   exit 3
 fi
 root=$(mktemp -d)

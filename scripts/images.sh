@@ -4,15 +4,19 @@
 # of its own from the jars of scripts/jars.sh, with the same variables, paths and
 # commands as far as they are used here.
 #
-# Exit codes: 0 there; 3 it cannot be had (the reason is printed).
+#   scripts/images.sh              # making the stand-in needs Linux, a JDK, Maven and BusyBox
+#   scripts/images.sh --no-build   # takes a stand-in only if it exists
+#
+# Exit codes: 0 there; 2 usage; 3 it cannot be had (the reason is printed).
 set -euo pipefail
 cd "$(dirname "$0")/.."
+[[ $# = 0 || $* = --no-build ]] || { echo "usage: $0 [--no-build]" >&2 && exit 2; }
 jars=${ZKC_JARS:-$PWD/.cache/jars}
 official=zookeeper:3.9
 # The tag changes with this script, so that an older stand-in is not taken for this one.
 image=zkcontroller-zookeeper-stand-in:3.9-$(cksum <scripts/images.sh | cut -d ' ' -f 1)
 fail() {
-  echo "images: $official is neither here nor to be pulled, and a stand-in cannot be made: $*" >&2
+  echo "images: there is no stand-in for $official: $*" >&2
   exit 3
 }
 have() { docker image inspect "$1" >/dev/null 2>&1; }
@@ -20,14 +24,19 @@ have() { docker image inspect "$1" >/dev/null 2>&1; }
 if [ "$(docker image inspect -f '{{.Config.Entrypoint}}' $official 2>/dev/null)" = '[/entrypoint.sh]' ]; then
   echo "images: your $official is a stand-in that an earlier release of this script made; remove it with: docker rmi $official" >&2
 fi
-if have $official || docker pull -q $official >/dev/null 2>&1; then
+if have $official || reason=$(docker pull -q $official 2>&1); then
   echo $official
   exit
-elif have "$image"; then
+fi
+echo "images: cannot pull $official: $reason" >&2
+if have "$image"; then
+  echo "images: using the stand-in $image" >&2
   echo "$image"
   exit
 fi
 
+[ $# = 0 ] || fail "scripts/images.sh makes one"
+[ "$(uname -s)" = Linux ] || fail "it can be made only on Linux"
 scripts/jars.sh "$jars" zk-3.9.5 || fail "the jars of ZooKeeper are missing"
 lib=$jars/zk-3.9.5
 command -v jlink >/dev/null || fail "jlink is missing (Debian: openjdk-17-jdk-headless)"
@@ -97,5 +106,5 @@ tar -C "$root" -c . | docker import \
   -c 'ENV PATH=/opt/zookeeper/bin:/opt/java/runtime/bin:/bin' \
   -c 'ENTRYPOINT ["/entrypoint.sh"]' -c 'CMD ["zkServer.sh","start-foreground"]' \
   -c 'EXPOSE 2181 2888 3888' -c 'VOLUME ["/data","/datalog"]' - "$image" >/dev/null
-echo "images: $image made from $(basename "$lib"), no registry answered" >&2
+echo "images: made the stand-in $image from the jars of $(basename "$lib")" >&2
 echo "$image"

@@ -28,7 +28,7 @@ trap 'kill -- "-$beside" 2>/dev/null' EXIT
 
 # .ci/run fails if a test that "make test" leaves to this tier is missing here.
 echo "=== tests of the main module that need other programs"
-tests='JudgeThatCannotRun|DepsLists|UpWithoutRealParts|ImageGets|CommandsDoTheSame|CommandSurvivesAShell|Kcat$|^TestServers$|^TestBulkRead$|^TestKDC'
+tests='JudgeThatCannotRun|DepsLists|UpWithoutRealParts|ImageGets|ImageOfZooKeeper|CommandsDoTheSame|CommandSurvivesAShell|Kcat$|^TestServers$|^TestBulkRead$|^TestKDC'
 tests+='|^TestApache|^TestKafka(4?LoadsOurs|Tools|Agrees)$|^TestReal(Log|Stories|ConsumerStories)$|DumpLogSegments|RealBrokers$'
 CGO_ENABLED=$([ -n "${RACE:-}" ] && echo 1 || echo 0) GORACE=atexit_sleep_ms=0 gotest ${RACE:+"$RACE"} -run "$tests" . ./brokerport \
   ./brokers/commitlog ./brokers/groups ./dispatch ./endpoint ./internal/dashboard/actions ./internal/inspect/report ./internal/node/cluster ./internal/security/kerberos ./internal/tests/manual ./internal/tests/testenv ./zkpaths ./zkserver/zkfiles ./zkstore
@@ -44,9 +44,9 @@ TEST_ZOOKEEPER=apache gotest -C internal/tests/system -run 'Candidates|Leav|Sess
 echo "=== processes, Kafka's brokers and tools, KRaft, secured clusters"
 TEST_FULL=1 gotest -run RealProcesses ./internal/tests/failover
 gotest -run 'BesideKafka|GuardOnKafka' ./internal/tests/incidents
-mapfile -t suites < <($go list -C internal/tests/system ./... | grep -vE '/(browser|docker)$')
+# Of the suite docker, this runs the tests of "make up" that need no container.
+mapfile -t suites < <($go list -C internal/tests/system ./... | grep -v '/browser$')
 TEST_FULL=1 gotest -C internal/tests/system -p 1 "${suites[@]}"
-TEST_FULL=1 gotest -C internal/tests/system -run ControllerGuideWithoutDocker ./docker
 
 echo "=== conformance tests, short form"
 try wait "$beside"

@@ -11,7 +11,6 @@ import (
 // An ensemble loses its leader, then the controller is killed: topics keep
 // leaders, writes go through, the standby takes over with the next epoch.
 func TestEnsembleFailover(t *testing.T) {
-	requireDocker(t)
 	nodes := startEnsemble(t)
 	zk := connectString(nodes)
 	a := program.StartController(t, zk, 1000)
@@ -56,7 +55,6 @@ func TestEnsembleFailover(t *testing.T) {
 // The server stops and starts again within the sessions' time: no client loses
 // anything, and what changed meanwhile is seen.
 func TestZooKeeperRestarts(t *testing.T) {
-	requireDocker(t)
 	z := startStandalone(t, map[string]string{"ZOO_TICK_TIME": "3000"})
 	zk := z.addr
 	a := program.Start(t, "controller 1000", "run", "--zookeeper", zk, "--broker-id", "1000")
@@ -82,7 +80,6 @@ func TestZooKeeperRestarts(t *testing.T) {
 
 // The container is disconnected, because pausing it does not reliably expire sessions.
 func TestSessionsExpireOffNetwork(t *testing.T) {
-	requireDocker(t)
 	z := startStandalone(t, nil)
 	program.SessionsExpire(t, z.addr, z.addr, func() (heal func()) { return z.cut(t) })
 }

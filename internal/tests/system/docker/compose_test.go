@@ -1,7 +1,6 @@
 package docker
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"os"
@@ -66,44 +65,37 @@ func (p *project) checkWrittenISR(t *testing.T) {
 	})
 }
 
-// freshClone copies the files that a commit would have, and so no binary.
+// freshClone commits the working tree to a temporary repository, and clones that with the usual
+// setting of Git for Windows. Unless .gitattributes prevents it, all lines then end in CRLF.
 func freshClone(t *testing.T) string {
 	t.Helper()
-	dir := t.TempDir()
-	copyFiles := testenv.Command(t.Context(), "sh", "-c", `git ls-files -z --cached --others --exclude-standard | tar -c --null -T - | tar -x -C "$0"`, dir)
-	copyFiles.Dir = testenv.Root()
-	if out, err := copyFiles.CombinedOutput(); err != nil {
-		t.Fatalf("copy the clone: %v\n%s", err, out)
+	requireDocker(t, "sh", "git", "tar")
+	const script = `
+		git ls-files -z --cached --others --exclude-standard | tar -c -f - --null -T - | tar -x -f - -C "$1"
+		cd "$1"
+		git init --quiet
+		git add --force --all
+		git -c user.name=test -c user.email=test@example.net -c commit.gpgsign=false -c maintenance.auto=false commit --quiet -m test
+		git clone --quiet -c core.autocrlf=true . "$2"`
+	origin, dir := t.TempDir(), t.TempDir()
+	clone := testenv.Command(t.Context(), "sh", "-ec", script, "sh", origin, dir)
+	clone.Dir = testenv.Root()
+	if out, err := clone.CombinedOutput(); err != nil {
+		t.Fatalf("clone the working tree: %v\n%s", err, out)
 	}
 	return dir
-}
-
-// goImage returns GO_IMAGE if that is set, and otherwise a stand-in that needs no network.
-func goImage(t *testing.T) string {
-	t.Helper()
-	if image := os.Getenv("GO_IMAGE"); image != "" {
-		return image
-	}
-	image := testImage + "-go"
-	t.Cleanup(func() {
-		_ = testenv.Command(context.Background(), "docker", "image", "prune", "--force", "--filter", "label=stand-in="+image).Run() // the build stage
-		removeImage(image)
-	})
-	if out, err := testenv.Command(t.Context(), filepath.Join(testenv.Root(), "scripts", "go-image.sh"), image).CombinedOutput(); err != nil {
-		t.Fatalf("make a stand-in for the Go image: %v\n%s", err, out)
-	}
-	return image
 }
 
 // Compose alone compiles the program and starts the cluster, which keeps its records.
 func TestComposeInAFreshClone(t *testing.T) {
 	t.Parallel()
-	requireDocker(t)
+	requireCompose(t)
+	zooKeeperImage(t) // skips the test before the large Go image is pulled
 	dir, base, image := freshClone(t), goImage(t), testImage+"-compiled"
 	t.Cleanup(func() { removeImage(image) })
 	p := newProject(t, withDocker, append(onlyMaxDelay, "IMAGE_TARGET=", "GO_IMAGE="+base, "ZKCONTROLLER_IMAGE="+image)...)
 	p.dir = dir
-	commit := p.must(t, "sh", "-c", "git init --quiet && git -c user.name=test -c user.email=test@example.net -c commit.gpgsign=false commit --quiet --allow-empty -m test && git rev-parse HEAD")
+	commit := p.must(t, "git", "rev-parse", "HEAD")
 	p.compose(t, "up", "--detach")
 	contains(t, "the version", p.cluster(t, "version"), strings.TrimSpace(commit))
 	p.followManual(t)

@@ -1,11 +1,9 @@
 package docker
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
-	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -19,31 +17,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
-// zooKeeperImage is the official image, unless scripts/images.sh had to make a stand-in.
-var zooKeeperImage = cmp.Or(os.Getenv("ZOOKEEPER_IMAGE"), "zookeeper:3.9")
-
-// requireDocker needs a daemon that testcontainers can use, not just a client.
-func requireDocker(t *testing.T) {
-	t.Helper()
-	testenv.Require(t, testenv.Docker)
-	err := func() (err error) {
-		defer func() { // the provider panics where it finds no socket
-			if r := recover(); r != nil {
-				err = fmt.Errorf("%v", r)
-			}
-		}()
-		p, err := testcontainers.ProviderDocker.GetProvider()
-		if err != nil {
-			return err
-		}
-		defer p.Close()
-		return p.Health(t.Context())
-	}()
-	if err != nil {
-		t.Fatalf("no Docker daemon answers: %v; start Docker (as root on Debian: make deps, then scripts/docker-up.sh)", err)
-	}
-}
-
 // zooKeeperContainer is one server and where it is published. The port is
 // fixed: one that Docker picks changes at a restart.
 type zooKeeperContainer struct {
@@ -55,6 +28,7 @@ type zooKeeperContainer struct {
 // are raised; tickTime stays low so that sessions end soon.
 func startZooKeeper(t *testing.T, env map[string]string, more ...testcontainers.ContainerCustomizer) zooKeeperContainer {
 	t.Helper()
+	image := zooKeeperImage(t)
 	port, err := testenv.FreePort()
 	if err != nil {
 		t.Fatal(err)
@@ -75,13 +49,13 @@ func startZooKeeper(t *testing.T, env map[string]string, more ...testcontainers.
 			}}}
 		}),
 	}, more...)
-	c, err := testcontainers.Run(t.Context(), zooKeeperImage, opts...)
+	c, err := testcontainers.Run(t.Context(), image, opts...)
 	testcontainers.CleanupContainer(t, c) // also what Run left half-way
 	if err != nil {
-		t.Fatalf("start %s: %v", zooKeeperImage, err)
+		t.Fatalf("start %s: %v", image, err)
 	}
 	z := zooKeeperContainer{c, fmt.Sprintf("127.0.0.1:%d", port)}
-	t.Logf("real: container %s at %s", zooKeeperImage, z.addr)
+	t.Logf("real: container %s at %s", image, z.addr)
 	return z
 }
 
@@ -103,6 +77,7 @@ func (z zooKeeperContainer) awaitServing(t *testing.T) {
 // startEnsemble starts three servers and waits until all serve.
 func startEnsemble(t *testing.T) []zooKeeperContainer {
 	t.Helper()
+	requireDocker(t)
 	nw, err := network.New(t.Context())
 	if err != nil {
 		t.Fatal(err)

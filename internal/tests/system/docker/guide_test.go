@@ -5,17 +5,11 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/manual"
-	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 func TestControllerGuide(t *testing.T) { followWalks(t, withDocker) }
 
-func TestControllerGuideWithoutDocker(t *testing.T) {
-	if !testenv.Full() {
-		t.Skip("repeats TestControllerGuide with processes: run make test-real, or set TEST_FULL=1")
-	}
-	followWalks(t, withJava)
-}
+func TestControllerGuideWithoutDocker(t *testing.T) { followWalks(t, withJava) }
 
 // followWalks runs the guide to the controller and the README's short form of it as printed, each on a new cluster.
 func followWalks(t *testing.T, up string) {
@@ -27,19 +21,19 @@ func followWalks(t *testing.T, up string) {
 		t.Run(strings.TrimPrefix(page, "docs/"), func(t *testing.T) {
 			t.Parallel()
 			p := newProject(t, up)
-			r := manual.Reader{T: t, Dir: p.dir, Env: p.env, Changes: p.insteadOfCompose(t, up), Dashboard: p.addr("dashboard")}
+			r := manual.Reader{T: t, Dir: p.dir, Env: p.env, Changes: insteadOfCompose(up), Dashboard: p.addr("dashboard")}
 			r.Follow(page, text)
 		})
 	}
 }
 
 // insteadOfCompose gives the commands that the manual names for a machine without Compose v2.
-func (p *project) insteadOfCompose(t *testing.T, up string) *strings.Replacer {
+func insteadOfCompose(up string) *strings.Replacer {
 	const start, end = "docker compose up --detach --wait", "docker compose down --volumes"
 	if up == withJava {
 		return strings.NewReplacer(start, "make up", end, "make down")
 	}
-	if _, code := p.run(t, "docker", "compose", "version"); code == 0 {
+	if hasComposeV2() {
 		return strings.NewReplacer()
 	}
 	const wait = "for n in 1 2 3; do until scripts/cluster.sh status --health --broker $n; do sleep 1; done; done"

@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 // buildImage builds the Dockerfile's target "prebuilt" as reference/packaging.md says, once for all tests.
 func buildImage(t *testing.T) (image string) {
 	t.Helper()
-	requireDocker(t)
+	requireDocker(t, "sh", "make")
 	prebuilt.once.Do(func() {
 		prebuilt.tried = true
 		build := testenv.Command(context.Background(), "sh", "-c", "make image-binary && docker build --target prebuilt -t "+testImage+" .")

@@ -34,13 +34,14 @@ type project struct {
 // p.must(t, "make", "up") or p.compose(t, "up", "--detach"). Both use the prebuilt image.
 func newProject(t *testing.T, up string, variables ...string) *project {
 	t.Helper()
-	testenv.Require(t, testenv.Bash)
 	p := &project{dir: testenv.Root(), ports: map[string]int{}}
 	p.env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "ZKC_") || strings.HasPrefix(v, "PROTOCOL_VERSION=") })
 	if up == withDocker {
-		p.set("ZKCONTROLLER_IMAGE="+buildImage(t), "IMAGE_TARGET=prebuilt", "ZOOKEEPER_IMAGE="+zooKeeperImage)
+		requireCompose(t)
+		p.set("ZOOKEEPER_IMAGE="+zooKeeperImage(t), "ZKCONTROLLER_IMAGE="+buildImage(t), "IMAGE_TARGET=prebuilt")
 	} else {
 		testenv.Require(t, testenv.Java)
+		testenv.Require(t, testenv.Bash)
 	}
 	for _, service := range published {
 		port, err := testenv.FreePort()
@@ -105,7 +106,7 @@ func (p *project) cluster(t *testing.T, args ...string) string {
 // compose runs a command of Compose v2, or else of docker-compose.
 func (p *project) compose(t *testing.T, args ...string) string {
 	t.Helper()
-	if _, code := p.run(t, "docker", "compose", "version"); code == 0 {
+	if hasComposeV2() {
 		return p.must(t, "docker", append([]string{"compose"}, args...)...)
 	}
 	return p.must(t, "docker-compose", args...)
