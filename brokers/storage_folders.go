@@ -50,6 +50,26 @@ func parseFolder(name string) (tp kafka.TopicPartition, future, ok bool) {
 	return tp, future, err == nil && kafka.ValidTopicName(tp.Topic) == ""
 }
 
+// checkFolderIsFree fails if tp's folder in a log directory is that of another log. That happens
+// on a disk that ignores case, as most Macs have.
+func (b *Broker) checkFolderIsFree(dir int, tp kafka.TopicPartition) error {
+	folder, err := os.Stat(filepath.Join(b.logDirs()[dir], tp.String()))
+	if err != nil {
+		return nil // usually there is none yet; creating it reports any other error
+	}
+	for other, st := range b.disk {
+		if other == tp || st.log == nil || !strings.EqualFold(other.Topic, tp.Topic) {
+			continue
+		}
+		path := filepath.Join(b.logDirs()[st.dir], other.String())
+		if taken, err := os.Stat(path); err == nil && os.SameFile(folder, taken) {
+			return fmt.Errorf("this disk ignores case, so %s would share the folder %s; delete the topic %s and choose another name, or use a case-sensitive disk",
+				tp, path, tp.Topic)
+		}
+	}
+	return nil
+}
+
 // discard retires the folder of a closed log at once, and removes it off the loop.
 func (b *Broker) discard(dir int, tp kafka.TopicPartition, path string) {
 	gone := filepath.Join(filepath.Dir(path), folderName(tp, deleteSuffix))

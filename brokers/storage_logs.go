@@ -126,6 +126,9 @@ func (b *Broker) makeLog(p *partition, st *stored) error {
 	if dir < 0 {
 		return errors.New("its log directory has failed")
 	}
+	if err := b.checkFolderIsFree(dir, p.tp); err != nil {
+		return err
+	}
 	st.dir = dir
 	path := filepath.Join(dirs[st.dir], p.tp.String())
 	log, err := commitlog.Open(path, o)

@@ -22,6 +22,9 @@ const replacedFile = "replaced-by-future"
 
 // finishMove replaces p's log by its complete copy. It returns how long the mover must rest.
 func (b *Broker) finishMove(now time.Time, p *partition, f *futureLog) time.Duration {
+	if err := b.checkFolderIsFree(f.dir, p.tp); err != nil {
+		return b.targetFailed(now, f, err)
+	}
 	st := p.stored
 	if err := b.completeFuture(st, f); err != nil {
 		return b.targetFailed(now, f, err)
