@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/internal/base/shell"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
@@ -42,11 +43,11 @@ func (d *dev) printAddresses(w io.Writer, c *assembly.Cluster, brief bool) {
 		return
 	}
 	me, victim := invocation(), d.broker(min(2, d.brokers)).ID
-	fmt.Fprintf(w, "\nTry in another terminal:\n  export ZKC_ZOOKEEPER=%s %s=%s", quotePath(zk), cmdutil.AdminVariable, quotePath(c.Admin()))
+	variables := []string{"ZKC_ZOOKEEPER=" + zk, cmdutil.AdminVariable + "=" + c.Admin()}
 	if d.secure {
-		fmt.Fprintf(w, " %s=%s", cmdutil.SecureDirVariable, quotePath(d.secureDir))
+		variables = append(variables, cmdutil.SecureDirVariable+"="+d.secureDir)
 	}
-	fmt.Fprintln(w)
+	fmt.Fprintf(w, "\nTry in another terminal:\n  %s\n", strings.Join(shell.Current().Export(variables...), "\n  "))
 	if d.kraft {
 		fmt.Fprintf(w, "  %[1]s dev kraft migrate\n  %[1]s dev kraft rollback\n", me)
 	}
@@ -85,7 +86,7 @@ func (d *dev) fileFlag(flag, file string) string {
 	if !d.secure {
 		return ""
 	}
-	return " --" + flag + " " + quotePath(filepath.Join(d.secureDir, file))
+	return " --" + flag + " " + shell.Current().Quote(filepath.Join(d.secureDir, file))
 }
 
 // freeName returns a topic name that neither exists nor appears in --topic.
@@ -135,7 +136,7 @@ func invocationOf(path string, info *debug.BuildInfo) string {
 	goRun := regexp.MustCompile(`/(go-build\d+/b\d+/exe|[0-9a-f]{64}-d)/[^/]+$`)
 	switch {
 	case info == nil || !goRun.MatchString(filepath.ToSlash(path)):
-		return quotePath(path)
+		return shell.Current().Program(path)
 	case info.Main.Sum != "": // a downloaded module, not a clone
 		return "go run " + info.Path + "@" + info.Main.Version
 	}
@@ -143,12 +144,4 @@ func invocationOf(path string, info *debug.BuildInfo) string {
 		return "go run " + info.Path // works in every folder of the clone
 	}
 	return "go run ./cmd/zkcontroller"
-}
-
-// quotePath returns path as one word for a shell.
-func quotePath(path string) string {
-	if strings.ContainsAny(path, " \t\n'\"$&();`\\|<>*?[]{}!#~") {
-		return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
-	}
-	return path
 }

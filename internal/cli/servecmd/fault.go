@@ -30,7 +30,7 @@ func faultCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "fault OP BROKER", Short: "Kill, stop, slow down or cut off an emulated broker", Args: cobra.ArbitraryArgs, ValidArgs: completions,
 		Long: faultHelp(),
-		Example: `  zkcontroller fault kill 2   # "fault start 2" brings broker 2 back
+		Example: `  zkcontroller fault kill 2 --admin 127.0.0.1:9097
   zkcontroller fault fail-request all --api Produce --error CORRUPT_MESSAGE`,
 	}
 	f := addFaultFlags(cmd)

@@ -2,11 +2,10 @@ package report
 
 import (
 	"errors"
-	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/shell"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 )
 
@@ -75,32 +74,14 @@ func NewFinding(name string, severity Severity, says string, about ...string) Fi
 	return Finding{Name: name, Severity: severity, Says: says, About: all[0], All: all, Count: len(all)}
 }
 
-var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-
-// Command returns a command line of this program, quoted for a POSIX shell.
+// Command returns a command line of this program, quoted for the user's shell.
 func Command(args ...string) string {
 	words := []string{"zkcontroller"}
 	for _, arg := range args {
-		words = append(words, Quote(arg))
+		words = append(words, shell.Current().Quote(arg))
 	}
 	return strings.Join(words, " ")
 }
 
-// Quote returns a word as a POSIX shell needs it.
-func Quote(word string) string {
-	switch {
-	case plainWord.MatchString(word):
-		return word
-	case isPrintable(word):
-		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-	}
-	escaped := []byte("$'")
-	for _, c := range []byte(word) {
-		if c < ' ' || c > '~' || c == '\'' || c == '\\' {
-			escaped = fmt.Appendf(escaped, `\%03o`, c)
-		} else {
-			escaped = append(escaped, c)
-		}
-	}
-	return string(escaped) + "'"
-}
+// Quote returns a word as a POSIX shell needs it, for commands that only Unix has.
+func Quote(word string) string { return shell.POSIX.Quote(word) }
