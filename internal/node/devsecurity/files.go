@@ -73,9 +73,9 @@ func (c *Credentials) files(dir string, bootstrap func(string) []string) map[str
 		"alice-plain.properties": client(SASLPlaintext, c.login(sasl.Plain, Alice)),
 		"alice-oauth.properties": client(SASLSSL, c.login(sasl.OAuthBearer, Alice)),
 		"alice-tls.properties":   client(SSL, keyStore(c.clients[Alice])),
-		// librdkafka's files have no escapes.
+		// librdkafka's files have no escapes, but our tools read them as properties. Slashes suit both on Windows.
 		"alice.librdkafka": fmt.Sprintf("bootstrap.servers=%s\nsecurity.protocol=%s\nssl.ca.location=%s\nsasl.mechanisms=%s\nsasl.username=%s\nsasl.password=%s\n",
-			strings.Join(bootstrap(SASLSSL), ","), SASLSSL, trust, sasl.SCRAMSHA512, Alice, c.passwords[Alice]),
+			strings.Join(bootstrap(SASLSSL), ","), SASLSSL, filepath.ToSlash(trust), sasl.SCRAMSHA512, Alice, c.passwords[Alice]),
 		ZooKeeperFile: propfile.Format(map[string]string{
 			"zookeeper.ssl.client.enable": "true", "zookeeper.clientCnxnSocket": "org.apache.zookeeper.ClientCnxnSocketNetty",
 			"zookeeper.ssl.truststore.location": trust, "zookeeper.ssl.keystore.location": filepath.Join(dir, Admin+".pem"),
