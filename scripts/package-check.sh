@@ -42,8 +42,15 @@ debian=$(sed -E 's/-([0-9]+)-g/+\1.g/; s/-/~/' <<<"$version" | tr - .)
 artifacts=(junit spring)
 for target in "${@:3}"; do
   artifacts+=("${target/\//-}")
-  archive=zkcontroller_${version}_${target/\//_}.tar.gz
-  lists "$archive" "$(tar -tzf "$archive")" /zkcontroller /README.md /docs/dev.md /LICENSE /THIRD_PARTY_LICENSES /man/zkcontroller.1
+  archive=zkcontroller_${version}_${target/\//_}
+  if [[ $target == windows/* ]]; then
+    program=zkcontroller.exe
+    files=$(jar tf "$archive.zip")
+  else
+    program=zkcontroller
+    files=$(tar -tzf "$archive.tar.gz")
+  fi
+  lists "$archive" "$files" /$program /README.md /docs/dev.md /LICENSE /THIRD_PARTY_LICENSES /man/zkcontroller.1
   [[ $target == linux/* ]] || continue
   deb=zkcontroller_${version}_${target#*/}.deb
   if command -v dpkg-deb >/dev/null; then
@@ -66,5 +73,6 @@ for name in "${artifacts[@]}"; do
   for file in "$base"{.pom,.jar,-sources.jar,-javadoc.jar}{,.md5,.sha1,${GPG_KEY:+.asc}}; do
     [ -s "$file" ] || fail "the Maven repository lacks ${file##*/}"
   done
+  [[ $name != windows-* ]] || lists "the jar of $name" "$(jar tf "$base.jar")" /zkcontroller.exe
   has "the POM of $name" "$(cat "$base.pom")" "<version>$version<" "<"{name,description,url,license,developer,scm}">"
 done

@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 umask 022
 go=${GO:-go}
-platforms="linux/amd64 linux/arm64 darwin/amd64 darwin/arm64"
+platforms="linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64"
 targets=${TARGETS:-$platforms}
 home=https://github.com/zkcontroller/zkcontroller
 authors="The zkcontroller authors"
@@ -114,7 +114,11 @@ for target in $targets; do
   built=$(stage program "$work/$name" "$target")
   # The version of a source archive cannot be read from another platform's program.
   [[ $built == "$version" || ! -e .git ]] || die "the program for $target has the version $built; did the clone change?"
-  tar -C "$work" --owner=0 --group=0 -czf "$work/dist/$name.tar.gz" "$name"
+  if [ "$os" = windows ]; then
+    python3 -m zipfile --create "$work/dist/$name.zip" "$work/$name"
+  else
+    tar -C "$work" --owner=0 --group=0 -czf "$work/dist/$name.tar.gz" "$name"
+  fi
   if [ "$os" = linux ]; then debian_package "$work/$name" "$arch"; fi
   folders+=("$work/$name")
 done

@@ -54,6 +54,12 @@ jobs:
       contents: read
     uses: ./.github/workflows/gate.yml
 
+  windows:
+    needs: check
+    permissions:
+      contents: read
+    uses: ./.github/workflows/windows.yml
+
   package:
     needs: check
     runs-on: ubuntu-24.04 # has Python, JDK 17, Maven and gpg
@@ -108,7 +114,7 @@ jobs:
 
   # Maven Central checks the token, the namespace and the signatures, and keeps the upload private.
   validate-maven:
-    needs: [gate, package]
+    needs: [gate, windows, package]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     environment: release

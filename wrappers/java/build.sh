@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the JUnit extension and the Spring adapter (docs/testing.md).
-# Needs Maven and a JDK, 17 or later.
+# Needs Maven and a JDK, 17 or later. On Windows, run it in Git Bash.
 #   build.sh OUTDIR VERSION DIR...  writes OUTDIR/zkcontroller_VERSION_maven.tar.gz, a Maven repository.
 #                                   Each DIR is named ..._OS_ARCH and holds the program and its licenses.
 #                                   GPG_KEY names the key that signs the files. JAVADOC=no leaves out the Javadoc jars.
@@ -26,6 +26,12 @@ for program in mvn javac jar; do
 done
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
+separator=:
+if command -v cygpath >/dev/null; then # Git Bash, whose own paths mean nothing to Java
+  here=$(cygpath -m "$here")
+  work=$(cygpath -m "$work")
+  separator=';'
+fi
 sha1=sha1sum
 command -v $sha1 >/dev/null || sha1=shasum
 md5=md5sum
@@ -106,19 +112,20 @@ EOF
 
 # profile PLATFORM prints the profile with which Maven chooses that platform's artifact.
 profile() {
-  local os arch
+  local key=name os arch
   case $1 in
   linux-amd64) os=linux arch=amd64 ;;
   linux-arm64) os=linux arch=aarch64 ;;
   darwin-amd64) os='mac os x' arch=x86_64 ;;
   darwin-arm64) os='mac os x' arch=aarch64 ;;
+  windows-amd64) key=family os=windows arch=amd64 ;; # the name includes the release
   *) return 0 ;; # the user names this artifact
   esac
   cat <<EOF
 
     <profile>
       <id>$1</id>
-      <activation><os><name>$os</name><arch>$arch</arch></os></activation>
+      <activation><os><$key>$os</$key><arch>$arch</arch></os></activation>
       <dependencies>
         <dependency><groupId>$group</groupId><artifactId>zkcontroller-$1</artifactId><version>$version</version><scope>runtime</scope></dependency>
       </dependencies>
@@ -172,7 +179,9 @@ for dir in "$@"; do
   [[ $dir =~ _([a-z]+)_([a-z0-9]+)/?$ ]] || die "the name of $dir does not end in _OS_ARCH"
   platform=${BASH_REMATCH[1]}-${BASH_REMATCH[2]}
   mkdir -p "$work/$platform"/{META-INF,"zkcontroller-$platform"}
-  cp "$dir/zkcontroller" "$work/$platform/zkcontroller-$platform"
+  program=zkcontroller
+  [[ $platform != windows-* ]] || program+=.exe
+  cp "$dir/$program" "$work/$platform/zkcontroller-$platform"
   cp "$dir"/{LICENSE,NOTICE,THIRD_PARTY_LICENSES} "$work/$platform/META-INF"
   artifact "zkcontroller-$platform" "$work/$platform" "$work/readme.jar" "$work/readme.jar" "The zkcontroller program for $platform"
   profiles+=$(profile "$platform")
@@ -184,7 +193,7 @@ library main "$1"
 artifact zkcontroller-junit "$work"/main{,-sources.jar,-javadoc.jar} "A Kafka cluster for JUnit 5 tests" "
   <profiles>$profiles
   </profiles>"
-libraries+=:$work/main
+libraries+=$separator$work/main
 library spring "$1"
 artifact zkcontroller-spring "$work"/spring{,-sources.jar,-javadoc.jar} "Runs Spring's @EmbeddedKafka tests on zkcontroller" "
   <dependencies>
@@ -192,7 +201,7 @@ artifact zkcontroller-spring "$work"/spring{,-sources.jar,-javadoc.jar} "Runs Sp
   </dependencies>"
 if [ -n "$install" ]; then
   # The path of a library shows where Maven's settings have put the local repository.
-  repository=$(tr : '\n' <<<"$libraries" | sed -n 's,/org/junit/jupiter/junit-jupiter-api/.*,,p')
+  repository=$(tr "$separator" '\n' <<<"$libraries" | sed -n 's,\\,/,g; s,/org/junit/jupiter/junit-jupiter-api/.*,,p')
   [ -d "$repository" ] || die "cannot find the local Maven repository in the class path $libraries"
   cp -R "$work/repository/." "$repository"
   echo "Installed $group:zkcontroller-junit and zkcontroller-spring into $repository"

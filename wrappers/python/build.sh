@@ -2,7 +2,7 @@
 # Builds or lints the Python package. The tools go to .cache/python, as pinned in constraints.txt.
 #
 #   build.sh OUTDIR VERSION DIR...   a wheel for each DIR, which is named NAME_OS_ARCH and has
-#                                    zkcontroller, LICENSE, NOTICE and THIRD_PARTY_LICENSES
+#                                    the program, LICENSE, NOTICE and THIRD_PARTY_LICENSES
 #   build.sh wheel OUTDIR            builds the program, and a wheel for this machine
 #   build.sh check WHEEL...          applies twine's checks, and refuses relative links, which are dead on PyPI
 #   build.sh ready                   installs the tools for building and checking
@@ -67,7 +67,7 @@ if [ $# = 2 ] && [ "$1" = wheel ]; then
 elif [ $# -ge 3 ]; then
   for dir in "${@:3}"; do
     dir=$(cd "$dir" && pwd)
-    if [[ ! $dir =~ _(linux|darwin)_(amd|arm)64$ ]]; then # it would get this machine's tag
+    if [[ ! $dir =~ _((linux|darwin)_(amd|arm)64|windows_amd64)$ ]]; then # it would get this machine's tag
       echo "python: hatch_build.py has no wheel tag for the platform of $dir" >&2
       exit 1
     fi

@@ -21,6 +21,7 @@ PLATFORMS = {
     "linux_arm64": "manylinux2014_aarch64.manylinux_2_17_aarch64.musllinux_1_1_aarch64",
     "darwin_amd64": "macosx_12_0_x86_64",
     "darwin_arm64": "macosx_12_0_arm64",
+    "windows_amd64": "win_amd64",
 }
 
 VERSION = re.compile(
@@ -87,7 +88,7 @@ class PlatformHook(BuildHookInterface[Any]):
         if version == "editable":
             raise SystemExit("zkcontroller: an editable install would lack the program; leave out -e")
         folder, target = Path(staged("WHEEL_FOLDER")), staged("WHEEL_TARGET")
-        # Only pip builds for other platforms, such as Windows, and only for the machine it runs on.
+        # Only pip builds for other platforms, such as FreeBSD, and only for the machine it runs on.
         platform = PLATFORMS.get(target) or re.sub(r"[-.]", "_", sysconfig.get_platform())
         build_data.update(tag=f"py3-none-{platform}", pure_python=False)
         program = "zkcontroller.exe" if target.startswith("windows") else "zkcontroller"

@@ -48,7 +48,7 @@ func buildWheels(dir, version string, platforms ...string) ([]string, error) {
 	args := []string{filepath.Join(dir, "dist"), version}
 	for _, platform := range platforms {
 		folder := filepath.Join(dir, "zkcontroller_"+version+"_"+platform)
-		err := errors.Join(os.Mkdir(folder, 0o755), os.Symlink(small, filepath.Join(folder, "zkcontroller")))
+		err := errors.Join(os.Mkdir(folder, 0o755), os.Symlink(small, filepath.Join(folder, programFor(platform))))
 		for _, name := range licenses {
 			err = errors.Join(err, os.WriteFile(filepath.Join(folder, name), []byte(platform), 0o644))
 		}
@@ -61,6 +61,13 @@ func buildWheels(dir, version string, platforms ...string) ([]string, error) {
 		return nil, err
 	}
 	return filepath.Glob(filepath.Join(dir, "dist", "*"))
+}
+
+func programFor(platform string) string {
+	if strings.HasPrefix(platform, "windows") {
+		return "zkcontroller.exe"
+	}
+	return "zkcontroller"
 }
 
 func setUp(env []string, name string, args ...string) error {
@@ -149,10 +156,11 @@ func TestWheelsOfAllPlatforms(t *testing.T) {
 	installed(t, "python")
 	dir := t.TempDir()
 	tags := map[string]string{
-		"linux_amd64":  "manylinux2014_x86_64.manylinux_2_17_x86_64.musllinux_1_1_x86_64",
-		"linux_arm64":  "manylinux2014_aarch64.manylinux_2_17_aarch64.musllinux_1_1_aarch64",
-		"darwin_amd64": "macosx_12_0_x86_64",
-		"darwin_arm64": "macosx_12_0_arm64",
+		"linux_amd64":   "manylinux2014_x86_64.manylinux_2_17_x86_64.musllinux_1_1_x86_64",
+		"linux_arm64":   "manylinux2014_aarch64.manylinux_2_17_aarch64.musllinux_1_1_aarch64",
+		"darwin_amd64":  "macosx_12_0_x86_64",
+		"darwin_arm64":  "macosx_12_0_arm64",
+		"windows_amd64": "win_amd64",
 	}
 	if _, err := buildWheels(dir, "v1.2.3-rc.1", slices.Collect(maps.Keys(tags))...); err != nil {
 		t.Fatal(err)
@@ -176,8 +184,10 @@ func TestWheelsOfAllPlatforms(t *testing.T) {
 		if text, err := fs.ReadFile(wheel, info+"METADATA"); err != nil || strings.Contains(string(text), "Requires-Dist") {
 			t.Errorf("%s must depend on nothing; error %v, metadata:\n%s", platform, err, text)
 		}
-		if _, err := fs.Stat(wheel, "zkcontroller/py.typed"); err != nil {
-			t.Errorf("%s: %v", platform, err)
+		for _, name := range []string{"py.typed", "bin/" + programFor(platform)} {
+			if _, err := fs.Stat(wheel, "zkcontroller/"+name); err != nil {
+				t.Errorf("%s: %v", platform, err)
+			}
 		}
 	}
 }

@@ -60,10 +60,12 @@ class Process:
                 stderr=self._stderr,
                 env={name: value for name, value in os.environ.items() if not name.startswith("ZKC_")},
                 start_new_session=True,  # Ctrl-C in a debugger must not stop the cluster
+                creationflags=getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0),  # the same on Windows
             )
         except BaseException as e:
             self._release()
             if isinstance(e, OSError):
+                e.filename = e.filename or PROGRAM  # Windows leaves it out
                 raise ClusterError(f"zkcontroller cannot be run: {e}; install the wheel for this platform") from None
             raise
         finally:

@@ -82,6 +82,7 @@ def test_missing_program(monkeypatch, tmp_path):
         Cluster()
 
 
+@pytest.mark.skipif(os.name == "nt", reason="Windows has no SIGQUIT")
 def test_crash_shows_the_output():
     cluster = Cluster()
     child = cluster._process._child

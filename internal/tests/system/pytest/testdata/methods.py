@@ -152,6 +152,7 @@ def test_close(kafka):
         kafka.timeline()
 
 
+@pytest.mark.skipif(os.name == "nt", reason="Windows cannot fork")
 def test_forked_child_can_use_but_not_close_it(kafka):
     def work():
         with kafka:

@@ -10,7 +10,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Objects;
@@ -21,6 +20,7 @@ import java.util.Objects;
  */
 final class Program {
   private static final String PREFIX = "zkcontroller-junit-";
+  private static final String NAME = platform().startsWith("windows") ? "zkcontroller.exe" : "zkcontroller";
   private static Path path;
   private static FileChannel lock; // the garbage collector would release it
 
@@ -29,11 +29,12 @@ final class Program {
   static synchronized Path path() {
     if (path == null) {
       String artifact = "zkcontroller-" + platform();
-      try (InputStream packed = Program.class.getResourceAsStream("/" + artifact + "/zkcontroller")) {
+      try (InputStream packed = Program.class.getResourceAsStream("/" + artifact + "/" + NAME)) {
         if (packed == null) {
           String version = Objects.toString(Program.class.getPackage().getImplementationVersion(), "VERSION");
           throw new ClusterException("the program for this platform is not on the class path; add the test dependency"
-              + " io.github.zkcontroller:" + artifact + ":" + version + " (releases have Linux and macOS, on amd64 and arm64)");
+              + " io.github.zkcontroller:" + artifact + ":" + version
+              + " (releases have Linux and macOS on amd64 and arm64, and Windows on amd64)");
         }
         path = unpack(packed);
       } catch (IOException e) {
@@ -53,15 +54,13 @@ final class Program {
     ProcessHandle jvm = ProcessHandle.current();
     String ours = PREFIX + jvm.pid() + "-" + jvm.info().startInstant().orElse(Instant.EPOCH).toEpochMilli() + "-";
     Path folder = Files.createTempDirectory(ours).toAbsolutePath(); // with mode 0700
-    Path program = folder.resolve("zkcontroller");
-    folder.toFile().deleteOnExit();
-    folder.resolve("lock").toFile().deleteOnExit();
-    program.toFile().deleteOnExit();
+    Path program = folder.resolve(NAME);
 
     // The file gets its name once it is locked, so that no other JVM takes it for abandoned.
     lock = FileChannel.open(folder.resolve("new"), CREATE_NEW, WRITE);
     lock.tryLock();
     Files.move(folder.resolve("new"), folder.resolve("lock"));
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> remove(folder, lock), "zkcontroller-cleanup"));
 
     try (DirectoryStream<Path> others = Files.newDirectoryStream(folder.getParent(), PREFIX + "*")) {
       for (Path other : others) {
@@ -72,7 +71,21 @@ final class Program {
       }
     }
     Files.copy(packed, program);
-    return Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("r-x------"));
+    if (!program.toFile().setExecutable(true)) {
+      throw new IOException("cannot make " + program + " executable");
+    }
+    return program;
+  }
+
+  private static void remove(Path folder, FileChannel itsLock) {
+    try {
+      Files.deleteIfExists(folder.resolve(NAME));
+      Files.delete(folder.resolve("lock"));
+      itsLock.close(); // Windows may keep a deleted file until it is closed
+      Files.delete(folder);
+    } catch (IOException e) {
+      // Windows cannot delete a program that still runs. The lock file then stays, so a later JVM tries again.
+    }
   }
 
   private static void removeIfAbandoned(Path other, Path ours) {
@@ -82,9 +95,7 @@ final class Program {
       }
       try (FileChannel file = FileChannel.open(other.resolve("lock"), WRITE)) {
         if (file.tryLock() != null) {
-          Files.deleteIfExists(other.resolve("zkcontroller"));
-          Files.delete(other.resolve("lock"));
-          Files.delete(other);
+          remove(other, file);
         }
       }
     } catch (IOException e) {

@@ -256,7 +256,8 @@ class ClusterTest {
       child.destroyForcibly();
       child.onExit().join();
     });
-    assertRefused("exit code 137", kafka::timeline);
+    int killed = System.getProperty("os.name").startsWith("Windows") ? 1 : 137;
+    assertRefused("exit code " + killed, kafka::timeline);
     kafka.close();
     assertRefused("closed", kafka::timeline);
   }
