@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -80,6 +81,9 @@ func logDirsAnswer(req *kmsg.DescribeLogDirsRequest, dirs []brokers.LogDir) kmsg
 		dir.Dir, dir.ErrorCode, dir.TotalBytes, dir.UsableBytes = d.Path, int16(d.Error), d.TotalBytes, d.UsableBytes
 		if d.Error == kafka.NoError && filepath.IsAbs(d.Path) { // here, so that a slow disk does not hold up the broker
 			dir.TotalBytes, dir.UsableBytes = diskSpace(d.Path)
+			if total, usable, ok := testhook.DiskSpace(); ok {
+				dir.TotalBytes, dir.UsableBytes = total, usable
+			}
 		}
 		for _, log := range d.Logs {
 			if wanted != nil && !wanted[log.Partition] {

@@ -152,6 +152,7 @@ type LogDir struct {
 	Path     string
 	Error    kafka.ErrorCode
 	Replicas []Replica
+	Volume
 }
 
 // Replica is a log on a broker's disk, whether or not it is assigned to the broker.

@@ -57,7 +57,11 @@ func (w *walkedLogDirs) ReadFrom(src []byte) error {
 			replica.Topic = topic
 			dir.Replicas = append(dir.Replicas, replica)
 		})
-		r.skipSince(4, 16) // the volume's size and free space
+		var size, usable int64 = -1, -1
+		if r.version >= 4 {
+			size, usable = r.int64(), r.int64()
+		}
+		dir.Volume = VolumeOf(dir.Path, dir.Error, size, usable)
 		r.tags()
 		w.dirs = append(w.dirs, dir)
 	}

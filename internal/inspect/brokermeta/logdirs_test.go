@@ -12,7 +12,7 @@ import (
 func TestLogDirsAreReadInEveryVersion(t *testing.T) {
 	type partitions = []kmsg.DescribeLogDirsResponseDirTopicPartition
 	resp := kmsg.DescribeLogDirsResponse{Dirs: []kmsg.DescribeLogDirsResponseDir{
-		{Dir: "/a", TotalBytes: 9, Topics: []kmsg.DescribeLogDirsResponseDirTopic{
+		{Dir: "/a", TotalBytes: 9, UsableBytes: 2, Topics: []kmsg.DescribeLogDirsResponseDirTopic{
 			{Topic: "t", Partitions: partitions{{Partition: 1, Size: 1<<40 + 1<<31}, {Partition: 2, OffsetLag: 7, IsFuture: true}}},
 			{Topic: "u", Partitions: partitions{{Size: 3}}}}},
 		{Dir: "/b", ErrorCode: int16(kafka.KafkaStorageError)}}}
@@ -26,6 +26,10 @@ func TestLogDirsAreReadInEveryVersion(t *testing.T) {
 			err := w.ReadFrom(data)
 			return w.dirs, err
 		}
+		want[0].Volume = Volume{-1, -1}
+		if resp.Version >= 4 {
+			want[0].Volume = Volume{9, 2}
+		}
 		data := resp.AppendTo(nil)
 		if got, err := read(data); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("version %d: %+v, %v", resp.Version, got, err)
@@ -36,4 +40,18 @@ func TestLogDirsAreReadInEveryVersion(t *testing.T) {
 			}
 		}
 	}
+}
+
+func FuzzLogDirs(f *testing.F) {
+	resp := kmsg.DescribeLogDirsResponse{Version: 4, Dirs: []kmsg.DescribeLogDirsResponseDir{{Dir: "/a", TotalBytes: 9, UsableBytes: 2}}}
+	f.Add(resp.AppendTo(nil))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		w := logDirsWalk{&kmsg.DescribeLogDirsRequest{Version: 4}}.ResponseKind().(*walkedLogDirs)
+		_ = w.ReadFrom(data) // most inputs are cut short
+		for _, dir := range w.dirs {
+			if dir.NearlyFull(0) && dir.Usable < 0 {
+				t.Errorf("unknown space counts as full: %+v", dir)
+			}
+		}
+	})
 }

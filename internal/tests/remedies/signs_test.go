@@ -175,7 +175,7 @@ func TestDoctorSaysWhenItCannotTellARestoredBackup(t *testing.T) {
 
 // A producer and a group that commits each record work throughout, also between doctor's checks.
 func TestSignsRaiseNoFalseAlarm(t *testing.T) {
-	alarm := regexp.MustCompile(`(?m)^(error|warning) +(high-watermark|controller-loop|reassignment-inconsistent|cluster-id|producer-ids|log-behind|brokers-not|quota|zookeeper-|views-differ)|restored from a backup`)
+	alarm := regexp.MustCompile(`(?m)^(error|warning) +(\w+-flapping|disk-|high-watermark|controller-loop|reassignment-inconsistent|cluster-id|producer-ids|log-behind|brokers-not|quota|zookeeper-|views-differ)|restored from a backup`)
 	for _, version := range []kafka.ProtocolVersion{kafka.V3_9IV0, oldRelease} {
 		onScene(t, version, "abc", func(s scene) {
 			s.create(kafka.OffsetsTopic, "abc")

@@ -3,7 +3,16 @@ package testenv
 import (
 	"os"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 )
+
+// Emulated brokers report a half-empty disk, so that doctor's findings do not depend on the machine's.
+func init() {
+	if _, _, set := testhook.DiskSpace(); !set {
+		_ = os.Setenv(testhook.DiskSpaceVariable, "1000000000000 500000000000") // the name is valid
+	}
+}
 
 // ClearSettings removes the variables that configure zkcontroller. A terminal may have ZKC_ZOOKEEPER
 // set to a cluster in use, which the commands of a plain "go test" must never reach.

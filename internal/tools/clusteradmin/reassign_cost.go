@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
@@ -23,19 +24,32 @@ import (
 
 // AskSizes fills in missing sizes if admin can ask brokers. A failure is only a warning.
 func AskSizes(ctx context.Context, admin Admin, on *reassignplan.Conditions, notes io.Writer) {
-	a, ok := admin.(ByRequest)
-	if !ok || on.Sizes != nil {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, min(a.Timeout/4, 3*time.Second))
-	defer cancel()
-	var err error
-	if on.Sizes, err = a.Sizes(ctx); err != nil {
-		fmt.Fprint(notes, report.Wrap("warning: ", "  ", err.Error()))
+	if on.Sizes == nil {
+		askLogDirs(ctx, admin, on, notes)
 	}
 }
 
-// PrintCost prints and returns the cost of moves. If it is unknown, the moves can still start.
+// askLogDirs is AskSizes, but always asks. It returns the answers, or nil if admin cannot ask brokers.
+func askLogDirs(ctx context.Context, admin Admin, on *reassignplan.Conditions, notes io.Writer) *brokermeta.Cluster {
+	a, ok := admin.(ByRequest)
+	if !ok {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(a.Timeout/4, 3*time.Second))
+	defer cancel()
+	answers, err := a.logDirs(ctx)
+	switch {
+	case on.Sizes != nil:
+	case err != nil:
+		fmt.Fprint(notes, report.Wrap("warning: ", "  ", a.sizesError(ctx, err).Error()))
+	default:
+		on.Sizes = largestReplicas(answers)
+	}
+	return answers
+}
+
+// PrintCost prints and returns the cost of moves, and warns if they may fill a disk. If the cost is
+// unknown, the moves can still start.
 func PrintCost(ctx context.Context, admin Admin, moves []zkpaths.Reassignment, on reassignplan.Conditions, w io.Writer) reassignplan.Cost {
 	c, err := ReadCluster(ctx, admin, TopicsOf(PartitionsOf(moves)))
 	if err != nil {
@@ -43,9 +57,17 @@ func PrintCost(ctx context.Context, admin Admin, moves []zkpaths.Reassignment, o
 		return reassignplan.Cost{}
 	}
 	_, on.ByZnode = admin.(ByZnode)
-	AskSizes(ctx, admin, &on, w)
+	answers := askLogDirs(ctx, admin, &on, w)
 	cost := reassignplan.Estimate(ctx, c, moves, on)
 	WriteCost(w, cost)
+	byRequest, _ := admin.(ByRequest)
+	shortages, gaps := answers.Shortages(c, moves, byRequest.DirPlan.Dirs)
+	for _, s := range shortages {
+		fmt.Fprint(w, report.Wrap("warning: ", "  ", fmt.Sprintf("broker %d: %s; %s", s.Broker, s.Says, brokermeta.ShortageRemedy)))
+	}
+	for _, gap := range gaps {
+		fmt.Fprint(w, report.Wrap("not checked: ", "  ", gap.What+"; "+gap.How))
+	}
 	return cost
 }
 

@@ -7,6 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -15,9 +17,13 @@ import (
 // Sizes is like logSizes, with a remedy in its error.
 func (a ByRequest) Sizes(ctx context.Context) (planfile.Sizes, error) {
 	sizes, err := a.logSizes(ctx)
-	if err == nil {
-		return sizes, nil
+	if err != nil {
+		return nil, a.sizesError(ctx, err)
 	}
+	return sizes, nil
+}
+
+func (a ByRequest) sizesError(ctx context.Context, err error) error {
 	kind := errkind.Unreachable
 	if e := a.Client.settings.Diagnose(ctx, a.Client.seeds[0], err); e != nil {
 		if err = e; !e.Closed {
@@ -26,12 +32,31 @@ func (a ByRequest) Sizes(ctx context.Context) (planfile.Sizes, error) {
 	} else if NotAuthorized(err) {
 		kind = errkind.Other
 	}
-	return nil, kind.Errorf("ask the brokers for sizes (DescribeLogDirs): %w; --sizes takes them from a file", err)
+	return kind.Errorf("ask the brokers for sizes (DescribeLogDirs): %w; --sizes takes them from a file", err)
 }
 
-// logSizes returns the size of each partition's largest replica. It fails only if no broker answers.
+// logSizes returns the size of each partition's largest replica.
 func (a ByRequest) logSizes(ctx context.Context) (planfile.Sizes, error) {
-	sizes, answered := planfile.Sizes{}, false
+	answers, err := a.logDirs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return largestReplicas(answers), nil
+}
+
+func largestReplicas(answers *brokermeta.Cluster) planfile.Sizes {
+	sizes := planfile.Sizes{}
+	for _, b := range answers.Brokers {
+		for _, r := range b.Replicas() {
+			sizes[r.TopicPartition] = max(sizes[r.TopicPartition], r.Size)
+		}
+	}
+	return sizes
+}
+
+// logDirs returns the brokers that describe their log directories. It fails only if none does.
+func (a ByRequest) logDirs(ctx context.Context) (*brokermeta.Cluster, error) {
+	answers := new(brokermeta.Cluster)
 	var failure error
 	var shards []kgo.ResponseShard
 	for try := 0; len(shards) == 0 && try <= len(a.Client.SeedBrokers()); try++ { // see metadata
@@ -47,18 +72,23 @@ func (a ByRequest) logSizes(ctx context.Context) (planfile.Sizes, error) {
 			failure = err
 			continue
 		}
-		answered = true
-		for _, dir := range resp.Dirs {
-			for _, t := range dir.Topics {
-				for _, p := range t.Partitions {
-					tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
-					sizes[tp] = max(sizes[tp], p.Size)
-				}
-			}
+		dirs := brokermeta.Known(slicesx.Map(resp.Dirs, logDirOf))
+		answers.Brokers = append(answers.Brokers, brokermeta.Broker{ID: kafka.BrokerID(shard.Meta.NodeID), LogDirs: dirs})
+	}
+	if len(answers.Brokers) == 0 {
+		return answers, failure
+	}
+	return answers, nil
+}
+
+func logDirOf(described kmsg.DescribeLogDirsResponseDir) brokermeta.LogDir {
+	dir := brokermeta.LogDir{Path: described.Dir, Error: kafka.ErrorCode(described.ErrorCode)}
+	dir.Volume = brokermeta.VolumeOf(dir.Path, dir.Error, described.TotalBytes, described.UsableBytes)
+	for _, t := range described.Topics {
+		for _, p := range t.Partitions {
+			tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
+			dir.Replicas = append(dir.Replicas, brokermeta.Replica{TopicPartition: tp, Size: p.Size, Future: p.IsFuture})
 		}
 	}
-	if !answered && failure != nil {
-		return nil, failure
-	}
-	return sizes, nil
+	return dir
 }

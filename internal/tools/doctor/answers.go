@@ -27,6 +27,7 @@ var answerRules = []rule{
 	{"broker-not-answering", report.Error, findBrokerNotAnswering, "a broker does not answer, or the wrong one does", "check the process and `advertised.listeners`"},
 	{"broker-without-metadata", report.Error, findBrokerWithoutMetadata, "a broker has received no metadata from the controller", "allow the controller's principal ClusterAction"},
 	{"log-dir-failed", report.Error, findLogDirFailed, "a broker's log directory is offline", "repair it and restart the broker; before you replace it, elect leaders on other brokers"},
+	{"disk-nearly-full", report.Warning, findDiskNearlyFull, "the volume of a log directory is 95% full", "make room on it"},
 	{"replicas-missing", report.Error, findReplicasMissing, "`run --guard-lost-disks` keeps partitions offline, because a broker has no folder for them", "let a replica with records lead, or create the empty folder to start without them"},
 	{"leader-not-serving", report.Error, findLeaderNotServing, "a leader refuses requests for its own partition", "read its log, or restart it"},
 	{"topic-not-in-zookeeper", report.Error, findTopicNotInZooKeeper, "brokers serve a topic that has no znodes", "restart nothing, and restore the znodes"},
@@ -93,7 +94,7 @@ func (f *facts) comparable() bool { return f.answers != nil && !f.mayBeKRaft() }
 
 // brokerGaps lists what the brokers could have told and did not.
 func (c *check) brokerGaps() []report.Gap {
-	gaps := c.answers.Gaps(askedParts)
+	gaps := append(c.answers.Gaps(askedParts), c.answers.SpaceGaps()...)
 	switch {
 	case c.answers == nil && c.Source.Kind == "snapshot":
 		gaps[0].How = "run doctor with --probe on the live cluster"

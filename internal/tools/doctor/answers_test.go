@@ -155,6 +155,8 @@ var answerScenarios = []answerScenario{
 	{"a closed port", nil, func(a answers) { a.silence(12, brokermeta.ErrUnreachable) }, "e broker-unreachable|broker 12|", "leaders of broker 12"},
 	{"a failed login", nil, func(a answers) { a.silence(12, brokermeta.ErrLogin) }, "e broker-login-fails|broker 12|", ""},
 	{"no client for a secured broker", nil, func(a answers) { a.silence(12, brokermeta.ErrNoListener) }, "", "give --command-config"},
+	{"a nearly full disk", nil, func(a answers) { a.Broker(12).LogDirs.Value[0].Volume = brokermeta.Volume{Total: 1000, Usable: 40} }, "w disk-nearly-full|broker 12|40 B of 1000 B free", "make room"},
+	{"a disk with room", nil, func(a answers) { a.Broker(12).LogDirs.Value[0].Volume = brokermeta.Volume{Total: 1000, Usable: 60} }, "", ""},
 	{"a silent broker", nil, func(a answers) { a.silence(12, brokermeta.ErrNoAnswer) }, "e broker-not-answering|broker 12|", ""},
 	{"a broker of another cluster", nil, func(a answers) { a.silence(12, brokermeta.ErrOtherCluster) }, "e broker-not-answering|broker 12|another cluster", "advertised.listeners"},
 	{"a silent bootstrap server", nil, func(a answers) { *a.Cluster = brokermeta.Cluster{BootstrapErr: brokermeta.ErrNoAnswer} }, "e broker-not-answering|bootstrap server|", ""},

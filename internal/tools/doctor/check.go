@@ -54,7 +54,8 @@ type check struct {
 	progressGaps []report.Gap // reassignments that could not be judged
 
 	elections []election // as each check so far saw them
-	watching  bool       // a rule needs another check, whatever else was found
+	flapping  flapping
+	watching  bool // a rule needs another check, whatever else was found
 
 	unconfirmed bool // an error was left out because no earlier check saw it
 	unsettled   bool // the same, not counting views, which differ for a moment in every busy cluster
@@ -137,6 +138,12 @@ func (c *check) holds(about string, detail int64, topics ...string) bool {
 }
 
 func (c *check) holdsAt(path string) bool { return c.holds(path, 0, topicOf(path)) }
+
+// holdsAcrossChecks is holds for a symptom that only a comparison of checks shows, and that no further one must confirm.
+func (c *check) holdsAcrossChecks(about string) bool {
+	c.earlier[symptom{rule: c.rule.name, about: about}] = true
+	return c.holds(about, 0)
+}
 
 // elapsed returns the time since a znode was written. In an idle cluster that may be the last write, so the local clock counts too.
 func (c *check) elapsed(stat zkpaths.Stat) time.Duration {

@@ -127,6 +127,7 @@ func (c *check) confirm(ctx context.Context, previous *check) (*Report, error) {
 		return nil, err
 	}
 	c.earlier, c.elections = previous.seen, previous.elections
+	c.flapping = previous.flapping
 	c.progress.history = previous.progress.history
 	maps.Copy(c.earlier, previous.earlier)
 	before := previous.cluster

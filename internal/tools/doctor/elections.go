@@ -49,8 +49,7 @@ func findControllerLoop(c *check) {
 		recent := c.Now().Sub(time.UnixMilli(node.Stat.Mtime)) < recentElection+c.Pause
 		c.watching = c.watching || recent && node.Stat.Version >= loopElections
 	case maxChecks:
-		c.earlier[symptom{c.rule.name, zkpaths.ControllerEpoch, 0}] = true // the earlier checks have seen it rise
-		if rise >= loopElections && c.holdsAt(zkpaths.ControllerEpoch) {
+		if rise >= loopElections && c.holdsAcrossChecks(zkpaths.ControllerEpoch) {
 			c.add(zkpaths.ControllerEpoch, "the epoch rose from %d to %d in %v although no broker started or stopped, so no controller lasts long enough to do its work",
 				c.elections[0].epoch, now.epoch, 2*c.Pause).evidence(zkpaths.ControllerEpoch, node.Stat, "%d", now.epoch).
 				remedy("there is a finding about a znode", "repair that; the next election then succeeds by itself").

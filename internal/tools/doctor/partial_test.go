@@ -71,8 +71,8 @@ var sampledPairs = []string{"D-002/under KRaft", "D-042/under KRaft", "D-015/wit
 	"an assignment was overwritten/with a lost topic id", "D-009/alone", "a copied topic/alone", "a move before Kafka 2.4/alone", "an unclean election is due/alone"}
 
 func TestKnowingLessIsNeverMoreDestructive(t *testing.T) {
-	// The first two read no znode. The last needs znodes that change, and has no commands.
-	found := map[string]bool{chrootNotAtEnd.name: true, noQuorum.name: true, "controller-loop": true}
+	// The first two read no znode. The others need znodes that change, and have no commands.
+	found := map[string]bool{chrootNotAtEnd.name: true, noQuorum.name: true, "controller-loop": true, "isr-flapping": true, "session-flapping": true}
 	var current string // the name of the background
 	cross := func(name string, change func(tree, *Options), always bool) {
 		for i, background := range backgrounds {

@@ -41,7 +41,8 @@ var remedyOrder = slices.Concat(
 		"nothing-to-do", "stuck-reassignment", "election-left-over", "too-many-children", "throttle-left-over"},
 	// A reassignment ends only when all its replicas are in sync.
 	[]string{"loopback-address", "isolated-broker", "log-dir-failed", "leader-not-serving", "broker-down", "unknown-broker", "under-replicated",
-		"reassignment-stalled", "reassignment-slow", "under-min-isr", "high-watermark-stalled", "quota-too-low", "log-behind-consumers"},
+		"reassignment-stalled", "reassignment-slow", "under-min-isr", "high-watermark-stalled", "quota-too-low", "log-behind-consumers",
+		"disk-nearly-full", "session-flapping", "isr-flapping"},
 	// A coordinator ends its transactions by itself once their partitions take writes.
 	[]string{"hanging-transaction"},
 	// These restart brokers, which is safe only now.

@@ -69,6 +69,8 @@ var sections = []struct {
 		{"unknown-broker", report.Error, findUnknownBroker, "a replica is assigned to a broker that may never have run", "start it, restore its `broker.id`, or reassign its replicas"},
 		{"isolated-broker", report.Error, findIsolatedBroker, "a leader seems cut off from the other brokers", "repair the network before you stop the broker"},
 		{"under-replicated", report.Error, findUnderReplicated, "a live broker is missing from ISRs", "wait, read the broker's log, give a dedicated controller a listener, or raise the leader epoch"},
+		{"isr-flapping", report.Warning, findISRFlapping, "a follower keeps leaving and joining ISRs", "look for long garbage collections, a slow disk or a saturated network"},
+		{"session-flapping", report.Warning, findSessionFlapping, "a broker keeps losing its ZooKeeper session", "look for restarts, long pauses or a bad link to ZooKeeper"},
 		{"broker-without-replicas", report.Info, findIdleBroker, "a registered broker has no replicas", "balance the replicas"},
 		{"invalid-broker-id", report.Error, findInvalidBrokerID, "a child of /brokers/ids is not a number", "delete the znode"},
 		{"duplicate-endpoint", report.Error, findDuplicateEndpoint, "two brokers advertise one address", "correct `advertised.listeners`"},

@@ -49,6 +49,7 @@ func (c Reassign) rehearse(r *rehearsal) {
 	r.checkPlacement(started)
 	r.checkSpread(c.Moves, started)
 	r.estimateCopy(started)
+	r.checkSpace(started)
 }
 
 func (c Cancel) rehearse(r *rehearsal) {

@@ -1,0 +1,196 @@
+package brokermeta
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Shortage is a broker whose disk a plan of reassignments may fill.
+type Shortage struct {
+	Broker  kafka.BrokerID
+	Certain bool // the copies fit under no choice
+	Says    string
+}
+
+// ShortageRemedy is the advice for every Shortage.
+const ShortageRemedy = "make room first, or choose another broker; a full disk takes all its replicas offline"
+
+// Shortages returns the brokers that may lack room for a plan, and what could not be checked. dirs has the
+// log directories that the plan names. c is nil if the brokers were not asked.
+//
+// Brokers say neither which directories share a volume nor which gets a new replica, and reassignments
+// end in any order. So a shortage is certain only if the best case fails, and possible if the worst one does.
+func (c *Cluster) Shortages(zk *zkmeta.Cluster, moves []zkpaths.Reassignment, dirs map[kafka.TopicPartition]map[kafka.BrokerID]string) (found []Shortage, gaps []report.Gap) {
+	changes := c.diskChanges(zk, moves, dirs)
+	var notAsked, tooOld, unsized []kafka.BrokerID
+	for _, id := range slices.Sorted(maps.Keys(changes)) {
+		b, change := c.Broker(id), changes[id]
+		switch {
+		case len(change.copies) == 0:
+		case b == nil || !b.LogDirs.Known:
+			notAsked = append(notAsked, id)
+		case b.omitsSpace():
+			tooOld = append(tooOld, id)
+		default:
+			if shortage, short := change.shortage(b); short {
+				found = append(found, shortage)
+			}
+			if change.unsized {
+				unsized = append(unsized, id)
+			}
+		}
+	}
+	how := "use df"
+	if c == nil {
+		how = "rehearse the plan with --probe"
+	}
+	gaps = append(spaceGaps(notAsked, how), spaceGaps(tooOld, reportedSince)...)
+	if unsized != nil {
+		gaps = append(gaps, report.Gap{What: "whether all copies fit on " + humanize.Brokers(unsized) + ", since some leaders report no size", How: "run doctor with --probe"})
+	}
+	return found, gaps
+}
+
+// diskChange is what a plan adds to the disks of one broker, and what it deletes there.
+type diskChange struct {
+	copies  []replicaCopy
+	unsized bool            // the size of a copy is not known, and counts as 0
+	freed   map[int64]int64 // by the size of the volume: only directories that agree in it may share one
+}
+
+type replicaCopy struct {
+	size int64
+	dir  string    // "" if the broker chooses
+	from storedLog // in a move between the broker's own directories
+}
+
+type storedLog struct {
+	dir          string
+	size, volume int64
+}
+
+func (c *Cluster) diskChanges(zk *zkmeta.Cluster, moves []zkpaths.Reassignment, dirs map[kafka.TopicPartition]map[kafka.BrokerID]string) map[kafka.BrokerID]*diskChange {
+	changes := map[kafka.BrokerID]*diskChange{}
+	on := func(id kafka.BrokerID) *diskChange {
+		if changes[id] == nil {
+			changes[id] = &diskChange{freed: map[int64]int64{}}
+		}
+		return changes[id]
+	}
+	current, future := c.storedLogs(moves)
+	for _, m := range moves {
+		p := zk.Partition(m.Partition)
+		if p == nil {
+			continue
+		}
+		replica := func(id kafka.BrokerID) kafka.PartitionReplica {
+			return kafka.PartitionReplica{TopicPartition: m.Partition, Broker: id}
+		}
+		for _, id := range kafka.Without(p.Replicas, m.Replicas) {
+			log := current[replica(id)]
+			on(id).freed[log.volume] += log.size
+		}
+		for _, id := range m.Replicas {
+			change, log, dir := on(id), current[replica(id)], dirs[m.Partition][id]
+			// A copy that has begun needs room only for the rest.
+			switch {
+			case !slices.Contains(p.Original(), id):
+				leader, sized := current[replica(p.Leader())]
+				change.copies = append(change.copies, replicaCopy{size: max(0, leader.size-log.size), dir: cmp.Or(dir, log.dir)})
+				change.unsized = change.unsized || !sized
+			case dir != "" && dir != log.dir:
+				change.copies = append(change.copies, replicaCopy{size: max(0, log.size-future[replica(id)].size), dir: dir, from: log})
+				change.freed[log.volume] += log.size
+			}
+		}
+	}
+	return changes
+}
+
+// storedLogs returns the logs of the partitions that move, and their copies in other log directories.
+func (c *Cluster) storedLogs(moves []zkpaths.Reassignment) (current, future map[kafka.PartitionReplica]storedLog) {
+	if c == nil {
+		return nil, nil
+	}
+	moving := map[kafka.TopicPartition]bool{}
+	for _, m := range moves {
+		moving[m.Partition] = true
+	}
+	current, future = map[kafka.PartitionReplica]storedLog{}, map[kafka.PartitionReplica]storedLog{}
+	for _, b := range c.Brokers {
+		for _, dir := range b.LogDirs.Value {
+			for _, r := range dir.Replicas {
+				logs := current
+				if r.Future {
+					logs = future
+				}
+				if moving[r.TopicPartition] {
+					logs[kafka.PartitionReplica{TopicPartition: r.TopicPartition, Broker: b.ID}] = storedLog{dir.Path, r.Size, dir.Total}
+				}
+			}
+		}
+	}
+	return current, future
+}
+
+func (c *diskChange) shortage(b *Broker) (_ Shortage, short bool) {
+	disks := slicesx.Filter(b.LogDirs.Value, func(d LogDir) bool { return d.Total > 0 })
+	var total int64
+	into := map[string]int64{} // by replicaCopy.dir
+	for _, r := range c.copies {
+		total += r.size
+		into[r.dir] += r.size
+	}
+	// In the worst case, one volume gets all copies before anything is deleted.
+	tight := slicesx.Filter(disks, func(d LogDir) bool {
+		mayGetCopies := into[""] > 0 || into[d.Path] > 0
+		return mayGetCopies && d.NearlyFull(total)
+	})
+	if len(tight) == 0 {
+		return Shortage{}, false
+	}
+	certain, outcome := !c.mayFit(disks, into, total), "may fill a disk"
+	if certain {
+		outcome = "cannot fit"
+	}
+	says := fmt.Sprintf("it would get %s, which %s: %s", humanize.Bytes(total), outcome, humanize.List(slicesx.Map(tight, LogDir.Space)))
+	return Shortage{b.ID, certain, says}, true
+}
+
+// mayFit tries the best case: no directory takes room from another, and deletions come first.
+func (c *diskChange) mayFit(disks []LogDir, into map[string]int64, total int64) bool {
+	var room int64
+	for _, freed := range c.freed {
+		room += freed
+	}
+	for _, d := range disks {
+		if into[d.Path] > d.Usable+c.freed[d.Total] {
+			return false
+		}
+		room += d.Usable
+	}
+	for _, r := range c.copies { // a replica lies in one directory
+		if !slices.ContainsFunc(disks, func(d LogDir) bool { return c.mayTake(d, r) }) {
+			return false
+		}
+	}
+	return total <= room
+}
+
+func (c *diskChange) mayTake(d LogDir, r replicaCopy) bool {
+	room := d.Usable + c.freed[d.Total]
+	if r.from.volume == d.Total { // its own source stays until it is complete
+		room -= r.from.size
+	}
+	allowed := r.dir == "" || r.dir == d.Path
+	return allowed && r.size <= room
+}
