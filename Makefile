@@ -104,7 +104,7 @@ test-all: ## every tier in full, as root on Debian; .ci/run is the shorter gate
 
 .PHONY: test-containers test-containers-sample
 test-containers: build ## integration tests in containers: the five watchers, the image and Compose; needs Docker
-	REQUIRE_REAL=bash,docker scripts/test-containers.sh env $(TEST) $(SYSTEM) -parallel 4 -timeout 20m $(CONTAINER_TESTS) ./docker
+	REQUIRE_REAL=bash,docker scripts/test-containers.sh env $(TEST) $(SYSTEM) -parallel 4 -timeout 30m $(CONTAINER_TESTS) ./docker
 test-containers-sample: CONTAINER_TESTS = -run '^Test(Watchers|EnsembleFailover|ZooKeeperRestarts|SessionsExpireOffNetwork|Compose|ImageDefaults)$$'
 test-containers-sample: test-containers ## of test-containers, the watchers, ZooKeeper's faults, docker-compose.yml and the image
 

@@ -40,5 +40,6 @@ echo "=== the browser"
 sample $system/browser TestClusterIsShown TestKilledBrokerLosesItsLeaders TestMoveByZnodeAndByItsCommand TestHostileZnodesStayText TestEachStepHasAnAddress
 
 echo "=== the scripts"
-sample . TestJudgeThatCannotRunSaysSo TestDepsListsWhatAUserCannotInstall TestUpWithoutRealPartsNamesDev TestImageGetsALinuxBinary
+sample . TestJudgeThatCannotRunSaysSo TestDepsListsWhatAUserCannotInstall TestUpWithoutRealPartsNamesDev TestImageGetsALinuxBinary \
+  TestImageOfZooKeeperIsThePublicOneIfPossible
 exit $code
