@@ -76,8 +76,8 @@ UNCACHED = $(FRESH)$(REQUIRE_REAL)$(TEST_FULL)$(TEST_SEED)$(RAPID_SEED)$(RAPID_C
 CACHED_TEST = $(RARE_GC) $(TEST) $(if $(UNCACHED),$(FLAGS),-vet=off) -parallel 4
 .PHONY: test test-rest
 test: build ## the controller, the brokers, ZooKeeper, zktest and a run of each command; needs only Go
-	@$(CACHED_TEST) $(CORE)
-	@echo 'Left out: the tools, the dashboard and other packages (make test-rest), and real servers (make test-containers, make test-real).'
+	@$(CACHED_TEST) $(CORE) && \
+		echo 'Left out: the tools, the dashboard and other packages (make test-rest), and real servers (make test-containers, make test-real).'
 test-rest: build ## the packages that "make test" leaves out; needs only Go
 	@$(CACHED_TEST) $(REST)
 
