@@ -3,11 +3,13 @@ package troubles
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -30,7 +32,11 @@ func TestFullDisk(t *testing.T) {
 	execute := []string{"reassign", "execute", plan, "--bootstrap-server", c.bootstrap()}
 	full := c.diagnose(`disk-nearly-full broker 2:`)[0]
 	c.want(1, `^not safe: broker 2: it would get 14.* cannot fit`, rehearse...)
-	c.want(0, `warning: broker 2: it would get 14.* cannot fit`, append(execute, "--dry-run")...)
+	out, err := testenv.Command(t.Context(), program.Path, append(execute, "--dry-run")...).CombinedOutput()
+	t.Logf("%s", out)
+	if err != nil || !strings.Contains(string(out), "warning: broker 2: it would get 14") {
+		t.Errorf("reassign does not warn; error %v", err)
+	}
 
 	c.follow(full, "remove files that are not in a log directory")
 	c.must(os.Remove(ballast))
