@@ -29,6 +29,19 @@ func findLogBehindConsumers(c *check) {
 	}
 }
 
+func (f *facts) leadersBehindConsumers() map[kafka.BrokerID]bool {
+	if f.answers == nil {
+		return nil
+	}
+	leaders := map[kafka.BrokerID]bool{}
+	for _, o := range f.answers.Overruns {
+		if f.mayHaveLostRecords(o.TopicPartition) {
+			leaders[f.cluster.Partition(o.TopicPartition).Leader()] = true
+		}
+	}
+	return leaders
+}
+
 // mayHaveLostRecords is false for a first leader that has run ever since. An offset beyond its log was set by hand.
 func (f *facts) mayHaveLostRecords(tp kafka.TopicPartition) bool {
 	p := f.cluster.Partition(tp)

@@ -156,6 +156,8 @@ func (c *check) awaitedStep(f *finding, k course) string {
 		return "but not before cluster-id-changed is gone, since the broker would exit or take the wrong cluster id"
 	case k.has(report.ElectController, report.StopBroker) && withheld("protocol-too-new"):
 		return "but not before protocol-too-new is gone, which may be the cause"
+	case k.has(report.ElectController) && c.anyWaitsForGuard():
+		return "but not before replicas-missing is gone, since a broker could become the controller and let an empty replica lead; docs/running.md says how to replace run safely"
 	case k.has(report.Reassign, report.StartEmpty) && withheld("topic-id-changed"):
 		return "no commands until topic-id-changed is gone, since a new replica would keep the wrong id"
 	}

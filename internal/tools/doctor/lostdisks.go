@@ -1,6 +1,8 @@
 package doctor
 
 import (
+	"slices"
+
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
@@ -20,10 +22,22 @@ func (f *facts) mayGuard() bool {
 	return !f.answers.GuardsLostDisks.Known && node.Status == zkmeta.Present && f.absent(node.Payload.Broker)
 }
 
+// waitingForGuard returns the partitions that have no leader while the guard withholds their replica on a broker.
+func (c *check) waitingForGuard(b brokermeta.Broker) []partition {
+	if !c.withheldOn(b) {
+		return nil
+	}
+	return slicesx.Filter(c.failedOn(b.ID), func(p partition) bool { return !p.topic.Deleting && c.leaderless(p) })
+}
+
+func (c *check) anyWaitsForGuard() bool {
+	return slices.ContainsFunc(c.asked(), func(b brokermeta.Broker) bool { return len(c.waitingForGuard(b)) > 0 })
+}
+
 func findReplicasMissing(c *check) {
-	for _, b := range slicesx.Filter(c.asked(), c.withheldOn) {
-		ps := slicesx.Filter(c.failedOn(b.ID), func(p partition) bool {
-			return !p.topic.Deleting && c.leaderless(p) && c.holds(p.String(), int64(b.ID), p.topic.Name)
+	for _, b := range c.asked() {
+		ps := slicesx.Filter(c.waitingForGuard(b), func(p partition) bool {
+			return c.holds(p.String(), int64(b.ID), p.topic.Name)
 		})
 		for _, ps := range groups(ps, func(p partition) string { return c.diskWait(p, b.ID).Key() }) {
 			w := c.diskWait(ps[0], b.ID)

@@ -191,6 +191,8 @@ func (o *outcome) confirms(p *played, id kafka.BrokerID) {
 // follows judges a broker that starts while a partition has a leader.
 func (o *outcome) follows(p *played, id kafka.BrokerID) {
 	switch {
+	case o.absent(id) && o.behindConsumers[p.state.Leader]: // a lost disk also had the partitions that no group reads
+		o.add(p, p.state.Leader, mayHaveMore, ids{id})
 	case !o.logOf(p.partition, p.state.Leader).nothing():
 	case o.absent(id):
 		if o.logOf(p.partition, p.state.Leader) == noFolder || o.seemsEdited(p.partition) || o.cameBackEmpty(p.partition, p.state.Leader, id) {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -30,4 +31,40 @@ func TestISRsThatOutliveAllBrokersDoNotSeemEdited(t *testing.T) {
 
 	g.Delete(zkpaths.BrokerPath(11))
 	expectText(t, mustCheck(t, g.Tree, Options{}), "FIRST check that each still has its partition folders", "!seem edited")
+}
+
+func TestFoldersAreSavedBeforeFollowingALeaderThatLostRecords(t *testing.T) {
+	for want, overruns := range map[string][]brokermeta.Overrun{
+		"!copy the folders": nil,
+		"FIRST copy the folders of read-0, unread-0 from broker 15": {{TopicPartition: parsed("read-0"), Group: "g", Committed: 500, End: 3}},
+	} {
+		g, o := healthy(), Options{}
+		for _, topic := range []string{"read", "unread"} {
+			g.Topic(topic, ids{11, 15})
+			g.State(topic, 0, 11, 11)
+			g.edit(zkpaths.PartitionStatePath(parsed(topic+"-0")), func(z *zkmeta.Znode) { z.Stat.Czxid = 1 })
+		}
+		answerScenario{brokers: func(a answers) {
+			a.store(11, "read-0", 300)
+			a.Overruns = overruns
+		}}.stage(g, &o)
+		expectText(t, mustCheck(t, g.Tree, o), "start it", want)
+	}
+}
+
+func TestNoControllerIsElectedWhileAPartitionWaitsForTheGuard(t *testing.T) {
+	g, o := healthy(), Options{}
+	g.Controller(1000)
+	g.Topic("solo", ids{15})
+	g.State("solo", 0, -1, 15)
+	guard := func(a answers) { a.GuardsLostDisks = brokermeta.Known(true) }
+	answerScenario{brokers: guard}.stage(g, &o)
+	expectText(t, mustCheck(t, g.Tree, o), "zk delete /controller")
+
+	g.State("log", 1, -1, 13)
+	answerScenario{brokers: func(a answers) {
+		guard(a)
+		a.withhold(13, "log-1")
+	}}.stage(g, &o)
+	expectText(t, mustCheck(t, g.Tree, o), "!zk delete /controller", "not before replicas-missing is gone", "elect unclean")
 }
