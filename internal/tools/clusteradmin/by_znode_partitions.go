@@ -2,6 +2,7 @@ package clusteradmin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -11,13 +12,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // ListMoves returns the moves in the request znode and in the topic znodes. It reads them in that
 // order, because a move passes from the first to the second.
 func (a ByZnode) ListMoves(ctx context.Context) ([]Move, error) {
-	wanted, err := wantedMoves(ctx, a.Store)
+	request, exists, err := adminzk.Get(ctx, a.Store, zkpaths.ReassignPartitions)
 	if err != nil {
 		return nil, err
 	}
@@ -25,7 +27,21 @@ func (a ByZnode) ListMoves(ctx context.Context) ([]Move, error) {
 	if err != nil {
 		return nil, err
 	}
-	return joinOngoing(topics, wanted), nil
+	if !exists {
+		return joinOngoing(topics, nil), nil
+	}
+	// A request that the controller ignores is listed too, so that it can be canceled.
+	wanted, err := zkpaths.DecodeReassignments(request.Data, false)
+	if err != nil {
+		return nil, err
+	}
+	moves, why := joinOngoing(topics, wanted), a.whyIgnored(request.Data, wanted, topics)
+	for i := range moves {
+		if moves[i].Source == "znode" {
+			moves[i].ignored = why
+		}
+	}
+	return moves, nil
 }
 
 func joinOngoing(topics []Topic, wanted []zkpaths.Reassignment) []Move {
@@ -49,13 +65,24 @@ func joinOngoing(topics []Topic, wanted []zkpaths.Reassignment) []Move {
 	return out
 }
 
-// wantedMoves reads /admin/reassign_partitions. It returns nil if the znode is missing.
-func wantedMoves(ctx context.Context, z adminzk.Store) ([]zkpaths.Reassignment, error) {
-	n, ok, err := adminzk.Get(ctx, z, zkpaths.ReassignPartitions)
-	if err != nil || !ok {
-		return nil, err
+// whyIgnored returns the reason for which the controller rejects the whole request znode, or "".
+func (a ByZnode) whyIgnored(request []byte, wanted []zkpaths.Reassignment, topics []Topic) string {
+	_, err := zkpaths.DecodeReassignments(request, reassign.PolicyOf(a.Version).Strict())
+	bad, rejected := errors.AsType[*zkpaths.PayloadError](err)
+	if !rejected {
+		return ""
 	}
-	return zkpaths.DecodeReassignments(n.Data, false)
+	// The version may be only our default. A controller before 2.4 is lenient, and adds replicas without marking them.
+	index := IndexTopics(topics)
+	for _, m := range wanted {
+		p, _ := index.partition(m.Partition)
+		assigned := len(kafka.Without(m.Replicas, p.Replicas)) == 0
+		copying := len(kafka.Without(m.Replicas, p.ISR)) > 0
+		if assigned && copying && !p.Assignment().Reassigning() {
+			return ""
+		}
+	}
+	return bad.Reason
 }
 
 // PlanTooLargeError reports that a plan does not fit into one znode.

@@ -30,6 +30,7 @@ type Pace struct {
 	began   time.Time
 	readAt  time.Time
 	outlook catchup.Outlook // the last one that was reported
+	missed  bool            // the last reading lacked sizes
 	unknown bool            // missing sizes were reported
 }
 
@@ -77,11 +78,14 @@ func (p *Pace) follow(ctx context.Context, admin Admin, lagging []catchup.Replic
 
 // news returns what the user has not been told yet, or "". err says why sizes are missing.
 func (p *Pace) news(o catchup.Outlook, left int64, err error) string {
+	// A broker that restarts is registered before it answers, so one reading without sizes is no news.
+	missedTwice := err != nil && p.missed
+	p.missed = err != nil
 	switch {
 	case o.State >= catchup.Slow && o.State != p.outlook.State:
 		p.outlook = o
 		return warningOf(o)
-	case err != nil && !p.unknown:
+	case missedTwice && !p.unknown:
 		p.unknown = true
 		return "cannot tell whether the copying makes progress: " + err.Error()
 	case err == nil && o.State == catchup.Fine && p.warned():

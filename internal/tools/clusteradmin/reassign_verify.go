@@ -75,6 +75,9 @@ func verify(topics []Topic, moving []Move, moves []zkpaths.Reassignment) (result
 		switch {
 		case !ok:
 			r.Result, r.Error = ResultFailed, "there is no such partition"
+		case o.ignored != "":
+			r.Result = ResultFailed
+			r.Error = fmt.Sprintf(`from Kafka 2.4 on, the controller ignores this request (%s); delete %s, and use "reassign execute"`, o.ignored, zkpaths.ReassignPartitions)
 		case busy && slices.Equal(o.Target, m.Replicas):
 			r.Result = ResultInProgress
 		case busy:

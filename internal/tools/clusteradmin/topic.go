@@ -83,6 +83,7 @@ type Move struct {
 	Source    string           `json:"source,omitempty"` // "znode" until the controller starts the move
 
 	topicPartition kafka.TopicPartition
+	ignored        string // why the controller will not start the move, if that is known
 }
 
 func moveOf(tp kafka.TopicPartition, a kafka.ReplicaAssignment) Move {

@@ -187,9 +187,9 @@ func (w Wait) assess(topics []Topic, live []kafka.BrokerID) (SyncState, error) {
 	case len(down) > 0:
 		s.WaitingFor = "not registered: " + humanize.Brokers(down)
 	case len(leaderless) > 0:
-		s.WaitingFor = "without a leader: " + humanize.List(leaderless)
+		s.WaitingFor = "without a leader: " + report.Partitions(leaderless, report.FewItems)
 	case len(behind) > 0:
-		s.WaitingFor = "not in sync: " + humanize.List(behind)
+		s.WaitingFor = "not in sync: " + report.Partitions(behind, report.FewItems)
 	}
 	return s, nil
 }

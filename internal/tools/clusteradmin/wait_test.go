@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/catchup"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -53,6 +54,27 @@ func TestAssess(t *testing.T) {
 	}
 	if s, _ := (Wait{}).assess(nil, nil); s.WaitingFor == "" {
 		t.Error("metadata without brokers counts as in sync")
+	}
+}
+
+func TestWaitNamesTheUsersTopicsFirst(t *testing.T) {
+	behind := make([]Partition, 50)
+	for i := range behind {
+		behind[i] = Partition{Partition: int32(i), Leader: 1, Replicas: idList{1, 2}, ISR: idList{1}}
+	}
+	s, err := Wait{}.assess([]Topic{{Name: kafka.OffsetsTopic, Partitions: behind}, {Name: "orders", Partitions: behind[:1]}}, idList{1, 2})
+	if want := "not in sync: orders-0, and 50 partitions of __consumer_offsets"; err != nil || s.WaitingFor != want {
+		t.Errorf("got %q and %v, want %q", s.WaitingFor, err, want)
+	}
+}
+
+func TestMissingSizesAreReportedOnceIfTheyStayMissing(t *testing.T) {
+	var p Pace
+	silent := errors.New("no sizes from broker 2")
+	for i, err := range []error{silent, nil, silent, silent, silent} {
+		if note := p.news(catchup.Outlook{}, 0, err); (note != "") != (i == 3) {
+			t.Errorf("reading %d gives the note %q", i, note)
+		}
 	}
 }
 
