@@ -27,10 +27,16 @@ type sender struct {
 	cause        string // the failureCause of that failure
 	doublings    int    // of the timeout, for the item being delivered
 	logged       bool   // the first connection was logged
+
+	refusedSince time.Time // zero unless the last connection was refused
 }
 
 // shortestIdle is the least connections.max.idle.ms at which closing a connection counts as no failure.
 const shortestIdle = 500 * time.Millisecond
+
+// restartGrace is how long a broker may refuse connections without a warning. Kafka registers before it opens its
+// port, and closes the port before it gives up its registration.
+const restartGrace = 10 * time.Second
 
 var errVersionsRefused = errors.New("the broker closed the connection on ApiVersions")
 
@@ -212,6 +218,11 @@ func (s *sender) connect(ctx context.Context) error {
 	}
 	conn, err := wire.Dial(ctx, addr, wire.DialOptions{ClientID: strconv.Itoa(int(o.ControllerID)), ConnectTimeout: o.ConnectTimeout,
 		MaxResponse: maxResponse, Security: o.Security, Dialer: o.Dialer})
+	if !neterr.Refused(err) {
+		s.refusedSince = time.Time{}
+	} else if s.refusedSince.IsZero() {
+		s.refusedSince = time.Now()
+	}
 	if err != nil {
 		return err
 	}
@@ -274,7 +285,11 @@ func (s *sender) failed(ctx context.Context, err error) bool {
 	if again {
 		return true
 	}
-	if cause := failureCause(err); !s.failing || cause != "" && cause != s.cause {
+	cause := failureCause(err)
+	otherCause := cause != "" && cause != s.cause
+	isNews := !s.failing || otherCause
+	mayBeRestarting := neterr.Refused(err) && time.Since(s.refusedSince) < restartGrace
+	if isNews && !mayBeRestarting {
 		s.failing, s.cause = true, cause
 		s.c.log.WithField("error", s.c.explain(err)).Warn("broker does not answer; the request is sent again until it does or the broker is gone")
 	}
