@@ -13,6 +13,9 @@
 //
 // In output, "..." stands for any text. A test in package cli checks the commands and flags of all pages.
 //
+// The procedures of docs/running.md are numbered steps in words. TestProceduresKeepRecords acts on their phrases in the
+// order of the page, while a broker loses its disk, and counts the records.
+//
 // TestReferences, in the repository's root, checks every page that a file names. Messages of past releases name
 // docs/running.md, docs/recovery.md, docs/dev.md, docs/pytest.md, docs/containers.md and docs/fixtures.md,
 // so these must stay, if only as pointers.
