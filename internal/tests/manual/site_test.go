@@ -165,6 +165,9 @@ func (s *site) folder(id kafka.BrokerID) string {
 func (s *site) recordsIn(folder string) (n int) {
 	const lengthAt, lengthEnd = 8, 12
 	segment, err := os.ReadFile(filepath.Join(folder, "00000000000000000000.log"))
+	if os.IsNotExist(err) { // an emulated broker keeps no file for an empty log
+		return 0
+	}
 	s.must(err)
 	for len(segment) > 0 {
 		var batch kmsg.RecordBatch
