@@ -33,6 +33,9 @@ tests+='|^TestApache|^TestKafka(4?LoadsOurs|Tools|Agrees)$|^TestReal(Log|Stories
 CGO_ENABLED=$([ -n "${RACE:-}" ] && echo 1 || echo 0) GORACE=atexit_sleep_ms=0 gotest ${RACE:+"$RACE"} -run "$tests" . ./brokerport \
   ./brokers/commitlog ./brokers/groups ./dispatch ./endpoint ./internal/dashboard/actions ./internal/inspect/report ./internal/node/cluster ./internal/security/kerberos ./internal/tests/manual ./internal/tests/testenv ./zkpaths ./zkserver/zkfiles ./zkstore
 
+echo "=== doctor and a client on first clusters"
+gotest -run '^TestRealBrokers$' ./internal/tests/firstclusters
+
 echo "=== three Go clients on virtual time"
 gotest -C examples/virtual-time -tags synctests
 

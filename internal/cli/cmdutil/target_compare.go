@@ -114,6 +114,9 @@ func compareClusters(cmd *cobra.Command, c *config.Config, timeout time.Duration
 		remedy := "remove one of them, or choose with a flag"
 		if other.rank == rankFlag {
 			remedy = "give both addresses of one cluster"
+			if used.ZooKeeper != other.ZooKeeper {
+				remedy += "; if that is a new broker that should have joined, correct its zookeeper.connect, with the chroot, and give it new, empty log.dirs"
+			}
 		}
 		return UsageError("two addresses lead to different clusters: %v and %v %s; %s", used, other, why, remedy)
 	}

@@ -14,7 +14,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/ensemble"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
@@ -30,19 +29,23 @@ type Client struct {
 
 	// Ensemble, if set, is asked along with Views: ZooKeeper has as many views as servers.
 	Ensemble *ensemble.Client
+
+	dropped map[string]error // by address; see rememberDropped
 }
 
 // target is a broker to ask.
 type target struct {
-	id        kafka.BrokerID
-	endpoints []endpoint
-	err       error // why it cannot be asked
-	tooOld    bool  // for ApiVersions, on which it would close the connection
+	id         kafka.BrokerID
+	endpoints  []endpoint
+	advertised []endpoint // only to be dialed, for a broker whose address comes from a bootstrap server
+	err        error      // why it cannot be asked
+	tooOld     bool       // for ApiVersions, on which it would close the connection
 }
 
 type endpoint struct {
 	address  string
 	protocol kafka.SecurityProtocol
+	listener string // known only from a registration
 }
 
 // Ask asks the brokers of the cluster that zk describes. With bootstrap servers, zk may be nil.
@@ -72,12 +75,15 @@ func (c *Client) Ask(ctx context.Context, zk *zkmeta.Cluster, parts Parts) *Clus
 	listed, err := q.bootstrap(ctx)
 	targets := q.withPeers(nil, listed)
 	for _, b := range q.zk.Brokers {
-		if !slices.ContainsFunc(listed, func(p Peer) bool { return p.ID == b.ID }) {
+		if i := slices.IndexFunc(targets, func(t target) bool { return t.id == b.ID }); i < 0 {
 			targets = append(targets, c.registered(b))
+		} else if parts&Addresses != 0 {
+			targets[i].advertised = c.registered(b).endpoints
 		}
 	}
 	result := &Cluster{Brokers: q.askEach(ctx, targets), BootstrapErr: err}
 	looking.Wait()
+	c.rememberDropped(result)
 	result.addAll(unregistered)
 	result.Unheard = unheard
 	if b := result.informant(); b != nil && q.zk.Migration.Status == zkmeta.Present {
@@ -155,7 +161,7 @@ func (q *inquiry) bootstrap(ctx context.Context) ([]Peer, error) {
 func (c *Client) withPeers(targets []target, peers []Peer) []target {
 	for _, p := range peers {
 		if !slices.ContainsFunc(targets, func(t target) bool { return t.id == p.ID }) {
-			targets = append(targets, target{id: p.ID, endpoints: []endpoint{{p.Address, c.Config.Protocol}}})
+			targets = append(targets, target{id: p.ID, endpoints: []endpoint{{address: p.Address, protocol: c.Config.Protocol}}})
 		}
 	}
 	return targets
@@ -171,7 +177,7 @@ func (c *Client) registered(b zkmeta.Broker) target {
 	t := target{id: b.ID, tooOld: b.Payload.Version < 3}
 	var controlPlane []endpoint // they come last
 	for _, e := range b.Payload.Endpoints {
-		if at := (endpoint{hostPort(e.Host, e.Port), e.Protocol}); IsControlPlane(e) {
+		if at := (endpoint{hostPort(e.Host, e.Port), e.Protocol, e.Listener}); IsControlPlane(e) {
 			controlPlane = append(controlPlane, at)
 		} else {
 			t.endpoints = append(t.endpoints, at)
@@ -216,14 +222,26 @@ func (q *inquiry) askEach(ctx context.Context, targets []target) []Broker {
 	return brokers
 }
 
-// askBroker tries each listener with the client's protocol, since some may be for brokers only.
 func (q *inquiry) askBroker(ctx context.Context, t target) Broker {
 	if t.err != nil {
 		return Broker{Err: t.err}
 	}
 	ctx, cancel := context.WithTimeout(ctx, q.Timeout)
 	defer cancel()
-	addresses, err := q.reachable(ctx, t.endpoints)
+	dials := q.dial(ctx, slices.Concat(t.endpoints, t.advertised))
+	own, advertised := dials[:len(t.endpoints)], dials[len(t.endpoints):]
+	b := q.askListeners(ctx, t, own)
+	if len(advertised) > 0 {
+		b.Dials = advertised
+	} else if q.parts&Addresses != 0 {
+		b.Dials = own
+	}
+	return b
+}
+
+// askListeners tries each listener with the client's protocol, since some may be for brokers only.
+func (q *inquiry) askListeners(ctx context.Context, t target, dials []Dial) Broker {
+	addresses, err := q.usable(t.endpoints, dials)
 	if err == nil && t.tooOld {
 		err = ErrTooOld
 	}
@@ -245,25 +263,19 @@ func (q *inquiry) askBroker(ctx context.Context, t target) Broker {
 	return b
 }
 
-// reachable returns the addresses with the client's protocol that accept a connection. It tries
-// the other endpoints too, to tell a broker that is down from one that the client cannot use.
-func (c *Client) reachable(ctx context.Context, endpoints []endpoint) (addresses []string, _ error) {
-	errs := make([]error, len(endpoints))
-	var wg sync.WaitGroup
-	for i, e := range endpoints {
-		wg.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, c.Timeout/2)
-			defer cancel()
-			conn, err := testhook.Dial(ctx, "tcp", e.address)
-			if err == nil {
-				_ = conn.Close() // nothing was sent
-			}
-			errs[i] = err
-		})
+// reach returns ErrUnreachable unless an address accepts a connection.
+func (c *Client) reach(ctx context.Context, address string) error {
+	if d := c.dial(ctx, []endpoint{{address: address}})[0]; !d.open() {
+		return failure{ErrUnreachable, d.Err}
 	}
-	wg.Wait()
-	if !slices.Contains(errs, nil) {
-		return nil, failure{ErrUnreachable, errs[0]}
+	return nil
+}
+
+// usable returns the open addresses with the client's protocol. The other endpoints tell a broker that is down from
+// one that the client cannot use.
+func (c *Client) usable(endpoints []endpoint, dials []Dial) (addresses []string, _ error) {
+	if !slices.ContainsFunc(dials, Dial.open) {
+		return nil, failure{ErrUnreachable, dials[0].Err}
 	}
 	err := fmt.Errorf("it has no %s listener", c.Config.Protocol)
 	if c.Config.File != "" {
@@ -272,10 +284,10 @@ func (c *Client) reachable(ctx context.Context, endpoints []endpoint) (addresses
 	for i, e := range endpoints {
 		switch {
 		case e.protocol != c.Config.Protocol:
-		case errs[i] == nil:
+		case dials[i].open():
 			addresses = append(addresses, e.address)
 		default:
-			err = fmt.Errorf("its %s listener cannot be reached from here: %w", e.protocol, errs[i])
+			err = fmt.Errorf("its %s listener cannot be reached from here: %w", e.protocol, dials[i].Err)
 		}
 	}
 	if len(addresses) == 0 {

@@ -2,6 +2,7 @@ package brokermeta
 
 import (
 	"cmp"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"iter"
@@ -35,6 +36,9 @@ const (
 	Commits
 	// Unregistered, with Views, asks every bootstrap server if brokers with replicas are not registered. It is Cluster.Unheard too.
 	Unregistered
+	// Addresses is Broker.Dials; with Client.Probe, for every listener. The Client then remembers which addresses a
+	// firewall drops, so it must not be used concurrently.
+	Addresses
 
 	All = Settings | LogDirs | Leaders | Topics
 )
@@ -116,7 +120,10 @@ type Cluster struct {
 type Broker struct {
 	ID      kafka.BrokerID
 	Address string // that answered
-	Err     error  // why it did not; the other fields are then empty
+	Err     error  // why it did not; all fields but Dials are then empty
+
+	Dials       []Dial
+	Certificate *x509.Certificate // the first to expire of the chain at Address; nil without TLS
 
 	// Release is the oldest one that has all the requests it serves, and 3.9 at most.
 	Release    kafka.ProtocolVersion

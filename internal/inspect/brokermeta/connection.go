@@ -22,12 +22,15 @@ type connection struct {
 	from    *Client
 	address string
 	serves  *kversion.Versions // nil until the broker has said
+
+	certificates *certificateHook
 }
 
 func (c *Client) connect(address string) (connection, error) {
 	options := append([]kgo.Opt{kgo.ClientID("zkcontroller"), kgo.DisableClientMetrics(), kgo.RequestTimeoutOverhead(15 * time.Minute)}, c.Config.Options(c.Timeout)...)
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(address))...)
-	return connection{Client: client, from: c, address: address}, err
+	certificates := new(certificateHook)
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(address), kgo.WithHooks(certificates))...)
+	return connection{Client: client, from: c, address: address, certificates: certificates}, err
 }
 
 // Request sends req once, and gives an error its kind.
@@ -82,6 +85,7 @@ func (c *connection) identify(ctx context.Context) (Broker, error) {
 		return Broker{}, err
 	}
 	b := Broker{Address: c.address, Controller: kafka.BrokerID(metadata.ControllerID), NoMetadata: len(metadata.Brokers) == 0}
+	b.Certificate = c.certificates.first.Load()
 	if versions.ErrorCode == 0 {
 		c.serves = kversion.FromApiVersionsResponse(versions)
 		b.Release, b.serves = releaseOf(c.serves), c.serves

@@ -37,7 +37,7 @@ func (q *inquiry) checkController(ctx context.Context, b *Broker, guards *Answer
 			return failure{ErrOtherBroker, fmt.Errorf("broker %d has registered %s", r.ID, address)}
 		}
 	}
-	if _, err := q.reachable(ctx, []endpoint{{address, q.Config.Protocol}}); err != nil {
+	if err := q.reach(ctx, address); err != nil {
 		if !slices.Contains(b.Peers, Peer{b.ID, b.Address}) {
 			return nil // a bootstrap server led to b, so the published addresses may all be out of reach
 		}
@@ -105,6 +105,9 @@ func (q *inquiry) controllerLacks(ctx context.Context, b *Broker) (lacks []strin
 // visit calls f if a node of the cluster answers at the address. Some listeners cannot be reached from here, so it
 // waits only briefly.
 func (q *inquiry) visit(ctx context.Context, address string, f func(context.Context, connection, Broker)) {
+	if q.dropped[address] != nil {
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, q.Timeout/4)
 	defer cancel()
 	if conn, b := q.greet(ctx, address); b.Err == nil {

@@ -52,6 +52,9 @@ func (c *Cluster) Gaps(parts Parts) (gaps []report.Gap) {
 		err := orNotAsked(c.Topics.Err)
 		gaps = append(gaps, report.Gap{What: fmt.Sprintf("the brokers' topics (%v)", err), How: howToLearn(Topics, err)})
 	}
+	if parts&Addresses != 0 {
+		gaps = append(gaps, c.addressGaps()...)
+	}
 	return gaps
 }
 

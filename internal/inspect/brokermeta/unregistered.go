@@ -82,7 +82,7 @@ func (q *inquiry) askUnregistered(ctx context.Context) (found []Broker, unheard 
 
 // askAt asks the broker at an address, if it is one of those wanted. If it is known not to be, the error is ErrOtherBroker.
 func (q *inquiry) askAt(ctx context.Context, address string, wanted []kafka.BrokerID) Broker {
-	if _, err := q.reachable(ctx, []endpoint{{address, q.Config.Protocol}}); err != nil {
+	if err := q.reach(ctx, address); err != nil {
 		return Broker{Err: err}
 	}
 	conn, b := q.greet(ctx, address)

@@ -73,6 +73,18 @@ func StartKafkaAt(port int, dir, zk, version string, props ...string) (*KafkaSer
 	return k, k.Start()
 }
 
+// StartKafkaWith starts a broker whose server.properties has only the given text. It must have a PLAINTEXT listener at port.
+func StartKafkaWith(properties string, port int, dir, version string) (*KafkaServer, error) {
+	k, err := newKafka(port, dir, "", version, nil)
+	if err != nil {
+		return nil, err
+	}
+	if err := os.WriteFile(k.properties(), []byte(properties), 0o644); err != nil {
+		return nil, err
+	}
+	return k, k.Start()
+}
+
 // newKafka writes a broker's files. zk is empty in KRaft mode.
 func newKafka(port int, dir, zk, version string, props []string) (_ *KafkaServer, err error) {
 	if port == 0 {

@@ -51,6 +51,7 @@ func askLogDirs(ctx context.Context, admin Admin, on *reassignplan.Conditions, n
 // PrintCost prints and returns the cost of moves, and warns if they may fill a disk. If the cost is
 // unknown, the moves can still start.
 func PrintCost(ctx context.Context, admin Admin, moves []zkpaths.Reassignment, on reassignplan.Conditions, w io.Writer) reassignplan.Cost {
+	warnOfConnections(ctx, admin, moves, w)
 	c, err := ReadCluster(ctx, admin, TopicsOf(PartitionsOf(moves)))
 	if err != nil {
 		fmt.Fprint(w, report.Wrap("the cost is unknown: ", "  ", err.Error()))

@@ -28,7 +28,7 @@ func CheckConnect(connect string, flags []string) *Report {
 	}
 	c := &check{rule: &chrootNotAtEnd, Options: Options{Connect: flags, Source: report.Source{Kind: "zookeeper", Address: strings.Join(servers, ","), Chroot: chroot}}}
 	c.add("connect", "the chroot %s belongs after the last server only; a client would take %s for the chroot", chroot, connect[strings.Index(connect, "/"):]).
-		remedy("", "write it once, here and in the brokers' zookeeper.connect", c.doctorAt(chroot))
+		remedy("", "write it once, here and in zookeeper.connect of new brokers; a broker that has run with this address has its znodes there, and must keep it", c.doctorAt(chroot))
 	r := Unread(c.Source, report.Usage)
 	r.Findings = published(c.findings) // its command only reads
 	r.Plan = orderRemedies(r.Findings)

@@ -23,9 +23,10 @@ var answerRules = []rule{
 	{"brokers-not-authorized", report.Error, findBrokersNotAuthorized, "the cluster's ACL denies the brokers ClusterAction", "allow it to their principal"},
 	{"protocol-too-new", report.Error, findProtocolTooNew, "a broker speaks a protocol that an older one cannot read", "set `inter.broker.protocol.version` on it and restart it; elect no controller before that"},
 	{"broker-unreachable", report.Error, findBrokerUnreachable, "a registered broker accepts no connections", "check the process and its network"},
+	{"address-unreachable", report.Warning, findAddressUnreachable, "one address of a broker is closed, but that listener is open on others", "correct `advertised.listeners`, or the network"},
 	{"broker-login-fails", report.Error, findBrokerLoginFails, "TLS or SASL fails on the connection to a broker", "check `--command-config` and the listener"},
 	{"broker-not-answering", report.Error, findBrokerNotAnswering, "a broker does not answer, or the wrong one does", "check the process and `advertised.listeners`"},
-	{"broker-without-metadata", report.Error, findBrokerWithoutMetadata, "a broker has received no metadata from the controller", "allow the controller's principal ClusterAction"},
+	{"broker-without-metadata", report.Error, findBrokerWithoutMetadata, "a broker has received no metadata from the controller", "allow the controller's principal ClusterAction, or repair its connection to the broker"},
 	{"log-dir-failed", report.Error, findLogDirFailed, "a broker's log directory is offline", "repair it and restart the broker; before you replace it, elect leaders on other brokers"},
 	{"disk-nearly-full", report.Warning, findDiskNearlyFull, "the volume of a log directory is 95% full", "make room on it"},
 	{"replicas-missing", report.Error, findReplicasMissing, "`run --guard-lost-disks` keeps partitions offline, because a broker has no folder for them", "let a replica with records lead, or create the empty folder to start without them"},
@@ -43,6 +44,10 @@ var answerRules = []rule{
 	{"log-behind-consumers", report.Error, findLogBehindConsumers, "a log ends before a committed offset", "look for a disk that is not mounted, or reset the group"},
 	{"producer-ids-lost", report.Error, findProducerIDsLost, "/latest_producer_id_block is missing", "create it with a block beyond all ids in use, before any broker restarts"},
 	{"quota-too-low", report.Error, findQuotaTooLow, "a default quota is below 1 KiB per second", "raise or delete it; this is a warning if some users or clients have settings of their own"},
+	{"certificate-expiring", report.Warning, findCertificateExpiring, "a broker's certificate is about to expire", "renew it"},
+	{"default-factor-too-high", report.Warning, findDefaultFactorTooHigh, "default.replication.factor exceeds the number of brokers", "start more brokers, or lower it"},
+	{"groups-unavailable", report.Warning, findGroupsUnavailable, "there are too few brokers to create the offsets topic", "start more brokers, or lower `offsets.topic.replication.factor`"},
+	{"transactions-unavailable", report.Info, findTransactionsUnavailable, "there are too few brokers to create the transaction log", "start more brokers, or lower `transaction.state.log.replication.factor` and `transaction.state.log.min.isr`"},
 	{"controller-unreachable", report.Warning, findControllerUnreachable, "a dedicated controller accepts no connection from a host that reaches the brokers", "check the process, `--advertised-listener` and the network"},
 	{"controller-lacks-listener", report.Warning, findControllerLacksListener, "a dedicated controller lacks one of the brokers' listeners", "add the listener to `run`, or leave the role to the brokers"},
 	{"stray-replica", report.Warning, findStrayReplicas, "a broker stores a replica that is not assigned to it", "move its files away while the broker is stopped"},
@@ -59,7 +64,7 @@ type Client struct {
 }
 
 // askedParts leaves out the large answer about all topics if the disks agree with the znodes.
-const askedParts = views.Parts | brokermeta.Leaders | brokermeta.TopicsIfNeeded | brokermeta.ControllerListeners | brokermeta.LeaderlessLogs | brokermeta.Transactions | brokermeta.Commits | brokermeta.Unregistered
+const askedParts = views.Parts | brokermeta.Leaders | brokermeta.TopicsIfNeeded | brokermeta.ControllerListeners | brokermeta.LeaderlessLogs | brokermeta.Transactions | brokermeta.Commits | brokermeta.Unregistered | brokermeta.Addresses
 
 // askBrokers adds the brokers' answers to the facts.
 func (c *check) askBrokers(ctx context.Context) {
@@ -149,11 +154,21 @@ func findBrokerNotAnswering(c *check) {
 
 func findBrokerWithoutMetadata(c *check) {
 	for _, b := range c.asked() {
-		if b.NoMetadata && c.holds(humanize.Broker(b.ID), 0) {
-			c.add(humanize.Broker(b.ID), "%v", brokermeta.ErrNoMetadata).
-				remedy("the controller logs CLUSTER_AUTHORIZATION_FAILED", AllowController+"; then elect a new controller", c.newElection()).
-				remedy("it logs failed connections", "correct the TLS and SASL settings of the inter-broker listener")
+		name := humanize.Broker(b.ID)
+		if !b.NoMetadata || !c.holds(name, 0) {
+			continue
 		}
+		d := c.add(name, "%v", brokermeta.ErrNoMetadata)
+		if c.closedToController(b) && slices.ContainsFunc(c.findings, func(f finding) bool { return f.Name == "address-unreachable" && f.About == name }) {
+			d.see("address-unreachable", "")
+			continue
+		}
+		repair := "check the inter-broker address in advertised.listeners of " + name
+		if !c.onlyPlaintext(b.ID) {
+			repair += ", and the TLS and SASL settings of that listener"
+		}
+		d.remedy("the controller logs CLUSTER_AUTHORIZATION_FAILED", AllowController+", which brokers read when they start; then elect a new controller", c.newElection()).
+			remedy("it logs failed connections", repair)
 	}
 }
 

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"context"
+	"crypto/x509"
 	"slices"
 	"strings"
 	"testing"
@@ -153,6 +154,23 @@ func (s answerScenario) stage(g tree, o *Options) {
 var answerScenarios = []answerScenario{
 	{name: "healthy"},
 	{"a closed port", nil, func(a answers) { a.silence(12, brokermeta.ErrUnreachable) }, "e broker-unreachable|broker 12|", "leaders of broker 12"},
+	{"one closed port of two", nil, func(a answers) {
+		a.Broker(11).Dials = []brokermeta.Dial{{Listener: "IN"}, {Listener: "OUT"}}
+		a.Broker(12).Dials = []brokermeta.Dial{{Listener: "IN"}, {Listener: "OUT", Address: "k12:1", Err: brokermeta.ErrUnreachable}}
+	}, "w address-unreachable|broker 12|OUT://k12:1", "advertised.listeners"},
+	{"the last hour of a certificate", nil, func(a answers) {
+		a.Broker(12).Certificate = &x509.Certificate{NotAfter: time.UnixMilli(treetest.Mtime).Add(time.Hour)}
+	}, "w certificate-expiring|broker 12|", "renewed"},
+	{"factors for four brokers", nil, func(a answers) {
+		for _, prefix := range []string{"default", "offsets.topic", "transaction.state.log"} {
+			a.setting(prefix+".replication.factor", "4")
+		}
+	}, "w default-factor-too-high|default.replication.factor|; w groups-unavailable|offsets.topic.replication.factor|", "factor=3"},
+	{"the factor of a topic that exists", func(g tree) {
+		g.Topic(kafka.OffsetsTopic, ids{11, 12, 13})
+		g.text(zkpaths.TopicConfigPath(kafka.OffsetsTopic), `{"version":1,"config":{"cleanup.policy":"compact"}}`)
+	}, func(a answers) { a.setting("offsets.topic.replication.factor", "4") }, "", ""},
+	{"a factor that needs a stopped broker", tree.lose13, func(a answers) { a.setting("offsets.topic.replication.factor", "3") }, "e broker-down|broker 13|", ""},
 	{"a failed login", nil, func(a answers) { a.silence(12, brokermeta.ErrLogin) }, "e broker-login-fails|broker 12|", ""},
 	{"no client for a secured broker", nil, func(a answers) { a.silence(12, brokermeta.ErrNoListener) }, "", "give --command-config"},
 	{"a nearly full disk", nil, func(a answers) { a.Broker(12).LogDirs.Value[0].Volume = brokermeta.Volume{Total: 1000, Usable: 40} }, "w disk-nearly-full|broker 12|40 B of 1000 B free", "make room"},

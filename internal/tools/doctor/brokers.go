@@ -6,6 +6,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -117,7 +118,7 @@ func (c *check) abandonID(d draft, lost condition, id kafka.BrokerID, ps []parti
 		d.remedyIf(lost, "its partitions cannot move, because reassign refuses their topics' names (see their findings)").thenRerun()
 	case slices.ContainsFunc(movable, func(p partition) bool { return len(p.Target()) > c.liveBrokers() }):
 		d.remedyIf(lost, fmt.Sprintf("too few brokers are left to take its replicas, so once this rehearsal passes, start a new one with broker.id=%d, "+
-			"which copies them from the leaders", id), c.command("rehearse", "wipe", humanize.Number(id)), startWithoutRecords(id))
+			"which copies them from the leaders%s", id, c.allowID(id)), c.command("rehearse", "wipe", humanize.Number(id)), startWithoutRecords(id))
 	default:
 		do := "move its replicas to other brokers"
 		if offline != nil {
@@ -129,6 +130,21 @@ func (c *check) abandonID(d draft, lost condition, id kafka.BrokerID, ps []parti
 		}
 		d.remedyIf(lost, do, c.move("broker-"+humanize.Number(id), nil, goal...)...)
 	}
+}
+
+// allowID returns what to add to a step that sets broker.id. Kafka refuses an id from the range that it generates.
+func (c *check) allowID(id kafka.BrokerID) string {
+	const key = "reserved.broker.max.id"
+	limits := []string{"1000", c.Static[key]} // a new machine may have the default
+	for _, b := range c.asked() {
+		limits = append(limits, b.Settings.Value[key].Value)
+	}
+	for _, text := range limits {
+		if limit, err := strconv.Atoi(text); err == nil && int(id) > limit {
+			return "; that id needs broker.id.generation.enable=false in server.properties"
+		}
+	}
+	return ""
 }
 
 func findUnderReplicated(c *check) {
@@ -188,6 +204,16 @@ func (c *check) anyBehind(p partition) bool {
 }
 
 func (c *check) renewState(p partition) action { return c.setState(p, p.Leader(), p.isr()) }
+
+// allRegistered reports whether every broker that has a replica is known to be registered.
+func (f *facts) allRegistered() bool {
+	for id := range f.brokers {
+		if id >= 0 && f.absent(id) {
+			return false
+		}
+	}
+	return f.whole
+}
 
 // idleBrokers returns the registered brokers without replicas, if others have some.
 func (f *facts) idleBrokers() ids {

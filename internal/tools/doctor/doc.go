@@ -34,6 +34,7 @@
 //     later steps are out of date afterwards. Print no command for a cause that is only guessed.
 //     Say how urgent it is in remedyOrder (plan.go).
 //     If it prints commands, prove them in internal/tests/remedies.
+//     If it edits a broker's settings or files, add a row to internal/tests/firstclusters.
 //  3. Add a row to scenarios in findings_test.go, which damages a healthy cluster and
 //     names the findings to expect. If the rule needs Options, add a case to
 //     partialCases in partial_test.go instead. A rule with neither fails the tests.

@@ -3,7 +3,6 @@ package doctor
 import (
 	"errors"
 	"maps"
-	"net/netip"
 	"slices"
 	"strings"
 
@@ -42,9 +41,39 @@ func findListenerMissing(c *check) {
 			d.Severity = report.Error
 			d.Says += ". No listener is on all brokers, so they cannot all replicate"
 		}
-		d.remedy(name+" is needed", "add it to listeners and advertised.listeners of "+humanize.Brokers(without)+", and restart one broker at a time", restart(without...)...).
-			remedy("it is not", "take it out of those settings of "+humanize.Brokers(listeners[name])+", and restart one broker at a time", restart(listeners[name]...)...)
+		d.remedy(name+" is needed", c.addListener(name, without), restart(without...)...)
+		if with := listeners[name]; !slices.ContainsFunc(with, func(id kafka.BrokerID) bool { return c.startsOnlyWith(id, name) }) {
+			d.remedy("it is not", "take it out of listeners and advertised.listeners of "+humanize.Brokers(with)+", and "+restartEach(with), restart(with...)...)
+		}
 	}
+}
+
+// addListener says how to give brokers a listener that others have. It names the protocols of their own listeners too,
+// because a listener.security.protocol.map in the file replaces the default.
+func (f *facts) addListener(name string, to ids) string {
+	var protocols []string
+	var added kafka.Endpoint
+	for _, b := range f.registrations() {
+		for _, e := range b.Payload.Endpoints {
+			if e.Listener == name {
+				added = e
+			} else if slices.Contains(to, b.ID) {
+				protocols = append(protocols, e.Listener+":"+e.Protocol.String())
+			}
+		}
+	}
+	protocols = slicesx.Distinct(append(protocols, name+":"+added.Protocol.String()))
+	do := "add it to listeners of " + humanize.Brokers(to) + ", and to advertised.listeners if that is set; " +
+		"listener.security.protocol.map must have " + strings.Join(protocols, ",")
+	if added.Protocol != kafka.Plaintext {
+		do += "; set up its TLS or SASL as on the other brokers"
+	}
+	return do + "; then " + restartEach(to)
+}
+
+// startsOnlyWith reports whether a broker is known not to start without one of its listeners.
+func (f *facts) startsOnlyWith(id kafka.BrokerID, listener string) bool {
+	return len(f.cluster.Broker(id).Payload.Endpoints) == 1 || slices.Contains(listenersForBrokers(f.answers.Broker(id)), listener)
 }
 
 // findControllerLacksListener leaves out the listeners that only some brokers have, as run does.
@@ -83,27 +112,19 @@ func findControllerUnreachable(c *check) {
 	}
 }
 
-// local reports whether a host name leads each machine to itself.
-func local(host string) bool {
-	if ip, err := netip.ParseAddr(host); err == nil {
-		return ip.IsLoopback() || ip.IsUnspecified()
-	}
-	return strings.EqualFold(host, "localhost") || strings.EqualFold(host, "localhost.localdomain")
-}
-
 // findLoopbackAddress compares each listener on its own: one that is local on
 // all brokers is for clients on their machine, as with containers.
 func findLoopbackAddress(c *check) {
 	remote := map[string]string{} // an example for each listener
 	for _, b := range slices.Backward(c.registrations()) {
 		for _, e := range b.Payload.Endpoints {
-			if !local(e.Host) {
+			if !brokermeta.IsLoopback(e.Host) {
 				remote[e.Listener] = humanize.Broker(b.ID) + " has " + address(e)
 			}
 		}
 	}
 	for _, b := range c.registrations() {
-		i := slices.IndexFunc(b.Payload.Endpoints, func(e kafka.Endpoint) bool { return local(e.Host) && remote[e.Listener] != "" })
+		i := slices.IndexFunc(b.Payload.Endpoints, func(e kafka.Endpoint) bool { return brokermeta.IsLoopback(e.Host) && remote[e.Listener] != "" })
 		if path := zkpaths.BrokerPath(b.ID); i >= 0 && c.holdsAt(path) {
 			e := b.Payload.Endpoints[i]
 			d := c.add(path, "broker %d advertises %s, which no other machine can reach, while %s", b.ID, zkpaths.FormatEndpoint(e), remote[e.Listener])
@@ -111,7 +132,7 @@ func findLoopbackAddress(c *check) {
 				d.Severity = report.Error
 				d.Says += "; that is the likely reason why it is missing from ISRs"
 			}
-			d.remedy("a broker or client is on another machine", "put the host's name into advertised.listeners of "+humanize.Broker(b.ID)+" and restart it", restart(b.ID)...)
+			d.remedy("a broker or client is on another machine", "put the host's name into advertised.listeners of "+humanize.Broker(b.ID)+" and restart it; listeners must not bind that port to loopback", restart(b.ID)...)
 		}
 	}
 }

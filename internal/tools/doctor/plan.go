@@ -30,7 +30,7 @@ var remedyOrder = slices.Concat(
 	[]string{"protocol-too-new"},
 	// Every later step needs a controller that can write and that reaches the brokers.
 	[]string{"controller-epoch-missing", "controller-epoch-behind", "persistent-registration", "controller-loop", "no-controller", "stale-controller",
-		"broker-unregistered", "duplicate-endpoint", "incompatible-features", "broker-unreachable", "broker-login-fails", "broker-not-answering", "broker-without-metadata",
+		"broker-unregistered", "duplicate-endpoint", "incompatible-features", "address-unreachable", "broker-unreachable", "broker-login-fails", "broker-not-answering", "broker-without-metadata",
 		"controller-address-wrong", "controller-unreachable", "controller-not-heard", "broker-out-of-date", "views-differ"},
 	// An election chooses from the replica list, so that must name the brokers with the records.
 	[]string{"topic-vanished", "replicas-edited", "partition-0-missing", "partition-gap", "empty-replicas", "duplicate-replica", "isr-outside-assignment", "leader-outside-isr"},
@@ -46,7 +46,8 @@ var remedyOrder = slices.Concat(
 	// A coordinator ends its transactions by itself once their partitions take writes.
 	[]string{"hanging-transaction"},
 	// These restart brokers, which is safe only now.
-	[]string{"controller-lacks-listener", "listener-missing", "rack-missing", "stray-replica"},
+	[]string{"certificate-expiring", "controller-lacks-listener", "listener-missing", "rack-missing",
+		"default-factor-too-high", "groups-unavailable", "transactions-unavailable", "stray-replica"},
 	// The number of replicas comes before their places, and those before their leaders.
 	[]string{"internal-not-compacted", "internal-topic-replicas", "mixed-replication-factor", "min-isr-unreachable", "single-replica", "one-rack",
 		"uneven-racks", "broker-without-replicas", "leaders-unbalanced"},

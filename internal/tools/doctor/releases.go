@@ -23,12 +23,8 @@ func findProtocolTooNew(c *check) {
 
 // PinProtocol returns the remedy for a protocol version that is too new.
 func PinProtocol(m releases.Mismatch) string {
-	them := "it"
-	if len(m.Protocol.Brokers) > 1 {
-		them = "them one at a time"
-	}
-	do := fmt.Sprintf("set %s=%s on %s and restart %s; elect no controller before that",
-		releases.VersionKey, releases.Name(m.Pin), humanize.Brokers(m.Protocol.Brokers), them)
+	do := fmt.Sprintf("set %s=%s on %s and %s; elect no controller before that",
+		releases.VersionKey, releases.Name(m.Pin), humanize.Brokers(m.Protocol.Brokers), restartEach(m.Protocol.Brokers))
 	// The records of __consumer_offsets last changed their format with protocol 2.3, and they outlast the restart.
 	if m.Oldest.Value.Less(kafka.V2_3IV0) {
 		do += fmt.Sprintf("; but if groups have had an upgraded coordinator, upgrade %s instead, since %s may not load their offsets",

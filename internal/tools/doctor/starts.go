@@ -47,7 +47,7 @@ func (c *check) withOldID(others []course, id kafka.BrokerID, ps []partition) []
 	}
 	says := fmt.Sprintf("broker %d came back under a new id (no replicas are on %s)", id, humanize.Brokers(idle))
 	k := course{when: fact(report.Renumbered, says, ids{id}, nil), actions: []action{renumber(idle, id)}, rerun: true,
-		do: fmt.Sprintf("restart that machine with broker.id=%d, also in meta.properties", id)}
+		do: fmt.Sprintf("restart that machine with broker.id=%d, also in meta.properties%s", id, c.allowID(id))}
 	if c.successors(ps) != nil {
 		return slices.Insert(others, 0, k)
 	}

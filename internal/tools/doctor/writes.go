@@ -94,9 +94,7 @@ func (c *check) needsACL(b brokermeta.Broker) bool {
 		return strings.HasSuffix(b.Settings.Value["authorizer.class.name"].Value, "AclAuthorizer") && !hasSuperUsers
 	}
 	// Without TLS and SASL, the brokers are as anonymous as this client, which is no super user.
-	registration := c.cluster.Broker(b.ID)
-	return errors.Is(b.Settings.Err, brokermeta.ErrNotAuthorized) && registration != nil && len(registration.Payload.Endpoints) > 0 &&
-		!slices.ContainsFunc(registration.Payload.Endpoints, func(e kafka.Endpoint) bool { return e.Protocol != kafka.Plaintext })
+	return errors.Is(b.Settings.Err, brokermeta.ErrNotAuthorized) && c.onlyPlaintext(b.ID)
 }
 
 func findBrokersNotAuthorized(c *check) {

@@ -2,7 +2,9 @@ package rehearsal
 
 import (
 	"fmt"
+	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
@@ -10,7 +12,7 @@ import (
 
 // askBrokers gets the brokers' answers, and reports what stays unknown.
 func (r *rehearsal) askBrokers(change Change) {
-	parts := brokermeta.Settings | brokermeta.LogDirs | brokermeta.Topics | brokermeta.LeaderlessLogs
+	parts := brokermeta.Settings | brokermeta.LogDirs | brokermeta.Topics | brokermeta.LeaderlessLogs | brokermeta.Addresses
 	if _, wipes := change.(Wipe); wipes {
 		parts |= brokermeta.ControllerListeners
 	}
@@ -25,9 +27,22 @@ func (r *rehearsal) askBrokers(change Change) {
 		return
 	}
 	r.report.NotChecked = append(r.report.NotChecked, r.answers.Gaps(parts)...)
+	r.reportConnections()
 	origins := r.opts.Settings.Origins
 	if r.dedicated() && origins[uncleanKey] == "" && origins[deleteKey] == "" {
 		r.notChecked(fmt.Sprintf("the static settings of controller %d, which is not a broker", r.controllerID()), "give its file with --config")
+	}
+}
+
+// reportConnections warns of brokers that clients may not reach, since any change can make them leaders.
+func (r *rehearsal) reportConnections() {
+	for _, a := range r.answers.SuspectAddresses() {
+		if a.Runs { // otherwise it is broker-not-compared
+			r.warn("address-unreachable", humanize.Broker(a.Broker), a.String(), "if the address is wrong, first "+a.Advice())
+		}
+	}
+	for _, e := range r.answers.Expiring(time.Now()) {
+		r.warn("certificate-expiring", humanize.Broker(e.Broker), e.String(), e.Advice())
 	}
 }
 
