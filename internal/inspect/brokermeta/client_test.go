@@ -113,7 +113,7 @@ func TestAskLearnsEveryPart(t *testing.T) {
 	got := []any{c.Gaps(All), b.Settings.Value[minISR].Value, b.Settings.Value[minISR].Source, static, known, secret, told, version, b.Listeners(),
 		b.LogDirs.Value[0], b.FailedLogDirs(), b.Leaders.Value, c.Topic("t").Partitions}
 	want := []any{[]report.Gap(nil), "3", FromThisBroker, "2", true, "", false, kafka.V2_8IV1, []string{"A://:1", "B://:2"},
-		LogDir{Path: "/a", Replicas: []Replica{{TopicPartition: tp, Size: 7}}}, []string{"/b"}, map[kafka.TopicPartition]kafka.ErrorCode{tp: kafka.NotLeaderOrFollower},
+		LogDir{Path: "/a", Replicas: []Replica{{TopicPartition: tp, Size: 7}}, Volume: Volume{-1, -1}}, []string{"/b"}, map[kafka.TopicPartition]kafka.ErrorCode{tp: kafka.NotLeaderOrFollower},
 		[]Partition{{Leader: 1, Replicas: treetest.IDs{1, 2}, ISR: treetest.IDs{1}, Offline: treetest.IDs{2}}}}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
