@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
@@ -67,6 +68,17 @@ func (c *cluster) client(ctx context.Context, options ...kgo.Opt) *kgo.Client {
 	c.must(err)
 	context.AfterFunc(ctx, client.Close)
 	return client
+}
+
+// awaitListed waits until the first broker knows of n brokers, so that each gets a partition of the next topic.
+func (c *cluster) awaitListed(n int) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(c.brokers[0].address()))
+	c.must(err)
+	defer client.Close()
+	testenv.Eventually(c, "the brokers are listed", func() bool {
+		resp, err := kmsg.NewPtrMetadataRequest().RequestWith(c.Context(), client.SeedBrokers()[0])
+		return err == nil && len(resp.Brokers) == n
+	})
 }
 
 // create leaves the replication factor to the brokers. It retries, since they may not yet know of each other.

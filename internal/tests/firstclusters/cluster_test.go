@@ -154,7 +154,8 @@ func (c *cluster) awaitInSync() {
 
 type diagnosis struct {
 	report.Header
-	Topics int `json:"topics_read"`
+	Brokers []kafka.BrokerID `json:"brokers_read"`
+	Topics  int              `json:"topics_read"`
 }
 
 // doctor ignores what any restart causes, the advice on where to put replicas, and the disk of this machine.

@@ -82,7 +82,9 @@ func (r row) play(c *cluster) {
 		c.start(b)
 		c.prints("brokerid", "zk", "get", "/controller", "--zookeeper", c.connect) // the first broker is the controller
 	}
-	c.doctor()
+	if n := len(c.doctor().Brokers); n > 1 {
+		c.awaitListed(n)
+	}
 	if n := c.doctor().Topics; n != 0 {
 		c.Fatalf("doctor has caused the creation of %d topics", n)
 	}
