@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/brokers/internal/isr"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -28,22 +29,24 @@ func TestReleaseBoundaries(t *testing.T) {
 	rows := map[string]struct{ from, until kafka.ProtocolVersion }{
 		"checkAtFullLag": {always, release(0, 1002)}, "brokerEpochs": {release(2, 2), never}, "refusesHigherEpoch": {release(2, 2), release(2, 5)},
 		"stopEpochs": {release(2, 6), never}, "stopRefusesEqual": {release(2, 6), release(3, 4)}, "topicIDs": {release(2, 8), never},
-		"partitionEpochGuard": {release(3, 3), never}, "joinersMustLive": {release(3, 3), never}, "failedMeter": {release(0, 1100), never},
+		"PartitionEpochGuard": {release(3, 3), never}, "JoinersMustLive": {release(3, 3), never}, "failedMeter": {release(0, 1100), never},
 		"metersAttempts": {always, release(2, 4)}, "checksEndpoints": {release(2, 1), never}, "controllerFromZK": {always, release(3, 0)},
 		"announces": {release(0, 9), never}, "errorIsRefusal": {always, release(1, 1)}, "forgetsUnsent": {release(2, 7), release(3, 0)},
-		"asksByTopicID": {release(3, 3), never}, "knowsInvalidRequest": {release(3, 2), never}, "knowsIneligible": {release(3, 3), never},
-		"messageLag": {always, release(0, 9)}, "previousFetch": {release(0, 1002), never}, "keepsLeaderEnd": {release(3, 3), never},
-		"failuresTouch": {always, release(2, 4)}, "joinsAtEpochStart": {release(2, 1), never}, "equalEndsStay": {release(2, 2), never},
-		"waitsForOutsiders": {release(0, 1002), never}, "outsidersMustLive": {release(3, 6), never}, "effectiveMinISR": {release(3, 7), never},
+		"asksByTopicID": {release(3, 3), never}, "InvalidRequestIsFinal": {release(3, 2), never}, "KnowsIneligible": {release(3, 3), never},
+		"MessageLag": {always, release(0, 9)}, "PreviousFetch": {release(0, 1002), never}, "KeepsLeaderEnd": {release(3, 3), never},
+		"ForgetsOnRefusal": {always, release(2, 4)}, "JoinsAtEpochStart": {release(2, 1), never}, "EqualEndsStay": {release(2, 2), never},
+		"WaitsForOutsiders": {release(0, 1002), never}, "OutsidersMustLive": {release(3, 6), never}, "EffectiveMinISR": {release(3, 7), never},
 		"everyFetchRaises": {always, release(2, 4)}, "answersStaleHW": {release(2, 4), release(2, 6)}, "silentCommits": {release(2, 7), release(3, 1)},
 		"epochRefetches": {release(2, 1), never}, "cutsToHW": {always, release(0, 1100)}, "startsAtEnd": {always, release(1, 1)},
 		"fetchTruncates": {release(2, 7), never}, "startsFetching": {release(2, 8), never}, "answersHaveEpochs": {release(2, 0), never},
 		"sendsEpochs": {release(2, 0), never}, "sendsBrokerEpoch": {release(3, 5), never}, "forgetsOldEpochs": {always, release(1, 0)},
-		"ignoresAdding": {release(2, 5), never},
+		"ignoresAdding": {release(2, 5), never}, "ResetsLagClocks": {release(0, 1002), never},
 	}
-	flags := reflect.TypeFor[behaviour]()
-	for i := range flags.NumField() {
-		f := flags.Field(i)
+	type flags struct {
+		behaviour
+		isr.Rules
+	}
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[flags]()) {
 		if f.Type.Kind() != reflect.Bool {
 			continue
 		}
@@ -55,7 +58,8 @@ func TestReleaseBoundaries(t *testing.T) {
 		for _, r := range releases {
 			own := r
 			own.IV = 9 // its last protocol version
-			got := reflect.ValueOf(behaviourOf(Options{Version: own, Release: r})).Field(i).Bool()
+			does := behaviourOf(Options{Version: own, Release: r})
+			got := reflect.ValueOf(flags{does, does.isr}).FieldByIndex(f.Index).Bool()
 			if want := r.AtLeast(row.from) && r.Less(row.until); got != want {
 				t.Errorf("%s of release %d.%d: %t", f.Name, r.Major, r.Minor, got)
 			}

@@ -1,0 +1,144 @@
+package brokers
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers/internal/isr"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Before Kafka 2.7, a leader stores an ISR change by writing the partition's state znode. The steps are in order:
+// updateISR queues the write, World.writeISRs makes it outside the broker's loop, and finishWrite gets the result.
+
+// updateISR queues a write under the znode's last known version. If the controller has elected another leader
+// meanwhile, the write fails instead of undoing that election.
+func (b *Broker) updateISR(change *proposal) {
+	p := change.of
+	b.writes = append(b.writes, ISRWrite{Partition: p.tp, Leadership: p.leading(change.To), proposal: change})
+}
+
+// flushWrites sends the direct writes of one step together, except those of partitions deleted in it.
+func (b *Broker) flushWrites() {
+	for _, w := range b.writes {
+		if w.proposal.of.gone {
+			b.reportUnconfirmed(b.now, w.proposal, overtakenByDeletion, false)
+		}
+	}
+	b.writes = slices.DeleteFunc(b.writes, func(w ISRWrite) bool { return w.proposal.of.gone })
+	if len(b.writes) > 0 {
+		b.deletions.sent(b.writes)
+		b.emit(WriteISRs{Rows: b.writes, run: b.run})
+		b.writes = nil
+	}
+}
+
+// writeISRs sets the state znodes independently. After a version conflict it compares the
+// contents, since a retried write conflicts with itself (spec/broker.md §5.2).
+func (w World) writeISRs(ctx context.Context, rows []ISRWrite) []isrWritten {
+	writes := make([]zkpaths.Write, len(rows))
+	for i, r := range rows {
+		writes[i] = zkpaths.Write{Op: zkpaths.Set, Path: zkpaths.PartitionStatePath(r.Partition),
+			Data: zkpaths.EncodePartitionState(r.Leadership), Version: r.Leadership.ZKVersion}
+	}
+	out, err := w.Store.Write(ctx, zkpaths.Unfenced, writes)
+	results := make([]isrWritten, len(rows))
+	var again []int
+	for i, r := range rows {
+		results[i] = isrWritten{ISRWrite: r}
+		switch {
+		case i >= len(out):
+			results[i].err = err
+		case out[i].Code == zkpaths.OK:
+			results[i].ok, results[i].version = true, out[i].Version
+		case out[i].Code == zkpaths.BadVersion:
+			again = append(again, i)
+		case out[i].Code == zkpaths.NoNode: // the topic was deleted
+		default:
+			results[i].err = out[i].Error(writes[i].Path)
+		}
+	}
+	w.compare(ctx, results, again)
+	return results
+}
+
+func (w World) compare(ctx context.Context, results []isrWritten, which []int) {
+	if len(which) == 0 {
+		return
+	}
+	reads := make([]zkpaths.Read, len(which))
+	for n, i := range which {
+		reads[n] = zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.PartitionStatePath(results[i].Partition)}
+	}
+	nodes, _ := w.Store.Read(ctx, reads) // any trouble in reading is a failed write
+	for n, i := range which {
+		if n >= len(nodes) || nodes[n].Code != zkpaths.OK {
+			continue
+		}
+		r := &results[i]
+		have, err := zkpaths.DecodePartitionState(r.Partition, nodes[n].Data, nodes[n].Stat.Version)
+		if err == nil && sameLeadership(have, r.Leadership) {
+			r.ok, r.version = true, nodes[n].Stat.Version
+		}
+	}
+}
+
+// sameLeadership compares all but the version; the ISR as an ordered list.
+func sameLeadership(a, b kafka.Leadership) bool {
+	return a.Leader == b.Leader && a.LeaderEpoch == b.LeaderEpoch && slices.Equal(a.ISR, b.ISR) &&
+		a.Recovery == b.Recovery && a.ControllerEpoch == b.ControllerEpoch
+}
+
+// apply takes the results back into the broker's loop (spec/broker.md §5.1 and §5.2).
+func (e isrsWritten) apply(b *Broker, now time.Time) {
+	if e.run != b.run {
+		return
+	}
+	b.deletions.settled(e.rows)
+	broken := false
+	for _, row := range e.rows {
+		failed := row.err != nil && row.proposal.Kind == isr.Shrink
+		if broken && failed && !b.does.errorIsRefusal { // from 1.1, an error ends Kafka's round of shrinks
+			b.skip(now, row)
+			continue
+		}
+		broken = broken || failed
+		b.finishWrite(now, row)
+	}
+}
+
+// finishWrite commits a change that was written, and has it announced (replica_announce.go).
+func (b *Broker) finishWrite(now time.Time, row isrWritten) {
+	if row.ok && b.does.announces { // from 0.9
+		// Also if a LeaderAndIsr came meanwhile: the znode did change.
+		b.recordISRChange(now, row.Partition)
+	}
+	p := b.partitions[row.Partition]
+	if p == nil || !p.pending().equal(row.proposal) {
+		b.reportUnconfirmed(now, row.proposal, cmp.Or(row.refusal(), row.proposal.overtakenBy, overtakenByLeaderAndISR), row.ok)
+		return
+	}
+	if row.ok {
+		stored := kafka.LeaderAndISR{Leader: p.leader, LeaderEpoch: row.Leadership.LeaderEpoch, ISR: row.proposal.To, ZKVersion: row.version}
+		b.commitISR(now, p, p.pending(), stored)
+		return
+	}
+	b.reportFailedWrite(now, p.pending(), row)
+	// Before 2.8, the next check or fetch tries again. From 2.8, the change stays in flight until a LeaderAndIsr.
+	if b.does.profile == ProfileA {
+		p.isr.RollBack()
+		b.maybeIncrementLeaderHW(now, p) // the proposed follower no longer holds it back
+	}
+}
+
+// skip abandons a shrink that Kafka would not have attempted after an earlier error in the
+// same round. The next check retries it (spec/broker.md §3.1, §5.2).
+func (b *Broker) skip(now time.Time, row isrWritten) {
+	b.reportUnconfirmed(now, row.proposal, row.refusal(), false)
+	if p := b.partitions[row.Partition]; p != nil && p.pending().equal(row.proposal) {
+		p.isr.RollBack()
+	}
+}
