@@ -11,8 +11,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Before Kafka 2.7, a leader stores an ISR change by writing the partition's state znode. The steps are in order:
-// updateISR queues the write, World.writeISRs makes it outside the broker's loop, and finishWrite gets the result.
+// Below inter.broker.protocol.version 2.7, a leader of any release stores an ISR change by writing the state znode.
+// The functions are in order: updateISR queues the write, flushWrites emits it at the end of the step, World.writeISRs
+// makes it outside the broker's loop, and isrsWritten.apply gives each result to finishWrite.
 
 // updateISR queues a write under the znode's last known version. If the controller has elected another leader
 // meanwhile, the write fails instead of undoing that election.
@@ -127,8 +128,8 @@ func (b *Broker) finishWrite(now time.Time, row isrWritten) {
 		return
 	}
 	b.reportFailedWrite(now, p.pending(), row)
-	// Before 2.8, the next check or fetch tries again. From 2.8, the change stays in flight until a LeaderAndIsr.
-	if b.does.profile == ProfileA {
+	// From release 2.8, the change stays in flight until a LeaderAndIsr.
+	if b.does.profile == ProfileA { // before 2.8, the next check or fetch tries again
 		p.isr.RollBack()
 		b.maybeIncrementLeaderHW(now, p) // the proposed follower no longer holds it back
 	}

@@ -9,11 +9,11 @@ type Rules struct {
 	PreviousFetch         bool // from 0.10.2: to reach the end as of the previous fetch counts as catching up
 	ResetsLagClocks       bool // from 0.10.2: a new leader epoch resets when each follower last caught up
 	WaitsForOutsiders     bool // from 0.10.2: the high watermark waits for a follower that is about to join
-	JoinsAtEpochStart     bool // from 2.1: a follower must reach the start of the leader epoch to join
+	JoinsAtEpochStart     bool // from 2.1 (in Kafka also 2.0.1): a follower must reach the start of the leader epoch to join
 	EqualEndsStay         bool // from 2.2: a follower that has every record stays in the ISR
 	InvalidRequestIsFinal bool // from 3.2: a change that gets INVALID_REQUEST is not sent again
 	KnowsIneligible       bool // from 3.3: INELIGIBLE_REPLICA, UNKNOWN_TOPIC_ID and NEW_LEADER_ELECTED are final too
-	KeepsLeaderEnd        bool // from 3.3: the leader's end as of a follower's last fetch never falls
+	KeepsLeaderEnd        bool // from 3.3: the leader's end as of a follower's last fetch never falls; see also resetReplicaState
 	JoinersMustLive       bool // from 3.3: only a live broker joins
 	PartitionEpochGuard   bool // from 3.3: a LeaderAndIsr with an older partition epoch is ignored
 	OutsidersMustLive     bool // from 3.6: the high watermark waits for no follower that cannot join
