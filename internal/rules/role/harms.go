@@ -57,7 +57,7 @@ func (s Situation) brokenLink() []Reason {
 		severity = Tolerated
 	}
 	return []Reason{{"link", s.Self.BrokenLink.Error(),
-		"check --advertised-listener, and the network and credentials between that broker, its followers and this host; then restart this controller", severity}}
+		"check --advertised-listener, and the network and credentials between that broker, its followers and this host; then replace this controller as docs/running.md says", severity}}
 }
 
 // nobodyElseCanLead reports whether all brokers that have been heard are no candidates. Only emulated ones say so.
