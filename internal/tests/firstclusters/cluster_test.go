@@ -100,7 +100,11 @@ func (c *cluster) start(b *broker) {
 		fmt.Fprintf(&text, "%s=%s\n", key, b.settings[key])
 	}
 	if c.real {
-		k, err := testenv.StartKafkaWith(text.String(), b.port, b.dir, release)
+		jars := release
+		if b.settings["inter.broker.protocol.version"] == "2.8" { // an emulated broker then is that release too
+			jars = "2.8.2"
+		}
+		k, err := testenv.StartKafkaWith(text.String(), b.port, b.dir, jars)
 		c.must(err)
 		c.Cleanup(k.Kill)
 		b.stop = k.Stop
@@ -198,7 +202,7 @@ func (c *cluster) raisesNoFalseAlarm() {
 	d := c.doctor()
 	for _, f := range d.Findings {
 		if slices.Contains([]string{"address-unreachable", "certificate-expiring", "default-factor-too-high", "groups-unavailable", "transactions-unavailable",
-			"isr-flapping", "session-flapping"}, f.Name) {
+			"min-isr-above-factor", "isr-flapping", "session-flapping"}, f.Name) {
 			c.Fatalf("a false alarm:\n%v", d)
 		}
 	}

@@ -37,6 +37,9 @@ var table = []row{
 	{"three brokers with the defaults", 3, "", "", (*cluster).raisesNoFalseAlarm},
 	{"a rolling restart", 3, generatedIDs + twoListeners + " default.replication.factor=3 min.insync.replicas=2", "", rollingRestart},
 	{"a default factor for three", 1, forOne + " default.replication.factor=3", "", defaultFactor},
+	{"a minimum ISR for three", 1, forOne + " min.insync.replicas=2 transaction.state.log.min.isr=", "", minISRIsCapped},
+	{"a minimum ISR for three in 2.8", 1, forOne + " min.insync.replicas=2 transaction.state.log.min.isr= inter.broker.protocol.version=2.8", "", minISRTooHigh},
+	{"a minimum ISR with one replica in 2.8", 2, forTwo + " min.insync.replicas=2 inter.broker.protocol.version=2.8", "", factorTooLow},
 	{"a wrong address for clients", 2, forTwo + twoListeners, "advertised.listeners=PLAINTEXT://{first},CLIENTS://{closed}", wrongForClients},
 	{"a wrong address for brokers", 2, forTwo + twoListeners, "advertised.listeners=PLAINTEXT://{closed},CLIENTS://{second}", wrongForBrokers},
 	{"the only address is wrong", 2, forTwo, "advertised.listeners=PLAINTEXT://{closed}", onlyAddressWrong},
@@ -117,6 +120,26 @@ func rollingRestart(c *cluster) {
 func defaultFactor(c *cluster) {
 	c.clientFailsTo("create")
 	c.follow(c.finds("warning default-factor-too-high default.replication.factor: it is 3"), "set ", asPrinted)
+}
+
+// From 3.7 the client works, but its topics have fewer copies than the setting promises.
+func minISRIsCapped(c *cluster) {
+	c.raisesNoFalseAlarm()
+	c.clientWorks()
+	c.finds("warning min-isr-unreachable orders1")
+	c.flags = append(c.flags, "--ignore", "min-isr-unreachable")
+}
+
+func minISRTooHigh(c *cluster) {
+	tooHigh := c.finds("warning min-isr-above-factor default.replication.factor: .*min.insync.replicas is 2")
+	c.clientFailsTo("write")
+	c.follow(tooHigh, "set ", asPrinted)
+	c.follow(c.finds("info min-isr-above-factor .*transaction.state.log.min.isr is 2"), "set ", asPrinted)
+}
+
+func factorTooLow(c *cluster) {
+	c.follow(c.finds("warning min-isr-above-factor default.replication.factor: it is 1"), "set default.replication.factor=2", asPrinted)
+	c.awaitListed(2)
 }
 
 func wrongForClients(c *cluster) {

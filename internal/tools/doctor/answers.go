@@ -48,6 +48,7 @@ var answerRules = []rule{
 	{"default-factor-too-high", report.Warning, findDefaultFactorTooHigh, "default.replication.factor exceeds the number of brokers", "start more brokers, or lower it"},
 	{"groups-unavailable", report.Warning, findGroupsUnavailable, "there are too few brokers to create the offsets topic", "start more brokers, or lower `offsets.topic.replication.factor`"},
 	{"transactions-unavailable", report.Info, findTransactionsUnavailable, "there are too few brokers to create the transaction log", "start more brokers, or lower `transaction.state.log.replication.factor` and `transaction.state.log.min.isr`"},
+	{"min-isr-above-factor", report.Warning, findMinISRAboveFactor, "a minimum ISR exceeds the factor of topics to come", "raise the factor or lower the minimum; this is an info if only transactions fail"},
 	{"controller-unreachable", report.Warning, findControllerUnreachable, "a dedicated controller accepts no connection from a host that reaches the brokers", "check the process, `--advertised-listener` and the network"},
 	{"controller-lacks-listener", report.Warning, findControllerLacksListener, "a dedicated controller lacks one of the brokers' listeners", "add the listener to `run`, or leave the role to the brokers"},
 	{"stray-replica", report.Warning, findStrayReplicas, "a broker stores a replica that is not assigned to it", "move its files away while the broker is stopped"},

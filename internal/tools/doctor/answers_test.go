@@ -93,6 +93,17 @@ func (a answers) serve(topic string) {
 	a.Topics.Value = append(a.Topics.Value, brokermeta.Topic{Name: topic}) // the name must sort last
 }
 
+func minISRAboveFactor(release kafka.ProtocolVersion) func(answers) {
+	return func(a answers) {
+		a.setting("min.insync.replicas", "2")
+		a.setting("default.replication.factor", "1") // which the existing topics do not use
+		a.setting("offsets.topic.replication.factor", "1")
+		for i := range a.Brokers {
+			a.Brokers[i].Release = release
+		}
+	}
+}
+
 func oldTransaction(e brokermeta.Evidence) func(answers) {
 	return func(a answers) {
 		a.Broker(11).Transactions = brokermeta.Known([]brokermeta.Transaction{{TopicPartition: parsed("pay-0"), FirstOffset: 7, Evidence: e}})
@@ -175,6 +186,9 @@ var answerScenarios = []answerScenario{
 	{"no client for a secured broker", nil, func(a answers) { a.silence(12, brokermeta.ErrNoListener) }, "", "give --command-config"},
 	{"a nearly full disk", nil, func(a answers) { a.Broker(12).LogDirs.Value[0].Volume = brokermeta.Volume{Total: 1000, Usable: 40} }, "w disk-nearly-full|broker 12|40 B of 1000 B free", "make room"},
 	{"a disk with room", nil, func(a answers) { a.Broker(12).LogDirs.Value[0].Volume = brokermeta.Volume{Total: 1000, Usable: 60} }, "", ""},
+	{"a minimum ISR above a factor in 2.8", nil, minISRAboveFactor(kafka.V2_8IV1), "w min-isr-above-factor|offsets.topic.replication.factor|min.insync.replicas is 2", "replication.factor=2"},
+	{"a minimum ISR above a factor in 3.9", nil, minISRAboveFactor(kafka.V3_9IV0), "", ""},
+	{"a plan is rehearsed with the brokers", func(g tree) { g.Topic("solo", ids{11, 12}, ids{13}) }, nil, "w mixed-replication-factor|solo|", "--by-znode --probe"},
 	{"a silent broker", nil, func(a answers) { a.silence(12, brokermeta.ErrNoAnswer) }, "e broker-not-answering|broker 12|", ""},
 	{"a broker of another cluster", nil, func(a answers) { a.silence(12, brokermeta.ErrOtherCluster) }, "e broker-not-answering|broker 12|another cluster", "advertised.listeners"},
 	{"a silent bootstrap server", nil, func(a answers) { *a.Cluster = brokermeta.Cluster{BootstrapErr: brokermeta.ErrNoAnswer} }, "e broker-not-answering|bootstrap server|", ""},

@@ -199,8 +199,14 @@ func (c *check) move(name string, topics []string, goal ...string) []action {
 	} else if len(topics) > 0 {
 		first = generate(topics...)
 	}
-	return []action{first, c.command("rehearse", "reassign", dir+"/all.json", "--by-znode"),
-		c.command("reassign", "execute", dir, "--wait").throttled()}
+	rehearse := []string{"rehearse", "reassign", dir + "/all.json", "--by-znode"}
+	if c.answers != nil { // only the brokers know whether the copies fit on their disks
+		rehearse = append(rehearse, "--probe")
+		if c.Client != nil && c.Client.File != "" {
+			rehearse = append(rehearse, "--command-config", c.Client.File)
+		}
+	}
+	return []action{first, c.command(rehearse...), c.command("reassign", "execute", dir, "--wait").throttled()}
 }
 
 func looksLikeFlag(arg string) bool { return strings.HasPrefix(arg, "-") }

@@ -84,7 +84,7 @@ func findMinISRUnreachable(c *check) {
 			if want := c.minISR(p); want > len(p.Replicas) && c.holds(t.Name, 0, t.Name) {
 				d := c.add(t.Name, "min.insync.replicas is %d, but %s has %s; brokers before Kafka 3.7 refuse every write with acks=all",
 					want, p, humanize.Counted(len(p.Replicas), "replica"))
-				if b := c.answers.Broker(p.Leader()); b != nil && b.Err == nil && b.Release != (kafka.ProtocolVersion{}) && b.Release.Less(kafka.ProtocolVersion{Major: 3, Minor: 7}) {
+				if demandsWholeMinISR(c.answers.Broker(p.Leader())) {
 					d.Severity, d.Says = report.Error, d.Says+", and its leader is one of those"
 				}
 				c.setFactor(d, "the setting is right", max(want, usualFactor(t)))

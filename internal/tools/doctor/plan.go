@@ -47,7 +47,7 @@ var remedyOrder = slices.Concat(
 	[]string{"hanging-transaction"},
 	// These restart brokers, which is safe only now.
 	[]string{"certificate-expiring", "controller-lacks-listener", "listener-missing", "rack-missing",
-		"default-factor-too-high", "groups-unavailable", "transactions-unavailable", "stray-replica"},
+		"default-factor-too-high", "groups-unavailable", "transactions-unavailable", "min-isr-above-factor", "stray-replica"},
 	// The number of replicas comes before their places, and those before their leaders.
 	[]string{"internal-not-compacted", "internal-topic-replicas", "mixed-replication-factor", "min-isr-unreachable", "single-replica", "one-rack",
 		"uneven-racks", "broker-without-replicas", "leaders-unbalanced"},
