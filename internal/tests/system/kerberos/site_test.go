@@ -113,6 +113,9 @@ replica.lag.time.max.ms=120000
 replica.fetch.backoff.ms=100
 replica.fetch.wait.max.ms=100
 log.cleaner.enable=false
+offsets.topic.replication.factor=1
+transaction.state.log.replication.factor=1
+transaction.state.log.min.isr=1
 `, id, dir, b.addr, s.zooKeeper))
 		b.start()
 		brokers = append(brokers, b)
