@@ -20,11 +20,12 @@ func (b *Broker) reportProposed(now time.Time, change *proposal) {
 	b.about(tp).WithField("isr", change.To).WithField("zk_version", change.PartitionEpoch).Debug("ISR change proposed: " + change.Kind.String())
 	if b.observer != nil {
 		b.observer.ISRProposed(tp, b.resultOf(change), ISRChange{At: b.wall(now).UnixMilli(), From: change.From, To: change.To, Cause: change.cause})
+		change.offsets = b.offsetsAtProposal(now, change)
 		b.awaitAnswer(now, change)
 	}
 }
 
-func (b *Broker) reportCommitted(now time.Time, change *proposal, stored kafka.LeaderAndISR) {
+func (b *Broker) reportCommitted(now time.Time, change *proposal, stored kafka.LeaderAndISR, heldAt int64) {
 	p := change.of
 	b.mark(change.Kind)
 	b.report(b.about(p.tp).WithField("from", change.From).WithField("isr", stored.ISR).WithField("leader_epoch", stored.LeaderEpoch).
@@ -32,7 +33,7 @@ func (b *Broker) reportCommitted(now time.Time, change *proposal, stored kafka.L
 	if b.observer != nil {
 		b.observer.ISRConfirmed(p.tp, b.resultOf(change))
 	}
-	b.reportConfirmed(now, change, stored.ISR)
+	b.reportConfirmed(now, change, stored.ISR, heldAt)
 	if b.opts.ISRChanged != nil {
 		b.opts.ISRChanged(p.tp, ISRChange{At: b.wall(now).UnixMilli(), From: change.From, To: stored.ISR, Cause: change.cause})
 	}

@@ -47,7 +47,11 @@ func (r *reports) ISRChangesAnnounced(_ int, _ isrnotify.Rule, b isrreport.Batch
 
 // observe starts a broker that leads t-0 on [1,2,3], alone in the ISR. Its effects of type E are held.
 func observe[E brokers.Effect](t *testing.T, v kafka.ProtocolVersion) *reports {
-	r := &reports{stepper: newStepper[E](t, brokers.Options{Version: v, ReplicaLagTimeMax: 100 * time.Hour})}
+	return observeWith[E](t, brokers.Options{Version: v, ReplicaLagTimeMax: 100 * time.Hour})
+}
+
+func observeWith[E brokers.Effect](t *testing.T, o brokers.Options) *reports {
+	r := &reports{stepper: newStepper[E](t, o)}
 	var w brokers.World
 	private.Open(&w.Private).Observer = r
 	brokers.NewNode(r.b, w)

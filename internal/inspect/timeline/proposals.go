@@ -22,11 +22,11 @@ func proposalEvent(c *eventlog.ISRChange, source string) Event {
 
 // leaderBytes estimates the memory of a leader's own line.
 func (e *Event) leaderBytes() (n int) {
-	const change, proposal, clocks, announcement, perName = 176, 80, 80, 240, 32
+	const change, proposal, clocks, announcement, perName = 176, 112, 80, 240, 32
 	if c := e.ISR; c != nil {
 		n += change + len(c.Topic) + len(c.Cause) + len(c.Event) + len(c.Run) + 4*(cap(c.From)+cap(c.To))
 		if p := c.Proposal; p != nil {
-			n += proposal + len(p.Via) + len(p.Result)
+			n += proposal + len(p.Via) + len(p.Result) + len(p.Offsets) + len(p.LaterOffsets)
 			if p.Clocks != nil {
 				n += clocks
 			}

@@ -26,7 +26,7 @@ const (
 )
 
 // Proposal says how a leader tried to change an ISR. From Began until its result, the high watermark waits for the
-// members of both the old and the new ISR, which Kafka calls the maximal ISR.
+// members of both the old and the new ISR, which Kafka calls the maximal ISR from 2.7 on.
 type Proposal struct {
 	Began       time.Time `json:"began"`
 	Via         string    `json:"via"`
@@ -40,6 +40,10 @@ type Proposal struct {
 	Waits bool `json:"waits,omitempty"`
 	// Clocks is set if the leader has written the znode, and has yet to announce that.
 	Clocks *Clocks `json:"clocks,omitempty"`
+	// Offsets are those at Began, and LaterOffsets those at this report. A broker without records has neither, and
+	// one that no longer leads has no LaterOffsets.
+	Offsets      PackedOffsets `json:"offsets,omitempty"`
+	LaterOffsets PackedOffsets `json:"later_offsets,omitempty"`
 }
 
 // Clocks has the two timers of a broker's batch of ISR changes; see package isrnotify.
