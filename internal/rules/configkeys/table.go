@@ -62,7 +62,7 @@ var table = []Key{
 	{"controlled.shutdown.enable", boolean, "true", noMin, brokerCommand, "", Listed},
 	{"controlled.shutdown.max.retries", integer, "3", 0, brokerCommand, "", Listed},
 	{"controlled.shutdown.retry.backoff.ms", long, "5000", 0, brokerCommand, "", Listed},
-	{"controller.listener.names", text, "", noMin, OneBroker, "", NoDefault},
+	{"controller.listener.names", text, "", noMin, OneBroker | SecuredFixture, "", NoDefault},
 	{"controller.quorum.bootstrap.servers", list, "", noMin, OneBroker, "", 0},
 	{"controller.quorum.voters", list, "", noMin, OneBroker, "", 0},
 	{"controller.quota.window.num", integer, "11", 1, Port, "", Harmless},
