@@ -25,7 +25,7 @@ type Event = cluster.Line
 // only translate between HTTP and package fixture, which has the checks and limits.
 type testCluster struct {
 	cluster.Inside
-	hidesRecords bool
+	hidesRecords, checksHost bool
 }
 
 // within returns the fixture with a limit for each call.
@@ -72,7 +72,7 @@ func enterFixture(ctx context.Context, shown cluster.Shown) (testCluster, error)
 	if in.Audience() == nil {
 		return testCluster{}, errors.New("this route needs a dev cluster that is ready; wait until dev says so")
 	}
-	return testCluster{in, hidesRecords(shown)}, nil
+	return testCluster{in, hidesRecords(shown), checksHost(shown)}, nil
 }
 
 // refusal is an error with its HTTP status. Other errors get 503, except the refusals of the fixture and the cluster.
@@ -88,7 +88,7 @@ func refuse(status int, format string, args ...any) error {
 var statusOfKind = map[fixture.Kind]int{fixture.Invalid: http.StatusBadRequest, fixture.NotFound: http.StatusNotFound,
 	fixture.Conflict: http.StatusConflict, fixture.TimedOut: http.StatusGatewayTimeout}
 
-// errorBody is the answer to every request that fails.
+// errorBody is the answer to every request that fails, unless it is forbidden.
 type errorBody struct {
 	Error string `json:"error"`
 }
@@ -106,6 +106,10 @@ func respond(w http.ResponseWriter, answer any, err error) {
 			status = http.StatusNotFound
 		} else if errors.As(err, new(cluster.StateError)) {
 			status = http.StatusConflict
+		}
+		if status == http.StatusForbidden { // plain text, like the refusals of the dashboard's guard
+			http.Error(w, err.Error(), status)
+			return
 		}
 		w.WriteHeader(status)
 		answer = errorBody{err.Error()}

@@ -1,12 +1,16 @@
 package adminport
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"strings"
 	"testing"
 	"testing/synctest"
 
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 func TestOpenPortOfASecuredClusterServesRecordsOnlyToALocalTest(t *testing.T) {
@@ -29,5 +33,40 @@ func TestOpenPortOfASecuredClusterServesRecordsOnlyToALocalTest(t *testing.T) {
 		cluster.AllowReset(c.shown.Cluster)
 		want(true, "", http.StatusOK)
 		want(true, "kafka", http.StatusConflict)
+	})
+}
+
+func TestRecordsOnLoopbackAreNotServedUnderAWebsitesName(t *testing.T) {
+	machine, err := os.Hostname()
+	must(t, err)
+	synctest.Test(t, func(t *testing.T) {
+		advertise := func(p *cluster.BrokerOptions) {
+			p.AddListener("SECOND", fmt.Sprintf("kafka%d.example.com", p.Broker.ID), 9092)
+		}
+		c := startShown(t, nil, cluster.Topic{Name: "orders", Partitions: 1, Replication: 1}, (*cluster.BrokerOptions).KeepRecords, advertise)
+		cluster.Narrate(c.shown.Cluster, cluster.NewNarrator(struct{ cluster.Audience }{}))
+		want := func(shown cluster.Shown, host string, status int, contentType string) {
+			t.Helper()
+			routes := map[string]http.HandlerFunc{}
+			addFixtureRoutes(routes, shown)
+			r := requestFor("/fixture/records/orders")
+			r.Host = host
+			r.SetPathValue("topic", "orders")
+			w := ask(routes["GET /fixture/records/{topic}"], r)
+			if got := w.Header().Get("Content-Type"); w.Code != status || !strings.HasPrefix(got, contentType) {
+				t.Errorf("%s: status %d with %s, want %d: %s", host, w.Code, got, status, w.Body)
+			}
+		}
+		for _, host := range []string{"127.0.0.1:9097", "[::1]:9097", "localhost", "localhost.:9097", "kafka:9097", "app.localhost", "laptop.local",
+			"host.docker.INTERNAL:9097", "Kafka2.example.com:9097", "kafka2.example.com.", machine} {
+			want(c.shown, host, http.StatusOK, "application/json")
+		}
+		published, withCertificates := c.shown, c.shown
+		published.PublishedAs, withCertificates.Security = "kafka", &wire.ServerSecurity{}
+		for _, host := range []string{"example.org", "example.org.:9097", "localhost.example.org", "127.0.0.1.example.org", "example.notlocal", "a.kafka2.example.com"} {
+			want(c.shown, host, http.StatusForbidden, "text/plain")
+			want(published, host, http.StatusOK, "application/json")
+			want(withCertificates, host, http.StatusOK, "application/json")
+		}
 	})
 }
