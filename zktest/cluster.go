@@ -116,8 +116,8 @@ func newCluster(ctx context.Context, t testing.TB, options []Option) (*Cluster, 
 		host = func(name string) string { return name }
 	}
 	o.ControllerBind = net.JoinHostPort(host(controllerHost), "0")
-	for _, id := range s.brokers {
-		p := cluster.LocalBroker(id, host(brokerHost(id)), 0, version)
+	for i, id := range s.brokers {
+		p := cluster.LocalBroker(id, host(brokerHost(id)), s.port(i), version)
 		cluster.SetRelease(&p, release)
 		p.Settings = s.brokerSettings()
 		if s.records {

@@ -41,7 +41,7 @@ const UntilCleared = math.MaxInt
 // warning in the test's log. docs/reference/configuration.md lists the keys.
 //
 // A [Fixture] also takes Kafka's keys for listeners, SASL, TLS and the authorizer, if one of the listeners is secured. It
-// chooses their hosts and ports; see [Cluster.BootstrapServersOn]. Key stores and trust stores must be unencrypted PEM.
+// chooses their hosts and ports; see [Ports] and [Cluster.BootstrapServersOn]. Key stores and trust stores must be unencrypted PEM.
 func Set(key, value string) Option {
 	if key == protocolKey {
 		return ProtocolVersion(value)

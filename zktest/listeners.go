@@ -2,12 +2,41 @@ package zktest
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 
+	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/security/jaas"
 )
+
+// Ports fixes the ports of [Cluster.Bootstrap], as "zkcontroller dev --ports" does. Give one for each broker, where 0
+// is a free one. Without it all are free ones, whatever the key listeners says, so that tests can run in parallel.
+// It cannot be combined with [InMemory] or [Secure].
+func Ports(ports ...int) Option {
+	return func(s *settings) { s.ports = append([]int{}, ports...) }
+}
+
+func (s settings) checkPorts() error {
+	switch {
+	case s.ports == nil:
+		return nil
+	case s.inMemory:
+		return errors.New("InMemory opens no port, and Ports names some: give one of the two")
+	case s.secure:
+		return errors.New("with Secure each broker has several ports, and Ports names only one: give one of the two")
+	}
+	return fixture.CheckPorts("Ports", s.ports, len(s.brokers))
+}
+
+// port returns the port of the ith broker, counting from 0. Port 0 is a free one.
+func (s settings) port(i int) int {
+	if s.ports == nil {
+		return 0
+	}
+	return s.ports[i]
+}
 
 // BootstrapServersOn is like [Cluster.BootstrapServers] for the listener of this name. It fails if there is none.
 // See [Set] for how a [Fixture] gets secured listeners.

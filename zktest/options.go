@@ -29,6 +29,7 @@ type settings struct {
 
 	brokers        []kafka.BrokerID
 	racks          []string // nil without Racks
+	ports          []int    // nil without Ports
 	release        string
 	releaseGiven   bool
 	protocol       *string // nil means the release's own
@@ -79,6 +80,9 @@ func settingsOf(options []Option) (settings, error) {
 		if err := cluster.CheckRacks(s.racks, len(s.brokers)); err != nil {
 			return s, fmt.Errorf("zktest: Racks: %w", err)
 		}
+	}
+	if err := s.checkPorts(); err != nil {
+		return s, fmt.Errorf("zktest: %w", err)
 	}
 	seen := map[kafka.BrokerID]bool{controllerID: true}
 	for _, id := range s.brokers {

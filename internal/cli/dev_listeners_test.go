@@ -85,3 +85,16 @@ func TestFlagsThatContradictListeners(t *testing.T) {
 		}
 	}
 }
+
+// Released suites give :9092 and run in parallel, so the key must not fix the port.
+func TestWarningAboutPlainListenersNamesPorts(t *testing.T) {
+	t.Parallel()
+	for _, key := range []string{"listeners", "advertised.listeners"} {
+		f := startFixtureProcess(t, "--brokers 1 --set "+key+"=PLAINTEXT://localhost:9092")
+		want := "no effect: " + key + "; to fix the brokers' ports, give --ports"
+		if warnings := fmt.Sprint(f.fields["warnings"]); !strings.Contains(warnings, want) || strings.HasSuffix(f.Bootstrap, ":9092") {
+			t.Errorf("the broker is at %s, with the warnings %s", f.Bootstrap, warnings)
+		}
+		f.end(t)
+	}
+}

@@ -35,9 +35,14 @@ func WarnOfIgnored(cmd *cobra.Command, c *config.Config, log logrus.FieldLogger,
 	if file := ConfigFile(cmd); file != "" {
 		log = log.WithField("config", file)
 	}
-	if len(names) > 0 {
-		log.Warn(configkeys.Warning(names, func(name string) string { return c.Lookup(name).Value }))
+	if len(names) == 0 {
+		return
 	}
+	warning := configkeys.Warning(names, func(name string) string { return c.Lookup(name).Value })
+	if cmd.Flags().Lookup("ports") != nil { // only dev has the flag
+		warning += configkeys.PortsAdvice(names, "--ports, or in Python and Java the option ports")
+	}
+	log.Warn(warning)
 }
 
 // ConfigFile returns the path of the command's configuration, or "".

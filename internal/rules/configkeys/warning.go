@@ -2,6 +2,7 @@ package configkeys
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/spelling"
@@ -43,6 +44,16 @@ func Warning(names []string, valueOf func(name string) string) string {
 		return "1 key is not used here and has no effect: " + list
 	}
 	return fmt.Sprintf("%d keys are not used here and have no effect: %s", len(names), list)
+}
+
+// PortsAdvice returns what to append to the [Warning] of a cluster that chooses its brokers' ports: the option that
+// fixes them, if one of the keys was meant to. Otherwise it returns "".
+func PortsAdvice(names []string, option string) string {
+	namesPorts := func(name string) bool { return name == "listeners" || name == "advertised.listeners" || name == "port" }
+	if !slices.ContainsFunc(names, namesPorts) {
+		return ""
+	}
+	return "; to fix the brokers' ports, give " + option
 }
 
 var separators = strings.NewReplacer("_", ".", "-", ".")

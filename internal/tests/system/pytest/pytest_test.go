@@ -2,6 +2,7 @@ package pytest
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -86,7 +87,9 @@ func expect(t *testing.T, cmd *exec.Cmd, code int, pattern string) string {
 const allPassed = `= \d+ passed(, \d+ warnings?)? in `
 
 func TestCluster(t *testing.T) {
-	expect(t, pytest(t, read(t, "testdata/methods.py")), 0, allPassed)
+	cmd := pytest(t, read(t, "testdata/methods.py"))
+	cmd.Env = append(cmd.Env, fmt.Sprint("FREE_PORT=", testenv.FreePorts(t, 1)))
+	expect(t, cmd, 0, allPassed)
 }
 
 // Go and Java make the same calls, and must get the same results.

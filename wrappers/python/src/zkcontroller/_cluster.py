@@ -55,6 +55,7 @@ class Cluster:
     the profile is the Kafka release whose request versions and ISR rules the brokers follow,
     and args are other flags of "zkcontroller dev". The brokers get the racks in turn.
     With consumer_protocol, consumers may use group.protocol=consumer (KIP-848).
+    The brokers listen on free ports, unless ports has one for each of them, where 0 is a free one.
     All durations are in seconds. What the program refuses raises ClusterError with its message.
     """
 
@@ -68,7 +69,10 @@ class Cluster:
         args: Sequence[str] = (),
         racks: Sequence[str] = (),
         consumer_protocol: bool = False,
+        ports: Sequence[int] = (),
     ) -> None:
+        if isinstance(ports, (int, str)):
+            raise TypeError(f"ports must be a list with a number for each broker, such as [{ports}]")
         if isinstance(racks, str):
             raise TypeError(f"racks must be a list of names, such as {racks.split(',')}")
         if isinstance(args, str):
@@ -84,6 +88,7 @@ class Cluster:
         flags += [f"--set={key}={value}" for key, value in _properties(settings).items()]
         flags += [f"--{name}={value}" for name, value in _given(brokers=brokers, profile=profile).items()]
         flags += [f"--racks={rack}" for rack in racks]
+        flags += [f"--ports={port}" for port in ports]
         if secure:
             flags.append("--secure")
         self._process = Process([*flags, *args])

@@ -51,6 +51,7 @@ def test_refused_call(cluster, call, message):
         (["orders:1:2"], {"brokers": 1}, "orders"),
         ([], {"profile": "9.9"}, r"9\.9"),
         ([], {"settings": {"min.insync.replicas": "many"}}, "many"),
+        ([], {"ports": [9092]}, "1 port for 3 brokers"),
         ([], {"args": ["--no-such-flag"]}, "--no-such-flag"),
         ([], {"args": ["--help"]}, "instead of its addresses"),
     ],
@@ -64,6 +65,7 @@ def test_refused_start(topics, options, message):
     ("call", "message"),
     [
         (lambda _: Cluster(args="--lag-time 1s"), "list of words"),
+        (lambda _: Cluster(ports=9092), r"such as \[9092\]"),
         (lambda _: Cluster(5), "not 5.*brokers="),
         (lambda _: Cluster("orders", 3, 3), "orders:3:3.*not 3"),
         (lambda _: Cluster(["a:1:1", "b:1:1"]), "each topic"),

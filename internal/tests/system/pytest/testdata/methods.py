@@ -52,6 +52,15 @@ def test_marker_and_addresses(kafka):
         assert zookeeper.recv(100).startswith(b"Zookeeper version")
 
 
+def test_fixed_ports():
+    port = int(os.environ["FREE_PORT"])
+    with pytest.warns(UserWarning, match="listeners; to fix the brokers' ports, give --ports, .* the option ports"):
+        Cluster(brokers=1, settings={"listeners": f"PLAINTEXT://localhost:{port}"}).close()
+    with Cluster("orders:1:2", brokers=2, ports=[0, port]) as cluster:
+        assert cluster.brokers[2] == f"127.0.0.1:{port}"
+        assert produce(cluster) is None
+
+
 def test_create_topic(kafka):
     kafka.create_topic("payments", 4, 2, {"min.insync.replicas": 2})
     assert len(kafka.isr("payments", 3)) == 2

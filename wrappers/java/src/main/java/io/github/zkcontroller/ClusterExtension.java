@@ -114,6 +114,9 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
     for (String rack : wanted.racks()) {
       flags.add("--racks=" + rack);
     }
+    for (int port : wanted.ports()) {
+      flags.add("--ports=" + port);
+    }
     if (wanted.consumerProtocol()) {
       flags.add("--set=group.coordinator.rebalance.protocols=classic,consumer");
     }

@@ -27,6 +27,9 @@ public @interface KafkaCluster {
   /** The racks, which the brokers get in turn. */
   String[] racks() default {};
 
+  /** The port of each broker, where 0 is a free one. By default all are free ones, so that tests can run in parallel. */
+  int[] ports() default {};
+
   /** The brokers' configuration, each entry as {@code KEY=VALUE}. */
   String[] settings() default {};
 

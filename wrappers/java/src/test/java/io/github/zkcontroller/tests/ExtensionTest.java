@@ -326,6 +326,11 @@ class ExtensionTest {
     @Test
     @KafkaCluster(perClass = true)
     void perClass() {}
+
+    // An annotation cannot name a free port, so only a refusal shows that all of them arrive.
+    @Test
+    @KafkaCluster(ports = {9092, 0, 9092})
+    void ports() {}
   }
 
   @KafkaCluster
@@ -339,9 +344,9 @@ class ExtensionTest {
 
   @Test
   void badUseFailsWithTheReason() {
-    String output = run(0, 4, BadAnnotations.class, TooEarly.class);
+    String output = run(0, 5, BadAnnotations.class, TooEarly.class);
     for (String part : List.of("did not start; it ended with exit code", "orders:many:3", "7.7", "move it to the class",
-        "early runs outside a test")) {
+        "early runs outside a test", "9092 appears twice")) {
       assertContains(output, part);
     }
   }
