@@ -145,6 +145,13 @@ func TestControlCharactersAreEscaped(t *testing.T) {
 			t.Errorf("%s does not escape the name", address)
 		}
 	}
+	tooltips := ""
+	for _, e := range d.awaitStep("refused").all("*") {
+		tooltips += e.attrs["title"] + e.attrs["aria-label"] + "\n"
+	}
+	if !strings.Contains(tooltips, shown) || strings.Contains(tooltips, name) {
+		t.Errorf("the tooltips do not escape the name: %q", tooltips)
+	}
 	page := d.get(escapedPath("/znodes/" + name))
 	if !strings.Contains(page, `>a\x1b[2J\a`) {
 		t.Error("the data is not escaped")
