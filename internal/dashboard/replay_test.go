@@ -82,7 +82,7 @@ func TestReassignmentIsReplayedAlikeLiveAndFromItsLog(t *testing.T) {
 		d := startDev(t, withVersion(version), func(o *assembly.ClusterOptions) { o.Record = log })
 		d.awaitStep("LeaderAndIsr")
 		d.zk.Set(zkpaths.ReassignPartitions, []byte(`{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[3,2]}]}`))
-		d.awaitStep("maximal ISR")
+		d.awaitStep("has caught up")
 		page := d.awaitStep("removes its note")
 		wantInert(t, "/", page)
 		want := slices.Concat([]string{zkpaths.ReassignPartitions + " watcher fired", topic + " controller writes", state + " controller writes",

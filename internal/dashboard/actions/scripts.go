@@ -47,7 +47,7 @@ func laggingFollower() script {
 		}, {
 			title: "Broker {b} catches up",
 			text:  "We let broker {b} copy again. When its log reaches the high watermark, the leader adds it to the ISR, in the same way as it removed it.",
-			look:  "The bar of broker {b} is full. Below, it first joins the maximal ISR, which becomes the ISR when the change is confirmed.", waiting: "broker {b} copies what it missed",
+			look:  "The bar of broker {b} is full. Below, it reaches the high watermark, and the leader proposes it for the ISR.", waiting: "broker {b} copies what it missed",
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("resume", s.b)} }, condition: seeAllBack,
 		}}}
 }
@@ -76,7 +76,7 @@ func leaderDies() script {
 			title: "Broker {a} returns",
 			text: "Broker {a} registers again, and the controller makes it a follower. It drops any records that the new leader never got, copies what it missed and rejoins the ISR.\n" +
 				"It leads again only after a preferred election. You can ask for one, and by default the controller holds one every five minutes.",
-			look: "The same watcher fires again. Replica {a} goes back to OnlineReplica, and the leader adds it to the maximal ISR and then to the ISR.", waiting: "broker {a} starts and catches up",
+			look: "The same watcher fires again. Replica {a} goes back to OnlineReplica, and the leader adds it to the ISR once it has caught up.", waiting: "broker {a} starts and catches up",
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("start", s.a)} }, condition: seeAllBack,
 		}}}
 }

@@ -83,15 +83,15 @@ func (s *Summary) Cells(r Row, brokers []kafka.BrokerID, logs Logs) []Cell {
 			c.Move = "removing"
 		}
 		if own, ok := logs[id]; ok && led && lead.End > 0 && c.Role != Down {
-			c.Bar = &Bar{own.End, max(lead.End-own.End, 0), lead.HighWatermark, own.Stalled, percent(own.End, lead.End), percent(lead.HighWatermark, lead.End)}
+			c.Bar = &Bar{own.End, max(lead.End-own.End, 0), lead.HighWatermark, own.Stalled, Percent(own.End, lead.End), Percent(lead.HighWatermark, lead.End)}
 		}
 	}
 	return cells
 }
 
-// percent places an offset on a bar that ends at end. In a long log, any lag would vanish in a linear
+// Percent places an offset on a bar that ends at end. In a long log, any lag would vanish in a linear
 // scale, so the bar is at most half full 500 records behind, and keeps shrinking from there.
-func percent(offset, end int64) int {
+func Percent(offset, end int64) int {
 	const half = 500
 	offset = min(max(offset, 0), end)
 	return int(100 * min(float64(offset)/float64(end), half/float64(half+end-offset)))

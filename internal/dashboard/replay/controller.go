@@ -138,7 +138,7 @@ func (t *teller) causeOf(e *event) *controller.Cause {
 
 // move tells transitions of one kind, a change of the state znode, or both.
 func (t *teller) move(moved []transition.Step, c *timeline.Change) {
-	a := act{moved: moved}
+	a := act{moved: moved, kind: kindOfMove(moved, c)}
 	for _, s := range moved {
 		t.enter(s, s.To)
 	}
@@ -171,7 +171,7 @@ func (t *teller) tellWrites(writes []timeline.Write) {
 	if len(shown) == 0 {
 		return
 	}
-	var a act
+	a := act{kind: t.kindOfWrites(shown)}
 	for _, w := range shown {
 		a.written = append(a.written, t.usePath(t.rowOfWrite(w.Path)))
 	}

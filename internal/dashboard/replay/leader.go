@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
@@ -18,21 +19,43 @@ func (t *teller) propose(c *eventlog.ISRChange) {
 	if earlier := t.broker(c.Broker).proposal; earlier != nil && earlier.Proposal.Began.Equal(c.Proposal.Began) {
 		return // an interim report has told of it
 	}
-	a := act{at: c.Proposal.Began, brokers: []kafka.BrokerID{c.Broker}}
+	a := act{at: c.Proposal.Began, brokers: []kafka.BrokerID{c.Broker}, offsets: t.offsetsOf(c, c.Proposal.Offsets)}
 	if t.isFollowed(c) {
-		t.lead(c, c.From, c.Proposal.Version).proposal = c
+		t.lead(c, c.From, c.Proposal.Version).proposal = nil
 	}
-	how := "proposes"
-	if c.Proposal.Via == eventlog.ViaAlterPartition {
-		how, a.received = "asks the controller for", map[kafka.BrokerID]string{c.Broker: "AlterPartition"}
+	t.tellReason(c, a)
+	if t.isFollowed(c) {
+		t.broker(c.Broker).proposal = c
 	}
-	if joined := kafka.Without(c.To, c.From); len(joined) > 0 {
-		t.step(a, "%s has caught up, so the leader %s the ISR %s, and the high watermark already waits for this maximal ISR",
-			capital(timeline.BrokersText(joined)), how, humanize.BrokerList(c.To))
-		return
+	a.kind = kindOfProposal(c)
+	joined, left := kafka.Without(c.To, c.From), kafka.Without(c.From, c.To)
+	isr, asks := humanize.BrokerList(c.To), c.Proposal.Via == eventlog.ViaAlterPartition
+	if asks {
+		a.received = map[kafka.BrokerID]string{c.Broker: "AlterPartition"}
 	}
-	t.step(a, "The leader %s the ISR %s, without %s; until that is confirmed, the high watermark waits for the maximal ISR, which is the old one",
-		how, humanize.BrokerList(c.To), timeline.BrokersText(kafka.Without(c.From, c.To)))
+	switch {
+	case len(joined) > 0 && asks:
+		t.step(a, "%s has caught up, so the leader asks the controller for the ISR %s, and the high watermark already waits for this maximal ISR",
+			capital(timeline.BrokersText(joined)), isr)
+	case len(joined) > 0:
+		t.step(a, "%s has caught up, so the leader proposes the ISR %s, which counts once ZooKeeper has it", capital(timeline.BrokersText(joined)), isr)
+	case asks:
+		t.step(a, "The leader asks the controller for the ISR %s, without %s; until that is confirmed, the high watermark waits for the maximal ISR, which is the old one",
+			isr, timeline.BrokersText(left))
+	default:
+		t.step(a, "The leader proposes the ISR %s, without %s; until ZooKeeper has that, the high watermark waits for all of the old ISR", isr, timeline.BrokersText(left))
+	}
+}
+
+// drawProposal shows a leader's unconfirmed change, which may be nil. The maximal ISR came with AlterPartition.
+func drawProposal(box *Broker, c *eventlog.ISRChange) {
+	switch {
+	case c == nil:
+	case c.Proposal.Via == eventlog.ViaAlterPartition:
+		box.Maximal = humanize.BrokerList(slicesx.Distinct(slices.Concat(c.From, c.To)))
+	default:
+		box.Proposed = humanize.BrokerList(c.To)
+	}
 }
 
 func (t *teller) isFollowed(c *eventlog.ISRChange) bool {
@@ -72,25 +95,35 @@ func (t *teller) endProposal(c *eventlog.ISRChange) {
 	if !t.event.told {
 		return
 	}
-	a, isr := act{brokers: []kafka.BrokerID{c.Broker}}, humanize.BrokerList(c.To)
+	a, isr := act{kind: kindOfEnd(c), brokers: []kafka.BrokerID{c.Broker}}, humanize.BrokerList(c.To)
+	if p != nil {
+		a.offsets = t.offsetsOf(c, p.LaterOffsets)
+	}
 	if writesZnode(t.event.Event) {
 		a.written, a.writer = []string{t.usePath(zkpaths.PartitionStatePath(partitionOf(c)))}, &c.Broker
 	}
 	switch {
-	case p != nil && p.Waits:
-		t.step(a, "A second later the change is still unconfirmed, so broker %d keeps the maximal ISR", c.Broker)
+	case p == nil && c.Cause != "":
+		t.step(a, "Broker %d changes the ISR of %s to %s: %s", c.Broker, partitionOf(c), isr, c.Cause)
 	case p == nil:
 		t.step(a, "Broker %d changes the ISR of %s to %s", c.Broker, partitionOf(c), isr)
+	case p.Waits && p.Via == eventlog.ViaZnode:
+		t.step(a, "A second later ZooKeeper has not answered, so broker %d keeps the ISR %s%s", c.Broker, humanize.BrokerList(c.From), waitText(a.offsets))
+	case p.Waits:
+		t.step(a, "A second later the change is still unconfirmed, so broker %d keeps the maximal ISR%s", c.Broker, waitText(a.offsets))
 	case p.Clocks != nil:
 		t.step(a, "Broker %d writes the ISR %s itself, and will announce that at its first check after the linger (%s from its last change) or the max delay (%s from its last announcement)",
 			c.Broker, isr, seconds(p.Clocks.Linger), seconds(p.Clocks.MaxDelay))
 	case !confirmed:
-		t.step(a, "Broker %d has waited for the confirmation, but %s", c.Broker, p.Result)
+		t.step(a, "Broker %d has waited for the confirmation, but %s%s", c.Broker, p.Result, waitText(a.offsets))
 	case p.Via == eventlog.ViaZnode:
 		t.step(a, "Broker %d writes the ISR %s to the state znode itself", c.Broker, isr)
 	default:
 		a.sent = map[kafka.BrokerID][]string{c.Broker: {"answer"}}
 		t.step(a, "The controller's answer confirms the change, so %s is now the ISR of broker %d", isr, c.Broker)
+	}
+	if confirmed {
+		t.tellWatermark(c, a.offsets)
 	}
 }
 
@@ -122,7 +155,7 @@ func (t *teller) settle(c *eventlog.ISRChange, confirmed bool) {
 // announce tells a leader's write below /isr_change_notification.
 func (t *teller) announce(n *eventlog.Announcement) {
 	b := t.broker(n.Broker)
-	a := act{brokers: []kafka.BrokerID{n.Broker}, announces: true, written: []string{zkpaths.ISRNotifications}, writer: &n.Broker}
+	a := act{kind: stepAnnounces, brokers: []kafka.BrokerID{n.Broker}, announces: true, written: []string{zkpaths.ISRNotifications}, writer: &n.Broker}
 	changes := humanize.Counted(n.Changes, "ISR change")
 	defer func() { b.announces, b.batch, b.clocks = true, nil, nil }()
 	if n.Batch == nil {

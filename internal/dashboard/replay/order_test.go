@@ -35,12 +35,12 @@ func TestVersionsOrderALeadersOwnWrite(t *testing.T) {
 				batch := eventlog.Announcement{Time: at(skew + 7), Broker: 1, Changes: 1, ReleasedBy: isrnotify.ByLinger,
 					Batch: &eventlog.Batch{Znodes: []string{znode}, Partitions: []kafka.TopicPartition{{Topic: "orders"}}, Clocks: *change.Proposal.Clocks}}
 				r := latest(t, ringOf(slices.Insert(slices.Insert(slices.Clone(events), announced, any(batch)), written, any(change))...))
-				wantSteps(t, r, "queues ZkPartitionReassignment", "raises the leader epoch", "maximal ISR", "Broker 1 writes the ISR [1,2,3] itself",
+				wantSteps(t, r, "queues ZkPartitionReassignment", "raises the leader epoch", "proposes the ISR [1,2,3]", "Broker 1 writes the ISR [1,2,3] itself",
 					"queues PartitionReassignmentIsrChange", "removes broker 2 from the ISR", "(the linger), so it announces 1 ISR change",
 					"queues IsrChangeNotification", "sends UpdateMetadata")
 				for i, want := range map[int]string{0: "[1,2] ", 2: "[1,2] [1,2,3]", 3: "[1,2,3] "} {
-					if b := r.Steps[i].Brokers[0]; b.ISR+" "+b.Maximal != want {
-						t.Errorf("in step %d the leader has the ISR %s and the maximal ISR %s, want %s", i+1, b.ISR, b.Maximal, want)
+					if b := r.Steps[i].Brokers[0]; b.ISR+" "+b.Proposed != want {
+						t.Errorf("in step %d the leader has the ISR %s and proposes %s, want %s", i+1, b.ISR, b.Proposed, want)
 					}
 				}
 				for i, want := range map[int]string{3: "orders-0 0 of 5 s", 6: "orders-0 5 of 5 s"} {
@@ -79,7 +79,7 @@ func TestOfLargeBatchesOnlyTheLeadersIsTold(t *testing.T) {
 		notified.Values, notified.Requests = []timeline.Value{{Path: znode}}, []timeline.Request{{Kind: "UpdateMetadata", To: id, Omitted: 500, Order: 1}}
 		lines = append(lines, eventlog.Announcement{Time: at(7), Broker: id, Changes: 500, Batch: &eventlog.Batch{Znodes: []string{znode}}}, notified)
 	}
-	wantSteps(t, latest(t, ringOf(lines...)), "queues ZkPartitionReassignment", "raises the leader epoch", "maximal ISR", "writes the ISR",
+	wantSteps(t, latest(t, ringOf(lines...)), "queues ZkPartitionReassignment", "raises the leader epoch", "proposes the ISR", "writes the ISR",
 		"Broker 1 checks", "queues IsrChangeNotification", "UpdateMetadata to broker 1")
 }
 
@@ -107,8 +107,8 @@ func TestLastingProposalIsDrawnUntilItsAnswer(t *testing.T) {
 }
 
 func TestMaximalISRKeepsALeavingFollower(t *testing.T) {
-	r := latest(t, ringOf(reassignment(), proposal(30, eventlog.ViaZnode, 1, 1, ids{1, 2}, ids{1})))
-	wantSteps(t, r, "without broker 2", "writes the ISR [1] itself")
+	r := latest(t, ringOf(proposal(30, eventlog.ViaAlterPartition, 1, 1, ids{1, 2}, ids{1})))
+	wantSteps(t, r, "without broker 2", "answer confirms")
 	if b := r.Steps[0].Brokers[0]; b.Maximal != "[1,2]" {
 		t.Errorf("the leader is %+v", b)
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -64,16 +63,18 @@ type Broker struct {
 	Sent     []string
 	Received string
 
-	Role    overview.Role // "" without a working replica
-	Adding  bool
-	Says    string // the role in words, or "" if it is unknown
-	ISR     string // of a leader
-	Maximal string // while its change is unconfirmed
-	Follows string
-	Behind  bool // ZooKeeper has a newer leader epoch than it knows of
+	Role     overview.Role // "" without a working replica
+	Adding   bool
+	Says     string // the role in words, or "" if it is unknown
+	ISR      string // of a leader
+	Maximal  string // while the controller has not confirmed its change
+	Proposed string // while it writes its change itself, as in releases that have no maximal ISR
+	Follows  string
+	Behind   bool // ZooKeeper has a newer leader epoch than it knows of
 
 	Unnoticed bool // it is dead, but the controller does not know yet
 
+	Log   *Log   // nil unless the step is a leader's, and that has recorded its offsets
 	Batch *Batch // nil unless it is known to announce its ISR changes
 }
 
@@ -84,7 +85,7 @@ type Batch struct {
 	Clocks     []Clock
 }
 
-// Clock is the linger or the max delay.
+// Clock is the linger, the max delay, or the lag of a follower.
 type Clock struct {
 	Name, Says string
 	Percent    int
@@ -128,6 +129,7 @@ func (t *teller) drawBroker(id kafka.BrokerID, a *act) Broker {
 		box.Writes, box.Passed = *a.writer == id, id < *a.writer
 	}
 	t.drawRole(&box, b)
+	box.Log = drawLog(id, a.offsets)
 	if b.announces && !b.down {
 		box.Batch = t.drawBatch(b, box.Lit, a)
 	}
@@ -165,9 +167,7 @@ func (t *teller) drawISR(box *Broker, b *broker) {
 	switch {
 	case box.Role == overview.Leader:
 		box.ISR = humanize.BrokerList(b.knows.ISR)
-		if c := b.proposal; c != nil {
-			box.Maximal = humanize.BrokerList(slicesx.Distinct(slices.Concat(c.From, c.To)))
-		}
+		drawProposal(box, b.proposal)
 	case b.knows.Leader >= 0:
 		box.Follows = humanize.Broker(b.knows.Leader)
 	}

@@ -36,10 +36,11 @@ type Replay struct {
 
 // Step is one sentence with its picture.
 type Step struct {
-	Event uint64
-	Part  int // counts the steps of Event, from 1
-	Time  time.Time
-	Says  string
+	Event  uint64
+	Part   int // counts the steps of Event, from 1
+	Time   time.Time
+	Says   string
+	Method *Method // nil if the event was inferred
 	Picture
 }
 

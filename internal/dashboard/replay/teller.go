@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/isrreport"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -39,6 +40,7 @@ type scene struct {
 
 // act is what happens in one step.
 type act struct {
+	kind    string    // for its Method, unless the event or the other fields give that
 	at      time.Time // if it is not that of the event
 	taken   bool      // the event leaves the queue
 	written []string
@@ -52,6 +54,7 @@ type act struct {
 	received  map[kafka.BrokerID]string
 	brokers   []kafka.BrokerID // whose own doing it is
 	announces bool
+	offsets   *isrreport.Offsets // as the leader of the followed partition knew them
 }
 
 func newTeller(ring *timeline.Ring, follows *kafka.TopicPartition) *teller {
@@ -169,7 +172,7 @@ func (t *teller) step(a act, format string, args ...any) {
 		}
 	}
 	says := strings.TrimSuffix(fmt.Sprintf(format, args...), ".") + "."
-	t.steps = append(t.steps, Step{Event: t.event.RingSeq, Part: part, Time: a.at, Says: says, Picture: t.draw(&a)})
+	t.steps = append(t.steps, Step{Event: t.event.RingSeq, Part: part, Time: a.at, Says: says, Method: t.methodOf(&a), Picture: t.draw(&a)})
 	for _, s := range a.moved {
 		t.scene.passed = append(t.scene.passed, s.Kind)
 	}

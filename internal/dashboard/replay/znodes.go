@@ -21,8 +21,8 @@ var watchers = []string{zkpaths.BrokerIDs, zkpaths.BrokerTopics, zkpaths.DeleteT
 // The rows of the ZooKeeper box have fixed places, so that the wires can be drawn beside it. replay.css has the same
 // figures: rowHeight, and the middle of the first row of each list.
 const (
-	rowHeight                   = 46
-	watchersAt, ownAt, othersAt = 79, 337, 457
+	rowHeight                   = 40
+	watchersAt, ownAt, othersAt = 71, 297, 403
 	otherRows                   = 2
 )
 
@@ -42,7 +42,7 @@ type Znode struct {
 func (z Znode) Lit() bool { return z.Fired == Lit || z.Written != "" }
 
 // The wires share a trunk at x = 30. They end at the queue, at the controller's side, or below the brokers.
-const queueAtY, controllerAtY, brokersAtY = 79, 308, 542
+const queueAtY, controllerAtY, brokersAtY = 65, 272, 490
 
 // WatchWire returns the SVG path from the row to the queue.
 func (z Znode) WatchWire() string {

@@ -19,6 +19,8 @@ let fetching;
 const panel = () => document.getElementById("replay");
 const marks = () => /** @type {HTMLAnchorElement[]} */ ([...document.querySelectorAll("#replay .marks a")]);
 const atEnd = () => wanted >= marks().length - 1;
+/** A paused page stands still, unless the reader has pressed Play. */
+const moves = () => playing && !atEnd() && (held || !isPaused());
 
 /** Sets the controls for the step that is shown, and plays on. */
 function settle() {
@@ -26,19 +28,20 @@ function settle() {
   const [play, says, offer] = ["replay-play", "says", "replay-newer"].map((id) => document.getElementById(id));
   if (!play || !says || !offer) return;
   wanted = marks().findIndex((mark) => mark.matches(".lit"));
-  const moving = playing && !atEnd();
+  const moving = moves();
   play.hidden = false;
   play.textContent = moving ? "Stop" : "Play";
   offer.hidden = !newer;
   says.setAttribute("aria-live", moving ? "off" : "polite");
-  if (moving) timer = setTimeout(advance, 1500 + 25 * says.textContent.length); // time to read the sentence
+  if (playing && !atEnd()) timer = setTimeout(advance, 1500 + 25 * says.textContent.length); // time to read the sentence
 }
 
-/** Plays only what somebody can see. */
+/** Plays only what somebody can see. It never waits while its button is in sight and says "Stop". */
 function advance() {
-  const box = document.getElementById("says")?.getBoundingClientRect();
-  if (!box || box.top > innerHeight - 300 || box.bottom < 0 || document.hidden || (isPaused() && !held)) settle();
-  else go(wanted + 1);
+  const box = document.querySelector("#replay .stepper")?.getBoundingClientRect();
+  const inSight = box && box.top < innerHeight && box.bottom > 0 && !document.hidden;
+  if (inSight && moves()) go(wanted + 1);
+  else settle();
 }
 
 /** @param {string} address of a step */
@@ -121,7 +124,7 @@ function onClick(event) {
     takeOver();
     show(link.href);
   } else if (target.id === "replay-play") {
-    [held, playing] = [true, !playing || atEnd()];
+    [held, playing] = [true, !moves()];
     if (playing) go(atEnd() ? 0 : wanted + 1);
     else settle();
   } else if (target.id === "replay-newer" && shown && newer) {

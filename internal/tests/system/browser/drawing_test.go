@@ -56,7 +56,7 @@ func TestPhoneOpensWhatTheStepUses(t *testing.T) {
 	_, p := openReassignment(t)
 	p.resize(phoneWidth, phoneHeight)
 	for _, want := range []struct{ says, shown string }{
-		{"to NewReplica", "replica-machine"}, {"maximal ISR", ""}, {"is elected", "partition-machine"}, {"so it announces", ""},
+		{"to NewReplica", "replica-machine"}, {"has caught up", ""}, {"is elected", "partition-machine"}, {"so it announces", ""},
 	} {
 		p.stepTo(want.says)
 		if got := eval[string](p, `[...document.querySelectorAll("#controller figure")].filter((e) => e.querySelector("svg").checkVisibility()).map((e) => e.id).join()`); got != want.shown {

@@ -29,12 +29,12 @@ var sights = map[string][]sight{
 	"lagging-follower": {created, written,
 		{roles: "leader out isr", growing: true, says: []string{"broker {b}", "behind", "ago"}, lights: []string{"state broker {a} writes"},
 			also: func(s screen, cast []int) bool { return s.Rows[0].Cells[cast[1]].Fill < 1 }},
-		{roles: "leader isr isr", growing: true, says: []string{"broker {b}", "grew"}, lights: []string{"broker {a} maximal ISR"}}},
+		{roles: "leader isr isr", growing: true, says: []string{"broker {b}", "grew"}, lights: []string{"broker {a} proposes"}}},
 	"leader-dies": {created, written,
 		{roles: "down leader isr", growing: true, says: []string{"broker {a}", "leader {a} → {b}"},
 			lights: []string{"/brokers/ids watcher fired", "OnlinePartition -> OfflinePartition", "OnlineReplica -> OfflineReplica"}},
 		// The controller's periodic election may let A lead again.
-		{roles: "* * isr", growing: true, lights: []string{"OfflineReplica -> OnlineReplica", "maximal ISR"}, also: func(s screen, _ []int) bool {
+		{roles: "* * isr", growing: true, lights: []string{"OfflineReplica -> OnlineReplica", "proposes"}, also: func(s screen, _ []int) bool {
 			return len(s.Rows[0].with("isr")) == 2 && len(s.Rows[0].with("leader")) == 1
 		}}},
 	"min-isr": {created, written,

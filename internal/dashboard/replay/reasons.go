@@ -1,0 +1,142 @@
+package replay
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/isrreport"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Why a leader changes an ISR, and what waits for that. The offsets are drawn only in the steps of the leader's own
+// reports, since nothing records how they change in between.
+
+// Log is a replica's log, as its leader knew it.
+type Log struct {
+	End        int64 // -1 if the follower has not fetched from this leader
+	Fill, Mark int   // End and the high watermark, in percent of the bar
+
+	// Of a follower that is to leave the ISR.
+	Lag      *Clock
+	CaughtUp string // how long ago
+
+	OfLeader      bool
+	HighWatermark int64
+	Waiting       int // writes with acks=all
+}
+
+// offsetsOf returns offsets of a leader's report, or nil if it has none or is about another partition.
+func (t *teller) offsetsOf(c *eventlog.ISRChange, packed isrreport.PackedOffsets) *isrreport.Offsets {
+	if !t.isFollowed(c) {
+		return nil
+	}
+	return packed.Unpack()
+}
+
+// replicaIn returns a broker's replica in o. Both may be nil.
+func replicaIn(o *isrreport.Offsets, id kafka.BrokerID) *isrreport.Replica {
+	if o == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(o.Replicas, func(r isrreport.Replica) bool { return r.Broker == id }); i >= 0 {
+		return &o.Replicas[i]
+	}
+	return nil
+}
+
+func leaderEnd(o *isrreport.Offsets) int64 { return o.Replicas[0].LogEndOffset }
+
+// drawLog returns nil for a broker that the offsets lack.
+func drawLog(id kafka.BrokerID, o *isrreport.Offsets) *Log {
+	r := replicaIn(o, id)
+	if r == nil {
+		return nil
+	}
+	log := &Log{End: r.LogEndOffset, OfLeader: id == o.Replicas[0].Broker, HighWatermark: o.HighWatermark, Waiting: int(o.WaitingWrites)}
+	if end := leaderEnd(o); end > 0 {
+		log.Fill, log.Mark = overview.Percent(r.LogEndOffset, end), overview.Percent(o.HighWatermark, end)
+	}
+	if r.LagMs > 0 {
+		log.Lag = new(clock("Lag time", milliseconds(r.LagMs), milliseconds(o.MaxLagMs), true))
+		log.CaughtUp = seconds(tenths(r.LagMs))
+	}
+	return log
+}
+
+func milliseconds(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
+
+// tenths rounds a lag up, so that one just above its limit does not read as equal to it.
+func tenths(ms int64) time.Duration { return milliseconds(ms + 99).Truncate(100 * time.Millisecond) }
+
+// tellReason tells what a leader has found, before it proposes a change. a has the offsets of that moment.
+func (t *teller) tellReason(c *eventlog.ISRChange, a act) {
+	left, joined := kafka.Without(c.From, c.To), kafka.Without(c.To, c.From)
+	if len(left) > 0 {
+		a.kind = stepFindsLagging
+		t.tellLag(c, left, a)
+		return
+	}
+	if len(joined) == 0 {
+		return
+	}
+	if r := replicaIn(a.offsets, joined[0]); r != nil && leaderEnd(a.offsets) > 0 { // an empty log explains nothing
+		a.kind = stepFindsCaughtUp
+		t.step(a, "Broker %d fetches from offset %d, so it has every record below the high watermark (%d), and may join the ISR",
+			r.Broker, r.LogEndOffset, a.offsets.HighWatermark)
+	}
+}
+
+// tellLag uses the leader's own words, unless the offsets show the usual case: one follower's lag time has run out.
+func (t *teller) tellLag(c *eventlog.ISRChange, left []kafka.BrokerID, a act) {
+	o := a.offsets
+	r := replicaIn(o, left[0])
+	switch {
+	case len(left) == 1 && r != nil && r.LagMs > o.MaxLagMs:
+		t.step(a, "Broker %d last caught up with the leader %s ago, which is longer than replica.lag.time.max.ms (%s)%s",
+			r.Broker, seconds(tenths(r.LagMs)), seconds(milliseconds(o.MaxLagMs)), waitText(o))
+	case c.Cause != "":
+		t.step(a, "The leader checks its followers: %s%s", c.Cause, waitText(o))
+	}
+}
+
+// waitText returns a further sentence about a high watermark that is below the leader's end, or "".
+func waitText(o *isrreport.Offsets) string {
+	if o == nil || o.HighWatermark >= leaderEnd(o) {
+		return ""
+	}
+	text := fmt.Sprintf(". The high watermark waits at %d of %d", o.HighWatermark, leaderEnd(o))
+	if o.WaitingWrites > 0 {
+		text += ", which holds up " + waitingWritesText(o.WaitingWrites)
+	}
+	return text
+}
+
+func waitingWritesText(n int64) string { return humanize.Counted(int(n), "write") + " with acks=all" }
+
+// tellWatermark tells what a confirmed change has done to the high watermark, if that is worth a step.
+func (t *teller) tellWatermark(c *eventlog.ISRChange, o *isrreport.Offsets) {
+	a := act{kind: stepMovesWatermark, brokers: []kafka.BrokerID{c.Broker}, offsets: o}
+	switch {
+	case o == nil:
+	case o.RaisedTo > 0:
+		after := *o
+		after.HighWatermark, after.WaitingWrites = o.RaisedTo, o.WaitingWrites-o.ReleasedWrites
+		a.offsets = &after
+		text := "The high watermark"
+		if left := kafka.Without(c.From, c.To); len(left) > 0 {
+			text += " no longer waits for " + timeline.BrokersText(left) + ", and"
+		}
+		text += fmt.Sprintf(" moves from %d to %d", o.HighWatermark, o.RaisedTo)
+		if o.ReleasedWrites > 0 {
+			text += ", so the leader answers " + waitingWritesText(o.ReleasedWrites)
+		}
+		t.step(a, "%s", text)
+	case o.MinISR > 0 && o.HighWatermark < leaderEnd(o):
+		t.step(a, "The ISR is smaller than min.insync.replicas (%d)%s", o.MinISR, waitText(o))
+	}
+}
