@@ -22,8 +22,7 @@ _owners: WeakKeyDictionary[Cluster, str] = WeakKeyDictionary()
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
         "markers",
-        "kafka(*topics, brokers=3, settings={}, profile='3.9', secure=False, args=[], racks=[],"
-        " consumer_protocol=False, ports=[]):"
+        "kafka(*topics, brokers=3, settings={}, profile='3.9', secure=False, args=[], racks=[], consumer_protocol=False, ports=[]):"  # noqa: E501
         " describes the cluster of the fixture kafka; a topic is NAME:PARTITIONS:REPLICAS[:KEY=VALUE...]",
     )
 
