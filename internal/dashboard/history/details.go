@@ -2,7 +2,6 @@ package history
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -45,9 +44,6 @@ func (l *Line) Why(c Change) string {
 	}
 	return c.Why()
 }
-
-// Sent says which requests went to which brokers, without the verb that the page has as a label.
-func (l *Line) Sent() string { return strings.TrimPrefix(l.Told(), "sent ") }
 
 // Failed returns the first failures of a line.
 func (l *Line) Failed() []timeline.Failure { return l.Failures[:min(len(l.Failures), listedRows)] }

@@ -95,11 +95,11 @@ func (t *teller) tellCause(e *event) {
 	case c.Notice != "":
 		t.scene.fired = c.Path
 		t.usePath(c.Path)
-		why := strings.Replace(e.Reason(), c.Path, "it", 1)
-		if c.Path == zkpaths.ReassignPartitions {
-			why = strings.Replace(e.Trigger(), c.Path, "it", 1) // which tells a creation from a deletion
-		} else if e.TookOver {
-			why = strings.Replace(e.Trigger(), c.Path, "it", 1) + ", and " + timeline.ControllerText(e.Controller) + " takes over"
+		why := e.Reason()
+		if e.TookOver {
+			why = timeline.NoticeText(c, "it") + ", and " + timeline.ControllerText(e.Controller) + " takes over"
+		} else if c.Path == zkpaths.ReassignPartitions || c.Path == zkpaths.Controller { // the reason would repeat the path
+			why = timeline.NoticeText(c, "it")
 		}
 		t.step(a, "The watcher on %s fires and queues %s: %s", t.nameOf(c.Path), e.Name, why)
 	case c.Answer != "" && len(e.Brokers) > 0:

@@ -139,7 +139,7 @@ func (t *teller) settle(c *eventlog.ISRChange, confirmed bool) {
 		return
 	}
 	b.proposal = nil
-	if confirmed {
+	if confirmed || writesZnode(t.event.Event) { // a LeaderAndIsr may overtake ZooKeeper's answer
 		t.lead(c, c.To, version)
 	}
 	switch {

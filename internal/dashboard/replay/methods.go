@@ -19,6 +19,7 @@ const (
 	stepLoadsReplica   = "a replica gets its first state after that"
 	stepFenced         = "ZooKeeper refuses a replaced controller's write"
 	stepResigns        = "a controller resigns"
+	stepHandsOver      = "the controller leaves a broker before a fault hits that"
 
 	stepPartitionMoves = "a partition changes its state"
 	stepReplicaMoves   = "a replica changes its state"
@@ -35,6 +36,7 @@ const (
 
 	stepSavesReplicas  = "it saves the replicas of a reassignment"
 	stepSavesAndNotes  = "it saves them together with its note of deletions"
+	stepAwaitsReplica  = "the reassignment waits for a new replica"
 	stepRemovesPlan    = "it removes a finished reassignment from its znode"
 	stepNotesDeletions = "it notes which replicas it must delete"
 	stepDeletesTopic   = "it deletes a topic's znodes"
@@ -71,6 +73,7 @@ var methods = []Method{
 	{stepSends, "AbstractControllerBrokerRequestBatch.sendRequestsToBrokers", "", "controller/outbox.go", "sendBatch"},
 	{stepSavesReplicas, "KafkaController.updateReplicaAssignmentForPartition", "", "controller/reassignment.go", "writeAssignments"},
 	{stepSavesAndNotes, "KafkaController.updateReplicaAssignmentForPartition", "the note is our addition", "controller/reassignment.go", "writeTargets"},
+	{stepAwaitsReplica, "KafkaController.isReassignmentComplete", "", "reassign/reassign.go", "Complete"},
 	{stepRemovesPlan, "KafkaController.maybeRemoveFromZkReassignment", "", "controller/reassignment_znode.go", "removeFromZkReassignment"},
 	{stepDeletesTopic, "TopicDeletionManager.completeDeleteTopic", "", "controller/deletion.go", "completeDeletions"},
 	{stepForgets, "ControllerContext.removeTopic", "", "controller/transitions.go", "forgetStates"},
@@ -136,6 +139,7 @@ var methods = []Method{
 	{"Describe", "", "a client reads the controller's state", "controller/admin_describe.go", "onDescribe"},
 	{"Inspect", "", "a tool reads the controller's state", "controller/handlers.go", "handle"},
 	{timeline.FaultEvent, "", "a fault that was injected on purpose", "brokers/faults.go", ""},
+	{stepHandsOver, "", "a fault then has the same effect on every broker", "internal/node/cluster/cluster_handover.go", "withdraw"},
 	{timeline.RefusalEvent, "", "a report of what a client was refused", "internal/node/cluster/brokers_notes.go", ""},
 	{timeline.RecordsLostEvent, "", "Kafka does not notice that acknowledged records are lost", "internal/node/cluster/cluster_losses.go", ""},
 	{timeline.RecordsBackEvent, "", "Kafka does not notice that lost records are back", "internal/node/cluster/cluster_losses.go", ""},

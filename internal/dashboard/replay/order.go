@@ -75,8 +75,9 @@ func causeOfOldLine(line *timeline.Event, later []*timeline.Kept) int {
 // moment is an event, or the beginning of a leader's proposal. The event of a proposal is its end.
 type moment struct {
 	*event
-	proposes bool
-	slot     int // how many of the controller's events come before it
+	proposes  bool
+	handsOver bool // see withHandovers
+	slot      int  // how many of the controller's events come before it
 }
 
 func inOrder(all []*event) []moment {
@@ -88,9 +89,9 @@ func inOrder(all []*event) []moment {
 			continue
 		}
 		if e.ISR != nil && e.ISR.Proposal != nil && e.told {
-			leaders = append(leaders, moment{e, true, len(spine)})
+			leaders = append(leaders, moment{event: e, proposes: true, slot: len(spine)})
 		}
-		leaders = append(leaders, moment{e, false, len(spine)})
+		leaders = append(leaders, moment{event: e, slot: len(spine)})
 	}
 	next := map[kafka.BrokerID]int{} // the slot of each broker's following line
 	for i := len(leaders) - 1; i >= 0; i-- {

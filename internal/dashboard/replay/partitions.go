@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
 const (
@@ -34,7 +35,8 @@ type candidate struct {
 
 // Weights of a candidate.
 const (
-	leaderMoved = iota
+	undeletable = iota // a replica holds up its topic's deletion
+	leaderMoved
 	changed
 	mentioned
 )
@@ -86,7 +88,16 @@ func concerned(k *timeline.Kept) iter.Seq2[kafka.TopicPartition, int] {
 				return
 			}
 		}
-		for _, tp := range namedBy(k) {
+		for _, s := range k.Transitions(timeline.Scope{}).Transitions {
+			weight := mentioned
+			if s.To == statemachine.ReplicaDeletionIneligible.String() && s.Cause == "" {
+				weight = undeletable
+			}
+			if !yield(s.Name(), weight) {
+				return
+			}
+		}
+		for _, tp := range namedBy(k.Head()) {
 			if !yield(tp, mentioned) {
 				return
 			}
@@ -94,12 +105,8 @@ func concerned(k *timeline.Kept) iter.Seq2[kafka.TopicPartition, int] {
 	}
 }
 
-// namedBy returns the partitions of an event's transitions, small requests, fault and leader's line.
-func namedBy(k *timeline.Kept) (names []kafka.TopicPartition) {
-	e := k.Head()
-	for _, s := range k.Transitions(timeline.Scope{}).Transitions {
-		names = append(names, s.Name())
-	}
+// namedBy returns the partitions of an event's small requests, fault and leader's line.
+func namedBy(e *timeline.Event) (names []kafka.TopicPartition) {
 	var written []string
 	for _, r := range e.Requests {
 		written = append(written, r.Named...)

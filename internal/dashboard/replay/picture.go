@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -70,13 +71,21 @@ type Broker struct {
 	Maximal  string // while the controller has not confirmed its change
 	Proposed string // while it writes its change itself, as in releases that have no maximal ISR
 	Follows  string
-	Behind   bool // ZooKeeper has a newer leader epoch than it knows of
-
-	Unnoticed bool // it is dead, but the controller does not know yet
+	Caveat   Caveat
 
 	Log   *Log   // nil unless the step is a leader's, and that has recorded its offsets
 	Batch *Batch // nil unless it is known to announce its ISR changes
 }
+
+// Caveat says why a broker's box differs from ZooKeeper. It is "" if the two agree.
+type Caveat string
+
+// The caveats.
+const (
+	NotNotified Caveat = "not yet notified"     // ZooKeeper has a newer leader epoch than the broker knows of
+	NotNoticed  Caveat = "not yet noticed"      // it is dead, but still registered
+	NoSession   Caveat = "no ZooKeeper session" // it runs, but is not registered, so the controller sends it nothing
+)
 
 // Batch is the ISR changes that wait for their announcement.
 type Batch struct {
@@ -107,7 +116,7 @@ func (t *teller) draw(a *act) Picture {
 		p.Brokers = append(p.Brokers, t.drawBroker(id, a))
 	}
 	for id, b := range t.brokers {
-		if !b.down && !slices.Contains(t.cast, id) {
+		if !b.isDown() && !slices.Contains(t.cast, id) {
 			p.MoreBrokers++
 		}
 	}
@@ -130,21 +139,28 @@ func (t *teller) drawBroker(id kafka.BrokerID, a *act) Broker {
 	}
 	t.drawRole(&box, b)
 	box.Log = drawLog(id, a.offsets)
-	if b.announces && !b.down {
+	if b.announces && !b.isDown() {
 		box.Batch = t.drawBatch(b, box.Lit, a)
 	}
 	return box
 }
 
-// drawRole shows the followed partition as the broker was last told, which may lag behind ZooKeeper.
+// drawRole shows who leads as the broker was last told, which may lag behind ZooKeeper. Whether a follower is in sync
+// comes from the state znode, because nobody tells a follower that.
 func (t *teller) drawRole(box *Broker, b *broker) {
 	assigned := slices.Contains(t.assignment.Replicas, box.ID)
 	isNew := b.isNew || t.replicas[box.ID] == statemachine.NonExistentReplica.String()
+	if b.process == outlasting && b.unregistered {
+		box.Caveat = NoSession
+	}
 	switch {
-	case b.down:
+	case b.isDown():
 		box.Role, box.Says = overview.Down, overview.Down.Words()
-	case b.dead:
-		box.Role, box.Says, box.Unnoticed = overview.Down, overview.Down.Words(), true
+		if !b.unregistered {
+			box.Caveat = NotNoticed
+		}
+	case b.process == starting:
+		box.Says = "starting"
 	case t.follows == nil:
 	case b.stopped && !b.deleted:
 		box.Says = "replica stopped"
@@ -153,12 +169,12 @@ func (t *teller) drawRole(box *Broker, b *broker) {
 	case b.deleted, !b.hasFolder && !assigned && len(t.assignment.Replicas) > 0:
 		box.Says = "no replica"
 	case b.knows != nil:
-		isr := b.knows.ISR
-		if leader := t.brokers[b.knows.Leader]; leader != nil && leader.knows != nil && leader.knows.Leader == b.knows.Leader {
-			isr = leader.knows.ISR // followers are not told when their leader changes it
+		stored := cmp.Or(t.state, b.knows)
+		box.Role = overview.RoleOf(box.ID, b.knows.Leader, stored.ISR, false)
+		box.Says = box.Role.Words()
+		if b.knows.Epoch >= 0 && b.knows.Epoch < stored.Epoch {
+			box.Caveat = cmp.Or(box.Caveat, NotNotified)
 		}
-		box.Role = overview.RoleOf(box.ID, b.knows.Leader, isr, false)
-		box.Says, box.Behind = box.Role.Words(), t.state != nil && b.knows.Epoch >= 0 && b.knows.Epoch < t.state.Epoch
 		t.drawISR(box, b)
 	}
 }

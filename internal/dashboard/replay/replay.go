@@ -64,9 +64,12 @@ func Build(ring *timeline.Ring, q Query) *Replay {
 	}
 	change := changeAround(ring, q.Event)
 	r := build(ring, change, q.Event, q.Follow)
-	if r != nil && r.Index(fmt.Sprint(q.Event, ".1")) < 0 { // it came after maxSteps
+	if r != nil && r.Cut && r.Index(fmt.Sprint(q.Event, ".1")) < 0 { // it came after maxSteps
 		at := slices.IndexFunc(change, func(k *timeline.Kept) bool { return k.Seq() == q.Event })
-		return build(ring, change[at:], q.Event, q.Follow)
+		r = build(ring, change[at:], q.Event, q.Follow)
+	}
+	if r == nil && q.Follow != nil { // only the leaders of other partitions have acted
+		return Build(ring, Query{Event: q.Event})
 	}
 	return r
 }
@@ -82,7 +85,8 @@ func build(ring *timeline.Ring, kept []*timeline.Kept, asked uint64, follow *kaf
 	all := make([]*event, len(kept))
 	for i, k := range kept {
 		all[i] = newEvent(k, r.Follows)
-		if k.Seq() == asked {
+		ofOtherLeader := all[i].ISR != nil && r.Follows != nil && partitionOf(all[i].ISR) != *r.Follows // its steps would contradict the boxes
+		if k.Seq() == asked && !ofOtherLeader {
 			all[i].markTold()
 		}
 	}
@@ -91,7 +95,7 @@ func build(ring *timeline.Ring, kept []*timeline.Kept, asked uint64, follow *kaf
 	t.recall(kept)
 	t.assume(all)
 	t.cast = t.castOf(all)
-	for _, m := range inOrder(all) {
+	for _, m := range withHandovers(inOrder(all), t.controller) {
 		if r.Cut = len(t.steps) >= maxSteps && m.told; r.Cut {
 			break
 		}
@@ -100,9 +104,13 @@ func build(ring *timeline.Ring, kept []*timeline.Kept, asked uint64, follow *kaf
 			r.describe(m.event)
 		}
 	}
-	if r.Steps = t.steps; len(r.Steps) == 0 {
+	if len(t.steps) == 0 {
 		return nil
 	}
+	if !r.Cut {
+		t.tellStall(all)
+	}
+	r.Steps = t.steps
 	return r
 }
 

@@ -207,10 +207,10 @@ func TestKilledBrokerIsDownBeforeTheControllerNotices(t *testing.T) {
 	crash := fault(10, "broker 2 crashed")
 	crash.Fault = &eventlog.Fault{Op: "crash"}
 	r := latest(t, ringOf(reassignment(), crash, brokerLeft(2, 28)))
-	for step, unnoticed := range map[int]bool{0: true, len(r.Steps) - 1: false} {
+	for step, caveat := range map[int]Caveat{0: NotNoticed, len(r.Steps) - 1: ""} {
 		brokers := r.Steps[step].Brokers
 		b := brokers[slices.IndexFunc(brokers, func(b Broker) bool { return b.ID == 2 })]
-		if b.Says != "down" || b.Unnoticed != unnoticed {
+		if b.Says != "down" || b.Caveat != caveat {
 			t.Errorf("step %d draws %+v", step+1, b)
 		}
 	}

@@ -143,6 +143,8 @@ func (t *teller) castOf(all []*event) []kafka.BrokerID {
 func (t *teller) tell(m moment) {
 	t.event, t.scene = m.event, scene{}
 	switch e := m.event; {
+	case m.handsOver:
+		t.tellHandover(e.Brokers[0])
 	case m.proposes:
 		t.propose(e.ISR)
 	case e.ISR != nil:
@@ -154,6 +156,22 @@ func (t *teller) tell(m moment) {
 		t.step(act{brokers: e.Brokers}, "%s", capital(e.Because))
 	default:
 		t.handle(e)
+	}
+}
+
+// tellStall ends a replay in which the reassignment of the followed partition waits for a paused broker. No event says
+// so, because the controller cannot tell a broker that is paused from one that is still copying.
+func (t *teller) tellStall(all []*event) {
+	if t.state == nil || !t.assignment.Reassigning() {
+		return
+	}
+	last := t.steps[len(t.steps)-1]
+	for _, id := range kafka.Without(t.assignment.Replicas, slices.Concat(t.assignment.Removing, t.state.ISR)) {
+		if fault := t.broker(id).paused; fault != "" {
+			t.event, t.scene = all[slices.IndexFunc(all, func(e *event) bool { return e.RingSeq == last.Event })], scene{}
+			t.step(act{kind: stepAwaitsReplica, at: last.Time, brokers: []kafka.BrokerID{id}}, "The reassignment waits for broker %d to catch up and join the ISR, but %s", id, fault)
+			return
+		}
 	}
 }
 

@@ -44,7 +44,7 @@ func movedText(moved []transition.Step) string {
 
 // changeText words a write of the state znode, as the end of a sentence. That may be about the replica of a broker.
 func (t *teller) changeText(c *timeline.Change, about kafka.BrokerID) string {
-	_, rule := c.LeaderRule()
+	rule := c.ElectionText("is elected") // a step is told in the present
 	var left []kafka.BrokerID
 	if c.From != nil {
 		left = kafka.Without(c.From.ISR, c.To.ISR)
@@ -62,7 +62,7 @@ func (t *teller) changeText(c *timeline.Change, about kafka.BrokerID) string {
 	case c.To.Leader < 0 && c.MovesLeader() && t.partition == statemachine.OfflinePartition.String():
 		return "the controller writes that there is no leader: " + rule
 	case c.Cause != timeline.CauseReplicaOffline && c.To.Leader >= 0 && rule != "":
-		return strings.Replace(rule, "was chosen", "is elected", 1) // a step is told in the present
+		return rule
 	}
 	return "the controller writes the state znode: " + stateText(&c.To)
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -31,23 +30,6 @@ type world struct {
 	brokers map[kafka.BrokerID]*broker
 }
 
-// broker is what one broker has been sent, and has reported.
-type broker struct {
-	down bool // it is not registered
-	dead bool // it was killed, though it may still be registered
-
-	// Of the followed partition.
-	knows            *timeline.State
-	stopped, deleted bool
-	isNew            bool                // its replica has entered NewReplica
-	hasFolder        bool                // it has had a replica, and was not told to delete it
-	proposal         *eventlog.ISRChange // that is unconfirmed
-
-	announces bool // it is known to announce its ISR changes
-	batch     []kafka.TopicPartition
-	clocks    *eventlog.Clocks // nil while the batch is empty
-}
-
 func newWorld(follows *kafka.TopicPartition) world {
 	return world{follows: follows, controller: kafka.NoController, epochs: map[kafka.BrokerID]int32{}, znodes: map[string]timeline.Value{},
 		replicas: map[kafka.BrokerID]string{}, brokers: map[kafka.BrokerID]*broker{}}
@@ -55,7 +37,7 @@ func newWorld(follows *kafka.TopicPartition) world {
 
 func (w *world) broker(id kafka.BrokerID) *broker {
 	if w.brokers[id] == nil {
-		w.brokers[id] = &broker{down: w.isUnregistered(id)}
+		w.brokers[id] = &broker{unregistered: w.isUnregistered(id)}
 	}
 	return w.brokers[id]
 }
@@ -63,11 +45,6 @@ func (w *world) broker(id kafka.BrokerID) *broker {
 func (w *world) isUnregistered(id kafka.BrokerID) bool {
 	ids := w.znodes[zkpaths.BrokerIDs]
 	return ids.Listed && ids.Count == len(ids.Children) && !slices.Contains(ids.Children, humanize.Number(id))
-}
-
-// learn notes that a broker has a replica, with a state that may be unknown.
-func (b *broker) learn(s *timeline.State) {
-	b.knows, b.hasFolder, b.stopped, b.deleted = s, true, false, false
 }
 
 // forgetStates is for an event that may have made transitions that it does not list.
@@ -104,18 +81,18 @@ func (w *world) begin(e *event) {
 	if e.TookOver {
 		w.forgetStates()
 	}
+	left, joined := e.BrokerChanges()
+	for _, id := range left {
+		w.broker(id).leave()
+	}
+	for _, id := range slices.Concat(joined, e.Restarted()) {
+		w.broker(id).register()
+	}
 	for _, v := range e.Values {
 		createdHere := slices.ContainsFunc(e.Writes, func(write timeline.Write) bool { return write.Path == v.Path && write.Op == "create" })
 		if v.Missing || !createdHere {
 			w.setZnode(v)
 		}
-	}
-	left, joined := e.BrokerChanges()
-	for _, id := range left {
-		*w.broker(id) = broker{down: true, hasFolder: w.broker(id).hasFolder}
-	}
-	for _, id := range joined {
-		*w.broker(id) = broker{hasFolder: w.broker(id).hasFolder}
 	}
 	if e.read != nil {
 		w.setState(*e.read)
@@ -125,22 +102,6 @@ func (w *world) begin(e *event) {
 			w.enter(s, "")
 		} else {
 			w.enter(s, s.From)
-		}
-	}
-}
-
-// suffer applies a fault. A dead broker can take none but a start, so any later one means that it runs.
-func (w *world) suffer(note *timeline.Event) {
-	if note.Name != timeline.FaultEvent {
-		return
-	}
-	for _, id := range note.Brokers {
-		b := w.brokers[id]
-		if f := note.Fault; f != nil && (f.Op == "kill" || f.Op == "crash") {
-			b = w.broker(id)
-			*b = broker{dead: true, down: b.down, hasFolder: b.hasFolder}
-		} else if b != nil {
-			b.dead = false
 		}
 	}
 }
@@ -182,7 +143,11 @@ func (w *world) setZnode(v timeline.Value) {
 			}
 		}
 		for id, b := range w.brokers {
-			b.down = w.isUnregistered(id)
+			if gone := w.isUnregistered(id); gone && !b.unregistered {
+				b.leave()
+			} else if !gone && b.unregistered {
+				b.register()
+			}
 		}
 	case w.follows == nil || v.Path != zkpaths.TopicPath(w.follows.Topic):
 	case v.Missing:
@@ -200,6 +165,9 @@ func (w *world) setZnode(v timeline.Value) {
 
 // write applies a write to a znode, and to the list of its parent.
 func (w *world) write(write timeline.Write) {
+	if write.Op == "create" && path.Dir(write.Path) == zkpaths.ISRNotifications && w.znodes[write.Path].Missing {
+		return // the controller has deleted the announcement before its leader reported it; no name is used twice
+	}
 	w.setZnode(timeline.Value{Path: write.Path, Missing: write.Op == "delete", Data: write.Data, Version: write.Version})
 	if w.follows != nil && write.Path == zkpaths.TopicPath(w.follows.Topic) && write.Data == nil {
 		w.assignment = kafka.ReplicaAssignment{} // it may have changed

@@ -96,12 +96,19 @@ func (e *Event) whatHappened(place string) string {
 	case e.Name != events.BrokerChange{}.Name() && !e.TookOver:
 		return ""
 	}
-	restarted := kafka.Without(e.Brokers, slices.Concat(e.Left, e.Joined))
-	text := join(", ", brokersDid(e.Left, "left"+place), brokersDid(e.Joined, "joined"+place), brokersDid(restarted, "restarted"))
+	text := join(", ", brokersDid(e.Left, "left"+place), brokersDid(e.Joined, "joined"+place), brokersDid(e.Restarted(), "restarted"))
 	if e.TookOver {
 		return join(", ", text, ControllerText(e.Controller)+" took over")
 	}
 	return text
+}
+
+// Restarted returns the brokers that the event found with a new registration in place of their old one.
+func (e *Event) Restarted() []kafka.BrokerID {
+	if e.Name != (events.BrokerChange{}).Name() && !e.TookOver {
+		return nil
+	}
+	return kafka.Without(e.Brokers, slices.Concat(e.Left, e.Joined))
 }
 
 func brokersDid(ids []kafka.BrokerID, what string) string {
@@ -126,12 +133,8 @@ func (e *Event) Trigger() string {
 	switch c := e.Cause; {
 	case c == nil:
 		return ""
-	case c.Notice == "children":
-		return "children of " + c.Path + " changed"
-	case c.Notice == "data":
-		return c.Path + " changed"
 	case c.Notice != "":
-		return c.Path + " was " + c.Notice
+		return NoticeText(c, c.Path)
 	case c.Request != "":
 		return fmt.Sprintf("request %s from %v", c.Request, c.From)
 	case c.Answer != "":
@@ -144,6 +147,17 @@ func (e *Event) Trigger() string {
 		return "it checked whether it may lead the cluster"
 	}
 	return e.Cause.Process
+}
+
+// NoticeText says what a watch has reported of a znode, which it calls by the given name.
+func NoticeText(c *controller.Cause, znode string) string {
+	switch c.Notice {
+	case "children":
+		return "children of " + znode + " changed"
+	case "data":
+		return znode + " changed"
+	}
+	return znode + " was " + c.Notice
 }
 
 // BriefTrigger is Trigger for a rehearsal, whose steps have neither real addresses nor links to earlier events.

@@ -10,6 +10,14 @@ import (
 
 // LeaderRule returns the name of the rule that chose the leader, and a sentence on how it applied to this partition.
 func (c *Change) LeaderRule() (name, text string) {
+	if c.Unclean {
+		return "unclean", c.ElectionText("was chosen")
+	}
+	return c.Cause, c.ElectionText("was chosen")
+}
+
+// ElectionText is the sentence of LeaderRule, with the verb that follows the new leader.
+func (c *Change) ElectionText(verb string) (text string) {
 	first, isr := "the first replica", "the ISR"
 	if len(c.Replicas) > 0 {
 		first += " of " + humanize.BrokerList(c.Replicas)
@@ -21,11 +29,10 @@ func (c *Change) LeaderRule() (name, text string) {
 			details = "the ISR was " + humanize.BrokerList(c.From.ISR)
 		}
 	}
-	chosen := humanize.Broker(c.To.Leader) + " was chosen: "
-	name = c.Cause
-	switch {
+	chosen := humanize.Broker(c.To.Leader) + " " + verb + ": "
+	switch name := c.Cause; {
 	case c.Unclean:
-		name, text = "unclean", chosen+"it is out of sync, so records may be lost, but no member of "+isr+" could lead"
+		text = chosen + "it is out of sync, so records may be lost, but no member of " + isr + " could lead"
 	case c.To.Leader < 0:
 		text = "the leader went offline, and no other member of " + isr + " could take over"
 	case name == CauseNew:
@@ -41,12 +48,12 @@ func (c *Change) LeaderRule() (name, text string) {
 	case strings.HasPrefix(name, statemachine.OfflineElection.String()):
 		text = chosen + "it is " + first + " that is up and in sync"
 	default:
-		return name, c.passedOver()
+		return c.passedOver()
 	}
 	if details != "" {
 		text += " (" + details + ")"
 	}
-	return name, text
+	return text
 }
 
 // unfit rewords the terms of statemachine.Context.Why, which event logs store and so cannot change.

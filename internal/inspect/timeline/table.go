@@ -52,7 +52,7 @@ func (t *Table) Print(w io.Writer, all []Event) error {
 		list(len(e.Failures), "failure", func(i int) string { return e.Failures[i].Partition + " failed: " + e.Failures[i].Error })
 		list(len(e.Writes), "write", func(i int) string { return e.Writes[i].Op + " " + e.Writes[i].Path })
 		if len(e.Requests) > 0 {
-			line(e.Told())
+			line(toldText(recipients(e.Requests)))
 		}
 		if e.Result != nil {
 			line(e.Result.String())

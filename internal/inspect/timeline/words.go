@@ -55,8 +55,8 @@ func brokerIn(v any) kafka.BrokerID {
 	return unknown
 }
 
-// Told returns who was sent which requests, in words, or "".
-func (e *Event) Told() string { return toldText(recipients(e.Requests)) }
+// Sent returns which requests went to which brokers, such as "UpdateMetadata to broker 1", or "".
+func (e *Event) Sent() string { return requestsText(recipients(e.Requests)) }
 
 // title identifies an event within a sentence.
 func (e *Event) title() string {
@@ -104,9 +104,13 @@ func toldText(to map[string][]kafka.BrokerID) string {
 	if len(to) == 0 {
 		return ""
 	}
+	return "sent " + requestsText(to)
+}
+
+func requestsText(to map[string][]kafka.BrokerID) string {
 	var parts []string
 	for _, kind := range slices.Sorted(maps.Keys(to)) {
 		parts = append(parts, kind+" to "+BrokersText(to[kind]))
 	}
-	return "sent " + strings.Join(parts, ", ")
+	return strings.Join(parts, ", ")
 }

@@ -1,0 +1,132 @@
+package replay_test
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/replay"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Cases of free play, by name. play checks all their steps, so a case needs only what is special about it.
+
+// playBoth plays a script on both protocols, and passes on the replay that the first page then has.
+func playBoth(t *testing.T, script []string, check func(*player, *replay.Replay)) {
+	for _, profile := range []string{"2.6", "3.9"} {
+		t.Run(profile, func(t *testing.T) {
+			play(t, profile, script, func(p *player) {
+				r := p.latest(nil)
+				if check(p, r); p.Failed() {
+					p.Log(transcript(r.Steps))
+				}
+			})
+		})
+	}
+}
+
+func (p *player) latest(follow *kafka.TopicPartition) *replay.Replay {
+	return replay.Build(p.ring, replay.Query{Event: replay.Latest(p.ring, math.MaxUint64), Follow: follow})
+}
+
+// step returns the index of the first step with a phrase.
+func (p *player) step(r *replay.Replay, phrase string) int {
+	p.Helper()
+	i := slices.IndexFunc(r.Steps, func(s replay.Step) bool { return strings.Contains(s.Says, phrase) })
+	if i < 0 {
+		p.Fatalf("no step says %q:\n%s", phrase, transcript(r.Steps))
+	}
+	return i
+}
+
+// wantBox checks the role and the caveat of a broker in some steps.
+func (p *player) wantBox(steps []replay.Step, id kafka.BrokerID, want string) {
+	p.Helper()
+	for _, s := range steps {
+		if b := s.Brokers[id-1]; strings.TrimSpace(fmt.Sprint(b.Says, " ", b.Caveat)) != want {
+			p.Errorf("in step %s, broker %d is drawn as %+v, want %s", s.Name(), id, b, want)
+		}
+	}
+}
+
+func TestFollowerThatRejoinedIsInSyncWhenItsLeaderDies(t *testing.T) {
+	playBoth(t, []string{"kill broker=3", "wait 1s", "restart broker=3", "wait 9s", "kill broker=2", "wait 1s"}, func(p *player, r *replay.Replay) {
+		p.wantBox(r.Steps[:p.step(r, "broker 3 is elected")], 3, "in sync")
+	})
+}
+
+func TestPausedFollowerStaysOutOfSyncWhenItsLeaderDies(t *testing.T) {
+	playBoth(t, []string{"load topic=orders&acks=1&rate=2", "pause broker=3", "wait 15s", "kill broker=2", "wait 1s"}, func(p *player, r *replay.Replay) {
+		p.wantBox(r.Steps[:p.step(r, "there is no leader")], 3, "out of sync")
+	})
+}
+
+func TestControllerHandsOverBeforeItIsKilled(t *testing.T) {
+	playBoth(t, []string{"kill broker=1", "wait 1s"}, func(p *player, r *replay.Replay) {
+		const first = "In Kafka, /controller and /brokers/ids/1 vanish together"
+		killed := p.step(r, "Broker 1 killed")
+		if p.step(r, first) != 0 || p.step(r, "LeaderAndIsr to brokers 1 and 2") > killed || r.Title != "broker 1 killed" {
+			p.Errorf("the replay %q does not begin with the handover", r.Title)
+		}
+		if m := r.Steps[0].Method; m.Kafka != "" {
+			p.Errorf("the handover is said to be %s", m.Kafka)
+		}
+		p.wantBox(r.Steps[:killed], 1, "leader")
+		p.wantBox(r.Steps[killed:killed+1], 1, "down not yet noticed")
+		p.wantBox(r.Steps[killed+1:], 1, "down")
+	})
+}
+
+func TestOtherBrokersHandNothingOver(t *testing.T) {
+	playBoth(t, []string{"crash broker=2", "delete-znode path=/controller", "wait 1s"}, func(p *player, r *replay.Replay) {
+		if p.step(r, "Broker 2 crashed") != 0 {
+			p.Error("the crash is not the first step")
+		}
+	})
+}
+
+func TestStartedBrokerIsNotDown(t *testing.T) {
+	playBoth(t, []string{"kill broker=2", "wait 1s", "restart broker=2", "wait 1s"}, func(p *player, r *replay.Replay) {
+		p.wantBox(r.Steps[:1], 2, "starting")
+	})
+}
+
+func TestBrokerOutlivesItsSession(t *testing.T) {
+	playBoth(t, []string{"fault expire-session 2", "wait 1s"}, func(p *player, r *replay.Replay) {
+		p.wantBox(r.Steps[p.step(r, "broker 2 left"):p.step(r, "broker 2 joined")], 2, "leader no ZooKeeper session")
+	})
+}
+
+func TestDeletionFollowsAPartitionOfTheDeadBroker(t *testing.T) {
+	script := []string{"move partition=orders-0&replicas=1,2", "wait 9s", "kill broker=3", "wait 1s", "delete-topic topic=orders", "wait 1s"}
+	playBoth(t, script, func(p *player, r *replay.Replay) {
+		p.step(r, "Replica 3 goes from OfflineReplica to ReplicaDeletionIneligible")
+	})
+}
+
+func TestReassignmentSaysThatItWaitsForAPausedBroker(t *testing.T) {
+	const waits = "The reassignment waits for broker 1 to catch up and join the ISR, but broker 1 paused replication."
+	playBoth(t, []string{"pause broker=1", "wait 1s", "move partition=orders-0&replicas=1,2", "wait 1s"}, func(p *player, r *replay.Replay) {
+		if p.step(r, waits) != len(r.Steps)-1 {
+			p.Error("that is not the last step")
+		}
+		p.do("resume broker=1")
+		p.do("wait 1s")
+		if steps := transcript(p.latest(r.Follows).Steps); strings.Contains(steps, "reassignment waits") {
+			p.Errorf("after the broker has resumed:\n%s", steps)
+		}
+	})
+}
+
+// Broker 2 and broker 1 each remove a follower at the same check, which makes one change.
+func TestLeaderOfAnotherPartitionHasNoSteps(t *testing.T) {
+	playBoth(t, []string{"load topic=orders&acks=1&rate=20", "pause broker=3", "pause broker=2", "wait 6s"}, func(p *player, r *replay.Replay) {
+		for _, tp := range r.Choices {
+			if steps := transcript(p.latest(&tp).Steps); strings.Count(steps, "without broker") != 1 {
+				p.Errorf("following %s:\n%s", tp, steps)
+			}
+		}
+	})
+}

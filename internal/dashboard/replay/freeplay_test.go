@@ -1,0 +1,153 @@
+package replay_test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"net/url"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+)
+
+// TestFreePlay does at random what the page and the guides offer, on the cluster of the quick start, and then checks
+// every step of every replay (truth_test.go). TEST_FULL plays 100 seeds.
+func TestFreePlay(t *testing.T) {
+	const seeds, moves = 100, 14
+	for seed := range sampling.Seeds(uint64(seeds / sampling.Every(25))) {
+		for _, profile := range []string{"2.6", "3.9"} {
+			t.Run(fmt.Sprint(seed, "/", profile), func(t *testing.T) {
+				random := rand.New(rand.NewPCG(seed, 0))
+				script := []string{"load topic=orders&rate=2&acks=1"}[:random.IntN(2)]
+				for range moves {
+					script = append(script, randomMove(random), pick(random, "wait 400ms", "wait 2s", "wait 9s", "wait 9s", "wait 25s"))
+				}
+				play(t, profile, script, func(*player) {})
+			})
+		}
+	}
+}
+
+func pick[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
+
+// randomMove may return what the cluster then refuses, such as the start of a broker that is up.
+func randomMove(random *rand.Rand) string {
+	id, topic := 1+random.IntN(3), pick(random, "orders", "orders", "orders", "payments")
+	partition := fmt.Sprint(topic, "-", random.IntN(3))
+	switch random.IntN(10) {
+	case 0, 1, 2:
+		return fmt.Sprint(pick(random, "kill", "kill", "kill", "crash", "pause", "pause", "slow"), " broker=", id)
+	case 3, 4:
+		return fmt.Sprint(pick(random, "restart", "restart", "resume"), " broker=", id)
+	case 5:
+		return "heal"
+	case 6:
+		return fmt.Sprint("fault ", pick(random, "stop", "bounce", "expire-session", "cut-zookeeper", "cut-zookeeper", "cut", "mend", "fail-log-dir"), " ", id)
+	case 7:
+		return "move partition=" + partition + "&replicas=" + pick(random, "1,2", "2,3", "3,1", "3,2", "2,1,3", "1", "3")
+	case 8:
+		return pick(random, "elect type=preferred", "elect type=unclean", "load rate=2&acks=all&topic="+topic, "load rate=2&acks=1&topic="+topic, "stop-load")
+	}
+	return pick(random, "create-topic topic=payments&partitions=3", "create-topic topic="+topic, "request "+topic,
+		"grow-topic partitions=4&topic="+topic, "delete-topic topic="+topic)
+}
+
+// player is a user of dev's dashboard and terminal.
+type player struct {
+	*testing.T
+	runner *actions.Runner
+	in     cluster.Inside
+	ring   *timeline.Ring
+	server *zkserver.Server
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// play makes the moves of a script in virtual time, checks all replays, and then calls more. The partitions of orders
+// are on [2,3], [3,1] and [1,2], and broker 1 is the first controller.
+func play(t *testing.T, profile string, script []string, more func(*player)) {
+	synctest.Test(t, func(t *testing.T) {
+		p := startCluster(t, must(kafka.ParseProtocolVersion(profile)))
+		stop := p.record()
+		p.do("write-znode path=/brokers/topics/orders&data=" + `{"version":1,"partitions":{"0":[2,3],"1":[3,1],"2":[1,2]}}`)
+		p.do("wait 1s")
+		for _, move := range script {
+			p.do(move)
+		}
+		p.checkReplays(stop())
+		more(p)
+		if t.Failed() {
+			t.Logf("the script was %#v", script)
+		}
+	})
+}
+
+func startCluster(t *testing.T, version kafka.ProtocolVersion) *player {
+	p := &player{T: t, server: must(zkserver.New(zkserver.Options{}))}
+	t.Cleanup(func() { _ = p.server.Close() })
+	o := cluster.ClusterOptions{Server: p.server, ControllerID: 1000, Version: version, Admin: "127.0.0.1:0", SessionTimeout: 18 * time.Second,
+		Network: cluster.NewMemory().Network()}
+	for id := range kafka.BrokerID(3) {
+		b := cluster.LocalBroker(id+1, "127.0.0.1", 0, version)
+		b.Broker.ReplicaLagTimeMax = 3 * time.Second
+		b.KeepRecords()
+		o.Brokers = append(o.Brokers, b)
+	}
+	c := must(cluster.StartCluster(t.Context(), o, func(_ string, shown cluster.Shown, _ logrus.FieldLogger) (net.Addr, func(), error) {
+		p.runner, p.ring = actions.New(shown.Cluster), shown.Events
+		return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9097}, p.runner.Close, nil
+	}))
+	t.Cleanup(func() { _ = c.Close() })
+	if err := c.Ready(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	p.in = must(cluster.Enter(t.Context(), c))
+	return p
+}
+
+// do makes a move: an action of the page with its form, or else what one types in a terminal.
+func (p *player) do(move string) {
+	ctx, cancel := context.WithTimeout(p.Context(), 30*time.Second)
+	defer cancel()
+	var err error
+	switch verb, rest, _ := strings.Cut(move, " "); verb {
+	case "wait":
+		time.Sleep(must(time.ParseDuration(rest)))
+	case "heal":
+		err = p.in.Faults().Heal(ctx)
+	case "request":
+		err = p.in.CreateTopic(ctx, cluster.Topic{Name: rest, Partitions: 3, Replication: 2})
+	case "fault":
+		var r brokers.FaultRequest
+		must(fmt.Sscan(rest, &r.Op, &r.Broker))
+		if r.Op == "cut" {
+			r.Peer = new(p.in.ControllerPeer())
+		}
+		_, err = p.in.Fault(ctx, r)
+	default:
+		var plan *actions.Plan
+		if plan, err = p.runner.Plan(ctx, verb, must(url.ParseQuery(rest))); err == nil {
+			_, err = plan.Run(ctx)
+		}
+	}
+	if err != nil && testing.Verbose() {
+		p.Logf("%s: %v", move, err)
+	}
+}
