@@ -290,7 +290,7 @@ func (d *dev) serve(serving context.Context, cmd *cobra.Command, o assembly.Clus
 		notes = out
 		d.printAddresses(out, cluster, len(command) > 0)
 	}
-	if err := d.prepare(serving, notes, cluster); err != nil {
+	if err := d.prepare(serving, notes, cluster, command); err != nil {
 		if len(command) > 0 {
 			return err
 		}
@@ -426,7 +426,7 @@ func (d *dev) broker(n int) kafka.Broker {
 }
 
 // prepare waits for the cluster, and creates the topics that are not there yet.
-func (d *dev) prepare(ctx context.Context, out io.Writer, c *assembly.Cluster) error {
+func (d *dev) prepare(ctx context.Context, out io.Writer, c *assembly.Cluster, command []string) error {
 	if err := c.Ready(ctx); err != nil {
 		return err
 	}
@@ -437,7 +437,11 @@ func (d *dev) prepare(ctx context.Context, out io.Writer, c *assembly.Cluster) e
 		}
 	}
 	for _, t := range d.topics {
-		err := cluster.CreateConfiguredTopic(ctx, c, t.Topic, t.configs)
+		create := cluster.CreateConfiguredTopic
+		if d.isWatched(command) && t.Partitions <= watchedPartitions {
+			create = cluster.WriteTopic
+		}
+		err := create(ctx, c, t.Topic, t.configs)
 		if errors.Is(err, kafka.TopicAlreadyExists) {
 			if why := d.printTopicMismatch(out, cluster.Inside{Cluster: c}, t); why != nil {
 				d.log.WithError(why).WithField("topic", t.Name).Warn("the topic exists, but cannot be compared with --topic")

@@ -181,3 +181,15 @@ func TestBannerNamesOpenPortsOnlyIfThatMatters(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAPersonsClusterIsWatched(t *testing.T) {
+	table := new("table")
+	if d := (&dev{format: table, dataDir: "cluster"}); !d.isWatched(nil) || d.isWatched([]string{"mvn", "test"}) {
+		t.Error("a cluster is watched unless it runs a command")
+	}
+	for flag, d := range map[string]*dev{"--fixture": {format: table, fixture: true}, "--secure": {format: table, secure: true}} {
+		if d.isWatched(nil) {
+			t.Errorf("a cluster with %s is watched", flag)
+		}
+	}
+}

@@ -22,6 +22,16 @@ type devTopic struct {
 	configs map[string]string
 }
 
+// watchedPartitions is the size up to which a topic is small enough for isWatched.
+const watchedPartitions = 100
+
+// isWatched reports whether the cluster is for a person who watches it. Its topics are then created through their
+// znodes, so that the first replay shows Kafka's watcher. Programs get the request, which is quicker.
+func (d *dev) isWatched(command []string) bool {
+	forPrograms := d.fixture || *d.format != "table" || len(command) > 0 || d.eventLog.path != ""
+	return !forPrograms && !d.secure && !d.external && d.load == ""
+}
+
 // splitTopics splits lists such as a:1:1,b:1:1. A topic with settings ends the list, since values contain commas too.
 func splitTopics(texts []string) (topics []string) {
 	for _, text := range texts {

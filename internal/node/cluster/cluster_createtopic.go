@@ -56,7 +56,7 @@ func EnsureTopics(ctx context.Context, c *Cluster, topics []ConfiguredTopic) err
 	if len(missing) == 0 {
 		return nil
 	}
-	err := c.toController().createTopics(ctx, missing, func(name string, refusal error) error {
+	err := c.toController().createTopics(ctx, missing, false, func(name string, refusal error) error {
 		if errors.Is(refusal, kafka.TopicAlreadyExists) { // a client was faster, or the request was sent again
 			return nil
 		}
@@ -69,14 +69,19 @@ func EnsureTopics(ctx context.Context, c *Cluster, topics []ConfiguredTopic) err
 }
 
 func (c controllerClient) createTopic(ctx context.Context, t Topic, configs map[string]string) error {
-	return c.createTopics(ctx, []ConfiguredTopic{{t, configs}}, func(_ string, refusal error) error { return refusal })
+	return c.createTopics(ctx, []ConfiguredTopic{{t, configs}}, false, func(_ string, refusal error) error { return refusal })
+}
+
+// checkTopic returns the refusal that createTopic would get.
+func (c controllerClient) checkTopic(ctx context.Context, t Topic, configs map[string]string) error {
+	return c.createTopics(ctx, []ConfiguredTopic{{t, configs}}, true, func(_ string, refusal error) error { return refusal })
 }
 
 // createTopics sends one request. refused returns the error, if any, for a topic that was not created.
-func (c controllerClient) createTopics(ctx context.Context, topics []ConfiguredTopic, refused func(name string, refusal error) error) error {
+func (c controllerClient) createTopics(ctx context.Context, topics []ConfiguredTopic, validateOnly bool, refused func(name string, refusal error) error) error {
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.SetVersion(createTopicsVersion)
-	req.TimeoutMillis = int32(createTimeout.Milliseconds())
+	req.TimeoutMillis, req.ValidateOnly = int32(createTimeout.Milliseconds()), validateOnly
 	for _, t := range topics {
 		row := kmsg.NewCreateTopicsRequestTopic()
 		row.Topic, row.NumPartitions, row.ReplicationFactor = t.Name, int32(t.Partitions), int16(t.Replication)
