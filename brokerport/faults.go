@@ -122,7 +122,7 @@ func (l *Listener) fromClient(r *wire.Request) bool {
 	}
 	switch req := r.Kafka.(type) {
 	case *kmsg.FetchRequest:
-		return req.ReplicaID < 0 && req.ReplicaState.ID < 0
+		return fromConsumer(req)
 	case *kmsg.AddPartitionsToTxnRequest:
 		return req.Version < 4
 	case *kmsg.CreateTopicsRequest: // Kafka's brokers create topics automatically, under their id

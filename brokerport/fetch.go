@@ -27,6 +27,9 @@ type fetchedRow struct {
 // fetch is the leader's side of Fetch (spec/broker.md §8.6, §7.7).
 func (l *Listener) fetch(ctx context.Context, r *wire.Request) error {
 	mark := l.faults.Mark()
+	if l.mayBeHit(r) {
+		l.noteReadsBeforeFaults(r)
+	}
 	faults, err := l.meetFaults(ctx, r)
 	if err == nil {
 		l.fetchWithFaults(ctx, r, r.Kafka.(*kmsg.FetchRequest), faults, mark)
@@ -59,6 +62,7 @@ func (l *Listener) fetchWithFaults(ctx context.Context, r *wire.Request, req *km
 	ask.MaxBytes = r.Bill.FetchBytes(min(int(max(req.MaxBytes, 0)), l.fetchMaxBytes))
 	ask.MinBytes = min(int(req.MinBytes), ask.MaxBytes)
 	all := l.resolve(req.Version, fc.rows, ask, access.NewFetcher(l.authorizer, r), faults)
+	l.noteReads(r, all)
 	if faults.Fails() {
 		ask.MaxWait = 0 // Kafka answers at once if a partition has an error
 	}

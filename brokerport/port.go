@@ -20,6 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/admin/accounts"
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
+	"github.com/zkcontroller/zkcontroller/internal/admin/readers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/refusal"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
@@ -88,6 +89,7 @@ type Options struct {
 
 type privateOptions struct {
 	Faults   *requestfault.Set // on clients' requests; may be nil
+	Readers  *readers.Set      // learns of consumers' fetches; may be nil
 	Refusals *refusal.Reports  // shared by the brokers of a process; may be nil
 	Draw     func(n int) int   // returns a number in [0,n) for placing replicas; nil is random
 	// OffersRelease offers clients the requests of the broker's release, even under an older protocol version.
@@ -133,6 +135,7 @@ type Port struct {
 	reads        chan struct{} // semaphore of maxZooKeeperRequests
 	unpacking    *Unpacking
 	faults       *requestfault.Set // may be nil
+	readers      *readers.Set      // may be nil
 	refusals     *refusal.Reports
 	draw         func(n int) int
 
@@ -187,6 +190,7 @@ func New(o Options) (*Port, error) {
 	p.producers.asked.Store(own.HasProducerIDs)
 	p.replicates, p.spare = own.ReplicatesAutoTopics, own.SpareBrokers
 	p.faults, p.draw, p.creating = own.Faults, own.Draw, own.Creating
+	p.readers = own.Readers
 	p.refusals = cmp.Or(own.Refusals, new(refusal.Reports))
 	p.connected, p.lastConfigs = own.Connected, cmp.Or(own.LastConfigs, new(sync.Map))
 	p.dataThreads.free = o.Settings.number("num.io.threads")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -23,6 +24,7 @@ type peer struct {
 	stream
 	session
 	s        *Server
+	shared   connection
 	in       controlFrame
 	out      []byte       // buffer for a response
 	loan     bufpool.Loan // of the current request
@@ -64,6 +66,7 @@ func (s *Server) newPeer(nc net.Conn) *peer {
 func (p *peer) serve(server context.Context) {
 	ctx, cancel := context.WithCancel(server)
 	defer cancel()
+	p.shared.Context = ctx
 	err := p.s.awaitThaw()
 	if err == nil {
 		err = p.authenticate(ctx)
@@ -136,6 +139,7 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	r.addressBill()
+	private.Open(&r.Private).Connection = &p.shared
 	p.s.handler.Handle(ctx, r)
 	r.Bill.Pause()
 	a, err := p.await(ctx, cancel, r)

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"context"
 	"net"
 	"sync/atomic"
 
@@ -51,7 +52,15 @@ type Request struct {
 	amendments *amendment
 }
 
+// connection is what the requests of one connection share.
+type connection struct {
+	Context context.Context // ends with the connection
+	Kept    any             // for the handler, while it runs on the connection's goroutine
+}
+
 type privateRequest struct {
+	// Connection is nil for a request that no server has read.
+	Connection *connection
 	// Faults tells the handler of a Produce whose success its amendments hide. It is nil without faults.
 	Faults interface {
 		Withholds(kafka.TopicPartition) bool

@@ -83,12 +83,24 @@ func (c *Cluster) Coordinator(ctx context.Context, group string) (kafka.BrokerID
 }
 
 // AwaitGroup waits until a group is stable with that many members, and these have partitions. 0 accepts
-// any number of members.
+// any number of members. A consumer that starts at the end of the log may still skip the next record, so before you
+// write, call [Cluster.AwaitReading] instead.
 func (c *Cluster) AwaitGroup(ctx context.Context, group string, members int) error {
 	if members < 0 {
 		return fmt.Errorf("zktest: AwaitGroup: %d members: give at least 1, or 0 for any number", members)
 	}
 	_, err := c.awaitGroup(ctx, group, cluster.WantedGroup{Assigned: true, Members: members})
+	return named(err)
+}
+
+// AwaitReading waits until a group is as for [Cluster.AwaitGroup], and will get whatever is written next: each of its
+// partitions has a committed offset, or its owner has begun to fetch it. Most clients must be polled meanwhile. If
+// the wait ends first, the error names the members and partitions that have not fetched.
+func (c *Cluster) AwaitReading(ctx context.Context, group string, members int) error {
+	if members < 0 {
+		return fmt.Errorf("zktest: AwaitReading: %d members: give at least 1, or 0 for any number", members)
+	}
+	_, err := c.awaitGroup(ctx, group, cluster.WantedGroup{Assigned: true, Reading: true, Members: members})
 	return named(err)
 }
 

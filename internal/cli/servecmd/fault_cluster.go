@@ -29,11 +29,15 @@ var faultQueries = []struct{ Op, Does string }{
 }
 
 // clusterFlags are the flags of the operations on a whole cluster.
-type clusterFlags struct{ rack, members, committed string }
+type clusterFlags struct {
+	rack, members, committed string
+	reading                  bool
+}
 
 func (c *clusterFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&c.rack, "rack", "", "add-broker: one of the cluster's racks")
 	cmd.Flags().StringVar(&c.members, "members", "", "group: wait for `N` members with partitions, or any")
+	cmd.Flags().BoolVar(&c.reading, "reading", false, "group: wait until it gets what is written next")
 	cmd.Flags().StringVar(&c.committed, "committed", "", "group: wait for these offsets, such as orders-0:5")
 }
 
@@ -51,7 +55,7 @@ func (f *faultFlags) runOnCluster(cmd *cobra.Command, args []string, format stri
 	case op == "cluster":
 		run = f.showCluster
 	case op == "group":
-		takes, run = []string{"members", "committed"}, f.showGroup
+		takes, run = []string{"members", "reading", "committed"}, f.showGroup
 	case op == "hits":
 		takes, run = []string{"times"}, f.showHits
 	case op == "status" && (len(args) == 0 || slices.Equal(args, []string{allBrokers})):
@@ -61,7 +65,7 @@ func (f *faultFlags) runOnCluster(cmd *cobra.Command, args []string, format stri
 	case op == "":
 		return false, nil
 	default:
-		err := refuseFlags(cmd, op, []string{"rack", "members", "committed"})
+		err := refuseFlags(cmd, op, []string{"rack", "members", "reading", "committed"})
 		return err != nil, err
 	}
 	var others []string
@@ -169,7 +173,7 @@ func (f *faultFlags) showGroup(cmd *cobra.Command, op string, args []string, for
 		return cmdutil.UsageError("give one group, as in fault %s billing", op)
 	}
 	query := url.Values{"timeout_ms": {fmt.Sprint(f.timeout.Milliseconds())}}
-	for name, value := range map[string]string{"members": f.cluster.members, "committed": f.cluster.committed} {
+	for name, value := range map[string]string{"members": f.cluster.members, "reading": fmt.Sprint(f.cluster.reading), "committed": f.cluster.committed} {
 		if cmd.Flags().Changed(name) {
 			query.Set(name, value)
 		}

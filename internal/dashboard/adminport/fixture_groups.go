@@ -14,6 +14,7 @@ import (
 // groupParameters says what each parameter of the query takes.
 var groupParameters = map[string]string{
 	"members":    "a number from 1, or any",
+	"reading":    "true or false",
 	"committed":  "partitions with offsets, such as orders-0:5,orders-1:3",
 	"timeout_ms": timeoutTakes,
 }
@@ -30,6 +31,10 @@ func (q *groupQuery) set(name, value string) (ok bool) {
 	case "timeout_ms":
 		q.timeout, ok = parseTimeout(value)
 		return ok
+	case "reading":
+		q.want.Reading = value == "true"
+		q.want.Assigned = q.want.Assigned || q.want.Reading
+		return q.want.Reading || value == "false"
 	case "members":
 		q.want.Assigned = true
 		n, err := strconv.ParseUint(value, 10, 31)

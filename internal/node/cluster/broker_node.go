@@ -190,6 +190,7 @@ func (e *brokerNode) serve() error {
 	own.Faults, own.Refusals, own.OffersRelease = e.requestFaults, &e.notes.refusals, e.plan.offersRelease
 	own.HasProducerIDs, own.ReplicatesAutoTopics = e.plan.hasProducerIDs, e.plan.replicatesAutoTopics
 	own.SpareBrokers, own.Creating = spareBrokers(e.notes.cluster), e.creatingTopic
+	own.Readers = e.notes.readers
 	own.Connected, own.LastConfigs, own.Stalled = e.connected, &e.lastConfigs, &e.stalled
 	if e.candidate != nil { // so that the port places the topics that it creates as the controller would
 		own.Draw = e.candidate.o.Rules.Rand

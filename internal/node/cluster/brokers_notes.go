@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
+	"github.com/zkcontroller/zkcontroller/internal/admin/readers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/refusal"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
@@ -32,6 +33,7 @@ type notes struct {
 	refusals   refusal.Reports
 	rebalances rebalances
 	ledger     *acked.Ledger // nil outside a Cluster, where leaders may be in other processes
+	readers    *readers.Set  // likewise
 
 	mu       sync.Mutex
 	expected []*expectedFault
@@ -49,6 +51,7 @@ func newNotes(ring *timeline.Ring, c *Cluster) *notes {
 	n.refusals.Note = func(by kafka.BrokerID, sentence string) { n.add(timeline.RefusalEvent, sentence, by) }
 	if c != nil {
 		n.ledger = acked.New(acked.MaxRanges, n.lossChanged)
+		n.readers = new(readers.Set)
 	}
 	if ring != nil && c != nil { // only in a Cluster does anything react before the broker
 		ring.Before(n.flush)
@@ -186,6 +189,7 @@ func (e *brokerNode) FaultSet(r brokers.FaultRequest) {
 
 // GroupChanged is called by the broker's loop. Clients choose the group's id and part of the reason, so both are cut.
 func (e *brokerNode) GroupChanged(t groups.Transition) {
+	e.notes.noteRebalance(t)
 	if e.notes.ring != nil { // only a dashboard reads them
 		e.notes.rebalances.note(e.node.ID(), t, time.Now())
 	}

@@ -30,7 +30,9 @@ type Group struct {
 	// Consumer is set for a group of the consumer protocol (KIP-848), and Protocol is then empty.
 	Consumer *ConsumerGroup `json:"-"`
 
-	assigned bool // the members have got their assignments, and not all of these are empty
+	assigned     bool     // the members have got their assignments, and not all of these are empty
+	protocolType string   // "consumer", unless it is a group of Kafka Connect or the like
+	topics       []string // that the members subscribe to, with repetitions
 }
 
 // ConsumerGroup has what only a group of the consumer protocol has.
@@ -73,6 +75,7 @@ func listOffsets(offsets map[string]int64) string {
 // WantedGroup describes a group's state. The zero value matches every group that exists.
 type WantedGroup struct {
 	Assigned  bool             // it is stable, and its members have partitions
+	Reading   bool             // with Assigned, it gets whatever is written next; see cluster_reading.go
 	Members   int              // with Assigned, it has exactly that many; 0 means any number
 	Committed map[string]int64 // it has committed at least these offsets
 }
@@ -89,9 +92,14 @@ func (w WantedGroup) matches(g Group) bool {
 // String describes the condition after the word "to".
 func (w WantedGroup) String() string {
 	var parts []string
-	if w.Members > 0 {
+	switch {
+	case w.Reading && w.Members > 0:
+		parts = append(parts, "read with "+humanize.Counted(w.Members, "member"))
+	case w.Reading:
+		parts = append(parts, "read")
+	case w.Members > 0:
 		parts = append(parts, "have "+humanize.Counted(w.Members, "member")+" with partitions")
-	} else if w.Assigned {
+	case w.Assigned:
 		parts = append(parts, "have its partitions")
 	}
 	if len(w.Committed) > 0 {
@@ -113,6 +121,9 @@ func (in Inside) AwaitGroup(ctx context.Context, name string, want WantedGroup) 
 	var why error
 	check := func() (bool, error) {
 		last, why = in.group(context.WithoutCancel(ctx), name) // the last check counts even if ctx ends meanwhile
+		if why == nil && want.Reading && want.matches(last) {
+			why = in.checkReading(context.WithoutCancel(ctx), last)
+		}
 		if errors.As(why, new(StateError)) || errors.As(why, new(NotFoundError)) && !want.Assigned && len(want.Committed) == 0 {
 			return false, why
 		}

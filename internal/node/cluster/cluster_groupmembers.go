@@ -22,11 +22,12 @@ func (g *Group) describeClassic(ctx context.Context, coordinator *brokerNode) (f
 	if d.ErrorCode != 0 || d.State == groups.Dead.String() {
 		return false, answerError(d.ErrorCode, nil)
 	}
-	g.State, g.Protocol = d.State, d.Protocol
+	g.State, g.Protocol, g.protocolType = d.State, d.Protocol, d.ProtocolType
 	for _, m := range d.Members {
 		member := GroupMember{ClientID: m.ClientID, Partitions: assignedPartitions(d.ProtocolType, m.MemberAssignment),
 			ID: m.MemberID, InstanceID: m.InstanceID, Host: m.ClientHost}
 		g.Members = append(g.Members, member)
+		g.topics = append(g.topics, subscribedTopics(m.ProtocolMetadata)...)
 		g.assigned = g.assigned || len(member.Partitions) > 0 || d.ProtocolType != consumerType && len(m.MemberAssignment) > 0
 	}
 	return true, nil
@@ -34,6 +35,14 @@ func (g *Group) describeClassic(ctx context.Context, coordinator *brokerNode) (f
 
 // consumerType is the only protocol type of classic groups whose assignments are partitions.
 const consumerType = "consumer"
+
+// subscribedTopics reads a consumer's metadata. It begins with the topics in all versions, and some clients get the
+// later fields wrong, so an error does not matter.
+func subscribedTopics(metadata []byte) []string {
+	var m kmsg.ConsumerMemberMetadata
+	_ = m.ReadFrom(metadata)
+	return m.Topics
+}
 
 func assignedPartitions(protocolType string, assignment []byte) []string {
 	names := []string{}
@@ -69,6 +78,7 @@ func (g *Group) describeConsumers(ctx context.Context, coordinator *brokerNode) 
 		return false, answerError(d.ErrorCode, nil)
 	}
 	g.State, g.Consumer = d.State, &ConsumerGroup{Assignor: d.AssignorName, Epoch: d.Epoch}
+	g.protocolType = consumerType
 	for _, m := range d.Members {
 		member := GroupMember{ClientID: m.ClientID, Partitions: []string{}, ID: m.MemberID, InstanceID: m.InstanceID, Host: m.ClientHost, Epoch: m.MemberEpoch}
 		topics := m.Assignment.TopicPartitions
@@ -77,6 +87,7 @@ func (g *Group) describeConsumers(ctx context.Context, coordinator *brokerNode) 
 			member.Partitions = appendPartitions(member.Partitions, t.Topic, t.Partitions)
 		}
 		g.Members = append(g.Members, member)
+		g.topics = append(g.topics, m.SubscribedTopics...)
 		// Members keep partitions during a rebalance, so only the state shows that it is over.
 		g.assigned = g.assigned || len(member.Partitions) > 0 && d.State == groups.Stable.String()
 	}

@@ -192,6 +192,7 @@ func (c *Cluster) forget() {
 	o.notes.ledger.Reset()
 	o.notes.refusals.Reset()
 	o.notes.rebalances.reset()
+	o.notes.readers.Reset()
 	if order := c.handover.isrOrder; order != nil {
 		order.reset()
 	}

@@ -1,0 +1,120 @@
+// Package readers knows which partitions each open connection of a consumer has fetched since a group's
+// last rebalance. A consumer fetches a partition only once it knows where to start, so from then on it
+// misses no record. The fixture's wait for a reading group rests on that.
+//
+// The order of fetches and rebalances comes from a counter, because in virtual time both have the same instant.
+package readers
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Set is shared by the brokers of a cluster. The zero value is empty, and it is safe for concurrent use.
+type Set struct {
+	clock atomic.Uint64 // counts the steps of all groups' rebalances
+
+	mu          sync.Mutex // no Fetch takes it, except a connection's first
+	connections map[*Connection]struct{}
+	rebalances  map[string]rebalance // the last one of each group with members
+}
+
+type rebalance struct {
+	at    uint64 // the clock at its latest step
+	ended bool
+}
+
+// Connection is a consumer's connection to one broker.
+type Connection struct {
+	set      *Set
+	clientID string
+
+	mu      sync.Mutex
+	fetched map[kafka.TopicPartition]uint64 // the clock at each partition's latest Fetch
+}
+
+// Open adds a connection, which counts until ctx ends.
+func (s *Set) Open(ctx context.Context, clientID string) *Connection {
+	c := &Connection{set: s, clientID: clientID, fetched: map[kafka.TopicPartition]uint64{}}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.connections == nil {
+		s.connections = map[*Connection]struct{}{}
+	}
+	s.connections[c] = struct{}{}
+	context.AfterFunc(ctx, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.connections, c)
+	})
+	return c
+}
+
+// Fetched notes that the consumer has asked for a partition. Later requests need not repeat it: a consumer leaves
+// out the partitions of which it has enough records. c may be nil.
+func (c *Connection) Fetched(tp kafka.TopicPartition) {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.fetched[tp] = c.set.clock.Load()
+}
+
+// Rebalancing notes a step of a group's rebalance, which may be its end.
+func (s *Set) Rebalancing(group string, ended bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.rebalances == nil {
+		s.rebalances = map[string]rebalance{}
+	}
+	s.rebalances[group] = rebalance{s.clock.Add(1), ended}
+}
+
+// Forget is called for a group that has no members left.
+func (s *Set) Forget(group string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.rebalances, group)
+}
+
+// Reset forgets all groups.
+func (s *Set) Reset() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.rebalances = nil
+}
+
+// Read is a partition, such as orders-0, with the client id of its reader.
+type Read struct{ ClientID, Partition string }
+
+// SinceRebalance counts the connections that have fetched each partition since a group's last rebalance. The caller
+// must have found the group stable.
+func (s *Set) SinceRebalance(group string) map[Read]int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	last, known := s.rebalances[group]
+	if known && !last.ended {
+		// A coordinator reports the end only once it is replicated, and so never if it dies first.
+		last = rebalance{s.clock.Add(1), true}
+		s.rebalances[group] = last
+	}
+	count := map[Read]int{}
+	for c := range s.connections {
+		c.countSince(last.at, count)
+	}
+	return count
+}
+
+func (c *Connection) countSince(since uint64, count map[Read]int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for tp, at := range c.fetched {
+		if at >= since {
+			count[Read{c.clientID, tp.String()}]++
+		}
+	}
+}
