@@ -91,13 +91,13 @@ func (f *fault) checkAim() error {
 // isFor reports whether f is for a kind of request.
 func (f *fault) isFor(key kmsg.Key) bool {
 	if f.key == allKeys {
-		return takesFaults(key)
+		return ClientsSend(key)
 	}
 	return f.key == key
 }
 
-// takesFaults reports whether clients send a kind of request.
-func takesFaults(key kmsg.Key) bool {
+// ClientsSend reports whether clients send a kind of request, and not only brokers and controllers.
+func ClientsSend(key kmsg.Key) bool {
 	return !slices.Contains(control, key) && !slices.Contains(betweenBrokers, key)
 }
 

@@ -75,7 +75,7 @@ var protocolOf = map[kmsg.Key]int{kmsg.JoinGroup: classicProtocol, kmsg.SyncGrou
 // See notes who has sent a client's request, for the warnings of the faults in force.
 func (s *Set) See(clientID string, req kmsg.Request) {
 	key := kmsg.Key(req.Key())
-	if !takesFaults(key) {
+	if !ClientsSend(key) {
 		return
 	}
 	s.mu.Lock()

@@ -417,7 +417,7 @@ func (e *brokerNode) Listen(open bool) error {
 		own := private.Open(&o.Private)
 		own.Frozen = func() <-chan struct{} { return e.untilThaw(name) }
 		own.RefusesNewGroups = e.plan.Broker.Groups == nil || private.Open(&e.plan.Broker.Groups.Private).Consumer == nil
-		e.open = append(e.open, openPort{ln, wire.Serve(ln, e.port.Listener(name), o)})
+		e.open = append(e.open, openPort{ln, wire.Serve(ln, e.notes.cluster.outsideResets(e.port.Listener(name)), o)})
 	}
 	return nil
 }

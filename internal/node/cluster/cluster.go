@@ -157,9 +157,10 @@ type Cluster struct {
 	narrator  atomic.Pointer[Narrator]
 	resumed   bool // ZooKeeper had the data of an earlier run
 
-	origin    atomic.Pointer[origin] // see AllowReset
-	turns     *semaphore.Weighted    // see BeginChange
-	replacing chan struct{}          // a lock that keeps Close out while a reset replaces the brokers
+	origin    atomic.Pointer[origin]        // see AllowReset
+	resetDone atomic.Pointer[chan struct{}] // see holdClients
+	turns     *semaphore.Weighted           // see BeginChange
+	replacing chan struct{}                 // a lock that keeps Close out while a reset replaces the brokers
 
 	running     chan struct{} // closed when everything is assembled and started
 	closing     chan struct{} // closed when Close begins
@@ -287,7 +288,7 @@ const clusterStopTimeout = 2 * time.Second
 func (c *Cluster) run(ctx context.Context) {
 	ctx, c.stopBrokers = context.WithCancel(context.WithoutCancel(ctx))
 	c.handover.reserve.start(ctx, func(context.Context) bool { return true }, c.handover.adjustReserve)
-	c.port.serve(c.handover, c.brokers.o.access, c.forwarder)
+	c.port.serve(c)
 	c.migration.open()
 	go func() {
 		defer close(c.brokersDone)

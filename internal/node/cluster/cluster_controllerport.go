@@ -55,8 +55,9 @@ const (
 )
 
 // serve passes every request to the active candidate, or to a standby if none is active. Under a
-// KRaft controller it uses the broker that forwarder returns.
-func (p *controllerPort) serve(h *handover, access *accessControl, forwarder func() wire.Handler) {
+// KRaft controller it uses the cluster's forwarder.
+func (p *controllerPort) serve(of *Cluster) {
+	h, access := of.handover, of.brokers.o.access
 	room := wire.NewRoom(controllerRecords)
 	for _, l := range p.take() {
 		var mounted sync.Map // *endpoint.Endpoint by *candidate; brokers may be added
@@ -80,7 +81,7 @@ func (p *controllerPort) serve(h *handover, access *accessControl, forwarder fun
 			}
 		}
 		pass := func(ctx context.Context, r *wire.Request) {
-			if broker := forwarder(); broker != nil {
+			if broker := of.forwarder(); broker != nil {
 				broker.Handle(ctx, r)
 				return
 			}
@@ -88,8 +89,8 @@ func (p *controllerPort) serve(h *handover, access *accessControl, forwarder fun
 			r.ChargeTo(c.quotas) // the address stands for that broker's
 			on(c).Handle(ctx, r)
 		}
-		server := wire.Serve(l.Listener, wire.HandlerFunc(pass), wire.ServerOptions{Table: h.members()[0].mounted.Table(), Security: access.listeners[l.name].OrPlaintext(),
-			MaxFrame: controllerFrame, Room: room, Limits: p.limits, Log: p.log})
+		server := wire.Serve(l.Listener, of.outsideResets(wire.HandlerFunc(pass)), wire.ServerOptions{Table: h.members()[0].mounted.Table(),
+			Security: access.listeners[l.name].OrPlaintext(), MaxFrame: controllerFrame, Room: room, Limits: p.limits, Log: p.log})
 		p.ends = append(p.ends, unmount, server.Close)
 		p.drops = append(p.drops, server.DropConnections, unmount)
 	}

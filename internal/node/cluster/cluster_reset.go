@@ -73,6 +73,8 @@ func (c *Cluster) reset(ctx context.Context, o *origin) error {
 		n.mute()
 		defer n.beginAnew() // as after a start, the timeline begins when the cluster is ready
 	}
+	release := c.holdClients()
+	defer release()
 	if err := c.replaceBrokers(ctx, o); err != nil {
 		return err
 	}
@@ -114,6 +116,9 @@ func (c *Cluster) replaceBrokers(ctx context.Context, o *origin) error {
 	}))
 	for _, cand := range c.handover.members() {
 		cand.leave()
+	}
+	for _, e := range c.brokers.nodes() {
+		e.dropConnections()
 	}
 	c.brokers.host.Stop()
 	select {
