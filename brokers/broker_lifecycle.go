@@ -138,6 +138,7 @@ func (b *Broker) die(now time.Time) {
 	}
 	b.run++
 	b.forgetFreeze()
+	b.mendZooKeeper()
 	b.forget()
 	b.emit(SetListening{})
 }

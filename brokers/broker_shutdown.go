@@ -55,7 +55,8 @@ func (b *Broker) requestShutdown(now time.Time) {
 		b.shutdownFailed(now)
 		return
 	}
-	if b.cutFromController(controller.ID) {
+	cannotFind := fromZK && b.faults.withoutZooKeeper()
+	if cannotFind || b.cutFromController(controller.ID) {
 		b.shutdownFailed(now)
 		return
 	}

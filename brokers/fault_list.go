@@ -28,6 +28,7 @@ func (q faultsQuery) apply(b *Broker, _ time.Time) {
 	f := &b.faults
 	add(b.phase == down, FaultRequest{Op: cmp.Or(b.endedBy, "crash")})
 	add(f.frozen(), FaultRequest{Op: "freeze"})
+	add(f.withoutZooKeeper(), FaultRequest{Op: "cut-zookeeper"})
 	add(f.refusing, FaultRequest{Op: "refuse"})
 	add(f.hanging, FaultRequest{Op: "hang"})
 	add(f.all.hinders(), f.all.request())

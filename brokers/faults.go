@@ -59,6 +59,7 @@ var FaultOps = []struct{ Op, Does string }{
 	{"slow", "delay fetching, or limit its bytes per second"},
 	{"resume", "fetch at full speed again"},
 	{"cut", "block fetches and control requests to and from a peer"},
+	{"cut-zookeeper", "lose ZooKeeper until mend, and keep serving as before"},
 	{"mend", "end the cut to a peer, or all cuts if none is given"},
 	{"refuse", "close the port"},
 	{"accept", "open the port again"},
@@ -86,6 +87,8 @@ type faults struct {
 	thawed    chan struct{} // nil unless frozen
 	answers   []*wrongAnswer
 	followers map[kafka.BrokerID]condition // applied to fetches from this broker
+
+	zooKeeperBack chan struct{} // nil unless cut off from ZooKeeper
 
 	all  condition                          // of our own fetchers
 	some map[kafka.TopicPartition]condition // overrides all
@@ -285,11 +288,16 @@ func (b *Broker) applyFault(now time.Time, f fault) error {
 		return b.restartProcess(now)
 	case "cut":
 		b.cutOff(now, *f.Peer)
+	case "cut-zookeeper":
+		return b.cutFromZooKeeper()
 	case "mend":
 		b.endCut(now, f.Peer)
 	case "skew":
 		b.skew = time.Duration(f.DelayMS) * time.Millisecond
 	case "expire-session":
+		if b.faults.withoutZooKeeper() {
+			return errCutFromZooKeeper
+		}
 		b.emit(ExpireSession{})
 	case "refuse", "accept":
 		b.faults.refusing = f.Op == "refuse"
@@ -427,7 +435,7 @@ func (q impairedQuery) apply(b *Broker, _ time.Time) {
 	f := &b.faults
 	controller, _ := b.controller()
 	i := Impaired{
-		Control:     f.hanging || f.refusing || f.frozen() || b.cutFromController(controller.ID),
+		Control:     f.hanging || f.refusing || f.frozen() || f.withoutZooKeeper() || b.cutFromController(controller.ID),
 		Replication: len(f.cut) > 0 || f.frozen() || f.all.hinders(),
 	}
 	for _, a := range f.answers {

@@ -67,6 +67,8 @@ type observer interface {
 	GroupChanged(groups.Transition)
 	// FrozenUntil makes the ports stand still until thawed is closed. With nil, new connections are served again.
 	FrozenUntil(thawed <-chan struct{})
+	// NoSessionUntil keeps the process from opening a ZooKeeper session until back is closed.
+	NoSessionUntil(back <-chan struct{})
 	// ISRProposed comes before a leader sends the change. result is the partition's state if it succeeds.
 	ISRProposed(tp kafka.TopicPartition, result kafka.LeaderAndISR, change ISRChange)
 	ISRConfirmed(tp kafka.TopicPartition, result kafka.LeaderAndISR)
@@ -75,6 +77,8 @@ type observer interface {
 	ISRChangesAnnounced(changes int, by isrnotify.Rule, batch isrreport.Batch)
 	// CommittedRecordsDropped reports that a follower's truncation has lowered its high watermark.
 	CommittedRecordsDropped(tp kafka.TopicPartition, from, to int64)
+	// ReplacedLeaderTruncated reports the truncation of a log that the broker led while it was cut off from ZooKeeper.
+	ReplacedLeaderTruncated(tp kafka.TopicPartition, from, to int64)
 }
 
 // Perform executes an effect and returns its result event, or nil if it has none. Errors,

@@ -30,6 +30,8 @@ type reports struct {
 func (*reports) StartEnded()                                                             {}
 func (*reports) FaultSet(brokers.FaultRequest)                                           {}
 func (*reports) GroupChanged(groups.Transition)                                          {}
+func (*reports) NoSessionUntil(<-chan struct{})                                          {}
+func (*reports) ReplacedLeaderTruncated(kafka.TopicPartition, int64, int64)              {}
 func (*reports) FrozenUntil(<-chan struct{})                                             {}
 func (*reports) ISRProposed(kafka.TopicPartition, kafka.LeaderAndISR, brokers.ISRChange) {}
 func (*reports) ISRConfirmed(kafka.TopicPartition, kafka.LeaderAndISR)                   {}

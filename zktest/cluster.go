@@ -383,7 +383,14 @@ func (c *Cluster) Cut(ctx context.Context, id, peer kafka.BrokerID) error {
 	return err
 }
 
-// Mend undoes every Cut of a broker.
+// CutZooKeeper ends a broker's ZooKeeper session, and keeps it from opening another until Mend. The controller
+// elects other leaders, but the broker does not learn that, and keeps serving the clients that are connected to it.
+// What it acknowledges with acks=1 is lost, and acks=all waits. A kill, a restart or Heal also ends the fault.
+func (c *Cluster) CutZooKeeper(ctx context.Context, id kafka.BrokerID) error {
+	return c.fault(ctx, id, "cut-zookeeper")
+}
+
+// Mend undoes every Cut of a broker, and CutZooKeeper.
 func (c *Cluster) Mend(ctx context.Context, id kafka.BrokerID) error { return c.fault(ctx, id, "mend") }
 
 // Bounce kills a broker and restarts it at once with a new session.

@@ -24,8 +24,8 @@
 // [Fixture] selects the defaults, checks and limits that suit a test. [Set] and [TopicWith] give brokers
 // and topics settings. [ConsumerProtocol] turns on Kafka 4's group protocol (KIP-848).
 //
-// Kill, Crash, Stop, Bounce, Pause, Slow, Cut, FailLogDir and Skew inject faults into a broker.
-// Start undoes Kill, Crash and Stop, Resume undoes Pause and Slow, and Mend undoes Cut.
+// Kill, Crash, Stop, Bounce, Pause, Slow, Cut, CutZooKeeper, FailLogDir and Skew inject faults into a broker.
+// Start undoes Kill, Crash and Stop, Resume undoes Pause and Slow, and Mend undoes both cuts.
 // ExpireBroker and ExpireController expire sessions, and [Cluster.Fault] offers all other
 // operations. A fault has the same effect on every broker, because the controller role moves
 // away before a broker is stopped, expired or made unreachable.

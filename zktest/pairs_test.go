@@ -68,7 +68,7 @@ func disturbances() []disturbance {
 			return c.DeleteTopic(ctx, "spare")
 		}},
 	}
-	for _, op := range []string{"kill", "crash", "stop", "restart", "bounce", "expire-session", "pause", "refuse", "freeze", "hang", "fail-log-dir"} {
+	for _, op := range []string{"kill", "crash", "stop", "restart", "bounce", "expire-session", "cut-zookeeper", "pause", "refuse", "freeze", "hang", "fail-log-dir"} {
 		all = append(all, fault("", zktest.FaultRequest{Op: op}))
 	}
 	return all

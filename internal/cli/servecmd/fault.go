@@ -42,6 +42,7 @@ func faultCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&f.applied, "applied", false, "fail-request: also cause what the error reports")
 	cmd.Flags().BoolVar(&f.overtake, "overtake", false, "fail-request: let later batches pass a failed one")
 	_ = cmd.RegisterFlagCompletionFunc("api", completeAPI) // it fails only without that flag
+	cmd.SetFlagErrorFunc(explainPeer)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if named, err := f.runOnCluster(cmd, args, *format); named {
 			return err
@@ -100,6 +101,8 @@ func faultArguments(args []string) (op string, broker kafka.BrokerID, err error)
 	switch {
 	case len(args) == 1:
 		return "", 0, cmdutil.UsageError("no broker: give its id, as in fault %s 2", op)
+	case len(args) == 3 && (op == "cut" || op == "mend") && namesZooKeeper(args[2]):
+		return "", 0, errZooKeeperIsNoPeer
 	case len(args) == 3 && (op == "cut" || op == "mend"):
 		return "", 0, cmdutil.UsageError("fault %s takes one broker; give the other with --peer %s", op, report.Printable(args[2]))
 	case len(args) > 2:

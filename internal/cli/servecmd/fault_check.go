@@ -3,9 +3,12 @@ package servecmd
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
@@ -21,6 +24,24 @@ func (f *faultFlags) check(flags *pflag.FlagSet, r brokers.FaultRequest) error {
 		return cmdutil.UsageError("%w", err)
 	}
 	return nil
+}
+
+var errZooKeeperIsNoPeer = cmdutil.UsageError("ZooKeeper is no peer; run fault cut-zookeeper BROKER, and end that with fault mend BROKER")
+
+func namesZooKeeper(peer string) bool {
+	return strings.EqualFold(peer, "zookeeper") || strings.EqualFold(peer, "zk")
+}
+
+// explainPeer words the error for a --peer that is no number.
+func explainPeer(cmd *cobra.Command, err error) error {
+	invalid, ok := errors.AsType[*pflag.InvalidValueError](err)
+	switch {
+	case !ok || invalid.GetFlag().Name != "peer":
+		return cmd.Root().FlagErrorFunc()(cmd, err)
+	case namesZooKeeper(invalid.GetValue()):
+		return errZooKeeperIsNoPeer
+	}
+	return cmdutil.UsageError("--peer %q: give a broker's id, or %d for the controller of dev", invalid.GetValue(), devController)
 }
 
 // unknownBroker warns of a peer or follower that a dev cluster lacks. That is no error, since another

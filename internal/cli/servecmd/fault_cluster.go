@@ -155,9 +155,12 @@ func (f *faultFlags) showCluster(cmd *cobra.Command, op string, args []string, f
 	var rows [][]string
 	for _, m := range c.Brokers {
 		state := "up"
-		if !m.Up {
+		switch {
+		case !m.Up:
 			state = "down"
-		} else if m.ID == c.Controller {
+		case m.CutFromZooKeeper:
+			state = "cut off from ZooKeeper"
+		case m.ID == c.Controller:
 			state = "controller"
 		}
 		rows = append(rows, []string{humanize.Number(m.ID), m.Address, cmp.Or(m.Rack, "-"), state})

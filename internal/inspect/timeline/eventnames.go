@@ -52,6 +52,7 @@ var byName = map[string]struct{ subject, words string }{
 	RecordsBackEvent:                     {"problem", "lost records are back"},
 	LossesUncertainEvent:                 {"problem", "the list of lost records may be wrong"},
 	TruncationEvent:                      {"problem", "a follower dropped committed records"},
+	ReplacedLeaderEvent:                  {"leader", "a replaced leader truncated its log"},
 }
 
 // Subject returns what the event is about: controller, broker, topic, reassignment, leader, isr, fault, group, problem or "".

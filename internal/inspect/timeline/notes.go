@@ -23,6 +23,7 @@ const (
 	RecordsBackEvent     = "RecordsBack"             // a later leader has them
 	LossesUncertainEvent = "LossesUncertain"         // the list of lost records may be wrong from now on
 	TruncationEvent      = "CommittedRecordsDropped" // a follower truncated its log below its high watermark
+	ReplacedLeaderEvent  = "ReplacedLeaderTruncated" // a leader that was cut off from ZooKeeper truncated its log
 )
 
 // IsNote reports whether the event is one of those, or a leader's announcement.
@@ -35,7 +36,11 @@ func isNote(name string) bool {
 func (e *Event) isAboutRecords() bool { return isAboutRecords(e.Name) }
 
 func isAboutRecords(name string) bool {
-	return name == RecordsLostEvent || name == RecordsBackEvent || name == LossesUncertainEvent || name == TruncationEvent
+	switch name {
+	case RecordsLostEvent, RecordsBackEvent, LossesUncertainEvent, TruncationEvent, ReplacedLeaderEvent:
+		return true
+	}
+	return false
 }
 
 func noteEvent(n *eventlog.Note, source string) Event {

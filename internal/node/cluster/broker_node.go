@@ -56,6 +56,8 @@ type brokerNode struct {
 	thawed    atomic.Pointer[<-chan struct{}] // see FrozenUntil
 	stalled   func(string) <-chan struct{}    // like untilThaw, while all of a listener's request threads wait for ZooKeeper; set by serve
 
+	zooKeeperBack atomic.Pointer[<-chan struct{}] // see NoSessionUntil
+
 	cluster atomic.Pointer[string]  // /cluster/id, once it was read
 	configs *configWatch            // nil if the broker does not follow configuration changes
 	static  brokers.DefaultsChanged // configuration without dynamic overrides
@@ -366,6 +368,7 @@ func (e *brokerNode) endIncarnation() *zkSession {
 
 // reopen tries until there is a session or the process ends.
 func (e *brokerNode) reopen(incarnation int) {
+	e.awaitZooKeeper()
 	for e.ctx.Err() == nil {
 		s, err := e.dial(e.ctx)
 		if err == nil {

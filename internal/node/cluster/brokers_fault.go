@@ -45,13 +45,13 @@ func (b *Brokers) fault(ctx context.Context, r brokers.FaultRequest) (resp broke
 		return b.host.Fault(ctx, r)
 	}
 	defer b.faults.Add(1)
-	session := e.Session()
+	session, effect := e.Session(), e.effectOf(r)
 	resp, err = e.inject(ctx, r)
 	if err != nil || resp.Error != "" {
 		return resp, err
 	}
-	if e.awaitPerformed(ctx, r.Op, session) == nil && b.o.cluster != nil {
-		Inside{b.o.cluster}.awaitReactionBriefly(ctx, e, r.Op, session)
+	if e.awaitPerformed(ctx, effect, session) == nil && b.o.cluster != nil {
+		Inside{b.o.cluster}.awaitReactionBriefly(ctx, e, effect, session)
 	}
 	return resp, nil
 }
@@ -99,6 +99,11 @@ func (e *brokerNode) awaitPerformed(ctx context.Context, op string, session int6
 				return ctx.Err()
 			}
 		}
+	case op == "cut-zookeeper":
+		return poll(ctx, nil, func() (bool, error) {
+			s, _ := e.node.Standing()
+			return s != brokers.Registered || !e.isCutFromZooKeeper(), nil
+		})
 	case op == "expire-session":
 		return poll(ctx, nil, func() (bool, error) {
 			renewed := !slices.Contains([]int64{0, session}, e.Session()) // first: by then the old standing is gone

@@ -16,6 +16,7 @@ type faultTraits uint8
 const (
 	closesPorts      faultTraits = 1 << iota // the broker closes its ports, after it has replied
 	movesController                          // the controller leaves the broker first
+	losesSession                             // the broker stands for election again with its next session
 	candidateReturns                         // the broker can be elected again
 	controllerReacts                         // the controller sends requests without waiting for a timeout
 	followersCatchUp                         // replicas that have fallen behind can rejoin their ISRs
@@ -30,11 +31,12 @@ var faultOps = map[string]faultOp{
 	"start":          {done: "started", traits: candidateReturns | controllerReacts | followersCatchUp},
 	"restart":        {done: "restarted", traits: candidateReturns | controllerReacts | followersCatchUp},
 	"bounce":         {done: "killed and started again", traits: closesPorts | movesController | candidateReturns | controllerReacts | followersCatchUp},
-	"expire-session": {done: "lost its ZooKeeper session", traits: movesController | candidateReturns | controllerReacts | followersCatchUp},
+	"expire-session": {done: "lost its ZooKeeper session", traits: movesController | losesSession | candidateReturns | controllerReacts | followersCatchUp},
 	"pause":          {done: "paused replication", endedBy: "resume", takes: []string{"follower", "partitions"}},
 	"slow":           {done: "slowed replication", endedBy: "resume", needs: []string{"delay", "bytes-per-second"}, takes: []string{"follower", "partitions"}},
 	"resume":         {done: "resumed replication", traits: followersCatchUp, takes: []string{"follower", "partitions"}},
 	"cut":            {done: "cut off", endedBy: "mend", needs: []string{"peer"}},
+	"cut-zookeeper":  {done: "cut off from ZooKeeper", endedBy: "mend", traits: movesController | losesSession | controllerReacts},
 	"mend":           {done: "reconnected", traits: followersCatchUp, takes: []string{"peer"}},
 	"refuse":         {done: "closed its port", endedBy: "accept", traits: closesPorts | movesController},
 	"accept":         {done: "opened its port", traits: candidateReturns | followersCatchUp},

@@ -143,9 +143,9 @@ func (h *handover) route(id kafka.BrokerID) (address string, ok bool) {
 
 // fault applies a fault to a broker, and moves the controller out of its way first.
 func (h *handover) fault(ctx context.Context, e *brokerNode, r brokers.FaultRequest) (brokers.FaultResponse, error) {
-	undo := func() {}
+	undo, effect := func() {}, e.effectOf(r)
 	if opHas(r.Op, movesController) {
-		undo = h.withdraw(ctx, e.candidate, r.Op != "expire-session")
+		undo = h.withdraw(ctx, e.candidate, !opHas(r.Op, losesSession))
 	}
 	resp, err := e.node.Fault(ctx, r)
 	if s, _ := e.node.Standing(); resp.Error != "" && s != brokers.Down { // no new session will bring it back
@@ -160,7 +160,7 @@ func (h *handover) fault(ctx context.Context, e *brokerNode, r brokers.FaultRequ
 		}
 		e.candidate.follow((*candidate).restart)
 	}
-	if opHas(r.Op, candidateReturns) && h.reserve.entered.Load() {
+	if opHas(effect, candidateReturns) && !e.isCutFromZooKeeper() && h.reserve.entered.Load() {
 		ctx, cancel := context.WithTimeout(ctx, handoverTimeout)
 		defer cancel()
 		h.awaitSuccessor(ctx, h.reserve)

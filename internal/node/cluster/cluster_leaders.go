@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
@@ -135,9 +134,8 @@ func (in Inside) withoutLeader(tp kafka.TopicPartition, id kafka.BrokerID) leade
 	starting := false
 	for _, replica := range replicas {
 		if e := in.brokers.withID(replica); e != nil {
-			standing, _ := e.node.Standing()
-			starting = starting || standing == brokers.Coming
-			if standing == brokers.Down {
+			starting = starting || e.isComing()
+			if e.isDown() {
 				down = append(down, replica)
 			}
 		}

@@ -110,6 +110,8 @@ type Member struct {
 	Address string         `json:"address"`
 	Rack    string         `json:"rack,omitempty"`
 	Up      bool           `json:"up"`
+	// CutFromZooKeeper marks a broker that is up, but no longer part of the cluster.
+	CutFromZooKeeper bool `json:"cut_from_zookeeper,omitempty"`
 }
 
 // Members returns all brokers, dead or alive, in the order of BrokerIDs.
@@ -121,7 +123,8 @@ func (in Inside) Members() (all []Member) {
 }
 
 func (e *brokerNode) member() Member {
-	return Member{ID: e.node.ID(), Address: address(e.endpoints()[0]), Rack: e.plan.Broker.Rack, Up: !e.isDown()}
+	return Member{ID: e.node.ID(), Address: address(e.endpoints()[0]), Rack: e.plan.Broker.Rack, Up: !e.isDown(),
+		CutFromZooKeeper: e.isCutFromZooKeeper()}
 }
 
 func (e *brokerNode) isDown() bool {

@@ -15,7 +15,7 @@ func (in Inside) awaitReactionBriefly(ctx context.Context, e *brokerNode, op str
 	standing, _ := e.node.Standing()
 	switch {
 	case !opHas(op, controllerReacts):
-	case standing == brokers.Coming, standing == brokers.Down && session != 0 && in.SessionOf(e.node.ID()) == session:
+	case e.isComing(), standing == brokers.Down && session != 0 && in.SessionOf(e.node.ID()) == session:
 		// ZooKeeper does not answer, and the broker has waited for it already.
 	case in.controlledFromOutside():
 	default:
@@ -64,10 +64,12 @@ func (in Inside) AwaitReaction(ctx context.Context, r brokers.FaultRequest, sess
 func (in Inside) awaitInZooKeeper(ctx context.Context, e *brokerNode, op string, session int64) error {
 	id := e.node.ID()
 	switch op {
-	case "kill", "stop":
+	case "kill", "stop", "cut-zookeeper":
 		return in.poll(ctx, func() (bool, error) { return session == 0 || in.SessionOf(id) != session, nil })
 	case "expire-session":
 		return in.poll(ctx, func() (bool, error) { return !slices.Contains([]int64{0, session}, in.SessionOf(id)), nil })
+	case "mend", "clear": // they may have ended cut-zookeeper
+		return in.poll(ctx, func() (bool, error) { return session != 0 || !e.isComing(), nil })
 	case "fail-log-dir":
 		return in.awaitOfflineReplicas(ctx, e)
 	}

@@ -22,7 +22,8 @@ func (c *Cluster) Ready(ctx context.Context) error {
 	defer stop()
 	err := c.poll(ctx, func() (bool, error) {
 		for _, e := range c.brokers.nodes() {
-			if s, why := e.node.Standing(); s == brokers.Coming || why != nil {
+			coming := e.isComing() // first, since a start that fails sets its error before it ends
+			if _, why := e.node.Standing(); coming || why != nil {
 				return false, why
 			}
 		}

@@ -81,6 +81,7 @@ func (e *brokerNode) ISRProposalEnded(end isrreport.End) {
 	if e.notes.ring != nil {
 		e.notes.ring.ISRChanged(change)
 	}
+	e.narrateStuckProposal(end)
 }
 
 // Recorder records a controller that runs outside this package, such as that of a rehearsal.
