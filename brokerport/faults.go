@@ -108,7 +108,15 @@ func (l *Listener) takeFaults(ctx context.Context, r *wire.Request, a requestfau
 	if ctx.Err() != nil {
 		return requestfault.Outcome{}, errHangup
 	}
+	a.Leaders = knownLeaders{l.Port}
 	outcome := l.faults.Take(a)
+	if outcome.TooLate {
+		l.faults.AwaitDeaths(ctx)
+		return outcome, errHangup
+	}
+	if outcome.Kill {
+		l.faults.Kill(ctx, a.Broker, !outcome.Lose)
+	}
 	if outcome.Lose {
 		r.Amend(nil)
 	}

@@ -33,7 +33,8 @@ func (l *Listener) produce(r *wire.Request, req *kmsg.ProduceRequest) {
 	rows := l.producedRows(req, r.ClientID, ask)
 	if faults := private.Open(&r.Private).Faults; faults != nil {
 		for i := range ask.Rows {
-			private.Open(&ask.Rows[i].Private).Withheld = faults.Withholds(ask.Rows[i].Partition)
+			row := private.Open(&ask.Rows[i].Private)
+			row.Withheld, row.Last = faults.Withholds(ask.Rows[i].Partition), faults.Kills()
 		}
 	}
 	answer := func(results []brokers.ProduceResult) {

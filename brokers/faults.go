@@ -84,6 +84,7 @@ type Fault struct {
 type faults struct {
 	refusing  bool
 	hanging   bool
+	dying     bool          // see PrepareDeath
 	thawed    chan struct{} // nil unless frozen
 	answers   []*wrongAnswer
 	followers map[kafka.BrokerID]condition // applied to fetches from this broker

@@ -62,6 +62,8 @@ type ProduceRow struct {
 type privateProduceRow struct {
 	// Withheld is set if a fault is going to keep the row's success from its producer.
 	Withheld bool
+	// Last is set if a fault kills the broker at this request.
+	Last bool
 }
 
 // ProduceResult answers one row.

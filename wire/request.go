@@ -61,9 +61,11 @@ type connection struct {
 type privateRequest struct {
 	// Connection is nil for a request that no server has read.
 	Connection *connection
-	// Faults tells the handler of a Produce whose success its amendments hide. It is nil without faults.
+	// Faults tells the handler of a Produce whose success its amendments hide, and whether it is the broker's last.
+	// It is nil without faults.
 	Faults interface {
 		Withholds(kafka.TopicPartition) bool
+		Kills() bool
 	}
 }
 

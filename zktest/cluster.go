@@ -180,7 +180,12 @@ func (c *Cluster) createFirstTopics(ctx context.Context, topics []cluster.Config
 	return nil
 }
 
-func (c *Cluster) inside() cluster.Inside { return cluster.Inside{Cluster: c.parts} }
+// inside begins each call.
+func (c *Cluster) inside() cluster.Inside {
+	in := cluster.Inside{Cluster: c.parts}
+	in.AwaitDeaths(context.Background()) // a death has limits of its own
+	return in
+}
 
 // Close stops the brokers and ZooKeeper and waits for them. Later calls return the same result.
 // After [NewCluster], warnings about faults that have hit nothing go to the [Log], or else to standard error.
@@ -298,7 +303,8 @@ func (c *Cluster) Await(ctx context.Context, ok func() bool) error {
 
 // Registered reports whether a broker is in /brokers/ids.
 func (c *Cluster) Registered(id kafka.BrokerID) bool {
-	return c.ZooKeeper.Exists(zkpaths.BrokerPath(id))
+	_, registered := c.inside().Znode(zkpaths.BrokerPath(id))
+	return registered
 }
 
 // FaultRequest describes an operation for [Cluster.Fault].

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
@@ -19,6 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -53,6 +55,18 @@ func disturbances() []disturbance {
 		onRequests(requestfault.OpFail, func(c *zktest.Cluster, r zktest.Requests) error { return c.FailRequests(r, "CORRUPT_MESSAGE") }),
 		onRequests(requestfault.OpDelay, func(c *zktest.Cluster, r zktest.Requests) error { return c.DelayRequests(r, time.Hour) }),
 		onRequests(requestfault.OpLose, (*zktest.Cluster).LoseAnswers),
+		{requestfault.OpKill, func(ctx context.Context, c *zktest.Cluster, id kafka.BrokerID) error {
+			if err := c.KillAt(zktest.Requests{API: "Metadata", Broker: &id}); err != nil {
+				return err
+			}
+			ctx, cancel := context.WithTimeout(ctx, 50*time.Millisecond) // the next call meets a broker that is dying
+			defer cancel()
+			if conn, err := wire.Dial(ctx, c.Bootstrap()[id-1], wire.DialOptions{Dialer: c.DialKafka}); err == nil { // else it is down
+				_, _ = conn.Request(ctx, kmsg.NewPtrMetadataRequest()) // it gets no answer
+				conn.Close()
+			}
+			return nil
+		}},
 		{cluster.OpChangeAddress, func(ctx context.Context, c *zktest.Cluster, id kafka.BrokerID) error {
 			_, err := c.ChangeAddress(ctx, id)
 			return err

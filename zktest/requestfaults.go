@@ -2,6 +2,7 @@ package zktest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -13,8 +14,8 @@ import (
 
 // Requests selects the requests of clients that a fault hits. Traffic between brokers is never hit.
 type Requests struct {
-	// API is Kafka's name of the request, such as "Produce" or "EndTxn". It is required. DelayRequests and
-	// LoseAnswers also take "all".
+	// API is Kafka's name of the request, such as "Produce" or "EndTxn". It is required. All but
+	// FailRequests also take "all".
 	API string
 	// Broker limits the fault to one broker. If it is nil, all brokers share the count of Times.
 	Broker *kafka.BrokerID
@@ -58,7 +59,17 @@ func (c *Cluster) LoseAnswers(which Requests) error {
 	return c.faultRequests(which, requestfault.Request{Op: requestfault.OpLose})
 }
 
-// ClearRequestFaults undoes FailRequests, DelayRequests and LoseAnswers. Delayed requests go on at once.
+// KillAt kills the broker that gets a request, after it has carried the request out and before its followers have the
+// result. Only a Produce with acks=1 is answered, so its records are acknowledged and lost. Without Times it hits
+// one request. The cluster's methods wait for such a death, and for the election that follows.
+func (c *Cluster) KillAt(which Requests) error {
+	if which.Times == UntilCleared {
+		return errors.New("zktest: KillAt: with UntilCleared, a client's retries would kill every broker; give a number of Times")
+	}
+	return c.faultRequests(which, requestfault.Request{Op: requestfault.OpKill})
+}
+
+// ClearRequestFaults ends all faults on requests. Delayed requests go on at once.
 func (c *Cluster) ClearRequestFaults() {
 	_ = c.faultRequests(Requests{}, requestfault.Request{Op: requestfault.OpClear}) // it names nothing that could be unknown
 }

@@ -22,6 +22,8 @@ func (h Hit) String() string {
 	switch h.Fault.Op {
 	case OpFail:
 		what = "gave " + h.Fault.Error + " to its first"
+	case OpKill:
+		what = "kills the broker at its first"
 	case OpDelay:
 		what = "delayed its first"
 	}
@@ -44,6 +46,20 @@ func (s *Set) wake() {
 	if s.changed != nil {
 		close(s.changed)
 		s.changed = nil
+	}
+}
+
+// awaitChange releases s.mu until the next wake, or until ctx ends.
+func (s *Set) awaitChange(ctx context.Context) {
+	if s.changed == nil {
+		s.changed = make(chan struct{})
+	}
+	changed := s.changed
+	s.mu.Unlock()
+	defer s.mu.Lock()
+	select {
+	case <-changed:
+	case <-ctx.Done():
 	}
 }
 
@@ -132,16 +148,7 @@ func (s *Set) AwaitHits(ctx context.Context, name string, n int) (Tally, error) 
 		if ctx.Err() != nil {
 			return f.tally(), ctx.Err()
 		}
-		if s.changed == nil {
-			s.changed = make(chan struct{})
-		}
-		changed := s.changed
-		s.mu.Unlock()
-		select {
-		case <-changed:
-		case <-ctx.Done():
-		}
-		s.mu.Lock()
+		s.awaitChange(ctx)
 	}
 	return f.tally(), nil
 }

@@ -15,6 +15,8 @@ type Outcome struct {
 	Whole kafka.ErrorCode
 	// Lose means that the connection is closed in place of the answer.
 	Lose bool
+	// Kill means that the request is its broker's last, and TooLate that it came after that one.
+	Kill, TooLate bool
 	// Applied has the faults that bring about a state. They have no error until Set.Confirm.
 	Applied []Applied
 
@@ -48,6 +50,9 @@ func (o *Outcome) Withholds(tp kafka.TopicPartition) bool {
 	})
 }
 
+// Kills returns Kill, for the packages that cannot import this one.
+func (o *Outcome) Kills() bool { return o.Kill }
+
 // ErrorOf returns the error for a part of the request, if any.
 func (o Outcome) ErrorOf(p Part) kafka.ErrorCode {
 	if o.Whole != kafka.NoError {
@@ -68,7 +73,18 @@ func (o Outcome) ErrorOf(p Part) kafka.ErrorCode {
 func (s *Set) Take(a Arrival) (o Outcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	canAct := func(f *fault) bool { return f.Op == OpLose || f.Op == OpFail && carries(a, f.code) }
+	if s.isDying(a.Broker) {
+		return Outcome{TooLate: true}
+	}
+	canAct := func(f *fault) bool {
+		switch f.Op {
+		case OpFail:
+			return carries(a, f.code)
+		case OpKill:
+			return !f.misdirected(a)
+		}
+		return f.Op == OpLose
+	}
 	left := a // with the parts that no fault has taken
 	left.Parts = slices.Clone(a.Parts)
 	for _, f := range s.armed(a, canAct) {
@@ -81,6 +97,9 @@ func (s *Set) Take(a Arrival) (o Outcome) {
 		switch {
 		case f.Op == OpLose:
 			o.Lose = true
+		case f.Op == OpKill:
+			o.Kill, o.Lose = true, o.Lose || !answeredBeforeDeath(a.Request)
+			s.dying = append(s.dying, a.Broker)
 		case f.applied():
 			o.Applied = append(o.Applied, Applied{f.effect(), code, slices.Clone(o.rules), len(a.Parts) == 0, a.Broker, s.clears})
 		case whole && len(o.rules) == 1:

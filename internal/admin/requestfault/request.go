@@ -20,6 +20,7 @@ const (
 	OpFail  = "fail-request"
 	OpDelay = "delay-request"
 	OpLose  = "lose-answer"
+	OpKill  = "kill-at-request"
 	OpClear = "clear-requests"
 )
 
@@ -28,6 +29,7 @@ var Ops = []struct{ Op, Does string }{
 	{OpFail, "answer clients' requests with an error"},
 	{OpDelay, "make clients' requests wait"},
 	{OpLose, "carry out clients' requests, then close the connection"},
+	{OpKill, "kill the broker at a request that no follower has yet"},
 	{OpClear, "end the faults on clients' requests"},
 }
 
@@ -45,7 +47,7 @@ type Request struct {
 	Topic   string          `json:"topic,omitempty"`  // empty means all
 	Error   string          `json:"error,omitempty"`
 	DelayMS int64           `json:"delay_ms,omitempty"`
-	Times   *int            `json:"times,omitempty"` // nil means until cleared
+	Times   *int            `json:"times,omitempty"` // nil means until cleared, but 1 for OpKill
 	// Applied brings about the state that Error reports. nil is like false, but may get a Warning.
 	Applied *bool `json:"applied,omitempty"`
 	// Overtake lets a producer's later batches pass the one that has failed.
@@ -154,6 +156,9 @@ func (r Request) parse() (f fault, err error) {
 		return f, err
 	}
 	f.Request = r.clone()
+	if r.Op == OpKill && r.Times == nil { // a client's retries would kill every broker
+		f.Times = new(1)
+	}
 	if f.scope, err = r.parseScope(); err != nil || r.API == "" {
 		return f, err
 	}
@@ -254,6 +259,8 @@ func (r Request) String() string {
 		return fmt.Sprintf("%s: %s %s with %s%s", where, what, verb("fails", "fail"), r.Error, how)
 	case OpDelay:
 		return fmt.Sprintf("%s: %s %s %v", where, what, verb("waits", "wait"), time.Duration(r.DelayMS)*time.Millisecond)
+	case OpKill:
+		return fmt.Sprintf("%s: %s %s", where, what, verb("kills its broker", "kill their brokers"))
 	case OpLose:
 		return fmt.Sprintf("%s: %s %s carried out, but not answered", where, what, verb("is", "are"))
 	}

@@ -19,18 +19,22 @@ import (
 type Set struct {
 	// FirstHit, if set, learns of the first request that each fault acts on. It must not block or use the Set.
 	FirstHit func(Hit)
+	// Kill must be set for OpKill. It returns when a broker is ready for its last request. It kills the broker after
+	// that request, and then calls Died.
+	Kill func(request context.Context, broker kafka.BrokerID, answered bool)
 
-	any     atomic.Bool // whether there are faults or gaps; spares requests the lock
+	any     atomic.Bool // whether there are faults, gaps or dying brokers; spares requests the lock
 	mu      sync.Mutex
 	faults  []*fault
 	waiting map[chan struct{}]*fault // delayed requests
 	last    atomic.Int64             // the id of the newest fault
 	clears  int                      // how often faults have been cleared
 	gaps    map[stream]gap           // they outlast their faults
+	dying   []kafka.BrokerID         // see kill.go
 	brokers map[kafka.BrokerID]Broker
 	history []*fault      // also those that have ended, oldest first
 	watched []*fault      // for Warnings, oldest first
-	changed chan struct{} // closed at the next hit or clearing; nil if nobody waits
+	changed chan struct{} // closed at the next hit, clearing or death; nil if nobody waits
 }
 
 // Cluster is what a Request is checked against.
@@ -121,7 +125,7 @@ func (s *Set) remove(selected func(*fault) bool) {
 	s.noteAny()
 }
 
-func (s *Set) noteAny() { s.any.Store(len(s.faults)+len(s.gaps) > 0) }
+func (s *Set) noteAny() { s.any.Store(len(s.faults)+len(s.gaps)+len(s.dying) > 0) }
 
 // Mark is a point in the series of faults that have been set.
 type Mark int64
@@ -155,7 +159,9 @@ func (r Request) ActsOn(broker kafka.BrokerID) bool { return r.Broker == nil || 
 func (s *Set) Has(broker kafka.BrokerID, key kmsg.Key) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return key == kmsg.Produce && len(s.gaps) > 0 || slices.ContainsFunc(s.faults, func(f *fault) bool { return f.isFor(key) && f.ActsOn(broker) })
+	keepsOrder := key == kmsg.Produce && len(s.gaps) > 0
+	closedToClients := s.isDying(broker) && ClientsSend(key)
+	return keepsOrder || closedToClients || slices.ContainsFunc(s.faults, func(f *fault) bool { return f.isFor(key) && f.ActsOn(broker) })
 }
 
 // OwnClientID is the client id of the requests that a cluster sends to itself. No fault hits them.
@@ -166,8 +172,9 @@ type Arrival struct {
 	Broker   kafka.BrokerID
 	Request  kmsg.Request
 	ClientID string
-	Parts    []Part // that it is about
-	After    Mark   // only faults that were set later act on it
+	Parts    []Part  // that it is about
+	Leaders  Leaders // needed only for OpKill
+	After    Mark    // only faults that were set later act on it
 }
 
 // armed returns the faults that match a request and are of a kind, oldest first. Those that still skip
@@ -202,7 +209,7 @@ func (s *Set) count(f *fault, a Arrival) {
 // Wait applies the oldest delay that matches. It returns early if that is cleared or ctx ends.
 func (s *Set) Wait(ctx context.Context, a Arrival) {
 	s.mu.Lock()
-	delays := s.armed(a, func(f *fault) bool { return f.Op == OpDelay })
+	delays := s.armed(a, func(f *fault) bool { return f.Op == OpDelay && !s.isDying(a.Broker) })
 	if len(delays) == 0 {
 		s.mu.Unlock()
 		return

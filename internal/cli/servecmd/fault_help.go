@@ -40,7 +40,7 @@ func faultOpsTable(names []string) string {
 	var table strings.Builder
 	for _, name := range names {
 		i := slices.IndexFunc(allFaultOps, func(op struct{ Op, Does string }) bool { return op.Op == name })
-		fmt.Fprintf(&table, "  %-14s  %s\n", name, allFaultOps[i].Does)
+		fmt.Fprintf(&table, "  %-15s  %s\n", name, allFaultOps[i].Does)
 	}
 	return table.String()
 }

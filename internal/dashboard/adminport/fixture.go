@@ -72,6 +72,7 @@ func enterFixture(ctx context.Context, shown cluster.Shown) (testCluster, error)
 	if in.Audience() == nil {
 		return testCluster{}, errors.New("this route needs a dev cluster that is ready; wait until dev says so")
 	}
+	in.AwaitDeaths(ctx)
 	return testCluster{in, hidesRecords(shown), checksHost(shown)}, nil
 }
 

@@ -147,6 +147,7 @@ func NewBrokers(ctx context.Context, o BrokersOptions, admin AdminPort) (*Broker
 		}
 	}
 	b := &Brokers{o: o, host: brokers.NewHost(o.Log), stopAdmin: func() {}, recorder: recorder, begun: make(chan struct{})}
+	o.requestFaults.Kill = b.killAt
 	for _, p := range o.Brokers {
 		e, err := b.build(ctx, p)
 		if e != nil {

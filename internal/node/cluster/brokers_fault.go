@@ -19,10 +19,16 @@ const (
 
 // Fault injects a fault into the broker that r names, or returns its status. It returns when the
 // fault's effect can be seen (docs/reference/faults.md).
-func (b *Brokers) Fault(ctx context.Context, r brokers.FaultRequest) (resp brokers.FaultResponse, err error) {
+func (b *Brokers) Fault(ctx context.Context, r brokers.FaultRequest) (brokers.FaultResponse, error) {
+	b.awaitDeaths(ctx)
 	if r.Op == "status" {
 		return b.fault(ctx, r)
 	}
+	return b.notedFault(ctx, r)
+}
+
+// notedFault is fault with a note that comes before its effects.
+func (b *Brokers) notedFault(ctx context.Context, r brokers.FaultRequest) (resp brokers.FaultResponse, err error) {
 	doubtful := r.Op == "start" || r.Op == "restart"
 	if e := b.withID(r.Broker); e != nil && !doubtful {
 		standing, _ := e.node.Standing()

@@ -34,6 +34,7 @@ func (a ActiveFaults) Of(id kafka.BrokerID) ActiveFaults {
 
 // List returns the faults in force. Its lists are never nil, because scripts iterate over their JSON.
 func (f Faults) List(ctx context.Context) (ActiveFaults, error) {
+	f.brokers.awaitDeaths(ctx)
 	all := ActiveFaults{[]brokers.FaultRequest{}, append([]requestfault.Request{}, RequestFaults(f).List()...)}
 	for _, e := range f.brokers.nodes() {
 		own, err := e.activeFaults(ctx)
@@ -62,6 +63,7 @@ func (f Faults) Heal(ctx context.Context) error {
 	// Also if none is listed: a delay that has had its last request still holds that one.
 	_, err := RequestFaults(f).Apply(requestfault.Request{Op: requestfault.OpClear})
 	errs := []error{err}
+	b.awaitDeaths(ctx)
 	damaged := slicesx.Filter(b.nodes(), func(e *brokerNode) bool { return e.hasFault(ctx, opsWith(needsBounce)...) })
 	for _, e := range b.nodes() { // first, so that those that start can reach the others
 		errs = append(errs, b.endFaults(ctx, e))

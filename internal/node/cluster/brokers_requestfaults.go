@@ -56,7 +56,9 @@ func (f RequestFaults) List() []requestfault.Request { return f.brokers.o.reques
 
 // AwaitHits waits until the latest fault with a name or an API has hit at least n requests.
 func (f RequestFaults) AwaitHits(ctx context.Context, name string, n int) (requestfault.Tally, error) {
-	return f.brokers.o.requestFaults.AwaitHits(ctx, name, n)
+	tally, err := f.brokers.o.requestFaults.AwaitHits(ctx, name, n)
+	f.brokers.awaitDeaths(ctx) // a hit may be the beginning of one
+	return tally, err
 }
 
 // Missed describes each fault that has hit nothing.

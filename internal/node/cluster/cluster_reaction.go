@@ -22,7 +22,7 @@ func (in Inside) awaitReactionBriefly(ctx context.Context, e *brokerNode, op str
 		ctx, cancel := context.WithTimeout(ctx, clusterEffectTimeout)
 		defer cancel()
 		if in.awaitInZooKeeper(ctx, e, op, session) == nil {
-			_ = in.AwaitMetadata(ctx)
+			_ = in.pollSettled(ctx, additions{}) // this may be the death that awaitSettled would wait for
 		}
 	}
 }

@@ -75,6 +75,7 @@ func (c *Cluster) reset(ctx context.Context, o *origin) error {
 	}
 	release := c.holdClients()
 	defer release()
+	c.brokers.awaitDeaths(ctx)
 	if err := c.replaceBrokers(ctx, o); err != nil {
 		return err
 	}

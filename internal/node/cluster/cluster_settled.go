@@ -48,6 +48,12 @@ func (in Inside) AwaitMetadata(ctx context.Context) error { return in.awaitSettl
 
 // awaitSettled waits until the cluster is settled, and has the additions.
 func (c *Cluster) awaitSettled(ctx context.Context, also additions) error {
+	c.brokers.awaitDeaths(ctx)
+	return c.pollSettled(ctx, also)
+}
+
+// pollSettled is awaitSettled without regard to a broker that is about to die.
+func (c *Cluster) pollSettled(ctx context.Context, also additions) error {
 	if active := c.handover.inCharge(); active != nil { // the answers come sooner than any pause ends
 		answered, cancel := context.WithTimeout(ctx, maxPollInterval)
 		active.dispatcher.Told(answered)

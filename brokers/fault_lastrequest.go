@@ -1,0 +1,55 @@
+package brokers
+
+import (
+	"context"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
+)
+
+// PrepareDeath readies the broker for the request at which a fault kills it, so that only that request is lost. From
+// the first call on, it ignores every other Produce. Once the followers have all earlier records, or at once with
+// force, it holds back their fetches and returns true.
+func (p privateNode) PrepareDeath(ctx context.Context, force bool) (ready bool, err error) {
+	return query(ctx, p.node, func(reply func(bool)) Event { return prepareDeath{force, reply} })
+}
+
+type prepareDeath struct {
+	force bool
+	reply func(ready bool)
+}
+
+func (e prepareDeath) apply(b *Broker, now time.Time) {
+	if b.phase == down {
+		e.reply(true)
+		return
+	}
+	b.faults.dying = true
+	if !e.force && !b.isReplicated() {
+		e.reply(false)
+		return
+	}
+	for _, p := range b.partitions {
+		for _, id := range p.assignment.Replicas {
+			if id != b.opts.ID && !b.faults.followers[id].paused {
+				b.setFetchFault(now, fault{FaultRequest: FaultRequest{Op: "pause", Follower: &id}})
+			}
+		}
+	}
+	e.reply(true)
+}
+
+// isReplicated reports whether the ISRs have all records of the partitions that the broker leads.
+func (b *Broker) isReplicated() bool {
+	for _, p := range b.partitions {
+		if p.role == leader && p.log != nil && p.log.HighWatermark() < p.log.LogEndOffset() {
+			return false
+		}
+	}
+	return true
+}
+
+// ignores reports whether a Produce comes too late for a broker that is about to die.
+func (f *faults) ignores(r *ProduceRequest) bool {
+	return f.dying && len(r.Rows) > 0 && !private.Open(&r.Rows[0].Private).Last
+}

@@ -1,0 +1,44 @@
+package cluster
+
+import (
+	"context"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// lastRequestTime is how long a broker outlives its last request. A request without an answer needs that time to be
+// carried out. A client needs it to read an answer, which it would drop with the broken connection.
+const lastRequestTime = 100 * time.Millisecond
+
+// killAt implements requestfault.Set.Kill.
+func (b *Brokers) killAt(request context.Context, id kafka.BrokerID, answered bool) {
+	e := b.withID(id)
+	ended := e.node.Ended()
+	limit := time.Now().Add(brokerEffectTimeout) // a paused follower never catches up
+	_ = poll(request, nil, func() (bool, error) {
+		return private.Open(&e.node.Private).PrepareDeath(request, time.Now().After(limit))
+	})
+	e.tasks.Go(func() {
+		defer b.o.requestFaults.Died(id)
+		if answered {
+			ctxtime.Sleep(request, brokerEffectTimeout)
+		}
+		ctxtime.Sleep(e.ctx, lastRequestTime)
+		select {
+		case <-ended: // another fault came first, and the next process is not to blame
+		default:
+			_, _ = b.notedFault(e.ctx, brokers.FaultRequest{Broker: id, Op: "kill"}) // it fails only if the broker has ended
+		}
+	})
+}
+
+// awaitDeaths waits until each broker that has had its last request is dead, and the cluster has reacted.
+func (b *Brokers) awaitDeaths(ctx context.Context) { b.o.requestFaults.AwaitDeaths(ctx) }
+
+// AwaitDeaths comes first in each call of a test. Otherwise the call could find the cluster as it was before a death
+// that the test's client has already caused.
+func (in Inside) AwaitDeaths(ctx context.Context) { in.brokers.awaitDeaths(ctx) }
