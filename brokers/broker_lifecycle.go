@@ -50,6 +50,7 @@ func (Start) apply(b *Broker, now time.Time) {
 
 // register starts one registration attempt.
 func (b *Broker) register() {
+	b.registering = true
 	b.emit(Register{First: b.phase == starting, run: b.run, session: b.session, with: b.registrar})
 }
 
@@ -57,6 +58,8 @@ func (e registered) apply(b *Broker, now time.Time) {
 	if e.run != b.run || b.phase == down || e.session != b.session {
 		return // what an expired session registered is gone; the next one registers anew
 	}
+	b.registering = false
+	defer b.serveWaiting(now) // see awaitsEpoch
 	if e.err == nil {
 		b.epoch, b.registered, b.attempts = e.epoch, true, 0
 		b.standing.set(Registered)

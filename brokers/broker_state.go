@@ -74,16 +74,17 @@ type lifetime struct {
 // process holds what a broker loses when it crashes or stops (spec/broker.md §1.7).
 // forget replaces it as a whole.
 type process struct {
-	registrar  *registrar
-	registered bool
-	epoch      int64 // broker epoch: czxid of the last registration
-	kraftEpoch int64 // broker epoch that the KRaft quorum assigned, or kafka.NoBrokerEpoch
-	attempts   int   // failed registrations since the last success
-	registerAt time.Time
-	shutdown   shutdownState
-	fatal      error // why the process ends with this step
-	faults     faults
-	alarms     alarms
+	registrar   *registrar
+	registered  bool
+	registering bool  // an attempt waits for ZooKeeper's answer
+	epoch       int64 // broker epoch: czxid of the last registration
+	kraftEpoch  int64 // broker epoch that the KRaft quorum assigned, or kafka.NoBrokerEpoch
+	attempts    int   // failed registrations since the last success
+	registerAt  time.Time
+	shutdown    shutdownState
+	fatal       error // why the process ends with this step
+	faults      faults
+	alarms      alarms
 
 	controllerEpoch int32     // the highest seen
 	waiting         []Control // until registered, or while the broker hangs
