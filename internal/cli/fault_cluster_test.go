@@ -48,6 +48,25 @@ func TestFaultStatusShowsWhatClearLeaves(t *testing.T) {
 	}...)
 }
 
+func TestFaultCutsABrokerOffFromZooKeeper(t *testing.T) {
+	c, _ := devWithRoutes(t, "--topic", "t:1:3")
+	t.Setenv(cmdutil.AdminVariable, c.admin)
+	faultScript(t, [][2]string{
+		{"cut 2 --peer zookeeper", "2 ZooKeeper is no peer; run fault cut-zookeeper"},
+		{"cut 2 ZooKeeper", "2 ZooKeeper is no peer; run fault cut-zookeeper"},
+		{"cut 2 --peer controller", `2 --peer "controller": give a broker's id, or 1000`},
+		{"cut-zookeeper 2 --peer 1", "2 --peer does not apply"},
+		{"cut-zookeeper 2", "broker 2 cut off from ZooKeeper\n$"},
+		{"cluster", `(?s).*\n2 +\S+ +- +cut off from ZooKeeper\n`},
+		{"status 2", "broker 2 is running, and not registered in ZooKeeper\nfault: broker 2 cut off from ZooKeeper\n"},
+		{"delete-topic --topic t", "1 the deletion of topic t would wait for broker 2"},
+		{"mend 2", "broker 2 reconnected\n$"},
+		{"cluster", `(?s).*\n2 +\S+ +- +up\n`},
+		{"kill-at-request all --api Produce", "all brokers: the next Produce request kills its broker\n$"},
+		{"kill-at-request 2 --api Fetch --times 2", "broker 2: the next 2 Fetch requests kill their brokers\n$"},
+	}...)
+}
+
 func TestFaultChangesTheCluster(t *testing.T) {
 	dir := t.TempDir()
 	c, ready := devWithRoutes(t, "--topic", "t:1:3", "--racks", "a,b", "--data-dir", dir)
@@ -58,10 +77,13 @@ func TestFaultChangesTheCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	faultScript(t, [2]string{"group a/b --members 1", `coordinator +broker \d\nstate +Stable\nmember +c: t-0\n$`})
+	faultScript(t, [2]string{"group a/b --reading", `coordinator +broker \d\nstate +Stable\n`})
 	consumer.Close()
 	faultScript(t, [][2]string{
 		{"group x", `1 group "x" does not exist; the cluster has "a/b"`},
 		{"group a/b --committed t-0:1 --timeout 10ms", `1 waited 10ms for group "a/b" to commit t-0:1; it is Empty`},
+		{"group a/b --reading --timeout 10ms", `1 waited 10ms for group "a/b" to read; it is Empty`},
+		{"kill 1 --reading", "2 --reading does not apply to fault kill"},
 		{"group a/b --members 0", `2 members "0": give a number from 1, or any`},
 		{"change-address 2", `broker 2 started at 127.0.0.1:\d+\n$`},
 		{"change-address 7", "1 broker 7 does not exist"},

@@ -16,6 +16,7 @@ import (
 func (c *Cluster) holdClients() (release func()) {
 	done := make(chan struct{})
 	c.resetDone.Store(&done)
+	c.port.dropClients() // a request that is under way would find the controller gone
 	return func() {
 		c.resetDone.Store(nil)
 		close(done)

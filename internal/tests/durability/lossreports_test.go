@@ -174,7 +174,7 @@ func (r *lossRound) disturb() {
 		r.down[id] = !do(durability.Restart, 0)
 		return
 	}
-	switch r.rng.IntN(21) {
+	switch r.rng.IntN(24) {
 	case 0, 1, 2:
 		r.down[id] = do(durability.Kill, 0)
 	case 3:
@@ -212,6 +212,27 @@ func (r *lossRound) disturb() {
 		r.spoilAnswers()
 	case 17, 18, 19, 20:
 		r.strandMarker(tp)
+	case 21:
+		do("cut-zookeeper", 0)
+	case 22, 23:
+		r.killAtRequest()
+	}
+}
+
+// killAtRequest has a broker die at one of the next requests, unless no producer gets through.
+func (r *lossRound) killAtRequest() {
+	faults := cluster.RequestFaultsOf(r.c.Cluster)
+	_, err := faults.Apply(requestfault.Request{Op: requestfault.OpKill, API: []string{"Produce", "Produce", "EndTxn"}[r.rng.IntN(3)], Name: "death"})
+	r.must(err)
+	time.Sleep(time.Duration(1+r.rng.IntN(10)) * lossTick)
+	_, err = faults.Apply(requestfault.Request{Op: requestfault.OpClear, Name: "death"})
+	r.must(err)
+	if r.rng.IntN(2) == 0 {
+		r.askForLosses(false)
+	}
+	r.in.AwaitDeaths(r.t.Context())
+	for _, m := range r.in.Members() {
+		r.down[int32(m.ID)] = !m.Up
 	}
 }
 

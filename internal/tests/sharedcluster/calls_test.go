@@ -102,11 +102,29 @@ func (p player) change() action {
 		}})
 }
 
+// killAt sets the fault, and has a client run into it.
+func (p player) killAt() action {
+	acks := pick(p, kgo.LeaderAck(), kgo.AllISRAcks())
+	return action{"kill-at-request", func(ctx context.Context) error {
+		if err := p.KillAt(zktest.Requests{API: "Produce"}); err != nil {
+			return err
+		}
+		life, end := context.WithTimeout(ctx, 5*time.Second) // there may be no leader left to write to
+		defer end()
+		_ = produce(life, p.client(kgo.WithContext(life), kgo.RequiredAcks(acks), kgo.DisableIdempotentWrite()), "orders")
+		return nil
+	}}
+}
+
 func (p player) requestFault() action {
 	which := zktest.Requests{API: pick(p, "Produce", "Fetch", "Metadata", "OffsetCommit", "EndTxn"), Times: pick(p, 1, zktest.UntilCleared)}
 	return pick(p,
 		action{"fail " + which.API, func(context.Context) error { return p.FailRequests(which, "REQUEST_TIMED_OUT") }},
 		action{"delay " + which.API, func(context.Context) error { return p.DelayRequests(which, time.Hour) }},
+		action{"kill-at-request " + which.API, func(context.Context) error {
+			which.Times = 1
+			return p.KillAt(which)
+		}},
 		action{"lose-answer " + which.API, func(context.Context) error {
 			which.Times = 1 // a client would retry without a pause, and virtual time would stand still
 			return p.LoseAnswers(which)

@@ -66,8 +66,8 @@ func (p player) try(a action) {
 func (p player) useAndReset() {
 	clients, endClients := context.WithCancel(p.t.Context())
 	for range 5 + p.rng.IntN(25) {
-		a := pick(p, pick(p, p.work(clients)...), pick(p, p.work(clients)...), pick(p, p.work(clients)...), p.change(), pick(p, p.change(), p.requestFault()),
-			p.fault("kill", "crash", "stop", "restart", "bounce", "expire-session", "pause", "slow", "cut", "refuse", "freeze", "hang", "answer", "fail-log-dir", "skew"))
+		a := pick(p, pick(p, p.work(clients)...), pick(p, p.work(clients)...), pick(p, p.work(clients)...), p.change(), pick(p, p.change(), p.requestFault(), p.killAt()),
+			p.fault("kill", "crash", "stop", "restart", "bounce", "expire-session", "cut-zookeeper", "pause", "slow", "cut", "refuse", "freeze", "hang", "answer", "fail-log-dir", "skew"))
 		p.try(a)
 	}
 	if p.rng.IntN(5) == 0 {

@@ -35,7 +35,8 @@ func playCalls(t *testing.T, seed uint64, options ...zktest.Option) {
 	offsets.AddOffset("orders", 0, 0, -1)
 	check(t, kadm.NewClient(p.client()).CommitAllOffsets(t.Context(), "reports", offsets))
 	for range 20 {
-		a := pick(p, p.change(), p.fault("kill", "stop", "start", "restart", "bounce", "expire-session", "fail-log-dir"))
+		a := pick(p, p.change(), p.change(), p.killAt(),
+			p.fault("kill", "stop", "start", "restart", "bounce", "expire-session", "fail-log-dir"), p.fault("start", "cut-zookeeper", "mend"))
 		err := a.do(t.Context())
 		t.Logf("%s: %v", a.name, err)
 		if err == nil {
