@@ -111,7 +111,7 @@ func (p player) killAt() action {
 		}
 		life, end := context.WithTimeout(ctx, 5*time.Second) // there may be no leader left to write to
 		defer end()
-		_ = produce(life, p.client(kgo.WithContext(life), kgo.RequiredAcks(acks), kgo.DisableIdempotentWrite()), "orders")
+		_ = produce(life, p.client(kgo.WithContext(life), kgo.RequiredAcks(acks), kgo.DisableIdempotentWrite(), kgo.AllowAutoTopicCreation()), "orders")
 		return nil
 	}}
 }

@@ -1,5 +1,6 @@
 // Package faults checks that an injected error behaves like its real cause: Java's client,
 // confluent-kafka and franz-go must report the same for both, and the log must hold the same records.
+// It also compares cut-zookeeper with a real broker behind a relay.
 //
 // Each client is driven by commands, and answers each with one line. The programs in testdata read
 // them from standard input:
