@@ -65,6 +65,9 @@ type actor struct {
 	world  brokers.World
 	script *scripted
 	asked  []brokers.Effect
+
+	answersLate bool          // ZooKeeper, to the next registration
+	registered  brokers.Event // that answer
 }
 
 // reset starts over with an empty ZooKeeper and no brokers.
@@ -128,6 +131,11 @@ func (a *actor) step(evs ...brokers.Event) {
 			continue
 		case brokers.InterruptFetch:
 			continue
+		case brokers.Register:
+			if a.answersLate {
+				a.answersLate, a.registered = false, a.world.Perform(context.Background(), e)
+				continue
+			}
 		}
 		if ev := a.world.Perform(context.Background(), e); ev != nil {
 			queue = append(queue, a.b.Step(a.w.time(), ev)...)
@@ -336,8 +344,11 @@ func (w *caseRun) directive(d *datadriven.TestData) {
 		a.step(brokers.SessionExpired{})
 	case "reconnect":
 		a := w.actor(d)
+		a.answersLate = d.HasArg("late")
 		a.store.Reconnect()
 		a.step(brokers.SessionEstablished{})
+	case "registered": // after "reconnect late"
+		w.actor(d).step(w.actor(d).registered)
 	case "forget-session": // expired for the client alone
 		a := w.actor(d)
 		a.step(brokers.SessionExpired{})
@@ -422,7 +433,7 @@ func (w *caseRun) sortedIDs() []kafka.BrokerID {
 }
 
 // control sends a control request: lisr, umr or stop. Broker epochs are in
-// words: own (the default), older, newer, none.
+// words: own (the default), older, newer, none, and registered for that in ZooKeeper.
 func (w *caseRun) control(d *datadriven.TestData) {
 	a := w.actor(d)
 	h := control.Header{ControllerID: 9, ControllerEpoch: 4, BrokerEpoch: a.b.Snapshot().BrokerEpoch}
@@ -435,6 +446,10 @@ func (w *caseRun) control(d *datadriven.TestData) {
 		h.BrokerEpoch--
 	case "newer":
 		h.BrokerEpoch++
+	case "registered":
+		nodes, err := a.store.Read(context.Background(), []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.BrokerPath(a.b.ID())}})
+		w.must(err)
+		h.BrokerEpoch = nodes[0].Stat.Czxid
 	case "none":
 		h.BrokerEpoch = kafka.NoBrokerEpoch
 	}

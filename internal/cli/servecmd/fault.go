@@ -187,7 +187,7 @@ func addFaultFlags(cmd *cobra.Command) *faultFlags {
 	f.Int32Var(&v.peer, "peer", 0, "cut, mend: a broker, or 1000 for dev's controller")
 	f.StringVar(&v.fields.API, "api", "", "a request, such as Produce; answer: LeaderAndIsr")
 	f.StringVar(&v.fields.Error, "error", "", "an error, such as KAFKA_STORAGE_ERROR")
-	f.IntVar(&v.fields.Times, "times", 0, "how many requests (default: until cleared)")
+	f.IntVar(&v.fields.Times, "times", 0, "how many requests (default: all; 1 for a kill)")
 	cmdutil.DurationVar(f, &v.timeout, "timeout", 30*time.Second, "how long to wait")
 	return v
 }
