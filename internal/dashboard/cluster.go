@@ -91,6 +91,11 @@ type loss struct {
 	Over bool // the first of them has a leader again
 }
 
+// LossesFirst reports whether the losses stand above the drawing: one still lasts, or the page is about the past.
+func (v clusterView) LossesFirst() bool {
+	return v.record || slices.ContainsFunc(v.Losses, func(l loss) bool { return !l.Over })
+}
+
 func (s *Server) losses(q *request, now sight) (latest []loss) {
 	for _, l := range slices.Backward(s.chronicle.Losses()) {
 		if l.RingSeq <= q.at && len(latest) < homeLosses {

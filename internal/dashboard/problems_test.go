@@ -204,7 +204,7 @@ func TestFirstPageBeginsWithTheControllersAnswers(t *testing.T) {
 		return remedies["invalid-json /brokers/topics/inv"] != "" && remedies["no-leader-yet ship-0"] != "" && remedies["offline-partition lone-0"] != "" &&
 			strings.Contains(home.text(), "deletion of order refused: ")
 	})
-	if got := home.sections("unresolved", "refused", "findings", "brokers"); fmt.Sprint(got) != "[brokers unresolved refused findings]" {
+	if got := home.sections("unresolved", "refused", "findings", "brokers"); fmt.Sprint(got) != "[brokers unresolved findings refused]" {
 		t.Errorf("the sections are %v", got)
 	}
 	if got := home.one("#refused").all("li"); len(got) == 0 || !strings.Contains(got[0].text(), "Remedy: create the marker again") {

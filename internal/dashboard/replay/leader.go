@@ -174,4 +174,4 @@ func (t *teller) announce(n *eventlog.Announcement) {
 	t.step(a, "Broker %d checks every %s: %s, so it announces %s", n.Broker, seconds(clocks.CheckPeriod), why, changes)
 }
 
-func seconds(d time.Duration) string { return fmt.Sprintf("%g s", d.Seconds()) }
+func seconds(d time.Duration) string { return fmt.Sprintf("%.10g s", d.Seconds()) }

@@ -58,20 +58,36 @@ func drawLog(id kafka.BrokerID, o *isrreport.Offsets) *Log {
 		return nil
 	}
 	log := &Log{End: r.LogEndOffset, OfLeader: id == o.Replicas[0].Broker, HighWatermark: o.HighWatermark, Waiting: int(o.WaitingWrites)}
-	if end := leaderEnd(o); end > 0 {
-		log.Fill, log.Mark = overview.Percent(r.LogEndOffset, end), overview.Percent(o.HighWatermark, end)
-	}
+	log.Fill, log.Mark = onBar(r.LogEndOffset, leaderEnd(o)), onBar(o.HighWatermark, leaderEnd(o))
 	if r.LagMs > 0 {
 		log.Lag = new(clock("Lag time", milliseconds(r.LagMs), milliseconds(o.MaxLagMs), true))
-		log.CaughtUp = seconds(tenths(r.LagMs))
+		log.CaughtUp = lagText(r, o)
 	}
 	return log
 }
 
 func milliseconds(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
 
-// tenths rounds a lag up, so that one just above its limit does not read as equal to it.
-func tenths(ms int64) time.Duration { return milliseconds(ms + 99).Truncate(100 * time.Millisecond) }
+// onBar places an offset on a bar, in percent. One missing record can hold up a write, so it leaves a visible gap.
+func onBar(offset, end int64) int {
+	const longestBehind = 85
+	switch {
+	case end <= 0:
+		return 0
+	case offset >= end:
+		return 100
+	}
+	return overview.Percent(offset, end) * longestBehind / 100
+}
+
+// lagText rounds a lag as the timeline does, unless it would then read as equal to its limit.
+func lagText(r *isrreport.Replica, o *isrreport.Offsets) string {
+	lag := milliseconds(r.LagMs)
+	if rounded := lag.Round(100 * time.Millisecond); rounded != milliseconds(o.MaxLagMs) {
+		lag = rounded
+	}
+	return seconds(lag)
+}
 
 // tellReason tells what a leader has found, before it proposes a change. a has the offsets of that moment.
 func (t *teller) tellReason(c *eventlog.ISRChange, a act) {
@@ -97,8 +113,8 @@ func (t *teller) tellLag(c *eventlog.ISRChange, left []kafka.BrokerID, a act) {
 	r := replicaIn(o, left[0])
 	switch {
 	case len(left) == 1 && r != nil && r.LagMs > o.MaxLagMs:
-		t.step(a, "Broker %d last caught up with the leader %s ago, which is longer than replica.lag.time.max.ms (%s)%s",
-			r.Broker, seconds(tenths(r.LagMs)), seconds(milliseconds(o.MaxLagMs)), waitText(o))
+		t.step(a, "Broker %d last caught up %s ago, longer than replica.lag.time.max.ms (%s)%s",
+			r.Broker, lagText(r, o), seconds(milliseconds(o.MaxLagMs)), waitText(o))
 	case c.Cause != "":
 		t.step(a, "The leader checks its followers: %s%s", c.Cause, waitText(o))
 	}

@@ -57,7 +57,7 @@ const lagging = "10/0, 1 waiting, 0/0, 4.4 s ago, 3 of 3 s"
 func TestWatermarkWaitsUntilTheFollowerHasLeft(t *testing.T) {
 	for via, stored := range map[string]string{eventlog.ViaZnode: "ReplicationUtils.updateLeaderAndIsr", eventlog.ViaAlterPartition: "Partition.handleAlterPartitionUpdate"} {
 		r := afterReassignment(t, shrink(via, isrreport.Offsets{WaitingWrites: 2, RaisedTo: 20, ReleasedWrites: 2}))
-		wantSteps(t, r, "4.4 s ago, which is longer than replica.lag.time.max.ms (3 s). The high watermark waits at 0 of 10, which holds up 1 write with acks=all.",
+		wantSteps(t, r, "4.4 s ago, longer than replica.lag.time.max.ms (3 s). The high watermark waits at 0 of 10, which holds up 1 write with acks=all.",
 			"without broker 2", "[1]", "no longer waits for broker 2, and moves from 0 to 20, so the leader answers 2 writes with acks=all.")
 		wantLogs(t, r, lagging, lagging, "20/0, 2 waiting, 0/0", "20/20, 0 waiting, 0/20")
 		want := []string{"Partition.getOutOfSyncReplicas", "Partition.maybeShrinkIsr", stored, "Partition.maybeIncrementLeaderHW"}
@@ -113,5 +113,13 @@ func TestLeaderThatWritesTheZnodeHasNoMaximalISR(t *testing.T) {
 				t.Errorf("%q has the maximal ISR %q", s.Says, s.Brokers[0].Maximal)
 			}
 		}
+	}
+}
+
+func TestSmallestLagIsVisible(t *testing.T) {
+	const end = 1_000_000
+	o := &isrreport.Offsets{Replicas: []isrreport.Replica{{Broker: 1, LogEndOffset: end}, {Broker: 2, LogEndOffset: end - 1, LagMs: 3014}}, MaxLagMs: 3000}
+	if leader, follower := drawLog(1, o), drawLog(2, o); leader.Fill-follower.Fill < 10 || follower.CaughtUp != "3.014 s" {
+		t.Errorf("the leader is %+v, and the follower %+v", leader, follower)
 	}
 }

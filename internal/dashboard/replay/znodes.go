@@ -22,7 +22,7 @@ var watchers = []string{zkpaths.BrokerIDs, zkpaths.BrokerTopics, zkpaths.DeleteT
 // figures: rowHeight, and the middle of the first row of each list.
 const (
 	rowHeight                   = 40
-	watchersAt, ownAt, othersAt = 71, 297, 403
+	watchersAt, ownAt, othersAt = 67, 293, 399
 	otherRows                   = 2
 )
 
@@ -42,7 +42,7 @@ type Znode struct {
 func (z Znode) Lit() bool { return z.Fired == Lit || z.Written != "" }
 
 // The wires share a trunk at x = 30. They end at the queue, at the controller's side, or below the brokers.
-const queueAtY, controllerAtY, brokersAtY = 65, 272, 490
+const queueAtY, controllerAtY, brokersAtY = watchersAt, 272, 490
 
 // WatchWire returns the SVG path from the row to the queue.
 func (z Znode) WatchWire() string {

@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-var beside = flag.String("beside", "", "another zkcontroller binary, such as that of an earlier release, for BenchmarkFirstPaintOfDev")
+var beside = flag.String("beside", "", "another zkcontroller binary, such as that of an earlier release, for the benchmarks that compare two")
 
 // BenchmarkFirstPaintOfDev compares the first page of two programs with 100,000 partitions and a full timeline, and
 // again just after each has lost a broker.
 func BenchmarkFirstPaintOfDev(b *testing.B) {
-	const bound = 1.5
+	const bound = 1.2
 	if *beside == "" {
 		b.Skip("give the binary to compare with in -beside")
 	}

@@ -62,6 +62,7 @@ func transitionsAfter(t *testing.T, shown string, skipped int) (kinds []string, 
 func TestEachWatcherLightsOnApacheZooKeeper(t *testing.T) {
 	host, cluster := startUp(t)
 	p := open(t, host, "/")
+	p.resize(laptopWidth, laptopHeight)
 	_, events := transitionsAfter(t, cluster("timeline", "show", "-o", "json"), 0)
 	for _, write := range []struct {
 		path, last string // its last step
@@ -81,6 +82,7 @@ func TestEachWatcherLightsOnApacheZooKeeper(t *testing.T) {
 		want, events = transitionsAfter(t, cluster("timeline", "show", "-o", "json"), events)
 		p.visit("/")
 		p.untilText("#replay-play", "Play")
+		p.showsWholeDrawing()
 		p.screenshot(strings.ReplaceAll(write.path[1:], "/", "-"))
 
 		walk := p.stepToEnd()

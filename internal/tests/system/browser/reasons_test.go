@@ -1,0 +1,92 @@
+package browser
+
+import (
+	"fmt"
+	"testing"
+)
+
+// showsWhole checks the present step in three windows and both schemes, and keeps a picture of each.
+func (p *tab) showsWhole(name string) {
+	p.t.Helper()
+	for _, window := range [][2]int64{{phoneWidth, 1100}, {halfWidth, laptopHeight}, {laptopWidth, laptopHeight}} {
+		p.resize(window[0], window[1])
+		p.fits()
+		p.cutsNothingOff()
+		if window[0] == phoneWidth {
+			eval[any](p, `document.getElementById("replay").scrollIntoView()`)
+		} else {
+			p.showsWholeDrawing()
+		}
+		for _, scheme := range []string{"dark", "light"} {
+			p.scheme(scheme)
+			p.screenshot(fmt.Sprint(name, "-", window[0], "-", scheme))
+		}
+	}
+}
+
+func TestDrawingTellsWhyAFollowerLeavesAndReturns(t *testing.T) {
+	t.Parallel()
+	for _, profile := range []string{"2.6", "3.9"} {
+		t.Run(profile, func(t *testing.T) {
+			t.Parallel()
+			dev := startDev(t, "--profile", profile, "--lag-time", "3s")
+			dev.createTopic("orders", "1:2:3")
+			client := dev.client()
+			dev.produce(client, orders(1, 30)...)
+			dev.fault("pause", 3)
+			dev.produce(client, orders(31, 31)...) // it returns once broker 3 has left the ISR
+
+			p := open(t, dev.host, "/")
+			p.untilStep("moves from 30 to 31")
+			p.stepTo("longer than replica.lag.time.max.ms (3 s). The high watermark waits at 30 of 31, which holds up 1 write with acks=all")
+			p.untilText("#method", "Partition.getOutOfSyncReplicas")
+			p.untilText("#drawn-1 .watermark", "1 write waiting")
+			p.untilText("#drawn-3 .lag", "3 of 3 s")
+			p.seesLogs("31 at 30", "31 at 30", "30 at 30")
+			p.showsWhole("lags")
+			p.stepTo("without broker 3")
+			p.showsWhole("proposes")
+			p.stepTo("so the leader answers 1 write")
+			p.seesLogs("31 at 31", "31 at 31", "30 at 31")
+			p.showsWhole("moves")
+
+			dev.fault("resume", 3)
+			p = open(t, dev.host, "/")
+			p.untilStep("Broker 3 has caught up")
+			p.stepTo("Broker 3 fetches from offset 31")
+			p.seesLogs("31 at 31", "31 at 31", "31 at 31")
+			p.showsWhole("returns")
+			p.stepTo("has caught up")
+			p.showsWhole("expands")
+		})
+	}
+}
+
+// seesLogs checks the bars of the brokers 1 to 3, each as its end and the high watermark. The tick must be drawn
+// before, on or behind the bar's end as those two say.
+func (p *tab) seesLogs(want ...string) {
+	p.t.Helper()
+	p.until(`((watermark) => [...document.querySelectorAll("#drawing .log")].map((log) => {
+		const end = Number(log.querySelector(".end b").textContent);
+		const [bar, tick] = [log.querySelector("rect + rect").width, log.querySelector("line").x1].map((length) => length.baseVal.value);
+		return Math.sign(bar - tick) === Math.sign(end - watermark) ? end + " at " + watermark : "misdrawn";
+	}).join())(Number(document.querySelector("#drawing .watermark b").textContent)) === %s.join()`, want)
+}
+
+func TestSixBrokersHaveRoomForTheirBars(t *testing.T) {
+	t.Parallel()
+	dev := startDev(t, "--brokers", "6", "--lag-time", "1s")
+	dev.createTopic("orders", "1:2:3")
+	dev.fault("pause", 3)
+	dev.produce(dev.client(), orders(1, 1)...)
+	p := open(t, dev.host, "/")
+	p.untilStep("moves from 0 to 1")
+	for i, phrase := range []string{"last caught up", "without broker", "writes the ISR"} {
+		p.stepTo(phrase)
+		for _, width := range []int64{halfWidth, laptopWidth} {
+			p.resize(width, 1000)
+			p.cutsNothingOff()
+			p.screenshot(fmt.Sprint(i, "-", width))
+		}
+	}
+}
