@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
@@ -107,14 +108,19 @@ func (t *teller) tellReason(c *eventlog.ISRChange, a act) {
 	}
 }
 
-// tellLag uses the leader's own words, unless the offsets show the usual case: one follower's lag time has run out.
+// tellLag uses the leader's own words, unless the offsets show the usual case: the followers' lag time has run out.
 func (t *teller) tellLag(c *eventlog.ISRChange, left []kafka.BrokerID, a act) {
 	o := a.offsets
-	r := replicaIn(o, left[0])
+	var lags []string
+	for _, id := range left {
+		if r := replicaIn(o, id); r != nil && r.LagMs > o.MaxLagMs {
+			lags = append(lags, lagText(r, o))
+		}
+	}
 	switch {
-	case len(left) == 1 && r != nil && r.LagMs > o.MaxLagMs:
-		t.step(a, "Broker %d last caught up %s ago, longer than replica.lag.time.max.ms (%s)%s",
-			r.Broker, lagText(r, o), seconds(milliseconds(o.MaxLagMs)), waitText(o))
+	case len(lags) == len(left):
+		t.step(a, "%s last caught up %s ago, longer than replica.lag.time.max.ms (%s)%s",
+			capital(timeline.BrokersText(left)), humanize.Series(slicesx.Distinct(lags)), seconds(milliseconds(o.MaxLagMs)), waitText(o))
 	case c.Cause != "":
 		t.step(a, "The leader checks its followers: %s%s", c.Cause, waitText(o))
 	}

@@ -97,6 +97,9 @@ func (p *player) checkReplay(r *replay.Replay, first uint64, all []*timeline.Kep
 	for i := range r.Steps {
 		s := &r.Steps[i]
 		wrong := slices.Concat(againstZnodes(s), againstSentence(s))
+		if s.Method == nil {
+			wrong = append(wrong, "it names no method of Kafka, and does not say that it is our addition")
+		}
 		instant = max(instant, s.Time.UnixNano())
 		endsInstant := i+1 == len(r.Steps) && !r.Cut || i+1 < len(r.Steps) && r.Steps[i+1].Time.UnixNano() > instant
 		if then := realities[instant]; then != nil && endsInstant && replay.Latest(p.ring, then.last) == first {

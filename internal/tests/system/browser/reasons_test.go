@@ -90,3 +90,22 @@ func TestSixBrokersHaveRoomForTheirBars(t *testing.T) {
 		}
 	}
 }
+
+func TestDrawingTellsWhyAReplacedLeadersWritesWait(t *testing.T) {
+	t.Parallel()
+	dev := startDev(t, "--lag-time", "2s")
+	dev.createTopic("orders", "2:3:1")
+	client := dev.client()
+	dev.produce(client, orders(1, 30)...) // from now on it knows broker 2 as the leader
+	dev.fault("cut-zookeeper", 2)
+	p := open(t, dev.host, "/")
+	p.untilStep("broker 3 is elected")
+	p.until(`document.querySelector("#map tr[data-key=orders-0] td:last-child .leader")`)
+	client.Produce(t.Context(), orders(31, 31)[0], nil)
+	p.untilStep("keeps the ISR [2,3,1]")
+	p.stepTo("longer than replica.lag.time.max.ms")
+	p.showsWhole("lags")
+	p.stepTo("keeps the ISR [2,3,1]. The high watermark waits at 30 of 31, which holds up 1 write")
+	p.seesLogs("30 at 30", "31 at 30", "30 at 30")
+	p.showsWhole("waits")
+}
