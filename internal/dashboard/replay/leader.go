@@ -33,6 +33,10 @@ func (t *teller) propose(c *eventlog.ISRChange) {
 	if asks {
 		a.received = map[kafka.BrokerID]string{c.Broker: "AlterPartition"}
 	}
+	leader := "The leader"
+	if t.isFollowed(c) && t.state != nil && t.state.Epoch > c.Proposal.LeaderEpoch && t.state.Leader != c.Broker {
+		leader = fmt.Sprintf("The old leader, broker %d,", c.Broker) // the drawing may have two
+	}
 	switch {
 	case len(joined) > 0 && asks:
 		t.step(a, "%s has caught up, so the leader asks the controller for the ISR %s, and the high watermark already waits for this maximal ISR",
@@ -40,10 +44,10 @@ func (t *teller) propose(c *eventlog.ISRChange) {
 	case len(joined) > 0:
 		t.step(a, "%s has caught up, so the leader proposes the ISR %s, which counts once ZooKeeper has it", capital(timeline.BrokersText(joined)), isr)
 	case asks:
-		t.step(a, "The leader asks the controller for the ISR %s, without %s; until that is confirmed, the high watermark waits for the maximal ISR, which is the old one",
-			isr, timeline.BrokersText(left))
+		t.step(a, "%s asks the controller for the ISR %s, without %s; until that is confirmed, the high watermark waits for the maximal ISR, which is the old one",
+			leader, isr, timeline.BrokersText(left))
 	default:
-		t.step(a, "The leader proposes the ISR %s, without %s; until ZooKeeper has that, the high watermark waits for all of the old ISR", isr, timeline.BrokersText(left))
+		t.step(a, "%s proposes the ISR %s, without %s; until ZooKeeper has that, the high watermark waits for all of the old ISR", leader, isr, timeline.BrokersText(left))
 	}
 }
 

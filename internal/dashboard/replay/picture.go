@@ -138,7 +138,7 @@ func (t *teller) drawBroker(id kafka.BrokerID, a *act) Broker {
 		box.Writes, box.Passed = *a.writer == id, id < *a.writer
 	}
 	t.drawRole(&box, b)
-	box.Log = drawLog(id, a.offsets)
+	box.Log = drawLog(id, b.knows, a.offsets)
 	if b.announces && !b.isDown() {
 		box.Batch = t.drawBatch(b, box.Lit, a)
 	}

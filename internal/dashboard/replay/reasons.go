@@ -21,6 +21,7 @@ import (
 type Log struct {
 	End        int64 // -1 if the follower has not fetched from this leader
 	Fill, Mark int   // End and the high watermark, in percent of the bar
+	Stale      bool  // the broker has another leader by now, so its log may have changed since
 
 	// Of a follower that is to leave the ISR.
 	Lag      *Clock
@@ -52,14 +53,15 @@ func replicaIn(o *isrreport.Offsets, id kafka.BrokerID) *isrreport.Replica {
 
 func leaderEnd(o *isrreport.Offsets) int64 { return o.Replicas[0].LogEndOffset }
 
-// drawLog returns nil for a broker that the offsets lack.
-func drawLog(id kafka.BrokerID, o *isrreport.Offsets) *Log {
+// drawLog returns nil for a broker that the offsets lack. knows is what that broker was last sent, or nil.
+func drawLog(id kafka.BrokerID, knows *timeline.State, o *isrreport.Offsets) *Log {
 	r := replicaIn(o, id)
 	if r == nil {
 		return nil
 	}
 	log := &Log{End: r.LogEndOffset, OfLeader: id == o.Replicas[0].Broker, HighWatermark: o.HighWatermark, Waiting: int(o.WaitingWrites)}
 	log.Fill, log.Mark = onBar(r.LogEndOffset, leaderEnd(o)), onBar(o.HighWatermark, leaderEnd(o))
+	log.Stale = !log.OfLeader && knows != nil && knows.Leader != o.Replicas[0].Broker
 	if r.LagMs > 0 {
 		log.Lag = new(clock("Lag time", milliseconds(r.LagMs), milliseconds(o.MaxLagMs), true))
 		log.CaughtUp = lagText(r, o)

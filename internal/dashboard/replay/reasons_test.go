@@ -119,7 +119,7 @@ func TestLeaderThatWritesTheZnodeHasNoMaximalISR(t *testing.T) {
 func TestSmallestLagIsVisible(t *testing.T) {
 	const end = 1_000_000
 	o := &isrreport.Offsets{Replicas: []isrreport.Replica{{Broker: 1, LogEndOffset: end}, {Broker: 2, LogEndOffset: end - 1, LagMs: 3014}}, MaxLagMs: 3000}
-	if leader, follower := drawLog(1, o), drawLog(2, o); leader.Fill-follower.Fill < 10 || follower.CaughtUp != "3.014 s" {
+	if leader, follower := drawLog(1, nil, o), drawLog(2, nil, o); leader.Fill-follower.Fill < 10 || follower.CaughtUp != "3.014 s" {
 		t.Errorf("the leader is %+v, and the follower %+v", leader, follower)
 	}
 }
