@@ -144,7 +144,7 @@ func (c *caller) call(name string, args []string) (any, error) {
 	id := func(text string) kafka.BrokerID { return kafka.BrokerID(c.number(text)) }
 	partition := func(i int) int32 { return int32(c.number(args[i])) }
 	onBroker := map[string]func(context.Context, kafka.BrokerID) error{"kill": k.Kill, "stop": k.Stop, "start": k.Start, "restart": k.Restart,
-		"pause": k.Pause, "resume": k.Resume, "freeze": k.Freeze, "thaw": k.Thaw}
+		"pause": k.Pause, "resume": k.Resume, "freeze": k.Freeze, "thaw": k.Thaw, "cut-zookeeper": k.CutZooKeeper, "mend": k.Mend}
 	if method, ok := onBroker[name]; ok {
 		return nil, method(ctx, id(args[0]))
 	}
@@ -173,6 +173,8 @@ func (c *caller) call(name string, args []string) (any, error) {
 		return k.Coordinator(ctx, args[0])
 	case "wait-group":
 		return nil, k.AwaitGroup(ctx, args[0], c.number(args[1]))
+	case "wait-reading":
+		return nil, k.AwaitReading(ctx, args[0], c.number(args[1]))
 	case "wait-commit":
 		return nil, k.AwaitCommit(ctx, args[0], args[1], partition(2), int64(c.number(args[3])))
 	case "fault":
@@ -190,6 +192,8 @@ func (c *caller) call(name string, args []string) (any, error) {
 		return nil, k.FailRequests(zktest.Requests{API: args[0], Topic: args[2]}, args[1])
 	case "lose-answer":
 		return nil, k.LoseAnswers(zktest.Requests{API: args[0]})
+	case "kill-at":
+		return nil, k.KillAt(zktest.Requests{API: args[0], Topic: args[1]})
 	case "aim":
 		return nil, k.FailRequests(zktest.Requests{API: args[0], Partition: args[2], Group: args[3], TransactionalID: args[4], ClientID: args[5],
 			Skip: c.number(args[6]), Name: args[7]}, args[1])

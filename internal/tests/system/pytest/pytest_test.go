@@ -103,6 +103,15 @@ func TestAiming(t *testing.T) {
 	expect(t, pytest(t, read(t, "testdata/aiming.py")), 0, allPassed)
 }
 
+func TestLeadersThatLoseRecords(t *testing.T) {
+	const warning = `a fault hit nothing: all brokers: the next 2 Produce requests of client "other" kill`
+	expect(t, pytest(t, read(t, "testdata/leaders.py")), 0, `(?s)`+warning+`.*= 4 passed, 1 warning in `)
+}
+
+func TestWaitUntilReading(t *testing.T) {
+	expect(t, pytest(t, read(t, "testdata/reading.py")), 0, allPassed)
+}
+
 // TestUsersTests runs the tests that were written for earlier releases.
 func TestUsersTests(t *testing.T) {
 	paths, err := filepath.Glob(filepath.Join(testenv.Root(), "internal/tests/compat/testdata/*/users/test_*.py"))

@@ -179,8 +179,18 @@ class Cluster:
         return int(self._group(group, {}, 30)["coordinator"])
 
     def wait_for_group(self, group: str, members: int | None = None, *, timeout: float = 30) -> None:
-        """Wait until the group is stable, with that many members if given, and these have partitions."""
+        """Wait until the group is stable, with that many members if given, and these have partitions.
+
+        A member may still skip the next record, so before you write, call wait_until_reading instead.
+        """
         self._group(group, {"members": "any" if members is None else members}, timeout)
+
+    def wait_until_reading(self, group: str, members: int | None = None, *, timeout: float = 30) -> None:
+        """Wait until whatever is written next will reach the group, which has that many members if given.
+
+        The consumers must poll meanwhile. At the timeout, the error names the member and partitions without a fetch.
+        """
+        self._group(group, _given(reading="true", members=members), timeout)
 
     def wait_for_commit(self, group: str, topic: str, partition: int, offset: int, *, timeout: float = 30) -> None:
         """Wait until the group has committed at least this offset, which is that of the next record to read."""
@@ -246,6 +256,17 @@ class Cluster:
     def resume(self, broker: int) -> None:
         """Let a paused broker fetch again."""
         self.fault("resume", broker=broker)
+
+    def cut_zookeeper(self, broker: int) -> None:
+        """Cut the broker off from ZooKeeper until mend or heal, and wait for the elections that follow.
+
+        It does not learn that it was replaced. Its clients stay with it, so end the cut before you flush acks=all.
+        """
+        self.fault("cut-zookeeper", broker=broker)
+
+    def mend(self, broker: int) -> None:
+        """End cut_zookeeper, and the broker's cuts from its peers. A deposed leader then truncates its log."""
+        self.fault("mend", broker=broker)
 
     def fail(
         self,
@@ -315,8 +336,32 @@ class Cluster:
         which = _which(api, times, broker, topic, new_topic, partition, group, transactional_id, client_id, skip, name)
         self.fault("lose-answer", **which)
 
+    def kill_at(
+        self,
+        api: str,
+        *,
+        times: int = 1,
+        broker: int | None = None,
+        topic: str | None = None,
+        new_topic: bool | None = None,
+        partition: str | None = None,
+        group: str | None = None,
+        transactional_id: str | None = None,
+        client_id: str | None = None,
+        skip: int | None = None,
+        name: str | None = None,
+    ) -> None:
+        """Kill the broker that carries out the next request of a kind, before its followers have the records.
+
+        Only a Produce with acks=1 is answered. The keywords are those of fail, but times must be a number.
+        """
+        if times is None:  # the program would take it for 1
+            raise TypeError("times=None would kill every broker; give a number")
+        which = _which(api, times, broker, topic, new_topic, partition, group, transactional_id, client_id, skip, name)
+        self.fault("kill-at-request", **which)
+
     def clear_request_faults(self) -> None:
-        """Undo fail, delay and lose_answer. Delayed requests go on at once."""
+        """Undo fail, delay, lose_answer and kill_at. Delayed requests go on at once."""
         self.fault("clear-requests")
 
     def hits(self, name: str) -> int:

@@ -42,7 +42,7 @@ def listener(k: Cluster, name: str) -> str:
 
 
 def call(k: Cluster, name: str, a: list[str]) -> object:
-    if name in ("kill", "stop", "start", "restart", "pause", "resume", "freeze", "thaw"):
+    if name in ("kill", "stop", "start", "restart", "pause", "resume", "freeze", "thaw", "mend"):
         return getattr(k, name)(int(a[0]))
     limit = int(a[-1]) / 1000 if name.startswith("wait-") else 0
     calls: dict[str, Callable[[], object]] = {
@@ -55,6 +55,7 @@ def call(k: Cluster, name: str, a: list[str]) -> object:
         "wait-isr": lambda: k.wait_for_isr(a[0], int(a[1]), map(int, a[2].split(",")), timeout=limit),
         "coordinator": lambda: k.coordinator(a[0]),
         "wait-group": lambda: k.wait_for_group(a[0], int(a[1]), timeout=limit),
+        "wait-reading": lambda: k.wait_until_reading(a[0], int(a[1]), timeout=limit),
         "wait-commit": lambda: k.wait_for_commit(a[0], a[1], int(a[2]), int(a[3]), timeout=limit),
         "fault": lambda: k.fault(a[0], **fields(a[1:])),
         "faults": lambda: " ".join(f"{f['op']}:{f['broker']}" for f in k.faults()),
@@ -63,6 +64,8 @@ def call(k: Cluster, name: str, a: list[str]) -> object:
         "fail": lambda: k.fail(a[0], a[1]),
         "fail-topic": lambda: k.fail(a[0], a[1], topic=a[2]),
         "lose-answer": lambda: k.lose_answer(a[0]),
+        "kill-at": lambda: k.kill_at(a[0], topic=a[1]),
+        "cut-zookeeper": lambda: k.cut_zookeeper(int(a[0])),
         "aim": lambda: k.fail(
             a[0], a[1], partition=a[2], group=a[3], transactional_id=a[4], client_id=a[5], skip=int(a[6]), name=a[7]
         ),

@@ -168,14 +168,40 @@ public final class Cluster implements AutoCloseable {
     return id(Json.field(group(group, "", WAIT), "coordinator"));
   }
 
-  /** Waits until the group is stable, and its members have partitions. */
+  /**
+   * Waits until the group is stable, and its members have partitions. A member may still skip the next record, so before you write,
+   * call {@link #waitUntilReading(String)} instead.
+   */
   public void waitForGroup(String group, Duration timeout) {
     group(group, "members=any&", timeout);
   }
 
-  /** Waits until the group is stable with exactly that many members, and these have partitions. */
+  /** Is like {@link #waitForGroup(String, Duration)}, with exactly that many members. */
   public void waitForGroup(String group, int members, Duration timeout) {
     group(group, "members=" + members + "&", timeout);
+  }
+
+  /**
+   * Waits up to 30 seconds until whatever is written next will reach the group. The consumers must poll meanwhile. At the timeout, the
+   * exception names the member and partitions without a fetch.
+   */
+  public void waitUntilReading(String group) {
+    waitUntilReading(group, WAIT);
+  }
+
+  /** Waits up to 30 seconds until the group has exactly that many members, and whatever is written next will reach it. */
+  public void waitUntilReading(String group, int members) {
+    waitUntilReading(group, members, WAIT);
+  }
+
+  /** Waits until whatever is written next will reach the group. */
+  public void waitUntilReading(String group, Duration timeout) {
+    group(group, "reading=true&", timeout);
+  }
+
+  /** Waits until the group has exactly that many members, and whatever is written next will reach it. */
+  public void waitUntilReading(String group, int members, Duration timeout) {
+    group(group, "reading=true&members=" + members + "&", timeout);
   }
 
   /** Waits until the group has committed at least this offset, which is that of the next record to read. */
@@ -266,6 +292,19 @@ public final class Cluster implements AutoCloseable {
     fault("resume", Map.of("broker", broker));
   }
 
+  /**
+   * Cuts the broker off from ZooKeeper until {@link #mend} or {@link #heal}, and returns when its partitions have new leaders.
+   * It does not learn that it was replaced. Its clients stay with it, so end the cut before you flush {@code acks=all}.
+   */
+  public void cutZooKeeper(int broker) {
+    fault("cut-zookeeper", Map.of("broker", broker));
+  }
+
+  /** Ends {@link #cutZooKeeper}, and the broker's cuts from its peers. A deposed leader then truncates its log. */
+  public void mend(int broker) {
+    fault("mend", Map.of("broker", broker));
+  }
+
   /** Answers the next request of a kind, such as Produce, with a Kafka error, such as NOT_ENOUGH_REPLICAS. */
   public void fail(String api, String error, Only... only) {
     fail(api, error, 1, only);
@@ -309,7 +348,23 @@ public final class Cluster implements AutoCloseable {
     requestFault("lose-answer", Map.of("api", api, "times", times), only);
   }
 
-  /** Undoes {@code fail}, {@code delay} and {@code loseAnswer}. Delayed requests go on at once. */
+  /**
+   * Kills the broker that carries out the next request of a kind, before its followers have the records. Only a Produce with
+   * {@code acks=1} is answered.
+   */
+  public void killAt(String api, Only... only) {
+    killAt(api, 1, only);
+  }
+
+  /** Kills a broker at each of that many requests. */
+  public void killAt(String api, int times, Only... only) {
+    if (times == UNTIL_CLEARED) { // the program would take it for 1
+      throw new IllegalArgumentException("UNTIL_CLEARED would kill every broker; give a number");
+    }
+    requestFault("kill-at-request", Map.of("api", api, "times", times), only);
+  }
+
+  /** Undoes {@code fail}, {@code delay}, {@code loseAnswer} and {@code killAt}. Delayed requests go on at once. */
   public void clearRequestFaults() {
     fault("clear-requests", Map.of());
   }

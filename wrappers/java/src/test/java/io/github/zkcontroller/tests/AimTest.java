@@ -1,8 +1,10 @@
 package io.github.zkcontroller.tests;
 
 import static io.github.zkcontroller.tests.ClusterTest.PATIENCE;
+import static java.util.stream.Collectors.toList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -20,6 +22,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.stream.LongStream;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -76,6 +79,47 @@ class AimTest {
         loss.toString());
     assertEquals(3, loss.records());
     assertFalse(loss.merged());
+  }
+
+  private static List<Long> lostOffsets(Cluster kafka) {
+    return kafka.lostRecordsStrict().stream()
+        .flatMap(loss -> LongStream.rangeClosed(loss.firstOffset(), loss.lastOffset()).boxed()).collect(toList());
+  }
+
+  @Test
+  @KafkaCluster(topics = "orders:1:3")
+  void leaderDiesAtAWrite(Cluster kafka) throws Exception {
+    assertThrows(IllegalArgumentException.class, () -> kafka.killAt("Produce", Cluster.UNTIL_CLEARED));
+    kafka.killAt("Produce", Only.clientId("hasty"), Only.skip(1));
+    try (var producer = producer(kafka, Map.of("client.id", "hasty", "acks", "1"))) {
+      for (int i = 0; i < 3; i++) {
+        send(producer, 0).get();
+      }
+    }
+    assertEquals(List.of(1L), lostOffsets(kafka));
+    kafka.heal();
+    kafka.killAt("Produce", 2);
+    try (var producer = producer(kafka, Map.of())) {
+      assertEquals(2, send(producer, 0).get().offset());
+    }
+    assertEquals(2, kafka.hits("Produce"));
+    assertEquals(3, kafka.records("orders").size());
+  }
+
+  @Test
+  @KafkaCluster(topics = "orders:1:3")
+  void leaderLosesZooKeeper(Cluster kafka) throws Exception {
+    int old = kafka.leader("orders", 0);
+    try (var producer = producer(kafka, Map.of("acks", "1"))) {
+      send(producer, 0).get();
+      assertEquals(1, kafka.records("orders").size()); // the followers have it too
+      kafka.cutZooKeeper(old);
+      assertNotEquals(old, kafka.leader("orders", 0));
+      send(producer, 0).get();
+    }
+    kafka.mend(old);
+    assertEquals(List.of(), kafka.faults());
+    assertEquals(List.of(1L), lostOffsets(kafka));
   }
 
   @Test

@@ -98,14 +98,18 @@ class CallsTest {
       case "resume": kafka.resume(parseInt(a[0])); break;
       case "freeze": kafka.freeze(parseInt(a[0])); break;
       case "thaw": kafka.thaw(parseInt(a[0])); break;
+      case "cut-zookeeper": kafka.cutZooKeeper(parseInt(a[0])); break;
+      case "mend": kafka.mend(parseInt(a[0])); break;
       case "wait-isr": kafka.waitForIsr(a[0], parseInt(a[1]), Arrays.stream(a[2].split(",")).map(Integer::valueOf).collect(toList()), limit); break;
       case "wait-group": kafka.waitForGroup(a[0], parseInt(a[1]), limit); break;
+      case "wait-reading": kafka.waitUntilReading(a[0], parseInt(a[1]), limit); break;
       case "wait-commit": kafka.waitForCommit(a[0], a[1], parseInt(a[2]), parseInt(a[3]), limit); break;
       case "heal": kafka.heal(); break;
       case "reset": kafka.reset(); break;
       case "fail": kafka.fail(a[0], a[1]); break;
       case "fail-topic": kafka.fail(a[0], a[1], Only.topic(a[2])); break;
       case "lose-answer": kafka.loseAnswer(a[0]); break;
+      case "kill-at": kafka.killAt(a[0], Only.topic(a[1])); break;
       case "aim":
         kafka.fail(a[0], a[1], Only.partition(a[2]), Only.group(a[3]), Only.transactionalId(a[4]), Only.clientId(a[5]), Only.skip(parseInt(a[6])),
             Only.named(a[7]));

@@ -13,12 +13,15 @@ import io.github.zkcontroller.Only;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -120,6 +123,38 @@ class ClusterTest {
       consumer.commitSync(Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(5)));
       kafka.waitForCommit("a b", "orders", 0, 5, PATIENCE);
       assertEquals(kafka.leader("__consumer_offsets", Math.abs("a b".hashCode()) % 3), kafka.coordinator("a b"));
+    }
+  }
+
+  @Test
+  void groupThatReadsGetsTheNextRecord(Cluster kafka) throws Exception {
+    Map<String, Object> settings = Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "a b", "client.id", "slow");
+    try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+        var producer = new KafkaProducer<>(Map.of("bootstrap.servers", kafka.bootstrapServers()), new StringSerializer(), new StringSerializer())) {
+      var mayFetch = new CompletableFuture<Void>();
+      consumer.subscribe(List.of("orders"), new ConsumerRebalanceListener() {
+        @Override
+        public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+          mayFetch.join();
+        }
+
+        @Override
+        public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
+      });
+      var polled = CompletableFuture.supplyAsync(() -> consumer.poll(PATIENCE));
+      try {
+        kafka.waitForGroup("a b", PATIENCE);
+        String error = assertThrows(ClusterException.class, () -> kafka.waitUntilReading("a b", Duration.ZERO)).getMessage();
+        assertContains(error, "slow");
+        assertContains(error, "orders-0");
+      } finally {
+        mayFetch.complete(null);
+      }
+      kafka.waitUntilReading("a b");
+      kafka.waitUntilReading("a b", 1);
+      assertThrows(ClusterException.class, () -> kafka.waitUntilReading("a b", 2, Duration.ZERO));
+      producer.send(new ProducerRecord<>("orders", "tea"));
+      assertEquals("tea", polled.get().iterator().next().value());
     }
   }
 
