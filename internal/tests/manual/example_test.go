@@ -11,15 +11,10 @@ import (
 
 func TestLeaderDies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := zktest.StartCluster(t, zktest.Fixture(), zktest.InMemory(), zktest.Topic("orders", 1, 2))
-		replicas, err := c.Replicas("orders", 0)
-		check(t, err)
-		leader, follower := replicas[0], replicas[1]
-		check(t, c.Pause(t.Context(), follower))
-		producer := c.Client(t, "", kgo.RequiredAcks(kgo.AllISRAcks()))
+		c := zktest.StartCluster(t, zktest.Fixture(), zktest.InMemory(), zktest.Topic("orders", 1, 3))
+		check(t, c.KillAt(zktest.Requests{API: "Produce"}))
+		producer := c.Client(t, "")
 		check(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("tea")}).FirstErr())
-		check(t, c.Kill(t.Context(), leader))
-		check(t, c.Start(t.Context(), leader))
 		if lost, err := c.LostRecordsWith(t.Context(), zktest.LossOptions{Strict: true}); err != nil || len(lost) > 0 {
 			t.Errorf("lost %+v, error %v", lost, err)
 		}
