@@ -2,6 +2,7 @@ package replay
 
 import (
 	"slices"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
@@ -13,6 +14,7 @@ import (
 // sync is no fact about a broker: only the state znode says that.
 type broker struct {
 	unregistered bool
+	joined       time.Time // when the controller last found a new registration
 	process      process
 	paused       string // the words of the fault that keeps it from fetching the followed partition
 
@@ -51,7 +53,7 @@ func (b *broker) learn(s *timeline.State) {
 
 // endProcess forgets all but the disk.
 func (b *broker) endProcess(next process) {
-	*b = broker{unregistered: b.unregistered, process: next, hasFolder: b.hasFolder}
+	*b = broker{unregistered: b.unregistered, joined: b.joined, process: next, hasFolder: b.hasFolder}
 }
 
 // leave applies the end of a registration.
@@ -83,6 +85,7 @@ func (w *world) suffer(note *timeline.Event) {
 	hitsFollowed := len(some) == 0 || w.follows != nil && slices.Contains(some, w.follows.String())
 	for _, id := range note.Brokers {
 		switch b, op := w.broker(id), note.Fault.Op; {
+		case note.Time.Before(b.joined): // the note of another process has come after the fault's effects
 		case op == "kill", op == "crash":
 			b.endProcess(dead)
 		case op == "start", op == "bounce", op == "restart" && b.isDown():

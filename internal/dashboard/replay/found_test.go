@@ -95,7 +95,7 @@ func TestStartedBrokerIsNotDown(t *testing.T) {
 
 func TestBrokerOutlivesItsSession(t *testing.T) {
 	playBoth(t, []string{"fault expire-session 2", "wait 1s"}, func(p *player, r *replay.Replay) {
-		p.wantBox(r.Steps[p.step(r, "broker 2 left"):p.step(r, "broker 2 joined")], 2, "leader no ZooKeeper session")
+		p.wantBox(r.Steps[p.step(r, "broker 2 left"):p.step(r, "broker 2 joined")], 2, "leader not registered")
 	})
 }
 
@@ -128,5 +128,15 @@ func TestLeaderOfAnotherPartitionHasNoSteps(t *testing.T) {
 				p.Errorf("following %s:\n%s", tp, steps)
 			}
 		}
+	})
+}
+
+func TestTwoBrokersLeadAfterACutFromZooKeeper(t *testing.T) {
+	playBoth(t, []string{"load topic=orders&acks=1&rate=2", "wait 1s", "fault cut-zookeeper 2", "wait 9s"}, func(p *player, r *replay.Replay) {
+		r = p.latest(&kafka.TopicPartition{Topic: "orders"})
+		last := r.Steps[len(r.Steps)-1:]
+		p.step(r, "broker 2 keeps the")
+		p.wantBox(last, 2, "leader not registered")
+		p.wantBox(last, 3, "leader")
 	})
 }

@@ -89,6 +89,7 @@ var methods = []Method{
 	{stepMovesWatermark, "Partition.maybeIncrementLeaderHW", "", "brokers/internal/isr/partition.go", "MaybeIncrementLeaderHW"},
 	{stepAnnounces, "ReplicaManager.maybePropagateIsrChanges", "in 3.9, of ZkAlterPartitionManager", "brokers/replica_announce.go", "maybePropagateISRChanges"},
 	{timeline.TruncationEvent, "ReplicaFetcherThread.truncate", "", "brokers/replica_follower.go", "truncate"},
+	{timeline.ReplacedLeaderEvent, "ReplicaFetcherThread.truncate", "", "brokers/replica_follower.go", "truncate"},
 
 	{"Startup", "KafkaController.processStartup", "", "controller/election.go", "onStartup"},
 	{"ControllerChange", "KafkaController.processControllerChange", "", "controller/election.go", "onControllerChange"},

@@ -82,9 +82,9 @@ type Caveat string
 
 // The caveats.
 const (
-	NotNotified Caveat = "not yet notified"     // ZooKeeper has a newer leader epoch than the broker knows of
-	NotNoticed  Caveat = "not yet noticed"      // it is dead, but still registered
-	NoSession   Caveat = "no ZooKeeper session" // it runs, but is not registered, so the controller sends it nothing
+	NotNotified   Caveat = "not yet notified" // ZooKeeper has a newer leader epoch than the broker knows of
+	NotNoticed    Caveat = "not yet noticed"  // it is dead, but still registered
+	NotRegistered Caveat = "not registered"   // it runs without a ZooKeeper session, so the controller sends it nothing
 )
 
 // Batch is the ISR changes that wait for their announcement.
@@ -151,7 +151,7 @@ func (t *teller) drawRole(box *Broker, b *broker) {
 	assigned := slices.Contains(t.assignment.Replicas, box.ID)
 	isNew := b.isNew || t.replicas[box.ID] == statemachine.NonExistentReplica.String()
 	if b.process == outlasting && b.unregistered {
-		box.Caveat = NoSession
+		box.Caveat = NotRegistered
 	}
 	switch {
 	case b.isDown():

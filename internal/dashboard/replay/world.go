@@ -87,6 +87,7 @@ func (w *world) begin(e *event) {
 	}
 	for _, id := range slices.Concat(joined, e.Restarted()) {
 		w.broker(id).register()
+		w.broker(id).joined = e.Time
 	}
 	for _, v := range e.Values {
 		createdHere := slices.ContainsFunc(e.Writes, func(write timeline.Write) bool { return write.Path == v.Path && write.Op == "create" })

@@ -69,3 +69,9 @@ func TestUnregisteredBrokerIsDown(t *testing.T) {
 	listed.Values = []timeline.Value{{Path: zkpaths.BrokerIDs, Listed: true, Children: []string{"1", "2"}, Count: 2}}
 	wantRoles(t, ringOf(listed, e), "leader", "in sync", "down")
 }
+
+func TestLateNoteOfAStartDoesNotUndoItsEffects(t *testing.T) {
+	joined, started := sending(watch(3, 20, "BrokerChange", zkpaths.BrokerIDs), "LeaderAndIsr", 2), fault(19.9, "broker 2 started")
+	joined.Brokers, joined.Joined, started.Fault = ids{2}, ids{2}, &eventlog.Fault{Op: "start"}
+	wantRoles(t, ringOf(sending(reassignment(), "LeaderAndIsr", 1, 2), brokerLeft(2, 10), joined, started), "leader", "in sync")
+}
