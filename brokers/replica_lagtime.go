@@ -20,7 +20,7 @@ type ownLagTime struct {
 }
 
 func (e ownLagTime) apply(b *Broker, now time.Time) {
-	if p := b.partitions[e.tp]; p != nil && p.ownLag == 0 {
+	if p := b.partitions[e.tp]; p != nil && p.ownLag != e.lag {
 		p.ownLag = e.lag
 		b.checkOwnLag(now, p)
 	}

@@ -47,6 +47,10 @@ func (s *scene) undoFaults(ctx context.Context, v *session) error {
 	for _, id := range s.killed {
 		errs = append(errs, v.revive(ctx, id))
 	}
+	if s.cutOff.Load() {
+		_, err := v.Fault(ctx, brokers.FaultRequest{Broker: s.a, Op: "mend"}) // which is refused like the resume below
+		errs = append(errs, err)
+	}
 	for _, id := range s.paused {
 		// A broker refuses this only if it is down, and then it has forgotten its faults.
 		_, err := v.Fault(ctx, brokers.FaultRequest{Broker: id, Op: "resume", Partitions: s.partitionNames()})

@@ -2,25 +2,10 @@ package actions
 
 import (
 	"context"
-	"fmt"
-	"math"
-	"slices"
-	"strings"
-	"sync/atomic"
-	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/kafka"
-)
-
-const (
-	ordersPerStep = 3
-	// readingTime is how long the paused followers stay in the ISR, and how long the producer waits for them.
-	readingTime = time.Hour
 )
 
 func lostRecords() script {
@@ -71,48 +56,8 @@ func lostRecords() script {
 		}}}
 }
 
-// orders is what the story's producers have been told.
-type orders struct {
-	acked   atomic.Int64
-	failure atomic.Pointer[error]
-	stop    []func() // each ends a producer, and waits for it
-}
-
-// order sends a few numbered records. It does not wait for the answer, which may come in a later step.
-func (s stage) order(acks string, first int) *Plan {
-	var values []string
-	for n := range ordersPerStep {
-		values = append(values, fmt.Sprint("order ", first+n))
-	}
-	args := slices.Concat([]string{"--bootstrap-server", strings.Join(s.Bootstrap(), ","), "--topic", s.tp.Topic, "--producer-property", "acks=" + acks},
-		optional("--producer.config", s.ConnectFlags().ClientFile))
-	line := fmt.Sprintf("seq -f 'order %%g' %d %d | kafka-console-producer.sh%s", first, first+ordersPerStep-1, strings.TrimPrefix(report.Command(args...), report.Command()))
-	return &Plan{Commands: []string{line}, act: func(ctx context.Context, v *session) error {
-		if err := s.await(ctx, v, view.led); err != nil {
-			return err
-		}
-		client, err := newClient(v.ClientAccess(), append(producerOptions(Load{Topic: s.tp.Topic, Acks: acks}, readingTime),
-			kgo.RecordRetries(math.MaxInt32), kgo.UnknownTopicRetries(-1), kgo.ProducerLinger(retryPause))...) // the linger makes them one batch
-		if err != nil {
-			return err
-		}
-		s.orders.stop = append(s.orders.stop, client.Close)
-		for _, value := range values {
-			client.Produce(v.runner.ctx, kgo.StringRecord(value), func(_ *kgo.Record, err error) {
-				if err != nil {
-					s.orders.failure.Store(&err)
-				} else {
-					s.orders.acked.Add(1)
-				}
-			})
-		}
-		return nil
-	}}
-}
-
 func (s stage) pauseFollowers() []*Plan {
-	patience := &Plan{act: func(context.Context, *session) error { s.SetLagTime(s.a, s.tp, readingTime); return nil }}
-	return []*Plan{patience, s.fault("pause", s.b), s.fault("pause", s.c)}
+	return []*Plan{s.lagTime(readingTime), s.fault("pause", s.b), s.fault("pause", s.c)}
 }
 
 func (s stage) killLeader() []*Plan {
@@ -133,30 +78,15 @@ func (s stage) electPreferred() *Plan {
 	}}
 }
 
-// whenAcked is like when, and also asks for the producers' acknowledgments so far.
-func (w view) whenAcked(acked int64, there bool, format string, args ...any) (string, error) {
-	if err := w.orders.failure.Load(); err != nil {
-		return "", fmt.Errorf("an order was refused: %w; leave the story and begin it again", *err)
-	}
-	return when(there && w.orders.acked.Load() == acked, format, args...)
-}
-
-// committed reports whether exactly these brokers are in sync, and all know their logs to be committed up to end.
-func (w view) committed(end int64, ids ...kafka.BrokerID) bool {
-	return w.inSync(ids...) && !slices.ContainsFunc(ids, func(id kafka.BrokerID) bool { return w.log(id).End != end || w.log(id).HighWatermark != end })
-}
-
 // loss returns the timeline's words about the records that the election of the present leader has lost, or "".
 func (w view) loss() string {
-	for kept := range w.Events().Back(math.MaxUint64) {
-		if kept.Seq() <= w.since {
-			break
-		}
-		if e := kept.Event(); e.Name == timeline.RecordsLostEvent && e.Partition == w.tp.String() && e.Losses[0].Election.LeaderEpoch == w.state.LeaderEpoch {
-			return e.Because
-		}
+	e := w.latest(func(e *timeline.Event) bool {
+		return e.Name == timeline.RecordsLostEvent && e.Losses[0].Election.LeaderEpoch == w.state.LeaderEpoch
+	})
+	if e == nil {
+		return ""
 	}
-	return ""
+	return e.Because
 }
 
 func seeOrdersCopied(w view) (string, error) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -77,7 +78,8 @@ type scene struct {
 	// What the steps have done, for the conditions and the cleanup.
 	created        bool
 	paused, killed []kafka.BrokerID
-	before         Load // the producer's figures at the last fault
+	cutOff         atomic.Bool // broker a, from ZooKeeper; the producers read it too
+	before         Load        // the producer's figures at the last fault
 	frozen         *cluster.Frozen
 	frozenEpoch    int32
 	answer         chan kafka.ErrorCode // of the frozen controller to the work that it was given

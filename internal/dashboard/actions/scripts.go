@@ -11,7 +11,7 @@ const (
 )
 
 func scripts() []script {
-	return []script{laggingFollower(), leaderDies(), belowMinISR(), reassignment(), deletion(), controllerFailover(), batching(), lostRecords()}
+	return []script{laggingFollower(), leaderDies(), belowMinISR(), reassignment(), deletion(), controllerFailover(), batching(), lostRecords(), replacedLeader()}
 }
 
 func createOnThree(minISR int) func(stage) []*Plan {

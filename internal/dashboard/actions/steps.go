@@ -73,6 +73,8 @@ func (s stage) fault(op string, id kafka.BrokerID) *Plan {
 			s.paused = append(s.paused, id)
 		case "kill":
 			s.killed = append(s.killed, id)
+		case "cut-zookeeper", "mend":
+			s.cutOff.Store(op != "mend")
 		case "start":
 			s.killed = kafka.Without(s.killed, []kafka.BrokerID{id})
 			return v.revive(ctx, id)

@@ -83,6 +83,7 @@ var sights = map[string][]string{
 	"deletion":            {whole, "[7 8] of [7 8 20]", "marked", "gone"},
 	"controller-failover": {whole, whole, whole},
 	"lost-records":        {whole, whole, "[7 20] of [7 8 20]", "[7 20] of [7 8 20]", whole, whole, "[7 20] of [7 8 20]"},
+	"replaced-leader":     {whole, "[7 20] of [7 8 20]", "[7 20] of [7 8 20]", "[7 20] of [7 8 20]", whole},
 	"batching":            {whole, "[7 8] of [7 8 20]", whole, whole},
 }
 

@@ -24,7 +24,7 @@ type view struct {
 	controller      kafka.BrokerID
 	controllerEpoch int32
 	alive           map[kafka.BrokerID]bool
-	hosted          map[kafka.BrokerID]brokers.PartitionSnapshot // by live brokers
+	hosted          map[kafka.BrokerID]brokers.PartitionSnapshot // by brokers that run
 	known           map[kafka.BrokerID]int32                     // the controller epoch that each has heard of
 	first           *brokers.Snapshot                            // of broker a; nil if it is down
 	load            Load
@@ -40,7 +40,7 @@ func (s *scene) look(ctx context.Context, v *session) (w view, err error) {
 		if w.alive[id], err = v.exists(ctx, zkpaths.BrokerPath(id)); err != nil {
 			return w, err
 		}
-		if !w.alive[id] {
+		if runsUnregistered := id == s.a && s.cutOff.Load(); !w.alive[id] && !runsUnregistered {
 			continue
 		}
 		b, err := v.Snapshot(ctx, id)
@@ -119,6 +119,19 @@ func (w view) report() string {
 		}
 	}
 	return ""
+}
+
+// latest returns the last event of the story that names its partition and is wanted, or nil.
+func (w view) latest(wanted func(*timeline.Event) bool) *timeline.Event {
+	for kept := range w.Events().Back(math.MaxUint64) {
+		if kept.Seq() <= w.since {
+			break
+		}
+		if e := kept.Event(); e.Partition == w.tp.String() && wanted(&e) {
+			return &e
+		}
+	}
+	return nil
 }
 
 // flows reports whether records have been acknowledged since the last fault.

@@ -68,6 +68,13 @@ var sights = map[string][]sight{
 		{copies: []string{"8 pending - -"}},
 		{copies: []string{"8 - committed committed", "8 diverged - -"}, drawn: map[string]string{`[data-key="8-2"]`: "diverged from the leader", `[data-key="8-3"]`: "order 12"},
 			also: func(s screen, _ []int) bool { return len(s.saying("records lost")) <= 1 }}},
+	"replaced-leader": {{copies: []string{"2 committed committed committed"}},
+		{copies: []string{"2 committed committed committed"}, says: []string{"leader {a} → {b}"}, lights: []string{"/brokers/ids watcher fired", "broker {b} LeaderAndIsr"}},
+		{copies: []string{"5 - committed committed", "5 diverged - -"}, says: []string{"acknowledged records lost", "with acks=1"},
+			drawn: map[string]string{`[data-key="5-0"]`: "acknowledged, but lost", `[data-key="5-1"]`: "order 9"}},
+		{copies: []string{"8 diverged - -"}, lights: []string{"broker {a} proposes"}},
+		{copies: []string{"8 committed committed committed"}, says: []string{"truncated its log from offset 9 to 3"},
+			drawn: map[string]string{`[data-key="3-1"]`: "order 7", `[data-key="8-1"]`: "order 12"}}},
 	// Which rule acts depends on the machine's speed. Package actions checks that on virtual time.
 	"batching": {{axis: ".max-delay .over"}, {axis: ".releases circle", lights: []string{"/isr_change_notification broker {a} writes"}}, {axis: ".linger rect"}, {axis: ".changes circle"}},
 }
