@@ -26,6 +26,7 @@ func (in Inside) AddBroker(ctx context.Context, id *kafka.BrokerID, rack string)
 	if err != nil {
 		return Member{}, fmt.Errorf("start broker %d: %w", e.node.ID(), err)
 	}
+	in.handover.awaitReserveRelieved(ctx)
 	in.awaitReactionBriefly(ctx, e, "start", 0)
 	return e.member(), nil
 }

@@ -160,12 +160,19 @@ func (h *handover) fault(ctx context.Context, e *brokerNode, r brokers.FaultRequ
 		}
 		e.candidate.follow((*candidate).restart)
 	}
-	if opHas(effect, candidateReturns) && !e.isCutFromZooKeeper() && h.reserve.entered.Load() {
+	if opHas(effect, candidateReturns) && !e.isCutFromZooKeeper() {
+		h.awaitReserveRelieved(ctx)
+	}
+	return resp, nil
+}
+
+// awaitReserveRelieved is called when a broker can be elected again. Until it is, the brokers list the reserve.
+func (h *handover) awaitReserveRelieved(ctx context.Context) {
+	if h.reserve.entered.Load() {
 		ctx, cancel := context.WithTimeout(ctx, handoverTimeout)
 		defer cancel()
 		h.awaitSuccessor(ctx, h.reserve)
 	}
-	return resp, nil
 }
 
 // BeforeExpiry moves the controller out of a broker whose session the caller is about to expire.

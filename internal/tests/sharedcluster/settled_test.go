@@ -29,6 +29,18 @@ func TestEachCallReturnsWhenItsEffectCanBeSeen(t *testing.T) {
 	}
 }
 
+func TestAddedBrokerTakesTheRoleIfAllOthersAreDown(t *testing.T) {
+	inBubble(t, "3.9", func(t *testing.T) {
+		s := start(t, zktest.InMemory())
+		for id := range kafka.BrokerID(3) {
+			check(t, s.Kill(t.Context(), id+1))
+		}
+		_, err := s.AddBroker(t.Context(), "")
+		check(t, err)
+		s.mustBeSettled("add-broker")
+	})
+}
+
 func playCalls(t *testing.T, seed uint64, options ...zktest.Option) {
 	p := player{start(t, options...), rand.New(rand.NewPCG(seed, 1))}
 	var offsets kadm.Offsets // a coordinator with nothing to load is there at once
@@ -69,6 +81,9 @@ func (s site) mustBeSettled(after string) {
 		}
 		m := s.ask(addresses[id-1], &kmsg.MetadataRequest{Version: 9}).(*kmsg.MetadataResponse)
 		listed := slices.DeleteFunc(m.Brokers, func(b kmsg.MetadataResponseBroker) bool {
+			if int(b.NodeID) > len(addresses) {
+				fail("lists %d, which is no broker", b.NodeID)
+			}
 			return fmt.Sprint(b.Host, ":", b.Port) != addresses[b.NodeID-1]
 		})
 		if len(listed) != len(live) {
