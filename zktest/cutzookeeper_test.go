@@ -127,3 +127,11 @@ func TestRefusedAlterPartitionIsLoggedOnce(t *testing.T) {
 		}
 	}, zktest.Fixture(), zktest.Log(log), zktest.Topic("t", 1, 3))
 }
+
+// An old release looks for the controller in ZooKeeper.
+func TestBrokerWithoutZooKeeperStops(t *testing.T) {
+	onLossScene(t, func(s *lossScene) {
+		check(s.t, s.CutZooKeeper(s.ctx, s.leader))
+		check(s.t, s.Stop(briefly(s.t), s.leader))
+	})
+}

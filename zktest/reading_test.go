@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -163,5 +165,26 @@ func TestWaitForReadingRefusesOtherKindsOfGroups(t *testing.T) {
 		if waited := time.Since(began); waited > time.Second {
 			t.Errorf("refused after %v", waited)
 		}
+	})
+}
+
+// The connection stands for an earlier owner with the same client id.
+func TestOnlyFetchesSinceTheRebalanceCount(t *testing.T) {
+	withConsumerProtocol(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+		conn, err := wire.Dial(ctx, c.Bootstrap()[0], wire.DialOptions{ClientID: "kgo", Dialer: c.DialKafka})
+		check(t, err)
+		fetch := func() {
+			_, err := conn.Request(ctx, consumerFetch("orders", 2))
+			check(t, err)
+		}
+		fetch()
+		assignment := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "orders", Partitions: []int32{0, 1}}}}
+		soleMember(ctx, t, c, "consumer", nil, assignment.AppendTo(nil))
+		wantError(t, c.AwaitReading(briefly(t), "billing", 1), "has not fetched orders-0, orders-1")
+		fetch()
+		check(t, c.AwaitReading(briefly(t), "billing", 1))
+		conn.Close()
+		synctest.Wait()
+		wantError(t, c.AwaitReading(briefly(t), "billing", 1), "has not fetched orders-0, orders-1")
 	})
 }
