@@ -47,7 +47,7 @@ func changeAround(ring *timeline.Ring, seq uint64) []*timeline.Kept {
 		return all[len(all)-1:]
 	}
 	later, _ := ring.After(seq, searched)
-	all = behindTheirCauses(slices.DeleteFunc(append(all, later...), func(k *timeline.Kept) bool { return !matters(k) }))
+	all = behindTheirCauses(slices.DeleteFunc(append(all, later...), func(k *timeline.Kept) bool { return !matters(k) }), nil)
 	own := slices.IndexFunc(all, func(k *timeline.Kept) bool { return k.Seq() == seq })
 	announced, first := announcedZnodes(all), 0
 	for i := 1; i < len(all); i++ {

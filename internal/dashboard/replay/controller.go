@@ -64,7 +64,7 @@ func (t *teller) handle(e *event) {
 // tellElectionWatch tells the watch that a takeover began with, if that is an earlier event. A dedicated controller
 // first checks whether it may lead, so the watch itself has no effect, and is not part of the change.
 func (t *teller) tellElectionWatch(e *event) {
-	if !e.TookOver || e.Cause == nil || e.Cause.Notice != "" {
+	if !e.TookOver || e.Cause == nil || e.Cause.Notice != "" || e.Name == (events.Startup{}).Name() {
 		return
 	}
 	n := 0

@@ -120,17 +120,6 @@ func TestReassignmentSaysThatItWaitsForAPausedBroker(t *testing.T) {
 	})
 }
 
-// Broker 2 and broker 1 each remove a follower at the same check, which makes one change.
-func TestLeaderOfAnotherPartitionHasNoSteps(t *testing.T) {
-	playBoth(t, []string{"load topic=orders&acks=1&rate=20", "pause broker=3", "pause broker=2", "wait 6s"}, func(p *player, r *replay.Replay) {
-		for _, tp := range r.Choices {
-			if steps := transcript(p.latest(&tp).Steps); strings.Count(steps, "without broker") != 1 {
-				p.Errorf("following %s:\n%s", tp, steps)
-			}
-		}
-	})
-}
-
 func TestTwoBrokersLeadAfterACutFromZooKeeper(t *testing.T) {
 	playBoth(t, []string{"load topic=orders&acks=1&rate=2", "wait 1s", "fault cut-zookeeper 2", "wait 9s"}, func(p *player, r *replay.Replay) {
 		r = p.latest(&kafka.TopicPartition{Topic: "orders"})

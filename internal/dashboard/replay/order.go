@@ -20,7 +20,12 @@ import (
 
 // behindTheirCauses moves each leader's line behind the event that wrote the version which it is based on. That must be
 // done for all partitions before the events are divided into changes, or a quick leader's line ends the change before.
-func behindTheirCauses(all []*timeline.Kept) []*timeline.Kept {
+// With only set, it does that for one partition, and does not search large events.
+func behindTheirCauses(all []*timeline.Kept, only *kafka.TopicPartition) []*timeline.Kept {
+	var scope timeline.Scope
+	if only != nil {
+		scope = timeline.ScopeOf(*only)
+	}
 	type base struct {
 		kafka.TopicPartition
 		epoch, version int32
@@ -36,10 +41,10 @@ func behindTheirCauses(all []*timeline.Kept) []*timeline.Kept {
 		if e.ISR != nil && e.ISR.Proposal == nil {
 			behind[k] = max(2*i, 2*(i+1+causeOfOldLine(e, all[i+1:]))+1)
 		}
-		if e.Seq == 0 || len(lines) == 0 {
+		if e.Seq == 0 || len(lines) == 0 || only != nil && k.Large() {
 			continue
 		}
-		for c := range k.Changes(timeline.Scope{}) {
+		for c := range k.Changes(scope) {
 			for _, line := range lines[base{c.Name(), c.To.Epoch, c.To.Version}] {
 				if c.Cause != timeline.Seen {
 					behind[line] = 2*i + 1
@@ -146,6 +151,10 @@ func (m *moment) precedes(e *event) bool {
 		return c.Cause == timeline.CauseAlterPartition && c.To.Version == p.Version+1
 	}
 	readsNewer := e.read != nil && e.read.Epoch >= p.LeaderEpoch && e.read.Version > p.Version
+	tookEffect := writesZnode(m.Event) || m.Name == timeline.ISRChangeEvent
+	if !tookEffect && e.Time.Before(p.Began) { // a replaced leader builds on a version that every event finds outdated
+		readsNewer = false
+	}
 	return readsNewer || slices.ContainsFunc(e.changes, grants)
 }
 
@@ -158,5 +167,13 @@ func (m *moment) follows(e *event) bool {
 	if !m.isUnanswered() && !writesZnode(m.Event) { // it ends with the controller's answer, or with the write that overtook it
 		seen++
 	}
-	return slices.ContainsFunc(e.changes, func(c timeline.Change) bool { return c.To.Version == seen })
+	return slices.ContainsFunc(e.changes, func(c timeline.Change) bool { return c.To.Version == seen }) || m.addsReturnedBroker(e)
+}
+
+// addsReturnedBroker reports whether m adds a follower that fetches because e has found it registered again. Such an
+// event need not write the state znode, so here no version gives the order.
+func (m *moment) addsReturnedBroker(e *event) bool {
+	returned := slices.Concat(e.Joined, e.Restarted())
+	adds := slices.ContainsFunc(kafka.Without(m.ISR.To, m.ISR.From), func(id kafka.BrokerID) bool { return slices.Contains(returned, id) })
+	return adds && !e.Time.After(m.ISR.Proposal.Began) && !m.precedes(e)
 }

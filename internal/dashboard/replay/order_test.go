@@ -113,3 +113,27 @@ func TestMaximalISRKeepsALeavingFollower(t *testing.T) {
 		t.Errorf("the leader is %+v", b)
 	}
 }
+
+// The controller's event is recorded at its end, when the leader may have acted on its requests already.
+func TestQuickLeaderOfAnEarlierChangeKeepsItsISR(t *testing.T) {
+	grown := proposal(0, eventlog.ViaZnode, 1, 1, ids{1, 2}, ids{1, 2, 3})
+	r := Build(ringOf(grown, reassignment(), fault(10, "broker 2 resumed")), Query{Event: 3, Follow: &kafka.TopicPartition{Topic: "orders"}})
+	if got := r.Steps[0].Own[1].Says; got != "leader 1, ISR [1,2,3], leader epoch 1" {
+		t.Errorf("the state znode has %s", got)
+	}
+}
+
+func TestFollowerCatchesUpAfterItHasRegistered(t *testing.T) {
+	joined := sending(watch(1, 0.1, "BrokerChange", zkpaths.BrokerIDs), "LeaderAndIsr", 2)
+	joined.Brokers, joined.Joined = ids{2}, ids{2}
+	r := latest(t, ringOf(fault(0, "broker 2 started"), proposal(0.2, eventlog.ViaZnode, 1, 1, ids{1}, ids{1, 2}), joined))
+	wantSteps(t, r, "started", "broker 2 joined", "sends LeaderAndIsr", "has caught up", "writes the ISR")
+}
+
+func TestReplacedLeadersProposalKeepsItsPlace(t *testing.T) {
+	stuck := proposal(8, eventlog.ViaAlterPartition, 0, 0, ids{1, 2}, ids{1})
+	stuck.Proposal.Waits, stuck.Proposal.Result = true, "it has had no answer for a second"
+	later := changing(watch(1, 0, "ZkPartitionReassignment", zkpaths.ReassignPartitions), timeline.CauseEpochBump, 5, 5, ids{1, 2}, ids{1, 2})
+	r := Build(ringOf(later, stuck), Query{From: 1})
+	wantSteps(t, r, "queues ZkPartitionReassignment", "raises the leader epoch", "asks the controller", "still unconfirmed")
+}

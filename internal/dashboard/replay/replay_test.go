@@ -138,6 +138,12 @@ func TestTakeoverOfADedicatedControllerBeginsWithItsWatcher(t *testing.T) {
 	}
 }
 
+func TestRestartedCandidateHasNoWatchOfItsEarlierLife(t *testing.T) {
+	deleted, started := watch(1, 0, "Reelect", zkpaths.Controller), watch(2, 50, "Startup", "")
+	started.Cause, started.TookOver = &controller.Cause{Process: "session started"}, true
+	wantSteps(t, latest(t, ringOf(deleted, sending(started, "UpdateMetadata", 1))), "Controller 1 took over", "sends UpdateMetadata")
+}
+
 func TestAnEventLateInALongChangeHasItsSteps(t *testing.T) {
 	lines := []any{reassignment()}
 	for i := range int32(2 * maxSteps) {
@@ -213,6 +219,16 @@ func TestKilledBrokerIsDownBeforeTheControllerNotices(t *testing.T) {
 		if b.Says != "down" || b.Caveat != caveat {
 			t.Errorf("step %d draws %+v", step+1, b)
 		}
+	}
+}
+
+func TestLeaderOfAnotherPartitionHasNoSteps(t *testing.T) {
+	other, own := proposal(0, eventlog.ViaZnode, 0, 0, ids{3, 2}, ids{3}), proposal(0, eventlog.ViaZnode, 0, 0, ids{1, 2}, ids{1})
+	other.Broker, other.Partition = 3, 1
+	follow := Query{Event: 1, Follow: &kafka.TopicPartition{Topic: "orders"}}
+	wantSteps(t, Build(ringOf(other, own), follow), "proposes the ISR [1]", "Broker 1 writes")
+	if alone := Build(ringOf(other), follow); alone.Follows.Partition != 1 {
+		t.Errorf("the steps of broker 3 are drawn for %s", alone.Follows)
 	}
 }
 

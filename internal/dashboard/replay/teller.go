@@ -63,29 +63,28 @@ func newTeller(ring *timeline.Ring, follows *kafka.TopicPartition) *teller {
 
 // recall applies the events before a change, without steps.
 func (t *teller) recall(change []*timeline.Kept) {
-	var earlier []*event
+	var earlier []*timeline.Kept
 	first, n := change[0].Seq(), 0
 	moved := slicesx.Filter(change, func(k *timeline.Kept) bool { return k.Seq() < first }) // see behindTheirCauses
 	for k := range t.ring.Back(first - 1) {
-		switch {
-		case slices.Contains(moved, k):
-		case k.Large():
-			earlier = append(earlier, &event{Event: k.Head(), kept: k})
-		case matters(k) || len(k.Head().Values) > 0:
-			e := &event{Event: k.Head(), kept: k}
-			if t.follows != nil {
-				e.narrow(*t.follows)
-			}
-			earlier = append(earlier, e)
+		if addsFacts := matters(k) || len(k.Head().Values) > 0; addsFacts && !slices.Contains(moved, k) {
+			earlier = append(earlier, k)
 		}
 		if n++; n == searched {
 			break
 		}
 	}
 	slices.Reverse(earlier)
-	for _, m := range inOrder(earlier) {
-		t.tell(m)
-		if m.kept.Large() {
+	if t.follows != nil {
+		earlier = behindTheirCauses(earlier, t.follows)
+	}
+	for _, k := range earlier {
+		e := &event{Event: k.Head(), kept: k}
+		if t.follows != nil && !k.Large() {
+			e.narrow(*t.follows)
+		}
+		t.tell(moment{event: e})
+		if k.Large() {
 			t.forgetPartition()
 		}
 	}

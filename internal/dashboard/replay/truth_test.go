@@ -179,7 +179,7 @@ var claims = map[*regexp.Regexp][]string{
 	regexp.MustCompile(`^Broker (\d+) (?:answers|writes|checks|started|paused|resumed|slowed)`):    {"down"},
 	regexp.MustCompile(`^Broker (\d+) (?:killed|crashed)\.`):                                       {"leader", "in sync", "out of sync", "no replica"},
 	regexp.MustCompile(`(?i)controller (\d+) (?:took over|takes over|resigns)`):                    {"down"},
-	regexp.MustCompile(`^Brokers? ([\d, and]+) (?:has|have) caught up`):                            {"down", "no replica", "leader"},
+	regexp.MustCompile(`^Brokers? ([\d, and]+) (?:has|have) caught up`):                            {"down", "starting", "no replica", "leader"},
 	regexp.MustCompile(`^Broker (\d+) writes the ISR`):                                             {"in sync", "out of sync", "no replica"},
 	regexp.MustCompile(`BrokerChange: brokers? ([\d, and]+) (?:joined the cluster|restarted)\.\z`): {"down"},
 }
