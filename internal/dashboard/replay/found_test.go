@@ -95,7 +95,10 @@ func TestStartedBrokerIsNotDown(t *testing.T) {
 
 func TestBrokerOutlivesItsSession(t *testing.T) {
 	playBoth(t, []string{"fault expire-session 2", "wait 1s"}, func(p *player, r *replay.Replay) {
-		p.wantBox(r.Steps[p.step(r, "broker 2 left"):p.step(r, "broker 2 joined")], 2, "leader not registered")
+		// Its caveat depends on whether the controller has found it gone, or already back.
+		if b := r.Steps[p.step(r, "broker 3 is elected")].Brokers[1]; b.Says != "leader" || b.Caveat == "" {
+			p.Errorf("when its successor is elected, broker 2 is drawn as %+v", b)
+		}
 	})
 }
 
