@@ -103,6 +103,27 @@ func TestReadingGroupMissesNoRecord(t *testing.T) {
 	}
 }
 
+// In the consumer protocol a group is stable before that is replicated, and its member is told only afterward.
+func TestFetchesBeforeAnUnreplicatedAssignmentDoNotCount(t *testing.T) {
+	withConsumerProtocol(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+		member := slowMember(t, c, "billing", kgo.ServerSideBalancer())
+		check(t, c.AwaitReading(ctx, "billing", 1))
+		coordinator, err := c.Coordinator(ctx, "billing")
+		check(t, err)
+		check(t, c.Reset(ctx))
+		// The member goes on fetching until its heartbeat fails.
+		check(t, c.DelayRequests(zktest.Requests{API: "ConsumerGroupHeartbeat", Times: 1}, 2*time.Second))
+		check(t, c.Pause(ctx, coordinator%3+1))
+		check(t, c.AwaitGroup(ctx, "billing", 1))
+
+		soon, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		wantError(t, c.AwaitReading(soon, "billing", 1), "has not fetched orders-0, orders-1")
+		check(t, c.Heal(ctx))
+		mustReadBoth(ctx, t, c, "billing", member)
+	})
+}
+
 func TestWaitForReadingNamesWhoHasNotFetched(t *testing.T) {
 	withConsumerProtocol(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 		member := slowMember(t, c, "billing")

@@ -24,6 +24,7 @@ type Set struct {
 
 type rebalance struct {
 	at    uint64 // the clock at its latest step
+	epoch int32  // the group's epoch or generation
 	ended bool
 }
 
@@ -65,13 +66,17 @@ func (c *Connection) Fetched(tp kafka.TopicPartition) {
 }
 
 // Rebalancing notes a step of a group's rebalance, which may be its end.
-func (s *Set) Rebalancing(group string, ended bool) {
+func (s *Set) Rebalancing(group string, epoch int32, ended bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.noteStep(group, epoch, ended)
+}
+
+func (s *Set) noteStep(group string, epoch int32, ended bool) {
 	if s.rebalances == nil {
 		s.rebalances = map[string]rebalance{}
 	}
-	s.rebalances[group] = rebalance{s.clock.Add(1), ended}
+	s.rebalances[group] = rebalance{s.clock.Add(1), epoch, ended}
 }
 
 // Forget is called for a group that has no members left.
@@ -92,19 +97,20 @@ func (s *Set) Reset() {
 type Read struct{ ClientID, Partition string }
 
 // SinceRebalance counts the connections that have fetched each partition since a group's last rebalance. The caller
-// must have found the group stable.
-func (s *Set) SinceRebalance(group string) map[Read]int {
+// must have found the group stable. epoch is the one that it found, or 0 for a classic group.
+func (s *Set) SinceRebalance(group string, epoch int32) map[Read]int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	last, known := s.rebalances[group]
-	if known && !last.ended {
-		// A coordinator reports the end only once it is replicated, and so never if it dies first.
-		last = rebalance{s.clock.Add(1), true}
-		s.rebalances[group] = last
+	// A coordinator reports the end only once it is replicated, and so never if it dies first. In the consumer
+	// protocol, that holds for the beginning too.
+	endUnreported, allUnreported := known && !last.ended, last.epoch < epoch
+	if endUnreported || allUnreported {
+		s.noteStep(group, epoch, true)
 	}
 	count := map[Read]int{}
 	for c := range s.connections {
-		c.countSince(last.at, count)
+		c.countSince(s.rebalances[group].at, count)
 	}
 	return count
 }

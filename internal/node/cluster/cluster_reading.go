@@ -32,7 +32,7 @@ func (n *notes) noteRebalance(t groups.Transition) {
 	case t.To == groups.Empty:
 		n.readers.Forget(t.Group)
 	case t.To != groups.Dead: // a replaced coordinator resigns late
-		n.readers.Rebalancing(t.Group, t.To == groups.Stable)
+		n.readers.Rebalancing(t.Group, t.Generation, t.To == groups.Stable)
 	}
 }
 
@@ -44,7 +44,11 @@ func (in Inside) checkReading(ctx context.Context, g Group) error {
 	if unowned := in.unowned(g); len(unowned) > 0 {
 		return fmt.Errorf("no member has been given %s", humanize.List(unowned))
 	}
-	fetches := in.brokers.o.notes.readers.SinceRebalance(g.Name)
+	var epoch int32
+	if g.Consumer != nil {
+		epoch = g.Consumer.Epoch
+	}
+	fetches := in.brokers.o.notes.readers.SinceRebalance(g.Name, epoch)
 	unread := g.unread(fetches)
 	if len(unread) > 0 {
 		return cmp.Or(in.checkLeadersAreOwn(unread),
