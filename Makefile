@@ -170,7 +170,8 @@ incidents: build ## incidents on real Kafka, under its controller and under ours
 		./internal/tests/incidents -incidents.all -incidents.seed $(or $(SEED),1) -incidents.count $(or $(COUNT),3) -incidents.pairs $(or $(PAIRS),0)
 
 .PHONY: clients
-clients: build ## producers and consumers of five languages, and two clients' own suites, over emulated brokers
+clients: build ## client libraries of five languages, also with their defaults (RUNS times), and two clients' own suites
+	REQUIRE_REAL=bash,kafka,node,python $(TEST) $(SYSTEM) -timeout 2h ./defaults -runs $(or $(RUNS),1)
 	REQUIRE_REAL=bash,kafka,kcat,node,python $(TEST) $(SYSTEM) -run 'TestClientPrograms|TestKcat|TestFranzGo' ./kafka
 	scripts/judges.sh full kgo kafkapython
 

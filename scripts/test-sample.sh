@@ -36,6 +36,9 @@ echo "=== the wrappers"
 sample $system/pytest TestTableOfCalls TestUsersTests
 skip='TestJUnit/^(page|methods|killed|missing)' sample $system/junit TestJUnit
 
+echo "=== clients with their default settings"
+skip='TestDefaults/^(java4|sarama|kafka-go|aiokafka|kafkajs)$' sample $system/defaults TestDefaults TestKillAtProduce
+
 echo "=== the browser"
 sample $system/browser TestClusterIsShown TestKilledBrokerLosesItsLeaders TestMoveByZnodeAndByItsCommand TestHostileZnodesStayText TestEachStepHasAnAddress
 

@@ -28,7 +28,7 @@ tools() {
 if [ "$*" = lint ]; then
   tools lint ruff mypy pytest hatchling
   cd "$here"
-  files=(--config ruff.toml --no-cache . "$root"/{internal/tests/system/pytest,examples,bench,scripts})
+  files=(--config ruff.toml --no-cache . "$root"/{internal/tests/system/{pytest,defaults},examples,bench,scripts})
   code=0
   "$bin/ruff" check --quiet "${files[@]}" || code=1
   "$bin/ruff" format --quiet --diff "${files[@]}" || code=1

@@ -6,15 +6,16 @@ import (
 	"testing"
 )
 
-// clientParts names the part that each client library needs. sarama needs only Go.
-var clientParts = map[string]string{"confluent": Python, "kafka-python": Python, "kafkajs": Node, "java": Kafka}
+// clientParts names the part that each client library needs. Those in Go need none.
+var clientParts = map[string]string{"aiokafka": Python, "confluent": Python, "kafka-python": Python, "kafkajs": Node, "java": Kafka, "java4": Kafka}
 
 // ClientProgram installs a client library below .cache with scripts/clients.sh, and returns the
 // command that runs our program for it.
 func ClientProgram(t testing.TB, client string) []string {
 	t.Helper()
 	Require(t, Bash)
-	if part, ok := clientParts[strings.TrimSuffix(client, "-admin")]; ok {
+	library := strings.TrimSuffix(strings.TrimSuffix(client, "-admin"), "-defaults")
+	if part, ok := clientParts[library]; ok {
 		Require(t, part)
 	}
 	cmd := Command(t.Context(), filepath.Join(Root(), "scripts", "clients.sh"), client)
