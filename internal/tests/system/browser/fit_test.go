@@ -3,6 +3,8 @@ package browser
 import (
 	"fmt"
 	"testing"
+
+	"github.com/chromedp/chromedp/kb"
 )
 
 // The window of a laptop without the browser's own bars, and half of a large screen.
@@ -40,6 +42,10 @@ func TestWholeDrawingFitsOrdinaryScreens(t *testing.T) {
 		p.showsWholeDrawing()
 		p.cutsNothingOff()
 		p.screenshot(fmt.Sprint(width))
+	}
+	p.resize(halfWidth, laptopHeight)
+	for !p.step(kb.ArrowRight).Last {
+		p.cutsNothingOff()
 	}
 }
 

@@ -116,12 +116,12 @@ func TestStoriesShowWhatTheyPromise(t *testing.T) {
 	}
 }
 
-// screenshotsOfEachLook keeps the page on a desktop and a phone, light and dark.
+// screenshotsOfEachLook keeps the page on a phone, beside a terminal and on a laptop, light and dark.
 func (p *tab) screenshotsOfEachLook() {
 	p.t.Helper()
 	for _, scheme := range []string{"dark", "light"} {
 		p.scheme(scheme)
-		for _, window := range [][2]int64{{phoneWidth, 1700}, {1200, 1200}} {
+		for _, window := range [][2]int64{{phoneWidth, 1700}, {halfWidth, 1300}, {laptopWidth, 1200}} {
 			p.resize(window[0], window[1])
 			eval[any](p, "scrollTo(0, 0)")
 			p.fits()

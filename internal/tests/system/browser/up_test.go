@@ -82,7 +82,9 @@ func TestEachWatcherLightsOnApacheZooKeeper(t *testing.T) {
 		want, events = transitionsAfter(t, cluster("timeline", "show", "-o", "json"), events)
 		p.visit("/")
 		p.untilText("#replay-play", "Play")
-		p.showsWholeDrawing()
+		if write.path != "/admin/delete_topics" { // which waits for broker 2, and the page says that first
+			p.showsWholeDrawing()
+		}
 		p.screenshot(strings.ReplaceAll(write.path[1:], "/", "-"))
 
 		walk := p.stepToEnd()
