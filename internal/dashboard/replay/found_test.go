@@ -124,8 +124,8 @@ func TestReassignmentSaysThatItWaitsForAPausedBroker(t *testing.T) {
 }
 
 func TestTwoBrokersLeadAfterACutFromZooKeeper(t *testing.T) {
-	playBoth(t, []string{"load topic=orders&acks=1&rate=2", "wait 1s", "fault cut-zookeeper 2", "wait 9s"}, func(p *player, r *replay.Replay) {
-		r = p.latest(&kafka.TopicPartition{Topic: "orders"})
+	playBoth(t, []string{"load topic=orders&acks=1&rate=2", "wait 1s", "fault cut-zookeeper 2", "wait 9s"}, func(p *player, _ *replay.Replay) {
+		r := p.latest(&kafka.TopicPartition{Topic: "orders"})
 		last := r.Steps[len(r.Steps)-1:]
 		p.step(r, "broker 2 keeps the")
 		p.wantBox(last, 2, "leader not registered")
