@@ -77,9 +77,10 @@ func (s stage) order(acks string, first int, reached ...kafka.BrokerID) *Plan {
 
 // addressesOf picks the addresses of some brokers from those of all, or returns all if ids is empty.
 func (s stage) addressesOf(ids []kafka.BrokerID, all []string) (some []string) {
-	for i, id := range s.BrokerIDs() {
-		if len(ids) == 0 || slices.Contains(ids, id) {
-			some = append(some, all[i])
+	owners := s.BrokerIDs() // in the same order; one that was added meanwhile comes last
+	for i, address := range all {
+		if len(ids) == 0 || slices.Contains(ids, owners[i]) {
+			some = append(some, address)
 		}
 	}
 	return some
