@@ -78,7 +78,7 @@ func (s *server) sum(path, pattern string) (total float64) {
 		response.Body.Close()
 		s.check(err)
 	}
-	for _, match := range regexp.MustCompile(`(?m)` + pattern + `$`).FindAllSubmatch(page, -1) {
+	for _, match := range regexp.MustCompile(`(?m)`+pattern+`$`).FindAllSubmatch(page, -1) {
 		if n, err := strconv.ParseFloat(string(match[1]), 64); err == nil { // a line of help is no number
 			total += n
 		}
