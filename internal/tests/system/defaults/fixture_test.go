@@ -90,13 +90,31 @@ func (f *fixture) awaitReading(group string, members int) {
 	f.t.Logf("reads: %s", answer)
 }
 
-// values returns the values of a topic's records.
+type record struct {
+	Partition, Offset int
+	Value             []byte
+}
+
+func (f *fixture) records(topic string) []record {
+	f.t.Helper()
+	var answer struct{ Records []record }
+	f.get("records/"+topic, &answer)
+	return answer.Records
+}
+
 func (f *fixture) values(topic string) (values []string) {
 	f.t.Helper()
-	var answer struct{ Records []struct{ Value []byte } }
-	f.get("records/"+topic, &answer)
-	for _, r := range answer.Records {
+	for _, r := range f.records(topic) {
 		values = append(values, string(r.Value))
 	}
 	return values
+}
+
+// awaitCommit waits until a group has committed the last of a topic's records.
+func (f *fixture) awaitCommit(group, topic string) {
+	f.t.Helper()
+	records := f.records(topic)
+	last := records[len(records)-1]
+	f.get(fmt.Sprintf("groups/%s?committed=%s-%d:%d&timeout_ms=%d", group, topic, last.Partition, last.Offset+1,
+		testenv.Patience.Milliseconds()), new(object))
 }

@@ -55,6 +55,7 @@ func nextLine(s stage, l library) {
 	stored()
 
 	if l.staleConsumer {
+		s.awaitCommit("billing", "orders") // aiokafka hangs if it is closed before it has found the new coordinator
 		consumer.close()
 	}
 	s.resetWatched()
