@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -157,6 +158,54 @@ func TestKillAtIgnoresARequestToTheWrongBroker(t *testing.T) {
 		check(s.t, kadm.NewClient(producer).CommitAllOffsets(s.ctx, "billing", offsets)) // the client tries again
 		s.wantDown(coordinator)
 	})
+}
+
+func TestKillAtIgnoresAConsumersRequestToTheWrongBroker(t *testing.T) {
+	fetch := func(rack string) kmsg.Request {
+		req := consumerFetch("t", 1)
+		req.Rack = rack
+		return req
+	}
+	listOffsets := &kmsg.ListOffsetsRequest{ReplicaID: -1,
+		Topics: []kmsg.ListOffsetsRequestTopic{{Topic: "t", Partitions: []kmsg.ListOffsetsRequestTopicPartition{{Timestamp: -1}}}}}
+	for name, c := range map[string]struct {
+		req       kmsg.Request
+		ofGroup   bool
+		anyBroker bool
+	}{
+		"Fetch":             {req: fetch("")},
+		"Fetch with a rack": {req: fetch("a"), anyBroker: true},
+		"ListOffsets":       {req: listOffsets},
+		"OffsetFetch":       {req: &kmsg.OffsetFetchRequest{Group: "billing"}, ofGroup: true},
+		"DescribeGroups":    {req: &kmsg.DescribeGroupsRequest{Groups: []string{"billing"}}, ofGroup: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onEachLeader(t, func(s *lossScene) {
+				right := s.leader
+				if c.ofGroup {
+					var offsets kadm.Offsets
+					offsets.AddOffset("t", 0, 1, -1)
+					check(s.t, kadm.NewClient(s.Client(s.t, "")).CommitAllOffsets(s.ctx, "billing", offsets))
+					var err error
+					right, err = s.Coordinator(s.ctx, "billing")
+					check(s.t, err)
+				}
+				check(s.t, s.KillAt(zktest.Requests{API: kmsg.NameForKey(c.req.Key())}))
+				wrong := right%3 + 1
+				for _, id := range []kafka.BrokerID{wrong, right} {
+					conn, err := wire.Dial(s.ctx, s.Bootstrap()[id-1], wire.DialOptions{ClientID: "shop", Dialer: s.DialKafka})
+					check(s.t, err)
+					_, _ = conn.Request(s.ctx, c.req) // a broker that dies does not answer
+					conn.Close()
+				}
+				if c.anyBroker {
+					s.wantDown(wrong)
+				} else {
+					s.wantDown(right)
+				}
+			})
+		})
+	}
 }
 
 func TestKillAtIsRefusedOrWarnsLikeOtherFaults(t *testing.T) {

@@ -20,18 +20,22 @@ type Leaders interface {
 	Coordinates(topic, key string) bool
 }
 
-// These are the requests that only the coordinator of their group or their transactional id carries out.
+// These are the requests that only the leader of their partitions, or the coordinator of their group or their
+// transactional id carries out.
 var (
+	toLeader           = []kmsg.Key{kmsg.Produce, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch, kmsg.DeleteRecords}
 	toGroupCoordinator = []kmsg.Key{kmsg.JoinGroup, kmsg.SyncGroup, kmsg.Heartbeat, kmsg.LeaveGroup, kmsg.ConsumerGroupHeartbeat,
-		kmsg.OffsetCommit, kmsg.TxnOffsetCommit}
-	toTransactionCoordinator = []kmsg.Key{kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.EndTxn}
+		kmsg.OffsetCommit, kmsg.TxnOffsetCommit, kmsg.OffsetFetch, kmsg.OffsetDelete, kmsg.DescribeGroups, kmsg.ConsumerGroupDescribe,
+		kmsg.DeleteGroups}
+	toTransactionCoordinator = []kmsg.Key{kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.EndTxn,
+		kmsg.DescribeTransactions}
 )
 
 // misdirected reports whether the broker is going to send the client elsewhere with what f aims at. A client with
 // old metadata would otherwise kill the wrong broker.
 func (f *fault) misdirected(a Arrival) bool {
 	key := kmsg.Key(a.Request.Key())
-	if key == kmsg.Produce {
+	if needsLeader(a.Request) {
 		return !slices.ContainsFunc(a.Parts, func(p Part) bool {
 			return f.scope.has(p) && a.Leaders.Leads(kafka.TopicPartition{Topic: p.Topic, Partition: p.Partition})
 		})
@@ -44,6 +48,13 @@ func (f *fault) misdirected(a Arrival) bool {
 		return !a.Leaders.Coordinates(kafka.TransactionTopic, transactional[0])
 	}
 	return false
+}
+
+func needsLeader(req kmsg.Request) bool {
+	if fetch, ok := req.(*kmsg.FetchRequest); ok {
+		return fetch.Rack == "" // a consumer with a rack may have been sent to a follower
+	}
+	return slices.Contains(toLeader, kmsg.Key(req.Key()))
 }
 
 // answeredBeforeDeath reports whether a broker answers the request at which it dies. Only a Produce with acks=1 shows
