@@ -17,7 +17,7 @@ func (l *Listener) readerOf(r *wire.Request) *readers.Connection {
 	}
 	reader, known := connection.Kept.(*readers.Connection)
 	if !known {
-		reader = l.readers.Open(connection.Context, r.ClientID)
+		reader = l.readers.Open(connection.Context, l.node.ID(), r.ClientID)
 		connection.Kept = reader
 	}
 	return reader

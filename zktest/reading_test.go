@@ -209,3 +209,16 @@ func TestOnlyFetchesSinceTheRebalanceCount(t *testing.T) {
 		wantError(t, c.AwaitReading(briefly(t), "billing", 1), "has not fetched orders-0, orders-1")
 	})
 }
+
+// The other group's member fetches from the old leader and then from the new one.
+func TestOneReaderAtTwoLeadersCountsOnce(t *testing.T) {
+	withConsumerProtocol(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+		slowMember(t, c, "shipping", kgo.FetchMaxWait(100*time.Millisecond))
+		check(t, c.AwaitReading(ctx, "shipping", 1))
+		assignment := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "orders", Partitions: []int32{0}}}}
+		soleMember(ctx, t, c, "consumer", nil, assignment.AppendTo(nil))
+		time.Sleep(time.Second)
+		check(t, c.MoveLeader(ctx, "orders", 0, c.Leader("orders", 0)%3+1))
+		wantError(t, c.AwaitReading(briefly(t), "billing", 1), `has not fetched orders-0, or a member of "shipping"`)
+	})
+}

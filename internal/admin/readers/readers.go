@@ -31,6 +31,7 @@ type rebalance struct {
 // Connection is a consumer's connection to one broker.
 type Connection struct {
 	set      *Set
+	broker   kafka.BrokerID
 	clientID string
 
 	mu      sync.Mutex
@@ -38,8 +39,8 @@ type Connection struct {
 }
 
 // Open adds a connection, which counts until ctx ends.
-func (s *Set) Open(ctx context.Context, clientID string) *Connection {
-	c := &Connection{set: s, clientID: clientID, fetched: map[kafka.TopicPartition]uint64{}}
+func (s *Set) Open(ctx context.Context, broker kafka.BrokerID, clientID string) *Connection {
+	c := &Connection{set: s, broker: broker, clientID: clientID, fetched: map[kafka.TopicPartition]uint64{}}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.connections == nil {
@@ -96,8 +97,11 @@ func (s *Set) Reset() {
 // Read is a partition, such as orders-0, with the client id of its reader.
 type Read struct{ ClientID, Partition string }
 
-// SinceRebalance counts the connections that have fetched each partition since a group's last rebalance. The caller
+// SinceRebalance counts the consumers that have fetched each partition since a group's last rebalance. The caller
 // must have found the group stable. epoch is the one that it found, or 0 for a classic group.
+//
+// One consumer fetches a partition from two brokers if its leader moves, or sends it to a follower. So only
+// connections to the same broker are sure to be different consumers, and the broker with the most of them counts.
 func (s *Set) SinceRebalance(group string, epoch int32) map[Read]int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -108,19 +112,28 @@ func (s *Set) SinceRebalance(group string, epoch int32) map[Read]int {
 	if endUnreported || allUnreported {
 		s.noteStep(group, epoch, true)
 	}
-	count := map[Read]int{}
+	connections := map[readAt]int{}
 	for c := range s.connections {
-		c.countSince(s.rebalances[group].at, count)
+		c.countSince(s.rebalances[group].at, connections)
 	}
-	return count
+	consumers := map[Read]int{}
+	for r, n := range connections {
+		consumers[r.Read] = max(consumers[r.Read], n)
+	}
+	return consumers
 }
 
-func (c *Connection) countSince(since uint64, count map[Read]int) {
+type readAt struct {
+	Read
+	broker kafka.BrokerID
+}
+
+func (c *Connection) countSince(since uint64, count map[readAt]int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for tp, at := range c.fetched {
 		if at >= since {
-			count[Read{c.clientID, tp.String()}]++
+			count[readAt{Read{c.clientID, tp.String()}, c.broker}]++
 		}
 	}
 }
