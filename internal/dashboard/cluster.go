@@ -78,7 +78,7 @@ func (s *Server) clusterPage(q *request) (*page, error) {
 	findings := s.findingsFor(q, v.Summary.Health(nil).Level == "well")
 	v.Timeline, v.Unresolved, v.Refused = s.recent(q, history.Filter{}, homeLines), s.unresolved(q, timeline.Scope{}), s.refused(q)
 	v.Lost, v.Replay = s.lostView(q), s.latestReplay(q)
-	v.Health, v.Advice = v.Lost.amend(v.Summary.Health(findings)), q.advice(findings).after(v.Unresolved)
+	v.Health, v.Advice = v.Lost.amend(v.Summary.Health(findings, s.samples.get().cutOff()...)), q.advice(findings).after(v.Unresolved)
 	if v.Acts {
 		v.Loads, v.Stories, v.Token = s.o.Actions.Loads(), s.o.Actions.HasStories(), s.token
 	}
@@ -124,7 +124,7 @@ func (s *Server) standbys(q *request, now sight) []kafka.BrokerID {
 func (s *Server) cards(now sight) []card {
 	cards, states := make([]card, len(now.Brokers)), s.samples.get().Brokers
 	for i, b := range now.Brokers {
-		cards[i] = card{Broker: b, Down: now.Down(b.ID), Controls: now.Controller != nil && now.Controller.ID == b.ID}
+		cards[i] = card{Broker: b, Down: now.Down(b.ID) && !states[b.ID].CutOff, Controls: now.Controller != nil && now.Controller.ID == b.ID}
 		if state, ok := states[b.ID]; ok {
 			cards[i].BrokerState = &state
 		}

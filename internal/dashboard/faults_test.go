@@ -26,3 +26,39 @@ func TestFirstPageAfterAFaultShowsIt(t *testing.T) {
 		}
 	}
 }
+
+// ZooKeeper alone cannot tell such a broker from a dead one, and the drawing shows it leading.
+func TestBrokerWithoutZooKeeperIsNotCalledDown(t *testing.T) {
+	t.Parallel()
+	d := startDev(t)
+	d.fault("cut-zookeeper", 2)
+	page := d.page("/")
+	if got := page.one("#health").text(); !strings.HasPrefix(got, "broker 2 is cut off from ZooKeeper; ") {
+		t.Errorf("the headline is %q", got)
+	}
+	if got := page.one("#broker-2").text(); strings.Contains(got, "down") || !strings.Contains(got, "fault mend 2") {
+		t.Errorf("the card says %q", got)
+	}
+	d.fault("kill", 3)
+	if got := d.page("/").one("#health").text(); !strings.Contains(got, "broker 3 is down; broker 2 is cut off from ZooKeeper") {
+		t.Errorf("with a dead broker too, the headline is %q", got)
+	}
+	d.fault("kill", 2)
+	if got := d.page("/").one("#health").text(); !strings.Contains(got, "brokers 2 and 3 are down") {
+		t.Errorf("after its death, the headline is %q", got)
+	}
+}
+
+func TestCardOffersResumeOnlyWhereItEndsAFault(t *testing.T) {
+	t.Parallel()
+	d := startDev(t)
+	for _, tc := range []struct {
+		op      string
+		resumes bool
+	}{{"hang", false}, {"unhang", false}, {"cut-zookeeper", false}, {"pause", true}, {"resume", false}} {
+		d.fault(tc.op, 2)
+		if got := d.page("/").one("#broker-2").text(); strings.Contains(got, "Resume") != tc.resumes {
+			t.Errorf("after %s the card says %q", tc.op, got)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package dashboard
 import (
 	"context"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -22,11 +23,24 @@ type Sample struct {
 	Contents uint64
 }
 
+// cutOff returns the brokers that run without ZooKeeper, in order.
+func (s Sample) cutOff() (ids []kafka.BrokerID) {
+	for id, state := range s.Brokers {
+		if state.CutOff {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
 // BrokerState is what only a broker itself knows.
 type BrokerState struct {
-	Phase    string `json:"phase"`              // down, starting, running or leaving
-	Impaired string `json:"impaired,omitempty"` // what an injected fault keeps it from doing
-	Lag      int64  `json:"lag"`                // records that its followers have yet to fetch
+	Phase     string `json:"phase"`              // down, starting, running or leaving
+	Impaired  string `json:"impaired,omitempty"` // what an injected fault keeps it from doing
+	Lag       int64  `json:"lag"`                // records that its followers have yet to fetch
+	CutOff    bool   `json:"-"`                  // from ZooKeeper, by a fault
+	CanResume bool   `json:"-"`                  // it has a fault that "fault resume" ends
 }
 
 const (

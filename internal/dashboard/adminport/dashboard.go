@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/base/parse"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
@@ -92,7 +93,7 @@ func sample(ctx context.Context, host *brokers.Host) dashboard.Sample {
 		if err != nil {
 			continue
 		}
-		s.Brokers[n.ID()] = dashboard.BrokerState{Phase: state.Phase, Impaired: impairment(ctx, n)}
+		s.Brokers[n.ID()] = brokerState(ctx, n, state.Phase)
 		for _, p := range state.Partitions {
 			if p.Log == nil || p.Offline || state.Phase == "down" {
 				continue
@@ -138,6 +139,20 @@ func addFollowers(s dashboard.Sample, p brokers.PartitionSnapshot) {
 			s.Brokers[id] = state
 		}
 	}
+}
+
+func brokerState(ctx context.Context, n *brokers.Node, phase string) dashboard.BrokerState {
+	state := dashboard.BrokerState{Phase: phase, Impaired: impairment(ctx, n)}
+	faults, _ := private.Open(&n.Private).ActiveFaults(ctx) // a broker that has ended has none
+	for _, f := range faults {
+		switch f.Op {
+		case "cut-zookeeper":
+			state.CutOff = true
+		case "pause", "slow":
+			state.CanResume = state.CanResume || f.Follower == nil
+		}
+	}
+	return state
 }
 
 func impairment(ctx context.Context, n *brokers.Node) string {

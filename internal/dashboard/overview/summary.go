@@ -152,7 +152,8 @@ type Health struct {
 }
 
 // Health puts the summary into words. findings are the doctor's, of which it counts those that the figures do not show.
-func (s *Summary) Health(findings []report.Finding) Health {
+// cutOff has the brokers that are known to run without ZooKeeper, whose znodes are those of dead ones.
+func (s *Summary) Health(findings []report.Finding, cutOff ...kafka.BrokerID) Health {
 	h, parts := Health{Level: "well"}, []string{}
 	say := func(level string, n int, one, many string) {
 		if n == 0 {
@@ -168,8 +169,8 @@ func (s *Summary) Health(findings []report.Finding) Health {
 	say("error", s.counts[Leaderless], "partition has no leader", "partitions have no leader")
 	say("error", s.counts[UnderMinISR], "partition refuses writes with acks=all", "partitions refuse writes with acks=all")
 	say("error", s.problems, "znode cannot be read", "znodes cannot be read")
-	if down := s.downText(); down != "" {
-		if parts = append(parts, down); h.Level == "well" {
+	if absent := s.absences(cutOff); len(absent) > 0 {
+		if parts = append(parts, absent...); h.Level == "well" {
 			h.Level = "warning"
 		}
 	}
@@ -185,23 +186,32 @@ func (s *Summary) Health(findings []report.Finding) Health {
 	return h
 }
 
-func (s *Summary) downText() string {
-	const mostNamed = 8
+// absences says which brokers are down, and which are cut off.
+func (s *Summary) absences(cutOff []kafka.BrokerID) (parts []string) {
 	var down []kafka.BrokerID
 	for _, b := range s.Brokers {
-		if s.down(b.ID) {
+		if s.down(b.ID) && !slices.Contains(cutOff, b.ID) {
 			down = append(down, b.ID)
 		}
 	}
-	switch n := len(down); {
-	case n == 0:
-		return ""
-	case n == 1:
-		return humanize.Broker(down[0]) + " is down"
-	case n > mostNamed:
-		return fmt.Sprintf("%d brokers are down", n)
+	if len(down) > 0 {
+		parts = append(parts, brokersAre(down, "down"))
 	}
-	return humanize.Brokers(down) + " are down"
+	if len(cutOff) > 0 {
+		parts = append(parts, brokersAre(cutOff, "cut off from ZooKeeper"))
+	}
+	return parts
+}
+
+func brokersAre(ids []kafka.BrokerID, what string) string {
+	const mostNamed = 8
+	switch n := len(ids); {
+	case n == 1:
+		return humanize.Broker(ids[0]) + " is " + what
+	case n > mostNamed:
+		return fmt.Sprintf("%d brokers are %s", n, what)
+	}
+	return humanize.Brokers(ids) + " are " + what
 }
 
 func (s *Summary) wellText() string {
