@@ -65,6 +65,9 @@ func drawLog(id kafka.BrokerID, knows *timeline.State, o *isrreport.Offsets) *Lo
 	if r.LagMs > 0 {
 		log.Lag = new(clock("Lag time", milliseconds(r.LagMs), milliseconds(o.MaxLagMs), true))
 		log.CaughtUp = lagText(r, o)
+		if r.LagMs > o.MaxLagMs { // a clock stops at its limit, which would read as if the lag only equaled it
+			log.Lag.Says = "over " + seconds(milliseconds(o.MaxLagMs))
+		}
 	}
 	return log
 }

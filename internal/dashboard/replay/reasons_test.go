@@ -52,7 +52,7 @@ func kafkasMethods(r *Replay) []string {
 	return slicesx.Map(r.Steps, func(s Step) string { return s.Method.Kafka })
 }
 
-const lagging = "10/0, 1 waiting, 0/0, 4.4 s ago, 3 of 3 s"
+const lagging = "10/0, 1 waiting, 0/0, 4.4 s ago, over 3 s"
 
 func TestWatermarkWaitsUntilTheFollowerHasLeft(t *testing.T) {
 	for via, stored := range map[string]string{eventlog.ViaZnode: "ReplicationUtils.updateLeaderAndIsr", eventlog.ViaAlterPartition: "Partition.handleAlterPartitionUpdate"} {
