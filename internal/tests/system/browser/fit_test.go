@@ -66,6 +66,19 @@ func TestPastWarningsLeaveTheDrawingInPlace(t *testing.T) {
 	p.showsWholeDrawing()
 }
 
+// A follower falls behind only while a producer runs, so that is when the clocks at the drawing's lower edge matter.
+func TestProducerLeavesTheDrawingInPlace(t *testing.T) {
+	t.Parallel()
+	dev := startDev(t, "--topic", "orders:1:3")
+	p := newTab(t, dev.host)
+	p.startLoad("orders")
+	p.untilText("#facts", "1 producer")
+	for _, width := range []int64{halfWidth, laptopWidth} {
+		p.resize(width, laptopHeight)
+		p.showsWholeDrawing()
+	}
+}
+
 func TestReplayMovesWheneverItsButtonSaysStop(t *testing.T) {
 	t.Parallel()
 	dev := startDev(t, "--topic", "orders:1:3")
