@@ -111,7 +111,7 @@ func TestFixtureReportsSettingsWithoutEffect(t *testing.T) {
 	t.Parallel()
 	f := startFixtureProcess(t, "--brokers 1 --set broker.rack=a --set listeners=PLAINTEXT://127.0.0.1:1 --set inter.broker.protocol.version=2.6")
 	defer f.end(t)
-	if got := fmt.Sprint(f.fields["warnings"]); !strings.HasSuffix(got, "no effect: broker.rack listeners]") {
+	if got := fmt.Sprint(f.fields["warnings"]); !strings.HasSuffix(got, "no effect: broker.rack listeners; to fix the brokers' ports, give --ports, or in Python and Java the option ports]") {
 		t.Errorf("the warnings are %s", got)
 	}
 }
