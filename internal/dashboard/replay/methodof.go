@@ -77,7 +77,7 @@ var kindOfChange = map[string]string{
 // kindOfMove is for transitions of one kind, a write of the state znode, or both.
 func kindOfMove(moved []transition.Step, c *timeline.Change) string {
 	switch {
-	case c != nil && strings.HasSuffix(c.Chosen, "the last leader"): // as in timeline.Change.LeaderRule
+	case c != nil && c.ChoseLastLeader():
 		return stepElectLast
 	case c != nil:
 		return kindOfChange[c.Cause]

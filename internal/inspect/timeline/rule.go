@@ -43,7 +43,7 @@ func (c *Change) ElectionText(verb string) (text string) {
 		text = chosen + "it is the first target replica that is up and in sync"
 	case name == statemachine.ControlledShutdownElection.String():
 		text = chosen + "it is " + first + " that is in sync and not shutting down"
-	case strings.HasSuffix(c.Chosen, "the last leader"):
+	case c.ChoseLastLeader():
 		text = chosen + "it led when all brokers failed, and it is up and in sync"
 	case strings.HasPrefix(name, statemachine.OfflineElection.String()):
 		text = chosen + "it is " + first + " that is up and in sync"
@@ -76,3 +76,7 @@ func (c *Change) passedOver() string {
 	}
 	return strings.Join(reasons, ", ")
 }
+
+// ChoseLastLeader reports whether a broker was elected after an outage because it had led before. Event logs
+// have only the words of statemachine.Why for that.
+func (c *Change) ChoseLastLeader() bool { return strings.HasSuffix(c.Chosen, "the last leader") }
