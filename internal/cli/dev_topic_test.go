@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
@@ -21,12 +22,16 @@ func firstReplay(t *testing.T, args ...string) (sentence, admin string) {
 	t.Cleanup(func() { end() })
 	admin = nextMatch(t, lines, `^Admin +(\S+)`)
 	nextMatch(t, lines, "^Ready")
-	resp, err := http.Get("http://" + admin + "/")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	page, _ := io.ReadAll(resp.Body)
+	var page []byte
+	testenv.Eventually(t, "the dashboard to read the cluster", func() bool {
+		resp, err := http.Get("http://" + admin + "/")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer resp.Body.Close()
+		page, _ = io.ReadAll(resp.Body)
+		return !strings.Contains(string(page), "Reading the cluster")
+	})
 	found := firstStep.FindSubmatch(page)
 	if found == nil {
 		t.Fatalf("the first page has no replay:\n%s", page)
