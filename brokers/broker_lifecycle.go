@@ -141,7 +141,7 @@ func (b *Broker) die(now time.Time) {
 	}
 	b.run++
 	b.forgetFreeze()
-	b.mend()
+	b.mendZooKeeper()
 	b.forget()
 	b.emit(SetListening{})
 }

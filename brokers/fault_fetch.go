@@ -216,7 +216,7 @@ func (b *Broker) cutOff(now time.Time, peer kafka.BrokerID) {
 func (b *Broker) endCut(now time.Time, peer *kafka.BrokerID) {
 	if peer == nil {
 		clear(b.faults.cut)
-		b.mend()
+		b.mendZooKeeper()
 	} else {
 		delete(b.faults.cut, *peer)
 	}

@@ -31,7 +31,7 @@ func (b *Broker) cutFromZooKeeper() error {
 	return nil
 }
 
-func (b *Broker) mend() {
+func (b *Broker) mendZooKeeper() {
 	if b.faults.withoutZooKeeper() {
 		close(b.faults.zooKeeperBack)
 		b.faults.zooKeeperBack = nil
