@@ -227,7 +227,7 @@ func (s *site) alter(t *testing.T, kind kmsg.ConfigResourceType, name string, va
 	return code
 }
 
-// TestAlterRefusals has the rows of spec/admin-api.md §7.2; nothing is written.
+// TestAlterRefusals has the errors that Kafka gives (spec/admin-api.md §7.2). Nothing is written.
 func TestAlterRefusals(t *testing.T) {
 	s := newSite(t, nil, "3.9")
 	s.host(t, orders)
