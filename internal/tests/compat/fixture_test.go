@@ -202,6 +202,27 @@ func TestFixtureRecords(t *testing.T) {
 	checkFacts(t, "fixture-records", facts)
 }
 
+// TestFixtureLeaders checks the faults with which a leader loses records, and the wait for a group that reads.
+func TestFixtureLeaders(t *testing.T) {
+	t.Parallel()
+	f := startFixture(t, "--brokers=2 --ports=0,0 --topic=orders:1:2")
+	var facts []string
+	call := func(req string, values ...string) {
+		for _, fact := range f.call(t, req, values...) {
+			if !strings.Contains(fact, "$.state.partitions[].") { // which of these are set depends on timing
+				facts = append(facts, fact)
+			}
+		}
+	}
+	call("GET groups/billing?reading=true&timeout_ms=10")
+	call(`POST faults {"op":"cut-zookeeper","broker":2}`, "op", "broker")
+	call("GET cluster")
+	call(`POST faults {"op":"mend","broker":2}`)
+	call(`POST faults {"op":"kill-at-request","api":"Produce","times":1}`, "op")
+	call("GET timeline")
+	checkFacts(t, "fixture-leaders", facts)
+}
+
 // TestSecureFixture also checks the files that the Python package opens.
 func TestSecureFixture(t *testing.T) {
 	t.Parallel()
