@@ -230,10 +230,7 @@ func TestCloseWhileDown(t *testing.T) {
 func TestServers(t *testing.T) {
 	z := shared.Get(t)
 	a, b := testenv.NewProxy(t, z.Addr()), testenv.NewProxy(t, z.Addr())
-	dead, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	dead := testenv.FreePort(t)
 	s := open(t, zkstore.Options{Servers: []string{fmt.Sprintf("127.0.0.1:%d", dead), a.Addr(), b.Addr()}, Chroot: chroot(t)}, nil)
 	id := s.ID()
 	for i := range 6 {
@@ -311,15 +308,13 @@ func TestSecure(t *testing.T) {
 
 // TestDialFails says where and why.
 func TestDialFails(t *testing.T) {
-	dead, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	dead := testenv.FreePort(t)
 	addr := fmt.Sprintf("127.0.0.1:%d", dead)
 	_, refused := net.Dial("tcp", addr)
 	if refused == nil {
 		t.Fatalf("%s is in use", addr)
 	}
+	var err error
 	synctest.Test(t, func(t *testing.T) { // so that the limit cannot end before the first attempt
 		_, err = zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{addr}, ConnectTimeout: 300 * time.Millisecond,
 			Dialer: func(context.Context, string, string) (net.Conn, error) { return nil, refused }}, func(zkpaths.Notice) {})

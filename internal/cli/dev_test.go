@@ -424,10 +424,7 @@ func TestDevRefuses(t *testing.T) {
 func TestZooKeeperCommand(t *testing.T) {
 	path := installed(t)
 	dir := t.TempDir()
-	free, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	free := testenv.FreePort(t)
 	port := strconv.Itoa(free)
 	cfg := filepath.Join(dir, "zoo.cfg")
 	text := "tickTime=500\ndataDir=" + dir + "/data\nclientPort=" + port + "\nmaxClientCnxns=0\nenforceQuota=true\n"

@@ -100,10 +100,7 @@ func TestApacheEnsembleRaisesNoAlarm(t *testing.T) {
 
 func TestServerThatDoesNotServe(t *testing.T) {
 	c := startToolCluster(t, "--bootstrap-server")
-	port, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := testenv.FreePort(t)
 	ours, dead := c.ZooKeeper.Connect(), fmt.Sprint("127.0.0.1:", port)
 	flags := []string{patience, "--confirm=1ms", "--probe", "--ignore=broker-without-replicas"}
 	wantDiagnosis(t, "ok", ours+","+treetest.NewTap(t, ours).Addr, flags...)

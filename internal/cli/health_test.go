@@ -31,7 +31,7 @@ func decodeOutput(t *testing.T, address, line string, into any) int {
 func TestHealthOfOneServer(t *testing.T) {
 	t.Parallel()
 	zookeeper := treetest.Serve(t, treetest.New().Tree)
-	admin := fmt.Sprintf("127.0.0.1:%d", testenv.FreePorts(t, 1))
+	admin := fmt.Sprintf("127.0.0.1:%d", testenv.FreePort(t))
 	ask := func(flags string) error {
 		return run(t.Context(), strings.Fields("status --admin "+admin+" "+flags), io.Discard)
 	}

@@ -19,10 +19,7 @@ func TestKRaftConfigsAndStatus(t *testing.T) {
 	t.Chdir(t.TempDir())
 	c := zktest.StartCluster(t, zktest.Release("3.9"), zktest.BrokerIDs(1), zktest.Topic("orders", 1, 1), longSessions)
 	tap := treetest.NewTap(t, c.ZooKeeper.Connect())
-	port, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := testenv.FreePort(t)
 	if err := os.WriteFile("1.properties", []byte("broker.id=1\nlog.dirs=data\nzookeeper.connect="+tap.Addr+"\nnum.partitions=6\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -59,11 +59,7 @@ func TestScriptsOnZooKeeper(t *testing.T) {
 		Dir: "testdata/zookeeper", Cmds: commands,
 		Setup: func(e *testscript.Env) error {
 			for _, name := range []string{"PORT", "PORT2", "PORT3"} {
-				port, err := testenv.FreePort()
-				if err != nil {
-					return err
-				}
-				e.Setenv(name, strconv.Itoa(port))
+				e.Setenv(name, strconv.Itoa(testenv.FreePort(e.T().(testing.TB))))
 			}
 			e.Setenv("ZK", fmt.Sprintf("%s/test%d", z.Addr(), scriptChroots.Add(1)))
 			e.Setenv("ZK_ROOT", z.Addr())
@@ -146,10 +142,7 @@ func TestInterrupted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	port, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := testenv.FreePort(t)
 	cmd := exec.Command(self, "-test.run=^TestInterrupted$")
 	// The folder of testscript.Main, which the signal keeps from being removed, goes with the test's own.
 	cmd.Env = append(os.Environ(), fmt.Sprint("ZKC_TEST_INTERRUPT=127.0.0.1:", port), "TMPDIR="+t.TempDir())

@@ -28,9 +28,8 @@ func TestRecoverScripts(t *testing.T) {
 		ts.Check(os.CopyFS(ts.MkAbs(args[1]), os.DirFS(ts.MkAbs(args[0]))))
 	}
 	testscript.Run(t, testscript.Params{Dir: "testdata/recover", Cmds: cmds, Setup: func(e *testscript.Env) error {
-		port, err := testenv.FreePort()
-		e.Setenv("ZK", "127.0.0.1:"+strconv.Itoa(port))
-		return err
+		e.Setenv("ZK", "127.0.0.1:"+strconv.Itoa(testenv.FreePort(t)))
+		return nil
 	}})
 }
 

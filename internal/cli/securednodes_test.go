@@ -33,11 +33,7 @@ func (n securedNodes) file(lines ...string) string {
 }
 
 func (n securedNodes) freeAddress() string {
-	port, err := testenv.FreePort()
-	if err != nil {
-		n.Fatal(err)
-	}
-	return fmt.Sprint("127.0.0.1:", port)
+	return fmt.Sprint("127.0.0.1:", testenv.FreePort(n))
 }
 
 // start runs a command until stop is called or the test ends.

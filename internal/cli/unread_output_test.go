@@ -54,10 +54,7 @@ func startProgram(t *testing.T, cmd *exec.Cmd) (exit func() int) {
 func TestServersDoNotWaitForTheirOutput(t *testing.T) {
 	t.Parallel()
 	free := func() string {
-		port, err := testenv.FreePort()
-		if err != nil {
-			t.Fatal(err)
-		}
+		port := testenv.FreePort(t)
 		return "127.0.0.1:" + strconv.Itoa(port)
 	}
 	start := func(line string) (*exec.Cmd, func() int) {

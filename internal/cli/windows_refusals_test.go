@@ -22,10 +22,7 @@ import (
 
 func TestWindowsRefusesDataFolders(t *testing.T) {
 	zk := zktest.StartCluster(t, zktest.Brokers(1)).ZooKeeper.Connect()
-	port, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := testenv.FreePort(t)
 	inputs, empty := t.TempDir(), t.TempDir()
 	for name, text := range map[string]string{
 		"zoo.cfg":           "dataDir=data\nclientPortAddress=127.0.0.1\nclientPort=" + strconv.Itoa(port),

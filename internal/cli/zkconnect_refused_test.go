@@ -123,7 +123,7 @@ func TestWhoWaitsForZooKeeper(t *testing.T) {
 
 // listRoot returns "zk ls /" for a ZooKeeper that is not running, and that server's address.
 func listRoot(t *testing.T) (*exec.Cmd, string) {
-	address := fmt.Sprint("127.0.0.1:", testenv.FreePorts(t, 1))
+	address := fmt.Sprint("127.0.0.1:", testenv.FreePort(t))
 	return testenv.Command(t.Context(), "zkcontroller", "zk", "ls", "/", "--zookeeper", address), address
 }
 

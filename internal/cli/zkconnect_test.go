@@ -28,11 +28,8 @@ func TestToolsCreateNoChroot(t *testing.T) {
 }
 
 func TestTimeoutKeepsTheCause(t *testing.T) {
-	port, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = run(t.Context(), strings.Fields(fmt.Sprint("topics list --timeout 2s --zookeeper 127.0.0.1:", port)), io.Discard)
+	port := testenv.FreePort(t)
+	err := run(t.Context(), strings.Fields(fmt.Sprint("topics list --timeout 2s --zookeeper 127.0.0.1:", port)), io.Discard)
 	if cmdutil.ExitCode(err) != 3 || !strings.Contains(err.Error(), "--timeout") || strings.Count(err.Error(), "refused") != 1 || strings.Contains(err.Error(), "deadline") {
 		t.Errorf("exit code %d, %v", cmdutil.ExitCode(err), err)
 	}

@@ -29,7 +29,7 @@ func bind(address string) error {
 }
 
 func TestPortIsNeverFree(t *testing.T) {
-	for name, address := range map[string]string{"chosen by the system": "127.0.0.1:0", "given": "127.0.0.1:" + strconv.Itoa(testenv.FreePorts(t, 1))} {
+	for name, address := range map[string]string{"chosen by the system": "127.0.0.1:0", "given": "127.0.0.1:" + strconv.Itoa(testenv.FreePort(t))} {
 		t.Run(name, func(t *testing.T) {
 			ln := must(net.Listen("tcp", address))
 			defer func() { ln.Close() }()
@@ -67,7 +67,7 @@ func TestPortIsNeverFree(t *testing.T) {
 }
 
 func TestCopiesOfTheSocketsDoNotMatter(t *testing.T) {
-	address := "127.0.0.1:" + strconv.Itoa(testenv.FreePorts(t, 1))
+	address := "127.0.0.1:" + strconv.Itoa(testenv.FreePort(t))
 	ln := must(net.Listen("tcp", address)).(*net.TCPListener)
 	inherited := must(ln.File()) // as by a child that has not called exec yet
 	defer inherited.Close()

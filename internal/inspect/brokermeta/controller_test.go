@@ -40,10 +40,7 @@ func TestListenersThatTheControllerLacks(t *testing.T) {
 
 func TestAddressOfTheController(t *testing.T) {
 	second := fake{id: 2}.serve(t)
-	closed, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	closed := testenv.FreePort(t)
 	for name, c := range map[string]struct {
 		published []kafka.Endpoint
 		want      error

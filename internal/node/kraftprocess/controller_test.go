@@ -49,8 +49,7 @@ func scripted(t *testing.T, script string) Options {
 	home := fakeJava(t, `log() { echo "[2025-01-01 00:00:00,000] $1 Class: $2"; }
 case "$*" in *StorageTool*) mkdir data && : >data/meta.properties; exit;; esac
 `+script)
-	port, err := testenv.FreePort()
-	must(t, err)
+	port := testenv.FreePort(t)
 	return Options{Kafka: Installation{Java: home + "/bin/java"}, Dir: t.TempDir() + "/kraft", ClusterID: "id", Port: port}
 }
 

@@ -159,9 +159,7 @@ func start(t *testing.T, args string, logs ...io.Writer) {
 
 func freeAddress(t *testing.T) string {
 	t.Helper()
-	port, err := testenv.FreePort()
-	must(t, err)
-	return fmt.Sprintf("127.0.0.1:%d", port)
+	return fmt.Sprintf("127.0.0.1:%d", testenv.FreePort(t))
 }
 
 // eventually calls try until it succeeds.

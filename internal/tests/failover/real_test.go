@@ -82,10 +82,7 @@ func newSite(t *testing.T, chroot string) *site {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.session.Close(context.Background()) })
-	port, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := testenv.FreePort(t)
 	s.admin = fmt.Sprintf("127.0.0.1:%d", port)
 	s.holder = s.controller()
 	s.await("the first controller is elected", func() error { return s.inOffice(s.holder.id) })
@@ -102,10 +99,7 @@ func newSite(t *testing.T, chroot string) *site {
 func (s *site) controller() *office {
 	s.t.Helper()
 	s.started++
-	port, err := testenv.FreePort()
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	port := testenv.FreePort(s.t)
 	o := &office{id: 100 + kafka.BrokerID(s.started), tap: newTap(s.t, s.zk.Addr())}
 	timeout := controllerTime
 	if s.zk.Embedded != nil { // expire does not wait for the timeout there

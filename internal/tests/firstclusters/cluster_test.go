@@ -80,11 +80,11 @@ func (c *cluster) patience() time.Duration {
 	return testenv.Patience
 }
 
-func (c *cluster) freeAddress() string { return fmt.Sprint("127.0.0.1:", testenv.FreePorts(c, 1)) }
+func (c *cluster) freeAddress() string { return fmt.Sprint("127.0.0.1:", testenv.FreePort(c)) }
 
 // add configures another broker. Nothing listens at {closed}.
 func (c *cluster) add(settings string) *broker {
-	b := &broker{dir: c.TempDir(), port: testenv.FreePorts(c, 1), second: c.freeAddress(), settings: map[string]string{}}
+	b := &broker{dir: c.TempDir(), port: testenv.FreePort(c), second: c.freeAddress(), settings: map[string]string{}}
 	c.brokers = append(c.brokers, b)
 	b.expand = strings.NewReplacer("{first}", b.address(), "{second}", b.second, "{closed}", c.freeAddress(), "{dir}", filepath.ToSlash(b.dir),
 		"{n}", fmt.Sprint(len(c.brokers)), "{zookeeper}", c.server)

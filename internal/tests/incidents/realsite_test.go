@@ -216,7 +216,7 @@ func (r *realSite) startBroker(id kafka.BrokerID) (err error) {
 	}
 	keys := append(r.keys(id), fmt.Sprint("broker.id=", id), "advertised.listeners="+r.listeners(id, r.advertised), "zookeeper.connection.timeout.ms=60000")
 	keys = slices.Concat(keys, r.script.securityKeys(), r.script.File)
-	b.KafkaServer, err = testenv.StartKafkaAt(r.portNumber(id, interBrokerPort), r.home(id), r.connect(id), r.script.Kafka, keys...)
+	b.KafkaServer, err = testenv.StartKafka(r.portNumber(id, interBrokerPort), r.home(id), r.connect(id), r.script.Kafka, keys...)
 	return err
 }
 

@@ -36,8 +36,8 @@ func Start(t testing.TB, name string, settings ...string) *Realm {
 	testenv.Require(t, testenv.Kerberos)
 	dir := t.TempDir()
 	r := &Realm{Name: name, Conf: filepath.Join(dir, "krb5.conf"), t: t, dir: dir,
-		Addr: net.JoinHostPort("127.0.0.1", strconv.Itoa(testenv.FreePorts(t, 1)))}
-	// The first value of a key counts. UDP is off, since FreePorts holds that port.
+		Addr: net.JoinHostPort("127.0.0.1", strconv.Itoa(testenv.FreePort(t)))}
+	// The first value of a key counts. UDP is off, since FreePort holds that port.
 	r.write("kdc.conf", fmt.Sprintf(`[kdcdefaults]
 kdc_listen = ""
 kdc_tcp_listen = %[2]s

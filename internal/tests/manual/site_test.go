@@ -69,7 +69,7 @@ type emulatedBroker struct {
 }
 
 func startEmulated(s *site, settings ...string) broker {
-	b := &emulatedBroker{site: s, addr: fmt.Sprint("127.0.0.1:", testenv.FreePorts(s, 1)), dir: s.TempDir()}
+	b := &emulatedBroker{site: s, addr: fmt.Sprint("127.0.0.1:", testenv.FreePort(s)), dir: s.TempDir()}
 	b.file = testenv.PropertiesFile(s, strings.Join(settings, " ")+" listeners=PLAINTEXT://"+b.addr+" log.dirs="+b.dir)
 	s.must(b.Start())
 	return b

@@ -165,9 +165,5 @@ func (t *terminal) get(url, pattern string) {
 
 func (t *terminal) freeAddress() string {
 	t.Helper()
-	port, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return fmt.Sprint("127.0.0.1:", port)
+	return fmt.Sprint("127.0.0.1:", testenv.FreePort(t))
 }

@@ -18,7 +18,7 @@ func ArchiveClasses(t *testing.T, releases ...string) {
 		}
 		zkFlags, keepZK := newArchive(t, defaultZKJars)
 		z := ZooKeeper(t, On(Apache), func(c *zkConfig) { c.props = zkFlags })
-		k, err := newKafka(0, t.TempDir(), z.Addr(), release, nil)
+		k, err := newKafka(FreePort(t), t.TempDir(), z.Addr(), release, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

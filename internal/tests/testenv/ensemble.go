@@ -75,6 +75,7 @@ func newMember(t testing.TB, id int, hosts string, opts []ZKOption) *ZKServer {
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { z.reserved.Close() })
 	return z
 }
 

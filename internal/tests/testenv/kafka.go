@@ -36,7 +36,7 @@ type KafkaServer struct {
 // In them, {port} stands for the port of the PLAINTEXT listener.
 func KafkaBroker(t testing.TB, zk, version string, props ...string) *KafkaServer {
 	t.Helper()
-	return kafkaFor(t, version, func(dir string) (*KafkaServer, error) { return StartKafka(dir, zk, version, props...) })
+	return kafkaFor(t, version, func(dir string) (*KafkaServer, error) { return StartKafka(FreePort(t), dir, zk, version, props...) })
 }
 
 // kafkaFor has start run a broker in a new directory, and removes both when the test ends.
@@ -57,15 +57,9 @@ func kafkaFor(t testing.TB, version string, start func(dir string) (*KafkaServer
 	return k
 }
 
-// StartKafka starts a broker with its data in dir and waits until it answers
-// ApiVersions, which brokers do only once they are registered. The caller ends
-// it with Stop or Kill.
-func StartKafka(dir, zk, version string, props ...string) (*KafkaServer, error) {
-	return StartKafkaAt(0, dir, zk, version, props...)
-}
-
-// StartKafkaAt is StartKafka on a given port, for a test that puts a relay in front of it. 0 is any free one.
-func StartKafkaAt(port int, dir, zk, version string, props ...string) (*KafkaServer, error) {
+// StartKafka starts a broker on port, with its data in dir. It waits until the broker answers ApiVersions,
+// which it does only once it is registered. The caller ends it with Stop or Kill.
+func StartKafka(port int, dir, zk, version string, props ...string) (*KafkaServer, error) {
 	k, err := newKafka(port, dir, zk, version, props)
 	if err != nil {
 		return nil, err
@@ -86,12 +80,7 @@ func StartKafkaWith(properties string, port int, dir, version string) (*KafkaSer
 }
 
 // newKafka writes a broker's files. zk is empty in KRaft mode.
-func newKafka(port int, dir, zk, version string, props []string) (_ *KafkaServer, err error) {
-	if port == 0 {
-		if port, err = FreePort(); err != nil {
-			return nil, err
-		}
-	}
+func newKafka(port int, dir, zk, version string, props []string) (*KafkaServer, error) {
 	k := &KafkaServer{ID: 1, Version: version, port: port, dir: dir, flags: archiveFlags(version)}
 	var cfg bytes.Buffer
 	fmt.Fprintf(&cfg, "broker.id=1\nlisteners=PLAINTEXT://127.0.0.1:%d\nlog.dirs=%s\n", port, k.LogDir())

@@ -23,14 +23,10 @@ var consumerProtocol = []string{
 // consumer groups are configured like a fixture's. props are as for KafkaBroker.
 func KRaftBroker(t testing.TB, props ...string) *KafkaServer {
 	t.Helper()
-	return kafkaFor(t, Kafka4, func(dir string) (*KafkaServer, error) { return startKRaft(dir, props) })
+	return kafkaFor(t, Kafka4, func(dir string) (*KafkaServer, error) { return startKRaft(FreePort(t), FreePort(t), dir, props) })
 }
 
-func startKRaft(dir string, props []string) (*KafkaServer, error) {
-	quorumPort, err := FreePort()
-	if err != nil {
-		return nil, err
-	}
+func startKRaft(port, quorumPort int, dir string, props []string) (*KafkaServer, error) {
 	node := []string{
 		"process.roles=broker,controller",
 		"node.id=1",
@@ -38,7 +34,7 @@ func startKRaft(dir string, props []string) (*KafkaServer, error) {
 		fmt.Sprintf("controller.quorum.voters=1@127.0.0.1:%d", quorumPort),
 		fmt.Sprintf("listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:%d", quorumPort),
 	}
-	k, err := newKafka(0, dir, "", Kafka4, slices.Concat(node, consumerProtocol, props))
+	k, err := newKafka(port, dir, "", Kafka4, slices.Concat(node, consumerProtocol, props))
 	if err != nil {
 		return nil, err
 	}

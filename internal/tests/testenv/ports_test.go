@@ -17,11 +17,7 @@ func TestFreePortsDiffer(t *testing.T) {
 	for range askers {
 		all.Go(func() {
 			for range each {
-				port, err := testenv.FreePort()
-				if err != nil {
-					t.Error(err)
-					return
-				}
+				port := testenv.FreePort(t)
 				mu.Lock()
 				if given[port] {
 					t.Errorf("port %d was given twice", port)
@@ -32,4 +28,15 @@ func TestFreePortsDiffer(t *testing.T) {
 		})
 	}
 	all.Wait()
+}
+
+// Together these tests take more ports than there are.
+func TestPortsAreReleasedWhenATestEnds(t *testing.T) {
+	for range 30 {
+		t.Run("a hundred ports", func(t *testing.T) {
+			for range 100 {
+				testenv.FreePort(t)
+			}
+		})
+	}
 }

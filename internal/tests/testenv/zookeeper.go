@@ -91,6 +91,7 @@ type ZKServer struct {
 	cfg      zkConfig
 	dir      string
 	port     int
+	reserved io.Closer // keeps the port from other tests, also while the server is down
 	cmd      *exec.Cmd
 	out      *tail
 	exited   chan struct{} // closed when it has ended
@@ -104,7 +105,7 @@ func ZooKeeper(t testing.TB, opts ...ZKOption) *ZKServer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(z.Kill)
+	t.Cleanup(func() { z.Kill(); z.reserved.Close() })
 	t.Logf("real: %s", z)
 	return z
 }
@@ -185,7 +186,7 @@ func newZKServer(dir string, opts []ZKOption) (*ZKServer, error) {
 		z.Set = cmp.Or(cfg.jars, defaultZKJars)
 	}
 	var err error
-	z.port, err = FreePort()
+	z.port, z.reserved, err = reservePort()
 	return z, err
 }
 

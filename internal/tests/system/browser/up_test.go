@@ -20,7 +20,7 @@ func startUp(t *testing.T) (host string, cluster func(args ...string) string) {
 	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "ZKC_") || strings.HasPrefix(v, "PROTOCOL_VERSION=") })
 	port := 0
 	for _, service := range []string{"ZOOKEEPER", "CONTROLLER", "STANDBY", "BROKER1", "BROKER2", "BROKER3", "DASHBOARD"} {
-		port = testenv.FreePorts(t, 1)
+		port = testenv.FreePort(t)
 		env = append(env, fmt.Sprintf("ZKC_PORT_%s=%d", service, port))
 	}
 	env = append(env, "UP=java", fmt.Sprint("COMPOSE_PROJECT_NAME=zkcontroller-browser-", port), "ZKC_JARS="+testenv.JarsDir())

@@ -29,10 +29,7 @@ type zooKeeperContainer struct {
 func startZooKeeper(t *testing.T, env map[string]string, more ...testcontainers.ContainerCustomizer) zooKeeperContainer {
 	t.Helper()
 	image := zooKeeperImage(t)
-	port, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := testenv.FreePort(t)
 	all := map[string]string{
 		"ZOO_4LW_COMMANDS_WHITELIST": "ruok,srvr,mntr", "ZOO_ADMINSERVER_ENABLED": "false", "ZOO_MAX_CLIENT_CNXNS": "0",
 		"ZOO_TICK_TIME": "500", "ZOO_INIT_LIMIT": "40", "ZOO_SYNC_LIMIT": "20", "JVMFLAGS": "-Xmx128m",

@@ -66,8 +66,7 @@ func startNodes(t *testing.T, brokers map[int]map[string]string) *nodes {
 // add starts a node. Its port is fixed, because it must be advertised.
 func (n *nodes) add(t *testing.T, image string, nw *testcontainers.DockerNetwork, id int, env map[string]string, command ...string) {
 	t.Helper()
-	port, err := testenv.FreePort()
-	check(t, err)
+	port := testenv.FreePort(t)
 	host := fmt.Sprint("node", id)
 	n.addrs[id] = fmt.Sprintf("127.0.0.1:%d", port)
 	all := map[string]string{

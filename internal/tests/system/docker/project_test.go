@@ -44,8 +44,7 @@ func newProject(t *testing.T, up string, variables ...string) *project {
 		testenv.Require(t, testenv.Bash)
 	}
 	for _, service := range published {
-		port, err := testenv.FreePort()
-		check(t, err)
+		port := testenv.FreePort(t)
 		p.ports[service] = port
 		p.set(fmt.Sprintf("ZKC_PORT_%s=%d", strings.ToUpper(service), port))
 	}

@@ -61,7 +61,7 @@ func TestUpWithoutDocker(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, withJava, onlyMaxDelay...)
 	// Variables that were exported for another cluster have no effect.
-	other := fmt.Sprintf("127.0.0.1:%d", testenv.FreePorts(t, 1))
+	other := fmt.Sprintf("127.0.0.1:%d", testenv.FreePort(t))
 	checkUntouched := otherZooKeeper(t, other)
 	p.set("ZKC_ZOOKEEPER="+other, "ZKC_ADMIN="+other)
 	p.must(t, "make", "up")

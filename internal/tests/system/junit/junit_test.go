@@ -123,8 +123,7 @@ func testUsersProjects(t *testing.T, cache, version string) {
 // testSuite runs the Java tests with settings that would break a cluster or its requests.
 func testSuite(t *testing.T, classpath string) {
 	t.Setenv("ZKC_CONFIG", filepath.Join(t.TempDir(), "missing.yaml"))
-	closed, err := testenv.FreePort()
-	must(t, err)
+	closed := testenv.FreePort(t)
 	tmp := t.TempDir()
 	out, err := java(t, tmp, classpath, "-Dhttp.proxyHost=127.0.0.1", fmt.Sprint("-Dhttp.proxyPort=", closed), "-Dhttp.nonProxyHosts=",
 		"-Dcalls.table="+filepath.Join(testenv.Root(), "internal/node/fixture/testdata/calls.txt"),

@@ -37,7 +37,7 @@ func TestSpring(t *testing.T) {
 			"org.springframework.boot</groupId><artifactId>spring-boot-starter-kafka", "org.springframework.kafka</groupId><artifactId>spring-kafka")...)
 		ours.passes(t, false)
 		ours.adapterPasses(t)
-		out, _, err := ours.mvn(t, "surefire:test", "-Dtest=AdapterTest#takenListener*", "-Dkafka.version=3.7.2", fmt.Sprint("-Dport=", testenv.FreePorts(t, 1)))
+		out, _, err := ours.mvn(t, "surefire:test", "-Dtest=AdapterTest#takenListener*", "-Dkafka.version=3.7.2", fmt.Sprint("-Dport=", testenv.FreePort(t)))
 		if err != nil || !strings.Contains(out, "a port of @EmbeddedKafka is not available") {
 			t.Errorf("on Kafka 3.7: error %v:\n%s", err, out)
 		}

@@ -35,9 +35,7 @@ func noError(t *testing.T, errs ...error) {
 }
 
 func freeAddress(t *testing.T) string {
-	port, err := testenv.FreePort()
-	noError(t, err)
-	return fmt.Sprintf("127.0.0.1:%d", port)
+	return fmt.Sprintf("127.0.0.1:%d", testenv.FreePort(t))
 }
 
 func patiently(t *testing.T) context.Context {

@@ -31,13 +31,7 @@ type ourBroker struct {
 // if the broker is to be one. more are lines of server.properties.
 func startBroker(t *testing.T, zk string, id int, candidate bool, more ...string) *ourBroker {
 	t.Helper()
-	var ports [2]int
-	for i := range ports {
-		var err error
-		if ports[i], err = testenv.FreePort(); err != nil {
-			t.Fatal(err)
-		}
-	}
+	ports := []int{testenv.FreePort(t), testenv.FreePort(t)}
 	b := &ourBroker{kafkaBroker: &kafkaBroker{id: id, addr: fmt.Sprintf("127.0.0.1:%d", ports[0])}, admin: fmt.Sprintf("127.0.0.1:%d", ports[1])}
 	dir := folder(t)
 	lines := append([]string{fmt.Sprintf("broker.id=%d", id), "listeners=PLAINTEXT://" + b.addr, "zookeeper.connect=" + zk, "zkc.admin=" + b.admin,

@@ -21,10 +21,7 @@ import (
 // candidateConfig is the server.properties of a broker that may be controller.
 func candidateConfig(t *testing.T, zk string, id int) (file, address string) {
 	t.Helper()
-	port, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := testenv.FreePort(t)
 	dir := t.TempDir()
 	file, address = filepath.Join(dir, "server.properties"), fmt.Sprintf("127.0.0.1:%d", port)
 	text := fmt.Sprintf("broker.id=%d\nlisteners=PLAINTEXT://%s\nzookeeper.connect=%s\nzookeeper.session.timeout.ms=%d\nlog.dirs=%s\n"+

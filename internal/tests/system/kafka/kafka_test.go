@@ -31,10 +31,7 @@ type kafkaBroker struct {
 func startKafka(t *testing.T, release, zk string, id int, more map[string]string) *kafkaBroker {
 	t.Helper()
 	jars := testenv.KafkaJars(t, release)
-	port, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := testenv.FreePort(t)
 	dir := folder(t)
 	b := &kafkaBroker{id: id, addr: fmt.Sprintf("127.0.0.1:%d", port)}
 	props := map[string]string{

@@ -95,7 +95,7 @@ type broker struct {
 func (s *site) startBrokers(version string) (brokers []*broker) {
 	for id := 1; id <= 2; id++ {
 		dir := s.t.TempDir()
-		b := &broker{site: s, version: version, addr: fmt.Sprint("localhost:", testenv.FreePorts(s.t, 1))}
+		b := &broker{site: s, version: version, addr: fmt.Sprint("localhost:", testenv.FreePort(s.t))}
 		b.properties = write(s.t, filepath.Join(dir, "server.properties"), fmt.Sprintf(`broker.id=%d
 log.dirs=%s/data
 listeners=SASL_PLAINTEXT://%s

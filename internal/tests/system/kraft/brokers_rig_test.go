@@ -86,9 +86,7 @@ func (r *clientRig) holder() zkpaths.ControllerNode {
 }
 
 func (r *clientRig) freePort() int {
-	port, err := testenv.FreePort()
-	r.must(err)
-	return port
+	return testenv.FreePort(r.t)
 }
 
 func (r *clientRig) startQuorum(port int, keys map[string]string) *kraftprocess.Controller {

@@ -62,9 +62,7 @@ func (l *checkLab) must(err error) {
 }
 
 func (l *checkLab) port() int32 {
-	port, err := testenv.FreePort()
-	l.must(err)
-	return int32(port)
+	return int32(testenv.FreePort(l))
 }
 
 func (l *checkLab) address() string { return fmt.Sprint("127.0.0.1:", l.port()) }

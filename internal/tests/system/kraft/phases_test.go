@@ -33,8 +33,7 @@ const (
 
 // candidate starts our controller.
 func (s *stage) candidate(zk string) *testenv.Process {
-	port, err := testenv.FreePort()
-	s.check(err)
+	port := testenv.FreePort(s.whole)
 	return s.spawn(zk, fmt.Sprintf("run --broker-id %d --inter-broker-protocol-version 3.9 --listener PLAINTEXT://127.0.0.1:%d", candidateID, port))
 }
 

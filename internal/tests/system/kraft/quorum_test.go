@@ -34,10 +34,7 @@ func childOptions(t *testing.T) kraftprocess.Options {
 	if err != nil {
 		t.Fatal(err)
 	}
-	port, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := testenv.FreePort(t)
 	return kraftprocess.Options{Kafka: kafka, Dir: t.TempDir(), ClusterID: krafttest.ClusterID, Port: port}
 }
 

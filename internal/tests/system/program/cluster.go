@@ -86,10 +86,7 @@ func StartController(t *testing.T, zk string, id int, more ...string) *testenv.P
 // RunController does so with the usual sessions, for tests that run in parallel.
 func RunController(t *testing.T, zk string, id int, more ...string) *testenv.Process {
 	t.Helper()
-	port, err := testenv.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := testenv.FreePort(t)
 	return Start(t, fmt.Sprintf("controller %d", id), append([]string{"run", "--zookeeper", zk, "--broker-id", strconv.Itoa(id),
 		"--listener", fmt.Sprintf("PLAINTEXT://127.0.0.1:%d", port)}, more...)...)
 }

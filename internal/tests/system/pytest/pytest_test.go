@@ -88,7 +88,7 @@ const allPassed = `= \d+ passed(, \d+ warnings?)? in `
 
 func TestCluster(t *testing.T) {
 	cmd := pytest(t, read(t, "testdata/methods.py"))
-	cmd.Env = append(cmd.Env, fmt.Sprint("FREE_PORT=", testenv.FreePorts(t, 1)))
+	cmd.Env = append(cmd.Env, fmt.Sprint("FREE_PORT=", testenv.FreePort(t)))
 	expect(t, cmd, 0, allPassed)
 }
 

@@ -143,7 +143,7 @@ func startBrokers(t *testing.T, release, zk string, settings ...string) (all []*
 	}
 	together(t, all, func(b *broker) (err error) {
 		own := []string{fmt.Sprint("broker.id=", b.id), "log.dirs=" + strings.Join(b.logDirs(), ",")}
-		b.KafkaServer, err = testenv.StartKafka(b.dir, zk, release, slices.Concat(own, strings.Fields(brokerSettings), settings)...)
+		b.KafkaServer, err = testenv.StartKafka(testenv.FreePort(t), b.dir, zk, release, slices.Concat(own, strings.Fields(brokerSettings), settings)...)
 		return err
 	})
 	t.Logf("real: 3 brokers of Apache Kafka %s", release)

@@ -231,7 +231,7 @@ func startBrokerPair(t *testing.T, release string) *brokerPair {
 		}
 	})
 	together(t, []int{0, 1}, func(i int) (err error) {
-		p.brokers[i], err = testenv.StartKafka(dirs[i], p.zk.Addr(), release, append(strings.Fields(brokerPairSettings), fmt.Sprint("broker.id=", i+1))...)
+		p.brokers[i], err = testenv.StartKafka(testenv.FreePort(t), dirs[i], p.zk.Addr(), release, append(strings.Fields(brokerPairSettings), fmt.Sprint("broker.id=", i+1))...)
 		return err
 	})
 	t.Logf("real: 2 brokers of Apache Kafka %s", release)

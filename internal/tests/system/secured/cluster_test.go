@@ -95,7 +95,5 @@ func (c *cluster) await(f func() error) {
 }
 
 func (c *cluster) freePort() string {
-	port, err := testenv.FreePort()
-	c.check(err)
-	return strconv.Itoa(port)
+	return strconv.Itoa(testenv.FreePort(c.whole))
 }

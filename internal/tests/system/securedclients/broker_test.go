@@ -30,12 +30,7 @@ type broker struct {
 
 // startBroker starts the broker of a scenario.
 func startBroker(t *testing.T, zookeeper string, s scenario) *broker {
-	var ports [2]int
-	for i := range ports {
-		var err error
-		ports[i], err = testenv.FreePort()
-		check(t, err)
-	}
+	ports := []int{testenv.FreePort(t), testenv.FreePort(t)}
 	b := &broker{
 		zookeeper: fmt.Sprint(zookeeper, "/", ports[0]),
 		internal:  fmt.Sprint("127.0.0.1:", ports[0]),

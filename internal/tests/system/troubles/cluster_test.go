@@ -57,7 +57,7 @@ func startBrokers(t *testing.T, release string, racks []string, props func(id in
 			"zookeeper.session.timeout.ms=40000", "auto.leader.rebalance.enable=false", "auto.create.topics.enable=false"}
 		own = append(own, props(i+1)...)
 		started.Go(func() {
-			b.KafkaServer, errs[i] = testenv.StartKafka(b.dir, c.zk.Addr(), release, own...)
+			b.KafkaServer, errs[i] = testenv.StartKafka(testenv.FreePort(t), b.dir, c.zk.Addr(), release, own...)
 		})
 		t.Cleanup(func() {
 			if b.KafkaServer == nil {

@@ -164,7 +164,7 @@ func (n *night) addBroker(id, like int) {
 	settings, err := os.ReadFile(n.brokers[like].config())
 	n.must(err)
 	b := &broker{dir: n.TempDir()}
-	b.KafkaServer, err = testenv.StartKafka(b.dir, n.zk.Addr(), n.brokers[like].Version, string(settings),
+	b.KafkaServer, err = testenv.StartKafka(testenv.FreePort(n), b.dir, n.zk.Addr(), n.brokers[like].Version, string(settings),
 		"broker.id="+strconv.Itoa(id), "listeners=PLAINTEXT://127.0.0.1:{port}", "log.dirs="+strings.Join(b.logDirs(), ","))
 	n.must(err)
 	n.Cleanup(b.Kill)

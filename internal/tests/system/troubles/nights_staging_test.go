@@ -102,8 +102,7 @@ func (n *night) wipe(id int) {
 
 func wrongPortIsAdvertised(n *night) {
 	n.lastHealthyMoment()
-	port, err := testenv.FreePort() // reserved, so nothing listens there
-	n.must(err)
+	port := testenv.FreePort(n) // reserved, so nothing listens there
 	undo := n.configure(2, fmt.Sprintf("advertised.listeners=PLAINTEXT://127.0.0.1:%d", port))
 	n.correctPort = func() int { undo(); return 2 }
 	n.restart(2)

@@ -19,8 +19,7 @@ func TestListenersDiffer(t *testing.T) {
 	c.create("t", "1:2,2:1")
 	p := c.produce("t")
 	addListener := func(id int) (undo func()) {
-		port, err := testenv.FreePort()
-		c.must(err)
+		port := testenv.FreePort(c)
 		defer c.restartInSync(id)
 		return c.configure(id, fmt.Sprintf("listeners=PLAINTEXT://%s,EXTERNAL://127.0.0.1:%d", c.brokers[id].Addr(), port),
 			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,EXTERNAL:PLAINTEXT")

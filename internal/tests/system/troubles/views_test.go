@@ -19,7 +19,7 @@ func TestViewsDiffer(t *testing.T) {
 	t.Parallel()
 	control := map[int]*testenv.Proxy{} // carries the controller's requests to each broker
 	c := startBrokers(t, "3.9.1", []string{"a", "b", "c"}, func(id int) []string {
-		addr := fmt.Sprintf("127.0.0.1:%d", testenv.FreePorts(t, 1))
+		addr := fmt.Sprintf("127.0.0.1:%d", testenv.FreePort(t))
 		control[id] = testenv.NewProxy(t, addr)
 		return []string{"listeners=CONTROL://" + addr + ",PLAINTEXT://127.0.0.1:{port}", "advertised.listeners=CONTROL://" + control[id].Addr() + ",PLAINTEXT://127.0.0.1:{port}",
 			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROL:PLAINTEXT", "control.plane.listener.name=CONTROL", "offsets.topic.replication.factor=3"}
