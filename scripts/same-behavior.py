@@ -136,7 +136,6 @@ def suites(seeds: int, full: bool) -> list[Suite]:
         Suite("seeds-bare", "sim", "^TestSimulation$", seeds=few_seeds, mode="bare"),
         Suite("seeds-tapped", "sim", "^TestSimulation$", seeds=few_seeds, mode="tapped"),
         Suite("search", "sim", "^TestSearchPaths$", search=True, faults=3 if full else 2),
-        Suite("scenarios", "internal/tools/cases", "^TestScenarios$"),
         Suite("controller", "controller"),
         Suite("badinput", "internal/tests/badinput"),
     ]
@@ -144,7 +143,7 @@ def suites(seeds: int, full: bool) -> list[Suite]:
         Suite(
             "sim", "sim", skip=("TestSimulation", "TestEveryOrderOfFaults", "TestListSearchPaths", "TestSearchPaths")
         ),
-        Suite("cases", "internal/tools/cases", skip=("TestScenarios",)),
+        Suite("cases", "internal/tools/cases"),
         Suite("failover", "internal/tests/failover"),
         Suite("rehearsal", "internal/tools/rehearsal"),
         Suite("eventlog", "internal/inspect/eventlog"),

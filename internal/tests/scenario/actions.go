@@ -1,4 +1,4 @@
-package cases
+package scenario
 
 import (
 	"fmt"
@@ -265,9 +265,9 @@ func (s *Scenario) isr(words []string) error {
 func (s *Scenario) answer(words []string) error {
 	code := kafka.NoError
 	if len(words) > 1 {
-		var ok bool
-		if code, ok = errorCodes()[words[1]]; !ok {
-			return fmt.Errorf("unknown error code %q", words[1])
+		var err error
+		if code, err = kafka.ParseErrorCode(words[1]); err != nil {
+			return err
 		}
 	}
 	return each(words, func(id kafka.BrokerID) error {
@@ -451,9 +451,9 @@ func (s *Scenario) answerTop(words []string) error {
 	if len(words) != 2 {
 		return fmt.Errorf("want a broker and an error")
 	}
-	code, ok := errorCodes()[words[1]]
-	if !ok {
-		return fmt.Errorf("unknown error code %q", words[1])
+	code, err := kafka.ParseErrorCode(words[1])
+	if err != nil {
+		return err
 	}
 	for i := range s.w.Held {
 		if fmt.Sprint(s.w.Held[i].From) == words[0] {

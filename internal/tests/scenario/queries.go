@@ -1,4 +1,4 @@
-package cases
+package scenario
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -52,6 +53,8 @@ func (s *Scenario) forget() {
 }
 
 func (s *Scenario) print(format string, args ...any) { fmt.Fprintf(&s.out, format+"\n", args...) }
+
+func names(tps []kafka.TopicPartition) []string { return slicesx.Map(tps, kafka.TopicPartition.String) }
 
 func list(ids []kafka.BrokerID) string { return "[" + joined(ids) + "]" }
 
@@ -293,14 +296,8 @@ func (s *Scenario) showController() {
 }
 
 func (s *Scenario) showGauges() {
-	st := s.context()
-	partitions := 0
-	st.EachPartition(func(p *statemachine.Partition) {
-		if p.HasLeadership {
-			partitions++
-		}
-	})
-	s.print("offline=%d imbalance=%d topics=%d partitions=%d", gauge(st, "offline_partitions"), gauge(st, "preferred_replica_imbalance"), len(st.Topics()), partitions)
+	g := s.context().Gauges()
+	s.print("offline=%d imbalance=%d topics=%d partitions=%d", g.OfflinePartitions, g.PreferredReplicaImbalance, g.Topics, g.Partitions)
 }
 
 func (s *Scenario) showQueues() {
@@ -316,12 +313,23 @@ func (s *Scenario) showLog(words []string) error {
 		if l, ok := s.w.Notes[s.logged].(sim.Logged); ok {
 			counts[l.Level]++
 			if len(words) > 0 && l.Level.String() == words[0] {
-				s.print("%s", logText(l, slices.Sorted(maps.Keys(l.Fields))))
+				s.print("%s", logText(l))
 			}
 		}
 	}
 	s.print("errors=%d warnings=%d", counts[logrus.ErrorLevel], counts[logrus.WarnLevel])
 	return nil
+}
+
+func logText(l sim.Logged) string {
+	words := []string{l.Message}
+	for _, key := range slices.Sorted(maps.Keys(l.Fields)) {
+		words = append(words, fmt.Sprintf("%s=%v", key, l.Fields[key]))
+	}
+	if topic, n := l.Fields["topic"], l.Fields["partition"]; topic != nil && n != nil {
+		words = append(words, fmt.Sprintf("%v-%v", topic, n))
+	}
+	return strings.Join(words, " ")
 }
 
 func (s *Scenario) showMetadata(words []string) error {

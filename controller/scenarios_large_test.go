@@ -1,4 +1,4 @@
-package cases
+package controller_test
 
 import (
 	"fmt"
@@ -6,12 +6,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/scenario"
 )
 
 // playLargeDeletion marks a topic of 17 partitions, more than show every write, plays on and returns the output.
 func playLargeDeletion(t *testing.T, before, after string, options ...string) string {
 	t.Helper()
-	s, err := NewScenario(append(options, "empty"))
+	s, err := scenario.New(append(options, "empty"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +61,7 @@ func TestStalledLargeDeletionLeavesKafkasStates(t *testing.T) {
 }
 
 func TestLargeReassignmentEndsInSharedRequests(t *testing.T) {
-	s, err := NewScenario([]string{"empty"})
+	s, err := scenario.New([]string{"empty"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +94,7 @@ func TestLargeReassignmentLeavesKafkasStates(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			play := func(options ...string) string {
-				s, err := NewScenario(append(options, "empty", "brokers=1,2,3,4"))
+				s, err := scenario.New(append(options, "empty", "brokers=1,2,3,4"))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -118,7 +120,7 @@ func TestLargeAdminZnodeIsNoLongerReported(t *testing.T) {
 		"the znode is deleted": {"delete " + path, "NONODE"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, err := NewScenario([]string{"brokers=1,2,3,4"})
+			s, err := scenario.New([]string{"brokers=1,2,3,4"})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -131,7 +133,7 @@ func TestLargeAdminZnodeIsNoLongerReported(t *testing.T) {
 				return out
 			}
 			reported := func() bool {
-				_, ok := s.w.Candidate(1).Controller().Gauges().Damaged[path+" (size)"]
+				_, ok := s.World().Candidate(1).Controller().Gauges().Damaged[path+" (size)"]
 				return ok
 			}
 			play("topic u 0=1,2", "lag 4", "fault 1 set "+path+" too-large", "reassign t-0=2,1,3 u-0=1,4")
