@@ -23,8 +23,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// BenchmarkDoctor runs doctor and status as processes, for the bounds of
-// reference/reports.md#reading-the-znodes. The pause before the second look is left out.
+// BenchmarkDoctor runs doctor and status as processes. doctor may take at most twice the time and
+// 1.5 times the memory of "status -o json", and ten times the partitions at most 13 times as long.
+// The pause before the second check is left out.
 func BenchmarkDoctor(b *testing.B) {
 	if runtime.GOOS != "linux" {
 		b.Skip("peak memory is read from /proc")

@@ -34,7 +34,7 @@ func TestManualUsesCurrentSpellings(t *testing.T) {
 		t.Fatalf("no pages: %v", err)
 	}
 	// The pages on upgrading and on the tools are left out, since they have to name old spellings.
-	for _, name := range strings.Fields("compose configuration dashboard dev doctor exit-codes limits metrics reassign rehearse snapshot timeline zk") {
+	for _, name := range strings.Fields("compose configuration dashboard dev doctor limits metrics reassign rehearse reports snapshot timeline zk") {
 		pages = append(pages, "../../docs/reference/"+name+".md")
 	}
 	for _, page := range append(pages, "../../README.md") {

@@ -13,9 +13,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// BenchmarkGenerateBounds compares generate with doctor on the same live tree
-// (reference/reassign.md#what-a-plan-obeys). The CPU time is that of the command's own process;
-// the allocations are those of a second run in this one, with the server's.
+// BenchmarkGenerateBounds compares generate with doctor on the same live tree. For 100,000 partitions
+// on 100 brokers, --balance may take at most five times as long as doctor.
+// The CPU time is that of the command's own process; the allocations are those of a second run in
+// this one, with the server's.
 func BenchmarkGenerateBounds(b *testing.B) {
 	for _, n := range []int{1_000, 10_000, 100_000} {
 		b.Run(strconv.Itoa(n), func(b *testing.B) {

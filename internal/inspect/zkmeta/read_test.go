@@ -160,7 +160,8 @@ func TestFailedReadKeepsWhatItHas(t *testing.T) {
 	equal(t, "last state", c.Topics[499].Partitions[9].State.Status, zkmeta.Unread)
 }
 
-// checkRequests checks the bound of reference/reports.md#reading-the-znodes for a whole session.
+// checkRequests checks the bound on the requests of a whole session. It holds from ZooKeeper 3.6 on,
+// which has multiRead, if the znodes average below 1 KiB.
 func checkRequests(t testing.TB, tree *zkmeta.Tree) (requests int) {
 	tap := treetest.NewTap(t, treetest.Serve(t, tree))
 	session := dial(t, tap.Addr)

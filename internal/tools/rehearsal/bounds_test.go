@@ -49,7 +49,11 @@ func (u usage) report(b *testing.B, name string, base usage) {
 	b.ReportMetric(u.allocated/base.allocated, "alloc/"+name)
 }
 
-// BenchmarkBounds measures the bounds of reference/rehearse.md#cost.
+// BenchmarkBounds measures these bounds, for 100,000 partitions with three replicas on 20 brokers:
+//   - Reassigning 10,000 partitions costs no more than loading the znodes and taking over.
+//   - The heap is at most 1.2 KiB per replica.
+//   - Stopping one broker, reading included, costs at most three times as much as doctor. The factor is
+//     about 4.5 if the healthy partitions must be copied too, as for --after (see excerpt).
 func BenchmarkBounds(b *testing.B) {
 	for _, n := range []int{1_000, 10_000, 100_000} {
 		b.Run(fmt.Sprint("move/", n), func(b *testing.B) { benchmarkMove(b, n) })
