@@ -10,7 +10,6 @@ import (
 const migrationSettings = "broker.id=1 listeners=PLAINTEXT://127.0.0.1:0 zookeeper.metadata.migration.enable=true controller.quorum.voters=3000@127.0.0.1:1 " +
 	"controller.listener.names=c listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT,S:SSL "
 
-// B-1
 func TestMigrationStartChecks(t *testing.T) {
 	for settings, want := range map[string]string{
 		"log.dirs=a,b":                                      "no ZooKeeper", // accepted

@@ -161,7 +161,7 @@ func TestBrokersMigrateAlike(t *testing.T) {
 		b.end(syscall.SIGTERM)
 		port := b.freePort()
 		b.start(migrationKeys(port))
-		b.row("B-2 serves without a quorum", func() { b.produce("pay") })
+		b.row("serves without a quorum", func() { b.produce("pay") })
 		epoch, topics := b.header().ControllerEpoch, fmt.Sprintf("%#v %#v", b.state("pay", 0), b.state("log", 0))
 		kc := b.startQuorum(port, map[string]string{"broker.session.timeout.ms": "600000"})
 		b.awaitKRaft(kc, "first")
@@ -186,7 +186,7 @@ func TestBrokersMigrateAlike(t *testing.T) {
 			b.start(migrationKeys(port))
 			b.expect(strings.Contains(b.files("logs/meta.properties"), meta), "the directory id has changed")
 		})
-		b.row("B-6", func() {
+		b.row("forwards to KRaft", func() {
 			b.awaitZnode("/latest_producer_id_block", fmt.Sprintf(`"block_start":"%d"`, b.producerID(b.addr)+1000)) // KRaft writes the next block
 			b.administer(b.addr)
 			b.await("a group has a coordinator", func() bool {
@@ -199,8 +199,8 @@ func TestBrokersMigrateAlike(t *testing.T) {
 		b.row("M-036", b.takesEqualEpoch)
 		kc.Kill()
 		b.row("M-037", b.setsStraysAside)
-		b.row("B-5 UpdateMetadata", b.dropsUnlistedTopics)
-		b.row("B-7", func() {
+		b.row("full UpdateMetadata", b.dropsUnlistedTopics)
+		b.row("stays a candidate", func() {
 			s, err := zkstore.Dial(b.ctx, zkstore.Options{Servers: []string{b.zk.Connect()}, SessionTimeout: 40 * time.Second}, func(zkpaths.Notice) {})
 			b.must(err)
 			defer s.Close(b.ctx)
@@ -258,7 +258,6 @@ func (b *eitherBroker) dropsUnlistedTopics() {
 	b.expect(len(topics) == 1 && len(topics[0].Partitions) == 2, "want only the listed topic, with both its partitions: %+v", topics)
 }
 
-// B-1
 func TestBrokersRefuseToStartAlike(t *testing.T) {
 	forEitherBroker(t, func(b *eitherBroker) {
 		for _, c := range []struct{ row, keys, text string }{
@@ -299,7 +298,7 @@ func TestMixedBrokersMigrate(t *testing.T) {
 	r.expect(strings.Count(log, "a record of pay") == 3 && log == theirs.files("logs/pay-0/*.log"), "the logs differ or lack records")
 }
 
-// B-1. The directory that fails holds no partition.
+// The directory that fails holds no partition.
 func TestFailedLogDirStopsBrokersAlike(t *testing.T) {
 	forEitherBroker(t, func(b *eitherBroker) {
 		b.start(migrationKeys(b.freePort()) + " log.dirs=a,b")

@@ -17,7 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// TestRehearseRefusesEarly checks R-6: nothing connects to the cluster.
+// TestRehearseRefusesEarly checks that nothing connects to the cluster.
 func TestRehearseRefusesEarly(t *testing.T) {
 	port, old := watchedPort(t), t.TempDir()
 	if err := os.WriteFile(filepath.Join(old, "kafka_2.13-3.8.1.jar"), nil, 0o600); err != nil {

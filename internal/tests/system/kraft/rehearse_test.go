@@ -62,7 +62,7 @@ func TestRehearseBaseTree(t *testing.T) {
 	zxid, sessions := look()
 	r := newRehearsal(t, "--zookeeper", zk, "--keep").start().after("check")
 	if _, now := look(); now != sessions {
-		t.Error("R-1: the session on the live tree is still open")
+		t.Error("the session on the live tree is still open")
 	}
 	r.finish(0)
 

@@ -161,12 +161,13 @@ func TestPayloads(t *testing.T) {
 	}
 }
 
-func TestRulesFollowTheReference(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/reference/kraft.md")
-	must(t, err)
-	for i, r := range rules {
-		if row := fmt.Sprintf("| K-%03d | `%s` | %s", i+1, r.name, r.severity); !strings.Contains(string(page), row) {
-			t.Errorf("no row begins with %s", row)
+// The help is the only list of the findings, so each rule must explain itself there.
+func TestHelpExplainsEveryRule(t *testing.T) {
+	help := Help()
+	for _, r := range rules {
+		line := regexp.MustCompile(fmt.Sprintf(`(?m)^  %s +%s +\S`, r.name, r.severity))
+		if n := len(line.FindAllString(help, -1)); n != 1 {
+			t.Errorf("%s has %d lines with a meaning, want 1", r.name, n)
 		}
 	}
 }

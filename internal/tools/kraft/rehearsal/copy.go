@@ -78,7 +78,7 @@ func describe(c *zkmeta.Cluster, brokers int) string {
 	return humanize.Counted(len(c.Topics), "topic") + ", " + humanize.Counted(partitions, "partition") + ", " + humanize.Counted(brokers, "broker")
 }
 
-// chooseKeys selects the keys of the JVM that depend on the operator's file.
+// chooseKeys selects the keys of the JVM that depend on the operator's file.
 // Without a file, they are those that fit the cluster.
 func (t *Trial) chooseKeys() {
 	file := t.opts.Controller

@@ -23,7 +23,7 @@ func disguised(tree *zkmeta.Tree) *zkmeta.Tree {
 	return newDisguise(map[kafka.BrokerID]int32{1: 101, 2: 102, 3: 103}, "PLAINTEXT", &passwords{madeUp: "made-up", trust: true}).tree(tree)
 }
 
-// TestNothingPrivateIsCopied checks. Each @ stands for an address or a secret.
+// Each @ stands for an address or a secret.
 func TestNothingPrivateIsCopied(t *testing.T) {
 	config := func(key, value string) string { return string(zkpaths.EncodeConfig(map[string]string{key: value})) }
 	for _, private := range []string{"k9.example.net", "192.0.2.7", "2001:db8::7", "hunter2secret"} {

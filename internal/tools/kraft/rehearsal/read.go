@@ -28,7 +28,7 @@ type original struct {
 
 // Read checks the cluster and reads its znodes into memory. root is as for
 // readiness.Check, and tree is the same below the chroot. The caller closes
-// their session before it calls Run.
+// their session before it calls Run.
 func (t *Trial) Read(ctx context.Context, root, tree zkmeta.Source, o readiness.Options) error {
 	began := time.Now()
 	checked, err := readiness.Check(ctx, root, o)

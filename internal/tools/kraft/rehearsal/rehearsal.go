@@ -54,7 +54,7 @@ type Trial struct {
 	cleanup []func()
 }
 
-// Prepare finds Kafka and Java, checks the ports and makes the folder.
+// Prepare finds Kafka and Java, checks the ports and makes the folder.
 // The caller closes the result.
 func Prepare(ctx context.Context, o Options) (_ *Trial, err error) {
 	t := &Trial{opts: o}
