@@ -46,7 +46,8 @@ const (
 // kafkaSpelling turns kmsg's names of requests into Kafka's.
 var kafkaSpelling = strings.NewReplacer("ID", "Id", "ISR", "Isr", "ACL", "Acl", "SASL", "Sasl", "SCRAM", "Scram", "PartitionAssignments", "PartitionReassignments")
 
-func apiName(key kmsg.Key) string {
+// APIName returns Kafka's name of a request.
+func APIName(key kmsg.Key) string {
 	if key == allKeys {
 		return allAPIs
 	}
@@ -63,7 +64,7 @@ func parseAPI(name string) (kmsg.Key, error) {
 		if key.Request() == nil {
 			continue
 		}
-		known := apiName(key)
+		known := APIName(key)
 		switch letters := spelling.Letters(name); {
 		case letters != spelling.Letters(known) && letters != spelling.Letters(key.Name()):
 			names = append(names, known)
