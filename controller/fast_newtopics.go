@@ -137,12 +137,16 @@ func (f *fastPaths) transact(ctx context.Context, group []draft) (out []zkpaths.
 		writes = append(writes, d.writes...)
 	}
 	for range maxRetries {
+		c.leaderLog.flush()
 		out, err = c.store.Transact(ctx, writes)
 		if !errors.Is(err, zkpaths.ErrUnknownOutcome) {
 			break
 		}
 		f.doubt(group)
 		applied, err := f.draftsApplied(ctx, group)
+		if !applied {
+			f.logUnconfirmed(group)
+		}
 		if err != nil {
 			return nil, 0, err
 		}
@@ -151,6 +155,7 @@ func (f *fastPaths) transact(ctx context.Context, group []draft) (out []zkpaths.
 		}
 	}
 	if err != nil {
+		f.logUnconfirmed(group)
 		return nil, 0, err
 	}
 	c.rec.writes(writes, out)
@@ -166,6 +171,13 @@ func (f *fastPaths) transact(ctx context.Context, group []draft) (out []zkpaths.
 		failed = slices.IndexFunc(out, func(o zkpaths.Outcome) bool { return !o.OK() })
 	}
 	return out, failed, nil
+}
+
+// logUnconfirmed logs the first leaders of topics whose writes have an unknown outcome.
+func (f *fastPaths) logUnconfirmed(group []draft) {
+	for _, d := range group {
+		f.c.leaderLog.unconfirmed(d.plan, firstLeader, nil)
+	}
 }
 
 // doubt notes that the topics may exist, whatever the controller concludes: a transaction whose response was lost
@@ -233,9 +245,10 @@ func (f *fastPaths) withoutFailed(group []draft, failed int, out []zkpaths.Outco
 // batch. Its errors end the term, and the next controller creates the states that are missing.
 func (f *fastPaths) commitDrafts(ctx context.Context, group []draft, out []zkpaths.Outcome) error {
 	c := f.c
-	for _, d := range group {
+	for i, d := range group {
 		rest, err := c.write(ctx, d.rest)
 		if err != nil {
+			f.logUnconfirmed(group[i:])
 			return err
 		}
 		c.repeats.Log(c.log.WithField("topic", d.name).WithField("partitions", len(d.Partitions())), logrus.InfoLevel, "created topic")

@@ -39,6 +39,7 @@ func (f *fastPaths) electAndTakeOffline(ctx context.Context, ps []*statemachine.
 	removal := c.planRemovals(c.stepReplicas(now, offline), zk)
 	out, err := c.write(ctx, slices.Concat(election.Writes, removal.Writes))
 	if err != nil {
+		c.leaderLog.unconfirmed(election, electedBy(s), zk)
 		return nil, fmt.Errorf("move to %s: %w", online, err)
 	}
 	elected := election.Settle(out[:len(election.Writes)])

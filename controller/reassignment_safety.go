@@ -96,6 +96,7 @@ func (c *Controller) handOver(ctx context.Context, moves []reassign.Move, refuse
 		plan := c.state.PlanHandOvers(ps, zk, kept)
 		out, err := c.write(ctx, plan.Writes)
 		if err != nil {
+			c.leaderLog.unconfirmed(plan, handOver, zk)
 			return nil, err
 		}
 		res := plan.Settle(out)

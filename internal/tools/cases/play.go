@@ -271,7 +271,9 @@ func (p *player) reported() []problem {
 	out := slices.Clone(p.problems)
 	for _, n := range p.w.Notes {
 		// Routine transitions name every partition, and would pass for a report about it.
-		if l, ok := n.(sim.Logged); ok && l.Level <= logrus.InfoLevel && !strings.HasPrefix(l.Message, "state change: ") {
+		l, ok := n.(sim.Logged)
+		routine := strings.HasPrefix(l.Message, "state change: ") || l.Fields["topic_partitions"] != nil
+		if ok && l.Level <= logrus.InfoLevel && !routine {
 			out = append(out, problem{l.Level, logText(l, fieldsOf(l.Fields))})
 		}
 	}
