@@ -55,7 +55,7 @@ func newRecorder(c *Controller, o *privateOptions) *recorder {
 }
 
 // SetRecorder passes each event's Record to sink, which must not block; nil disables recording. Call it before
-// events are handled.
+// events are handled. The records have no Cause, because only the program's own wiring attaches that.
 func (c *Controller) SetRecorder(sink func(Record)) { c.rec.sink = sink }
 
 // SetRecordLimit bounds the cost of recording large events. Past this many rows,

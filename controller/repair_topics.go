@@ -107,7 +107,7 @@ func (rp *repairs) startOver(p *statemachine.Partition) {
 
 // keepTopicID puts the id known in memory back into a topic znode that lost
 // it, conditional on the version read; another id is reported and left
-// (docs/reference/differences.md, damage-topic-ids).
+// (testdata/scenarios/better, damage-topic-ids).
 func (rp *repairs) keepTopicID(ctx context.Context, t *statemachine.Topic, node zkpaths.Topic) error {
 	c := rp.c
 	path := zkpaths.TopicPath(t.Name)

@@ -18,20 +18,19 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
-	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// differences has the values of "differs=", each with the subject of its row in docs/reference/differences.md.
+// differences has the values of "differs=", each with the reason why our answer is not Kafka's.
 var differences = map[string]string{
-	"order":        "The order of groups, members, topics and partitions in answers and records",
-	"ties":         "Equally balanced assignments",
-	"limits":       "Very large patterns and subscriptions",
-	"parenthesis":  "A pattern closes a parenthesis that it has not opened",
-	"new-instance": "A member joins again with its member id and a new instance id",
-	"operations":   "The authorized operations of a group",
-	"kafka-3.9":    "Classic groups, missing groups and the records of offsets",
-	"hash":         "A log that Kafka wrote",
+	"order":        "rows are sorted or follow the request; Kafka uses the order of its hash tables, and puts some errors first",
+	"ties":         "member ids, topic names and the order of group.consumer.assignors break ties; Kafka's hash tables do there",
+	"limits":       "a very large pattern or subscription would hold up the whole broker",
+	"parenthesis":  `the message names the unopened parenthesis; Kafka's says "internal error"`,
+	"new-instance": "a member that rejoins with a new instance id keeps its partitions; Kafka leaves them unassigned for an epoch",
+	"operations":   "groups have no configurations here, so DESCRIBE_CONFIGS and ALTER_CONFIGS do not apply",
+	"kafka-3.9":    "classic groups, missing groups and the records of offsets follow Kafka 3.9",
+	"hash":         "the hash of the subscribed topics is computed differently, so a log of Kafka's raises the group's epoch once",
 }
 
 // TestConsumerStories checks that our coordinator answers as Kafka 4 did. Where a directive says "differs=", it
@@ -47,7 +46,7 @@ func TestConsumerStories(t *testing.T) {
 				t.Errorf("%s: %s: Kafka:\n%s%s%s", d.Pos, d.Cmd, kafkas, butHere, ours)
 			case why == "":
 			case differences[why] == "":
-				t.Errorf("%s: the reference has no difference %q", d.Pos, why)
+				t.Errorf("%s: the table differences has no reason for %q", d.Pos, why)
 			case ours == kafkas:
 				t.Errorf("%s: the answer is Kafka's; remove differs=%s", d.Pos, why)
 			default:
@@ -117,18 +116,6 @@ func TestFailoverRestartsMemberTimers(t *testing.T) {
 				t.Errorf("A is still a member after its timeout:\n%s", group)
 			}
 		})
-	}
-}
-
-func TestReferenceListsTheDifferences(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs/reference/differences.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, subject := range differences {
-		if !strings.Contains(string(page), "\n| "+subject+" |") {
-			t.Errorf("the reference has no row %q", subject)
-		}
 	}
 }
 

@@ -28,6 +28,7 @@ type Topics interface {
 }
 
 // hashOf returns a number that differs for other topics, in whatever order they come. It is 0 for none.
+// Unlike Kafka's hash, it leaves out the racks of replicas, which neither assignor uses.
 func hashOf(topics []Topic) (sum int64) {
 	for _, t := range topics {
 		h := fnv.New64a()

@@ -7,13 +7,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// A random walk meets the differences that the manual states. Each has a cause that the steps of a round show, and
-// excuses only the partitions that it concerns, in that round. Written scripts get no such allowance.
+// A random walk meets known differences between "run" and Kafka's controller. Each has a cause that the steps of a
+// round show, and excuses only the partitions that it concerns, in that round. Written scripts get no such allowance.
 
-// statedCause returns the cause that docs/reference/differences.md gives for a difference under "Where run can do worse", or "".
+// statedCause returns the known cause of a difference, or "". Each case says why "run" cannot do as well as Kafka.
 func (r round) statedCause(d difference) string {
 	f, tp := r.Faults, d.partition
 	if d.kind == "role" && f.anyReplicasApart() {
+		// On an idle partition, this looks like a leader that does not reach "run".
 		return "a follower is cut off from its leader"
 	}
 	if d.promise {
@@ -26,18 +27,25 @@ func (r round) statedCause(d difference) string {
 	waitsForCutOff := len(f.cutOff) > 0 && f.noWitness && f.hit(tp, f.failed)
 	switch {
 	case losesWithDisk && f.noWitness:
+		// If the other brokers fail before the wait ends, the empty replica stays in its ISRs.
 		return "a disk is lost while no witness answers"
 	case delaysOrLosesOne && (f.hit(tp, f.cutOff) || waitsForCutOff):
+		// Kafka's controller needs no such link, and "run" resigns only after a while.
 		return "a broker is cut off from run"
 	case (delaysOrLosesOne || losesWithDisk) && f.hit(tp, f.troubledStops):
+		// It serves until its controlled shutdown ends, and the two controllers are not down at the same moments.
 		return "a broker stops during another failure"
 	case delaysOrLosesOne && f.failedWhileApart(tp):
+		// Both sides still reached "run", so it could shrink an ISR. Kafka's controller is on one side of the cut.
 		return "a broker fails while it is cut off from another"
 	case losesWithDisk && f.roleLostAfterAll:
+		// "run" has written the leader -1, so its successor does not know the last leader.
 		return "run loses the role while all brokers are down"
 	case delays && f.allFailed && (d.excess <= f.longestSession || f.failedAgain): // two pauses may then become one
+		// A returning broker waits for the dead ones' registrations to end. Under Kafka it may be the controller at once.
 		return "all brokers fail"
 	case delays && f.denialWait > 0 && f.hit(tp, f.failed) && d.excess <= f.denialWait+f.outageWait():
+		// A denial does not show that the other brokers still reach ZooKeeper.
 		return "a broker loses ZooKeeper, and the others deny the question"
 	}
 	return ""

@@ -29,7 +29,7 @@ func TestOlderProtocolVersionAsInKafka(t *testing.T) {
 	conn := dialZooKeeper(t, server)
 	testenv.Eventually(t, "our broker is registered", func() bool { there, _, _ := conn.Exists("/ours/brokers/ids/1"); return there })
 
-	t.Run("requests", func(t *testing.T) { // docs/reference/differences.md explains the epoch
+	t.Run("requests", func(t *testing.T) { // below 2.7, Kafka's FinalizedFeaturesEpoch is -1 and ours 0; neither lists a feature
 		compareRequests(t, theirs, ours, cmpopts.IgnoreFields(kmsg.ApiVersionsResponse{}, "FinalizedFeaturesEpoch"))
 	})
 	want, got := upgradeFacts(t, server, "/kafka", theirs), upgradeFacts(t, server, "/ours", ours)

@@ -3,9 +3,7 @@ package kafka
 import (
 	"fmt"
 	"maps"
-	"os"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -38,30 +36,13 @@ func advertised(t *testing.T, addr string) (map[int16]string, *kmsg.ApiVersionsR
 	return versions, resp
 }
 
-// explainedRequests returns the rows of the specification's table of requests that are advertised
-// differently, as "name | Kafka's versions | ours".
-func explainedRequests(t *testing.T) (rows []string) {
-	t.Helper()
-	manual, err := os.ReadFile("../../../../docs/reference/differences.md")
-	noError(t, err)
-	_, section, found := strings.Cut(string(manual), "\n## Requests\n")
-	if !found {
-		t.Fatal("docs/reference/differences.md has no section Requests")
-	}
-	section, _, _ = strings.Cut(section, "\n## ")
-	_, table, _ := strings.Cut(section, "| request | Kafka | here | reason |\n|---|---|---|---|\n")
-	for line := range strings.Lines(table) {
-		cells := strings.Split(strings.TrimPrefix(line, "| "), " | ")
-		if len(cells) != 4 {
-			break
-		}
-		rows = append(rows, strings.Join(cells[:3], " | "))
-	}
-	return rows
+// advertisedDifferently has the requests whose versions are meant to differ, as "name | Kafka's versions | ours".
+var advertisedDifferently = []string{
+	// Only a migration to KRaft needs it. Otherwise Kafka offers it, but closes the connection that sends one.
+	"Envelope | 0-0 | none",
 }
 
-// compareRequests lists what both brokers advertise. The differences must be exactly those that
-// docs/reference/differences.md explains.
+// compareRequests lists what both brokers advertise. Only advertisedDifferently may differ.
 func compareRequests(t *testing.T, kafka, emulated string, features ...cmp.Option) {
 	theirs, theirFeatures := advertised(t, kafka)
 	ours, ourFeatures := advertised(t, emulated)
@@ -77,8 +58,8 @@ func compareRequests(t *testing.T, kafka, emulated string, features ...cmp.Optio
 		}
 	}
 	t.Logf("%d requests of Kafka's, %d of ours\n%s", len(theirs), len(ours), table)
-	if diff := cmp.Diff(explainedRequests(t), differences); diff != "" {
-		t.Errorf("requests that differ (-explained in docs/reference/differences.md, +seen):\n%s", diff)
+	if diff := cmp.Diff(advertisedDifferently, differences); diff != "" {
+		t.Errorf("requests that differ (-intended, +seen):\n%s", diff)
 	}
 	noTags := cmpopts.IgnoreTypes(kmsg.Tags{})
 	if diff := cmp.Diff(theirFeatures, ourFeatures, noTags, cmp.Options(features)); diff != "" {
