@@ -20,6 +20,9 @@ import (
 
 // StateRead takes the read of a state znode, and remembers a leader that has registered again since that was written.
 // Only a failover finds one: within a term, the end of a registration ends its leaderships.
+//
+// Any later write counts as an election. So if a predecessor has shrunk the ISR while that leader was unverified, the
+// guard seems unneeded, and the controller may yield because of the silent broker.
 func (q *Inquiry) StateRead(p *statemachine.Partition, state zkpaths.Stat) {
 	if q.state.Unverified(p.Leader) && state.Mzxid < q.epochs[p.Leader] {
 		q.outdated[p] = true

@@ -51,7 +51,7 @@ func (r round) statedCause(d difference) string {
 	return ""
 }
 
-// statedLimit returns the limit of docs/reference/lost-disks.md by which a play with the guard is worse than one without, or "".
+// statedLimit returns the known limit by which a play with the guard is worse than one without, or "". Each case says why.
 func (r round) statedLimit(d difference) string {
 	f, tp := r.Faults, d.partition
 	if d.promise {
@@ -60,12 +60,16 @@ func (r round) statedLimit(d difference) string {
 	cutOff, hung, failed := f.hit(tp, f.cutOff), f.hit(tp, f.hung), f.hit(tp, f.failed)
 	switch {
 	case d.loses(acksOne) && (cutOff || hung && failed):
+		// Another member may lack its latest records, and a deposed leader gets no LeaderAndIsr.
 		return "a broker that does not answer is not elected"
 	case d.loses(acksAll) && cutOff && slices.Contains(r.Unclean, tp):
+		// The new leader drops that broker from the ISR. Without the guard, the partition would have taken no writes.
 		return "an unclean election erases what a leader took in place of a silent broker"
 	case d.kind == "pause" && hung && (cutOff || failed): // it may also be elected in place of one that is cut off
+		// A member that has yet to answer keeps its place, so writes with acks=all wait until the leader drops it.
 		return "a broker that hangs stays in the ISR"
 	case d.kind == "pause" && slices.Contains(r.NeverCreated, tp):
+		// After a failure just after the creation, the replica looks lost, and the partition waits for the others.
 		return "a folder was never created"
 	}
 	return ""
