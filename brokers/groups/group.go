@@ -396,6 +396,8 @@ func (g *group) mayConsume(topic string) bool {
 }
 
 // removeExpired removes expired offsets of unsubscribed topics and returns their partitions.
+// An offset in an open transaction keeps the partition's committed offset from expiring, so that
+// this coordinator agrees with one that loads its log. Kafka's two can disagree.
 func (g *group) removeExpired(now time.Time, retention time.Duration) []kafka.TopicPartition {
 	ofGroup := false // the time counts from when the group became empty
 	switch {

@@ -17,8 +17,9 @@ const (
 )
 
 // monitorController runs for brokers that depend on an external controller. If there is none, it
-// warns at startup and skips the controlled shutdown. The context serving ends when the brokers are
-// asked to stop, running when they have stopped.
+// warns at startup and skips the controlled shutdown, since nobody could move the leaderships; Kafka
+// uses up its retries. The context serving ends when the brokers are asked to stop, running when they
+// have stopped.
 func (b *Brokers) monitorController(serving, running context.Context) {
 	if len(b.controllers()) > 0 {
 		return

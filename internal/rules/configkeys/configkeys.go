@@ -107,7 +107,8 @@ func (k Key) Secret() bool { return k.Type == password }
 // Whole reports whether the key's values are whole numbers.
 func (k Key) Whole() bool { return k.Type == short || k.Type == integer || k.Type == long }
 
-// Variables returns the environment variables that set the key, strongest first.
+// Variables returns the environment variables that set the key, strongest first. The keys of a single listener
+// have none, because the underscore in a name such as SASL_SSL could not be told from a dot.
 func (k Key) Variables() []string {
 	name := "ZKC_" + strings.ToUpper(strings.ReplaceAll(strings.TrimPrefix(k.Name, "zkc."), ".", "_"))
 	if k.Name == "zookeeper.connect" {

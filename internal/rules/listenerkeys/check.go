@@ -44,6 +44,7 @@ func (k Keys) Check() *Contradiction {
 		if !k.Has(l.Name) {
 			return &Contradiction{"advertised.listeners", "there is no listener " + l.Name, "name it in listeners, or take it out here"}
 		}
+		// Without advertised.listeners, a wildcard means the same as an empty host, although Kafka refuses it.
 		if isWildcard := l.Host == "0.0.0.0" || l.Host == "::"; isWildcard && k.HasAdvertised {
 			return &Contradiction{"advertised.listeners", "clients cannot connect to " + l.Host, "give the address that others use"}
 		}
