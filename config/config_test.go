@@ -64,6 +64,41 @@ func TestPrecedence(t *testing.T) {
 	}
 }
 
+func TestOriginOf(t *testing.T) {
+	const scram = "listener.name.Inner.sasl.enabled.mechanisms"
+	file := write(t, "server.properties", "node.id=1\nbroker.rack=\nnum.partitions=4\nzookeeper.clientCnxnSocket=Netty\nMy.Key=0012\n"+scram+"=PLAIN\n")
+	tlsFile := write(t, "tls.properties", "zookeeper.ssl.client.enable=true\nzookeeper.ssl.protocol=TLSv1.3\nnum.partitions=9\n")
+	t.Setenv("ZKC_NUM_PARTITIONS", "") // counts as not set
+	t.Setenv("ZKC_ZOOKEEPER_CONNECT", "")
+	t.Setenv("ZKC_ZOOKEEPER", " zk:2181 ")
+	t.Setenv("ZKC_LOG_LEVEL", "debug")
+	c, err := Load(Source{File: file, ZooKeeperTLSFile: tlsFile, Flags: map[string]Flag{
+		"zkc.log.level":          {Name: "log-level", Value: "debug"},
+		"zookeeper.ssl.protocol": {Name: "set", Value: "TLSv1.2"},
+		scram:                    {Name: "set", Value: "SCRAM-SHA-256"},
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for key, want := range map[string]sourced{
+		"delete.topic.enable":        {"true", Origin{}},
+		"no.such.key":                {"", Origin{}},
+		"broker.id":                  {"1", Origin{FromFile, file}},
+		"broker.rack":                {"", Origin{FromFile, file}},
+		"num.partitions":             {"4", Origin{FromFile, file}},
+		"zookeeper.clientCnxnSocket": {"Netty", Origin{FromFile, file}},
+		"My.Key":                     {"0012", Origin{FromFile, file}},
+		"zookeeper.connect":          {"zk:2181", Origin{FromEnvironment, "ZKC_ZOOKEEPER"}},
+		"zkc.log.level":              {"debug", Origin{FromFlag, "--log-level"}},
+		scram:                        {"SCRAM-SHA-256", Origin{FromFlag, "--set"}},
+		"zookeeper.ssl.protocol":     {"TLSv1.3", Origin{FromFile, tlsFile}},
+	} {
+		if got := (sourced{c.Lookup(key).Value, c.OriginOf(key)}); got != want {
+			t.Errorf("%s is %+v; want %+v", key, got, want)
+		}
+	}
+}
+
 func TestServerProperties(t *testing.T) {
 	c, err := Load(Source{File: write(t, "server.properties", `# comment
 broker.id = 7
