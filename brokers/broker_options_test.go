@@ -34,7 +34,7 @@ func TestReleaseBoundaries(t *testing.T) {
 		"announces": {release(0, 9), never}, "errorIsRefusal": {always, release(1, 1)}, "forgetsUnsent": {release(2, 7), release(3, 0)},
 		"asksByTopicID": {release(3, 3), never}, "InvalidRequestIsFinal": {release(3, 2), never}, "KnowsIneligible": {release(3, 3), never},
 		"MessageLag": {always, release(0, 9)}, "PreviousFetch": {release(0, 1002), never}, "KeepsLeaderEnd": {release(3, 3), never},
-		"ForgetsOnRefusal": {always, release(2, 4)}, "JoinsAtEpochStart": {release(2, 1), never}, "EqualEndsStay": {release(2, 2), never},
+		"ForgetsOnRefusal": {always, release(2, 4)}, "JoinsAtEpochStart": {release(2, 1), never}, "EqualEndsStay": {release(2, 1), never},
 		"WaitsForOutsiders": {release(0, 1002), never}, "OutsidersMustLive": {release(3, 6), never}, "EffectiveMinISR": {release(3, 7), never},
 		"everyFetchRaises": {always, release(2, 4)}, "answersStaleHW": {release(2, 4), release(2, 6)}, "silentCommits": {release(2, 7), release(3, 1)},
 		"epochRefetches": {release(2, 1), never}, "cutsToHW": {always, release(0, 1100)}, "startsAtEnd": {always, release(1, 1)},

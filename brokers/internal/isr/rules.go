@@ -10,7 +10,7 @@ type Rules struct {
 	ResetsLagClocks       bool // from 0.10.2: a new leader epoch resets when each follower last caught up
 	WaitsForOutsiders     bool // from 0.10.2: the high watermark waits for a follower that is about to join
 	JoinsAtEpochStart     bool // from 2.1 (in Kafka also 2.0.1): a follower must reach the start of the leader epoch to join
-	EqualEndsStay         bool // from 2.2: a follower that has every record stays in the ISR
+	EqualEndsStay         bool // from 2.1: a follower that has every record stays in the ISR
 	InvalidRequestIsFinal bool // from 3.2: a change that gets INVALID_REQUEST is not sent again
 	KnowsIneligible       bool // from 3.3: INELIGIBLE_REPLICA, UNKNOWN_TOPIC_ID and NEW_LEADER_ELECTED are final too
 	KeepsLeaderEnd        bool // from 3.3: the leader's end as of a follower's last fetch never falls; see also resetReplicaState
@@ -32,7 +32,7 @@ func RulesOf(release kafka.ProtocolVersion) Rules {
 		ResetsLagClocks:       release.AtLeast(kafka.V0_10_2IV0),
 		WaitsForOutsiders:     release.AtLeast(kafka.V0_10_2IV0),
 		JoinsAtEpochStart:     from(2, 1),
-		EqualEndsStay:         from(2, 2),
+		EqualEndsStay:         from(2, 1),
 		InvalidRequestIsFinal: from(3, 2),
 		KnowsIneligible:       from(3, 3),
 		KeepsLeaderEnd:        from(3, 3),
