@@ -68,7 +68,7 @@ var table = []row{
 	{"controlled.shutdown.retry.backoff.ms", aMS, millis(func(c *Config) *time.Duration { return &c.ControlledRetryBackoff })},
 	{"bootstrap.servers", "HOST:PORT, separated by commas", text(func(c *Config) *string { return &c.BootstrapServers })},
 	{"zkc.admin", "HOST:PORT with a loopback host, such as 127.0.0.1:9097; port 0 takes a free one", loopback},
-	{"zkc.log.level", "one of error, warn, info, debug, trace", oneOf(func(c *Config) *string { return &c.LogLevel }, "error", "warn", "info", "debug", "trace")},
+	{"zkc.log.level", "one of error, warn, info, debug, trace", oneOf(func(c *Config) *string { return &c.LogLevel }, "error", "warn", "warning", "info", "debug", "trace")},
 	{"zkc.log.format", "text or json", oneOf(func(c *Config) *string { return &c.LogFormat }, "text", "json")},
 	{digestKey, "USER:PASSWORD; better in a file or in ZKC_ZK_DIGEST than elsewhere", digest},
 	{"zkc.log.memory.bytes", "a whole number of bytes, without a unit; -1 is no bound, 0 the built-in one", whole(math.MaxInt64, func(c *Config) *int64 { return &c.LogMemory })},

@@ -35,7 +35,7 @@ func Main() int {
 }
 
 // execute runs one command line. cmdutil.ExitCode maps its error to an exit code.
-func execute(ctx context.Context, args []string, streams *cmdutil.Streams) error {
+func execute(ctx context.Context, args []string, streams *cmdutil.Streams) (err error) {
 	root := rootCommand()
 	root.SetArgs(args)
 	root.SetOut(streams.Out)
@@ -50,6 +50,7 @@ func execute(ctx context.Context, args []string, streams *cmdutil.Streams) error
 		servecmd.UseDevCredentials(cmd)
 	}
 	cmd, err := root.ExecuteContextC(ctx)
+	defer func() { cmdutil.LogLastError(cmd, err) }()
 	switch {
 	case err == nil:
 		return nil
