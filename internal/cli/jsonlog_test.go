@@ -65,9 +65,9 @@ func TestLastErrorOfAServerIsInItsJSONLog(t *testing.T) {
 		})
 	}
 	for name, line := range map[string]string{
-		"text log":            "zookeeper" + taken,
-		"flag over file":      "zookeeper --log-format text --config " + file + taken,
-		"not a server": "topics list --log-format json --timeout soon",
+		"text log":       "zookeeper" + taken,
+		"flag over file": "zookeeper --log-format text --config " + file + taken,
+		"not a server":   "topics list --log-format json --timeout soon",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
