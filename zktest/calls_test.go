@@ -21,6 +21,7 @@ import (
 
 // The wrappers for Python and Java make the same calls, and must get the same results.
 func TestTableOfCalls(t *testing.T) {
+	t.Parallel()
 	table, err := os.ReadFile("../internal/node/fixture/testdata/calls.txt")
 	check(t, err)
 	run := func(t *testing.T, options ...zktest.Option) {

@@ -16,6 +16,7 @@ import (
 const protocolsKey = "group.coordinator.rebalance.protocols"
 
 func TestConsumerProtocolKeys(t *testing.T) {
+	t.Parallel()
 	on, fixture := zktest.ConsumerProtocol(), zktest.Fixture()
 	for name, tc := range map[string]struct {
 		options []zktest.Option

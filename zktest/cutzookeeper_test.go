@@ -49,6 +49,7 @@ func TestLeaderWithoutZooKeeperDoesNotLearnThatItWasReplaced(t *testing.T) {
 }
 
 func TestEachWayToEndACutFromZooKeeper(t *testing.T) {
+	t.Parallel()
 	for _, ops := range []string{"mend", "clear", "heal", "reset", "restart", "bounce", "kill start", "crash start", "stop start", "cut-zookeeper mend"} {
 		t.Run(ops, func(t *testing.T) {
 			onEachLeader(t, func(s *lossScene) {

@@ -103,6 +103,7 @@ func TestTimesOfARequestFault(t *testing.T) {
 }
 
 func TestMinISROfBrokersAndTopics(t *testing.T) {
+	t.Parallel()
 	for name, options := range map[string][]zktest.Option{
 		"broker": {zktest.Set("min.insync.replicas", "3"), zktest.Unkind(), zktest.Topic("one", 1, 3)},
 		"secure": {zktest.Set("min.insync.replicas", "3"), zktest.Secure(), zktest.Fixture(), zktest.Topic("one", 1, 3)},

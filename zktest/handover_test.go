@@ -120,6 +120,7 @@ func TestHandoverKeepsTheControllerReachable(t *testing.T) {
 
 // CreateTopic does not wait for what a fault prevents.
 func TestCreateTopicUnderFaults(t *testing.T) {
+	t.Parallel()
 	for _, f := range []zktest.FaultRequest{
 		{Op: "kill"}, {Op: "crash"}, {Op: "pause"}, {Op: "hang"}, {Op: "refuse"}, {Op: "fail-log-dir"},
 		{Op: "pause", Follower: new(kafka.BrokerID(2))}, {Op: "slow", DelayMS: 60_000},

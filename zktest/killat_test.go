@@ -44,6 +44,7 @@ func (s *lossScene) wantDown(want ...kafka.BrokerID) {
 }
 
 func TestKillAtLosesExactlyThatRequest(t *testing.T) {
+	t.Parallel()
 	onEachLeader(t, func(s *lossScene) {
 		check(s.t, s.KillAt(zktest.Requests{API: "Produce", Skip: 2}))
 		s.send(s.producer("shop", kgo.LeaderAck()), 5)
@@ -59,6 +60,7 @@ func TestKillAtLosesExactlyThatRequest(t *testing.T) {
 
 // The producer has its answer while the broker is still alive.
 func TestEachCallWaitsForADeathThatIsUnderWay(t *testing.T) {
+	t.Parallel()
 	for name, call := range map[string]func(*lossScene){
 		"losses": func(s *lossScene) { s.wantStrictlyLost("0-0 acks=1 shop") },
 		"leader": func(s *lossScene) {
@@ -161,6 +163,7 @@ func TestKillAtIgnoresARequestToTheWrongBroker(t *testing.T) {
 }
 
 func TestKillAtIgnoresAConsumersRequestToTheWrongBroker(t *testing.T) {
+	t.Parallel()
 	fetch := func(rack string) kmsg.Request {
 		req := consumerFetch("t", 1)
 		req.Rack = rack

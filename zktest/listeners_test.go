@@ -87,6 +87,7 @@ func TestSuiteLogins(t *testing.T) {
 }
 
 func TestCallsWithSecuredListeners(t *testing.T) {
+	t.Parallel()
 	const onlySASL = "listeners=SASL_PLAINTEXT://:9093 security.inter.broker.protocol=SASL_PLAINTEXT "
 	const authorizer = " authorizer.class.name=kafka.security.authorizer.AclAuthorizer super.users=User:adminplain;User:adminscram"
 	for name, settings := range map[string]string{

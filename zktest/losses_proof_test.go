@@ -164,6 +164,7 @@ func TestMemoryLimitFailsTheCalls(t *testing.T) {
 }
 
 func TestCommittedTransactionIsLostWithItsMarker(t *testing.T) {
+	t.Parallel()
 	const lost = "0-4 acks=-1 copier"
 	t.Run("an abort covers it", func(t *testing.T) {
 		onLossScene(t, func(s *lossScene) {

@@ -66,6 +66,7 @@ func TestWaitForTheGroupStillEndsAtTheAssignment(t *testing.T) {
 }
 
 func TestReadingGroupMissesNoRecord(t *testing.T) {
+	t.Parallel()
 	for protocol, option := range map[string]kgo.Opt{"eager": kgo.Balancers(kgo.RangeBalancer()),
 		"cooperative": kgo.Balancers(kgo.CooperativeStickyBalancer()), "consumer protocol": kgo.ServerSideBalancer()} {
 		for name, test := range map[string]func(context.Context, *testing.T, *zktest.Cluster){

@@ -59,6 +59,7 @@ func mustServe(t testing.TB, c *zktest.Cluster, topic string, partitions int) {
 
 // Every broker knows a topic as soon as the cluster is there, or the topic was created.
 func TestTopicsAreKnownAtOnce(t *testing.T) {
+	t.Parallel()
 	for range 10 {
 		c, err := zktest.NewCluster(t.Context(), zktest.InMemory(), zktest.Topic("cargo", 2, 2), zktest.SessionTimeout(longSession))
 		if err != nil {

@@ -16,6 +16,7 @@ import (
 )
 
 func TestEveryReleaseStartsAndFailsOver(t *testing.T) {
+	t.Parallel()
 	candidates := []string{"0.9", "0.10.0-IV0", "0.10.0", "0.10.1", "0.10.2", "0.11.0-IV0", "0.11.0", "2.4-IV0", "2.7-IV1", "2.8-IV0"}
 	for i := 10; i < 50; i++ {
 		candidates = append(candidates, fmt.Sprintf("%d.%d", i/10, i%10))
@@ -39,6 +40,7 @@ func TestEveryReleaseStartsAndFailsOver(t *testing.T) {
 
 // Only from Kafka 3.7 on does the high watermark stop while the ISR is below min.insync.replicas.
 func TestReleaseDecidesWhatIsReadableBelowMinISR(t *testing.T) {
+	t.Parallel()
 	for release, want := range map[string]int64{"": 1, "2.4.1": 1, "3.6": 1, "3.7": 0} {
 		options := []zktest.Option{zktest.Brokers(2), zktest.Topic("t", 1, 2)}
 		if release != "" {

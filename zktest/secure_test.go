@@ -22,6 +22,7 @@ func produceTo(ctx context.Context, client *kgo.Client) error {
 }
 
 func TestSecureInMemory(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 5*time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 		check(t, produceTo(ctx, c.Client(t, "alice")))
 		if err := produceTo(ctx, c.Client(t, "nobody")); !errors.Is(err, kerr.TopicAuthorizationFailed) {
@@ -46,6 +47,7 @@ func TestClientWithoutSecure(t *testing.T) {
 }
 
 func TestSecureOverTCP(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	options := []zktest.Option{zktest.Secure(), zktest.Brokers(1), zktest.Topic("t", 1, 1), zktest.DataDir(t.TempDir())}

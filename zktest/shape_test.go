@@ -54,6 +54,7 @@ func wantError(t *testing.T, err error, text string) {
 }
 
 func TestChangeAddress(t *testing.T) {
+	t.Parallel()
 	onEachRelease(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 		client, had := admin(t, c), []string{c.Bootstrap()[0]}
 		for round := range 3 {
@@ -85,6 +86,7 @@ func TestChangeAddress(t *testing.T) {
 }
 
 func TestAddedBrokerTakesOver(t *testing.T) {
+	t.Parallel()
 	onEachRelease(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 		check(t, produceOne(ctx, admin(t, c)))
 		id, err := c.AddBroker(ctx, "")
@@ -111,6 +113,7 @@ func TestAddedBrokerTakesOver(t *testing.T) {
 }
 
 func TestMoveLeaderAndDeleteTopic(t *testing.T) {
+	t.Parallel()
 	onEachRelease(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 		for _, to := range []kafka.BrokerID{1, 2, 2, 3} {
 			check(t, c.MoveLeader(ctx, "one", 0, to))
@@ -158,6 +161,7 @@ func (f fetchedFrom) OnFetchBatchRead(b kgo.BrokerMetadata, _ string, _ int32, _
 }
 
 func TestFrozenBrokerAnswersNothing(t *testing.T) {
+	t.Parallel()
 	onEachRelease(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 		check(t, c.CreateTopic(ctx, "t", 3, 3))
 		check(t, c.MoveLeader(ctx, "one", 0, 1))
@@ -205,6 +209,7 @@ func TestFrozenBrokerLosesItsRequestsWhenItEnds(t *testing.T) {
 }
 
 func TestAwaitGroupAndCommit(t *testing.T) {
+	t.Parallel()
 	onEachRelease(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 		soon := func() context.Context {
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
@@ -238,6 +243,7 @@ func TestAwaitGroupAndCommit(t *testing.T) {
 }
 
 func TestFaultsAreListedAndHealed(t *testing.T) {
+	t.Parallel()
 	two := new(kafka.BrokerID(2))
 	for _, set := range [][]zktest.FaultRequest{
 		{{Op: "kill"}}, {{Op: "crash"}}, {{Op: "stop"}}, {{Op: "hang"}}, {{Op: "pause", Follower: two}}, {{Op: "cut", Peer: two}},

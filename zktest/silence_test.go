@@ -77,6 +77,7 @@ var interruptions = []interruption{
 
 // Whatever interrupts it, a fault has its effect neither early nor never, and lasts until it is undone.
 func TestFaultsOutlastInterruptions(t *testing.T) {
+	t.Parallel()
 	for i, f := range brokerFaults {
 		for j, in := range interruptions {
 			for k, release := range []string{"2.6", "3.9"} {

@@ -37,6 +37,7 @@ func billOnce(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 }
 
 func TestPassingTestWarnsOfAFaultThatHitNothing(t *testing.T) {
+	t.Parallel()
 	const saw = `the brokers saw the client "app"; the group "billing"`
 	for name, tc := range map[string]struct {
 		which   zktest.Requests

@@ -103,6 +103,7 @@ func TestInspect(t *testing.T) {
 
 // A session that expired, a connection that was cut, a server that hangs.
 func TestSessionFaults(t *testing.T) {
+	t.Parallel()
 	z := zktest.StartZooKeeper(t)
 	conn, events := connect(t, z, longSession, net.DialTimeout)
 	create(t, conn, "/e", "", zk.FlagEphemeral)
