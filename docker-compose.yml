@@ -31,6 +31,7 @@ x-node-environment: &node-environment
   ZKC_ADMIN: "127.0.0.1:9097"
   # A variable without a value is passed on if you set it.
   ZKC_LOG_LEVEL:
+  ZKC_AUTO_LEADER_REBALANCE_ENABLE:
 
 x-broker-environment: &broker-environment
   <<: *node-environment

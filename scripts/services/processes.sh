@@ -40,7 +40,8 @@ settings() { # SERVICE
       ;;
   esac
   printf '%s\n' "listeners=PLAINTEXT://127.0.0.1:$(port_of "$1")" "inter.broker.protocol.version=${PROTOCOL_VERSION:-2.6}" \
-    "zookeeper.session.timeout.ms=${ZKC_ZOOKEEPER_SESSION_TIMEOUT_MS:-6000}" "zkc.log.level=${ZKC_LOG_LEVEL:-info}" zkc.admin=127.0.0.1:0
+    "zookeeper.session.timeout.ms=${ZKC_ZOOKEEPER_SESSION_TIMEOUT_MS:-6000}" "zkc.log.level=${ZKC_LOG_LEVEL:-info}" zkc.admin=127.0.0.1:0 \
+    ${ZKC_AUTO_LEADER_REBALANCE_ENABLE:+"auto.leader.rebalance.enable=$ZKC_AUTO_LEADER_REBALANCE_ENABLE"}
 }
 
 # Variables override a configuration, and the user's may be meant for another cluster.

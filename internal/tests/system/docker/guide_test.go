@@ -20,7 +20,7 @@ func followWalks(t *testing.T, up string) {
 	} {
 		t.Run(strings.TrimPrefix(page, "docs/"), func(t *testing.T) {
 			t.Parallel()
-			p := newProject(t, up)
+			p := newProject(t, up, "ZKC_AUTO_LEADER_REBALANCE_ENABLE=false") // it could come before the election that the guide asks for
 			r := manual.Reader{T: t, Dir: p.dir, Env: p.env, Changes: insteadOfCompose(up), Dashboard: p.addr("dashboard")}
 			r.Follow(page, text)
 		})
