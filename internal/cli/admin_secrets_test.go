@@ -2,7 +2,6 @@ package cli
 
 import (
 	"net/http"
-	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
@@ -23,7 +22,7 @@ func TestRoutesForProgramsServeNoSecret(t *testing.T) {
 	} {
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()
-			cmd := exec.Command(installed(t), append([]string{command, "--admin", "0", "--log-level", "info",
+			cmd := testenv.Command(t.Context(), installed(t), append([]string{command, "--admin", "0", "--log-level", "info",
 				"--zookeeper", zktest.StartZooKeeper(t).Connect(), "--set", "num.partitions=2", "--set", "zkc.zk.digest=admin:" + secret,
 				"--set=ssl.key.password=" + secret}, flags...)...)
 			cmd.Env = append(cmd.Environ(), "TMPDIR="+t.TempDir())

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -47,7 +47,7 @@ func newWatchedTree(b *testing.B, partitions int) *watchedTree {
 
 // dashboard starts the command as a process, and waits until it has read the cluster.
 func (w *watchedTree) dashboard(program string) (d dashboardClient, pid int) {
-	cmd := exec.Command(program, "dashboard", "--zookeeper", w.address)
+	cmd := testenv.Command(w.b.Context(), program, "dashboard", "--zookeeper", w.address)
 	d = printedDashboard(w.b, serveAsProcess(w.b, cmd))
 	d.await("/api/v1/cluster", "are led and in sync")
 	return d, cmd.Process.Pid

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 // loginsFile returns a broker's file with a SASL listener for the user alice, and with more lines.
@@ -76,7 +77,7 @@ func TestFlagsThatContradictListeners(t *testing.T) {
 		{both, "--fixture --brokers 1 --port-base 20000 --advertise localhost:1", "give only a HOST"},
 		{onlySASL, "--fixture --advertise-second localhost", "would add a plain one"},
 	} {
-		cmd := exec.CommandContext(t.Context(), installed(t), append([]string{"dev", "--config", tc.file}, strings.Fields(tc.flags)...)...)
+		cmd := testenv.Command(t.Context(), installed(t), append([]string{"dev", "--config", tc.file}, strings.Fields(tc.flags)...)...)
 		if _, err := cmd.StdinPipe(); err != nil { // a fixture ends when it closes
 			t.Fatal(err)
 		}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
@@ -19,7 +18,7 @@ func TestSecondFixtureCannotTakeAKilledBrokersPort(t *testing.T) {
 	printedBy(t, "fault", "kill", "1", "--admin", first.Admin)
 
 	flags := fmt.Sprint("--brokers 1 --port-base ", base+1) // the controller gets the killed broker's port
-	second := exec.Command(installed(t), strings.Fields("dev --fixture "+flags)...)
+	second := testenv.Command(t.Context(), installed(t), strings.Fields("dev --fixture "+flags)...)
 	var stderr strings.Builder
 	second.Stderr = &stderr
 	if _, err := second.StdinPipe(); err != nil { // it stays open

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -180,7 +179,7 @@ func TestFixtureFailsTheCreationOfATopic(t *testing.T) {
 
 func TestFaultsNameABrokerOfAnotherProcess(t *testing.T) {
 	c, ready := devWithRoutes(t, "--brokers=1")
-	startProgram(t, exec.Command(installed(t), "broker", "--ids", "7", "--zookeeper", ready["zookeeper"]))
+	startProgram(t, testenv.Command(t.Context(), installed(t), "broker", "--ids", "7", "--zookeeper", ready["zookeeper"]))
 	testenv.Eventually(t, "broker 7", func() bool {
 		return run(t.Context(), []string{"zk", "get", "/brokers/ids/7", "--zookeeper", ready["zookeeper"]}, io.Discard) == nil
 	})

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -138,7 +137,7 @@ func TestDevSecureFiles(t *testing.T) {
 func TestDevSecureRunsACommand(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, installed(t), "dev", "--secure", "--brokers=1", "--topic=pay", "--", "sh", "-ec", `
+	cmd := testenv.Command(ctx, installed(t), "dev", "--secure", "--brokers=1", "--topic=pay", "--", "sh", "-ec", `
 		test "$ZKC_CLIENT_PROPERTIES" = "$ZKC_SECURE_DIR/admin.properties"
 		zkcontroller topics list
 		zkcontroller broker fault --broker 1 --op status >/dev/null

@@ -3,13 +3,13 @@ package cli
 import (
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 func TestServersInATerminalWithDevsVariables(t *testing.T) {
@@ -77,14 +77,14 @@ func TestDevWarnsOfUnusedKeysInItsOwnStyle(t *testing.T) {
 	if err := os.WriteFile(file, []byte("my.plug.in=1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := exec.Command(installed(t), "dev", "--brokers", "1", "--config", file, "--record", "", "--", "true").CombinedOutput()
+	out, err := testenv.Command(t.Context(), installed(t), "dev", "--brokers", "1", "--config", file, "--record", "", "--", "true").CombinedOutput()
 	if err != nil || !regexp.MustCompile(`^\d\d:\d\d:\d\d  warning: .*my\.plug\.in`).Match(out) {
 		t.Errorf("%v: %s", err, out)
 	}
 }
 
 func TestEventsMayJoinALogOnStandardOutput(t *testing.T) {
-	cmd := exec.Command("sh", "-c", `{ echo earlier; "$0" dev --brokers 1 --record /dev/stdout -- true; } >>out`, installed(t))
+	cmd := testenv.Command(t.Context(), "sh", "-c", `{ echo earlier; "$0" dev --brokers 1 --record /dev/stdout -- true; } >>out`, installed(t))
 	cmd.Dir = t.TempDir()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)

@@ -54,7 +54,7 @@ func BenchmarkDev(b *testing.B) {
 	path := built(b)
 	var rss, leave float64
 	for b.Loop() {
-		cmd := exec.Command(path, "dev", "--topic", "orders:3:2")
+		cmd := testenv.Command(b.Context(), path, "dev", "--topic", "orders:3:2")
 		out, err := cmd.StdoutPipe()
 		if err != nil {
 			b.Fatal(err)
@@ -89,7 +89,7 @@ func BenchmarkManyBrokers(b *testing.B) {
 		b.Run(partitions, func(b *testing.B) {
 			var cost startupCost
 			for b.Loop() {
-				cost.add(b, exec.Command(path, "dev", "--brokers", "900", "--topic", "cargo:"+partitions+":3"))
+				cost.add(b, testenv.Command(b.Context(), path, "dev", "--brokers", "900", "--topic", "cargo:"+partitions+":3"))
 			}
 			b.ReportMetric(cost.cpu/float64(b.N), "CPU-s")
 			b.ReportMetric(cost.rss*1024/1e6/float64(b.N), "MB-RSS")
@@ -107,7 +107,7 @@ func BenchmarkZooKeeperStart(b *testing.B) {
 	address := l.Addr().String()
 	l.Close()
 	for b.Loop() {
-		cmd := exec.Command(path, "zookeeper", "--listen", address)
+		cmd := testenv.Command(b.Context(), path, "zookeeper", "--listen", address)
 		if err := cmd.Start(); err != nil {
 			b.Fatal(err)
 		}
@@ -331,7 +331,7 @@ func TestDevKeepsZnodes(t *testing.T) {
 		if n == 1 { // this one has no time to leave
 			args[len(args)-1] = "kill -9 $PPID"
 		}
-		out, err := exec.Command(path, args...).Output()
+		out, err := testenv.Command(t.Context(), path, args...).Output()
 		if n == 1 {
 			if err == nil {
 				t.Error("it was not killed")
@@ -371,7 +371,7 @@ func TestDevCommand(t *testing.T) {
 	} {
 		t.Run(tc.what, func(t *testing.T) {
 			t.Parallel()
-			cmd := exec.Command(path, append([]string{"dev", "--brokers", "2", "--"}, tc.args...)...)
+			cmd := testenv.Command(t.Context(), path, append([]string{"dev", "--brokers", "2", "--"}, tc.args...)...)
 			cmd.Stdin = strings.NewReader("said")
 			out, err := cmd.Output()
 			if code := cmd.ProcessState.ExitCode(); code != tc.code || !regexp.MustCompile(tc.out).Match(out) {
@@ -434,7 +434,7 @@ func TestZooKeeperCommand(t *testing.T) {
 	address := net.JoinHostPort("127.0.0.1", port)
 	for n := range 3 {
 		var said strings.Builder
-		cmd := exec.Command(path, "zookeeper", cfg)
+		cmd := testenv.Command(t.Context(), path, "zookeeper", cfg)
 		cmd.Env = append(os.Environ(), "SERVER_JVMFLAGS=-Xmx64m -Dzookeeper.maxClientCnxns=1", "JVMFLAGS=-Dzookeeper.4lw.commands.whitelist=mntr")
 		cmd.Stderr = &said
 		if err := cmd.Start(); err != nil {
@@ -445,7 +445,7 @@ func TestZooKeeperCommand(t *testing.T) {
 		if got := fourLetters(address, "ruok"); strings.Contains(got, "imok") {
 			t.Errorf("ruok, which is not whitelisted, answers %q", got)
 		}
-		second := exec.Command(path, "zookeeper", cfg)
+		second := testenv.Command(t.Context(), path, "zookeeper", cfg)
 		if out, err := second.CombinedOutput(); second.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), "stop the process that uses the port") {
 			t.Errorf("a second server: %v\n%s", err, out)
 		}

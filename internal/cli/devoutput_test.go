@@ -5,7 +5,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"regexp"
 	"strconv"
 	"strings"
@@ -13,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 // nextMatch reads up to a line that matches, and returns the pattern's last group.
@@ -99,7 +100,7 @@ func TestDevIsReadyAfterSIGKILL(t *testing.T) {
 	dir := t.TempDir()
 	for round := range 3 {
 		t.Run(strconv.Itoa(round), func(t *testing.T) {
-			cmd := exec.Command(installed(t), "dev", "--data-dir", dir, "--topic", "t:6:3")
+			cmd := testenv.Command(t.Context(), installed(t), "dev", "--data-dir", dir, "--topic", "t:6:3")
 			out, err := cmd.StdoutPipe()
 			if err == nil {
 				err = cmd.Start()
@@ -140,7 +141,7 @@ func TestDevExampleWithoutInstalling(t *testing.T) {
 		t.Fatal(err)
 	}
 	examples := strings.Split(dev.Example, "\n")
-	cmd := exec.Command(installed(t), strings.Fields(examples[len(examples)-1])[1:]...)
+	cmd := testenv.Command(t.Context(), installed(t), strings.Fields(examples[len(examples)-1])[1:]...)
 	cmd.Env = append(os.Environ(), "PATH="+t.TempDir())
 	if out, err := cmd.Output(); err != nil || string(out) != "orders\n" {
 		t.Errorf("%q, %v", out, err)

@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/tests/brokertest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -195,7 +195,7 @@ type toolCost struct {
 }
 
 func (c *toolCost) add(b *testing.B, args ...string) {
-	cmd, began := exec.Command("zkcontroller", append(args, "-o", "json")...), time.Now()
+	cmd, began := testenv.Command(b.Context(), "zkcontroller", append(args, "-o", "json")...), time.Now()
 	if err := cmd.Start(); err != nil {
 		b.Fatal(err)
 	}

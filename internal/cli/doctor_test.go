@@ -70,7 +70,7 @@ func doctorListener(t *testing.T) net.Listener {
 }
 
 func TestDoctorFlags(t *testing.T) {
-	t.Run("D-052", func(t *testing.T) {
+	t.Run("an unreadable znode makes the check incomplete", func(t *testing.T) {
 		g := treetest.Healthy()
 		g.Put(zkmeta.Znode{Path: zkpaths.ConfigUsers, Code: zkpaths.NoAuth})
 		if r := wantDiagnosis(t, "incomplete; no-auth /config/users", treetest.Serve(t, g.Tree)); r.PartitionsRead != 4 || r.Complete {
@@ -78,8 +78,8 @@ func TestDoctorFlags(t *testing.T) {
 		}
 		wantDiagnosis(t, "ok", treetest.Serve(t, g.Tree), "--ignore", "no-auth@/config/users")
 	})
-	t.Run("D-053", testDoctorReadOnlyState)
-	t.Run("D-062", func(t *testing.T) {
+	t.Run("a read-only state", testDoctorReadOnlyState)
+	t.Run("only --all shows information", func(t *testing.T) {
 		g := treetest.Healthy()
 		g.Topic("solo", treetest.IDs{12})
 		for _, all := range []bool{false, true} {
@@ -89,7 +89,7 @@ func TestDoctorFlags(t *testing.T) {
 			}
 		}
 	})
-	t.Run("D-066", func(t *testing.T) {
+	t.Run("--ignore takes a pattern or a file", func(t *testing.T) {
 		g := treetest.Healthy()
 		g.Delete("/brokers/ids/13")
 		g.State("pay", 0, 11, 11, 12)
@@ -105,7 +105,7 @@ func TestDoctorFlags(t *testing.T) {
 			}
 		}
 	})
-	t.Run("D-067", func(t *testing.T) {
+	t.Run("--fail-on counts warnings", func(t *testing.T) {
 		g := treetest.Healthy()
 		g.Set("/config/topics/ghost", zkpaths.EncodeConfig(nil))
 		address := treetest.Serve(t, g.Tree)
@@ -146,7 +146,7 @@ func testDoctorReadOnlyState(t *testing.T) {
 }
 
 func TestDoctorAddresses(t *testing.T) {
-	t.Run("D-049", func(t *testing.T) {
+	t.Run("a misplaced chroot is found without connecting", func(t *testing.T) {
 		l := doctorListener(t)
 		at := l.Addr().String()
 		f := wantDiagnosis(t, "usage; chroot-not-at-end connect", at+"/k,"+at+"/k").Findings[0]
@@ -162,7 +162,7 @@ func TestDoctorAddresses(t *testing.T) {
 			t.Errorf("doctor has connected: %v", err)
 		}
 	})
-	t.Run("D-050 D-071", func(t *testing.T) {
+	t.Run("a wrong chroot and a snapshot of the right one", func(t *testing.T) {
 		address, file := treetest.Serve(t, treetest.Below("/k", treetest.Healthy().Tree)), filepath.Join(t.TempDir(), "g.jsonl")
 		wantDiagnosis(t, "not-a-cluster; chroot-missing /x", address+"/x")
 		printedBy(t, "snapshot", "save", file, "--zookeeper", address+"/k")
@@ -170,7 +170,7 @@ func TestDoctorAddresses(t *testing.T) {
 			t.Errorf("%+v", r)
 		}
 	})
-	t.Run("D-064", func(t *testing.T) {
+	t.Run("only --probe finds an unreachable broker", func(t *testing.T) {
 		c := zktest.StartCluster(t, zktest.BrokerIDs(11, 12, 13), zktest.Topic("pay", 3, 3), longSessions, noRebalance)
 		wantDiagnosis(t, "ok", c.ZooKeeper.Connect(), "--probe")
 		if _, err := c.Fault(t.Context(), zktest.FaultRequest{Broker: 12, Op: "refuse"}); err != nil {
@@ -222,7 +222,7 @@ func TestDoctorWhenZooKeeperFallsSilent(t *testing.T) {
 	g := treetest.Large(5, 8000)
 	g.State("t000000", 0, 1, 1, 2)
 	server := treetest.Serve(t, g.Tree)
-	t.Run("D-069", func(t *testing.T) {
+	t.Run("a timeout keeps the findings so far", func(t *testing.T) {
 		var r doctor.Report
 		for limit := time.Second; r.PartitionsRead < 4000 && limit < time.Minute; limit *= 2 { // a crowded machine needs longer to get halfway
 			out, err := callDoctor(t.Context(), "-o", "json", "--timeout", limit.String(), "--zookeeper", silentAt(t, server, halfway, func() {}))

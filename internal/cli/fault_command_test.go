@@ -3,7 +3,6 @@ package cli
 import (
 	"encoding/json"
 	"io"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 func TestFaultUsage(t *testing.T) {
@@ -106,7 +106,7 @@ func TestFaultWarnsOfPartitionsThatItMisses(t *testing.T) {
 		{"fault fail-log-dir ID --partitions t-0,t-9", "warning: broker ID has no replica of t-9; the operation status lists its replicas\n"},
 	} {
 		var stderr strings.Builder
-		cmd := exec.Command(path, strings.Fields(strings.ReplaceAll(tc.line, "ID", id))...)
+		cmd := testenv.Command(t.Context(), path, strings.Fields(strings.ReplaceAll(tc.line, "ID", id))...)
 		cmd.Stderr = &stderr
 		if err := cmd.Run(); err != nil || stderr.String() != strings.ReplaceAll(tc.want, "ID", id) {
 			t.Errorf("%s: %v, %q", tc.line, err, &stderr)

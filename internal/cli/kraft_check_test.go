@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/readiness"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -149,7 +149,7 @@ func (p *patient) cure(name string) {
 			}
 		}
 	}
-	sh := exec.CommandContext(p.t.Context(), "sh", "-exc", script)
+	sh := testenv.Command(p.t.Context(), "sh", "-exc", script)
 	sh.Dir, sh.Env = p.dir, append(os.Environ(), "GORACE=atexit_sleep_ms=0")
 	if out, err := sh.CombinedOutput(); err != nil || script == "" || strings.Contains(string(out), krafttest.Secret) {
 		p.t.Fatalf("%v:\n%s\n%.3000s", err, script, out)

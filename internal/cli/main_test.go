@@ -143,7 +143,7 @@ func TestInterrupted(t *testing.T) {
 		t.Fatal(err)
 	}
 	port := testenv.FreePort(t)
-	cmd := exec.Command(self, "-test.run=^TestInterrupted$")
+	cmd := testenv.Command(t.Context(), self, "-test.run=^TestInterrupted$")
 	// The folder of testscript.Main, which the signal keeps from being removed, goes with the test's own.
 	cmd.Env = append(os.Environ(), fmt.Sprint("ZKC_TEST_INTERRUPT=127.0.0.1:", port), "TMPDIR="+t.TempDir())
 	ready, err := cmd.StderrPipe()

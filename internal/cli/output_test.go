@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"reflect"
 	"strings"
 	"testing"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -29,7 +29,7 @@ func TestReassignEscapesZnodes(t *testing.T) {
 	b.Set(zkpaths.ReassignPartitions, []byte(`{"version":1,"partitions":[{"topic":"x\u001b[2J\u009b\u202e\nforged","partition":0,"replicas":[1]}]}`))
 	address := treetest.Serve(t, b.Tree)
 	for _, line := range []string{"list", "list -o json", "list -o yaml", "cancel --dry-run", "execute --dry-run --reassignment-json-file -"} {
-		tool := exec.CommandContext(t.Context(), "zkcontroller", strings.Fields("reassign "+line+" --zookeeper "+address)...)
+		tool := testenv.Command(t.Context(), "zkcontroller", strings.Fields("reassign "+line+" --zookeeper "+address)...)
 		tool.Stdin, tool.Env = strings.NewReader(movePay("11,12")), append(os.Environ(), "GORACE=atexit_sleep_ms=0")
 		if out, err := tool.CombinedOutput(); hasEscapes(string(out)) || !bytes.Contains(out, []byte(`\nforged`)) {
 			t.Errorf("%s: %v: %q", line, err, out)

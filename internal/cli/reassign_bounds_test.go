@@ -3,12 +3,12 @@ package cli
 import (
 	"cmp"
 	"io"
-	"os/exec"
 	"runtime"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -27,7 +27,7 @@ func BenchmarkGenerateBounds(b *testing.B) {
 			address := treetest.Serve(b, tree.Tree)
 			measure := func(line string) (cpu, allocated float64) {
 				args := append(strings.Fields(line), "--zookeeper", address, "--timeout", "5m")
-				child := exec.CommandContext(b.Context(), "zkcontroller", args...)
+				child := testenv.Command(b.Context(), "zkcontroller", args...)
 				var before, after runtime.MemStats
 				err := child.Run()
 				runtime.ReadMemStats(&before)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
@@ -61,7 +62,7 @@ func eachStalledRollout(t *testing.T, planFlags string, test func(*testing.T, *s
 			c.fault("pause", 21)
 			address := map[string]string{"--zookeeper": c.ZooKeeper.Connect(), "--bootstrap-server": c.BootstrapServers()}[way]
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-			c.process = exec.CommandContext(ctx, "zkcontroller", append(strings.Fields(executeWait+plan), way, address)...)
+			c.process = testenv.Command(ctx, "zkcontroller", append(strings.Fields(executeWait+plan), way, address)...)
 			c.process.Stdout, c.process.Stderr = &c.output, &c.output
 			c.process.Env = append(os.Environ(), "GORACE=atexit_sleep_ms=0")
 			defer func() { cancel(); _ = c.process.Wait() }()

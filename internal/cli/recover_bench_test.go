@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -58,7 +57,7 @@ func BenchmarkRecoverScan(b *testing.B) {
 func leaveLogs(b *testing.B, partitions, records int, end string) string {
 	root := b.TempDir()
 	dir := filepath.Join(root, "broker-1")
-	dev := exec.CommandContext(b.Context(), "zkcontroller", "dev", "--data-dir", root, "--brokers", "1", "--profile", "3.9", "--topic", fmt.Sprintf("t:%d:1", partitions))
+	dev := testenv.Command(b.Context(), "zkcontroller", "dev", "--data-dir", root, "--brokers", "1", "--profile", "3.9", "--topic", fmt.Sprintf("t:%d:1", partitions))
 	out, err := dev.StdoutPipe()
 	orFatal(b, err)
 	orFatal(b, dev.Start())

@@ -56,7 +56,7 @@ func rehearsed(t *testing.T, line string, code int, want ...string) string {
 func TestRehearse(t *testing.T) {
 	const move, file = "rehearse reassign --reassignment-json-file ", " --snapshot g.jsonl"
 	live := rehearsalFiles(t)
-	t.Run("H-012", func(t *testing.T) {
+	t.Run("an invalid plan is refused", func(t *testing.T) {
 		entry := `{"topic":"pay","partition":0,"replicas":[12,13,14]}`
 		for _, c := range [][5]string{
 			{`"version":1`, `"version":2`, "unsupported-version", "plan.version", "2"},
@@ -71,11 +71,11 @@ func TestRehearse(t *testing.T) {
 			}
 		}
 	})
-	t.Run("H-016", func(t *testing.T) {
+	t.Run("sizes and a throttle give the duration", func(t *testing.T) {
 		rehearsalFile(t, "sizes.json", `{"pay-0":60000000}`)
 		rehearsed(t, move+"plan.json --sizes sizes.json --throttle 1000000"+file, 0, "copies 1 replica, 57.2 MiB, 60 s")
 	})
-	t.Run("H-017", func(t *testing.T) {
+	t.Run("reports are alike from a cluster and its snapshot", func(t *testing.T) {
 		var reports []string
 		for _, from := range []string{live, live, file} {
 			head, rest, _ := strings.Cut(rehearsed(t, move+"plan.json --steps --writes -o json"+from, 0, "step_list", "write_list"), `"source"`)
@@ -86,7 +86,7 @@ func TestRehearse(t *testing.T) {
 			t.Errorf("the reports differ: %s", reports)
 		}
 	})
-	t.Run("H-020", func(t *testing.T) {
+	t.Run("an interruption leaves no file", func(t *testing.T) {
 		var out strings.Builder
 		before, _ := filepath.Glob("*")
 		err := run(&endsWhileRecording{Context: t.Context()}, strings.Fields("rehearse restart 11-13 --record cut.jsonl --after cut.snapshot"+file), &out)

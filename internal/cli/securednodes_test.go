@@ -5,7 +5,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -38,7 +37,7 @@ func (n securedNodes) freeAddress() string {
 
 // start runs a command until stop is called or the test ends.
 func (n securedNodes) start(args ...string) (stop func()) {
-	cmd := exec.Command("zkcontroller", args...) // this binary; see TestMain
+	cmd := testenv.Command(n.Context(), "zkcontroller", args...) // this binary; see TestMain
 	cmd.Stderr = n.log
 	if err := cmd.Start(); err != nil {
 		n.Fatal(err)

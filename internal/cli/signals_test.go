@@ -4,17 +4,18 @@ import (
 	"bufio"
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 // A server goes on when the reader of its output has gone, and what nohup set
 // for the process holds for the command that dev runs.
 func TestServersOutliveReadersAndTerminals(t *testing.T) {
 	zkcontroller := installed(t)
-	cmd := exec.Command(zkcontroller, "zookeeper", "--listen", "127.0.0.1:0", "--log-level", "trace")
+	cmd := testenv.Command(t.Context(), zkcontroller, "zookeeper", "--listen", "127.0.0.1:0", "--log-level", "trace")
 	cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -35,7 +36,7 @@ func TestServersOutliveReadersAndTerminals(t *testing.T) {
 	port := strings.TrimFunc(address, func(c rune) bool { return c < '0' || c > '9' })
 	// Each connection is a line at this level. Had the first ended the process, the second would be refused.
 	for range 3 {
-		out, err := exec.Command(zkcontroller, "status", "--zookeeper", "127.0.0.1:"+port, "--timeout", "20s").CombinedOutput()
+		out, err := testenv.Command(t.Context(), zkcontroller, "status", "--zookeeper", "127.0.0.1:"+port, "--timeout", "20s").CombinedOutput()
 		if strings.Contains(string(out), "refused") {
 			t.Fatalf("%v: %s", err, out)
 		}
@@ -48,7 +49,7 @@ func TestServersOutliveReadersAndTerminals(t *testing.T) {
 	}
 
 	hangup := `trap '' HUP; exec "$0" dev --brokers 1 -- sh -c 'kill -HUP $PPID; sleep 0.2; kill -HUP $$; echo alive'`
-	if out, err := exec.Command("sh", "-c", hangup, zkcontroller).CombinedOutput(); err != nil || !strings.Contains(string(out), "alive") {
+	if out, err := testenv.Command(t.Context(), "sh", "-c", hangup, zkcontroller).CombinedOutput(); err != nil || !strings.Contains(string(out), "alive") {
 		t.Errorf("%v: %s", err, out)
 	}
 }

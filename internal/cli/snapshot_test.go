@@ -61,7 +61,7 @@ func TestDevLoadDialsNoSavedHost(t *testing.T) {
 	g.Controller(1000)
 	g.Topic("pay", treetest.IDs{0, 1000})
 	name := savedTree(t, g.Tree)
-	out, _ := exec.CommandContext(t.Context(), installed(t), "dev", "--load", name, "--profile=3.9", "--", "zkcontroller", "snapshot", "diff", name).CombinedOutput()
+	out, _ := testenv.Command(t.Context(), installed(t), "dev", "--load", name, "--profile=3.9", "--", "zkcontroller", "snapshot", "diff", name).CombinedOutput()
 	if !strings.Contains(string(out), "controller  epoch 5 -> 6\n") || strings.Contains(string(out), "pay-0") {
 		t.Errorf("the controller or the leader has changed:\n%s", out)
 	}
@@ -85,18 +85,18 @@ func TestDevLoadDialsNoSavedHost(t *testing.T) {
 func BenchmarkDevLoad(b *testing.B) {
 	program := built(b)
 	for _, partitions := range []int{1000, 10_000, 100_000} {
-		b.Run(fmt.Sprintf("S-009/%d", partitions), func(b *testing.B) {
+		b.Run(fmt.Sprint(partitions), func(b *testing.B) {
 			name, create := filepath.Join(b.TempDir(), "tree.jsonl"), []string{"dev", "--brokers", "20"}
 			for i := range 10 {
 				create = append(create, "--topic", fmt.Sprintf("t%d:%d:3", i, partitions/10))
 			}
-			if out, err := exec.Command(program, append(create, "--", program, "snapshot", "save", name, "--timeout", "5m")...).CombinedOutput(); err != nil {
+			if out, err := testenv.Command(b.Context(), program, append(create, "--", program, "snapshot", "save", name, "--timeout", "5m")...).CombinedOutput(); err != nil {
 				b.Fatalf("%v\n%s", err, out)
 			}
 			var created, loaded startupCost
 			for b.Loop() {
-				created.add(b, exec.Command(program, create...))
-				loaded.add(b, exec.Command(program, "dev", "--load", name))
+				created.add(b, testenv.Command(b.Context(), program, create...))
+				loaded.add(b, testenv.Command(b.Context(), program, "dev", "--load", name))
 			}
 			b.ReportMetric(loaded.wall/created.wall, "time/create")
 			b.ReportMetric(loaded.cpu/created.cpu, "cpu/create")

@@ -58,7 +58,7 @@ func TestServersDoNotWaitForTheirOutput(t *testing.T) {
 		return "127.0.0.1:" + strconv.Itoa(port)
 	}
 	start := func(line string) (*exec.Cmd, func() int) {
-		cmd := exec.Command(installed(t), strings.Fields(line+" --log-level debug")...)
+		cmd := testenv.Command(t.Context(), installed(t), strings.Fields(line+" --log-level debug")...)
 		cmd.Stdout, cmd.Stderr = fullPipe(t), fullPipe(t)
 		return cmd, startProgram(t, cmd)
 	}
@@ -110,7 +110,7 @@ func TestDevKeepsLinesForALateReader(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	cmd := exec.Command(installed(t), "dev", "-o", "json", "--topic", fmt.Sprintf("wide:%d:3", partitions))
+	cmd := testenv.Command(t.Context(), installed(t), "dev", "-o", "json", "--topic", fmt.Sprintf("wide:%d:3", partitions))
 	cmd.Stdout = w
 	exit := startProgram(t, cmd)
 	w.Close()

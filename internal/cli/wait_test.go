@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -17,6 +16,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -144,7 +144,7 @@ func TestRollingRestartOfTheManual(t *testing.T) {
 	run := func() (restarted []kafka.BrokerID, output string, _ error) {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 		defer cancel()
-		shell := exec.CommandContext(ctx, "/bin/sh", "-c", "exec 2>&1\n"+string(loop[1]))
+		shell := testenv.Command(ctx, "/bin/sh", "-c", "exec 2>&1\n"+string(loop[1]))
 		shell.Dir, shell.Env = dir, append(os.Environ(), "ZKC_ZOOKEEPER="+c.ZooKeeper.Connect(), "GORACE=atexit_sleep_ms=0")
 		in, _ := shell.StdinPipe() // they fail only after Start
 		out, _ := shell.StdoutPipe()

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
@@ -230,7 +230,7 @@ func TestKill(t *testing.T) {
 	}
 	dir := t.TempDir()
 	for round := range 10 {
-		cmd := exec.Command(exe, "-test.run=^TestKill$")
+		cmd := testenv.Command(t.Context(), exe, "-test.run=^TestKill$")
 		cmd.Env = append(os.Environ(), "ZKFILES_VICTIM="+dir)
 		cmd.Stderr = os.Stderr
 		out, err := cmd.StdoutPipe()

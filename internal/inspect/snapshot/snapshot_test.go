@@ -66,7 +66,7 @@ func TestRoundTrip(t *testing.T) {
 		}
 		return tree
 	})
-	t.Run("S-001", rapid.MakeCheck(func(rt *rapid.T) {
+	t.Run("a saved tree is served alike", rapid.MakeCheck(func(rt *rapid.T) {
 		tree := trees.Draw(rt, "tree")
 		saved, _, err := snapshot.Read("f", strings.NewReader(text(t, tree)))
 		check(rt, err)
@@ -75,7 +75,7 @@ func TestRoundTrip(t *testing.T) {
 		expectServed(rt, tree, served)
 	}))
 	// Syncs are slow, so one file and one folder hold many trees.
-	t.Run("S-001 on disk", func(t *testing.T) {
+	t.Run("a saved tree is served alike on disk", func(t *testing.T) {
 		tree, name, dir := zkmeta.NewTree(), filepath.Join(t.TempDir(), "a.gz"), t.TempDir()
 		tree.Put(zkmeta.Znode{Path: "/deep", Data: []byte(strings.Repeat("[", 10000) + strings.Repeat("]", 10000))})
 		for seed := range 100 {
@@ -116,21 +116,19 @@ func TestWriteLeavesSecretsOut(t *testing.T) {
 }
 
 func TestSaveInterrupted(t *testing.T) {
-	t.Run("S-012", func(t *testing.T) {
-		ctx, cancel := context.WithCancel(t.Context())
-		cancel() // noticed after the first line is written
-		const earlier = `{"snapshot":1}`
-		old := file(t, earlier)
-		for _, name := range []string{old, old + ".new"} {
-			if err := snapshot.Save(ctx, name, treetest.Healthy().Tree, snapshot.Header{}); !errors.Is(err, context.Canceled) {
-				t.Errorf("got %v", err)
-			}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel() // noticed after the first line is written
+	const earlier = `{"snapshot":1}`
+	old := file(t, earlier)
+	for _, name := range []string{old, old + ".new"} {
+		if err := snapshot.Save(ctx, name, treetest.Healthy().Tree, snapshot.Header{}); !errors.Is(err, context.Canceled) {
+			t.Errorf("got %v", err)
 		}
-		left, _ := os.ReadDir(filepath.Dir(old))
-		if kept, _ := os.ReadFile(old); len(left) != 1 || string(kept) != earlier {
-			t.Errorf("the folder has %v, the old file %q", left, kept)
-		}
-	})
+	}
+	left, _ := os.ReadDir(filepath.Dir(old))
+	if kept, _ := os.ReadFile(old); len(left) != 1 || string(kept) != earlier {
+		t.Errorf("the folder has %v, the old file %q", left, kept)
+	}
 }
 
 // changing calls change before each read.
@@ -152,39 +150,37 @@ func (c changing) Read(ctx context.Context, reads []zkpaths.Read) (nodes []zkpat
 }
 
 func TestSaveDuringChanges(t *testing.T) {
-	t.Run("S-013", func(t *testing.T) {
-		g, payloads := treetest.Healthy(), [][]byte{[]byte("old"), []byte("a new value")}
-		var writes []zkpaths.Write
-		for i := range 10 {
-			writes = append(writes, zkpaths.Write{Op: zkpaths.Set, Path: fmt.Sprint("/admin/n", i), Data: payloads[1]})
-			g.Set(writes[i].Path, payloads[0])
+	g, payloads := treetest.Healthy(), [][]byte{[]byte("old"), []byte("a new value")}
+	var writes []zkpaths.Write
+	for i := range 10 {
+		writes = append(writes, zkpaths.Write{Op: zkpaths.Set, Path: fmt.Sprint("/admin/n", i), Data: payloads[1]})
+		g.Set(writes[i].Path, payloads[0])
+	}
+	ctx, options := t.Context(), zkstore.Options{Servers: []string{treetest.Serve(t, g.Tree)}, SessionTimeout: time.Minute}
+	writer, err := zkstore.Dial(ctx, options, func(zkpaths.Notice) {})
+	check(t, err)
+	defer writer.Close(ctx)
+	reader, err := zkstore.DialReader(ctx, options, func(zkpaths.Notice) {})
+	check(t, err)
+	defer reader.Close(ctx)
+	check(t, reader.Sync(ctx))
+	tree, h, err := snapshot.TakeLive(ctx, reader, changing{reader, func(path string) {
+		if path == writes[5].Path {
+			_, err := writer.Transact(ctx, writes)
+			check(t, err)
 		}
-		ctx, options := t.Context(), zkstore.Options{Servers: []string{treetest.Serve(t, g.Tree)}, SessionTimeout: time.Minute}
-		writer, err := zkstore.Dial(ctx, options, func(zkpaths.Notice) {})
-		check(t, err)
-		defer writer.Close(ctx)
-		reader, err := zkstore.DialReader(ctx, options, func(zkpaths.Notice) {})
-		check(t, err)
-		defer reader.Close(ctx)
-		check(t, reader.Sync(ctx))
-		tree, h, err := snapshot.TakeLive(ctx, reader, changing{reader, func(path string) {
-			if path == writes[5].Path {
-				_, err := writer.Transact(ctx, writes)
-				check(t, err)
-			}
-		}}, false)
-		check(t, err)
-		name := file(t, "")
-		check(t, snapshot.Save(ctx, name, tree, h))
-		tree, h = open(t, name) // fails if a path is there twice
-		for i, w := range writes {
-			z, _ := tree.Get(w.Path)
-			version, zxid := i/5, snapshot.Hex(z.Stat.Mzxid)
-			if int(z.Stat.Version) != version || !bytes.Equal(z.Data, payloads[version]) || zxid > h.Zxid[version] || version == 1 && zxid <= h.Zxid[0] {
-				t.Errorf("%+v in a snapshot of the zxids %v", z, h.Zxid)
-			}
+	}}, false)
+	check(t, err)
+	name := file(t, "")
+	check(t, snapshot.Save(ctx, name, tree, h))
+	tree, h = open(t, name) // fails if a path is there twice
+	for i, w := range writes {
+		z, _ := tree.Get(w.Path)
+		version, zxid := i/5, snapshot.Hex(z.Stat.Mzxid)
+		if int(z.Stat.Version) != version || !bytes.Equal(z.Data, payloads[version]) || zxid > h.Zxid[version] || version == 1 && zxid <= h.Zxid[0] {
+			t.Errorf("%+v in a snapshot of the zxids %v", z, h.Zxid)
 		}
-	})
+	}
 }
 
 func TestStopped(t *testing.T) {

@@ -3,11 +3,12 @@ package memorycap
 import (
 	"bytes"
 	"os"
-	"os/exec"
 	"runtime/debug"
 	"slices"
 	"syscall"
 	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 const childVariable = "TEST_MEMORY_CAP"
@@ -30,7 +31,7 @@ func Run(t *testing.T, limit uint64, test func()) {
 	if err != nil {
 		t.Skipf("cannot find the test binary: %v", err)
 	}
-	child := exec.CommandContext(t.Context(), program, "-test.v", "-test.run=^"+t.Name()+"$")
+	child := testenv.Command(t.Context(), program, "-test.v", "-test.run=^"+t.Name()+"$")
 	child.Env = append(os.Environ(), childVariable+"="+t.Name(), "GOMAXPROCS=2") // the stacks of threads count too
 	out, err := child.CombinedOutput()
 	switch {

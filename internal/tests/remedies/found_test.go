@@ -46,17 +46,17 @@ var foundCombinations = []foundCase{
 		name: "the ISR grows after a state znode is repaired",
 		how:  circumstances{version: kafka.V3_9IV0, choice: 2},
 		parts: []part{
-			{"D-055 a registration is persistent", ids{12, 14, 11, 13}},
+			{"a registration is persistent", ids{12, 14, 11, 13}},
 			{"the controller's node is no JSON", ids{12, 13, 11, 14}},
-			{"D-072 a number is quoted", ids{13, 11, 12, 14}},
+			{"a number is quoted", ids{13, 11, 12, 14}},
 		},
 	},
 	{
 		name: "an election request waits for a hung controller",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1011},
 		parts: []part{
-			{"D-058 a topic has lost its id", ids{14, 13, 11, 12}},
-			{"D-048 leaders have not returned", ids{11, 12, 14, 13}},
+			{"a topic has lost its id", ids{14, 13, 11, 12}},
+			{"leaders have not returned", ids{11, 12, 14, 13}},
 		},
 	},
 	{
@@ -65,14 +65,14 @@ var foundCombinations = []foundCase{
 		parts: []part{
 			{"the controller's node is no JSON", ids{14, 11, 12, 13}},
 			{"the snapshot has the cluster id", ids{13, 14, 11, 12}},
-			{"D-035 a broker is throttled", ids{13, 11, 14, 12}},
+			{"a broker is throttled", ids{13, 11, 14, 12}},
 		},
 	},
 	{
 		name: "a lost broker is replaced while another replica is out of sync",
 		how:  circumstances{version: oldRelease, lost: 0b1101, choice: 1},
 		parts: []part{
-			{"D-018 a deletion waits for a broker", ids{14, 13, 12, 11}},
+			{"a deletion waits for a broker", ids{14, 13, 12, 11}},
 			{"the same without a snapshot", ids{12, 13, 11, 14}},
 		},
 	},
@@ -81,7 +81,7 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, probe: true},
 		parts: []part{
 			{"the disk of the last in-sync replica fails", ids{11, 14, 13, 12}},
-			{"D-006 a new topic gets no leader", ids{12, 14, 11, 13}},
+			{"a new topic gets no leader", ids{12, 14, 11, 13}},
 		},
 	},
 	{
@@ -89,7 +89,7 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, lost: 1, choice: 1, probe: true},
 		parts: []part{
 			{"only a new replica is in sync, and dies", ids{11, 12, 13, 14}},
-			{"D-042 a replica is listed twice", ids{12, 11, 13, 14}},
+			{"a replica is listed twice", ids{12, 11, 13, 14}},
 		},
 	},
 	{
@@ -97,7 +97,7 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, choice: 1, probe: true},
 		parts: []part{
 			{"a new controller has spread that id", ids{13, 12, 14, 11}},
-			{"D-013 a new replica dies", ids{14, 13, 12, 11}},
+			{"a new replica dies", ids{14, 13, 12, 11}},
 		},
 	},
 	{
@@ -106,7 +106,7 @@ var foundCombinations = []foundCase{
 		parts: []part{
 			{"a registration has an unknown version", ids{14, 13, 11, 12}},
 			{"no spare broker", ids{12, 14, 11, 13}},
-			{"D-016 a request asks for nothing", ids{12, 11, 13, 14}},
+			{"a request asks for nothing", ids{12, 11, 13, 14}},
 		},
 	},
 	{
@@ -114,7 +114,7 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, lost: 1, choice: 1, probe: true},
 		parts: []part{
 			{"the only old replica and a new one die", ids{11, 14, 12, 13}},
-			{"D-021 a partition is missing", ids{11, 14, 12, 13}},
+			{"a partition is missing", ids{11, 14, 12, 13}},
 		},
 	},
 	{
@@ -122,7 +122,7 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, choice: 4, probe: true},
 		parts: []part{
 			{"no spare broker, and the last in-sync replica is down", ids{13, 12, 14, 11}},
-			{"D-031 the leader is not in sync", ids{13, 12, 11, 14}},
+			{"the leader is not in sync", ids{13, 12, 11, 14}},
 		},
 	},
 	{
@@ -147,7 +147,7 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1000, empty: true, probe: true, unreached: true},
 		parts: []part{
 			{"a broker no longer hears the controller", ids{11, 13, 14, 12}},
-			{"D-006 a new topic gets no leader", ids{13, 12, 14, 11}},
+			{"a new topic gets no leader", ids{13, 12, 14, 11}},
 		},
 	},
 	{
@@ -155,8 +155,8 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, choice: 5, probe: true},
 		parts: []part{
 			{"only a new replica is in sync, and dies", ids{11, 14, 13, 12}},
-			{"D-040 writes need more replicas than there are", ids{13, 11, 12, 14}},
-			{"D-039 too few replicas for writes", ids{11, 12, 13, 14}},
+			{"writes need more replicas than there are", ids{13, 11, 12, 14}},
+			{"too few replicas for writes", ids{11, 12, 13, 14}},
 		},
 	},
 	{
@@ -165,7 +165,7 @@ var foundCombinations = []foundCase{
 		parts: []part{
 			{"a broker has a new id", ids{12, 11, 13, 14}},
 			{"only a new replica is in sync, and dies", ids{11, 12, 13, 14}},
-			{"D-015 a request is ignored", ids{13, 12, 11, 14}},
+			{"a request is ignored", ids{13, 12, 11, 14}},
 		},
 	},
 	{
@@ -180,17 +180,17 @@ var foundCombinations = []foundCase{
 		name: "all brokers have restarted with a changed topic id",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1, empty: true, probe: true},
 		parts: []part{
-			{"D-045 a state has no partition", ids{14, 11, 12, 13}},
+			{"a state has no partition", ids{14, 11, 12, 13}},
 			{"a broker has restarted with that id", ids{14, 13, 11, 12}},
-			{"D-061 replicas share a rack", ids{13, 14, 12, 11}},
+			{"replicas share a rack", ids{13, 14, 12, 11}},
 		},
 	},
 	{
 		name: "the network is mended under a hung controller",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1110, choice: 4, unreached: true},
 		parts: []part{
-			{"D-009 a leader is cut off", ids{11, 13, 14, 12}},
-			{"D-058 a topic has lost its id", ids{11, 13, 14, 12}},
+			{"a leader is cut off", ids{11, 13, 14, 12}},
+			{"a topic has lost its id", ids{11, 13, 14, 12}},
 		},
 	},
 	{
@@ -199,14 +199,14 @@ var foundCombinations = []foundCase{
 		parts: []part{
 			{"a broker has a new id", ids{11, 13, 14, 12}},
 			{"brokers tell that it has the shortest log of one partition", ids{14, 12, 13, 11}},
-			{"D-022 the first partition is missing", ids{12, 14, 13, 11}},
+			{"the first partition is missing", ids{12, 14, 13, 11}},
 		},
 	},
 	{
 		name: "a topic with an illegal name is offline among others",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b101, empty: true, probe: true, unreached: true},
 		parts: []part{
-			{"D-038 a name is illegal", ids{11, 12, 13, 14}},
+			{"a name is illegal", ids{11, 12, 13, 14}},
 			{"brokers tell that the first live replica has the longest log", ids{12, 13, 14, 11}},
 		},
 	},
@@ -222,7 +222,7 @@ var foundCombinations = []foundCase{
 		name: "a follower of a topic with an illegal name has left the ISR",
 		how:  circumstances{version: oldRelease, choice: 1, empty: true, probe: true},
 		parts: []part{
-			{"D-038 a name is illegal", ids{13, 11, 14, 12}},
+			{"a name is illegal", ids{13, 11, 14, 12}},
 			{"a listener has no protocol", ids{13, 12, 14, 11}},
 			{"the same without a snapshot", ids{13, 12, 14, 11}},
 		},
@@ -232,7 +232,7 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b111, probe: true, unreached: true},
 		parts: []part{
 			{"a registration has an unknown version", ids{13, 12, 14, 11}},
-			{"D-055 a registration is persistent", ids{12, 14, 13, 11}},
+			{"a registration is persistent", ids{12, 14, 13, 11}},
 		},
 	},
 	{
@@ -248,18 +248,18 @@ var foundCombinations = []foundCase{
 		name: "a lost broker is replaced while another has no rack",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1001, choice: 5, empty: true, unreached: true},
 		parts: []part{
-			{"D-005 no replica ever ran", ids{12, 14, 13, 11}},
+			{"no replica ever ran", ids{12, 14, 13, 11}},
 			{"replicas are uneven over the racks", ids{14, 12, 13, 11}},
-			{"D-039 too few replicas for writes", ids{14, 11, 12, 13}},
+			{"too few replicas for writes", ids{14, 11, 12, 13}},
 		},
 	},
 	{
 		name: "a lost broker has a replica of a topic with an illegal name",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b11, choice: 4, empty: true},
 		parts: []part{
-			{"D-038 a name is illegal", ids{11, 14, 13, 12}},
+			{"a name is illegal", ids{11, 14, 13, 12}},
 			{"several live replicas are out of sync", ids{13, 14, 12, 11}},
-			{"D-027 a broker id is no number", ids{12, 11, 13, 14}},
+			{"a broker id is no number", ids{12, 11, 13, 14}},
 		},
 	},
 	{
@@ -274,7 +274,7 @@ var foundCombinations = []foundCase{
 		name: "an edited state makes a leader look cut off",
 		how:  circumstances{version: oldRelease, lost: 0b10, choice: 5, empty: true, unreached: true},
 		parts: []part{
-			{"D-031 the leader is not in sync", ids{13, 14, 12, 11}},
+			{"the leader is not in sync", ids{13, 14, 12, 11}},
 			{"the first live replica has the longest log", ids{13, 11, 14, 12}},
 		},
 	},
@@ -282,7 +282,7 @@ var foundCombinations = []foundCase{
 		name: "the broker that would lead turns out to have no folder",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1011, choice: 1, empty: true, probe: true, unreached: true},
 		parts: []part{
-			{"D-021 a partition is missing", ids{11, 14, 13, 12}},
+			{"a partition is missing", ids{11, 14, 13, 12}},
 			{"a registration has an unknown version", ids{14, 12, 13, 11}},
 			{"the disk of the last in-sync replica fails", ids{11, 14, 12, 13}},
 		},
@@ -292,7 +292,7 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: oldRelease, lost: 0b1111, choice: 4, empty: true, unreached: true},
 		parts: []part{
 			{"the first live replica has the shortest log", ids{14, 13, 12, 11}},
-			{"D-022 the first partition is missing", ids{14, 11, 12, 13}},
+			{"the first partition is missing", ids{14, 11, 12, 13}},
 		},
 	},
 	{
@@ -300,7 +300,7 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b110, choice: 2, empty: true, probe: true},
 		parts: []part{
 			{"the disk of the last in-sync replica fails", ids{13, 14, 12, 11}},
-			{"D-014 a request names a broker that never ran", ids{11, 12, 13, 14}},
+			{"a request names a broker that never ran", ids{11, 12, 13, 14}},
 			{"a deletion is ignored", ids{12, 14, 13, 11}},
 		},
 	},
@@ -309,7 +309,7 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1011, choice: 4, probe: true, unreached: true},
 		parts: []part{
 			{"replicas are uneven over the racks", ids{12, 11, 14, 13}},
-			{"D-038 a name is illegal", ids{11, 12, 14, 13}},
+			{"a name is illegal", ids{11, 12, 14, 13}},
 			{"only a new replica is in sync, and dies", ids{11, 13, 14, 12}},
 		},
 	},
@@ -318,8 +318,8 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b100, choice: 1, empty: true},
 		parts: []part{
 			{"two brokers are down", ids{13, 12, 14, 11}},
-			{"D-041 one partition has fewer replicas", ids{12, 13, 14, 11}},
-			{"D-055 a registration is persistent", ids{13, 14, 12, 11}},
+			{"one partition has fewer replicas", ids{12, 13, 14, 11}},
+			{"a registration is persistent", ids{13, 14, 12, 11}},
 		},
 	},
 	{
@@ -327,15 +327,15 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b11, choice: 2, probe: true},
 		parts: []part{
 			{"two brokers are down", ids{11, 13, 14, 12}},
-			{"D-038 a name is illegal", ids{12, 11, 13, 14}},
+			{"a name is illegal", ids{12, 11, 13, 14}},
 		},
 	},
 	{
 		name: "a deletion waits for a dead broker whose registration is persistent",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1101, choice: 2},
 		parts: []part{
-			{"D-055 a registration is persistent", ids{14, 12, 11, 13}},
-			{"D-009 a leader is cut off", ids{14, 13, 12, 11}},
+			{"a registration is persistent", ids{14, 12, 11, 13}},
+			{"a leader is cut off", ids{14, 13, 12, 11}},
 			{"a deletion is ignored", ids{13, 12, 14, 11}},
 		},
 	},
@@ -343,8 +343,8 @@ var foundCombinations = []foundCase{
 		name: "a leader with a full ISR is marked as recovering, and the controller hangs",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b10, choice: 2, unreached: true},
 		parts: []part{
-			{"D-044 a leader is recovering", ids{11, 13, 12, 14}},
-			{"D-058 a topic has lost its id", ids{14, 11, 13, 12}},
+			{"a leader is recovering", ids{11, 13, 12, 14}},
+			{"a topic has lost its id", ids{14, 11, 13, 12}},
 		},
 	},
 	{
@@ -352,7 +352,7 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: oldRelease, lost: 0b1111, choice: 2, empty: true},
 		parts: []part{
 			{"the only old replica and a new one die", ids{11, 13, 12, 14}},
-			{"D-017 a request is no JSON", ids{11, 13, 14, 12}},
+			{"a request is no JSON", ids{11, 13, 14, 12}},
 			{"a replica was added by hand", ids{13, 14, 12, 11}},
 		},
 	},
@@ -360,7 +360,7 @@ var foundCombinations = []foundCase{
 		name: "a leader's disk fails under a controller that does nothing",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1000, choice: 5, probe: true, unreached: true},
 		parts: []part{
-			{"D-056 the controller's process is dead", ids{13, 11, 12, 14}},
+			{"the controller's process is dead", ids{13, 11, 12, 14}},
 			{"a follower's disk fails", ids{14, 12, 11, 13}},
 			{"notifications pile up", ids{12, 14, 11, 13}},
 		},
@@ -371,7 +371,7 @@ var foundCombinations = []foundCase{
 		parts: []part{
 			{"the first live replica has the longest log", ids{11, 14, 12, 13}},
 			{"a payload is too long for an argument", ids{14, 13, 11, 12}},
-			{"D-055 a registration is persistent", ids{14, 13, 12, 11}},
+			{"a registration is persistent", ids{14, 13, 12, 11}},
 		},
 	},
 	{
@@ -379,7 +379,7 @@ var foundCombinations = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1001, choice: 4, empty: true, probe: true},
 		parts: []part{
 			{"a topic's znode has another id", ids{12, 14, 11, 13}},
-			{"D-061 replicas share a rack", ids{14, 13, 12, 11}},
+			{"replicas share a rack", ids{14, 13, 12, 11}},
 			{"the only old replica and a new one die", ids{11, 13, 14, 12}},
 		},
 	},
@@ -396,16 +396,16 @@ var foundCombinations = []foundCase{
 		name: "the operator thinks better of a restart, and has another trouble",
 		how:  circumstances{version: oldRelease, lost: 0b10, choice: 1, probe: true},
 		parts: []part{
-			{"D-040 writes need more replicas than there are", ids{13, 11, 14, 12}},
+			{"writes need more replicas than there are", ids{13, 11, 14, 12}},
 			{"the chroot has no cluster", ids{13, 14, 11, 12}},
-			{"D-009 a leader is cut off", ids{12, 14, 13, 11}},
+			{"a leader is cut off", ids{12, 14, 13, 11}},
 		},
 	},
 	{
 		name: "the replacement of one broker waits for a later step, in which another gets its old id",
 		how:  circumstances{version: oldRelease, lost: 0b1011, choice: 3, empty: true, probe: true},
 		parts: []part{
-			{"D-009 a leader is cut off", ids{13, 12, 14, 11}},
+			{"a leader is cut off", ids{13, 12, 14, 11}},
 			{"the last in-sync replica has a new id", ids{12, 11, 14, 13}},
 			{"no spare broker, and the last in-sync replica is down", ids{11, 14, 12, 13}},
 		},
@@ -414,9 +414,9 @@ var foundCombinations = []foundCase{
 		name: "a replica was added by hand on a broker that is cut off",
 		how:  circumstances{version: oldRelease, lost: 0b1000, choice: 4},
 		parts: []part{
-			{"D-009 a leader is cut off", ids{13, 12, 11, 14}},
+			{"a leader is cut off", ids{13, 12, 11, 14}},
 			{"a replica was added by hand", ids{11, 14, 12, 13}},
-			{"D-042 a replica is listed twice", ids{13, 12, 14, 11}},
+			{"a replica is listed twice", ids{13, 12, 14, 11}},
 		},
 	},
 }
@@ -496,7 +496,7 @@ func TestRestartKeepsWhatAnEmptyLeaderLacks(t *testing.T) {
 		}}
 		brokers := ids{13, 11, 12, 14}
 		c := stage(t, circumstances{version: oldRelease, probe: true, coverage: &coverage{ran: map[string]bool{}}},
-			role{troubleNamed(t, "D-009 a leader is cut off"), "t1", brokers}, role{emptied, "t1", brokers})
+			role{troubleNamed(t, "a leader is cut off"), "t1", brokers}, role{emptied, "t1", brokers})
 		last := c.records[slices.IndexFunc(c.records, func(r *record) bool { return r.String() == "t1-1" })]
 		followAdvice(c, new(tally))
 		if last.givenUp || !slices.Contains(c.holders(last.TopicPartition, last.value), 13) {

@@ -53,9 +53,9 @@ var foundWhenKnowingLess = []foundCase{
 		name: "two topics have one replica",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b101, probe: true},
 		parts: []part{
-			{"D-005 no replica ever ran", ids{14, 11, 12, 13}},
-			{"D-062 a topic has one replica", ids{11, 13, 12, 14}},
-			{"D-002 a broker is down", ids{14, 13, 11, 12}},
+			{"no replica ever ran", ids{14, 11, 12, 13}},
+			{"a topic has one replica", ids{11, 13, 12, 14}},
+			{"a broker is down", ids{14, 13, 11, 12}},
 		},
 	},
 	{
@@ -77,7 +77,7 @@ var foundWhenKnowingLess = []foundCase{
 		name: "the same before an empty start, and a configuration decides whether more can be kept",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b101, probe: true},
 		parts: []part{
-			{"D-032 the epoch is behind", ids{14, 13, 12, 11}},
+			{"the epoch is behind", ids{14, 13, 12, 11}},
 			{"two brokers are down", ids{11, 13, 14, 12}},
 			{"a broker has a new id", ids{12, 11, 14, 13}},
 		},
@@ -101,9 +101,9 @@ var foundWhenKnowingLess = []foundCase{
 		name: "an unreadable topic needs a repair before the election that ends another one",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1, probe: true},
 		parts: []part{
-			{"D-025 a state lacks a field", ids{13, 11, 12, 14}},
+			{"a state lacks a field", ids{13, 11, 12, 14}},
 			{"a topic's znode has another id", ids{14, 12, 13, 11}},
-			{"D-059 a topic's node was copied", ids{11, 12, 13, 14}},
+			{"a topic's node was copied", ids{11, 12, 13, 14}},
 		},
 	},
 	{
@@ -111,7 +111,7 @@ var foundWhenKnowingLess = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, probe: true},
 		parts: []part{
 			{"the epoch is no number", ids{14, 13, 11, 12}},
-			{"D-072 a number is quoted", ids{11, 12, 14, 13}},
+			{"a number is quoted", ids{11, 12, 14, 13}},
 		},
 	},
 	{
@@ -142,7 +142,7 @@ var foundWhenKnowingLess = []foundCase{
 		name: "a follower of an isolated leader does not answer",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1111, probe: true},
 		parts: []part{
-			{"D-009 a leader is cut off", ids{11, 14, 12, 13}},
+			{"a leader is cut off", ids{11, 14, 12, 13}},
 			{"a rollback left a node", ids{13, 11, 12, 14}},
 			{"the offsets are not compacted", ids{11, 12, 13, 14}},
 		},
@@ -152,14 +152,14 @@ var foundWhenKnowingLess = []foundCase{
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1010, probe: true},
 		parts: []part{
 			{"a topic's znode has another id", ids{11, 14, 12, 13}},
-			{"D-061 replicas share a rack", ids{14, 11, 13, 12}},
+			{"replicas share a rack", ids{14, 11, 13, 12}},
 		},
 	},
 	{
 		name: "only the unreadable one of two offline partitions has a stray folder",
 		how:  circumstances{version: kafka.V3_9IV0, lost: 0b110, probe: true},
 		parts: []part{
-			{"D-011 a broker has no replicas", ids{11, 13, 14, 12}},
+			{"a broker has no replicas", ids{11, 13, 14, 12}},
 			{"a broker has a new id", ids{12, 11, 14, 13}},
 			{"the first live replica has the shortest log", ids{14, 12, 13, 11}},
 		},
@@ -170,8 +170,8 @@ var foundWhenKnowingLess = []foundCase{
 func TestRepairByHandWaitsForUnreadableTopic(t *testing.T) {
 	inBubble(t, "two states are unusable", func(t *testing.T) {
 		c := foundCase{how: circumstances{version: oldRelease, probe: true}, parts: []part{
-			{"D-025 a state lacks a field", ids{11, 14, 12, 13}},
-			{"D-072 a number is quoted", ids{13, 11, 14, 12}},
+			{"a state lacks a field", ids{11, 14, 12, 13}},
+			{"a number is quoted", ids{13, 11, 14, 12}},
 		}}.stage(t)
 		var r doctor.Report
 		c.deny(zkpaths.TopicPath("t2"), func() { r = c.diagnose() })
@@ -226,8 +226,8 @@ func TestNewReplicasWaitForTopicID(t *testing.T) {
 	inBubble(t, "an empty broker", func(t *testing.T) {
 		c := foundCase{how: circumstances{version: kafka.V3_9IV0, lost: 0b11, choice: 4, empty: true, probe: true}, parts: []part{
 			{"a broker has restarted with that id", ids{14, 13, 12, 11}},
-			{"D-039 too few replicas for writes", ids{13, 11, 12, 14}},
-			{"D-013 a new replica dies", ids{11, 12, 13, 14}},
+			{"too few replicas for writes", ids{13, 11, 12, 14}},
+			{"a new replica dies", ids{11, 12, 13, 14}},
 		}}.stage(t)
 		var r doctor.Report
 		c.deny("/config/topics/t3", func() { r = c.diagnose() })
@@ -236,7 +236,7 @@ func TestNewReplicasWaitForTopicID(t *testing.T) {
 	})
 	inBubble(t, "a reassignment", func(t *testing.T) {
 		c := foundCase{how: circumstances{version: kafka.V3_9IV0, choice: 2, empty: true, probe: true}, parts: []part{
-			{"D-061 replicas share a rack", ids{12, 11, 13, 14}},
+			{"replicas share a rack", ids{12, 11, 13, 14}},
 			{"a new controller has spread that id", ids{11, 14, 12, 13}},
 		}}.stage(t)
 		c.silent.Store(12)
@@ -252,7 +252,7 @@ func TestStartWaitsForClusterID(t *testing.T) {
 	for _, trouble := range []string{"the snapshot has the cluster id", "the cluster id is replaced"} {
 		inBubble(t, trouble, func(t *testing.T) {
 			c := foundCase{how: circumstances{version: kafka.V3_9IV0, probe: true}, parts: []part{
-				{"D-003 the only replica is down", ids{11, 14, 12, 13}},
+				{"the only replica is down", ids{11, 14, 12, 13}},
 				{trouble, ids{11, 13, 12, 14}},
 			}}.stage(t)
 			var r doctor.Report

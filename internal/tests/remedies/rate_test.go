@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"math"
 	"os"
-	"os/exec"
 	"regexp"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 var judgeRates = flag.Bool("rates", false, "run the generators that edit znodes on -seeds, and judge only how often they fail")
@@ -35,7 +35,7 @@ func TestRatesAfterEditsByHand(t *testing.T) {
 	total := len(seedsToTry(t, 0))
 	for _, recorded := range recordedRates {
 		t.Run(recorded.test, func(t *testing.T) {
-			out, _ := exec.Command(os.Args[0], "-test.v", "-test.timeout=0", "-test.run=^"+recorded.test+"$", "-seeds="+*seeds).CombinedOutput()
+			out, _ := testenv.Command(t.Context(), os.Args[0], "-test.v", "-test.timeout=0", "-test.run=^"+recorded.test+"$", "-seeds="+*seeds).CombinedOutput()
 			if !regexp.MustCompile(`(?m)^--- (PASS|FAIL): `+recorded.test+` `).Match(out) || bytes.Contains(out, []byte("\npanic: ")) {
 				t.Fatalf("it did not run to its end:\n%s", out[max(0, len(out)-5000):])
 			}

@@ -22,7 +22,7 @@ func TestBrokers(t *testing.T) {
 			equal(t, "11,12,1", m.LeaderBefore, m.LeaderAfter, m.LeaderEpochs)
 		}
 	}
-	t.Run("H-001", func(t *testing.T) {
+	t.Run("a crash leaves partitions without a leader for a step", func(t *testing.T) {
 		r := run(t, given(), Lose{ids{11}}, Options{})
 		found(t, r)
 		leaders(t, r)
@@ -31,25 +31,25 @@ func TestBrokers(t *testing.T) {
 		equal(t, "1,1", r.Moves["pay-1"].LeaderEpochs, r.Moves["log-1"].LeaderEpochs)
 		equal(t, "0,0,true", r.Requests[14].LeaderAndISR, r.Requests[14].StopReplica, r.Requests[14].UpdateMetadata > 0)
 	})
-	t.Run("H-002", func(t *testing.T) {
+	t.Run("a stop leaves no partition without a leader", func(t *testing.T) {
 		r := run(t, given(), Stop{ids{11}}, Options{})
 		found(t, r)
 		leaders(t, r)
 		equal(t, "[],true", r.Windows, strings.Contains(r.Says, "broker 11 is the controller"))
 	})
-	t.Run("H-009", func(t *testing.T) {
+	t.Run("a failover writes only the states of moves", func(t *testing.T) {
 		r := run(t, given(), Failover{}, Options{})
 		found(t, r)
 		equal(t, "0,{}", r.Takeover.Writes["state"], r.Takeover.Moves)
 		r = run(t, given(moving), Failover{}, Options{})
 		equal(t, "1,1", r.Takeover.Writes["state"], r.Takeover.Moves["pay-0"].LeaderEpochs)
 	})
-	t.Run("H-010", func(t *testing.T) {
+	t.Run("stopping the only replica is an error", func(t *testing.T) {
 		r := run(t, given(solo(11)), Stop{ids{11}}, Options{})
 		found(t, r, "error would-lose-leader broker 11: 1 partition")
 		equal(t, "[solo-0]", r.Offline)
 	})
-	t.Run("H-014", func(t *testing.T) {
+	t.Run("a rolling restart warns of min ISR", func(t *testing.T) {
 		for _, v := range []kafka.ProtocolVersion{kafka.V3_9IV0, kafka.V2_4IV1, kafka.V1_1IV0} {
 			r := run(t, given(configured("topics/log", minISRKey, "2")), Restart{ids{11, 12, 13}}, Options{Settings: Settings{Version: v, MinISR: 1}})
 			found(t, r, "warning under-min-isr log-0,log-1")
@@ -61,7 +61,7 @@ func TestBrokers(t *testing.T) {
 			equal(t, "{log-0:2,log-1:2}", turns)
 		}
 	})
-	t.Run("H-015", func(t *testing.T) {
+	t.Run("restarting the only replica is a warning", func(t *testing.T) {
 		r := run(t, given(solo(12)), Restart{ids{11, 12, 13}}, Options{})
 		found(t, r, "warning would-lose-leader broker 12: solo-0")
 		w := r.Windows[0]
@@ -80,27 +80,27 @@ func TestMoves(t *testing.T) {
 		equal(t, "2,3,3,3", q[11].LeaderAndISR, q[12].LeaderAndISR, q[13].LeaderAndISR, q[14].LeaderAndISR)
 		equal(t, "true,0,0,0", q[11].StopReplica > 0, q[12].StopReplica, q[13].StopReplica, q[14].StopReplica)
 	}
-	t.Run("H-003", func(t *testing.T) { completes(t, run(t, given(), move, Options{})) })
-	t.Run("H-004", func(t *testing.T) {
+	t.Run("a move completes", func(t *testing.T) { completes(t, run(t, given(), move, Options{})) })
+	t.Run("a target out of sync blocks the move", func(t *testing.T) {
 		tree := given(state(pay0, 11, 11, 13))
 		r := run(t, tree, move, Options{})
 		found(t, r, "error never-completes pay-0: 12")
 		equal(t, "[11,13,14],[{about:pay-0,waits_for:[12],why:broker 12 is out of sync}]", r.Moves["pay-0"].ISRAfter, r.Stuck)
 		completes(t, run(t, tree, move, Options{CatchUp: CatchUpAll}))
 	})
-	t.Run("H-011", func(t *testing.T) {
+	t.Run("an unknown broker refuses the whole plan", func(t *testing.T) {
 		r := run(t, given(), Reassign{Moves: append(plan(log0, 12, 13).Moves, plan(pay0, 12, 13, 19).Moves...)}, Options{})
 		found(t, r, "error unknown-broker pay-0: 19")
 		equal(t, "0,{},{}", r.Steps, r.Moves, r.Writes)
 	})
-	t.Run("H-013", func(t *testing.T) {
+	t.Run("a cancellation would lose the leader", func(t *testing.T) {
 		r := run(t, given(moving, state(pay0, 14, 14)), Cancel{}, Options{})
 		found(t, r, "error would-lose-leader pay-0", "warning differs-from-kafka pay-0")
 		equal(t, "{pay-0:INVALID_REPLICA_ASSIGNMENT}", r.Predicted)
 		dedicated := func(g *treetest.Builder) { g.Controller(1000) }
 		found(t, run(t, given(moving, state(pay0, 14, 14), dedicated), Cancel{}, Options{}), "error would-lose-leader pay-0")
 	})
-	t.Run("H-016", func(t *testing.T) {
+	t.Run("sizes and a throttle give the duration", func(t *testing.T) {
 		r := run(t, given(), move, Options{Sizes: map[kafka.TopicPartition]int64{pay0: 60e6}, Throttle: 1e6})
 		equal(t, "{replicas:1,bytes:60000000,in:{14:60000000},out:{11:60000000},seconds:60}", r.Copy)
 	})
@@ -120,7 +120,7 @@ func TestMoves(t *testing.T) {
 
 func TestTopicsAndLeaders(t *testing.T) {
 	for way, o := range map[string]Options{"request": {After: true}, "znode": {After: true, ByZnode: true}} {
-		t.Run("H-005/"+way, func(t *testing.T) {
+		t.Run("a deletion removes the topic/"+way, func(t *testing.T) {
 			r := run(t, given(), Delete{Topics: []string{"pay"}}, o)
 			found(t, r)
 			equal(t, "[],[],[],[]", r.Moves["pay-0"].Replicas, r.Moves["pay-1"].Replicas, r.Stuck, r.Windows)
@@ -128,18 +128,18 @@ func TestTopicsAndLeaders(t *testing.T) {
 			err := snapshot.Write(t.Context(), &file, r.After, snapshot.Header{})
 			equal(t, "true,false,true", err == nil, strings.Contains(file.String(), "/pay"), strings.Contains(file.String(), "/topics/log"))
 		})
-		t.Run("H-006/"+way, func(t *testing.T) {
+		t.Run("a deletion waits for a dead broker/"+way, func(t *testing.T) {
 			down := run(t, given(), Lose{ids{13}}, o).After
 			found(t, run(t, down, Delete{Topics: []string{"pay"}}, o), "error deletion-waits pay: 13")
 		})
-		t.Run("H-007/"+way, func(t *testing.T) {
+		t.Run("an election restores the preferred leader/"+way, func(t *testing.T) {
 			r := run(t, given(state(pay0, 12, 11, 12, 13)), Elect{}, o)
 			found(t, r)
 			equal(t, "12,11,{pay-0:NONE}", r.Moves["pay-0"].LeaderBefore, r.Moves["pay-0"].LeaderAfter, r.Predicted)
 			equal(t, map[string]string{"request": "{state:1}", "znode": "{request:2,state:1}"}[way], r.Writes)
 			equal(t, "1,1,1,0", r.Requests[11].LeaderAndISR, r.Requests[12].LeaderAndISR, r.Requests[13].LeaderAndISR, r.Requests[14].LeaderAndISR)
 		})
-		t.Run("H-008/"+way, func(t *testing.T) {
+		t.Run("an added partition gets a leader/"+way, func(t *testing.T) {
 			r := run(t, given(), Alter{Topics: []string{"pay"}, Partitions: 3}, o)
 			found(t, r)
 			after, _ := zkmeta.Read(t.Context(), r.After)
@@ -150,14 +150,14 @@ func TestTopicsAndLeaders(t *testing.T) {
 }
 
 func TestCutShort(t *testing.T) {
-	t.Run("H-019", func(t *testing.T) {
+	t.Run("an unreadable topic is left out", func(t *testing.T) {
 		for want, damage := range map[string]edit{"no-auth": denied("/brokers/topics/log"), "invalid-json": set("/brokers/topics/log", "{")} {
 			r := run(t, given(damage), Stop{ids{11}}, Options{})
 			found(t, r, "error "+want+" /brokers/topics/log")
 			equal(t, "false,null,12", r.Complete, r.Moves["log-0"], r.Moves["pay-0"].LeaderAfter)
 		}
 	})
-	t.Run("H-021", func(t *testing.T) {
+	t.Run("an endless rehearsal is ended", func(t *testing.T) {
 		r := run(t, given(), changeFunc(func(r *rehearsal) {
 			var again func()
 			again = func() { r.queue.Put(events.Inspect{Look: again}) }

@@ -26,7 +26,7 @@ func TestRehearsalsComeTrue(t *testing.T) {
 	requireOurs(t)
 	t.Parallel()
 	for _, controller := range []string{"Kafka 3.9.1", "ours"} {
-		t.Run("H-018/"+controller, func(t *testing.T) {
+		t.Run(controller, func(t *testing.T) {
 			s := startStage(t, controller == "ours")
 			s.changeTopics()
 			s.changeBrokers()

@@ -39,13 +39,13 @@ func TestSnapshotAndApacheFolders(t *testing.T) {
 	if err := server.Restart(); err != nil {
 		t.Fatal(err)
 	}
-	t.Run("S-007", func(t *testing.T) {
+	t.Run("Apache serves all but the ephemeral znodes", func(t *testing.T) {
 		got, _ := program.Run(t, "snapshot", "diff", saved, "--all", "--zookeeper", server.Addr())
 		if got != "controller  gone\nbroker 11  gone\nbroker 12  gone\nbroker 13  gone\n" || !strings.HasPrefix(server.Version, "3.8") {
 			t.Errorf("ZooKeeper %s serves these differences:\n%s", server.Version, got)
 		}
 	})
-	t.Run("S-010", func(t *testing.T) {
+	t.Run("the folder has the findings of the live server", func(t *testing.T) {
 		conn := dialZooKeeper(t, server.Addr())
 		for _, path := range []string{"/brokers/ids/11", "/brokers/ids/12", "/controller"} {
 			z, _ := treetest.Healthy().Get(path)
@@ -102,23 +102,21 @@ func listFiles(t *testing.T, dir string) string {
 
 func TestDevLoad(t *testing.T) {
 	t.Parallel()
-	t.Run("S-008", func(t *testing.T) {
-		dev := program.Start(t, "dev", "dev", "--load", healthySnapshot(t))
-		var addresses []string
-		testenv.Eventually(t, "dev is ready", func() bool {
-			addresses = regexp.MustCompile(`(?s)ZooKeeper +(\S+)\nBrokers +(\S+).*Ready in`).FindStringSubmatch(dev.Output())
-			return addresses != nil
-		})
-		expect := func(text string, patterns ...string) {
-			for _, p := range patterns {
-				if !regexp.MustCompile(p).MatchString(text) {
-					t.Errorf("no %s in\n%s", p, text)
-				}
+	dev := program.Start(t, "dev", "dev", "--load", healthySnapshot(t))
+	var addresses []string
+	testenv.Eventually(t, "dev is ready", func() bool {
+		addresses = regexp.MustCompile(`(?s)ZooKeeper +(\S+)\nBrokers +(\S+).*Ready in`).FindStringSubmatch(dev.Output())
+		return addresses != nil
+	})
+	expect := func(text string, patterns ...string) {
+		for _, p := range patterns {
+			if !regexp.MustCompile(p).MatchString(text) {
+				t.Errorf("no %s in\n%s", p, text)
 			}
 		}
-		expect(program.Must(t, "snapshot", "save", "-", "--zookeeper", addresses[1]), `"/controller_epoch".*"text":"6"`,
-			`ids/11".*//127.0.0.1:.*"rack":"a"`, `ids/12".*//127.0.0.1:.*"rack":"b"`, `ids/13".*//127.0.0.1:.*"rack":"c"`)
-		expect(startTools(t, addresses[2]).on(t).run("", topicTool, "--describe"), `pay\s+Partition: 0\s+Leader: 11`,
-			`pay\s+Partition: 1\s+Leader: 12`, `log\s+Partition: 0\s+Leader: 11`, `log\s+Partition: 1\s+Leader: 13`)
-	})
+	}
+	expect(program.Must(t, "snapshot", "save", "-", "--zookeeper", addresses[1]), `"/controller_epoch".*"text":"6"`,
+		`ids/11".*//127.0.0.1:.*"rack":"a"`, `ids/12".*//127.0.0.1:.*"rack":"b"`, `ids/13".*//127.0.0.1:.*"rack":"c"`)
+	expect(startTools(t, addresses[2]).on(t).run("", topicTool, "--describe"), `pay\s+Partition: 0\s+Leader: 11`,
+		`pay\s+Partition: 1\s+Leader: 12`, `log\s+Partition: 0\s+Leader: 11`, `log\s+Partition: 1\s+Leader: 13`)
 }
