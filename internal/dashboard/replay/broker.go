@@ -76,8 +76,8 @@ func (b *broker) register() {
 	b.unregistered, b.process = false, asRegistered
 }
 
-// suffer applies a fault.
-func (w *world) suffer(note *timeline.Event) {
+// applyFault applies a fault.
+func (w *clusterState) applyFault(note *timeline.Event) {
 	if note.Name != timeline.FaultEvent || note.Fault == nil {
 		return
 	}

@@ -18,22 +18,22 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// toldProblems is how many problems of an event get a step.
-const toldProblems = 3
+// maxProblems is how many problems of an event get a step.
+const maxProblems = 3
 
 // handle tells an event of the controller: its cause, its rows, the other partitions, and how it ended.
-func (t *teller) handle(e *event) {
+func (t *builder) handle(e *event) {
 	t.begin(e)
 	if e.Deduced() {
-		t.tellDeduced(e)
+		t.explainDeduced(e)
 		return
 	}
-	if e.told {
-		t.tellElectionWatch(e)
-		t.scene.hand = Hand{Name: e.Name, Event: e.RingSeq, Together: len(e.Together)}
-		t.scene.queue = queueAt(t.ring, e.Event)
+	if e.shown {
+		t.explainElectionWatch(e)
+		t.view.hand = Hand{Name: e.Name, Event: e.RingSeq, Together: len(e.Together)}
+		t.view.queue = queueAt(t.ring, e.Event)
 	}
-	t.tellCause(e)
+	t.explainCause(e)
 	isCut := e.List.Total() > transition.MaxListed || e.Uncounted() > 0
 	lastListed := 0
 	if len(e.steps) > 0 {
@@ -47,7 +47,7 @@ func (t *teller) handle(e *event) {
 		case r.requests != nil:
 			t.send(r.requests)
 		case r.writes != nil:
-			t.tellWrites(r.writes)
+			t.explainWrites(r.writes)
 		default:
 			t.move(r.moved, r.change)
 		}
@@ -55,15 +55,15 @@ func (t *teller) handle(e *event) {
 	if isCut {
 		t.forgetStates()
 	}
-	if e.told {
-		t.tellOthers(e, isCut)
-		t.tellEnd(e)
+	if e.shown {
+		t.explainOthers(e, isCut)
+		t.explainEnd(e)
 	}
 }
 
-// tellElectionWatch tells the watch that a takeover began with, if that is an earlier event. A dedicated controller
+// explainElectionWatch tells the watch that a takeover began with, if that is an earlier event. A dedicated controller
 // first checks whether it may lead, so the watch itself has no effect, and is not part of the change.
-func (t *teller) tellElectionWatch(e *event) {
+func (t *builder) explainElectionWatch(e *event) {
 	if !e.TookOver || e.Cause == nil || e.Cause.Notice != "" || e.Name == (events.Startup{}).Name() {
 		return
 	}
@@ -74,26 +74,26 @@ func (t *teller) tellElectionWatch(e *event) {
 			return
 		}
 		if watch.Run == e.Run && watch.Name == (events.Reelect{}).Name() && watch.Cause != nil && watch.Cause.Notice != "" {
-			t.scene.hand, t.scene.queue = Hand{Name: watch.Name, Event: watch.RingSeq}, queueAt(t.ring, watch)
-			t.scene.fired = t.usePath(zkpaths.Controller)
-			t.step(act{taken: true, at: watch.Time}, "The watcher on %s fires and queues %s: it was deleted, so %s checks whether it may lead",
+			t.view.hand, t.view.queue = Hand{Name: watch.Name, Event: watch.RingSeq}, queueAt(t.ring, watch)
+			t.view.fired = t.usePath(zkpaths.Controller)
+			t.step(action{taken: true, at: watch.Time}, "The watcher on %s fires and queues %s: it was deleted, so %s checks whether it may lead",
 				zkpaths.Controller, watch.Name, timeline.ControllerText(e.Controller))
-			t.scene.fired = ""
+			t.view.fired = ""
 			return
 		}
 	}
 }
 
-func (t *teller) tellCause(e *event) {
-	if !e.told {
+func (t *builder) explainCause(e *event) {
+	if !e.shown {
 		return
 	}
-	a, c := act{taken: true}, t.causeOf(e)
+	a, c := action{taken: true}, t.causeOf(e)
 	switch {
 	case c == nil:
 		t.step(a, "%s", capital(e.Reason()))
 	case c.Notice != "":
-		t.scene.fired = c.Path
+		t.view.fired = c.Path
 		t.usePath(c.Path)
 		why := e.Reason()
 		if e.TookOver {
@@ -127,7 +127,7 @@ func (t *teller) tellCause(e *event) {
 }
 
 // causeOf returns the cause of an event or, of several that were handled together, that of the followed partition.
-func (t *teller) causeOf(e *event) *controller.Cause {
+func (t *builder) causeOf(e *event) *controller.Cause {
 	for _, c := range e.Together {
 		if c != nil && t.follows != nil && c.Path == zkpaths.PartitionStatePath(*t.follows) {
 			return c
@@ -137,8 +137,8 @@ func (t *teller) causeOf(e *event) *controller.Cause {
 }
 
 // move tells transitions of one kind, a change of the state znode, or both.
-func (t *teller) move(moved []transition.Step, c *timeline.Change) {
-	a := act{moved: moved, kind: kindOfMove(moved, c)}
+func (t *builder) move(moved []transition.Step, c *timeline.Change) {
+	a := action{moved: moved, kind: kindOfMove(moved, c)}
 	for _, s := range moved {
 		t.enter(s, s.To)
 	}
@@ -147,7 +147,7 @@ func (t *teller) move(moved []transition.Step, c *timeline.Change) {
 		a.written = []string{zkpaths.PartitionStatePath(c.Name())}
 	}
 	switch {
-	case !t.event.told:
+	case !t.event.shown:
 	case c == nil && moved[0].To == statemachine.ReplicaDeletionSuccessful.String() && !t.broker(moved[0].Broker).deleted && !t.event.IsAnswer():
 		t.step(a, "%s, without waiting for the deletion itself", movedText(moved))
 	case c == nil:
@@ -159,27 +159,27 @@ func (t *teller) move(moved []transition.Step, c *timeline.Change) {
 	}
 }
 
-func (t *teller) tellWrites(writes []timeline.Write) {
+func (t *builder) explainWrites(writes []timeline.Write) {
 	before := t.assignment
 	for _, w := range writes {
 		t.write(w)
 	}
-	if !t.event.told {
+	if !t.event.shown {
 		return
 	}
 	shown := slicesx.Filter(writes, t.isShownWrite)
 	if len(shown) == 0 {
 		return
 	}
-	a := act{kind: t.kindOfWrites(shown)}
+	a := action{kind: t.kindOfWrites(shown)}
 	for _, w := range shown {
 		a.written = append(a.written, t.usePath(t.rowOfWrite(w.Path)))
 	}
 	t.step(a, "%s", t.writesText(shown, !t.assignment.Equal(before)))
 }
 
-func (t *teller) send(requests []timeline.Request) {
-	a, to := act{sent: map[kafka.BrokerID][]string{}}, map[string][]kafka.BrokerID{}
+func (t *builder) send(requests []timeline.Request) {
+	a, to := action{sent: map[kafka.BrokerID][]string{}}, map[string][]kafka.BrokerID{}
 	for _, r := range requests {
 		label := r.Kind
 		carries, known := t.carries(r)
@@ -205,7 +205,7 @@ func (t *teller) send(requests []timeline.Request) {
 			a.sent[r.To], to[label] = append(a.sent[r.To], label), append(to[label], r.To)
 		}
 	}
-	if !t.event.told {
+	if !t.event.shown {
 		return
 	}
 	parts := slicesx.Map(slices.Sorted(maps.Keys(to)), func(label string) string {
@@ -231,12 +231,12 @@ func otherCounts(e *event) map[transition.Kind]int {
 	return counts
 }
 
-// tellOthers lights the arrows that only other partitions took, or that the event did not keep in order.
-func (t *teller) tellOthers(e *event, isCut bool) {
+// explainOthers lights the arrows that only other partitions took, or that the event did not keep in order.
+func (t *builder) explainOthers(e *event, isCut bool) {
 	counts, total, isNew := otherCounts(e), 0, false
 	for kind, n := range counts {
 		if kind.Cause == "" {
-			total, isNew = total+n, isNew || !slices.Contains(t.scene.passed, kind)
+			total, isNew = total+n, isNew || !slices.Contains(t.view.passed, kind)
 		}
 	}
 	switch {
@@ -245,43 +245,43 @@ func (t *teller) tellOthers(e *event, isCut bool) {
 		if e.Uncounted() > 0 {
 			counted = "those that it has"
 		}
-		t.step(act{counts: counts}, "The timeline does not list all %d transitions of this event, and the arrows count %s", e.List.Total(), counted)
+		t.step(action{counts: counts}, "The timeline does not list all %d transitions of this event, and the arrows count %s", e.List.Total(), counted)
 	case isNew:
-		t.step(act{counts: counts}, "In the same event, other partitions and their replicas make %s, which the arrows count", humanize.Counted(total, "transition"))
+		t.step(action{counts: counts}, "In the same event, other partitions and their replicas make %s, which the arrows count", humanize.Counted(total, "transition"))
 	}
 }
 
-// tellEnd gives failures, problems and a needless event a step each. The last step has the event's outcome.
-func (t *teller) tellEnd(e *event) {
+// explainEnd gives failures, problems and a needless event a step each. The last step has the event's outcome.
+func (t *builder) explainEnd(e *event) {
 	if f := t.failureOf(e); f != nil && !e.IsAnswer() {
-		t.step(act{}, "A change of %s fails: %s", f.Partition, f.Error)
+		t.step(action{}, "A change of %s fails: %s", f.Partition, f.Error)
 	}
 	var outcome controller.Outcome
 	problems := slicesx.Filter(e.Problems, func(p controller.Problem) bool { return !p.Ended })
 	if t.follows != nil && !isAskedFor(e.Event) {
 		problems = slicesx.Filter(problems, func(p controller.Problem) bool { return p.Topic == "" || timeline.ScopeOf(*t.follows).HasProblem(p) })
 	}
-	for _, p := range problems[:min(len(problems), toldProblems)] {
-		t.scene.hand.Outcome, outcome = p.Outcome, p.Outcome
-		t.step(act{}, "%s", capital(p.String()))
+	for _, p := range problems[:min(len(problems), maxProblems)] {
+		t.view.hand.Outcome, outcome = p.Outcome, p.Outcome
+		t.step(action{}, "%s", capital(p.String()))
 	}
-	t.scene.hand.Outcome = ""
+	t.view.hand.Outcome = ""
 	switch r := e.Result; {
 	case e.Fenced():
-		t.scene.hand.Resigned = e.Resigned
-		t.step(act{written: []string{t.usePath(zkpaths.ControllerEpoch)}, refused: true},
+		t.view.hand.Resigned = e.Resigned
+		t.step(action{written: []string{t.usePath(zkpaths.ControllerEpoch)}, refused: true},
 			"ZooKeeper refuses the write of %s, because a newer one was elected, and it resigns", timeline.ControllerText(e.Controller))
 	case e.Error != "":
-		t.step(act{}, "The event fails: %s", e.Error)
+		t.step(action{}, "The event fails: %s", e.Error)
 	case e.Resigned:
-		t.scene.hand.Resigned = true
-		t.step(act{}, "%s resigns", capital(timeline.ControllerText(e.Controller)))
+		t.view.hand.Resigned = true
+		t.step(action{}, "%s resigns", capital(timeline.ControllerText(e.Controller)))
 	case r != nil && r.Outcome == controller.NothingToDo:
-		t.step(act{}, "There is nothing to do: %s", r.Reason)
+		t.step(action{}, "There is nothing to do: %s", r.Reason)
 	case r != nil && r.Reason != "":
-		t.step(act{}, "It is done: %s", r.Reason)
+		t.step(action{}, "It is done: %s", r.Reason)
 	case e.Cause != nil && e.Cause.Request != "" && e.kept.Idle():
-		t.step(act{}, "The controller changes nothing, and only its answer to the client says why")
+		t.step(action{}, "The controller changes nothing, and only its answer to the client says why")
 	}
 	if outcome == "" && e.Result != nil {
 		outcome = e.Result.Outcome
@@ -291,7 +291,7 @@ func (t *teller) tellEnd(e *event) {
 
 // failureOf returns a failure of the followed partition, or nil. An election without a candidate is none here, since
 // the step that writes the state znode says that.
-func (t *teller) failureOf(e *event) *timeline.Failure {
+func (t *builder) failureOf(e *event) *timeline.Failure {
 	for i, f := range e.Failures {
 		if t.follows != nil && f.Partition == t.follows.String() && !f.NoCandidate() {
 			return &e.Failures[i]

@@ -6,12 +6,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// tellDeduced tells an event that was inferred from znodes. It has one step, since its writes have no known order.
-func (t *teller) tellDeduced(e *event) {
-	var a act
+// explainDeduced tells an event that was inferred from znodes. It has one step, since its writes have no known order.
+func (t *builder) explainDeduced(e *event) {
+	var a action
 	for _, w := range e.Writes {
 		t.write(w)
-		if e.told && t.isShownWrite(w) {
+		if e.shown && t.isShownWrite(w) {
 			a.written = append(a.written, t.usePath(t.rowOfWrite(w.Path)))
 		}
 	}
@@ -31,7 +31,7 @@ func (t *teller) tellDeduced(e *event) {
 			t.broker(id).learn(t.state)
 		}
 	}
-	if e.told {
+	if e.shown {
 		t.step(a, "%s%s", capital(e.Reason()), effect)
 	}
 }

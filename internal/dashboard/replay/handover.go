@@ -16,7 +16,7 @@ import (
 var movesController = []string{"kill", "crash", "stop", "bounce", "expire-session", "cut-zookeeper", "refuse", "freeze"}
 
 // withHandovers adds the second moment of those faults. controller is the one before the first moment.
-func withHandovers(all []moment, controller kafka.BrokerID) []moment {
+func withHandovers(all []entry, controller kafka.BrokerID) []entry {
 	for i := 0; i < len(all); i++ {
 		m := all[i]
 		if m.TookOver {
@@ -35,7 +35,7 @@ func withHandovers(all []moment, controller kafka.BrokerID) []moment {
 
 // handoverLength returns how many of the moments after a fault came before it hit: up to the takeover, and the broker's
 // answers to that. It is 0 if the broker had left by the takeover, as it has in a process of its own.
-func handoverLength(id kafka.BrokerID, later []moment) (n int) {
+func handoverLength(id kafka.BrokerID, later []entry) (n int) {
 	for i, m := range later {
 		left, _ := m.BrokerChanges()
 		ownDoing := (m.IsAnswer() || m.ofLeader()) && slices.Contains(m.Brokers, id)
@@ -51,8 +51,8 @@ func handoverLength(id kafka.BrokerID, later []moment) (n int) {
 	return n
 }
 
-func (t *teller) tellHandover(id kafka.BrokerID) {
-	t.step(act{kind: stepHandsOver, brokers: []kafka.BrokerID{id}},
+func (t *builder) explainHandover(id kafka.BrokerID) {
+	t.step(action{kind: stepHandsOver, brokers: []kafka.BrokerID{id}},
 		"Broker %d is the controller, and hands that role over before the fault hits. In Kafka, %s and %s vanish together, when its session ends",
 		id, zkpaths.Controller, zkpaths.BrokerPath(id))
 }

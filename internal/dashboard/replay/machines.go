@@ -104,31 +104,31 @@ var replicaMachine = Machine{Title: "Replica state machine", Height: 214,
 		arrow(sm.ReplicaDeletionIneligible, sm.OfflineReplica, "M294 174L236 137", 238, 164),
 	}}
 
-// holder is the followed partition, or one of its replicas.
-type holder struct {
+// member is the followed partition, or one of its replicas.
+type member struct {
 	text, state string
 	broker      kafka.BrokerID
 }
 
-func (t *teller) drawMachines(a *act) (partition, replica Machine) {
-	var partitions, replicas []holder
+func (t *builder) drawMachines(a *action) (partition, replica Machine) {
+	var partitions, replicas []member
 	knowsStates := t.drawnController() == t.controller || t.controller == kafka.NoController // the others' are not kept
 	if t.follows != nil && knowsStates {
-		partitions = []holder{{shortName(*t.follows), t.partition, transition.NoBroker}}
+		partitions = []member{{shortName(*t.follows), t.partition, transition.NoBroker}}
 		for _, id := range slices.Sorted(maps.Keys(t.replicas)) {
-			replicas = append(replicas, holder{humanize.Number(id), t.replicas[id], id})
+			replicas = append(replicas, member{humanize.Number(id), t.replicas[id], id})
 		}
 	}
 	return t.drawMachine(partitionMachine, "partition", partitions, a), t.drawMachine(replicaMachine, "replica", replicas, a)
 }
 
-func (t *teller) drawMachine(m Machine, noun string, holders []holder, a *act) Machine {
+func (t *builder) drawMachine(m Machine, noun string, members []member, a *action) Machine {
 	m.Boxes, m.Arrows = slices.Clone(m.Boxes), slices.Clone(m.Arrows)
 	var short []string
 	for i := range m.Boxes {
 		b := &m.Boxes[i]
 		b.Lit = len(a.moved) > 0 && a.moved[0].To == b.State
-		if names := b.place(holders, a); names != "" {
+		if names := b.place(members, a); names != "" {
 			short = append(short, names+" "+strings.Join(b.Label, ""))
 		}
 		m.Open = m.Open || b.Lit
@@ -145,7 +145,7 @@ func (t *teller) drawMachine(m Machine, noun string, holders []holder, a *act) M
 		r.Count = a.counts[kind]
 		if r.Count > 0 || len(a.moved) > 0 && a.moved[0].Kind == kind {
 			r.Mark, m.Open = Lit, true
-		} else if slices.Contains(t.scene.passed, kind) {
+		} else if slices.Contains(t.view.passed, kind) {
 			r.Mark = Earlier
 		}
 	}
@@ -153,11 +153,11 @@ func (t *teller) drawMachine(m Machine, noun string, holders []holder, a *act) M
 }
 
 // place puts tokens on the upper edge of a box, and returns their names.
-func (b *Box) place(holders []holder, a *act) string {
+func (b *Box) place(members []member, a *action) string {
 	const padding, letter, gap = 12, 7, 2
 	var names []string
 	x := -4
-	for _, h := range holders {
+	for _, h := range members {
 		if h.state != b.State {
 			continue
 		}

@@ -16,7 +16,7 @@ import (
 // This file finds the row of the table methods for a step.
 
 // methodOf returns nil for an event that was inferred from znodes, or that only a later release knows.
-func (t *teller) methodOf(a *act) *Method {
+func (t *builder) methodOf(a *action) *Method {
 	if t.event.Deduced() {
 		return nil
 	}
@@ -31,8 +31,8 @@ func methodFor(step string) *Method {
 }
 
 // kindOf returns the kind of a step, or else the name of its event.
-func (t *teller) kindOf(a *act) string {
-	hand, watcherFires := t.scene.hand, a.taken && t.scene.fired != ""
+func (t *builder) kindOf(a *action) string {
+	hand, watcherFires := t.view.hand, a.taken && t.view.fired != ""
 	switch {
 	case a.kind != "":
 		return a.kind
@@ -94,7 +94,7 @@ func kindOfMove(moved []transition.Step, c *timeline.Change) string {
 }
 
 // kindOfWrites is for the writes of one call. It returns "" for those that the event's own handler makes.
-func (t *teller) kindOfWrites(writes []timeline.Write) string {
+func (t *builder) kindOfWrites(writes []timeline.Write) string {
 	hasNote := slices.ContainsFunc(writes, func(w timeline.Write) bool { return path.Dir(w.Path) == decide.DeletionNotes })
 	for _, w := range writes {
 		ofTopic := path.Dir(w.Path) == zkpaths.BrokerTopics

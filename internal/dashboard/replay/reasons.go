@@ -33,7 +33,7 @@ type Log struct {
 }
 
 // offsetsOf returns offsets of a leader's report, or nil if it has none or is about another partition.
-func (t *teller) offsetsOf(c *eventlog.ISRChange, packed isrreport.PackedOffsets) *isrreport.Offsets {
+func (t *builder) offsetsOf(c *eventlog.ISRChange, packed isrreport.PackedOffsets) *isrreport.Offsets {
 	if !t.isFollowed(c) {
 		return nil
 	}
@@ -95,12 +95,12 @@ func lagText(r *isrreport.Replica, o *isrreport.Offsets) string {
 	return seconds(lag)
 }
 
-// tellReason tells what a leader has found, before it proposes a change. a has the offsets of that moment.
-func (t *teller) tellReason(c *eventlog.ISRChange, a act) {
+// explainReason tells what a leader has found, before it proposes a change. a has the offsets of that moment.
+func (t *builder) explainReason(c *eventlog.ISRChange, a action) {
 	left, joined := kafka.Without(c.From, c.To), kafka.Without(c.To, c.From)
 	if len(left) > 0 {
 		a.kind = stepFindsLagging
-		t.tellLag(c, left, a)
+		t.explainLag(c, left, a)
 		return
 	}
 	if len(joined) == 0 {
@@ -113,8 +113,8 @@ func (t *teller) tellReason(c *eventlog.ISRChange, a act) {
 	}
 }
 
-// tellLag uses the leader's own words, unless the offsets show the usual case: the followers' lag time has run out.
-func (t *teller) tellLag(c *eventlog.ISRChange, left []kafka.BrokerID, a act) {
+// explainLag uses the leader's own words, unless the offsets show the usual case: the followers' lag time has run out.
+func (t *builder) explainLag(c *eventlog.ISRChange, left []kafka.BrokerID, a action) {
 	o := a.offsets
 	var lags []string
 	for _, id := range left {
@@ -145,9 +145,9 @@ func waitText(o *isrreport.Offsets) string {
 
 func waitingWritesText(n int64) string { return humanize.Counted(int(n), "write") + " with acks=all" }
 
-// tellWatermark tells what a confirmed change has done to the high watermark, if that is worth a step.
-func (t *teller) tellWatermark(c *eventlog.ISRChange, o *isrreport.Offsets) {
-	a := act{kind: stepMovesWatermark, brokers: []kafka.BrokerID{c.Broker}, offsets: o}
+// explainWatermark tells what a confirmed change has done to the high watermark, if that is worth a step.
+func (t *builder) explainWatermark(c *eventlog.ISRChange, o *isrreport.Offsets) {
+	a := action{kind: stepMovesWatermark, brokers: []kafka.BrokerID{c.Broker}, offsets: o}
 	switch {
 	case o == nil:
 	case o.RaisedTo > 0:

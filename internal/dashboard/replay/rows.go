@@ -22,7 +22,7 @@ type row struct {
 }
 
 // rowsOf returns the rows of an event in their order. Without that, each of the event's lists keeps its own.
-func (t *teller) rowsOf(e *event) (rows []row) {
+func (t *builder) rowsOf(e *event) (rows []row) {
 	var all []row
 	last := 0 // the packed rows of a large event have no order, but come after those that have one
 	for _, s := range e.steps {
@@ -78,18 +78,18 @@ func isElection(s transition.Step, c *timeline.Change) bool {
 }
 
 // isShown leaves out the requests that name only other partitions, unless the event is only about those.
-func (t *teller) isShown(e *event, r timeline.Request) bool {
+func (t *builder) isShown(e *event, r timeline.Request) bool {
 	return t.follows == nil || len(r.Named) == 0 || slices.Contains(r.Named, t.follows.String()) ||
-		len(e.changes)+len(e.steps) == 0 && e.told && !t.anyRequestNames(e)
+		len(e.changes)+len(e.steps) == 0 && e.shown && !t.anyRequestNames(e)
 }
 
-func (t *teller) anyRequestNames(e *event) bool {
+func (t *builder) anyRequestNames(e *event) bool {
 	return slices.ContainsFunc(e.Requests, func(r timeline.Request) bool { return slices.Contains(r.Named, t.follows.String()) })
 }
 
 // carries reports whether a request has the followed partition, and whether that is known. A large request names no
 // partition, so there it follows from the state in which the event has left the broker's replica.
-func (t *teller) carries(r timeline.Request) (carries, known bool) {
+func (t *builder) carries(r timeline.Request) (carries, known bool) {
 	state := t.replicas[r.To]
 	serves := state == statemachine.OnlineReplica.String() || state == statemachine.NewReplica.String()
 	switch {
@@ -106,7 +106,7 @@ func (t *teller) carries(r timeline.Request) (carries, known bool) {
 }
 
 // isShownWrite leaves out the znodes of other topics, and the folder of our own notes.
-func (t *teller) isShownWrite(w timeline.Write) bool {
+func (t *builder) isShownWrite(w timeline.Write) bool {
 	topic := topicOf(w.Path)
 	return w.Path != decide.DeletionNotes && (topic == "" || t.follows == nil || topic == t.follows.Topic)
 }

@@ -43,7 +43,7 @@ func movedText(moved []transition.Step) string {
 }
 
 // changeText words a write of the state znode, as the end of a sentence. That may be about the replica of a broker.
-func (t *teller) changeText(c *timeline.Change, about kafka.BrokerID) string {
+func (t *builder) changeText(c *timeline.Change, about kafka.BrokerID) string {
 	rule := c.ElectionText("is elected") // a step is told in the present
 	var left []kafka.BrokerID
 	if c.From != nil {
@@ -79,22 +79,22 @@ func stateText(s *timeline.State) string {
 }
 
 // writesText words the writes of one call. assigns is set if they have changed the followed partition's replicas.
-func (t *teller) writesText(writes []timeline.Write, assigns bool) string {
+func (t *builder) writesText(writes []timeline.Write, assigns bool) string {
 	const named = 3
-	deeds := slicesx.Distinct(slicesx.Map(writes, func(w timeline.Write) string { return t.deed(w, assigns) }))
-	if len(deeds) > named {
-		deeds = append(deeds[:named-1], "writes "+humanize.Counted(len(deeds)-named+1, "more znode"))
+	texts := slicesx.Distinct(slicesx.Map(writes, func(w timeline.Write) string { return t.writeText(w, assigns) }))
+	if len(texts) > named {
+		texts = append(texts[:named-1], "writes "+humanize.Counted(len(texts)-named+1, "more znode"))
 	}
-	verb, _, _ := strings.Cut(deeds[0], " ")
-	if !slices.ContainsFunc(deeds, func(deed string) bool { return !strings.HasPrefix(deed, verb+" ") }) { // it need not be repeated
-		for i := 1; i < len(deeds); i++ {
-			deeds[i] = deeds[i][len(verb)+1:]
+	verb, _, _ := strings.Cut(texts[0], " ")
+	if !slices.ContainsFunc(texts, func(text string) bool { return !strings.HasPrefix(text, verb+" ") }) { // it need not be repeated
+		for i := 1; i < len(texts); i++ {
+			texts[i] = texts[i][len(verb)+1:]
 		}
 	}
-	return "The controller " + humanize.Series(deeds)
+	return "The controller " + humanize.Series(texts)
 }
 
-func (t *teller) deed(w timeline.Write, assigns bool) string {
+func (t *builder) writeText(w timeline.Write, assigns bool) string {
 	deletes := w.Op == "delete"
 	switch dir := path.Dir(w.Path); {
 	case dir == decide.DeletionNotes && deletes:
@@ -114,7 +114,7 @@ func (t *teller) deed(w timeline.Write, assigns bool) string {
 }
 
 // nameOf returns a path as a sentence names it.
-func (t *teller) nameOf(znode string) string {
+func (t *builder) nameOf(znode string) string {
 	if tp, ok := zkpaths.ParsePartitionStatePath(znode); ok {
 		return "the state znode of " + tp.String()
 	}

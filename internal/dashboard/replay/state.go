@@ -13,8 +13,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// world is what the events so far have recorded. Nil, "" and missing keys mean unknown.
-type world struct {
+// clusterState is what the events so far have recorded. Nil, "" and missing keys mean unknown.
+type clusterState struct {
 	follows *kafka.TopicPartition
 	znodes  map[string]timeline.Value
 
@@ -30,31 +30,31 @@ type world struct {
 	brokers map[kafka.BrokerID]*broker
 }
 
-func newWorld(follows *kafka.TopicPartition) world {
-	return world{follows: follows, controller: kafka.NoController, epochs: map[kafka.BrokerID]int32{}, znodes: map[string]timeline.Value{},
+func newClusterState(follows *kafka.TopicPartition) clusterState {
+	return clusterState{follows: follows, controller: kafka.NoController, epochs: map[kafka.BrokerID]int32{}, znodes: map[string]timeline.Value{},
 		replicas: map[kafka.BrokerID]string{}, brokers: map[kafka.BrokerID]*broker{}}
 }
 
-func (w *world) broker(id kafka.BrokerID) *broker {
+func (w *clusterState) broker(id kafka.BrokerID) *broker {
 	if w.brokers[id] == nil {
 		w.brokers[id] = &broker{unregistered: w.isUnregistered(id)}
 	}
 	return w.brokers[id]
 }
 
-func (w *world) isUnregistered(id kafka.BrokerID) bool {
+func (w *clusterState) isUnregistered(id kafka.BrokerID) bool {
 	ids := w.znodes[zkpaths.BrokerIDs]
 	return ids.Listed && ids.Count == len(ids.Children) && !slices.Contains(ids.Children, humanize.Number(id))
 }
 
 // forgetStates is for an event that may have made transitions that it does not list.
-func (w *world) forgetStates() {
+func (w *clusterState) forgetStates() {
 	w.partition = ""
 	clear(w.replicas)
 }
 
 // forgetPartition is for a topic that is gone, and for a time whose events are missing or too large to be searched.
-func (w *world) forgetPartition() {
+func (w *clusterState) forgetPartition() {
 	w.state, w.assignment = nil, kafka.ReplicaAssignment{}
 	for _, b := range w.brokers {
 		b.knows, b.stopped = nil, false
@@ -62,7 +62,7 @@ func (w *world) forgetPartition() {
 }
 
 // begin applies what an event of the controller found at its start.
-func (w *world) begin(e *event) {
+func (w *clusterState) begin(e *event) {
 	missedTerm := e.TookOver && e.Epoch != w.epochs[w.controller]+1 // as a standby does
 	missedElection := e.read != nil && w.state != nil && e.read.Epoch != w.state.Epoch
 	if missedTerm {
@@ -107,7 +107,7 @@ func (w *world) begin(e *event) {
 	}
 }
 
-func (w *world) enter(s transition.Step, state string) {
+func (w *clusterState) enter(s transition.Step, state string) {
 	if s.OfReplica() {
 		w.replicas[s.Broker] = state
 		if state == statemachine.NewReplica.String() {
@@ -119,14 +119,14 @@ func (w *world) enter(s transition.Step, state string) {
 }
 
 // setState also gives the leader a changed ISR, unless it waits for that: it has made the change itself.
-func (w *world) setState(s timeline.State) {
+func (w *clusterState) setState(s timeline.State) {
 	w.state = &s
 	if b := w.brokers[s.Leader]; b != nil && b.proposal == nil && b.knows != nil && b.knows.Epoch == s.Epoch {
 		b.knows = w.state
 	}
 }
 
-func (w *world) change(c *timeline.Change) {
+func (w *clusterState) change(c *timeline.Change) {
 	w.setState(c.To)
 	hasPayload := len(w.assignment.Replicas) > 0 && w.znodes[zkpaths.TopicPath(c.Topic)].Data != nil
 	if !hasPayload && len(c.Replicas) > 0 {
@@ -134,7 +134,7 @@ func (w *world) change(c *timeline.Change) {
 	}
 }
 
-func (w *world) setZnode(v timeline.Value) {
+func (w *clusterState) setZnode(v timeline.Value) {
 	w.znodes[v.Path] = v
 	switch {
 	case v.Path == zkpaths.BrokerIDs && v.Listed && v.Count == len(v.Children):
@@ -165,7 +165,7 @@ func (w *world) setZnode(v timeline.Value) {
 }
 
 // write applies a write to a znode, and to the list of its parent.
-func (w *world) write(write timeline.Write) {
+func (w *clusterState) write(write timeline.Write) {
 	if write.Op == "create" && path.Dir(write.Path) == zkpaths.ISRNotifications && w.znodes[write.Path].Missing {
 		return // the controller has deleted the announcement before its leader reported it; no name is used twice
 	}
