@@ -42,8 +42,10 @@ func (e *Event) Reason() string {
 	switch {
 	case e.Deduced():
 		return cmp.Or(e.Summary, e.Because)
-	case e.IsNote(), e.IsProposal(), e.Name == ISRChangeEvent && e.Because != "": // a broker's own words
+	case e.IsNote(), e.IsProposal(): // a broker's own words
 		return e.Because
+	case e.Name == ISRChangeEvent && e.Because != "":
+		return e.LeaderReport()
 	case e.IsAnswer() && len(e.Brokers) > 0:
 		request := strings.TrimPrefix(strings.TrimSuffix(e.Name, "ResponseReceived"), "TopicDeletion")
 		return fmt.Sprintf("broker %d answered %s", e.Brokers[0], request)

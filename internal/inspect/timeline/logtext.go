@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -24,12 +25,33 @@ func (e *Event) Interrupted() bool { return strings.HasSuffix(e.Error, context.C
 // NoCandidate reports whether the failure is an election that found no replica to choose.
 func (f Failure) NoCandidate() bool { return strings.Contains(f.Error, "can be elected") }
 
+var (
+	noCandidate = regexp.MustCompile(`^no replica of (\S+) can be elected \(.* election, ISR (\S+)\)$`)
+	spacedList  = regexp.MustCompile(`\[\d+( \d+)+\]`) // as %v prints brokers
+)
+
+// Words returns the error of a failure for a reader who already knows that a change has failed.
+func (f Failure) Words() string {
+	text := strings.TrimPrefix(f.Error, statemachine.ErrStateChange.Error()+": ")
+	text = spacedList.ReplaceAllStringFunc(text, func(list string) string { return strings.ReplaceAll(list, " ", ",") })
+	return noCandidate.ReplaceAllString(text, "none of the replicas $1 can become the leader while the ISR is $2")
+}
+
 // LeaderReport returns a leader's own words about its ISR change, without abbreviations, or "" for other events.
 func (e *Event) LeaderReport() string {
 	if e.Name != ISRChangeEvent || e.Deduced() {
 		return ""
 	}
-	return strings.ReplaceAll(e.Because, "LEO", "log end offset")
+	return ISRCauseWords(e.Because)
+}
+
+// neverFetched matches the offsets of a follower whose log end its leader does not know.
+var neverFetched = regexp.MustCompile(`LEO -1 of \d+`)
+
+// ISRCauseWords returns the cause of a leader's ISR change without abbreviations.
+func ISRCauseWords(cause string) string {
+	cause = neverFetched.ReplaceAllString(cause, "and has not fetched from this leader")
+	return strings.ReplaceAll(cause, "LEO", "log end offset")
 }
 
 // importedDelay matches what package txnlog appends to a cause: how long before the transaction it happened.

@@ -28,3 +28,15 @@ func TestReasonsOfImportedTransactions(t *testing.T) {
 		}
 	}
 }
+
+func TestFailureInWords(t *testing.T) {
+	for logged, want := range map[string]string{
+		"state change failed: no replica of [1 2] can be elected (offline election, ISR [2])": "none of the replicas [1,2] can become the leader while the ISR is [2]",
+		"state change failed: none of the replicas [1 2 3] is alive":                          "none of the replicas [1,2,3] is alive",
+		"KAFKA_STORAGE_ERROR": "KAFKA_STORAGE_ERROR",
+	} {
+		if got := (Failure{Error: logged}).Words(); got != want {
+			t.Errorf("%q reads %q", logged, got)
+		}
+	}
+}

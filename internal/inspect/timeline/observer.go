@@ -10,6 +10,8 @@ import (
 
 // Observer adds the events of one controller to a Ring. Its methods run on the event loop.
 type Observer struct {
+	Protocol string // for Event.Protocol; set it before the first event
+
 	ring      *Ring
 	describer *Describer
 	active    bool
@@ -89,6 +91,7 @@ func (o *Observer) Handled(rec controller.Record) {
 	e := &k.event
 	e.Requests, e.Reads, e.MoreReads, e.Writes, e.Omitted = counted(e.Requests), o.reads, o.moreReads, o.writes, o.omitted
 	e.Values, e.List, k.steps = o.values, o.counts, o.steps
+	e.Protocol = o.Protocol
 	for i := range e.Writes {
 		if w := &e.Writes[i]; w.Order < len(rec.WriteOrder) {
 			w.Order = rec.WriteOrder[w.Order]

@@ -16,17 +16,18 @@ import (
 
 // converter turns the entries of record files into events. It remembers what later entries only imply.
 type converter struct {
-	ids      map[string]kafka.BrokerID // of controllers, by run
-	active   map[string]bool           // after the latest event of each run
-	roster   Roster
-	states   map[kafka.TopicPartition]State
-	replicas map[kafka.TopicPartition][]kafka.BrokerID // only for form 1
-	oldRuns  int                                       // runs of form 1 so far
-	oldSeq   uint64
+	ids       map[string]kafka.BrokerID // of controllers, by run
+	protocols map[string]string         // likewise
+	active    map[string]bool           // after the latest event of each run
+	roster    Roster
+	states    map[kafka.TopicPartition]State
+	replicas  map[kafka.TopicPartition][]kafka.BrokerID // only for form 1
+	oldRuns   int                                       // runs of form 1 so far
+	oldSeq    uint64
 }
 
 func newConverter() *converter {
-	return &converter{ids: map[string]kafka.BrokerID{}, active: map[string]bool{},
+	return &converter{ids: map[string]kafka.BrokerID{}, protocols: map[string]string{}, active: map[string]bool{},
 		states: map[kafka.TopicPartition]State{}, replicas: map[kafka.TopicPartition][]kafka.BrokerID{}}
 }
 
@@ -34,6 +35,7 @@ func (c *converter) convert(file string, entry *eventlog.Entry, to Sink) {
 	switch {
 	case entry.Header != nil:
 		c.ids[entry.Run] = entry.Header.Options.ID
+		c.protocols[entry.Run] = entry.Header.Options.Version
 	case entry.ISR != nil:
 		to.Add(isrEvent(entry.ISR, FromRecord))
 	case entry.Announcement != nil:
@@ -56,7 +58,7 @@ func (c *converter) event(rec *eventlog.Event) Event {
 		e.Source, e.Run = FromForm1, c.oldRun(rec)
 	}
 	if id, ok := c.ids[e.Run]; ok {
-		e.Controller = id
+		e.Controller, e.Protocol = id, c.protocols[e.Run]
 	}
 	c.addChanges(&e, rec)
 	addReads(&e, rec.Reads)

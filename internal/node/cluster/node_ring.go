@@ -27,5 +27,6 @@ func brokersRing(o BrokersOptions) *timeline.Ring {
 func (p *controllerNode) feedRing(record *recordFile) {
 	if p.o.ring != nil {
 		p.decisions = p.o.ring.Observer(cmp.Or(record.run, newRunID()), p.o.Rules.ID, func() []kafka.Broker { return p.controller.State().Brokers() })
+		p.decisions.Protocol = p.o.Rules.Version.String()
 	}
 }
