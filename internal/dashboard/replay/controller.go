@@ -21,6 +21,9 @@ import (
 // maxProblems is how many problems of an event get a step.
 const maxProblems = 3
 
+// stopAndDelete labels a StopReplica request that deletes replicas.
+const stopAndDelete = "StopReplica (delete)"
+
 // handle tells an event of the controller: its cause, its rows, the other partitions, and how it ended.
 func (t *builder) handle(e *event) {
 	t.begin(e)
@@ -175,7 +178,11 @@ func (t *builder) explainWrites(writes []timeline.Write) {
 	for _, w := range shown {
 		a.written = append(a.written, t.usePath(t.rowOfWrite(w.Path)))
 	}
-	t.step(a, "%s", t.writesText(shown, !t.assignment.Equal(before)))
+	text := t.writesText(shown, !t.assignment.Equal(before))
+	if t.topicIsGone() && slices.Contains(a.written, zkpaths.TopicPath(t.follows.Topic)) {
+		text += ". The topic " + t.follows.Topic + " is gone"
+	}
+	t.step(a, "%s", text)
 }
 
 func (t *builder) send(requests []timeline.Request) {
@@ -192,7 +199,7 @@ func (t *builder) send(requests []timeline.Request) {
 			deletesAll := r.Deletes > 0 && r.Deletes == r.Omitted
 			deletes := deletesAll || carries && t.replicas[r.To] == statemachine.ReplicaDeletionStarted.String()
 			if deletes {
-				label += " (delete)"
+				label = stopAndDelete
 			}
 			if carries {
 				b.stopped, b.deleted = true, deletes || b.deleted
@@ -254,7 +261,7 @@ func (t *builder) explainOthers(e *event, isCut bool) {
 // explainEnd gives failures, problems and a needless event a step each. The last step has the event's outcome.
 func (t *builder) explainEnd(e *event) {
 	if f := t.failureOf(e); f != nil && !e.IsAnswer() {
-		t.step(action{}, "A change of %s fails: %s", f.Partition, f.Error)
+		t.step(action{}, "A change of %s fails: %s", f.Partition, f.Words())
 	}
 	var outcome controller.Outcome
 	problems := slicesx.Filter(e.Problems, func(p controller.Problem) bool { return !p.Ended })
@@ -271,6 +278,8 @@ func (t *builder) explainEnd(e *event) {
 		t.view.hand.Resigned = e.Resigned
 		t.step(action{written: []string{t.usePath(zkpaths.ControllerEpoch)}, refused: true},
 			"ZooKeeper refuses the write of %s, because a newer one was elected, and it resigns", timeline.ControllerText(e.Controller))
+	case e.Interrupted():
+		t.step(action{}, "The event ends early, because %s is stopping", timeline.ControllerText(e.Controller))
 	case e.Error != "":
 		t.step(action{}, "The event fails: %s", e.Error)
 	case e.Resigned:

@@ -67,8 +67,16 @@ func TestControllerHandsOverBeforeItIsKilled(t *testing.T) {
 	playBoth(t, []string{"kill broker=1", "wait 1s"}, func(p *player, r *replay.Replay) {
 		const first = "In Kafka, /controller and /brokers/ids/1 vanish together"
 		killed := p.step(r, "Broker 1 killed")
-		if p.step(r, first) != 0 || p.step(r, "LeaderAndIsr to brokers 1 and 2") > killed || r.Title != "broker 1 killed" {
-			p.Errorf("the replay %q does not begin with the handover", r.Title)
+		if p.step(r, first) != 0 || killed != 1 || r.Title != "broker 1 killed" {
+			p.Errorf("the replay %q does not begin with one step for the handover", r.Title)
+		}
+		if s := r.Steps[0]; s.Controller == 1 || s.Epoch != 2 || s.Partition.Short != "orders-2 Online" {
+			p.Errorf("the handover ends with controller %d in epoch %d, which has %q", s.Controller, s.Epoch, s.Partition.Short)
+		}
+		for k := range p.ring.Back(math.MaxUint64) {
+			if e := k.Head(); e.TookOver && e.Epoch == 2 { // its line in the timeline leads to its steps
+				p.step(replay.Build(p.ring, replay.Query{Event: k.Seq()}), "writes /controller_epoch")
+			}
 		}
 		if m := r.Steps[0].Method; m.Kafka != "" {
 			p.Errorf("the handover is said to be %s", m.Kafka)
@@ -130,5 +138,34 @@ func TestTwoBrokersLeadAfterACutFromZooKeeper(t *testing.T) {
 		p.step(r, "broker 2 keeps the")
 		p.wantBox(last, 2, "leader not registered")
 		p.wantBox(last, 3, "leader")
+	})
+}
+
+func TestSecondKillFollowsThePartitionWithoutALeader(t *testing.T) {
+	// When broker 3 dies, wide-0 and wide-1 elect broker 1, but wide-2 has no replica left.
+	topic := `write-znode path=/brokers/topics/wide&data={"version":1,"partitions":{"0":[3,1,2],"1":[3,1,2],"2":[2,3]}}`
+	script := []string{"delete-topic topic=orders", topic, "wait 1s", "kill broker=2", "wait 1s", "kill broker=3", "wait 1s"}
+	playBoth(t, script, func(p *player, r *replay.Replay) {
+		p.step(r, "wide-2 goes from OnlinePartition to OfflinePartition")
+		p.step(r, "there is no leader")
+	})
+}
+
+func TestReturningBrokerCompletesADeletion(t *testing.T) {
+	// The broker's return also gives alone-0 its leader back.
+	topic := `write-znode path=/brokers/topics/alone&data={"version":1,"partitions":{"0":[3]}}`
+	script := []string{topic, "wait 1s", "kill broker=3", "wait 1s", "delete-topic topic=orders", "wait 1s", "restart broker=3", "wait 1s"}
+	playBoth(t, script, func(p *player, r *replay.Replay) {
+		p.step(r, "deletes /brokers/topics/orders. The topic orders is gone.")
+		last := r.Steps[len(r.Steps)-1:]
+		if p.wantBox(last, 3, "no replica"); last[0].Own[0].Says != "absent" {
+			p.Errorf("the topic's znode is drawn as %q", last[0].Own[0].Says)
+		}
+	})
+}
+
+func TestFailoverSaysWhyADeadReplicaIsIneligible(t *testing.T) {
+	playBoth(t, []string{"kill broker=3", "wait 1s", "delete-znode path=/controller", "wait 1s"}, func(p *player, _ *replay.Replay) {
+		p.step(p.latest(&kafka.TopicPartition{Topic: "orders"}), "Replica 3 starts as ReplicaDeletionIneligible. A new controller gives that state to every replica whose broker is down")
 	})
 }

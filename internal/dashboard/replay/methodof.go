@@ -9,6 +9,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -17,10 +19,22 @@ import (
 
 // methodOf returns nil for an event that was inferred from znodes, or that only a later release knows.
 func (t *builder) methodOf(a *action) *Method {
-	if t.event.Deduced() {
+	row := methodFor(t.kindOf(a))
+	if row == nil || t.event.Deduced() {
 		return nil
 	}
-	return methodFor(t.kindOf(a))
+	version, err := kafka.ParseProtocolVersion(t.protocol)
+	if err != nil || reassign.PolicyOf(version) != reassign.TwelveSteps {
+		return row
+	}
+	m := *row
+	if version.Less(kafka.V0_11_0IV0) {
+		m = m.in010()
+	}
+	if number := t.numberStep(a); number != "" {
+		m.addNote(number + " of the reassignment's 12")
+	}
+	return &m
 }
 
 func methodFor(step string) *Method {
@@ -100,7 +114,7 @@ func (t *builder) kindOfWrites(writes []timeline.Write) string {
 		ofTopic := path.Dir(w.Path) == zkpaths.BrokerTopics
 		reassigns := ofTopic && w.Op == "set" && t.event.Subject() != "topic" // those events save a topic's id, or undo an edit
 		switch {
-		case ofTopic && w.Op == "delete":
+		case ofTopic && w.Op == "delete", path.Dir(w.Path) == zkpaths.DeleteTopics && w.Op == "delete" && t.topicIsGone():
 			return stepDeletesTopic
 		case reassigns && hasNote:
 			return stepSavesAndNotes

@@ -31,7 +31,7 @@ func markdown(kafkas bool) string {
 			step = "`" + step + "`"
 		}
 		if kafkas {
-			source = strings.TrimSuffix("`"+m.Kafka+"`, "+m.Note, ", ")
+			source = strings.TrimSuffix("`"+m.Kafka+"`, "+m.Note, ", ") + " | " + column010(m.Step)
 		}
 		if m.Func != "" {
 			here = "`" + m.Func + "`"
@@ -39,6 +39,19 @@ func markdown(kafkas bool) string {
 		fmt.Fprintf(&rows, "| %s | %s | [%s](../../%s) |\n", step, source, here, m.File)
 	}
 	return rows.String()
+}
+
+func column010(step string) string {
+	old, differs := methods010[step]
+	switch {
+	case !differs:
+		return "the same"
+	case old.name == "":
+		return "none"
+	case old.calls != "":
+		return "`" + old.name + "` calls `" + strings.ReplaceAll(old.calls, " or ", "` or `") + "`"
+	}
+	return "`" + old.name + "`"
 }
 
 // The manual's tests check that the linked files declare the functions.
@@ -49,7 +62,7 @@ func TestManualHasTheTableOfMethods(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := string(data)
-	for heading, kafkas := range map[string]bool{"| step | in Kafka | here |\n|---|---|---|\n": true, "| step | why | here |\n|---|---|---|\n": false} {
+	for heading, kafkas := range map[string]bool{"| step | in Kafka | in 0.10 | here |\n|---|---|---|---|\n": true, "| step | why | here |\n|---|---|---|\n": false} {
 		before, rest, found := strings.Cut(want, heading)
 		if !found {
 			t.Fatalf("%s has no table with the heading\n%s", file, heading)
@@ -98,6 +111,7 @@ func TestStepsOfALongLogNameTheirMethods(t *testing.T) {
 		"notes in ZooKeeper":                            "our addition",
 	}
 	seen, small := map[string]bool{}, kafka.TopicPartition{Topic: "small"}
+	numbered := false
 	kept, _ := record.Events().After(0, searched)
 	for _, k := range kept {
 		if len(k.Head().TransitionCounts) == 0 {
@@ -107,6 +121,7 @@ func TestStepsOfALongLogNameTheirMethods(t *testing.T) {
 			if s.Method == nil {
 				t.Fatalf("%q has no method", s.Says)
 			}
+			numbered = numbered || strings.Contains(s.Method.Note, "of the reassignment's 12")
 			got := s.Method.Kafka + " " + s.Method.Note
 			if s.Method.Kafka == "" {
 				got = "our addition"
@@ -122,9 +137,29 @@ func TestStepsOfALongLogNameTheirMethods(t *testing.T) {
 			}
 		}
 	}
+	if !numbered {
+		t.Error("no reassignment has its numbers, although the log begins with Kafka 2.2")
+	}
 	for phrase := range want {
 		if !seen[phrase] {
 			t.Errorf("no step says %q", phrase)
+		}
+	}
+}
+
+func TestManualLeadsFromTheMethodsOf010ToOurs(t *testing.T) {
+	manual, err := os.ReadFile("../../../docs/reference/names.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for step, old := range methods010 {
+		if m := methodFor(step); m == nil || m.Kafka == "" {
+			t.Errorf("%q is not a step of Kafka", step)
+		}
+		for name := range strings.SplitSeq(old.calls, " or ") {
+			if name != "" && !strings.Contains(string(manual), "\n| `"+name+"`") {
+				t.Errorf("%s has no row of its own", name)
+			}
 		}
 	}
 }

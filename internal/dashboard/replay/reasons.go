@@ -127,7 +127,7 @@ func (t *builder) explainLag(c *eventlog.ISRChange, left []kafka.BrokerID, a act
 		t.step(a, "%s last caught up %s ago, longer than replica.lag.time.max.ms (%s)%s",
 			capital(timeline.BrokersText(left)), humanize.Series(slicesx.Distinct(lags)), seconds(milliseconds(o.MaxLagMs)), waitText(o))
 	case c.Cause != "":
-		t.step(a, "The leader checks its followers: %s%s", c.Cause, waitText(o))
+		t.step(a, "The leader checks its followers: %s%s", timeline.ISRCauseWords(c.Cause), waitText(o))
 	}
 }
 

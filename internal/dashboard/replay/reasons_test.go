@@ -98,10 +98,10 @@ func TestLogWithoutOffsetsHasTheCauseButNoBars(t *testing.T) {
 	c := shrink(eventlog.ViaZnode, isrreport.Offsets{})
 	c.Proposal.Offsets, c.Proposal.LaterOffsets = "", ""
 	r := afterReassignment(t, c)
-	wantSteps(t, r, c.Cause, "proposes", "writes the ISR")
+	wantSteps(t, r, "broker 2 last caught up 4.4 s ago, log end offset 0 of 10", "proposes", "writes the ISR")
 	wantLogs(t, r, "", "", "")
 	c.Proposal = nil
-	wantSteps(t, afterReassignment(t, c), c.Cause)
+	wantSteps(t, afterReassignment(t, c), "broker 2 last caught up 4.4 s ago, log end offset 0 of 10")
 }
 
 func TestLeaderThatWritesTheZnodeHasNoMaximalISR(t *testing.T) {
@@ -121,5 +121,18 @@ func TestSmallestLagIsVisible(t *testing.T) {
 	o := &isrreport.Offsets{Replicas: []isrreport.Replica{{Broker: 1, LogEndOffset: end}, {Broker: 2, LogEndOffset: end - 1, LagMs: 3014}}, MaxLagMs: 3000}
 	if leader, follower := drawLog(1, nil, o), drawLog(2, nil, o); leader.Fill-follower.Fill < 10 || follower.CaughtUp != "3.014 s" {
 		t.Errorf("the leader is %+v, and the follower %+v", leader, follower)
+	}
+}
+
+func TestFollowerThatNeverFetchedHasNoOffset(t *testing.T) {
+	c := proposal(30, eventlog.ViaZnode, 1, 1, ids{1, 2}, ids{1})
+	c.Cause = "broker 2 never caught up, LEO -1 of 0"
+	old := c
+	old.Proposal = nil
+	for _, line := range []eventlog.ISRChange{c, old} {
+		const want = "broker 2 never caught up, and has not fetched from this leader"
+		if r := latest(t, ringOf(line)); !strings.Contains(r.Steps[0].Says, want) || r.Title != want {
+			t.Errorf("%q begins with %q", r.Title, r.Steps[0].Says)
+		}
 	}
 }

@@ -194,6 +194,9 @@ func TestLogsOfEveryReleaseLightTheirTransitions(t *testing.T) {
 			}
 			var lit []string
 			for i := range r.Steps {
+				if says := r.Steps[i].Says; RawText.MatchString(says) {
+					t.Errorf("%s: a step has raw text: %s", name, says)
+				}
 				if r.Steps[i].Event == k.Seq() {
 					lit = append(lit, litArrows(&r.Steps[i])...)
 				}

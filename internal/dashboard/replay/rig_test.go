@@ -2,6 +2,7 @@ package replay
 
 import (
 	"math"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +17,9 @@ import (
 )
 
 var began = time.Date(2026, 1, 5, 3, 12, 0, 0, time.UTC)
+
+// RawText matches what only a log or a program should say. The tests of free play use it too.
+var RawText = regexp.MustCompile(`LEO|state change failed|context canceled|\[\d+ \d|[ \[]-1\b|%!|<nil>|map\[`)
 
 func at(seconds float64) time.Time { return began.Add(time.Duration(seconds * float64(time.Second))) }
 

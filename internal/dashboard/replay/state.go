@@ -18,6 +18,7 @@ type clusterState struct {
 	follows *kafka.TopicPartition
 	znodes  map[string]timeline.Value
 
+	protocol   string                   // of the latest controller that has reported one
 	controller kafka.BrokerID           // the latest to be active
 	epochs     map[kafka.BrokerID]int32 // in which each was last active
 
@@ -45,6 +46,11 @@ func (w *clusterState) broker(id kafka.BrokerID) *broker {
 func (w *clusterState) isUnregistered(id kafka.BrokerID) bool {
 	ids := w.znodes[zkpaths.BrokerIDs]
 	return ids.Listed && ids.Count == len(ids.Children) && !slices.Contains(ids.Children, humanize.Number(id))
+}
+
+// topicIsGone reports whether the followed partition's topic is known to have no znode.
+func (w *clusterState) topicIsGone() bool {
+	return w.follows != nil && w.znodes[zkpaths.TopicPath(w.follows.Topic)].Missing
 }
 
 // forgetStates is for an event that may have made transitions that it does not list.

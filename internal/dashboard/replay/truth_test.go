@@ -97,6 +97,9 @@ func (p *player) checkReplay(r *replay.Replay, first uint64, all []*timeline.Kep
 	for i := range r.Steps {
 		s := &r.Steps[i]
 		wrong := slices.Concat(againstZnodes(s), againstSentence(s))
+		if raw := replay.RawText.FindString(s.Says); raw != "" {
+			wrong = append(wrong, fmt.Sprintf("it has the raw text %q", raw))
+		}
 		if s.Method == nil {
 			wrong = append(wrong, "it names no method of Kafka, and does not say that it is our addition")
 		}

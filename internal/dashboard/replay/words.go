@@ -30,6 +30,8 @@ func movedText(moved []transition.Step) string {
 		}
 	}
 	switch {
+	case s.Cause == transition.Loaded && s.To == statemachine.ReplicaDeletionIneligible.String():
+		return fmt.Sprintf("%s start%s as %s. A new controller gives that state to every replica whose broker is down, even if no topic is being deleted", who, ending, s.To)
 	case s.Cause == transition.Loaded:
 		return fmt.Sprintf("%s start%s as %s, by what the controller has read from ZooKeeper", who, ending, s.To)
 	case s.Cause == transition.Forgotten:
