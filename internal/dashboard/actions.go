@@ -35,7 +35,7 @@ func (s *Server) actionsPage(q *request) (*page, error) {
 	}
 	v := actionsView{Loads: s.o.Actions.Loads()}
 	err := s.look(q, func(now sight) error {
-		for _, b := range now.Brokers {
+		for _, b := range s.brokerViews(q, now) {
 			v.Brokers = append(v.Brokers, b.ID)
 		}
 		for _, t := range now.cluster.Topics[:min(now.Topics, pageRows)] {

@@ -61,7 +61,7 @@ func TestFirstFindingSaysWhichBrokerToStart(t *testing.T) {
 	if got := home.one("#map").one("tbody").one("tr").marked(); !slices.Equal(got, []string{"15 down, last in sync"}) {
 		t.Errorf("orders-0 marks %q", got)
 	}
-	if tiles := home.one("#brokers"); len(tiles.all("li")) != 30 || len(tiles.marked()) != 1 || len(home.one("#broker-15").marked()) != 1 {
+	if tiles := home.one("#brokers"); len(tiles.all("li")) != 30 || len(tiles.marked()) == 0 || !slices.Equal(tiles.marked(), home.one("#broker-15").marked()) {
 		t.Errorf("there are %d tiles, and %q are marked", len(tiles.all("li")), tiles.marked())
 	}
 	if groups := home.one("#dense").all("li"); len(groups) != 10 || !strings.HasPrefix(groups[0].text(), "orders") {

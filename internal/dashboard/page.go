@@ -83,7 +83,7 @@ func (s *Server) html(handle func(*request) (*page, error)) http.HandlerFunc {
 		var out *rendering
 		if r.Method == http.MethodGet && r.Header.Get(refreshHeader) != "" {
 			r = r.WithContext(context.WithoutCancel(r.Context())) // others may wait for this page
-			out = s.beats.shared(r.URL.RequestURI(), func() *rendering { return s.render(w, r, handle) })
+			out = s.beats.shared(r.URL.RequestURI()+" "+r.Header.Get(followsHeader), func() *rendering { return s.render(w, r, handle) })
 		} else {
 			out = s.render(w, r, handle)
 		}

@@ -14,7 +14,7 @@ const (
 	maxRows  = 1000 // of the JSON interface
 	// foldedRows is how many internal topics get a row each on the first page.
 	foldedRows = 10
-	// fewBrokers is how many brokers get a card each, and a column each in the map.
+	// fewBrokers is how many brokers get a column each in the map.
 	fewBrokers = 8
 )
 
@@ -186,12 +186,11 @@ func columnsOf(v *mapView, now sight) (brokers []kafka.BrokerID, listed bool) {
 func (s *Server) partitionsPage(q *request) (*page, error) {
 	var v struct {
 		Map    *mapView
-		Broker cardsView // the one that the map is filtered by
+		Broker []brokerView // the one that the map is filtered by
 	}
 	err := s.look(q, func(now sight) (err error) {
 		if v.Map, err = s.mapView(q, now, "", pageRows); err == nil && v.Map.Query.Broker != nil {
-			own := slicesx.Filter(s.cards(now), func(c card) bool { return c.ID == *v.Map.Query.Broker })
-			v.Broker = cardsView{links: q.links, Cards: own, Acts: s.o.Actions != nil}
+			v.Broker = slicesx.Filter(s.brokerViews(q, now), func(b brokerView) bool { return b.ID == *v.Map.Query.Broker })
 		}
 		return err
 	})

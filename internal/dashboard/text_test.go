@@ -101,7 +101,7 @@ func TestTextOfALargeCluster(t *testing.T) {
 	s := saved(t, b.Tree, timeline.NewRing())
 	wantOnlyText(t, "/", s.do("GET /", ""))
 	home := s.page("/")
-	for id, text := range map[string]string{"#findings": home.one("#findings").text(), "#dense": home.one("#dense").text(), "#broker-1": home.one("#broker-1").one("a").attrs["title"]} {
+	for id, text := range map[string]string{"#findings": home.one("#findings").text(), "#dense": home.one("#dense").text(), "#broker-1": home.one("#broker-1").text()} {
 		if !strings.Contains(text, markup) {
 			t.Errorf("%s has %q", id, text)
 		}

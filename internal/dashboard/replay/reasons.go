@@ -23,9 +23,7 @@ type Log struct {
 	Fill, Mark int   // End and the high watermark, in percent of the bar
 	Stale      bool  // the broker has another leader by now, so its log may have changed since
 
-	// Of a follower that is to leave the ISR.
-	Lag      *Clock
-	CaughtUp string // how long ago
+	Lag *Clock // of a follower
 
 	OfLeader      bool
 	HighWatermark int64
@@ -64,7 +62,6 @@ func drawLog(id kafka.BrokerID, knows *timeline.State, o *isrreport.Offsets) *Lo
 	log.Stale = !log.OfLeader && knows != nil && knows.Leader != o.Replicas[0].Broker
 	if r.LagMs > 0 {
 		log.Lag = new(clock("Lag time", milliseconds(r.LagMs), milliseconds(o.MaxLagMs), true))
-		log.CaughtUp = lagText(r, o)
 		if r.LagMs > o.MaxLagMs { // a clock stops at its limit, which would read as if the lag only equaled it
 			log.Lag.Says = "over " + seconds(milliseconds(o.MaxLagMs))
 		}

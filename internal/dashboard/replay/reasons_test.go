@@ -38,7 +38,7 @@ func wantLogs(t *testing.T, r *Replay, want ...string) {
 				parts = append(parts, fmt.Sprint(b.Log.Waiting, " waiting"))
 			}
 			if b.Log.Lag != nil {
-				parts = append(parts, b.Log.CaughtUp+" ago", b.Log.Lag.Says)
+				parts = append(parts, b.Log.Lag.Says)
 			}
 		}
 		return strings.Join(parts, ", ")
@@ -52,7 +52,7 @@ func kafkasMethods(r *Replay) []string {
 	return slicesx.Map(r.Steps, func(s Step) string { return s.Method.Kafka })
 }
 
-const lagging = "10/0, 1 waiting, 0/0, 4.4 s ago, over 3 s"
+const lagging = "10/0, 1 waiting, 0/0, over 3 s"
 
 func TestWatermarkWaitsUntilTheFollowerHasLeft(t *testing.T) {
 	for via, stored := range map[string]string{eventlog.ViaZnode: "ReplicationUtils.updateLeaderAndIsr", eventlog.ViaAlterPartition: "Partition.handleAlterPartitionUpdate"} {
@@ -119,7 +119,7 @@ func TestLeaderThatWritesTheZnodeHasNoMaximalISR(t *testing.T) {
 func TestSmallestLagIsVisible(t *testing.T) {
 	const end = 1_000_000
 	o := &isrreport.Offsets{Replicas: []isrreport.Replica{{Broker: 1, LogEndOffset: end}, {Broker: 2, LogEndOffset: end - 1, LagMs: 3014}}, MaxLagMs: 3000}
-	if leader, follower := drawLog(1, nil, o), drawLog(2, nil, o); leader.Fill-follower.Fill < 10 || follower.CaughtUp != "3.014 s" {
+	if leader, follower := drawLog(1, nil, o), drawLog(2, nil, o); leader.Fill-follower.Fill < 10 || lagText(&o.Replicas[1], o) != "3.014 s" {
 		t.Errorf("the leader is %+v, and the follower %+v", leader, follower)
 	}
 }

@@ -100,6 +100,9 @@ func (p *player) checkReplay(r *replay.Replay, first uint64, all []*timeline.Kep
 		if raw := replay.RawText.FindString(s.Says); raw != "" {
 			wrong = append(wrong, fmt.Sprintf("it has the raw text %q", raw))
 		}
+		if topics := s.Watchers[1].Says; r.Follows == nil && topics != "" && topics != "empty" {
+			wrong = append(wrong, "its picture is empty, since it follows no partition")
+		}
 		if s.Method == nil {
 			wrong = append(wrong, "it names no method of Kafka, and does not say that it is our addition")
 		}

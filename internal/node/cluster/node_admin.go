@@ -15,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -113,6 +114,27 @@ func (v *Vitals) Gauges(ctx context.Context) (g controller.Gauges, ok bool) {
 	case <-ctx.Done():
 		return g, false
 	}
+}
+
+// States returns where a partition and its replicas are in the state machines. It returns nil if no controller of
+// this process is active, or if its event loop stays busy until ctx ends.
+func (v *Vitals) States(ctx context.Context, tp kafka.TopicPartition) *transition.States {
+	var states *transition.States
+	p := v.present()
+	answered := p.onLoop(ctx, func() {
+		known := p.controller.State().Partition(tp)
+		if known == nil || !p.controller.Active() {
+			return
+		}
+		states = &transition.States{ControllerEpoch: p.controller.State().Epoch, Partition: known.State.String(), Replicas: map[kafka.BrokerID]string{}}
+		for _, id := range known.Assignment.Replicas {
+			states.Replicas[id] = known.Replica(id).String()
+		}
+	})
+	if !answered {
+		return nil
+	}
+	return states
 }
 
 // withEarlierTerms adds what the other candidates counted while they were active, so that a

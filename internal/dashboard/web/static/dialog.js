@@ -1,5 +1,6 @@
 // Shows previews of actions, and the terms, above the page, so that the cluster stays in sight.
 import { load, parse, toast } from "./live.js";
+import { acted } from "./replay.js";
 
 const dialog = /** @type {HTMLDialogElement} */ (document.getElementById("dialog"));
 
@@ -18,6 +19,7 @@ export async function openDialog(address, request) {
   const [sheet, done] = [page.getElementById("sheet"), page.getElementById("done")];
   if (done) {
     for (const form of document.querySelectorAll("form.editor")) /** @type {HTMLFormElement} */ (form).reset();
+    acted(address);
     load(); // an edited form was left out of the updates
   }
   if (done || !sheet) return toast(done?.textContent ?? text); // a refusal of the request itself is plain text

@@ -16,6 +16,9 @@ let retry = 0;
 /** @type {(page: Document) => void} */
 let prepare = () => {};
 
+/** @type {Record<string, string>} sent with each request for the page */
+export const headers = {};
+
 export const isPaused = () => paused;
 
 /** @param {(page: Document) => void} hook may change each new rendering of the page before that is shown */
@@ -65,7 +68,7 @@ export async function load(address, shared) {
   const began = performance.now();
   stale = false;
   try {
-    const response = await fetch(address ?? location.href, { signal: mine.signal, headers: shared ? { "X-Dashboard-Refresh": "1" } : {} });
+    const response = await fetch(address ?? location.href, { signal: mine.signal, headers: shared ? { ...headers, "X-Dashboard-Refresh": "1" } : headers });
     const html = await response.text();
     if (address && response.status === 400) return complain(parse(html));
     if (address) history.replaceState(null, "", address);

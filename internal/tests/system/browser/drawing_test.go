@@ -15,6 +15,7 @@ func openReassignment(t *testing.T) (*server, *tab) {
 	p := open(t, dev.host, "/")
 	dev.write("/admin/reassign_partitions", moveOrders)
 	p.untilStep("deletes the announcement")
+	p.startReplay()
 	return dev, p
 }
 
@@ -63,35 +64,63 @@ func TestPhoneOpensWhatTheStepUses(t *testing.T) {
 			t.Errorf("at %q the phone shows the machines %q, want %q", want.says, got, want.shown)
 		}
 		p.fits()
-		eval[any](p, `document.getElementById("drawn-3").scrollIntoView({ block: "end" })`)
+		eval[any](p, `document.querySelector(".zk").scrollIntoView({ block: "end" })`)
 		p.until(`document.getElementById("says").getBoundingClientRect().top >= 0`) // the sentence stays in sight
 		p.screenshot(want.says)
 	}
 }
 
-func TestReplayPlaysUnlessTheReaderObjects(t *testing.T) {
+func TestOnlyTheReadersOwnKillOrStartPlays(t *testing.T) {
 	t.Parallel()
-	dev := startDev(t, "--topic", "orders:1:3")
+	dev := startDev(t)
+	dev.createTopic("orders", "1:2:3")
 	p := open(t, dev.host, "/")
-	p.untilText("#replay-play", "Play") // the tab prefers reduced motion, and "Stop" would mean that it plays
-	p.hears(spoken{"region", "ZooKeeper"}, spoken{"image", "Replica state machine"}, spoken{"link", "Next"}, spoken{"combobox", "Partition to follow"})
 	p.prefers("light", "no-preference")
+	dev.fault("kill", 3)
+	p.untilText(".now #broker-3", "Start")
+	p.act("Pause broker 2")
+	p.untilText(".now #broker-2", "Resume")
+	p.act("Resume broker 2")
+	p.untilText(".now #broker-2", "Pause")
+
+	p.act("Start broker 3")
+	p.untilText(".past #says", "Broker 3 started")
+	p.untilText("#replay-play", "Stop")
+	if p.count("#drawing .buttons") > 0 {
+		t.Error("the past has buttons that act")
+	}
+	p.press(kb.Escape)
+	p.untilText(".now #broker-3", "in sync")
+
+	p.act("Kill broker 2")
+	p.untilText(".past #says", "Broker 2 killed")
+	p.untilText(".past #says", "The watcher on /brokers/ids fires")
+	p.untilText(".now #broker-2", "Start") // it returns by itself
+}
+
+func TestArrowKeysStartTheReplayAndTheSwitchEndsIt(t *testing.T) {
+	t.Parallel()
+	dev := startDev(t)
+	dev.createTopic("orders", "2:3")
+	p := open(t, dev.host, "/")
 	dev.fault("kill", 2)
-	p.untilText("#says", "The watcher on /brokers/ids fires")
-	p.step(kb.ArrowLeft)
+	p.untilStep("is elected")
+	p.untilText("[aria-current]#replay-now", "Now")
+	p.press(kb.ArrowRight)
+	p.untilText(".past #says", "Broker 2 killed")
 	p.untilText("#replay-play", "Play")
+	p.hears(spoken{"region", "ZooKeeper"}, spoken{"image", "Replica state machine"}, spoken{"link", "Forward"}, spoken{"combobox", "Partition to follow"})
 
-	// The reader is in the middle of a change, so the next one waits.
-	dev.fault("start", 2)
-	p.untilText("#replay-newer", "latest change")
-	p.untilText("#says", "Broker 2 killed")
-	p.click("#replay-newer")
-	p.untilText("#says", "broker 2 joined")
-
-	// The reader's own action does not wait.
-	p.step(kb.ArrowLeft)
-	p.act("Kill broker 3")
-	p.untilText("#replay .title", "broker 3 killed")
+	dev.fault("start", 2) // no change takes the reader out of a step
+	p.untilStep("broker 2 joined")
+	p.untilText(".past #says", "Broker 2 killed")
+	p.click("#replay-now")
+	p.untilText(".now #broker-2", "in sync")
+	p.press(kb.ArrowLeft)
+	p.until(`document.querySelector(".past #replay-back[href]")`)
+	p.press(kb.Escape)
+	p.click("#replay-start")
+	p.untilText(".past #says", "Broker 2 started")
 }
 
 func TestEachStepHasAnAddress(t *testing.T) {

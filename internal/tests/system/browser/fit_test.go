@@ -13,9 +13,15 @@ const laptopWidth, laptopHeight, halfWidth = 1440, 790, 960
 // showsWholeDrawing checks that every box, watcher and state is in the window without scrolling.
 func (p *tab) showsWholeDrawing() {
 	p.t.Helper()
-	if missing := eval[[]string](p, `(scrollTo(0, 0), [...document.querySelectorAll("#says, #method, #drawing :is(.box, #watchers li, figure svg, .timer)")])
+	p.inWindow("#says, #method, #drawing :is(.box, #watchers li, figure svg, .timer)")
+}
+
+// inWindow checks that all matching elements are in the window without scrolling.
+func (p *tab) inWindow(selector string) {
+	p.t.Helper()
+	if missing := eval[[]string](p, `(scrollTo(0, 0), [...document.querySelectorAll(%s)])
 		.filter((e) => !e.checkVisibility() || e.getBoundingClientRect().bottom > innerHeight)
-		.map((e) => innerWidth + " px: " + e.textContent.trim().slice(0, 30) + " ends at " + e.getBoundingClientRect().bottom)`); len(missing) > 0 {
+		.map((e) => innerWidth + " px: " + e.textContent.trim().slice(0, 30) + " ends at " + e.getBoundingClientRect().bottom)`, selector); len(missing) > 0 {
 		p.t.Errorf("folded or below the window's edge: %q", missing)
 	}
 }
@@ -23,7 +29,7 @@ func (p *tab) showsWholeDrawing() {
 // cutsNothingOff checks that the sentence, its method and the brokers' boxes have room for their text.
 func (p *tab) cutsNothingOff() {
 	p.t.Helper()
-	if cut := eval[[]string](p, `[...document.querySelectorAll("#says, #method, .drawn-brokers :is(h3, .view, .watermark, .timer, .batch, .batch > p)")]
+	if cut := eval[[]string](p, `[...document.querySelectorAll("#says, #method, .drawn-brokers :is(h3, .view, .watermark, .timer, .batch, .batch > p, .buttons)")]
 		.filter((e) => e.scrollWidth > e.clientWidth + 1 || e.scrollHeight > e.clientHeight + 1 ||
 			e.getBoundingClientRect().bottom > e.closest(".box, .told").getBoundingClientRect().bottom + 1)
 		.map((e) => innerWidth + " px: " + e.textContent)`); len(cut) > 0 {
@@ -66,13 +72,13 @@ func TestPastWarningsLeaveTheDrawingInPlace(t *testing.T) {
 	p.showsWholeDrawing()
 }
 
-// A follower falls behind only while a producer runs, so that is when the clocks at the drawing's lower edge matter.
+// A follower falls behind only while a producer runs, so that is when the whole drawing matters.
 func TestProducerLeavesTheDrawingInPlace(t *testing.T) {
 	t.Parallel()
 	dev := startDev(t, "--topic", "orders:1:3")
 	p := newTab(t, dev.host)
 	p.startLoad("orders")
-	p.untilText("#facts", "1 producer")
+	p.untilText("#present", "A producer writes")
 	for _, width := range []int64{halfWidth, laptopWidth} {
 		p.resize(width, laptopHeight)
 		p.showsWholeDrawing()
@@ -84,15 +90,10 @@ func TestReplayMovesWheneverItsButtonSaysStop(t *testing.T) {
 	dev := startDev(t, "--topic", "orders:1:3")
 	p := newTab(t, dev.host)
 	p.prefers("light", "no-preference")
-	p.resize(laptopWidth, 400) // the drawing begins near the lower edge
+	p.resize(laptopWidth, 190) // the drawing begins near the lower edge
 	p.visit("/")
-	p.until(`document.getElementById("replay-number").textContent > 1`)
 	p.click("#pause")
-	p.untilText("#replay-play", "Play")
-	stopped := p.picture()
-	if stopped.Last {
-		t.Fatal("the replay has played to its end on a paused page")
-	}
-	p.click("#replay-play")
-	p.until(`document.getElementById("replay-number").textContent > %s`, stopped.Number)
+	p.click("#replay-start")
+	p.untilText("#replay-play", "Stop")
+	p.until(`document.getElementById("replay-number")?.textContent > 1`)
 }

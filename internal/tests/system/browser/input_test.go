@@ -51,7 +51,7 @@ func (p *tab) confirm() {
 	p.until(`!document.querySelector("dialog").open`)
 }
 
-// act uses a button of a broker's card, such as "Kill broker 2".
+// act uses a button of a broker's box, such as "Kill broker 2".
 func (p *tab) act(label string) {
 	p.t.Helper()
 	p.click(script("[aria-label=%s]", label))

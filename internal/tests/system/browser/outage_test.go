@@ -41,12 +41,12 @@ func TestFirstScreenSaysWhichBrokerToStart(t *testing.T) {
 	p.visit("/")
 	p.untilText("#findings li:first-child .remedy", remedy)
 	p.onFirstScreen("#findings li:first-child")
-	p.onFirstScreen(fmt.Sprintf("#broker-%d [data-last]", last))
-	if n := p.count("#brokers [data-last]"); n != 1 {
+	p.untilText(fmt.Sprintf("#broker-%d [data-last]", last), "last in sync")
+	if n := p.count("[id^=broker-]:has([data-last])"); n != 1 {
 		t.Errorf("%d brokers are marked as the last in sync", n)
 	}
 	p.screenshot("cluster")
-	p.hears(spoken{"heading", "What to do"}, spoken{"link", "last in sync"})
+	p.hears(spoken{"heading", "What to do"}, spoken{"StaticText", "last in sync for"})
 	p.resize(400, 800)
 	p.fits()
 

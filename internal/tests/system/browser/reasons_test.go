@@ -41,7 +41,7 @@ func TestDrawingTellsWhyAFollowerLeavesAndReturns(t *testing.T) {
 			p.stepTo("longer than replica.lag.time.max.ms (3 s). The high watermark waits at 1000 of 1001, which holds up 1 write with acks=all")
 			p.untilText("#method", "Partition.getOutOfSyncReplicas")
 			p.untilText("#drawn-1 .watermark", "1 write waits")
-			p.untilText("#drawn-3 .lag", "over 3 s")
+			p.untilText("#drawn-3 .timer", "over 3 s")
 			p.seesLogs("1001 at 1000", "1001 at 1000", "1000 at 1000")
 			p.showsWhole("lags")
 			p.stepTo("without broker 3")

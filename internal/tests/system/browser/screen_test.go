@@ -15,9 +15,10 @@ var screenScript string
 // screen is what a reader sees of the cluster at one moment.
 type screen struct {
 	Health, Load string
-	Brokers      int   // cards
-	Controller   int   // the broker with that tag
-	Dead         []int // columns of the map
+	Now          string // the sentence of the drawing
+	Brokers      int    // in the drawing
+	Controller   int    // the broker with that tag
+	Dead         []int  // columns of the map
 	Rows         []row
 	Lines        []line // of the timeline, newest first
 }

@@ -40,6 +40,16 @@ func (p *tab) untilStep(phrase string) {
 	p.until(`document.getElementById("replay-steps")?.textContent.includes(%s)`, phrase)
 }
 
+// startReplay leaves the present by an arrow key, unless the page shows a replay already.
+func (p *tab) startReplay() {
+	p.t.Helper()
+	if p.count("#replay.past") == 0 {
+		p.until(`document.querySelector("#replay-start[href]")`)
+		p.press(kb.ArrowRight)
+		p.until(`document.querySelector("#replay.past")`)
+	}
+}
+
 // step presses an arrow key, and returns the picture that it leads to.
 func (p *tab) step(key string) picture {
 	p.t.Helper()
@@ -52,6 +62,7 @@ func (p *tab) step(key string) picture {
 // stepTo goes on to the next step whose sentence has a phrase.
 func (p *tab) stepTo(phrase string) picture {
 	p.t.Helper()
+	p.startReplay()
 	now := p.picture()
 	for ; !strings.Contains(now.Says, phrase); now = p.step(kb.ArrowRight) {
 		if now.Last {
@@ -64,6 +75,7 @@ func (p *tab) stepTo(phrase string) picture {
 // stepToEnd returns the pictures from the present one to the last.
 func (p *tab) stepToEnd() []picture {
 	p.t.Helper()
+	p.startReplay()
 	all := []picture{p.picture()}
 	for !all[len(all)-1].Last {
 		all = append(all, p.step(kb.ArrowRight))
@@ -74,7 +86,11 @@ func (p *tab) stepToEnd() []picture {
 // seesLit steps on until each phrase has been part of something lit. At the last step it waits for more.
 func (p *tab) seesLit(phrases ...string) {
 	p.t.Helper()
-	if len(phrases) > 0 && !eventually(func() bool {
+	if len(phrases) == 0 {
+		return
+	}
+	p.startReplay()
+	if !eventually(func() bool {
 		now, err := try(p, chromedp.Evaluate[picture](pictureScript))
 		phrases = slices.DeleteFunc(phrases, func(phrase string) bool { return strings.Contains(strings.Join(now.Lit, "\n"), phrase) })
 		if len(phrases) > 0 && err == nil && !now.Last {

@@ -5,18 +5,19 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // sight is what a step of a story tells its reader to look at.
 type sight struct {
-	roles   string   // of the story's brokers A, B and C; "" if the partition has left the map
+	roles   string   // of the story's brokers A, B and C; "" if the partition is gone
 	growing bool     // the bars of all that are in sync grow
 	says    []string // phrases of one line of the timeline, in which {a} is broker A
 	also    func(s screen, cast []int) bool
 	lights  []string          // some of what the replay lights from this step's beginning on; see picture.Lit
 	drawn   map[string]string // a phrase of each of some parts of the table of records
-	copies  []string          // the first rows of the table of records, if that replaces the map; see seesCopies
-	axis    string            // a part of the time axis, if that replaces the map
+	copies  []string          // the first rows of the table of records, if the story has one; see seesCopies
+	axis    string            // a part of the time axis, if the story has one
 }
 
 var (
@@ -42,7 +43,7 @@ var sights = map[string][]sight{
 		{roles: "leader out out", also: func(s screen, _ []int) bool { return strings.Contains(s.Load, "NOT_ENOUGH_REPLICAS") }},
 		written},
 	"reassignment": {{roles: "leader isr -"}, {roles: "leader isr -", growing: true},
-		{roles: "leader+removing isr out+adding", lights: []string{"/admin/reassign_partitions watcher fired", "NonExistentReplica -> NewReplica"}, also: func(s screen, cast []int) bool {
+		{roles: "leader isr out+adding", lights: []string{"/admin/reassign_partitions watcher fired", "NonExistentReplica -> NewReplica"}, also: func(s screen, cast []int) bool {
 			c := s.Rows[0].Cells[cast[2]]
 			return c.Behind > 0 && c.Fill == 0
 		}},
@@ -51,7 +52,9 @@ var sights = map[string][]sight{
 	"deletion": {created, {roles: "leader down isr"},
 		{roles: "* down *", says: []string{"marked for deletion"},
 			lights: []string{"/admin/delete_topics watcher fired", "-> ReplicaDeletionSuccessful", "-> ReplicaDeletionIneligible"},
-			also:   func(s screen, _ []int) bool { return s.Rows[0].Condition == "deleting" && !s.says("deleted story-") }},
+			also: func(s screen, _ []int) bool {
+				return strings.Contains(s.Now, "is being deleted") && !s.says("deleted story-")
+			}},
 		{says: []string{"deleted story-"}, lights: []string{"broker {b} StopReplica", "-> NonExistentReplica"}}},
 	"controller-failover": {
 		{roles: "leader isr isr", says: []string{"leader {a}"}, lights: []string{"Controller {c} epoch 1"}},
@@ -89,6 +92,7 @@ func TestStoriesShowWhatTheyPromise(t *testing.T) {
 			// Stories spare the controller as far as they can, so it is their broker C.
 			controller := p.seesWell(1).Controller
 			cast := append(slices.DeleteFunc([]int{1, 2, 3}, func(id int) bool { return id == controller }), controller)
+			p.resize(laptopWidth, laptopHeight)
 			p.click(`#views a[href="/stories"]`)
 			p.until(`document.querySelectorAll("#stories button").length === %s`, len(sights))
 			p.click(script("#stories button[value=%s]", name))
@@ -99,11 +103,13 @@ func TestStoriesShowWhatTheyPromise(t *testing.T) {
 					t.Fatalf("step %d: %s", i+1, p.text("#sight"))
 				}
 				want.await(p, cast)
-				p.seesLit(naming(cast, want.lights)...)
+				p.showsTextAndBrokers()
 				p.screenshot(fmt.Sprint(i + 1))
 				if i == len(steps)-2 {
 					p.screenshotsOfEachLook()
 				}
+				p.seesLit(naming(cast, want.lights)...)
+				p.showsTextAndBrokers()
 				p.click("#next")
 			}
 			p.untilText("#ended", "deleted")
@@ -114,6 +120,35 @@ func TestStoriesShowWhatTheyPromise(t *testing.T) {
 			}
 		})
 	}
+}
+
+// showsTextAndBrokers checks that a story's step needs no scrolling, and that one button says "Next".
+func (p *tab) showsTextAndBrokers() {
+	p.t.Helper()
+	p.resize(laptopWidth, laptopHeight)
+	p.inWindow("#guide > :is(h1, p), #next, #says, .drawn-brokers .box")
+	if n := eval[int](p, `[...document.querySelectorAll("button, .button")].filter((e) => /^Next/.test(e.ariaLabel ?? e.textContent)).length`); n > 1 {
+		p.t.Errorf("%d buttons say Next", n)
+	}
+}
+
+func TestStorysReplayWaitsUntilAPhoneShowsIt(t *testing.T) {
+	t.Parallel()
+	p := open(t, startDev(t).host, "/stories")
+	p.prefers("light", "no-preference")
+	p.click(`#stories button[value="leader-dies"]`)
+	p.resize(phoneWidth, phoneHeight)
+	p.until(`document.querySelector("#sight.good")`)
+	p.visit("/stories")
+	p.untilText("#replay-play", "Play")
+	// The sentence is in the window, but no broker is.
+	eval[any](p, `document.getElementById("says").scrollIntoView({ block: "end" })`)
+	time.Sleep(6 * time.Second) // longer than a step lasts
+	if step := p.picture().Number; step != 1 {
+		t.Errorf("the replay has run to step %d unseen", step)
+	}
+	eval[any](p, `document.getElementById("replay").scrollIntoView()`)
+	p.until(`document.getElementById("replay-number")?.textContent > 1`)
 }
 
 // screenshotsOfEachLook keeps the page on a phone, beside a terminal and on a laptop, light and dark.
@@ -183,7 +218,7 @@ func (want sight) awaitRecords(p *tab, cast []int, phrases []string) {
 	}
 }
 
-// hasRoles compares the map with the roles, of which "*" is any.
+// hasRoles compares the drawing with the roles, of which "*" is any.
 func (want sight) hasRoles(s screen, cast []int) bool {
 	if want.roles == "" {
 		return len(s.Rows) == 0

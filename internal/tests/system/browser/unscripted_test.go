@@ -31,7 +31,7 @@ func (p *tab) reloadsUntil(path, selector string) {
 
 // contents says what each kind of page must show, by the first element of its path.
 var contents = map[string][]string{
-	"":           {"#health", "#brokers .card", "#map tbody .cell", "#lines summary"},
+	"":           {"#health", ".drawn-brokers .box", "#map tbody .cell", "#lines summary"},
 	"topics":     {"#topics tbody a"},
 	"topic":      {"#map tbody .cell", "#settings"},
 	"partitions": {"#map tbody .cell"},
@@ -88,7 +88,7 @@ func checkUnscripted(p *tab, address string) (kind string, links []string) {
 	page := eval[struct{ Missing, Twice, Links []string }](p, `({
 		Missing: %s.filter((selector) => ![...document.querySelectorAll(selector)].some((e) => e.checkVisibility())),
 		Twice: [...document.querySelectorAll("[id]")].filter((e) => e !== document.getElementById(e.id)).map((e) => e.id),
-		Links: [...document.links].filter((a) => !a.matches("#replay :is(.controls, .marks, #replay-steps) a")).map((a) => a.href)})`, append([]string{"h1"}, contents[kind]...))
+		Links: [...document.links].filter((a) => !a.matches("#replay :is(.modes, .controls, .marks, #replay-steps) a")).map((a) => a.href)})`, append([]string{"h1"}, contents[kind]...))
 	if len(page.Missing)+len(page.Twice) > 0 {
 		p.t.Errorf("%s lacks %q, and has the ids %q twice", address, page.Missing, page.Twice)
 	}
@@ -111,7 +111,7 @@ func TestFormsWorkWithoutScripts(t *testing.T) {
 	p.click(`[aria-label="Kill broker 2"]`)
 	p.click("#confirm")
 	p.untilText("#done", "killed")
-	p.reloadsUntil("/", "#broker-2.down")
+	p.reloadsUntil("/", "#broker-2 .down")
 
 	p.visit("/partitions")
 	p.fill("#filter", "ders-1")

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp/kb"
+
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -76,12 +78,12 @@ func TestEachWatcherLightsOnApacheZooKeeper(t *testing.T) {
 		{"/admin/delete_topics", "ReplicaDeletionSuccessful", []string{"zkcli", "create", "/admin/delete_topics/orders"}},
 	} {
 		cluster(write.command...)
-		p.untilText("#says", "The watcher on "+write.path+" fires")
+		p.until(`document.querySelector("#replay-steps li")?.textContent.includes(%s)`, "The watcher on "+write.path+" fires")
 		p.untilStep(write.last)
 		var want []string
 		want, events = transitionsAfter(t, cluster("timeline", "show", "-o", "json"), events)
 		p.visit("/")
-		p.untilText("#replay-play", "Play")
+		p.until(`document.querySelector(".now .token") && !document.querySelector(".now :is(.log, .timer, .buttons)")`)
 		if write.path != "/admin/delete_topics" { // which waits for broker 2, and the page says that first
 			p.showsWholeDrawing()
 		}
@@ -97,6 +99,6 @@ func TestEachWatcherLightsOnApacheZooKeeper(t *testing.T) {
 			t.Errorf("%s lights %q at first, and then\n%q\nbut the timeline lists\n%q", write.path, walk[0].Lit, lit, want)
 		}
 		p.stepsBackAlike(walk)
-		p.stepToEnd() // where the next change may take its place
+		p.press(kb.Escape)
 	}
 }
