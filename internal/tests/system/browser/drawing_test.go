@@ -104,7 +104,7 @@ func TestArrowKeysStartTheReplayAndTheSwitchEndsIt(t *testing.T) {
 	dev.createTopic("orders", "2:3")
 	p := open(t, dev.host, "/")
 	dev.fault("kill", 2)
-	p.untilStep("is elected")
+	p.untilStep("broker 2 left")
 	p.untilText("[aria-current]#replay-now", "Now")
 	p.press(kb.ArrowRight)
 	p.untilText(".past #says", "Broker 2 killed")
