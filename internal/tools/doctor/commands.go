@@ -24,6 +24,14 @@ const (
 // command returns a command line that reaches the cluster as this check did.
 func (c *check) command(args ...string) action { return commandLine(args, c.Connect) }
 
+// probe returns doctor with --probe, and with the file that lets it into the brokers.
+func (c *check) probe(flags ...string) action {
+	if c.Client != nil && c.Client.File != "" {
+		flags = append(flags, "--command-config", c.Client.File)
+	}
+	return c.command(append([]string{"doctor", "--probe"}, flags...)...)
+}
+
 // otherFlags returns the connect flags without --zookeeper.
 func (c *check) otherFlags() []string {
 	if i := slices.Index(c.Connect, "--zookeeper"); i >= 0 {

@@ -52,8 +52,7 @@ func findControllerLoop(c *check) {
 		if rise >= loopElections && c.holdsAcrossChecks(zkpaths.ControllerEpoch) {
 			c.add(zkpaths.ControllerEpoch, "the epoch rose from %d to %d in %v although no broker started or stopped, so no controller lasts long enough to do its work",
 				c.elections[0].epoch, now.epoch, 2*c.Pause).evidence(zkpaths.ControllerEpoch, node.Stat, "%d", now.epoch).
-				remedy("there is a finding about a znode", "repair that; the next election then succeeds by itself").
-				remedy("there is none", "stop no broker meanwhile, and read why the controllers resign (Kafka's log is controller.log); look also for a script that deletes "+zkpaths.Controller)
+				remedy("", "stop no broker meanwhile, and read why the controllers resign (Kafka's log is controller.log); look also for a script that deletes "+zkpaths.Controller)
 		}
 	default:
 		c.watching = true

@@ -132,7 +132,7 @@ func findLoopbackAddress(c *check) {
 				d.Severity = report.Error
 				d.Says += "; that is the likely reason why it is missing from ISRs"
 			}
-			d.remedy("a broker or client is on another machine", "put the host's name into advertised.listeners of "+humanize.Broker(b.ID)+" and restart it; listeners must not bind that port to loopback", restart(b.ID)...)
+			d.remedy("a broker or client is on another machine", "put the host's name into advertised.listeners of "+humanize.Broker(b.ID)+" and restart it; the setting listeners must not bind that port to loopback", restart(b.ID)...)
 		}
 	}
 }
