@@ -167,6 +167,45 @@ func (c *custody) after(k course) {
 	}
 }
 
+// erasedByStart returns the partitions whose last copy is on a stopped broker, if their leader has come back empty and the
+// course that starts that broker has nobody save them. The other checks miss this, because they write off what a working
+// leader lacks. Once that leader has taken new records, nothing shows the loss; docs/reference/doctor.md lists that limit.
+func (c *trial) erasedByStart(k course, id kafka.BrokerID) (erased []kafka.TopicPartition) {
+	if c.up(id) {
+		return nil
+	}
+	ledAlone := map[kafka.BrokerID][]kafka.TopicPartition{}
+	for _, tp := range c.partitions() {
+		state, usable := c.state(tp)
+		if usable && slices.Equal(state.ISR, ids{state.Leader}) && slices.Contains(c.assignment(tp), id) {
+			ledAlone[state.Leader] = append(ledAlone[state.Leader], tp)
+		}
+	}
+	for _, leader := range c.live() {
+		hasRecords := func(tp kafka.TopicPartition) bool { return len(c.log(leader, tp)) > 0 }
+		if !c.hosts[leader].wiped || !c.registered(leader) || slices.ContainsFunc(ledAlone[leader], hasRecords) {
+			continue
+		}
+		erased = append(erased, slicesx.Filter(ledAlone[leader], func(tp kafka.TopicPartition) bool {
+			return c.hasLastCopy(id, tp) && !k.saves(id, tp) && !slices.Contains(k.GivesUp, tp.String())
+		})...)
+	}
+	return erased
+}
+
+func (c *trial) hasLastCopy(id kafka.BrokerID, tp kafka.TopicPartition) bool {
+	return !slices.Contains(c.deleted, tp.Topic) && slices.ContainsFunc(c.records, func(r *record) bool {
+		return r.TopicPartition == tp && slices.Equal(slicesx.Filter(c.holders(tp, r.value), c.counts), ids{id})
+	})
+}
+
+func (k course) saves(id kafka.BrokerID, tp kafka.TopicPartition) bool {
+	return slices.ContainsFunc(k.First, func(check report.Check) bool {
+		named := check.Partitions == nil || slices.Contains(check.Partitions, tp.String())
+		return check.Kind == report.SaveFolders && named && slices.Contains(check.Brokers, id)
+	})
+}
+
 // beyondTheLimits are the seeds that leave no sign. Only a caution at every start of a broker could keep their records.
 var beyondTheLimits = map[int64]string{
 	11:       "an old state was put back, and the controller has rewritten it since",
@@ -175,23 +214,28 @@ var beyondTheLimits = map[int64]string{
 
 // No acknowledged record may leave its last disk, unless the step said so and no way to keep it existed. A plan need
 // not cure everything: where the facts do not decide, doctor asks a question.
-func TestAdviceKeepsRecords(t *testing.T) {
+func TestAdviceKeepsRecords(t *testing.T) { tryHistories(t, followAdvice) }
+
+// The same holds for a reader of the default text, which hides most cases.
+func TestDefaultTextKeepsRecords(t *testing.T) { tryHistories(t, followDefaultText) }
+
+func tryHistories(t *testing.T, follow func(*trial, *tally)) {
 	var sum tally
 	for _, seed := range seedsToTry(t, 60, 1, 2, 3, 4) {
 		inBubble(t, fmt.Sprint("seed ", seed), func(t *testing.T) {
 			if limit := beyondTheLimits[seed]; limit != "" {
 				t.Skip("docs/reference/doctor.md lists this limit: " + limit)
 			}
-			tryMishaps(t, seed, &sum)
+			follow(stageMishaps(t, seed), &sum)
 		})
 	}
 	fmt.Printf("%s: %d seeds, %d of them without an error in the end and %d without a warning, in %d steps; of %d acknowledged records, %d were lost before the first step, %d set aside in a stray folder, and %d given up by a step that said so\n",
 		t.Name(), sum.seeds, sum.cured, sum.whole, sum.steps, sum.acknowledged, sum.lostBefore, sum.setAside, sum.givenUp)
 }
 
-func tryMishaps(t *testing.T, seed int64, sum *tally) {
+func stageMishaps(t *testing.T, seed int64) *trial {
 	how, roles := mishaps(rand.New(rand.NewSource(seed)))
-	followAdvice(stage(t, how, roles...), sum)
+	return stage(t, how, roles...)
 }
 
 // editedStates returns the last change of each state znode that was ever written by hand.
@@ -214,8 +258,13 @@ func (c *trial) anyMoves() bool {
 	})
 }
 
-func followAdvice(c *trial, sum *tally) {
-	o := &reader{trial: c, custody: &custody{trial: c, divided: map[kafka.TopicPartition]bool{}, tally: sum}, hasRecords: map[replica]bool{}}
+func followAdvice(c *trial, sum *tally) { (&reader{trial: c}).followToEnd(sum) }
+
+func followDefaultText(c *trial, sum *tally) { (&reader{trial: c, defaultText: true}).followToEnd(sum) }
+
+func (o *reader) followToEnd(sum *tally) {
+	c := o.trial
+	o.custody, o.hasRecords = &custody{trial: c, divided: map[kafka.TopicPartition]bool{}, tally: sum}, map[replica]bool{}
 	time.Sleep(time.Minute) // what the mishaps do by themselves is over
 	o.custody.open()
 	edited := c.editedStates()

@@ -483,7 +483,8 @@ func TestFoundMishaps(t *testing.T) {
 		{"a deletion is called off while all replicas are down", 81231006},
 		{"a broker with a lost log directory is restarted for its registration", 61000012},
 	}) {
-		inBubble(t, found.name, func(t *testing.T) { tryMishaps(t, found.seed, new(tally)) })
+		inBubble(t, found.name, func(t *testing.T) { followAdvice(stageMishaps(t, found.seed), new(tally)) })
+		inBubble(t, found.name+", by the default text", func(t *testing.T) { followDefaultText(stageMishaps(t, found.seed), new(tally)) })
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tests/advicetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -35,6 +36,8 @@ func (o *onCall) isSo(k course, c report.Condition) bool {
 	case report.DisksLost:
 		o.lookIfAsked(c)
 		return !slices.ContainsFunc(c.Brokers, func(id kafka.BrokerID) bool { return o.hasDisks(id) && !o.diskless[id] })
+	case advicetest.CanStart:
+		return o.exists(c.Brokers[0]) && !o.runs(c.Brokers[0])
 	case report.Renumbered:
 		return o.successor(c.Brokers[0]) != 0
 	case report.Running:
@@ -174,6 +177,8 @@ func endsPlan(k course) bool {
 func (o *onCall) act(k course, failed ids) {
 	cut := slices.IndexFunc(k.When, func(c report.Condition) bool { return c.Fact == report.CutOff })
 	switch {
+	case k.sendsToAll():
+		return
 	case cut >= 0:
 		o.reconnect(k.When[cut].Brokers)
 	case len(k.Actions) == 0:
@@ -227,8 +232,9 @@ func (o *onCall) useHands(k course, a report.Action, failed ids) {
 		}
 	case report.StartBroker:
 		restarted := brokersOfActions(k, report.StopBroker)
+		unconditional := slices.ContainsFunc(k.When, func(c report.Condition) bool { return c.Fact == advicetest.CanStart })
 		o.startAsTold(k, slicesx.Filter(kafka.Without(known, failed), func(id kafka.BrokerID) bool {
-			return o.canStart(id) || o.exists(id) && slices.Contains(restarted, id)
+			return unconditional || o.canStart(id) || o.exists(id) && slices.Contains(restarted, id)
 		}))
 	case report.StartEmpty:
 		for _, id := range known {
@@ -251,6 +257,9 @@ func (o *onCall) useHands(k course, a report.Action, failed ids) {
 
 func (o *onCall) startAsTold(k course, brokers ids) {
 	for _, id := range slices.DeleteFunc(slices.Clone(brokers), o.runs) {
+		if erased := o.erasedByStart(k, id); erased != nil {
+			o.fail(lostRecord, "by %s: broker %d had the last copy of %v, and follows an empty leader", k.Name, id, erased)
+		}
 		if k.Name == "log-dir-failed" || saysRepair.MatchString(k.condition+" "+k.words) {
 			o.repairLogDir(id)
 		}

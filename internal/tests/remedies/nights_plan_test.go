@@ -21,8 +21,8 @@ type night struct {
 	deletion string       // the replicas of a topic that is deleted after the first mishap, or ""
 	mishaps  []nightMishap
 
-	probe         bool // doctor asks the brokers from the start
-	firstStepOnly bool // the operator does only what the short report prints in full, and runs doctor again
+	probe       bool // doctor asks the brokers from the start
+	defaultText bool // the operator follows the default text in its order, and --all only when it says so
 }
 
 type nightTopic struct {
@@ -60,6 +60,7 @@ const (
 	powerFails       mishapKind = "the power fails"
 	goneForGood      mishapKind = "is gone for good"
 	losesDisks       mishapKind = "goes down, and loses its disks unnoticed"
+	returnsEmpty     mishapKind = "goes down, and is started without its disks"
 	newIDOldDisks    mishapKind = "is replaced under a new id, with its disks"
 	newIDEmptyDisks  mishapKind = "is replaced under a new id, with empty disks"
 )
@@ -72,8 +73,8 @@ func (m nightMishap) String() string {
 }
 
 func (n night) String() string {
-	return fmt.Sprintf("%v; Kafka %s, %d brokers, rolled=%v, move=%v, deletion=%v, probe=%v, firstStepOnly=%v",
-		n.mishaps, n.version, n.brokers, n.rolled, n.move != nil, n.deletion != "", n.probe, n.firstStepOnly)
+	return fmt.Sprintf("%v; Kafka %s, %d brokers, rolled=%v, move=%v, deletion=%v, probe=%v, defaultText=%v",
+		n.mishaps, n.version, n.brokers, n.rolled, n.move != nil, n.deletion != "", n.probe, n.defaultText)
 }
 
 // The mishaps to choose from. Those that are listed twice are twice as likely.
@@ -88,7 +89,7 @@ var (
 func nightOf(seed int64) night {
 	rng := rand.New(rand.NewSource(seed))
 	n := night{version: oneOf(rng, kafka.V3_9IV0, kafka.V3_9IV0, oldRelease), brokers: 3 + rng.Intn(2)}
-	n.rolled, n.probe, n.firstStepOnly = rng.Intn(4) == 0, rng.Intn(2) == 0, seed%2 == 0
+	n.rolled, n.probe, n.defaultText = rng.Intn(4) == 0, rng.Intn(2) == 0, seed%2 == 0
 
 	// The first topic gives each broker a replica in both log directories.
 	n.topics = []nightTopic{{name: "pay", replicas: n.spread(rng, n.brokers, 2+rng.Intn(2))}}

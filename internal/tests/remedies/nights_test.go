@@ -99,6 +99,9 @@ var namedNights = []struct {
 	{"new ids for two brokers, of which one has its disks", plainNight(nightMishap{newIDOldDisks, 'a'}, nightMishap{newIDEmptyDisks, 'b'})},
 	{"pinned upgrade", plainNight(nightMishap{upgradedPinned, 'b'}).with(onOldRelease)},
 	{"unpinned upgrade and a crash", plainNight(nightMishap{upgradedUnpinned, 'b'}, nightMishap{crashes, 'c'}).with(onOldRelease)},
+	{"the last ISR member returns empty while its follower is down", plainNight(nightMishap{crashes, 'b'}, nightMishap{returnsEmpty, 'a'}).with(func(n *night) {
+		n.topics[0].config = twoInSync // new records would hide the loss
+	})},
 }
 
 // The sample plays each night in one of the four ways to use doctor.
@@ -110,8 +113,8 @@ func TestNamedNights(t *testing.T) {
 				continue
 			}
 			n := named.night
-			n.probe, n.firstStepOnly = way%2 == 0, way < 2
-			inBubble(t, fmt.Sprintf("%s/probe=%v,firstStepOnly=%v", named.name, n.probe, n.firstStepOnly), func(t *testing.T) {
+			n.probe, n.defaultText = way%2 == 0, way < 2
+			inBubble(t, fmt.Sprintf("%s/probe=%v,defaultText=%v", named.name, n.probe, n.defaultText), func(t *testing.T) {
 				beginShift(t, n, new(nightResult)).work()
 			})
 		}

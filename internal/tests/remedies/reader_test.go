@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tests/advicetest"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -20,6 +21,8 @@ type reader struct {
 	custody    *custody
 	hasRecords map[replica]bool // where the reader has looked
 	steps      int
+	// defaultText has the reader follow that text in its order, and --all only when it says so.
+	defaultText bool
 }
 
 type replica struct {
@@ -51,9 +54,22 @@ func partitionsNamed(names []string) []kafka.TopicPartition {
 }
 
 // followPlan reports whether it has changed anything.
-func (o *reader) followPlan(r doctor.Report) (acted bool) {
-	for _, f := range o.todo(r) {
+func (o *reader) followPlan(r doctor.Report) bool {
+	if o.defaultText {
+		if acted, sentToAll := o.followSteps(o.readText()); acted || !sentToAll {
+			return acted
+		}
+	}
+	acted, _ := o.followSteps(o.todo(r))
+	return acted
+}
+
+func (o *reader) followSteps(steps []report.Finding) (acted, sentToAll bool) {
+	for _, f := range steps {
 		for _, k := range o.pick(f) {
+			if k.sendsToAll() {
+				return acted, true
+			}
 			o.tell("%s: if %q: %s", k.Name, k.condition, k.words)
 			o.custody.before(k)
 			goOn := o.take(k)
@@ -63,11 +79,11 @@ func (o *reader) followPlan(r doctor.Report) (acted bool) {
 				o.custody.writeOn()
 			}
 			if !goOn || k.Rerun {
-				return acted
+				return acted, false
 			}
 		}
 	}
-	return acted
+	return acted, false
 }
 
 // consult returns false if doctor refuses brokers or a snapshot that do not fit ZooKeeper, and points to the recovery.
@@ -119,6 +135,8 @@ func (o *reader) believes(k course, c report.Condition) bool {
 		return slices.ContainsFunc(slicesx.Filter(c.Brokers, o.exists), kept)
 	case report.DisksLost:
 		return len(slicesx.Filter(c.Brokers, lost)) == len(c.Brokers)
+	case advicetest.CanStart:
+		return o.exists(c.Brokers[0]) && !o.up(c.Brokers[0])
 	case report.Renumbered:
 		return o.successor(c.Brokers[0]) != 0 && kept(c.Brokers[0])
 	case report.Running, report.Stopped, report.Hangs, report.CutOff, report.Restored, report.NotRestored:
@@ -244,6 +262,9 @@ func (o *reader) byHand(k course, a report.Action) {
 	switch a.Kind {
 	case report.StartBroker:
 		for _, id := range slicesx.Filter(known, func(id kafka.BrokerID) bool { return o.exists(id) || k.stops(id) }) {
+			if erased := o.erasedByStart(k, id); erased != nil {
+				o.t.Fatalf("LOST by %s: broker %d had the last copy of %v, and follows an empty leader", k.Name, id, erased)
+			}
 			if o.hosts[id].offline != nil {
 				o.kill(id)
 			}

@@ -40,13 +40,13 @@ func (p *project) checkHostAddresses(t *testing.T) {
 	contains(t, "the topics", p.cluster(t, "zk", "ls", "/topics", "--zookeeper="+strings.Replace(p.addr("zookeeper"), "127.0.0.1", "localhost", 1)+"/brokers"), "orders")
 }
 
-// checkRemedy kills broker 3, which shares orders-0 with broker 2, and pastes the commands of doctor. They write files.
+// checkRemedy kills broker 3, which shares orders-0 with broker 2, and pastes the commands for a broker that is gone for good. They write files.
 func (p *project) checkRemedy(t *testing.T) {
 	t.Helper()
 	p.cluster(t, "fault", "kill", "3")
 	var report string
 	testenv.Eventually(t, "doctor finds the broker down", func() bool {
-		report, _ = p.run(t, "scripts/cluster.sh", "doctor")
+		report, _ = p.run(t, "scripts/cluster.sh", "doctor", "--all")
 		return strings.Contains(report, "1. broker-down  broker 3")
 	})
 	for _, line := range regexp.MustCompile(`(?m)^ +zkcontroller (.*)`).FindAllStringSubmatch(report, -1) {

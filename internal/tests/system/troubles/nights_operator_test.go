@@ -63,34 +63,31 @@ func (o *operator) doctorFlags(more ...string) []string {
 // consult runs doctor for the text and for the JSON at once. If the cluster changes just then, their first
 // steps may differ, and it runs both again.
 func (o *operator) consult() (d diagnosis) {
+	var err error
 	for range 3 {
 		text := make(chan string, 1)
 		go func() { text <- o.runDoctor(o.doctorFlags()...) }()
 		d = o.decode(o.runDoctor(o.doctorFlags("-o", "json")...))
-		d.text = <-text
+		err = d.read(<-text)
 		o.Logf("doctor %s\n%s", strings.Join(o.doctorFlags(), " "), d.text)
-		steps := d.steps()
-		if len(steps) == 0 || steps[0].Remedy == nil || wordsBefore(d.text, steps[0].Remedy[0]) >= 0 {
+		if err == nil {
 			return d
 		}
 	}
-	o.Fatalf("the text lacks the first alternative of the JSON: %s", d.steps()[0].Remedy[0])
+	o.Fatalf("the text and the JSON differ: %v", err)
 	return d
 }
 
 func (o *operator) take(d diagnosis, s step) {
 	alternatives := s.alternatives()
 	if o.result.steps == 0 && alternatives != nil {
-		o.result.words = wordsBefore(d.text, alternatives[0])
+		o.result.words = wordsBefore(d.text, "Do this") + len(strings.Fields(alternatives[0].If))
 	}
 	i := slices.IndexFunc(alternatives, func(a alternative) bool { return o.applies(s, a) })
 	if i < 0 {
 		o.Fatalf("DEAD END: no alternative of %s is true", s.key())
 	}
 	a := alternatives[i]
-	if o.result.steps == 0 {
-		o.result.toTrue = wordsBefore(d.text, a)
-	}
 	advice := fmt.Sprint(s.Name, s.All, a, a.commands)
 	if o.followed[advice] || o.result.steps == maxSteps {
 		o.Fatalf("CIRCLE: after %d steps, %s says: %s", o.result.steps, s.key(), a)
@@ -98,7 +95,7 @@ func (o *operator) take(d diagnosis, s step) {
 	o.followed[advice] = true
 	o.result.steps++
 	o.Logf("step %d, %s: %s", o.result.steps, s.key(), a)
-	o.wantPrinted(d.text, a)
+	o.wantPrinted(d, a)
 	o.confirm = nil
 	clear(o.heeded)
 
@@ -112,15 +109,14 @@ func (o *operator) take(d diagnosis, s step) {
 }
 
 // wantPrinted checks that a reader of the text gets the alternative and its commands, if need be with --all.
-func (o *operator) wantPrinted(text string, a alternative) {
-	complete := func(text string) bool {
-		return wordsBefore(text, a) >= 0 && !slices.ContainsFunc(a.commands, func(line string) bool { return !strings.Contains(text, line+"\n") })
+func (o *operator) wantPrinted(d diagnosis, a alternative) {
+	if slices.ContainsFunc(d.printed[0].Remedy, func(r report.Remedy) bool { return r.If == a.If && r.Do == a.Do && len(r.First) == len(a.First) }) {
+		return
 	}
-	if !complete(text) && strings.Contains(text, "--all") {
-		o.Log("the step is complete only with --all")
-		text = o.runDoctor(o.doctorFlags("--all")...)
-	}
-	if !complete(text) {
+	o.Log("the step is complete only with --all")
+	text := o.runDoctor(o.doctorFlags("--all")...)
+	lacksCommand := slices.ContainsFunc(a.commands, func(line string) bool { return !strings.Contains(text, line+"\n") })
+	if !strings.Contains(d.text, "--all") || wordsBefore(text, a.String()) < 0 || lacksCommand {
 		o.Errorf("the text lacks the words or commands of the JSON:\n%s\n%s", a, strings.Join(a.commands, "\n"))
 	}
 }

@@ -54,7 +54,6 @@ type outcome struct {
 	number  int
 	name    string
 	words   int // before the first thing to do, or noAdvice
-	toTrue  int // words before the first alternative that is true, or noAdvice
 	steps   int
 	records string
 	took    time.Duration
@@ -73,7 +72,7 @@ func TestOrdinaryNights(t *testing.T) {
 	var outcomes []*outcome
 	for _, tt := range nights {
 		t.Run(tt.name, func(t *testing.T) {
-			result := &outcome{number: tt.number, name: tt.name, words: noAdvice, toTrue: noAdvice, records: "not read"}
+			result := &outcome{number: tt.number, name: tt.name, words: noAdvice, records: "not read"}
 			outcomes = append(outcomes, result)
 			began := time.Now()
 			t.Cleanup(func() { result.took, result.passed = time.Since(began), !t.Failed() })
@@ -103,10 +102,10 @@ func TestOrdinaryNights(t *testing.T) {
 // wantStartSoon checks how much one must read to learn that a dead broker should be started.
 func (n *night) wantStartSoon(flags ...string) {
 	text := n.runDoctor(flags...)
-	words := wordsBeforeStart(text)
-	n.Logf("with the flags %q, %d words come before \"start it\":\n%s", flags, words, text)
+	words := wordsBefore(text, "Do this: start broker")
+	n.Logf("with the flags %q, %d words come before \"start broker\":\n%s", flags, words, text)
 	if words < 0 || words > maxWordsBeforeStart {
-		n.Errorf(`with the flags %q, want "start it" within %d words`, flags, maxWordsBeforeStart)
+		n.Errorf(`with the flags %q, want "start broker" within %d words`, flags, maxWordsBeforeStart)
 	}
 }
 
@@ -133,9 +132,9 @@ func tableOf(outcomes []*outcome) string {
 		}
 		return fmt.Sprint(n)
 	}
-	fmt.Fprintln(w, "trouble\twords\tto the true case\tsteps\trecords\ttime\tpassed")
+	fmt.Fprintln(w, "trouble\twords\tsteps\trecords\ttime\tpassed")
 	for _, o := range outcomes {
-		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%s\t%v\t%t\n", o.name, words(o.words), words(o.toTrue), o.steps, o.records, o.took.Round(time.Second), o.passed)
+		fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%v\t%t\n", o.name, words(o.words), o.steps, o.records, o.took.Round(time.Second), o.passed)
 	}
 	w.Flush()
 	return b.String()

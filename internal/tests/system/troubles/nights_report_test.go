@@ -4,9 +4,10 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
-	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tests/advicetest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 )
@@ -16,6 +17,7 @@ type diagnosis struct {
 	doctor.Report
 	Findings []step `json:"findings"`
 	text     string
+	printed  []report.Finding // the steps as the text has them
 }
 
 type step struct {
@@ -42,6 +44,20 @@ func (c *cluster) decode(out string) (d diagnosis) {
 		c.Fatalf("doctor: %v\n%s", err, out)
 	}
 	return d
+}
+
+// read adds the default text to the JSON of another run. It fails if the two differ in their first steps.
+func (d *diagnosis) read(text string) (err error) {
+	plan := slicesx.Map(d.Plan, func(s doctor.Step) report.Finding {
+		f := d.Findings[s.Index].Finding
+		for _, a := range d.Findings[s.Index].Remedy {
+			f.Remedy = append(f.Remedy, report.Remedy{If: a.If, Do: a.Do, Run: a.Run, Course: &a.Course})
+		}
+		return f
+	})
+	d.text = text
+	d.printed, err = advicetest.AsPrinted(text, plan)
+	return err
 }
 
 // steps returns the errors and warnings in the order of the plan. Those without a remedy come last.
@@ -80,44 +96,13 @@ func (a alternative) String() string {
 	return "if " + a.If + ": " + a.Do
 }
 
-// wordsBefore counts the words of a text that come before what an alternative says to do, so its condition
-// is among them. It returns -1 if the text lacks the alternative.
-func wordsBefore(text string, a alternative) int {
-	before, _, found := strings.Cut(unwrapped(text), unwrapped(a.String()))
+// wordsBefore counts the words of a text that come before a phrase. It returns -1 if the text lacks the phrase.
+func wordsBefore(text, phrase string) int {
+	before, _, found := strings.Cut(unwrapped(text), unwrapped(phrase))
 	if !found {
 		return -1
 	}
-	return len(strings.Fields(before)) + len(strings.Fields(a.String())) - len(strings.Fields(a.Do))
-}
-
-// wordsBeforeStart counts the words before "start it", or returns -1. "Do not start it" is no such advice.
-func wordsBeforeStart(text string) int {
-	words := strings.Fields(unwrapped(text))
-	for i := 1; i+1 < len(words); i++ {
-		if words[i-1] != "not" && words[i] == "start" && strings.TrimRight(words[i+1], ",;.") == "it" {
-			return i
-		}
-	}
-	return -1
+	return len(strings.Fields(before))
 }
 
 func unwrapped(text string) string { return strings.ToLower(strings.Join(strings.Fields(text), " ")) }
-
-func TestWordsAreCounted(t *testing.T) {
-	const text = "error  broker 2: do not start it\n  - if it has\n    its disks: start\n    it, then wait\n"
-	for _, tt := range []struct {
-		alternative
-		want int
-	}{
-		{alternative{If: "it has its disks", Do: "start it, then wait"}, 13},
-		{alternative{Do: "then wait"}, 15},
-		{alternative{If: "it has no disks", Do: "start it"}, -1},
-	} {
-		if got := wordsBefore(text, tt.alternative); got != tt.want {
-			t.Errorf("%d words come before %q, want %d", got, tt.alternative, tt.want)
-		}
-	}
-	if got := wordsBeforeStart(text); got != 13 {
-		t.Errorf(`%d words come before "start it", want 13`, got)
-	}
-}
