@@ -20,6 +20,8 @@ func TestFaultUsage(t *testing.T) {
 		"fault kill":                           "no broker: give its id, as in fault kill 2",
 		"fault kill 2":                         "no admin address",
 		"fault explode 2":                      `unknown operation "explode"; give one of kill, crash, stop`,
+		"fault kil 2":                          `unknown operation "kil"; did you mean kill?`,
+		"fault fail-reqest all":                "did you mean fail-request?",
 		"fault kill 1 2":                       "takes one broker",
 		"fault kill 1,2":                       `"1,2" is not a broker id`,
 		"fault kill 2 --partitions t-0":        "--partitions does not apply to fault kill",

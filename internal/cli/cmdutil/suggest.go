@@ -27,7 +27,7 @@ func ExplainUsage(cmd *cobra.Command, args []string, err error) error {
 		if hint := bySynonym(cmd, strings.ToLower(words[0]), err); hint != nil {
 			return hint
 		}
-		if name := nearest(words[0], commandNames(cmd)); name != "" {
+		if name := Nearest(words[0], commandNames(cmd)); name != "" {
 			if meant, _, e := cmd.Find(append([]string{name}, words[1:]...)); e == nil {
 				return didYouMean(err, commandWords(meant), meant)
 			}
@@ -42,7 +42,7 @@ func ExplainUsage(cmd *cobra.Command, args []string, err error) error {
 		if hint := bySynonym(cmd, dashes+name, err); hint != nil {
 			return hint
 		}
-		if name := nearest(name, flagNames(cmd)); name != "" {
+		if name := Nearest(name, flagNames(cmd)); name != "" {
 			return didYouMean(err, "--"+name, cmd)
 		}
 	case len(words) > 0 && strings.HasPrefix(err.Error(), "unknown command"):
@@ -148,9 +148,9 @@ func bySynonym(cmd *cobra.Command, typed string, err error) error {
 	return nil
 }
 
-// nearest returns the name that begins with typed, or else the one that typed most likely
+// Nearest returns the name that begins with typed, or else the one that typed most likely
 // misspells, or "". Any short word is close to any other, so a shorter word is allowed fewer edits.
-func nearest(typed string, names []string) (best string) {
+func Nearest(typed string, names []string) (best string) {
 	typed = strings.ToLower(typed)
 	if slices.Contains(names, typed) {
 		return typed
