@@ -62,7 +62,7 @@ func TestKRaftCheckEnds(t *testing.T) {
 		code        int
 		want        string // in the last line or the error
 	}{
-		{"M-040", "--controller-properties $DIR/c", 0, "ready: as far as checked; rehearse it with zkcontroller kraft rehearse --kafka DIR --zookeeper $ZK/k --controller-properties $DIR/c"},
+		{"M-040", "--controller-properties $DIR/c", 0, "ready: as far as checked, which excludes the brokers' settings (add --probe); rehearse it with zkcontroller kraft rehearse --kafka DIR --zookeeper $ZK/k --controller-properties $DIR/c"},
 		{"warning", "--server-properties $DIR/b", 0, "rehearse --kafka DIR --zookeeper $ZK/k --server-properties $DIR/b"},
 		{"threshold", "--server-properties $DIR/b --fail-on warning", 1, "not ready: 0 errors, 1 warning"},
 		{"error", "--server-properties $DIR/b --metadata-version 3.8", 1, "not ready: 1 error, 1 warning"},
@@ -127,7 +127,7 @@ func TestKRaftCheckAsksTheBrokers(t *testing.T) {
 		if f := r.Findings[0]; r.Ready || f.Name != "setting-differs" || !strings.Contains(f.Says, "it is 1 in broker ") {
 			t.Errorf("%s: %+v", ask, r.Findings)
 		}
-		if out, err := callKRaftCheck(t, append(args, "--ignore", "setting-differs@num.partitions", "--fail-on", "warning")...); err != nil {
+		if out, err := callKRaftCheck(t, append(args, "--ignore", "setting-differs@num.partitions", "--fail-on", "warning")...); err != nil || strings.Contains(out, "excludes") {
 			t.Errorf("%s: %v\n%s", ask, err, out)
 		}
 	}

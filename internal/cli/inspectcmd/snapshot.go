@@ -14,6 +14,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
+const notABackup = "This is not a backup: it has no ACLs, user quotas, credentials or delegation tokens."
+
 func snapshotCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "snapshot", Short: "Save, load and compare a cluster's metadata", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,

@@ -42,6 +42,7 @@ A folder that already has ZooKeeper data is refused.`,
 		}
 		fmt.Fprintf(cmd.OutOrStdout(), "Loaded %s. To serve it, alone or with emulated brokers:\n  %s\n  %s\n", *dir,
 			report.Command("zookeeper", "--listen", "2181", "--data-dir", *dir), report.Command("dev", "--load", args[0], "--data-dir", *dir))
+		report.PrintLine(cmd.ErrOrStderr(), notABackup)
 		return cmdutil.UnreadableError(snapshot.Unreadable(t), "the folder is incomplete")
 	}
 	return cmd

@@ -68,6 +68,7 @@ something in it is refused.`,
 				brokers, topics := snapshot.Count(t)
 				saved := savedSnapshot{File: file, Earlier: earlier, Brokers: brokers, Topics: topics, Complete: len(snapshot.Unreadable(t)) == 0}
 				err = cmdutil.PrintData(cmd.OutOrStdout(), *format, saved, nil, [][]string{{fmt.Sprintf("Saved %s to %s.", snapshot.Describe(t), file)}})
+				report.PrintLine(cmd.ErrOrStderr(), notABackup)
 			}
 		}
 		if err != nil {

@@ -40,6 +40,7 @@ type Report struct {
 
 	read       string // how much, for the summary
 	finalizing bool   // a controller's file asks whether it may
+	sawBrokers bool   // some broker's settings, from its file or its answer
 }
 
 // Server says how a file was understood.
@@ -118,6 +119,7 @@ func (l *look) report() *Report {
 		r.Files = append(r.Files, s)
 	}
 	r.Progress, r.finalizing = l.progress(), slices.ContainsFunc(l.Files, l.finalizes)
+	r.sawBrokers = slices.ContainsFunc(l.servers, func(f *File) bool { return f.Role() != Controller })
 	illness := l.illness()
 	r.Source, r.Complete, r.Ignored = l.Source.At(l.c.Zxid), len(l.unreadable) == 0, len(l.ignored)
 	r.Findings = append(r.Findings, l.findings...)

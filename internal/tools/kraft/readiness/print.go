@@ -83,9 +83,16 @@ func (r *Report) verdict(rehearse string) string {
 
 // scope keeps "ready" from covering what was not seen.
 func (r *Report) scope() string {
+	var unseen []string
+	if !r.sawBrokers {
+		unseen = append(unseen, "the brokers' settings (add --probe)")
+	}
+	if !slices.ContainsFunc(r.Files, func(s Server) bool { return s.Role == Controller }) {
+		unseen = append(unseen, "the controllers' settings")
+	}
 	switch {
-	case !slices.ContainsFunc(r.Files, func(s Server) bool { return s.Role == Controller }):
-		return "as far as checked, which excludes the controllers' settings; "
+	case unseen != nil:
+		return "as far as checked, which excludes " + strings.Join(unseen, " and ") + "; "
 	case len(r.Gaps) > 0:
 		return "as far as checked; "
 	}
