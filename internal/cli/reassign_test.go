@@ -111,6 +111,17 @@ func TestThrottledMove(t *testing.T) {
 	})
 }
 
+func TestRollbackOfARepeatedPlan(t *testing.T) {
+	t.Parallel()
+	c := startToolCluster(t, "--bootstrap-server")
+	c.fault("pause", 3)
+	c.stdin = `{"partitions":[{"topic":"pay","partition":0,"replicas":[1,3]},{"topic":"pay","partition":1,"replicas":[1,2]}]}`
+	const back = `^to go back, execute: .*"partition":0,"replicas":\[1,2\]`
+	c.want(executeStdin+" --throttle 100KB", 0, back)
+	c.settle(verifyStdin, "pay-0  in progress\npay-1  complete")
+	c.want(executeStdin+" --throttle 200KB --additional", 0, back+".*\nthat does not undo 1 reassignment already done")
+}
+
 // failingStart is a cluster that does not start moves.
 type failingStart struct {
 	clusteradmin.Admin

@@ -73,6 +73,9 @@ if it measures no progress or too little, and keeps waiting.`,
 		if err := cmp.Or(cmdutil.PrintResults(cmd.OutOrStdout(), *format, v.Results), err); err != nil {
 			return err
 		}
+		if v.Outcome() != clusteradmin.ResultFailed {
+			printDrained(cmd, conn, clusteradmin.Drain{Plan: moves, Back: at.Back})
+		}
 		switch v.Outcome() {
 		case clusteradmin.ResultFailed:
 			return cmdutil.WithCode(1, cmdutil.ErrSilent)
@@ -82,4 +85,12 @@ if it measures no progress or too little, and keeps waiting.`,
 		return nil
 	}
 	return cmd
+}
+
+// printDrained follows the results, so that "complete" is not the last word on a broker that is not empty.
+func printDrained(cmd *cobra.Command, conn *cmdutil.Connection, d clusteradmin.Drain) {
+	_ = conn.Step(cmd.Context(), func(ctx context.Context, admin clusteradmin.Admin) error { // the results decide the exit code
+		d.Print(ctx, admin, cmd.ErrOrStderr())
+		return nil
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -40,6 +41,7 @@ func executeAndWait(cmd *cobra.Command, m *cmdutil.Mutation, r *clusteradmin.Rol
 	}
 	results, err := r.Run(cmd.Context())
 	if printErr := cmdutil.PrintResults(cmd.OutOrStdout(), *m.Format, results); err == nil {
+		printDrained(cmd, conn, clusteradmin.Drain{Plan: slices.Concat(r.Batches...), Back: r.Back})
 		return printErr
 	}
 	if _, left := r.ThrottlesLeft(); left {

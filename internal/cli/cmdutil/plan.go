@@ -2,6 +2,7 @@ package cmdutil
 
 import (
 	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -46,6 +47,7 @@ func (t *Target) ReadBatches(cmd *cobra.Command) ([][]zkpaths.Reassignment, erro
 		moves, err := t.ReadPlan(cmd)
 		return [][]zkpaths.Reassignment{moves}, err
 	}
+	t.Back = planfile.ReadBack(dir)
 	batches, err := planfile.ReadBatches(dir)
 	if err != nil {
 		return nil, UsageError("%s: %w", inputName(cmd, PlanFlag), err)
@@ -68,10 +70,13 @@ func ReadTopicsToMove(cmd *cobra.Command) ([]string, error) {
 	return clusteradmin.Distinct(names), err
 }
 
-// ReadPlan reads a plan, and makes t act on its log_dirs.
+// ReadPlan reads a plan, makes t act on its log_dirs, and sets t.Back.
 func (t *Target) ReadPlan(cmd *cobra.Command) ([]zkpaths.Reassignment, error) {
 	return parseInput(cmd, PlanFlag, func(name string, data []byte) (moves []zkpaths.Reassignment, err error) {
 		moves, t.DirPlan.Dirs, err = planfile.ParseWithDirs(name, data)
+		if t.Back = planfile.ParseCurrent(data); t.Back == nil && filepath.Base(name) == planfile.AllFile {
+			t.Back = planfile.ReadBack(filepath.Dir(name))
+		}
 		return moves, err
 	})
 }

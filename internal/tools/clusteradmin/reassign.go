@@ -88,15 +88,30 @@ func PrepareMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment
 // describeMoves returns a change with the steps and the rollback of moves.
 func describeMoves(moves []zkpaths.Reassignment, topics TopicIndex) Change {
 	c := Change{Activity: "starting " + humanize.Counted(len(moves), "reassignment"), InDoubt: `the reassignments may have begun: see "reassign list"`}
-	var back []zkpaths.Reassignment
-	for _, m := range moves {
-		p, _ := topics.partition(m.Partition)
-		from := p.Assignment().Target()
-		back = append(back, zkpaths.Reassignment{Partition: m.Partition, Replicas: from})
-		c.Steps = append(c.Steps, Result{Item: m.Partition.String(), Plan: fmt.Sprintf("move %s from %s to %s", m.Partition, humanize.BrokerList(from), humanize.BrokerList(m.Replicas))})
+	back, done, running := rollback(moves, topics), 0, false
+	for i, m := range moves {
+		c.Steps = append(c.Steps, Result{Item: m.Partition.String(), Plan: fmt.Sprintf("move %s from %s to %s", m.Partition, humanize.BrokerList(back[i].Replicas), humanize.BrokerList(m.Replicas))})
+		if p, _ := topics.partition(m.Partition); p.Assignment().Reassigning() {
+			running = true
+		} else if slices.Equal(p.Replicas, m.Replicas) {
+			done++
+		}
 	}
 	c.Notes = []string{"to go back, execute: " + planfile.Of(back).String()}
+	if running && done > 0 {
+		c.Notes = append(c.Notes, fmt.Sprintf("that does not undo %s already done; for a full rollback, use the one that the first execute printed", humanize.Counted(done, "reassignment")))
+	}
 	return c
+}
+
+// rollback returns the moves that undo others. As in a cancellation, a partition that is being
+// reassigned goes back to its original replicas.
+func rollback(moves []zkpaths.Reassignment, topics TopicIndex) (back []zkpaths.Reassignment) {
+	for _, m := range moves {
+		p, _ := topics.partition(m.Partition)
+		back = append(back, zkpaths.Reassignment{Partition: m.Partition, Replicas: p.Assignment().Original()})
+	}
+	return back
 }
 
 // checkPlan returns an error if a move is invalid. As in Kafka, only a broker that gets a new

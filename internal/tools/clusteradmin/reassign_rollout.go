@@ -22,7 +22,8 @@ import (
 // It keeps no state outside the cluster, so after a crash an equal rollout continues.
 type Rollout struct {
 	Batches    [][]zkpaths.Reassignment
-	Additional bool // start although other moves are in progress
+	Back       []zkpaths.Reassignment // see Drain
+	Additional bool                   // start although other moves are in progress
 	Conditions reassignplan.Conditions
 	DirPlan    DirPlan
 	// Step calls do within a time limit, and connects again if the connection was lost.
@@ -129,6 +130,9 @@ func (r *Rollout) Prepare(ctx context.Context, admin Admin) (c Change, _ error) 
 	}
 	if len(s.pending) > 0 {
 		c = describeMoves(s.pending, s.topics)
+	}
+	if r.Back == nil && len(rest) == len(all) {
+		r.Back = rollback(all, s.topics)
 	}
 	return c, nil
 }

@@ -110,3 +110,9 @@ func readFile(name string) ([]zkpaths.Reassignment, error) {
 	}
 	return moves, err
 }
+
+// ReadBack returns the rollback of a folder, or nil if it has none that can be read.
+func ReadBack(dir string) []zkpaths.Reassignment {
+	back, _ := readFile(filepath.Join(dir, BackFile))
+	return back
+}

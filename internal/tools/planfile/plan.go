@@ -64,6 +64,25 @@ func Parse(name string, data []byte) ([]zkpaths.Reassignment, error) {
 	return moves, err
 }
 
+// ParseCurrent returns the current assignment in the output of "reassign generate", or nil for any other file.
+func ParseCurrent(data []byte) []zkpaths.Reassignment {
+	f, err := newJSONFile("", PlanForm, data)
+	if err != nil {
+		return nil
+	}
+	current, _, isText := bytes.Cut(f.text, []byte(ProposedHeading))
+	if !isText {
+		var output struct{ Current json.RawMessage }
+		_ = json.Unmarshal(f.text, &output) // Current then stays empty
+		current = output.Current
+	}
+	moves, err := Parse("", current)
+	if err != nil {
+		return nil
+	}
+	return moves
+}
+
 // LogDirs has the log directories that a plan names for replicas.
 type LogDirs map[kafka.TopicPartition]map[kafka.BrokerID]string
 

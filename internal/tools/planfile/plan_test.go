@@ -104,3 +104,18 @@ func TestPlanIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func FuzzParseCurrent(f *testing.F) {
+	f.Add(CurrentHeading + "\n" + PlanForm + "\n\n" + ProposedHeading + "\n" + PlanForm)
+	f.Add(`{"current":` + PlanForm + `,"proposed":` + PlanForm + `}`)
+	f.Add(PlanForm)
+	f.Fuzz(func(t *testing.T, text string) {
+		current := ParseCurrent([]byte(text))
+		if current == nil {
+			return
+		}
+		if _, err := Parse("back", []byte(Of(current).String())); err != nil {
+			t.Errorf("the rollback %v is not a valid plan: %v", current, err)
+		}
+	})
+}

@@ -23,6 +23,7 @@ type Report struct {
 	Writes    map[string]int               `json:"writes"` // by kind of znode
 	Copy      Copy                         `json:"copy"`
 	Spread    spread.Table                 `json:"spread,omitempty"` // of the topics that a plan names
+	Remaining spread.Remaining             `json:"remaining,omitempty"`
 	Steps     int                          `json:"steps"`
 	Takeover  Takeover                     `json:"takeover"`
 

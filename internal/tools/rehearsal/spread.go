@@ -54,8 +54,19 @@ func (r *rehearsal) checkSpread(plan []zkpaths.Reassignment, started []events.Re
 	}
 	if len(partitions) > 0 {
 		r.report.Spread = table
+		r.report.Remaining = spread.RemainingAfter(r.cluster, plan, drained(table))
 		r.checkLeaders(partitions, leads)
 	}
+}
+
+// drained returns the brokers that lose all their replicas in a table.
+func drained(table spread.Table) (ids []kafka.BrokerID) {
+	for id, row := range table {
+		if row.Before.Replicas > 0 && row.After.Replicas == 0 {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // checkLeaders warns of each broker that the plan gives far more than its share of the preferred leaders.
