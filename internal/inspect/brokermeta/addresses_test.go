@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"regexp"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -77,8 +79,32 @@ func TestWhenACertificateIsExpiring(t *testing.T) {
 		want       int
 	}{{3650 * day, 31 * day, 0}, {365 * day, 29 * day, 1}, {90 * day, 29 * day, 0}, {day, 8 * time.Hour, 0}, {day, time.Minute, 1}} {
 		cert := &x509.Certificate{NotBefore: now.Add(tc.left - tc.life), NotAfter: now.Add(tc.left)}
-		if got := (&Cluster{Brokers: []Broker{{Certificate: cert}, {}}}).Expiring(now); len(got) != tc.want {
+		if got := (&Cluster{Brokers: []Broker{{Chain: []*x509.Certificate{cert, {NotAfter: now.Add(365 * day)}}}, {}}}).Expiring(now); len(got) != tc.want {
 			t.Errorf("%v of %v left: got %v, want %d", tc.left, tc.life, got, tc.want)
+		}
+	}
+}
+
+func TestEachCertificateOfAChainIsJudged(t *testing.T) {
+	const day = 24 * time.Hour
+	now := time.Unix(1e9, 0)
+	cert := func(life, left time.Duration) *x509.Certificate {
+		return &x509.Certificate{NotBefore: now.Add(left - life), NotAfter: now.Add(left)}
+	}
+	fresh, ending, shortLived := cert(365*day, 300*day), cert(365*day, 10*day), cert(day, 8*time.Hour)
+	for name, tc := range map[string]struct {
+		chain []*x509.Certificate
+		want  string // the advice for each
+	}{
+		"the root behind a short-lived certificate": {[]*x509.Certificate{shortLived, ending}, "^FIRST .* from the new authority[^|]*$"},
+		"an intermediate authority":                 {[]*x509.Certificate{fresh, ending, fresh}, "^put a renewed chain[^|]*$"},
+		"the root and the certificate":              {[]*x509.Certificate{ending, ending}, `^FIRST .*\|put a renewed certificate`},
+		"a self-signed certificate":                 {[]*x509.Certificate{ending}, "^FIRST .* the renewed certificate[^|]*$"},
+		"a short-lived root":                        {[]*x509.Certificate{shortLived, shortLived}, "^$"},
+	} {
+		got := strings.Join(slicesx.Map((&Cluster{Brokers: []Broker{{Chain: tc.chain}}}).Expiring(now), Expiry.Advice), "|")
+		if !regexp.MustCompile(tc.want).MatchString(got) {
+			t.Errorf("%s: got %q, want %s", name, got, tc.want)
 		}
 	}
 }

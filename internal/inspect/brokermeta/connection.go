@@ -2,6 +2,7 @@ package brokermeta
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"strings"
@@ -28,7 +29,7 @@ type connection struct {
 
 func (c *Client) connect(address string) (connection, error) {
 	options := append([]kgo.Opt{kgo.ClientID("zkcontroller"), kgo.DisableClientMetrics(), kgo.RequestTimeoutOverhead(15 * time.Minute)}, c.Config.Options(c.Timeout)...)
-	certificates := new(certificateHook)
+	certificates := &certificateHook{config: c.Config.TLS()}
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(address), kgo.WithHooks(certificates))...)
 	return connection{Client: client, from: c, address: address, certificates: certificates}, err
 }
@@ -85,7 +86,7 @@ func (c *connection) identify(ctx context.Context) (Broker, error) {
 		return Broker{}, err
 	}
 	b := Broker{Address: c.address, Controller: kafka.BrokerID(metadata.ControllerID), NoMetadata: len(metadata.Brokers) == 0}
-	b.Certificate = c.certificates.first.Load()
+	b.Chain, _ = c.certificates.chain.Load().([]*x509.Certificate)
 	if versions.ErrorCode == 0 {
 		c.serves = kversion.FromApiVersionsResponse(versions)
 		b.Release, b.serves = releaseOf(c.serves), c.serves

@@ -49,14 +49,7 @@ func verifyWith(c *tls.Config, checkHost func([]*x509.Certificate) error) {
 	c.InsecureSkipVerify = true
 	c.VerifyConnection = func(state tls.ConnectionState) error {
 		chain := state.PeerCertificates // never empty on a client
-		options := x509.VerifyOptions{Roots: c.RootCAs, Intermediates: x509.NewCertPool()}
-		if c.Time != nil {
-			options.CurrentTime = c.Time()
-		}
-		for _, issuer := range chain[1:] {
-			options.Intermediates.AddCert(issuer)
-		}
-		verified, err := chain[0].Verify(options)
+		verified, err := VerifiedChains(c, chain)
 		if err == nil {
 			err = checkHost(verified[0])
 		}
@@ -65,6 +58,19 @@ func verifyWith(c *tls.Config, checkHost func([]*x509.Certificate) error) {
 		}
 		return nil
 	}
+}
+
+// VerifiedChains returns the chains from a server's certificate to an authority that c trusts.
+// ConnectionState lacks them after Handshake, which replaces Go's verification.
+func VerifiedChains(c *tls.Config, presented []*x509.Certificate) ([][]*x509.Certificate, error) {
+	options := x509.VerifyOptions{Roots: c.RootCAs, Intermediates: x509.NewCertPool()}
+	if c.Time != nil {
+		options.CurrentTime = c.Time()
+	}
+	for _, issuer := range presented[1:] {
+		options.Intermediates.AddCert(issuer)
+	}
+	return presented[0].Verify(options)
 }
 
 func verifyHost(chain []*x509.Certificate, host string) error {
