@@ -44,6 +44,7 @@ func TestDeletionThatWasCalledOffKeepsTheLastCopy(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		s.remove(zkpaths.DeleteTopicPath(s.topic))
 	}}, func(s scene) {
+		time.Sleep(time.Minute) // until then the brokers count as just started
 		s.says("doctor --probe", 1, "FIRST leave only broker 13 in the ISR.* a deletion had begun")
 		followAdvice(s.trial, new(tally))
 		s.checkRecords("in the end")

@@ -87,6 +87,9 @@ func TestEveryFindingWithCommandsHasATrouble(t *testing.T) {
 		if name == "reassignment-slow" || name == "reassignment-stalled" { // they need large logs; throttle_test.go runs their command
 			continue
 		}
+		if name == "leader-not-serving" || name == "views-differ" { // their command needs an authorizer; package firstclusters runs it
+			continue
+		}
 		if s.rules[name] == nil {
 			t.Errorf("the row of %s was not found in the code", name)
 		} else if unknown := slices.Contains(s.rules[name], "nil"); !staged && (unknown || s.mayPrintCommands(s.rules[name], map[string]bool{})) {

@@ -67,10 +67,12 @@ func deafBroker(c *cluster, control map[int]*testenv.Proxy) {
 	c.want(1, outOfDate+".*it acts as the leader.* with acks=1 will be lost", c.probing("doctor")...)
 	c.wantNotSafe("led-0.* it acts as the leader")
 
+	finishWork := c.beginWork("begun")
 	control[deaf].Release()
 	c.wantHealthy()
+	finishWork()
 	p.check()
-	c.delete("led", "news")
+	c.delete("led", "news", "begun")
 }
 
 // Some tools add a partition by writing the topic's znode without its id. The next controller then makes up another.

@@ -1,0 +1,32 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+)
+
+// After a power failure, slow brokers register long before they have worked off the controller's requests.
+func TestWaitingComesFirstAfterAStart(t *testing.T) {
+	for _, name := range []string{"election-overdue", "broker-out-of-date", "broker-without-metadata"} {
+		s := answerScenario{znodes: func(g tree) { g.State("pay", 0, -1, 11) }}
+		if name != "election-overdue" {
+			s = answerScenarios[slices.IndexFunc(answerScenarios, func(s answerScenario) bool { return strings.HasPrefix(s.want, "e "+name+"|") })]
+		}
+		for age, wantWait := range map[time.Duration]bool{59 * time.Second: true, time.Minute: false} {
+			g, o := healthy(), Options{}
+			s.stage(g, &o)
+			o.Now = func() time.Time { return time.UnixMilli(treetest.Mtime).Add(age) }
+			findings := mustCheck(t, g.Tree, o).Findings
+			remedies := findings[slices.IndexFunc(findings, func(f report.Finding) bool { return f.Name == name })].Remedy
+			first := remedies[0]
+			if waits := strings.HasPrefix(first.Do, "wait") && first.Actions == nil && first.Rerun; waits != wantWait {
+				t.Errorf("%s after %v begins with: if %s: %s", name, age, first.If, first.Do)
+			}
+		}
+	}
+}
