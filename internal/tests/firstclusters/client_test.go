@@ -34,7 +34,12 @@ func (c *cluster) clientWorks() { c.Helper(); c.clientFailsTo("") }
 func (c *cluster) clientFailsTo(failing string) {
 	c.Helper()
 	c.tries++
-	topic := fmt.Sprint("orders", c.tries)
+	c.clientTries(fmt.Sprint("orders", c.tries), failing)
+}
+
+// clientTries is clientFailsTo with a given name for the topic, the group and the transaction.
+func (c *cluster) clientTries(topic, failing string) {
+	c.Helper()
 	for _, task := range tasks {
 		limit := c.patience()
 		if task.name == failing { // clients retry most errors without end
@@ -62,6 +67,10 @@ func (c *cluster) client(ctx context.Context, options ...kgo.Opt) *kgo.Client {
 	if strings.Contains(c.brokers[0].settings["listeners"], "CLIENTS") {
 		seed = c.brokers[0].second
 	}
+	return c.clientOf(ctx, seed, options...)
+}
+
+func (c *cluster) clientOf(ctx context.Context, seed string, options ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(seed), kgo.RequiredAcks(kgo.AllISRAcks()), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.MetadataMinAge(50*time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }),
 		kgo.RequestRetries(10_000), kgo.UnknownTopicRetries(-1), kgo.FetchMaxWait(100*time.Millisecond))...)

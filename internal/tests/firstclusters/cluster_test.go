@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -39,6 +41,8 @@ type cluster struct {
 	flags   []string // with which doctor asks the brokers
 	topics  []string // that the client has written
 	tries   int      // of the client
+
+	hasBegun bool // see clientBeginsWork
 }
 
 type broker struct {
@@ -156,10 +160,21 @@ func (c *cluster) awaitInSync() {
 	}
 }
 
+// shell returns a command that runs a script, in which zkcontroller is the program under test.
+func (c *cluster) shell(ctx context.Context, script string) *exec.Cmd {
+	if _, err := exec.LookPath("sh"); err != nil {
+		c.Skip("printed commands need a POSIX shell")
+	}
+	sh := testenv.Command(ctx, "sh", "-c", script)
+	sh.Env = append(os.Environ(), "ZKC_ZOOKEEPER="+c.connect, "PATH="+filepath.Dir(program)+string(os.PathListSeparator)+os.Getenv("PATH"))
+	return sh
+}
+
 type diagnosis struct {
 	report.Header
 	Brokers []kafka.BrokerID `json:"brokers_read"`
 	Topics  int              `json:"topics_read"`
+	Plan    []doctor.Step    `json:"plan"`
 }
 
 // doctor ignores what any restart causes, the advice on where to put replicas, and the disk of this machine.

@@ -51,7 +51,11 @@ var table = []row{
 	{"one broker lacks the chroot", 2, forTwo, "zookeeper.connect={zookeeper}", missingChroot},
 	{"mistakes in the list of servers", 0, "", "", wrongServers},
 	{"an authorizer without super users", 1, forOne + " authorizer.class.name=kafka.security.authorizer.AclAuthorizer", "", noSuperUsers},
+	{"the first cluster ACL", 2, forTwo + openAuthorizer, "", firstClusterACL},
+	{"one broker lacks the super user", 2, forTwo + openAuthorizer + superUser, "super.users=User:root", firstClusterACL},
+	{"a roll of a wrong address", 3, twoListeners + " default.replication.factor=3", "", rollOfWrongAddress},
 	{"a certificate ends", 0, "", "", certificateEnds},
+	{"an authority ends", 0, "", "", authorityEnds},
 	{"a generated id is lost", 2, forTwo + generatedIDs + " default.replication.factor=2", "", lostID},
 	{"a given id is lost", 2, forTwo + " default.replication.factor=2", "", lostID},
 	{"a disk fails", 2, forTwo + " default.replication.factor=2", "log.dirs={dir}/logs,{dir}/more", failedDisk},
@@ -92,6 +96,9 @@ func (r row) play(c *cluster) {
 		c.Fatalf("doctor has caused the creation of %d topics", n)
 	}
 	r.story(c)
+	if c.hasBegun {
+		c.clientTries(begun, "")
+	}
 	c.clientWorks()
 	c.findsNothing()
 }
@@ -156,11 +163,13 @@ func wrongForClients(c *cluster) {
 
 func wrongForBrokers(c *cluster) {
 	c.step(c.finds("error broker-without-metadata broker 2"), "see address-unreachable")
+	c.clientBeginsWork()
 	c.clientFailsTo("write")
 	c.follow(c.finds("warning address-unreachable broker 2: .*PLAINTEXT://"), "address is wrong", choose(advertised))
 }
 
 func onlyAddressWrong(c *cluster) {
+	c.clientBeginsWork()
 	c.clientFailsTo("write")
 	c.restart(c.broker(2), c.step(c.finds("error broker-unreachable broker 2"), "it runs"), choose("advertised.listeners=PLAINTEXT://{first}"))
 }
@@ -213,6 +222,7 @@ func wrongServers(c *cluster) {
 }
 
 func noSuperUsers(c *cluster) {
+	c.clientBeginsWork()
 	c.clientFailsTo("create")
 	c.restart(c.broker(1), c.step(c.finds("error broker-without-metadata"), "CLUSTER_AUTHORIZATION_FAILED"), choose("super.users=User:ANONYMOUS"))
 }
@@ -234,6 +244,33 @@ func certificateEnds(c *cluster) {
 	c.prints(says, "reassign", "execute", plan, "--dry-run", "--command-config", file, "--bootstrap-server", b.second)
 	c.follow(c.finds("warning certificate-expiring broker 1: "+says), "renewed certificate into the key store", func(b *broker, _ string) {
 		c.must(os.Rename(keyStore(20*time.Hour), b.settings["ssl.keystore.location"]))
+	})
+}
+
+// The broker's certificate is fresh, and it does not send the authority along.
+func authorityEnds(c *cluster) {
+	const day = 24 * time.Hour
+	lasts := func(left time.Duration) certtest.Option {
+		return func(cert *x509.Certificate) { cert.NotAfter = time.Now().Add(left) }
+	}
+	keyStore := func(ca *certtest.Authority) string {
+		id := ca.Issue(c, "kafka", certtest.Hosts("127.0.0.1"), lasts(365*day))
+		id.Certificate.Certificate = id.Certificate.Certificate[:1]
+		return filepath.ToSlash(id.KeyStore(c, certtest.PEM))
+	}
+	old, next := certtest.NewAuthority(c, lasts(10*day)), certtest.NewAuthority(c, lasts(3650*day))
+	b := c.add(forOne + " listeners=PLAINTEXT://{first},SSL://{second} ssl.keystore.type=PEM ssl.keystore.location=" + keyStore(old))
+	c.start(b)
+	trustStore := old.TrustStore(c, certtest.PEM)
+	c.flags = append(c.flags, "--command-config", testenv.PropertiesFile(c, "security.protocol=SSL ssl.truststore.type=PEM ssl.truststore.location="+filepath.ToSlash(trustStore)))
+	found := c.finds("warning certificate-expiring broker 1: the authority .*Test CA")
+	c.follow(found, "FIRST add its successor to the trust stores of all clients.* only then .* key store", func(b *broker, _ string) {
+		trusted, err := os.ReadFile(trustStore)
+		c.must(err)
+		successor, err := os.ReadFile(next.TrustStore(c, certtest.PEM))
+		c.must(err)
+		c.must(os.WriteFile(trustStore, append(trusted, successor...), 0o600))
+		c.must(os.Rename(keyStore(next), b.settings["ssl.keystore.location"]))
 	})
 }
 
