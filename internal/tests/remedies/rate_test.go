@@ -23,6 +23,7 @@ var recordedRates = []struct {
 }{
 	{"TestCombinedTroubles", 0, 200},
 	{"TestAdviceKeepsRecords", 2, 200},
+	{"TestDefaultTextKeepsRecords", 0, 200}, // among 96210000 to 96210199
 	{"TestKnowingLess", 1, 200},
 	{"TestVerdictsAfterAnyDamage", 0, 200},
 }
