@@ -176,6 +176,8 @@ func (c *caller) call(name string, args []string) (any, error) {
 		return nil, k.AwaitGroup(ctx, args[0], c.number(args[1]))
 	case "wait-reading":
 		return nil, k.AwaitReading(ctx, args[0], c.number(args[1]))
+	case "wait-committed":
+		return nil, k.AwaitCommitted(ctx, args[0], args[1])
 	case "wait-commit":
 		return nil, k.AwaitCommit(ctx, args[0], args[1], partition(2), int64(c.number(args[3])))
 	case "fault":

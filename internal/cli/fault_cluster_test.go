@@ -82,6 +82,11 @@ func TestFaultChangesTheCluster(t *testing.T) {
 	faultScript(t, [][2]string{
 		{"group x", `1 group "x" does not exist; the cluster has "a/b"`},
 		{"group a/b --committed t-0:1 --timeout 10ms", `1 waited 10ms for group "a/b" to commit t-0:1; it is Empty`},
+		{"group a/b --committed t", `coordinator +broker \d\nstate +Empty\n`},
+		{"group a/b --committed t,u --timeout 10ms", `1 waited 10ms for group "a/b" to commit all of t and u; topic "u" does not exist`},
+		{"group a/b --committed t,t-0:1 --timeout 10ms", `1 waited 10ms for group "a/b" to commit t-0:1 and commit all of t; it is Empty`},
+		{"group a/b --committed t,", `2 committed "t,": give topics, or partitions with offsets`},
+		{"group a/b --committed t:1", `2 committed "t:1": give topics, or partitions with offsets`},
 		{"group a/b --reading --timeout 10ms", `1 waited 10ms for group "a/b" to read; it is Empty`},
 		{"kill 1 --reading", "2 --reading does not apply to fault kill"},
 		{"group a/b --members 0", `2 members "0": give a number from 1, or any`},

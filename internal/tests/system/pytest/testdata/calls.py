@@ -56,6 +56,7 @@ def call(k: Cluster, name: str, a: list[str]) -> object:
         "coordinator": lambda: k.coordinator(a[0]),
         "wait-group": lambda: k.wait_for_group(a[0], int(a[1]), timeout=limit),
         "wait-reading": lambda: k.wait_until_reading(a[0], int(a[1]), timeout=limit),
+        "wait-committed": lambda: k.wait_until_committed(a[0], a[1], timeout=limit),
         "wait-commit": lambda: k.wait_for_commit(a[0], a[1], int(a[2]), int(a[3]), timeout=limit),
         "fault": lambda: k.fault(a[0], **fields(a[1:])),
         "faults": lambda: " ".join(f"{f['op']}:{f['broker']}" for f in k.faults()),

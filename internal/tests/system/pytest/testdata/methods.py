@@ -227,6 +227,10 @@ def test_group(kafka):
     kafka.wait_for_commit("a/b", "orders", 0, 1, timeout=PATIENCE)
     with pytest.raises(ClusterError, match="has committed orders-0:1"):
         kafka.wait_for_commit("a/b", "orders", 0, 2, timeout=0)
+    kafka.wait_until_committed("a/b", "orders")
+    assert produce(kafka) is None
+    with pytest.raises(ClusterError, match="orders-0 has a record at offset 1, and the group has committed 1"):
+        kafka.wait_until_committed("a/b", "orders", timeout=0)
     admin = AdminClient({"bootstrap.servers": kafka.bootstrap_servers})
     assert kafka.coordinator("a/b") == admin.describe_consumer_groups(["a/b"])["a/b"].result(PATIENCE).coordinator.id
     consumer.close()

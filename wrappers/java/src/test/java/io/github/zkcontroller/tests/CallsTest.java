@@ -103,6 +103,7 @@ class CallsTest {
       case "wait-isr": kafka.waitForIsr(a[0], parseInt(a[1]), Arrays.stream(a[2].split(",")).map(Integer::valueOf).collect(toList()), limit); break;
       case "wait-group": kafka.waitForGroup(a[0], parseInt(a[1]), limit); break;
       case "wait-reading": kafka.waitUntilReading(a[0], parseInt(a[1]), limit); break;
+      case "wait-committed": kafka.waitUntilCommitted(a[0], a[1], limit); break;
       case "wait-commit": kafka.waitForCommit(a[0], a[1], parseInt(a[2]), parseInt(a[3]), limit); break;
       case "heal": kafka.heal(); break;
       case "reset": kafka.reset(); break;

@@ -122,6 +122,10 @@ class ClusterTest {
       assertThrows(ClusterException.class, () -> kafka.waitForCommit("a b", "orders", 0, 5, Duration.ZERO));
       consumer.commitSync(Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(5)));
       kafka.waitForCommit("a b", "orders", 0, 5, PATIENCE);
+      ClusterException ahead = assertThrows(ClusterException.class, () -> kafka.waitUntilCommitted("a b", "orders", Duration.ZERO));
+      assertTrue(ahead.getMessage().contains("orders-0 ends at offset 0, but the group has committed 5"), ahead.getMessage());
+      consumer.commitSync(Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(0)));
+      kafka.waitUntilCommitted("a b", "orders");
       assertEquals(kafka.leader("__consumer_offsets", Math.abs("a b".hashCode()) % 3), kafka.coordinator("a b"));
     }
   }
