@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/tests/leaks"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -38,6 +39,8 @@ type brokerOptions struct {
 	settings brokerport.Settings
 	leaders  brokers.LeaderClient
 	change   func(*brokers.Options)
+
+	offersRelease bool // to clients, whatever the protocol version is
 }
 
 const listener = "PLAINTEXT"
@@ -89,8 +92,10 @@ func start(t testing.TB, o brokerOptions) *broker {
 	go func() { defer close(ended); _ = b.Run(ctx) }()
 	t.Cleanup(func() { cancel(); <-ended })
 
-	b.port, err = brokerport.New(brokerport.Options{Node: b.Node, Settings: o.settings, Store: sessionStore{b.store}, TopicID: func() kafka.TopicID { return kafka.TopicID{9, 9} },
-		ClusterID: func(context.Context) string { return clusterID }})
+	port := brokerport.Options{Node: b.Node, Settings: o.settings, Store: sessionStore{b.store}, TopicID: func() kafka.TopicID { return kafka.TopicID{9, 9} },
+		ClusterID: func(context.Context) string { return clusterID }}
+	private.Open(&port.Private).OffersRelease = o.offersRelease
+	b.port, err = brokerport.New(port)
 	if err != nil {
 		t.Fatal(err)
 	}
