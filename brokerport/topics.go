@@ -125,9 +125,15 @@ func (p *Port) createTopic(ctx context.Context, name string, by asker, client *w
 func (p *Port) writeTopic(ctx context.Context, t events.NewTopic, by asker) error {
 	// Existence is checked first: a broker that has just started knows no topics and no
 	// brokers, and clients give up on a topic after INVALID_REPLICATION_FACTOR.
-	planner, err := adminzk.TopicPlanner(ctx, p.store, t.Name, p.node.Metadata().Brokers(), p.draw)
+	known := p.node.Metadata().Brokers()
+	planner, err := adminzk.TopicPlanner(ctx, p.store, t.Name, known, p.draw)
 	if err != nil {
 		return err
+	}
+	// A request that has waited for a new session can overtake the broker's registration. Kafka counts the
+	// brokers in its metadata cache, registered or not.
+	if len(planner.Brokers) < int(t.ReplicationFactor) {
+		planner.Brokers = slices.Clone(known)
 	}
 	o := p.node.Options()
 	if t.Name == groups.Topic && o.Release.Less(kafka.V0_11_0IV0) { // later releases wait for enough brokers
