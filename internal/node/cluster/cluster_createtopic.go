@@ -47,11 +47,13 @@ type ConfiguredTopic struct {
 // and one wait for all of them. Of two topics with one name, the first counts.
 func EnsureTopics(ctx context.Context, c *Cluster, topics []ConfiguredTopic) error {
 	var missing []ConfiguredTopic
+	named := map[string]bool{}
 	for _, t := range topics {
 		_, exists := Inside{c}.Assignment(t.Name)
-		if !exists && !slices.ContainsFunc(missing, func(other ConfiguredTopic) bool { return other.Name == t.Name }) {
+		if !exists && !named[t.Name] {
 			missing = append(missing, t)
 		}
+		named[t.Name] = true
 	}
 	if len(missing) == 0 {
 		return nil
