@@ -35,6 +35,8 @@ type Narrator struct {
 	canceled sync.Map // the partitions that are returning to their original replicas
 	creators creators
 
+	unreplicated sync.Map // the topics that have one replica by default, until a warning has named them
+
 	mu     sync.Mutex
 	latest []Line // a ring, in which line i has the index i % TimelineSize
 	count  int    // of all lines so far
@@ -113,6 +115,7 @@ func (n *Narrator) mute() {
 func (n *Narrator) beginAnew() {
 	n.refusing.Clear()
 	n.canceled.Clear()
+	n.unreplicated.Clear()
 	n.creators.mu.Lock()
 	n.creators.attempts = nil
 	n.creators.mu.Unlock()

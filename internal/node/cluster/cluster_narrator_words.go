@@ -53,7 +53,10 @@ func (n *Narrator) partitionsCreated(topic string, count int, found bool) {
 	n.Put("topic", "%s: %s %s", topic, humanize.Counted(count, "partition"), created)
 }
 
-func (n *Narrator) topicDeleted(topic string) { n.Put("topic", "%s: deleted", topic) }
+func (n *Narrator) topicDeleted(topic string) {
+	n.unreplicated.Delete(topic)
+	n.Put("topic", "%s: deleted", topic)
+}
 
 // ReassignmentStored also reports a cancellation, whose target is the original replicas.
 func (n *Narrator) ReassignmentStored(tp kafka.TopicPartition, from, to []kafka.BrokerID, cause string) {

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/sirupsen/logrus"
+
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
@@ -24,6 +26,7 @@ type leadershipReporter struct {
 	isrOrder *isrOrder              // nil if nobody follows the changes
 	narrate  func(func(*Narrator))
 	roster   timeline.Roster
+	log      logrus.FieldLogger
 }
 
 // observe returns the controller that build makes from rules. It reports its changes if anybody follows them.
@@ -107,6 +110,7 @@ func (o *leadershipObserver) Handled(rec controller.Record) {
 			n.ReassignmentStored(r.tp, r.from, r.to, event.Reason())
 		}
 	})
+	var offline []kafka.TopicPartition
 	for _, tp := range slices.SortedFunc(maps.Keys(decided), kafka.TopicPartition.Compare) {
 		d := decided[tp]
 		unchanged := d.Before.Leader == d.After.Leader && slices.Equal(d.Before.ISR, d.After.ISR)
@@ -122,7 +126,11 @@ func (o *leadershipObserver) Handled(rec controller.Record) {
 		if o.report != nil {
 			o.report(change)
 		}
+		if d.After.Leader == kafka.NoLeader {
+			offline = append(offline, tp)
+		}
 	}
+	o.warnOfUnreplicated(offline)
 	o.narrate(func(n *Narrator) { n.setDeciding(o.id, false) })
 	for _, tp := range slices.SortedFunc(maps.Keys(o.completed), kafka.TopicPartition.Compare) {
 		o.narrate(func(n *Narrator) { n.ReassignmentCompleted(tp, o.completed[tp]) })
