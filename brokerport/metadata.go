@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/admin/readers"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -24,6 +25,7 @@ func (l *Listener) metadata(ctx context.Context, r *wire.Request) error {
 		return fmt.Errorf("request %T under key %d", r.Kafka, r.Key)
 	}
 	create := l.toCreate(req)
+	l.noteMissingTopics(r.ClientID, req, create)
 	if len(create) == 0 {
 		return quick(func(l *Listener, ctx context.Context, req *kmsg.MetadataRequest) (kmsg.Response, error) {
 			return endpoint.AnswerMetadata(ctx, req, l.name, l.cachedCluster)
@@ -69,6 +71,19 @@ func (l *Listener) toCreate(req *kmsg.MetadataRequest) []string {
 		}
 	}
 	return names
+}
+
+// noteMissingTopics notes the requested topics that neither exist nor are going to be created.
+func (l *Listener) noteMissingTopics(clientID string, req *kmsg.MetadataRequest, create []string) {
+	if l.readers == nil {
+		return
+	}
+	for _, t := range req.Topics {
+		missing := t.Topic != nil && l.node.Metadata().Topic(*t.Topic) == nil
+		if missing && kafka.ValidTopicName(*t.Topic) == "" && !slices.Contains(create, *t.Topic) {
+			l.readers.Missed(readers.Miss{ClientID: clientID, Topic: *t.Topic})
+		}
+	}
 }
 
 func (l *Listener) describeCluster(ctx context.Context, req *kmsg.DescribeClusterRequest) (kmsg.Response, error) {

@@ -1,0 +1,41 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// addMissingTopics adds the topics that g's clients have not found to the reason for a timeout. They are no reason to
+// wait or to warn, since producers ask for missing topics routinely, and often under the same client id.
+func (in Inside) addMissingTopics(why error, g Group) error {
+	clients, found := map[string]bool{}, map[string]bool{}
+	for _, m := range g.Members {
+		clients[m.ClientID] = true
+		for _, name := range m.Partitions {
+			tp, _ := kafka.ParseTopicPartition(name) // one that a client has made up has no topic
+			found[tp.Topic] = true
+		}
+	}
+	var topics []string
+	for _, miss := range in.brokers.o.notes.readers.Misses() {
+		// librdkafka does not join before it has found a topic, so without members any client may be the group's.
+		ofGroup := len(clients) == 0 || clients[miss.ClientID]
+		if ofGroup && !found[miss.Topic] {
+			topics = append(topics, strconv.Quote(miss.Topic))
+		}
+	}
+	slices.Sort(topics)
+	topics = slices.Compact(topics)
+	const remedy = "create topics before the consumer starts, since it may ask again only after five minutes"
+	switch len(topics) {
+	case 0:
+		return why
+	case 1:
+		return fmt.Errorf("%w; the topic %s did not exist when a client asked for it; %s", why, topics[0], remedy)
+	}
+	return fmt.Errorf("%w; the topics %s did not exist when a client asked for them; %s", why, humanize.List(topics), remedy)
+}
