@@ -35,6 +35,7 @@ func TestWaitForReadingNamesMissingTopics(t *testing.T) {
 			joinBilling(t, c, "shop").AddConsumeTopics("refunds")
 			check(t, c.AwaitReading(ctx, "billing", 1))
 			wantError(t, c.AwaitReading(briefly(t), "billing", 2), named)
+			wantError(t, c.AwaitCommitted(briefly(t), "billing", "refunds"), named)
 		},
 		"not one that the group has found since": func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 			askFor(ctx, t, c, "shop", "refunds")

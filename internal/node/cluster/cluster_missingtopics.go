@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // addMissingTopics adds the topics that g's clients have not found to the reason for a timeout. They are no reason to
@@ -15,9 +14,8 @@ func (in Inside) addMissingTopics(why error, g Group) error {
 	clients, found := map[string]bool{}, map[string]bool{}
 	for _, m := range g.Members {
 		clients[m.ClientID] = true
-		for _, name := range m.Partitions {
-			tp, _ := kafka.ParseTopicPartition(name) // one that a client has made up has no topic
-			found[tp.Topic] = true
+		for _, topic := range topicsOf(m.Partitions) {
+			found[topic] = true
 		}
 	}
 	var topics []string
