@@ -3,7 +3,7 @@
 # command that runs our program for it, one word a line:
 #
 #   scripts/clients.sh sarama[-admin]|confluent[-admin]|kafkajs[-admin]|kafka-python-admin|java
-#   scripts/clients.sh {java,java4,confluent,franz-go,sarama,kafka-go,aiokafka,kafkajs}-defaults
+#   scripts/clients.sh {java,java4,confluent,franz-go,sarama,kafka-go,aiokafka,kafkajs,streams}-defaults
 #
 # Exit code 3: what it needs is not there; stderr says what, and the remedy.
 set -euo pipefail
@@ -68,9 +68,10 @@ case ${1:-} in
   java) java_with 3.9.1 "$programs/JavaClient.java" ;;
   java-defaults) java_with 3.9.1 "$drivers/Driver.java" ;;
   java4-defaults) java_with 4.4.0 "$drivers/Driver.java" ;;
+  streams-defaults) java_with streams-3.9.1 "$drivers/StreamsDriver.java" ;;
   *)
     echo "usage: $0 sarama[-admin]|confluent[-admin]|kafkajs[-admin]|kafka-python-admin|java" >&2
-    echo "       $0 {java,java4,confluent,franz-go,sarama,kafka-go,aiokafka,kafkajs}-defaults" >&2
+    echo "       $0 {java,java4,confluent,franz-go,sarama,kafka-go,aiokafka,kafkajs,streams}-defaults" >&2
     exit 2
     ;;
 esac

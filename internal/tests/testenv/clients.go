@@ -7,7 +7,7 @@ import (
 )
 
 // clientParts names the part that each client library needs. Those in Go need none.
-var clientParts = map[string]string{"aiokafka": Python, "confluent": Python, "kafka-python": Python, "kafkajs": Node, "java": Kafka, "java4": Kafka}
+var clientParts = map[string]string{"aiokafka": Python, "confluent": Python, "kafka-python": Python, "kafkajs": Node, "java": Kafka, "java4": Kafka, "streams": Kafka}
 
 // ClientProgram installs a client library below .cache with scripts/clients.sh, and returns the
 // command that runs our program for it.

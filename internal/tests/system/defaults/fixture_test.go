@@ -55,8 +55,8 @@ func (f *fixture) logTimeline() {
 	f.t.Log("the timeline:" + text.String())
 }
 
-// call sends a request to a route below /fixture, and decodes its answer.
-func (f *fixture) call(method, route string, body []byte, answer any) {
+// send sends a request to a route below /fixture, and returns the response with its body.
+func (f *fixture) send(method, route string, body []byte) (*http.Response, []byte) {
 	f.t.Helper()
 	request, err := http.NewRequest(method, "http://"+f.Admin+"/fixture/"+route, bytes.NewReader(body))
 	check(f.t, err)
@@ -65,6 +65,13 @@ func (f *fixture) call(method, route string, body []byte, answer any) {
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
 	check(f.t, err)
+	return response, text
+}
+
+// call is send for a request that must succeed, and decodes its answer.
+func (f *fixture) call(method, route string, body []byte, answer any) {
+	f.t.Helper()
+	response, text := f.send(method, route, body)
 	if response.StatusCode != http.StatusOK {
 		f.t.Fatalf("%s %s %s: %s: %s", method, route, body, response.Status, text)
 	}

@@ -18,6 +18,8 @@ type library struct {
 	staleProducer bool
 	// staleConsumer means that a consumer cannot stay connected through a reset.
 	staleConsumer bool
+	// readCommitted means that a consumer's default is isolation.level=read_committed.
+	readCommitted bool
 }
 
 type variant struct{ name, settings string }
@@ -34,7 +36,7 @@ var libraries = []library{
 	// Java 3.9 has only a preview of KIP-848, which can ignore the committed offset of a partition that it gains.
 	{name: "java", variants: javaVariants},
 	{name: "java4", variants: append(javaVariants, variant{kip848, "client.id=app group.protocol=consumer"})},
-	{name: "confluent", variants: []variant{
+	{name: "confluent", readCommitted: true, variants: []variant{
 		{"cooperative", "partition.assignment.strategy=cooperative-sticky"},
 		{kip848, "group.protocol=consumer"},
 	}},
@@ -44,7 +46,7 @@ var libraries = []library{
 	{name: "kafka-go", staleProducer: true, variants: []variant{{"latest", "latest"}}},
 	// If it asks a former leader for the end of the log, it does so again until its metadata is 5 minutes old.
 	{name: "aiokafka", staleConsumer: true},
-	{name: "kafkajs"},
+	{name: "kafkajs", readCommitted: true},
 }
 
 // casesAtOnce is for each library, and does not follow -parallel, since the cases mostly wait for heartbeats.
@@ -66,6 +68,9 @@ func TestDefaults(t *testing.T) {
 				})
 			}
 			for _, v := range append([]variant{{name: "default"}}, l.variants...) {
+				if v.settings == "" || v.name == kip848 { // the others would add nothing, and each step waits for a commit
+					start(v.name+",committed", func(t *testing.T) { committed(newStage(t, d, v), l) })
+				}
 				start(v.name+",next-line", func(t *testing.T) { nextLine(newStage(t, d, v), l) })
 				for _, c := range groupCases {
 					start(v.name+","+c.name, func(t *testing.T) {
