@@ -83,7 +83,7 @@ func TestFaultChangesTheCluster(t *testing.T) {
 		{"group x", `1 group "x" does not exist; the cluster has "a/b"`},
 		{"group a/b --committed t-0:1 --timeout 10ms", `1 waited 10ms for group "a/b" to commit t-0:1; it is Empty`},
 		{"group a/b --committed t", `coordinator +broker \d\nstate +Empty\n`},
-		{"group a/b --committed t,u --timeout 10ms", `1 waited 10ms for group "a/b" to commit all of t and u; topic "u" does not exist`},
+		{"group a/b --committed t,u --timeout 10ms", `1 waited 10ms for group "a/b" to commit all of t, u; topic "u" does not exist`},
 		{"group a/b --committed t,t-0:1 --timeout 10ms", `1 waited 10ms for group "a/b" to commit t-0:1 and commit all of t; it is Empty`},
 		{"group a/b --committed t,", `2 committed "t,": give topics, or partitions with offsets`},
 		{"group a/b --committed t:1", `2 committed "t:1": give topics, or partitions with offsets`},
