@@ -16,6 +16,9 @@ import (
 const (
 	createTopicsVersion = 5 // takes defaults for -1 (spec/admin-api.md §2)
 	createTimeout       = 30 * time.Second
+
+	// partitionsPerRequest keeps a request with many topics below the controller's limit, and within createTimeout.
+	partitionsPerRequest = 50_000
 )
 
 // CreateTopic creates a topic through the controller. On success every live broker knows the topic
@@ -43,8 +46,8 @@ type ConfiguredTopic struct {
 	Configs map[string]string
 }
 
-// EnsureTopics is CreateConfiguredTopic for those of the topics that do not exist. It needs one request
-// and one wait for all of them. Of two topics with one name, the first counts.
+// EnsureTopics is CreateConfiguredTopic for those of the topics that do not exist. They share requests
+// and waits. Of two topics with one name, the first counts.
 func EnsureTopics(ctx context.Context, c *Cluster, topics []ConfiguredTopic) error {
 	var missing []ConfiguredTopic
 	named := map[string]bool{}
@@ -55,10 +58,31 @@ func EnsureTopics(ctx context.Context, c *Cluster, topics []ConfiguredTopic) err
 		}
 		named[t.Name] = true
 	}
-	if len(missing) == 0 {
-		return nil
+	for len(missing) > 0 {
+		n := topicsThatFit(missing)
+		if err := c.createTogether(ctx, missing[:n]); err != nil {
+			return err
+		}
+		missing = missing[n:]
 	}
-	err := c.toController().createTopics(ctx, missing, false, func(name string, refusal error) error {
+	return nil
+}
+
+// topicsThatFit returns how many of the first topics go into one request. It is at least one.
+func topicsThatFit(topics []ConfiguredTopic) int {
+	partitions := 0
+	for i, t := range topics {
+		partitions += t.Partitions
+		if i > 0 && partitions > partitionsPerRequest {
+			return i
+		}
+	}
+	return len(topics)
+}
+
+// createTogether creates topics with one request and one wait.
+func (c *Cluster) createTogether(ctx context.Context, topics []ConfiguredTopic) error {
+	err := c.toController().createTopics(ctx, topics, false, func(name string, refusal error) error {
 		if errors.Is(refusal, kafka.TopicAlreadyExists) { // a client was faster, or the request was sent again
 			return nil
 		}
