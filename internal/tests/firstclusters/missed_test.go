@@ -87,8 +87,7 @@ func (c *cluster) admitController() {
 // followAdvice follows the first step until there is none. Of its cases, it takes the one for a refused controller.
 func (c *cluster) followAdvice() {
 	c.Helper()
-	const maxSteps = 4
-	steps := 0
+	elected := false // one election must do, although the brokers may need a while to follow it
 	c.must(testenv.Poll(c.patience(), func() error { // followers may have to catch up
 		d := c.doctor()
 		if len(d.Plan) == 0 {
@@ -96,10 +95,10 @@ func (c *cluster) followAdvice() {
 		}
 		f := d.Findings[d.Plan[0].Index]
 		i := slices.IndexFunc(f.Remedy, func(r report.Remedy) bool { return strings.Contains(r.If+r.Do, "ClusterAction") })
-		if i < 0 || steps == maxSteps {
+		if i < 0 || elected {
 			return fmt.Errorf("the advice does not end:\n%v", d)
 		}
-		steps++
+		elected = f.Remedy[i].Run != ""
 		c.Logf("doctor:\n%v", d)
 		c.admitController()
 		if out, err := c.shell(c.Context(), f.Remedy[i].Run).CombinedOutput(); err != nil {
