@@ -23,7 +23,7 @@ func reportTimes(b *testing.B, times []time.Duration) time.Duration {
 	return median
 }
 
-// judge reports some times, and fails if their median is above a bound of reference/dashboard.md#bounds.
+// judge reports some times, and fails if their median is above the bound.
 func judge(b *testing.B, times []time.Duration, bound time.Duration) {
 	b.Helper()
 	if median := reportTimes(b, times); median > bound {
