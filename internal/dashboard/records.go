@@ -137,7 +137,7 @@ func (s *Server) records(q *request, row overview.Row, down func(kafka.BrokerID)
 	ids := slices.Compact(slices.Sorted(slices.Values(row.Replicas)))
 	replicas, lead := make([]logview.Replica, len(ids)), slices.Index(ids, row.Leader)
 	for n := range ids {
-		i := (lead + 1 + n) % len(ids) // the leader is last
+		i := (lead + 1 + n) % len(ids) // the leader is last, so that under load no follower seems ahead
 		replicas[i] = s.o.Contents.Log(q.Context(), ids[i], row.Name(), wanted.Window)
 	}
 	page := logview.Compare(replicas, row.Leader, wanted.Window)
