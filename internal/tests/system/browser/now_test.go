@@ -11,7 +11,8 @@ func TestPausedFollowerIsWatchedWithoutScrolling(t *testing.T) {
 	dev.createTopic("orders", "1:2:3")
 	p := open(t, dev.host, "/")
 	p.resize(laptopWidth, laptopHeight)
-	p.click("#invitation button")
+	p.startReplay()
+	p.click("#invitation button") // which returns to now
 	p.until(`document.querySelector("#broker-3 .end b")?.textContent > 0`)
 	p.act("Pause broker 3")
 	for i, moment := range []struct{ part, says string }{
