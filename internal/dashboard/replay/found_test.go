@@ -148,6 +148,9 @@ func TestSecondKillFollowsThePartitionWithoutALeader(t *testing.T) {
 	playBoth(t, script, func(p *player, r *replay.Replay) {
 		p.step(r, "wide-2 goes from OnlinePartition to OfflinePartition")
 		p.step(r, "there is no leader")
+		if says := p.page().says(); !strings.HasPrefix(says, "wide-2 has no leader") {
+			p.Errorf("now says %q", says)
+		}
 	})
 }
 
@@ -161,6 +164,10 @@ func TestReturningBrokerCompletesADeletion(t *testing.T) {
 		if p.wantBox(last, 3, "no replica"); last[0].Own[0].Says != "absent" {
 			p.Errorf("the topic's znode is drawn as %q", last[0].Own[0].Says)
 		}
+		page := p.page()
+		if news := page.part(`<p id="news">.*?<b>(.*?)</b>`).text(); news != "The topic orders is gone" || page.follows() != "alone-0" {
+			p.Errorf("now follows %s, and its last change is %q", page.follows(), news)
+		}
 	})
 }
 
@@ -168,4 +175,18 @@ func TestFailoverSaysWhyADeadReplicaIsIneligible(t *testing.T) {
 	playBoth(t, []string{"kill broker=3", "wait 1s", "delete-znode path=/controller", "wait 1s"}, func(p *player, _ *replay.Replay) {
 		p.step(p.latest(&kafka.TopicPartition{Topic: "orders"}), "Replica 3 starts as ReplicaDeletionIneligible. A new controller gives that state to every replica whose broker is down")
 	})
+}
+
+func TestElectionThatChangesNothingStillFollowsAPartition(t *testing.T) {
+	playBoth(t, []string{"kill broker=3", "wait 1s", "elect type=preferred", "wait 1s"}, func(p *player, r *replay.Replay) {
+		if p.step(r, "none of the replicas [3,1] can become the leader"); r.Follows == nil {
+			p.Error("the replay follows no partition")
+		}
+	})
+}
+
+func TestTopicGrowsWhileNoBrokerAnswers(t *testing.T) {
+	script := []string{"crash broker=3", "wait 9s", "crash broker=1", "wait 2s", "kill broker=2", "wait 2s",
+		"grow-topic partitions=4&topic=orders", "wait 9s", "restart broker=1", "wait 2s"}
+	playBoth(t, script, func(*player, *replay.Replay) {})
 }

@@ -130,6 +130,16 @@ func TestFollowerCatchesUpAfterItHasRegistered(t *testing.T) {
 	wantSteps(t, r, "started", "broker 2 joined", "sends LeaderAndIsr", "has caught up", "writes the ISR")
 }
 
+func TestLineOfAnotherPartitionLeavesTheOrderAlone(t *testing.T) {
+	joined := sending(watch(1, 0.1, "BrokerChange", zkpaths.BrokerIDs), "LeaderAndIsr", 2)
+	joined.Brokers, joined.Joined = ids{2}, ids{2}
+	own := proposal(0.2, eventlog.ViaZnode, 1, 1, ids{1}, ids{1, 2})
+	other := own
+	other.Partition = 1
+	r := Build(ringOf(fault(0, "broker 2 started"), own, other, joined), Query{Event: 1, Follow: &kafka.TopicPartition{Topic: "orders"}})
+	wantSteps(t, r, "started", "broker 2 joined", "sends LeaderAndIsr", "has caught up", "writes the ISR")
+}
+
 func TestReplacedLeadersProposalKeepsItsPlace(t *testing.T) {
 	stuck := proposal(8, eventlog.ViaAlterPartition, 0, 0, ids{1, 2}, ids{1})
 	stuck.Proposal.Waits, stuck.Proposal.Result = true, "it has had no answer for a second"

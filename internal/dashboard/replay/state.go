@@ -95,6 +95,7 @@ func (w *clusterState) begin(e *event) {
 		w.broker(id).register()
 		w.broker(id).joined = e.Time
 	}
+	w.forgetOutgrownTopic(e)
 	for _, v := range e.Values {
 		createdHere := slices.ContainsFunc(e.Writes, func(write timeline.Write) bool { return write.Path == v.Path && write.Op == "create" })
 		if v.Missing || !createdHere {
@@ -110,6 +111,17 @@ func (w *clusterState) begin(e *event) {
 		} else {
 			w.enter(s, s.From)
 		}
+	}
+}
+
+// forgetOutgrownTopic drops a topic's znode that lacks the followed partition, once its watch has fired. The controller
+// does not read it again while it waits for a broker to answer.
+func (w *clusterState) forgetOutgrownTopic(e *event) {
+	if w.follows == nil || len(w.assignment.Replicas) > 0 || w.topicIsGone() {
+		return
+	}
+	if c := e.Cause; c != nil && c.Notice != "" && c.Path == zkpaths.TopicPath(w.follows.Topic) {
+		delete(w.znodes, c.Path)
 	}
 }
 
