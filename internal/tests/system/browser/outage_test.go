@@ -41,6 +41,8 @@ func TestFirstScreenSaysWhichBrokerToStart(t *testing.T) {
 	p.visit("/")
 	p.untilText("#findings li:first-child .remedy", remedy)
 	p.onFirstScreen("#findings li:first-child")
+	p.untilText("#last-in-sync", fmt.Sprint("broker ", last))
+	p.onFirstScreen("#last-in-sync")
 	p.untilText(fmt.Sprintf("#broker-%d [data-last]", last), "last in sync")
 	if n := p.count("[id^=broker-]:has([data-last])"); n != 1 {
 		t.Errorf("%d brokers are marked as the last in sync", n)

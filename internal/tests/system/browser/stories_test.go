@@ -43,7 +43,7 @@ var sights = map[string][]sight{
 		{roles: "leader out out", also: func(s screen, _ []int) bool { return strings.Contains(s.Load, "NOT_ENOUGH_REPLICAS") }},
 		written},
 	"reassignment": {{roles: "leader isr -"}, {roles: "leader isr -", growing: true},
-		{roles: "leader isr out+adding", lights: []string{"/admin/reassign_partitions watcher fired", "NonExistentReplica -> NewReplica"}, also: func(s screen, cast []int) bool {
+		{roles: "leader+removing isr out+adding", lights: []string{"/admin/reassign_partitions watcher fired", "NonExistentReplica -> NewReplica"}, also: func(s screen, cast []int) bool {
 			c := s.Rows[0].Cells[cast[2]]
 			return c.Behind > 0 && c.Fill == 0
 		}},
