@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"html"
 	"io"
 	"net/http"
 	"path/filepath"
@@ -13,30 +14,36 @@ import (
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
-var firstStep = regexp.MustCompile(`<p id="says"[^>]*>(.*?)</p>`)
+var (
+	replayLink = regexp.MustCompile(`<a id="replay-start" href="(.*?)"`)
+	firstStep  = regexp.MustCompile(`<p id="says"[^>]*>(.*?)</p>`)
+)
 
-// firstReplay runs dev, and returns the sentence with which its first page begins.
+// firstReplay runs dev, and returns the sentence that begins the replay which its first page offers.
 func firstReplay(t *testing.T, args ...string) (sentence, admin string) {
 	t.Helper()
 	lines, end := runDev(t, args...)
 	t.Cleanup(func() { end() })
 	admin = nextMatch(t, lines, `^Admin +(\S+)`)
 	nextMatch(t, lines, "^Ready")
-	var page []byte
-	testenv.Eventually(t, "the dashboard to read the cluster", func() bool {
-		resp, err := http.Get("http://" + admin + "/")
-		if err != nil {
-			t.Fatal(err)
+	find := func(path string, pattern *regexp.Regexp) string {
+		var page []byte
+		testenv.Eventually(t, "the dashboard to read the cluster", func() bool {
+			resp, err := http.Get("http://" + admin + path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer resp.Body.Close()
+			page, _ = io.ReadAll(resp.Body)
+			return !strings.Contains(string(page), "Reading the cluster")
+		})
+		found := pattern.FindSubmatch(page)
+		if found == nil {
+			t.Fatalf("%s has no replay:\n%s", path, page)
 		}
-		defer resp.Body.Close()
-		page, _ = io.ReadAll(resp.Body)
-		return !strings.Contains(string(page), "Reading the cluster")
-	})
-	found := firstStep.FindSubmatch(page)
-	if found == nil {
-		t.Fatalf("the first page has no replay:\n%s", page)
+		return html.UnescapeString(string(found[1]))
 	}
-	return string(found[1]), admin
+	return find(find("/", replayLink), firstStep), admin
 }
 
 func TestFirstReplayBeginsWithTheWatcher(t *testing.T) {
