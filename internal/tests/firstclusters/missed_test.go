@@ -87,7 +87,7 @@ func (c *cluster) admitController() {
 // followAdvice follows the first step until there is none. Of its cases, it takes the one for a refused controller.
 func (c *cluster) followAdvice() {
 	c.Helper()
-	elected := false // one election must do, although the brokers may need a while to follow it
+	elected := false                                 // one election must do, although the brokers may need a while to follow it
 	c.must(testenv.Poll(c.patience(), func() error { // followers may have to catch up
 		d := c.doctor()
 		if len(d.Plan) == 0 {
