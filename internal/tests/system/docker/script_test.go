@@ -50,6 +50,9 @@ func (p *project) checkRemedy(t *testing.T) {
 		return strings.Contains(report, "1. broker-down  broker 3")
 	})
 	for _, line := range regexp.MustCompile(`(?m)^ +zkcontroller (.*)`).FindAllStringSubmatch(report, -1) {
+		if strings.HasPrefix(line[1], "doctor ") { // broker 2 has just started, so doctor first offers to ask it for its log
+			continue
+		}
 		p.must(t, "sh", "-c", "scripts/cluster.sh "+line[1])
 	}
 	p.awaitReplicas(t, "[1,2]")
