@@ -163,6 +163,7 @@ func TestFixtureReports(t *testing.T) {
 	offsets.Add(kadm.Offset{Topic: topic, LeaderEpoch: -1})
 	eventually(t, func() error { return kadm.NewClient(client).CommitAllOffsets(ctx, group, offsets) })
 	call("GET groups/billing?committed=orders-0:0", "group", "state", "offsets")
+	call("GET groups/billing?committed=orders", "group", "state", "offsets")
 	call("GET cluster")
 
 	call(`POST faults {"op":"delay-request","api":"Produce","delay_ms":1,"times":1,"partitions":["orders-0"],"client_id":"shop","name":"late"}`)
@@ -194,6 +195,7 @@ func TestFixtureRecords(t *testing.T) {
 	must(t, client.ProduceSync(ctx, order).FirstErr())
 	call("GET records/orders")
 	call("GET records/missing")
+	call("GET groups/billing?committed=orders&timeout_ms=10")
 	call("GET listeners/PLAINTEXT")
 	call("GET listeners/SSL")
 	call("GET lost-records?strict=true", "losses")
