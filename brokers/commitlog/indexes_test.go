@@ -60,6 +60,9 @@ func checkIndexes(t *testing.T, dir string) (n int) {
 			t.Errorf("%s ends with time %d, the largest is %d", e.Name(), last, largest)
 		}
 	}
+	if n == 0 {
+		t.Errorf("no index files in %s", dir)
+	}
 	return n
 }
 

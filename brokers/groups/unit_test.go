@@ -187,8 +187,8 @@ func mustParse(t *testing.T, line string) *datadriven.TestData {
 // panic, and what was loaded can be lived with. Batches are commitlog's to fuzz.
 func FuzzLoad(f *testing.F) {
 	logs, err := filepath.Glob("testdata/kafka-3.9.1/*.log")
-	if err != nil {
-		f.Fatal(err)
+	if err != nil || len(logs) == 0 {
+		f.Fatalf("found no logs; error %v", err)
 	}
 	for _, path := range logs {
 		log, err := os.ReadFile(path)

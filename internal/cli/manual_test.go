@@ -37,6 +37,7 @@ func TestManualUsesCurrentSpellings(t *testing.T) {
 	for _, name := range strings.Fields("compose configuration dashboard dev doctor limits metrics reassign rehearse reports snapshot timeline zk") {
 		pages = append(pages, "../../docs/reference/"+name+".md")
 	}
+	inBlocks, inSpans := 0, 0
 	for _, page := range append(pages, "../../README.md") {
 		data, err := os.ReadFile(page)
 		if err != nil {
@@ -46,10 +47,12 @@ func TestManualUsesCurrentSpellings(t *testing.T) {
 		var calls []string
 		for _, block := range fencedCode.FindAllString(text, -1) {
 			for _, m := range programCall.FindAllStringSubmatch(block, -1) {
+				inBlocks++
 				calls = append(calls, m[1])
 			}
 		}
 		for _, m := range codeSpan.FindAllStringSubmatch(fencedCode.ReplaceAllString(text, ""), -1) {
+			inSpans++
 			calls = append(calls, strings.TrimPrefix(m[1], "zkcontroller "))
 		}
 		for _, call := range calls {
@@ -57,6 +60,9 @@ func TestManualUsesCurrentSpellings(t *testing.T) {
 				t.Errorf("%s: %q: the help does not show %s", filepath.Base(page), call, problem)
 			}
 		}
+	}
+	if inBlocks == 0 || inSpans == 0 {
+		t.Errorf("found %d calls in code blocks and %d code spans; want some of each", inBlocks, inSpans)
 	}
 }
 

@@ -25,4 +25,7 @@ func TestNoTemplateIsDefinedTwice(t *testing.T) {
 			definedIn[match[1]] = file
 		}
 	}
+	if len(definedIn) == 0 {
+		t.Error("no definition was found")
+	}
 }

@@ -192,14 +192,18 @@ func TestStopped(t *testing.T) {
 	saved, _ := open(t, file(t, text(t, g.Tree)))
 	tree, err := snapshot.Stopped(saved)
 	check(t, err)
+	next := 0
 	tree.Walk(func(n zkserver.Saved) {
 		if strings.HasPrefix(n.Path, "/brokers/ids/") || n.Path == "/controller" || n.Path == "/brokers/topics/log" || strings.Contains(n.Path, "delete_replicas") {
 			t.Errorf("%s was loaded", n.Path)
 		}
-		if n.Path == "/config/changes" && n.Created != 42 {
-			t.Errorf("the next notification has the number %d", n.Created)
+		if n.Path == "/config/changes" {
+			next = int(n.Created)
 		}
 	})
+	if next != 42 {
+		t.Errorf("the next notification has the number %d, want 42", next)
+	}
 }
 
 // BenchmarkOpen reads a file and decodes the cluster in it.

@@ -119,6 +119,7 @@ func TestNumericCodesAreFound(t *testing.T) {
 
 func TestNoNumericCodesOutsideTheLists(t *testing.T) {
 	module := os.DirFS(root)
+	files := 0
 	err := fs.WalkDir(module, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil || name == ".":
@@ -129,6 +130,7 @@ func TestNoNumericCodesOutsideTheLists(t *testing.T) {
 				return fs.SkipDir
 			}
 		case strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go") && !slices.Contains(lists, name):
+			files++
 			if codes := numericCodes(parse(t, name, nil)); codes != nil {
 				t.Errorf("%s has the error codes %v as numbers; take them from %s", name, codes, strings.Join(lists, " or "))
 			}
@@ -137,5 +139,8 @@ func TestNoNumericCodesOutsideTheLists(t *testing.T) {
 	})
 	if err != nil {
 		t.Fatal(err)
+	}
+	if files == 0 {
+		t.Error("no source file was found")
 	}
 }

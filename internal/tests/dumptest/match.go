@@ -31,7 +31,11 @@ func Match(t testing.TB, dir string, seen map[string]bool) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, section := range strings.Split("\n"+string(dump), "\nDumping ")[1:] {
+	sections := strings.Split("\n"+string(dump), "\nDumping ")[1:]
+	if len(sections) == 0 {
+		t.Fatalf("the dump in %s names no file", dir)
+	}
+	for _, section := range sections {
 		name, _, _ := strings.Cut(section, "\n")
 		lines := recordLine.FindAllStringSubmatch(section, -1)
 		records, err := metadatalog.Records(filepath.Join(dir, name))

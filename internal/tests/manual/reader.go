@@ -72,8 +72,12 @@ type Reader struct {
 
 // Follow runs the code blocks of text, which is a page or a part of it.
 func (r *Reader) Follow(page, text string) {
+	blocks := codeBlock.FindAllStringSubmatch(text, -1)
+	if len(blocks) == 0 {
+		r.Fatalf("no code block in this part of %s:\n%s", page, text)
+	}
 	compared, previous := 0, ""
-	for _, block := range codeBlock.FindAllStringSubmatch(text, -1) {
+	for _, block := range blocks {
 		language, code := block[1], r.Changes.Replace(block[2])
 		if previous == "text" && language != "text" {
 			r.seen = len(r.watched.Output())

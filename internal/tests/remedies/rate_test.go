@@ -44,6 +44,9 @@ func TestRatesAfterEditsByHand(t *testing.T) {
 			for _, m := range regexp.MustCompile(`--- FAIL: `+recorded.test+`/\S*?seed_(\d+)`).FindAllSubmatch(out, -1) {
 				failed = append(failed, string(m[1]))
 			}
+			if len(failed) == 0 && bytes.Contains(out, []byte("--- FAIL: ")) {
+				t.Fatalf("it failed, but no failing seed was found:\n%s", out[max(0, len(out)-5000):])
+			}
 			failed = slicesx.SortedSet(failed)
 			limit := mostFailures(recorded.failed, recorded.seeds, total)
 			fmt.Printf("%s: %d of %d seeds fail %v; %d of %d are recorded, which allows %d\n", recorded.test, len(failed), total, failed, recorded.failed, recorded.seeds, limit)

@@ -353,7 +353,11 @@ func kafkaControls(t *testing.T, ibp string) {
 
 func wantNoLogsOfOrders(t *testing.T, all []*ourBroker) {
 	for _, b := range all {
-		left, err := filepath.Glob(filepath.Join(filepath.Dir(b.argv[3]), "logs", "orders-*"))
+		logs := filepath.Join(filepath.Dir(b.argv[3]), "logs")
+		if _, err := os.Stat(logs); err != nil {
+			t.Fatal(err)
+		}
+		left, err := filepath.Glob(filepath.Join(logs, "orders-*"))
 		if err != nil || len(left) > 0 && !onlyDeleted(left) {
 			t.Errorf("broker %d keeps %v, %v", b.id, left, err)
 		}

@@ -27,6 +27,9 @@ func examples(t *testing.T, page, language string) (blocks []string) {
 	for _, m := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(read(t, testenv.Root(), page), -1) {
 		blocks = append(blocks, m[1])
 	}
+	if len(blocks) == 0 {
+		t.Fatalf("%s has no block of %s", page, language)
+	}
 	return blocks
 }
 

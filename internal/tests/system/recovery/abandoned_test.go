@@ -132,6 +132,9 @@ func offBroker3(int32, []int) []int { return []int{1, 2} }
 func (c *cluster) holdsAny(topic string, from, to int64) bool {
 	for _, b := range c.brokers[:2] {
 		segments, _ := filepath.Glob(filepath.Join(b.dir, "*", topic+"-?", "*.log"))
+		if len(segments) == 0 {
+			c.Fatalf("no segment of %s in %s", topic, b.dir)
+		}
 		for _, name := range segments {
 			data, err := os.ReadFile(name)
 			if err != nil { // the cleaner is replacing it

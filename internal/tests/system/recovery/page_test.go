@@ -31,6 +31,9 @@ func (o operator) blocks(heading string) (all []string) {
 	for _, block := range shellBlock.FindAllStringSubmatch(text, -1) {
 		all = append(all, block[1])
 	}
+	if len(all) == 0 {
+		o.Fatalf("no code block under the heading %q", heading)
+	}
 	return all
 }
 

@@ -231,6 +231,9 @@ func FuzzRead(f *testing.F) {
 			}
 		}
 	}
+	if len(seeded) == 0 {
+		f.Fatal("no records were found in testdata")
+	}
 	dir := f.TempDir()
 	f.Fuzz(func(t *testing.T, first, second, tail []byte) {
 		log, err := Read(t.Context(), writeLog(dir, encodeBatch(0, pay, first, second), tail), End)
