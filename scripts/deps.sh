@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that the tiers above "make test" need, and lists them first.
+# Installs the Debian packages that the targets beyond "make check" need, and lists them first.
 # Nothing else in this project installs system packages.
 #
 # Exit codes: 0 nothing is missing any more; 3 this is not root on Debian, or apt-get failed.

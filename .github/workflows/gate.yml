@@ -5,7 +5,7 @@ on:
   workflow_call:
     inputs:
       all:
-        description: Run every tier in full, as "make test-all" does
+        description: Run every step in full, as "make test-all" does
         type: boolean
         default: false
 
