@@ -1,4 +1,4 @@
-// Package ctxtime has a sleep that a context can cut short.
+// Package ctxtime sleeps and polls until a context ends.
 package ctxtime
 
 import (

@@ -1,8 +1,9 @@
-package process
+package monitoring
 
 import (
 	"fmt"
 	"math/rand/v2"
+	"time"
 
 	"github.com/sirupsen/logrus"
 
@@ -17,7 +18,7 @@ type EventLog struct {
 	Run  string           // distinguishes this run's lines from those of other writers
 }
 
-// OpenEventLog appends to a file; "" records nothing.
+// OpenEventLog appends to the file at path. With an empty path, nothing is recorded.
 func OpenEventLog(path string, maxSize int64, log logrus.FieldLogger) (*EventLog, error) {
 	if path == "" {
 		return &EventLog{}, nil
@@ -32,6 +33,9 @@ func OpenEventLog(path string, maxSize int64, log logrus.FieldLogger) (*EventLog
 
 // NewRunID returns a random name for a run.
 func NewRunID() string { return fmt.Sprintf("%012x", rand.Uint64()>>16) }
+
+// closeTimeout limits the wait for the disk when a process exits.
+const closeTimeout = time.Second
 
 // Close writes the remaining lines and closes the file.
 func (r *EventLog) Close() {

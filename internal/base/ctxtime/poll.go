@@ -1,4 +1,4 @@
-package process
+package ctxtime
 
 import (
 	"context"
@@ -12,8 +12,8 @@ const (
 )
 
 // Poll calls done until it returns true or an error, or ctx ends.
-// It cuts one pause short when started, which may be nil, is closed.
-func Poll(ctx context.Context, started <-chan struct{}, done func() (bool, error)) error {
+// Closing wake, which may be nil, cuts one pause short.
+func Poll(ctx context.Context, wake <-chan struct{}, done func() (bool, error)) error {
 	pause := minPollInterval
 	for ctx.Err() == nil {
 		if ok, err := done(); ok || err != nil {
@@ -21,8 +21,8 @@ func Poll(ctx context.Context, started <-chan struct{}, done func() (bool, error
 		}
 		select {
 		case <-ctx.Done():
-		case <-started:
-			started = nil
+		case <-wake:
+			wake = nil
 		case <-time.After(pause):
 			pause = min(pause*5/4, MaxPollInterval)
 		}

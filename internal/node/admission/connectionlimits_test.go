@@ -1,4 +1,4 @@
-package process
+package admission
 
 import (
 	"fmt"
@@ -6,19 +6,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
-
-func TestRandomTopicIDs(t *testing.T) {
-	seen := map[kafka.TopicID]bool{}
-	for range 2000 {
-		id := RandomTopicID()
-		if seen[id] || id[6]>>4 != 4 || id[8]>>6 != 2 || strings.HasPrefix(id.String(), "-") {
-			t.Fatalf("bad id %s", id)
-		}
-		seen[id] = true
-	}
-}
 
 func TestInvalidConnectionLimits(t *testing.T) {
 	for _, setting := range []string{"connections.max.idle.ms=0", "socket.request.max.bytes=0", "max.connections.per.ip=0", "max.connections.per.ip=-1",

@@ -1,4 +1,4 @@
-package process
+package zksession
 
 import (
 	"context"
@@ -24,11 +24,11 @@ func RefuseOtherIdentity(ctx context.Context, s *zkstore.Session) error {
 	return err
 }
 
-// closeTimeout limits the wait for a session or an event log when a process exits.
+// closeTimeout limits the wait for ZooKeeper, so that a process can exit during an outage.
 const closeTimeout = time.Second
 
-// CloseSession closes s, which may be nil, without waiting long for ZooKeeper.
-func CloseSession(s *zkstore.Session, log logrus.FieldLogger) {
+// Close closes s, which may be nil, without waiting long for ZooKeeper.
+func Close(s *zkstore.Session, log logrus.FieldLogger) {
 	if s == nil {
 		return
 	}
@@ -42,7 +42,7 @@ func CloseSession(s *zkstore.Session, log logrus.FieldLogger) {
 // ConnectString returns o in the form of zookeeper.connect.
 func ConnectString(o zkstore.Options) string { return strings.Join(o.Servers, ",") + o.Chroot }
 
-// Current forwards to whichever session is in use.
+// Current is a store that outlives session expiry: each call goes to the node's latest session.
 type Current struct {
 	Session *atomic.Pointer[zkstore.Session]
 }

@@ -1,4 +1,4 @@
-package process
+package admission
 
 import (
 	"context"
@@ -18,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
+	"github.com/zkcontroller/zkcontroller/internal/node/zksession"
 	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -44,7 +45,7 @@ type Access struct {
 // StartAccess returns once ACLs and users are loaded. s may be nil.
 func StartAccess(ctx context.Context, s *nodesecurity.Settings, listeners []string, zk zkstore.Options, log logrus.FieldLogger) (*Access, error) {
 	a := &Access{Security: s, zk: zk, log: log, Listeners: map[string]*wire.ServerSecurity{}, changes: NewConfigWatch()}
-	users := accounts.NewCredentials(Current{Session: &a.session}, func(err error) { log.WithError(err).Warn("a SCRAM user cannot log in") })
+	users := accounts.NewCredentials(zksession.Current{Session: &a.session}, func(err error) { log.WithError(err).Warn("a SCRAM user cannot log in") })
 	for _, name := range listeners {
 		if l := s.Server(name); l != nil {
 			l.SCRAMUsers, l.Counters = users.Lookup, &wire.AuthCounters{}
@@ -56,13 +57,13 @@ func StartAccess(ctx context.Context, s *nodesecurity.Settings, listeners []stri
 	}
 	if o := s.Authorizer(); o != nil {
 		policy := acls.Policy{SuperUsers: o.SuperUsers, AllowIfNoACL: o.AllowEveryone}
-		a.Authorizer = authorizer.New(authorizer.Options{Policy: policy, Store: Current{Session: &a.session}, Log: log})
+		a.Authorizer = authorizer.New(authorizer.Options{Policy: policy, Store: zksession.Current{Session: &a.session}, Log: log})
 	}
 	if a.Authorizer == nil && a.users == nil {
 		return a, nil
 	}
 	if err := a.load(ctx); err != nil {
-		CloseSession(a.session.Load(), log)
+		zksession.Close(a.session.Load(), log)
 		return nil, err
 	}
 	ctx, a.stop = context.WithCancel(context.WithoutCancel(ctx))
@@ -75,9 +76,9 @@ func StartAccess(ctx context.Context, s *nodesecurity.Settings, listeners []stri
 
 func (a *Access) load(ctx context.Context) error {
 	if err := a.dial(ctx); err != nil {
-		return nodeerr.AsUnreachable(ConnectString(a.zk), err)
+		return nodeerr.AsUnreachable(zksession.ConnectString(a.zk), err)
 	}
-	if err := RefuseOtherIdentity(ctx, a.session.Load()); err != nil {
+	if err := zksession.RefuseOtherIdentity(ctx, a.session.Load()); err != nil {
 		return err
 	}
 	return a.Reload(ctx)
@@ -146,7 +147,7 @@ func (a *Access) renew(ctx context.Context) {
 	for ctx.Err() == nil {
 		err := a.dial(ctx)
 		if err == nil {
-			a.tasks.Go(func() { CloseSession(old, a.log) })
+			a.tasks.Go(func() { zksession.Close(old, a.log) })
 			a.Authorizer.Reload()
 			return
 		}
@@ -160,7 +161,7 @@ func (a *Access) Close() {
 	if a.stop != nil {
 		a.stop()
 		a.tasks.Wait()
-		CloseSession(a.session.Load(), a.log)
+		zksession.Close(a.session.Load(), a.log)
 	}
 }
 
