@@ -21,8 +21,8 @@ func TestMistakesAreExplained(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := inMemory(t, "2.6", time.Second)
 		r.do("create-topic", "topic=orders&partitions=1")
-		r.check(r.in.Ready(t.Context()))
-		session, end, err := r.in.Session(t.Context())
+		r.check(r.cluster.Ready(t.Context()))
+		session, end, err := r.cluster.Session(t.Context())
 		r.check(err)
 		defer end()
 		secret := zkpaths.EncodeConfig(map[string]string{"SCRAM-SHA-256": "salt=hunter2"})
@@ -71,7 +71,7 @@ func TestMistakesAreExplained(t *testing.T) {
 func TestPreviewIsWhatIsWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := inMemory(t, "3.9", time.Second)
-		r.check(r.in.CreateTopic(t.Context(), cluster.Topic{Name: "with-id", Partitions: 1, Replication: 1}))
+		r.check(r.cluster.CreateTopic(t.Context(), cluster.Topic{Name: "with-id", Partitions: 1, Replication: 1}))
 		for _, c := range [][2]string{
 			{"create-topic", "topic=orders&partitions=9&replication=2&min_isr=2"},
 			{"grow-topic", "topic=orders&partitions=12"},
@@ -99,7 +99,7 @@ func TestLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := inMemory(t, "2.6", time.Second)
 		r.do("create-topic", "topic=orders&min_isr=2")
-		r.check(r.in.Ready(t.Context()))
+		r.check(r.cluster.Ready(t.Context()))
 		for _, acks := range []string{"0", "1", "all"} { // each replaces the one before
 			r.do("load", "topic=orders&rate=10&acks="+acks)
 			testenv.Eventually(r, "records are acknowledged", func() bool { return r.Loads()[0].Acked > 0 })
@@ -138,8 +138,8 @@ func TestTopicsNeedALiveBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := inMemory(t, "2.6", time.Second)
 		r.do("create-topic", "topic=orders&partitions=1")
-		for _, id := range r.in.BrokerIDs() {
-			must(r.in.Fault(t.Context(), brokers.FaultRequest{Broker: id, Op: "kill"}))
+		for _, id := range r.cluster.BrokerIDs() {
+			must(r.cluster.Fault(t.Context(), brokers.FaultRequest{Broker: id, Op: "kill"}))
 		}
 		for action, query := range map[string]string{"create-topic": "topic=new&partitions=1", "grow-topic": "topic=orders&partitions=2"} {
 			if _, err := r.Plan(t.Context(), action, must(url.ParseQuery(query))); err == nil || !strings.Contains(err.Error(), "all brokers are down") {
@@ -153,7 +153,7 @@ func TestPreviewsUseTheDocumentedSpellingsAndWarnOfLosses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := inMemory(t, "2.6", time.Second)
 		r.do("create-topic", "topic=orders&partitions=1&replication=2")
-		r.check(r.in.Ready(t.Context()))
+		r.check(r.cluster.Ready(t.Context()))
 		r.do("kill", "broker=20")
 		if title := r.plan("restart", "broker=20").Title; title != "Start broker 20" {
 			t.Errorf("the title is %q", title)

@@ -28,7 +28,7 @@ const (
 
 // busyCluster is a cluster whose controller can be kept busy.
 type busyCluster struct {
-	*shownCluster
+	*adminCluster
 	b       *testing.B
 	session *zkstore.Session
 	client  *http.Client
@@ -36,7 +36,7 @@ type busyCluster struct {
 }
 
 func startBusy(b *testing.B) *busyCluster {
-	c := &busyCluster{shownCluster: startShown(b, Serve, cluster.Topic{Name: "orders", Partitions: busyPartitions, Replication: 3}), b: b,
+	c := &busyCluster{adminCluster: startWithAdminPort(b, Serve, cluster.Topic{Name: "orders", Partitions: busyPartitions, Replication: 3}), b: b,
 		client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 20}}}
 	var err error
 	c.session, err = zkstore.Dial(b.Context(), zkstore.Options{Servers: []string{"127.0.0.1:2181"}, Dialer: c.z.Dial}, func(zkpaths.Notice) {})
@@ -54,7 +54,7 @@ type loopTime struct {
 func (l loopTime) microsPerEvent() float64 { return l.busy.Seconds() * 1e6 / l.events }
 
 func (c *busyCluster) soFar() (events float64, busy time.Duration) {
-	for _, e := range c.shown.Controller.Events().Events {
+	for _, e := range c.sources.Controller.Events().Events {
 		events, busy = events+float64(e.Count), busy+e.Total
 	}
 	return events, busy
@@ -191,7 +191,7 @@ func BenchmarkStalledReader(b *testing.B) {
 // BenchmarkFullTimeline serves the pages that read the ring when that is full. The bound is that of the first paint.
 func BenchmarkFullTimeline(b *testing.B) {
 	c := startBusy(b)
-	fillRing(c.shown.Events)
+	fillRing(c.sources.Events)
 	for _, path := range []string{"/", "/timeline", "/timeline?topic=orders", "/timeline?partition=orders-7", "/timeline?topic=none",
 		"/timeline?broker=9", "/timeline?kind=error", "/partition/orders-7"} {
 		b.Run(strings.ReplaceAll(path, "/", "_"), func(b *testing.B) {

@@ -13,7 +13,9 @@ import (
 
 // checksHost reports whether the route for records refuses foreign names. A published port may be reached under any
 // name, and no website gets past TLS with client certificates.
-func checksHost(shown cluster.Shown) bool { return shown.PublishedAs == "" && shown.Security == nil }
+func checksHost(sources cluster.AdminSources) bool {
+	return sources.PublishedAs == "" && sources.Security == nil
+}
 
 // checkHost keeps a website from reading records by making its own name resolve to loopback. The dashboard's guard
 // does not suffice, since it goes by the User-Agent, which a page can change.

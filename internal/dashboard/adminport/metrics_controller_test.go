@@ -105,7 +105,7 @@ func TestProbes(t *testing.T) {
 		t.Errorf("code %d: %s", r.Code, r.Body)
 	}
 	r = httptest.NewRecorder()
-	faultHandler(cluster.Shown{})(r, httptest.NewRequest("POST", "/fault", strings.NewReader(`{"brokre":1}`)))
+	faultHandler(cluster.AdminSources{})(r, httptest.NewRequest("POST", "/fault", strings.NewReader(`{"brokre":1}`)))
 	if r.Code != http.StatusBadRequest {
 		t.Errorf("code %d: %s", r.Code, r.Body)
 	}

@@ -23,9 +23,9 @@ func TestManualListsEveryMetric(t *testing.T) {
 	// The fake clock keeps a scrape from timing out, and omitting metrics, on a busy machine.
 	synctest.Test(t, func(t *testing.T) {
 		var routes map[string]http.HandlerFunc
-		startShown(t, func(_ string, shown cluster.Shown, _ logrus.FieldLogger) (_ net.Addr, _ func(), err error) {
-			shown.Logins, shown.Authorizer = map[string]*wire.AuthCounters{"SSL": {}}, new(authorizer.Authorizer)
-			routes, err = newRoutes(shown)
+		startWithAdminPort(t, func(_ string, sources cluster.AdminSources, _ logrus.FieldLogger) (_ net.Addr, _ func(), err error) {
+			sources.Logins, sources.Authorizer = map[string]*wire.AuthCounters{"SSL": {}}, new(authorizer.Authorizer)
+			routes, err = newRoutes(sources)
 			return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}, nil, err
 		}, cluster.Topic{Name: "orders", Partitions: 1, Replication: 2})
 

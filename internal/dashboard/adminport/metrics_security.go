@@ -8,7 +8,7 @@ import (
 
 // securityMetrics collects the authentications and denials of a process. It has no series
 // without a secured listener or an authorizer.
-type securityMetrics struct{ cluster.Shown }
+type securityMetrics struct{ cluster.AdminSources }
 
 // Describe sends nothing: the series depend on the listeners.
 func (securityMetrics) Describe(chan<- *prometheus.Desc) {}

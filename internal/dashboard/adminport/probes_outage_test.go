@@ -17,8 +17,8 @@ import (
 func TestProbesWhileZooKeeperIsAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var routes map[string]http.HandlerFunc
-		c := startShown(t, func(_ string, shown cluster.Shown, _ logrus.FieldLogger) (_ net.Addr, _ func(), err error) {
-			routes, err = newRoutes(shown)
+		c := startWithAdminPort(t, func(_ string, sources cluster.AdminSources, _ logrus.FieldLogger) (_ net.Addr, _ func(), err error) {
+			routes, err = newRoutes(sources)
 			return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}, nil, err
 		}, cluster.Topic{Name: "orders", Partitions: 1, Replication: 2})
 		want := func(path, text string) {
@@ -32,7 +32,7 @@ func TestProbesWhileZooKeeperIsAway(t *testing.T) {
 		time.Sleep(time.Minute)
 		ask(routes["GET /metrics"], requestFor("/metrics")) // its event waits behind that
 		time.Sleep(maxQueueAge + time.Minute)
-		if _, age := c.shown.Controller.Waiting(); age <= maxQueueAge {
+		if _, age := c.sources.Controller.Waiting(); age <= maxQueueAge {
 			t.Errorf("the first event has waited only %v: the test shows nothing", age)
 		}
 		want("/livez", "ok")

@@ -60,8 +60,8 @@ func (p *player) look() *reality {
 	p.server.Look(func(tree *zkserver.Tree) {
 		tree.Walk(func(z zkserver.Saved) { r.znodes[z.Path] = slices.Clone(z.Data) })
 	})
-	for _, id := range p.in.BrokerIDs() {
-		r.brokers[id] = must(p.in.Snapshot(p.Context(), id))
+	for _, id := range p.cluster.BrokerIDs() {
+		r.brokers[id] = must(p.cluster.Snapshot(p.Context(), id))
 	}
 	return r
 }

@@ -180,7 +180,7 @@ func (p *lossProducer) transact(ctx context.Context) {
 		partition := p.rng.Int32N(lossPartitions)
 		p.note(func() { t.partitions[partition] = true })
 		ok = p.turn(ctx, func() bool {
-			if l, _ := p.in.Leadership(kafka.TopicPartition{Topic: lossTopic, Partition: partition}); l.Leader > 0 && p.rng.IntN(4) > 0 {
+			if l, _ := p.cluster.Leadership(kafka.TopicPartition{Topic: lossTopic, Partition: partition}); l.Leader > 0 && p.rng.IntN(4) > 0 {
 				p.leaders[partition] = int32(l.Leader) - 1 // or few transactions would get as far as a commit
 			}
 			return p.add(partition) && p.produce(partition, t)
@@ -256,7 +256,7 @@ type consumed struct {
 
 // read consumes a partition from its start, if the leader in ZooKeeper serves in its present epoch.
 func (r *lossRound) read(tp kafka.TopicPartition, isolation int8) (c consumed, ok bool) {
-	l, _ := r.in.Leadership(tp)
+	l, _ := r.cluster.Leadership(tp)
 	if l.Leader < 0 {
 		return c, false
 	}

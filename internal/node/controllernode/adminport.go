@@ -8,8 +8,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// Shown is what the admin port of any process exposes.
-type Shown struct {
+// AdminSources is what the admin port of any process exposes.
+type AdminSources struct {
 	Controller *Vitals // nil if the process has no controller
 	Events     *timeline.Ring
 	ZooKeeper  zkstore.Options               // how the process reaches ZooKeeper
@@ -25,13 +25,13 @@ type Shown struct {
 }
 
 // WithAccess adds the counters and the security settings to what an admin port exposes.
-func (shown Shown) WithAccess(a *admission.Access) Shown {
-	shown.Authorizer, shown.Logins = a.Authorizer, map[string]*wire.AuthCounters{}
+func (sources AdminSources) WithAccess(a *admission.Access) AdminSources {
+	sources.Authorizer, sources.Logins = a.Authorizer, map[string]*wire.AuthCounters{}
 	for name, l := range a.Listeners {
-		shown.Logins[name] = l.Counters
+		sources.Logins[name] = l.Counters
 	}
 	if a.Security != nil {
-		shown.Security, shown.SecuredNode = a.Security.Admin, a.Security.Secured()
+		sources.Security, sources.SecuredNode = a.Security.Admin, a.Security.Secured()
 	}
-	return shown
+	return sources
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Shown is what the admin port of a process with brokers exposes.
-type Shown struct {
-	controllernode.Shown
+// AdminSources is what the admin port of a process with brokers exposes.
+type AdminSources struct {
+	controllernode.AdminSources
 	Brokers *brokers.Host // nil if the process has no brokers
 	// Fault applies a fault to one of Brokers.
 	Fault func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)
@@ -39,12 +39,12 @@ func Snapshot(ctx context.Context, host *brokers.Host, id kafka.BrokerID) (*brok
 	return resp.State, nil
 }
 
-func (b *Brokers) shown() Shown {
-	base := controllernode.Shown{Events: b.notes.Ring, ZooKeeper: b.o.ZooKeeper}
+func (b *Brokers) adminSources() AdminSources {
+	base := controllernode.AdminSources{Events: b.notes.Ring, ZooKeeper: b.o.ZooKeeper}
 	if len(b.controllers()) > 0 {
 		base.Controller = controllernode.NewVitals(b.controllers)
 	}
-	return Shown{Shown: base.WithAccess(b.access), Brokers: b.Host, Disconnected: b.disconnected,
+	return AdminSources{AdminSources: base.WithAccess(b.access), Brokers: b.Host, Disconnected: b.disconnected,
 		Fault: b.Fault, FaultCount: b.faults.Load, RequestFaults: b.RequestFaults(), Faults: b.Faults()}
 }
 
