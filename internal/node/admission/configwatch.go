@@ -11,15 +11,14 @@ import (
 // ConfigRetry is how long to wait after a poll that failed.
 const ConfigRetry = time.Second
 
-// ConfigWatch follows /config/changes for one broker, like Kafka's
-// ZkNodeChangeNotificationListener. It passes on topic, broker and quota changes and purges old
-// notifications.
+// ConfigWatch follows /config/changes for one node, like Kafka's ZkNodeChangeNotificationListener.
+// ClientQuotas.Poll sets the watch, reads the changes and purges old notifications.
 type ConfigWatch struct {
 	Fired chan struct{} // has one token when the children may have changed
 	feed  adminzk.NotificationListener
 }
 
-// NewConfigWatch returns one that has not fired.
+// NewConfigWatch returns a ConfigWatch that has not fired.
 func NewConfigWatch() *ConfigWatch { return &ConfigWatch{Fired: make(chan struct{}, 1)} }
 
 // Notice is called for every watch that fires; it does not block.

@@ -31,7 +31,7 @@ func NewClientQuotas(o throttling.Options, log logrus.FieldLogger) *ClientQuotas
 	return q
 }
 
-// Start puts the quotas in force before the node serves. If that fails, poll tries again.
+// Start puts the quotas in force before the node serves. If that fails, Poll tries again.
 func (q *ClientQuotas) Start(ctx context.Context, s *zkstore.Session) {
 	if err := q.load(ctx, s); err != nil && ctx.Err() == nil {
 		q.log.WithError(err).Warn("cannot read the client quotas; starting without them")

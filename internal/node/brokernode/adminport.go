@@ -12,7 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// AdminSources is what the admin port of a process with brokers exposes.
+// AdminSources adds emulated brokers and their faults to the sources of an admin port.
 type AdminSources struct {
 	controllernode.AdminSources
 	Brokers *brokers.Host // nil if the process has no brokers
@@ -44,8 +44,15 @@ func (b *Brokers) adminSources() AdminSources {
 	if len(b.controllers()) > 0 {
 		base.Controller = controllernode.NewVitals(b.controllers)
 	}
-	return AdminSources{AdminSources: base.WithAccess(b.access), Brokers: b.Host, Disconnected: b.disconnected,
-		Fault: b.Fault, FaultCount: b.faults.Load, RequestFaults: b.RequestFaults(), Faults: b.Faults()}
+	return AdminSources{
+		AdminSources:  base.WithAccess(b.access),
+		Brokers:       b.Host,
+		Disconnected:  b.disconnected,
+		Fault:         b.Fault,
+		FaultCount:    b.faults.Load,
+		RequestFaults: b.RequestFaults(),
+		Faults:        b.Faults(),
+	}
 }
 
 // brokersRing returns the ring that brokers share with the controllers of their process, or nil.

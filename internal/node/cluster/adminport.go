@@ -9,10 +9,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/monitoring"
 )
 
-// AdminPort serves what a Cluster shows.
+// AdminPort starts the admin port of a Cluster.
 type AdminPort = monitoring.AdminPort[AdminSources]
 
-// AdminSources is all that an admin port can expose.
+// AdminSources adds the in-process cluster to the sources of an admin port.
 type AdminSources struct {
 	brokernode.AdminSources
 	Cluster *Cluster // nil outside a Cluster; it may not be running yet

@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
-// AdminSources is what the admin port of any process exposes.
+// AdminSources has the data sources and security settings that every admin port needs.
 type AdminSources struct {
 	Controller *Vitals // nil if the process has no controller
 	Events     *timeline.Ring
@@ -24,7 +24,7 @@ type AdminSources struct {
 	PublishedAs string
 }
 
-// WithAccess adds the counters and the security settings to what an admin port exposes.
+// WithAccess returns sources with the authorizer, login counters and security settings of a.
 func (sources AdminSources) WithAccess(a *admission.Access) AdminSources {
 	sources.Authorizer, sources.Logins = a.Authorizer, map[string]*wire.AuthCounters{}
 	for name, l := range a.Listeners {

@@ -9,8 +9,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
 )
 
-// AdminPort serves metrics, probes and fault injection at a HOST:PORT. Callers pass it in
-// so that no node depends on Prometheus. S is what the process shows there.
+// AdminPort serves metrics, probes and fault injection at a HOST:PORT. Callers pass it in so that no node depends on
+// Prometheus. S is the AdminSources of the node's package.
 type AdminPort[S any] func(address string, sources S, log logrus.FieldLogger) (at net.Addr, stop func(), err error)
 
 // Open starts the admin port unless address is empty. The returned stop is never nil.
