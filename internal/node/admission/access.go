@@ -84,6 +84,9 @@ func (a *Access) load(ctx context.Context) error {
 	return a.Reload(ctx)
 }
 
+// Session returns the session on which ACLs and users are read, or nil if none is needed.
+func (a *Access) Session() *zkstore.Session { return a.session.Load() }
+
 // Reload reads all ACLs and users.
 func (a *Access) Reload(ctx context.Context) error {
 	if a.Authorizer != nil {

@@ -6,7 +6,10 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
+	"github.com/zkcontroller/zkcontroller/internal/tests/leaks"
 )
+
+func TestMain(m *testing.M) { leaks.Exit(m.Run()) }
 
 func TestInvalidConnectionLimits(t *testing.T) {
 	for _, setting := range []string{"connections.max.idle.ms=0", "socket.request.max.bytes=0", "max.connections.per.ip=0", "max.connections.per.ip=-1",
