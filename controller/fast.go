@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/notes"
+	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/notes"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"

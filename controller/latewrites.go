@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/demotion"
-	"github.com/zkcontroller/zkcontroller/controller/internal/notes"
+	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/demotion"
+	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/notes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"

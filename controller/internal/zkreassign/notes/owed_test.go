@@ -3,7 +3,7 @@ package notes_test
 import (
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/notes"
+	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/notes"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/controller/internal/deletionwait"
+	"github.com/zkcontroller/zkcontroller/controller/internal/zkdeletion/deletionwait"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
 	"github.com/zkcontroller/zkcontroller/kafka"

@@ -6,8 +6,8 @@ import (
 	"github.com/sirupsen/logrus"
 	"github.com/sirupsen/logrus/hooks/test"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/elector/takeover"
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
-	"github.com/zkcontroller/zkcontroller/controller/internal/takeover"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
 	"github.com/zkcontroller/zkcontroller/zkpaths"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/notes"
+	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/notes"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"

@@ -10,8 +10,8 @@ import (
 	"github.com/sirupsen/logrus/hooks/test"
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
+	"github.com/zkcontroller/zkcontroller/controller/internal/dynconfig/unclean"
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
-	"github.com/zkcontroller/zkcontroller/controller/internal/unclean"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
