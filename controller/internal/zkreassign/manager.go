@@ -1,0 +1,96 @@
+package zkreassign
+
+import (
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/controller/internal/edits"
+	"github.com/zkcontroller/zkcontroller/controller/internal/env"
+	"github.com/zkcontroller/zkcontroller/controller/internal/lostdisks"
+	"github.com/zkcontroller/zkcontroller/controller/internal/outbox"
+	"github.com/zkcontroller/zkcontroller/controller/internal/topicnodes"
+	"github.com/zkcontroller/zkcontroller/controller/internal/witness"
+	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
+	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/demotion"
+	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/latewrites"
+	"github.com/zkcontroller/zkcontroller/controller/internal/zkstatemachine"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Manager has the methods of Kafka's controller that reassign partitions.
+type Manager struct {
+	env.Env
+	zkClient              *zkclient.Client
+	outbox                *outbox.Outbox
+	partitionStateMachine *zkstatemachine.PartitionStateMachine
+	replicaStateMachine   *zkstatemachine.ReplicaStateMachine
+	topicNodes            *topicnodes.Store
+	late                  *latewrites.Ledger
+	demotions             *demotion.Tracker
+	outage                *witness.Outage
+	inquiry               *lostdisks.Inquiry
+
+	plan      *edits.Plan
+	planCzxid int64 // of /admin/reassign_partitions when it was last carried out
+	manyMoves bool  // more than fewMoves have started together, and moves have been in progress ever since
+	// setAside has the stored reassignments that could not continue. They are listed, so that they can be canceled.
+	setAside map[kafka.TopicPartition]bool
+
+	pause       time.Time     // earliest flush after a failure
+	flushQueued bool          // a flushTopics is in the queue
+	flushNow    bool          // it is being handled
+	noNotes     *zkpaths.Node // the failover's read, if it showed that there are none
+}
+
+// New returns the Manager of a term.
+func New(e env.Env, zk *zkclient.Client, out *outbox.Outbox, partitions *zkstatemachine.PartitionStateMachine,
+	replicas *zkstatemachine.ReplicaStateMachine, topicNodes *topicnodes.Store, late *latewrites.Ledger,
+	demotions *demotion.Tracker, outage *witness.Outage, inquiry *lostdisks.Inquiry) *Manager {
+	return &Manager{Env: e, zkClient: zk, outbox: out, partitionStateMachine: partitions,
+		replicaStateMachine: replicas, topicNodes: topicNodes, late: late, demotions: demotions, outage: outage,
+		inquiry: inquiry, plan: edits.NewPlan(e.State, e.Problems), setAside: map[kafka.TopicPartition]bool{}}
+}
+
+// fewMoves is the largest number of moves that run one by one, as in Kafka. More share their writes.
+const fewMoves = 16
+
+// moveBatches splits a list into the groups that share their writes.
+func moveBatches[T any](all []T, kafkaOrder bool) [][]T {
+	if len(all) > fewMoves && !kafkaOrder {
+		return [][]T{all}
+	}
+	return slices.Collect(slices.Chunk(all, 1))
+}
+
+// movesStart notes that a group of n moves starts.
+func (rm *Manager) movesStart(n int) {
+	large := n > fewMoves && !rm.Config.Revision1
+	earlierGoesOn := rm.manyMoves && rm.State.AnyMoving()
+	rm.manyMoves = large || earlierGoesOn
+}
+
+// endingBatches is moveBatches for phase B. Moves that started together reach it a few at a time, as each leader
+// reports, and still share their writes.
+func (rm *Manager) endingBatches(ps []*statemachine.Partition) [][]*statemachine.Partition {
+	batches := moveBatches(ps, rm.Config.KafkaOrder)
+	if rm.manyMoves && len(ps) > 0 {
+		batches = [][]*statemachine.Partition{ps}
+	}
+	if rm.manyMoves || len(ps) > fewMoves {
+		// They come from several leaders, and every step would otherwise sort its replicas and requests.
+		slices.SortFunc(ps, func(a, b *statemachine.Partition) int { return a.TopicPartition.Compare(b.TopicPartition) })
+	}
+	return batches
+}
+
+// reusable returns the states that phase U has read if phase A may plan from them, and otherwise nil. Kafka reads them
+// again. So must the flow before 2.4, which may have written since its read.
+func (rm *Manager) reusable(zk zkclient.States) zkclient.States {
+	if rm.Config.KafkaOrder || rm.Config.Policy == reassign.TwelveSteps {
+		return nil
+	}
+	return zk
+}

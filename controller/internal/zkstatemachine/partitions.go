@@ -1,0 +1,222 @@
+// Package zkstatemachine has Kafka's ZkPartitionStateMachine and ZkReplicaStateMachine. They read the state znodes, let package
+// statemachine decide, write the result, and put the requests into the outbox.
+package zkstatemachine
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/controller/internal/dynconfig"
+	"github.com/zkcontroller/zkcontroller/controller/internal/env"
+	"github.com/zkcontroller/zkcontroller/controller/internal/outbox"
+	"github.com/zkcontroller/zkcontroller/controller/internal/record"
+	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
+	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/demotion"
+	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// PartitionStateMachine changes the states of partitions, and elects their leaders.
+type PartitionStateMachine struct {
+	env.Env
+	zkClient            *zkclient.Client
+	outbox              *outbox.Outbox
+	configs             *dynconfig.Watcher
+	replicaStateMachine *ReplicaStateMachine
+	demotions           *demotion.Tracker
+}
+
+// NewPartitionStateMachine returns the PartitionStateMachine of a term.
+func NewPartitionStateMachine(e env.Env, zk *zkclient.Client, out *outbox.Outbox, configs *dynconfig.Watcher,
+	replicas *ReplicaStateMachine, demotions *demotion.Tracker) *PartitionStateMachine {
+	return &PartitionStateMachine{Env: e, zkClient: zk, outbox: out, configs: configs, replicaStateMachine: replicas,
+		demotions: demotions}
+}
+
+// Changed is the result of HandleStateChanges.
+type Changed struct {
+	Done     []statemachine.PartitionChange
+	Failures []statemachine.Failure
+}
+
+// NoElection is the strategy for a change of state that elects nobody.
+const NoElection = statemachine.OfflineElection
+
+// InitializePartitionState gives every partition its first state (spec/controller.md §4.5).
+func (sm *PartitionStateMachine) InitializePartitionState() {
+	sm.State.EachPartition(func(p *statemachine.Partition) {
+		switch {
+		case !p.HasLeadership:
+			sm.loadPartition(p, statemachine.NewPartition)
+		case sm.State.Online(p, p.Leader):
+			sm.loadPartition(p, statemachine.OnlinePartition)
+		default:
+			sm.loadPartition(p, statemachine.OfflinePartition)
+		}
+	})
+}
+
+// HandleStateChanges is Kafka's method of that name. It takes partitions to a state in six steps: read,
+// plan, write, settle, commit, send (spec/controller.md §4.2, §4.6).
+func (sm *PartitionStateMachine) HandleStateChanges(ctx context.Context, ps []*statemachine.Partition, to statemachine.PartitionState, s statemachine.Strategy) (Changed, error) {
+	return sm.tryStateChanges(ctx, ps, to, s, zkclient.MaxRetries)
+}
+
+// tryStateChanges is HandleStateChanges with a limit on the writes that may conflict.
+func (sm *PartitionStateMachine) tryStateChanges(ctx context.Context, ps []*statemachine.Partition, to statemachine.PartitionState, s statemachine.Strategy, tries int) (Changed, error) {
+	var all Changed
+	for round := 0; len(ps) > 0; round++ {
+		if round == tries {
+			all.Failures = append(all.Failures, sm.reportConflicts(ps, to.String())...)
+			break
+		}
+		need := statemachine.NeedState(ps, to)
+		zk, err := sm.zkClient.ReadStates(ctx, need, false)
+		if err != nil {
+			return all, fmt.Errorf("move to %s: %w", to, err)
+		}
+		mayBeUnclean, err := sm.configs.UncleanConfigs(ctx, need, zk, s)
+		if err != nil {
+			return all, fmt.Errorf("move to %s: %w", to, err)
+		}
+		plan := sm.State.PlanPartitions(ps, to, s, zk, mayBeUnclean)
+		out, err := sm.zkClient.Write(ctx, plan.Writes)
+		if err != nil {
+			sm.LeaderLog.Unconfirmed(plan, record.ElectedBy(s), zk)
+			return all, fmt.Errorf("move to %s: %w", to, err)
+		}
+		res := plan.Settle(out)
+		sm.commitPartitions(res, to, s, zk)
+		if round == 0 {
+			all.Done = res.Done
+		} else {
+			all.Done = append(all.Done, res.Done...)
+		}
+		all.Failures = append(all.Failures, res.Failures...)
+		ps = res.Retry
+	}
+	sm.outbox.SendUnlessMerging()
+	return all, nil
+}
+
+// commitPartitions puts settled transitions into memory, the outbox and the log.
+func (sm *PartitionStateMachine) commitPartitions(res statemachine.PartitionResult, to statemachine.PartitionState, s statemachine.Strategy, zk zkclient.States) {
+	sm.demotions.ExpectOldLeaders(res.Done)
+	sm.State.CommitPartitions(res.Done)
+	sm.outbox.TellBrokers(res.Done)
+	sm.StateLog.Partitions(to, record.ElectedBy(s), zk, res)
+}
+
+// reportConflicts logs and returns the failures of partitions that had MaxRetries version conflicts.
+func (sm *PartitionStateMachine) reportConflicts(ps []*statemachine.Partition, to string) []statemachine.Failure {
+	out := make([]statemachine.Failure, len(ps))
+	for i, p := range ps {
+		out[i] = statemachine.Failure{Partition: p.TopicPartition, Broker: kafka.NoLeader, From: p.State.String(), To: to, Err: zkclient.ErrTooManyConflicts}
+	}
+	sm.StateLog.Failures(out)
+	return out
+}
+
+// TriggerOnlinePartitionStateChange is Kafka's method of that name. It elects leaders for the partitions of NeedingLeaders.
+func (sm *PartitionStateMachine) TriggerOnlinePartitionStateChange(ctx context.Context, topic string) error {
+	ps, err := sm.NeedingLeaders(ctx, topic)
+	if err != nil {
+		return err
+	}
+	_, err = sm.HandleStateChanges(ctx, ps, statemachine.OnlinePartition, statemachine.OfflineElection)
+	return err
+}
+
+// NeedingLeaders returns all new and offline partitions, of one topic or of all, that are not being deleted.
+func (sm *PartitionStateMachine) NeedingLeaders(ctx context.Context, topic string) ([]*statemachine.Partition, error) {
+	var ps []*statemachine.Partition
+	for _, t := range sm.State.Topics() {
+		if (topic != "" && t.Name != topic) || sm.State.Queued(t.Name) {
+			continue
+		}
+		for _, p := range t.Partitions() {
+			if p.State == statemachine.NewPartition || p.State == statemachine.OfflinePartition && !sm.State.AwaitsVerification(p) {
+				ps = append(ps, p)
+			}
+		}
+	}
+	return sm.Electable(ctx, ps)
+}
+
+// Electable returns ps without the new partitions whose state znode exists but is unreadable, since creating it
+// would fail. It checks those znodes again, because an operator may have removed them.
+func (sm *PartitionStateMachine) Electable(ctx context.Context, ps []*statemachine.Partition) ([]*statemachine.Partition, error) {
+	if !sm.Damage.Any() {
+		return ps, nil
+	}
+	var damaged []*statemachine.Partition
+	for _, p := range ps {
+		if p.State == statemachine.NewPartition && sm.Damage.StateUnusable(p.TopicPartition) {
+			damaged = append(damaged, p)
+		}
+	}
+	nodes, err := sm.zkClient.Read(ctx, zkclient.ReadsOf(zkpaths.Exists, damaged, zkclient.StatePath, false))
+	if err != nil {
+		return nil, err
+	}
+	out := map[*statemachine.Partition]bool{}
+	for i, p := range damaged {
+		if nodes[i].Code == zkpaths.NoNode {
+			sm.Damage.Forget(zkclient.StatePath(p))
+		} else {
+			out[p] = true
+		}
+	}
+	return slices.DeleteFunc(ps, func(p *statemachine.Partition) bool { return out[p] }), nil
+}
+
+// BumpEpochs raises leader epochs, and takes stale members out of ISRs: brokers whose replica was deleted. It returns
+// the partitions that were written; the others are reported. Unless it is nil, zk has their states, which the step
+// before has just read.
+func (sm *PartitionStateMachine) BumpEpochs(ctx context.Context, ps []*statemachine.Partition, zk zkclient.States) (bumped []*statemachine.Partition, err error) {
+	for round := 0; len(ps) > 0; round++ {
+		if round == zkclient.MaxRetries {
+			sm.reportConflicts(ps, "a higher leader epoch")
+			break
+		}
+		if round > 0 || zk == nil {
+			if zk, err = sm.zkClient.ReadStates(ctx, ps, false); err != nil {
+				return bumped, err
+			}
+		}
+		plan := sm.State.PlanBumps(ps, zk)
+		out, err := sm.zkClient.Write(ctx, plan.Writes)
+		if err != nil {
+			return bumped, err
+		}
+		res := plan.Settle(out)
+		for _, ch := range res.Done {
+			ch.Partition.SetLeadership(*ch.Leadership)
+			bumped = append(bumped, ch.Partition)
+		}
+		sm.StateLog.Partitions(statemachine.OnlinePartition, record.EpochBump, zk, res)
+		ps = res.Retry
+	}
+	return bumped, nil
+}
+
+// BumpAndTellBrokers is BumpEpochs followed by a LeaderAndIsr for all replicas.
+func (sm *PartitionStateMachine) BumpAndTellBrokers(ctx context.Context, ps []*statemachine.Partition) ([]*statemachine.Partition, error) {
+	bumped, err := sm.BumpEpochs(ctx, ps, nil)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range bumped {
+		sm.outbox.AddLeaderAndISR(p, p.Leadership, p.Assignment.Replicas, false)
+	}
+	return bumped, nil
+}
+
+// loadPartition is loadReplica for a partition.
+func (sm *PartitionStateMachine) loadPartition(p *statemachine.Partition, state statemachine.PartitionState) {
+	sm.StateLog.Partition(p, state, transition.Loaded)
+	p.State = state
+}
