@@ -93,8 +93,7 @@ type scripted struct {
 	witnesses *scriptedWitnesses
 
 	// Of the last controller.
-	doubtful func() []decide.DoubtfulMember
-	records  []controller.Record
+	records []controller.Record
 }
 
 func newScripted(t *testing.T) *scripted {
@@ -108,7 +107,7 @@ func newScripted(t *testing.T) *scripted {
 		onAwait:    func() {},
 	}
 	own := private.Open(&s.Options.Private)
-	own.Disks, own.Witnesses, own.DoubtfulMembers = s.disks, s.witnesses, &s.doubtful
+	own.Disks, own.Witnesses = s.disks, s.witnesses
 	s.failOver()
 	return s
 }

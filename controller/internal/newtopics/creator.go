@@ -10,12 +10,14 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/env"
 	"github.com/zkcontroller/zkcontroller/controller/internal/outbox"
 	"github.com/zkcontroller/zkcontroller/controller/internal/record"
+	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
+	"github.com/zkcontroller/zkcontroller/controller/internal/statelog"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -25,19 +27,29 @@ import (
 
 // Creator writes new topics.
 type Creator struct {
-	env.Env
-	zkClient              *zkclient.Client
-	outbox                *outbox.Outbox
-	partitionStateMachine *zkstatemachine.PartitionStateMachine
-	replicaStateMachine   *zkstatemachine.ReplicaStateMachine
-	topicWatches          *Watches
+	CreatorDeps
+}
+
+// CreatorDeps is all that the Creator can reach.
+type CreatorDeps struct {
+	Settings              *settings.Settings
+	State                 *statemachine.Context
+	ZKClient              *zkclient.Client
+	Outbox                *outbox.Outbox
+	PartitionStateMachine *zkstatemachine.PartitionStateMachine
+	ReplicaStateMachine   *zkstatemachine.ReplicaStateMachine
+	TopicWatches          *Watches
+
+	Log       logrus.FieldLogger
+	Repeats   *logging.Repeats
+	StateLog  *statelog.Logger
+	LeaderLog *statelog.Leaders
+	Recorder  *record.Recorder
 }
 
 // NewCreator returns the Creator of a term.
-func NewCreator(e env.Env, zk *zkclient.Client, out *outbox.Outbox, partitions *zkstatemachine.PartitionStateMachine,
-	replicas *zkstatemachine.ReplicaStateMachine, topicWatches *Watches) *Creator {
-	return &Creator{Env: e, zkClient: zk, outbox: out, partitionStateMachine: partitions,
-		replicaStateMachine: replicas, topicWatches: topicWatches}
+func NewCreator(d CreatorDeps) *Creator {
+	return &Creator{CreatorDeps: d}
 }
 
 // Planned is a topic that passed the checks so far.
@@ -55,7 +67,7 @@ func (cr *Creator) CheckAbsent(ctx context.Context, planned []Planned, rows []ev
 	if validate {
 		reads = append(reads, zkclient.ReadsOf(zkpaths.Exists, planned, func(p Planned) string { return zkpaths.TopicPath(p.Name) }, false)...)
 	}
-	nodes, err := cr.zkClient.Read(ctx, reads)
+	nodes, err := cr.ZKClient.Read(ctx, reads)
 	if err != nil {
 		return planned, err
 	}
@@ -95,13 +107,13 @@ type draft struct {
 func (cr *Creator) Create(ctx context.Context, planned []Planned, rows []events.NewTopicResult) (created, stepwise []Planned, err error) {
 	var drafts []draft
 	for _, p := range planned {
-		if cr.Config.KafkaOrder || cr.Config.Revision1 && 2*len(p.Node.Partitions) > maxTransactionOps { // even if few get a state
+		if cr.Settings.KafkaOrder || cr.Settings.Legacy.CreateLargeTopicsStepwise && 2*len(p.Node.Partitions) > maxTransactionOps { // even if few get a state
 			stepwise = append(stepwise, p)
 			continue
 		}
 		d := cr.draftTopic(p)
-		if len(d.rest) > 0 && cr.Config.Revision1 {
-			cr.partitionStateMachine.ForgetStates(p.Name)
+		if len(d.rest) > 0 && cr.Settings.Legacy.CreateLargeTopicsStepwise {
+			cr.PartitionStateMachine.ForgetStates(p.Name)
 			stepwise = append(stepwise, p)
 			continue
 		}
@@ -162,7 +174,7 @@ func (cr *Creator) writeDrafts(ctx context.Context, drafts []draft, rows []event
 			}
 			if err != nil {
 				for _, d := range append(group, drafts...) {
-					cr.partitionStateMachine.ForgetStates(d.Name)
+					cr.PartitionStateMachine.ForgetStates(d.Name)
 				}
 				return created, err
 			}
@@ -175,7 +187,7 @@ func (cr *Creator) writeDrafts(ctx context.Context, drafts []draft, rows []event
 			group = cr.withoutFailed(group, failed, out, rows)
 		}
 	}
-	cr.outbox.SendUnlessMerging()
+	cr.Outbox.SendUnlessMerging()
 	return created, nil
 }
 
@@ -188,11 +200,11 @@ func (cr *Creator) transact(ctx context.Context, group []draft) (out []zkpaths.O
 	}
 	for range zkclient.MaxRetries {
 		cr.LeaderLog.Flush()
-		out, err = cr.zkClient.Session.Transact(ctx, writes)
+		out, err = cr.ZKClient.Transact(ctx, writes)
 		if !errors.Is(err, zkpaths.ErrUnknownOutcome) {
 			break
 		}
-		cr.topicWatches.doubt(group)
+		cr.TopicWatches.doubt(group)
 		applied, err := cr.draftsApplied(ctx, group)
 		if !applied {
 			cr.logUnconfirmed(group)
@@ -208,7 +220,7 @@ func (cr *Creator) transact(ctx context.Context, group []draft) (out []zkpaths.O
 		cr.logUnconfirmed(group)
 		return nil, 0, err
 	}
-	cr.Rec.Writes(writes, out)
+	cr.Recorder.Writes(writes, out)
 	switch out[0].Code {
 	case zkpaths.BadVersion:
 		return nil, 0, zkpaths.ErrControllerMoved
@@ -234,7 +246,7 @@ func (cr *Creator) logUnconfirmed(group []draft) {
 // topic ids, another client may have written the same payload, but not in one transaction with the configuration.
 func (cr *Creator) draftsApplied(ctx context.Context, group []draft) (bool, error) {
 	reads := zkclient.ReadsOf(zkpaths.GetData, group, func(d draft) string { return zkpaths.TopicPath(d.Name) }, false)
-	nodes, err := cr.zkClient.Read(ctx, append(reads, zkpaths.Read{Op: zkpaths.Exists, Path: zkpaths.TopicConfigPath(group[0].Name)}))
+	nodes, err := cr.ZKClient.Read(ctx, append(reads, zkpaths.Read{Op: zkpaths.Exists, Path: zkpaths.TopicConfigPath(group[0].Name)}))
 	if err != nil {
 		return false, err
 	}
@@ -267,7 +279,7 @@ func (cr *Creator) withoutFailed(group []draft, failed int, out []zkpaths.Outcom
 		default:
 			rows[d.Row].RowError = apierror.Row(kafka.UnknownServerError, "%v", out[failed].Error(w.Path))
 		}
-		cr.partitionStateMachine.ForgetStates(d.Name)
+		cr.PartitionStateMachine.ForgetStates(d.Name)
 		return slices.Delete(group, i, i+1)
 	}
 	return nil
@@ -277,7 +289,7 @@ func (cr *Creator) withoutFailed(group []draft, failed int, out []zkpaths.Outcom
 // batch. Its errors end the term, and the next controller creates the states that are missing.
 func (cr *Creator) commitDrafts(ctx context.Context, group []draft, out []zkpaths.Outcome) error {
 	for i, d := range group {
-		rest, err := cr.zkClient.Write(ctx, d.rest)
+		rest, err := cr.ZKClient.Write(ctx, d.rest)
 		if err != nil {
 			cr.logUnconfirmed(group[i:])
 			return err
@@ -287,9 +299,9 @@ func (cr *Creator) commitDrafts(ctx context.Context, group []draft, out []zkpath
 		out = out[len(d.writes):]
 		cr.setReplicasOf(d, statemachine.NewReplica)
 		cr.State.CommitPartitions(res.Done)
-		delete(cr.topicWatches.inDoubt, d.Name)
-		cr.topicWatches.armLater(d)
-		cr.outbox.TellBrokers(res.Done)
+		delete(cr.TopicWatches.inDoubt, d.Name)
+		cr.TopicWatches.armLater(d)
+		cr.Outbox.TellBrokers(res.Done)
 		cr.StateLog.Partitions(statemachine.OnlinePartition, record.FirstLeader, nil, res)
 		cr.setReplicasOf(d, statemachine.OnlineReplica)
 	}
@@ -299,7 +311,7 @@ func (cr *Creator) commitDrafts(ctx context.Context, group []draft, out []zkpath
 func (cr *Creator) setReplicasOf(d draft, to statemachine.ReplicaState) {
 	for _, p := range d.topic.Partitions() {
 		for _, id := range p.Assignment.Replicas {
-			cr.replicaStateMachine.SetReplica(statemachine.Replica{Partition: p, Broker: id}, to)
+			cr.ReplicaStateMachine.SetReplica(statemachine.Replica{Partition: p, Broker: id}, to)
 		}
 	}
 }
@@ -322,7 +334,7 @@ func (cr *Creator) writeNewTopics(ctx context.Context, planned []Planned, rows [
 // writeNewTopic writes the configuration and then the assignment (spec/admin-api.md §2). The topic must never
 // exist with a configuration left by an earlier one, and one that exists already must keep its own.
 func (cr *Creator) writeNewTopic(ctx context.Context, p Planned) (refused, err error) {
-	found, err := cr.zkClient.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.TopicConfigPath(p.Name)}, {Op: zkpaths.Exists, Path: zkpaths.TopicPath(p.Name)}})
+	found, err := cr.ZKClient.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.TopicConfigPath(p.Name)}, {Op: zkpaths.Exists, Path: zkpaths.TopicPath(p.Name)}})
 	if err != nil {
 		return nil, err
 	}
@@ -330,7 +342,7 @@ func (cr *Creator) writeNewTopic(ctx context.Context, p Planned) (refused, err e
 		return topicplan.Exists(p.Name), nil
 	}
 	for i, w := range zkpaths.CreateTopic(p.Name, p.Node, p.Config, found[0].Code == zkpaths.OK) {
-		out, err := cr.zkClient.Write(ctx, []zkpaths.Write{w})
+		out, err := cr.ZKClient.Write(ctx, []zkpaths.Write{w})
 		switch {
 		case err != nil:
 			return nil, err

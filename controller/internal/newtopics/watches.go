@@ -6,7 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/env"
+	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
+	"github.com/zkcontroller/zkcontroller/controller/internal/timers"
 	"github.com/zkcontroller/zkcontroller/controller/internal/topicnodes"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
 	"github.com/zkcontroller/zkcontroller/events"
@@ -16,8 +17,7 @@ import (
 
 // Watches tracks the postponed watches.
 type Watches struct {
-	env.Env
-	zkClient *zkclient.Client
+	WatchDeps
 
 	unarmed []unarmedTopic
 	inDoubt map[string]bool // topics that a transaction of unknown outcome may have created, with their states
@@ -27,9 +27,17 @@ type Watches struct {
 	unknown int             // children of /brokers/topics that were not known topics at the last listing
 }
 
+// WatchDeps is all that the Watches can reach.
+type WatchDeps struct {
+	Settings *settings.Settings
+	State    *statemachine.Context
+	Timers   *timers.Scheduler
+	ZKClient *zkclient.Client
+}
+
 // NewWatches returns the Watches of a term.
-func NewWatches(e env.Env, zk *zkclient.Client) *Watches {
-	return &Watches{Env: e, zkClient: zk}
+func NewWatches(d WatchDeps) *Watches {
+	return &Watches{WatchDeps: d}
 }
 
 // armDelay postpones the watches on topics that the controller created, so that a burst sets them together. No
@@ -65,7 +73,7 @@ func (w *Watches) armLater(d draft) {
 
 // PostponeAfterCreation postpones the listing if the controller has just created topics, and has just listed them.
 func (w *Watches) PostponeAfterCreation() bool {
-	if w.Config.KafkaOrder || len(w.unarmed) == 0 || w.Config.Now().Sub(w.listed) >= armDelay {
+	if w.Settings.KafkaOrder || len(w.unarmed) == 0 || w.Settings.Now().Sub(w.listed) >= armDelay {
 		return false
 	}
 	w.postponeListing()
@@ -89,13 +97,13 @@ const (
 // number of children of /brokers/topics. It counts them again after armDelay.
 func (w *Watches) PostponeByCount(ctx context.Context) (bool, error) {
 	known := len(w.State.Topics())
-	if w.Config.KafkaOrder || known < manyTopics || known == w.known {
+	if w.Settings.KafkaOrder || known < manyTopics || known == w.known {
 		return false, nil
 	}
-	if w.Config.Now().Sub(w.listed) >= time.Duration(known)*burstPerTopic {
+	if w.Settings.Now().Sub(w.listed) >= time.Duration(known)*burstPerTopic {
 		return false, nil
 	}
-	n, err := w.zkClient.ReadOne(ctx, zkpaths.Exists, zkpaths.BrokerTopics, false)
+	n, err := w.ZKClient.ReadOne(ctx, zkpaths.Exists, zkpaths.BrokerTopics, false)
 	if err != nil || n.Code != zkpaths.OK || int(n.Stat.NumChildren) != known+w.unknown {
 		return false, err
 	}
@@ -105,7 +113,7 @@ func (w *Watches) PostponeByCount(ctx context.Context) (bool, error) {
 }
 
 // BeginListing and EndListing surround each listing of /brokers/topics, whose children are names.
-func (w *Watches) BeginListing() { w.listed = w.Config.Now() }
+func (w *Watches) BeginListing() { w.listed = w.Settings.Now() }
 
 func (w *Watches) EndListing(names []string) {
 	w.list, w.known = false, len(w.State.Topics())
@@ -118,7 +126,7 @@ func (w *Watches) ListingWaits() bool { return w.list }
 // ReadUnarmed reads and watches the topics created since the last call. Pass each result to TakeUnarmed, in order.
 func (w *Watches) ReadUnarmed(ctx context.Context) ([]zkpaths.Node, error) {
 	w.unarmed = slices.DeleteFunc(w.unarmed, func(u unarmedTopic) bool { return w.State.Topic(u.Name) != u.Topic })
-	return w.zkClient.Read(ctx, zkclient.ReadsOf(zkpaths.GetData, w.unarmed, func(u unarmedTopic) string { return zkpaths.TopicPath(u.Name) }, true))
+	return w.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.GetData, w.unarmed, func(u unarmedTopic) string { return zkpaths.TopicPath(u.Name) }, true))
 }
 
 // TakeUnarmed returns the topic that n was read for, and whether its znode was deleted meanwhile.

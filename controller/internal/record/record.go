@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/outcome"
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
@@ -36,7 +37,7 @@ type Record struct {
 
 	Problems        []problem.Problem `json:"problems,omitempty"` // what it refused, ignored or waits for
 	OmittedProblems int               `json:"omitted_problems,omitempty"`
-	Result          *problem.Result   `json:"result,omitempty"` // how a watch has ended, unless Problems or Error say that
+	Result          *outcome.Result   `json:"result,omitempty"` // how a watch has ended, unless Problems or Error say that
 
 	Reassigned int `json:"reassigned,omitempty"` // how many partitions have reached their target replicas
 

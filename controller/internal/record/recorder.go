@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/controller/internal/outcome"
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
@@ -115,7 +116,7 @@ func (r *Recorder) End(active bool, problems []problem.Problem, omittedProblems 
 	r.now, r.notable = Record{}, 0
 }
 
-func (r *Recorder) Result(result problem.Result) { r.now.Result = &result }
+func (r *Recorder) Result(result outcome.Result) { r.now.Result = &result }
 
 func (r *Recorder) AnyRequest() bool { return len(r.now.Requests) > 0 }
 

@@ -62,7 +62,7 @@ func (m *Manager) knownTrees(names []string) (paths, unknown []string) {
 	var tops []string
 	for _, name := range names {
 		t := m.State.Topic(name)
-		if t == nil || len(t.Partitions()) == 0 || m.Config.KafkaOrder ||
+		if t == nil || len(t.Partitions()) == 0 || m.Settings.KafkaOrder ||
 			slices.ContainsFunc(t.Partitions(), func(p *statemachine.Partition) bool { return !p.HasLeadership }) {
 			unknown = append(unknown, name)
 			continue
@@ -84,7 +84,7 @@ type leftover struct {
 // deletePaths deletes znodes in order and returns those that remain. Failures outside /brokers/topics are reported
 // here, because they are not retried.
 func (m *Manager) deletePaths(ctx context.Context, paths []string) ([]leftover, error) {
-	out, err := m.zkClient.Write(ctx, slicesx.Map(paths, zkclient.DeleteOf))
+	out, err := m.ZKClient.Write(ctx, slicesx.Map(paths, zkclient.DeleteOf))
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (m *Manager) descendants(ctx context.Context, roots []string) ([]string, er
 	}
 	for len(level) > 0 {
 		all = append(all, level...)
-		nodes, err := m.zkClient.Read(ctx, zkclient.ReadsOf(zkpaths.GetChildren, level, func(f found) string { return f.path }, false))
+		nodes, err := m.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.GetChildren, level, func(f found) string { return f.path }, false))
 		if err != nil {
 			return nil, err
 		}

@@ -7,8 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/env"
 	"github.com/zkcontroller/zkcontroller/controller/internal/lostdisks"
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
+	"github.com/zkcontroller/zkcontroller/controller/internal/record"
+	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
+	"github.com/zkcontroller/zkcontroller/controller/internal/timers"
 	"github.com/zkcontroller/zkcontroller/controller/internal/witness"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign"
@@ -22,24 +25,31 @@ import (
 
 // Guard has no effect without Disks.
 type Guard struct {
-	env.Env
-	disks                 Disks
-	inquiry               *lostdisks.Inquiry
-	unaskable             *lostdisks.Unaskable
-	witness               *witness.Wait
-	outage                *witness.Outage
-	zkClient              *zkclient.Client
-	partitionStateMachine *zkstatemachine.PartitionStateMachine
-	replicaStateMachine   *zkstatemachine.ReplicaStateMachine
-	reassignments         *zkreassign.Manager
+	Deps
+}
+
+// Deps is all that the Guard can reach.
+type Deps struct {
+	Settings              *settings.Settings
+	State                 *statemachine.Context
+	Timers                *timers.Scheduler
+	ZKClient              *zkclient.Client
+	PartitionStateMachine *zkstatemachine.PartitionStateMachine
+	ReplicaStateMachine   *zkstatemachine.ReplicaStateMachine
+	Reassignments         *zkreassign.Manager
+	Witness               *witness.Wait
+	Outage                *witness.Outage
+	Disks                 Disks
+	LostDisks             *lostdisks.Inquiry
+	Unaskable             *lostdisks.Unaskable
+
+	Problems *problem.Reporter
+	Recorder *record.Recorder
 }
 
 // New returns the Guard of a term.
-func New(e env.Env, disks Disks, inquiry *lostdisks.Inquiry, unaskable *lostdisks.Unaskable, wait *witness.Wait,
-	outage *witness.Outage, zk *zkclient.Client, partitions *zkstatemachine.PartitionStateMachine,
-	replicas *zkstatemachine.ReplicaStateMachine, reassignments *zkreassign.Manager) *Guard {
-	return &Guard{Env: e, disks: disks, inquiry: inquiry, unaskable: unaskable, witness: wait, outage: outage,
-		zkClient: zk, partitionStateMachine: partitions, replicaStateMachine: replicas, reassignments: reassignments}
+func New(d Deps) *Guard {
+	return &Guard{Deps: d}
 }
 
 // Disks asks brokers what their log directories hold. Package dedicated implements it.
@@ -73,11 +83,11 @@ const disksPatience = 10 * time.Second
 
 // AskForFolders makes new registrations unverified, and asks their brokers.
 func (g *Guard) AskForFolders(brokers []kafka.Broker) {
-	if !g.Config.GuardsDisks {
+	if !g.Settings.GuardsDisks {
 		return
 	}
-	for _, b := range g.inquiry.Registered(brokers) {
-		g.disks.AskDisks(b, decide.WhichLackFolders, disksDescribed{})
+	for _, b := range g.LostDisks.Registered(brokers) {
+		g.Disks.AskDisks(b, decide.WhichLackFolders, disksDescribed{})
 	}
 }
 
@@ -88,8 +98,8 @@ func (g *Guard) AwaitFolders(ids []kafka.BrokerID) (verified []kafka.BrokerID) {
 	if len(unverified) == 0 {
 		return ids
 	}
-	g.witness.WithdrawEarly() // a broker that has just registered would get that question during the wait
-	g.disks.AwaitDisks(unverified)
+	g.Witness.WithdrawEarly() // a broker that has just registered would get that question during the wait
+	g.Disks.AwaitDisks(unverified)
 	late := kafka.Without(unverified, g.Verify(unverified))
 	if len(late) > 0 {
 		g.restartPatience()
@@ -101,24 +111,24 @@ func (g *Guard) AwaitFolders(ids []kafka.BrokerID) (verified []kafka.BrokerID) {
 func (g *Guard) Verify(ids []kafka.BrokerID) (verified []kafka.BrokerID) {
 	var answers []decide.DiskAnswer
 	for _, id := range ids {
-		about, open := g.inquiry.FolderQuestion(id)
+		about, open := g.LostDisks.FolderQuestion(id)
 		if !open {
 			continue
 		}
 		if answer, ok := g.takeAnswer(id, about); ok {
-			g.inquiry.SetFolders(id, about, answer)
+			g.LostDisks.SetFolders(id, about, answer)
 			verified, answers = append(verified, id), append(answers, answer)
 		}
 	}
-	g.unaskable.Report(g.Problems, answers)
+	g.Unaskable.Report(g.Problems, answers)
 	return verified
 }
 
 // takeAnswer returns a broker's answer if there is one, and records it for a replay.
 func (g *Guard) takeAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (decide.DiskAnswer, bool) {
-	answer, ok := g.disks.DiskAnswer(id, about)
+	answer, ok := g.Disks.DiskAnswer(id, about)
 	if ok {
-		g.Rec.DiskAnswer(answer)
+		g.Recorder.DiskAnswer(answer)
 	}
 	return answer, ok
 }
@@ -126,12 +136,12 @@ func (g *Guard) takeAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (dec
 // TakeRecordAnswers takes what brokers have said about their records. ReleaseMissing acts on it.
 func (g *Guard) TakeRecordAnswers() {
 	for _, id := range g.State.BrokerIDs() {
-		about, open := g.inquiry.RecordQuestion(id)
+		about, open := g.LostDisks.RecordQuestion(id)
 		if !open {
 			continue
 		}
 		if answer, ok := g.takeAnswer(id, about); ok {
-			g.inquiry.SetRecords(id, answer)
+			g.LostDisks.SetRecords(id, answer)
 		}
 	}
 }
@@ -144,7 +154,7 @@ func (g *Guard) restartPatience() {
 
 func (g *Guard) OnDisksOverdue(_ context.Context, e disksOverdue) error {
 	g.Timers.Cancel(e)
-	g.inquiry.ReportUnverified()
+	g.LostDisks.ReportUnverified()
 	return nil
 }
 
@@ -160,32 +170,32 @@ func (g *Guard) WithoutWithheld(rs []statemachine.Replica) []statemachine.Replic
 // ReleaseMissing lets brokers create the folders that can do no harm any more. It follows every event, since many can
 // give a partition a leader.
 func (g *Guard) ReleaseMissing(ctx context.Context) error {
-	if !g.Config.GuardsDisks || g.witness.HoldsAll() {
+	if !g.Settings.GuardsDisks || g.Witness.HoldsAll() {
 		return nil
 	}
-	review := g.inquiry.Review()
+	review := g.LostDisks.Review()
 	for _, b := range review.Ask {
-		g.disks.AskDisks(b, decide.WhichLackRecords, disksDescribed{})
+		g.Disks.AskDisks(b, decide.WhichLackRecords, disksDescribed{})
 		g.restartPatience()
 	}
-	configs, err := g.zkClient.Read(ctx, review.Reads)
+	configs, err := g.ZKClient.Read(ctx, review.Reads)
 	if err != nil {
 		return err
 	}
-	released, startEmpty := g.inquiry.Release(review, configs)
-	if err := g.replicaStateMachine.HandleStateChanges(ctx, zkstatemachine.AbleTo(released, statemachine.OnlineReplica), statemachine.OnlineReplica); err != nil {
+	released, startEmpty := g.LostDisks.Release(review, configs)
+	if err := g.ReplicaStateMachine.HandleStateChanges(ctx, zkstatemachine.AbleTo(released, statemachine.OnlineReplica), statemachine.OnlineReplica); err != nil {
 		return err
 	}
 	if len(startEmpty) == 0 {
 		answersExpected := g.Timers.Pending(disksOverdue{})
-		g.inquiry.ReportWaits(answersExpected)
+		g.LostDisks.ReportWaits(answersExpected)
 		return nil
 	}
-	g.inquiry.ReportEmptyStart(startEmpty)
-	if err := g.partitionStateMachine.TriggerOnlinePartitionStateChange(ctx, ""); err != nil {
+	g.LostDisks.ReportEmptyStart(startEmpty)
+	if err := g.PartitionStateMachine.TriggerOnlinePartitionStateChange(ctx, ""); err != nil {
 		return err
 	}
-	if err := g.reassignments.MaybeCompleteReassignment(ctx, zkstatemachine.PartitionsOf(startEmpty)); err != nil {
+	if err := g.Reassignments.MaybeCompleteReassignment(ctx, zkstatemachine.PartitionsOf(startEmpty)); err != nil {
 		return err
 	}
 	return g.ReleaseMissing(ctx) // the other replicas of these partitions have a leader now
@@ -195,21 +205,13 @@ func (g *Guard) ReleaseMissing(ctx context.Context) error {
 // failures of the event, or a move could end in favor of a dead broker.
 func (g *Guard) ContinueMovesWithout(ctx context.Context, dead []kafka.BrokerID) error {
 	ids := slicesx.Filter(dead, g.State.Unverified)
-	if len(ids) == 0 || g.outage.Lasts() {
+	if len(ids) == 0 || g.Outage.Lasts() {
 		return nil
 	}
-	return g.reassignments.MaybeResumeReassignments(ctx, ids)
+	return g.Reassignments.MaybeResumeReassignments(ctx, ids)
 }
-
-func (g *Guard) ForgetBroker(id kafka.BrokerID) { g.inquiry.Forget(id) }
-
-func (g *Guard) WarnOfLeaving() { g.inquiry.WarnOfLeaving() }
-
-func (g *Guard) DoubtfulMembers() []decide.DoubtfulMember { return g.inquiry.DoubtfulMembers() }
-
-func (g *Guard) CountMissing() []decide.MissingReplicas { return g.inquiry.CountMissing() }
 
 // MissingOn returns the brokers' replicas that have no folder, and can go offline.
 func (g *Guard) MissingOn(ids []kafka.BrokerID) []statemachine.Replica {
-	return zkstatemachine.AbleTo(g.inquiry.MissingOn(ids), statemachine.OfflineReplica)
+	return zkstatemachine.AbleTo(g.LostDisks.MissingOn(ids), statemachine.OfflineReplica)
 }

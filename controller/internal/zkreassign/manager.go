@@ -4,16 +4,26 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
 	"github.com/zkcontroller/zkcontroller/controller/internal/edits"
-	"github.com/zkcontroller/zkcontroller/controller/internal/env"
+	"github.com/zkcontroller/zkcontroller/controller/internal/explain"
 	"github.com/zkcontroller/zkcontroller/controller/internal/lostdisks"
 	"github.com/zkcontroller/zkcontroller/controller/internal/outbox"
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
+	"github.com/zkcontroller/zkcontroller/controller/internal/record"
+	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
+	"github.com/zkcontroller/zkcontroller/controller/internal/statelog"
+	"github.com/zkcontroller/zkcontroller/controller/internal/timers"
 	"github.com/zkcontroller/zkcontroller/controller/internal/topicnodes"
 	"github.com/zkcontroller/zkcontroller/controller/internal/witness"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/demotion"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/latewrites"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkstatemachine"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -22,16 +32,7 @@ import (
 
 // Manager has the methods of Kafka's controller that reassign partitions.
 type Manager struct {
-	env.Env
-	zkClient              *zkclient.Client
-	outbox                *outbox.Outbox
-	partitionStateMachine *zkstatemachine.PartitionStateMachine
-	replicaStateMachine   *zkstatemachine.ReplicaStateMachine
-	topicNodes            *topicnodes.Store
-	late                  *latewrites.Ledger
-	demotions             *demotion.Tracker
-	outage                *witness.Outage
-	inquiry               *lostdisks.Inquiry
+	Deps
 
 	plan      *edits.Plan
 	planCzxid int64 // of /admin/reassign_partitions when it was last carried out
@@ -45,13 +46,35 @@ type Manager struct {
 	noNotes     *zkpaths.Node // the failover's read, if it showed that there are none
 }
 
+// Deps is all that the Manager can reach.
+type Deps struct {
+	Settings              *settings.Settings
+	State                 *statemachine.Context
+	Queue                 interface{ Put(events.Event) }
+	Timers                *timers.Scheduler
+	ZKClient              *zkclient.Client
+	Outbox                *outbox.Outbox
+	PartitionStateMachine *zkstatemachine.PartitionStateMachine
+	ReplicaStateMachine   *zkstatemachine.ReplicaStateMachine
+	TopicNodes            *topicnodes.Store
+	LateWrites            *latewrites.Ledger
+	Demotions             *demotion.Tracker
+	Outage                *witness.Outage
+	LostDisks             *lostdisks.Inquiry
+	Damage                *damage.Znodes
+
+	Log       logrus.FieldLogger
+	Repeats   *logging.Repeats
+	Problems  *problem.Reporter
+	Explain   *explain.Explainer
+	StateLog  *statelog.Logger
+	LeaderLog *statelog.Leaders
+	Recorder  *record.Recorder
+}
+
 // New returns the Manager of a term.
-func New(e env.Env, zk *zkclient.Client, out *outbox.Outbox, partitions *zkstatemachine.PartitionStateMachine,
-	replicas *zkstatemachine.ReplicaStateMachine, topicNodes *topicnodes.Store, late *latewrites.Ledger,
-	demotions *demotion.Tracker, outage *witness.Outage, inquiry *lostdisks.Inquiry) *Manager {
-	return &Manager{Env: e, zkClient: zk, outbox: out, partitionStateMachine: partitions,
-		replicaStateMachine: replicas, topicNodes: topicNodes, late: late, demotions: demotions, outage: outage,
-		inquiry: inquiry, plan: edits.NewPlan(e.State, e.Problems), setAside: map[kafka.TopicPartition]bool{}}
+func New(d Deps) *Manager {
+	return &Manager{Deps: d, plan: edits.NewPlan(d.State, d.Problems), setAside: map[kafka.TopicPartition]bool{}}
 }
 
 // fewMoves is the largest number of moves that run one by one, as in Kafka. More share their writes.
@@ -67,7 +90,7 @@ func moveBatches[T any](all []T, kafkaOrder bool) [][]T {
 
 // movesStart notes that a group of n moves starts.
 func (rm *Manager) movesStart(n int) {
-	large := n > fewMoves && !rm.Config.Revision1
+	large := n > fewMoves && !rm.Settings.Legacy.EndMovesSeparately
 	earlierGoesOn := rm.manyMoves && rm.State.AnyMoving()
 	rm.manyMoves = large || earlierGoesOn
 }
@@ -75,7 +98,7 @@ func (rm *Manager) movesStart(n int) {
 // endingBatches is moveBatches for phase B. Moves that started together reach it a few at a time, as each leader
 // reports, and still share their writes.
 func (rm *Manager) endingBatches(ps []*statemachine.Partition) [][]*statemachine.Partition {
-	batches := moveBatches(ps, rm.Config.KafkaOrder)
+	batches := moveBatches(ps, rm.Settings.KafkaOrder)
 	if rm.manyMoves && len(ps) > 0 {
 		batches = [][]*statemachine.Partition{ps}
 	}
@@ -89,7 +112,7 @@ func (rm *Manager) endingBatches(ps []*statemachine.Partition) [][]*statemachine
 // reusable returns the states that phase U has read if phase A may plan from them, and otherwise nil. Kafka reads them
 // again. So must the flow before 2.4, which may have written since its read.
 func (rm *Manager) reusable(zk zkclient.States) zkclient.States {
-	if rm.Config.KafkaOrder || rm.Config.Policy == reassign.TwelveSteps {
+	if rm.Settings.KafkaOrder || rm.Settings.Policy() == reassign.TwelveSteps {
 		return nil
 	}
 	return zk

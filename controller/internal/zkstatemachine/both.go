@@ -17,7 +17,7 @@ import (
 // ElectAndTakeOffline takes ps to OnlinePartition, which elects their leaders, and then rs to OfflineReplica. It returns
 // the elections. rs must be sorted by partition.
 func (sm *PartitionStateMachine) ElectAndTakeOffline(ctx context.Context, ps []*statemachine.Partition, s statemachine.Strategy, rs []statemachine.Replica) ([]statemachine.PartitionChange, error) {
-	if !sm.Config.KafkaOrder {
+	if !sm.Settings.KafkaOrder {
 		// The default. It has the result of the two steps below, with one read and one write for both, so read those.
 		return sm.electAndTakeOfflineAtOnce(ctx, ps, s, rs)
 	}
@@ -25,7 +25,7 @@ func (sm *PartitionStateMachine) ElectAndTakeOffline(ctx context.Context, ps []*
 	if err != nil {
 		return nil, err
 	}
-	return elected.Done, sm.replicaStateMachine.HandleStateChanges(ctx, rs, statemachine.OfflineReplica)
+	return elected.Done, sm.ReplicaStateMachine.HandleStateChanges(ctx, rs, statemachine.OfflineReplica)
 }
 
 // electAndTakeOfflineAtOnce is ElectAndTakeOffline in fewer round trips. A replica whose partition gets no new
@@ -35,11 +35,11 @@ func (sm *PartitionStateMachine) electAndTakeOfflineAtOnce(ctx context.Context, 
 	need := statemachine.NeedState(ps, online)
 	electing := slicesx.Set(ps)
 	followed := slices.DeleteFunc(PartitionsOf(AbleTo(rs, offline)), func(p *statemachine.Partition) bool { return electing[p] || !p.HasLeadership })
-	zk, err := sm.zkClient.ReadStates(ctx, slices.Concat(need, followed), false)
+	zk, err := sm.ZKClient.ReadStates(ctx, slices.Concat(need, followed), false)
 	if err != nil {
 		return nil, fmt.Errorf("move to %s: %w", online, err)
 	}
-	mayBeUnclean, err := sm.configs.UncleanConfigs(ctx, need, zk, s)
+	mayBeUnclean, err := sm.Configs.UncleanConfigs(ctx, need, zk, s)
 	if err != nil {
 		return nil, fmt.Errorf("move to %s: %w", online, err)
 	}
@@ -55,15 +55,15 @@ func (sm *PartitionStateMachine) electAndTakeOfflineAtOnce(ctx context.Context, 
 			now = append(now, r)
 		}
 	}
-	removal := sm.replicaStateMachine.planRemovals(sm.replicaStateMachine.stepReplicas(now, offline), zk)
-	out, err := sm.zkClient.Write(ctx, slices.Concat(election.Writes, removal.Writes))
+	removal := sm.ReplicaStateMachine.planRemovals(sm.ReplicaStateMachine.stepReplicas(now, offline), zk)
+	out, err := sm.ZKClient.Write(ctx, slices.Concat(election.Writes, removal.Writes))
 	if err != nil {
 		sm.LeaderLog.Unconfirmed(election, record.ElectedBy(s), zk)
 		return nil, fmt.Errorf("move to %s: %w", online, err)
 	}
 	elected := election.Settle(out[:len(election.Writes)])
 	sm.commitPartitions(elected, online, s, zk)
-	rest, zk, err := sm.replicaStateMachine.commitRemovals(ctx, removal.Settle(out[len(election.Writes):]), zk)
+	rest, zk, err := sm.ReplicaStateMachine.commitRemovals(ctx, removal.Settle(out[len(election.Writes):]), zk)
 	if err != nil {
 		return nil, err
 	}
@@ -73,11 +73,11 @@ func (sm *PartitionStateMachine) electAndTakeOfflineAtOnce(ctx context.Context, 
 	if err != nil {
 		return nil, err
 	}
-	if err := sm.replicaStateMachine.removeReplicasFromISR(ctx, rest, zk); err != nil {
+	if err := sm.ReplicaStateMachine.removeReplicasFromISR(ctx, rest, zk); err != nil {
 		return nil, err
 	}
 	done := append(elected.Done, again.Done...)
-	return done, sm.replicaStateMachine.HandleStateChanges(ctx, later, offline, done...)
+	return done, sm.ReplicaStateMachine.HandleStateChanges(ctx, later, offline, done...)
 }
 
 // Adopt takes partitions that have a leader already into service, as a new
@@ -88,11 +88,11 @@ func (sm *PartitionStateMachine) Adopt(ctx context.Context, ps []*statemachine.P
 		for _, id := range slicesx.Distinct(p.Assignment.Replicas) {
 			r := statemachine.Replica{Partition: p, Broker: id}
 			if sm.State.Online(p, id) {
-				sm.replicaStateMachine.loadReplica(r, statemachine.OnlineReplica)
-				sm.demotions.Expect(id) // it may have missed an election of the last controller
+				sm.ReplicaStateMachine.loadReplica(r, statemachine.OnlineReplica)
+				sm.Demotions.Expect(id) // it may have missed an election of the last controller
 				online = append(online, r)
 			} else {
-				sm.replicaStateMachine.loadReplica(r, statemachine.ReplicaDeletionIneligible)
+				sm.ReplicaStateMachine.loadReplica(r, statemachine.ReplicaDeletionIneligible)
 				offline = append(offline, r)
 			}
 		}
@@ -102,10 +102,10 @@ func (sm *PartitionStateMachine) Adopt(ctx context.Context, ps []*statemachine.P
 			sm.loadPartition(p, statemachine.OfflinePartition)
 		}
 	}
-	if err := sm.replicaStateMachine.HandleStateChanges(ctx, online, statemachine.OnlineReplica); err != nil {
+	if err := sm.ReplicaStateMachine.HandleStateChanges(ctx, online, statemachine.OnlineReplica); err != nil {
 		return err
 	}
-	if err := sm.replicaStateMachine.HandleStateChanges(ctx, offline, statemachine.OfflineReplica); err != nil {
+	if err := sm.ReplicaStateMachine.HandleStateChanges(ctx, offline, statemachine.OfflineReplica); err != nil {
 		return err
 	}
 	_, err := sm.HandleStateChanges(ctx, slices.DeleteFunc(slices.Clone(ps), func(p *statemachine.Partition) bool {

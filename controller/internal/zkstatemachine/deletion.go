@@ -20,7 +20,7 @@ const fewDeletions = 16
 // StopReplica: a later controller would otherwise have the old leader serve an empty log (adr/0018).
 func (sm *ReplicaStateMachine) OfflineForDeletion(ctx context.Context, rs []statemachine.Replica) error {
 	// Where leaders write ISRs themselves, memory may be behind, and each conflict costs a round trip.
-	if sm.Config.KafkaOrder || sm.Config.LeadersWriteISRs() || len(PartitionsOf(rs)) <= fewDeletions {
+	if sm.Settings.KafkaOrder || sm.Settings.LeadersWriteISRs() || len(PartitionsOf(rs)) <= fewDeletions {
 		return sm.HandleStateChanges(ctx, rs, statemachine.OfflineReplica)
 	}
 	var rest []statemachine.Replica // take Kafka's steps
@@ -36,7 +36,7 @@ func (sm *ReplicaStateMachine) OfflineForDeletion(ctx context.Context, rs []stat
 		groups, states = append(groups, group), append(states, next)
 		writes = append(writes, statemachine.SetState(group[0].TopicPartition, next, next.ZKVersion))
 	}
-	out, err := sm.zkClient.Write(ctx, writes)
+	out, err := sm.ZKClient.Write(ctx, writes)
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (sm *ReplicaStateMachine) OfflineForDeletion(ctx context.Context, rs []stat
 		}
 		p := group[0].Partition
 		states[i].ZKVersion = out[i].Version
-		sm.Rec.Decided(p, p.Leadership, states[i], record.ReplicaOffline, false)
+		sm.Recorder.Decided(p, p.Leadership, states[i], record.ReplicaOffline, false)
 		sm.LeaderLog.Wrote(p, p.Leadership, states[i], record.ReplicaOffline)
 		p.SetLeadership(states[i])
 		for _, r := range group { // each is sent a StopReplica when its deletion starts

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
 	"github.com/zkcontroller/zkcontroller/controller/internal/dynconfig"
-	"github.com/zkcontroller/zkcontroller/controller/internal/env"
 	"github.com/zkcontroller/zkcontroller/controller/internal/outbox"
 	"github.com/zkcontroller/zkcontroller/controller/internal/record"
+	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
+	"github.com/zkcontroller/zkcontroller/controller/internal/statelog"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/demotion"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
@@ -21,19 +23,27 @@ import (
 
 // PartitionStateMachine changes the states of partitions, and elects their leaders.
 type PartitionStateMachine struct {
-	env.Env
-	zkClient            *zkclient.Client
-	outbox              *outbox.Outbox
-	configs             *dynconfig.Watcher
-	replicaStateMachine *ReplicaStateMachine
-	demotions           *demotion.Tracker
+	PartitionDeps
+}
+
+// PartitionDeps is all that the PartitionStateMachine can reach.
+type PartitionDeps struct {
+	Settings            *settings.Settings
+	State               *statemachine.Context
+	ZKClient            *zkclient.Client
+	Outbox              *outbox.Outbox
+	ReplicaStateMachine *ReplicaStateMachine
+	Configs             *dynconfig.Watcher
+	Demotions           *demotion.Tracker
+	Damage              *damage.Znodes
+
+	StateLog  *statelog.Logger
+	LeaderLog *statelog.Leaders
 }
 
 // NewPartitionStateMachine returns the PartitionStateMachine of a term.
-func NewPartitionStateMachine(e env.Env, zk *zkclient.Client, out *outbox.Outbox, configs *dynconfig.Watcher,
-	replicas *ReplicaStateMachine, demotions *demotion.Tracker) *PartitionStateMachine {
-	return &PartitionStateMachine{Env: e, zkClient: zk, outbox: out, configs: configs, replicaStateMachine: replicas,
-		demotions: demotions}
+func NewPartitionStateMachine(d PartitionDeps) *PartitionStateMachine {
+	return &PartitionStateMachine{PartitionDeps: d}
 }
 
 // Changed is the result of HandleStateChanges.
@@ -74,16 +84,16 @@ func (sm *PartitionStateMachine) tryStateChanges(ctx context.Context, ps []*stat
 			break
 		}
 		need := statemachine.NeedState(ps, to)
-		zk, err := sm.zkClient.ReadStates(ctx, need, false)
+		zk, err := sm.ZKClient.ReadStates(ctx, need, false)
 		if err != nil {
 			return all, fmt.Errorf("move to %s: %w", to, err)
 		}
-		mayBeUnclean, err := sm.configs.UncleanConfigs(ctx, need, zk, s)
+		mayBeUnclean, err := sm.Configs.UncleanConfigs(ctx, need, zk, s)
 		if err != nil {
 			return all, fmt.Errorf("move to %s: %w", to, err)
 		}
 		plan := sm.State.PlanPartitions(ps, to, s, zk, mayBeUnclean)
-		out, err := sm.zkClient.Write(ctx, plan.Writes)
+		out, err := sm.ZKClient.Write(ctx, plan.Writes)
 		if err != nil {
 			sm.LeaderLog.Unconfirmed(plan, record.ElectedBy(s), zk)
 			return all, fmt.Errorf("move to %s: %w", to, err)
@@ -98,15 +108,15 @@ func (sm *PartitionStateMachine) tryStateChanges(ctx context.Context, ps []*stat
 		all.Failures = append(all.Failures, res.Failures...)
 		ps = res.Retry
 	}
-	sm.outbox.SendUnlessMerging()
+	sm.Outbox.SendUnlessMerging()
 	return all, nil
 }
 
 // commitPartitions puts settled transitions into memory, the outbox and the log.
 func (sm *PartitionStateMachine) commitPartitions(res statemachine.PartitionResult, to statemachine.PartitionState, s statemachine.Strategy, zk zkclient.States) {
-	sm.demotions.ExpectOldLeaders(res.Done)
+	sm.Demotions.ExpectOldLeaders(res.Done)
 	sm.State.CommitPartitions(res.Done)
-	sm.outbox.TellBrokers(res.Done)
+	sm.Outbox.TellBrokers(res.Done)
 	sm.StateLog.Partitions(to, record.ElectedBy(s), zk, res)
 }
 
@@ -158,7 +168,7 @@ func (sm *PartitionStateMachine) Electable(ctx context.Context, ps []*statemachi
 			damaged = append(damaged, p)
 		}
 	}
-	nodes, err := sm.zkClient.Read(ctx, zkclient.ReadsOf(zkpaths.Exists, damaged, zkclient.StatePath, false))
+	nodes, err := sm.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.Exists, damaged, zkclient.StatePath, false))
 	if err != nil {
 		return nil, err
 	}
@@ -183,12 +193,12 @@ func (sm *PartitionStateMachine) BumpEpochs(ctx context.Context, ps []*statemach
 			break
 		}
 		if round > 0 || zk == nil {
-			if zk, err = sm.zkClient.ReadStates(ctx, ps, false); err != nil {
+			if zk, err = sm.ZKClient.ReadStates(ctx, ps, false); err != nil {
 				return bumped, err
 			}
 		}
 		plan := sm.State.PlanBumps(ps, zk)
-		out, err := sm.zkClient.Write(ctx, plan.Writes)
+		out, err := sm.ZKClient.Write(ctx, plan.Writes)
 		if err != nil {
 			return bumped, err
 		}
@@ -210,7 +220,7 @@ func (sm *PartitionStateMachine) BumpAndTellBrokers(ctx context.Context, ps []*s
 		return nil, err
 	}
 	for _, p := range bumped {
-		sm.outbox.AddLeaderAndISR(p, p.Leadership, p.Assignment.Replicas, false)
+		sm.Outbox.AddLeaderAndISR(p, p.Leadership, p.Assignment.Replicas, false)
 	}
 	return bumped, nil
 }

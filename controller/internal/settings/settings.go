@@ -1,0 +1,62 @@
+// Package settings has the settings in force. The controller and all its parts share one value, and keep no copy.
+package settings
+
+import (
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/controller/internal/dynconfig/unclean"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+)
+
+// Settings begin as controller.Options, which describes most fields. After that, only a Clearance and SetTap change them.
+type Settings struct {
+	ID              kafka.BrokerID
+	Self            *kafka.Broker
+	ControlListener string
+	Principal       string
+	Register        bool
+	Dedicated       bool
+	GuardsDisks     bool
+	UncleanGiven    bool
+	KafkaOrder      bool
+	DeletionLinger  time.Duration
+	Preflight       func()
+	Legacy          Legacy
+
+	// A Clearance replaces these.
+	Version            kafka.ProtocolVersion
+	UncleanElection    bool
+	DeleteTopics       bool
+	AutoRebalance      bool
+	ImbalancePercent   int
+	ImbalanceCheck     time.Duration
+	DefaultPartitions  int32
+	DefaultReplication int16
+	TieredStorage      bool
+	BrokerFiles        []unclean.BrokerFile
+	HoldDeletions      bool
+
+	// SetTap wraps these. Only then do the two clocks differ.
+	Now       func() time.Time // for deadlines
+	WallClock func() time.Time // for timestamps in znodes
+	Rand      func(n int) int
+	UUID      func() kafka.TopicID
+}
+
+// Policy returns how this protocol version reassigns partitions.
+func (s *Settings) Policy() reassign.Policy { return reassign.PolicyOf(s.Version) }
+
+// LeadersWriteISRs reports whether leaders write state znodes themselves, so that moving partitions must be watched.
+func (s *Settings) LeadersWriteISRs() bool { return s.Version.Less(kafka.V2_7IV2) }
+
+// Unclean returns the settings by which a dedicated controller allows unclean elections.
+func (s *Settings) Unclean() unclean.Settings {
+	return unclean.Settings{
+		Self:    s.ID,
+		Default: s.UncleanElection,
+		Given:   s.UncleanGiven,
+		Asks:    s.Preflight != nil,
+		Files:   s.BrokerFiles,
+	}
+}
