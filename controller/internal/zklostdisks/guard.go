@@ -63,21 +63,6 @@ type Disks interface {
 	DiskAnswer(kafka.BrokerID, []kafka.TopicPartition) (decide.DiskAnswer, bool)
 }
 
-// disksDescribed is the event of an answer for which the controller has not waited.
-type disksDescribed struct{}
-
-// Described exports the event under another name, since event logs have that of its type.
-type Described = disksDescribed
-
-func (disksDescribed) Kind() events.Kind { return events.BrokerChangeKind }
-func (disksDescribed) Name() string      { return "DisksDescribed" }
-
-// disksOverdue is the timer event after which unverified brokers are reported.
-type disksOverdue struct{}
-
-func (disksOverdue) Kind() events.Kind { return events.BrokerChangeKind }
-func (disksOverdue) Name() string      { return "DisksOverdue" }
-
 // disksPatience is longer than a broker takes from its registration to its first answer.
 const disksPatience = 10 * time.Second
 
@@ -92,7 +77,7 @@ func (g *Guard) AskForFolders(brokers []kafka.Broker) {
 }
 
 // AwaitFolders waits briefly for brokers that were just asked, and returns those that are verified. If they answer
-// promptly, the elections are those that would be made without the guard. The others start in onDisksDescribed.
+// promptly, the elections are those that would be made without the guard. The others start in processDisksDescribed.
 func (g *Guard) AwaitFolders(ids []kafka.BrokerID) (verified []kafka.BrokerID) {
 	unverified := slicesx.Filter(ids, g.State.Unverified)
 	if len(unverified) == 0 {
@@ -152,10 +137,10 @@ func (g *Guard) restartPatience() {
 	g.Timers.Schedule(disksPatience, disksOverdue{})
 }
 
-func (g *Guard) OnDisksOverdue(_ context.Context, e disksOverdue) error {
-	g.Timers.Cancel(e)
+// OnDisksOverdue reports the brokers that have not answered.
+func (g *Guard) OnDisksOverdue() {
+	g.Timers.Cancel(disksOverdue{})
 	g.LostDisks.ReportUnverified()
-	return nil
 }
 
 // WithoutWithheld removes the replicas from rs that must get no LeaderAndIsr. Those of queued topics stay, so that

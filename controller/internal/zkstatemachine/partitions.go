@@ -183,48 +183,6 @@ func (sm *PartitionStateMachine) Electable(ctx context.Context, ps []*statemachi
 	return slices.DeleteFunc(ps, func(p *statemachine.Partition) bool { return out[p] }), nil
 }
 
-// BumpEpochs raises leader epochs, and takes stale members out of ISRs: brokers whose replica was deleted. It returns
-// the partitions that were written; the others are reported. Unless it is nil, zk has their states, which the step
-// before has just read.
-func (sm *PartitionStateMachine) BumpEpochs(ctx context.Context, ps []*statemachine.Partition, zk zkclient.States) (bumped []*statemachine.Partition, err error) {
-	for round := 0; len(ps) > 0; round++ {
-		if round == zkclient.MaxRetries {
-			sm.reportConflicts(ps, "a higher leader epoch")
-			break
-		}
-		if round > 0 || zk == nil {
-			if zk, err = sm.ZKClient.ReadStates(ctx, ps, false); err != nil {
-				return bumped, err
-			}
-		}
-		plan := sm.State.PlanBumps(ps, zk)
-		out, err := sm.ZKClient.Write(ctx, plan.Writes)
-		if err != nil {
-			return bumped, err
-		}
-		res := plan.Settle(out)
-		for _, ch := range res.Done {
-			ch.Partition.SetLeadership(*ch.Leadership)
-			bumped = append(bumped, ch.Partition)
-		}
-		sm.StateLog.Partitions(statemachine.OnlinePartition, record.EpochBump, zk, res)
-		ps = res.Retry
-	}
-	return bumped, nil
-}
-
-// BumpAndTellBrokers is BumpEpochs followed by a LeaderAndIsr for all replicas.
-func (sm *PartitionStateMachine) BumpAndTellBrokers(ctx context.Context, ps []*statemachine.Partition) ([]*statemachine.Partition, error) {
-	bumped, err := sm.BumpEpochs(ctx, ps, nil)
-	if err != nil {
-		return nil, err
-	}
-	for _, p := range bumped {
-		sm.Outbox.AddLeaderAndISR(p, p.Leadership, p.Assignment.Replicas, false)
-	}
-	return bumped, nil
-}
-
 // loadPartition is loadReplica for a partition.
 func (sm *PartitionStateMachine) loadPartition(p *statemachine.Partition, state statemachine.PartitionState) {
 	sm.StateLog.Partition(p, state, transition.Loaded)

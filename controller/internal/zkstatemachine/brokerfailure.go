@@ -8,11 +8,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller/internal/record"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// Steps that change partitions together with their replicas.
+// The main path of a broker's failure or controlled shutdown: its partitions get new leaders, and it leaves their ISRs.
 
 // ElectAndTakeOffline takes ps to OnlinePartition, which elects their leaders, and then rs to OfflineReplica. It returns
 // the elections. rs must be sorted by partition.
@@ -78,65 +77,4 @@ func (sm *PartitionStateMachine) electAndTakeOfflineAtOnce(ctx context.Context, 
 	}
 	done := append(elected.Done, again.Done...)
 	return done, sm.ReplicaStateMachine.HandleStateChanges(ctx, later, offline, done...)
-}
-
-// Adopt takes partitions that have a leader already into service, as a new
-// controller does at its start.
-func (sm *PartitionStateMachine) Adopt(ctx context.Context, ps []*statemachine.Partition) error {
-	var online, offline []statemachine.Replica
-	for _, p := range ps {
-		for _, id := range slicesx.Distinct(p.Assignment.Replicas) {
-			r := statemachine.Replica{Partition: p, Broker: id}
-			if sm.State.Online(p, id) {
-				sm.ReplicaStateMachine.loadReplica(r, statemachine.OnlineReplica)
-				sm.Demotions.Expect(id) // it may have missed an election of the last controller
-				online = append(online, r)
-			} else {
-				sm.ReplicaStateMachine.loadReplica(r, statemachine.ReplicaDeletionIneligible)
-				offline = append(offline, r)
-			}
-		}
-		if sm.State.Online(p, p.Leader) {
-			sm.loadPartition(p, statemachine.OnlinePartition)
-		} else {
-			sm.loadPartition(p, statemachine.OfflinePartition)
-		}
-	}
-	if err := sm.ReplicaStateMachine.HandleStateChanges(ctx, online, statemachine.OnlineReplica); err != nil {
-		return err
-	}
-	if err := sm.ReplicaStateMachine.HandleStateChanges(ctx, offline, statemachine.OfflineReplica); err != nil {
-		return err
-	}
-	_, err := sm.HandleStateChanges(ctx, slices.DeleteFunc(slices.Clone(ps), func(p *statemachine.Partition) bool {
-		return p.State != statemachine.OfflinePartition
-	}), statemachine.OnlinePartition, statemachine.OfflineElection)
-	return err
-}
-
-// StartOver takes a partition that has never had a leader out of the state machines. Without replicas, it counts as new.
-func (sm *PartitionStateMachine) StartOver(p *statemachine.Partition) {
-	for _, r := range Replicas(p, slicesx.Distinct(p.Assignment.Replicas)) {
-		sm.StateLog.Replica(r, statemachine.NonExistentReplica, transition.Forgotten)
-		sm.State.ForgetReplica(r)
-	}
-	sm.StateLog.Partition(p, statemachine.NonExistentPartition, transition.Forgotten)
-	p.State = statemachine.NonExistentPartition
-}
-
-// ForgetStates takes a topic out of the state machines, whatever states it is in.
-func (sm *PartitionStateMachine) ForgetStates(name string) {
-	if t := sm.State.Topic(name); t != nil {
-		for _, p := range t.Partitions() {
-			if p.State != statemachine.NonExistentPartition {
-				sm.StateLog.Partition(p, statemachine.NonExistentPartition, transition.Forgotten)
-			}
-			for _, r := range Replicas(p, slicesx.Distinct(p.Assignment.Replicas)) {
-				if r.Replica(r.Broker) != statemachine.NonExistentReplica {
-					sm.StateLog.Replica(r, statemachine.NonExistentReplica, transition.Forgotten)
-				}
-			}
-		}
-	}
-	sm.State.ForgetTopic(name)
 }

@@ -1,0 +1,77 @@
+package zkreassign
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/controller/internal/outcome"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
+)
+
+// The requests that start, cancel and list reassignments.
+
+// AlterReassignments starts or cancels moves by request (spec/controller.md §7.9).
+func (rm *Manager) AlterReassignments(ctx context.Context, e events.AlterReassignments) error {
+	if rm.Settings.Policy() == reassign.TwelveSteps {
+		e.Reply(kafka.UnsupportedVersion, nil)
+		return nil
+	}
+	rows := make([]events.RowError, len(e.Partitions))
+	var moves []reassign.Move
+	index := map[kafka.TopicPartition]int{}
+	for i, row := range e.Partitions {
+		m, refusal := rm.unlessWaived(reassign.FromRequest(rm.State, row.Partition, row.Target, row.Cancel))
+		if refusal != nil {
+			rows[i] = events.RowError{Error: refusal.Code, Message: refusal.Reason}
+			continue
+		}
+		if _, twice := index[row.Partition]; twice {
+			rows[i] = events.RowError{Error: kafka.InvalidRequest, Message: "the request names the partition twice"}
+			continue
+		}
+		index[row.Partition] = i
+		moves = append(moves, m)
+	}
+	err := rm.removeEntriesOf(ctx, slices.Collect(maps.Keys(index))) // a request overrides the admin znode
+	if err == nil {
+		for tp, why := range rm.maybeTriggerPartitionReassignment(ctx, moves) {
+			rows[index[tp]] = events.RowError{Error: kafka.UnknownServerError, Message: why.Error()}
+			if r, ok := errors.AsType[*reassign.Refusal](why); ok {
+				rows[index[tp]] = events.RowError{Error: r.Code, Message: r.Reason}
+			}
+			if outcome.IsFatal(why) {
+				err = why
+			}
+		}
+	}
+	if err != nil {
+		e.Reply(outcome.ErrorCode(err), nil)
+		return err
+	}
+	e.Reply(kafka.NoError, rows)
+	return nil
+}
+
+// ListReassignments answers from memory. A move is in progress until its topic znode may be written.
+func (rm *Manager) ListReassignments(e events.ListReassignments) {
+	tps, ending := e.Partitions, rm.LateWrites.EndingMoves()
+	if e.All {
+		tps = slices.AppendSeq(rm.State.MovingPartitions(), maps.Keys(ending))
+		tps = slices.AppendSeq(tps, maps.Keys(rm.setAside))
+		kafka.SortPartitions(tps)
+		tps = slices.Compact(tps)
+	}
+	var rows []events.OngoingReassignment
+	for _, tp := range tps {
+		if p := rm.State.Partition(tp); p != nil && p.Assignment.Reassigning() {
+			rows = append(rows, events.OngoingReassignment{Partition: tp, ReplicaAssignment: p.Assignment})
+		} else if a, ok := ending[tp]; ok {
+			rows = append(rows, events.OngoingReassignment{Partition: tp, ReplicaAssignment: a})
+		}
+	}
+	e.Reply(kafka.NoError, rows)
+}
