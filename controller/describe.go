@@ -20,7 +20,7 @@ func (c *Controller) processInspect(_ context.Context, e events.Inspect) error {
 // processDescribe replies with the data for a Metadata response.
 func (c *Controller) processDescribe(ctx context.Context, e events.Describe) error {
 	err := c.learnClusterID(ctx)
-	out := events.Cluster{ID: c.clusterID, Controller: c.known}
+	out := events.Cluster{ID: c.clusterID, Controller: c.activeControllerID}
 	if err == nil && !c.active {
 		var registered []zkpaths.Registration
 		registered, _, err = adminzk.Registrations(ctx, c.zkClient.Recording()) // a standby watches only /controller
@@ -45,7 +45,8 @@ func (c *Controller) learnClusterID(ctx context.Context) error {
 	if err != nil || n.Code != zkpaths.OK {
 		return err
 	}
-	if c.clusterID, err = zkpaths.DecodeClusterID(n.Data); c.damage.Report(err) {
+	c.clusterID, err = zkpaths.DecodeClusterID(n.Data)
+	if c.damage.Report(err) {
 		err = nil
 	}
 	return err

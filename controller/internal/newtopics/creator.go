@@ -107,7 +107,8 @@ type draft struct {
 func (cr *Creator) Create(ctx context.Context, planned []Planned, rows []events.NewTopicResult) (created, stepwise []Planned, err error) {
 	var drafts []draft
 	for _, p := range planned {
-		if cr.Settings.KafkaOrder || cr.Settings.Legacy.CreateLargeTopicsStepwise && 2*len(p.Node.Partitions) > maxTransactionOps { // even if few get a state
+		tooLarge := cr.Settings.Legacy.CreateLargeTopicsStepwise && 2*len(p.Node.Partitions) > maxTransactionOps // even if few get a state
+		if cr.Settings.KafkaOrder || tooLarge {
 			stepwise = append(stepwise, p)
 			continue
 		}
@@ -156,15 +157,25 @@ func sizeOf(writes []zkpaths.Write) int {
 	return n
 }
 
+// countFitting returns how many of the first drafts fit into one transaction, and at least one.
+func countFitting(drafts []draft) int {
+	ops, size := 0, 0
+	for i, d := range drafts {
+		ops += len(d.writes)
+		size += sizeOf(d.writes)
+		full := ops > maxTransactionOps || size > maxTransactionBytes
+		if full && i > 0 {
+			return i
+		}
+	}
+	return len(drafts)
+}
+
 // writeDrafts writes as many topics per transaction as fit. If one fails, the rest is retried without it.
 func (cr *Creator) writeDrafts(ctx context.Context, drafts []draft, rows []events.NewTopicResult) ([]Planned, error) {
 	var created []Planned
 	for len(drafts) > 0 {
-		n, ops, bytes := 0, 0, 0
-		for n < len(drafts) && (n == 0 || ops+len(drafts[n].writes) <= maxTransactionOps && bytes+sizeOf(drafts[n].writes) <= maxTransactionBytes) {
-			ops, bytes = ops+len(drafts[n].writes), bytes+sizeOf(drafts[n].writes)
-			n++
-		}
+		n := countFitting(drafts)
 		group := slices.Clone(drafts[:n])
 		drafts = drafts[n:]
 		for len(group) > 0 {
@@ -301,7 +312,7 @@ func (cr *Creator) commitDrafts(ctx context.Context, group []draft, out []zkpath
 		cr.State.CommitPartitions(res.Done)
 		delete(cr.TopicWatches.inDoubt, d.Name)
 		cr.TopicWatches.armLater(d)
-		cr.Outbox.TellBrokers(res.Done)
+		cr.Outbox.AddChanges(res.Done)
 		cr.StateLog.Partitions(statemachine.OnlinePartition, record.FirstLeader, nil, res)
 		cr.setReplicasOf(d, statemachine.OnlineReplica)
 	}
@@ -324,7 +335,8 @@ func (cr *Creator) writeNewTopics(ctx context.Context, planned []Planned, rows [
 		if err != nil {
 			return planned, err
 		}
-		if rows[p.Row].RowError = apierror.RowOf(refused); refused == nil {
+		rows[p.Row].RowError = apierror.RowOf(refused)
+		if refused == nil {
 			done = append(done, p)
 		}
 	}
@@ -334,7 +346,10 @@ func (cr *Creator) writeNewTopics(ctx context.Context, planned []Planned, rows [
 // writeNewTopic writes the configuration and then the assignment (spec/admin-api.md §2). The topic must never
 // exist with a configuration left by an earlier one, and one that exists already must keep its own.
 func (cr *Creator) writeNewTopic(ctx context.Context, p Planned) (refused, err error) {
-	found, err := cr.ZKClient.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.TopicConfigPath(p.Name)}, {Op: zkpaths.Exists, Path: zkpaths.TopicPath(p.Name)}})
+	found, err := cr.ZKClient.Read(ctx, []zkpaths.Read{
+		{Op: zkpaths.Exists, Path: zkpaths.TopicConfigPath(p.Name)},
+		{Op: zkpaths.Exists, Path: zkpaths.TopicPath(p.Name)},
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -52,7 +52,8 @@ type unarmedTopic struct {
 
 // replacedBy is topicnodes.Replaced for a znode whose czxid is not known yet. A new one begins at version 0 again.
 func (u unarmedTopic) replacedBy(n zkpaths.Node) bool {
-	return topicnodes.Replaced(u.Topic, n) || n.Code == zkpaths.OK && n.Stat.Version == 0 && !bytes.Equal(n.Data, u.created)
+	recreated := n.Code == zkpaths.OK && n.Stat.Version == 0 && !bytes.Equal(n.Data, u.created)
+	return topicnodes.Replaced(u.Topic, n) || recreated
 }
 
 // armTopics is the timer event that sets the postponed watches.
@@ -126,13 +127,15 @@ func (w *Watches) ListingWaits() bool { return w.list }
 // ReadUnarmed reads and watches the topics created since the last call. Pass each result to TakeUnarmed, in order.
 func (w *Watches) ReadUnarmed(ctx context.Context) ([]zkpaths.Node, error) {
 	w.unarmed = slices.DeleteFunc(w.unarmed, func(u unarmedTopic) bool { return w.State.Topic(u.Name) != u.Topic })
-	return w.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.GetData, w.unarmed, func(u unarmedTopic) string { return zkpaths.TopicPath(u.Name) }, true))
+	path := func(u unarmedTopic) string { return zkpaths.TopicPath(u.Name) }
+	return w.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.GetData, w.unarmed, path, true))
 }
 
 // TakeUnarmed returns the topic that n was read for, and whether its znode was deleted meanwhile.
 func (w *Watches) TakeUnarmed(n zkpaths.Node) (t *statemachine.Topic, gone bool) {
 	u := w.unarmed[0]
-	if w.unarmed = w.unarmed[1:]; len(w.unarmed) == 0 {
+	w.unarmed = w.unarmed[1:]
+	if len(w.unarmed) == 0 {
 		w.unarmed = nil
 	}
 	gone = u.replacedBy(n)

@@ -14,12 +14,14 @@ type ReassignmentObserver interface {
 	ReassignmentCompleted(tp kafka.TopicPartition, replicas []kafka.BrokerID)
 }
 
+// ReassignmentStored reports that p is about to get a new assignment in memory.
 func (r *Recorder) ReassignmentStored(p *statemachine.Partition, to kafka.ReplicaAssignment) {
 	if r.reassignments != nil {
 		r.reassignments.ReassignmentStored(p.TopicPartition, p.Assignment, to)
 	}
 }
 
+// ReassignmentCompleted reports that p has reached its target replicas.
 func (r *Recorder) ReassignmentCompleted(p *statemachine.Partition) {
 	if r.Observed() {
 		r.now.Reassigned++
@@ -46,6 +48,7 @@ var (
 		chosen: "the first live in-sync replica that is kept"}
 )
 
+// ElectedBy returns the Reason of an election.
 func ElectedBy(s statemachine.Strategy) Reason {
 	return Reason{Cause: s.String(), rule: "spec/controller.md §4.7", strategy: s, Elects: true}
 }

@@ -46,7 +46,7 @@ type Record struct {
 	// WriteOrder has the Order of each call of Store.Write or Store.Transact, like that of a Transition.
 	WriteOrder []int `json:"-"`
 
-	OmittedReads       int `json:"omitted_reads,omitempty"` // see SetRecordLimit
+	OmittedReads       int `json:"omitted_reads,omitempty"` // see Controller.SetRecordLimit
 	OmittedTransitions int `json:"omitted_transitions,omitempty"`
 }
 
@@ -66,7 +66,7 @@ type RecordedRead struct {
 	Version  int32    `json:"version"`
 	Children []string `json:"children,omitempty"`
 
-	// Only in record files: the rest of the Stat, and the reason for the code "failed".
+	// Only in event logs: the rest of the Stat, and the reason for the code "failed".
 	Czxid       int64  `json:"czxid,omitempty"`
 	Mzxid       int64  `json:"mzxid,omitempty"`
 	Mtime       int64  `json:"mtime,omitempty"`
@@ -84,7 +84,7 @@ type RecordedWrite struct {
 	Code    string  `json:"code"`
 	Version int32   `json:"version"` // after it
 
-	// Only in record files.
+	// Only in event logs.
 	Created string `json:"created,omitempty"` // the path of a sequential znode
 	Error   string `json:"error,omitempty"`   // the reason for the code "failed"
 }
@@ -109,8 +109,8 @@ type RecordedRequest struct {
 	Kind       string   `json:"kind"`
 	To         int32    `json:"to"`
 	Partitions []string `json:"partitions"`
-	Omitted    int      `json:"omitted_partitions,omitempty"` // see SetRecordLimit
-	Hash       string   `json:"hash,omitempty"`               // of the whole request; only in record files
+	Omitted    int      `json:"omitted_partitions,omitempty"` // see Controller.SetRecordLimit
+	Hash       string   `json:"hash,omitempty"`               // of the whole request; only in event logs
 	Deletes    int      `json:"deletes,omitempty"`            // how many of the partitions of a StopReplica are to be deleted
 	Order      int      `json:"order,omitempty"`              // as in Transition
 }
@@ -124,7 +124,7 @@ type Decision struct {
 	After     kafka.Leadership `json:"after"`
 	// Cause is the name of a statemachine.Strategy, or "new", "replica-offline", "alter-partition" or "epoch-bump".
 	Cause   string `json:"cause"`
-	Chosen  string `json:"chosen,omitempty"` // for an election: see statemachine.Context.Why
+	Chosen  string `json:"chosen,omitempty"` // for an election: see statemachine.Context.LastFailure
 	Rule    string `json:"rule"`             // a section of the specification
 	Unclean bool   `json:"outside_isr,omitempty"`
 	Order   int    `json:"order,omitempty"` // as in Transition

@@ -82,7 +82,8 @@ func (r *Recorder) Begin(batch []events.Event, start time.Time, waited time.Dura
 		}
 		var about any
 		_, stops := ev.(events.ControlledShutdown) // observers must know who asks
-		if d, ok := ev.(events.Detailed); ok && (r.on() || stops) {
+		needsDetails := r.on() || stops
+		if d, ok := ev.(events.Detailed); ok && needsDetails {
 			about = d.Details()
 		}
 		if i == 0 {
@@ -116,14 +117,19 @@ func (r *Recorder) End(active bool, problems []problem.Problem, omittedProblems 
 	r.now, r.notable = Record{}, 0
 }
 
+// Result records how the handler of a watch has ended.
 func (r *Recorder) Result(result outcome.Result) { r.now.Result = &result }
 
+// AnyRequest reports whether the event has sent a request.
 func (r *Recorder) AnyRequest() bool { return len(r.now.Requests) > 0 }
 
+// NoBrokerAnswered records that the event waits for a witness, so that a replay waits too.
 func (r *Recorder) NoBrokerAnswered() { r.now.NoBrokerAnswered = true }
 
+// AbsentBrokersAnswered records, for a replay, that unregistered members of ISRs still run.
 func (r *Recorder) AbsentBrokersAnswered() { r.now.AbsentBrokersAnswered = true }
 
+// DiskAnswer records, for a replay, what a broker has said about its disks.
 func (r *Recorder) DiskAnswer(a decide.DiskAnswer) {
 	if r.Observed() {
 		r.now.DiskAnswers = append(r.now.DiskAnswers, a)
@@ -143,6 +149,7 @@ func text(data []byte) *string {
 	return &s
 }
 
+// Reads records answered reads.
 func (r *Recorder) Reads(reads []zkpaths.Read, nodes []zkpaths.Node) {
 	if r.sink == nil {
 		return
@@ -155,6 +162,7 @@ func (r *Recorder) Reads(reads []zkpaths.Read, nodes []zkpaths.Node) {
 	}
 }
 
+// Writes records writes with their outcomes.
 func (r *Recorder) Writes(writes []zkpaths.Write, out []zkpaths.Outcome) {
 	if r.sink == nil {
 		return
@@ -213,6 +221,7 @@ func (r *Recorder) Failure(f statemachine.Failure) {
 	r.now.Transitions = append(r.now.Transitions, Transition{Who: who, From: f.From, To: f.To, Error: f.Err.Error()})
 }
 
+// Request records a control request as it is queued.
 func (r *Recorder) Request(a control.Addressed) {
 	if !r.Observed() {
 		return
@@ -257,6 +266,7 @@ func (r *Recorder) NextOrder() int {
 	return r.order
 }
 
+// BeginWrites numbers a call that writes to ZooKeeper.
 func (r *Recorder) BeginWrites() {
 	if r.Observed() {
 		r.now.WriteOrder = append(r.now.WriteOrder, r.NextOrder())

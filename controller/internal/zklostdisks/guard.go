@@ -168,7 +168,7 @@ func (g *Guard) ReleaseMissing(ctx context.Context) error {
 		return err
 	}
 	released, startEmpty := g.LostDisks.Release(review, configs)
-	if err := g.ReplicaStateMachine.HandleStateChanges(ctx, zkstatemachine.AbleTo(released, statemachine.OnlineReplica), statemachine.OnlineReplica); err != nil {
+	if err := g.ReplicaStateMachine.HandleLegalStateChanges(ctx, released, statemachine.OnlineReplica); err != nil {
 		return err
 	}
 	if len(startEmpty) == 0 {

@@ -33,7 +33,9 @@ func (sm *PartitionStateMachine) electAndTakeOfflineAtOnce(ctx context.Context, 
 	const online, offline = statemachine.OnlinePartition, statemachine.OfflineReplica
 	need := statemachine.NeedState(ps, online)
 	electing := slicesx.Set(ps)
-	followed := slices.DeleteFunc(PartitionsOf(AbleTo(rs, offline)), func(p *statemachine.Partition) bool { return electing[p] || !p.HasLeadership })
+	followed := slices.DeleteFunc(PartitionsOf(AbleTo(rs, offline)), func(p *statemachine.Partition) bool {
+		return electing[p] || !p.HasLeadership
+	})
 	zk, err := sm.ZKClient.ReadStates(ctx, slices.Concat(need, followed), false)
 	if err != nil {
 		return nil, fmt.Errorf("move to %s: %w", online, err)

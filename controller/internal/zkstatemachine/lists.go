@@ -24,6 +24,7 @@ func AbleTo(rs []statemachine.Replica, to statemachine.ReplicaState) []statemach
 	return legal
 }
 
+// CompareReplicas orders replicas by partition, and then by broker.
 func CompareReplicas(a, b statemachine.Replica) int {
 	if a.Partition == b.Partition {
 		return cmp.Compare(a.Broker, b.Broker)

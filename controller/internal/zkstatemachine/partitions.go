@@ -116,7 +116,7 @@ func (sm *PartitionStateMachine) tryStateChanges(ctx context.Context, ps []*stat
 func (sm *PartitionStateMachine) commitPartitions(res statemachine.PartitionResult, to statemachine.PartitionState, s statemachine.Strategy, zk zkclient.States) {
 	sm.Demotions.ExpectOldLeaders(res.Done)
 	sm.State.CommitPartitions(res.Done)
-	sm.Outbox.TellBrokers(res.Done)
+	sm.Outbox.AddChanges(res.Done)
 	sm.StateLog.Partitions(to, record.ElectedBy(s), zk, res)
 }
 
@@ -124,7 +124,8 @@ func (sm *PartitionStateMachine) commitPartitions(res statemachine.PartitionResu
 func (sm *PartitionStateMachine) reportConflicts(ps []*statemachine.Partition, to string) []statemachine.Failure {
 	out := make([]statemachine.Failure, len(ps))
 	for i, p := range ps {
-		out[i] = statemachine.Failure{Partition: p.TopicPartition, Broker: kafka.NoLeader, From: p.State.String(), To: to, Err: zkclient.ErrTooManyConflicts}
+		out[i] = statemachine.Failure{Partition: p.TopicPartition, Broker: kafka.NoLeader,
+			From: p.State.String(), To: to, Err: zkclient.ErrTooManyConflicts}
 	}
 	sm.StateLog.Failures(out)
 	return out
@@ -144,11 +145,13 @@ func (sm *PartitionStateMachine) TriggerOnlinePartitionStateChange(ctx context.C
 func (sm *PartitionStateMachine) NeedingLeaders(ctx context.Context, topic string) ([]*statemachine.Partition, error) {
 	var ps []*statemachine.Partition
 	for _, t := range sm.State.Topics() {
-		if (topic != "" && t.Name != topic) || sm.State.Queued(t.Name) {
+		otherTopic := topic != "" && t.Name != topic
+		if otherTopic || sm.State.Queued(t.Name) {
 			continue
 		}
 		for _, p := range t.Partitions() {
-			if p.State == statemachine.NewPartition || p.State == statemachine.OfflinePartition && !sm.State.AwaitsVerification(p) {
+			mayBeElected := p.State == statemachine.OfflinePartition && !sm.State.AwaitsVerification(p)
+			if p.State == statemachine.NewPartition || mayBeElected {
 				ps = append(ps, p)
 			}
 		}
