@@ -260,13 +260,13 @@ func TestUnverifiedLeaderIsDoubtfulOnlyIfItHasRestartedSinceItsElection(t *testi
 	s := newScripted(t)
 	s.disks.slow[1] = true
 	s.failOver()
-	if got := s.Candidates[100].Controller().DoubtfulMembers(); len(got) > 0 {
+	if got := s.doubtful(); len(got) > 0 {
 		t.Errorf("without a restart, the doubtful members are %+v", got)
 	}
 	s.replaceController()
 	s.must(s.Bounce(1))
 	s.must(s.Stabilize())
-	if got := s.Candidates[100].Controller().DoubtfulMembers(); len(got) != 1 || got[0].Broker != 1 {
+	if got := s.doubtful(); len(got) != 1 || got[0].Broker != 1 {
 		t.Errorf("after a restart, the doubtful members are %+v, want broker 1", got)
 	}
 }

@@ -214,3 +214,7 @@ func (s *scripted) transitionsOn(id kafka.BrokerID) (found []controller.Transiti
 	}
 	return found
 }
+
+func (s *scripted) doubtful() []decide.DoubtfulMember {
+	return private.Open(&s.Candidates[100].Controller().Private).DoubtfulMembers()
+}

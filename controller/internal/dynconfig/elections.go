@@ -71,7 +71,8 @@ func (w *Watcher) UncleanDefault() bool {
 }
 
 // AwaitsUncleanVotes reports whether an unclean election was left out that the next Clearance may allow.
-func (w *Watcher) AwaitsUncleanVotes(noneHasAnswered bool) bool {
+func (w *Watcher) AwaitsUncleanVotes() bool {
+	noneHasAnswered := w.Settings.HoldDeletions // a Clearance sets that until the first broker answers
 	return w.votes.Awaited(w.Settings.Unclean(), noneHasAnswered)
 }
 

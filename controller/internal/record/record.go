@@ -124,7 +124,7 @@ type Decision struct {
 	After     kafka.Leadership `json:"after"`
 	// Cause is the name of a statemachine.Strategy, or "new", "replica-offline", "alter-partition" or "epoch-bump".
 	Cause   string `json:"cause"`
-	Chosen  string `json:"chosen,omitempty"` // for an election: see statemachine.Context.LastFailure
+	Chosen  string `json:"chosen,omitempty"` // for an election: see statemachine.Context.Why
 	Rule    string `json:"rule"`             // a section of the specification
 	Unclean bool   `json:"outside_isr,omitempty"`
 	Order   int    `json:"order,omitempty"` // as in Transition

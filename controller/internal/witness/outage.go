@@ -11,7 +11,7 @@ import (
 )
 
 // Outage is about brokers that have failed together: all registrations have ended without a witness. Kafka's controller
-// fails with them, so the ISRs stay whole, and the first broker to return does a failover. controller/witness.go gets
+// fails with them, so the ISRs stay whole, and the first broker to return does a failover. controller/witness_outage.go gets
 // the same result.
 type Outage struct {
 	cfg         Config

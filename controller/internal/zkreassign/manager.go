@@ -20,6 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/demotion"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/latewrites"
+	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/notes"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
@@ -56,6 +57,7 @@ type Deps struct {
 	ReplicaStateMachine   *zkstatemachine.ReplicaStateMachine
 	TopicNodes            *topicnodes.Store
 	LateWrites            *latewrites.Ledger
+	Owed                  *notes.Owed
 	Demotions             *demotion.Tracker
 	Outage                *witness.Outage
 	LostDisks             *lostdisks.Inquiry

@@ -17,7 +17,7 @@ import (
 // the elections. rs must be sorted by partition.
 func (sm *PartitionStateMachine) ElectAndTakeOffline(ctx context.Context, ps []*statemachine.Partition, s statemachine.Strategy, rs []statemachine.Replica) ([]statemachine.PartitionChange, error) {
 	if !sm.Settings.KafkaOrder {
-		// The default. It has the result of the two steps below, with one read and one write for both, so read those.
+		// The default: the same result as Kafka's two steps below, in fewer round trips.
 		return sm.electAndTakeOfflineAtOnce(ctx, ps, s, rs)
 	}
 	elected, err := sm.HandleStateChanges(ctx, ps, statemachine.OnlinePartition, s)
