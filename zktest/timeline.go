@@ -10,7 +10,7 @@ import (
 // became ready, with the time and the cause, oldest first. The lines are for people: their wording may change.
 func (c *Cluster) Timeline() []string {
 	var lines []string
-	for _, l := range c.inside().Timeline(context.Background()) {
+	for _, l := range c.afterDeaths().Timeline(context.Background()) {
 		lines = append(lines, l.Time.Format("15:04:05.000")+"  "+l.Message)
 	}
 	return lines
