@@ -76,8 +76,8 @@ func (b brokerView) TileText() string {
 // Share words the broker's part in all partitions.
 func (b brokerView) Share() string {
 	share := fmt.Sprintf("All partitions: hosts %d, leads %d", b.Replicas, b.Leads)
-	if b.OutOfSync > 0 {
-		share += fmt.Sprintf(", %d out of sync", b.OutOfSync)
+	if out := b.OutOfSync - b.LastInSync; out > 0 { // OutOfSync has every replica of a dead broker
+		share += fmt.Sprintf(", %d out of sync", out)
 	}
 	return share
 }

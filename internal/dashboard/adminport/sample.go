@@ -120,7 +120,7 @@ func addLags(s *dashboard.Sample, p *brokers.PartitionSnapshot) {
 func impairment(ctx context.Context, n *brokers.Node) string {
 	switch impaired, _ := n.Impaired(ctx); { // a broker that has ended has no faults
 	case impaired.Control:
-		return "ignores the controller"
+		return "controller link impaired"
 	case impaired.Replication:
 		return "replication held back"
 	}
