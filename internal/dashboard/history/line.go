@@ -129,7 +129,7 @@ func (l *Line) is(kind string) bool {
 		return l.isError()
 	}
 	return !l.idle() && (l.Subject() == kind || kind == "broker" && len(left)+len(joined) > 0 ||
-		kind == "controller" && l.Resigned || kind == "topic" && len(l.topics("delete")) > 0)
+		kind == "controller" && l.Resigned || kind == "topic" && len(topicsIn(l.Writes, "delete")) > 0)
 }
 
 // isError reports whether something went wrong, or was refused, ignored or held up. When the last replica of a partition

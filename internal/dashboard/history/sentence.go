@@ -2,7 +2,6 @@ package history
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/controller"
@@ -44,8 +43,9 @@ func (l *Line) Report() string {
 func (l *Line) Lost() int { return l.counts[leaderLost] }
 
 // Effects returns the second half of the sentence, or "".
-func (l *Line) Effects() string {
-	parts := l.problemsText()
+func (l *Line) Effects() string { return l.effectsAfter(l.problemsText()) }
+
+func (l *Line) effectsAfter(parts []string) string {
 	if l.beginsDeletion() {
 		parts = append(parts, "its replicas were taken offline")
 	} else if n := l.counts[stateRead]; l.TookOver && n > 0 && n == l.total() {
@@ -54,12 +54,12 @@ func (l *Line) Effects() string {
 		parts = append(parts, changed)
 	}
 	if l.Reassigned > 0 {
-		parts = append(parts, humanize.Plural(l.Reassigned, "reassignment is complete", "reassignments are complete"))
+		parts = append(parts, l.reassignedText())
 	}
 	if len(l.Failures) > l.Lost() { // an election without a candidate counts as a failure
 		parts = append(parts, humanize.Counted(len(l.Failures), "change")+" failed")
 	}
-	if deleted := l.topics("delete"); len(deleted) > 0 && l.Source != timeline.FromWatch {
+	if deleted := topicsIn(l.Writes, "delete"); len(deleted) > 0 && l.Source != timeline.FromWatch {
 		parts = append(parts, "deleted "+humanize.List(deleted))
 	}
 	if l.Fenced() {
@@ -70,12 +70,13 @@ func (l *Line) Effects() string {
 	if l.Resigned {
 		parts = append(parts, timeline.ControllerText(l.Controller)+" resigned")
 	}
-	switch saved := l.topics("set"); {
+	switch saved := topicsIn(l.Writes, "set"); {
 	case len(parts) > 0, l.Source == timeline.FromWatch:
 	case len(saved) > 0:
 		return "saved the replicas of " + humanize.List(saved)
 	case len(l.Requests) > 0:
-		return "notified " + timeline.BrokersText(l.recipients())
+		recipients := slicesx.Map(l.Requests, func(r timeline.Request) kafka.BrokerID { return r.To })
+		return "notified " + timeline.BrokersText(slicesx.SortedSet(recipients))
 	case l.Result != nil && l.Result.Reason != "": // it says more than the removal of the request does
 		return l.Result.String()
 	case len(l.Writes) > 0 && l.Writes[0].Op == "delete" && strings.HasPrefix(l.Writes[0].Path, decide.DeletionNotes):
@@ -88,6 +89,10 @@ func (l *Line) Effects() string {
 		return l.Result.String()
 	}
 	return strings.Join(parts, "; ")
+}
+
+func (l *Line) reassignedText() string {
+	return humanize.Plural(l.Reassigned, "reassignment is complete", "reassignments are complete")
 }
 
 // loadedText counts the partitions that a new controller has loaded. The line's changes have only the states that were
@@ -170,17 +175,12 @@ func (l *Line) Listed() []Change {
 	return l.own[:min(n, len(l.own))]
 }
 
-func (l *Line) recipients() (ids []kafka.BrokerID) {
-	for _, r := range l.Requests {
-		ids = append(ids, r.To)
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
-}
+// Completes reports whether an event ends a reassignment or a topic's deletion.
+func Completes(e *timeline.Event) bool { return e.Reassigned+len(topicsIn(e.Writes, "delete")) > 0 }
 
-// topics returns those whose znode the line has set or deleted.
-func (l *Line) topics(op string) (names []string) {
-	for _, w := range l.Writes {
+// topicsIn returns the topics whose znode is set or deleted.
+func topicsIn(writes []timeline.Write, op string) (names []string) {
+	for _, w := range writes {
 		if name, ok := zkpaths.ParseTopicPath(w.Path); ok && w.Op == op {
 			names = append(names, name)
 		}
@@ -217,6 +217,8 @@ func (l *Line) Tone() string {
 		return "plain"
 	case l.counts[leaderLost]+l.counts[uncleanLeader] > 0:
 		return "bad"
+	case Completes(&l.Event) && len(left) == 0: // a reassignment shrinks the ISR on purpose
+		return "good"
 	case len(left)+l.counts[isrShrank] > 0 || l.Resigned:
 		return "warn"
 	case len(joined)+l.counts[isrGrew]+l.counts[firstLeader]+l.counts[leaderBack] > 0:

@@ -270,7 +270,7 @@ func (t *builder) explainEnd(e *event) {
 	}
 	for _, p := range problems[:min(len(problems), maxProblems)] {
 		t.view.hand.Outcome, outcome = p.Outcome, p.Outcome
-		p.Reason = timeline.Failure{Error: p.Reason}.Words() // that of a refused election is its failure
+		p.Reason = timeline.Failure{Error: p.Reason}.Words() // in an older log, that of a refused election is its failure
 		t.step(action{}, "%s", capital(p.String()))
 	}
 	t.view.hand.Outcome = ""

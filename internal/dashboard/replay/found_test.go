@@ -164,9 +164,9 @@ func TestReturningBrokerCompletesADeletion(t *testing.T) {
 		if p.wantBox(last, 3, "no replica"); last[0].Own[0].Says != "absent" {
 			p.Errorf("the topic's znode is drawn as %q", last[0].Own[0].Says)
 		}
-		page := p.page()
-		if news := page.part(`<p id="news">.*?<b>(.*?)</b>`).text(); news != "The topic orders is gone" || page.follows() != "alone-0" {
-			p.Errorf("now follows %s, and its last change is %q", page.follows(), news)
+		p.wantNews("good", "deleted orders")
+		if p.follows != "alone-0" {
+			p.Errorf("now follows %s", p.follows)
 		}
 	})
 }
@@ -179,7 +179,7 @@ func TestFailoverSaysWhyADeadReplicaIsIneligible(t *testing.T) {
 
 func TestElectionThatChangesNothingStillFollowsAPartition(t *testing.T) {
 	playBoth(t, []string{"kill broker=3", "wait 1s", "elect type=preferred", "wait 1s"}, func(p *player, r *replay.Replay) {
-		if p.step(r, "none of the replicas [3,1] can become the leader"); r.Follows == nil {
+		if p.step(r, "broker 3, the preferred replica, is down or out of sync"); r.Follows == nil {
 			p.Error("the replay follows no partition")
 		}
 	})
