@@ -8,7 +8,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // What the brokers of this process add to the present: their own view of the partition, their logs and their clocks.
@@ -106,7 +105,7 @@ func (l Live) followerLog(box *Broker) *Log {
 		if lags[lag].For > limit {
 			log.Lag.Says = "over " + seconds(limit)
 		}
-	case box.Role == overview.InSync:
+	case box.Role == overview.InSync && !l.Emulated[box.ID].Paused(led.Partition): // before 2.1, a pause alone counts as lag
 		log.Lag = &Clock{Name: "Lag time", Says: "caught up"}
 	}
 	return log
@@ -115,11 +114,4 @@ func (l Live) followerLog(box *Broker) *Log {
 // logUpTo draws a log on the scale of the leader's.
 func logUpTo(end int64, leader *brokers.LogSnapshot) *Log {
 	return &Log{End: end, Fill: onBar(end, leader.End), Mark: onBar(leader.HighWatermark, leader.End), HighWatermark: leader.HighWatermark}
-}
-
-// pausedInSync returns the followers in the ISR that a fault keeps from fetching.
-func (l Live) pausedInSync() []kafka.BrokerID {
-	return slices.DeleteFunc(slices.Clone(l.Row.ISR), func(id kafka.BrokerID) bool {
-		return id == l.Row.Leader || !l.Emulated[id].Paused(*l.Follows)
-	})
 }
