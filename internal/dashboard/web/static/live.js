@@ -69,14 +69,18 @@ export async function load(address, shared) {
   stale = false;
   try {
     const response = await fetch(address ?? location.href, { signal: mine.signal, headers: shared ? { ...headers, "X-Dashboard-Refresh": "1" } : headers });
-    const html = await response.text();
-    if (address && response.status === 400) return complain(parse(html));
+    const page = parse(await response.text());
+    const failed = !page.getElementById("content");
+    if (address && (failed || response.status === 400)) return toast(failure(page)); // the page stays, with its form
+    if (failed) return outOfDate(`the server answers with HTTP ${response.status}`);
     if (address) history.replaceState(null, "", address);
-    show(parse(html), !address);
+    show(page, !address);
+    if (stream?.readyState === EventSource.OPEN) banner.hidden = true;
+    label();
     // A page that is slow to make is made less often.
     await new Promise((done) => setTimeout(done, Math.min(performance.now() - began, 1000)));
   } catch {
-    if (!mine.signal.aborted && stream) broken();
+    if (!mine.signal.aborted && stream) outOfDate();
   } finally {
     if (fetching === mine) {
       fetching = undefined;
@@ -85,13 +89,8 @@ export async function load(address, shared) {
   }
 }
 
-/**
- * Tells why a filter cannot be used, and keeps the page with its form.
- * @param {Document} page
- */
-function complain(page) {
-  toast(page.getElementById("failure")?.textContent ?? "");
-}
+/** @param {Document} page may say why a request failed, within its frame or as plain text */
+export const failure = (page) => (page.getElementById("content") ? page.getElementById("failure") : page.body)?.textContent ?? "";
 
 let toastEnds = 0;
 
@@ -103,24 +102,16 @@ export function toast(text) {
   toastEnds = setTimeout(() => (place.textContent = ""), 5000);
 }
 
-/** @param {boolean} shared */
-function changed(shared) {
-  banner.hidden = true;
-  label();
-  if (fetching) stale = true;
-  else load(undefined, shared);
-}
-
 function label() {
   if (!button) return;
-  button.textContent = paused ? "Paused" : banner.hidden ? "Live" : "Offline";
+  button.textContent = paused ? "Paused" : banner.hidden ? "Live" : "Out of date";
   button.classList.toggle("broken", !banner.hidden);
   button.setAttribute("aria-pressed", String(paused));
 }
 
-function broken() {
+function outOfDate(why = "the connection to zkcontroller was lost") {
   if (banner.hidden) {
-    banner.textContent = `The connection to zkcontroller was lost at ${local(new Date())}. What you see is the last known state; the page keeps trying.`;
+    banner.textContent = `This page has been out of date since ${local(new Date())}: ${why}. What you see is the last known state; the page keeps trying.`;
     banner.hidden = false;
   }
   label();
@@ -140,8 +131,12 @@ function connect() {
   if (paused || document.hidden) return;
   stream = new EventSource("/api/v1/stream?events=false");
   let beats = 0; // the first is only the greeting, and a shared page could then be older than the one that is shown
-  stream.addEventListener("state", () => changed(beats++ > 0));
-  stream.addEventListener("error", broken);
+  stream.addEventListener("state", () => {
+    if (fetching) stale = true;
+    else load(undefined, beats > 0);
+    beats++;
+  });
+  stream.addEventListener("error", () => outOfDate());
 }
 
 export function startStream() {

@@ -1,8 +1,13 @@
 package browser
 
 import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,7 +32,7 @@ func TestPageGoesOnAfterABrokenStream(t *testing.T) {
 
 	proxy.Cut()
 	p.untilText("#connection", "last known state")
-	p.untilText("button#pause", "Offline")
+	p.untilText("button#pause", "Out of date")
 	p.screenshot("broken")
 	topics := []string{"first", "second", "third"}
 	for _, topic := range topics {
@@ -52,6 +57,47 @@ func TestPageGoesOnAfterABrokenStream(t *testing.T) {
 	}
 	if p.count("details[open]") != 1 || p.count(opened+" details[open]") != 1 || eval[string](p, `document.getElementById("filter").value`) != "-0" {
 		t.Error("the opened line or the typed filter is lost")
+	}
+}
+
+// The stream keeps working here, so only the answer to the refresh shows that something is wrong.
+func TestPageThatCannotRefreshSaysSo(t *testing.T) {
+	t.Parallel()
+	dev := startDev(t, "--topic", "orders:3:2")
+	var failing atomic.Bool
+	var failures atomic.Int32
+	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: dev.host})
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if failing.Load() && r.URL.Path == "/" {
+			failures.Add(1)
+			http.Error(w, "a template failed", http.StatusInternalServerError)
+			return
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	t.Cleanup(proxy.Close)
+	p := open(t, proxy.Listener.Addr().String(), "/")
+	p.watch.excuse("500")
+	before := p.seesWell(3)
+
+	failing.Store(true)
+	dev.fault("kill", 2)
+	p.untilText("button#pause", "Out of date")
+	p.untilText("#connection", "HTTP 500")
+	p.screenshot("failed")
+	banner, seen := p.text("#connection"), failures.Load()
+	if !eventually(func() bool { return failures.Load() > seen+2 }) {
+		t.Fatal("the page does not try again")
+	}
+	if now := p.text("#connection"); now != banner {
+		t.Errorf("a failed attempt changed the banner from %q to %q", banner, now)
+	}
+
+	failing.Store(false)
+	p.untilText("button#pause", "Live")
+	seesBroker2Dead(p, before)
+	if banner := p.text("#connection"); banner != "" {
+		t.Errorf("the banner stays: %s", banner)
 	}
 }
 
