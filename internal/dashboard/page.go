@@ -15,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/playback"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
@@ -23,13 +24,15 @@ import (
 )
 
 // templates are parsed for the first page, so that no other command starts more slowly.
-var templates = sync.OnceValue(func() *template.Template {
+var templates = sync.OnceValue(parseTemplates)
+
+func parseTemplates() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"clock": clock, "span": span, "sentence": sentence, "counted": humanize.Counted, "ids": humanize.BrokerList[kafka.BrokerID], "join": strings.Join, "split": strings.Split,
 		"brokers": timeline.BrokersText, "list": humanize.List[kafka.BrokerID], "throttleAdvice": doctor.ThrottleAdvice,
 		"pieces": pieces, "phrases": phrases, "static": staticPath, "icon": icon, "inc": func(n int) int { return n + 1 },
 	}).ParseFS(web, "web/*.html"))
-})
+}
 
 // page is the answer to a request for HTML.
 type page struct {
@@ -37,7 +40,7 @@ type page struct {
 	Section  string // the entry of the navigation
 	Large    bool   // it is painted first; see large.js
 	template string
-	view     any
+	view     any // its type is listed in templates_test.go
 	status   int
 	still    bool // it does not follow the cluster
 }
@@ -118,6 +121,11 @@ func (s *Server) render(w http.ResponseWriter, r *http.Request, handle func(*req
 	if err = templates().ExecuteTemplate(&body, p.template, p.view); err == nil {
 		f.Body = template.HTML(body.String())
 		err = templates().ExecuteTemplate(&whole, "frame", f)
+	}
+	if err != nil {
+		if _, logged := s.failures.LoadOrStore(err.Error(), true); !logged {
+			logging.OrDiscard(s.o.Log).WithError(err).WithField("page", r.URL.RequestURI()).Error("the dashboard cannot show a page; please report this bug")
+		}
 	}
 	s.beats.rendered(time.Since(began))
 	return &rendering{max(p.status, http.StatusOK), printable(whole.Bytes()), err}

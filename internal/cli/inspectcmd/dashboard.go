@@ -79,6 +79,7 @@ func pageAddress(at *net.TCPAddr, log logrus.FieldLogger) string {
 
 // servePages serves until ctx ends.
 func servePages(ctx context.Context, ln net.Listener, shown *shownSource) error {
+	shown.Log = shown.log
 	pages := dashboard.New(shown.Options)
 	defer pages.Close()
 	server := &http.Server{Handler: pages, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 5 * time.Minute}

@@ -144,6 +144,14 @@ func idsIn(text string) (ids []kafka.BrokerID) {
 	return ids
 }
 
+// isListed looks for a broker in a sorted list. One that ends with "and 2 more" says nothing of higher ids.
+func isListed(list string, id kafka.BrokerID) (listed, known bool) {
+	named, _, shortened := strings.Cut(list, " and ")
+	ids := idsIn(named)
+	leftOut := shortened && id > slices.Max(ids)
+	return slices.Contains(ids, id), list != "" && !leftOut
+}
+
 var drawnState = regexp.MustCompile(`^(no leader|leader \d+), ISR (\[.*\])`)
 
 // againstZnodes returns where the boxes contradict the znodes of the same picture.
@@ -156,8 +164,8 @@ func againstZnodes(s *replay.Step) (wrong []string) {
 		differs := func(format string, args ...any) {
 			wrong = append(wrong, fmt.Sprintf("broker %d is drawn as %q, but ", b.ID, b.Says)+fmt.Sprintf(format, args...))
 		}
-		registered := slices.Contains(idsIn(s.Watchers[0].Says), b.ID)
-		if s.Watchers[0].Says != "" && b.Says != "" && b.Says != "starting" && registered == (b.Role == overview.Down) && b.Caveat == "" {
+		registered, known := isListed(s.Watchers[0].Says, b.ID)
+		if known && b.Says != "" && b.Says != "starting" && registered == (b.Role == overview.Down) && b.Caveat == "" {
 			differs("/brokers/ids has %s", s.Watchers[0].Says)
 		}
 		if state == nil {
@@ -251,6 +259,9 @@ func (r *reality) words(znode string, follows *kafka.TopicPartition) (words stri
 	case znode == zkpaths.BrokerIDs, znode == zkpaths.BrokerTopics, znode == zkpaths.DeleteTopics, znode == zkpaths.ISRNotifications:
 		if len(children) == 0 {
 			return "empty", true
+		}
+		if znode == zkpaths.BrokerIDs {
+			return humanize.List(slices.Sorted(slices.Values(idsIn(strings.Join(children, " "))))), true
 		}
 		return strings.Join(children, ", "), znode != zkpaths.ISRNotifications // which is drawn by its contents
 	case znode == zkpaths.ReassignPartitions:
