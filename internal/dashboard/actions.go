@@ -61,6 +61,12 @@ func (s *Server) actionsPage(q *request) (*page, error) {
 	return &page{Title: "Actions", Section: "actions", template: "actions", view: v}, err
 }
 
+type planView struct {
+	*actions.Plan
+	Path, Token, Done string
+	Values            url.Values
+}
+
 // actionPage shows what an action would do, and does it if a POST confirms that.
 func (s *Server) actionPage(q *request) (*page, error) {
 	name := q.PathValue("action")
@@ -83,11 +89,7 @@ func (s *Server) actionPage(q *request) (*page, error) {
 	if err != nil {
 		return nil, failure{http.StatusUnprocessableEntity, err}
 	}
-	view := struct {
-		*actions.Plan
-		Path, Token, Done string
-		Values            url.Values
-	}{Plan: plan, Path: q.URL.Path, Token: s.token, Values: values}
+	view := planView{Plan: plan, Path: q.URL.Path, Token: s.token, Values: values}
 	answer := &page{Title: plan.Title, Section: "actions", template: "preview", view: &view, still: true}
 	if confirmed {
 		if view.Done, err = plan.Run(ctx); err != nil {

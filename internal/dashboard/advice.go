@@ -81,7 +81,7 @@ func (q *request) advice(all []report.Finding, names ...string) adviceView {
 
 // after returns the advice for a page that first lists unresolved problems. Doctor's remedies must also suit Kafka's
 // controller, which needs an election where ours reads a correction. Their findings keep their place in the plan.
-func (v adviceView) after(unresolved unresolvedView) adviceView {
+func (v adviceView) after(unresolved problemsView) adviceView {
 	for i := range v.Findings {
 		if f := &v.Findings[i]; unresolved.answers(f.Finding) {
 			f.Answered, f.First, f.Rest = true, nil, f.Remedy

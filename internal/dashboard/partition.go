@@ -24,27 +24,21 @@ type partitionView struct {
 	Name        kafka.TopicPartition
 	Row         *overview.Row // nil if it has been deleted
 	Advice      adviceView
-	Unresolved  unresolvedView
+	Unresolved  problemsView
 	Map         *mapView
 	Records     *recordsView    // nil without Options.Contents
 	Election    *history.Period // nil if the timeline does not have it
 	Written     time.Time
 	Outages     []history.Outage // newest first
 	MoreOutages int
-	Strip       strip
+	Strip       []*history.Period // the columns of the strip chart, oldest first
+	Lanes       []lane            // its rows
 	Periods     []*history.Period // those of the strip, newest first
 	Older       string
 	Newest      string
 	Hours       *hoursChart
 	Logs        *logChart
 	Node        *nodeView
-	Acts        bool
-}
-
-// strip is a partition's history with a lane for each broker and a column for each period.
-type strip struct {
-	Periods []*history.Period
-	Lanes   []lane
 }
 
 type lane struct {
@@ -96,7 +90,7 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := partitionView{links: q.links, Acts: s.o.Actions != nil}
+	v := partitionView{links: q.links}
 	var down func(kafka.BrokerID) bool
 	tp, history, err := s.partitionOf(q, func(now sight, row overview.Row) {
 		down = now.Down
@@ -141,7 +135,7 @@ func (v *partitionView) setPeriods(q *request, periods []*history.Period, from u
 	if older := len(periods) - pagePeriods; older > 0 {
 		periods, v.Older = periods[older:], q.same("from", periods[older-1].Seq)
 	}
-	v.Strip.Periods, v.Periods = periods, slices.Clone(periods)
+	v.Strip, v.Periods = periods, slices.Clone(periods)
 	slices.Reverse(v.Periods)
 	var brokers []kafka.BrokerID
 	for _, p := range periods {
@@ -155,6 +149,6 @@ func (v *partitionView) setPeriods(q *request, periods []*history.Period, from u
 				l.Roles[i] = overview.RoleOf(id, p.State.Leader, p.State.ISR, slices.Contains(p.Down, id))
 			}
 		}
-		v.Strip.Lanes = append(v.Strip.Lanes, l)
+		v.Lanes = append(v.Lanes, l)
 	}
 }

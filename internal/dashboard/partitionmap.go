@@ -183,11 +183,13 @@ func columnsOf(v *mapView, now sight) (brokers []kafka.BrokerID, listed bool) {
 	return nil, true
 }
 
+type partitionsView struct {
+	Map    *mapView
+	Broker []brokerView // the one that the map is filtered by
+}
+
 func (s *Server) partitionsPage(q *request) (*page, error) {
-	var v struct {
-		Map    *mapView
-		Broker []brokerView // the one that the map is filtered by
-	}
+	var v partitionsView
 	err := s.look(q, func(now sight) (err error) {
 		if v.Map, err = s.mapView(q, now, "", pageRows); err == nil && v.Map.Query.Broker != nil {
 			v.Broker = slicesx.Filter(s.brokerViews(q, now), func(b brokerView) bool { return b.ID == *v.Map.Query.Broker })

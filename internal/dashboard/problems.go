@@ -10,24 +10,24 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 )
 
-// unresolvedView shows the oldest of the problems that still last.
-type unresolvedView struct {
+type problemsView struct {
 	links
 	Problems []timeline.Unresolved
 	More     int
 }
 
-func (s *Server) unresolved(q *request, scope timeline.Scope) unresolvedView {
+// unresolved returns the oldest of the problems that still last.
+func (s *Server) unresolved(q *request, scope timeline.Scope) problemsView {
 	const listed = 8
 	all := slices.DeleteFunc(s.o.Events.Unresolved(q.at), func(u timeline.Unresolved) bool { return !scope.HasProblem(u.Problem) })
-	return unresolvedView{q.links, all[:min(len(all), listed)], max(len(all)-listed, 0)}
+	return problemsView{q.links, all[:min(len(all), listed)], max(len(all)-listed, 0)}
 }
 
 // aboutService names the findings about partitions that serve badly. No correction of a write mends those.
 var aboutService = []string{"offline-partition", "under-min-isr", "under-replicated"}
 
 // answers reports whether the listed problems are about all the znodes, topics and partitions of a finding.
-func (v unresolvedView) answers(f report.Finding) bool {
+func (v problemsView) answers(f report.Finding) bool {
 	unanswered := func(name string) bool {
 		return !slices.ContainsFunc(v.Problems, func(u timeline.Unresolved) bool {
 			tp, isPartition := overview.ParseName(name)
@@ -40,15 +40,10 @@ func (v unresolvedView) answers(f report.Finding) bool {
 // recentFor is how long the first page lists what is over.
 const recentFor = 5 * time.Minute
 
-// refusedView shows recent problems that ended with their event, newest first.
-type refusedView struct {
-	links
-	Problems []timeline.Unresolved
-}
-
-func (s *Server) refused(q *request) refusedView {
+// refused returns recent problems that ended with their event, newest first.
+func (s *Server) refused(q *request) problemsView {
 	const listed, searched = 3, 2000
-	v, events := refusedView{links: q.links}, 0
+	v, events := problemsView{links: q.links}, 0
 	var now time.Time // of an event log, it is that of the event shown
 	if s.o.Source.Changed() != nil {
 		now = time.Now()

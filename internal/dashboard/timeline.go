@@ -3,6 +3,7 @@ package dashboard
 import (
 	"cmp"
 	"math"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -59,6 +60,14 @@ func (s *Server) recent(q *request, f history.Filter, limit int) *timelineView {
 	return v
 }
 
+type timelinePageView struct {
+	links
+	*timelineView
+	Query      url.Values
+	Kinds      []history.Kind
+	Unresolved problemsView
+}
+
 func (s *Server) timelinePage(q *request) (*page, error) {
 	f, err := q.eventFilter()
 	from, badFrom := q.number("from", math.MaxInt, 1, math.MaxInt)
@@ -72,13 +81,7 @@ func (s *Server) timelinePage(q *request) (*page, error) {
 	if from != math.MaxInt {
 		v.Newest = q.same("from", "")
 	}
-	return &page{Title: "Timeline", Section: "timeline", template: "timeline", view: struct {
-		links
-		*timelineView
-		Get        func(string) string
-		Kinds      []history.Kind
-		Unresolved unresolvedView
-	}{q.links, v, q.query.Get, history.Kinds(), s.unresolved(q, f.Scope)}}, nil
+	return &page{Title: "Timeline", Section: "timeline", template: "timeline", view: timelinePageView{q.links, v, q.query, history.Kinds(), s.unresolved(q, f.Scope)}}, nil
 }
 
 // eventFilter reads the parameters of the timeline.
@@ -138,6 +141,14 @@ func newStatesView(l transition.List, skip int) statesView {
 
 var arrows = strings.NewReplacer(" -> ", " → ")
 
+type eventView struct {
+	Line    lineView
+	Replay  *replayView
+	Changes []history.Change
+	States  statesView
+	More    string
+}
+
 func (s *Server) eventPage(q *request) (*page, error) {
 	skip, err := q.number("skip", 0, 0, math.MaxInt32)
 	if err != nil {
@@ -154,13 +165,7 @@ func (s *Server) eventPage(q *request) (*page, error) {
 		return nil, err
 	}
 	changes, more := s.chronicle.Changes(seq, skip, pageChanges)
-	view := struct {
-		Line    lineView
-		Replay  *replayView
-		Changes []history.Change
-		States  statesView
-		More    string
-	}{Line: lineView{q.links, l}, Replay: drawn, Changes: changes, States: newStatesView(s.chronicle.Transitions(seq), skip)}
+	view := eventView{Line: lineView{q.links, l}, Replay: drawn, Changes: changes, States: newStatesView(s.chronicle.Transitions(seq), skip)}
 	if more || view.States.more {
 		view.More = q.same("skip", skip+pageChanges)
 	}

@@ -54,7 +54,7 @@ type topicView struct {
 	Map        *mapView
 	Settings   settingsView
 	Timeline   *timelineView
-	Unresolved unresolvedView
+	Unresolved problemsView
 }
 
 // settingsView shows a topic's configuration znode. Package zkmeta has blanked its secrets.
