@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -130,12 +131,13 @@ func (p *Port) writeTopic(ctx context.Context, t events.NewTopic, by asker) erro
 	if err != nil {
 		return err
 	}
-	// A request that has waited for a new session can overtake the broker's registration. Kafka counts the
-	// brokers in its metadata cache, registered or not.
-	if len(planner.Brokers) < int(t.ReplicationFactor) {
-		planner.Brokers = slices.Clone(known)
-	}
 	o := p.node.Options()
+	// A request that has waited for a new session can overtake the broker's registration. From 2.8 on, Kafka counts
+	// the brokers in its metadata cache, registered or not. Earlier releases read ZooKeeper, and so use no dead broker.
+	if o.Release.Less(kafka.V2_8IV0) {
+		known = slicesx.Filter(known, func(b kafka.Broker) bool { return b.ID == o.ID })
+	}
+	planner.Brokers = fillUp(planner.Brokers, known, int(t.ReplicationFactor))
 	if t.Name == groups.Topic && o.Release.Less(kafka.V0_11_0IV0) { // later releases wait for enough brokers
 		t.ReplicationFactor = int16(min(int(t.ReplicationFactor), len(planner.Brokers)))
 	}
