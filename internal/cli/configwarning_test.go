@@ -34,3 +34,20 @@ func TestWarningNamesKafkasKeysWithoutADot(t *testing.T) {
 		t.Error(said)
 	}
 }
+
+func TestWarningsSayWhatWasMeant(t *testing.T) {
+	t.Setenv("ZKC_ISR_LINGER_MS", "1")
+	said, _ := tryConfig(t, "dev --brokers 0", "zookeeper.connect=127.0.0.1:1\nisr.max.delay=1\nlinger.ms=1")
+	for _, want := range []string{
+		"to use your own ZooKeeper, give --zookeeper",
+		"isr.max.delay (did you mean zkc.isr.change.max.delay.ms?)",
+		"ZKC_ISR_LINGER_MS (did you mean ZKC_ISR_CHANGE_LINGER_MS?)",
+	} {
+		if !strings.Contains(said, want) {
+			t.Errorf("%q is not in %s", want, said)
+		}
+	}
+	if strings.Contains(said, "linger.ms (did") {
+		t.Errorf("two keys fit linger.ms, but got %s", said)
+	}
+}

@@ -82,6 +82,8 @@ func TestFaultChangesTheCluster(t *testing.T) {
 	faultScript(t, [][2]string{
 		{"group x", `1 group "x" does not exist; the cluster has "a/b"`},
 		{"group a/b --committed t-0:1 --timeout 10ms", `1 waited 10ms for group "a/b" to commit t-0:1; it is Empty`},
+		{"group a/b --committed t-0 --timeout 10ms", `1 waited .*; if t-0 is a partition, it needs an offset: t-0:OFFSET`},
+		{"group x --committed t-0 --timeout 10ms", `1 waited .*t-0:OFFSET`},
 		{"group a/b --committed t", `coordinator +broker \d\nstate +Empty\n`},
 		{"group a/b --committed t,u --timeout 10ms", `1 waited 10ms for group "a/b" to commit all of t, u; topic "u" does not exist`},
 		{"group a/b --committed t,t-0:1 --timeout 10ms", `1 waited 10ms for group "a/b" to commit t-0:1 and commit all of t; it is Empty`},

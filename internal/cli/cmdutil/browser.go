@@ -12,7 +12,7 @@ import (
 
 // OpenFlag adds --open, for OpenBrowser.
 func OpenFlag(cmd *cobra.Command) *bool {
-	return cmd.Flags().Bool("open", false, "open the dashboard in a browser, or print its address")
+	return cmd.Flags().Bool("open", false, "open the dashboard in a browser, or print its URL")
 }
 
 // OpenBrowser asks the desktop to show a page. A machine without a browser is nothing to warn

@@ -20,6 +20,8 @@ func ExplainUsage(cmd *cobra.Command, args []string, err error) error {
 	words := cmd.Flags().Args() // those before the first bad flag
 	unknown, badFlag := errors.AsType[*pflag.NotExistError](err)
 	switch action, flag := actionOf(cmd, args); {
+	case badFlag && unknown.GetSpecifiedName() == "zookeeper" && cmd.CommandPath() == "zkcontroller" && len(words) == 0:
+		err = fmt.Errorf("--zookeeper needs a command; %s", chooseController)
 	case badFlag && action != nil && len(words) == 0:
 		return didYouMean(fmt.Errorf("unknown flag: %s", flag), commandWords(action), action)
 	case len(words) > 0 && cmd.HasSubCommands() && flagFor(cmd, words[0]) != "config":
@@ -81,7 +83,7 @@ func commandWords(cmd *cobra.Command) string {
 }
 
 // neverSuggested is the command that takes part in a real cluster's controller election. Nobody
-// should arrive there by a guess.
+// should arrive there by a guess, so only chooseController names it.
 const neverSuggested = "run"
 
 // commandNames returns the subcommands that may be suggested.
