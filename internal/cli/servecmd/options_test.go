@@ -222,4 +222,36 @@ func TestAllKeysOfABroker(t *testing.T) {
 	}
 }
 
+// run and broker --controller read the keys through package config, but dev and zktest through fixture.Keys.
+func TestEachKeyGivesEveryControllerTheSameOptions(t *testing.T) {
+	compared := map[string]bool{}
+	for key := range configkeys.All() {
+		for _, value := range []string{"1", "7", "true", "false"} {
+			flags := map[string]config.Flag{key.Name: {Name: "set", Value: value}, "zookeeper.connect": {Name: "set", Value: "127.0.0.1:1"}}
+			c, err := config.Load(config.Source{Flags: flags})
+			if err != nil || key.Check(value) != "" {
+				continue // not a value of this key
+			}
+			run, err := controllerOptions(c, logging.Discard(logrus.InfoLevel))
+			if err != nil {
+				continue // the key needs others
+			}
+			run.Rules.ControlListener = "" // dev chooses its listeners
+			dev := assembly.ClusterOptions{ControllerID: run.Rules.ID, Version: run.Rules.Version}
+			givenKeys(c).Configure(&dev)
+			if d := cmp.Diff(run.Rules, *dev.Rules, ignorePrivate); d != "" {
+				t.Errorf("%s=%s (-run +dev):\n%s", key.Name, value, d)
+			}
+			if run.ZooKeeper.Batch != dev.ZooKeeper.Batch {
+				t.Errorf("%s=%s: batches of %d under run, and of %d under dev", key.Name, value, run.ZooKeeper.Batch, dev.ZooKeeper.Batch)
+			}
+			compared[key.Name] = true
+		}
+		ofController := key.By&configkeys.Controller != 0 && key.By != configkeys.Everything
+		if ofController && !compared[key.Name] {
+			t.Errorf("%s was not compared; add a value that it accepts", key.Name)
+		}
+	}
+}
+
 var ignorePrivate = cmp.FilterPath(func(p cmp.Path) bool { return p.String() == "Private" }, cmp.Ignore())
