@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/logmsg"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -75,11 +76,11 @@ func (w *World) gaveUpOn(id kafka.BrokerID, topic string) bool {
 				})
 			}
 		case Logged:
-			if sent && n.Fields["broker"] == id && n.Fields["error"] == kafka.StaleBrokerEpoch.String() && n.Message == "broker refused an UpdateMetadata" {
+			if sent && n.Fields["broker"] == id && n.Fields["error"] == kafka.StaleBrokerEpoch.String() && n.Message == logmsg.BrokerRefused+"an UpdateMetadata" {
 				return true // it has registered again, and the controller had not noticed yet
 			}
 			silent, _ := n.Fields["brokers"].([]kafka.BrokerID)
-			if sent && n.Fields["topic"] == topic && slices.Contains(silent, id) && strings.Contains(n.Message, "deleted without them") {
+			if sent && n.Fields["topic"] == topic && slices.Contains(silent, id) && n.Message == logmsg.DeletionUnconfirmed {
 				return true
 			}
 		}

@@ -2,9 +2,9 @@ package sim
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/logmsg"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -159,7 +159,7 @@ func (c *checker) leadsUnawares(by *Candidate, id kafka.BrokerID, tp kafka.Topic
 	}
 	return !slices.ContainsFunc(c.w.Notes, func(n Note) bool {
 		l, ok := n.(Logged)
-		return ok && l.Candidate == by.ID && l.Fields["broker"] == id && strings.Contains(l.Message, "no longer leads")
+		return ok && l.Candidate == by.ID && l.Fields["broker"] == id && l.Message == logmsg.DemotionUnconfirmed
 	})
 }
 

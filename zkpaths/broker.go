@@ -120,7 +120,7 @@ func decodeBroker(data []byte) (r Registration, err error) {
 		return r, err
 	}
 	if version < 1 {
-		return r, fmt.Errorf("has the unsupported version %d", version)
+		return r, fmt.Errorf(unsupportedVersion+" %d", version)
 	}
 	r.Version, r.Port, r.JMXPort = int(version), -1, -1
 	if o.has("host") && string(o["host"]) != "null" {
@@ -150,7 +150,7 @@ func decodeBroker(data []byte) (r Registration, err error) {
 	}
 	if version == 1 {
 		if !r.HasHost || r.Port < 0 {
-			return r, errors.New("is of version 1 and lacks host or port")
+			return r, errors.New(version1Lacks + " host or port")
 		}
 		r.Endpoints = []kafka.Endpoint{{Listener: "PLAINTEXT", Protocol: kafka.Plaintext, Host: r.Host, Port: r.Port}}
 		return r, nil
@@ -176,7 +176,7 @@ func decodeEndpoints(o object) ([]kafka.Endpoint, error) {
 		return nil, err
 	}
 	if len(list) == 0 {
-		return nil, errors.New("has no endpoints")
+		return nil, errors.New(noEndpoints)
 	}
 	endpoints := make([]kafka.Endpoint, len(list))
 	for i, raw := range list {
@@ -195,7 +195,7 @@ func decodeEndpoints(o object) ([]kafka.Endpoint, error) {
 			}
 		}
 		if e.Protocol, err = kafka.ParseSecurityProtocol(name); err != nil {
-			return nil, fmt.Errorf("listener %q: %w", e.Listener, err)
+			return nil, fmt.Errorf(badListener+"%q: %w", e.Listener, err)
 		}
 		endpoints[i] = e
 	}

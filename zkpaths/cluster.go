@@ -171,7 +171,7 @@ func decodeFeatures(data []byte) (f Features, err error) {
 		return f, err
 	}
 	if version != 1 && version != 2 {
-		return f, fmt.Errorf("has the unsupported version %d", version)
+		return f, fmt.Errorf(unsupportedVersion+" %d", version)
 	}
 	status, err := o.int32("status")
 	if err != nil {

@@ -5,6 +5,21 @@ import (
 	"strings"
 )
 
+// Decoders begin their reasons with these phrases, and Kind reads them. They must stay as they are, because
+// users can build a PayloadError from a stored reason.
+const (
+	nullData           = "has null data"
+	emptyData          = "has empty data"
+	notJSON            = "is not JSON"
+	notUTF8            = "is not UTF-8"
+	lacksField         = "lacks the field"
+	unknownField       = "has the unknown field"
+	unsupportedVersion = "has the unsupported version"
+	noEndpoints        = "has no endpoints"
+	version1Lacks      = "is of version 1 and lacks"
+	badListener        = "listener "
+)
+
 // location matches the start of a reason, which says where in the payload the fault is.
 var location = regexp.MustCompile(`^((field|feature|entry \d+ of) "(\\.|[^"\\])*": )*`)
 
@@ -14,20 +29,20 @@ var location = regexp.MustCompile(`^((field|feature|entry \d+ of) "(\\.|[^"\\])*
 func (e *PayloadError) Kind() string {
 	where := location.FindString(e.Reason)
 	is := func(prefix string) bool { return strings.HasPrefix(e.Reason[len(where):], prefix) }
-	empty := is("has null data") || is("has empty data")
+	empty := is(nullData) || is(emptyData)
 	name, belowTopics := strings.CutPrefix(e.Path, BrokerTopics+"/")
 	switch {
 	case empty && belowTopics && !strings.Contains(name, "/"):
 		return "topic-without-data"
-	case empty, is("is not JSON"), is("is not UTF-8"):
+	case empty, is(notJSON), is(notUTF8):
 		return "invalid-json"
-	case is("listener "), is("lacks the field") && strings.Contains(where, "listener_security_protocol_map"):
+	case is(badListener), is(lacksField) && strings.Contains(where, "listener_security_protocol_map"):
 		return "listener-without-protocol"
-	case is("lacks the field"), is("has no endpoints"), is("is of version 1 and lacks"):
+	case is(lacksField), is(noEndpoints), is(version1Lacks):
 		return "missing-field"
-	case is("has the unknown field"):
+	case is(unknownField):
 		return "unknown-field"
-	case is("has the unsupported version"):
+	case is(unsupportedVersion):
 		return "unsupported-version"
 	}
 	return "wrong-type"

@@ -7,7 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Kind reads the reason, so this test fails if a decoder's message is reworded.
+// Kind reads the reason, so this test fails if a decoder does not use the shared phrases.
 func TestPayloadErrorKind(t *testing.T) {
 	topic := func(s string) error { _, err := DecodeTopic("t", []byte(s)); return err }
 	broker := func(s string) error { _, err := DecodeBroker(1, []byte(s)); return err }

@@ -106,7 +106,7 @@ func decodeConfigChange(data []byte) (c ConfigChange, err error) {
 			return c, err
 		}
 	default:
-		return c, fmt.Errorf("has the unsupported version %d", version)
+		return c, fmt.Errorf(unsupportedVersion+" %d", version)
 	}
 	for _, part := range strings.Split(c.EntityPath, "/") {
 		if part == "" || !strings.Contains(c.EntityPath, "/") {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/base/logmsg"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkwire"
@@ -285,7 +286,7 @@ func (b *bulk) onDown(p *pipe, err error) {
 	if b.closed || b.reconnecting || !b.s.watches.anyBulk() {
 		return
 	}
-	b.s.log.WithField("error", err).Warn("bulk connection to ZooKeeper lost")
+	b.s.log.WithField("error", err).Warn(logmsg.BulkConnectionLost)
 	if b.s.track(1) {
 		b.reconnecting = true
 		go func() { defer b.s.wg.Done(); b.reconnect() }()
@@ -349,7 +350,7 @@ func (b *bulk) tryReconnect(ctx context.Context) bool {
 // dropWatches fires every bulk watch, so that the caller reads and watches the node again.
 func (b *bulk) dropWatches() {
 	all := b.s.watches.bulk()
-	b.s.log.WithField("watches", len(all)).Warn("bulk connection to ZooKeeper cannot be restored: its watched nodes are reported as changed")
+	b.s.log.WithField("watches", len(all)).Warn(logmsg.BulkWatchesDropped)
 	for _, a := range all {
 		t := zkpaths.NodeDataChanged
 		if a.key.table == childTable {

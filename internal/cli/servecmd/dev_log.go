@@ -10,7 +10,9 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/base/logmsg"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -22,36 +24,33 @@ type devLog struct {
 	noEvents bool // dev runs a command, and prints none
 }
 
-// expectedLogs are the beginnings of such messages, each followed by a part of its error if that matters.
-var expectedLogs = []struct{ message, err string }{
-	{"ZooKeeper session expired", ""},
-	{"event abandoned: the ZooKeeper session has ended", ""},
-	{"connection to ZooKeeper lost", ""},
-	{"bulk connection to ZooKeeper", ""},
-	{"registration failed; retrying until the old session has ended", ""},
-	{"broker does not answer; the request is sent again", ""},
-	{"request dropped: the broker has no channel", ""},
-	{"cannot follow a leader that is not alive", ""},
-	{"unclean leader election:", ""},
-	{"state change failed", "can be elected"},
-	{"state change failed", "none of the replicas"},
-	{"state change failed: ", ""}, // the number of further ones
+// expectedLogs are such messages.
+var expectedLogs = []string{
+	logmsg.SessionExpired, logmsg.ConnectionLost, logmsg.BulkConnectionLost, logmsg.BulkWatchesDropped,
+	logmsg.EventAbandoned, logmsg.BrokerSilent, logmsg.RequestDropped, logmsg.UncleanElection,
+	logmsg.RegistrationWaits, logmsg.LeaderNotAlive,
 }
 
-// truncatedLog is left out like those, but only if dev prints the event that reports it.
-const truncatedLog = "log truncated below its high watermark"
+// isExpected reports whether a line is the normal result of a fault. It compares beginnings, because
+// logging.Repeats appends the number of further lines to a message.
+func isExpected(e *logrus.Entry) bool {
+	if e.Message == logmsg.StateChangeFailed {
+		failure := timeline.Failure{Error: fmt.Sprint(e.Data[logrus.ErrorKey])}
+		return failure.NoCandidate() || failure.NoLiveReplica()
+	}
+	begins := func(message string) bool { return strings.HasPrefix(e.Message, message) }
+	return begins(logmsg.StateChangeFailed) || slices.ContainsFunc(expectedLogs, begins)
+}
 
 func (l devLog) Format(e *logrus.Entry) ([]byte, error) {
 	_, external := e.Data[cluster.ExternalField]
-	for _, expected := range expectedLogs {
-		if !external && strings.HasPrefix(e.Message, expected.message) && strings.Contains(fmt.Sprint(e.Data[logrus.ErrorKey]), expected.err) {
-			return nil, nil
-		}
-	}
-	if strings.HasPrefix(e.Message, truncatedLog) && !l.noEvents {
+	if !external && isExpected(e) {
 		return nil, nil
 	}
-	if request, ok := strings.CutPrefix(e.Message, "broker refused "); ok {
+	if strings.HasPrefix(e.Message, logmsg.LogTruncated) && !l.noEvents {
+		return nil, nil
+	}
+	if request, ok := strings.CutPrefix(e.Message, logmsg.BrokerRefused); ok {
 		if id, ok := e.Data["broker"].(kafka.BrokerID); ok && l.events.Refuses(id) {
 			l.events.Put("fault", "broker %v refused %s (%v)", e.Data["broker"], request, e.Data[logrus.ErrorKey])
 			return nil, nil

@@ -13,8 +13,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Event logs hold some things only as text: errors, a leader's report, and the cause of an imported
-// transaction. The format is released, so this file reads them. No other code needs to look into a sentence.
+// Event logs hold some things only as text: errors, an election's reasons, a leader's report, and the cause of an
+// imported transaction. The format is released, so this file reads them. No other code needs to look into a sentence.
 
 // Fenced reports whether ZooKeeper refused the event's writes because another controller had been elected.
 func (e *Event) Fenced() bool { return strings.Contains(e.Error, zkpaths.ErrControllerMoved.Error()) }
@@ -24,6 +24,9 @@ func (e *Event) Interrupted() bool { return strings.HasSuffix(e.Error, context.C
 
 // NoCandidate reports whether the failure is an election that found no replica to choose.
 func (f Failure) NoCandidate() bool { return strings.Contains(f.Error, "can be elected") }
+
+// NoLiveReplica reports whether the failure is that of a new partition whose brokers are all down.
+func (f Failure) NoLiveReplica() bool { return strings.Contains(f.Error, "none of the replicas") }
 
 var (
 	noCandidate = regexp.MustCompile(`^no replica of (\S+) can be elected \(.* election, ISR (\S+)\)$`)
@@ -36,6 +39,31 @@ func (f Failure) Words() string {
 	text = spacedList.ReplaceAllStringFunc(text, func(list string) string { return strings.ReplaceAll(list, " ", ",") })
 	return noCandidate.ReplaceAllString(text, "none of the replicas $1 can become the leader while the ISR is $2")
 }
+
+// unfit rewords the terms of statemachine.Context.Why, which event logs store and so cannot change.
+var unfit = map[string]string{
+	"not live":                    "is down",
+	"shutting down":               shuttingDown,
+	"in an offline log directory": "has it in a failed log directory",
+	"its addition was canceled":   "was added by a canceled reassignment",
+	"live, not in sync":           "is out of sync",
+	"live, in sync":               "is up and in sync",
+}
+
+// passedOver says why the replicas that the election examined, other than the new leader, were not chosen.
+func (c *Change) passedOver() string {
+	var reasons []string
+	for replica := range strings.SplitSeq(c.Chosen, "; ") {
+		if id, state, ok := strings.Cut(replica, " "); ok && id != LeaderText(c.To.Leader) {
+			reasons = append(reasons, "broker "+id+" "+cmp.Or(unfit[state], state))
+		}
+	}
+	return strings.Join(reasons, ", ")
+}
+
+// ChoseLastLeader reports whether a broker was elected after an outage because it had led before. Event logs
+// have only the words of statemachine.Why for that.
+func (c *Change) ChoseLastLeader() bool { return strings.HasSuffix(c.Chosen, "the last leader") }
 
 // LeaderReport returns a leader's own words about its ISR change, without abbreviations, or "" for other events.
 func (e *Event) LeaderReport() string {

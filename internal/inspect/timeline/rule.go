@@ -1,7 +1,6 @@
 package timeline
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -55,28 +54,3 @@ func (c *Change) ElectionText(verb string) (text string) {
 	}
 	return text
 }
-
-// unfit rewords the terms of statemachine.Context.Why, which event logs store and so cannot change.
-var unfit = map[string]string{
-	"not live":                    "is down",
-	"shutting down":               shuttingDown,
-	"in an offline log directory": "has it in a failed log directory",
-	"its addition was canceled":   "was added by a canceled reassignment",
-	"live, not in sync":           "is out of sync",
-	"live, in sync":               "is up and in sync",
-}
-
-// passedOver says why the replicas that the election examined, other than the new leader, were not chosen.
-func (c *Change) passedOver() string {
-	var reasons []string
-	for replica := range strings.SplitSeq(c.Chosen, "; ") {
-		if id, state, ok := strings.Cut(replica, " "); ok && id != LeaderText(c.To.Leader) {
-			reasons = append(reasons, "broker "+id+" "+cmp.Or(unfit[state], state))
-		}
-	}
-	return strings.Join(reasons, ", ")
-}
-
-// ChoseLastLeader reports whether a broker was elected after an outage because it had led before. Event logs
-// have only the words of statemachine.Why for that.
-func (c *Change) ChoseLastLeader() bool { return strings.HasSuffix(c.Chosen, "the last leader") }

@@ -88,6 +88,26 @@ func TestExpectationsCanFail(t *testing.T) {
 	}
 }
 
+// The only member of the ISR is down, so the election fails.
+func TestFailedElectionsAreCounted(t *testing.T) {
+	data, err := os.ReadFile(filepath.Join(caseDir, "R-077.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	withoutLeader := strings.NewReplacer(`\"leader\":2`, `\"leader\":-1`, `\"isr\":[2]`, `\"isr\":[3]`, `[1,2]`, `[1,3]`)
+	file := filepath.Join(t.TempDir(), "R-077.json")
+	if err := os.WriteFile(file, []byte(withoutLeader.Replace(string(data))), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c, err := readCase(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := strings.Join(play(t.Context(), c).fails, "\n"); !strings.Contains(got, "election_failures") {
+		t.Errorf("the case expects no failed election, but failed only with %q", got)
+	}
+}
+
 // changedCase reads a case of testdata in whose then a text was replaced.
 func changedCase(t *testing.T, file, from, to string) *Case {
 	t.Helper()

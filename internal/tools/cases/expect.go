@@ -9,9 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sirupsen/logrus"
-
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/logmsg"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
@@ -287,6 +286,11 @@ func (p *player) expectReplies(want []any) {
 	}
 }
 
+// isFailedElection reports whether a line says that a partition did not get a new leader.
+func isFailedElection(l sim.Logged) bool {
+	return l.Message == logmsg.StateChangeFailed && l.Fields["to"] == statemachine.OnlinePartition.String()
+}
+
 // expectCounter compares a metric.
 func (p *player) expectCounter(name string, want any) {
 	var got int
@@ -298,7 +302,7 @@ func (p *player) expectCounter(name string, want any) {
 		}
 	case "election_failures":
 		for _, n := range p.since(p.first) {
-			if l, ok := n.(sim.Logged); ok && l.Level <= logrus.WarnLevel && strings.Contains(l.Message, "elect") {
+			if l, ok := n.(sim.Logged); ok && isFailedElection(l) {
 				got++
 			}
 		}

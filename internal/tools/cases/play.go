@@ -13,6 +13,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/logmsg"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
@@ -272,7 +273,7 @@ func (p *player) reported() []problem {
 	for _, n := range p.w.Notes {
 		// Routine transitions name every partition, and would pass for a report about it.
 		l, ok := n.(sim.Logged)
-		routine := strings.HasPrefix(l.Message, "state change: ") || l.Fields["topic_partitions"] != nil
+		routine := strings.HasPrefix(l.Message, logmsg.StateChange) || l.Fields["topic_partitions"] != nil
 		if ok && l.Level <= logrus.InfoLevel && !routine {
 			out = append(out, problem{l.Level, logText(l, fieldsOf(l.Fields))})
 		}

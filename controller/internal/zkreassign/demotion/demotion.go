@@ -18,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/logmsg"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -140,7 +141,7 @@ func (t *Tracker) Awaits(id kafka.BrokerID, r Request, now time.Time) bool {
 	if now.Sub(n.silentSince) < Patience {
 		return true
 	}
-	line := problem.Warning("broker has not confirmed that it no longer leads; reassignments end without its answer",
+	line := problem.Warning(logmsg.DemotionUnconfirmed,
 		logrus.Fields{"broker": id, "waited": Patience.String()})
 	t.problems.Report(line, problem.Problem{Subject: "the end of reassignments", Outcome: problem.Accepted, Brokers: []kafka.BrokerID{id},
 		Reason: fmt.Sprintf("broker %d has not confirmed in %s that it no longer leads", id, Patience),
