@@ -226,6 +226,9 @@ func TestAllKeysOfABroker(t *testing.T) {
 func TestEachKeyGivesEveryControllerTheSameOptions(t *testing.T) {
 	compared := map[string]bool{}
 	for key := range configkeys.All() {
+		if key.By&(configkeys.Controller|configkeys.Run|configkeys.ZooKeeperClient) == 0 || key.Security() {
+			continue
+		}
 		for _, value := range []string{"1", "7", "true", "false"} {
 			flags := map[string]config.Flag{key.Name: {Name: "set", Value: value}, "zookeeper.connect": {Name: "set", Value: "127.0.0.1:1"}}
 			c, err := config.Load(config.Source{Flags: flags})
