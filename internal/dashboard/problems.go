@@ -57,7 +57,7 @@ func (s *Server) refused(q *request) problemsView {
 		if events > searched || now.Sub(e.Time) > recentFor {
 			break
 		}
-		for _, p := range e.Problems {
+		for _, p := range e.NewProblems() {
 			if p.Key != "" || p.Outcome == controller.Waits {
 				continue
 			}

@@ -28,8 +28,6 @@ func (x *Explainer) RefusedElection(r events.ElectionResult, suggest bool) {
 		remedy = "leave the topic out of the next request"
 	case !p.HasLeadership:
 		remedy = "ask again when the partition has a leader"
-	case r.Error == kafka.PreferredLeaderNotAvailable && len(p.Assignment.Replicas) > 0:
-		reason = fmt.Sprintf("broker %d, the preferred replica, is down or out of sync", p.Assignment.Replicas[0])
 	}
 	fields := problem.Fields(tp)
 	fields["error"] = r.Error.String()

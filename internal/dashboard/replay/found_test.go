@@ -179,7 +179,7 @@ func TestFailoverSaysWhyADeadReplicaIsIneligible(t *testing.T) {
 
 func TestElectionThatChangesNothingStillFollowsAPartition(t *testing.T) {
 	playBoth(t, []string{"kill broker=3", "wait 1s", "elect type=preferred", "wait 1s"}, func(p *player, r *replay.Replay) {
-		if p.step(r, "broker 3, the preferred replica, is down or out of sync"); r.Follows == nil {
+		if p.step(r, "broker 3, the preferred replica, is unavailable or not in the ISR"); r.Follows == nil {
 			p.Error("the replay follows no partition")
 		}
 	})

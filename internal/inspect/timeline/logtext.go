@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -29,15 +30,31 @@ func (f Failure) NoCandidate() bool { return strings.Contains(f.Error, "can be e
 func (f Failure) NoLiveReplica() bool { return strings.Contains(f.Error, "none of the replicas") }
 
 var (
-	noCandidate = regexp.MustCompile(`^no replica of (\S+) can be elected \(.* election, ISR (\S+)\)$`)
-	spacedList  = regexp.MustCompile(`\[\d+( \d+)+\]`) // as %v prints brokers
+	noCandidate  = regexp.MustCompile(`^no replica of (\S+) can be elected \(.* election, ISR (\S+)\)$`)
+	notPreferred = regexp.MustCompile(`^no replica of \[(\d+)\S* can be elected \(preferred election, ISR (\S+)\)$`)
+	spacedList   = regexp.MustCompile(`\[\d+( \d+)+\]`) // as %v prints brokers
 )
 
 // Words returns the error of a failure for a reader who already knows that a change has failed.
 func (f Failure) Words() string {
 	text := strings.TrimPrefix(f.Error, statemachine.ErrStateChange.Error()+": ")
 	text = spacedList.ReplaceAllStringFunc(text, func(list string) string { return strings.ReplaceAll(list, " ", ",") })
+	text = notPreferred.ReplaceAllString(text, "broker $1, the preferred replica, is unavailable or not in the ISR $2")
 	return noCandidate.ReplaceAllString(text, "none of the replicas $1 can become the leader while the ISR is $2")
+}
+
+// NewProblems returns the problems that the event has not ended, for people to read. The reason of a refused election
+// is the text of its failure.
+func (e *Event) NewProblems() (problems []controller.Problem) {
+	for _, p := range e.Problems {
+		if p.Path == zkpaths.PreferredElection {
+			p.Reason = Failure{Error: p.Reason}.Words()
+		}
+		if !p.Ended {
+			problems = append(problems, p)
+		}
+	}
+	return problems
 }
 
 // unfit rewords the terms of statemachine.Context.Why, which event logs store and so cannot change.

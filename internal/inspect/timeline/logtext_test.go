@@ -31,8 +31,9 @@ func TestReasonsOfImportedTransactions(t *testing.T) {
 
 func TestFailureInWords(t *testing.T) {
 	for logged, want := range map[string]string{
-		"state change failed: no replica of [1 2] can be elected (offline election, ISR [2])": "none of the replicas [1,2] can become the leader while the ISR is [2]",
-		"state change failed: none of the replicas [1 2 3] is alive":                          "none of the replicas [1,2,3] is alive",
+		"state change failed: no replica of [1 2] can be elected (offline election, ISR [2])":    "none of the replicas [1,2] can become the leader while the ISR is [2]",
+		"state change failed: no replica of [12 3] can be elected (preferred election, ISR [3])": "broker 12, the preferred replica, is unavailable or not in the ISR [3]",
+		"state change failed: none of the replicas [1 2 3] is alive":                             "none of the replicas [1,2,3] is alive",
 		"KAFKA_STORAGE_ERROR": "KAFKA_STORAGE_ERROR",
 	} {
 		if got := (Failure{Error: logged}).Words(); got != want {
