@@ -26,8 +26,8 @@ func sample(ctx context.Context, host *brokers.Host) dashboard.Sample {
 		faults, _ := private.Open(&n.Private).ActiveFaults(ctx) // a broker that has ended has none
 		e := overview.NewEmulated(state, waits, faults)
 		s.Emulated[n.ID()] = e
-		s.Brokers[n.ID()] = dashboard.BrokerState{Phase: state.Phase, Impaired: impairment(ctx, n), CanResume: e.CanResume(),
-			CutOff: slices.ContainsFunc(faults, func(f brokers.FaultRequest) bool { return f.Op == "cut-zookeeper" })}
+		s.Brokers[n.ID()] = dashboard.BrokerState{Phase: state.Phase, Impaired: impairment(ctx, n, faults), CanResume: e.CanResume(),
+			CutOff: hasFault(faults, "cut-zookeeper")}
 		if state.Phase != "down" {
 			addReplicas(&s, e, led)
 		}
@@ -117,10 +117,16 @@ func addLags(s *dashboard.Sample, p *brokers.PartitionSnapshot) {
 	s.Holdup.Add(p.Partition, overview.Awaited(lags), leader.Waits.Partitions[p.Partition].Writes)
 }
 
-func impairment(ctx context.Context, n *brokers.Node) string {
+func hasFault(faults []brokers.FaultRequest, ops ...string) bool {
+	return slices.ContainsFunc(faults, func(f brokers.FaultRequest) bool { return slices.Contains(ops, f.Op) })
+}
+
+func impairment(ctx context.Context, n *brokers.Node, faults []brokers.FaultRequest) string {
 	switch impaired, _ := n.Impaired(ctx); { // a broker that has ended has no faults
+	case impaired.Control && hasFault(faults, "hang", "refuse", "freeze", "answer", "cut-zookeeper"):
+		return "ignores the controller"
 	case impaired.Control:
-		return "controller link impaired"
+		return "cut off from the controller"
 	case impaired.Replication:
 		return "replication held back"
 	}
