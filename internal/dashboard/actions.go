@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -35,15 +36,11 @@ func (s *Server) actionsPage(q *request) (*page, error) {
 	}
 	v := actionsView{Loads: s.o.Actions.Loads()}
 	err := s.look(q, func(now sight) error {
-		for _, b := range s.brokerViews(q, now) {
-			v.Brokers = append(v.Brokers, b.ID)
-		}
+		v.Brokers = slicesx.Map(s.brokerViews(q, now), func(b brokerView) kafka.BrokerID { return b.ID })
 		for _, t := range now.cluster.Topics[:min(now.Topics, pageRows)] {
 			v.Topics = append(v.Topics, t.Name)
 		}
-		for _, r := range now.Rows(now.cluster, overview.Query{Limit: pageRows}).Rows {
-			v.Partitions = append(v.Partitions, r.Name())
-		}
+		v.Partitions = slicesx.Map(now.Rows(now.cluster, overview.Query{Limit: pageRows}).Rows, overview.Row.Name)
 		return nil
 	})
 	for _, a := range actions.Actions() {

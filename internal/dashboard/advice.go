@@ -118,12 +118,7 @@ func newFindingView(f report.Finding, names []string) findingView {
 	for n < len(f.Remedy) && f.Remedy[n].If == "" {
 		n++
 	}
-	first := named(f, names)
-	for _, name := range f.All[:min(len(f.All), fewNames)] {
-		if !slices.Contains(first, name) {
-			first = append(first, name)
-		}
-	}
+	first := slicesx.Distinct(slices.Concat(named(f, names), f.All[:min(len(f.All), fewNames)]))
 	of := strings.Join(first[:min(len(first), fewNames)], ", ")
 	if len(f.All) > fewNames {
 		of += fmt.Sprintf(" and %d more", len(f.All)-fewNames)

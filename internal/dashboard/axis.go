@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 )
 
@@ -33,9 +34,7 @@ func newTimeAxis(a actions.Axis) *timeAxis {
 	for i := range time.Duration(axisTicks + 1) {
 		t.Ticks = append(t.Ticks, axisMark{t.percent(i * tick), fmt.Sprintf("%g s", (i * tick).Seconds())})
 	}
-	for _, at := range a.Checks {
-		t.CheckMarks = append(t.CheckMarks, axisMark{X: t.percent(at)})
-	}
+	t.CheckMarks = slicesx.Map(a.Checks, func(at time.Duration) axisMark { return axisMark{X: t.percent(at)} })
 	since := a.QuietSince
 	for i, n := range a.Announcements {
 		t.Releases = append(t.Releases, axisMark{t.percent(n.At), fmt.Sprint(i + 1)})

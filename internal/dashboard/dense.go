@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -34,11 +35,7 @@ func (q *request) denseView(now sight) *denseView {
 		return nil
 	}
 	topics, all := now.ListTopics(now.cluster, "", 0, denseTopics)
-	v := &denseView{links: q.links, More: all - len(topics)}
-	for _, t := range topics {
-		v.Groups = append(v.Groups, q.denseGroup(t))
-	}
-	return v
+	return &denseView{links: q.links, Groups: slicesx.Map(topics, q.denseGroup), More: all - len(topics)}
 }
 
 func (q *request) denseGroup(t overview.Topic) denseGroup {

@@ -112,9 +112,7 @@ type seenBrokers struct {
 
 // add returns the brokers seen so far, including those of the cluster and of new events.
 func (s *seenBrokers) add(c *zkmeta.Cluster, events *timeline.Ring) []kafka.BrokerID {
-	for _, b := range c.Brokers {
-		s.ids = append(s.ids, b.ID)
-	}
+	s.ids = append(s.ids, slicesx.Map(c.Brokers, func(b zkmeta.Broker) kafka.BrokerID { return b.ID })...)
 	last, _ := events.Extent()
 	for e := range events.Back(last) {
 		if e.Seq() <= s.upTo {

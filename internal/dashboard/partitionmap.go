@@ -152,9 +152,7 @@ func (s *Server) addRows(v *mapView, q *request, now sight) {
 func (s *Server) fill(v *mapView, now sight) {
 	var brokers []kafka.BrokerID
 	brokers, v.Listed = columnsOf(v, now)
-	for _, id := range brokers {
-		v.Columns = append(v.Columns, column{id, now.Down(id)})
-	}
+	v.Columns = slicesx.Map(brokers, func(id kafka.BrokerID) column { return column{id, now.Down(id)} })
 	logs := s.samples.get().Logs
 	for _, r := range v.Rows {
 		if v.Listed {

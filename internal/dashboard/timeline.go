@@ -45,9 +45,7 @@ func (s *Server) lines(q *request, f history.Filter, upTo uint64, limit int) (*t
 	case f == history.Filter{}:
 		v.Empty = "Nothing has happened yet."
 	}
-	for _, l := range lines {
-		v.Lines = append(v.Lines, lineView{q.links, l})
-	}
+	v.Lines = slicesx.Map(lines, func(l *history.Line) lineView { return lineView{q.links, l} })
 	return v, next
 }
 
