@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -28,7 +29,8 @@ type Line struct {
 	Oldest           uint64 // the RingSeq of the first event
 	Events           int
 	began            time.Time
-	report, reportOf string // see Report; its partition
+	report, reportOf string           // see Report; its partition
+	added            []kafka.BrokerID // by a reassignment; only Chronicle.Line sets it
 	// Since Kafka 2.7 the leader and the controller both tell of an ISR change. A burst counts each side for itself.
 	sides [2][effects]int
 }
@@ -129,7 +131,7 @@ func (l *Line) is(kind string) bool {
 		return l.isError()
 	}
 	return !l.idle() && (l.Subject() == kind || kind == "broker" && len(left)+len(joined) > 0 ||
-		kind == "controller" && l.Resigned || kind == "topic" && len(topicsIn(l.Writes, "delete")) > 0)
+		kind == "controller" && l.Resigned || kind == "topic" && len(TopicsIn(l.Writes, "delete")) > 0)
 }
 
 // isError reports whether something went wrong, or was refused, ignored or held up. When the last replica of a partition

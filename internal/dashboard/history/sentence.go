@@ -56,10 +56,10 @@ func (l *Line) effectsAfter(parts []string) string {
 	if l.Reassigned > 0 {
 		parts = append(parts, l.reassignedText())
 	}
-	if len(l.Failures) > l.Lost() { // an election without a candidate counts as a failure
-		parts = append(parts, humanize.Counted(len(l.Failures), "change")+" failed")
+	if l.failures() > l.Lost() { // an election without a candidate counts as a failure
+		parts = append(parts, humanize.Counted(l.failures(), "change")+" failed")
 	}
-	if deleted := topicsIn(l.Writes, "delete"); len(deleted) > 0 && l.Source != timeline.FromWatch {
+	if deleted := TopicsIn(l.Writes, "delete"); len(deleted) > 0 && l.Source != timeline.FromWatch {
 		parts = append(parts, "deleted "+humanize.List(deleted))
 	}
 	if l.Fenced() {
@@ -70,7 +70,7 @@ func (l *Line) effectsAfter(parts []string) string {
 	if l.Resigned {
 		parts = append(parts, timeline.ControllerText(l.Controller)+" resigned")
 	}
-	switch saved := topicsIn(l.Writes, "set"); {
+	switch saved := TopicsIn(l.Writes, "set"); {
 	case len(parts) > 0, l.Source == timeline.FromWatch:
 	case len(saved) > 0:
 		return "saved the replicas of " + humanize.List(saved)
@@ -89,6 +89,12 @@ func (l *Line) effectsAfter(parts []string) string {
 		return l.Result.String()
 	}
 	return strings.Join(parts, "; ")
+}
+
+// failures leaves out the new partitions that only wait for a broker, if a problem says so.
+func (l *Line) failures() int {
+	waits := l.has(controller.Waits)
+	return len(slicesx.Filter(l.Failures, func(f timeline.Failure) bool { return !waits || !f.NoLiveReplica() }))
 }
 
 func (l *Line) reassignedText() string {
@@ -116,7 +122,7 @@ func (l *Line) loadedText() string {
 func (l *Line) problemsText() []string {
 	const named = 2
 	problems, more := l.Problems, l.MoreProblems
-	begun := slicesx.Filter(problems, func(p controller.Problem) bool { return !p.Ended })
+	begun := l.NewProblems()
 	switch {
 	case len(problems)+more <= named:
 	case len(begun)+more == 0:
@@ -136,7 +142,7 @@ func (l *Line) problemsText() []string {
 
 // ListedProblems returns the problems that stand below the sentence.
 func (l *Line) ListedProblems() []controller.Problem {
-	told := slicesx.Filter(l.Problems, func(p controller.Problem) bool { return !p.Ended })
+	told := l.NewProblems()
 	return told[:min(len(told), 3)]
 }
 
@@ -176,10 +182,10 @@ func (l *Line) Listed() []Change {
 }
 
 // Completes reports whether an event ends a reassignment or a topic's deletion.
-func Completes(e *timeline.Event) bool { return e.Reassigned+len(topicsIn(e.Writes, "delete")) > 0 }
+func Completes(e *timeline.Event) bool { return e.Reassigned+len(TopicsIn(e.Writes, "delete")) > 0 }
 
-// topicsIn returns the topics whose znode is set or deleted.
-func topicsIn(writes []timeline.Write, op string) (names []string) {
+// TopicsIn returns the topics whose znode is set or deleted.
+func TopicsIn(writes []timeline.Write, op string) (names []string) {
 	for _, w := range writes {
 		if name, ok := zkpaths.ParseTopicPath(w.Path); ok && w.Op == op {
 			names = append(names, name)
@@ -207,7 +213,7 @@ func (l *Line) Inferred() bool { return l.Cause != nil && l.Cause.Inferred }
 func (l *Line) Tone() string {
 	left, joined := l.BrokerChanges()
 	switch {
-	case l.Error != "" || len(l.Failures) > 0 || l.has(controller.Refused, controller.Ignored) || l.Name == timeline.RecordsLostEvent:
+	case l.Error != "" || l.failures() > 0 || l.has(controller.Refused, controller.Ignored) || l.Name == timeline.RecordsLostEvent:
 		return "bad"
 	case l.Name == timeline.TruncationEvent || l.Name == timeline.LossesUncertainEvent:
 		return "warn"

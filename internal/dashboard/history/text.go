@@ -11,11 +11,17 @@ import (
 
 // Headline returns the sentence for a place that has no rows below it, so it gives the problems' reasons itself.
 func (l *Line) Headline() string {
-	problems := slicesx.Map(l.ListedProblems(), controller.Problem.String)
-	if l.Reassigned > 0 && l.Error == "" { // its changes of leaders and ISRs would read like trouble
-		return l.Reason() + " → " + strings.Join(append([]string{l.reassignedText()}, problems...), "; ")
+	parts := slicesx.Map(l.ListedProblems(), controller.Problem.String)
+	if l.Reassigned+len(l.added) == 0 || l.Error != "" {
+		return l.sentence(parts)
 	}
-	return l.sentence(problems)
+	if len(l.added) > 0 && !l.has(controller.Waits) { // the controller reports a wait only for a dead broker
+		parts = append(parts, "the reassignment has started, and waits for "+timeline.BrokersText(l.added)+" to catch up")
+	}
+	if l.Reassigned > 0 {
+		parts = append([]string{l.reassignedText()}, parts...)
+	}
+	return l.Reason() + " → " + strings.Join(parts, "; ") // its changes of leaders and ISRs would read like trouble
 }
 
 func (l *Line) sentence(problems []string) string {
@@ -31,11 +37,7 @@ func (l *Line) Text() (sentence string, rows []string) {
 	if report := l.Report(); report != "" {
 		rows = append(rows, report)
 	}
-	for _, p := range l.Problems {
-		if !p.Ended {
-			rows = append(rows, timeline.ProblemText(p))
-		}
-	}
+	rows = append(rows, slicesx.Map(l.NewProblems(), timeline.ProblemText)...)
 	for _, c := range l.Listed() {
 		rows = append(rows, c.Of()+": "+c.Says())
 	}

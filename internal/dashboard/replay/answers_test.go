@@ -5,7 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/replay"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -87,11 +90,13 @@ func TestDrawingAnswersEachRequest(t *testing.T) {
 		{"reassignment that keeps its leader", []string{reassignmentWrite("[1,3]", "orders")}, "good", "1 reassignment is complete"},
 		{"reassignment of a partition that is not drawn", []string{"pause broker=3", reassignmentWrite("[1]", "orders")}, "good", "1 reassignment is complete"},
 		{"reassignment to a dead broker", []string{"kill broker=3", reassignmentWrite("[1,3]", "orders")}, "warn", "reassignment of orders-2 waits: broker 3"},
+		{"reassignment to a paused broker", []string{"pause broker=3", reassignmentWrite("[1,3]", "orders")}, "plain", "has started, and waits for broker 3 to catch up"},
+		{"reassignment from a dead broker", []string{"pause broker=3", "kill broker=2", reassignmentWrite("[1,3]", "orders")}, "plain", "waits for broker 3 to catch up"},
 		{"misspelled reassignment", []string{reassignmentWrite("[3,2]", "odrers")}, "bad", "reassignment of odrers-2 refused: there is no such partition"},
 		{"partly misspelled reassignment", []string{reassignmentWrite("[3,2]", "odrers", "orders")}, "bad", "reassignment of odrers-2 refused"},
 		{"election", []string{"kill broker=2", "restart broker=2", electionWrite("orders")}, "plain", "An election was requested → 1 leader moved"},
 		{"needless election", []string{electionWrite("orders")}, "plain", "already leads orders-0"},
-		{"election of a dead broker", []string{"kill broker=2", electionWrite("orders")}, "bad", "refused: broker 2, the preferred replica, is down or out of sync"},
+		{"election of a dead broker", []string{"kill broker=2", electionWrite("orders")}, "bad", "refused: broker 2, the preferred replica, is unavailable or not in the ISR [3]"},
 		{"misspelled election", []string{electionWrite("odrers")}, "bad", "election of odrers-0 refused: there is no such topic"},
 		{"deletion", []string{deletionWrite("orders")}, "good", "deleted orders"},
 		{"deletion with a dead broker", []string{"kill broker=3", deletionWrite("orders")}, "warn", "deletion of orders waits: broker 3"},
@@ -134,6 +139,38 @@ func TestBrokerIsNotBothOutOfSyncAndLastInSync(t *testing.T) {
 	play(t, "2.6", []string{"kill broker=2", "wait 1s", "kill broker=3", "wait 1s"}, func(p *player) {
 		if box := p.page().box(3).text(); !strings.Contains(box, "hosts 2, leads 0, 1 out of sync last in sync for 1 partition") {
 			p.Errorf("the box says %q", box)
+		}
+	})
+}
+
+func TestOnlyACutLinkIsNotCalledIgnoring(t *testing.T) {
+	for op, want := range map[string]string{"hang": "ignores the controller", "refuse": "ignores the controller", "cut": "cut off from the controller"} {
+		play(t, "2.6", []string{"fault " + op + " 2", "wait 1s"}, func(p *player) {
+			if box := p.page().box(2).text(); !strings.Contains(box, want) {
+				p.Errorf("after %s the box says %q, want %q", op, box, want)
+			}
+		})
+	}
+}
+
+// Beside real brokers, the timeline has only the controller's events.
+func TestAnswerStaysWithoutTheLeadersLines(t *testing.T) {
+	play(t, "2.6", []string{"wait 6s"}, func(p *player) {
+		p.doEach(reassignmentWrite("[1,3]", "orders"), "wait 9s")
+		all, _ := p.ring.After(0, 1000)
+		ring := timeline.NewRing()
+		for _, k := range all {
+			e := k.Event()
+			for c := range k.Changes(timeline.Scope{}) {
+				e.Changes = append(e.Changes, history.NewChange(c).Change)
+			}
+			if e.Seq > 0 {
+				ring.Add(e)
+			}
+		}
+		past := replay.Past{}.Updated(ring, kafka.TopicPartition{Topic: "orders", Partition: 2}, 0)
+		if news, _ := history.New(ring).Line(past.News); news.Reassigned != 1 {
+			p.Errorf("the news is %q", news.Headline())
 		}
 	})
 }

@@ -35,8 +35,8 @@ func (t *builder) handle(e *event) {
 		t.explainElectionWatch(e)
 		t.view.hand = Hand{Name: e.Name, Event: e.RingSeq, Together: len(e.Together)}
 		t.view.queue = queueAt(t.ring, e.Event)
+		t.explainCause(e)
 	}
-	t.explainCause(e)
 	isCut := e.List.Total() > transition.MaxListed || e.Uncounted() > 0
 	lastListed := 0
 	if len(e.steps) > 0 {
@@ -88,13 +88,8 @@ func (t *builder) explainElectionWatch(e *event) {
 }
 
 func (t *builder) explainCause(e *event) {
-	if !e.shown {
-		return
-	}
-	a, c := action{taken: true}, t.causeOf(e)
+	a, c := action{taken: true}, cmp.Or(t.causeOf(e), &controller.Cause{})
 	switch {
-	case c == nil:
-		t.step(a, "%s", capital(e.Reason()))
 	case c.Notice != "":
 		t.view.fired = c.Path
 		t.usePath(c.Path)
@@ -175,9 +170,7 @@ func (t *builder) explainWrites(writes []timeline.Write) {
 		return
 	}
 	a := action{kind: t.kindOfWrites(shown)}
-	for _, w := range shown {
-		a.written = append(a.written, t.usePath(t.rowOfWrite(w.Path)))
-	}
+	a.written = slicesx.Map(shown, func(w timeline.Write) string { return t.usePath(t.rowOfWrite(w.Path)) })
 	text := t.writesText(shown, !t.assignment.Equal(before))
 	if t.topicIsGone() && slices.Contains(a.written, zkpaths.TopicPath(t.follows.Topic)) {
 		text += ". The topic " + t.follows.Topic + " is gone"
@@ -264,13 +257,12 @@ func (t *builder) explainEnd(e *event) {
 		t.step(action{}, "A change of %s fails: %s", f.Partition, f.Words())
 	}
 	var outcome controller.Outcome
-	problems := slicesx.Filter(e.Problems, func(p controller.Problem) bool { return !p.Ended })
+	problems := e.NewProblems()
 	if t.follows != nil && !isAskedFor(e.Event) {
 		problems = slicesx.Filter(problems, func(p controller.Problem) bool { return p.Topic == "" || timeline.ScopeOf(*t.follows).HasProblem(p) })
 	}
 	for _, p := range problems[:min(len(problems), maxProblems)] {
 		t.view.hand.Outcome, outcome = p.Outcome, p.Outcome
-		p.Reason = timeline.Failure{Error: p.Reason}.Words() // in an older log, that of a refused election is its failure
 		t.step(action{}, "%s", capital(p.String()))
 	}
 	t.view.hand.Outcome = ""

@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
 // addTransitions adds the transitions of a logged event, and those that failed. The log also has a row for each
@@ -151,4 +152,15 @@ func (k *Kept) eachTransition(yield func(transition.Step) bool) {
 			}
 		}
 	}
+}
+
+// NewReplicas returns the brokers on which the event has put a replica into the state NewReplica, as far as it lists
+// its transitions.
+func (k *Kept) NewReplicas() (ids []kafka.BrokerID) {
+	for _, s := range k.Transitions(Scope{}).Transitions {
+		if s.To == statemachine.NewReplica.String() {
+			ids = append(ids, s.Broker)
+		}
+	}
+	return slicesx.SortedSet(ids)
 }

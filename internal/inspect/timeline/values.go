@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -78,4 +79,24 @@ func withWrite(writes []Write, w Write) []Write {
 		w.Data = keptData(data)
 	}
 	return append(writes, w)
+}
+
+// ReadsOnlyStatesOf reports whether the earlier events have every partition state that k has read and kept.
+func (k *Kept) ReadsOnlyStatesOf(earlier []*Kept) bool {
+	for _, v := range k.event.Values {
+		tp, isState := zkpaths.ParsePartitionStatePath(v.Path)
+		if isState && !slices.ContainsFunc(earlier, func(e *Kept) bool { return e.hasVersion(tp, v.Version) }) {
+			return false
+		}
+	}
+	return true
+}
+
+func (k *Kept) hasVersion(tp kafka.TopicPartition, version int32) bool {
+	for c := range k.Changes(ScopeOf(tp)) {
+		if c.To.Version == version {
+			return true
+		}
+	}
+	return false
 }
