@@ -10,7 +10,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
-	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -75,8 +74,7 @@ func (l *Line) effectsAfter(parts []string) string {
 	case len(saved) > 0:
 		return "saved the replicas of " + humanize.List(saved)
 	case len(l.Requests) > 0:
-		recipients := slicesx.Map(l.Requests, func(r timeline.Request) kafka.BrokerID { return r.To })
-		return "notified " + timeline.BrokersText(slicesx.SortedSet(recipients))
+		return "notified " + timeline.BrokersText(l.Recipients())
 	case l.Result != nil && l.Result.Reason != "": // it says more than the removal of the request does
 		return l.Result.String()
 	case len(l.Writes) > 0 && l.Writes[0].Op == "delete" && strings.HasPrefix(l.Writes[0].Path, decide.DeletionNotes):

@@ -147,3 +147,18 @@ func TestReplacedLeadersProposalKeepsItsPlace(t *testing.T) {
 	r := Build(ringOf(later, stuck), Query{From: 1})
 	wantSteps(t, r, "queues ZkPartitionReassignment", "raises the leader epoch", "asks the controller", "still unconfirmed")
 }
+
+// A BrokerChange that resumes a reassignment reads the state znode after it has sent its requests. By then the broker
+// can be in the ISR, so the leader's steps come first.
+func TestBrokerThatCatchesUpDuringItsBrokerChangeIsRegistered(t *testing.T) {
+	left := changing(watch(1, 0, "BrokerChange", zkpaths.BrokerIDs), timeline.CauseReplicaOffline, 1, 1, ids{1, 2}, ids{1})
+	left.Left, left.Values = ids{2}, []timeline.Value{{Path: zkpaths.BrokerIDs, Listed: true, Children: []string{"1", "3"}, Count: 2}}
+	started := fault(10, "broker 2 started")
+	started.Brokers, started.Fault = ids{2}, &eventlog.Fault{Op: "start"}
+	joined := changing(watch(2, 10, "BrokerChange", zkpaths.BrokerIDs), timeline.CauseEpochBump, 3, 2, ids{1, 2}, ids{1, 2})
+	joined.Joined = ids{2}
+	s := latest(t, ringOf(left, started, joined, proposal(10, eventlog.ViaZnode, 1, 1, ids{1}, ids{1, 2}))).Steps[1]
+	if box, registered := s.Brokers[1].Says, s.Watchers[0].Says; box == "starting" || registered != "1, 2, 3" {
+		t.Errorf("%q draws broker 2 as %q, and /brokers/ids as %s", s.Says, box, registered)
+	}
+}
