@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"fmt"
 	"io"
 	"runtime"
 	"strconv"
@@ -18,11 +19,21 @@ import (
 // The CPU time is that of the command's own process; the allocations are those of a second run in
 // this one, with the server's.
 func BenchmarkGenerateBounds(b *testing.B) {
+	for _, racks := range []int{0, 4} {
+		b.Run(fmt.Sprint(racks, "-racks"), func(b *testing.B) { benchmarkGenerate(b, racks) })
+	}
+}
+
+func benchmarkGenerate(b *testing.B, racks int) {
 	for _, n := range []int{1_000, 10_000, 100_000} {
 		b.Run(strconv.Itoa(n), func(b *testing.B) {
 			tree := treetest.Large(100, n)
-			for id := range kafka.BrokerID(50) {
-				tree.Broker(101+id, "")
+			for i := range 150 {
+				rack := ""
+				if racks > 0 {
+					rack = strconv.Itoa(i % racks)
+				}
+				tree.Broker(kafka.BrokerID(i+1), rack)
 			}
 			address := treetest.Serve(b, tree.Tree)
 			measure := func(line string) (cpu, allocated float64) {
@@ -42,6 +53,7 @@ func BenchmarkGenerateBounds(b *testing.B) {
 				b.ReportMetric(baseCPU/1e6, "doctor-cpu-ms")
 				for goal, value := range map[string]string{"decommission": "1", "balance": "replicas"} {
 					cpu, allocated := measure("reassign generate --" + goal + " " + value)
+					b.ReportMetric(cpu/1e6, goal+"-cpu-ms")
 					b.ReportMetric(cpu/baseCPU, goal+"-cpu/doctor")
 					b.ReportMetric(allocated/baseAllocated, goal+"-alloc/doctor")
 				}

@@ -14,15 +14,22 @@ type byteBalancer struct {
 }
 
 func (l *layout) balanceBytes() {
-	g := byteBalancer{balancer: newBalancer(l, 1)}
-	for _, n := range l.bytes {
-		g.mean += n
-	}
-	g.mean /= int64(len(l.brokers))
-	g.slack = g.mean / 20
+	mean := l.meanBytes()
+	g := byteBalancer{balancer: newBalancer(l, 1), mean: mean, slack: slackOf(mean)}
 	for g.pass(g.towardMean) || g.pass(g.narrowing) {
 	}
 }
+
+func (l *layout) meanBytes() int64 {
+	var total int64
+	for _, n := range l.bytes {
+		total += n
+	}
+	return total / int64(len(l.brokers))
+}
+
+// slackOf returns the difference in bytes that a plan ignores: 5% of the mean.
+func slackOf(mean int64) int64 { return mean / 20 }
 
 // pass moves what pick selects from the fullest brokers to the emptiest, and
 // reports whether it moved anything. pick returns an index in held[from], or -1.

@@ -132,11 +132,7 @@ func (g *generator) plan(ctx context.Context, listAll bool) error {
 	}
 	moves := g.moves(lists)
 	if len(moves) == 0 {
-		says := "nothing to do: no partition would change"
-		if g.goals.Demote != nil {
-			says = "no replica list would change"
-		}
-		g.find(report.Info, "nothing-to-do", "plan", says)
+		g.find(report.Info, "nothing-to-do", "plan", g.explainEmptyPlan())
 	}
 	moves = g.limit(moves, lists)
 	r := g.report
@@ -163,6 +159,18 @@ func (g *generator) plan(ctx context.Context, listAll bool) error {
 	}
 	r.Cost = Estimate(ctx, g.cluster, r.Folder.All.Moves, g.goals.Conditions)
 	return nil
+}
+
+func (g *generator) explainEmptyPlan() string {
+	if g.goals.Demote != nil {
+		return "no replica list would change"
+	}
+	says, o := "nothing to do: no partition would change", g.goals.Balance
+	evensTotals := o.Replicas || o.Bytes || o.Leaders
+	if evensTotals && len(g.report.Topics) > 1 {
+		says += "; one topic may still be uneven: to spread it, name only that topic"
+	}
+	return says
 }
 
 // checkPlacement adds the warnings about a plan that may move replicas to other brokers.

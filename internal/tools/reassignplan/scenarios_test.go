@@ -275,3 +275,11 @@ func TestCostAgreesWithThePrintedRehearsal(t *testing.T) {
 		}
 	}
 }
+
+func TestEvenTotalsHideASkewedTopic(t *testing.T) {
+	b := treetest.Large(2, 0)
+	b.Topic("busy", ids{1}, ids{1})
+	b.Topic("idle", ids{2}, ids{2})
+	found(t, generate(t, b.Tree, Goals{Balance: replicas}), "nothing-to-do", "plan", "name only that topic")
+	equal(t, "[1 1]", loads(generate(t, b.Tree, Goals{Balance: replicas, Topics: []string{"busy"}})))
+}
