@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-const notEmpty = `^broker 2 is not empty after this plan: it keeps 2 replicas of other topics \(late-0, late-1\)$`
+const notEmpty = `^broker 2 is not empty after this plan: it keeps 2 replicas \(late-0, late-1\)$`
 
 func (c *toolCluster) createLate() {
 	c.want("topics create late --replica-assignment 2:1,3:2", 0, "created")
@@ -55,5 +55,37 @@ func TestDrainedBrokerWithoutARollback(t *testing.T) {
 	c.stdin = `{"partitions":[` + one + `]}`
 	if _, stderr, code := c.call(verifyStdin); code != 0 || stderr != "" {
 		t.Errorf("a plan of one partition: exit code %d\n%s", code, stderr)
+	}
+}
+
+func TestDrainedBrokerHasANewPartition(t *testing.T) {
+	t.Parallel()
+	eachWay(t, func(t *testing.T, c *toolCluster) {
+		c.stdin = c.want("reassign generate --decommission 2", 0, "")
+		c.want("topics alter pay --partitions 3 --replica-assignment 1:2,2:1,2:3", 0, "")
+		c.settle("topics describe pay", `pay +2 +2 `)
+		const grown = `^broker 2 is not empty after this plan: it keeps 1 replica \(pay-2\)$`
+		if c.way == "--zookeeper" {
+			c.want("rehearse reassign -", 0, grown)
+		}
+		c.want(executeStdin+" --wait", 0, grown)
+		c.settle(verifyStdin, "pay-0  complete\npay-1  complete")
+		c.want(verifyStdin, 0, grown)
+	})
+}
+
+func TestPlansThatDrainNoBroker(t *testing.T) {
+	t.Parallel()
+	c := startToolCluster(t, "--zookeeper")
+	c.want("topics create one --replica-assignment 2", 0, "created")
+	c.settle("topics describe one", `one +0 +2 `)
+	const one = `{"topic":"one","partition":0,"replicas":[1]}`
+	for _, moves := range []string{one, one + `,{"topic":"pay","partition":1,"replicas":[3,1]}`} {
+		c.stdin = `{"partitions":[` + moves + `]}`
+		for _, line := range []string{executeStdin + " --dry-run", "rehearse reassign -"} {
+			if stdout, stderr, code := c.call(line); code != 0 || strings.Contains(stdout+stderr, "not empty") {
+				t.Errorf("%s of %s: exit code %d\n%s%s", line, moves, code, stdout, stderr)
+			}
+		}
 	}
 }

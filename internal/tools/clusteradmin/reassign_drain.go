@@ -14,7 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Drain finds the brokers that a plan seems to empty, but that have replicas of other topics.
+// Drain finds the brokers that a plan seems to empty, but that keep other replicas.
 type Drain struct {
 	Plan []zkpaths.Reassignment
 	// Back is the plan's rollback, if that is known. After a reassignment, the cluster no longer shows which brokers it left.
@@ -38,7 +38,7 @@ func (d Drain) remaining(ctx context.Context, admin Admin) (spread.Remaining, er
 	if err != nil {
 		return nil, err
 	}
-	left := kafka.Without(d.sources(c), replicasOf(d.Plan))
+	left := spread.Drained(c, d.Plan, d.formerBrokers(c))
 	if len(left) == 0 { // spares reading all topics
 		return nil, nil
 	}
@@ -48,24 +48,18 @@ func (d Drain) remaining(ctx context.Context, admin Admin) (spread.Remaining, er
 	return spread.RemainingAfter(c, d.Plan, left), nil
 }
 
-// sources returns the brokers that have or had the plan's partitions.
-func (d Drain) sources(c *zkmeta.Cluster) []kafka.BrokerID {
-	ids, done := replicasOf(d.Back), false
-	for _, m := range d.Plan {
-		if p := c.Partition(m.Partition); p != nil {
-			ids, done = append(ids, p.Replicas...), done || slices.Equal(p.Replicas, m.Replicas)
-		}
+// formerBrokers returns the brokers that the plan's partitions may have left already.
+func (d Drain) formerBrokers(c *zkmeta.Cluster) (ids []kafka.BrokerID) {
+	done := func(m zkpaths.Reassignment) bool {
+		p := c.Partition(m.Partition)
+		return p != nil && slices.Equal(p.Replicas, m.Replicas)
 	}
 	// Without a rollback, any broker may have been one. A small plan leaves out most brokers by chance.
-	if d.Back == nil && done && len(d.Plan) >= len(c.Brokers) {
-		ids = append(ids, slicesx.Map(c.Brokers, func(b zkmeta.Broker) kafka.BrokerID { return b.ID })...)
+	if d.Back == nil && len(d.Plan) >= len(c.Brokers) && slices.ContainsFunc(d.Plan, done) {
+		return slicesx.Map(c.Brokers, func(b zkmeta.Broker) kafka.BrokerID { return b.ID })
 	}
-	return slicesx.SortedSet(ids)
-}
-
-func replicasOf(moves []zkpaths.Reassignment) (ids []kafka.BrokerID) {
-	for _, m := range moves {
+	for _, m := range d.Back {
 		ids = append(ids, m.Replicas...)
 	}
-	return slicesx.SortedSet(ids)
+	return ids
 }
