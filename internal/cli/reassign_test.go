@@ -119,7 +119,10 @@ func TestRollbackOfARepeatedPlan(t *testing.T) {
 	const back = `^to go back, execute: .*"partition":0,"replicas":\[1,2\]`
 	c.want(executeStdin+" --throttle 100KB", 0, back)
 	c.settle(verifyStdin, "pay-0  in progress\npay-1  complete")
-	c.want(executeStdin+" --throttle 200KB --additional", 0, back+".*\nthat does not undo 1 reassignment already done")
+	const first = `to go back, use the rollback of the first execute\n`
+	c.want(executeStdin+" --throttle 200KB --additional", 0, first+"throttle of")
+	c.stdin = `{"partitions":[{"topic":"pay","partition":0,"replicas":[1,3]},{"topic":"pay","partition":1,"replicas":[3,2]}]}`
+	c.want(executeStdin+" --additional", 0, first+`.*only now, execute: .*\[{"topic":"pay","partition":1,"replicas":\[1,2\]`)
 }
 
 // failingStart is a cluster that does not start moves.

@@ -70,6 +70,7 @@ func PrepareMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment
 		return Change{Refusals: refusals}, err
 	}
 	c := describeMoves(moves, topics)
+	c.Notes = rollbackNotes(moves, topics)
 	if rate != NoThrottle {
 		c.Notes = append(c.Notes, fmt.Sprintf(`throttle of %d bytes a second, until "reassign verify" removes it`, rate))
 	}
@@ -85,23 +86,36 @@ func PrepareMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment
 	return addDirMoves(ctx, admin, moves, c)
 }
 
-// describeMoves returns a change with the steps and the rollback of moves.
+// describeMoves returns a change with the steps of moves.
 func describeMoves(moves []zkpaths.Reassignment, topics TopicIndex) Change {
 	c := Change{Activity: "starting " + humanize.Counted(len(moves), "reassignment"), InDoubt: `the reassignments may have begun: see "reassign list"`}
-	back, done, running := rollback(moves, topics), 0, false
+	back := rollback(moves, topics)
 	for i, m := range moves {
 		c.Steps = append(c.Steps, Result{Item: m.Partition.String(), Plan: fmt.Sprintf("move %s from %s to %s", m.Partition, humanize.BrokerList(back[i].Replicas), humanize.BrokerList(m.Replicas))})
-		if p, _ := topics.partition(m.Partition); p.Assignment().Reassigning() {
-			running = true
-		} else if slices.Equal(p.Replicas, m.Replicas) {
-			done++
-		}
-	}
-	c.Notes = []string{"to go back, execute: " + planfile.Of(back).String()}
-	if running && done > 0 {
-		c.Notes = append(c.Notes, fmt.Sprintf("that does not undo %s already done; for a full rollback, use the one that the first execute printed", humanize.Counted(done, "reassignment")))
 	}
 	return c
+}
+
+// rollbackNotes says how to undo moves. The cluster cannot tell that for one that is in progress:
+// it has overwritten the order of the old replicas, and with it the preferred leader.
+func rollbackNotes(moves []zkpaths.Reassignment, topics TopicIndex) []string {
+	var starting []zkpaths.Reassignment
+	running := false
+	for _, m := range moves {
+		if p, _ := topics.partition(m.Partition); p.Assignment().Reassigning() {
+			running = true
+		} else if !slices.Equal(p.Replicas, m.Replicas) {
+			starting = append(starting, m)
+		}
+	}
+	if !running {
+		return []string{"to go back, execute: " + planfile.Of(rollback(moves, topics)).String()}
+	}
+	notes := []string{"partitions of this plan are being reassigned already; to go back, use the rollback of the first execute"}
+	if len(starting) > 0 {
+		notes = append(notes, "for those that start only now, execute: "+planfile.Of(rollback(starting, topics)).String())
+	}
+	return notes
 }
 
 // rollback returns the moves that undo others. As in a cancellation, a partition that is being

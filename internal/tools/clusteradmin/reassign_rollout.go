@@ -130,6 +130,7 @@ func (r *Rollout) Prepare(ctx context.Context, admin Admin) (c Change, _ error) 
 	}
 	if len(s.pending) > 0 {
 		c = describeMoves(s.pending, s.topics)
+		c.Notes = rollbackNotes(rest, s.topics)
 	}
 	if r.Back == nil && len(rest) == len(all) {
 		r.Back = rollback(all, s.topics)
