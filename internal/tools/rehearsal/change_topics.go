@@ -116,8 +116,10 @@ func (c Alter) alter(r *rehearsal, name string) (answer events.RowError) {
 
 // configure writes the znodes that both the tool and a broker would.
 func (c Alter) configure(r *rehearsal, t *statemachine.Topic) error {
+	spareBefore := map[*partition]int{}
 	for _, p := range t.Partitions() {
-		r.touch(p.TopicPartition)
+		touched := r.touch(p.TopicPartition)
+		spareBefore[touched] = r.spareReplicas(touched, len(touched.now.Target()))
 	}
 	defer r.settle()
 	return adminzk.AlterConfigs(r.ctx, r.admin, adminzk.TopicEdit(t.Name, func(have map[string]string) (map[string]string, error) {
@@ -135,6 +137,9 @@ func (c Alter) configure(r *rehearsal, t *statemachine.Topic) error {
 		}
 		r.configs[t.Name] = config
 		r.checkRetention(t, have, config)
+		for p, spare := range spareBefore {
+			r.checkSpare(p, spare)
+		}
 		return config, nil
 	}))
 }

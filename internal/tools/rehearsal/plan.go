@@ -100,6 +100,8 @@ func (r *rehearsal) checkPlacement(started []events.ReassignmentRow) {
 	seen := map[string]bool{}
 	for _, row := range started {
 		tp := row.Partition
+		moved := r.partition(tp)
+		r.checkSpare(moved, r.spareReplicas(moved, len(moved.before.Original())))
 		if seen[tp.Topic] {
 			continue
 		}
