@@ -9,6 +9,8 @@ import (
 // chooseLeaders evens out the preferred leaders. That is the placement of one replica for each
 // partition, limited to the brokers of its list. Without o.Leaders, it only replaces the leaders that
 // left and, if o balances replicas or bytes, those of the lists that change anyway.
+//
+// With o.Bytes, the large partitions get their leaders first, and only the others even out the totals.
 func chooseLeaders(partitions []Partition, racks *Racks, lists [][]kafka.BrokerID, o Options) {
 	balances := o.Replicas || o.Bytes
 	changesAnyway := func(i int) bool { return balances && !slices.Equal(lists[i], partitions[i].Replicas) }
@@ -16,8 +18,10 @@ func chooseLeaders(partitions []Partition, racks *Racks, lists [][]kafka.BrokerI
 	l, small := newLayout(racks), negligibleSize(partitions)
 	for i, p := range partitions {
 		old := p.Replicas[:min(1, len(p.Replicas))]
-		if !o.Bytes || p.Size < small {
+		if !o.Bytes || p.Size <= small {
 			p.Size = 0 // this leader is only counted
+		} else {
+			p.Topic += "/large" // counted apart, or evening out the totals would give a second plan more to do
 		}
 		if p.Fixed || len(old) == 0 || !mayChange(i) {
 			l.admit(i, Partition{Topic: p.Topic, Replicas: old, Size: p.Size, Fixed: true}, Options{})
@@ -29,11 +33,13 @@ func chooseLeaders(partitions []Partition, racks *Racks, lists [][]kafka.BrokerI
 		l.sets = append(l.sets, s)
 		l.tally(s, 1)
 	}
-	switch {
-	case len(l.sets) == 0:
-	case o.Bytes:
-		l.leadByTopic()
-	default:
+	if len(l.sets) == 0 {
+		return
+	}
+	all := slices.Clone(l.sets)
+	l.leadByTopic()
+	l.sets = slices.DeleteFunc(l.sets, func(s *replicaSet) bool { return s.size > 0 })
+	if len(l.sets) > 0 {
 		newBalancer(l, 1).balance()
 		for _, s := range l.sets {
 			if changesAnyway(s.partition) {
@@ -42,7 +48,7 @@ func chooseLeaders(partitions []Partition, racks *Racks, lists [][]kafka.BrokerI
 		}
 		l.spreadTopics()
 	}
-	for _, s := range l.sets {
+	for _, s := range all {
 		lists[s.partition] = ledBy(lists[s.partition], l.brokers[s.now[0]].ID)
 	}
 }
@@ -56,25 +62,22 @@ func negligibleSize(partitions []Partition) int64 {
 	return slackOf(total / int64(max(1, len(partitions))))
 }
 
-// leadByTopic evens out each topic's leaders, then the bytes that the brokers lead, and last their
-// totals. Even totals alone would make a broker that has few but large replicas lead them all.
-// Every change lowers one of three sums of squares and raises no earlier one, so this terminates.
+// leadByTopic evens out the leaders of the sets that have a size: within each topic, and then by
+// their bytes. Even totals alone would make a broker that has few but large replicas lead them all.
+// Every change lowers one of two sums of squares and raises no earlier one, so this terminates.
 func (l *layout) leadByTopic() {
 	slack := slackOf(l.meanBytes())
 	gains := func(s *replicaSet, from, to int) bool {
 		if gap := l.topicLoad[from][s.topic] - l.topicLoad[to][s.topic]; gap != 1 {
 			return gap > 1
 		}
-		if s.size > 0 {
-			return l.bytes[from]-l.bytes[to] > max(s.size, slack)
-		}
-		return l.load[from]-l.load[to] > 1
+		return l.bytes[from]-l.bytes[to] > max(s.size, slack)
 	}
 	for improved := true; improved; {
 		improved = false
 		for _, s := range l.sets {
 			for _, b := range s.only {
-				if gains(s, s.now[0], b) {
+				if s.size > 0 && gains(s, s.now[0], b) {
 					l.replace(s, s.now[0], b)
 					improved = true
 				}
