@@ -28,6 +28,8 @@ type Result struct {
 	Result string `json:"result"`
 	Plan   string `json:"plan,omitempty"` // in a dry run
 	Error  string `json:"error,omitempty"`
+
+	looksStale bool // a reassignment seems to have failed, but the broker may not have heard of its end
 }
 
 // The values of a result that callers act on.

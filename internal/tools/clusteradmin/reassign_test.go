@@ -138,3 +138,35 @@ func TestWaitOutlastsFailoverAndStaleMetadata(t *testing.T) {
 		}
 	})
 }
+
+func TestWaitOutlastsABusyBroker(t *testing.T) {
+	type list = []kafka.BrokerID
+	target := list{4, 1}
+	moves := []zkpaths.Reassignment{{Partition: kafka.TopicPartition{Topic: "t"}, Replicas: target}}
+	for name, c := range map[string]struct {
+		shown list // until the lag is over
+		lag   time.Duration
+		want  string
+	}{
+		"still moving":     {list{4, 1, 2}, 20 * time.Second, resultComplete},
+		"in the old order": {list{1, 4}, 20 * time.Second, resultComplete},
+		"canceled":         {list{1, 2}, 5 * time.Second, ResultFailed},
+		"never shown":      {list{4, 1, 2}, 2 * time.Minute, ResultFailed},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var results []Result
+			start := time.Now()
+			err := AwaitMoves(t.Context(), io.Discard, func() ([]Result, error) {
+				p := Partition{Replicas: c.shown}
+				if time.Since(start) > c.lag {
+					p.Replicas = target
+				}
+				results = verify([]Topic{{Name: "t", Partitions: []Partition{p}}}, nil, moves)
+				return results, nil
+			})
+			if err != nil || results[0].Result != c.want {
+				t.Errorf("%s: %v, %v", name, results, err)
+			}
+		})
+	}
+}

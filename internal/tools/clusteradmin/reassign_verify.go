@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/catchup"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -50,7 +51,9 @@ func VerifyMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment,
 	markMoves(topics, moving)
 	v.topics = IndexTopics(topics)
 	v.Results = verify(topics, moving, moves)
+	_, fromBroker := admin.(ByRequest)
 	for i, m := range moves {
+		v.Results[i].looksStale = v.Results[i].looksStale && fromBroker // the znodes are current
 		if p, _ := v.topics.partition(m.Partition); v.Results[i].Result == ResultInProgress {
 			v.lagging = append(v.lagging, v.topics[m.Partition.Topic].lagging(p, m.Replicas)...)
 		}
@@ -86,6 +89,7 @@ func verify(topics []Topic, moving []Move, moves []zkpaths.Reassignment) (result
 			r.Result = resultComplete
 		default:
 			r.Result, r.Error = ResultFailed, "no reassignment is in progress and the replicas are "+humanize.BrokerList(p.Replicas)
+			r.looksStale = len(kafka.Without(m.Replicas, p.Replicas)) == 0
 		}
 		results = append(results, r)
 	}
@@ -96,8 +100,9 @@ func verify(topics []Topic, moving []Move, moves []zkpaths.Reassignment) (result
 // poll has to reach the cluster.
 func AwaitMoves(ctx context.Context, notes io.Writer, poll func() ([]Result, error)) error {
 	// Brokers learn of a finished move after the controller, so for a moment it
-	// can look like a failed one.
-	const metadataLag = 3 * time.Second
+	// can look like a failed one. A busy broker takes much longer. It still lists all the
+	// new replicas then, which a cancellation would have removed.
+	const metadataLag, busyBrokerLag = 3 * time.Second, time.Minute
 	lastMoving, lastNote, pause := time.Now(), "", 50*time.Millisecond
 	for first := true; ; first = false {
 		results, err := poll()
@@ -107,6 +112,7 @@ func AwaitMoves(ctx context.Context, notes io.Writer, poll func() ([]Result, err
 				moving++
 			}
 		}
+		stale := slices.ContainsFunc(results, func(r Result) bool { return r.looksStale })
 		note := lastNote
 		switch {
 		case err != nil && (first || ctx.Err() != nil || !canRetry(err)):
@@ -115,7 +121,12 @@ func AwaitMoves(ctx context.Context, notes io.Writer, poll func() ([]Result, err
 			lastMoving, note = time.Now(), "trying again: "+err.Error()
 		case moving > 0:
 			lastMoving, note = time.Now(), fmt.Sprintf("%d of %s in progress", moving, humanize.Counted(len(results), "reassignment"))
-		case Failures(results) == 0, time.Since(lastMoving) > metadataLag:
+		case Failures(results) == 0:
+			return nil
+		case time.Since(lastMoving) <= metadataLag: // too short for a note
+		case stale && time.Since(lastMoving) <= busyBrokerLag:
+			note = "no reassignment is in progress; waiting up to a minute for the brokers to show the plan's replicas"
+		default:
 			return nil
 		}
 		if note != lastNote {
