@@ -67,11 +67,31 @@ func TestDrainedBrokerHasANewPartition(t *testing.T) {
 		const grown = `^broker 2 is not empty after this plan: it keeps 1 replica \(pay-2\)$`
 		if c.way == "--zookeeper" {
 			c.want("rehearse reassign -", 0, grown)
+			if stdout := c.want("rehearse reassign - -o json", 0, ""); strings.Contains(stdout, `"remaining"`) {
+				t.Errorf("broker 2 keeps a replica of the plan's topic, but:\n%s", stdout)
+			}
 		}
 		c.want(executeStdin+" --wait", 0, grown)
 		c.settle(verifyStdin, "pay-0  complete\npay-1  complete")
 		c.want(verifyStdin, 0, grown)
 	})
+}
+
+func TestDrainedBrokerHadOneReplica(t *testing.T) {
+	t.Parallel()
+	c := startToolCluster(t, "--zookeeper")
+	c.want("topics create one --replica-assignment 3", 0, "created")
+	c.settle("topics describe one", `one +0 +3 `)
+	c.stdin = c.want("reassign generate --decommission 3", 0, "")
+	c.createLate()
+	const note = `^broker 3 is not empty after this plan: it keeps 1 replica \(late-1\)$`
+	c.want("rehearse reassign - -o json", 0, `"remaining":\s*{\s*"3":\s*\[\s*"late-1"\s*\]`)
+	c.want("rehearse reassign -", 0, note)
+	if _, stderr, code := c.call(executeStdin + " --dry-run"); code != 0 || strings.Contains(stderr, "not empty") {
+		t.Errorf("a dry run of one reassignment: exit code %d\n%s", code, stderr)
+	}
+	c.want(executeStdin, 0, note)
+	c.want(verifyStdin+" --wait", 0, note)
 }
 
 func TestPlansThatDrainNoBroker(t *testing.T) {
@@ -80,7 +100,8 @@ func TestPlansThatDrainNoBroker(t *testing.T) {
 	c.want("topics create one --replica-assignment 2", 0, "created")
 	c.settle("topics describe one", `one +0 +2 `)
 	const one = `{"topic":"one","partition":0,"replicas":[1]}`
-	for _, moves := range []string{one, one + `,{"topic":"pay","partition":1,"replicas":[3,1]}`} {
+	const first = `{"topic":"pay","partition":0,"replicas":[1,3]}`
+	for _, moves := range []string{first, one + `,{"topic":"pay","partition":1,"replicas":[3,1]}`} {
 		c.stdin = `{"partitions":[` + moves + `]}`
 		for _, line := range []string{executeStdin + " --dry-run", "rehearse reassign -"} {
 			if stdout, stderr, code := c.call(line); code != 0 || strings.Contains(stdout+stderr, "not empty") {

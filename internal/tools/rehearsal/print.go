@@ -28,7 +28,7 @@ func (r *Report) Print(w io.Writer, style report.Style) error {
 	r.printMoves(&b)
 	if r.Spread != nil {
 		_ = r.Spread.Print(&b, r.Copy.Bytes != nil) // a buffer takes every write
-		r.Remaining.Print(&b)
+		r.notEmpty.Print(&b)
 		b.WriteByte('\n')
 	}
 	r.printSteps(&b)

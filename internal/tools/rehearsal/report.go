@@ -42,6 +42,7 @@ type Report struct {
 	dirMoves   dirMoves
 	route      string // how a plan was submitted; see Route
 	limits     []string
+	notEmpty   spread.Remaining // Remaining, and the brokers that keep partitions which may be newer than the plan
 }
 
 func newReport(c *zkmeta.Cluster) *Report {

@@ -54,19 +54,22 @@ func (r *rehearsal) checkSpread(plan []zkpaths.Reassignment, started []events.Re
 	}
 	if len(partitions) > 0 {
 		r.report.Spread = table
-		r.report.Remaining = spread.RemainingAfter(r.cluster, plan, drained(table))
+		r.report.notEmpty = spread.RemainingAfter(r.cluster, plan, nil)
+		r.report.Remaining = onlyDrained(r.report.notEmpty, table)
 		r.checkLeaders(partitions, leads)
 	}
 }
 
-// drained returns the brokers that lose all their replicas in a table.
-func drained(table spread.Table) (ids []kafka.BrokerID) {
+// onlyDrained keeps the brokers that lose all their replicas in a table. That the plan means to drain
+// the others is a guess, which stays out of the JSON.
+func onlyDrained(remaining spread.Remaining, table spread.Table) spread.Remaining {
+	drained := spread.Remaining{}
 	for id, row := range table {
-		if row.Before.Replicas > 0 && row.After.Replicas == 0 {
-			ids = append(ids, id)
+		if row.Before.Replicas > 0 && row.After.Replicas == 0 && remaining[id] != nil {
+			drained[id] = remaining[id]
 		}
 	}
-	return ids
+	return drained
 }
 
 // checkLeaders warns of each broker that the plan gives far more than its share of the preferred leaders.

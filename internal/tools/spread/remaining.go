@@ -20,13 +20,11 @@ type Remaining map[kafka.BrokerID][]string
 
 // Drained returns the brokers that a plan seems meant to empty, which its file does not say. They
 // lose all their replicas of the plan's topics, except of partitions that may have been added since:
-// those after the last one that the plan names. A single reassignment is not taken for a drain.
+// those after the last one that the plan names. A plan of one partition gets no such exception,
+// or every reassignment of a partition 0 would look like a drain.
 //
 // c needs only the plan's topics. former has brokers that the plan's partitions may have left already.
 func Drained(c *zkmeta.Cluster, plan []zkpaths.Reassignment, former []kafka.BrokerID) []kafka.BrokerID {
-	if len(plan) < 2 {
-		return nil
-	}
 	last, planned := map[string]int32{}, partitionsOf(plan)
 	sources := slices.Clone(former)
 	var staying []kafka.BrokerID
@@ -37,9 +35,10 @@ func Drained(c *zkmeta.Cluster, plan []zkpaths.Reassignment, former []kafka.Brok
 	for _, t := range c.Topics {
 		end, named := last[t.Name]
 		for _, p := range t.Partitions {
+			mayBeNew := len(plan) > 1 && p.Partition > end
 			if planned[kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}] {
 				sources = append(sources, p.Replicas...)
-			} else if named && p.Partition < end {
+			} else if named && !mayBeNew {
 				staying = append(staying, p.Replicas...)
 			}
 		}
