@@ -22,6 +22,13 @@ const (
 // Partitions lists partitions for people: "clicks-1, and 17 partitions of __consumer_offsets". The user's
 // topics come first. A topic that would take the list beyond limit items is only counted, like all after it.
 func Partitions(tps []kafka.TopicPartition, limit int) string {
+	return listPartitions(tps, limit, numberedOfTopic)
+}
+
+// AllPartitions is Partitions for a list on which the reader must act. It leaves none out.
+func AllPartitions(tps []kafka.TopicPartition) string { return listPartitions(tps, len(tps), len(tps)) }
+
+func listPartitions(tps []kafka.TopicPartition, limit, numbered int) string {
 	tps = slices.Clone(tps)
 	slices.SortFunc(tps, func(a, b kafka.TopicPartition) int { return cmp.Or(UsersFirst(a.Topic, b.Topic), a.Compare(b)) })
 	tps = slices.Compact(tps)
@@ -30,12 +37,12 @@ func Partitions(tps []kafka.TopicPartition, limit int) string {
 	endsInCount := false
 	for len(tps) > 0 {
 		n := ofFirstTopic(tps)
-		next := itemsOf(tps[:n])
+		next := itemsOf(tps[:n], numbered)
 		if items != nil && len(items)+len(next) > limit {
 			items, endsInCount = append(items, humanize.Counted(len(tps), "more partition")), true
 			break
 		}
-		items, endsInCount, tps = append(items, next...), n > numberedOfTopic, tps[n:]
+		items, endsInCount, tps = append(items, next...), n > numbered, tps[n:]
 	}
 	if last := len(items) - 1; endsInCount && last > 0 {
 		items[last] = "and " + items[last]
@@ -43,12 +50,12 @@ func Partitions(tps []kafka.TopicPartition, limit int) string {
 	return strings.Join(items, ", ")
 }
 
-func itemsOf(ofTopic []kafka.TopicPartition) []string {
+func itemsOf(ofTopic []kafka.TopicPartition, numbered int) []string {
 	topic := ofTopic[0].Topic
 	switch n := len(ofTopic); {
 	case n <= namedOfTopic:
 		return slicesx.Map(ofTopic, kafka.TopicPartition.String)
-	case n <= numberedOfTopic:
+	case n <= numbered:
 		numbers := slicesx.Map(ofTopic, func(tp kafka.TopicPartition) string { return humanize.Number(tp.Partition) })
 		return []string{topic + "-{" + strings.Join(numbers, ",") + "}"}
 	}

@@ -83,7 +83,7 @@ func (c *check) otherCopies(k course, risks []risk) (keep course, ok bool) {
 	if silent == nil {
 		return c.adoptStrays(k, risks, where), true
 	}
-	k.when = k.when.and(disksKept(anyOf(where)+" has folders of "+listed(risks)+" that are not those of a deleted topic", where, partitionsAt(risks)...))
+	k.when = k.when.and(disksKept(anyOf(where)+" has folders of "+allListed(risks)+" that are not those of a deleted topic", where, partitionsAt(risks)...))
 	return k.awaitAnswers(silent, "such a folder may be the last copy"), true
 }
 
@@ -91,7 +91,7 @@ func (c *check) otherCopies(k course, risks []risk) (keep course, ok bool) {
 // it may have come back under a new id.
 func (c *check) adoptStrays(k course, risks []risk, strays ids) course {
 	ps := partitionsAt(risks)
-	keep := course{when: k.when.and(disksKept(fmt.Sprintf("the folders of %s on %s are not those of a deleted topic", listed(risks), anyOf(strays)), strays, ps...)),
+	keep := course{when: k.when.and(disksKept(fmt.Sprintf("the folders of %s on %s are not those of a deleted topic", allListed(risks), anyOf(strays)), strays, ps...)),
 		do: "add that broker to the replica list and elect a new controller, so that its log is among those to choose from; " +
 			"if it had another id before, count the disks of that id as gone for good from now on",
 		rerun:   true,

@@ -12,10 +12,15 @@ func names(ps []partition) []string { return slicesx.Map(ps, partition.String) }
 
 func idsOf(ps []partition) []kafka.TopicPartition { return slicesx.Map(ps, partition.id) }
 
-// listOf names partitions in a sentence.
+// listOf names partitions in a sentence. It shortens the list, so one on which the reader must act needs allOf.
 func listOf(ps []partition) string { return listIDs(idsOf(ps)) }
 
 func listIDs(tps []kafka.TopicPartition) string { return report.Partitions(tps, report.FewItems) }
+
+func allOf(ps []partition) string { return report.AllPartitions(idsOf(ps)) }
+
+// fitsSentence reports whether listIDs names every partition.
+func fitsSentence(tps []kafka.TopicPartition) bool { return listIDs(tps) == report.AllPartitions(tps) }
 
 func split[T any](items []T, match func(T) bool) (matching, others []T) {
 	for _, item := range items {
