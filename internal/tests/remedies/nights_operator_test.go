@@ -96,7 +96,8 @@ func (o *onCall) passes(check report.Check, id kafka.BrokerID) bool {
 		var good bool
 		switch check.Kind {
 		case report.HasFolders:
-			good = o.dirOf(machine, tp) != ""
+			madeAnew := o.hosts[machine].wiped && len(o.log(machine, tp)) == 0 && !o.hasLatest(ids{machine}, tp)
+			good = o.dirOf(machine, tp) != "" && !madeAnew
 		case report.HasRecords:
 			good = o.dirOf(machine, tp) != "" && o.hasLatest(ids{machine}, tp)
 		}
