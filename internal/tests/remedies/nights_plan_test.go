@@ -20,6 +20,7 @@ type night struct {
 	move     *nightMove   // in progress when the mishaps begin
 	deletion string       // the replicas of a topic that is deleted after the first mishap, or ""
 	mishaps  []nightMishap
+	standing func(scene) // causes a warning that the operator lives with, or is nil
 
 	probe       bool // doctor asks the brokers from the start
 	defaultText bool // the operator follows the default text in its order, and --all only when it says so
