@@ -26,6 +26,7 @@ var nightConditions = []phrase[func(o *onCall, named ids) bool]{
 	{`^its clients get no answer either$`, func(o *onCall, named ids) bool { return o.hung[named[0]] != nil }},
 	{`^it came back as broker`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.hasNewID) }},
 	{`^a broker has a failed log directory$`, func(o *onCall, _ ids) bool { return len(o.badDirs) > 0 }},
+	{`has just started, as its znode says$`, alwaysSo},
 	{`^the brokers can be reached from here$`, alwaysSo},
 	{`^that is not intended`, alwaysSo},
 	{`^the (assignment is|setting is|longest replica lists are) right$`, alwaysSo},

@@ -12,9 +12,11 @@ import (
 
 // After a power failure, slow brokers register long before they have worked off the controller's requests.
 func TestWaitingComesFirstAfterAStart(t *testing.T) {
-	for _, name := range []string{"election-overdue", "broker-out-of-date", "broker-without-metadata"} {
-		s := answerScenario{znodes: func(g tree) { g.State("pay", 0, -1, 11) }}
-		if name != "election-overdue" {
+	inZnodes := map[string]func(tree){"election-overdue": func(g tree) { g.State("pay", 0, -1, 11) }, "under-replicated": tree.lag13}
+	for _, name := range []string{"election-overdue", "under-replicated", "broker-out-of-date", "broker-without-metadata",
+		"broker-unreachable", "leader-not-serving", "controller-not-heard", "views-differ"} {
+		s := answerScenario{znodes: inZnodes[name]}
+		if s.znodes == nil {
 			s = answerScenarios[slices.IndexFunc(answerScenarios, func(s answerScenario) bool { return strings.HasPrefix(s.want, "e "+name+"|") })]
 		}
 		for age, wantWait := range map[time.Duration]bool{59 * time.Second: true, time.Minute: false} {
@@ -22,9 +24,12 @@ func TestWaitingComesFirstAfterAStart(t *testing.T) {
 			s.stage(g, &o)
 			o.Now = func() time.Time { return time.UnixMilli(treetest.Mtime).Add(age) }
 			findings := mustCheck(t, g.Tree, o).Findings
-			remedies := findings[slices.IndexFunc(findings, func(f report.Finding) bool { return f.Name == name })].Remedy
-			first := remedies[0]
-			if waits := strings.HasPrefix(first.Do, "wait") && first.Actions == nil && first.Rerun; waits != wantWait {
+			step := findings[slices.IndexFunc(findings, func(f report.Finding) bool { return f.Name == name })]
+			if text := formatCases("Do this", step); wantWait && strings.Contains(text, "zkcontroller zk") {
+				t.Errorf("%s has a repair after %v:\n%s", name, age, text)
+			}
+			first := step.Remedy[0]
+			if waits := strings.HasPrefix(first.Do, "wait a minute") && first.Actions == nil && first.Rerun; waits != wantWait {
 				t.Errorf("%s after %v begins with: if %s: %s", name, age, first.If, first.Do)
 			}
 		}

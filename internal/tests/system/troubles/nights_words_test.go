@@ -22,6 +22,11 @@ var conditionsInWords = []struct {
 	{`^the process has died$`, func(o *operator, ids []int) bool { return !slices.ContainsFunc(ids, o.runs) }},
 	{`^it runs$`, func(o *operator, ids []int) bool { return slices.ContainsFunc(ids, o.runs) }},
 	{`has just started$|are catching up$`, func(o *operator, _ []int) bool { return !o.waited }},
+	// Every broker of a night is new, so the operator does not wait for one that is dead or has a wrong port.
+	{`has just started, as its znode says$`, func(o *operator, ids []int) bool {
+		anyDead := slices.ContainsFunc(ids, func(id int) bool { return !o.runs(id) })
+		return !o.waited && !anyDead && o.correctPort == nil
+	}},
 	{`^its log has fetcher or disk errors$`, (*operator).logsErrors},
 	{`^that is not intended|^the assignment is right$|can be reached from here$`, func(*operator, []int) bool { return true }},
 	{`^it came back as|^writes cannot wait$|^producers write faster|means another host`, func(*operator, []int) bool { return false }},
