@@ -2,11 +2,14 @@ package remedies
 
 import (
 	"errors"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -62,4 +65,39 @@ func (c *trial) findCoordinator(group string) (kafka.BrokerID, error) {
 	}
 	found := resp.(*kmsg.FindCoordinatorResponse)
 	return kafka.BrokerID(found.NodeID), kerr.ErrorForCode(found.ErrorCode)
+}
+
+// missedRequests leave brokers without something that the controller does not send again.
+var missedRequests = []trouble{
+	{name: "all brokers miss a topic", findings: "views-differ", probe: true, cause: func(s scene) { s.missTopic("abcd", "", "bc") }},
+	{name: "one broker misses a topic", findings: "broker-out-of-date", probe: true, cause: func(s scene) { s.missTopic("d", "", "bc") }},
+	{name: "a leader misses its partition", findings: "leader-not-serving", probe: true, cause: func(s scene) { s.missTopic("d", "LeaderAndIsr", "d") }},
+}
+
+// missTopic creates a topic while some brokers refuse one of the controller's APIs, or all.
+func (s scene) missTopic(letters, api, replicas string) {
+	for _, id := range s.ids(letters) {
+		_, err := s.hosts[id].process.Fault(s.t.Context(), brokers.FaultRequest{Broker: id, Op: "answer", API: api, Error: "CLUSTER_AUTHORIZATION_FAILED"})
+		s.must(err)
+	}
+	s.putTopic("new", replicas)
+	for _, id := range s.ids(letters) {
+		s.fault(id, "clear")
+	}
+}
+
+func TestANewControllerSendsWhatBrokersLack(t *testing.T) {
+	for _, missed := range missedRequests {
+		onScene(t, kafka.V3_9IV0, "ab", func(s scene) {
+			missed.cause(s)
+			if text := s.says("doctor --probe", 1, `wait a minute`); strings.Contains(text, "zk delete") {
+				s.t.Errorf("%s: the election does not wait: %s", missed.name, text)
+			}
+			time.Sleep(time.Minute)
+			s.says("doctor --probe", 1, `Do this for `+missed.findings+`.* sends the brokers what they lack.* should be idle .* zk delete /controller`)
+			s.remove(zkpaths.Controller)
+			s.settle()
+			s.wantNoAlarm()
+		})
+	}
 }

@@ -83,11 +83,8 @@ func TestEveryFindingWithCommandsHasATrouble(t *testing.T) {
 		}
 	}
 	for _, name := range doctor.Names() {
-		staged := slices.ContainsFunc(troubles, func(t trouble) bool { return slices.Contains(strings.Fields(t.findings), name) })
+		staged := slices.ContainsFunc(slices.Concat(troubles, missedRequests), func(t trouble) bool { return slices.Contains(strings.Fields(t.findings), name) })
 		if name == "reassignment-slow" || name == "reassignment-stalled" { // they need large logs; throttle_test.go runs their command
-			continue
-		}
-		if name == "leader-not-serving" || name == "views-differ" { // their command needs an authorizer; package firstclusters runs it
 			continue
 		}
 		if s.rules[name] == nil {
