@@ -237,6 +237,6 @@ func (c lockedTools) testRefusingBroker(t *testing.T) {
 	}
 	c.want(t, "status $guest $nobody", 1, "broker 2: "+refusing)
 	c.want(t, "status $admin "+second, 1, "the bootstrap server: "+refusing)
-	c.want(t, "doctor --probe --confirm 0 $owner $nobody", 1, `broker-without-metadata +broker 2.*zk delete /controller.*--zk-tls-config-file`)
+	c.want(t, "doctor --all --probe --confirm 0 $owner $nobody", 1, `broker-without-metadata +broker 2.*zk delete /controller.*--zk-tls-config-file`)
 	c.want(t, "reassign execute --reassignment-json-file - --wait $brokers $alice", 1, "to continue:.*--command-config")
 }
