@@ -31,9 +31,13 @@ func (c *check) refusedRequests() []course {
 const sendAgain = "elect a new controller, which sends the brokers what they lack"
 
 // merelyLack reports whether the brokers have nothing that contradicts the znodes, so that a new controller would overwrite
-// nothing. A broker that is down or silent might have, and so might one that reports no leader epochs.
+// nothing. A broker that is down or silent might have, and so might one that hides topics or leader epochs.
 func (c *check) merelyLack() bool {
-	if !c.hasController() || !c.allRegistered() || c.unheard() != nil || c.lacksEpochs() {
+	partlyKnown := func(b brokermeta.Broker) bool {
+		incomplete := !b.View.Known || b.View.Value.Hidden || b.View.Value.NoEpochs
+		return incomplete && !b.NoMetadata
+	}
+	if !c.hasController() || !c.allRegistered() || c.unheard() != nil || slices.ContainsFunc(c.asked(), partlyKnown) {
 		return false
 	}
 	return !slices.ContainsFunc(c.views.Differences, func(d views.Difference) bool {
