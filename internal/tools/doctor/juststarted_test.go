@@ -6,8 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // After a power failure, slow brokers register long before they have worked off the controller's requests.
@@ -34,4 +37,20 @@ func TestWaitingComesFirstAfterAStart(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestNoElectionWhileAnOldBrokerHasNotHeardOfANewOne(t *testing.T) {
+	g, o := healthy(), Options{}
+	answerScenario{
+		znodes: func(g tree) {
+			g.edit(zkpaths.BrokerPath(13), func(z *zkmeta.Znode) { z.Stat.Mtime += time.Hour.Milliseconds() })
+		},
+		brokers: func(a answers) {
+			a.views(nil)
+			old := a.Broker(12)
+			old.Peers = slices.DeleteFunc(slices.Clone(old.Peers), func(p brokermeta.Peer) bool { return p.ID == 13 })
+		},
+	}.stage(g, &o)
+	o.Now = func() time.Time { return time.UnixMilli(treetest.Mtime).Add(time.Hour) }
+	expectText(t, mustCheck(t, g.Tree, o), "broker-out-of-date", "broker 13 has just started")
 }

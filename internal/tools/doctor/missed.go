@@ -28,7 +28,7 @@ func (c *check) refusedRequests() []course {
 	return []course{{when: when, do: do, actions: []action{c.newElection()}, rerun: true}}
 }
 
-const sendAgain = "elect a new controller, which sends the brokers what they lack"
+const sendAgain = "elect a new controller, which sends the brokers what they lack; if one election has not helped, read their state-change.log instead"
 
 // merelyLack reports whether the brokers have nothing that contradicts the znodes, so that a new controller would overwrite
 // nothing. A broker that is down or silent might have, and so might one that hides topics or leader epochs.
