@@ -13,8 +13,7 @@ import (
 
 // browse follows one link of each kind, from the first page and from the pages that those lead to. A link may be
 // refused or lead to something that is gone, but the server must not fail.
-func (p *player) browse(seed uint64) {
-	random := rand.New(rand.NewPCG(seed, 0))
+func (p *player) browse(random *rand.Rand) {
 	followed := map[string]bool{"/": true}
 	for queue := []string{"/"}; len(queue) > 0; queue = queue[1:] {
 		w := httptest.NewRecorder()
