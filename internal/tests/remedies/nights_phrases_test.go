@@ -15,6 +15,9 @@ var (
 	aboutFiles      = regexp.MustCompile(`\b(files|folders?)\b`) // in a condition about disks, which cannot be answered without a look
 	saysRepair      = regexp.MustCompile(`failed log directory .* repair`)
 	expectsExitCode = regexp.MustCompile(`the exit code is 1`)
+
+	saysForbidUnclean = regexp.MustCompile(`^FIRST turn unclean.leader.election.enable off for (.*?), (or|since) `)
+	topicInList       = regexp.MustCompile(`(\w+)-[{\d]`)
 )
 
 // nightConditions are those with the fact "words". named has the brokers of the condition, or else those of its finding.
@@ -64,7 +67,21 @@ func (o *onCall) isSoInWords(k course, says string) bool {
 	return found[0](o, brokersIn(says, k.About, k.BecauseOf, k.Says))
 }
 
+// forbidUnclean turns unclean elections off for the topics of the partitions in a sentence.
+func (o *onCall) forbidUnclean(partitions string) {
+	for _, m := range topicInList.FindAllStringSubmatch(partitions, -1) {
+		command := "zkcontroller topics alter " + m[1] + " --set unclean.leader.election.enable=false --zookeeper zookeeper:2181"
+		if o.typeIn(command, o.dir) != 0 {
+			o.fail(failedCommand, "%s", command)
+		}
+	}
+}
+
 func (o *onCall) doInWords(k course) {
+	if m := saysForbidUnclean.FindStringSubmatch(k.words); m != nil {
+		o.forbidUnclean(m[1])
+		return
+	}
 	found := meanings(nightSteps, k.words)
 	if found == nil {
 		o.fail(unknownAdvice, "add to nightSteps what this means in %s: %s", k.Name, k.words)
