@@ -12,6 +12,9 @@ import (
 // SetCloseTimeout replaces the time limit of Close, for tests that must not reach it.
 func (s *Session) SetCloseTimeout(d time.Duration) { s.closeTimeout = d }
 
+// Expire does what the session does when it learns of its expiry.
+func (s *Session) Expire(warning string) { s.expire(warning) }
+
 // BulkTicket is the first step of an attempt to open the bulk connection.
 func (s *Session) BulkTicket(ctx context.Context) error {
 	_, err := s.bulk.ticket(ctx, s.opt.Servers[0])
