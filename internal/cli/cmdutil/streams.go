@@ -72,16 +72,17 @@ func Drained(w io.Writer) <-chan struct{} {
 }
 
 const (
-	writePatience = 100 * time.Millisecond // for a reader that has kept up so far
+	writePatience = 100 * time.Millisecond // for all the writes of one second together
 	flushPatience = 500 * time.Millisecond // for each line at exit
 	flushLimit    = 3 * time.Second        // for all of them but the last
 	queueLimit    = 4 << 20                // bytes
 )
 
 // lossyWriter passes writes on from a goroutine of its own. While the reader keeps up, Write waits for that,
-// so the two streams stay in order and a crash loses nothing. Once the reader is behind, writes are queued
-// without waiting. Beyond queueLimit the oldest are dropped whole, and a line that counts them takes their
-// place. The newest is never dropped, since it may say why the program ends.
+// so the two streams stay in order and a crash loses nothing. Once the reader is behind, or has used up
+// writePatience, writes are queued without waiting, so that a slow reader does not set the pace of elections.
+// Beyond queueLimit the oldest are dropped whole, and a line that counts them takes their place. The newest is
+// never dropped, since it may say why the program ends.
 type lossyWriter struct {
 	to io.Writer
 
@@ -91,6 +92,9 @@ type lossyWriter struct {
 	dropped int           // lines that came before the queue
 	written int           // counts the finished writes
 	idle    chan struct{} // closed when all is written; nil from then on
+
+	second time.Time     // when the present second began
+	waited time.Duration // in that second
 }
 
 // Write never fails: a server keeps running without its reader.
@@ -99,12 +103,29 @@ func (l *lossyWriter) Write(p []byte) (int, error) {
 		return 0, nil
 	}
 	if idle := l.enqueue(p); idle != nil {
-		select {
-		case <-idle:
-		case <-time.After(writePatience):
-		}
+		l.await(idle)
 	}
 	return len(p), nil
+}
+
+// await waits for idle, with the patience that is left in this second.
+func (l *lossyWriter) await(idle <-chan struct{}) {
+	began := time.Now()
+	l.mu.Lock()
+	if began.Sub(l.second) >= time.Second {
+		l.second, l.waited = began, 0
+	}
+	left := writePatience - l.waited
+	l.mu.Unlock()
+
+	select {
+	case <-idle:
+	case <-time.After(left):
+	}
+
+	l.mu.Lock()
+	l.waited += time.Since(began)
+	l.mu.Unlock()
 }
 
 // enqueue queues p. If nothing was being written, it returns a channel that is closed when that is so again.

@@ -41,7 +41,7 @@ func TestUnreadOutputIsDroppedAndCounted(t *testing.T) {
 				t.Errorf("waited %v on the fake clock", waited)
 			}
 			close(r.open)
-			synctest.Wait()
+			time.Sleep(time.Second) // until the writer has patience again
 			fmt.Fprint(s.Out, "later\n")
 			if len(r.lines) != kept+2 || r.lines[kept] != last || r.lines[kept+1] != "later\n" {
 				t.Fatalf("%d lines", len(r.lines))
@@ -80,6 +80,34 @@ func TestSlowReaderGetsTheLastLine(t *testing.T) {
 		s.Flush()
 		if got := strings.Join(r.lines, ""); !strings.HasSuffix(got, " dropped because the output was not read\nfatal\n") {
 			t.Error(got)
+		}
+	})
+}
+
+// The clock is a fake one.
+func TestSteadySlowReaderDoesNotSetThePace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &pacedReader{open: make(chan struct{}), pause: 3 * time.Millisecond}
+		close(r.open)
+		w := &lossyWriter{to: r}
+		const burst = 1000
+		for range 2 {
+			r.lines = nil
+			began := time.Now()
+			fmt.Fprintln(w, "alone")
+			if len(r.lines) != 1 {
+				t.Error("the line was not waited for, so a crash would lose it")
+			}
+			for range burst {
+				fmt.Fprintln(w, "elected leader")
+			}
+			if waited := time.Since(began); waited != writePatience {
+				t.Errorf("the writer waited %v", waited)
+			}
+			<-Drained(w)
+			if len(r.lines) != 1+burst {
+				t.Errorf("%d lines arrived", len(r.lines))
+			}
 		}
 	})
 }
