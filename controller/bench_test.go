@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math/rand"
 	"testing"
 	"time"
 
@@ -12,6 +13,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -36,16 +39,34 @@ type noTimers struct{}
 func (noTimers) After(time.Duration, events.Event) func() { return func() {} }
 
 // rig is a controller on a tree that has topics of 100 partitions with three
-// replicas each, on six live brokers, all in sync.
+// replicas each, on live brokers, all in sync.
 type rig struct {
 	zk    *sim.ZooKeeper
 	store *sim.Store
 	sink  *sink
 	queue *controller.Queue
 	ctrl  *controller.Controller
+	log   *logrus.Logger
 }
 
+// newRig places the replicas on six brokers in turn.
 func newRig(b testing.TB, partitions int) *rig {
+	return newPlacedRig(b, 6, partitions, func(partition int32) []kafka.BrokerID {
+		first := kafka.BrokerID(partition) % 6
+		return []kafka.BrokerID{first, (first + 1) % 6, (first + 2) % 6}
+	})
+}
+
+// newScatteredRig places them at random on 50 brokers, as years of reassignments do.
+func newScatteredRig(b testing.TB, partitions int) *rig {
+	const brokers = 50
+	rng := rand.New(rand.NewSource(int64(sampling.Seed(1))))
+	return newPlacedRig(b, brokers, partitions, func(int32) []kafka.BrokerID {
+		return slicesx.Map(rng.Perm(brokers)[:3], func(id int) kafka.BrokerID { return kafka.BrokerID(id) })
+	})
+}
+
+func newPlacedRig(b testing.TB, brokers, partitions int, replicasOf func(partition int32) []kafka.BrokerID) *rig {
 	b.Helper()
 	r := &rig{zk: sim.NewZooKeeper(), sink: &sink{}, queue: controller.NewQueue(nil)}
 	seed := func(path string, data []byte) {
@@ -57,28 +78,27 @@ func newRig(b testing.TB, partitions int) *rig {
 		seed(p, nil)
 	}
 	seed(zkpaths.Feature, zkpaths.EncodeFeatures(zkpaths.Features{Version: 2, Status: zkpaths.FeaturesEnabled}))
-	for id := range kafka.BrokerID(6) {
+	for id := range kafka.BrokerID(brokers) {
 		seed(zkpaths.BrokerPath(id), zkpaths.EncodeBroker(sim.Registration(id)))
 	}
 	for t := range partitions / 100 {
 		topic := zkpaths.Topic{Version: 3, ID: kafka.TopicID{byte(t >> 8), byte(t), 1}}
 		name := fmt.Sprintf("topic-%04d", t)
 		for n := range int32(100) {
-			first := kafka.BrokerID(n) % 6
-			rs := []kafka.BrokerID{first, (first + 1) % 6, (first + 2) % 6}
+			rs := replicasOf(n)
 			topic.Partitions = append(topic.Partitions, zkpaths.PartitionAssignment{Partition: n, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: rs}})
 			seed(zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: name, Partition: n}),
-				zkpaths.EncodePartitionState(kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: first, ISR: rs}}))
+				zkpaths.EncodePartitionState(kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: rs[0], ISR: rs}}))
 		}
 		if res := r.zk.Write(r.zk.NewSession(), zkserver.Op{Kind: zkserver.OpSet, Path: zkpaths.TopicPath(name), Data: zkpaths.EncodeTopic(topic), Version: zkserver.AnyVersion}); res.Code != zkserver.OK {
 			b.Fatal(res.Code)
 		}
 	}
-	log := logrus.New()
-	log.SetOutput(io.Discard)
+	r.log = logrus.New()
+	r.log.SetOutput(io.Discard)
 	r.store = sim.NewStore(r.zk, func(zkpaths.Notice) {})
 	r.ctrl = controller.New(controller.Options{ID: 0, Version: kafka.V3_9IV0, DeleteTopics: true, Now: r.zk.Time,
-		Rand: func(int) int { return 0 }, UUID: func() kafka.TopicID { return kafka.TopicID{1} }}, r.store, r.sink, noTimers{}, r.queue, log)
+		Rand: func(int) int { return 0 }, UUID: func() kafka.TopicID { return kafka.TopicID{1} }}, r.store, r.sink, noTimers{}, r.queue, r.log)
 	return r
 }
 
@@ -97,7 +117,7 @@ func (r *rig) handle(ev events.Event) {
 // nothing is written, every replica receives a LeaderAndIsr.
 func BenchmarkFailover(b *testing.B) {
 	const n = 100_000
-	r := newRig(b, n)
+	r := newScatteredRig(b, n)
 	b.ReportAllocs()
 	for b.Loop() {
 		r.sink.partitions = 0

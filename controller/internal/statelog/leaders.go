@@ -15,13 +15,14 @@ import (
 
 // Leaders logs who leads each partition, why, and with which ISR (docs/reference/run.md#who-led-a-partition).
 //
-// It leaves nothing out. A line costs more than the write that it reports, so partitions with the same change share
+// It leaves no change out. A line costs more than the write that it reports, so partitions with the same change share
 // one. Lines are held only until the next read or write, or the end of the event. That keeps the lines of a partition
 // in order, and none waits for a ZooKeeper that is down.
 type Leaders struct {
 	state *statemachine.Context
 	log   logrus.FieldLogger
-	on    bool // level info is enabled
+	level logrus.Level
+	on    bool // that level is enabled
 	event string
 
 	lines []leaderLine
@@ -39,7 +40,11 @@ const (
 	leaderRemoved     = "removed leader"
 	isrWritten        = "wrote ISR"
 	stateRead         = "read leader and ISR"
+	largeLoad         = "reading leaders and ISRs; level debug logs each"
 )
+
+// maxLoggedLoad is the most partitions whose states a new controller logs at level info.
+const maxLoggedLoad = 1000
 
 // namesPerLine keeps a line below the 16 KiB at which Docker splits it, even with the longest topic names.
 const namesPerLine = 50
@@ -60,7 +65,25 @@ type leaderLine struct {
 }
 
 func (l *Leaders) BeginEvent(event string) {
-	l.on, l.event = enabled(l.log, logrus.InfoLevel), event
+	l.event = event
+	l.setLevel(logrus.InfoLevel)
+}
+
+// BeginLoad precedes a new controller's read of all states. Where replicas are scattered, few partitions share a
+// line, so a large cluster's lines would delay the first elections, and push them beyond journald's rate limit.
+func (l *Leaders) BeginLoad(partitions int) {
+	if partitions > maxLoggedLoad {
+		l.setLevel(logrus.DebugLevel)
+		l.log.WithFields(logrus.Fields{"controller_epoch": l.state.Epoch, "partitions": partitions}).Info(largeLoad)
+	}
+}
+
+// EndLoad follows that read.
+func (l *Leaders) EndLoad() { l.setLevel(logrus.InfoLevel) }
+
+func (l *Leaders) setLevel(level logrus.Level) {
+	l.Flush()
+	l.level, l.on = level, enabled(l.log, level)
 }
 
 func (l *Leaders) EndEvent(active bool) {
@@ -118,7 +141,7 @@ func (l *Leaders) Wrote(p *statemachine.Partition, before, after kafka.Leadershi
 }
 
 // Read logs a state that another client has written: a leader, or an earlier controller. cached says whether the
-// caller is about to put it into p. The line has no leader epoch, so that few lines name all partitions at a failover.
+// caller is about to put it into p. The line has no leader epoch, so that more partitions share it.
 func (l *Leaders) Read(p *statemachine.Partition, zk statemachine.ZKState, cached bool) {
 	if !l.on || zk.Err != nil {
 		return
@@ -182,7 +205,7 @@ func (l *Leaders) Flush() {
 		}
 		for chunk := range slices.Chunk(line.partitions, namesPerLine) {
 			fields["topic_partitions"] = slicesx.Map(chunk, kafka.TopicPartition.String)
-			l.log.WithFields(fields).Info(line.message)
+			l.log.WithFields(fields).Log(l.level, line.message)
 		}
 	}
 	l.lines, l.index = nil, nil
