@@ -3,7 +3,7 @@
 #
 #   bench/pair.sh [WORKLOAD[@SCALE]...]
 #
-# AGAINST, ENSEMBLE, SCALE, ROUNDS, REPEATS, PORT, OUT, FLAGS, JUDGE_FLAGS, TLS, ZKC_JARS: see bench/README.md.
+# AGAINST, ENSEMBLE, IN_FLIGHT, SCALE, ROUNDS, REPEATS, PORT, OUT, FLAGS, JUDGE_FLAGS, TLS, ZKC_JARS: see bench/README.md.
 # Exit codes: the judge's.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -12,6 +12,12 @@ jars=${ZKC_JARS:-$PWD/.cache/jars}
 port=${PORT:-28000}
 out=${OUT:-out/pair.json}
 bin=$PWD/.cache/bin
+in_flight=${IN_FLIGHT:-1000}
+if [ "$in_flight" = default ]; then
+  in_flight=0
+elif [[ ! $in_flight =~ ^[1-9][0-9]{0,8}$ ]]; then
+  echo "bench: IN_FLIGHT=$in_flight: use a positive number, or default for Kafka's own" >&2 && exit 2
+fi
 [ $# -gt 0 ] || [ -z "${TLS:-}" ] || set -- W1a
 if [ $# -eq 0 ]; then
   set -- W1a W1b W2 W3 W4a W4b W5a W6a W7a W7b
@@ -64,5 +70,5 @@ fi
 # JUDGE_FLAGS are words on purpose.
 # shellcheck disable=SC2086
 "$bin/ctlbench" "$command" -dir "$work" -port "$port" -o "$out" -rounds "${ROUNDS:-3}" -scale "${SCALE:-0.1}" -zk-warm 200000 \
-  "${setup[@]}" ${JUDGE_FLAGS:-} "${sides[@]}" "$@"
+  -level -kafka-in-flight "$in_flight" "${setup[@]}" ${JUDGE_FLAGS:-} "${sides[@]}" "$@"
 echo "bench: results are in $out; '$bin/ctlbench $show $out' shows them" >&2

@@ -247,10 +247,11 @@ func (b *boss) reassignPlans(p *plan) {
 	b.moving, b.finish = w.N(), end
 }
 
+const deletionNotes = "/admin/zkcontroller_delete_replicas"
+
 // noteDeletions stores which replicas leave each topic, so that a successor could repeat their deletion.
 func (b *boss) noteDeletions(m *writes, leaderEpoch int32) {
-	const dir = "/admin/zkcontroller_delete_replicas"
-	m.next().Create(dir, "", 0)
+	m.next().Create(deletionNotes, "", 0)
 	for _, t := range b.w.Topics {
 		leaders, epochs := map[int]int32{}, map[int32]map[int]int32{}
 		for j := range t.N {
@@ -263,7 +264,7 @@ func (b *boss) noteDeletions(m *writes, leaderEpoch int32) {
 			}
 		}
 		js, _ := json.Marshal(map[string]any{"leaders": leaders, "leader_epochs": epochs})
-		m.next().Create(dir+"/"+t.Name, string(js), 0)
+		m.next().Create(deletionNotes+"/"+t.Name, string(js), 0)
 	}
 }
 

@@ -55,6 +55,12 @@ func (z *ZK) wipe() error {
 			all = append(all, "/"+name)
 		}
 	}
+	return z.deleteTrees(all)
+}
+
+// deleteTrees deletes znodes with all that is below them.
+func (z *ZK) deleteTrees(roots []string) (err error) {
+	all := slices.Clone(roots)
 	for level := all; len(level) > 0; all = append(all, level...) {
 		if level, err = z.childrenOfAll(level); err != nil {
 			return err

@@ -21,11 +21,18 @@ func runOnTree(cfg Config, scale float64, c Controller, wls ...Workload) (result
 	defer r.cleanup()
 	common := Result{Controller: cmp.Or(cfg.Label, c.Spec), Scale: scale, Warm: cfg.Warm, Brokers: r.w.B,
 		Turn: cfg.Turn, Ensemble: cfg.Ensemble, DelayMs: cfg.Delay.Seconds() * 1000, Topics: len(r.w.Topics), Partitions: r.w.N(), Cores: runtime.NumCPU()}
+	if c.Spec == "kafka" {
+		common.InFlight = c.InFlight
+	}
+	judge := r.judge
+	if cfg.Level {
+		judge = r.judgeWhenLevel
+	}
 	for i, wl := range wls {
 		res := common
 		r.wl, res.Workload, res.Title, res.Load = wl, wl.ID, wl.Title, loadAvg()
 		if i > 0 || res.attempt(func() error { return r.setUp(c, &res) }) {
-			res.Valid = res.attempt(func() error { return r.judge(&res) })
+			res.Valid = res.attempt(func() error { return judge(&res) })
 		}
 		res.LoadAfter = loadAvg()
 		results = append(results, res)
@@ -140,12 +147,11 @@ func (r *Rig) judge(res *Result) error {
 		r.settle()
 	}
 	// Everything that is not the trigger happens before the clock starts.
-	isFailover := strings.HasPrefix(wl.ID, "W1")
-	calls := !isFailover && wl.ID != "W3"
+	calls := !wl.isFailover() && wl.ID != "W3"
 	if calls {
 		r.admin()
 	}
-	if isFailover {
+	if wl.isFailover() {
 		r.watched("/controller")
 	}
 	r.epoch0 = r.ctlEpoch()
