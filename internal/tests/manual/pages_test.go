@@ -101,11 +101,11 @@ func followWithDev(t *testing.T, page, text string) (dev *testenv.Process) {
 	return r.watched
 }
 
-// startDev runs the dev command of a page's first block. The README's also has "make build" and
-// "make test", which have built the program and run this test.
+// startDev runs the dev command of a page's first block. The README's also has "make build",
+// which has built the program.
 func (r *Reader) startDev(block string) {
 	command := startsDev.FindStringSubmatch(block)
-	if command == nil || strings.TrimSpace(strings.NewReplacer(command[0], "", "make test", "").Replace(block)) != "" {
+	if command == nil || strings.TrimSpace(block) != command[0] {
 		r.Fatalf("the first block must only start a cluster:\n%s", block)
 	}
 	freePorts := strings.NewReplacer("2181", "0", "19090", "0", "9097", "0")

@@ -19,7 +19,7 @@ const (
 	// ControllerGuide is the page that uses the cluster of docker-compose.yml.
 	ControllerGuide = "docs/controller.md"
 	// ReadmeWalk is the heading of the README's section that uses the same cluster.
-	ReadmeWalk = "Watch it on Apache ZooKeeper"
+	ReadmeWalk = "Quick start"
 )
 
 var (
@@ -28,7 +28,7 @@ var (
 	// event matches a line with the indented lines below it.
 	event = regexp.MustCompile(`(?m)^\S.*(\n .*)*`)
 	// readOnly matches the commands that may be repeated until the cluster has caught up.
-	readOnly = regexp.MustCompile(`^(zkcontroller|cluster) (doctor|rehearse|timeline|snapshot diff|topics describe|zk(cli)? (get|ls))[^|]*$|^zkcontroller fault status `)
+	readOnly = regexp.MustCompile(`^(zkcontroller|cluster|scripts/cluster\.sh) (doctor|rehearse|timeline|snapshot diff|topics describe|zk(cli)? (get|ls))[^|]*$|^zkcontroller fault status `)
 	// varying matches progress lines, times, durations, a lagging follower's offsets, topic ids, and the
 	// numbers of events and announcements.
 	varying = regexp.MustCompile(`(?m)^still .*|^[\d:.]{12} +\d+  |\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d(\.\d+)?|in [\d.]+ s;|[\d.]+ s ago, (LEO|log end offset) \d+ of \d+|` +
@@ -137,6 +137,11 @@ func (r *Reader) run(command string) (string, int) {
 func (r *Reader) succeed(command string) {
 	if strings.HasSuffix(command, " --follow") || strings.HasPrefix(command, "zkcontroller run ") {
 		r.watch(command)
+		return
+	}
+	if strings.Contains(command, "zkcontroller dev --zookeeper ") {
+		r.watch(command)
+		r.watched.AwaitMatch("(Ready in)")
 		return
 	}
 	if out, code := r.run(command); code != 0 {

@@ -1,29 +1,50 @@
 package docker
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/manual"
 )
 
-func TestControllerGuide(t *testing.T) { followWalks(t, withDocker) }
+func TestControllerGuide(t *testing.T) { followGuide(t, withDocker) }
 
-func TestControllerGuideWithoutDocker(t *testing.T) { followWalks(t, withJava) }
+func TestControllerGuideWithoutDocker(t *testing.T) { followGuide(t, withJava) }
 
-// followWalks runs the guide to the controller and the README's short form of it as printed, each on a new cluster.
-func followWalks(t *testing.T, up string) {
+func TestQuickStart(t *testing.T) { followQuickStart(t, withDocker) }
+
+func TestQuickStartWithoutDocker(t *testing.T) { followQuickStart(t, withJava) }
+
+// followGuide runs the guide to the controller as printed.
+func followGuide(t *testing.T, up string) {
 	t.Parallel()
-	for page, text := range map[string]string{
-		manual.ControllerGuide: manual.Read(t, manual.ControllerGuide),
-		"README.md":            manual.Section(t, "README.md", manual.ReadmeWalk),
-	} {
-		t.Run(strings.TrimPrefix(page, "docs/"), func(t *testing.T) {
-			t.Parallel()
-			p := newProject(t, up, "ZKC_AUTO_LEADER_REBALANCE_ENABLE=false") // it could come before the election that the guide asks for
-			r := manual.Reader{T: t, Dir: p.dir, Env: p.env, Changes: insteadOfCompose(up), Dashboard: p.addr("dashboard")}
-			r.Follow(page, text)
-		})
+	p := newProject(t, up, "ZKC_AUTO_LEADER_REBALANCE_ENABLE=false") // it could come before the election that the guide asks for
+	r := manual.Reader{T: t, Dir: p.dir, Env: p.env, Changes: insteadOfCompose(up), Dashboard: p.addr("dashboard")}
+	r.Follow(manual.ControllerGuide, manual.Read(t, manual.ControllerGuide))
+}
+
+// followQuickStart runs the README's quick start as printed, except for "make test". The reader's own ZooKeeper
+// is the one of "make up", so it already holds a live cluster.
+func followQuickStart(t *testing.T, up string) {
+	t.Parallel()
+	const page = "README.md"
+	text := manual.Section(t, page, manual.ReadmeWalk)
+	own := regexp.MustCompile(`--zookeeper (localhost:2181)(/\S+)`).FindStringSubmatch(text)
+	if own == nil {
+		t.Fatal("the quick start has no command with a chroot for the reader's own ZooKeeper")
+	}
+	server, chroot := own[1], own[2]
+	p := newProject(t, up)
+	changes := strings.NewReplacer("make test\n", "", server, p.addr("zookeeper"))
+	r := manual.Reader{T: t, Dir: p.dir, Env: p.env, Changes: changes, Dashboard: p.addr("dashboard")}
+	r.Follow(page, text)
+
+	// The same writes work in the chroot, which has neither the first cluster's topic nor its controller.
+	r.Changes = strings.NewReplacer(" /", " "+chroot+"/")
+	r.Follow(page, regexp.MustCompile("(?s)```console\n.*?```").FindString(text))
+	if epoch := p.cluster(t, "zkcli", "get", "/controller_epoch"); strings.TrimSpace(epoch) != "1" {
+		t.Errorf("the first cluster has the controller epoch %q, want 1", epoch)
 	}
 }
 
