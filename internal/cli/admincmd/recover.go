@@ -23,7 +23,7 @@ import (
 func recoverCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "recover", Short: "Bring a cluster back after ZooKeeper's data is lost", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,
-		Long: `The records are still on the brokers' disks, and these commands rebuild the znodes from there. Until then, do not delete meta.properties, create topics or restore a backup: each can destroy records. See docs/recovery.md.`,
+		Long: cmdutil.Experimental + `The records are still on the brokers' disks, and these commands rebuild the znodes from there. Until then, do not delete meta.properties, create topics or restore a backup: each can destroy records. See docs/recovery.md.`,
 		Example: `  zkcontroller recover scan /var/lib/kafka > broker-1.json
   zkcontroller recover build broker-*.json --zookeeper zk:2181/kafka`,
 	}

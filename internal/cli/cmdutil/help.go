@@ -14,6 +14,9 @@ import (
 // helpWidth is the number of columns that help pages fit into.
 const helpWidth = 80
 
+// Experimental begins the description of a command that is meant for real Kafka clusters.
+const Experimental = "Use on real Kafka clusters is experimental: try it on a copy first.\n\n"
+
 // builtinExamples replace the descriptions of the commands that cobra adds, which
 // contain command lines that wrapping would break.
 var builtinExamples = map[string]string{

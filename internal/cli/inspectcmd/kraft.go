@@ -9,7 +9,7 @@ import (
 func kraftCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "kraft", Short: "Check, rehearse and guide the migration to KRaft", Args: cobra.NoArgs, RunE: cmdutil.RequireSubcommand,
-		Long: `Find out beforehand whether Kafka 3.9 would migrate a cluster from ZooKeeper to
+		Long: cmdutil.Experimental + `Find out beforehand whether Kafka 3.9 would migrate a cluster from ZooKeeper to
 KRaft, write the servers' files for it, and follow it step by step. These
 commands never write to the cluster.`,
 		Example: `  zkcontroller kraft check --zookeeper 127.0.0.1:2181
