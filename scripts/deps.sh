@@ -39,6 +39,11 @@ need "fontconfig fonts-dejavu-core" has_fonts
 need "gcc libc6-dev" has_cc
 need git has git
 need shellcheck has shellcheck
+# make transactions, which compiles librdkafka's tests, and make client-bugs
+need g++ has g++
+need rapidjson-dev test -e /usr/include/rapidjson/document.h
+need zlib1g-dev test -e /usr/include/zlib.h
+need python3-pip python3 -m pip --version
 
 if [ ${#missing[@]} = 0 ]; then
   echo "deps: nothing is missing"

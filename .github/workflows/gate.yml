@@ -1,13 +1,13 @@
-# Runs .ci/run where it expects to be: as root on Debian 12, with a Docker daemon of its own.
+# Runs .ci/run, or a longer target, where it expects to be: as root on Debian 12, with a Docker daemon of its own.
 name: Gate
 
 on:
   workflow_call:
     inputs:
-      all:
-        description: Run every step in full, as "make test-all" does
-        type: boolean
-        default: false
+      target:
+        description: A target of the Makefile to run instead of .ci/run
+        type: string
+        default: ""
 
 permissions:
   contents: read
@@ -15,7 +15,7 @@ permissions:
 jobs:
   debian:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.all && 300 || 120 }}
+    timeout-minutes: ${{ inputs.target && 300 || 120 }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -34,25 +34,31 @@ jobs:
       #   --volume /var/lib/docker   its overlay file system cannot lie on another one
       #   --init                     reaps the servers that tests orphan
       #   cp                         makes root the owner; git, and so Go, refuses another user's clone
-      - name: Run .ci/run
+      - name: Run ${{ inputs.target || '.ci/run' }}
         env:
-          TIERS: ${{ inputs.all && 'all' || '' }}
+          LONG_TARGET: ${{ inputs.target }}
         run: |
           docker run --name gate --privileged --cgroupns host --volume /var/lib/docker --init \
             --volume "$PWD:/checkout:ro" --volume "$(dirname "$(command -v node)")/..:/opt/node:ro" \
-            --env TIERS --env LANG=C.UTF-8 --env DOCKERD_LOG=/src/.cache/test/dockerd.log \
+            --env LONG_TARGET --env LANG=C.UTF-8 --env DOCKERD_LOG=/src/.cache/test/dockerd.log \
             golang:1.26-bookworm sh -ec '
               cp -R /checkout /src
-              PATH=/opt/node/bin:$PATH exec /src/.ci/run $TIERS'
+              cd /src
+              PATH=/opt/node/bin:$PATH
+              [ -n "$LONG_TARGET" ] || exec .ci/run
+              exec make deps "$LONG_TARGET"'
 
       - name: Collect the results
         if: failure()
         run: |
-          docker cp gate:/src/.cache/test "$RUNNER_TEMP/results"
-          rm -rf "$RUNNER_TEMP/results/path" # links to programs in the container
+          mkdir "$RUNNER_TEMP/results"
+          for folder in test judges; do
+            docker cp "gate:/src/.cache/$folder" "$RUNNER_TEMP/results" || true # not every target writes it
+          done
+          rm -rf "$RUNNER_TEMP/results/test/path" # links to programs in the container
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: failure()
         with:
-          name: results-${{ github.run_attempt }}
+          name: results-${{ inputs.target || 'gate' }}-${{ github.run_attempt }}
           path: ${{ runner.temp }}/results
           retention-days: 14

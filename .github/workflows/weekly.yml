@@ -9,10 +9,15 @@ permissions:
   contents: read
 
 jobs:
-  test-all:
+  # Each target has a runner of its own: together they could exceed a job's six hours.
+  long:
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [test-all, judges, incidents, kraft, clients, transactions, client-bugs, test-install]
     uses: ./.github/workflows/gate.yml
     with:
-      all: true
+      target: ${{ matrix.target }}
 
   soak:
     runs-on: ubuntu-24.04
