@@ -77,12 +77,17 @@ type play struct {
 // abandoned ends a play that cannot go on.
 type abandoned string
 
-// perform plays a script on a site where only ZooKeeper runs.
-func perform(s script, c cast, site site, story io.Writer) (result outcome) {
+func newPlay(s script, c cast, site site, story io.Writer) *play {
 	p := &play{cast: c, script: s, site: site, story: story, began: time.Now(), noticed: make(chan struct{}, 1),
 		running: map[kafka.BrokerID]bool{}, hung: map[kafka.BrokerID]bool{}, links: map[link]linkState{},
 		replicas: map[kafka.TopicPartition][]kafka.BrokerID{}, moves: newMoves(), strays: map[string]int{}, kept: map[replica]bool{}}
 	p.outcome.Cues = cues{hits: map[int]bool{}, unread: map[int]bool{}}
+	return p
+}
+
+// perform plays a script on a site where only ZooKeeper runs.
+func perform(s script, c cast, site site, story io.Writer) (result outcome) {
+	p := newPlay(s, c, site, story)
 	step := "the set-up"
 	defer func() {
 		p.traffic.end()

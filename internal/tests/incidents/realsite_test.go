@@ -23,7 +23,7 @@ import (
 // realSite is an Apache ensemble, Kafka's brokers and the program, each a process. If the script needs it, a server
 // reaches ZooKeeper through relays of its own, and a broker advertises relays in place of its ports.
 type realSite struct {
-	t           *testing.T
+	t           testing.TB
 	script      script
 	ensemble    *testenv.ZKEnsemble
 	brokers     map[kafka.BrokerID]*realBroker
@@ -58,7 +58,7 @@ func (s script) unreal() string {
 	return ""
 }
 
-func newRealSite(t *testing.T, s script) *realSite {
+func newRealSite(t testing.TB, s script) *realSite {
 	testenv.KafkaJars(t, s.Kafka)
 	r := &realSite{t: t, script: s, dir: t.TempDir(), firstPort: testenv.FreePorts(t, portsPerParty*(s.Brokers+2)), brokers: map[kafka.BrokerID]*realBroker{},
 		controllers: map[party]*testenv.Process{}, stopping: map[party]*testenv.Process{}, toZooKeeper: map[party][]*testenv.Proxy{},

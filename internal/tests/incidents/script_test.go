@@ -126,7 +126,7 @@ func (s script) String() string {
 }
 
 // writtenScripts returns a script that has several releases once for each, with the release at the end of its name.
-func writtenScripts(t *testing.T) (scripts []script) {
+func writtenScripts(t testing.TB) (scripts []script) {
 	for _, s := range scriptsOf(t, scriptsFile) {
 		for _, release := range append([]string{s.Kafka}, s.AlsoOn...) {
 			one := s
@@ -141,7 +141,7 @@ func writtenScripts(t *testing.T) (scripts []script) {
 }
 
 // scriptsOf reads a file of scripts, unless -incidents.file names another.
-func scriptsOf(t *testing.T, usual string) (scripts []script) {
+func scriptsOf(t testing.TB, usual string) (scripts []script) {
 	path := cmp.Or(*scriptsFlag, usual)
 	file, err := os.Open(path)
 	if err != nil {

@@ -33,6 +33,13 @@ func (p *play) topic(args []string) {
 	if times, ok := strings.CutPrefix(lists[len(lists)-1], "x"); ok {
 		lists = slices.Repeat(lists[:len(lists)-1], p.number(times))
 	}
+	p.createTopic(name, lists)
+	// A follower that has not begun to fetch may not have its log yet.
+	p.writeAll(p.partitions(name), 1)
+}
+
+// createTopic writes the znodes of a topic that has a partition for each list of replicas.
+func (p *play) createTopic(name string, lists []string) {
 	topic := zkpaths.Topic{Version: 1}
 	for i, list := range lists {
 		a := zkpaths.PartitionAssignment{Partition: int32(i)}
@@ -43,8 +50,6 @@ func (p *play) topic(args []string) {
 	for _, w := range zkpaths.CreateTopic(name, topic, nil, false) {
 		p.change(w)
 	}
-	// A follower that has not begun to fetch may not have its log yet.
-	p.writeAll(p.partitions(name), 1)
 }
 
 // setTopic does not overtake a plan, since their order decides which replicas an unclean election may choose.
