@@ -4,15 +4,15 @@
 # (SIZE), acks=all, 3 replicas, min.insync.replicas=2.
 #
 #   bench/brokers.sh                       # kafka, ours on disk, ours in memory
-#   ROUNDS=3 TIME=20s bench/brokers.sh kafka disk
+#   ROUNDS=5 TIME=20s bench/brokers.sh kafka disk
 #   bench/brokers.sh disk disk+tls         # without and with mutual TLS, and the ratio
 #   bench/brokers.sh kafka disk floor      # then only write what disk has written
 #
 # Both have Apache ZooKeeper 3.9.5 or, with ZOOKEEPER=ours, ours. Kafka has the
-# JVM flags of its own scripts and a heap of HEAP (512m). DIR (a temporary folder)
+# JVM flags of its own scripts and a heap of HEAP (1g). DIR (a temporary folder)
 # has the data, PORT (32100) and the next ten are used. For each cluster: what
 # bench/load printed, the memory of the three brokers, highest of their life, and
-# in the end with each page that they share counted once.
+# in the end with each page that they share counted once. Then the medians.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=bench/cluster.sh
@@ -20,6 +20,7 @@ source bench/cluster.sh
 
 cluster() { # KIND ROUND
   local dir=$work/$1-$2 id memory=0 share=0 flags=(-warm "${WARM:-5s}")
+  [[ $1 != kafka* ]] || flags=(-warm "${WARM:-60s}") # for its compiler; ours would only fill the page cache
   mkdir -p "$dir"
   if [[ $1 == *+tls ]]; then
     bench/certificate.sh "$dir" >"$dir/tls.properties"
@@ -42,6 +43,7 @@ f, p = r["latency_at_full_speed_ms"], r["latency_at_rate_ms"]
 print("%-10s round %s: %8.0f records/s %6.1f MB/s, p50 %.1f p99 %.1f ms | at %.0f/s p50 %.2f p99 %.2f p99.9 %.1f ms | read %.0f MB/s | %s MB at most, %s in the end with what they share counted once, %s CPU s"
       % (kind, n, r["records_per_second"], r["mb_per_second"], f["p50"], f["p99"], r["rate_per_second"], p["p50"], p["p99"], p["p999"], r["read_mb_per_second"], memory, share, cpu))
 PYTHON
+  echo "$1 $((memory / 1024)) $(cat "$dir/load.json")" >>"$work/results"
   mv "$dir/load.json" "$dir.json"
   rm -rf "$dir"
 }
@@ -79,9 +81,22 @@ print("%-10s round %s: %8.0f records/s at most: bare writes reach %.0f and take 
 PYTHON
 }
 
+medians() {
+  python3 - "$work/results" <<'PYTHON'
+import json, statistics, sys
+rounds = {}
+for line in open(sys.argv[1]):
+    kind, memory, text = line.split(" ", 2)
+    r = json.loads(text)
+    rounds.setdefault(kind, []).append((r["records_per_second"], r["latency_at_full_speed_ms"]["p99"], int(memory)))
+for kind, rows in rounds.items():
+    print("%-10s median:  %8.0f records/s, p99 %.1f ms, %.0f MB at most" % (kind, *map(statistics.median, zip(*rows))))
+PYTHON
+}
+
 kinds=("$@")
 [ $# -gt 0 ] || kinds=(kafka disk memory)
-for round in $(seq "${ROUNDS:-1}"); do
+for round in $(seq "${ROUNDS:-3}"); do
   for kind in "${kinds[@]}"; do
     if [ "$kind" = floor ]; then floor "$round"; else cluster "$kind" "$round"; fi
   done
@@ -89,3 +104,4 @@ for round in $(seq "${ROUNDS:-1}"); do
     [ ! -f "$work/$kind+tls-$round.json" ] || ratio "$kind" "$round"
   done
 done
+medians

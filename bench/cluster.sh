@@ -49,8 +49,10 @@ PROPS
   [ $protocol = PLAINTEXT ] || cat "$3/tls.properties" >>"$props"
   case ${1%+tls} in
     kafka)
+      # With -1 the kernel sizes the sockets' buffers, as it does for ours. Kafka's defaults are smaller than a batch.
+      printf '%s=-1\n' socket.send.buffer.bytes socket.receive.buffer.bytes replica.socket.receive.buffer.bytes >>"$props"
       printf 'log4j.rootLogger=WARN, stderr\nlog4j.appender.stderr=org.apache.log4j.ConsoleAppender\nlog4j.appender.stderr.target=System.err\nlog4j.appender.stderr.layout=org.apache.log4j.PatternLayout\n' >"$3/log4j.properties"
-      java "-Xms${HEAP:-512m}" "-Xmx${HEAP:-512m}" -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent \
+      java "-Xms${HEAP:-1g}" "-Xmx${HEAP:-1g}" -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent \
         "-Dlog4j.configuration=file:$3/log4j.properties" -cp "$jars/3.9.1/*" kafka.Kafka "$props" >"$3/b$2.log" 2>&1 &
       ;;
     disk) "$ours" broker --config "$props" --controller >"$3/b$2.log" 2>&1 & ;;

@@ -9,6 +9,9 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
+// busyBackoff is a producer's pause after CONCURRENT_TRANSACTIONS. The default of 20 ms is longer than a transaction.
+const busyBackoff = 2 * time.Millisecond
+
 // transact lets each producer commit one transaction after the other, and counts those that end
 // after the warm-up. Then it checks that read_committed finds all records.
 func transact(ctx context.Context, o options, topic string, r *result) error {
@@ -16,7 +19,7 @@ func transact(ctx context.Context, o options, topic string, r *result) error {
 	vals := values(o.size)
 	var clients []*kgo.Client
 	for i := range o.producers {
-		cl, err := o.producer(topic, kgo.TransactionalID(fmt.Sprint(topic, "-", i)))
+		cl, err := o.producer(topic, kgo.TransactionalID(fmt.Sprint(topic, "-", i)), kgo.ConcurrentTransactionsBackoff(busyBackoff))
 		if err != nil {
 			return err
 		}
