@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Times a whole test (start, produce, consume in a group, stop) beside kfake and librdkafka's mock. See README.md.
 # Exit codes: 0 zktest takes at most 2.5 times kfake's time, and the fixture no longer than the mock; 1 one of them
-# takes longer; 2 the measurement failed. The fixture against kfake is only reported, since it is a new process.
+# takes longer; 2 the measurement failed. The fixture against kfake and against the mock without its delay is only
+# reported, since it is a new process.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 rounds=${ROUNDS:-11}
@@ -35,6 +36,6 @@ awk 'BEGIN {printf "%-15s %-16s %-16s %9s %9s %6s\n", "cluster", "peer", "client
   {printf "%-15s %-16s %-16s %6.0f ms %6.0f ms %6.2f\n", $1, $2, $3, $4, $5, $6}
   $1 == "zktest" && $6 > 2.5 || $2 == "librdkafka-mock" && $6 > 1 {slower = 1}
   END {exit slower}' <<EOF
-fixture librdkafka-mock confluent-kafka $mock
+$mock
 $kfake
 EOF
