@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // level.go: warming a controller with the workload itself (-level). Re-elections alone would leave
@@ -72,6 +74,11 @@ func (r *Rig) undoWorkload() error {
 	if err := r.restoreTopics(); err != nil {
 		return err
 	}
+	if r.isKafka && r.w.topic(0).Absent {
+		if err := r.announceDeletion(); err != nil {
+			return err
+		}
+	}
 	if r.dead != 0 {
 		if err := r.sinks.all[r.dead].start(); err != nil {
 			return err
@@ -79,6 +86,27 @@ func (r *Rig) undoWorkload() error {
 		r.dead = 0
 	}
 	return r.reelect()
+}
+
+// announceDeletion takes the topics out of the metadata of Kafka's broker, which would refuse to create them again.
+func (r *Rig) announceDeletion() error {
+	const leaderDuringDelete = -2
+	req := &kmsg.UpdateMetadataRequest{Version: 6, ControllerID: 1, ControllerEpoch: int32(r.ctlEpoch()), BrokerEpoch: -1}
+	for _, t := range r.w.Topics {
+		topic := kmsg.UpdateMetadataRequestTopicState{Topic: t.Name}
+		for p := range int32(t.N) {
+			topic.PartitionStates = append(topic.PartitionStates, kmsg.UpdateMetadataRequestTopicPartition{Partition: p, Leader: leaderDuringDelete})
+		}
+		req.TopicStates = append(req.TopicStates, topic)
+	}
+	resp, err := r.admin().Do(req)
+	if err != nil {
+		return err
+	}
+	if code := resp.(*kmsg.UpdateMetadataResponse).ErrorCode; code != 0 {
+		return fmt.Errorf("UpdateMetadata: error %d", code)
+	}
+	return nil
 }
 
 func (r *Rig) restoreTopics() error {

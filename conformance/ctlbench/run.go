@@ -17,11 +17,11 @@ import (
 // runOnTree builds the tree of the first workload, starts the controller on it and measures
 // the workloads in turn. It stops after the first figure that is refused.
 func runOnTree(cfg Config, scale float64, c Controller, wls ...Workload) (results []Result) {
-	r := &Rig{cfg: cfg, wl: wls[0], scale: scale, w: wls[0].build(scale)}
+	r := &Rig{cfg: cfg, wl: wls[0], scale: scale, w: wls[0].build(scale), isKafka: c.Spec == "kafka"}
 	defer r.cleanup()
 	common := Result{Controller: cmp.Or(cfg.Label, c.Spec), Scale: scale, Warm: cfg.Warm, Brokers: r.w.B,
 		Turn: cfg.Turn, Ensemble: cfg.Ensemble, DelayMs: cfg.Delay.Seconds() * 1000, Topics: len(r.w.Topics), Partitions: r.w.N(), Cores: runtime.NumCPU()}
-	if c.Spec == "kafka" {
+	if r.isKafka {
 		common.InFlight = c.InFlight
 	}
 	judge := r.judge
@@ -183,7 +183,8 @@ func (r *Rig) judge(res *Result) error {
 	}
 	r.checkSinks(tree, res.refuse)
 	res.Notes = append(append(res.Notes, r.notes...), p.errs...)
-	if n := r.sinks.alter.Errors.Load(); n > 0 {
+	r.notes = nil
+	if n := r.sinks.alter.Errors.Swap(0); n > 0 {
 		res.Notes = append(res.Notes, fmt.Sprintf("%d ISR changes were refused", n))
 	}
 	r.logf("wall %.0f ms (sinks %.0f, states %.0f..%.0f, api %.0f, quiet %.0f)  cpu %.2f s  peak %.0f MB  txns %d  packets %d  round trips %d+%d  requests %d  valid %v", run.WallMs, run.SinksMs,
