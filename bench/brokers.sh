@@ -19,21 +19,23 @@ cd "$(dirname "$0")/.."
 source bench/cluster.sh
 
 cluster() { # KIND ROUND
-  local dir=$work/$1-$2 id memory=0 share=0 flags=(-warm "${WARM:-5s}")
-  [[ $1 != kafka* ]] || flags=(-warm "${WARM:-60s}") # for its compiler; ours would only fill the page cache
+  local dir=$work/$1-$2 id memory=0 share=0 warm=5s cpu flags=(-compression "${COMPRESSION:-none}")
+  [[ $1 != kafka* ]] || warm=60s # for its compiler
   mkdir -p "$dir"
   if [[ $1 == *+tls ]]; then
     bench/certificate.sh "$dir" >"$dir/tls.properties"
     flags+=(-tls "$dir/key.pem")
   fi
   start "$1" "$dir"
-  load "$dir" -time "${TIME:-15s}" "${flags[@]}" -rate "${RATE:-2000}" -compression "${COMPRESSION:-none}"
+  load "$dir" "${flags[@]}" -topic warm -warm "${WARM:-$warm}" -time 1s -rate 0
+  sync # or the longer warm-up would leave more to write back during the measurement
+  cpu=$(ticks)
+  load "$dir" "${flags[@]}" -warm 1s -time "${TIME:-15s}" -rate "${RATE:-2000}"
   for id in 1 2 3; do
     memory=$((memory + $(awk '/VmHWM/ {print $2}' "/proc/${pids[id]}/status")))
     share=$((share + $(awk '/^Pss:/ {print $2}' "/proc/${pids[id]}/smaps_rollup")))
   done
-  local cpu
-  cpu=$(ticks)
+  cpu=$(($(ticks) - cpu))
   stop
   python3 - "$1" "$2" "$((memory / 1024))" "$((share / 1024))" "$((cpu / 100))" "$dir/load.json" <<'PYTHON'
 import json, sys

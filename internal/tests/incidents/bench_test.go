@@ -93,6 +93,15 @@ func BenchmarkTakeover(b *testing.B) {
 	s := script{Kafka: "3.9.1", Brokers: 3, Sessions: []int{18, 18, 18}, File: []string{tunedKafka, "auto.leader.rebalance.enable=false"}}
 	t := takeovers{newPlay(s, cast{ours: true}, newRealSite(b, s), nil), map[kafka.BrokerID]int{}}
 	defer t.closeSession()
+	defer func() {
+		switch why := recover().(type) {
+		case nil:
+		case abandoned:
+			b.Fatal(why)
+		default:
+			panic(why)
+		}
+	}()
 	t.startBrokers(s.ids())
 	for i := range *takeoverTopics {
 		t.createTopic(fmt.Sprint("orders-", i), slices.Repeat([]string{"1,2,3", "2,3,1", "3,1,2"}, 10))
