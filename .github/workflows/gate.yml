@@ -55,6 +55,7 @@ jobs:
           for folder in test judges; do
             docker cp "gate:/src/.cache/$folder" "$RUNNER_TEMP/results" || true # not every target writes it
           done
+          docker cp gate:/src/.cache/client-bugs - | tar -x -C "$RUNNER_TEMP/results" --wildcards '*.log' || true
           rm -rf "$RUNNER_TEMP/results/test/path" # links to programs in the container
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: failure()
