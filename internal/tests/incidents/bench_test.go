@@ -43,11 +43,12 @@ func (s samples) report(b *testing.B) {
 	}
 }
 
-// BenchmarkRecovery times the checks of the scripts in which "run" can be slower than Kafka's controller.
-// The sides take turns, so that neither waits for the other's JVMs.
+// BenchmarkRecovery times the checks of two scripts in which "run" can be slower than Kafka's controller.
+// The sides take turns, so that neither waits for the other's JVMs. A script with a hung broker
+// cannot be timed like this: that broker may be Kafka's controller, and then only one side recovers.
 func BenchmarkRecovery(b *testing.B) {
 	testenv.Require(b, testenv.Kafka)
-	names := []string{"crashed-at-the-end-of-a-move", "rolling-restart", "one-broker-hangs-and-another-restarts"}
+	names := []string{"crashed-at-the-end-of-a-move", "rolling-restart"}
 	for _, s := range writtenScripts(b) {
 		if !slices.Contains(names, s.Name) {
 			continue
