@@ -45,7 +45,7 @@ func (s samples) report(b *testing.B) {
 
 // BenchmarkRecovery times the checks of two scripts in which "run" can be slower than Kafka's controller.
 // The sides take turns, so that neither waits for the other's JVMs. A script with a hung broker
-// cannot be timed like this: that broker may be Kafka's controller, and then only one side recovers.
+// cannot be timed like this: that broker may be Kafka's controller, and then only one side can create a topic.
 func BenchmarkRecovery(b *testing.B) {
 	testenv.Require(b, testenv.Kafka)
 	names := []string{"crashed-at-the-end-of-a-move", "rolling-restart"}
