@@ -21,9 +21,10 @@ import (
 type Leaders struct {
 	state *statemachine.Context
 	log   logrus.FieldLogger
-	level logrus.Level
-	on    bool // that level is enabled
+	on    bool // the level of the lines is enabled
 	event string
+
+	inLargeLoad bool
 
 	lines []leaderLine
 	index map[leaderChange]int // into lines
@@ -65,25 +66,32 @@ type leaderLine struct {
 }
 
 func (l *Leaders) BeginEvent(event string) {
-	l.event = event
-	l.setLevel(logrus.InfoLevel)
+	l.on, l.event = enabled(l.log, l.level()), event
 }
 
 // BeginLoad precedes a new controller's read of all states. Where replicas are scattered, few partitions share a
 // line, so a large cluster's lines would delay the first elections, and push them beyond journald's rate limit.
 func (l *Leaders) BeginLoad(partitions int) {
 	if partitions > maxLoggedLoad {
-		l.setLevel(logrus.DebugLevel)
+		l.setLargeLoad(true)
 		l.log.WithFields(logrus.Fields{"controller_epoch": l.state.Epoch, "partitions": partitions}).Info(largeLoad)
 	}
 }
 
 // EndLoad follows that read.
-func (l *Leaders) EndLoad() { l.setLevel(logrus.InfoLevel) }
+func (l *Leaders) EndLoad() { l.setLargeLoad(false) }
 
-func (l *Leaders) setLevel(level logrus.Level) {
+func (l *Leaders) setLargeLoad(large bool) {
 	l.Flush()
-	l.level, l.on = level, enabled(l.log, level)
+	l.inLargeLoad = large
+	l.on = enabled(l.log, l.level())
+}
+
+func (l *Leaders) level() logrus.Level {
+	if l.inLargeLoad {
+		return logrus.DebugLevel
+	}
+	return logrus.InfoLevel
 }
 
 func (l *Leaders) EndEvent(active bool) {
@@ -205,7 +213,7 @@ func (l *Leaders) Flush() {
 		}
 		for chunk := range slices.Chunk(line.partitions, namesPerLine) {
 			fields["topic_partitions"] = slicesx.Map(chunk, kafka.TopicPartition.String)
-			l.log.WithFields(fields).Log(l.level, line.message)
+			l.log.WithFields(fields).Log(l.level(), line.message)
 		}
 	}
 	l.lines, l.index = nil, nil
