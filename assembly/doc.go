@@ -1,5 +1,8 @@
 // Package assembly builds a running controller, a set of emulated brokers or a whole cluster,
-// with an admin port for metrics, probes and faults. Tests should use package zktest.
+// with an admin port for metrics, probes and faults.
+//
+// This package stays compatible, but is the program's own plumbing: to start a cluster from Go,
+// use package zktest.
 //
 // NewController and NewBrokers open ports and ZooKeeper sessions. Run works until its context
 // ends and then shuts down cleanly. The caller must call Run or Close, after which no

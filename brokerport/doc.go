@@ -2,6 +2,9 @@
 // and followers, calls the broker's Node, and encodes the responses. In Kafka's terms
 // Port is KafkaApis, sessions is FetchSessionCache and Leaders is BrokerBlockingSender.
 //
+// This package stays compatible, but is the program's own plumbing: to start emulated brokers,
+// use package zktest.
+//
 // It sits between package wire (frames and connections) and package brokers (the loop
 // that owns the replicas). Checks that need no state, such as checksums and names, run
 // on the connection's goroutine. The Node replies through a callback, so a waiting

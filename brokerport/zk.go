@@ -8,7 +8,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 )
 
-// Store reads and writes znodes. A brokers.Store implements it.
+// Store reads and writes znodes. A brokers.Store implements it. For its methods, run:
+//
+//	go doc github.com/zkcontroller/zkcontroller/internal/admin/adminzk Store
+//	go doc github.com/zkcontroller/zkcontroller/internal/admin/adminzk ReadWriter
 type Store = adminzk.Store
 
 // maxZooKeeperRequests limits concurrent ZooKeeper work for clients, so that it does not delay the broker's own.

@@ -6,6 +6,9 @@ import "github.com/zkcontroller/zkcontroller/internal/base/propfile"
 const MetaPropertiesFile = propfile.MetaFileName
 
 // MetaProperties is the content of that file. A missing id, as with old releases, is nil or "".
+// For its fields, run:
+//
+//	go doc github.com/zkcontroller/zkcontroller/internal/base/propfile Meta
 type MetaProperties = propfile.Meta
 
 // ParseMetaProperties parses data, the content of the file at path.

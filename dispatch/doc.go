@@ -3,6 +3,9 @@
 // request in flight, which is retried until it is answered or the broker is removed. The
 // controller's loop never waits for a queue, and receives the responses as events.
 //
+// This package stays compatible, but is the program's own plumbing: to run a controller with
+// brokers, use package zktest.
+//
 // A broker receives its requests in the order they were queued: within a batch
 // LeaderAndIsr, then UpdateMetadata, then StopReplica. An unresponsive broker delays no
 // other. After Remove, Clear or Close returns, the removed queues produce no more events.

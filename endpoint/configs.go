@@ -75,6 +75,9 @@ func (e *Endpoint) resourceConfigs(ctx context.Context, r kmsg.DescribeConfigsRe
 }
 
 // Refusal is an error that embeds an events.RowError. It prints the message and wraps the code.
+// For its fields, run:
+//
+//	go doc github.com/zkcontroller/zkcontroller/internal/rules/apierror Error
 type Refusal = apierror.Error
 
 // Refuse returns a *Refusal with a formatted message.

@@ -1,5 +1,8 @@
 // Package endpoint serves the controller's port for brokers, clients and tools.
 //
+// This package stays compatible, but is the program's own plumbing: to run a controller with
+// brokers, use package zktest.
+//
 // A request for the controller becomes one event in its queue, and the event's Reply becomes the
 // response. Clients also send the controller requests that any listed node must answer. Those
 // are forwarded to a live broker (see Relay), or answered here if there is none

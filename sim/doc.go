@@ -1,6 +1,9 @@
 // Package sim simulates controllers, brokers and ZooKeeper on one goroutine. The same seed and
 // script always produce the same run.
 //
+// This package stays compatible, but is the program's own plumbing: to test your own code under
+// faults, use package zktest.
+//
 // ZooKeeper wraps zkserver.Tree with virtual time. Store implements controller.Store with one
 // session on it. World interleaves events, requests and responses in an order chosen by the seed.
 //

@@ -1,6 +1,9 @@
 // Package wire implements Kafka's protocol on sockets: frames, headers, a client ([Conn])
 // and a server ([Server]). The controller and the emulated brokers use both.
 //
+// This package stays compatible, but is the program's own plumbing: to test a Kafka client, use
+// package zktest.
+//
 // kmsg encodes all messages except LeaderAndIsr, UpdateMetadata and StopReplica. These
 // control requests are encoded here (spec/control-plane.md §1.3 to §1.5), because they
 // are large and because kmsg v1.15.1 swaps two fields of StopReplica v4.

@@ -20,7 +20,9 @@ const (
 	PermAll int32 = 31
 )
 
-// ACL is one entry of a node's ACL.
+// ACL is one entry of a node's ACL. For its fields, run:
+//
+//	go doc github.com/zkcontroller/zkcontroller/zkwire ACL
 type ACL = zkwire.ACL
 
 // OpenACL returns an ACL that grants all permissions to anyone.

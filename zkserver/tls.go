@@ -12,7 +12,9 @@ import (
 )
 
 // StoreDecoder reads PKCS12 and JKS stores and encrypted PEM keys. This package has
-// none of its own, because that would add third-party modules to every importer.
+// none of its own, because that would add third-party modules to every importer. For its methods, run:
+//
+//	go doc github.com/zkcontroller/zkcontroller/internal/security/keystore Decoder
 type StoreDecoder = keystore.Decoder
 
 // tls reads the ssl.* keys.

@@ -46,7 +46,9 @@ func (c Code) String() string {
 func (c Code) Error() string { return c.String() }
 
 // Stat is a node's metadata. Times are milliseconds. EphemeralOwner is 0 for container
-// and TTL nodes, too.
+// and TTL nodes, too. For its fields, run:
+//
+//	go doc github.com/zkcontroller/zkcontroller/zkwire Stat
 type Stat = zkwire.Stat
 
 // Mode is the kind of node to create; the values are the flags of the protocol.

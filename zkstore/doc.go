@@ -2,6 +2,9 @@
 // provides sessions, watches, bulk reads and batched writes fenced by the controller
 // epoch.
 //
+// This package stays compatible, but is the program's own plumbing: to read and write Kafka's
+// znodes, use package zkpaths with any ZooKeeper client.
+//
 // A [Session] is one ZooKeeper session and implements controller.Store. It hides
 // go-zookeeper/zk, whose Conn silently opens a new session after expiry, loses watch
 // events at reconnects and buffers only six events (spec/zookeeper.md §1.5). Large reads

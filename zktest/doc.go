@@ -43,6 +43,18 @@
 // [Cluster.LostRecordsWith] lists the acknowledged records that are lost, and [Cluster.Records]
 // returns a topic's committed records. Both first wait for elections that are under way.
 //
+// # Reassignment
+//
+// To reassign a partition, connect a ZooKeeper client to Cluster.ZooKeeper and create the znode
+// that the controller watches. Package zkpaths has its path and encodes the plan:
+//
+//	plan := zkpaths.EncodeReassignments([]zkpaths.Reassignment{{Partition: orders, Replicas: target}})
+//	_, err := conn.Create(zkpaths.ReassignPartitions, plan, 0, zk.WorldACL(zk.PermAll))
+//
+// The controller deletes /admin/reassign_partitions when it is done, and [Cluster.Replicas] shows the
+// result. To hold the reassignment halfway, first call [Cluster.Pause] for a broker that gets a new
+// replica. Example_reassignment in this package's example_test.go does all of that.
+//
 // # TLS, SASL and ACLs
 //
 // With [Secure], every port asks for credentials:

@@ -132,7 +132,9 @@ func (z *ZooKeeper) DialTimeout(network, address string, timeout time.Duration) 
 // Server returns the underlying server.
 func (z *ZooKeeper) Server() *zkserver.Server { return z.server }
 
-// Session describes a live session.
+// Session describes a live session. For its fields, run:
+//
+//	go doc github.com/zkcontroller/zkcontroller/zkserver SessionInfo
 type Session = zkserver.SessionInfo
 
 // Sessions returns the live sessions, ordered by id.

@@ -2,6 +2,9 @@
 // requests, replies, watch notices and logged transactions. Both zkstore and zkserver use
 // it. The layouts are in spec/zookeeper.md §4.1 to §4.6.
 //
+// This package stays compatible, but is the program's own plumbing: to embed a ZooKeeper
+// server, use package zkserver.
+//
 // Encoders append to a slice and use no reflection. Decoders never panic, allocate at
 // most a small multiple of their input, and distinguish a null buffer (nil) from an empty
 // one.
