@@ -8,6 +8,8 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -76,4 +78,61 @@ func ExampleNewCluster() {
 	// Output:
 	// another broker leads: true
 	// leader epoch 1 in-sync replicas 1
+}
+
+// A partition is reassigned from brokers 2 and 1 to brokers 3 and 1. The controller cannot finish
+// until the new replica is in sync, so pausing broker 3 holds the reassignment halfway.
+func Example_reassignment() {
+	ctx := context.Background()
+	c, err := zktest.NewCluster(ctx, zktest.Fixture(), zktest.Topic("orders", 1, 2))
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer c.Close()
+	conn, _, err := zk.Connect([]string{c.ZooKeeper.Connect()}, 30*time.Second, zk.WithLogInfo(false))
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer conn.Close()
+	show := func(when string) {
+		replicas, err := c.Replicas("orders", 0)
+		if err != nil {
+			log.Fatal(err)
+		}
+		p, _ := c.Partition("orders", 0)
+		fmt.Printf("%s: replicas %v, leader %d, in sync %v\n", when, replicas, p.Leader, p.ISR)
+	}
+	show("before")
+
+	if err := c.Pause(ctx, 3); err != nil {
+		log.Fatal(err)
+	}
+	plan := zkpaths.EncodeReassignments([]zkpaths.Reassignment{{
+		Partition: kafka.TopicPartition{Topic: "orders", Partition: 0},
+		Replicas:  []kafka.BrokerID{3, 1},
+	}})
+	if _, err := conn.Create(zkpaths.ReassignPartitions, plan, 0, zk.WorldACL(zk.PermAll)); err != nil {
+		log.Fatal(err)
+	}
+	started := func() bool {
+		replicas, err := c.Replicas("orders", 0)
+		return err == nil && len(replicas) == 3
+	}
+	if err := c.Await(ctx, started); err != nil {
+		log.Fatal(err)
+	}
+	show("halfway")
+
+	if err := c.Resume(ctx, 3); err != nil {
+		log.Fatal(err)
+	}
+	done := func() bool { return !c.ZooKeeper.Exists(zkpaths.ReassignPartitions) }
+	if err := c.Await(ctx, done); err != nil {
+		log.Fatal(err)
+	}
+	show("after")
+	// Output:
+	// before: replicas [2 1], leader 2, in sync [2 1]
+	// halfway: replicas [3 1 2], leader 2, in sync [2 1]
+	// after: replicas [3 1], leader 3, in sync [1 3]
 }
