@@ -127,8 +127,9 @@ func IneligibleAtFailover(c *statemachine.Context) []string {
 	return out
 }
 
-// Waits reports whether a topic's deletion must wait for an offline replica. Unlike in Kafka, it does not wait
-// for a reassignment, which could never complete: leaders do not serve a queued topic to their followers.
+// Waits reports whether a topic's deletion must wait for an offline replica. It never waits for a reassignment,
+// which could not complete: leaders do not serve a queued topic to their followers. Kafka's controller does not wait
+// at first either, but its successor does after a failover.
 func Waits(c *statemachine.Context, name string) bool {
 	t := c.Topic(name)
 	if t == nil {
