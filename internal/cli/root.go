@@ -22,7 +22,7 @@ func rootCommand() *cobra.Command {
   # The state of a cluster that is running.
   zkcontroller status --zookeeper 127.0.0.1:2181`,
 	}
-	root.Long = `"zkcontroller COMMAND --help" shows the examples and flags of a command.
+	root.Long = cmdutil.Experimental + `"zkcontroller COMMAND --help" shows the examples and flags of a command.
 
 Exit codes: 0 done, 1 failure or findings, 2 usage, 3 unreachable or timeout,
 4 refused, 5 partly done, 130 interrupted.`

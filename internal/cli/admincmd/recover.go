@@ -34,7 +34,7 @@ func recoverCommand() *cobra.Command {
 func recoverScanCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "scan LOGDIR... > FILE", Short: "Describe the replicas on a stopped broker's disks", Args: needArgs("the broker's log directories"),
-		Long:    `Prints a JSON document for "recover build". Name all folders of the broker's log.dirs. The command only reads, and refuses a folder that a running broker has locked. The output has topic names and offsets, but no records.`,
+		Long:    cmdutil.Experimental + `Prints a JSON document for "recover build". Name all folders of the broker's log.dirs. The command only reads, and refuses a folder that a running broker has locked. The output has topic names and offsets, but no records.`,
 		Example: `  zkcontroller recover scan /data/1/kafka /data/2/kafka > broker-1.json`,
 	}
 	var o logscan.Options

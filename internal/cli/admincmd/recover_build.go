@@ -19,9 +19,9 @@ import (
 func recoverBuildCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "build FILE... --zookeeper HOST:PORT/PATH", Short: "Make ZooKeeper's data from the scans of all brokers",
-		Long: `Makes the znodes of a cluster in which the newest replica of each partition leads, and lists what it knew, what it guessed and what is lost. If a scan seems to be missing, the scans contradict each other or something deleted could return, it writes nothing and asks. Each answer is one flag, and comes with its price. For a replica that missed a compaction, it prints commands to replace it.
+		Long: cmdutil.Experimental + `Makes the znodes of a cluster in which the newest replica of each partition leads, and lists what it knew, what it guessed and what is lost. If a scan seems to be missing, the scans contradict each other or something deleted could return, it writes nothing and asks. Each answer is one flag.
 
-With the flag --zookeeper, it asks and then writes them into a path of a running ZooKeeper that has no cluster. If that is cut short, no broker can start; run it again. With --data-dir, it makes a data folder that replaces all of ZooKeeper's data.`,
+With --zookeeper, it asks and then writes them into a path of a running ZooKeeper that has no cluster. If that is cut short, no broker can start; run it again. --data-dir makes a data folder that replaces all of ZooKeeper's data.`,
 		Example: `  zkcontroller recover build broker-*.json --acls acls.txt --zookeeper zk/kafka
   zkcontroller recover build broker-*.json --data-dir new-zookeeper
   zkcontroller recover build broker-*.json --backup old --save rebuilt.jsonl`,

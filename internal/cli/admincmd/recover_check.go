@@ -15,7 +15,7 @@ import (
 func recoverCheckCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "check FILE... --backup OLD", Short: "Say which records a restore of a backup would lose",
-		Long:    `Compares a backup of ZooKeeper with the scans of all brokers, and lists the records that would be truncated or hidden if the brokers started in the worst order. It also names each topic whose disks contradict the backup's settings. It writes nothing, and exits with 1 if a restore would do harm.`,
+		Long:    cmdutil.Experimental + `Compares a backup of ZooKeeper with the scans of all brokers, and lists the records that would be truncated or hidden if the brokers started in the worst order. It also names each topic whose disks contradict the backup's settings. It writes nothing, and exits with 1 if a restore would do harm.`,
 		Example: `  zkcontroller recover check broker-*.json --backup /backup/zookeeper`,
 	}
 	var in recoverInput

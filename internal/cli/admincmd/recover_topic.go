@@ -18,7 +18,7 @@ func recoverTopicCommand() *cobra.Command {
 		Use: "topic NAME --from SNAPSHOT", Short: "Restore the znodes of one lost topic into a live cluster",
 		Annotations: map[string]string{cmdutil.ThroughZooKeeper: ""},
 		Args:        cobra.MatchAll(needArgs("the topic's name"), cobra.MaximumNArgs(1)),
-		Long: `For a topic whose znodes were removed by hand. It cannot bring back a topic that Kafka has deleted: those records are gone. Until the topic is restored, restart no broker, and do not create it again.
+		Long: cmdutil.Experimental + `For a topic whose znodes were removed by hand. It cannot bring back a topic that Kafka has deleted: those records are gone. Until the topic is restored, restart no broker, and do not create it again.
 
 The snapshot may be old. Replicas and leaders come from the running brokers (Kafka 2.1 or later), which this machine must reach. If the topic's settings are lost too, they come from the snapshot, but delete nothing until you run the command that is printed.
 

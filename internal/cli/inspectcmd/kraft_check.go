@@ -29,7 +29,7 @@ func kraftCheckCommand() *cobra.Command {
 	k := &kraftCheck{doctorFlags: doctorFlags{failOn: report.Error}}
 	cmd := &cobra.Command{
 		Use: "check", Short: "Say what would stop or spoil a migration to KRaft", Args: kraftCheckArgs, RunE: k.run,
-		Long: `Checks the znodes, the properties files that you give, and their log directories
+		Long: cmdutil.Experimental + `Checks the znodes, the properties files that you give, and their log directories
 on this host against what Kafka 3.9 needs. It never writes and prints no
 secrets. The exit code is 1 if a finding is at least as severe as --fail-on.
 "zkcontroller help findings" lists all findings.

@@ -28,7 +28,7 @@ func kraftConfigsCommand() *cobra.Command {
 	k := new(kraftConfigs)
 	cmd := &cobra.Command{
 		Use: "configs", Short: "Write every properties file of a migration to KRaft", Args: kraftCheckArgs, RunE: k.run,
-		Long: `Write the files of the KRaft controllers, and each later version of the brokers'
+		Long: cmdutil.Experimental + `Write the files of the KRaft controllers, and each later version of the brokers'
 files, from the files that the brokers run with now. It needs no cluster.
 
 The controllers get every setting that moves to them, the brokers' ZooKeeper

@@ -36,7 +36,7 @@ func kraftRehearseCommand() *cobra.Command {
 	k := &kraftRehearsal{}
 	cmd := &cobra.Command{
 		Use: "rehearse", Short: "Let a real KRaft controller migrate a copy of the cluster", Args: kraftCheckArgs, RunE: k.run,
-		Long: `Runs kraft check, copies the znodes, and lets a KRaft controller of Kafka 3.9
+		Long: cmdutil.Experimental + `Runs kraft check, copies the znodes, and lets a KRaft controller of Kafka 3.9
 migrate the copy. The later stages change topics and users through KRaft,
 restart the controller, and roll back. The exit code is 0 if all of that works.
 
