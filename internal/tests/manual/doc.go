@@ -8,6 +8,7 @@
 //   - console: each line after "$ " is a command, and the lines below it are its output.
 //   - text: the other terminal has printed each line, with the indented lines below it, during this step.
 //   - steps: the replay on the dashboard's first page has these steps, in this order, among others.
+//   - demo: allowed only in the README's quick start; "make demo" prints these lines, on either kind of ZooKeeper.
 //   - python: allowed only in the README, whose example package system/pytest runs.
 //   - mermaid: allowed only in the guide to the controller, and compared with the state machines.
 //
@@ -16,7 +17,7 @@
 // The procedures of docs/running.md are numbered steps in words. TestProceduresKeepRecords acts on their phrases in the
 // order of the page, while a broker loses its disk, and counts the records.
 //
-// TestReferences, in the repository's root, checks every page that a file names. Messages of past releases name
+// TestReferences, in package repository, checks every page that a file names. Messages of past releases name
 // docs/running.md, docs/recovery.md, docs/dev.md, docs/pytest.md, docs/containers.md and docs/fixtures.md,
 // so these must stay, if only as pointers.
 package manual

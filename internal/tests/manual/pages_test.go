@@ -21,9 +21,11 @@ var program string
 
 func TestMain(m *testing.M) { os.Exit(testenv.RunWithProgram(m, &program)) }
 
-// Package system/docker runs the section that is left out here.
+// Package system/docker and the tests of the demo run the sections that are left out here.
 func TestReadme(t *testing.T) {
-	followWithDev(t, "README.md", strings.Replace(Read(t, "README.md"), Section(t, "README.md", ReadmeWalk), "", 1))
+	const page = "README.md"
+	leaveOut := strings.NewReplacer(Section(t, page, ReadmeWalk), "", Section(t, page, demoSection), "")
+	followWithDev(t, page, leaveOut.Replace(Read(t, page)))
 }
 
 // Package system/docker runs the section that is left out here.

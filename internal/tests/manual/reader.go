@@ -19,7 +19,7 @@ const (
 	// ControllerGuide is the page that uses the cluster of docker-compose.yml.
 	ControllerGuide = "docs/controller.md"
 	// ReadmeWalk is the heading of the README's section that uses the same cluster.
-	ReadmeWalk = "Quick start"
+	ReadmeWalk = "On Apache ZooKeeper"
 )
 
 var (

@@ -1,7 +1,6 @@
 package docker
 
 import (
-	"regexp"
 	"strings"
 	"testing"
 
@@ -24,28 +23,20 @@ func followGuide(t *testing.T, up string) {
 	r.Follow(manual.ControllerGuide, manual.Read(t, manual.ControllerGuide))
 }
 
-// followQuickStart runs the README's quick start as printed, except for "make test". The reader's own ZooKeeper
-// is the one of "make up", so it already holds a live cluster.
+// followQuickStart runs the README's section about Apache ZooKeeper as printed, and then the demo on that server,
+// which already holds a live cluster.
 func followQuickStart(t *testing.T, up string) {
 	t.Parallel()
 	const page = "README.md"
-	text := manual.Section(t, page, manual.ReadmeWalk)
-	own := regexp.MustCompile(`--zookeeper (localhost:2181)(/\S+)`).FindStringSubmatch(text)
-	if own == nil {
-		t.Fatal("the quick start has no command with a chroot for the reader's own ZooKeeper")
-	}
-	server, chroot := own[1], own[2]
 	p := newProject(t, up)
-	changes := strings.NewReplacer("make test\n", "", server, p.addr("zookeeper"))
-	r := manual.Reader{T: t, Dir: p.dir, Env: p.env, Changes: changes, Dashboard: p.addr("dashboard")}
-	r.Follow(page, text)
+	r := manual.Reader{T: t, Dir: p.dir, Env: p.env, Changes: strings.NewReplacer(), Dashboard: p.addr("dashboard")}
+	r.Follow(page, manual.Section(t, page, manual.ReadmeWalk))
 
-	// The same writes work in the chroot, which has neither the first cluster's topic nor its controller.
-	r.Changes = strings.NewReplacer(" /", " "+chroot+"/")
-	r.Follow(page, regexp.MustCompile("(?s)```console\n.*?```").FindString(text))
+	p.must(t, "make", "demo", "ZOOKEEPER="+p.addr("zookeeper"))
 	if epoch := p.cluster(t, "zkcli", "get", "/controller_epoch"); strings.TrimSpace(epoch) != "1" {
 		t.Errorf("the first cluster has the controller epoch %q, want 1", epoch)
 	}
+	contains(t, "the first cluster's topics", p.cluster(t, "zkcli", "ls", "/brokers/topics"), "[orders]")
 }
 
 // insteadOfCompose gives the commands that the manual names for a machine without Compose v2.
