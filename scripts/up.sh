@@ -6,6 +6,7 @@
 #   scripts/up.sh            # prefers Docker, if its daemon answers
 #   UP=java scripts/up.sh    # processes even where Docker is
 #   UP=docker scripts/up.sh  # Docker or nothing
+#   scripts/up.sh --check    # only says what is missing; "make up" asks that before it builds
 #
 # It installs no package and starts no daemon.
 #
@@ -48,19 +49,18 @@ docker_problem() {
   fi
 }
 
-# A cluster that runs keeps its kind.
+# Sets kind, and no_docker to the reason if Docker cannot be used. A cluster that runs keeps its kind.
 choose_kind() {
-  local problem
+  no_docker=
   if any_running processes; then
     [ "${UP:-}" != docker ] || fail 4 "this clone's cluster runs without Docker; end it first with: make down"
     kind=processes
   elif [ "${UP:-}" = java ]; then
     kind=processes
   else
-    problem=$(docker_problem)
-    [[ -z $problem || ${UP:-} != docker ]] || fail 3 "$problem"
-    [ -z "$problem" ] || say "$problem, so the services run as processes"
-    kind=${problem:+processes}
+    no_docker=$(docker_problem)
+    [[ -z $no_docker || ${UP:-} != docker ]] || fail 3 "$no_docker"
+    kind=${no_docker:+processes}
     kind=${kind:-containers}
   fi
 }
@@ -89,17 +89,23 @@ containers_up() {
   for name in $services; do await "$name" || return; done
 }
 
+lacks() { # WHAT-IS-MISSING
+  fail 3 "Apache ZooKeeper needs Docker, or Java with Maven, but ${no_docker:+$no_docker, and }$1.
+The embedded ZooKeeper needs only Go:
+  make demo
+  make build && bin/zkcontroller dev --listen 2181 --port-base 19090 --admin 127.0.0.1:9097"
+}
+
 processes_check() {
-  java -version >/dev/null 2>&1 || fail 3 "Apache ZooKeeper needs Docker or Java. A cluster on the embedded one needs neither:
-  bin/zkcontroller dev --listen 2181 --port-base 19090 --admin 127.0.0.1:9097"
+  java -version >/dev/null 2>&1 || lacks "Java is missing"
+  [ -e "$jars/$zookeeper_jars/.ok" ] || command -v mvn >/dev/null || lacks "Maven is missing"
   command -v ps >/dev/null || fail 3 "ps is missing (Debian: apt-get install procps)"
-  [ -x "$bin" ] || fail 3 "bin/zkcontroller is missing (make build)"
   [[ ${ZKC_LOG_LEVEL:-info} =~ ^(info|debug|trace)$ ]] ||
     fail 2 "ZKC_LOG_LEVEL=$ZKC_LOG_LEVEL would hide the addresses that this script reads from the logs; give info, debug or trace"
 }
 
 processes_prepare() {
-  scripts/jars.sh "$jars" zk-3.9.5
+  scripts/jars.sh "$jars" "$zookeeper_jars"
   configure
 }
 
@@ -114,6 +120,9 @@ give_up() {
 check_port_numbers
 choose_kind
 "${kind}_check"
+[ "${1:-}" != --check ] || exit 0
+[ -z "$no_docker" ] || say "$no_docker, so the services run as processes"
+[[ $kind = containers || -x $bin ]] || fail 3 "bin/zkcontroller is missing (make build)"
 stop_all
 refuse_ports_in_use
 "${kind}_prepare"

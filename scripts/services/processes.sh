@@ -4,6 +4,7 @@
 bin=$root/bin/zkcontroller
 jars=${ZKC_JARS:-.cache/jars}
 [[ $jars = /* ]] || jars=$root/$jars
+zookeeper_jars=zk-3.9.5
 # The processes' working directory: their configurations, process ids, logs and data.
 state=$root/.cache/up${COMPOSE_PROJECT_NAME:+-$COMPOSE_PROJECT_NAME}
 # A random word in the command line of each process. It tells ours from one that has the same id later.
@@ -60,7 +61,7 @@ processes_launch() (
   local file line
   file=$(configuration "$1")
   case $1 in
-    zookeeper) line=(java -Xmx256m -XX:+UseSerialGC -cp "$jars/zk-3.9.5/*" org.apache.zookeeper.server.ZooKeeperServerMain "$file") ;;
+    zookeeper) line=(java -Xmx256m -XX:+UseSerialGC -cp "$jars/$zookeeper_jars/*" org.apache.zookeeper.server.ZooKeeperServerMain "$file") ;;
     controller | standby) line=("$bin" run --config "$file" --event-log events.jsonl) ;;
     broker?) line=("$bin" broker --config "$file" --profile 3.9 --event-log events.jsonl) ;;
     dashboard)
@@ -130,6 +131,6 @@ processes_timeline() (
 )
 
 processes_zkcli() {
-  require zookeeper && java -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=off -cp "$jars/zk-3.9.5/*" \
+  require zookeeper && java -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=off -cp "$jars/$zookeeper_jars/*" \
     org.apache.zookeeper.ZooKeeperMain -server "127.0.0.1:$(cat "$state/zookeeper.port")" "$@"
 }
