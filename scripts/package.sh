@@ -98,7 +98,8 @@ mkdir -p "$work"/dist "$work"/common/{man,completion,deploy}
 stage pages "$work/common" "$home/blob/$ref"
 cp deploy/{controller.properties,zkcontroller.service} "$work/common/deploy"
 chmod -R a+rX "$work/common"
-$go test -vet=off -count=1 -run '^TestReferences$' . -packaged "$work/common" >"$work/links" || die "dead links: $(cat "$work/links")"
+$go test -vet=off -count=1 -run '^TestReferences$' ./internal/tests/repository -packaged "$work/common" >"$work/links" ||
+  die "dead links: $(cat "$work/links")"
 man_pages "" "Kafka controller for clusters on ZooKeeper"
 man_pages zkcontroller "The flags that many commands share" flags
 for shell in bash zsh fish; do

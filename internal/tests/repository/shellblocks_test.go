@@ -1,7 +1,6 @@
-package zkcontroller_test
+package repository
 
 import (
-	"os"
 	"path"
 	"regexp"
 	"strings"
@@ -17,7 +16,7 @@ var (
 // At their prompts, zsh and cmd pass a comment to the command as arguments.
 func TestShellBlocksHaveNoComments(t *testing.T) {
 	commands := 0
-	for name, text := range readRepository(t, os.DirFS(".")).texts {
+	for name, text := range thisRepository(t).texts {
 		if path.Ext(name) != ".md" {
 			continue
 		}

@@ -1,7 +1,6 @@
-package zkcontroller_test
+package repository
 
 import (
-	"os"
 	"path"
 	"regexp"
 	"strings"
@@ -14,9 +13,9 @@ var drawsASeed = regexp.MustCompile(`\brand\.(Int|Intn|IntN|Int[36]\w+|Uint\w*|N
 // A test that draws its own seed can fail for a fault that has nothing to do with the commit.
 func TestSeedsAreFixed(t *testing.T) {
 	usesRapid, fixed := map[string]bool{}, map[string]bool{}
-	for name, text := range readRepository(t, os.DirFS(".")).texts {
+	for name, text := range thisRepository(t).texts {
 		isTest := strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "internal/tests/") && strings.HasSuffix(name, ".go")
-		if !isTest || name == "gates_test.go" {
+		if !isTest || name == thisPackage+"/gates_test.go" {
 			continue
 		}
 		if call := drawsASeed.FindString(text); call != "" && strings.Contains(text, `"math/rand`) {
@@ -51,10 +50,10 @@ var notGenerators = map[string]string{
 
 // A generator that only ever gets its fixed seeds passes by their choice.
 func TestSoakReachesEveryGenerator(t *testing.T) {
-	texts := readRepository(t, os.DirFS(".")).texts
+	texts := thisRepository(t).texts
 	generators := 0
 	for name, text := range texts {
-		if !strings.HasSuffix(name, "_test.go") || name == "gates_test.go" || !strings.Contains(text, "rand.New") {
+		if !strings.HasSuffix(name, "_test.go") || name == thisPackage+"/gates_test.go" || !strings.Contains(text, "rand.New") {
 			continue
 		}
 		generators++
@@ -73,7 +72,7 @@ var runsMakeTest = regexp.MustCompile(`(?m)^[^#\n]*\bmake (test|test-rest|check)
 
 func TestGateUsesNoCachedResult(t *testing.T) {
 	calls := 0
-	for name, text := range readRepository(t, os.DirFS(".")).texts {
+	for name, text := range thisRepository(t).texts {
 		if !strings.HasPrefix(name, ".ci/") && !strings.HasPrefix(name, ".github/workflows/") {
 			continue
 		}
@@ -89,7 +88,7 @@ func TestGateUsesNoCachedResult(t *testing.T) {
 }
 
 func TestWeeklyHasTheLongerRuns(t *testing.T) {
-	texts := readRepository(t, os.DirFS(".")).texts
+	texts := thisRepository(t).texts
 	rows := regexp.MustCompile("(?m)^\\| `make ([a-z -]+)` \\|").FindAllStringSubmatch(texts["RELEASING.md"], -1)
 	if len(rows) == 0 {
 		t.Fatal("RELEASING.md lists no longer runs")

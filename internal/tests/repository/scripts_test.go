@@ -1,4 +1,4 @@
-package zkcontroller_test
+package repository
 
 import (
 	"errors"
@@ -18,14 +18,14 @@ func runWithoutRealParts(t *testing.T, args ...string) (string, error) {
 	t.Helper()
 	testenv.Require(t, testenv.Bash)
 	root := t.TempDir()
-	if err := os.CopyFS(filepath.Join(root, "scripts"), os.DirFS("scripts")); err != nil {
+	if err := os.CopyFS(filepath.Join(root, "scripts"), os.DirFS(filepath.Join(testenv.Root(), "scripts"))); err != nil {
 		t.Fatal(err)
 	}
 	bin := filepath.Join(root, "bin")
 	if err := os.Mkdir(bin, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for name, body := range map[string]string{"id": "echo 1000", "docker": "exit 127", "java": "exit 127", "javac": "exit 127", "apt-get": "echo apt-get ran", "zkcontroller": "exit 1"} {
+	for name, body := range map[string]string{"id": "echo 1000", "docker": "exit 127", "java": "exit 127", "javac": "exit 127", "apt-get": "echo apt-get ran"} {
 		if err := os.WriteFile(filepath.Join(bin, name), []byte("#!/bin/sh\n"+body+"\n"), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -53,14 +53,33 @@ func TestDepsListsWhatAUserCannotInstall(t *testing.T) {
 	}
 }
 
-func TestUpWithoutRealPartsNamesDev(t *testing.T) {
-	out, err := runWithoutRealParts(t, "scripts/up.sh")
-	if err == nil || !strings.Contains(out, "zkcontroller dev --listen 2181 --port-base 19090") {
-		t.Errorf("error %v, output:\n%s", err, out)
+func TestUpSaysWhatIsMissingBeforeItBuilds(t *testing.T) {
+	testenv.Require(t, testenv.Bash) // and make
+	for missing, java := range map[string]string{"Java": "exit 127", "Maven": "exit 0"} {
+		bin := t.TempDir()
+		for _, name := range []string{"basename", "bash", "cat", "dirname", "env", "tr"} {
+			path, err := exec.LookPath(name)
+			if err = errors.Join(err, os.Symlink(path, filepath.Join(bin, name))); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := os.WriteFile(filepath.Join(bin, "java"), []byte("#!/bin/sh\n"+java+"\n"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		// The build would print its command, which is "false".
+		cmd := exec.Command("make", "up", "GO=false")
+		cmd.Dir = testenv.Root()
+		cmd.Env = []string{"PATH=" + bin, "ZKC_JARS=" + t.TempDir(), "COMPOSE_PROJECT_NAME=never-started"}
+		out, err := cmd.CombinedOutput()
+		advice := regexp.MustCompile(`no Docker daemon answers, and ` + missing + ` is missing.\n.*\n +make demo\n.*zkcontroller dev --listen 2181`)
+		if err == nil || !advice.Match(out) || strings.Contains(string(out), "false build") {
+			t.Errorf("without %s: error %v, output:\n%s", missing, err, out)
+		}
 	}
 }
 
 func TestImageGetsALinuxBinary(t *testing.T) {
+	t.Chdir(testenv.Root())
 	testenv.Require(t, testenv.Bash) // and make, which plain "go test" does not need
 	dockerfile, err := os.ReadFile("Dockerfile")
 	if err != nil {
@@ -75,6 +94,7 @@ func TestImageGetsALinuxBinary(t *testing.T) {
 
 // A script plays Docker, since a real daemon cannot show both a registry and the lack of one.
 func TestImageOfZooKeeperIsThePublicOneIfPossible(t *testing.T) {
+	t.Chdir(testenv.Root())
 	testenv.Require(t, testenv.Bash)
 	const standIn = "zkcontroller-zookeeper-stand-in"
 	for name, c := range map[string]struct {
@@ -102,6 +122,7 @@ func TestImageOfZooKeeperIsThePublicOneIfPossible(t *testing.T) {
 }
 
 func TestImageFindsTheCommit(t *testing.T) {
+	t.Chdir(testenv.Root())
 	if _, err := os.Stat("/bin/sh"); err != nil {
 		t.Skip("this system has no /bin/sh to run the script")
 	}
@@ -130,6 +151,7 @@ func TestImageFindsTheCommit(t *testing.T) {
 }
 
 func TestPackagingAndReleaseAcceptTheSameTags(t *testing.T) {
+	t.Chdir(testenv.Root())
 	pattern := func(file string) string {
 		text, err := os.ReadFile(file)
 		if err != nil {

@@ -1,4 +1,4 @@
-package zkcontroller_test
+package repository
 
 import (
 	"fmt"
@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 const module = "github.com/zkcontroller/zkcontroller"
@@ -236,6 +238,7 @@ func effects(fset *token.FileSet, f *ast.File, name, top, timeName string) []str
 // TestImports holds every package of the module to the table. Test files may
 // import what they need, since nothing depends on them.
 func TestImports(t *testing.T) {
+	t.Chdir(testenv.Root())
 	checked := map[string]bool{}
 	err := filepath.WalkDir(".", func(p string, d fs.DirEntry, err error) error {
 		switch {
@@ -281,6 +284,7 @@ func TestImports(t *testing.T) {
 // The ZooKeeper server can be used without any of the Kafka code. Its row alone does not ensure
 // that, since packages of security may import kafka.
 func TestZooKeeperServerDoesNotDependOnKafka(t *testing.T) {
+	t.Chdir(testenv.Root())
 	out, err := exec.Command("go", "list", "-deps", "./zkserver/...").Output()
 	deps := strings.Fields(string(out))
 	if err != nil || !slices.Contains(deps, module+"/zkwire") || slices.Contains(deps, module+"/kafka") {
@@ -290,6 +294,7 @@ func TestZooKeeperServerDoesNotDependOnKafka(t *testing.T) {
 
 // The production controller is wired without fixtures, stories or fault operations, also by way of other packages.
 func TestRunDoesNotDependOnTestClusters(t *testing.T) {
+	t.Chdir(testenv.Root())
 	forbidden := []string{
 		node + "/fixture", node + "/cluster", node + "/contents", node + "/brokernode", node + "/candidacy",
 		node + "/faultop", node + "/narration", dashboard, tests, "zktest", "zkserver", "sim",
@@ -323,6 +328,7 @@ func TestRunDoesNotDependOnTestClusters(t *testing.T) {
 
 // gokrb5 has no maintainer, so it stays out of the builds of those who only test with zktest.
 func TestZktestDoesNotDependOnKerberos(t *testing.T) {
+	t.Chdir(testenv.Root())
 	out, err := exec.Command("go", "list", "-deps", "./zktest/...").Output()
 	if err != nil || !strings.Contains(string(out), module+"/zkserver") || strings.Contains(string(out), "jcmturner") {
 		t.Errorf("zktest depends on %s (%v)", out, err)

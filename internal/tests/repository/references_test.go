@@ -1,4 +1,4 @@
-package zkcontroller_test
+package repository
 
 import (
 	"bytes"
@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 var (
@@ -40,6 +42,13 @@ type repository struct {
 	texts map[string]string
 	// targets contains paths, "path#anchor", "path §1.2", "adr/0001", the specification's "§1.2", and rows such as "C-001".
 	targets map[string]bool
+}
+
+const thisPackage = "internal/tests/repository"
+
+func thisRepository(t *testing.T) repository {
+	t.Helper()
+	return readRepository(t, os.DirFS(testenv.Root()))
 }
 
 // readRepository walks the tree instead of asking git, so that it also works in a source archive.
@@ -225,13 +234,13 @@ func matches(re *regexp.Regexp, text string, hints ...string) [][]int {
 
 // TestReferences checks that every page, section, row, ADR, link and anchor that a text file cites exists.
 func TestReferences(t *testing.T) {
-	r := readRepository(t, os.DirFS("."))
+	r := thisRepository(t)
 	for _, name := range []string{"README.md", "doc.go", "conformance/README.md", "testdata/scenarios/elections"} {
 		if r.texts[name] == "" {
 			t.Errorf("%s was not read", name)
 		}
 	}
-	delete(r.texts, "references_test.go") // its examples are broken on purpose
+	delete(r.texts, thisPackage+"/references_test.go") // its examples are broken on purpose
 	for _, name := range slices.Sorted(maps.Keys(r.texts)) {
 		for _, message := range r.brokenReferences(name) {
 			t.Error(message)
