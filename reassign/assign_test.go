@@ -32,7 +32,7 @@ func racked(racks map[kafka.BrokerID]string) []reassign.BrokerRack {
 
 type rows = map[int32][]kafka.BrokerID
 
-// The worked rows of spec/admin-api.md §2.1, and others made by hand from the rule.
+// The worked rows of spec/admin-api.md §2.1, and others derived from the rule.
 func TestAutoAssignWorkedRows(t *testing.T) {
 	two := racked(map[kafka.BrokerID]string{0: "a", 1: "a", 2: "b", 3: "b"})
 	six := racked(map[kafka.BrokerID]string{0: "r1", 1: "r3", 2: "r3", 3: "r2", 4: "r2", 5: "r1"})
