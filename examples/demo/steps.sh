@@ -22,26 +22,33 @@ run() { # COMMAND
   report=$(eval "$1" 2>&1) || fail "$report"
 }
 
-# Prints the events of one name that contain a text, without their times. An event's later lines are indented.
-events() { # NAME TEXT
-  zkcontroller timeline show --event "$1" 2>/dev/null | awk -v text="$2" '
-    function finish() { if (index(event, text)) printf "%s", event; event = "" }
+# Prints the events that contain one of the texts, without their times. An event's later lines are indented.
+events() { # TEXT...
+  zkcontroller timeline show | awk -v texts="$(IFS='|' && echo "$*")" '
+    function finish() {
+      for (i = split(texts, text, "|"); i > 0; i--)
+        if (index(event, text[i])) { printf "%s", event; break }
+      event = ""
+    }
     /^[^ ]/ { finish() }
-    $1 != "==" && $1 != "done" { event = event substr($0, 15) "\n" }
+    $1 != "done" { event = event substr($0, 15) "\n" }
     END { finish() }'
 }
 
-# Waits for such an event, for at least 30 seconds.
-await() { # NAME TEXT
+# Waits until each text is in an event, and gives up after half a minute. Wait for an effect, and not for
+# the name of an event: which answer of a broker completes a change depends on their order.
+await() { # TEXT...
   tries=0
-  until [ -n "$(events "$1" "$2")" ]; do
-    tries=$((tries + 1))
-    [ "$tries" -le 150 ] || fail "no event $1 with \"$2\" came within 30 seconds"
-    sleep 0.2
+  for text; do
+    until [ -n "$(events "$text")" ]; do
+      tries=$((tries + 1))
+      [ "$tries" -le 150 ] || fail "the timeline still has no event with \"$text\""
+      sleep 0.2
+    done
   done
 }
 
-show() { # NAME TEXT
+show() { # TEXT...
   await "$@"
   events "$@"
 }
@@ -49,33 +56,24 @@ show() { # NAME TEXT
 begin '1. /brokers/topics: create a topic on brokers 1 and 2'
 assignment='{"version":1,"partitions":{"0":[1,2]}}'
 run "zkcontroller zk create -y /brokers/topics/orders '$assignment'"
-show TopicChange OnlinePartition
+show 'NewPartition -> OnlinePartition'
 
 begin '2. /admin/reassign_partitions: reassign it to brokers 3 and 2'
 plan='{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[3,2]}]}'
 run "zkcontroller zk create -y /admin/reassign_partitions '$plan'"
-show ZkPartitionReassignment NewReplica
-await PartitionReassignmentIsrChange 'leader 1 -> 3'
-events IsrChange 'leader 1' # missing if broker 1 was replaced before ZooKeeper's answer reached it
-events PartitionReassignmentIsrChange 'leader 1 -> 3'
-show LeaderAndIsrResponseReceived 'delete /admin/reassign_partitions'
+show '/admin/reassign_partitions was created' '[1,2,3]' 'delete /admin/reassign_partitions'
 
 begin '3. /brokers/ids: kill the leader, and start it again'
 run 'zkcontroller fault kill 3'
-show BrokerChange 'leader 3 -> 2'
+show 'leader 3 -> 2'
 run 'zkcontroller fault start 3'
-show BrokerChange 'OfflineReplica -> OnlineReplica'
-show IsrChange 'leader 2'
+show 'OfflineReplica -> OnlineReplica' 'ISR [2] -> [2,3]'
 
 begin '4. /isr_change_notification: wait until the leaders announce their ISR changes'
 echo 'Each leader collects its changes until 5 seconds pass without one (the linger).'
-show IsrAnnouncement 'broker 1'
-show IsrAnnouncement 'broker 2'
-await IsrChangeNotification isr_change_0000000001 # the second announcement
-show IsrChangeNotification isr_change_0
+show 'broker 1 announced' 'broker 2 announced'
+show isr_change_0000000000 isr_change_0000000001
 
 begin '5. /admin/delete_topics: delete the topic'
 run 'zkcontroller zk create -y /admin/delete_topics/orders'
-show TopicDeletion ReplicaDeletionStarted
-await TopicDeletionStopReplicaResponseReceived 'delete /brokers/topics/orders'
-show TopicDeletionStopReplicaResponseReceived ReplicaDeletionSuccessful
+show 'children of /admin/delete_topics' '2: ReplicaDeletionStarted' '3: ReplicaDeletionStarted' 'delete /brokers/topics/orders'

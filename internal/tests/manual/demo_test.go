@@ -146,7 +146,7 @@ func TestDemoNamesTheStepThatDidNotHappen(t *testing.T) {
 		}
 	}
 	out, code := r.run(makeDemo)
-	want := `... step "1. /brokers/topics: ..." failed: no event TopicChange ...`
+	want := `... step "1. /brokers/topics: ..." failed: the timeline still has no event with "NewPartition ...`
 	if code == 0 || !patternOf(want).MatchString(words(out)) || strings.Contains(out, "== 2.") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
