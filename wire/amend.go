@@ -41,10 +41,14 @@ func (r *Request) amended(a answer) answer {
 	return a
 }
 
-// plain returns a with the type that kmsg has for the response, or the zero answer if that fails.
+// plain returns a with the type that kmsg has for the response, or one that closes the connection if that fails.
 func (r *Request) plain(a answer) answer {
 	if plain := r.Kafka.ResponseKind(); reflect.TypeOf(plain) != reflect.TypeOf(a.kafka) {
-		if readInto(plain, a.kafka.AppendTo(nil)) != nil {
+		body := a.kafka.AppendTo([]byte{})
+		if body == nil {
+			return answer{tooLong: true}
+		}
+		if readInto(plain, body) != nil {
 			return answer{}
 		}
 		a.kafka = plain

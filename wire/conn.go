@@ -120,6 +120,9 @@ func (c *Conn) RequestLent(ctx context.Context, req kmsg.Request, lent *bufpool.
 	resp := req.ResponseKind()
 	c.start(req.Key(), req.GetVersion(), req.IsFlexible())
 	c.head = req.AppendTo(c.head)
+	if c.head == nil {
+		return nil, fmt.Errorf("%s v%d cannot be sent: %w", kmsg.NameForKey(req.Key()), req.GetVersion(), errLongString)
+	}
 	c.in, c.lent = nil, lent // kmsg's answers may point into the frame
 	body, err := c.roundTrip(ctx, nil, resp.IsFlexible() && req.Key() != keyAPIVersions)
 	c.in, c.lent = nil, nil

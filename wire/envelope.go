@@ -14,7 +14,8 @@ import (
 )
 
 // Envelope wraps the request of an anonymous client, so that a broker can forward it to the
-// controller (KIP-590). A client without an IP address appears as 127.0.0.1.
+// controller (KIP-590). A client without an IP address appears as 127.0.0.1. If the request has
+// a string of more than 32767 bytes, the envelope is empty, and the controller refuses it.
 func Envelope(req kmsg.Request, clientID string, client net.Addr) *kmsg.EnvelopeRequest {
 	return EnvelopeAs("", req, clientID, client)
 }
@@ -24,7 +25,9 @@ func EnvelopeAs(principal string, req kmsg.Request, clientID string, client net.
 	c := Conn{clientID: clientID}
 	c.start(req.Key(), req.GetVersion(), req.IsFlexible())
 	e := kmsg.NewPtrEnvelopeRequest()
-	e.RequestData = req.AppendTo(c.head)[4:] // without the frame's size
+	if frame := req.AppendTo(c.head); frame != nil {
+		e.RequestData = frame[4:] // without its size
+	}
 	kind, name, _ := strings.Cut(cmp.Or(principal, anonymous), ":")
 	e.RequestPrincipal = (&kmsg.DefaultPrincipalData{Type: kind, Name: name}).AppendTo(nil)
 	e.ClientHostAddress = []byte{127, 0, 0, 1}
@@ -112,9 +115,13 @@ func (s *Server) unwrap(r *Request, admit func(rows int) error) (header, kafka.E
 }
 
 // wrap puts the response to a forwarded request into an Envelope.
-func wrap(h header, resp kmsg.Response) kmsg.Response {
+func wrap(h header, resp kmsg.Response) answer {
 	if refusal, ok := resp.(*kmsg.EnvelopeResponse); ok {
-		return &kmsg.EnvelopeResponse{ErrorCode: refusal.ErrorCode}
+		return answer{kafka: &kmsg.EnvelopeResponse{ErrorCode: refusal.ErrorCode}}
 	}
-	return &kmsg.EnvelopeResponse{ResponseData: resp.AppendTo(endStruct(appendInt32(nil, h.corr), resp.IsFlexible()))}
+	data := resp.AppendTo(endStruct(appendInt32(nil, h.corr), resp.IsFlexible()))
+	if data == nil {
+		return answer{tooLong: true}
+	}
+	return answer{kafka: &kmsg.EnvelopeResponse{ResponseData: data}}
 }

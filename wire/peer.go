@@ -44,7 +44,7 @@ type header struct {
 	clientID     string
 }
 
-// clientError is a client's mistake for which its connection is closed.
+// clientError is a reason to close a connection that is worth a line in the log. Most are the client's mistakes.
 type clientError struct {
 	reason       string
 	key, version int16
@@ -57,6 +57,14 @@ func (c *clientError) Error() string { return c.reason }
 func mistake(reason string, detail error) error { return &clientError{reason, -1, -1, detail} }
 
 var errHangup = errors.New("the handler closed the connection")
+
+// errLongString is why kmsg's AppendTo returns nil. For a message without fields it returns its
+// argument, so that must not be nil.
+var errLongString = errors.New("it has a name or value of more than 32767 bytes, which Kafka's protocol cannot carry; shorten that")
+
+func (h header) answerTooLong() error {
+	return &clientError{"the answer cannot be sent", h.key, h.version, errLongString}
+}
 
 func (s *Server) newPeer(nc net.Conn) *peer {
 	return &peer{s: s, stream: newStream(nc)}
@@ -150,7 +158,7 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 	r.Bill.Resume()
 	a = r.charged(r.amended(a), len(frame))
 	if enveloped && a.kafka != nil {
-		a.kafka = wrap(forwarded, a.kafka)
+		a = wrap(forwarded, a.kafka)
 	}
 	if err := p.respond(ctx, h, r, a); err != nil {
 		return err // after Hangup the handler may still use the loan
@@ -436,6 +444,8 @@ func (p *peer) encode(h header, a answer) (net.Buffers, error) {
 	switch {
 	case a.nothing:
 		return nil, nil
+	case a.tooLong:
+		return nil, h.answerTooLong()
 	case a.control != nil:
 		out = endStruct(out, h.version >= flexibleFrom(a.control.Kind))
 		out = AppendResponse(out, a.control, h.version)
@@ -445,6 +455,9 @@ func (p *peer) encode(h header, a answer) (net.Buffers, error) {
 			out, inserts = scattered.AppendScattered(out)
 		} else {
 			out = a.kafka.AppendTo(out)
+		}
+		if out == nil {
+			return nil, h.answerTooLong()
 		}
 	default:
 		return nil, errHangup

@@ -74,6 +74,7 @@ type answer struct {
 	kafka   kmsg.Response
 	control *control.Response
 	nothing bool
+	tooLong bool // the response cannot be encoded
 }
 
 // Scattered is a response with bytes that are elsewhere already, such as

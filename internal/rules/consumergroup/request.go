@@ -60,7 +60,7 @@ func (r *Refusal) Answer(req kmsg.Request) *kmsg.ConsumerGroupHeartbeatResponse 
 const (
 	maxTopicNames = 10_000
 	maxNameBytes  = 512 << 10 // of all topic names
-	maxText       = 1<<15 - 1 // of an id
+	maxText       = 1<<15 - 1 // of an id or a topic name
 )
 
 // CheckHeartbeat refuses a heartbeat that is wrong in any group.
@@ -114,6 +114,9 @@ func whyTooLarge(req *kmsg.ConsumerGroupHeartbeatRequest) string {
 	}
 	size := 0
 	for _, name := range req.SubscribedTopicNames {
+		if len(name) > maxText {
+			return fmt.Sprintf("A topic name has %d bytes; use at most %d.", len(name), maxText)
+		}
 		size += len(name)
 	}
 	if n := len(req.SubscribedTopicNames); n > maxTopicNames || size > maxNameBytes {

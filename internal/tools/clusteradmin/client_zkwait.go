@@ -33,10 +33,14 @@ func (c Client) requestLimited(ctx context.Context, id int, req kmsg.Request) (r
 	}
 	patience, _ := c.OptValue(kgo.RequestTimeoutOverhead).(time.Duration)
 	req.SetVersion(req.MaxVersion())
+	body := req.AppendTo([]byte{})
+	if body == nil {
+		return nil, fmt.Errorf("%s has a name or value of more than 32767 bytes, which Kafka's protocol cannot carry; shorten that", kmsg.NameForKey(req.Key()))
+	}
 	for _, address := range addresses {
 		own := kmsg.RequestForKey(req.Key()) // a copy: the library writes to it, perhaps after we have given up
 		own.SetVersion(req.GetVersion())
-		if err := own.ReadFrom(req.AppendTo(nil)); err != nil {
+		if err := own.ReadFrom(body); err != nil {
 			return nil, err
 		}
 		bounded, cancel := context.WithTimeout(ctx, patience)
