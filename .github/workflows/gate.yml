@@ -21,10 +21,10 @@ jobs:
         with:
           fetch-depth: 0 # Go derives the program's version from the history
           persist-credentials: false
-      # Debian 12 has only Node.js 18.
+      # Debian 12 has only Node.js 18. A client in examples/client-bugs declares that it needs 22.22 or later.
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 20
+          node-version: ">=22.22 <23"
           package-manager-cache: false
 
       # This is not a "container:" job. That would get the runner's Docker daemon, which publishes

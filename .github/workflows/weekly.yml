@@ -19,6 +19,19 @@ jobs:
     with:
       target: ${{ matrix.target }}
 
+  # The other jobs pin the oldest Go that go.mod admits. New users install this one.
+  current-go:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: stable
+      - run: make check FRESH=1
+
   soak:
     runs-on: ubuntu-24.04
     timeout-minutes: 360 # the most that a hosted runner allows
