@@ -13,7 +13,7 @@ import (
 
 const (
 	bulkFrom    = 21        // fewest reads in one call that use the bulk connection
-	bulkOps     = 500       // operations in one multiRead
+	bulkOps     = 500       // operations in one multiRead; from 3.9.7 on, ZooKeeper allows 1,000 and 64 MB
 	bulkFirst   = 100       // the same, while the size of the nodes is unknown
 	bulkReply   = 512 << 10 // target size of one reply
 	bulkWindow  = 4         // requests in flight, while the size of the nodes is unknown
