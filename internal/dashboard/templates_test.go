@@ -80,6 +80,7 @@ func TestTypeCheckerFindsMistakes(t *testing.T) {
 		`{{.Lag | inc}}`:               "cannot be checked",
 		`{{call .Name}}`:               "cannot be checked",
 		`{{template "typo"}}`:          "not defined",
+
 		`{{template "name" .Name}}{{template "name" .Lag}}`: "expected string",
 	} {
 		set := parseTemplates()

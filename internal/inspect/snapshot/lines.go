@@ -3,6 +3,7 @@ package snapshot
 import (
 	"bufio"
 	"bytes"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/jsonerr"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -79,7 +81,7 @@ func canInline(data []byte) bool {
 func decodeLine(text []byte) (zkmeta.Znode, error) {
 	var l line
 	if err := json.Unmarshal(text, &l); err != nil {
-		return zkmeta.Znode{}, explainJSON(err)
+		return zkmeta.Znode{}, explainLine(text, err)
 	}
 	z := zkmeta.Znode{Path: l.Path, Data: l.Base64,
 		Stat: zkpaths.Stat{Czxid: int64(l.Czxid), Mzxid: int64(l.Czxid), Version: l.Version, EphemeralOwner: int64(l.Owner), Mtime: l.Mtime}}
@@ -109,13 +111,24 @@ func checkPath(p string) error {
 	return nil
 }
 
+// explainLine is explainJSON for a text that is still at hand, so that a syntax error gets its position.
+func explainLine(text []byte, err error) error {
+	if _, ok := err.(*json.SyntaxError); ok {
+		return fmt.Errorf("not valid JSON: %v", jsonerr.Explain(text, err))
+	}
+	return explainJSON(err)
+}
+
 // explainJSON words a decoding error without the names of Go types.
 func explainJSON(err error) error {
+	if e, ok := errors.AsType[base64.CorruptInputError](err); ok { // Go 1.27 wraps it in a type error
+		return e
+	}
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		if e.Field == "" {
 			return fmt.Errorf("found a JSON %s instead of an object", e.Value)
 		}
-		return fmt.Errorf("the field %q cannot be a JSON %s", e.Field, e.Value)
+		return fmt.Errorf("the field %q cannot be a JSON %s", jsonerr.Field(e), e.Value)
 	}
 	if _, ok := err.(*json.SyntaxError); ok { // if it is wrapped, it has been explained
 		return fmt.Errorf("not valid JSON: %w", err)
@@ -150,7 +163,7 @@ func readLines(name string, r io.Reader) (*zkmeta.Tree, Header, error) {
 	case h.Version > formatVersion:
 		return nil, Header{}, fmt.Errorf("%s:1: snapshot format %d is newer than format %d; use a newer zkcontroller", name, h.Version, formatVersion)
 	case err != nil:
-		return fail(err)
+		return fail(explainLine(in.Bytes(), err))
 	case h.Version < 1 && isEventLog(in.Bytes()):
 		return nil, Header{}, fmt.Errorf("%s:1: this is an event log, not a snapshot; give it to `timeline show` or `dashboard --event-log`, or use a file from `snapshot save`", name)
 	case h.Version < 1:

@@ -55,6 +55,8 @@ func TestOpenRefuses(t *testing.T) {
 		{head + `{"path":"/a"}`, ":3: /a is already on line 2"},
 		{head + `{"path":"b"}`, `:3: "b" is not a znode path`},
 		{head + `{"path":"/b","version":"1"}`, `:3: the field "version" cannot be a JSON string`},
+		{head + `{"path":"/b","left_out":["a",1]}`, `:3: the field "left_out" cannot be a JSON number`},
+		{head + `{“path”:"/b"}`, `:3: not valid JSON: invalid character '“' at byte 2`},
 		{head + `{"path":"/b","czxid":"12"}`, `:3: a zxid`},
 		{head + `{"path":"/b","text":"","json":{}}`, ":3: the znode has more than one"},
 		{`{"/a":{"content":"!"}}`, "zk-shell copy: illegal base64"},

@@ -53,7 +53,7 @@ var importOrder = []importRule{
 	{folder: "kafka", only: nothing},
 	{folder: security},
 	{folder: "zkwire", only: nothing},
-	{folder: "zkpaths", only: []string{"kafka"}},
+	{folder: "zkpaths", only: []string{base, "kafka"}},
 	{folder: "control", only: []string{"kafka"}},
 	{folder: "events", only: []string{"kafka", "control"}},
 	{folder: "statemachine", only: []string{"kafka", "zkpaths", "control"}},
@@ -119,7 +119,7 @@ var pure = map[string]bool{
 	rules + "/listenerkeys":     false, // it parses addresses with package net
 	rules + "/quota/throttling": false, // it has locks
 
-	base + "/humanize": true, base + "/slicesx": true, base + "/spelling": true,
+	base + "/humanize": true, base + "/jsonerr": true, base + "/slicesx": true, base + "/spelling": true,
 	inspect + "/report": true, tools + "/kraft/password": true,
 	security + "/acls": true, security + "/digestmd5": true, security + "/principal": true,
 }

@@ -2,6 +2,7 @@ package cases
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/jsonerr"
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
 )
@@ -251,6 +253,20 @@ func caseFiles(paths []string) ([]string, error) {
 	return files, nil
 }
 
+// lineOfError returns the line of a syntax error or a type error from strictDecoder.
+func lineOfError(data []byte, err error) (line int, ok bool) {
+	var offset int
+	if _, ok := errors.AsType[*json.SyntaxError](err); ok {
+		offset = jsonerr.Locate(data)
+	} else if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		// Releases of Go differ in which end of the value they name, but not in the line.
+		offset = min(leadingSpace(data)+int(e.Offset), len(data))
+	} else {
+		return 0, false
+	}
+	return 1 + bytes.Count(data[:offset], []byte("\n")), true
+}
+
 // readCase parses a case file. It rejects unknown fields, so that a typo cannot disable a check.
 func readCase(file string) (*Case, error) {
 	data, err := userfile.Read(file, userfile.List)
@@ -258,26 +274,13 @@ func readCase(file string) (*Case, error) {
 		return nil, fmt.Errorf("reading case: %w", err)
 	}
 	data = propfile.Text(data)
-	bad := func(err error) error {
-		var syntax *json.SyntaxError
-		var typ *json.UnmarshalTypeError
-		offset := int64(-1)
-		if errors.As(err, &syntax) {
-			offset = syntax.Offset
-		} else if errors.As(err, &typ) {
-			offset = typ.Offset
-		}
-		if offset >= 0 && offset <= int64(len(data)) {
-			return fmt.Errorf("%s:%d: not a case file: %w", file, 1+bytes.Count(data[:offset], []byte("\n")), err)
-		}
-		return fmt.Errorf("%s: not a case file: %w", file, err)
-	}
+	bad := func(err error) error { return fmt.Errorf("%s: not a case file: %w", file, err) }
 	c := &Case{file: file}
-	if err := decodeStrict(data, c); err != nil {
-		return nil, bad(err)
-	}
 	var raw struct{ When []json.RawMessage }
-	if err := json.Unmarshal(data, &raw); err != nil {
+	if err := cmp.Or(strictDecoder(data).Decode(c), json.Unmarshal(data, &raw)); err != nil {
+		if line, ok := lineOfError(data, err); ok {
+			return nil, fmt.Errorf("%s:%d: not a case file: %w", file, line, jsonerr.Explain(data, err))
+		}
 		return nil, bad(err)
 	}
 	switch {

@@ -147,6 +147,8 @@ func TestBadCaseFiles(t *testing.T) {
 		{`{"when":[{"do":"elect"}]}`, `field "id" is missing`},
 		{`{"id":"R-5","whenever":[]}`, `unknown field "whenever"`},
 		{`{"id":7}`, `R-000.json:1: not a case file`},
+		{"\n\n\n{\n\"id\":\n7}", `R-000.json:6: not a case file: id: found a JSON number where a string belongs`},
+		{"{\"id\":\"R\",\n}", `R-000.json:2: not a case file: invalid character '}' at byte 12`},
 		{`{"id":"R","given":{"node":{}},"when":[{"do":"elect"}]}`, `unknown field "node"`},
 		{step(`{"do":"set","path":"/a","times":3}`), `when[0]: set does not read the field "times"`},
 		{step(`{"do":"repeat","times":3,"event":{"do":"set","pfad":"/a"}}`), `when[0]: event: `},

@@ -9,6 +9,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/jsonerr"
 )
 
 // stepFields lists the fields that each step reads besides "do" and "hold". Others are rejected,
@@ -64,16 +66,24 @@ var requestFields = map[string]string{
 
 // decodeStrict decodes JSON and rejects unknown fields.
 func decodeStrict(data []byte, v any) error {
-	dec := json.NewDecoder(bytes.NewReader(data))
-	dec.DisallowUnknownFields()
-	return dec.Decode(v)
+	return jsonerr.Explain(data, strictDecoder(data).Decode(v))
 }
+
+// strictDecoder rejects unknown fields. It begins behind the leading space, which only some
+// releases of Go count in an error's offset.
+func strictDecoder(data []byte) *json.Decoder {
+	dec := json.NewDecoder(bytes.NewReader(data[leadingSpace(data):]))
+	dec.DisallowUnknownFields()
+	return dec
+}
+
+func leadingSpace(data []byte) int { return len(data) - len(bytes.TrimLeft(data, " \t\r\n")) }
 
 // checkStep rejects an unknown step, and fields that a step does not read.
 func checkStep(raw json.RawMessage) error {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(raw, &fields); err != nil {
-		return err
+		return jsonerr.Explain(raw, err)
 	}
 	var do string
 	if err := json.Unmarshal(fields["do"], &do); err != nil {
@@ -191,7 +201,7 @@ func checkOps(raw json.RawMessage) error {
 	}
 	var ops []map[string]any
 	if err := json.Unmarshal(raw, &ops); err != nil {
-		return fmt.Errorf("ops: %w", err)
+		return fmt.Errorf("ops: %w", jsonerr.Explain(raw, err))
 	}
 	for i, op := range ops {
 		if err := onlyFields(op, "op path data version"); err != nil {

@@ -13,6 +13,8 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/jsonerr"
 )
 
 // jsonFile is one of the files of Kafka's tools. They are edited by hand and may
@@ -60,8 +62,8 @@ func (f *jsonFile) document(from int) (map[string]jsonValue, error) {
 func (f *jsonFile) onlyValue(from int) (*jsonValue, error) {
 	d := json.NewDecoder(bytes.NewReader(f.text[from:]))
 	v, err := nextValue(d, from)
-	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-		at := max(from+int(syntax.Offset)-1, 0)
+	if _, ok := errors.AsType[*json.SyntaxError](err); ok {
+		at := from + jsonerr.Locate(f.text[from:])
 		r, _ := utf8.DecodeRune(f.text[at:])
 		if (r == '}' || r == ']') && bytes.HasSuffix(bytes.TrimSpace(f.text[:at]), []byte(",")) {
 			return nil, f.errorAt(at, "JSON allows no comma before %q; remove it", r)

@@ -1,0 +1,104 @@
+// Package jsonerr explains why JSON cannot be decoded, in the same words with every release of Go.
+//
+// Go 1.27 has rebuilt encoding/json. Its errors have the old types, but other messages, offsets and
+// field paths. So use this package for any JSON that people write.
+package jsonerr
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"reflect"
+	"strings"
+	"unicode/utf8"
+)
+
+// Explain rewords a syntax error or a type error from decoding text. It returns other errors as they are.
+func Explain(text []byte, err error) error {
+	if _, ok := errors.AsType[*json.SyntaxError](err); ok {
+		at := Locate(text)
+		if at == len(text) {
+			return io.ErrUnexpectedEOF
+		}
+		r, _ := utf8.DecodeRune(text[at:])
+		return fmt.Errorf("invalid character %q at byte %d", r, at+1)
+	}
+	e, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	if !ok {
+		return err
+	}
+	err = fmt.Errorf("found a JSON %s where %s belongs", e.Value, describeType(e.Type))
+	if field := Field(e); field != "" {
+		return fmt.Errorf("%s: %w", field, err)
+	}
+	return err
+}
+
+// Locate returns the offset of the first byte that keeps text from being one JSON value. If text is
+// valid or only cut off, it returns len(text).
+//
+// A SyntaxError's Offset cannot tell: it may lie behind that byte, at it, or at an earlier comma or
+// backslash. But a decoder that gets one byte at a time stops reading there.
+func Locate(text []byte) int {
+	start := skipSpace(text, 0)
+	if start < len(text) && strings.IndexByte(",:", text[start]) >= 0 { // Go 1.27 reads on behind these
+		return start
+	}
+	in := &byteByByte{text: text}
+	d := json.NewDecoder(in)
+	switch err := d.Decode(new(json.RawMessage)); err {
+	case nil:
+		return skipSpace(text, int(d.InputOffset()))
+	case io.EOF, io.ErrUnexpectedEOF:
+		return len(text)
+	}
+	return in.read - 1
+}
+
+func skipSpace(text []byte, from int) int {
+	return len(text) - len(bytes.TrimLeft(text[from:], " \t\r\n"))
+}
+
+type byteByByte struct {
+	text []byte
+	read int
+}
+
+func (b *byteByByte) Read(p []byte) (int, error) {
+	if b.read == len(b.text) {
+		return 0, io.EOF
+	}
+	n := copy(p, b.text[b.read:b.read+1])
+	b.read += n
+	return n, nil
+}
+
+// Field returns the field of the outermost object in which the error lies, or "" if that object is
+// at fault itself. The rest of the path has indexes and map keys only from Go 1.27 on.
+func Field(e *json.UnmarshalTypeError) string {
+	field, _, _ := strings.Cut(e.Field, ".")
+	return strings.ToLower(field) // it is spelled as in the struct or as in the text, by release
+}
+
+func describeType(t reflect.Type) string {
+	switch t.Kind() {
+	case reflect.Pointer:
+		return describeType(t.Elem())
+	case reflect.Bool:
+		return "true or false"
+	case reflect.String:
+		return "a string"
+	case reflect.Slice, reflect.Array:
+		return "a list"
+	case reflect.Map, reflect.Struct:
+		return "an object"
+	case reflect.Float32, reflect.Float64:
+		return "a number"
+	}
+	if zero := reflect.Zero(t); zero.CanInt() || zero.CanUint() {
+		return fmt.Sprintf("a whole number of at most %d bits", t.Bits())
+	}
+	return "another value"
+}
