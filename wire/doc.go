@@ -6,7 +6,7 @@
 //
 // kmsg encodes all messages except LeaderAndIsr, UpdateMetadata and StopReplica. These
 // control requests are encoded here (spec/control-plane.md §1.3 to §1.5), because they
-// are large and because kmsg v1.15.1 swaps two fields of StopReplica v4.
+// are large and because kmsg 1.15 swaps two fields of StopReplica v4.
 //
 // A connection's requests are handled one at a time and answered in order. Malformed
 // input affects only its own connection. Requests are limited by bytes before they are read, and by

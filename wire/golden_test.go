@@ -193,7 +193,7 @@ func checkRequest(t *testing.T, kind control.Kind, version int16, want []byte) [
 		}
 	}
 	if kind == control.StopReplicaKey && version == 4 {
-		return got // kmsg v1.15.1 has isKRaftController and the controller epoch swapped
+		return got // kmsg 1.15 has isKRaftController and the controller epoch swapped
 	}
 	k := kmsg.RequestForKey(int16(kind))
 	k.SetVersion(version)

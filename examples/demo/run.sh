@@ -14,7 +14,7 @@ fail() { # EXIT-CODE MESSAGE
 }
 
 # The user's variables may be meant for another cluster, and their PATH may have another zkcontroller.
-zkcontroller() { env -i PATH="$PWD/bin:$PATH" bin/zkcontroller "$@"; }
+zkcontroller() { env -i PATH="$PWD/bin:$PATH" TMPDIR="${TMPDIR:-/tmp}" bin/zkcontroller "$@"; }
 
 check_address() { # HOST:PORT
   case $1 in

@@ -21,7 +21,7 @@ func recoverBuildCommand() *cobra.Command {
 		Use: "build FILE... --zookeeper HOST:PORT/PATH", Short: "Make ZooKeeper's data from the scans of all brokers",
 		Long: cmdutil.Experimental + `Makes the znodes of a cluster in which the newest replica of each partition leads, and lists what it knew, what it guessed and what is lost. If a scan seems to be missing, the scans contradict each other or something deleted could return, it writes nothing and asks. Each answer is one flag.
 
-With --zookeeper, it asks and then writes them into a path of a running ZooKeeper that has no cluster. If that is cut short, no broker can start; run it again. --data-dir makes a data folder that replaces all of ZooKeeper's data.`,
+With the flag --zookeeper, it asks and then writes them into a path of a running ZooKeeper that has no cluster. If that is cut short, no broker can start; run it again. --data-dir makes a data folder that replaces all of ZooKeeper's data.`,
 		Example: `  zkcontroller recover build broker-*.json --acls acls.txt --zookeeper zk/kafka
   zkcontroller recover build broker-*.json --data-dir new-zookeeper
   zkcontroller recover build broker-*.json --backup old --save rebuilt.jsonl`,

@@ -89,13 +89,13 @@ func TestGateUsesNoCachedResult(t *testing.T) {
 
 func TestWeeklyHasTheLongerRuns(t *testing.T) {
 	texts := thisRepository(t).texts
-	rows := regexp.MustCompile("(?m)^\\| `make ([a-z -]+)` \\|").FindAllStringSubmatch(texts["RELEASING.md"], -1)
+	rows := regexp.MustCompile("(?m)^\\| `make ([a-z -]+)(?: FRESH=1)?` \\|").FindAllStringSubmatch(texts["RELEASING.md"], -1)
 	if len(rows) == 0 {
 		t.Fatal("RELEASING.md lists no longer runs")
 	}
 	for _, row := range rows {
 		for target := range strings.FieldsSeq(row[1]) {
-			inStepOrMatrix := regexp.MustCompile(`(run: make |target: \[(.*, )?)` + target + `[],\n]`)
+			inStepOrMatrix := regexp.MustCompile(`(run: make |target: \[(.*, )?)` + target + `( FRESH=1)?[],\n]`)
 			if !inStepOrMatrix.MatchString(texts[".github/workflows/weekly.yml"]) {
 				t.Errorf("RELEASING.md says that make %s runs weekly, but the workflow lacks it", target)
 			}
