@@ -20,7 +20,7 @@ func TestGroupsOfAnyName(t *testing.T) {
 	d.want(http.StatusOK, "There are no groups", "GET /groups", "")
 	d.want(http.StatusNotFound, "there is no group", "GET /group?name=missing", "")
 	d.produce(d.client(), numbered(5)...)
-	long := strings.Repeat("ä", 15_000)
+	long := strings.Repeat("ä", 8_000) // franz-go allows about 16 KiB
 	names := []string{"..", "a/b?c#d &", long + "1", long + "2"}
 	for i, name := range names {
 		c := d.client(kgo.ConsumerGroup(name), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit(), kgo.ClientID("reader"),
