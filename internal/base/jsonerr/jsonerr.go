@@ -20,7 +20,7 @@ func Explain(text []byte, err error) error {
 	if _, ok := errors.AsType[*json.SyntaxError](err); ok {
 		at := Locate(text)
 		if at == len(text) {
-			return io.ErrUnexpectedEOF
+			return errors.New("unexpected end of JSON input")
 		}
 		r, _ := utf8.DecodeRune(text[at:])
 		return fmt.Errorf("invalid character %q at byte %d", r, at+1)
