@@ -159,7 +159,9 @@ func (w *world) send(who *client, req kmsg.Request, answered func(kmsg.Response)
 	}
 	onWire := kmsg.RequestForKey(req.Key())
 	onWire.SetVersion(req.GetVersion())
-	if err := onWire.ReadFrom(req.AppendTo(nil)); err != nil {
+	if body := req.AppendTo([]byte{}); body == nil { // kmsg reads over-long strings, but does not write them
+		onWire = req
+	} else if err := onWire.ReadFrom(body); err != nil {
 		w.t.Fatalf("%T v%d: %v", req, req.GetVersion(), err)
 	}
 	w.waiting++
@@ -170,7 +172,9 @@ func (w *world) send(who *client, req kmsg.Request, answered func(kmsg.Response)
 		}
 		w.waiting--
 		got := req.ResponseKind()
-		if err := got.ReadFrom(r.AppendTo(nil)); err != nil {
+		if body := r.AppendTo([]byte{}); body == nil {
+			got = r
+		} else if err := got.ReadFrom(body); err != nil {
 			w.t.Fatalf("%T v%d: %v", r, r.GetVersion(), err)
 		}
 		answered(got)
