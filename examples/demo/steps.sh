@@ -62,6 +62,7 @@ begin '2. /admin/reassign_partitions: reassign it to brokers 3 and 2'
 plan='{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[3,2]}]}'
 run "zkcontroller zk create -y /admin/reassign_partitions '$plan'"
 show '/admin/reassign_partitions was created' '[1,2,3]' 'delete /admin/reassign_partitions'
+echo 'Kafka has no zkcontroller_delete_replicas. That znode lets the next controller repeat the StopReplica.'
 
 begin '3. /brokers/ids: kill the leader, and start it again'
 run 'zkcontroller fault kill 3'
@@ -69,8 +70,7 @@ show 'leader 3 -> 2'
 run 'zkcontroller fault start 3'
 show 'OfflineReplica -> OnlineReplica' 'ISR [2] -> [2,3]'
 
-begin '4. /isr_change_notification: wait until the leaders announce their ISR changes'
-echo 'Each leader collects its changes until 5 seconds pass without one (the linger).'
+begin '4. /isr_change_notification: leaders announce ISR changes after 5 quiet seconds (the linger)'
 show 'broker 1 announced' 'broker 2 announced'
 show isr_change_0000000000 isr_change_0000000001
 
