@@ -1,9 +1,7 @@
 package brokers_test
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -14,7 +12,6 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -57,19 +54,6 @@ type news struct {
 	ev brokers.Event
 }
 
-// actor is one broker with its session, port and what it asked the controller.
-type actor struct {
-	w      *caseRun
-	b      *brokers.Broker
-	store  *sim.Store
-	world  brokers.World
-	script *scripted
-	asked  []brokers.Effect
-
-	answersLate bool          // ZooKeeper, to the next registration
-	registered  brokers.Event // that answer
-}
-
 // reset starts over with an empty ZooKeeper and no brokers.
 func (w *caseRun) reset(t *testing.T) {
 	*w = caseRun{t: t, zk: sim.NewZooKeeper(), brokers: map[kafka.BrokerID]*actor{}}
@@ -87,139 +71,6 @@ func (w *caseRun) must(err error) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-}
-
-// Process of an actor.
-
-func (a *actor) Listen(open bool) error {
-	a.w.printf("%d: port open=%t", a.b.ID(), open)
-	return nil
-}
-func (a *actor) OpenSession() error {
-	a.store.Reconnect()
-	return nil
-}
-func (a *actor) CloseSession() {
-	a.w.printf("%d: session closed", a.b.ID())
-	a.w.zk.EndSession(a.store.Session())
-}
-func (a *actor) AbandonSession() { a.w.printf("%d: session abandoned", a.b.ID()) }
-func (a *actor) ExpireSession() {
-	a.w.zk.EndSession(a.store.Session())
-	a.step(brokers.SessionExpired{})
-	a.store.Reconnect()
-	a.step(brokers.SessionEstablished{})
-}
-
-func (a *actor) step(evs ...brokers.Event) {
-	if len(evs) == 1 && evs[0] == nil {
-		evs = nil
-	}
-	queue := a.b.StepAll(a.w.time(), evs)
-	for len(queue) > 0 {
-		e := queue[0]
-		queue = queue[1:]
-		a.trace(e)
-		switch e.(type) {
-		case brokers.AskAlterPartition, brokers.AskControlledShutdown:
-			a.asked = append(a.asked, e)
-			continue
-		case brokers.FetchFrom, brokers.AskEpochEnds, brokers.AskOffsets:
-			if !a.w.route(a, e) {
-				a.asked = append(a.asked, e)
-			}
-			continue
-		case brokers.InterruptFetch:
-			continue
-		case brokers.Register:
-			if a.answersLate {
-				a.answersLate, a.registered = false, a.world.Perform(context.Background(), e)
-				continue
-			}
-		}
-		if ev := a.world.Perform(context.Background(), e); ev != nil {
-			queue = append(queue, a.b.Step(a.w.time(), ev)...)
-		}
-	}
-	for len(a.w.news) > 0 && !a.w.quiet {
-		n := a.w.news[0]
-		a.w.news = a.w.news[1:]
-		if to := a.w.brokers[n.to]; to != nil {
-			to.step(n.ev)
-		}
-	}
-}
-
-func (a *actor) trace(e brokers.Effect) {
-	at := fmt.Sprintf("+%d %d:", a.w.zk.Now.Milliseconds(), a.b.ID())
-	switch e := e.(type) {
-	case brokers.WriteISRs:
-		for _, r := range e.Rows {
-			a.w.printf("%s write %s %s if-version=%d", at, r.Partition, zkpaths.EncodePartitionState(r.Leadership), r.Leadership.ZKVersion)
-		}
-	case brokers.Announce:
-		a.w.printf("%s announce %v", at, e.Batches)
-	case brokers.Register:
-		a.w.printf("%s register", at)
-	case brokers.AskAlterPartition:
-		a.w.printf("%s ask %d broker-epoch=%s by-id=%t", at, e.Controller.ID, a.epochWord(e.Request.BrokerEpoch), e.Request.ByID)
-		for _, p := range e.Request.Partitions {
-			a.w.printf("  %s isr=%v leader-epoch=%d partition-epoch=%d", p.Partition, p.ISR, p.LeaderEpoch, p.PartitionEpoch)
-		}
-	case brokers.AskControlledShutdown:
-		a.w.printf("%s controlled shutdown: ask %d from-zookeeper=%t", at, e.Controller.ID, e.FromZooKeeper)
-	case brokers.Exit:
-		a.w.printf("%s exit: %v", at, e.Err)
-	case brokers.NotifyLogDirFailure:
-		a.w.printf("%s log dir failure", at)
-	case brokers.FetchFrom:
-		for _, r := range e.Request.Rows {
-			a.w.printf("%s fetch from %d: %s at=%d last-epoch=%d epoch=%d", at, e.Leader, r.Partition, r.Offset, r.LastFetchedEpoch, r.LeaderEpoch)
-		}
-	case brokers.AskEpochEnds:
-		for _, q := range e.Queries {
-			a.w.printf("%s ask %d: end of epoch %d", at, e.Leader, q.Epoch)
-		}
-	case brokers.AskOffsets:
-		a.w.printf("%s ask %d: log start and end", at, e.Leader)
-	}
-}
-
-// epochWord returns a broker epoch in words, since transaction ids vary.
-func (a *actor) epochWord(epoch int64) string {
-	if own := a.b.Snapshot().BrokerEpoch; epoch >= 0 {
-		switch {
-		case epoch == own:
-			return "own"
-		case epoch < own:
-			return "older"
-		}
-		return "newer"
-	}
-	return strconv.FormatInt(epoch, 10)
-}
-
-// scripted is Replication by word: who is behind, and who fetches when.
-type scripted struct {
-	behind map[kafka.BrokerID]bool
-	due    []kafka.PartitionReplica
-}
-
-func (s *scripted) Lead(time.Time, brokers.Leading)                           {}
-func (s *scripted) Unlead(kafka.TopicPartition)                               {}
-func (s *scripted) Watch(time.Time, kafka.TopicPartition, kafka.BrokerID)     {}
-func (s *scripted) Next() (time.Time, bool)                                   { return time.Time{}, false }
-func (s *scripted) Changed(time.Time, kafka.BrokerID, []kafka.TopicPartition) {}
-func (s *scripted) MayJoin(_ time.Time, _ kafka.TopicPartition, id kafka.BrokerID) bool {
-	return !s.behind[id]
-}
-func (s *scripted) OutOfSync(_ time.Time, _ kafka.TopicPartition, id kafka.BrokerID) bool {
-	return s.behind[id]
-}
-func (s *scripted) Due(time.Time) []kafka.PartitionReplica {
-	due := s.due
-	s.due = nil
-	return due
 }
 
 func arg[T any](d *datadriven.TestData, w *caseRun, key string, into *T) bool {
@@ -330,6 +181,12 @@ func (w *caseRun) directive(d *datadriven.TestData) {
 		a.step(nil)
 	case "zk":
 		w.zookeeper(d)
+	case "zk-hold":
+		w.actor(d).holds = true
+	case "zk-apply":
+		w.applyHeld(d)
+	case "zk-answer":
+		w.answerHeld(d)
 	case "inject":
 		w.inject(d)
 	case "answer":
@@ -432,92 +289,6 @@ func (w *caseRun) sortedIDs() []kafka.BrokerID {
 	return ids
 }
 
-// control sends a control request: lisr, umr or stop. Broker epochs are in
-// words: own (the default), older, newer, none, and registered for that in ZooKeeper.
-func (w *caseRun) control(d *datadriven.TestData) {
-	a := w.actor(d)
-	h := control.Header{ControllerID: 9, ControllerEpoch: 4, BrokerEpoch: a.b.Snapshot().BrokerEpoch}
-	arg(d, w, "ce", &h.ControllerEpoch)
-	arg(d, w, "controller", &h.ControllerID)
-	var word string
-	arg(d, w, "be", &word)
-	switch word {
-	case "older":
-		h.BrokerEpoch--
-	case "newer":
-		h.BrokerEpoch++
-	case "registered":
-		nodes, err := a.store.Read(context.Background(), []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.BrokerPath(a.b.ID())}})
-		w.must(err)
-		h.BrokerEpoch = nodes[0].Stat.Czxid
-	case "none":
-		h.BrokerEpoch = kafka.NoBrokerEpoch
-	}
-	var r control.Request
-	switch d.Cmd {
-	case "lisr":
-		r = &control.LeaderAndISRRequest{Header: h, Partitions: w.partitions(d)}
-	case "umr":
-		var live []kafka.BrokerID
-		arg(d, w, "live", &live)
-		m := &control.Metadata{}
-		if d.HasArg("partition") {
-			m.Partitions = w.partitions(d)
-		}
-		for _, id := range live {
-			m.LiveBrokers = append(m.LiveBrokers, kafka.Broker{ID: id, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: 1}}})
-		}
-		r = &control.UpdateMetadataRequest{Header: h, Metadata: m}
-	case "stop":
-		s := control.StopPartition{LeaderEpoch: 5, Delete: d.HasArg("delete")}
-		arg(d, w, "partition", &s.TopicPartition)
-		arg(d, w, "le", &s.LeaderEpoch)
-		r = &control.StopReplicaRequest{Header: h, Partitions: []control.StopPartition{s}}
-	}
-	a.step(brokers.Control{Request: r, Reply: func(resp control.Response) { w.printf("%s", answerText(resp)) }})
-}
-
-func answerText(resp control.Response) string {
-	var rows []string
-	for tp, code := range resp.Errors {
-		rows = append(rows, fmt.Sprintf(" %s=%s", tp, code))
-	}
-	slices.Sort(rows)
-	return resp.Error.String() + strings.Join(rows, "")
-}
-
-// partitions returns as many partitions of one topic as count= says.
-func (w *caseRun) partitions(d *datadriven.TestData) []*control.PartitionState {
-	s := control.PartitionState{IsNew: d.HasArg("new")}
-	s.TopicPartition = kafka.TopicPartition{Topic: "t"}
-	s.Leader, s.LeaderEpoch, s.ZKVersion, s.ControllerEpoch = 1, 5, 7, 4
-	s.Replicas, s.ISR = []kafka.BrokerID{1, 2, 3}, []kafka.BrokerID{1, 2, 3}
-	arg(d, w, "partition", &s.TopicPartition)
-	arg(d, w, "leader", &s.Leader)
-	arg(d, w, "le", &s.LeaderEpoch)
-	arg(d, w, "pe", &s.ZKVersion)
-	arg(d, w, "pce", &s.ControllerEpoch)
-	arg(d, w, "replicas", &s.Replicas)
-	arg(d, w, "adding", &s.Adding)
-	arg(d, w, "isr", &s.ISR)
-	var id int
-	if arg(d, w, "topic-id", &id) {
-		s.TopicID[15] = byte(id)
-	}
-	count := 1
-	arg(d, w, "count", &count)
-	var out []*control.PartitionState
-	for i := range count {
-		p := s
-		p.Partition += int32(i)
-		out = append(out, &p)
-	}
-	if d.HasArg("twice") {
-		out = append(out, out[0])
-	}
-	return out
-}
-
 func (w *caseRun) state(d *datadriven.TestData) {
 	s := w.actor(d).b.Snapshot()
 	w.printf("%s registered=%t controller-epoch=%d unannounced=%v shrinks=%d expands=%d failed=%d", s.Phase, s.Registered, s.ControllerEpoch,
@@ -526,170 +297,6 @@ func (w *caseRun) state(d *datadriven.TestData) {
 		w.printf("%s %s leader=%d epoch=%d partition-epoch=%d controller-epoch=%d isr=%v maximal=%v pending=%q fetching=%t offline=%t", p.Partition, p.Role,
 			p.Leader, p.LeaderEpoch, p.PartitionEpoch, p.ControllerEpoch, p.ISR, p.MaximalISR, p.Pending, p.Fetching, p.Offline)
 	}
-}
-
-// zookeeper acts as another client: get, set (version= what it becomes), delete, children.
-func (w *caseRun) zookeeper(d *datadriven.TestData) {
-	op, path := d.CmdArgs[0].Key, d.CmdArgs[1].Key
-	switch op {
-	case "get":
-		data, stat, code := w.zk.Tree.GetData(zkserver.Who{}, path)
-		if code != zkserver.OK {
-			w.printf("%v", code)
-			return
-		}
-		owner := "nobody"
-		if stat.EphemeralOwner != 0 {
-			owner = fmt.Sprintf("0x%x", stat.EphemeralOwner)
-			for id, a := range w.brokers {
-				if a.store.Session() == stat.EphemeralOwner {
-					owner = fmt.Sprintf("broker %d", id)
-				}
-			}
-		}
-		w.printf("%s version=%d owner=%s czxid=mzxid:%t", data, stat.Version, owner, stat.Czxid == stat.Mzxid)
-	case "children":
-		names, _, _ := w.zk.Tree.GetChildren(zkserver.Who{}, path)
-		slices.Sort(names)
-		w.printf("%v", names)
-	case "seed":
-		n := zkserver.Saved{Path: path, Data: []byte(d.Input)}
-		var version int
-		if arg(d, w, "version", &version) {
-			n.Stat.Version = int32(version)
-		}
-		var owner string
-		if arg(d, w, "owner", &owner) {
-			id, err := strconv.ParseInt(owner, 0, 64)
-			w.must(err)
-			w.zk.OpenSession(id)
-			n.Stat.EphemeralOwner, n.Mode = id, zkserver.Ephemeral
-		}
-		w.must(w.zk.Seed(n))
-	case "set":
-		if r := w.zk.Write(w.zk.NewSession(), zkserver.Op{Kind: zkserver.OpSet, Path: path, Data: []byte(d.Input), Version: -1}); r.Code != zkserver.OK {
-			w.printf("%v", r.Code)
-		}
-	case "delete":
-		if r := w.zk.Write(w.zk.NewSession(), zkserver.Op{Kind: zkserver.OpDelete, Path: path, Version: -1}); r.Code != zkserver.OK {
-			w.printf("%v", r.Code)
-		}
-	case "end-session":
-		id, err := strconv.ParseInt(path, 0, 64)
-		w.must(err)
-		w.zk.EndSession(id)
-	default:
-		d.Fatalf(w.t, "unknown zk op %q", op)
-	}
-}
-
-func (w *caseRun) inject(d *datadriven.TestData) {
-	a := w.actor(d)
-	var what, op, path string
-	arg(d, w, "what", &what)
-	arg(d, w, "op", &op)
-	arg(d, w, "path", &path)
-	effects := map[string]sim.Effect{"lose-answer": sim.LoseAnswer, "expire": sim.Expire, "no-auth": sim.FailWith}
-	a.store.Inject(sim.Fault{Op: op, Path: path, Effect: effects[what], Code: zkpaths.NoAuth})
-}
-
-// answer returns the controller's answer to the oldest AlterPartition: error=, or
-// rows "t-0 isr=1/2 leader-epoch=5 partition-epoch=8" or "t-0 error=CODE"; lost
-// breaks the connection.
-func (w *caseRun) answer(d *datadriven.TestData) {
-	a := w.actor(d)
-	if len(a.asked) == 0 {
-		d.Fatalf(w.t, "nothing was asked")
-	}
-	e := a.asked[0].(brokers.AskAlterPartition)
-	a.asked = a.asked[1:]
-	client := &fixedController{}
-	if d.HasArg("lost") {
-		client.err = errors.New("connection reset")
-	}
-	var name string
-	if arg(d, w, "error", &name) {
-		client.answer.Error = codeNamed(w.t, name)
-	}
-	client.answer.Partitions = map[kafka.TopicPartition]brokers.AlterPartitionResult{}
-	for line := range strings.Lines(d.Input) {
-		f := strings.Fields(line)
-		tp, err := kafka.ParseTopicPartition(f[0])
-		w.must(err)
-		var r brokers.AlterPartitionResult
-		r.Leader = 1
-		for _, kv := range f[1:] {
-			k, v, _ := strings.Cut(kv, "=")
-			n, _ := strconv.Atoi(v)
-			switch k {
-			case "error":
-				r.Error = codeNamed(w.t, v)
-			case "isr":
-				r.ISR = w.ids(v)
-			case "leader-epoch":
-				r.LeaderEpoch = int32(n)
-			case "partition-epoch":
-				r.ZKVersion = int32(n)
-			}
-		}
-		client.answer.Partitions[tp] = r
-	}
-	world := a.world
-	world.Controller = client
-	a.step(world.Perform(context.Background(), e))
-}
-
-// goodbye answers the oldest ControlledShutdown: [error=] [remaining=t-0] [lost].
-func (w *caseRun) goodbye(d *datadriven.TestData) {
-	a := w.actor(d)
-	e := a.asked[0].(brokers.AskControlledShutdown)
-	a.asked = a.asked[1:]
-	client := &fixedController{}
-	if d.HasArg("lost") {
-		client.err = errors.New("connection reset")
-	}
-	var name string
-	if arg(d, w, "error", &name) {
-		client.code = codeNamed(w.t, name)
-	}
-	var tp kafka.TopicPartition
-	if arg(d, w, "remaining", &tp) {
-		client.remaining = []kafka.TopicPartition{tp}
-	}
-	world := a.world
-	world.Controller = client
-	a.step(world.Perform(context.Background(), e))
-	if client.asked != nil {
-		w.printf("asked %d at %s", client.asked.ID, zkpaths.FormatEndpoint(client.asked.Endpoints[0]))
-	}
-}
-
-func codeNamed(t *testing.T, name string) kafka.ErrorCode {
-	for c := kafka.UnknownServerError; c < 200; c++ {
-		if c.String() == name {
-			return c
-		}
-	}
-	t.Fatalf("no error is named %s", name)
-	return 0
-}
-
-// fixedController returns one answer.
-type fixedController struct {
-	answer    brokers.AlterPartitionAnswer
-	code      kafka.ErrorCode
-	remaining []kafka.TopicPartition
-	err       error
-	asked     *kafka.Broker
-}
-
-func (c *fixedController) AlterPartition(context.Context, kafka.Broker, *brokers.AlterPartitionRequest) (brokers.AlterPartitionAnswer, error) {
-	return c.answer, c.err
-}
-
-func (c *fixedController) ControlledShutdown(_ context.Context, to kafka.Broker, _ kafka.BrokerID, _ int64) (kafka.ErrorCode, []kafka.TopicPartition, error) {
-	c.asked = &to
-	return c.code, c.remaining, c.err
 }
 
 // fault takes the JSON form of a FaultRequest.
