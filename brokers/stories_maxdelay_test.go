@@ -3,9 +3,8 @@ package brokers_test
 import "testing"
 
 // The max delay counts from the check that released the last announcement, however late ZooKeeper
-// answered (spec/broker.md §6.3 and §6.4). This is a function because a story cannot be skipped.
+// answered (spec/broker.md §6.3 and §6.4).
 func TestMaxDelayCountsFromTheCheck(t *testing.T) {
-	t.Skip("known bug: it counts from ZooKeeper's answer, so the second announcement comes at +75000")
 	w := &caseRun{}
 	w.reset(t)
 	for _, line := range []string{
