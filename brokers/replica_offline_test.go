@@ -26,13 +26,12 @@ func TestTopicIDCannotBeSaved(t *testing.T) {
 		{name: "after a restart", leader: 1, epoch: 1, restart: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := leaderWithUnwritableTopicID(t)
+			s, firstDir := leaderWithTwoDirs(t)
 			if c.restart {
-				t.Skip("known bug: the error is dropped if the partition has had no LeaderAndIsr since the start")
-				s.step(brokers.Fault{Request: brokers.FaultRequest{Broker: 1, Op: "kill"}})
-				s.step(brokers.Fault{Request: brokers.FaultRequest{Broker: 1, Op: "restart"}})
+				killAndRestart(s)
 			}
-			code := sendTopicID(s, c.leader, c.epoch)
+			blockTopicID(t, firstDir)
+			code := sendTopicID(s, t0, c.leader, c.epoch)
 
 			if p := s.partition(); !p.Offline {
 				t.Fatalf("the partition is online: %+v", p)
@@ -40,17 +39,18 @@ func TestTopicIDCannotBeSaved(t *testing.T) {
 			if events, _, _ := s.zk.Tree.GetChildren(zkserver.Who{}, "/log_dir_event_notification"); len(events) != 1 {
 				t.Errorf("notifications: %v, want one", events)
 			}
-			if got := *s.produce(1); got != kafka.KafkaStorageError.String() {
-				t.Errorf("Produce: %s", got)
+			want := kafka.KafkaStorageError
+			if c.restart { // no UpdateMetadata has come since
+				want = kafka.UnknownTopicOrPartition
 			}
-			if got := sendTopicID(s, c.leader, c.epoch+1); got != kafka.KafkaStorageError {
+			if got := *s.produce(1); got != want.String() {
+				t.Errorf("Produce: %s, want %s", got, want)
+			}
+			if got := sendTopicID(s, t0, c.leader, c.epoch+1); got != kafka.KafkaStorageError {
 				t.Errorf("the next LeaderAndIsr: %s", got)
 			}
 
 			t.Run("takes no role", func(t *testing.T) {
-				if c.epoch > 0 {
-					t.Skip("known bug: the offline partition gets its log back, and becomes leader or follower")
-				}
 				if p := s.partition(); p.Role != "none" || p.Log != nil {
 					t.Errorf("its state is not cleared: %+v", p)
 				}
@@ -59,7 +59,6 @@ func TestTopicIDCannotBeSaved(t *testing.T) {
 				}
 			})
 			t.Run("reports the failure", func(t *testing.T) {
-				t.Skip("known bug: the LeaderAndIsr in which the directory fails is answered with NONE")
 				if code != kafka.KafkaStorageError {
 					t.Errorf("LeaderAndIsr: %s", code)
 				}
@@ -68,30 +67,56 @@ func TestTopicIDCannotBeSaved(t *testing.T) {
 	}
 }
 
-// leaderWithUnwritableTopicID leads t-0, which has no topic id yet. A second log directory keeps the
-// process alive when the first fails.
-func leaderWithUnwritableTopicID(t *testing.T) *stepper {
-	t.Helper()
-	dirs := []string{t.TempDir(), t.TempDir()}
-	s := newStepper[brokers.FetchFrom](t, brokers.Options{Version: kafka.V3_9IV0, Logs: &brokers.LogOptions{Dirs: dirs}})
-	t.Cleanup(func() { s.step(brokers.Fault{Request: brokers.FaultRequest{Broker: 1, Op: "kill"}}) })
-	s.lead(1, 2)
-	// A folder in the file's place stops root too, which permissions would not.
-	if err := os.Mkdir(filepath.Join(dirs[0], "t-0", "partition.metadata.tmp"), 0o755); err != nil {
-		t.Fatal(err)
+// After a restart, the logs are loaded before a LeaderAndIsr names them. Their directory may have failed by then.
+func TestLogInAFailedDirectoryGetsNoRole(t *testing.T) {
+	s, firstDir := leaderWithTwoDirs(t)
+	inSecondDir, inFirstDir := kafka.TopicPartition{Topic: "t", Partition: 1}, kafka.TopicPartition{Topic: "t", Partition: 2}
+	s.create(inSecondDir, 1)
+	s.create(inFirstDir, 1)
+	killAndRestart(s)
+	blockTopicID(t, firstDir)
+	sendTopicID(s, t0, 1, 1)
+
+	for tp, want := range map[kafka.TopicPartition]kafka.ErrorCode{inSecondDir: kafka.NoError, inFirstDir: kafka.KafkaStorageError} {
+		if got := sendTopicID(s, tp, 1, 1); got != want {
+			t.Errorf("%s: %s, want %s", tp, got, want)
+		}
 	}
-	return s
 }
 
-// sendTopicID sends a LeaderAndIsr for t-0 with a topic id, and returns the partition's error.
-func sendTopicID(s *stepper, leader kafka.BrokerID, epoch int32) kafka.ErrorCode {
-	state := &control.PartitionState{TopicPartition: t0, TopicID: kafka.TopicID{15: 1}}
+// leaderWithTwoDirs leads t-0, which has no topic id yet. A second log directory keeps the
+// process alive when the first fails.
+func leaderWithTwoDirs(t *testing.T) (s *stepper, firstDir string) {
+	t.Helper()
+	dirs := []string{t.TempDir(), t.TempDir()}
+	s = newStepper[brokers.FetchFrom](t, brokers.Options{Version: kafka.V3_9IV0, Logs: &brokers.LogOptions{Dirs: dirs}})
+	t.Cleanup(func() { s.step(brokers.Fault{Request: brokers.FaultRequest{Broker: 1, Op: "kill"}}) })
+	s.lead(1, 2)
+	return s, dirs[0]
+}
+
+func killAndRestart(s *stepper) {
+	s.step(brokers.Fault{Request: brokers.FaultRequest{Broker: 1, Op: "kill"}})
+	s.step(brokers.Fault{Request: brokers.FaultRequest{Broker: 1, Op: "restart"}})
+}
+
+// blockTopicID puts a folder in the place of t-0's file. That stops root too, which permissions would not.
+func blockTopicID(t *testing.T, dir string) {
+	t.Helper()
+	if err := os.Mkdir(filepath.Join(dir, "t-0", "partition.metadata.tmp"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// sendTopicID sends a LeaderAndIsr with a topic id, and returns the partition's error.
+func sendTopicID(s *stepper, tp kafka.TopicPartition, leader kafka.BrokerID, epoch int32) kafka.ErrorCode {
+	state := &control.PartitionState{TopicPartition: tp, TopicID: kafka.TopicID{15: 1}}
 	state.LeaderAndISR = kafka.LeaderAndISR{Leader: leader, LeaderEpoch: epoch, ISR: []kafka.BrokerID{leader}, ZKVersion: epoch}
 	state.Replicas = []kafka.BrokerID{1, 2}
 	code := kafka.UnknownServerError
 	s.step(brokers.Control{
 		Request: &control.LeaderAndISRRequest{Header: fromController, Partitions: []*control.PartitionState{state}},
-		Reply:   func(r control.Response) { code = r.Errors[t0] },
+		Reply:   func(r control.Response) { code = r.Errors[tp] },
 	})
 	return code
 }
