@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Checks that the controller in the working tree behaves exactly as in COMMIT.
+"""Checks that the controller and the brokers in the working tree behave exactly as in COMMIT.
 
-It copies both versions, inserts calls of internal/tests/transcript into the copies, plays deterministic tests in
-each, and compares the transcripts. The results of COMMIT are kept in .cache/same-behavior.
+It copies both versions, inserts calls of internal/tests/transcript into the controller of each, plays deterministic
+tests, and compares the transcripts. The brokers' comes from the working tree's TestSeededCluster, which both versions
+run; `--suite brokers` plays it alone. The results of COMMIT are kept in .cache/same-behavior.
 
 Exit code: 0 if nothing differs, 1 if something does, 2 if the check could not be made.
 """
@@ -32,6 +33,8 @@ GO = os.environ.get("GO", "go")
 MODULE = "github.com/zkcontroller/zkcontroller"
 TRANSCRIPT = "internal/tests/transcript"
 SEARCH_TEST = "sim/search_transcript_test.go"
+BROKERS = "brokers"  # its test writes its own transcript, so nothing is inserted there
+BROKERS_TEST = "brokers/seeded_*test.go"
 
 # This file is added to package controller. With the declarations that insert_calls names, it is all that the check
 # knows about that package.
@@ -138,6 +141,7 @@ def suites(seeds: int, full: bool) -> list[Suite]:
         Suite("search", "sim", "^TestSearchPaths$", search=True, faults=3 if full else 2),
         Suite("controller", "controller"),
         Suite("badinput", "internal/tests/badinput"),
+        Suite("brokers", BROKERS, "^TestSeededCluster$", seeds=seeds),
     ]
     slow = [
         Suite(
@@ -202,7 +206,7 @@ def insert_calls(tree: Path) -> None:
         rewrite(product, declaration, rf"\g<0> {statement};")
     (tree / "controller/transcript_hook.go").write_text(HOOK)
 
-    for package in {suite.package for suite in suites(1, full=True)}:
+    for package in {suite.package for suite in suites(1, full=True)} - {BROKERS}:
         for path in (tree / package).glob("*_test.go"):
             text = path.read_text().replace("t.Parallel()", "")  # runs must not overlap
             text = re.sub(r"func(?: Test\w*)?\(t \*testing\.T(?:, [^()]*)?\) \{", r"\g<0> transcript_.Begin(t);", text)
@@ -211,7 +215,7 @@ def insert_calls(tree: Path) -> None:
 
 
 def hook_files() -> list[Path]:
-    return [*sorted((ROOT / TRANSCRIPT).glob("*.go")), ROOT / SEARCH_TEST]
+    return [*sorted((ROOT / TRANSCRIPT).glob("*.go")), *sorted(ROOT.glob(BROKERS_TEST)), ROOT / SEARCH_TEST]
 
 
 class Version:
@@ -236,6 +240,8 @@ class Version:
             copy_files([ROOT / name for name in os.fsdecode(listed).split("\0")], tree)
         # A commit's own SEARCH_TEST fits its search best, but both versions must write their transcripts alike.
         shutil.rmtree(tree / TRANSCRIPT, ignore_errors=True)
+        for path in list(tree.glob(BROKERS_TEST)):
+            path.unlink()
         copy_files([path for path in hook_files() if not (tree / path.relative_to(ROOT)).exists()], tree)
         try:
             insert_calls(tree)
@@ -248,7 +254,7 @@ class Version:
             # With -trimpath, the build cache serves every copy.
             command: list[str | Path] = [GO, "test", "-c", "-trimpath", "-vet=off", "-tags=transcript", "-o", binary]
             if self.cover:
-                command.append("-coverpkg=./controller/...")
+                command.append("-coverpkg=" + ("./brokers" if package == BROKERS else "./controller/..."))
             self.copy()
             try:
                 execute([*command, "./" + package], self.tree)
@@ -282,7 +288,11 @@ class Version:
             run, first_seed, seeds, paths = f"^{test}$", subtest, 1, subtest
         skip = "|".join(suite.skip + UNREPEATABLE)
         flags = [f"-test.run={run}", f"-test.skip=^({skip})$"]
-        if suite.seeds:
+        variables = {}
+        if suite.package == BROKERS:
+            variables["TEST_SEED"] = first_seed
+            flags.append(f"-seeded.count={seeds}")
+        elif suite.seeds:
             flags += [f"-first-seed={first_seed}", f"-seeds={seeds}"]
         if suite.search:
             (folder / "paths").write_text(paths)
@@ -292,9 +302,8 @@ class Version:
         sums, text = folder / "sums", folder / "text"
         sums.touch()
         text.touch()
-        failure = self.test(
-            suite, flags, TRANSCRIPT_SUMS=str(sums), TRANSCRIPT_RUN=only or "", TRANSCRIPT_TEXT=str(text)
-        )
+        variables.update(TRANSCRIPT_SUMS=str(sums), TRANSCRIPT_RUN=only or "", TRANSCRIPT_TEXT=str(text))
+        failure = self.test(suite, flags, **variables)
         return Played(sums.read_text(), text.read_text(), failure)
 
     def list_paths(self, suite: Suite) -> str:
@@ -360,7 +369,7 @@ def show_difference(before: str, after: str) -> None:
     first = common_prefix(a, b)
     start, end = max(0, first - 4), first + 40
     print(f"  line {first + 1}")
-    for heading in ("scenario ", "handle "):
+    for heading in ("scenario ", "handle ", "step "):
         earlier = [line for line in a[:first] if line.startswith(heading)]
         if earlier:
             print(f"  after: {earlier[-1][:200]}")
@@ -460,12 +469,12 @@ def parse_arguments() -> argparse.Namespace:
     names = [suite.name for suite in suites(1, full=True)]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("commit", metavar="COMMIT")
-    parser.add_argument("seeds", metavar="SEEDS", type=int, nargs="?", default=20, help="of the simulation (20)")
+    parser.add_argument("seeds", metavar="SEEDS", type=int, nargs="?", default=20, help="of each seeded suite (20)")
     parser.add_argument("--full", action="store_true", help="add the slow suites, and a third fault to the search")
     parser.add_argument("--faults", type=int, help="how many faults the search combines (2)")
     parser.add_argument("--suite", action="append", choices=names, help="play only this suite; may be repeated")
     parser.add_argument("--run", help="play only this run of the suite, such as TestSimulation/7")
-    parser.add_argument("--cover", action="store_true", help="report which statements of the controller are played")
+    parser.add_argument("--cover", action="store_true", help="report which statements are played")
     args = parser.parse_args()
     if args.seeds < 1:
         parser.error("SEEDS must be at least 1")

@@ -1,6 +1,6 @@
-// Package transcript writes down what controllers do in tests, so that two versions of the code can be compared.
-// Nothing in the repository calls it: scripts/same-behavior.py inserts the calls into copies of both versions. So it
-// must compile in older commits too, and cannot import package controller.
+// Package transcript writes down what controllers and brokers do in tests, so that two versions of the code can be
+// compared. Only the brokers' seeded test calls it: scripts/same-behavior.py inserts the controller's calls into copies
+// of both versions. So it must compile in older commits too, and cannot import package controller.
 //
 // Each test or subtest is a run with a transcript of its own. Runs may nest, but not overlap. The script sets:
 //
