@@ -19,7 +19,7 @@ func TestAChangeReachesFewRows(t *testing.T) {
 	b.phase = running
 	b.now = time.Unix(1000, 0)
 	follow := func(n int32, leader kafka.BrokerID) *partition {
-		p := newPartition(b.replicas.partitionEnv, kafka.TopicPartition{Topic: "t", Partition: n})
+		p := newPartition(b.replicas.shared, kafka.TopicPartition{Topic: "t", Partition: n})
 		p.leader, p.role, p.log = leader, follower, commitlog.New(commitlog.Options{})
 		p.stored = b.logs.store(p.tp)
 		b.fetchers.startFollowing(p)
