@@ -39,19 +39,19 @@ const (
 
 // wake schedules a check of some kinds of p's delayed requests.
 func (p *partition) wake(kinds uint8) {
-	if p.toWake == 0 {
+	if p.delayed.toWake == 0 {
 		queue := &p.shared.woken
 		queue.partitions = append(queue.partitions, p)
 	}
-	p.toWake |= kinds
+	p.delayed.toWake |= kinds
 }
 
 // drain calls check for each partition, also for those that check itself wakes.
 func (q *wakeQueue) drain(check func(p *partition, kinds uint8)) {
 	for i := 0; i < len(q.partitions); i++ {
 		p := q.partitions[i]
-		kinds := p.toWake
-		p.toWake = 0
+		kinds := p.delayed.toWake
+		p.delayed.toWake = 0
 		check(p, kinds)
 	}
 	clear(q.partitions)
