@@ -1,0 +1,74 @@
+package brokers
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// An error of the disk takes a whole log directory offline. The replicaManager then does that to its partitions
+// (replica_offline.go).
+
+// failed takes the directory of a log that could not be used offline. A lack of file
+// handles costs at most the one log that it left half changed. st is nil for a partition
+// that has not asked for its log yet, or that has gone offline.
+func (m *logManager) failed(st *stored, err error) {
+	switch {
+	case !m.onDisk() || st == nil:
+	case !commitlog.OutOfHandles(err):
+		m.failDir(st.dir, err)
+	case m.user.isOpen(st.tp) && st.log.Err() != nil:
+		m.report(m.about(st.tp).WithError(err), logrus.ErrorLevel, "the replica is offline until the broker restarts; raise ulimit -n")
+		m.user.logFailed(st.tp)
+	}
+}
+
+// failDir takes a log directory offline. As in Kafka, the process ends when the last one fails.
+func (m *logManager) failDir(dir int, err error) {
+	if m.deadDirs[dir] || commitlog.OutOfHandles(err) {
+		return
+	}
+	m.deadDirs[dir] = true
+	if !slices.Contains(m.deadDirs, false) {
+		m.fatal = fmt.Errorf("every log directory has failed, %s last: %w", m.logOpts.Dirs[dir], err)
+	} else if m.migrating {
+		m.fatal = fmt.Errorf("%w: %s: %w", errLogDirInMigration, m.logOpts.Dirs[dir], err)
+	}
+	m.logger.WithField("dir", m.logOpts.Dirs[dir]).WithError(err).Error("log directory failed")
+	m.stopMovesTo(dir)
+	m.user.dirFailed(dir)
+}
+
+func (m *logManager) failedDirs() (n int) {
+	for _, dead := range m.deadDirs {
+		if dead {
+			n++
+		}
+	}
+	return n
+}
+
+// endProcess makes the process end with this step, unless it does already.
+func (m *logManager) endProcess(why error) {
+	if m.fatal == nil {
+		m.fatal = why
+	}
+}
+
+// takeFatal returns why the process must end, or nil.
+func (m *logManager) takeFatal() error {
+	why := m.fatal
+	m.fatal = nil
+	return why
+}
+
+func (m *logManager) isDead(dir int) bool { return len(m.deadDirs) > 0 && m.deadDirs[dir] }
+
+func (m *logManager) isInFailedDir(tp kafka.TopicPartition) bool {
+	st := m.disk[tp]
+	return st != nil && st.log != nil && m.isDead(st.dir)
+}
