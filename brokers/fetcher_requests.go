@@ -74,7 +74,8 @@ func (m *fetcherManager) runFetcher(f *fetcher) {
 		m.send(f, AskEpochEnds{Asking: ask, Queries: epochs})
 	case rows > 0:
 		f.sent = m.fetchRequest(f, rows)
-		if f.sent.inBackoff = !soonest.IsZero(); f.sent.inBackoff { // return in time for the end of the backoff
+		f.sent.inBackoff = !soonest.IsZero()
+		if f.sent.inBackoff { // return in time for the end of the backoff
 			f.sent.MaxWait = min(f.sent.MaxWait, soonest.Sub(m.now).Truncate(time.Millisecond)+time.Millisecond)
 		}
 		m.send(f, FetchFrom{Asking: ask, Request: f.sent})
@@ -116,7 +117,10 @@ func (m *fetcherManager) fillRow(p *partition, row *FetchRow) {
 	if m.opts.Version.AtLeast(fetchByID) {
 		row.TopicID = p.topicID
 	}
-	row.Offset, row.LogStartOffset, row.LeaderEpoch, row.highWatermark = p.follow.asked, p.log.LogStartOffset(), m.requestEpoch(p), p.log.HighWatermark()
+	row.Offset = p.follow.asked
+	row.LogStartOffset = p.log.LogStartOffset()
+	row.LeaderEpoch = m.requestEpoch(p)
+	row.highWatermark = p.log.HighWatermark()
 	p.follow.begun = true
 	if m.does.fetchTruncates {
 		row.LastFetchedEpoch = p.log.LatestEpoch()
@@ -149,8 +153,17 @@ func (m *fetcherManager) fetchRequest(f *fetcher, n int) *FetchRequest {
 			m.fillRow(p, &rows[len(rows)-1])
 		}
 	}
-	r := &FetchRequest{first: first % n, Replica: m.opts.ID, ReplicaEpoch: kafka.NoBrokerEpoch, MaxWait: m.opts.ReplicaFetchWait, MinBytes: m.logOpts.FetchMinBytes,
-		MaxBytes: m.logOpts.FetchMaxBytes, Rows: rows, Fetcher: f.id.index, Anew: f.anew}
+	r := &FetchRequest{
+		Replica:      m.opts.ID,
+		ReplicaEpoch: kafka.NoBrokerEpoch,
+		MaxWait:      m.opts.ReplicaFetchWait,
+		MinBytes:     m.logOpts.FetchMinBytes,
+		MaxBytes:     m.logOpts.FetchMaxBytes,
+		Rows:         rows,
+		Fetcher:      f.id.index,
+		Anew:         f.anew,
+		first:        first % n,
+	}
 	f.anew = false
 	if m.does.sendsBrokerEpoch {
 		r.ReplicaEpoch = m.epochs.towards(m.cache.KRaft())

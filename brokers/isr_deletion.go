@@ -24,12 +24,21 @@ type stopAnswer struct {
 
 // answer replies to c once no partition that it deletes has an ISR write in flight.
 func (d *deletions) answer(c Control, response control.Response) {
-	if r, ok := c.Request.(*control.StopReplicaRequest); ok && len(d.writing) > 0 &&
-		slices.ContainsFunc(r.Partitions, func(s control.StopPartition) bool { return s.Delete && d.writing[s.TopicPartition] > 0 }) {
+	if d.mustWait(c.Request) {
 		d.held = append(d.held, stopAnswer{c, response})
 		return
 	}
 	c.Reply(response)
+}
+
+func (d *deletions) mustWait(r control.Request) bool {
+	stop, isStop := r.(*control.StopReplicaRequest)
+	if !isStop || len(d.writing) == 0 {
+		return false
+	}
+	return slices.ContainsFunc(stop.Partitions, func(s control.StopPartition) bool {
+		return s.Delete && d.writing[s.TopicPartition] > 0
+	})
 }
 
 // sent notes ISR writes that leave the broker.

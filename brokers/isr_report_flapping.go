@@ -47,23 +47,30 @@ func (r *isrReporter) watchFlapping(p *partition, change *proposal) {
 	if p.history.flaps == nil {
 		p.history.flaps = &flaps{}
 	}
-	p.history.flaps.last = ISRChange{At: r.wall().UnixMilli(), From: change.From, To: p.isr.ISR(), Cause: change.cause}
+	flaps := p.history.flaps
+	flaps.last = ISRChange{At: r.wall().UnixMilli(), From: change.From, To: p.isr.ISR(), Cause: change.cause}
 	if change.Kind == isr.Shrink {
-		p.history.flaps.dropped(change.Followers, p.isr.LeaderEpoch())
+		flaps.dropped(change.Followers, p.isr.LeaderEpoch())
 		return
 	}
-	f := p.history.flaps.followers[change.Followers[0]]
+	f := flaps.followers[change.Followers[0]]
 	if f == nil || f.droppedIn != p.isr.LeaderEpoch() { // it is new, or the controller or another leader took it out
 		return
 	}
 	since := r.now.Add(-flapLags * r.opts.ReplicaLagTimeMax)
 	f.droppedIn = kafka.NoEpoch
 	f.returns = append(slices.DeleteFunc(f.returns, func(at time.Time) bool { return !at.After(since) }), r.now)
-	if hinted := p.history.flaps.hinted; len(f.returns) <= flapReturns || r.now.Sub(hinted) < hintInterval && !hinted.IsZero() {
+	justHinted := !flaps.hinted.IsZero() && r.now.Sub(flaps.hinted) < hintInterval
+	if len(f.returns) <= flapReturns || justHinted {
 		return
 	}
-	p.history.flaps.hinted = r.now
+	flaps.hinted = r.now
 	r.counters.FlappingHints++
-	r.report(r.about(p.tp).WithField("returns", len(f.returns)).
-		WithField("within", r.now.Sub(f.returns[0]).String()).WithField("follower", change.Followers), logrus.WarnLevel, "ISR flaps: a follower falls behind and returns again and again; raise replica.lag.time.max.ms, give followers more fetchers, or smooth bursts of produce (min.insync.replicas does not help)")
+	line := r.about(p.tp).WithFields(logrus.Fields{
+		"returns":  len(f.returns),
+		"within":   r.now.Sub(f.returns[0]).String(),
+		"follower": change.Followers,
+	})
+	r.report(line, logrus.WarnLevel, "ISR flaps: a follower falls behind and returns again and again; "+
+		"raise replica.lag.time.max.ms, give followers more fetchers, or smooth bursts of produce (min.insync.replicas does not help)")
 }

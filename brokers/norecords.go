@@ -68,7 +68,8 @@ func (m *fetcherManager) delayFirstFetch(p *partition, start time.Time) {
 // cannotFollow reports whether the leader has records that this broker cannot keep.
 // If so, it stops fetching the partition, and the leader removes it from the ISR.
 func (m *fetcherManager) cannotFollow(p *partition, res *FetchResult) bool {
-	if m.keepsRecords() || len(res.Records) == 0 && res.Error != kafka.OffsetOutOfRange {
+	leaderHasRecords := len(res.Records) > 0 || res.Error == kafka.OffsetOutOfRange
+	if m.keepsRecords() || !leaderHasRecords {
 		return false
 	}
 	m.report(m.about(p.tp), logrus.WarnLevel, "the leader has records and this broker keeps none: it stops following; start it with --records")

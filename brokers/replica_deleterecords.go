@@ -99,13 +99,15 @@ func (m *replicaManager) completeDeletes(p *partition) {
 		default:
 			d.results[p.tp] = LowWatermark{Offset: p.lowWatermark()}
 		}
-		if delete(d.wanted, p.tp); len(d.wanted) == 0 {
+		delete(d.wanted, p.tp)
+		if len(d.wanted) == 0 {
 			m.alarms.stop(d)
 			d.reply(d.results)
 		}
 	}
 	clear(p.delayed.deletes[len(kept):])
-	if p.delayed.deletes = kept; len(kept) == 0 {
+	p.delayed.deletes = kept
+	if len(kept) == 0 {
 		p.delayed.deletes = nil
 	}
 }

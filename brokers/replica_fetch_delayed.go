@@ -40,8 +40,7 @@ func (m *replicaManager) delay(e Fetch, parts []*partition, hindered bool) {
 		}
 		r := p.remote(e.Request.Replica)
 		r.waits, r.row = f, i
-		row := &e.Request.Rows[i]
-		mustAnswer = mustAnswer || !slices.Contains(p.isr.ISR(), r.ID()) || p.log.HighWatermark() != row.highWatermark || p.log.LogStartOffset() > row.LogStartOffset
+		mustAnswer = mustAnswer || !slices.Contains(p.isr.ISR(), r.ID()) || e.Request.Rows[i].hasStaleOffsets(p)
 	}
 	if e.fail != nil {
 		m.local[e.Request] = f
@@ -121,13 +120,15 @@ func (m *replicaManager) completeFetches(p *partition) {
 // enough reports whether a delayed fetch can be answered after a change of p.
 func (m *replicaManager) enough(f *delayedFetch, p *partition, row int) bool {
 	r := f.Request
-	if p.role != leader && !(r.Replica < 0 && r.FromFollower) {
+	if !r.mayRead(p) {
 		return true
 	}
 	requested := &r.Rows[row]
 	limit := r.limit(p)
 	switch {
-	case p.checkEpoch(requested.LeaderEpoch) != kafka.NoError || requested.Offset > p.log.LogEndOffset() || requested.Offset < p.log.LogStartOffset():
+	case p.checkEpoch(requested.LeaderEpoch) != kafka.NoError:
+		return true
+	case requested.Offset > p.log.LogEndOffset() || requested.Offset < p.log.LogStartOffset():
 		return true
 	case requested.Offset >= limit:
 		return false

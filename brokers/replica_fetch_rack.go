@@ -22,15 +22,24 @@ func (p *partition) readReplica(r *FetchRequest, offset int64) *remote {
 	var best *remote
 	for i := range p.remotes {
 		f := &p.remotes[i]
-		if !slices.Contains(p.isr.ISR(), f.ID()) || offset < f.State().LogStartOffset || offset > f.State().LogEndOffset || !inRack(f.ID()) {
+		hasOffset := f.State().LogStartOffset <= offset && offset <= f.State().LogEndOffset
+		if !hasOffset || !slices.Contains(p.isr.ISR(), f.ID()) || !inRack(f.ID()) {
 			continue
 		}
 		f.countProlongedFetch(p.shared.env) // a prolonged fetch counts as repeated
-		if best == nil || cmp.Or(cmp.Compare(f.State().LogEndOffset, best.State().LogEndOffset), cmp.Compare(f.State().LastCaughtUpTimeMs, best.State().LastCaughtUpTimeMs), cmp.Compare(f.ID(), best.ID())) > 0 {
+		if best == nil || f.isAheadOf(best) {
 			best = f
 		}
 	}
 	return best
+}
+
+func (r *remote) isAheadOf(other *remote) bool {
+	return cmp.Or(
+		cmp.Compare(r.State().LogEndOffset, other.State().LogEndOffset),
+		cmp.Compare(r.State().LastCaughtUpTimeMs, other.State().LastCaughtUpTimeMs),
+		cmp.Compare(r.ID(), other.ID()),
+	) > 0
 }
 
 // redirects fills in a row that names a follower instead of carrying records, if there is such a follower.
@@ -39,7 +48,8 @@ func (s *reading) redirects(p *partition, row *FetchRow, res *FetchResult) bool 
 	if f == nil {
 		return false
 	}
-	res.HighWatermark, res.LastStableOffset, res.LogStartOffset = p.log.HighWatermark(), p.log.LastStableOffset(), p.log.LogStartOffset()
-	res.Redirected, res.ReadReplica, s.atOnce = true, f.ID(), true
+	res.setOffsets(p.log)
+	res.Redirected, res.ReadReplica = true, f.ID()
+	s.atOnce = true
 	return true
 }

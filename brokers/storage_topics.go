@@ -160,7 +160,8 @@ func (m *logManager) configure(t *topicState, c TopicConfig) {
 	}
 	t.known = true
 	m.wakeMover()
-	if t.config = &c; c == *m.configs.base() {
+	t.config = &c
+	if c == *m.configs.base() {
 		t.config = m.configs.base()
 	}
 	if c.Compact && m.cleanAt.IsZero() {
