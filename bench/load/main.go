@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"os/signal"
 	"slices"
 	"strconv"
@@ -131,6 +132,10 @@ func run(ctx context.Context, o options) (r result, err error) {
 		return r, err
 	}
 	if o.rate > 0 {
+		// Otherwise the kernel would still be writing out the gigabytes of the first phase.
+		if err := exec.CommandContext(ctx, "sync").Run(); err != nil {
+			return r, fmt.Errorf("sync: %w", err)
+		}
 		if err := atRate(ctx, o, paced, &r); err != nil {
 			return r, err
 		}
