@@ -22,8 +22,8 @@ type stopAnswer struct {
 	response control.Response
 }
 
-// answer replies to c once no partition that it deletes has an ISR write in flight.
-func (d *deletions) answer(c Control, response control.Response) {
+// reply answers c once no partition that it deletes has an ISR write in flight.
+func (d *deletions) reply(c Control, response control.Response) {
 	if d.mustWait(c.Request) {
 		d.held = append(d.held, stopAnswer{c, response})
 		return
@@ -63,6 +63,6 @@ func (d *deletions) settled(rows []isrWritten) {
 	held := d.held
 	d.held = nil
 	for _, h := range held {
-		d.answer(h.Control, h.response)
+		d.reply(h.Control, h.response)
 	}
 }

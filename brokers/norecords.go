@@ -8,8 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Without Options.Logs, a broker has no offsets to compare. This file has what takes their place. Elsewhere,
-// keepsRecords only skips work on records.
+// Without Options.Logs, a broker has no offsets to compare. This file has the rules that take their place.
 
 // keepsRecords reports whether the broker accepts records. If not, its logs stay
 // empty, and only the times of its followers' fetches decide about the ISR.

@@ -32,8 +32,9 @@ func (p *partition) leadsIn(leaderEpoch int32) bool {
 	return p.role == leader && p.isr.LeaderEpoch() == leaderEpoch
 }
 
-// makeLeader takes the controller's state. It returns false if that is outdated.
-func (p *partition) makeLeader(s *control.PartitionState) bool {
+// makeLeader takes the controller's state. Unlike Kafka's, its result does not say whether the leader is new,
+// but only that the state was not outdated.
+func (p *partition) makeLeader(s *control.PartitionState) (applied bool) {
 	pending, sameEpoch := p.pending(), p.leadsIn(s.LeaderEpoch)
 	v := p.isrView()
 	if !p.isr.MakeLeader(&v, s, p.role != leader) {
@@ -50,7 +51,7 @@ func (p *partition) makeLeader(s *control.PartitionState) bool {
 }
 
 // makeFollower is like makeLeader.
-func (p *partition) makeFollower(s *control.PartitionState) bool {
+func (p *partition) makeFollower(s *control.PartitionState) (applied bool) {
 	if !p.isr.MakeFollower(p.shared.does.isr, s) {
 		return false
 	}

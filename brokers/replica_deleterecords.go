@@ -60,7 +60,7 @@ func (m *replicaManager) deleteTo(tp kafka.TopicPartition, offset int64) (start 
 	if err := p.log.RaiseStart(offset); err != nil {
 		code := commitlog.Code(err)
 		if code == kafka.KafkaStorageError {
-			m.logs.failed(p.stored, err)
+			m.logs.handleLogError(p.stored, err)
 		}
 		return 0, code
 	}

@@ -193,7 +193,7 @@ func (m *replicaManager) forgetFetch(f *delayedFetch) {
 	}
 }
 
-// interrupted ends the wait of a follower in this process, which wants to ask
+// interrupted ends the wait of a follower in this OS process, which wants to ask
 // for something else.
 type interrupted struct{ request *FetchRequest }
 
@@ -207,7 +207,7 @@ func (m *replicaManager) expireFetch(f *delayedFetch) {
 	m.complete(f)
 }
 
-// failLocalFetches breaks the connections of the followers in this process.
+// failLocalFetches breaks the connections of the followers in this OS process.
 func (m *replicaManager) failLocalFetches() {
 	for _, f := range m.local {
 		f.fail(ErrDown)

@@ -99,7 +99,7 @@ type FetchRequest struct {
 	// Loan, if set, lends the memory for the results' records. The broker does not return it.
 	Loan *bufpool.Loan
 
-	prolong   bool // from a follower in this process: wait beyond MaxWait while nothing changes
+	prolong   bool // from a follower in this OS process: wait beyond MaxWait while nothing changes
 	inBackoff bool // partitions in backoff were left out, so the wait must end at MaxWait
 	first     int  // of Rows, where reading begins; the rows before it come last
 }
@@ -114,8 +114,8 @@ type FetchRow struct {
 	LastFetchedEpoch int32 // -1 disables the check for divergence
 	MaxBytes         int
 
-	highWatermark int64      // what a follower in this process knows
-	part          *partition // cached by a leader in this process, since rows are reused
+	highWatermark int64      // what a follower in this OS process knows
+	part          *partition // cached by a leader in this OS process, since rows are reused
 }
 
 // FetchResult answers one row. Records are whole batches, to be read only.

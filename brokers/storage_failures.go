@@ -10,13 +10,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// An error of the disk takes a whole log directory offline. The replicaManager then does that to its partitions
-// (replica_offline.go).
+// An error of the disk in an open log takes its whole directory offline. The replicaManager then does that to the
+// directory's partitions (replica_offline.go). A log that cannot be created costs only itself.
 
-// failed takes the directory of a log that could not be used offline. A lack of file
+// handleLogError takes the directory of a log that could not be used offline. A lack of file
 // handles costs at most the one log that it left half changed. st is nil for a partition
 // that has not asked for its log yet, or that has gone offline.
-func (m *logManager) failed(st *stored, err error) {
+func (m *logManager) handleLogError(st *stored, err error) {
 	switch {
 	case !m.onDisk() || st == nil:
 	case !commitlog.OutOfHandles(err):
@@ -40,7 +40,7 @@ func (m *logManager) failDir(dir int, err error) {
 	}
 	m.logger.WithField("dir", m.logOpts.Dirs[dir]).WithError(err).Error("log directory failed")
 	m.stopMovesTo(dir)
-	m.user.dirFailed(dir)
+	m.user.handleLogDirFailure(dir)
 }
 
 func (m *logManager) failedDirs() (n int) {
@@ -69,6 +69,6 @@ func (m *logManager) takeFatal() error {
 func (m *logManager) isDead(dir int) bool { return len(m.deadDirs) > 0 && m.deadDirs[dir] }
 
 func (m *logManager) isInFailedDir(tp kafka.TopicPartition) bool {
-	st := m.disk[tp]
+	st := m.byPartition[tp]
 	return st != nil && st.log != nil && m.isDead(st.dir)
 }

@@ -22,7 +22,7 @@ func (m *logManager) load() error {
 	if len(dirs) == 0 {
 		return nil
 	}
-	m.disk = map[kafka.TopicPartition]*stored{}
+	m.byPartition = map[kafka.TopicPartition]*stored{}
 	m.perDir, m.deadDirs = make([]int, len(dirs)), make([]bool, len(dirs))
 	m.unusable = nil
 	var unfinished []foundLog
@@ -45,7 +45,7 @@ func (m *logManager) load() error {
 // unusableDir takes a directory offline at startup.
 func (m *logManager) unusableDir(i int, err error) {
 	m.deadDirs[i] = true
-	maps.DeleteFunc(m.disk, func(_ kafka.TopicPartition, st *stored) bool { return st.dir == i })
+	maps.DeleteFunc(m.byPartition, func(_ kafka.TopicPartition, st *stored) bool { return st.dir == i })
 	m.stopMovesTo(i)
 	m.unusable = append(m.unusable, fmt.Errorf("log directory %s: %w", m.dirs()[i], err))
 	m.logger.WithField("dir", m.dirs()[i]).WithError(err).Error("log directory cannot be used")
@@ -131,7 +131,7 @@ func (m *logManager) loadDir(i int, dir string) (unfinished []foundLog, _ error)
 }
 
 func (m *logManager) loadLog(dir int, tp kafka.TopicPartition, points checkpoints) (err error) {
-	if other := m.disk[tp]; other != nil {
+	if other := m.byPartition[tp]; other != nil {
 		return &TwiceError{Partition: tp, Dirs: [2]string{m.dirs()[other.dir], m.dirs()[dir]}}
 	}
 	path := filepath.Join(m.dirs()[dir], tp.String())
@@ -142,7 +142,7 @@ func (m *logManager) loadLog(dir int, tp kafka.TopicPartition, points checkpoint
 	if err != nil {
 		return err
 	}
-	m.disk[tp] = st
+	m.byPartition[tp] = st
 	m.perDir[dir]++
 	return nil
 }

@@ -127,8 +127,8 @@ func (p *Propagator) ReleasedBy() Rule {
 // Sent reports that the znode of one batch was created. A partition that was
 // recorded again since Check stays: the controller may have read its state in
 // between. The time of the last announcement moves when all that Check offered
-// has been sent.
-func (p *Propagator) Sent(batch []kafka.TopicPartition, now time.Time) {
+// has been sent. checkedAt is the time that was given to Check.
+func (p *Propagator) Sent(batch []kafka.TopicPartition, checkedAt time.Time) {
 	for _, tp := range batch {
 		if at, ok := p.changes[tp]; ok && at <= p.offered {
 			delete(p.changes, tp)
@@ -139,7 +139,7 @@ func (p *Propagator) Sent(batch []kafka.TopicPartition, now time.Time) {
 			return
 		}
 	}
-	p.lastPropagation = now
+	p.lastPropagation = checkedAt
 }
 
 // Failed reports that a znode could not be created. Set and times stay as they
