@@ -43,7 +43,7 @@ func (c *seededClient) leader() *seededBroker {
 }
 
 func (c *seededClient) produce() {
-	records := make([]commitlog.Record, 1+c.r.rand.IntN(3))
+	records := make([]commitlog.Record, 1+c.r.random.IntN(3))
 	for i := range records {
 		c.produced++
 		records[i] = commitlog.Record{Timestamp: c.r.zk.Millis(), Value: fmt.Append(nil, c.produced)}

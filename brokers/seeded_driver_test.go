@@ -27,7 +27,7 @@ type seededRun struct {
 	seededSetup
 	t          *testing.T
 	seed       uint64
-	rand       *rand.Rand
+	random     *rand.Rand
 	zk         *sim.ZooKeeper // its Now is the clock
 	brokers    []*seededBroker
 	controller *seededController
@@ -66,35 +66,6 @@ const (
 
 var errSeededConnection = errors.New("connection lost")
 
-func newSeededRun(t *testing.T, seed uint64, met map[seededSituation]int, output func(string)) *seededRun {
-	r := &seededRun{
-		t:            t,
-		seed:         seed,
-		rand:         rand.New(rand.NewPCG(seed, 0)),
-		zk:           sim.NewZooKeeper(),
-		lostRecords:  map[kafka.TopicPartition]bool{},
-		cannotAppend: map[kafka.PartitionReplica]bool{},
-		met:          met,
-		broken:       map[string]bool{},
-	}
-	r.seededSetup = r.chooseSetup()
-	if r.storage == seededOnDisk {
-		r.dir = t.TempDir()
-	}
-	r.transcript = &seededTranscript{output: output, dir: r.dir, states: map[kafka.BrokerID]map[string]bool{}}
-	r.controller = newSeededController(r)
-	var board *brokers.Board
-	if r.chance(2) { // it carries the fetches of brokers without records, which are then prolonged
-		board = brokers.NewBoard(func(to kafka.BrokerID, ev brokers.FollowerChanged) {
-			r.carried = append(r.carried, seededCarried{to, ev})
-		})
-	}
-	for id := kafka.BrokerID(1); id <= 3; id++ {
-		r.brokers = append(r.brokers, newSeededBroker(r, id, board))
-	}
-	return r
-}
-
 func (r *seededRun) broker(id kafka.BrokerID) *seededBroker { return r.brokers[id-1] }
 
 func (r *seededRun) must(err error) {
@@ -112,14 +83,14 @@ func (r *seededRun) abort(format string, args ...any) {
 }
 
 // chance is true once in n times.
-func (r *seededRun) chance(n int) bool { return r.rand.IntN(n) == 0 }
+func (r *seededRun) chance(n int) bool { return r.random.IntN(n) == 0 }
 
 // between returns whole milliseconds.
 func (r *seededRun) between(least, most time.Duration) time.Duration {
-	return least + time.Duration(r.rand.Int64N(int64(most-least)+1)).Truncate(time.Millisecond)
+	return least + time.Duration(r.random.Int64N(int64(most-least)+1)).Truncate(time.Millisecond)
 }
 
-func seededPick[T any](r *seededRun, from ...T) T { return from[r.rand.IntN(len(from))] }
+func seededPick[T any](r *seededRun, from ...T) T { return from[r.random.IntN(len(from))] }
 
 func (r *seededRun) after(d time.Duration, do func()) {
 	at := r.zk.Now + d

@@ -3,6 +3,7 @@ package brokers_test
 import (
 	"flag"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"strconv"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/transcript"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/sim"
 )
 
 // The seeded test steps three Brokers on virtual time. Its files are:
@@ -150,6 +152,35 @@ func (r *seededRun) chooseSetup() seededSetup {
 	s.release, err = kafka.ParseProtocolVersion(release.release)
 	r.must(err)
 	return s
+}
+
+func newSeededRun(t *testing.T, seed uint64, met map[seededSituation]int, output func(string)) *seededRun {
+	r := &seededRun{
+		t:            t,
+		seed:         seed,
+		random:       rand.New(rand.NewPCG(seed, 0)),
+		zk:           sim.NewZooKeeper(),
+		lostRecords:  map[kafka.TopicPartition]bool{},
+		cannotAppend: map[kafka.PartitionReplica]bool{},
+		met:          met,
+		broken:       map[string]bool{},
+	}
+	r.seededSetup = r.chooseSetup()
+	if r.storage == seededOnDisk {
+		r.dir = t.TempDir()
+	}
+	r.transcript = &seededTranscript{output: output, dir: r.dir, states: map[kafka.BrokerID]map[string]bool{}}
+	r.controller = newSeededController(r)
+	var board *brokers.Board
+	if r.chance(2) { // it carries the fetches of brokers without records, which are then prolonged
+		board = brokers.NewBoard(func(to kafka.BrokerID, ev brokers.FollowerChanged) {
+			r.carried = append(r.carried, seededCarried{to, ev})
+		})
+	}
+	for id := kafka.BrokerID(1); id <= 3; id++ {
+		r.brokers = append(r.brokers, newSeededBroker(r, id, board))
+	}
+	return r
 }
 
 // run checks safety under faults, and then demands progress without them.

@@ -74,7 +74,7 @@ func (s *seededStore) Write(ctx context.Context, fence int32, writes []zkpaths.W
 	if r.fails(12) {
 		served = 0
 		if setsISRs {
-			served = r.rand.IntN(len(writes))
+			served = r.random.IntN(len(writes))
 		}
 	}
 	out, err := s.Store.Write(ctx, fence, writes[:served])
