@@ -8,31 +8,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// A follower catches up while the write that removes it is in flight. It is still in the ISR, so its fetch is
-// prolonged. On an idle partition nothing else would end that fetch, and only a new one lets it rejoin.
-func TestShrinkEndsTheProlongedFetchOfTheFollower(t *testing.T) {
-	endpoints := []kafka.Endpoint{{Listener: "PLAINTEXT"}}
-	b, err := New(Options{ID: 1, Version: kafka.V2_6IV0, Endpoints: endpoints, Logs: &LogOptions{}}, nil, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	now := time.Unix(1000, 0)
-	b.Step(now, Start{})
-	b.Step(now, registered{run: b.run, epoch: 1})
+// On an idle partition nothing else would end the prolonged fetch of a follower that has left the ISR,
+// and only a new fetch lets it rejoin.
 
-	state := &control.PartitionState{TopicPartition: kafka.TopicPartition{Topic: "t"}}
-	state.Leader, state.ISR, state.Replicas = 1, []kafka.BrokerID{1, 2}, []kafka.BrokerID{1, 2}
-	header, states := control.Header{BrokerEpoch: kafka.NoBrokerEpoch}, []*control.PartitionState{state}
-	for _, r := range []control.Request{
-		&control.UpdateMetadataRequest{Header: header, Metadata: &control.Metadata{Partitions: states}},
-		&control.LeaderAndISRRequest{Header: header, Partitions: states},
-	} {
-		b.Step(now, Control{Request: r, Reply: func(control.Response) {}})
-	}
-
-	now = now.Add(2 * b.opts.ReplicaLagTimeMax)
+// The follower catches up while the write that removes it is in flight.
+func TestShrinkEndsTheProlongedFetch(t *testing.T) {
+	l := newIdleLeader(t)
 	var shrink WriteISRs
-	for _, effect := range b.Step(now, nil) {
+	for _, effect := range l.Step(l.now.Add(2*l.opts.ReplicaLagTimeMax), nil) {
 		if write, ok := effect.(WriteISRs); ok {
 			shrink = write
 		}
@@ -40,19 +23,60 @@ func TestShrinkEndsTheProlongedFetchOfTheFollower(t *testing.T) {
 	if len(shrink.Rows) != 1 {
 		t.Fatalf("the silent follower causes the writes %+v", shrink.Rows)
 	}
+	l.checkEndsFetch(isrsWritten{run: l.run, rows: []isrWritten{{ISRWrite: shrink.Rows[0], ok: true, version: 1}}})
+}
 
-	answers := 0
-	row := FetchRow{Partition: state.TopicPartition, LastFetchedEpoch: kafka.NoEpoch}
-	fetch := &FetchRequest{Replica: 2, MaxWait: time.Second, MinBytes: 1, Rows: []FetchRow{row}, prolong: true}
-	b.Step(now, Fetch{Request: fetch, Reply: func([]FetchResult) { answers++ }})
-	now = now.Add(3 * fetch.MaxWait)
-	b.Step(now, isrsWritten{run: b.run, rows: []isrWritten{{ISRWrite: shrink.Rows[0], ok: true, version: 1}}})
-	if answers != 0 {
-		t.Fatal("the fetch was not prolonged")
+// The controller removes the follower. An old one's fetch has no leader epoch that this would outdate.
+func TestNewLeaderEpochEndsTheProlongedFetch(t *testing.T) {
+	l := newIdleLeader(t)
+	l.checkEndsFetch(idleLeaderAndISR(1, 1))
+}
+
+// idleLeader is broker 1. It leads an empty partition, with broker 2 in the ISR.
+type idleLeader struct {
+	*Broker
+	t *testing.T
+}
+
+var idlePartition = kafka.TopicPartition{Topic: "t"}
+
+func newIdleLeader(t *testing.T) idleLeader {
+	endpoints := []kafka.Endpoint{{Listener: "PLAINTEXT"}}
+	b, err := New(Options{ID: 1, Version: kafka.V2_6IV0, Endpoints: endpoints, Logs: &LogOptions{}}, nil, nil)
+	if err != nil {
+		t.Fatal(err)
 	}
+	b.Step(time.Unix(1000, 0), Start{})
+	lead := idleLeaderAndISR(0, 1, 2)
+	entry := lead.Request.(*control.LeaderAndISRRequest)
+	metadata := &control.UpdateMetadataRequest{Header: entry.Header, Metadata: &control.Metadata{Partitions: entry.Partitions}}
+	b.StepAll(b.now, []Event{registered{run: b.run, epoch: 1}, Control{Request: metadata, Reply: lead.Reply}, lead})
+	return idleLeader{b, t}
+}
 
-	b.Step(now.Add(fetch.MaxWait), nil)
+func idleLeaderAndISR(epoch int32, isr ...kafka.BrokerID) Control {
+	state := &control.PartitionState{TopicPartition: idlePartition}
+	state.LeaderAndISR = kafka.LeaderAndISR{Leader: 1, LeaderEpoch: epoch, ISR: isr, ZKVersion: epoch}
+	state.Replicas = []kafka.BrokerID{1, 2}
+	header := control.Header{BrokerEpoch: kafka.NoBrokerEpoch}
+	request := &control.LeaderAndISRRequest{Header: header, Partitions: []*control.PartitionState{state}}
+	return Control{Request: request, Reply: func(control.Response) {}}
+}
+
+// checkEndsFetch lets a fetch of broker 2 wait beyond its timeout, and expects its answer one timeout after removal.
+func (l idleLeader) checkEndsFetch(removal Event) {
+	l.t.Helper()
+	answers := 0
+	row := FetchRow{Partition: idlePartition, LeaderEpoch: kafka.NoEpoch, LastFetchedEpoch: kafka.NoEpoch}
+	fetch := &FetchRequest{Replica: 2, MaxWait: time.Second, MinBytes: 1, Rows: []FetchRow{row}, prolong: true}
+	l.Step(l.now, Fetch{Request: fetch, Reply: func([]FetchResult) { answers++ }})
+	l.Step(l.now.Add(3*fetch.MaxWait), nil)
+	if answers != 0 {
+		l.t.Fatal("the fetch was not prolonged")
+	}
+	l.Step(l.now, removal)
+	l.Step(l.now.Add(fetch.MaxWait), nil)
 	if answers != 1 {
-		t.Errorf("%d answers, want one at the fetch's next timeout", answers)
+		l.t.Errorf("%d answers, want one", answers)
 	}
 }
