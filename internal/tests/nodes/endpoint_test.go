@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/internal/tests/samereply"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -117,17 +118,25 @@ func TestBrokerLoggers(t *testing.T) {
 func TestMaxConnections(t *testing.T) {
 	node := startBeside(t, 1, brokerport.Settings{"max.connections": "5"}).brokers[0]
 	served := 0
-	for range 8 {
+	connect := func() {
 		c, err := wire.Dial(t.Context(), node.Addr, wire.DialOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer c.Close()
+		t.Cleanup(func() { c.Close() })
 		if _, err := c.APIVersions(t.Context()); err == nil {
 			served++
 		}
 	}
-	if served < 3 || served > 5 { // the controller may have two: its channel, and its look at the versions
+	// The controller keeps up to two connections, but may have more for a moment after a broker has started.
+	testenv.Eventually(t, "three connections are served", func() bool {
+		connect()
+		return served >= 3
+	})
+	for range 5 {
+		connect()
+	}
+	if served > 5 {
 		t.Errorf("%d connections were served", served)
 	}
 }
