@@ -229,6 +229,9 @@ func (c *seededController) create(topic *seededTopic) {
 		}
 		c.put(zkpaths.PartitionStatePath(tp), zkpaths.EncodePartitionState(l))
 		delete(c.stuckIn, tp)
+		for _, id := range seededReplicas {
+			delete(c.r.cannotAppend, kafka.PartitionReplica{TopicPartition: tp, Broker: id})
+		}
 	}
 	c.sendMetadata()
 	c.sendLeaderAndISR(seededReplicas, true, topic.partitions...)

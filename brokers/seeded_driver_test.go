@@ -355,6 +355,8 @@ func (b *seededBroker) Listen(open bool) error {
 func (b *seededBroker) began() {
 	b.up = true
 	b.rules = newSeededRules(b.r, b.ID())
+	// A new process tries again to fetch.
+	maps.DeleteFunc(b.r.cannotAppend, func(replica kafka.PartitionReplica, _ bool) bool { return replica.Broker == b.ID() })
 }
 
 func (b *seededBroker) ended() {

@@ -23,7 +23,8 @@ import (
 //  5. After the last fault, each follower soon rejoins, also on an idle partition. Kafka has one exception: see
 //     fetchServed.
 //
-// They are judged by what enters and leaves a broker, and by the znodes. Only the high watermark comes from a Snapshot.
+// They are judged by what enters and leaves a broker, and by the znodes. Only the high watermark and the log
+// end come from a Snapshot.
 
 // seededSituation is one that the fixed sample must meet, or a rule could hold for want of a chance to break it.
 type seededSituation string

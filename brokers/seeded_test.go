@@ -28,6 +28,8 @@ import (
 //	rules       what is checked
 //	transcript  all that the brokers do, as text
 //
+// Only brokers without records prolong their fetches here, and an announcement fails whole or not at all.
+//
 // scripts/same-behavior.py copies them into older commits, so they use only exported names and no other test file.
 
 var (
@@ -89,6 +91,9 @@ func TestSeededClusterRepeatsItself(t *testing.T) {
 			if first[i] != second[i] {
 				t.Fatalf("two runs of seed %d differ in line %d:\n%s\n%s", seed, i+1, first[i], second[i])
 			}
+		}
+		if len(first) == 0 || len(first) != len(second) {
+			t.Fatalf("two runs of seed %d have %d and %d lines", seed, len(first), len(second))
 		}
 	}
 }
