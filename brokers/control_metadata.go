@@ -89,7 +89,7 @@ func byTopic(all []*control.PartitionState) iter.Seq[[]*control.PartitionState] 
 
 func (c *MetadataCache) merge(topic string, parts []*control.PartitionState) {
 	old := c.topics[topic]
-	// Usually another broker of this process has just built the same topic.
+	// Usually another broker of this OS process has just built the same topic.
 	if t := c.board.lookup(topic); t != nil && t.resultsFrom(old, parts) {
 		c.put(t)
 		return

@@ -217,7 +217,7 @@ func makeParents(ctx context.Context, store Store, v kafka.ProtocolVersion) erro
 }
 
 // checkEndpoints fails if another broker advertises one of this broker's addresses.
-// Unreadable registrations are skipped. Those that this process has made are not read, or its start
+// Unreadable registrations are skipped. Those that this OS process has made are not read, or its start
 // would cost the square of its brokers, and a bulk connection for each. That includes those being made,
 // so a foreign broker goes unseen for as long as one of ours tries to take its id.
 func (r *registrar) checkEndpoints(ctx context.Context, store Store) error {
