@@ -63,7 +63,7 @@ func topicsDescribe() *cobra.Command {
 	summary := f.Bool("summary", false, "one line per topic")
 	format, at := cmdutil.FormatFlag(cmd), cmdutil.TargetFlags(cmd).ForReading(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		filtered := only != partitionFilter{}
+		filtered := only.isSet()
 		if filtered && *summary {
 			return cmdutil.UsageError("--summary counts all partitions of a topic; leave it out to select partitions")
 		}
@@ -90,6 +90,8 @@ func topicsDescribe() *cobra.Command {
 				return printSummaries(w, *format, internalLast(topics))
 			case *format != "table":
 				return cmdutil.PrintData(w, *format, cmdutil.EmptyNotNull(topics), nil, nil)
+			case len(topics) == 0 && !cmdutil.OnTerminal(w):
+				return nil // scripts test for empty output, as they do with Kafka's tool
 			case cmdutil.OnTerminal(w) && len(topics) > 0:
 				return printTopicBlocks(w, internalLast(topics), !filtered)
 			default:
@@ -97,6 +99,18 @@ func topicsDescribe() *cobra.Command {
 			}
 		})
 	}
+	// A rolling restart goes on as soon as a filter prints nothing. So a failure must
+	// print something too, as with Kafka's tool, or an outage would look like health.
+	printingFailure := func(step func(*cobra.Command, []string) error) func(*cobra.Command, []string) error {
+		return func(cmd *cobra.Command, args []string) error {
+			err := step(cmd, args)
+			if w := cmd.OutOrStdout(); err != nil && only.isSet() && *format == "table" && !cmdutil.OnTerminal(w) {
+				report.PrintLine(w, "error: the state of the partitions is unknown:", err)
+			}
+			return err
+		}
+	}
+	cmd.PreRunE, cmd.RunE = printingFailure(cmd.PreRunE), printingFailure(cmd.RunE)
 	return cmd
 }
 
@@ -127,6 +141,9 @@ func namesOf(topics []clusteradmin.Topic) []string {
 // partitionFilter selects the partitions that meet any of its conditions.
 type partitionFilter struct{ underReplicated, underMinISR, unavailable bool }
 
+func (f partitionFilter) isSet() bool { return f != partitionFilter{} }
+
+// apply keeps a topic whose partitions could not be read, since they may meet a condition.
 func (f partitionFilter) apply(ctx context.Context, admin clusteradmin.Reader, topics []clusteradmin.Topic, notes io.Writer) ([]clusteradmin.Topic, error) {
 	if f.underMinISR {
 		if err := admin.AddMinISR(ctx, topics); err != nil {
@@ -134,18 +151,23 @@ func (f partitionFilter) apply(ctx context.Context, admin clusteradmin.Reader, t
 		}
 	}
 	var unknown []string
-	for i, t := range topics {
+	var selected []clusteradmin.Topic
+	for _, t := range topics {
+		unreadable := t.Error != "" && len(t.Partitions) == 0
 		if f.underMinISR && slices.ContainsFunc(t.Partitions, func(p clusteradmin.Partition) bool { return t.MinISR(p) == 0 && !t.Health(p).Leaderless }) {
 			unknown = append(unknown, t.Name)
 		}
-		topics[i].Partitions = slices.DeleteFunc(t.Partitions, func(p clusteradmin.Partition) bool {
+		t.Partitions = slices.DeleteFunc(t.Partitions, func(p clusteradmin.Partition) bool {
 			facts := t.Health(p)
 			return !(f.underReplicated && len(facts.Missing) > 0 || f.unavailable && facts.Leaderless ||
 				f.underMinISR && (facts.Leaderless || facts.Shortfall > 0))
 		})
+		if unreadable || len(t.Partitions) > 0 {
+			selected = append(selected, t)
+		}
 	}
 	if unknown != nil {
 		fmt.Fprintf(notes, "assuming %s=1 for %s: only --bootstrap-server sees what server.properties sets\n", clusteradmin.MinISRKey, report.Printable(humanize.List(unknown)))
 	}
-	return slices.DeleteFunc(topics, func(t clusteradmin.Topic) bool { return len(t.Partitions) == 0 }), nil
+	return selected, nil
 }

@@ -112,6 +112,9 @@ func (s *topicSelection) list(ctx context.Context, admin clusteradmin.Reader, no
 	if err != nil {
 		return nil, err
 	}
+	if err := s.refuseLists(topics); err != nil {
+		return nil, err
+	}
 	for _, err := range s.unmatched(topics, notes) {
 		report.PrintLine(notes, "note:", err)
 	}
@@ -128,6 +131,9 @@ func (s *topicSelection) describe(ctx context.Context, admin clusteradmin.Reader
 	if clusteradmin.NotAuthorized(err) {
 		report.PrintLine(notes, "warning:", err)
 	} else if err != nil {
+		return nil, err
+	}
+	if err := s.refuseLists(topics); err != nil {
 		return nil, err
 	}
 	if missing := s.unmatched(topics, notes); len(missing) > 0 && !s.ifExists {
@@ -154,7 +160,11 @@ func (s *topicSelection) unmatched(topics []clusteradmin.Topic, notes io.Writer)
 
 func (s *topicSelection) filter(topics []clusteradmin.Topic) []clusteradmin.Topic {
 	return slices.DeleteFunc(topics, func(t clusteradmin.Topic) bool {
-		selected := len(s.patterns) == 0 || slices.ContainsFunc(s.patterns, func(p topicPattern) bool { return p.matches(t.Name) })
-		return !selected || s.excludeInternal && t.Internal()
+		excluded := s.excludeInternal && t.Internal()
+		return excluded || !s.selects(t.Name)
 	})
+}
+
+func (s *topicSelection) selects(name string) bool {
+	return len(s.patterns) == 0 || slices.ContainsFunc(s.patterns, func(p topicPattern) bool { return p.matches(name) })
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -174,6 +175,9 @@ func (a ByRequest) DescribeTopics(ctx context.Context, names []string, all bool)
 	resp, err := a.metadata(ctx, names, all)
 	if err != nil {
 		return nil, err
+	}
+	if len(resp.Brokers) == 0 { // a broker that has just started must not pass for a cluster without topics
+		return nil, fmt.Errorf("the broker cannot list topics: %w", brokermeta.ErrNoMetadata)
 	}
 	return topicsIn(resp)
 }

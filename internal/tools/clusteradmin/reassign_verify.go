@@ -2,6 +2,7 @@ package clusteradmin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/catchup"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
@@ -143,5 +145,5 @@ func AwaitMoves(ctx context.Context, notes io.Writer, poll func() ([]Result, err
 // canRetry reports whether a poll that failed with err may succeed later, such as after a failover.
 func canRetry(err error) bool {
 	kind := errkind.Of(err)
-	return kind == errkind.Unreachable || kind == errkind.Refused
+	return kind == errkind.Unreachable || kind == errkind.Refused || errors.Is(err, brokermeta.ErrNoMetadata)
 }
