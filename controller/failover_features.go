@@ -43,7 +43,6 @@ func (c *Controller) setUpFeatures(ctx context.Context) error {
 		c.damage.Report(err)
 		return nil
 	}
-	c.damage.Repaired(zkpaths.Feature)
 	if versioning && have.Status == zkpaths.FeaturesEnabled {
 		c.features = finalized{}
 		for name, r := range have.Features {

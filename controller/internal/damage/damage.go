@@ -18,7 +18,7 @@ import (
 
 // Znodes has two kinds of entries:
 //
-//   - A znode is unusable if it cannot be read or decoded. The next good read ends that.
+//   - A znode is unusable if it cannot be read or decoded. The next good read ends that (zkclient/repairs.go).
 //   - Some work on a readable znode is blocked, such as its deletion. Only Unblock ends that.
 //
 // Each entry is a problem that lasts as long as the entry does.
@@ -148,6 +148,5 @@ func (z *Znodes) DecodeConfig(path string, n zkpaths.Node) map[string]string {
 		z.Report(err)
 		return nil
 	}
-	z.Repaired(path)
 	return config
 }

@@ -246,7 +246,7 @@ func TestReasonsIsACopy(t *testing.T) {
 	}
 }
 
-func TestDamagedConfigHasNoSettingsUntilAGoodRead(t *testing.T) {
+func TestDamagedConfigHasNoSettings(t *testing.T) {
 	f := newFixture(silent)
 	settings := map[string]string{"cleanup.policy": "compact"}
 	good := zkpaths.Node{Data: zkpaths.EncodeConfig(settings)}
@@ -257,10 +257,9 @@ func TestDamagedConfigHasNoSettingsUntilAGoodRead(t *testing.T) {
 		unusable bool
 	}{
 		{zkpaths.Node{Code: zkpaths.NoNode}, nil, false},
-		{bad, nil, true},
-		{zkpaths.Node{Code: zkpaths.NoAuth}, nil, true},
 		{good, settings, false},
 		{bad, nil, true},
+		{zkpaths.Node{Code: zkpaths.NoAuth}, nil, true},
 	} {
 		if got := f.DecodeConfig(config, c.node); !maps.Equal(got, c.want) || f.Unusable(config) != c.unusable {
 			t.Errorf("read %d: got %v, unusable: %t", i, got, f.Unusable(config))

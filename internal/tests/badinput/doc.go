@@ -4,6 +4,6 @@
 //
 // They check that undamaged topics keep leaders through broker failures and failovers, that nothing
 // panics or loops, that each problem is logged a bounded number of times, that unreadable znodes
-// stay unchanged, and that service resumes after a repair. An unusual but valid payload is not
-// damage: the controller may act on it and rewrite it.
+// stay unchanged, and that service resumes and alerts end after a repair. An unusual but valid
+// payload is not damage: the controller may act on it and rewrite it.
 package badinput

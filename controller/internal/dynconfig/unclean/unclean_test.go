@@ -289,6 +289,7 @@ func TestOnlyAnUnreadableZnodePreventsTheElectionButAllDamageIsReported(t *testi
 			{zkpaths.Node{Data: []byte("{")}, true, true},
 		} {
 			c.znodes[path] = read.node
+			c.damage.Forget(path) // package zkclient ends the reports
 			if got := c.allows(); got != read.allowed || c.damage.Unusable(path) != read.reported {
 				t.Errorf("%s, read %d: allowed is %t, and the damage is %v", path, i, got, c.damage.Reasons())
 			}
