@@ -10,7 +10,7 @@ import (
 
 // Observer adds the events of one controller to a Ring. Its methods run on the event loop.
 type Observer struct {
-	Protocol string // for Event.Protocol; set it before the first event
+	Protocol string // for Event.Protocol; once events are handled, set it only on the event loop
 
 	ring      *Ring
 	describer *Describer

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -35,7 +36,8 @@ func (c *converter) convert(file string, entry *eventlog.Entry, to Sink) {
 	switch {
 	case entry.Header != nil:
 		c.ids[entry.Run] = entry.Header.Options.ID
-		c.protocols[entry.Run] = entry.Header.Options.Version
+		// A header is repeated after a rotation, and lacks what the controller has adopted since its start.
+		c.protocols[entry.Run] = cmp.Or(c.protocols[entry.Run], entry.Header.Options.Version)
 	case entry.ISR != nil:
 		to.Add(isrEvent(entry.ISR, FromRecord))
 	case entry.Announcement != nil:
@@ -57,6 +59,7 @@ func (c *converter) event(rec *eventlog.Event) Event {
 	if rec.Run == "" {
 		e.Source, e.Run = FromForm1, c.oldRun(rec)
 	}
+	c.adoptProtocol(e.Run, rec)
 	if id, ok := c.ids[e.Run]; ok {
 		e.Controller, e.Protocol = id, c.protocols[e.Run]
 	}
@@ -78,6 +81,21 @@ func (c *converter) event(rec *eventlog.Event) Event {
 	c.roster.noteShutdown(&e, &rec.Record, e.Brokers)
 	e.addCause()
 	return e
+}
+
+// adoptProtocol takes the protocol version from a Clearance as the controller did: only between terms.
+func (c *converter) adoptProtocol(run string, rec *eventlog.Event) {
+	var clearance controller.Clearance
+	if rec.Event != clearance.Name() {
+		return
+	}
+	about, err := json.Marshal(rec.About)
+	if err != nil || json.Unmarshal(about, &clearance) != nil || clearance.Version == (kafka.ProtocolVersion{}) {
+		return
+	}
+	if clearance.Refused || !c.active[run] {
+		c.protocols[run] = clearance.Version.String()
+	}
 }
 
 func (c *converter) addChanges(e *Event, rec *eventlog.Event) {
