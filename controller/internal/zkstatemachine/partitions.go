@@ -83,16 +83,10 @@ func (sm *PartitionStateMachine) tryStateChanges(ctx context.Context, ps []*stat
 			all.Failures = append(all.Failures, sm.reportConflicts(ps, to.String())...)
 			break
 		}
-		need := statemachine.NeedState(ps, to)
-		zk, err := sm.ZKClient.ReadStates(ctx, need, false)
+		plan, zk, err := sm.readAndPlan(ctx, ps, to, s, nil)
 		if err != nil {
-			return all, fmt.Errorf("move to %s: %w", to, err)
+			return all, err
 		}
-		mayBeUnclean, err := sm.Configs.UncleanConfigs(ctx, need, zk, s)
-		if err != nil {
-			return all, fmt.Errorf("move to %s: %w", to, err)
-		}
-		plan := sm.State.PlanPartitions(ps, to, s, zk, mayBeUnclean)
 		out, err := sm.ZKClient.Write(ctx, plan.Writes)
 		if err != nil {
 			sm.LeaderLog.Unconfirmed(plan, record.ElectedBy(s), zk)
@@ -110,6 +104,21 @@ func (sm *PartitionStateMachine) tryStateChanges(ctx context.Context, ps []*stat
 	}
 	sm.Outbox.SendUnlessMerging()
 	return all, nil
+}
+
+// readAndPlan reads what it takes to move ps to a state, and plans that. The states that it returns include those of
+// alsoRead, which share the read.
+func (sm *PartitionStateMachine) readAndPlan(ctx context.Context, ps []*statemachine.Partition, to statemachine.PartitionState, s statemachine.Strategy, alsoRead []*statemachine.Partition) (*statemachine.PartitionPlan, zkclient.States, error) {
+	need := statemachine.NeedState(ps, to)
+	zk, err := sm.ZKClient.ReadStates(ctx, slices.Concat(need, alsoRead), false)
+	if err != nil {
+		return nil, nil, fmt.Errorf("move to %s: %w", to, err)
+	}
+	mayBeUnclean, err := sm.Configs.UncleanConfigs(ctx, need, zk, s)
+	if err != nil {
+		return nil, nil, fmt.Errorf("move to %s: %w", to, err)
+	}
+	return sm.State.PlanPartitions(ps, to, s, zk, mayBeUnclean), zk, nil
 }
 
 // commitPartitions puts settled transitions into memory, the outbox and the log.
