@@ -11,9 +11,10 @@ import (
 type Verdict struct {
 	// Waits means that it must change nothing. A later BrokerChange finds the same differences.
 	Waits bool
-	// InOrder is nil in the ordinary case, in which Kafka's order applies. It is set if failures or the failover have
-	// waited, or if no known broker is left. It then has the failed brokers, in the groups in which they were found.
-	InOrder [][]kafka.Broker
+	// FailuresFirst is nil in the ordinary case, in which Kafka's order applies. It is set if failures or the failover have
+	// waited, or if no known broker stays registered, as in an empty cluster. It then has the failed brokers, in the groups
+	// in which they were found.
+	FailuresFirst [][]kafka.Broker
 	// Released has the events that have waited for this one.
 	Released Released
 }
@@ -26,7 +27,7 @@ func (w *Wait) CheckBrokerChange(gone, dead, remaining []kafka.Broker) Verdict {
 		v = w.findForFailures(gone, dead, remaining)
 	}
 	if !v.Waits && (len(remaining) == 0 || w.failover) {
-		v.InOrder = [][]kafka.Broker{gone}
+		v.FailuresFirst = [][]kafka.Broker{gone}
 	}
 	return v
 }
@@ -53,7 +54,7 @@ func (w *Wait) findForFailures(gone, dead, remaining []kafka.Broker) Verdict {
 
 	var v Verdict
 	if len(earlier) > 0 {
-		v.InOrder = w.failures
+		v.FailuresFirst = w.failures
 	}
 	w.failures = nil
 	if w.open {

@@ -11,7 +11,7 @@ import (
 func TestABrokerChangeWithoutAFailureNeedsNoWitness(t *testing.T) {
 	t.Parallel()
 	f := newFixture()
-	if v, _ := f.brokerChange(); v.Waits || v.InOrder != nil || f.IsOpen() {
+	if v, _ := f.brokerChange(); v.Waits || v.FailuresFirst != nil || f.IsOpen() {
 		t.Errorf("the verdict is %+v, and IsOpen %t", v, f.IsOpen())
 	}
 	f.wantCalls(t, "ask withdraw")
@@ -113,7 +113,7 @@ func TestAFailoverThatFailsAfterItsWaitNeedsANewWitness(t *testing.T) {
 			t.Fatalf("attempt %d goes on without a witness", attempt)
 		}
 		f.brokers.answered = true
-		if v, _ := f.brokerChange(); v.Waits || v.InOrder == nil || !f.FailoverWaits() {
+		if v, _ := f.brokerChange(); v.Waits || v.FailuresFirst == nil || !f.FailoverWaits() {
 			t.Fatalf("attempt %d has the verdict %+v, which does not finish the failover", attempt, v)
 		}
 		f.ResumeFailover()

@@ -168,7 +168,7 @@ func (w *world) handleBrokerChange() {
 		if !w.memoryIsStale() || len(remaining) == 0 || w.brokers.answered {
 			w.fail("a BrokerChange waits for nothing")
 		}
-		if v.InOrder != nil {
+		if v.FailuresFirst != nil {
 			w.fail("a BrokerChange that waits is given failures to handle")
 		}
 		return
@@ -180,7 +180,7 @@ func (w *world) handleBrokerChange() {
 	if w.failover.seen {
 		w.pass("the failover", w.failover, len(remaining))
 	}
-	w.checkOrder(v.InOrder, hasWaited, gone, remaining)
+	w.checkOrder(v.FailuresFirst, hasWaited, gone, remaining)
 	w.ResumeFailover()
 	w.failures, w.failover = nil, sighting{}
 	for _, b := range gone {
@@ -202,7 +202,7 @@ func (w *world) checkOrder(inOrder [][]kafka.Broker, hasWaited bool, gone, remai
 	}
 	got := slicesx.Map(inOrder, idsOf)
 	if (inOrder == nil) != (want == nil) || !slices.EqualFunc(got, want, slices.Equal) {
-		w.fail("InOrder is %v, want %v", got, want)
+		w.fail("FailuresFirst is %v, want %v", got, want)
 	}
 }
 

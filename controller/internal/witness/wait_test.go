@@ -71,7 +71,7 @@ func TestWhenNoWitnessIsNeeded(t *testing.T) {
 		if passed, _ := fresh().allows(shrink(1)); (passed == 0) != tc.needed {
 			t.Errorf("%s: %d requests have passed", tc.name, passed)
 		}
-		if v, _ := fresh().brokerChange(1); v.Waits != tc.needed || v.InOrder != nil {
+		if v, _ := fresh().brokerChange(1); v.Waits != tc.needed || v.FailuresFirst != nil {
 			t.Errorf("%s: a failure has the verdict %+v", tc.name, v)
 		}
 	}
