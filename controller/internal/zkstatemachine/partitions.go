@@ -52,9 +52,6 @@ type Changed struct {
 	Failures []statemachine.Failure
 }
 
-// NoElection is the strategy for a change of state that elects nobody.
-const NoElection = statemachine.OfflineElection
-
 // InitializePartitionState gives every partition its first state (spec/controller.md §4.5).
 func (sm *PartitionStateMachine) InitializePartitionState() {
 	sm.State.EachPartition(func(p *statemachine.Partition) {
@@ -73,6 +70,13 @@ func (sm *PartitionStateMachine) InitializePartitionState() {
 // plan, write, settle, commit, send (spec/controller.md §4.2, §4.6).
 func (sm *PartitionStateMachine) HandleStateChanges(ctx context.Context, ps []*statemachine.Partition, to statemachine.PartitionState, s statemachine.Strategy) (Changed, error) {
 	return sm.tryStateChanges(ctx, ps, to, s, zkclient.MaxRetries)
+}
+
+// HandleStateChangesWithoutElection is Kafka's handleStateChanges without a strategy, for any state but OnlinePartition.
+func (sm *PartitionStateMachine) HandleStateChangesWithoutElection(ctx context.Context, ps []*statemachine.Partition, to statemachine.PartitionState) error {
+	var unused statemachine.Strategy // only a change to OnlinePartition elects
+	_, err := sm.HandleStateChanges(ctx, ps, to, unused)
+	return err
 }
 
 // tryStateChanges is HandleStateChanges with a limit on the writes that may conflict.
