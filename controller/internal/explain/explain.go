@@ -1,6 +1,6 @@
 // Package explain tells users why the controller does not do what they may expect: typos in znodes, brokers' refusals,
 // unusable deletion markers, and work that waits for a broker. Kafka's controller passes over most of these without a
-// word. The package only reports, and changes no decision.
+// word. The package only reports, and changes no decision. [Reporters] joins it with all else that only reports.
 package explain
 
 import (

@@ -10,14 +10,13 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/explain"
 	"github.com/zkcontroller/zkcontroller/controller/internal/outbox"
 	"github.com/zkcontroller/zkcontroller/controller/internal/record"
 	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
-	"github.com/zkcontroller/zkcontroller/controller/internal/statelog"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -40,11 +39,7 @@ type CreatorDeps struct {
 	ReplicaStateMachine   *zkstatemachine.ReplicaStateMachine
 	TopicWatches          *Watches
 
-	Log       logrus.FieldLogger
-	Repeats   *logging.Repeats
-	StateLog  *statelog.Logger
-	LeaderLog *statelog.Leaders
-	Recorder  *record.Recorder
+	explain.Reporters
 }
 
 // NewCreator returns the Creator of a term.

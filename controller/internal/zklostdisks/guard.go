@@ -7,9 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/explain"
 	"github.com/zkcontroller/zkcontroller/controller/internal/lostdisks"
-	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
-	"github.com/zkcontroller/zkcontroller/controller/internal/record"
 	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
 	"github.com/zkcontroller/zkcontroller/controller/internal/timers"
 	"github.com/zkcontroller/zkcontroller/controller/internal/witness"
@@ -43,8 +42,7 @@ type Deps struct {
 	LostDisks             *lostdisks.Inquiry
 	Unaskable             *lostdisks.Unaskable
 
-	Problems *problem.Reporter
-	Recorder *record.Recorder
+	explain.Reporters
 }
 
 // New returns the Guard of a term.

@@ -3,17 +3,12 @@ package zkreassign
 import (
 	"time"
 
-	"github.com/sirupsen/logrus"
-
 	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
 	"github.com/zkcontroller/zkcontroller/controller/internal/edits"
 	"github.com/zkcontroller/zkcontroller/controller/internal/explain"
 	"github.com/zkcontroller/zkcontroller/controller/internal/lostdisks"
 	"github.com/zkcontroller/zkcontroller/controller/internal/outbox"
-	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
-	"github.com/zkcontroller/zkcontroller/controller/internal/record"
 	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
-	"github.com/zkcontroller/zkcontroller/controller/internal/statelog"
 	"github.com/zkcontroller/zkcontroller/controller/internal/timers"
 	"github.com/zkcontroller/zkcontroller/controller/internal/topicnodes"
 	"github.com/zkcontroller/zkcontroller/controller/internal/witness"
@@ -23,7 +18,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/notes"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -63,13 +57,7 @@ type Deps struct {
 	LostDisks             *lostdisks.Inquiry
 	Damage                *damage.Znodes
 
-	Log       logrus.FieldLogger
-	Repeats   *logging.Repeats
-	Problems  *problem.Reporter
-	Explain   *explain.Explainer
-	StateLog  *statelog.Logger
-	LeaderLog *statelog.Leaders
-	Recorder  *record.Recorder
+	explain.Reporters
 }
 
 // New returns the Manager of a term.

@@ -9,10 +9,10 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
 	"github.com/zkcontroller/zkcontroller/controller/internal/dynconfig"
+	"github.com/zkcontroller/zkcontroller/controller/internal/explain"
 	"github.com/zkcontroller/zkcontroller/controller/internal/outbox"
 	"github.com/zkcontroller/zkcontroller/controller/internal/record"
 	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
-	"github.com/zkcontroller/zkcontroller/controller/internal/statelog"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/demotion"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
@@ -37,8 +37,7 @@ type PartitionDeps struct {
 	Demotions           *demotion.Tracker
 	Damage              *damage.Znodes
 
-	StateLog  *statelog.Logger
-	LeaderLog *statelog.Leaders
+	explain.Reporters
 }
 
 // NewPartitionStateMachine returns the PartitionStateMachine of a term.
