@@ -100,6 +100,20 @@ func (k *Tools) read(out io.Reader) {
 // and whether the exit code was 0.
 func (k *Tools) Run(t testing.TB, stdin, class string, args ...string) (output string, ok bool) {
 	t.Helper()
+	r := k.Call(t, stdin, class, args...)
+	return r.Output, r.Code == 0
+}
+
+// ToolResult is how a command has ended.
+type ToolResult struct {
+	Code   int
+	Stdout string
+	Output string // standard output and error together
+}
+
+// Call is like Run, for a test that needs the exit code or standard output alone.
+func (k *Tools) Call(t testing.TB, stdin, class string, args ...string) ToolResult {
+	t.Helper()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.number++
@@ -119,15 +133,17 @@ func (k *Tools) Run(t testing.TB, stdin, class string, args ...string) (output s
 			if open && words[0] != number { // of a command that timed out
 				continue
 			}
-			if len(words) != 3 {
+			if len(words) != 4 {
 				t.Fatalf("%s: no answer: %q\n%s", command, answer, &k.stderr)
 			}
-			out, err := base64.StdEncoding.DecodeString(words[2])
-			if err != nil {
+			code, codeErr := strconv.Atoi(words[1])
+			output, outputErr := base64.StdEncoding.DecodeString(words[2])
+			stdout, stdoutErr := base64.StdEncoding.DecodeString(words[3])
+			if err := cmp.Or(codeErr, outputErr, stdoutErr); err != nil {
 				t.Fatal(err)
 			}
 			t.Logf("%5d ms, exit code %s: %s", time.Since(begin).Milliseconds(), words[1], command)
-			return string(out), words[1] == "0"
+			return ToolResult{Code: code, Stdout: string(stdout), Output: string(output)}
 		case <-timeout:
 			t.Fatalf("%s: not within %v", command, toolTimeout)
 		}

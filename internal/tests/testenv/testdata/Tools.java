@@ -13,7 +13,7 @@ import org.apache.kafka.common.utils.Exit;
  * A line of standard input is a command: its number, its class, its standard input
  * and its arguments, all but the number in Base64, with blanks between. The answer is
  * a line: the number, the exit code, and in Base64 all that it printed to standard
- * output and error.
+ * output and error, and then what it printed to standard output alone.
  */
 public class Tools {
     /** What commands print; they may have kept System.out from before. */
@@ -40,9 +40,15 @@ public class Tools {
         PrintStream answers = System.out;
         BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
         Printed printed = new Printed();
-        PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
+        Printed stdout = new Printed();
+        OutputStream toBoth = new OutputStream() {
+            @Override public void write(int b) { printed.write(b); stdout.write(b); }
+
+            @Override public void write(byte[] b, int off, int len) { printed.write(b, off, len); stdout.write(b, off, len); }
+        };
+        PrintStream out = new PrintStream(toBoth, true, StandardCharsets.UTF_8);
         System.setOut(out);
-        System.setErr(out);
+        System.setErr(new PrintStream(printed, true, StandardCharsets.UTF_8));
         Exit.setExitProcedure(Tools::exit);
         Exit.setHaltProcedure(Tools::exit);
         Exit.setShutdownHookAdder((name, hook) -> hooks.add(hook));
@@ -53,10 +59,12 @@ public class Tools {
             for (int i = 0; i < argv.length; i++) argv[i] = new String(decode(words[i + 3]), StandardCharsets.UTF_8);
             int code = run(new String(decode(words[1]), StandardCharsets.UTF_8), argv);
             out.flush();
-            answers.println(words[0] + " " + code + " " + Base64.getEncoder().encodeToString(printed.take()));
+            answers.println(words[0] + " " + code + " " + encode(printed.take()) + " " + encode(stdout.take()));
             answers.flush();
         }
     }
+
+    static String encode(byte[] text) { return Base64.getEncoder().encodeToString(text); }
 
     /** A word that is empty is written "-". */
     static byte[] decode(String word) { return word.equals("-") ? new byte[0] : Base64.getDecoder().decode(word); }
