@@ -1,0 +1,96 @@
+package doctor
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// A broker that comes back with an empty disk leads if it was the last member of the ISR. Each follower that starts then
+// truncates its log and joins that ISR, so a follower that is still down may have the last copy. This file has the signs
+// of that. An empty log alone is none, since many partitions never get a record.
+
+// cameBackEmpty reports whether the ISR of an empty partition seems to have lost what it had when a follower left.
+func (o *outcome) cameBackEmpty(p partition, leader, follower kafka.BrokerID) bool {
+	if !p.inSync(leader) || !o.wholeISRRestarted(p) {
+		return false
+	}
+	if _, known := o.leftBehind[follower]; !known {
+		o.leftBehind[follower] = o.whatIsLeftOf(follower)
+	}
+	left := o.leftBehind[follower]
+	emptied := func(id kafka.BrokerID) bool { return left.aloneSinceStart[id] && !left.aloneWithRecords[id] }
+	othersMayHaveJoined := len(p.Replicas) > 2
+	nothingLeft := othersMayHaveJoined && !left.anyRecords
+	return nothingLeft || slices.ContainsFunc(p.isr(), emptied)
+}
+
+// remainder is what the live brokers have of a stopped broker's partitions.
+//
+// Once a second replica has joined, an ISR looks as it does after a rolling restart. So it is a sign only if no record is
+// left at all, or if a member is still alone in other ISRs, and has no record there.
+type remainder struct {
+	anyRecords       bool
+	aloneSinceStart  map[kafka.BrokerID]bool // in some ISR
+	aloneWithRecords map[kafka.BrokerID]bool
+}
+
+func (c *check) whatIsLeftOf(stopped kafka.BrokerID) remainder {
+	left := remainder{aloneSinceStart: map[kafka.BrokerID]bool{}, aloneWithRecords: map[kafka.BrokerID]bool{}}
+	for _, p := range c.exposure().onBroker[stopped] {
+		for _, id := range p.brokers() {
+			if c.aloneSinceStart(p, id) {
+				left.aloneSinceStart[id] = true
+			}
+			if c.logOf(p, id) != someRecords {
+				continue
+			}
+			left.anyRecords = true
+			if slices.Equal(p.isr(), ids{id}) {
+				left.aloneWithRecords[id] = true
+			}
+		}
+	}
+	return left
+}
+
+// wholeISRRestarted reports whether each member of the ISR has registered since the partition was created.
+func (f *facts) wholeISRRestarted(p partition) bool {
+	return !slices.ContainsFunc(p.isr(), func(id kafka.BrokerID) bool {
+		b := f.cluster.Broker(id)
+		return b == nil || b.Stat.Czxid <= p.State.Stat.Czxid
+	})
+}
+
+// aloneSinceStart reports whether a leader has restarted, and no follower has been in sync with it since. Only its logs
+// can show whether it still has the disks that it had when its followers left.
+func (f *facts) aloneSinceStart(p partition, leader kafka.BrokerID) bool {
+	const electedAtStart = time.Minute
+	if !slices.Equal(p.isr(), ids{leader}) || !f.wholeISRRestarted(p) {
+		return false
+	}
+	return p.State.Stat.Mtime-f.cluster.Broker(leader).Stat.Mtime <= electedAtStart.Milliseconds()
+}
+
+// emptiedBrokers returns the working brokers whose answers suggest that they have lost what a stopped follower may have.
+func (c *check) emptiedBrokers(risks []risk) ids {
+	behindConsumers := c.leadersBehindConsumers()
+	emptied := slicesx.Filter(risks, func(r risk) bool {
+		lacksRecords := behindConsumers[r.leader] || c.logOf(r.partition, r.leader).nothing()
+		return r.kind == mayHaveMore && r.leader == r.Leader() && lacksRecords && slices.ContainsFunc(r.holders, c.absent)
+	})
+	return slicesx.SortedSet(slicesx.Map(emptied, c.firstToReturn))
+}
+
+// firstToReturn returns the member of the ISR that the others have copied. One of those may lead by now.
+func (f *facts) firstToReturn(r risk) kafka.BrokerID {
+	if !r.inSync(r.leader) || !f.wholeISRRestarted(r.partition) {
+		return r.leader
+	}
+	return slices.MinFunc(r.isr(), func(a, b kafka.BrokerID) int {
+		return cmp.Compare(f.cluster.Broker(a).Stat.Czxid, f.cluster.Broker(b).Stat.Czxid)
+	})
+}
