@@ -54,7 +54,7 @@ var (
 	number      = regexp.MustCompile(`^\d+ `)
 	leftToAll   = regexp.MustCompile(`add all for the steps|all prints (the|\d+) command`)
 	checkWords  = map[report.CheckKind]*regexp.Regexp{
-		report.HasFolders:  regexp.MustCompile(`still ha(s|ve) (its|their) (partition )?folders.* with the records that (it|they) had .* do not (re)?start`),
+		report.HasFolders:  regexp.MustCompile(`still ha(s|ve) (its|their) records .* do not (re)?start`),
 		report.HasRecords:  regexp.MustCompile(`no other replica has later records|find out whether|go on only if|it has no folder of`),
 		report.SaveFolders: regexp.MustCompile(`copy (the|any|all) (stray |partition )?folders|keep the folders`),
 		report.Repaired:    regexp.MustCompile(`repair every|finish the earlier steps`),

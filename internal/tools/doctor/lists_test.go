@@ -19,7 +19,7 @@ func TestListsToActOnAreNotCut(t *testing.T) {
 		}
 		return g
 	}
-	expectText(t, mustCheck(t, wide(ids{11, 15}, -1, 15).Tree, Options{}), "still has its folders of "+all)
+	expectText(t, mustCheck(t, wide(ids{11, 15}, -1, 15).Tree, Options{}), "still has its records of "+all)
 	expectText(t, mustCheck(t, wide(ids{15}, -1, 15).Tree, Options{}), "move its folders of "+all)
 
 	g, o := wide(ids{11, 15}, 11, 11), Options{}
