@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -76,6 +78,23 @@ func TestLastErrorOfAServerIsInItsJSONLog(t *testing.T) {
 				t.Errorf("the error is printed twice:\n%s", text)
 			}
 		})
+	}
+}
+
+// lastWrite keeps what a reader gets who is far behind when a server ends.
+type lastWrite struct{ text string }
+
+func (w *lastWrite) Write(p []byte) (int, error) {
+	w.text = string(p)
+	return len(p), nil
+}
+
+func TestBothLinesOfTheLastErrorAreOneWrite(t *testing.T) {
+	t.Parallel()
+	var stderr lastWrite
+	_ = execute(t.Context(), strings.Fields("run --log-format json --unknown"), &cmdutil.Streams{Out: io.Discard, Err: &stderr})
+	if logged, plain, _ := strings.Cut(stderr.text, "\n"); !strings.Contains(logged, `"msg":"exiting"`) || !strings.HasPrefix(plain, "zkcontroller: ") {
+		t.Errorf("the last write is %q", stderr.text)
 	}
 }
 

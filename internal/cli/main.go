@@ -13,7 +13,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/cli/servecmd"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
 
 // Main runs the command in os.Args and returns its exit code.
@@ -28,13 +27,10 @@ func Main() int {
 	streams := &cmdutil.Streams{Out: os.Stdout, Err: os.Stderr}
 	defer streams.Flush()
 	err := execute(context.WithValue(ctx, cmdutil.RouterKey{}, router), os.Args[1:], streams)
-	if err != nil && !errors.Is(err, cmdutil.ErrSilent) {
-		fmt.Fprintln(streams.Err, "zkcontroller:", report.ErrorText(err))
-	}
 	return cmdutil.ExitCode(err)
 }
 
-// execute runs one command line. cmdutil.ExitCode maps its error to an exit code.
+// execute runs one command line, and prints its error. cmdutil.ExitCode maps that to an exit code.
 func execute(ctx context.Context, args []string, streams *cmdutil.Streams) (err error) {
 	root := rootCommand()
 	root.SetArgs(args)
@@ -50,7 +46,7 @@ func execute(ctx context.Context, args []string, streams *cmdutil.Streams) (err 
 		servecmd.UseDevCredentials(cmd)
 	}
 	cmd, err := root.ExecuteContextC(ctx)
-	defer func() { cmdutil.LogLastError(cmd, err) }()
+	defer func() { cmdutil.PrintLastError(streams.Err, cmd, err) }()
 	switch {
 	case err == nil:
 		return nil

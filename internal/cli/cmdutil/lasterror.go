@@ -3,6 +3,8 @@ package cmdutil
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"io"
 	"os"
 	"strings"
 	"time"
@@ -20,9 +22,20 @@ func jsonFormatter() logrus.Formatter {
 	return &logrus.JSONFormatter{TimestampFormat: time.RFC3339Nano, DisableHTMLEscape: true}
 }
 
-// LogLastError logs the error that ends a server whose log is JSON. A log collector may drop the plain line that follows.
-func LogLastError(cmd *cobra.Command, err error) {
-	if err == nil || errors.Is(err, ErrSilent) || cmd.Annotations[Serving] == "" {
+// PrintLastError prints the error that ends the program. It takes one write, because a slow reader gets only the last.
+func PrintLastError(w io.Writer, cmd *cobra.Command, err error) {
+	if err == nil || errors.Is(err, ErrSilent) {
+		return
+	}
+	var text strings.Builder
+	logLastError(&text, cmd, err)
+	fmt.Fprintln(&text, "zkcontroller:", report.ErrorText(err))
+	fmt.Fprint(w, text.String())
+}
+
+// logLastError logs the error of a server whose log is JSON. A log collector may drop the plain line that follows.
+func logLastError(w io.Writer, cmd *cobra.Command, err error) {
+	if cmd.Annotations[Serving] == "" {
 		return
 	}
 	// The error may be in the configuration itself. Only the flag and the variable are known then.
@@ -31,7 +44,7 @@ func LogLastError(cmd *cobra.Command, err error) {
 		return
 	}
 	log := logrus.New()
-	log.SetOutput(cmd.ErrOrStderr())
+	log.SetOutput(w)
 	log.SetFormatter(jsonFormatter())
 	log.WithFields(logrus.Fields{logrus.ErrorKey: report.ErrorText(err), "exit_code": ExitCode(err)}).Error("exiting")
 }
