@@ -1,6 +1,21 @@
 package dashboard
 
-import "testing"
+import (
+	"regexp"
+	"testing"
+	"time"
+)
+
+// The tests in a browser show what the page does when that time is over.
+func TestThePageWaitsForTwoHeartbeats(t *testing.T) {
+	found := regexp.MustCompile(`const silenceLimit = (\d+);`).FindStringSubmatch(asset("live.js"))
+	if found == nil {
+		t.Fatal("live.js would wait forever for a silent server")
+	}
+	if limit, err := time.ParseDuration(found[1] + "ms"); err != nil || limit <= 2*heartbeat || limit > 3*heartbeat {
+		t.Errorf("live.js waits %s ms, and the server sends a heartbeat every %v", found[1], heartbeat)
+	}
+}
 
 func TestAPageIsRenderedOnceForABeat(t *testing.T) {
 	var b beats

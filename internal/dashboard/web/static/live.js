@@ -5,6 +5,7 @@ import { local, localize } from "./times.js";
 const button = document.getElementById("pause");
 const banner = /** @type {HTMLElement} */ (document.getElementById("connection"));
 const parser = new DOMParser();
+const silenceLimit = 35000; // ms; more than two of the server's heartbeats
 
 /** @type {EventSource | undefined} */
 let stream;
@@ -13,6 +14,7 @@ let fetching;
 let stale = false;
 let paused = false;
 let retry = 0;
+let silence = 0;
 /** @type {(page: Document) => void} */
 let prepare = () => {};
 
@@ -109,9 +111,9 @@ function label() {
   button.setAttribute("aria-pressed", String(paused));
 }
 
-function outOfDate(why = "the connection to zkcontroller was lost") {
+function outOfDate(why = "the connection to zkcontroller was lost", since = new Date()) {
   if (banner.hidden) {
-    banner.textContent = `This page has been out of date since ${local(new Date())}: ${why}. What you see is the last known state; the page keeps trying.`;
+    banner.textContent = `This page has been out of date since ${local(since)}: ${why}. What you see is the last known state; the page keeps trying.`;
     banner.hidden = false;
   }
   label();
@@ -119,8 +121,20 @@ function outOfDate(why = "the connection to zkcontroller was lost") {
   retry = setTimeout(connect, 1000); // the browser itself gives up after some kinds of error
 }
 
+// A server that is suspended, or behind a dead network, closes no connection.
+function expectBeat() {
+  const since = new Date();
+  clearTimeout(silence);
+  silence = setTimeout(() => {
+    stale = false;
+    fetching?.abort(); // it may never end, and would hold up all later ones
+    outOfDate("zkcontroller does not answer", since);
+  }, silenceLimit);
+}
+
 function disconnect() {
   clearTimeout(retry);
+  clearTimeout(silence);
   stream?.close();
   stream = undefined;
 }
@@ -131,7 +145,9 @@ function connect() {
   if (paused || document.hidden) return;
   stream = new EventSource("/api/v1/stream?events=false");
   let beats = 0; // the first is only the greeting, and a shared page could then be older than the one that is shown
+  expectBeat();
   stream.addEventListener("state", () => {
+    expectBeat();
     if (fetching) stale = true;
     else load(undefined, beats > 0);
     beats++;

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/page"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
@@ -57,6 +58,51 @@ func TestPageGoesOnAfterABrokenStream(t *testing.T) {
 	}
 	if p.count("details[open]") != 1 || p.count(opened+" details[open]") != 1 || eval[string](p, `document.getElementById("filter").value`) != "-0" {
 		t.Error("the opened line or the typed filter is lost")
+	}
+}
+
+// heldTimers keeps the page's timers of over half a minute from running until the test calls elapse.
+const heldTimers = `{
+	const [set, clear] = [setTimeout, clearTimeout];
+	window.held = new Map();
+	window.lastHeld = 0;
+	window.setTimeout = (f, ms) => (ms > 30000 ? (held.set(--lastHeld, f), lastHeld) : set(f, ms));
+	window.clearTimeout = (id) => held.delete(id) || clear(id);
+	window.elapse = () => [...held].map(([id, f]) => (held.delete(id), f())).length;
+}`
+
+// A suspended server keeps its connections open, and sends nothing.
+func TestPageOfASilentServerSaysSo(t *testing.T) {
+	t.Parallel()
+	dev := startDev(t, "--topic", "orders:3:2")
+	proxy := testenv.NewProxy(t, dev.host)
+	p := newTab(t, proxy.Addr())
+	p.watch.excuse("net::ERR_")
+	call(p, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: heldTimers})
+	p.visit("/")
+	p.seesWell(3)
+	first := eval[int](p, "lastHeld")
+	dev.createTopic("later", "1:3")
+	before := p.seesWell(4)
+	if !eval[bool](p, "held.size === 1 && lastHeld < %s", first) {
+		t.Fatal("a message of the server must replace the one timer")
+	}
+
+	proxy.Hold(testenv.Down)
+	dev.fault("kill", 2)
+	if label := eval[string](p, `elapse(), document.getElementById("pause").textContent`); label != "Out of date" {
+		t.Fatalf("the button says %s", label)
+	}
+	p.untilText("#connection", "zkcontroller does not answer")
+	p.screenshot("silent")
+	p.until("held.size === 1") // the next attempt is limited too
+
+	proxy.Release()
+	p.untilText("button#pause", "Live")
+	p.sees("the missed change", func(s screen) bool { return len(s.Dead) == 1 && len(s.Rows) == len(before.Rows) })
+	p.click("button#pause")
+	if eval[int](p, "elapse()") > 0 || p.text("#connection") != "" {
+		t.Error("a paused page expects heartbeats, or the banner stays")
 	}
 }
 
