@@ -42,7 +42,7 @@ func brokerActions() []action {
 		fault("pause", "Pause a broker", "It stays alive but stops copying from leaders. Where records arrive, it falls behind and leaves the ISR."),
 		fault("resume", "Resume a broker", "It copies at full speed again, catches up and rejoins the ISRs."),
 		fault("slow", "Slow a broker down", "It copies from leaders with a delay, and producers with acks=all wait for it.",
-			Field{Name: "delay_ms", Label: "Delay in ms", Kind: "number", Default: "2000", Help: "A delay above replica.lag.time.max.ms keeps it out of the ISR."}),
+			Field{Name: "delay_ms", Label: "Delay in ms", Kind: "number", Default: "2000", Help: "Above half of replica.lag.time.max.ms, it can leave the ISR."}),
 	}
 }
 

@@ -46,7 +46,9 @@ func (v *session) planFault(ctx context.Context, f *form) (*Plan, error) {
 	p := v.faultPlan(r)
 	p.Title, p.Says = strings.Replace(f.action.Title, "a broker", fmt.Sprintf("broker %d", r.Broker), 1), f.action.Explains
 	switch r.Op {
-	case "pause", "slow":
+	case "slow":
+		p.Note = slowNote(time.Duration(r.DelayMS)*time.Millisecond, v.LagTime())
+	case "pause":
 		p.Note = fmt.Sprintf("A follower leaves the ISR only if it lacks records, so write some. The leader then removes it after %g to %g s; \"dev --lag-time 3s\" shortens that.",
 			v.LagTime().Seconds(), (v.LagTime() * 3 / 2).Seconds())
 	case "kill", "crash":
@@ -57,6 +59,17 @@ func (v *session) planFault(ctx context.Context, f *form) (*Plan, error) {
 		}
 	}
 	return p, nil
+}
+
+// slowNote says what a delay does to the ISR. While records arrive, a fetch shows only that the follower has what the
+// leader had at the fetch before. So the time since it last caught up grows to twice the delay.
+func slowNote(delay, lagTime time.Duration) string {
+	if 2*delay < lagTime {
+		return fmt.Sprintf("With this delay it stays in the ISR. To see it leave, give more than %d ms, which is half the lag time; \"dev --lag-time 3s\" shortens that.",
+			(lagTime / 2).Milliseconds())
+	}
+	return fmt.Sprintf("A follower leaves the ISR only if it lacks records, so keep writing. The leader can then remove it after %g s or more, and it may rejoin and leave again.",
+		lagTime.Seconds())
 }
 
 func (v *session) faultPlan(r brokers.FaultRequest) *Plan {

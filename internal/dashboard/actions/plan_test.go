@@ -3,6 +3,7 @@ package actions_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/url"
 	"reflect"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -66,6 +68,34 @@ func TestMistakesAreExplained(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestSlowingPromisesWhatHappens(t *testing.T) {
+	const lagTime = 3 * time.Second
+	for delay, leaves := range map[string]bool{"1400": false, "2000": true, "4000": true} {
+		synctest.Test(t, func(t *testing.T) {
+			r := inMemory(t, "2.6", lagTime)
+			r.do("create-topic", "topic=orders&partitions=1&replication=3")
+			tp := kafka.TopicPartition{Topic: "orders"}
+			testenv.Eventually(r, "the first leader", func() bool { _, ok := r.cluster.Leadership(tp); return ok })
+			r.check(r.cluster.Ready(t.Context()))
+			first, _ := r.cluster.Leadership(tp)
+			form := fmt.Sprintf("broker=%d&delay_ms=%s", first.ISR[1], delay)
+			if note := r.plan("slow", form).Note; strings.Contains(note, "stays in the ISR") == leaves {
+				t.Errorf("%s ms: %s", delay, note)
+			}
+			r.do("slow", form)
+			r.do("load", "topic=orders&rate=10&acks=1")
+			left := false
+			for began := time.Now(); time.Since(began) < 10*lagTime; time.Sleep(50 * time.Millisecond) {
+				now, _ := r.cluster.Leadership(tp)
+				left = left || len(now.ISR) < len(first.ISR)
+			}
+			if left != leaves {
+				t.Errorf("%s ms: the follower left the ISR: %t", delay, left)
+			}
+		})
+	}
 }
 
 func TestPreviewIsWhatIsWritten(t *testing.T) {
