@@ -115,3 +115,31 @@ func TestFaultWarnsOfPartitionsThatItMisses(t *testing.T) {
 		}
 	}
 }
+
+func TestFaultNamesBounceForADeletedRegistration(t *testing.T) {
+	lines, end := runDev(t, "--admin", "0")
+	defer end()
+	exportAsPrinted(t, nextMatch(t, lines, "^  export .*"))
+	nextMatch(t, lines, "^Ready in ")
+	expect := func(line string, code int, want string) {
+		t.Helper()
+		var stderr strings.Builder
+		err := execute(t.Context(), strings.Fields(line), &cmdutil.Streams{Out: io.Discard, Err: &stderr})
+		if cmdutil.ExitCode(err) != code || stderr.String() != want {
+			t.Errorf("%s: %v, and %q; want exit code %d, and %q", line, err, &stderr, code, want)
+		}
+	}
+	const advice = ` is up, but /brokers/ids/3 was deleted; run "fault bounce 3" to register it again` + "\n"
+	printedBy(t, "zk", "delete", "/brokers/ids/3", "--yes", "--force")
+	expect("fault start 3", 1, "zkcontroller: broker 3: start: the broker"+advice)
+	expect("fault mend 3", 0, "warning: broker 3"+advice)
+	expect("fault heal", 0, "warning: broker 3"+advice)
+	expect("fault mend 2", 0, "")
+
+	expect("fault bounce 3", 0, "")
+	expect("fault start 3", 1, "zkcontroller: broker 3: start: the broker is up\n")
+	for _, fault := range []string{"kill", "cut-zookeeper", "expire-session"} {
+		expect("fault "+fault+" 3", 0, "")
+		expect("fault heal", 0, "")
+	}
+}
