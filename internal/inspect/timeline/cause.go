@@ -50,7 +50,26 @@ func (e *Event) Reason() string {
 		request := strings.TrimPrefix(strings.TrimSuffix(e.Name, "ResponseReceived"), "TopicDeletion")
 		return fmt.Sprintf("broker %d answered %s", e.Brokers[0], request)
 	}
-	return cmp.Or(e.whatHappened(theCluster), byName[e.Name].words, e.Trigger(), e.Name)
+	return cmp.Or(e.whatHappened(theCluster), e.removal(), byName[e.Name].words, e.Trigger(), e.Name)
+}
+
+// removal returns which znode was deleted, or "". A deletion queues the same event as a request does, whose words
+// would be false for it.
+func (e *Event) removal() string {
+	c := e.Cause
+	if c == nil {
+		return ""
+	}
+	i := slices.IndexFunc(e.Values, func(v Value) bool { return v.Path == c.Path })
+	isBack := i >= 0 && !e.Values[i].Missing
+	isEmpty := i >= 0 && e.Values[i].Listed && e.Values[i].Count == 0
+	switch {
+	case c.Notice == "deleted" && !isBack:
+		return e.Trigger()
+	case c.Notice == "children" && isEmpty:
+		return "a child of " + c.Path + " was deleted"
+	}
+	return ""
 }
 
 // ReasonFor is Reason for one of the event's decisions.
