@@ -20,8 +20,8 @@ removes the replication throttles of the plan's topics and of all brokers, as
 Kafka's tool does, and lists them on standard error.
 
 It asks the brokers how much is left to copy. It warns if a throttle would need
-over a day for that; only --zookeeper shows the rates. With --wait, it also warns
-if it measures no progress or too little, and keeps waiting.`,
+over a day for that; only --zookeeper shows the rates. With --wait, it also
+warns if it measures no progress or too little, and keeps waiting.`,
 		Example: "  zkcontroller reassign verify plan.json --wait --zookeeper localhost:2181",
 	}
 	f := cmd.Flags()

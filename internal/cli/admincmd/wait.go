@@ -26,13 +26,13 @@ func waitCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "wait [--broker N]", Short: "Wait until all replicas, or those of one broker, are in sync", Args: cobra.NoArgs,
 		Long: `Wait until all replicas are in sync, or until one broker is registered and in
-all its ISRs. The exit code is 0 then, and 3 if --timeout passes first.
-If copying makes no progress or would need over a day, it warns and keeps waiting.
+all its ISRs. The exit code is 0 then, and 3 if --timeout passes first. If
+copying makes no progress or would need over a day, it warns and keeps waiting.
 
 A broker that was just killed is still registered and in its ISRs, so the
-brokers must also answer, and agree with ZooKeeper or each other. If this machine
-can reach only ZooKeeper, give --session-timeout. During a migration to KRaft,
-use --bootstrap-server.
+brokers must also answer, and agree with ZooKeeper or each other. If this
+machine can reach only ZooKeeper, give --session-timeout. During a migration to
+KRaft, use --bootstrap-server.
 
 Without --timeout, a ZooKeeper that is not running yet ends the wait: at once
 on a terminal, and after zookeeper.connection.timeout.ms (18s) in a script.`,

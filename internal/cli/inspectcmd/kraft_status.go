@@ -25,9 +25,9 @@ func kraftStatusCommand() *cobra.Command {
 	k := &kraftStatus{doctorFlags: doctorFlags{failOn: report.Error, confirm: defaultConfirm, from: &cmdutil.Source{Access: cmdutil.AnyChroot}}}
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show how far the migration has come, and the next step", Args: cobra.NoArgs, RunE: k.run,
-		Long: cmdutil.Experimental + `Show the phase of the migration to KRaft, the mode of each broker and controller,
-and the next step with its commands. The last lines answer "may I finalize?",
-with yes only if every server has confirmed what that needs.
+		Long: cmdutil.Experimental + `Show the phase of the migration to KRaft, the mode of each broker and
+controller, and the next step with its commands. The last lines answer
+"may I finalize?", with yes only if every server has confirmed what that needs.
 
 It reads ZooKeeper and asks the brokers and controllers; it never writes. Give
 --bootstrap-server several brokers: those in KRaft mode are not in ZooKeeper.

@@ -98,7 +98,7 @@ func operationsTopic() *cobra.Command {
 	return &cobra.Command{Use: "operations", Short: "All operations of fault",
 		Long: "On brokers and the cluster:\n" + faultOpsTable(onCluster) +
 			"\nOn clients' requests, where BROKER may be all:\n" + faultOpsTable(onRequests) +
-			"\n\"zkcontroller fault OP --help\" has the flags of one. See docs/reference/faults.md."}
+			"\n\"zkcontroller fault OP --help\" has the flags of one.\nSee docs/reference/faults.md."}
 }
 
 // faultOpsTable has a line for each operation, with what it does.
