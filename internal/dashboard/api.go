@@ -51,7 +51,7 @@ func (s *Server) clusterJSON(q *request) (any, error) {
 	sorted.Conclude(report.Never) // errors first, as in doctor's JSON
 	v.Findings = sorted.Findings
 	err := s.look(q, func(now sight) error {
-		v.Summary, v.Health, v.Brokers, v.Standby, v.Lost = now.Summary, now.Health(v.Findings), s.brokersJSON(now), s.standby(now), now.lost.UTC()
+		v.Summary, v.Health, v.Brokers, v.Standby, v.Lost = now.Summary, now.HealthJSON(v.Findings), s.brokersJSON(now), s.standby(now), now.lost.UTC()
 		return nil
 	})
 	return v, err

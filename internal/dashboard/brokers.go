@@ -25,14 +25,17 @@ type brokerJSON struct {
 type brokerView struct {
 	links
 	brokerJSON
-	Down    bool
-	Flaw    string // of its registration: ignored, unreadable or ""
-	Buttons bool
+	Down     bool
+	Stranger bool   // it is Down, but the id may be a typo
+	Flaw     string // of its registration: ignored, unreadable or ""
+	Buttons  bool
 }
 
 // Trouble says what is wrong with the broker itself, or returns "".
 func (b brokerView) Trouble() string {
 	switch {
+	case b.Stranger:
+		return cmp.Or(b.Flaw, overview.Unregistered.Words())
 	case b.Flaw != "" || b.Down:
 		return cmp.Or(b.Flaw, "down")
 	case b.BrokerState == nil:
@@ -48,7 +51,7 @@ func (b brokerView) Trouble() string {
 }
 
 // Unwell reports whether there is more to say than that the broker is up or down.
-func (b brokerView) Unwell() bool { return b.Trouble() != "" && b.Trouble() != "down" }
+func (b brokerView) Unwell() bool { return b.Flaw != "" || (!b.Down && b.Trouble() != "") }
 
 // Tone returns the role whose colors the broker's tile has.
 func (b brokerView) Tone() string {
@@ -127,6 +130,7 @@ func (s *Server) brokerViews(q *request, now sight) (all []brokerView) {
 	for _, b := range brokers {
 		emulated := b.BrokerState != nil
 		v := brokerView{links: q.links, brokerJSON: b, Down: now.Down(b.ID) && !(emulated && b.CutOff), Buttons: emulated && s.o.Actions != nil}
+		v.Stranger = v.Down && now.Stranger(b.ID)
 		if ignored[zkpaths.BrokerPath(b.ID)] {
 			v.Flaw = "ignored"
 		} else if b.Unreadable {

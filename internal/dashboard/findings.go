@@ -118,7 +118,7 @@ func (s *seenBrokers) add(c *zkmeta.Cluster, events *timeline.Ring) []kafka.Brok
 		if e.Seq() <= s.upTo {
 			break
 		}
-		s.ids = append(s.ids, e.Event().Left...)
+		s.ids = append(s.ids, e.Head().Left...)
 	}
 	s.ids, s.upTo = slicesx.SortedSet(s.ids), last
 	return s.ids

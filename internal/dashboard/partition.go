@@ -91,9 +91,9 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 		return nil, err
 	}
 	v := partitionView{links: q.links}
-	var down func(kafka.BrokerID) bool
+	var summary *overview.Summary // nil if the partition is gone
 	tp, history, err := s.partitionOf(q, func(now sight, row overview.Row) {
-		down = now.Down
+		summary = now.Summary
 		v.Row, v.Map = &row, &mapView{links: q.links, Detailed: true, Page: overview.Page{Rows: []overview.Row{row}}}
 		s.fill(v.Map, now)
 	})
@@ -107,11 +107,14 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 		if v.Election = history.Election(v.Row.Leader); v.Row.Mtime > 0 {
 			v.Written = time.UnixMilli(v.Row.Mtime)
 		}
-		v.Records = s.records(q, *v.Row, down, history, wanted)
+		v.Records = s.records(q, *v.Row, summary, history, wanted)
 		v.Node, _ = s.nodeView(q, zkpaths.PartitionStatePath(tp), false) // the rest of the page says why there is none
 	}
 	v.setOutages(history.Outages, q.query.Get("outages") == "all")
 	v.setPeriods(q, history.Periods, uint64(from))
+	if summary != nil {
+		v.nameStrangers(summary)
+	}
 	end := time.Now()
 	if steps := s.o.Source.Steps(); steps != nil {
 		end = newSlider(q, steps).Time
@@ -150,5 +153,14 @@ func (v *partitionView) setPeriods(q *request, periods []*history.Period, from u
 			}
 		}
 		v.Lanes = append(v.Lanes, l)
+	}
+}
+
+// nameStrangers corrects the lanes of ids that were never known to be brokers.
+func (v *partitionView) nameStrangers(now *overview.Summary) {
+	for _, l := range v.Lanes {
+		for i, role := range l.Roles {
+			l.Roles[i] = now.Refine(l.Broker, role)
+		}
 	}
 }

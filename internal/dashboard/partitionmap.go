@@ -43,8 +43,8 @@ func (v *mapView) Filtered() bool {
 }
 
 type column struct {
-	ID   kafka.BrokerID
-	Down bool
+	ID      kafka.BrokerID
+	Absence overview.Role // "" if the broker is registered
 }
 
 type mapRow struct {
@@ -152,7 +152,12 @@ func (s *Server) addRows(v *mapView, q *request, now sight) {
 func (s *Server) fill(v *mapView, now sight) {
 	var brokers []kafka.BrokerID
 	brokers, v.Listed = columnsOf(v, now)
-	v.Columns = slicesx.Map(brokers, func(id kafka.BrokerID) column { return column{id, now.Down(id)} })
+	v.Columns = slicesx.Map(brokers, func(id kafka.BrokerID) column {
+		if now.Down(id) {
+			return column{id, now.Absence(id)}
+		}
+		return column{ID: id}
+	})
 	logs := s.samples.get().Logs
 	for _, r := range v.Rows {
 		if v.Listed {

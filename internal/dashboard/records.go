@@ -124,7 +124,7 @@ func (v *recordsView) link(pairs ...any) string {
 
 // records returns a page of a partition's records, or nil if this dashboard shows none or the reader has gone.
 // The result refers to no batch, since it outlives the request's slot.
-func (s *Server) records(q *request, row overview.Row, down func(kafka.BrokerID) bool, past *history.History, wanted recordsQuery) *recordsView {
+func (s *Server) records(q *request, row overview.Row, now *overview.Summary, past *history.History, wanted recordsQuery) *recordsView {
 	if s.o.Contents == nil {
 		return nil
 	}
@@ -144,7 +144,8 @@ func (s *Server) records(q *request, row overview.Row, down func(kafka.BrokerID)
 	v := &recordsView{recordsQuery: wanted, Path: "/partition/" + row.Name().String(), Start: page.Start, End: page.End,
 		Outside: wanted.chosen >= page.End || wanted.Below <= page.Start}
 	for _, r := range replicas {
-		view := replicaView{Replica: r.WithoutBatches(), Role: overview.RoleOf(r.Broker, row.Leader, row.ISR, down(r.Broker)), Latest: r.Epochs[max(len(r.Epochs)-pageEpochs, 0):]}
+		role := now.Refine(r.Broker, overview.RoleOf(r.Broker, row.Leader, row.ISR, now.Down(r.Broker)))
+		view := replicaView{Replica: r.WithoutBatches(), Role: role, Latest: r.Epochs[max(len(r.Epochs)-pageEpochs, 0):]}
 		if lead >= 0 && replicas[lead].Err == nil {
 			view.Behind = max(replicas[lead].End-r.End, 0)
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/mirror"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -111,13 +112,14 @@ type summaries struct {
 	mu      sync.Mutex
 	version uint64
 	summary *overview.Summary
+	seen    seenBrokers
 }
 
-func (s *summaries) of(v mirror.View) *overview.Summary {
+func (s *summaries) of(v mirror.View, events *timeline.Ring) *overview.Summary {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.summary == nil || s.version != v.Version {
-		s.version, s.summary = v.Version, overview.Summarize(v.Cluster)
+		s.version, s.summary = v.Version, overview.Summarize(v.Cluster, s.seen.add(v.Cluster, events)...)
 	}
 	return s.summary
 }
@@ -142,7 +144,7 @@ func (s *Server) look(q *request, f func(sight) error) (err error) {
 			err = cmp.Or(v.Err, errLoading)
 			return
 		}
-		err = f(sight{v.Cluster, s.summaries.of(v), v.Version, v.Lost, v.Err})
+		err = f(sight{v.Cluster, s.summaries.of(v, s.o.Events), v.Version, v.Lost, v.Err})
 	})
 	return cmp.Or(failed, err)
 }

@@ -54,10 +54,12 @@ type Broker struct {
 	LastInSync int            `json:"-"`           // partitions without a leader that wait for it
 	Unreadable bool           `json:"-"`           // its registration
 	Session    int64          `json:"-"`
+
+	lived bool // it is known to have run
 }
 
-// Summarize counts what a cluster has.
-func Summarize(c *zkmeta.Cluster) *Summary {
+// Summarize counts what a cluster has. seen has brokers that are known to have run.
+func Summarize(c *zkmeta.Cluster, seen ...kafka.BrokerID) *Summary {
 	s := &Summary{Topics: len(c.Topics), Brokers: []Broker{}, index: map[kafka.BrokerID]int{}, Conditions: map[string]int{},
 		noController: c.Controller.Status == zkmeta.Missing, problems: len(c.Problems), znodes: zkhealth.Of(c)}
 	if _, listed := c.Children[zkpaths.BrokerIDs]; !listed { // an event log may not say which brokers are registered
@@ -83,6 +85,7 @@ func Summarize(c *zkmeta.Cluster) *Summary {
 	for i := range c.Topics {
 		s.count(c, &c.Topics[i])
 	}
+	s.findTraces(c, seen)
 	slices.SortFunc(s.Brokers, func(a, b Broker) int { return cmp.Compare(a.ID, b.ID) })
 	for i, b := range s.Brokers {
 		s.index[b.ID] = i
@@ -119,6 +122,9 @@ func (s *Summary) count(c *zkmeta.Cluster, t *zkmeta.Topic) {
 		for _, id := range p.Replicas {
 			b := s.add(id)
 			b.Replicas++
+			if !b.Registered && !b.lived {
+				b.lived = s.showsLife(t, p, id)
+			}
 			if p.Leader() == id && !s.down(id) {
 				b.Leads++
 			} else if p.State.Status == zkmeta.Present && !t.Deleting && (s.down(id) || !slices.Contains(p.State.Payload.ISR, id)) {
@@ -154,6 +160,15 @@ type Health struct {
 // Health puts the summary into words. findings are the doctor's, of which it counts those that the figures do not show.
 // cutOff has the brokers that are known to run without ZooKeeper, whose znodes are those of dead ones.
 func (s *Summary) Health(findings []report.Finding, cutOff ...kafka.BrokerID) Health {
+	return s.health(findings, s.absences(cutOff, s.Stranger))
+}
+
+// HealthJSON is Health as the JSON interface was released: it calls every id down that is not registered.
+func (s *Summary) HealthJSON(findings []report.Finding) Health {
+	return s.health(findings, s.absences(nil, func(kafka.BrokerID) bool { return false }))
+}
+
+func (s *Summary) health(findings []report.Finding, absent []string) Health {
 	h, parts := Health{Level: "well"}, []string{}
 	say := func(level string, n int, one, many string) {
 		if n == 0 {
@@ -169,7 +184,7 @@ func (s *Summary) Health(findings []report.Finding, cutOff ...kafka.BrokerID) He
 	say("error", s.counts[Leaderless], "partition has no leader", "partitions have no leader")
 	say("error", s.counts[UnderMinISR], "partition refuses writes with acks=all", "partitions refuse writes with acks=all")
 	say("error", s.problems, "znode cannot be read", "znodes cannot be read")
-	if absent := s.absences(cutOff); len(absent) > 0 {
+	if len(absent) > 0 {
 		if parts = append(parts, absent...); h.Level == "well" {
 			h.Level = "warning"
 		}
@@ -186,16 +201,23 @@ func (s *Summary) Health(findings []report.Finding, cutOff ...kafka.BrokerID) He
 	return h
 }
 
-// absences says which brokers are down, and which are cut off.
-func (s *Summary) absences(cutOff []kafka.BrokerID) (parts []string) {
-	var down []kafka.BrokerID
+// absences says which brokers are down, which are strangers, and which are cut off.
+func (s *Summary) absences(cutOff []kafka.BrokerID, isStranger func(kafka.BrokerID) bool) (parts []string) {
+	var down, strangers []kafka.BrokerID
 	for _, b := range s.Brokers {
-		if s.down(b.ID) && !slices.Contains(cutOff, b.ID) {
+		switch {
+		case !s.down(b.ID), slices.Contains(cutOff, b.ID):
+		case isStranger(b.ID):
+			strangers = append(strangers, b.ID)
+		default:
 			down = append(down, b.ID)
 		}
 	}
 	if len(down) > 0 {
-		parts = append(parts, brokersAre(down, "down"))
+		parts = append(parts, brokersAre(down, Down.Words()))
+	}
+	if len(strangers) > 0 {
+		parts = append(parts, brokersAre(strangers, Unregistered.Words()))
 	}
 	if len(cutOff) > 0 {
 		parts = append(parts, brokersAre(cutOff, "cut off from ZooKeeper"))

@@ -14,6 +14,7 @@ import (
 // sync is no fact about a broker: only the state znode says that.
 type broker struct {
 	unregistered bool
+	lived        bool      // a registration or a fault has shown that the id is no typo
 	joined       time.Time // when the controller last found a new registration
 	process      process
 	paused       string // the words of the fault that keeps it from fetching the followed partition
@@ -53,7 +54,7 @@ func (b *broker) learn(s *timeline.State) {
 
 // endProcess forgets all but the disk.
 func (b *broker) endProcess(next process) {
-	*b = broker{unregistered: b.unregistered, joined: b.joined, process: next, hasFolder: b.hasFolder}
+	*b = broker{unregistered: b.unregistered, lived: true, joined: b.joined, process: next, hasFolder: b.hasFolder}
 }
 
 // leave applies the end of a registration.

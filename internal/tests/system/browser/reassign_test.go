@@ -49,3 +49,22 @@ func runShown(t *testing.T, command string) {
 	}
 	run(t, "sh", "-c", `zkcontroller() { "$0" "$@"; }; `+command, program)
 }
+
+func TestReassignmentToAMistypedID(t *testing.T) {
+	t.Parallel()
+	dev := startDev(t)
+	dev.createTopic("orders", "1:2")
+	p := open(t, dev.host, "/")
+	dev.write("/admin/reassign_partitions", `{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[9,2]}]}`)
+	p.untilText("#health", "9 is not registered")
+	p.untilText("#facts", "3 brokers")
+	p.untilText("#broker-9", "not registered")
+	p.untilText("#map .cell.down", "not registered")
+	if eval[bool](p, `((e) => e.scrollWidth > e.clientWidth)(document.querySelector("#broker-9 h3"))`) {
+		t.Error("the id is cut off")
+	}
+	if eval[bool](p, `((e) => e.scrollWidth > e.clientWidth)(document.getElementById("map"))`) {
+		t.Error("the map is cut off")
+	}
+	p.resize(1200, 1500) // the screenshot then has the map
+}
