@@ -49,6 +49,7 @@ type check struct {
 
 	exposed    *exposed // see exposure
 	knownRisks map[string][]risk
+	leftBehind map[kafka.BrokerID]remainder // by stopped broker; see cameBackEmpty
 
 	progress     progress     // of reassignments, over all checks so far
 	progressGaps []report.Gap // reassignments that could not be judged

@@ -13,19 +13,21 @@ import (
 // truncates its log and joins that ISR, so a follower that is still down may have the last copy. This file has the signs
 // of that. An empty log alone is none, since many partitions never get a record.
 
-// cameBackEmpty reports whether the ISR of an empty partition seems to have lost what it had when a follower left.
-func (o *outcome) cameBackEmpty(p partition, leader, follower kafka.BrokerID) bool {
-	if !p.inSync(leader) || !o.wholeISRRestarted(p) {
-		return false
+// cameBackEmpty returns the members of an empty partition's ISR that seem to have lost what they had when a follower left.
+func (c *check) cameBackEmpty(p partition, follower kafka.BrokerID) ids {
+	if len(p.isr()) == 0 || !c.wholeISRRestarted(p) {
+		return nil
 	}
-	if _, known := o.leftBehind[follower]; !known {
-		o.leftBehind[follower] = o.whatIsLeftOf(follower)
+	if _, known := c.leftBehind[follower]; !known {
+		c.leftBehind[follower] = c.whatIsLeftOf(follower)
 	}
-	left := o.leftBehind[follower]
-	emptied := func(id kafka.BrokerID) bool { return left.aloneSinceStart[id] && !left.aloneWithRecords[id] }
+	left := c.leftBehind[follower]
+	emptied := slicesx.Filter(p.isr(), func(id kafka.BrokerID) bool { return left.aloneSinceStart[id] && !left.aloneWithRecords[id] })
 	othersMayHaveJoined := len(p.Replicas) > 2
-	nothingLeft := othersMayHaveJoined && !left.anyRecords
-	return nothingLeft || slices.ContainsFunc(p.isr(), emptied)
+	if emptied == nil && othersMayHaveJoined && !left.anyRecords {
+		return ids{c.firstToReturn(p)}
+	}
+	return emptied
 }
 
 // remainder is what the live brokers have of a stopped broker's partitions.
@@ -75,22 +77,28 @@ func (f *facts) aloneSinceStart(p partition, leader kafka.BrokerID) bool {
 	return p.State.Stat.Mtime-f.cluster.Broker(leader).Stat.Mtime <= electedAtStart.Milliseconds()
 }
 
-// emptiedBrokers returns the working brokers whose answers suggest that they have lost what a stopped follower may have.
-func (c *check) emptiedBrokers(risks []risk) ids {
-	behindConsumers := c.leadersBehindConsumers()
-	emptied := slicesx.Filter(risks, func(r risk) bool {
-		lacksRecords := behindConsumers[r.leader] || c.logOf(r.partition, r.leader).nothing()
-		return r.kind == mayHaveMore && r.leader == r.Leader() && lacksRecords && slices.ContainsFunc(r.holders, c.absent)
-	})
-	return slicesx.SortedSet(slicesx.Map(emptied, c.firstToReturn))
-}
-
-// firstToReturn returns the member of the ISR that the others have copied. One of those may lead by now.
-func (f *facts) firstToReturn(r risk) kafka.BrokerID {
-	if !r.inSync(r.leader) || !f.wholeISRRestarted(r.partition) {
-		return r.leader
-	}
-	return slices.MinFunc(r.isr(), func(a, b kafka.BrokerID) int {
+// firstToReturn returns the member of a restarted ISR that the others have copied. One of those may lead by now.
+func (f *facts) firstToReturn(p partition) kafka.BrokerID {
+	return slices.MinFunc(p.isr(), func(a, b kafka.BrokerID) int {
 		return cmp.Compare(f.cluster.Broker(a).Stat.Czxid, f.cluster.Broker(b).Stat.Czxid)
 	})
+}
+
+// emptiedBrokers returns the working brokers whose answers suggest that they have lost what a stopped follower may have.
+func (c *check) emptiedBrokers(risks []risk) (all ids) {
+	behindConsumers := c.leadersBehindConsumers()
+	for _, r := range risks {
+		lacksRecords := behindConsumers[r.leader] || c.logOf(r.partition, r.leader).nothing()
+		if r.kind != mayHaveMore || r.leader != r.Leader() || !lacksRecords {
+			continue
+		}
+		for _, follower := range slicesx.Filter(r.holders, c.absent) {
+			emptied := c.cameBackEmpty(r.partition, follower)
+			if emptied == nil { // the sign was another
+				emptied = ids{r.leader}
+			}
+			all = append(all, emptied...)
+		}
+	}
+	return slicesx.SortedSet(all)
 }

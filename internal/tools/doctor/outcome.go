@@ -17,12 +17,11 @@ import (
 // partitions that the actions touch, since a report has many remedies.
 type outcome struct {
 	*check
-	running    map[kafka.BrokerID]bool // the brokers that were started or stopped
-	emptied    map[kafka.BrokerID]func(partition) bool
-	kept       map[string]bool // topics whose marker was deleted
-	played     map[kafka.TopicPartition]*played
-	elector    *statemachine.Context
-	leftBehind map[kafka.BrokerID]remainder // by stopped broker
+	running map[kafka.BrokerID]bool // the brokers that were started or stopped
+	emptied map[kafka.BrokerID]func(partition) bool
+	kept    map[string]bool // topics whose marker was deleted
+	played  map[kafka.TopicPartition]*played
+	elector *statemachine.Context
 	// behindConsumers has the leaders that have lost records which a group had read.
 	behindConsumers map[kafka.BrokerID]bool
 	// reelected is set after a controller election. The winner may be a broker, which has no guard against lost disks.
@@ -63,7 +62,7 @@ func (c *check) risksOf(actions []action) (all []risk) {
 
 func (c *check) play(actions []action) []risk {
 	o := &outcome{check: c, running: map[kafka.BrokerID]bool{}, emptied: map[kafka.BrokerID]func(partition) bool{}, kept: map[string]bool{},
-		played: map[kafka.TopicPartition]*played{}, elector: statemachine.NewContext(false, true), leftBehind: map[kafka.BrokerID]remainder{}}
+		played: map[kafka.TopicPartition]*played{}, elector: statemachine.NewContext(false, true)}
 	o.behindConsumers = c.leadersBehindConsumers()
 	for _, a := range actions {
 		o.apply(a)
