@@ -92,13 +92,14 @@ func TestBrokerWithoutMetadataIsNotAnEmptyCluster(t *testing.T) {
 func TestDeletionByPatternFails(t *testing.T) {
 	t.Parallel()
 	eachWay(t, func(t *testing.T, c *toolCluster) {
-		for _, word := range []string{"p.*", "pay,other", "other|pay", "p*", `"pay"`, "(?!__).*"} {
+		for _, word := range []string{"p.*", "pay,other", "other|pay", "p*", "*y", `"pay"`, "(?!__).*"} {
 			for _, flags := range []string{"", " --if-exists", " --if-exists --dry-run"} {
 				c.want("topics delete --topic "+word+flags, 1, "failed +this command takes names")
 			}
 		}
 		code := map[string]int{"--zookeeper": 1, "--bootstrap-server": 0}[c.way]
 		c.want("topics delete --if-exists --topic other-.*", code, `^warning: other-\.\* matches no topic`)
+		c.want("topics delete --if-exists --topic *-old", code, `^warning: \*-old matches no topic`)
 		c.want("topics list", 0, `\Apay\n\z`)
 	})
 }

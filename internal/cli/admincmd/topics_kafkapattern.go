@@ -50,6 +50,9 @@ func refusePattern(ctx context.Context, admin clusteradmin.Reader, word string, 
 		return nil
 	}
 	pattern, err := kafkaPattern(word)
+	if strings.HasPrefix(word, "*") { // no regular expression begins so
+		pattern, err = globPattern(word)
+	}
 	if err != nil { // it may still match in Java, which has more syntax
 		return errors.New(takesNames)
 	}
