@@ -18,7 +18,7 @@ const (
 	cannotTakeOver = "cannot take over; giving the role up until it can"
 )
 
-// expectElections runs a step and two minutes after it, and demands that controller 101 logs just these lines of its
+// expectElections runs a step and the next 84 seconds, and demands that controller 101 logs just these lines of its
 // elections, from the level info up.
 func (u *user) expectElections(step func(), want ...string) {
 	u.t.Helper()

@@ -52,7 +52,7 @@ func difference(apache, ours outcome) string {
 	return strings.Join(parts, "; ")
 }
 
-// Each side plays all trials on a cluster of its own.
+// Each side runs all trials on a cluster of its own.
 func TestBesideApachesTools(t *testing.T) {
 	testenv.Require(t, testenv.Kafka)
 	trials := selectTrials()
@@ -60,9 +60,9 @@ func TestBesideApachesTools(t *testing.T) {
 		var apache, ours []outcome
 		var sides sync.WaitGroup
 		sides.Go(func() {
-			t.Run("apache", func(t *testing.T) { apache = play(startCluster(t, onKafka), trials, apachesTools(t)) })
+			t.Run("apache", func(t *testing.T) { apache = runTrials(startCluster(t, onKafka), trials, apachesTools(t)) })
 		})
-		t.Run("ours", func(t *testing.T) { ours = play(startCluster(t, onKafka), trials, runOurs) })
+		t.Run("ours", func(t *testing.T) { ours = runTrials(startCluster(t, onKafka), trials, runOurs) })
 		sides.Wait()
 		if len(apache) < len(trials) || len(ours) < len(trials) {
 			return
@@ -106,7 +106,7 @@ func selectTrials() (trials []trial) {
 // A side runs the command of a trial.
 type side func(c *cluster, r trial) testenv.ToolResult
 
-func play(c *cluster, trials []trial, run side) (outcomes []outcome) {
+func runTrials(c *cluster, trials []trial, run side) (outcomes []outcome) {
 	for _, s := range stages {
 		here := slices.DeleteFunc(slices.Clone(trials), func(r trial) bool { return r.stage != s })
 		c.enter(s, here)
