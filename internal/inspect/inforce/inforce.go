@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
@@ -92,15 +93,36 @@ func (s Settings) stored(broker kafka.BrokerID) (l setting.Levels, hidden bool) 
 	return l, hidden
 }
 
-// Unclean reports whether the controller is known to allow unclean elections for topics without a value of their
-// own. If it is no broker, that takes all brokers (setting.UncleanForAll) and a pass over all partitions.
+// Unclean reports whether the controller allows unclean elections for topics without a value of their own, unless
+// one of UnseenVoters forbids them. If it is no broker, that takes all brokers (setting.UncleanForAll) and a pass
+// over all partitions.
 func (s Settings) Unclean() bool {
-	node := s.Cluster.Controller
-	if id := node.Payload.Broker; node.Status == zkmeta.Present && (s.Cluster.Broker(id) != nil || node.Payload.KRaftEpoch >= 0) {
-		allowed, _ := kafka.ParseBool(s.Of(nil, id, setting.UncleanKey).Known())
+	if node := s.Cluster.Controller; node.Status == zkmeta.Present && !s.dedicated() {
+		allowed, _ := kafka.ParseBool(s.Of(nil, node.Payload.Broker, setting.UncleanKey).Known())
 		return allowed
 	}
-	ids := s.brokers()
+	allowed, _ := s.countVotes(false)
+	return allowed
+}
+
+// UnseenVoters returns the brokers that are down, and whose files alone could keep a dedicated controller from an
+// unclean election. It remembers those files, and no tool can ask for them.
+func (s Settings) UnseenVoters() []kafka.BrokerID {
+	if !s.dedicated() || !s.Unclean() {
+		return nil
+	}
+	_, against := s.countVotes(true)
+	return against
+}
+
+func (s Settings) dedicated() bool {
+	node := s.Cluster.Controller
+	return node.Status == zkmeta.Present && s.Cluster.Broker(node.Payload.Broker) == nil && node.Payload.KRaftEpoch < 0
+}
+
+// countVotes asks all brokers about unclean elections. downForbid is the guess for the files of those that are down.
+func (s Settings) countVotes(downForbid bool) (allowed bool, against []kafka.BrokerID) {
+	node, ids := s.Cluster.Controller, s.brokers()
 	files, others := map[kafka.BrokerID]map[string]string{}, s.File
 	for _, id := range ids {
 		if value, known := s.Answers.Broker(id).Static(setting.UncleanKey); known {
@@ -115,11 +137,15 @@ func (s Settings) Unclean() bool {
 	for i, id := range ids {
 		l, hidden := s.stored(id)
 		if hidden {
-			return false
+			return false, nil
 		}
-		l.File = others
-		if files[id] != nil {
+		switch {
+		case files[id] != nil:
 			l.File, l.Release = files[id], s.Answers.Broker(id).Release
+		case downForbid && s.Cluster.Broker(id) == nil:
+			l.File = map[string]string{setting.UncleanKey: "false"}
+		default:
+			l.File = others
 		}
 		brokers[i] = l
 	}
@@ -128,8 +154,8 @@ func (s Settings) Unclean() bool {
 		own, _ = s.stored(node.Payload.Broker)
 	}
 	own.File = nil // it is the brokers'
-	allowed, _ := setting.UncleanForAll(own, brokers)
-	return allowed
+	allowed, indexes := setting.UncleanForAll(own, brokers)
+	return allowed, slicesx.Map(indexes, func(i int) kafka.BrokerID { return ids[i] })
 }
 
 // brokers returns those that are registered or have a replica.

@@ -37,3 +37,17 @@ func TestISRsThatNeedTheControllersListener(t *testing.T) {
 		})
 	}
 }
+
+// The controller may remember that the file of a broker that is down allows unclean elections.
+func TestUnseenFileStillCountsAsADanger(t *testing.T) {
+	g, o := healthy(), Options{}
+	g.Controller(1000)
+	g.onePartition("pair", "14,15", -1, 15)
+	answerScenario{brokers: func(a answers) { a.setting("unclean.leader.election.enable", "true") }}.stage(g, &o)
+	r := mustCheck(t, g.Tree, o)
+	for _, f := range r.Findings {
+		if f.About == "broker 14" && strings.HasPrefix(f.Remedy[0].Do, plainStart) {
+			t.Errorf("broker 14 could be elected uncleanly:\n%s", printed(t, r, true))
+		}
+	}
+}

@@ -96,6 +96,7 @@ type facts struct {
 	answers *brokermeta.Cluster // nil unless the brokers were asked
 	static  map[string]string   // Options.Static
 	unclean *bool               // see allowsUnclean
+	unseen  *bool               // see surelyAllowsUnclean
 
 	topicsRead, partitionsRead int
 }
@@ -264,7 +265,7 @@ func (f *facts) settings() inforce.Settings {
 	return inforce.Settings{Cluster: f.cluster, Answers: f.answers, File: f.static}
 }
 
-// allowsUnclean reports whether the controller is known to allow unclean elections for a topic.
+// allowsUnclean reports whether all settings that doctor can see allow unclean elections for a topic.
 func (f *facts) allowsUnclean(t *zkmeta.Topic) bool {
 	if allowed, from := setting.Unclean(setting.Levels{Topic: t.Config.Payload}); from == setting.Topic {
 		return allowed
@@ -273,6 +274,18 @@ func (f *facts) allowsUnclean(t *zkmeta.Topic) bool {
 		f.unclean = new(f.settings().Unclean())
 	}
 	return *f.unclean && (t.Config.Status == zkmeta.Present || t.Config.Status == zkmeta.Missing)
+}
+
+// surelyAllowsUnclean also requires that no file of a broker that is down can forbid them. A dedicated controller
+// keeps such a file in mind from term to term, so a new election would not get the partition a leader.
+func (f *facts) surelyAllowsUnclean(t *zkmeta.Topic) bool {
+	if allowed, from := setting.Unclean(setting.Levels{Topic: t.Config.Payload}); from == setting.Topic {
+		return allowed
+	}
+	if f.unseen == nil {
+		f.unseen = new(len(f.settings().UnseenVoters()) > 0)
+	}
+	return f.allowsUnclean(t) && !*f.unseen
 }
 
 // minISR returns min.insync.replicas, or 0 if it is not known.

@@ -249,3 +249,24 @@ func TestOtherVendorsProtocol(t *testing.T) {
 	found(t, r)
 	equal(t, "13,[13,11,12]", r.Moves["pay-1"].LeaderAfter, r.Moves["pay-1"].ISRAfter)
 }
+
+// A dedicated controller remembers the file of a broker that is down. Only a partition that it leaves waiting shows what that says.
+func TestFileOfABrokerThatIsDown(t *testing.T) {
+	allowed := asked(static(uncleanKey, "true", 11, 13, 14))
+	waiting := append([]edit{underRun}, offline...)
+	r := run(t, given(waiting...), Failover{}, allowed)
+	found(t, r, "warning settings-differ "+uncleanKey+": false (broker 12, down) or true", "warning differs-from-kafka log-0: records")
+	if strings.Contains(text(r.Moves), "leader_before:-1,leader_after:11") {
+		t.Errorf("a leader is predicted: %s", text(r.Moves))
+	}
+
+	wantUnclean := func(name string, change Change, edits ...edit) {
+		t.Helper()
+		if r := run(t, given(edits...), change, allowed); !strings.Contains(text(r.Findings), "unclean-election") {
+			t.Errorf("%s: no unclean election: %s", name, text(r.Findings))
+		}
+	}
+	wantUnclean("no partition waits", Stop{ids{11}}, underRun, without("/brokers/ids/12"), state(kafka.TopicPartition{Topic: "log", Partition: 1}, 11, 11))
+	wantUnclean("a dynamic value hides the file", Failover{}, append(waiting, unclean("12", "true"))...)
+	wantUnclean("the controller is a broker", Failover{}, offline...)
+}

@@ -23,7 +23,8 @@ type rehearsal struct {
 	disks   *disks              // nil unless the controller guards against lost disks
 	report  *Report
 
-	viewsFinding *report.Finding // set if the brokers and the znodes differ
+	viewsFinding *report.Finding        // set if the brokers and the znodes differ
+	vetoed       []kafka.TopicPartition // see inferVeto
 
 	loop
 	fleet
@@ -50,8 +51,9 @@ func Run(ctx context.Context, tree *zkmeta.Tree, change Change, opts Options) (*
 	if err := r.compareViews(); err != nil && ctx.Err() == nil {
 		return nil, err
 	}
-	r.learnSettings()
-	r.report.Assumed, r.offline = r.assumptions(), r.answers.OfflineReplicas(cluster)
+	r.offline = r.answers.OfflineReplicas(cluster)
+	r.learnSettings(change)
+	r.report.Assumed = r.assumptions()
 	if r.checkInput(change) && ctx.Err() == nil {
 		if err := r.load(r.excerpt(change)); err != nil {
 			return nil, err

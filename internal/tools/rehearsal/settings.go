@@ -47,12 +47,13 @@ func DefaultSettings() Settings {
 }
 
 // learnSettings completes the caller's settings from the brokers' answers and the tree.
-func (r *rehearsal) learnSettings() {
+func (r *rehearsal) learnSettings(change Change) {
 	s := &r.opts.Settings
 	given := s.Origins
 	s.Origins = map[string]string{} // the caller's map stays as it is
 	maps.Copy(s.Origins, given)
 	takeAnswers(r, releases.Version, &s.Version, kafka.ProtocolVersion.Less)
+	r.inferVeto(change)
 	r.takeSwitch(releases.Unclean, &s.UncleanElection)
 	takeAnswers(r, releases.MinISR, &s.MinISR, func(a, b int) bool { return a > b })
 	r.takeSwitch(releases.Delete, &s.DeleteTopics)
