@@ -59,12 +59,14 @@ type Report struct {
 
 	Answers *brokermeta.Cluster `json:"-"` // of the last check; nil if the brokers were not asked
 
-	unsettled bool // the last check saw an error that no earlier one had
+	unsettled    bool            // the last check saw an error that no earlier one had
+	ledOnBrokers map[string]bool // those of Offline that have a leader as far as clients know
 }
 
 func newReport(cluster *zkmeta.Cluster, source report.Source) *Report {
 	r := &Report{Header: report.NewHeader("doctor", cluster), BrokersRead: []kafka.BrokerID{}, Reassigning: []string{}, UnderReplicated: []string{},
-		Offline: []string{}, Deleting: []string{}, Unreadable: []string{}, UnderReplicatedBecauseOf: map[kafka.BrokerID]int{}}
+		Offline: []string{}, Deleting: []string{}, Unreadable: []string{}, UnderReplicatedBecauseOf: map[kafka.BrokerID]int{},
+		ledOnBrokers: map[string]bool{}}
 	r.Source = source.At(cluster.Zxid)
 	return r
 }
@@ -207,6 +209,9 @@ func (f *facts) fill(r *Report) {
 		}
 		if f.leaderless(p) {
 			r.Offline = append(r.Offline, p.String())
+			if f.ledOnBrokers(p) {
+				r.ledOnBrokers[p.String()] = true
+			}
 		} else if missing := f.missing(p); len(missing) > 0 {
 			r.UnderReplicated = append(r.UnderReplicated, p.String())
 			for _, id := range missing {

@@ -20,8 +20,10 @@ func (r *Report) headline() string {
 		return "No broker is registered, so no partition has a leader."
 	}
 	var effects []string
-	if f := r.merged("offline-partition", "election-overdue", "no-leader-yet"); f.All != nil {
-		effects = append(effects, "Clients can neither read nor write "+f.Subject(report.FewItems)+".")
+	unserved := r.merged("offline-partition", "election-overdue", "no-leader-yet")
+	unserved.All = slices.DeleteFunc(unserved.All, func(name string) bool { return r.ledOnBrokers[name] })
+	if len(unserved.All) > 0 {
+		effects = append(effects, "Clients can neither read nor write "+unserved.Subject(report.FewItems)+".")
 	}
 	if f := r.merged("under-min-isr"); f.All != nil {
 		effects = append(effects, "Writes with acks=all to "+f.Subject(report.FewItems)+" fail.")
