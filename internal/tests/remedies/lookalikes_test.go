@@ -12,4 +12,5 @@ var lookalikes = []trouble{
 		s.remove(zkpaths.Controller)
 		s.settle()
 	}},
+	stuckFollower,
 }

@@ -185,6 +185,7 @@ func (o *onCall) act(k course, failed ids) {
 	case len(k.Actions) == 0:
 		o.doInWords(k)
 	}
+	o.noteRestart(k.alternative)
 	commands := k.commands
 	for _, a := range k.Actions {
 		switch {

@@ -191,6 +191,7 @@ func (c *trial) carryOut(a alternative) bool {
 		return true
 	}
 	c.actOut(a)
+	c.noteRestart(a)
 	dir, commands := c.dir, a.commands
 	if strings.Contains(a.words, "run this in a log directory") {
 		dir = c.hosts[c.live()[0]].options.LogDirs[0]

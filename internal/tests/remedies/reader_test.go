@@ -225,6 +225,7 @@ func (o *reader) checksPass(k course) bool {
 
 // take reports whether the rest of the plan still applies.
 func (o *reader) take(k course) bool {
+	o.noteRestart(k.alternative)
 	commands := k.commands
 	if strings.Contains(k.words, "count the disks of the old id as gone for good") {
 		o.actOut(alternative{Finding: k.Finding, words: k.words, means: k.Course})

@@ -2,6 +2,7 @@ package remedies
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -82,6 +83,8 @@ var conditions = []phrase[func(*trial, alternative) bool]{
 	{`^no broker has$`, func(c *trial, a alternative) bool { return !c.hasFolders(a) }},
 	{`^its log has fetcher or disk errors$`, (*trial).cannotFetch},
 	{`^it stays out without such errors$`, func(c *trial, a alternative) bool { return !c.cannotFetch(a) }},
+	{`^you have not restarted it yet$`, func(c *trial, a alternative) bool { return !c.anyRestartedAsTold(brokersIn(a.Says)) }},
+	{`^"rehearse stop \d+" passes$`, func(c *trial, a alternative) bool { return c.mayStop(brokersIn(a.Says)[0]) }},
 	{`^a follower hangs or is cut off$`, func(c *trial, _ alternative) bool {
 		return slices.ContainsFunc(c.live(), func(id kafka.BrokerID) bool { return len(c.hosts[id].cutFrom) > 0 })
 	}},
@@ -165,6 +168,23 @@ func (c *trial) cannotFetch(a alternative) bool {
 		state, _ := c.state(tp)
 		return cut(follower, state.Leader) || cut(state.Leader, follower)
 	})
+}
+
+func (c *trial) anyRestartedAsTold(brokers ids) bool {
+	return slices.ContainsFunc(brokers, func(id kafka.BrokerID) bool { return slices.Contains(c.restartedAsTold, id) })
+}
+
+// noteRestart remembers a step that says to restart a follower only once.
+func (c *trial) noteRestart(a alternative) {
+	if strings.Contains(a.condition, "you have not restarted it yet") {
+		c.restartedAsTold = append(c.restartedAsTold, brokersIn(a.Says)...)
+	}
+}
+
+// mayStop reports whether the rehearsal of a broker's stop passes.
+func (c *trial) mayStop(id kafka.BrokerID) bool {
+	_, _, code := c.call(nil, "rehearse", "stop", fmt.Sprint(id), "--probe", "--zookeeper", c.address)
+	return code == 0
 }
 
 // hasLongestLog compares a broker with the other replicas that are left.

@@ -26,10 +26,19 @@ func (c *check) command(args ...string) action { return commandLine(args, c.Conn
 
 // probe returns doctor with --probe, and with the file that lets it into the brokers.
 func (c *check) probe(flags ...string) action {
-	if c.Client != nil && c.Client.File != "" {
-		flags = append(flags, "--command-config", c.Client.File)
+	return c.command(slices.Concat([]string{"doctor", "--probe"}, flags, c.clientFlags())...)
+}
+
+// withProbe is probe for another command.
+func (c *check) withProbe(args ...string) action {
+	return c.command(slices.Concat(args, []string{"--probe"}, c.clientFlags())...)
+}
+
+func (c *check) clientFlags() []string {
+	if c.Client == nil || c.Client.File == "" {
+		return nil
 	}
-	return c.command(append([]string{"doctor", "--probe"}, flags...)...)
+	return []string{"--command-config", c.Client.File}
 }
 
 // otherFlags returns the connect flags without --zookeeper.
@@ -207,14 +216,12 @@ func (c *check) move(name string, topics []string, goal ...string) []action {
 	} else if len(topics) > 0 {
 		first = generate(topics...)
 	}
-	rehearse := []string{"rehearse", "reassign", dir + "/all.json", "--by-znode"}
+	command := c.command
 	if c.answers != nil { // only the brokers know whether the copies fit on their disks
-		rehearse = append(rehearse, "--probe")
-		if c.Client != nil && c.Client.File != "" {
-			rehearse = append(rehearse, "--command-config", c.Client.File)
-		}
+		command = c.withProbe
 	}
-	return []action{first, c.command(rehearse...), c.command("reassign", "execute", dir, "--wait").throttled()}
+	rehearse := command("rehearse", "reassign", dir+"/all.json", "--by-znode")
+	return []action{first, rehearse, c.command("reassign", "execute", dir, "--wait").throttled()}
 }
 
 func looksLikeFlag(arg string) bool { return strings.HasPrefix(arg, "-") }

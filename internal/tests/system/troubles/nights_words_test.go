@@ -28,6 +28,9 @@ var conditionsInWords = []struct {
 		return !o.waited && !anyDead && o.correctPort == nil
 	}},
 	{`^its log has fetcher or disk errors$`, (*operator).logsErrors},
+	{`^it stays out without such errors$`, func(o *operator, ids []int) bool { return !o.logsErrors(ids) }},
+	{`^you have not restarted it yet$`, func(*operator, []int) bool { return true }}, // a second restart fails as a circle
+	{`^"rehearse stop \d+" passes$`, (*operator).mayStop},
 	{`^that is not intended|^the assignment is right$|can be reached from here$`, func(*operator, []int) bool { return true }},
 	{`^it came back as|^writes cannot wait$|^producers write faster|means another host`, func(*operator, []int) bool { return false }},
 }
@@ -126,6 +129,12 @@ func (o *operator) logsErrors(ids []int) bool {
 	return slices.ContainsFunc(ids, func(id int) bool {
 		return regexp.MustCompile(`ReplicaFetcher|KafkaStorageException`).MatchString(o.brokers[id].Output())
 	})
+}
+
+// mayStop reports whether the rehearsal of a broker's stop passes.
+func (o *operator) mayStop(ids []int) bool {
+	_, code := program.Run(o.T, "rehearse", "stop", fmt.Sprint(ids[0]), "--probe", "--zookeeper", o.zk.Addr())
+	return code == 0
 }
 
 // awaitCatchingUp gives up after a while, since waiting may be the wrong advice.
