@@ -255,7 +255,7 @@ func TestFileOfABrokerThatIsDown(t *testing.T) {
 	allowed := asked(static(uncleanKey, "true", 11, 13, 14))
 	waiting := append([]edit{underRun}, offline...)
 	r := run(t, given(waiting...), Failover{}, allowed)
-	found(t, r, "warning settings-differ "+uncleanKey+": false (broker 12, down) or true", "warning differs-from-kafka log-0: records")
+	found(t, r, "warning settings-differ "+uncleanKey+": false (broker 12, down) or true", "error unclean-election log-0: would elect nobody")
 	if strings.Contains(text(r.Moves), "leader_before:-1,leader_after:11") {
 		t.Errorf("a leader is predicted: %s", text(r.Moves))
 	}
@@ -267,6 +267,7 @@ func TestFileOfABrokerThatIsDown(t *testing.T) {
 		}
 	}
 	wantUnclean("no partition waits", Stop{ids{11}}, underRun, without("/brokers/ids/12"), state(kafka.TopicPartition{Topic: "log", Partition: 1}, 11, 11))
+	wantUnclean("the change is not a failover", Stop{ids{14}}, waiting...)
 	wantUnclean("a dynamic value hides the file", Failover{}, append(waiting, unclean("12", "true"))...)
 	wantUnclean("the controller is a broker", Failover{}, offline...)
 }

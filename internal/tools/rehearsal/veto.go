@@ -11,10 +11,11 @@ import (
 
 // inferVeto turns unclean elections off if a dedicated controller has left one out that the live brokers allow. It
 // then remembers that the file of a broker that is down forbids them. Without that sign, the riskier value stays.
+// So it does for any change but a failover, since that broker loses its vote with its last replica, or may return with another file.
 func (r *rehearsal) inferVeto(change Change) {
 	s := &r.opts.Settings
-	_, startsBroker := change.(Wipe) // which may bring another file
-	if s.Origins[uncleanKey] != "" || startsBroker {
+	_, isFailover := change.(Failover)
+	if s.Origins[uncleanKey] != "" || !isFailover {
 		return
 	}
 	down := inforce.Settings{Cluster: r.cluster, Answers: r.answers}.UnseenVoters()
@@ -45,9 +46,10 @@ func (r *rehearsal) awaitingUncleanElection() (all []kafka.TopicPartition) {
 	return all
 }
 
-// warnOfVetoed is for a failover: only the present process remembers the file.
-func (r *rehearsal) warnOfVetoed() {
+// failForVetoed is for the other successors: only the present process remembers the file.
+func (r *rehearsal) failForVetoed() {
 	for _, tp := range r.vetoed {
-		r.warn("differs-from-kafka", tp.String(), `if the next controller is Kafka's or a new process of "run", `+uncleanSays, "run doctor on the same source, and repair this first")
+		r.fail("unclean-election", tp.String(), `the present process of "run" would elect nobody, but under any other controller `+uncleanSays,
+			"run doctor on the same source, and repair this first")
 	}
 }
