@@ -1,10 +1,12 @@
 package doctor
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -43,11 +45,11 @@ func TestUnseenFileStillCountsAsADanger(t *testing.T) {
 	g, o := healthy(), Options{}
 	g.Controller(1000)
 	g.onePartition("pair", "14,15", -1, 15)
+	o.Seen = ids{14}
 	answerScenario{brokers: func(a answers) { a.setting("unclean.leader.election.enable", "true") }}.stage(g, &o)
 	r := mustCheck(t, g.Tree, o)
-	for _, f := range r.Findings {
-		if f.About == "broker 14" && strings.HasPrefix(f.Remedy[0].Do, plainStart) {
-			t.Errorf("broker 14 could be elected uncleanly:\n%s", printed(t, r, true))
-		}
+	i := slices.IndexFunc(r.Findings, func(f report.Finding) bool { return f.About == "broker 14" })
+	if i < 0 || strings.HasPrefix(r.Findings[i].Remedy[0].Do, plainStart) {
+		t.Errorf("broker 14 could be elected uncleanly:\n%s", printed(t, r, true))
 	}
 }
