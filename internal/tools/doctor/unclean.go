@@ -68,7 +68,7 @@ func (c *check) electUnclean(d draft, ps []partition) {
 		do += `; run "elect unclean --longest" from a host that reaches a broker`
 	}
 	if ahead := c.aheadOfLongest(ps[0]); len(ahead) > 0 {
-		do = fmt.Sprintf(`stop %s, which the reassignment puts before the longest log, but only if "rehearse stop %s" passes; once "status" shows that, %s; afterwards start %[1]s again`,
+		do = fmt.Sprintf(`stop %s, which the reassignment puts before the longest log, but only if "rehearse stop %s --probe" passes; once "status" shows that, %s; afterwards start %[1]s again`,
 			humanize.Brokers(ahead), humanize.BrokerIDs(ahead), do)
 		d.remedyIf(inSyncLost(ps), do, stop(ahead...), command, start(ahead...))
 		return
