@@ -24,24 +24,32 @@ func (c *check) cameBackEmpty(p partition, follower kafka.BrokerID) ids {
 	left := c.leftBehind[follower]
 	emptied := slicesx.Filter(p.isr(), func(id kafka.BrokerID) bool { return left.aloneSinceStart[id] && !left.aloneWithRecords[id] })
 	othersMayHaveJoined := len(p.Replicas) > 2
-	if emptied == nil && othersMayHaveJoined && !left.anyRecords {
-		return ids{c.firstToReturn(p)}
+	if emptied != nil || !othersMayHaveJoined || left.anyRecords {
+		return emptied
 	}
-	return emptied
+	first := c.firstToReturn(p)
+	if _, known := left.ownRecords[first]; !known {
+		left.ownRecords[first] = c.hasOwnRecords(first)
+	}
+	if left.ownRecords[first] {
+		return nil
+	}
+	return ids{first}
 }
 
 // remainder is what the live brokers have of a stopped broker's partitions.
 //
-// Once a second replica has joined, an ISR looks as it does after a rolling restart. So it is a sign only if no record is
-// left at all, or if a member is still alone in other ISRs, and has no record there.
+// Once a second replica has joined, an ISR looks as it does after a rolling restart. So it is a sign only if a member is
+// still alone in other ISRs and has no record there, or if no record is left at all, and its first member has none elsewhere.
 type remainder struct {
 	anyRecords       bool
 	aloneSinceStart  map[kafka.BrokerID]bool // in some ISR
 	aloneWithRecords map[kafka.BrokerID]bool
+	ownRecords       map[kafka.BrokerID]bool // the results of hasOwnRecords so far
 }
 
 func (c *check) whatIsLeftOf(stopped kafka.BrokerID) remainder {
-	left := remainder{aloneSinceStart: map[kafka.BrokerID]bool{}, aloneWithRecords: map[kafka.BrokerID]bool{}}
+	left := remainder{aloneSinceStart: map[kafka.BrokerID]bool{}, aloneWithRecords: map[kafka.BrokerID]bool{}, ownRecords: map[kafka.BrokerID]bool{}}
 	for _, p := range c.exposure().onBroker[stopped] {
 		for _, id := range p.brokers() {
 			if c.aloneSinceStart(p, id) {
@@ -59,12 +67,27 @@ func (c *check) whatIsLeftOf(stopped kafka.BrokerID) remainder {
 	return left
 }
 
-// wholeISRRestarted reports whether each member of the ISR has registered since the partition was created.
+// hasOwnRecords reports whether a broker has any records, except those that it may have copied from one that kept running.
+func (f *facts) hasOwnRecords(id kafka.BrokerID) bool {
+	for _, r := range f.answers.Broker(id).Replicas() {
+		for _, p := range f.existing([]kafka.TopicPartition{r.TopicPartition}) {
+			mayHaveCopied := f.restarted(id, p) && !f.wholeISRRestarted(p)
+			if r.Size > 0 && !mayHaveCopied {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// restarted reports whether a broker has registered since a partition was created.
+func (f *facts) restarted(id kafka.BrokerID, p partition) bool {
+	b := f.cluster.Broker(id)
+	return b != nil && b.Stat.Czxid > p.State.Stat.Czxid
+}
+
 func (f *facts) wholeISRRestarted(p partition) bool {
-	return !slices.ContainsFunc(p.isr(), func(id kafka.BrokerID) bool {
-		b := f.cluster.Broker(id)
-		return b == nil || b.Stat.Czxid <= p.State.Stat.Czxid
-	})
+	return !slices.ContainsFunc(p.isr(), func(id kafka.BrokerID) bool { return !f.restarted(id, p) })
 }
 
 // aloneSinceStart reports whether a leader has restarted, and no follower has been in sync with it since. Only its logs
