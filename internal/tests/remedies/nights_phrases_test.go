@@ -24,9 +24,9 @@ var (
 var nightConditions = []phrase[func(o *onCall, named ids) bool]{
 	{`^brokers? .* can be started$`, func(o *onCall, named ids) bool { return len(slicesx.Filter(named, o.canStart)) == len(named) }},
 	{`^(the broker|it) has just started$`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.justStarted) }},
-	{`^its log has fetcher or disk errors$`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.logsErrors) }},
+	{`^the log of broker \d+ has fetcher or disk errors$`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.logsErrors) }},
 	{`^it stays out without such errors$`, func(o *onCall, named ids) bool { return !slices.ContainsFunc(named, o.logsErrors) }},
-	{`^you have not restarted it yet$`, func(o *onCall, named ids) bool { return !o.anyRestartedAsTold(named) }},
+	{`^you have not restarted broker \d+ yet$`, func(o *onCall, named ids) bool { return !o.anyRestartedAsTold(named) }},
 	{`^"rehearse stop \d+ --probe" passes$`, func(o *onCall, named ids) bool { return o.mayStop(named[0]) }},
 	{`^its clients get no answer either$`, func(o *onCall, named ids) bool { return o.hung[named[0]] != nil }},
 	{`^it came back as broker`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.hasNewID) }},

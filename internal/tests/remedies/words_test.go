@@ -81,9 +81,9 @@ var conditions = []phrase[func(*trial, alternative) bool]{
 	{`^it came back as broker`, func(c *trial, a alternative) bool { return slices.Contains(a.brokers(), c.successor(a.absentBroker())) }},
 	{`^a broker has folders of that name`, (*trial).hasFolders},
 	{`^no broker has$`, func(c *trial, a alternative) bool { return !c.hasFolders(a) }},
-	{`^its log has fetcher or disk errors$`, (*trial).cannotFetch},
+	{`^the log of broker \d+ has fetcher or disk errors$`, (*trial).cannotFetch},
 	{`^it stays out without such errors$`, func(c *trial, a alternative) bool { return !c.cannotFetch(a) }},
-	{`^you have not restarted it yet$`, func(c *trial, a alternative) bool { return !c.anyRestartedAsTold(brokersIn(a.Says)) }},
+	{`^you have not restarted broker \d+ yet$`, func(c *trial, a alternative) bool { return !c.anyRestartedAsTold(brokersIn(a.Says)) }},
 	{`^"rehearse stop \d+ --probe" passes$`, func(c *trial, a alternative) bool { return c.mayStop(brokersIn(a.Says)[0]) }},
 	{`^a follower hangs or is cut off$`, func(c *trial, _ alternative) bool {
 		return slices.ContainsFunc(c.live(), func(id kafka.BrokerID) bool { return len(c.hosts[id].cutFrom) > 0 })
@@ -176,7 +176,7 @@ func (c *trial) anyRestartedAsTold(brokers ids) bool {
 
 // noteRestart remembers a step that says to restart a follower only once.
 func (c *trial) noteRestart(a alternative) {
-	if strings.Contains(a.condition, "you have not restarted it yet") {
+	if strings.Contains(a.condition, "you have not restarted") {
 		c.restartedAsTold = append(c.restartedAsTold, brokersIn(a.Says)...)
 	}
 }

@@ -28,7 +28,7 @@ func TestOnlyAnIDWithoutATraceMayBeWrong(t *testing.T) {
 		c.change(g, &o)
 		text := strings.Join(strings.Fields(printed(t, mustCheck(t, g.Tree, o), true)), " ")
 		says := strings.Contains(text, "(not registered); broker 14 is down, or the id is wrong")
-		offers := strings.Contains(text, "count a wrong id as a broker that cannot be started")
+		offers := strings.Contains(text, "if the id is wrong, go on as if that broker cannot be started")
 		if says != c.doubt || offers != c.doubt || !strings.Contains(text, "stuck-reassignment") {
 			t.Errorf("%s: want a doubt about the id: %t\n%s", name, c.doubt, text)
 		}
