@@ -25,16 +25,16 @@ type brokerJSON struct {
 type brokerView struct {
 	links
 	brokerJSON
-	Down     bool
-	Stranger bool   // it is Down, but the id may be a typo
-	Flaw     string // of its registration: ignored, unreadable or ""
-	Buttons  bool
+	Down          bool
+	MayBeMistyped bool   // only if it is Down
+	Flaw          string // of its registration: ignored, unreadable or ""
+	Buttons       bool
 }
 
 // Trouble says what is wrong with the broker itself, or returns "".
 func (b brokerView) Trouble() string {
 	switch {
-	case b.Stranger:
+	case b.MayBeMistyped:
 		return cmp.Or(b.Flaw, overview.Unregistered.Words())
 	case b.Flaw != "" || b.Down:
 		return cmp.Or(b.Flaw, "down")
@@ -130,7 +130,7 @@ func (s *Server) brokerViews(q *request, now sight) (all []brokerView) {
 	for _, b := range brokers {
 		emulated := b.BrokerState != nil
 		v := brokerView{links: q.links, brokerJSON: b, Down: now.Down(b.ID) && !(emulated && b.CutOff), Buttons: emulated && s.o.Actions != nil}
-		v.Stranger = v.Down && now.Stranger(b.ID)
+		v.MayBeMistyped = v.Down && now.MayBeMistyped(b.ID)
 		if ignored[zkpaths.BrokerPath(b.ID)] {
 			v.Flaw = "ignored"
 		} else if b.Unreadable {

@@ -113,7 +113,7 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 	v.setOutages(history.Outages, q.query.Get("outages") == "all")
 	v.setPeriods(q, history.Periods, uint64(from))
 	if summary != nil {
-		v.nameStrangers(summary)
+		v.markMistyped(summary)
 	}
 	end := time.Now()
 	if steps := s.o.Source.Steps(); steps != nil {
@@ -156,8 +156,8 @@ func (v *partitionView) setPeriods(q *request, periods []*history.Period, from u
 	}
 }
 
-// nameStrangers corrects the lanes of ids that were never known to be brokers.
-func (v *partitionView) nameStrangers(now *overview.Summary) {
+// markMistyped corrects the lanes of ids that were never known to be brokers.
+func (v *partitionView) markMistyped(now *overview.Summary) {
 	for _, l := range v.Lanes {
 		for i, role := range l.Roles {
 			l.Roles[i] = now.Refine(l.Broker, role)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -81,11 +80,6 @@ func (s *Summary) conditionOf(c *zkmeta.Cluster, t *zkmeta.Topic, p *zkmeta.Part
 		return Moving
 	}
 	return Well
-}
-
-// assignment returns a partition's replicas, also marked for a reassignment before Kafka 2.4.
-func (s *Summary) assignment(t *zkmeta.Topic, p *zkmeta.Partition) kafka.ReplicaAssignment {
-	return health.Of(health.Partition{Assignment: p.ReplicaAssignment, ISR: p.State.Payload.ISR, Requested: s.znodes.Unmarked(t.Name, t.Payload, p.Partition)}).Assignment
 }
 
 // minISR returns the leader's min.insync.replicas as far as ZooKeeper knows it; the brokers' own files may say more.

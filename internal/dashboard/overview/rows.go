@@ -176,7 +176,7 @@ func Nth(c *zkmeta.Cluster, topic string, n int) (kafka.TopicPartition, bool) {
 }
 
 func (s *Summary) rowOf(c *zkmeta.Cluster, at place) Row {
-	p, a := at.partition, s.assignment(at.topic, at.partition)
+	p, a := at.partition, s.znodes.Assignment(at.topic, at.partition)
 	r := Row{Topic: at.topic.Name, Partition: p.Partition, Leader: p.Leader(), Replicas: p.Replicas, ISR: []kafka.BrokerID{},
 		Adding: a.Adding, Removing: a.Removing, Epoch: -1, MinISR: minISR(c, at.topic, at.partition), Condition: at.condition}
 	if p.State.Status == zkmeta.Present {

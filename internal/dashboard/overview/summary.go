@@ -55,7 +55,7 @@ type Broker struct {
 	Unreadable bool           `json:"-"`           // its registration
 	Session    int64          `json:"-"`
 
-	lived bool // it is known to have run
+	trace zkhealth.Trace
 }
 
 // Summarize counts what a cluster has. seen has brokers that are known to have run.
@@ -85,10 +85,10 @@ func Summarize(c *zkmeta.Cluster, seen ...kafka.BrokerID) *Summary {
 	for i := range c.Topics {
 		s.count(c, &c.Topics[i])
 	}
-	s.findTraces(c, seen)
 	slices.SortFunc(s.Brokers, func(a, b Broker) int { return cmp.Compare(a.ID, b.ID) })
 	for i, b := range s.Brokers {
 		s.index[b.ID] = i
+		s.Brokers[i].trace = s.znodes.Trace(c, b.ID, seen)
 	}
 	s.Partitions = len(s.each)
 	for c, n := range s.counts {
@@ -122,9 +122,6 @@ func (s *Summary) count(c *zkmeta.Cluster, t *zkmeta.Topic) {
 		for _, id := range p.Replicas {
 			b := s.add(id)
 			b.Replicas++
-			if !b.Registered && !b.lived {
-				b.lived = s.showsLife(t, p, id)
-			}
 			if p.Leader() == id && !s.down(id) {
 				b.Leads++
 			} else if p.State.Status == zkmeta.Present && !t.Deleting && (s.down(id) || !slices.Contains(p.State.Payload.ISR, id)) {
@@ -160,7 +157,7 @@ type Health struct {
 // Health puts the summary into words. findings are the doctor's, of which it counts those that the figures do not show.
 // cutOff has the brokers that are known to run without ZooKeeper, whose znodes are those of dead ones.
 func (s *Summary) Health(findings []report.Finding, cutOff ...kafka.BrokerID) Health {
-	return s.health(findings, s.absences(cutOff, s.Stranger))
+	return s.health(findings, s.absences(cutOff, s.MayBeMistyped))
 }
 
 // HealthJSON is Health as the JSON interface was released: it calls every id down that is not registered.
@@ -201,14 +198,14 @@ func (s *Summary) health(findings []report.Finding, absent []string) Health {
 	return h
 }
 
-// absences says which brokers are down, which are strangers, and which are cut off.
-func (s *Summary) absences(cutOff []kafka.BrokerID, isStranger func(kafka.BrokerID) bool) (parts []string) {
-	var down, strangers []kafka.BrokerID
+// absences says which brokers are down, which ids may be mistyped, and which are cut off.
+func (s *Summary) absences(cutOff []kafka.BrokerID, mayBeMistyped func(kafka.BrokerID) bool) (parts []string) {
+	var down, doubtful []kafka.BrokerID
 	for _, b := range s.Brokers {
 		switch {
 		case !s.down(b.ID), slices.Contains(cutOff, b.ID):
-		case isStranger(b.ID):
-			strangers = append(strangers, b.ID)
+		case mayBeMistyped(b.ID):
+			doubtful = append(doubtful, b.ID)
 		default:
 			down = append(down, b.ID)
 		}
@@ -216,8 +213,8 @@ func (s *Summary) absences(cutOff []kafka.BrokerID, isStranger func(kafka.Broker
 	if len(down) > 0 {
 		parts = append(parts, brokersAre(down, Down.Words()))
 	}
-	if len(strangers) > 0 {
-		parts = append(parts, brokersAre(strangers, Unregistered.Words()))
+	if len(doubtful) > 0 {
+		parts = append(parts, brokersAre(doubtful, Unregistered.Words()))
 	}
 	if len(cutOff) > 0 {
 		parts = append(parts, brokersAre(cutOff, "cut off from ZooKeeper"))

@@ -109,7 +109,7 @@ func (s *Summary) topicAt(c *zkmeta.Cluster, i int) Topic {
 	for j := range t.Partitions {
 		p := &t.Partitions[j]
 		counts[each[j]]++
-		factors[j] = len(p.Replicas) - len(s.assignment(t, p).Removing)
+		factors[j] = len(p.Replicas) - len(s.znodes.Assignment(t, p).Removing)
 	}
 	v.Factor = fmt.Sprint(slices.Min(factors))
 	if most := slices.Max(factors); most != slices.Min(factors) {

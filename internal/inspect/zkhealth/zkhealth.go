@@ -50,6 +50,11 @@ func (h *Cluster) Unmarked(topic string, payload zkpaths.Topic, partition int32)
 	return h.Requested[kafka.TopicPartition{Topic: topic, Partition: partition}]
 }
 
+// Assignment returns a partition's replicas, also marked for a reassignment before Kafka 2.4.
+func (h *Cluster) Assignment(t *zkmeta.Topic, p *zkmeta.Partition) kafka.ReplicaAssignment {
+	return health.Of(health.Partition{Assignment: p.ReplicaAssignment, ISR: p.State.Payload.ISR, Requested: h.Unmarked(t.Name, t.Payload, p.Partition)}).Assignment
+}
+
 // Facts returns the condition of a partition. Settings are costly to look up, so Shortfall is only set if a replica is missing.
 func (h *Cluster) Facts(s inforce.Settings, t *zkmeta.Topic, p *zkmeta.Partition) health.Facts {
 	in := health.Partition{Assignment: p.ReplicaAssignment, Leader: p.Leader(), ISR: p.State.Payload.ISR,

@@ -75,6 +75,9 @@ func newCheck(root zkmeta.Source, o Options) *check {
 	if o.Source.Kind == "snapshot" { // it holds only what was below the chroot
 		c.src, c.chroot = root, ""
 	}
+	if o.Since != nil {
+		c.Seen = append(slicesx.Map(o.Since.Brokers, func(b zkmeta.Broker) kafka.BrokerID { return b.ID }), o.Seen...)
+	}
 	return c
 }
 

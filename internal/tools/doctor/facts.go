@@ -104,8 +104,7 @@ type facts struct {
 // brokerFacts is what the partitions say about a broker id.
 type brokerFacts struct {
 	firstTopic *zkmeta.Topic // that assigns it a replica
-	firstLed   *zkmeta.Topic // the same, of a partition that has a state
-	lived      bool          // it is in an ISR, leads, or several topics have it in a partition with a state
+	hasState   bool          // a partition with a state has it as a replica or in the ISR
 	lastInSync int64         // the zxid of the newest state that has it in the ISR
 	leads      int
 	peer       *brokerFacts // towards the representative of its group; see isolation.go
@@ -160,20 +159,16 @@ func (f *facts) count(p partition) {
 	for _, id := range p.Replicas {
 		b := f.broker(id)
 		b.firstTopic = cmp.Or(b.firstTopic, p.topic)
-		if p.State.Status != zkmeta.Missing { // a partition that never had a leader says nothing about its brokers
-			b.firstLed = cmp.Or(b.firstLed, p.topic)
-			b.lived = b.lived || b.firstLed != p.topic
-		}
+		// A partition that never had a leader says nothing about its brokers.
+		b.hasState = b.hasState || p.State.Status != zkmeta.Missing
 	}
 	if p.Leader() != kafka.NoLeader {
-		b := f.broker(p.Leader())
-		b.lived = true
-		b.leads++
+		f.broker(p.Leader()).leads++
 	}
 	var first *brokerFacts
 	for _, id := range p.isr() {
 		b := f.broker(id)
-		b.lived, b.lastInSync = true, max(b.lastInSync, p.State.Stat.Mzxid)
+		b.hasState, b.lastInSync = true, max(b.lastInSync, p.State.Stat.Mzxid)
 		if !p.topic.Deleting && !f.absent(id) {
 			first = cmp.Or(first, b)
 			first.join(b)

@@ -104,7 +104,7 @@ func brokersOf(ps []partition) ids {
 // unregistered returns the brokers that are not registered, and that seem to have run.
 func (f *facts) unregistered() (all ids) {
 	for id, b := range f.brokers {
-		if f.absent(id) && id >= 0 && (b.lived || b.firstLed != nil) {
+		if f.absent(id) && id >= 0 && (b.hasState || b.leads > 0) {
 			all = append(all, id)
 		}
 	}
