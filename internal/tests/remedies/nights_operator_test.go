@@ -2,6 +2,9 @@ package remedies
 
 import (
 	"cmp"
+	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -258,6 +261,7 @@ func (o *onCall) useHands(k course, a report.Action, failed ids) {
 }
 
 func (o *onCall) startAsTold(k course, brokers ids) {
+	failedDirs := maps.Clone(o.badDirs)
 	for _, id := range slices.DeleteFunc(slices.Clone(brokers), o.runs) {
 		if erased := o.erasedByStart(k, id); erased != nil {
 			o.fail(lostRecord, "by %s: broker %d had the last copy of %v, and follows an empty leader", k.Name, id, erased)
@@ -271,6 +275,26 @@ func (o *onCall) startAsTold(k course, brokers ids) {
 		delete(o.diskless, id)
 	}
 	o.boot(brokers...)
+	for _, id := range slices.DeleteFunc(slices.Clone(brokers), o.runs) {
+		if dir, failed := failedDirs[id]; failed && o.takeOutSecondFolders(id, dir.path) {
+			o.boot(id)
+		}
+	}
+}
+
+// takeOutSecondFolders repairs what the log of a broker names if it exits with a partition in two directories. As in
+// Kafka, a new replica in a directory that has failed is created again in the other.
+func (o *onCall) takeOutSecondFolders(id kafka.BrokerID, repaired string) (found bool) {
+	for _, tp := range o.partitions() {
+		folders, err := filepath.Glob(filepath.Join(filepath.Dir(repaired), "*", tp.String()))
+		o.must(err)
+		if len(folders) > 1 {
+			o.tell("move the old folder of %s away from broker %d", tp, id)
+			o.must(os.RemoveAll(filepath.Join(repaired, tp.String())))
+			found = true
+		}
+	}
+	return found
 }
 
 // startWithout starts a broker without some partitions, or without any. A machine that is gone is replaced by a new one.

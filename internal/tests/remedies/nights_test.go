@@ -97,6 +97,15 @@ var namedNights = []struct {
 	{"new id for the disks of an only replica", plainNight(nightMishap{newIDOldDisks, 'c'}).with(func(n *night) { n.topics[0].replicas = "a,b,c" })},
 	{"the last ISR member loses its disks, and the other replica's is full", plainNight(nightMishap{fillsLogDir, 'a'}, nightMishap{losesDisks, 'b'})},
 	{"new ids for two brokers, of which one has its disks", plainNight(nightMishap{newIDOldDisks, 'a'}, nightMishap{newIDEmptyDisks, 'b'})},
+	{"target of a move has it in both log directories", night{version: oldRelease, brokers: 3, rolled: true, offsets: "b,c,a,b", deletion: "ba,ac",
+		topics: []nightTopic{
+			{name: "pay", replicas: "cab,abc,bca", config: twoInSync, empty: []int32{2}},
+			{name: "t1", replicas: "c,a"},
+			{name: "t2", replicas: "c,a,b"},
+		},
+		move:    &nightMove{topic: "t1", to: "b", slow: 'b', throttled: true},
+		mishaps: []nightMishap{{fillsLogDir, 'b'}, {kind: powerFails}},
+	}},
 	{"pinned upgrade", plainNight(nightMishap{upgradedPinned, 'b'}).with(onOldRelease)},
 	{"unpinned upgrade and a crash", plainNight(nightMishap{upgradedUnpinned, 'b'}, nightMishap{crashes, 'c'}).with(onOldRelease)},
 	{"the last ISR member returns empty while its follower is down", plainNight(nightMishap{crashes, 'b'}, nightMishap{returnsEmpty, 'a'}).with(func(n *night) {
