@@ -71,7 +71,12 @@ func (c *cluster) beginWork(name string) (finish func()) {
 	c.Logf("the creation ends with %v, and the search for a coordinator with %v", create(), admin.FindGroupCoordinators(c.Context(), name).Error())
 	return func() {
 		c.Helper()
-		if err := create(); !errors.Is(err, kerr.TopicAlreadyExists) {
+		var err error
+		testenv.Eventually(c, "the client has found the new controller", func() bool { // it retries nothing by itself
+			err = create()
+			return !errors.Is(err, kerr.NotController)
+		})
+		if !errors.Is(err, kerr.TopicAlreadyExists) {
 			c.must(err)
 		}
 		ctx, cancel := context.WithTimeout(c.Context(), testenv.Patience)
