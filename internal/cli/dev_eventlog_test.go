@@ -23,15 +23,15 @@ func TestEventLogHasFaultsAndWhoCreatedATopic(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	for _, req := range []kmsg.Request{
-		&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new("t")}}, AllowAutoTopicCreation: true},
-		&kmsg.FindCoordinatorRequest{CoordinatorKey: "g", CoordinatorKeys: []string{"g"}},
-	} {
+	// It waits for each topic, since the controller would sort two that it finds at once by name.
+	createBy := func(req kmsg.Request, topic string) {
 		if _, err := client.SeedBrokers()[0].Request(t.Context(), req); err != nil {
 			t.Fatal(err)
 		}
+		c.ok("partitions/"+topic+"/0?leader=any", "", new(any))
 	}
-	c.ok("partitions/__consumer_offsets/0?leader=any", "", new(any))
+	createBy(&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new("t")}}, AllowAutoTopicCreation: true}, "t")
+	createBy(&kmsg.FindCoordinatorRequest{CoordinatorKey: "g", CoordinatorKeys: []string{"g"}}, "__consumer_offsets")
 	c.fault("kill", 1) // the controller, which moves away before the broker hears of the fault
 	resp, err := http.Get("http://" + c.admin + "/timeline?topic=t")
 	if err != nil {
