@@ -91,3 +91,18 @@ func TestALeadersReportDoesNotRepeatTheCause(t *testing.T) {
 		}
 	}
 }
+
+// An answer names its request's event by the controller's number, which does not count the brokers' lines.
+func TestAnEventHasTheNumberThatTimelineShowPrints(t *testing.T) {
+	t.Parallel()
+	events := timeline.NewRing()
+	events.ISRChanged(eventlog.ISRChange{Broker: 1, Topic: "pay", From: []kafka.BrokerID{1}, To: []kafka.BrokerID{1, 3}})
+	events.Add(timeline.Event{Seq: 156, Name: "BrokerChange"})
+	s := saved(t, treetest.Healthy().Tree, events)
+	if text := s.page("/timeline/2").text(); !strings.Contains(text, "BrokerChange #156") {
+		t.Errorf("the controller's event lacks its number: %s", text)
+	}
+	if text := s.page("/timeline/1").text(); strings.Contains(text, "IsrChange #") {
+		t.Errorf("the leader's line has a number: %s", text)
+	}
+}
