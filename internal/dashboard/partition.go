@@ -132,7 +132,7 @@ func (v *partitionView) setOutages(outages []history.Outage, all bool) {
 
 // setPeriods shows the periods that began with the event from or earlier.
 func (v *partitionView) setPeriods(q *request, periods []*history.Period, from uint64) {
-	if end := slices.IndexFunc(periods, func(p *history.Period) bool { return p.Seq > from }); end >= 0 {
+	if end := periodsUpTo(periods, from); end < len(periods) {
 		periods, v.Newest = periods[:end], q.same("from", "")
 	}
 	if older := len(periods) - pagePeriods; older > 0 {
@@ -154,6 +154,20 @@ func (v *partitionView) setPeriods(q *request, periods []*history.Period, from u
 		}
 		v.Lanes = append(v.Lanes, l)
 	}
+}
+
+// periodsUpTo counts the periods up to the last one that an event began. A leader's line may stand before an event with
+// a lower number, so the numbers only decide if the event began no period.
+func periodsUpTo(periods []*history.Period, seq uint64) (n int) {
+	for i, p := range slices.Backward(periods) {
+		if p.Seq == seq {
+			return i + 1
+		}
+		if p.Seq < seq {
+			n = max(n, i+1)
+		}
+	}
+	return n
 }
 
 // markMistyped corrects the lanes of ids that were never known to be brokers.

@@ -19,11 +19,14 @@ import (
 func timelineShowCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "show [FILE...]", Short: "List events with their causes and effects", Args: cobra.ArbitraryArgs,
-		Long: `Lists the events of one or more event logs, merged by time, or the recent events
-of a running process. Each event has what the controller refused, ignored or
-waits for, its changes of leaders and ISRs, and the transitions of the partition
-and replica state machines. What is still unresolved comes last. Filters can be
-combined. If nothing matches, it says what the source has and exits with 1.
+		Long: `Lists the events of one or more event logs, or the recent events of a running
+process. Each event has what the controller refused, ignored or waits for, its
+changes of leaders and ISRs, and the transitions of the partition and replica
+state machines. What is still unresolved comes last. Filters can be combined.
+If nothing matches, it says what the source has and exits with 1.
+
+Events are sorted by time, except that a leader's ISR changes and announcements
+stand after their causes and before their effects. So a time can step backward.
 
 A TIME is a time of day (03:12, 03:12:07.414), a date, both
 (2026-01-05T03:12:07Z), or an age (15m). The default zone is the local one.`,
@@ -130,7 +133,7 @@ func (s *timelineShow) keepPrinting(cmd *cobra.Command, src *eventSource) error 
 	}
 }
 
-func (s *timelineShow) printMore(w io.Writer, found []timeline.Event) (err error) {
+func (s *timelineShow) printMore(w io.Writer, found []*timeline.Event) (err error) {
 	if *s.format == "table" {
 		return s.table.Print(w, found)
 	}

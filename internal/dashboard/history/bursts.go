@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -99,5 +100,6 @@ func (l *Line) absorb(earlier *Line) {
 	if l.report == "" || ofUser {
 		l.report, l.reportOf = earlier.report, earlier.reportOf
 	}
+	l.firstReport = cmp.Or(earlier.firstReport, l.firstReport)
 	l.Oldest, l.began, l.Events = earlier.Oldest, earlier.began, l.Events+earlier.Events
 }

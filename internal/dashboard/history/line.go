@@ -29,6 +29,7 @@ type Line struct {
 	Oldest           uint64 // the RingSeq of the first event
 	Events           int
 	began            time.Time
+	firstReport      *timeline.Event  // the oldest ISR change of a leader among the events; only Chronicle.line sets it
 	report, reportOf string           // see Report; its partition
 	added            []kafka.BrokerID // by a reassignment; only Chronicle.Line sets it
 	// Since Kafka 2.7 the leader and the controller both tell of an ISR change. A burst counts each side for itself.
@@ -186,3 +187,6 @@ func newLine(e timeline.Event, t tally) *Line {
 	}
 	return l
 }
+
+// orderedAs returns the event that gives the line its place. A burst must stand before the effects of its first change.
+func (l *Line) orderedAs() *timeline.Event { return cmp.Or(l.firstReport, &l.Event) }

@@ -54,7 +54,7 @@ func (b *builder) apply(e *event) {
 	b.from.zxid, _ = strconv.ParseInt(e.Zxid, 0, 64)
 	if e.rows == nil {
 		b.lookBack(e)
-		b.leaderReport(&e.Changes[0])
+		b.leaderReport(&e.Event)
 	} else {
 		// A won election counts even with a lower epoch: the file may go on with a new cluster.
 		b.from.inCharge = e.rows.Txn != nil || e.rows.Active && (e.Epoch >= b.epoch || e.wrote(zkpaths.ControllerEpoch))
@@ -234,9 +234,10 @@ func (b *builder) write(w *controller.RecordedWrite) {
 	n.witness = b.from
 }
 
-// leaderReport shows a change that a leader wrote itself, seconds before the controller hears of it. A report has no
-// version, so it counts only if it fits the state.
-func (b *builder) leaderReport(c *timeline.Change) {
+// leaderReport shows a change that a leader wrote itself, seconds before the controller hears of it. It counts only if
+// it fits the state, since the reports in old logs have no version.
+func (b *builder) leaderReport(e *timeline.Event) {
+	c := &e.Changes[0]
 	tp := kafka.TopicPartition{Topic: c.Topic, Partition: c.Partition}
 	if isr, ok := b.granted[tp]; ok && sameSet(isr, c.To.ISR) {
 		delete(b.granted, tp)
@@ -245,7 +246,7 @@ func (b *builder) leaderReport(c *timeline.Change) {
 	n := b.past[zkpaths.PartitionStatePath(tp)]
 	now := n.at(never)
 	l, err := zkpaths.DecodePartitionState(tp, now.data, now.stat.Version)
-	if err != nil || l.Leader != c.To.Leader || !sameSet(l.ISR, c.From.ISR) {
+	if err != nil || e.OlderThan(now.stat.Version) || l.Leader != c.To.Leader || !sameSet(l.ISR, c.From.ISR) {
 		return
 	}
 	l.ISR = c.To.ISR

@@ -70,7 +70,7 @@ func FuzzReadLog(f *testing.F) {
 			if e.Seq == 0 && !e.IsNote() && !e.IsProposal() && len(e.Changes) != 1 {
 				t.Fatalf("a leader's report without its change: %+v", e)
 			}
-			ring.Add(e)
+			ring.Add(*e)
 		}
 		_ = new(Table).Print(io.Discard, all)
 		h := NewHistory(kafka.TopicPartition{Topic: "t"})

@@ -22,10 +22,10 @@ const (
 )
 
 // Print writes events. It may be called again with later ones.
-func (t *Table) Print(w io.Writer, all []Event) error {
+func (t *Table) Print(w io.Writer, all []*Event) error {
 	out := bufio.NewWriter(w)
 	for _, e := range all {
-		t.heading(out, &e)
+		t.heading(out, e)
 		seq := "-"
 		if e.Seq > 0 {
 			seq = strconv.FormatUint(e.Seq, 10)

@@ -96,7 +96,7 @@ func (r *Ring) Unresolved(seq uint64) []Unresolved {
 
 // lastingEvents keeps what unresolved needs of events that come in any order.
 type lastingEvents struct {
-	events []Event
+	events []*Event
 	terms  map[eventID]bool // by run and controller epoch
 }
 
@@ -109,7 +109,7 @@ func (l *lastingEvents) add(e *Event) {
 		l.terms = map[eventID]bool{}
 	}
 	l.terms[term] = true
-	l.events = append(l.events, Event{Source: e.Source, Run: e.Run, Seq: e.Seq, Time: e.Time, Epoch: e.Epoch, Resigned: e.Resigned, Problems: e.Problems})
+	l.events = append(l.events, &Event{Source: e.Source, Run: e.Run, Seq: e.Seq, Time: e.Time, Epoch: e.Epoch, Resigned: e.Resigned, Problems: e.Problems})
 }
 
 // Unresolved returns the problems of the selected partitions and broker that last at Until, or at the end of the
@@ -120,8 +120,8 @@ func (s *Selection) Unresolved() []Unresolved {
 	}
 	var u unresolved
 	s.lasting.events = inOrder(s.lasting.events)
-	for i := range s.lasting.events {
-		if e := &s.lasting.events[i]; !s.Past(e.Time) {
+	for _, e := range s.lasting.events {
+		if !s.Past(e.Time) {
 			u.apply(e)
 		}
 	}

@@ -65,6 +65,11 @@ type Batch struct {
 	Clocks     Clocks     `json:"clocks"`     // at the check that released it
 }
 
+// Covers reports whether the batch has the change whose Clocks have this LastChange. All these times are of one broker.
+func (b *Batch) Covers(changed time.Time) bool {
+	return !changed.Before(b.Clocks.LastAnnouncement) && !changed.After(b.Clocks.LastChange)
+}
+
 // Partitions are names such as "orders-0" in JSON, like those of a request in the event log.
 type Partitions []kafka.TopicPartition
 
