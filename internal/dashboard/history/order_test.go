@@ -80,3 +80,13 @@ func TestBurstStandsBeforeTheEffectOfItsFirstChange(t *testing.T) {
 		t.Errorf("the lines are %s", got)
 	}
 }
+
+func TestTopicHasItsAnnouncement(t *testing.T) {
+	ring := timeline.NewRing()
+	ring.Announced(eventlog.Announcement{Broker: 1, Changes: 1, Batch: &eventlog.Batch{Partitions: []kafka.TopicPartition{orders0}}})
+	for topic, want := range map[string]int{"orders": 1, "other": 0} {
+		if got := sentences(New(ring), Filter{Scope: timeline.Scope{Topic: topic}}, 10); len(got) != want {
+			t.Errorf("%s has %q", topic, got)
+		}
+	}
+}

@@ -2,8 +2,11 @@ package timeline
 
 import (
 	"errors"
+	"reflect"
 	"testing"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 func TestRangeAroundTheEndOfALongRecord(t *testing.T) {
@@ -28,5 +31,25 @@ func TestAPartitionsScopeIsNeverAPattern(t *testing.T) {
 		if own, other := scope.HasName(topic+"-0"), scope.HasName("orders-0"); !own || other {
 			t.Errorf("the scope of %s-0 has that partition: %t, and orders-0: %t", topic, own, other)
 		}
+	}
+}
+
+func TestScopeKeepsTheEndOfItsReassignment(t *testing.T) {
+	ends := writing("completes", 10, 1)
+	ends.Writes = []Write{{Op: "set", Path: zkpaths.TopicPath("other")}, {Op: "delete", Path: zkpaths.ReassignPartitions}}
+	for scope, want := range map[Scope]int{{Topic: "orders"}: 1, ScopeOf(orders0): 1, {Topic: "third"}: 0} {
+		s := &Selection{Filter: Filter{Scope: scope}}
+		s.Add(*ends)
+		got := s.Take()
+		if len(got) != want {
+			t.Errorf("%v has %d events, want %d", scope, len(got), want)
+		} else if want == 1 && !reflect.DeepEqual(got[0].Writes, ends.Writes[1:]) {
+			t.Errorf("%v has the writes %+v", scope, got[0].Writes)
+		}
+	}
+	h := NewHistory(orders0)
+	h.Add(*ends)
+	if x, _ := h.Explain(""); x.Deleted != nil {
+		t.Error("the deletion of the plan passes for that of the topic")
 	}
 }

@@ -36,7 +36,7 @@ func TestBrokersLinesAreSelected(t *testing.T) {
 	for want, f := range map[string]Filter{
 		"Fault TopicAutoCreated IsrChange IsrAnnouncement RecordsLost":             {},
 		"Fault TopicAutoCreated IsrChange IsrProposal IsrAnnouncement RecordsLost": {All: true},
-		"TopicAutoCreated IsrChange IsrProposal RecordsLost":                       {All: true, Scope: ScopeOf(t0)},
+		"TopicAutoCreated IsrChange IsrProposal IsrAnnouncement RecordsLost":       {All: true, Scope: ScopeOf(t0)},
 		"": {All: true, Scope: Scope{Topic: "other"}},
 	} {
 		s := Selection{Filter: f}
