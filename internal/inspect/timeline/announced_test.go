@@ -21,6 +21,7 @@ func TestAnnouncementsOfAScope(t *testing.T) {
 		})
 	}
 	old := func(at int) *Event { return with(announcing(at, 0, 0), func(e *Event) { e.Announcement.Batch = nil }) }
+	ofBroker2 := func(at int) *Event { return with(announcing(at, 0, 5), func(e *Event) { e.Announcement.Broker = 2 }) }
 	for name, tc := range map[string]struct {
 		events []*Event
 		want   []int // the seconds of the announcements
@@ -30,6 +31,7 @@ func TestAnnouncementsOfAScope(t *testing.T) {
 		"a large batch":            {[]*Event{changed(2), announcing(10, 0, 5), announcing(20, 10, 15)}, []int{10}},
 		"of another partition":     {[]*Event{with(changed(2), func(e *Event) { e.ISR.Partition = 1 }), announcing(10, 0, 5)}, nil},
 		"of another leader":        {[]*Event{with(changed(2), func(e *Event) { e.ISR.Broker = 2 }), announcing(10, 0, 5)}, nil},
+		"other leaders in between": {[]*Event{changed(2), ofBroker2(7), ofBroker2(8), announcing(10, 0, 5)}, []int{10}},
 		"a refused proposal":       {[]*Event{expanding(2, eventlog.Proposal{Result: "refused"}), announcing(10, 0, 5)}, nil},
 		"during the last batch":    {[]*Event{changed(11), announcing(12, 0, 5), announcing(20, 10, 15)}, []int{20}},
 		"a restart lost the batch": {[]*Event{changed(2), announcing(20, 10, 15)}, nil},

@@ -45,20 +45,13 @@ func findAccesses(events []placed, changesOf func(*placed) iter.Seq[*Change]) *a
 			a.joins[id] = append(a.joins[id], e)
 		}
 		if len(a.states) > 0 { // unpacking changes takes time
-			a.addChanges(e, changesOf(e))
+			for c := range changesOf(e) {
+				a.addState(c.Name(), access{e, c.To.Version, c.Cause != Seen})
+			}
 		}
 		a.addReads(e)
 	}
 	return a
-}
-
-func (a *accesses) addChanges(e *placed, changes iter.Seq[*Change]) {
-	for c := range changes {
-		if c.From != nil {
-			a.addState(c.Name(), access{e, c.From.Version, false})
-		}
-		a.addState(c.Name(), access{e, c.To.Version, c.Cause != Seen})
-	}
 }
 
 // addReads takes both lists of an event, since Values has more of these znodes, and an admin port sends only Reads.
@@ -93,7 +86,6 @@ func (a *accesses) addState(tp kafka.TopicPartition, next access) {
 	case next.version < last.version: // a new topic of the same name counts its versions from 0 again
 		a.states[tp] = append(znodes, stateZnode{next})
 	default:
-		next.wrote = next.wrote && next.version > last.version // keeps the list sorted for around
 		*current = append(*current, next)
 	}
 }
