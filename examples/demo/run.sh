@@ -44,7 +44,6 @@ else
   trap say_how_to_delete EXIT
 fi
 trap 'exit 130' INT TERM
-echo "Events with a number are the controller's, and those with a dash the brokers'."
 
 # dev prints its addresses on standard error, which matters only after a failure.
 { errors=$(zkcontroller dev "$@" -- examples/demo/steps.sh 2>&1 >&3); } 3>&1 || {

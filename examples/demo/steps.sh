@@ -11,6 +11,10 @@ begin() { # TITLE
   printf '\n== %s\n' "$step"
 }
 
+say() { # LINE...
+  printf '%s\n' "$@"
+}
+
 fail() { # REASON
   printf 'demo: step "%s" failed: %s\n' "$step" "$1" >&2
   exit 1
@@ -53,27 +57,52 @@ show() { # TEXT...
   events "$@"
 }
 
+say "Brokers store a topic's partitions. A partition has replicas on several brokers. One is the leader," \
+  'and with those that keep up it forms the in-sync replicas (ISR). The controller elects the leaders.' \
+  'It watches entries in ZooKeeper (znodes), and each step fires the watcher on the path in its title.' \
+  "Events with a number are the controller's, and those with a dash the brokers'. The numbers jump" \
+  'because the demo leaves out routine events.'
+
 begin '1. /brokers/topics: create a topic on brokers 1 and 2'
+say 'The controller makes broker 1 the first leader (new) of the partition orders-0. LeaderAndIsr gives' \
+  'the replicas their roles, and UpdateMetadata tells all brokers where to send clients.'
 assignment='{"version":1,"partitions":{"0":[1,2]}}'
 run "zkcontroller zk create -y /brokers/topics/orders '$assignment'"
 show 'NewPartition -> OnlinePartition'
 
 begin '2. /admin/reassign_partitions: reassign it to brokers 3 and 2'
+say 'First the controller adds a replica on broker 3. It raises the epoch for that (epoch-bump), as for' \
+  'each change that it makes to the leader or the ISR, so that brokers can refuse outdated requests.'
 plan='{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[3,2]}]}'
 run "zkcontroller zk create -y /admin/reassign_partitions '$plan'"
-show '/admin/reassign_partitions was created' '[1,2,3]' 'delete /admin/reassign_partitions'
-echo 'Kafka has no zkcontroller_delete_replicas. That znode lets the next controller repeat the StopReplica.'
+show '/admin/reassign_partitions was created'
+say 'Broker 3 catches up, so the leader itself adds it to the ISR (leader). Only then does the controller' \
+  'elect broker 3 (reassign). It stops replica 1, and takes it out of the ISR (replica-offline).'
+show '[1,2,3] (leader)' 'leader 1 -> 3'
+say 'Last, a second StopReplica has broker 1 delete its copy. The controller notes that in a znode that' \
+  'Kafka lacks, zkcontroller_delete_replicas, so that the next controller could repeat it.'
+show 'delete /admin/reassign_partitions'
 
 begin '3. /brokers/ids: kill the leader, and start it again'
+say "The dead broker's znode disappears. The partition has lost its leader (offline), so the controller" \
+  'elects broker 2 from the ISR. Broker 3 returns as a follower, catches up, and rejoins the ISR.'
 run 'zkcontroller fault kill 3'
 show 'leader 3 -> 2'
 run 'zkcontroller fault start 3'
 show 'OfflineReplica -> OnlineReplica' 'ISR [2] -> [2,3]'
 
-begin '4. /isr_change_notification: leaders announce ISR changes after 5 quiet seconds (the linger)'
-show 'broker 1 announced' 'broker 2 announced'
-show isr_change_0000000000 isr_change_0000000001
+begin '4. /isr_change_notification: wait for the leaders to announce their ISR changes'
+say 'Before Kafka 2.7, as here, a leader announces its own ISR changes in batches: after 5 quiet seconds' \
+  '(the linger), or 60 seconds after its last batch (the max delay). The controller then sends the' \
+  'current ISR to all brokers, and deletes the announcement.' \
+  'Broker 1 announces the change that it made as the leader in step 2, and broker 2 that of step 3.'
+show 'broker 1 announced' 'broker 2 announced' isr_change_0000000000 isr_change_0000000001
 
 begin '5. /admin/delete_topics: delete the topic'
+say 'The controller takes both replicas offline, which leaves no leader, and has their brokers delete' \
+  "them. It deletes the topic's znodes only when both brokers have answered."
 run 'zkcontroller zk create -y /admin/delete_topics/orders'
 show 'children of /admin/delete_topics' '2: ReplicaDeletionStarted' '3: ReplicaDeletionStarted' 'delete /brokers/topics/orders'
+
+say '' 'All five watchers have fired. To start a cluster of your own and open its dashboard, run:' \
+  'bin/zkcontroller dev --topic orders:3:2 --open'

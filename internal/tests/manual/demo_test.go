@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -46,8 +47,10 @@ func (r *Reader) runDemo(arguments string) string {
 	}
 	wants := []string{`TopicChange: ... NonExistentPartition -> NewPartition ... ZkPartitionReassignment: ...
 		broker 3 left ... OnlineReplica -> OfflineReplica ... broker 3 joined ...
-		broker 2 announced 1 ISR change (the linger ended) ... IsrChangeNotification: ...
-		TopicDeletion: ... delete /admin/delete_topics/orders`}
+		broker 2 announced 1 ISR change (the linger ended) ...
+		TopicDeletion: ... delete /admin/delete_topics/orders
+		All five watchers have fired. ... ` + startsDev.FindStringSubmatch(Read(r.T, "README.md"))[1],
+		"IsrChangeNotification: ..."}
 	for _, block := range codeBlock.FindAllStringSubmatch(Section(r.T, "README.md", demoSection), -1) {
 		if block[1] == "demo" {
 			wants = append(wants, block[2])
@@ -61,11 +64,27 @@ func (r *Reader) runDemo(arguments string) string {
 			r.Errorf("the demo printed\n%s\nwhich lacks\n%s", out, want)
 		}
 	}
+	r.checkReasonsAreExplained(out)
 	lines := strings.Split(strings.TrimSpace(out), "\n")
-	if len(lines) > 85 {
+	if len(lines) > 110 {
 		r.Errorf("%d lines are more than a newcomer will read:\n%s", len(lines), out)
 	}
 	return lines[len(lines)-1]
+}
+
+// reason matches the word with which an event's line says why a leader or an ISR has changed.
+var reason = regexp.MustCompile(`(?m)^ +orders-0: .* (\([a-z-]+\))$`)
+
+// checkReasonsAreExplained checks that the demo's text, which is not indented, has each reason before an event does.
+func (r *Reader) checkReasonsAreExplained(out string) {
+	r.Helper()
+	for _, match := range reason.FindAllStringSubmatchIndex(out, -1) {
+		before, word := out[:match[0]], out[match[2]:match[3]]
+		explained := regexp.MustCompile(`(?m)^\S.*` + regexp.QuoteMeta(word))
+		if !explained.MatchString(before) {
+			r.Errorf("the demo prints %s before it has explained it:\n%s", word, out)
+		}
+	}
 }
 
 // usersZooKeeper starts a server with a znode of another application. Its function describes all znodes.
