@@ -46,11 +46,11 @@ func (r *Reader) runDemo(arguments string) string {
 		r.Fatalf("exit code %d:\n%s", code, out)
 	}
 	wants := []string{`TopicChange: ... NonExistentPartition -> NewPartition ... ZkPartitionReassignment: ...
+		broker 3 caught up orders-0: leader 1, ISR [1,2] -> [1,2,3] (leader) ... leader 1 -> 3 ...
 		broker 3 left ... OnlineReplica -> OfflineReplica ... broker 3 joined ...
 		broker 2 announced 1 ISR change (the linger ended) ...
 		TopicDeletion: ... delete /admin/delete_topics/orders
-		All five watchers have fired. ... ` + startsDev.FindStringSubmatch(Read(r.T, "README.md"))[1],
-		"IsrChangeNotification: ..."}
+		All five watchers have fired. ... ` + startsDev.FindStringSubmatch(Read(r.T, "README.md"))[1]}
 	for _, block := range codeBlock.FindAllStringSubmatch(Section(r.T, "README.md", demoSection), -1) {
 		if block[1] == "demo" {
 			wants = append(wants, block[2])
@@ -65,6 +65,7 @@ func (r *Reader) runDemo(arguments string) string {
 		}
 	}
 	r.checkReasonsAreExplained(out)
+	r.checkAnnouncementsComeFirst(out)
 	lines := strings.Split(strings.TrimSpace(out), "\n")
 	if len(lines) > 110 {
 		r.Errorf("%d lines are more than a newcomer will read:\n%s", len(lines), out)
@@ -84,6 +85,24 @@ func (r *Reader) checkReasonsAreExplained(out string) {
 		if !explained.MatchString(before) {
 			r.Errorf("the demo prints %s before it has explained it:\n%s", word, out)
 		}
+	}
+}
+
+// checkAnnouncementsComeFirst checks that the controller handles no announcement before a leader has made it.
+// One event may handle both.
+func (r *Reader) checkAnnouncementsComeFirst(out string) {
+	r.Helper()
+	announced, handled := 0, 0
+	for line := range strings.Lines(out) {
+		announced += strings.Count(line, "IsrAnnouncement:")
+		handled += strings.Count(line, "delete /isr_change_notification/")
+		if handled > announced {
+			r.Errorf("the controller handles announcement %d before a leader has made it:\n%s", handled, out)
+			return
+		}
+	}
+	if handled != 2 {
+		r.Errorf("the controller handles %d announcements, want 2:\n%s", handled, out)
 	}
 }
 
