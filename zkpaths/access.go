@@ -150,7 +150,7 @@ var (
 type PayloadError struct {
 	Path   string
 	Reason string
-	Remedy string // what an operator does about it
+	Remedy string // what an operator does about it; a decoder's remedy also holds under Kafka's controller
 }
 
 // Error returns path, reason and remedy in one line.

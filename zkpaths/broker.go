@@ -11,7 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-const brokerRemedy = "correct it with set, or restart the broker, which counts as absent until then; remove the node if no broker owns it"
+const brokerRemedy = "restart the broker, or remove the node if no broker owns it; until then, Kafka's controller may miss every broker that starts or stops"
 
 // Registration is the payload of /brokers/ids/N (spec/controller.md §1.4,
 // spec/broker.md §1.2). The broker epoch is the node's czxid, not in here.

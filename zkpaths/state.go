@@ -7,8 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-const stateRemedy = `the partition is left alone until the node holds its leadership again, in the form ` +
-	`{"version":1,"leader":1,"leader_epoch":5,"controller_epoch":3,"isr":[1,2]}; leader -1 asks for an election`
+const stateRemedy = "run doctor, which says how to restore the partition's leader and ISR"
 
 // EncodePartitionState returns the payload of a state znode (spec/controller.md §1.6).
 func EncodePartitionState(l kafka.Leadership) []byte {

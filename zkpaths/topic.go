@@ -11,8 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-const topicRemedy = `set the node to the topic's assignment, such as {"version":1,"partitions":{"0":[1,2]}}, and keep any other fields that it had; ` +
-	`until then the topic is left as it is; delete the node if the topic is not wanted`
+const topicRemedy = "run doctor before the next controller election, at which Kafka's controller may erase the assignment"
 
 // PartitionAssignment is one partition's replicas.
 type PartitionAssignment struct {

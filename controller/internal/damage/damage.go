@@ -39,16 +39,17 @@ func (z *Znodes) Report(err error) bool {
 	if !errors.As(err, &bad) {
 		return false
 	}
-	if z.reasons[bad.Path] != bad.Reason {
-		message := "unreadable znode; what it describes is left alone: " + bad.Error()
-		z.add(bad.Path, message, problem.At(bad.Path, problem.Ignored, bad.Reason, bad.Remedy))
-	}
+	z.ReportUnusable(bad.Path, bad.Reason, ownRemedy(bad))
 	return true
 }
 
 // ReportUnusable is Report for what is wrong with a znode other than its payload.
 func (z *Znodes) ReportUnusable(path, reason, remedy string) {
-	z.Report(&zkpaths.PayloadError{Path: path, Reason: reason, Remedy: remedy})
+	if z.reasons[path] != reason {
+		bad := zkpaths.PayloadError{Path: path, Reason: reason, Remedy: remedy}
+		message := "unreadable znode; what it describes is left alone: " + bad.Error()
+		z.add(path, message, problem.At(path, problem.Ignored, reason, remedy))
+	}
 }
 
 // ReportFailedRead reports a znode whose read has the error n.Code.

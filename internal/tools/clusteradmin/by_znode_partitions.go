@@ -113,7 +113,7 @@ func (a ByZnode) CheckMoves(ctx context.Context, moves []zkpaths.Reassignment, t
 	if exists {
 		wanted, err := zkpaths.DecodeReassignments(node.Data, false)
 		if err != nil {
-			return errkind.Refused.Errorf("%s exists and cannot be read (%w); inspect it, and remove it if it is not needed", zkpaths.ReassignPartitions, err)
+			return errkind.Refused.Errorf("an earlier request exists and cannot be read: %w", err)
 		}
 		return errkind.Refused.Errorf("%s exists: a reassignment of %s is in progress; verify it, and try again when it is done", zkpaths.ReassignPartitions, humanize.List(PartitionsOf(wanted)))
 	}

@@ -2,8 +2,10 @@ package kafka
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -68,4 +70,26 @@ func TestDoctorRepairsHandEdits(t *testing.T) {
 	awaitHealthy(t, p.zk, 3)
 	roundTrip(t, "orders", 10, 50, two.addr)
 	roundTrip(t, "grown", 10, 30, two.addr)
+}
+
+// Kafka's controller stops watching for a request once an unreadable one is deleted, so the deletion alone is no remedy.
+func TestAdviceOnAnUnreadablePlanUnderKafka(t *testing.T) {
+	requireOurs(t)
+	testenv.Require(t, testenv.Kafka)
+	p := &patient{t: t, zk: testenv.ZooKeeper(t).Addr()}
+	kafka := startKafka(t, "3.9.1", p.zk, 100, nil)
+	p.brokers = []*ourBroker{startBroker(t, p.zk, 1, false, "inter.broker.protocol.version=3.9")}
+	awaitBrokers(t, p.zk, 1, 100)
+	p.run("zk", "create", "/brokers/topics/orders", `{"version":1,"partitions":{"0":[100]}}`)
+	p.awaitState("orders", "leader 100,")
+
+	const request, move = "/admin/reassign_partitions", `{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1]}`
+	p.run("zk", "create", request, move+",]}", "--force")
+	kafka.AwaitMatch("(Ignoring partition reassignment due to invalid json)")
+	if out, _ := program.Run(t, "status", "--zookeeper", p.zk); !strings.Contains(out, "run doctor before you delete it") {
+		t.Fatalf("status does not lead to doctor:\n%s", out)
+	}
+	p.cure("invalid-json", request)
+	p.run("zk", "create", request, move+"]}")
+	p.awaitState("orders", "leader 1,")
 }

@@ -1,0 +1,26 @@
+package damage
+
+import "github.com/zkcontroller/zkcontroller/zkpaths"
+
+const (
+	brokerRemedy = "correct it with set, or restart the broker, which counts as absent until then; remove the node if no broker owns it"
+	topicRemedy  = `set the node to the topic's assignment, such as {"version":1,"partitions":{"0":[1,2]}}, and keep any other fields that it had; ` +
+		`until then the topic is left as it is; delete the node if the topic is not wanted`
+	stateRemedy = `the partition is left alone until the node holds its leadership again, in the form ` +
+		`{"version":1,"leader":1,"leader_epoch":5,"controller_epoch":3,"isr":[1,2]}; leader -1 asks for an election`
+)
+
+// ownRemedy returns the remedy under this controller, which reads a corrected znode again. Kafka's does not, so the
+// decoders, which also serve the tools, cannot give this advice.
+func ownRemedy(bad *zkpaths.PayloadError) string {
+	if _, ok := zkpaths.ParseBrokerPath(bad.Path); ok {
+		return brokerRemedy
+	}
+	if _, ok := zkpaths.ParseTopicPath(bad.Path); ok {
+		return topicRemedy
+	}
+	if _, ok := zkpaths.ParsePartitionStatePath(bad.Path); ok {
+		return stateRemedy
+	}
+	return bad.Remedy
+}
