@@ -21,18 +21,42 @@ var program string
 
 func TestMain(m *testing.M) { os.Exit(testenv.RunWithProgram(m, &program)) }
 
-// Package system/docker and the tests of the demo run the sections that are left out here.
+// ownZooKeeperWalk is the heading of the README's section that starts run and broker.
+const ownZooKeeperWalk = "On your own ZooKeeper"
+
+// The next test, the tests of the demo and package system/docker run the sections that are left out here.
 func TestReadme(t *testing.T) {
 	const page = "README.md"
-	leaveOut := strings.NewReplacer(Section(t, page, ReadmeWalk), "", Section(t, page, demoSection), "")
+	leaveOut := strings.NewReplacer(Section(t, page, ReadmeWalk), "", Section(t, page, demoSection), "", Section(t, page, ownZooKeeperWalk), "")
 	followWithDev(t, page, leaveOut.Replace(Read(t, page)))
 }
 
-// Package system/docker runs the section that is left out here.
-func TestFirstStepsWithDev(t *testing.T) {
-	const page = "docs/dev.md"
-	followWithDev(t, page, strings.Replace(Read(t, page), Section(t, page, "Compose and `make up`"), "", 1))
+func TestReadmeOnTheUsersZooKeeper(t *testing.T) {
+	t.Parallel()
+	testenv.DependOnProgram()
+	address := testenv.ZooKeeper(t).Addr()
+	changes := strings.NewReplacer("\\\n", "", "bin/", "", "127.0.0.1:2181", address, "9090", fmt.Sprint(testenv.FreePort(t)))
+	r := newReader(t)
+	block := codeBlock.FindStringSubmatch(Section(t, "README.md", ownZooKeeperWalk))
+	for command := range strings.Lines(changes.Replace(block[2])) {
+		testenv.Start(t, command, r.shell(context.Background(), "/bin/sh", "exec "+command))
+	}
+	zookeeper := " --zookeeper " + address + "/sandbox"
+	r.compare("zkcontroller zk ls /brokers/ids"+zookeeper, "1 2 3")
+	r.succeed("zkcontroller topics create orders --replica-assignment 1:2:3 --yes" + zookeeper)
+	r.compare("zkcontroller zk get /brokers/topics/orders/partitions/0/state"+zookeeper, "... leader 1, epoch 0, ISR [1,2,3] ...")
 }
+
+// That section starts a cluster of its own.
+const devGuide, mechanisms = "docs/dev.md", "See each mechanism"
+
+// The next test and package system/docker run the sections that are left out here.
+func TestFirstStepsWithDev(t *testing.T) {
+	leaveOut := strings.NewReplacer(Section(t, devGuide, mechanisms), "", Section(t, devGuide, "Compose and `make up`"), "")
+	followWithDev(t, devGuide, leaveOut.Replace(Read(t, devGuide)))
+}
+
+func TestMaxDelay(t *testing.T) { followWithDev(t, devGuide, Section(t, devGuide, mechanisms)) }
 
 const diagnosis = "docs/diagnose.md"
 
@@ -87,6 +111,11 @@ func TestLostDiskWithKcat(t *testing.T) {
 
 var startsDev = regexp.MustCompile(`(?m)^(?:make build && bin/)?(zkcontroller dev .*)`)
 
+// newReader returns a reader in an empty folder, who has the program on the PATH.
+func newReader(t *testing.T) *Reader {
+	return &Reader{T: t, Dir: t.TempDir(), Env: append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH")+":/bin:/usr/bin")}
+}
+
 // followWithDev follows a text whose first block starts dev.
 func followWithDev(t *testing.T, page, text string) (dev *testenv.Process) {
 	t.Parallel()
@@ -95,7 +124,7 @@ func followWithDev(t *testing.T, page, text string) (dev *testenv.Process) {
 	if first == nil {
 		t.Fatal("the page starts no cluster")
 	}
-	r := &Reader{T: t, Dir: t.TempDir(), Env: append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH")+":/bin:/usr/bin")}
+	r := newReader(t)
 	r.startDev(first[2])
 	// The reader repeats doctor until it prints what the page has, so its own second check would only take time.
 	text = strings.ReplaceAll(text, "$ zkcontroller doctor", "$ zkcontroller doctor --confirm 0")
