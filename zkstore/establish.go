@@ -27,7 +27,7 @@ func (s *Session) establish(ctx context.Context) error {
 		case ctx.Err() != nil:
 			err = &abandonedError{why: ctx.Err(), cause: s.link.obstacle()}
 		case wait.Err() != nil:
-			err = fmt.Errorf("not done within %s: %s", s.opt.ConnectTimeout, s.link.obstacle())
+			err = fmt.Errorf("not done within %s (zookeeper.connection.timeout.ms): %s", s.opt.ConnectTimeout, s.link.obstacle())
 		}
 		return fmt.Errorf("%s ZooKeeper at %s: %w", doing, strings.Join(s.opt.Servers, ","), err)
 	}

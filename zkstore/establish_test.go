@@ -38,6 +38,22 @@ func TestClientsSpreadOverServers(t *testing.T) {
 	}
 }
 
+func TestDialNamesTheKeyOfItsTimeLimit(t *testing.T) {
+	const key = "zookeeper.connection.timeout.ms"
+	synctest.Test(t, func(t *testing.T) {
+		log, lines := test.NewNullLogger()
+		_, err := zkstore.Dial(t.Context(), zkstore.Options{Servers: []string{"zookeeper:2181"}, Log: log,
+			Dialer: func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }}, nil)
+		if err == nil || !strings.Contains(err.Error(), key) {
+			t.Errorf("the error is %v", err)
+		}
+		if remedy, _ := lines.LastEntry().Data["remedy"].(string); !strings.Contains(remedy, key) {
+			t.Errorf("the warning has the remedy %q", remedy)
+		}
+		time.Sleep(time.Minute) // virtual; the library's timers run out
+	})
+}
+
 // The cause is logged once while Dial waits, and is in its error whichever time limit ends it.
 func TestDialNamesTheCause(t *testing.T) {
 	peer := func(takes int64) (net.Conn, error) {
