@@ -25,7 +25,7 @@ func TestNotReadyWithoutAWorkingController(t *testing.T) {
 		expire := r.ephemeral(zkpaths.Controller, zkpaths.EncodeController(zkpaths.ControllerNode{Broker: 900, KRaftEpoch: -1}))
 		w := r.firewall(false)
 		c := r.startController(900, w.around)
-		r.wantWorking(c, "an earlier session")
+		r.wantWorking(c, "another session")
 		expire()
 		r.wantWorking(c, "<nil>") // brokers may be waiting for this
 		r.startBroker(1, "3.9", noCandidate)
