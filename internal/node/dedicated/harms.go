@@ -59,6 +59,15 @@ func (f *Preflight) warnOfLimits(brokers []brokerFacts) {
 	}
 }
 
+// warnOfMissingListener is for brokers before protocol version 2.7. Later ones lose more, which role.Decide reports.
+func (f *Preflight) warnOfMissingListener(s role.Situation) {
+	writesISRs := func(b role.Broker) bool { return b.Reached() && !b.SendsISRChanges() }
+	if len(f.o.Advertised) == 0 && slices.ContainsFunc(s.Brokers, writesISRs) {
+		f.say("no listener", logrus.WarnLevel, "this controller has no listener, so brokers cannot do a controlled shutdown under it: their partitions get new leaders only after they have stopped",
+			"give --listener PLAINTEXT://HOST:PORT, an address that the brokers can reach; Kafka's brokers up to 2.8 also need --register")
+	}
+}
+
 // noteDesertion warns when the last registration ends, which looks the same whether the brokers are dead or still serve.
 func (f *Preflight) noteDesertion(s role.Situation) {
 	deserted := len(s.Brokers) == 0 && len(s.Former) > 0 && s.HasTopics

@@ -82,7 +82,14 @@ func choose[T comparable](a *adoption, brokers []brokerFacts, key string, own *T
 			best, from = v, &brokers[i]
 		}
 	}
-	disagree := slices.ContainsFunc(files, func(text string) bool { v, err := parse(text); return err == nil && v != best })
+	// Earlier answers count for the choice, but would show a disagreement whenever all brokers restart with a new value.
+	answers := map[T]bool{}
+	for _, b := range brokers {
+		if v, err := parse(b.settings[key]); err == nil && !b.mayHaveChanged() {
+			answers[v] = true
+		}
+	}
+	disagree := len(answers) > 1
 	_, given := a.given[key]
 	dynamic := k.Is(configkeys.Dynamic) // the files are not the whole truth, so reportUnclean does the talking
 	switch {
@@ -93,11 +100,19 @@ func choose[T comparable](a *adoption, brokers []brokerFacts, key string, own *T
 		return false
 	case given:
 		if best != *own && !dynamic {
-			a.say(key, logrus.WarnLevel, fmt.Sprintf("%s is %v here, but %v on the brokers; using %[2]v", key, *own, best),
-				"remove it from this controller's configuration to adopt the brokers' value")
+			remedy := "remove it from this controller's configuration to adopt the brokers' value"
+			if key == versionKey { // a controller that starts before the brokers cannot adopt it
+				remedy = fmt.Sprintf("restart this controller with --inter-broker-protocol-version %v; among real brokers, replace it as docs/running.md says", best)
+			}
+			a.say(key, logrus.WarnLevel, fmt.Sprintf("%s is %v here, but %v on the brokers; using %[2]v", key, *own, best), remedy)
 		}
 		return false
 	case dynamic:
+	case key == versionKey: // an active controller keeps its version, so Preflight.send logs the adoption
+		if disagree {
+			a.say(key, logrus.WarnLevel, fmt.Sprintf("the brokers disagree on %s; the oldest is %v, of broker %d", key, best, from.ID),
+				"give all brokers the same value")
+		}
 	case disagree:
 		a.say(key, logrus.WarnLevel, fmt.Sprintf("the brokers disagree on %s; adopting %v from broker %d", key, best, from.ID),
 			"give all brokers the same value, or set it for this controller")
@@ -124,7 +139,7 @@ func (a *adoption) reportSilence(brokers []brokerFacts, beforeElection, hasTopic
 	if len(a.adopted) > 0 || len(a.defaults) == 0 || slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.settings != nil }) {
 		return
 	}
-	defaults := "; until one answers, using the defaults " + strings.Join(a.defaults, " ")
+	defaults := a.describeDefaults()
 	remedy := "put the brokers' values of these keys into the file of --config"
 	switch {
 	case len(brokers) == 0 && beforeElection && hasTopics:
@@ -141,4 +156,17 @@ func (a *adoption) reportSilence(brokers []brokerFacts, beforeElection, hasTopic
 		}
 		a.say("silence", logrus.WarnLevel, fmt.Sprintf("cannot ask any broker for its settings (broker %d: %v)%s", b.ID, b.err, defaults), remedy)
 	}
+}
+
+// describeDefaults says which defaults are in use, and for how long. An answer does not change the protocol version of
+// an active controller.
+func (a *adoption) describeDefaults() (text string) {
+	others := a.defaults
+	if strings.HasPrefix(others[0], versionKey+"=") { // update chooses it first
+		text, others = "; using the default "+others[0]+" until the next election", others[1:]
+	}
+	if len(others) > 0 {
+		text += "; until a broker answers, using the defaults " + strings.Join(others, " ")
+	}
+	return text
 }

@@ -19,8 +19,8 @@ import (
 // itself, at the time of an election. A broker that is down is remembered.
 func (a *adoption) updateFiles(brokers []brokerFacts) {
 	for _, b := range brokers {
-		if b.err != nil && !b.silent {
-			continue // it may have restarted with another value, and will soon say
+		if b.mayHaveChanged() {
+			continue
 		}
 		unclean, known := kafka.ParseBool(b.settings[setting.UncleanKey])
 		if !known {
@@ -61,7 +61,7 @@ func readLevels(ctx context.Context, z adminzk.Reader, brokers []brokerFacts) ([
 func (a *adoption) reportUnclean(ctx context.Context, z adminzk.Reader, self kafka.BrokerID, brokers []brokerFacts) {
 	const key = setting.UncleanKey
 	brokers = slices.DeleteFunc(slices.Clone(brokers), func(b brokerFacts) bool { return b.settings == nil })
-	if len(brokers) == 0 {
+	if len(brokers) == 0 || slices.ContainsFunc(brokers, brokerFacts.mayHaveChanged) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, inquiryTimeout)
@@ -84,14 +84,15 @@ func (a *adoption) reportUnclean(ctx context.Context, z adminzk.Reader, self kaf
 		a.say(key, logrus.WarnLevel, fmt.Sprintf("%s is %v here, but a dynamic setting overrides it; using %v", key, own, used),
 			"remove it from this controller's configuration, or from the brokers' with kafka-configs.sh")
 	case given:
-	case used:
-		a.say(key, logrus.WarnLevel, fmt.Sprintf("adopting %s=true from the brokers, so an election can lose acknowledged records", key),
+	case used: // only the controller knows which other brokers have a replica, and therefore a vote
+		a.say(key, logrus.WarnLevel, fmt.Sprintf("the brokers that answer have %s=true, so an election can lose acknowledged records, "+
+			"unless a broker that is down forbids it", key),
 			"unless that is intended, set it to false for all brokers with kafka-configs.sh")
 	case len(against) < len(brokers):
 		a.say(key, logrus.WarnLevel, fmt.Sprintf("the brokers disagree on %s; adopting false from broker %d", key, brokers[against[0]].ID),
 			"give all brokers the same value")
 	case a.wasUnclean:
-		a.say(key, logrus.InfoLevel, fmt.Sprintf("adopting %s=false from the brokers, in place of true", key), "")
+		a.say(key, logrus.InfoLevel, fmt.Sprintf("adopting %s=false from the brokers", key), "")
 	}
 	a.wasUnclean = used
 }

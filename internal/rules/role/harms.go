@@ -103,7 +103,7 @@ func (s Situation) missingControlListener() []Reason {
 		if s.Self.Kerberos {
 			remedy = "leave the role to the brokers: a listener of zkcontroller cannot accept Kerberos, so it leads such a cluster only before protocol version 2.7-IV2"
 		}
-		return []Reason{{"listener", fmt.Sprintf("the brokers send ISR changes to the controller (AlterPartition), and this one has no %s: no ISR could shrink or grow",
+		return []Reason{{"listener", fmt.Sprintf("the brokers send ISR changes to the controller (AlterPartition), and this one has no %s: no ISR could shrink or grow, and no reassignment that adds a replica could end",
 			strings.TrimSpace("listener "+name)), remedy, Harm}}
 	}
 	return nil

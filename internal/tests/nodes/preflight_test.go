@@ -102,9 +102,9 @@ func TestDynamicSettingsAreNotAdopted(t *testing.T) {
 	withUncleanRig(t, uncleanLevels{file1: "false", file2: "false"}, func(r *uncleanRig) {
 		r.alter(zkpaths.BrokerConfigPath(1), "true")
 		r.start(1, "false")
-		r.loggedOnce("adopting unclean.leader.election.enable=true")
+		r.loggedOnce("have unclean.leader.election.enable=true")
 		for _, e := range r.logged.AllEntries() {
-			if strings.HasPrefix(e.Message, "adopting unclean") && e.Level != logrus.WarnLevel {
+			if strings.Contains(e.Message, "have unclean") && e.Level != logrus.WarnLevel {
 				t.Errorf("at level %v: %s", e.Level, e.Message)
 			}
 		}

@@ -201,7 +201,7 @@ func TestUncleanElectionsTurnedOffBrokerByBroker(t *testing.T) {
 				r.logged.Reset()
 				r.startRun()
 				time.Sleep(3 * time.Second)
-				if l.broker1 != "" && r.lines("adopting unclean.leader.election.enable=true") != nil {
+				if l.broker1 != "" && r.lines("have unclean.leader.election.enable=true") != nil {
 					r.Errorf("the log misleads: %q", r.lines("unclean"))
 				}
 				r.expect(false)
