@@ -53,10 +53,10 @@ var purposes = []struct {
 	title    string
 	commands []string
 }{
-	{"Commands to run the controller", []string{"run", "dev", "config"}},
-	{"Commands to test with", []string{"fault", "broker", "zookeeper"}},
-	{"Commands to diagnose a cluster", []string{"dashboard", "doctor", "kraft", "rehearse", "snapshot", "status", "timeline", "wait"}},
-	{"Commands to change a cluster", []string{"elect", "reassign", "recover", "topics", "zk"}},
+	{"Commands to run a cluster", []string{"dev", "run", "broker", "zookeeper", "config"}},
+	{"Commands to change a cluster", []string{"zk", "topics", "reassign", "elect", "fault"}},
+	{"Commands to watch a cluster", []string{"status", "timeline", "dashboard", "wait"}},
+	{"Commands to diagnose, repair or migrate", []string{"doctor", "rehearse", "snapshot", "recover", "kraft"}},
 }
 
 func groupByPurpose(root *cobra.Command) {

@@ -24,7 +24,15 @@ func zkCommand() *cobra.Command {
 Without a command, zk reads commands from standard input, one on each line.
 On a terminal it has a prompt, a history and completion with Tab. Otherwise it
 stops at the first line that fails, with that line's exit code.`,
-		Example: `  zkcontroller zk get /controller --zookeeper 127.0.0.1:2181
+		Example: `  # Create, reassign, read and delete a topic by its znodes, in the cluster
+  # of the first examples in "run --help" and "broker --help".
+  export ZKC_ZOOKEEPER=127.0.0.1:2181/sandbox
+  zkcontroller zk create -y /brokers/topics/t \
+    '{"version":1,"partitions":{"0":[1,2]}}'
+  zkcontroller zk create -y /admin/reassign_partitions \
+    '{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[3,2]}]}'
+  zkcontroller zk get /brokers/topics/t/partitions/0/state
+  zkcontroller zk create -y /admin/delete_topics/t
 
   # A shell, on a live cluster or on a snapshot.
   zkcontroller zk --zookeeper 127.0.0.1:2181
