@@ -26,9 +26,11 @@ run() { # COMMAND
   report=$(eval "$1" 2>&1) || fail "$report"
 }
 
+all=false
+
 # Prints the events that contain one of the texts, without their times. An event's later lines are indented.
 events() { # TEXT...
-  zkcontroller timeline show | awk -v texts="$(IFS='|' && echo "$*")" '
+  zkcontroller timeline show --all="$all" | awk -v texts="$(IFS='|' && echo "$*")" '
     function finish() {
       for (i = split(texts, text, "|"); i > 0; i--)
         if (index(event, text[i])) { printf "%s", event; break }
@@ -78,7 +80,9 @@ run "zkcontroller zk create -y /admin/reassign_partitions '$plan'"
 show '/admin/reassign_partitions was created'
 say 'Broker 3 catches up, so the leader itself adds it to the ISR (leader). Only then does the controller' \
   'elect broker 3 (reassign). It stops replica 1, and takes it out of the ISR (replica-offline).'
-show '[1,2,3] (leader)' 'leader 1 -> 3'
+# On a busy machine, the leader can get the controller's reaction before ZooKeeper's answer. Its line is then
+# an IsrProposal instead of an IsrChange, and only --all lists that.
+(all=true && show '-  Isr' 'leader 1 -> 3')
 say 'Last, a second StopReplica has broker 1 delete its copy. The controller notes that in a znode that' \
   'Kafka lacks, zkcontroller_delete_replicas, so that the next controller could repeat it.'
 show 'delete /admin/reassign_partitions'
