@@ -90,3 +90,13 @@ func TestTopicHasItsAnnouncement(t *testing.T) {
 		}
 	}
 }
+
+// The brokers' own process does not see that a topic was created again.
+func TestHistoryOfOnlyLeadersFollowsALowerVersion(t *testing.T) {
+	_, _, ofNewTopic := reassigning(0)
+	ofOldTopic := ofNewTopic
+	ofOldTopic.To, ofOldTopic.Proposal = ids{1}, &eventlog.Proposal{Version: 7}
+	if got := isrsOf(New(ringOf(ofOldTopic, ofNewTopic))); got != "[[1] [1 2 3]]" {
+		t.Errorf("the history has the ISRs %s", got)
+	}
+}

@@ -71,7 +71,11 @@ func (s *story) checkViews(tp kafka.TopicPartition, replicas []kafka.BrokerID) {
 	var versions []int32 // that the events begin with
 	for k := range r.Events().Back(never) {
 		for c := range k.Changes(timeline.ScopeOf(tp)) {
-			versions = append(versions, k.Head().VersionAfter(c))
+			version := c.To.Version
+			if line := k.Head().ISR; line != nil {
+				version = line.Proposal.Version + 1
+			}
+			versions = append(versions, version)
 			break
 		}
 	}
