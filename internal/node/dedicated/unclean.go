@@ -60,8 +60,8 @@ func readLevels(ctx context.Context, z adminzk.Reader, brokers []brokerFacts) ([
 // reportUnclean logs what the files and the dynamic values come to for controller self. It decides nothing.
 func (a *adoption) reportUnclean(ctx context.Context, z adminzk.Reader, self kafka.BrokerID, brokers []brokerFacts) {
 	const key = setting.UncleanKey
-	brokers = slices.DeleteFunc(slices.Clone(brokers), func(b brokerFacts) bool { return b.settings == nil })
-	if len(brokers) == 0 || slices.ContainsFunc(brokers, brokerFacts.mayHaveChanged) {
+	brokers = slices.DeleteFunc(slices.Clone(brokers), func(b brokerFacts) bool { return b.settings == nil || b.mayHaveChanged() })
+	if len(brokers) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, inquiryTimeout)
