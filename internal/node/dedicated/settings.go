@@ -101,8 +101,8 @@ func choose[T comparable](a *adoption, brokers []brokerFacts, key string, own *T
 	case given:
 		if best != *own && !dynamic {
 			remedy := "remove it from this controller's configuration to adopt the brokers' value"
-			if key == versionKey { // a controller that starts before the brokers cannot adopt it
-				remedy = fmt.Sprintf("restart this controller with --inter-broker-protocol-version %v; among real brokers, replace it as docs/running.md says", best)
+			if key == versionKey {
+				remedy += fmt.Sprintf("; if it starts before the brokers, give it --inter-broker-protocol-version %v instead", best)
 			}
 			a.say(key, logrus.WarnLevel, fmt.Sprintf("%s is %v here, but %v on the brokers; using %[2]v", key, *own, best), remedy)
 		}
