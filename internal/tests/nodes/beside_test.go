@@ -185,9 +185,10 @@ func TestOnlyAPartitionWithoutALeaderIsAnError(t *testing.T) {
 		defer stopping.Wait() // after a failure, the cleanup must not call stop1 while it runs
 		synctest.Wait()
 		stop3() // the controller then tries to elect a leader again
-		r.wantWarnings("warning: controlled shutdown failed...no other replica...remedy")
+		r.wantWarnings()
 		stopping.Wait()
 		synctest.Wait()
+		r.loggedOnce("controlled shutdown failed", "no other replica", "none is needed")
 		r.loggedOnce("no broker is registered any more", "start the brokers")
 		failures := slicesx.Filter(r.logged.AllEntries(), func(e *logrus.Entry) bool { return e.Level == logrus.ErrorLevel })
 		if len(failures) != 1 || failures[0].Message != logmsg.StateChangeFailed {
