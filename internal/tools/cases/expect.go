@@ -288,7 +288,8 @@ func (p *player) expectReplies(want []any) {
 
 // isFailedElection reports whether a line says that a partition did not get a new leader.
 func isFailedElection(l sim.Logged) bool {
-	return l.Message == logmsg.StateChangeFailed && l.Fields["to"] == statemachine.OnlinePartition.String()
+	failed := l.Message == logmsg.StateChangeFailed || l.Message == logmsg.NoSuccessor
+	return failed && l.Fields["to"] == statemachine.OnlinePartition.String()
 }
 
 // expectCounter compares a metric.
