@@ -59,11 +59,12 @@ show() { # TEXT...
   events "$@"
 }
 
-say "Brokers store a topic's partitions. A partition has replicas on several brokers. One is the leader," \
-  'and with those that keep up it forms the in-sync replicas (ISR). The controller elects the leaders.' \
-  'It watches entries in ZooKeeper (znodes), and each step fires the watcher on the path in its title.' \
-  "Events with a number are the controller's, and those with a dash the brokers'. The numbers jump" \
-  'because the demo leaves out routine events.'
+say "A topic's messages are divided into partitions, and each partition has replicas on several brokers." \
+  'One replica is the leader, and with those that keep up it forms the in-sync replicas (ISR).' \
+  "The controller elects the leaders. It raises a partition's epoch with each of its changes, so that" \
+  'brokers can refuse outdated requests. It watches entries in ZooKeeper (znodes), and each step' \
+  "fires the watcher on the path in its title. Events with a number are the controller's, and those" \
+  "with a dash the brokers'. The numbers jump because the demo leaves out routine events."
 
 begin '1. /brokers/topics: create a topic on brokers 1 and 2'
 say 'The controller makes broker 1 the first leader (new) of the partition orders-0. LeaderAndIsr gives' \
@@ -73,18 +74,19 @@ run "zkcontroller zk create -y /brokers/topics/orders '$assignment'"
 show 'NewPartition -> OnlinePartition'
 
 begin '2. /admin/reassign_partitions: reassign it to brokers 3 and 2'
-say 'First the controller adds a replica on broker 3. It raises the epoch for that (epoch-bump), as for' \
-  'each change that it makes to the leader or the ISR, so that brokers can refuse outdated requests.'
+say 'First the controller adds a replica on broker 3. Leader and ISR stay, so it only raises the epoch' \
+  '(epoch-bump), which makes the brokers act on the new replica.'
 plan='{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[3,2]}]}'
 run "zkcontroller zk create -y /admin/reassign_partitions '$plan'"
 show '/admin/reassign_partitions was created'
-say 'Broker 3 catches up, so the leader itself adds it to the ISR (leader). Only then does the controller' \
-  'elect broker 3 (reassign). It stops replica 1, and takes it out of the ISR (replica-offline).'
+say "Broker 3 catches up, so the leader itself adds it to the ISR in the partition's state znode (leader)." \
+  'The controller watches that znode during a reassignment, and only now elects broker 3 (reassign).' \
+  'It stops replica 1, takes it out of the ISR (replica-offline), and already counts it as deleted.'
 # On a busy machine, the leader can get the controller's reaction before ZooKeeper's answer. Its line is then
 # an IsrProposal instead of an IsrChange, and only --all lists that.
 (all=true && show '-  Isr' 'leader 1 -> 3')
-say 'Last, a second StopReplica has broker 1 delete its copy. The controller notes that in a znode that' \
-  'Kafka lacks, zkcontroller_delete_replicas, so that the next controller could repeat it.'
+say 'Last, a second StopReplica makes broker 1 delete its data. In case the controller dies meanwhile,' \
+  'it notes that request for its successor in zkcontroller_delete_replicas, a znode that Kafka lacks.'
 show 'delete /admin/reassign_partitions'
 
 begin '3. /brokers/ids: kill the leader, and start it again'
@@ -103,10 +105,11 @@ say 'Before Kafka 2.7, as here, a leader announces its own ISR changes in batche
 show 'broker 1 announced' 'broker 2 announced' isr_change_0000000000 isr_change_0000000001
 
 begin '5. /admin/delete_topics: delete the topic'
-say 'The controller takes both replicas offline, which leaves no leader, and has their brokers delete' \
-  "them. It deletes the topic's znodes only when both brokers have answered."
+say 'The controller takes the replicas offline in turn, which leaves no leader. An ISR always keeps its' \
+  "last member. When both brokers have deleted their replicas, the controller deletes the topic's znodes."
 run 'zkcontroller zk create -y /admin/delete_topics/orders'
 show 'children of /admin/delete_topics' '2: ReplicaDeletionStarted' '3: ReplicaDeletionStarted' 'delete /brokers/topics/orders'
 
-say '' 'All five watchers have fired. To start a cluster of your own and open its dashboard, run:' \
+say '' 'All five watchers have fired. To open the dashboard of a cluster of your own, whose topic has' \
+  'three partitions with two replicas each, run:' \
   'bin/zkcontroller dev --topic orders:3:2 --open'
