@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -27,6 +28,14 @@ type access struct {
 	by      *placed
 	version int32
 	wrote   bool // the event has made that version; otherwise it found it
+	term    term // as last known, since a read has none
+}
+
+// term is a leader with its leader epoch.
+type term struct {
+	leader kafka.BrokerID
+	epoch  int32
+	known  bool
 }
 
 func findAccesses(events []placed, changesOf func(*placed) iter.Seq[*Change]) *accesses {
@@ -46,7 +55,7 @@ func findAccesses(events []placed, changesOf func(*placed) iter.Seq[*Change]) *a
 		}
 		if len(a.states) > 0 { // unpacking changes takes time
 			for c := range changesOf(e) {
-				a.addState(c.Name(), access{e, c.To.Version, c.Cause != Seen})
+				a.addState(c.Name(), access{e, c.To.Version, c.Cause != Seen, term{c.To.Leader, c.To.Epoch, true}})
 			}
 		}
 		a.addReads(e)
@@ -60,7 +69,7 @@ func (a *accesses) addReads(e *placed) {
 		if strings.HasPrefix(path, zkpaths.ISRNotificationPrefix) {
 			a.readers[path] = append(a.readers[path], e)
 		} else if tp, isState := zkpaths.ParsePartitionStatePath(path); isState && !missing {
-			a.addState(tp, access{e, version, false})
+			a.addState(tp, access{by: e, version: version})
 		}
 	}
 	for _, r := range e.Reads {
@@ -86,18 +95,32 @@ func (a *accesses) addState(tp kafka.TopicPartition, next access) {
 	case next.version < last.version: // a new topic of the same name counts its versions from 0 again
 		a.states[tp] = append(znodes, stateZnode{next})
 	default:
+		next.term = cmp.Or(next.term, last.term)
 		*current = append(*current, next)
 	}
 }
 
-// stateZnodeOf returns the znode that existed where a line stands in the input, or else the first. It may be empty.
+// stateZnodeOf returns the znode that a line is about, which may be empty. That is the one that existed where the line
+// stands in the input, unless only its predecessor or successor had the line's leader and leader epoch.
 func (a *accesses) stateZnodeOf(line *placed) stateZnode {
 	znodes := a.states[line.ISR.Name()]
 	if len(znodes) == 0 {
 		return nil
 	}
 	later := sort.Search(len(znodes), func(i int) bool { return znodes[i][0].by.index > line.index })
-	return znodes[max(later-1, 0)]
+	own := max(later-1, 0)
+	for _, i := range []int{own, own - 1, own + 1} {
+		if i >= 0 && i < len(znodes) && znodes[i].isBaseOf(line.ISR) {
+			return znodes[i]
+		}
+	}
+	return znodes[own]
+}
+
+// isBaseOf reports whether the znode had a line's leader and leader epoch in the version that the line builds on.
+func (z stateZnode) isBaseOf(c *eventlog.ISRChange) bool {
+	later := sort.Search(len(z), func(i int) bool { return z[i].version > c.Proposal.Version })
+	return later > 0 && z[later-1].term == term{c.Broker, c.Proposal.LeaderEpoch, true}
 }
 
 // around returns the last event up to the write of a version, and the first that came after it. Each may be nil.
