@@ -11,7 +11,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-const topicRemedy = "run doctor before the next controller election, at which Kafka's controller may erase the assignment"
+const topicRemedy = `set the node to the topic's assignment, such as {"version":1,"partitions":{"0":[1,2]}}, and keep any other fields that it had; ` +
+	`under Kafka's controller, run doctor first, since the next controller election may erase the assignment`
 
 // PartitionAssignment is one partition's replicas.
 type PartitionAssignment struct {
