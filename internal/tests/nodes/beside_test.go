@@ -194,6 +194,9 @@ func TestOnlyAPartitionWithoutALeaderIsAnError(t *testing.T) {
 		if len(failures) != 1 || failures[0].Message != logmsg.StateChangeFailed {
 			t.Errorf("want one error for the partition: %q", r.lines())
 		}
+
+		r.startEmulated(1, "2.6")
+		r.neverLogged(logmsg.LeaderNotAlive)
 	})
 }
 
