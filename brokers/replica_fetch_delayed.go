@@ -137,23 +137,43 @@ func (m *replicaManager) enough(f *delayedFetch, p *partition, row int) bool {
 	case r.MinBytes <= 1:
 		return true
 	}
+	return m.hasMinBytes(r, f.parts)
+}
+
+// hasMinBytes reports whether the logs have enough for a fetch. As in Kafka, each row counts up to its limit, although
+// the answer has only whole batches. Otherwise a minimum at or near those limits could never be reached.
+func (m *replicaManager) hasMinBytes(r *FetchRequest, parts []*partition) bool {
 	sum := 0
-	for i, p := range f.parts {
-		if p == nil || p.log == nil || r.Rows[i].Offset >= r.limit(p) || m.leaderWithholds(p, r.Replica) {
+	for i, p := range parts {
+		row := &r.Rows[i]
+		if p == nil || p.log == nil || row.Offset >= r.limit(p) || m.leaderWithholds(p, r.Replica) {
 			continue
 		}
-		if p.log.InOlderSegment(r.Rows[i].Offset, r.limit(p)) {
+		if p.log.InOlderSegment(row.Offset, r.limit(p)) {
 			return true
 		}
-		records, err := p.log.Read(r.Rows[i].Offset, r.Rows[i].MaxBytes, r.limit(p), true)
+		records, err := p.log.Read(row.Offset, row.MaxBytes, r.limit(p), true)
 		if err != nil {
 			return true
 		}
-		for _, s := range records {
-			sum += len(s)
-		}
+		sum += row.countedBytes(records, r.limit(p))
 	}
 	return sum >= r.MinBytes
+}
+
+// countedBytes returns how much of the row's limit is filled, given what a read with that limit has returned.
+func (row *FetchRow) countedBytes(records [][]byte, limit int64) int {
+	if len(records) == 0 {
+		return 0
+	}
+	if nextDidNotFit := lastOffset(records[len(records)-1])+1 < limit; nextDidNotFit {
+		return row.MaxBytes
+	}
+	n := 0
+	for _, batches := range records {
+		n += len(batches)
+	}
+	return min(n, row.MaxBytes)
 }
 
 // complete ends a wait: the rows are read a second time.

@@ -1,0 +1,78 @@
+package brokers_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/rules/quota"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// Kafka counts each partition's bytes up to its limit, whether or not a batch ends there (spec/broker.md §7.5).
+func TestFetchCountsBytesUpToItsLimits(t *testing.T) {
+	batch := commitlog.Encode(commitlog.Record{Value: make([]byte, 1000)})
+	limit, t1 := 2*len(batch)+500, kafka.TopicPartition{Topic: "t", Partition: 1}
+	for name, c := range map[string]struct {
+		partitions         []kafka.TopicPartition
+		minBytes, maxBytes int
+		batches            int // of each partition, with which the fetch is answered, and not with one less
+	}{
+		"the partition's limit":        {[]kafka.TopicPartition{t0}, limit, 1 << 20, 3},
+		"the request's limit":          {[]kafka.TopicPartition{t0}, len(batch) + 1, len(batch) + 1, 2},
+		"just below the sum of limits": {[]kafka.TopicPartition{t0, t1}, 2*limit - 1, 1 << 20, 3},
+		"exactly two batches":          {[]kafka.TopicPartition{t0}, 2 * len(batch), 1 << 20, 2},
+	} {
+		for storage, dirs := range map[string][]string{"memory": nil, "disk": {t.TempDir()}} {
+			t.Run(name+"/"+storage, func(t *testing.T) {
+				s := newStepper[brokers.FetchFrom](t, brokers.Options{Version: kafka.V3_9IV0, Logs: &brokers.LogOptions{Dirs: dirs}})
+				defer s.step(brokers.Fault{Request: brokers.FaultRequest{Broker: 1, Op: "kill"}})
+				produce := &brokers.ProduceRequest{Acks: brokers.AcksLeader}
+				var rows []brokers.FetchRow
+				for _, tp := range c.partitions {
+					s.create(tp, 1)
+					produce.Rows = append(produce.Rows, brokers.ProduceRow{Partition: tp, Records: batch})
+					rows = append(rows, brokers.FetchRow{Partition: tp, LeaderEpoch: -1, LastFetchedEpoch: -1, MaxBytes: limit})
+				}
+				fetches, answers := 0, 0
+				for n := 1; n <= c.batches; n++ {
+					s.step(brokers.Produce{Request: produce, Reply: func([]brokers.ProduceResult) {}})
+					s.step(brokers.Fetch{Reply: func([]brokers.FetchResult) { answers++ }, Request: &brokers.FetchRequest{
+						Replica: brokers.Consumer, MaxWait: time.Minute, MinBytes: c.minBytes, MaxBytes: c.maxBytes, Rows: rows}})
+					fetches++
+					if n < c.batches && answers > 0 {
+						t.Fatalf("%d batches were enough", n)
+					}
+				}
+				if answers != fetches { // the last at once, and the others after their wait
+					t.Errorf("%d of %d fetches are answered", answers, fetches)
+				}
+			})
+		}
+	}
+}
+
+// Otherwise the follower would get its answer at once, and ask again without a pause for as long as it is throttled.
+func TestThrottledBytesDoNotCountForAFetch(t *testing.T) {
+	t1 := kafka.TopicPartition{Topic: "t", Partition: 1}
+	s := newStepper[brokers.AskAlterPartition](t, brokers.Options{Version: kafka.V3_9IV0}) // the follower stays outside the ISR
+	s.put(zkpaths.TopicConfigPath("t"), []byte(`{"version":1,"config":{"leader.replication.throttled.replicas":"0:1"}}`))
+	s.step(brokers.ThrottlesChanged{Leader: quota.Limit{BytesPerSecond: 1, Window: quota.Window{Samples: 11, Seconds: 1}}})
+	s.create(t0, 1, 2)
+	s.create(t1, 1, 2)
+	for range 10 {
+		s.step(brokers.Produce{Request: producingTo(brokers.AcksLeader, t0), Reply: func([]brokers.ProduceResult) {}})
+	}
+	s.step(brokers.Produce{Request: producingTo(brokers.AcksLeader, t1), Reply: func([]brokers.ProduceResult) {}})
+	oneBatch := len(producing(1, brokers.AcksLeader).Rows[0].Records)
+	for i, wantAnswer := range []bool{true, false} { // the first fetch exceeds the rate
+		answered := false
+		s.step(brokers.Fetch{Reply: func([]brokers.FetchResult) { answered = true }, Request: &brokers.FetchRequest{Replica: 2, ReplicaEpoch: kafka.NoBrokerEpoch,
+			MaxWait: time.Minute, MinBytes: 2 * oneBatch, MaxBytes: 1 << 20, Rows: []brokers.FetchRow{rowAt(t0, 0), rowAt(t1, 0)}}})
+		if answered != wantAnswer {
+			t.Errorf("fetch %d is answered: %t", i, answered)
+		}
+	}
+}
