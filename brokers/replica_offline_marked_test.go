@@ -1,6 +1,7 @@
 package brokers_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Between a disk error and the end of its event, offline partitions still have their state. They must not use it.
@@ -100,19 +102,74 @@ func TestNoLeadingAfterTheDiskHasFailed(t *testing.T) {
 	}
 }
 
+// follow makes the broker a follower, and forgets the effects that were held until then.
+func (s *stepper) follow(epoch int32, leader kafka.BrokerID, tps ...kafka.TopicPartition) {
+	r := &control.LeaderAndISRRequest{Header: fromController}
+	for _, tp := range tps {
+		state := &control.PartitionState{TopicPartition: tp, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: []kafka.BrokerID{1, 2, 9}}}
+		state.LeaderAndISR = kafka.LeaderAndISR{Leader: leader, LeaderEpoch: epoch, ISR: []kafka.BrokerID{leader}}
+		r.Partitions = append(r.Partitions, state)
+	}
+	s.held = nil
+	s.step(brokers.Control{Request: r, Reply: func(control.Response) {}})
+}
+
+// logBytes returns the size of a partition's segments, in whichever directory it is.
+func (s *stepper) logBytes(tp kafka.TopicPartition) (n int64) {
+	for _, dir := range s.b.Options().Logs.Dirs {
+		segments, _ := filepath.Glob(filepath.Join(dir, tp.String(), "*.log"))
+		for _, name := range segments {
+			if info, err := os.Stat(name); err == nil {
+				n += info.Size()
+			}
+		}
+	}
+	return n
+}
+
+func TestNoCopyingAfterTheDiskHasFailed(t *testing.T) {
+	s, firstDir := leaderOfThree(t, kafka.V3_9IV0)
+	s.follow(1, 2, t0, onOtherDisk, onSameDisk)
+	if err := os.RemoveAll(filepath.Join(firstDir, "t-0")); err != nil {
+		t.Fatal(err)
+	}
+	var results []brokers.FetchResult
+	for _, tp := range []kafka.TopicPartition{t0, onOtherDisk, onSameDisk} {
+		results = append(results, brokers.FetchResult{Partition: tp, Records: [][]byte{commitlog.Encode(commitlog.Record{})}})
+	}
+	s.step(s.held[0].(brokers.FetchFrom).Answer(results, nil))
+	if same, other := s.logBytes(onSameDisk), s.logBytes(onOtherDisk); same > 0 || other == 0 {
+		t.Errorf("it has copied %d bytes to the failed disk, and %d to the other", same, other)
+	}
+}
+
+// The failed disk may have the only copy of its records, and Kafka leaves it alone too.
+func TestNoCleanupAfterTheDiskHasFailed(t *testing.T) {
+	for _, policy := range []string{"delete", "compact"} {
+		t.Run(policy, func(t *testing.T) {
+			s, firstDir := leaderOfThree(t, kafka.V3_9IV0)
+			s.put(zkpaths.TopicConfigPath("t"), fmt.Appendf(nil, `{"version":1,"config":{"cleanup.policy":%q,"retention.bytes":"0","segment.bytes":"100"}}`, policy))
+			s.step(brokers.TopicConfigsChanged{Topics: []string{"t"}})
+			for range 5 {
+				batch := commitlog.Encode(commitlog.Record{Key: []byte("k"), Value: []byte("v"), Timestamp: s.now.UnixMilli()})
+				rows := []brokers.ProduceRow{{Partition: onOtherDisk, Records: batch}, {Partition: onSameDisk, Records: batch}}
+				s.step(brokers.Produce{Request: &brokers.ProduceRequest{Acks: brokers.AcksLeader, Rows: rows}, Reply: func([]brokers.ProduceResult) {}})
+			}
+			before := s.logBytes(onSameDisk)
+			blockFile(t, firstDir, "partition.metadata")
+			sendTopicID(s, t0, 1, 1)
+
+			s.pass(10 * time.Minute)
+			if same, other := s.logBytes(onSameDisk), s.logBytes(onOtherDisk); same != before || other >= before {
+				t.Errorf("of %d bytes, the failed disk has %d, and the other %d", before, same, other)
+			}
+		})
+	}
+}
+
 // A follower without leader epochs truncates while its fetcher collects the partitions for a request.
 func TestNoFetchAfterTheDiskHasFailed(t *testing.T) {
 	s, firstDir := leaderOfThree(t, kafka.V2_6IV0)
-	follow := func(epoch int32, leader kafka.BrokerID, tps ...kafka.TopicPartition) {
-		r := &control.LeaderAndISRRequest{Header: fromController}
-		for _, tp := range tps {
-			state := &control.PartitionState{TopicPartition: tp, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: []kafka.BrokerID{1, 2, 9}}}
-			state.LeaderAndISR = kafka.LeaderAndISR{Leader: leader, LeaderEpoch: epoch, ISR: []kafka.BrokerID{leader}}
-			r.Partitions = append(r.Partitions, state)
-		}
-		s.held = nil
-		s.step(brokers.Control{Request: r, Reply: func(control.Response) {}})
-	}
 	// Only a follower's truncation removes the epochs that the leaders have begun.
 	s.holds = func(e brokers.Effect) bool {
 		switch e.(type) {
@@ -122,7 +179,7 @@ func TestNoFetchAfterTheDiskHasFailed(t *testing.T) {
 		return false
 	}
 	all := []kafka.TopicPartition{onSameDisk, t0, onOtherDisk}
-	follow(1, 2, all...)
+	s.follow(1, 2, all...)
 	var unknown []brokers.EpochAnswer
 	for _, tp := range all {
 		unknown = append(unknown, brokers.EpochAnswer{Partition: tp, Epoch: -1, EndOffset: -1})
@@ -139,7 +196,7 @@ func TestNoFetchAfterTheDiskHasFailed(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	follow(2, 9, all...)
+	s.follow(2, 9, all...)
 	if len(s.held) != 1 {
 		t.Fatalf("requests: %+v, want one", s.held)
 	}
@@ -162,6 +219,11 @@ func TestRestartWithADeadDisk(t *testing.T) {
 
 	if got := *s.produce(1); !s.partition().Offline || got != kafka.KafkaStorageError.String() {
 		t.Errorf("Produce: %s; %+v", got, s.partition())
+	}
+	var g brokers.Gauges
+	s.step(brokers.Measure{Reply: func(measured brokers.Gauges) { g = measured }})
+	if g.OfflineReplicaCount != 1 || g.OfflineLogDirectoryCount != 1 {
+		t.Errorf("%d replicas and %d directories are offline", g.OfflineReplicaCount, g.OfflineLogDirectoryCount)
 	}
 	deleted := kafka.NoError
 	stop := deletion(nil).(brokers.Control)
