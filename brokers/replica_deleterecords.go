@@ -3,7 +3,6 @@ package brokers
 import (
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -58,11 +57,7 @@ func (m *replicaManager) deleteTo(tp kafka.TopicPartition, offset int64) (start 
 		return 0, kafka.OffsetOutOfRange
 	}
 	if err := p.log.RaiseStart(offset); err != nil {
-		code := commitlog.Code(err)
-		if code == kafka.KafkaStorageError {
-			m.logs.handleLogError(p.stored, err)
-		}
-		return 0, code
+		return 0, m.logs.errorCode(p.stored, err)
 	}
 	m.logs.markDirty(p.stored)
 	p.enterDeletion()

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -246,5 +248,18 @@ func TestLogThatCannotBeCreatedCostsOnlyItself(t *testing.T) {
 	}
 	if got := sendTopicID(s, kafka.TopicPartition{Topic: "t", Partition: 3}, 1, 0); got != kafka.NoError || s.partition().Offline {
 		t.Errorf("the next partition: %s; %+v", got, s.partition())
+	}
+}
+
+func TestSearchByTimeFailsItsDirectory(t *testing.T) {
+	s, firstDir := leaderOfThree(t, kafka.V3_9IV0)
+	s.produce(1)
+	emptySegment(t, firstDir)
+	code := kafka.NoError
+	s.step(brokers.ListOffsets{Replica: brokers.Consumer, Queries: []brokers.OffsetQuery{{Partition: t0, LeaderEpoch: -1}},
+		Reply: func(a []brokers.OffsetAnswer) { code = a[0].Error }})
+	offline := slicesx.Map(s.b.Snapshot().Partitions, func(p brokers.PartitionSnapshot) bool { return p.Offline })
+	if code != kafka.KafkaStorageError || !slices.Equal(offline, []bool{true, false, true}) {
+		t.Errorf("ListOffsets: %s; offline: %v", code, offline)
 	}
 }
