@@ -161,7 +161,9 @@ func TestNoCleanupAfterTheDiskHasFailed(t *testing.T) {
 			blockFile(t, firstDir, "partition.metadata")
 			sendTopicID(s, t0, 1, 1)
 
-			s.pass(10 * time.Minute)
+			for range 3 { // the cleaner takes one log at a time
+				s.pass(10 * time.Minute)
+			}
 			if same, other := s.logBytes(onSameDisk), s.logBytes(onOtherDisk); same != before || other >= before {
 				t.Errorf("of %d bytes, the failed disk has %d, and the other %d", before, same, other)
 			}
