@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -16,18 +17,27 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
-// nextMatch reads up to a line that matches, and returns the pattern's last group.
+// nextMatch reads up to a line that matches, and returns the pattern's last group. It gives up after two minutes,
+// since the output of a running dev has no end.
 func nextMatch(t *testing.T, lines *bufio.Scanner, pattern string) string {
 	t.Helper()
 	want := regexp.MustCompile(pattern)
-	for lines.Scan() {
+	scanned, deadline := make(chan bool, 1), time.After(2*time.Minute)
+	for {
+		go func() { scanned <- lines.Scan() }()
+		select {
+		case <-deadline:
+			t.Fatalf("still no line matches %s", pattern)
+		case more := <-scanned:
+			if !more {
+				t.Fatalf("no line matches %s", pattern)
+			}
+		}
 		t.Log(lines.Text())
 		if m := want.FindStringSubmatch(lines.Text()); m != nil {
 			return m[len(m)-1]
 		}
 	}
-	t.Fatalf("no line matches %s", pattern)
-	return ""
 }
 
 // Broker 1 is the controller, too; the counters of /metrics outlive it.
