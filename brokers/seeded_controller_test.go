@@ -21,6 +21,8 @@ type seededController struct {
 	created byte // numbers the topic ids
 	live    map[kafka.BrokerID]*seededChannel
 	stuckIn map[kafka.TopicPartition]int32 // the leader epoch in which a write has failed
+
+	assignments map[kafka.TopicPartition]kafka.ReplicaAssignment
 }
 
 const seededControllerID kafka.BrokerID = 9
@@ -50,6 +52,8 @@ func newSeededController(r *seededRun) *seededController {
 		session: r.zk.NewSession(),
 		live:    map[kafka.BrokerID]*seededChannel{},
 		stuckIn: map[kafka.TopicPartition]int32{},
+
+		assignments: map[kafka.TopicPartition]kafka.ReplicaAssignment{},
 	}
 }
 
@@ -120,6 +124,7 @@ func (c *seededController) watch() {
 	if c.takeNotifications(zkpaths.LogDirNotifications) {
 		c.sendLeaderAndISR(seededReplicas, false, c.partitions()...) // the answers name the offline replicas
 	}
+	c.completeReassignments()
 }
 
 func (c *seededController) takeNotifications(parent string) bool {
@@ -135,9 +140,10 @@ func (c *seededController) onBrokerStartup(id kafka.BrokerID, epoch int64) {
 	c.sendMetadata()
 	c.sendLeaderAndISR([]kafka.BrokerID{id}, false, c.partitions()...)
 	c.repair()
+	c.deleteRemovedReplicas(id)
 	for _, topic := range c.topics {
 		if slices.Contains(topic.undeleted, id) {
-			c.sendStopReplica(id, true, topic.partitions)
+			c.sendStopReplica(id, true, kafka.EpochDuringDelete, topic.partitions...)
 		}
 	}
 }
@@ -176,7 +182,7 @@ func (c *seededController) elect(tp kafka.TopicPartition, unclean bool) {
 		return
 	}
 	isr := c.usable(tp, c.read(tp).ISR)
-	if all := c.usable(tp, seededReplicas); unclean && len(all) > 0 {
+	if all := c.usable(tp, c.replicas(tp)); unclean && len(all) > 0 {
 		isr = []kafka.BrokerID{seededPick(c.r, all...)}
 	}
 	if len(isr) > 0 {
@@ -223,8 +229,10 @@ func (c *seededController) create(topic *seededTopic) {
 	}
 	c.configure(topic)
 	for _, tp := range topic.partitions {
-		l := kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: kafka.NoLeader, ISR: seededReplicas}, ControllerEpoch: 1}
-		if isr := c.usable(tp, seededReplicas); len(isr) > 0 {
+		replicas := c.r.pickReplicas(2, 3, 3)
+		c.assignments[tp] = kafka.ReplicaAssignment{Replicas: replicas}
+		l := kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: kafka.NoLeader, ISR: replicas}, ControllerEpoch: 1}
+		if isr := c.usable(tp, replicas); len(isr) > 0 {
 			l.Leader, l.ISR = seededPick(c.r, isr...), isr
 		}
 		c.put(zkpaths.PartitionStatePath(tp), zkpaths.EncodePartitionState(l))
@@ -252,7 +260,7 @@ func (c *seededController) recreate(topic *seededTopic) {
 	topic.deleting, topic.undeleted = true, slices.Clone(seededReplicas)
 	c.sendMetadata()
 	for _, id := range seededReplicas {
-		c.sendStopReplica(id, true, topic.partitions)
+		c.sendStopReplica(id, true, kafka.EpochDuringDelete, topic.partitions...)
 	}
 }
 
@@ -320,6 +328,6 @@ func (c *seededController) ControlledShutdown(_ context.Context, _ kafka.Broker,
 	}
 	c.live[id].leaving = true
 	c.repair()
-	c.sendStopReplica(id, false, c.partitions())
+	c.sendStopReplica(id, false, kafka.NoEpoch, c.partitions()...)
 	return kafka.NoError, nil, nil
 }

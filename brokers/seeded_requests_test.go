@@ -2,6 +2,7 @@ package brokers_test
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
@@ -11,7 +12,7 @@ import (
 
 func (c *seededController) state(tp kafka.TopicPartition) *control.PartitionState {
 	topic := c.topic(tp)
-	s := &control.PartitionState{TopicPartition: tp, TopicID: topic.id, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: seededReplicas}}
+	s := &control.PartitionState{TopicPartition: tp, TopicID: topic.id, ReplicaAssignment: c.assignments[tp]}
 	if topic.deleting {
 		s.Leader = kafka.LeaderDuringDelete
 	} else {
@@ -37,25 +38,27 @@ func (c *seededController) sendMetadata() {
 	}
 }
 
+// sendLeaderAndISR sends each broker those of the partitions that are assigned to it.
 func (c *seededController) sendLeaderAndISR(to []kafka.BrokerID, isNew bool, tps ...kafka.TopicPartition) {
-	var states []*control.PartitionState
-	for _, tp := range tps {
-		s := c.state(tp)
-		s.IsNew = isNew
-		states = append(states, s)
-	}
 	for _, id := range to {
+		var states []*control.PartitionState
+		for _, tp := range tps {
+			if slices.Contains(c.replicas(tp), id) {
+				s := c.state(tp)
+				s.IsNew = isNew
+				states = append(states, s)
+			}
+		}
+		if len(states) == 0 {
+			continue
+		}
 		c.send(id, func(h control.Header) control.Request {
 			return &control.LeaderAndISRRequest{Header: h, Partitions: states}
 		})
 	}
 }
 
-func (c *seededController) sendStopReplica(to kafka.BrokerID, deletes bool, tps []kafka.TopicPartition) {
-	epoch := kafka.NoEpoch
-	if deletes {
-		epoch = kafka.EpochDuringDelete
-	}
+func (c *seededController) sendStopReplica(to kafka.BrokerID, deletes bool, epoch int32, tps ...kafka.TopicPartition) {
 	var rows []control.StopPartition
 	for _, tp := range tps {
 		rows = append(rows, control.StopPartition{TopicPartition: tp, LeaderEpoch: epoch, Delete: deletes})
@@ -120,7 +123,7 @@ func (c *seededController) onResponse(channel *seededChannel, request control.Re
 		c.repair()
 		return
 	}
-	if stop, ok := request.(*control.StopReplicaRequest); ok && len(stop.Partitions) > 0 && stop.Partitions[0].Delete {
+	if stop, ok := request.(*control.StopReplicaRequest); ok && len(stop.Partitions) > 0 && stop.Partitions[0].LeaderEpoch == kafka.EpochDuringDelete {
 		c.onDeleted(c.topic(stop.Partitions[0].TopicPartition), channel.id)
 	}
 }

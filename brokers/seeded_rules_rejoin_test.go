@@ -12,7 +12,7 @@ import (
 func (r *seededRun) checkAllRejoined() {
 	for _, tp := range r.controller.partitions() {
 		l := r.controller.read(tp)
-		for _, id := range seededReplicas {
+		for _, id := range r.controller.replicas(tp) {
 			if !slices.Contains(l.ISR, id) && !r.cannotAppend[kafka.PartitionReplica{TopicPartition: tp, Broker: id}] {
 				r.violate("rule 5", "broker %d is still outside the ISR %v of %s, which broker %d leads in epoch %d",
 					id, l.ISR, tp, l.Leader, l.LeaderEpoch)

@@ -10,6 +10,7 @@ import (
 type seededLeadership struct {
 	topicID  kafka.TopicID
 	epoch    int32
+	replicas []kafka.BrokerID
 	isr      []kafka.BrokerID
 	proposed []kafka.BrokerID // may be stored by now
 	fetched  map[kafka.BrokerID]seededFetched
@@ -80,6 +81,8 @@ func (s *seededRules) controlAnswered(request control.Request, response control.
 	case *control.StopReplicaRequest:
 		for _, p := range request.Partitions {
 			if p.Delete && accepted(p.TopicPartition) {
+				l := s.leads[p.TopicPartition]
+				s.r.meet(seededRemovedWhileProposing, p.LeaderEpoch >= 0 && l != nil && l.proposed != nil)
 				delete(s.leads, p.TopicPartition)
 			}
 		}
@@ -90,9 +93,12 @@ func (s *seededRules) takeLeadership(p *control.PartitionState) {
 	switch p.Leader {
 	case kafka.NoLeader: // the broker keeps its role (spec/broker.md §9.2)
 	case s.id:
-		l := &seededLeadership{topicID: p.TopicID, epoch: p.LeaderEpoch, isr: p.ISR, fetched: map[kafka.BrokerID]seededFetched{}}
+		l := &seededLeadership{topicID: p.TopicID, epoch: p.LeaderEpoch, replicas: p.Replicas, isr: p.ISR}
+		l.fetched = map[kafka.BrokerID]seededFetched{}
 		if old := s.leads[p.TopicPartition]; old != nil {
-			l.fetched = old.fetched
+			for _, id := range p.Replicas { // the leader forgets the others (spec/broker.md §2.6)
+				l.fetched[id] = old.fetched[id]
+			}
 		}
 		s.leads[p.TopicPartition] = l
 	default:
