@@ -16,9 +16,23 @@ func (r *seededRun) startClients() {
 	}
 	for _, tp := range r.controller.topics[0].partitions {
 		c := &seededClient{r: r, tp: tp}
-		r.repeat(100*time.Millisecond, 2*time.Second, c.produce)
+		r.repeat(100*time.Millisecond, 2*time.Second, r.unlessPaused(c.produce))
 		r.repeat(time.Second, 5*time.Second, c.consume)
-		r.repeat(20*time.Second, 2*time.Minute, c.deleteConsumed)
+		r.repeat(20*time.Second, 2*time.Minute, r.unlessPaused(c.deleteConsumed))
+	}
+	// An append ends a fetch for all its partitions, so a prolonged fetch lasts only while the producers pause.
+	r.repeat(10*time.Second, 30*time.Second, func() {
+		if r.faulty {
+			r.writesPause = r.local && r.chance(3)
+		}
+	})
+}
+
+func (r *seededRun) unlessPaused(write func()) func() {
+	return func() {
+		if !r.writesPause {
+			write()
+		}
 	}
 }
 

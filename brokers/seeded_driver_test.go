@@ -33,6 +33,7 @@ type seededRun struct {
 	controller *seededController
 	transcript *seededTranscript
 	dir        string // has all log directories
+	local      bool   // the brokers have records and share an OS process
 
 	tasks   []seededTask // by time, and then in the order of their scheduling
 	steps   int
@@ -41,6 +42,8 @@ type seededRun struct {
 	faulty     bool // answers may be late or fail
 	recovering bool // no more faults begin
 	openFaults int  // have yet to end
+
+	writesPause bool
 
 	lostRecords  map[kafka.TopicPartition]bool   // perhaps, by an unclean election or a failed disk
 	cannotAppend map[kafka.PartitionReplica]bool // see fetchServed
@@ -182,8 +185,12 @@ func newSeededBroker(r *seededRun, id kafka.BrokerID, board *brokers.Board) *see
 			RetentionCheck:      30 * time.Second,
 		}
 	}
+	newBroker := brokers.New
+	if r.local {
+		newBroker = brokers.SeededNewLocal
+	}
 	var err error
-	b.Broker, err = brokers.New(o, board, r.transcript.logger())
+	b.Broker, err = newBroker(o, board, r.transcript.logger())
 	r.must(err)
 	return b
 }
@@ -247,6 +254,10 @@ func (b *seededBroker) world() brokers.World {
 
 func (b *seededBroker) perform(e brokers.Effect) {
 	r := b.r
+	if r.local && seededLeaderOf(e) != 0 {
+		b.sendLocal(e)
+		return
+	}
 	plainly := func() func() {
 		result := b.world().Perform(r.t.Context(), e)
 		return func() { b.step(result) }

@@ -54,7 +54,7 @@ func (s *seededRules) alterPartitionAnswered(request *brokers.AlterPartitionRequ
 func (s *seededRules) commit(tp kafka.TopicPartition, l *seededLeadership, isr []kafka.BrokerID) {
 	if rejoins := len(isr) > len(l.isr); rejoins && s.r.recovering {
 		s.r.meet(seededIdleRejoin, tp.Topic == "idle")
-		s.r.meet(seededBusyRejoin, tp.Topic == "busy" && s.r.storage != seededNoRecords)
+		s.r.meet(seededBusyRejoin, tp.Topic == "busy" && s.r.storage != seededNoRecords && !s.r.writesPause)
 	}
 	l.isr, l.proposed = isr, nil
 }
