@@ -32,9 +32,9 @@ func failOneISRWrite(t *testing.T, c batchCase, failure string) {
 	switch failure {
 	case "conflict":
 		l.setState(failed, l.leadership(1, l.old))
-	case "conflict among repeated writes": // all conflict, and only the contents tell them apart
+	case "conflict among repeated writes": // all but one conflict, and only the contents tell them apart
 		l.setState(failed, l.leadership(1, l.new))
-		for _, tp := range others {
+		for _, tp := range others[1:] {
 			l.setState(tp, l.leadership(0, l.new))
 		}
 	case "deleted znode":
