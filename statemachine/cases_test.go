@@ -16,15 +16,16 @@ import (
 
 // TestCases plays testdata/statemachine. What the lines of the files mean:
 //
-//	setup live=1,2,3 [shutting=2] [epoch=7] [no-recovery]    an empty memory
-//	partition T-0 rs=1,2 [rr=] [ar=] [state=] [leader= le= isr= pe= ce= recovering]
+//	setup live=1,2,3 [shutting=2] [unverified=3] [epoch=7] [no-recovery]    an empty memory
+//	partition T-0 rs=1,2 [rr=] [ar=] [no-folder=] [state=] [leader= le= isr= pe= ce= recovering]
 //	                                                          in memory and, with isr, in ZooKeeper
 //	zk T-0 leader= … | missing | unreadable                   ZooKeeper alone
 //	failed N T-0       a replica's log directory is offline
 //	queue T            the topic is queued for deletion
 //	elect T-0 by=STRATEGY [unclean]
 //	move T-0,… to=STATE [by=STRATEGY] [unclean=true|error] [answers=ok,bad-version,…]
-//	remove T-0 of=1,2 [answers=…]
+//	remove T-0 of=1,2 [outage] [answers=…]
+//	hand-over T-0,… kept=2,3
 //	bump T-0 [answers=…]
 //	matrix
 //
@@ -70,6 +71,10 @@ func (s *caseRunner) play() {
 			s.c.SetBroker(kafka.Broker{ID: id, Epoch: int64(id)})
 			s.c.SetShuttingDown(id)
 		}
+		for _, id := range s.ids("unverified") {
+			s.c.SetBroker(kafka.Broker{ID: id, Epoch: int64(id)})
+			s.c.SetUnverified(id, true)
+		}
 	case "partition":
 		s.partition()
 	case "zk":
@@ -85,6 +90,8 @@ func (s *caseRunner) play() {
 		s.move()
 	case "remove":
 		s.remove()
+	case "hand-over":
+		s.handOver()
 	case "bump":
 		s.settlePlan(s.c.PlanBumps(s.parts(), s.zk))
 	case "matrix":
@@ -157,6 +164,9 @@ func (s *caseRunner) parts() []*statemachine.Partition {
 func (s *caseRunner) partition() {
 	tp := s.tp(s.d.CmdArgs[0].Key)
 	p := s.c.SetAssignment(s.c.AddTopic(tp.Topic), tp.Partition, kafka.ReplicaAssignment{Replicas: s.ids("rs"), Adding: s.ids("ar"), Removing: s.ids("rr")})
+	for _, id := range s.ids("no-folder") {
+		s.c.SetFolderMissing(statemachine.Replica{Partition: p, Broker: id}, true)
+	}
 	if name, ok := s.value("state"); ok {
 		p.State = stateNamed(s.d, s.t, name)
 	}
@@ -281,6 +291,15 @@ func (s *caseRunner) move() {
 	}))
 }
 
+func (s *caseRunner) handOver() {
+	ps := s.parts()
+	kept := map[*statemachine.Partition][]kafka.BrokerID{}
+	for _, p := range ps {
+		kept[p] = s.ids("kept")
+	}
+	s.settlePlan(s.c.PlanHandOvers(ps, s.zk, kept))
+}
+
 func (s *caseRunner) settlePlan(plan *statemachine.PartitionPlan) {
 	res := plan.Settle(s.outcomes(plan.Writes))
 	for _, ch := range res.Done {
@@ -314,7 +333,11 @@ func (s *caseRunner) remove() {
 		}
 	}
 	slices.SortFunc(rs, func(a, b statemachine.Replica) int { return a.Name().Compare(b.Name()) })
-	plan := s.c.PlanRemovals(rs, s.zk)
+	planOffline := s.c.PlanRemovals
+	if s.d.HasArg("outage") {
+		planOffline = s.c.PlanOutage
+	}
+	plan := planOffline(rs, s.zk)
 	res := plan.Settle(s.outcomes(plan.Writes))
 	for _, step := range res.Done {
 		how := "written"
