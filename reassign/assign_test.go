@@ -102,6 +102,18 @@ func TestAutoAssignRefuses(t *testing.T) {
 	}
 }
 
+// Kafka draws a random index for a negative one. Here the caller draws.
+func TestAutoAssignRefusesNegativeIndexes(t *testing.T) {
+	for _, c := range []struct {
+		start, shift int
+		first        int32
+	}{{start: -1}, {shift: -1}, {first: -1}} {
+		if _, err := reassign.AutoAssign(plain(1, 2), 1, 2, c.start, c.shift, c.first); !errors.Is(err, kafka.UnknownServerError) {
+			t.Errorf("%+v: got %v, want %v", c, err, kafka.UnknownServerError)
+		}
+	}
+}
+
 // On any cluster: rows are complete and distinct, every row takes as many racks
 // as exist and fit, and first replicas differ by at most one between brokers.
 func TestAutoAssignProperties(t *testing.T) {

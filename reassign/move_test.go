@@ -38,6 +38,45 @@ func TestPhaseURemovesOnlyWhatAnEarlierMoveWasAdding(t *testing.T) {
 	}
 }
 
+// Before 2.4, Kafka drops an entry that equals the assignment (spec/controller.md §7.10). We carry it out if an earlier
+// controller may have left it half done.
+func TestOldFlowRefusesOnlyAnEntryThatIsDone(t *testing.T) {
+	for name, test := range map[string]struct {
+		adding, isr []kafka.BrokerID
+		refused     bool
+	}{
+		"done":                     {isr: ids(1, 2), refused: true},
+		"a replica is not in sync": {isr: ids(1)},
+		"the znode still adds one": {adding: ids(2), isr: ids(1, 2)},
+	} {
+		c, p := moving(1, 2)
+		p.Assignment.Adding, p.ISR = test.adding, test.isr
+		if _, refusal := reassign.FromZnode(c, reassign.TwelveSteps, p.TopicPartition, ids(1, 2)); (refusal != nil) != test.refused {
+			t.Errorf("%s: the refusal is %v", name, refusal)
+		}
+	}
+}
+
+// Kafka takes it for unknown too (spec/controller.md §7.9, "Trigger").
+func TestPartitionWithoutReplicasCannotBeReassigned(t *testing.T) {
+	c, p := moving(1, 2)
+	p.Assignment = kafka.ReplicaAssignment{}
+	_, refusal := reassign.FromRequest(c, p.TopicPartition, ids(1), false)
+	if refusal == nil || refusal.Code != kafka.UnknownTopicOrPartition {
+		t.Errorf("the refusal is %v, want UNKNOWN_TOPIC_OR_PARTITION", refusal)
+	}
+}
+
+// Kafka resumes a stored assignment as it is (spec/controller.md §7.9). So do we if only an abandoned replica is in sync.
+func TestResumeKeepsAnAbandonedReplicaThatAloneIsInSync(t *testing.T) {
+	c, p := moving(3)
+	p.Assignment = reassign.Abandon(p.Assignment, ids(4))
+	p.Leader, p.ISR = 4, ids(4)
+	if got := reassign.Resume(c, p); !got.Equal(p.Assignment) {
+		t.Errorf("the reassignment goes on with %+v, want %+v", got, p.Assignment)
+	}
+}
+
 func TestPhaseBBeginsWhenTheTargetHasReallyCaughtUp(t *testing.T) {
 	c, p := moving(3)
 	expect := func(want bool, when string, zk statemachine.ZKState) {
