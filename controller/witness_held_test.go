@@ -79,6 +79,16 @@ func TestReassignmentsWaitForAWitness(t *testing.T) {
 	}
 }
 
+// Kafka does nothing if the znode is absent (spec/controller.md §7.9), so there is nothing to ask the brokers for.
+func TestAbsentPlanNeedsNoWitness(t *testing.T) {
+	s := newScripted(t)
+	s.witnesses.silent = true
+	s.handle(events.ZkPartitionReassignment{})
+	if s.witnesses.asked {
+		t.Error("the controller waits for a witness")
+	}
+}
+
 func TestISRGrowsWithoutAWitnessButDoesNotShrink(t *testing.T) {
 	s := newScripted(t)
 	s.Lagging[2], s.Lagging[3] = true, true
