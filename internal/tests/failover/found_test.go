@@ -1,0 +1,39 @@
+package failover
+
+import (
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/sim"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
+)
+
+// Cases that generators have found, kept by name since a sample may miss them.
+
+// onceBefore does something ahead of the controller's next such read or write.
+func onceBefore(op, path string, act func(*play)) func(*play) {
+	return func(p *play) {
+		store := p.w.Active().Store
+		store.Before = func(st sim.Step) {
+			if st == (sim.Step{Op: op, Path: path}) {
+				store.Before = nil
+				act(p)
+			}
+		}
+	}
+}
+
+func TestTopicGetsItsIDAfterAConflict(t *testing.T) {
+	path := zkpaths.TopicPath("t")
+	writeAgain := func(p *play) {
+		data, version, _ := tree{p.w.ZK.Tree}.get(path)
+		p.write(zkserver.Op{Kind: zkserver.OpSet, Path: path, Data: data, Version: version})
+	}
+	p, err := run(scenario{steps: do{onceBefore("set", path, writeAgain), topic("t", ids("1,2"))}}, kafka.V3_9IV0, 0)
+	must(t, err)
+	data, _, _ := tree{p.w.ZK.Tree}.get(path)
+	if node, _ := zkpaths.DecodeTopic("t", data); node.ID.IsZero() {
+		t.Errorf("the topic has no id: %s", data)
+	}
+}
