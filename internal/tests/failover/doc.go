@@ -16,4 +16,7 @@
 //
 // TestUsersAtEveryStep similarly rewrites, replaces or cancels a reassignment before each read and
 // write of the controller.
+//
+// TestOneWriteOfABatchFails lets each write conflict or be refused, and demands that the other
+// partitions are finished.
 package failover
