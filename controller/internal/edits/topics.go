@@ -64,10 +64,24 @@ func (e *Topics) Removed(t *statemachine.Topic) {
 			left.epochs = max(left.epochs, p.LeaderEpoch+1)
 		}
 	}
-	if left.epochs > 0 && !e.state.DeletionStarted(t.Name) {
+	brokersKeep := !e.state.DeletionStarted(t.Name) || hasOnlineReplica(t)
+	if left.epochs > 0 && brokersKeep {
 		e.removed[t.Name] = left
 		e.reportRemoval(t.Name)
 	}
+}
+
+// hasOnlineReplica reports whether a broker still serves a replica of t. A deletion that has started leaves a replica
+// online if the write that takes it out of the ISR fails, as it does if the topic's znodes have just been removed.
+func hasOnlineReplica(t *statemachine.Topic) bool {
+	for _, p := range t.Partitions() {
+		for _, id := range p.Assignment.Replicas {
+			if p.Replica(id) == statemachine.OnlineReplica {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func (e *Topics) reportRemoval(topic string) {

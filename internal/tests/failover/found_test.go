@@ -37,3 +37,13 @@ func TestTopicGetsItsIDAfterAConflict(t *testing.T) {
 		t.Errorf("the topic has no id: %s", data)
 	}
 }
+
+// The deletion cannot write the state, and so sends no StopReplica. The brokers keep the old topic's id and leader epoch.
+func TestTopicIsRemovedAsItsDeletionStarts(t *testing.T) {
+	remove := onceBefore("set", zkpaths.PartitionStatePath(partition("t-0")), removeByHand("t"))
+	for _, v := range versionsOf(scenario{}) {
+		p, err := run(scenario{before: topic("t", ids("1,2")), steps: do{remove, deletion("t"), topic("t", ids("2,1"))}}, v, 0)
+		must(t, err)
+		p.served(t, v, map[string]string{"t": "[2 1]"})
+	}
+}
