@@ -18,5 +18,6 @@
 // write of the controller.
 //
 // TestOneWriteOfABatchFails lets each write conflict or be refused, and demands that the other
-// partitions are finished.
+// partitions are finished. TestTopicIsReplacedAtEveryStep removes a topic by hand at each step of a
+// reassignment or a deletion, and compares a new topic of that name with one that had no namesake.
 package failover

@@ -47,3 +47,21 @@ func TestTopicIsRemovedAsItsDeletionStarts(t *testing.T) {
 		p.served(t, v, map[string]string{"t": "[2 1]"})
 	}
 }
+
+func TestNewTopicStartsBelowTheOldPartitionEpoch(t *testing.T) {
+	t.Skip("known fault: the new state znode has version 0, and brokers from 3.3 on ignore a LeaderAndIsr with a lower version than they know")
+	p, err := run(scenario{before: inTurn(topic("t", ids("1,2")), die(2), back(2)), steps: do{removeByHand("t"), topic("t", ids("2,1"))}}, kafka.V3_9IV0, 0)
+	must(t, err)
+	p.served(t, kafka.V3_9IV0, map[string]string{"t": "[2 1]"})
+}
+
+func TestEntriesOfARemovedTopicAreRemoved(t *testing.T) {
+	t.Skip("known fault: as in Kafka, they stay in /admin/reassign_partitions, and the next controller applies them to a new topic of that name")
+	failover := func(p *play) { p.w.Crash(firstController) }
+	steps := do{byZnode("t-0=3,4"), removeByHand("t"), topic("t", ids("5")), lag(), failover}
+	p, err := run(scenario{before: all(topic("t", ids("1,2")), lag(3)), steps: steps}, kafka.V3_9IV0, 0)
+	must(t, err)
+	if got := p.assignment("t"); got != "[5]" {
+		t.Errorf("the new topic has the replicas %s, want [5]", got)
+	}
+}
