@@ -74,8 +74,8 @@ run "zkcontroller zk create -y /brokers/topics/orders '$assignment'"
 show 'NewPartition -> OnlinePartition'
 
 begin '2. /admin/reassign_partitions: reassign it to brokers 3 and 2'
-say 'First the controller adds a replica on broker 3. Leader and ISR stay, so it only raises the epoch' \
-  '(epoch-bump), which makes the brokers act on the new replica.'
+say 'First the controller adds a replica on broker 3. Leader and ISR stay, so it only raises' \
+  'the epoch (epoch-bump), which makes the brokers act on the new replica.'
 plan='{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[3,2]}]}'
 run "zkcontroller zk create -y /admin/reassign_partitions '$plan'"
 show '/admin/reassign_partitions was created'
