@@ -50,7 +50,7 @@ func TestEndToEnd(t *testing.T) {
 		t.Cleanup(client.Close)
 		return client
 	}
-	producer := connect(kgo.DefaultProduceTopic("orders"), kgo.ProducerLinger(0))
+	producer := connect(kgo.DefaultProduceTopic("orders"), kgo.ProducerLinger(0), kgo.UnknownTopicRetries(-1)) // the brokers learn of it after the znode
 	var sent []string
 	produce := func(when string) {
 		t.Helper()

@@ -58,8 +58,11 @@ func TestGroupOfTheConsumerProtocol(t *testing.T) {
 	})
 	d.client(kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.ServerSideBalancer(), kgo.ClientID("reader"),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 10 * time.Millisecond }))
-	await(t, "a rebalance", func() bool { return strings.Contains(d.get("/groups"), "Stable") })
-	await(t, "its end", func() bool { return !strings.Contains(d.get("/group?name=billing"), "in progress") })
+	await(t, "the group", func() bool { return strings.Contains(d.get("/groups"), "billing") })
+	await(t, "the end of its rebalance", func() bool {
+		text := d.get("/group?name=billing")
+		return strings.Contains(text, "with 1 member") && !strings.Contains(text, "in progress")
+	})
 	page := d.page("/group?name=billing")
 	for part, want := range map[string]string{"#facts": `Protocol consumer Assignor uniform Epoch \d`, "#members": `Epoch.*orders-0, orders-1`,
 		"#rebalances": `of client "reader" joined.*Epoch \d.*with 1 member`} {
