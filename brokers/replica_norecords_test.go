@@ -80,3 +80,50 @@ func TestViewFollowsFetches(t *testing.T) {
 		c.end(t)
 	})
 }
+
+// byClock is a Replication in which broker 2 is behind until a given time. It returns only the fetches that the
+// leader has asked for with Watch.
+type byClock struct {
+	scripted
+	catchesUpAt time.Time
+	watchedFrom time.Time // zero if broker 2 is not watched
+}
+
+func (r *byClock) OutOfSync(now time.Time, _ kafka.TopicPartition, id kafka.BrokerID) bool {
+	return id == 2 && now.Before(r.catchesUpAt)
+}
+
+func (r *byClock) MayJoin(now time.Time, tp kafka.TopicPartition, id kafka.BrokerID) bool {
+	return !r.OutOfSync(now, tp, id)
+}
+
+func (r *byClock) Watch(from time.Time, _ kafka.TopicPartition, _ kafka.BrokerID) {
+	r.watchedFrom = from
+}
+
+func (r *byClock) Next() (time.Time, bool) { return r.watchedFrom, !r.watchedFrom.IsZero() }
+
+func (r *byClock) Due(now time.Time) []kafka.PartitionReplica {
+	if at, watched := r.Next(); !watched || now.Before(at) {
+		return nil
+	}
+	r.watchedFrom = time.Time{}
+	return []kafka.PartitionReplica{{TopicPartition: t0, Broker: 2}}
+}
+
+// Only a fetch lets a follower join (spec/broker.md §4.1). So the leader must watch one that it has removed, and
+// again after each fetch that came too early.
+func TestRemovedFollowerIsWatchedUntilItJoins(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		catchesUpAt := time.Now().Add(20 * time.Second)
+		c := newClusterOf(t, func(o *brokers.Options) {
+			o.Version = kafka.V3_9IV0
+			o.Replication = func(brokers.View) brokers.Replication { return &byClock{catchesUpAt: catchesUpAt} }
+		}, nil)
+		time.Sleep(10 * time.Second)
+		wantISR(t, c, 1, 3)
+		time.Sleep(time.Until(catchesUpAt) + time.Second)
+		wantISR(t, c, 1, 3, 2)
+		c.end(t)
+	})
+}
