@@ -91,6 +91,31 @@ func failOneISRWrite(t *testing.T, c batchCase, failure string) {
 	l.wantAnnounced(failed)
 }
 
+// All writes conflict with their own repetition. One whose znode cannot be read again has failed, although it is
+// stored (spec/broker.md §5.2). An expired session also fails the reads that follow.
+func TestOneReadAfterAConflictFails(t *testing.T) {
+	for name, effect := range map[string]sim.Effect{"refusal": sim.FailWith, "expired session": sim.Expire} {
+		t.Run(name, func(t *testing.T) {
+			c := batchCase{release: kafka.V3_9IV0, shrinks: true, failing: 2}
+			l := newBatchLeader(t, c, brokers.Options{Version: c.directVersion()}, batchPartitions)
+			l.trigger()
+			for _, tp := range batchPartitions {
+				l.setState(tp, l.leadership(0, l.new))
+			}
+			l.store.Inject(sim.Fault{Op: "get", Skip: c.failing, Effect: effect, Code: zkpaths.NoAuth})
+			l.step(l.performHeld())
+
+			unread := batchPartitions[c.failing : c.failing+1]
+			if effect == sim.Expire {
+				unread = batchPartitions[c.failing:]
+			}
+			l.wantWritten(batchWithout(unread...)...)
+			l.wantState(l.pending(), unread...)
+			l.wantMeters(len(batchPartitions)-len(unread), len(unread))
+		})
+	}
+}
+
 // Kafka's round of shrinks ends at the first refusal, so a later partition is tried at the next round even in
 // profile B (spec/broker.md §3.1). Each expansion is a call of its own, and stays in flight there (§5.2).
 func TestTwoISRWritesOfABatchAreRefused(t *testing.T) {
@@ -104,6 +129,9 @@ func TestTwoISRWritesOfABatchAreRefused(t *testing.T) {
 		l.step(l.performHeld())
 		l.wantWritten(batchWithout(first, second)...)
 		l.wantAnnounced(batchWithout(first, second)...)
+		if c.from("0.11.0") && !c.from("1.1") { // nothing is thrown yet, so the round goes on and counts both (§5.1)
+			l.wantMeters(len(batchPartitions), 2)
+		}
 
 		l.trigger()
 		switch {
