@@ -92,6 +92,18 @@ func TestAlterPartitionEndsWithItsPartition(t *testing.T) {
 			t.Errorf("it is sent again: %+v", s.held[0].(brokers.AskAlterPartition).Request.Partitions)
 		}
 	})
+	t.Run("its answer is lost while the new topic has a proposal", func(t *testing.T) {
+		s := recreate(t)
+		s.step(firstFetch(2)) // it waits for the request in flight (spec/broker.md §5.3)
+		s.lost = true
+		s.step(s.performHeld())
+		s.lost = false
+		s.pass(time.Second)
+		s.step(s.performHeld())
+		if p := s.partition(); len(p.ISR) != 2 {
+			t.Errorf("the new topic has the ISR %v", p.ISR)
+		}
+	})
 	t.Run("its answer is late", func(t *testing.T) {
 		s := recreate(t)
 		s.step(firstFetch(2)) // an equal proposal
