@@ -53,11 +53,16 @@ func observe[E brokers.Effect](t *testing.T, v kafka.ProtocolVersion) *reports {
 }
 
 func observeWith[E brokers.Effect](t *testing.T, o brokers.Options) *reports {
-	r := &reports{stepper: newStepper[E](t, o)}
+	r := observeStepper(newStepper[E](t, o))
+	r.lead(1, 2, 3)
+	return r
+}
+
+func observeStepper(s *stepper) *reports {
+	r := &reports{stepper: s}
 	var w brokers.World
 	private.Open(&w.Private).Observer = r
 	brokers.NewNode(r.b, w)
-	r.lead(1, 2, 3)
 	return r
 }
 
@@ -147,6 +152,26 @@ func TestUnconfirmedWritesAreReportedOnce(t *testing.T) {
 			r.want(want...)
 		})
 	}
+}
+
+func TestWriteOfADeletedReplicaIsReported(t *testing.T) {
+	r := observe[brokers.WriteISRs](t, kafka.V2_6IV0)
+	r.step(firstFetch(2), deletion(new(0))) // in one step, so the write is never sent
+	r.want("[1 2] znode clocks=false a StopReplica")
+}
+
+// The second refusal of a round is not counted, since Kafka would not have made that write. It still ends a proposal.
+func TestEachRefusedShrinkIsReported(t *testing.T) {
+	c := batchCase{release: kafka.V2_6IV0, shrinks: true}
+	l := newBatchLeader(t, c, brokers.Options{Version: c.release}, batchPartitions[:2])
+	r := observeStepper(l.stepper)
+	for _, tp := range l.led {
+		l.refuseWrite(tp)
+	}
+	l.trigger()
+	l.step(l.performHeld())
+	const refused = "[1] znode clocks=false the write to ZooKeeper failed"
+	r.want(refused, refused)
 }
 
 func TestUnconfirmedRequestsAreReportedOnce(t *testing.T) {

@@ -1,6 +1,7 @@
 package brokers
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -8,11 +9,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-type silentTracer struct{}
+// tracedCalls is a batchTracer that lists its calls.
+type tracedCalls []string
 
-func (silentTracer) Changed(time.Time)                        {}
-func (silentTracer) Checked(time.Time)                        {}
-func (silentTracer) Announced(time.Time, int, isrnotify.Rule) {}
+func (c *tracedCalls) Changed(time.Time)                        { *c = append(*c, "changed") }
+func (c *tracedCalls) Checked(time.Time)                        { *c = append(*c, "checked") }
+func (c *tracedCalls) Announced(time.Time, int, isrnotify.Rule) { *c = append(*c, "announced") }
 
 func TestAStorysMaxDelayCountsFromItsStart(t *testing.T) {
 	e := newEnv(Options{ID: 1, Version: kafka.V2_6IV0}, nil)
@@ -32,7 +34,8 @@ func TestAStorysMaxDelayCountsFromItsStart(t *testing.T) {
 
 	// The story begins while ZooKeeper has not answered.
 	e.now = e.now.Add(30 * time.Second)
-	a.retime(isrnotify.Options{Linger: time.Hour, MaxDelay: 20 * time.Second}, silentTracer{})
+	var calls tracedCalls
+	a.retime(isrnotify.Options{Linger: time.Hour, MaxDelay: 20 * time.Second}, &calls)
 	a.finishAnnouncement(announced{sent: [][]kafka.TopicPartition{{tp}}})
 	a.recordISRChange(tp)
 	if by := checkAfter(17500 * time.Millisecond); by != "" {
@@ -40,5 +43,9 @@ func TestAStorysMaxDelayCountsFromItsStart(t *testing.T) {
 	}
 	if by := checkAfter(5 * time.Second); by != isrnotify.ByMaxDelay {
 		t.Fatalf("released by %q after the story's max delay", by)
+	}
+	// The first change is the one that waited when the story began.
+	if want := []string{"changed", "announced", "changed", "checked", "checked"}; !slices.Equal(calls, want) {
+		t.Errorf("the story learns of %q, want %q", calls, want)
 	}
 }
