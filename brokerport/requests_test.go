@@ -271,6 +271,22 @@ func TestFetchVersions(t *testing.T) {
 	}
 }
 
+// As in Kafka, the minimum is lowered to the request's limit. Otherwise this fetch would wait for a day.
+func TestFetchWithAMinimumAboveItsLimit(t *testing.T) {
+	b := start(t, brokerOptions{id: 1})
+	b.lead(t, orders)
+	c := dial(t, b)
+	one := batch("a")
+	for range 2 {
+		ask[*kmsg.ProduceResponse](t, c, produceTo(-1, "orders", 0, one), 11)
+	}
+	req := fetchOf(orders, 0, -1, map[int32]int64{0: 0})
+	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = 24*60*60*1000, 1<<20, int32(len(one)+1)
+	if got := ask[*kmsg.FetchResponse](t, c, req, 11).Topics[0].Partitions[0].RecordBatches; len(got) != len(one) {
+		t.Errorf("got %d bytes, want one batch of %d", len(got), len(one))
+	}
+}
+
 // A fetch session (KIP-227): the answers have what is new, and nothing else.
 func TestFetchSession(t *testing.T) {
 	b := start(t, brokerOptions{id: 1})

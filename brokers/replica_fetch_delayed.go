@@ -157,8 +157,11 @@ func (m *replicaManager) hasMinBytes(r *FetchRequest, parts []*partition) bool {
 			return true
 		}
 		sum += row.countedBytes(records, r.limit(p))
+		if sum >= r.MinBytes { // the other rows may have a hundred times as much to read
+			return true
+		}
 	}
-	return sum >= r.MinBytes
+	return false
 }
 
 // countedBytes returns how much of the row's limit is filled, given what a read with that limit has returned.
