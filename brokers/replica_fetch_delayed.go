@@ -187,8 +187,7 @@ func (m *replicaManager) complete(f *delayedFetch) {
 	m.forgetFetch(f)
 	pass := reading{m: m, r: f.Request, again: true}
 	pass.run(f.parts)
-	m.throttle.Record(m.now, pass.counted)
-	f.Reply(pass.results)
+	pass.answer(f.Reply)
 }
 
 // forgetFetch removes a delayed fetch from all lists without answering it.

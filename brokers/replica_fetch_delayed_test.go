@@ -76,3 +76,18 @@ func TestThrottledBytesDoNotCountForAFetch(t *testing.T) {
 		}
 	}
 }
+
+func TestBytesOfAFetchThatWaitsAreCountedOnce(t *testing.T) {
+	s := newStepper[brokers.FetchFrom](t, brokers.Options{Version: kafka.V3_9IV0})
+	s.lead(1)
+	s.produce(1)
+	sent := 0
+	s.step(brokers.Fetch{Reply: func(r []brokers.FetchResult) { sent = len(r[0].Records[0]) }, Request: &brokers.FetchRequest{
+		Replica: brokers.Consumer, MaxWait: time.Second, MinBytes: 1000, MaxBytes: 1 << 20, Rows: []brokers.FetchRow{rowAt(t0, 0)}}})
+	s.pass(time.Second)
+	s.step(brokers.Measure{Reply: func(g brokers.Gauges) {
+		if sent == 0 || g.Counters.BytesOut != int64(sent) {
+			t.Errorf("%d bytes were sent, and %d counted", sent, g.Counters.BytesOut)
+		}
+	}})
+}
