@@ -36,6 +36,16 @@ func TestLargeDeletionWritesEachStateOnce(t *testing.T) {
 	}
 }
 
+// Kafka writes a state once for each replica that leaves the ISR, or stops leading (C-108). So do we if leaders write
+// their own ISRs, since memory may then be behind.
+func TestLargeDeletionKeepsKafkasWritesWhereItMust(t *testing.T) {
+	for _, option := range []string{"kafka-order", "version=2.6"} {
+		if out := playLargeDeletion(t, "forget", "writes", option); strings.Count(out, "set t-") <= 17 {
+			t.Errorf("%s: want several writes of each state, got\n%s", option, out)
+		}
+	}
+}
+
 // Only the epochs, which count the writes, may differ.
 func TestStalledLargeDeletionLeavesKafkasStates(t *testing.T) {
 	const state = "/brokers/topics/t/partitions/3/state"
@@ -48,10 +58,10 @@ func TestStalledLargeDeletionLeavesKafkasStates(t *testing.T) {
 		"a partition is moving":         {"brokers 4; lag 4; reassign t-0=1,2,4", "delete /controller"},
 		"controller and broker go":      {"forget", "answer 1; hold die 2; delete /controller"},
 		"a state was removed by hand":   {"delete " + state, "answer 1"},
-		"a state was rewritten by hand": {"set " + state + ` {"version":1,"leader":2,"leader_epoch":7,"controller_epoch":1,"isr":[2]}`, "answer 1"},
+		"a state was rewritten by hand": {"set " + state + ` {"version":1,"leader":2,"leader_epoch":7,"controller_epoch":1,"isr":[2]}`, "go"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			after := c.after + "; state; replicas t-0 t-3; queues"
+			after := c.after + "; state; replicas t-0 t-3 t-16; queues"
 			got, want := playLargeDeletion(t, c.before, after), playLargeDeletion(t, c.before, after, "kafka-order")
 			if epochs.ReplaceAllString(got, "") != epochs.ReplaceAllString(want, "") {
 				t.Errorf("got\n%s\nin Kafka's order:\n%s", got, want)
