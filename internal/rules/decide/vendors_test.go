@@ -12,6 +12,8 @@ func TestOtherVendorsProtocols(t *testing.T) {
 		`{"version":3,"host":null,"port":-1,"endpoints":["PLAINTEXTSASL://h:1","SSL://h:2"]}`:            "PLAINTEXTSASL=SASL_PLAINTEXT SSL=SSL ",
 		`{"version":4,"endpoints":["A://h:1"],"listener_security_protocol_map":{"A":"PLAINTEXTSASL"}}`:   "A=SASL_PLAINTEXT ",
 		`{"version":2,"endpoints":["SSLSASL://h:1"]}`:                                                    "SSLSASL=SASL_SSL ",
+		`{"version":2,"endpoints":["TRACESSL://h:1"]}`:                                                   "TRACESSL=SSL ",
+		`{"version":3,"endpoints":["A://h:1"],"listener_security_protocol_map":{"A":"PLAINTEXTSASL"}}`:   "A=SASL_PLAINTEXT ",
 		`{"version":3,"endpoints":["INTERNAL://h:1"]}`:                                                   "",
 		`{"version":3,"endpoints":["PLAINTEXTSASL://h:1","INTERNAL://h:2"]}`:                             "",
 		`{"version":4,"endpoints":["INTERNAL_SSL://h:1"]}`:                                               "",

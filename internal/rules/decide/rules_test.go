@@ -1,0 +1,73 @@
+package decide_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+)
+
+// Kafka does not count a broker as live unless it supports every finalized level (spec/controller.md §7.16).
+func TestIncompatibility(t *testing.T) {
+	b := kafka.Broker{Features: map[string]kafka.VersionRange{"known": {Min: 2, Max: 3}}}
+	for _, c := range []struct {
+		feature    string
+		level      int16
+		compatible bool
+	}{
+		{"known", 1, false},
+		{"known", 2, true},
+		{"known", 3, true},
+		{"known", 4, false},
+		{"unknown", 0, false},
+	} {
+		if why := decide.Incompatibility(map[string]int16{c.feature: c.level}, b); (why == "") != c.compatible {
+			t.Errorf("%+v: got %q", c, why)
+		}
+	}
+}
+
+// Kafka carries out all of these (spec/controller.md §7.9). The partition is moving from [1] to [2,3].
+func TestCheckCopies(t *testing.T) {
+	type ids = []kafka.BrokerID
+	now := kafka.ReplicaAssignment{Replicas: ids{2, 3, 1}, Adding: ids{2, 3}, Removing: ids{1}}
+	for name, c := range map[string]struct {
+		isr, live ids
+		refused   bool
+	}{
+		"the original replica is in sync":         {isr: ids{1, 2}, live: ids{1, 2}},
+		"it is in sync, but down":                 {isr: ids{1, 2}, live: ids{2}, refused: true},
+		"it is down, and the other one may be up": {isr: ids{1, 2}, refused: true},
+		"only a new replica is in sync":           {isr: ids{2}, live: ids{1, 2}, refused: true},
+	} {
+		live := func(id kafka.BrokerID) bool { return slices.Contains(c.live, id) }
+		if refusal := decide.CheckCopies(now, c.isr, live, now.Original()); (refusal != nil) != c.refused {
+			t.Errorf("%s: the cancellation gets %v", name, refusal)
+		}
+	}
+}
+
+// Kafka writes no ISR for an illegal transition, without a cached leadership, or over the state of a newer controller
+// (spec/controller.md §5.1, §5.3, §5.4).
+func TestLeaveISRWritesOnlyWhereKafkaWould(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*statemachine.Partition)
+		writes bool
+	}{
+		"an online replica":  {func(*statemachine.Partition) {}, true},
+		"a deleted replica":  {func(p *statemachine.Partition) { p.SetReplica(2, statemachine.ReplicaDeletionSuccessful) }, false},
+		"no leadership":      {func(p *statemachine.Partition) { p.HasLeadership = false }, false},
+		"a newer controller": {func(p *statemachine.Partition) { p.ControllerEpoch = 9 }, false},
+	} {
+		state, both := statemachine.NewContext(true, true), []kafka.BrokerID{1, 2}
+		p := state.SetAssignment(state.AddTopic("t"), 0, kafka.ReplicaAssignment{Replicas: both})
+		p.SetLeadership(kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: 1, ISR: both}})
+		p.SetReplica(2, statemachine.OnlineReplica)
+		c.change(p)
+		if _, writes := decide.LeaveISR(state, []statemachine.Replica{{Partition: p, Broker: 2}}); writes != c.writes {
+			t.Errorf("%s: writes is %t", name, writes)
+		}
+	}
+}
