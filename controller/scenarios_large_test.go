@@ -58,6 +58,7 @@ func TestStalledLargeDeletionLeavesKafkasStates(t *testing.T) {
 		"a partition is moving":         {"brokers 4; lag 4; reassign t-0=1,2,4", "delete /controller"},
 		"controller and broker go":      {"forget", "answer 1; hold die 2; delete /controller"},
 		"a state was removed by hand":   {"delete " + state, "answer 1"},
+		"a state is unreadable":         {"set " + state + " x; delete /controller", "go"},
 		"a state was rewritten by hand": {"set " + state + ` {"version":1,"leader":2,"leader_epoch":7,"controller_epoch":1,"isr":[2]}`, "go"},
 	} {
 		t.Run(name, func(t *testing.T) {
