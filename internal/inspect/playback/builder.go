@@ -19,7 +19,7 @@ const never = math.MaxUint64
 
 var codeOK, codeNoNode = zkpaths.OK.String(), zkpaths.NoNode.String()
 
-// builder makes a past from events in the order of their starts.
+// builder makes a past from events in the order of their starts, except where a leader's line has been moved.
 type builder struct {
 	past     past
 	began    time.Time

@@ -1,7 +1,7 @@
 // Package playback shows a cluster as it was at any event of a record (docs/reference/timeline.md),
 // for the dashboard's slider.
 //
-// Open goes through the events once, in the order of their starts, and keeps for each znode the contents that it had
+// Open goes through the events once, as timeline.InOrder puts them, and keeps for each znode the contents that it had
 // and from which event on. A moment is then a binary search in each node, so every seek costs the same. A Follower
 // only feeds a timeline from growing files.
 //
