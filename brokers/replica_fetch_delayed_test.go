@@ -77,6 +77,26 @@ func TestThrottledBytesDoNotCountForAFetch(t *testing.T) {
 	}
 }
 
+// A new ISR ends waiting requests only if the high watermark rises (spec/broker.md §5.5).
+func TestThrottledFetchKeepsWaitingWhenItsFollowerJoins(t *testing.T) {
+	s := newStepper[brokers.AskAlterPartition](t, brokers.Options{Version: kafka.V3_9IV0})
+	s.put(zkpaths.TopicConfigPath("t"), []byte(`{"version":1,"config":{"leader.replication.throttled.replicas":"0:1"}}`))
+	s.step(brokers.ThrottlesChanged{Leader: quota.Limit{BytesPerSecond: 1, Window: quota.Window{Samples: 11, Seconds: 1}}})
+	s.lead(1, 2)
+	s.produce(10)
+	s.fetchRows(2, time.Second, rowAt(t0, 0)) // exceeds the rate
+	waiting := s.fetchRows(2, time.Second, rowAt(t0, 10))
+	s.produce(1)
+	s.step(s.performHeld())
+	if isr := s.partition().ISR; len(isr) != 2 || *waiting != nil {
+		t.Fatalf("the ISR is %v, and the fetch has the answer %v", isr, *waiting)
+	}
+	s.pass(time.Second)
+	if len(*waiting) != 1 || len((*waiting)[0].Records) == 0 {
+		t.Errorf("after its wait, the fetch has the answer %v", *waiting)
+	}
+}
+
 func TestBytesOfAFetchThatWaitsAreCountedOnce(t *testing.T) {
 	s := newStepper[brokers.FetchFrom](t, brokers.Options{Version: kafka.V3_9IV0})
 	s.lead(1)
