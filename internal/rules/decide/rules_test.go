@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -69,5 +70,28 @@ func TestLeaveISRWritesOnlyWhereKafkaWould(t *testing.T) {
 		if _, writes := decide.LeaveISR(state, []statemachine.Replica{{Partition: p, Broker: 2}}); writes != c.writes {
 			t.Errorf("%s: writes is %t", name, writes)
 		}
+	}
+}
+
+// A request that names a partition twice conflicts with no other. An empty prefix would make the controller spin.
+func TestDisjointAllowsARepeatedRow(t *testing.T) {
+	twice := events.AlterPartition{Partitions: []events.AlterPartitionRow{{Topic: "a"}, {Topic: "a"}}}
+	other := events.AlterPartition{Partitions: []events.AlterPartitionRow{{Topic: "b"}}}
+	if n := decide.Disjoint([]events.AlterPartition{twice, other}); n != 2 {
+		t.Errorf("got %d, want 2", n)
+	}
+}
+
+// A topic znode that was written by hand may give a partition no replicas. Kafka throws an exception for its preferred
+// replica. We leave that partition alone.
+func TestPartitionWithoutReplicasHasNoPreferredLeader(t *testing.T) {
+	state := statemachine.NewContext(true, true)
+	p := state.SetAssignment(state.AddTopic("t"), 0, kafka.ReplicaAssignment{})
+	p.SetLeadership(kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: 1}})
+	if code, _ := decide.CheckElection(state, p, p.TopicPartition, statemachine.PreferredElection); code != kafka.ElectionNotNeeded {
+		t.Errorf("an election gets %s", code)
+	}
+	if got := decide.Imbalances(state, 0); len(got) > 0 {
+		t.Errorf("the imbalances are %+v", got)
 	}
 }
