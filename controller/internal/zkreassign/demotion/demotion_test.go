@@ -231,3 +231,17 @@ func TestEachSilentBrokerHasItsOwnDeadlineAndOneWarning(t *testing.T) {
 		t.Errorf("want one warning about broker 1, got %v", lines.Entries)
 	}
 }
+
+// The brokers are kept in a map, so it takes many to make it likely that an idle one comes first.
+func TestIdleBrokersDoNotHideADeadline(t *testing.T) {
+	t.Parallel()
+	c := quietCluster()
+	for id := range kafka.BrokerID(1000) {
+		c.register(id)
+		c.send(id)
+	}
+	c.waits(500)
+	if left, ok := c.NextDeadline(c.now); !ok || left != demotion.Patience {
+		t.Errorf("the deadline is %v, %t", left, ok)
+	}
+}
