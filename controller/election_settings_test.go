@@ -1,0 +1,56 @@
+package controller_test
+
+import (
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/base/private"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// A controller that takes deletions for disabled would remove the marker.
+func TestFailoverKeepsAMarkerUntilTheDeletionSettingIsKnown(t *testing.T) {
+	s := newScripted(t)
+	marker := zkpaths.DeleteTopicPath("gone")
+	s.Options.Preflight = func() {}
+	c := s.replaceController()
+	s.create(marker, nil)
+	c.Put(controller.Clearance{Version: kafka.V3_9IV0, HoldDeletions: true})
+	s.must(s.Stabilize())
+	if s.deleted() || !s.exists(marker) {
+		t.Fatalf("before the answer, the topic is deleted: %t; the marker exists: %t", s.deleted(), s.exists(marker))
+	}
+	s.handle(controller.Clearance{Version: kafka.V3_9IV0, DeleteTopics: true})
+	if !s.deleted() {
+		t.Error("after the answer, the topic is not deleted")
+	}
+}
+
+// Kafka's controller would have made the election of gone-0 at the start of broker 4, and ended its reassignment. An
+// election that a topic's own setting causes ends none (spec/controller.md §7.14).
+func TestLateUncleanElectionOfADedicatedControllerEndsOnlyItsOwnReassignment(t *testing.T) {
+	s := newScripted(t)
+	private.Open(&s.Options.Private).Dedicated = true
+	s.failOver()
+	s.startInTurn(4)
+	s.Lagging[4] = true
+	s.create(zkpaths.ReassignPartitions, zkpaths.EncodeReassignments([]zkpaths.Reassignment{
+		{Partition: gone0, Replicas: []kafka.BrokerID{4}}, {Partition: kept0, Replicas: []kafka.BrokerID{4}}}))
+	s.must(s.Stabilize())
+	s.killInTurn(3, 2, 1)
+	allow := func(path string, ev events.Event) {
+		s.create(path, []byte(`{"version":1,"config":{"unclean.leader.election.enable":"true"}}`))
+		s.Active().Put(ev)
+		s.must(s.Settle()) // the new leader does not report its recovery, which could end the reassignment too
+	}
+	allow(zkpaths.TopicConfigPath("kept"), events.TopicUncleanElectionEnabled{Topic: "kept"})
+	s.wantState("after the topic's setting", kept0, 4, 4)
+
+	allow(zkpaths.EntityConfigPath("brokers/<default>"), events.UncleanElectionEnabled{})
+	s.wantReplicasOfGone("after the default", 4)
+	if !s.Active().Controller().State().Partition(kept0).Assignment.Reassigning() {
+		t.Errorf("the reassignment of %s has ended too", kept0)
+	}
+}
