@@ -1,0 +1,53 @@
+package controller_test
+
+import (
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/sim"
+)
+
+// The answer was queued behind the broker's failure. Kafka forgets offline log directories at a start too
+// (spec/controller.md §7.3).
+func TestStorageErrorFromBeforeARestartDoesNotCount(t *testing.T) {
+	s := newScripted(t)
+	s.killInTurn(3, 2, 1)
+	s.handle(events.LeaderAndISRResponse{Broker: 1, Errors: map[kafka.TopicPartition]kafka.ErrorCode{gone0: kafka.KafkaStorageError}})
+	s.startInTurn(1)
+	s.wantState("after the start", gone0, 1, 1)
+}
+
+// Kafka brings replicas online before it resumes reassignments, which raises the leader epoch (spec/controller.md §3.3,
+// §7.3). The guard keeps that order for a replica without a folder.
+func TestReplicaWithoutAFolderStartsBeforeItsReassignmentResumes(t *testing.T) {
+	for name, findLoss := range map[string]func(*scripted){
+		"broker start": func(s *scripted) { s.Notes = nil; s.startInTurn(2) },
+		"failover":     (*scripted).failOver,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScripted(t)
+			s.startInTurn(4)
+			s.Lagging[4] = true
+			s.reassignGone(2, 4)
+			s.disks.lostGone[2] = true
+			findLoss(s)
+
+			var epochs []int32
+			for _, note := range s.Notes {
+				sent, _ := note.(sim.Sent)
+				if request, ok := sent.Request.(*control.LeaderAndISRRequest); ok && sent.To == 2 {
+					for _, p := range request.Partitions {
+						if p.TopicPartition == gone0 {
+							epochs = append(epochs, p.LeaderEpoch)
+						}
+					}
+				}
+			}
+			if l, _ := s.Leadership(gone0); len(epochs) == 0 || epochs[0] != l.LeaderEpoch-1 {
+				t.Errorf("broker 2 has got the leader epochs %v, want %d first", epochs, l.LeaderEpoch-1)
+			}
+		})
+	}
+}
