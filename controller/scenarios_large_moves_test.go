@@ -58,6 +58,11 @@ func TestMovesOfALargePlan(t *testing.T) {
 				"hold isr a-0 1,4; isr t-0 1,4; assign a-0 t-0; queues",
 			text: "moving=[a-0 t-1 ", count: 1,
 		},
+		"nor does it give the next move its replicas": {
+			script: start + "mute 2; before 3 get " + stateOfA + " | fault 3 set " + stateOfA + " no-auth; " +
+				"hold isr a-0 1,4; isr t-1 2,4; api list",
+			text: "t-1 RS=[4,2] AR=[4] RR=[2]", count: 1,
+		},
 		"an entry that has just ended does not hide the next": {
 			script: "api reassign a-0=4; mute 1; isr a-0 1,4; reassign " + moves + "; api list",
 			text:   "AR=[4]", count: 17,
