@@ -28,8 +28,10 @@ func TestFailoverKeepsAMarkerUntilTheDeletionSettingIsKnown(t *testing.T) {
 	}
 }
 
-// Kafka's controller would have made the election of gone-0 at the start of broker 4, and ended its reassignment. An
-// election that a topic's own setting causes ends none (spec/controller.md §7.14).
+// Two partitions are moving to broker 4, which is out of sync when all other brokers die. Each then elects it uncleanly:
+//   - kept-0, because its topic's setting changes. As in Kafka, that ends no reassignment (spec/controller.md §7.14).
+//   - gone-0, because a dedicated controller learns the brokers' default late. Kafka's controller knows the default, so
+//     it would elect broker 4 when that starts, and end the reassignment. Ours must end it too, and leave kept-0 moving.
 func TestLateUncleanElectionOfADedicatedControllerEndsOnlyItsOwnReassignment(t *testing.T) {
 	s := newScripted(t)
 	private.Open(&s.Options.Private).Dedicated = true

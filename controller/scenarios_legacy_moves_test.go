@@ -16,7 +16,8 @@ func TestMovesInLegacyModes(t *testing.T) {
 	const (
 		plan        = "/admin/reassign_partitions"
 		staleMember = `set /brokers/topics/t/partitions/0/state {"controller_epoch":1,"leader":1,"version":1,"leader_epoch":0,"isr":[1,2]}`
-		// Broker 2 is in the ISR, but the controller takes its log directory for failed until it answers.
+		// Broker 2 is in the ISR, but the controller takes its log directory for failed until it answers. The first
+		// dir-fail only takes the replica from New to Online, which sends no request. The second finds the failure.
 		failedTarget = "topic t 0=1; api reassign t-0=2; dir-fail 2 t-0; dir-fail 2 t-0; repair 2 t-0; mute 2; " +
 			"api reassign t-0=2; isr t-0 1,2; "
 	)
@@ -31,7 +32,7 @@ func TestMovesInLegacyModes(t *testing.T) {
 		modes        settings.Modes
 		script, want string
 	}{
-		// Its LeaderAndIsr would be the first request.
+		// A LeaderAndIsr for broker 1, the old leader, would be the first request.
 		"an old leader is not made a follower": {
 			revision1, "topic t 0=1; reassign t-0=2; forget; isr t-0 1,2; assign t-0; sent", "t-0 RS=[2]\nLISR(2; ",
 		},

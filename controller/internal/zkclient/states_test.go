@@ -64,7 +64,7 @@ func TestAnUnreadableStateIsWatchedOnce(t *testing.T) {
 	}
 }
 
-// The second change has written nothing, so its state is read in any case.
+// The change of partition b has written nothing, so b's state is read in either order.
 func TestOnlyKafkasOrderReadsBackAWrittenState(t *testing.T) {
 	t.Parallel()
 	for kafkaOrder, want := range map[bool]kafka.BrokerID{false: 1, true: 2} {
