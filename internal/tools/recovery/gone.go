@@ -49,7 +49,9 @@ func (d *Disks) onlyOnGone(topics []*topic) []Obstacle {
 		return nil
 	}
 	return []Obstacle{{Cause: "the newest records of some partitions are on a broker that --gone names: " + humanize.List(v.risky), Candidates: candidates(v.replicas, nil), Choices: []Choice{
-		{When: "to keep them, copy these folders into the log directory of another broker, in place of its own, and scan that broker again"},
+		// A crash leaves the indexes unfinished. A broker that stopped cleanly would trust them, and take the records for expired.
+		{When: "to keep them, copy these folders into the log directory of another broker, in place of its own, " +
+			"delete the .index and .timeindex files in the copies, and scan that broker again"},
 		d.choice("to do without them", effect{leaveOut: v.risky}, &v.leave)}}}
 }
 

@@ -215,7 +215,7 @@ const brokerPairSettings = `zookeeper.session.timeout.ms=10000 zookeeper.connect
 unclean.leader.election.enable=false auto.leader.rebalance.enable=false auto.create.topics.enable=false
 replica.high.watermark.checkpoint.interval.ms=200 replica.fetch.backoff.ms=100 log.index.size.max.bytes=4096`
 
-func startBrokerPair(t *testing.T, release string) *brokerPair {
+func startBrokerPair(t *testing.T, release string, settings ...string) *brokerPair {
 	testenv.KafkaJars(t, release)
 	t.Parallel()
 	p := &brokerPair{clients: &clients{T: t, acked: map[string][]record{}}, release: release, zk: testenv.ZooKeeper(t), brokers: make([]*testenv.KafkaServer, 2)}
@@ -231,7 +231,8 @@ func startBrokerPair(t *testing.T, release string) *brokerPair {
 		}
 	})
 	together(t, []int{0, 1}, func(i int) (err error) {
-		p.brokers[i], err = testenv.StartKafka(testenv.FreePort(t), dirs[i], p.zk.Addr(), release, append(strings.Fields(brokerPairSettings), fmt.Sprint("broker.id=", i+1))...)
+		own := slices.Concat(strings.Fields(brokerPairSettings), settings, []string{fmt.Sprint("broker.id=", i+1)})
+		p.brokers[i], err = testenv.StartKafka(testenv.FreePort(t), dirs[i], p.zk.Addr(), release, own...)
 		return err
 	})
 	t.Logf("real: 2 brokers of Apache Kafka %s", release)
