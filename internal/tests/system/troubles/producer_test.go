@@ -33,6 +33,12 @@ type producer struct {
 // produce starts a producer and waits for its first records.
 func (c *cluster) produce(topic string) *producer {
 	c.Helper()
+	p := c.startProducer(topic)
+	p.awaitWrites()
+	return p
+}
+
+func (c *cluster) startProducer(topic string) *producer {
 	ctx, cancel := context.WithCancel(c.Context())
 	var running sync.WaitGroup
 	p := &producer{c: c, topic: topic, acked: map[string]bool{}, run: rand.Text(), stop: func() { cancel(); running.Wait() }}
@@ -49,7 +55,6 @@ func (c *cluster) produce(topic string) *producer {
 		}
 	})
 	c.Cleanup(p.stop)
-	p.awaitWrites()
 	return p
 }
 
