@@ -10,18 +10,20 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 )
 
-// askBrokers gets the brokers' answers, and reports what stays unknown.
-func (r *rehearsal) askBrokers(change Change) {
+// askedParts returns what a rehearsal of change needs of the brokers.
+func askedParts(change Change, opts Options) brokermeta.Parts {
 	parts := brokermeta.Settings | brokermeta.LogDirs | brokermeta.Topics | brokermeta.LeaderlessLogs | brokermeta.Addresses
 	if _, wipes := change.(Wipe); wipes {
 		parts |= brokermeta.ControllerListeners
 	}
-	if r.opts.ReadAgain != nil {
+	if opts.ReadAgain != nil {
 		parts |= views.Parts
 	}
-	if r.opts.Ask != nil {
-		r.answers = r.opts.Ask(r.ctx, r.cluster, parts)
-	}
+	return parts
+}
+
+// reportAnswers reports what the brokers' answers leave unknown.
+func (r *rehearsal) reportAnswers(parts brokermeta.Parts) {
 	if r.answers == nil {
 		r.notChecked("the brokers' static settings and failed log directories", "run rehearse on the live cluster with --probe or --bootstrap-server")
 		return

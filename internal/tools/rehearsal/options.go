@@ -51,9 +51,10 @@ type Options struct {
 	// Ask, if set, gets the brokers' answers; see brokermeta.Client.Ask.
 	Ask func(context.Context, *zkmeta.Cluster, brokermeta.Parts) *brokermeta.Cluster
 
-	// ReadAgain pauses and reads the live cluster once more. If it is set, the brokers' answers are
-	// compared with the znodes, and no change is safe while a difference lasts.
-	ReadAgain func(context.Context) (*zkmeta.Cluster, error)
+	// ReadAgain pauses and copies the live cluster once more. If it is set, the brokers' answers are
+	// compared with the znodes: a later copy replaces one that they contradict, and no change is safe
+	// while a difference lasts.
+	ReadAgain func(context.Context) (*zkmeta.Tree, error)
 
 	// DualWrite says that a KRaft controller was seen writing to the tree.
 	DualWrite bool

@@ -39,19 +39,18 @@ func Run(ctx context.Context, tree *zkmeta.Tree, change Change, opts Options) (*
 	if opts.Settings.MinISR < 1 {
 		return nil, errors.New("rehearsal: Options.Settings is not set; start from DefaultSettings")
 	}
-	cluster, err := zkmeta.Read(ctx, tree)
+	parts := askedParts(change, opts)
+	basis, lasting, err := confirmedReading(ctx, tree, parts, opts)
 	if err != nil && ctx.Err() == nil {
 		return nil, err
 	}
-	r := &rehearsal{ctx: ctx, opts: opts, tree: tree, cluster: cluster, report: newReport(cluster)}
+	r := &rehearsal{ctx: ctx, opts: opts, tree: basis.tree, cluster: basis.cluster, answers: basis.answers, report: newReport(basis.cluster)}
 	r.partitions, r.configs = map[kafka.TopicPartition]*partition{}, map[string]map[string]string{}
-	r.askBrokers(change)
+	r.reportAnswers(parts)
 	r.learnGuard(change)
 	r.noteWithheld()
-	if err := r.compareViews(); err != nil && ctx.Err() == nil {
-		return nil, err
-	}
-	r.offline = r.answers.OfflineReplicas(cluster)
+	r.reportViews(basis, lasting)
+	r.offline = r.answers.OfflineReplicas(r.cluster)
 	r.learnSettings(change)
 	r.report.Assumed = r.assumptions()
 	if r.checkInput(change) && ctx.Err() == nil {

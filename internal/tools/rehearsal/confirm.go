@@ -1,0 +1,90 @@
+package rehearsal
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+)
+
+// maxReadings allows a third reading for differences that only the second one had, as in doctor.
+const maxReadings = 3
+
+// reading is one copy of the znodes, with what the brokers said right after it.
+type reading struct {
+	tree     *zkmeta.Tree
+	cluster  *zkmeta.Cluster
+	answers  *brokermeta.Cluster // nil if the brokers were not asked
+	compared bool                // the Comparison was made
+	views.Comparison
+}
+
+// confirmedReading returns the reading to rehearse on, and the differences that lasted.
+//
+// Each reading may come from another ZooKeeper server, so the brokers' agreement with one says nothing
+// about another. The result is the last reading that they did not contradict or, in a cluster that
+// keeps changing, the last of all. It is valid despite an error if ctx has ended.
+func confirmedReading(ctx context.Context, tree *zkmeta.Tree, parts brokermeta.Parts, opts Options) (basis reading, lasting []views.Difference, _ error) {
+	last, err := newReading(ctx, tree, parts, opts)
+	if err != nil {
+		return last, nil, err
+	}
+	basis = last
+	// The servers were already read twice, and the next reading may reach one that the brokers agree with.
+	lasting = views.BetweenServers(last.Differences)
+	var seen []views.Difference
+	for n := 1; n < maxReadings && len(last.Differences) > 0 && lasting == nil; n++ {
+		var next reading
+		if tree, err = opts.ReadAgain(ctx); err == nil {
+			next, err = newReading(ctx, tree, parts, opts)
+		}
+		if err != nil {
+			return basis, nil, fmt.Errorf("check again whether the brokers agree with ZooKeeper: %w", err)
+		}
+		seen = append(seen, last.Differences...)
+		if lasting = views.BetweenServers(next.Differences); lasting == nil {
+			lasting = append(views.Lasting(seen, next.Differences), last.ofSilentBrokers(next)...)
+		}
+		if next.contradictions() == nil || basis.contradictions() != nil {
+			basis = next
+		}
+		last = next
+	}
+	return basis, lasting, nil
+}
+
+// newReading decodes tree and asks the brokers. It compares the two only if a difference can be checked again.
+func newReading(ctx context.Context, tree *zkmeta.Tree, parts brokermeta.Parts, opts Options) (reading, error) {
+	cluster, err := zkmeta.Read(ctx, tree)
+	r := reading{tree: tree, cluster: cluster}
+	if err != nil || opts.Ask == nil {
+		return r, err
+	}
+	r.answers = opts.Ask(ctx, cluster, parts)
+	r.compared = r.answers != nil && opts.ReadAgain != nil && brokermeta.HasViews(cluster)
+	if r.compared {
+		r.Comparison = views.Compare(cluster, r.answers, time.Now())
+	}
+	return r, ctx.Err() // brokers that an interruption has silenced confirm nothing
+}
+
+// contradictions leaves out high watermarks that stand still, which ordinary traffic causes.
+func (r reading) contradictions() []views.Difference {
+	return slicesx.Filter(r.Differences, func(d views.Difference) bool { return d.Kind != views.Stalled })
+}
+
+// ofSilentBrokers returns the differences that next lacks only because their broker has fallen silent, and so has not
+// caught up. But if the znodes have changed, it may have shut down, and r may have met its elections.
+func (r reading) ofSilentBrokers(next reading) []views.Difference {
+	if next.cluster.Zxid != r.cluster.Zxid || len(next.Differences) > 0 {
+		return nil
+	}
+	return slicesx.Filter(r.Differences, func(d views.Difference) bool {
+		return len(d.Brokers) > 0 && !slices.Contains(next.Compared, d.Brokers[0]) && next.cluster.Broker(d.Brokers[0]) != nil
+	})
+}
