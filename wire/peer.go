@@ -454,7 +454,7 @@ func (p *peer) encode(h header, a answer) (net.Buffers, error) {
 		if scattered, ok := a.kafka.(Scattered); ok {
 			out, inserts = scattered.AppendScattered(out)
 		} else {
-			out = a.kafka.AppendTo(out)
+			out = p.appendAnswer(out, a.kafka)
 		}
 		if out == nil {
 			return nil, h.answerTooLong()

@@ -9,14 +9,14 @@ import (
 	"github.com/sirupsen/logrus/hooks/test"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
-// A znode holds a megabyte, but a string in Kafka's protocol only 32,767 bytes.
-func TestDescribingTooLongASettingClosesOnlyThatConnection(t *testing.T) {
+// A znode holds a megabyte, but a string in Kafka's protocol only 32,767 bytes. The answers are those of Kafka 3.9.1.
+func TestDescribingTooLongASettingFailsEveryResource(t *testing.T) {
 	settings := zkpaths.EncodeConfig(map[string]string{"leader.replication.throttled.replicas": strings.Repeat("0:1,", 10_000) + "0:1"})
 	for _, version := range []int16{1, 4} { // the second is flexible
 		log, hook := test.NewNullLogger()
@@ -26,23 +26,32 @@ func TestDescribingTooLongASettingClosesOnlyThatConnection(t *testing.T) {
 		if _, err := session.Set(zkpaths.TopicConfigPath("long"), settings, -1); err != nil {
 			t.Fatal(err)
 		}
-		describe := func(topic string) error {
-			conn, err := wire.Dial(t.Context(), c.Bootstrap()[0], wire.DialOptions{})
-			if err != nil {
-				t.Fatal(err)
+		conn, err := wire.Dial(t.Context(), c.Bootstrap()[0], wire.DialOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		expect := func(code kafka.ErrorCode, keys []string, topics ...string) {
+			t.Helper()
+			req := &kmsg.DescribeConfigsRequest{Version: version}
+			for _, topic := range topics {
+				req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic, ConfigNames: keys})
 			}
-			defer conn.Close()
-			resource := kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic}
-			_, err = conn.Request(t.Context(), &kmsg.DescribeConfigsRequest{Version: version, Resources: []kmsg.DescribeConfigsRequestResource{resource}})
-			return err
+			resp, err := req.RequestWith(t.Context(), conn)
+			if err != nil || len(resp.Resources) != len(topics) {
+				t.Fatalf("v%d, %v: %+v, %v", version, topics, resp, err)
+			}
+			for i, r := range resp.Resources {
+				if r.ResourceName != topics[i] || kafka.ErrorCode(r.ErrorCode) != code {
+					t.Errorf("v%d, %v: %s has the error %d, want %v", version, topics, r.ResourceName, r.ErrorCode, code)
+				}
+			}
 		}
-		if describe("long") == nil {
-			t.Errorf("v%d: the long setting was described", version)
-		}
-		explains := func(e *logrus.Entry) bool { return e.Message == "connection closed: the answer cannot be sent" }
-		testenv.Eventually(t, "a line in the log", func() bool { return slices.ContainsFunc(hook.AllEntries(), explains) })
-		if err := describe("short"); err != nil {
-			t.Errorf("v%d: another topic: %v", version, err)
+		expect(kafka.UnknownServerError, nil, "short", "long", "missing")
+		expect(kafka.NoError, nil, "short")
+		expect(kafka.NoError, []string{"retention.ms"}, "short", "long")
+		if !slices.ContainsFunc(hook.AllEntries(), func(e *logrus.Entry) bool { return strings.Contains(e.Message, "32767 bytes") }) {
+			t.Errorf("v%d: the log does not give the reason", version)
 		}
 	}
 }
