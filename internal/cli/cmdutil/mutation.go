@@ -69,6 +69,7 @@ func (m *Mutation) Run(cmd *cobra.Command, prepare func(context.Context, cluster
 		results, err = c.Apply(ctx, admin)
 		return err
 	})
+	err = cmp.Or(err, clusteradmin.UnknownResults(results))
 	if err == nil {
 		return m.report(cmd.OutOrStdout(), c, results)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/zkcontroller/zkcontroller/internal/rules/apiversions"
+	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -45,6 +46,9 @@ func (c connection) Request(ctx context.Context, req kmsg.Request) (kmsg.Respons
 	}
 	if (ctx.Err() != nil || errors.Is(err, context.DeadlineExceeded)) && !c.from.Config.AwaitsTicket() {
 		return nil, failure{ErrNoAnswer, fmt.Errorf("%s: no answer within %v", c.address, c.from.Timeout)}
+	}
+	if c.serves != nil {
+		err = clientconfig.WithoutGuess(err)
 	}
 	kind := ErrNoAnswer
 	if e := c.from.Config.Explain(err); e != nil {

@@ -82,6 +82,15 @@ func (c Config) Diagnose(ctx context.Context, address string, err error) *tlscon
 	return c.Explain(err)
 }
 
+// WithoutGuess is for an error of a client that has had an answer before. If a new connection is closed, franz-go
+// and Explain blame SASL or TLS, which that answer rules out.
+func WithoutGuess(err error) error {
+	if closed, ok := errors.AsType[*kgo.ErrFirstReadEOF](err); ok {
+		return fmt.Errorf("the broker closed the connection: %w", closed.Unwrap())
+	}
+	return err
+}
+
 func speaksTLS(ctx context.Context, address string) bool {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()

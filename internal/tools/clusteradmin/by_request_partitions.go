@@ -88,7 +88,7 @@ func (a ByRequest) alterReassignments(ctx context.Context, moves []zkpaths.Reass
 	for _, name := range TopicsOf(PartitionsOf(moves)) {
 		req.Topics = append(req.Topics, kmsg.AlterPartitionAssignmentsRequestTopic{Topic: name, Partitions: byTopic[name]})
 	}
-	resp, err := ask[*kmsg.AlterPartitionAssignmentsResponse](ctx, a.Client, req)
+	resp, doubt, err := askToChange[*kmsg.AlterPartitionAssignmentsResponse](ctx, a, req)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (a ByRequest) alterReassignments(ctx context.Context, moves []zkpaths.Reass
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			tp := kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}
-			results = append(results, ResultOf(tp.String(), done, answerError(resp, p.ErrorCode, p.ErrorMessage)))
+			results = append(results, ResultOf(tp.String(), done, doubt(answerError(resp, p.ErrorCode, p.ErrorMessage))))
 		}
 	}
 	return results, nil

@@ -29,14 +29,14 @@ func (a ByRequest) CreateTopic(ctx context.Context, t NewTopic) error {
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.ValidateOnly = a.validateOnly
 	req.TimeoutMillis, req.Topics = a.millis(), []kmsg.CreateTopicsRequestTopic{row}
-	resp, err := ask[*kmsg.CreateTopicsResponse](ctx, a.Client, req)
+	resp, doubt, err := askToChange[*kmsg.CreateTopicsResponse](ctx, a, req)
 	if err != nil {
 		return err
 	}
 	if len(resp.Topics) != 1 {
 		return fmt.Errorf("the response has %d topics, expected one", len(resp.Topics))
 	}
-	return topicError(answerError(resp, resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
+	return doubt(topicError(answerError(resp, resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)))
 }
 
 func (a ByRequest) AddPartitions(ctx context.Context, topic string, count int, rows [][]kafka.BrokerID) error {
@@ -56,14 +56,14 @@ func (a ByRequest) AddPartitions(ctx context.Context, topic string, count int, r
 	req := kmsg.NewPtrCreatePartitionsRequest()
 	req.ValidateOnly = a.validateOnly
 	req.TimeoutMillis, req.Topics = a.millis(), []kmsg.CreatePartitionsRequestTopic{row}
-	resp, err := ask[*kmsg.CreatePartitionsResponse](ctx, a.Client, req)
+	resp, doubt, err := askToChange[*kmsg.CreatePartitionsResponse](ctx, a, req)
 	if err != nil {
 		return err
 	}
 	if len(resp.Topics) != 1 {
 		return fmt.Errorf("the response has %d topics, expected one", len(resp.Topics))
 	}
-	return topicError(answerError(resp, resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
+	return doubt(topicError(answerError(resp, resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)))
 }
 
 func (a ByRequest) AlterConfig(ctx context.Context, topic string, set map[string]string, drop []string) error {
@@ -86,14 +86,14 @@ func (a ByRequest) DeleteTopic(ctx context.Context, topic string) error {
 	row := kmsg.NewDeleteTopicsRequestTopic()
 	row.Topic = &topic
 	req.Topics = append(req.Topics, row) // version 6 asks by this list, older ones by names
-	resp, err := ask[*kmsg.DeleteTopicsResponse](ctx, a.Client, req)
+	resp, doubt, err := askToChange[*kmsg.DeleteTopicsResponse](ctx, a, req)
 	if err != nil {
 		return err
 	}
 	if len(resp.Topics) != 1 {
 		return fmt.Errorf("the response has %d topics, expected one", len(resp.Topics))
 	}
-	return topicError(answerError(resp, resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage))
+	return doubt(topicError(answerError(resp, resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)))
 }
 
 // one returns a topic that must exist.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -38,10 +39,14 @@ const (
 	ResultInProgress = "in progress"
 	resultComplete   = "complete"
 	ResultFailed     = "failed"
+	ResultUnknown    = "unknown" // the change may have been made, although there is an error
 )
 
 // ResultOf returns done, or a failure if there is an error.
 func ResultOf(item, done string, err error) Result {
+	if _, ok := errors.AsType[repeatError](err); ok {
+		return Result{Item: item, Result: ResultUnknown, Error: err.Error()}
+	}
 	if err != nil {
 		return Result{Item: item, Result: ResultFailed, Error: ExplainNoAuth(err).Error()}
 	}
@@ -64,6 +69,20 @@ func Failures(results []Result) (n int) {
 		}
 	}
 	return n
+}
+
+// UnknownResults returns an error that satisfies OutcomeUnknown if any of the results is unknown.
+func UnknownResults(results []Result) error {
+	var items []string
+	for _, r := range results {
+		if r.Result == ResultUnknown {
+			items = append(items, r.Item)
+		}
+	}
+	if items == nil {
+		return nil
+	}
+	return errkind.Unreachable.Errorf("the outcome for %s is unknown", humanize.List(items))
 }
 
 // OutcomeUnknown reports whether a change may have been made despite err.

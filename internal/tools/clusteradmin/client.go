@@ -2,6 +2,7 @@ package clusteradmin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -19,6 +20,7 @@ type Client struct {
 	*kgo.Client
 	settings clientconfig.Config
 	seeds    []string // the bootstrap servers
+	traffic  *traffic // nil unless NewClient made the client
 
 	// Unanswered limits the requests that may wait for ZooKeeper. A client that replaces another must take it over.
 	Unanswered *zkwait.Limit
@@ -31,11 +33,19 @@ func NewClient(servers string, timeout time.Duration, settings clientconfig.Conf
 	if err != nil {
 		return Client{}, errkind.Usage.Errorf("--bootstrap-server %s: %w", servers, err)
 	}
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(seeds...))...)
+	traffic := &traffic{sent: map[int16]int{}}
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(seeds...), kgo.WithHooks(traffic))...)
 	if err != nil {
 		return Client{}, errkind.Usage.Errorf("--bootstrap-server %s: %w", servers, err)
 	}
-	return Client{client, settings, seeds, new(zkwait.Limit)}, nil
+	return Client{client, settings, seeds, traffic, new(zkwait.Limit)}, nil
+}
+
+// Replace lets c know whether a broker has answered old, which may be the zero Client.
+func (c Client) Replace(old Client) {
+	if old.answered() {
+		c.traffic.answered.Store(true)
+	}
 }
 
 func (c Client) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
@@ -49,8 +59,10 @@ func (c Client) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 
 func (c Client) Broker(id int) requester { return oneBroker{c, id} }
 
-// explain gives err the kind Refused if either side refused the other, none if the brokers lack the
-// request, and otherwise Unreachable.
+var errLongString = errors.New("has a name or value of more than 32767 bytes, which Kafka's protocol cannot carry; shorten that")
+
+// explain gives err the kind Refused if either side refused the other, none if the request
+// cannot be sent to these brokers, and otherwise Unreachable.
 func (c Client) explain(ctx context.Context, req kmsg.Request, err error) error {
 	if err == nil {
 		return nil
@@ -58,6 +70,10 @@ func (c Client) explain(ctx context.Context, req kmsg.Request, err error) error 
 	if strings.Contains(err.Error(), "broker is too old") { // kgo has sent nothing, and does not export this error
 		return fmt.Errorf("the brokers are too old for %s; use --zookeeper", kmsg.NameForKey(req.Key()))
 	}
+	if errors.Is(err, errLongString) || strings.Contains(err.Error(), "field too long to encode") { // nor this one
+		return fmt.Errorf("%s %w", kmsg.NameForKey(req.Key()), errLongString)
+	}
+	err = c.withoutGuess(err)
 	switch e := c.settings.Diagnose(ctx, c.seeds[0], err); {
 	case e == nil:
 		return errkind.Unreachable.Errorf("ask the brokers (%s): %w", kmsg.NameForKey(req.Key()), err)
@@ -66,6 +82,16 @@ func (c Client) explain(ctx context.Context, req kmsg.Request, err error) error 
 	default:
 		return errkind.Refused.Errorf("--bootstrap-server: %w", e)
 	}
+}
+
+func (c Client) answered() bool { return c.traffic != nil && c.traffic.answered.Load() }
+
+// withoutGuess keeps a closed connection from being blamed on SASL or TLS once a broker has answered.
+func (c Client) withoutGuess(err error) error {
+	if c.answered() {
+		return clientconfig.WithoutGuess(err)
+	}
+	return err
 }
 
 type oneBroker struct {

@@ -35,7 +35,7 @@ func (c Client) requestLimited(ctx context.Context, id int, req kmsg.Request) (r
 	req.SetVersion(req.MaxVersion())
 	body := req.AppendTo([]byte{})
 	if body == nil {
-		return nil, fmt.Errorf("%s has a name or value of more than 32767 bytes, which Kafka's protocol cannot carry; shorten that", kmsg.NameForKey(req.Key()))
+		return nil, errLongString
 	}
 	for _, address := range addresses {
 		own := kmsg.RequestForKey(req.Key()) // a copy: the library writes to it, perhaps after we have given up

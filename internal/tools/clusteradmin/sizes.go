@@ -25,6 +25,7 @@ func (a ByRequest) Sizes(ctx context.Context) (planfile.Sizes, error) {
 
 func (a ByRequest) sizesError(ctx context.Context, err error) error {
 	kind := errkind.Unreachable
+	err = a.Client.withoutGuess(err)
 	if e := a.Client.settings.Diagnose(ctx, a.Client.seeds[0], err); e != nil {
 		if err = e; !e.Closed {
 			kind = errkind.Refused
