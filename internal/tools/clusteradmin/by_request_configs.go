@@ -50,7 +50,10 @@ func isOverride(e entity, c configEntry) bool {
 // for entities of one kind. Those that it returns are good even along with an error.
 func describeConfigs(ctx context.Context, node requester, entities []entity, keys []string, keep func(entity, configEntry) bool) (_ map[entity]map[string]string, failed error) {
 	settings := map[entity]map[string]string{}
-	for chunk := range slices.Chunk(entities, 1000) { // the response has kilobytes for each topic
+	chunks := slices.Collect(slices.Chunk(entities, 1000)) // the response has kilobytes for each topic
+	for len(chunks) > 0 {
+		chunk := chunks[0]
+		chunks = chunks[1:]
 		req, byName := kmsg.NewPtrDescribeConfigsRequest(), map[string]entity{}
 		for _, e := range chunk {
 			kind, name := e.resource()
@@ -61,9 +64,19 @@ func describeConfigs(ctx context.Context, node requester, entities []entity, key
 		if err != nil {
 			return settings, fmt.Errorf("configuration of %s: %w", humanize.List(chunk), err)
 		}
+		var again []entity
 		for _, r := range resp.Resources {
 			e := byName[r.ResourceName]
-			if err := answerError(resp, r.ErrorCode, r.ErrorMessage); err != nil {
+			err := answerError(resp, r.ErrorCode, r.ErrorMessage)
+			// One setting that is too long for the protocol makes a broker fail every resource of the request.
+			if errors.Is(err, kafka.UnknownServerError) && e.topic != "" {
+				if len(chunk) > 1 {
+					again = append(again, e)
+					continue
+				}
+				err = fmt.Errorf("%w (if a setting, such as a throttle, has more than 32767 bytes, use --zookeeper)", err)
+			}
+			if err != nil {
 				failed = cmp.Or(failed, fmt.Errorf("configuration of %s: %w", e, err))
 				continue
 			}
@@ -74,6 +87,7 @@ func describeConfigs(ctx context.Context, node requester, entities []entity, key
 				}
 			}
 		}
+		chunks = slices.AppendSeq(chunks, slices.Chunk(again, (len(chunk)+1)/2))
 	}
 	return settings, failed
 }

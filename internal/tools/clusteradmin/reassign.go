@@ -71,8 +71,15 @@ func PrepareMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment
 	}
 	c := describeMoves(moves, topics)
 	c.Notes = rollbackNotes(moves, topics)
+	var t throttles
 	if rate != NoThrottle {
+		t = throttlesFor(moves, topics, live, rate)
+		warnings, err := t.checkLength(ctx, admin)
+		if err != nil {
+			return Change{}, err
+		}
 		c.Notes = append(c.Notes, fmt.Sprintf(`throttle of %d bytes a second, until "reassign verify" removes it`, rate))
+		c.Notes = append(c.Notes, warnings...)
 	}
 	c.Apply = func(ctx context.Context, admin Admin) ([]Result, error) {
 		if a, ok := admin.(ByRequest); ok && a.validateOnly && invalid != nil {
@@ -81,7 +88,7 @@ func PrepareMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment
 		if rate == NoThrottle {
 			return admin.StartMoves(ctx, moves)
 		}
-		return startThrottled(ctx, admin, moves, throttlesFor(moves, topics, live, rate))
+		return startThrottled(ctx, admin, moves, t)
 	}
 	return addDirMoves(ctx, admin, moves, c)
 }

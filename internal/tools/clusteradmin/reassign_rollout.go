@@ -107,6 +107,9 @@ func (r *Rollout) Prepare(ctx context.Context, admin Admin) (c Change, _ error) 
 	if err := checkPlan(s.pending, s.topics, s.live); err != nil {
 		return c, err
 	}
+	if err := r.throttle.checkBatches(admin, r.Batches, s); err != nil {
+		return c, err
+	}
 	brokers := maps.Clone(s.live)
 	if a, ok := admin.(ByRequest); ok { // a failover is not the loss of a broker
 		if err := a.dropStandaloneController(ctx, brokers); err != nil {
@@ -154,7 +157,7 @@ func (r *Rollout) runBatch(ctx context.Context, i int) error {
 	r.moving = err != nil || len(s.running) > 0
 	if err == nil && len(s.running) > 0 {
 		err = r.follow(ctx, s.running, func(ctx context.Context, admin Admin) ([]Result, error) {
-			if err := r.throttle.acquire(ctx, admin, s.running, s, true); err != nil {
+			if err := r.throttle.acquire(ctx, admin, s.running, s, true, r.Notes); err != nil {
 				return nil, err
 			}
 			return resumeDirMoves(ctx, admin, s.running)
@@ -171,7 +174,7 @@ func (r *Rollout) runBatch(ctx context.Context, i int) error {
 		}
 		c, err := PrepareMoves(ctx, admin, s.pending, r.Additional, NoThrottle)
 		if err == nil {
-			err = r.throttle.acquire(ctx, admin, s.pending, s, false)
+			err = r.throttle.acquire(ctx, admin, s.pending, s, false, r.Notes)
 		}
 		if err != nil {
 			return nil, err

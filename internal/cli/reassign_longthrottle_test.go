@@ -1,0 +1,70 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// throttledReplicas returns a list of so many bytes, for a partition that no test moves.
+func throttledReplicas(bytes int) string {
+	list := "1000000:1"
+	for p := 1000001; len(list)+20 <= bytes; p++ {
+		list += fmt.Sprintf(",%d:1", p)
+	}
+	return list + "," + strings.Repeat("0", bytes-len(list)-4) + "9:1"
+}
+
+func (c *toolCluster) byZnode() *toolCluster {
+	return &toolCluster{Cluster: c.Cluster, t: c.t, way: "--zookeeper", stdin: c.stdin}
+}
+
+const setLeaders = " --set leader.replication.throttled.replicas="
+
+func TestThrottleAtTheLimitOfTheProtocol(t *testing.T) {
+	t.Parallel()
+	c := startToolCluster(t, "--bootstrap-server")
+	c.stdin = movePay("1,3")
+	const room = 32767 - len(",0:1,0:2")
+	c.want("topics alter pay"+setLeaders+throttledReplicas(room+1), 0, "altered")
+	before := c.tree()
+	for _, flag := range []string{"", " --dry-run", " --wait"} {
+		c.want(executeStdin+" --throttle 10MB"+flag, 4, `replicas of pay would exceed .*generate --batch`)
+		if c.tree() != before {
+			t.Fatalf("%q: the refused command has written to ZooKeeper", flag)
+		}
+	}
+	c.want("topics alter pay"+setLeaders+throttledReplicas(room), 0, "altered")
+	c.want(executeStdin+" --throttle 10MB", 0, "pay-0 +started")
+}
+
+func TestTooLongAThrottleByZnode(t *testing.T) {
+	t.Parallel()
+	c := startToolCluster(t, "--bootstrap-server")
+	c.want("topics create a b y z --replica-assignment 1"+setLeaders+"0:1", 0, "created")
+	c.want("topics alter pay"+setLeaders+throttledReplicas(32767), 0, "altered")
+	c.stdin = movePay("1,3")
+	const warning = `^warning: .* of pay would exceed .*only with --zookeeper`
+	c.byZnode().want(executeStdin+" --throttle 10MB", 0, warning)
+	c.settle(verifyStdin+" --preserve-throttles", "pay-0 +complete")
+
+	const culprit = `configuration of topic pay: .*use --zookeeper`
+	if out := c.want("topics describe", 0, culprit); strings.Count(out, "throttled.replicas=0:1") != 4 {
+		t.Errorf("pay hides the settings of other topics:\n%s", out)
+	}
+	c.stdin = `{"partitions":[{"topic":"pay","partition":0,"replicas":[1,3]},{"topic":"z","partition":0,"replicas":[1]}]}`
+	c.want(verifyStdin, 1, `topic z: throttle removed(?s:.*)`+culprit+`|`+culprit+`(?s:.*)topic z: throttle removed`)
+	c.byZnode().want(verifyStdin, 0, "topics/pay: throttle removed")
+
+	c.want("topics alter pay"+setLeaders+throttledReplicas(32767), 0, "altered")
+	c.stdin = movePay("1,2")
+	c.byZnode().want(executeStdin+" --throttle 10MB --wait", 0, warning)
+}
+
+func TestTooLongASettingIsNotSent(t *testing.T) {
+	t.Parallel()
+	c := startToolCluster(t, "--bootstrap-server")
+	for _, line := range []string{"topics alter pay", "topics create u"} {
+		c.want(line+setLeaders+throttledReplicas(32768), 1, `failed .*shorten that$`)
+	}
+}
