@@ -12,10 +12,12 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
 func TestServersThatAreNoEnsemble(t *testing.T) {
@@ -33,6 +35,47 @@ func TestServersThatAreNoEnsemble(t *testing.T) {
 	if out, err := outputAndError(t, "rehearse failover --probe", "--zookeeper", mostly(ours, foreign), patience); err == nil || !strings.Contains(out, "not safe: ZooKeeper's servers do not form one ensemble") {
 		t.Errorf("rehearse: %v\n%s", err, out)
 	}
+}
+
+// The stale server has the same controller, brokers and topics as the sound one, and the client reaches either.
+func TestServerThatMissedAReassignment(t *testing.T) {
+	c := startToolCluster(t, "--zookeeper")
+	sound := c.ZooKeeper.Connect()
+	session, err := zkstore.DialReader(t.Context(), zkstore.Options{Servers: []string{sound}}, func(zkpaths.Notice) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer session.Close(t.Context())
+	before, err := zkmeta.Copy(t.Context(), session, zkmeta.KafkaRoots())
+	if err != nil {
+		t.Fatal(err)
+	}
+	stale := treetest.Serve(t, before)
+	c.want(`zk create -y /admin/reassign_partitions {"version":1,"partitions":[{"topic":"pay","partition":0,"replicas":[3]}]}`, 0, "")
+	c.settle("topics describe", `pay +0 +3 +\d+ +3 +3\b`)
+
+	// A command that reaches the sound server has no reason to compare, so it is repeated.
+	servers := strings.Repeat(stale+",", 30) + sound
+	testenv.Eventually(t, "doctor reaches the stale server", func() bool {
+		r := doctorReport(t, "--zookeeper", servers, patience, "--confirm=1ms", "--probe")
+		if r.Exit == report.OK {
+			return false
+		}
+		if f := r.Findings[0]; len(r.Findings) > 1 || f.Name != "zookeeper-servers-differ" || !strings.Contains(f.Says, "/brokers/topics/pay/partitions/0/state: written at") {
+			t.Fatalf("got %+v", r.Findings)
+		}
+		return true
+	})
+	testenv.Eventually(t, "rehearse reaches the stale server", func() bool {
+		out, _ := outputAndError(t, "rehearse wipe 3 --probe", "--zookeeper", servers, patience)
+		if strings.Contains(out, "would-erase-records") {
+			return false
+		}
+		if !strings.Contains(out, "not safe: ZooKeeper's servers do not form one ensemble") {
+			t.Fatal(out)
+		}
+		return true
+	})
 }
 
 // Each server has a healthy cluster, so only the comparison can keep wait from succeeding.

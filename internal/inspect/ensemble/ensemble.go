@@ -62,7 +62,7 @@ type witness struct {
 
 // Servers that were started on copies of one data directory have the same cluster id, and differ
 // in the others. The lists of members in /zookeeper/config differ in healthy ensembles too.
-var witnesses = []witness{
+var clusterWitnesses = []witness{
 	{zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.ClusterID}, func(n zkpaths.Node) string {
 		if id, err := zkpaths.DecodeClusterID(n.Data); err == nil {
 			return id
@@ -76,27 +76,47 @@ var witnesses = []witness{
 		}
 		return fmt.Sprintf("%s (session %#x)", holder, uint64(n.Stat.EphemeralOwner))
 	}},
-	{zkpaths.Read{Op: zkpaths.Exists, Path: zkpaths.ControllerEpoch}, func(n zkpaths.Node) string { return fmt.Sprintf("written at zxid %#x", n.Stat.Mzxid) }},
+	lastWrite(zkpaths.ControllerEpoch),
 	{zkpaths.Read{Op: zkpaths.GetChildren, Path: zkpaths.BrokerIDs}, func(n zkpaths.Node) string { return "[" + strings.Join(n.Children, ",") + "]" }},
 	{zkpaths.Read{Op: zkpaths.Exists, Path: zkpaths.BrokerTopics}, func(n zkpaths.Node) string { return humanize.Counted(int(n.Stat.NumChildren), "topic") }},
 }
 
+// lastWrite compares a znode without reading its data, which may be large.
+func lastWrite(path string) witness {
+	return witness{zkpaths.Read{Op: zkpaths.Exists, Path: path}, func(n zkpaths.Node) string { return fmt.Sprintf("written at zxid %#x", n.Stat.Mzxid) }}
+}
+
 const missing = "missing"
 
-// Ask reads each server in a session of its own. It returns nothing if c is nil or has only one server.
+// maxZnodes bounds the reads of Compare, since a broker that lags may differ on every partition.
+const maxZnodes = 1000
+
+// Ask compares the znodes that identify a cluster. It returns nothing if c is nil or has only one server.
+func (c *Client) Ask(ctx context.Context) Answers {
+	if c == nil {
+		return Answers{}
+	}
+	return c.ask(ctx, c.Servers, clusterWitnesses)
+}
+
+// Compare compares the first maxZnodes of paths on the servers that answered in earlier, a result of Ask.
+// A server that has missed some transactions looks like the others in Ask.
+func (c *Client) Compare(ctx context.Context, earlier Answers, paths []string) []Difference {
+	if c == nil || len(paths) == 0 {
+		return nil
+	}
+	serving := slicesx.Filter(earlier.Servers, func(s Server) bool { return s.Err == nil && !s.ReadOnly })
+	addresses := slicesx.Map(serving, func(s Server) string { return s.Address })
+	return c.ask(ctx, addresses, slicesx.Map(paths[:min(len(paths), maxZnodes)], lastWrite)).Differences
+}
+
+// ask reads each server in a session of its own.
 //
 // Each reading follows a sync, so a follower that lags catches up first. A write between the readings of
 // two servers makes them differ too, so all are then read again: the second reading of the server that
 // was behind has that write. A difference counts only if no server's value has changed.
-func (c *Client) Ask(ctx context.Context) (a Answers) {
-	if c == nil {
-		return a
-	}
-	for _, address := range c.Servers {
-		if !slices.ContainsFunc(a.Servers, func(s Server) bool { return s.Address == address }) {
-			a.Servers = append(a.Servers, Server{Address: address})
-		}
-	}
+func (c *Client) ask(ctx context.Context, addresses []string, witnesses []witness) (a Answers) {
+	a.Servers = slicesx.Map(slicesx.Distinct(addresses), func(address string) Server { return Server{Address: address} })
 	if len(a.Servers) < 2 {
 		return Answers{}
 	}
@@ -123,19 +143,19 @@ func (c *Client) Ask(ctx context.Context) (a Answers) {
 			sessions[i], s.ReadOnly, s.Err = c.Dial(ctx, s.Address)
 		}
 		if s.Err == nil && !s.ReadOnly {
-			s.values, s.Err = c.read(ctx, sessions[i])
+			s.values, s.Err = c.read(ctx, sessions[i], witnesses)
 		}
 		s.Empty = s.values != nil && !slices.ContainsFunc(s.values, func(v string) bool { return v != missing })
 	}
 	each(ctx, c.Timeout, read)
-	if first := a.differences(); first != nil {
+	if first := a.differences(witnesses); first != nil {
 		each(ctx, c.Timeout, read)
-		a.Differences = slicesx.Filter(a.differences(), func(d Difference) bool { return slices.Contains(first, d) })
+		a.Differences = slicesx.Filter(a.differences(witnesses), func(d Difference) bool { return slices.Contains(first, d) })
 	}
 	return a
 }
 
-func (c *Client) read(ctx context.Context, s Session) ([]string, error) {
+func (c *Client) read(ctx context.Context, s Session, witnesses []witness) ([]string, error) {
 	if err := s.Sync(ctx); err != nil {
 		return nil, fmt.Errorf("sync: %w", err)
 	}
@@ -158,7 +178,7 @@ func (c *Client) read(ctx context.Context, s Session) ([]string, error) {
 	return values, nil
 }
 
-func (a Answers) differences() (all []Difference) {
+func (a Answers) differences(witnesses []witness) (all []Difference) {
 	for i, w := range witnesses {
 		var values []string
 		holders := map[string][]string{}

@@ -3,6 +3,7 @@ package ensemble
 import (
 	"context"
 	"errors"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -67,5 +68,49 @@ func TestOnlyLastingDifferencesCount(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// writing is a server on which every znode has the next of its zxids after each sync.
+type writing struct {
+	zxids []int64
+	syncs int
+}
+
+func (w *writing) Sync(context.Context) error  { w.syncs++; return nil }
+func (w *writing) Close(context.Context) error { return nil }
+
+func (w *writing) Read(_ context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+	nodes := make([]zkpaths.Node, len(reads))
+	for i := range nodes {
+		nodes[i].Stat.Mzxid = w.zxids[w.syncs-1]
+	}
+	return nodes, nil
+}
+
+func TestCompareZnodes(t *testing.T) {
+	var paths []string
+	for i := range maxZnodes + 1 {
+		paths = append(paths, fmt.Sprint("/", i))
+	}
+	earlier := Answers{Servers: []Server{{Address: "a"}, {Address: "b"}, {Address: "down", Err: context.DeadlineExceeded}}}
+	for name, c := range map[string]struct {
+		a, b []int64
+		want int
+	}{
+		"a server has missed a write":  {[]int64{1, 1}, []int64{2, 2}, maxZnodes},
+		"a write between the readings": {[]int64{1, 2}, []int64{2, 2}, 0},
+		"one between each two":         {[]int64{1, 2}, []int64{2, 3}, 0},
+	} {
+		client := &Client{Timeout: time.Minute, Dial: func(_ context.Context, server string) (Session, bool, error) {
+			if server == "down" {
+				t.Error("it waits again for a server that has not answered")
+				return nil, false, context.DeadlineExceeded
+			}
+			return &writing{zxids: map[string][]int64{"a": c.a, "b": c.b}[server]}, false, nil
+		}}
+		if got := client.Compare(t.Context(), earlier, paths); len(got) != c.want {
+			t.Errorf("%s: %d differences, want %d", name, len(got), c.want)
+		}
 	}
 }
