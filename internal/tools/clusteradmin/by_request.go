@@ -25,7 +25,8 @@ type ByRequest struct {
 	Timeout      time.Duration
 	validateOnly bool
 	DirPlan      DirPlan
-	informant    requester // the node to ask for metadata; nil is any
+	Startup      *StartupWait // nil does not wait
+	informant    requester    // the node to ask for metadata; nil is any
 }
 
 // requester is a client, which finds the right broker, or one broker.
@@ -172,7 +173,7 @@ func (a ByRequest) metadata(ctx context.Context, names []string, all bool) (*kms
 
 // DescribeTopics asks any broker. Topics that never had a live replica are not in its metadata.
 func (a ByRequest) DescribeTopics(ctx context.Context, names []string, all bool) ([]Topic, error) {
-	resp, err := a.metadata(ctx, names, all)
+	resp, err := a.startedMetadata(ctx, names, all)
 	if err != nil {
 		return nil, err
 	}

@@ -44,13 +44,10 @@ func answerError(resp kmsg.Response, code int16, message *string) error {
 // the list of all topics, or if the user may not find that out. Brokers omit such topics
 // silently, but show them in their log directories. If no broker answers, it returns nil.
 func (a ByRequest) hiddenTopics(ctx context.Context) error {
-	limited, cancel := context.WithTimeout(ctx, min(a.Timeout/4, 10*time.Second))
-	defer cancel()
-	sizes, err := a.logSizes(limited)
+	names, err := a.topicsWithLogs(ctx)
 	if NotAuthorized(err) {
 		return fmt.Errorf("topics may be missing: %w", err)
 	}
-	names := TopicsOf(slices.Collect(maps.Keys(sizes)))
 	if len(names) == 0 {
 		return nil
 	}
@@ -63,6 +60,14 @@ func (a ByRequest) hiddenTopics(ctx context.Context) error {
 		return nil
 	}
 	return fmt.Errorf("%s missing: %w", humanize.Counted(len(hidden), "topic"), answerError(resp, hidden[0].ErrorCode, nil))
+}
+
+// topicsWithLogs returns the topics in the brokers' log directories. A dead broker does not use up the time.
+func (a ByRequest) topicsWithLogs(ctx context.Context) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, min(a.Timeout/4, 10*time.Second))
+	defer cancel()
+	sizes, err := a.logSizes(ctx)
+	return TopicsOf(slices.Collect(maps.Keys(sizes))), err
 }
 
 // HiddenTopics is hiddenTopics for any admin. Kafka's ACLs do not apply to znodes.

@@ -30,6 +30,7 @@ func (a ByRequest) syncState(ctx context.Context, w Wait) (SyncState, error) {
 			defer cancel()
 			one := a
 			one.informant = a.Client.Broker(int(id))
+			one.Startup = nil // the first view has waited
 			var own views.Leaders
 			if states[i], _, own, errs[i] = one.viewOfSync(ctx, w); errs[i] == nil {
 				states[i].differences = views.Between(leaders, own)
@@ -59,7 +60,7 @@ func (a ByRequest) syncState(ctx context.Context, w Wait) (SyncState, error) {
 // viewOfSync assesses one broker's metadata. It also returns the brokers that are registered, and the leaders.
 func (a ByRequest) viewOfSync(ctx context.Context, w Wait) (s SyncState, live []kafka.BrokerID, leaders views.Leaders, _ error) {
 	// One response has both, so the topics cannot come from a broker that has no metadata yet.
-	resp, err := a.metadata(ctx, nil, true)
+	resp, err := a.startedMetadata(ctx, nil, true)
 	if err != nil {
 		return s, nil, nil, err
 	}

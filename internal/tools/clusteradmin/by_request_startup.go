@@ -1,0 +1,87 @@
+package clusteradmin
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// When a cluster starts, the controller announces the brokers first and the topics up to a few seconds later. In
+// between, Metadata is exactly that of an empty cluster. Only the log directories tell the two apart.
+
+const (
+	startupLimit = 10 * time.Second
+	startupPause = 200 * time.Millisecond
+)
+
+// StartupWait makes a ByRequest wait for the topics of a cluster that is starting.
+type StartupWait struct {
+	Notes  io.Writer
+	gaveUp atomic.Bool // stray folders delay a command only once
+}
+
+// startedMetadata is metadata, but does not take a cluster that is starting for one without these topics.
+func (a ByRequest) startedMetadata(ctx context.Context, names []string, all bool) (*kmsg.MetadataResponse, error) {
+	resp, err := a.metadata(ctx, names, all)
+	if err != nil || a.Startup == nil || a.Startup.gaveUp.Load() {
+		return resp, err
+	}
+	asksForTopics := all || len(names) > 0
+	if !asksForTopics || !knowsOnlyBrokers(resp) {
+		return resp, nil
+	}
+	if all {
+		return a.awaitTopics(ctx, resp)
+	}
+	// A misspelled name in a running cluster ends here, without a request to every broker.
+	if resp, err = a.startedMetadata(ctx, nil, true); err != nil {
+		return nil, err
+	}
+	resp.Topics = slices.DeleteFunc(resp.Topics, func(t kmsg.MetadataResponseTopic) bool { return t.Topic == nil || !slices.Contains(names, *t.Topic) })
+	return resp, nil
+}
+
+func knowsOnlyBrokers(resp *kmsg.MetadataResponse) bool {
+	known := func(t kmsg.MetadataResponseTopic) bool {
+		return kafka.ErrorCode(t.ErrorCode) != kafka.UnknownTopicOrPartition
+	}
+	return len(resp.Brokers) > 0 && !slices.ContainsFunc(resp.Topics, known)
+}
+
+// awaitTopics asks for all topics again while resp has none and the brokers have logs. It asks about the logs
+// each time, because those of the last topic outlast its deletion for a moment.
+func (a ByRequest) awaitTopics(ctx context.Context, resp *kmsg.MetadataResponse) (_ *kmsg.MetadataResponse, err error) {
+	deadline := time.Now().Add(min(a.Timeout/3, startupLimit)) // the command must still have time to go on
+	for knowsOnlyBrokers(resp) && a.hasVisibleLogs(ctx) {
+		if time.Now().After(deadline) {
+			a.Startup.gaveUp.Store(true)
+			fmt.Fprintln(a.Startup.Notes, "warning: the brokers have logs but list no topic; if the cluster is still starting, run the command again")
+			break
+		}
+		if err := ctxtime.Sleep(ctx, startupPause); err != nil {
+			return nil, err
+		}
+		if resp, err = a.metadata(ctx, nil, true); err != nil {
+			return nil, err
+		}
+	}
+	return resp, nil
+}
+
+// hasVisibleLogs reports whether a broker has the log of a topic that ACLs do not hide. A refusal counts as no.
+func (a ByRequest) hasVisibleLogs(ctx context.Context) bool {
+	names, _ := a.topicsWithLogs(ctx)
+	if len(names) == 0 {
+		return false
+	}
+	resp, err := a.metadata(ctx, names, false)
+	return err == nil && slices.ContainsFunc(resp.Topics, func(t kmsg.MetadataResponseTopic) bool { return !NotAuthorized(kafka.ErrorCode(t.ErrorCode)) })
+}
