@@ -16,7 +16,7 @@ import (
 // These tests hold what scripts for kafka-topics.sh rely on. The suite "apachetools" of the
 // system tests compares with that tool itself.
 
-var partitionFilters = []string{"--under-replicated-partitions", "--under-min-isr-partitions", "--unavailable-partitions"}
+var partitionFilters = []string{"--under-replicated-partitions", "--under-min-isr-partitions", "--at-min-isr-partitions", "--unavailable-partitions"}
 
 // wantLines checks the exit code, and the number of lines on standard output.
 func (c *toolCluster) wantLines(line string, code, lines int) {

@@ -59,6 +59,7 @@ func topicsDescribe() *cobra.Command {
 	var only partitionFilter
 	f.BoolVar(&only.underReplicated, "under-replicated-partitions", false, "only partitions with a replica that is down or out of sync")
 	f.BoolVar(&only.underMinISR, "under-min-isr-partitions", false, "only partitions without a live leader or with an ISR below min.insync.replicas")
+	f.BoolVar(&only.atMinISR, "at-min-isr-partitions", false, "only partitions whose ISR has exactly min.insync.replicas members")
 	f.BoolVar(&only.unavailable, "unavailable-partitions", false, "only partitions without a live leader")
 	summary := f.Bool("summary", false, "one line per topic")
 	format, at := cmdutil.FormatFlag(cmd), cmdutil.TargetFlags(cmd).ForReading(cmd)
@@ -139,14 +140,19 @@ func namesOf(topics []clusteradmin.Topic) []string {
 }
 
 // partitionFilter selects the partitions that meet any of its conditions.
-type partitionFilter struct{ underReplicated, underMinISR, unavailable bool }
+type partitionFilter struct{ underReplicated, underMinISR, atMinISR, unavailable bool }
 
 func (f partitionFilter) isSet() bool { return f != partitionFilter{} }
 
 // apply keeps a topic whose partitions could not be read, since they may meet a condition.
 func (f partitionFilter) apply(ctx context.Context, admin clusteradmin.Reader, topics []clusteradmin.Topic, notes io.Writer) ([]clusteradmin.Topic, error) {
-	if f.underMinISR {
+	if f.underMinISR || f.atMinISR {
 		if err := admin.AddMinISR(ctx, topics); err != nil {
+			return nil, err
+		}
+	}
+	if f.atMinISR {
+		if err := clusteradmin.AddLeaderlessMinISR(ctx, admin, topics); err != nil {
 			return nil, err
 		}
 	}
@@ -154,14 +160,10 @@ func (f partitionFilter) apply(ctx context.Context, admin clusteradmin.Reader, t
 	var selected []clusteradmin.Topic
 	for _, t := range topics {
 		unreadable := t.Error != "" && len(t.Partitions) == 0
-		if f.underMinISR && slices.ContainsFunc(t.Partitions, func(p clusteradmin.Partition) bool { return t.MinISR(p) == 0 && !t.Health(p).Leaderless }) {
+		if slices.ContainsFunc(t.Partitions, func(p clusteradmin.Partition) bool { return f.assumesMinISR(t, p) }) {
 			unknown = append(unknown, t.Name)
 		}
-		t.Partitions = slices.DeleteFunc(t.Partitions, func(p clusteradmin.Partition) bool {
-			facts := t.Health(p)
-			return !(f.underReplicated && len(facts.Missing) > 0 || f.unavailable && facts.Leaderless ||
-				f.underMinISR && (facts.Leaderless || facts.Shortfall > 0))
-		})
+		t.Partitions = slices.DeleteFunc(t.Partitions, func(p clusteradmin.Partition) bool { return !f.selects(t, p) })
 		if unreadable || len(t.Partitions) > 0 {
 			selected = append(selected, t)
 		}
@@ -170,4 +172,21 @@ func (f partitionFilter) apply(ctx context.Context, admin clusteradmin.Reader, t
 		fmt.Fprintf(notes, "assuming %s=1 for %s: only --bootstrap-server sees what server.properties sets\n", clusteradmin.MinISRKey, report.Printable(humanize.List(unknown)))
 	}
 	return selected, nil
+}
+
+func (f partitionFilter) selects(t clusteradmin.Topic, p clusteradmin.Partition) bool {
+	facts := t.Health(p)
+	atMin, _ := t.AtMinISR(p)
+	underReplicated := f.underReplicated && len(facts.Missing) > 0
+	unavailable := f.unavailable && facts.Leaderless
+	underMinISR := f.underMinISR && (facts.Leaderless || facts.Shortfall > 0)
+	atMinISR := f.atMinISR && (atMin || p.Error != "") // an ISR that could not be read may be at the minimum
+	return underReplicated || unavailable || underMinISR || atMinISR
+}
+
+// assumesMinISR reports whether selects depends on a minimum ISR that is not known.
+func (f partitionFilter) assumesMinISR(t clusteradmin.Topic, p clusteradmin.Partition) bool {
+	_, known := t.AtMinISR(p)
+	forUnder := f.underMinISR && !t.Health(p).Leaderless
+	return !known && (f.atMinISR || forUnder)
 }

@@ -18,6 +18,8 @@ type surroundings struct {
 	znodes    *zkhealth.Cluster
 	minISR    map[kafka.BrokerID]int // by leader
 	observers bool
+
+	leaderlessMinISR int // for the partitions without a live leader
 }
 
 // Health returns the condition of one of the topic's partitions. It takes into account what AddDetails and
@@ -54,6 +56,7 @@ func addSurroundings(topics []Topic, c *zkmeta.Cluster, withMinISR bool) {
 			continue
 		}
 		t.minISR = map[kafka.BrokerID]int{}
+		t.leaderlessMinISR = settings.Of(t.Config, kafka.NoLeader, MinISRKey).Number()
 		for _, id := range t.leaders() {
 			t.minISR[id] = settings.Of(t.Config, id, MinISRKey).Number()
 		}
