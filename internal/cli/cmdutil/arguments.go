@@ -17,13 +17,14 @@ import (
 func ArgumentFor(cmd *cobra.Command, flag, what string) {
 	HideFlags(cmd.Flags(), flag)
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		emptyFlag := cmd.Flags().Changed(flag) && FlagsOf(cmd).Text(flag) == ""
 		switch {
+		case emptyFlag, slices.Equal(args, []string{""}): // an unset shell variable must not select everything
+			return fmt.Errorf("%s is empty", what)
 		case len(args) == 0:
 			return nil
 		case len(args) > 1 || cmd.Flags().Changed(flag):
 			return fmt.Errorf("give only one %s", what)
-		case args[0] == "": // an unset shell variable must not select everything
-			return fmt.Errorf("%s is empty", what)
 		}
 		if err := cmd.Flags().Lookup(flag).Value.Set(args[0]); err != nil {
 			return fmt.Errorf("%s %q: %w", what, args[0], err)

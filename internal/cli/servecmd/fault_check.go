@@ -26,6 +26,19 @@ func (f *faultFlags) check(flags *pflag.FlagSet, r brokers.FaultRequest) error {
 	return nil
 }
 
+// refuseEmpty fails if a flag that narrows a fault is empty, as from an unset shell variable.
+func refuseEmpty(cmd *cobra.Command, flags ...string) error {
+	for _, name := range flags {
+		flag := cmd.Flag(name)
+		list, isList := flag.Value.(pflag.SliceValue)
+		emptyList := isList && len(list.GetSlice()) == 0
+		if flag.Changed && (emptyList || flag.Value.String() == "") {
+			return cmdutil.UsageError("--%s is empty; name one, or leave it out to act on all", name)
+		}
+	}
+	return nil
+}
+
 var errZooKeeperIsNoPeer = cmdutil.UsageError("ZooKeeper is no peer; run fault cut-zookeeper BROKER, and end that with fault mend BROKER")
 
 func namesZooKeeper(peer string) bool {
