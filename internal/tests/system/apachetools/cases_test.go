@@ -24,23 +24,27 @@ var standingTopics = []string{
 type setup struct {
 	lines       []string
 	beforeStage bool // they need brokers that the stage stops
+	lastByZnode bool // the last one uses --zookeeper
 }
 
 const create = "topics create TOPIC --set retention.ms=9000000 --replica-assignment "
 
 var (
-	nothing     = setup{}
-	topic       = setup{lines: []string{create + "1:2"}}
-	early       = setup{lines: topic.lines, beforeStage: true}
-	secondLeads = setup{lines: []string{create + "1:2", "reassign execute " + plan("2,1")}}
-	throttled   = setup{lines: []string{create + "1:2", "reassign execute --throttle 1000000 " + plan("2,3")}}
-	firstIsDown = setup{lines: []string{create + "3:1"}}
-	stalled     = setup{lines: []string{create + "3:1", "reassign execute --throttle 1000000 " + plan("3,2")}}
-	leaderless  = setup{lines: []string{create + "3:2"}, beforeStage: true}
+	nothing         = setup{}
+	topic           = setup{lines: []string{create + "1:2"}}
+	early           = setup{lines: topic.lines, beforeStage: true}
+	secondLeads     = setup{lines: []string{create + "1:2", "reassign execute " + plan("2,1")}}
+	throttled       = setup{lines: []string{create + "1:2", "reassign execute --throttle 1000000 " + plan("2,3")}}
+	firstIsDown     = setup{lines: []string{create + "3:1"}}
+	stalled         = setup{lines: []string{create + "3:1", "reassign execute --throttle 1000000 " + plan("3,2")}}
+	stalledByZnode  = setup{lines: []string{create + "3:1,1:2", "reassign execute " + plan("3,2")}, lastByZnode: true}
+	stalledByBroker = setup{lines: stalledByZnode.lines}
+	leaderless      = setup{lines: []string{create + "3:2"}, beforeStage: true}
 )
 
 const (
 	emptyPlan      = `--reassignment-json-file @{"version":1,"partitions":[]}`
+	secondPlan     = `--reassignment-json-file @{"version":1,"partitions":[{"topic":"TOPIC","partition":1,"replicas":[2,1]}]}`
 	topicsFile     = `--topics-to-move-json-file @{"version":1,"topics":[{"topic":"TOPIC"}]}`
 	partitionsFile = `--path-to-json-file @{"partitions":[{"topic":"TOPIC","partition":0}]}`
 )
@@ -74,6 +78,11 @@ var cases = map[stage][]testCase{
 		{"topics describe --under-replicated-partitions --topic orders", nothing, equal, equal},
 		{"topics describe --under-replicated-partitions --exclude-internal", nothing, equal, equal},
 		{"topics describe --under-replicated-partitions --unavailable-partitions", nothing, equal, notShared},
+		{"topics describe --topic strict --at-min-isr-partitions", nothing, equal, notShared},
+		{"topics describe --topic orders --at-min-isr-partitions", nothing, equal, notShared},
+		{"topics describe --topics-with-overrides", nothing, "exit 2, not 0; silent", "exit 2, not 0; silent"},
+		// With the zero id, Apache's tool goes by the name.
+		{"topics describe --topic orders --topic-id AAAAAAAAAAAAAAAAAAAAAA", nothing, "exit 2, not 0; silent", notShared},
 		{"topics describe", nothing, equal, equal},
 		{"topics describe --topic orders", nothing, equal, equal},
 		{"topics describe --topic ord.*", nothing, equal, equal},
@@ -91,6 +100,7 @@ var cases = map[stage][]testCase{
 		{"topics list --command-config @client.id=script", nothing, equal, notShared},
 		{"topics create --topic TOPIC", nothing, equal, notShared},
 		{"topics create --topic TOPIC --partitions 2 --replication-factor 3", nothing, equal, equal},
+		{"topics create --topic TOPIC --partitions 1 --replication-factor 1 --disable-rack-aware", nothing, notShared, "exit 2, not 0; silent; other effect"},
 		{"topics create --topic TOPIC --replica-assignment 1:2,2:3", nothing, equal, equal},
 		{"topics create --topic TOPIC --replica-assignment 1:2 --config retention.ms=1000 --config cleanup.policy=compact,delete", nothing, equal, equal},
 		{"topics create --topic TOPIC --replica-assignment 1 --if-not-exists", nothing, equal, equal},
@@ -111,6 +121,7 @@ var cases = map[stage][]testCase{
 		{"topics alter --topic TOPIC --partitions 2 --replica-assignment 1:2,3:9", topic, equal, "exit 0, not 1; other effect"},
 		{"topics alter --topic TOPIC --partitions 2 --replica-assignment 1:2,3", topic, "exit 2, not 1; silent", "exit 2, not 1; silent"},
 		{"topics alter --topic TOPIC --partitions 2 --if-exists", topic, "exit 2, not 0; other effect", "exit 2, not 0; silent; other effect"},
+		{"topics alter --topic __consumer_offsets --partitions 2 --replica-assignment 1:2,1:2", nothing, notShared, "exit 0, not 1; other effect"},
 		// From 3.0 on, Apache leaves settings to kafka-configs.sh.
 		{"topics alter --topic TOPIC --config retention.ms=5000", topic, "exit 0, not 1; prints; other effect", equal},
 		{"topics alter --topic TOPIC --config no.such.key=1", topic, "prints", equal},
@@ -148,6 +159,7 @@ var cases = map[stage][]testCase{
 		{"elect preferred --all-topic-partitions", nothing, "prints", equal},
 		{"elect preferred --all-topic-partitions", secondLeads, equal, equal},
 		{"elect preferred --topic TOPIC --partition 0", secondLeads, equal, notShared},
+		{"elect preferred --topic TOPIC --partition 0 --admin.config @client.id=script", secondLeads, "exit 2, not 0; silent; other effect", notShared},
 		{"elect preferred --topic TOPIC --partition 0", topic, equal, notShared},
 		{"elect preferred " + partitionsFile, secondLeads, equal, equal},
 		{"elect preferred " + partitionsFile, topic, equal, equal},
@@ -191,6 +203,11 @@ var cases = map[stage][]testCase{
 		{"topics describe --topic solo --unavailable-partitions", nothing, equal, equal},
 		{"topics describe --topic strict --under-min-isr-partitions", nothing, equal, notShared},
 		{"topics describe --topic orders --under-min-isr-partitions", nothing, equal, notShared},
+		{"topics describe --topic fine --at-min-isr-partitions", nothing, equal, notShared},
+		{"topics describe --topic solo --at-min-isr-partitions", nothing, equal, notShared},
+		{"topics describe --topic strict --at-min-isr-partitions", nothing, equal, notShared},
+		{"topics describe --topic strict --at-min-isr-partitions --under-min-isr-partitions", nothing, equal, notShared},
+		{"topics describe --topic TOPIC --at-min-isr-partitions", firstIsDown, equal, notShared},
 		{"topics describe --topic orders,fine --if-exists --under-replicated-partitions", nothing, "exit 1, not 0", "exit 1, not 0"},
 		{"topics describe", nothing, equal, equal},
 		{"topics list", nothing, equal, equal},
@@ -208,11 +225,14 @@ var cases = map[stage][]testCase{
 		{"reassign verify " + plan("3,2"), stalled, "exit 5, not 0", "exit 5, not 0; other effect"},
 		{"reassign execute " + plan("1,2"), stalled, "exit 4, not 1; silent", "exit 4, not 0; silent; other effect"},
 		{"reassign execute " + plan("1,2") + " --additional", stalled, equal, notShared},
+		{"reassign execute " + secondPlan, stalledByZnode, notShared, "exit 4, not 1; silent"},
+		{"reassign execute " + secondPlan, stalledByBroker, notShared, equal},
 		// We leave the throttles to "verify". The plan omits broker 3, for which Apache's tool would wait a minute.
 		{"reassign cancel " + plan("1,2"), stalled, "other effect", notShared},
 		{"reassign cancel " + plan("1,2") + " --preserve-throttles", stalled, "exit 2, not 0; silent; other effect", notShared},
 		{"reassign cancel " + emptyPlan, stalled, "exit 2, not 0; silent; other effect", notShared},
 		{"reassign cancel", stalled, "exit 0, not 1; prints; other effect", notShared},
+		{`reassign cancel --reassignment-json-file ""`, stalled, "exit 2, not 1; silent", notShared},
 		{"elect preferred --topic TOPIC --partition 0", firstIsDown, equal, notShared},
 		{"elect preferred " + partitionsFile, firstIsDown, equal, equal},
 		{"elect preferred --all-topic-partitions", secondLeads, "exit 5, not 1", equal},

@@ -122,12 +122,14 @@ func (c *cluster) address(way string) []string {
 	return []string{way, c.brokers[1].Addr()}
 }
 
-// words splits a command line. It replaces TOPIC by topic, and a word @TEXT by a file with that text.
+// words splits a command line. It replaces TOPIC by topic, "" by an empty word, and a word @TEXT by a file with that text.
 func (c *cluster) words(line, topic string) []string {
 	words := strings.Fields(strings.ReplaceAll(line, "TOPIC", topic))
 	for i, word := range words {
 		if text, ok := strings.CutPrefix(word, "@"); ok {
 			words[i] = c.file(text)
+		} else if word == `""` {
+			words[i] = ""
 		}
 	}
 	return words
@@ -136,7 +138,12 @@ func (c *cluster) words(line, topic string) []string {
 // prepare runs a command of ours that must succeed, and waits for its effect.
 func (c *cluster) prepare(line, topic string) {
 	c.t.Helper()
-	program.Must(c.t, append(c.words(line, topic), c.address(byBrokers)...)...)
+	c.prepareBy(byBrokers, line, topic)
+}
+
+func (c *cluster) prepareBy(way, line, topic string) {
+	c.t.Helper()
+	program.Must(c.t, append(c.words(line, topic), c.address(way)...)...)
 	c.settle()
 }
 

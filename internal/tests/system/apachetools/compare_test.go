@@ -128,8 +128,12 @@ func runTrials(c *cluster, trials []trial, run side) (outcomes []outcome) {
 }
 
 func (c *cluster) prepareFor(r trial) {
-	for _, line := range r.given.lines {
-		c.prepare(line, r.topic)
+	for i, line := range r.given.lines {
+		way := byBrokers
+		if r.given.lastByZnode && i == len(r.given.lines)-1 {
+			way = byZooKeeper
+		}
+		c.prepareBy(way, line, r.topic)
 	}
 }
 
