@@ -17,8 +17,8 @@ func TestFolderOfAGoneBrokerOutlastsRetention(t *testing.T) {
 	for range 10 { // enough for entries in the indexes
 		p.acknowledge("only", 100)
 	}
-	p.broker(1).Kill()
 	p.broker(2).Stop()
+	p.broker(1).Kill()
 
 	args := []string{"recover", "build", "--brokers", "1,2", "--gone", "1", "--dry-run", "--zookeeper", p.zk.Addr() + "/rebuilt"}
 	for _, b := range p.brokers {
@@ -43,10 +43,12 @@ func TestFolderOfAGoneBrokerOutlastsRetention(t *testing.T) {
 	p.rebuild("--gone", "1")
 	p.start(2)
 	p.awaitStatus("the partition has a leader", program.Status.Healthy)
+	p.readAll()
 	survivor := &single{clients: p.clients, zk: p.zk, broker: p.broker(2)}
 	survivor.alter("only", "retention.ms", "86400000") // build has turned retention off until the settings are restored
-	for range 2 { // the first check may not have reached the other logs yet
-		survivor.awaitDeletion(func(canary string) { survivor.create(canary, "retention.bytes=1") }, func(string) {})
+	// The check that alter has waited for may not have reached the other logs yet.
+	survivor.awaitDeletion(func(canary string) { survivor.create(canary, "retention.bytes=1") }, func(string) {})
+	if start := survivor.start("only"); start > 0 {
+		t.Errorf("retention has deleted %d records", start)
 	}
-	p.readAll()
 }
