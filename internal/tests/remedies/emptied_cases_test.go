@@ -1,6 +1,7 @@
 package remedies
 
 import (
+	"bytes"
 	"testing"
 	"time"
 
@@ -13,7 +14,7 @@ const plainStart = `Do this: start broker 12, and run doctor again. If it exits`
 
 // inDoubt matches the check of broker b's files, for exactly these partitions.
 func inDoubt(partitions string) string {
-	return `Check that the .log files of ` + partitions + ` are empty on broker 12\. .*do NOT start broker 12, .*"A leader came back empty"`
+	return `Check that the .log files of ` + partitions + ` are empty on broker 12\. .*do NOT start broker 12 yet, .*"A leader came back empty"`
 }
 
 const (
@@ -160,7 +161,7 @@ func TestHealthyLeaderGetsAPlainStart(t *testing.T) {
 	})
 }
 
-// Unused partitions look like emptied ones. The check costs one listing of files.
+// These partitions look like emptied ones. For an unused one, the check costs one listing of files.
 func TestHealthyLeaderGetsANeedlessCheck(t *testing.T) {
 	runHistories(t, []history{
 		{"a full restart", func(s scene) {
@@ -180,5 +181,24 @@ func TestHealthyLeaderGetsANeedlessCheck(t *testing.T) {
 			s.kill(s.id('b'))
 			s.restart(s.id('a'))
 		}, inDoubt("spare-0")},
+		{"a follower fell behind in the epoch of the first record", func(s scene) {
+			late := kafka.TopicPartition{Topic: "late"}
+			s.produceAll()
+			s.create(late.Topic, "ab")
+			s.settle()
+			s.restartInTurn()
+			s.do("elect", "preferred", "--all")
+			s.settle()
+			s.must(s.produce(late))
+			s.fault(s.id('b'), "pause")
+			s.produceAll()
+			time.Sleep(time.Minute)
+			s.kill(s.id('b'))
+			s.restart(s.id('c'))
+			// Its file is not empty. The guide's steps would drop records, so its comparison must stop the reader.
+			if kept := s.log(s.id('b'), late); len(kept) == 0 || !bytes.HasPrefix(s.log(s.id('a'), late), kept) {
+				s.t.Errorf("the leader does not begin with the follower's %d bytes", len(kept))
+			}
+		}, inDoubt("late-0")},
 	})
 }
