@@ -57,6 +57,16 @@ func TestRepeatedChangeOfTopics(t *testing.T) {
 	}
 }
 
+// The library also repeats a request that got NOT_CONTROLLER, which has changed nothing.
+func TestRepeatAfterARefusalLeavesNoDoubt(t *testing.T) {
+	t.Parallel()
+	c := startToolCluster(t, "--bootstrap-server")
+	if err := c.FailRequests(zktest.Requests{API: "CreateTopics", Times: 1}, "NOT_CONTROLLER"); err != nil {
+		t.Fatal(err)
+	}
+	c.want("topics create pay", 1, `exists`)
+}
+
 func TestRepeatedChangeOfReassignments(t *testing.T) {
 	t.Parallel()
 	c := startToolCluster(t, "--bootstrap-server")

@@ -33,7 +33,7 @@ func NewClient(servers string, timeout time.Duration, settings clientconfig.Conf
 	if err != nil {
 		return Client{}, errkind.Usage.Errorf("--bootstrap-server %s: %w", servers, err)
 	}
-	traffic := &traffic{sent: map[int16]int{}}
+	traffic := &traffic{lost: map[int16]int{}}
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(seeds...), kgo.WithHooks(traffic))...)
 	if err != nil {
 		return Client{}, errkind.Usage.Errorf("--bootstrap-server %s: %w", servers, err)

@@ -13,12 +13,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// traffic is a hook of the library, which does not say how often it has sent a request.
+// traffic is a hook of the library, which does not say whether it has repeated a request.
 type traffic struct {
 	answered atomic.Bool // a broker has answered a request that it would refuse without a login
 
 	mu   sync.Mutex
-	sent map[int16]int // by the request's key
+	lost map[int16]int // answers, by the request's key
 }
 
 func (t *traffic) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, e kgo.BrokerE2E) {
@@ -29,17 +29,17 @@ func (t *traffic) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, e kgo.BrokerE2E) 
 	if e.Err() == nil {
 		t.answered.Store(true)
 	}
-	if e.WriteErr == nil {
+	if e.WriteErr == nil && e.ReadErr != nil {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		t.sent[key]++
+		t.lost[key]++
 	}
 }
 
-func (t *traffic) timesSent(req kmsg.Request) int {
+func (t *traffic) lostAnswers(req kmsg.Request) int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.sent[req.Key()]
+	return t.lost[req.Key()]
 }
 
 // repeatError is a refusal that an earlier copy of the same request may have caused.
@@ -56,9 +56,9 @@ func (e repeatError) Unwrap() error { return e.error }
 // whose answer is lost, so the caller must pass the error of each row through doubt. A client must send
 // such requests one at a time.
 func askToChange[R kmsg.Response](ctx context.Context, a ByRequest, req kmsg.Request) (resp R, doubt func(error) error, err error) {
-	before := a.Client.traffic.timesSent(req)
+	before := a.Client.traffic.lostAnswers(req)
 	resp, err = ask[R](ctx, a.Client, req)
-	repeated := a.Client.traffic.timesSent(req) > before+1
+	repeated := a.Client.traffic.lostAnswers(req) > before
 	return resp, func(refusal error) error {
 		if repeated && !a.validateOnly && saysDoneAlready(req, refusal) {
 			return repeatError{refusal}
