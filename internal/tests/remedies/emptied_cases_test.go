@@ -14,7 +14,7 @@ const plainStart = `Do this: start broker 12, and run doctor again. If it exits`
 
 // inDoubt matches the check of broker b's files, for exactly these partitions.
 func inDoubt(partitions string) string {
-	return `Check that the .log files of ` + partitions + ` are empty on broker 12\. .*do NOT start broker 12 yet, .*"A leader came back empty"`
+	return `Check whether the .log files of ` + partitions + ` are empty on broker 12, .*do NOT start broker 12 yet, .*"A leader came back empty"`
 }
 
 const (
