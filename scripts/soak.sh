@@ -37,8 +37,8 @@ done < <(seeded_tests)
 try ./sim -first-seed "$seed" -seeds $((rounds * 5))
 try ./sim -run '^TestEveryOrderOfFaults$' -search.faults 4
 try ./internal/tests/badinput -attack-first "$seed" -attack-seeds $((rounds * 5))
-# Every ordinary night must be cured. The seeds that edit znodes only report their rate, and fail if it has clearly risen.
-try -C internal/tests/remedies -run '^Test(OrdinaryNights|RatesAfterEditsByHand)$' -rates -seeds "$seed-$((seed + rounds - 1))"
+# Every ordinary outage must be cured. The seeds that edit znodes only report their rate, and fail if it has clearly risen.
+try -C internal/tests/remedies -run '^Test(OrdinaryOutages|RatesAfterEditsByHand)$' -rates -seeds "$seed-$((seed + rounds - 1))"
 # The limit on decisions is checked from 500 ordinary histories on, which are a third of all.
 HISTORIES=$seed-$((seed + rounds * 10 - 1)) try ./internal/tests/recovery -run '^TestRecoveredHistories$'
 # With -C, go test prints the rates and the differing scripts of a run that passes too. A rate is judged from 200 scripts on.

@@ -26,8 +26,8 @@ func change(cause string, from *timeline.State, to timeline.State) []timeline.Ch
 	return []timeline.Change{{Topic: "orders", Replicas: ids{1, 2}, Cause: cause, From: from, To: to}}
 }
 
-// night returns events in which broker 2 falls behind, its leader dies and returns, and the controller is fenced.
-func night() *Chronicle {
+// incident returns events in which broker 2 falls behind, its leader dies and returns, and the controller is fenced.
+func incident() *Chronicle {
 	ring := timeline.NewRing()
 	first, alone := timeline.State{Leader: 1, ISR: ids{1, 2}}, timeline.State{Leader: 1, ISR: ids{1}, Version: 1}
 	none, back := timeline.State{Leader: -1, Epoch: 1, ISR: ids{1}, Version: 2}, timeline.State{Leader: 1, Epoch: 2, ISR: ids{1}, Version: 3}
@@ -89,7 +89,7 @@ func TestSentencesAndFilters(t *testing.T) {
 			want = append(want, all[i])
 		}
 		for _, limit := range []int{1, 100} {
-			if diff := cmp.Diff(want, sentences(night(), tc.filter, limit)); diff != "" {
+			if diff := cmp.Diff(want, sentences(incident(), tc.filter, limit)); diff != "" {
 				t.Errorf("%+v in pages of %d: %s", tc.filter, limit, diff)
 			}
 		}
@@ -121,7 +121,7 @@ func TestABurstIsOneLineAndLosesNothing(t *testing.T) {
 }
 
 func TestHistoryExplainsAnOutage(t *testing.T) {
-	h := night().History(orders0, math.MaxUint64, ids{1, 2}, func(kafka.BrokerID) bool { return false })
+	h := incident().History(orders0, math.MaxUint64, ids{1, 2}, func(kafka.BrokerID) bool { return false })
 	var got []string
 	for _, p := range h.Periods {
 		got = append(got, fmt.Sprintf("%d: leader %d, ISR %v, down %v, new epoch %t: %s %s", p.Time.Unix(), p.State.Leader, p.State.ISR, p.Down, p.NewEpoch, p.Cause, p.Report))
@@ -141,7 +141,7 @@ func TestHistoryExplainsAnOutage(t *testing.T) {
 	if h.Election(1) != h.Periods[3] || h.Election(2) != nil || len(h.ISRChanges) != 1 {
 		t.Errorf("elections of 1 and 2: %v, %v; ISR changes: %v", h.Election(1), h.Election(2), h.ISRChanges)
 	}
-	during := night().History(orders0, 6, ids{1, 2}, func(id kafka.BrokerID) bool { return id == 1 })
+	during := incident().History(orders0, 6, ids{1, 2}, func(id kafka.BrokerID) bool { return id == 1 })
 	if o := during.Outages; len(o) != 1 || o[0].Ended != nil || len(during.Periods[0].Down) != 0 {
 		t.Errorf("during the outage: %+v, first down: %v", o, during.Periods[0].Down)
 	}
@@ -177,7 +177,7 @@ func TestADeletionIsNoOutage(t *testing.T) {
 }
 
 func TestLossesAreFoundOnce(t *testing.T) {
-	c := night()
+	c := incident()
 	for range 2 {
 		if losses := c.Losses(); len(losses) != 1 || losses[0].Examples[0].Of() != "orders-0" || !losses[0].Time.Equal(at(20)) {
 			t.Errorf("losses: %+v", losses)

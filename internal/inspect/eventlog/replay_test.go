@@ -30,9 +30,9 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// night records a controller that creates orders-0 on [2,3]. Broker 2 dies and returns without catching up; then 3
+// recordIncident records a controller that creates orders-0 on [2,3]. Broker 2 dies and returns without catching up; then 3
 // dies, and 2 wins an unclean election. The tree starts with the given nodes, and other topics are asked for too.
-func night(t *testing.T, plainRows int, nodes map[string]string, others ...events.NewTopic) string {
+func recordIncident(t *testing.T, plainRows int, nodes map[string]string, others ...events.NewTopic) string {
 	o := controller.Options{ID: 1000, Version: kafka.V3_9IV0, UncleanElection: true}
 	w, err := sim.NewWorld(1, o)
 	must(t, err)
@@ -105,7 +105,7 @@ func expect(t *testing.T, file string, code int, pattern string) {
 
 func TestReplay(t *testing.T) {
 	placed := events.NewTopic{Name: "placed", Partitions: 2, ReplicationFactor: 3}
-	file := night(t, eventlog.PlainRows, nil, placed)
+	file := recordIncident(t, eventlog.PlainRows, nil, placed)
 	all, lines := eventsOf(t, file), slices.Collect(strings.Lines(file))
 	edit := func(pattern, with string) string { // the first match
 		return regexp.MustCompile("^((?s).*?)"+pattern).ReplaceAllString(file, "${1}"+with)
@@ -125,7 +125,7 @@ func TestReplay(t *testing.T) {
 		want       string
 	}{
 		{"same", file, 0, same},
-		{"packed", night(t, 0, nil, placed), 0, same},
+		{"packed", recordIncident(t, 0, nil, placed), 0, same},
 		{"another outcome", edit(`(orders/partitions/0/state","data":"[^}]*}","if_version":0,"code":)"ok","version":1`, `$2"bad-version","version":0`), 1, changes[0] + `.* \| `},
 		// The replaying controller has another rule for elections than the recorded one had.
 		{"another rule", edit(`"unclean":true`, `"unclean":false`), 1, changes[2] + `.*orders/partitions/0/state.*"leader":2[^\n]* \|`},
@@ -163,7 +163,7 @@ func TestReplay(t *testing.T) {
 
 func TestDecisionsHaveReasons(t *testing.T) {
 	var got, chosen []string
-	for _, e := range eventsOf(t, night(t, eventlog.PlainRows, nil)) {
+	for _, e := range eventsOf(t, recordIncident(t, eventlog.PlainRows, nil)) {
 		for _, d := range e.Decisions {
 			got = append(got, fmt.Sprintf("%v->%d %s, %s, %t: %s", d.Before.ISR, d.After.Leader, d.Cause, d.Rule, d.Unclean, d.Chosen))
 			if slices.ContainsFunc(e.Transitions, func(tr controller.Transition) bool { return tr.Chosen == d.Chosen && tr.Rule == d.Rule }) {
@@ -180,7 +180,7 @@ func TestDecisionsHaveReasons(t *testing.T) {
 }
 
 func TestPackedRowsEqualPlainOnes(t *testing.T) {
-	plain, packed := eventsOf(t, night(t, eventlog.PlainRows, nil)), eventsOf(t, night(t, 0, nil))
+	plain, packed := eventsOf(t, recordIncident(t, eventlog.PlainRows, nil)), eventsOf(t, recordIncident(t, 0, nil))
 	notPacked := cmpopts.IgnoreFields(controller.Decision{}, "Order")
 	for i, e := range plain {
 		for j, r := range e.Reads {
@@ -199,7 +199,7 @@ func TestLargeAndBinaryValues(t *testing.T) {
 	noise := make([]byte, 900_000)
 	rand.Read(noise)
 	nodes := map[string]string{"/brokers/topics/a": "\xff\x00", "/brokers/topics/b": string(noise)}
-	file := night(t, eventlog.PlainRows, nodes, events.NewTopic{Name: "c", Configs: map[string]string{"x": strings.Repeat("\x00", 200_000)}})
+	file := recordIncident(t, eventlog.PlainRows, nodes, events.NewTopic{Name: "c", Configs: map[string]string{"x": strings.Repeat("\x00", 200_000)}})
 	expect(t, file, 0, "same")
 	for _, r := range eventsOf(t, file)[0].Reads {
 		if r.Data != nil && nodes[r.Path] == *r.Data {
@@ -216,13 +216,13 @@ func TestLargeAndBinaryValues(t *testing.T) {
 // Kafka ignores text after a payload, so its settings must also apply in the replay.
 func TestRedactionKeepsSettings(t *testing.T) {
 	config := `{"version":1,"config":{"ssl.key.password":"x","unclean.leader.election.enable":"false"}}}`
-	expect(t, night(t, eventlog.PlainRows, map[string]string{"/config/brokers/<default>": config}), 0, "\nsame")
+	expect(t, recordIncident(t, eventlog.PlainRows, map[string]string{"/config/brokers/<default>": config}), 0, "\nsame")
 }
 
 func TestSecretsAreLeftOut(t *testing.T) {
 	const secret = "73737373737"
 	for _, rows := range []int{eventlog.PlainRows, 2} {
-		file := night(t, rows, map[string]string{
+		file := recordIncident(t, rows, map[string]string{
 			"/config/brokers/<default>": `{"version":1,"config":{"ssl.key.password":"` + secret + `","unclean.leader.election.enable":"true"}}`,
 			"/config/brokers/1000":      `{"version":1,"config":{"sasl.jaas.config":"` + secret,
 			"/brokers/topics/a":         `{"version":1,"partitions":{"0":[2]}}`,

@@ -25,7 +25,7 @@ import (
 
 func TestLogsOfOtherRevisions(t *testing.T) {
 	ours := fmt.Sprintf(`"revision":%d`, eventlog.Revision)
-	file := night(t, eventlog.PlainRows, nil)
+	file := recordIncident(t, eventlog.PlainRows, nil)
 	changed := strings.Replace(file, `"unclean":true`, `"unclean":false`, 1) // as if the rule for elections had changed
 	expect(t, changed, 1, "different")
 	for name, theirs := range map[string]string{"none": `"x":0`, "later": fmt.Sprintf(`"revision":%d`, eventlog.Revision+1)} {

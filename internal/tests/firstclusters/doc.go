@@ -7,7 +7,7 @@
 //
 // A new step that edits a broker's settings or files gets a row here. These are tested elsewhere:
 //
-//   - protocol-too-new needs two real releases: the upgrades of TestOrdinaryNights in system/troubles.
+//   - protocol-too-new needs two real releases: the upgrades of TestOrdinaryOutages in system/troubles.
 //   - A log directory that is repaired or replaced, and the folders of a deleted or abandoned partition: TestTroubles
 //     in system/troubles, and package remedies.
 //   - The empty folder of replicas-missing: guard.yaml in package incidents.

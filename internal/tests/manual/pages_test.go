@@ -60,17 +60,17 @@ func TestMaxDelay(t *testing.T) { followWithDev(t, devGuide, Section(t, devGuide
 
 const diagnosis = "docs/diagnose.md"
 
-func TestBadNight(t *testing.T) {
-	_, night, found := strings.Cut(Read(t, diagnosis), "\n## The evening\n")
+func TestIncidentOfTheGuide(t *testing.T) {
+	_, incident, found := strings.Cut(Read(t, diagnosis), "\n## The evening\n")
 	if !found {
-		t.Fatal("the night has no beginning")
+		t.Fatal("the incident has no beginning")
 	}
 	// doctor waits a fifth of this time for the broker that hangs.
-	followWithDev(t, diagnosis, strings.Replace(night, "--timeout 5s", "--timeout 2s", 1))
+	followWithDev(t, diagnosis, strings.Replace(incident, "--timeout 5s", "--timeout 2s", 1))
 }
 
-// The night's cluster has no records and no mixed releases, so the page only quotes doctor on these troubles.
-func TestQuotesOfTheBadNight(t *testing.T) {
+// The cluster of the incident has no records and no mixed releases, so the page only quotes doctor on these troubles.
+func TestQuotesOfTheIncident(t *testing.T) {
 	slow := catchup.Outlook{State: catchup.Slow, Broker: 3, Left: 1 << 30, Rate: 50, Throttle: true}
 	mismatch := releases.Mismatch{
 		Protocol: releases.Group[kafka.ProtocolVersion]{Value: kafka.V3_9IV0, Brokers: []kafka.BrokerID{2}},

@@ -15,11 +15,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// onCall is the operator of a night, who does what a step says and nothing else. The operator knows which processes
+// onCall is the operator during an outage, who does what a step says and nothing else. The operator knows which processes
 // run and which machines are gone, but believes that a machine has its records until a step says to look.
 type onCall struct {
 	*site
-	*nightResult
+	*outageResult
 	probes    bool
 	addresses []string                // of brokers, for --bootstrap-server
 	diskless  map[kafka.BrokerID]bool // brokers that have failed a check, so that their disks count as lost
@@ -211,7 +211,7 @@ func (o *onCall) reconnect(brokers ids) {
 	time.Sleep(untilNoticed)
 }
 
-// askBrokers changes doctor's flags for the rest of the night. It adds --probe, and the addresses of the named brokers that run.
+// askBrokers changes doctor's flags for the rest of the outage. It adds --probe, and the addresses of the named brokers that run.
 func (o *onCall) askBrokers(named ids) {
 	o.probes = true
 	if running := slicesx.Filter(named, o.runs); running != nil {

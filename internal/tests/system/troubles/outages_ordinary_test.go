@@ -26,12 +26,12 @@ var (
 	toUpgrade    = setup{release: "2.8.2", brokers: 2, offsetsFactor: 2}
 )
 
-// The order lets most nights use the cluster that the one before has cured.
-var nights = []struct {
+// The order lets most outages use the cluster that the one before has cured.
+var outages = []struct {
 	number int // 0 does not count for the median
 	name   string
 	setup  setup
-	stage  func(*night)
+	stage  func(*outage)
 }{
 	{1, "01-broker-killed", current, brokerIsKilled},
 	{2, "02-broker-hangs", current, brokerHangs},
@@ -49,7 +49,7 @@ var nights = []struct {
 	{0, "upgrade-new-controller", toUpgrade, upgradedBrokerTakesControl},
 }
 
-// outcome is what a night has measured, also if it failed.
+// outcome is what the test of an outage has measured, also if it failed.
 type outcome struct {
 	number  int
 	name    string
@@ -62,22 +62,22 @@ type outcome struct {
 
 const noAdvice = math.MaxInt
 
-// TestOrdinaryNights stages troubles in which nobody has edited a znode. An operator who does only what doctor
+// TestOrdinaryOutages stages troubles in which nobody has edited a znode. An operator who does only what doctor
 // prints must cure each, and lose only what was on no disk.
-func TestOrdinaryNights(t *testing.T) {
+func TestOrdinaryOutages(t *testing.T) {
 	testenv.Require(t, testenv.Java)
 	testenv.Require(t, testenv.Kafka)
 	clusters := &clusterPool{owner: t}
 	defer clusters.discard()
 	var outcomes []*outcome
-	for _, tt := range nights {
+	for _, tt := range outages {
 		t.Run(tt.name, func(t *testing.T) {
 			result := &outcome{number: tt.number, name: tt.name, words: noAdvice, records: "not read"}
 			outcomes = append(outcomes, result)
 			began := time.Now()
 			t.Cleanup(func() { result.took, result.passed = time.Since(began), !t.Failed() })
 
-			n := newNight(clusters.get(t, tt.setup), result)
+			n := newOutage(clusters.get(t, tt.setup), result)
 			tt.stage(n)
 			n.settle()
 			if tt.number == 1 {
@@ -100,7 +100,7 @@ func TestOrdinaryNights(t *testing.T) {
 }
 
 // wantStartSoon checks how much one must read to learn that a dead broker should be started.
-func (n *night) wantStartSoon(flags ...string) {
+func (n *outage) wantStartSoon(flags ...string) {
 	text := n.runDoctor(flags...)
 	words := wordsBefore(text, "Do this: start broker")
 	n.Logf("with the flags %q, %d words come before \"start broker\":\n%s", flags, words, text)

@@ -22,7 +22,7 @@ var conditionsInWords = []struct {
 	{`^the process has died$`, func(o *operator, ids []int) bool { return !slices.ContainsFunc(ids, o.runs) }},
 	{`^it runs$`, func(o *operator, ids []int) bool { return slices.ContainsFunc(ids, o.runs) }},
 	{`has just started$|are catching up$`, func(o *operator, _ []int) bool { return !o.waited }},
-	// Every broker of a night is new, so the operator does not wait for one that is dead or has a wrong port.
+	// Every broker in these outages is new, so the operator does not wait for one that is dead or has a wrong port.
 	{`has just started, as its znode says$`, func(o *operator, ids []int) bool {
 		anyDead := slices.ContainsFunc(ids, func(id int) bool { return !o.runs(id) })
 		return !o.waited && !anyDead && o.correctPort == nil

@@ -13,12 +13,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// nightGroup has one letter, whose code is then the hash by which Kafka chooses the group's partition.
-const nightGroup = "g"
+// outageGroup has one letter, whose code is then the hash by which Kafka chooses the group's partition.
+const outageGroup = "g"
 
 func (s *site) groupPartition() kafka.TopicPartition {
 	all := slicesx.Filter(s.partitions(), func(tp kafka.TopicPartition) bool { return tp.Topic == kafka.OffsetsTopic })
-	return all[int(nightGroup[0])%len(all)]
+	return all[int(outageGroup[0])%len(all)]
 }
 
 // leaderOf returns the leader that ZooKeeper names, if it runs and is registered.
@@ -39,7 +39,7 @@ func (s *site) userPartitions() []kafka.TopicPartition {
 // busyPartitions returns those that producers write to.
 func (s *site) busyPartitions() []kafka.TopicPartition {
 	return slices.DeleteFunc(s.userPartitions(), func(tp kafka.TopicPartition) bool {
-		return slices.ContainsFunc(s.plan.topics, func(t nightTopic) bool { return t.name == tp.Topic && slices.Contains(t.empty, tp.Partition) })
+		return slices.ContainsFunc(s.plan.topics, func(t outageTopic) bool { return t.name == tp.Topic && slices.Contains(t.empty, tp.Partition) })
 	})
 }
 
@@ -71,7 +71,7 @@ func (s *site) commitOffset() error {
 	s.written++
 	value, tp := fmt.Sprintf("<offset %d>", s.written), s.groupPartition()
 	row := kmsg.OffsetCommitRequestTopicPartition{Offset: int64(len(batchesOf(served))), LeaderEpoch: -1, Metadata: &value}
-	resp, err := s.request(s.leaderOf(tp), &kmsg.OffsetCommitRequest{Version: 6, Group: nightGroup, Generation: -1,
+	resp, err := s.request(s.leaderOf(tp), &kmsg.OffsetCommitRequest{Version: 6, Group: outageGroup, Generation: -1,
 		Topics: []kmsg.OffsetCommitRequestTopic{{Topic: read.Topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{row}}}})
 	if err == nil {
 		err = kerr.ErrorForCode(resp.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode)

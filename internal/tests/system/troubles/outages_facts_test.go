@@ -47,8 +47,8 @@ func (o *operator) holds(s step, a alternative, c report.Condition) bool {
 	return false
 }
 
-// makeChecks does what an alternative says to do first, and returns the brokers that must not start. On these
-// nights every disk that is left is sound, so a check that forbids its use fails the test. The operator then
+// makeChecks does what an alternative says to do first, and returns the brokers that must not start. In these
+// outages every disk that is left is sound, so a check that forbids its use fails the test. The operator then
 // goes on against the advice, to show what that keeps.
 func (o *operator) makeChecks(d diagnosis, checks []report.Check) (leftOut []int) {
 	for _, check := range checks {

@@ -19,10 +19,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// site has the machines of a night: what can happen to them, and what can be done to them by hand.
+// site has the machines of an outage: what can happen to them, and what can be done to them by hand.
 type site struct {
 	scene
-	plan night
+	plan outage
 
 	// A process that hangs is kept here, so that the trial takes it for down and sends it no requests.
 	hung     map[kafka.BrokerID]*brokernode.Brokers
@@ -37,7 +37,7 @@ type badDir struct {
 }
 
 // newSite starts a healthy cluster with its topics, records and committed offsets.
-func newSite(t *testing.T, n night) *site {
+func newSite(t *testing.T, n outage) *site {
 	c := newTrial(t, circumstances{version: n.version})
 	s := &site{scene: scene{trial: c, brokers: brokerIDs[:n.brokers]}, plan: n,
 		hung: map[kafka.BrokerID]*brokernode.Brokers{}, badDirs: map[kafka.BrokerID]badDir{}, launched: map[kafka.BrokerID]time.Time{}}
@@ -55,9 +55,9 @@ func newSite(t *testing.T, n night) *site {
 	for _, topic := range n.topics {
 		s.createTopic(topic)
 	}
-	s.createTopic(nightTopic{name: kafka.OffsetsTopic, replicas: n.offsets, config: "cleanup.policy=compact"})
+	s.createTopic(outageTopic{name: kafka.OffsetsTopic, replicas: n.offsets, config: "cleanup.policy=compact"})
 	if n.deletion != "" {
-		s.createTopic(nightTopic{name: doomedTopic, replicas: n.deletion})
+		s.createTopic(outageTopic{name: doomedTopic, replicas: n.deletion})
 	}
 	s.settle()
 	s.must(s.clientsWrite())
@@ -73,7 +73,7 @@ func newSite(t *testing.T, n night) *site {
 
 const doomedTopic = "old"
 
-func (s *site) createTopic(t nightTopic) {
+func (s *site) createTopic(t outageTopic) {
 	lists := slicesx.Map(strings.Split(t.replicas, ","), func(letters string) string { return s.list(letters, ":") })
 	s.tell("create %s on %v %s; partitions that stay empty: %v", t.name, lists, t.config, t.empty)
 	args := []string{"topics", "create", "--topic", t.name, "--replica-assignment", strings.Join(lists, ",")}

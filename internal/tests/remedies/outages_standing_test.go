@@ -37,9 +37,9 @@ func TestOutagesBesideStandingWarnings(t *testing.T) {
 				continue
 			}
 			inBubble(t, warning.finding+"/"+string(kind), func(t *testing.T) {
-				n := plainNight(nightMishap{kind, 'b'})
+				n := plainOutage(outageMishap{kind, 'b'})
 				n.standing, n.probe, n.defaultText = warning.cause, true, true
-				s := beginShift(t, n, new(nightResult))
+				s := beginShift(t, n, new(outageResult))
 				s.work()
 				if !slices.ContainsFunc(s.probeOnce().Findings, func(f report.Finding) bool { return f.Name == warning.finding }) {
 					t.Error("the warning has not lasted")

@@ -19,16 +19,16 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// setup is the healthy cluster with which a night begins.
+// setup is the healthy cluster before an outage.
 type setup struct {
 	release       string
 	brokers       int
 	offsetsFactor int
 }
 
-// clusterPool hands a cured cluster on to the next night, since starting JVMs takes most of the time.
+// clusterPool hands a cured cluster on to the next outage, since starting JVMs takes most of the time.
 type clusterPool struct {
-	owner *testing.T // outlives the nights
+	owner *testing.T // outlives the outages
 	setup setup
 	idle  *cluster
 	kept  bool
@@ -62,7 +62,7 @@ func (p *clusterPool) get(t *testing.T, s setup) *cluster {
 	return c
 }
 
-// keep saves the cluster of the running night for the next one.
+// keep saves the cluster of the current outage for the next one.
 func (p *clusterPool) keep() { p.kept = true }
 
 func (p *clusterPool) discard() {
@@ -96,8 +96,8 @@ func (c *cluster) createUserTopics() {
 	c.create("payments", "2:3")
 }
 
-// night is a cluster in trouble, with the truth about its machines. The broker ids are the keys of cluster.brokers.
-type night struct {
+// outage is a cluster in trouble, with the truth about its machines. The broker ids are the keys of cluster.brokers.
+type outage struct {
 	*cluster
 	result *outcome
 	ledger *ledger
@@ -107,15 +107,15 @@ type night struct {
 
 	gone    map[int]bool // the machine is lost with its disks
 	frozen  map[int]bool
-	unusual bool // the next night must not get these machines
+	unusual bool // the next outage must not get these machines
 
 	// Set while the trouble lasts.
 	freeDisk    func()
 	correctPort func() (id int)
 }
 
-func newNight(c *cluster, result *outcome) *night {
-	n := &night{cluster: c, result: result, gone: map[int]bool{}, frozen: map[int]bool{}}
+func newOutage(c *cluster, result *outcome) *outage {
+	n := &outage{cluster: c, result: result, gone: map[int]bool{}, frozen: map[int]bool{}}
 	n.ledger = newLedger(c)
 	n.ledger.writeEverywhere(100)
 	n.ledger.commit("billing")
@@ -124,7 +124,7 @@ func newNight(c *cluster, result *outcome) *night {
 }
 
 // lastHealthyMoment notes what doctor says even without the trouble.
-func (n *night) lastHealthyMoment() {
+func (n *outage) lastHealthyMoment() {
 	n.awaitInSync()
 	n.usual = map[string]bool{}
 	for _, f := range n.decode(n.runDoctor("--probe", "--confirm", "300ms", "-o", "json")).steps() {
@@ -133,8 +133,8 @@ func (n *night) lastHealthyMoment() {
 	}
 }
 
-// tidyUp removes the night's own topics, and reports whether the cluster is then as the night found it.
-func (n *night) tidyUp() bool {
+// tidyUp removes the topics that were created for the outage, and reports whether the cluster is then as it was before.
+func (n *outage) tidyUp() bool {
 	if n.unusual {
 		return false
 	}
@@ -153,14 +153,14 @@ func (n *night) tidyUp() bool {
 	return true
 }
 
-func (n *night) runs(id int) bool {
+func (n *outage) runs(id int) bool {
 	return n.brokers[id] != nil && n.brokers[id].Signal(syscall.Signal(0)) == nil
 }
 
-func (n *night) hasDisks(id int) bool { return n.brokers[id] != nil && !n.gone[id] }
+func (n *outage) hasDisks(id int) bool { return n.brokers[id] != nil && !n.gone[id] }
 
 // addBroker starts a new machine with the settings of another.
-func (n *night) addBroker(id, like int) {
+func (n *outage) addBroker(id, like int) {
 	settings, err := os.ReadFile(n.brokers[like].config())
 	n.must(err)
 	b := &broker{dir: n.TempDir()}

@@ -9,7 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// This file has all of doctor's words that the operator of a night understands.
+// This file has all of doctor's words that the operator in these outages understands.
 
 var (
 	aboutFiles      = regexp.MustCompile(`\b(files|folders?)\b`) // in a condition about disks, which cannot be answered without a look
@@ -20,8 +20,8 @@ var (
 	topicInList       = regexp.MustCompile(`(\w+)-[{\d]`)
 )
 
-// nightConditions are those with the fact "words". named has the brokers of the condition, or else those of its finding.
-var nightConditions = []phrase[func(o *onCall, named ids) bool]{
+// outageConditions are those with the fact "words". named has the brokers of the condition, or else those of its finding.
+var outageConditions = []phrase[func(o *onCall, named ids) bool]{
 	{`^brokers? .* can be started$`, func(o *onCall, named ids) bool { return len(slicesx.Filter(named, o.canStart)) == len(named) }},
 	{`^(the broker|it) has just started$`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.justStarted) }},
 	{`^the log of broker \d+ has fetcher or disk errors$`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.logsErrors) }},
@@ -47,12 +47,12 @@ var nightConditions = []phrase[func(o *onCall, named ids) bool]{
 func alwaysSo(*onCall, ids) bool { return true }
 func neverSo(*onCall, ids) bool  { return false }
 
-// nightSteps are those without actions. named has the brokers of the condition, or else those of the finding.
-var nightSteps = []phrase[func(o *onCall, named ids)]{
+// outageSteps are those without actions. named has the brokers of the condition, or else those of the finding.
+var outageSteps = []phrase[func(o *onCall, named ids)]{
 	{`^repair what they name|^look for fetcher and disk errors`, (*onCall).mendDisks},
 	{`count the disks of the old id as gone for good|^do NOT give it the old id`, (*onCall).keepNewIDs},
 	{`^wait\b|^restart nothing until`, func(o *onCall, _ ids) { o.waited = true }},
-	// The network between brokers is sound in every night.
+	// The network between brokers is sound in every outage.
 	{`^check the network|^read the logs of its leaders`, doNothing},
 	// These leave the work to other steps.
 	{`^see |^get brokers? .* back in sync|^its partitions need a leader|, once that many brokers are running`, doNothing},
@@ -62,9 +62,9 @@ var nightSteps = []phrase[func(o *onCall, named ids)]{
 func doNothing(*onCall, ids) {}
 
 func (o *onCall) isSoInWords(k course, says string) bool {
-	found := meanings(nightConditions, says)
+	found := meanings(outageConditions, says)
 	if found == nil {
-		o.fail(unknownAdvice, "add to nightConditions what this means in %s: %s", k.Name, says)
+		o.fail(unknownAdvice, "add to outageConditions what this means in %s: %s", k.Name, says)
 	}
 	return found[0](o, brokersIn(says, k.About, k.BecauseOf, k.Says))
 }
@@ -84,9 +84,9 @@ func (o *onCall) doInWords(k course) {
 		o.forbidUnclean(m[1])
 		return
 	}
-	found := meanings(nightSteps, k.words)
+	found := meanings(outageSteps, k.words)
 	if found == nil {
-		o.fail(unknownAdvice, "add to nightSteps what this means in %s: %s", k.Name, k.words)
+		o.fail(unknownAdvice, "add to outageSteps what this means in %s: %s", k.Name, k.words)
 	}
 	found[0](o, brokersIn(k.condition, k.About, k.BecauseOf, k.Says))
 }

@@ -15,16 +15,16 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// nightFailure is a way in which a night can end badly.
-type nightFailure string
+// outageFailure is a way in which an outage can end badly.
+type outageFailure string
 
 const (
-	lostRecord    nightFailure = "LOST"
-	circle        nightFailure = "CIRCLE"
-	deadEnd       nightFailure = "DEAD END"
-	failedCommand nightFailure = "FAILED"
-	notCured      nightFailure = "NOT CURED"
-	unknownAdvice nightFailure = "UNKNOWN"
+	lostRecord    outageFailure = "LOST"
+	circle        outageFailure = "CIRCLE"
+	deadEnd       outageFailure = "DEAD END"
+	failedCommand outageFailure = "FAILED"
+	notCured      outageFailure = "NOT CURED"
+	unknownAdvice outageFailure = "UNKNOWN"
 )
 
 const (
@@ -33,30 +33,30 @@ const (
 	maxWaits = 4
 )
 
-// nightResult is what one night adds to the summary.
-type nightResult struct {
-	failure                         nightFailure
+// outageResult is what one outage adds to the summary.
+type outageResult struct {
+	failure                         outageFailure
 	steps, acknowledged, lostBefore int
 	chores                          map[report.CheckKind]int
 }
 
-func (o *onCall) fail(kind nightFailure, format string, args ...any) {
+func (o *onCall) fail(kind outageFailure, format string, args ...any) {
 	o.t.Helper()
 	o.failure = kind
 	o.t.Fatalf("%s: %s", kind, fmt.Sprintf(format, args...))
 }
 
-// shift is a night from the first run of doctor on.
+// shift is an outage from the first run of doctor on.
 type shift struct {
 	*onCall
 	usual    []report.Finding // of the healthy cluster
 	followed map[string]int   // how often, by the advice and the state that it was followed in
 }
 
-// beginShift lets a night happen.
-func beginShift(t *testing.T, n night, result *nightResult) *shift {
+// beginShift lets an outage happen.
+func beginShift(t *testing.T, n outage, result *outageResult) *shift {
 	result.chores = map[report.CheckKind]int{}
-	o := &onCall{site: newSite(t, n), nightResult: result, diskless: map[kafka.BrokerID]bool{}}
+	o := &onCall{site: newSite(t, n), outageResult: result, diskless: map[kafka.BrokerID]bool{}}
 	s := &shift{onCall: o, followed: map[string]int{}}
 	if n.standing != nil {
 		n.standing(s.scene)
@@ -207,7 +207,7 @@ func (s *shift) checkProgress(advice, before string) {
 	}
 }
 
-func (s *shift) waitUnlessRepeated(reason string, otherwise nightFailure) {
+func (s *shift) waitUnlessRepeated(reason string, otherwise outageFailure) {
 	key := reason + s.situation()
 	waits := s.followed[key]
 	if waits == maxWaits {
@@ -265,6 +265,6 @@ func (s *shift) checkCure() {
 }
 
 func (s *shift) tooFewMachines(tp kafka.TopicPartition) bool {
-	needsTwo := slices.ContainsFunc(s.plan.topics, func(t nightTopic) bool { return t.name == tp.Topic && t.config == twoInSync })
+	needsTwo := slices.ContainsFunc(s.plan.topics, func(t outageTopic) bool { return t.name == tp.Topic && t.config == twoInSync })
 	return needsTwo && len(slicesx.Filter(s.machines(), s.exists)) < 2
 }

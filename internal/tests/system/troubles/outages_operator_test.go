@@ -19,7 +19,7 @@ const maxSteps = 12
 
 // operator takes the first true alternative of doctor's first step, lets the cluster settle, and runs doctor again.
 type operator struct {
-	*night
+	*outage
 	given    []string        // the addresses for --bootstrap-server
 	confirm  []string        // the flag that a report has asked for since the last step
 	heeded   map[string]bool // what reports have said under "not checked" since then
@@ -27,8 +27,8 @@ type operator struct {
 	waited   bool // for brokers to catch up, since the last one started
 }
 
-func newOperator(n *night) *operator {
-	return &operator{night: n, heeded: map[string]bool{}, followed: map[string]bool{}}
+func newOperator(n *outage) *operator {
+	return &operator{outage: n, heeded: map[string]bool{}, followed: map[string]bool{}}
 }
 
 // cure returns when doctor finds only what the healthy cluster had, and nothing is in progress.

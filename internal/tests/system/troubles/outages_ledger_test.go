@@ -201,7 +201,7 @@ func (l *ledger) read(tp kafka.TopicPartition, last int64, each func(*kgo.Record
 }
 
 // auditOffsets has each group read its offset and commit another. The other partitions of the offsets topic
-// only have to answer, since the next night needs them empty.
+// only have to answer, since the next outage needs them empty.
 func (l *ledger) auditOffsets() (served int) {
 	admin := kadm.NewClient(l.c.client())
 	defer admin.Close()

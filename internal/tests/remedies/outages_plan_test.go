@@ -10,23 +10,23 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// night is all that an ordinary night depends on. Brokers are the letters of a scene, and a is the first controller.
-type night struct {
+// outage holds every choice that a seed makes. Brokers are the letters of a scene, and a is the first controller.
+type outage struct {
 	version  kafka.ProtocolVersion
 	brokers  int
-	topics   []nightTopic // the consumer group reads the first partition of the first
-	offsets  string       // the replicas of __consumer_offsets
-	rolled   bool         // there was a rolling restart
-	move     *nightMove   // in progress when the mishaps begin
-	deletion string       // the replicas of a topic that is deleted after the first mishap, or ""
-	mishaps  []nightMishap
+	topics   []outageTopic // the consumer group reads the first partition of the first
+	offsets  string        // the replicas of __consumer_offsets
+	rolled   bool          // there was a rolling restart
+	move     *outageMove   // in progress when the mishaps begin
+	deletion string        // the replicas of a topic that is deleted after the first mishap, or ""
+	mishaps  []outageMishap
 	standing func(scene) // causes a warning that the operator lives with, or is nil
 
 	probe       bool // doctor asks the brokers from the start
 	defaultText bool // the operator follows the default text in its order, and --all only when it says so
 }
 
-type nightTopic struct {
+type outageTopic struct {
 	name, replicas string
 	config         string  // KEY=VALUE, or ""
 	empty          []int32 // partitions that nobody writes to
@@ -34,14 +34,14 @@ type nightTopic struct {
 
 const twoInSync = "min.insync.replicas=2"
 
-// nightMove reassigns the first partition of a topic.
-type nightMove struct {
+// outageMove reassigns the first partition of a topic.
+type outageMove struct {
 	topic, to string
 	slow      rune // the new replica, which copies nothing until the mishaps are over
 	throttled bool
 }
 
-type nightMishap struct {
+type outageMishap struct {
 	kind   mishapKind
 	victim rune // a power failure has none
 }
@@ -66,14 +66,14 @@ const (
 	newIDEmptyDisks  mishapKind = "is replaced under a new id, with empty disks"
 )
 
-func (m nightMishap) String() string {
+func (m outageMishap) String() string {
 	if m.kind == powerFails {
 		return string(m.kind)
 	}
 	return fmt.Sprintf("%c %s", m.victim, m.kind)
 }
 
-func (n night) String() string {
+func (n outage) String() string {
 	return fmt.Sprintf("%v; Kafka %s, %d brokers, rolled=%v, move=%v, deletion=%v, probe=%v, defaultText=%v",
 		n.mishaps, n.version, n.brokers, n.rolled, n.move != nil, n.deletion != "", n.probe, n.defaultText)
 }
@@ -86,16 +86,16 @@ var (
 	lossesOfMachines = []mishapKind{goneForGood, losesDisks, newIDOldDisks, newIDEmptyDisks}
 )
 
-// nightOf returns the night of a seed.
-func nightOf(seed int64) night {
+// outageOf returns the outage of a seed.
+func outageOf(seed int64) outage {
 	rng := rand.New(rand.NewSource(seed))
-	n := night{version: oneOf(rng, kafka.V3_9IV0, kafka.V3_9IV0, oldRelease), brokers: 3 + rng.Intn(2)}
+	n := outage{version: oneOf(rng, kafka.V3_9IV0, kafka.V3_9IV0, oldRelease), brokers: 3 + rng.Intn(2)}
 	n.rolled, n.probe, n.defaultText = rng.Intn(4) == 0, rng.Intn(2) == 0, seed%2 == 0
 
 	// The first topic gives each broker a replica in both log directories.
-	n.topics = []nightTopic{{name: "pay", replicas: n.spread(rng, n.brokers, 2+rng.Intn(2))}}
+	n.topics = []outageTopic{{name: "pay", replicas: n.spread(rng, n.brokers, 2+rng.Intn(2))}}
 	for i := range 1 + rng.Intn(2) {
-		n.topics = append(n.topics, nightTopic{name: fmt.Sprint("t", i+1), replicas: n.spread(rng, 2+rng.Intn(2), 1+rng.Intn(3))})
+		n.topics = append(n.topics, outageTopic{name: fmt.Sprint("t", i+1), replicas: n.spread(rng, 2+rng.Intn(2), 1+rng.Intn(3))})
 	}
 	for i := range n.topics {
 		n.topics[i].vary(rng)
@@ -118,12 +118,12 @@ func nightOf(seed int64) night {
 }
 
 // shuffled returns the letters of all brokers.
-func (n night) shuffled(rng *rand.Rand) []rune {
+func (n outage) shuffled(rng *rand.Rand) []rune {
 	return slicesx.Map(rng.Perm(n.brokers), func(i int) rune { return rune('a' + i) })
 }
 
 // spread assigns replicas in turn, as Kafka does.
-func (n night) spread(rng *rand.Rand, partitions, factor int) string {
+func (n outage) spread(rng *rand.Rand, partitions, factor int) string {
 	ring := slices.Repeat(n.shuffled(rng), 3)
 	var lists []string
 	for first := range partitions {
@@ -132,7 +132,7 @@ func (n night) spread(rng *rand.Rand, partitions, factor int) string {
 	return strings.Join(lists, ",")
 }
 
-func (t *nightTopic) vary(rng *rand.Rand) {
+func (t *outageTopic) vary(rng *rand.Rand) {
 	lists := strings.Split(t.replicas, ",")
 	switch chance := rng.Intn(12); {
 	case len(lists[0]) == 1:
@@ -147,7 +147,7 @@ func (t *nightTopic) vary(rng *rand.Rand) {
 }
 
 // someMove replaces one replica. It returns nil if the partition is on all brokers.
-func (n night) someMove(rng *rand.Rand) *nightMove {
+func (n outage) someMove(rng *rand.Rand) *outageMove {
 	topic := n.topics[1]
 	from, _, _ := strings.Cut(topic.replicas, ",")
 	spare := slicesx.Filter(n.shuffled(rng), func(letter rune) bool { return !strings.ContainsRune(from, letter) })
@@ -156,14 +156,14 @@ func (n night) someMove(rng *rand.Rand) *nightMove {
 	}
 	to := []rune(from)
 	to[rng.Intn(len(to))] = spare[0]
-	return &nightMove{topic: topic.name, to: string(to), slow: spare[0], throttled: rng.Intn(2) == 0}
+	return &outageMove{topic: topic.name, to: string(to), slow: spare[0], throttled: rng.Intn(2) == 0}
 }
 
 // someMishaps returns one or two, which happen to different brokers.
-func (n night) someMishaps(rng *rand.Rand) []nightMishap {
+func (n outage) someMishaps(rng *rand.Rand) []outageMishap {
 	victims := n.shuffled(rng)
 	if rng.Intn(12) == 0 {
-		return []nightMishap{{stopsForPatching, victims[0]}, {kind: powerFails}}
+		return []outageMishap{{stopsForPatching, victims[0]}, {kind: powerFails}}
 	}
 	pool := slices.Concat(upgrades, whileRunning, powerFailures, lossesOfMachines)
 	kinds := []mishapKind{oneOf(rng, pool...)}
@@ -176,9 +176,9 @@ func (n night) someMishaps(rng *rand.Rand) []nightMishap {
 	if slices.Contains(kinds, powerFails) || slices.Contains(upgrades, second) {
 		slices.SortStableFunc(kinds, func(a, b mishapKind) int { return slices.Index(pool, a) - slices.Index(pool, b) })
 	}
-	var all []nightMishap
+	var all []outageMishap
 	for i, kind := range kinds {
-		all = append(all, nightMishap{kind, victims[i]})
+		all = append(all, outageMishap{kind, victims[i]})
 	}
 	return all
 }

@@ -12,7 +12,7 @@ import (
 // untilNoticed outlasts a ZooKeeper session and replica.lag.time.max.ms.
 const untilNoticed = 50 * time.Second
 
-// sufferMishaps lets the night happen, up to the moment when the operator runs doctor.
+// sufferMishaps lets the outage happen, up to the moment when the operator runs doctor.
 func (s *site) sufferMishaps() {
 	move := s.plan.move
 	if move != nil {
@@ -35,7 +35,7 @@ func (s *site) sufferMishaps() {
 	s.settle()
 }
 
-func (s *site) beginMove(m nightMove) {
+func (s *site) beginMove(m outageMove) {
 	tp := kafka.TopicPartition{Topic: m.topic}
 	s.fault(s.id(m.slow), "pause", tp.String())
 	args := []string{"reassign", "execute", "-", "--bootstrap-server", addressOf(s.brokers[0])}
@@ -52,7 +52,7 @@ func (s *site) beginMove(m nightMove) {
 
 func addressOf(id kafka.BrokerID) string { return hostName(id) + ":9092" }
 
-func (s *site) suffer(m nightMishap) {
+func (s *site) suffer(m outageMishap) {
 	if m.kind == powerFails {
 		s.losePower()
 		return

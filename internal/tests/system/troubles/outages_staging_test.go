@@ -15,33 +15,33 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
-func brokerIsKilled(n *night) {
+func brokerIsKilled(n *outage) {
 	n.lastHealthyMoment()
 	n.kill(2)
 	n.ledger.writeEverywhere(10)
 }
 
-func brokerHangs(n *night) {
+func brokerHangs(n *outage) {
 	n.lastHealthyMoment()
 	n.must(n.brokers[2].Signal(syscall.SIGSTOP))
 	n.frozen[2] = true
 	n.endSession(2)
 }
 
-func powerFails(n *night) {
+func powerFails(n *outage) {
 	n.lastHealthyMoment()
 	n.cutPower(1, 2, 3)
 }
 
 // Broker 3 lacks acknowledged records, and for some of them only one other disk is left.
-func powerFailsWhilePatching(n *night) {
+func powerFailsWhilePatching(n *outage) {
 	n.lastHealthyMoment()
 	n.brokers[3].Stop()
 	n.cutPower(1, 2)
 }
 
 // cutPower kills brokers at once and under traffic, so that leaders have records that their followers lack.
-func (n *night) cutPower(ids ...int) {
+func (n *outage) cutPower(ids ...int) {
 	stop := n.ledger.keepWriting()
 	for _, id := range ids {
 		n.must(n.brokers[id].Signal(syscall.SIGKILL))
@@ -61,7 +61,7 @@ func (n *night) cutPower(ids ...int) {
 	}
 }
 
-func machineIsGoneWithTopic(n *night) {
+func machineIsGoneWithTopic(n *outage) {
 	n.create("metrics", "1,2,3")
 	n.ledger.writeEverywhere(10)
 	n.lastHealthyMoment()
@@ -69,7 +69,7 @@ func machineIsGoneWithTopic(n *night) {
 }
 
 // The names of the groups put their offsets into consecutive partitions, and so on all brokers.
-func machineIsGoneWithOffsets(n *night) {
+func machineIsGoneWithOffsets(n *outage) {
 	for i := range 6 {
 		n.ledger.commit(fmt.Sprint("team-", i))
 	}
@@ -77,13 +77,13 @@ func machineIsGoneWithOffsets(n *night) {
 	n.loseMachine(3)
 }
 
-func brokerIsReplaced(n *night) {
+func brokerIsReplaced(n *outage) {
 	n.lastHealthyMoment()
 	n.loseMachine(3)
 	n.addBroker(4, 3)
 }
 
-func (n *night) loseMachine(id int) {
+func (n *outage) loseMachine(id int) {
 	n.kill(id)
 	n.wipe(id)
 	n.gone[id] = true
@@ -94,13 +94,13 @@ func (n *night) loseMachine(id int) {
 	}
 }
 
-func (n *night) wipe(id int) {
+func (n *outage) wipe(id int) {
 	for _, dir := range n.brokers[id].logDirs() {
 		n.must(os.RemoveAll(dir))
 	}
 }
 
-func wrongPortIsAdvertised(n *night) {
+func wrongPortIsAdvertised(n *outage) {
 	n.lastHealthyMoment()
 	port := testenv.FreePort(n) // reserved, so nothing listens there
 	undo := n.configure(2, fmt.Sprintf("advertised.listeners=PLAINTEXT://127.0.0.1:%d", port))
@@ -109,7 +109,7 @@ func wrongPortIsAdvertised(n *night) {
 }
 
 // The throttle is a sensible one: the reassignment ends soon after its target is back.
-func throttledTargetDies(n *night) {
+func throttledTargetDies(n *outage) {
 	n.create("retired", "2:3")
 	n.beginThrottledMove(24, 1_000_000)
 	n.kill(3)
@@ -119,10 +119,10 @@ func throttledTargetDies(n *night) {
 
 // Megabytes were meant. Kafka may still let one fetch of 1 MB through in each quota window of 11 seconds,
 // and the partition is large enough to outlast the test even then.
-func throttleHasWrongUnit(n *night) { n.beginThrottledMove(60, 50) }
+func throttleHasWrongUnit(n *outage) { n.beginThrottledMove(60, 50) }
 
 // beginThrottledMove moves a replica of a new topic from broker 2 to broker 3.
-func (n *night) beginThrottledMove(megabytes, bytesPerSecond int) {
+func (n *outage) beginThrottledMove(megabytes, bytesPerSecond int) {
 	n.create("archive", "1:2")
 	n.ledger.write(partitionNamed("archive-0"), 2*megabytes, 500_000)
 	n.lastHealthyMoment()
@@ -131,7 +131,7 @@ func (n *night) beginThrottledMove(megabytes, bytesPerSecond int) {
 }
 
 // Only the full disk has the last records of the journal.
-func lastDiskFills(n *night) {
+func lastDiskFills(n *outage) {
 	n.create("journal", "1:2")
 	n.ledger.writeEverywhere(10)
 	fill := n.limitDisk(1, filepath.Dir(n.folders(1, "journal-0")[0]))
@@ -145,7 +145,7 @@ func lastDiskFills(n *night) {
 
 // limitDisk moves a log directory to a small file system, which fill then fills. Without the right to mount
 // one, fill links the next checkpoint to /dev/full, where a write fails with the same error.
-func (n *night) limitDisk(id int, dir string) (fill func() (free func())) {
+func (n *outage) limitDisk(id int, dir string) (fill func() (free func())) {
 	n.unusual = true
 	disk := n.TempDir()
 	if out, err := exec.Command("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", disk).CombinedOutput(); err != nil {
@@ -161,7 +161,7 @@ func (n *night) limitDisk(id int, dir string) (fill func() (free func())) {
 		n.must(exec.Command("umount", disk).Run())
 	})
 	n.brokers[id].Stop()
-	n.removeReplicas(id, "*-delete") // the large topics of earlier nights would not fit
+	n.removeReplicas(id, "*-delete") // the large topics of earlier outages would not fit
 	n.must(os.CopyFS(disk, os.DirFS(dir)))
 	n.must(os.RemoveAll(dir))
 	n.must(os.Symlink(disk, dir))
@@ -179,7 +179,7 @@ func (n *night) limitDisk(id int, dir string) (fill func() (free func())) {
 }
 
 // Nobody has set inter.broker.protocol.version, so broker 1 cannot read the requests of broker 2.
-func upgradeIsBotched(n *night) {
+func upgradeIsBotched(n *outage) {
 	testenv.KafkaJars(n, current.release)
 	n.lastHealthyMoment()
 	n.unusual = true
@@ -191,7 +191,7 @@ func upgradeIsBotched(n *night) {
 }
 
 // Broker 1 pauses during the election, so that the upgraded broker wins it.
-func upgradedBrokerTakesControl(n *night) {
+func upgradedBrokerTakesControl(n *outage) {
 	upgradeIsBotched(n)
 	n.must(n.brokers[1].Signal(syscall.SIGSTOP))
 	n.session(func(z *zk.Conn) { n.must(z.Delete("/controller", -1)) })
