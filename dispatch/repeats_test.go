@@ -15,8 +15,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// mishaps are the ways in which the answer to a request that was applied does not arrive in time.
-var mishaps = map[string]func(*wire.Request){
+// answerFaults are the ways in which the answer to a request that was applied does not arrive in time.
+var answerFaults = map[string]func(*wire.Request){
 	"lost": (*wire.Request).Hangup,
 	"late": func(r *wire.Request) { time.AfterFunc(40*time.Second, func() { r.ReplyControl(success(r.Control)) }) },
 }
@@ -24,7 +24,7 @@ var mishaps = map[string]func(*wire.Request){
 // A broker answers STALE_CONTROLLER_EPOCH for every leader epoch that it knows. For a new replica
 // that is a refusal only if the broker has not seen this very request before.
 func TestRepeatedLeaderAndISRIsNoRefusal(t *testing.T) {
-	for name, mishap := range mishaps {
+	for name, fault := range answerFaults {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				known, other := state("a", 0, 1, 0), state("b", 0, 1, 0)
@@ -32,7 +32,7 @@ func TestRepeatedLeaderAndISRIsNoRefusal(t *testing.T) {
 				var requests atomic.Int32
 				d, b, q, _ := limitedBroker(t, testSizes.max, func(_ context.Context, r *wire.Request) {
 					if requests.Add(1) == 1 {
-						mishap(r)
+						fault(r)
 						return
 					}
 					r.ReplyControl(control.Response{Errors: map[kafka.TopicPartition]kafka.ErrorCode{
@@ -62,7 +62,7 @@ func TestEachPieceIsConfirmedOnce(t *testing.T) {
 	if pieces < 3 {
 		t.Fatalf("only %d pieces", pieces)
 	}
-	for name, mishap := range mishaps {
+	for name, fault := range answerFaults {
 		for unlucky := 1; unlucky <= pieces; unlucky++ {
 			synctest.Test(t, func(t *testing.T) {
 				var applied sync.Map
@@ -72,7 +72,7 @@ func TestEachPieceIsConfirmedOnce(t *testing.T) {
 						applied.Store(p.TopicPartition, true)
 					}
 					if int(requests.Add(1)) == unlucky {
-						mishap(r)
+						fault(r)
 						return
 					}
 					r.ReplyControl(success(r.Control))

@@ -62,8 +62,8 @@ func (c *chaos) loseISR() kafka.BrokerID {
 	return replicas[1]
 }
 
-// mishaps are what a controller has to recover from by itself.
-var mishaps = map[string]func(*chaos){
+// recoverableFaults are what a controller has to recover from by itself.
+var recoverableFaults = map[string]func(*chaos){
 	"deposed": func(c *chaos) { c.depose(); c.moveAway() },
 	"fenced":  func(c *chaos) { c.writeEpoch(); c.moveAway() },
 	"fenced, then standing by": func(c *chaos) {
@@ -144,15 +144,15 @@ var mishaps = map[string]func(*chaos){
 
 // TestRecoveriesTwice plays each recovery twice in a row, and after each other one.
 func TestRecoveriesTwice(t *testing.T) {
-	names := slices.Sorted(maps.Keys(mishaps))
+	names := slices.Sorted(maps.Keys(recoverableFaults))
 	for _, first := range names {
 		t.Run(first, func(t *testing.T) {
 			for _, v := range versions[:2] {
 				for _, second := range names {
 					c := soleCluster(t, v)
 					for _, name := range []string{first, second} {
-						c.tell("mishap: %s", name)
-						mishaps[name](c)
+						c.tell("fault: %s", name)
+						recoverableFaults[name](c)
 						c.rest()
 						c.demand(c.w.Violations(), c.w.Final(), c.w.CheckAtRest())
 					}
@@ -199,7 +199,7 @@ func TestUncleanElectionAllowedDuringFailover(t *testing.T) {
 func TestEpochWrittenAtEveryStep(t *testing.T) {
 	for _, name := range []string{"deposed", "fenced", "answer to the election lost"} {
 		t.Run(name, func(t *testing.T) {
-			atEveryStep(t, mishaps[name], func(c *chaos) { c.put(zkpaths.ControllerEpoch, zkpaths.EncodeEpoch(50)) })
+			atEveryStep(t, recoverableFaults[name], func(c *chaos) { c.put(zkpaths.ControllerEpoch, zkpaths.EncodeEpoch(50)) })
 		})
 	}
 }

@@ -11,14 +11,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/sim"
 )
 
-// mishap is what happens to the answer to one of the controller's writes or requests.
-type mishap struct {
+// answerFault is what happens to the answer to one of the controller's writes or requests.
+type answerFault struct {
 	name string
-	// arm prepares the mishap for the nth occasion, and calls hit when that comes.
+	// arm prepares the fault for the nth occasion, and calls hit when that comes.
 	arm func(p *play, n int, hit func(what any))
 }
 
-var mishaps = []mishap{
+var answerFaults = []answerFault{
 	// A transaction begins with a check. Single creates are left out: zkstore finds out that they were applied
 	// (TestLostAnswers), so the controller never sees the conflict that sim.Store would report.
 	{"ZooKeeper's answer is lost", atStep([]string{"check", "set", "delete"}, func(p *play, st sim.Step) {
@@ -89,8 +89,8 @@ func (p *play) deliverSingly() {
 	}
 }
 
-// suffer plays a scenario with a mishap at its nth occasion; reached is false if it has fewer.
-func suffer(s scenario, v kafka.ProtocolVersion, m mishap, n int) (p *play, reached bool, err error) {
+// suffer plays a scenario with a fault at its nth occasion; reached is false if it has fewer.
+func suffer(s scenario, v kafka.ProtocolVersion, m answerFault, n int) (p *play, reached bool, err error) {
 	arm := func(p *play) {
 		m.arm(p, n, func(what any) {
 			reached = true
@@ -102,13 +102,13 @@ func suffer(s scenario, v kafka.ProtocolVersion, m mishap, n int) (p *play, reac
 	return p, reached, err
 }
 
-// sufferAll lets each mishap hit every occasion of a scenario, or every nth one without TEST_FULL.
+// sufferAll lets each fault hit every occasion of a scenario, or every nth one without TEST_FULL.
 func sufferAll(t *testing.T, s scenario, stride int, versions ...kafka.ProtocolVersion) {
 	for i, v := range versions {
-		calm, _, err := suffer(s, v, mishaps[0], -1)
+		calm, _, err := suffer(s, v, answerFaults[0], -1)
 		must(t, err)
 		want := snapshot(calm.w)
-		for j, m := range mishaps {
+		for j, m := range answerFaults {
 			for n := (i + j) % sampling.Every(stride); ; n += sampling.Every(stride) {
 				p, reached, err := suffer(s, v, m, n)
 				must(t, err)

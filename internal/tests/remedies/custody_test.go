@@ -226,15 +226,15 @@ func tryHistories(t *testing.T, follow func(*trial, *tally)) {
 			if limit := beyondTheLimits[seed]; limit != "" {
 				t.Skip("docs/reference/doctor.md lists this limit: " + limit)
 			}
-			follow(stageMishaps(t, seed), &sum)
+			follow(stageFaults(t, seed), &sum)
 		})
 	}
 	fmt.Printf("%s: %d seeds, %d of them without an error in the end and %d without a warning, in %d steps; of %d acknowledged records, %d were lost before the first step, %d set aside in a stray folder, and %d given up by a step that said so\n",
 		t.Name(), sum.seeds, sum.cured, sum.whole, sum.steps, sum.acknowledged, sum.lostBefore, sum.setAside, sum.givenUp)
 }
 
-func stageMishaps(t *testing.T, seed int64) *trial {
-	how, roles := mishaps(rand.New(rand.NewSource(seed)))
+func stageFaults(t *testing.T, seed int64) *trial {
+	how, roles := randomFaults(rand.New(rand.NewSource(seed)))
 	return stage(t, how, roles...)
 }
 
@@ -265,7 +265,7 @@ func followDefaultText(c *trial, sum *tally) { (&reader{trial: c, defaultText: t
 func (o *reader) followToEnd(sum *tally) {
 	c := o.trial
 	o.custody, o.hasRecords = &custody{trial: c, divided: map[kafka.TopicPartition]bool{}, tally: sum}, map[replica]bool{}
-	time.Sleep(time.Minute) // what the mishaps do by themselves is over
+	time.Sleep(time.Minute) // what the faults do by themselves is over
 	o.custody.open()
 	edited := c.editedStates()
 	r, answered := o.consult()

@@ -440,8 +440,8 @@ func TestFoundCombinations(t *testing.T) {
 	}
 }
 
-// Seeds of TestAdviceKeepsRecords that have failed. A change to mishaps gives them other stories.
-func TestFoundMishaps(t *testing.T) {
+// Seeds of TestAdviceKeepsRecords that have failed. A change to randomFaults gives them other stories.
+func TestFoundFaults(t *testing.T) {
 	for _, found := range sampled([]struct {
 		name string
 		seed int64
@@ -483,8 +483,8 @@ func TestFoundMishaps(t *testing.T) {
 		{"a deletion is called off while all replicas are down", 81231006},
 		{"a broker with a lost log directory is restarted for its registration", 61000012},
 	}) {
-		inBubble(t, found.name, func(t *testing.T) { followAdvice(stageMishaps(t, found.seed), new(tally)) })
-		inBubble(t, found.name+", by the default text", func(t *testing.T) { followDefaultText(stageMishaps(t, found.seed), new(tally)) })
+		inBubble(t, found.name, func(t *testing.T) { followAdvice(stageFaults(t, found.seed), new(tally)) })
+		inBubble(t, found.name+", by the default text", func(t *testing.T) { followDefaultText(stageFaults(t, found.seed), new(tally)) })
 	}
 }
 

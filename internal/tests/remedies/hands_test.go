@@ -166,8 +166,8 @@ func (h hand) failPower() {
 	}
 }
 
-// mishaps returns up to two troubles and what people and disks add to them, often on the same topic.
-func mishaps(rng *rand.Rand) (circumstances, []role) {
+// randomFaults returns up to two troubles and what people and disks add to them, often on the same topic.
+func randomFaults(rng *rand.Rand) (circumstances, []role) {
 	how, roles := combination(rng)
 	how.lost &= rng.Intn(16)
 	how.probe = rng.Intn(3) > 0

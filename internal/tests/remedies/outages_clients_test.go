@@ -100,7 +100,7 @@ func (s *site) forfeited() []*record {
 	})
 }
 
-// writeOff gives up what the mishaps have destroyed, and what a leader had overwritten before it went down. It returns their number.
+// writeOff gives up what the faults have destroyed, and what a leader had overwritten before it went down. It returns their number.
 func (s *site) writeOff() (count int) {
 	d, all, forfeited := (&custody{trial: s.trial}).readDisks(), s.expected(), s.forfeited()
 	for _, r := range all {

@@ -17,9 +17,9 @@ type outage struct {
 	topics   []outageTopic // the consumer group reads the first partition of the first
 	offsets  string        // the replicas of __consumer_offsets
 	rolled   bool          // there was a rolling restart
-	move     *outageMove   // in progress when the mishaps begin
-	deletion string        // the replicas of a topic that is deleted after the first mishap, or ""
-	mishaps  []outageMishap
+	move     *outageMove   // in progress when the faults begin
+	deletion string        // the replicas of a topic that is deleted after the first fault, or ""
+	faults   []outageFault
 	standing func(scene) // causes a warning that the operator lives with, or is nil
 
 	probe       bool // doctor asks the brokers from the start
@@ -37,36 +37,36 @@ const twoInSync = "min.insync.replicas=2"
 // outageMove reassigns the first partition of a topic.
 type outageMove struct {
 	topic, to string
-	slow      rune // the new replica, which copies nothing until the mishaps are over
+	slow      rune // the new replica, which copies nothing until the faults are over
 	throttled bool
 }
 
-type outageMishap struct {
-	kind   mishapKind
+type outageFault struct {
+	kind   faultKind
 	victim rune // a power failure has none
 }
 
-type mishapKind string
+type faultKind string
 
 const (
-	upgradedPinned   mishapKind = "is upgraded with its protocol version pinned"
-	upgradedUnpinned mishapKind = "is upgraded without a pinned protocol version"
-	stopsForPatching mishapKind = "is stopped for patching"
-	crashes          mishapKind = "crashes"
-	freezes          mishapKind = "hangs"
-	stalls           mishapKind = "hangs, but keeps its session"
-	losesZooKeeper   mishapKind = "loses its link to ZooKeeper"
-	fillsLogDir      mishapKind = "fills a log directory"
-	losesLogDir      mishapKind = "loses a log directory"
-	powerFails       mishapKind = "the power fails"
-	goneForGood      mishapKind = "is gone for good"
-	losesDisks       mishapKind = "goes down, and loses its disks unnoticed"
-	returnsEmpty     mishapKind = "goes down, and is started without its disks"
-	newIDOldDisks    mishapKind = "is replaced under a new id, with its disks"
-	newIDEmptyDisks  mishapKind = "is replaced under a new id, with empty disks"
+	upgradedPinned   faultKind = "is upgraded with its protocol version pinned"
+	upgradedUnpinned faultKind = "is upgraded without a pinned protocol version"
+	stopsForPatching faultKind = "is stopped for patching"
+	crashes          faultKind = "crashes"
+	freezes          faultKind = "hangs"
+	stalls           faultKind = "hangs, but keeps its session"
+	losesZooKeeper   faultKind = "loses its link to ZooKeeper"
+	fillsLogDir      faultKind = "fills a log directory"
+	losesLogDir      faultKind = "loses a log directory"
+	powerFails       faultKind = "the power fails"
+	goneForGood      faultKind = "is gone for good"
+	losesDisks       faultKind = "goes down, and loses its disks unnoticed"
+	returnsEmpty     faultKind = "goes down, and is started without its disks"
+	newIDOldDisks    faultKind = "is replaced under a new id, with its disks"
+	newIDEmptyDisks  faultKind = "is replaced under a new id, with empty disks"
 )
 
-func (m outageMishap) String() string {
+func (m outageFault) String() string {
 	if m.kind == powerFails {
 		return string(m.kind)
 	}
@@ -75,15 +75,15 @@ func (m outageMishap) String() string {
 
 func (n outage) String() string {
 	return fmt.Sprintf("%v; Kafka %s, %d brokers, rolled=%v, move=%v, deletion=%v, probe=%v, defaultText=%v",
-		n.mishaps, n.version, n.brokers, n.rolled, n.move != nil, n.deletion != "", n.probe, n.defaultText)
+		n.faults, n.version, n.brokers, n.rolled, n.move != nil, n.deletion != "", n.probe, n.defaultText)
 }
 
-// The mishaps to choose from. Those that are listed twice are twice as likely.
+// The faults to choose from. Those that are listed twice are twice as likely.
 var (
-	upgrades         = []mishapKind{upgradedPinned, upgradedUnpinned}
-	whileRunning     = []mishapKind{crashes, crashes, freezes, stalls, losesZooKeeper, fillsLogDir, losesLogDir}
-	powerFailures    = []mishapKind{powerFails, powerFails}
-	lossesOfMachines = []mishapKind{goneForGood, losesDisks, newIDOldDisks, newIDEmptyDisks}
+	upgrades         = []faultKind{upgradedPinned, upgradedUnpinned}
+	whileRunning     = []faultKind{crashes, crashes, freezes, stalls, losesZooKeeper, fillsLogDir, losesLogDir}
+	powerFailures    = []faultKind{powerFails, powerFails}
+	lossesOfMachines = []faultKind{goneForGood, losesDisks, newIDOldDisks, newIDEmptyDisks}
 )
 
 // outageOf returns the outage of a seed.
@@ -110,8 +110,8 @@ func outageOf(seed int64) outage {
 	case 3:
 		n.move, n.deletion = n.someMove(rng), n.spread(rng, 2, 2)
 	}
-	n.mishaps = n.someMishaps(rng)
-	if slices.Contains(upgrades, n.mishaps[0].kind) {
+	n.faults = n.someFaults(rng)
+	if slices.Contains(upgrades, n.faults[0].kind) {
 		n.version = oldRelease
 	}
 	return n
@@ -159,14 +159,14 @@ func (n outage) someMove(rng *rand.Rand) *outageMove {
 	return &outageMove{topic: topic.name, to: string(to), slow: spare[0], throttled: rng.Intn(2) == 0}
 }
 
-// someMishaps returns one or two, which happen to different brokers.
-func (n outage) someMishaps(rng *rand.Rand) []outageMishap {
+// someFaults returns one or two, which happen to different brokers.
+func (n outage) someFaults(rng *rand.Rand) []outageFault {
 	victims := n.shuffled(rng)
 	if rng.Intn(12) == 0 {
-		return []outageMishap{{stopsForPatching, victims[0]}, {kind: powerFails}}
+		return []outageFault{{stopsForPatching, victims[0]}, {kind: powerFails}}
 	}
 	pool := slices.Concat(upgrades, whileRunning, powerFailures, lossesOfMachines)
-	kinds := []mishapKind{oneOf(rng, pool...)}
+	kinds := []faultKind{oneOf(rng, pool...)}
 	second := oneOf(rng, pool...)
 	repeats := second == powerFails && kinds[0] == powerFails
 	if rng.Intn(3) > 0 && !repeats {
@@ -174,11 +174,11 @@ func (n outage) someMishaps(rng *rand.Rand) []outageMishap {
 	}
 	// An upgrade comes first, and only a lost machine can follow a power failure.
 	if slices.Contains(kinds, powerFails) || slices.Contains(upgrades, second) {
-		slices.SortStableFunc(kinds, func(a, b mishapKind) int { return slices.Index(pool, a) - slices.Index(pool, b) })
+		slices.SortStableFunc(kinds, func(a, b faultKind) int { return slices.Index(pool, a) - slices.Index(pool, b) })
 	}
-	var all []outageMishap
+	var all []outageFault
 	for i, kind := range kinds {
-		all = append(all, outageMishap{kind, victims[i]})
+		all = append(all, outageFault{kind, victims[i]})
 	}
 	return all
 }

@@ -31,13 +31,13 @@ var standingWarnings = []struct {
 // The sample plays only the crash, beside the warnings whose steps come before its own.
 func TestOutagesBesideStandingWarnings(t *testing.T) {
 	for i, warning := range standingWarnings {
-		for _, kind := range []mishapKind{crashes, freezes, losesZooKeeper, fillsLogDir, losesDisks, powerFails} {
+		for _, kind := range []faultKind{crashes, freezes, losesZooKeeper, fillsLogDir, losesDisks, powerFails} {
 			sampled := kind == crashes && i < 3
 			if !sampled && !testenv.Full() {
 				continue
 			}
 			inBubble(t, warning.finding+"/"+string(kind), func(t *testing.T) {
-				n := plainOutage(outageMishap{kind, 'b'})
+				n := plainOutage(outageFault{kind, 'b'})
 				n.standing, n.probe, n.defaultText = warning.cause, true, true
 				s := beginShift(t, n, new(outageResult))
 				s.work()

@@ -15,7 +15,7 @@ import (
 
 // After an outage in which nobody has edited a znode, following doctor must cure the cluster, and lose no record that was still on a disk.
 //
-// A seed decides the outage (outages_plan_test.go), and the mishaps happen (outages_mishaps_test.go). An operator then
+// A seed decides the outage (outages_plan_test.go), and the faults happen (outages_faults_test.go). An operator then
 // does what the steps say (outages_operator_test.go), until the cluster is cured or the test has failed (outages_verdict_test.go).
 // Only the race for the controller's role is left to chance.
 func TestOrdinaryOutages(t *testing.T) {
@@ -66,8 +66,8 @@ func listCounts[K ~string](counts map[K]int) string {
 }
 
 // plainOutage has three brokers, a consumer group and empty partitions.
-func plainOutage(mishaps ...outageMishap) outage {
-	return outage{version: kafka.V3_9IV0, brokers: 3, offsets: "abc,bca,cab,abc", mishaps: mishaps, topics: []outageTopic{
+func plainOutage(faults ...outageFault) outage {
+	return outage{version: kafka.V3_9IV0, brokers: 3, offsets: "abc,bca,cab,abc", faults: faults, topics: []outageTopic{
 		{name: "pay", replicas: "ab,bc,ca"},
 		{name: "t1", replicas: "abc,bca,cab", config: twoInSync, empty: []int32{2}},
 	}}
@@ -84,31 +84,31 @@ var namedOutages = []struct {
 	name string
 	outage
 }{
-	{"power failure under traffic", plainOutage(outageMishap{kind: powerFails})},
-	{"power failure with a broker stopped for patching", plainOutage(outageMishap{stopsForPatching, 'c'}, outageMishap{kind: powerFails}).with(onOldRelease)},
-	{"hung broker", plainOutage(outageMishap{freezes, 'b'})},
-	{"hung broker that keeps its session", plainOutage(outageMishap{stalls, 'a'})},
-	{"broker without its link to ZooKeeper", plainOutage(outageMishap{losesZooKeeper, 'b'})},
-	{"full disk of the last ISR member", plainOutage(outageMishap{stopsForPatching, 'b'}, outageMishap{fillsLogDir, 'a'})},
-	{"target of a move dies while a deletion waits", plainOutage(outageMishap{crashes, 'c'}).with(func(n *outage) {
+	{"power failure under traffic", plainOutage(outageFault{kind: powerFails})},
+	{"power failure with a broker stopped for patching", plainOutage(outageFault{stopsForPatching, 'c'}, outageFault{kind: powerFails}).with(onOldRelease)},
+	{"hung broker", plainOutage(outageFault{freezes, 'b'})},
+	{"hung broker that keeps its session", plainOutage(outageFault{stalls, 'a'})},
+	{"broker without its link to ZooKeeper", plainOutage(outageFault{losesZooKeeper, 'b'})},
+	{"full disk of the last ISR member", plainOutage(outageFault{stopsForPatching, 'b'}, outageFault{fillsLogDir, 'a'})},
+	{"target of a move dies while a deletion waits", plainOutage(outageFault{crashes, 'c'}).with(func(n *outage) {
 		n.move, n.deletion = &outageMove{topic: "pay", to: "ac", slow: 'c', throttled: true}, "bc,ca"
 	})},
-	{"lost log directory with an only replica", plainOutage(outageMishap{losesLogDir, 'a'}).with(func(n *outage) { n.topics[0].replicas = "a,a,b,c" })},
-	{"new id for the disks of an only replica", plainOutage(outageMishap{newIDOldDisks, 'c'}).with(func(n *outage) { n.topics[0].replicas = "a,b,c" })},
-	{"the last ISR member loses its disks, and the other replica's is full", plainOutage(outageMishap{fillsLogDir, 'a'}, outageMishap{losesDisks, 'b'})},
-	{"new ids for two brokers, of which one has its disks", plainOutage(outageMishap{newIDOldDisks, 'a'}, outageMishap{newIDEmptyDisks, 'b'})},
+	{"lost log directory with an only replica", plainOutage(outageFault{losesLogDir, 'a'}).with(func(n *outage) { n.topics[0].replicas = "a,a,b,c" })},
+	{"new id for the disks of an only replica", plainOutage(outageFault{newIDOldDisks, 'c'}).with(func(n *outage) { n.topics[0].replicas = "a,b,c" })},
+	{"the last ISR member loses its disks, and the other replica's is full", plainOutage(outageFault{fillsLogDir, 'a'}, outageFault{losesDisks, 'b'})},
+	{"new ids for two brokers, of which one has its disks", plainOutage(outageFault{newIDOldDisks, 'a'}, outageFault{newIDEmptyDisks, 'b'})},
 	{"target of a move has it in both log directories", outage{version: oldRelease, brokers: 3, rolled: true, offsets: "b,c,a,b", deletion: "ba,ac",
 		topics: []outageTopic{
 			{name: "pay", replicas: "cab,abc,bca", config: twoInSync, empty: []int32{2}},
 			{name: "t1", replicas: "c,a"},
 			{name: "t2", replicas: "c,a,b"},
 		},
-		move:    &outageMove{topic: "t1", to: "b", slow: 'b', throttled: true},
-		mishaps: []outageMishap{{fillsLogDir, 'b'}, {kind: powerFails}},
+		move:   &outageMove{topic: "t1", to: "b", slow: 'b', throttled: true},
+		faults: []outageFault{{fillsLogDir, 'b'}, {kind: powerFails}},
 	}},
-	{"pinned upgrade", plainOutage(outageMishap{upgradedPinned, 'b'}).with(onOldRelease)},
-	{"unpinned upgrade and a crash", plainOutage(outageMishap{upgradedUnpinned, 'b'}, outageMishap{crashes, 'c'}).with(onOldRelease)},
-	{"the last ISR member returns empty while its follower is down", plainOutage(outageMishap{crashes, 'b'}, outageMishap{returnsEmpty, 'a'}).with(func(n *outage) {
+	{"pinned upgrade", plainOutage(outageFault{upgradedPinned, 'b'}).with(onOldRelease)},
+	{"unpinned upgrade and a crash", plainOutage(outageFault{upgradedUnpinned, 'b'}, outageFault{crashes, 'c'}).with(onOldRelease)},
+	{"the last ISR member returns empty while its follower is down", plainOutage(outageFault{crashes, 'b'}, outageFault{returnsEmpty, 'a'}).with(func(n *outage) {
 		n.topics[0].config = twoInSync // new records would hide the loss
 	})},
 }
@@ -134,7 +134,7 @@ func TestNamedOutages(t *testing.T) {
 func TestCrashedBrokerIsSimplyStarted(t *testing.T) {
 	for _, probe := range []bool{false, true} {
 		inBubble(t, fmt.Sprint("probe=", probe), func(t *testing.T) {
-			n := plainOutage(outageMishap{crashes, 'b'})
+			n := plainOutage(outageFault{crashes, 'b'})
 			n.probe = probe
 			s := beginShift(t, n, new(outageResult))
 			steps := s.stepsOf(s.diagnose())

@@ -66,7 +66,7 @@ func beginShift(t *testing.T, n outage, result *outageResult) *shift {
 	if i := slices.IndexFunc(s.usual, func(f report.Finding) bool { return f.Severity == report.Error }); i >= 0 {
 		t.Fatalf("the healthy cluster has the error %s: %s", s.usual[i].Name, s.usual[i].Says)
 	}
-	s.sufferMishaps()
+	s.sufferFaults()
 	s.lostBefore, s.acknowledged = s.writeOff(), len(s.records)
 	if n.probe {
 		s.askBrokers(nil)

@@ -26,7 +26,7 @@ func (c *cluster) saveACLs(o operator) {
 	must(c.T, os.WriteFile(filepath.Join(o.dir, "acls.txt"), []byte(out), 0o600))
 }
 
-// writeLive follows step 4 after two mishaps: a broker was started on the empty path, and a write was interrupted.
+// writeLive follows step 4 after two faults: a broker was started on the empty path, and a write was interrupted.
 func (c *cluster) writeLive(o operator, flags string) (output string) {
 	edits := []string{"--backup old", flags, "--zookeeper zk1:2181/kafka", "--yes --zookeeper " + c.zk}
 	c.failToStart("cluster.id")

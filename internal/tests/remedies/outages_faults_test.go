@@ -12,14 +12,14 @@ import (
 // untilNoticed outlasts a ZooKeeper session and replica.lag.time.max.ms.
 const untilNoticed = 50 * time.Second
 
-// sufferMishaps lets the outage happen, up to the moment when the operator runs doctor.
-func (s *site) sufferMishaps() {
+// sufferFaults lets the outage happen, up to the moment when the operator runs doctor.
+func (s *site) sufferFaults() {
 	move := s.plan.move
 	if move != nil {
 		s.beginMove(*move)
 	}
-	for i, m := range s.plan.mishaps {
-		s.tell("mishap: %v", m)
+	for i, m := range s.plan.faults {
+		s.tell("fault: %v", m)
 		s.suffer(m)
 		time.Sleep(untilNoticed)
 		if i == 0 && s.plan.deletion != "" {
@@ -52,7 +52,7 @@ func (s *site) beginMove(m outageMove) {
 
 func addressOf(id kafka.BrokerID) string { return hostName(id) + ":9092" }
 
-func (s *site) suffer(m outageMishap) {
+func (s *site) suffer(m outageFault) {
 	if m.kind == powerFails {
 		s.losePower()
 		return
