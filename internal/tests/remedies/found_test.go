@@ -509,7 +509,7 @@ func TestRestartKeepsWhatAnEmptyLeaderLacks(t *testing.T) {
 // A leader must drop a follower from an ISR that the controller cannot write.
 func TestISRChangeWithoutAStateZnode(t *testing.T) {
 	inBubble(t, "a follower is cut off", func(t *testing.T) {
-		v := &vandal{trial: newTrial(t, circumstances{version: kafka.V3_9IV0})}
+		v := &randomDamage{trial: newTrial(t, circumstances{version: kafka.V3_9IV0})}
 		v.start(brokerIDs...)
 		scene{v.trial, "pay", brokerIDs}.create("pay", "bca")
 		v.settle()

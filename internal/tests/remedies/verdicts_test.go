@@ -27,7 +27,7 @@ func TestVerdictsAfterAnyDamage(t *testing.T) {
 	for _, seed := range all {
 		inBubble(t, fmt.Sprint("seed ", seed), func(t *testing.T) {
 			rng := rand.New(rand.NewSource(seed))
-			v := &vandal{trial: newTrial(t, circumstances{version: []kafka.ProtocolVersion{kafka.V3_9IV0, oldRelease}[seed%2]}), rng: rng}
+			v := &randomDamage{trial: newTrial(t, circumstances{version: []kafka.ProtocolVersion{kafka.V3_9IV0, oldRelease}[seed%2]}), rng: rng}
 			v.liveThroughAPast()
 			partitions := v.partitions()
 			for range 1 + rng.Intn(2) {
@@ -61,14 +61,14 @@ func TestVerdictsAfterAnyDamage(t *testing.T) {
 type verdicts struct{ ok, works, safe bool }
 
 // keepWriting is needed because only traffic shows that a link is cut.
-func (v *vandal) keepWriting(partitions []kafka.TopicPartition, d time.Duration) {
+func (v *randomDamage) keepWriting(partitions []kafka.TopicPartition, d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(4 * time.Second) {
 		v.tryAll(partitions, v.write)
 	}
 }
 
 // checkDoctor requires that a client works if doctor says ok.
-func (v *vandal) checkDoctor(partitions []kafka.TopicPartition) (ok, works bool) {
+func (v *randomDamage) checkDoctor(partitions []kafka.TopicPartition) (ok, works bool) {
 	ok = v.verdict("ok", strings.HasSuffix, "doctor")
 	err := v.persist(partitions, func(m metadata, tp kafka.TopicPartition) error {
 		return cmp.Or(v.write(m, tp), v.read(m, tp, v.records))
@@ -80,7 +80,7 @@ func (v *vandal) checkDoctor(partitions []kafka.TopicPartition) (ok, works bool)
 }
 
 // checkRehearse restarts a broker if rehearse says that this is safe.
-func (v *vandal) checkRehearse(id kafka.BrokerID, partitions []kafka.TopicPartition) (safe bool) {
+func (v *randomDamage) checkRehearse(id kafka.BrokerID, partitions []kafka.TopicPartition) (safe bool) {
 	if safe = v.verdict("safe", strings.HasPrefix, "rehearse", "restart", fmt.Sprint(id)); safe {
 		v.checkRestart(id, partitions)
 	}
@@ -96,7 +96,7 @@ func (c *trial) verdict(word string, has func(line, word string) bool, args ...s
 
 // checkRestart requires that each record is still on a disk after a restart, and readable if it was before.
 // Cut links are mended first, since only then do followers truncate, and a partition that waits has lost nothing.
-func (v *vandal) checkRestart(id kafka.BrokerID, partitions []kafka.TopicPartition) {
+func (v *randomDamage) checkRestart(id kafka.BrokerID, partitions []kafka.TopicPartition) {
 	onDisk := func(r *record) bool { return len(v.holders(r.TopicPartition, r.value)) > 0 }
 	stored := slicesx.Filter(v.records, onDisk)
 	readable := slicesx.Filter(partitions, func(tp kafka.TopicPartition) bool {
@@ -132,7 +132,7 @@ func (v *vandal) checkRestart(id kafka.BrokerID, partitions []kafka.TopicPartiti
 type metadata struct{ *kmsg.MetadataResponse }
 
 // tryAll does something with each partition by the metadata of each registered broker, and returns the failures.
-func (v *vandal) tryAll(partitions []kafka.TopicPartition, do func(metadata, kafka.TopicPartition) error) map[kafka.TopicPartition]error {
+func (v *randomDamage) tryAll(partitions []kafka.TopicPartition, do func(metadata, kafka.TopicPartition) error) map[kafka.TopicPartition]error {
 	failed, done := map[kafka.TopicPartition]error{}, map[string]bool{}
 	for _, id := range slicesx.Filter(v.live(), v.registered) {
 		resp, err := v.request(id, &kmsg.MetadataRequest{Version: v.ifTopicIDs(12, 8)})
@@ -159,7 +159,7 @@ func (v *vandal) tryAll(partitions []kafka.TopicPartition, do func(metadata, kaf
 }
 
 // persist repeats tryAll for the partitions that fail, as long as Kafka's producer would.
-func (v *vandal) persist(partitions []kafka.TopicPartition, do func(metadata, kafka.TopicPartition) error) error {
+func (v *randomDamage) persist(partitions []kafka.TopicPartition, do func(metadata, kafka.TopicPartition) error) error {
 	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(10 * time.Second) {
 		failed := v.tryAll(partitions, do)
 		if partitions = slices.SortedFunc(maps.Keys(failed), kafka.TopicPartition.Compare); len(partitions) == 0 {
@@ -200,7 +200,7 @@ func (m metadata) leader(tp kafka.TopicPartition) (kafka.BrokerID, error) {
 	return id, err
 }
 
-func (v *vandal) write(m metadata, tp kafka.TopicPartition) error {
+func (v *randomDamage) write(m metadata, tp kafka.TopicPartition) error {
 	leader, err := m.leader(tp)
 	if err != nil {
 		return err
@@ -209,7 +209,7 @@ func (v *vandal) write(m metadata, tp kafka.TopicPartition) error {
 }
 
 // read fetches a whole partition, by its topic's id where there is one, and expects its records among the given ones.
-func (v *vandal) read(m metadata, tp kafka.TopicPartition, records []*record) error {
+func (v *randomDamage) read(m metadata, tp kafka.TopicPartition, records []*record) error {
 	leader, err := m.leader(tp)
 	if err != nil {
 		return err

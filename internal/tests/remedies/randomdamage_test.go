@@ -18,8 +18,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// vandal damages a cluster without regard to what doctor has rules for.
-type vandal struct {
+// randomDamage is a trial that damages its cluster without regard to what doctor has rules for.
+type randomDamage struct {
 	*trial
 	rng  *rand.Rand
 	past []znodes
@@ -28,15 +28,15 @@ type vandal struct {
 // znodes has the payloads of the persistent znodes, by path.
 type znodes map[string]string
 
-func choose[T any](v *vandal, from ...T) T { return from[v.rng.Intn(len(from))] }
+func choose[T any](v *randomDamage, from ...T) T { return from[v.rng.Intn(len(from))] }
 
 func (c *trial) registered(id kafka.BrokerID) bool { return c.zk.Exists(zkpaths.BrokerPath(id)) }
 
-func (v *vandal) paths() []string {
+func (v *randomDamage) paths() []string {
 	return slicesx.Filter(v.zk.Paths("/"), func(p string) bool { return p != "/" && !strings.HasPrefix(p, "/zookeeper") })
 }
 
-func (v *vandal) persistent() znodes {
+func (v *randomDamage) persistent() znodes {
 	all := znodes{}
 	for _, p := range v.paths() {
 		if v.zk.SessionOf(p) == 0 {
@@ -47,7 +47,7 @@ func (v *vandal) persistent() znodes {
 }
 
 // liveThroughAPast runs a healthy cluster through ordinary changes, so that its znodes have earlier payloads.
-func (v *vandal) liveThroughAPast() {
+func (v *randomDamage) liveThroughAPast() {
 	v.fetchDelay = 20 * time.Millisecond
 	v.start(brokerIDs...)
 	cast := func() scene {
@@ -72,7 +72,7 @@ func (v *vandal) liveThroughAPast() {
 	v.produceAll()
 }
 
-func (v *vandal) damage() {
+func (v *randomDamage) damage() {
 	choose(v, v.deleteAny, v.deleteAny, v.setBack, v.setBack, v.swap, v.swap, v.cut, v.cut)()
 	if v.rng.Intn(3) == 0 { // a new controller spreads what the old one never read
 		v.settle()
@@ -81,24 +81,24 @@ func (v *vandal) damage() {
 }
 
 // deleteTree and write go on where the controller has been faster.
-func (v *vandal) deleteTree(root string) {
+func (v *randomDamage) deleteTree(root string) {
 	v.tell("delete %s", root)
 	for _, p := range slices.Backward(v.zk.Paths(root)) {
 		_ = v.conn.Delete(p, -1)
 	}
 }
 
-func (v *vandal) set(p, data string) {
+func (v *randomDamage) set(p, data string) {
 	v.tell("write %s %.200s", p, data)
 	if _, err := v.conn.Set(p, []byte(data), -1); err == zk.ErrNoNode {
 		_, _ = v.conn.Create(p, []byte(data), 0, openACL)
 	}
 }
 
-func (v *vandal) deleteAny() { v.deleteTree(choose(v, v.paths()...)) }
+func (v *randomDamage) deleteAny() { v.deleteTree(choose(v, v.paths()...)) }
 
 // setBack restores one znode that has changed, or all below one of its ancestors.
-func (v *vandal) setBack() {
+func (v *randomDamage) setBack() {
 	then, now := choose(v, v.past...), v.persistent()
 	changed := slicesx.Filter(slices.Sorted(maps.Keys(now)), func(p string) bool { data, existed := then[p]; return !existed || data != now[p] })
 	if changed == nil {
@@ -121,7 +121,7 @@ func (v *vandal) setBack() {
 var particularNames = regexp.MustCompile(`\d+|pay|audit|new`)
 
 // swap exchanges the payloads of two znodes, mostly of one kind.
-func (v *vandal) swap() {
+func (v *randomDamage) swap() {
 	all := slicesx.Filter(v.paths(), func(p string) bool { return v.zk.Data(p) != "" })
 	if len(all) < 2 {
 		return
@@ -139,7 +139,7 @@ func (v *vandal) swap() {
 }
 
 // cut separates a broker from ZooKeeper, from clients, or from another broker, which may be the controller.
-func (v *vandal) cut() {
+func (v *randomDamage) cut() {
 	id := choose(v, brokerIDs...)
 	switch peer := choose(v, brokerIDs...); {
 	case peer != id:
@@ -154,13 +154,13 @@ func (v *vandal) cut() {
 	}
 }
 
-func (v *vandal) separate(id, peer kafka.BrokerID) {
+func (v *randomDamage) separate(id, peer kafka.BrokerID) {
 	v.tell("cut broker %d from broker %d", id, peer)
 	_, err := v.hosts[id].process.Fault(v.t.Context(), brokers.FaultRequest{Broker: id, Op: "cut", Peer: &peer})
 	v.must(err)
 }
 
-func (v *vandal) mend() {
+func (v *randomDamage) mend() {
 	v.silent.Store(0)
 	for _, id := range v.live() {
 		v.hosts[id].withoutZooKeeper.Store(false)
