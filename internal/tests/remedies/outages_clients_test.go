@@ -85,7 +85,7 @@ func (s *site) commitOffset() error {
 
 // forfeited returns the expected records that are on no disk, or that a working leader lacks: its followers will truncate them.
 func (s *site) forfeited() []*record {
-	d := (&custody{trial: s.trial}).readDisks()
+	d := (&audit{trial: s.trial}).readDisks()
 	leaders := map[kafka.TopicPartition]kafka.BrokerID{}
 	for tp := range d {
 		if _, err := s.consumeAt(s.leaderOf(tp), tp); err == nil {
@@ -102,7 +102,7 @@ func (s *site) forfeited() []*record {
 
 // writeOff gives up what the faults have destroyed, and what a leader had overwritten before it went down. It returns their number.
 func (s *site) writeOff() (count int) {
-	d, all, forfeited := (&custody{trial: s.trial}).readDisks(), s.expected(), s.forfeited()
+	d, all, forfeited := (&audit{trial: s.trial}).readDisks(), s.expected(), s.forfeited()
 	for _, r := range all {
 		r.holders = d.holders(r)
 		if slices.Contains(forfeited, r) || d.overwritten(r, all) {

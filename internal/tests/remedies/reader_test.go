@@ -18,7 +18,7 @@ import (
 // which machines can be started, but believes that they have their records until a step says to look.
 type reader struct {
 	*trial
-	custody    *custody
+	audit      *audit
 	hasRecords map[replica]bool // where the reader has looked
 	steps      int
 	// defaultText has the reader follow that text in its order, and --all only when it says so.
@@ -71,12 +71,12 @@ func (o *reader) followSteps(steps []report.Finding) (acted, sentToAll bool) {
 				return acted, true
 			}
 			o.tell("%s: if %q: %s", k.Name, k.condition, k.words)
-			o.custody.before(k)
+			o.audit.before(k)
 			goOn := o.take(k)
 			if slices.ContainsFunc(k.Actions, func(a report.Action) bool { return a.Kind != report.Read }) {
-				o.custody.after(k)
+				o.audit.after(k)
 				acted, o.steps = true, o.steps+1
-				o.custody.writeOn()
+				o.audit.writeOn()
 			}
 			if !goOn || k.Rerun {
 				return acted, false

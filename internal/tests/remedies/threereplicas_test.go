@@ -48,7 +48,7 @@ func loseOneOfThree(t *testing.T, lost rune, started string) *trial {
 	return s.trial
 }
 
-// wantLastCopiesSaved checks the next step if a working leader lacks records. Custody counts those as lost already.
+// wantLastCopiesSaved checks the next step if a working leader lacks records. The audit counts those as lost already.
 func (c *trial) wantLastCopiesSaved() {
 	next := coursesOf(c.todo(c.diagnose())[0])[0]
 	for _, r := range c.expected() {

@@ -15,8 +15,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// custody answers for the acknowledged records while a reader follows doctor.
-type custody struct {
+// audit keeps track of the acknowledged records while a reader follows doctor.
+type audit struct {
 	*trial
 	// The partitions of which a step has said that it gives up records, when no log had them all.
 	divided map[kafka.TopicPartition]bool
@@ -30,7 +30,7 @@ type tally struct{ seeds, cured, whole, steps, acknowledged, lostBefore, setAsid
 // disks has the logs that are left, by partition and broker.
 type disks map[kafka.TopicPartition]map[kafka.BrokerID][]byte
 
-func (c *custody) readDisks() disks {
+func (c *audit) readDisks() disks {
 	d := disks{}
 	for _, r := range c.expected() {
 		if tp := r.TopicPartition; d[tp] == nil {
@@ -50,7 +50,7 @@ func (d disks) holders(r *record) ids {
 
 // lost returns the records that were expected, but are on no disk that is left. It adds those that a working leader
 // has overruled: they are only on stopped replicas, which truncate them when they return.
-func (c *custody) lost(d disks, led func(kafka.TopicPartition) bool) []*record {
+func (c *audit) lost(d disks, led func(kafka.TopicPartition) bool) []*record {
 	return slicesx.Filter(c.expected(), func(r *record) bool {
 		holders := d.holders(r)
 		if len(holders) == 0 || slices.ContainsFunc(holders, c.up) {
@@ -63,17 +63,17 @@ func (c *custody) lost(d disks, led func(kafka.TopicPartition) bool) []*record {
 }
 
 // leaders returns the brokers that serve a partition.
-func (c *custody) leaders(tp kafka.TopicPartition) ids {
+func (c *audit) leaders(tp kafka.TopicPartition) ids {
 	return slicesx.Filter(c.live(), func(id kafka.BrokerID) bool {
 		_, err := c.consumeAt(id, tp)
 		return err == nil
 	})
 }
 
-func (c *custody) served(tp kafka.TopicPartition) bool { return c.leaders(tp) != nil }
+func (c *audit) served(tp kafka.TopicPartition) bool { return c.leaders(tp) != nil }
 
 // followed leaves out the leaders that ZooKeeper has locked out, since no controller makes a replica follow those.
-func (c *custody) followed(tp kafka.TopicPartition) bool {
+func (c *audit) followed(tp kafka.TopicPartition) bool {
 	return slices.ContainsFunc(c.leaders(tp), c.registered)
 }
 
@@ -85,7 +85,7 @@ func (d disks) overwritten(r *record, all []*record) bool {
 }
 
 // writeOn lets the clients write between two steps. What a leader lacked from the start, they overwrite whatever the advice is.
-func (c *custody) writeOn() {
+func (c *audit) writeOn() {
 	c.produceAll()
 	if c.overruled == nil {
 		return
@@ -101,7 +101,7 @@ func (c *custody) writeOn() {
 
 // open leaves out what was lost before doctor was asked. That includes a record whose place a later one has taken:
 // consumers have lost it, and a replica that returns to such a leader looks like any other.
-func (c *custody) open() {
+func (c *audit) open() {
 	d, all := c.readDisks(), c.expected()
 	for _, r := range c.lost(d, c.served) {
 		r.givenUp = true
@@ -123,7 +123,7 @@ func (c *custody) open() {
 // before notes where a step gives up records and has no choice, because no log has them all.
 //
 // A saved copy counts only for a folder that is no replica. Otherwise every step could pass by asking for one.
-func (c *custody) before(k course) {
+func (c *audit) before(k course) {
 	if k.GivesUp == nil && k.First == nil {
 		return
 	}
@@ -153,7 +153,7 @@ func (c *custody) before(k course) {
 	}
 }
 
-func (c *custody) after(k course) {
+func (c *audit) after(k course) {
 	for _, r := range c.lost(c.readDisks(), c.followed) {
 		if !c.divided[r.TopicPartition] {
 			how := "without a word"
@@ -264,15 +264,15 @@ func followDefaultText(c *trial, sum *tally) { (&reader{trial: c, defaultText: t
 
 func (o *reader) followToEnd(sum *tally) {
 	c := o.trial
-	o.custody, o.hasRecords = &custody{trial: c, divided: map[kafka.TopicPartition]bool{}, tally: sum}, map[replica]bool{}
+	o.audit, o.hasRecords = &audit{trial: c, divided: map[kafka.TopicPartition]bool{}, tally: sum}, map[replica]bool{}
 	time.Sleep(time.Minute) // what the faults do by themselves is over
-	o.custody.open()
+	o.audit.open()
 	edited := c.editedStates()
 	r, answered := o.consult()
 	for plans := 0; answered && plans < maxPlans && o.followPlan(r); plans++ {
 		r, answered = o.consult()
 	}
-	o.custody.after(course{alternative{Finding: report.Finding{Name: "the last step"}}, new(report.Course)})
+	o.audit.after(course{alternative{Finding: report.Finding{Name: "the last step"}}, new(report.Course)})
 	sum.seeds, sum.steps, sum.acknowledged = sum.seeds+1, sum.steps+o.steps, sum.acknowledged+len(c.records)
 	if answered && !slices.ContainsFunc(r.Findings, func(f report.Finding) bool { return f.Severity == report.Error }) {
 		sum.cured++
