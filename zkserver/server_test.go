@@ -110,7 +110,7 @@ func TestExpiryInTicksOfAManualClock(t *testing.T) {
 	}
 }
 
-func TestTestsHands(t *testing.T) {
+func TestDisconnectPauseAndExpire(t *testing.T) {
 	clock := NewManualClock()
 	s := serverFor(t, Options{Clock: clock, TickTime: time.Second})
 	a, b := dial(t, s, 4*time.Second), dial(t, s, 20*time.Second)

@@ -139,7 +139,7 @@ func TestSessionFaults(t *testing.T) {
 	}
 }
 
-// With the clock in the test's hand sessions expire when it says so.
+// With a manual clock, sessions expire only when the test advances it.
 func TestManualClock(t *testing.T) {
 	z := zktest.StartZooKeeper(t, zktest.ManualClock())
 	conn, _ := connect(t, z, 10*time.Second, z.DialTimeout)

@@ -195,7 +195,7 @@ func (o *onCall) act(k course, failed ids) {
 		case a.Kind == report.Probe:
 			o.askBrokers(a.Brokers)
 		case !a.Command:
-			o.useHands(k, a, failed)
+			o.actManually(k, a, failed)
 		case o.typeIn(commands[0], o.dir) != 0 && !expectsExitCode.MatchString(k.words):
 			o.fail(failedCommand, "%s: %.200s", k.Name, commands[0])
 		}
@@ -227,8 +227,8 @@ func (o *onCall) askBrokers(named ids) {
 	}
 }
 
-// useHands does an action that has no command.
-func (o *onCall) useHands(k course, a report.Action, failed ids) {
+// actManually does an action that has no command.
+func (o *onCall) actManually(k course, a report.Action, failed ids) {
 	known := slicesx.Filter(a.Brokers, func(id kafka.BrokerID) bool { return o.hosts[id] != nil })
 	switch a.Kind {
 	case report.StopBroker:

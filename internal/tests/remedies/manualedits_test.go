@@ -11,49 +11,50 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// hand is a scene in which chance decides what somebody does without doctor's advice. Unlike a trouble, it is written
+// randomScene is a scene in which chance decides what somebody does without doctor's advice. Unlike a trouble, it is written
 // for no rule, and tells the operator nothing.
-type hand struct {
+type randomScene struct {
 	scene
 	rng *rand.Rand
 }
 
 func oneOf[T any](rng *rand.Rand, from ...T) T { return from[rng.Intn(len(from))] }
 
-type handiwork struct {
+// randomChange is a manual edit of znodes, or a failure of brokers or disks.
+type randomChange struct {
 	name string
-	do   func(hand)
+	do   func(randomScene)
 }
 
 var (
-	edits = []handiwork{
-		{"a field of a state is edited", hand.editStateField},
-		{"a field of an assignment is edited", hand.editAssignmentField},
-		{"a deletion is called off", hand.callOffDeletion},
-		{"a reassignment is called off", hand.callOffReassignment},
-		{"znodes are put back", hand.putBackZnodes},
-		{"ZooKeeper is restored", hand.restoreZooKeeper},
+	edits = []randomChange{
+		{"a field of a state is edited", randomScene.editStateField},
+		{"a field of an assignment is edited", randomScene.editAssignmentField},
+		{"a deletion is called off", randomScene.callOffDeletion},
+		{"a reassignment is called off", randomScene.callOffReassignment},
+		{"znodes are put back", randomScene.putBackZnodes},
+		{"ZooKeeper is restored", randomScene.restoreZooKeeper},
 	}
-	outages = []handiwork{
-		{"brokers stop", hand.stopSome},
-		{"a disk is lost", hand.loseDisk},
+	outages = []randomChange{
+		{"brokers stop", randomScene.stopSome},
+		{"a disk is lost", randomScene.loseDisk},
 	}
 )
 
 // trouble fixes the chances, so that the seed of a trial decides them.
-func (w handiwork) trouble(rng *rand.Rand) trouble {
+func (w randomChange) trouble(rng *rand.Rand) trouble {
 	seed := rng.Int63()
 	return trouble{name: w.name, replicas: oneOf(rng, "ab", "abc", "ab,ca", "abc,bca"),
-		cause: func(s scene) { w.do(hand{s, rand.New(rand.NewSource(seed))}) }}
+		cause: func(s scene) { w.do(randomScene{s, rand.New(rand.NewSource(seed))}) }}
 }
 
 // letters returns some of the scene's brokers, in any order.
-func (h hand) letters(least, most int) string {
+func (h randomScene) letters(least, most int) string {
 	return string(slicesx.Map(h.rng.Perm(4)[:least+h.rng.Intn(most-least+1)], func(i int) rune { return rune('a' + i) }))
 }
 
 // stopSome leaves the logs with different lengths.
-func (h hand) stopSome() {
+func (h randomScene) stopSome() {
 	stopped := h.letters(1, 3)
 	h.down(stopped)
 	h.start(slicesx.Filter(h.ids(stopped), func(kafka.BrokerID) bool { return h.rng.Intn(3) == 0 })...)
@@ -61,7 +62,7 @@ func (h hand) stopSome() {
 }
 
 // loseDisk empties the disks of a stopped broker, of which the operator knows nothing.
-func (h hand) loseDisk() {
+func (h randomScene) loseDisk() {
 	stopped := h.letters(1, 3)
 	h.down(stopped)
 	last := rune(stopped[len(stopped)-1])
@@ -81,7 +82,7 @@ func (h hand) loseDisk() {
 	}
 }
 
-func (h hand) editStateField() {
+func (h randomScene) editStateField() {
 	h.editState(func(l *kafka.Leadership) {
 		switch h.rng.Intn(6) {
 		case 0:
@@ -98,7 +99,7 @@ func (h hand) editStateField() {
 	})
 }
 
-func (h hand) editAssignmentField() {
+func (h randomScene) editAssignmentField() {
 	h.editTopic(func(t *zkpaths.Topic) {
 		a := &t.Partitions[0].ReplicaAssignment
 		*oneOf(h.rng, &a.Replicas, &a.Replicas, &a.Adding, &a.Removing) = h.ids(h.letters(1, 3))
@@ -106,7 +107,7 @@ func (h hand) editAssignmentField() {
 }
 
 // callOffDeletion removes the marker while the deletion waits for a replica that is down.
-func (h hand) callOffDeletion() {
+func (h randomScene) callOffDeletion() {
 	h.down(oneOf(h.rng, "a", "b", "c", "ab", "cb"))
 	h.put(zkpaths.DeleteTopicPath(h.topic), "")
 	time.Sleep(5 * time.Second)
@@ -114,7 +115,7 @@ func (h hand) callOffDeletion() {
 }
 
 // callOffReassignment removes the request while a new replica is down, and may write the old list back.
-func (h hand) callOffReassignment() {
+func (h randomScene) callOffReassignment() {
 	before := h.assignment(h.first())
 	h.down("d")
 	h.ask(oneOf(h.rng, "d", "ad", "dc", "dx"), "")
@@ -126,7 +127,7 @@ func (h hand) callOffReassignment() {
 }
 
 // goOn changes leaders, ISRs or replicas, so that a backup is out of date.
-func (h hand) goOn() {
+func (h randomScene) goOn() {
 	if h.rng.Intn(3) == 0 {
 		h.ask(h.letters(1, 2), "")
 		h.produceAll()
@@ -135,7 +136,7 @@ func (h hand) goOn() {
 }
 
 // putBackZnodes writes old payloads into the running ZooKeeper: one state, or all of a topic.
-func (h hand) putBackZnodes() {
+func (h randomScene) putBackZnodes() {
 	paths := h.zk.Paths(oneOf(h.rng, h.statePath(), h.path()))
 	payloads := slicesx.Map(paths, h.zk.Data)
 	h.goOn()
@@ -146,14 +147,14 @@ func (h hand) putBackZnodes() {
 	}
 }
 
-func (h hand) restoreZooKeeper() {
+func (h randomScene) restoreZooKeeper() {
 	restore := h.backUpZooKeeper()
 	h.goOn()
 	restore(h.rng.Intn(2) == 0)
 }
 
 // failPower ends all brokers at once, so that the ISRs stay as they are. One may lose its disks.
-func (h hand) failPower() {
+func (h randomScene) failPower() {
 	for _, id := range h.live() {
 		h.fault(id, "crash")
 	}
@@ -172,10 +173,10 @@ func randomFaults(rng *rand.Rand) (circumstances, []role) {
 	how.lost &= rng.Intn(16)
 	how.probe = rng.Intn(3) > 0
 	roles = roles[:rng.Intn(3)]
-	work := []handiwork{oneOf(rng, slices.Concat(edits, outages)...), oneOf(rng, outages...), oneOf(rng, edits...)}[:1+rng.Intn(3)]
+	work := []randomChange{oneOf(rng, slices.Concat(edits, outages)...), oneOf(rng, outages...), oneOf(rng, edits...)}[:1+rng.Intn(3)]
 	// The other troubles need a broker that runs, and those with a hung controller come last.
 	if rng.Intn(6) == 0 && !slices.ContainsFunc(roles, func(r role) bool { return r.hung }) {
-		work = append(work, handiwork{"the power fails", hand.failPower})
+		work = append(work, randomChange{"the power fails", randomScene.failPower})
 	}
 	for _, w := range work {
 		how.durable = how.durable || w.name == "ZooKeeper is restored"
