@@ -35,12 +35,12 @@ type locked struct {
 	*broker
 	authorizer     *authorizer.Authorizer
 	controller     *endpoint.Endpoint
-	doors          map[string]door // "broker" and "controller"
+	ports          map[string]servedPort // "broker" and "controller"
 	orders, secret topic
 	users          int
 }
 
-type door struct {
+type servedPort struct {
 	addr  string
 	table []wire.APIVersion
 }
@@ -80,7 +80,7 @@ func (noOverrides) AlterTopic(context.Context, string, func(map[string]string) (
 }
 
 func newLocked(t *testing.T, allowIfNoACL bool) *locked {
-	l := &locked{broker: start(t, brokerOptions{id: 1}), doors: map[string]door{}}
+	l := &locked{broker: start(t, brokerOptions{id: 1}), ports: map[string]servedPort{}}
 	l.authorizer = authorizer.New(authorizer.Options{Policy: acls.Policy{SuperUsers: []string{"User:admin"}, AllowIfNoACL: allowIfNoACL}, Store: l.store})
 	self := kafka.Broker{ID: controllerID, Endpoints: l.asBroker().Endpoints}
 	loop := &simulatedLoop{t: t, world: must(sim.NewWorld(1, controller.Options{Self: &self, Version: kafka.V3_9IV0, DeleteTopics: true}))}
@@ -93,13 +93,13 @@ func newLocked(t *testing.T, allowIfNoACL bool) *locked {
 		Producers: brokerport.NewProducerIDs(func(context.Context) (zkpaths.ProducerBlock, error) { return zkpaths.ProducerBlock{End: 999}, nil })})
 	t.Cleanup(e.Close)
 	l.controller = e
-	l.doors["controller"] = openDoor(t, e, e.Table())
-	l.doors["broker"] = l.brokerDoor(t, brokerport.Options{Controller: e})
-	created := l.doors["controller"].as(t, "admin").ask(sample(kmsg.CreateTopics, 7, "orders", "secret")).(*kmsg.CreateTopicsResponse)
+	l.ports["controller"] = servePort(t, e, e.Table())
+	l.ports["broker"] = l.serveBrokerPort(t, brokerport.Options{Controller: e})
+	created := l.ports["controller"].as(t, "admin").ask(sample(kmsg.CreateTopics, 7, "orders", "secret")).(*kmsg.CreateTopicsResponse)
 	l.orders, l.secret = topic{"orders", created.Topics[0].TopicID, 1}, topic{"secret", created.Topics[1].TopicID, 1}
 	l.registered(t)
 	l.lead(t, l.orders, l.secret, topic{kafka.OffsetsTopic, kafka.TopicID{15: 7}, 1})
-	admin := l.doors["broker"].as(t, "admin")
+	admin := l.ports["broker"].as(t, "admin")
 	for deadline := time.Now().Add(time.Minute); len(errorCodes(admin.ask(sample(kmsg.OffsetFetch, 7, "orders")))) > 0; {
 		if time.Now().After(deadline) {
 			t.Fatal("the group coordinator does not start")
@@ -108,18 +108,18 @@ func newLocked(t *testing.T, allowIfNoACL bool) *locked {
 	return l
 }
 
-func (l *locked) brokerDoor(t *testing.T, o brokerport.Options) door {
+func (l *locked) serveBrokerPort(t *testing.T, o brokerport.Options) servedPort {
 	if o.Store == nil {
 		o.Store = l.store
 	}
 	o.Node, o.Authorizer, o.TopicID = l.Node, l.authorizer, func() kafka.TopicID { return kafka.TopicID{9} }
 	port := must(brokerport.New(o))
 	t.Cleanup(port.Close)
-	return openDoor(t, port.Listener(listener), port.Table())
+	return servePort(t, port.Listener(listener), port.Table())
 }
 
-// openDoor serves h. The sender of an Envelope is anonymous.
-func openDoor(t *testing.T, h wire.Handler, table []wire.APIVersion) door {
+// servePort serves h. The sender of an Envelope is anonymous.
+func servePort(t *testing.T, h wire.Handler, table []wire.APIVersion) servedPort {
 	var last atomic.Value
 	s := wire.Serve(must(net.Listen("tcp", "127.0.0.1:0")), wire.HandlerFunc(func(ctx context.Context, r *wire.Request) {
 		if kmsg.Key(r.Key) == kmsg.ControlledShutdown && r.Version == 0 { // its header has no client id
@@ -132,7 +132,7 @@ func openDoor(t *testing.T, h wire.Handler, table []wire.APIVersion) door {
 		h.Handle(ctx, r)
 	}), wire.ServerOptions{Table: table, OpenEnvelopes: true, EnvelopePrincipals: true})
 	t.Cleanup(s.Close)
-	return door{s.Addr().String(), table}
+	return servedPort{s.Addr().String(), table}
 }
 
 // grant creates ACLs of the form "[!]OPERATION TYPE [NAME [HOST]]". "!" denies, and a name
@@ -168,7 +168,7 @@ type caller struct {
 	t *testing.T
 }
 
-func (d door) as(t *testing.T, user string) caller {
+func (d servedPort) as(t *testing.T, user string) caller {
 	conn := must(wire.Dial(t.Context(), d.addr, wire.DialOptions{ClientID: user}))
 	t.Cleanup(func() { conn.Close() })
 	return caller{conn, t}

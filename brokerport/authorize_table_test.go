@@ -87,8 +87,8 @@ func TestEveryServedRequestIsAuthorized(t *testing.T) {
 		}
 		return users[key]
 	}
-	for name, door := range l.doors {
-		for _, api := range door.table {
+	for name, port := range l.ports {
+		for _, api := range port.table {
 			rights, ok := needs[kmsg.Key(api.Key)]
 			if !ok {
 				t.Errorf("the %s serves %s: add it to needs and to the table in internal/admin/access", name, kmsg.NameForKey(api.Key))
@@ -107,7 +107,7 @@ func TestEveryServedRequestIsAuthorized(t *testing.T) {
 			t.Run(name+"/"+kmsg.NameForKey(api.Key), func(t *testing.T) {
 				for rights, user := range users {
 					if want, ok := denials[user]; ok {
-						l.play(door.as(t, user), api, rights, want)
+						l.play(port.as(t, user), api, rights, want)
 					}
 				}
 			})

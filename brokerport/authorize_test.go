@@ -25,19 +25,19 @@ import (
 
 // run runs a subtest at the broker's port, as a new user with the given rights.
 func (l *locked) run(t *testing.T, name string, rights []string, f func(caller)) {
-	t.Run(name, func(t *testing.T) { f(l.doors["broker"].as(t, l.user(t, rights...))) })
+	t.Run(name, func(t *testing.T) { f(l.ports["broker"].as(t, l.user(t, rights...))) })
 }
 
 // runAtBoth is like run for each port.
 func (l *locked) runAtBoth(t *testing.T, name string, rights []string, f func(caller)) {
-	for port, door := range l.doors {
-		t.Run(name+"/"+port, func(t *testing.T) { f(door.as(t, l.user(t, rights...))) })
+	for where, port := range l.ports {
+		t.Run(name+"/"+where, func(t *testing.T) { f(port.as(t, l.user(t, rights...))) })
 	}
 }
 
 func TestWithoutACLs(t *testing.T) {
 	l := newLocked(t, false)
-	l.doors["broker"].as(t, "admin").expect(sample(kmsg.OffsetCommit, 8, "orders"), "orders")
+	l.ports["broker"].as(t, "admin").expect(sample(kmsg.OffsetCommit, 8, "orders"), "orders")
 	l.runAtBoth(t, "L-058", nil, func(c caller) {
 		for _, version := range []int16{0, 12} {
 			c.expect(sample(kmsg.Metadata, version), "")
@@ -50,7 +50,7 @@ func TestWithoutACLs(t *testing.T) {
 		c.expect(sample(kmsg.CreateTopics, 7, "new"), "new 29 Authorization failed.", "ErrorMessage")
 		c.expect(sample(kmsg.DeleteTopics, 5, "orders"), "orders 29")
 		c.expect(sample(kmsg.CreatePartitions, 3, "orders"), "orders 29 The topic authorization is failed.", "ErrorMessage")
-		l.doors["controller"].as(c.t, "admin").expect(sample(kmsg.Metadata, 12), "orders secret")
+		l.ports["controller"].as(c.t, "admin").expect(sample(kmsg.Metadata, 12), "orders secret")
 	})
 	l.runAtBoth(t, "L-060", nil, func(c caller) {
 		c.expect(with(sample(kmsg.DescribeConfigs, 4, "orders", "1"), func(r *kmsg.DescribeConfigsRequest) {
@@ -107,7 +107,7 @@ func TestSomeRights(t *testing.T) {
 	t.Run("L-070", func(t *testing.T) {
 		l.grant(t, "User:x", "Write Topic orders localhost")
 		l.grant(t, "Group:x", "Write Topic orders")
-		l.doors["broker"].as(t, "x").expect(produce("orders"), "orders 29")
+		l.ports["broker"].as(t, "x").expect(produce("orders"), "orders 29")
 	})
 	for right, want := range map[string]string{"All Topic *": "29", "ClusterAction Cluster": "3"} {
 		l.run(t, "L-078/"+right, []string{right}, func(c caller) {
@@ -134,7 +134,7 @@ func TestSomeRights(t *testing.T) {
 func TestAllowEveryone(t *testing.T) {
 	l := newLocked(t, true)
 	t.Run("L-073", func(t *testing.T) {
-		c := l.doors["broker"].as(t, "")
+		c := l.ports["broker"].as(t, "")
 		c.expect(sample(kmsg.Produce, 9, "orders"), "orders")
 		c.expect(&kmsg.DescribeClusterRequest{IncludeClusterAuthorizedOperations: true}, "8096", "ClusterAuthorizedOperations")
 	})
@@ -143,7 +143,7 @@ func TestAllowEveryone(t *testing.T) {
 }
 
 func TestL080NoAuthorizer(t *testing.T) {
-	c := door{addr: start(t, brokerOptions{id: 1}).addr()}.as(t, "")
+	c := servedPort{addr: start(t, brokerOptions{id: 1}).addr()}.as(t, "")
 	for key, end := range map[kmsg.Key]string{kmsg.DescribeACLs: " on the broker", kmsg.CreateACLs: ".", kmsg.DeleteACLs: "."} {
 		c.expect(sample(key, 3), "54 No Authorizer is configured"+end, "ErrorMessage")
 	}
@@ -182,7 +182,7 @@ func TestForbiddenRowsHaveNoEffect(t *testing.T) {
 			}
 		})
 	}
-	l.doors["broker"].as(t, "admin").expect(sample(kmsg.ListOffsets, 7, "orders", "secret"), "orders 4 secret 0", "Offset")
+	l.ports["broker"].as(t, "admin").expect(sample(kmsg.ListOffsets, 7, "orders", "secret"), "orders 4 secret 0", "Offset")
 
 	byID := &kmsg.DeleteTopicsRequest{Version: 6, TimeoutMillis: 60000, Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: l.orders.id}, {TopicID: l.secret.id}}}
 	l.runAtBoth(t, "no deletion by id", []string{"Describe Topic orders"}, func(c caller) { c.expect(byID, "orders 29 29") })
@@ -190,7 +190,7 @@ func TestForbiddenRowsHaveNoEffect(t *testing.T) {
 	l.run(t, "creation", []string{"Create Topic a...", "DescribeConfigs Topic a1"}, func(c caller) {
 		c.expect(sample(kmsg.CreateTopics, 7, "b", "a1", "a2"), "a1 0 1 a2 29 -1 b 29 29 -1", "ConfigErrorCode", "NumPartitions")
 	})
-	l.doors["controller"].as(t, "admin").expect(sample(kmsg.Metadata, 12), "a1 a2 secret")
+	l.ports["controller"].as(t, "admin").expect(sample(kmsg.Metadata, 12), "a1 a2 secret")
 }
 
 func TestAutomaticCreationNeedsCreate(t *testing.T) {
@@ -203,7 +203,7 @@ func TestAutomaticCreationNeedsCreate(t *testing.T) {
 	l.runAtBoth(t, "on the cluster", []string{"Describe Topic c", "Create Cluster"}, func(c caller) {
 		c.expect(sample(kmsg.Metadata, 3, "c", "d"), "5 c 29 d")
 	})
-	l.doors["controller"].as(t, "admin").expect(sample(kmsg.Metadata, 12), "a c orders secret")
+	l.ports["controller"].as(t, "admin").expect(sample(kmsg.Metadata, 12), "a c orders secret")
 	if created := must(adminzk.Children(t.Context(), l.store, zkpaths.BrokerTopics)); len(created) != 2 {
 		t.Errorf("the broker created %v, want a and c", created)
 	}
@@ -211,7 +211,7 @@ func TestAutomaticCreationNeedsCreate(t *testing.T) {
 
 func TestFetchSessionIsAuthorizedOnEveryRequest(t *testing.T) {
 	l := newLocked(t, false)
-	d := l.doors["broker"]
+	d := l.ports["broker"]
 	d.as(t, "admin").expect(sample(kmsg.Produce, 9, "orders"), "orders")
 	for version, name := range map[int16]string{12: "orders ", 17: ""} {
 		user := l.user(t, "Read Topic orders")
@@ -232,9 +232,9 @@ func TestGroupsHideTopics(t *testing.T) {
 	l := newLocked(t, false)
 	for _, group := range []string{"g", "h"} {
 		commit := with(sample(kmsg.OffsetCommit, 8, "orders", "secret"), func(r *kmsg.OffsetCommitRequest) { r.Group = group })
-		l.doors["broker"].as(t, "admin").expect(commit, "orders secret")
+		l.ports["broker"].as(t, "admin").expect(commit, "orders secret")
 	}
-	c := l.doors["broker"].as(t, l.user(t, "Read Group g", "Read Topic orders"))
+	c := l.ports["broker"].as(t, l.user(t, "Read Group g", "Read Topic orders"))
 	c.expect(sample(kmsg.OffsetFetch, 0, "secret"), "secret -1 29", "Offset")
 	for version, group := range map[int16]string{7: "", 9: "g "} {
 		c.expect(sample(kmsg.OffsetFetch, version), group+"orders 0", "Offset")
@@ -252,7 +252,7 @@ func TestGroupsHideTopics(t *testing.T) {
 
 func TestBrokerThatIsNotTheController(t *testing.T) {
 	l := newLocked(t, false)
-	c := l.brokerDoor(t, brokerport.Options{}).as(t, "alice")
+	c := l.serveBrokerPort(t, brokerport.Options{}).as(t, "alice")
 	for _, key := range []kmsg.Key{kmsg.CreateTopics, kmsg.DeleteTopics, kmsg.CreatePartitions} {
 		c.expect(sample(key, 1, "orders"), "orders 41")
 	}
@@ -311,7 +311,7 @@ func relayOnlyWhatIsAllowed(t *testing.T) {
 			e := endpoint.Mount(endpoint.Options{ID: controllerID, Listener: listener, Loop: describingLoop{l.broker, standby},
 				Authorizer: l.authorizer, Configs: noOverrides{}, AutoTopic: auto, Relay: &endpoint.Relay{}})
 			t.Cleanup(e.Close)
-			c := openDoor(t, e, e.Table()).as(t, user)
+			c := servePort(t, e, e.Table()).as(t, user)
 			c.expect(sample(kmsg.Metadata, 1, "secret", "other", "ok", "orders"), "5 ok orders "+missing+" other 29 secret")
 			c.expect(&kmsg.MetadataRequest{Version: 10, IncludeTopicAuthorizedOperations: true, IncludeClusterAuthorizedOperations: true}, "orders 1280 256", "AuthorizedOperations")
 			c.expect(sample(kmsg.DescribeConfigs, 4, "secret", "orders"), "orders 29 secret")
@@ -339,7 +339,7 @@ func TestKRaftControllerLearnsThePrincipal(t *testing.T) {
 	l.grant(t, "User:alice", "All Topic new", "Alter Cluster")
 	l.Post(brokers.MigrationChanged{Enabled: true, Epoch: 1})
 	l.control(t, &control.UpdateMetadataRequest{Header: control.Header{ControllerID: 3000, ControllerEpoch: 2, BrokerEpoch: 1, KRaft: true}})
-	d := l.brokerDoor(t, brokerport.Options{Quorum: quorum})
+	d := l.serveBrokerPort(t, brokerport.Options{Quorum: quorum})
 	d.as(t, "").expect(wire.EnvelopeAs("User:admin", sample(kmsg.CreateTopics, 7, "new"), "", nil), "31")
 	for _, key := range []kmsg.Key{kmsg.CreateTopics, kmsg.CreateACLs, kmsg.Metadata} {
 		_, _ = d.as(t, "alice").try(sample(key, 1, "new"))

@@ -22,7 +22,7 @@ const injected = kafka.NotEnoughReplicasAfterAppend
 // faulted is the broker of a locked rig with a set of faults.
 type faulted struct {
 	*locked
-	door
+	servedPort
 	requestfault.Set
 }
 
@@ -30,7 +30,7 @@ func newFaulted(t *testing.T) *faulted {
 	f := &faulted{locked: newLocked(t, true)}
 	o := brokerport.Options{Controller: f.controller}
 	private.Open(&o.Private).Faults = &f.Set
-	f.door = f.brokerDoor(t, o)
+	f.servedPort = f.serveBrokerPort(t, o)
 	return f
 }
 

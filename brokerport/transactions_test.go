@@ -13,7 +13,7 @@ import (
 func TestTransactionsAreAuthorized(t *testing.T) {
 	l := newLocked(t, false)
 	l.lead(t, topic{kafka.TransactionTopic, kafka.TopicID{15: 8}, 1})
-	admin := l.doors["broker"].as(t, "admin")
+	admin := l.ports["broker"].as(t, "admin")
 	producer := &kmsg.InitProducerIDResponse{ErrorCode: -1}
 	for deadline := time.Now().Add(time.Minute); producer.ErrorCode != 0; {
 		if time.Now().After(deadline) {

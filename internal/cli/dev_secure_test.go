@@ -169,7 +169,7 @@ func TestDevSecureRestarts(t *testing.T) {
 	}
 	d.tool("dev --secure "+data+" -- true", 4, "") // must leave the files alone
 	d.tool(asAlice, 0, "old")
-	d.tryDoor("older znodes", d.zooKeeper, useZnodes, []doorAttempt{{"alice", d.presenting(d.certificate("alice.pem")), doorShut}})
+	d.tryPort("older znodes", d.zooKeeper, useZnodes, []portAttempt{{"alice", d.presenting(d.certificate("alice.pem")), portRejects}})
 	d.ask(&kmsg.DeleteACLsRequest{Filters: []kmsg.DeleteACLsRequestFilter{{ResourceType: kmsg.ACLResourceTypeTopic,
 		ResourcePatternType: kmsg.ACLResourcePatternTypeAny, Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny}}})
 	d.check(d.stop())

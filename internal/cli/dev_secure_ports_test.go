@@ -31,13 +31,13 @@ import (
 
 // The outcomes of an attempt to use a port.
 const (
-	doorShut   = "not authenticated"
-	doorDenied = "not authorized"
-	doorOpen   = "served"
+	portRejects = "not authenticated"
+	portDenies  = "not authorized"
+	portServes  = "served"
 )
 
-// doorAttempt is a client's credentials and their expected outcome.
-type doorAttempt struct {
+// portAttempt is a client's credentials and their expected outcome.
+type portAttempt struct {
 	name string
 	wire.ClientSecurity
 	want string
@@ -64,7 +64,7 @@ func (d *secureDev) certificate(file string) tls.Certificate {
 }
 
 // certificateAttempts returns the attempts at a port that serves CN=name. others is the outcome for other users.
-func (d *secureDev) certificateAttempts(name, others string) []doorAttempt {
+func (d *secureDev) certificateAttempts(name, others string) []portAttempt {
 	issue := func(issuer tls.Certificate, name string, valid time.Duration, options ...certs.Option) tls.Certificate {
 		c, err := certs.Issue(issuer, name, time.Now().Add(valid), options...)
 		d.check(err)
@@ -73,21 +73,21 @@ func (d *secureDev) certificateAttempts(name, others string) []doorAttempt {
 	own, alice := d.certificate("ca-key.pem"), d.certificate("alice.pem")
 	foreign := issue(tls.Certificate{}, own.Leaf.Subject.CommonName, time.Hour, certs.Authority)
 	right := issue(own, name, time.Hour)
-	return []doorAttempt{
-		{"no TLS", wire.ClientSecurity{}, doorShut},
-		{"no certificate", wire.ClientSecurity{TLS: d.trusting()}, doorShut},
-		{"wrong key", d.presenting(tls.Certificate{Certificate: right.Certificate, PrivateKey: alice.PrivateKey}), doorShut},
-		{"expired", d.presenting(issue(own, name, -time.Hour)), doorShut},
-		{"foreign", d.presenting(issue(foreign, name, time.Hour)), doorShut},
-		{"signed by a user", d.presenting(issue(alice, name, time.Hour)), doorShut},
+	return []portAttempt{
+		{"no TLS", wire.ClientSecurity{}, portRejects},
+		{"no certificate", wire.ClientSecurity{TLS: d.trusting()}, portRejects},
+		{"wrong key", d.presenting(tls.Certificate{Certificate: right.Certificate, PrivateKey: alice.PrivateKey}), portRejects},
+		{"expired", d.presenting(issue(own, name, -time.Hour)), portRejects},
+		{"foreign", d.presenting(issue(foreign, name, time.Hour)), portRejects},
+		{"signed by a user", d.presenting(issue(alice, name, time.Hour)), portRejects},
 		{"no rights", d.presenting(d.certificate("nobody.pem")), others},
 		{"other rights", d.presenting(alice), others},
-		{"right", d.presenting(right), doorOpen},
+		{"right", d.presenting(right), portServes},
 	}
 }
 
 // loginAttempts returns the attempts at a SASL listener. config is nil for SASL_PLAINTEXT.
-func (d *secureDev) loginAttempts(config *tls.Config) []doorAttempt {
+func (d *secureDev) loginAttempts(config *tls.Config) []portAttempt {
 	own, err := devsecurity.New(devsecurity.Options{Dir: d.dir})
 	d.check(err)
 	foreign, err := devsecurity.New(devsecurity.Options{})
@@ -100,12 +100,12 @@ func (d *secureDev) loginAttempts(config *tls.Config) []doorAttempt {
 		return with(sasl.TokenLogin(map[string]string{
 			"unsecuredLoginStringClaim_sub": user, "unsecuredLoginStringClaim_password": password, "unsecuredLoginLifetimeSeconds": seconds}))
 	}
-	all := []doorAttempt{
-		{"no TLS and no login", wire.ClientSecurity{}, doorShut},
-		{"certificate but no login", d.presenting(d.certificate("admin.pem")), doorShut},
-		{"token without password", with(sasl.TokenLogin(map[string]string{"unsecuredLoginStringClaim_sub": "admin"})), doorShut},
-		{"token of the nodes", token("CN=kafka", "", "3600"), doorShut},
-		{"expired token", token("admin", own.Password("admin"), "-60"), doorShut},
+	all := []portAttempt{
+		{"no TLS and no login", wire.ClientSecurity{}, portRejects},
+		{"certificate but no login", d.presenting(d.certificate("admin.pem")), portRejects},
+		{"token without password", with(sasl.TokenLogin(map[string]string{"unsecuredLoginStringClaim_sub": "admin"})), portRejects},
+		{"token of the nodes", token("CN=kafka", "", "3600"), portRejects},
+		{"expired token", token("admin", own.Password("admin"), "-60"), portRejects},
 	}
 	for _, mechanism := range []string{sasl.Plain, sasl.SCRAMSHA256, sasl.SCRAMSHA512, sasl.OAuthBearer} {
 		as := func(user, password string) wire.ClientSecurity {
@@ -115,29 +115,29 @@ func (d *secureDev) loginAttempts(config *tls.Config) []doorAttempt {
 			return with(sasl.PasswordLogin(mechanism, user, password))
 		}
 		all = append(all,
-			doorAttempt{mechanism + " wrong", as("admin", own.Password("alice")), doorShut},
-			doorAttempt{mechanism + " foreign", as("admin", foreign.Password("admin")), doorShut},
-			doorAttempt{mechanism + " other rights", as("alice", own.Password("alice")), doorDenied},
-			doorAttempt{mechanism + " right", as("admin", own.Password("admin")), doorOpen})
+			portAttempt{mechanism + " wrong", as("admin", own.Password("alice")), portRejects},
+			portAttempt{mechanism + " foreign", as("admin", foreign.Password("admin")), portRejects},
+			portAttempt{mechanism + " other rights", as("alice", own.Password("alice")), portDenies},
+			portAttempt{mechanism + " right", as("admin", own.Password("admin")), portServes})
 	}
 	return all
 }
 
-// doorUse uses a port. Its error says why the outcome is not doorOpen.
-type doorUse func(ctx context.Context, address string, s wire.ClientSecurity) error
+// portUse uses a port. Its error says why the outcome is not portServes.
+type portUse func(ctx context.Context, address string, s wire.ClientSecurity) error
 
-var errDoorDenied = errors.New(doorDenied)
+var errNotAuthorized = errors.New(portDenies)
 
-func (d *secureDev) tryDoor(name, address string, use doorUse, attempts []doorAttempt) {
+func (d *secureDev) tryPort(name, address string, use portUse, attempts []portAttempt) {
 	for _, a := range attempts {
 		d.Run(name+"/"+a.name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			got, err := doorShut, use(ctx, address, a.ClientSecurity)
+			got, err := portRejects, use(ctx, address, a.ClientSecurity)
 			if err == nil {
-				got = doorOpen
-			} else if errors.Is(err, errDoorDenied) {
-				got = doorDenied
+				got = portServes
+			} else if errors.Is(err, errNotAuthorized) {
+				got = portDenies
 			}
 			if got != a.want || ctx.Err() != nil {
 				t.Errorf("%s (%v), want %s", got, err, a.want)
@@ -155,13 +155,13 @@ func useKafka(ctx context.Context, address string, s wire.ClientSecurity) error 
 	defer conn.Close()
 	resp, err := conn.Request(ctx, &kmsg.ListPartitionReassignmentsRequest{TimeoutMillis: 60_000})
 	if err == nil && kafka.ErrorCode(resp.(*kmsg.ListPartitionReassignmentsResponse).ErrorCode) == kafka.ClusterAuthorizationFailed {
-		return errDoorDenied
+		return errNotAuthorized
 	}
 	return err
 }
 
 // useAdminRoute returns a use of "METHOD PATH".
-func useAdminRoute(route string) doorUse {
+func useAdminRoute(route string) portUse {
 	return func(ctx context.Context, address string, s wire.ClientSecurity) error {
 		method, path, _ := strings.Cut(route, " ")
 		req, err := http.NewRequestWithContext(ctx, method, "http://"+address+path, strings.NewReader(`{"broker":1,"op":"status"}`))
@@ -171,7 +171,7 @@ func useAdminRoute(route string) doorUse {
 		resp, err := adminclient.Transport{TLS: s.TLS}.RoundTrip(req)
 		switch {
 		case err != nil && strings.Contains(err.Error(), "on the cluster"):
-			return errDoorDenied
+			return errNotAuthorized
 		case err != nil:
 			return err
 		}
@@ -195,7 +195,7 @@ func useZnodes(ctx context.Context, address string, s wire.ClientSecurity) error
 	if readErr == nil && read[0].Code == zkpaths.OK || setErr == nil && set[0].Code == zkpaths.OK {
 		return nil
 	}
-	return errDoorDenied
+	return errNotAuthorized
 }
 
 func useFourLetterWord(ctx context.Context, address string, s wire.ClientSecurity) error {
@@ -220,24 +220,24 @@ func useFourLetterWord(ctx context.Context, address string, s wire.ClientSecurit
 
 // Every port of dev --secure is tried with no, wrong, expired and foreign credentials, with
 // rights for something else, and with the right ones.
-func TestEveryDoor(t *testing.T) {
+func TestEverySecuredPort(t *testing.T) {
 	d := startSecureDev(t, "--log-level=error", "--topic=pay", "--config", testenv.PropertiesFile(t, "connection.failed.authentication.delay.ms=0"))
-	asAdmin := d.certificateAttempts("admin", doorDenied)
-	for listener, attempts := range map[string][]doorAttempt{
+	asAdmin := d.certificateAttempts("admin", portDenies)
+	for listener, attempts := range map[string][]portAttempt{
 		"SASL_SSL": d.loginAttempts(d.trusting()), "SASL_PLAINTEXT": d.loginAttempts(nil),
-		"SSL": asAdmin, "INTERNAL": d.certificateAttempts("kafka", doorDenied),
+		"SSL": asAdmin, "INTERNAL": d.certificateAttempts("kafka", portDenies),
 	} {
 		broker, controller := `^Listener +`+listener+` (\S+)`, `^Listener +`+listener+` .*controller (\S+)\)`
 		if listener == "SASL_SSL" {
 			broker, controller = `^Brokers +(\S+)`, `^Controller +(\S+)`
 		}
-		d.tryDoor("broker/"+listener, d.printed(broker), useKafka, attempts)
-		d.tryDoor("controller/"+listener, d.printed(controller), useKafka, attempts)
+		d.tryPort("broker/"+listener, d.printed(broker), useKafka, attempts)
+		d.tryPort("controller/"+listener, d.printed(controller), useKafka, attempts)
 	}
-	d.tryDoor("ZooKeeper/znodes", d.zooKeeper, useZnodes, d.certificateAttempts("admin", doorShut))
-	d.tryDoor("ZooKeeper/srvr", d.zooKeeper, useFourLetterWord, d.certificateAttempts("admin", doorShut))
+	d.tryPort("ZooKeeper/znodes", d.zooKeeper, useZnodes, d.certificateAttempts("admin", portRejects))
+	d.tryPort("ZooKeeper/srvr", d.zooKeeper, useFourLetterWord, d.certificateAttempts("admin", portRejects))
 	for _, route := range []string{"GET /metrics", "GET /livez", "GET /readyz"} {
-		d.tryDoor("admin/"+route, d.admin, useAdminRoute(route), d.certificateAttempts("admin", doorOpen))
+		d.tryPort("admin/"+route, d.admin, useAdminRoute(route), d.certificateAttempts("admin", portServes))
 	}
 	needs := map[string]kmsg.ACLOperation{"GET " + feed.Path: kmsg.ACLOperationDescribe, "POST /fault": kmsg.ACLOperationAlter,
 		"POST /kraft/migrate": kmsg.ACLOperationAlter, "GET /debug/pprof/": kmsg.ACLOperationAlter, "GET /debug/pprof/cmdline": kmsg.ACLOperationAlter,
@@ -245,18 +245,18 @@ func TestEveryDoor(t *testing.T) {
 		"GET /partition/pay-0": kmsg.ACLOperationAlter, "GET /groups": kmsg.ACLOperationAlter,
 		"GET /api/v1/znodes/config/users": kmsg.ACLOperationAlter, "POST /fixture/faults": kmsg.ACLOperationAlter, "GET /fixture/timeline": kmsg.ACLOperationAlter}
 	for route := range needs {
-		d.tryDoor("admin/"+route, d.admin, useAdminRoute(route), asAdmin)
+		d.tryPort("admin/"+route, d.admin, useAdminRoute(route), asAdmin)
 	}
 	for _, granted := range []kmsg.ACLOperation{kmsg.ACLOperationDescribe, kmsg.ACLOperationAlter} {
 		d.ask(&kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{{
 			ResourceType: kmsg.ACLResourceTypeCluster, ResourceName: "kafka-cluster", ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
 			Principal: "User:nobody", Host: "127.0.0.1", Operation: granted, PermissionType: kmsg.ACLPermissionTypeAllow}}})
 		for route, op := range needs {
-			a := doorAttempt{"granted " + granted.String(), d.presenting(d.certificate("nobody.pem")), doorDenied}
+			a := portAttempt{"granted " + granted.String(), d.presenting(d.certificate("nobody.pem")), portDenies}
 			if granted == op || granted == kmsg.ACLOperationAlter {
-				a.want = doorOpen
+				a.want = portServes
 			}
-			d.tryDoor("admin/"+route, d.admin, useAdminRoute(route), []doorAttempt{a})
+			d.tryPort("admin/"+route, d.admin, useAdminRoute(route), []portAttempt{a})
 		}
 	}
 }
