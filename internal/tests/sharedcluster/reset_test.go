@@ -24,12 +24,12 @@ func TestResetLeavesANewCluster(t *testing.T) {
 				options = append(options, zktest.Secure())
 			}
 			fresh := start(t, options...)
-			want := fresh.portrait()
+			want := fresh.observeState()
 			check(t, fresh.Close())
 			p := player{start(t, options...), rand.New(rand.NewPCG(seed, 0))}
 			for range 2 { // the second time on a cluster that has been reset
 				p.useAndReset()
-				if d := cmp.Diff(want, p.portrait()); d != "" {
+				if d := cmp.Diff(want, p.observeState()); d != "" {
 					t.Fatalf("(-new +reset):\n%s", d)
 				}
 			}
@@ -41,7 +41,7 @@ func TestResetLeavesANewCluster(t *testing.T) {
 func TestResetUndoesEveryKindOfWork(t *testing.T) {
 	inBubble(t, "secured", func(t *testing.T) {
 		p := player{start(t, zktest.InMemory(), zktest.Secure()), rand.New(rand.NewPCG(0, 0))}
-		want := p.portrait()
+		want := p.observeState()
 		check(t, p.Reset(t.Context()))
 		clients, endClients := context.WithCancel(t.Context())
 		for _, a := range p.work(clients) {
@@ -49,7 +49,7 @@ func TestResetUndoesEveryKindOfWork(t *testing.T) {
 		}
 		endClients()
 		check(t, p.Reset(t.Context()))
-		if d := cmp.Diff(want, p.portrait()); d != "" {
+		if d := cmp.Diff(want, p.observeState()); d != "" {
 			t.Errorf("(-new +reset):\n%s", d)
 		}
 	})

@@ -14,12 +14,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// portrait has the answers to all that a client or a test can ask, without ids and epochs.
-type portrait map[string]any
+// observedState has the answers to all that a client or a test can ask, without ids and epochs.
+type observedState map[string]any
 
-// portrait also uses the cluster, to show where new topics go and whether old limits are in force.
-func (s site) portrait() portrait {
-	t, ctx, p := s.t, s.t.Context(), portrait{}
+// observeState also uses the cluster, to show where new topics go and whether old limits are in force.
+func (s site) observeState() observedState {
+	t, ctx, p := s.t, s.t.Context(), observedState{}
 	faults, err := s.Faults(ctx)
 	check(t, err)
 	losses, err := s.LostRecords(ctx)
@@ -46,7 +46,7 @@ func (s site) portrait() portrait {
 	return p
 }
 
-func (s site) askBrokers(p portrait, when string) {
+func (s site) askBrokers(p observedState, when string) {
 	ctx, client := s.t.Context(), s.client()
 	defer client.Close()
 	all, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, client)
