@@ -313,7 +313,8 @@ func brokerConfig(name string, layers []configLayer) kmsg.DescribeConfigsRespons
 	prefix, key := configkeys.Split(name)
 	known, ok := configkeys.OfKafka(key)
 	c := kmsg.NewDescribeConfigsResponseResourceConfig()
-	c.Name, c.ConfigType, c.ReadOnly = name, kmsg.ConfigType(known.Type), prefix != "" || !known.Is(configkeys.Listed|configkeys.Dynamic) && !known.Is(configkeys.Fixed)
+	describedAsWritable := known.Is(configkeys.Listed|configkeys.Dynamic) || known.Is(configkeys.Fixed)
+	c.Name, c.ConfigType, c.ReadOnly = name, kmsg.ConfigType(known.Type), prefix != "" || !describedAsWritable
 	c.IsSensitive = !ok || known.Type == 0 || known.Secret()
 	c.Source, c.IsDefault = kmsg.ConfigSourceDefaultConfig, true
 	c.ConfigSynonyms = synonyms(name, layers)

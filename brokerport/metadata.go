@@ -42,8 +42,12 @@ func (l *Listener) metadata(ctx context.Context, r *wire.Request) error {
 		return endpoint.AnswerMetadata(ctx, req, l.name, func(ctx context.Context, refs []events.TopicRef, all bool) (events.Cluster, error) {
 			c, err := l.cachedCluster(ctx, refs, all)
 			for i := range c.Topics {
+				code, triedToCreate := codes[c.Topics[i].Name]
+				if !triedToCreate {
+					continue
+				}
 				// The controller may have been so fast that the topic is known by now, which it never is in Kafka.
-				if code, ok := codes[c.Topics[i].Name]; ok && (c.Topics[i].Error == kafka.UnknownTopicOrPartition || l.settings.bool(configkeys.Unkind)) {
+				if c.Topics[i].Error == kafka.UnknownTopicOrPartition || l.settings.bool(configkeys.Unkind) {
 					c.Topics[i] = events.TopicDescription{Name: c.Topics[i].Name, Error: code}
 				}
 			}
@@ -57,7 +61,8 @@ const maxCreated = 100
 
 // toCreate returns the requested topics that do not exist and may be created (spec/admin-api.md §8).
 func (l *Listener) toCreate(req *kmsg.MetadataRequest) []string {
-	if l.store == nil || l.node.Options().Logs == nil || req.Version >= 4 && !req.AllowAutoTopicCreation || !l.settings.bool("auto.create.topics.enable") {
+	clientAllows := req.Version < 4 || req.AllowAutoTopicCreation
+	if l.store == nil || l.node.Options().Logs == nil || !clientAllows || !l.settings.bool("auto.create.topics.enable") {
 		return nil
 	}
 	var names []string

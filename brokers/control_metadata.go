@@ -148,7 +148,10 @@ func sameTopic(a, b *TopicMetadata) bool {
 }
 
 func sameState(a, b *control.PartitionState) bool {
-	return a == b || a.TopicPartition == b.TopicPartition && a.TopicID == b.TopicID && a.Leader == b.Leader && a.LeaderEpoch == b.LeaderEpoch &&
+	if a == b {
+		return true
+	}
+	return a.TopicPartition == b.TopicPartition && a.TopicID == b.TopicID && a.Leader == b.Leader && a.LeaderEpoch == b.LeaderEpoch &&
 		a.Recovery == b.Recovery && a.ZKVersion == b.ZKVersion && a.ControllerEpoch == b.ControllerEpoch && a.IsNew == b.IsNew &&
 		slices.Equal(a.ISR, b.ISR) && slices.Equal(a.Replicas, b.Replicas) && slices.Equal(a.Adding, b.Adding) &&
 		slices.Equal(a.Removing, b.Removing) && slices.Equal(a.Offline, b.Offline)

@@ -61,9 +61,13 @@ func (e *Endpoint) passMetadata(ctx context.Context, r *wire.Request) (kmsg.Resp
 	create, elsewhere := req.Version < 4 || req.AllowAutoTopicCreation, false
 	resp, err := AnswerMetadata(ctx, req, e.listener, func(ctx context.Context, refs []events.TopicRef, all bool) (events.Cluster, error) {
 		c, err := e.look(ctx, refs, all)
-		elsewhere = c.Controller != e.id || e.authorizer == nil && (req.IncludeClusterAuthorizedOperations || req.IncludeTopicAuthorizedOperations)
+		asksForOperations := req.IncludeClusterAuthorizedOperations || req.IncludeTopicAuthorizedOperations
+		onlyBrokersKnow := asksForOperations && e.authorizer == nil
+		elsewhere = c.Controller != e.id || onlyBrokersKnow
 		for i, t := range c.Topics {
-			elsewhere = elsewhere || create && !all && i < len(refs) && refs[i].Name != "" && t.Error == kafka.UnknownTopicOrPartition
+			askedByName := !all && i < len(refs) && refs[i].Name != ""
+			mayCreate := create && askedByName && t.Error == kafka.UnknownTopicOrPartition
+			elsewhere = elsewhere || mayCreate
 		}
 		return c, err
 	})

@@ -73,7 +73,12 @@ func (e *Endpoint) createMissing(ctx context.Context, refs []events.TopicRef, to
 	var wanted []events.NewTopic
 	for i := range topics {
 		t, name := &topics[i], refs[i].Name
-		if t.Error != kafka.UnknownTopicOrPartition || name == "" || name == kafka.TransactionTopic && e.internal[name] == nil || missing[name] != nil || len(wanted) == maxCreated {
+		if t.Error != kafka.UnknownTopicOrPartition || name == "" {
+			continue
+		}
+		lacksTemplate := name == kafka.TransactionTopic && e.internal[name] == nil
+		repeated := missing[name] != nil
+		if lacksTemplate || repeated || len(wanted) == maxCreated {
 			continue
 		}
 		missing[name] = t

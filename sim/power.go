@@ -88,9 +88,13 @@ func (c *checker) rightsAtRisk(by *Candidate) *rights {
 // right to lead on its own initiative. A BrokerChange may act on a new registration, which was alive when it was made.
 func (c *checker) keepsRights(by *Candidate, before *rights) {
 	state := by.ctrl.State()
-	if before == nil || by.handling.Kind() == events.BrokerChangeKind && slices.ContainsFunc(state.Brokers(), func(b kafka.Broker) bool {
+	if before == nil {
+		return
+	}
+	newlyRegistered := func(b kafka.Broker) bool {
 		return !slices.ContainsFunc(before.known, func(known kafka.Broker) bool { return known.Epoch == b.Epoch })
-	}) {
+	}
+	if by.handling.Kind() == events.BrokerChangeKind && slices.ContainsFunc(state.Brokers(), newlyRegistered) {
 		return
 	}
 	for _, tp := range slices.SortedFunc(maps.Keys(before.isrs), kafka.TopicPartition.Compare) {

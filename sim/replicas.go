@@ -252,7 +252,9 @@ func (c *checker) answered(id kafka.BrokerID, resp control.Response) {
 // that is to stay.
 func (c *checker) leadsNow(id kafka.BrokerID, p *control.PartitionState) bool {
 	l, known := c.states[p.TopicPartition]
-	return p.Leader == id && (!known || l.Leader == id && l.LeaderEpoch == p.LeaderEpoch) && !c.w.exists(zkpaths.DeleteTopicPath(p.Topic))
+	namedInZooKeeper := l.Leader == id && l.LeaderEpoch == p.LeaderEpoch
+	outdated := known && !namedInZooKeeper
+	return p.Leader == id && !outdated && !c.w.exists(zkpaths.DeleteTopicPath(p.Topic))
 }
 
 func (c *checker) sessionLost(b *Broker) {

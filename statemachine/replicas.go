@@ -93,8 +93,10 @@ func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState, outage bo
 	now := zk.Leadership
 	for i, r := range rs {
 		step := ISRChange{Replica: r, Write: -1}
-		stays := (outage || c.mayHaveLastCopy(r, now.ISR)) && len(now.ISR) > 1 && slices.Contains(p.Assignment.Replicas, r.Broker) && !c.Queued(p.TopicPartition.Topic)
-		if slices.Contains(now.ISR, r.Broker) && (!stays || now.Leader == r.Broker) {
+		worthKeeping := outage || c.mayHaveLastCopy(r, now.ISR)
+		stays := worthKeeping && len(now.ISR) > 1 && !c.beingRemoved(r)
+		changesState := !stays || now.Leader == r.Broker
+		if slices.Contains(now.ISR, r.Broker) && changesState {
 			next := c.WithoutMember(now, r.Broker)
 			if stays {
 				next.ISR = now.ISR
@@ -112,6 +114,11 @@ func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState, outage bo
 		step.Leadership = now
 		plan.Steps = append(plan.Steps, step)
 	}
+}
+
+// beingRemoved reports whether a replica is no longer assigned to its partition, or its topic is queued for deletion.
+func (c *Context) beingRemoved(r Replica) bool {
+	return !slices.Contains(r.Partition.Assignment.Replicas, r.Broker) || c.Queued(r.Partition.TopicPartition.Topic)
 }
 
 // lastAssignedMember reports whether id is the only member of an ISR that is a replica of the partition. Kafka's

@@ -139,7 +139,10 @@ func (l *Log) group(sources []*segment) int {
 	}
 	size, n := sources[0].size, 1
 	for ; n < len(sources); n++ {
-		if size += sources[n].size; size > limit || sources[n].next-sources[0].base > math.MaxInt32 || l.disk == nil && sources[n].run != sources[0].run {
+		size += sources[n].size
+		offsetsOverflow := sources[n].next-sources[0].base > math.MaxInt32
+		otherRunInMemory := l.disk == nil && sources[n].run != sources[0].run
+		if size > limit || offsetsOverflow || otherRunInMemory {
 			break
 		}
 	}
@@ -302,7 +305,10 @@ func (c *compaction) keepUntil(due int64, dated bool) {
 // or the last sequence of its producer, or in the absence of one the producer's epoch.
 func (c *compaction) discard(b Batch) Batch {
 	p := c.l.producers[b.ProducerID()]
-	if b.LastOffset()+1 == c.l.end || p != nil && (p.lastOffset() == b.LastOffset() || p.n == 0 && b.Control() && p.epoch == b.ProducerEpoch()) {
+	hasLogEnd := b.LastOffset()+1 == c.l.end
+	hasLastSequence := p != nil && p.lastOffset() == b.LastOffset()
+	hasOnlyEpoch := p != nil && p.n == 0 && b.Control() && p.epoch == b.ProducerEpoch()
+	if hasLogEnd || hasLastSequence || hasOnlyEpoch {
 		return emptied(b)
 	}
 	return nil

@@ -103,12 +103,15 @@ func ClientsSend(key kmsg.Key) bool {
 
 // matches reports whether f selects a request, or one of its parts.
 func (f *fault) matches(a Arrival) bool {
-	if f.id <= a.After || !f.isFor(kmsg.Key(a.Request.Key())) || !f.ActsOn(a.Broker) || f.ClientID != "" && f.ClientID != a.ClientID {
+	otherClient := f.ClientID != "" && f.ClientID != a.ClientID
+	if f.id <= a.After || !f.isFor(kmsg.Key(a.Request.Key())) || !f.ActsOn(a.Broker) || otherClient {
 		return false
 	}
 	if f.scope.id != "" {
 		groups, transactional := idsOf(a.Request)
-		if f.Group != "" && !slices.Contains(groups, f.Group) || f.TransactionalID != "" && !slices.Contains(transactional, f.TransactionalID) {
+		otherGroup := f.Group != "" && !slices.Contains(groups, f.Group)
+		otherTransactionalID := f.TransactionalID != "" && !slices.Contains(transactional, f.TransactionalID)
+		if otherGroup || otherTransactionalID {
 			return false
 		}
 	}

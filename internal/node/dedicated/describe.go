@@ -53,7 +53,8 @@ func staticSettings(configs []kmsg.DescribeConfigsResponseResourceConfig) map[st
 	for _, c := range configs {
 		value := c.Value
 		for _, s := range c.ConfigSynonyms { // strongest first
-			if s.Name == c.Name && (s.Source == kmsg.ConfigSourceStaticBrokerConfig || s.Source == kmsg.ConfigSourceDefaultConfig) {
+			static := s.Source == kmsg.ConfigSourceStaticBrokerConfig || s.Source == kmsg.ConfigSourceDefaultConfig
+			if s.Name == c.Name && static {
 				value = s.Value
 				break
 			}
