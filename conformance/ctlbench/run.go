@@ -216,7 +216,10 @@ func (r *Rig) checkSinks(tree *Tree, bad func(string, ...any)) {
 		}
 		for q, told := range r.sinks.all[s].told {
 			st := tree.States[q]
-			if (st.Missing && told.Leader != -2) || (!st.Missing && (told.Leader != st.Leader || told.LeaderEpoch != st.LeaderEpoch)) {
+			missedDeletion := st.Missing && told.Leader != -2
+			sameLeadership := told.Leader == st.Leader && told.LeaderEpoch == st.LeaderEpoch
+			outdated := !st.Missing && !sameLeadership
+			if missedDeletion || outdated {
 				if wrong++; wrong == 1 {
 					bad("sink %d believes %s has leader %d epoch %d, the tree says %d %d", s, r.w.path(q), told.Leader, told.LeaderEpoch, st.Leader, st.LeaderEpoch)
 				}
