@@ -419,7 +419,9 @@ func (c *conn) setWatches(h zkwire.RequestHeader, d *zkwire.Decoder) {
 		c.malformed(h)
 		return
 	}
-	whole := r.Data != nil && r.Exist != nil && r.Child != nil && (h.Op == zkwire.OpSetWatches || r.Persistent != nil && r.PersistentRecursive != nil)
+	hasOneShotLists := r.Data != nil && r.Exist != nil && r.Child != nil
+	hasPersistentLists := r.Persistent != nil && r.PersistentRecursive != nil
+	whole := hasOneShotLists && (h.Op == zkwire.OpSetWatches || hasPersistentLists)
 	if !whole { // lists before the null one count
 		dropAfterNull(&r)
 	}

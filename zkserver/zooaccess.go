@@ -46,8 +46,11 @@ const (
 func (s *settings) nearMisses() error {
 	for _, key := range []string{requireSASLKey, enforceKey} {
 		misspelled := func(name, value string) bool {
+			if spelling.Letters(value) == "false" {
+				return false
+			}
 			letters, meant := spelling.Letters(name), spelling.Letters(key)
-			return spelling.Letters(value) != "false" && (strings.HasSuffix(letters, meant) || spelling.Distance(letters, meant) <= spelling.MaxEdits)
+			return strings.HasSuffix(letters, meant) || spelling.Distance(letters, meant) <= spelling.MaxEdits
 		}
 		for _, name := range slices.Sorted(maps.Keys(s.file)) {
 			if spelling.Assigns(s.file[name], key) {
