@@ -60,10 +60,11 @@ With the flag --zookeeper, it asks and then writes them into a path of a running
 			return err
 		}
 		o.SetACL = live.store.SecureACL
-		if !o.Live && out.DataDir == "" && out.Snapshot == "" || out.Snapshot == "-" {
+		noDestination := !o.Live && out.DataDir == "" && out.Snapshot == ""
+		if noDestination || out.Snapshot == "-" {
 			return cmdutil.UsageError("give --data-dir NEW for a ZooKeeper data folder, --save FILE for a snapshot, or the flag --zookeeper HOST:PORT/PATH to write into a running ZooKeeper")
 		}
-		if c := out.Chroot; c != "" && (c[0] != '/' || c != path.Clean(c) || strings.HasPrefix(c+"/", "/zookeeper/") || report.Printable(c) != c) {
+		if c := out.Chroot; c != "" && !validChroot(c) {
 			return cmdutil.UsageError("--chroot %s: give the path at the end of the brokers' zookeeper.connect, such as /kafka", c)
 		}
 		if settings().RestoreRetention && in.backup == "" {
@@ -155,4 +156,10 @@ func printRebuilt(w io.Writer, r *recovery.Result, out recovery.Output, chroot s
 			fmt.Fprint(w, report.Wrap(fmt.Sprintf("  %d. ", i+1), "     ", step))
 		}
 	}
+}
+
+// validChroot reports whether c is a clean, printable, absolute path outside ZooKeeper's own /zookeeper.
+func validChroot(c string) bool {
+	reserved := strings.HasPrefix(c+"/", "/zookeeper/")
+	return path.IsAbs(c) && c == path.Clean(c) && !reserved && report.Printable(c) == c
 }

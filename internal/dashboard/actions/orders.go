@@ -101,5 +101,6 @@ func (w view) whenAcked(acked int64, there bool, format string, args ...any) (st
 
 // committed reports whether exactly these brokers are in sync, and all know their logs to be committed up to end.
 func (w view) committed(end int64, ids ...kafka.BrokerID) bool {
-	return w.inSync(ids...) && !slices.ContainsFunc(ids, func(id kafka.BrokerID) bool { return w.log(id).End != end || w.log(id).HighWatermark != end })
+	notAtEnd := func(id kafka.BrokerID) bool { return w.log(id).End != end || w.log(id).HighWatermark != end }
+	return w.inSync(ids...) && !slices.ContainsFunc(ids, notAtEnd)
 }

@@ -127,7 +127,9 @@ func (l *Line) is(kind string) bool {
 	case "outage":
 		return l.counts[leaderLost]+l.counts[leaderBack] > 0 && !l.beginsDeletion()
 	case "isr":
-		return l.counts[isrShrank]+l.counts[isrGrew] > 0 || l.shrankToo > 0 && !l.beginsDeletion() || l.IsNote() && l.Subject() == kind
+		shrankWithLeaderChange := l.shrankToo > 0 && !l.beginsDeletion()
+		noteOnISR := l.IsNote() && l.Subject() == kind
+		return l.counts[isrShrank]+l.counts[isrGrew] > 0 || shrankWithLeaderChange || noteOnISR
 	case "error":
 		return l.isError()
 	}

@@ -122,9 +122,11 @@ func (s *Summary) count(c *zkmeta.Cluster, t *zkmeta.Topic) {
 		for _, id := range p.Replicas {
 			b := s.add(id)
 			b.Replicas++
-			if p.Leader() == id && !s.down(id) {
+			up := !s.down(id)
+			upAndInSync := up && slices.Contains(p.State.Payload.ISR, id)
+			if p.Leader() == id && up {
 				b.Leads++
-			} else if p.State.Status == zkmeta.Present && !t.Deleting && (s.down(id) || !slices.Contains(p.State.Payload.ISR, id)) {
+			} else if p.State.Status == zkmeta.Present && !t.Deleting && !upAndInSync {
 				b.OutOfSync++
 			}
 		}

@@ -33,5 +33,7 @@ func (c *Cluster) markAsAssigned(zk *zkmeta.Cluster) {
 
 // needsTopics reports whether parts asks for the topics, given the other answers.
 func (c *Cluster) needsTopics(parts Parts) bool {
-	return parts&Topics != 0 || parts&TopicsIfNeeded != 0 && slices.ContainsFunc(c.Brokers, func(b Broker) bool { return !b.AsAssigned })
+	deviates := func(b Broker) bool { return !b.AsAssigned }
+	needed := parts&TopicsIfNeeded != 0 && slices.ContainsFunc(c.Brokers, deviates)
+	return parts&Topics != 0 || needed
 }

@@ -225,16 +225,22 @@ func (s *Scan) validate() error {
 		return errors.New("it lacks one of the fields scan, broker, max_producer_id and replicas")
 	}
 	for _, f := range s.SetAside {
-		if m := setAside.FindStringSubmatch(f.Name); f.Kind != Foreign && (m == nil || f.Topic != m[1] || f.Kind != m[2]) || !s.hasLogDir(f.LogDir) {
+		m := setAside.FindStringSubmatch(f.Name)
+		matchesName := m != nil && f.Topic == m[1] && f.Kind == m[2]
+		validName := f.Kind == Foreign || matchesName
+		if !validName || !s.hasLogDir(f.LogDir) {
 			return fmt.Errorf("its entry for the folder %q is invalid", f.Name)
 		}
 	}
 	seen := make(map[kafka.TopicPartition]bool, len(s.Replicas))
 	for _, r := range s.Replicas {
 		tp := r.TopicPartition()
-		_, badID := kafka.ParseTopicID(r.TopicID)
-		if seen[tp] || kafka.ValidTopicName(r.Topic) != "" || r.Partition < 0 || r.Start < 0 || r.End < r.Start || r.LastEpoch < -1 || r.TopicID != "" && badID != nil ||
-			!s.hasLogDir(r.LogDir) || !slices.IsSortedFunc(r.LastBatches, func(a, b Batch) int { return cmp.Compare(a.Offset, b.Offset) }) {
+		_, idErr := kafka.ParseTopicID(r.TopicID)
+		badID := r.TopicID != "" && idErr != nil
+		badName := kafka.ValidTopicName(r.Topic) != "" || r.Partition < 0
+		badOffsets := r.Start < 0 || r.End < r.Start
+		sorted := slices.IsSortedFunc(r.LastBatches, func(a, b Batch) int { return cmp.Compare(a.Offset, b.Offset) })
+		if seen[tp] || badID || badName || badOffsets || r.LastEpoch < -1 || !s.hasLogDir(r.LogDir) || !sorted {
 			return fmt.Errorf("its entry for %q is incomplete, invalid or repeated", tp)
 		}
 		seen[tp] = true

@@ -33,8 +33,11 @@ func Compare(zk *zkmeta.Cluster, answers *brokermeta.Cluster, now time.Time) Com
 	}
 	c := &comparer{zk: zk, answers: answers, now: max(zk.Mtime, now.UnixMilli()), index: map[key]int{}, gaps: map[gap][]kafka.BrokerID{}, promptISR: promptISR(answers)}
 	for i := range answers.Brokers {
-		switch b := &answers.Brokers[i]; {
-		case zk.Broker(b.ID) == nil && (b.Err != nil || zk.Controller.Status == zkmeta.Present && b.ID == zk.Controller.Payload.Broker):
+		b := &answers.Brokers[i]
+		registered := zk.Broker(b.ID) != nil
+		isController := zk.Controller.Status == zkmeta.Present && b.ID == zk.Controller.Payload.Broker
+		switch {
+		case !registered && (b.Err != nil || isController):
 			// It has left and others still list it, or it is a dedicated controller.
 		case errors.Is(b.Err, brokermeta.ErrOtherCluster):
 			c.add(b.ID, Difference{Kind: ClusterID, About: zkpaths.ClusterID, Says: b.Err.Error()})

@@ -55,5 +55,8 @@ func (c *Contents) LostRecords(ctx context.Context, strict bool) (list LossList,
 
 // beingDeleted reports whether a partition's topic is gone, or its deletion has been asked for.
 func (c *Contents) beingDeleted(tp kafka.TopicPartition) bool {
-	return !c.cluster.Exists(zkpaths.TopicPath(tp.Topic)) || c.cluster.DeletesTopics() && c.cluster.Exists(zkpaths.DeleteTopicPath(tp.Topic))
+	if !c.cluster.Exists(zkpaths.TopicPath(tp.Topic)) {
+		return true
+	}
+	return c.cluster.DeletesTopics() && c.cluster.Exists(zkpaths.DeleteTopicPath(tp.Topic))
 }

@@ -119,7 +119,8 @@ func sides(replicas []replica) (all []side) {
 		against := doubts(r, replicas)
 		losers := slicesx.Filter(replicas, func(other replica) bool { return against[other] != "" })
 		// A replica that is kept gives up its tail too, and may show that a loser's was replicated.
-		losing := slicesx.Filter(replicas, func(other replica) bool { return against[other] != "" || other != r && compare(r, other).hasTail() })
+		givesUpTail := func(other replica) bool { return other != r && compare(r, other).hasTail() }
+		losing := slicesx.Filter(replicas, func(other replica) bool { return against[other] != "" || givesUpTail(other) })
 		all = append(all, side{slicesx.Filter(replicas, func(other replica) bool { return against[other] == "" }), losers, priceBeside(r, losing),
 			fmt.Sprintf("Beside broker %d, broker %d %s.", r.broker, losers[0].broker, against[losers[0]])})
 	}

@@ -88,7 +88,9 @@ func (c comparison) unproved() bool {
 // equal reports whether the follower is proved to be as complete as the leader.
 func (c comparison) equal() bool {
 	l, f := c.leader, c.follower
-	return l.End == f.End && !c.lacksHead() && !c.lacksCleaned() && (l.isEmpty() && f.isEmpty() || c.contained && l.LastEpoch == f.LastEpoch)
+	bothEmpty := l.isEmpty() && f.isEmpty()
+	sameHistory := c.contained && l.LastEpoch == f.LastEpoch
+	return l.End == f.End && !c.lacksHead() && !c.lacksCleaned() && (bothEmpty || sameHistory)
 }
 
 // lacksHead reports whether the follower lacks the leader's first records. It never fetches them, and if

@@ -99,8 +99,11 @@ func (b *builder) lacksADisk() bool {
 	exposed := false // to the loss of one disk
 	for _, t := range b.topics {
 		_, most := t.replicaCounts()
-		if t.missing() > 0 && (most == 1 && len(t.partitions) > 1 && !b.explainsHoles(t) || isInternal(t.name)) && len(t.leftOut) == 0 {
-			return true
+		if t.missing() > 0 && len(t.leftOut) == 0 {
+			unexplainedHoles := most == 1 && len(t.partitions) > 1 && !b.explainsHoles(t)
+			if unexplainedHoles || isInternal(t.name) {
+				return true
+			}
 		}
 		exposed = exposed || most == 1 || t.missing() > 0
 		for id := range t.perBroker {

@@ -57,7 +57,8 @@ func (r replica) maxEpoch() int32 {
 
 // knowsEpoch reports whether r has an epoch, or may have deleted it with its first records.
 func (r replica) knowsEpoch(epoch int32) bool {
-	return r.Start > 0 && epoch < r.Epochs[0].Epoch || slices.ContainsFunc(r.Epochs, func(e logscan.Epoch) bool { return e.Epoch == epoch })
+	mayBeDeleted := r.Start > 0 && epoch < r.Epochs[0].Epoch
+	return mayBeDeleted || slices.ContainsFunc(r.Epochs, func(e logscan.Epoch) bool { return e.Epoch == epoch })
 }
 
 // commonEnd returns the offset up to which the epochs say that two replicas have the same records.

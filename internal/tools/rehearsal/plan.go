@@ -29,7 +29,9 @@ func (r *rehearsal) checkInProgress(c Reassign) {
 	}
 	for _, t := range r.cluster.Topics {
 		for _, p := range t.Partitions {
-			if tp := (kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}); p.Reassigning() && (planned[tp] || !r.opts.ByZnode) {
+			tp := kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}
+			wouldConflict := planned[tp] || !r.opts.ByZnode
+			if p.Reassigning() && wouldConflict {
 				r.fail("reassignment-in-progress", tp.String(), "another reassignment is in progress", "wait for it, or give --additional")
 			}
 		}

@@ -172,7 +172,9 @@ func (r *Restore) await(ctx context.Context, p *plan, results []clusteradmin.Res
 			codes, err := r.atEpochs(ctx, v.address, asDebugger, epochs)
 			for n, part := range p.partitions {
 				code := codes[int32(n)]
-				if slices.Contains(part.replicas, id) && (err != nil || code != kafka.NoError && code != kafka.FencedLeaderEpoch) {
+				reachedEpoch := code == kafka.NoError || code == kafka.FencedLeaderEpoch
+				confirmed := err == nil && reachedEpoch
+				if slices.Contains(part.replicas, id) && !confirmed {
 					now[n] = id
 				}
 			}

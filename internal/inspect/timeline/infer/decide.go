@@ -97,9 +97,10 @@ func (c *Cluster) infer(tp kafka.TopicPartition, p *partition, d *controller.Dec
 	moving := listed || p.Reassigning() || p.reassigned.Zxid > p.written.Zxid
 	move = cmp.Or(move, Trigger{Event: events.AlterReassignments{}.Name(), Text: "a reassignment was requested", At: p.reassigned})
 	elected := d.After.Leader != d.Before.Leader
+	targetKnown := !listed || p.Reassigning() // before 2.4, only the request has the target
 	switch {
 	case len(target) == 0:
-	case len(gone) > 0 && slices.Contains(target, gone[0]) && (!listed || p.Reassigning()): // before 2.4, only the request has the target
+	case len(gone) > 0 && slices.Contains(target, gone[0]) && targetKnown:
 		text := fmt.Sprintf("broker %d was still registered, so it probably asked for a controlled shutdown", gone[0])
 		if c.brokers[gone[0]].hasFailedDir() {
 			text += ", unless the replica is in its failed log directory"

@@ -71,7 +71,11 @@ func (a *advisor) next() *Step {
 			Run: report.Command("kraft", "configs", "--server-properties", "BROKERS", "--controllers", "ID@HOST:PORT", "--metadata-dir", "DIR", "--out-dir", "migration")})
 	}
 	for _, b := range a.Brokers {
-		if dir := a.o.Configs; dir != nil && b.Mode != readiness.KRaftMode && (dir.File(configs.BrokersMigrating, b.ID) == nil || dir.File(configs.BrokersKRaft, b.ID) == nil) {
+		dir := a.o.Configs
+		if dir == nil || b.Mode == readiness.KRaftMode {
+			continue
+		}
+		if dir.File(configs.BrokersMigrating, b.ID) == nil || dir.File(configs.BrokersKRaft, b.ID) == nil {
 			return step(Repair, "%s lacks files of broker %d; run kraft configs again, with the files of all brokers", dir.Path, b.ID)
 		}
 	}

@@ -94,7 +94,11 @@ func (l *look) setForAll(s MovedSetting) bool {
 	stored := inforce.Settings{Cluster: l.c}
 	forAll := stored.Of(nil, kafka.NoLeader, s.Key)
 	differs := func(b zkmeta.Broker) bool { return !strings.EqualFold(stored.Of(nil, b.ID, s.Key).Text, forAll.Text) }
-	return forAll.From == setting.Cluster && (s.effect == forValidation || s.Key == keyUnclean && !slices.ContainsFunc(l.c.Brokers, differs))
+	if forAll.From != setting.Cluster {
+		return false
+	}
+	uncleanAlikeOnAll := s.Key == keyUnclean && !slices.ContainsFunc(l.c.Brokers, differs)
+	return s.effect == forValidation || uncleanAlikeOnAll
 }
 
 func (s MovedSetting) describe(value, ifSecret string) string {

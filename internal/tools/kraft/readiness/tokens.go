@@ -18,7 +18,8 @@ func findTokenKey(l *look) {
 	}
 	brokers := l.brokerFiles(key, oldKey)
 	wrong := where(l.files(Controller, key, oldKey), func(f *File) bool {
-		return secret(f) == "" || slices.ContainsFunc(brokers, func(b *File) bool { return secret(b) != "" && secret(b) != secret(f) })
+		hasOtherSecret := func(b *File) bool { return secret(b) != "" && secret(b) != secret(f) }
+		return secret(f) == "" || slices.ContainsFunc(brokers, hasOtherSecret)
 	})
 	if len(wrong) > 0 {
 		l.add(zkpaths.DelegationTokens, "it has %s, but the brokers' %s is not in %s; the controllers fail on tokens that are copied, and create no usable ones",
