@@ -7,7 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// The constants of every release from 0.9.0 on. Kafka has no keys for them (spec/broker.md §6.1).
+// Every Kafka release from 0.9.0 on has these values, and no configuration key changes them (spec/broker.md §6.1).
 const (
 	DefaultCheckPeriod = 2500 * time.Millisecond
 	DefaultLinger      = 5 * time.Second
@@ -21,9 +21,9 @@ const DefaultMaxPayload = 512 << 10
 // Options configures a Propagator. A zero field selects its default.
 type Options struct {
 	CheckPeriod time.Duration // how often the owner calls Check
-	Linger      time.Duration // a change must be older than this, unless MaxDelay has passed
+	Linger      time.Duration // the newest change must be older than this, unless MaxDelay has passed
 	MaxDelay    time.Duration // time since the last announcement after which Linger is ignored
-	MaxPayload  int           // bytes of one announcement; one partition always fits
+	MaxPayload  int           // limits the bytes of one announcement, which always has at least one partition
 }
 
 func (o Options) withDefaults() Options {
@@ -46,9 +46,9 @@ func (o Options) withDefaults() Options {
 // NewPropagator. It is not safe for concurrent use.
 type Propagator struct {
 	opts            Options
-	changes         map[kafka.TopicPartition]uint64 // changeSet; the value is the count of the last Record
-	recorded        uint64
-	offered         uint64 // recorded, when Check last answered yes
+	changes         map[kafka.TopicPartition]uint64 // the partitions to announce, each with the number of its last Record call
+	recorded        uint64                          // the number of Record calls so far
+	offered         uint64                          // the value of recorded when Check last returned batches; 0 after Failed
 	lastChange      time.Time
 	lastPropagation time.Time
 
@@ -72,7 +72,7 @@ func NewPropagator(opts Options, now time.Time) *Propagator {
 	return p
 }
 
-// CheckPeriod returns how often to call Check, starting at construction.
+// CheckPeriod returns how often to call Check, counted from the creation of the Propagator.
 func (p *Propagator) CheckPeriod() time.Duration { return p.opts.CheckPeriod }
 
 // Record notes that the ISR of tp was written.
@@ -115,7 +115,7 @@ const (
 	ByMaxDelay Rule = "max-delay"
 )
 
-// ReleasedBy returns the rule that releases what Check offers. If both hold, it is the one whose time
+// ReleasedBy returns the rule that made Check return its batches. If both rules hold, it returns the one whose time
 // ran out first, so the answer does not depend on when the check ran.
 func (p *Propagator) ReleasedBy() Rule {
 	if p.lastPropagation.Add(p.opts.MaxDelay).Before(p.lastChange.Add(p.opts.Linger)) {
@@ -124,10 +124,9 @@ func (p *Propagator) ReleasedBy() Rule {
 	return ByLinger
 }
 
-// Sent reports that the znode of one batch was created. A partition that was
-// recorded again since Check stays: the controller may have read its state in
-// between. The time of the last announcement moves when all that Check offered
-// has been sent. checkedAt is the time that was given to Check.
+// Sent records that the znode of one batch was created. A partition that has changed again since Check stays
+// pending, because the controller may have read its state before that change. Once all batches of that Check are
+// sent, MaxDelay runs from checkedAt, which must be the time that was given to Check.
 func (p *Propagator) Sent(batch []kafka.TopicPartition, checkedAt time.Time) {
 	for _, tp := range batch {
 		if at, ok := p.changes[tp]; ok && at <= p.offered {
@@ -142,8 +141,8 @@ func (p *Propagator) Sent(batch []kafka.TopicPartition, checkedAt time.Time) {
 	p.lastPropagation = checkedAt
 }
 
-// Failed reports that a znode could not be created. Set and times stay as they
-// are (spec/broker.md §6.5), so the next Check offers the rest again.
+// Failed records that a znode could not be created. The unsent partitions stay pending, and neither the linger nor
+// the max delay restarts, so Check returns them again (spec/broker.md §6.5).
 func (p *Propagator) Failed() { p.offered = 0 }
 
 // frame is an upper bound for the JSON around an announcement's entries.
@@ -164,7 +163,7 @@ func divide(tps []kafka.TopicPartition, limit int) [][]kafka.TopicPartition {
 	return append(batches, tps[start:])
 }
 
-// entrySize bounds {"topic":"t","partition":0}, and its comma, from above.
+// entrySize returns an upper bound for the length of {"topic":"t","partition":0} and its comma.
 // Legal names need no escapes; any other byte may become \u and four digits.
 func entrySize(tp kafka.TopicPartition) int {
 	n := len(`{"topic":"","partition":-2147483648},`)
