@@ -16,9 +16,9 @@ import (
 type Watch uint8
 
 const (
-	Children  Watch = iota + 1 // getChildren: children come and go
-	Data                       // getData: the content of a node that is there
-	Existence                  // exists: creation, content and deletion; the only one for a missing node
+	Children  Watch = iota + 1 // set by getChildren; fires when a child is created or deleted, or the znode is deleted
+	Data                       // set by getData; fires when the znode is written or deleted
+	Existence                  // set by exists; also fires on creation, and is the only kind that a missing znode can have
 )
 
 // String returns the word that Print uses.
@@ -40,23 +40,29 @@ type Path struct {
 	Watch   Watch
 	On      []zkpaths.NoticeType
 	Event   string // the event's name in Kafka
-	Armed   string // when the watch is set
+	Armed   string // when the controller keeps this watch set ("armed"), in the words that Print shows
 	event   func(path string) (events.Retryable, bool)
 }
 
 var (
-	// Deleting a directory removes its watch, so the handler then watches for its creation.
+	// Deleting a parent znode removes its child watch, so the handler then watches for its creation.
 	children = []zkpaths.NoticeType{zkpaths.NodeChildrenChanged, zkpaths.NodeDeleted, zkpaths.NodeCreated}
 	changed  = []zkpaths.NoticeType{zkpaths.NodeDataChanged}
 	deleted  = []zkpaths.NoticeType{zkpaths.NodeDeleted}
 	appeared = []zkpaths.NoticeType{zkpaths.NodeCreated, zkpaths.NodeDataChanged}
-	// A deletion takes the watch with it. Handled like a creation, the handler
-	// finds nothing and arms the next one (docs/reference/differences.md).
+	// Deleting a znode uses up its watch. So a deletion gets the same event as a creation: the handler finds no
+	// znode, and sets the watch again (docs/reference/differences.md).
 	cameOrWent = []zkpaths.NoticeType{zkpaths.NodeCreated, zkpaths.NodeDeleted}
 )
 
 // Paths lists everything that a controller watches (spec/controller.md §2.4). A notification matches at most one
-// row.
+// row. The Armed field of a row says one of three things:
+//
+//   - "while active": only the active controller watches the path.
+//   - "always, standing by too": a standby, which is a candidate that is not the active controller, also watches it.
+//   - "while the partition moves, below 2.7-IV2": the active controller watches the state znode of a partition that
+//     is being reassigned, if inter.broker.protocol.version is below 2.7-IV2. From that version on, leaders send their
+//     ISR changes to the controller, so it needs no watch to see that the new replicas have caught up.
 var Paths = []Path{
 	row(zkpaths.Controller, Existence, appeared, "always, standing by too", events.ControllerChange{}),
 	row(zkpaths.Controller, Existence, deleted, "always, standing by too", events.Reelect{}),
