@@ -12,7 +12,7 @@ import (
 // Context is the controller's view of the cluster. It is not safe for concurrent use.
 type Context struct {
 	Epoch        int32 // value of /controller_epoch this controller was elected with; 0 when not controller
-	EpochVersion int32 // its znode version: the fence of every write
+	EpochVersion int32 // version of that znode; every write checks it, and so fails after another election
 
 	RecoveryState bool // write and send leader_recovery_state (from 3.2)
 	Deletion      bool // delete.topic.enable
@@ -35,8 +35,8 @@ type Context struct {
 	ineligible map[string]struct{}               // topics whose deletion must wait
 }
 
-// Topic is one topic. A record stays after its topic was removed for as long
-// as some partition or replica state is remembered.
+// Topic is one topic. After RemoveTopic, it stays in the Context, with Known unset, for as long as one of its
+// partitions or replicas still has a state.
 type Topic struct {
 	Name  string
 	ID    kafka.TopicID
@@ -46,8 +46,8 @@ type Topic struct {
 	Damaged   bool
 	ZKVersion int32 // of its znode, as last read or written
 	Czxid     int64 // of its znode; 0 until it has been read
-	// UsedEpochs is the number of leader epochs that brokers have seen of an earlier
-	// topic of this name, whose replicas they still have. New states begin above them.
+	// UsedEpochs is the number of leader epochs that an earlier topic of this name has used, if brokers still have
+	// its replicas. The first leader epoch of a new partition is above those.
 	UsedEpochs int32
 	parts      []*Partition // sorted by number
 }
@@ -62,8 +62,9 @@ type Partition struct {
 	State         PartitionState
 	Topic         *Topic
 	replicas      []replicaEntry
-	// lastLeader led until all brokers failed together, if hasLastLeader is set. Kafka's controller would have failed
-	// too and left it in the state znode, so it comes first in the next election.
+	// If hasLastLeader is set, lastLeader was the leader when the partition went offline, and was kept in an ISR with
+	// other members, as when all brokers fail together. Kafka's controller would have failed with them and left that
+	// leader in the state znode, so the next offline election prefers it.
 	lastLeader    kafka.BrokerID
 	hasLastLeader bool
 }
@@ -80,7 +81,7 @@ func NewContext(recoveryState, deletion bool) *Context {
 	return c
 }
 
-// Reset empties everything but the settings (spec/controller.md §3.5).
+// Reset empties everything but the settings, as a controller does when it resigns (spec/controller.md §3.5).
 func (c *Context) Reset() {
 	c.Epoch, c.EpochVersion = 0, 0
 	c.topics = map[string]*Topic{}
@@ -105,7 +106,8 @@ func (c *Context) SetBroker(b kafka.Broker) {
 	c.brokers[b.ID] = b
 }
 
-// RemoveBroker forgets a registration. The shutting-down mark stays (§7.3).
+// RemoveBroker forgets a registration. It does not clear the mark of SetShuttingDown, which is a separate step in
+// Kafka's handling of a broker failure (spec/controller.md §7.3).
 func (c *Context) RemoveBroker(id kafka.BrokerID) {
 	if _, ok := c.brokers[id]; ok {
 		delete(c.brokers, id)
@@ -152,13 +154,13 @@ func (c *Context) Live(id kafka.BrokerID) bool {
 	return !shutting && c.Registered(id)
 }
 
-// SetShuttingDown marks a broker that asked to leave.
+// SetShuttingDown marks a broker that has asked for a controlled shutdown.
 func (c *Context) SetShuttingDown(id kafka.BrokerID) { c.shutting[id] = struct{}{} }
 
 // ClearShuttingDown undoes SetShuttingDown.
 func (c *Context) ClearShuttingDown(id kafka.BrokerID) { delete(c.shutting, id) }
 
-// ShuttingDown reports whether a broker asked to leave.
+// ShuttingDown reports whether a broker has asked for a controlled shutdown.
 func (c *Context) ShuttingDown(id kafka.BrokerID) bool { _, ok := c.shutting[id]; return ok }
 
 // ShuttingDownIDs returns the brokers that are shutting down, sorted.
@@ -202,13 +204,14 @@ func (c *Context) OnlineOrShutting(p *Partition, id kafka.BrokerID) bool {
 
 func (c *Context) dirOffline(p *Partition, id kafka.BrokerID) bool {
 	failed := len(c.failed) > 0 && c.ReplicaFailed(id, p.TopicPartition)
-	missing := len(c.missing) > 0 && c.folderMissing(p, id) && !c.Queued(p.TopicPartition.Topic) // or the deletion would never end
+	// A missing folder does not count while the topic is queued for deletion, which would wait for the replica forever.
+	missing := len(c.missing) > 0 && c.folderMissing(p, id) && !c.Queued(p.TopicPartition.Topic)
 	return failed || missing
 }
 
 // ---- topics
 
-// AddTopic puts a topic into the list of all topics and returns its record.
+// AddTopic puts a topic into the list of all topics and returns it.
 func (c *Context) AddTopic(name string) *Topic {
 	t := c.topics[name]
 	if t == nil {
@@ -281,8 +284,8 @@ func (c *Context) Topics() []*Topic {
 	return c.sorted
 }
 
-// RemoveTopic takes a topic out of memory. Partition and replica states stay,
-// and so does the ineligible mark (spec/controller.md §7.1 step 3).
+// RemoveTopic takes a topic out of memory, as Kafka does when its znode is gone (spec/controller.md §7.1 step 3).
+// Partition and replica states stay, and so does the mark of SetIneligible.
 func (c *Context) RemoveTopic(name string) {
 	delete(c.queued, name)
 	delete(c.started, name)
@@ -458,7 +461,7 @@ func (c *Context) MovingPartitions() []kafka.TopicPartition {
 	return sortedKeys(c.moving, kafka.TopicPartition.Compare)
 }
 
-// Queued reports whether a topic is queued for deletion; never while deletion is disabled.
+// Queued reports whether a topic is queued for deletion. It is always false while delete.topic.enable is off.
 func (c *Context) Queued(topic string) bool { _, ok := c.queued[topic]; return ok && c.Deletion }
 
 // Queue queues a topic for deletion.
@@ -503,8 +506,8 @@ func (c *Context) LeaderAndISREntry(p *Partition, l kafka.Leadership, isNew bool
 	return s
 }
 
-// MetadataEntry is p as UpdateMetadata carries it, or nil without leadership. A
-// partition whose topic is queued for deletion has leader -2 (spec/controller.md §6.2).
+// MetadataEntry is p as UpdateMetadata carries it, or nil if its leadership is not cached. If its topic is queued for
+// deletion, the leader is -2, which makes brokers forget the partition (spec/controller.md §6.2).
 func (c *Context) MetadataEntry(p *Partition) *control.PartitionState {
 	if !p.HasLeadership {
 		return nil
@@ -526,7 +529,7 @@ func (c *Context) offline(p *Partition) []kafka.BrokerID {
 	return out
 }
 
-// StopEntry is p in a StopReplica request (spec/controller.md §6.2).
+// StopEntry is p as a StopReplica request carries it (spec/controller.md §6.2). With del, the broker deletes its log.
 func (c *Context) StopEntry(p *Partition, del bool) control.StopPartition {
 	s := control.StopPartition{TopicPartition: p.TopicPartition, LeaderEpoch: kafka.NoEpoch, Delete: del}
 	switch {

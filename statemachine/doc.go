@@ -2,9 +2,14 @@
 // partition and replica state machines, and the leader elections.
 //
 // It performs no I/O. The controller reads ZooKeeper, requests a plan, performs the plan's writes, passes their
-// outcomes to Settle and commits the result. Transitions that the tables do not list are refused, every update of
-// a state znode is conditional on the version read, and a leader is always in the ISR.
+// outcomes to Settle and commits the result. Transitions that the tables in states.go do not list are refused, every
+// update of a state znode is conditional on the version read, and a leader is always in the ISR.
 //
-// As in Kafka, RemoveTopic keeps partition and replica states, which prevents creating the topic again
-// (C-038 in testdata/scenarios.md). ForgetTopic drops them too.
+// Begin with states.go, then read partitions.go, elections.go and replicas.go. The words "verified" and "withheld"
+// belong to the optional guard against lost disks, and folders.go explains them. Without the guard,
+// [Context.Verified] is the same as [Context.Online], and [Context.Withheld] is always false.
+//
+// As in Kafka, RemoveTopic keeps the states of a topic's partitions and replicas. A new topic of the same name then
+// gets no leaders, because its partitions cannot enter NewPartition (case C-038 in testdata/scenarios.md).
+// ForgetTopic drops the states too.
 package statemachine

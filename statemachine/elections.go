@@ -12,9 +12,10 @@ type Strategy uint8
 const (
 	// OfflineElection replaces a leader that is not online.
 	OfflineElection Strategy = iota
-	// OfflineUncleanElection is OfflineElection that may leave the ISR whatever the topic's configuration says.
+	// OfflineUncleanElection is like OfflineElection, but may elect a replica outside the ISR even if the topic's
+	// configuration forbids that.
 	OfflineUncleanElection
-	// ReassignElection takes the leadership of a moving partition to its target replicas.
+	// ReassignElection elects one of the target replicas of a partition that is being reassigned.
 	ReassignElection
 	// PreferredElection moves the leadership to the first replica.
 	PreferredElection
@@ -69,8 +70,8 @@ func (c *Context) Elect(p *Partition, zk kafka.Leadership, s Strategy, uncleanAl
 	return e, true
 }
 
-// choose returns the first of the fittest candidates under a strategy. If seen is not nil, it is called for each
-// candidate that is examined.
+// choose returns the candidate with the highest fitness under a strategy; among equals, the first in the assignment.
+// If seen is not nil, it is called for each candidate that is examined.
 func (c *Context) choose(p *Partition, zk kafka.Leadership, s Strategy, seen func(kafka.BrokerID, fitness)) (kafka.BrokerID, fitness) {
 	afterOutage := p.hasLastLeader && zk.Leader == kafka.NoLeader && s == OfflineElection
 	if afterOutage && slices.Contains(p.Assignment.Replicas, p.lastLeader) && c.fitness(p, p.lastLeader, zk.ISR) == liveInSync {
@@ -114,7 +115,7 @@ const (
 	liveOutOfSync
 	unverifiedInSync // it cannot be elected yet, but prevents an unclean election
 	liveInSync
-	ledLast // live and in sync, and see Partition.lastLeader
+	ledLast // live, in sync, and Partition.lastLeader; only Why sees this value
 )
 
 func (c *Context) fitness(p *Partition, id kafka.BrokerID, isr []kafka.BrokerID) fitness {
@@ -134,7 +135,7 @@ func (c *Context) fitness(p *Partition, id kafka.BrokerID, isr []kafka.BrokerID)
 	case slices.Contains(isr, id):
 		return liveInSync
 	case slices.Contains(p.Assignment.Adding, id) && slices.Contains(p.Assignment.Removing, id):
-		return abandoned // it is about to be deleted, or has been
+		return abandoned // its addition was canceled, so its log is about to be deleted, or has been
 	}
 	return liveOutOfSync
 }

@@ -6,12 +6,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// A controller that guards against lost disks (controller/internal/lostdisks) knows two more things about replicas. Without
-// the guard, nothing is marked and nothing here has an effect.
+// A broker that returns with an empty disk is still in its ISRs, and its followers would erase their records if it
+// were elected. A controller that guards against that (controller/internal/lostdisks) asks brokers which partition
+// folders they have, and sets two kinds of marks. Without the guard, nothing is marked.
 //
 //   - A replica without a folder is offline, like one in a failed log directory.
 //   - A broker is unverified until it has said which folders it has. It keeps its leaderships and its places in ISRs,
 //     but is not elected.
+//
+// A replica with either mark is withheld: it gets no LeaderAndIsr. An online replica with neither mark is verified.
 
 // SetUnverified records whether a broker has yet to say which folders it has. The mark outlasts its registration.
 func (c *Context) SetUnverified(id kafka.BrokerID, unverified bool) {
@@ -48,7 +51,8 @@ func (c *Context) folderMissing(p *Partition, id kafka.BrokerID) bool {
 	return ok
 }
 
-// Withheld reports whether a replica has no folder, or may have none. It must get no LeaderAndIsr, which would create one.
+// Withheld reports whether a replica has no folder, or its broker is unverified. Such a replica must get no
+// LeaderAndIsr, because the broker would create an empty folder for it.
 func (c *Context) Withheld(p *Partition, id kafka.BrokerID) bool {
 	return c.Unverified(id) || c.folderMissing(p, id)
 }

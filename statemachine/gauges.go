@@ -2,18 +2,18 @@ package statemachine
 
 import "slices"
 
-// Gauges are the counts of spec/controller.md §8.2.
+// Gauges are the counts behind the controller's metrics. spec/controller.md §8.2 has Kafka's JMX names.
 type Gauges struct {
 	ActiveBrokers               int // registered, shutting down included
 	Topics, Partitions          int // all topics; partitions with leadership
 	OfflinePartitions           int // in OfflinePartition, of topics that are not queued for deletion
 	PreferredReplicaImbalance   int
 	TopicsToDelete              int
-	ReplicasToDelete            int // of queued topics, not yet deleted
+	ReplicasToDelete            int // of topics that are queued for deletion, and not yet deleted
 	TopicsIneligibleToDelete    int
 	ReplicasIneligibleToDelete  int
 	Reassigning                 int // partitions being reassigned
-	UnderReplicated, Leaderless int // ISR smaller than the replica list; no live leader
+	UnderReplicated, Leaderless int // ISR smaller than the replica list without adding replicas; no online leader
 }
 
 // Gauges computes the gauges by visiting all partitions.

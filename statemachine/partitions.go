@@ -49,7 +49,7 @@ type PartitionChange struct {
 	Unclean    bool
 }
 
-// PartitionResult is a settled plan.
+// PartitionResult is what a PartitionPlan has achieved, given the outcomes of its writes.
 type PartitionResult struct {
 	Done     []PartitionChange
 	Retry    []*Partition // version conflict: read and choose again
@@ -59,8 +59,8 @@ type PartitionResult struct {
 // PartitionPlan moves partitions to a state. Perform Writes in order and pass their outcomes to Settle.
 type PartitionPlan struct {
 	Writes []zkpaths.Write
-	state  []int // for open[i]: index of the write that decides
-	open   []PartitionChange
+	state  []int             // for open[i], the index in Writes of the write to its state znode
+	open   []PartitionChange // changes that are done only if their write succeeds
 	PartitionResult
 }
 
@@ -84,7 +84,7 @@ func (c *Context) PlanPartitions(ps []*Partition, to PartitionState, s Strategy,
 	plan.reserve(len(zk), len(zk))
 	var initial []PartitionChange
 	for i, p := range ps {
-		left := len(ps) - i // lists grow once, to what they can come to
+		left := len(ps) - i // the most that a list can still gain, so that it is allocated once
 		work, legal := partitionStep(p.State, to)
 		if !legal {
 			plan.fail(p, to, fmt.Errorf("%w: the transition is not legal", ErrStateChange))
@@ -108,7 +108,8 @@ func (c *Context) PlanPartitions(ps []*Partition, to PartitionState, s Strategy,
 	return plan
 }
 
-// firstLeader is the initial leadership (spec/controller.md §4.4).
+// firstLeader gives a new partition its first leader and ISR, or returns false if no replica can lead
+// (spec/controller.md §4.4).
 func (c *Context) firstLeader(change PartitionChange) (PartitionChange, bool) {
 	live := c.firstISR(change)
 	if len(live) == 0 {
@@ -122,8 +123,8 @@ func (c *Context) firstLeader(change PartitionChange) (PartitionChange, bool) {
 	return change, true
 }
 
-// createStates plans the nodes in Kafka's order: all topics', all partitions',
-// all states' (spec/controller.md §1.6).
+// createStates plans the znodes of new partitions in Kafka's order: first each topic's "partitions" znode, then the
+// znode of each partition, then each state znode (spec/controller.md §1.6).
 func (p *PartitionPlan) createStates(changes []PartitionChange) {
 	if len(changes) == 0 {
 		return
@@ -235,8 +236,10 @@ func (c *Context) CommitPartitions(done []PartitionChange) {
 	}
 }
 
-// PlanBumps raises the leader epochs of ps, and takes stale members out of their
-// ISRs (phases A1 and B3 of a reassignment).
+// PlanBumps raises the leader epochs of ps, and takes stale members out of their ISRs. A reassignment does that so that
+// brokers accept a LeaderAndIsr with the same leader: when it adds replicas, and when it ends without an election
+// (steps A1 and B3 in controller/internal/zkreassign/phases.go). It also does so before it deletes a replica, to fence
+// a leader that writes its own ISR.
 func (c *Context) PlanBumps(ps []*Partition, zk map[*Partition]ZKState) *PartitionPlan {
 	plan := &PartitionPlan{}
 	plan.reserve(len(ps), len(ps))

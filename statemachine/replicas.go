@@ -19,7 +19,8 @@ func (r Replica) Name() kafka.PartitionReplica {
 	return kafka.PartitionReplica{TopicPartition: r.TopicPartition, Broker: r.Broker}
 }
 
-// NeedsLeadership reports whether taking a replica offline has to touch its ISR.
+// NeedsLeadership reports whether the partition's leader and ISR are cached. Only then does taking the replica offline
+// include removing it from the ISR.
 func (r Replica) NeedsLeadership() bool { return r.HasLeadership }
 
 // ISRChange is one step of taking replicas out of a partition's ISR. A step
@@ -30,20 +31,20 @@ type ISRChange struct {
 	Write      int              // index into the plan's writes, or -1
 }
 
-// ISRPlan takes replicas out of ISRs (spec/controller.md §5.4). Several
-// replicas of one partition are taken one after the other, each with its own
-// write and epoch, and only one write of a partition is in a plan: a second one
-// would be conditional on a version that a leader's write, too, can bring about,
-// and then overwrite it.
+// ISRPlan takes replicas out of ISRs (spec/controller.md §5.4). Several replicas of one partition leave one after the
+// other, each with its own write and leader epoch.
+//
+// A plan has at most one write for each partition. Suppose it had two, which expect the znode versions 5 and 6. If the
+// leader wrote version 6 just before, the first would fail, but the second would overwrite the leader's change.
 type ISRPlan struct {
 	Writes   []zkpaths.Write
 	Steps    []ISRChange
-	Later    []Replica // wait for the write of their partition
+	Later    []Replica // can be planned only after this plan's write for their partition
 	Failures []Failure
 	Silent   []Replica // of a topic being deleted whose state cannot be read: they go offline without a LeaderAndIsr
 }
 
-// ISRResult is a settled ISRPlan.
+// ISRResult is what an ISRPlan has achieved, given the outcomes of its writes.
 type ISRResult struct {
 	Done     []ISRChange // in order
 	Next     []Replica   // to be planned with the leadership that Done has for their partition
@@ -58,8 +59,8 @@ func (c *Context) PlanRemovals(rs []Replica, zk map[*Partition]ZKState) *ISRPlan
 	return c.planOffline(rs, zk, false)
 }
 
-// PlanOutage is PlanRemovals for a cluster without brokers. Partitions lose their leaders, but replicas stay in
-// their ISRs unless they are being deleted: no record can be written without them
+// PlanOutage is PlanRemovals for a cluster whose brokers are all down. Partitions lose their leaders, but replicas stay
+// in their ISRs unless they are being deleted. They cannot fall behind, since no broker accepts records
 // (docs/reference/run.md#when-all-brokers-fail).
 func (c *Context) PlanOutage(rs []Replica, zk map[*Partition]ZKState) *ISRPlan {
 	return c.planOffline(rs, zk, true)
@@ -93,14 +94,17 @@ func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState, outage bo
 	now := zk.Leadership
 	for i, r := range rs {
 		step := ISRChange{Replica: r, Write: -1}
+		// An offline replica normally leaves the ISR. If all brokers are down, or the other members may all be empty, it
+		// stays, so that it can be elected when it returns. The last member needs no exception: WithoutMember keeps it.
 		worthKeeping := outage || c.mayHaveLastCopy(r, now.ISR)
 		stays := worthKeeping && len(now.ISR) > 1 && !c.beingRemoved(r)
+		// A leader that stays in the ISR still loses its leadership.
 		changesState := !stays || now.Leader == r.Broker
 		if slices.Contains(now.ISR, r.Broker) && changesState {
 			next := c.WithoutMember(now, r.Broker)
 			if stays {
 				next.ISR = now.ISR
-			} else if p.lastAssignedMember(now.ISR, r.Broker) { // no other could ever be elected
+			} else if p.lastAssignedMember(now.ISR, r.Broker) { // it stays too, since no other member could ever be elected
 				next.ISR = filter(now.ISR, func(id kafka.BrokerID) bool { return id == r.Broker || id == next.Leader })
 			}
 			step.Write = len(plan.Writes)
@@ -190,7 +194,8 @@ func LegalReplicas(rs []Replica, to ReplicaState) (legal []Replica, failures []F
 // Replica returns the state of a replica of the same partition.
 func (r Replica) Replica(id kafka.BrokerID) ReplicaState { return r.Partition.Replica(id) }
 
-// ForgetReplica takes a replica out of its partition's lists and drops its state (§5.3, NonExistent).
+// ForgetReplica takes a replica out of its partition's assignment in memory, and drops its state. That is the
+// transition to NonExistentReplica (spec/controller.md §5.3).
 func (c *Context) ForgetReplica(r Replica) {
 	gone := []kafka.BrokerID{r.Broker}
 	a := r.Assignment

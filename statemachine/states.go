@@ -40,7 +40,7 @@ var replicaStateNames = [...]string{"NonExistentReplica", "NewReplica", "OnlineR
 // String returns Kafka's name.
 func (s ReplicaState) String() string { return replicaStateNames[s] }
 
-// partitionWork is what a legal transition of a partition does beside the change of state.
+// partitionWork is what a legal transition of a partition does besides the change of state.
 type partitionWork uint8
 
 const (
@@ -55,7 +55,7 @@ type partitionRow struct {
 	work partitionWork
 }
 
-// partitionTable is the whole partition state machine. A pair no row names is refused.
+// partitionTable is the whole partition state machine. A transition that no row lists is refused.
 var partitionTable = []partitionRow{
 	{NewPartition, []PartitionState{NonExistentPartition}, remember},
 	{OnlinePartition, []PartitionState{NewPartition}, initialise},
