@@ -15,14 +15,13 @@ type BrokerRack struct {
 	HasRack bool // distinguishes a rack named "" from none
 }
 
-// AutoAssign places the replicas of `partitions` new partitions, numbered from
-// firstPartition, on brokers as Kafka does (spec/admin-api.md §2.1): first
-// replicas go round the brokers, the others follow at a distance that shifts
-// once per round. When the brokers have racks, every row takes as many racks as
-// it can. The order of brokers does not matter.
+// AutoAssign places the replicas of `partitions` new partitions, numbered from firstPartition, on brokers as Kafka
+// does (spec/admin-api.md §2.1). The first replicas are assigned round-robin. A partition's other replicas follow at a
+// distance from its first, and that distance shifts once per round. If the brokers have racks, each partition gets as
+// many different racks as it can. The order of brokers does not matter.
 //
-// start and shift are indexes in [0, len(brokers)): random for CreateTopics, the
-// same fixed index for CreatePartitions. The rows are fresh slices.
+// start is the index of partition 0's first broker, and shift sets the initial distance. Both are in [0, len(brokers)):
+// random for CreateTopics, and the same fixed index for CreatePartitions. The returned lists are fresh slices.
 //
 // The error wraps InvalidPartitions (partitions <= 0), InvalidReplicationFactor
 // (factor <= 0 or more than brokers) or UnknownServerError (some brokers have a
@@ -50,7 +49,7 @@ func TooLarge(partitions, factor int) string {
 	if partitions > maxRequest || factor > maxRequest {
 		return fmt.Sprintf("%d partitions of %d replicas do not fit into the topic's znode of at most %d bytes", partitions, factor, maxRequest)
 	}
-	// "0":[1,2], is the least for a partition; numbers get longer.
+	// The shortest entry of a partition looks like "0":[1,2], and the loop adds the digits of higher partition numbers.
 	size := partitions * (6 + 2*factor)
 	for n := 10; n < partitions; n *= 10 {
 		size += partitions - n
@@ -88,7 +87,7 @@ func checkAssign(brokers []BrokerRack, partitions, factor, start, shift int, fir
 	return nil
 }
 
-// ring is the brokers in the order in which replicas go round.
+// ring is the brokers in the round-robin order in which they get replicas.
 type ring struct {
 	brokers []BrokerRack
 	racks   int // 0: no broker has a rack
@@ -130,8 +129,8 @@ func (r ring) row(first, shift, factor int) []kafka.BrokerID {
 	for k := 0; len(row) < factor; k++ {
 		b := r.brokers[r.follower(first, shift, k)]
 		if r.racks > 0 {
-			// A rack is used twice only when every rack is used, a broker never:
-			// the factor is at most the number of brokers.
+			// A rack gets a second replica only when every rack has one. A broker never gets two, and the loop still
+			// ends, because the factor is at most the number of brokers.
 			if racks[b.Rack] && len(racks) < r.racks || slices.Contains(row, b.ID) {
 				continue
 			}

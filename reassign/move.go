@@ -14,7 +14,8 @@ type Move struct {
 }
 
 // FromZnode checks an entry of /admin/reassign_partitions (spec/controller.md §7.9, §7.10). It returns the zero Move
-// and no refusal if the entry is to be ignored, and both a Move and a refusal if only Kafka would accept it.
+// and no refusal if the entry is to be ignored. It returns both a Move and a refusal if the entry fails only
+// [CheckLeader], a check that Kafka does not have.
 func FromZnode(c *statemachine.Context, policy Policy, tp kafka.TopicPartition, target []kafka.BrokerID) (Move, *Refusal) {
 	if r := CheckTarget(target); r != nil {
 		return Move{}, r
@@ -25,10 +26,11 @@ func FromZnode(c *statemachine.Context, policy Policy, tp kafka.TopicPartition, 
 	}
 	if policy == TwelveSteps {
 		if c.Moving(tp) {
-			return Move{}, nil // a running move is not replaced in the old flow
+			return Move{}, nil // before Kafka 2.4, a running move cannot be replaced
 		}
-		// A replica outside the ISR may have been added by a controller that died before it notified the
-		// leader. The entry is carried out then, which raises the leader epoch.
+		// An entry that names the current replicas is refused, unless one of them is outside the ISR. That replica may
+		// have been added by a controller that died before it notified the leader. Carrying out the entry raises the
+		// leader epoch, and so notifies the leader.
 		allInSync := len(kafka.Without(target, p.ISR)) == 0
 		if slices.Equal(p.Assignment.Replicas, target) && !p.Assignment.Reassigning() && allInSync {
 			return Move{}, refuse(kafka.InvalidRequest, "the partition has exactly these replicas already")
@@ -37,8 +39,9 @@ func FromZnode(c *statemachine.Context, policy Policy, tp kafka.TopicPartition, 
 	return moveTo(c, p, target)
 }
 
-// FromRequest checks a row of AlterPartitionReassignments in Kafka's order: the replicas, then the partition
-// (spec/controller.md §7.9, C-090). It returns both a Move and a refusal if only Kafka would accept the row.
+// FromRequest checks one partition of an AlterPartitionReassignments request in Kafka's order: first the replica list,
+// then the partition (spec/controller.md §7.9; case C-090 in testdata/scenarios.md has the invalid lists). It returns
+// both a Move and a refusal if the move fails only [CheckLeader], a check that Kafka does not have.
 func FromRequest(c *statemachine.Context, tp kafka.TopicPartition, target []kafka.BrokerID, cancel bool) (Move, *Refusal) {
 	var current kafka.ReplicaAssignment
 	if known := c.Partition(tp); known != nil {
@@ -90,8 +93,9 @@ func (m Move) Unneeded() []kafka.BrokerID {
 	return kafka.Without(m.Partition.Assignment.Replicas, m.Want.Replicas)
 }
 
-// Abandon adds replicas to an assignment as both adding and removing. Any controller, including Kafka's, then
-// derives the right original and target replicas from the znode, and deletes these at the end.
+// Abandon adds ids to an assignment as both adding and removing, which marks replicas that a move no longer needs. Any
+// controller, including Kafka's, then counts them as neither original nor target replicas, and deletes them when the
+// move ends.
 func Abandon(a kafka.ReplicaAssignment, ids []kafka.BrokerID) kafka.ReplicaAssignment {
 	if ids = kafka.Without(ids, a.Replicas); len(ids) == 0 {
 		return a
@@ -99,8 +103,8 @@ func Abandon(a kafka.ReplicaAssignment, ids []kafka.BrokerID) kafka.ReplicaAssig
 	return kafka.ReplicaAssignment{Replicas: slices.Concat(a.Replicas, ids), Adding: slices.Concat(a.Adding, ids), Removing: slices.Concat(a.Removing, ids)}
 }
 
-// Resume returns the assignment with which a stored move continues: without abandoned replicas, unless no other
-// replica is in sync.
+// Resume returns the assignment with which a move that is stored in the topic znode continues. It drops the replicas
+// that [Abandon] has marked, unless [CheckLeader] refuses that.
 func Resume(c *statemachine.Context, p *statemachine.Partition) kafka.ReplicaAssignment {
 	a := p.Assignment
 	kept := kafka.Without(a.Adding, a.Removing)
@@ -115,8 +119,9 @@ func Resume(c *statemachine.Context, p *statemachine.Partition) kafka.ReplicaAss
 	return want
 }
 
-// Ready reports whether a move to a can begin phase B, given the state znode. Besides MayEnd, it asks that no new
-// replica has its place in the ISR from an earlier replica that was deleted.
+// Ready reports whether the move of p to the assignment a can begin phase B. Besides [MayEnd], it requires that the
+// state znode zk was readable, and that no adding replica is stale: its place in the ISR must not be left over from an
+// earlier replica on the same broker, whose log was deleted ([statemachine.Partition.Stale]).
 func Ready(c *statemachine.Context, p *statemachine.Partition, a kafka.ReplicaAssignment, zk statemachine.ZKState) bool {
 	if !a.Reassigning() {
 		return true

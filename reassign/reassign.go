@@ -9,17 +9,19 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// Policy is how moves are stored and driven.
+// Policy selects one of Kafka's two procedures for reassignments. They differ in what the znodes store, and when.
 type Policy uint8
 
 const (
-	// KIP455 is the flow of 2.4 and later (spec/controller.md §7.9).
+	// KIP455 is the procedure of Kafka 2.4 and later. The topic znode lists the adding and removing replicas, and a
+	// move can be replaced or canceled (spec/controller.md §7.9).
 	KIP455 Policy = iota
-	// TwelveSteps is the flow of 0.10 to 2.3 (spec/controller.md §7.10).
+	// TwelveSteps is the procedure of Kafka 0.10 to 2.3, whose controller took twelve steps for a move. Only
+	// /admin/reassign_partitions has the target, and a running move cannot be replaced (spec/controller.md §7.10).
 	TwelveSteps
 )
 
-// PolicyOf returns the policy for a protocol version (adr/0005).
+// PolicyOf returns the policy for an inter.broker.protocol.version (docs/adr/0005-two-reassignment-policies.md).
 func PolicyOf(v kafka.ProtocolVersion) Policy {
 	if v.Less(kafka.V2_4IV0) {
 		return TwelveSteps
@@ -27,8 +29,8 @@ func PolicyOf(v kafka.ProtocolVersion) Policy {
 	return KIP455
 }
 
-// TopicVersion is the version of the topic znodes a policy writes: the old one
-// has no room for adding and removing replicas.
+// TopicVersion returns the format version of the topic znodes that a policy writes. Version 1 has no fields for adding
+// and removing replicas.
 func (p Policy) TopicVersion() int {
 	if p == TwelveSteps {
 		return 1
@@ -36,7 +38,7 @@ func (p Policy) TopicVersion() int {
 	return 3
 }
 
-// Strict reports whether the admin znode is read strictly, as 2.4 and later do.
+// Strict reports whether an unknown field in /admin/reassign_partitions is an error, as from Kafka 2.4.
 func (p Policy) Strict() bool { return p == KIP455 }
 
 // Refusal is the reason why a reassignment is rejected.
@@ -53,7 +55,7 @@ func refuse(code kafka.ErrorCode, format string, args ...any) *Refusal {
 }
 
 // CheckTarget refuses a replica list that is empty or has a duplicate or negative id (spec/controller.md §7.9).
-// Unlike in Kafka, this also applies to the admin znode (docs/reference/differences.md).
+// Unlike in Kafka, this also applies to /admin/reassign_partitions (docs/reference/differences.md).
 func CheckTarget(target []kafka.BrokerID) *Refusal {
 	if len(target) == 0 {
 		return refuse(kafka.InvalidReplicaAssignment, "the replica list is empty")
@@ -101,8 +103,8 @@ func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.
 	return nil
 }
 
-// Complete reports whether a move to a's target can end: nothing is moving, or
-// every target replica is in the ISR.
+// Complete is Kafka's rule for the end of a move: it reports whether every target replica of a is in the ISR. It is
+// also true if a is not being reassigned. It ignores whether the replicas are online; see [MayEnd] and [Ready].
 func Complete(a kafka.ReplicaAssignment, isr []kafka.BrokerID) bool {
 	if !a.Reassigning() {
 		return true
@@ -115,8 +117,8 @@ func Complete(a kafka.ReplicaAssignment, isr []kafka.BrokerID) bool {
 	return true
 }
 
-// MayEnd is Complete with one more condition: the move does not end while its
-// target has no live in-sync replica and the present leader still serves.
+// MayEnd is [Complete] with a check that the partition keeps a leader. It is false if the leader is online and would
+// be removed, while no in-sync replica of the target is online to take over.
 func MayEnd(c *statemachine.Context, p *statemachine.Partition, a kafka.ReplicaAssignment, zk kafka.Leadership) bool {
 	if !Complete(a, zk.ISR) {
 		return false
