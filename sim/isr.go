@@ -112,7 +112,7 @@ func (w *World) propose(b *Broker, h *Hosted, tp kafka.TopicPartition, isr []kaf
 	return true
 }
 
-// writeISR writes the ISR to ZooKeeper, as in profiles A and B (spec/broker.md §5.1, §6.4).
+// writeISR writes the ISR to ZooKeeper, as a leader does below protocol version 2.7-IV2 (spec/broker.md §5.1, §6.4).
 func (w *World) writeISR(b *Broker, h *Hosted, tp kafka.TopicPartition, isr []kafka.BrokerID) bool {
 	data := zkpaths.EncodePartitionState(kafka.Leadership{ControllerEpoch: h.ControllerEpoch,
 		LeaderAndISR: kafka.LeaderAndISR{Leader: b.ID, LeaderEpoch: h.LeaderEpoch, ISR: isr}})
