@@ -1,12 +1,8 @@
 package doctor
 
 import (
-	"go/scanner"
-	"go/token"
-	"os"
-	"path/filepath"
+	"go/ast"
 	"strconv"
-	"strings"
 	"testing"
 )
 
@@ -26,24 +22,11 @@ func TestEachRuleIDHasOneRow(t *testing.T) {
 
 // Code that compares a finding's name with a string would go on compiling with a typo in it.
 func TestOnlyItsRowSpellsTheNameOfARule(t *testing.T) {
-	files, _ := filepath.Glob("*.go")
 	places := map[string][]string{}
-	for _, file := range files {
-		if strings.HasSuffix(file, "_test.go") {
-			continue
-		}
-		source, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var s scanner.Scanner
-		set := token.NewFileSet()
-		s.Init(set.AddFile(file, -1, len(source)), source, nil, 0)
-		for pos, kind, literal := s.Scan(); kind != token.EOF; pos, kind, literal = s.Scan() {
-			if kind == token.STRING {
-				text, _ := strconv.Unquote(literal)
-				places[text] = append(places[text], set.Position(pos).String())
-			}
+	for at, node := range sourceNodes(t) {
+		if literal, ok := node.(*ast.BasicLit); ok {
+			text, _ := strconv.Unquote(literal.Value)
+			places[text] = append(places[text], at.String())
 		}
 	}
 	for _, name := range Names() {
