@@ -97,7 +97,7 @@ func (c *check) adoptStrays(k course, risks []risk, strays ids) course {
 		rerun:   true,
 		actions: append(c.assign(ps, func(p partition) ids { return slices.Concat(p.Replicas, c.strayCopies(p)) }), c.newElection())}
 	own := c.risksUnder(keep)
-	if slices.ContainsFunc(own, risk.grave) {
+	if slices.ContainsFunc(own, risk.canErase) {
 		return keep.ask("FIRST deal with the other findings, since that log can be elected only after a change of controller, which is not safe yet")
 	}
 	return c.disclose(keep, own)
