@@ -109,7 +109,9 @@ func (c *check) saveFormerReplicas(k course, risks []risk) course {
 	var where ids
 	unlisted := c.unlisted()
 	risks = slicesx.Filter(risks, func(r risk) bool {
-		if _, givenUp := slices.BinarySearch(k.givesUp, r.String()); !givenUp || !c.leaderless(r.partition) || c.hasStats && r.topic.Stat.Version == 0 {
+		_, givenUp := slices.BinarySearch(k.givesUp, r.String())
+		neverReassigned := c.hasStats && r.topic.Stat.Version == 0
+		if !givenUp || !c.leaderless(r.partition) || neverReassigned {
 			return false
 		}
 		others := kafka.Without(unlisted, slices.Concat(r.brokers(), r.holders))
@@ -150,7 +152,9 @@ func (c *check) guessedLists(k course) (all []kafka.TopicPartition) {
 	for p, list := range c.writtenLists(k) {
 		tp := kafka.TopicPartition{Topic: p.topic.Name, Partition: list.Partition}
 		missing := p.Partition == nil
-		if missing && c.allDown(c.strayState(tp).ISR) || !missing && (!p.validReplicas() || p.strangers() != nil) && c.allDown(p.isr()) {
+		listLost := missing && c.allDown(c.strayState(tp).ISR)
+		listDamaged := !missing && (!p.validReplicas() || p.strangers() != nil)
+		if listLost || listDamaged && c.allDown(p.isr()) {
 			all = append(all, tp)
 		}
 	}

@@ -69,8 +69,8 @@ func (c *check) exposure() *exposed {
 			for _, id := range p.brokers() {
 				e.onBroker[id] = append(e.onBroker[id], p)
 			}
-			anyLive := slices.ContainsFunc(p.Replicas, c.eligible.Registered)
-			if c.leaderless(p) && anyLive || c.anyFailed(p) || c.returnedUnnoticed(p) || p.leaderOutsideISR() || c.disputed(p, p.Leader()) {
+			mayGetLeader := c.leaderless(p) && slices.ContainsFunc(p.Replicas, c.eligible.Registered)
+			if mayGetLeader || c.anyFailed(p) || c.returnedUnnoticed(p) || p.leaderOutsideISR() || c.disputed(p, p.Leader()) {
 				e.pending = append(e.pending, p)
 			}
 		}

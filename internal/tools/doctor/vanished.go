@@ -37,7 +37,8 @@ func (c *check) readVanished(ctx context.Context) {
 			(c.inSnapshot(name) != nil || c.answers.Topic(name) != nil)
 	})
 	for i, n := range c.read(ctx, c.src, zkpaths.Exists, slicesx.Map(left, zkpaths.TopicConfigPath)...) {
-		if n.Code != zkpaths.NoNode && (c.answers.Topic(left[i]) != nil || !createdAgain(c.inSnapshot(left[i]).Config.Stat, n.Stat)) {
+		sameTopic := c.answers.Topic(left[i]) != nil || !createdAgain(c.inSnapshot(left[i]).Config.Stat, n.Stat)
+		if n.Code != zkpaths.NoNode && sameTopic {
 			c.vanished = append(c.vanished, left[i])
 		}
 	}
