@@ -108,7 +108,7 @@ func TestAdviceKeepsRecords(t *testing.T) {
 			[]string{"make the leader the only member of the ISR"}},
 		{"a leader outside the ISR refuses to lead", two(ids{12, 15}, 12, ids{15}),
 			func(a answers) { a.Broker(12).Leaders.Value[parsed("two-0")] = kafka.NotLeaderOrFollower },
-			[]string{"FIRST leave only broker 15 in the ISR, since broker 12 would lead two-0"}},
+			[]string{"FIRST leave only broker 15 in the ISR, since broker 12 would lead two-0", "elect a new controller before any broker starts"}},
 		{"the repair of a registration comes before any election", two(ids{12, 13}, 12, ids{13}, func(g tree) { g.text(zkpaths.BrokerPath(12), "{") }), nil,
 			[]string{"FIRST leave only broker 12 in the ISR, since broker 13 would lead two-0"}},
 		{"the election that would keep records waits for the guard", two(ids{15, 12, 11}, -1, ids{12, 11}),
