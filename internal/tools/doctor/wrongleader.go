@@ -102,7 +102,8 @@ func (c *check) thenElect(rewrite, proposed course) course {
 	return rewrite
 }
 
-// unintendedRisks leaves out that members of the new ISRs lead. By the old znodes they are out of sync, but they were chosen.
+// unintendedRisks returns the risks of a rewrite, except those of electing a member of a new ISR. By the old znodes such a
+// member is out of sync, but it was chosen on purpose.
 func (c *check) unintendedRisks(rewrite course, members ids) []risk {
 	return slicesx.Filter(c.risksUnder(rewrite), func(r risk) bool {
 		intended := slices.Contains(rewrite.givesUp, r.String()) && slices.Contains(members, r.leader)
