@@ -49,11 +49,11 @@ func readDoctor(t *testing.T) source {
 					name = "." + name
 				}
 				s.uses[name] = append(s.uses[name], namesIn(n.Body)...)
-			case *ast.CompositeLit: // a row begins with a name and a severity
-				if len(n.Elts) < 2 || !slices.Contains(namesIn(n.Elts[1]), "report") {
+			case *ast.CompositeLit: // a row begins with a constant, a name and a severity
+				if len(n.Elts) < 3 || !slices.Contains(namesIn(n.Elts[2]), "report") {
 					continue
 				}
-				if literal, ok := n.Elts[0].(*ast.BasicLit); ok {
+				if literal, ok := n.Elts[1].(*ast.BasicLit); ok {
 					name, _ := strconv.Unquote(literal.Value)
 					s.rules[name] = namesIn(n)
 				}
