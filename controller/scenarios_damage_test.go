@@ -12,6 +12,9 @@ func TestBlockedWorkLeavesTheGauge(t *testing.T) {
 	const (
 		state  = "/brokers/topics/t/partitions/0/state"
 		repair = "set " + state + ` {"controller_epoch":1,"leader":1,"version":1,"leader_epoch":1,"isr":[1]}`
+		plan   = "/admin/reassign_partitions"
+		// The entry of t-0 stays, although that of t-1 is removed afterward.
+		refusedRemoval = "topic t 1=1; fault 1 set " + plan + " no-auth; reassign t-0=2 t-1=2; isr t-0 1,2; catchup"
 		// The move is stored, and removes every replica.
 		noTarget = `set /brokers/topics/t {"version":2,"partitions":{"0":[1]},"adding_replicas":{},"removing_replicas":{"0":[1]}}`
 	)
@@ -19,6 +22,8 @@ func TestBlockedWorkLeavesTheGauge(t *testing.T) {
 		"a move that was set aside is canceled":  {noTarget + "; delete /controller", "api reassign t-0=cancel"},
 		"a move that was set aside continues":    {"api reassign t-0=2; set " + state + " x; delete /controller", repair},
 		"a topic's znode can be deleted at last": {"fault 1 delete /brokers/topics/t no-auth 2; api delete t", "advance 1s"},
+		"a plan with a stuck entry is deleted":   {refusedRemoval, "delete " + plan},
+		"a plan with a stuck entry is replaced":  {refusedRemoval, "hold delete " + plan + "; reassign t-0=3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, err := scenario.New([]string{"empty"})
