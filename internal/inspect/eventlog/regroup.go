@@ -6,8 +6,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// A stretch is a series of recorded calls whose rows are played path by path instead of call by call. An earlier
-// revision made the same writes in other groups, and read some states twice. So each path must get its recorded
+// A stretch is a series of recorded calls whose rows are played path by path instead of call by call. Revisions up
+// to 3 made the same writes in other groups, and read some states twice. So each path must get its recorded
 // writes in their order, while a read may be left out. A stretch ends before a transaction, or with a failed call.
 type stretch struct {
 	unused  map[string][]place // by path, in recorded order
@@ -69,7 +69,7 @@ func (p *player) endStretch() {
 	p.differ(positionText(first.call, first.row), writeText(e.Writes[first.index]), nothing)
 }
 
-// regroupCall is playCall for a log of an earlier revision. all has the event's rows of that kind, and rest is the
+// regroupCall is playCall for a log of those revisions. all has the event's rows of that kind, and rest is the
 // end of all that is in p.rest.
 func regroupCall[Row any](p *player, call Call, asked, all []Row, rest *[]Row, kind rowKind[Row]) ([]Row, error) {
 	if p.stretch == nil {

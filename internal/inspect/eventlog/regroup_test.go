@@ -38,6 +38,7 @@ func TestEarlierRevisionIsRepeated(t *testing.T) {
 	expect(t, unzipped(t, "testdata/revision1.jsonl.gz"), 0, "\nsame: 1123 events") // recordTour, with large moves
 	// Revision 2 ended a reassignment without telling the old leader, so its replay stops there.
 	expect(t, unzipped(t, "testdata/revision2.jsonl.gz"), 5, "the controller has changed.*AlterPartitionReceived")
+	expect(t, unzipped(t, "testdata/revision4.jsonl.gz"), 0, "\nsame")
 	expect(t, unzipped(t, "testdata/largetopic.jsonl.gz"), 0, "\nsame") // dev --brokers 1 --topic big:260:1
 	expect(t, unzipped(t, "testdata/halfdown.jsonl.gz"), 0, "\nsame")   // as large, but half of it is on an absent broker
 }

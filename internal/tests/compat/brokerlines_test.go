@@ -61,7 +61,7 @@ func TestBrokerLines(t *testing.T) {
 			}
 			recordFile(t, "brokers.txt", func() []byte { return joinLines(facts) })
 			checkFile(t, filepath.Join(filepath.Dir(path), "brokers.txt"), facts)
-			checkReplay(t, path, true)
+			checkReplay(t, path, false)
 		})
 	}
 }

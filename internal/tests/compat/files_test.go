@@ -153,8 +153,7 @@ func TestEventLogs(t *testing.T) {
 			awaitPage(t, address, "/api/v1/events", "BrokerChange")
 			awaitPage(t, address, "/api/v1/partitions", topic)
 
-			// A replay may stop where a later revision acts differently, but these two logs are known to replay in full.
-			checkReplay(t, path, releaseOf(path) != "2e67497" && releaseOf(path) != "3ded67f4")
+			checkReplay(t, path, releaseOf(path) == "e694780") // its log lacks what a replay needs
 		})
 	}
 }
@@ -199,13 +198,13 @@ func logReassignment(t *testing.T) []byte {
 	return text
 }
 
-// TestReplayOfReassignments lets a replay stop only once the controller's revision has risen, since
-// revisions differ in how they group these reads and writes.
+// TestReplayOfReassignments lets a replay stop only for the revisions 1 to 3, which ended a reassignment differently.
 func TestReplayOfReassignments(t *testing.T) {
 	t.Parallel()
 	recordFile(t, "reassignment.jsonl", func() []byte { return logReassignment(t) })
 	for _, path := range recordings(t, "reassignment.jsonl") {
-		t.Run(releaseOf(path), func(t *testing.T) { checkReplay(t, path, true) })
+		mayStop := slices.Contains([]string{"2e67497", "3ded67f4", "da6dfb9f"}, releaseOf(path))
+		t.Run(releaseOf(path), func(t *testing.T) { checkReplay(t, path, mayStop) })
 	}
 }
 
