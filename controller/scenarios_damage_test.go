@@ -24,6 +24,7 @@ func TestBlockedWorkLeavesTheGauge(t *testing.T) {
 		"a topic's znode can be deleted at last": {"fault 1 delete /brokers/topics/t no-auth 2; api delete t", "advance 1s"},
 		"a plan with a stuck entry is deleted":   {refusedRemoval, "delete " + plan},
 		"a plan with a stuck entry is replaced":  {refusedRemoval, "hold delete " + plan + "; reassign t-0=3"},
+		"such a plan is edited and deleted":      {refusedRemoval, "hold set " + plan + " x; delete " + plan},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, err := scenario.New([]string{"empty"})
