@@ -1,0 +1,165 @@
+package controller_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/sim"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// The cases of testdata/scenarios/two-subjects that a script cannot express.
+
+func TestCreateTopicsAndCreatePartitionsServeBothTopics(t *testing.T) {
+	s := newScripted(t)
+	assignment := map[int32][]kafka.BrokerID{0: {1}, 1: {1}}
+	var created []events.NewTopicResult
+	s.handle(events.CreateTopics{
+		Topics: []events.NewTopic{
+			{Name: "a", Partitions: -1, ReplicationFactor: -1, Assignment: assignment},
+			{Name: "b", Partitions: -1, ReplicationFactor: -1, Assignment: assignment},
+		},
+		Reply: func(rows []events.NewTopicResult) { created = rows },
+	})
+	if len(created) != 2 || created[0].Partitions != 2 || created[1].Partitions != 2 {
+		t.Fatalf("CreateTopics returned %+v, want two topics of two partitions", created)
+	}
+
+	s.killInTurn(1)
+	more := [][]kafka.BrokerID{{2}, {3}}
+	var grown []events.MorePartitionsResult
+	s.handle(events.CreatePartitions{
+		Topics: []events.MorePartitions{{Topic: "a", Count: 4, Assignment: more}, {Topic: "b", Count: 4, Assignment: more}},
+		Reply: func(rows []events.MorePartitionsResult) {
+			grown = rows
+			for _, topic := range []string{"a", "b"} {
+				s.wantState("at the reply", kafka.TopicPartition{Topic: topic, Partition: 3}, 3, 3)
+			}
+		},
+	})
+	if len(grown) != 2 || !grown[0].Pending || !grown[1].Pending {
+		t.Errorf("CreatePartitions returned %+v, want both pending, since their old partitions have no leader", grown)
+	}
+}
+
+func TestDeleteTopicsReportsTheErrorOfItsSecondTopic(t *testing.T) {
+	s := newScripted(t)
+	s.Active().Store.Inject(sim.Fault{Op: "create", Path: zkpaths.DeleteTopicPath("kept"), Code: zkpaths.NoAuth})
+	var got []events.DeletedTopic
+	s.handle(events.DeleteTopics{
+		Topics: []events.TopicRef{{Name: "gone"}, {Name: "kept"}},
+		Reply:  func(rows []events.DeletedTopic) { got = rows },
+	})
+	if len(got) != 2 || got[0].Error != kafka.NoError || got[1].Error != kafka.UnknownServerError {
+		t.Errorf("DeleteTopics returned %+v, want an error only for the second topic", got)
+	}
+	if !s.deleted() || !s.exists(zkpaths.TopicPath("kept")) {
+		t.Error("want only the first topic deleted")
+	}
+}
+
+func TestDescribeListsAllTopicsAndPartitions(t *testing.T) {
+	s := newScripted(t)
+	s.create(zkpaths.TopicPath("new"), []byte(`{"version":1,"partitions":{"0":[1],"1":[2]}}`))
+	s.must(s.Stabilize())
+	for _, request := range []events.Describe{{All: true}, {Topics: []events.TopicRef{{Name: "gone"}, {Name: "kept"}, {Name: "new"}}}} {
+		var got []string
+		request.Reply = func(c events.Cluster) {
+			for _, topic := range c.Topics {
+				got = append(got, fmt.Sprintf("%s:%d", topic.Name, len(topic.Partitions)))
+			}
+		}
+		s.handle(request)
+		if want := []string{"gone:1", "kept:1", "new:2"}; !slices.Equal(got, want) {
+			t.Errorf("with All=%t, the topics and their sizes are %v, want %v", request.All, got, want)
+		}
+	}
+}
+
+func TestDescribeListsAllBrokersOnAStandby(t *testing.T) {
+	s := newScripted(t)
+	var got events.Cluster
+	standby := s.Candidate(1)
+	standby.Put(events.Startup{})
+	standby.Put(events.Describe{Reply: func(c events.Cluster) { got = c }})
+	s.must(s.Stabilize())
+	if len(got.Brokers) != 3 {
+		t.Errorf("the brokers are %v, want all three", got.Brokers)
+	}
+}
+
+func TestAlterPartitionChangesBothISRs(t *testing.T) {
+	s := newScripted(t)
+	s.Lagging[2], s.Lagging[3] = true, true
+	s.handle(events.AlterPartition{
+		Broker:      1,
+		BrokerEpoch: s.Brokers[1].Epoch,
+		Partitions:  []events.AlterPartitionRow{{Topic: "gone", ISR: []kafka.BrokerID{1, 2}}, {Topic: "kept", ISR: []kafka.BrokerID{1, 3}}},
+		Reply:       func(kafka.ErrorCode, []events.AlterPartitionResult) {},
+	})
+	s.wantState("after the request", gone0, 1, 1, 2)
+	s.wantState("after the request", kept0, 1, 1, 3)
+}
+
+// With its Request set, the event lists only the partitions that have failed.
+func TestAnswerWithoutErrorsClearsBothFailedReplicas(t *testing.T) {
+	s := newScripted(t)
+	state := s.Active().Controller().State()
+	failures := map[kafka.TopicPartition]kafka.ErrorCode{gone0: kafka.KafkaStorageError, kept0: kafka.KafkaStorageError}
+	request := &control.LeaderAndISRRequest{Partitions: []*control.PartitionState{{TopicPartition: gone0}, {TopicPartition: kept0}}}
+	s.handle(events.LeaderAndISRResponse{Broker: 2, Request: request, Errors: failures})
+	if failed := state.FailedReplicas(2); len(failed) != 2 {
+		t.Fatalf("the failed replicas are %v, want both", failed)
+	}
+	s.handle(events.LeaderAndISRResponse{Broker: 2, Request: request})
+	if failed := state.FailedReplicas(2); len(failed) != 0 {
+		t.Errorf("the failed replicas are %v, want none", failed)
+	}
+}
+
+func TestBothHeldRequestsAreRefusedAtTheEndOfTheTerm(t *testing.T) {
+	s := newScripted(t)
+	s.witnesses.silent = true
+	var replies []kafka.ErrorCode
+	s.handle(electPreferred(&replies))
+	s.handle(electPreferred(&replies))
+	s.handle(events.Shutdown{})
+	if len(replies) != 2 {
+		t.Errorf("the replies are %v, want two refusals", replies)
+	}
+}
+
+func TestBothDeadBrokersLoseTheirChannels(t *testing.T) {
+	s := newScripted(t)
+	s.Kill(2)
+	s.Kill(3)
+	s.must(s.Stabilize())
+	if links := s.Active().Links; len(links) != 1 || links[1] == nil {
+		t.Errorf("the channels are %v, want only that to broker 1", links)
+	}
+}
+
+// Broker 3 fails last, so it alone is certain to have all records.
+func TestBothFailuresThatWaitedForAWitnessAreHandledInOrder(t *testing.T) {
+	s := newScripted(t)
+	s.createTopic("new", 2, 3)
+	s.witnesses.silent = true
+	s.killInTurn(2, 3)
+	s.witnessLate()
+	s.wantState("with a witness", kafka.TopicPartition{Topic: "new"}, kafka.NoLeader, 3)
+}
+
+func TestVisibleControllerIsReplacedInBothNewTopics(t *testing.T) {
+	s := newScripted(t)
+	s.Options.Self = &kafka.Broker{ID: 100}
+	s.failOver()
+	s.create(zkpaths.TopicPath("a"), []byte(`{"version":1,"partitions":{"0":[100,1,2]}}`))
+	s.createTopic("b", 100, 1, 2)
+	for _, topic := range []string{"a", "b"} {
+		s.wantState("after the correction", kafka.TopicPartition{Topic: topic}, 3, 1, 2, 3)
+	}
+}
