@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/system/nopause"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
@@ -41,6 +42,7 @@ func TestWatchers(t *testing.T) {
 		{"delete_topics", (*nodes).testTopicDeletion},
 		{"ids", (*nodes).testBrokerChange},
 		{"reassign_partitions", (*nodes).testReassignment},
+		{"scripts without a pause", (*nodes).testScriptsWithoutPause},
 		{"isr_change_notification", (*nodes).testISRChangeNotification},
 		{"reassignment through a failover", (*nodes).testReassignmentThroughFailover},
 		{"linger", (*nodes).testLinger},
@@ -124,6 +126,14 @@ func (n *nodes) testReassignment(t *testing.T) {
 	n.awaitReassigned(t, "moved", 3, 2)
 	n.awaitTold(t, 3, "moved", 0, 3, 3, 2)
 	checkRecords(t, n.addrs[3], "moved", 100)
+}
+
+// This is the short form of TestScriptsWithoutPause in the suite kafka.
+func (n *nodes) testScriptsWithoutPause(t *testing.T) {
+	const rounds = 3
+	for _, script := range nopause.All {
+		t.Run(script.Name, func(t *testing.T) { script.Run(t, n.zk, rounds) })
+	}
 }
 
 // pauseBroker3 stops that broker's fetching until the test ends.
