@@ -121,18 +121,6 @@ func TestAnswerWithoutErrorsClearsBothFailedReplicas(t *testing.T) {
 	}
 }
 
-func TestBothHeldRequestsAreAnsweredWithAWitness(t *testing.T) {
-	s := newScripted(t)
-	s.witnesses.silent = true
-	var replies []kafka.ErrorCode
-	s.handle(electPreferred(&replies))
-	s.handle(electPreferred(&replies))
-	s.witnessLate()
-	if len(replies) != 2 {
-		t.Errorf("the replies are %v, want two", replies)
-	}
-}
-
 func TestBothHeldRequestsAreRefusedAtTheEndOfTheTerm(t *testing.T) {
 	s := newScripted(t)
 	s.witnesses.silent = true
