@@ -55,7 +55,11 @@ func (z *Znodes) ReportUnusable(path, reason, remedy string) {
 // ReportFailedRead reports a znode whose read has the error n.Code.
 func (z *Znodes) ReportFailedRead(path string, n zkpaths.Node) {
 	err := n.Error(path)
-	z.ReportUnusable(path, "cannot be read: "+err.Error(), RemedyFor(err, "read it"))
+	remedy := RemedyFor(err, "read it")
+	if _, isTopic := zkpaths.ParseTopicPath(path); isTopic { // a failed read sets no watch
+		remedy += "; to have the topic read again, " + safeFailover
+	}
+	z.ReportUnusable(path, "cannot be read: "+err.Error(), remedy)
 }
 
 // Unusable reports whether a znode has been reported, and not been repaired or forgotten since.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -17,6 +18,13 @@ func (z *Znodes) Denied(path string, n zkpaths.Node) error {
 	}
 	z.ReportUnusable(path, "cannot be read: "+n.Error(path).Error(), "give this process the right to read it; the read is retried")
 	return fmt.Errorf("%s: %w", path, ErrDenied)
+}
+
+// ReportSkippedState reports a state znode that the controller goes on without, because an ACL has denied its read. It
+// adds no entry, since a denied read sets no watch that would end it.
+func (z *Znodes) ReportSkippedState(path string, n zkpaths.Node) {
+	z.problems.Report(problem.Failure("a partition's state cannot be read", nil),
+		problem.At(path, problem.Ignored, "cannot be read: "+n.Error(path).Error(), DeniedStateRemedy))
 }
 
 // RemedyFor returns the remedy for a request that ZooKeeper has refused with err. Only if an ACL is the cause, it

@@ -68,7 +68,8 @@ func (p *Plan) Gone() {
 		p.problems.Report(problem.Warning("reassignment request deleted", nil), problem.Problem{
 			Subject: "deletion of " + zkpaths.ReassignPartitions, Outcome: problem.Accepted, Path: zkpaths.ReassignPartitions,
 			Reason: "it does not stop the reassignment of " + humanize.List(p.state.MovingPartitions()),
-			Remedy: "to change or undo that, create the znode again with the replicas that you want",
+			Remedy: "to change or undo that, create the znode again with the replicas that you want; " +
+				"below protocol version 2.4, first wait until the reassignment has ended",
 		})
 	}
 	p.Forget()

@@ -115,7 +115,8 @@ func (e *Topics) Restore(t *statemachine.Topic) bool {
 	line := problem.Info("the znode of a topic that was removed by hand is back; brokers continue with the replicas that they still have",
 		logrus.Fields{"topic": t.Name, "leader_epoch": left.epochs})
 	p := problem.At(zkpaths.TopicPath(t.Name), problem.Accepted, "the brokers still have the records of the removed topic of this name",
-		"none if you want them back; otherwise give it its old replicas, and then create "+zkpaths.DeleteTopicPath(t.Name))
+		"from Kafka 3.3 on, restart the brokers that had its replicas, since they may ignore their new roles; "+
+			"to delete the records, give it its old replicas, and then create "+zkpaths.DeleteTopicPath(t.Name))
 	p.Subject = "topic " + t.Name
 	e.problems.Report(line, p)
 	return true

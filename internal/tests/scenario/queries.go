@@ -387,6 +387,7 @@ func (s *Scenario) showReports() {
 			continue
 		}
 		switch {
+		case l.Fields["from"] != nil: // a failed transition, which "log error" shows
 		case l.Fields["remedy"] != nil:
 			s.print("%v: %v; remedy: %v", l.Fields["path"], l.Fields["reason"], l.Fields["remedy"])
 		case l.Message == "znode is readable again":
