@@ -130,8 +130,41 @@ func (p *play) withdrawEntries(name string) {
 type replaced struct {
 	*play
 	steps int // the controller's reads, writes and requests during the operation
-	// overwritten is set if the controller changed the new topic's znode or configuration before it had read that znode.
-	overwritten bool
+	// hits has the controller's writes to the new topic's znode or configuration, from before it had read that znode.
+	hits []sim.Step
+}
+
+// checkAndUndoHits checks a limit in reference/differences.md, and follows its remedy. As in Kafka, a write for the old
+// topic can hit the new one, because ZooKeeper cannot make it depend on the znode's czxid.
+func (p *replaced) checkAndUndoHits(r replacement) (bad []string) {
+	if len(p.hits) == 0 {
+		return nil
+	}
+	wantReplicas, wantConfig := "", true
+	for _, replicas := range rows(r.partitions...) {
+		wantReplicas += fmt.Sprint(replicas)
+	}
+	for _, hit := range p.hits {
+		switch hit {
+		case sim.Step{Op: "set", Path: zkpaths.TopicPath("t")}:
+			wantReplicas = "[3 4 1 2][3 4 2]" // the start of the old topic's reassignment
+		case sim.Step{Op: "delete", Path: zkpaths.TopicPath("t")}:
+			wantReplicas = ""
+		case sim.Step{Op: "delete", Path: zkpaths.TopicConfigPath("t")}:
+			wantConfig = false
+		}
+	}
+	_, hasConfig := p.use(func(*play) {})[zkpaths.TopicConfigPath("t")]
+	replicas := p.assignment("t")
+	if replicas != wantReplicas || hasConfig != wantConfig {
+		bad = append(bad, fmt.Sprintf("after %v: replicas %q and configuration %t, want %q and %t", p.hits, replicas, hasConfig, wantReplicas, wantConfig))
+	}
+
+	if replicas != "" {
+		p.use(deletion("t"))
+	}
+	r.create(p.play)
+	return bad
 }
 
 // replaceAt runs an operation, and removes t before the controller's nth read, write or request, if there is one.
@@ -169,7 +202,7 @@ func replaceAt(t *testing.T, op operation, v kafka.ProtocolVersion, r replacemen
 		logWrite(st)
 		changesT := st.Path == zkpaths.TopicPath("t") || st.Path == zkpaths.TopicConfigPath("t")
 		if unread && changesT {
-			out.overwritten = true
+			out.hits = append(out.hits, st)
 		}
 	}
 	p.beforeRequest = func(to kafka.BrokerID) {
@@ -183,7 +216,7 @@ func replaceAt(t *testing.T, op operation, v kafka.ProtocolVersion, r replacemen
 	}
 	counting = false
 	if removed := n >= 0; removed && !r.atOnce {
-		p.withdrawEntries("t") // see TestEntriesOfARemovedTopicAreRemoved
+		p.withdrawEntries("t") // see TestEntriesOfARemovedTopicStay
 		r.create(p)
 	}
 	return out
@@ -251,10 +284,9 @@ func TestTopicIsReplacedAtEveryStep(t *testing.T) {
 						runs++
 						t.Run(fmt.Sprintf("%s %s step %d", v, r.name, next), func(t *testing.T) {
 							p := replaceAt(t, op, v, r, next)
-							if p.overwritten {
-								t.Skip("as in Kafka, a write for the old topic has hit the new one: ZooKeeper cannot make it depend on the znode's czxid")
-							}
-							if bad := compareUses(p.play, r, want); len(bad) > 0 {
+							bad := p.checkAndUndoHits(r)
+							bad = append(bad, compareUses(p.play, r, want)...)
+							if len(bad) > 0 {
 								p.fail(t, r.name, v, strings.Join(bad, "\n  "))
 							}
 						})
