@@ -38,7 +38,8 @@ func (p Policy) TopicVersion() int {
 	return 3
 }
 
-// Strict reports whether an unknown field in /admin/reassign_partitions is an error, as from Kafka 2.4.
+// Strict reports whether an unknown field in /admin/reassign_partitions is an error. TwelveSteps ignores such a
+// field as Kafka 0.10 does, although Kafka 2.3 is strict already (docs/reference/differences.md).
 func (p Policy) Strict() bool { return p == KIP455 }
 
 // Refusal is the reason why a reassignment is rejected.
