@@ -25,7 +25,12 @@ type audit struct {
 	*tally
 }
 
-type tally struct{ seeds, cured, whole, steps, acknowledged, lostBefore, setAside, givenUp int }
+type tally struct {
+	seeds, cured, whole, steps, acknowledged, lostBefore, setAside, givenUp int
+
+	stated       statedLoss // the zero value allows no loss
+	lostAsStated int
+}
 
 // disks has the logs that are left, by partition and broker.
 type disks map[kafka.TopicPartition]map[kafka.BrokerID][]byte
@@ -155,7 +160,11 @@ func (c *audit) before(k course) {
 
 func (c *audit) after(k course) {
 	for _, r := range c.lost(c.readDisks(), c.followed) {
-		if !c.divided[r.TopicPartition] {
+		switch {
+		case c.divided[r.TopicPartition]:
+		case c.stated.step == k.Name && c.stated.partition == r.TopicPartition.String():
+			c.lostAsStated++
+		default:
 			how := "without a word"
 			if slices.Contains(k.GivesUp, r.TopicPartition.String()) {
 				how = "although one log had all records"
@@ -206,10 +215,28 @@ func (k course) saves(id kafka.BrokerID, tp kafka.TopicPartition) bool {
 	})
 }
 
+// statedLoss is a step that loses records of a partition, by a limit that docs/reference/doctor.md lists.
+type statedLoss struct{ step, partition string }
+
 // beyondTheLimits are the seeds that leave no sign. Only a caution at every start of a broker could keep their records.
-var beyondTheLimits = map[int64]string{
-	11:       "an old state was put back, and the controller has rewritten it since",
-	22190113: "two leaders have written in the same leader epoch",
+var beyondTheLimits = map[int64]statedLoss{
+	11:       {"offline-partition", "t1-0"}, // an old state was put back, and the controller has rewritten it since
+	22190113: {"offline-partition", "t1-0"}, // two leaders have written in the same leader epoch
+}
+
+// followBeyondTheLimits expects the stated loss, and no other.
+func followBeyondTheLimits(t *testing.T, seed int64, follow func(*trial, *tally)) {
+	sum := tally{stated: beyondTheLimits[seed]}
+	follow(stageFaults(t, seed), &sum)
+	if sum.lostAsStated == 0 {
+		t.Errorf("%s loses no record of %s any more; take the seed out of beyondTheLimits", sum.stated.step, sum.stated.partition)
+	}
+}
+
+func TestAdviceLosesRecordsBeyondItsLimits(t *testing.T) {
+	for _, seed := range slices.Sorted(maps.Keys(beyondTheLimits)) {
+		inBubble(t, fmt.Sprint("seed ", seed), func(t *testing.T) { followBeyondTheLimits(t, seed, followAdvice) })
+	}
 }
 
 // No acknowledged record may leave its last disk, unless the step said so and no way to keep it existed. A plan need
@@ -223,8 +250,9 @@ func tryHistories(t *testing.T, follow func(*trial, *tally)) {
 	var sum tally
 	for _, seed := range seedsToTry(t, 60, 1, 2, 3, 4) {
 		inBubble(t, fmt.Sprint("seed ", seed), func(t *testing.T) {
-			if limit := beyondTheLimits[seed]; limit != "" {
-				t.Skip("docs/reference/doctor.md lists this limit: " + limit)
+			if _, ok := beyondTheLimits[seed]; ok {
+				followBeyondTheLimits(t, seed, follow)
+				return
 			}
 			follow(stageFaults(t, seed), &sum)
 		})
