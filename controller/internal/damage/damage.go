@@ -57,7 +57,7 @@ func (z *Znodes) ReportFailedRead(path string, n zkpaths.Node) {
 	err := n.Error(path)
 	remedy := RemedyFor(err, "read it")
 	if _, isTopic := zkpaths.ParseTopicPath(path); isTopic { // a failed read sets no watch
-		remedy += "; to have the topic read again, " + safeFailover
+		remedy += "; to have the topic read again, " + SafeFailover
 	}
 	z.ReportUnusable(path, "cannot be read: "+err.Error(), remedy)
 }

@@ -8,16 +8,16 @@ const (
 		`until then the topic is left as it is; delete the node if the topic is not wanted`
 	stateRemedy = `the partition is left alone until the node holds its leadership again, in the form ` +
 		`{"version":1,"leader":1,"leader_epoch":5,"controller_epoch":3,"isr":[1,2]}; leader -1 asks for an election; ` +
-		`if the partition stays stuck, ` + safeFailover
+		`if the partition stays stuck, ` + SafeFailover
 )
 
-// safeFailover has a new controller do the work that this one has left undone. The order matters, because a new
+// SafeFailover has a new controller do the work that this one has left undone. The order matters, because a new
 // controller may elect a replica that lacks the last leader's acks=1 records.
-const safeFailover = "start its stopped brokers, the last leader first, and only then delete /controller"
+const SafeFailover = "start its stopped brokers, the last leader first, and only then delete /controller"
 
 // The remedies for a read or write of a partition's state that an ACL has denied. The controller repeats neither.
 const (
-	DeniedStateRemedy = grantState + "; if the partition stays stuck, " + safeFailover
+	DeniedStateRemedy = grantState + "; if the partition stays stuck, " + SafeFailover
 	// DeniedRemovalRemedy is for a replica that a reassignment drops all the same, so that no controller will delete it.
 	DeniedRemovalRemedy = grantState + "; the broker keeps the partition's folder, which doctor --probe reports as stray-replica"
 
