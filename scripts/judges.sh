@@ -47,7 +47,7 @@ missing() { # JUDGE
   local need needs=()
   case $1 in
     traces | bench | perf | kafka) needs=(javac mvn) ;;
-    peers | visible | zkpeers) needs=(javac mvn python3) ;;
+    peers | visible | zkpeers | histories) needs=(javac mvn python3) ;;
     gozk | kazoo | kafkapython) needs=(python3) ;;
     aiokafka) needs=(python3 git) ;;
     librdkafka) needs=(javac mvn python3 npm g++ make) ;;
@@ -98,6 +98,15 @@ traces() {
 
 zktraces() {
   check_traces traces-embedded $((port + 200)) --zk-command "$zookeeper --listen 127.0.0.1:{port} --data-dir {dir}"
+}
+
+# The short form tests only the tool, since "make test" replays these seeds.
+histories() {
+  python3 -B -m unittest discover -s "$judges/histories" >"$out/histories-tool.log" 2>&1
+  verdict "tests of the tool for histories" $? 3 "$out/histories-tool.log" || return
+  [ "$form" = full ] || return 0
+  python3 -B "$judges/histories" --count 4 --port $((port + 2000)) --out "$out/histories" >"$out/histories.log" 2>&1
+  verdict "generated histories" $? 1 "$out/histories.log"
 }
 
 cases() {
@@ -254,14 +263,14 @@ main() {
   local name failed=()
   if [ $# = 0 ]; then
     case $form in
-      short) set -- cases traces+zktraces peers bench zkpeers kgo beside ;;
-      full) set -- cases traces+zktraces+gozk+kazoo+zkdiff isr lin peers visible zkpeers kafka kgo kafkapython bench perf ;;
+      short) set -- cases histories traces+zktraces peers bench zkpeers kgo beside ;;
+      full) set -- cases traces+zktraces+gozk+kazoo+zkdiff histories isr lin peers visible zkpeers kafka kgo kafkapython bench perf ;;
     esac
   fi
   for name in $(tr + ' ' <<<"$*"); do
     case $name in
       traces | cases | peers | visible | bench | zkdiff | zktraces | zkpeers | gozk | kazoo | kafka | lin | perf | beside | isr | kgo | kafkapython) ;;
-      sarama | librdkafka | aiokafka) ;;
+      histories | sarama | librdkafka | aiokafka) ;;
       *)
         echo "judges: no judge is called $name; conformance/README.md lists them" >&2
         exit 2

@@ -48,6 +48,8 @@ try ./internal/tests/durability -lossless.realtime -lossless.seed "$seed" -lossl
 try ./internal/tests/consumergroups -groups.seed "$seed" -groups.rounds "$rounds"
 try -C internal/tests/system ./kafka -run '^Test(Lossless|ExactlyOnce)$' \
   -lossless.seed "$seed" -lossless.rounds $(((rounds + 9) / 10)) -copy.seed "$seed" -copy.rounds $(((rounds + 9) / 10))
+echo "soak: generated histories beside real Kafka"
+python3 -B conformance/histories --seed "$seed" --count $(((rounds + 49) / 50)) || code=1
 scripts/fuzz.sh || code=1
 [ $code = 0 ] || echo "soak: something failed with SEED=$seed"
 exit $code

@@ -28,11 +28,12 @@ tools() {
 if [ "$*" = lint ]; then
   tools lint ruff mypy pytest hatchling
   cd "$here"
-  files=(--config ruff.toml --no-cache . "$root"/{internal/tests/system/{pytest,defaults},examples,bench,scripts})
+  files=(--config ruff.toml --no-cache . "$root"/{internal/tests/system/{pytest,defaults},examples,bench,scripts,conformance/histories})
   code=0
   "$bin/ruff" check --quiet "${files[@]}" || code=1
   "$bin/ruff" format --quiet --diff "${files[@]}" || code=1
   "$bin/mypy" --strict --no-error-summary --cache-dir "$root/.cache/python/mypy" src hatch_build.py "$root"/scripts/*.py || code=1
+  "$bin/mypy" --strict --no-error-summary --cache-dir "$root/.cache/python/mypy" "$root"/conformance/histories/*.py || code=1
   exit $code
 elif [ "$*" = ready ]; then
   tools build hatchling
