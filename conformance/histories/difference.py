@@ -34,8 +34,7 @@ class Difference:
         # Fields that still differ as an earlier step left them. Epochs are compared by how much they rise.
         self.inherited = differing & unequal(values(self.before), values(self.our_before))
         self.inherited.discard("answer")
-        if "controller_epoch" in self.inherited:  # LeaderAndIsr repeats it.
-            self.inherited.update(filter(self._only_repeats_controller_epoch, differing))
+        self.inherited.update(filter(self._only_repeats_controller_epoch, differing))
         self.fields = differing - self.inherited
         if self.kafka.replicas:
             self.fields.update(epoch for epoch in EPOCHS if self.extra(epoch))
@@ -53,8 +52,11 @@ class Difference:
         return ours - kafka
 
     def _only_repeats_controller_epoch(self, key: str) -> bool:
+        """LeaderAndIsr names the controller that last wrote the state, which an earlier extra write may change."""
         kafka, ours = self.kafka.sent.get(key, {}), self.ours.sent.get(key, {})
-        return unequal(kafka, ours) == {"controller_epoch"} and ours["controller_epoch"] == self.ours.controller_epoch
+        sent = kafka.get("controller_epoch"), ours.get("controller_epoch")
+        stored = self.before.controller_epoch, self.our_before.controller_epoch
+        return unequal(kafka, ours) == {"controller_epoch"} and sent == stored
 
     def __str__(self) -> str:
         lines = [f"before: {self.before}", f"Kafka:  {self.kafka}", f"ours:   {self.ours}"]

@@ -135,6 +135,6 @@ def deletion_after_offline_move(d: Difference) -> bool:
     return any(step.partition(d.name).replicas != d.before.replicas for step in outage)
 
 
-ALWAYS = [entry_of_deleted_topic, delete_while_moving, target_is_down, deletion_after_offline_move]
+ALWAYS = [entry_of_deleted_topic, delete_while_moving, target_is_down]
 FROM_2_4 = [*ALWAYS, last_in_sync_replica, hand_over, extra_epoch, unclean_election_ends_move, eleven_moves]
-BEFORE_2_4 = [*ALWAYS, stale_epoch, same_replicas, reorder, last_in_isr]
+BEFORE_2_4 = [*ALWAYS, stale_epoch, same_replicas, reorder, last_in_isr, deletion_after_offline_move]

@@ -71,6 +71,17 @@ class CompareTest(unittest.TestCase):
             ours = canceled(3, step("broker bounce 2", [1, 2], [1], epoch))
             assert bool(compare("2.6", kafka, ours).unexplained) == differs, epoch
 
+    def test_brokers_must_be_sent_the_stored_controller_epoch(self) -> None:
+        def side(leader_epoch: int, stored: int, sent: int) -> list[Step]:
+            steps = canceled(leader_epoch, step("broker bounce 2", [1, 2], [1], leader_epoch + 1))
+            steps[-2].znodes[STATE]["controller_epoch"] = stored
+            steps[-1].snapshot["sinks"]["2"]["hosted"]["t-0"] = {"controller_epoch": sent}
+            return steps
+
+        kafka = side(2, stored=1, sent=1)
+        assert not compare("2.6", kafka, side(3, stored=2, sent=2)).unexplained
+        assert compare("2.6", kafka, side(3, stored=2, sent=3)).unexplained
+
 
 class CheckTest(unittest.TestCase):
     def check(self, *ours: list[Step], only_ours: bool = False) -> Verdict:
