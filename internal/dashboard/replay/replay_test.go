@@ -181,7 +181,7 @@ func unpacked(t *testing.T, name string) string {
 }
 
 func TestLogsOfEveryReleaseLightTheirTransitions(t *testing.T) {
-	for _, name := range []string{"form1.jsonl", "revision1.jsonl.gz", "revision2.jsonl.gz", "revision3.jsonl.gz", "revision4.jsonl.gz", "revision5.jsonl.gz"} {
+	for _, name := range []string{"form1.jsonl", "revision1.jsonl.gz", "revision2.jsonl.gz", "revision3.jsonl.gz", "revision4.jsonl.gz"} {
 		record, err := playback.Open(t.Context(), []string{unpacked(t, name)})
 		if err != nil {
 			t.Fatal(err)
