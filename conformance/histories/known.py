@@ -76,8 +76,15 @@ def target_is_down(d: Difference) -> bool:
 
 def hand_over(d: Difference) -> bool:
     """If a new target drops the leader, we elect another in-sync replica. Kafka leaves no leader."""
-    handed_over = d.ours.leader in without(d.before.isr, given_up(d))
+    handed_over = d.ours.leader in without(d.before.isr, given_up(d)) and d.kafka.leader == -1
     return d.before.leader in given_up(d) and handed_over and d.kafka.replicas == d.ours.replicas
+
+
+def hand_over_at_end(d: Difference) -> bool:
+    """If that target ends the reassignment at once, Kafka elects the same leader. Our election costs one more epoch."""
+    extra = 2 if d.protocol == "2.6" else 1  # see extra_epoch
+    same_end = not d.kafka.moving and d.kafka.placement == d.ours.placement
+    return d.before.leader in given_up(d) and same_end and all(d.extra(epoch) == extra for epoch in EPOCHS)
 
 
 def extra_epoch(d: Difference) -> bool:
@@ -93,11 +100,11 @@ def unclean_election_ends_move(d: Difference) -> bool:
 
 
 def eleven_moves(d: Difference) -> bool:
-    """Kafka resumes only some reassignments if exactly 11, 23 or 47 are running. We resume all."""
+    """Kafka resumes only some reassignments if exactly eleven are running. We resume all."""
     resumes = failed_over(d) or d.step.has("broker start", "broker bounce")
     counted = d.step if failed_over(d) else d.previous
     running = sum(p.moving for p in counted.partitions.values())
-    return resumes and running in (11, 23, 47) and d.before.moving and only_one_more_epoch(d)
+    return resumes and running == 11 and d.before.moving and only_one_more_epoch(d)
 
 
 def stale_epoch(d: Difference) -> bool:
@@ -124,7 +131,8 @@ def last_in_isr(d: Difference) -> bool:
     """If a whole ISR goes offline at once, Kafka 2.3 keeps the last member in hash order. We keep the highest."""
     offline = d.kafka.leader == d.ours.leader == -1
     keep_one = len(d.kafka.isr) == len(d.ours.isr) == 1 and {*d.kafka.isr, *d.ours.isr} <= set(d.before.isr)
-    return offline and keep_one and stored_fields(d) == {"isr"}
+    we_keep_highest = d.ours.isr > d.kafka.isr
+    return offline and keep_one and we_keep_highest and stored_fields(d) == {"isr"}
 
 
 def deletion_after_offline_move(d: Difference) -> bool:
@@ -136,5 +144,13 @@ def deletion_after_offline_move(d: Difference) -> bool:
 
 
 ALWAYS = [entry_of_deleted_topic, delete_while_moving, target_is_down]
-FROM_2_4 = [*ALWAYS, last_in_sync_replica, hand_over, extra_epoch, unclean_election_ends_move, eleven_moves]
+FROM_2_4 = [
+    *ALWAYS,
+    last_in_sync_replica,
+    hand_over,
+    hand_over_at_end,
+    extra_epoch,
+    unclean_election_ends_move,
+    eleven_moves,
+]
 BEFORE_2_4 = [*ALWAYS, stale_epoch, same_replicas, reorder, last_in_isr, deletion_after_offline_move]
