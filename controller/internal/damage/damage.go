@@ -26,11 +26,13 @@ type Znodes struct {
 	problems *problem.Reporter
 	log      logrus.FieldLogger
 	reasons  map[string]string // by path, or by workKey
+
+	deniedStates map[string]bool // the paths that CheckStateRead has reported
 }
 
 // New returns Znodes without entries.
 func New(problems *problem.Reporter, log logrus.FieldLogger) *Znodes {
-	return &Znodes{problems: problems, log: log, reasons: map[string]string{}}
+	return &Znodes{problems: problems, log: log, reasons: map[string]string{}, deniedStates: map[string]bool{}}
 }
 
 // Report reports an unusable znode. For any other kind of error it does nothing, and returns false.

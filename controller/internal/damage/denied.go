@@ -20,9 +20,17 @@ func (z *Znodes) Denied(path string, n zkpaths.Node) error {
 	return fmt.Errorf("%s: %w", path, ErrDenied)
 }
 
-// ReportSkippedState reports a state znode that the controller goes on without, because an ACL has denied its read. The
-// znode does not become Unusable, since a denied read sets no watch that would notice its repair.
-func (z *Znodes) ReportSkippedState(path string, n zkpaths.Node) {
+// CheckStateRead reports a state znode that the controller goes on without, because an ACL has denied the read n. It
+// reports only the first of several denials in a row. It adds no entry, since a denied read sets no watch that would end it.
+func (z *Znodes) CheckStateRead(path string, n zkpaths.Node) {
+	if n.Code != zkpaths.NoAuth {
+		delete(z.deniedStates, path)
+		return
+	}
+	if z.deniedStates[path] {
+		return
+	}
+	z.deniedStates[path] = true
 	z.problems.Report(problem.Failure("a partition's state cannot be read", nil),
 		problem.At(path, problem.Ignored, "cannot be read: "+n.Error(path).Error(), DeniedStateRemedy))
 }
