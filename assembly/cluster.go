@@ -28,7 +28,7 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 // It fails if a broker cannot start.
 func (c *Cluster) Ready(ctx context.Context) error { return c.parts.Ready(ctx) }
 
-// Await is like Controller.Await for the active controller.
+// Await is like Controller.Await for the active controller. It fails once c is closed.
 func (c *Cluster) Await(ctx context.Context, enough func(controller.Gauges) bool) error {
 	return c.parts.Await(ctx, enough)
 }

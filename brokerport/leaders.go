@@ -17,7 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/wire"
 )
 
-// LeadersOptions configures Leaders.
+// LeadersOptions configures Leaders. Self, Version and Listener are required.
 type LeadersOptions struct {
 	Self     kafka.BrokerID
 	Version  kafka.ProtocolVersion // inter.broker.protocol.version, which selects request versions

@@ -54,8 +54,8 @@ type Controller interface {
 
 // Options configures a Port.
 type Options struct {
-	Node Node
-	// Settings is the content of server.properties.
+	Node Node // required
+	// Settings is the content of server.properties. Missing keys have Kafka's defaults.
 	Settings Settings
 	// Store accesses ZooKeeper. If it is nil, requests that need it are not served.
 	Store Store
@@ -73,7 +73,7 @@ type Options struct {
 	//
 	// Deprecated: Set LeadersOptions.Security.
 	InterBroker *wire.ClientSecurity
-	// ClusterID returns /cluster/id, or "" while it is unknown.
+	// ClusterID returns /cluster/id, or "" while it is unknown. If it is nil, the id stays unknown.
 	ClusterID func(context.Context) string
 	// Controller answers requests for the controller if this process is a candidate. If it is nil,
 	// they get NOT_CONTROLLER.
@@ -82,7 +82,7 @@ type Options struct {
 	Authorizer *authorizer.Authorizer
 	// Unpacking limits the memory for decompression. If it is nil, the port has a limit of its own.
 	Unpacking *Unpacking
-	Log       logrus.FieldLogger
+	Log       logrus.FieldLogger // nil discards the log
 
 	Private private.Of[privateOptions] // for this module only
 }
@@ -160,6 +160,9 @@ type Port struct {
 
 // New returns a Port. Its Listener method returns the handler for a socket.
 func New(o Options) (*Port, error) {
+	if o.Node == nil {
+		return nil, errors.New("brokerport: Options.Node is missing; set it to the result of brokers.NewNode")
+	}
 	if err := o.Settings.Check(); err != nil {
 		return nil, err
 	}

@@ -63,7 +63,7 @@ type ProducerIDs struct {
 	asked atomic.Bool // for an id, with zkc.unkind
 }
 
-// NewProducerIDs returns a ProducerIDs that calls block to reserve each block.
+// NewProducerIDs returns a ProducerIDs that calls block, which is required, to reserve each block.
 func NewProducerIDs(block func(ctx context.Context) (zkpaths.ProducerBlock, error)) *ProducerIDs {
 	return &ProducerIDs{block: block, lock: make(chan struct{}, 1), rest: zkpaths.ProducerBlock{Start: 0, End: -1}}
 }

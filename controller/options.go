@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"cmp"
+	"math/rand/v2"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/record"
@@ -8,24 +10,28 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller/internal/statelog"
 	"github.com/zkcontroller/zkcontroller/controller/internal/witness"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zklostdisks"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Options configures a Controller.
+// Options configures a Controller. Only Version is required. A boolean that is left out is false, even where Kafka's
+// default is true; assembly.Defaults returns Kafka's defaults.
 type Options struct {
-	ID      kafka.BrokerID
-	Self    *kafka.Broker         // how it shows itself in UpdateMetadata; nil is hidden
-	Version kafka.ProtocolVersion // the cluster's inter.broker.protocol.version
+	ID kafka.BrokerID // 0 is an id like any other
+	// Self is how a controller outside a broker shows itself in UpdateMetadata. Nil hides it. From Version 2.7-IV2 on,
+	// leaders then cannot send it AlterPartition, so no ISR grows and no reassignment to a new replica ends.
+	Self    *kafka.Broker
+	Version kafka.ProtocolVersion // the cluster's inter.broker.protocol.version; required, since zero is older than every release
 
-	UncleanElection  bool // unclean.leader.election.enable
-	DeleteTopics     bool // delete.topic.enable
-	AutoRebalance    bool // auto.leader.rebalance.enable
-	ImbalancePercent int  // leader.imbalance.per.broker.percentage
-	ImbalanceCheck   time.Duration
+	UncleanElection  bool          // unclean.leader.election.enable
+	DeleteTopics     bool          // delete.topic.enable
+	AutoRebalance    bool          // auto.leader.rebalance.enable
+	ImbalancePercent int           // leader.imbalance.per.broker.percentage; 0 tolerates no imbalance
+	ImbalanceCheck   time.Duration // leader.imbalance.check.interval.seconds; 0 means 5 min
 
-	DefaultPartitions  int32 // num.partitions
-	DefaultReplication int16 // default.replication.factor
+	DefaultPartitions  int32 // num.partitions; 0 means 1
+	DefaultReplication int16 // default.replication.factor; 0 means 1
 	TieredStorage      bool  // remote.log.storage.system.enable, of the brokers
 
 	// KafkaOrder gives each step its own reads, writes and requests, as in Kafka, for comparison (adr/0009). The steps
@@ -50,9 +56,9 @@ type Options struct {
 	// Clearance to be queued, whose handler makes the attempt.
 	Preflight func()
 
-	Now  func() time.Time
-	Rand func(n int) int      // in [0,n)
-	UUID func() kafka.TopicID // random topic ids
+	Now  func() time.Time     // nil means time.Now
+	Rand func(n int) int      // returns a number in [0,n) for placing replicas; nil is random
+	UUID func() kafka.TopicID // returns a new topic id; nil is random
 
 	Private private.Of[privateOptions] // for this module only
 }
@@ -75,6 +81,29 @@ type privateOptions struct {
 	Disks zklostdisks.Disks
 	// Front is needed if the queue that New gets is a wrapper.
 	Front queueFront
+	// Recorded means that the options come from an event log. They were in force as they are, including any zeros.
+	Recorded bool
+}
+
+// WithDefaults returns the options that are in force for a controller that is given o. It is not a method of Options,
+// because that would become public API.
+func (p *privateOptions) WithDefaults(o Options) Options {
+	if p.Recorded {
+		return o
+	}
+	o.ImbalanceCheck = cmp.Or(o.ImbalanceCheck, 5*time.Minute)
+	o.DefaultPartitions = cmp.Or(o.DefaultPartitions, 1)
+	o.DefaultReplication = cmp.Or(o.DefaultReplication, 1)
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	if o.Rand == nil {
+		o.Rand = rand.IntN
+	}
+	if o.UUID == nil {
+		o.UUID = adminzk.RandomTopicID
+	}
+	return o
 }
 
 // initialSettings returns the settings with which a controller starts. It does not keep its Options.

@@ -3,11 +3,8 @@ package listeners_test
 import (
 	"context"
 	"fmt"
-	"io"
 	"log"
 	"time"
-
-	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
@@ -23,11 +20,9 @@ import (
 func Example() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	quiet := logrus.New()
-	quiet.SetOutput(io.Discard)
 	server := must(zkserver.New(zkserver.Options{}))
 	defer server.Close()
-	zooKeeper := zkstore.Options{Servers: []string{"zookeeper:2181"}, Dialer: server.Dial, Log: quiet} // in memory
+	zooKeeper := zkstore.Options{Servers: []string{"zookeeper:2181"}, Dialer: server.Dial} // in memory
 
 	// Watch -> event -> queue, as "zkcontroller run" connects them.
 	queue := controller.NewQueue(nil)
@@ -35,8 +30,8 @@ func Example() {
 	session := must(zkstore.Dial(ctx, zooKeeper, watcher.Notify))
 	defer session.Close(ctx)
 
-	rules := controller.Options{ID: 1000, Version: kafka.V2_4IV1, DeleteTopics: true, Now: time.Now}
-	c := controller.New(rules, session, nobody{}, nobody{}, queue, quiet)
+	rules := controller.Options{ID: 1000, Version: kafka.V2_4IV1, DeleteTopics: true}
+	c := controller.New(rules, session, nobody{}, nobody{}, queue, nil)
 	c.Handle(ctx, events.Startup{}) // it is elected, and its reads set the watches
 	var last controller.Record
 	c.SetRecorder(func(r controller.Record) { last = r })

@@ -70,7 +70,7 @@ func (e injected) Is(target error) bool {
 	return target == zkpaths.ErrNoAuth && e.code == zkpaths.NoAuth
 }
 
-// NewStore returns a Store with a session of its own.
+// NewStore returns a Store with a session of its own. If notice is nil, notices are dropped.
 func NewStore(zk *ZooKeeper, notice func(zkpaths.Notice)) *Store {
 	s := &Store{zk: zk, notice: notice}
 	s.Reconnect()

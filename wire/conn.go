@@ -37,13 +37,13 @@ const (
 
 // DialOptions configures a client's connection.
 type DialOptions struct {
-	ClientID       string
+	ClientID       string        // may be empty
 	ConnectTimeout time.Duration // 0: as long as the context allows
 	MaxResponse    int           // bytes of one answer; 0 is 100 MiB
 	// Security makes Dial start TLS and authenticate; nil means PLAINTEXT. A Conn reconnects
 	// between two requests before the lifetime of its SASL session ends.
 	Security *ClientSecurity
-	// Dialer replaces TCP, for tests and simulation.
+	// Dialer, if set, replaces TCP, for tests and simulation.
 	Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
 }
 

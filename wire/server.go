@@ -43,7 +43,7 @@ func (f HandlerFunc) Handle(ctx context.Context, r *Request) { f(ctx, r) }
 type ServerOptions struct {
 	// Table is what the server offers, limited to what can be decoded. Any other key or
 	// version closes the connection. If it has ApiVersions (18), the server answers that
-	// itself.
+	// itself. It is required.
 	Table []APIVersion
 	// OpenEnvelopes also offers Envelope (58). The handler gets the Forwardable request inside.
 	OpenEnvelopes bool
@@ -79,7 +79,7 @@ type ServerOptions struct {
 	ReadTimeout    time.Duration // for the rest of a request whose size was read, and for authentication; default 30 s
 	WriteTimeout   time.Duration // for one answer; default 30 s
 
-	Log logrus.FieldLogger
+	Log logrus.FieldLogger // nil discards the log
 
 	Private private.Of[privateServerOptions] // for this module only
 }
@@ -131,7 +131,7 @@ type Server struct {
 	full   bool // the limit was reported
 }
 
-// Serve accepts connections from ln, which it then owns, until Close.
+// Serve accepts connections from ln, which it then owns, until Close. The handler h is required.
 func Serve(ln net.Listener, h Handler, o ServerOptions) *Server {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Server{o: o.withDefaults(), handler: h, ln: ln, cancel: cancel, conns: map[net.Conn]struct{}{}, table: map[int16]kafka.VersionRange{}}

@@ -34,7 +34,7 @@ type Options struct {
 	Batch    int // writes in one multi, default 500; 1 is Kafka's own order and count
 	InFlight int // requests in flight, default 32
 
-	Log    logrus.FieldLogger
+	Log    logrus.FieldLogger                                                // nil discards the log
 	Dialer func(ctx context.Context, network, addr string) (net.Conn, error) // default net.Dialer
 
 	TLS  *tls.Config // applied to what Dialer returns; nil is plaintext

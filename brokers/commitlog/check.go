@@ -15,7 +15,7 @@ type CheckOptions struct {
 	LogAppendTime   bool // the log sets the timestamps, so the producer's are not checked
 	NoZstd          bool // the request is older than zstd (Produce before v7)
 
-	Now             time.Time
+	Now             time.Time     // required with either limit below
 	TimestampBefore time.Duration // message.timestamp.before.max.ms, relative to Now; 0 means no limit
 	TimestampAfter  time.Duration // message.timestamp.after.max.ms, relative to Now; 0 means no limit
 

@@ -15,7 +15,7 @@ import (
 
 // ReadOptions says what Read reads.
 type ReadOptions struct {
-	Path   string // a dataDir, its version-2 folder, or one snapshot in it
+	Path   string // a dataDir, its version-2 folder, or one snapshot in it; required
 	LogDir string // a dataLogDir or its version-2 folder; "": where the snapshots are
 	// Oldest starts at the oldest snapshot that the logs continue instead of
 	// the newest, so that as many transactions as possible are passed on.

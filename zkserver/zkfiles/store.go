@@ -21,7 +21,7 @@ const versionFolder = "version-2"
 
 // Options configures a Store.
 type Options struct {
-	DataDir string // snapshots; created if missing
+	DataDir string // for snapshots; required, and created if missing
 	LogDir  string // logs; "" is DataDir
 	// ForceSync makes Sync wait until the disk has the bytes. Without it they
 	// survive a kill of the process, not a power cut.

@@ -10,9 +10,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// NewHeader returns the header of a run that starts now in this process.
+// NewHeader returns the header of a run that starts now in this process. It records o with its defaults.
 func NewHeader(run string, o controller.Options) Header {
 	own := private.Open(&o.Private)
+	o = own.WithDefaults(o)
 	return Header{Form: Form, Run: run, At: o.Now(), PID: os.Getpid(), Program: program(), Revision: Revision, Options: Options{
 		ID: o.ID, Version: o.Version.String(), Unclean: o.UncleanElection, DeleteTopics: o.DeleteTopics, AutoRebalance: o.AutoRebalance,
 		ImbalancePercent: o.ImbalancePercent, ImbalanceCheck: o.ImbalanceCheck, DefaultPartitions: o.DefaultPartitions,
