@@ -13,7 +13,7 @@ source bench/cluster.sh
 declare -A binaries=([now]=$ours [before]=$work/before)
 mkdir "$work/source"
 git archive "$commit" | tar -x -C "$work/source"
-CGO_ENABLED=0 ${GO:-go} build -C "$work/source" -trimpath -o "${binaries[before]}" ./cmd/zkcontroller
+CGO_ENABLED=0 ${GO:-go} build -C "$work/source" -trimpath -gcflags=all=-dwarf=false -o "${binaries[before]}" ./cmd/zkcontroller
 
 for round in $(seq "${ROUNDS:-8}"); do
   order=(before now)

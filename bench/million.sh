@@ -17,7 +17,7 @@ bin=$PWD/.cache/bin
 scripts/jars.sh "$jars" 3.9.1
 mkdir -p "$bin" "$(dirname "$out")"
 (cd conformance/ctlbench && "$go" build -o "$bin/ctlbench" .)
-CGO_ENABLED=0 "$go" build -trimpath -o bin/zkcontroller ./cmd/zkcontroller
+CGO_ENABLED=0 "$go" build -trimpath -gcflags=all=-dwarf=false -o bin/zkcontroller ./cmd/zkcontroller
 work=$PWD/.cache/ctlbench-$port
 [ ! -d /dev/shm ] || work=/dev/shm/zkcontroller-ctlbench-$port
 trap 'rm -rf "$work"' EXIT

@@ -29,7 +29,7 @@ scripts/jars.sh "$jars" 3.9.1
 mkdir -p "$bin" "$(dirname "$out")"
 out=$(cd "$(dirname "$out")" && pwd)/$(basename "$out")
 (cd conformance/ctlbench && "$go" build -o "$bin/ctlbench" .)
-CGO_ENABLED=0 "$go" build -trimpath -o bin/zkcontroller ./cmd/zkcontroller
+CGO_ENABLED=0 "$go" build -trimpath -gcflags=all=-dwarf=false -o bin/zkcontroller ./cmd/zkcontroller
 work=$PWD/.cache/ctlbench-$port
 setup=()
 if [ "${ENSEMBLE:-0}" != 0 ]; then

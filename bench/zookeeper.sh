@@ -17,7 +17,7 @@ out=${OUT:-out/zookeeper-forcesync-$sync.txt}
 bin=$PWD/.cache/bin
 mkdir -p "$bin" "$(dirname "$out")"
 (cd conformance/zkdiff && "$go" build -o "$bin/zkdiff" .)
-CGO_ENABLED=0 "$go" build -trimpath -o bin/zkcontroller ./cmd/zkcontroller
+CGO_ENABLED=0 "$go" build -trimpath -gcflags=all=-dwarf=false -o bin/zkcontroller ./cmd/zkcontroller
 # Both are told of forceSync in their own way; Apache's JVM may compile as well as it can.
 export ZK_CACHE=$PWD/.cache/zk ZK_FORCESYNC=$sync SERVER_JVMFLAGS=-Dzookeeper.forceSync=$sync ZK_JIT=-XX:+TieredCompilation
 # A heap that starts small is collected far more often.

@@ -33,7 +33,9 @@ func stageProgram(dir, target string) error {
 	if goos == "windows" {
 		program += ".exe"
 	}
-	if _, err := output(env, goCommand(), "build", "-trimpath", "-ldflags=-s -w", "-o", program, mainPackage); err != nil {
+	// With the Makefile's flags, Go reuses the packages that make has compiled.
+	build := []string{"build", "-trimpath", "-gcflags=all=-dwarf=false", "-ldflags=-s -w", "-o", program, mainPackage}
+	if _, err := output(env, goCommand(), build...); err != nil {
 		return err
 	}
 	files := map[string][]byte{}

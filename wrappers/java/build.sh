@@ -153,7 +153,9 @@ case $#:${1:-} in
   command -v "$go" >/dev/null || die "go is missing; install Go 1.26 or later from https://go.dev/dl/"
   check_jdk
   dir=$work/zkcontroller_$($go env GOHOSTOS)_$($go env GOHOSTARCH)
-  version=$(cd "$here/../.." && GOOS='' GOARCH='' $go run ./scripts/stage program "$dir")
+  # With the Makefile's flags, Go reuses the packages that make has compiled.
+  version=$(cd "$here/../.." &&
+    CGO_ENABLED=0 GOOS='' GOARCH='' $go run -trimpath -gcflags=all=-dwarf=false ./scripts/stage program "$dir")
   set -- "" "$version" "$dir"
   ;;
 1:lint)

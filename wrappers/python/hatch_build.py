@@ -74,7 +74,8 @@ def staged(variable: str) -> str:
         folder = tempfile.mkdtemp(prefix="zkcontroller-wheel-")
         atexit.register(shutil.rmtree, folder, ignore_errors=True)
         os.environ.update(
-            WHEEL_VERSION=go("run", "./scripts/stage", "program", folder),
+            # With the Makefile's flags, Go reuses the packages that make has compiled.
+            WHEEL_VERSION=go("run", "-trimpath", "-gcflags=all=-dwarf=false", "./scripts/stage", "program", folder),
             WHEEL_TARGET="_".join(go("env", "GOHOSTOS", "GOHOSTARCH").split()),
             WHEEL_FOLDER=folder,
         )
