@@ -65,7 +65,16 @@ func CatchSIGPIPE(cmd *cobra.Command) {
 // Interruption is the cause of a context that a signal canceled.
 type Interruption struct{ os.Signal }
 
-func (i Interruption) Error() string { return "interrupted by " + i.String() }
+func (i Interruption) Error() string {
+	switch i.Signal { // Go calls these two "interrupt" and "terminated"
+	case os.Interrupt:
+		return "interrupted by SIGINT"
+	case syscall.SIGTERM:
+		return "interrupted by SIGTERM"
+	default:
+		return "interrupted by a signal (" + i.String() + ")"
+	}
+}
 
 // UnlessInterrupted returns err, or nil if a signal interrupted the start. Usage errors are kept.
 func UnlessInterrupted(ctx context.Context, err error) error {

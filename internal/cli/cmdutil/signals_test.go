@@ -39,3 +39,15 @@ func TestSignalDesk(t *testing.T) {
 		t.Errorf("told %s", <-told)
 	}
 }
+
+func TestInterruptionNamesItsSignal(t *testing.T) {
+	for signal, want := range map[os.Signal]string{
+		os.Interrupt:    "interrupted by SIGINT",
+		syscall.SIGTERM: "interrupted by SIGTERM",
+		syscall.SIGHUP:  "interrupted by a signal (hangup)",
+	} {
+		if got := (Interruption{Signal: signal}).Error(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
