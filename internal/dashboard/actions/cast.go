@@ -20,31 +20,46 @@ func (v *session) restoreBrokers(ctx context.Context) (done string, err error) {
 	if err != nil || len(healthy) >= castSize {
 		return "", err
 	}
-	var deeds []string
+	var started, cleared []kafka.BrokerID
 	for _, id := range kafka.Without(v.BrokerIDs(), healthy)[:castSize-len(healthy)] {
-		deed, err := v.restore(ctx, id)
+		wasDown, err := v.restore(ctx, id)
 		if err != nil {
 			return "", err
 		}
-		deeds = append(deeds, deed+" "+humanize.Broker(id))
+		if wasDown {
+			started = append(started, id)
+		} else {
+			cleared = append(cleared, id)
+		}
 	}
-	return "The story needs three healthy brokers, so it first " + strings.Join(deeds, " and ") + ".", nil
+	return restoredText(started, cleared), nil
 }
 
-func (v *session) restore(ctx context.Context, id kafka.BrokerID) (deed string, err error) {
+func restoredText(started, cleared []kafka.BrokerID) string {
+	var deeds []string
+	if len(started) > 0 {
+		deeds = append(deeds, "started "+humanize.Brokers(started))
+	}
+	if len(cleared) > 0 {
+		deeds = append(deeds, "ended the faults of "+humanize.Brokers(cleared))
+	}
+	return "The story needs three healthy brokers, so it first " + strings.Join(deeds, " and ") + "."
+}
+
+func (v *session) restore(ctx context.Context, id kafka.BrokerID) (wasDown bool, err error) {
 	down, err := v.isDown(ctx, id)
 	if err != nil {
-		return "", err
+		return false, err
 	}
 	if down {
-		return "started", v.revive(ctx, id)
+		return true, v.revive(ctx, id)
 	}
 	for _, op := range []string{"resume", "clear", "accept"} {
 		if err := v.fault(ctx, brokers.FaultRequest{Broker: id, Op: op}); err != nil {
-			return "", err
+			return false, err
 		}
 	}
-	return "ended the faults of", nil
+	return false, nil
 }
 
 // cast returns the brokers of a story in the order a, b, c.
