@@ -59,12 +59,22 @@ show() { # TEXT...
   events "$@"
 }
 
+# Prints the time from the first event that contains one text to the first that contains another.
+seconds_between() { # TEXT TEXT
+  TZ=UTC zkcontroller timeline show --all | awk -v first="$1" -v second="$2" '
+    /^[0-9]/ { split($1, clock, ":"); now = clock[1] * 3600 + clock[2] * 60 + clock[3] }
+    from == "" && index($0, first) { from = now }
+    to == "" && index($0, second) { to = now }
+    END { day = 86400; printf "%.1f", (to - from + day) % day }' # midnight may lie between them
+}
+
 say "A topic's messages are divided into partitions, and each partition has replicas on several brokers." \
   'One replica is the leader, and with those that keep up it forms the in-sync replicas (ISR).' \
   "The controller elects the leaders. It raises a partition's epoch with each of its changes, so that" \
   'brokers can refuse outdated requests. It watches entries in ZooKeeper (znodes), and each step' \
   "fires the watcher on the path in its title. Events with a number are the controller's, and those" \
-  "with a dash the brokers'. The numbers jump because the demo leaves out routine events."
+  "with a dash the brokers'. The numbers jump because the demo leaves out routine events." \
+  'In the text of a step, a word in parentheses, such as (new), quotes the events below it.'
 
 begin '1. /brokers/topics: create a topic on brokers 1 and 2'
 say 'The controller makes broker 1 the first leader (new) of the partition orders-0. LeaderAndIsr gives' \
@@ -99,10 +109,12 @@ show 'OfflineReplica -> OnlineReplica' 'ISR [2] -> [2,3]'
 
 begin '4. /isr_change_notification: wait for the leaders to announce their ISR changes'
 say 'Before Kafka 2.7, as here, a leader announces its own ISR changes in batches: after 5 quiet seconds' \
-  '(the linger), or 60 seconds after its last batch (the max delay). The controller then sends the' \
-  'current ISR to all brokers, and deletes the announcement.' \
-  'Broker 1 announces the change that it made as the leader in step 2, and broker 2 that of step 3.'
+  '(the linger), or after the max delay of 60 seconds since its last batch. The controller then sends the' \
+  'current ISR to all brokers, and deletes the announcement. A leader checks its batch every 2.5 seconds.'
 show 'broker 1 announced' 'broker 2 announced' isr_change_0000000000 isr_change_0000000001
+wait1=$(seconds_between '-  Isr' 'broker 1 announced')
+wait2=$(seconds_between 'ISR [2] -> [2,3]' 'broker 2 announced')
+say "Broker 1 waited $wait1 seconds to announce its change of step 2, and broker 2 waited $wait2 for that of step 3."
 
 begin '5. /admin/delete_topics: delete the topic'
 say 'The controller takes the replicas offline in turn, which leaves no leader. An ISR always keeps its' \
@@ -110,6 +122,5 @@ say 'The controller takes the replicas offline in turn, which leaves no leader. 
 run 'zkcontroller zk create -y /admin/delete_topics/orders'
 show 'children of /admin/delete_topics' '2: ReplicaDeletionStarted' '3: ReplicaDeletionStarted' 'delete /brokers/topics/orders'
 
-say '' 'All five watchers have fired. To open the dashboard of a cluster of your own, whose topic has' \
-  'three partitions with two replicas each, run:' \
+say '' 'All five watchers have fired. To open a dashboard on a topic of 3 partitions with 2 replicas each, run:' \
   'bin/zkcontroller dev --topic orders:3:2 --open'

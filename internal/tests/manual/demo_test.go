@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
@@ -41,6 +42,7 @@ func newDemoClone(t *testing.T, variables ...string) *Reader {
 // runDemo checks the lines that the README quotes, and that each watcher has fired. It returns the last line.
 func (r *Reader) runDemo(arguments string) string {
 	r.Helper()
+	began := time.Now()
 	out, code := r.run(makeDemo + " " + arguments)
 	if code != 0 {
 		r.Fatalf("exit code %d:\n%s", code, out)
@@ -66,6 +68,7 @@ func (r *Reader) runDemo(arguments string) string {
 	}
 	r.checkReasonsAreExplained(out)
 	r.checkAnnouncementsComeFirst(out)
+	r.checkWaits(out, time.Since(began))
 	lines := strings.Split(strings.TrimSpace(out), "\n")
 	if len(lines) > 110 {
 		r.Errorf("%d lines are more than a newcomer will read:\n%s", len(lines), out)
@@ -103,6 +106,22 @@ func (r *Reader) checkAnnouncementsComeFirst(out string) {
 	}
 	if handled != 2 {
 		r.Errorf("the controller handles %d announcements, want 2:\n%s", handled, out)
+	}
+}
+
+var leadersWait = regexp.MustCompile(`[Bb]roker \d waited (\d+\.\d)`)
+
+// checkWaits checks that the demo says how long both leaders waited. The exact times depend on the machine's load.
+func (r *Reader) checkWaits(out string, wholeDemo time.Duration) {
+	r.Helper()
+	waits := leadersWait.FindAllStringSubmatch(out, -1)
+	if len(waits) != 2 {
+		r.Errorf("the demo shows the waits of %d leaders, want 2:\n%s", len(waits), out)
+	}
+	for _, match := range waits {
+		if wait, err := time.ParseDuration(match[1] + "s"); err != nil || wait == 0 || wait > wholeDemo {
+			r.Errorf("%s seconds, in a demo of %v", match[0], wholeDemo)
+		}
 	}
 }
 
