@@ -31,20 +31,43 @@ func TestReadme(t *testing.T) {
 	followWithDev(t, page, leaveOut.Replace(Read(t, page)))
 }
 
+// CI repeats this with TEST_ZOOKEEPER=apache.
 func TestReadmeOnTheUsersZooKeeper(t *testing.T) {
 	t.Parallel()
 	testenv.DependOnProgram()
-	address := testenv.ZooKeeper(t).Addr()
-	changes := strings.NewReplacer("\\\n", "", "bin/", "", "127.0.0.1:2181", address, "9090", fmt.Sprint(testenv.FreePort(t)))
-	r := newReader(t)
-	block := codeBlock.FindStringSubmatch(Section(t, "README.md", ownZooKeeperWalk))
-	for command := range strings.Lines(changes.Replace(block[2])) {
-		testenv.Start(t, command, r.shell(context.Background(), "/bin/sh", "exec "+command))
+	ownPorts := strings.NewReplacer("\\\n", "", "bin/", "", "127.0.0.1:2181", testenv.ZooKeeper(t).Addr(),
+		"9090", fmt.Sprint(testenv.FreePort(t)), "9080", fmt.Sprint(testenv.FreePort(t)))
+	section := ownPorts.Replace(Section(t, "README.md", ownZooKeeperWalk))
+	var commands []string
+	for _, block := range codeBlock.FindAllStringSubmatch(section, -1) {
+		commands = slices.AppendSeq(commands, strings.Lines(block[2]))
 	}
-	zookeeper := " --zookeeper " + address + "/sandbox"
-	r.compare("zkcontroller zk ls /brokers/ids"+zookeeper, "1 2 3")
-	r.succeed("zkcontroller topics create orders --replica-assignment 1:2:3 --yes" + zookeeper)
-	r.compare("zkcontroller zk get /brokers/topics/orders/partitions/0/state"+zookeeper, "... leader 1, epoch 0, ISR [1,2,3] ...")
+	finished := regexp.MustCompile("you see `(.+?)` and then `(.+?)`").FindStringSubmatch(words(section))
+	dashboard := regexp.MustCompile(`<http://(.+?)/>`).FindStringSubmatch(section)
+	if len(commands) != 5 || finished == nil || dashboard == nil {
+		t.Fatalf("want five commands, two quotes of the timeline and the dashboard's address:\n%s", section)
+	}
+	run, broker, createTopic, reassign, timeline := commands[0], commands[1], commands[2], commands[3], commands[4]
+
+	r := newReader(t)
+	r.Dashboard = dashboard[1]
+	controller := testenv.Start(t, "run", r.shell(context.Background(), "/bin/sh", "exec "+run))
+	r.compare(timeline, "... took over ...")
+	brokers := testenv.Start(t, "broker", r.shell(context.Background(), "/bin/sh", "exec "+broker))
+	// A person types slowly enough for the cluster to keep up; the test has to wait.
+	for id := 1; id <= 3; id++ {
+		r.compare(fmt.Sprint(strings.TrimSpace(timeline), " --broker ", id), "... joined ...")
+	}
+	r.succeed(createTopic)
+	r.compare(timeline, "... OnlinePartition ...")
+	r.succeed(reassign)
+	r.compare(timeline, "... "+finished[1]+" ... "+finished[2]+" ...")
+	r.awaitSteps([]string{"The watcher on /admin/reassign_partitions fires ...", "... broker 3 is elected: ..."})
+
+	brokers.Stop(testenv.Patience)
+	brokers.AwaitMatch(`(level=warning msg="controlled shutdown failed)`)
+	controller.AwaitMatch(`(level=error msg="state change failed")`)
+	controller.Stop(testenv.Patience)
 }
 
 // That section starts a cluster of its own.
