@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -16,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/dispatch"
@@ -24,12 +26,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/nodetest"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
 	"github.com/zkcontroller/zkcontroller/zkstore"
+	"github.com/zkcontroller/zkcontroller/zktest"
+	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // Each case gives public constructors only what they require, and then does something ordinary with the result.
@@ -42,6 +47,14 @@ func TestMinimalOptions(t *testing.T) {
 		"zkstore":                           useSession,
 		"statemachine":                      useStateMachine,
 		"isrnotify":                         usePropagator,
+		"NewHost":                           useHost,
+		"NewLeaders":                        useLeaders,
+		"NewProducerIDs":                    useProducerIDs,
+		"commitlog":                         useLogs,
+		"groups":                            useCoordinator,
+		"zkfiles":                           useFiles,
+		"sim":                               useSimulation,
+		"zktest":                            useTestCluster,
 	} {
 		runInMemory(t, name, use)
 	}
@@ -101,9 +114,12 @@ func useCluster(r *rig) {
 func useSession(r *rig) {
 	watch := []zkpaths.Read{{Op: zkpaths.GetChildren, Path: "/zookeeper", Watch: true}}
 	before := must(r.session.Read(r.ctx, watch))[0].Children
+	reader := must(zkstore.DialReader(r.ctx, r.zooKeeper, nil))
+	defer reader.Close(r.ctx)
+	must(reader.Read(r.ctx, watch))
 	must(r.session.Transact(r.ctx, []zkpaths.Write{{Op: zkpaths.Create, Path: "/zookeeper/child"}}))
-	synctest.Wait() // the watch has fired, without a callback
-	r.expect("the number of children", len(must(r.session.Read(r.ctx, watch))[0].Children), len(before)+1)
+	synctest.Wait() // both watches have fired, without a callback
+	r.expect("the number of children", len(must(reader.Read(r.ctx, watch))[0].Children), len(before)+1)
 }
 
 func useStateMachine(r *rig) {
@@ -131,6 +147,95 @@ func usePropagator(r *rig) {
 	r.expect("announcements after 1 s", len(early), 0)
 	due, _ := p.Check(time.Now().Add(6 * time.Second))
 	r.expect("announcements after 6 s", len(due), 1)
+}
+
+func useHost(r *rig) {
+	host := brokers.NewHost(nil)
+	endpoints := []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "127.0.0.1", Port: 7001}}
+	world := brokers.World{Store: brokerStore{r.session}, Process: idleProcess{}}
+	must(host.Add(brokers.Options{ID: 1, Version: kafka.V2_6IV0, Endpoints: endpoints}, world))
+	go func() { _ = host.Run(r.ctx) }() // it ends like a crash
+	time.Sleep(time.Second)
+	ids := must(r.session.Read(r.ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: zkpaths.BrokerIDs}}))[0].Children
+	r.expect("the registered brokers", fmt.Sprint(ids), "[1]")
+}
+
+func useLeaders(r *rig) {
+	c := zktest.StartCluster(r.T, zktest.InMemory(), zktest.Brokers(1), zktest.Topic("orders", 1, 1))
+	host, port, err := net.SplitHostPort(c.Bootstrap()[0])
+	check(err)
+	leader := kafka.Broker{ID: 1, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: host, Port: int32(must(strconv.Atoi(port)))}}}
+
+	leaders := brokerport.NewLeaders(brokerport.LeadersOptions{Self: 2, Version: kafka.V2_6IV0, Listener: "PLAINTEXT", Dialer: c.DialKafka})
+	defer leaders.Close()
+	query := brokers.OffsetQuery{Partition: kafka.TopicPartition{Topic: "orders"}, Timestamp: brokers.LatestOffset}
+	answer := must(leaders.ListOffsets(r.ctx, leader, []brokers.OffsetQuery{query}))[0]
+	r.expect("the partition", answer.Partition, query.Partition)
+	r.expect("the error", answer.Error, kafka.NoError)
+}
+
+func useProducerIDs(r *rig) {
+	ids := brokerport.NewProducerIDs(func(context.Context) (zkpaths.ProducerBlock, error) {
+		return zkpaths.ProducerBlock{Start: 1000, End: 1999}, nil
+	})
+	r.expect("the first id", must(ids.NextID(r.ctx)), int64(1000))
+}
+
+func useLogs(r *rig) {
+	for where, log := range map[string]*commitlog.Log{
+		"in memory": commitlog.New(commitlog.Options{}),
+		"on disk":   must(commitlog.Open(filepath.Join(r.TempDir(), "orders-0"), commitlog.Options{})),
+	} {
+		must(log.Append(commitlog.Encode(commitlog.Record{Value: []byte("order")}), 0, time.Now()))
+		r.expect("the log end offset "+where, log.LogEndOffset(), int64(1))
+		check(log.Close())
+	}
+}
+
+func useCoordinator(r *rig) {
+	options := groups.DefaultOptions()
+	options.MemberID = func() string { return "member" }
+	c := must(groups.New(options))
+	partition := c.PartitionFor("billing")
+	c.Lead(time.Now(), partition, 0)
+	c.Loaded(time.Now(), partition)
+
+	offsets := []kmsg.OffsetCommitRequestTopic{{Topic: "orders", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 7}}}}
+	commit := &kmsg.OffsetCommitRequest{Version: 7, Group: "billing", Generation: -1, Topics: offsets}
+	appends := c.Handle(time.Now(), groups.Request{Request: commit, Reply: func(kmsg.Response) {}})
+	r.expect("the appends for a commit", len(appends), 1)
+}
+
+func useFiles(r *rig) {
+	dir := r.TempDir()
+	store := must(zkfiles.Open(zkfiles.Options{DataDir: dir}))
+	snapshot := must(store.BeginSnapshot(7))
+	check(snapshot.Node(zkfiles.Node{Path: "/"}))
+	check(snapshot.Commit())
+	check(store.Close())
+	r.expect("the last zxid", must(zkfiles.Read(zkfiles.ReadOptions{Path: dir}, discardRecovery{})), int64(7))
+}
+
+func useSimulation(r *rig) {
+	w := must(sim.NewWorld(1, controller.Options{Version: kafka.V3_9IV0}))
+	check(w.Start(1, nil))
+	w.Candidate(1000).Put(events.Startup{})
+	check(w.Settle())
+
+	store := sim.NewStore(w.ZK, nil)
+	must(store.Read(r.ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: zkpaths.BrokerTopics, Watch: true}})) // it fires without a callback
+	assignment := []byte(`{"version":1,"partitions":{"0":[1]}}`)
+	must(store.Transact(r.ctx, []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.TopicPath("orders"), Data: assignment}}))
+	check(w.Settle())
+	state, _ := w.Leadership(kafka.TopicPartition{Topic: "orders"})
+	r.expect("the leader", state.Leader, kafka.BrokerID(1))
+}
+
+func useTestCluster(r *rig) {
+	r.expect("/zookeeper exists", zktest.StartZooKeeper(r.T, zktest.InMemory()).Exists("/zookeeper"), true)
+	c := zktest.StartCluster(r.T, zktest.InMemory())
+	check(c.CreateTopic(r.ctx, "orders", 1, 3))
+	r.expect("the number of replicas", len(must(c.Replicas("orders", 0))), 3)
 }
 
 func TestRefusalsNameTheField(t *testing.T) {
@@ -290,6 +395,13 @@ func (d timerDelays) After(delay time.Duration, ev events.Event) func() {
 	d[ev.Name()] = delay
 	return func() {}
 }
+
+type discardRecovery struct{}
+
+func (discardRecovery) Reset()                  {}
+func (discardRecovery) Session(int64, int32)    {}
+func (discardRecovery) Node(zkfiles.Node) error { return nil }
+func (discardRecovery) Txn(*zkwire.Txn) error   { return nil }
 
 // zkSession lets brokerStore embed a session and still have a method named Session.
 type zkSession = zkstore.Session
