@@ -81,7 +81,7 @@ type privateOptions struct {
 	Disks zklostdisks.Disks
 	// Front is needed if the queue that New gets is a wrapper.
 	Front queueFront
-	// Recorded means that the options come from an event log. They were in force as they are, including any zeros.
+	// Recorded means that the options come from an event log. A replay must keep their zeros, so no default applies.
 	Recorded bool
 }
 
