@@ -29,7 +29,7 @@ type Options struct {
 	SessionTimeout time.Duration // asked of the server, which may grant another; default 18 s
 	ConnectTimeout time.Duration // for the first session; default SessionTimeout
 	Auth           []Auth        // sent on every connection
-	SecureACL      bool          // zookeeper.set.acl: creator all, world read (spec/controller.md §1.0)
+	SecureACL      bool          // zookeeper.set.acl: creator all, world read (spec/controller.md §1.0); requires Auth, SASL or a TLS certificate
 
 	Batch    int // writes in one multi, default 500; 1 is Kafka's own order and count
 	InFlight int // requests in flight, default 32
@@ -58,8 +58,8 @@ func (o *Options) addresses() *addresses { return private.Open(&o.Private).addre
 
 // Auth is one credential, such as {"digest", "user:password"}.
 type Auth struct {
-	Scheme string
-	Data   []byte
+	Scheme string // such as "digest"; required
+	Data   []byte // such as "USER:PASSWORD"; required
 }
 
 const (
