@@ -1,9 +1,17 @@
 #!/usr/bin/env python3
 """Checks that the controller and the brokers in the working tree behave exactly as in COMMIT.
 
-It copies both versions, inserts calls of internal/tests/transcript into the controller of each, plays deterministic
-tests, and compares the transcripts. The brokers' comes from the working tree's TestSeededCluster, which both versions
-run; `--suite brokers` plays it alone. The results of COMMIT are kept in .cache/same-behavior.
+Run it for each commit of a refactoring, and as `scripts/same-behavior.py COMMIT 2000 --full` at the end. It prints
+the first lines that differ, and a command that repeats that run. COMMIT's results are kept in .cache/same-behavior.
+
+For the controller, it copies both versions and inserts calls of internal/tests/transcript into each. It runs the
+seeded simulation, the search through orders of faults, the scenarios and other deterministic tests. Then it compares
+every read, write, request, response, log line and recorded event. It leaves out what needs real ZooKeeper sessions,
+such as a takeover, and runs the guard against lost disks with only two brokers.
+
+For the brokers, both versions run the working tree's TestSeededCluster; `--suite brokers` runs only this test. The
+script compares each step's effects, responses, next deadline and log lines. It leaves out brokers.Node, groups,
+transactions, throttles, moves between log directories and the migration to KRaft.
 
 Exit code: 0 if nothing differs, 1 if something does, 2 if the check could not be made.
 """
@@ -474,7 +482,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--faults", type=int, help="how many faults the search combines (2)")
     parser.add_argument("--suite", action="append", choices=names, help="play only this suite; may be repeated")
     parser.add_argument("--run", help="play only this run of the suite, such as TestSimulation/7")
-    parser.add_argument("--cover", action="store_true", help="report which statements are played")
+    parser.add_argument("--cover", action="store_true", help="list the files with less than 80%% statement coverage")
     args = parser.parse_args()
     if args.seeds < 1:
         parser.error("SEEDS must be at least 1")
