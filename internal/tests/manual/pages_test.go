@@ -73,10 +73,9 @@ func TestReadmeOnTheUsersZooKeeper(t *testing.T) {
 // That section starts a cluster of its own.
 const devGuide, mechanisms = "docs/dev.md", "See each mechanism"
 
-// The next test and package system/docker run the sections that are left out here.
+// The next test runs the section that is left out here.
 func TestFirstStepsWithDev(t *testing.T) {
-	leaveOut := strings.NewReplacer(Section(t, devGuide, mechanisms), "", Section(t, devGuide, "Compose and `make up`"), "")
-	followWithDev(t, devGuide, leaveOut.Replace(Read(t, devGuide)))
+	followWithDev(t, devGuide, strings.Replace(Read(t, devGuide), Section(t, devGuide, mechanisms), "", 1))
 }
 
 func TestMaxDelay(t *testing.T) { followWithDev(t, devGuide, Section(t, devGuide, mechanisms)) }
