@@ -3,7 +3,6 @@ package cmdutil
 import (
 	"errors"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -19,10 +18,10 @@ func TopicSettingFlags(f *pflag.FlagSet) {
 	f.Var(&fileOrSetting{settings: f.Lookup("set").Value}, "config", "this program's configuration `FILE` (ZKC_CONFIG)")
 }
 
-// UnsetFlags adds --unset, and Kafka's --delete-config, whose keys are not checked.
+// UnsetFlags adds --unset, and Kafka's --delete-config, which also takes a comma-separated list.
 func UnsetFlags(f *pflag.FlagSet) {
 	f.StringArray("unset", nil, "`KEY` to reset to its default; may be repeated")
-	f.StringArray("delete-config", nil, "like --unset")
+	f.StringArray("delete-config", nil, "like --unset, but takes KEY[,KEY...]")
 	HideFlags(f, "delete-config")
 }
 
@@ -42,11 +41,28 @@ func (f ParsedFlags) UnsetKeys(set map[string]string) (keys, unknown []string, _
 		if _, ok := kafka.TopicConfigFor(key); !ok {
 			unknown = append(unknown, key)
 		}
+		keys = append(keys, key)
 	}
-	for _, word := range slices.Concat(f.List("unset"), f.List("delete-config")) {
-		keys = append(keys, strings.TrimSpace(word))
+	for _, word := range f.List("delete-config") {
+		keys = append(keys, keysToDelete(word, set)...)
 	}
 	return clusteradmin.Distinct(keys), unknown, nil
+}
+
+// keysToDelete splits a value of --delete-config, as kafka-configs does. It drops the keys of a list
+// that are also in set, because brokers refuse a request that names a key twice.
+func keysToDelete(word string, set map[string]string) (keys []string) {
+	isList := strings.Contains(word, ",") && strings.Trim(word, ", \t\r\n") != ""
+	if !isList {
+		return []string{strings.TrimSpace(word)}
+	}
+	for key := range strings.SplitSeq(word, ",") {
+		key = strings.TrimSpace(key)
+		if _, isSet := set[key]; key != "" && !isSet {
+			keys = append(keys, key)
+		}
+	}
+	return keys
 }
 
 type fileOrSetting struct {
