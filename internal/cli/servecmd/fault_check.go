@@ -26,17 +26,16 @@ func (f *faultFlags) check(flags *pflag.FlagSet, r brokers.FaultRequest) error {
 	return nil
 }
 
-// refuseEmpty fails if a flag that narrows a fault is empty, as from an unset shell variable.
-func refuseEmpty(cmd *cobra.Command, flags ...string) error {
+// warnOfEmpty warns if a flag that narrows a fault is empty, as from an unset shell variable.
+func warnOfEmpty(cmd *cobra.Command, flags ...string) {
 	for _, name := range flags {
 		flag := cmd.Flag(name)
 		list, isList := flag.Value.(pflag.SliceValue)
 		emptyList := isList && len(list.GetSlice()) == 0
 		if flag.Changed && (emptyList || flag.Value.String() == "") {
-			return cmdutil.UsageError("--%s is empty; name one, or leave it out to act on all", name)
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: --%s is empty, which means all\n", name)
 		}
 	}
-	return nil
 }
 
 var errZooKeeperIsNoPeer = cmdutil.UsageError("ZooKeeper is no peer; run fault cut-zookeeper BROKER, and end that with fault mend BROKER")

@@ -88,12 +88,13 @@ func (f *faultFlags) requestFault(cmd *cobra.Command, args []string) (requestfau
 		}
 	}
 	req.NewTopic = f.newTopic
-	narrowing := append([]string{"topic"}, aimFlags...)
-	if req.Op == requestfault.OpClear { // the others cannot do without an api
-		narrowing = append(narrowing, "api")
+	for _, flag := range append([]string{"topic"}, aimFlags...) {
+		if given(flag) && cmd.Flag(flag).Value.String() == "" {
+			return req, cmdutil.UsageError("--%s is empty; name one, or leave it out to act on all", flag)
+		}
 	}
-	if err := refuseEmpty(cmd, narrowing...); err != nil {
-		return req, err
+	if req.Op == requestfault.OpClear { // the others cannot do without an api
+		warnOfEmpty(cmd, "api")
 	}
 	if given("times") {
 		req.Times = &f.fields.Times
