@@ -90,7 +90,7 @@ func TestStartingClusterIsNotTakenForEmpty(t *testing.T) {
 	commands.Go(func() { b.want("topics describe --under-replicated-partitions", 0, `\npay +0 `) })
 	commands.Go(func() { b.want("topics describe pay --if-exists --unavailable-partitions", 0, `\npay +0 `) })
 	commands.Go(func() { b.want("topics list", 0, `\Apay\n\z`) })
-	commands.Go(func() { b.want("wait --timeout 2s", 3, "gave up") })
+	commands.Go(func() { b.want("wait --timeout 6s", 3, "gave up") })
 	time.Sleep(500 * time.Millisecond) // a command that comes later passes too
 	b.announce(kmsg.UpdateMetadataRequestTopicPartition{Topic: "pay", ControllerEpoch: 1, Leader: -1, ISR: []int32{2}, Replicas: []int32{2, 1}})
 	commands.Wait()
@@ -105,4 +105,5 @@ func TestOnlyLogsWithoutTopicsGetAWarning(t *testing.T) {
 
 	b.createLog()
 	b.want("topics list --timeout 4s", 0, `\Awarning: the brokers have logs but list no topic[^\n]*\n\z`)
+	b.want("wait --timeout 9s", 0, `\Awarning: the brokers have logs but list no topic`)
 }

@@ -1,6 +1,7 @@
 package clusteradmin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -24,8 +25,11 @@ const (
 
 // StartupWait makes a ByRequest wait for the topics of a cluster that is starting.
 type StartupWait struct {
-	Notes  io.Writer
+	Notes   io.Writer
+	Timeout time.Duration // the command's --timeout, if that is not ByRequest.Timeout
+
 	gaveUp atomic.Bool // stray folders delay a command only once
+	listed atomic.Bool // missing names cost only one request for all topics
 }
 
 // startedMetadata is metadata, but does not take a cluster that is starting for one without these topics.
@@ -41,10 +45,14 @@ func (a ByRequest) startedMetadata(ctx context.Context, names []string, all bool
 	if all {
 		return a.awaitTopics(ctx, resp)
 	}
+	if a.Startup.listed.Load() {
+		return resp, nil
+	}
 	// A misspelled name in a running cluster ends here, without a request to every broker.
 	if resp, err = a.startedMetadata(ctx, nil, true); err != nil {
 		return nil, err
 	}
+	a.Startup.listed.Store(true)
 	resp.Topics = slices.DeleteFunc(resp.Topics, func(t kmsg.MetadataResponseTopic) bool { return t.Topic == nil || !slices.Contains(names, *t.Topic) })
 	return resp, nil
 }
@@ -59,7 +67,8 @@ func knowsOnlyBrokers(resp *kmsg.MetadataResponse) bool {
 // awaitTopics asks for all topics again while resp has none and the brokers have logs. It asks about the logs
 // each time, because those of the last topic outlast its deletion for a moment.
 func (a ByRequest) awaitTopics(ctx context.Context, resp *kmsg.MetadataResponse) (_ *kmsg.MetadataResponse, err error) {
-	deadline := time.Now().Add(min(a.Timeout/3, startupLimit)) // the command must still have time to go on
+	timeout := cmp.Or(a.Startup.Timeout, a.Timeout)
+	deadline := time.Now().Add(min(timeout/3, startupLimit)) // the command must still have time to go on
 	for knowsOnlyBrokers(resp) && a.hasVisibleLogs(ctx) {
 		if time.Now().After(deadline) {
 			a.Startup.gaveUp.Store(true)

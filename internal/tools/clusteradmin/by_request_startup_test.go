@@ -55,3 +55,13 @@ func TestStrayLogsDelayOnlyOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingNamesListAllTopicsOnce(t *testing.T) {
+	a, broker := (&fakeKafka{live: idList{1}}).start(t), &topicless{code: kafka.UnknownTopicOrPartition}
+	a.informant, a.Startup = broker, &StartupWait{Notes: t.Output()}
+	for _, name := range []string{"a", "b", "c"} {
+		if topics, err := a.DescribeTopics(t.Context(), []string{name}, false); err != nil || len(topics) > 0 || broker.lists != 1 {
+			t.Errorf("%s: %v and %v after %d requests for all topics", name, topics, err, broker.lists)
+		}
+	}
+}
