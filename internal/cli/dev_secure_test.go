@@ -118,6 +118,13 @@ func TestDevSecureFiles(t *testing.T) {
 	}
 	d.tool("dev kraft migrate --admin "+d.admin, 4, "cannot migrate")
 	exportAsPrinted(t, d.printed("^(  export .*)"))
+	if out := printedBy(t, "doctor", "--probe", "--command-config", filepath.Join(d.dir, "admin.properties")); strings.Contains(out, "give --command-config") {
+		t.Errorf("doctor has not logged in to the brokers:\n%s", out)
+	}
+	asNobody := []string{"topics", "create", "t", "--command-config", filepath.Join(d.dir, "nobody.properties")}
+	if out := new(strings.Builder); run(t.Context(), asNobody, out) == nil || !strings.Contains(out.String(), "not authorized") {
+		t.Errorf("the login to ZooKeeper has replaced that of --command-config: %s", out)
+	}
 	for _, suggested := range []string{"topics create .*", "topics describe .*", "fault kill .*", "fault start .*"} {
 		printedBy(t, strings.Fields(d.printed("("+suggested+")"))...)
 	}

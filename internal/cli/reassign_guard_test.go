@@ -25,7 +25,7 @@ func TestCommandsKeepTheLastInSyncReplica(t *testing.T) {
 		damage func(*treetest.Builder)
 		want   string
 	}{
-		"as it is": {func(*treetest.Builder) {}, "with a target that keeps broker 2"},
+		"as it is": {func(*treetest.Builder) {}, `--bootstrap-server HOST:PORT" with a target that keeps broker 2`},
 		"unreadable state": {func(b *treetest.Builder) {
 			b.Set(zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: "uno"}), []byte("{"))
 		}, "the ISR is unknown"},

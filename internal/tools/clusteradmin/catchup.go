@@ -101,7 +101,8 @@ func (p *Pace) warned() bool { return p.outlook.State >= catchup.Slow }
 func warningOf(o catchup.Outlook) string {
 	switch {
 	case o.Throttle:
-		return fmt.Sprintf(`warning: %v; to raise it, run "reassign execute --additional" with the same plan and a rate such as --throttle 50MB`, o)
+		return fmt.Sprintf(`warning: %v; to raise it, run "reassign execute --additional --bootstrap-server HOST:PORT" `+
+			`with the same plan and a rate such as --throttle 50MB (before Kafka 2.4, use kafka-configs.sh)`, o)
 	case o.State.Stalled():
 		return fmt.Sprintf(`warning: no progress: %v; run "doctor --probe --confirm %v"`, o, catchup.Interval)
 	}
