@@ -90,9 +90,10 @@ func (a *accesses) addState(tp kafka.TopicPartition, next access) {
 		return
 	}
 	current := &znodes[len(znodes)-1]
+	created := next.wrote && next.version == 0
 	switch last := (*current)[len(*current)-1]; {
 	case last.by == next.by && next.version <= last.version: // a read that led to the event's own write
-	case next.version < last.version: // a new topic of the same name counts its versions from 0 again
+	case created || next.version < last.version: // a new topic of the same name counts its versions from 0 again
 		a.states[tp] = append(znodes, stateZnode{next})
 	default:
 		next.term = cmp.Or(next.term, last.term)
