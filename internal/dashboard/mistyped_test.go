@@ -106,8 +106,8 @@ func TestThePagesDoubtTheSameIDsAsDoctor(t *testing.T) {
 		health, doctor string
 	}{
 		"written into an old topic": {[]string{"a"}, zkpaths.Stat{Version: 1, Mzxid: 9}, "broker 19 is not registered", "the id is wrong"},
-		"in two new topics":         {[]string{"a", "b"}, zkpaths.Stat{Mzxid: 11}, "broker 19 is down", "not registered; it has replicas"},
-		"left the ISR":              {[]string{"a"}, zkpaths.Stat{Version: 1, Mzxid: 11}, "broker 19 is down", "not registered; it has replicas"},
+		"in two new topics":         {[]string{"a", "b"}, zkpaths.Stat{Mzxid: 11}, "broker 19 is down", "not registered, with replicas"},
+		"left the ISR":              {[]string{"a"}, zkpaths.Stat{Version: 1, Mzxid: 11}, "broker 19 is down", "not registered, with replicas"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tree := zkmeta.NewTree()

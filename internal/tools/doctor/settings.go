@@ -84,7 +84,7 @@ func (c *check) repairSettings(d draft, config *zkmeta.Value[map[string]string],
 		d.remedy("", first+`print the payload, correct it, and write it back with "zk set"; it may have secrets`, c.command("zk", "get", "--raw", d.About))
 		return
 	}
-	d.remedy("", first+strings.Join(changes, " and ")+"; the other settings stay, and you can then set what was meant",
+	d.remedy("", first+humanize.Series(changes)+"; the other settings stay, and you can then set what was meant",
 		c.set(d.About, config.Stat, zkpaths.EncodeConfig(fixed)))
 }
 

@@ -132,7 +132,7 @@ func findNameCollision(c *check) {
 	candidates := slicesx.Filter(slicesx.Map(c.topics, topicName), topicplan.MayCollide)
 	for _, alike := range groups(candidates, func(name string) string { return strings.ReplaceAll(name, ".", "_") }) {
 		if len(alike) > 1 && c.holds(alike[0], 0) {
-			c.addAll(alike, "%s differ only in '.' and '_', so they share their metrics", strings.Join(alike, " and ")).
+			c.addAll(alike, "%s differ only in '.' and '_', so they share their metrics", humanize.Series(alike)).
 				remedy("you need separate metrics", "move the clients of one to a topic with another name")
 		}
 	}
@@ -188,7 +188,7 @@ func findDuplicateTopicID(c *check) {
 		if !c.holds(topicPath(same[0]), 0, slicesx.Map(same, topicName)...) {
 			continue
 		}
-		d := c.addAll(slicesx.Map(same, topicPath), "%s have the same topic id %s, as after copying a znode", strings.Join(slicesx.Map(same, topicName), " and "), same[0].Payload.ID)
+		d := c.addAll(slicesx.Map(same, topicPath), "%s have the same topic id %s, as after copying a znode", humanize.Series(slicesx.Map(same, topicName)), same[0].Payload.ID)
 		slices.SortStableFunc(same, func(a, b *zkmeta.Topic) int { return cmp.Compare(a.Stat.Czxid, b.Stat.Czxid) })
 		if c.hasStats {
 			d.Says += "; " + same[0].Name + " was created first"
