@@ -120,6 +120,18 @@ func TestWarningNamesKeysWithoutEffect(t *testing.T) {
 	}
 }
 
+func TestMaxCompactionLagOfBrokers(t *testing.T) {
+	const key = "log.cleaner.max.compaction.lag.ms"
+	for _, value := range []string{"100", "9223372036854775807"} {
+		if said, _ := tryConfig(t, "broker", key+"="+value); strings.Contains(said, key) {
+			t.Errorf("broker with %s: %s", value, said)
+		}
+	}
+	if said, code := tryConfig(t, "config show", key+"=0"); code != 0 {
+		t.Errorf("config show refuses a value that it used to accept: code %d, %s", code, said)
+	}
+}
+
 func TestNoOutputHasASecret(t *testing.T) {
 	for _, value := range []string{"tr0ub4dor", "me:tr0ub4dor", "me:${tr0ub4dor}"} {
 		settings := "plug.in.passwd=" + value + " config.providers=x listener.name.a.plain.sasl.jaas.config=" + value
