@@ -67,11 +67,15 @@ func (c *check) electUnclean(d draft, ps []partition) {
 	if command.line == "" {
 		do += `; run "elect unclean --longest" from a host that reaches a broker`
 	}
+	actions := []action{command}
 	if ahead := c.aheadOfLongest(ps[0]); len(ahead) > 0 {
 		do = fmt.Sprintf(`stop %s, which the reassignment puts before the longest log, but only if "rehearse stop %s --probe" passes; once "status" shows that, %s; afterwards start %[1]s again`,
 			humanize.Brokers(ahead), humanize.BrokerIDs(ahead), do)
-		d.remedyIf(inSyncLost(ps), do, stop(ahead...), command, start(ahead...))
-		return
+		actions = []action{stop(ahead...), command, start(ahead...)}
 	}
-	d.remedyIf(inSyncLost(ps), do, command)
+	// Records that a broker took on an empty disk can share a leader epoch with the old ones, so it would not truncate them.
+	if isr := slicesx.SortedSet(ps[0].isr()); len(isr) > 0 {
+		do += "; once another replica leads, move any folders of these partitions off " + anyOf(isr) + " before it starts"
+	}
+	d.remedyIf(inSyncLost(ps), do, actions...)
 }
