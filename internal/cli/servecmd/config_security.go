@@ -65,7 +65,7 @@ func loadSecurity(c *config.Config, src nodesecurity.Source) (*nodesecurity.Sett
 func checkBrokerStart(c *config.Config) error {
 	const parts = configkeys.OneBroker | configkeys.Port | configkeys.ZooKeeperClient
 	_, err := nodeSecurity(c, parts)
-	return cmp.Or(checkServerKeys(c, parts), err)
+	return cmp.Or(cmdutil.CheckValues(c, parts), checkServerKeys(c, parts), err)
 }
 
 // setAdminSecurity applies zkc.admin.listener.
