@@ -56,7 +56,7 @@ var (
 	checkWords  = map[report.CheckKind]*regexp.Regexp{
 		report.HasFolders:  regexp.MustCompile(`still ha(s|ve) (its|their) records .* do not (re)?start`),
 		report.HasRecords:  regexp.MustCompile(`no other replica has later records|find out whether|go on only if|it has no folder of`),
-		report.SaveFolders: regexp.MustCompile(`copy (the|any|all) (stray |partition )?folders|keep the folders`),
+		report.SaveFolders: regexp.MustCompile(`copy (the|any|all) (stray |partition )?folders|copy its folder|keep the folders`),
 		report.Repaired:    regexp.MustCompile(`repair every|finish the earlier steps`),
 	}
 )
