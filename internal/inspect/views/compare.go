@@ -80,6 +80,9 @@ type key struct {
 
 // add joins the brokers that differ in the same way.
 func (c *comparer) add(id kafka.BrokerID, d Difference) {
+	if c.isWithheld(id, d.Topic) {
+		return
+	}
 	k := key{d.Kind, d.About, d.Says}
 	i, ok := c.index[k]
 	if !ok {
@@ -89,6 +92,16 @@ func (c *comparer) add(id kafka.BrokerID, d Difference) {
 	if joined := &c.Differences[i]; !slices.Contains(joined.Brokers, id) {
 		joined.Brokers = append(joined.Brokers, id)
 	}
+}
+
+// isWithheld reports whether a broker lacks a topic whose name is illegal. Our controller never sends brokers such a
+// topic, so no election would end that difference, and it casts no doubt on the znodes. Doctor reports the name itself.
+func (c *comparer) isWithheld(id kafka.BrokerID, topic string) bool {
+	if topic == "" || kafka.ValidTopicName(topic) == "" {
+		return false
+	}
+	b := c.answers.Broker(id)
+	return b != nil && slices.Contains(b.View.Value.Missing, topic)
 }
 
 // compareClusterID finds a missing id; a broker with another one is not asked further. The next broker to start
