@@ -25,7 +25,7 @@ Without a command, zk reads commands from standard input, one on each line.
 On a terminal it has a prompt, a history and completion with Tab. Otherwise it
 stops at the first line that fails, with that line's exit code.`,
 		Example: `  # Create, reassign, read and delete a topic by its znodes, in the cluster
-  # of the first examples in "run --help" and "broker --help".
+  # of the first examples in "broker --help" and "run --help".
   export ZKC_ZOOKEEPER=127.0.0.1:2181/sandbox
   zkcontroller zk create -y /brokers/topics/t \
     '{"version":1,"partitions":{"0":[1,2]}}'

@@ -49,6 +49,15 @@ func (r *Reader) wantNoWarning(name, output string) {
 	}
 }
 
+// wantOneElection checks in the log of run that it was elected once, and had adopted the brokers' version by then.
+func (r *Reader) wantOneElection(log string) {
+	r.Helper()
+	terms := strings.Split(log, `msg="elected controller"`)
+	if len(terms) != 2 || !strings.Contains(terms[0], "adopting inter.broker.protocol.version=2.6") {
+		r.Errorf("want the brokers' version, and then one election:\n%s", log)
+	}
+}
+
 // CI repeats this with TEST_ZOOKEEPER=apache.
 func TestFirstExamplesOfTheHelp(t *testing.T) {
 	t.Parallel()
@@ -57,10 +66,10 @@ func TestFirstExamplesOfTheHelp(t *testing.T) {
 	r := &Reader{T: t, Dir: t.TempDir(), Env: append(os.Environ(), "PATH="+filepath.Dir(program)+":/bin:/usr/bin"),
 		Changes: strings.NewReplacer("127.0.0.1:2181", zooKeeper, "127.0.0.1:9090", fmt.Sprint("127.0.0.1:", testenv.FreePort(t)))}
 
+	brokers := r.startFirstExample("broker")
+	noController := brokers.AwaitMatch(`(level=warning msg="the cluster has no controller)`)
 	controller := r.startFirstExample("run")
 	controller.AwaitMatch(`(msg=ready)`)
-	brokers := r.startFirstExample("broker")
-	controller.AwaitMatch(`(live="\[1 2 3\]")`)
 
 	// Each command of zk's example has a query, and the answer that shows its effect.
 	const state = "zkcontroller zk get --raw /brokers/topics/t/partitions/0/state"
@@ -88,11 +97,12 @@ func TestFirstExamplesOfTheHelp(t *testing.T) {
 	// Only brokers before protocol version 2.7 show the fifth watcher.
 	brokers.AwaitMatch(`(announced ISR changes)`)
 	r.compare("zkcontroller zk ls /isr_change_notification", "")
-	r.wantNoWarning("broker", brokers.Output())
+	r.wantNoWarning("broker", strings.Replace(brokers.Output(), noController, "", 1))
 	r.wantNoWarning("run", controller.Output())
 
 	brokers.Stop(testenv.Patience)
 	controller.Stop(testenv.Patience)
+	r.wantOneElection(controller.Output())
 	if n := strings.Count(brokers.Output(), "controlled shutdown succeeded"); n != 3 {
 		t.Errorf("%d of 3 brokers had a controlled shutdown", n)
 	}

@@ -44,30 +44,32 @@ func TestReadmeOnTheUsersZooKeeper(t *testing.T) {
 	}
 	finished := regexp.MustCompile("you see `(.+?)` and then `(.+?)`").FindStringSubmatch(words(section))
 	dashboard := regexp.MustCompile(`<http://(.+?)/>`).FindStringSubmatch(section)
-	if len(commands) != 5 || finished == nil || dashboard == nil {
-		t.Fatalf("want five commands, two quotes of the timeline and the dashboard's address:\n%s", section)
+	expected := regexp.MustCompile("expect their warning `(.+?)`").FindStringSubmatch(words(section))
+	if len(commands) != 5 || finished == nil || dashboard == nil || expected == nil {
+		t.Fatalf("want five commands, a warning, two quotes of the timeline and the dashboard's address:\n%s", section)
 	}
-	run, broker, createTopic, reassign, timeline := commands[0], commands[1], commands[2], commands[3], commands[4]
+	broker, run, createTopic, reassign, timeline := commands[0], commands[1], commands[2], commands[3], commands[4]
 
 	r := newReader(t)
 	r.Dashboard = dashboard[1]
+	// A person types slowly enough for the cluster to keep up; the test has to wait.
+	brokers := testenv.Start(t, "broker", r.shell(context.Background(), "/bin/sh", "exec "+broker))
+	brokers.AwaitMatch(`(level=warning msg="` + regexp.QuoteMeta(expected[1]) + `)`)
 	controller := testenv.Start(t, "run", r.shell(context.Background(), "/bin/sh", "exec "+run))
 	r.compare(timeline, "... took over ...")
-	brokers := testenv.Start(t, "broker", r.shell(context.Background(), "/bin/sh", "exec "+broker))
-	// A person types slowly enough for the cluster to keep up; the test has to wait.
-	for id := 1; id <= 3; id++ {
-		r.compare(fmt.Sprint(strings.TrimSpace(timeline), " --broker ", id), "... joined ...")
-	}
 	r.succeed(createTopic)
 	r.compare(timeline, "... OnlinePartition ...")
 	r.succeed(reassign)
 	r.compare(timeline, "... "+finished[1]+" ... "+finished[2]+" ...")
 	r.awaitSteps([]string{"The watcher on /admin/reassign_partitions fires ...", "... broker 3 is elected: ..."})
+	r.wantNoWarning("run", controller.Output())
 
 	brokers.Stop(testenv.Patience)
 	brokers.AwaitMatch(`(level=warning msg="controlled shutdown failed)`)
+	controller.AwaitMatch(`(level=warning msg="no broker is registered any more)`)
 	controller.AwaitMatch(`(level=error msg="state change failed")`)
 	controller.Stop(testenv.Patience)
+	r.wantOneElection(controller.Output())
 }
 
 // That section starts a cluster of its own.
