@@ -55,6 +55,7 @@ func TestHistoryReplayFindsDifferences(t *testing.T) {
 		{"a change that only Kafka made", "go\n= t-0 absent", "Kafka: absent"},
 		{"another answer", "api elect preferred t-0\n> t-0 NONE", `ours "ELECTION_NOT_NEEDED"`},
 		{"an answer that Kafka did not give", "api elect preferred t-0", `Kafka answered ""`},
+		{"a stuck deletion", "die 3\ncreate /admin/delete_topics/t\n= t-0 left out", "the deletion of [t] has not ended"},
 	} {
 		if err := replayHistory(start + c.step); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %s", c.name, err, c.want)
@@ -77,6 +78,10 @@ func replayHistory(text string) error {
 		if err := replayStep(s, step, states); err != nil {
 			return fmt.Errorf("step at line %d: %w", line, err)
 		}
+	}
+	// A history ends with all brokers up, so even a topic that is left out must be deleted by then.
+	if markers, _, _ := s.World().ZK.Tree.GetChildren(zkserver.Who{}, zkpaths.DeleteTopics); len(markers) > 0 {
+		return fmt.Errorf("the deletion of %v has not ended", markers)
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ from typing import Any
 
 PLAN = "/admin/reassign_partitions"
 TOPICS = "/brokers/topics/"
+MARKERS = "/admin/delete_topics/"
 EPOCHS = ("leader_epoch", "partition_epoch")
 # The release of Kafka that records each protocol version.
 RELEASES = {"2.3": "2.3.1", "2.6": "3.9.1", "3.9": "3.9.1"}
@@ -144,7 +145,7 @@ class Step:
             leader_epoch=state.get("leader_epoch", 0),
             partition_epoch=self.snapshot["info"]["state_versions"].get(state_path, 0),
             controller_epoch=state.get("controller_epoch", 0),
-            deleting=f"/admin/delete_topics/{topic}" in self.znodes,
+            deleting=MARKERS + topic in self.znodes,
             topic_format=assignment["version"],
             topic_id=assignment.get("topic_id"),
         )
