@@ -137,6 +137,43 @@ func TestMoveLeaderAndDeleteTopic(t *testing.T) {
 	})
 }
 
+// The controller keeps the marker for a second if a broker does not confirm that it has forgotten the topic.
+func TestMarkerIsGoneAfterDeleteTopic(t *testing.T) {
+	t.Parallel()
+	for name, options := range map[string][]zktest.Option{"plain": nil, "fixture": {zktest.Fixture()}} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+				bystander := c.Leader("one", 0)%3 + 1
+				_, err := c.Fault(ctx, zktest.FaultRequest{Broker: bystander, Op: "hang"})
+				check(t, err)
+				check(t, c.DeleteTopic(ctx, "one"))
+				if c.ZooKeeper.Exists("/admin/delete_topics/one") {
+					t.Error("the marker is still there")
+				}
+				check(t, c.CreateTopic(ctx, "one", 1, 3))
+			}, append(options, zktest.Topic("one", 1, 1))...)
+		})
+	}
+}
+
+// A topic that was created beside the old marker would be deleted at the next failover.
+func TestCreateTopicRefusesWhileTheMarkerStays(t *testing.T) {
+	t.Parallel()
+	t.Run("linger", func(t *testing.T) {
+		inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+			check(t, c.DeleteTopic(ctx, "one"))
+			wantError(t, c.CreateTopic(ctx, "one", 1, 3), "marked for deletion")
+		}, zktest.Topic("one", 1, 3), zktest.Fixture(), zktest.Set("zkc.delete.topic.linger.ms", "2000"))
+	})
+	t.Run("failed log directory", func(t *testing.T) {
+		inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+			check(t, c.FailLogDir(ctx, 2, kafka.TopicPartition{Topic: "one"}))
+			check(t, c.DeleteTopic(ctx, "one"))
+			wantError(t, c.CreateTopic(ctx, "one", 1, 3), "marked for deletion")
+		}, zktest.Topic("one", 1, 3))
+	})
+}
+
 func TestConsumerReadsFromItsRack(t *testing.T) {
 	inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 		check(t, c.MoveLeader(ctx, "one", 0, 1))

@@ -40,7 +40,7 @@ func (s *Scenario) act(cmd string, words []string, line string) error {
 			}
 			return s.w.Renew(id, 0)
 		})
-	case "create", "set", "delete", "rmr":
+	case "create", "create-private", "set", "delete", "rmr":
 		return s.node(cmd, words, line)
 	case "reassign":
 		return s.reassign(words)
@@ -194,6 +194,8 @@ func (s *Scenario) node(cmd string, words []string, line string) error {
 		}
 	}
 	switch cmd {
+	case "create-private":
+		return s.createPrivate(op)
 	case "set":
 		op.Kind = zkserver.OpSet
 	case "delete":
@@ -205,6 +207,17 @@ func (s *Scenario) node(cmd string, words []string, line string) error {
 		return nil
 	}
 	return s.write(op)
+}
+
+// createPrivate uses up the watches on the znode without a notice, as ZooKeeper does for a watcher that may
+// not read it (spec/zookeeper.md §4.8). It writes to the tree, because package sim delivers every notice.
+func (s *Scenario) createPrivate(op zkserver.Op) error {
+	op.ACL = []zkserver.ACL{{Perms: zkserver.PermAll, Scheme: "digest", ID: "creator:hash"}}
+	result := s.w.ZK.Tree.Multi(zkserver.Who{Session: s.w.Admin}, s.w.ZK.Millis(), []zkserver.Op{op})
+	if code := result.Ops[0].Code; code != zkserver.OK {
+		return code
+	}
+	return nil
 }
 
 func parseMoves(words []string) ([]zkpaths.Reassignment, error) {
