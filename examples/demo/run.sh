@@ -29,7 +29,7 @@ ${answer##*zkcontroller: }"
 }
 
 say_how_to_delete() {
-  printf '\n%s\n' "The demo's znodes stay in the chroot. To delete them, run:"
+  echo "The demo's znodes stay in the chroot. To delete them, run:"
   echo "bin/zkcontroller zk delete -R -y $chroot --zookeeper '$server'"
 }
 

@@ -71,10 +71,9 @@ seconds_between() { # TEXT TEXT
 say "A topic's messages are divided into partitions, and each partition has replicas on several brokers." \
   'One replica is the leader, and with those that keep up it forms the in-sync replicas (ISR).' \
   "The controller elects the leaders. It raises a partition's epoch with each of its changes, so that" \
-  'brokers can refuse outdated requests. It watches entries in ZooKeeper (znodes), and each step' \
-  "fires the watcher on the path in its title. Events with a number are the controller's, and those" \
-  "with a dash the brokers'. The numbers jump because the demo leaves out routine events." \
-  'In the text of a step, a word in parentheses, such as (new), quotes the events below it.'
+  'brokers can refuse outdated requests. It watches entries in ZooKeeper (znodes), and each step fires' \
+  "the watcher on the path in its title. Events with a number are the controller's, and those with a dash" \
+  "the brokers'. Routine events are left out. A word in parentheses, such as (new), quotes the events below."
 
 begin '1. /brokers/topics: create a topic on brokers 1 and 2'
 say 'The controller makes broker 1 the first leader (new) of the partition orders-0. LeaderAndIsr gives' \
@@ -84,8 +83,8 @@ run "zkcontroller zk create -y /brokers/topics/orders '$assignment'"
 show 'NewPartition -> OnlinePartition'
 
 begin '2. /admin/reassign_partitions: reassign it to brokers 3 and 2'
-say 'First the controller adds a replica on broker 3. Leader and ISR stay, so it only raises' \
-  'the epoch (epoch-bump), which makes the brokers act on the new replica.'
+say 'First the controller stores the new and the old replicas together, as [3,2,1]. Leader and ISR stay, so' \
+  'it only raises the epoch (epoch-bump), which makes the brokers act on the new replica on broker 3.'
 plan='{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[3,2]}]}'
 run "zkcontroller zk create -y /admin/reassign_partitions '$plan'"
 show '/admin/reassign_partitions was created'
@@ -95,8 +94,8 @@ say "Broker 3 catches up, so the leader itself adds it to the ISR in the partiti
 # On a busy machine, the leader can get the controller's reaction before ZooKeeper's answer. Its line is then
 # an IsrProposal instead of an IsrChange, and only --all lists that.
 (all=true && show '-  Isr' 'leader 1 -> 3')
-say 'Last, a second StopReplica makes broker 1 delete its data. In case the controller dies meanwhile,' \
-  'it notes that request for its successor in zkcontroller_delete_replicas, a znode that Kafka lacks.'
+say 'Last, the controller stores only [3,2], and a second StopReplica makes broker 1 delete its data. For its' \
+  'successor, the controller notes that request in zkcontroller_delete_replicas, a znode that Kafka lacks.'
 show 'delete /admin/reassign_partitions'
 
 begin '3. /brokers/ids: kill the leader, and start it again'

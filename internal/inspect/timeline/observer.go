@@ -15,6 +15,7 @@ type Observer struct {
 	ring      *Ring
 	describer *Describer
 	active    bool
+	topics    topicZnodes
 
 	// Of the current event.
 	packer    packer
@@ -24,6 +25,7 @@ type Observer struct {
 	moreReads int
 	values    []Value
 	writes    []Write // until the event ends, Order is the index of their call
+	replicas  []replicaChange
 	calls     int
 	counts    transition.List
 	steps     *packed
@@ -31,7 +33,7 @@ type Observer struct {
 
 // Observer returns the observer of one controller. It calls brokers, on the event loop, for the registered brokers.
 func (r *Ring) Observer(run string, id kafka.BrokerID, brokers func() []kafka.Broker) *Observer {
-	return &Observer{ring: r, describer: r.roster.Describer(run, id, brokers)}
+	return &Observer{ring: r, describer: r.roster.Describer(run, id, brokers), topics: topicZnodes{}}
 }
 
 // Read notes answered reads of the current event.
@@ -44,6 +46,9 @@ func (o *Observer) Read(reads []zkpaths.Read, nodes []zkpaths.Node) {
 	for i := range nodes[:min(len(nodes), keptValues)] { // a longer call reads only topics or partitions
 		o.values = withValue(o.values, reads[i], &nodes[i])
 	}
+	for i := range nodes {
+		o.topics.read(reads[i], &nodes[i])
+	}
 }
 
 // writeNames are those of record files.
@@ -53,8 +58,14 @@ var writeNames = map[zkpaths.WriteOp]string{zkpaths.Create: "create", zkpaths.Cr
 // Wrote notes the successful writes of the current event, except those that its decisions stand for.
 func (o *Observer) Wrote(writes []zkpaths.Write, outcomes []zkpaths.Outcome) {
 	for i, out := range outcomes {
-		if w := &writes[i]; len(o.writes) < listedRows && out.OK() && w.Op != zkpaths.Check && !belowTopic(w.Path) {
-			o.writes = withWrite(o.writes, Write{writeNames[w.Op], w.Path, out.Version, w.Data, o.calls})
+		w := &writes[i]
+		if !out.OK() || w.Op == zkpaths.Check || belowTopic(w.Path) {
+			continue
+		}
+		write := Write{writeNames[w.Op], w.Path, out.Version, w.Data, o.calls}
+		o.replicas = o.topics.wrote(o.replicas, write, listedRows)
+		if len(o.writes) < listedRows {
+			o.writes = withWrite(o.writes, write)
 		}
 	}
 	o.calls++
@@ -79,6 +90,7 @@ func (o *Observer) Handled(rec controller.Record) {
 	defer func() {
 		o.omitted, o.election, o.reads, o.moreReads, o.writes = 0, false, nil, 0, nil
 		o.values, o.calls, o.counts, o.steps = nil, 0, transition.List{}, nil
+		o.replicas = nil
 	}()
 	changes := o.packer.take()
 	switch rec.Event {
@@ -91,12 +103,15 @@ func (o *Observer) Handled(rec controller.Record) {
 	e := &k.event
 	e.Requests, e.Reads, e.MoreReads, e.Writes, e.Omitted = counted(e.Requests), o.reads, o.moreReads, o.writes, o.omitted
 	e.Values, e.List, k.steps = o.values, o.counts, o.steps
-	e.Protocol = o.Protocol
+	e.Protocol, e.ReplicaChanges = o.Protocol, o.replicas
 	for i := range e.Writes {
 		if w := &e.Writes[i]; w.Order < len(rec.WriteOrder) {
 			w.Order = rec.WriteOrder[w.Order]
 		}
 	}
 	e.Resigned, o.active = o.active && !rec.Active, rec.Active
+	if e.Resigned {
+		clear(o.topics) // the next term reads them again
+	}
 	o.ring.put(k, o.election)
 }

@@ -21,6 +21,7 @@ type converter struct {
 	protocols map[string]string         // likewise
 	active    map[string]bool           // after the latest event of each run
 	roster    Roster
+	topics    topicZnodes
 	states    map[kafka.TopicPartition]State
 	replicas  map[kafka.TopicPartition][]kafka.BrokerID // only for form 1
 	oldRuns   int                                       // runs of form 1 so far
@@ -28,7 +29,7 @@ type converter struct {
 }
 
 func newConverter() *converter {
-	return &converter{ids: map[string]kafka.BrokerID{}, protocols: map[string]string{}, active: map[string]bool{},
+	return &converter{ids: map[string]kafka.BrokerID{}, protocols: map[string]string{}, active: map[string]bool{}, topics: topicZnodes{},
 		states: map[kafka.TopicPartition]State{}, replicas: map[kafka.TopicPartition][]kafka.BrokerID{}}
 }
 
@@ -66,6 +67,7 @@ func (c *converter) event(rec *eventlog.Event) Event {
 	c.addChanges(&e, rec)
 	addReads(&e, rec.Reads)
 	addWrites(&e, rec.Writes, rec.Calls)
+	e.ReplicaChanges = c.topics.changesOf(rec)
 	e.Resigned, c.active[e.Run] = c.active[e.Run] && !rec.Active, rec.Active
 	if rec.Txn != nil {
 		e.addTransaction(rec.Txn)
@@ -144,11 +146,15 @@ func seenState(path string, data *string, version int32) (Change, bool) {
 	return Change{Topic: tp.Topic, Partition: tp.Partition, To: stateOf(l), Cause: Seen}, err == nil
 }
 
-// addWrites leaves out the znodes below a topic, which Changes or the topic's deletion stand for.
+// isListed reports whether a write succeeded, and is not below a topic. Changes or the topic's deletion stand for those.
+func isListed(w controller.RecordedWrite) bool {
+	return w.Code == zkpaths.OK.String() && w.Op != "check" && !belowTopic(w.Path)
+}
+
 func addWrites(e *Event, writes []controller.RecordedWrite, calls []eventlog.Call) {
 	add := func(rows []controller.RecordedWrite, order int) {
 		for _, w := range rows {
-			if w.Code == zkpaths.OK.String() && w.Op != "check" && !belowTopic(w.Path) {
+			if isListed(w) {
 				e.Writes = withWrite(e.Writes, Write{w.Op, w.Path, w.Version, payload(w.Data), order})
 			}
 		}

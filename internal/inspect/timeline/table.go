@@ -50,6 +50,10 @@ func (t *Table) Print(w io.Writer, all []*Event) error {
 			line(text)
 		}
 		list(len(e.Failures), "failure", func(i int) string { return e.Failures[i].Partition + " failed: " + e.Failures[i].Error })
+		list(len(e.ReplicaChanges), "replica change", func(i int) string { return e.ReplicaChanges[i].text() })
+		if e.Source == FromAdmin && len(e.ReplicaChanges) == listedRows {
+			line(fmt.Sprintf("the process keeps only the first %d replica changes of an event", listedRows))
+		}
 		list(len(e.Writes), "write", func(i int) string { return e.Writes[i].Op + " " + e.Writes[i].Path })
 		if len(e.Requests) > 0 {
 			line(toldText(recipients(e.Requests)))
