@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
@@ -28,7 +29,14 @@ func newBrokerPair(t *testing.T, release kafka.ProtocolVersion) brokerPair {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := brokerPair{b, sim.NewBroker(1)}
+	w, err := sim.NewWorld(1, controller.Options{Version: release})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := w.Start(1, nil); err != nil {
+		t.Fatal(err)
+	}
+	p := brokerPair{b, w.Brokers[1]}
 	b.Step(time.Unix(1e9, 0), Start{})
 	p.register()
 	return p
@@ -136,12 +144,20 @@ func describe(requests []control.Request) string {
 	return out.String()
 }
 
+// releasesWithOwnRefusals lie on both sides of each change in what a broker refuses.
+var releasesWithOwnRefusals = []kafka.ProtocolVersion{kafka.V2_1IV0, kafka.V2_2IV0, kafka.V2_4IV1, {Major: 2, Minor: 5},
+	kafka.V2_6IV0, kafka.V2_8IV1, kafka.V3_2IV0, kafka.V3_3IV0, {Major: 3, Minor: 5}, kafka.V3_9IV0}
+
 func TestSimRespondsLikeBroker(t *testing.T) {
 	seen := map[kafka.ErrorCode]bool{}
-	for seed := range sampling.Seeds(2000) {
+	for seed := range sampling.Seeds(5000) {
 		s := &requestSource{Rand: rand.New(rand.NewPCG(seed, 0)), controllerEpoch: 1, progress: 2}
 		s.topicIDs = pick(s.Rand, []kafka.TopicID{{}}, []kafka.TopicID{{1}}, []kafka.TopicID{{}, {1}, {1}, {2}})
-		pair := newBrokerPair(t, pick(s.Rand, kafka.ProtocolVersion{Major: 3, Minor: 5}, kafka.V3_9IV0))
+		release := pick(s.Rand, releasesWithOwnRefusals...)
+		if release.Less(kafka.V2_8IV0) {
+			s.topicIDs = []kafka.TopicID{{}} // their requests have no such field
+		}
+		pair := newBrokerPair(t, release)
 		var sent []control.Request // nil is a restart
 		for range 25 {
 			switch n := s.IntN(20); {
@@ -156,7 +172,7 @@ func TestSimRespondsLikeBroker(t *testing.T) {
 			sent = append(sent, r)
 			want, got := pair.send(r)
 			if got.Kind != want.Kind || got.Error != want.Error || !maps.Equal(got.Errors, want.Errors) {
-				t.Fatalf("seed %d: sim responds %s %v, Broker %s %v, after\n%s", seed, got.Error, got.Errors, want.Error, want.Errors, describe(sent))
+				t.Fatalf("seed %d, release %s: sim responds %s %v, Broker %s %v, after\n%s", seed, release, got.Error, got.Errors, want.Error, want.Errors, describe(sent))
 			}
 			seen[want.Error] = true
 			for _, code := range want.Errors {
@@ -172,8 +188,8 @@ func TestSimRespondsLikeBroker(t *testing.T) {
 	}
 }
 
-// In each of these cases Broker responds as Kafka does. sim.Broker has no disk and no release,
-// and does not expect malformed requests.
+// In each of these cases Broker responds as Kafka does. sim.Broker has no disk, and does not expect
+// malformed requests. For the version 3.4, Broker is Kafka 3.4.1, and sim.Broker the stricter 3.4.0.
 func TestWhereSimDiffersFromBroker(t *testing.T) {
 	t0, t1 := kafka.TopicPartition{Topic: "t"}, kafka.TopicPartition{Topic: "t", Partition: 1}
 	header := control.Header{ControllerEpoch: 1, BrokerEpoch: kafka.NoBrokerEpoch}
@@ -209,8 +225,8 @@ func TestWhereSimDiffersFromBroker(t *testing.T) {
 		{"a partition is listed twice", kafka.V3_9IV0, nil, lead(1, 1, t0, t0), t0, kafka.UnknownServerError, kafka.StaleControllerEpoch},
 		{"an invalid topic name", kafka.V3_9IV0, nil, lead(1, 1, invalid), invalid, kafka.UnknownServerError, kafka.NoError},
 		{"a new partition has no leader epoch", kafka.V3_9IV0, nil, lead(1, kafka.NoEpoch, t1), t1, kafka.NotLeaderOrFollower, kafka.NoError},
-		{"StopReplica with an equal leader epoch before 3.4", kafka.V2_8IV0, nil,
-			&control.StopReplicaRequest{Header: header, Partitions: []control.StopPartition{{TopicPartition: t0}}}, t0, kafka.FencedLeaderEpoch, kafka.NoError},
+		{"StopReplica with an equal leader epoch in 3.4", kafka.V3_4IV0, nil,
+			&control.StopReplicaRequest{Header: header, Partitions: []control.StopPartition{{TopicPartition: t0}}}, t0, kafka.NoError, kafka.FencedLeaderEpoch},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			pair := newBrokerPair(t, tc.release)

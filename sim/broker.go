@@ -11,6 +11,9 @@ import (
 // Broker answers control requests like a real broker (spec/broker.md §9)
 // and keeps the resulting state. It stores no records; World.Lagging decides which followers keep
 // up.
+//
+// A broker that a World starts has the rules of the first Kafka release with the World's protocol version. If the World
+// has no version, and outside a World, it has those of the newest release.
 type Broker struct {
 	ID              kafka.BrokerID
 	Epoch           int64 // czxid of its registration
@@ -23,6 +26,7 @@ type Broker struct {
 	Offline map[kafka.TopicPartition]bool
 
 	absentFrom map[string]bool // topics during whose deletion this process had no session
+	release    release
 }
 
 // Hosted is one replica on a broker.
@@ -66,9 +70,12 @@ func (b *Broker) Receive(r control.Request) control.Response {
 		h = r.Header
 	}
 	resp := control.Response{Kind: r.Kind(), Request: r}
+	hasBrokerEpoch := h.BrokerEpoch != kafka.NoBrokerEpoch && !b.release.ignoresBrokerEpoch
 	switch {
-	case h.BrokerEpoch != kafka.NoBrokerEpoch && h.BrokerEpoch < b.Epoch:
+	case hasBrokerEpoch && h.BrokerEpoch < b.Epoch:
 		resp.Error = kafka.StaleBrokerEpoch
+	case hasBrokerEpoch && h.BrokerEpoch > b.Epoch && b.release.refusesHigherBrokerEpoch:
+		resp.Error = kafka.UnknownServerError
 	case h.ControllerEpoch < b.ControllerEpoch:
 		resp.Error = kafka.StaleControllerEpoch
 	}
@@ -134,8 +141,8 @@ func (b *Broker) leaderAndISR(p *control.PartitionState) kafka.ErrorCode {
 	if _, alive := b.Live[p.Leader]; p.Leader != b.ID && !alive {
 		return kafka.NoError // not followed yet: the same epoch is taken later (spec/broker.md §9.2 step 6)
 	}
-	if p.ZKVersion < h.ZKVersion {
-		return kafka.NoError // Kafka ignores an older partition epoch since 3.3 (spec/broker.md §2.6 step 1)
+	if p.ZKVersion < h.ZKVersion && !b.release.takesOlderPartitionEpoch {
+		return kafka.NoError // ignored (spec/broker.md §2.6 step 1)
 	}
 	h.Leader, h.LeaderEpoch, h.ZKVersion = p.Leader, p.LeaderEpoch, p.ZKVersion
 	h.ISR, h.Replicas, h.ControllerEpoch = slices.Clone(p.ISR), slices.Clone(p.Replicas), p.ControllerEpoch
@@ -163,7 +170,7 @@ func (b *Broker) stopReplica(p control.StopPartition) kafka.ErrorCode {
 		return kafka.KafkaStorageError
 	case h == nil:
 		return kafka.NoError
-	case p.LeaderEpoch >= 0 && p.LeaderEpoch < h.LeaderEpoch:
+	case b.release.fencesStop(p.LeaderEpoch, h.LeaderEpoch):
 		return kafka.FencedLeaderEpoch
 	}
 	if p.Delete {

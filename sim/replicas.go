@@ -33,6 +33,10 @@ type replicaHistory struct {
 	cutOff      bool // its broker lost the session and has received no state for the partition since
 	undelivered bool // the request to delete it was sent and has not arrived
 	unsent      bool // the controller lost its role before it could send that request
+	// Its reassignment was canceled or replaced while it was outside the ISR, so nothing raised the leader epoch for its
+	// deletion. As under Kafka's controller, brokers from 2.7 to 3.4.0 keep it then (reference/run.md).
+	keptAtCancellation bool
+	adding             bool // its last LeaderAndIsr listed it as being added
 	// A controller has taken it out of a topic that still exists. Its successors owe the deletion while the partition
 	// keeps the leader, and its brokers keep the epochs, that this controller knew.
 	owed        bool
@@ -42,6 +46,9 @@ type replicaHistory struct {
 // mayStray reports whether a broker may keep a replica that is not assigned to it.
 func (c *checker) mayStray(b *Broker, tp kafka.TopicPartition) bool {
 	h := c.replica(b.ID, tp)
+	if h.keptAtCancellation {
+		return true
+	}
 	wasDown := func(id kafka.BrokerID) bool { return !c.w.up(id) || c.w.Brokers[id].Epoch != h.leftBrokers[id] }
 	if h.owed && !h.cutOff && !wasDown(b.ID) && !slices.ContainsFunc(c.topics[tp.Topic][tp.Partition].Replicas, wasDown) && c.w.up(c.states[tp].Leader) {
 		return b.Offline[tp]
@@ -114,6 +121,7 @@ func (c *checker) reassigned(by *Candidate, tp kafka.TopicPartition, was, now []
 	for _, id := range kafka.Without(now, was) {
 		h := c.replica(id, tp)
 		h.deleted, h.owed, h.leftBrokers = false, false, nil
+		h.keptAtCancellation = false
 	}
 	if by == nil {
 		return
@@ -217,10 +225,11 @@ func (c *checker) answered(id kafka.BrokerID, resp control.Response) {
 	switch r := resp.Request.(type) {
 	case *control.StopReplicaRequest:
 		for _, p := range r.Partitions {
-			if resp.Errors[p.TopicPartition] != kafka.NoError {
+			h := c.replica(id, p.TopicPartition)
+			if code := resp.Errors[p.TopicPartition]; code != kafka.NoError {
+				h.keptAtCancellation = code == kafka.FencedLeaderEpoch && c.stillCopies(id, p)
 				continue
 			}
-			h := c.replica(id, p.TopicPartition)
 			if hosted := c.w.Brokers[id].Hosted[p.TopicPartition]; hosted != nil {
 				h.stopped, h.stoppedIn = hosted, hosted.LeaderEpoch
 			}
@@ -240,12 +249,20 @@ func (c *checker) answered(id kafka.BrokerID, resp control.Response) {
 				continue
 			}
 			h.proposed, h.unanswered = nil, nil
+			h.adding = slices.Contains(p.Adding, id)
 			if c.leadsNow(id, p) && h.lacks > 0 {
 				c.fail("%s loses its records: %d leads in epoch %d, though it lacks %d of %d", p.TopicPartition, id, p.LeaderEpoch, h.lacks, c.acknowledged(p.TopicPartition))
 				h.lacks = 0 // reported once
 			}
 		}
 	}
+}
+
+// stillCopies reports whether a StopReplica has the leader epoch in which its replica is being added.
+// Where leaders write their own ISRs, the controller must have raised that epoch.
+func (c *checker) stillCopies(id kafka.BrokerID, p control.StopPartition) bool {
+	hosted := c.w.Brokers[id].Hosted[p.TopicPartition]
+	return c.w.Options.Version.AtLeast(kafka.V2_7IV2) && hosted.LeaderEpoch == p.LeaderEpoch && c.replica(id, p.TopicPartition).adding
 }
 
 // leadsNow reports whether a LeaderAndIsr makes a broker the leader that ZooKeeper names, of a topic
