@@ -232,8 +232,9 @@ func (c *chaos) lag(id kafka.BrokerID) {
 }
 
 // shrink lets all leaders, stale ones too, drop one follower from their ISRs.
-func (c *chaos) shrink() {
-	slow := c.broker()
+func (c *chaos) shrink() { c.dropFromISRs(c.broker()) }
+
+func (c *chaos) dropFromISRs(slow kafka.BrokerID) {
 	c.tell("leaders drop %d", slow)
 	for _, id := range ids(c.w.Brokers) {
 		b := c.w.Brokers[id]
@@ -264,8 +265,24 @@ func (c *chaos) interleave() {
 		return
 	}
 	crash := func() { c.crash(a) }
-	acts := []func(){c.shrink, c.catchUp, c.produce, c.writeEpoch, func() { c.withPartition(c.reassignByZnode) }, crash, crash}
+	shrink := func() {
+		c.deliverAll(a)
+		c.shrink()
+	}
+	expand := func() {
+		c.deliverAll(a)
+		c.catchUp()
+	}
+	acts := []func(){c.shrink, c.catchUp, shrink, expand, c.produce, c.writeEpoch, func() { c.withPartition(c.reassignByZnode) }, crash, crash}
 	c.beforeStep(a, c.rng.Intn([]int{30, 6 * largeTopic}[c.rng.Intn(2)]), acts[c.rng.Intn(len(acts))])
+}
+
+// deliverAll lets the brokers receive all that a controller has sent so far.
+func (c *chaos) deliverAll(cand *Candidate) {
+	for _, id := range ids(cand.Links) {
+		for c.w.Deliver(cand.ID, id) {
+		}
+	}
 }
 
 // crash ends a controller and its broker, after some brokers have received what it had sent.

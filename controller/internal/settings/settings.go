@@ -50,6 +50,12 @@ func (s *Settings) Policy() reassign.Policy { return reassign.PolicyOf(s.Version
 // LeadersWriteISRs reports whether leaders write state znodes themselves, so that moving partitions must be watched.
 func (s *Settings) LeadersWriteISRs() bool { return s.Version.Less(kafka.V2_7IV2) }
 
+// StopNeedsHigherEpoch reports whether the brokers may run Kafka 2.6.0 to 3.4.0, which refuse a StopReplica with the
+// leader epoch that their replica already has (spec/broker.md §9.4).
+func (s *Settings) StopNeedsHigherEpoch() bool {
+	return s.Version.AtLeast(kafka.V2_6IV0) && s.Version.Less(kafka.ProtocolVersion{Major: 3, Minor: 5})
+}
+
 // Unclean returns the settings by which a dedicated controller allows unclean elections.
 func (s *Settings) Unclean() unclean.Settings {
 	return unclean.Settings{
