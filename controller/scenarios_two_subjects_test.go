@@ -143,6 +143,41 @@ func TestBothDeadBrokersLoseTheirChannels(t *testing.T) {
 	}
 }
 
+func TestMissingFoldersOfBothDeadBrokersAreForgotten(t *testing.T) {
+	s := newScripted(t)
+	s.disks.lostGone[2], s.disks.lostGone[3] = true, true
+	s.disks.slow[1] = true // the replicas are not created again until their leader is verified
+	s.failOver()
+	if got := s.Active().Controller().Gauges().Missing; len(got) != 2 {
+		t.Fatalf("the missing folders are %+v, want one on each follower", got)
+	}
+	s.Kill(2)
+	s.Kill(3)
+	s.must(s.Stabilize())
+	if got := s.Active().Controller().Gauges().Missing; len(got) > 0 {
+		t.Errorf("after both failures, the missing folders are %+v", got)
+	}
+}
+
+// Either broker may have lost its disk, so neither may lead on the strength of what it said before its restart.
+func TestBothRestartedBrokersAreVerifiedAgain(t *testing.T) {
+	s := newScripted(t)
+	s.createTopic("a", 2)
+	s.createTopic("b", 3)
+	a0, b0 := kafka.TopicPartition{Topic: "a"}, kafka.TopicPartition{Topic: "b"}
+	s.disks.slow[2], s.disks.slow[3] = true, true
+	for range 2 {
+		s.must(s.Bounce(2))
+		s.must(s.Bounce(3))
+		s.must(s.Stabilize())
+		s.wantState("before the answers", a0, kafka.NoLeader, 2)
+		s.wantState("before the answers", b0, kafka.NoLeader, 3)
+		s.describeDisksLate(2, 3)
+		s.wantState("after the answers", a0, 2, 2)
+		s.wantState("after the answers", b0, 3, 3)
+	}
+}
+
 // Broker 3 fails last, so it alone is certain to have all records.
 func TestBothFailuresThatWaitedForAWitnessAreHandledInOrder(t *testing.T) {
 	s := newScripted(t)
