@@ -190,6 +190,18 @@ func TestRepeatedAlterPartitionTakesLaterChangesAlong(t *testing.T) {
 	l.wantAccepted(batchPartitions...)
 }
 
+// One request is in flight at a time (spec/broker.md §5.3), so only its own answer may make room for the next.
+func TestAnswerToAnEarlierAlterPartitionIsIgnored(t *testing.T) {
+	c := batchCase{release: kafka.V3_9IV0}
+	l := newBatchLeader(t, c, brokers.Options{Version: c.release}, batchPartitions)
+	l.trigger()
+	first := l.performHeld()
+	for range 2 {
+		l.step(first)
+		l.wantSent(batchPartitions[1:]...)
+	}
+}
+
 // A failed announcement restarts neither the linger nor the max delay, so each check tries again (spec/broker.md §6.5).
 func TestAnnouncementIsTriedAgainAfterEachRefusal(t *testing.T) {
 	forEachKind(t, kafka.V2_6IV0, func(t *testing.T, l *batchLeader) {

@@ -41,7 +41,7 @@ func newStepper[E brokers.Effect](t *testing.T, o brokers.Options) *stepper {
 	}}
 	s.store, s.admin = sim.NewStore(s.zk, func(zkpaths.Notice) {}), s.zk.NewSession()
 	o.ID, o.Endpoints = 1, []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: 1}}
-	if o.Logs == nil {
+	if o.Logs == nil && o.Replication == nil {
 		o.Logs = &brokers.LogOptions{}
 	}
 	logger, hook := logtest.NewNullLogger()
