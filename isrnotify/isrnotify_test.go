@@ -251,6 +251,27 @@ func TestPayloadStaysWithinLimit(t *testing.T) {
 	})
 }
 
+// ZooKeeper closes the connection at a payload that is too large. JSON makes each of these bytes longer, and a name that
+// has only such bytes leaves no room to spare.
+func TestPayloadWithEscapedNamesStaysWithinLimit(t *testing.T) {
+	const limit = 2000
+	for _, escaped := range []string{"\x01", `"`, `\`, "\xff"} {
+		p := isrnotify.NewPropagator(isrnotify.Options{MaxPayload: limit}, start)
+		for n := range int32(30) {
+			p.Record(kafka.TopicPartition{Topic: strings.Repeat(escaped, 100), Partition: n}, start)
+		}
+		batches, _ := p.Check(at(7500))
+		if got := slices.Concat(batches...); len(got) != 30 {
+			t.Errorf("names of %q: %d of 30 partitions are announced", escaped, len(got))
+		}
+		for _, batch := range batches {
+			if size := len(zkpaths.EncodeISRNotification(batch)); size > limit {
+				t.Errorf("names of %q: %d bytes for %d partitions, limit %d", escaped, size, len(batch), limit)
+			}
+		}
+	}
+}
+
 func TestReleasedBy(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change, check int
