@@ -182,6 +182,18 @@ func (p *patient) find(name, about string) (*report.Finding, bool) {
 // cure waits for a finding, runs its first remedy that has commands, and waits until it is gone.
 func (p *patient) cure(name, about string) {
 	p.t.Helper()
+	p.follow(name, about)
+	testenv.Eventually(p.t, name+" is gone", func() bool { f, elected := p.find(name, about); return elected && f == nil })
+	// Kafka answers this from its event queue, so only after a failover is complete.
+	testenv.Eventually(p.t, "the controller is idle", func() bool {
+		_, code := program.Run(p.t, "reassign", "list", "--bootstrap-server", p.brokers[0].addr)
+		return code == 0
+	})
+}
+
+// follow waits for a finding, and runs the commands of its first remedy.
+func (p *patient) follow(name, about string) {
+	p.t.Helper()
 	var f *report.Finding
 	testenv.Eventually(p.t, name+" is found", func() (elected bool) { f, elected = p.find(name, about); return elected && f != nil })
 	dir, ran := p.t.TempDir(), false
@@ -203,12 +215,6 @@ func (p *patient) cure(name, about string) {
 	if !ran {
 		p.t.Fatalf("no command in %+v", f)
 	}
-	testenv.Eventually(p.t, name+" is gone", func() bool { f, elected := p.find(name, about); return elected && f == nil })
-	// Kafka answers this from its event queue, so only after a failover is complete.
-	testenv.Eventually(p.t, "the controller is idle", func() bool {
-		_, code := program.Run(p.t, "reassign", "list", "--bootstrap-server", p.brokers[0].addr)
-		return code == 0
-	})
 }
 
 // runInShell runs a script with the program in the PATH, and returns all output and the exit code.
