@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/lostwrite"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -168,10 +169,8 @@ func (r *registrar) create(ctx context.Context, store Store, path string) (creat
 	if out[0].Code == zkpaths.NodeExists {
 		return false, 0, nil
 	}
-	for _, o := range out {
-		if err := o.Error(path); err != nil {
-			return false, 0, fmt.Errorf("registering: %w", err)
-		}
+	if i := lostwrite.Refused(out); i >= 0 {
+		return false, 0, fmt.Errorf("registering: %w", out[i].Error(path))
 	}
 	if czxid = out[len(out)-1].Zxid; czxid == 0 { // the store cannot tell: look it up
 		return false, 0, nil

@@ -336,7 +336,7 @@ func tooLarge(w zkpaths.Write) bool { return len(w.Path)+len(w.Data)+256 > maxFr
 
 // rolledBack returns the outcomes of a transaction of n writes that failed at write i.
 func rolledBack(n, i int, why zkpaths.Outcome) []zkpaths.Outcome {
-	out := slices.Repeat([]zkpaths.Outcome{{Code: zkpaths.Failed, Err: zkserver.RuntimeInconsistency}}, n)
+	out := slices.Repeat([]zkpaths.Outcome{{Code: zkpaths.Failed, Err: lostwrite.ErrRolledBack}}, n)
 	out[i] = why
 	return out
 }

@@ -30,6 +30,11 @@ func isThrottled(err error) bool {
 	return err != nil && (errors.Is(err, zkwire.ErrThrottled) || err.Error() == libraryThrottled)
 }
 
+// libraryQuotaExceeded is the library's text for zkwire.ErrQuotaExceeded, which it does not know either.
+const libraryQuotaExceeded = "unknown error: -125"
+
+var errQuotaExceeded = fmt.Errorf("%w: raise the hard quota on this znode or above it", zkwire.ErrQuotaExceeded)
+
 // classify interprets an error of the library. Any error that is not known to come from
 // ZooKeeper may hide a success (spec/zookeeper.md §1.3, 15).
 func classify(err error) (delivery, zkpaths.Code) {
@@ -73,7 +78,11 @@ func isAnswer(err error) bool {
 // refused returns the Outcome of a refused operation.
 func refused(code zkpaths.Code, err error) zkpaths.Outcome {
 	o := zkpaths.Outcome{Code: code}
-	if code == zkpaths.Failed {
+	switch {
+	case code != zkpaths.Failed:
+	case err.Error() == libraryQuotaExceeded:
+		o.Err = errQuotaExceeded
+	default:
 		o.Err = fmt.Errorf("ZooKeeper refused it: %w", err)
 	}
 	return o

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/sirupsen/logrus"
@@ -18,6 +19,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/lostwrite"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -233,12 +235,11 @@ func (cr *Creator) transact(ctx context.Context, group []draft) (out []zkpaths.O
 	case zkpaths.NoNode:
 		return nil, 0, zkpaths.ErrFenceLost
 	}
-	out = out[1:]
-	failed = slices.IndexFunc(out, func(o zkpaths.Outcome) bool { return o.Code != zkpaths.OK && o.Code != zkpaths.Failed })
-	if failed < 0 {
-		failed = slices.IndexFunc(out, func(o zkpaths.Outcome) bool { return !o.OK() })
+	if lostwrite.Refused(out) == 0 { // the fence belongs to no topic, so the first one reports its error
+		out[1] = zkpaths.Outcome{Code: zkpaths.Failed, Err: fmt.Errorf("check %w", out[0].Error(zkpaths.ControllerEpoch))}
 	}
-	return out, failed, nil
+	out = out[1:]
+	return out, lostwrite.Refused(out), nil
 }
 
 // logUnconfirmed logs the first leaders of topics whose writes have an unknown outcome.

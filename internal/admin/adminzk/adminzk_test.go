@@ -174,3 +174,19 @@ func TestLostAnswer(t *testing.T) {
 		t.Errorf("it was created: %v", err)
 	}
 }
+
+// A refusal without a code of its own, as for a full quota, has the same code as the writes that are rolled back.
+func TestCreateTopicNamesTheRefusedZnode(t *testing.T) {
+	for _, step := range []sim.Step{
+		{Op: "check", Path: zkpaths.ControllerEpoch},
+		{Op: "create", Path: zkpaths.TopicConfigPath("v")},
+		{Op: "create", Path: zkpaths.TopicPath("v")},
+	} {
+		s := newSite(t)
+		s.mine.Inject(sim.Fault{Op: step.Op, Path: step.Path, Code: zkpaths.Failed})
+		err := adminzk.CreateTopic(t.Context(), s.guard, "v", oneReplica, nil, kafka.TopicID{})
+		if want := step.Path + ": " + step.String() + ": fault injected"; err == nil || !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}

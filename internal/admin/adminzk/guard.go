@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/lostwrite"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -104,7 +105,11 @@ func (g Guard) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.
 		if err != nil {
 			return nil, err
 		}
-		if code := out[0].Code; code != zkpaths.BadVersion && code != zkpaths.NoNode {
+		switch code := out[0].Code; {
+		case code == zkpaths.BadVersion, code == zkpaths.NoNode: // there was an election
+		case lostwrite.Refused(out) == 0:
+			return nil, fmt.Errorf("check %w", out[0].Error(check.Path))
+		default:
 			return out[1:], nil
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/lostwrite"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -77,28 +78,22 @@ func CreateTopic(ctx context.Context, z Store, name string, t zkpaths.Topic, con
 		case out[1].Code == zkpaths.NodeExists:
 			return topicplan.Exists(name)
 		default:
-			return firstError(writes, out)
+			return creationError(writes, out)
 		}
 	}
 	return errContended(zkpaths.TopicConfigPath(name))
 }
 
-// firstError returns why a transaction failed, or nil.
-func firstError(writes []zkpaths.Write, out []zkpaths.Outcome) error {
-	for i, o := range out {
-		switch {
-		case o.Code == zkpaths.NoNode:
-			return fmt.Errorf("create %s: its parent is missing; no broker or controller has prepared this ZooKeeper yet, start one", writes[i].Path)
-		case !o.OK() && o.Code != zkpaths.Failed:
-			return fmt.Errorf("create: %w", o.Error(writes[i].Path))
-		}
+// creationError returns why a transaction failed, or nil.
+func creationError(writes []zkpaths.Write, out []zkpaths.Outcome) error {
+	i := lostwrite.Refused(out)
+	switch {
+	case i < 0:
+		return nil
+	case out[i].Code == zkpaths.NoNode:
+		return fmt.Errorf("create %s: its parent is missing; no broker or controller has prepared this ZooKeeper yet, start one", writes[i].Path)
 	}
-	for i, o := range out {
-		if !o.OK() {
-			return fmt.Errorf("create: %w", o.Error(writes[i].Path))
-		}
-	}
-	return nil
+	return fmt.Errorf("create: %w", out[i].Error(writes[i].Path))
 }
 
 // lookUp returns the outcomes of a transaction whose response was lost, or nil if its last write

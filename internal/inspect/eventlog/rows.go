@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/rules/lostwrite"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -81,8 +82,11 @@ func errorText(err error) string {
 }
 
 func textError(s string) error {
-	if s == "" {
+	switch s {
+	case "":
 		return nil
+	case lostwrite.ErrRolledBack.Error(): // the controller finds the refused write by it
+		return lostwrite.ErrRolledBack
 	}
 	return errors.New(s)
 }

@@ -1,0 +1,16 @@
+package zkstore
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/zkwire"
+)
+
+func TestFullQuotaIsNamed(t *testing.T) {
+	answer := errors.New("unknown error: -125") // as the library words it
+	_, code := classify(answer)
+	if out := refused(code, answer); !errors.Is(out.Err, zkwire.ErrQuotaExceeded) {
+		t.Errorf("got %v", out.Err)
+	}
+}
