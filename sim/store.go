@@ -334,9 +334,18 @@ func (s *Store) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths
 
 func tooLarge(w zkpaths.Write) bool { return len(w.Path)+len(w.Data)+256 > maxFrame }
 
+// notApplied is the error of a write that was rolled back. It reads like the real store's, and also matches the server's code.
+type notApplied struct{}
+
+func (notApplied) Error() string { return lostwrite.ErrRolledBack.Error() }
+
+func (notApplied) Unwrap() []error {
+	return []error{lostwrite.ErrRolledBack, zkserver.RuntimeInconsistency}
+}
+
 // rolledBack returns the outcomes of a transaction of n writes that failed at write i.
 func rolledBack(n, i int, why zkpaths.Outcome) []zkpaths.Outcome {
-	out := slices.Repeat([]zkpaths.Outcome{{Code: zkpaths.Failed, Err: lostwrite.ErrRolledBack}}, n)
+	out := slices.Repeat([]zkpaths.Outcome{{Code: zkpaths.Failed, Err: notApplied{}}}, n)
 	out[i] = why
 	return out
 }

@@ -1,9 +1,12 @@
 package sim
 
 import (
+	"errors"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/lostwrite"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
 // A write whose answer was lost is applied once, and answered as package zkstore would.
@@ -41,6 +44,21 @@ func TestLostWriteIsLookedUp(t *testing.T) {
 		got := write(s, c.write)
 		if n := s.read(zkpaths.Read{Op: zkpaths.Exists, Path: "/a"}); got != c.want || n.Stat.NumChildren != c.children {
 			t.Errorf("%s: %s and %d children, want %s and %d", name, got, n.Stat.NumChildren, c.want, c.children)
+		}
+	}
+}
+
+// Other modules can only test for the server's code.
+func TestRolledBackWriteMatchesBothErrors(t *testing.T) {
+	store := NewStore(NewZooKeeper(), nil)
+	store.Inject(Fault{Path: "/b", Code: zkpaths.Failed})
+	out, err := store.Transact(t.Context(), []zkpaths.Write{{Op: zkpaths.Create, Path: "/a"}, {Op: zkpaths.Create, Path: "/b"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []error{zkserver.RuntimeInconsistency, lostwrite.ErrRolledBack} {
+		if !errors.Is(out[0].Err, want) {
+			t.Errorf("%q does not match %q", out[0].Err, want)
 		}
 	}
 }
