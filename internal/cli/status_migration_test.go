@@ -154,8 +154,11 @@ func TestStatusWatchIgnoresTheOffset(t *testing.T) {
 	last := ""
 	for offset := range int64(2) {
 		admin := clusteradmin.ByZnode{Store: sessionAt(t, phaseTree{krafttest.Migration(57 + offset), 0, true}.serve(t))}
-		var err error
-		if last, err = admincmd.PrintChangedStatus(t.Context(), &out, admin, "table", last); err != nil {
+		status, err := admin.Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if last, err = admincmd.PrintChangedStatus(&out, status, "table", last); err != nil {
 			t.Fatal(err)
 		}
 	}
