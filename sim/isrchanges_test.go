@@ -125,3 +125,36 @@ func stepsToTry(steps []Step, size int) (chosen []int) {
 	}
 	return chosen
 }
+
+// In a large plan, only the partition whose new leader was quicker than the controller needs one more write, and only
+// under the versions whose brokers would refuse its deletion.
+func TestOneOfManyLeadersShrinksFirst(t *testing.T) {
+	quick := kafka.TopicPartition{Topic: "t", Partition: largeTopic - 1}
+	for version, quickEpoch := range map[kafka.ProtocolVersion]int32{kafka.V2_4IV1: 2, kafka.V2_6IV0: 3} {
+		t.Run(version.String(), func(t *testing.T) {
+			c := onBrokerOne(t, 1, controller.Options{Version: version}, largeTopic)
+			active, shrunk := c.w.Active(), false
+			active.Store.Before = func(Step) {
+				if !shrunk && c.leader(quick) == 2 {
+					c.deliverAll(active)
+					shrunk = c.w.ChangeISR(c.w.Brokers[2], quick, []kafka.BrokerID{2})
+				}
+			}
+			moveAll(2)(c)
+			c.rest()
+			c.demand(c.w.Violations(), c.w.Final(), c.w.CheckAtRest())
+			if !shrunk || c.strayReplicas() > 0 {
+				t.Fatalf("the leader has shrunk its ISR: %t; %d replicas stay behind", shrunk, c.strayReplicas())
+			}
+			for tp := range c.w.assignments() {
+				want := int32(3) // the start of the move, the election, and the old leader's removal from the ISR
+				if tp == quick {
+					want = quickEpoch
+				}
+				if l, _ := c.w.Leadership(tp); l.LeaderEpoch != want {
+					t.Errorf("%s has the leader epoch %d, want %d", tp, l.LeaderEpoch, want)
+				}
+			}
+		})
+	}
+}
