@@ -90,7 +90,7 @@ func TestStartingClusterIsNotTakenForEmpty(t *testing.T) {
 	commands.Go(func() { b.want("topics describe --under-replicated-partitions", 0, `\npay +0 `) })
 	commands.Go(func() { b.want("topics describe pay --if-exists --unavailable-partitions", 0, `\npay +0 `) })
 	commands.Go(func() { b.want("topics list", 0, `\Apay\n\z`) })
-	commands.Go(func() { b.want("wait --timeout 6s", 3, "gave up") })
+	commands.Go(func() { b.want("wait --timeout 2s", 3, "gave up") })
 	time.Sleep(500 * time.Millisecond) // a command that comes later passes too
 	b.announce(kmsg.UpdateMetadataRequestTopicPartition{Topic: "pay", ControllerEpoch: 1, Leader: -1, ISR: []int32{2}, Replicas: []int32{2, 1}})
 	commands.Wait()
@@ -105,5 +105,19 @@ func TestOnlyLogsWithoutTopicsGetAWarning(t *testing.T) {
 
 	b.createLog()
 	b.want("topics list --timeout 4s", 0, `\Awarning: the brokers have logs but list no topic[^\n]*\n\z`)
-	b.want("wait --timeout 9s", 0, `\Awarning: the brokers have logs but list no topic`)
+}
+
+// A readiness loop calls wait with a short timeout, and must not let clients in before the topics are known.
+func TestWaitGivesAStartingClusterItsFullTime(t *testing.T) {
+	t.Parallel()
+	b := startLoneBroker(t)
+	b.createLog()
+	var commands sync.WaitGroup
+	const why = "the brokers have logs but list no topic"
+	commands.Go(func() { b.want("wait --timeout 6s", 3, `gave up after 6s \(--timeout\): `+why) })
+	commands.Go(func() { b.want("wait --timeout 6s --broker 1", 3, `gave up after 6s \(--timeout\): `+why) })
+	commands.Go(func() { b.want("wait --timeout 6s -o json", 3, `(?s)"done": false.*"waiting_for": "`+why) })
+	// Leftover folders without a topic look the same, so the wait must end.
+	commands.Go(func() { b.want("wait --timeout 2m", 0, `(?s)\Awarning: `+why+`.*\n0 of 0 partitions in sync\n\z`) })
+	commands.Wait()
 }

@@ -69,7 +69,6 @@ on a terminal, and after zookeeper.connection.timeout.ms (18s) in a script.`,
 			return err
 		}
 		defer conn.Close()
-		conn.TotalTimeout = limit
 		if *session > 0 && !conn.ZooKeeper {
 			return cmdutil.UsageError("--session-timeout needs --zookeeper; through brokers, leave it out")
 		}
