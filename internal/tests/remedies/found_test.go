@@ -1,6 +1,7 @@
 package remedies
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"testing"
@@ -521,4 +522,30 @@ func TestISRChangeWithoutAStateZnode(t *testing.T) {
 		v.checkDoctor(partitions)
 		v.checkRehearse(12, partitions)
 	})
+}
+
+// A broker that has lost one of its two log directories must not be given up whole, since the other has the only
+// replica of t2-1. Seed 620623936 of TestOrdinaryOutages found this.
+func TestOnlyReplicaSurvivesTheLossOfAnotherLogDirectory(t *testing.T) {
+	n := outage{version: kafka.V3_9IV0, brokers: 4, offsets: "cbd,bda,dac,acb", deletion: "db,ba",
+		topics: []outageTopic{
+			{name: "pay", replicas: "cb,bd,da,ac", empty: []int32{3}},
+			{name: "t1", replicas: "adb,dbc", config: "unclean.leader.election.enable=true", empty: []int32{1}},
+			{name: "t2", replicas: "c,b,d"},
+		},
+		move:   &outageMove{topic: "t1", to: "acb", slow: 'c'},
+		faults: []outageFault{{losesLogDir, 'b'}, {kind: powerFails}},
+	}
+	for _, defaultText := range []bool{true, false} {
+		inBubble(t, fmt.Sprint("defaultText=", defaultText), func(t *testing.T) {
+			n.defaultText = defaultText
+			s := beginShift(t, n, new(outageResult))
+			only := kafka.TopicPartition{Topic: "t2", Partition: 1}
+			saved := s.log(s.id('b'), only)
+			s.work()
+			if served, err := s.consume(only); len(saved) == 0 || !bytes.HasPrefix(served, saved) {
+				t.Errorf("the broker had %d bytes of %s, which are not served (%v)", len(saved), only, err)
+			}
+		})
+	}
 }

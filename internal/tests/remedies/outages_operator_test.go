@@ -179,6 +179,10 @@ func endsPlan(k course) bool {
 }
 
 func (o *onCall) act(k course, failed ids) {
+	if id, found := o.survivor(k); found {
+		o.startSurvivor(k, id)
+		return
+	}
 	cut := slices.IndexFunc(k.When, func(c report.Condition) bool { return c.Fact == report.CutOff })
 	switch {
 	case k.sendsToAll():
@@ -268,6 +272,9 @@ func (o *onCall) startAsTold(k course, brokers ids) {
 		}
 		if k.Name == "log-dir-failed" || saysRepair.MatchString(k.condition+" "+k.words) {
 			o.repairLogDir(id)
+		}
+		if saysReplaceDisk.MatchString(k.gist()) {
+			o.replaceLogDir(id)
 		}
 		if k.Name == "protocol-too-new" {
 			o.pinProtocol(id)

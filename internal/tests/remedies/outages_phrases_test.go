@@ -14,7 +14,11 @@ import (
 var (
 	aboutFiles      = regexp.MustCompile(`\b(files|folders?)\b`) // in a condition about disks, which cannot be answered without a look
 	saysRepair      = regexp.MustCompile(`failed log directory .* repair`)
+	saysReplaceDisk = regexp.MustCompile(`^replace the disk, `)
 	expectsExitCode = regexp.MustCompile(`the exit code is 1`)
+
+	saysStartSurvivor = regexp.MustCompile(`only if no disk of broker \d+ survives \(otherwise start that broker instead, ` +
+		`once the replicated partitions that it has lost have other leaders\)`)
 
 	saysForbidUnclean = regexp.MustCompile(`^FIRST turn unclean.leader.election.enable off for (.*?), (or|since) `)
 	topicInList       = regexp.MustCompile(`(\w+)-[{\d]`)
@@ -77,6 +81,30 @@ func (o *onCall) forbidUnclean(partitions string) {
 			o.fail(failedCommand, "%s", command)
 		}
 	}
+}
+
+// survivor returns the broker that a step says to start in place of its commands, since one of its disks survives.
+func (o *onCall) survivor(k course) (id kafka.BrokerID, found bool) {
+	exception := saysStartSurvivor.FindString(k.words)
+	if exception == "" {
+		return 0, false
+	}
+	id = brokersIn(exception)[0]
+	return id, o.exists(id) && !o.hosts[id].wiped
+}
+
+// startSurvivor starts a broker, unless a replicated partition that it has lost still needs a leader from a later step.
+func (o *onCall) startSurvivor(k course, id kafka.BrokerID) {
+	for _, tp := range o.partitions() {
+		replicas := o.assignment(tp)
+		lost := slices.Contains(replicas, id) && o.dirOf(id, tp) == ""
+		needsLeader := tp.Topic != doomedTopic && o.leaderOf(tp) == kafka.NoLeader
+		if lost && len(replicas) > 1 && needsLeader {
+			o.tell("  broker %d stays down until %s has a leader", id, tp)
+			return
+		}
+	}
+	o.startAsTold(k, ids{id})
 }
 
 func (o *onCall) doInWords(k course) {
