@@ -111,7 +111,7 @@ var install = sync.OnceValue(func() error {
 	if err := setUp(os.Environ(), "python3", "-m", "venv", "venv"); err != nil {
 		return err
 	}
-	return pipInstall([]string{"go"}, "pytest", "pytest-xdist", "confluent-kafka")
+	return pipInstall([]string{"go"}, "pytest", "pytest-xdist", "confluent-kafka", "pytest-recording", "pytest-socket", "pyfakefs")
 })
 
 // installed returns a command of the virtual environment with the wheel. Nothing activates that environment.
