@@ -126,9 +126,10 @@ func testSuite(t *testing.T, classpath string) {
 	closed := testenv.FreePort(t)
 	tmp := t.TempDir()
 	out, err := java(t, tmp, classpath, "-Dhttp.proxyHost=127.0.0.1", fmt.Sprint("-Dhttp.proxyPort=", closed), "-Dhttp.nonProxyHosts=",
+		"-Djava.util.concurrent.ForkJoinPool.common.parallelism=2", // with fewer, CompletableFuture does not use that pool
 		"-Dcalls.table="+filepath.Join(testenv.Root(), "internal/node/fixture/testdata/calls.txt"),
 		"org.junit.platform.console.ConsoleLauncher", "execute", "--fail-if-no-tests", "--disable-ansi-colors", "--disable-banner",
-		"-c", tests+"ClusterTest", "-c", tests+"AimTest", "-c", tests+"ExtensionTest", "-c", tests+"CallsTest",
+		"-c", tests+"ClusterTest", "-c", tests+"AimTest", "-c", tests+"ExtensionTest", "-c", tests+"CallsTest", "-c", tests+"MocksTest",
 		"--config=junit.jupiter.execution.timeout.default="+fmt.Sprint(testenv.Patience.Seconds())).CombinedOutput()
 	t.Logf("%s", out)
 	must(t, err)

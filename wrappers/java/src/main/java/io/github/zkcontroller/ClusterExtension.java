@@ -147,6 +147,8 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
       }
     } catch (ClusterException e) {
       text.append("  not available: ").append(e.getMessage()).append('\n');
+    } catch (RuntimeException | AssertionError e) { // from a mock of the test, whose own failure must stay visible
+      text.append("  not available: ").append(e).append('\n');
     }
     System.err.print(text); // in one piece, because tests may run in parallel
   }

@@ -48,7 +48,7 @@ class ExtensionTest {
   private static final String PROPERTY = "spring.kafka.bootstrap-servers";
 
   /** Returns the messages of the failures, and then standard error. */
-  private static String run(int passed, int failed, Class<?>... classes) {
+  static String run(int passed, int failed, Class<?>... classes) {
     var request = LauncherDiscoveryRequestBuilder.request().configurationParameters(Map.of(
         "junit.jupiter.execution.parallel.enabled", "true",
         "junit.jupiter.execution.parallel.config.strategy", "fixed",
