@@ -166,6 +166,7 @@ func TestTestcontainers(t *testing.T) {
 	check(t, err)
 	var mapped []string
 	for _, port := range ports {
+		check(t, wait.ForMappedPort(port).WaitUntilReady(ctx, kafka)) // outside Linux, the mapping can come after the start
 		address, err := kafka.PortEndpoint(ctx, port, "")
 		check(t, err)
 		mapped = append(mapped, address)
