@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Unpacks the program from its jar, once, into a private temporary folder. The JVM locks a file in
@@ -51,8 +52,8 @@ final class Program {
   }
 
   private static Path unpack(InputStream packed) throws IOException {
-    ProcessHandle jvm = ProcessHandle.current();
-    String ours = PREFIX + jvm.pid() + "-" + jvm.info().startInstant().orElse(Instant.EPOCH).toEpochMilli() + "-";
+    // A test's static mock of Instant does not reach a new thread.
+    String ours = CompletableFuture.supplyAsync(Program::prefixOfThisJvm, task -> new Thread(task).start()).join();
     Path folder = Files.createTempDirectory(ours).toAbsolutePath(); // with mode 0700
     Path program = folder.resolve(NAME);
 
@@ -75,6 +76,11 @@ final class Program {
       throw new IOException("cannot make " + program + " executable");
     }
     return program;
+  }
+
+  private static String prefixOfThisJvm() {
+    ProcessHandle jvm = ProcessHandle.current();
+    return PREFIX + jvm.pid() + "-" + jvm.info().startInstant().orElse(Instant.EPOCH).toEpochMilli() + "-";
   }
 
   private static void remove(Path folder, FileChannel itsLock) {

@@ -12,8 +12,13 @@ import static org.mockito.Mockito.never;
 
 import io.github.zkcontroller.Cluster;
 import io.github.zkcontroller.KafkaCluster;
+import java.io.File;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.net.http.HttpRequest;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterAll;
@@ -53,6 +58,23 @@ class MocksTest {
         clock.verify(Instant::now, never());
       }
     });
+  }
+
+  // Only a class loader's first cluster unpacks the program.
+  @Test
+  void firstClusterStartsUnderAClockThatReturnsNull() throws Exception {
+    List<URL> classPath = new ArrayList<>();
+    for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+      classPath.add(new File(entry).toURI().toURL());
+    }
+    try (var loader = new URLClassLoader(classPath.toArray(new URL[0]), ClassLoader.getPlatformClassLoader())) {
+      Class<?> fresh = loader.loadClass(Cluster.class.getName());
+      try (MockedStatic<Instant> clock = mockStatic(Instant.class);
+          var kafka = (AutoCloseable) fresh.getMethod("start", String[].class).invoke(null, (Object) new String[] {"--brokers=1"})) {
+        assertEquals(1, fresh.getMethod("controller").invoke(kafka));
+        clock.verify(Instant::now, never());
+      }
+    }
   }
 
   // HttpClient.sendAsync would wait for a thread of this pool, if the pool has more than one.
