@@ -28,7 +28,7 @@ jars)
   done
   javac -encoding UTF-8 -cp "$classpath" -d "$work/classes" wrappers/java/src/test/java/io/github/zkcontroller/tests/*.java
   java -cp "$classpath" -Dcalls.table=$calls org.junit.platform.console.ConsoleLauncher execute --fail-if-no-tests \
-    --select-class=io.github.zkcontroller.tests.{Cluster,Aim,Extension,Calls}Test
+    --select-class=io.github.zkcontroller.tests.{Cluster,Aim,Extension,Calls,Mocks}Test
   ;;
 *)
   echo "usage: $0 archive|wheel|jars" >&2
