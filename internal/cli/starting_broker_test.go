@@ -117,6 +117,7 @@ func TestWaitGivesAStartingClusterItsFullTime(t *testing.T) {
 	commands.Go(func() { b.want("wait --timeout 6s", 3, `gave up after 6s \(--timeout\): `+why) })
 	commands.Go(func() { b.want("wait --timeout 6s --broker 1", 3, `gave up after 6s \(--timeout\): `+why) })
 	commands.Go(func() { b.want("wait --timeout 6s -o json", 3, `(?s)"done": false.*"waiting_for": "`+why) })
+	commands.Go(func() { b.want("wait --timeout 15s", 3, `gave up after 15s \(--timeout\): `+why) }) // between its two checks
 	// Leftover folders without a topic look the same, so the wait must end.
 	commands.Go(func() { b.want("wait --timeout 2m", 0, `(?s)\Awarning: `+why+`.*\n0 of 0 partitions in sync\n\z`) })
 	commands.Wait()
