@@ -13,8 +13,9 @@ import (
 // of at least ten characters (spec/broker.md §6.4).
 const NamePrefix = "isr_change_"
 
-// Name returns ZooKeeper's child name for a sequence number, which turns negative when 32
-// bits overflow.
+// Name returns ZooKeeper's child name for a sequence number. After 2147483647, the number
+// turns negative in the embedded server and in Apache ZooKeeper before 3.6. In later
+// releases it stays at 2147483647.
 func Name(seq int32) string { return fmt.Sprintf("%s%010d", NamePrefix, seq) }
 
 // ParseName returns the sequence number of a child of /isr_change_notification, or false if

@@ -156,7 +156,8 @@ func (c *conn) batch() bool {
 }
 
 // admit waits while the server is paused, the disk lags or the client does not read its
-// replies. It returns false if the connection has ended.
+// replies. It returns false if the connection has ended. Apache instead stops reading when
+// more than 1000 requests are in process.
 func (c *conn) admit() bool {
 	s := c.s
 	for !c.dead && !s.closed {

@@ -6,7 +6,7 @@ import (
 )
 
 // ConnectRequest opens or resumes a session. Old clients leave ReadOnly out;
-// the answer has the field only if the request had it.
+// the answer has the field only if the request had it, or old C clients reset the connection.
 type ConnectRequest struct {
 	Protocol    int32
 	LastZxid    int64
@@ -83,6 +83,7 @@ func (h *RequestHeader) Decode(d *Decoder) { h.Xid, h.Op = d.Int32(), d.Int32() 
 
 // ReplyHeader begins every answer but the first, and every notice. Zxid is the
 // last transaction the server had applied; a body follows only if Err is OK.
+// The upper 32 bits of a zxid are an epoch, and the lower ones a counter.
 type ReplyHeader struct {
 	Xid  int32
 	Zxid int64

@@ -44,6 +44,8 @@ func transactionalID(id string) resource { return resource{kmsg.ACLResourceTypeT
 // granted is the absence of an error.
 var granted events.RowError
 
+// denials has the error for each type of resource. For the cluster, Kafka's message shows the broker's
+// inner state ("Request Request(processor=6, …) is not authorized."); ours does not.
 var denials = map[kmsg.ACLResourceType]events.RowError{
 	kmsg.ACLResourceTypeTopic:           {Error: kafka.TopicAuthorizationFailed, Message: "Topic authorization failed."},
 	kmsg.ACLResourceTypeGroup:           {Error: apierror.GroupAuthorizationFailed, Message: "Group authorization failed."},

@@ -56,7 +56,7 @@ var rules = map[kmsg.Key]rule{
 	kmsg.DescribeCluster:              on(describeCluster),
 	kmsg.AlterReplicaLogDirs:          onCluster(alter),
 	kmsg.DescribeLogDirs:              onCluster(describe),
-	kmsg.ElectLeaders:                 onCluster(alter),
+	kmsg.ElectLeaders:                 onCluster(alter), // as in Kafka's code; its documentation says ClusterAction
 	kmsg.AlterPartitionAssignments:    onCluster(alter),
 	kmsg.ListPartitionReassignments:   onCluster(describe),
 	kmsg.UpdateFeatures:               onCluster(alter),

@@ -210,7 +210,7 @@ func (s *Scenario) node(cmd string, words []string, line string) error {
 }
 
 // createPrivate uses up the watches on the znode without a notice, as ZooKeeper does for a watcher that may
-// not read it (spec/zookeeper.md §4.8). It writes to the tree, because package sim delivers every notice.
+// not read it (spec/zookeeper.md §8). It writes to the tree, because package sim delivers every notice.
 func (s *Scenario) createPrivate(op zkserver.Op) error {
 	op.ACL = []zkserver.ACL{{Perms: zkserver.PermAll, Scheme: "digest", ID: "creator:hash"}}
 	result := s.w.ZK.Tree.Multi(zkserver.Who{Session: s.w.Admin}, s.w.ZK.Millis(), []zkserver.Op{op})
