@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that the targets beyond "make check" need, and lists them first.
-# Nothing else in this project installs system packages.
+# Nothing else in this project leaves a system package installed.
 #
 # Exit codes: 0 nothing is missing any more; 3 this is not root on Debian, or apt-get failed.
 set -euo pipefail
@@ -35,9 +35,10 @@ need busybox-static has_static_busybox
 # make browser; without a font, pages have no text to click on
 need chromium has_browser
 need "fontconfig fonts-dejavu-core" has_fonts
-# make race, make lint; make test-install also needs git, and runs without lintian
+# make race, make lint; make test-install also needs git and man, and runs without lintian
 need "gcc libc6-dev" has_cc
 need git has git
+need man-db has man
 need shellcheck has shellcheck
 # make transactions, which compiles librdkafka's tests, and make client-bugs
 need g++ has g++

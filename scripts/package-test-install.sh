@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Tags a scratch clone of the last commit, packages it for this machine, and installs it in every way that the
 # manual names, each in an empty folder. Each result must reassign a partition or survive a leader's death.
-# It needs what "make package" needs and git, but not root. It uses lintian if that is installed. TAG chooses the version.
+# It needs what "make package" needs and git. It uses lintian if that is installed. TAG chooses the version.
+# As root on Debian, it also installs the Debian package on this machine, and purges it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
@@ -136,4 +137,11 @@ step maven-archive
 forget
 tar -xzf "$dist/zkcontroller_${version}_maven.tar.gz" --strip-components 1 -C "$maven"
 junit_passes
+
+if [ "$(id -u)" = 0 ] && [ -e /etc/debian_version ]; then
+  step debian
+  "$clone/scripts/package-test.sh"
+else
+  echo "test-install: skipped the Debian package, which needs root on Debian"
+fi
 echo "test-install: passed after $SECONDS s"

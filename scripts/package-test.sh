@@ -27,8 +27,10 @@ if [ -e $zkc ] || [ -e ${config%/*} ]; then fail "zkcontroller is installed, and
 work=$(mktemp -d)
 cleanup() {
   local code=$?
-  jobs -pr | xargs -r kill -KILL || true
-  wait 2>/dev/null
+  { # the shell would report each killed job
+    jobs -pr | xargs -r kill -KILL || true
+    wait
+  } 2>/dev/null
   if [ $code != 0 ]; then
     tail -n 20 "$work"/*.log || true
     dpkg --purge zkcontroller

@@ -36,6 +36,7 @@ while read -r package tests; do
 done < <(seeded_tests)
 try ./sim -first-seed "$seed" -seeds $((rounds * 5))
 try ./sim -run '^TestEveryOrderOfFaults$' -search.faults 4
+try ./internal/tests/failover -run '^TestUsersAtEveryStep$' -every-pace
 try ./internal/tests/badinput -attack-first "$seed" -attack-seeds $((rounds * 5))
 # Every ordinary outage must be cured. The seeds that edit znodes only report their rate, and fail if it has clearly risen.
 try -C internal/tests/remedies -run '^Test(OrdinaryOutages|RatesAfterEditsByHand)$' -rates -seeds "$seed-$((seed + rounds - 1))"
