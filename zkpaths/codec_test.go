@@ -205,6 +205,20 @@ func TestExamples(t *testing.T) {
 	}
 }
 
+// Some editors begin a file with a byte order mark, and Kafka reads such JSON.
+func TestByteOrderMark(t *testing.T) {
+	for _, e := range examples {
+		got, err := find(t, e.codec).decode([]byte("\ufeff" + e.data))
+		if isJSON := e.data[0] == '{'; !isJSON {
+			if err == nil {
+				t.Errorf("%s: a number with a mark is read as %v", e.codec, got)
+			}
+		} else if diff := cmp.Diff(e.want, got, cmpopts.EquateEmpty()); err != nil || diff != "" {
+			t.Errorf("%s %s: %v (-want +got):\n%s", e.codec, e.data, err, diff)
+		}
+	}
+}
+
 func find(t *testing.T, name string) codec {
 	t.Helper()
 	for _, c := range codecs {
@@ -242,6 +256,9 @@ var tolerated = []struct {
 	{"controller", ` 7 `, `{"version":0,"brokerid":7,"timestamp":"0"}`},
 	{"controller", `{"brokerid":7,"extra":[]}`, `{"version":0,"brokerid":7,"timestamp":"0","kraftControllerEpoch":-1}`},
 	{"controller_epoch", "12\n", "12"},
+	{"topic", "\ufeff" + `{"partitions":{"0":[1]}}`, `{"partitions":{"0":[1]}}`},
+	{"reassign_strict", "\ufeff" + `{"partitions":[]}`, `{"partitions":[]}`},
+	{"config", "\ufeff" + `{"config":{"a":"b"}}`, `{"config":{"a":"b"}}`},
 	{"topic", `{}`, `{"version":0,"partitions":{}}`},
 	{"topic", `{"version":"x","partitions":{}}`, `{"version":0,"partitions":{}}`},
 	{"topic", "\n{ \"partitions\" : { \"1\" : [ 2 , 1 ] , \"0\":[ ] } , \"version\" : 2 }\t", `{"version":2,"partitions":{"0":[],"1":[2,1]},"adding_replicas":{},"removing_replicas":{}}`},
@@ -300,6 +317,9 @@ var unreadable = []struct {
 	{"controller", `{"brokerid":"1"}`, `field "brokerid": is not a 32-bit integer: "1"`},
 	{"controller_epoch", `five`, "five"},
 	{"controller_epoch", `-1`, "-1"},
+	{"controller_epoch", "\ufeff7", "7"},
+	{"topic", "\ufeff\ufeff{}", `invalid character '\ufeff' at byte 1`},
+	{"config", "\ufeff{x", "invalid character at byte 2"},
 	{"controller_epoch", `2147483648`, "2147483648"},
 	{"broker", `{"version":0,"host":"h","port":1}`, "unsupported version 0"},
 	{"broker", `{"version":4,"host":"h","port":9092,"jmx_port":-1}`, `lacks the field "endpoints"`},

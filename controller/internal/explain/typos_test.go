@@ -67,6 +67,8 @@ func TestWhichPartsOfJSONHaveNoEffect(t *testing.T) {
 		`{"b":[1,{"a":1,"a":2}]}`:          twice,
 		`{"a":{"b":[]},"a":2}`:             twice,
 		padded(`{"a":1,"a":2}`, 4096):      twice,
+		"\ufeff" + `{"a":1,"a":2}`:         twice,
+		"\ufeff" + `{"a":1}`:               nil,
 		`{"a":1}}`:                         rows(ignored + `ends before "}" … brackets`),
 		`{"a":{}} ,"b":2}`:                 rows(ignored + `ends before ",\"b\":2}"`),
 		`{}` + strings.Repeat("x", 41):     rows(ignored + `"` + strings.Repeat("x", 40) + `"`),
@@ -115,6 +117,7 @@ func TestPartitionThatAPlanRepeatsIsReportedOnce(t *testing.T) {
 	for data, want := range map[string][]string{
 		plan(t0, t1, u0):                nil,
 		plan(t1, t0, t1):                repeated,
+		"\ufeff" + plan(t1, t1):         repeated,
 		plan(t1, t1, t1):                repeated,
 		padded(plan(t1, t1), 4096):      repeated,
 		padded(plan(t1, t1), 4096+1):    nil,

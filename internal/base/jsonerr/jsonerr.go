@@ -36,6 +36,11 @@ func Explain(text []byte, err error) error {
 	return err
 }
 
+// TrimMark removes one leading UTF-8 byte order mark. Kafka's parser skips it, but encoding/json refuses it.
+func TrimMark(text []byte) []byte {
+	return bytes.TrimPrefix(text, []byte("\ufeff"))
+}
+
 // Locate returns the offset of the first byte that keeps text from being one JSON value. If text is
 // valid or only cut off, it returns len(text).
 //

@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/jsonerr"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -120,7 +121,7 @@ func (f facts) add(about subject, field, value string) { f[fact{about: about, fi
 
 func (f facts) addPayload(about subject, data []byte) {
 	var object map[string]json.RawMessage
-	if json.Unmarshal(data, &object) != nil || len(object) == 0 || object[existence] != nil {
+	if json.Unmarshal(jsonerr.TrimMark(data), &object) != nil || len(object) == 0 || object[existence] != nil {
 		f.add(about, "data", payloadText(data))
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/jsonerr"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -46,28 +47,30 @@ func SecretKey(key string) bool {
 // it left out. It does not modify data. The payload of a SecretPath becomes null.
 // A configuration can be decoded afterwards if and only if it could be before.
 func Redact(path string, data []byte) (clean []byte, leftOut []string) {
+	text := jsonerr.TrimMark(data)
+	mark := data[:len(data)-len(text)]
 	switch {
 	case len(data) == 0:
 		return data, nil
 	case SecretPath(path):
 		return nil, []string{WholePayload}
-	case !isConfig(path, data) || !mayHaveSecret(data):
+	case !isConfig(path, text) || !mayHaveSecret(text):
 		return data, nil
 	}
-	d := json.NewDecoder(bytes.NewReader(data))
-	if !utf8.Valid(data) || d.Decode(new(json.RawMessage)) != nil {
+	d := json.NewDecoder(bytes.NewReader(text))
+	if !utf8.Valid(text) || d.Decode(new(json.RawMessage)) != nil {
 		return []byte(Placeholder), []string{WholePayload}
 	}
-	if end := d.InputOffset(); len(bytes.TrimSpace(data[end:])) > 0 { // Kafka ignores the rest
-		data, leftOut = data[:end], []string{otherText}
+	if end := d.InputOffset(); len(bytes.TrimSpace(text[end:])) > 0 { // Kafka ignores the rest
+		text, leftOut = text[:end], []string{otherText}
 	}
 	// In a payload of another shape, the keys do not tell which values are secret.
-	config, _ := zkpaths.DecodeConfig(path, data)
+	config, _ := zkpaths.DecodeConfig(path, text)
 	misshapen := len(config) == 0 && !strings.HasPrefix(path, zkpaths.ConfigChanges+"/")
-	clean, keys := blankSecrets(data, misshapen)
+	clean, keys := blankSecrets(text, misshapen)
 	leftOut = append(leftOut, keys...)
 	slices.Sort(leftOut)
-	return clean, slices.Compact(leftOut)
+	return slices.Concat(mark, clean), slices.Compact(leftOut)
 }
 
 // isConfig also recognizes a configuration that was copied elsewhere, or is read with a wrong chroot.

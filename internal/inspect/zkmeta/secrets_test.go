@@ -42,6 +42,10 @@ func TestRedact(t *testing.T) {
 		{"/config/users/u/clients/c", "4711", "", "*"},
 		{"/delegation_token/tokens/t", "4711", "", "*"},
 		{"/kafka-acl-extended/prefixed/Topic/t", "4711", "", "*"},
+		{broker, "\ufeff" + `{"config":{"password":"4711","a":"b"}}`, "\ufeff" + `{"config":{"password":"","a":"b"}}`, "password"},
+		{broker, "\ufeff" + `{"config":{"a":"password"}}`, "\ufeff" + `{"config":{"a":"password"}}`, ""},
+		{broker, "\ufeff\ufeff" + `{"config":{"password":"4711"}}`, "(left out)", "*"},
+		{"/copy", "\ufeff" + `{"version":1,"config":{"password":"4711"}}`, "\ufeff" + `{"version":1,"config":{"password":""}}`, "password"},
 		{"/consumers/x", `{"secret":"a"}`, `{"secret":"a"}`, ""},
 	} {
 		data := []byte(tc.data)

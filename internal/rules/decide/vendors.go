@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/jsonerr"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -30,7 +31,8 @@ func StandardRegistration(data []byte) []byte {
 		Endpoints []string
 		Protocols map[string]string `json:"listener_security_protocol_map"`
 	}
-	if json.Unmarshal(data, &fields) != nil || json.Unmarshal(data, &r) != nil {
+	text := jsonerr.TrimMark(data)
+	if json.Unmarshal(text, &fields) != nil || json.Unmarshal(text, &r) != nil {
 		return data
 	}
 	if r.Protocols == nil && r.Version < 4 { // a listener is named after its protocol

@@ -19,6 +19,7 @@ func TestOtherVendorsProtocols(t *testing.T) {
 		`{"version":4,"endpoints":["INTERNAL_SSL://h:1"]}`:                                               "",
 		`{"version":4,"endpoints":["PLAINTEXTSASL://h:1"],"listener_security_protocol_map":{"B":"SSL"}}`: "",
 		`null`: "",
+		"\ufeff" + `{"version":2,"endpoints":["SSLSASL://h:1"]}`: "SSLSASL=SASL_SSL ",
 	} {
 		r, err := decide.DecodeAnyBroker(1, []byte(payload))
 		got := ""

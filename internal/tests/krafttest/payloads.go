@@ -61,6 +61,7 @@ func Payloads() []Payload {
 		{"K-012 fifth field", user, with("SCRAM-SHA-256", scram+",password="+Secret, "SCRAM-SHA-512", scram), "scram-malformed", Dies},
 		{"K-012 not Base64", user, with("SCRAM-SHA-256", strings.Replace(scram, "c2", "-_", 1)), "scram-malformed", Dies},
 		{"K-013 any case", acls, acl(1, "Group:", "describeconfigs"), "", Migrates},
+		{"K-013 byte order mark", acls, "\ufeff" + acl(1, "User:", "Read"), "", Migrates},
 		{"K-013 empty", acls, "", "", Migrates},
 		{"K-013 principal", acls, acl(1, "", "Read"), "acl-malformed", Dies},
 		{"K-013 version", acls, acl(2, "User:", "Read"), "acl-malformed", Dies},

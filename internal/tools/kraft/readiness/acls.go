@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/jsonerr"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -44,7 +45,7 @@ func aclFault(z zkmeta.Znode) (has, consequence string) {
 		return "", ""
 	}
 	var payload any
-	if json.NewDecoder(bytes.NewReader(z.Data)).Decode(&payload) != nil {
+	if json.NewDecoder(bytes.NewReader(jsonerr.TrimMark(z.Data))).Decode(&payload) != nil {
 		return "a payload that is not JSON", "its ACLs are silently lost"
 	}
 	object, _ := payload.(map[string]any)

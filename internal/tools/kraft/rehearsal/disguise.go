@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/jsonerr"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -144,7 +145,7 @@ func (d *disguise) principal(p string) string {
 }
 
 func (d *disguise) acls(data []byte) []byte {
-	if firstValue(data) == nil { // Kafka before 1.1 did not escape backslashes, and Kafka still reads that
+	if firstValue(jsonerr.TrimMark(data)) == nil { // Kafka before 1.1 did not escape backslashes, and Kafka still reads that
 		data = bytes.ReplaceAll(data, []byte(`\`), []byte(`\\`))
 	}
 	return rewriteJSON(data, func(key, value string) string {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/jsonerr"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/password"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -101,7 +102,7 @@ var jsonToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"(?:\s*:)?|-?\d[\d.eE+-]*`)
 // rewriteJSON replaces each string value at any depth, given the key before it,
 // and keeps the structure. Whatever is not JSON becomes filler.
 func rewriteJSON(data []byte, replace func(key, value string) string) []byte {
-	data = bytes.TrimPrefix(data, []byte("\uFEFF"))
+	data = jsonerr.TrimMark(data)
 	valid, key := firstValue(data), ""
 	out := jsonToken.ReplaceAllFunc(valid, func(token []byte) []byte {
 		token, isKey := bytes.CutSuffix(token, []byte(":"))
