@@ -41,6 +41,7 @@ func TestOneRemedyForAMistakenPlan(t *testing.T) {
 		{"broken JSON", brokenJSON, "doctor --probe", 0, doctorsDo},
 		{"log_dirs", withLogDirs, "log", 0, `remedy="` + correctIt},
 		{"log_dirs", withLogDirs, "timeline show", 0, `Remedy: ` + correctIt},
+		{"log_dirs", withLogDirs, "status", 0, `unknown field "log_dirs".*; run doctor`},
 		{"log_dirs", withLogDirs, "doctor", 1, doctorsDo},
 		{"log_dirs", withLogDirs, "doctor --probe", 1, doctorsDo},
 	} {

@@ -57,6 +57,7 @@ func (a ByRequest) Status(ctx context.Context) (*Status, error) {
 		s.add(t)
 	}
 	s.addDownBrokers(topics)
+	s.addWaitingMoves(s.Reassignments, IndexTopics(topics))
 	if a.Client.settings.File != "" || len(topics) == 0 || len(s.NotAuthorized) > 0 { // open clusters are spared the requests
 		s.addError("", a.hiddenTopics(ctx))
 	}

@@ -55,6 +55,9 @@ func (a ByZnode) Status(ctx context.Context) (*Status, error) {
 	}
 	s.addDownBrokers(topics)
 	s.addPending(c, topics)
+	if err := a.addUnserved(ctx, s, c, topics); err != nil {
+		return s, err
+	}
 	if err := a.addMigration(ctx, s, c); err != nil {
 		return s, err
 	}

@@ -1,0 +1,154 @@
+package clusteradmin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// addUnserved lists the requests in znodes that can be decoded, but cannot proceed. It judges a single moment,
+// so it may also list a request that the controller is about to refuse and remove.
+func (a ByZnode) addUnserved(ctx context.Context, s *Status, c *zkmeta.Cluster, topics []Topic) error {
+	refusal, err := a.whyPlanRefused(ctx, c, topics)
+	if err != nil {
+		return err
+	}
+	moves, index := s.Reassignments, IndexTopics(topics)
+	switch plan := c.Reassignments; {
+	case plan.Status != zkmeta.Present:
+	case len(plan.Payload) == 0:
+		s.unserved("%s lists no partitions, and blocks the next request", zkpaths.ReassignPartitions)
+	case refusal != "":
+		s.unserved("%s has not begun; from protocol 2.4 on, the controller refuses it (%s)", zkpaths.ReassignPartitions, refusal)
+		moves = slicesx.Filter(moves, func(m Move) bool { return m.Source != "znode" })
+	default:
+		s.addUnknownPartitions(c)
+	}
+	s.addWaitingMoves(moves, index)
+	s.addWaitingDeletions(topics)
+	s.addUncreated(topics)
+	return nil
+}
+
+// whyPlanRefused is whyIgnored for the plan of c, which was decoded without its unknown fields.
+func (a ByZnode) whyPlanRefused(ctx context.Context, c *zkmeta.Cluster, topics []Topic) (string, error) {
+	plan := c.Reassignments
+	if plan.Status != zkmeta.Present {
+		return "", nil
+	}
+	node, exists, err := adminzk.Get(ctx, a.Store, zkpaths.ReassignPartitions)
+	if !exists || node.Stat.Mzxid != plan.Stat.Mzxid { // the controller is at work
+		return "", err
+	}
+	if a.FromSnapshot { // it does not record the protocol version
+		a.Version = kafka.V2_4IV0
+	}
+	return a.whyIgnored(node.Data, plan.Payload, topics), nil
+}
+
+// addUnknownPartitions lists the entries of the plan whose partitions do not exist. Kafka's controller leaves one
+// behind if its topic is deleted.
+func (s *Status) addUnknownPartitions(c *zkmeta.Cluster) {
+	if c.Problem(zkpaths.BrokerTopics) != nil {
+		return
+	}
+	var unknown []kafka.TopicPartition
+	for _, m := range c.Reassignments.Payload {
+		readable := c.Problem(zkpaths.TopicPath(m.Partition.Topic)) == nil
+		if readable && c.Partition(m.Partition) == nil {
+			unknown = append(unknown, m.Partition)
+		}
+	}
+	if unknown != nil {
+		s.unserved("%s names %s, which the cluster does not have", zkpaths.ReassignPartitions, humanize.List(unknown))
+	}
+}
+
+func (s *Status) addWaitingMoves(moves []Move, topics TopicIndex) {
+	var w waiters
+	for _, m := range moves {
+		w.add(m.Partition, topics[m.topicPartition.Topic].unregistered(m.Target))
+	}
+	s.addWaiters("reassignment", w)
+}
+
+func (s *Status) addWaitingDeletions(topics []Topic) {
+	var w waiters
+	for _, t := range topics {
+		if t.Deleting {
+			replicas := slicesx.Map(t.Partitions, func(p Partition) []kafka.BrokerID { return p.Replicas })
+			w.add(t.Name, t.unregistered(slices.Concat(replicas...)))
+		}
+	}
+	s.addWaiters("deletion", w)
+}
+
+// addUncreated lists the topics without partitions, and the partitions that cannot get their first leader.
+func (s *Status) addUncreated(topics []Topic) {
+	var empty, unassigned []string
+	var w waiters
+	for _, t := range topics {
+		if t.Deleting || t.Error != "" {
+			continue
+		}
+		if len(t.Partitions) == 0 {
+			empty = append(empty, zkpaths.TopicPath(t.Name))
+		}
+		for _, p := range t.Partitions {
+			if hasState := p.Epoch != kafka.NoEpoch || p.Error != ""; hasState {
+				continue
+			}
+			name := kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}.String()
+			if len(p.Replicas) == 0 {
+				unassigned = append(unassigned, name)
+			} else if down := t.unregistered(p.Replicas); len(down) == len(p.Replicas) {
+				w.add(name, down)
+			}
+		}
+	}
+	if empty != nil {
+		s.unserved(`the field "partitions" is missing or empty in %s`, humanize.List(empty))
+	}
+	if unassigned != nil {
+		s.unserved("the replica list of %s is empty", humanize.List(unassigned))
+	}
+	s.addWaiters("creation", w)
+}
+
+// unregistered returns those of the brokers that are known not to be registered.
+func (t Topic) unregistered(brokers []kafka.BrokerID) []kafka.BrokerID {
+	if t.down == nil {
+		return nil
+	}
+	return slicesx.Filter(brokers, t.down)
+}
+
+// waiters are the topics or partitions whose requests of one kind need unregistered brokers.
+type waiters struct {
+	names   []string
+	brokers []kafka.BrokerID
+}
+
+func (w *waiters) add(name string, unregistered []kafka.BrokerID) {
+	if len(unregistered) > 0 {
+		w.names = append(w.names, name)
+		w.brokers = append(w.brokers, unregistered...)
+	}
+}
+
+func (s *Status) addWaiters(request string, w waiters) {
+	if w.names != nil {
+		s.unserved("the %s of %s waits for %s (not registered)", request, humanize.List(w.names), humanize.Brokers(slicesx.SortedSet(w.brokers)))
+	}
+}
+
+func (s *Status) unserved(format string, args ...any) {
+	s.Unserved = append(s.Unserved, fmt.Sprintf(format, args...)+"; run doctor")
+}

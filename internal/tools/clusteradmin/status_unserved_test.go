@@ -1,0 +1,61 @@
+package clusteradmin
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// These are states that our controller does not leave behind, or not for long, and several subjects at once.
+func TestUnservedRequestsInASnapshot(t *testing.T) {
+	const plan = zkpaths.ReassignPartitions
+	entries := func(list string) string { return `{"version":1,"partitions":[` + list + `]}` }
+	for name, tc := range map[string]struct {
+		znodes map[string]string
+		want   []string
+	}{
+		"a plan that was just written": {map[string]string{plan: entries(`{"topic":"log","partition":0,"replicas":[13]}`)}, nil},
+		"Kafka has deleted a topic of the plan": {map[string]string{plan: entries(`{"topic":"gone","partition":0,"replicas":[11]},{"topic":"log","partition":2,"replicas":[11]}`)},
+			[]string{plan + " names gone-0, log-2, which the cluster does not have"}},
+		"a topic of the plan is unreadable": {map[string]string{plan: entries(`{"topic":"log","partition":0,"replicas":[11]}`), zkpaths.TopicPath("log"): "{"}, nil},
+		"two entries wait": {map[string]string{plan: entries(`{"topic":"log","partition":0,"replicas":[8,11]},{"topic":"pay","partition":1,"replicas":[7,8]}`)},
+			[]string{"the reassignment of log-0, pay-1 waits for brokers 7 and 8 (not registered)"}},
+		"a refused plan waits for no broker": {map[string]string{plan: entries(`{"topic":"log","partition":0,"replicas":[7],"log_dirs":["any"]}`)},
+			[]string{plan + ` has not begun; from protocol 2.4 on, the controller refuses it (entry 0 of "partitions": has the unknown field "log_dirs")`}},
+		"Kafka 2.3 is copying despite log_dirs": {map[string]string{plan: entries(`{"topic":"log","partition":0,"replicas":[13],"log_dirs":["any"]}`),
+			zkpaths.TopicPath("log"): `{"version":1,"partitions":{"0":[13,11,12],"1":[13,11]}}`}, nil},
+		"a new partition has one live replica": {map[string]string{zkpaths.TopicPath("new"): `{"partitions":{"0":[7,11]}}`}, nil},
+		"a deletion needs no missing broker":   {map[string]string{zkpaths.DeleteTopicPath("log"): ""}, nil},
+		"a mistaken topic is being deleted": {map[string]string{zkpaths.TopicPath("new"): `{"partitions":{"0":[7]}}`, zkpaths.DeleteTopicPath("new"): ""},
+			[]string{"the deletion of new waits for broker 7 (not registered)"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := treetest.Healthy()
+			for path, data := range tc.znodes {
+				b.Set(path, []byte(data))
+			}
+			s, err := ByZnode{Store: adminzk.ReadOnly{Reader: b.Tree}, FromSnapshot: true}.Status(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			got := strings.ReplaceAll(strings.Join(s.Unserved, "\n"), "; run doctor", "")
+			if want := strings.Join(tc.want, "\n"); got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestWaitingReassignmentThroughBrokers(t *testing.T) {
+	k := &fakeKafka{live: idList{1, 2}, partitions: []Partition{{Leader: 1, Replicas: idList{1, 3}, Adding: idList{3}, ISR: idList{1}}}}
+	s, err := k.start(t).Status(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := strings.Join(s.Unserved, "\n"); got != "the reassignment of t-0 waits for broker 3 (not registered); run doctor" {
+		t.Errorf("got %q", got)
+	}
+}
