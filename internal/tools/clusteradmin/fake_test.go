@@ -35,6 +35,9 @@ type fakeKafka struct {
 
 	inherited map[kafka.BrokerID]map[string]string // by the topic, from these brokers' files
 
+	topicsAt map[kafka.BrokerID]time.Time // until then these brokers list no topic, as after a start
+
+	listen    func(address string) (net.Listener, error) // nil means TCP
 	listeners map[kafka.BrokerID]net.Listener
 }
 
@@ -42,8 +45,11 @@ type fakeKafka struct {
 func (k *fakeKafka) start(t *testing.T) ByRequest {
 	k.listeners, k.configs = map[kafka.BrokerID]net.Listener{}, map[string]map[string]string{}
 	k.outdated = map[string]map[string]string{}
+	if k.listen == nil {
+		k.listen = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+	}
 	for _, id := range k.live {
-		ln, err := net.Listen("tcp", "127.0.0.1:0")
+		ln, err := k.listen("127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -112,6 +118,12 @@ func (k *fakeKafka) answer(id kafka.BrokerID, req kmsg.Request) kmsg.Response {
 		}
 	case *kmsg.MetadataResponse:
 		k.describe(id, r)
+		if time.Now().Before(k.topicsAt[id]) {
+			r.Topics = nil
+			for _, asked := range req.(*kmsg.MetadataRequest).Topics {
+				r.Topics = append(r.Topics, kmsg.MetadataResponseTopic{Topic: asked.Topic, ErrorCode: int16(kafka.UnknownTopicOrPartition)})
+			}
+		}
 	case *kmsg.ListPartitionReassignmentsResponse:
 		r.Topics = []kmsg.ListPartitionReassignmentsResponseTopic{{Topic: "t"}}
 		for _, p := range k.partitions {
