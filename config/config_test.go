@@ -238,6 +238,7 @@ func FuzzServerProperties(f *testing.F) {
 	f.Add("broker.id=1\nlisteners=PLAINTEXT://:9092\n")
 	f.Add("a=${a}\n\\u00")
 	f.Add("zookeeper.connect=[::1]:2181/\n")
+	f.Add("---\nbroker: &b\n  id: 1\nlog.dirs: [a, 'b']\nx: *b\nbroker.rack=a\n") // read as YAML
 	dir := f.TempDir()
 	f.Fuzz(func(t *testing.T, content string) {
 		path := filepath.Join(dir, "server.properties")

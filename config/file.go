@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -57,17 +56,18 @@ func readFile(path string) (map[string]string, error) {
 	return values, nil
 }
 
-// quotedValue matches the places where the YAML library quotes a value, which may be a password.
-var quotedValue = regexp.MustCompile("(?s)`.*`|(anchor |map key: ).*")
-
-func notYAML(err error) error {
-	return fmt.Errorf("not YAML or JSON: %s; write KEY: VALUE, with special characters in quotes", quotedValue.ReplaceAllString(err.Error(), "${1}"+hidden))
-}
-
 func readYAML(data []byte) (map[string]string, error) {
 	if json.Valid(data) { // the YAML library lacks these escapes of JSON, and refuses half a pair
 		data, _ = propfile.JoinSurrogates([]byte(strings.NewReplacer(`\\`, `\\`, `\/`, `/`).Replace(string(data))))
 	}
+	values, err := decodeYAML(data)
+	if _, refused := errors.AsType[syntaxError](err); refused {
+		return nil, explainYAML(data, err)
+	}
+	return values, err
+}
+
+func decodeYAML(data []byte) (map[string]string, error) {
 	values := map[string]string{}
 	for decoder := yaml.NewDecoder(bytes.NewReader(data)); ; {
 		var document yaml.Node
@@ -83,7 +83,7 @@ func readYAML(data []byte) (map[string]string, error) {
 			err = document.Decode(new(map[string]any))
 		}
 		if err != nil {
-			return nil, notYAML(err)
+			return nil, syntaxError{err}
 		}
 		if err := flatten(values, "", &document); err != nil {
 			return nil, err
@@ -105,12 +105,12 @@ func countKeys(node *yaml.Node) (n int) {
 func flatten(out map[string]string, prefix string, mapping *yaml.Node) error {
 	var entries map[string]yaml.Node
 	if err := mapping.Decode(&entries); err != nil {
-		return notYAML(err)
+		return syntaxError{err}
 	}
 	for name, entry := range entries {
 		key, node := prefix+name, resolved(&entry)
 		if losesText(key, node) {
-			return fmt.Errorf("line %d: the value of %s begins with a character that has a meaning in YAML; put it in single quotes", entry.Line, key)
+			return fmt.Errorf("line %d: the value of %s begins with a character that has a meaning in YAML; put it in single quotes", entry.Line, printableKey(key))
 		}
 		if node.Kind == yaml.MappingNode {
 			if err := flatten(out, key+".", node); err != nil {
@@ -119,11 +119,11 @@ func flatten(out map[string]string, prefix string, mapping *yaml.Node) error {
 			continue
 		}
 		if _, twice := out[key]; twice {
-			return fmt.Errorf("line %d: %s is given twice; keep one", entry.Line, key)
+			return fmt.Errorf("line %d: %s is given twice; keep one", entry.Line, printableKey(key))
 		}
 		text, ok := textOf(node)
 		if !ok {
-			return fmt.Errorf("line %d: %s has a list or a map inside a list; give plain values", entry.Line, key)
+			return fmt.Errorf("line %d: %s has a list or a map inside a list; give plain values", entry.Line, printableKey(key))
 		}
 		out[key] = text
 	}
