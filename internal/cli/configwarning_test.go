@@ -29,6 +29,43 @@ func TestWarningHidesAPasswordOnItsOwnLine(t *testing.T) {
 	}
 }
 
+func TestWarningHidesAPasswordThatResemblesAKey(t *testing.T) {
+	for _, settings := range []string{
+		"admin", "admin==", "zookeeper", "Listener", "broker1d", "KAFKA_s3cret", "ZKC_s3cret",
+		"zkc.zk.digest= admin:secret", "ssl.key.password= open\tsesame", "listener.name.a.ssl.key.password= rack=1",
+	} {
+		said, _ := tryConfig(t, "config show", settings)
+		if !strings.Contains(said, `has no effect: (a name that may be a password)"`) {
+			t.Errorf("%q: %.300s", settings, said)
+		}
+	}
+}
+
+func TestWarningNamesAFlagThatIsWrittenAsAKey(t *testing.T) {
+	for settings, want := range map[string]string{
+		"zookeeper:127.0.0.1:1":         "zookeeper (did you mean zookeeper.connect?)",
+		"--zookeeper=127.0.0.1:1":       "--zookeeper (did you mean zookeeper.connect?)",
+		"ZOOKEEPER=127.0.0.1:1":         "ZOOKEEPER (did you mean zookeeper.connect?)",
+		"rack=east stray":               "rack (did you mean broker.rack?)",
+		"lag_time=5s":                   "lag_time (did you mean replica.lag.time.max.ms?)",
+		"admin=9080":                    "admin (did you mean zkc.admin?)",
+		"log-level=debug":               "log-level (did you mean zkc.log.level?)",
+		"brokers=5":                     "brokers (a flag, not a key)",
+		"take-over=true":                "take-over (a flag, not a key)",
+		"ssl.key.password=x data-dir=d": "data-dir (a flag, not a key)",
+	} {
+		for _, command := range []string{"dev --brokers 0", "run", "broker", "status", "config show"} {
+			if said, _ := tryConfig(t, command, settings); !strings.Contains(said, want) {
+				t.Errorf("%s with %q: %.400s", command, settings, said)
+			}
+		}
+	}
+	// dev ignores the key that was meant, too.
+	if said, _ := tryConfig(t, "dev --brokers 0", "zookeeper=127.0.0.1:1"); !strings.Contains(said, "give --zookeeper") {
+		t.Error(said)
+	}
+}
+
 func TestWarningNamesKafkasKeysWithoutADot(t *testing.T) {
 	if said, _ := tryConfig(t, "broker", "listeners=PLAINTEXT://127.0.0.1:0 port=9092 KAFKA_HEAP_OPTS=-Xmx1g"); !strings.Contains(said, "KAFKA_HEAP_OPTS port") {
 		t.Error(said)

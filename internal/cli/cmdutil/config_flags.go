@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/zkcontroller/zkcontroller/config"
@@ -66,4 +67,21 @@ func keysOfFlags(flags *pflag.FlagSet) (keys map[string]config.Flag, err error) 
 		}
 	})
 	return keys, err
+}
+
+// collectFlagKeys adds the name of each flag of a command and its subcommands to keys, with the key that it
+// sets, or "". One file may serve several commands, so a name counts even if another command has the flag.
+func collectFlagKeys(cmd *cobra.Command, keys map[string]string) {
+	add := func(f *pflag.Flag) {
+		if key := f.Annotations[keyAnnotation]; len(key) == 1 {
+			keys[f.Name] = key[0]
+		} else if _, seen := keys[f.Name]; !seen {
+			keys[f.Name] = ""
+		}
+	}
+	cmd.Flags().VisitAll(add)
+	cmd.PersistentFlags().VisitAll(add)
+	for _, sub := range cmd.Commands() {
+		collectFlagKeys(sub, keys)
+	}
 }
