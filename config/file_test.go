@@ -72,6 +72,26 @@ func TestErrorsHideSecrets(t *testing.T) {
 	}
 }
 
+func TestAPasswordThatHasJoinedAnotherValueIsHidden(t *testing.T) {
+	for name, rest := range map[string]string{
+		"equals.properties": "\\\nssl.key.password=tr0ub",
+		"colon.properties":  "\\\nssl.key.password: tr0ub",
+		"indented.yaml":     "\n  ssl.key.password:tr0ub",
+	} {
+		if _, err := Load(Source{File: write(t, name, "broker.id: 1"+rest)}); err == nil || strings.Contains(err.Error(), "tr0ub") {
+			t.Errorf("%s: %v", name, err)
+		}
+		c := mustLoad(t, Source{File: write(t, name, "broker.rack: a"+rest)})
+		if strings.Contains(fmt.Sprint(c.Settings()), "tr0ub") {
+			t.Errorf("%s: the settings show the password", name)
+		}
+	}
+	reference := Setting{Key: "ssl.key.password", Value: "${file:/run/ssl.key.password:key}"}
+	if err := reference.Refuse("no such file", "create it"); !strings.Contains(err.Error(), "no such file") {
+		t.Errorf("a reference is not a joined line: %v", err)
+	}
+}
+
 func TestComputedDefaults(t *testing.T) {
 	c := mustLoad(t, Source{File: write(t, "a", "node.id=4\nadvertised.listeners=PLAINTEXT://h:1\n")})
 	if c.BrokerID != 4 || fmt.Sprint(c.Listeners) != "[PLAINTEXT://:9092]" {

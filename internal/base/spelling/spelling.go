@@ -35,13 +35,16 @@ func Letters(s string) string {
 
 // Assigns reports whether a value contains "key=". A line becomes part of a value
 // if the line before it ends in a backslash, or if it begins with a word such as export.
-func Assigns(value, key string) bool {
+func Assigns(value, key string) bool { return AssignsWith(value, key, "=") }
+
+// AssignsWith is like Assigns for another separator than "=".
+func AssignsWith(value, key, separator string) bool {
 	for {
 		var found bool
 		if _, value, found = strings.Cut(value, key); !found {
 			return false
 		}
-		if strings.HasPrefix(strings.TrimLeft(value, " \t"), "=") {
+		if strings.HasPrefix(strings.TrimLeft(value, " \t"), separator) {
 			return true
 		}
 	}

@@ -19,7 +19,7 @@ type Node struct {
 // the key that would. Unlike Unsupported it looks at values too, and so finds keys that are
 // damaged beyond a typo. Kafka would ignore such a line, and start open.
 func NearMiss(name, value string, n Node) (Refusal, bool) {
-	if r, ok := joined(name, value, n.needs); ok {
+	if r, ok := joined(name, value, "=", n.needs); ok {
 		return r, true
 	}
 	if k, ok := Find(meantBy(name, value, n)); ok && n.needs(k) {
@@ -41,13 +41,14 @@ func (n Node) needs(k Key) bool {
 }
 
 // joined reports whether the line of a wanted key has become part of a value.
-func joined(name, value string, wanted func(Key) bool) (Refusal, bool) {
+// separator is what follows the key on that line.
+func joined(name, value, separator string, wanted func(Key) bool) (Refusal, bool) {
 	if strings.HasSuffix(name, "jaas.config") { // its options may be named like keys
 		value = value[strings.LastIndexByte(value, ';')+1:]
 	}
-	if strings.Contains(value, "=") {
+	if strings.Contains(value, separator) {
 		for _, k := range table {
-			if spelling.Assigns(value, k.Name) && wanted(k) {
+			if spelling.AssignsWith(value, k.Name, separator) && wanted(k) {
 				return Refusal{Reason: k.Name + " " + spelling.Joined, Remedy: spelling.Separate}, true
 			}
 		}
@@ -91,4 +92,12 @@ func meantBy(name, value string, n Node) string {
 
 // JoinedSecret reports whether the line of a secret key has become part of a value,
 // which must then not be printed.
-func JoinedSecret(name, value string) (Refusal, bool) { return joined(name, value, Key.Secret) }
+func JoinedSecret(name, value string) (Refusal, bool) {
+	if r, ok := joined(name, value, "=", Key.Secret); ok {
+		return r, true
+	}
+	return joined(name, reference.ReplaceAllString(value, ""), ":", Key.Secret)
+}
+
+// reference matches text such as ${file:PATH:KEY}, whose file may be named like a key.
+var reference = regexp.MustCompile(`\$\{[^}]*\}`)
