@@ -138,29 +138,44 @@ var (
 // unused returns the keys without effect, or an error if ignoring one could weaken security.
 func (p properties) unused(c Config) (ignored []string, _ error) {
 	for _, key := range slices.Sorted(maps.Keys(p.values)) {
+		name := key
+		if spelling.StandsAlone(strings.TrimSpace(p.values[key])) { // such as a password that has no separator before it
+			name = spelling.NoKey
+		}
 		switch family, _, _ := strings.Cut(spelling.ASCII(key), "."); {
 		case spelling.Assigns(p.values[key], "security.protocol"):
 			return nil, refuse("security.protocol", "it "+spelling.Joined, spelling.Separate)
 		case p.used[key]:
 			continue
 		case family != "ssl" && family != "sasl" && family != "security":
-			if !keyName.MatchString(key) || p.get(key) == "" {
-				key = spelling.NoKey
-			}
+			name = describeOther(name)
 		case harmless.MatchString(key), p.get(key) == "":
 		case family == "ssl" && c.tls == nil, family == "sasl" && c.login == nil:
 			if p.get("security.protocol") == "" {
-				return nil, refuse(key, "security.protocol is not set, so the connection would be PLAINTEXT", "set it to SSL, SASL_PLAINTEXT or SASL_SSL")
+				return nil, refuse(name, "security.protocol is not set, so the connection would be PLAINTEXT", "set it to SSL, SASL_PLAINTEXT or SASL_SSL")
 			}
 		case strings.HasSuffix(key, ".class"), key == "security.providers":
-			return nil, refuse(key, "Java classes cannot be loaded", "remove the key")
+			return nil, refuse(name, "Java classes cannot be loaded", "remove the key")
 		case strings.HasPrefix(key, "sasl.oauthbearer."):
-			return nil, refuse(key, "only unsecured tokens are supported", "describe one in sasl.jaas.config, or use PLAIN or SCRAM")
+			return nil, refuse(name, "only unsecured tokens are supported", "describe one in sasl.jaas.config, or use PLAIN or SCRAM")
 		default:
-			return nil, refuse(key, "unknown or unsupported security key", "correct or remove it")
+			return nil, refuse(name, "unknown or unsupported security key", "correct or remove it")
 		}
-		ignored = append(ignored, key)
+		ignored = append(ignored, name)
 	}
 	slices.Sort(ignored)
 	return slices.Compact(ignored), nil
+}
+
+// describeOther returns the words for an unused key outside the security keys.
+func describeOther(key string) string {
+	for _, meant := range []string{"bootstrap.servers", "security.protocol"} {
+		if spelling.Distance(strings.ToLower(key), meant) <= spelling.MaxEdits {
+			return key + " (did you mean " + meant + "?)"
+		}
+	}
+	if !keyName.MatchString(key) {
+		return spelling.NoKey
+	}
+	return key
 }

@@ -74,6 +74,24 @@ func TestBadFiles(t *testing.T) {
 	}
 }
 
+func TestSlipsAreNamedUnlessTheyMayHoldAPassword(t *testing.T) {
+	const hidden = "(a name that may be a password)"
+	for line, want := range map[string]string{
+		"bootstrap-server=a:1":         "bootstrap-server (did you mean bootstrap.servers?)",
+		"SECURITY_PROTOCOL=SSL":        "SECURITY_PROTOCOL (did you mean security.protocol?)",
+		"bootstrap-server":             hidden,
+		"ssl.key.passwords3cr3t":       hidden,
+		"ssl.key.password\u00a0s3cr3t": hidden,
+	} {
+		if c, err := Read(write(t, line), nil); err != nil || fmt.Sprint(c.Ignored) != "["+want+"]" {
+			t.Errorf("%q: ignored %q, %v", line, c.Ignored, err)
+		}
+	}
+	if _, err := Read(write(t, "ssl.key.passwords3cr3t=="), nil); err == nil || strings.Contains(err.Error(), "s3cr3t") {
+		t.Error(err)
+	}
+}
+
 func TestOtherKeys(t *testing.T) {
 	c, err := Read(write(t, alice+"acks=all|ssl.ca.location=x|s3cr3t|my.s3cr3t|request.timeout.ms=7000|client.id=me"), nil)
 	if err != nil || fmt.Sprint(c.Ignored) != "[(a name that may be a password) acks ssl.ca.location]" {
