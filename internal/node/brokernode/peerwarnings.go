@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/sirupsen/logrus"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -28,11 +29,9 @@ type peerWarnings struct {
 
 // note takes the outcome of a request; denied means that the peer's ACLs refused it.
 func (w *peerWarnings) note(peer kafka.BrokerID, denied bool, err error) {
-	_, ofTLS := errors.AsType[*tlsconn.Error](err)
-	_, ofSASL := errors.AsType[*wire.AuthError](err)
 	switch {
 	case w == nil:
-	case denied || ofTLS || ofSASL:
+	case denied || isSecurityError(err):
 		if _, again := w.warned.Swap(peer, true); again {
 			return
 		}
@@ -44,6 +43,13 @@ func (w *peerWarnings) note(peer kafka.BrokerID, denied bool, err error) {
 	case err == nil:
 		w.warned.Delete(peer)
 	}
+}
+
+// isSecurityError reports whether err is a failure of TLS or SASL.
+func isSecurityError(err error) bool {
+	_, ofTLS := errors.AsType[*tlsconn.Error](err)
+	_, ofSASL := errors.AsType[*wire.AuthError](err)
+	return ofTLS || ofSASL
 }
 
 // deniedByController reports whether the controller's ACLs refused a broker's request.
@@ -60,15 +66,20 @@ func deniedByController(resp kmsg.Response) bool {
 	return kafka.ErrorCode(code) == kafka.ClusterAuthorizationFailed
 }
 
-// watchedLeaders passes the outcomes of a follower's requests to peerWarnings. A leader refuses
-// all partitions of a follower without ClusterAction, so the first one tells.
+const cannotReplicate = "cannot replicate from a leader"
+
+// watchedLeaders passes the outcomes of a follower's requests to peerWarnings and leaderOutages. A leader
+// refuses all partitions of a follower without ClusterAction, so the first one tells.
 type watchedLeaders struct {
-	brokers.LeaderClient
+	client   brokers.LeaderClient
 	warnings *peerWarnings
+	outages  *leaderOutages
 }
 
 func (l watchedLeaders) Fetch(ctx context.Context, leader kafka.Broker, r *brokers.FetchRequest) ([]brokers.FetchResult, error) {
-	rows, err := l.LeaderClient.Fetch(ctx, leader, r)
+	sent := time.Now()
+	rows, err := l.client.Fetch(ctx, leader, r)
+	l.outages.note(leader, sent, err)
 	if len(rows) > 0 || err != nil { // an incremental response may be empty
 		l.warnings.note(leader.ID, len(rows) > 0 && rows[0].Error == kafka.TopicAuthorizationFailed, err)
 	}
@@ -76,8 +87,17 @@ func (l watchedLeaders) Fetch(ctx context.Context, leader kafka.Broker, r *broke
 }
 
 func (l watchedLeaders) EpochEnds(ctx context.Context, leader kafka.Broker, queries []brokers.EpochQuery) ([]brokers.EpochAnswer, error) {
-	rows, err := l.LeaderClient.EpochEnds(ctx, leader, queries)
+	sent := time.Now()
+	rows, err := l.client.EpochEnds(ctx, leader, queries)
+	l.outages.note(leader, sent, err)
 	l.warnings.note(leader.ID, len(rows) > 0 && rows[0].Error == kafka.TopicAuthorizationFailed, err)
+	return rows, err
+}
+
+func (l watchedLeaders) ListOffsets(ctx context.Context, leader kafka.Broker, queries []brokers.OffsetQuery) ([]brokers.OffsetAnswer, error) {
+	sent := time.Now()
+	rows, err := l.client.ListOffsets(ctx, leader, queries)
+	l.outages.note(leader, sent, err)
 	return rows, err
 }
 

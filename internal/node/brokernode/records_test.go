@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	logtest "github.com/sirupsen/logrus/hooks/test"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -50,7 +51,8 @@ type wireCluster struct {
 	net       nodenet.Network
 	processes []*Brokers
 	seeds     []string
-	record    string // file of the controller's events
+	record    string        // file of the controller's events
+	logged    *logtest.Hook // by the brokers
 }
 
 // overTheWire starts n brokers, as tune wants them, and makes topic t of one
@@ -63,6 +65,8 @@ func overTheWire(t *testing.T, v kafka.ProtocolVersion, n int, tune func(*Broker
 	}
 	t.Cleanup(func() { server.Close() })
 	w := &wireCluster{t: t, net: nodenet.NewMemory().Network(), record: filepath.Join(t.TempDir(), "events")}
+	log, logged := logtest.NewNullLogger()
+	w.logged = logged
 	t.Cleanup(func() { nodetest.Replays(t, w.record) }) // after the controller has stopped
 	store := zkstore.Options{Servers: []string{"zookeeper:2181"}, SessionTimeout: nodetest.LongSession, Dialer: server.Dial}
 	c, err := controllernode.NewController(t.Context(), controllernode.ControllerOptions{Rules: controllernode.Defaults(1000, v), ZooKeeper: store, Network: w.net, Record: w.record,
@@ -81,7 +85,7 @@ func overTheWire(t *testing.T, v kafka.ProtocolVersion, n int, tune func(*Broker
 		p := LocalBroker(kafka.BrokerID(id), fmt.Sprintf("b%d", id), 0, v)
 		p.KeepRecords()
 		tune(&p)
-		b, err := NewBrokers(t.Context(), BrokersOptions{Brokers: []BrokerOptions{p}, ZooKeeper: store, Network: w.net, Record: w.record + ".isr"}, nil)
+		b, err := NewBrokers(t.Context(), BrokersOptions{Brokers: []BrokerOptions{p}, ZooKeeper: store, Network: w.net, Record: w.record + ".isr", Log: log}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
