@@ -36,19 +36,29 @@ func TestReadmeOnTheUsersZooKeeper(t *testing.T) {
 	t.Parallel()
 	testenv.DependOnProgram()
 	ownPorts := strings.NewReplacer("\\\n", "", "bin/", "", "127.0.0.1:2181", testenv.ZooKeeper(t).Addr(),
-		"9090", fmt.Sprint(testenv.FreePort(t)), "9080", fmt.Sprint(testenv.FreePort(t)))
+		"9090", fmt.Sprint(testenv.FreePort(t)), "9080", fmt.Sprint(testenv.FreePort(t)), "9081", fmt.Sprint(testenv.FreePort(t)))
 	section := ownPorts.Replace(Section(t, "README.md", ownZooKeeperWalk))
 	var commands []string
 	for _, block := range codeBlock.FindAllStringSubmatch(section, -1) {
 		commands = slices.AppendSeq(commands, strings.Lines(block[2]))
 	}
-	finished := regexp.MustCompile("you see `(.+?)` and then `(.+?)`").FindStringSubmatch(words(section))
-	dashboard := regexp.MustCompile(`<http://(.+?)/>`).FindStringSubmatch(section)
-	expected := regexp.MustCompile("expect their warning `(.+?)`").FindStringSubmatch(words(section))
-	if len(commands) != 5 || finished == nil || dashboard == nil || expected == nil {
-		t.Fatalf("want five commands, a warning, two quotes of the timeline and the dashboard's address:\n%s", section)
+	if len(commands) != 6 {
+		t.Fatalf("want six commands:\n%s", section)
 	}
-	broker, run, createTopic, reassign, timeline := commands[0], commands[1], commands[2], commands[3], commands[4]
+	broker, run, createTopic, reassign, timeline, leaderTimeline := commands[0], commands[1], commands[2], commands[3], commands[4], commands[5]
+	quotes := func(pattern string) []string {
+		found := regexp.MustCompile(pattern).FindStringSubmatch(words(section))
+		if found == nil {
+			t.Fatalf("nothing matches %q in:\n%s", pattern, section)
+		}
+		return found
+	}
+	expected := quotes("expect their warning `(.+?)`")
+	finished := quotes("you see `(.+?)` and then `(.+?)`")
+	dashboard := quotes(`<http://(.+?)/>`)
+	announced := quotes("It shows `(.+?)` when .+? and `(.+?)` once")
+	notified := quotes("timeline then has `(.+?)`")
+	kill := quotes("To kill the new leader, run `(.+?)`")
 
 	r := newReader(t)
 	r.Dashboard = dashboard[1]
@@ -62,7 +72,11 @@ func TestReadmeOnTheUsersZooKeeper(t *testing.T) {
 	r.succeed(reassign)
 	r.compare(timeline, "... "+finished[1]+" ... "+finished[2]+" ...")
 	r.awaitSteps([]string{"The watcher on /admin/reassign_partitions fires ...", "... broker 3 is elected: ..."})
+	r.compare(leaderTimeline, "... "+announced[1]+": ... ISR [1,2] -> [1,2,3] ... "+announced[2]+": broker 1 announced 1 ISR change ...")
+	r.compare(timeline, "... "+notified[1]+": ...")
 	r.wantNoWarning("run", controller.Output())
+	r.succeed(kill[1])
+	r.compare(timeline, "... orders-0: leader 3 -> 2, ...")
 
 	brokers.Stop(testenv.Patience)
 	brokers.AwaitMatch(`(level=warning msg="controlled shutdown failed)`)
