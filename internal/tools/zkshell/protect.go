@@ -98,6 +98,7 @@ func (c *Change) insteadOfDeleting(p string) string {
 // note returns what is not obvious about the effect of the change, or "". A second
 // line is a command.
 func (c *Change) note() string {
+	const readOnce = "Kafka reads this request only when it is created and after a controller election."
 	_, isTopic := zkpaths.ParseTopicPath(c.Path)
 	entity, isConfig := configEntity(c.Path)
 	switch op := c.request.Op; {
@@ -105,8 +106,10 @@ func (c *Change) note() string {
 		return "This starts a controller election. The winner reads all of the cluster's state again."
 	case op == zkpaths.Delete && c.Path == zkpaths.ReassignPartitions:
 		return `Since Kafka 2.4, reassignments that have started go on; "reassign cancel" stops them.`
-	case op == zkpaths.Set && (c.Path == zkpaths.ReassignPartitions || c.Path == zkpaths.PreferredElection):
-		return "Kafka reads this request only when it is created and after a controller election."
+	case op == zkpaths.Set && c.Path == zkpaths.ReassignPartitions:
+		return readOnce + " zkcontroller also takes a corrected plan at once, if it could start none of the old one."
+	case op == zkpaths.Set && c.Path == zkpaths.PreferredElection:
+		return readOnce
 	case op == zkpaths.Set && isTopic:
 		return "New partitions take effect at once, other changes after a controller election.\n" +
 			"zkcontroller also takes the replicas of a partition that has never had a leader at once."
