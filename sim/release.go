@@ -6,7 +6,7 @@ import "github.com/zkcontroller/zkcontroller/kafka"
 // The zero value is the newest release.
 type release struct {
 	ignoresBrokerEpoch       bool // before 2.2, requests have no broker epoch
-	refusesHigherBrokerEpoch bool // 2.2 to 2.4
+	refusesHigherBrokerEpoch bool // 2.2 to 2.5.0
 	ignoresStopEpoch         bool // before 2.6, StopReplica has no leader epoch
 	refusesEqualStopEpoch    bool // 2.6.0 to 3.4.0
 	takesOlderPartitionEpoch bool // before 3.3
@@ -20,7 +20,7 @@ func firstReleaseWith(v kafka.ProtocolVersion) release {
 	before := func(major, minor int) bool { return v.Less(kafka.ProtocolVersion{Major: major, Minor: minor}) }
 	return release{
 		ignoresBrokerEpoch:       before(2, 2),
-		refusesHigherBrokerEpoch: !before(2, 2) && before(2, 5),
+		refusesHigherBrokerEpoch: !before(2, 2) && before(2, 6),
 		ignoresStopEpoch:         before(2, 6),
 		refusesEqualStopEpoch:    !before(2, 6) && before(3, 5),
 		takesOlderPartitionEpoch: before(3, 3),
