@@ -90,7 +90,8 @@ func newPlacedRig(b testing.TB, brokers, partitions int, replicasOf func(partiti
 			seed(zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: name, Partition: n}),
 				zkpaths.EncodePartitionState(kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: rs[0], ISR: rs}}))
 		}
-		if res := r.zk.Write(r.zk.NewSession(), zkserver.Op{Kind: zkserver.OpSet, Path: zkpaths.TopicPath(name), Data: zkpaths.EncodeTopic(topic), Version: zkserver.AnyVersion}); res.Code != zkserver.OK {
+		if res := r.zk.Write(r.zk.NewSession(), zkserver.Op{Kind: zkserver.OpSet, Path: zkpaths.TopicPath(name),
+			Data: zkpaths.EncodeTopic(topic), Version: zkserver.AnyVersion}); res.Code != zkserver.OK {
 			b.Fatal(res.Code)
 		}
 	}
@@ -140,7 +141,8 @@ func BenchmarkBrokerDies(b *testing.B) {
 		b.StopTimer()
 		r := newRig(b, n)
 		r.handle(events.Startup{})
-		if res := r.zk.Write(r.zk.NewSession(), zkserver.Op{Kind: zkserver.OpDelete, Path: zkpaths.BrokerPath(5), Version: zkserver.AnyVersion}); res.Code != zkserver.OK {
+		if res := r.zk.Write(r.zk.NewSession(), zkserver.Op{Kind: zkserver.OpDelete,
+			Path: zkpaths.BrokerPath(5), Version: zkserver.AnyVersion}); res.Code != zkserver.OK {
 			b.Fatal(res.Code)
 		}
 		b.StartTimer()

@@ -89,7 +89,8 @@ func TestQueuePassesAcknowledgments(t *testing.T) {
 	} {
 		now := time.Unix(0, 0)
 		q := controller.NewQueue(func() time.Time { return now })
-		all := []events.Event{ack(0), alter(1), events.LeaderAndISRResponse{Broker: 2}, cause.Wrap(ack(3), cause.Cause{}), alter(4), ack(5), barrier, alter(7), ack(8)}
+		all := []events.Event{ack(0), alter(1), events.LeaderAndISRResponse{Broker: 2}, cause.Wrap(ack(3), cause.Cause{}), alter(4), ack(5),
+			barrier, alter(7), ack(8)}
 		for _, ev := range all {
 			q.Put(ev)
 			now = now.Add(time.Second)

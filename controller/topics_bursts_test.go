@@ -38,7 +38,8 @@ func (w *burstWorld) Send(to kafka.BrokerID, r control.Request) {
 		w.queue.Put(events.UpdateMetadataResponse{Broker: to, Request: update})
 	}
 	if stop, ok := r.(*control.StopReplicaRequest); ok && stop.Partitions[0].Delete {
-		w.queue.Put(events.StopReplicaResponse{Broker: to, Request: stop, Errors: map[kafka.TopicPartition]kafka.ErrorCode{stop.Partitions[0].TopicPartition: kafka.NoError}})
+		w.queue.Put(events.StopReplicaResponse{Broker: to, Request: stop,
+			Errors: map[kafka.TopicPartition]kafka.ErrorCode{stop.Partitions[0].TopicPartition: kafka.NoError}})
 	}
 }
 

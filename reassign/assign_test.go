@@ -178,7 +178,8 @@ func TestTooLarge(t *testing.T) {
 	for _, c := range []struct {
 		partitions, factor int
 		fits               bool
-	}{{1, 1, true}, {10_000, 3, true}, {85_000, 1, true}, {90_000, 1, false}, {1_000_000, 3, false}, {math.MaxInt32, 1, false}, {math.MaxInt, 1, false}, {1, math.MaxInt16, true}, {1, math.MaxInt, false}} {
+	}{{1, 1, true}, {10_000, 3, true}, {85_000, 1, true}, {90_000, 1, false}, {1_000_000, 3, false},
+		{math.MaxInt32, 1, false}, {math.MaxInt, 1, false}, {1, math.MaxInt16, true}, {1, math.MaxInt, false}} {
 		if reason := reassign.TooLarge(c.partitions, c.factor); (reason == "") != c.fits {
 			t.Errorf("%d partitions of %d: %q", c.partitions, c.factor, reason)
 		}

@@ -99,7 +99,8 @@ func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.
 		return refuse(kafka.InvalidReplicaAssignment, "it would remove every in-sync replica (ISR %s, replicas kept %s)", brokerList(p.ISR), brokerList(kept))
 	}
 	if slices.ContainsFunc(p.ISR, live) && !slices.ContainsFunc(kept, func(id kafka.BrokerID) bool { return inSync(id) && live(id) }) {
-		return refuse(kafka.InvalidReplicaAssignment, "it would remove every live in-sync replica (ISR %s, replicas kept %s)", brokerList(p.ISR), brokerList(kept))
+		return refuse(kafka.InvalidReplicaAssignment, "it would remove every live in-sync replica (ISR %s, replicas kept %s)",
+			brokerList(p.ISR), brokerList(kept))
 	}
 	return nil
 }

@@ -192,7 +192,8 @@ func (s *caseRunner) readAs(p *statemachine.Partition) {
 		s.zk[p] = statemachine.ZKState{Err: statemachine.ErrNoState}
 		return
 	case s.d.HasArg("unreadable"):
-		s.zk[p] = statemachine.ZKState{Err: &zkpaths.PayloadError{Path: zkpaths.PartitionStatePath(p.TopicPartition), Reason: "is not JSON", Remedy: "repair it"}}
+		s.zk[p] = statemachine.ZKState{Err: &zkpaths.PayloadError{Path: zkpaths.PartitionStatePath(p.TopicPartition),
+			Reason: "is not JSON", Remedy: "repair it"}}
 		return
 	}
 	l := kafka.Leadership{ControllerEpoch: int32(s.number("ce", 7)), LeaderAndISR: kafka.LeaderAndISR{Leader: kafka.BrokerID(s.number("leader", -1)),
@@ -243,7 +244,8 @@ func (s *caseRunner) elect() {
 
 // outcomes are the answers to writes.
 func (s *caseRunner) outcomes(writes []zkpaths.Write) []zkpaths.Outcome {
-	codes := map[string]zkpaths.Code{"ok": zkpaths.OK, "bad-version": zkpaths.BadVersion, "node-exists": zkpaths.NodeExists, "no-node": zkpaths.NoNode, "failed": zkpaths.Failed}
+	codes := map[string]zkpaths.Code{"ok": zkpaths.OK, "bad-version": zkpaths.BadVersion, "node-exists": zkpaths.NodeExists,
+		"no-node": zkpaths.NoNode, "failed": zkpaths.Failed}
 	v, _ := s.value("answers")
 	words := strings.FieldsFunc(v, func(r rune) bool { return r == ',' })
 	out := make([]zkpaths.Outcome, len(writes))
@@ -312,7 +314,8 @@ func (s *caseRunner) settlePlan(plan *statemachine.PartitionPlan) {
 			if ch.Unclean {
 				text += " unclean"
 			}
-			s.print("lead   %s %s PE=%d CE=%d to=%v%s", ch.TopicPartition, leads(ch.Leadership.LeaderAndISR), ch.Leadership.ZKVersion, ch.Leadership.ControllerEpoch, ch.Recipients, text)
+			s.print("lead   %s %s PE=%d CE=%d to=%v%s", ch.TopicPartition, leads(ch.Leadership.LeaderAndISR),
+				ch.Leadership.ZKVersion, ch.Leadership.ControllerEpoch, ch.Recipients, text)
 			s.zk[ch.Partition] = statemachine.ZKState{Leadership: *ch.Leadership}
 		}
 	}

@@ -61,7 +61,8 @@ func benchTopic(partitions int32, moving bool) zkpaths.Topic {
 	return t
 }
 
-var benchTopics = map[string]zkpaths.Topic{"1": benchTopic(1, false), "100": benchTopic(100, false), "100moving": benchTopic(100, true), "10000": benchTopic(10000, false)}
+var benchTopics = map[string]zkpaths.Topic{"1": benchTopic(1, false), "100": benchTopic(100, false),
+	"100moving": benchTopic(100, true), "10000": benchTopic(10000, false)}
 
 func BenchmarkDecodeTopic(b *testing.B) {
 	for name, topic := range benchTopics {

@@ -31,8 +31,9 @@ func TestFieldRegistrations(t *testing.T) {
 		{
 			"R-003: rack null is no rack, and the first PLAINTEXT protocol gives host and port",
 			`{"version":4,"host":"kafka-1.example.net","port":9092,"jmx_port":9999,"timestamp":"2233345666","endpoints":["CLIENT://kafka-1.example.net:9092","REPLICATION://kafka-1.example.net:9093"],"listener_security_protocol_map":{"CLIENT":"SSL","REPLICATION":"PLAINTEXT"},"rack":null}`,
-			zkpaths.Registration{Version: 4, Host: "kafka-1.example.net", HasHost: true, Port: 9092, JMXPort: 9999, Timestamp: 2233345666, Broker: kafka.Broker{ID: 1,
-				Endpoints: []kafka.Endpoint{ssl("CLIENT", "kafka-1.example.net", 9092), {Listener: "REPLICATION", Host: "kafka-1.example.net", Port: 9093}}}},
+			zkpaths.Registration{Version: 4, Host: "kafka-1.example.net", HasHost: true, Port: 9092, JMXPort: 9999, Timestamp: 2233345666,
+				Broker: kafka.Broker{ID: 1, Endpoints: []kafka.Endpoint{ssl("CLIENT", "kafka-1.example.net", 9092),
+					{Listener: "REPLICATION", Host: "kafka-1.example.net", Port: 9093}}}},
 			`{"version":4,"host":"kafka-1.example.net","port":9093,"endpoints":["CLIENT://kafka-1.example.net:9092","REPLICATION://kafka-1.example.net:9093"],"jmx_port":9999,"timestamp":"2233345666","listener_security_protocol_map":{"CLIENT":"SSL","REPLICATION":"PLAINTEXT"}}`,
 		},
 		{
@@ -46,7 +47,8 @@ func TestFieldRegistrations(t *testing.T) {
 			"R-006: IPv6 with and without a zone",
 			`{"listener_security_protocol_map":{"PLAINTEXT":"PLAINTEXT","SSL":"SSL"},"endpoints":["PLAINTEXT://[::1]:9092","SSL://[fe80::1:2:3:4%3]:9093"],"jmx_port":-1,"host":"::1","timestamp":"1458700000000","port":9092,"version":4}`,
 			zkpaths.Registration{Version: 4, Host: "::1", HasHost: true, Port: 9092, JMXPort: -1, Timestamp: 1458700000000,
-				Broker: kafka.Broker{ID: 1, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "::1", Port: 9092}, ssl("SSL", "fe80::1:2:3:4%3", 9093)}}},
+				Broker: kafka.Broker{ID: 1, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "::1", Port: 9092},
+					ssl("SSL", "fe80::1:2:3:4%3", 9093)}}},
 			`{"version":4,"host":"::1","port":9092,"endpoints":["PLAINTEXT://[::1]:9092","SSL://[fe80::1:2:3:4%3]:9093"],"jmx_port":-1,"timestamp":"1458700000000","listener_security_protocol_map":{"PLAINTEXT":"PLAINTEXT","SSL":"SSL"}}`,
 		},
 		{

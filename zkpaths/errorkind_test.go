@@ -18,9 +18,10 @@ func TestPayloadErrorKind(t *testing.T) {
 	}
 	_, null := DecodeTopic("t", nil)
 	for want, errs := range map[string][]error{
-		"topic-without-data":  {null, topic("")},
-		"invalid-json":        {topic("{"), topic("\xff"), state("")},
-		"wrong-type":          {topic("[]"), topic(`{"partitions":{"0":["is not JSON"]}}`), state(`{"leader":"1","leader_epoch":1,"controller_epoch":1,"isr":[1]}`)},
+		"topic-without-data": {null, topic("")},
+		"invalid-json":       {topic("{"), topic("\xff"), state("")},
+		"wrong-type": {topic("[]"), topic(`{"partitions":{"0":["is not JSON"]}}`),
+			state(`{"leader":"1","leader_epoch":1,"controller_epoch":1,"isr":[1]}`)},
 		"missing-field":       {state(`{"leader":1}`), plan(`{"partitions":[{"topic":"t"}]}`), broker(`{"version":1}`), broker(`{"version":4,"endpoints":[]}`)},
 		"unknown-field":       {plan(`{"partitions":[],"x":1}`)},
 		"unsupported-version": {broker(`{"version":0}`)},

@@ -121,7 +121,8 @@ func TestDelegationToken(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}
-	if _, err := zkpaths.DecodeDelegationToken("/delegation_token/tokens/x", []byte(`{"version":3}`)); err == nil || !strings.Contains(err.Error(), "/delegation_token/tokens/x") {
+	if _, err := zkpaths.DecodeDelegationToken("/delegation_token/tokens/x", []byte(`{"version":3}`)); err == nil ||
+		!strings.Contains(err.Error(), "/delegation_token/tokens/x") {
 		t.Errorf("a token without owner: %v", err)
 	}
 }

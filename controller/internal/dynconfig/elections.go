@@ -15,7 +15,8 @@ import (
 // Whether an election may be unclean.
 
 // UncleanConfigs reads the configuration of the topics whose election depends on it, and returns a lookup.
-func (w *Watcher) UncleanConfigs(ctx context.Context, ps []*statemachine.Partition, zk zkclient.States, s statemachine.Strategy) (func(string) (bool, error), error) {
+func (w *Watcher) UncleanConfigs(ctx context.Context, ps []*statemachine.Partition, zk zkclient.States,
+	s statemachine.Strategy) (func(string) (bool, error), error) {
 	var topics []string
 	allowed, failed := map[string]bool{}, map[string]error{}
 	for _, p := range ps {

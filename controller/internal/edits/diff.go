@@ -17,7 +17,8 @@ import (
 )
 
 // RereadByElection is the remedy for a partition without a state, of which this controller does not know the past.
-const RereadByElection = "delete /controller, so that the next controller reads it; do that only if no broker has records of the partition, because it starts empty"
+const RereadByElection = "delete /controller, so that the next controller reads it; " +
+	"do that only if no broker has records of the partition, because it starts empty"
 
 // Diff is how a topic znode differs from memory in the partitions that memory has.
 type Diff struct {
@@ -101,7 +102,8 @@ func (e *Topics) ReportIgnored(t *statemachine.Topic, d Diff, version int32) {
 		reason, remedy = "the topic is being deleted", "wait until it is gone, then create it again"
 	case led >= 0:
 		first := d.Changed[led]
-		reason = fmt.Sprintf("%s has had a leader, so only a reassignment can change its replicas %s", first.TopicPartition, humanize.BrokerList(first.Assignment.Replicas))
+		reason = fmt.Sprintf("%s has had a leader, so only a reassignment can change its replicas %s",
+			first.TopicPartition, humanize.BrokerList(first.Assignment.Replicas))
 		remedy = "set the znode back, because the next controller would take it as it is, without copying records; then create " + zkpaths.ReassignPartitions
 	}
 	report("new replicas of ", d.Changed, reason, remedy)
@@ -111,7 +113,8 @@ func (e *Topics) ReportIgnored(t *statemachine.Topic, d Diff, version int32) {
 func (e *Topics) ReportOverwritten(t *statemachine.Topic, d Diff) {
 	if ps := slices.Concat(d.Changed, d.Removed); len(ps) > 0 {
 		p := problem.OfPartitions("edit of ", ps, nil)
-		p.Outcome, p.Path, p.Reason = problem.Refused, zkpaths.TopicPath(t.Name), "the controller had a change of its own for the topic's znode, and has overwritten the edit"
+		p.Outcome, p.Path = problem.Refused, zkpaths.TopicPath(t.Name)
+		p.Reason = "the controller had a change of its own for the topic's znode, and has overwritten the edit"
 		p.Remedy = "write it again if the partition has never had a leader; otherwise create " + zkpaths.ReassignPartitions
 		e.problems.Report(problem.Warning("edit of a topic's znode overwritten", logrus.Fields{"topic": t.Name}), *p)
 	}

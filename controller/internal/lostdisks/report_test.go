@@ -75,7 +75,8 @@ func TestTheReportOfAWaitFollowsTheAnswers(t *testing.T) {
 	wantProblems(t, f.reportWaits(true))
 	f.restartWithout(1, p)
 	wantProblems(t, f.reportWaits(true))
-	wantProblems(t, f.reportWaits(false), "election of t-0 waits: broker 1 was the last in sync and has no folder for it, and there may be records on brokers 2")
+	wantProblems(t, f.reportWaits(false),
+		"election of t-0 waits: broker 1 was the last in sync and has no folder for it, and there may be records on brokers 2")
 	wantProblems(t, f.reportWaits(false))
 
 	f.SetRecords(3, lacks(3))

@@ -196,7 +196,8 @@ func (w *Wait) EndTerm() {
 	}
 }
 
-const remedy = "check that the brokers run, and reach ZooKeeper and this controller; the wait ends when one answers or outlasts its session timeout, or when all are gone"
+const remedy = "check that the brokers run, and reach ZooKeeper and this controller; " +
+	"the wait ends when one answers or outlasts its session timeout, or when all are gone"
 
 // reportSilence reports what is left undone for lack of a witness.
 func (w *Wait) reportSilence(undone string, silent []kafka.Broker) {

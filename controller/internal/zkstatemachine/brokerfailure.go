@@ -15,7 +15,8 @@ import (
 
 // ElectAndTakeOffline takes ps to OnlinePartition, which elects their leaders, and then rs to OfflineReplica. It returns
 // the elections. rs must be sorted by partition.
-func (sm *PartitionStateMachine) ElectAndTakeOffline(ctx context.Context, ps []*statemachine.Partition, s statemachine.Strategy, rs []statemachine.Replica) ([]statemachine.PartitionChange, error) {
+func (sm *PartitionStateMachine) ElectAndTakeOffline(ctx context.Context, ps []*statemachine.Partition, s statemachine.Strategy,
+	rs []statemachine.Replica) ([]statemachine.PartitionChange, error) {
 	if !sm.Settings.KafkaOrder {
 		// The default: the same result as Kafka's two steps below, in fewer round trips.
 		return sm.electAndTakeOfflineAtOnce(ctx, ps, s, rs)
@@ -32,7 +33,8 @@ func (sm *PartitionStateMachine) ElectAndTakeOffline(ctx context.Context, ps []*
 //
 // Suppose that a broker fails which leads a-0 and follows b-0. One write elects a leader for a-0, and takes the broker out
 // of the ISR of b-0. Its replica of a-0 goes offline afterwards, from the state that the election has written.
-func (sm *PartitionStateMachine) electAndTakeOfflineAtOnce(ctx context.Context, ps []*statemachine.Partition, s statemachine.Strategy, rs []statemachine.Replica) ([]statemachine.PartitionChange, error) {
+func (sm *PartitionStateMachine) electAndTakeOfflineAtOnce(ctx context.Context, ps []*statemachine.Partition, s statemachine.Strategy,
+	rs []statemachine.Replica) ([]statemachine.PartitionChange, error) {
 	const online, offline = statemachine.OnlinePartition, statemachine.OfflineReplica
 	replicas := sm.ReplicaStateMachine
 
@@ -79,7 +81,8 @@ func partitionsWithoutElection(rs []statemachine.Replica, electing []*statemachi
 
 // splitByElection separates the replicas that can go offline beside the elections of ps from those that must wait. A
 // replica waits if its partition gets a new leader, or if zk lacks that partition's state.
-func (sm *PartitionStateMachine) splitByElection(rs []statemachine.Replica, ps []*statemachine.Partition, elections *statemachine.PartitionPlan, zk zkclient.States) (independent, dependent []statemachine.Replica) {
+func (sm *PartitionStateMachine) splitByElection(rs []statemachine.Replica, ps []*statemachine.Partition,
+	elections *statemachine.PartitionPlan, zk zkclient.States) (independent, dependent []statemachine.Replica) {
 	getsLeader := slicesx.Set(ps)
 	for _, failure := range elections.Failures {
 		delete(getsLeader, sm.State.Partition(failure.Partition))

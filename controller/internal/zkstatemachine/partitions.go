@@ -67,7 +67,8 @@ func (sm *PartitionStateMachine) InitializePartitionState() {
 
 // HandleStateChanges is Kafka's method of that name. It takes partitions to a state in six steps: read,
 // plan, write, settle, commit, send (spec/controller.md §4.2, §4.6).
-func (sm *PartitionStateMachine) HandleStateChanges(ctx context.Context, ps []*statemachine.Partition, to statemachine.PartitionState, s statemachine.Strategy) (Changed, error) {
+func (sm *PartitionStateMachine) HandleStateChanges(ctx context.Context, ps []*statemachine.Partition,
+	to statemachine.PartitionState, s statemachine.Strategy) (Changed, error) {
 	return sm.tryStateChanges(ctx, ps, to, s, zkclient.MaxRetries)
 }
 
@@ -79,7 +80,8 @@ func (sm *PartitionStateMachine) HandleStateChangesWithoutElection(ctx context.C
 }
 
 // tryStateChanges is HandleStateChanges with a limit on the writes that may conflict.
-func (sm *PartitionStateMachine) tryStateChanges(ctx context.Context, ps []*statemachine.Partition, to statemachine.PartitionState, s statemachine.Strategy, tries int) (Changed, error) {
+func (sm *PartitionStateMachine) tryStateChanges(ctx context.Context, ps []*statemachine.Partition,
+	to statemachine.PartitionState, s statemachine.Strategy, tries int) (Changed, error) {
 	var all Changed
 	for round := 0; len(ps) > 0; round++ {
 		if round == tries {
@@ -111,7 +113,8 @@ func (sm *PartitionStateMachine) tryStateChanges(ctx context.Context, ps []*stat
 
 // readAndPlan reads what it takes to move ps to a state, and plans that. The states that it returns include those of
 // alsoRead, which share the read.
-func (sm *PartitionStateMachine) readAndPlan(ctx context.Context, ps []*statemachine.Partition, to statemachine.PartitionState, s statemachine.Strategy, alsoRead []*statemachine.Partition) (*statemachine.PartitionPlan, zkclient.States, error) {
+func (sm *PartitionStateMachine) readAndPlan(ctx context.Context, ps []*statemachine.Partition, to statemachine.PartitionState,
+	s statemachine.Strategy, alsoRead []*statemachine.Partition) (*statemachine.PartitionPlan, zkclient.States, error) {
 	need := statemachine.NeedState(ps, to)
 	zk, err := sm.ZKClient.ReadStates(ctx, slices.Concat(need, alsoRead), false)
 	if err != nil {
@@ -125,7 +128,8 @@ func (sm *PartitionStateMachine) readAndPlan(ctx context.Context, ps []*statemac
 }
 
 // commitPartitions puts settled transitions into memory, the outbox and the log.
-func (sm *PartitionStateMachine) commitPartitions(res statemachine.PartitionResult, to statemachine.PartitionState, s statemachine.Strategy, zk zkclient.States) {
+func (sm *PartitionStateMachine) commitPartitions(res statemachine.PartitionResult, to statemachine.PartitionState,
+	s statemachine.Strategy, zk zkclient.States) {
 	sm.Demotions.ExpectOldLeaders(res.Done)
 	sm.State.CommitPartitions(res.Done)
 	sm.Outbox.AddChanges(res.Done)

@@ -97,7 +97,8 @@ func (a *Attempt) AwaitQuiet(ctx context.Context, zk ZooKeeper, holder Holder, c
 }
 
 // check is AwaitQuiet for Kafka's controller.
-func (w *quietWait) check(ctx context.Context, zk ZooKeeper, holder Holder, now time.Time, problems *problem.Reporter, log logrus.FieldLogger) (pause time.Duration, err error) {
+func (w *quietWait) check(ctx context.Context, zk ZooKeeper, holder Holder, now time.Time,
+	problems *problem.Reporter, log logrus.FieldLogger) (pause time.Duration, err error) {
 	if w.deadline.IsZero() {
 		w.deadline = now.Add(w.limit)
 		log.Infof("waiting at most %s for a quiet moment to take over", w.limit)
