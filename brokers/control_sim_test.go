@@ -144,8 +144,9 @@ func describe(requests []control.Request) string {
 	return out.String()
 }
 
-// releasesWithOwnRefusals lie on both sides of each change in what a broker refuses.
-var releasesWithOwnRefusals = []kafka.ProtocolVersion{kafka.V2_1IV0, kafka.V2_2IV0, kafka.V2_4IV1, {Major: 2, Minor: 5},
+// releasesWithOwnRefusals lie on both sides of each change in what a broker refuses. The versions 2.5 and 3.4 are
+// left to the next tests, since Kafka changed within them.
+var releasesWithOwnRefusals = []kafka.ProtocolVersion{kafka.V2_1IV0, kafka.V2_2IV0, kafka.V2_4IV1,
 	kafka.V2_6IV0, kafka.V2_8IV1, kafka.V3_2IV0, kafka.V3_3IV0, {Major: 3, Minor: 5}, kafka.V3_9IV0}
 
 func TestSimRespondsLikeBroker(t *testing.T) {
@@ -185,6 +186,16 @@ func TestSimRespondsLikeBroker(t *testing.T) {
 		if !seen[code] {
 			t.Errorf("no request was answered with %s", code)
 		}
+	}
+}
+
+// For the version 2.5, Broker is Kafka 2.5.1, and sim.Broker the stricter 2.5.0.
+func TestOnlySimRefusesAHigherBrokerEpochIn25(t *testing.T) {
+	pair := newBrokerPair(t, kafka.ProtocolVersion{Major: 2, Minor: 5})
+	header := control.Header{ControllerEpoch: 1, BrokerEpoch: pair.simulated.Epoch + 1}
+	emulated, simulated := pair.send(&control.StopReplicaRequest{Header: header})
+	if emulated.Error != kafka.NoError || simulated.Error != kafka.UnknownServerError {
+		t.Errorf("Broker responds %s, and sim %s", emulated.Error, simulated.Error)
 	}
 }
 
