@@ -42,6 +42,8 @@ func explainYAML(data []byte, err error) error {
 	switch {
 	case says("expected ','"):
 		return fmt.Errorf("line %d lacks a comma or a closing bracket; add it, or put special characters in quotes", number)
+	case says("end of stream"):
+		return fmt.Errorf("line %d opens a quote that is never closed; add the closing quote", number)
 	case says("escape character"), says("hexdecimal"): // the library's spelling
 		return fmt.Errorf("line %d has a backslash inside double quotes; double it", number)
 	case strings.Contains(indentation, "\t") && !inBraces:

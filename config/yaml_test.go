@@ -46,7 +46,7 @@ func TestSlipsInYAMLGetTheirLineAndARemedy(t *testing.T) {
 		{"broker.id: 1\n  broker.rack: a\n", "line 2" + misplaced},
 		{"log.dirs: a\nbroker:\n    id: 1\n  rack: a\nnum.partitions: 1\n", "line 4" + misplaced},
 		{"ssl.key.password: Hunter2: more\n", "line 1" + misplaced},
-		{"ssl.key.password: 'Hunter2\nbroker.id: 1\nbroker.rack: a\n", "line 1" + other},
+		{"ssl.key.password: 'Hunter2\nbroker.id: 1\nbroker.rack: a\n", "line 1 opens a quote that is never closed; add the closing quote"},
 		{"ssl.key.password: @Hunter2\nbroker.id: 1\n", "line 1" + other},
 		{"log.dirs: [a,\n  b]\nssl.key.password: *Hunter2\nbroker.id: 1\n", "line 3" + other},
 		{"broker.rack: a\nbroker.id: {{ id }}\nlog.dirs: a\n", "line 2" + other},

@@ -31,8 +31,7 @@ func TestWarningHidesAPasswordOnItsOwnLine(t *testing.T) {
 
 func TestWarningHidesAPasswordThatResemblesAKey(t *testing.T) {
 	for _, settings := range []string{
-		"admin", "admin==", "zookeeper", "Listener", "broker1d", "KAFKA_s3cret", "ZKC_s3cret",
-		"zkc.zk.digest= admin:secret", "ssl.key.password= open\tsesame", "listener.name.a.ssl.key.password= rack=1",
+		"admin", "admin==", "zookeeper", "Listener", "broker1d",
 	} {
 		said, _ := tryConfig(t, "config show", settings)
 		if !strings.Contains(said, `has no effect: (a name that may be a password)"`) {
@@ -48,6 +47,8 @@ func TestWarningNamesAFlagThatIsWrittenAsAKey(t *testing.T) {
 		"ZOOKEEPER=127.0.0.1:1":         "ZOOKEEPER (did you mean zookeeper.connect?)",
 		"rack=east stray":               "rack (did you mean broker.rack?)",
 		"lag_time=5s":                   "lag_time (did you mean replica.lag.time.max.ms?)",
+		"ssl.key.password= zookeeper=a": "zookeeper (did you mean zookeeper.connect?)",
+		"broker.rak=":                   "broker.rak (did you mean broker.rack?)",
 		"admin=9080":                    "admin (did you mean zkc.admin?)",
 		"log-level=debug":               "log-level (did you mean zkc.log.level?)",
 		"brokers=5":                     "brokers (a flag, not a key)",

@@ -131,6 +131,8 @@ func (p properties) protocol() (kafka.SecurityProtocol, error) {
 var (
 	// keyName excludes most of what a value becomes if its line lacks the final backslash.
 	keyName = regexp.MustCompile(`^(acks|retries|debug|[a-z]+(\.[a-z0-9_-]+)+)$`)
+	// gluedPassword matches the line of a password that lacks its separator.
+	gluedPassword = regexp.MustCompile(`password.`)
 	// harmless matches keys that have no effect on the supported mechanisms and stores.
 	harmless = regexp.MustCompile(`^(sasl\.kerberos\.|sasl\.login\.(refresh|retry|connect|read)\.|ssl\.key\.password$|ssl\.client\.auth$)`)
 )
@@ -138,8 +140,8 @@ var (
 // unused returns the keys without effect, or an error if ignoring one could weaken security.
 func (p properties) unused(c Config) (ignored []string, _ error) {
 	for _, key := range slices.Sorted(maps.Keys(p.values)) {
-		name := key
-		if spelling.StandsAlone(strings.TrimSpace(p.values[key])) { // such as a password that has no separator before it
+		name, alone := key, spelling.StandsAlone(strings.TrimSpace(p.values[key]))
+		if alone && gluedPassword.MatchString(key) {
 			name = spelling.NoKey
 		}
 		switch family, _, _ := strings.Cut(spelling.ASCII(key), "."); {
@@ -148,7 +150,7 @@ func (p properties) unused(c Config) (ignored []string, _ error) {
 		case p.used[key]:
 			continue
 		case family != "ssl" && family != "sasl" && family != "security":
-			name = describeOther(name)
+			name = describeOther(key, alone)
 		case harmless.MatchString(key), p.get(key) == "":
 		case family == "ssl" && c.tls == nil, family == "sasl" && c.login == nil:
 			if p.get("security.protocol") == "" {
@@ -167,8 +169,11 @@ func (p properties) unused(c Config) (ignored []string, _ error) {
 	return slices.Compact(ignored), nil
 }
 
-// describeOther returns the words for an unused key outside the security keys.
-func describeOther(key string) string {
+// describeOther returns the words for an unused key outside the security keys. alone means that it has no value.
+func describeOther(key string, alone bool) string {
+	if alone {
+		return spelling.NoKey
+	}
 	for _, meant := range []string{"bootstrap.servers", "security.protocol"} {
 		if spelling.Distance(strings.ToLower(key), meant) <= spelling.MaxEdits {
 			return key + " (did you mean " + meant + "?)"

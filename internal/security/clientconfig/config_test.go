@@ -77,11 +77,13 @@ func TestBadFiles(t *testing.T) {
 func TestSlipsAreNamedUnlessTheyMayHoldAPassword(t *testing.T) {
 	const hidden = "(a name that may be a password)"
 	for line, want := range map[string]string{
-		"bootstrap-server=a:1":         "bootstrap-server (did you mean bootstrap.servers?)",
-		"SECURITY_PROTOCOL=SSL":        "SECURITY_PROTOCOL (did you mean security.protocol?)",
-		"bootstrap-server":             hidden,
-		"ssl.key.passwords3cr3t":       hidden,
-		"ssl.key.password\u00a0s3cr3t": hidden,
+		"bootstrap-server=a:1":                   "bootstrap-server (did you mean bootstrap.servers?)",
+		"SECURITY_PROTOCOL=SSL":                  "SECURITY_PROTOCOL (did you mean security.protocol?)",
+		"ssl.key.password=":                      "ssl.key.password",
+		"ssl.endpoint.identification.algorithm=": "ssl.endpoint.identification.algorithm",
+		"bootstrap-server":                       hidden,
+		"ssl.key.passwords3cr3t":                 hidden,
+		"ssl.key.password\u00a0s3cr3t":           hidden,
 	} {
 		if c, err := Read(write(t, line), nil); err != nil || fmt.Sprint(c.Ignored) != "["+want+"]" {
 			t.Errorf("%q: ignored %q, %v", line, c.Ignored, err)
