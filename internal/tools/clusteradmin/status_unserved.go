@@ -34,6 +34,7 @@ func (a ByZnode) addUnserved(ctx context.Context, s *Status, c *zkmeta.Cluster, 
 	s.addWaitingMoves(moves, index)
 	s.addWaitingDeletions(topics)
 	s.addUncreated(topics)
+	s.addInvalidSettings(c)
 	return nil
 }
 
@@ -50,7 +51,15 @@ func (a ByZnode) whyPlanRefused(ctx context.Context, c *zkmeta.Cluster, topics [
 	if a.FromSnapshot { // it does not record the protocol version
 		a.Version = kafka.V2_4IV0
 	}
-	return a.whyIgnored(node.Data, plan.Payload, topics), nil
+	// A lenient controller assigns the new replicas of all entries at once. If an entry still lacks one, another entry's
+	// replica outside the ISR is no sign that the plan has begun.
+	mayHaveBegun, index := plan.Payload, IndexTopics(topics)
+	for _, m := range plan.Payload {
+		if p, exists := index.partition(m.Partition); exists && len(kafka.Without(m.Replicas, p.Replicas)) > 0 {
+			mayHaveBegun = nil
+		}
+	}
+	return a.whyIgnored(node.Data, mayHaveBegun, topics), nil
 }
 
 // addUnknownPartitions lists the entries of the plan whose partitions do not exist. Kafka's controller leaves one
@@ -120,6 +129,19 @@ func (s *Status) addUncreated(topics []Topic) {
 		s.unserved("the replica list of %s is empty", humanize.List(unassigned))
 	}
 	s.addWaiters("creation", w)
+}
+
+// addInvalidSettings lists the values in configuration znodes that no broker accepts.
+func (s *Status) addInvalidSettings(c *zkmeta.Cluster) {
+	var invalid []string
+	for _, setting := range c.FatalSettings() {
+		if setting.Key != "" && c.SurelyStops(setting) { // without a key, the whole znode is unusable
+			invalid = append(invalid, setting.Key+" in "+setting.Path)
+		}
+	}
+	if invalid != nil {
+		s.unserved("Kafka's brokers refuse the value of %s", humanize.List(invalid))
+	}
 }
 
 // unregistered returns those of the brokers that are known not to be registered.

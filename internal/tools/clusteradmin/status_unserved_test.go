@@ -27,6 +27,12 @@ func TestUnservedRequestsInASnapshot(t *testing.T) {
 			[]string{plan + ` has not begun; from protocol 2.4 on, the controller refuses it (entry 0 of "partitions": has the unknown field "log_dirs")`}},
 		"Kafka 2.3 is copying despite log_dirs": {map[string]string{plan: entries(`{"topic":"log","partition":0,"replicas":[13],"log_dirs":["any"]}`),
 			zkpaths.TopicPath("log"): `{"version":1,"partitions":{"0":[13,11,12],"1":[13,11]}}`}, nil},
+		"a lagging replica does not hide the field": {map[string]string{
+			plan:                     entries(`{"topic":"log","partition":0,"replicas":[13,11],"log_dirs":[]},{"topic":"log","partition":1,"replicas":[12]}`),
+			zkpaths.TopicPath("log"): `{"version":1,"partitions":{"0":[11,12,13],"1":[13,11]}}`},
+			[]string{plan + ` has not begun; from protocol 2.4 on, the controller refuses it (entry 0 of "partitions": has the unknown field "log_dirs")`}},
+		"a time has a unit": {map[string]string{zkpaths.TopicConfigPath("log"): `{"version":1,"config":{"retention.ms":"7d","segment.ms":"1000"}}`},
+			[]string{"Kafka's brokers refuse the value of retention.ms in /config/topics/log"}},
 		"a new partition has one live replica": {map[string]string{zkpaths.TopicPath("new"): `{"partitions":{"0":[7,11]}}`}, nil},
 		"a deletion needs no missing broker":   {map[string]string{zkpaths.DeleteTopicPath("log"): ""}, nil},
 		"a mistaken topic is being deleted": {map[string]string{zkpaths.TopicPath("new"): `{"partitions":{"0":[7]}}`, zkpaths.DeleteTopicPath("new"): ""},
