@@ -151,7 +151,7 @@ func inBubble(t *testing.T, name string, test func(*testing.T)) {
 // The plan, followed as printed, must end the finding, and lose no acknowledged record unless it says so.
 func TestEveryRemedy(t *testing.T) {
 	ran, all := map[string]bool{}, true
-	for i, trouble := range slices.Concat(troubles, withStrayFolders, lookalikes, missedRequests) {
+	for i, trouble := range slices.Concat(troubles, withStrayFolders, lookalikes, missedRequests, droppedPartitions) {
 		if !testenv.Full() && i%8 != 3 {
 			all = false
 			continue
