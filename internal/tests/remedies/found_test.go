@@ -420,6 +420,23 @@ var foundCombinations = []foundCase{
 			{"a replica is listed twice", ids{13, 12, 14, 11}},
 		},
 	},
+	{
+		name: "no election helps a topic with an illegal name",
+		how:  circumstances{version: kafka.V3_9IV0, lost: 0b1101, choice: 4, probe: true},
+		parts: []part{
+			{"the same without a snapshot", ids{12, 13, 11, 14}},
+			{"notifications pile up", ids{13, 11, 12, 14}},
+			{"a name is illegal", ids{12, 14, 11, 13}},
+		},
+	},
+	{
+		name: "nor does it under an old release",
+		how:  circumstances{version: oldRelease, lost: 0b1010, choice: 1, probe: true},
+		parts: []part{
+			{"the live replica is out of sync", ids{14, 13, 12, 11}},
+			{"a name is illegal", ids{12, 13, 14, 11}},
+		},
+	},
 }
 
 // sampled returns all cases in a full run, and otherwise every sixth and the three latest.
