@@ -121,7 +121,9 @@ func findUnbalancedLeaders(c *check) {
 	for _, id := range slices.Sorted(maps.Keys(preferring)) {
 		for _, b := range c.imbalances(id, preferring[id]) {
 			if c.holds("brokers", int64(id), slicesx.Map(b.Electable, func(p *statemachine.Partition) string { return p.Topic.Name })...) {
-				shares = append(shares, fmt.Sprintf("broker %d leads %d of its %d", id, b.Preferred-b.NotLed, b.Preferred))
+				// b.NotLed leaves out the partitions that move or have no leader.
+				led := slicesx.Filter(preferring[id], func(p partition) bool { return p.Leader() == id })
+				shares = append(shares, fmt.Sprintf("broker %d leads %d of its %d", id, len(led), b.Preferred))
 				electable = append(electable, slicesx.Map(b.Electable, func(p *statemachine.Partition) kafka.TopicPartition { return p.TopicPartition })...)
 			}
 		}
