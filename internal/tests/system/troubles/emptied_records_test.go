@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -17,11 +18,22 @@ import (
 func recordText(r *kgo.Record) string { return fmt.Sprintf("%d:%s=%s", r.Offset, r.Key, r.Value) }
 
 // storedRecords reads a broker's segments of a topic's first partition.
-func (c *cluster) storedRecords(id int, topic string) (records []string) {
-	for _, segment := range c.folders(id, topic+"-0/*.log") {
+func (c *cluster) storedRecords(id int, topic string) []string {
+	return c.readSegments(filepath.Join(c.brokers[id].dir, "disk?", topic+"-0"))
+}
+
+// savedRecords reads the copy of a topic's first partition in dir.
+func (c *cluster) savedRecords(dir, topic string) []string {
+	return c.readSegments(filepath.Join(dir, topic+"-0"))
+}
+
+func (c *cluster) readSegments(folderPattern string) (records []string) {
+	segments, err := filepath.Glob(filepath.Join(folderPattern, "*.log"))
+	c.must(err)
+	for _, segment := range segments {
 		data, err := os.ReadFile(segment)
 		if errors.Is(err, fs.ErrNotExist) { // the cleaner has just replaced it
-			return c.storedRecords(id, topic)
+			return c.readSegments(folderPattern)
 		}
 		c.must(err)
 		response := &kmsg.FetchResponseTopicPartition{RecordBatches: data}
