@@ -20,26 +20,20 @@ func findStrayStates(c *check) {
 	for _, t := range c.topics {
 		if dropped := c.dropped(t); dropped != nil {
 			c.putBack(t, dropped)
-		} else if hasOnlyStrayStates(t) {
+		} else if gaps(t) == nil { // filling the gaps comes first, and needs their states
 			c.deleteStrayStates(t)
 		}
 	}
 }
 
-// hasOnlyStrayStates leaves out a topic with gaps, since filling those comes first, and needs their states.
-func hasOnlyStrayStates(t *zkmeta.Topic) bool { return len(t.Strays) > 0 && gaps(t) == nil }
-
+// deleteStrayStates has a condition also if the brokers have answered, since they forget a partition when they restart.
 func (c *check) deleteStrayStates(t *zkmeta.Topic) {
 	paths := slicesx.Filter(slicesx.Map(t.Strays, func(name string) string { return zkpaths.PartitionsPath(t.Name) + "/" + name }), c.holdsAt)
 	if paths == nil {
 		return
 	}
-	when := inWords("the assignment is right")
-	if !c.hasViews() {
-		when = neverHadStrays(t)
-	}
 	c.addAll(paths, "topic %s has no such partition; one that is added later would inherit this state", t.Name).
-		remedyIf(when, "delete the node; the leader and ISR in it are lost", c.deleteAll(paths, "-R")...)
+		remedyIf(neverHad(t, t.Strays), "delete the node; the leader and ISR in it are lost", c.deleteAll(paths, "-R")...)
 }
 
 // hasViews reports whether any broker has said which partitions it knows.
@@ -47,8 +41,11 @@ func (f *facts) hasViews() bool {
 	return slices.ContainsFunc(f.asked(), func(b brokermeta.Broker) bool { return b.View.Known })
 }
 
-func neverHadStrays(t *zkmeta.Topic) condition {
-	return inWords("topic " + t.Name + " never had partition " + humanize.List(t.Strays))
+func neverHad(t *zkmeta.Topic, partitions []string) condition {
+	if len(partitions) > 1 {
+		return inWords("topic " + t.Name + " never had any of the partitions " + humanize.List(partitions))
+	}
+	return inWords("topic " + t.Name + " never had partition " + partitions[0])
 }
 
 // dropped returns the partitions that a topic's assignment lacks, but that have a znode and are in a broker's metadata.
@@ -86,9 +83,9 @@ func (c *check) putBack(t *zkmeta.Topic, dropped []zkpaths.PartitionAssignment) 
 	}
 	payload := t.Payload
 	payload.Partitions = slices.Concat(payload.Partitions, dropped)
-	do, actions := "put them back before the next controller forgets them", []action{c.setTopic(t, payload)}
+	do, actions := "put the partitions back before the next controller forgets them", []action{c.setTopic(t, payload)}
 	if c.electedSinceEdit(t) {
-		do = "put them back and elect a new controller, since the present one does not know them"
+		do = "put the partitions back and elect a new controller, since the present one does not know them"
 		actions = append(actions, c.newElection())
 	}
 	numbers := slicesx.SortedSet(slicesx.Map(dropped, func(p zkpaths.PartitionAssignment) int32 { return p.Partition }))
@@ -113,17 +110,34 @@ func (f *facts) forgetsPartitions(k course) bool {
 	return slices.ContainsFunc(f.topics, func(t *zkmeta.Topic) bool { return f.dropped(t) != nil && !f.electedSinceEdit(t) })
 }
 
-// unlessDropped adds a condition to a course that would elect a controller on a topic's repaired assignment, if the
-// edit that has damaged it may also have dropped partitions.
+// unlessDropped stands in for forgetsPartitions if the brokers have not answered. It adds a condition to an election
+// for each topic from which an edit during this controller's term may have dropped partitions.
 func (f *facts) unlessDropped(k course) course {
-	if f.hasViews() || !k.has(report.ElectController) {
+	if f.hasViews() || !f.hasController() || !k.has(report.ElectController) {
 		return k
 	}
-	for _, a := range k.actions {
-		name, isTopic := zkpaths.ParseTopicPath(a.path)
-		if t := f.cluster.Topic(name); isTopic && t != nil && t.Status == zkmeta.Present && hasOnlyStrayStates(t) {
-			k.when = k.when.and(neverHadStrays(t))
+	for _, t := range f.topics {
+		if len(t.Strays) == 0 || f.electedSinceEdit(t) {
+			continue
+		}
+		filled := slicesx.Map(gaps(t), humanize.Number) // their step precedes any election
+		if rest := slicesx.Filter(t.Strays, func(name string) bool { return !slices.Contains(filled, name) }); rest != nil {
+			k.when = k.when.and(neverHad(t, rest))
 		}
 	}
 	return k
+}
+
+// mayHaveDropped reports whether a finding is about a topic that may have more partitions than its znode says.
+func (c *check) mayHaveDropped(f finding) bool {
+	fixed := mended(f.About, c.raw[f.About])
+	correctionDrops := fixed != nil && c.dropsPartitions(f.About, fixed)
+	return correctionDrops || f.is(ruleStateWithoutPartition)
+}
+
+// dropsPartitions reports whether a payload for a topic's znode has fewer partitions than there are znodes below it.
+func (c *check) dropsPartitions(path string, data []byte) bool {
+	name, isTopic := zkpaths.ParseTopicPath(path)
+	payload, _ := zkpaths.DecodeTopic(name, data) // mended has checked it
+	return isTopic && len(payload.Partitions) < len(c.cluster.Topic(name).Strays)
 }

@@ -53,7 +53,7 @@ func TestForgottenPartitionsNeedAnElection(t *testing.T) {
 func TestACorrectedPayloadDropsNoPartition(t *testing.T) {
 	g := healthy()
 	g.text(logPath, `{"version":1,"partitions":{"0":["11","12"]}}`)
-	expectText(t, mustCheck(t, g.Tree, Options{}), "there are znodes for partitions 0, 1", "!zk delete /controller")
+	expectText(t, mustCheck(t, g.Tree, Options{}), "there are znodes for partitions 0, 1", "- if the brokers can be reached from here", "!zk delete /controller")
 }
 
 func TestWithoutAnswersPartitionsMayBeDropped(t *testing.T) {
@@ -69,10 +69,29 @@ func TestWithoutAnswersPartitionsMayBeDropped(t *testing.T) {
 	}
 }
 
+func TestEveryElectionAsksAboutDroppedPartitions(t *testing.T) {
+	for want, change := range map[string]func(tree){
+		"topic log never had any of the partitions 1, 2: write a list": func(g tree) {
+			g.State("log", 2, 11, 11)
+			g.text(logPath, `{"version":1,"partitions":{"0":[11,12]}}`)
+			g.onePartition("other", "11,11", 11, 11)
+		},
+		"topic log never had partition 3: add what is missing": func(g tree) {
+			g.State("log", 2, 11, 11)
+			g.State("log", 3, 11, 11)
+			g.text(logPath, `{"version":1,"partitions":{"0":[11,12],"2":[11]}}`)
+		},
+	} {
+		g := healthy()
+		change(g)
+		expectText(t, mustCheck(t, g.Tree, Options{}), want)
+	}
+}
+
 func TestLeftoverStatesKeepTheirAdvice(t *testing.T) {
 	g, o := healthy(), Options{}
 	answerScenario{znodes: func(g tree) { g.State("pay", 7, 11, 11) }, brokers: func(a answers) { a.views(func(*brokermeta.View) {}, 11, 12, 13) }}.stage(g, &o)
 	r := mustCheck(t, g.Tree, o)
 	expect(t, r, "w state-without-partition|/brokers/topics/pay/partitions/7|")
-	expectText(t, r, "- if the assignment is right: delete the node", "zk delete /brokers/topics/pay/partitions/7")
+	expectText(t, r, "- if topic pay never had partition 7: delete the node", "zk delete /brokers/topics/pay/partitions/7")
 }

@@ -16,7 +16,7 @@ func TestDroppedPartitionsArePutBack(t *testing.T) {
 	p := c.produce("t")
 	c.edit("/brokers/topics/t", `^.*$`, `{"version":1,"partitions":{"0":[1],"1":[2]}}`)
 
-	c.follow(c.diagnose("state-without-partition", "topic-id-lost", "views-differ", "isr-outside-assignment")[0], "put them back before the next controller")
+	c.follow(c.diagnose("state-without-partition", "topic-id-lost", "views-differ", "isr-outside-assignment")[0], "put the partitions back before the next controller")
 	c.follow(c.diagnose("topic-id-lost", "views-differ", "isr-outside-assignment", "mixed-replication-factor")[0], "restore it")
 	// The step for views-differ leaves the work to the next one.
 	c.follow(c.diagnose("views-differ", "isr-outside-assignment", "mixed-replication-factor")[1], "overwritten by mistake")
