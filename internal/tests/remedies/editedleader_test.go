@@ -23,7 +23,7 @@ func TestEditedLeaderWithoutAReplicaDoesNotServe(t *testing.T) {
 	onScene(t, kafka.V3_9IV0, "ab", func(s scene) {
 		s.produceAll()
 		s.editState(func(l *kafka.Leadership) { l.Leader = 13 })
-		s.says("doctor --probe --all", 1, `broker 13 does not act as the leader, so have a new controller elect one from the ISR`)
+		s.says("doctor --probe --all", 1, `Broker 13 does not act as the leader, so have a new controller elect one from the ISR`)
 		s.flags, s.coverage = []string{"--probe"}, &coverage{ran: map[string]bool{}}
 		s.cure(s.diagnose())
 		s.checkRecords("after the remedies")

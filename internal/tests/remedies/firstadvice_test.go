@@ -45,9 +45,9 @@ func TestFirstAdviceForCommonOutages(t *testing.T) {
 				   --bootstrap-server ITS-ADDRESS --zookeeper zookeeper:2181
 				3. Check that broker 13 still has its records of t1-0, t1-1, t1-2, unused-0, unused-1, unused-2. Compare the .log
 				   files with another replica's (docs/diagnose.md#the-power-fails). An empty one is fine if its name is above 0 or
-				   the partition is unused. If it has lost records, do NOT start it, since it could ERASE the other replicas. If it has
-				   lost records and has not run since, count its disks as gone for good, and add --all, but leave the partitions whose
-				   records it still has out of the commands. If it has run since the loss, follow "A leader came back empty" in docs/diagnose.md instead.
+				   the partition is unused. If it has lost records, do NOT start it, since it could ERASE the other replicas: count
+				   its disks as gone for good, and add --all, but leave the partitions whose records it still has out of the
+				   commands. If it has run since the loss, follow "A leader came back empty" in docs/diagnose.md instead.
 				4. If broker 13 can come back with its disks, start it.
 				5. Run doctor again.
 				Add --all for the steps of another case: - if the in-sync replicas are gone for good, and broker 11 or 12 can come
