@@ -45,6 +45,18 @@ func TestDroppedPartitionsComeBeforeAnyElection(t *testing.T) {
 	expectText(t, withDropped(t, healthy(), true), "1. state-without-partition", `"partitions":{"0":[11,12],"1":[12,11]}`)
 }
 
+// Broker 11 is the controller.
+func TestOnlyTheControllersRestartWaitsForDroppedPartitions(t *testing.T) {
+	for id, waits := range map[kafka.BrokerID]bool{11: true, 12: false} {
+		g := healthy()
+		g.text(zkpaths.BrokerPath(id), "{")
+		text := strings.Join(strings.Fields(printed(t, withDropped(t, g, true), true)), " ")
+		if strings.Contains(text, "Only after that: look at the registration") != waits {
+			t.Errorf("broker %d: %s", id, text)
+		}
+	}
+}
+
 // The write alone would end all findings, and the partition would never get a new leader.
 func TestForgottenPartitionsNeedAnElection(t *testing.T) {
 	expectText(t, withDropped(t, healthy(), false), `"partitions":{"0":[11,12],"1":[12,11]}`, "zk delete /controller")
