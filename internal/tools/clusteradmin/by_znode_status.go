@@ -62,6 +62,7 @@ func (a ByZnode) Status(ctx context.Context) (*Status, error) {
 		return s, err
 	}
 	s.addProbes(a.Probe.Ask(ctx, c, 0))
+	a.addMisplaced(ctx, s, c) // last, so that slow reads leave the others their time
 	return s, nil
 }
 
