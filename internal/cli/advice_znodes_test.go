@@ -55,6 +55,7 @@ func mistakes() []mistake {
 		{name: "plan with replicas misspelled", path: plan, data: strings.Replace(toBroker2, "replicas", "replica", 1), cause: `"replicas"`, status: 1},
 		{name: "plan without partitions", path: plan, data: `{"version":1,"partitions":[]}`, cause: "lists no partitions", doctor: 1},
 		{name: "plan for an unknown broker", path: plan, data: move("orders", `[7]`), cause: "orders-0 waits for broker 7", doctor: 1},
+		{name: "plan away from a dead broker", path: plan, data: move("old", `[1]`), offline: true, cause: "old-0 waits for broker 2", status: 1, doctor: 1},
 		{name: "plan with log_dirs", path: plan, data: move("orders", `[2],"log_dirs":["any"]`), strictOnly: true, cause: logDirs, doctor: 1},
 		{name: "plan with log_dirs that changes nothing", path: plan, data: move("orders", `[1],"log_dirs":["any"]`), strictOnly: true, cause: logDirs},
 		{name: "plan with log_dirs for an unknown topic", path: plan, data: move("odrers", `[2],"log_dirs":["any"]`), strictOnly: true, cause: logDirs},

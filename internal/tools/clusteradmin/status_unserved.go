@@ -83,9 +83,20 @@ func (s *Status) addUnknownPartitions(c *zkmeta.Cluster) {
 func (s *Status) addWaitingMoves(moves []Move, topics TopicIndex) {
 	var w waiters
 	for _, m := range moves {
-		w.add(m.Partition, topics[m.topicPartition.Topic].unregistered(m.Target))
+		t := topics[m.topicPartition.Topic]
+		w.add(m.Partition, slices.Concat(t.unregistered(m.Target), t.deadSources(m.topicPartition.Partition)))
 	}
 	s.addWaiters("reassignment", w)
+}
+
+// deadSources returns the ISR of a partition if none of its members is registered. New replicas copy
+// from the leader, so a reassignment then waits until one of these brokers returns.
+func (t Topic) deadSources(partition int32) []kafka.BrokerID {
+	p, _ := t.Find(partition)
+	if down := t.unregistered(p.ISR); len(down) == len(p.ISR) {
+		return down
+	}
+	return nil
 }
 
 func (s *Status) addWaitingDeletions(topics []Topic) {
