@@ -64,6 +64,9 @@ func (s *Session) makeChroot(ctx context.Context) error {
 		ok, err := exists(p)
 		if err == nil && !ok {
 			_, err = retried(ctx, s, func() (string, error) { return s.conn.Create(p, nil, 0, s.aclFor("/")) })
+			if err == nil && p == s.opt.Chroot { // a mistyped chroot would otherwise go unnoticed
+				s.log.WithField("chroot", p).Info("created the chroot, which did not exist")
+			}
 		}
 		if errors.Is(err, zk.ErrNoAuth) {
 			return refusef("this process is %s and may not create %s; create it, or log in as a user who may", describe(s.identities()), p)

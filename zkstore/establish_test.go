@@ -38,6 +38,21 @@ func TestClientsSpreadOverServers(t *testing.T) {
 	}
 }
 
+func TestOnlyTheCreatorOfAChrootLogsIt(t *testing.T) {
+	root := chroot(t) + "/below/sandbx"
+	for _, want := range [][]string{{"info " + root}, nil} {
+		log, lines := test.NewNullLogger()
+		open(t, zkstore.Options{Servers: []string{shared.Get(t).Addr()}, Chroot: root, Log: log}, nil)
+		var got []string
+		for _, line := range lines.AllEntries() {
+			if created, ok := line.Data["chroot"].(string); ok {
+				got = append(got, line.Level.String()+" "+created)
+			}
+		}
+		diff(t, "the lines about the chroot", want, got)
+	}
+}
+
 func TestDialNamesTheKeyOfItsTimeLimit(t *testing.T) {
 	const key = "zookeeper.connection.timeout.ms"
 	synctest.Test(t, func(t *testing.T) {
