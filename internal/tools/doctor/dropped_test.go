@@ -107,3 +107,20 @@ func TestLeftoverStatesKeepTheirAdvice(t *testing.T) {
 	expect(t, r, "w state-without-partition|/brokers/topics/pay/partitions/7|")
 	expectText(t, r, "- if topic pay never had partition 7: delete the node", "zk delete /brokers/topics/pay/partitions/7")
 }
+
+// Broker 11 has missed the reassignment of cut-1 from [11] to [12,13].
+func TestDroppedPartitionGetsItsNewestReplicas(t *testing.T) {
+	g, o := healthy(), Options{}
+	g.Topic("cut", ids{11, 12})
+	g.State("cut", 1, 12, 12, 13)
+	knows := func(p brokermeta.PartitionView) func(*brokermeta.View) {
+		return func(v *brokermeta.View) {
+			v.Partitions = map[kafka.TopicPartition]*brokermeta.PartitionView{parsed("cut-1"): &p}
+		}
+	}
+	answerScenario{brokers: func(a answers) {
+		a.views(knows(brokermeta.PartitionView{Leader: 11, Replicas: ids{11}, ISR: ids{11}}), 11)
+		a.views(knows(brokermeta.PartitionView{Leader: 12, LeaderEpoch: 3, Replicas: ids{12, 13}, ISR: ids{12, 13}}), 12, 13)
+	}}.stage(g, &o)
+	expectText(t, mustCheck(t, g.Tree, o), `"partitions":{"0":[11,12],"1":[12,13]}`)
+}
