@@ -15,6 +15,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -152,6 +154,28 @@ class AdapterTest {
       var config = admin.describeConfigs(List.of(first)).all().get().get(first);
       Map.of("min.insync.replicas", "2", "message.max.bytes", "2000", "num.partitions", "4")
           .forEach((key, value) -> assertEquals(value, config.get(key).value(), key));
+    } finally {
+      broker.destroy();
+    }
+  }
+
+  @Test
+  void zooKeeperHasItsProperty() {
+    EmulatedKafkaBroker broker = start(Map.of());
+    broker.destroy();
+    assertEquals(broker.cluster().zookeeper(), System.getProperty("spring.embedded.zookeeper.connect"));
+  }
+
+  @Test
+  void runningClusterRefusesSettingsButTakesATopicAgain() {
+    EmulatedKafkaBroker broker = start(Map.of());
+    try {
+      assertThrows(IllegalStateException.class, () -> broker.brokerProperties(Map.of()));
+      assertThrows(IllegalStateException.class, () -> broker.brokerListProperty("brokers"));
+      assertThrows(IllegalStateException.class, () -> broker.kafkaPorts(PORT));
+      assertThrows(KafkaException.class, () -> broker.addTopics(new NewTopic("t", 1, (short) 1).configs(Map.of("retention.ms", "7d"))));
+      broker.addTopics(new NewTopic("t", 1, (short) 1));
+      assertEquals(1, broker.cluster().isr("t", 0).size());
     } finally {
       broker.destroy();
     }

@@ -29,10 +29,13 @@ import org.springframework.kafka.test.context.EmbeddedKafka;
 /** The broker of an {@code @EmbeddedKafka} test. It runs until Spring closes the context, or else until the class ends. */
 public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
   private static final Duration ASSIGNMENT = Duration.ofSeconds(60);
+  private static final String ZOOKEEPER_PROPERTY = "spring.embedded.zookeeper.connect"; // spring-kafka 4 has no constant for it
 
   private final EmbeddedKafka annotation;
   private final Cluster cluster;
   private final Set<String> topics = ConcurrentHashMap.newKeySet();
+  /** The listed topics that this broker has created itself. The others may be added again, as after a fault. */
+  private final Set<String> created = ConcurrentHashMap.newKeySet();
   private volatile int adminTimeout;
 
   /** Starts the annotation's cluster, and sets Spring's system properties. The function resolves {@code ${...}}. */
@@ -52,8 +55,10 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
       cluster.close();
       throw Flags.refusal("topics", e.getMessage());
     }
+    created.addAll(topics);
     // These outlast the cluster. Otherwise a later test would connect to the application's own address.
     System.setProperty(SPRING_EMBEDDED_KAFKA_BROKERS, cluster.bootstrapServers());
+    System.setProperty(ZOOKEEPER_PROPERTY, cluster.zookeeper());
     if (!annotation.bootstrapServersProperty().isBlank()) {
       System.setProperty(annotation.bootstrapServersProperty(), cluster.bootstrapServers());
     } else {
@@ -113,7 +118,9 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
 
   @Override
   public void addTopics(String... names) {
-    throwFirst(addTopicsWithResults(names));
+    throwFirst(create(withDefaults(names)));
+    topics.addAll(List.of(names));
+    created.addAll(List.of(names));
   }
 
   @Override
@@ -123,14 +130,13 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
 
   @Override
   public Map<String, Exception> addTopicsWithResults(String... names) {
-    return create(Arrays.stream(names).distinct()
-        .map(name -> new NewTopic(name, annotation.partitions(), (short) annotation.count())).toArray(NewTopic[]::new));
+    return listAndCreate(withDefaults(names));
   }
 
   @Override
   public Map<String, Exception> addTopicsWithResults(NewTopic... wanted) {
     // Spring's broker throws for these two mistakes, instead of returning them.
-    Set<String> taken = getTopics();
+    Set<String> taken = new HashSet<>(created);
     for (NewTopic topic : wanted) {
       if (!taken.add(topic.name())) {
         throw new IllegalArgumentException("topic already exists: " + topic.name());
@@ -139,7 +145,24 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
         throw new IllegalArgumentException("the replication factor of " + topic.name() + " exceeds the count of @EmbeddedKafka");
       }
     }
-    return create(wanted);
+    return listAndCreate(wanted);
+  }
+
+  private NewTopic[] withDefaults(String... names) {
+    return Arrays.stream(names).distinct()
+        .map(name -> new NewTopic(name, annotation.partitions(), (short) annotation.count())).toArray(NewTopic[]::new);
+  }
+
+  /** Like Spring's broker, this also lists a topic that it cannot create. Usually the application has created it already. */
+  private Map<String, Exception> listAndCreate(NewTopic... wanted) {
+    Map<String, Exception> failures = create(wanted);
+    failures.forEach((name, failure) -> {
+      topics.add(name);
+      if (failure == null) {
+        created.add(name);
+      }
+    });
+    return failures;
   }
 
   /** Returns each topic's failure, or null if it was created. */
@@ -150,7 +173,6 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
       admin.createTopics(List.of(wanted)).values().forEach((name, result) -> {
         try {
           result.get(adminTimeout, SECONDS);
-          topics.add(name);
           failures.put(name, null);
         } catch (ExecutionException | TimeoutException e) {
           failures.put(name, e);

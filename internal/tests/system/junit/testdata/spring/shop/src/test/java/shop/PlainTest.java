@@ -4,7 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -32,11 +35,29 @@ class PlainTest {
   }
 
   @Test
-  void addsTopics(EmbeddedKafkaBroker broker) {
+  void addsTopics(EmbeddedKafkaBroker broker) throws Exception {
     broker.addTopics(new NewTopic("returns", 1, (short) 1));
     assertEquals(Set.of("stock", "returns"), broker.getTopics());
     assertThrows(KafkaException.class, () -> broker.addTopics("stock"));
     assertThrows(IllegalArgumentException.class, () -> broker.addTopics(new NewTopic("stock", 1, (short) 1)));
     assertInstanceOf(TopicExistsException.class, broker.addTopicsWithResults("stock").get("stock").getCause());
+
+    try (var application = Admin.create(Map.of("bootstrap.servers", broker.getBrokersAsString()))) {
+      application.createTopics(Stream.of("bills", "taxes", "fees", "tips").map(PlainTest::topic).toList()).all().get();
+    }
+    assertThrows(KafkaException.class, () -> broker.addTopics("tips", "gifts"));
+    assertEquals(Set.of("stock", "returns"), broker.getTopics());
+    assertInstanceOf(TopicExistsException.class, broker.addTopicsWithResults("bills").get("bills").getCause());
+    assertInstanceOf(TopicExistsException.class, broker.addTopicsWithResults(topic("taxes")).get("taxes").getCause());
+    assertThrows(KafkaException.class, () -> broker.addTopics(topic("fees")));
+    assertEquals(Set.of("stock", "returns", "bills", "taxes", "fees"), broker.getTopics());
+    try (var consumer = new KafkaConsumer<Integer, String>(KafkaTestUtils.consumerProps(broker.getBrokersAsString(), "bills", "false"))) {
+      broker.consumeFromAnEmbeddedTopic(consumer, "bills");
+      assertEquals(1, consumer.assignment().size());
+    }
+  }
+
+  private static NewTopic topic(String name) {
+    return new NewTopic(name, 1, (short) 1);
   }
 }
