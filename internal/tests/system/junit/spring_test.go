@@ -93,7 +93,7 @@ func (s shop) adapterPasses(t *testing.T) {
 	must(t, os.CopyFS(filepath.Join(s.dir, "src/test"), os.DirFS("testdata/spring/adapter")))
 	port := testenv.FreePorts(t, 4)
 	out, _, err := s.mvn(t, "test", "-Dtest=AdapterTest", fmt.Sprint("-Dport=", port), "-DargLine="+strings.Join(quickJVM, " "))
-	if err != nil || !strings.Contains(out, "Tests run: 12, Failures: 0, Errors: 0, Skipped: 0") {
+	if err != nil || !strings.Contains(out, "Tests run: 13, Failures: 0, Errors: 0, Skipped: 0") {
 		t.Errorf("error %v:\n%s", err, out)
 	}
 	if want := "zkcontroller: warning: shop.AdapterTest.faultHitsNothing: a fault hit nothing"; !strings.Contains(out, want) {

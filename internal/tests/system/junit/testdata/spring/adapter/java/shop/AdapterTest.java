@@ -1,6 +1,7 @@
 package shop;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -14,10 +15,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.TopicExistsException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -26,6 +30,7 @@ import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.kafka.test.EmbeddedKafkaBroker;
 import org.springframework.kafka.test.EmbeddedKafkaBrokerFactory;
 import org.springframework.kafka.test.context.EmbeddedKafka;
+import org.springframework.kafka.test.utils.KafkaTestUtils;
 import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.TestContextManager;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
@@ -167,15 +172,35 @@ class AdapterTest {
   }
 
   @Test
-  void runningClusterRefusesSettingsButTakesATopicAgain() {
+  void runningClusterRefusesSettings() {
     EmulatedKafkaBroker broker = start(Map.of());
     try {
       assertThrows(IllegalStateException.class, () -> broker.brokerProperties(Map.of()));
       assertThrows(IllegalStateException.class, () -> broker.brokerListProperty("brokers"));
       assertThrows(IllegalStateException.class, () -> broker.kafkaPorts(PORT));
-      assertThrows(KafkaException.class, () -> broker.addTopics(new NewTopic("t", 1, (short) 1).configs(Map.of("retention.ms", "7d"))));
-      broker.addTopics(new NewTopic("t", 1, (short) 1));
-      assertEquals(1, broker.cluster().isr("t", 0).size());
+    } finally {
+      broker.destroy();
+    }
+  }
+
+  private static NewTopic topic(String name) {
+    return new NewTopic(name, 1, (short) 1);
+  }
+
+  @Test
+  void addedTopicsOfTheApplicationAreListed() {
+    EmulatedKafkaBroker broker = start(Map.of());
+    try (var consumer = new KafkaConsumer<Integer, String>(KafkaTestUtils.consumerProps(broker.getBrokersAsString(), "test", "false"))) {
+      List.of("bills", "taxes", "fees", "other").forEach(name -> broker.cluster().createTopic(name, 1, 1));
+      for (int round = 0; round < 2; round++) { // as in a @BeforeEach
+        assertInstanceOf(TopicExistsException.class, broker.addTopicsWithResults("bills").get("bills").getCause());
+        assertInstanceOf(TopicExistsException.class, broker.addTopicsWithResults(topic("taxes")).get("taxes").getCause());
+        assertThrows(KafkaException.class, () -> broker.addTopics(topic("fees")));
+      }
+      assertThrows(KafkaException.class, () -> broker.addTopics(topic("invalid").configs(Map.of("retention.ms", "7d"))));
+      assertEquals(Set.of("bills", "taxes", "fees"), broker.getTopics());
+      broker.consumeFromAllEmbeddedTopics(consumer);
+      assertEquals(3, consumer.assignment().size());
     } finally {
       broker.destroy();
     }

@@ -23,6 +23,7 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicExistsException;
 import org.springframework.kafka.test.EmbeddedKafkaBroker;
 import org.springframework.kafka.test.context.EmbeddedKafka;
 
@@ -34,8 +35,8 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
   private final EmbeddedKafka annotation;
   private final Cluster cluster;
   private final Set<String> topics = ConcurrentHashMap.newKeySet();
-  /** The listed topics that this broker has created itself. The others may be added again, as after a fault. */
-  private final Set<String> created = ConcurrentHashMap.newKeySet();
+  /** The topics that a test has added after the application created them. They are listed too, but may be added again. */
+  private final Set<String> adopted = ConcurrentHashMap.newKeySet();
   private volatile int adminTimeout;
 
   /** Starts the annotation's cluster, and sets Spring's system properties. The function resolves {@code ${...}}. */
@@ -55,7 +56,6 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
       cluster.close();
       throw Flags.refusal("topics", e.getMessage());
     }
-    created.addAll(topics);
     // These outlast the cluster. Otherwise a later test would connect to the application's own address.
     System.setProperty(SPRING_EMBEDDED_KAFKA_BROKERS, cluster.bootstrapServers());
     System.setProperty(ZOOKEEPER_PROPERTY, cluster.zookeeper());
@@ -83,7 +83,9 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
 
   @Override
   public Set<String> getTopics() {
-    return new HashSet<>(topics);
+    Set<String> listed = new HashSet<>(topics);
+    listed.addAll(adopted);
+    return listed;
   }
 
   @Override
@@ -119,8 +121,6 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
   @Override
   public void addTopics(String... names) {
     throwFirst(create(withDefaults(names)));
-    topics.addAll(List.of(names));
-    created.addAll(List.of(names));
   }
 
   @Override
@@ -130,13 +130,13 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
 
   @Override
   public Map<String, Exception> addTopicsWithResults(String... names) {
-    return listAndCreate(withDefaults(names));
+    return createOrAdopt(withDefaults(names));
   }
 
   @Override
   public Map<String, Exception> addTopicsWithResults(NewTopic... wanted) {
     // Spring's broker throws for these two mistakes, instead of returning them.
-    Set<String> taken = new HashSet<>(created);
+    Set<String> taken = new HashSet<>(topics);
     for (NewTopic topic : wanted) {
       if (!taken.add(topic.name())) {
         throw new IllegalArgumentException("topic already exists: " + topic.name());
@@ -145,7 +145,7 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
         throw new IllegalArgumentException("the replication factor of " + topic.name() + " exceeds the count of @EmbeddedKafka");
       }
     }
-    return listAndCreate(wanted);
+    return createOrAdopt(wanted);
   }
 
   private NewTopic[] withDefaults(String... names) {
@@ -153,13 +153,12 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
         .map(name -> new NewTopic(name, annotation.partitions(), (short) annotation.count())).toArray(NewTopic[]::new);
   }
 
-  /** Like Spring's broker, this also lists a topic that it cannot create. Usually the application has created it already. */
-  private Map<String, Exception> listAndCreate(NewTopic... wanted) {
+  /** Up to spring-kafka 4.2.0, Spring's broker lists a topic that exists already, and tests then consume from it. */
+  private Map<String, Exception> createOrAdopt(NewTopic... wanted) {
     Map<String, Exception> failures = create(wanted);
     failures.forEach((name, failure) -> {
-      topics.add(name);
-      if (failure == null) {
-        created.add(name);
+      if (failure != null && failure.getCause() instanceof TopicExistsException) {
+        adopted.add(name);
       }
     });
     return failures;
@@ -173,6 +172,7 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
       admin.createTopics(List.of(wanted)).values().forEach((name, result) -> {
         try {
           result.get(adminTimeout, SECONDS);
+          topics.add(name);
           failures.put(name, null);
         } catch (ExecutionException | TimeoutException e) {
           failures.put(name, e);
@@ -202,7 +202,7 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
 
   @Override
   public void consumeFromAllEmbeddedTopics(Consumer<?, ?> consumer, boolean seekToEnd) {
-    consumeFromEmbeddedTopics(consumer, seekToEnd, topics.toArray(new String[0]));
+    consumeFromEmbeddedTopics(consumer, seekToEnd, getTopics().toArray(new String[0]));
   }
 
   @Override
@@ -222,9 +222,10 @@ public final class EmulatedKafkaBroker implements EmbeddedKafkaBroker {
 
   @Override
   public void consumeFromEmbeddedTopics(Consumer<?, ?> consumer, boolean seekToEnd, String... names) {
+    Set<String> listed = getTopics();
     for (String name : names) {
-      if (!topics.contains(name)) {
-        throw new IllegalStateException(name + " is not in embedded topic list " + topics + "; name it in topics, or call addTopics");
+      if (!listed.contains(name)) {
+        throw new IllegalStateException(name + " is not in embedded topic list " + listed + "; name it in topics, or call addTopics");
       }
     }
     CompletableFuture<List<TopicPartition>> assigned = new CompletableFuture<>();

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -43,21 +42,9 @@ class PlainTest {
     assertInstanceOf(TopicExistsException.class, broker.addTopicsWithResults("stock").get("stock").getCause());
 
     try (var application = Admin.create(Map.of("bootstrap.servers", broker.getBrokersAsString()))) {
-      application.createTopics(Stream.of("bills", "taxes", "fees", "tips").map(PlainTest::topic).toList()).all().get();
+      application.createTopics(Set.of(new NewTopic("bills", 1, (short) 1))).all().get();
     }
-    assertThrows(KafkaException.class, () -> broker.addTopics("tips", "gifts"));
+    assertThrows(KafkaException.class, () -> broker.addTopics("bills"));
     assertEquals(Set.of("stock", "returns"), broker.getTopics());
-    assertInstanceOf(TopicExistsException.class, broker.addTopicsWithResults("bills").get("bills").getCause());
-    assertInstanceOf(TopicExistsException.class, broker.addTopicsWithResults(topic("taxes")).get("taxes").getCause());
-    assertThrows(KafkaException.class, () -> broker.addTopics(topic("fees")));
-    assertEquals(Set.of("stock", "returns", "bills", "taxes", "fees"), broker.getTopics());
-    try (var consumer = new KafkaConsumer<Integer, String>(KafkaTestUtils.consumerProps(broker.getBrokersAsString(), "bills", "false"))) {
-      broker.consumeFromAnEmbeddedTopic(consumer, "bills");
-      assertEquals(1, consumer.assignment().size());
-    }
-  }
-
-  private static NewTopic topic(String name) {
-    return new NewTopic(name, 1, (short) 1);
   }
 }
