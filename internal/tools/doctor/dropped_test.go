@@ -119,8 +119,8 @@ func TestDroppedPartitionGetsItsNewestReplicas(t *testing.T) {
 		}
 	}
 	answerScenario{brokers: func(a answers) {
-		a.views(knows(brokermeta.PartitionView{Leader: 11, Replicas: ids{11}, ISR: ids{11}}), 11)
 		a.views(knows(brokermeta.PartitionView{Leader: 12, LeaderEpoch: 3, Replicas: ids{12, 13}, ISR: ids{12, 13}}), 12, 13)
+		knows(brokermeta.PartitionView{Leader: 11, Replicas: ids{11}, ISR: ids{11}})(&a.Broker(11).View.Value)
 	}}.stage(g, &o)
 	expectText(t, mustCheck(t, g.Tree, o), `"partitions":{"0":[11,12],"1":[12,13]}`)
 }
