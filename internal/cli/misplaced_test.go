@@ -12,6 +12,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
+// clusterWithOrders has brokers 1 and 2, and the topic orders on broker 1.
+func clusterWithOrders(t *testing.T) *zktest.Cluster {
+	c := zktest.StartCluster(t, zktest.Brokers(2))
+	mistake{path: "/unrelated"}.write(t, c) // it creates the topic first
+	return c
+}
+
 // The user writes a request in the wrong place, and then does what the line of status says.
 func TestStatusLeadsFromAMisplacedRequestToItsPath(t *testing.T) {
 	t.Parallel()
@@ -31,8 +38,7 @@ func TestStatusLeadsFromAMisplacedRequestToItsPath(t *testing.T) {
 		{"set", "/admin/delete_topics", "orders", deleted},
 	} {
 		t.Run(tc.path, func(t *testing.T) {
-			c := zktest.StartCluster(t, zktest.Brokers(2))
-			mistake{path: "/unrelated"}.write(t, c)
+			c := clusterWithOrders(t)
 			succeed := func(args ...string) string {
 				t.Helper()
 				out, exit := outputOf(t, append(args, "--zookeeper", c.ZooKeeper.Connect())...)
@@ -67,8 +73,7 @@ func TestStatusLeadsFromAMisplacedRequestToItsPath(t *testing.T) {
 
 func TestOtherProgramsAndLocksDoNotChangeStatus(t *testing.T) {
 	t.Parallel()
-	c := zktest.StartCluster(t, zktest.Brokers(2))
-	mistake{path: "/unrelated"}.write(t, c)
+	c := clusterWithOrders(t)
 	status := func() string {
 		t.Helper()
 		table, tableExit := outputOf(t, "status", "--zookeeper", c.ZooKeeper.Connect())

@@ -31,7 +31,7 @@ type Status struct {
 	Notifications   map[string]int    `json:"notifications"`
 	Migration       *statusMigration  `json:"migration"`
 	Problems        []string          `json:"problems"`
-	Unserved        []string          `json:"unserved,omitempty"`       // requests that cannot proceed, each with its cause; they do not count as problems
+	Unserved        []string          `json:"unserved,omitempty"`       // requests that cannot proceed or are misplaced; they do not count as problems
 	NotAuthorized   []string          `json:"not_authorized,omitempty"` // what ACLs keep out of the other fields
 }
 

@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -14,22 +15,33 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
+// misplacedTimeout keeps a ZooKeeper that stops answering from holding back a status that is otherwise complete.
+const misplacedTimeout = 5 * time.Second
+
 // addMisplaced lists the requests that narrowly miss a watched path. doctor does not look for them, so each line has its own remedy.
 // They are only hints: a read that fails, or that an ACL refuses, adds nothing to the status.
 func (a ByZnode) addMisplaced(ctx context.Context, s *Status, c *zkmeta.Cluster) {
+	ctx, cancel := context.WithTimeout(ctx, misplacedTimeout)
+	defer cancel()
 	strays := a.readStrays(ctx)
 	for _, meant := range slices.Sorted(maps.Keys(strays)) {
-		remedy := "write it to " + meant
-		if zkmeta.TakesRequestsAsChildren(meant) {
-			remedy = "create it as a child of " + meant
-		}
-		s.Unserved = append(s.Unserved, fmt.Sprintf("nobody watches %s; if you still want the request, %s; then delete what is misplaced",
-			humanize.List(strays[meant]), remedy))
+		s.Unserved = append(s.Unserved, fmt.Sprintf("nobody watches %s; if you still want the request, %s", humanize.List(strays[meant]), strayRemedy(meant)))
 	}
 	if topic := a.readMisplacedDeletion(ctx, c); topic != "" {
-		s.Unserved = append(s.Unserved, fmt.Sprintf("the controller ignores the data of %s; to delete the topic, create %s; to keep it, empty that data",
+		s.Unserved = append(s.Unserved, fmt.Sprintf("the controller ignores the data of %s; to delete the topic, create %s; to keep it, set that data to ''",
 			zkpaths.DeleteTopics, zkpaths.DeleteTopicPath(topic)))
 	}
+}
+
+func strayRemedy(meant string) string {
+	const cleanUp = "; then delete what is misplaced"
+	switch meant {
+	case zkpaths.DeleteTopics:
+		return "create " + zkpaths.DeleteTopicPath("TOPIC") + cleanUp
+	case zkpaths.BrokerTopics: // zk protects every child of /brokers
+		return "create " + zkpaths.TopicPath("TOPIC") + cleanUp + `, for which "zk delete" needs --force`
+	}
+	return "write it to " + meant + cleanUp
 }
 
 // readStrays returns the znodes that have data or children, by the watched path that they narrowly miss.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -30,7 +31,7 @@ func TestMisplacedRequests(t *testing.T) {
 	}
 	const (
 		asPlan   = "write it to /admin/reassign_partitions"
-		deletion = "the controller ignores the data of /admin/delete_topics; to delete the topic, create /admin/delete_topics/pay; to keep it, empty that data"
+		deletion = "the controller ignores the data of /admin/delete_topics; to delete the topic, create /admin/delete_topics/pay; to keep it, set that data to ''"
 	)
 	type znode struct{ path, data string }
 	for name, tc := range map[string]struct {
@@ -41,9 +42,9 @@ func TestMisplacedRequests(t *testing.T) {
 			[]string{stray("/reassign_partitions, /admin/reassign-partitions, /admin/reassign_partition", asPlan)}},
 		"three kinds": {[]znode{{"/preferred_replica_election", "{}"}, {"/brokers/topic/new", "{}"}, {"/admin/delete_topics", "pay"}}, []string{
 			stray("/preferred_replica_election", "write it to /admin/preferred_replica_election"),
-			stray("/brokers/topic", "create it as a child of /brokers/topics"),
+			stray("/brokers/topic", "create /brokers/topics/TOPIC") + `, for which "zk delete" needs --force`,
 			deletion}},
-		"a child without data":         {[]znode{{"/delete_topics/pay", ""}}, []string{stray("/delete_topics", "create it as a child of /admin/delete_topics")}},
+		"a child without data":         {[]znode{{"/delete_topics/pay", ""}}, []string{stray("/delete_topics", "create /admin/delete_topics/TOPIC")}},
 		"an empty znode":               {[]znode{{"/admin/delete_topic", ""}}, nil},
 		"a name with a line break":     {[]znode{{"/admin/delete_topics", "pay\r\n"}}, []string{deletion}},
 		"the topic is being deleted":   {[]znode{{"/admin/delete_topics", "pay"}, {"/admin/delete_topics/pay", ""}}, nil},
@@ -99,6 +100,26 @@ func TestFailedSearchForMisplacedRequestsChangesNothing(t *testing.T) {
 			t.Errorf("%s: failed %t; got %+v, want %+v", read.Path, src.failed, got, want)
 		}
 	}
+}
+
+// silentSource stops answering when /admin is listed.
+type silentSource struct{ zkmeta.Source }
+
+func (s silentSource) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+	if slices.Contains(reads, zkpaths.Read{Op: zkpaths.GetChildren, Path: zkpaths.Admin}) {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	return s.Source.Read(ctx, reads)
+}
+
+func TestStatusGivesUpTheSearchForMisplacedRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := treetest.Healthy()
+		if got, want := statusOfTree(t, silentSource{b.Tree}), statusOfTree(t, b.Tree); !reflect.DeepEqual(got, want) {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	})
 }
 
 func TestStatusDoesNotListTheRoot(t *testing.T) {
