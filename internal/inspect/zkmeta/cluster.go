@@ -79,6 +79,8 @@ type Problem struct {
 	Code zkpaths.Code // OK if only the payload is at fault
 	Stat zkpaths.Stat
 	Err  error
+
+	Unquoted *UnquotedConfig // set for a configuration with a value that is not a string
 }
 
 // Broker returns the registered broker with the given id, or nil.

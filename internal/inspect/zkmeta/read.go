@@ -119,7 +119,11 @@ func get[T any](r reader, path string, v *Value[T], decode func([]byte) (T, erro
 		var err error
 		if v.Payload, err = decode(n.Data); err != nil {
 			v.Status = Unusable
-			r.c.Problems = append(r.c.Problems, Problem{Path: path, Stat: n.Stat, Err: err})
+			p := Problem{Path: path, Stat: n.Stat, Err: err}
+			if entityConfig.MatchString(path) {
+				p.Unquoted = decodeUnquoted(path, n.Data, n.Stat)
+			}
+			r.c.Problems = append(r.c.Problems, p)
 		}
 	})
 }

@@ -17,12 +17,17 @@ import (
 // A running broker only logs it, so it stays unnoticed until the next restart.
 type FatalSetting struct {
 	Path string
-	Key  string // "" if the name of the znode is at fault
+	Key  string // "" if the name of the znode is at fault; see OfName
 	Why  string // may quote the value
 
 	// Only the releases from Since and below Before exit. Zero is no bound.
 	Since, Before kafka.ProtocolVersion
+
+	Unquoted *UnquotedConfig // the znode, if the value is not a JSON string
 }
+
+// OfName reports whether the name of the znode is at fault, and none of its values.
+func (s FatalSetting) OfName() bool { return s.Key == "" && s.Unquoted == nil }
 
 // FatalSettings returns the fatal settings of all topics and brokers that could be
 // read, sorted by path and key. Not all of them stop every release; see Stops.
@@ -35,7 +40,13 @@ func (c *Cluster) FatalSettings() (all []FatalSetting) {
 			all = append(all, FatalSettingsAt(zkpaths.TopicConfigPath(t.Name), t.Config.Payload)...)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b FatalSetting) int { return cmp.Compare(a.Path, b.Path) })
+	for _, p := range c.Problems {
+		if u := p.Unquoted; u != nil { // the znode has no decoded payload, so its strings were not checked above
+			all = append(all, u.fatalSettings()...)
+			all = append(all, slices.DeleteFunc(FatalSettingsAt(p.Path, u.Strings), FatalSetting.OfName)...)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b FatalSetting) int { return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.Key, b.Key)) })
 	return all
 }
 
@@ -66,11 +77,11 @@ func FatalSettingsAt(p string, config map[string]string) (all []FatalSetting) {
 }
 
 // Affects reports whether a broker reads the setting. Each broker reads those of
-// all topics, also of the topics of which it has no replica.
+// all topics, also of the topics of which it has no replica, and decodes those of all brokers.
 func (s FatalSetting) Affects(id kafka.BrokerID) bool {
 	name, ofBroker := strings.CutPrefix(s.Path, zkpaths.ConfigBrokers+"/")
 	only, isID := zkpaths.ParseBrokerID(name)
-	return !ofBroker || !isID || only == id
+	return s.Unquoted != nil || !ofBroker || !isID || only == id
 }
 
 // Stops reports whether brokers of a release exit over the setting.

@@ -3,6 +3,7 @@ package clusteradmin
 import (
 	"context"
 	"fmt"
+	"path"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
@@ -144,11 +145,18 @@ func (s *Status) addUncreated(topics []Topic) {
 
 // addInvalidSettings lists the values in configuration znodes that no broker accepts.
 func (s *Status) addInvalidSettings(c *zkmeta.Cluster) {
-	var invalid []string
+	var invalid, unquoted []string
 	for _, setting := range c.FatalSettings() {
-		if setting.Key != "" && c.SurelyStops(setting) { // without a key, the whole znode is unusable
-			invalid = append(invalid, setting.Key+" in "+setting.Path)
+		switch name := setting.Key + " in " + setting.Path; {
+		case setting.OfName(), !c.SurelyStops(setting):
+		case setting.Unquoted == nil:
+			invalid = append(invalid, name)
+		case path.Dir(setting.Path) != zkpaths.ConfigTopics: // a topic's znode is among the problems
+			unquoted = append(unquoted, name)
 		}
+	}
+	if unquoted != nil {
+		s.unserved("no Kafka broker can start, because the value of %s is not a string", humanize.List(unquoted))
 	}
 	if invalid != nil {
 		s.unserved("Kafka's brokers refuse the value of %s", humanize.List(invalid))

@@ -108,3 +108,16 @@ func TestReassignmentAwayFromADeadBrokerThroughBrokers(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+// Quotes around a short retention would delete records, so status leaves the repair to doctor.
+func TestStatusSendsUnquotedValuesToDoctor(t *testing.T) {
+	b := treetest.Healthy()
+	b.Set(zkpaths.TopicConfigPath("log"), []byte(`{"version":1,"config":{"retention.ms":1000}}`))
+	b.Set(zkpaths.ConfigBrokers+"/12", []byte(`{"version":1,"config":{"log.retention.ms":1000}}`))
+	s := statusOfTree(t, b.Tree)
+	const want = `/config/topics/log: field "config": field "retention.ms": is not a string (no Kafka broker can start until it is repaired; run doctor)
+no Kafka broker can start, because the value of log.retention.ms in /config/brokers/12 is not a string; run doctor`
+	if got := strings.Join(append(s.Problems, s.Unserved...), "\n"); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

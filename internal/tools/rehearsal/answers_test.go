@@ -206,6 +206,23 @@ func TestBrokerWouldNotStart(t *testing.T) {
 	found(t, run(t, of13, Restart{ids{13}}, Options{}), "error would-not-start /config/brokers/13")
 }
 
+func TestUnquotedValueStopsEveryBrokerButNoFailover(t *testing.T) {
+	const payload = `{"version":1,"config":{"a":2}}`
+	for _, path := range []string{"/config/topics/log", "/config/brokers/13"} {
+		tree := given(set(path, payload))
+		found(t, run(t, tree, Restart{ids{14}}, Options{}), "warning wrong-type "+path, "error would-not-start "+path)
+		found(t, run(t, tree, Failover{}, Options{}), "warning wrong-type "+path)
+	}
+	for _, path := range []string{"/config/topics/gone", "/config/clients/app", "/config/users/ann", "/config/users/ann/clients/app"} {
+		tree := given(set(path, payload))
+		found(t, run(t, tree, Restart{ids{14}}, Options{}), "error would-not-start "+path)
+		found(t, run(t, tree, Failover{}, Options{}))
+	}
+	ip := given(set("/config/ips/192.0.2.1", payload))
+	found(t, run(t, ip, Restart{ids{12}}, Options{}), "warning would-not-start /config/ips/192.0.2.1: from Kafka 2.8")
+	found(t, run(t, ip, Restart{ids{12}}, asked()), "error would-not-start /config/ips/192.0.2.1")
+}
+
 func TestDualWrite(t *testing.T) {
 	migrating := func(edits ...edit) *zkmeta.Tree {
 		return given(append(edits, without("/brokers/ids/12"), without("/brokers/ids/14"), // 12 runs in KRaft mode

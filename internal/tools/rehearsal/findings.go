@@ -75,6 +75,12 @@ func (r *rehearsal) reportProblems() {
 	}
 	examined, _ := doctor.Check(r.ctx, r.tree, doctor.Options{Source: report.Source{Kind: "snapshot"}, Connect: r.opts.Connect}) // fails only if interrupted
 	for _, f := range examined.Findings {
+		if p := r.cluster.Problem(f.About); p != nil && p.Unquoted != nil {
+			if f.Name == "fatal-setting" { // it matters only to a change that stops a broker; see checkStartup
+				continue
+			}
+			f.Remedy = []report.Remedy{{Do: "correct the znode before any broker starts; " + r.askDoctor()}}
+		}
 		if unusable[f.About] || slices.ContainsFunc(f.All, func(about string) bool { return unusable[about] }) {
 			r.report.Findings = append(r.report.Findings, f)
 		}

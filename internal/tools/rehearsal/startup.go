@@ -11,8 +11,9 @@ import (
 // would exit at its next start, and returns the brokers of which that is certain.
 func (r *rehearsal) checkStartup(ids []kafka.BrokerID) (failing []kafka.BrokerID) {
 	const name = "would-not-start"
-	remedy := "correct the znode first; " + report.Command(append([]string{"doctor"}, r.opts.Connect...)...) + " prints the command"
-	for _, s := range r.cluster.FatalSettings() {
+	remedy := "correct the znode first; " + r.askDoctor()
+	others, _ := r.cluster.ReadOtherUnquoted(r.ctx, r.tree) // fails only if interrupted
+	for _, s := range slices.Concat(r.cluster.FatalSettings(), others) {
 		for _, id := range ids {
 			certain, possible := r.cluster.SurelyStops(s), true
 			if b := r.answers.Broker(id); b != nil && b.Release != (kafka.ProtocolVersion{}) {
@@ -32,4 +33,9 @@ func (r *rehearsal) checkStartup(ids []kafka.BrokerID) (failing []kafka.BrokerID
 		}
 	}
 	return failing
+}
+
+// askDoctor says where the repair of a fatal setting is to be found.
+func (r *rehearsal) askDoctor() string {
+	return report.Command(append([]string{"doctor"}, r.opts.Connect...)...) + " prints the command"
 }

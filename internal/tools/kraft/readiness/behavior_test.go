@@ -73,3 +73,13 @@ func TestSettingThatKeepsBrokersFromStarting(t *testing.T) {
 	krafttest.Config(g, zkpaths.TopicConfigPath("log"), "retention.ms", "7d")
 	expectText(t, expect(t, g.Tree, Options{}, "error fatal-setting"), "zk set /config/topics/log")
 }
+
+func TestUnquotedSettingGetsDoctorsRepair(t *testing.T) {
+	g := krafttest.Base()
+	g.Set(zkpaths.TopicConfigPath("log"), []byte(`{"version":1,"config":{"retention.ms":1000}}`))
+	expectText(t, expect(t, g.Tree, Options{}, "error config-malformed"), `{"retention.ms":"-1"}`)
+
+	var o Options
+	o.Ignore = patterns(t, "config-malformed")
+	expect(t, g.Tree, o, "error fatal-setting")
+}

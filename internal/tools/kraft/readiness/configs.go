@@ -54,8 +54,15 @@ func findConfigMalformed(l *look) {
 }
 
 func (l *look) addMalformed(c config) {
-	l.addNode(c.Path, c.Stat, `a payload that is not of the form {"version":1,"config":{"key":"value"}}`, "its settings are lost, or "+diesInCopy).
-		repairByHand(c.Path).repair("its settings are not needed", "empty it", l.set(c.Path, c.Stat, string(zkpaths.EncodeConfig(nil))))
+	d := l.addNode(c.Path, c.Stat, `a payload that is not of the form {"version":1,"config":{"key":"value"}}`, "its settings are lost, or "+diesInCopy)
+	// doctor can repair a value without quotes. Its finding must stay if this one is ignored, since a migration restarts each broker.
+	if d.Name != "" {
+		d.Remedy = l.replaces(c.Path, "fatal-setting")
+	}
+	if d.Remedy != nil {
+		return
+	}
+	d.repairByHand(c.Path).repair("its settings are not needed", "empty it", l.set(c.Path, c.Stat, string(zkpaths.EncodeConfig(nil))))
 }
 
 func findConfigOfNoBroker(l *look) {

@@ -1,0 +1,36 @@
+package zkmeta
+
+import (
+	"errors"
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// FuzzUnquoted checks that two readers agree: the one that refuses a configuration, and the one that says what is in it.
+func FuzzUnquoted(f *testing.F) {
+	for _, seed := range []string{
+		`{"version":1,"config":{"retention.ms":1,"a":"b"}}`, `{"config":{"a":null,"a":"b"}}`, "\ufeff" + `{"config":{"":[1]}} x`,
+		`{"config":{"ssl.key.password":1}}`, `{"Config":{"a":1}}`, `{"config":null}`, `{"a":1}`, `{"config":{"a":1},"config":{}}`, `[]`, ``,
+	} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		const p = zkpaths.ConfigTopics + "/t"
+		_, err := zkpaths.DecodeConfig(p, data)
+		bad, _ := errors.AsType[*zkpaths.PayloadError](err)
+		refused := bad != nil && strings.HasSuffix(bad.Reason, "is not a string")
+		u := decodeUnquoted(p, data, zkpaths.Stat{})
+		if refused != (u != nil) {
+			t.Fatalf("DecodeConfig says %v, and decodeUnquoted %+v", err, u)
+		}
+		if u == nil {
+			return
+		}
+		if again, err := zkpaths.DecodeConfig(p, zkpaths.EncodeConfig(u.Strings)); err != nil || !maps.Equal(again, u.Strings) {
+			t.Errorf("the strings %q are written back as %q (%v)", u.Strings, again, err)
+		}
+	})
+}
