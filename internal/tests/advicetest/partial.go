@@ -131,6 +131,7 @@ func destructiveSteps(findings []report.Finding) (steps []step) {
 	for _, f := range findings {
 		var course report.Remedy
 		for _, r := range f.Remedy {
+			r.Do = strings.TrimPrefix(r.Do, Unmounted+"; ") // its word "empty" destroys nothing
 			if r.Do != "" {
 				course = r
 				if r.Course != nil && len(r.When) > 0 && r.When[0].Fact == report.Otherwise { // which questions precede it may differ

@@ -10,7 +10,10 @@ import (
 
 // These are the histories by which the rule for an empty leader is measured (doctor/emptied.go). Broker b is down in all.
 
-const plainStart = `Do this: start broker 12, and run doctor again. If it exits`
+// afterPlainTitle follows the title of a start that has no check.
+const afterPlainTitle = `If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty" in docs/diagnose.md. If it exits`
+
+const plainStart = `Do this: start broker 12, and run doctor again. ` + afterPlainTitle
 
 // inDoubt matches the check of broker b's files, for exactly these partitions.
 func inDoubt(partitions string) string {

@@ -11,7 +11,7 @@ import (
 var adviceInText = regexp.MustCompile(`(Do this.*?) (not checked:|\d+ errors?, )`)
 
 // Cautions for rare losses must not creep into the advice for the commonest outages. These are the words of release
-// 19d75c1e, except for the sentence that begins with "If it has run since the loss".
+// 19d75c1e, except for the sentences that begin with "If it has run since the loss" and "If a broker has run".
 func TestFirstAdviceForCommonOutages(t *testing.T) {
 	wantAdvice := func(s scene, want string) {
 		s.t.Helper()
@@ -26,7 +26,9 @@ func TestFirstAdviceForCommonOutages(t *testing.T) {
 		onThreeReplicas(t, func(s scene) {
 			s.kill(s.id('b'))
 			wantAdvice(s, `
-				Do this: start broker 12, and run doctor again. If it exits, repair what its log names, such as a full disk. If
+				Do this: start broker 12, and run doctor again.
+				If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty" in docs/diagnose.md.
+				If it exits, repair what its log names, such as a full disk. If
 				   broker 12 is already running, it may hang. Ask it: zkcontroller doctor --probe --bootstrap-server ITS-ADDRESS
 				   --zookeeper zookeeper:2181
 				If its disks are gone for good, add --all for the steps.`)

@@ -28,7 +28,7 @@ func TestWaitingComesFirstAfterAStart(t *testing.T) {
 			o.Now = func() time.Time { return time.UnixMilli(treetest.Mtime).Add(age) }
 			findings := mustCheck(t, g.Tree, o).Findings
 			step := findings[slices.IndexFunc(findings, func(f report.Finding) bool { return f.Name == name })]
-			if text := formatCases("Do this", step); wantWait && strings.Contains(text, "zkcontroller zk") {
+			if text := formatCases("Do this", "", step); wantWait && strings.Contains(text, "zkcontroller zk") {
 				t.Errorf("%s has a repair after %v:\n%s", name, age, text)
 			}
 			first := step.Remedy[0]

@@ -49,6 +49,9 @@ func TestLeaderStartedWithoutItsDisks(t *testing.T) {
 	e.stopInTurn(1)
 	hidden := e.copyFolders(1)
 	mount()
+	// Nothing shows doctor that this start would erase the last copy.
+	e.want(1, `Do this: start broker 1, and run doctor again. If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty"`,
+		"doctor", "--probe", "--zookeeper", e.zk.Addr())
 	oldDisk := e.copyFolders(1)
 	r.setAside(1, withInternal) // steps 2 and 3
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/tests/advicetest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
@@ -70,7 +71,7 @@ func (c *cluster) follow(f report.Finding, pattern string) {
 	for _, r := range f.Remedy {
 		key := f.Name + ": if " + digits.ReplaceAllString(r.If, "N")
 		if r.Do != "" {
-			text := "if " + r.If + ": " + r.Do
+			text := "if " + r.If + ": " + strings.TrimPrefix(r.Do, advicetest.Unmounted+"; ")
 			if taking = regexp.MustCompile(pattern).MatchString(text); taking {
 				chosen = append(chosen, text)
 			}

@@ -1,0 +1,70 @@
+package doctor
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+const unmountedSentence = `If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty" in docs/diagnose.md.`
+
+func timesSaid(text string) int {
+	return strings.Count(strings.Join(strings.Fields(text), " "), unmountedSentence)
+}
+
+func TestWhichAdviceWarnsOfAnUnmountedDisk(t *testing.T) {
+	for name, tc := range map[string]struct {
+		damage         func(tree)
+		inDefault, all int
+	}{
+		"one dead broker":      {tree.lose13, 1, 1},
+		"and its only replica": {func(g tree) { g.lose13(); g.solo13() }, 1, 2},
+		"a broker without a trace": {func(g tree) {
+			g.Topic("t", ids{11, 15})
+			g.State("t", 0, 11, 11)
+		}, 1, 1},
+		"a deletion waits for it": {func(g tree) { g.lose13(); g.text(zkpaths.DeleteTopicPath("log"), "") }, 1, 2},
+		"a first start":           {func(g tree) { g.text(zkpaths.TopicPath("new"), `{"partitions":{"0":[15]}}`) }, 0, 0},
+		"a reassignment to a broker that has nothing yet": {func(g tree) {
+			g.text(zkpaths.TopicPath("log"), `{"version":2,"partitions":{"0":[11,12,15],"1":[13,11]},"adding_replicas":{"0":[15]}}`)
+		}, 0, 0},
+		"a restart": {func(g tree) { g.text(zkpaths.BrokerPath(12), "{") }, 0, 0},
+		"a check of the folders leads to the guide": {func(g tree) {
+			g.Delete(zkpaths.Controller)
+			for _, id := range (ids{11, 12, 13}) {
+				g.Delete(zkpaths.BrokerPath(id))
+			}
+		}, 0, 0},
+	} {
+		g := healthy()
+		tc.damage(g)
+		r := mustCheck(t, g.Tree, Options{})
+		short, whole := printed(t, r, false), printed(t, r, true)
+		if r.Exit != report.Findings || timesSaid(short) != tc.inDefault || timesSaid(whole) != tc.all {
+			t.Errorf("%s: want the sentence %d and %d times:\n%s\n%s", name, tc.inDefault, tc.all, short, whole)
+		}
+		if got := strings.Count(worded(t, r), ": "+unmountedCaution+"; "); got != tc.all {
+			t.Errorf("%s: %d cases of the JSON begin with the caution, want %d", name, got, tc.all)
+		}
+	}
+}
+
+func TestSeveralPrintedStepsWarnOfAnUnmountedDiskOnce(t *testing.T) {
+	g := healthy()
+	g.lose13()
+	r := mustCheck(t, g.Tree, Options{})
+	step := r.Findings[r.Plan[0].Index]
+	warning := step
+	warning.Severity = report.Warning
+	if text := formatAdvice([]report.Finding{warning, step}); !strings.Contains(text, "Next") || timesSaid(text) != 1 {
+		t.Error(text)
+	}
+}
+
+func TestDashboardDoesNotWarnOfAnUnmountedDisk(t *testing.T) {
+	g := healthy()
+	g.lose13()
+	expectText(t, CheckLoaded(t.Context(), loaded(t, g.Tree), Options{}), "start it", "!unmounted")
+}
