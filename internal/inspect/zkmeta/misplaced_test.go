@@ -26,7 +26,7 @@ func TestMeantPath(t *testing.T) {
 		{"a short chroot", "/k1/brokers/topics /k1/admin/reassign_partitions /k1/admin/delete_topics /k1/isr_change_notification", ""},
 		{"forks of Kafka", "/brokers/preferred_controllers /brokers/corrupted /brokers/shutdown /topic_deletion_flag /leadership_priority", ""},
 		{"other programs", `/schema_registry /CruiseControlBrokerList /kafka-manager/deleteClusters /burrow /admin/partitioned-topics
-			/admin/clusters /hbase /configs`, ""},
+			/admin/clusters /hbase /configs /topics`, ""},
 	} {
 		for p := range strings.FieldsSeq(tc.paths) {
 			if got := MeantPath(p); got != tc.want {

@@ -27,7 +27,7 @@ func TestMisplacedRequestIsWrittenWithANote(t *testing.T) {
 		{set("/admin/delete_topics", "pay\x1b[2J"), "create /admin/delete_topics/TOPIC"},
 		{create("/admin/delete_topic", "pay"), "did you mean /admin/delete_topics/pay?"},
 		{create("/delete_topics/pay", ""), "did you mean /admin/delete_topics/pay?"},
-		{set("/brokers/topics", "{}"), "create /brokers/topics/TOPIC"},
+		{set("/brokers/topics", "pay"), "create /brokers/topics/TOPIC"},
 		{sequential("/isr_change_notification", "{}"), "create /isr_change_notification/isr_change_ with --sequential"},
 
 		{create("/admin/reassign_partitions", plan), ""},
@@ -35,6 +35,7 @@ func TestMisplacedRequestIsWrittenWithANote(t *testing.T) {
 		{set("/admin/delete_topics", ""), ""},
 		{remove("/delete_topics"), ""},
 		{create("/configs", "{}"), ""},
+		{sequential("/lock", ""), ""},
 		{create("/admin/policies", "{}"), ""},
 	} {
 		g := treetest.Healthy()
