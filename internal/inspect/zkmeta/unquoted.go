@@ -90,6 +90,10 @@ func (u *UnquotedConfig) CuredByQuotes(key string) bool {
 	if dir := path.Dir(u.Path); dir == zkpaths.ConfigTopics || dir == zkpaths.ConfigBrokers {
 		return isScalar(value) && FatalSettingsAt(u.Path, map[string]string{key: value}) == nil
 	}
+	if key == "request_percentage" || key == "controller_mutation_rate" {
+		_, err := strconv.ParseFloat(value, 64)
+		return err == nil
+	}
 	_, err := strconv.ParseInt(value, 10, 64) // brokers exit over a byte rate such as "1024.0" too
 	return err == nil
 }
