@@ -46,5 +46,7 @@ class PlainTest {
     }
     assertThrows(KafkaException.class, () -> broker.addTopics("bills"));
     assertEquals(Set.of("stock", "returns"), broker.getTopics());
+    assertThrows(KafkaException.class, () -> broker.addTopics("bills", "gifts"));
+    assertEquals(Set.of("stock", "returns", "gifts"), broker.getTopics());
   }
 }
