@@ -33,9 +33,22 @@ type adviceView struct {
 type findingView struct {
 	report.Finding
 	Of          string
-	First, Rest []report.Remedy // the first course of action, and the others
-	Answered    bool            // the controller has given its own remedy, so all of doctor's are in Rest
-	Hidden      int             // findings of the same kind that are left out before the next one
+	First, Rest []remedyView // the first course of action, and the others
+	Answered    bool         // the controller has given its own remedy, so all of doctor's are in Rest
+	Hidden      int          // findings of the same kind that are left out before the next one
+}
+
+// remedyView has the caution that begins a remedy apart from its step. Together they would read "do NOT start it yet; start it".
+type remedyView struct {
+	If, Caution, Step, Run string
+}
+
+func newRemedyView(r report.Remedy) remedyView {
+	v := remedyView{If: r.If, Step: r.Do, Run: r.Run}
+	if r.Course != nil && r.Pieces.Lead != "" {
+		v.Caution, v.Step = r.Pieces.Lead, strings.TrimPrefix(r.Do, r.Pieces.Lead+"; ")
+	}
+	return v
 }
 
 // findingsFor returns the findings for a page. It waits for the first examination only briefly if all seems well,
@@ -84,7 +97,7 @@ func (q *request) advice(all []report.Finding, names ...string) adviceView {
 func (v adviceView) after(unresolved problemsView) adviceView {
 	for i := range v.Findings {
 		if f := &v.Findings[i]; unresolved.answers(f.Finding) {
-			f.Answered, f.First, f.Rest = true, nil, f.Remedy
+			f.Answered, f.First, f.Rest = true, nil, slices.Concat(f.First, f.Rest)
 		}
 	}
 	return v
@@ -123,7 +136,8 @@ func newFindingView(f report.Finding, names []string) findingView {
 	if len(f.All) > fewNames {
 		of += fmt.Sprintf(" and %d more", len(f.All)-fewNames)
 	}
-	return findingView{Finding: f, Of: of, First: f.Remedy[:n], Rest: f.Remedy[n:]}
+	remedies := slicesx.Map(f.Remedy, newRemedyView)
+	return findingView{Finding: f, Of: of, First: remedies[:n], Rest: remedies[n:]}
 }
 
 // named returns those of the names that a finding is about.

@@ -33,6 +33,22 @@ func (e *element) marked() (texts []string) {
 	return texts
 }
 
+func TestWarningOfAnUnmountedDiskIsAParagraphBeforeTheStart(t *testing.T) {
+	t.Parallel()
+	const warning = `If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty" in docs/diagnose.md.`
+	s := saved(t, treetest.Outage().Tree, timeline.NewRing())
+	for _, address := range []string{"/", "/topic/orders", "/partition/orders-0"} {
+		remedy := s.page(address).one("#findings").one("li").one("div")
+		paragraphs := remedy.all("p")
+		if len(paragraphs) != 2 || paragraphs[0].text() != warning {
+			t.Fatalf("%s has the remedy %q", address, remedy.text())
+		}
+		if step := paragraphs[1].text(); !strings.HasPrefix(step, "If broker 15 can come back") || strings.Contains(step, "unmounted") {
+			t.Errorf("%s has the step %q", address, step)
+		}
+	}
+}
+
 func TestFirstFindingSaysWhichBrokerToStart(t *testing.T) {
 	t.Parallel()
 	s := saved(t, treetest.Outage().Tree, timeline.NewRing())

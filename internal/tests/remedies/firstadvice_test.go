@@ -41,6 +41,7 @@ func TestFirstAdviceForCommonOutages(t *testing.T) {
 			}
 			wantAdvice(s, `
 				Do this: start broker 13, but FIRST do steps 1 to 3.
+				If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty" in docs/diagnose.md.
 				1. If ZooKeeper was restored from a backup, skip the rest. Start and stop no broker, since the znodes may name
 				   replicas that lack records. Follow docs/recovery.md.
 				2. If broker 11 or 12 or 13 is already running, skip the rest. It may hang. Ask it: zkcontroller doctor --probe
@@ -57,6 +58,7 @@ func TestFirstAdviceForCommonOutages(t *testing.T) {
 			s.start(s.id('c'))
 			wantAdvice(s, `
 				Do this: start broker 11, but FIRST do steps 1 and 2.
+				If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty" in docs/diagnose.md.
 				1. If broker 11 or 12 is already running, skip the rest. It may hang. Ask it: zkcontroller doctor --probe
 				   --bootstrap-server ITS-ADDRESS --zookeeper zookeeper:2181
 				2. Check whether the .log files of unused-0, unused-1, unused-2 are empty on broker 11, as for an unused partition.

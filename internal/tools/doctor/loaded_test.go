@@ -25,13 +25,6 @@ func TestCheckLoadedFindsWhatCheckFinds(t *testing.T) {
 	g.Set("/config/topics/gone", []byte(`{"version":1,"config":{}}`))
 	c := loaded(t, g.Tree)
 	want, _ := Check(t.Context(), g.Tree, Options{})
-	for _, f := range want.Findings { // the only difference
-		for i, r := range f.Remedy {
-			if rest, found := strings.CutPrefix(r.Do, unmountedCaution+"; "); found {
-				f.Remedy[i].Do, f.Remedy[i].Pieces.Lead = rest, ""
-			}
-		}
-	}
 	if got := CheckLoaded(t.Context(), c, Options{}); len(got.Findings) < 2 || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v\nwant %+v", got, want)
 	}

@@ -11,14 +11,12 @@ import (
 // A broker that has run with its disk unmounted may have led with empty logs, and made its followers truncate. Its disk then has
 // the last copy of the records, which its next start erases. Once that broker has stopped, the cluster looks exactly as after a
 // plain crash. So this is the one caution that has no sign of its danger, and it is kept to one sentence.
+// No check of the broker's files can replace it, because the disk passes them all once it is mounted again.
 
 const unmountedCaution = "if a broker has run with its disk unmounted, do NOT start it yet: " + followEmptyLeaderGuide
 
 // cautionUnmounted marks the courses that start a stopped broker on a disk that may have records.
 func (c *check) cautionUnmounted() {
-	if c.noReads { // the dashboard, where a killed broker has no disk
-		return
-	}
 	mayHaveRecords := map[kafka.BrokerID]bool{}
 	for _, p := range slicesx.Filter(c.notable, func(p partition) bool { return !c.neverLed(p) }) {
 		for _, id := range c.absentReplicas(p) {
@@ -28,11 +26,10 @@ func (c *check) cautionUnmounted() {
 	startsOnRecords := func(a action) bool {
 		return a.kind == report.StartBroker && slices.ContainsFunc(a.brokers, func(id kafka.BrokerID) bool { return mayHaveRecords[id] })
 	}
-	leadsToGuide := func(p precaution) bool { return p.reason == logsEmpty || p.reason == foldersThere }
 	for _, f := range c.findings {
 		for i, k := range f.courses {
 			isRestart := k.has(report.StopBroker)
-			f.courses[i].mayBeUnmounted = slices.ContainsFunc(k.actions, startsOnRecords) && !isRestart && !slices.ContainsFunc(k.before, leadsToGuide)
+			f.courses[i].mayBeUnmounted = slices.ContainsFunc(k.actions, startsOnRecords) && !isRestart
 		}
 	}
 }

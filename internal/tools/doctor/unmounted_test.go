@@ -31,12 +31,12 @@ func TestWhichAdviceWarnsOfAnUnmountedDisk(t *testing.T) {
 			g.text(zkpaths.TopicPath("log"), `{"version":2,"partitions":{"0":[11,12,15],"1":[13,11]},"adding_replicas":{"0":[15]}}`)
 		}, 0, 0},
 		"a restart": {func(g tree) { g.text(zkpaths.BrokerPath(12), "{") }, 0, 0},
-		"a check of the folders leads to the guide": {func(g tree) {
+		"a check of the folders, which a mounted disk passes": {func(g tree) {
 			g.Delete(zkpaths.Controller)
 			for _, id := range (ids{11, 12, 13}) {
 				g.Delete(zkpaths.BrokerPath(id))
 			}
-		}, 0, 0},
+		}, 1, 4},
 	} {
 		g := healthy()
 		tc.damage(g)
@@ -61,10 +61,4 @@ func TestSeveralPrintedStepsWarnOfAnUnmountedDiskOnce(t *testing.T) {
 	if text := formatAdvice([]report.Finding{warning, step}); !strings.Contains(text, "Next") || timesSaid(text) != 1 {
 		t.Error(text)
 	}
-}
-
-func TestDashboardDoesNotWarnOfAnUnmountedDisk(t *testing.T) {
-	g := healthy()
-	g.lose13()
-	expectText(t, CheckLoaded(t.Context(), loaded(t, g.Tree), Options{}), "start it", "!unmounted")
 }
