@@ -29,8 +29,21 @@ type UnquotedConfig struct {
 	Secret bool
 }
 
-// decodeUnquoted returns nil unless data is a configuration with a value that is not a string.
+// HasUnquoted reports whether data is a configuration with a value that is not a string.
+func HasUnquoted(data []byte) bool {
+	for _, raw := range rawSettings(data) {
+		if raw[0] != '"' {
+			return true
+		}
+	}
+	return false
+}
+
+// decodeUnquoted returns nil unless data has such a value.
 func decodeUnquoted(p string, data []byte, stat zkpaths.Stat) *UnquotedConfig {
+	if !HasUnquoted(data) { // redacting costs much more, and a cluster can have tens of thousands of users
+		return nil
+	}
 	clean, leftOut := Redact(zkpaths.Config+"/", data) // under its own path, a user's znode would lose its keys too
 	u := &UnquotedConfig{Path: p, Stat: stat, Strings: map[string]string{}, Unquoted: map[string]string{}, Secret: leftOut != nil || SecretPath(p)}
 	for key, raw := range rawSettings(clean) {
@@ -82,20 +95,6 @@ func (u *UnquotedConfig) fatalSettings() (all []FatalSetting) {
 func isScalar(text string) bool {
 	_, err := strconv.ParseFloat(text, 64)
 	return err == nil || text == "true" || text == "false"
-}
-
-// CuredByQuotes reports whether brokers would accept the unquoted value of a key as a string.
-func (u *UnquotedConfig) CuredByQuotes(key string) bool {
-	value := u.Unquoted[key]
-	if dir := path.Dir(u.Path); dir == zkpaths.ConfigTopics || dir == zkpaths.ConfigBrokers {
-		return isScalar(value) && FatalSettingsAt(u.Path, map[string]string{key: value}) == nil
-	}
-	if key == "request_percentage" || key == "controller_mutation_rate" {
-		_, err := strconv.ParseFloat(value, 64)
-		return err == nil
-	}
-	_, err := strconv.ParseInt(value, 10, 64) // brokers exit over a byte rate such as "1024.0" too
-	return err == nil
 }
 
 // entityConfig matches the znodes that brokers decode, and not the directories between them.

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -10,7 +9,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -27,13 +25,6 @@ var keepingRecords = map[string]string{
 	"retention.bytes":                "-1",
 	"retention.ms":                   "-1",
 	"unclean.leader.election.enable": "false",
-}
-
-// valueKeepingRecords is keepingRecords for a key of a topic, or for the brokers' key that it inherits.
-func valueKeepingRecords(key string) (value string, ok bool) {
-	ofBrokers, _ := configkeys.Find(key)
-	value, ok = keepingRecords[cmp.Or(ofBrokers.Topic, key)]
-	return value, ok
 }
 
 // findFatalSetting judges the strings of topics and brokers. In other configurations, it sees only the values that are not strings.
@@ -56,15 +47,15 @@ func findFatalSetting(c *check) {
 		if !slices.ContainsFunc(bad, c.cluster.SurelyStops) {
 			d.Severity = report.Warning
 		}
-		c.repairSettings(d, config, bad)
+		c.repairSettings(d, config, unquoted, bad)
 	}
 }
 
-// configOf returns the znode of some fatal settings. If it has unquoted values, the payload has only its strings.
+// configOf returns the znode of some fatal settings. If it has unquoted values, it has no payload.
 func (f *facts) configOf(bad []zkmeta.FatalSetting) (config *zkmeta.Value[map[string]string], unquoted *zkmeta.UnquotedConfig) {
 	for _, s := range bad {
 		if u := s.Unquoted; u != nil {
-			return &zkmeta.Value[map[string]string]{Payload: u.Strings, Stat: u.Stat}, u
+			return &zkmeta.Value[map[string]string]{Stat: u.Stat}, u
 		}
 	}
 	if name, ok := strings.CutPrefix(bad[0].Path, zkpaths.ConfigBrokers+"/"); ok {
@@ -73,7 +64,7 @@ func (f *facts) configOf(bad []zkmeta.FatalSetting) (config *zkmeta.Value[map[st
 	return &f.cluster.Topic(topicOf(bad[0].Path)).Config, nil
 }
 
-func (c *check) repairSettings(d draft, config *zkmeta.Value[map[string]string], bad []zkmeta.FatalSetting) {
+func (c *check) repairSettings(d draft, config *zkmeta.Value[map[string]string], unquoted *zkmeta.UnquotedConfig, bad []zkmeta.FatalSetting) {
 	const first = "before any broker is started or restarted, "
 	if p := c.cluster.Problem(d.About); p != nil && p.Code != zkpaths.OK {
 		how := "again, since ZooKeeper has failed to read the node"
@@ -87,50 +78,57 @@ func (c *check) repairSettings(d draft, config *zkmeta.Value[map[string]string],
 		d.remedy("", first+"print the node and delete it; no broker has used its settings", c.command("zk", "get", d.About), c.delete(d.About, config.Stat))
 		return
 	}
-	fixed, changes := corrected(config.Payload, bad)
-	hasSecret := slices.ContainsFunc(bad, func(s zkmeta.FatalSetting) bool { return s.Unquoted != nil && s.Unquoted.Secret })
-	if hasSecret || mayLackSecret(fixed) {
-		d.remedy("", first+`print the payload, correct it, and write it back with "zk set"; it may have secrets`+quotesCaution(bad),
-			c.command("zk", "get", "--raw", d.About))
+	byHand := func(more string) {
+		d.remedy("", first+`print the payload, correct it, and write it back with "zk set"`+more+notAppliedCaution(d.About),
+			c.command("zk", "get", "--raw", d.About), editByHand(d.About))
+	}
+	// No command is safe for an unquoted value. Whether brokers start on the corrected payload depends on its other keys
+	// and on their server.properties, and they have applied none of it yet.
+	if unquoted != nil && unquoted.Secret {
+		byHand(mayHaveSecrets + needsQuotes)
 		return
 	}
-	d.remedy("", first+humanize.Series(changes)+"; the other settings stay, and you can then set what was meant",
+	if unquoted != nil {
+		byHand(needsQuotes)
+		return
+	}
+	fixed, changes := corrected(config.Payload, bad)
+	if mayLackSecret(fixed) {
+		byHand(mayHaveSecrets)
+		return
+	}
+	d.remedy("", first+humanize.Series(changes)+"; the other settings stay, and you can then set what was meant"+notAppliedCaution(d.About),
 		c.set(d.About, config.Stat, zkpaths.EncodeConfig(fixed)))
 }
 
-// corrected returns a configuration without its fatal settings, and the changes in words.
-// No broker has applied an unquoted value yet, so quotes around a short retention would delete records.
+// Clauses of a repair by hand. Brokers exit over a byte rate of "1024.0" too.
+const (
+	mayHaveSecrets = "; it may have secrets"
+	needsQuotes    = `; each setting needs a valid value in quotes, such as "1024" and not "1024.0"; doctor cannot check every value`
+)
+
+// notAppliedCaution returns the last clause of a repair, or "" for a quota or a user. One fatal setting can hold back
+// all others of its znode, which then take effect with the repair.
+func notAppliedCaution(path string) string {
+	if !strings.HasPrefix(path, zkpaths.ConfigTopics+"/") && !strings.HasPrefix(path, zkpaths.ConfigBrokers+"/") {
+		return ""
+	}
+	return "; read all its values first, since brokers may not have applied them yet: a short retention or an unclean election can DELETE records"
+}
+
+// corrected returns a configuration without its bad strings, and the changes in words.
 func corrected(config map[string]string, bad []zkmeta.FatalSetting) (fixed map[string]string, changes []string) {
-	fixed = map[string]string{}
-	maps.Copy(fixed, config)
+	fixed = maps.Clone(config)
 	for _, s := range bad {
-		switch keeping, affectsRecords := valueKeepingRecords(s.Key); {
-		case affectsRecords:
+		if keeping, affectsRecords := keepingRecords[s.Key]; affectsRecords {
 			fixed[s.Key] = keeping
 			changes = append(changes, "set "+s.Key+" to a value that keeps all records")
-		case s.Unquoted != nil && s.Unquoted.CuredByQuotes(s.Key):
-			fixed[s.Key] = s.Unquoted.Unquoted[s.Key]
-			changes = append(changes, "put the value of "+s.Key+" in quotes")
-		default:
+		} else {
 			delete(fixed, s.Key)
 			changes = append(changes, "take out "+s.Key)
 		}
 	}
 	return fixed, changes
-}
-
-// quotesCaution returns a clause for a repair by hand, whose reader would otherwise put quotes around any retention.
-func quotesCaution(bad []zkmeta.FatalSetting) string {
-	var keys []string
-	for _, s := range bad {
-		if _, affectsRecords := valueKeepingRecords(s.Key); affectsRecords && s.Unquoted != nil {
-			keys = append(keys, s.Key)
-		}
-	}
-	if keys == nil {
-		return ""
-	}
-	return "; quotes around the value of " + humanize.Series(keys) + " can DELETE records, since no broker has applied that value yet"
 }
 
 // mayLackSecret reports whether zkmeta may have blanked a part of a configuration, which writing it back would lose.

@@ -37,5 +37,5 @@ func (r *rehearsal) checkStartup(ids []kafka.BrokerID) (failing []kafka.BrokerID
 
 // askDoctor says where the repair of a fatal setting is to be found.
 func (r *rehearsal) askDoctor() string {
-	return report.Command(append([]string{"doctor"}, r.opts.Connect...)...) + " prints the command"
+	return report.Command(append([]string{"doctor"}, r.opts.Connect...)...) + " says how"
 }

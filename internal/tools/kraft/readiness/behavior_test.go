@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -74,12 +75,49 @@ func TestSettingThatKeepsBrokersFromStarting(t *testing.T) {
 	expectText(t, expect(t, g.Tree, Options{}, "error fatal-setting"), "zk set /config/topics/log")
 }
 
-func TestUnquotedSettingGetsDoctorsRepair(t *testing.T) {
-	g := krafttest.Base()
-	g.Set(zkpaths.TopicConfigPath("log"), []byte(`{"version":1,"config":{"retention.ms":1000}}`))
-	expectText(t, expect(t, g.Tree, Options{}, "error config-malformed"), `{"retention.ms":"-1"}`)
+func expectNoWrite(t *testing.T, r *Report) {
+	t.Helper()
+	if got := fmt.Sprint(r.Findings); strings.Contains(got, "zkcontroller zk set") {
+		t.Errorf("a command writes the payload: %s", got)
+	}
+}
 
+func TestUnquotedSettingGetsDoctorsRepair(t *testing.T) {
+	for path, finding := range map[string]string{
+		"/config/topics/log": "config-malformed", "/config/brokers/<default>": "config-malformed",
+		"/config/clients/app": "quota-malformed", "/config/users/ann": "quota-malformed",
+	} {
+		g := krafttest.Base()
+		g.Set(path, []byte(`{"version":1,"config":{"a":1000}}`))
+		reported := expect(t, g.Tree, Options{}, "error "+finding)
+
+		var o Options
+		o.Ignore = patterns(t, finding)
+		for _, r := range []*Report{reported, expect(t, g.Tree, o, "error fatal-setting")} {
+			expectText(t, r, "needs a valid value in quotes")
+			expectNoWrite(t, r)
+		}
+	}
+}
+
+// After a loss of ZooKeeper's data, doctor has no repair to borrow.
+func TestUnquotedSettingIsNotEmptiedWithoutDoctorsRepair(t *testing.T) {
+	g := krafttest.Base()
 	var o Options
-	o.Ignore = patterns(t, "config-malformed")
-	expect(t, g.Tree, o, "error fatal-setting")
+	var err error
+	if o.Since, err = zkmeta.Read(t.Context(), g.Tree); err != nil {
+		t.Fatal(err)
+	}
+	g.Set(zkpaths.ClusterID, zkpaths.EncodeClusterID("new"))
+	for _, topic := range o.Since.Topics {
+		g.Delete(zkpaths.TopicPath(topic.Name))
+	}
+	g.Set(zkpaths.ConfigBrokers+"/"+zkpaths.DefaultEntity, []byte(`{"version":1,"config":{"log.retention.ms":-1}}`))
+	r, err := Check(t.Context(), g.Tree, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	expectText(t, r, "data-lost")
+	expectText(t, r, "ask doctor for the repair")
+	expectNoWrite(t, r)
 }

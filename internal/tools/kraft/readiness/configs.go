@@ -55,14 +55,17 @@ func findConfigMalformed(l *look) {
 
 func (l *look) addMalformed(c config) {
 	d := l.addNode(c.Path, c.Stat, `a payload that is not of the form {"version":1,"config":{"key":"value"}}`, "its settings are lost, or "+diesInCopy)
-	// doctor can repair a value without quotes. Its finding must stay if this one is ignored, since a migration restarts each broker.
+	// doctor says how to repair a value without quotes. Its finding must stay if this one is ignored, since a migration restarts each broker.
 	if d.Name != "" {
 		d.Remedy = l.replaces(c.Path, "fatal-setting")
 	}
-	if d.Remedy != nil {
-		return
+	switch {
+	case d.Remedy != nil:
+	case zkmeta.HasUnquoted(c.Data): // ZooKeeper has lost data, or the damage is newer than doctor's check
+		d.repair("", "ask doctor for the repair", l.command("doctor"))
+	default:
+		d.repairByHand(c.Path).repair("its settings are not needed", "empty it", l.set(c.Path, c.Stat, string(zkpaths.EncodeConfig(nil))))
 	}
-	d.repairByHand(c.Path).repair("its settings are not needed", "empty it", l.set(c.Path, c.Stat, string(zkpaths.EncodeConfig(nil))))
 }
 
 func findConfigOfNoBroker(l *look) {
