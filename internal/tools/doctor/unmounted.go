@@ -19,17 +19,19 @@ const unmountedCaution = "if a broker has run with its disk unmounted, do NOT st
 func (c *check) cautionUnmounted() {
 	mayHaveRecords := map[kafka.BrokerID]bool{}
 	for _, p := range slicesx.Filter(c.notable, func(p partition) bool { return !c.neverLed(p) }) {
-		for _, id := range c.absentReplicas(p) {
+		for _, id := range slices.Concat(c.established(p), p.isr()) { // a replica that a reassignment adds can be in sync too
 			mayHaveRecords[id] = true
 		}
 	}
 	startsOnRecords := func(a action) bool {
 		return a.kind == report.StartBroker && slices.ContainsFunc(a.brokers, func(id kafka.BrokerID) bool { return mayHaveRecords[id] })
 	}
+	stops := func(a action) bool { return a.kind == report.StopBroker }
 	for _, f := range c.findings {
 		for i, k := range f.courses {
-			isRestart := k.has(report.StopBroker)
-			f.courses[i].mayBeUnmounted = slices.ContainsFunc(k.actions, startsOnRecords) && !isRestart
+			actions := slices.Concat(k.actions, k.inWordsOnly)
+			isRestart := slices.ContainsFunc(actions, stops)
+			f.courses[i].mayBeUnmounted = slices.ContainsFunc(actions, startsOnRecords) && !isRestart
 		}
 	}
 }

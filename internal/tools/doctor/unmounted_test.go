@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -30,6 +31,10 @@ func TestWhichAdviceWarnsOfAnUnmountedDisk(t *testing.T) {
 		"a reassignment to a broker that has nothing yet": {func(g tree) {
 			g.text(zkpaths.TopicPath("log"), `{"version":2,"partitions":{"0":[11,12,15],"1":[13,11]},"adding_replicas":{"0":[15]}}`)
 		}, 0, 0},
+		"a new replica that is the last in sync": {func(g tree) {
+			g.text(zkpaths.TopicPath("moving"), `{"version":2,"partitions":{"0":[15,12,11]},"adding_replicas":{"0":[15,12]},"removing_replicas":{"0":[11]}}`)
+			g.State("moving", 0, -1, 15)
+		}, 0, 2}, // the default report only has the brokers asked
 		"a restart": {func(g tree) { g.text(zkpaths.BrokerPath(12), "{") }, 0, 0},
 		"a check of the folders, which a mounted disk passes": {func(g tree) {
 			g.Delete(zkpaths.Controller)
@@ -49,6 +54,22 @@ func TestWhichAdviceWarnsOfAnUnmountedDisk(t *testing.T) {
 			t.Errorf("%s: %d cases of the JSON begin with the caution, want %d", name, got, tc.all)
 		}
 	}
+}
+
+func TestQuestionThatEndsInAStartWarnsOfAnUnmountedDisk(t *testing.T) {
+	g, o := healthy(), Options{}
+	g.lose13()
+	g.State("pay", 0, -1, 11)
+	answerScenario{brokers: func(a answers) { a.silence(11, brokermeta.ErrUnreachable) }}.stage(g, &o)
+	expectText(t, mustCheck(t, g.Tree, o), unmountedCaution+"; FIRST find out whether broker 11 has the records", "only if it has, start it")
+}
+
+func TestStartThatMustWaitWarnsOfAnUnmountedDisk(t *testing.T) {
+	g := healthy()
+	g.lose13()
+	g.Delete(zkpaths.ClusterID)
+	r := mustCheck(t, g.Tree, Options{Source: report.Source{Kind: "snapshot"}}) // which gets no command for the id
+	expectText(t, r, unmountedCaution+"; start it", "but not before cluster-id-missing is gone")
 }
 
 func TestSeveralPrintedStepsWarnOfAnUnmountedDiskOnce(t *testing.T) {
