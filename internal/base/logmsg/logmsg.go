@@ -18,7 +18,7 @@ const (
 	UncleanElection     = "unclean leader election: the leader is from outside the ISR, so committed records that it lacks are lost"
 	StateChangeFailed   = "state change failed"
 	NoSuccessor         = "the leader is shutting down, and no other replica can take over"
-	DeletionUnconfirmed = "brokers have not confirmed that the topic is gone; it is deleted without them"
+	DeletionUnconfirmed = "brokers have not confirmed that the topic is gone; its deletion ends once every replica is deleted"
 	DemotionUnconfirmed = "broker has not confirmed that it no longer leads; reassignments end without its answer"
 )
 
