@@ -100,10 +100,18 @@ func (c *Change) insteadOfDeleting(p string) string {
 func (c *Change) note() string {
 	const readOnce = "Kafka reads this request only when it is created and after a controller election."
 	_, isTopic := zkpaths.ParseTopicPath(c.Path)
+	_, isState := zkpaths.ParsePartitionStatePath(c.Path)
 	entity, isConfig := configEntity(c.Path)
 	switch op := c.request.Op; {
 	case op == zkpaths.Delete && c.Path == zkpaths.Controller:
 		return "This starts a controller election. The winner reads all of the cluster's state again."
+	case op == zkpaths.Set && c.Path == zkpaths.Controller:
+		return "This elects nobody. If the id changes, the controller resigns, and none takes over while this node exists. " +
+			"To start an election, delete the node."
+	case op == zkpaths.Set && isState:
+		return "This elects nobody. Brokers keep the old leader and ISR until the next election of a controller or a leader. " +
+			"Without a higher leader_epoch they then refuse this state, which can cut clients off. " +
+			`Unless this is a repair, change a leader with "reassign" and "elect preferred".`
 	case op == zkpaths.Delete && c.Path == zkpaths.ReassignPartitions:
 		return `Since Kafka 2.4, reassignments that have started go on; "reassign cancel" stops them.`
 	case op == zkpaths.Set && c.Path == zkpaths.ReassignPartitions:
