@@ -10,11 +10,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/go-zookeeper/zk"
 	logtest "github.com/sirupsen/logrus/hooks/test"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -119,6 +121,28 @@ func TestMinISROfBrokersAndTopics(t *testing.T) {
 			}, options...)
 		})
 	}
+}
+
+// From Kafka 3.7 on, the number of replicas caps the minimum. That number includes those that a reassignment is adding.
+func TestMinISRCountsAReplicaThatIsBeingAdded(t *testing.T) {
+	t.Parallel()
+	inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+		client := admin(t, c, kgo.DisableIdempotentWrite(), kgo.RecordRetries(2))
+		check(t, produceOne(ctx, client))
+
+		leader := c.Leader("one", 0)
+		added := leader%3 + 1
+		check(t, c.Kill(ctx, added))
+		conn, _ := connect(t, c.ZooKeeper, time.Minute, c.ZooKeeper.DialTimeout) // only the znode takes a dead broker
+		plan := []zkpaths.Reassignment{{Partition: kafka.TopicPartition{Topic: "one"}, Replicas: []kafka.BrokerID{leader, added}}}
+		_, err := conn.Create(zkpaths.ReassignPartitions, zkpaths.EncodeReassignments(plan), 0, zk.WorldACL(zk.PermAll))
+		check(t, err)
+		synctest.Wait() // until the leader knows the new replica
+
+		if err := produceOne(ctx, client); !errors.Is(err, kerr.NotEnoughReplicas) {
+			t.Errorf("with one of two replicas: %v", err)
+		}
+	}, zktest.Release("3.9"), zktest.TopicWith("one", 1, 1, map[string]string{"min.insync.replicas": "2"}))
 }
 
 // warningLog keeps what a cluster writes to a test's log.
