@@ -3,6 +3,7 @@ package sim
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -224,6 +225,44 @@ func TestFencedControllerRepeatsNoDeletion(t *testing.T) {
 	c.writeEpoch()
 	c.stabilize()
 	c.expect(c.strayReplicas() == 1, "the replica was deleted")
+}
+
+// A successor keeps a replica if another broker of the partition is down. That broker may leave the partition later.
+func TestCheckRemembersABrokerThatWasDownWhenAReplicaLeft(t *testing.T) {
+	for _, down := range []bool{true, false} {
+		t.Run(fmt.Sprint(down), func(t *testing.T) {
+			c := soleCluster(t, kafka.V3_9IV0)
+			if down {
+				c.w.Kill(2)
+			}
+			c.lag(3)
+			c.lag(4)
+			c.requestPlan([]zkpaths.Reassignment{{Partition: moved, Replicas: []kafka.BrokerID{1, 3, 4}}}, false)
+			c.stabilize()
+			replica := c.w.Brokers[3].Hosted[moved]
+			c.w.Mute[3] = true
+			c.requestPlan([]zkpaths.Reassignment{{Partition: moved, Replicas: []kafka.BrokerID{1, 4}}}, false)
+			c.stabilize()
+			c.wantReplicas(1, 4, 2)
+			if !down {
+				c.removeNotes() // now the successor leaves the replica without a reason
+			}
+			c.failOver(func(*chaos) {})
+			clear(c.w.Mute)
+			c.lag(4)
+			c.rest()
+			c.wantReplicas(1, 4)
+			c.expect(c.w.Brokers[3].Hosted[moved] == replica, "the replica was deleted")
+
+			var want []string
+			if !down {
+				want = []string{"broker 3 still hosts t-0, whose replicas are [1 4]"}
+			}
+			if got := c.w.CheckAtRest(); !slices.Equal(got, want) {
+				t.Errorf("the check says %q, want %q", got, want)
+			}
+		})
+	}
 }
 
 func TestLateAnswerConfirmsNoLaterDeletion(t *testing.T) {

@@ -49,11 +49,17 @@ func (c *checker) mayStray(b *Broker, tp kafka.TopicPartition) bool {
 	if h.keptAtCancellation {
 		return true
 	}
-	wasDown := func(id kafka.BrokerID) bool { return !c.w.up(id) || c.w.Brokers[id].Epoch != h.leftBrokers[id] }
-	if h.owed && !h.cutOff && !wasDown(b.ID) && !slices.ContainsFunc(c.topics[tp.Topic][tp.Partition].Replicas, wasDown) && c.w.up(c.states[tp].Leader) {
+	if h.owed && !h.cutOff && !c.anyWasDown(h, b.ID) && !c.anyWasDown(h, c.topics[tp.Topic][tp.Partition].Replicas...) && c.w.up(c.states[tp].Leader) {
 		return b.Offline[tp]
 	}
 	return h.cutOff || h.undelivered || h.unsent
+}
+
+// anyWasDown reports whether one of the brokers is down, or has been since a replica left its partition.
+func (c *checker) anyWasDown(h *replicaHistory, brokers ...kafka.BrokerID) bool {
+	return slices.ContainsFunc(brokers, func(id kafka.BrokerID) bool {
+		return !c.w.up(id) || c.w.Brokers[id].Epoch != h.leftBrokers[id]
+	})
 }
 
 func (c *checker) replica(id kafka.BrokerID, tp kafka.TopicPartition) *replicaHistory {
@@ -128,11 +134,12 @@ func (c *checker) reassigned(by *Candidate, tp kafka.TopicPartition, was, now []
 	}
 	for _, id := range kafka.Without(was, now) {
 		h := c.replica(id, tp)
-		h.unsent, h.owed = true, true
+		h.unsent = true
 		h.leftBrokers = map[kafka.BrokerID]int64{}
 		for _, b := range by.ctrl.State().Brokers() {
 			h.leftBrokers[b.ID] = b.Epoch
 		}
+		h.owed = !c.anyWasDown(h, now...) // a later move may take that broker out, and then mayStray would not see it
 		c.leaving = append(c.leaving, h)
 		if !h.noSuccessor && c.leadsUnawares(by, id, tp) {
 			c.fail("%s: the topic znode forgets replica %d, which still acts as the leader", tp, id)
