@@ -17,21 +17,30 @@ const unmountedCaution = "if a broker has run with its disk unmounted, do NOT st
 
 // cautionUnmounted marks the courses that start a stopped broker on a disk that may have records.
 func (c *check) cautionUnmounted() {
-	mayHaveRecords := map[kafka.BrokerID]bool{}
+	stoppedWithRecords := map[kafka.BrokerID]bool{}
 	for _, p := range slicesx.Filter(c.notable, func(p partition) bool { return !c.neverLed(p) }) {
 		for _, id := range slices.Concat(c.established(p), p.isr()) { // a replica that a reassignment adds can be in sync too
-			mayHaveRecords[id] = true
+			stoppedWithRecords[id] = !c.eligible.Registered(id)
 		}
 	}
-	startsOnRecords := func(a action) bool {
-		return a.kind == report.StartBroker && slices.ContainsFunc(a.brokers, func(id kafka.BrokerID) bool { return mayHaveRecords[id] })
-	}
-	stops := func(a action) bool { return a.kind == report.StopBroker }
 	for _, f := range c.findings {
 		for i, k := range f.courses {
-			actions := slices.Concat(k.actions, k.inWordsOnly)
-			isRestart := slices.ContainsFunc(actions, stops)
-			f.courses[i].mayBeUnmounted = slices.ContainsFunc(actions, startsOnRecords) && !isRestart
+			f.courses[i].mayBeUnmounted = slices.ContainsFunc(k.startedBrokers(), func(id kafka.BrokerID) bool { return stoppedWithRecords[id] })
 		}
 	}
+}
+
+// startedBrokers returns the brokers that a course starts on their disks, and does not restart. A stop that names
+// several brokers is for whichever of them hangs, so it does not make the start of the others a restart.
+func (k course) startedBrokers() ids {
+	var started, restarted ids
+	for _, a := range slices.Concat(k.actions, k.inWordsOnly) {
+		switch {
+		case a.kind == report.StartBroker:
+			started = append(started, a.brokers...)
+		case a.kind == report.StopBroker && len(a.brokers) == 1:
+			restarted = append(restarted, a.brokers...)
+		}
+	}
+	return kafka.Without(started, restarted)
 }

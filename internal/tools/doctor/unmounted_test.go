@@ -72,6 +72,37 @@ func TestStartThatMustWaitWarnsOfAnUnmountedDisk(t *testing.T) {
 	expectText(t, r, unmountedCaution+"; start it", "but not before cluster-id-missing is gone")
 }
 
+func TestRestartOfARegisteredBrokerDoesNotWarnOfAnUnmountedDisk(t *testing.T) {
+	g, o := healthy(), Options{}
+	g.onePartition("solo", "12,11", -1, 12)
+	answerScenario{brokers: func(a answers) {
+		a.GuardsLostDisks = brokermeta.Known(true)
+		a.withhold(12, "solo-0")
+	}}.stage(g, &o)
+	expectText(t, mustCheck(t, g.Tree, o), "start or restart it", "!unmounted")
+}
+
+// Of several brokers, the one that is killed may not be the one that is started.
+func TestStartAfterAKillIsARestartOnlyForOneBroker(t *testing.T) {
+	for want, gone := range map[string]ids{
+		"where nothing answers: it hangs":        {13},
+		unmountedCaution + "; it hangs, so kill": {12, 13},
+	} {
+		g, o := healthy(), Options{}
+		for _, id := range gone {
+			g.Delete(zkpaths.BrokerPath(id))
+		}
+		g.State("pay", 0, 11, 11)
+		g.State("pay", 1, 11, 11)
+		g.State("log", 0, 11, 11)
+		g.State("log", 1, 11, 11)
+		answerScenario{brokers: func(a answers) {
+			a.Unheard = []brokermeta.Unheard{{Address: "k13:9092", Silent: true}}
+		}}.stage(g, &o)
+		expectText(t, mustCheck(t, g.Tree, o), want, "still starting; then start it")
+	}
+}
+
 func TestSeveralPrintedStepsWarnOfAnUnmountedDiskOnce(t *testing.T) {
 	g := healthy()
 	g.lose13()
