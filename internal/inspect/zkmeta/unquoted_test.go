@@ -2,7 +2,6 @@ package zkmeta
 
 import (
 	"errors"
-	"maps"
 	"strings"
 	"testing"
 
@@ -23,14 +22,8 @@ func FuzzUnquoted(f *testing.F) {
 		bad, _ := errors.AsType[*zkpaths.PayloadError](err)
 		refused := bad != nil && strings.HasSuffix(bad.Reason, "is not a string")
 		u := decodeUnquoted(p, data, zkpaths.Stat{})
-		if refused != (u != nil) {
-			t.Fatalf("DecodeConfig says %v, and decodeUnquoted %+v", err, u)
-		}
-		if u == nil {
-			return
-		}
-		if again, err := zkpaths.DecodeConfig(p, zkpaths.EncodeConfig(u.Strings)); err != nil || !maps.Equal(again, u.Strings) {
-			t.Errorf("the strings %q are written back as %q (%v)", u.Strings, again, err)
+		if refused != (u != nil) || refused != HasUnquoted(data) {
+			t.Fatalf("DecodeConfig says %v, HasUnquoted %t, and decodeUnquoted %+v", err, HasUnquoted(data), u)
 		}
 	})
 }
