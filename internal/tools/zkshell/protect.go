@@ -110,7 +110,7 @@ func (c *Change) note() string {
 			"To start an election, delete the node."
 	case op == zkpaths.Set && isState:
 		return "This elects nobody. Brokers keep the old leader and ISR until the next election of a controller or a leader. " +
-			"Without a higher leader_epoch they then refuse this state, which can cut clients off. " +
+			"Without a higher leader_epoch, they refuse this state when a new controller sends it, which can cut clients off. " +
 			`Unless this is a repair, change a leader with "reassign" and "elect preferred".`
 	case op == zkpaths.Delete && c.Path == zkpaths.ReassignPartitions:
 		return `Since Kafka 2.4, reassignments that have started go on; "reassign cancel" stops them.`
