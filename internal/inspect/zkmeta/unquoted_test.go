@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// FuzzUnquoted checks that two readers agree: the one that refuses a configuration, and the one that says what is in it.
+// FuzzUnquoted checks that the decoder refuses a configuration exactly if this package finds an unquoted value in it.
 func FuzzUnquoted(f *testing.F) {
 	for _, seed := range []string{
 		`{"version":1,"config":{"retention.ms":1,"a":"b"}}`, `{"config":{"a":null,"a":"b"}}`, "\ufeff" + `{"config":{"":[1]}} x`,
@@ -24,6 +24,9 @@ func FuzzUnquoted(f *testing.F) {
 		u := decodeUnquoted(p, data, zkpaths.Stat{})
 		if refused != (u != nil) || refused != HasUnquoted(data) {
 			t.Fatalf("DecodeConfig says %v, HasUnquoted %t, and decodeUnquoted %+v", err, HasUnquoted(data), u)
+		}
+		if u != nil && !u.Secret && len(u.Strings)+len(u.Unquoted) != len(rawSettings(data)) {
+			t.Errorf("%+v lacks some settings", u)
 		}
 	})
 }

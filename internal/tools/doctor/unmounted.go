@@ -31,7 +31,7 @@ func (c *check) cautionUnmounted() {
 }
 
 // startedBrokers returns the brokers that a course starts on their disks, and does not restart. A stop that names
-// several brokers is for whichever of them hangs, so it does not make the start of the others a restart.
+// several brokers may be for only one of them (see whileHanging), so it does not make their start a restart.
 func (k course) startedBrokers() ids {
 	var started, restarted ids
 	for _, a := range slices.Concat(k.actions, k.inWordsOnly) {

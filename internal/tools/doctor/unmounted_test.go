@@ -103,6 +103,28 @@ func TestStartAfterAKillIsARestartOnlyForOneBroker(t *testing.T) {
 	}
 }
 
+func TestEachStartedBrokerIsJudgedAlone(t *testing.T) {
+	g := healthy()
+	g.lose13()
+	for name, tc := range map[string]struct {
+		actions []action
+		warns   bool
+	}{
+		"a registered and a stopped broker start": {[]action{start(12, 13)}, true},
+		"one stops, and another starts":           {[]action{stop(12), start(12, 13)}, true},
+		"the only stopped one restarts":           {[]action{stop(13), start(12, 13)}, false},
+	} {
+		c := newCheck(nil, Options{})
+		c.noReads = true
+		c.applyRules(t.Context(), loaded(t, g.Tree), nil)
+		c.findings = []finding{{courses: []course{{actions: tc.actions}}}}
+		c.cautionUnmounted()
+		if got := c.findings[0].courses[0].mayBeUnmounted; got != tc.warns {
+			t.Errorf("%s: the warning is %t", name, got)
+		}
+	}
+}
+
 func TestSeveralPrintedStepsWarnOfAnUnmountedDiskOnce(t *testing.T) {
 	g := healthy()
 	g.lose13()
