@@ -112,6 +112,7 @@ func TestEachStartedBrokerIsJudgedAlone(t *testing.T) {
 	}{
 		"a registered and a stopped broker start": {[]action{start(12, 13)}, true},
 		"one stops, and another starts":           {[]action{stop(12), start(12, 13)}, true},
+		"it starts without some of its folders":   {[]action{removeFolders(ids{13}, nil), start(13)}, true},
 		"the only stopped one restarts":           {[]action{stop(13), start(12, 13)}, false},
 	} {
 		c := newCheck(nil, Options{})
