@@ -96,10 +96,12 @@ func (c refuser) AlterPartition(context.Context, kafka.Broker, *brokers.AlterPar
 	return brokers.AlterPartitionAnswer{Partitions: map[kafka.TopicPartition]brokers.AlterPartitionResult{t0: {Error: c.code}}}, nil
 }
 
-func (r *reports) refuse(code kafka.ErrorCode) {
+func (r *reports) refuse(code kafka.ErrorCode) { r.answerWith(refuser{r.stepper, code}) }
+
+func (r *reports) answerWith(controller brokers.ControllerClient) {
 	asked := r.held[0]
 	r.held = r.held[1:]
-	r.step(brokers.World{Controller: refuser{r.stepper, code}}.Perform(r.t.Context(), asked))
+	r.step(brokers.World{Controller: controller}.Perform(r.t.Context(), asked))
 }
 
 func TestConfirmedChangeAndItsBatchAreReported(t *testing.T) {
@@ -229,4 +231,30 @@ func TestProposalWithoutAnAnswerIsReportedOnceBeforeItEnds(t *testing.T) {
 	}
 	r.step(r.performHeld())
 	r.want("[1 2] znode clocks=true", "[1 2 3] znode clocks=true")
+}
+
+// leaver is a controller that leaves broker 2 out, and answers with the stored state.
+type leaver struct{ *stepper }
+
+func (leaver) AlterPartition(_ context.Context, _ kafka.Broker, r *brokers.AlterPartitionRequest) (brokers.AlterPartitionAnswer, error) {
+	row := r.Partitions[0]
+	stored := kafka.LeaderAndISR{Leader: 1, LeaderEpoch: row.LeaderEpoch, ISR: []kafka.BrokerID{1}, ZKVersion: row.PartitionEpoch}
+	return brokers.AlterPartitionAnswer{Partitions: map[kafka.TopicPartition]brokers.AlterPartitionResult{t0: {LeaderAndISR: stored}}}, nil
+}
+
+// The leader proposes the follower again at each fetch. None of these answers is a change of the ISR.
+func TestFollowerThatIsLeftOutIsReportedOnce(t *testing.T) {
+	changes := 0
+	r := observeWith[brokers.AskAlterPartition](t, brokers.Options{Version: kafka.V2_8IV1, Release: kafka.V2_8IV1, ReplicaLagTimeMax: 100 * time.Hour,
+		ISRChanged: func(kafka.TopicPartition, brokers.ISRChange) { changes++ }})
+	for range 50 {
+		r.step(firstFetch(2))
+		r.answerWith(leaver{r.stepper})
+	}
+	r.step(firstFetch(2))
+	r.step(r.performHeld())
+	r.want("[1 2] alter-partition clocks=false the controller left out broker 2", "[1 2] alter-partition clocks=false")
+	if changes != 1 || r.ends[1].Result != "" {
+		t.Errorf("%d changes, and the last proposal ended with %q", changes, r.ends[1].Result)
+	}
 }
