@@ -55,7 +55,7 @@ func (d directive) run() (out string) {
 	case "replicas":
 		return d.planReplicas()
 	case "alter-isr":
-		next, code := decide.AlterISR(d.c, d.partition(), events.AlterPartition{Broker: 1, Version: int16(d.number("version", 2))},
+		next, code := decide.AlterISR(d.c, d.partition(), events.AlterPartition{Broker: kafka.BrokerID(d.number("from", 1)), Version: int16(d.number("version", 2))},
 			events.AlterPartitionRow{ISR: d.ids("isr"), LeaderEpoch: d.number("leader-epoch", 5), ZKVersion: d.number("partition-epoch", 8), Recovery: int8(d.number("recovery", 0))})
 		if next == nil {
 			return code.String()
