@@ -41,16 +41,22 @@ func tolerated(key, value string, known kafka.TopicConfig) bool {
 	case key == kafka.RemoteStorage: // it depends on the brokers' files
 		_, isBool := kafka.ParseBool(value)
 		return isBool
-	case key == "message.format.version": // Kafka does not look at the patch number or at what follows it
-		parts, significant := strings.Split(value, "."), 2
-		if parts[0] == "0" {
-			significant = 3
-		}
-		value = strings.Join(parts[:min(significant, len(parts))], ".")
+	case key == "message.format.version":
+		value = MessageFormatName(value)
 	case strings.HasSuffix(key, ".throttled.replicas"):
 		value = strings.TrimRight(value, ",")
 	case known.Type == kafka.DoubleConfig: // Java's literals
 		value = strings.TrimRight(value, "dDfF")
 	}
 	return known.Check(value) == ""
+}
+
+// MessageFormatName returns the part of a message.format.version that Kafka looks up. It ignores the patch number and
+// what follows it.
+func MessageFormatName(value string) string {
+	parts, significant := strings.Split(value, "."), 2
+	if parts[0] == "0" {
+		significant = 3
+	}
+	return strings.Join(parts[:min(significant, len(parts))], ".")
 }
