@@ -97,6 +97,41 @@ func TestBulkRead(t *testing.T) {
 
 func set2(path string) zkpaths.Write { return set(path, "changed", zkpaths.AnyVersion) }
 
+// A znode of the first multiRead changes before the second is sent. Its watch must be set as of its own read.
+func TestChangeBetweenTwoBulkReads(t *testing.T) {
+	z := shared.Get(t)
+	p, root, box := newTamper(t, z.Addr()), chroot(t), newInbox()
+	s := open(t, zkstore.Options{Servers: []string{p.addr()}, Chroot: root}, box.notify)
+	other := open(t, zkstore.Options{Servers: []string{z.Addr()}, Chroot: root}, nil)
+	paths := grow(t, s, 150)
+	var requests, replies atomic.Int32
+	firstAnswered := make(chan struct{})
+	p.onReply(func(_ *relay, op int32, h zkwire.ReplyHeader, body []byte) (zkwire.ReplyHeader, []byte) {
+		if op == zkwire.OpMultiRead && replies.Add(1) == 1 {
+			close(firstAnswered)
+		}
+		return h, body
+	})
+	p.onRequest(func(_ *relay, op int32, _ []byte) action {
+		if op == zkwire.OpMultiRead && requests.Add(1) == 2 {
+			select {
+			case <-firstAnswered:
+			case <-t.Context().Done():
+				return cut
+			}
+			if _, err := other.Write(t.Context(), zkpaths.Unfenced, []zkpaths.Write{set2(paths[0])}); err != nil {
+				t.Error(err)
+			}
+		}
+		return pass
+	})
+	first := read(t, s, gets(paths, true)...)[0]
+	if requests.Load() < 2 || string(first.Data) != "value of 0" {
+		t.Fatalf("%d multiReads, and the first znode has %q", requests.Load(), first.Data)
+	}
+	box.await(t, zkpaths.Notice{Type: zkpaths.NodeDataChanged, Path: paths[0]})
+}
+
 // TestBulkLags: an answer older than our last write is not taken; the
 // connection is made to catch up.
 func TestBulkLags(t *testing.T) {
