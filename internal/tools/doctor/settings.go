@@ -79,7 +79,7 @@ func (c *check) repairSettings(d draft, config *zkmeta.Value[map[string]string],
 		return
 	}
 	byHand := func(more string) {
-		d.remedy("", first+`print the payload, correct it, and write it back with "zk set"`+more+notAppliedCaution(d.About),
+		d.remedy("", first+`print the payload, correct it, and write it back with "zk set"`+more+NotAppliedCaution(d.About),
 			c.command("zk", "get", "--raw", d.About), editByHand(d.About))
 	}
 	// No command is safe for an unquoted value. Whether brokers start on the corrected payload depends on its other keys
@@ -97,7 +97,7 @@ func (c *check) repairSettings(d draft, config *zkmeta.Value[map[string]string],
 		byHand(mayHaveSecrets)
 		return
 	}
-	d.remedy("", first+humanize.Series(changes)+"; the other settings stay, and you can then set what was meant"+notAppliedCaution(d.About),
+	d.remedy("", first+humanize.Series(changes)+"; the other settings stay, and you can then set what was meant"+NotAppliedCaution(d.About),
 		c.set(d.About, config.Stat, zkpaths.EncodeConfig(fixed)))
 }
 
@@ -107,13 +107,14 @@ const (
 	needsQuotes    = `; each setting needs a valid value in quotes, such as "1024" and not "1024.0"; doctor cannot check every value`
 )
 
-// notAppliedCaution returns the last clause of a repair, or "" for a quota or a user. One fatal setting can hold back
-// all others of its znode, which then take effect with the repair.
-func notAppliedCaution(path string) string {
+// NotAppliedCaution returns the last clause of a repair of a topic's or broker's configuration, or "" for another znode.
+// One fatal setting or stray comma can hold back all settings of its znode, which then take effect with the repair.
+func NotAppliedCaution(path string) string {
 	if !strings.HasPrefix(path, zkpaths.ConfigTopics+"/") && !strings.HasPrefix(path, zkpaths.ConfigBrokers+"/") {
 		return ""
 	}
-	return "; read all its values first, since brokers may not have applied them yet: a short retention or an unclean election can DELETE records"
+	return "; read all the znode's values first, since brokers may not have applied them yet: " +
+		"a short retention or an unclean election can DELETE records"
 }
 
 // corrected returns a configuration without its bad strings, and the changes in words.

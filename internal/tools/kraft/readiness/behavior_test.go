@@ -82,6 +82,17 @@ func expectNoWrite(t *testing.T, r *Report) {
 	}
 }
 
+func TestRepairOfAConfigurationThatIsNotJSONHasDoctorsCaution(t *testing.T) {
+	for _, path := range []string{"/config/topics/log", "/config/brokers/<default>"} {
+		g := krafttest.Base()
+		g.Set(path, []byte(`{"version":1,"config":{"retention.ms":"1000",}}`))
+		r := expect(t, g.Tree, Options{}, "error config-malformed")
+		if got := fmt.Sprint(r.Findings); !strings.Contains(got, `"zk set"; read all the znode's values first`) {
+			t.Errorf("%s has no caution: %s", path, got)
+		}
+	}
+}
+
 func TestUnquotedSettingGetsDoctorsRepair(t *testing.T) {
 	for path, finding := range map[string]string{
 		"/config/topics/log": "config-malformed", "/config/brokers/<default>": "config-malformed",

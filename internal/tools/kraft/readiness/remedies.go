@@ -122,7 +122,7 @@ func shell(words ...string) string {
 }
 
 func (d draft) repairByHand(path string) draft {
-	return d.repair("", `print the payload, correct it, and write it back with "zk set"`, d.l.print(path))
+	return d.repair("", `print the payload, correct it, and write it back with "zk set"`+doctor.NotAppliedCaution(path), d.l.print(path))
 }
 
 var plainKey = regexp.MustCompile(`^[\w .-]{1,200}$`)
