@@ -109,7 +109,8 @@ func (c *Change) note() string {
 		return "This elects nobody. If the id changes, the controller resigns, and none takes over while this node exists. " +
 			"To start an election, delete the node."
 	case op == zkpaths.Set && isState:
-		return "This elects nobody. Brokers keep the old leader and ISR until the next election of a controller or a leader. " +
+		return "This elects nobody. Brokers keep the old leader and ISR only until the controller next changes the partition, " +
+			"as when one of its brokers stops. " +
 			"Without a higher leader_epoch, they refuse this state when a new controller sends it, which can cut clients off. " +
 			`Unless this is a repair, change a leader with "reassign" and "elect preferred".`
 	case op == zkpaths.Delete && c.Path == zkpaths.ReassignPartitions:
