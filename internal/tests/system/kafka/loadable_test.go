@@ -45,6 +45,16 @@ func TestTopicsThatKafka352CannotLoad(t *testing.T) {
 	})
 }
 
+// An emulated broker loads everything, also if its file was copied from a Kafka broker and has keys without an effect.
+func TestEmulatedBrokersLoadEveryTopic(t *testing.T) {
+	zk := testenv.ZooKeeper(t).Addr()
+	broker := startBroker(t, zk, 1, false, "inter.broker.protocol.version=2.8", "delete.records.purgatory.purge.interval.requests=1")
+	testenv.Eventually(t, "the broker is registered", func() bool { s, ok := program.StatusOf(t, zk); return ok && s.Has(1) })
+	program.RunController(t, zk, 1000, "--register")
+	awaitController(t, []*kafkaBroker{broker.kafkaBroker}, 1000, 2)
+	createAll(t, "run", broker.addr, loadCases{loadable: append(formats("3.0-IV1", "0.10"), "local.retention.bytes=100")})
+}
+
 // compareLoadChecks creates the topics under the broker's own controller, and then under "run".
 func compareLoadChecks(t *testing.T, release string, props map[string]string, cases loadCases) {
 	testenv.Require(t, testenv.Kafka)
