@@ -152,9 +152,8 @@ func lastInSyncReplicaHandsOver(t *testing.T, start brokerStarter) {
 
 	p.resumeFollower()
 	testenv.Eventually(t, "the leader has stopped", p.leader.Ended)
-	p.awaitISR(2)
 	if state := p.state(); state.Leader != 2 {
-		t.Fatalf("the state is %+v", state)
+		t.Fatalf("the leader has not handed over: %+v", state)
 	}
 	roundTrip(t, "t", 20, 60, p.follower.addr)
 }
