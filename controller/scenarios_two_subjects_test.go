@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
 // The cases of testdata/scenarios/two-subjects that a script cannot express.
@@ -103,6 +104,23 @@ func TestAlterPartitionChangesBothISRs(t *testing.T) {
 	})
 	s.wantState("after the request", gone0, 1, 1, 2)
 	s.wantState("after the request", kept0, 1, 1, 3)
+}
+
+// Only the first row is ahead, and neither is written. A deposed controller must still not make the leader give up.
+func TestRoleIsCheckedIfAnyRowOfVersion0IsAhead(t *testing.T) {
+	s := newScripted(t)
+	s.ZK.Write(s.Admin, zkserver.Op{Kind: zkserver.OpSet, Path: zkpaths.ControllerEpoch, Data: []byte("7"), Version: zkserver.AnyVersion})
+	var got kafka.ErrorCode
+	s.Active().Put(events.AlterPartition{
+		Broker:      1,
+		BrokerEpoch: s.Brokers[1].Epoch,
+		Partitions:  []events.AlterPartitionRow{{Topic: "gone", LeaderEpoch: 9}, {Topic: "kept", LeaderEpoch: -1}},
+		Reply:       func(top kafka.ErrorCode, _ []events.AlterPartitionResult) { got = top },
+	})
+	s.must(s.Settle())
+	if got != kafka.NotController {
+		t.Errorf("the answer is %v", got)
+	}
 }
 
 // With its Request set, the event lists only the partitions that have failed.
