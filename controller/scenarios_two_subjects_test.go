@@ -106,7 +106,8 @@ func TestAlterPartitionChangesBothISRs(t *testing.T) {
 	s.wantState("after the request", kept0, 1, 1, 3)
 }
 
-// Only the first row is ahead, and neither is written. A deposed controller must still not make the leader give up.
+// Only the first row is ahead, and neither is written. A deposed controller must answer NOT_CONTROLLER, since after
+// INVALID_UPDATE_VERSION the leader would not ask its successor.
 func TestRoleIsCheckedIfAnyRowOfVersion0IsAhead(t *testing.T) {
 	s := newScripted(t)
 	s.ZK.Write(s.Admin, zkserver.Op{Kind: zkserver.OpSet, Path: zkpaths.ControllerEpoch, Data: []byte("7"), Version: zkserver.AnyVersion})
