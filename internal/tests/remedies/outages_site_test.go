@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -81,6 +82,7 @@ func (s *site) createTopic(t outageTopic) {
 		args = append(args, "--config", t.config)
 	}
 	s.do(args...)
+	synctest.Wait() // a broker picks log directories in the order in which it learns of replicas
 }
 
 // setUp installs a broker that, like Kafka, refuses the requests that its release does not know.
