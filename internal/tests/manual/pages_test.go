@@ -57,7 +57,8 @@ func TestReadmeOnTheUsersZooKeeper(t *testing.T) {
 	finished := quotes("you see `(.+?)` and then `(.+?)`")
 	dashboard := quotes(`<http://(.+?)/>`)
 	announced := quotes("It shows `(.+?)` when .+? and `(.+?)` once")
-	notified := quotes("timeline then has `(.+?)`")
+	overtaken := quotes("you see `(\\w+)` in place of")
+	notified := quotes("controller's timeline has `(.+?)`")
 	kill := quotes("To kill the new leader, run `(.+?)`")
 
 	r := newReader(t)
@@ -72,7 +73,14 @@ func TestReadmeOnTheUsersZooKeeper(t *testing.T) {
 	r.succeed(reassign)
 	r.compare(timeline, "... "+finished[1]+" ... "+finished[2]+" ...")
 	r.awaitSteps([]string{"The watcher on /admin/reassign_partitions fires ...", "... broker 3 is elected: ..."})
-	r.compare(leaderTimeline, "... "+announced[1]+": ... ISR [1,2] -> [1,2,3] ... "+announced[2]+": broker 1 announced 1 ISR change ...")
+	announcement := "... " + announced[2] + ": broker 1 announced 1 ISR change ..."
+	r.compare(leaderTimeline, announcement)
+	confirmed := patternOf("... " + announced[1] + ": ... ISR [1,2] -> [1,2,3] " + announcement)
+	unconfirmed := patternOf("... " + overtaken[1] + ": broker 1 proposed the ISR [1,2,3] for orders-0 instead of [1,2], " +
+		"but a LeaderAndIsr came before the answer " + announcement)
+	if got, _ := r.run(leaderTimeline); confirmed.MatchString(words(got)) == unconfirmed.MatchString(words(got)) {
+		t.Errorf("want either %s or %s for broker 3 before the announcement:\n%s", announced[1], overtaken[1], got)
+	}
 	r.compare(timeline, "... "+notified[1]+": ...")
 	r.wantNoWarning("run", controller.Output())
 	r.succeed(kill[1])
