@@ -92,6 +92,9 @@ func (c Change) Says() string {
 	case isrGrew:
 		return timeline.BrokersText(followers(&c.Change)) + " joined the " + isr
 	case epochRaised:
+		if c.Cause == timeline.CauseFollowerLeftOut {
+			return fmt.Sprintf("a follower that is unregistered or shutting down may not join the %s, leader epoch %d → %d", isr, c.From.Epoch, c.To.Epoch)
+		}
 		return fmt.Sprintf("replicas %s, leader epoch %d → %d", humanize.BrokerList(c.Replicas), c.From.Epoch, c.To.Epoch)
 	case leaderLost, uncleanLeader, leaderBack, leaderMoved, effects:
 	}
@@ -108,6 +111,8 @@ func (c Change) Why() string {
 		return "a replica that is offline or being removed leaves the ISR"
 	case c.Cause == timeline.CauseEpochBump:
 		return "a new leader epoch makes the brokers act on a changed assignment"
+	case c.Cause == timeline.CauseFollowerLeftOut:
+		return timeline.LeftOutRule
 	case c.Cause == timeline.CauseAlterPartition, c.Cause == timeline.ByLeader:
 		return "the leader decides which followers are in sync"
 	}

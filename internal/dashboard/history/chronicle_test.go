@@ -202,3 +202,11 @@ func TestAnISRThatShrinksInAnElectionIsCounted(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestEpochOfAFollowerThatWasLeftOut(t *testing.T) {
+	before, after := timeline.State{Leader: 1, ISR: ids{1}}, timeline.State{Leader: 1, Epoch: 1, ISR: ids{1}, Version: 1}
+	c := NewChange(&change(timeline.CauseFollowerLeftOut, &before, after)[0])
+	if !strings.HasSuffix(c.Says(), "may not join the ISR [1], leader epoch 0 → 1") || !strings.Contains(c.Why(), "fenced it") {
+		t.Errorf("the change says %q, because %q", c.Says(), c.Why())
+	}
+}

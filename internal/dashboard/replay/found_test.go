@@ -190,3 +190,14 @@ func TestTopicGrowsWhileNoBrokerAnswers(t *testing.T) {
 		"grow-topic partitions=4&topic=orders", "wait 9s", "restart broker=1", "wait 2s"}
 	playBoth(t, script, func(*player, *replay.Replay) {})
 }
+
+func TestUnregisteredFollowerIsFenced(t *testing.T) {
+	script := []string{"load topic=orders&acks=1&rate=2", "pause broker=3", "wait 9s", "fault cut-zookeeper 3", "wait 25s", "resume broker=3", "wait 2s"}
+	play(t, "2.8", script, func(p *player) {
+		r := p.latest(&kafka.TopicPartition{Topic: "orders"})
+		fences := r.Steps[p.step(r, "leaves it out of the ISR, and fences it by raising the leader epoch of orders-0 to 1")]
+		if fences.Method.Func != "fenceLeftOut" || strings.Contains(fences.Says, "OnlinePartition") {
+			p.Errorf("the step has the method %+v:\n%s", fences.Method, transcript(r.Steps))
+		}
+	})
+}

@@ -81,6 +81,7 @@ var kindOfChange = map[string]string{
 	timeline.CauseNew:                                stepFirstLeader,
 	timeline.CauseReplicaOffline:                     stepRemovesFromISR,
 	timeline.CauseEpochBump:                          stepBumpsEpoch,
+	timeline.CauseFollowerLeftOut:                    stepFencesFollower,
 	statemachine.OfflineElection.String():            stepElectOffline,
 	statemachine.OfflineUncleanElection.String():     stepElectOffline,
 	statemachine.ReassignElection.String():           stepElectReassign,

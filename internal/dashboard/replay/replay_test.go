@@ -241,3 +241,12 @@ func TestFaultOfOtherPartitionsHasNoStep(t *testing.T) {
 	other.Fault = &eventlog.Fault{Op: "pause", Partitions: []string{"orders-1"}}
 	wantSteps(t, latest(t, ringOf(own, other)), "paused orders-0")
 }
+
+func TestEpochOfAFollowerThatWasLeftOutIsNoStepOfAReassignment(t *testing.T) {
+	for cause, want := range map[string]bool{timeline.CauseEpochBump: true, timeline.CauseFollowerLeftOut: false} {
+		e := event{changes: changing(timeline.Event{}, cause, 1, 1, ids{1, 2}, ids{1, 2}).Changes}
+		if begins, ends := e.reassignmentPhase(); begins != want || ends {
+			t.Errorf("%s: a reassignment begins: %t, ends: %t", cause, begins, ends)
+		}
+	}
+}

@@ -73,7 +73,7 @@ func (r *row) join(next row) bool {
 
 // isElection reports whether c is the write that a transition has made.
 func isElection(s transition.Step, c *timeline.Change) bool {
-	others := []string{timeline.CauseReplicaOffline, timeline.CauseAlterPartition, timeline.CauseEpochBump}
+	others := []string{timeline.CauseReplicaOffline, timeline.CauseAlterPartition, timeline.CauseEpochBump, timeline.CauseFollowerLeftOut}
 	return s.To == statemachine.OnlinePartition.String() && s.Cause == "" && !slices.Contains(others, c.Cause)
 }
 

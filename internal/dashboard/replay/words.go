@@ -55,6 +55,9 @@ func (t *builder) changeText(c *timeline.Change, about kafka.BrokerID) string {
 	switch {
 	case c.Cause == timeline.CauseEpochBump:
 		return fmt.Sprintf("the controller raises the leader epoch of %s to %d, so that the brokers act on its next LeaderAndIsr", c.Name(), c.To.Epoch)
+	case c.Cause == timeline.CauseFollowerLeftOut:
+		return fmt.Sprintf("the proposed follower is unregistered or shutting down, so the controller leaves it out of the ISR, "+
+			"and fences it by raising the leader epoch of %s to %d", c.Name(), c.To.Epoch)
 	case c.Cause == timeline.CauseAlterPartition:
 		return "the controller writes the ISR " + humanize.BrokerList(c.To.ISR) + " to the state znode, as the leader has asked"
 	case onlyRemoves && slices.Equal(left, []kafka.BrokerID{about}):

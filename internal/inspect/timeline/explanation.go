@@ -18,17 +18,19 @@ import (
 type Explanation struct {
 	Partition string `json:"partition"`
 	Tenure
-	Epoch    int32                       `json:"leader_epoch"` // the latest; -1 if unknown
-	Rule     string                      `json:"rule"`
-	Unclean  bool                        `json:"unclean"`
-	Written  *Written                    `json:"written"`
-	Told     map[string][]kafka.BrokerID `json:"told"` // by kind of request
-	Answered *Answer                     `json:"answered"`
-	Before   *Tenure                     `json:"before"`
-	ISR      ISR                         `json:"isr"`
-	Failed   string                      `json:"failed,omitempty"` // the last failure since the last change
-	Deleted  *time.Time                  `json:"deleted,omitempty"`
-	Source   Source                      `json:"source"`
+	Epoch int32 `json:"leader_epoch"` // the latest; -1 if unknown
+	// EpochBecause is set if the controller raised Epoch because it left a follower out of the ISR.
+	EpochBecause string                      `json:"leader_epoch_because,omitempty"`
+	Rule         string                      `json:"rule"`
+	Unclean      bool                        `json:"unclean"`
+	Written      *Written                    `json:"written"`
+	Told         map[string][]kafka.BrokerID `json:"told"` // by kind of request
+	Answered     *Answer                     `json:"answered"`
+	Before       *Tenure                     `json:"before"`
+	ISR          ISR                         `json:"isr"`
+	Failed       string                      `json:"failed,omitempty"` // the last failure since the last change
+	Deleted      *time.Time                  `json:"deleted,omitempty"`
+	Source       Source                      `json:"source"`
 
 	applied string // Rule without the rule's name, which is for scripts
 	raised  bool   // Epoch is not the one that the partition had at Since
@@ -104,6 +106,7 @@ func (x *Explanation) Print(w io.Writer, now time.Time) error {
 	if b := x.Before; b != nil {
 		line("before", LeaderText(b.Leader)+" "+since(b)+": "+b.Because)
 	}
+	line("epoch", x.EpochBecause)
 	if x.ISR.Because != "" {
 		line("ISR", humanize.BrokerList(x.ISR.Members)+" since "+clock(x.ISR.Since)+": "+x.ISR.Because)
 	} else if x.Earlier {

@@ -27,20 +27,24 @@ func TestHistory(t *testing.T) {
 	addAbout(&refused, map[string]any{"Errors": map[string]any{"orders-2": float64(kafka.KafkaStorageError)}})
 	deleting := change(FromRecord, CauseReplicaOffline, &first, State{-1, 1, ids{2}, 1})
 	deleting.Name = "TopicDeletion"
+	fenced := State{2, 1, ids{2, 3}, 1}
+	leftOut, shrunk := change(FromRecord, CauseFollowerLeftOut, &first, fenced), change(FromRecord, CauseReplicaOffline, &fenced, State{2, 2, ids{2}, 2})
 	for want, all := range map[string][]Event{
-		`has no leader.* when their topic is deleted`:                        {created, deleting},
-		`because a reassignment had its replicas in sync`:                    {created, change(FromRecord, "reassign", &first, second)},
-		`led by 3, epoch 1, since \S+ or earlier because unknown.* before 2`: {created, change(FromRecord, Seen, nil, second)},
-		`no answer of the leader is known before 2 since \S+ or earlier`:     {elected},
-		`led by 2, since \S+ the latest epoch is 4 .* others may have led`:   {created, change(FromRecord, Seen, nil, State{2, 4, ids{2}, 9})},
-		`answered after 1000.0 ms with KAFKA_STORAGE_ERROR`:                  {elected, refused},
-		`set by event 1, BrokerChange: children of /brokers/ids changed`:     {{Name: "BrokerChange", Error: "x", Cause: &controller.Cause{Notice: "children", Path: "/brokers/ids"}}, retried},
-		`was led by 2.* deleted with its topic`:                              {created, deleted},
-		`is led by 2, epoch 0.* is known source`:                             {elected, deleted, created},
-		`first leader of a new partition.* source event log`:                 {created, elected, change(FromImport, "offline", &first, second)},
-		`led by 2, since \S+ the latest epoch is 1 because`:                  {created, change(FromRecord, CauseReplicaOffline, &first, State{2, 1, ids{2}, 1})},
-		`led by 2, epoch 0, since \S+ because.* ISR \[2\]`:                   {created, change(FromRecord, Seen, nil, State{2, 0, ids{2}, 1})},
-		`no longer the controller`:                                           {change(FromAdmin, CauseNew, nil, first), {Source: FromAdmin}},
+		`latest epoch is 1 .* epoch the leader proposed a follower .*; event 2, E`: {created, leftOut},
+		`latest epoch is 2 .* of the leader is known ISR \[2\]`:                    {created, leftOut, shrunk},
+		`has no leader.* when their topic is deleted`:                              {created, deleting},
+		`because a reassignment had its replicas in sync`:                          {created, change(FromRecord, "reassign", &first, second)},
+		`led by 3, epoch 1, since \S+ or earlier because unknown.* before 2`:       {created, change(FromRecord, Seen, nil, second)},
+		`no answer of the leader is known before 2 since \S+ or earlier`:           {elected},
+		`led by 2, since \S+ the latest epoch is 4 .* others may have led`:         {created, change(FromRecord, Seen, nil, State{2, 4, ids{2}, 9})},
+		`answered after 1000.0 ms with KAFKA_STORAGE_ERROR`:                        {elected, refused},
+		`set by event 1, BrokerChange: children of /brokers/ids changed`:           {{Name: "BrokerChange", Error: "x", Cause: &controller.Cause{Notice: "children", Path: "/brokers/ids"}}, retried},
+		`was led by 2.* deleted with its topic`:                                    {created, deleted},
+		`is led by 2, epoch 0.* is known source`:                                   {elected, deleted, created},
+		`first leader of a new partition.* source event log`:                       {created, elected, change(FromImport, "offline", &first, second)},
+		`led by 2, since \S+ the latest epoch is 1 because`:                        {created, change(FromRecord, CauseReplicaOffline, &first, State{2, 1, ids{2}, 1})},
+		`led by 2, epoch 0, since \S+ because.* ISR \[2\]`:                         {created, change(FromRecord, Seen, nil, State{2, 0, ids{2}, 1})},
+		`no longer the controller`:                                                 {change(FromAdmin, CauseNew, nil, first), {Source: FromAdmin}},
 	} {
 		h := NewHistory(orders2)
 		for i, e := range all {

@@ -54,3 +54,6 @@ func (c *Change) ElectionText(verb string) (text string) {
 	}
 	return text
 }
+
+// LeftOutRule is why a change with CauseFollowerLeftOut was made.
+const LeftOutRule = "the leader proposed a follower that was unregistered or shutting down, so the controller fenced it with a new leader epoch"

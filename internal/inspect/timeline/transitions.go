@@ -23,7 +23,7 @@ func (e *Event) addTransitions(rec *eventlog.Event) {
 	}
 	bumps := map[write]bool{}
 	for _, c := range e.Changes {
-		if c.Cause == CauseEpochBump {
+		if c.Cause == CauseEpochBump || c.Cause == CauseFollowerLeftOut {
 			bumps[write{c.Name(), c.To.Epoch}] = true
 		}
 	}
