@@ -217,3 +217,31 @@ func TestVisibleControllerIsReplacedInBothNewTopics(t *testing.T) {
 		s.wantState("after the correction", kafka.TopicPartition{Topic: topic}, 3, 1, 2, 3)
 	}
 }
+
+// Broker 3 is dead. Only the partitions whose leader names it get a new leader epoch, and each gets one.
+func TestFollowerIsLeftOutOfSomeRows(t *testing.T) {
+	s := newScripted(t)
+	for _, topic := range []string{"a", "b", "c"} {
+		s.createTopic(topic, 1, 2, 3)
+	}
+	s.killInTurn(3)
+	row := func(topic string, isr ...kafka.BrokerID) events.AlterPartitionRow {
+		return events.AlterPartitionRow{Topic: topic, LeaderEpoch: 1, ZKVersion: 1, ISR: isr}
+	}
+	var codes []kafka.ErrorCode
+	s.handle(events.AlterPartition{Broker: 1, BrokerEpoch: s.Brokers[1].Epoch,
+		Partitions: []events.AlterPartitionRow{row("a", 1, 2, 3), row("b", 1, 2), row("c", 1, 2, 3), row("a", 1, 2, 3)},
+		Reply: func(_ kafka.ErrorCode, rows []events.AlterPartitionResult) {
+			for _, r := range rows {
+				codes = append(codes, r.Error)
+			}
+		}})
+	if want := []kafka.ErrorCode{kafka.FencedLeaderEpoch, kafka.NoError, kafka.FencedLeaderEpoch, kafka.FencedLeaderEpoch}; !slices.Equal(codes, want) {
+		t.Errorf("the answers are %v, want %v", codes, want)
+	}
+	for topic, want := range map[string]int32{"a": 2, "b": 1, "c": 2} {
+		if got, _ := s.Leadership(kafka.TopicPartition{Topic: topic}); got.LeaderEpoch != want {
+			t.Errorf("%s-0 has the leader epoch %d, want %d", topic, got.LeaderEpoch, want)
+		}
+	}
+}

@@ -37,15 +37,17 @@ type Reason struct {
 	rule, chosen string
 	strategy     statemachine.Strategy
 	Elects       bool // strategy has chosen the leader
+	BumpsEpoch   bool // the write is for a new leader epoch, in which the state machine takes no part
 }
 
 var (
 	FirstLeader    = Reason{Cause: "new", rule: "spec/controller.md §4.4", Elects: true}
 	ReplicaOffline = Reason{Cause: "replica-offline", rule: "spec/controller.md §5.4"}
 	LeaderAsked    = Reason{Cause: "alter-partition", rule: "spec/controller.md §7.12"}
-	EpochBump      = Reason{Cause: "epoch-bump", rule: "spec/controller.md §7.9", strategy: statemachine.ReassignElection}
+	EpochBump      = Reason{Cause: "epoch-bump", rule: "spec/controller.md §7.9", strategy: statemachine.ReassignElection, BumpsEpoch: true}
 	HandOver       = Reason{Cause: "reassign", rule: "spec/controller.md §7.9", strategy: statemachine.ReassignElection,
 		chosen: "the first live in-sync replica that is kept"}
+	FollowerLeftOut = Reason{Cause: "follower-left-out", rule: "spec/controller.md §7.12", BumpsEpoch: true}
 )
 
 // ElectedBy returns the Reason of an election.
@@ -72,6 +74,9 @@ func (r *Recorder) Partition(ch statemachine.PartitionChange, s transition.Step,
 	electedFrom, strategy := before, why.strategy.String()
 	if ch.IsNew {
 		why, electedFrom, strategy = FirstLeader, *ch.Leadership, ""
+	}
+	if why == FollowerLeftOut { // its zero strategy would read as an election
+		strategy = why.Cause
 	}
 	if why.Elects {
 		why.chosen = r.state.Why(ch.Partition, electedFrom, why.strategy)

@@ -122,7 +122,8 @@ type Decision struct {
 	Replicas  []kafka.BrokerID `json:"replicas"`
 	Before    kafka.Leadership `json:"before,omitzero"` // zero if Cause is "new"
 	After     kafka.Leadership `json:"after"`
-	// Cause is the name of a statemachine.Strategy, or "new", "replica-offline", "alter-partition" or "epoch-bump".
+	// Cause is the name of a statemachine.Strategy, or "new", "replica-offline", "alter-partition", "epoch-bump" or
+	// "follower-left-out".
 	Cause   string `json:"cause"`
 	Chosen  string `json:"chosen,omitempty"` // for an election: see statemachine.Context.Why
 	Rule    string `json:"rule"`             // a section of the specification
