@@ -245,3 +245,19 @@ func TestFollowerIsLeftOutOfSomeRows(t *testing.T) {
 		}
 	}
 }
+
+// After a failover, a working leader is unverified until it has described its disks.
+func TestUnverifiedLeaderGetsTheEpochThatFencesItsFollower(t *testing.T) {
+	s := newScripted(t)
+	s.killInTurn(3)
+	s.disks.slow[1] = true
+	s.failOver()
+	before, _ := s.Leadership(kept0)
+	s.handle(events.AlterPartition{Broker: 1, BrokerEpoch: s.Brokers[1].Epoch, Reply: func(kafka.ErrorCode, []events.AlterPartitionResult) {},
+		Partitions: []events.AlterPartitionRow{{Topic: kept0.Topic, LeaderEpoch: before.LeaderEpoch, ZKVersion: before.ZKVersion, ISR: []kafka.BrokerID{1, 2, 3}}}})
+	for _, id := range []kafka.BrokerID{1, 2} {
+		if got := s.Brokers[id].Hosted[kept0].LeaderEpoch; got != before.LeaderEpoch+1 {
+			t.Errorf("broker %d has the leader epoch %d, want %d", id, got, before.LeaderEpoch+1)
+		}
+	}
+}
