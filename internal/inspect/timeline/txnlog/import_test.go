@@ -94,7 +94,7 @@ func TestEpochOfAFollowerThatWasLeftOut(t *testing.T) {
 	const leftOut, move = "AlterPartitionReceived follower-left-out the leader probably", "ApiPartitionReassignment epoch-bump"
 	dies := &zkwire.TxnCloseSession{Known: true, Paths: []string{"/kafka/brokers/ids/1"}}
 	elected := create(zkpaths.Controller, `{"version":1,"brokerid":3,"timestamp":"1"}`)
-	adding, removing := assign(`[1,2]},"adding_replicas":{"0":[1]`), assign(`[2,1]},"removing_replicas":{"0":[1]`)
+	adding, removing := assign(`[1,2,3]},"adding_replicas":{"0":[3]`), assign(`[2,1]},"removing_replicas":{"0":[1]`)
 	alone := state(11, 2, 1, "2")
 	for name, c := range map[string]struct {
 		want   string
@@ -104,7 +104,7 @@ func TestEpochOfAFollowerThatWasLeftOut(t *testing.T) {
 		"shutting down":             {leftOut, txns{alone}},
 		"registered all along":      {"Write unknown", txns{alone, later}},
 		"while a move waits":        {leftOut, txns{adding, alone, dies, later}},
-		"a move begins":             {move, txns{alone, dies, adding}},
+		"a move begins":             {move, txns{alone, dies, later, adding}},
 		"a move ends":               {move, txns{removing, alone, dies, later}},
 		"a failover resumes it":     {move, txns{adding, alone, dies, later, elected}},
 		"a new broker resumes it":   {move, txns{adding, alone, dies, later, create("/brokers/ids/1", "")}},
