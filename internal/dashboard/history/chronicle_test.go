@@ -210,3 +210,14 @@ func TestEpochOfAFollowerThatWasLeftOut(t *testing.T) {
 		t.Errorf("the change says %q, because %q", c.Says(), c.Why())
 	}
 }
+
+func TestHistoryHasTheEpochOfAFollowerThatWasLeftOut(t *testing.T) {
+	first, fenced := timeline.State{Leader: 1, ISR: ids{1}}, timeline.State{Leader: 1, Epoch: 1, ISR: ids{1}, Version: 1}
+	ring := timeline.NewRing()
+	ring.Add(timeline.Event{Seq: 1, Time: at(0), Name: "TopicChange", Changes: change(timeline.CauseNew, nil, first)})
+	ring.Add(timeline.Event{Seq: 2, Time: at(1), Name: "AlterPartitionReceived", Changes: change(timeline.CauseFollowerLeftOut, &first, fenced)})
+	h := New(ring).History(orders0, math.MaxUint64, ids{1, 2}, func(id kafka.BrokerID) bool { return id == 2 })
+	if last := h.Periods[len(h.Periods)-1]; len(h.Periods) != 2 || !last.NewEpoch || last.State.Epoch != 1 || len(h.ISRChanges) > 0 {
+		t.Errorf("the last of %d periods is %+v, and the ISR changes are %v", len(h.Periods), last, h.ISRChanges)
+	}
+}
