@@ -48,10 +48,6 @@ func (c *Cluster) DecideState(tp kafka.TopicPartition, after kafka.Leadership, w
 		d.Cause = timeline.ByLeader
 		return d, Trigger{Event: timeline.ISRChangeEvent, Text: "the leader changed the ISR"}
 	}
-	if c.leftOutFollower(tp, p, &d, w.At) {
-		d.Cause = timeline.CauseFollowerLeftOut
-		return d, Trigger{Event: events.AlterPartition{}.Name(), Text: "the leader probably proposed a follower that was unregistered or shutting down"}
-	}
 	why, strategy := c.infer(tp, p, &d, w.At)
 	switch {
 	case why.Text == "":

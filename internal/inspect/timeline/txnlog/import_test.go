@@ -90,31 +90,6 @@ func TestInferredCauses(t *testing.T) {
 	}
 }
 
-func TestEpochOfAFollowerThatWasLeftOut(t *testing.T) {
-	const leftOut, move = "AlterPartitionReceived follower-left-out the leader probably", "ApiPartitionReassignment epoch-bump"
-	dies := &zkwire.TxnCloseSession{Known: true, Paths: []string{"/kafka/brokers/ids/1"}}
-	elected := create(zkpaths.Controller, `{"version":1,"brokerid":3,"timestamp":"1"}`)
-	adding, removing := assign(`[1,2,3]},"adding_replicas":{"0":[3]`), assign(`[2,1]},"removing_replicas":{"0":[1]`)
-	alone := state(11, 2, 1, "2")
-	for name, c := range map[string]struct {
-		want   string
-		before txns
-	}{
-		"unregistered":              {leftOut, txns{alone, dies, later}},
-		"shutting down":             {leftOut, txns{alone}},
-		"registered all along":      {"Write unknown", txns{alone, later}},
-		"while a move waits":        {leftOut, txns{adding, alone, dies, later}},
-		"a move begins":             {move, txns{alone, dies, later, adding}},
-		"a move ends":               {move, txns{removing, alone, dies, later}},
-		"a failover resumes it":     {move, txns{adding, alone, dies, later, elected}},
-		"a new broker resumes it":   {move, txns{adding, alone, dies, later, create("/brokers/ids/1", "")}},
-		"a move before 2.4 may end": {"ZkPartitionReassignment epoch-bump", txns{create(zkpaths.ReassignPartitions, `{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[2]}]}`), alone, dies}},
-	} {
-		t.Run(name, func(t *testing.T) { wantCause(t, c.want, append(c.before, state(12, 2, 2, "2"))) })
-	}
-	wantCause(t, "Write unknown", txns{alone, dies, state(12, 2, 3, "2")})
-}
-
 // wantCause checks how the explanation of the last transaction begins.
 func wantCause(t *testing.T, want string, records txns) {
 	t.Helper()
