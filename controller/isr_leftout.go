@@ -12,6 +12,7 @@ import (
 // leftOutRow is an accepted row of an AlterPartition whose new follower does not join, because it is not live.
 type leftOutRow struct {
 	partition *statemachine.Partition
+	sender    kafka.BrokerID
 	answer    *events.AlterPartitionResult
 }
 
@@ -35,8 +36,15 @@ func (c *Controller) fenceLeftOut(ctx context.Context, rows []leftOutRow) error 
 	}
 	isBumped := slicesx.Set(bumped)
 	for _, r := range rows {
-		if isBumped[r.partition] {
-			*r.answer = events.AlterPartitionResult{Error: kafka.FencedLeaderEpoch}
+		p := r.partition
+		if !isBumped[p] {
+			continue
+		}
+		*r.answer = events.AlterPartitionResult{Error: kafka.FencedLeaderEpoch}
+		// The guard against lost disks withholds LeaderAndIsr from an unverified broker, which would create an empty
+		// folder. But a leader that proposes an ISR has its folder, and without the epoch it would refuse its followers.
+		if p.Leader == r.sender && c.state.Unverified(r.sender) {
+			c.outbox.LeaderAndISR([]kafka.BrokerID{r.sender}, c.state.LeaderAndISREntry(p, p.Leadership, false))
 		}
 	}
 	return nil

@@ -246,6 +246,13 @@ func TestFollowerIsLeftOutOfSomeRows(t *testing.T) {
 	}
 }
 
+// proposeDeadFollower lets broker 1 propose broker 3 for kept-0, as a leader of Kafka 2.8 does.
+func (s *scripted) proposeDeadFollower(known kafka.Leadership) {
+	row := events.AlterPartitionRow{Topic: kept0.Topic, LeaderEpoch: known.LeaderEpoch, ZKVersion: known.ZKVersion, ISR: []kafka.BrokerID{1, 2, 3}}
+	s.handle(events.AlterPartition{Broker: 1, BrokerEpoch: s.Brokers[1].Epoch, Partitions: []events.AlterPartitionRow{row},
+		Reply: func(kafka.ErrorCode, []events.AlterPartitionResult) {}})
+}
+
 // After a failover, a working leader is unverified until it has described its disks.
 func TestUnverifiedLeaderGetsTheEpochThatFencesItsFollower(t *testing.T) {
 	s := newScripted(t)
@@ -253,11 +260,27 @@ func TestUnverifiedLeaderGetsTheEpochThatFencesItsFollower(t *testing.T) {
 	s.disks.slow[1] = true
 	s.failOver()
 	before, _ := s.Leadership(kept0)
-	s.handle(events.AlterPartition{Broker: 1, BrokerEpoch: s.Brokers[1].Epoch, Reply: func(kafka.ErrorCode, []events.AlterPartitionResult) {},
-		Partitions: []events.AlterPartitionRow{{Topic: kept0.Topic, LeaderEpoch: before.LeaderEpoch, ZKVersion: before.ZKVersion, ISR: []kafka.BrokerID{1, 2, 3}}}})
+	s.proposeDeadFollower(before)
 	for _, id := range []kafka.BrokerID{1, 2} {
 		if got := s.Brokers[id].Hosted[kept0].LeaderEpoch; got != before.LeaderEpoch+1 {
 			t.Errorf("broker %d has the leader epoch %d, want %d", id, got, before.LeaderEpoch+1)
 		}
+	}
+}
+
+// Only the sender of a proposal has shown that it has the folder.
+func TestUnverifiedLeaderThatWasSetByHandStaysWithheld(t *testing.T) {
+	s := newScripted(t)
+	s.killInTurn(3)
+	s.disks.slow[2] = true
+	s.failOver()
+	before, _ := s.Leadership(kept0)
+	edited := before
+	edited.Leader = 2
+	s.ZK.Write(s.Admin, zkserver.Op{Kind: zkserver.OpSet, Path: zkpaths.PartitionStatePath(kept0), Data: zkpaths.EncodePartitionState(edited), Version: zkserver.AnyVersion})
+	s.Notes = nil
+	s.proposeDeadFollower(before)
+	if !s.sentLeaderAndISR(1, kept0) || s.sentLeaderAndISR(2, kept0) {
+		t.Error("want a LeaderAndIsr for broker 1, and none for broker 2")
 	}
 }

@@ -14,8 +14,8 @@ import (
 //   - A broker is unverified until it has said which folders it has. It keeps its leaderships and its places in ISRs,
 //     but is not elected.
 //
-// A replica with either mark is withheld: it gets no LeaderAndIsr, unless it has just proposed an ISR as the leader.
-// An online replica with neither mark is verified.
+// A replica with either mark is withheld: it gets no LeaderAndIsr. An online replica with neither mark is verified.
+// The one exception is an unverified leader whose proposal of an ISR raises the leader epoch (controller/isr_leftout.go).
 
 // SetUnverified records whether a broker has yet to say which folders it has. The mark outlasts its registration.
 func (c *Context) SetUnverified(id kafka.BrokerID, unverified bool) {
