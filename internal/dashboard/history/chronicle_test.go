@@ -216,7 +216,11 @@ func TestHistoryHasTheEpochOfAFollowerThatWasLeftOut(t *testing.T) {
 	ring := timeline.NewRing()
 	ring.Add(timeline.Event{Seq: 1, Time: at(0), Name: "TopicChange", Changes: change(timeline.CauseNew, nil, first)})
 	ring.Add(timeline.Event{Seq: 2, Time: at(1), Name: "AlterPartitionReceived", Changes: change(timeline.CauseFollowerLeftOut, &first, fenced)})
+	ring.ISRChanged(eventlog.ISRChange{Time: at(2), Broker: 1, Topic: "orders", From: ids{1, 2}, To: ids{1}, Cause: "a late report of an earlier change"})
 	h := New(ring).History(orders0, math.MaxUint64, ids{1, 2}, func(id kafka.BrokerID) bool { return id == 2 })
+	if report := h.Periods[len(h.Periods)-1].Report; report != "" {
+		t.Errorf("the new epoch is explained by %q", report)
+	}
 	if last := h.Periods[len(h.Periods)-1]; len(h.Periods) != 2 || !last.NewEpoch || last.State.Epoch != 1 || len(h.ISRChanges) > 0 {
 		t.Errorf("the last of %d periods is %+v, and the ISR changes are %v", len(h.Periods), last, h.ISRChanges)
 	}
