@@ -9,7 +9,7 @@ import (
 )
 
 // releases has the folders of testdata, oldest first.
-var releases = []string{"e694780", "2e67497", "3ded67f4", "da6dfb9f", "9c67f475", "9ebeb44e", "1927c63f", "42d08ee9", "08113ea3", "7dd37a84", "6dd067bc", "19d75c1e", "8965b497", "06a442c5", "d2ad134f", "dcff84d0", "efdb8df8"}
+var releases = []string{"e694780", "2e67497", "3ded67f4", "da6dfb9f", "9c67f475", "9ebeb44e", "1927c63f", "42d08ee9", "08113ea3", "7dd37a84", "6dd067bc", "19d75c1e", "8965b497", "06a442c5", "d2ad134f", "dcff84d0", "efdb8df8", "216a2936"}
 
 // unlisted marks a line that the release before had, and this one lacks, such as a flag that is now hidden.
 // That removes no check, because the earlier release's list is checked too.
