@@ -1,6 +1,7 @@
 package controller_test
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 	"time"
@@ -20,7 +21,7 @@ type simulated struct {
 }
 
 func newSimulated(t *testing.T, o controller.Options) simulated {
-	o.Version, o.DeleteTopics = kafka.V3_9IV0, true
+	o.Version, o.DeleteTopics = cmp.Or(o.Version, kafka.V3_9IV0), true
 	w, err := sim.NewWorld(1, o)
 	s := simulated{w, t}
 	s.must(err)
@@ -81,9 +82,7 @@ func TestSilenceAfterAFailover(t *testing.T) {
 			s.Crash(100)
 			s.Candidate(101).Put(events.Startup{})
 		},
-		"the same process": func(s simulated) {
-			s.ZK.Write(s.Admin, zkserver.Op{Kind: zkserver.OpDelete, Path: zkpaths.Controller, Version: zkserver.AnyVersion})
-		},
+		"the same process": simulated.reelect,
 	} {
 		for steps, more := 0, true; more; steps++ {
 			more = false // also if the subtest is filtered out
