@@ -116,6 +116,15 @@ logs() {
   esac
 }
 
+# The event log is the source, unless the command names ZooKeeper, as the dashboard's suggestions do.
+timeline() {
+  if [[ " $* " =~ \ --zookeeper[\ =] ]]; then
+    "${kind}_program" timeline "$@"
+  else
+    "${kind}_timeline" "${@:---help}"
+  fi
+}
+
 end() { # SIGNAL SERVICE...
   local name
   check_services "${@:2}"
@@ -130,8 +139,7 @@ choose_kind
 command=$1
 shift
 case $command in
-  zkcli | fault | logs) "$command" "$@" ;;
-  timeline) "${kind}_timeline" "${@:---help}" ;;
+  zkcli | fault | timeline | logs) "$command" "$@" ;;
   kill) end KILL "${@:-}" ;;
   stop) if [ $# = 0 ]; then stop_all; else end TERM "$@"; fi ;;
   start)

@@ -136,6 +136,7 @@ func TestCompose(t *testing.T) {
 	p.must(t, "make", "up")
 	p.checkQuietHealthChecks(t)
 	p.followManual(t)
+	p.checkDashboardCommands(t)
 	p.checkAlterPartition(t)
 	p.checkHostAddresses(t)
 	p.checkEveryWayToStart(t)

@@ -1,6 +1,9 @@
 package docker
 
 import (
+	"html"
+	"io"
+	"net/http"
 	"regexp"
 	"strings"
 	"testing"
@@ -38,6 +41,26 @@ func (p *project) checkHostAddresses(t *testing.T) {
 	t.Helper()
 	contains(t, "the topics", p.cluster(t, "topics", "list", "--bootstrap-server", p.addr("broker1")+","+p.addr("broker2")), "orders")
 	contains(t, "the topics", p.cluster(t, "zk", "ls", "/topics", "--zookeeper="+strings.Replace(p.addr("zookeeper"), "127.0.0.1", "localhost", 1)+"/brokers"), "orders")
+}
+
+// checkDashboardCommands pastes what the dashboard suggests while broker 1 is down. The dashboard runs in another folder.
+func (p *project) checkDashboardCommands(t *testing.T) {
+	t.Helper()
+	rehearse := regexp.MustCompile(`<pre class="command">zkcontroller (rehearse .*?)( --zookeeper .*?)</pre>`)
+	var suggested []string
+	testenv.Eventually(t, "the dashboard suggests a command", func() bool {
+		resp, err := http.Get("http://" + p.addr("dashboard") + "/?findings=all")
+		check(t, err)
+		defer resp.Body.Close()
+		page, err := io.ReadAll(resp.Body)
+		check(t, err)
+		suggested = rehearse.FindStringSubmatch(string(page))
+		return suggested != nil
+	})
+	command, flags := suggested[1], html.UnescapeString(suggested[2])
+	contains(t, "the rehearsal", p.must(t, "sh", "-c", "scripts/cluster.sh "+command+flags), "orders-0")
+	// The remedy after an unclean election has this command, with the same flags.
+	contains(t, "the explanation", p.must(t, "sh", "-c", "scripts/cluster.sh timeline explain orders-0"+flags), "orders-0 is led by 2")
 }
 
 // checkRemedy kills broker 3, which shares orders-0 with broker 2, and pastes the commands for a broker that is gone for good. They write files.

@@ -66,6 +66,7 @@ func TestUpWithoutDocker(t *testing.T) {
 	p.set("ZKC_ZOOKEEPER="+other, "ZKC_ADMIN="+other)
 	p.must(t, "make", "up")
 	p.followManual(t)
+	p.checkDashboardCommands(t)
 	p.checkWrittenISR(t)
 	p.checkEveryWayToStart(t)
 	p.checkFailover(t)
