@@ -35,37 +35,70 @@ func grantAndRevoke(t *testing.T, release string) {
 	awaitController(t, brokers, 1000, 2)
 	run, broker := kafkaClient(t, addr).SeedBrokers()[0], kafkaClient(t, brokers[0].addr).SeedBrokers()[0]
 
-	for id, pattern := range map[string]kmsg.ACLResourcePatternType{"literal": kmsg.ACLResourcePatternTypeLiteral, "prefixed": kmsg.ACLResourcePatternTypePrefixed} {
-		grant := func(principal string) {
-			req := kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{{ResourceType: kmsg.ACLResourceTypeTransactionalId, ResourceName: id,
-				ResourcePatternType: pattern, Principal: principal, Host: "*", Operation: kmsg.ACLOperationWrite, PermissionType: kmsg.ACLPermissionTypeAllow}}}
-			resp, err := req.RequestWith(patiently(t), run)
-			if err != nil || resp.Results[0].ErrorCode != 0 {
-				t.Fatalf("grant: %+v, %v", resp, err)
-			}
-		}
-		revoke := func(principal string) {
-			req := kmsg.DeleteACLsRequest{Filters: []kmsg.DeleteACLsRequestFilter{{ResourceType: kmsg.ACLResourceTypeTransactionalId, ResourceName: &id,
-				ResourcePatternType: pattern, Principal: &principal, Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny}}}
-			resp, err := req.RequestWith(patiently(t), run)
-			if err != nil || len(resp.Results[0].MatchingACLs) != 1 {
-				t.Fatalf("revocation: %+v, %v", resp, err)
-			}
-		}
+	const other, self = "User:other", "User:ANONYMOUS" // without an ACL for another user, a resource is open to everyone
+	topic := aclResource{t, run, kmsg.ACLResourceTypeTopic, "orders", kmsg.ACLResourcePatternTypeLiteral}
+	awaitTopic := func(want error) {
+		testenv.Eventually(t, fmt.Sprintf("the topic has the error %v", want), func() bool {
+			req := kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &topic.name}}}
+			resp, err := req.RequestWith(patiently(t), broker)
+			return err == nil && errors.Is(kerr.ErrorForCode(resp.Topics[0].ErrorCode), want)
+		})
+	}
+	program.Must(t, "topics", "create", topic.name, "--replica-assignment", fmt.Sprint(brokers[0].id), "--zookeeper", zk, "--yes")
+	topic.grant(other)
+	awaitTopic(kerr.TopicAuthorizationFailed)
+	topic.grant(self)
+	awaitTopic(nil)
+
+	for name, pattern := range map[string]kmsg.ACLResourcePatternType{"literal": kmsg.ACLResourcePatternTypeLiteral, "prefixed": kmsg.ACLResourcePatternTypePrefixed} {
 		awaitProducer := func(want error) {
-			testenv.Eventually(t, fmt.Sprintf("the producer %q gets the error %v", id, want), func() bool {
-				find := kmsg.FindCoordinatorRequest{CoordinatorType: 1, CoordinatorKey: id, CoordinatorKeys: []string{id}}
+			testenv.Eventually(t, fmt.Sprintf("the producer %q gets the error %v", name, want), func() bool {
+				find := kmsg.FindCoordinatorRequest{CoordinatorType: 1, CoordinatorKey: name, CoordinatorKeys: []string{name}}
 				_, _ = find.RequestWith(patiently(t), broker) // it only makes the broker create the topic of transactions
-				req := kmsg.InitProducerIDRequest{TransactionalID: &id, TransactionTimeoutMillis: 60_000, ProducerID: -1, ProducerEpoch: -1}
+				req := kmsg.InitProducerIDRequest{TransactionalID: &name, TransactionTimeoutMillis: 60_000, ProducerID: -1, ProducerEpoch: -1}
 				resp, err := req.RequestWith(patiently(t), broker)
 				return err == nil && errors.Is(kerr.ErrorForCode(resp.ErrorCode), want)
 			})
 		}
-		grant("User:other") // without any ACL, the id is open to everyone
+		id := aclResource{t, run, kmsg.ACLResourceTypeTransactionalId, name, pattern}
+		id.grant(other)
 		awaitProducer(kerr.TransactionalIDAuthorizationFailed)
-		grant("User:ANONYMOUS")
+		id.grant(self)
 		awaitProducer(nil)
-		revoke("User:ANONYMOUS")
+		id.revoke(self)
 		awaitProducer(kerr.TransactionalIDAuthorizationFailed)
+	}
+
+	// The broker has now met a spelling that it cannot read, and must still apply later changes.
+	topic.revoke(self)
+	awaitTopic(kerr.TopicAuthorizationFailed)
+}
+
+// aclResource grants and revokes Write on a resource, through one server.
+type aclResource struct {
+	t       *testing.T
+	server  kmsg.Requestor
+	kind    kmsg.ACLResourceType
+	name    string
+	pattern kmsg.ACLResourcePatternType
+}
+
+func (r aclResource) grant(principal string) {
+	r.t.Helper()
+	req := kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{{ResourceType: r.kind, ResourceName: r.name,
+		ResourcePatternType: r.pattern, Principal: principal, Host: "*", Operation: kmsg.ACLOperationWrite, PermissionType: kmsg.ACLPermissionTypeAllow}}}
+	resp, err := req.RequestWith(patiently(r.t), r.server)
+	if err != nil || resp.Results[0].ErrorCode != 0 {
+		r.t.Fatalf("grant: %+v, %v", resp, err)
+	}
+}
+
+func (r aclResource) revoke(principal string) {
+	r.t.Helper()
+	req := kmsg.DeleteACLsRequest{Filters: []kmsg.DeleteACLsRequestFilter{{ResourceType: r.kind, ResourceName: &r.name,
+		ResourcePatternType: r.pattern, Principal: &principal, Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny}}}
+	resp, err := req.RequestWith(patiently(r.t), r.server)
+	if err != nil || len(resp.Results[0].MatchingACLs) != 1 {
+		r.t.Fatalf("revocation: %+v, %v", resp, err)
 	}
 }
