@@ -10,7 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
+	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/controllernode"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -175,6 +177,14 @@ func TestControllerThatWouldDoHarmStaysOnStandby(t *testing.T) {
 		"ACLs":             {func(r runRig) { r.write(zkpaths.Create, "/kafka-acl/Topic/t", aliceReads) }, visible, "/kafka-acl is not empty"},
 		"an authorizer":    {brokerWith("authorizer.class.name", "com.example.Authorizer"), visible, "the brokers have an authorizer"},
 		"a policy":         {brokerWith("create.topic.policy.class.name", "com.example.Policy"), visible, "com.example.Policy"},
+		"an authorizer that found /kafka-acl empty": {func(r runRig) {
+			r.write(zkpaths.Create, zkpaths.ACLs, "") // as zookeeper-security-migration leaves it
+			stop := r.startBroker(1, "3.9", nil, func(o *brokernode.BrokersOptions) {
+				keys := map[string]string{"authorizer.class.name": "kafka.security.authorizer.AclAuthorizer"}
+				o.Security = must(nodesecurity.Load(nodesecurity.Source{Keys: keys, Listeners: []string{"PLAINTEXT"}}))
+			})
+			stop()
+		}, visible, "/kafka-acl is not empty"},
 		"only TLS": {func(r runRig) {
 			r.registerAt(5, kafka.Endpoint{Listener: "SSL", Protocol: kafka.SSL, Host: "127.0.0.1", Port: 1})
 		}, visible, "its listener SSL expects SSL"},
