@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
@@ -49,5 +50,20 @@ func TestReplicaWithoutAFolderStartsBeforeItsReassignmentResumes(t *testing.T) {
 				t.Errorf("broker 2 has got the leader epochs %v, want %d first", epochs, l.LeaderEpoch-1)
 			}
 		})
+	}
+}
+
+// One event finds that the only in-sync replica has died, and that broker 2 has restarted. Kafka handles the bounced
+// brokers first (spec/controller.md §7.3), so its unclean election takes broker 2, the first live replica.
+func TestBouncedBrokerStartsBeforeTheDeadFail(t *testing.T) {
+	s := newSimulated(t, controller.Options{UncleanElection: true})
+	s.Lagging[2], s.Lagging[3] = true, true
+	s.ChangeISR(s.Brokers[1], kept0, []kafka.BrokerID{1})
+	s.must(s.Settle())
+	s.must(s.Bounce(2))
+	s.Kill(1)
+	s.must(s.Settle())
+	if l, _ := s.Leadership(kept0); l.Leader != 2 {
+		t.Errorf("the leader is %d, want 2", l.Leader)
 	}
 }

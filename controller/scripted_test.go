@@ -168,7 +168,7 @@ func (s *scripted) exists(path string) bool {
 	return code == zkserver.OK
 }
 
-func (s *scripted) createTopic(name string, replicas ...kafka.BrokerID) {
+func (s simulated) createTopic(name string, replicas ...kafka.BrokerID) {
 	partition := zkpaths.PartitionAssignment{ReplicaAssignment: kafka.ReplicaAssignment{Replicas: replicas}}
 	topic := zkpaths.Topic{Version: 2, Partitions: []zkpaths.PartitionAssignment{partition}}
 	s.create(zkpaths.TopicPath(name), zkpaths.EncodeTopic(topic))

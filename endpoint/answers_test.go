@@ -817,6 +817,20 @@ func TestMetadataCreates(t *testing.T) {
 	check([]string{"wide INVALID_REPLICATION_FACTOR"}, look(t, e, 12, true, "wide")...)
 }
 
+// A request that may create topics takes a path of its own. A client's fetches would fail with an id that the brokers lack.
+func TestMetadataThatMayCreateHasOnlyIDsThatBrokersKnow(t *testing.T) {
+	for _, brokersLackIDs := range []bool{false, true} {
+		e, _ := small(t, nil)
+		e.auto = &events.NewTopic{Partitions: 1, ReplicationFactor: 1}
+		e.brokersLackTopicIDs = func() bool { return brokersLackIDs }
+		req := &kmsg.MetadataRequest{Version: 12, AllowAutoTopicCreation: true, Topics: []kmsg.MetadataRequestTopic{{Topic: new("orders")}}}
+		id := kafka.TopicID(answer[*kmsg.MetadataResponse](t, e, req).Topics[0].TopicID)
+		if id.IsZero() != brokersLackIDs {
+			t.Errorf("the brokers lack ids: %t, but orders has the id %v", brokersLackIDs, id)
+		}
+	}
+}
+
 func TestFailedElectionHasKafkasMessage(t *testing.T) {
 	rows := electionRows([]kafka.TopicPartition{{Topic: "t"}}, apierror.Row(kafka.PreferredLeaderNotAvailable, "not in sync"))
 	resp := electionAnswer(kmsg.NewPtrElectLeadersRequest(), kafka.NoError, rows).(*kmsg.ElectLeadersResponse)
