@@ -1,6 +1,7 @@
 package statemachine
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -16,6 +17,25 @@ import (
 //
 // A replica with either mark is withheld: it gets no LeaderAndIsr. An online replica with neither mark is verified.
 // The one exception is an unverified leader whose proposal of an ISR raises the leader epoch (controller/isr_leftout.go).
+
+// ErrWithheld matches the error of an election that has failed only because the replicas that qualify are withheld.
+var ErrWithheld = errors.New("the replicas that could lead are withheld")
+
+// withheldError leaves the text of an error as it is, because event logs store it.
+type withheldError struct{ error }
+
+func (e withheldError) Unwrap() []error { return []error{e.error, ErrWithheld} }
+
+// blameMarks adds ErrWithheld to the error of a failed election if a candidate would have been elected without the marks.
+func (c *Context) blameMarks(err error, p *Partition, candidates, isr []kafka.BrokerID) error {
+	for _, id := range candidates {
+		qualifies := slices.Contains(isr, id) && c.Live(id) && !c.ReplicaFailed(id, p.TopicPartition)
+		if qualifies && c.Withheld(p, id) {
+			return withheldError{err}
+		}
+	}
+	return err
+}
 
 // SetUnverified records whether a broker has yet to say which folders it has. The mark outlasts its registration.
 func (c *Context) SetUnverified(id kafka.BrokerID, unverified bool) {

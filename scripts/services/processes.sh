@@ -30,8 +30,8 @@ settings() { # SERVICE
   echo "zookeeper.connect=127.0.0.1:$(port_of zookeeper)"
   case $1 in
     dashboard) port_of dashboard >"$state/dashboard.port" && return ;;
-    controller) printf '%s\n' broker.id=1000 "zkc.guard.lost.disks=${ZKC_GUARD_LOST_DISKS:-false}" ;;
-    standby) printf '%s\n' broker.id=1001 "zkc.guard.lost.disks=${ZKC_GUARD_LOST_DISKS:-false}" ;;
+    controller) printf '%s\n' broker.id=1000 "zkc.guard.lost.disks=${ZKC_GUARD_LOST_DISKS:-true}" ;;
+    standby) printf '%s\n' broker.id=1001 "zkc.guard.lost.disks=${ZKC_GUARD_LOST_DISKS:-true}" ;;
     broker?)
       printf '%s\n' "broker.id=${1#broker}" "log.dirs=$1" controlled.shutdown.retry.backoff.ms=500 \
         ${ZKC_ISR_CHANGE_CHECK_MS:+"zkc.isr.change.check.ms=$ZKC_ISR_CHANGE_CHECK_MS"} \

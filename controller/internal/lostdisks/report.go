@@ -98,12 +98,24 @@ func (q *Inquiry) reportWait(key string, w decide.DiskWait, tps []kafka.TopicPar
 		Subject:    "election of " + humanize.List(tps),
 		Outcome:    problem.Waits,
 		Reason:     w.Reason(),
-		Remedy:     w.Remedy(tps) + "; meanwhile keep this controller running",
+		Remedy:     w.Remedy(tps) + "; meanwhile keep this controller running. " + giveUp(w),
 		Topic:      tps[0].Topic,
 		Partitions: slicesx.Map(tps, func(tp kafka.TopicPartition) int32 { return tp.Partition }),
 		Brokers:    slices.Concat([]kafka.BrokerID{w.Empty}, w.InSync, w.Have, w.MayHave),
 	}
 	q.problems.ReportWhile(key, line, p, nil)
+}
+
+// guardOff is the flag that turns the guard off.
+const guardOff = "--guard-lost-disks=false"
+
+// giveUp names the way out that needs no folder, and so also works for brokers in memory.
+func giveUp(w decide.DiskWait) string {
+	steps := "If no record is worth keeping, as with brokers in memory, restart this controller with " + guardOff
+	if len(w.InSync) > 0 {
+		steps += ", then run zkcontroller elect unclean for these partitions"
+	}
+	return steps
 }
 
 // diskWait returns what r's partition waits for. It returns false if it has a leader, or an answer is still to be expected.
@@ -137,7 +149,8 @@ func (q *Inquiry) ReportUnverified() {
 			Subject: humanize.Broker(id), Outcome: problem.Waits, Brokers: []kafka.BrokerID{id},
 			Reason: "it has not answered DescribeLogDirs",
 			Remedy: "if the broker has just started, wait: it answers only after it has loaded its ACLs. " +
-				"Otherwise check the broker, its disks and its link to this controller",
+				"Otherwise check the broker, its disks and its link to this controller. " +
+				"If no broker stands behind the registration, create it as a persistent znode, or give this controller " + guardOff,
 		}
 		lasts := func() bool { return q.state.Registered(id) && q.state.Unverified(id) }
 		q.problems.ReportWhile(fmt.Sprint("unverified ", id), line, p, lasts)

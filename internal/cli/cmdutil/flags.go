@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -143,9 +144,10 @@ func KeyFlag(f *pflag.FlagSet, name, key, usage string) {
 	linkToKey(f, name, key)
 }
 
-// KeySwitch is KeyFlag for a key that is true or false.
+// KeySwitch is KeyFlag for a key that is true or false. The help shows the key's default.
 func KeySwitch(f *pflag.FlagSet, name, key, usage string) {
-	f.Bool(name, false, usage+" ("+key+")")
+	k, _ := configkeys.Find(key)
+	f.Bool(name, k.Default == "true", usage+" ("+key+")")
 	linkToKey(f, name, key)
 }
 

@@ -15,7 +15,7 @@ import (
 
 // guardSetUp is the part of a script that the tests of the guard against lost disks add.
 type guardSetUp struct {
-	Guard     bool `yaml:",omitempty"`          // "run" has --guard-lost-disks
+	Guard     bool `yaml:",omitempty"`          // "run" has its guard against lost disks
 	OnlyRun   bool `yaml:"onlyRun,omitempty"`   // emulated brokers do not stand for election
 	SecondDir bool `yaml:"secondDir,omitempty"` // emulated brokers have two log directories
 	Versioned bool `yaml:",omitempty"`          // "run" knows the brokers' version without the guard too

@@ -248,7 +248,9 @@ func (r *realSite) startController(id party, takeOver bool) {
 		args = append(args, "--register")
 	}
 	if r.script.Guard {
-		args = append(args, "--guard-lost-disks", "--inter-broker-protocol-version", r.script.Kafka)
+		args = append(args, "--inter-broker-protocol-version", r.script.Kafka)
+	} else {
+		args = append(args, "--guard-lost-disks=false")
 	}
 	process := testenv.Start(r.t, fmt.Sprint("run ", id), exec.Command(program, args...))
 	r.controllers[id] = process

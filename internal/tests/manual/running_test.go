@@ -101,7 +101,6 @@ func (s *site) powerFailure() {
 }
 
 func (s *site) replaceWhileGuarding() {
-	s.runFlags = "--guard-lost-disks"
 	s.startRun("--take-over")
 	s.awaitLog("ready")
 	s.emptyLastInSync()

@@ -35,11 +35,10 @@ type broker interface {
 // site is a cluster of separate processes. Brokers 2 and 3 have orders-0, and broker 1 has the groups' offsets.
 type site struct {
 	*Reader
-	zk       *testenv.ZKServer
-	brokers  map[kafka.BrokerID]broker
-	runs     []*testenv.Process // the instances of run that are up, oldest first
-	runID    int                // of the newest
-	runFlags string             // of all instances
+	zk      *testenv.ZKServer
+	brokers map[kafka.BrokerID]broker
+	runs    []*testenv.Process // the instances of run that are up, oldest first
+	runID   int                // of the newest
 }
 
 func newSite(t *testing.T, startBroker func(s *site, settings ...string) broker) *site {
@@ -106,7 +105,7 @@ func (s *site) startBrokers(ids ...kafka.BrokerID) {
 // startRun does not wait for anything, since the page must say what to wait for.
 func (s *site) startRun(flags string) {
 	s.runID++
-	args := fmt.Sprintf("run --broker-id %d --listener PLAINTEXT://127.0.0.1:0 --set %s %s %s", s.runID, shortSession, s.runFlags, flags)
+	args := fmt.Sprintf("run --broker-id %d --listener PLAINTEXT://127.0.0.1:0 --set %s %s", s.runID, shortSession, flags)
 	s.runs = append(s.runs, s.serve(args))
 }
 
@@ -120,14 +119,17 @@ func (s *site) stopOldestRun() {
 }
 
 // awaitOutput repeats a command until it prints want, in which "..." stands for any text.
-func (s *site) awaitOutput(command, want string) {
-	s.Helper()
-	s.must(testenv.Poll(testenv.Patience, func() error {
-		if got, _ := s.run(command); !patternOf(want).MatchString(words(got)) {
+func (r *Reader) awaitOutput(command, want string) {
+	r.Helper()
+	err := testenv.Poll(testenv.Patience, func() error {
+		if got, _ := r.run(command); !patternOf(want).MatchString(words(got)) {
 			return fmt.Errorf("$ %s\n%s\nwant %s", command, got, want)
 		}
 		return nil
-	}))
+	})
+	if err != nil {
+		r.Fatal(err)
+	}
 }
 
 // withClient calls do with a new client, which knows no leader or offset from before a failure.

@@ -1,0 +1,96 @@
+package controller_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/sim"
+)
+
+// failedTopics returns the topics of the failed state changes that were logged at a level.
+func (s *scripted) failedTopics(level logrus.Level) (topics []string) {
+	for _, note := range s.Notes {
+		if line, _ := note.(sim.Logged); line.Message == "state change failed" && line.Level == level {
+			topics = append(topics, fmt.Sprint(line.Fields["topic"]))
+		}
+	}
+	return topics
+}
+
+// remedyOf returns the remedy of the first line whose message has the text.
+func (s *scripted) remedyOf(text string) string {
+	for _, note := range s.Notes {
+		if line, _ := note.(sim.Logged); strings.Contains(line.Message, text) {
+			return fmt.Sprint(line.Fields["remedy"])
+		}
+	}
+	return ""
+}
+
+func TestElectionThatOnlyTheGuardPreventsIsNoError(t *testing.T) {
+	s := newScripted(t)
+	s.emptyLastMember(3, 2)
+	if got := s.failedTopics(logrus.ErrorLevel); got != nil {
+		t.Errorf("errors are logged for %v", got)
+	}
+	if !slices.Contains(s.failedTopics(logrus.DebugLevel), gone0.Topic) {
+		t.Error("the failure is not logged at level debug")
+	}
+}
+
+func TestElectionThatWouldFailWithoutTheGuardIsAnError(t *testing.T) {
+	s := newScripted(t)
+	s.killInTurn(3, 2, 1)
+	s.disks.lostGone[2] = true // broker 2 is outside the ISR
+	s.Notes = nil
+	s.startInTurn(2)
+	if !slices.Contains(s.failedTopics(logrus.ErrorLevel), gone0.Topic) {
+		t.Error("no error is logged")
+	}
+}
+
+func TestElectionsThatTheGuardPreventsHideNoError(t *testing.T) {
+	s := newScripted(t)
+	s.killInTurn(3)
+	s.disks.slow[2] = true
+	s.startInTurn(2)
+	for i := range logging.MaxRepeats + 1 {
+		s.createTopic(fmt.Sprint("unverified", i), 2)
+	}
+	s.createTopic("without-a-broker", 3)
+	s.Notes = nil
+	s.startInTurn(4) // one event tries all these elections again
+	if got := slices.Compact(s.failedTopics(logrus.ErrorLevel)); !slices.Equal(got, []string{"without-a-broker"}) {
+		t.Errorf("errors are logged for %v", got)
+	}
+}
+
+func TestWarningOfASilentRegistrationNamesTheWaysOut(t *testing.T) {
+	s := newScripted(t)
+	s.disks.slow[2] = true
+	s.startInTurn(2)
+	s.Advance(disksPatience)
+	s.must(s.Stabilize())
+	remedy := s.remedyOf("does not list its replicas")
+	if !strings.Contains(remedy, "persistent znode") || !strings.Contains(remedy, "--guard-lost-disks=false") {
+		t.Errorf("the remedy is %q", remedy)
+	}
+}
+
+// The empty replica has left the ISR, so turning the guard off is not enough.
+func TestWarningOfAnAbsentISRNamesBothStepsOut(t *testing.T) {
+	s := newScripted(t)
+	s.replaceController()
+	s.Kill(2)
+	s.Kill(3)
+	s.disks.lostGone[1] = true
+	s.startInTurn(1)
+	if remedy := s.remedyOf("partitions stay offline"); !strings.Contains(remedy, "--guard-lost-disks=false, then run zkcontroller elect unclean") {
+		t.Errorf("the remedy is %q", remedy)
+	}
+}
