@@ -59,23 +59,6 @@ func (c *cluster) gauges(t *testing.T) brokers.Gauges {
 	return g
 }
 
-func TestQuietTopicKeepsItsRecords(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: 1 << 20}, nil)
-		mustProduce(t, c, 1, "a", "b")
-		c.addTopic(t, "load", 1, 1)
-		for range 200 {
-			if code := c.put("load", 16<<10); code != kafka.NoError {
-				t.Fatal(code)
-			}
-		}
-		if code := fetchCode(c.host.Node(1), 0); code != kafka.NoError {
-			t.Errorf("the quiet topic at offset 0: %s", code)
-		}
-		c.end(t)
-	})
-}
-
 // The policy is the broker's default here, and the lag passes without any write.
 func TestCompactionAfterTheLag(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -1,9 +1,12 @@
 package brokers_test
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	logtest "github.com/sirupsen/logrus/hooks/test"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
@@ -30,59 +33,163 @@ func (c *cluster) fillOne() kafka.ErrorCode {
 	return <-code
 }
 
-// fetchCode is what a consumer at an offset of t-0 is answered.
-func fetchCode(n *brokers.Node, offset int64) kafka.ErrorCode {
-	answer := make(chan []brokers.FetchResult, 1)
-	n.Fetch(&brokers.FetchRequest{Replica: brokers.Consumer, MaxBytes: 1 << 20, FromFollower: true, Rows: []brokers.FetchRow{
-		{Partition: t0, Offset: offset, LogStartOffset: -1, LeaderEpoch: -1, LastFetchedEpoch: -1, MaxBytes: 1 << 20}}},
-		func(r []brokers.FetchResult) { answer <- r })
-	return (<-answer)[0].Error
+// untilFull appends batches of 16 KiB to a topic until one is refused, and returns how many were taken.
+func (c *cluster) untilFull(t *testing.T, topic string) (taken int64) {
+	t.Helper()
+	for ; taken < 1000; taken++ {
+		switch code := c.put(topic, 16<<10); code {
+		case kafka.NoError:
+		case kafka.PolicyViolation:
+			return taken
+		default:
+			t.Fatalf("batch %d gets %s", taken, code)
+		}
+	}
+	t.Fatal("the memory never fills")
+	return 0
 }
 
-// TestLogsInMemoryAreBounded: the oldest committed records go on every replica,
-// consumers that stand there are told so; what the ISR still needs stays, and
-// producers are refused when that is all there is room for; and a
-// follower that was away for too long begins where the leader's log does.
-func TestLogsInMemoryAreBounded(t *testing.T) {
-	const limit = 1 << 20
+func TestFullMemoryRefusesAndDropsNothing(t *testing.T) {
+	const limit = 3 << 20
 	synctest.Test(t, func(t *testing.T) {
-		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: limit}, nil)
-		c.fill(t, 200)
-		time.Sleep(time.Second)
+		log, logged := logtest.NewNullLogger()
+		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: limit}, log)
+		taken := c.untilFull(t, "t")
+		if all := 3 * taken * 16 << 10; all < limit*3/4 || all > limit*5/4 {
+			t.Errorf("three replicas hold %d bytes under a limit of %d", all, limit)
+		}
+		time.Sleep(time.Hour)
 		for id := kafka.BrokerID(1); id <= 3; id++ {
-			l := c.state(t, id).Log
-			if l.End != 200 || l.HighWatermark != 200 || l.Start == 0 || l.Size > limit || l.Size < limit/2 {
-				t.Errorf("broker %d: %+v", id, l)
-			}
-			if code := fetchCode(c.host.Node(id), l.Start-1); code != kafka.OffsetOutOfRange {
-				t.Errorf("broker %d below its log's start: %s", id, code)
-			}
-			if code := fetchCode(c.host.Node(id), l.Start); code != kafka.NoError {
-				t.Errorf("broker %d at its log's start: %s", id, code)
+			if l := c.state(t, id).Log; l.Start != 0 || l.End != taken || l.HighWatermark != taken {
+				t.Errorf("broker %d after %d batches: %+v", id, taken, l)
 			}
 		}
-		before := c.state(t, 3).Log.End
-		c.fault(t, brokers.FaultRequest{Broker: 3, Op: "pause"})
-		taken := int64(0)
-		for code := kafka.NoError; code == kafka.NoError; taken++ {
-			code = c.fillOne()
+		logged.Reset()
+		for range 3 {
+			if r := c.offer(commitlog.Encode(commitlog.Record{})); r.Error != kafka.PolicyViolation || !strings.Contains(r.Reason, "zkc.log.memory.bytes") {
+				t.Errorf("the producer is told %+v", r)
+			}
 		}
-		if l := c.state(t, 1).Log; l.HighWatermark != before || l.Start > before || l.End != before+taken-1 || l.Size > limit || l.Size < limit/2 {
-			t.Errorf("what a member of the ISR has not copied yet: %+v after %d batches", l, taken)
+		if lines := logged.AllEntries(); len(lines) != 1 || !strings.Contains(lines[0].Message, "POLICY_VIOLATION") || !strings.Contains(lines[0].Message, "retention.bytes") {
+			t.Errorf("%d lines were logged, the last is %+v", len(lines), logged.LastEntry())
 		}
-		time.Sleep(time.Minute) // it leaves the ISR
-		wantISR(t, c, 1, 2)
+		c.end(t)
+	})
+}
+
+// offer sends a batch to t-0 at acks=1.
+func (c *cluster) offer(batch []byte) brokers.ProduceResult {
+	result := make(chan brokers.ProduceResult, 1)
+	c.host.Node(1).Produce(&brokers.ProduceRequest{Acks: brokers.AcksLeader, Rows: []brokers.ProduceRow{{Partition: t0, Records: batch}}},
+		func(r []brokers.ProduceResult) { result <- r[0] })
+	return <-result
+}
+
+func TestFullMemoryAnswersADuplicate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: 1 << 20}, nil)
+		send := func(sequence int32) brokers.ProduceResult {
+			batch, err := commitlog.BatchSpec{ProducerID: 7, BaseSequence: sequence}.Encode(commitlog.Record{Timestamp: time.Now().UnixMilli()})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return c.offer(batch)
+		}
 		c.fill(t, 1)
-		l := c.state(t, 1).Log
-		end := before + taken
-		if l.HighWatermark != end || l.Start <= before || l.Size > limit {
-			t.Errorf("once it has left: %+v", l)
+		first := send(0)
+		c.untilFull(t, "t")
+		if again := send(0); first.Error != kafka.NoError || again.Error != kafka.NoError || again.BaseOffset != first.BaseOffset {
+			t.Errorf("the batch got %+v, and its duplicate %+v", first, again)
 		}
+		if r := send(1); r.Error != kafka.PolicyViolation {
+			t.Errorf("the next batch gets %+v", r)
+		}
+		c.end(t)
+	})
+}
+
+func TestFollowersCopyBeyondTheMemoryLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: 1 << 20}, nil)
+		c.fault(t, brokers.FaultRequest{Broker: 3, Op: "pause"})
+		taken := c.untilFull(t, "t")
+		time.Sleep(time.Minute)
+		wantISR(t, c, 1, 2)
 		c.fault(t, brokers.FaultRequest{Broker: 3, Op: "resume"})
 		time.Sleep(10 * time.Second)
 		wantISR(t, c, 1, 2, 3)
-		if got := c.state(t, 3).Log; got.End != end || got.Start < l.Start {
-			t.Errorf("the follower that returned: %+v, the leader %+v", got, l)
+		if l := c.state(t, 3).Log; l.Start != 0 || l.End != taken {
+			t.Errorf("the follower after %d batches: %+v", taken, l)
+		}
+		c.end(t)
+	})
+}
+
+func TestSmallTopicsWorkWhileMemoryIsFull(t *testing.T) {
+	const limit = 8 << 20
+	synctest.Test(t, func(t *testing.T) {
+		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: limit}, nil)
+		c.addTopic(t, "load", 1, 1)
+		c.untilFull(t, "load")
+		mustProduce(t, c, 1, "a", "b")
+		if taken := c.untilFull(t, "t"); taken != 1 {
+			t.Errorf("the small topic took %d batches of twice its allowance", taken)
+		}
+		c.end(t)
+	})
+}
+
+func TestManySmallTopicsStopAtTwiceTheMemoryLimit(t *testing.T) {
+	const limit, size = 256 << 10, 16 << 10
+	synctest.Test(t, func(t *testing.T) {
+		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: limit}, nil)
+		taken := 0
+		for _, topic := range strings.Split("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmn", "") {
+			c.addTopic(t, topic, 1, 1)
+			if c.put(topic, size) == kafka.NoError {
+				taken += size
+			}
+		}
+		if taken <= limit+size || taken > 2*limit {
+			t.Errorf("the topics took %d bytes under a limit of %d", taken, limit)
+		}
+		c.end(t)
+	})
+}
+
+// No time passes here, and all records are in one segment.
+func TestRetentionAndCompactionKeepMemoryFromFilling(t *testing.T) {
+	for key, value := range map[string]string{"retention.bytes": "100000", "cleanup.policy": "compact"} {
+		t.Run(key, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				config := brokers.DefaultTopicConfig().With(map[string]string{key: value})
+				c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: 3 << 20, Topic: config}, nil)
+				for i := range 400 {
+					if code := c.put("t", 16<<10); code != kafka.NoError {
+						t.Fatalf("batch %d gets %s", i, code)
+					}
+				}
+				if l := c.state(t, 1).Log; config.Delete && l.Size < config.RetentionBytes {
+					t.Errorf("less than retention.bytes is left: %+v", l)
+				}
+				c.end(t)
+			})
+		})
+	}
+}
+
+// Each topic alone stays within the limit. The records of t have expired, and its followers are idle.
+func TestIdleLogsMakeRoomAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		config := brokers.DefaultTopicConfig().With(map[string]string{"retention.ms": "1000"})
+		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: 3 << 20, Topic: config}, nil)
+		c.addTopic(t, "load", 1, 1)
+		c.fill(t, 48)
+		time.Sleep(2 * time.Second)
+		for i := range 150 {
+			if code := c.put("load", 16<<10); code != kafka.NoError {
+				t.Fatalf("batch %d gets %s", i, code)
+			}
 		}
 		c.end(t)
 	})
