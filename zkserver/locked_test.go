@@ -128,7 +128,7 @@ func TestJavaStores(t *testing.T) {
 }
 
 func TestZooCfgFromWindowsStaysLocked(t *testing.T) {
-	const rest = "\r\nenforce.auth.schemes=digest\r\ndataDir=/é\r\nclientPort=1\r\n"
+	const rest = "\r\nenforce.auth.schemes=digest\r\ndataDir=/\\u00e9\r\nclientPort=1\r\n"
 	for _, first := range []string{"\uFEFFenforce.auth.enabled=true", "enforce.auth.enabled=\\\r\n  true"} {
 		cfg, err := ParseZooCfg(zooCfg(t, first+rest), "")
 		if err != nil || len(cfg.Options.Access.Enforce) != 1 || cfg.Options.DataDir != "/é" {

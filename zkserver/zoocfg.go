@@ -68,19 +68,21 @@ func ParseZooCfgWith(path, jvmflags string, decoder StoreDecoder) (*ZooCfg, erro
 	return s.config()
 }
 
-// readProperties reads a file as Java does, with nothing expanded. Valid UTF-8
-// is read as such: taken for Latin-1, dataDir would name another, empty folder.
+// readProperties reads a file as Java does: as Latin-1, and with nothing expanded.
 func readProperties(path string) (map[string]string, error) {
 	text, err := userfile.Read(path, userfile.Settings)
 	if err != nil {
 		return nil, err
 	}
-	out, err := propfile.ParseUTF8(text)
+	out, err := propfile.Parse(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s is not a Java properties file: %w", path, err)
 	}
+	if err := refuseUnescapedFolders(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
 	for key, value := range out {
-		out[key] = strings.TrimSpace(value)
+		out[key] = propfile.Trim(value)
 	}
 	return out, nil
 }

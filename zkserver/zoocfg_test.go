@@ -80,7 +80,7 @@ clientport=1
 					MaxBuffer: 1 << 21, SnapCount: 7, PurgeRetain: 3, PurgeInterval: 24 * time.Hour, ContainerCheck: 100 * time.Millisecond}}},
 		{name: "the longest request is a flag of Java's", text: "dataDir=/x\nclientPort=2181", flags: "-Djute.maxbuffer=0x200000 -Dzookeeper.maxClientCnxns=7",
 			want: ZooCfg{ClientAddr: ":2181", Options: with(func(o *Options) { o.MaxBuffer, o.MaxClientCnxns = 1<<21, 7 })}},
-		{name: "a folder's name in UTF-8", text: "dataDir=/zoë\nclientPort=2181",
+		{name: "an escape in a folder's name", text: "# für Zoë\ndataDir=/zo\\u00eb\nclientPort=2181",
 			want: ZooCfg{ClientAddr: ":2181", Options: with(func(o *Options) { o.DataDir = "/zoë" })}},
 		{name: "the official image's", text: "dataDir=/x\ninitLimit=5\nsyncLimit=2\nstandaloneEnabled=true\nadmin.enableServer=true\nserver.1=localhost:2888:3888;2181",
 			want: ZooCfg{ClientAddr: ":2181", Options: least, Warnings: []string{"zoo.cfg: these keys have no effect here: admin.enableServer"}}},

@@ -76,7 +76,7 @@ func serves(proc, dir string) bool {
 			cfg, _ = propfile.Parse(text) // as Latin-1, like that server
 		}
 		for _, key := range []string{"dataDir", "dataLogDir"} {
-			if path, ok := cfg[key]; ok && isIt(strings.TrimSpace(path)) {
+			if path, ok := cfg[key]; ok && isIt(propfile.Trim(path)) {
 				return true
 			}
 		}

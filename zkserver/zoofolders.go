@@ -1,0 +1,44 @@
+package zkserver
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/encoding/charmap"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
+)
+
+// refuseUnescapedFolders refuses a dataDir or dataLogDir that has an unescaped letter beyond ASCII. Editors save UTF-8
+// and Apache's server reads Latin-1, so such a line has two readings. The wrong one would serve an empty tree.
+func refuseUnescapedFolders(text []byte) error {
+	text = propfile.Text(text)
+	// Parse has accepted this text, and none of these readings changes its syntax.
+	latin1, _ := charmap.ISO8859_1.NewDecoder().Bytes(text)
+	byApache, _ := propfile.ParseUTF8(latin1)
+	asSaved, _ := propfile.ParseUTF8(text)
+	masked, _ := propfile.Parse(bytes.Map(maskBeyondASCII, text))
+	for _, key := range []string{"dataDir", "dataLogDir"} {
+		if masked[key] == byApache[key] {
+			continue
+		}
+		escaped := func(file map[string]string) string {
+			return strings.TrimSpace(propfile.Format(map[string]string{key: propfile.Trim(file[key])}))
+		}
+		remedy := "write " + escaped(asSaved) + " for the folder of that name, which earlier releases of zkcontroller have used"
+		if asSaved[key] != byApache[key] {
+			remedy += ", or " + escaped(byApache) + " for the folder that Apache ZooKeeper uses"
+		}
+		return fmt.Errorf("%s has letters beyond ASCII, so the folder depends on the file's encoding: %s", key, remedy)
+	}
+	return nil
+}
+
+func maskBeyondASCII(r rune) rune {
+	if r > unicode.MaxASCII {
+		return '?'
+	}
+	return r
+}
