@@ -90,6 +90,7 @@ func (s *Server) judge(ctx context.Context, seen *seenBrokers) (all []report.Fin
 		if ok = v.Cluster != nil; ok {
 			began := time.Now()
 			options.Seen = seen.add(v.Cluster, s.o.Events)
+			options.Static = s.o.Statics.CommonFile(v.Cluster)
 			all = planned(doctor.CheckLoaded(ctx, v.Cluster, options))
 			took = time.Since(began)
 		}

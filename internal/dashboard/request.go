@@ -115,11 +115,11 @@ type summaries struct {
 	seen    seenBrokers
 }
 
-func (s *summaries) of(v mirror.View, events *timeline.Ring) *overview.Summary {
+func (s *summaries) of(v mirror.View, events *timeline.Ring, known overview.Statics) *overview.Summary {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.summary == nil || s.version != v.Version {
-		s.version, s.summary = v.Version, overview.Summarize(v.Cluster, s.seen.add(v.Cluster, events)...)
+		s.version, s.summary = v.Version, overview.Summarize(v.Cluster, known, s.seen.add(v.Cluster, events)...)
 	}
 	return s.summary
 }
@@ -144,7 +144,7 @@ func (s *Server) look(q *request, f func(sight) error) (err error) {
 			err = cmp.Or(v.Err, errLoading)
 			return
 		}
-		err = f(sight{v.Cluster, s.summaries.of(v, s.o.Events), v.Version, v.Lost, v.Err})
+		err = f(sight{v.Cluster, s.summaries.of(v, s.o.Events, s.o.Statics), v.Version, v.Lost, v.Err})
 	})
 	return cmp.Or(failed, err)
 }

@@ -2,11 +2,8 @@ package overview
 
 import (
 	"slices"
-	"strconv"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -65,14 +62,14 @@ func (s *Summary) lastInSync(id kafka.BrokerID, condition Condition, isr []kafka
 
 // conditionOf judges one partition.
 func (s *Summary) conditionOf(c *zkmeta.Cluster, t *zkmeta.Topic, p *zkmeta.Partition) Condition {
-	switch facts := s.znodes.Facts(inforce.Settings{Cluster: c}, t, p); {
+	switch facts := s.znodes.Facts(s.settings(c, p.Leader()), t, p); {
 	case p.State.Status == zkmeta.Unusable, p.State.Status == zkmeta.Unread:
 		return Unreadable
 	case t.Deleting && !facts.Assignment.Reassigning(): // a deletion waits for the move
 		return Deleting
 	case facts.Leaderless:
 		return Leaderless
-	case facts.UnderMinISR():
+	case s.refusesWrites(c, t, p, facts):
 		return UnderMinISR
 	case facts.UnderReplicated():
 		return UnderReplicated
@@ -80,12 +77,6 @@ func (s *Summary) conditionOf(c *zkmeta.Cluster, t *zkmeta.Topic, p *zkmeta.Part
 		return Moving
 	}
 	return Well
-}
-
-// minISR returns the leader's min.insync.replicas as far as ZooKeeper knows it; the brokers' own files may say more.
-func minISR(c *zkmeta.Cluster, t *zkmeta.Topic, p *zkmeta.Partition) int {
-	n, _ := strconv.Atoi(inforce.Settings{Cluster: c}.OfTopic(t, p.Leader(), setting.MinISRKey).Text)
-	return n
 }
 
 func (s *Summary) down(id kafka.BrokerID) bool { return s.znodes.Down(id) }

@@ -53,7 +53,7 @@ func read(t *testing.T, changes map[string]string) (*zkmeta.Cluster, *Summary) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return c, Summarize(c)
+	return c, Summarize(c, nil)
 }
 
 func TestHealthAndCells(t *testing.T) {

@@ -24,7 +24,7 @@ type Row struct {
 	Adding    []kafka.BrokerID `json:"adding,omitempty"`
 	Removing  []kafka.BrokerID `json:"removing,omitempty"`
 	Epoch     int32            `json:"leader_epoch"`
-	MinISR    int              `json:"min_isr"`
+	MinISR    int              `json:"min_isr"` // 0 if unknown
 	Condition Condition        `json:"condition"`
 	Error     string           `json:"error,omitempty"`
 	Mtime     int64            `json:"-"` // of the state znode, in milliseconds; 0 if unknown
@@ -178,7 +178,7 @@ func Nth(c *zkmeta.Cluster, topic string, n int) (kafka.TopicPartition, bool) {
 func (s *Summary) rowOf(c *zkmeta.Cluster, at place) Row {
 	p, a := at.partition, s.znodes.Assignment(at.topic, at.partition)
 	r := Row{Topic: at.topic.Name, Partition: p.Partition, Leader: p.Leader(), Replicas: p.Replicas, ISR: []kafka.BrokerID{},
-		Adding: a.Adding, Removing: a.Removing, Epoch: -1, MinISR: minISR(c, at.topic, at.partition), Condition: at.condition}
+		Adding: a.Adding, Removing: a.Removing, Epoch: -1, MinISR: s.minISR(c, at.topic, at.partition), Condition: at.condition}
 	if p.State.Status == zkmeta.Present {
 		r.ISR, r.Epoch, r.Mtime = append(r.ISR, p.State.Payload.ISR...), p.State.Payload.LeaderEpoch, p.State.Stat.Mtime
 	} else if problem := c.Problem(zkpaths.PartitionStatePath(r.Name())); problem != nil {

@@ -30,7 +30,9 @@ type Summary struct {
 	starts       []int       // where each topic begins in each
 	index        map[kafka.BrokerID]int
 	znodes       *zkhealth.Cluster
-	noController bool // as opposed to one that cannot be read
+	files        map[kafka.BrokerID]map[string]string // the known keys of the brokers' files
+	before37     map[kafka.BrokerID]bool              // brokers that are known to be older than Kafka 3.7
+	noController bool                                 // as opposed to one that cannot be read
 	problems     int
 }
 
@@ -59,7 +61,7 @@ type Broker struct {
 }
 
 // Summarize counts what a cluster has. seen has brokers that are known to have run.
-func Summarize(c *zkmeta.Cluster, seen ...kafka.BrokerID) *Summary {
+func Summarize(c *zkmeta.Cluster, known Statics, seen ...kafka.BrokerID) *Summary {
 	s := &Summary{Topics: len(c.Topics), Brokers: []Broker{}, index: map[kafka.BrokerID]int{}, Conditions: map[string]int{},
 		noController: c.Controller.Status == zkmeta.Missing, problems: len(c.Problems), znodes: zkhealth.Of(c)}
 	if _, listed := c.Children[zkpaths.BrokerIDs]; !listed { // an event log may not say which brokers are registered
@@ -74,6 +76,7 @@ func Summarize(c *zkmeta.Cluster, seen ...kafka.BrokerID) *Summary {
 	if c.ControllerEpoch.Status == zkmeta.Present {
 		s.Epoch = new(c.ControllerEpoch.Payload)
 	}
+	s.learn(c, known)
 	for _, b := range c.Brokers {
 		own := s.add(b.ID)
 		own.Registered, own.Epoch, own.Rack, own.Session = true, b.Stat.Czxid, b.Payload.Rack, b.Stat.EphemeralOwner

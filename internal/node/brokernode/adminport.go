@@ -20,6 +20,9 @@ type AdminSources struct {
 	Fault func(context.Context, brokers.FaultRequest) (brokers.FaultResponse, error)
 	// Disconnected returns those of Brokers whose session has no connection to ZooKeeper.
 	Disconnected func() []kafka.BrokerID
+	// Static returns the min.insync.replicas in the configuration of one of Brokers, and its release. For any other
+	// broker, both are zero.
+	Static func(kafka.BrokerID) (minISR int, release kafka.ProtocolVersion)
 	// FaultCount grows whenever Fault may have changed something, before it returns.
 	FaultCount func() uint64
 	// RequestFaults is valid if Brokers is set.
@@ -48,11 +51,20 @@ func (b *Brokers) adminSources() AdminSources {
 		AdminSources:  base.WithAccess(b.access),
 		Brokers:       b.Host,
 		Disconnected:  b.disconnected,
+		Static:        b.static,
 		Fault:         b.Fault,
 		FaultCount:    b.faults.Load,
 		RequestFaults: b.RequestFaults(),
 		Faults:        b.Faults(),
 	}
+}
+
+func (b *Brokers) static(id kafka.BrokerID) (minISR int, release kafka.ProtocolVersion) {
+	e := b.WithID(id)
+	if e == nil {
+		return 0, release
+	}
+	return e.plan.Settings.Topic().MinISR, e.Node.Options().Release
 }
 
 // brokersRing returns the ring that brokers share with the controllers of their process, or nil.
