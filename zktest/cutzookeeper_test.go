@@ -25,7 +25,7 @@ func TestLeaderWithoutZooKeeperDoesNotLearnThatItWasReplaced(t *testing.T) {
 			s.t.Fatalf("broker %d leads", now)
 		}
 		s.send(shop, 3)
-		s.wantStrictlyLost("2-4 acks=1 shop")
+		s.wantLost("2-4 acks=1 shop")
 
 		saved := make(chan error, 1)
 		safe.Produce(s.ctx, &kgo.Record{Topic: "t"}, func(_ *kgo.Record, err error) { saved <- err })
@@ -40,7 +40,7 @@ func TestLeaderWithoutZooKeeperDoesNotLearnThatItWasReplaced(t *testing.T) {
 			s.t.Errorf("the ISR is %v after mend", p.ISR)
 		}
 		check(s.t, <-saved)
-		s.wantStrictlyLost("2-4 acks=1 shop")
+		s.wantLost("2-4 acks=1 shop")
 		s.wantRecords(3)
 		wantTimeline(s.t, s.Cluster, fmt.Sprintf(`broker %d cut off from ZooKeeper.*t-0: leader %[1]d -> .*`+
 			`t-0: broker %[1]d still acts as leader, but cannot store the ISR \[%[1]d\].*broker %[1]d reconnected.*`+
@@ -98,13 +98,13 @@ func TestOnlyBrokerLosesNothingWithoutZooKeeper(t *testing.T) {
 		s.send(shop, 1)
 		check(t, c.CutZooKeeper(ctx, 1))
 		s.send(shop, 1)
-		_, err := c.LostRecordsWith(ctx, strict)
+		_, err := c.LostRecords(ctx)
 		wantError(t, err, "t-0 can get no leader; heal the cluster")
 		check(t, c.Mend(ctx, 1))
 		if id, err := c.ActiveController(ctx); id != 1 {
 			t.Errorf("the controller is %d; error %v", id, err)
 		}
-		s.wantStrictlyLost()
+		s.wantLost()
 		s.wantRecords(2)
 	}, zktest.Fixture(), zktest.Brokers(1), zktest.Topic("t", 1, 1))
 }

@@ -40,7 +40,7 @@
 // A fault is in effect when its method returns, but the cluster reacts asynchronously. Wait
 // for the result with [Cluster.AwaitLeader] or [Cluster.Await].
 //
-// [Cluster.LostRecordsWith] lists the acknowledged records that are lost, and [Cluster.Records]
+// [Cluster.LostRecords] lists the acknowledged records that are lost, and [Cluster.Records]
 // returns a topic's committed records. Both first wait for elections that are under way.
 //
 // # Reassignment

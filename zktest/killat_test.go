@@ -48,13 +48,13 @@ func TestKillAtLosesExactlyThatRequest(t *testing.T) {
 	onEachLeader(t, func(s *lossScene) {
 		check(s.t, s.KillAt(zktest.Requests{API: "Produce", Skip: 2}))
 		s.send(s.producer("shop", kgo.LeaderAck()), 5)
-		s.wantStrictlyLost("2-2 acks=1 shop")
+		s.wantLost("2-2 acks=1 shop")
 		s.wantRecords(4)
 		s.wantDown(s.leader)
 		wantTimeline(s.t, s.Cluster, fmt.Sprintf(`the next Produce request kills its broker.*broker %d: a fault kills the broker at its first Produce request.*`+
 			`broker %[1]d killed.*t-0: leader %[1]d -> .*1 acknowledged record lost`, s.leader))
 		check(s.t, s.Heal(s.ctx))
-		s.wantStrictlyLost("2-2 acks=1 shop")
+		s.wantLost("2-2 acks=1 shop")
 	})
 }
 
@@ -62,7 +62,7 @@ func TestKillAtLosesExactlyThatRequest(t *testing.T) {
 func TestEachCallWaitsForADeathThatIsUnderWay(t *testing.T) {
 	t.Parallel()
 	for name, call := range map[string]func(*lossScene){
-		"losses": func(s *lossScene) { s.wantStrictlyLost("0-0 acks=1 shop") },
+		"losses": func(s *lossScene) { s.wantLost("0-0 acks=1 shop") },
 		"leader": func(s *lossScene) {
 			if s.Leader("t", 0) == s.leader {
 				s.t.Error("the old leader is named")
@@ -100,7 +100,7 @@ func TestKillAtCostsAnIdempotentProducerNothing(t *testing.T) {
 	onEachLeader(t, func(s *lossScene) {
 		check(s.t, s.KillAt(zktest.Requests{API: "Produce", Skip: 2, Times: 2}))
 		s.send(s.producer("shop", kgo.AllISRAcks()), 5)
-		s.wantStrictlyLost()
+		s.wantLost()
 		s.wantRecords(5)
 		mustHaveHits(s.t, s.Cluster, "Produce", 2)
 		if p, _ := s.Partition("t", 0); len(p.ISR) != 1 {
@@ -135,7 +135,7 @@ func TestKillAtDoesNotWaitForEverForAPausedFollower(t *testing.T) {
 		s.strand()
 		check(s.t, s.KillAt(zktest.Requests{API: "Produce", Skip: 1}))
 		s.send(s.producer("shop", kgo.LeaderAck()), 2)
-		s.wantStrictlyLost("2-3 acks=1 shop")
+		s.wantLost("2-3 acks=1 shop")
 	})
 }
 

@@ -28,25 +28,23 @@ type Loss struct {
 
 // LossOptions are the options of [Cluster.LostRecordsWith].
 type LossOptions struct {
-	// Strict makes an empty list a proof: the call fails if it cannot check every acknowledged record. The list is then
-	// what a read_committed consumer finds missing. It leaves out aborted transactions, and records whose answer a fault
-	// has kept from their producer.
+	// Strict has no effect, because every call is strict: it fails if it cannot check every acknowledged record.
 	Strict bool
 }
 
-// LostRecords is [Cluster.LostRecordsWith] without options.
-func (c *Cluster) LostRecords(ctx context.Context) ([]Loss, error) {
-	return c.LostRecordsWith(ctx, LossOptions{})
+// LostRecordsWith is the same as [Cluster.LostRecords].
+func (c *Cluster) LostRecordsWith(ctx context.Context, _ LossOptions) ([]Loss, error) {
+	return c.LostRecords(ctx)
 }
 
-// LostRecordsWith returns the acknowledged records that are lost, by partition, election and offset. It waits for
-// elections that are under way, as after a Crash. Retention, compaction and deletions on request are no loss.
+// LostRecords returns the acknowledged records that a read_committed consumer finds missing, by partition, election
+// and offset. It waits for elections that are under way, as after a Crash. Retention, compaction, deletions on request
+// and aborted transactions are no loss, and neither are records whose answer a fault has kept from their producer.
 //
-// It fails if the list may be wrong, as when the memory limit has dropped records. If a partition can get no leader, it
-// warns in the test's log, or fails with Strict. See docs/reference/lost-records.md.
-func (c *Cluster) LostRecordsWith(ctx context.Context, o LossOptions) ([]Loss, error) {
-	list, err := c.checked(ctx).LostRecords(ctx, o.Strict)
-	c.warn(list.Warning)
+// An empty list is a proof: the call fails if it cannot check every acknowledged record, as when a partition can get
+// no leader. See docs/reference/lost-records.md.
+func (c *Cluster) LostRecords(ctx context.Context) ([]Loss, error) {
+	list, err := c.checked(ctx).LostRecords(ctx)
 	return slicesx.Map(list.Losses, func(l acked.Loss) Loss {
 		return Loss{Topic: l.Topic, Partition: l.Partition, FirstOffset: l.FirstOffset, LastOffset: l.LastOffset, Records: l.Records,
 			Acks: l.Acks, ClientID: l.ClientID, Leader: l.Election.Leader, LeaderEpoch: l.Election.LeaderEpoch, Merged: l.Merged}

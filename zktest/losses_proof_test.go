@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,17 +15,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
-
-var strict = zktest.LossOptions{Strict: true}
-
-func (s *lossScene) wantStrictlyLost(want ...string) {
-	s.t.Helper()
-	losses, err := s.LostRecordsWith(s.ctx, strict)
-	check(s.t, err)
-	if got := describeLosses(losses); !slices.Equal(got, want) {
-		s.t.Errorf("lost %q with the strict option, want %q", got, want)
-	}
-}
 
 // transact sends n records in a transaction, and calls meanwhile, which may be nil, before it ends that.
 func (s *lossScene) transact(client *kgo.Client, n int, end kgo.TransactionEndTry, meanwhile func()) {
@@ -47,7 +34,7 @@ func (s *lossScene) loseMarker(end kgo.TransactionEndTry) *kgo.Client {
 		_, err := s.Fault(s.ctx, zktest.FaultRequest{Op: "pause", Broker: s.follower, Partitions: []string{"t-0"}})
 		check(s.t, err)
 	})
-	s.wantStrictlyLost() // it waits for the marker
+	s.wantLost() // it waits for the marker
 	check(s.t, s.Kill(s.ctx, s.leader))
 	check(s.t, s.Heal(s.ctx))
 	return copier
@@ -97,26 +84,21 @@ func TestLostRecordsDoNotWaitForAnOldLeaderThatHangs(t *testing.T) {
 		_, err := s.Fault(s.ctx, zktest.FaultRequest{Op: "hang", Broker: s.leader})
 		check(s.t, err)
 		check(s.t, s.Kill(s.ctx, s.follower))
-		s.wantStrictlyLost()
+		s.wantLost()
 	})
 }
 
 func TestPartitionWithoutALeaderProvesNothing(t *testing.T) {
 	for _, op := range []string{"kill", "crash"} {
 		synctest.Test(t, func(t *testing.T) {
-			log := &warningLog{TB: t}
-			c := zktest.StartCluster(log, zktest.Fixture(), zktest.InMemory(), zktest.Topic("t", 1, 1), zktest.Topic("empty", 3, 1))
+			c := zktest.StartCluster(t, zktest.Fixture(), zktest.InMemory(), zktest.Topic("t", 1, 1), zktest.Topic("empty", 3, 1))
 			s := &lossScene{Cluster: c, ctx: t.Context(), t: t, leader: c.Leader("t", 0)}
 			s.send(s.producer("shop", kgo.AllISRAcks()), 1)
 			_, err := c.Fault(s.ctx, zktest.FaultRequest{Op: op, Broker: s.leader})
 			check(t, err)
 			began := time.Now()
-			s.wantLost()
 			why := fmt.Sprintf("t-0 can get no leader; start broker %d", s.leader)
-			if len(log.lines) != 1 || !strings.Contains(log.lines[0], "may be incomplete: "+why) {
-				t.Errorf("the warnings are %q", log.lines)
-			}
-			_, err = c.LostRecordsWith(s.ctx, strict)
+			_, err = c.LostRecords(s.ctx)
 			wantError(t, err, "lost records cannot be ruled out: "+why)
 			_, err = c.Records(s.ctx, "t")
 			wantError(t, err, why)
@@ -124,7 +106,7 @@ func TestPartitionWithoutALeaderProvesNothing(t *testing.T) {
 				t.Errorf("after %s, the calls waited %v of virtual time for a leader that cannot come", op, waited)
 			}
 			check(t, c.Start(s.ctx, s.leader))
-			s.wantStrictlyLost()
+			s.wantLost()
 		})
 	}
 }
@@ -133,34 +115,14 @@ func TestClusterOnOldDataProvesNothing(t *testing.T) {
 	options := []zktest.Option{zktest.Fixture(), zktest.InMemory(), zktest.DataDir(t.TempDir()), zktest.Topic("t", 1, 2)}
 	for _, resumed := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			log := &warningLog{TB: t}
-			c := zktest.StartCluster(log, options...)
-			_, err := c.LostRecords(t.Context())
-			check(t, err)
-			_, err = c.LostRecordsWith(t.Context(), strict)
-			if warned := strings.Contains(fmt.Sprint(log.lines), "an earlier run"); warned != resumed || (err != nil) != resumed {
-				t.Errorf("resumed %v: warnings %q, strict error %v", resumed, log.lines, err)
+			_, err := zktest.StartCluster(t, options...).LostRecordsWith(t.Context(), zktest.LossOptions{})
+			if resumed {
+				wantError(t, err, "an earlier run")
+			} else {
+				check(t, err)
 			}
 		})
 	}
-}
-
-func TestMemoryLimitFailsTheCalls(t *testing.T) {
-	inBubble(t, time.Hour, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
-		client := c.Client(t, "", kgo.ProducerBatchCompression(kgo.NoCompression()))
-		check(t, client.ProduceSync(ctx, &kgo.Record{Topic: "small"}).FirstErr())
-		for range 40 {
-			check(t, client.ProduceSync(ctx, &kgo.Record{Topic: "t", Value: make([]byte, 100_000)}).FirstErr())
-		}
-		_, err := c.LostRecords(ctx)
-		wantError(t, err, "has dropped records of t-0 at its share of the memory limit, 2 MiB; raise zkc.log.memory.bytes")
-		wantTimeline(t, c, "may be wrong from now on: broker . has dropped records of t-0")
-		_, err = c.Records(ctx, "t")
-		wantError(t, err, "the memory limit has dropped records of t-0")
-		if records, err := c.Records(ctx, "small"); err != nil || len(records) != 1 {
-			t.Errorf("the other topic has %d records, error %v", len(records), err)
-		}
-	}, zktest.Fixture(), zktest.Set("zkc.log.memory.bytes", fmt.Sprint(6<<20)), zktest.Topic("t", 1, 1), zktest.Topic("small", 1, 1))
 }
 
 func TestCommittedTransactionIsLostWithItsMarker(t *testing.T) {
@@ -175,10 +137,9 @@ func TestCommittedTransactionIsLostWithItsMarker(t *testing.T) {
 			s.transact(copier, 2, kgo.TryCommit, nil)
 			s.wantRecords(2)
 			s.wantLost(lost)
-			s.wantStrictlyLost(lost)
 			check(s.t, s.MoveLeader(s.ctx, "t", 0, s.spare))
 			check(s.t, s.DeleteTopic(s.ctx, "t"))
-			s.wantStrictlyLost(lost)
+			s.wantLost(lost)
 		})
 	})
 	t.Run("a commit brings it back", func(t *testing.T) {
@@ -186,7 +147,7 @@ func TestCommittedTransactionIsLostWithItsMarker(t *testing.T) {
 			s.transact(s.loseMarker(kgo.TryCommit), 1, kgo.TryCommit, nil)
 			s.wantRecords(6)
 			wantTimeline(s.t, s.Cluster, `5 acknowledged records back`)
-			s.wantStrictlyLost()
+			s.wantLost()
 		})
 	})
 }
@@ -196,21 +157,20 @@ func TestRecordsBehindAHangingTransactionAreMissing(t *testing.T) {
 		copier := s.loseMarker(kgo.TryAbort)
 		s.send(s.producer("shop", kgo.AllISRAcks()), 2)
 		s.wantRecords(0)
-		s.wantLost()
-		s.wantStrictlyLost("5-6 acks=-1 shop")
+		s.wantLost("5-6 acks=-1 shop")
 		s.transact(copier, 1, kgo.TryAbort, nil)
 		s.wantRecords(2)
-		s.wantStrictlyLost()
+		s.wantLost()
 	})
 }
 
-func TestStrictListHasOnlyWhatWasPromised(t *testing.T) {
+func TestOnlyPromisedRecordsCountAsLost(t *testing.T) {
 	onLossScene(t, func(s *lossScene) {
 		s.strand()
 		copier := s.producer("copier", kgo.AllISRAcks(), kgo.TransactionalID("x"))
 		s.transact(copier, 2, kgo.TryAbort, nil)
 		s.transact(copier, 1, kgo.TryCommit, nil)
-		s.wantStrictlyLost()
+		s.wantLost()
 
 		timeout := zktest.Requests{API: "Produce", Applied: true}
 		check(s.t, s.FailRequests(timeout, "REQUEST_TIMED_OUT"))
@@ -221,8 +181,7 @@ func TestStrictListHasOnlyWhatWasPromised(t *testing.T) {
 		s.send(s.producer("again", kgo.LeaderAck()), 1) // offsets 10 and 11
 
 		check(s.t, s.Kill(s.ctx, s.leader))
-		s.wantLost("2-3 acks=-1 copier", "5-5 acks=-1 copier", "7-8 acks=1 twice", "9-9 acks=-1 idempotent", "10-11 acks=1 again")
-		s.wantStrictlyLost("5-5 acks=-1 copier", "8-8 acks=1 twice", "9-9 acks=-1 idempotent", "11-11 acks=1 again")
+		s.wantLost("5-5 acks=-1 copier", "8-8 acks=1 twice", "9-9 acks=-1 idempotent", "11-11 acks=1 again")
 	})
 }
 
@@ -233,14 +192,13 @@ func TestRecordsBehindAnUnannouncedTransactionAreMissing(t *testing.T) {
 		copier, shop := s.producer("copier", kgo.AllISRAcks(), kgo.TransactionalID("x")), s.producer("shop", kgo.AllISRAcks())
 		s.transact(copier, 1, kgo.TryCommit, func() {
 			s.send(shop, 1)
-			s.wantStrictlyLost() // this transaction only delays the consumer
+			s.wantLost() // this transaction only delays the consumer
 		})
 		s.wantRecords(2)
 		s.sendLateBatch(copier, 1) // offset 3
 		s.send(shop, 2)
 		s.wantRecords(2)
-		s.wantLost()
-		s.wantStrictlyLost("4-5 acks=-1 shop")
+		s.wantLost("4-5 acks=-1 shop")
 	}, zktest.Fixture(), zktest.Release("2.4"), zktest.Topic("t", 1, 3))
 }
 

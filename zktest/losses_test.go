@@ -116,7 +116,8 @@ func TestLostRecordsComeBack(t *testing.T) {
 		s.wantLost("2-3 acks=-1 first")
 		s.send(s.producer("second", kgo.AllISRAcks()), 1)
 		check(s.t, s.Kill(s.ctx, s.follower))
-		s.wantLost("2-3 acks=-1 first")
+		_, err := s.LostRecords(s.ctx)
+		wantError(s.t, err, "t-0 can get no leader")
 		check(s.t, s.Start(s.ctx, s.leader))
 		s.wantLost("2-2 acks=-1 second")
 		wantTimeline(s.t, s.Cluster, `2 acknowledged records back: offsets 2-3 with acks=all.*1 acknowledged record lost: offset 2 with`)
@@ -153,6 +154,7 @@ func TestRetriedAndTransactionalRecordsAreLostOnce(t *testing.T) {
 			check(s.t, copier.EndTransaction(s.ctx, kgo.TryCommit))
 		}
 		check(s.t, s.Kill(s.ctx, s.leader))
+		check(s.t, s.Resume(s.ctx, s.follower))                                        // or the coordinator lacks the replicas to complete the last transaction
 		s.wantLost("2-3 acks=-1 retrying", "4-4 acks=-1 copier", "6-6 acks=-1 copier") // 5 is a marker
 	})
 }

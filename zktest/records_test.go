@@ -71,7 +71,7 @@ func TestRecordsOfTransactions(t *testing.T) {
 			}
 			s.send(s.producer("shop", kgo.AllISRAcks()), 1)
 			s.wantRecords(2)
-			s.wantStrictlyLost()
+			s.wantLost()
 		})
 		if len(log.lines) != 1 || !strings.Contains(log.lines[0], "t-0 end at offset 7, where a transaction is still open") {
 			t.Errorf("the warnings are %q", log.lines)
@@ -97,7 +97,7 @@ func TestCallsReturnWhileProducersGoOn(t *testing.T) {
 		if err != nil || len(records) == 0 {
 			t.Errorf("%d records, error %v", len(records), err)
 		}
-		_, err = c.LostRecordsWith(ctx, strict)
+		_, err = c.LostRecords(ctx)
 		check(t, err)
 	}, zktest.Fixture(), zktest.Topic("t", 2, 3))
 }

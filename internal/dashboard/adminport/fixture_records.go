@@ -12,13 +12,12 @@ const readTimeoutTakes = "a whole number of milliseconds above 0"
 
 // These say what each parameter of the two queries takes.
 var (
-	lossParameters   = map[string]string{"strict": "true or false", "timeout_ms": readTimeoutTakes}
+	lossParameters   = map[string]string{"strict": "true or leave it out, since the list is always strict", "timeout_ms": readTimeoutTakes}
 	recordParameters = map[string]string{"timeout_ms": readTimeoutTakes}
 )
 
 // recordsQuery has the parameters of both routes.
 type recordsQuery struct {
-	strict  bool
 	timeout time.Duration
 }
 
@@ -28,8 +27,7 @@ func (q *recordsQuery) set(name, value string) (ok bool) {
 		q.timeout, ok = parseTimeout(value)
 		return ok && q.timeout > 0
 	}
-	q.strict = value == "true"
-	return q.strict || value == "false"
+	return value == "true" // strict
 }
 
 func (f testCluster) lostRecords(r *http.Request) (any, error) {
@@ -37,7 +35,7 @@ func (f testCluster) lostRecords(r *http.Request) (any, error) {
 	if err := parseQuery(r.URL.RawQuery, lossParameters, q.set); err != nil {
 		return nil, err
 	}
-	return f.within(q.timeout).LostRecords(r.Context(), q.strict)
+	return f.within(q.timeout).LostRecords(r.Context())
 }
 
 func (f testCluster) records(r *http.Request) (any, error) {

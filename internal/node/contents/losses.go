@@ -13,42 +13,27 @@ import (
 // LossList is the answer of LostRecords.
 type LossList struct {
 	Losses []acked.Loss `json:"losses"`
-	// Warning says what could not be checked, if anything.
-	Warning string `json:"warning,omitempty"`
 }
 
-// LostRecords returns the acknowledged records that are lost. It first waits until each partition that has any has a
-// leader that has shown its log, or cannot get one. If strict is set, it returns [acked.Ledger.StrictLosses], also waits
-// for the markers of decided transactions, and fails instead of warning. A StateError comes with a list that may be wrong.
-func (c *Contents) LostRecords(ctx context.Context, strict bool) (list LossList, err error) {
+// LostRecords returns [acked.Ledger.StrictLosses], and fails if it cannot check every acknowledged record. It first waits
+// until each partition that has any has a leader that has shown its log, or cannot get one, and for the markers of
+// decided transactions. A StateError comes with a list that may be wrong.
+func (c *Contents) LostRecords(ctx context.Context) (list LossList, err error) {
 	ledger := c.cluster.Notes.Ledger
 	partitions := func() []kafka.TopicPartition { return slices.DeleteFunc(ledger.Partitions(), c.beingDeleted) }
-	unready := func(leader) string { return "" }
-	if strict {
-		unready = unmarked
-	}
-	leaders, err := c.awaitLeaders(ctx, partitions, unready)
+	leaders, err := c.awaitLeaders(ctx, partitions, unmarked)
 	if err != nil {
 		return list, err
 	}
-	if strict {
-		list.Losses, err = ledger.StrictLosses(leaders.blocked())
-	} else {
-		list.Losses, err = ledger.Losses()
-	}
-	if err != nil {
+	if list.Losses, err = ledger.StrictLosses(leaders.blocked()); err != nil {
 		return list, nodeerr.NotNow("%v", err)
 	}
 	unchecked := leaders.missing()
 	if unchecked == "" && c.cluster.Resumed {
 		unchecked = "the cluster has started on the data of an earlier run, whose acknowledgments it does not know; use a new cluster"
 	}
-	switch {
-	case unchecked == "":
-	case strict:
+	if unchecked != "" {
 		return list, nodeerr.NotNow("lost records cannot be ruled out: %s", unchecked)
-	default:
-		list.Warning = "the list of lost records may be incomplete: " + unchecked
 	}
 	return list, nil
 }

@@ -15,7 +15,7 @@ func TestLeaderDies(t *testing.T) {
 		check(t, c.KillAt(zktest.Requests{API: "Produce"}))
 		producer := c.Client(t, "")
 		check(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("tea")}).FirstErr())
-		if lost, err := c.LostRecordsWith(t.Context(), zktest.LossOptions{Strict: true}); err != nil || len(lost) > 0 {
+		if lost, err := c.LostRecords(t.Context()); err != nil || len(lost) > 0 {
 			t.Errorf("lost %+v, error %v", lost, err)
 		}
 	})

@@ -250,16 +250,31 @@ def test_lost_records(kafka):
 
 
 @pytest.mark.kafka("orders:1:1")
-def test_partial_list_of_lost_records_warns(kafka):
+def test_lost_records_fails_without_a_leader(kafka):
     producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
     producer.list_topics("orders")
     producer.produce("orders", b"hello", timestamp=1_700_000_000_001)
     assert producer.flush(PATIENCE) == 0
     assert kafka.records("orders") == [Record(0, 0, 1_700_000_000_001, None, b"hello", [])]
     kafka.kill(kafka.leader("orders", 0))
-    with pytest.warns(UserWarning, match="may be incomplete: orders-0 can get no leader"):
-        assert kafka.lost_records() == []
+    with pytest.raises(ClusterError, match="cannot be ruled out: orders-0 can get no leader"):
+        kafka.lost_records()
+    with pytest.raises(ValueError, match="remove strict=False"):
+        kafka.lost_records(strict=False)
+
+
+@pytest.mark.kafka("orders:1:1")
+def test_records_behind_an_open_transaction_warn(kafka):
+    copier = Producer({"bootstrap.servers": kafka.bootstrap_servers, "transactional.id": "copier"})
+    copier.init_transactions(PATIENCE)
+    copier.begin_transaction()
+    for producer in copier, Producer({"bootstrap.servers": kafka.bootstrap_servers}):
+        producer.list_topics("orders")
+        producer.produce("orders", b"hello")
+        assert producer.flush(PATIENCE) == 0
+    with pytest.warns(UserWarning, match="a transaction is still open"):
+        assert kafka.records("orders") == []
     with warnings.catch_warnings(record=True) as shown:
         warnings.simplefilter("error")
-        assert kafka.lost_records() == []
+        assert kafka.records("orders") == []
     assert len(shown) == 1
