@@ -1,6 +1,7 @@
 package io.github.zkcontroller;
 
 import java.lang.reflect.Modifier;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,24 +20,28 @@ import org.springframework.test.context.ContextCustomizerFactory;
 import org.springframework.test.context.MergedContextConfiguration;
 import org.springframework.test.context.TestContext;
 import org.springframework.test.context.TestExecutionListener;
+import org.springframework.util.ReflectionUtils;
 
 /**
- * Warns of a Spring test whose context has taken its Kafka address from anywhere but the test's cluster. It must not fail
- * the test, because Spring Boot reads {@link SpringProperty} even if no bean connects. A context that does not read it
- * while it starts is left alone. Only Spring loads this class, through spring.factories.
+ * Keeps the Spring context of a test with {@link KafkaCluster} away from the application's own Kafka. While there is no
+ * cluster, the context gets an address that cannot resolve. Failing the test instead would be wrong, because Spring Boot
+ * reads {@link SpringProperty} even if no bean connects. Only Spring loads this class, through spring.factories.
  */
 final class SpringCheck implements ContextCustomizerFactory, TestExecutionListener {
-  private static final String NEEDS_PER_CLASS = "Spring's context reads " + SpringProperty.NAME
-      + " before the test's cluster exists, so its beans would connect to the application's own address;"
-      + " use @KafkaCluster(perClass = true) and @DirtiesContext";
-  private static final String NEEDS_DIRTIES_CONTEXT = "; put @DirtiesContext on every class of this configuration";
+  // Clients print the name in their errors. No name server resolves .invalid.
+  private static final String NO_CLUSTER = "KafkaCluster-needs-perClass-true.invalid:9092";
+  // In Spring Boot, these take precedence over SpringProperty.
+  private static final Set<String> CLIENT_PROPERTIES = Set.of("spring.kafka.producer.bootstrap-servers",
+      "spring.kafka.consumer.bootstrap-servers", "spring.kafka.streams.bootstrap-servers");
+  private static final String NEEDS_DIRTIES_CONTEXT = "; put @DirtiesContext on every class of this configuration that has a cluster";
 
-  // One instance for all classes, so that Spring shares contexts as it would without it.
+  // Spring shares a context only among classes with equal customizers. So tests with a cluster share contexts with each
+  // other, but never inherit one that has the application's address.
   private static final ContextCustomizer CUSTOMIZER = SpringCheck::watch;
 
   @Override
   public ContextCustomizer createContextCustomizer(Class<?> testClass, List<ContextConfigurationAttributes> attributes) {
-    return CUSTOMIZER;
+    return usesCluster(outermost(testClass)) ? CUSTOMIZER : null;
   }
 
   private static void watch(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
@@ -63,11 +68,26 @@ final class SpringCheck implements ContextCustomizerFactory, TestExecutionListen
   /** Returns the annotation of the class or of the nearest enclosing one, or null. */
   private static KafkaCluster annotation(Class<?> c) {
     KafkaCluster found = AnnotatedElementUtils.findMergedAnnotation(c, KafkaCluster.class);
-    boolean inner = c.isMemberClass() && !Modifier.isStatic(c.getModifiers());
-    return found == null && inner ? annotation(c.getEnclosingClass()) : found;
+    return found == null && isInner(c) ? annotation(c.getEnclosingClass()) : found;
   }
 
-  /** A source without properties, which notes the cluster that its context was given. */
+  /** Reports whether the class, one of its methods or one of its inner classes has the annotation. */
+  private static boolean usesCluster(Class<?> c) {
+    return AnnotatedElementUtils.hasAnnotation(c, KafkaCluster.class)
+        || Arrays.stream(ReflectionUtils.getAllDeclaredMethods(c)).anyMatch(m -> AnnotatedElementUtils.hasAnnotation(m, KafkaCluster.class))
+        || Arrays.stream(c.getDeclaredClasses()).anyMatch(member -> isInner(member) && usesCluster(member));
+  }
+
+  /** Returns the class whose beans a nested test can use, and whose context it shares by default. */
+  private static Class<?> outermost(Class<?> c) {
+    return isInner(c) ? outermost(c.getEnclosingClass()) : c;
+  }
+
+  private static boolean isInner(Class<?> c) {
+    return c.isMemberClass() && !Modifier.isStatic(c.getModifiers());
+  }
+
+  /** A source that hides the application's addresses, and notes the cluster that its context was given. */
   private static final class Watch extends PropertySource<Class<?>> implements ApplicationListener<ApplicationEvent> {
     static final String NAME = "zkcontroller";
 
@@ -89,14 +109,18 @@ final class SpringCheck implements ContextCustomizerFactory, TestExecutionListen
 
     @Override
     public Object getProperty(String key) {
-      if (!started && key.equals(SpringProperty.NAME)) {
-        given = SpringProperty.newest();
-        read = true;
-        if (given == null && isPerTest(annotation(source))) {
-          warn(source, NEEDS_PER_CLASS); // now, because the context may fail to start with the other address
-        }
+      if (CLIENT_PROPERTIES.contains(key)) {
+        return "${" + SpringProperty.NAME + "}";
       }
-      return null;
+      if (!key.equals(SpringProperty.NAME)) {
+        return null;
+      }
+      Cluster cluster = SpringProperty.newest();
+      if (!started) {
+        given = cluster;
+        read = true;
+      }
+      return cluster == null ? NO_CLUSTER : null; // the system property has the cluster's addresses
     }
 
     void check(Class<?> testClass) {
@@ -105,8 +129,8 @@ final class SpringCheck implements ContextCustomizerFactory, TestExecutionListen
         warn(testClass, reused + ", whose cluster has ended" + NEEDS_DIRTIES_CONTEXT);
       }
       KafkaCluster wanted = read && given == null ? annotation(testClass) : null;
-      if (wanted != null) {
-        warn(testClass, isPerTest(wanted) ? NEEDS_PER_CLASS : reused + ", which had no cluster" + NEEDS_DIRTIES_CONTEXT);
+      if (wanted != null && wanted.perClass()) {
+        warn(testClass, reused + ", which had no cluster" + NEEDS_DIRTIES_CONTEXT);
       }
     }
 
@@ -115,10 +139,6 @@ final class SpringCheck implements ContextCustomizerFactory, TestExecutionListen
       if (warned.add(line)) {
         System.err.println(line);
       }
-    }
-
-    private static boolean isPerTest(KafkaCluster wanted) {
-      return wanted != null && !wanted.perClass();
     }
   }
 }

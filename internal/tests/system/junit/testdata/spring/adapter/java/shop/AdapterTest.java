@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.test.EmbeddedKafkaBroker;
 import org.springframework.kafka.test.EmbeddedKafkaBrokerFactory;
 import org.springframework.kafka.test.context.EmbeddedKafka;
@@ -237,17 +238,17 @@ class AdapterTest {
     broker.destroy();
   }
 
-  @SpringBootTest(classes = Shop.class)
+  @SpringBootTest(classes = Shop.class, properties = "spring.kafka.listener.auto-startup=false")
   @KafkaCluster
-  static class WithoutPerClass {}
+  static class WithoutPerClass {
+    @Autowired ProducerFactory<?, ?> producers;
+  }
 
-  // Boot binds the property in its own way, which ExtensionTest does not cover.
+  // Boot binds the properties in its own way, which ExtensionTest does not cover.
   @Test
-  void bootWarnsWithoutPerClass() {
-    System.clearProperty("spring.kafka.bootstrap-servers");
-    // The application's own address is no valid one, so its beans cannot start.
-    String printed = printedBy(() -> assertThrows(IllegalStateException.class,
-        () -> new TestContextManager(WithoutPerClass.class).prepareTestInstance(new WithoutPerClass())));
-    assertTrue(printed.contains("perClass = true"), printed);
+  void bootStartsWithoutPerClassButCannotConnect() throws Exception {
+    var test = new WithoutPerClass();
+    new TestContextManager(WithoutPerClass.class).prepareTestInstance(test);
+    assertEquals(List.of("KafkaCluster-needs-perClass-true.invalid:9092"), test.producers.getConfigurationProperties().get("bootstrap.servers"));
   }
 }

@@ -39,6 +39,9 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.context.ApplicationContextInitializer;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.TestPropertySource;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
@@ -46,6 +49,8 @@ import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 /** Runs the static classes below as a user's tests, and checks their results and output. */
 class ExtensionTest {
   private static final String PROPERTY = "spring.kafka.bootstrap-servers";
+  private static final String PRODUCER = "spring.kafka.producer.bootstrap-servers";
+  private static final String NO_CLUSTER = "KafkaCluster-needs-perClass-true.invalid:9092";
 
   /** Returns the messages of the failures, and then standard error. */
   static String run(int passed, int failed, Class<?>... classes) {
@@ -178,15 +183,94 @@ class ExtensionTest {
     run(2, 0, Spring.class, SpringWithOneInstance.class);
   }
 
+  /** Gives a context the addresses of an application's own Kafka, with the precedence of application.properties. */
+  static class OwnKafka implements ApplicationContextInitializer<ConfigurableApplicationContext> {
+    @Override
+    public void initialize(ConfigurableApplicationContext context) {
+      context.getEnvironment().getPropertySources().addLast(new MapPropertySource("application", Map.of(PROPERTY, "own", PRODUCER, "own")));
+    }
+  }
+
+  static class Producer extends Client {
+    @Value("${" + PRODUCER + "}")
+    String producerServers;
+  }
+
+  @SpringJUnitConfig(classes = Producer.class, initializers = OwnKafka.class)
+  abstract static class Application {
+    @Autowired
+    Producer bean;
+
+    void assertAddress(String want) {
+      assertEquals(List.of(want, want), List.of(bean.servers, bean.producerServers));
+    }
+  }
+
+  static class WithoutCluster extends Application {
+    @Test
+    void keepsItsAddress() {
+      assertAddress("own");
+    }
+  }
+
+  @KafkaCluster(brokers = 1, perClass = true)
+  @DirtiesContext
+  static class WithPerClass extends Application {
+    @Test
+    void hasTheCluster(Cluster kafka) {
+      assertAddress(kafka.bootstrapServers());
+    }
+  }
+
+  @KafkaCluster(brokers = 1)
+  @DirtiesContext
+  static class WithoutPerClass extends Application {
+    @Test
+    void cannotConnect() {
+      assertAddress(NO_CLUSTER);
+    }
+  }
+
+  @DirtiesContext
+  static class OnMethod extends Application {
+    @Test
+    @KafkaCluster(brokers = 1)
+    void cannotConnect() {
+      assertAddress(NO_CLUSTER);
+    }
+  }
+
+  @DirtiesContext
+  static class OnNestedClass extends Application {
+    @Nested
+    @KafkaCluster(brokers = 1)
+    class Inner {
+      @Test
+      void cannotConnect() {
+        assertAddress(NO_CLUSTER);
+      }
+    }
+  }
+
+  @KafkaCluster(brokers = 1)
+  @TestPropertySource(properties = PROPERTY + "=chosen")
+  static class SetsProperty extends Application {
+    @Test
+    void keepsItsChoice() {
+      assertAddress("chosen");
+    }
+  }
+
+  // The first class leaves a context with the application's addresses in Spring's cache.
+  @Test
+  void springContextNeverGetsTheApplicationsAddress() {
+    assertEquals("", run(6, 0, WithoutCluster.class, WithPerClass.class, WithoutPerClass.class, OnMethod.class, OnNestedClass.class, SetsProperty.class));
+  }
+
   // Each of these configurations has its own entry in Spring's cache of contexts.
   static class EarlyClient extends Client {}
 
   static class StaleClient extends Client {}
-
-  static class LenientClient {
-    @Value("${" + PROPERTY + ":none}")
-    String servers;
-  }
 
   abstract static class Empty {
     @Test
@@ -195,10 +279,10 @@ class ExtensionTest {
 
   @SpringJUnitConfig(EarlyClient.class)
   @KafkaCluster(brokers = 1)
-  static class WithoutPerClass extends Empty {
-    @Test
-    void second() {}
-  }
+  static class KeepsEarlyContext extends Empty {}
+
+  @KafkaCluster(brokers = 1, perClass = true)
+  static class ReusesEarlyContext extends KeepsEarlyContext {}
 
   @SpringJUnitConfig(StaleClient.class)
   @KafkaCluster(brokers = 1, perClass = true)
@@ -206,32 +290,15 @@ class ExtensionTest {
 
   static class ReusesContext extends KeepsContext {}
 
-  @SpringJUnitConfig(LenientClient.class)
-  static class WithoutCluster extends Empty {}
-
-  @KafkaCluster(brokers = 1, perClass = true)
-  static class AfterWithoutCluster extends WithoutCluster {}
-
-  @SpringJUnitConfig(Object.class)
-  @KafkaCluster(brokers = 1)
-  static class IgnoresProperty extends Empty {}
-
-  @SpringJUnitConfig(EarlyClient.class)
-  @TestPropertySource(properties = PROPERTY + "=unused:1")
-  @KafkaCluster(brokers = 1)
-  static class SetsProperty extends Empty {}
-
   private static void assertWarnsOnce(String output, String part) {
     assertEquals(1, output.lines().filter(line -> line.startsWith("zkcontroller: warning: ")).count(), output);
     assertContains(output, part);
   }
 
   @Test
-  void springContextWithAnotherAddressWarnsWithTheCause() {
-    assertWarnsOnce(run(2, 0, WithoutPerClass.class), "use @KafkaCluster(perClass = true)");
+  void reusedSpringContextWarnsWithTheCause() {
     assertWarnsOnce(run(2, 0, KeepsContext.class, ReusesContext.class), "KeepsContext, whose cluster has ended; put @DirtiesContext");
-    assertWarnsOnce(run(2, 0, WithoutCluster.class, AfterWithoutCluster.class), "WithoutCluster, which had no cluster; put @DirtiesContext");
-    assertEquals("", run(2, 0, IgnoresProperty.class, SetsProperty.class));
+    assertWarnsOnce(run(2, 0, KeepsEarlyContext.class, ReusesEarlyContext.class), "KeepsEarlyContext, which had no cluster; put @DirtiesContext");
   }
 
   @KafkaCluster(topics = "orders:1:3")
