@@ -21,6 +21,10 @@ var secretZnodes = map[string]string{
 	"/config/brokers/2":              `{"version":1,"config":{"ssl.key.password":s3cr3t}}`,
 	"/config/brokers/<default>":      `{"version":1,"config":{"listener.name.a.plain.sasl.jaas.config":"M required password=\"s3cr3t\";"}}`,
 	"/config/brokers/3":              `{"version":1,"config":{"metrics.url":"https://kafka:s3cr3t@metrics.example"}}`,
+	"/config/brokers/4":              `{"version":1,"config":{"metrics.reporter.datadog.apikey":"s3cr3t"}}`,
+	"/config/brokers/5":              `{"version":1,"config":{"metrics.reporter.datadog.apikey":"s3cr3t","num.io.threads":8}}`,
+	"/shop":                          `{"password":"s3cr3t"}`,
+	"/config/application/db":         `s3cr3t`,
 	"/config/topics/orders":          `{"version":1,"config":{"remote.api.key":["s3cr3t"]}}`,
 	"/delegation_token/tokens/first": `{"version":2,"hmac":"s3cr3t"}`,
 }
@@ -54,6 +58,9 @@ func (s site) wantNoSecret(more map[string]reply) {
 		if shown := s.page(escapedPath("/znodes" + p)).one("#hidden").text(); !strings.Contains(why, "because") || shown != why {
 			s.t.Errorf("%s: the reason is %q in JSON and %q on the page", p, why, shown)
 		}
+	}
+	if z := fetch[struct{ Hidden string }](s, "/api/v1/znodes/shop"); !strings.Contains(z.Hidden, "21 bytes") || !strings.Contains(z.Hidden, "zk get") {
+		s.t.Errorf("the reason for another application's znode is %q", z.Hidden)
 	}
 	if !strings.Contains(s.page("/znodes/config/brokers/1").one("#data").text(), "424242") {
 		s.t.Error("the setting beside a password is hidden too")
@@ -96,4 +103,7 @@ func TestSecretsOfDevAndItsActions(t *testing.T) {
 		previews[q] = d.do("GET /actions/"+q, "")
 	}
 	d.wantNoSecret(previews)
+	if page := d.get("/znodes/shop"); !strings.Contains(page, "/actions/delete-znode") || strings.Contains(page, `id="edit"`) {
+		t.Errorf("a hidden znode of the user should offer its deletion, and no editor:\n%s", page)
+	}
 }

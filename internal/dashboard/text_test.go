@@ -25,6 +25,7 @@ type setter interface{ Set(string, []byte) }
 
 func addHostileZnodes(tree setter) {
 	tree.Set("/"+hostileName, []byte(hostileValue))
+	tree.Set(zkpaths.Consumers+"/"+hostileName, []byte(hostileValue)) // only Kafka's payloads are shown
 	tree.Set(zkpaths.TopicConfigPath("orders"), zkpaths.EncodeConfig(map[string]string{"min.insync.replicas": hostileValue, markup: hostileValue}))
 	tree.Set(zkpaths.TopicConfigPath(hostileName), zkpaths.EncodeConfig(map[string]string{markup: hostileValue}))
 	tree.Set(zkpaths.TopicPath(hostileName), []byte(`{"version":2,"partitions":{"0":[1]}}`))
@@ -70,14 +71,14 @@ func (s site) wantHostileText(more map[string]string) {
 		wantOnlyText(s.t, address, r)
 	}
 	more["/partitions"], more["/znodes/"], more["/znodes/brokers/topics"] = hostileName+"-0", hostileName, hostileName
-	more[escapedPath("/znodes/"+hostileName)], more[escapedPath("/partition/"+hostileName+"-0")] = hostileValue, hostileName+"-0"
+	more[escapedPath("/znodes/consumers/"+hostileName)], more[escapedPath("/partition/"+hostileName+"-0")] = hostileValue, hostileName+"-0"
 	more["/znodes/config/topics/orders"], more["/topics"], more[escapedPath("/topic/"+hostileName)] = "alert(1)", hostileName, hostileValue
 	for address, text := range more {
 		if !strings.Contains(s.page(address).text(), text) {
 			s.t.Errorf("%s does not show %s", address, text)
 		}
 	}
-	if got := fetch[struct{ Data string }](s, escapedPath("/api/v1/znodes/"+hostileName)).Data; got != hostileValue {
+	if got := fetch[struct{ Data string }](s, escapedPath("/api/v1/znodes/consumers/"+hostileName)).Data; got != hostileValue {
 		s.t.Errorf("the JSON of the znode has %q", got)
 	}
 }
@@ -138,7 +139,7 @@ func TestControlCharactersAreEscaped(t *testing.T) {
 	const name, shown = "x\u202eabc", `x\u202eabc`
 	d := startDev(t)
 	d.zk.Set(zkpaths.DeleteTopicPath(name), nil)
-	d.zk.Set("/"+name, []byte("a\x1b[2J\a\n"+name))
+	d.zk.Set("/consumers/"+name, []byte("a\x1b[2J\a\n"+name))
 	await(t, "the refusal", func() bool { return strings.Contains(d.get("/"), "refused: ") })
 	for _, address := range []string{"/", "/timeline"} {
 		if got := d.page(address).text(); !strings.Contains(got, "deletion of "+shown+" refused") || strings.Contains(got, name) {
@@ -152,12 +153,12 @@ func TestControlCharactersAreEscaped(t *testing.T) {
 	if !strings.Contains(tooltips, shown) || strings.Contains(tooltips, name) {
 		t.Errorf("the tooltips do not escape the name: %q", tooltips)
 	}
-	page := d.get(escapedPath("/znodes/" + name))
+	page := d.get(escapedPath("/znodes/consumers/" + name))
 	if !strings.Contains(page, `>a\x1b[2J\a`) {
 		t.Error("the data is not escaped")
 	}
 	// A form must send back what it was given.
-	if !strings.Contains(page, "a\x1b[2J\a\n"+name+"</textarea>") || !strings.Contains(page, `value="/`+name+`"`) {
+	if !strings.Contains(page, "a\x1b[2J\a\n"+name+"</textarea>") || !strings.Contains(page, `value="/consumers/`+name+`"`) {
 		t.Error("the form has changed the data or the path")
 	}
 }

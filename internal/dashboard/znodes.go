@@ -3,12 +3,14 @@ package dashboard
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"path"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/zkshell"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -25,6 +27,7 @@ const (
 type znode struct {
 	*zkshell.Node
 	Hidden   string   `json:"hidden,omitempty"` // why something is left out
+	Size     int      `json:"size,omitempty"`   // of another application's payload, which is left out
 	Children []string `json:"children"`
 	Next     string   `json:"next,omitempty"` // the value of "after" for more children
 	stats    []zkpaths.Node
@@ -36,7 +39,7 @@ func (s *Server) readZnode(q *request, p string, children bool) (z *znode, err e
 	defer cancel()
 	failed := s.o.Source.Browse(ctx, q.at, func(tree zkmeta.Source) {
 		z = &znode{Children: []string{}}
-		if z.Node, err = zkshell.Get(ctx, tree, p); err != nil {
+		if err = z.read(ctx, tree, p); err != nil {
 			err = classify(ctx, tree, p, err)
 		} else if children {
 			err = z.list(ctx, tree, q.query.Get("after"))
@@ -49,12 +52,29 @@ func (s *Server) readZnode(q *request, p string, children bool) (z *znode, err e
 		z.Payload = zkshell.Payload{LeftOut: []string{zkmeta.WholePayload}}
 	}
 	switch {
+	case z.Size > 0:
+		z.Hidden = fmt.Sprintf(`The payload of %s is hidden, because it is not this cluster's and may hold secrets. "zkcontroller zk get" prints it.`,
+			humanize.Counted(z.Size, "byte"))
 	case slices.Contains(z.LeftOut, zkmeta.WholePayload):
 		z.Hidden = "The payload is hidden, because it may hold credentials or other secrets."
 	case z.LeftOut != nil:
 		z.Hidden = "These values are hidden, because they are secrets: " + strings.Join(z.LeftOut, ", ") + "."
 	}
 	return z, nil
+}
+
+// read reads a node without its secrets. Of another application's payload, it keeps only the size.
+func (z *znode) read(ctx context.Context, tree zkmeta.Source, p string) (err error) {
+	if z.Node, err = zkshell.Get(ctx, tree, p); err != nil || !zkmeta.Foreign(p) {
+		return err
+	}
+	noText := z.Data == nil || *z.Data == ""
+	if noText && z.Binary == nil && z.LeftOut == nil { // an empty payload hides nothing
+		return nil
+	}
+	data, err := zkshell.Raw(ctx, tree, p)
+	z.Payload, z.Size = zkshell.Payload{LeftOut: []string{zkmeta.WholePayload}}, len(data)
+	return err
 }
 
 // classify gives the error of reading a node its status.

@@ -34,7 +34,7 @@ func openRotating(path string, maxSize int64) (*rotatingFile, error) {
 	if err := CheckAppend(path); err != nil {
 		return nil, err
 	}
-	f, err := os.OpenFile(path, appendFlags, 0o644)
+	f, err := os.OpenFile(path, appendFlags, 0o600) // it has the payloads of znodes
 	return &rotatingFile{f, maxSize}, err
 }
 

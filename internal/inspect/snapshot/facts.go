@@ -158,8 +158,12 @@ func (f facts) addConfig(about subject, z zkmeta.Znode) {
 	if err != nil {
 		f.add(about, "config", payloadText(z.Data))
 	}
+	isSecret := zkmeta.SecretKey
+	if within(z.Path, zkpaths.ConfigBrokers) {
+		isSecret = zkmeta.SecretBrokerKey
+	}
 	for key, value := range config {
-		if zkmeta.SecretKey(key) {
+		if isSecret(key) {
 			value = "(left out)"
 		}
 		f.add(about, "config "+key, value)

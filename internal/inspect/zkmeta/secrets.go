@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/jsonerr"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -43,6 +44,10 @@ func SecretKey(key string) bool {
 	return slices.ContainsFunc(secretSuffixes, func(suffix string) bool { return strings.HasSuffix(key, suffix) })
 }
 
+// SecretBrokerKey is SecretKey for the configuration of a broker. Like Kafka, it takes every unknown key for a secret,
+// because plugins name their keys as they like.
+func SecretBrokerKey(key string) bool { return SecretKey(key) || configkeys.Secret(key) }
+
 // Redact returns a payload without its secrets, and the sorted keys whose values
 // it left out. It does not modify data. The payload of a SecretPath becomes null.
 // A configuration can be decoded afterwards if and only if it could be before.
@@ -54,6 +59,7 @@ func Redact(path string, data []byte) (clean []byte, leftOut []string) {
 		return data, nil
 	case SecretPath(path):
 		return nil, []string{WholePayload}
+	case isBrokerConfig(path): // any key may have a secret
 	case !isConfig(path, text) || !mayHaveSecret(text):
 		return data, nil
 	}
@@ -67,7 +73,7 @@ func Redact(path string, data []byte) (clean []byte, leftOut []string) {
 	// In a payload of another shape, the keys do not tell which values are secret.
 	config, _ := zkpaths.DecodeConfig(path, text)
 	misshapen := len(config) == 0 && !strings.HasPrefix(path, zkpaths.ConfigChanges+"/")
-	clean, keys := blankSecrets(text, misshapen)
+	clean, keys := blankSecrets(text, misshapen, isBrokerConfig(path) && !misshapen)
 	leftOut = append(leftOut, keys...)
 	slices.Sort(leftOut)
 	return slices.Concat(mark, clean), slices.Compact(leftOut)
@@ -77,8 +83,11 @@ func Redact(path string, data []byte) (clean []byte, leftOut []string) {
 func isConfig(path string, data []byte) bool {
 	return strings.HasPrefix(path, zkpaths.Config+"/") || bytes.HasPrefix(data, []byte(`{"version":1,"config":`)) ||
 		bytes.HasPrefix(data, []byte(`"{\"`)) || // encoded twice
-		strings.Contains(path, zkpaths.ConfigBrokers+"/") || strings.Contains(path, zkpaths.ConfigUsers+"/")
+		strings.Contains(path, zkpaths.ConfigUsers+"/")
 }
+
+// isBrokerConfig also recognizes one that is read with a wrong chroot.
+func isBrokerConfig(path string) bool { return strings.Contains(path, zkpaths.ConfigBrokers+"/") }
 
 func mayHaveSecret(data []byte) bool {
 	text := strings.ToLower(strings.ReplaceAll(string(data), "\x00", "")) // UTF-16 has zeros between the letters
@@ -112,9 +121,11 @@ func assignsSecret(text string) bool {
 
 // blankSecrets replaces the secrets at any depth of valid JSON: strings with "",
 // other values with 0. With all, every string or number but the version is one.
-func blankSecrets(data []byte, all bool) (clean []byte, keys []string) {
+// With ofBroker, so is the value of every unknown key.
+func blankSecrets(data []byte, all, ofBroker bool) (clean []byte, keys []string) {
 	d, copied, key := json.NewDecoder(bytes.NewReader(data)), 0, otherText
 	d.UseNumber()
+	depth := 0
 	// blank replaces what d has read since the offset from.
 	blank := func(from int64) {
 		end := int(d.InputOffset())
@@ -131,6 +142,12 @@ func blankSecrets(data []byte, all bool) (clean []byte, keys []string) {
 		if err != nil {
 			return append(clean, data[copied:]...), keys
 		}
+		switch token {
+		case json.Delim('{'):
+			depth++
+		case json.Delim('}'):
+			depth--
+		}
 		text, isText := token.(string)
 		_, isNumber := token.(json.Number)
 		end := d.InputOffset()
@@ -144,7 +161,12 @@ func blankSecrets(data []byte, all bool) (clean []byte, keys []string) {
 			key = otherText
 			blank(start)
 		}
-		if SecretKey(text) && d.Decode(new(json.RawMessage)) == nil {
+		isEnvelope := depth == 1 && slices.Contains([]string{"version", "config"}, text)
+		isSecret := SecretKey
+		if ofBroker && !isEnvelope {
+			isSecret = SecretBrokerKey
+		}
+		if isSecret(text) && d.Decode(new(json.RawMessage)) == nil {
 			blank(end)
 		}
 	}

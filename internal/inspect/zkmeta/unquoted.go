@@ -44,7 +44,11 @@ func decodeUnquoted(p string, data []byte, stat zkpaths.Stat) *UnquotedConfig {
 	if !HasUnquoted(data) { // redacting costs much more, and a cluster can have tens of thousands of users
 		return nil
 	}
-	clean, leftOut := Redact(zkpaths.Config+"/", data) // under its own path, a user's znode would lose its keys too
+	as := p
+	if SecretPath(p) { // under its own path, a user's znode would lose its keys too
+		as = zkpaths.Config + "/"
+	}
+	clean, leftOut := Redact(as, data)
 	u := &UnquotedConfig{Path: p, Stat: stat, Strings: map[string]string{}, Unquoted: map[string]string{}, Secret: leftOut != nil || SecretPath(p)}
 	for key, raw := range rawSettings(clean) {
 		var text string

@@ -155,7 +155,7 @@ func (m *importer) add(parts []part, w infer.Write) []part {
 		p.brokers = append(p.brokers, id)
 	}
 	row := controller.RecordedWrite{Op: w.Op, Path: w.Path, Expect: zkpaths.AnyVersion, Code: zkpaths.OK.String(), Version: w.Version}
-	if data, _ := zkmeta.Redact(w.Path, w.Data); data != nil {
+	if data, _ := zkmeta.Redact(w.Path, w.Data); data != nil && !zkmeta.Foreign(w.Path) {
 		row.Data = new(string(data))
 	}
 	p.Writes = append(p.Writes, row)

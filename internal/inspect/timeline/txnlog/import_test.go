@@ -137,7 +137,8 @@ func TestAnOldEventIsNotBlamed(t *testing.T) {
 
 func TestImportLeavesOutSecretsAndOtherClusters(t *testing.T) {
 	got := imported(t, txns{create("/config/users/ann", "hidden"), create("/delegation_token/tokens/hidden", "hidden"), create("2/brokers/ids/9", "hidden"),
-		create("/config/brokers/1", `{"version":1,"config":{"ssl.key.password":"hidden","log.retention.ms":"4711"}}`)}).String()
+		create("/config/shop", `{"password":"hidden"}`),
+		create("/config/brokers/1", `{"version":1,"config":{"ssl.key.password":"hidden","datadog.apikey":"hidden","log.retention.ms":"4711"}}`)}).String()
 	if strings.Contains(got, "hidden") || !strings.Contains(got, "4711") {
 		t.Error(got)
 	}

@@ -28,7 +28,7 @@ func TestHostileZnodesStayText(t *testing.T) {
 	cluster := treetest.Large(3, 3)
 	cluster.Broker(2, hostileImage)
 	cluster.Set(zkpaths.TopicConfigPath("t000000"), zkpaths.EncodeConfig(map[string]string{"cleanup.policy": hostileScript}))
-	cluster.Set("/notes", nil)
+	cluster.Set("/consumers", nil)
 	z := serveTree(t, cluster)
 	p := open(t, startDashboard(t, "--zookeeper", z.address).host, "/")
 	p.staysText("#broker-2", hostileImage)
@@ -52,8 +52,8 @@ func TestHostileZnodesStayText(t *testing.T) {
 	p.staysText("h1", hostileName)
 	p.staysText("#findings", hostileName)
 
-	p.visit("/znodes/notes") // this one arrives by the page's script
-	z.create("/notes/"+hostileName, hostileScript)
+	p.visit("/znodes/consumers") // this one arrives by the page's script
+	z.create("/consumers/"+hostileName, hostileScript)
 	p.staysText("#children", hostileName)
 	p.click("#children a")
 	p.staysText("h1", hostileName)
@@ -62,7 +62,7 @@ func TestHostileZnodesStayText(t *testing.T) {
 
 func TestHostileInputStaysTextInDialogAndToast(t *testing.T) {
 	t.Parallel()
-	p := open(t, startDev(t).host, "/znodes/"+url.PathEscape(hostileName))
+	p := open(t, startDev(t).host, "/znodes/consumers/"+url.PathEscape(hostileName))
 	p.fill("#create textarea", hostileScript)
 	p.click("#create button")
 	p.staysText("dialog .write", hostileScript)

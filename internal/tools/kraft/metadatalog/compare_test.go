@@ -82,6 +82,16 @@ func TestCompare(t *testing.T) {
 	}
 }
 
+func TestDifferencesHideUnknownKeysOfBrokers(t *testing.T) {
+	b := krafttest.Named("password-no-secret").Tree()
+	log := must(FromTree(t.Context(), b))
+	log.setConfig(configRecord{brokerResource, "1", "datadog.apikey", new("s3cr3t")})
+	got := string(must(json.Marshal(Compare("", must(FromTree(t.Context(), b)), log))))
+	if !strings.Contains(got, "datadog.apikey") || strings.Contains(got, "s3cr3t") {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestDifferencesAsJSON(t *testing.T) {
 	b := krafttest.Named("password-no-secret").Tree()
 	log := must(FromTree(t.Context(), b))

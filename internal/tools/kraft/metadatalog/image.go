@@ -115,10 +115,14 @@ func aboutNamedConfig(resource, name string) string {
 }
 
 func (im *Image) setConfig(r configRecord) {
+	isSecret := zkmeta.SecretKey
+	if r.ResourceType == brokerResource {
+		isSecret = zkmeta.SecretBrokerKey
+	}
 	switch about := aboutConfig(r.ResourceType, r.ResourceName); {
 	case r.Value == nil:
 		delete(im.entities[about], r.Name)
-	case zkmeta.SecretKey(r.Name) || password.IsKey(r.Name):
+	case isSecret(r.Name) || password.IsKey(r.Name):
 		im.set(about, r.Name, secret(*r.Value))
 	default:
 		im.set(about, r.Name, *r.Value)
