@@ -82,7 +82,7 @@ func (c staleReplicas) refuses(line string, code int, pattern string) {
 	}
 }
 
-const electLongest = "elect unclean t-0 --longest --yes"
+const electLongest = "elect unclean t-0 --yes"
 
 func TestElectLongest(t *testing.T) {
 	for _, release := range []string{"3.9", "2.4"} {
@@ -91,7 +91,7 @@ func TestElectLongest(t *testing.T) {
 			c.want(electLongest, 0, "^t-0  not needed$")
 			c.leaveShorterFirst()
 			c.refuses(electLongest+" --dry-run", 0, "broker 3 would lead; end offset 1 on broker 2 and 3 on broker 3")
-			c.refuses(electLongest+" --dry-run=rehearse", 2, "use --dry-run")
+			c.refuses(electLongest+" --longest --first", 2, "not both")
 			c.want("elect unclean --all --longest --yes", 0, "^t-0  elected$")
 			c.must(c.AwaitISR(t.Context(), "t", 0, 2, 3))
 			c.wantEnd(2, 3)
@@ -99,6 +99,31 @@ func TestElectLongest(t *testing.T) {
 			c.settle("topics describe", `t +0 +\d +\d+ +2,3,4 `)
 		})
 	}
+}
+
+func TestElectFirstFollowsKafka(t *testing.T) {
+	c := startStaleReplicas(t, "3.9")
+	c.leaveShorterFirst()
+	c.want("elect unclean t-0 --first", 0, "(?s)^t-0  elected$.*broker 3 would lose its longer log")
+	c.must(c.AwaitISR(t.Context(), "t", 0, 2, 3))
+	c.wantEnd(3, 1)
+}
+
+func TestElectLongestGoesOnWithTheClearChoices(t *testing.T) {
+	c := startStaleReplicas(t, "3.9")
+	c.want("topics create u --replica-assignment 2:3:4", 0, "created")
+	c.settle("topics describe", `u +0 +2 `)
+	c.leaveShorterFirst()
+	c.must(c.FailRequests(zktest.Requests{API: "ListOffsets", Topic: "u"}, "NOT_LEADER_OR_FOLLOWER"))
+	const unclear = `u-0 +failed +the end of the log .*--first`
+	c.refuses("elect unclean --all --dry-run", 5, "broker 3 would lead.*\n"+unclear)
+	c.want("elect unclean --all", 5, "^t-0 +elected\n"+unclear)
+	if got := []kafka.BrokerID{c.Leader("t", 0), c.Leader("u", 0)}; got[0] != 3 || got[1] != kafka.NoLeader {
+		t.Errorf("the leaders are %v, want broker 3 and none", got)
+	}
+	c.settle("topics describe", "")
+	c.refuses("elect unclean --all", 4, "u-0: .*--first")
+	c.want("elect unclean --all --first", 0, "^u-0  elected$")
 }
 
 func TestElectLongestNeedsEveryLiveReplica(t *testing.T) {
@@ -115,7 +140,7 @@ func TestElectLongestNeedsEveryLiveReplica(t *testing.T) {
 	c.want("reassign execute -", 0, "started")
 	c.settle("topics describe", "1,2,3,4")
 	c.refuses(electLongest, 4, "broker 3 has the longest log, but .* during a reassignment.* stop brokers 1.* 2")
-	c.want("reassign cancel --yes", 0, "canceled")
+	c.want("reassign cancel --all", 0, "canceled")
 	c.settle("topics describe", " 2,3,4")
 	c.want(electLongest, 0, "^t-0  elected$")
 	c.wantEnd(3, 3)

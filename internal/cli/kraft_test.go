@@ -43,7 +43,7 @@ func TestNoZnodeIsWrittenDuringAMigration(t *testing.T) {
 		"reassign execute --additional --reassignment-json-file " + plan,
 		"reassign execute --additional --throttle 5 --reassignment-json-file " + plan,
 		"topics delete --topic pay --dry-run",
-		"reassign cancel",
+		"reassign cancel --all",
 		"elect preferred --all-topic-partitions",
 	} {
 		var out strings.Builder

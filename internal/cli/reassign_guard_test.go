@@ -42,7 +42,7 @@ func TestCommandsKeepTheLastInSyncReplica(t *testing.T) {
 		server, addr := treetest.Server(t, b.Tree)
 		before := treeOf(server)
 		for _, line := range []string{
-			"reassign cancel", "reassign cancel --dry-run", "reassign cancel --reassignment-json-file back.json",
+			"reassign cancel --all", "reassign cancel --dry-run", "reassign cancel --reassignment-json-file back.json",
 			execute + "back.json", execute + "other.json --dry-run", execute + "other.json --throttle 1000", execute + "other.json --throttle 1000 --wait",
 		} {
 			_, err := outputAndError(t, line, "--zookeeper", addr)
@@ -51,7 +51,7 @@ func TestCommandsKeepTheLastInSyncReplica(t *testing.T) {
 			}
 		}
 		if name == "as it is" {
-			if out, _ := outputAndError(t, "reassign cancel -o json", "--zookeeper", addr); !strings.Contains(out, `"item": "uno-0"`) {
+			if out, _ := outputAndError(t, "reassign cancel --all -o json", "--zookeeper", addr); !strings.Contains(out, `"item": "uno-0"`) {
 				t.Errorf("scripts get %q", out)
 			}
 			if _, err := outputAndError(t, execute+"keep.json", "--zookeeper", addr); err != nil || treeOf(server) == before {

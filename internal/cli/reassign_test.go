@@ -169,7 +169,7 @@ func TestFailedStart(t *testing.T) {
 func TestCancel(t *testing.T) {
 	t.Parallel()
 	eachWay(t, func(_ *testing.T, c *toolCluster) {
-		c.want("reassign cancel", 1, "no such reassignment")
+		c.want("reassign cancel --all", 1, "no such reassignment")
 		c.fault("pause", 3)
 		c.stdin = movePay("1,3")
 		c.want(executeStdin, 0, "started")
@@ -177,7 +177,7 @@ func TestCancel(t *testing.T) {
 		c.want("reassign cancel --dry-run", 0, `^cancel pay-0: back to \[1,2\]$`)
 		c.stdin = `{"topics":[{"topic":"pay"}]}`
 		c.want(generateStdin+" --broker-list 1,2", 0, "pay-0: left out, already being reassigned$")
-		c.want("reassign cancel", 0, "^pay-0  cancel")
+		c.want("reassign cancel --all", 0, "^pay-0  cancel")
 		c.stdin = movePay("1,2")
 		c.want(verifyStdin+" --wait", 0, "complete")
 	})

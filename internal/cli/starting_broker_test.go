@@ -86,7 +86,7 @@ func TestStartingClusterIsNotTakenForEmpty(t *testing.T) {
 	b := startLoneBroker(t)
 	b.createLog()
 	var commands sync.WaitGroup
-	commands.Go(func() { b.want("elect unclean --all --dry-run", 0, "unclean election of pay-0") })
+	commands.Go(func() { b.want("elect unclean --all --first --dry-run", 0, "unclean election of pay-0") })
 	commands.Go(func() { b.want("topics describe --under-replicated-partitions", 0, `\npay +0 `) })
 	commands.Go(func() { b.want("topics describe pay --if-exists --unavailable-partitions", 0, `\npay +0 `) })
 	commands.Go(func() { b.want("topics list", 0, `\Apay\n\z`) })
@@ -101,7 +101,7 @@ func TestOnlyLogsWithoutTopicsGetAWarning(t *testing.T) {
 	b := startLoneBroker(t)
 	b.want("topics list", 0, `\A\z`)
 	b.want("topics describe pay --if-exists", 0, `\A\z`)
-	b.want("elect unclean --all --dry-run", 0, `\A[^\n]*\nnothing to do\n\z`)
+	b.want("elect unclean --all --first --dry-run", 0, `\A[^\n]*\nnothing to do\n\z`)
 
 	b.createLog()
 	b.want("topics list --timeout 4s", 0, `\Awarning: the brokers have logs but list no topic[^\n]*\n\z`)

@@ -75,7 +75,7 @@ func TestRepeatedChangeOfReassignments(t *testing.T) {
 	c.loseAnswers(zktest.Requests{API: "AlterPartitionReassignments", Times: 1})
 	c.want(executeStdin, 0, `^pay-0 +started`)
 	c.loseAnswers(zktest.Requests{API: "AlterPartitionReassignments", Times: 1})
-	c.want("reassign cancel", 3, `^pay-0 +unknown (?s:.*)may have been canceled`)
+	c.want("reassign cancel --all", 3, `^pay-0 +unknown (?s:.*)may have been canceled`)
 }
 
 func TestClosedConnectionIsNotBlamedOnSASLAfterAnAnswer(t *testing.T) {

@@ -28,7 +28,7 @@ func TestAReassignmentThatWasUndoneByHand(t *testing.T) {
 				}
 				c.settle("topics describe", `pay +0 +1 +\d+ +1,2 `)
 				c.want("status", 1, "^problem: the reassignment of pay-0 contradicts itself")
-				c.want("reassign cancel", 0, "^pay-0 +cancel")
+				c.want("reassign cancel --all", 0, "^pay-0 +cancel")
 				if err := c.Await(t.Context(), func() bool { return c.ZooKeeper.Data(path) == sound }); err != nil {
 					t.Fatal(err)
 				}

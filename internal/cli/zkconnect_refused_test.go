@@ -33,7 +33,7 @@ func failEveryDial(t *testing.T) *atomic.Int32 {
 }
 
 // zooKeeperTools has a command line for each way in which the tools connect to ZooKeeper.
-var zooKeeperTools = []string{"topics ls", "topics ls -o json", "topics create t", "reassign cancel", "reassign generate --decommission 1",
+var zooKeeperTools = []string{"topics ls", "topics ls -o json", "topics create t", "reassign cancel --all", "reassign generate --decommission 1",
 	"elect preferred --all", "status", "wait", "doctor", "doctor -o json", "rehearse failover", "zk", "zk ls /", "zk create /a", "zk watch /a",
 	"kraft status", "dashboard"}
 

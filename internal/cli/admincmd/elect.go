@@ -19,7 +19,7 @@ func electCommand() *cobra.Command {
 	})
 	unclean := electOne(true, &cobra.Command{
 		Use: "unclean TOPIC|PARTITION... | --all", Short: "Elect a replica that is out of sync if there is no leader; may lose records",
-		Example:     "  zkcontroller elect unclean orders-0 --longest --bootstrap-server kafka:9092",
+		Example:     "  zkcontroller elect unclean orders-0 --bootstrap-server kafka:9092",
 		Annotations: map[string]string{cmdutil.BrokersOnly: ""},
 	})
 	group.Example = preferred.Example + "\n" + unclean.Example
@@ -27,17 +27,27 @@ func electCommand() *cobra.Command {
 	return group
 }
 
+const uncleanHelp = `The live replica whose log has the records of all other live replicas becomes
+the leader. A partition without such a replica is listed and stays offline.
+The exit code is then 5, or 4 if no partition could be elected.`
+
 func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
 	cmd.Long = "A topic stands for all its partitions. A file of partitions has this form:\n\n  " + planfile.ElectionForm
 	cmdutil.ElectionFlags(cmd)
 	m := cmdutil.MutationFlags(cmd)
-	var longest bool
+	var first, longest bool
 	if unclean {
-		cmd.Flags().BoolVar(&longest, "longest", false, "elect the live replica that has the records of all others, or refuse; without it, the first live replica wins")
+		cmd.Long = uncleanHelp + "\n\n" + cmd.Long
+		cmd.Flags().BoolVar(&first, "first", false, "elect the first live replica, as Kafka does, even if it is empty or another has more records")
+		cmd.Flags().BoolVar(&longest, "longest", false, "elect the longest log, which is the default")
+		cmdutil.HideFlags(cmd.Flags(), "longest")
 	} else {
 		m.NeverAsk(cmd)
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if first && longest {
+			return cmdutil.UsageError("give --first or --longest, not both")
+		}
 		selection, err := cmdutil.ReadElection(cmd)
 		if err != nil {
 			return err
@@ -47,7 +57,7 @@ func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
 			if err != nil {
 				return clusteradmin.Change{}, err
 			}
-			if longest {
+			if unclean && !first {
 				return clusteradmin.PrepareLongestElection(ctx, admin, tps)
 			}
 			return clusteradmin.PrepareElection(ctx, admin, unclean, tps)

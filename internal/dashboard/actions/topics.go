@@ -106,6 +106,9 @@ func (v *session) planGrow(ctx context.Context, f *form) (*Plan, error) {
 	if f.err != nil {
 		return nil, f.err
 	}
+	if err := clusteradmin.ProtectInternal(name, clusteradmin.GrowthHarm); err != nil {
+		return nil, fmt.Errorf("%w; choose another topic", err)
+	}
 	t, err := v.usableTopic(ctx, name)
 	if err != nil {
 		return nil, err
@@ -140,6 +143,9 @@ func (v *session) planDelete(ctx context.Context, f *form) (*Plan, error) {
 	name := f.topic()
 	if f.err != nil {
 		return nil, f.err
+	}
+	if err := clusteradmin.ProtectInternal(name, clusteradmin.DeletionHarm); err != nil {
+		return nil, fmt.Errorf("%w; choose another topic", err)
 	}
 	if !v.DeletesTopics() {
 		return nil, errNoDeletion

@@ -182,7 +182,7 @@ func (l Lengths) Loss() string {
 	if !l.Exact {
 		says = fmt.Sprintf("broker %d would lead, and broker %d may have more records and lose them (%v; %s)", l.Brokers[0], longest, l, SizesMislead)
 	}
-	return fmt.Sprintf(`%s; "elect unclean --longest" elects the longest log or refuses`, says)
+	return fmt.Sprintf(`%s; without --first, "elect unclean" elects the longest log or refuses`, says)
 }
 
 // Longest returns the first broker with the longest known log, and those that an election

@@ -32,7 +32,6 @@ var commandLines = []string{
 	// They fail, or find a problem.
 	"status --zookeeper $ZK",
 	"status --bootstrap-server $BROKER",
-	"reassign cancel --zookeeper $ZK",
 	"doctor --snapshot $SAVED",
 	"snapshot diff $SNAPSHOT $SAVED",
 	"topics create --topic orders --bootstrap-server $BROKER",

@@ -23,6 +23,7 @@ type Election struct {
 }
 
 // PrepareElection returns the change that elects leaders for tps, or for all partitions if tps is nil.
+// An unclean election follows Kafka's rule, and takes the first live replica.
 func PrepareElection(ctx context.Context, admin Admin, unclean bool, tps []kafka.TopicPartition) (Change, error) {
 	kind := "preferred"
 	if unclean {

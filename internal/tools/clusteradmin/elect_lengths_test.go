@@ -16,7 +16,7 @@ func TestUncleanElectionComparesTheLogs(t *testing.T) {
 		plan, warning string
 	}{
 		"the winner has less": {by{2: 200, 3: 300}, by{2: 9, 3: 1}, nil,
-			"broker 2 would lead; end offset 200 on broker 2 and 300 on broker 3", "^warning: t-0: .*broker 3 would lose its longer log .*--longest"},
+			"broker 2 would lead; end offset 200 on broker 2 and 300 on broker 3", "^warning: t-0: .*broker 3 would lose its longer log .*without --first"},
 		"it is only smaller":  {by{2: 300, 3: 200}, by{2: 1, 3: 9}, nil, "end offset 300 on broker 2", "^$"},
 		"both have the same":  {by{2: 5, 3: 5}, nil, nil, "end offset 5 on broker 2", "^$"},
 		"only sizes are told": {by{2: 200}, by{2: 1024, 3: 2048}, nil, "size 1 KiB on broker 2 and 2 KiB on broker 3", "may have more records.*compaction"},

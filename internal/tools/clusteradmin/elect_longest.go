@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -19,7 +20,7 @@ import (
 // election. Neither adds or removes a replica.
 
 // PrepareLongestElection returns the change that gives each of tps that has no leader the live replica whose log
-// contains those of all other live replicas. Nil means all partitions. It refuses unless each has such a replica.
+// contains those of all other live replicas. Nil means all partitions. Those without such a replica fail.
 func PrepareLongestElection(ctx context.Context, admin Admin, tps []kafka.TopicPartition) (Change, error) {
 	a, ok := admin.(ByRequest)
 	if !ok {
@@ -29,10 +30,14 @@ func PrepareLongestElection(ctx context.Context, admin Admin, tps []kafka.TopicP
 	if err != nil {
 		return Change{}, err
 	}
-	choices, refusals, err := a.chooseLongest(ctx, e)
+	choices, unclear, err := a.chooseLongest(ctx, e)
+	if err != nil {
+		return Change{Refusals: unclear}, err
+	}
+	e = e.without(unclear)
 	c := Change{
-		Activity: "electing leaders", Refusals: refusals,
-		InDoubt: `the elections may have been held, and the replicas may be in another order: see "topics describe"`,
+		Activity: "electing leaders",
+		InDoubt:  `the elections may have been held, and the replicas may be in another order: see "topics describe"`,
 		Apply: func(ctx context.Context, admin Admin) ([]Result, error) {
 			return admin.(ByRequest).electLongest(ctx, e, choices)
 		},
@@ -44,15 +49,31 @@ func PrepareLongestElection(ctx context.Context, admin Admin, tps []kafka.TopicP
 	if len(choices) > 0 {
 		c.Notes = []string{"an unclean election loses the records that only replicas which are down or have failed still have"}
 	}
-	return c, err
+	if len(unclear) > 0 {
+		names := slicesx.Map(unclear, func(r Result) string { return r.Item })
+		c.Notes = append(c.Notes, "no leader is elected for "+humanize.List(names)+", where no replica is known to have the longest log")
+	}
+	return c, nil
+}
+
+// without returns e with the given failures in place of those partitions' elections.
+func (e Election) without(failures []Result) Election {
+	failed := map[string]Result{}
+	for _, r := range failures {
+		failed[r.Item] = r
+	}
+	e.Needed = slicesx.Filter(e.Needed, func(tp kafka.TopicPartition) bool { _, ok := failed[tp.String()]; return !ok })
+	e.expected = slicesx.Map(e.expected, func(r Result) Result { return cmp.Or(failed[r.Item], r) })
+	return e
 }
 
 // electLongest carries out the choices that the user has confirmed, if they still hold.
 func (a ByRequest) electLongest(ctx context.Context, e Election, confirmed []longestChoice) ([]Result, error) {
-	choices, refusals, err := a.chooseLongest(ctx, e)
+	choices, unclear, err := a.chooseLongest(ctx, e)
 	if err != nil {
-		return refusals, err
+		return unclear, err
 	}
+	e = e.without(unclear)
 	leaders := map[kafka.TopicPartition]kafka.BrokerID{}
 	for _, c := range confirmed {
 		leaders[c.partition] = c.leader

@@ -100,7 +100,7 @@ func moveDanger(p Partition, target []kafka.BrokerID, live func(kafka.BrokerID) 
 	}
 	good := slices.DeleteFunc(slices.Clone(p.ISR), func(id kafka.BrokerID) bool { return !live(id) })
 	if len(good) == 0 {
-		return fmt.Errorf(`no broker of the ISR %s is registered, and the target %s would delete what may be the only complete copy; start one of them, or give up those records with "elect unclean --longest"`,
+		return fmt.Errorf(`no broker of the ISR %s is registered, and the target %s would delete what may be the only complete copy; start one of them, or give up those records with "elect unclean"`,
 			humanize.BrokerList(p.ISR), humanize.BrokerList(target))
 	}
 	return fmt.Errorf(`the target %s would delete every live in-sync replica (%s); run "reassign execute --additional --bootstrap-server HOST:PORT" with a target that keeps broker %d, or wait until a replica that stays is in sync`,

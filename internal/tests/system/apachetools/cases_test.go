@@ -121,7 +121,7 @@ var cases = map[stage][]testCase{
 		{"topics alter --topic TOPIC --partitions 2 --replica-assignment 1:2,3:9", topic, equal, "exit 0, not 1; other effect"},
 		{"topics alter --topic TOPIC --partitions 2 --replica-assignment 1:2,3", topic, "exit 2, not 1; silent", "exit 2, not 1; silent"},
 		{"topics alter --topic TOPIC --partitions 2 --if-exists", topic, "exit 2, not 0; other effect", "exit 2, not 0; silent; other effect"},
-		{"topics alter --topic __consumer_offsets --partitions 2 --replica-assignment 1:2,1:2", nothing, notShared, "exit 0, not 1; other effect"},
+		{"topics alter --topic __consumer_offsets --partitions 2 --replica-assignment 1:2,1:2", nothing, notShared, "exit 4, not 1; silent"},
 		// From 3.0 on, Apache leaves settings to kafka-configs.sh.
 		{"topics alter --topic TOPIC --config retention.ms=5000", topic, "exit 0, not 1; prints; other effect", equal},
 		{"topics alter --topic TOPIC --config no.such.key=1", topic, "prints", equal},
@@ -231,7 +231,7 @@ var cases = map[stage][]testCase{
 		{"reassign cancel " + plan("1,2"), stalled, "other effect", notShared},
 		{"reassign cancel " + plan("1,2") + " --preserve-throttles", stalled, "exit 2, not 0; silent; other effect", notShared},
 		{"reassign cancel " + emptyPlan, stalled, "exit 2, not 0; silent; other effect", notShared},
-		{"reassign cancel", stalled, "exit 0, not 1; prints; other effect", notShared},
+		{"reassign cancel", stalled, "exit 2, not 1; silent", notShared},
 		{`reassign cancel --reassignment-json-file ""`, stalled, "exit 2, not 1; silent", notShared},
 		{"elect preferred --topic TOPIC --partition 0", firstIsDown, equal, notShared},
 		{"elect preferred " + partitionsFile, firstIsDown, equal, equal},
@@ -240,7 +240,7 @@ var cases = map[stage][]testCase{
 		{"elect unclean --topic TOPIC --partition 0", leaderless, equal, notShared},
 		{"elect unclean " + partitionsFile, leaderless, equal, notShared},
 		{"elect unclean --all-topic-partitions", leaderless, "exit 5, not 1", notShared},
-		{"topics delete --topic __consumer_offsets", nothing, notShared, "exit 0, not 1; other effect"},
+		{"topics delete --topic __consumer_offsets", nothing, notShared, "exit 4, not 1; silent"},
 	},
 	noBroker: {
 		{"topics describe --under-replicated-partitions", nothing, "exit 3, not 1", equal},

@@ -171,7 +171,7 @@ func (c *cluster) endReassignments(z *zkmeta.Cluster) {
 		return slices.ContainsFunc(t.Partitions, func(p zkmeta.Partition) bool { return len(p.Adding) > 0 })
 	}
 	if slices.ContainsFunc(z.Topics, reassigning) {
-		c.prepare("reassign cancel", "")
+		c.prepare("reassign cancel --all", "")
 	}
 	for _, settings := range z.BrokerConfigs {
 		if len(settings.Payload) > 0 {

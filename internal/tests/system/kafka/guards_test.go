@@ -45,7 +45,7 @@ func TestCommandsKeepTheLastCopyUnderKafka(t *testing.T) {
 	p.fault(1, "kill")
 	p.awaitState("uno", "leader 2,")
 	for _, route := range routes {
-		want(route, 4, "keeps broker 2", "reassign", "cancel")
+		want(route, 4, "keeps broker 2", "reassign", "cancel", "--all")
 		want(route, 4, "keeps broker 2", execute("1")...)
 		want(route, 4, "keeps broker 2", execute("3,100")...)
 	}

@@ -139,7 +139,7 @@ func (s *stage) migrated(before *zkmeta.Cluster) {
 
 func (s *stage) toolsInDualWrite() {
 	s.awaitPhase(phase.DualWrite, 0)
-	for words, text := range map[string]string{"status": "dual write, offset ", "doctor -o json": `"findings": []`, "zk delete /controller --force --dry-run": "phase dual-write"} {
+	for words, text := range map[string]string{"status": "dual write, offset ", "doctor --probe=false -o json": `"findings": []`, "zk delete /controller --force --dry-run": "phase dual-write"} {
 		s.await(words+" to see the pulse", func() bool {
 			out, exit := s.tool(words)
 			if strings.Contains(out, string(phase.Silent)) {
@@ -162,7 +162,7 @@ func (s *stage) refusedWrites() {
 		"topics delete --topic pay",
 		"reassign execute --reassignment-json-file " + plan,
 		"reassign execute --wait --throttle 5000 --reassignment-json-file " + plan,
-		"reassign cancel",
+		"reassign cancel --all",
 		"elect preferred --all-topic-partitions",
 		"zk create /admin/delete_topics/pay",
 		`zk set /config/topics/pay {"version":1,"config":{}}`,

@@ -34,7 +34,7 @@ func shorterLogComesFirst(c *cluster) {
 	c.start(3)
 	const lengths = "end offset 1 on broker 2 and 2 on broker 3"
 	plan := c.diagnose("offline-partition t-0: .*"+lengths, "(broker-down|unknown-broker) ")
-	c.want(0, "warning: t-0: .*broker 3 would lose its longer log .*"+lengths, "elect", "unclean", "t-0", "--dry-run", "--bootstrap-server", c.brokers[3].Addr())
+	c.want(0, "warning: t-0: .*broker 3 would lose its longer log .*"+lengths, "elect", "unclean", "t-0", "--first", "--dry-run", "--bootstrap-server", c.brokers[3].Addr())
 	c.follow(plan[0], "elect broker 2 or 3, whichever has the longest log")
 	c.awaitState("t", `"leader":3`)
 	c.start(1)

@@ -24,7 +24,7 @@ func TestElectLongest(t *testing.T) {
 				}
 			}
 			elect := func(topic string, more ...string) []string {
-				return append([]string{"elect", "unclean", topic, "--longest", "--yes", "--bootstrap-server", c.brokers[3].Addr()}, more...)
+				return append([]string{"elect", "unclean", topic, "--yes", "--bootstrap-server", c.brokers[3].Addr()}, more...)
 			}
 			awaitComparison := func(topic, pattern string) {
 				testenv.Eventually(c, pattern, func() bool {
@@ -50,7 +50,7 @@ func TestElectLongest(t *testing.T) {
 			c.start(2)
 			c.awaitNode("/controller", `"brokerid":2`)
 			testenv.Eventually(c, "the election", func() bool {
-				_, code := program.Run(c.T, "elect", "unclean", "split", "--yes", "--bootstrap-server", c.brokers[2].Addr())
+				_, code := program.Run(c.T, "elect", "unclean", "split", "--first", "--yes", "--bootstrap-server", c.brokers[2].Addr())
 				return code == 0
 			})
 			write("split", 1)

@@ -124,8 +124,8 @@ func sourceDies(c *cluster, returns bool) {
 	c.kill(5)
 	c.must(c.brokers[slow].Signal(syscall.SIGCONT))
 	plan := c.diagnose("stuck-reassignment .* uno-0 waits for broker 5", "(unknown-broker uno-0|broker-down broker 5)")
-	c.want(4, "uno-0", "reassign", "cancel", "--bootstrap-server", c.brokers[fast].Addr())
-	c.want(4, "uno-0", "reassign", "cancel", "--zookeeper", c.zk.Addr())
+	c.want(4, "uno-0", "reassign", "cancel", "--all", "--bootstrap-server", c.brokers[fast].Addr())
+	c.want(4, "uno-0", "reassign", "cancel", "--all", "--zookeeper", c.zk.Addr())
 	if returns {
 		c.follow(plan[0], "if broker 5 can be started")
 		c.start(5)
