@@ -43,7 +43,7 @@ func TestSnapshotReadsLikeTheLiveTree(t *testing.T) {
 		{"status --health --broker 19", "", 1},
 		{"topics list", "log - marked for deletion", 0},
 		{"topics describe --topic pay", "min.insync.replicas=2", 0},
-		{"topics describe --under-min-isr-partitions -o json", `"pay"`, 0},
+		{"topics describe pay --under-min-isr-partitions -o json", `"pay"`, 0},
 	} {
 		live, liveErr := outputAndError(t, tc.line, "--zookeeper", addr)
 		saved, savedErr := outputAndError(t, tc.line, "--snapshot", file)

@@ -214,8 +214,8 @@ func (c lockedTools) testZooKeeper(t *testing.T) {
 		{"kraft check --confirm 0", 5, `could not read\s+/config/brokers,\s+/config/users`},
 		{"rehearse failover", 5, "no-auth +/config/brokers, /config/users"},
 		{"zk get /config/users/bob", 1, "no permission"},
-		{"topics describe --under-min-isr-partitions", 1, "/config/brokers: no-auth.*log in"},
-		{"topics create --topic new", 1, "no-auth.*log in"},
+		{"topics describe --under-min-isr-partitions $admin", 1, "/config/brokers: no-auth.*log in"},
+		{"topics create --topic new $admin", 1, "no-auth.*log in"},
 		{"topics alter --topic new --partitions 2", 1, "/brokers/topics/new: no-auth.*log in"}, // the tool has protected its node
 		{"zk set /config x", 4, "does not allow"},
 	} {

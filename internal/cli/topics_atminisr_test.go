@@ -47,10 +47,5 @@ func TestAtMinISRFilter(t *testing.T) {
 		c.wantPartitions("--at-min-isr-partitions", "solo-0 three-0 two-0")
 		c.wantPartitions("--at-min-isr-partitions --under-min-isr-partitions", "solo-0 three-0 two-0 two-1 under-0")
 		c.wantPartitions("--at-min-isr-partitions --unavailable-partitions", "solo-0 three-0 two-0 under-0")
-
-		_, notes, _ := c.call("topics describe solo --at-min-isr-partitions")
-		if assumes := strings.Contains(notes, "assuming min.insync.replicas=1 for solo"); assumes != (c.way == "--zookeeper") {
-			t.Errorf("standard error: %q", notes)
-		}
 	})
 }

@@ -33,12 +33,12 @@ func TestBrokersOfHortonworksAreLive(t *testing.T) {
 		g.Set(zkpaths.BrokerPath(id), fmt.Appendf(nil, `{"version":3,"host":null,"port":-1,"jmx_port":-1,"timestamp":"1","endpoints":["PLAINTEXTSASL://w%d.test:6667"]}`, id))
 	}
 	wantFromTree(t, g, map[string]string{
-		"doctor --confirm 0":     "0 errors, 0 warnings",
-		"status":                 "w13.test:6667",
-		"zk get /brokers/ids/13": "broker 13 at PLAINTEXTSASL://w13.test:6667",
-		"rehearse stop 13":       "log-1",
-		"reassign generate --topics log --replication-factor 3":      `"topic":"log"`,
-		"topics create --topic new --replication-factor 3 --dry-run": "new",
+		"doctor --confirm 0 --probe=false": "0 errors, 0 warnings",
+		"status":                           "w13.test:6667",
+		"zk get /brokers/ids/13":           "broker 13 at PLAINTEXTSASL://w13.test:6667",
+		"rehearse stop 13 --probe=false":   "log-1",
+		"reassign generate --topics log --replication-factor 3":                     `"topic":"log"`,
+		"topics create --topic new --partitions 1 --replication-factor 3 --dry-run": "new",
 	})
 }
 
@@ -48,7 +48,7 @@ func TestObserversOfConfluentAreNotJudged(t *testing.T) {
 	g.State("pay", 1, 12, 12, 13)
 	g.Set("/config/topics/pay", zkpaths.EncodeConfig(map[string]string{"confluent.placement.constraints": `{"version":1,"replicas":[{"count":2}],"observers":[{"count":1}]}`}))
 	wantFromTree(t, g, map[string]string{
-		"doctor --confirm 0": "topics with observers (pay)",
+		"doctor --confirm 0 --probe=false":                  "topics with observers (pay)",
 		"reassign generate --all-topics --balance replicas": "its topic has observers",
 	})
 }

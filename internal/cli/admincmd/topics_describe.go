@@ -2,13 +2,11 @@ package admincmd
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"slices"
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
@@ -65,6 +63,7 @@ func topicsDescribe() *cobra.Command {
 	format, at := cmdutil.FormatFlag(cmd), cmdutil.TargetFlags(cmd).ForReading(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		filtered := only.isSet()
+		at.Probes = only.underMinISR || only.atMinISR
 		if filtered && *summary {
 			return cmdutil.UsageError("--summary counts all partitions of a topic; leave it out to select partitions")
 		}
@@ -82,7 +81,7 @@ func topicsDescribe() *cobra.Command {
 				report.PrintLine(cmd.ErrOrStderr(), "configurations or reassignments may be missing:", err)
 			}
 			if filtered {
-				if topics, err = only.apply(ctx, admin, topics, cmd.ErrOrStderr()); err != nil {
+				if topics, err = only.apply(ctx, admin, topics); err != nil {
 					return err
 				}
 			}
@@ -145,7 +144,8 @@ type partitionFilter struct{ underReplicated, underMinISR, atMinISR, unavailable
 func (f partitionFilter) isSet() bool { return f != partitionFilter{} }
 
 // apply keeps a topic whose partitions could not be read, since they may meet a condition.
-func (f partitionFilter) apply(ctx context.Context, admin clusteradmin.Reader, topics []clusteradmin.Topic, notes io.Writer) ([]clusteradmin.Topic, error) {
+// It fails rather than leave out a partition whose minimum ISR is unknown.
+func (f partitionFilter) apply(ctx context.Context, admin clusteradmin.Reader, topics []clusteradmin.Topic) ([]clusteradmin.Topic, error) {
 	if f.underMinISR || f.atMinISR {
 		if err := admin.AddMinISR(ctx, topics); err != nil {
 			return nil, err
@@ -156,20 +156,16 @@ func (f partitionFilter) apply(ctx context.Context, admin clusteradmin.Reader, t
 			return nil, err
 		}
 	}
-	var unknown []string
 	var selected []clusteradmin.Topic
 	for _, t := range topics {
 		unreadable := t.Error != "" && len(t.Partitions) == 0
-		if slices.ContainsFunc(t.Partitions, func(p clusteradmin.Partition) bool { return f.assumesMinISR(t, p) }) {
-			unknown = append(unknown, t.Name)
+		if i := slices.IndexFunc(t.Partitions, func(p clusteradmin.Partition) bool { return f.cannotTell(t, p) }); i >= 0 {
+			return nil, t.UnknownMinISR(t.Partitions[i])
 		}
 		t.Partitions = slices.DeleteFunc(t.Partitions, func(p clusteradmin.Partition) bool { return !f.selects(t, p) })
 		if unreadable || len(t.Partitions) > 0 {
 			selected = append(selected, t)
 		}
-	}
-	if unknown != nil {
-		fmt.Fprintf(notes, "assuming %s=1 for %s: only --bootstrap-server sees what server.properties sets\n", clusteradmin.MinISRKey, report.Printable(humanize.List(unknown)))
 	}
 	return selected, nil
 }
@@ -184,9 +180,9 @@ func (f partitionFilter) selects(t clusteradmin.Topic, p clusteradmin.Partition)
 	return underReplicated || unavailable || underMinISR || atMinISR
 }
 
-// assumesMinISR reports whether selects depends on a minimum ISR that is not known.
-func (f partitionFilter) assumesMinISR(t clusteradmin.Topic, p clusteradmin.Partition) bool {
+// cannotTell reports whether selects depends on a minimum ISR that is not known.
+func (f partitionFilter) cannotTell(t clusteradmin.Topic, p clusteradmin.Partition) bool {
 	_, known := t.AtMinISR(p)
-	forUnder := f.underMinISR && !t.Health(p).Leaderless
-	return !known && (f.atMinISR || forUnder)
+	needed := f.underMinISR || f.atMinISR
+	return needed && !known && !f.selects(t, p)
 }

@@ -61,7 +61,7 @@ func (a ByRequest) Status(ctx context.Context) (*Status, error) {
 	if a.Client.settings.File != "" || len(topics) == 0 || len(s.NotAuthorized) > 0 { // open clusters are spared the requests
 		s.addError("", a.hiddenTopics(ctx))
 	}
-	if probe := ProbingClient(a.Client.settings); probe != nil {
+	if probe := probingClient(a.Client.settings); probe != nil {
 		probe.Bootstrap = slicesx.Map(s.Brokers, func(b StatusBroker) string { return b.Endpoints[0] })
 		s.addProbes(probe.Ask(ctx, nil, 0))
 	}

@@ -2,13 +2,15 @@ package clusteradmin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
+	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -20,10 +22,15 @@ type ByZnode struct {
 	FromSnapshot bool // Store is a saved tree
 	Version      kafka.ProtocolVersion
 
-	DefaultPartitions  int
-	DefaultReplication int
+	// What the user has said about the brokers' files. CreateTopic adds the brokers' answer to Defaults, which may be nil.
+	Defaults *TopicDefaults
+	MinISR   int // 0 is unknown
 
-	Probe *brokermeta.Client // for status; may be nil
+	// Login and Timeout are for what only the brokers can tell or do.
+	Login   clientconfig.Config
+	Timeout time.Duration
+
+	dryRun bool
 }
 
 func (a ByZnode) CheckWritable(ctx context.Context) error {
@@ -31,7 +38,7 @@ func (a ByZnode) CheckWritable(ctx context.Context) error {
 }
 
 func (a ByZnode) DryRun() Admin {
-	a.Store = adminzk.DryRun{Store: a.Store}
+	a.Store, a.dryRun = adminzk.DryRun{Store: a.Store}, true
 	return a
 }
 
@@ -44,6 +51,9 @@ func (a ByZnode) ListTopics(ctx context.Context) ([]Topic, error) {
 	names, err := adminzk.Children(ctx, a.Store, zkpaths.BrokerTopics)
 	if err != nil {
 		return nil, err
+	}
+	if len(names) == 0 {
+		return nil, requireCluster(ctx, a.Store)
 	}
 	marks, err := adminzk.Children(ctx, a.Store, zkpaths.DeleteTopics)
 	if err != nil {
@@ -58,23 +68,29 @@ func (a ByZnode) ListTopics(ctx context.Context) ([]Topic, error) {
 	return topics, nil
 }
 
+var errNoCluster = errors.New("there is no Kafka cluster here, since " + zkpaths.Brokers + ` is missing; the address may lack its chroot, which "doctor" looks for`)
+
+// requireCluster keeps a wrong address from looking like a cluster without topics.
+func requireCluster(ctx context.Context, z adminzk.Reader) error {
+	_, exists, err := adminzk.Stat(ctx, z, zkpaths.Brokers)
+	if err == nil && !exists {
+		return errNoCluster
+	}
+	return err
+}
+
 func (a ByZnode) DescribeTopics(ctx context.Context, names []string, all bool) ([]Topic, error) {
 	return readTopics(ctx, a.Store, zkmeta.Selection{Names: names, All: all, States: true})
 }
 
 // AddDetails adds only the surroundings: DescribeTopics reads the rest with the topics.
 func (a ByZnode) AddDetails(ctx context.Context, topics []Topic) error {
-	_, err := a.readSurroundings(ctx, topics, false)
-	return err
-}
-
-func (a ByZnode) readSurroundings(ctx context.Context, topics []Topic, withMinISR bool) (*zkmeta.Cluster, error) {
 	c, err := zkmeta.ReadWithoutTopics(ctx, a.Store)
 	if err != nil {
-		return nil, fmt.Errorf("read the brokers: %w", err)
+		return fmt.Errorf("read the brokers: %w", err)
 	}
-	addSurroundings(topics, c, withMinISR)
-	return c, nil
+	addSurroundings(topics, c)
+	return nil
 }
 
 // createOnly creates a znode and reports whether it already existed.
@@ -107,7 +123,11 @@ func readTopics(ctx context.Context, src zkmeta.Source, s zkmeta.Selection) ([]T
 	if s.All {
 		s.Names = c.Children[zkpaths.BrokerTopics]
 	}
-	return topicViews(c, s.Names), nil
+	topics := topicViews(c, s.Names)
+	if len(topics) == 0 {
+		return nil, requireCluster(ctx, src)
+	}
+	return topics, nil
 }
 
 func topicViews(c *zkmeta.Cluster, names []string) (views []Topic) {

@@ -3,9 +3,15 @@ package clusteradmin
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -46,16 +52,28 @@ func (a ByZnode) editThrottles(ctx context.Context, entities []entity, edit edit
 	return done, err
 }
 
-// AddMinISR cannot see the brokers' files. It fails if it cannot read their dynamic settings either.
+// AddMinISR asks the brokers unless the znodes have every minimum. It fails if it cannot read their dynamic settings.
 func (a ByZnode) AddMinISR(ctx context.Context, topics []Topic) error {
-	c, err := a.readSurroundings(ctx, topics, true)
+	c, err := zkmeta.ReadWithoutTopics(ctx, a.Store)
 	if err != nil {
-		return err
+		return fmt.Errorf("read the brokers: %w", err)
 	}
 	for _, p := range c.Problems {
 		if strings.HasPrefix(p.Path, zkpaths.ConfigBrokers) {
 			return p.Err
 		}
+	}
+	addSurroundings(topics, c)
+	settings := inforce.Settings{Cluster: c}
+	inherits := func(t Topic) bool { return settings.Of(t.Config, kafka.NoLeader, MinISRKey).Guessed }
+	if !a.FromSnapshot && slices.ContainsFunc(topics, inherits) {
+		settings.Answers = a.ask(ctx, c, running(c), brokermeta.Settings)
+	}
+	if a.MinISR > 0 {
+		settings.File = map[string]string{MinISRKey: strconv.Itoa(a.MinISR)}
+	}
+	for i := range topics {
+		topics[i].addMinISR(settings)
 	}
 	return nil
 }

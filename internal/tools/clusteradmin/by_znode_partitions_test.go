@@ -29,6 +29,7 @@ func TestCancelBlamesAnotherClientOnlyForAConflict(t *testing.T) {
 	} {
 		b := treetest.Large(3, 0)
 		b.Topic("t", idList{2, 1})
+		b.Controller(1000) // a dedicated one, which notices the write
 		b.Set(zkpaths.ReassignPartitions, []byte(`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[2]}]}`))
 		writer := sim.NewStore(sim.NewZooKeeper(), nil)
 		writer.Inject(sim.Fault{Op: "create", Code: code})

@@ -49,7 +49,7 @@ func (a ByZnode) Status(ctx context.Context) (*Status, error) {
 	s.addBrokers(c)
 	s.addProblems(c, zkpaths.BrokerTopics)
 	topics := topicViews(c, c.Children[zkpaths.BrokerTopics])
-	addSurroundings(topics, c, false)
+	addSurroundings(topics, c)
 	for _, t := range topics {
 		s.add(t)
 	}
@@ -61,7 +61,7 @@ func (a ByZnode) Status(ctx context.Context) (*Status, error) {
 	if err := a.addMigration(ctx, s, c); err != nil {
 		return s, err
 	}
-	s.addProbes(a.Probe.Ask(ctx, c, 0))
+	s.addProbes(probingClient(a.Login).Ask(ctx, c, 0))
 	a.addMisplaced(ctx, s, c) // last, so that slow reads leave the others their time
 	return s, nil
 }

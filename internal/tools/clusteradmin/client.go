@@ -20,7 +20,7 @@ type Client struct {
 	*kgo.Client
 	settings clientconfig.Config
 	seeds    []string // the bootstrap servers
-	traffic  *traffic // nil unless NewClient made the client
+	traffic  *traffic // stays empty unless NewClient made the client
 
 	// Unanswered limits the requests that may wait for ZooKeeper. A client that replaces another must take it over.
 	Unanswered *zkwait.Limit
@@ -40,6 +40,9 @@ func NewClient(servers string, timeout time.Duration, settings clientconfig.Conf
 	}
 	return Client{client, settings, seeds, traffic, new(zkwait.Limit)}, nil
 }
+
+// ClientOf wraps a client that has its own way to the brokers, such as a network in memory.
+func ClientOf(client *kgo.Client) Client { return Client{Client: client, traffic: new(traffic)} }
 
 // Replace lets c know whether a broker has answered old, which may be the zero Client.
 func (c Client) Replace(old Client) {
@@ -74,6 +77,9 @@ func (c Client) explain(ctx context.Context, req kmsg.Request, err error) error 
 		return fmt.Errorf("%s %w", kmsg.NameForKey(req.Key()), errLongString)
 	}
 	err = c.withoutGuess(err)
+	if len(c.seeds) == 0 { // from ClientOf, so there is no address to examine
+		return errkind.Unreachable.Wrap(err)
+	}
 	switch e := c.settings.Diagnose(ctx, c.seeds[0], err); {
 	case e == nil:
 		return errkind.Unreachable.Errorf("ask the brokers (%s): %w", kmsg.NameForKey(req.Key()), err)

@@ -10,8 +10,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
 )
 
-// ProbingClient returns the client with which status logs in to each broker, or nil without --command-config.
-func ProbingClient(settings clientconfig.Config) *brokermeta.Client {
+// probingClient returns the client with which status logs in to each broker, or nil without --command-config.
+func probingClient(settings clientconfig.Config) *brokermeta.Client {
 	if settings.File == "" {
 		return nil
 	}

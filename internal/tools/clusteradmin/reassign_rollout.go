@@ -1,7 +1,6 @@
 package clusteradmin
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -270,7 +269,7 @@ func (r *Rollout) release(ctx context.Context, moves []zkpaths.Reassignment) err
 }
 
 // checkHealth fails with the kind Partial if a broker is gone or a partition is offline
-// or under its minimum ISR. Those that are still to move may be under it, since the
+// or may be under its minimum ISR. Those that are still to move may be under it, since the
 // plan may be what repairs them.
 func (r *Rollout) checkHealth(ctx context.Context, admin Admin, rest []zkpaths.Reassignment) error {
 	live, err := LiveBrokers(ctx, admin)
@@ -288,18 +287,22 @@ func (r *Rollout) checkHealth(ctx context.Context, admin Admin, rest []zkpaths.R
 		return err
 	}
 	var offline, under []string
+	var unknown error
 	planned := partitionSet(rest)
 	for _, t := range topics {
 		for _, p := range t.Partitions {
 			tp := kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}
 			// A minimum above the replication factor is not something to wait for.
-			need := min(cmp.Or(t.MinISR(p), r.Conditions.Settings.MinISR), len(p.Replicas))
+			need := min(t.MinISR(p), len(p.Replicas))
 			switch facts := t.Health(p); {
 			case t.Deleting:
 			case facts.Leaderless:
 				offline = append(offline, tp.String())
-			case facts.InSync < need && !planned[tp]:
+			case planned[tp]:
+			case facts.InSync < need:
 				under = append(under, tp.String())
+			case need == 0 && facts.UnderReplicated():
+				unknown = fmt.Errorf("a replica is out of sync, and %w", t.UnknownMinISR(p))
 			}
 		}
 	}
@@ -308,6 +311,9 @@ func (r *Rollout) checkHealth(ctx context.Context, admin Admin, rest []zkpaths.R
 	}
 	if under != nil {
 		return errkind.Partial.Wrap(errors.New("under min.insync.replicas: " + report.Printable(humanize.List(under))))
+	}
+	if unknown != nil {
+		return errkind.Partial.Wrap(unknown)
 	}
 	return nil
 }

@@ -10,14 +10,14 @@ import (
 )
 
 // AtMinISR reports whether the ISR has exactly min.insync.replicas members. As in Kafka's tool, members that are
-// down count, and the partition need not have a leader. If the minimum is not known, it is taken to be 1.
+// down count, and the partition need not have a leader.
 // It needs AddMinISR, and then AddLeaderlessMinISR.
 func (t Topic) AtMinISR(p Partition) (at, known bool) {
 	minimum := t.MinISR(p)
 	if t.Health(p).Leaderless {
 		minimum = t.leaderlessMinISR
 	}
-	return len(p.ISR) == max(minimum, 1), minimum > 0
+	return minimum > 0 && len(p.ISR) == minimum, minimum > 0
 }
 
 // AddLeaderlessMinISR asks any broker for the minimum ISR of the topics in which a partition has no leader to ask.

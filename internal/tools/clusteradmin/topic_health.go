@@ -1,6 +1,11 @@
 package clusteradmin
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkhealth"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -20,6 +25,8 @@ type surroundings struct {
 	observers bool
 
 	leaderlessMinISR int // for the partitions without a live leader
+
+	answers *brokermeta.Cluster // of the brokers that ByZnode has asked for the minimum
 }
 
 // Health returns the condition of one of the topic's partitions. It takes into account what AddDetails and
@@ -47,18 +54,35 @@ func (t Topic) leaders() (ids []kafka.BrokerID) {
 
 // addSurroundings takes them from the znodes. c need not have the topics. A topic with observers
 // gets its minimum ISR in any case, since that decides whether replicas are missing.
-func addSurroundings(topics []Topic, c *zkmeta.Cluster, withMinISR bool) {
-	znodes, settings := zkhealth.Of(c), inforce.Settings{Cluster: c}
+func addSurroundings(topics []Topic, c *zkmeta.Cluster) {
+	znodes := zkhealth.Of(c)
 	for i := range topics {
 		t := &topics[i]
 		t.surroundings = surroundings{down: znodes.Down, znodes: znodes, observers: zkmeta.HasObservers(t.Config)}
-		if !withMinISR && !t.observers {
-			continue
-		}
-		t.minISR = map[kafka.BrokerID]int{}
-		t.leaderlessMinISR = settings.Of(t.Config, kafka.NoLeader, MinISRKey).Number()
-		for _, id := range t.leaders() {
-			t.minISR[id] = settings.Of(t.Config, id, MinISRKey).Number()
+		if t.observers {
+			t.addMinISR(inforce.Settings{Cluster: c})
 		}
 	}
+}
+
+// addMinISR adds the minimum of each leader. For a partition without one, any broker's value has to do.
+func (t *Topic) addMinISR(settings inforce.Settings) {
+	t.minISR, t.answers = map[kafka.BrokerID]int{}, settings.Answers
+	for _, id := range t.leaders() {
+		t.minISR[id] = settings.Of(t.Config, id, MinISRKey).Number()
+	}
+	t.leaderlessMinISR = settings.Of(t.Config, kafka.NoLeader, MinISRKey).Number()
+	for _, b := range settings.Cluster.Brokers {
+		t.leaderlessMinISR = cmp.Or(t.leaderlessMinISR, settings.Of(t.Config, b.ID, MinISRKey).Number())
+	}
+}
+
+// UnknownMinISR returns the error for a partition whose minimum ISR is needed, and which AddMinISR has not found.
+func (t Topic) UnknownMinISR(p Partition) error {
+	why := errors.New("no broker has told it")
+	if t.answers != nil && !t.Health(p).Leaderless {
+		why = whyUntold(p.Leader, t.answers.Broker(p.Leader))
+	}
+	return fmt.Errorf("the %s of %s-%d is unknown (%v); give the brokers' login with --command-config, use --bootstrap-server, or set their value in --config",
+		MinISRKey, t.Name, p.Partition, why)
 }
