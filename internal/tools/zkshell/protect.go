@@ -8,6 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -42,6 +43,10 @@ func (c *Change) protect(ctx context.Context) error {
 		return refuse(c.Path, "persistent-registration: the node would never expire and would block the real one; --force creates it")
 	case c.Before == nil && path.Dir(c.Path) == zkpaths.BrokerIDs:
 		return refuse(c.Path, "invalid-broker-id: Kafka's controller would stop noticing broker changes; --force creates it")
+	case c.Before == nil && path.Dir(c.Path) == zkpaths.DeleteTopics:
+		if err := clusteradmin.ProtectInternal(path.Base(c.Path), clusteradmin.DeletionHarm); err != nil {
+			return refuse(c.Path, "%v; --force creates it", err)
+		}
 	}
 	if !isKafkas(c.Path) {
 		return nil
@@ -54,14 +59,10 @@ func (c *Change) protect(ctx context.Context) error {
 	return c.protectTopic(ctx)
 }
 
-// protectFromDeletion also recognizes a cluster whose chroot is not in the connect string.
+// protectFromDeletion also recognizes the registrations of a cluster whose whole chroot would be deleted.
 func (c *Change) protectFromDeletion(ctx context.Context) error {
-	for chroot, rest := range chroots(c.Path) {
-		advice := c.insteadOfDeleting(rest)
-		if advice == "" {
-			continue
-		}
-		ids, err := lookUp(ctx, c.store, zkpaths.GetChildren, chroot+zkpaths.BrokerIDs)
+	if advice := c.insteadOfDeleting(c.Path); advice != "" {
+		ids, err := lookUp(ctx, c.store, zkpaths.GetChildren, zkpaths.BrokerIDs)
 		if err != nil {
 			return err
 		}
@@ -114,7 +115,7 @@ func (c *Change) note() string {
 			"Without a higher leader_epoch, they refuse this state when a new controller sends it, which can cut clients off. " +
 			`Unless this is a repair, change a leader with "reassign" and "elect preferred".`
 	case op == zkpaths.Delete && c.Path == zkpaths.ReassignPartitions:
-		return `Since Kafka 2.4, reassignments that have started go on; "reassign cancel" stops them.`
+		return `Since Kafka 2.4, reassignments that have started go on; "reassign cancel --all" stops them.`
 	case op == zkpaths.Set && c.Path == zkpaths.ReassignPartitions:
 		return readOnce + " zkcontroller also takes a corrected plan at once, if it could start none of the old one."
 	case op == zkpaths.Set && c.Path == zkpaths.PreferredElection:
@@ -123,7 +124,7 @@ func (c *Change) note() string {
 		return "New partitions take effect at once, other changes after a controller election.\n" +
 			"zkcontroller also takes the replicas of a partition that has never had a leader at once."
 	case op != zkpaths.Delete && isConfig:
-		notify := []string{"zk", "create", "--sequential", zkpaths.ConfigChangePrefix,
+		notify := []string{"zk", "create", "--sequential", c.chroot + zkpaths.ConfigChangePrefix,
 			string(zkpaths.EncodeConfigChange(zkpaths.ConfigChange{EntityPath: entity}))}
 		return "Running brokers read this only after a notification:\n" + report.Command(append(notify, c.request.Connect...)...)
 	}
