@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -85,11 +86,8 @@ func (v *session) planElect(ctx context.Context, f *form) (*Plan, error) {
 	}
 	p := &Plan{Title: fmt.Sprintf("Hold the %s election of %s", kind, humanize.List(e.Needed))}
 	if unclean {
-		p.Says = "The first live replica becomes the leader, even if it is not in sync. The request goes to the controller, not through a znode."
-		p.Note, p.done = "Records that the new leader lacks are lost, even if other live replicas have them.", "Leaders were elected."
-		p.Commands, p.Destructive = v.viaBrokers("elect unclean", args...), true
-		p.act = func(ctx context.Context, v *session) error { return v.electUnclean(ctx, e) }
-		return p, nil
+		p.Commands = v.viaBrokers("elect unclean", args...)
+		return p, v.planUnclean(ctx, p, e.Needed)
 	}
 	p.Says = "The first replica becomes the leader where it is alive and in sync. Elsewhere nothing changes."
 	p.Commands, p.done = v.viaZooKeeper("elect preferred", args...), "The election was requested."
@@ -100,23 +98,49 @@ func (v *session) planElect(ctx context.Context, f *form) (*Plan, error) {
 	return p, nil
 }
 
-func (v *session) electUnclean(ctx context.Context, e clusteradmin.Election) error {
+// planUnclean completes p with the elections that "elect unclean" would hold.
+func (v *session) planUnclean(ctx context.Context, p *Plan, tps []kafka.TopicPartition) error {
+	var change clusteradmin.Change
+	err := v.withBrokers(func(admin clusteradmin.Admin) (err error) {
+		change, err = clusteradmin.PrepareLongestElection(ctx, admin, tps)
+		return err
+	})
+	if err != nil {
+		return cmp.Or(noLeader(change.Refusals), fmt.Errorf("compare the replicas' logs: %w", err))
+	}
+	p.Says = "The live replica with the longest log becomes the leader, even if it is not in sync. The request goes to the controller, not through a znode."
+	p.Note, p.done, p.Destructive = "Records that only the replicas on stopped brokers have are lost.", "Leaders were elected.", true
+	if len(change.Steps) < len(tps) {
+		p.Note += " Where no replica is known to have the longest log, no leader is elected."
+	}
+	p.act = func(ctx context.Context, v *session) error {
+		return v.withBrokers(func(admin clusteradmin.Admin) error {
+			results, err := change.Apply(ctx, admin)
+			if err != nil {
+				err = fmt.Errorf("ask the controller for the election: %w", err)
+			}
+			return cmp.Or(noLeader(results), err)
+		})
+	}
+	return nil
+}
+
+// noLeader returns an error that lists the elections that have failed, with the reason for the first, or nil.
+func noLeader(results []clusteradmin.Result) error {
+	failed := slicesx.Filter(results, func(r clusteradmin.Result) bool { return r.Error != "" })
+	if len(failed) == 0 {
+		return nil
+	}
+	names := slicesx.Map(failed, func(r clusteradmin.Result) string { return r.Item })
+	return fmt.Errorf(`"elect unclean" gives no leader to %s. %s: %s`, humanize.List(names), failed[0].Item, failed[0].Error)
+}
+
+// withBrokers calls f with what the command line uses with --bootstrap-server.
+func (v *session) withBrokers(f func(clusteradmin.Admin) error) error {
 	client, err := newClient(v.ClientAccess())
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	results, err := clusteradmin.ByRequest{Client: clusteradmin.Client{Client: client}, Timeout: callTimeout}.ElectNeeded(ctx, e)
-	if code, answered := errors.AsType[kafka.ErrorCode](err); answered {
-		return fmt.Errorf("the controller refused the election: %w", code)
-	}
-	if err != nil {
-		return fmt.Errorf("ask the controller for the election: %w; at least one broker must be up", err)
-	}
-	for _, r := range results {
-		if r.Error != "" {
-			return fmt.Errorf("%s got no leader: %s; start one of its replicas", r.Item, r.Error)
-		}
-	}
-	return nil
+	return f(clusteradmin.ByRequest{Client: clusteradmin.ClientOf(client), Timeout: callTimeout})
 }

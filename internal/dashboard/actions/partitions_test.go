@@ -1,0 +1,79 @@
+package actions_test
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+func TestInternalTopicsAreRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "2.6", time.Second)
+		r.do("create-topic", "topic=__consumer_offsets&partitions=1")
+		for action, query := range map[string]string{
+			"delete-topic": "topic=__consumer_offsets",
+			"grow-topic":   "topic=__consumer_offsets&partitions=60",
+			"write-znode":  "path=/admin/delete_topics/__consumer_offsets",
+		} {
+			if _, err := r.Plan(t.Context(), action, must(url.ParseQuery(query))); !strings.Contains(fmt.Sprint(err), "internal topics") {
+				t.Errorf("%s: %v", action, err)
+			}
+		}
+	})
+}
+
+// leaveShorterFirst leaves t-0 without a leader. Its first live replica has one record, and the second has two.
+func (r *rig) leaveShorterFirst() (longer kafka.BrokerID) {
+	tp := kafka.TopicPartition{Topic: "t"}
+	r.check(r.cluster.CreateTopic(r.Context(), cluster.Topic{Name: "t", Partitions: 1, Replication: 3}))
+	state, _ := r.cluster.Leadership(tp)
+	replicas, access := state.ISR, r.cluster.ClientAccess()
+	for _, id := range replicas {
+		producer := must(kgo.NewClient(kgo.SeedBrokers(access.Brokers...), kgo.Dialer(access.Dial), kgo.DisableIdempotentWrite()))
+		r.check(producer.ProduceSync(r.Context(), &kgo.Record{Topic: "t"}).FirstErr())
+		producer.Close()
+		r.do("kill", fmt.Sprint("broker=", id))
+		testenv.Eventually(r, "the leader is replaced", func() bool { state, _ := r.cluster.Leadership(tp); return state.Leader != id })
+	}
+	for _, id := range replicas[:2] {
+		r.do("restart", fmt.Sprint("broker=", id))
+	}
+	time.Sleep(time.Second) // virtual: the brokers get their metadata
+	return replicas[1]
+}
+
+func TestUncleanElectionTakesTheLongestLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "2.6", time.Second)
+		defer time.Sleep(time.Minute) // clients end in the background
+		longer := r.leaveShorterFirst()
+		r.do("elect", "type=unclean")
+		if state, _ := r.cluster.Leadership(kafka.TopicPartition{Topic: "t"}); state.Leader != longer {
+			t.Errorf("broker %d leads, want broker %d", state.Leader, longer)
+		}
+	})
+}
+
+func TestUncleanElectionWithoutBrokersFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "2.6", time.Second)
+		defer time.Sleep(time.Minute) // clients end in the background
+		r.leaveShorterFirst()
+		p := r.plan("elect", "type=unclean")
+		for _, id := range must(r.cluster.Healthy(t.Context())) {
+			r.do("kill", fmt.Sprint("broker=", id))
+		}
+		if _, err := p.Run(t.Context()); !strings.Contains(fmt.Sprint(err), "ask the controller") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
