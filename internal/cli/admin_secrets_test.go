@@ -10,7 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
-// The routes for programs answer under any name of the host, so a web page may manage to read them.
+// Every local user can read the routes for programs.
 func TestRoutesForProgramsServeNoSecret(t *testing.T) {
 	t.Parallel()
 	const secret = "hunter2"

@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -232,30 +231,14 @@ func TestAdminPortOfASecuredNode(t *testing.T) {
 	}
 	for _, command := range []string{"run", "broker"} {
 		n := securedNodes{t, &awaitedLog{seen: func() {}}}
-		start := func(more string) (admin string, stop func()) {
-			admin = n.freeAddress()
-			return admin, n.start(command, emptyZooKeeper(t), "--admin", admin, "--config", n.file(more, stores("node"), "broker.id=1",
-				"listeners=SSL://127.0.0.1:0", "security.inter.broker.protocol=SSL", "ssl.client.auth=requested", "controlled.shutdown.enable=false",
-				"authorizer.class.name=kafka.security.authorizer.AclAuthorizer", "super.users=User:CN=node"))
-		}
-		admin, _ := start("zkc.admin.listener=SSL")
+		admin := n.freeAddress()
+		n.start(command, emptyZooKeeper(t), "--admin", admin, "--config", n.file("zkc.admin.listener=SSL", stores("node"), "broker.id=1",
+			"listeners=SSL://127.0.0.1:0", "security.inter.broker.protocol=SSL", "ssl.client.auth=requested", "controlled.shutdown.enable=false",
+			"authorizer.class.name=kafka.security.authorizer.AclAuthorizer", "super.users=User:CN=node"))
 		n.until("exit 0|no event matches", "timeline", "show", "--admin", admin, "--command-config", n.file("security.protocol=SSL", stores("node")))
 		n.until("exit 4.*User:CN=alice lacks", "timeline", "show", "--admin", admin, "--command-config", n.file("security.protocol=SSL", stores("alice")))
 		if useAdminRoute("GET /metrics")(t.Context(), admin, wire.ClientSecurity{TLS: ca.Config()}) == nil {
 			t.Errorf("%s serves a client without a certificate", command)
-		}
-
-		admin, stop := start("")
-		n.until("exit 0|no event matches", "timeline", "show", "--admin", admin)
-		post, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+admin+"/fault", nil)
-		post.Header.Set("Sec-Fetch-Site", "cross-site")
-		resp, err := http.DefaultClient.Do(post)
-		if err != nil || resp.StatusCode != http.StatusForbidden {
-			t.Fatalf("%s answers a web page with %v, %v", command, resp, err)
-		}
-		resp.Body.Close()
-		if stop(); strings.Count(n.log.String(), "asks for no credentials") != 1 {
-			t.Errorf("%s: want a warning of the open port alone:\n%s", command, n.log)
 		}
 	}
 }

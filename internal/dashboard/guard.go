@@ -26,8 +26,11 @@ func protect(h http.Header) {
 
 // admit returns why a request for one of the dashboard's routes is refused, or nil (reference/dashboard.md#safety).
 func (s *Server) admit(w http.ResponseWriter, r *http.Request) error {
-	if err := s.checkHost(r); err != nil || r.Method != http.MethodPost {
-		return err
+	if err := s.checkHost(r); err != nil {
+		return failure{http.StatusForbidden, err}
+	}
+	if r.Method != http.MethodPost {
+		return nil
 	}
 	if _, route := s.mux.Handler(r); route == "" {
 		return nil // there is nothing to post to
@@ -60,8 +63,8 @@ func (s *Server) Beside(routes map[string]http.HandlerFunc) http.Handler {
 	})
 }
 
-// guard protects a route that programs use from foreign pages. Programs pass as they are: they may use any name
-// of the host, as through a proxy, and need no token.
+// guard protects a route that programs use from foreign pages. Programs need no token, and the admin port decides
+// under which names they may ask.
 func (s *Server) guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var err error
@@ -84,12 +87,15 @@ var errReadOnly = failure{http.StatusForbidden, errors.New("this dashboard is re
 
 // checkHost keeps a foreign page from reading this one by making its own name resolve to this host.
 func (s *Server) checkHost(r *http.Request) error {
+	if s.o.CheckHost != nil {
+		return s.o.CheckHost(r)
+	}
 	host := (&url.URL{Host: r.Host}).Hostname()
 	is := func(name string) bool { return strings.EqualFold(name, host) }
 	if _, err := netip.ParseAddr(host); err == nil || is("localhost") || host != "" && slices.ContainsFunc(s.o.Names, is) {
 		return nil
 	}
-	return failure{http.StatusForbidden, errors.New("unknown name in the Host header; use localhost or an IP address (the dashboard command also takes --allow-host)")}
+	return errors.New("unknown name in the Host header; use localhost or an IP address, or give dashboard --allow-host NAME")
 }
 
 func checkOrigin(r *http.Request) error {

@@ -10,13 +10,18 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 )
 
-// Refusal is the error of a request that failed because of certificates or rights.
+// Refusal is the error of a request that failed because of certificates or rights, or that the port does not serve
+// without them.
 type Refusal struct{ error }
+
+// ErrNeedsTLS is the Refusal of plain HTTP by a secured port.
+var ErrNeedsTLS = Refusal{errors.New("the port requires TLS and a client certificate; give --command-config, such as admin.properties of dev --secure")}
 
 // Transport is an http.RoundTripper for http:// URLs of admin ports.
 type Transport struct {
@@ -42,8 +47,8 @@ func (t Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	body, _ := buffer(resp) // a reset may follow the text
 	switch {
 	case t.TLS == nil && bytes.Contains(body, []byte("HTTPS server")):
-		return nil, Refusal{errors.New("the port requires TLS and a client certificate; give --command-config, such as admin.properties of dev --secure")}
-	case t.TLS != nil && resp.StatusCode == http.StatusForbidden:
+		return nil, ErrNeedsTLS
+	case resp.StatusCode == http.StatusForbidden && strings.HasPrefix(resp.Header.Get("Content-Type"), "text/plain"): // not another server's page
 		return nil, Refusal{errors.New(report.Printable(string(bytes.TrimSpace(body))))}
 	}
 	return resp, nil

@@ -1,3 +1,3 @@
 // Package adminclient sends requests to an admin port, with or without mutual TLS, and explains
-// why a secured one refused them.
+// why it refused them.
 package adminclient

@@ -1,6 +1,7 @@
 package servecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,14 +70,14 @@ func postKRaftStep(ctx context.Context, admin, step string) error {
 		return fmt.Errorf("no dev cluster listens at %s (%v); give the address that dev prints as Admin", admin, why)
 	}
 	resp, err := adminclient.Transport{}.RoundTrip(post)
-	if cmdutil.AdminRefusal(admin, err) != nil {
+	if errors.Is(err, adminclient.ErrNeedsTLS) {
 		return errkind.Refused.Errorf("--admin %s is secured, and such a cluster cannot migrate; start dev with --kraft-migration instead of --secure", admin)
 	}
 	if err != nil && ctx.Err() != nil {
 		return errkind.Unreachable.Errorf("%s has not finished: %w; repeat the step, or roll back", step, ctx.Err())
 	}
 	if err != nil {
-		return errkind.Unreachable.Wrap(noDev(err))
+		return cmp.Or(cmdutil.AdminRefusal(admin, err), errkind.Unreachable.Wrap(noDev(err)))
 	}
 	defer resp.Body.Close()
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<16))

@@ -2,6 +2,7 @@ package adminport
 
 import (
 	"crypto/tls"
+	"errors"
 	"fmt"
 	stdlog "log"
 	"net"
@@ -18,13 +19,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/security/principal"
 )
 
-// secureAdmin applies sources.Security to server, and returns the listener that it must serve.
+// secureAdmin restricts who may use server, and returns the listener that it must serve.
 func secureAdmin(server *http.Server, ln net.Listener, sources cluster.AdminSources, log logrus.FieldLogger) net.Listener {
+	server.Handler = guarded(sources, checkAccess, server.Handler)
 	if sources.SecuredNode { // web pages can reach loopback
 		server.Handler = http.NewCrossOriginProtection().Handler(server.Handler)
 	}
 	if sources.Security == nil {
-		if sources.SecuredNode {
+		if sources.SecuredNode && !onlyMonitoring(sources) {
 			log.WithField("address", ln.Addr().String()).Warn("the admin port of this secured node asks for no credentials, so every local user " +
 				"can read events, znodes and profiles, and stop emulated brokers; name an SSL listener in zkc.admin.listener, or remove --admin")
 		}
@@ -32,14 +34,14 @@ func secureAdmin(server *http.Server, ln net.Listener, sources cluster.AdminSour
 	}
 	config := sources.Security.TLS.Clone()
 	config.ClientAuth = tls.RequireAndVerifyClientCert
-	server.Handler, server.ErrorLog = authorized(sources, server.Handler), stdlog.New(httpLog{log}, "", 0)
+	server.ErrorLog = stdlog.New(httpLog{log}, "", 0)
 	return tls.NewListener(ln, config)
 }
 
-// authorized passes on the requests whose certificate has the right that their path needs.
-func authorized(sources cluster.AdminSources, next http.Handler) http.HandlerFunc {
+// guarded passes on the requests that check allows.
+func guarded(sources cluster.AdminSources, check func(cluster.AdminSources, *http.Request) error, next http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if err := checkRight(sources, r); err != nil {
+		if err := check(sources, r); err != nil {
 			http.Error(w, err.Error(), http.StatusForbidden)
 			return
 		}
@@ -47,12 +49,26 @@ func authorized(sources cluster.AdminSources, next http.Handler) http.HandlerFun
 	}
 }
 
+var errOnlyMonitoring = errors.New("this node is secured and its admin port is not, so the port serves only /metrics, /livez and /readyz; " +
+	`name an SSL listener in zkc.admin.listener, or give the node --event-log FILE and read that with "zkcontroller dashboard --event-log FILE"`)
+
+// checkAccess returns why a request is refused, or nil. Prometheus and health checks need no right.
+func checkAccess(sources cluster.AdminSources, r *http.Request) error {
+	switch {
+	case r.URL.Path == "/metrics", r.URL.Path == "/livez", r.URL.Path == "/readyz":
+		return nil
+	case sources.Security != nil:
+		return checkRight(sources, r)
+	case onlyMonitoring(sources):
+		return errOnlyMonitoring
+	}
+	return nil
+}
+
+// checkRight refuses a request whose certificate lacks the right that its path needs.
 func checkRight(sources cluster.AdminSources, r *http.Request) error {
 	op := kmsg.ACLOperationAlter // also for any route that is added later
-	switch r.URL.Path {
-	case "/metrics", "/livez", "/readyz":
-		return nil
-	case feed.Path:
+	if r.URL.Path == feed.Path {
 		op = kmsg.ACLOperationDescribe
 	}
 	subject, err := principal.FormatDN(r.TLS.VerifiedChains[0][0].RawSubject)

@@ -9,8 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
-// serveCmdline is pprof.Cmdline without secrets. Programs may ask under any name of the host, and
-// a web page can pose as one.
+// serveCmdline is pprof.Cmdline without secrets.
 func serveCmdline(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")

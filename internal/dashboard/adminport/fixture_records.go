@@ -39,9 +39,6 @@ func (f testCluster) lostRecords(r *http.Request) (any, error) {
 }
 
 func (f testCluster) records(r *http.Request) (any, error) {
-	if err := f.checkHost(r); err != nil {
-		return nil, err
-	}
 	if f.hidesRecords {
 		return nil, refuse(http.StatusConflict, "this cluster is secured, but its admin port asks for no credentials, so it serves no records; "+
 			"use --fixture with the admin port on loopback, or name an SSL listener in zkc.admin.listener")

@@ -31,6 +31,7 @@ import (
 type Access struct {
 	Security   *nodesecurity.Settings          // may be nil
 	Listeners  map[string]*wire.ServerSecurity // by name; nil for PLAINTEXT
+	Plaintext  bool                            // whether a listener is PLAINTEXT
 	Authorizer *authorizer.Authorizer          // may be nil
 	users      *accounts.Credentials           // nil unless a listener offers SCRAM
 
@@ -53,6 +54,8 @@ func StartAccess(ctx context.Context, s *nodesecurity.Settings, listeners []stri
 			if slices.ContainsFunc(l.Mechanisms, isSCRAM) {
 				a.users = users
 			}
+		} else {
+			a.Plaintext = true
 		}
 	}
 	if o := s.Authorizer(); o != nil {

@@ -44,6 +44,9 @@ func Snapshot(ctx context.Context, host *brokers.Host, id kafka.BrokerID) (*brok
 
 func (b *Brokers) adminSources() AdminSources {
 	base := controllernode.AdminSources{Events: b.notes.Ring, ZooKeeper: b.o.ZooKeeper}
+	for _, p := range b.o.Brokers {
+		base = base.WithHosts(p.Broker.Endpoints)
+	}
 	if len(b.controllers()) > 0 {
 		base.Controller = controllernode.NewVitals(b.controllers)
 	}
