@@ -31,6 +31,8 @@ type cluster struct {
 	controller int64         // session of the controller
 	gate       chan struct{} // if set, writes wait until it is closed
 	altered    []int         // partitions of each AlterPartition request
+
+	listedAtClose []int // how many brokers the metadata cache had, each time that an open port was closed
 }
 
 // site is the world of one broker: brokers.Store, Process and ControllerClient.
@@ -74,6 +76,9 @@ func (s *site) Session() int64 {
 func (s *site) Listen(open bool) error {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
+	if s.port && !open {
+		s.c.listedAtClose = append(s.c.listedAtClose, len(s.node.Metadata().Brokers()))
+	}
 	s.port = open
 	return nil
 }
