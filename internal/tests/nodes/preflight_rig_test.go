@@ -60,6 +60,7 @@ func (r runRig) startBroker(id kafka.BrokerID, release string, settings brokerpo
 	maps.Copy(p.Settings, settings)
 	p.KeepRecords()
 	o := brokernode.BrokersOptions{Brokers: []brokernode.BrokerOptions{p}, ZooKeeper: r.store, Network: r.net, Log: r.log, Patience: stopTimeout}
+	o.Force = true // it returns empty, like a broker of Kafka that has lost its disk
 	for _, edit := range edits {
 		edit(&o)
 	}
