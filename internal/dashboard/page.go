@@ -30,7 +30,8 @@ func parseTemplates() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"clock": clock, "span": span, "sentence": sentence, "counted": humanize.Counted, "ids": humanize.BrokerList[kafka.BrokerID], "join": strings.Join, "split": strings.Split,
 		"brokers": timeline.BrokersText, "list": humanize.List[kafka.BrokerID], "throttleAdvice": doctor.ThrottleAdvice,
-		"pieces": pieces, "phrases": phrases, "static": staticPath, "icon": icon, "inc": func(n int) int { return n + 1 },
+		"addressed": timeline.AddressedRemedy,
+		"pieces":    pieces, "phrases": phrases, "static": staticPath, "icon": icon, "inc": func(n int) int { return n + 1 },
 	}).ParseFS(web, "web/*.html"))
 }
 

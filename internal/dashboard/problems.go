@@ -5,22 +5,56 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 type problemsView struct {
 	links
 	Problems []timeline.Unresolved
 	More     int
+	Connect  []string // the flags that lead a command to the cluster
+
+	findings []report.Finding
 }
 
-// unresolved returns the oldest of the problems that still last.
+func (s *Server) newProblemsView(q *request) problemsView {
+	v := problemsView{links: q.links}
+	if s.o.Connect != nil {
+		v.Connect = s.o.Connect()
+	}
+	return v
+}
+
+// Cautions returns what doctor says before it has a broker of the problem started. The controller's remedy is to
+// start that broker too, and the reader meets it first.
+func (v problemsView) Cautions(p controller.Problem) (all []string) {
+	startsOne := func(a report.Action) bool {
+		return a.Kind == report.StartBroker && slices.ContainsFunc(a.Brokers, func(id kafka.BrokerID) bool { return slices.Contains(p.Brokers, id) })
+	}
+	for _, f := range v.findings {
+		for _, r := range f.Remedy {
+			if r.Course != nil && r.Pieces.Lead != "" && slices.ContainsFunc(r.Actions, startsOne) {
+				all = append(all, r.Pieces.Lead)
+			}
+		}
+	}
+	return slicesx.Distinct(all)
+}
+
+// unresolved returns the oldest of the problems that still last. Call it outside a look, as findingsFor.
 func (s *Server) unresolved(q *request, scope timeline.Scope) problemsView {
 	const listed = 8
 	all := slices.DeleteFunc(s.o.Events.Unresolved(q.at), func(u timeline.Unresolved) bool { return !scope.HasProblem(u.Problem) })
-	return problemsView{q.links, all[:min(len(all), listed)], max(len(all)-listed, 0)}
+	v := s.newProblemsView(q)
+	v.Problems, v.More = all[:min(len(all), listed)], max(len(all)-listed, 0)
+	if slices.ContainsFunc(v.Problems, func(u timeline.Unresolved) bool { return len(u.Brokers) > 0 }) {
+		v.findings = s.findingsFor(q, false)
+	}
+	return v
 }
 
 // aboutService names the findings about partitions that serve badly. No correction of a write mends those.
@@ -43,7 +77,7 @@ const recentFor = 5 * time.Minute
 // refused returns recent problems that ended with their event, newest first.
 func (s *Server) refused(q *request) problemsView {
 	const listed, searched = 3, 2000
-	v, events := problemsView{links: q.links}, 0
+	v, events := s.newProblemsView(q), 0
 	var now time.Time // of an event log, it is that of the event shown
 	if s.o.Source.Changed() != nil {
 		now = time.Now()

@@ -9,7 +9,9 @@ import (
 )
 
 // ProblemText returns a problem with its remedy.
-func ProblemText(p controller.Problem) string { return join(". Remedy: ", p.String(), p.Remedy) }
+func ProblemText(p controller.Problem) string {
+	return join(". Remedy: ", p.String(), AddressedRemedy(p.Remedy, nil))
+}
 
 // Unresolved is a problem that has outlasted the event that told it.
 type Unresolved struct {
