@@ -41,7 +41,7 @@ func BenchmarkDoctor(b *testing.B) {
 				var status, live, saved toolCost
 				for b.Loop() {
 					status.add(b, "status", "--zookeeper", address)
-					live.add(b, "doctor", "--confirm", "1ns", "--zookeeper", address)
+					live.add(b, "doctor", "--confirm", "1ns", znodesOnly, "--zookeeper", address)
 					saved.add(b, "doctor", "--snapshot", file)
 				}
 				b.ReportMetric(live.wall*1e9/float64(b.N), "ns/op")
@@ -56,7 +56,7 @@ func BenchmarkDoctor(b *testing.B) {
 	}
 }
 
-// BenchmarkDoctorAskingBrokers compares doctor with and without --probe, at 100 000 partitions on
+// BenchmarkDoctorAskingBrokers compares doctor with and without --probe=false, at 100 000 partitions on
 // 20 brokers. The brokers run in this process, so only doctor's own cost counts.
 func BenchmarkDoctorAskingBrokers(b *testing.B) {
 	if runtime.GOOS != "linux" {
@@ -70,8 +70,8 @@ func BenchmarkDoctorAskingBrokers(b *testing.B) {
 			args := []string{"doctor", "--confirm", "1ns", "--timeout", "10m", "--zookeeper", treetest.Serve(b, tree)}
 			var without, with toolCost
 			for b.Loop() {
-				without.add(b, args...)
-				with.add(b, append(args, "--probe")...)
+				without.add(b, append(args, znodesOnly)...)
+				with.add(b, args...)
 			}
 			if answered.Load() < int64(19*b.N) {
 				b.Fatalf("only %d brokers were asked for their views", answered.Load())

@@ -29,8 +29,8 @@ func TestDoctorNamesAFailedLogDirectory(t *testing.T) {
 	c.want("topics describe", 0, `pay +1 .* under-replicated; offline: 2$`)
 	c.want("status", 1, `^offline replicas +1: pay-1$`)
 	const idle = "--ignore=broker-without-replicas"
-	wantDiagnosis(t, "findings; under-replicated pay-1", zk, idle)
-	wantDiagnosis(t, "findings; log-dir-failed broker 2", zk, idle, patience, "--probe")
+	wantDiagnosis(t, "findings; under-replicated pay-1", zk, idle, znodesOnly)
+	wantDiagnosis(t, "findings; log-dir-failed broker 2", zk, idle, patience)
 	wantDiagnosis(t, "findings; log-dir-failed broker 2", zk, idle, patience, "--bootstrap-server", c.BootstrapServers())
 }
 
@@ -54,7 +54,7 @@ func TestDoctorReadsTheBrokersFile(t *testing.T) {
 	if err := os.WriteFile(file, []byte("min.insync.replicas=2\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, _ := callDoctor(t.Context(), "--zookeeper", treetest.Serve(t, g.Tree), "--config", file)
+	out, _ := callDoctor(t.Context(), znodesOnly, "--zookeeper", treetest.Serve(t, g.Tree), "--config", file)
 	if !regexp.MustCompile(`(?s)under-min-isr +log-1.*not checked: the brokers' static settings`).MatchString(out) {
 		t.Error(out)
 	}

@@ -26,6 +26,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
+// znodesOnly is for the trees of treetest, whose brokers have addresses that must not be dialed.
+const znodesOnly = "--probe=false"
+
 // callDoctor returns standard output and the error, which has the exit code.
 func callDoctor(ctx context.Context, args ...string) (string, error) {
 	var out strings.Builder
@@ -73,17 +76,17 @@ func TestDoctorFlags(t *testing.T) {
 	t.Run("an unreadable znode makes the check incomplete", func(t *testing.T) {
 		g := treetest.Healthy()
 		g.Put(zkmeta.Znode{Path: zkpaths.ConfigUsers, Code: zkpaths.NoAuth})
-		if r := wantDiagnosis(t, "incomplete; no-auth /config/users", treetest.Serve(t, g.Tree)); r.PartitionsRead != 4 || r.Complete {
+		if r := wantDiagnosis(t, "incomplete; no-auth /config/users", treetest.Serve(t, g.Tree), znodesOnly); r.PartitionsRead != 4 || r.Complete {
 			t.Errorf("%+v", r)
 		}
-		wantDiagnosis(t, "ok", treetest.Serve(t, g.Tree), "--ignore", "no-auth@/config/users")
+		wantDiagnosis(t, "ok", treetest.Serve(t, g.Tree), znodesOnly, "--ignore", "no-auth@/config/users")
 	})
 	t.Run("a read-only state", testDoctorReadOnlyState)
 	t.Run("only --all shows information", func(t *testing.T) {
 		g := treetest.Healthy()
 		g.Topic("solo", treetest.IDs{12})
 		for _, all := range []bool{false, true} {
-			out, err := callDoctor(t.Context(), "--zookeeper", treetest.Serve(t, g.Tree), fmt.Sprint("--all=", all))
+			out, err := callDoctor(t.Context(), "--zookeeper", treetest.Serve(t, g.Tree), znodesOnly, fmt.Sprint("--all=", all))
 			if err != nil || strings.Contains(out, "single-replica") != all {
 				t.Errorf("--all=%v: %v\n%s", all, err, out)
 			}
@@ -100,7 +103,7 @@ func TestDoctorFlags(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, word := range []string{"broker-down@broker 1*", "@" + file} {
-			if r := wantDiagnosis(t, "ok", treetest.Serve(t, g.Tree), "--ignore", word); r.Ignored != 1 {
+			if r := wantDiagnosis(t, "ok", treetest.Serve(t, g.Tree), znodesOnly, "--ignore", word); r.Ignored != 1 {
 				t.Errorf("%s: %d ignored", word, r.Ignored)
 			}
 		}
@@ -109,8 +112,8 @@ func TestDoctorFlags(t *testing.T) {
 		g := treetest.Healthy()
 		g.Set("/config/topics/ghost", zkpaths.EncodeConfig(nil))
 		address := treetest.Serve(t, g.Tree)
-		wantDiagnosis(t, "ok; config-without-topic /config/topics/ghost", address)
-		wantDiagnosis(t, "findings; config-without-topic /config/topics/ghost", address, "--fail-on", "warning")
+		wantDiagnosis(t, "ok; config-without-topic /config/topics/ghost", address, znodesOnly)
+		wantDiagnosis(t, "findings; config-without-topic /config/topics/ghost", address, znodesOnly, "--fail-on", "warning")
 	})
 	for _, flags := range []string{"--confirm -1s", "--ignore typo", "--ignore @missing", "--baseline missing", "--probe --snapshot x"} {
 		words := strings.Fields(flags)
@@ -128,7 +131,7 @@ func testDoctorReadOnlyState(t *testing.T) {
 	g.State("pay", 1, 12, 12, 13)
 	g.State("log", 1, 13, 13)
 	address := treetest.Serve(t, treetest.Below("/k", g.Tree))
-	wantDiagnosis(t, "findings; broker-down broker 11; election-overdue log-0", address+"/k")
+	wantDiagnosis(t, "findings; broker-down broker 11; election-overdue log-0", address+"/k", znodesOnly)
 	conn, _, err := zk.Connect([]string{address}, time.Minute, zk.WithLogInfo(false))
 	if err != nil {
 		t.Fatal(err)
@@ -140,7 +143,7 @@ func testDoctorReadOnlyState(t *testing.T) {
 	if _, err := conn.Set("/k"+patientState, nil, -1); !errors.Is(err, zk.ErrNoAuth) {
 		t.Fatalf("writing the state: %v", err)
 	}
-	if f := wantDiagnosis(t, "findings; broker-down broker 11; no-auth "+patientState, address+"/k").Findings[1]; !strings.Contains(f.Says, "write") {
+	if f := wantDiagnosis(t, "findings; broker-down broker 11; no-auth "+patientState, address+"/k", znodesOnly).Findings[1]; !strings.Contains(f.Says, "write") {
 		t.Errorf("%+v", f)
 	}
 }
@@ -170,14 +173,14 @@ func TestDoctorAddresses(t *testing.T) {
 			t.Errorf("%+v", r)
 		}
 	})
-	t.Run("only --probe finds an unreachable broker", func(t *testing.T) {
+	t.Run("only --probe=false misses an unreachable broker", func(t *testing.T) {
 		c := zktest.StartCluster(t, zktest.BrokerIDs(11, 12, 13), zktest.Topic("pay", 3, 3), longSessions, noRebalance)
 		wantDiagnosis(t, "ok", c.ZooKeeper.Connect(), "--probe")
 		if _, err := c.Fault(t.Context(), zktest.FaultRequest{Broker: 12, Op: "refuse"}); err != nil {
 			t.Fatal(err)
 		}
-		wantDiagnosis(t, "findings; broker-unreachable broker 12", c.ZooKeeper.Connect(), "--probe")
-		wantDiagnosis(t, "ok", c.ZooKeeper.Connect())
+		wantDiagnosis(t, "findings; broker-unreachable broker 12", c.ZooKeeper.Connect())
+		wantDiagnosis(t, "ok", c.ZooKeeper.Connect(), znodesOnly)
 	})
 }
 
@@ -225,7 +228,7 @@ func TestDoctorWhenZooKeeperFallsSilent(t *testing.T) {
 	t.Run("a timeout keeps the findings so far", func(t *testing.T) {
 		var r doctor.Report
 		for limit := time.Second; r.PartitionsRead < 4000 && limit < time.Minute; limit *= 2 { // a crowded machine needs longer to get halfway
-			out, err := callDoctor(t.Context(), "-o", "json", "--timeout", limit.String(), "--zookeeper", silentAt(t, server, halfway, func() {}))
+			out, err := callDoctor(t.Context(), znodesOnly, "-o", "json", "--timeout", limit.String(), "--zookeeper", silentAt(t, server, halfway, func() {}))
 			if json.Unmarshal([]byte(out), &r) != nil || cmdutil.ExitCode(err) != 3 || !errors.Is(err, cmdutil.TimeLimit(limit)) {
 				t.Fatalf("%v\n%s", err, out)
 			}
@@ -236,7 +239,7 @@ func TestDoctorWhenZooKeeperFallsSilent(t *testing.T) {
 	})
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	out, err := callDoctor(ctx, "--zookeeper", silentAt(t, server, halfway, interrupt))
+	out, err := callDoctor(ctx, znodesOnly, "--zookeeper", silentAt(t, server, halfway, interrupt))
 	if cmdutil.ExitCode(err) != 130 || !strings.Contains(out, "under-replicated") || !strings.HasSuffix(out, "interrupted\n") {
 		t.Errorf("%v\n%s", err, out)
 	}

@@ -108,6 +108,7 @@ func TestToolsAgreeOnAPartition(t *testing.T) {
 			}
 			g.Controller(1)
 			g.Topic("pay", ids{2, 1}, ids{1, 2, 3})
+			configure(g, "brokers/<default>", "min.insync.replicas", "1") // or the filter would ask the brokers
 			tc.stage(g)
 			address := treetest.Serve(t, g.Tree)
 			d := startDashboard(t, "--zookeeper", address)
@@ -122,7 +123,7 @@ func TestToolsAgreeOnAPartition(t *testing.T) {
 				}
 			}
 
-			r := doctorReport(t, "--zookeeper", address)
+			r := doctorReport(t, znodesOnly, "--zookeeper", address)
 			lists("doctor, offline", r.Offline, offline)
 			lists("doctor, under-replicated", r.UnderReplicated, under)
 			lists("doctor, reassigning", r.Reassigning, tc.want == "moving")

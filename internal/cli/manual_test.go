@@ -100,15 +100,3 @@ func outdatedIn(root *cobra.Command, shown map[string]bool, words []string) stri
 	}
 	return ""
 }
-
-// Without --probe, a rehearsal calls a plan safe that fills a disk.
-func TestRehearsalsOfTheRepairGuideAskTheBrokers(t *testing.T) {
-	page, err := os.ReadFile("../../docs/diagnose.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	calls := regexp.MustCompile(`(?m)^\$ zkcontroller rehearse .*`).FindAllString(string(page), -1)
-	if len(calls) == 0 || slices.ContainsFunc(calls, func(call string) bool { return !strings.Contains(call, "--probe") }) {
-		t.Errorf("want --probe in each of %q", calls)
-	}
-}

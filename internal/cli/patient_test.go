@@ -34,7 +34,7 @@ func admitPatient(t *testing.T) *patient {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = session.Close(context.Background()) })
-	p := &patient{&toolCluster{Cluster: c, t: t, way: "--zookeeper"}, t, session, t.TempDir(), []string{"--zookeeper", c.ZooKeeper.Connect()}, func() {}}
+	p := &patient{&toolCluster{Cluster: c, t: t, way: "--zookeeper"}, t, session, t.TempDir(), []string{znodesOnly, "--zookeeper", c.ZooKeeper.Connect()}, func() {}}
 	p.topic("pay", "11:12:13,12:13:11")
 	p.topic("log", "11:12,13:11")
 	return p

@@ -49,7 +49,7 @@ func benchmarkGenerate(b *testing.B, racks int) {
 				return float64(child.ProcessState.UserTime() + child.ProcessState.SystemTime()), float64(after.TotalAlloc - before.TotalAlloc)
 			}
 			for b.Loop() {
-				baseCPU, baseAllocated := measure("doctor --confirm 0")
+				baseCPU, baseAllocated := measure("doctor --confirm 0 --probe=false")
 				b.ReportMetric(baseCPU/1e6, "doctor-cpu-ms")
 				for goal, value := range map[string]string{"decommission": "1", "balance": "replicas"} {
 					cpu, allocated := measure("reassign generate --" + goal + " " + value)

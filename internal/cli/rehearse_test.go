@@ -22,7 +22,7 @@ import (
 const rehearsedPlan = `{"version":1,"partitions":[{"topic":"pay","partition":0,"replicas":[12,13,14]}]}`
 
 // rehearsalFiles moves to a new directory with a snapshot g.jsonl and a plan.json,
-// and returns the flag for a ZooKeeper that has the same tree.
+// and returns the flag for a ZooKeeper that has the same tree. Its brokers must not be asked.
 func rehearsalFiles(t *testing.T) (connect string) {
 	t.Chdir(t.TempDir())
 	g := treetest.Healthy()
@@ -55,7 +55,7 @@ func rehearsed(t *testing.T, line string, code int, want ...string) string {
 
 func TestRehearse(t *testing.T) {
 	const move, file = "rehearse reassign --reassignment-json-file ", " --snapshot g.jsonl"
-	live := rehearsalFiles(t)
+	live := " " + znodesOnly + rehearsalFiles(t)
 	t.Run("an invalid plan is refused", func(t *testing.T) {
 		entry := `{"topic":"pay","partition":0,"replicas":[12,13,14]}`
 		for _, c := range [][5]string{
@@ -146,7 +146,8 @@ func (c *endsWhileRecording) Err() error {
 }
 
 func TestDryRunRehearse(t *testing.T) {
-	live := rehearsalFiles(t)
+	zookeeper := rehearsalFiles(t)
+	live := " " + znodesOnly + zookeeper
 	for line, want := range map[string]string{
 		"reassign execute --reassignment-json-file plan.json": "pay-0 11 -> 12 [12,13,14] +[14] -[11]",
 		"elect preferred --all-topic-partitions":              "no partition would change",
@@ -165,7 +166,8 @@ func TestDryRunRehearse(t *testing.T) {
 	rehearsed(t, "reassign cancel --dry-run=rehearse"+live, 1, "not safe", "no such reassignment")
 	rehearsed(t, "topics alter --topic log --config min.insync.replicas=3 --dry-run=rehearse"+live, 1, "under-min-isr")
 	for _, flag := range []string{"--dry-run", "--dry-run=true"} {
-		rehearsed(t, "topics delete "+flag+" --topic pay"+live, 0, "delete topic pay and all its data")
+		rehearsed(t, "topics delete "+flag+" --topic pay"+zookeeper, 0, "delete topic pay and all its data")
+		rehearsed(t, "topics delete "+flag+" --topic pay"+live, 2, "--probe works only with --dry-run=rehearse")
 	}
 	rehearsed(t, "topics delete --topic pay --dry-run=rehears"+live, 2, "true, false or rehearse")
 	rehearsed(t, "topics delete --topic pay --dry-run=rehearse", 2, "add --zookeeper")

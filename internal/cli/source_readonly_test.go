@@ -37,6 +37,9 @@ func TestReadingCommandsNeverWrite(t *testing.T) {
 	server, addr := treetest.Server(t, treetest.Below("/kafka", b.Tree))
 	tap, before := treetest.NewTap(t, addr), treeOf(server)
 	for _, line := range readingCommands {
+		if strings.HasPrefix(line, "doctor") || strings.Contains(line, "rehearse") {
+			line += " " + znodesOnly
+		}
 		if out, err := outputAndError(t, line, "--zookeeper", tap.Addr+"/typo"); err == nil {
 			t.Errorf("%s accepts a missing chroot:\n%s", line, out)
 		}

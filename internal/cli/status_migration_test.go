@@ -99,7 +99,7 @@ func TestToolsNameThePhase(t *testing.T) {
 				var tools sync.WaitGroup
 				defer tools.Wait()
 				tools.Go(func() { expectTool(t, "status"+at, c.exit, c.statusLine) })
-				tools.Go(func() { expectTool(t, "doctor --confirm 0 -o json"+at, c.doctor, c.report) })
+				tools.Go(func() { expectTool(t, "doctor --confirm 0 --probe=false -o json"+at, c.doctor, c.report) })
 				var got struct{ Migration map[string]any }
 				err := json.Unmarshal([]byte(expectTool(t, "status -o json"+at, c.exit, "")), &got)
 				m := got.Migration

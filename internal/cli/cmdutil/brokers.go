@@ -1,21 +1,44 @@
 package cmdutil
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
 )
 
-// BrokerFlags adds --probe and, unless the command has it, --bootstrap-server with --command-config.
-func BrokerFlags(cmd *cobra.Command) {
+// BrokerFlags adds --probe with the given default and, unless the command has it, --bootstrap-server with --command-config.
+func BrokerFlags(cmd *cobra.Command, probe bool) {
 	f := cmd.Flags()
-	f.Bool("probe", false, "also ask the brokers, at their registered endpoints")
+	f.Bool("probe", probe, "ask the brokers, at their registered endpoints")
 	if f.Lookup("bootstrap-server") == nil {
 		KeyFlag(f, "bootstrap-server", "bootstrap.servers", "also ask the brokers, which are found through `HOST:PORT`[,...]")
 		CommandConfigFlag(f)
+	}
+}
+
+// probes reports whether the brokers are to be asked at their registered endpoints. The default
+// of --probe does not apply to a snapshot.
+func probes(cmd *cobra.Command) bool {
+	f := cmd.Flags()
+	if f.Changed("snapshot") && !f.Changed("probe") {
+		return false
+	}
+	probe, _ := f.GetBool("probe") // false if the command lacks the flag
+	return probe
+}
+
+// useDevLogin makes a command that logs in to the ZooKeeper of dev --secure log in to its brokers too.
+func useDevLogin(cmd *cobra.Command) {
+	dir := os.Getenv(SecureDirVariable)
+	onDevZooKeeper := dir != "" && filepath.Dir(FlagsOf(cmd).Text(ZKTLSFlag)) == filepath.Clean(dir)
+	if onDevZooKeeper && !cmd.Flags().Changed(CommandConfig) {
+		_ = cmd.Flags().Set(CommandConfig, filepath.Join(dir, devsecurity.AdminFile)) // a command that asks the brokers has the flag
 	}
 }
 
@@ -23,19 +46,20 @@ func BrokerFlags(cmd *cobra.Command) {
 // for one. timeout is the command's --timeout.
 func BrokerClient(cmd *cobra.Command, timeout time.Duration) (*brokermeta.Client, error) {
 	f := cmd.Flags()
-	probe, _ := f.GetBool("probe") // false if the command lacks the flag
+	probe := probes(cmd)
 	switch {
 	case probe && f.Changed("snapshot"):
 		return nil, UsageError("--probe needs a live cluster; it does not work with --snapshot")
 	case !probe && !f.Changed("bootstrap-server"):
 		return nil, nil
 	}
+	useDevLogin(cmd)
 	settings, err := ReadCommandConfig(cmd)
 	if err != nil {
 		return nil, err
 	}
 	// A silent broker must leave time for ZooKeeper, and for asking again.
-	client := &brokermeta.Client{Config: settings, Probe: probe, Timeout: timeout / 5}
+	client := &brokermeta.Client{Config: settings, Probe: probe, SkipByHand: true, Timeout: timeout / 5}
 	if f.Changed("bootstrap-server") {
 		servers := FlagsOf(cmd).Text("bootstrap-server")
 		if strings.TrimSpace(servers) == "" {

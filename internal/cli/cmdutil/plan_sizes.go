@@ -31,7 +31,7 @@ func ReadSizesFile(cmd *cobra.Command) (planfile.Sizes, error) {
 func ReadSizes(cmd *cobra.Command) (planfile.Sizes, error) {
 	f := cmd.Flags()
 	if f.Changed("sizes") || !f.Changed("bootstrap-server") {
-		if probe := f.Lookup("probe"); !f.Changed("bootstrap-server") && (probe == nil || !probe.Changed) {
+		if !f.Changed("bootstrap-server") && !probes(cmd) {
 			warnOfUnusedCommandConfig(cmd)
 		}
 		return ReadSizesFile(cmd)

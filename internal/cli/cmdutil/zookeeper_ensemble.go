@@ -63,5 +63,5 @@ func checkEnsemble(ctx context.Context, c *config.Config, timeout time.Duration)
 	if differences == nil {
 		return nil
 	}
-	return UsageError(`%w: %s is %s; run "doctor --probe"`, errNoEnsemble, differences[0].Path, differences[0].Says)
+	return UsageError(`%w: %s is %s; run doctor`, errNoEnsemble, differences[0].Path, differences[0].Says)
 }

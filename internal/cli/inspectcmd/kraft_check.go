@@ -47,7 +47,7 @@ there are none, it reads those of the subdirectories.`,
     --server-properties brokers/ --controller-properties controller.properties`,
 	}
 	k.sharedFlags(cmd)
-	cmdutil.BrokerFlags(cmd)
+	cmdutil.BrokerFlags(cmd, false)
 	f := cmd.Flags()
 	f.StringArrayVar(&k.servers, "server-properties", nil, "a broker's properties `FILE`, or a directory of them; may be repeated")
 	f.StringArrayVar(&k.controllers, "controller-properties", nil, "a KRaft controller's properties `FILE`, or a directory of them; may be repeated")

@@ -20,10 +20,11 @@ Nothing is written to the cluster. The exit code is 1 if the change is not safe.
 Warnings, such as a partition that is offline during a restart, leave it at 0.
 So does a change that is meant to destroy records; its answer is "destructive".
 
-ZooKeeper shows neither the brokers' static settings nor failed log directories.
-Ask the brokers with --probe or --bootstrap-server, or give their
-server.properties with --config. The report lists the values that it assumed.`,
-		Example: `  zkcontroller rehearse stop 3 --zookeeper localhost:2181 --probe
+On a live cluster it asks the brokers whether they run, and for their static
+settings and failed log directories. If none can be asked, the exit code is 5.
+With --probe=false or --snapshot, give their server.properties with --config.
+The report lists the values that it assumed.`,
+		Example: `  zkcontroller rehearse stop 3 --zookeeper localhost:2181
   zkcontroller rehearse reassign plan.json --zookeeper localhost:2181
   zkcontroller rehearse restart 1-20 --snapshot prod.jsonl \
     --config server.properties`,
@@ -32,7 +33,9 @@ server.properties with --config. The report lists the values that it assumed.`,
 	preferred := rehearseElect("preferred", "Rehearse making the first replica the leader")
 	byZnodeFlag(preferred)
 	elect.Example = preferred.Example
-	elect.AddCommand(preferred, rehearseElect("unclean", "Rehearse electing any live replica where there is no leader"))
+	unclean := rehearseElect("unclean", "Rehearse electing the longest live log where there is no leader")
+	unclean.Flags().Bool("first", false, "elect the first live replica, as Kafka does, even if another has more records")
+	elect.AddCommand(preferred, unclean)
 	kill := rehearseBrokers("kill", "Rehearse the failure of brokers at the same moment", "3,4",
 		func(ids []kafka.BrokerID) rehearsal.Change { return rehearsal.Lose{Brokers: ids} })
 	cmdutil.OldCommandName(kill, "lose")
@@ -53,7 +56,7 @@ func rehearseAction(use, short, example string, read changeReader) *cobra.Comman
 	cmd := &cobra.Command{Use: use, Short: short, Args: cobra.NoArgs,
 		Example: "  zkcontroller rehearse " + example + " \\\n    --zookeeper localhost:2181"}
 	f, run := cmd.Flags(), &rehearsalRun{from: cmdutil.SourceFlags(cmd)}
-	cmdutil.BrokerFlags(cmd)
+	cmdutil.BrokerFlags(cmd, true)
 	cmdutil.FormatFlag(cmd)
 	cmdutil.KeyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "the brokers' protocol version")
 	catchUp := f.String("catch-up", string(rehearsal.CatchUpAdded), "which replicas join ISRs: those added or brought back by the change (added), all or none")

@@ -47,7 +47,8 @@ type namedElection struct {
 
 func readElect(cmd *cobra.Command, _ *rehearsal.Options) (rehearsal.Change, error) {
 	selection, err := cmdutil.ReadElection(cmd)
-	return namedElection{rehearsal.Elect{Unclean: cmd.Name() == "unclean"}, selection}, err
+	elect := rehearsal.Elect{Unclean: cmd.Name() == "unclean", First: cmdutil.FlagsOf(cmd).On("first")}
+	return namedElection{elect, selection}, err
 }
 
 // resolveNames looks up the topics and partitions that a change names.

@@ -25,9 +25,13 @@ func AddRehearsalDryRuns(root *cobra.Command) {
 		flag, live := cmd.Flags().Lookup("dry-run"), cmd.RunE
 		dryRun := &dryRunValue{Value: flag.Value}
 		flag.Value, flag.Usage = dryRun, flag.Usage+"; --dry-run=rehearse tries it on a copy"
+		cmd.Flags().Bool("probe", true, "with --dry-run=rehearse, ask the brokers at their registered endpoints")
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
 			if dryRun.rehearse {
 				return rehearseInstead(cmd, read)
+			}
+			if cmd.Flags().Changed("probe") {
+				return cmdutil.UsageError("--probe works only with --dry-run=rehearse")
 			}
 			return live(cmd, args)
 		}
@@ -58,9 +62,6 @@ func rehearseInstead(cmd *cobra.Command, read changeReader) error {
 	timeout, err := cmd.Flags().GetDuration("timeout")
 	if err != nil {
 		return err
-	}
-	if longest, _ := cmd.Flags().GetBool("longest"); longest {
-		return cmdutil.UsageError("--dry-run=rehearse has no copy of the logs that --longest compares: use --dry-run")
 	}
 	if c, _, err := cmdutil.ReadConfig(cmd); err == nil && c.ZooKeeperConnect == "" {
 		return cmdutil.UsageError("--dry-run=rehearse copies the cluster from ZooKeeper: add --zookeeper")

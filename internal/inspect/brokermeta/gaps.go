@@ -58,6 +58,24 @@ func (c *Cluster) Gaps(parts Parts) (gaps []report.Gap) {
 	return gaps
 }
 
+// NoneAnswered returns the gap that stands for all others if there are brokers to ask, and none has
+// answered. It returns nil otherwise.
+func (c *Cluster) NoneAnswered() *report.Gap {
+	if c == nil || slices.ContainsFunc(c.Brokers, func(b Broker) bool { return b.Err == nil }) {
+		return nil
+	}
+	i := slices.IndexFunc(c.Brokers, func(b Broker) bool { return b.Silent() })
+	if i < 0 {
+		return nil
+	}
+	why := fmt.Sprintf("broker %d: %v", c.Brokers[i].ID, c.Brokers[i].Err)
+	if c.BootstrapErr != nil {
+		why = c.BootstrapErr.Error()
+	}
+	return &report.Gap{What: "the brokers, since none could be asked (" + why + ")",
+		How: "give --command-config if they need TLS or a login, or --probe=false to rely on ZooKeeper alone"}
+}
+
 type gap struct {
 	parts   Parts
 	err     error
@@ -105,6 +123,8 @@ func howToLearn(parts Parts, err error) string {
 		return "give --command-config with the security settings of a listener"
 	case errors.Is(err, ErrNotAuthorized):
 		return "give --command-config with a principal that has this right"
+	case errors.Is(err, ErrByHand):
+		return ""
 	case errors.Is(err, ErrNotListed):
 		return "add --probe"
 	case errors.Is(err, ErrTooOld) && parts&Settings != 0:

@@ -55,7 +55,7 @@ func (c *Cluster) Shortages(zk *zkmeta.Cluster, moves []zkpaths.Reassignment, di
 	}
 	gaps = append(spaceGaps(notAsked, how), spaceGaps(tooOld, reportedSince)...)
 	if unsized != nil {
-		gaps = append(gaps, report.Gap{What: "whether all copies fit on " + humanize.Brokers(unsized) + ", since some leaders report no size", How: "run doctor with --probe"})
+		gaps = append(gaps, report.Gap{What: "whether all copies fit on " + humanize.Brokers(unsized) + ", since some leaders report no size", How: "run doctor"})
 	}
 	return found, gaps
 }

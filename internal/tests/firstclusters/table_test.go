@@ -190,7 +190,7 @@ func spareListener(c *cluster) {
 
 func loopback(c *cluster) {
 	const named = " advertised.listeners=PLAINTEXT://{first},OUTSIDE://kafka{n}.invalid:9092"
-	c.flags = nil // nothing may look these names up
+	c.flags = []string{"--probe=false"} // nothing may look these names up
 	c.start(c.add(forTwo + outside + named))
 	c.start(c.add(forTwo + outside))
 	c.follow(c.finds("warning loopback-address /brokers/ids/2"), "host's name", choose(named))

@@ -29,7 +29,7 @@ func TestEmptyBrokerDoesNotGetTheIDOfTheLastInSyncReplica(t *testing.T) {
 	}}, func(s scene) {
 		s.says("rehearse wipe 11", 1, "would-erase-records t1-0")
 		if s.probe {
-			s.says("doctor --probe --all", 1, "none of them is on the disks of brokers 14 and 21.* under a new id [^:]*: Do NOT give it the old id")
+			s.says("doctor --all", 1, "none of them is on the disks of brokers 14 and 21.* under a new id [^:]*: Do NOT give it the old id")
 		}
 		followAdvice(s.trial, new(tally))
 		s.checkRecords("in the end")

@@ -100,7 +100,7 @@ func (c *trial) typeIn(line, dir string) int {
 }
 
 func (c *trial) examine() (r doctor.Report) {
-	args := append([]string{"doctor", "--zookeeper", c.address, "--all", "-o", "json"}, c.flags...)
+	args := append([]string{"doctor", "--zookeeper", c.address, "--probe=false", "--all", "-o", "json"}, c.flags...)
 	stdout, stderr, _ := c.call(nil, args...)
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil {
 		c.t.Fatalf("doctor: %v\n%s", err, stderr)

@@ -31,7 +31,7 @@ var outageConditions = []phrase[func(o *onCall, named ids) bool]{
 	{`^the log of broker \d+ has fetcher or disk errors$`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.logsErrors) }},
 	{`^it stays out without such errors$`, func(o *onCall, named ids) bool { return !slices.ContainsFunc(named, o.logsErrors) }},
 	{`^you have not restarted broker \d+ yet$`, func(o *onCall, named ids) bool { return !o.anyRestartedAsTold(named) }},
-	{`^"rehearse stop \d+ --probe" passes$`, func(o *onCall, named ids) bool { return o.mayStop(named[0]) }},
+	{`^"rehearse stop \d+" passes$`, func(o *onCall, named ids) bool { return o.mayStop(named[0]) }},
 	{`^its clients get no answer either$`, func(o *onCall, named ids) bool { return o.hung[named[0]] != nil }},
 	{`^it came back as broker`, func(o *onCall, named ids) bool { return slices.ContainsFunc(named, o.hasNewID) }},
 	{`^a broker has a failed log directory$`, func(o *onCall, _ ids) bool { return len(o.badDirs) > 0 }},

@@ -89,7 +89,7 @@ func (o *reader) followSteps(steps []report.Finding) (acted, sentToAll bool) {
 // consult returns false if doctor refuses brokers or a snapshot that do not fit ZooKeeper, and points to the recovery.
 func (o *reader) consult() (doctor.Report, bool) {
 	if slices.Contains(o.flags, "--bootstrap-server") || slices.Contains(o.flags, "--baseline") {
-		stdout, stderr, _ := o.call(nil, append([]string{"doctor", "--zookeeper", o.address, "-o", "json"}, o.flags...)...)
+		stdout, stderr, _ := o.call(nil, append([]string{"doctor", "--zookeeper", o.address, "--probe=false", "-o", "json"}, o.flags...)...)
 		if stdout == "" && strings.Contains(stderr, "docs/recovery.md") {
 			return doctor.Report{}, false
 		}
@@ -302,7 +302,7 @@ func (o *reader) byHand(k course, a report.Action) {
 	case report.ElectUnclean: // doctor has reached no broker
 		for _, tp := range a.Partitions {
 			if live := o.live(); len(live) > 0 {
-				o.typeIn(report.Command("elect", "unclean", "--longest", "--partition", tp, "--bootstrap-server", hostName(live[0])+":9092"), o.dir)
+				o.typeIn(report.Command("elect", "unclean", "--partition", tp, "--bootstrap-server", hostName(live[0])+":9092"), o.dir)
 			}
 		}
 	case report.ElectController:

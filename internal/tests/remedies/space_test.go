@@ -14,9 +14,9 @@ func TestAllToolsSeeAFullDisk(t *testing.T) {
 	onScene(t, kafka.V3_9IV0, "ab", func(s scene) {
 		plan := zkpaths.EncodeReassignments([]zkpaths.Reassignment{{Partition: s.first(), Replicas: s.ids("ad")}})
 		s.must(os.WriteFile("plan.json", plan, 0o600))
-		const rehearse = "rehearse reassign plan.json --probe"
+		const rehearse = "rehearse reassign plan.json"
 		s.says(rehearse, 0, `^safe`)
-		s.says("rehearse reassign plan.json", 0, `not checked: the free disk space of broker 14`)
+		s.says(rehearse+" --probe=false", 0, `not checked: the free disk space of broker 14`)
 
 		s.t.Setenv(testhook.DiskSpaceVariable, "1000000 40000")
 		s.says("doctor --probe", 0, `warning disk-nearly-full .*broker 11.* free`)

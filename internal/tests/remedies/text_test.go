@@ -15,7 +15,7 @@ func (c *trial) readText(flags ...string) []report.Finding {
 	defer func(own []string) { c.flags = own }(c.flags)
 	c.flags = slices.Concat(c.flags, flags)
 	for tries := 1; ; tries++ {
-		text, _, _ := c.call(nil, append([]string{"doctor", "--zookeeper", c.address}, c.flags...)...)
+		text, _, _ := c.call(nil, append([]string{"doctor", "--zookeeper", c.address, "--probe=false"}, c.flags...)...)
 		r := c.examine()
 		steps, err := advicetest.AsPrinted(text, slicesx.Map(r.Plan, func(s doctor.Step) report.Finding { return r.Findings[s.Index] }))
 		if err == nil {

@@ -24,7 +24,7 @@ const (
 func (s scene) wantWarning(withoutProbe, withProbe string) {
 	s.t.Helper()
 	time.Sleep(time.Minute) // until no broker has just started
-	for command, title := range map[string]string{"doctor": withoutProbe, "doctor --probe": withProbe} {
+	for command, title := range map[string]string{"doctor --probe=false": withoutProbe, "doctor": withProbe} {
 		want := 1
 		if title == asksBrokers {
 			want = 0

@@ -84,7 +84,7 @@ var conditions = []phrase[func(*trial, alternative) bool]{
 	{`^the log of broker \d+ has fetcher or disk errors$`, (*trial).cannotFetch},
 	{`^it stays out without such errors$`, func(c *trial, a alternative) bool { return !c.cannotFetch(a) }},
 	{`^you have not restarted broker \d+ yet$`, func(c *trial, a alternative) bool { return !c.anyRestartedAsTold(brokersIn(a.Says)) }},
-	{`^"rehearse stop \d+ --probe" passes$`, func(c *trial, a alternative) bool { return c.mayStop(brokersIn(a.Says)[0]) }},
+	{`^"rehearse stop \d+" passes$`, func(c *trial, a alternative) bool { return c.mayStop(brokersIn(a.Says)[0]) }},
 	{`^a follower hangs or is cut off$`, func(c *trial, _ alternative) bool {
 		return slices.ContainsFunc(c.live(), func(id kafka.BrokerID) bool { return len(c.hosts[id].cutFrom) > 0 })
 	}},
@@ -184,7 +184,7 @@ func (c *trial) noteRestart(a alternative) {
 
 // mayStop reports whether the rehearsal of a broker's stop passes.
 func (c *trial) mayStop(id kafka.BrokerID) bool {
-	_, _, code := c.call(nil, "rehearse", "stop", fmt.Sprint(id), "--probe", "--zookeeper", c.address)
+	_, _, code := c.call(nil, "rehearse", "stop", fmt.Sprint(id), "--zookeeper", c.address)
 	return code == 0
 }
 

@@ -29,9 +29,9 @@ func (c *check) probe(flags ...string) action {
 	return c.command(slices.Concat([]string{"doctor", "--probe"}, flags, c.clientFlags())...)
 }
 
-// withProbe is probe for another command.
-func (c *check) withProbe(args ...string) action {
-	return c.command(slices.Concat(args, []string{"--probe"}, c.clientFlags())...)
+// rehearse returns a rehearsal, with the file that lets it into the brokers.
+func (c *check) rehearse(change ...string) action {
+	return c.command(slices.Concat([]string{"rehearse"}, change, c.clientFlags())...)
 }
 
 func (c *check) clientFlags() []string {
@@ -216,11 +216,7 @@ func (c *check) move(name string, topics []string, goal ...string) []action {
 	} else if len(topics) > 0 {
 		first = generate(topics...)
 	}
-	command := c.command
-	if c.answers != nil { // only the brokers know whether the copies fit on their disks
-		command = c.withProbe
-	}
-	rehearse := command("rehearse", "reassign", dir+"/all.json", "--by-znode")
+	rehearse := c.rehearse("reassign", dir+"/all.json", "--by-znode")
 	return []action{first, rehearse, c.command("reassign", "execute", dir, "--wait").throttled()}
 }
 

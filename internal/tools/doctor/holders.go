@@ -40,7 +40,7 @@ func (f *facts) unlisted() ids {
 func (f *facts) unheard() ids {
 	return slicesx.Filter(f.eligible.BrokerIDs(), func(id kafka.BrokerID) bool {
 		b := f.answers.Broker(id)
-		return f.answers != nil && (b == nil || b.Err != nil)
+		return f.answers != nil && (b == nil || b.Silent())
 	})
 }
 

@@ -25,7 +25,11 @@ func askedParts(change Change, opts Options) brokermeta.Parts {
 // reportAnswers reports what the brokers' answers leave unknown.
 func (r *rehearsal) reportAnswers(parts brokermeta.Parts) {
 	if r.answers == nil {
-		r.notChecked("the brokers' static settings and failed log directories", "run rehearse on the live cluster with --probe or --bootstrap-server")
+		r.notChecked("the brokers' static settings and failed log directories", "run rehearse on the live cluster, without --probe=false")
+		return
+	}
+	if r.noneAnswered() {
+		r.report.NotChecked = append(r.report.NotChecked, *r.answers.NoneAnswered())
 		return
 	}
 	r.report.NotChecked = append(r.report.NotChecked, r.answers.Gaps(parts)...)

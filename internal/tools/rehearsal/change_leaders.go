@@ -5,6 +5,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
@@ -18,15 +19,22 @@ import (
 type Elect struct {
 	Partitions []kafka.TopicPartition
 	Unclean    bool
+	First      bool // an unclean election takes the first live replica instead of the longest log
+}
+
+func (c Elect) selects(tp kafka.TopicPartition) bool {
+	return len(c.Partitions) == 0 || slices.Contains(c.Partitions, tp)
 }
 
 func (c Elect) rehearse(r *rehearsal) {
 	var results []events.ElectionResult
-	if r.opts.ByZnode && !c.Unclean {
+	switch {
+	case c.Unclean && !c.First:
+		results = r.electLongest(c)
+	case c.Unclean || !r.opts.ByZnode:
+		results = r.electByRequest(c)
+	default:
 		results = r.electByZnode(c.Partitions)
-	} else {
-		r.request("ElectLeaders", events.ElectLeaders{Partitions: c.Partitions, All: len(c.Partitions) == 0, Unclean: c.Unclean,
-			Reply: func(_ kafka.ErrorCode, rows []events.ElectionResult) { results = rows }})
 	}
 	if r.halted() {
 		return
@@ -48,16 +56,61 @@ func (c Elect) rehearse(r *rehearsal) {
 			r.fail("never-completes", name, "no replica can lead: "+s.Why, "start one of those brokers")
 		case r.answered(name, res.RowError) && p.unclean:
 			r.warn("unclean-election", name, uncleanSays, "")
-			r.compareLogs(res.Partition, p.before.Replicas)
+			r.compareLogs(p)
 		}
 	}
 }
 
+func (r *rehearsal) electByRequest(c Elect) (results []events.ElectionResult) {
+	r.request("ElectLeaders", events.ElectLeaders{Partitions: c.Partitions, All: len(c.Partitions) == 0, Unclean: c.Unclean,
+		Reply: func(_ kafka.ErrorCode, rows []events.ElectionResult) { results = rows }})
+	return results
+}
+
+// electLongest puts the replica with the longest log first for the time of the election, as the live command does.
+func (r *rehearsal) electLongest(c Elect) []events.ElectionResult {
+	var reorder, restore []events.ReassignmentRow
+	var unknown []kafka.TopicPartition
+	r.state().EachPartition(func(known *statemachine.Partition) {
+		tp := known.TopicPartition
+		p := r.partition(tp)
+		if !p.wasLeaderless || !c.selects(tp) {
+			return
+		}
+		switch lengths := r.lengths(p); {
+		case len(lengths.Brokers) < 2:
+		case !lengths.Exact:
+			unknown = append(unknown, tp)
+		case !p.before.Reassigning(): // a reassignment in progress fixes the order
+			if longest, ahead := lengths.Longest(); len(ahead) > 0 {
+				first := []kafka.BrokerID{longest}
+				reorder = append(reorder, events.ReassignmentRow{Partition: tp, Target: append(first, kafka.Without(p.before.Replicas, first)...)})
+				restore = append(restore, events.ReassignmentRow{Partition: tp, Target: p.before.Replicas})
+			}
+		}
+	})
+	if unknown != nil {
+		r.notChecked("which replica of "+humanize.List(unknown)+" has the longest log; the result assumes the first live one", "elect unclean --dry-run compares the logs")
+	}
+	if reorder == nil {
+		return r.electByRequest(c)
+	}
+	r.moveByRequest(reorder)
+	results := r.electByRequest(c)
+	r.moveByRequest(restore)
+	return results
+}
+
+// lengths returns those of the logs that an unclean election can choose from.
+func (r *rehearsal) lengths(p *partition) brokermeta.Lengths {
+	live := slices.DeleteFunc(slices.Clone(p.before.Replicas), func(id kafka.BrokerID) bool { return !r.running(id) || r.offline[id][p.TopicPartition] })
+	return r.answers.Lengths(p.TopicPartition, live)
+}
+
 // compareLogs warns if an unclean election has passed over a live replica with a longer log.
-func (r *rehearsal) compareLogs(tp kafka.TopicPartition, replicas []kafka.BrokerID) {
-	live := slices.DeleteFunc(slices.Clone(replicas), func(id kafka.BrokerID) bool { return !r.running(id) || r.offline[id][tp] })
-	if loss := r.answers.Lengths(tp, live).Loss(); loss != "" {
-		r.warn("shorter-log-wins", tp.String(), loss, "")
+func (r *rehearsal) compareLogs(p *partition) {
+	if lengths := r.lengths(p); lengths.Loss() != "" && p.now.Leader == lengths.Brokers[0] {
+		r.warn("shorter-log-wins", p.String(), lengths.Loss(), "")
 	}
 }
 

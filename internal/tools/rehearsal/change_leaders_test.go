@@ -1,16 +1,31 @@
 package rehearsal
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-func TestUncleanElectionOfTheShorterLog(t *testing.T) {
-	r := run(t, given(without("/brokers/ids/11"), without("/controller"), state(pay0, -1, 11)), Elect{Partitions: []kafka.TopicPartition{pay0}, Unclean: true}, asked(func(c *brokermeta.Cluster) {
+func TestUncleanElectionAmongLogsOfDifferentLengths(t *testing.T) {
+	offline := given(without("/brokers/ids/11"), without("/controller"), state(pay0, -1, 11))
+	lengths := asked(func(c *brokermeta.Cluster) {
 		c.Broker(12).Leaderless.Ends = map[kafka.TopicPartition]int64{pay0: 200}
 		c.Broker(13).Leaderless.Ends = map[kafka.TopicPartition]int64{pay0: 300}
-	}))
+	})
+	longest := Elect{Partitions: []kafka.TopicPartition{pay0}, Unclean: true}
+	r := run(t, offline, longest, lengths)
+	found(t, r, "warning unclean-election pay-0")
+	equal(t, "13,[11,12,13]", r.Moves["pay-0"].LeaderAfter, r.Moves["pay-0"].Replicas)
+
+	first := longest
+	first.First = true
+	r = run(t, offline, first, lengths)
 	found(t, r, "warning shorter-log-wins pay-0: 200 on broker 12 and 300 on broker 13", "warning unclean-election pay-0")
+	equal(t, "12", r.Moves["pay-0"].LeaderAfter)
+
+	if r = run(t, offline, longest, Options{}); !strings.Contains(text(r.NotChecked), "which replica of pay-0 has the longest log") {
+		t.Errorf("without the brokers' answers, not checked: %v", r.NotChecked)
+	}
 }

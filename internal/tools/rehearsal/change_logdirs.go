@@ -50,7 +50,7 @@ func (r *rehearsal) checkLogDirs(rows []events.ReassignmentRow) map[kafka.TopicP
 				continue
 			}
 			if b == nil || !b.LogDirs.Known {
-				r.warn("log-dir-unchecked", tp.String(), fmt.Sprintf("broker %d has not said whether it has the log directory %q", id, dir), "rehearse with --probe or --bootstrap-server")
+				r.warn("log-dir-unchecked", tp.String(), fmt.Sprintf("broker %d has not said whether it has the log directory %q", id, dir), "rehearse on the live cluster, when that broker can be asked")
 				if stays {
 					moving[tp] = true
 					r.report.dirMoves.possible++
@@ -69,7 +69,7 @@ func (r *rehearsal) checkLogDirs(rows []events.ReassignmentRow) map[kafka.TopicP
 			case slices.Contains(b.FailedLogDirs(), dir):
 				r.fail("log-dir-unusable", tp.String(), fmt.Sprintf("the log directory %q of broker %d is offline", dir, id), "repair it, or choose another")
 			case r.offline[id][tp]:
-				r.fail("log-dir-unusable", tp.String(), fmt.Sprintf("the replica on broker %d is in a failed log directory, so it cannot be copied", id), "run doctor with --probe")
+				r.fail("log-dir-unusable", tp.String(), fmt.Sprintf("the replica on broker %d is in a failed log directory, so it cannot be copied", id), "run doctor")
 			case stays && located[id][tp] != dir:
 				moving[tp] = true
 				r.report.dirMoves.certain++

@@ -67,9 +67,9 @@ func (r *rehearsal) erased(p *partition, wiped, up []kafka.BrokerID) {
 		r.fail(name, p.String(), "no other live broker is in sync, so an empty broker would lead and all records would be lost", replicateFirst)
 	case len(others) > 0:
 		r.fail(name, p.String(), "an empty broker would lead, and the replicas that still have the records would truncate their logs to nothing",
-			"before the empty broker starts, make another replica the leader: start its broker if it is down, and use elect unclean --longest if it is not in the ISR")
+			"before the empty broker starts, make another replica the leader: start its broker if it is down, and use elect unclean if it is not in the ISR")
 	default:
-		r.warn(name, p.String(), "all replicas are on "+humanize.Brokers(p.before.Replicas)+", so the partition would start again without records",
-			"if the old disks can still be read, start the broker with them instead")
+		r.fail(name, p.String(), "all replicas are on "+humanize.Brokers(p.before.Replicas)+", so the partition would start again without records",
+			"if the old disks can still be read, start the broker with them instead; if they are lost, doctor --all has the steps")
 	}
 }

@@ -21,7 +21,7 @@ func TestWipe(t *testing.T) {
 		"last in sync, down":   {given(offline...), ids{12}, "error would-erase-records log-0: truncate their logs", "{log-0:erased}"},
 		"after an election":    {elected, ids{12}, "", "{}"},
 		"last in sync, up":     {given(state(log0, 12, 12)), ids{12}, "warning would-lose-leader broker 12|error would-erase-records log-0: no other", "{log-0:erased}"},
-		"only replica, down":   {given(append(offline, state(log0, 11, 11), solo(12), state(solo0, -1, 12))...), ids{12}, "warning would-erase-records solo-0", "{solo-0:erased}"},
+		"only replica, down":   {given(append(offline, state(log0, 11, 11), solo(12), state(solo0, -1, 12))...), ids{12}, "error would-erase-records solo-0", "{solo-0:erased}"},
 		"all replicas":         {given(), ids{11, 12}, "warning would-lose-leader broker 11,broker 12|error would-erase-records log-0", "{log-0:erased}"},
 		"controller is behind": {given(down), ids{12}, "warning controller-behind pay-1|error would-erase-records pay-1", "{pay-1:erased}"},
 		"elected uncleanly": {given(append(offline, solo(19), configured("topics/solo", uncleanKey, "true"), state(log0, 11, 11),

@@ -47,7 +47,7 @@ func (r *rehearsal) noteWithheld() {
 		}
 	}
 	if len(waiting) > 0 {
-		r.notChecked("whether the guard against lost disks keeps "+humanize.List(waiting)+" offline; if so, the result is wrong there", "doctor --probe shows it, and which replicas have records")
+		r.notChecked("whether the guard against lost disks keeps "+humanize.List(waiting)+" offline; if so, the result is wrong there", "doctor shows it, and which replicas have records")
 	}
 }
 
@@ -58,8 +58,8 @@ func (r *rehearsal) learnGuard(change Change) {
 	}
 	switch {
 	case r.answers == nil || !r.answers.GuardsLostDisks.Known:
-		r.notChecked(fmt.Sprintf("whether controller %d runs with --guard-lost-disks; the result assumes that it does not", r.controllerID()),
-			"run rehearse with --probe, from a host that reaches that controller's listener")
+		r.notChecked(fmt.Sprintf("whether controller %d guards against lost disks; the result assumes that it does not", r.controllerID()),
+			"run rehearse on the live cluster, from a host that reaches that controller's listener")
 	case r.answers.GuardsLostDisks.Value:
 		r.disks = &disks{loop: &r.loop}
 		r.limit("controller %d guards against lost disks; the result holds only while it has the role, and the brokers answer it", r.controllerID())
@@ -73,6 +73,6 @@ func (r *rehearsal) judgeGuarded(p *partition, wiped, up []kafka.BrokerID) {
 		r.erased(p, wiped, up)
 	case !r.running(p.now.Leader):
 		r.fail("would-wait-for-records", p.String(), "the guard against lost disks would keep it offline, so that the other replicas keep their records",
-			"before the wipe, make another replica the leader: start its broker if it is down, and use elect unclean --longest if it is not in the ISR")
+			"before the wipe, make another replica the leader: start its broker if it is down, and use elect unclean if it is not in the ISR")
 	}
 }

@@ -27,7 +27,7 @@ func TestWipeKnowsTheGuard(t *testing.T) {
 			r := run(t, lastInSync, Wipe{ids{12}}, c.options)
 			found(t, r, "error "+c.finding+" log-0")
 			equal(t, c.destroys, r.Destroys)
-			if strings.Contains(text(r.NotChecked), "--guard-lost-disks") != c.unknown {
+			if strings.Contains(text(r.NotChecked), "guards against lost disks") != c.unknown {
 				t.Errorf("not checked: %v", r.NotChecked)
 			}
 		})

@@ -61,6 +61,7 @@ func Run(ctx context.Context, tree *zkmeta.Tree, change Change, opts Options) (*
 			r.carryOut(change)
 		}
 	}
+	r.judgeSilentBrokers(change)
 	r.conclude()
 	return r.report, nil
 }

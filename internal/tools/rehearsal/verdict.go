@@ -17,9 +17,12 @@ func (r *rehearsal) conclude() {
 	if r.ctx.Err() != nil {
 		rep.Exit, rep.Complete, rep.After = report.Interrupted, false, nil
 	}
+	if r.noneAnswered() {
+		rep.Complete = false
+	}
 	rep.Conclude(report.Error)
 	rep.Accepted = new(!rep.Has(report.Error) && rep.Exit != report.Interrupted)
-	rep.answer = rep.verdict(r.provisos())
+	rep.answer = rep.verdict(r.provisos(), r.noneAnswered())
 	r.overrule()
 	if r.ctrl != nil {
 		r.limit("no clients and no lag are emulated")
@@ -60,7 +63,7 @@ func (r *rehearsal) finishesDeletion() bool {
 }
 
 // verdict returns the answer in one line. The findings must be sorted.
-func (r *Report) verdict(provisos []string) string {
+func (r *Report) verdict(provisos []string, noneAnswered bool) string {
 	word, effect := "safe", r.effect()+r.dirMoves.effect()
 	switch {
 	case r.Exit == report.Interrupted:
@@ -75,6 +78,8 @@ func (r *Report) verdict(provisos []string) string {
 		return "not safe: " + r.firstFinding()
 	case len(r.Destroys) > 0:
 		word, effect = "destructive", "it would succeed, and "+r.losses()
+	case noneAnswered:
+		word = "possible as far as the znodes show"
 	case !r.Complete:
 		word = "possible as far as the znodes could be read"
 	case slices.ContainsFunc(r.Findings, qualifiesAnswer):

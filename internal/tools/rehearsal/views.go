@@ -14,10 +14,12 @@ func (r *rehearsal) reportViews(basis reading, lasting []views.Difference) {
 	if !basis.compared {
 		return
 	}
-	r.report.NotChecked = append(r.report.NotChecked, basis.Gaps...)
-	for _, b := range r.cluster.Brokers {
-		if answer := r.answers.Broker(b.ID); answer == nil || !answer.View.Known && !answer.NoMetadata {
-			r.warn("broker-not-compared", humanize.Broker(b.ID), "it did not show its state, so it may be down or disagree with ZooKeeper", "run doctor with the same flags")
+	if !r.noneAnswered() {
+		r.report.NotChecked = append(r.report.NotChecked, basis.Gaps...)
+	}
+	for _, b := range r.answers.Brokers {
+		if b.Err == nil && !b.View.Known && !b.NoMetadata {
+			r.warn(notCompared, humanize.Broker(b.ID), "it did not show its state, so it may disagree with ZooKeeper", "run doctor with the same flags")
 		}
 	}
 	if unconfirmed := basis.contradictions(); unconfirmed != nil && lasting == nil {

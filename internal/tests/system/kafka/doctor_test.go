@@ -91,7 +91,7 @@ type patient struct {
 	t       *testing.T
 	zk      string
 	brokers []*ourBroker
-	flags   []string // of doctor
+	flags   []string // of doctor, which asks the brokers only if these say so
 }
 
 // cureDamagedZnodes damages the healthy cluster in three ways, and repairs each.
@@ -168,7 +168,7 @@ func (p *patient) wantHealthy() {
 func (p *patient) find(name, about string) (*report.Finding, bool) {
 	p.t.Helper()
 	var h report.Header
-	if err := json.Unmarshal([]byte(p.run(append([]string{"doctor", "--confirm", "0", "--fail-on", "never", "-o", "json"}, p.flags...)...)), &h); err != nil {
+	if err := json.Unmarshal([]byte(p.run(append([]string{"doctor", "--probe=false", "--confirm", "0", "--fail-on", "never", "-o", "json"}, p.flags...)...)), &h); err != nil {
 		p.t.Fatal(err)
 	}
 	for _, f := range h.Findings {

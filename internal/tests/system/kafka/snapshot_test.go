@@ -73,7 +73,7 @@ func doctorFindings(t *testing.T, source ...string) string {
 			All               []string
 		}
 	}
-	out := program.Must(t, append([]string{"doctor", "--fail-on", "never", "-o", "json"}, source...)...)
+	out := program.Must(t, append([]string{"doctor", "--probe=false", "--fail-on", "never", "-o", "json"}, source...)...)
 	if err := json.Unmarshal([]byte(out), &r); err != nil {
 		t.Fatal(err)
 	}

@@ -338,7 +338,7 @@ func (p *brokerPair) crashWithTails(tails map[string]int) {
 // remedy returns the commands of doctor's remedy that begins with these words.
 func (p *brokerPair) remedy(words string) string {
 	p.Helper()
-	out, _ := program.Run(p.T, "doctor", "-o", "json", "--zookeeper", p.zk.Addr())
+	out, _ := program.Run(p.T, "doctor", "--probe=false", "-o", "json", "--zookeeper", p.zk.Addr())
 	var doctor struct{ Findings []report.Finding }
 	must(p.T, json.NewDecoder(strings.NewReader(out)).Decode(&doctor))
 	for _, f := range doctor.Findings {

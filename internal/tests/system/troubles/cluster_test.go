@@ -25,7 +25,7 @@ type cluster struct {
 	*testing.T
 	zk      *testenv.ZKServer
 	brokers map[int]*broker
-	flags   []string        // of doctor
+	flags   []string        // of doctor, which asks the brokers only if these say so
 	wasRun  map[string]bool // for each remedy with commands that was printed
 }
 

@@ -19,7 +19,7 @@ import (
 
 func (c *cluster) doctor() (r doctor.Report) {
 	c.Helper()
-	out, _ := program.Run(c.T, slices.Concat([]string{"doctor", "--zookeeper", c.zk.Addr(), "--confirm", "300ms", "-o", "json"}, c.flags)...)
+	out, _ := program.Run(c.T, slices.Concat([]string{"doctor", "--probe=false", "--zookeeper", c.zk.Addr(), "--confirm", "300ms", "-o", "json"}, c.flags)...)
 	if err := json.NewDecoder(strings.NewReader(out)).Decode(&r); err != nil {
 		c.Fatalf("doctor: %v\n%s", err, out)
 	}

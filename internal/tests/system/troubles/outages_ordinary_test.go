@@ -82,7 +82,7 @@ func TestOrdinaryOutages(t *testing.T) {
 			n.settle()
 			if tt.number == 1 {
 				n.wantStartSoon()
-				n.wantStartSoon("--probe")
+				n.wantStartSoon("--probe=false")
 			}
 			newOperator(n).cure()
 			result.records = n.ledger.audit()

@@ -30,7 +30,7 @@ var conditionsInWords = []struct {
 	{`^the log of broker \d+ has fetcher or disk errors$`, (*operator).logsErrors},
 	{`^it stays out without such errors$`, func(o *operator, ids []int) bool { return !o.logsErrors(ids) }},
 	{`^you have not restarted broker \d+ yet$`, func(*operator, []int) bool { return true }}, // a second restart fails as a circle
-	{`^"rehearse stop \d+ --probe" passes$`, (*operator).mayStop},
+	{`^"rehearse stop \d+" passes$`, (*operator).mayStop},
 	{`^that is not intended|^the assignment is right$|can be reached from here$`, func(*operator, []int) bool { return true }},
 	{`^it came back as|^writes cannot wait$|^producers write faster|means another host`, func(*operator, []int) bool { return false }},
 }

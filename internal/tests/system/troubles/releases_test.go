@@ -27,7 +27,7 @@ func TestHealthyClustersRaiseNoAlarm(t *testing.T) {
 			c.wantNoAlarm("after a rolling restart")
 			c.run("elect", "preferred", "--all-topic-partitions")
 			c.awaitNode("/admin/preferred_replica_election", "^missing$")
-			for _, flags := range [][]string{nil, {"--probe"}, {"--bootstrap-server", c.bootstrap()}, {"--config", c.brokers[1].config()}} {
+			for _, flags := range [][]string{nil, {"--probe=false"}, {"--bootstrap-server", c.bootstrap()}, {"--probe=false", "--config", c.brokers[1].config()}} {
 				c.want(0, `0 errors, 0 warnings; 2 topics, 10 partitions, 3 brokers in \S+ s; ok$`, append([]string{"doctor", "--fail-on", "info", "--zookeeper", c.zk.Addr()}, flags...)...)
 			}
 			throttledMove(c, "first")

@@ -76,6 +76,7 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 	}
 	all := o.Options
 	all.Ignore, all.FailOn = nil, report.Error
+	all.ReachesBrokers = true // no migration may go on while they may all be down
 	health, err := doctor.Check(ctx, root, all)
 	if err != nil || health.Exit == report.NotACluster {
 		return Unchecked(health), err
