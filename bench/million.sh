@@ -27,4 +27,4 @@ export ZKC_AUTO_LEADER_REBALANCE_ENABLE=false
 # shellcheck disable=SC2086
 "$bin/ctlbench" growth -dir "$work" -port "$port" -o "$out" -rounds "${ROUNDS:-3}" -scale "${SCALE:-1}" -timeout 15m \
   -zk-classpath "$jars/3.9.1/*" -zk-heap "${ZK_HEAP:-4g}" -zk-warm 200000 ${JUDGE_FLAGS:-} \
-  -controller "$PWD/bin/zkcontroller run --broker-id {id} --zookeeper {zk} --listener PLAINTEXT://127.0.0.1:{port} ${FLAGS:-}"
+  -controller "$PWD/bin/zkcontroller run --broker-id {id} --zookeeper {zk} --listener PLAINTEXT://127.0.0.1:{port} --set delete.topic.enable=true ${FLAGS:-}"

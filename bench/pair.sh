@@ -39,7 +39,8 @@ elif [ -d /dev/shm ]; then
 fi
 trap 'rm -rf "$work"' EXIT
 export CTLBENCH_ZK_CLASSPATH="$jars/3.9.1/*" CTLBENCH_KAFKA_CLASSPATH="$jars/3.9.1/*"
-ours="$PWD/bin/zkcontroller run --broker-id {id} ${FLAGS:-}"
+# The stand-in brokers cannot report whether they allow deletions.
+ours="$PWD/bin/zkcontroller run --broker-id {id} --set delete.topic.enable=true ${FLAGS:-}"
 plain="$ours --zookeeper {zk} --listener PLAINTEXT://127.0.0.1:{port}"
 command=pair show=table
 case ${AGAINST:-kafka} in

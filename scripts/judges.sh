@@ -151,7 +151,7 @@ ctlbench() { # pair|run ARGS...
   local dir=$out/ctlbench # better on tmpfs, where there is one
   [ ! -d /dev/shm ] || dir=/dev/shm/zkcontroller-ctlbench-$port
   export CTLBENCH_ZK_CLASSPATH="$jars/3.9.1/*" CTLBENCH_KAFKA_CLASSPATH="$jars/3.9.1/*"
-  other="$ours run --zookeeper {zk} --broker-id {id} --listener PLAINTEXT://127.0.0.1:{port}${flags:-}"
+  other="$ours run --zookeeper {zk} --broker-id {id} --listener PLAINTEXT://127.0.0.1:{port} --set delete.topic.enable=true${flags:-}"
   if [ "$how" = pair ]; then
     "$bin/ctlbench" pair -dir "$dir" -port $((port + 1000)) -o "$out/pair.json" -controller kafka -other "$other" "$@" >"$out/bench.log" 2>&1
   else

@@ -73,8 +73,7 @@ func (w *Watcher) UncleanDefault() bool {
 
 // AwaitsUncleanVotes reports whether an unclean election was left out that the next Clearance may allow.
 func (w *Watcher) AwaitsUncleanVotes() bool {
-	noneHasAnswered := w.Settings.HoldDeletions // a Clearance sets that until the first broker answers
-	return w.votes.Awaited(w.Settings.Unclean(), noneHasAnswered)
+	return w.votes.Awaited(w.Settings.Unclean(), w.Settings.AwaitsFirstAnswer)
 }
 
 // ReconsiderUnclean queues elections if the brokers have prevented an unclean one, and allow it now.

@@ -36,6 +36,7 @@ type Settings struct {
 	TieredStorage      bool
 	BrokerFiles        []unclean.BrokerFile
 	HoldDeletions      bool
+	AwaitsFirstAnswer  bool // no broker has reported its settings, and one may yet
 
 	// SetTap wraps these. Only then do the two clocks differ.
 	Now       func() time.Time // for deadlines

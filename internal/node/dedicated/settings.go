@@ -29,8 +29,10 @@ type adoption struct {
 
 	chosen   controller.Clearance // keeps its values while no broker answers
 	adopted  map[string]string    // what chosen has from the brokers
-	heard    bool                 // whether topics may be deleted is known, or no broker will say
 	defaults []string             // KEY=VALUE for what it has from neither them nor the user
+
+	heard      bool // a broker has reported its settings, or none will
+	sawProcess bool // a registration was not written by hand
 
 	files      map[kafka.BrokerID]controller.BrokerFile // see updateFiles
 	wasUnclean bool                                     // see reportUnclean
@@ -53,11 +55,7 @@ func (a *adoption) update(brokers []brokerFacts) {
 	c := &a.chosen
 	choose(a, brokers, versionKey, &c.Version, kafka.ParseProtocolVersion)
 	choose(a, brokers, deletionKey, &c.DeleteTopics, parseSwitch)
-	// Without a broker nothing can be deleted, so waiting for the first one's answer costs little.
-	_, given := a.given[deletionKey]
-	a.heard = a.heard || given || slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.settings != nil }) ||
-		len(brokers) > 0 && !slices.ContainsFunc(brokers, func(b brokerFacts) bool { return !b.silent })
-	c.HoldDeletions = !a.heard
+	a.updateHold(brokers)
 	choose(a, brokers, setting.UncleanKey, &c.UncleanElection, parseSwitch)
 	a.updateFiles(brokers)
 	choose(a, brokers, "default.replication.factor", &c.DefaultReplication, parseWhole)
@@ -69,6 +67,22 @@ func (a *adoption) update(brokers []brokerFacts) {
 		c.ImbalanceCheck = time.Duration(seconds) * time.Second
 	}
 	choose(a, brokers, "remote.log.storage.system.enable", &c.TieredStorage, parseSwitch)
+}
+
+// updateHold holds deletions until their setting is known. No guess is safe: true deletes topics that the brokers
+// protect, and false removes the markers, which brings a half-deleted topic back. The default applies only if all
+// registrations so far were written by hand, so that there is no broker to contradict it.
+func (a *adoption) updateHold(brokers []brokerFacts) {
+	anyAnswered := slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.settings != nil })
+	allSilent := len(brokers) > 0 && !slices.ContainsFunc(brokers, func(b brokerFacts) bool { return !b.silent })
+	a.heard = a.heard || anyAnswered || allSilent
+	a.sawProcess = a.sawProcess || slices.ContainsFunc(brokers, func(b brokerFacts) bool { return !b.byHand })
+
+	_, given := a.given[deletionKey]
+	known := given || a.adopted[deletionKey] != ""
+	onlyByHand := a.heard && !a.sawProcess
+	hold := !known && !onlyByHand
+	a.chosen.HoldDeletions, a.chosen.NoAnswerExpected = hold, hold && a.heard
 }
 
 // choose sets *own to the brokers' value of a key unless the user gave one, and reports whether that changed it.
@@ -94,7 +108,7 @@ func choose[T comparable](a *adoption, brokers []brokerFacts, key string, own *T
 	dynamic := k.Is(configkeys.Dynamic) // the files are not the whole truth, so reportUnclean does the talking
 	switch {
 	case from == nil:
-		if !given && a.adopted[key] == "" {
+		if !given && a.adopted[key] == "" && key != deletionKey { // see updateHold
 			a.defaults = append(a.defaults, fmt.Sprintf("%s=%v", key, *own))
 		}
 		return false
@@ -167,6 +181,9 @@ func (a *adoption) describeDefaults() (text string) {
 	}
 	if len(others) > 0 {
 		text += "; until a broker answers, using the defaults " + strings.Join(others, " ")
+	}
+	if a.chosen.HoldDeletions {
+		text += "; deletions of topics wait until " + deletionKey + " is known"
 	}
 	return text
 }

@@ -32,7 +32,7 @@ func TestControllerAdoptsTheBrokersSettings(t *testing.T) {
 		"brokers first": func(r runRig) runningController { careful(r); return r.startController(900) },
 		"controller first": func(r runRig) runningController {
 			c := r.startController(900)
-			r.loggedOnce("no broker is registered", "delete.topic.enable=true")
+			r.loggedOnce("no broker is registered", "num.partitions=1", "wait until delete.topic.enable is known")
 			careful(r)
 			return c
 		},
