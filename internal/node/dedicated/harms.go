@@ -36,8 +36,8 @@ func (f *Preflight) report(v role.Decision) {
 		}
 	}
 	if v.Closed && v.Action == role.Lead && len(v.Reasons) > 0 && len(f.o.Advertised) > 0 {
-		f.say("closed", logrus.ErrorLevel, "the listeners serve no request, because they would bypass the brokers' ACLs: leaders are elected, but ISR changes and clients' requests to the controller fail",
-			"give this controller the brokers' authorizer")
+		f.say("closed", logrus.ErrorLevel, "the listeners serve no request, because they would bypass the brokers' ACLs or logins: leaders are elected, but ISR changes and clients' requests to the controller fail",
+			"give this controller the brokers' authorizer and security settings")
 	} else {
 		delete(f.said, "closed")
 	}
@@ -62,9 +62,9 @@ func (f *Preflight) warnOfLimits(brokers []brokerFacts) {
 // warnOfMissingListener is for brokers before protocol version 2.7. Later ones lose more, which role.Decide reports.
 func (f *Preflight) warnOfMissingListener(s role.Situation) {
 	writesISRs := func(b role.Broker) bool { return b.Reached() && !b.SendsISRChanges() }
-	if len(f.o.Advertised) == 0 && slices.ContainsFunc(s.Brokers, writesISRs) {
+	if i := slices.IndexFunc(s.Brokers, writesISRs); i >= 0 && len(f.o.Advertised) == 0 {
 		f.say("no listener", logrus.WarnLevel, "this controller has no listener, so brokers cannot do a controlled shutdown under it: their partitions get new leaders only after they have stopped",
-			"give --listener PLAINTEXT://HOST:PORT, an address that the brokers can reach; Kafka's brokers up to 2.8 also need --register")
+			"give --listener "+s.Brokers[i].ControlListener()+"://HOST:PORT, an address that the brokers can reach; Kafka's brokers up to 2.8 also need --register")
 	}
 }
 

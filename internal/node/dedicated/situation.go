@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -104,11 +105,11 @@ func (f *Preflight) situation(brokers []brokerFacts) role.Situation {
 	o, z := &f.o, f.znodes
 	control := o.Dial.Security
 	s := role.Situation{Holder: z.holder, Since: time.Since(z.since), HasTopics: z.hasTopics, ACLZnodes: z.hasACLs, Rebuilding: z.rebuilding,
-		Self: role.Self{Listeners: namesOf(f.o.Advertised), Authorizer: o.Authorizer, TakeOver: f.takeOver, AllowUnsafe: o.AllowUnsafe,
+		Self: role.Self{Listeners: namesOf(f.o.Advertised), Logins: o.Logins, Authorizer: o.Authorizer, TakeOver: f.takeOver, AllowUnsafe: o.AllowUnsafe,
 			Kerberos: control != nil && control.SASL != nil && control.SASL.Name() == sasl.GSSAPI}}
 	s.Brokers = slicesx.Map(brokers, func(b brokerFacts) role.Broker {
-		return role.Broker{ID: b.ID, Listeners: namesOf(b.Endpoints), Version: b.Version, ByHand: b.byHand, Alive: b.alive,
-			Contact: b.contact, Err: b.err, Silent: time.Since(b.since), Settings: b.settings, NoCandidate: b.noCandidate}
+		return role.Broker{ID: b.ID, Listeners: namesOf(b.Endpoints), Protocols: protocolsOf(b.Endpoints), Version: b.Version,
+			ByHand: b.byHand, Alive: b.alive, Contact: b.contact, Err: b.err, Silent: time.Since(b.since), Settings: b.settings, NoCandidate: b.noCandidate}
 	})
 	s.Self.AwaitsWitness = o.Brokers.awaited.Load()
 	s.Self.WrongAddress = f.wrongAddress(brokers)
@@ -123,6 +124,14 @@ func (f *Preflight) situation(brokers []brokerFacts) role.Situation {
 	// From 3.3 on, a failover writes the same znodes whatever the version.
 	s.VersionKnown = f.heard || o.Settings[versionKey] != "" || z.modern && o.Rules.Version.AtLeast(kafka.V3_3IV0)
 	return s
+}
+
+func protocolsOf(endpoints []kafka.Endpoint) map[string]kafka.SecurityProtocol {
+	protocols := map[string]kafka.SecurityProtocol{}
+	for _, e := range endpoints {
+		protocols[strings.ToUpper(e.Listener)] = e.Protocol
+	}
+	return protocols
 }
 
 func namesOf(endpoints []kafka.Endpoint) []string {

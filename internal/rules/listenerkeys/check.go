@@ -62,7 +62,8 @@ func (k Keys) Check() *Contradiction {
 func (k Keys) checkProtocols(key string, listeners []Listener) *Contradiction {
 	for _, l := range listeners {
 		if _, ok := k.Protocols[strings.ToUpper(l.Name)]; !ok {
-			return &Contradiction{key, "the listener " + l.Name + " has no security protocol", "add " + l.Name + ":PLAINTEXT to listener.security.protocol.map"}
+			return &Contradiction{key, "the listener " + l.Name + " has no security protocol",
+				"add " + l.Name + ":PROTOCOL to listener.security.protocol.map, with the protocol that the cluster's brokers have for that name"}
 		}
 	}
 	return nil

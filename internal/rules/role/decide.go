@@ -35,8 +35,9 @@ func Decide(s Situation) Decision {
 	has := func(w Severity) bool {
 		return slices.ContainsFunc(v.Reasons, func(r Reason) bool { return r.Severity == w })
 	}
-	// Whoever leads, the cluster's ACLs must not be bypassed.
-	v.Closed = !s.Self.AllowUnsafe && slices.ContainsFunc(v.Reasons, func(r Reason) bool { return r.Subject == authorizerSubject })
+	// Whoever leads, the cluster's ACLs and logins must not be bypassed.
+	bypasses := func(r Reason) bool { return r.Subject == authorizerSubject || r.Subject == loginSubject }
+	v.Closed = !s.Self.AllowUnsafe && slices.ContainsFunc(v.Reasons, bypasses)
 	switch {
 	case s.Holder == We && s.Self.GuardNeeded:
 		for i := range v.Reasons {

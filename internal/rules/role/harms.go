@@ -35,8 +35,8 @@ func (s Situation) harms() []Reason {
 			flaws[i].Severity = Tolerated
 		}
 	}
-	// One that no broker listens to is worse than none: it also keeps a working standby out.
-	return slices.Concat(flaws, s.wrongAddress(), s.brokenLink(), s.rejectedByAll())
+	// One that no broker listens to is worse than none: it also keeps a working standby out. So is one that lets strangers in.
+	return slices.Concat(flaws, s.weakerLogin(), s.wrongAddress(), s.brokenLink(), s.rejectedByAll())
 }
 
 func (s Situation) wrongAddress() []Reason {
@@ -86,6 +86,16 @@ func (b Broker) controlListener() (name string, used bool) {
 		b.Settings["security.inter.broker.protocol"])), used
 }
 
+// ControlListener returns the listener on which b looks for the controller. If b has not said, that is PLAINTEXT, or
+// else its first one.
+func (b Broker) ControlListener() string {
+	name, _ := b.controlListener()
+	if name == "" && len(b.Listeners) > 0 && !named(b.Listeners, "PLAINTEXT") {
+		name = b.Listeners[0]
+	}
+	return cmp.Or(name, "PLAINTEXT")
+}
+
 // SendsISRChanges reports whether b needs the controller to change an ISR.
 func (b Broker) SendsISRChanges() bool {
 	_, used := b.controlListener()
@@ -99,7 +109,7 @@ func (s Situation) missingControlListener() []Reason {
 		if !used || s.visible() && (name == "" || named(s.Self.Listeners, name)) {
 			continue
 		}
-		remedy := fmt.Sprintf("give --listener %s://HOST:PORT, an address that the brokers can reach", cmp.Or(name, "PLAINTEXT"))
+		remedy := fmt.Sprintf("give --listener %s://HOST:PORT, an address that the brokers can reach", b.ControlListener())
 		if s.Self.Kerberos {
 			remedy = "leave the role to the brokers: a listener of zkcontroller cannot accept Kerberos, so it leads such a cluster only before protocol version 2.7-IV2"
 		}

@@ -27,7 +27,8 @@ type Situation struct {
 
 // Self describes the candidate.
 type Self struct {
-	Listeners   []string // names; without any it serves no requests
+	Listeners   []string         // names; without any it serves no requests
+	Logins      map[string]Login // by the name of each open listener, in upper case
 	Authorizer  bool
 	Kerberos    bool // it logs in to brokers with GSSAPI
 	TakeOver    bool // --take-over is still to be carried out
@@ -63,8 +64,9 @@ const (
 type Broker struct {
 	ID        kafka.BrokerID
 	Listeners []string
-	Version   int  // of the registration's payload
-	ByHand    bool // the znode is persistent, so no process stands behind it
+	Protocols map[string]kafka.SecurityProtocol // by the listener's name in upper case
+	Version   int                               // of the registration's payload
+	ByHand    bool                              // the znode is persistent, so no process stands behind it
 
 	Contact Contact
 	Err     error         // of the last attempt
