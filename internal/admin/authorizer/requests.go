@@ -17,6 +17,15 @@ var errInvalidFilter = apierror.New(kafka.InvalidRequest, "the filter has an unk
 // Answer answers a DescribeAcls, CreateAcls or DeleteAcls request that has been authorized.
 // If a is nil, the answer is SECURITY_DISABLED.
 func (a *Authorizer) Answer(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	return AnswerChecked(ctx, a, req, nil)
+}
+
+// Check returns the error for a client if an ACL must not be created.
+type Check = func(acls.Binding) error
+
+// AnswerChecked is Answer with a check of each new ACL, which may be nil. It is no method, because users can reach an
+// Authorizer, and its methods are part of the API.
+func AnswerChecked(ctx context.Context, a *Authorizer, req kmsg.Request, check Check) (kmsg.Response, error) {
 	if a == nil {
 		why := apierror.NoAuthorizer
 		if kmsg.Key(req.Key()) != kmsg.DescribeACLs {
@@ -28,7 +37,7 @@ func (a *Authorizer) Answer(ctx context.Context, req kmsg.Request) (kmsg.Respons
 	case *kmsg.DescribeACLsRequest:
 		return a.describeACLs(req), nil
 	case *kmsg.CreateACLsRequest:
-		return a.createACLs(ctx, req), ctx.Err()
+		return a.createACLs(ctx, req, check), ctx.Err()
 	case *kmsg.DeleteACLsRequest:
 		return a.deleteACLs(ctx, req), ctx.Err()
 	}
@@ -65,7 +74,7 @@ func (a *Authorizer) describeACLs(req *kmsg.DescribeACLsRequest) kmsg.Response {
 	return resp
 }
 
-func (a *Authorizer) createACLs(ctx context.Context, req *kmsg.CreateACLsRequest) kmsg.Response {
+func (a *Authorizer) createACLs(ctx context.Context, req *kmsg.CreateACLsRequest, check Check) kmsg.Response {
 	resp := apierror.ACLs(req, apierror.RowOf(errUnknownElement)).(*kmsg.CreateACLsResponse)
 	var bindings []acls.Binding
 	var rows []*kmsg.CreateACLsResponseResult
@@ -73,9 +82,17 @@ func (a *Authorizer) createACLs(ctx context.Context, req *kmsg.CreateACLsRequest
 		t := patternType(req.Version, c.ResourcePatternType)
 		b := acls.Binding{Pattern: acls.Pattern{Type: c.ResourceType, Name: c.ResourceName, Prefixed: t == kmsg.ACLResourcePatternTypePrefixed},
 			Entry: acls.Entry{Principal: c.Principal, Host: c.Host, Operation: c.Operation, Deny: c.PermissionType == kmsg.ACLPermissionTypeDeny}}
-		if b.PatternType() == t && b.Permission() == c.PermissionType {
-			bindings, rows = append(bindings, b), append(rows, &resp.Results[i])
+		if b.PatternType() != t || b.Permission() != c.PermissionType {
+			continue
 		}
+		row := &resp.Results[i]
+		if check != nil {
+			if err := check(b); err != nil {
+				row.ErrorCode, row.ErrorMessage = apierror.Fields(err)
+				continue
+			}
+		}
+		bindings, rows = append(bindings, b), append(rows, row)
 	}
 	for i, err := range a.Create(ctx, bindings...) {
 		rows[i].ErrorCode, rows[i].ErrorMessage = apierror.Fields(err)
