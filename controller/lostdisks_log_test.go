@@ -90,7 +90,7 @@ func TestWarningOfAnAbsentISRNamesBothStepsOut(t *testing.T) {
 	s.Kill(3)
 	s.disks.lostGone[1] = true
 	s.startInTurn(1)
-	if remedy := s.remedyOf("partitions stay offline"); !strings.Contains(remedy, "--guard-lost-disks=false, then run zkcontroller elect unclean") {
+	if remedy := s.remedyOf("partitions stay offline"); !strings.Contains(remedy, "--guard-lost-disks=false, then run zkcontroller elect unclean --first") {
 		t.Errorf("the remedy is %q", remedy)
 	}
 }

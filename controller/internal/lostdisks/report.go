@@ -113,7 +113,7 @@ const guardOff = "--guard-lost-disks=false"
 func giveUp(w decide.DiskWait) string {
 	steps := "If no record is worth keeping, as with brokers in memory, restart this controller with " + guardOff
 	if len(w.InSync) > 0 {
-		steps += ", then run zkcontroller elect unclean for these partitions"
+		steps += ", then run zkcontroller elect unclean --first for these partitions"
 	}
 	return steps
 }

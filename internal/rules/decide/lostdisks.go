@@ -66,7 +66,7 @@ func (w DiskWait) Reason() string {
 
 // Remedy says how to let a replica with records lead tps, and how to start empty.
 func (w DiskWait) Remedy(tps []kafka.TopicPartition) string {
-	elect := electUnclean(tps[0]) + " --longest"
+	elect := electUnclean(tps[0])
 	var keep string
 	switch {
 	case len(w.InSync) > 0:
@@ -89,7 +89,7 @@ func (w DiskWait) Remedy(tps []kafka.TopicPartition) string {
 func (w DiskWait) StartEmpty(tp kafka.TopicPartition) string {
 	steps := fmt.Sprintf("create the empty folder %v in a log directory of broker %d and restart it", tp, w.Empty)
 	if len(w.InSync) > 0 {
-		steps += ", then " + electUnclean(tp)
+		steps += ", then " + electUnclean(tp) + " --first"
 	}
 	return steps
 }

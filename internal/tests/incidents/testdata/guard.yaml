@@ -541,7 +541,7 @@
     start 3
     start 2
     start 1
-    expect-log 1 elect unclean --partition orders-0 --longest; if broker 1 alone had some records, those are lost
+    expect-log 1 elect unclean --partition orders-0; if broker 1 alone had some records, those are lost
     kill 2
     pause 2
     unclean orders
