@@ -104,7 +104,7 @@ func TestWhatCounts(t *testing.T) {
 
 func TestTreeHasNoSecretsAndSilenceIsNotAbsence(t *testing.T) {
 	r := open(t, fileOf(t, failover()+eventLine("a", 2, 50, reads{got("/config/users/ann", "hidden", 0),
-		got("/config/brokers/1", `{"version":1,"config":{"ssl.key.password":"hidden","a":"4711"}}`, 0)}, nil)))
+		got("/config/brokers/1", `{"version":1,"config":{"ssl.key.password":"hidden","log.retention.ms":"4711"}}`, 0)}, nil)))
 	must(t, r.Look(t.Context(), never, func(c *zkmeta.Cluster, tree zkmeta.Source) {
 		nodes, err := tree.Read(t.Context(), []zkpaths.Read{{Path: "/config/users/ann"}, {Path: "/config/brokers/1"}, {Op: zkpaths.GetChildren, Path: "/"}})
 		must(t, err)

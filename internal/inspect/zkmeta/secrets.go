@@ -73,6 +73,9 @@ func Redact(path string, data []byte) (clean []byte, leftOut []string) {
 	// In a payload of another shape, the keys do not tell which values are secret.
 	config, _ := zkpaths.DecodeConfig(path, text)
 	misshapen := len(config) == 0 && !strings.HasPrefix(path, zkpaths.ConfigChanges+"/")
+	if misshapen && HasUnquoted(text) && !mayHaveSecret(text) { // its keys do tell, and whoever repairs it must see the values
+		misshapen = false
+	}
 	clean, keys := blankSecrets(text, misshapen, isBrokerConfig(path) && !misshapen)
 	leftOut = append(leftOut, keys...)
 	slices.Sort(leftOut)
