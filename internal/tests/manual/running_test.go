@@ -115,7 +115,7 @@ func (s *site) replaceWhileGuarding() {
 	if s.hasLeader() {
 		s.expectAllRecords("an election during the replacement")
 	}
-	s.awaitOutput("zkcontroller doctor --probe --confirm 0", "... end offset 100 on broker 2 ... replicas-missing ...")
+	s.awaitOutput("zkcontroller doctor --confirm 0", "... end offset 100 on broker 2 ... replicas-missing ...")
 	election := regexp.MustCompile("`(zkcontroller elect .*?)HOST:PORT`").FindStringSubmatch(Section(s.T, running, "Guard against lost disks"))
 	if election == nil {
 		s.Fatal("the page has no command that elects the replica with the records")
@@ -138,9 +138,9 @@ func (s *site) saveLastCopy() {
 	s.commit(written)
 	s.emptyLastInSync()
 	s.produce(3)
-	s.awaitOutput("zkcontroller doctor --probe --confirm 0", "... log-behind-consumers ...")
+	s.awaitOutput("zkcontroller doctor --confirm 0", "... log-behind-consumers ...")
 
-	step := s.firstStep("zkcontroller doctor --probe")[0]
+	step := s.firstStep("zkcontroller doctor")[0]
 	saved := s.TempDir()
 	for _, check := range step.First {
 		if check.Kind == report.SaveFolders && slices.Contains(check.Partitions, "orders-0") {

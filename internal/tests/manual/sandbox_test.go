@@ -71,7 +71,7 @@ func TestSandboxStartsAgainWithoutErrors(t *testing.T) {
 // Broker 2 may have records, so the guard waits for it. A broker in memory has no folder that the user could create.
 func TestLogNamesTheWayOutOfASandboxWithFewerBrokers(t *testing.T) {
 	s := usedSandbox(t)
-	s.startBrokers("--ids 1,3", "[1,3]")
+	s.startBrokers("--ids 1,3 --force", "[1,3]")
 	s.startController("")
 	flag := s.controller.AwaitMatch(`partitions stay offline.* restart this controller with (--[a-z=-]+)`)
 	s.awaitState(`"leader":-1`)
