@@ -73,7 +73,7 @@ func (c *Cluster) NoneAnswered() *report.Gap {
 		why = c.BootstrapErr.Error()
 	}
 	return &report.Gap{What: "the brokers, since none could be asked (" + why + ")",
-		How: "give --command-config if they need TLS or a login, or --probe=false to rely on ZooKeeper alone"}
+		How: "if they are running, give --command-config for TLS or a login, or --probe=false to rely on ZooKeeper alone"}
 }
 
 type gap struct {
