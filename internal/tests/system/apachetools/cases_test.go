@@ -231,7 +231,7 @@ var cases = map[stage][]testCase{
 		{"reassign cancel " + plan("1,2"), stalled, "other effect", notShared},
 		{"reassign cancel " + plan("1,2") + " --preserve-throttles", stalled, "exit 2, not 0; silent; other effect", notShared},
 		{"reassign cancel " + emptyPlan, stalled, "exit 2, not 0; silent; other effect", notShared},
-		{"reassign cancel", stalled, "exit 2, not 1; silent", notShared},
+		{"reassign cancel", stalled, "exit 2, not 1", notShared},
 		{`reassign cancel --reassignment-json-file ""`, stalled, "exit 2, not 1; silent", notShared},
 		{"elect preferred --topic TOPIC --partition 0", firstIsDown, equal, notShared},
 		{"elect preferred " + partitionsFile, firstIsDown, equal, equal},
