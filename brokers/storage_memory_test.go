@@ -195,6 +195,19 @@ func TestIdleLogsMakeRoomAtOnce(t *testing.T) {
 	})
 }
 
+func TestRecordsThatExpireInFullMemoryGoSoon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		config := brokers.DefaultTopicConfig().With(map[string]string{"retention.ms": "2000"})
+		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: 1 << 20, Topic: config}, nil)
+		taken := c.untilFull(t, "t")
+		time.Sleep(4 * time.Second) // far less than log.retention.check.interval.ms
+		if l := c.state(t, 1).Log; l.Start != taken {
+			t.Errorf("after %d batches have expired: %+v", taken, l)
+		}
+		c.end(t)
+	})
+}
+
 // Without a bound nothing goes.
 func TestLogsInMemoryWithoutBound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
