@@ -6,18 +6,15 @@ import (
 	"strings"
 	"unicode"
 
-	"golang.org/x/text/encoding/charmap"
-
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 )
 
 // refuseUnescapedFolders refuses a dataDir or dataLogDir that has an unescaped letter beyond ASCII. Editors save UTF-8
 // and Apache's server reads Latin-1, so such a line has two readings. The wrong one would serve an empty tree.
 func refuseUnescapedFolders(text []byte) error {
-	text = propfile.Text(text)
+	text = propfile.Text(text) // Apache's server reads Latin-1 even after a byte order mark
 	// Parse has accepted this text, and none of these readings changes its syntax.
-	latin1, _ := charmap.ISO8859_1.NewDecoder().Bytes(text)
-	byApache, _ := propfile.ParseUTF8(latin1)
+	byApache, _ := propfile.Parse(text)
 	asSaved, _ := propfile.ParseUTF8(text)
 	masked, _ := propfile.Parse(bytes.Map(maskBeyondASCII, text))
 	for _, key := range []string{"dataDir", "dataLogDir"} {
