@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
 	"github.com/zkcontroller/zkcontroller/internal/tests/nodetest"
@@ -91,6 +92,12 @@ func byAssembly(c *chroot) error {
 	return err
 }
 
+// byDev leaves the znodes in the order of a sandbox, although its brokers may have disks.
+func byDev(c *chroot) error {
+	c.create(zkmeta.DevMarker, "{}")
+	return byAssembly(c)
+}
+
 func TestBrokerWithoutDiskInAnISR(t *testing.T) {
 	force := func(o *BrokersOptions) { o.Force = true }
 	noRecords := func(o *BrokersOptions) { o.Brokers[0].Broker.Logs, o.Brokers[0].Broker.Groups = nil, nil }
@@ -109,6 +116,7 @@ func TestBrokerWithoutDiskInAnISR(t *testing.T) {
 		"without records":                    {byKafka, "1,2", "2", ids{2}, noRecords, 2},
 		"in place of all of Kafka's brokers": {byKafka, "1,2", "1,2", ids{1, 2, 3}, nil, 1},
 		"in place of all of broker --config": {byConfig, "1,2", "1,2", ids{1, 2, 3}, nil, 1},
+		"in place of all of dev's brokers":   {byDev, "1,2", "1,2", ids{1, 2, 3}, nil, 1},
 		"a damaged state":                    {byKafka, "1,2", "x", ids{2}, nil, 2},
 		"a part of a sandbox":                {byIDs, "1,2", "1,2", ids{2, 3}, nil, 2},
 		"beside a disk in a sandbox":         {byIDs, "1,2", "2", ids{1, 2}, onDisk, 2},

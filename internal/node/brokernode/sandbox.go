@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -12,10 +13,13 @@ import (
 //
 // No znode marks it, because the chroots of earlier releases must count too. It shows in the order of
 // creation: a sandbox gets /cluster/id first, and /brokers only when a broker or controller starts to
-// run. Kafka, "run", "dev", "recover" and brokers that are LikeReal create /brokers before the id, or
-// in the same transaction.
+// run. Kafka, "run", "recover" and brokers that are LikeReal create /brokers before the id, or in the
+// same transaction. "dev" creates the id first too, but may have disks, so its marker rules it out.
 
 func isSandbox(ctx context.Context, z adminzk.Reader) (bool, error) {
+	if _, ofDev, err := adminzk.Stat(ctx, z, zkmeta.DevMarker); err != nil || ofDev {
+		return false, err
+	}
 	id, hasID, err := adminzk.Stat(ctx, z, zkpaths.ClusterID)
 	if err != nil || !hasID {
 		return false, err
