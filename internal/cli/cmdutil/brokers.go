@@ -10,6 +10,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
+	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
+	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
 )
 
 // BrokerFlags adds --probe with the given default and, unless the command has it, --bootstrap-server with --command-config.
@@ -33,13 +35,15 @@ func probes(cmd *cobra.Command) bool {
 	return probe
 }
 
-// useDevLogin makes a command that logs in to the ZooKeeper of dev --secure log in to its brokers too.
-func useDevLogin(cmd *cobra.Command) {
+// orDevLogin returns settings, the contents of --command-config. Without that flag, a command that logs in to the
+// ZooKeeper of dev --secure logs in to its brokers too. Setting the flag would make a change go through the brokers.
+func orDevLogin(cmd *cobra.Command, settings clientconfig.Config) (clientconfig.Config, error) {
 	dir := os.Getenv(SecureDirVariable)
 	onDevZooKeeper := dir != "" && filepath.Dir(FlagsOf(cmd).Text(ZKTLSFlag)) == filepath.Clean(dir)
-	if onDevZooKeeper && !cmd.Flags().Changed(CommandConfig) {
-		_ = cmd.Flags().Set(CommandConfig, filepath.Join(dir, devsecurity.AdminFile)) // a command that asks the brokers has the flag
+	if !onDevZooKeeper || settings.File != "" {
+		return settings, nil
 	}
+	return clientconfig.Read(filepath.Join(dir, devsecurity.AdminFile), java.Decoder{})
 }
 
 // BrokerClient returns the client that the flags of BrokerFlags describe, or nil if they do not ask
@@ -53,9 +57,11 @@ func BrokerClient(cmd *cobra.Command, timeout time.Duration) (*brokermeta.Client
 	case !probe && !f.Changed("bootstrap-server"):
 		return nil, nil
 	}
-	useDevLogin(cmd)
 	settings, err := ReadCommandConfig(cmd)
 	if err != nil {
+		return nil, err
+	}
+	if settings, err = orDevLogin(cmd, settings); err != nil {
 		return nil, err
 	}
 	// A silent broker must leave time for ZooKeeper, and for asking again.
