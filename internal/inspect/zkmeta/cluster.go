@@ -57,6 +57,9 @@ type Broker struct {
 	Value[zkpaths.Registration]
 }
 
+// ByHand reports whether the registration is a persistent znode. No process stands behind one, and its address may be made up.
+func (b *Broker) ByHand() bool { return b != nil && b.Status == Present && b.Stat.EphemeralOwner == 0 }
+
 // Topic is a child of /brokers/topics.
 type Topic struct {
 	Name string

@@ -23,9 +23,9 @@ import (
 // askTimeout is the most that a silent broker delays a command.
 const askTimeout = 5 * time.Second
 
-// running returns the brokers that have registered themselves. No broker stands behind a persistent registration.
+// running returns the brokers that have registered themselves.
 func running(c *zkmeta.Cluster) []zkmeta.Broker {
-	return slicesx.Filter(c.Brokers, func(b zkmeta.Broker) bool { return b.Status != zkmeta.Present || b.Stat.EphemeralOwner != 0 })
+	return slicesx.Filter(c.Brokers, func(b zkmeta.Broker) bool { return !b.ByHand() })
 }
 
 // ask asks some of the brokers that are registered in c.
