@@ -87,7 +87,7 @@ func TestToolsNameThePhase(t *testing.T) {
 		{"prepared", phaseTree{migration: krafttest.Unclaimed()}, 0, 0, `migration +prepared, written`, `phase is prepared`},
 		{"copying", phaseTree{claimed, time.Millisecond, false}, 0, 1, `migration +copying, written`, `phase is copying`},
 		{"copying", phaseTree{claimed, 61 * time.Second, false}, 1, 1, `problem: .* over a minute`, `phase is copying`},
-		{"dual-write", phaseTree{copied, time.Hour, true}, 0, 0, `migration +dual write, offset 57, written \d+\.\d s ago; "doctor --probe" shows`, `"findings": ?\[\]`},
+		{"dual-write", phaseTree{copied, time.Hour, true}, 0, 0, `migration +dual write, offset 57, written \d+\.\d s ago; "doctor" shows`, `"findings": ?\[\]`},
 		{"silent", phaseTree{copied, time.Hour, false}, 0, 1, `migration +silent, offset 57`, `phase is silent`},
 		{"split", phaseTree{copied, 0, true}, 1, 1, `migration +split, offset 57`, `restart the active KRaft controller`},
 		{"rolled-back", phaseTree{migration: copied}, 1, 1, `migration +rolled back, offset 57`, `zk delete /migration`},

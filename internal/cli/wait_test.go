@@ -39,7 +39,7 @@ func TestWait(t *testing.T) {
 	eachWay(t, func(t *testing.T, c *toolCluster) {
 		c.want("wait", 0, "^2 of 2 partitions in sync$")
 		c.want("wait --broker 3 -o json", 0, `"done": true,\s+"broker": 3,\s+"partitions": 0`)
-		c.want("wait --broker 9 --timeout 1ms -o json", 3, `(?s)"done": false.*gave up after 1ms.*run "doctor --probe"`)
+		c.want("wait --broker 9 --timeout 1ms -o json", 3, `(?s)"done": false.*gave up after 1ms.*run "doctor"`)
 		for _, flag := range []string{"--broker -1", "--timeout 0", "--session-timeout -1s"} {
 			c.want("wait "+flag, 2, "leave it out")
 		}

@@ -81,7 +81,7 @@ on a terminal, and after zookeeper.connection.timeout.ms (18s) in a script.`,
 			if *format != "table" {
 				_ = cmdutil.PrintData(cmd.OutOrStdout(), *format, s, nil, nil) // the timeout decides the exit code
 			}
-			return errkind.Unreachable.Errorf(`gave up after %v (--timeout): %v; run "doctor --probe" to see why`, limit, s)
+			return errkind.Unreachable.Errorf(`gave up after %v (--timeout): %v; run "doctor" to see why`, limit, s)
 		}
 		if err != nil {
 			return err

@@ -30,7 +30,8 @@ comes from the files, which also have the writes that ZooKeeper refused.
 The page asks for no credentials: everybody who reaches --listen can read
 the cluster's metadata, apart from secrets.
 
-dev, and run and broker with --admin, serve the same page on their admin port.`,
+dev, and run and broker with --admin, serve the same page on their admin port.
+A run or broker that requires a login does so only with zkc.admin.listener.`,
 		Example: `  zkcontroller dashboard --zookeeper localhost:2181 --open
   zkcontroller dashboard --event-log events.jsonl.1 --event-log events.jsonl
   zkcontroller dashboard --snapshot cluster.jsonl

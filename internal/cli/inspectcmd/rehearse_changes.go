@@ -34,7 +34,7 @@ func readCancel(cmd *cobra.Command, o *rehearsal.Options) (rehearsal.Change, err
 	}
 	moves, err := cmdutil.CheckPlanFile(cmd, o)
 	if err == nil && len(moves)+len(o.Findings) == 0 {
-		return nil, cmdutil.UsageError("the plan names no partition; leave it out to cancel all reassignments")
+		return nil, cmdutil.UsageError("the plan names no partition; leave it out to rehearse canceling all reassignments")
 	}
 	return rehearsal.Cancel{Partitions: clusteradmin.PartitionsOf(moves)}, err
 }

@@ -104,9 +104,9 @@ func warningOf(o catchup.Outlook) string {
 		return fmt.Sprintf(`warning: %v; to raise it, run "reassign execute --additional --bootstrap-server HOST:PORT" `+
 			`with the same plan and a rate such as --throttle 50MB (before Kafka 2.4, use kafka-configs.sh)`, o)
 	case o.State.Stalled():
-		return fmt.Sprintf(`warning: no progress: %v; run "doctor --probe --confirm %v"`, o, catchup.Interval)
+		return fmt.Sprintf(`warning: no progress: %v; run "doctor --confirm %v"`, o, catchup.Interval)
 	}
-	return fmt.Sprintf(`warning: %v; run "doctor --probe --confirm %v"`, o, catchup.Interval)
+	return fmt.Sprintf(`warning: %v; run "doctor --confirm %v"`, o, catchup.Interval)
 }
 
 // measure asks the brokers for sizes. Along with an error, the reading has those that are known.

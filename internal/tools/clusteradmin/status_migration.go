@@ -79,7 +79,7 @@ func (m *statusMigration) String() string {
 	case m.Over:
 		return "over, if you have finalized it; otherwise the KRaft controllers are down or stuck (" + text + ")"
 	case m.unproven:
-		return text + `; "doctor --probe" shows whether the brokers answer`
+		return text + `; "doctor" shows whether the brokers answer`
 	}
 	return text
 }
