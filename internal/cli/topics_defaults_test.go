@@ -87,6 +87,15 @@ func TestMinISRFiltersAskTheBrokers(t *testing.T) {
 	c.wantPartitions("--under-min-isr-partitions --config "+testenv.PropertiesFile(t, "min.insync.replicas=2"), "dark-0 t-1")
 }
 
+func TestMinISRFilterOutlivesALeaderThatIsStillRegistered(t *testing.T) {
+	t.Parallel()
+	c := startThroughZooKeeper(t, zktest.Set("min.insync.replicas", "2"))
+	c.want("topics create t --replica-assignment 3,3:1,1", 0, "")
+	c.settle("topics describe", `(?s)t +0 +3 .*t +1 +3 .*t +2 +1 `)
+	c.fault("freeze", 3)
+	c.wantPartitions("--under-min-isr-partitions", "t-0 t-2")
+}
+
 func TestBatchDoesNotGuessTheMinISR(t *testing.T) {
 	t.Chdir(t.TempDir())
 	c := startToolCluster(t, "--zookeeper")

@@ -65,15 +65,15 @@ func addSurroundings(topics []Topic, c *zkmeta.Cluster) {
 	}
 }
 
-// addMinISR adds the minimum of each leader. For a partition without one, any broker's value has to do.
+// addMinISR adds the minimum of each leader. If a partition has none, or it does not answer, any broker's value has to do.
 func (t *Topic) addMinISR(settings inforce.Settings) {
 	t.minISR, t.answers = map[kafka.BrokerID]int{}, settings.Answers
-	for _, id := range t.leaders() {
-		t.minISR[id] = settings.Of(t.Config, id, MinISRKey).Number()
-	}
 	t.leaderlessMinISR = settings.Of(t.Config, kafka.NoLeader, MinISRKey).Number()
 	for _, b := range settings.Cluster.Brokers {
 		t.leaderlessMinISR = cmp.Or(t.leaderlessMinISR, settings.Of(t.Config, b.ID, MinISRKey).Number())
+	}
+	for _, id := range t.leaders() {
+		t.minISR[id] = cmp.Or(settings.Of(t.Config, id, MinISRKey).Number(), t.leaderlessMinISR)
 	}
 }
 
