@@ -16,6 +16,22 @@ func (f *facts) withheldOn(b brokermeta.Broker) bool {
 	return f.answers.GuardsLostDisks.Value && b.FailedLogDirs() == nil
 }
 
+// withheldMembers returns the members of the ISR that run, but that the guard keeps from leading p.
+func (f *facts) withheldMembers(p partition) ids {
+	return slicesx.Filter(slicesx.SortedSet(p.isr()), func(id kafka.BrokerID) bool {
+		b := f.answers.Broker(id)
+		return b != nil && f.withheldOn(*b) && f.failed(p, id)
+	})
+}
+
+// remount adds the alternatives for withheld members whose folders still exist. They have not led, so their logs are still good.
+func (c *check) remount(d draft, ps []partition) {
+	for _, id := range c.withheldMembers(ps[0]) {
+		says := humanize.Broker(id) + " still has its records, on a disk that is not mounted or not in log.dirs"
+		d.remedyIf(disksKept(says, ids{id}, ps...), "put that disk back, and restart the broker", restart(id)...).thenRerun()
+	}
+}
+
 // mayGuard reports whether the controller is no broker, and has not said whether it has that guard.
 func (f *facts) mayGuard() bool {
 	node := f.cluster.Controller

@@ -1,0 +1,28 @@
+package doctor
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+)
+
+// The broker runs, and the guard has kept it from leading, so neither a start nor the guide for an empty leader applies.
+func TestFirstAdviceWhileTheGuardWithholdsTheLastMemberOfTheISR(t *testing.T) {
+	for first, other := range map[string]ids{"elect broker 11": {11}, "Do this: start broker 15": {15}} {
+		g, o := healthy(), Options{}
+		g.Controller(1000)
+		g.Topic("two", append(ids{13}, other...))
+		g.State("two", 0, -1, 13)
+		answerScenario{brokers: func(a answers) {
+			a.GuardsLostDisks = brokermeta.Known(true)
+			a.withhold(13, "two-0")
+		}}.stage(g, &o)
+		r := mustCheck(t, g.Tree, o)
+		text := strings.Join(strings.Fields(printed(t, r, false)), " ")
+		if !strings.Contains(text, first) || strings.Contains(text, "start broker 13") {
+			t.Errorf("want %q, and no start of broker 13, in:\n%s", first, text)
+		}
+		expectText(t, r, "on a disk that is not mounted", "!elect nothing")
+	}
+}
