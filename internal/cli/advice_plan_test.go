@@ -55,7 +55,7 @@ func TestOneRemedyForAMistakenPlan(t *testing.T) {
 			if exit != tc.exit || !regexp.MustCompile(tc.remedy).MatchString(words) {
 				t.Fatalf("exit code %d, want %d and %q:\n%s", exit, tc.exit, tc.remedy, advice)
 			}
-			if detour := regexp.MustCompile(`(?i)a new controller|zk delete /controller|ask the brokers|with --probe`).FindString(words); detour != "" {
+			if detour := regexp.MustCompile(`(?i)a new controller|zk delete /controller|ask the brokers|without --probe=false`).FindString(words); detour != "" {
 				t.Fatalf("the advice has %q:\n%s", detour, advice)
 			}
 

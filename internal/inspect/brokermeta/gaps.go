@@ -27,7 +27,7 @@ func (p Parts) String() string {
 // lack the same parts for the same reason share an entry.
 func (c *Cluster) Gaps(parts Parts) (gaps []report.Gap) {
 	if c == nil {
-		return []report.Gap{{What: "the brokers' " + parts.String(), How: "add --probe or --bootstrap-server"}}
+		return []report.Gap{{What: "the brokers' " + parts.String(), How: "leave out --probe=false"}}
 	}
 	switch {
 	case c.BootstrapErr != nil && c.informant() == nil:
@@ -72,8 +72,13 @@ func (c *Cluster) NoneAnswered() *report.Gap {
 	if c.BootstrapErr != nil {
 		why = c.BootstrapErr.Error()
 	}
-	return &report.Gap{What: "the brokers, since none could be asked (" + why + ")",
-		How: "if they are running, give --command-config for TLS or a login, or --probe=false to rely on ZooKeeper alone"}
+	how := "if they are running, give --command-config for TLS or a login, or --probe=false to rely on ZooKeeper alone"
+	// A registered endpoint names its protocol, so there a missing login does not look like a hang. At a bootstrap server it can.
+	otherCause := func(b Broker) bool { return !errors.Is(b.Err, ErrNoAnswer) && !errors.Is(b.Err, ErrByHand) }
+	if c.BootstrapErr == nil && !slices.ContainsFunc(c.Brokers, otherCause) {
+		how = "run this again when they answer, with a longer --timeout, or with --probe=false to rely on ZooKeeper alone"
+	}
+	return &report.Gap{What: "the brokers, since none could be asked (" + why + ")", How: how}
 }
 
 type gap struct {
@@ -126,7 +131,7 @@ func howToLearn(parts Parts, err error) string {
 	case errors.Is(err, ErrByHand):
 		return ""
 	case errors.Is(err, ErrNotListed):
-		return "add --probe"
+		return "leave out --probe=false"
 	case errors.Is(err, ErrTooOld) && parts&Settings != 0:
 		return "give --config server.properties for the settings, and read the broker's log"
 	case errors.Is(err, ErrTooOld):

@@ -51,7 +51,7 @@ func (c *Cluster) Shortages(zk *zkmeta.Cluster, moves []zkpaths.Reassignment, di
 	}
 	how := "use df"
 	if c == nil {
-		how = "rehearse the plan with --probe"
+		how = "rehearse the plan on the live cluster, without --probe=false"
 	}
 	gaps = append(spaceGaps(notAsked, how), spaceGaps(tooOld, reportedSince)...)
 	if unsized != nil {

@@ -57,3 +57,18 @@ func TestPrintedRehearsalLogsInAsDoctorDid(t *testing.T) {
 	r := mustCheck(t, g.Tree, Options{Ask: failingWith(), Client: &Client{File: "my.properties"}})
 	expectText(t, r, "zkcontroller rehearse wipe 13 --command-config my.properties")
 }
+
+func TestNoLoginIsSuggestedForBrokersThatHang(t *testing.T) {
+	hangs := brokermeta.ErrNoAnswer
+	r := mustCheck(t, healthy().Tree, Options{Ask: failingWith(hangs, hangs, hangs)})
+	expectText(t, r, "none could be asked", "a longer --timeout", "!--command-config")
+	r = mustCheck(t, healthy().Tree, Options{Ask: failingWith(hangs, brokermeta.ErrNoListener, hangs)})
+	expectText(t, r, "none could be asked", "--command-config")
+}
+
+func TestAdviceToAskTheBrokersNamesTheFlagThatPreventedIt(t *testing.T) {
+	g := healthy()
+	g.Topic("pair", ids{15, 11})
+	g.State("pair", 0, -1, 15)
+	expectText(t, mustCheck(t, g.Tree, Options{}), "leave out --probe=false", "run doctor again without --probe=false", "!add --probe", "!with --probe")
+}

@@ -89,7 +89,7 @@ func (c *check) adviseWithoutLeaders(d draft) {
 		return
 	}
 	if c.answers == nil {
-		d.remedy("", "get the commands from doctor --probe; leaders may have changed since the snapshot, and a wrong one would erase newer records")
+		d.remedy("", "get the commands from doctor on the live cluster; leaders may have changed since the snapshot, and a wrong one would erase newer records")
 		return
 	}
 	d.remedy("", `no running leader is known for some partition. Copy the topic's folders, and compare them with kafka-dump-log.sh: `+
