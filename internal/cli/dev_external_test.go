@@ -101,7 +101,7 @@ func TestDevWritesNothingToAnotherCluster(t *testing.T) {
 		printedBy(t, "zk", "create", path, "", "--zookeeper", root)
 	}
 	startExternalDev(t, root+"/replaced", "--brokers=1").end()
-	printedBy(t, "zk", "set", "/replaced/cluster/id", `{"version":"1","id":"other"}`, "--zookeeper", root)
+	printedBy(t, "zk", "set", "/replaced/cluster/id", `{"version":"1","id":"other"}`, "--force", "--zookeeper", root)
 	startExternalDev(t, root+"/adopted", "--brokers=1").end()
 	printedBy(t, "zk", "set", "/adopted/controller_epoch", "50", "--force", "--zookeeper", root) // as Kafka's controller would raise it
 	used := t.TempDir()

@@ -90,10 +90,11 @@ func TestMinISRFiltersAskTheBrokers(t *testing.T) {
 func TestMinISRFilterOutlivesALeaderThatIsStillRegistered(t *testing.T) {
 	t.Parallel()
 	c := startThroughZooKeeper(t, zktest.Set("min.insync.replicas", "2"))
-	c.want("topics create t --replica-assignment 3,3:1,1", 0, "")
-	c.settle("topics describe", `(?s)t +0 +3 .*t +1 +3 .*t +2 +1 `)
+	c.want("topics create thin --replica-assignment 3,1", 0, "")
+	c.want("topics create wide --replica-assignment 3:1", 0, "")
+	c.settle("topics describe", `(?s)thin +0 +3 .*thin +1 +1 .*wide +0 +3 `)
 	c.fault("freeze", 3)
-	c.wantPartitions("--under-min-isr-partitions", "t-0 t-2")
+	c.wantPartitions("--under-min-isr-partitions", "thin-0 thin-1")
 }
 
 func TestBatchDoesNotGuessTheMinISR(t *testing.T) {

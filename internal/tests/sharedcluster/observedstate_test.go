@@ -17,6 +17,8 @@ import (
 // observedState has the answers to all that a client or a test can ask, without ids and epochs.
 type observedState map[string]any
 
+const afterUse = "after some use"
+
 // observeState also uses the cluster, to show where new topics go and whether old limits are in force.
 func (s site) observeState() observedState {
 	t, ctx, p := s.t, s.t.Context(), observedState{}
@@ -40,7 +42,7 @@ func (s site) observeState() observedState {
 		check(t, produce(ctx, s.Client(t, "alice"), "orders"))
 	}
 	time.Sleep(time.Second) // for the markers, and the followers
-	s.askBrokers(p, "after some use")
+	s.askBrokers(p, afterUse)
 	p["added broker"], err = s.AddBroker(ctx, "") // last, because its port is any free one
 	check(t, err)
 	return p
@@ -54,6 +56,13 @@ func (s site) askBrokers(p observedState, when string) {
 	for _, b := range all.Brokers {
 		for _, req := range questions(all, b.NodeID) {
 			resp, err := client.Broker(int(b.NodeID)).Request(ctx, req)
+			if dirs, ok := resp.(*kmsg.DescribeLogDirsResponse); ok && when == afterUse {
+				// A follower's chunks depend on how many batches each fetch has brought. Memory that
+				// a reset has not given back shows before the use.
+				for i := range dirs.Dirs {
+					dirs.Dirs[i].UsableBytes = 0
+				}
+			}
 			key := fmt.Sprintf("%s: %s of broker %d", when, kmsg.NameForKey(req.Key()), b.NodeID)
 			if p[key] = fmt.Sprint(err); err == nil { // an old release lacks some requests
 				p[key] = blurred(resp)
