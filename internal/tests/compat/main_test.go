@@ -26,7 +26,6 @@ import (
 var (
 	record = flag.String("record", "", "record -tree as the release of this name")
 	tree   = flag.String("tree", "", "checkout to test in place of this one")
-	update = flag.Bool("update", false, "write testdata/exported.txt")
 )
 
 // scratch is a temporary folder for the program and the stand-ins. It is the PATH of child processes.

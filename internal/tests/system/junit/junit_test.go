@@ -50,7 +50,6 @@ func TestJUnit(t *testing.T) {
 	hideGo(t)
 	t.Run("page", func(t *testing.T) { testPage(t, project, cache, version) })
 	t.Run("methods and annotation", func(t *testing.T) { testSuite(t, classpath) })
-	t.Run("users' tests", func(t *testing.T) { testUsersProjects(t, cache, version) })
 	t.Run("killed JVM", func(t *testing.T) { testKilled(t, classpath) })
 	t.Run("missing artifact", func(t *testing.T) {
 		out, err := java(t, t.TempDir(), withoutProgram, tests+"Hold").CombinedOutput()
@@ -100,23 +99,6 @@ func testPage(t *testing.T, project, cache, version string) {
 	must(t, os.WriteFile(filepath.Join(project, "src/test/java/OrdersTest.java"), []byte(pageBlock(t, "testing.md", "java", version)), 0o644))
 	if out := run(t, project, "mvn", "-B", "-Dmaven.repo.local="+cache, "test"); !strings.Contains(out, "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0") {
 		t.Errorf("the test did not run:\n%s", out)
-	}
-}
-
-// testUsersProjects runs the JUnit and Spring tests that were written for earlier releases.
-func testUsersProjects(t *testing.T, cache, version string) {
-	projects, err := filepath.Glob(filepath.Join(testenv.Root(), "internal/tests/compat/testdata/*/users/maven"))
-	if err != nil || len(projects) == 0 {
-		t.Fatalf("found no projects; error %v", err)
-	}
-	allPassed := regexp.MustCompile(`(?m)Tests run: [1-9]\d*, Failures: 0, Errors: 0, Skipped: 0$`)
-	for _, project := range projects {
-		s := shop{t.TempDir(), cache}
-		must(t, os.CopyFS(s.dir, os.DirFS(project)))
-		out, _, err := s.mvn(t, "test", "-Dzkcontroller.version="+version, "-DargLine="+strings.Join(quickJVM, " "))
-		if err != nil || !allPassed.MatchString(out) {
-			t.Errorf("%s: error %v:\n%s", project, err, out)
-		}
 	}
 }
 

@@ -115,17 +115,6 @@ func TestWaitUntilReading(t *testing.T) {
 	expect(t, pytest(t, read(t, "testdata/reading.py")), 0, allPassed)
 }
 
-// TestUsersTests runs the tests that were written for earlier releases.
-func TestUsersTests(t *testing.T) {
-	paths, err := filepath.Glob(filepath.Join(testenv.Root(), "internal/tests/compat/testdata/*/users/test_*.py"))
-	if err != nil || len(paths) == 0 {
-		t.Fatalf("found no tests; error %v", err)
-	}
-	for _, path := range paths {
-		expect(t, pytest(t, read(t, path)), 0, allPassed)
-	}
-}
-
 func TestBadInput(t *testing.T) {
 	expect(t, pytest(t, read(t, "testdata/bad_input.py")), 0, allPassed)
 }

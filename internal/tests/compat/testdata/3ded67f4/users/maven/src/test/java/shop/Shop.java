@@ -1,6 +1,0 @@
-package shop;
-
-import org.springframework.boot.autoconfigure.SpringBootApplication;
-
-@SpringBootApplication
-class Shop {}
