@@ -10,6 +10,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
 	"github.com/zkcontroller/zkcontroller/internal/tests/leaks"
 	"github.com/zkcontroller/zkcontroller/internal/tests/nodetest"
@@ -20,7 +22,7 @@ import (
 
 func TestMain(m *testing.M) { leaks.Exit(m.Run()) }
 
-// Cluster and Brokers forward to internal types, which most other tests use directly. This test calls each method.
+// Brokers forwards to an internal type, which most other tests use directly. This test calls each method.
 func TestBrokerJoinsCluster(t *testing.T) {
 	check := func(err error) {
 		t.Helper()
@@ -33,9 +35,9 @@ func TestBrokerJoinsCluster(t *testing.T) {
 	server, err := zkserver.New(zkserver.Options{})
 	check(err)
 	t.Cleanup(func() { server.Close() })
-	network := assembly.NewMemory().Network()
+	network := nodenet.NewMemory().Network()
 
-	c, err := assembly.StartCluster(ctx, assembly.ClusterOptions{
+	c, err := cluster.StartCluster(ctx, cluster.ClusterOptions{
 		Server:         server,
 		ControllerID:   1000,
 		ControllerBind: "127.0.0.1:7000",
@@ -44,11 +46,11 @@ func TestBrokerJoinsCluster(t *testing.T) {
 		SessionTimeout: nodetest.LongSession,
 		Network:        network,
 		Admin:          "127.0.0.1:0",
-	})
+	}, adminport.Serve)
 	check(err)
 	defer c.Close()
 	check(c.Ready(ctx))
-	check(c.CreateTopic(ctx, assembly.Topic{Name: "orders", Partitions: 1, Replication: 1}))
+	check(c.CreateTopic(ctx, cluster.Topic{Name: "orders", Partitions: 1, Replication: 1}))
 	if want := []string{"127.0.0.1:7001"}; !slices.Equal(c.Bootstrap(), want) || !slices.Equal(c.BootstrapOn("PLAINTEXT"), want) {
 		t.Errorf("Bootstrap is %v, and BootstrapOn %v", c.Bootstrap(), c.BootstrapOn("PLAINTEXT"))
 	}

@@ -23,6 +23,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/dispatch"
 	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
 	"github.com/zkcontroller/zkcontroller/internal/tests/nodetest"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -244,8 +246,8 @@ func TestRefusalsNameTheField(t *testing.T) {
 	noServers := zkstore.Options{Dialer: func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }}
 	errorOf := func(_ any, err error) error { return err }
 	for want, err := range map[string]error{
-		"ClusterOptions.Server":  errorOf(assembly.StartCluster(ctx, assembly.ClusterOptions{Brokers: one})),
-		"ClusterOptions.Brokers": errorOf(assembly.StartCluster(ctx, assembly.ClusterOptions{})),
+		"ClusterOptions.Server":  errorOf(cluster.StartCluster(ctx, cluster.ClusterOptions{Brokers: one}, nil)),
+		"ClusterOptions.Brokers": errorOf(cluster.StartCluster(ctx, cluster.ClusterOptions{}, nil)),
 		"Options.Node":           errorOf(brokerport.New(brokerport.Options{})),
 		"Options.MemberID":       errorOf(groups.New(groups.Options{})),
 		"DataDir":                errorOf(zkfiles.Open(zkfiles.Options{})),
@@ -321,7 +323,7 @@ func runInMemory(t *testing.T, name string, test func(*rig)) {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			r := &rig{T: t, ctx: ctx, server: must(zkserver.New(zkserver.Options{})), network: assembly.NewMemory().Network()}
+			r := &rig{T: t, ctx: ctx, server: must(zkserver.New(zkserver.Options{})), network: nodenet.NewMemory().Network()}
 			r.zooKeeper = zkstore.Options{Servers: []string{"zookeeper:2181"}, Dialer: r.server.Dial}
 			r.session = must(zkstore.Dial(ctx, r.zooKeeper, nil))
 			t.Cleanup(func() {
@@ -358,15 +360,15 @@ func (r *rig) startController(o assembly.ControllerOptions) {
 }
 
 // startCluster starts a cluster whose Rules are only partly filled in.
-func (r *rig) startCluster() *assembly.Cluster {
-	c := must(assembly.StartCluster(r.ctx, assembly.ClusterOptions{
+func (r *rig) startCluster() *cluster.Cluster {
+	c := must(cluster.StartCluster(r.ctx, cluster.ClusterOptions{
 		Server:       r.server,
 		ControllerID: 1000,
 		Version:      kafka.V3_9IV0,
 		Brokers:      []assembly.BrokerOptions{assembly.LocalBroker(1, "127.0.0.1", 7001, kafka.V3_9IV0)},
 		Rules:        &controller.Options{DeleteTopics: true},
 		Network:      r.network,
-	}))
+	}, nil))
 	check(c.Ready(r.ctx))
 	return c
 }

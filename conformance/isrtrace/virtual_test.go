@@ -19,6 +19,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -32,13 +33,13 @@ const (
 // virtualMachine runs ZooKeeper and the brokers as goroutines on an in-memory network, so that they
 // can use the clock of testing/synctest.
 type virtualMachine struct {
-	network *assembly.Memory
+	network *nodenet.Memory
 	server  *zkserver.Server
 }
 
 // virtualCluster returns a new machine and the cluster file for it.
 func virtualCluster(protocol string) (machine, Cluster) {
-	return &virtualMachine{network: assembly.NewMemory()}, Cluster{
+	return &virtualMachine{network: nodenet.NewMemory()}, Cluster{
 		Version: "zkcontroller on virtual time", ZooKeeper: virtualZooKeeper, BasePort: virtualBasePort, TxnLog: true, WarmUp: true, StartWait: 1000,
 		ZkCmd: []string{"zookeeper"}, BrokerCmd: []string{"broker", "{props}"},
 		Settings: map[string]string{"broker.id": "{id}", "log.dirs": "{dir}/d{id}", "inter.broker.protocol.version": protocol,

@@ -18,6 +18,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -25,7 +27,7 @@ import (
 // faulty is a cluster with records whose brokers are made to misbehave.
 type faulty struct {
 	*testing.T
-	c      *assembly.Cluster
+	c      *cluster.Cluster
 	client *kgo.Client
 	admin  *kadm.Client
 	// leader and follower of t-0, at the beginning.
@@ -43,7 +45,7 @@ func startFaulty(t *testing.T) *faulty {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { server.Close() })
-	o := assembly.ClusterOptions{Server: server, ControllerID: 1000, Version: v, SessionTimeout: 20 * time.Second, Admin: "127.0.0.1:0"}
+	o := cluster.ClusterOptions{Server: server, ControllerID: 1000, Version: v, SessionTimeout: 20 * time.Second, Admin: "127.0.0.1:0"}
 	for id := kafka.BrokerID(1); id <= 3; id++ {
 		p := assembly.LocalBroker(id, "127.0.0.1", 0, v)
 		p.KeepRecords()
@@ -51,7 +53,7 @@ func startFaulty(t *testing.T) *faulty {
 		o.Brokers = append(o.Brokers, p)
 	}
 	f := &faulty{T: t}
-	if f.c, err = assembly.StartCluster(t.Context(), o); err != nil {
+	if f.c, err = cluster.StartCluster(t.Context(), o, adminport.Serve); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { f.c.Close() })

@@ -10,6 +10,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/feed"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/narration"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -69,15 +71,15 @@ func testSameCause(t *testing.T, version kafka.ProtocolVersion, move wordings) {
 	const inSync = "a reassignment had its replicas in sync: "
 	move.explained = inSync + move.explained
 	pay := kafka.TopicPartition{Topic: "pay"}
-	printed := make(chan assembly.LeadershipChange, 100) // dev prints each with its Cause
-	d := startDev(t, func(o *assembly.ClusterOptions) {
+	printed := make(chan narration.LeadershipChange, 100) // dev prints each with its Cause
+	d := startDev(t, func(o *cluster.ClusterOptions) {
 		o.Version = version
 		for i := range o.Brokers {
 			o.Brokers[i] = localBroker(kafka.BrokerID(i+1), version)
 		}
 		o.Rules = new(assembly.Defaults(o.ControllerID, o.Version))
 		o.Rules.AutoRebalance = false
-		o.LeadershipChanged = func(c assembly.LeadershipChange) {
+		o.LeadershipChanged = func(c narration.LeadershipChange) {
 			if c.Partition == pay {
 				printed <- c
 			}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -51,7 +51,7 @@ func TestGroupsOfAnyName(t *testing.T) {
 
 func TestGroupOfTheConsumerProtocol(t *testing.T) {
 	t.Parallel()
-	d := startDev(t, keepingRecords, func(o *assembly.ClusterOptions) {
+	d := startDev(t, keepingRecords, func(o *cluster.ClusterOptions) {
 		for i := range o.Brokers {
 			o.Brokers[i].Settings = map[string]string{consumergroup.ProtocolsKey: consumergroup.BothProtocols}
 		}

@@ -9,15 +9,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/playback"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
 // recordStory runs a cluster through some faults. It returns the record, and the maps that the live dashboard showed.
 func recordStory(t *testing.T) (record string, maps []string) {
 	file := filepath.Join(t.TempDir(), "events.jsonl")
-	d := startDev(t, func(o *assembly.ClusterOptions) { o.Record = file })
+	d := startDev(t, func(o *cluster.ClusterOptions) { o.Record = file })
 	maps = []string{healthyOrders, "orders-0 1 [1 2]; orders-1 2 [2]", healthyOrders, "orders-0 1 [1]; orders-1 3 [3]"}
 	d.fault("kill", 3)
 	d.awaitMap(maps[1])

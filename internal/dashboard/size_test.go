@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zktest"
@@ -105,7 +105,7 @@ func TestBigTopicInDev(t *testing.T) {
 	t.Parallel()
 	d := startDev(t)
 	d.wantOneLineFor(func() error {
-		return d.parts.CreateTopic(t.Context(), assembly.Topic{Name: "big", Partitions: bigTopic, Replication: 1})
+		return d.parts.CreateTopic(t.Context(), cluster.Topic{Name: "big", Partitions: bigTopic, Replication: 1})
 	})
 }
 

@@ -113,7 +113,7 @@ func addEvents(ring *timeline.Ring, n int) (last uint64) {
 	return last
 }
 
-// The reader rests for ten seconds. BenchmarkStalledReader in package assembly has the full minute and a real controller.
+// The reader rests for ten seconds. BenchmarkStalledReader in package adminport has the full minute and a real controller.
 func TestReaderThatStopsReading(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -106,7 +107,7 @@ func planOfConfig(c *config.Config) ([]assembly.BrokerOptions, error) {
 				e.Host, e.Port = a.Host, int32(a.Port)
 			}
 		}
-		if e.Host, err = assembly.ReachableHost(e.Host); err != nil {
+		if e.Host, err = nodenet.ReachableHost(e.Host); err != nil {
 			return nil, fmt.Errorf("listener %s: %w; give advertised.listeners", l, err)
 		}
 		advertised = append(advertised, e)

@@ -70,7 +70,7 @@ func (d *dev) loadTree(cmd *cobra.Command, o *zkserver.Options) (err error) {
 }
 
 // matchSnapshot keeps the controller and the leaders where the snapshot has them.
-func (d *dev) matchSnapshot(o *assembly.ClusterOptions) {
+func (d *dev) matchSnapshot(o *cluster.ClusterOptions) {
 	if d.loaded {
 		cluster.StartFromSnapshot(o)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -240,7 +241,7 @@ func TestEachKeyGivesEveryControllerTheSameOptions(t *testing.T) {
 				continue // the key needs others
 			}
 			run.Rules.ControlListener = "" // dev chooses its listeners
-			dev := assembly.ClusterOptions{ControllerID: run.Rules.ID, Version: run.Rules.Version}
+			dev := cluster.ClusterOptions{ControllerID: run.Rules.ID, Version: run.Rules.Version}
 			givenKeys(c).Configure(&dev)
 			if d := cmp.Diff(run.Rules, *dev.Rules, ignorePrivate); d != "" {
 				t.Errorf("%s=%s (-run +dev):\n%s", key.Name, value, d)

@@ -1,5 +1,5 @@
-// Package cluster runs emulated brokers and their controllers on an in-process ZooKeeper server. Packages assembly
-// and zktest are its public interfaces. settled.go defines what a call waits for before it returns.
+// Package cluster runs emulated brokers and their controllers on an in-process ZooKeeper server. Package zktest
+// is its public interface. settled.go defines what a call waits for before it returns.
 //
 // A Cluster uses real ZooKeeper sessions over in-memory connections (adr/0013). Its controller is
 // one of the brokers, and moves away before a fault stops that broker; ControllerID takes over only

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tests/durability"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
@@ -31,7 +31,7 @@ func skipUnlessCopying(t *testing.T) {
 }
 
 func startForCopying(t *testing.T, s durability.Setup) durability.Cluster {
-	return startInProcess(t, s.Brokers, s.Release, func(o *assembly.ClusterOptions) {
+	return startInProcess(t, s.Brokers, s.Release, func(o *cluster.ClusterOptions) {
 		for i := range o.Brokers {
 			b := &o.Brokers[i]
 			b.Settings = durability.CopySettings()
@@ -68,7 +68,7 @@ func TestAbortedRecordsAreNoticed(t *testing.T) {
 }
 
 func TestHangingTransactionIsNoticed(t *testing.T) {
-	c := startInProcess(t, 3, "3.9", func(o *assembly.ClusterOptions) { o.SessionTimeout = longTimeout })
+	c := startInProcess(t, 3, "3.9", func(o *cluster.ClusterOptions) { o.SessionTimeout = longTimeout })
 	cl, err := kgo.NewClient(kgo.SeedBrokers(c.Seeds()...), kgo.TransactionalID("open"), kgo.TransactionTimeout(10*time.Minute),
 		kgo.UnknownTopicRetries(-1), kgo.MetadataMinAge(50*time.Millisecond))
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tests/durability"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -217,7 +218,7 @@ func (tc loss) play(t *testing.T, release string) {
 	log, said := test.NewNullLogger()
 	log.SetLevel(logrus.WarnLevel)
 	s := &stage{t: t, dir: t.TempDir()}
-	s.c = startInProcess(t, 2, release, inMemory, func(o *assembly.ClusterOptions) {
+	s.c = startInProcess(t, 2, release, inMemory, func(o *cluster.ClusterOptions) {
 		// Only the script may change leaders and ISRs.
 		rules := assembly.Defaults(controllerID, o.Version)
 		rules.AutoRebalance = false

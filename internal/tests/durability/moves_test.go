@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tests/durability"
 )
 
@@ -25,7 +25,7 @@ func TestReplacedMovesLoseNothing(t *testing.T) {
 }
 
 func playReplacedMoves(t *testing.T, release string) {
-	c := startInProcess(t, 4, release, inMemory, func(o *assembly.ClusterOptions) { o.SessionTimeout = longTimeout })
+	c := startInProcess(t, 4, release, inMemory, func(o *cluster.ClusterOptions) { o.SessionTimeout = longTimeout })
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	report, err := durability.Run(ctx, c, durability.Options{Partitions: 1, Replicas: 2, Producers: 1, Dial: c.net.Dial, Log: t.Logf,
@@ -47,7 +47,7 @@ func playReplacedMoves(t *testing.T, release string) {
 func TestRecoveryWaitsForMoves(t *testing.T) { onClock(t, recoveryWaitsForMoves) }
 
 func recoveryWaitsForMoves(t *testing.T) {
-	c := startInProcess(t, 2, "3.9", inMemory, func(o *assembly.ClusterOptions) { o.SessionTimeout = longTimeout })
+	c := startInProcess(t, 2, "3.9", inMemory, func(o *cluster.ClusterOptions) { o.SessionTimeout = longTimeout })
 	script := func(ctx context.Context, scene durability.Scene) error {
 		s := &stage{t: t, c: c, Scene: scene}
 		if err := s.awaitMore(ctx, 1); err != nil {

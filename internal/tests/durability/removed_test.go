@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 )
 
 // Brokers keep the replicas of a topic whose znodes were removed by hand. It goes on
@@ -30,7 +30,7 @@ func TestRemovedTopicKeepsItsRecords(t *testing.T) {
 		}
 	}
 	log, lines := test.NewNullLogger()
-	c := startInProcess(t, 1, "3.9", func(o *assembly.ClusterOptions) { o.Log, o.SessionTimeout = log, time.Minute })
+	c := startInProcess(t, 1, "3.9", func(o *cluster.ClusterOptions) { o.Log, o.SessionTimeout = log, time.Minute })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	cl, err := kgo.NewClient(kgo.SeedBrokers(c.Seeds()...), kgo.MetadataMinAge(10*time.Millisecond), kgo.DefaultProduceTopic("t"))
