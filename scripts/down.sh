@@ -6,25 +6,8 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/services/common.sh
 . scripts/services/common.sh
 
-# Earlier releases of up.sh set no mark. Their processes have this clone's paths in their command lines.
-end_unmarked() {
-  local name pid args
-  for name in brokers controller zookeeper; do
-    pid=$(pid_of $name) || continue
-    args=$(ps -ww -o args= -p "$pid") || continue
-    [[ $args = "$bin "* || $args = *" $state/zoo.cfg" ]] || continue
-    kill "$pid"
-    for _ in $(seq 100); do
-      kill -0 "$pid" 2>/dev/null || continue 2
-      sleep 0.1
-    done
-    kill -KILL "$pid" 2>/dev/null || true
-  done
-}
-
 if [ "${UP:-}" != docker ]; then
   kind=processes
-  [ -e "$state/mark" ] || end_unmarked
   stop_all
   rm -rf "$state"
 fi

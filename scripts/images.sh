@@ -21,9 +21,6 @@ fail() {
 }
 have() { docker image inspect "$1" >/dev/null 2>&1; }
 
-if [ "$(docker image inspect -f '{{.Config.Entrypoint}}' $official 2>/dev/null)" = '[/entrypoint.sh]' ]; then
-  echo "images: your $official is a stand-in that an earlier release of this script made; remove it with: docker rmi $official" >&2
-fi
 if have $official || reason=$(docker pull -q $official 2>&1); then
   echo $official
   exit

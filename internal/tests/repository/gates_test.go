@@ -68,7 +68,7 @@ func TestSoakReachesEveryGenerator(t *testing.T) {
 	}
 }
 
-var runsMakeTest = regexp.MustCompile(`(?m)^[^#\n]*\bmake (test|test-rest|check)( .*)?$`)
+var runsMakeTest = regexp.MustCompile(`(?m)^[^#\n]*\bmake (test|check)( .*)?$`)
 
 func TestGateUsesNoCachedResult(t *testing.T) {
 	calls := 0

@@ -199,17 +199,6 @@ func TestDownSparesAReusedProcessID(t *testing.T) {
 	}
 }
 
-// Earlier releases noted the process id, but put no mark into the command line.
-func TestDownEndsTheClusterOfAnEarlierRelease(t *testing.T) {
-	t.Parallel()
-	p := newProject(t, withJava)
-	old := testenv.Start(t, "ZooKeeper", exec.Command(filepath.Join(p.dir, "bin", "zkcontroller"), "zookeeper", "--listen", p.addr("zookeeper")))
-	check(t, os.MkdirAll(p.state(), 0o755))
-	check(t, os.WriteFile(filepath.Join(p.state(), "zookeeper.pid"), []byte(strconv.Itoa(old.Cmd.Process.Pid)+"\n"), 0o644))
-	p.must(t, "make", "down")
-	testenv.Eventually(t, "the old process ends", old.Ended)
-}
-
 // Two clones in folders of the same name have the same Compose project.
 func TestContainersOfAnotherCloneStay(t *testing.T) {
 	t.Parallel()
