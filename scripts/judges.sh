@@ -110,7 +110,7 @@ histories() {
 }
 
 cases() {
-  "$ours" cases run testdata/cases >"$out/cases.log" 2>&1
+  $go run ./internal/tests/cases run testdata/cases >"$out/cases.log" 2>&1
   verdict "cases run" $? 1 "$out/cases.log"
 }
 

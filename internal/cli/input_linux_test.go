@@ -17,7 +17,7 @@ func giveOversizedInput(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const zoo = "dataDir=data\nsecureClientPort=1\nsecureClientPortAddress=127.0.0.1\n"
 	for name, text := range map[string]string{
-		"huge": "", "plan/all.json": "", "logs/meta.properties": "", "dev/secure/passwords.json": "", "cases/R-001.json": "",
+		"huge": "", "plan/all.json": "", "logs/meta.properties": "", "dev/secure/passwords.json": "",
 		"provider": "config.providers=f\nconfig.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider\nbroker.id=${f:/dev/zero:id}",
 		"jaas":     "listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0\nsasl.enabled.mechanisms=PLAIN\nzkc.jaas.config=/dev/zero",
 		"store":    "security.protocol=SSL\nssl.truststore.location=/dev/zero",
@@ -60,7 +60,6 @@ func giveOversizedInput(t *testing.T) {
 		{"dev --secure --data-dir dev --listen 127.0.0.1:0", "4 MiB"},
 		{"kraft check --zookeeper ADDRESS --server-properties /dev/zero", "4 MiB"},
 		{"doctor --zookeeper ADDRESS --ignore @huge", "64 MiB"},
-		{"cases run cases", "64 MiB"},
 		{"reassign execute --zookeeper ADDRESS --reassignment-json-file huge", "512 MiB"},
 		{"reassign execute --zookeeper ADDRESS --reassignment-json-file plan", "512 MiB"},
 		{"reassign generate --zookeeper ADDRESS --balance replicas --sizes huge", "512 MiB"},

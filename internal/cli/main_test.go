@@ -200,7 +200,6 @@ func TestExitCodes(t *testing.T) {
 		{"broker fault", 2},
 		{"broker fault --admin 127.0.0.1:1 --broker 1 --op kill", 3},
 		{"status --watch", 2},
-		{"cases run /does/not/exist", 2},
 		{"topics list --zookeeper 127.0.0.1:1 --timeout 300ms", 3},
 		{"topics list --bootstrap-server 127.0.0.1:1 --timeout 300ms", 3},
 		{"status --zookeeper 127.0.0.1:1 --timeout 300ms", 3},

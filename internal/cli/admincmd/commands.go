@@ -1,10 +1,10 @@
 // Package admincmd has the commands that administer a cluster through package clusteradmin: topics,
-// reassign, elect, status and wait. It also has recover, and cases, which replays incidents.
+// reassign, elect, status and wait. It also has recover.
 package admincmd
 
 import "github.com/spf13/cobra"
 
 // Commands returns the commands of this group.
 func Commands() []*cobra.Command {
-	return []*cobra.Command{topicsCommand(), reassignCommand(), electCommand(), recoverCommand(), statusCommand(), waitCommand(), casesCommand()}
+	return []*cobra.Command{topicsCommand(), reassignCommand(), electCommand(), recoverCommand(), statusCommand(), waitCommand()}
 }

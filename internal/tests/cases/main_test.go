@@ -1,4 +1,4 @@
-package cli
+package main
 
 import (
 	"context"
@@ -7,24 +7,28 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 )
+
+// runCommand returns the exit code and all that the command prints.
+func runCommand(ctx context.Context, args ...string) (int, string) {
+	var out strings.Builder
+	code := command(ctx, args, &out, &out)
+	return code, out.String()
+}
 
 // Every field case passes, and nothing in it is skipped.
 func TestCases(t *testing.T) {
-	t.Parallel()
-	var out strings.Builder
-	if err := run(context.Background(), []string{"cases", "run", "../../testdata/cases"}, &out); err != nil {
-		t.Errorf("%v\n%s", err, out.String())
+	code, out := runCommand(t.Context(), "run", caseDir)
+	if code != 0 {
+		t.Errorf("exit code %d\n%s", code, out)
 	}
-	for line := range strings.Lines(out.String()) {
+	for line := range strings.Lines(out) {
 		if !strings.HasPrefix(line, "pass ") && !strings.HasSuffix(line, " passed, 0 failed, 0 skipped\n") {
 			t.Error(line)
 		}
 	}
 	for _, id := range []string{"R-128", "R-129", "R-142"} {
-		if !strings.Contains(out.String(), "pass "+id+" ") {
+		if !strings.Contains(out, "pass "+id+" ") {
 			t.Errorf("%s did not pass", id)
 		}
 	}
@@ -41,9 +45,8 @@ func TestCasesGenerate(t *testing.T) {
 	if err := os.WriteFile(file, []byte(data), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	var out strings.Builder
-	if err := run(t.Context(), []string{"cases", "run", file}, &out); err != nil || !strings.Contains(out.String(), "1 passed") {
-		t.Errorf("%v\n%s", err, out.String())
+	if code, out := runCommand(t.Context(), "run", file); code != 0 || !strings.Contains(out, "1 passed") {
+		t.Errorf("exit code %d\n%s", code, out)
 	}
 }
 
@@ -63,18 +66,44 @@ func TestCasesThrottle(t *testing.T) {
 		if err := os.WriteFile(file, data, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if out, err := outputAndError(t, "cases run", file); err != nil || !strings.Contains(out, "1 passed") {
-			t.Errorf("%+v: %v\n%s", tc, err, out)
+		if code, out := runCommand(t.Context(), "run", file); code != 0 || !strings.Contains(out, "1 passed") {
+			t.Errorf("%+v: exit code %d\n%s", tc, code, out)
 		}
 	}
 }
 
-// A signal ends the run at once, as it ends every one-shot command.
 func TestCasesInterrupted(t *testing.T) {
-	ctx, cancel := context.WithCancelCause(t.Context())
-	cancel(cmdutil.Interruption{Signal: os.Interrupt})
-	var out strings.Builder
-	if err := run(ctx, []string{"cases", "run", "../../testdata/cases"}, &out); cmdutil.ExitCode(err) != 130 || strings.Contains(out.String(), "passed") {
-		t.Errorf("exit code %d, %v:\n%s", cmdutil.ExitCode(err), err, out.String())
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if code, out := runCommand(ctx, "run", caseDir); code == 0 || strings.Contains(out, "passed") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+}
+
+func TestExitCodes(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const unmet = `{"id":"R-999","given":{"znodes":{"/a":"1"}},"when":[{"do":"settle"}],"then":{"absent":["/a"]}}`
+	for _, name := range []string{"unmet.json", "huge.json"} {
+		if err := os.WriteFile(name, []byte(unmet), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.Truncate("huge.json", 65<<20); err != nil {
+		t.Fatal(err)
+	}
+	for _, tc := range []struct {
+		line string
+		code int
+		says string
+	}{
+		{"run", 2, "usage"},
+		{"play unmet.json", 2, "usage"},
+		{"run missing", 2, "missing"},
+		{"run unmet.json", 1, "\n0 passed, 1 failed, 0 skipped\n"},
+		{"run huge.json", 1, "larger than 64 MiB"},
+	} {
+		if code, out := runCommand(t.Context(), strings.Fields(tc.line)...); code != tc.code || !strings.Contains(out, tc.says) {
+			t.Errorf("%s: exit code %d:\n%s", tc.line, code, out)
+		}
 	}
 }
