@@ -94,7 +94,7 @@ func (b brokerView) Faults() []faultButton {
 	case !b.Buttons:
 		return nil
 	case b.Phase == "down":
-		return []faultButton{{"Start", "restart"}}
+		return []faultButton{{"Start", "start"}}
 	case b.CanResume:
 		return []faultButton{{"Kill", "kill"}, {"Resume", "resume"}}
 	}

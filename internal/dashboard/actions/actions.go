@@ -38,7 +38,7 @@ func brokerActions() []action {
 	return []action{
 		fault("kill", "Kill a broker", "Its ZooKeeper session ends at once, and the controller elects new leaders for the partitions that it led."),
 		fault("crash", "Crash a broker", "It stops, but its session stays open. The controller notices only when ZooKeeper lets that session time out."),
-		fault("restart", "Start a broker", "A broker that is down registers again, copies the records that it missed and rejoins the ISRs."),
+		fault("start", "Start a broker", "A broker that is down registers again, copies the records that it missed and rejoins the ISRs."),
 		fault("pause", "Pause a broker", "It stays alive but stops copying from leaders. Where records arrive, it falls behind and leaves the ISR."),
 		fault("resume", "Resume a broker", "It copies at full speed again, catches up and rejoins the ISRs."),
 		fault("slow", "Slow a broker down", "It copies from leaders with a delay, and producers with acks=all wait for it.",

@@ -24,10 +24,7 @@ func (v *session) planFault(ctx context.Context, f *form) (*Plan, error) {
 		f.fail("broker", "name one broker")
 	}
 	r := brokers.FaultRequest{Op: f.action.Name}
-	switch r.Op {
-	case "restart": // the name of a released route; the command "fault restart" would first stop a broker that is up
-		r.Op = "start"
-	case "slow":
+	if r.Op == "slow" {
 		r.DelayMS = int64(f.number("delay_ms", 1, maxDelayMS))
 	}
 	if f.err != nil {

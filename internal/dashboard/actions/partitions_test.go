@@ -45,7 +45,7 @@ func (r *rig) leaveShorterFirst() (longer kafka.BrokerID) {
 		testenv.Eventually(r, "the leader is replaced", func() bool { state, _ := r.cluster.Leadership(tp); return state.Leader != id })
 	}
 	for _, id := range replicas[:2] {
-		r.do("restart", fmt.Sprint("broker=", id))
+		r.do("start", fmt.Sprint("broker=", id))
 	}
 	time.Sleep(time.Second) // virtual: the brokers get their metadata
 	return replicas[1]

@@ -33,7 +33,7 @@ func TestMistakesAreExplained(t *testing.T) {
 			{"explode", "", "no action"},
 			{"kill", "broker=1", "choose from [7,8,20]"},
 			{"kill", "broker=7,8", "one broker"},
-			{"restart", "broker=7", "is up"},
+			{"start", "broker=7", "is up"},
 			{"slow", "broker=7&delay_ms=-1", "from 1 to"},
 			{"create-topic", "topic=orders", "another name"},
 			{"create-topic", "topic=a/b", "such as orders"},
@@ -185,7 +185,7 @@ func TestPreviewsUseTheDocumentedSpellingsAndWarnOfLosses(t *testing.T) {
 		r.do("create-topic", "topic=orders&partitions=1&replication=2")
 		r.check(r.cluster.Ready(t.Context()))
 		r.do("kill", "broker=20")
-		if title := r.plan("restart", "broker=20").Title; title != "Start broker 20" {
+		if title := r.plan("start", "broker=20").Title; title != "Start broker 20" {
 			t.Errorf("the title is %q", title)
 		}
 		for _, c := range []struct {
@@ -194,7 +194,7 @@ func TestPreviewsUseTheDocumentedSpellingsAndWarnOfLosses(t *testing.T) {
 		}{
 			{"kill", "broker=8&delay_ms=2000", "fault kill 8 --admin", true}, // the page's one form sends every field
 			{"slow", "broker=8&delay_ms=2000", "fault slow 8 --delay 2s --admin", false},
-			{"restart", "broker=20", "fault start 20 --admin", false}, // "fault restart" would stop it if it is up again by then
+			{"start", "broker=20", "fault start 20 --admin", false}, // "fault restart" would stop it if it is up again by then
 			{"create-topic", "topic=pay", "topics create pay --replica-assignment", false},
 			{"grow-topic", "topic=orders&partitions=2", "topics alter orders --partitions 2 --zookeeper", false},
 			{"delete-topic", "topic=orders", "topics delete orders --zookeeper", true},

@@ -94,13 +94,13 @@ func TestDrawingAnswersEachRequest(t *testing.T) {
 		{"reassignment from a dead broker", []string{"pause broker=3", "kill broker=2", reassignmentWrite("[1,3]", "orders")}, "plain", "waits for broker 3 to catch up"},
 		{"misspelled reassignment", []string{reassignmentWrite("[3,2]", "odrers")}, "bad", "reassignment of odrers-2 refused: there is no such partition"},
 		{"partly misspelled reassignment", []string{reassignmentWrite("[3,2]", "odrers", "orders")}, "bad", "reassignment of odrers-2 refused"},
-		{"election", []string{"kill broker=2", "restart broker=2", electionWrite("orders")}, "plain", "An election was requested → 1 leader moved"},
+		{"election", []string{"kill broker=2", "start broker=2", electionWrite("orders")}, "plain", "An election was requested → 1 leader moved"},
 		{"needless election", []string{electionWrite("orders")}, "plain", "already leads orders-0"},
 		{"election of a dead broker", []string{"kill broker=2", electionWrite("orders")}, "bad", "refused: broker 2, the preferred replica, is unavailable or not in the ISR [3]"},
 		{"misspelled election", []string{electionWrite("odrers")}, "bad", "election of odrers-0 refused: there is no such topic"},
 		{"deletion", []string{deletionWrite("orders")}, "good", "deleted orders"},
 		{"deletion with a dead broker", []string{"kill broker=3", deletionWrite("orders")}, "warn", "deletion of orders waits: broker 3"},
-		{"deletion after the broker's return", []string{"kill broker=3", deletionWrite("orders"), "restart broker=3"}, "good", "deleted orders"},
+		{"deletion after the broker's return", []string{"kill broker=3", deletionWrite("orders"), "start broker=3"}, "good", "deleted orders"},
 		{"misspelled deletion", []string{deletionWrite("odrers")}, "bad", "deletion of odrers refused: there is no such topic"},
 	} {
 		for _, profile := range answeringProfiles {

@@ -52,7 +52,7 @@ func (p *player) wantBox(steps []replay.Step, id kafka.BrokerID, want string) {
 }
 
 func TestFollowerThatRejoinedIsInSyncWhenItsLeaderDies(t *testing.T) {
-	playBoth(t, []string{"kill broker=3", "wait 1s", "restart broker=3", "wait 9s", "kill broker=2", "wait 1s"}, func(p *player, r *replay.Replay) {
+	playBoth(t, []string{"kill broker=3", "wait 1s", "start broker=3", "wait 9s", "kill broker=2", "wait 1s"}, func(p *player, r *replay.Replay) {
 		p.wantBox(r.Steps[:p.step(r, "broker 3 is elected")], 3, "in sync")
 	})
 }
@@ -96,7 +96,7 @@ func TestOtherBrokersHandNothingOver(t *testing.T) {
 }
 
 func TestStartedBrokerIsNotDown(t *testing.T) {
-	playBoth(t, []string{"kill broker=2", "wait 1s", "restart broker=2", "wait 1s"}, func(p *player, r *replay.Replay) {
+	playBoth(t, []string{"kill broker=2", "wait 1s", "start broker=2", "wait 1s"}, func(p *player, r *replay.Replay) {
 		p.wantBox(r.Steps[:1], 2, "starting")
 	})
 }
@@ -157,7 +157,7 @@ func TestSecondKillFollowsThePartitionWithoutALeader(t *testing.T) {
 func TestReturningBrokerCompletesADeletion(t *testing.T) {
 	// The broker's return also gives alone-0 its leader back.
 	topic := `write-znode path=/brokers/topics/alone&data={"version":1,"partitions":{"0":[3]}}`
-	script := []string{topic, "wait 1s", "kill broker=3", "wait 1s", "delete-topic topic=orders", "wait 1s", "restart broker=3", "wait 1s"}
+	script := []string{topic, "wait 1s", "kill broker=3", "wait 1s", "delete-topic topic=orders", "wait 1s", "start broker=3", "wait 1s"}
 	playBoth(t, script, func(p *player, r *replay.Replay) {
 		p.step(r, "deletes /brokers/topics/orders. The topic orders is gone.")
 		last := r.Steps[len(r.Steps)-1:]
@@ -187,7 +187,7 @@ func TestElectionThatChangesNothingStillFollowsAPartition(t *testing.T) {
 
 func TestTopicGrowsWhileNoBrokerAnswers(t *testing.T) {
 	script := []string{"crash broker=3", "wait 9s", "crash broker=1", "wait 2s", "kill broker=2", "wait 2s",
-		"grow-topic partitions=4&topic=orders", "wait 9s", "restart broker=1", "wait 2s"}
+		"grow-topic partitions=4&topic=orders", "wait 9s", "start broker=1", "wait 2s"}
 	playBoth(t, script, func(*player, *replay.Replay) {})
 }
 

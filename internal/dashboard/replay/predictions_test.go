@@ -36,7 +36,7 @@ func TestControllerNoticesADeadLeaderWhenItsSessionExpires(t *testing.T) {
 }
 
 func TestLeaderAnnouncesItsISRAfterTheLinger(t *testing.T) {
-	play(t, "2.6", []string{"kill broker=3", "wait 9s", "restart broker=3", "wait 1s"}, func(p *player) {
+	play(t, "2.6", []string{"kill broker=3", "wait 9s", "start broker=3", "wait 1s"}, func(p *player) {
 		p.wantSays("It will announce this ISR")
 		p.do("wait 7500ms") // the linger, and the time between two checks
 		if page := p.page(); strings.Contains(page.says(), "will announce") || !strings.Contains(page.text(), "Announced after the linger") {
