@@ -165,7 +165,7 @@ func (s *Summary) Health(findings []report.Finding, cutOff ...kafka.BrokerID) He
 	return s.health(findings, s.absences(cutOff, s.MayBeMistyped))
 }
 
-// HealthJSON is Health as the JSON interface was released: it calls every id down that is not registered.
+// HealthJSON is Health by the znodes alone, as the manual describes the JSON: it calls every id down that is not registered.
 func (s *Summary) HealthJSON(findings []report.Finding) Health {
 	return s.health(findings, s.absences(nil, func(kafka.BrokerID) bool { return false }))
 }
