@@ -75,7 +75,7 @@ $zkc broker --zookeeper "$zookeeper" --ids 1-2 --profile 3.9 --admin "$admin" 2>
 for id in 1 2; do await "^$id " $zkc status --bootstrap-server "$listener"; done
 $zkc topics create --bootstrap-server "$listener" --topic orders --replica-assignment 1:2
 await '^orders +0 +1 ' $zkc topics describe --zookeeper "$zookeeper"
-$zkc broker fault --admin "$admin" --broker 1 --op kill
+$zkc fault kill 1 --admin "$admin"
 await '^orders +0 +2 ' $zkc topics describe --zookeeper "$zookeeper"
 kill $controller
 wait $controller || fail "the controller exited with $? on SIGTERM"

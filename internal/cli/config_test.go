@@ -127,8 +127,8 @@ func TestMaxCompactionLagOfBrokers(t *testing.T) {
 			t.Errorf("broker with %s: %s", value, said)
 		}
 	}
-	if said, code := tryConfig(t, "config show", key+"=0"); code != 0 || !strings.Contains(said, "a broker would not start") {
-		t.Errorf("config show must warn of a value that it used to accept, and succeed: code %d, %s", code, said)
+	if said, code := tryConfig(t, "config show", key+"=0"); code != 2 || !strings.Contains(said, key) {
+		t.Errorf("config show must refuse a value that Kafka refuses: code %d, %s", code, said)
 	}
 }
 

@@ -46,7 +46,7 @@ func TestL100SecuredNodesPrintNoSecret(t *testing.T) {
 	settings := saslSSLSettings(t)
 	for _, command := range [][]string{{"run"}, {"broker", "--controller"}} {
 		path := filepath.Join(t.TempDir(), "record")
-		log, err := logUntilElected(t, settings, append(command, emptyZooKeeper(t), "--record", path)...)
+		log, err := logUntilElected(t, settings, append(command, emptyZooKeeper(t), "--event-log", path)...)
 		record, readErr := os.ReadFile(path)
 		if err != nil || readErr != nil || !strings.Contains(log, "controller_epoch=") || strings.Contains(log+string(record), certtest.Password) {
 			t.Errorf("%s: %v, %v\n%s\n%s", command, err, readErr, log, record)

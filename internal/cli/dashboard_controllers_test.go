@@ -94,7 +94,7 @@ func (d dashboardClient) wantTold(patterns ...string) (story string) {
 // ZooKeeper shows a watcher no refused writes, so only the controllers' records add those.
 func TestDashboardWhenControllersFight(t *testing.T) {
 	z, dir := zktest.StartZooKeeper(t), t.TempDir()
-	tap, records := treetest.NewTap(t, z.Connect()), []string{"--record=" + filepath.Join(dir, "7.jsonl"), "--record=" + filepath.Join(dir, "8.jsonl")}
+	tap, records := treetest.NewTap(t, z.Connect()), []string{"--event-log=" + filepath.Join(dir, "7.jsonl"), "--event-log=" + filepath.Join(dir, "8.jsonl")}
 	tool := func(line string) {
 		if _, err := outputAndError(t, line, "--zookeeper", z.Connect()); err != nil {
 			t.Fatalf("%s: %v", line, err)

@@ -108,7 +108,7 @@ func TestDevSecureFiles(t *testing.T) {
 		t.Errorf("want the authorizer and no secret in %s", shown)
 	}
 
-	for _, command := range []string{"broker fault --broker 1 --op status", "timeline show"} {
+	for _, command := range []string{"fault status 1", "timeline show"} {
 		command += " --admin " + d.admin
 		d.tool(command, 4, "give --command-config")
 		d.tool(command+" --command-config DIR/alice-plain.properties", 2, "only certificates")
@@ -146,7 +146,7 @@ func TestDevSecureRunsACommand(t *testing.T) {
 	cmd := testenv.Command(ctx, installed(t), "dev", "--secure", "--brokers=1", "--topic=pay", "--", "sh", "-ec", `
 		test "$ZKC_CLIENT_PROPERTIES" = "$ZKC_SECURE_DIR/admin.properties"
 		zkcontroller topics list
-		zkcontroller broker fault --broker 1 --op status >/dev/null
+		zkcontroller fault status 1 >/dev/null
 		zkcontroller timeline explain pay-0 >/dev/null
 		echo passed
 		zkcontroller timeline show --admin "$ZKC_ADMIN"`)

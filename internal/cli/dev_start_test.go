@@ -77,14 +77,14 @@ func TestDevWarnsOfUnusedKeysInItsOwnStyle(t *testing.T) {
 	if err := os.WriteFile(file, []byte("my.plug.in=1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := testenv.Command(t.Context(), installed(t), "dev", "--brokers", "1", "--config", file, "--record", "", "--", "true").CombinedOutput()
+	out, err := testenv.Command(t.Context(), installed(t), "dev", "--brokers", "1", "--config", file, "--", "true").CombinedOutput()
 	if err != nil || !regexp.MustCompile(`^\d\d:\d\d:\d\d  warning: .*my\.plug\.in`).Match(out) {
 		t.Errorf("%v: %s", err, out)
 	}
 }
 
 func TestEventsMayJoinALogOnStandardOutput(t *testing.T) {
-	cmd := testenv.Command(t.Context(), "sh", "-c", `{ echo earlier; "$0" dev --brokers 1 --record /dev/stdout -- true; } >>out`, installed(t))
+	cmd := testenv.Command(t.Context(), "sh", "-c", `{ echo earlier; "$0" dev --brokers 1 --event-log /dev/stdout -- true; } >>out`, installed(t))
 	cmd.Dir = t.TempDir()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)

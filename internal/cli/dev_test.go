@@ -254,7 +254,7 @@ func TestDevPrintsISRChanges(t *testing.T) {
 	}
 	leader := metadata.Topics["orders"].Partitions[0].Leader
 	fault := func(op string) {
-		if err := run(t.Context(), []string{"broker", "fault", "--admin", admin, "--broker", strconv.Itoa(int(leader%3 + 1)), "--op", op}, io.Discard); err != nil {
+		if err := run(t.Context(), []string{"fault", op, strconv.Itoa(int(leader%3 + 1)), "--admin", admin}, io.Discard); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -359,7 +359,7 @@ func TestDevCommand(t *testing.T) {
 		{"status", []string{"sh", "-c", "exit 7"}, 7, "^$"},
 		{"environment", []string{"sh", "-c", "echo $ZKC_ZOOKEEPER $ZKC_BOOTSTRAP_SERVERS"}, 0, `^127\.0\.0\.1:\d+ 127\.0\.0\.1:\d+,127\.0\.0\.1:\d+\n$`},
 		{"it works there", []string{"sh", "-c", path + " topics create --bootstrap-server $ZKC_BOOTSTRAP_SERVERS --topic t --partitions 2 && " + path + " topics list"}, 0, `t +created\nt\n$`},
-		{"faults", []string{path, "broker", "fault", "--broker", "1", "--op", "kill"}, 0, "kill done"},
+		{"faults", []string{path, "fault", "kill", "1"}, 0, "broker 1 killed"},
 		{"a server leaves dev's admin port alone", []string{path, "dev", "--brokers", "1", "--", "true"}, 0, "^$"},
 		{"standard input", []string{"cat"}, 0, "^said$"},
 		{"killed by a signal", []string{"sh", "-c", "kill -KILL $$"}, 128 + 9, "^$"},

@@ -54,7 +54,7 @@ func TestDevTellsOfTheControllersChanges(t *testing.T) {
 		{"kill", "2", "leader 2 → none, ISR [2]"},
 		{"restart", "2", "leader none → 2, ISR [2]"},
 	} {
-		printedBy(t, "broker", "fault", "--admin", admin, "--broker", step.broker, "--op", step.op)
+		printedBy(t, "fault", step.op, step.broker, "--admin", admin)
 		if got := nextMatch(t, lines, ` t-0: (leader \w+ → .*)`); got != step.want {
 			t.Errorf("%s %s: %q, want %q", step.op, step.broker, got, step.want)
 		}

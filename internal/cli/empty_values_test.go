@@ -33,6 +33,4 @@ func TestEmptyFlagOfAFaultMeansAll(t *testing.T) {
 	if status := printedBy(t, strings.Fields("fault status 1"+admin)...); strings.Contains(status, "EndTxn") {
 		t.Errorf("the fault is not cleared:\n%s", status)
 	}
-	expectZooKeeperExit(t, "broker fault --broker 1 --op pause --partitions="+admin, 0, "warning: --partitions is empty")
-	expectZooKeeperExit(t, "broker fault --broker 1 --op answer --error NOT_CONTROLLER --api="+admin, 0, "warning: --api is empty")
 }

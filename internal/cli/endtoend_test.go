@@ -76,7 +76,7 @@ func TestEndToEnd(t *testing.T) {
 	})
 	produce("after the reassignment")
 
-	printedBy(t, "broker", "fault", "--admin", admin, "--broker", "3", "--op", "kill")
+	printedBy(t, "fault", "kill", "3", "--admin", admin)
 	awaitZnode(state, `"leader":4`, `"isr":[4]`)
 	produce("after the failover")
 

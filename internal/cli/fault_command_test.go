@@ -16,22 +16,18 @@ import (
 func TestFaultUsage(t *testing.T) {
 	t.Setenv(cmdutil.AdminVariable, "")
 	for args, want := range map[string]string{
-		"fault":                                "no operation",
-		"fault kill":                           "no broker: give its id, as in fault kill 2",
-		"fault kill 2":                         "no admin address",
-		"fault explode 2":                      `unknown operation "explode"; give one of kill, crash, stop`,
-		"fault kil 2":                          `unknown operation "kil"; did you mean kill?`,
-		"fault fail-reqest all":                "did you mean fail-request?",
-		"fault kill 1 2":                       "takes one broker",
-		"fault kill 1,2":                       `"1,2" is not a broker id`,
-		"fault kill 2 --partitions t-0":        "--partitions does not apply to fault kill",
-		"fault fail-log-dir 2 --partitions=":   "--partitions is empty",
-		"fault cut 2":                          "fault cut needs --peer",
-		"fault slow 2":                         "needs --delay or --bytes-per-second",
-		"broker fault --broker 2":              "no operation: give --op",
-		"broker fault --op kill":               "no broker: give --broker",
-		"broker fault --broker 2 --op kill":    "no admin address",
-		"broker fault --broker 2 --op explode": "unknown operation",
+		"fault":                              "no operation",
+		"fault kill":                         "no broker: give its id, as in fault kill 2",
+		"fault kill 2":                       "no admin address",
+		"fault explode 2":                    `unknown operation "explode"; give one of kill, crash, stop`,
+		"fault kil 2":                        `unknown operation "kil"; did you mean kill?`,
+		"fault fail-reqest all":              "did you mean fail-request?",
+		"fault kill 1 2":                     "takes one broker",
+		"fault kill 1,2":                     `"1,2" is not a broker id`,
+		"fault kill 2 --partitions t-0":      "--partitions does not apply to fault kill",
+		"fault fail-log-dir 2 --partitions=": "--partitions is empty",
+		"fault cut 2":                        "fault cut needs --peer",
+		"fault slow 2":                       "needs --delay or --bytes-per-second",
 
 		"fault pause 2 --follower 1 --partitions t-0": "not both",
 
@@ -49,7 +45,6 @@ func TestFaultUsage(t *testing.T) {
 		"fault cut 2 --peer -1":                               "--peer -1: give",
 		"fault pause 2 --follower 2":                          "--follower 2: give the id of a broker other than 2",
 		"fault skew 2 --delay -2s":                            "no admin address",
-		"broker fault --broker 2 --op cut --peer 2":           "no admin address",
 	} {
 		err := run(t.Context(), strings.Fields(args), io.Discard)
 		if cmdutil.ExitCode(err) != 2 || !strings.Contains(err.Error(), want) {
@@ -75,7 +70,7 @@ func TestFaultStopStartAndRestart(t *testing.T) {
 	if err := json.Unmarshal([]byte(printedBy(t, "fault", "status", id, "-o", "json")), &state); err != nil {
 		t.Fatal(err)
 	}
-	if p := state.Partitions[0].Partition; p["topic"] != "t" || p["Topic"] != "t" || p["partition"] != 0.0 || p["Partition"] != 0.0 {
+	if p := state.Partitions[0].Partition; len(p) != 2 || p["topic"] != "t" || p["partition"] != 0.0 {
 		t.Errorf("the partition is named %v", p)
 	}
 
@@ -86,8 +81,8 @@ func TestFaultStopStartAndRestart(t *testing.T) {
 	f.healthy()
 
 	before := f.status(f.leader).BrokerEpoch
-	if err := run(t.Context(), []string{"broker", "fault", "--broker", id, "--op", "restart"}, io.Discard); cmdutil.ExitCode(err) != 1 {
-		t.Errorf("the released restart of a broker that is up: %v", err)
+	if err := run(t.Context(), []string{"fault", "start", id}, io.Discard); cmdutil.ExitCode(err) != 1 {
+		t.Errorf("the start of a broker that is up: %v", err)
 	}
 	do("restart", `^broker \d restarted\n$`)
 	f.await("another broker epoch", func() bool { return f.status(f.leader).BrokerEpoch > before })
@@ -104,7 +99,6 @@ func TestFaultWarnsOfPartitionsThatItMisses(t *testing.T) {
 		{"fault slow ID --delay 2s --partitions nope-0", "warning: broker ID has no replica of nope-0; the operation status lists its replicas\n"},
 		{"fault pause ID --partitions t-0", "warning: broker ID leads t-0, and this fault acts only where it is a follower\n"},
 		{"fault resume ID --partitions t-00", ""},
-		{"broker fault --broker ID --op pause --partitions nope-0", ""},
 		{"fault fail-log-dir ID --partitions t-0,t-9", "warning: broker ID has no replica of t-9; the operation status lists its replicas\n"},
 	} {
 		var stderr strings.Builder

@@ -162,9 +162,9 @@ func (f *faulty) status(id kafka.BrokerID) *brokers.Snapshot {
 	return resp.State
 }
 
-// byCommand runs "broker fault".
+// byCommand runs "fault".
 func (f *faulty) byCommand(r brokers.FaultRequest) error {
-	args := []string{"broker", "fault", "--admin", f.c.Admin(), "--broker", strconv.Itoa(int(r.Broker)), "--op", r.Op}
+	args := []string{"fault", r.Op, strconv.Itoa(int(r.Broker)), "--admin", f.c.Admin()}
 	if r.Peer != nil {
 		args = append(args, "--peer", strconv.Itoa(int(*r.Peer)))
 	}
@@ -255,7 +255,7 @@ func TestFaultsByCommandAndAPI(t *testing.T) {
 			do(follower, "kill")
 			f.await("its end", func() bool { return f.status(follower).Phase == "down" })
 			f.out(follower)
-			do(follower, "restart")
+			do(follower, "start")
 			leader := f.healthy().leader
 
 			do(leader, "fail-log-dir", func(r *brokers.FaultRequest) { r.Partitions = []string{"t-0"} })
@@ -268,7 +268,7 @@ func TestFaultsByCommandAndAPI(t *testing.T) {
 			}
 			f.produce()
 			do(leader, "kill")
-			do(leader, "restart")
+			do(leader, "start")
 			f.healthy()
 		})
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 func TestDevNamesItsReleaseAndBecomesReady(t *testing.T) {
-	for flag, want := range map[string]string{"--records": "2.6", "--profile=c": "3.9", "--profile=0.9": "0.9"} {
+	for flag, want := range map[string]string{"--records": "2.6", "--profile=3.9": "3.9", "--profile=0.9": "0.9"} {
 		t.Run(want, func(t *testing.T) {
 			lines, end := runDev(t, "--brokers=1", "--topic=t", flag)
 			defer end()

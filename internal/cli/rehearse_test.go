@@ -89,15 +89,15 @@ func TestRehearse(t *testing.T) {
 	t.Run("an interruption leaves no file", func(t *testing.T) {
 		var out strings.Builder
 		before, _ := filepath.Glob("*")
-		err := run(&endsWhileRecording{Context: t.Context()}, strings.Fields("rehearse restart 11-13 --record cut.jsonl --after cut.snapshot"+file), &out)
+		err := run(&endsWhileRecording{Context: t.Context()}, strings.Fields("rehearse restart 11-13 --event-log cut.jsonl --after cut.snapshot"+file), &out)
 		if after, _ := filepath.Glob("*"); cmdutil.ExitCode(err) != 130 || !strings.HasPrefix(out.String(), "interrupted") || !slices.Equal(before, after) {
 			t.Errorf("exit code %d, files %v\n%s", cmdutil.ExitCode(err), after, &out)
 		}
 	})
 	t.Run("files", func(t *testing.T) {
-		rehearsed(t, "rehearse stop 11 --after after.jsonl --record events.jsonl"+live, 0)
+		rehearsed(t, "rehearse stop 11 --after after.jsonl --event-log events.jsonl"+live, 0)
 		rehearsed(t, "timeline replay events.jsonl", 0)
-		rehearsed(t, "rehearse lose 12 --snapshot after.jsonl", 1, "log-0 12 -> none")
+		rehearsed(t, "rehearse kill 12 --snapshot after.jsonl", 1, "log-0 12 -> none")
 		rehearsed(t, "rehearse wipe 11 --snapshot after.jsonl", 0)
 		rehearsed(t, "rehearse wipe 12 --snapshot after.jsonl", 1, "not safe: it would ERASE all records of 1 partition", "would-erase-records log-0")
 		for _, name := range []string{"after.jsonl", "events.jsonl"} {
@@ -111,7 +111,7 @@ func TestRehearse(t *testing.T) {
 		rehearsed(t, "rehearse stop 12 --config server.properties"+file, 1, "under-min-isr", "min.insync.replicas=2 (", "server.properties", "delete.topic.enable=true (default)")
 	})
 	t.Run("bad input", func(t *testing.T) {
-		for _, line := range []string{"stop", "stop 9", "wipe 9", "stop 3-1", "stop 11 --catch-up some", "stop 11 --after ./g.jsonl", "stop 11 --record no/such",
+		for _, line := range []string{"stop", "stop 9", "wipe 9", "stop 3-1", "stop 11 --catch-up some", "stop 11 --after ./g.jsonl", "stop 11 --event-log no/such",
 			"grow --topic pay", "delete", "elect preferred", "reassign --reassignment-json-file absent.json"} {
 			rehearsed(t, "rehearse "+line+file, 2)
 		}

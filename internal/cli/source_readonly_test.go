@@ -18,7 +18,7 @@ var readingCommands = []string{
 	"rehearse reassign --additional --reassignment-json-file plan/all.json",
 	"rehearse reassign --additional --by-znode --reassignment-json-file plan/all.json",
 	"rehearse cancel", "rehearse elect preferred --all-topic-partitions", "rehearse elect unclean --all-topic-partitions",
-	"rehearse stop 1", "rehearse kill 1", "rehearse lose 1", "rehearse wipe 1", "rehearse restart 1-2", "rehearse failover",
+	"rehearse stop 1", "rehearse kill 1", "rehearse wipe 1", "rehearse restart 1-2", "rehearse failover",
 	"rehearse delete --topic t000000", "rehearse grow --topic t000000 --partitions 11",
 	"reassign execute --dry-run=rehearse --additional --throttle 1000 --reassignment-json-file plan/all.json",
 	"reassign cancel --dry-run=rehearse", "elect preferred --dry-run=rehearse --all-topic-partitions",

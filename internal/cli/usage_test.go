@@ -30,7 +30,6 @@ func TestSuggestions(t *testing.T) {
 		"topics --list":               "did you mean topics list?",
 		"topics --topic x --describe": "did you mean topics describe?",
 		"topics list --zookeper x":    "did you mean --zookeeper? See zkcontroller topics list --help",
-		"broker fault kill":           "did you mean fault OP BROKER? See zkcontroller fault --help",
 		"doctor usage_test.go":        "give it with --snapshot; see zkcontroller doctor --help",
 		"frobnicate":                  `"zkcontroller"; see zkcontroller --help`,
 		"dev --frobnicate":            "--frobnicate; see zkcontroller dev --help",
@@ -96,7 +95,7 @@ func TestWantsColor(t *testing.T) {
 
 func TestFlagValuesAreCompleted(t *testing.T) {
 	for args, want := range map[string]string{
-		"broker fault --op": "fail-log-dir\t", "broker fault --api": "StopReplica\n", "dev --profile": "C\t",
+		"fault": "fail-log-dir\t", "fault answer 1 --api": "StopReplica\n", "dev --profile": "3.9\n",
 		"status -o": "yaml", "version -o": "json", "run --log-level": "trace\n",
 	} {
 		if got := printedBy(t, append(strings.Fields("__complete "+args), "")...); !strings.Contains(got, want) {
@@ -110,7 +109,7 @@ func TestFaultAtAWrongPort(t *testing.T) {
 	web := httptest.NewServer(http.NotFoundHandler())
 	defer web.Close()
 	for address, code := range map[string]int{c.Bootstrap()[0]: 3, c.ZooKeeper.Connect(): 3, web.Listener.Addr().String(): 1} {
-		err := run(t.Context(), strings.Fields("broker fault --broker 1 --op status --admin "+address), io.Discard)
+		err := run(t.Context(), strings.Fields("fault status 1 --admin "+address), io.Discard)
 		if cmdutil.ExitCode(err) != code || !strings.Contains(err.Error(), "no --admin port of emulated brokers listens at "+address) {
 			t.Errorf("exit code %d: %v", cmdutil.ExitCode(err), err)
 		}

@@ -11,8 +11,7 @@
 // for an address to listen on, and [AdminAddress] for an admin port to call.
 //
 // Names are arguments: see [TopicArguments], [ArgumentFor] for a single value such as a plan, and
-// [ElectionFlags] with [ReadElection] for topics and partitions. A released flag that is
-// renamed keeps working through [OldFlagName], or through [HideFlags] if its meaning differs.
+// [ElectionFlags] with [ReadElection] for topics and partitions.
 //
 // Data goes to standard output through [PrintData], which honors [FormatFlag]. Logs, notes and prompts
 // go to standard error. A command returns an error, whose kind (package errkind) selects the exit code.

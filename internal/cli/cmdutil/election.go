@@ -22,7 +22,7 @@ func ElectionFlags(cmd *cobra.Command) {
 	f.StringArray("partition", nil, "a `PARTITION` such as orders-0, or a number with --topic")
 	f.String(electionFileFlag, "", "`FILE` that names the partitions; - is standard input")
 	f.Bool("all", false, "every partition that needs an election")
-	OldFlagName(f, "all-topic-partitions", "all")
+	flagAlias(f, "all-topic-partitions", "all") // as kafka-leader-election.sh spells it
 }
 
 // ReadElection returns what the arguments and the flags of ElectionFlags select.

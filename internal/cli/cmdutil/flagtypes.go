@@ -100,13 +100,13 @@ func (v *listenValue) Set(s string) error {
 	return err
 }
 
-// OldFlagName makes --old another name of --current that neither the help nor completion shows.
+// flagAlias makes --alias another name of the flag --own that neither the help nor completion shows.
 // Both names lead to one flag, so Lookup and Changed work with either.
-func OldFlagName(f *pflag.FlagSet, old, current string) {
+func flagAlias(f *pflag.FlagSet, alias, own string) {
 	others := f.GetNormalizeFunc()
 	f.SetNormalizeFunc(func(f *pflag.FlagSet, name string) pflag.NormalizedName {
-		if name == old {
-			name = current
+		if name == alias {
+			name = own
 		}
 		return others(f, name)
 	})

@@ -21,7 +21,7 @@ func TestFlagTypes(t *testing.T) {
 	} {
 		f := pflag.NewFlagSet("", pflag.ContinueOnError)
 		SizeFlag(f, "size", 0, "")
-		OldFlagName(f, "bytes", "size")
+		flagAlias(f, "bytes", "size")
 		RateFlag(f, "rate", 0, "")
 		DurationFlag(f, "for", 0, "")
 		ListenVar(f, new(string), "listen", "default:1", "")

@@ -100,9 +100,7 @@ func usageLines(cmd *cobra.Command) string {
 		lines += "  " + cmd.CommandPath() + " COMMAND [flags]\n"
 	}
 	for _, alias := range cmd.Aliases {
-		if !slices.Contains(strings.Fields(cmd.Annotations[oldNamesAnnotation]), alias) {
-			lines += "  " + cmd.Parent().CommandPath() + " " + alias + " (the same)\n"
-		}
+		lines += "  " + cmd.Parent().CommandPath() + " " + alias + " (the same)\n"
 	}
 	return lines
 }
@@ -110,18 +108,6 @@ func usageLines(cmd *cobra.Command) string {
 func hasOwnFlags(cmd *cobra.Command) (found bool) {
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { found = found || f.Name != "help" })
 	return found
-}
-
-// oldNamesAnnotation lists the aliases of a command that the help does not show.
-const oldNamesAnnotation = "old-names"
-
-// OldCommandName keeps a former name of cmd working, without showing it in the help.
-func OldCommandName(cmd *cobra.Command, name string) {
-	if cmd.Annotations == nil {
-		cmd.Annotations = map[string]string{}
-	}
-	cmd.Aliases = append(cmd.Aliases, name)
-	cmd.Annotations[oldNamesAnnotation] += " " + name
 }
 
 // AddGroup makes the help list these subcommands of cmd under a title, in the given order.

@@ -49,9 +49,6 @@ func ExplainUsage(cmd *cobra.Command, args []string, err error) error {
 		}
 	case len(words) > 0 && strings.HasPrefix(err.Error(), "unknown command"):
 		err = fmt.Errorf("%s takes no argument %q", commandWords(cmd), words[0])
-		if meant, _, e := cmd.Root().Find([]string{cmd.Name()}); e == nil && cmd.Hidden && !meant.Hidden {
-			return didYouMean(err, meant.Use, meant) // an old spelling, such as broker fault
-		}
 		if name := flagFor(cmd, words[0]); name != "" {
 			err = fmt.Errorf("%w: give it with --%s", err, name)
 		}

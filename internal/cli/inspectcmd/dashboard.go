@@ -39,7 +39,6 @@ A run or broker that requires a login does so only with zkc.admin.listener.`,
 	}
 	f, from := cmd.Flags(), cmdutil.SourceFlags(cmd)
 	eventLogs := f.StringArray("event-log", nil, "read this event log `FILE`; may be repeated")
-	cmdutil.OldFlagName(f, "record", "event-log")
 	var listen string
 	cmdutil.ListenVar(f, &listen, "listen", "127.0.0.1:0", "`HOST:PORT` of the page, or a port on loopback; port 0 takes any free one")
 	names := f.StringSlice("allow-host", nil, "host names that browsers may use, besides localhost and addresses")

@@ -38,7 +38,6 @@ The report lists the values that it assumed.`,
 	elect.AddCommand(preferred, unclean)
 	kill := rehearseBrokers("kill", "Rehearse the failure of brokers at the same moment", "3,4",
 		func(ids []kafka.BrokerID) rehearsal.Change { return rehearsal.Lose{Brokers: ids} })
-	cmdutil.OldCommandName(kill, "lose")
 	group.AddCommand(rehearseReassign(), rehearseCancel(), elect, rehearseDelete(), rehearseGrow(), kill,
 		rehearseBrokers("stop", "Rehearse a controlled shutdown of brokers, one after the other", "3",
 			func(ids []kafka.BrokerID) rehearsal.Change { return rehearsal.Stop{Brokers: ids} }),
@@ -63,7 +62,6 @@ func rehearseAction(use, short, example string, read changeReader) *cobra.Comman
 	f.BoolVar(&run.options.Steps, "steps", false, "list the controller's events")
 	f.BoolVar(&run.options.Writes, "writes", false, "list every znode write")
 	f.StringVar(&run.eventLog, "event-log", "", "append the controller's events to this `FILE`, for timeline")
-	cmdutil.OldFlagName(f, "record", "event-log")
 	f.StringVar(&run.after, "after", "", "save the resulting znodes to this snapshot `FILE`")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch run.options.CatchUp = rehearsal.CatchUp(*catchUp); run.options.CatchUp {

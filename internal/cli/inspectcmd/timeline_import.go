@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -38,17 +37,10 @@ of several clusters.`,
 		Example: `  zkcontroller timeline import /var/lib/zookeeper night.jsonl
   zkcontroller timeline import '/zk/data,/zk/log#/kafka' night.jsonl`,
 	}
-	output := cmd.Flags().StringP("output", "o", "table", "table, json or yaml")
+	format := cmdutil.FormatFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		format := *output
-		if len(args) == 1 && !slices.Contains(cmdutil.Formats, format) { // the released form: import DIR -o FILE
-			args, format = []string{args[0], format}, "table"
-		}
-		switch {
-		case len(args) != 2 || args[1] == "" || args[1] == "-":
+		if len(args) != 2 || args[1] == "" || args[1] == "-" {
 			return cmdutil.UsageError("give a directory and the name of a new file, as in timeline import /var/lib/zookeeper night.jsonl")
-		case !slices.Contains(cmdutil.Formats, format):
-			return cmdutil.UsageError("-o %s: give table, json or yaml", format)
 		}
 		path := args[1]
 		out, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -63,8 +55,8 @@ of several clusters.`,
 			os.Remove(path)
 			return cmp.Or(cmd.Context().Err(), errkind.Usage.Wrap(err))
 		}
-		if format != "table" {
-			return cmdutil.PrintData(cmd.OutOrStdout(), format, importedLog{path, s.Transactions, cmp.Or(s.Chroot, "/"), s.First.UTC(), s.Last.UTC()}, nil, nil)
+		if *format != "table" {
+			return cmdutil.PrintData(cmd.OutOrStdout(), *format, importedLog{path, s.Transactions, cmp.Or(s.Chroot, "/"), s.First.UTC(), s.Last.UTC()}, nil, nil)
 		}
 		_, err = fmt.Fprint(cmd.OutOrStdout(), report.Wrap("", "  ", fmt.Sprintf("%s: %s below %s, from %s to %s", path, humanize.Counted(s.Transactions, "transaction"),
 			cmp.Or(s.Chroot, "/"), s.First.Local().Format(time.DateTime), s.Last.Local().Format(time.DateTime))))

@@ -26,18 +26,6 @@ func (f *faultFlags) check(flags *pflag.FlagSet, r brokers.FaultRequest) error {
 	return nil
 }
 
-// warnOfEmpty warns if a flag that narrows a fault is empty, as from an unset shell variable.
-func warnOfEmpty(cmd *cobra.Command, flags ...string) {
-	for _, name := range flags {
-		flag := cmd.Flag(name)
-		list, isList := flag.Value.(pflag.SliceValue)
-		emptyList := isList && len(list.GetSlice()) == 0
-		if flag.Changed && (emptyList || flag.Value.String() == "") {
-			fmt.Fprintf(cmd.ErrOrStderr(), "warning: --%s is empty, which means all\n", name)
-		}
-	}
-}
-
 var errZooKeeperIsNoPeer = cmdutil.UsageError("ZooKeeper is no peer; run fault cut-zookeeper BROKER, and end that with fault mend BROKER")
 
 func namesZooKeeper(peer string) bool {

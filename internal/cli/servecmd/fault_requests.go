@@ -94,7 +94,9 @@ func (f *faultFlags) requestFault(cmd *cobra.Command, args []string) (requestfau
 		}
 	}
 	if req.Op == requestfault.OpClear { // the others cannot do without an api
-		warnOfEmpty(cmd, "api")
+		if cmd.Flags().Changed("api") && f.fields.API == "" { // as from an unset shell variable
+			printWarnings(cmd, []string{"--api is empty, which means all"})
+		}
 	}
 	if given("times") {
 		req.Times = &f.fields.Times

@@ -139,7 +139,7 @@ func explainJSON(err error) error {
 	return err
 }
 
-// isEventLog recognizes the header, the events and the ISR changes of --record.
+// isEventLog recognizes the header, the events and the ISR changes of --event-log.
 func isEventLog(line []byte) bool {
 	var fields struct{ Record, Event json.RawMessage }
 	return json.Unmarshal(line, &fields) == nil && (fields.Record != nil || fields.Event != nil)

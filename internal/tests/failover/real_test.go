@@ -87,7 +87,7 @@ func newSite(t *testing.T, chroot string) *site {
 	s.holder = s.controller()
 	s.await("the first controller is elected", func() error { return s.inOffice(s.holder.id) })
 	s.brokers = launch(t, "the brokers", []string{"ZKC_REPLICA_FETCH_WAIT_MAX_MS=50", "ZKC_ZOOKEEPER_SESSION_TIMEOUT_MS=" + brokerTime},
-		"broker", "--zookeeper", s.zk.Addr()+chroot, "--ids", "1-4", "--profile", "C", "--admin", s.admin)
+		"broker", "--zookeeper", s.zk.Addr()+chroot, "--ids", "1-4", "--profile", "3.9", "--admin", s.admin)
 	for id := kafka.BrokerID(1); id <= 4; id++ {
 		s.await(fmt.Sprintf("broker %d is registered", id), func() error { return s.connect(id) })
 	}

@@ -56,7 +56,7 @@ func start(t testing.TB, args []string) *server {
 // fault does something to a broker of dev, from outside the page.
 func (s *server) fault(op string, broker int) {
 	s.t.Helper()
-	run(s.t, program, "broker", "fault", "--admin", s.host, "--broker", strconv.Itoa(broker), "--op", op)
+	run(s.t, program, "fault", op, strconv.Itoa(broker), "--admin", s.host)
 }
 
 // createTopic creates a topic with replicas such as "1:2,2:3", so that a test knows who leads.

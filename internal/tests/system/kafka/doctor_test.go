@@ -117,7 +117,7 @@ func (p *patient) loseBroker3() {
 	p.fault(3, "kill")
 	p.awaitState("unclean", "no leader")
 	p.awaitState("lost", "no leader")
-	p.fault(2, "restart")
+	p.fault(2, "start")
 	p.awaitState("ahead", `ISR \[\d,\d\]`)
 	p.run("zk", "create", "/admin/delete_topics/doomed")
 }
@@ -134,7 +134,7 @@ func (p *patient) edit(path, pattern, replacement string) {
 
 func (p *patient) fault(broker int, op string) {
 	p.t.Helper()
-	program.Must(p.t, "broker", "fault", "--admin", p.brokers[broker-1].admin, "--broker", strconv.Itoa(broker), "--op", op)
+	program.Must(p.t, "fault", op, strconv.Itoa(broker), "--admin", p.brokers[broker-1].admin)
 }
 
 func firstState(topic string) string { return "/brokers/topics/" + topic + "/partitions/0/state" }

@@ -66,7 +66,7 @@ func (s *stage) changeBrokers() {
 		s.brokers[13].again(s.t)
 	})
 	s.change("stop a broker", []string{"stop", "12"}, func() { s.brokers[12].Stop(patience) })
-	s.change("lose the last in-sync replica", []string{"lose", "14"}, func() { s.fault(14, "kill") })
+	s.change("lose the last in-sync replica", []string{"kill", "14"}, func() { s.fault(14, "kill") })
 
 	s.awaitKnown(2)
 	s.brokers[12].again(s.t)

@@ -18,7 +18,7 @@ func TestRehearsalsComeTrueInDualWrite(t *testing.T) {
 		var r rehearsal.Report
 		m.await("the brokers agree with ZooKeeper's copy", func() bool {
 			r = rehearsal.Report{}
-			out, _ := exec.Command(binary, "rehearse", "lose", fmt.Sprint(id), "-o=json", "--zookeeper", m.c.ZooKeeper.Connect(), "--probe").Output() // the report has the verdict
+			out, _ := exec.Command(binary, "rehearse", "kill", fmt.Sprint(id), "-o=json", "--zookeeper", m.c.ZooKeeper.Connect(), "--probe").Output() // the report has the verdict
 			return json.Unmarshal(out, &r) == nil && len(r.Moves) == 3
 		})
 		m.expect(*r.Accepted == (id < 3) && (id > 1 || len(r.NotChecked) == 0), "broker %d: %s; not checked: %v", id, r.Says, r.NotChecked) // a killed broker does not answer

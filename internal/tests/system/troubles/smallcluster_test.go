@@ -67,7 +67,7 @@ func TestZooKeeperLosesItsData(t *testing.T) {
 		t.Fatal("the broker has joined another cluster")
 	}
 	c.want(1, "no-brokers .* did not finish its start", "doctor", "--zookeeper", c.zk.Addr())
-	c.flags = []string{"--since", before}
+	c.flags = []string{"--baseline", before}
 	c.follow(c.diagnose(`\S+ /cluster/id: ZooKeeper lost its data`)[0], remedy)
 	restore()
 	c.start(1)

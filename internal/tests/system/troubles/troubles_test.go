@@ -370,11 +370,11 @@ func unevenRacks(c *cluster) {
 	uneven := func() []report.Finding {
 		return slicesx.Filter(c.doctor().Findings, func(f report.Finding) bool { return f.Name == "uneven-racks" })
 	}
-	c.want(1, "sites-0", "rehearse", "lose", "1,2,3", "--zookeeper", c.zk.Addr())
+	c.want(1, "sites-0", "rehearse", "kill", "1,2,3", "--zookeeper", c.zk.Addr())
 	testenv.Eventually(c, "the spread is found", func() bool { return uneven() != nil })
 	c.follow(uneven()[0], "spread them evenly")
 	testenv.Eventually(c, "the spread is even", func() bool { return uneven() == nil })
-	c.want(0, "^(safe|possible)", "rehearse", "lose", "1,2,3", "--zookeeper", c.zk.Addr())
+	c.want(0, "^(safe|possible)", "rehearse", "kill", "1,2,3", "--zookeeper", c.zk.Addr())
 	p.check()
 	c.delete("sites")
 }
