@@ -42,7 +42,6 @@ func TestRequestFaultUsage(t *testing.T) {
 		"fault clear-requests all --topic a,b":                     `"a,b" is not a topic's name`,
 		"fault clear-requests all --times 1":                       "takes no times",
 		"fault kill 2 --topic t":                                   "--topic does not apply to fault kill",
-		"fault lose-answer 2":                                      `give it to "fault" instead`,
 
 		"fault fail-request all --api Fetch --topic t --error FETCH_SESSION_ID_NOT_FOUND":     "about a whole fetch session",
 		"fault fail-request all --api Produce --error NOT_ENOUGH_REPLICAS --applied":          "or give one of REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND",

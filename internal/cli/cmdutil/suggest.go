@@ -51,6 +51,8 @@ func ExplainUsage(cmd *cobra.Command, args []string, err error) error {
 		err = fmt.Errorf("%s takes no argument %q", commandWords(cmd), words[0])
 		if name := flagFor(cmd, words[0]); name != "" {
 			err = fmt.Errorf("%w: give it with --%s", err, name)
+		} else if hint := bySynonym(cmd, strings.ToLower(words[0]), err); hint != nil {
+			return hint
 		}
 	}
 	return UsageError("%w; see %s --help", err, cmd.CommandPath())
