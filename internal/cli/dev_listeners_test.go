@@ -87,7 +87,7 @@ func TestFlagsThatContradictListeners(t *testing.T) {
 	}
 }
 
-// Released suites give :9092 and run in parallel, so the key must not fix the port.
+// Test suites give :9092 and run in parallel, so the key must not fix the port.
 func TestWarningAboutPlainListenersNamesPorts(t *testing.T) {
 	t.Parallel()
 	for _, key := range []string{"listeners", "advertised.listeners"} {

@@ -162,7 +162,7 @@ func TestFixtureRoutesRefuseBadInput(t *testing.T) {
 	if lines := c.timeline(); len(lines) > 0 {
 		t.Errorf("refused requests had effects: %q", lines)
 	}
-	for _, line := range []string{"cut 1 --peer 7", "mend 1 --peer 7", "pause 1 --follower 7"} { // released with exit code 0
+	for _, line := range []string{"cut 1 --peer 7", "mend 1 --peer 7", "pause 1 --follower 7"} { // another process may start broker 7
 		expectZooKeeperExit(t, "fault "+line+" --admin "+c.admin, 0, "7: broker 7 does not exist")
 	}
 	printedBy(t, "fault", "cut", "1", "--peer", "1000", "--admin", c.admin)

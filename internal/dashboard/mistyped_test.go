@@ -51,7 +51,7 @@ func TestAMistypedIDIsNotABrokerThatIsDown(t *testing.T) {
 					}
 				}
 				if says := d.cluster().Health.Says; !strings.Contains(says, "broker 9 is down") {
-					t.Errorf("the released JSON has changed: %s", says)
+					t.Errorf("the JSON differs from the manual: %s", says)
 				}
 			})
 		})
