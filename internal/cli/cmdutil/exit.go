@@ -3,7 +3,6 @@ package cmdutil
 import (
 	"errors"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
@@ -41,20 +40,10 @@ func ExitCode(err error) int {
 	return exitCodes[kindOf(err)]
 }
 
-// kindOf is like errkind.Of, and also knows the errors of servers and of the configuration.
+// kindOf is like errkind.Of, and also knows the errors of the configuration and of a locked data folder.
 func kindOf(err error) errkind.Kind {
 	if e, ok := errors.AsType[*errkind.Error](err); ok {
 		return e.Kind
-	}
-	if e, ok := errors.AsType[*assembly.Error](err); ok {
-		switch e.Kind {
-		case assembly.Misconfigured:
-			return errkind.Usage
-		case assembly.Unreachable:
-			return errkind.Unreachable
-		case assembly.Refused:
-			return errkind.Refused
-		}
 	}
 	switch {
 	case errors.As(err, new(*config.ValueError)):

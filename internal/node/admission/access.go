@@ -16,10 +16,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/node/zksession"
 	"github.com/zkcontroller/zkcontroller/internal/security/acls"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/wire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -79,7 +79,7 @@ func StartAccess(ctx context.Context, s *nodesecurity.Settings, listeners []stri
 
 func (a *Access) load(ctx context.Context) error {
 	if err := a.dial(ctx); err != nil {
-		return nodeerr.AsUnreachable(zksession.ConnectString(a.zk), err)
+		return errkind.WrapDial(zksession.ConnectString(a.zk), err)
 	}
 	if err := zksession.RefuseOtherIdentity(ctx, a.session.Load()); err != nil {
 		return err
@@ -99,7 +99,7 @@ func (a *Access) Reload(ctx context.Context) error {
 	}
 	if a.users != nil {
 		if err := a.users.Load(ctx); errors.Is(err, accounts.ErrNoAuth) {
-			return nodeerr.Refusedf("load the SCRAM users: %w", err)
+			return errkind.Refused.Errorf("load the SCRAM users: %w", err)
 		} else if err != nil {
 			return fmt.Errorf("load the SCRAM users: %w", err)
 		}
@@ -181,7 +181,7 @@ func (a *Access) RequireClusterAction() error {
 	if a.Authorizer.Allows(self, kmsg.ACLOperationClusterAction, kmsg.ACLResourceTypeCluster, acls.ClusterName) {
 		return nil
 	}
-	return nodeerr.Refusedf("the brokers would refuse their controller, because %s lacks ClusterAction on the cluster; add it to super.users", self.Principal)
+	return errkind.Refused.Errorf("the brokers would refuse their controller, because %s lacks ClusterAction on the cluster; add it to super.users", self.Principal)
 }
 
 // syncedAccounts puts a new password in force in this process before the request is answered.

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // ConnectionLimits returns the limits that the listeners of one node share.
@@ -47,5 +47,5 @@ func ConnectionLimits(ctx context.Context, s brokerport.Settings) (*throttling.C
 	default:
 		return l, nil
 	}
-	return nil, nodeerr.AsMisconfigured(err)
+	return nil, errkind.Usage.Wrap(err)
 }

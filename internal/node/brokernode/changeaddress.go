@@ -8,8 +8,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/faultop"
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -39,7 +39,7 @@ func (e *Broker) tryFreePorts() error {
 	e.mu.Unlock()
 	open, err := bindPorts(e.net, &p, e.access.Security)
 	if err != nil {
-		return nodeerr.NotNow("broker %d keeps its address, because it cannot open another port (%v); if --advertise lists ports, give only a host", e.Node.ID(), err)
+		return errkind.NotNow("broker %d keeps its address, because it cannot open another port (%v); if --advertise lists ports, give only a host", e.Node.ID(), err)
 	}
 	for _, ln := range open {
 		_ = ln.Close() // nobody has connected
@@ -52,10 +52,10 @@ func (e *Broker) rebind() error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.ctx.Err() != nil {
-		return nodeerr.ErrStopping
+		return errkind.ErrStopping
 	}
 	if e.open != nil || e.bound != nil {
-		return nodeerr.NotNow("broker %d is being started by another call; wait for that one", e.Node.ID())
+		return errkind.NotNow("broker %d is being started by another call; wait for that one", e.Node.ID())
 	}
 	e.former = append(e.former, e.plan.Broker.Endpoints...)
 	used := func(a kafka.Endpoint) bool {

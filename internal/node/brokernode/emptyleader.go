@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -52,9 +52,9 @@ func (b *Brokers) refuseEmptyLeaders(ctx context.Context) error {
 func emptyLeaderError(ctx context.Context, z adminzk.Reader, id kafka.BrokerID, tp kafka.TopicPartition) error {
 	// If the broker is still running, the mistake is more likely the id.
 	if other, taken, _ := adminzk.Stat(ctx, z, zkpaths.BrokerPath(id)); taken {
-		return &nodeerr.Error{Kind: nodeerr.Refused, Err: &brokers.ConflictError{Broker: id, Owner: other.EphemeralOwner}}
+		return errkind.Refused.Wrap(&brokers.ConflictError{Broker: id, Owner: other.EphemeralOwner})
 	}
-	return nodeerr.Refusedf("broker %d keeps no records on disk, but is in the ISR of %s: as its leader it would make the other replicas delete theirs; "+
+	return errkind.Refused.Errorf("broker %d keeps no records on disk, but is in the ISR of %s: as its leader it would make the other replicas delete theirs; "+
 		"give --config with the log.dirs that broker %[1]d had, or take a new id or chroot; if no replica has records to keep, give --force (in Go, BrokersOptions.Force)",
 		id, tp)
 }
@@ -101,7 +101,7 @@ func readAll(ctx context.Context, z adminzk.Reader, paths []string) ([]zkpaths.N
 	}
 	for i, node := range nodes {
 		if node.Code != zkpaths.OK && node.Code != zkpaths.NoNode {
-			return nil, nodeerr.Refusedf("%w, so a broker without a disk cannot tell whether it would erase other replicas; "+
+			return nil, errkind.Refused.Errorf("%w, so a broker without a disk cannot tell whether it would erase other replicas; "+
 				"log in to ZooKeeper as the other brokers do, or give --force (in Go, BrokersOptions.Force)", node.Error(paths[i]))
 		}
 	}

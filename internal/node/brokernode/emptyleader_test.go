@@ -10,9 +10,9 @@ import (
 	"testing/synctest"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
 	"github.com/zkcontroller/zkcontroller/internal/tests/nodetest"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -158,7 +158,7 @@ func TestBrokerWithoutDiskInAnISR(t *testing.T) {
 
 func wantRefusal(t *testing.T, err error, parts ...string) {
 	t.Helper()
-	if e, ok := errors.AsType[*nodeerr.Error](err); !ok || e.Kind != nodeerr.Refused {
+	if e, ok := errors.AsType[*errkind.Error](err); !ok || e.Kind != errkind.Refused {
 		t.Fatalf("got %v, want a refusal", err)
 	}
 	for _, part := range parts {

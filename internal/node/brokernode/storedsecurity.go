@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -41,7 +41,7 @@ func (e *Broker) refuseStoredSecurity(ctx context.Context) error {
 	}
 	stored, err := adminzk.ConfigOf(path, nodes[0])
 	if names := e.unappliedSecurity(stored); len(names) > 0 {
-		return nodeerr.AsMisconfigured(fmt.Errorf("%s sets %s, but emulated brokers read security keys only from their file; "+
+		return errkind.Usage.Wrap(fmt.Errorf("%s sets %s, but emulated brokers read security keys only from their file; "+
 			"set them there, and remove them with kafka-configs --delete-config", path, strings.Join(names, ", ")))
 	}
 	return err

@@ -10,7 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -50,15 +50,15 @@ func (c *Cluster) planAnother(p brokernode.BrokerOptions, wanted *kafka.BrokerID
 	racks := slicesx.Filter(slicesx.SortedSet(slicesx.Map(c.Members(), func(m brokernode.Member) string { return m.Rack })), func(r string) bool { return r != "" })
 	switch {
 	case id < 0 || taken(id):
-		return p, nodeerr.NotNow("the id %d is not free: the cluster has %s, and %d stands for the controller; give another id, or none", id, humanize.Brokers(ids), c.ControllerPeer())
+		return p, errkind.NotNow("the id %d is not free: the cluster has %s, and %d stands for the controller; give another id, or none", id, humanize.Brokers(ids), c.ControllerPeer())
 	case c.migration != nil:
-		return p, nodeerr.NotNow("no broker can be added to a cluster that may migrate to KRaft; start it with more brokers")
+		return p, errkind.NotNow("no broker can be added to a cluster that may migrate to KRaft; start it with more brokers")
 	case rack != "" && len(racks) == 0:
-		return p, nodeerr.NotFound("rack %q does not exist; the cluster was started without racks", rack)
+		return p, errkind.NotFound("rack %q does not exist; the cluster was started without racks", rack)
 	case rack == "" && len(racks) > 0: // no topic could be created any more
-		return p, nodeerr.NotNow("the new broker needs a rack, as the others have one; give one of %s", humanize.List(racks))
+		return p, errkind.NotNow("the new broker needs a rack, as the others have one; give one of %s", humanize.List(racks))
 	case rack != "" && !slices.Contains(racks, rack):
-		return p, nodeerr.NotFound("rack %q does not exist; the cluster has %s", rack, humanize.List(racks))
+		return p, errkind.NotFound("rack %q does not exist; the cluster has %s", rack, humanize.List(racks))
 	}
 	p.Broker.ID, p.Broker.Rack, p.Broker.HasRack = id, rack, rack != ""
 	if len(p.LogDirs) > 0 {

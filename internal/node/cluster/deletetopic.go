@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // DeleteTopic deletes a topic through the controller. On success no live broker knows it, unless a
@@ -25,7 +25,7 @@ func (c *Cluster) DeleteTopic(ctx context.Context, name string) error {
 		}
 		for _, p := range partitions {
 			if (impaired.Control || e.IsDown()) && slices.Contains(p.Replicas, id) {
-				return nodeerr.NotNow("the deletion of topic %s would wait for broker %d, which has a replica and does not answer the controller; end its faults first", name, id)
+				return errkind.NotNow("the deletion of topic %s would wait for broker %d, which has a replica and does not answer the controller; end its faults first", name, id)
 			}
 		}
 	}

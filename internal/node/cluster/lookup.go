@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -18,7 +18,7 @@ func (c *Cluster) CheckBrokers(ids ...kafka.BrokerID) error {
 	all := c.BrokerIDs()
 	for _, id := range ids {
 		if !slices.Contains(all, id) && c.SessionOf(id) == 0 {
-			return nodeerr.NotFound("broker %d does not exist; the cluster has %s", id, humanize.Brokers(all))
+			return errkind.NotFound("broker %d does not exist; the cluster has %s", id, humanize.Brokers(all))
 		}
 	}
 	return nil
@@ -47,14 +47,14 @@ func (c *Cluster) own(id kafka.BrokerID) (*brokernode.Broker, error) {
 	if err := c.CheckBrokers(id); err != nil {
 		return nil, err
 	}
-	return nil, nodeerr.NotNow("broker %d runs in another process; use that one's admin port", id)
+	return nil, errkind.NotNow("broker %d runs in another process; use that one's admin port", id)
 }
 
 // Partitions is Assignment with an error for a topic that does not exist.
 func (c *Cluster) Partitions(topic string) ([]zkpaths.PartitionAssignment, error) {
 	partitions, ok := c.Assignment(topic)
 	if !ok {
-		return nil, nodeerr.NotFound("topic %q does not exist; create it first", topic)
+		return nil, errkind.NotFound("topic %q does not exist; create it first", topic)
 	}
 	return partitions, nil
 }
@@ -70,7 +70,7 @@ func (c *Cluster) Replicas(tp kafka.TopicPartition) ([]kafka.BrokerID, error) {
 			return p.Replicas, nil
 		}
 	}
-	return nil, nodeerr.NotFound("partition %s does not exist; the topic has %s, numbered from 0", tp, humanize.Counted(len(partitions), "partition"))
+	return nil, errkind.NotFound("partition %s does not exist; the topic has %s, numbered from 0", tp, humanize.Counted(len(partitions), "partition"))
 }
 
 // ActiveController waits until there is a controller, and returns its id. While all brokers are

@@ -12,7 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/node/faultop"
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -66,16 +66,16 @@ func (c *Cluster) checkMove(ctx context.Context, tp kafka.TopicPartition, now ka
 		needed = target[:1]
 	}
 	if now.Leader == kafka.NoLeader {
-		return nodeerr.NotNow("%s has no leader to move; start one of its replicas %s", tp, humanize.BrokerList(replicas))
+		return errkind.NotNow("%s has no leader to move; start one of its replicas %s", tp, humanize.BrokerList(replicas))
 	}
 	for _, id := range needed {
 		if slices.Contains(replicas, id) && !slices.Contains(now.ISR, id) {
-			return nodeerr.NotNow("broker %d cannot become the leader of %s while broker %d is not in its ISR %s; end that one's faults first", to, tp, id, humanize.BrokerList(now.ISR))
+			return errkind.NotNow("broker %d cannot become the leader of %s while broker %d is not in its ISR %s; end that one's faults first", to, tp, id, humanize.BrokerList(now.ISR))
 		}
 	}
 	healthy, err := c.Healthy(ctx)
 	if err == nil && !slices.Contains(replicas, to) && c.Brokers.WithID(to) != nil && !slices.Contains(healthy, to) {
-		return nodeerr.NotNow("broker %d has no replica of %s, and its faults keep it from copying one; end them first", to, tp)
+		return errkind.NotNow("broker %d has no replica of %s, and its faults keep it from copying one; end them first", to, tp)
 	}
 	return err
 }
@@ -110,7 +110,7 @@ func (c *Cluster) writeReassignment(ctx context.Context, tp kafka.TopicPartition
 		return err
 	}
 	if out[0].Code == zkpaths.NodeExists {
-		return nodeerr.NotNow("another reassignment is running, and this protocol version allows only one; wait for it")
+		return errkind.NotNow("another reassignment is running, and this protocol version allows only one; wait for it")
 	}
 	return out[0].Error(zkpaths.ReassignPartitions)
 }

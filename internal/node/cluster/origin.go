@@ -6,7 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -50,11 +50,11 @@ func (c *Cluster) refuseReset() error {
 	const remedy = "; use heal and delete-topic, or start a new cluster"
 	switch {
 	case c.o.external != nil:
-		return nodeerr.NotNow("reset would delete znodes in a ZooKeeper that is not the cluster's own" + remedy)
+		return errkind.NotNow("reset would delete znodes in a ZooKeeper that is not the cluster's own" + remedy)
 	case !private.Open(&c.o.Server.Private).InMemory():
-		return nodeerr.NotNow("reset would delete what the cluster keeps in its data folder" + remedy)
+		return errkind.NotNow("reset would delete what the cluster keeps in its data folder" + remedy)
 	case c.migration != nil:
-		return nodeerr.NotNow("reset cannot undo a migration to KRaft, which this cluster allows" + remedy)
+		return errkind.NotNow("reset cannot undo a migration to KRaft, which this cluster allows" + remedy)
 	}
 	return nil
 }

@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -33,7 +33,7 @@ func (c *Cluster) Reset(ctx context.Context) error {
 	o := c.origin.Load()
 	switch {
 	case o == nil:
-		return nodeerr.NotNow("reset deletes all records and topics, so only a fixture has it; start the cluster with dev --fixture or zktest.Fixture, or use heal")
+		return errkind.NotNow("reset deletes all records and topics, so only a fixture has it; start the cluster with dev --fixture or zktest.Fixture, or use heal")
 	case o.refusal != nil:
 		return o.refusal
 	}
@@ -79,11 +79,11 @@ func (c *Cluster) refuseOtherProcesses() error {
 	for _, name := range names {
 		id, ok := zkpaths.ParseBrokerID(name)
 		if ok && c.Brokers.WithID(id) == nil && c.SessionOf(id) != 0 && id != c.o.ControllerID {
-			return nodeerr.NotNow("reset cannot clear broker %d, which runs in another process; stop it first", id)
+			return errkind.NotNow("reset cannot clear broker %d, which runs in another process; stop it first", id)
 		}
 	}
 	if c.controlledFromOutside() {
-		return nodeerr.NotNow("reset cannot clear the controller, which runs in another process; stop it first")
+		return errkind.NotNow("reset cannot clear the controller, which runs in another process; stop it first")
 	}
 	return nil
 }
@@ -94,7 +94,7 @@ func (c *Cluster) replaceBrokers(ctx context.Context, o *origin) error {
 	defer func() { <-c.replacing }()
 	select {
 	case <-c.closing:
-		return nodeerr.ErrStopping
+		return errkind.ErrStopping
 	default:
 	}
 	c.o.Server.Resume()

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
 	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -26,14 +26,14 @@ func (c *Contents) LostRecords(ctx context.Context) (list LossList, err error) {
 		return list, err
 	}
 	if list.Losses, err = ledger.StrictLosses(leaders.blocked()); err != nil {
-		return list, nodeerr.NotNow("%v", err)
+		return list, errkind.NotNow("%v", err)
 	}
 	unchecked := leaders.missing()
 	if unchecked == "" && c.cluster.Resumed {
 		unchecked = "the cluster has started on the data of an earlier run, whose acknowledgments it does not know; use a new cluster"
 	}
 	if unchecked != "" {
-		return list, nodeerr.NotNow("lost records cannot be ruled out: %s", unchecked)
+		return list, errkind.NotNow("lost records cannot be ruled out: %s", unchecked)
 	}
 	return list, nil
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/readers"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -28,7 +28,7 @@ import (
 // checkReading says why a stable group may miss a record that is written now. With a StateError, no wait would help.
 func (c *Contents) checkReading(ctx context.Context, g Group) error {
 	if g.protocolType != consumerType {
-		return nodeerr.NotNow("group %q is no group of consumers, but has the protocol type %q; wait for its members instead", g.Name, g.protocolType)
+		return errkind.NotNow("group %q is no group of consumers, but has the protocol type %q; wait for its members instead", g.Name, g.protocolType)
 	}
 	if unowned := c.unowned(g); len(unowned) > 0 {
 		return fmt.Errorf("no member has been given %s", humanize.List(unowned))
@@ -131,7 +131,7 @@ func (c *Contents) checkLeadersAreOwn(members []GroupMember) error {
 		for _, name := range m.Partitions {
 			tp, _ := kafka.ParseTopicPartition(name) // one that a client has made up has no leader
 			if l, ok := c.cluster.Leadership(tp); ok && l.Leader != kafka.NoLeader && c.cluster.Brokers.WithID(l.Leader) == nil {
-				return nodeerr.NotNow("%s is led by broker %d, which runs in another process, so its fetches cannot be seen; move the leadership", tp, l.Leader)
+				return errkind.NotNow("%s is led by broker %d, which runs in another process, so its fetches cannot be seen; move the leadership", tp, l.Leader)
 			}
 		}
 	}

@@ -1,12 +1,11 @@
 package monitoring
 
 import (
-	"errors"
 	"net"
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // AdminPort serves metrics, probes and fault injection at a HOST:PORT. Callers pass it in so that no node depends on
@@ -19,7 +18,7 @@ func (a AdminPort[S]) Open(address string, sources S, log logrus.FieldLogger) (a
 		return nil, func() {}, nil
 	}
 	if a == nil {
-		return nil, func() {}, nodeerr.AsMisconfigured(errors.New("an admin address is set, but no admin server was provided"))
+		return nil, func() {}, errkind.Usage.Errorf("an admin address is set, but no admin server was provided")
 	}
 	at, stop, err = a(address, sources, log)
 	if stop == nil {

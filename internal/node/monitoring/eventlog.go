@@ -9,7 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // EventLog records every event as JSON lines (docs/spec/event-log.md).
@@ -26,7 +26,7 @@ func OpenEventLog(path string, maxSize int64, log logrus.FieldLogger) (*EventLog
 	run := NewRunID()
 	file, err := eventlog.OpenWriter(path, maxSize, run, log)
 	if err != nil {
-		return nil, nodeerr.AsMisconfigured(fmt.Errorf("--event-log: %w", err))
+		return nil, errkind.Usage.Errorf("--event-log: %w", err)
 	}
 	return &EventLog{File: file, Run: run}, nil
 }

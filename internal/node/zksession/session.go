@@ -9,7 +9,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/internal/node/nodeerr"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -19,7 +19,7 @@ import (
 func RefuseOtherIdentity(ctx context.Context, s *zkstore.Session) error {
 	err := s.CheckIdentity(ctx)
 	if errors.Is(err, zkstore.ErrOtherIdentity) {
-		return nodeerr.Refusedf("%w; log in as the brokers do: with their JAAS file (sasl), zookeeper.ssl.keystore.location (x509) or zkc.zk.digest", err)
+		return errkind.Refused.Errorf("%w; log in as the brokers do: with their JAAS file (sasl), zookeeper.ssl.keystore.location (x509) or zkc.zk.digest", err)
 	}
 	return err
 }

@@ -1,5 +1,5 @@
-// Package errkind classifies the errors of the tools. Callers use the kind to decide whether to try
-// again, and the command line to choose an exit code.
+// Package errkind classifies the errors of the tools, controllers, brokers and clusters. Callers use
+// the kind to decide whether to try again, and to choose an exit code or an HTTP status.
 package errkind
 
 import (
@@ -17,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/platform"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
 )
 
 // Kind says what sort of failure an error is.
@@ -25,13 +26,13 @@ type Kind int
 // The kinds of errors.
 const (
 	Other       Kind = iota
-	Usage            // a flag, key or file is wrong
+	Usage            // an option, flag, key or file is wrong
 	Unreachable      // no answer came, so a change may or may not have been made
 	Refused          // the cluster, or a check that protects it, said no
 	Partial          // some of the work was done
 )
 
-// Error is an error that was given a kind.
+// Error is an error that was given a kind. Its text is that of Err.
 type Error struct {
 	Kind Kind
 	Err  error
@@ -45,6 +46,14 @@ func (k Kind) Wrap(err error) error { return &Error{k, err} }
 
 // Errorf is like fmt.Errorf for an error of this kind.
 func (k Kind) Errorf(format string, args ...any) error { return k.Wrap(fmt.Errorf(format, args...)) }
+
+// WrapDial gives an error of zkstore.Dial its kind.
+func WrapDial(servers string, err error) error {
+	if errors.Is(err, zkstore.ErrRefused) {
+		return Refused.Wrap(err)
+	}
+	return Unreachable.Errorf("reach ZooKeeper %s: %w", servers, err)
+}
 
 // Of returns the kind that err was given, or else the one that follows from an answer of
 // ZooKeeper or Kafka or from a network failure. Of(nil) is Other.
