@@ -26,7 +26,7 @@ type leftOutRow struct {
 // The answer is FENCED_LEADER_EPOCH, so that the leader proposes nothing more before its LeaderAndIsr. After a success
 // it could, and the late answer to that would make Kafka 2.7 and 2.8 drop their next proposal (KAFKA-12686).
 func (c *Controller) fenceLeftOut(ctx context.Context, rows []leftOutRow) error {
-	if len(rows) == 0 || c.settings.Legacy.KeepEpochOfLeftOut {
+	if len(rows) == 0 {
 		return nil
 	}
 	ps := slicesx.Map(rows, func(r leftOutRow) *statemachine.Partition { return r.partition })

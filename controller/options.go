@@ -64,8 +64,9 @@ type Options struct {
 }
 
 type privateOptions struct {
-	settings.Modes
-
+	// Unguarded reassigns as Kafka's controller does, and so may remove the last in-sync replica
+	// (reference/differences.md). Tests set it to show that advice is safe under both controllers.
+	Unguarded bool
 	// TakeOverWait is how long TakeOver waits at most for a quiet moment of Kafka's controller.
 	TakeOverWait time.Duration
 	// Dedicated means that the controller runs in no broker, and so follows the settings of all (package unclean).
@@ -81,16 +82,11 @@ type privateOptions struct {
 	Disks zklostdisks.Disks
 	// Front is needed if the queue that New gets is a wrapper.
 	Front queueFront
-	// Recorded means that the options come from an event log. A replay must keep their zeros, so no default applies.
-	Recorded bool
 }
 
 // WithDefaults returns the options that are in force for a controller that is given o. It is not a method of Options,
 // because that would become public API.
 func (p *privateOptions) WithDefaults(o Options) Options {
-	if p.Recorded {
-		return o
-	}
 	o.ImbalanceCheck = cmp.Or(o.ImbalanceCheck, 5*time.Minute)
 	o.DefaultPartitions = cmp.Or(o.DefaultPartitions, 1)
 	o.DefaultReplication = cmp.Or(o.DefaultReplication, 1)
@@ -134,6 +130,6 @@ func (o *Options) initialSettings() *settings.Settings {
 		Dedicated:          own.Dedicated,
 		UncleanGiven:       own.UncleanGiven,
 		GuardsDisks:        own.Disks != nil,
-		Legacy:             own.Legacy(),
+		Unguarded:          own.Unguarded,
 	}
 }

@@ -104,18 +104,11 @@ type draft struct {
 func (cr *Creator) Create(ctx context.Context, planned []Planned, rows []events.NewTopicResult) (created, stepwise []Planned, err error) {
 	var drafts []draft
 	for _, p := range planned {
-		tooLarge := cr.Settings.Legacy.CreateLargeTopicsStepwise && 2*len(p.Node.Partitions) > maxTransactionOps // even if few get a state
-		if cr.Settings.KafkaOrder || tooLarge {
+		if cr.Settings.KafkaOrder {
 			stepwise = append(stepwise, p)
 			continue
 		}
-		d := cr.draftTopic(p)
-		if len(d.rest) > 0 && cr.Settings.Legacy.CreateLargeTopicsStepwise {
-			cr.PartitionStateMachine.ForgetStates(p.Name)
-			stepwise = append(stepwise, p)
-			continue
-		}
-		drafts = append(drafts, d)
+		drafts = append(drafts, cr.draftTopic(p))
 	}
 	created, err = cr.writeDrafts(ctx, drafts, rows)
 	if err != nil {

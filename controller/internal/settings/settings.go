@@ -22,7 +22,7 @@ type Settings struct {
 	KafkaOrder      bool
 	DeletionLinger  time.Duration
 	Preflight       func()
-	Legacy          Legacy
+	Unguarded       bool
 
 	// A Clearance replaces these.
 	Version            kafka.ProtocolVersion

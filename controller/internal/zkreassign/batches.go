@@ -23,7 +23,7 @@ func moveBatches[T any](all []T, kafkaOrder bool) [][]T {
 
 // movesStart notes that a group of n moves starts.
 func (rm *Manager) movesStart(n int) {
-	large := n > fewMoves && !rm.Settings.Legacy.EndMovesSeparately
+	large := n > fewMoves
 	earlierGoesOn := rm.manyMoves && rm.State.AnyMoving()
 	rm.manyMoves = large || earlierGoesOn
 }

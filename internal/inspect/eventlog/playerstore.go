@@ -47,7 +47,7 @@ func (p *player) Read(_ context.Context, reads []zkpaths.Read) ([]zkpaths.Node, 
 	for i, r := range reads {
 		asked[i] = readRow(r, zkpaths.Node{})
 	}
-	rows, err := playRows(p, Call{Op: "read"}, asked, p.step.Event.Reads, &p.rest.Reads, readRows)
+	rows, err := playCall(p, Call{Op: "read"}, asked, &p.rest.Reads, readRows)
 	return slicesx.Map(rows, nodeOf), err
 }
 
@@ -65,29 +65,20 @@ func (p *player) write(call Call, writes []zkpaths.Write) ([]zkpaths.Outcome, er
 		w.Data, _ = zkmeta.Redact(w.Path, w.Data)
 		asked[i] = writeRow(w, zkpaths.Outcome{})
 	}
-	rows, err := playRows(p, call, asked, p.step.Event.Writes, &p.rest.Writes, writeRows)
+	rows, err := playCall(p, call, asked, &p.rest.Writes, writeRows)
 	return slicesx.Map(rows, outcomeOf), err
 }
 
 // rowKind has what differs between playing reads and playing writes.
 type rowKind[Row any] struct {
-	same       func(a, b Row) bool
-	path, text func(Row) string
+	same func(a, b Row) bool
+	text func(Row) string
 }
 
 var (
-	readRows  = rowKind[controller.RecordedRead]{sameRead, func(r controller.RecordedRead) string { return r.Path }, readText}
-	writeRows = rowKind[controller.RecordedWrite]{sameWrite, func(w controller.RecordedWrite) string { return w.Path }, writeText}
+	readRows  = rowKind[controller.RecordedRead]{sameRead, readText}
+	writeRows = rowKind[controller.RecordedWrite]{sameWrite, writeText}
 )
-
-// playRows returns the recorded rows of a call.
-func playRows[Row any](p *player, call Call, asked, all []Row, rest *[]Row, kind rowKind[Row]) ([]Row, error) {
-	if p.regroups && call.Op != "transact" {
-		return regroupCall(p, call, asked, all, rest, kind)
-	}
-	p.endStretch()
-	return playCall(p, call, asked, rest, kind)
-}
 
 func sameRead(a, b controller.RecordedRead) bool {
 	return a.Op == b.Op && a.Path == b.Path && a.Watch == b.Watch
@@ -122,25 +113,17 @@ func playCall[Row any](p *player, call Call, asked []Row, recorded *[]Row, kind 
 	if want.Error == "" {
 		return rows, nil
 	}
-	return nil, p.fail(want)
-}
-
-// fail returns the error of a recorded call.
-func (p *player) fail(call *Call) error {
-	err := callError{call}
+	err := callError{want}
 	if err.Is(context.Canceled) {
 		p.cancel()
 	}
-	return err
+	return nil, err
 }
 
 // position names row i of the next call.
 func (p *player) position(i int) string {
-	return positionText(len(p.step.Event.Calls)-len(p.rest.Calls), i)
-}
-
-func positionText(call, row int) string {
-	return fmt.Sprintf("call %d to ZooKeeper, row %d", call+1, row+1)
+	call := len(p.step.Event.Calls) - len(p.rest.Calls)
+	return fmt.Sprintf("call %d to ZooKeeper, row %d", call+1, i+1)
 }
 
 // recordedRow describes row i of the next call.

@@ -3,9 +3,12 @@ package eventlog_test
 import (
 	"compress/gzip"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -13,14 +16,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
-
-// earlierLog returns a log of revision 1. Commit 274b362c wrote it, with Capture on a sim.World as in recordTour.
-//
-// Four brokers have topics with three replicas and with one. For each of the protocol versions 3.9, 2.7 (without
-// unclean elections) and 2.2 (with packed rows), broker 1 has a controlled shutdown, dies, returns and bounces; 2 and
-// 3 die at once while writes conflict; another controller takes over; a log directory fails; and 1 dies again. In three
-// more runs a broker dies, and the controller is fenced or loses its session in the middle of that event.
-func earlierLog(t *testing.T) string { return unzipped(t, "testdata/regrouped.jsonl.gz") }
 
 func unzipped(t *testing.T, path string) string {
 	file, err := os.Open(path)
@@ -33,22 +28,49 @@ func unzipped(t *testing.T, path string) string {
 	return string(text)
 }
 
-func TestEarlierRevisionIsRepeated(t *testing.T) {
-	expect(t, earlierLog(t), 0, "\nsame: 413 events, 206 writes, 344 requests")
-	expect(t, unzipped(t, "testdata/revision1.jsonl.gz"), 0, "\nsame: 1123 events") // recordTour, with large moves
-	// Revision 2 ended a reassignment without telling the old leader, so its replay stops there.
-	expect(t, unzipped(t, "testdata/revision2.jsonl.gz"), 5, "the controller has changed.*AlterPartitionReceived")
-	expect(t, unzipped(t, "testdata/revision4.jsonl.gz"), 0, "\nsame")
-	expect(t, unzipped(t, "testdata/revision8.jsonl.gz"), 0, "\nsame")
-	expect(t, unzipped(t, "testdata/revision9.jsonl.gz"), 0, "\nsame")
-	// Revision 8 kept the leader epoch when it left a follower out: dev --profile 2.8, with one that has lost ZooKeeper.
-	expect(t, unzipped(t, "testdata/leftout.jsonl.gz"), 0, "\nsame: 79 events")
-	expect(t, unzipped(t, "testdata/largetopic.jsonl.gz"), 0, "\nsame") // dev --brokers 1 --topic big:260:1
-	expect(t, unzipped(t, "testdata/halfdown.jsonl.gz"), 0, "\nsame")   // as large, but half of it is on an absent broker
+// Each stored log decodes whole. Its replay goes on while this controller acts alike, and never reports a difference.
+func TestStoredLogs(t *testing.T) {
+	paths, err := filepath.Glob("testdata/revision*.jsonl.gz")
+	must(t, err)
+	if len(paths) != eventlog.Revision {
+		t.Errorf("want one log for each of %d revisions, got %v", eventlog.Revision, paths)
+	}
+	paths = append(paths, "testdata/packed.jsonl.gz") // of revision 1, and the only one with packed rows
+	for _, path := range paths {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			log := unzipped(t, path)
+			decoded := 0
+			for entries := eventlog.NewReader(strings.NewReader(log)); ; decoded++ {
+				e, err := entries.Next()
+				if errors.Is(err, io.EOF) {
+					break
+				}
+				must(t, err)
+				if e.Header == nil && e.Event == nil {
+					t.Errorf("line %d is neither a header nor an event: %s", e.Line, e.Warning)
+				}
+			}
+			if lines := strings.Count(log, "\n"); decoded != lines {
+				t.Errorf("%d of %d lines were decoded", decoded, lines)
+			}
+
+			var r eventlog.Replayer
+			must(t, r.Read(t.Context(), path, strings.NewReader(log)))
+			res := r.Result()
+			if res.Exit != report.OK && res.Exit != report.Incomplete {
+				t.Errorf("exit code %d, difference %+v", res.Exit, res.Difference)
+			}
+			for _, run := range res.Runs {
+				if run.Missing != "" && !strings.Contains(run.Missing, "replay with the program that wrote the log") {
+					t.Errorf("run %s stops for another reason: %s", run.Run, run.Missing)
+				}
+			}
+		})
+	}
 }
 
-// TestEarlierRevisionStillDiffers edits every write of the events that are regrouped, in each way.
-func TestEarlierRevisionStillDiffers(t *testing.T) {
+// TestEveryEditedWriteDiffers edits every write of a broker's shutdown and failure, in each way.
+func TestEveryEditedWriteDiffers(t *testing.T) {
 	edits := map[string]func(e *eventlog.Event, call *eventlog.Call, i int){
 		"payload": func(e *eventlog.Event, _ *eventlog.Call, i int) { e.Writes[i].Data = new("{}") },
 		"version": func(e *eventlog.Event, _ *eventlog.Call, i int) { e.Writes[i].Expect++ },
@@ -68,7 +90,7 @@ func TestEarlierRevisionStillDiffers(t *testing.T) {
 	}
 	var before strings.Builder
 	edited := 0
-	for line := range strings.Lines(earlierLog(t)) {
+	for line := range strings.Lines(unzipped(t, fmt.Sprintf("testdata/revision%d.jsonl.gz", eventlog.Revision))) {
 		if !strings.Contains(line, `"run":"3.9-IV0/101"`) {
 			continue
 		}
@@ -84,15 +106,12 @@ func TestEarlierRevisionStillDiffers(t *testing.T) {
 				}
 			}
 			for i, n := range callOf {
-				for name, edit := range edits {
+				for _, name := range slices.Sorted(maps.Keys(edits)) {
 					e := decode()
-					if name == "a write less" && e.Writes[i].Code == "bad-version" {
-						continue // what is left is the log of the same event without a conflict
-					}
-					edit(&e, &e.Calls[n], i)
+					edits[name](&e, &e.Calls[n], i)
 					text, err := json.Marshal(&e)
 					must(t, err)
-					r := eventlog.Replayer{AnyRevision: true}
+					var r eventlog.Replayer
 					must(t, r.Read(t.Context(), "f", strings.NewReader(fmt.Sprintf("%s%s\n", &before, text))))
 					if res := r.Result(); res.Exit != report.Findings || res.Difference.Seq != e.Seq || strings.HasPrefix(res.Difference.Replayed, "panic") {
 						t.Errorf("event %d, write %d, %s: %+v", e.Seq, i+1, name, res.Difference)
