@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 )
@@ -15,7 +16,10 @@ func refuseUnescapedFolders(text []byte) error {
 	text = propfile.Text(text) // Apache's server reads Latin-1 even after a byte order mark
 	// Parse has accepted this text, and none of these readings changes its syntax.
 	byApache, _ := propfile.Parse(text)
-	asSaved, _ := propfile.ParseUTF8(text)
+	asSaved := byApache
+	if utf8.Valid(text) {
+		asSaved, _ = propfile.ParseUTF8(text)
+	}
 	masked, _ := propfile.Parse(bytes.Map(maskBeyondASCII, text))
 	for _, key := range []string{"dataDir", "dataLogDir"} {
 		if masked[key] == byApache[key] {

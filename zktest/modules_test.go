@@ -19,7 +19,7 @@ func TestModules(t *testing.T) {
 	slices.Sort(got)
 	want := []string{"github.com/go-zookeeper/zk", "github.com/klauspost/compress", "github.com/magiconair/properties", "github.com/pierrec/lz4/v4",
 		"github.com/sirupsen/logrus", "github.com/twmb/franz-go", "github.com/twmb/franz-go/pkg/kmsg", "github.com/zkcontroller/zkcontroller",
-		"golang.org/x/sync", "golang.org/x/sys"}
+		"golang.org/x/sync", "golang.org/x/sys", "golang.org/x/text"}
 	if d := cmp.Diff(want, slices.Compact(got)); d != "" {
 		t.Errorf("modules (-want +got):\n%s", d)
 	}

@@ -11,7 +11,7 @@ func TestResolve(t *testing.T) {
 	if err := os.Mkdir("in", 0o700); err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string]string{"in/all": "a=sécret\n", "in/one": "whole\n", "inner": "a=s3cr3t"} {
+	for name, text := range map[string]string{"in/all": "a=sécret\n", "in/one": "whole\n", "in/latin1": "a=s3cr3t\xe9", "inner": "a=s3cr3t"} {
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -35,7 +35,7 @@ func TestResolve(t *testing.T) {
 		"${env:APP_UNSET}": "not set", "${env:NOT_APP_A}": "allowlist.pattern", "${env:p:APP_A}": "no path",
 		"${f:in/all:b}": "no such key", "${f:in/gone:a}": "open ", "${f:a}": "a file and a key",
 		"${f:inner:a}": "allowed.paths", "${f:in/../inner:a}": "allowed.paths", "${d:in:../inner}": "a file in it",
-		"${vault:a:b}": "vault.class", "${s3cr3t:s3cr3t}": "not in config.providers",
+		"${f:in/latin1:a}": "line 1 is not UTF-8", "${vault:a:b}": "vault.class", "${s3cr3t:s3cr3t}": "not in config.providers",
 	} {
 		if _, err := Resolve("s3cr3t"+value, config); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cr3t") {
 			t.Errorf("%s: %v; want %q", value, err, want)
