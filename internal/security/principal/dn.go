@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 )
 
 // rdnNames are the types of a distinguished name that Java writes as words
@@ -51,11 +53,7 @@ func rdnText(oid string, value asn1.RawValue) string {
 	}
 	text := string(value.Bytes)
 	if !utf8.ValidString(text) { // T61: its usual letters are Latin-1
-		latin := make([]rune, len(value.Bytes))
-		for i, b := range value.Bytes {
-			latin[i] = rune(b)
-		}
-		text = string(latin)
+		text, _ = charmap.ISO8859_1.NewDecoder().String(text)
 	}
 	first, last := len(text)-len(strings.TrimLeft(text, " ")), len(strings.TrimRight(text, " "))
 	var b strings.Builder
