@@ -26,7 +26,7 @@ func TestErrorsNameTheirCause(t *testing.T) {
 	for text, want := range map[string]string{
 		"\n# users\nClient { a required; };":   "line 2: # does not begin a comment",
 		"Client {\n\u00a0 a required; };":      "line 2: an invisible character (U+00A0)",
-		"Client {\n\xa0 a required; };":        "line 2: an invisible character (U+00A0)",
+		"Client {\n\xa0 a required; };":        "line 2: unexpected character",
 		"A { a required; };\n\uFEFFB { };":     "line 2: an invisible character (U+FEFF)",
 		"Client { a required b=“secret”; };":   "typographic quotes",
 		"Client { a required b=secret!; };":    "put values in double quotes",

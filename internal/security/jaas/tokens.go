@@ -60,10 +60,7 @@ func split(text, quotes string) ([]token, error) {
 // unexpected says why no token begins like text. It names no visible character but # and
 // quotes, since that may be part of a password.
 func unexpected(text string) string {
-	r, size := utf8.DecodeRuneInString(text)
-	if size == 1 {
-		r = rune(text[0]) // Latin-1, if it is not UTF-8
-	}
+	r, _ := utf8.DecodeRuneInString(text)
 	switch {
 	case r == '#':
 		return "# does not begin a comment in JAAS; write // for a comment, and put values in double quotes"
