@@ -9,6 +9,9 @@ import (
 	"io"
 	"maps"
 	"slices"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // Entry is one item of a record file. Exactly one of Header, Event, ISR, Announcement, Note, Gap and Warning is set.
@@ -41,7 +44,8 @@ type Reader struct {
 
 // NewReader returns a Reader of in. To follow a growing file, pass a reader that waits at its end.
 func NewReader(in io.Reader) *Reader {
-	return &Reader{in: bufio.NewReaderSize(in, 64<<10), open: map[string]Entry{}, sizes: map[string]int64{}}
+	text := transform.NewReader(in, unicode.BOMOverride(transform.Nop))
+	return &Reader{in: bufio.NewReaderSize(text, 64<<10), open: map[string]Entry{}, sizes: map[string]int64{}}
 }
 
 // Next returns the next entry, or io.EOF. Damaged lines yield warnings, not errors.
@@ -50,7 +54,7 @@ func (r *Reader) Next() (Entry, error) {
 		line, err := r.readLine()
 		if err == nil {
 			r.line++
-			line = bytes.TrimPrefix(line, byteOrderMark)
+			line = bytes.TrimPrefix(line, byteOrderMark) // of a later file, if several were joined
 			if err := checkFirstLine(line); r.line == 1 && err != nil {
 				return Entry{}, err
 			}

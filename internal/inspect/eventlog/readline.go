@@ -56,8 +56,6 @@ func (r *Reader) readLine() ([]byte, error) {
 // checkFirstLine recognizes the files that are given by mistake.
 func checkFirstLine(line []byte) error {
 	switch {
-	case bytes.HasPrefix(line, []byte("\xff\xfe")), bytes.HasPrefix(line, []byte("\xfe\xff")):
-		return errors.New("the file is in UTF-16; save it as UTF-8")
 	case bytes.HasPrefix(line, gzipMagic):
 		return errors.New("the file is compressed; unpack it with gunzip")
 	case bytes.HasPrefix(line, beginsSnapshot):

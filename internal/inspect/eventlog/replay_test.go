@@ -154,7 +154,7 @@ func TestReplay(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) { expect(t, tc.file, tc.code, tc.want) })
 	}
-	for content, want := range map[string]string{"\xff\xfe{\x00": "UTF-16", "\x1f\x8b\x08": "gunzip"} {
+	for content, want := range map[string]string{"\x1f\x8b\x08": "gunzip", `{"snapshot":1}`: "--snapshot"} {
 		if err := new(eventlog.Replayer).Read(t.Context(), "f", strings.NewReader(content)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", want, err)
 		}

@@ -146,10 +146,7 @@ func plainText(r io.Reader) (*bufio.Reader, error) {
 		}
 		in = bufio.NewReader(z)
 	}
-	if beginsWith(in, "\xef\xbb\xbf") || beginsWith(in, "\xff\xfe") || beginsWith(in, "\xfe\xff") {
-		in = bufio.NewReader(transform.NewReader(in, unicode.BOMOverride(transform.Nop)))
-	}
-	return in, nil
+	return bufio.NewReader(transform.NewReader(in, unicode.BOMOverride(transform.Nop))), nil
 }
 
 // read recognizes the format of a file by its contents, and reads it.

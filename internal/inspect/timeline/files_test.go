@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/text/encoding/unicode"
+
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -106,7 +108,16 @@ func TestRecordFiles(t *testing.T) {
 			t.Errorf("%d events, warnings %q", n, s.Warnings)
 		}
 	})
-	for path, want := range map[string]string{tempFile(t, "\xff\xfe{\x00"): "UTF-16", tempFile(t, strings.Repeat("text\n", 500)): "not an event log",
+	t.Run("UTF-16", func(t *testing.T) {
+		wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(eventLine("a", 1))
+		check(t, err)
+		s := &Selection{}
+		check(t, readInto(t, s, tempFile(t, wide)))
+		if n := len(s.Take()); n != 1 || len(s.Warnings) > 0 {
+			t.Errorf("%d events, warnings %q", n, s.Warnings)
+		}
+	})
+	for path, want := range map[string]string{tempFile(t, strings.Repeat("text\n", 500)): "not an event log",
 		t.TempDir(): "timeline import", "absent": "give a file"} {
 		if err := readInto(t, &Selection{}, path); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("want %q, got %v", want, err)
