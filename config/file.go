@@ -62,7 +62,7 @@ func readYAML(data []byte) (map[string]string, error) {
 	}
 	values, err := decodeYAML(data)
 	if _, refused := errors.AsType[syntaxError](err); refused {
-		return nil, explainYAML(data, err)
+		return nil, explainYAML(err)
 	}
 	return values, err
 }

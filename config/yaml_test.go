@@ -25,38 +25,37 @@ func TestYAMLSyntaxDoesNotSwallowAPassword(t *testing.T) {
 
 func TestSlipsInYAMLGetTheirLineAndARemedy(t *testing.T) {
 	const (
-		remedy    = "write KEY: VALUE, with special characters in quotes"
-		noColon   = " lacks a colon and a space after its key; " + remedy
-		misplaced = " is not YAML or JSON; check the indentation and the line before, and " + remedy
-		other     = " is not YAML or JSON; " + remedy
-		unclosed  = " lacks a comma or a closing bracket; add it, or put special characters in quotes"
+		remedy   = "write KEY: VALUE, with special characters in quotes"
+		noColon  = "a key lacks its colon and space; " + remedy
+		other    = "the text is not YAML or JSON; check the indentation, use no tabs, and " + remedy
+		unclosed = "a comma or a closing bracket is missing; add it, or put special characters in quotes"
 	)
 	for _, tc := range []struct{ text, want string }{
-		{"zkc.isr.change.linger.ms=1000\n", "line 1" + noColon},
-		{"# times\n\nzkc.isr.change.linger.ms:1000", "line 3" + noColon},
-		{"ssl.key.password=Hunter2\nbroker.id=1\nbroker.rack: a\n", "line 1" + noColon},
-		{"broker.id: 1\r\nssl.key.password:Hunter2\r\nbroker.rack: a\r\n", "line 2" + noColon},
-		{"broker.id: 1\nssl.key.password:\nHunter2\n", "line 3" + noColon},
-		{"broker.id: 1\n---\nbroker.rack=a\n", "line 3" + noColon},
-		{"broker.id: 1\rbroker.rack=a\r", "line 2" + noColon},
-		{`log.dirs: "C:\kafka"`, "line 1 has a backslash inside double quotes; double it"},
-		{`{"log.dirs": "C:\users"}`, "line 1 has a backslash inside double quotes; double it"},
+		{"zkc.isr.change.linger.ms=1000\n", "near line 1: " + noColon},
+		{"# times\n\nzkc.isr.change.linger.ms:1000", "near line 3: " + noColon},
+		{"ssl.key.password=Hunter2\nbroker.id=1\nbroker.rack: a\n", "near line 3: " + other},
+		{"broker.id: 1\r\nssl.key.password:Hunter2\r\nbroker.rack: a\r\n", "near line 2: " + noColon},
+		{"broker.id: 1\nssl.key.password:\nHunter2\n", "near line 3: " + noColon},
+		{"broker.id: 1\n---\nbroker.rack=a\n", "near line 3: " + noColon},
+		{"broker.id: 1\rbroker.rack=a\r", "near line 2: " + noColon},
+		{`log.dirs: "C:\kafka"`, "a backslash is inside double quotes; double it"},
+		{`{"log.dirs": "C:\users"}`, "a backslash is inside double quotes; double it"},
 		{"ssl.key.password=Hunter2: [[a]]", "line 1: ssl.key.password=(hidden) has a list or a map inside a list; give plain values"},
-		{"broker:\n\tid: 1\n", "line 2 is indented with a tab; use spaces"},
-		{"broker.id: 1\n  broker.rack: a\n", "line 2" + misplaced},
-		{"log.dirs: a\nbroker:\n    id: 1\n  rack: a\nnum.partitions: 1\n", "line 4" + misplaced},
-		{"ssl.key.password: Hunter2: more\n", "line 1" + misplaced},
-		{"ssl.key.password: 'Hunter2\nbroker.id: 1\nbroker.rack: a\n", "line 1 opens a quote that is never closed; add the closing quote"},
-		{"ssl.key.password: @Hunter2\nbroker.id: 1\n", "line 1" + other},
-		{"log.dirs: [a,\n  b]\nssl.key.password: *Hunter2\nbroker.id: 1\n", "line 3" + other},
-		{"broker.rack: a\nbroker.id: {{ id }}\nlog.dirs: a\n", "line 2" + other},
-		{"!Hunter2\n", "line 1" + other},
-		{"- broker.id: 1\n- broker.rack: a\n", "line 1" + other},
-		{"broker.id: 1\nlog.dirs: [a, b\nbroker.rack: a\n", "line 2" + unclosed},
-		{"{\n\t\"broker.id\": 1,\n\t\"broker.rack\": \"a\"\n\t\"log.dirs\": \"a\"\n}\n", "line 3" + unclosed},
+		{"broker:\n\tid: 1\n", "near line 2: " + other},
+		{"broker.id: 1\n  broker.rack: a\n", "near line 2: " + other},
+		{"log.dirs: a\nbroker:\n    id: 1\n  rack: a\nnum.partitions: 1\n", "near line 3: " + other},
+		{"ssl.key.password: Hunter2: more\n", other},
+		{"ssl.key.password: 'Hunter2\nbroker.id: 1\nbroker.rack: a\n", "near line 4: a quote is never closed; add the closing quote"},
+		{"ssl.key.password: @Hunter2\nbroker.id: 1\n", other},
+		{"log.dirs: [a,\n  b]\nssl.key.password: *Hunter2\nbroker.id: 1\n", other},
+		{"broker.rack: a\nbroker.id: {{ id }}\nlog.dirs: a\n", other},
+		{"!Hunter2\n", "near line 1: " + other},
+		{"- broker.id: 1\n- broker.rack: a\n", "near line 1: " + other},
+		{"broker.id: 1\nlog.dirs: [a, b\nbroker.rack: a\n", "near line 1: " + unclosed},
+		{"{\n\t\"broker.id\": 1,\n\t\"broker.rack\": \"a\"\n\t\"log.dirs\": \"a\"\n}\n", "near line 3: " + unclosed},
 		{"broker.id: 1\nbroker.rack: a\nbroker.id: 2\n", "line 3 repeats a key of line 1; keep one"},
 		{"ssl.key.password: {Hunter2, Hunter2}\n", "line 1 repeats a key of line 1; keep one"},
-		{"broker.id: 1\nbroker.rack: caf\xe9\nlog.dirs: a\n", "line 2 is not UTF-8; save the file as UTF-8"},
+		{"broker.id: 1\nbroker.rack: caf\xe9\nlog.dirs: a\n", "the text is not UTF-8; save the file as UTF-8"},
 	} {
 		path := write(t, "a.yaml", tc.text)
 		if _, err := Load(Source{File: path}); err == nil || err.Error() != path+": "+tc.want {
