@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"reflect"
 	"strings"
 	"unicode/utf8"
@@ -42,42 +41,19 @@ func TrimMark(text []byte) []byte {
 }
 
 // Locate returns the offset of the first byte that keeps text from being one JSON value. If text is
-// valid or only cut off, it returns len(text).
-//
-// A SyntaxError's Offset cannot tell: it may lie behind that byte, at it, or at an earlier comma or
-// backslash. But a decoder that gets one byte at a time stops reading there.
+// valid or only cut off, it returns len(text). In a malformed \u escape, Go 1.27 points to the escape's end.
 func Locate(text []byte) int {
-	start := skipSpace(text, 0)
-	if start < len(text) && strings.IndexByte(",:", text[start]) >= 0 { // Go 1.27 reads on behind these
-		return start
+	d := json.NewDecoder(bytes.NewReader(text))
+	err := d.Decode(new(json.RawMessage))
+	if e, ok := errors.AsType[*json.SyntaxError](err); ok {
+		// The offset lies behind that byte, and from Go 1.27 on behind its whole character.
+		_, size := utf8.DecodeLastRune(text[:e.Offset])
+		return int(e.Offset) - size
 	}
-	in := &byteByByte{text: text}
-	d := json.NewDecoder(in)
-	switch err := d.Decode(new(json.RawMessage)); err {
-	case nil:
-		return skipSpace(text, int(d.InputOffset()))
-	case io.EOF, io.ErrUnexpectedEOF:
+	if err != nil {
 		return len(text)
 	}
-	return in.read - 1
-}
-
-func skipSpace(text []byte, from int) int {
-	return len(text) - len(bytes.TrimLeft(text[from:], " \t\r\n"))
-}
-
-type byteByByte struct {
-	text []byte
-	read int
-}
-
-func (b *byteByByte) Read(p []byte) (int, error) {
-	if b.read == len(b.text) {
-		return 0, io.EOF
-	}
-	n := copy(p, b.text[b.read:b.read+1])
-	b.read += n
-	return n, nil
+	return len(text) - len(bytes.TrimLeft(text[d.InputOffset():], " \t\r\n"))
 }
 
 // Field returns the field of the outermost object in which the error lies, or "" if that object is

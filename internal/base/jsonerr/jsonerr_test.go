@@ -17,7 +17,7 @@ var explanations = [][2]string{
 	{`{"a":01}`, `invalid character '1' at byte 7`},
 	{`{"a":1.}`, `invalid character '}' at byte 8`},
 	{`"C:\data"`, `invalid character 'd' at byte 5`},
-	{`"\u12x4"`, `invalid character 'x' at byte 6`},
+	{`"\u123x"`, `invalid character 'x' at byte 7`},
 	{"\"a\nb\"", `invalid character '\n' at byte 3`},
 	{`{} x`, `invalid character 'x' at byte 4`},
 	{``, `unexpected end of JSON input`},
