@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 )
 
 // Names below Options.Dir, which is the child's working directory.
@@ -97,8 +99,8 @@ func (c *Controller) writeFiles() error {
 		return fileError(c.opts.Dir, err)
 	}
 	for name, text := range map[string]string{
-		propertiesFile: encodeProperties(keys),
-		log4jFile:      encodeProperties(c.opts.log4j()),
+		propertiesFile: propfile.Format(keys),
+		log4jFile:      propfile.Format(c.opts.log4j()),
 		hostsFile:      "127.0.0.1 localhost\n",
 	} {
 		if err := os.WriteFile(filepath.Join(c.opts.Dir, name), []byte(text), 0o600); err != nil {

@@ -8,10 +8,8 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf16"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/neterr"
 )
@@ -158,25 +156,4 @@ func (o Options) log4j() map[string]string {
 		keys["log4j.logger."+name] = level
 	}
 	return keys
-}
-
-// encodeProperties returns a Java properties file with one line for each key.
-func encodeProperties(keys map[string]string) string {
-	var b strings.Builder
-	escape := func(s, special string) {
-		for _, c := range utf16.Encode([]rune(s)) {
-			if c < ' ' || c > '~' || strings.ContainsRune(special, rune(c)) {
-				fmt.Fprintf(&b, `\u%04x`, c)
-			} else {
-				b.WriteByte(byte(c))
-			}
-		}
-	}
-	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		escape(key, `\ =:#!`)
-		b.WriteByte('=')
-		escape(keys[key], `\`)
-		b.WriteByte('\n')
-	}
-	return b.String()
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/magiconair/properties"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 )
 
 func TestOnlyLoopbackAddresses(t *testing.T) {
@@ -30,7 +32,7 @@ func TestOnlyLoopbackAddresses(t *testing.T) {
 
 func TestValuesCannotAddKeys(t *testing.T) {
 	keys := map[string]string{"a": "x\nzookeeper.connect=y", "b": `é\`, "listeners =": "z"}
-	p, err := properties.Load([]byte(encodeProperties(keys)), properties.ISO_8859_1)
+	p, err := properties.Load([]byte(propfile.Format(keys)), properties.ISO_8859_1)
 	if err != nil || !maps.Equal(p.Map(), keys) {
 		t.Errorf("read back %v, %v", p, err)
 	}
