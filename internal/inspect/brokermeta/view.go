@@ -8,9 +8,9 @@ import (
 	"slices"
 	"sort"
 	"strings"
-	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
@@ -110,13 +110,11 @@ func (q *inquiry) askViews(ctx context.Context, c *Cluster) {
 // inTurns calls f with a new connection to each of the chosen brokers, for a few at a time. A broker's
 // time limit begins with its turn, or the last of many would have none left.
 func (q *inquiry) inTurns(ctx context.Context, c *Cluster, chosen func(*Broker) bool, f func(context.Context, *Broker, connection, error)) {
-	var wg sync.WaitGroup
-	turns := make(chan struct{}, viewsAtOnce)
+	var group errgroup.Group
+	group.SetLimit(viewsAtOnce)
 	for i := range c.Brokers {
 		if b := &c.Brokers[i]; chosen(b) {
-			turns <- struct{}{}
-			wg.Go(func() {
-				defer func() { <-turns }()
+			group.Go(func() error {
 				ctx, cancel := context.WithTimeout(ctx, q.Timeout)
 				defer cancel()
 				conn, err := q.connect(b.Address)
@@ -125,10 +123,11 @@ func (q *inquiry) inTurns(ctx context.Context, c *Cluster, chosen func(*Broker) 
 				}
 				conn.serves = b.serves
 				f(ctx, b, conn, err)
+				return nil
 			})
 		}
 	}
-	wg.Wait()
+	_ = group.Wait() // f has seen the errors
 }
 
 func (c connection) view(ctx context.Context, b *Broker, offsets *reading) (View, error) {
