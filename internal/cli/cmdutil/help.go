@@ -5,10 +5,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
 
 // helpWidth is the number of columns that help pages fit into.
@@ -43,7 +44,7 @@ func helpPage(cmd *cobra.Command) string {
 	if example, ok := builtinExamples[cmd.Name()]; ok {
 		cmd.Long, cmd.Example = "", example
 	}
-	page := []string{WrapAfter("", cmd.Short)}
+	page := []string{wrapAfter("", cmd.Short)}
 	section := func(title, body string) {
 		if body != "" {
 			page = append(page, title+strings.TrimRight(body, "\n")+"\n")
@@ -70,7 +71,7 @@ func helpPage(cmd *cobra.Command) string {
 	topics := ""
 	for _, c := range cmd.Commands() {
 		if c.IsAdditionalHelpTopicCommand() {
-			topics += WrapAfter(fmt.Sprintf("  help %-10s ", c.Name()), c.Short)
+			topics += wrapAfter(fmt.Sprintf("  help %-10s ", c.Name()), c.Short)
 		}
 	}
 	section("More help:\n", topics)
@@ -84,7 +85,7 @@ func wrapLines(text string) string {
 	for line := range strings.Lines(strings.Trim(text, "\n")) {
 		lastGap := max(0, strings.LastIndex(line, "  "))
 		words := strings.TrimLeft(line[lastGap:], " \t")
-		wrapped.WriteString(WrapAfter(line[:len(line)-len(words)], strings.TrimSpace(words)))
+		wrapped.WriteString(wrapAfter(line[:len(line)-len(words)], strings.TrimSpace(words)))
 	}
 	return wrapped.String()
 }
@@ -94,7 +95,7 @@ func usageLines(cmd *cobra.Command) string {
 	lines := ""
 	isGroup := cmd.HasAvailableSubCommands()
 	if !isGroup || cmd.Use != cmd.Name() || cmd.HasParent() && hasOwnFlags(cmd) {
-		lines = WrapAfter("  ", cmd.UseLine())
+		lines = wrapAfter("  ", cmd.UseLine())
 	}
 	if isGroup {
 		lines += "  " + cmd.CommandPath() + " COMMAND [flags]\n"
@@ -128,7 +129,7 @@ func commandList(cmd *cobra.Command, group string) string {
 	list := ""
 	for _, c := range commands {
 		if c.IsAvailableCommand() && c.GroupID == group {
-			list += WrapAfter(fmt.Sprintf("  %-*s ", c.NamePadding(), c.Name()), c.Short)
+			list += wrapAfter(fmt.Sprintf("  %-*s ", c.NamePadding(), c.Name()), c.Short)
 		}
 	}
 	return list
@@ -173,7 +174,7 @@ func splitFlags(cmd *cobra.Command) (own *pflag.FlagSet, shared string) {
 		}
 	})
 	if len(names) > 0 {
-		shared = WrapAfter("  ", strings.Join(names, ", "))
+		shared = wrapAfter("  ", strings.Join(names, ", "))
 	}
 	return own, shared
 }
@@ -190,26 +191,13 @@ func flagUsages(flags *pflag.FlagSet) string {
 			list.WriteString(head + "\n")
 			head = ""
 		}
-		list.WriteString(WrapAfter(fmt.Sprintf("%-*s", column, head), text))
+		list.WriteString(wrapAfter(fmt.Sprintf("%-*s", column, head), text))
 	}
 	return list.String()
 }
 
-// WrapAfter returns head and text as lines of at most helpWidth columns, the later
+// wrapAfter returns head and text as lines of at most helpWidth columns, the later
 // ones indented by the width of head.
-func WrapAfter(head, text string) string {
-	var lines strings.Builder
-	line := head
-	for i, word := range strings.Split(text, " ") {
-		switch {
-		case i == 0:
-			line += word
-		case utf8.RuneCountInString(line+" "+word) > helpWidth:
-			lines.WriteString(line + "\n")
-			line = strings.Repeat(" ", len(head)) + word
-		default:
-			line += " " + word
-		}
-	}
-	return lines.String() + line + "\n"
+func wrapAfter(head, text string) string {
+	return report.WrapTo(helpWidth, head, strings.Repeat(" ", len(head)), text)
 }
