@@ -2,7 +2,7 @@
 // and followers, calls the broker's Node, and encodes the responses. In Kafka's terms
 // Port is KafkaApis, sessions is FetchSessionCache and Leaders is BrokerBlockingSender.
 //
-// This package stays compatible, but is the program's own plumbing: to start emulated brokers,
+// This package is the program's own plumbing, and may change: to start emulated brokers,
 // use package zktest.
 //
 // It sits between package wire (frames and connections) and package brokers (the loop

@@ -2,7 +2,7 @@
 // StopReplica) and the Batch that collects them (Kafka: ControllerBrokerRequestBatch). Package dispatch delivers
 // them.
 //
-// This package stays compatible, but is the program's own plumbing: to run a controller with
+// This package is the program's own plumbing, and may change: to run a controller with
 // brokers, use package zktest.
 //
 // A flush yields at most one request of each kind per broker, in that order. Its UpdateMetadata requests share one

@@ -3,7 +3,7 @@
 // request in flight, which is retried until it is answered or the broker is removed. The
 // controller's loop never waits for a queue, and receives the responses as events.
 //
-// This package stays compatible, but is the program's own plumbing: to run a controller with
+// This package is the program's own plumbing, and may change: to run a controller with
 // brokers, use package zktest.
 //
 // A broker receives its requests in the order they were queued: within a batch

@@ -1,6 +1,6 @@
 // Package endpoint serves the controller's port for brokers, clients and tools.
 //
-// This package stays compatible, but is the program's own plumbing: to run a controller with
+// This package is the program's own plumbing, and may change: to run a controller with
 // brokers, use package zktest.
 //
 // A request for the controller becomes one event in its queue, and the event's Reply becomes the

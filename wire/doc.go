@@ -1,7 +1,7 @@
 // Package wire implements Kafka's protocol on sockets: frames, headers, a client ([Conn])
 // and a server ([Server]). The controller and the emulated brokers use both.
 //
-// This package stays compatible, but is the program's own plumbing: to test a Kafka client, use
+// This package is the program's own plumbing, and may change: to test a Kafka client, use
 // package zktest.
 //
 // kmsg encodes all messages except LeaderAndIsr, UpdateMetadata and StopReplica. These

@@ -2,7 +2,7 @@
 // provides sessions, watches, bulk reads and batched writes fenced by the controller
 // epoch.
 //
-// This package stays compatible, but is the program's own plumbing: to read and write Kafka's
+// This package is the program's own plumbing, and may change: to read and write Kafka's
 // znodes, use package zkpaths with any ZooKeeper client.
 //
 // A [Session] is one ZooKeeper session and implements controller.Store. It hides

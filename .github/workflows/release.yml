@@ -231,4 +231,4 @@ jobs:
           flags=(--verify-tag --generate-notes --title "$TAG")
           [[ $TAG != *-* ]] || flags+=(--prerelease)
           gh release create "$TAG" dist/* "${flags[@]}" \
-            --notes "Before you upgrade, read [Upgrading](https://github.com/$GH_REPO/blob/$TAG/docs/reference/upgrading.md)."
+            --notes "Before you upgrade, read [the changelog](https://github.com/$GH_REPO/blob/$TAG/CHANGELOG.md)."

@@ -20,5 +20,5 @@
 //  5. Describe it in docs/reference/tools.md or the page of its subject.
 //
 // TestHelpPages fails if the help has no example, exceeds 80 columns or 60 lines, or shows a flag that
-// is hidden or does not exist. Once released, the command's flags, JSON fields and exit codes must keep working.
+// is hidden or does not exist. Once released, the flags, JSON fields and exit codes that the user docs show must keep working.
 package cli

@@ -33,7 +33,7 @@ func TestManualUsesCurrentSpellings(t *testing.T) {
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("no pages: %v", err)
 	}
-	// The pages on upgrading and on the tools are left out, since they have to name old spellings.
+	// The page on the tools is left out, since it names the spellings of Kafka's tools, which the help hides.
 	for _, name := range strings.Fields("compose configuration dashboard dev doctor limits metrics reassign rehearse reports snapshot timeline zk") {
 		pages = append(pages, "../../docs/reference/"+name+".md")
 	}

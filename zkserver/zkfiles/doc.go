@@ -2,7 +2,7 @@
 // version-2/log.<zxid> and version-2/snapshot.<zxid> (spec/zookeeper.md §7). Apache
 // ZooKeeper and a [Store] can each start from the other's files.
 //
-// This package stays compatible, but is the program's own plumbing: to embed a ZooKeeper
+// This package is the program's own plumbing, and may change: to embed a ZooKeeper
 // server, use package zkserver.
 //
 // A server calls Recover at startup, Append under its lock, and Sync before it replies.
