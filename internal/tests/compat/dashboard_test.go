@@ -33,7 +33,7 @@ func routeFacts(t *testing.T, address, route string, form url.Values) []string {
 	}
 	req, err := http.NewRequestWithContext(t.Context(), method, "http://"+address+route, strings.NewReader(form.Encode()))
 	must(t, err)
-	if form.Has("token") {
+	if form != nil {
 		req.Header.Set("Origin", "http://"+address)
 		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
@@ -56,9 +56,8 @@ func TestDashboardOfFiles(t *testing.T) {
 	t.Parallel()
 	routes := []string{"/api/v1/cluster", "/api/v1/partitions?limit=1", "/api/v1/partitions/orders-0", "/api/v1/partitions/missing-0",
 		"/api/v1/znodes/brokers/topics", "/api/v1/znodes/controller", "/api/v1/events",
-		"/", "/partitions", "/partition/orders-0", "/timeline", "/timeline/1", "/znodes/brokers", "/help",
-		"/dense.png", "/dense/0", "/static/any/styles.css", "/favicon.ico"}
-	for flag, file := range map[string]string{"snapshot": sampleSnapshot, "record": sampleLog} {
+		"/", "/?follow=orders-0", "/topics", "/topic/orders", "/partitions", "/partition/orders-0", "/timeline", "/timeline/1", "/znodes/brokers"}
+	for flag, file := range map[string]string{"snapshot": sampleSnapshot, "event-log": sampleLog} {
 		t.Run(flag, func(t *testing.T) {
 			address := freeAddress(t)
 			start(t, "dashboard --listen "+address+" --"+flag+" "+file)
@@ -89,14 +88,9 @@ func TestDashboardOfDev(t *testing.T) {
 	if token == nil {
 		t.Fatal("/stories has no token")
 	}
-	for _, route := range []string{"/", "/api/v1/cluster", "/api/v1/events", "/api/v1/stream", "/actions", "/actions/create-topic?topic=new", "/stories"} {
+	for _, route := range []string{"/", "/api/v1/cluster", "/api/v1/events", "/api/v1/stream", "/actions", "/actions/create-topic?topic=new", "/stories", "/groups"} {
 		facts = append(facts, routeFacts(t, admin, route, nil)[0]) // the fields depend on timing
 	}
-	for _, link := range regexp.MustCompile(`"(/actions/[\w-]+)`).FindAllStringSubmatch(awaitPage(t, admin, "/actions", "/actions/"), -1) {
-		facts = append(facts, "/actions offers "+link[1])
-	}
 	facts = append(facts, routeFacts(t, admin, "/actions/create-topic", url.Values{"token": {token[1]}, "topic": {"new"}})...)
-	facts = append(facts, routeFacts(t, admin, "/stories/leave", url.Values{"token": {token[1]}})...)
-	facts = append(facts, routeFacts(t, admin, "/kraft/prepare", url.Values{})...)
 	checkFacts(t, "dashboard-dev", facts)
 }

@@ -1,10 +1,8 @@
 package compat
 
 import (
-	"archive/zip"
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// What fill stores: records in two partitions, and a group's offset in the first.
+// What fill stores, and the samples dev.zip, broker.zip and notes.zip have: records in two partitions, and a group's offset in the first.
 const (
 	topic, group        = "orders", "billing"
 	records, committed  = 40, 7
@@ -85,7 +83,7 @@ func readBack(t *testing.T, zk string) {
 	}
 }
 
-// brokerConfig writes a configuration under which the recorded offset does not expire.
+// brokerConfig writes a configuration under which the stored offset does not expire.
 func brokerConfig(t *testing.T, more string) string {
 	path := filepath.Join(t.TempDir(), "server.properties")
 	must(t, os.WriteFile(path, []byte("offsets.topic.num.partitions=1\noffsets.topic.replication.factor=1\noffsets.retention.minutes=52560000\n"+more), 0o644))
@@ -93,13 +91,13 @@ func brokerConfig(t *testing.T, more string) string {
 }
 
 func TestDataOfDev(t *testing.T) {
-	testData(t, "dev", func(t *testing.T, zk string) { fill(t, zk, "1:2") }, readBack, func(t *testing.T, dir, zk string) {
+	testData(t, "dev", readBack, func(t *testing.T, dir, zk string) {
 		start(t, "dev --brokers 2 --data-dir "+dir+" --listen "+zk+" --config "+brokerConfig(t, ""))
 	})
 }
 
 func TestDataOfBrokerAndZooKeeper(t *testing.T) {
-	testData(t, "broker", func(t *testing.T, zk string) { fill(t, zk, "1") }, readBack, func(t *testing.T, dir, zk string) {
+	testData(t, "broker", readBack, func(t *testing.T, dir, zk string) {
 		start(t, "zookeeper --data-dir "+dir+"/zookeeper --listen "+zk)
 		start(t, "broker --controller --zookeeper "+zk+" --config "+
 			brokerConfig(t, "broker.id=1\ninter.broker.protocol.version=3.9\nlisteners=PLAINTEXT://"+freeAddress(t)+"\nlog.dirs="+dir+"/a,"+dir+"/b\n"))
@@ -114,14 +112,8 @@ func transact(ctx context.Context, t *testing.T, client *kgo.Client, value strin
 	must(t, client.EndTransaction(ctx, commit))
 }
 
+// TestDataOfTransactions opens folders with three transactions of one record each: "first", an aborted one, and "second".
 func TestDataOfTransactions(t *testing.T) {
-	store := func(t *testing.T, zk string) {
-		ctx, client := connect(t, zk, kgo.TransactionalID("writer"))
-		awaitOutput(t, "topics create --replica-assignment 1 --config retention.ms=-1 --topic "+topic+" --zookeeper "+zk, "")
-		transact(ctx, t, client, "first", kgo.TryCommit)
-		transact(ctx, t, client, "aborted", kgo.TryAbort)
-		transact(ctx, t, client, "second", kgo.TryCommit)
-	}
 	check := func(t *testing.T, zk string) {
 		ctx, client := connect(t, zk, kgo.TransactionalID("writer"), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 		transact(ctx, t, client, "new", kgo.TryCommit)
@@ -138,7 +130,7 @@ func TestDataOfTransactions(t *testing.T) {
 			t.Errorf("the committed records are %q, want %q", values, want)
 		}
 	}
-	testData(t, "transactions", store, check, func(t *testing.T, dir, zk string) {
+	testData(t, "transactions", check, func(t *testing.T, dir, zk string) {
 		start(t, "dev --brokers 1 --profile 3.9 --data-dir "+dir+" --listen "+zk+" --config "+brokerConfig(t,
 			"transaction.state.log.num.partitions=1\ntransaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\n"))
 	})
@@ -146,17 +138,9 @@ func TestDataOfTransactions(t *testing.T) {
 
 // testData starts servers on a copy of each release's folder. The folders are kept
 // as archives, because ZooKeeper pads its log with zeros.
-func testData(t *testing.T, name string, store, check func(t *testing.T, zk string), serve func(t *testing.T, dir, zk string)) {
+func testData(t *testing.T, name string, check func(t *testing.T, zk string), serve func(t *testing.T, dir, zk string)) {
 	t.Parallel()
-	recordFile(t, name+".zip", func() []byte {
-		dir, zk := t.TempDir(), freeAddress(t)
-		t.Run("record", func(t *testing.T) {
-			serve(t, dir, zk)
-			store(t, zk)
-		})
-		return pack(t, dir)
-	})
-	for _, path := range recordings(t, name+".zip") {
+	for _, path := range samples(t, name+".zip") {
 		t.Run(name+"-"+releaseOf(path)+".zip", func(t *testing.T) {
 			t.Parallel()
 			dir, zk := unpack(t, path), freeAddress(t)
@@ -164,24 +148,4 @@ func testData(t *testing.T, name string, store, check func(t *testing.T, zk stri
 			check(t, zk)
 		})
 	}
-}
-
-// pack returns an archive of a folder.
-func pack(t *testing.T, dir string) []byte {
-	t.Helper()
-	var archive bytes.Buffer
-	w := zip.NewWriter(&archive)
-	must(t, errors.Join(w.AddFS(os.DirFS(dir)), w.Close()))
-	return archive.Bytes()
-}
-
-// unpack returns a temporary folder with the files of an archive.
-func unpack(t *testing.T, path string) string {
-	t.Helper()
-	archive, err := zip.OpenReader(path)
-	must(t, err)
-	defer archive.Close()
-	dir := t.TempDir()
-	must(t, os.CopyFS(dir, archive))
-	return dir
 }

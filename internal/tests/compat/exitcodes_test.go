@@ -50,7 +50,7 @@ var commandLines = []string{
 	"elect preferred --all-topic-partitions --partition 0 --zookeeper $ZK",
 	"reassign execute --reassignment-json-file $TEXT --zookeeper $ZK",
 	"zk ls relative --zookeeper $ZK",
-	"broker fault --broker 1 --op unknown --admin $ADMIN",
+	"fault unknown 1 --admin $ADMIN",
 	"fault slow 1 --admin $ADMIN",
 	"doctor --snapshot $NEW",
 	"rehearse stop 9 --snapshot $SNAPSHOT",
@@ -76,7 +76,7 @@ var commandLines = []string{
 	"recover build $TEXT --save $TEXT",
 }
 
-// TestExitCodes catches what a list of names cannot: a command line that is still known, but ends differently.
+// TestExitCodes checks the exit codes of docs/reference/reports.md.
 func TestExitCodes(t *testing.T) {
 	t.Parallel()
 	f, dir := startFixture(t, "--topic orders:1:3"), t.TempDir()

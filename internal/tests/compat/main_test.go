@@ -1,10 +1,8 @@
 package compat
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"io/fs"
@@ -21,11 +19,6 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
-)
-
-var (
-	record = flag.String("record", "", "record -tree as the release of this name")
-	tree   = flag.String("tree", "", "checkout to test in place of this one")
 )
 
 // scratch is a temporary folder for the program and the stand-ins. It is the PATH of child processes.
@@ -47,10 +40,6 @@ func TestMain(m *testing.M) {
 	if standIn := standIns[filepath.Base(os.Args[0])]; standIn != nil {
 		os.Exit(standIn())
 	}
-	flag.Parse()
-	if *record != "" && *tree == "" {
-		log.Fatal("-record needs -tree, a checkout of that release")
-	}
 	self, err := os.Executable()
 	if err != nil {
 		log.Fatal(err)
@@ -68,10 +57,10 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// root returns the checkout under test. It lists its folders, because the test cache knows only
+// root returns the top of the checkout. It lists its folders, because the test cache knows only
 // of files that this process opens, and would otherwise repeat a result after the product has changed.
 var root = sync.OnceValues(func() (string, error) {
-	dir := cmp.Or(*tree, "../../..")
+	const dir = "../../.."
 	return dir, fs.WalkDir(os.DirFS(dir), ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() && path != "." && (d.Name()[0] == '.' || d.Name() == "node_modules") {
 			return fs.SkipDir // what cannot be read is not compiled either
@@ -101,9 +90,9 @@ func goCommand(verb string, args ...string) (string, error) {
 	return string(out), nil
 }
 
-// binary returns the path of zkcontroller, which it builds unless TEST_BINARY names that of this checkout.
+// binary returns the path of zkcontroller, which it builds unless TEST_BINARY names it.
 var binary = sync.OnceValues(func() (string, error) {
-	if path := os.Getenv("TEST_BINARY"); path != "" && *tree == "" {
+	if path := os.Getenv("TEST_BINARY"); path != "" {
 		_, err := root()
 		return path, err
 	}

@@ -2,7 +2,6 @@ package compat
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -15,30 +14,12 @@ func devOnFolder(t *testing.T, dir, zk string) string {
 	return "dev --brokers 2 --profile 3.9 --data-dir " + dir + " --listen " + zk + " --config " + brokerConfig(t, "")
 }
 
-// leaveNote returns the data folder of a cluster in which a reassignment removed a replica from a broker that does
-// not answer. It packs the folder while the cluster runs, because the note ends with the broker's registration.
-func leaveNote(t *testing.T) (archive []byte) {
-	dir := t.TempDir()
-	t.Run("record", func(t *testing.T) {
-		zk, admin, plan := freeAddress(t), freeAddress(t), filepath.Join(t.TempDir(), "plan.json")
-		start(t, devOnFolder(t, dir, zk)+" --admin "+admin)
-		fill(t, zk, "1:2")
-		awaitOutput(t, "fault hang 2 --admin "+admin, "")
-		must(t, os.WriteFile(plan, []byte(`{"version":1,"partitions":[{"topic":"`+topic+`","partition":0,"replicas":[1]}]}`), 0o644))
-		awaitOutput(t, "reassign execute --reassignment-json-file "+plan+" --zookeeper "+zk, "")
-		awaitOutput(t, "reassign verify --reassignment-json-file "+plan+" --zookeeper "+zk, "")
-		awaitOutput(t, "zk ls "+deletionNotes+" --zookeeper "+zk, topic)
-		archive = pack(t, dir)
-	})
-	return archive
-}
-
-// TestDeletionNotes checks that each release's note is understood, and finally removed. Whether the returning
-// broker deletes its replica is the controller's decision, and no part of the format.
+// TestDeletionNotes opens folders of "dev" in which a reassignment has removed a replica from a broker that did not answer.
+// The note of that replica must be understood, and finally removed. Whether the returning broker
+// deletes its replica is the controller's decision, and no part of the format.
 func TestDeletionNotes(t *testing.T) {
 	t.Parallel()
-	recordFile(t, "notes.zip", func() []byte { return leaveNote(t) })
-	for _, path := range recordings(t, "notes.zip") {
+	for _, path := range samples(t, "notes.zip") {
 		t.Run(releaseOf(path), func(t *testing.T) {
 			t.Parallel()
 			const note, damaged = deletionNotes + "/" + topic, deletionNotes + "/other"

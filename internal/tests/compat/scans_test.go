@@ -5,31 +5,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 )
 
-// scanBrokers returns the scans of two brokers, one on each line. Broker 1 was the first leader, but has missed a record
-// of partition 0.
-func scanBrokers(t *testing.T) []byte {
-	dir := t.TempDir()
-	t.Run("record", func(t *testing.T) {
-		zk, admin := freeAddress(t), freeAddress(t)
-		start(t, "dev --brokers 2 --profile 3.9 --data-dir "+dir+" --listen "+zk+" --admin "+admin+" --config "+brokerConfig(t, ""))
-		fill(t, zk, "1:2")
-		ctx, client := connectTo(t, brokerAddresses(t, zk)[1])
-		awaitOutput(t, "fault stop 1 --admin "+admin, "")
-		must(t, client.ProduceSync(ctx, nthRecord(records)).FirstErr())
-	})
-	scans := awaitOutput(t, "recover scan "+dir+"/broker-1", "") + awaitOutput(t, "recover scan "+dir+"/broker-2", "")
-	return []byte(strings.ReplaceAll(scans, dir, "/data"))
-}
-
-// TestScans checks that the scans of each release give the znodes that this release built from them.
+// TestScans checks that the scans of each release give the znodes that this release built from them, in rebuilt.txt.
+// A sample has one line for each of two brokers. Broker 1 was the first leader, but has missed a record of partition 0.
 func TestScans(t *testing.T) {
 	t.Parallel()
-	recordFile(t, "scans.jsonl", func() []byte { return scanBrokers(t) })
-	for _, path := range recordings(t, "scans.jsonl") {
+	for _, path := range samples(t, "scans.jsonl") {
 		t.Run(releaseOf(path), func(t *testing.T) {
 			dir := t.TempDir()
 			var files string
@@ -50,7 +33,6 @@ func TestScans(t *testing.T) {
 				}
 				facts = append(facts, fmt.Sprintf("%s: exists", znode["path"]))
 			}
-			recordFile(t, "rebuilt.txt", func() []byte { return joinLines(facts) })
 			checkFile(t, filepath.Join(filepath.Dir(path), "rebuilt.txt"), facts)
 		})
 	}
