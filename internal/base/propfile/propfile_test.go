@@ -18,6 +18,9 @@ func TestParse(t *testing.T) {
 		"# \\ud83d \\\na=1":               {"a": "1"},
 		"\uFEFF# \xfc\na=1":               {"a": "1"},
 		"\\\na\\\n  b=1\\\n#2\\\n\nc=3\\": {"ab": "1#2", "c": "3"},
+		"\xff\xfea\x00=\x00\xfc\x00\n":    {"a": "ü"},
+		"\xfe\xff\x00a\x00=\xff\xfd":      {"a": "\uFFFD"},
+		"\uFEFFab=\uFFFD":                 {"ab": "\uFFFD"},
 		"=====\n:\\\nb=2\na=1":            {"a": "1"},
 	} {
 		if got, err := Parse([]byte(text)); err != nil || !maps.Equal(got, want) {
