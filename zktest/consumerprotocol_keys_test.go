@@ -30,13 +30,11 @@ func TestConsumerProtocolKeys(t *testing.T) {
 		"an old protocol":     {[]zktest.Option{fixture, on, zktest.ProtocolVersion("2.7")}, 0, "Kafka 3.7 or later"},
 		"a key without it":    {[]zktest.Option{fixture, zktest.Set("group.consumer.max.size", "2")}, 0, "max.size has no effect without"},
 		"no records":          {[]zktest.Option{fixture, on, zktest.WithoutRecords()}, 0, "keep no records"},
-		"without classic":     {[]zktest.Option{fixture, zktest.Set(protocolsKey, "consumer")}, 1, "lacks classic, which stays on"},
-		"a typing error":      {[]zktest.Option{fixture, zktest.Set(protocolsKey, "classic,comsumer")}, 0, `"comsumer", which is no group protocol`},
-		"streams":             {[]zktest.Option{fixture, zktest.Set(protocolsKey, "CLASSIC, consumer,streams")}, 1, "no streams groups"},
+		"streams":             {[]zktest.Option{fixture, zktest.Set(protocolsKey, "classic, consumer,streams")}, 1, "no streams groups"},
 		"a migration policy":  {[]zktest.Option{fixture, on, zktest.Set("group.consumer.migration.policy", "upgrade")}, 1, "acts as disabled"},
 		"bounds of the times": {[]zktest.Option{fixture, on, zktest.Set("group.consumer.min.session.timeout.ms", "45000")}, 1, ""},
 
-		// Unusable values only warn, because releases without the protocol start with most of them.
+		// An unusable value turns the protocol off, with a warning.
 		"a late heartbeat":  {[]zktest.Option{fixture, on, zktest.Set("group.consumer.heartbeat.interval.ms", "10000")}, 0, "below group.consumer.session.timeout.ms=10000"},
 		"no heartbeat":      {[]zktest.Option{fixture, on, zktest.Set("group.consumer.heartbeat.interval.ms", "0")}, 0, "must be at least 1"},
 		"a negative time":   {[]zktest.Option{fixture, on, zktest.Set("group.consumer.session.timeout.ms", "-1")}, 0, "no whole number from 0"},
@@ -74,6 +72,26 @@ func TestConsumerProtocolKeys(t *testing.T) {
 				t.Errorf("the warnings are %q, want %q", warnings, tc.warning)
 			}
 		})
+	}
+}
+
+// Kafka 3.9.1 refuses each of these lists too.
+func TestInvalidGroupProtocolsAreRefused(t *testing.T) {
+	t.Parallel()
+	for value, want := range map[string]string{
+		"consumer":         "lacks classic",
+		"classic,comsumer": `"comsumer" is not a group protocol`,
+		"CLASSIC":          `"CLASSIC" is not a group protocol`,
+		"classic,":         `"" is not a group protocol`,
+		"":                 `"" is not a group protocol`,
+	} {
+		c, err := zktest.NewCluster(t.Context(), zktest.Fixture(), zktest.InMemory(), zktest.Set(protocolsKey, value))
+		if err == nil {
+			check(t, c.Close())
+		}
+		if err == nil || !strings.Contains(err.Error(), protocolsKey) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: the error is %v, want %q", value, err, want)
+		}
 	}
 }
 

@@ -123,6 +123,9 @@ func (k Key) Check(value string) string {
 	if why := k.checkType(value); why != "" {
 		return why
 	}
+	if k.Name == GroupProtocols {
+		return checkGroupProtocols(value)
+	}
 	if k.Topic == "retention.ms" && strings.HasPrefix(value, "-") {
 		return "" // a broker takes every negative value as unlimited, a topic only -1
 	}

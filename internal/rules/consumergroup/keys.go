@@ -6,11 +6,13 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 
 // The keys that other packages set or name.
 const (
-	ProtocolsKey  = "group.coordinator.rebalance.protocols"
+	ProtocolsKey  = configkeys.GroupProtocols
 	BothProtocols = "classic,consumer" // the value that turns the protocol on
 
 	HeartbeatKey          = "group.consumer.heartbeat.interval.ms"
@@ -37,7 +39,7 @@ type Keys map[string]string
 // Wanted reports whether the keys ask for the protocol.
 func (k Keys) Wanted() bool { return slices.Contains(k.protocols(), "consumer") }
 
-func (k Keys) protocols() []string { return items(strings.ToLower(k[ProtocolsKey])) }
+func (k Keys) protocols() []string { return items(k[ProtocolsKey]) }
 
 func items(list string) []string {
 	var all []string
@@ -52,7 +54,7 @@ func items(list string) []string {
 // Config returns the protocol's settings, or nil unless it is wanted. The warnings are about values
 // that Kafka acts on and emulated brokers do not.
 func (k Keys) Config() (c *Config, warnings []string, err error) {
-	warnings = k.checkProtocols()
+	warnings = k.unsupported()
 	if !k.Wanted() {
 		return nil, append(warnings, k.idle()...), nil
 	}
@@ -82,19 +84,12 @@ func (k Keys) idle() (warnings []string) {
 	return warnings
 }
 
-// checkProtocols only warns, because earlier releases start with any value.
-func (k Keys) checkProtocols() (warnings []string) {
+// unsupported returns a warning for each protocol that Kafka has and emulated brokers lack.
+func (k Keys) unsupported() (warnings []string) {
 	for _, name := range k.protocols() {
-		switch name {
-		case "classic", "consumer":
-		case "share", "streams":
+		if name == "share" || name == "streams" {
 			warnings = append(warnings, fmt.Sprintf("%s names %s, which has no effect: emulated brokers have no %[2]s groups", ProtocolsKey, name))
-		default:
-			warnings = append(warnings, fmt.Sprintf("%s names %q, which is no group protocol; set classic or %s", ProtocolsKey, name, BothProtocols))
 		}
-	}
-	if value, given := k[ProtocolsKey]; given && !slices.Contains(k.protocols(), "classic") {
-		warnings = append(warnings, fmt.Sprintf("%s=%q lacks classic, which stays on; set classic or %s", ProtocolsKey, value, BothProtocols))
 	}
 	return warnings
 }
