@@ -9,9 +9,3 @@ func TestSurrogatePairs(t *testing.T) {
 		}
 	}
 }
-
-func TestMetaPropertiesWithAByteOrderMark(t *testing.T) {
-	if m, err := ParseMetaProperties("meta.properties", []byte("\uFEFFbroker.id=3\r\n")); err != nil || m.BrokerID == nil || *m.BrokerID != 3 {
-		t.Errorf("%+v, %v", m, err)
-	}
-}

@@ -12,7 +12,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/base/propfile"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
@@ -216,14 +216,14 @@ func brokerStart(p *player, s *Step) error {
 	}
 	id := kafka.BrokerID(*s.Broker)
 	if s.MetaProperties != nil {
-		m, err := config.MetaPropertiesOf(config.MetaPropertiesFile, s.MetaProperties)
+		m, err := propfile.MetaOf(propfile.MetaFileName, s.MetaProperties)
 		if err == nil {
-			err = m.CheckBroker(config.MetaPropertiesFile, int32(id))
+			err = m.CheckBroker(propfile.MetaFileName, int32(id))
 		}
 		if data, _, code := p.w.ZK.Tree.GetData(zkserver.Who{}, zkpaths.ClusterID); err == nil && code == zkserver.OK {
 			var cluster string
 			if cluster, err = zkpaths.DecodeClusterID(data); err == nil {
-				err = m.CheckCluster(config.MetaPropertiesFile, cluster)
+				err = m.CheckCluster(propfile.MetaFileName, cluster)
 			}
 		}
 		if err != nil { // it does not start

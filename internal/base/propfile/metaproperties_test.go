@@ -1,4 +1,4 @@
-package config
+package propfile
 
 import (
 	"strings"
@@ -18,7 +18,7 @@ func TestMetaProperties(t *testing.T) {
 		{"version=0\nbroker.id=three\n", `broker.id="three"`},
 		{"version=0\nbroker.id=-1\n", "not a broker id"},
 	} {
-		m, err := ParseMetaProperties(path, []byte(tc.content))
+		m, err := ParseMeta(path, []byte(tc.content))
 		if err == nil {
 			err = m.CheckBroker(path, 3)
 		}
@@ -29,9 +29,15 @@ func TestMetaProperties(t *testing.T) {
 			t.Errorf("%q: %v", tc.content, err)
 		}
 	}
-	m := MetaProperties{BrokerID: new(int32(3)), ClusterID: "x"}
-	back, err := ParseMetaProperties(path, m.Encode())
+	m := Meta{BrokerID: new(int32(3)), ClusterID: "x"}
+	back, err := ParseMeta(path, m.Encode())
 	if err != nil || *back.BrokerID != 3 || back.ClusterID != "x" || !strings.Contains(string(m.Encode()), "\nversion=0\nbroker.id=3\ncluster.id=x\n") {
 		t.Errorf("%s: %+v, %v", m.Encode(), back, err)
+	}
+}
+
+func TestMetaPropertiesWithAByteOrderMark(t *testing.T) {
+	if m, err := ParseMeta("meta.properties", []byte("\uFEFFbroker.id=3\r\n")); err != nil || m.BrokerID == nil || *m.BrokerID != 3 {
+		t.Errorf("%+v, %v", m, err)
 	}
 }
