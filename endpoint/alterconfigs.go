@@ -81,7 +81,7 @@ func (k ConfigKeys) normalize(set map[string]string, changed func(name string) b
 	return set
 }
 
-// Apply returns the configuration that results from changing set. An error is a *Refusal.
+// Apply returns the configuration that results from changing set. An error is an *apierror.Error.
 func (c ConfigChange) Apply(set map[string]string, keys ConfigKeys) (map[string]string, error) {
 	if c.whole {
 		return wholeSet(c.ops, keys)
@@ -252,7 +252,7 @@ func (e *Endpoint) change(ctx context.Context, c ConfigChange, keys ConfigKeys, 
 	return err
 }
 
-// CheckTopicResource returns a *Refusal if name is not a valid topic name.
+// CheckTopicResource returns an *apierror.Error if name is not a valid topic name.
 func CheckTopicResource(name string) error {
 	if name == "" {
 		return apierror.New(kafka.InvalidRequest, "the topic name is empty")
@@ -270,7 +270,7 @@ func wholeSet(ops []kmsg.IncrementalAlterConfigsRequestResourceConfig, keys Conf
 		after[op.Name] = *op.Value
 	}
 	if why := keys.Check(after); why.Error != kafka.NoError {
-		return nil, &Refusal{RowError: why}
+		return nil, &apierror.Error{RowError: why}
 	}
 	return keys.normalize(after, func(string) bool { return true }), nil
 }
@@ -283,7 +283,7 @@ func applyOps(set map[string]string, ops []kmsg.IncrementalAlterConfigsRequestRe
 	for _, op := range ops {
 		seen[op.Name] = true
 		if why := applyOp(after, op, keys); why.Error != kafka.NoError {
-			return nil, &Refusal{RowError: why}
+			return nil, &apierror.Error{RowError: why}
 		}
 	}
 	// Check only the changed keys, and the two compaction lags, which must agree.
@@ -294,7 +294,7 @@ func applyOps(set map[string]string, ops []kmsg.IncrementalAlterConfigsRequestRe
 		}
 	}
 	if why := keys.Check(touched); why.Error != kafka.NoError {
-		return nil, &Refusal{RowError: why}
+		return nil, &apierror.Error{RowError: why}
 	}
 	return keys.normalize(after, func(name string) bool { return seen[name] }), nil
 }

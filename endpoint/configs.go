@@ -74,17 +74,6 @@ func (e *Endpoint) resourceConfigs(ctx context.Context, r kmsg.DescribeConfigsRe
 	return nil, 0, apierror.New(kafka.InvalidRequest, "resources of type %d have no configuration here", r.ResourceType)
 }
 
-// Refusal is an error that embeds an events.RowError. It prints the message and wraps the code.
-// For its fields, run:
-//
-//	go doc github.com/zkcontroller/zkcontroller/internal/rules/apierror Error
-type Refusal = apierror.Error
-
-// Refuse returns a *Refusal with a formatted message.
-func Refuse(code kafka.ErrorCode, format string, args ...any) error {
-	return apierror.New(code, format, args...)
-}
-
 // ownBroker returns an error unless name is this node's id.
 func (e *Endpoint) ownBroker(name string) error {
 	if name == strconv.Itoa(int(e.id)) {

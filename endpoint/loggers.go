@@ -28,7 +28,7 @@ func DescribeLoggers(log logrus.FieldLogger) []kmsg.DescribeConfigsResponseResou
 	return []kmsg.DescribeConfigsResponseResourceConfig{c}
 }
 
-// ApplyToLogger applies the change of a BROKER_LOGGER resource. An error is a *Refusal.
+// ApplyToLogger applies the change of a BROKER_LOGGER resource. An error is an *apierror.Error.
 func (c ConfigChange) ApplyToLogger(log logrus.FieldLogger, validateOnly bool) error {
 	if c.whole {
 		return apierror.New(kafka.InvalidRequest, "loggers are changed by IncrementalAlterConfigs only")
