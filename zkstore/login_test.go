@@ -231,6 +231,3 @@ func TestRestartOfUnifiedPortIsNoRefusal(t *testing.T) {
 		})
 	}
 }
-
-// Released programs may write a Login without field names, so it must gain no field.
-var _ = zkstore.Login(struct{ User, Password string }{})

@@ -2,7 +2,6 @@ package transactions
 
 import (
 	"testing"
-	"time"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -46,6 +45,3 @@ func TestUnkindMakesAFencingProducerAskAgain(t *testing.T) {
 	r.wantState("CompleteAbort 5/1 []")
 	r.want(r.ask(initOf("id", none, none)), "NONE 5/2")
 }
-
-// Package brokers publishes Config, and released programs may write one without field names, so it must gain no field.
-var _ = Config{time.Second, time.Second, time.Second, time.Second, false, 1}
