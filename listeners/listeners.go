@@ -2,13 +2,9 @@ package listeners
 
 import (
 	"fmt"
-	"io"
 	"slices"
-	"strings"
-	"text/tabwriter"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -21,7 +17,7 @@ const (
 	Existence                  // set by exists; also fires on creation, and is the only kind that a missing znode can have
 )
 
-// String returns the word that Print uses.
+// String returns the name of the kind.
 func (w Watch) String() string {
 	switch w {
 	case Children:
@@ -40,7 +36,7 @@ type Path struct {
 	Watch   Watch
 	On      []zkpaths.NoticeType
 	Event   string // the event's name in Kafka
-	Armed   string // when the controller keeps this watch set ("armed"), in the words that Print shows
+	Armed   string // when the controller keeps this watch set ("armed")
 	event   func(path string) (events.Retryable, bool)
 }
 
@@ -114,21 +110,4 @@ func Event(n zkpaths.Notice) (events.Event, bool) {
 		}
 	}
 	return nil, false
-}
-
-// Print writes the table as aligned text.
-func Print(w io.Writer) error {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "PATH\tWATCH\tFIRES ON\tEVENT\tARMED")
-	for _, p := range Paths {
-		on := make([]string, len(p.On))
-		for i, n := range p.On {
-			on[i] = cause.NoticeName(n)
-		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", p.Pattern, p.Watch, strings.Join(on, ", "), p.Event, p.Armed)
-	}
-	if err := t.Flush(); err != nil {
-		return fmt.Errorf("printing the watched paths: %w", err)
-	}
-	return nil
 }

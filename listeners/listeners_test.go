@@ -7,10 +7,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"text/tabwriter"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -114,9 +116,18 @@ func TestPathsDocumentsEvent(t *testing.T) {
 	}
 }
 
-func TestPrint(t *testing.T) {
+func TestWatchedPaths(t *testing.T) {
 	var b bytes.Buffer
-	if err := listeners.Print(&b); err != nil {
+	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "PATH\tWATCH\tFIRES ON\tEVENT\tARMED")
+	for _, p := range listeners.Paths {
+		on := make([]string, len(p.On))
+		for i, n := range p.On {
+			on[i] = cause.NoticeName(n)
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", p.Pattern, p.Watch, strings.Join(on, ", "), p.Event, p.Armed)
+	}
+	if err := table.Flush(); err != nil {
 		t.Fatal(err)
 	}
 	want, err := os.ReadFile("testdata/watched.txt")
@@ -124,7 +135,7 @@ func TestPrint(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(string(want), b.String()); diff != "" {
-		t.Errorf("testdata/watched.txt is not what Print writes (-file +now):\n%s", diff)
+		t.Errorf("testdata/watched.txt differs from Paths (-file +now):\n%s", diff)
 	}
 }
 

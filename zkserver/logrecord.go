@@ -5,10 +5,6 @@ import "github.com/zkcontroller/zkcontroller/zkwire"
 // LogRecord returns the log record for a single op and its result, a TxnError if it failed.
 func LogRecord(op Op, r OpResult) zkwire.TxnRecord { return new(records).part(&op, &r) }
 
-// Record returns the log record for a multi of these ops. Every part of a failed one is a
-// TxnError.
-func (r Result) Record(ops []Op) zkwire.TxnRecord { return new(records).ofMulti(ops, r) }
-
 // records is the memory for the log record of one transaction. A server encodes each record
 // at once, and reuses the memory for the next.
 type records struct {

@@ -2,7 +2,6 @@
 package record
 
 import (
-	"encoding/json"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/outcome"
@@ -129,10 +128,4 @@ type Decision struct {
 	Rule    string `json:"rule"`             // a section of the specification
 	Unclean bool   `json:"outside_isr,omitempty"`
 	Order   int    `json:"order,omitempty"` // as in Transition
-}
-
-// MarshalLine encodes the record as one line of JSON.
-func (r Record) MarshalLine() ([]byte, error) {
-	b, err := json.Marshal(r)
-	return append(b, '\n'), err
 }
