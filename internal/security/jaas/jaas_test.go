@@ -10,7 +10,7 @@ func TestValues(t *testing.T) {
 	const odd = "a\"b\\c\r\n;}é"
 	for text, want := range map[string]string{
 		`bare-1_$`: "bare-1_$", `""`: "", `'it"s'`: `it"s`, `"\d\t\101\477"`: "d\tA'7", `"${x}//"`: "${x}//",
-		"/* a */ b // c\n": "b", Quote(odd): odd,
+		"/* a */ b // c\n": "b", `"a\"b\\c\r\n;}é"`: odd,
 	} {
 		entries, err := ParseEntries("a.Plain REQUIRED user_x = " + text + " other=y;")
 		if err != nil {

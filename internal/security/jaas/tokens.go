@@ -103,8 +103,3 @@ func unquote(s string, quote byte) (value, rest string, closed bool) {
 	}
 	return "", "", false
 }
-
-// Quote returns value in double quotes, as the value of an option.
-func Quote(value string) string {
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`).Replace(value) + `"`
-}
