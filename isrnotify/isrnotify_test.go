@@ -31,8 +31,6 @@ func TestStories(t *testing.T) {
 			switch d.Cmd {
 			case "run":
 				return play(t, d)
-			case "name":
-				return names(d.Input)
 			case "union":
 				return union(d.Input)
 			}
@@ -117,21 +115,6 @@ func play(t *testing.T, d *datadriven.TestData) string {
 		}
 	}
 	fmt.Fprintf(&out, "pending: %v\n", p.Pending())
-	return out.String()
-}
-
-func names(input string) string {
-	var out strings.Builder
-	for line := range strings.Lines(input) {
-		line = strings.TrimSuffix(line, "\n")
-		if n, err := strconv.ParseInt(line, 10, 32); err == nil {
-			fmt.Fprintln(&out, isrnotify.Name(int32(n)))
-		} else if seq, ok := isrnotify.ParseName(line); ok {
-			fmt.Fprintln(&out, seq)
-		} else {
-			fmt.Fprintln(&out, "not an announcement")
-		}
-	}
 	return out.String()
 }
 

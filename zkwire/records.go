@@ -235,9 +235,6 @@ func (r *CreateRequest) Decode(d *Decoder) {
 // AppendTTL encodes the record with its TTL.
 func (r *CreateRequest) AppendTTL(b []byte) []byte { return AppendInt64(r.Append(b), r.TTL) }
 
-// DecodeTTL reads the record with its TTL.
-func (r *CreateRequest) DecodeTTL(d *Decoder) { r.Decode(d); r.TTL = d.Int64() }
-
 // SetACLRequest is the body of setACL; Version is compared with aversion.
 type SetACLRequest struct {
 	Path    string
@@ -321,55 +318,6 @@ func (r *ReconfigRequest) Decode(d *Decoder) {
 	r.Joining, r.Leaving, r.NewMembers, r.ConfigID = d.Buffer(), d.Buffer(), d.Buffer(), d.Int64()
 }
 
-// DataReply answers getData, and reconfig.
-type DataReply struct {
-	Data []byte
-	Stat Stat
-}
-
-// Append encodes the record.
-func (r *DataReply) Append(b []byte) []byte { return r.Stat.Append(AppendBuffer(b, r.Data)) }
-
-// Decode reads the record.
-func (r *DataReply) Decode(d *Decoder) { r.Data = d.Buffer(); r.Stat.Decode(d) }
-
-// ChildrenReply answers getChildren2; getChildren is answered by the strings
-// alone, as is getEphemerals.
-type ChildrenReply struct {
-	Children []string
-	Stat     Stat
-}
-
-// Append encodes the record.
-func (r *ChildrenReply) Append(b []byte) []byte { return r.Stat.Append(AppendStrings(b, r.Children)) }
-
-// Decode reads the record.
-func (r *ChildrenReply) Decode(d *Decoder) { r.Children = d.Strings(); r.Stat.Decode(d) }
-
-// CreateReply answers create2, createContainer and createTTL.
-type CreateReply struct {
-	Path string
-	Stat Stat
-}
-
-// Append encodes the record.
-func (r *CreateReply) Append(b []byte) []byte { return r.Stat.Append(AppendString(b, r.Path)) }
-
-// Decode reads the record.
-func (r *CreateReply) Decode(d *Decoder) { r.Path = d.String(); r.Stat.Decode(d) }
-
-// ACLReply answers getACL.
-type ACLReply struct {
-	ACL  []ACL
-	Stat Stat
-}
-
-// Append encodes the record.
-func (r *ACLReply) Append(b []byte) []byte { return r.Stat.Append(AppendACLs(b, r.ACL)) }
-
-// Decode reads the record.
-func (r *ACLReply) Decode(d *Decoder) { r.ACL = d.ACLs(); r.Stat.Decode(d) }
-
 // ClientInfo is one row of the answer to whoAmI.
 type ClientInfo struct{ Scheme, User string }
 
@@ -380,22 +328,6 @@ func AppendClientInfos(b []byte, v []ClientInfo) []byte {
 		b = AppendString(AppendString(b, c.Scheme), c.User)
 	}
 	return b
-}
-
-// ClientInfos reads the answer to whoAmI.
-func (d *Decoder) ClientInfos() []ClientInfo {
-	n := d.count(8)
-	if n < 0 {
-		return nil
-	}
-	v := make([]ClientInfo, n)
-	for i := range v {
-		v[i] = ClientInfo{d.String(), d.String()}
-	}
-	if d.err != nil {
-		return nil
-	}
-	return v
 }
 
 // WatcherEvent is the body of a notice.
