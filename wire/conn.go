@@ -106,9 +106,6 @@ func (c *Conn) Close() error {
 	return c.nc.Close()
 }
 
-// Served returns how many requests were answered on this connection.
-func (c *Conn) Served() int { return c.served }
-
 // Request sends one kmsg request at the version set in it and waits for the
 // answer. StopReplica, LeaderAndIsr and UpdateMetadata go through Control.
 func (c *Conn) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {

@@ -121,14 +121,6 @@ func (l *Log) startAt(start int64) error {
 	return err
 }
 
-// RecoveredBytes returns the number of bytes that Open truncated.
-func (l *Log) RecoveredBytes() int64 {
-	if l.disk == nil {
-		return 0
-	}
-	return l.disk.cut
-}
-
 // rollAtEnd begins a new segment at the log's end, with a snapshot of the producers.
 func (l *Log) rollAtEnd() (*segment, error) {
 	s, err := l.roll(l.end)

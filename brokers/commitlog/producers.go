@@ -207,9 +207,6 @@ func (l *Log) ExpireProducers(now time.Time) int {
 	return before - len(l.producers)
 }
 
-// Producers returns the number of known idempotent producers.
-func (l *Log) Producers() int { return len(l.producers) }
-
 // ProducerState is what a log knows of a producer, as DescribeProducers reports it.
 type ProducerState struct {
 	ProducerID            int64
