@@ -45,6 +45,13 @@ func NewRoom(bytes int64) *Room {
 	return &Room{limit: bytes, waiting: new([]*claim), rows: &Room{limit: maxRows, waiting: new([]*claim)}}
 }
 
+// Used returns the number of bytes currently reserved.
+func (r *Room) Used() int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.used
+}
+
 // wanted reports whether a request waits for room.
 func (r *Room) wanted() bool {
 	r.mu.Lock()
