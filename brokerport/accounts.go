@@ -28,5 +28,5 @@ func (l *Listener) refuseToken(r *wire.Request, req kmsg.Request) {
 }
 
 func (l *Listener) answerACLs(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	return l.authorizer.Answer(ctx, req)
+	return l.authorizer.Answer(ctx, req, nil)
 }

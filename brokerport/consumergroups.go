@@ -6,7 +6,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -15,7 +14,7 @@ import (
 // consumerProtocol returns the settings of the group protocol of KIP-848, or nil if it is off.
 func (p *Port) consumerProtocol() *consumergroup.Config {
 	if o := p.node.Options(); o.Logs != nil && o.Groups != nil {
-		return private.Open(&o.Groups.Private).Consumer
+		return o.Groups.Consumer
 	}
 	return nil
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/access"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -48,7 +47,7 @@ func (l *Listener) handleWithFaults(ctx context.Context, r *wire.Request, next h
 	if requestfault.Fail(r, outcome, l.topicName) {
 		return nil
 	}
-	private.Open(&r.Private).Faults = &outcome
+	r.Faults = &outcome
 	return next(l, ctx, r)
 }
 

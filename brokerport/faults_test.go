@@ -11,7 +11,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -29,7 +28,7 @@ type faulted struct {
 func newFaulted(t *testing.T) *faulted {
 	f := &faulted{locked: newLocked(t, true)}
 	o := brokerport.Options{Controller: f.controller}
-	private.Open(&o.Private).Faults = &f.Set
+	o.Faults = &f.Set
 	f.servedPort = f.serveBrokerPort(t, o)
 	return f
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/tests/leaks"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -94,7 +93,7 @@ func start(t testing.TB, o brokerOptions) *broker {
 
 	port := brokerport.Options{Node: b.Node, Settings: o.settings, Store: sessionStore{b.store}, TopicID: func() kafka.TopicID { return kafka.TopicID{9, 9} },
 		ClusterID: func(context.Context) string { return clusterID }}
-	private.Open(&port.Private).OffersRelease = o.offersRelease
+	port.OffersRelease = o.offersRelease
 	b.port, err = brokerport.New(port)
 	if err != nil {
 		t.Fatal(err)

@@ -24,7 +24,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/refusal"
 	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
 )
@@ -84,10 +83,6 @@ type Options struct {
 	Unpacking *Unpacking
 	Log       logrus.FieldLogger // nil discards the log
 
-	Private private.Of[privateOptions] // for this module only
-}
-
-type privateOptions struct {
 	Faults   *requestfault.Set // on clients' requests; may be nil
 	Readers  *readers.Set      // learns of consumers' fetches; may be nil
 	Refusals *refusal.Reports  // shared by the brokers of a process; may be nil
@@ -189,24 +184,23 @@ func New(o Options) (*Port, error) {
 	p.accounts, p.coordinator = accounts.New(o.Store), p.transactions()
 	p.toController, p.producers = o.ToController, NewProducerIDs(p.producerBlock)
 	p.quorum = o.Quorum
-	own := private.Open(&o.Private)
-	p.producers.asked.Store(own.HasProducerIDs)
-	p.replicates, p.spare = own.ReplicatesAutoTopics, own.SpareBrokers
-	p.faults, p.draw, p.creating = own.Faults, own.Draw, own.Creating
-	p.readers = own.Readers
-	p.refusals = cmp.Or(own.Refusals, new(refusal.Reports))
-	p.connected, p.lastConfigs = own.Connected, cmp.Or(own.LastConfigs, new(sync.Map))
+	p.producers.asked.Store(o.HasProducerIDs)
+	p.replicates, p.spare = o.ReplicatesAutoTopics, o.SpareBrokers
+	p.faults, p.draw, p.creating = o.Faults, o.Draw, o.Creating
+	p.readers = o.Readers
+	p.refusals = cmp.Or(o.Refusals, new(refusal.Reports))
+	p.connected, p.lastConfigs = o.Connected, cmp.Or(o.LastConfigs, new(sync.Map))
 	p.dataThreads.free = o.Settings.number("num.io.threads")
 	p.controlThread.free = 1
 	p.controlPlane = o.Settings.text("control.plane.listener.name")
-	if own.Stalled != nil {
-		*own.Stalled = func(listener string) <-chan struct{} { return p.threadsOf(listener).untilFree() }
+	if o.Stalled != nil {
+		*o.Stalled = func(listener string) <-chan struct{} { return p.threadsOf(listener).untilFree() }
 	}
 	p.registerForFaults()
 	if p.draw == nil {
 		p.draw = rand.IntN
 	}
-	p.served = p.serves(own.OffersRelease)
+	p.served = p.serves(o.OffersRelease)
 	if p.authorizer != nil {
 		p.authorizeAll()
 	}

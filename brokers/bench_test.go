@@ -12,7 +12,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
@@ -51,7 +50,7 @@ func newFleetWith(tb testing.TB, n int, version kafka.ProtocolVersion, ledger *a
 		topic := brokers.DefaultTopicConfig()
 		topic.RetentionBytes = 64 << 20
 		world := brokers.World{Store: s, Controller: s, Process: s}
-		private.Open(&world.Private).Ledger = ledger
+		world.Ledger = ledger
 		node, err := f.host.Add(brokers.Options{ID: id, Version: version, Endpoints: e, Logs: &brokers.LogOptions{Topic: topic}}, world)
 		if err != nil {
 			tb.Fatal(err)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -19,12 +18,12 @@ func TestDyingBrokerTakesOnlyItsLastProduce(t *testing.T) {
 		c.lead(t, 1, 5, 1, 2, 3)
 		time.Sleep(time.Second)
 		leader := c.host.Node(1)
-		if ready, err := private.Open(&leader.Private).PrepareDeath(t.Context(), false); !ready {
+		if ready, err := leader.PrepareDeath(t.Context(), false); !ready {
 			t.Fatal("an idle leader is not ready: ", err)
 		}
 		for _, last := range []bool{false, true} {
 			row := brokers.ProduceRow{Partition: t0, Records: commitlog.Encode(commitlog.Record{})}
-			private.Open(&row.Private).Last = last
+			row.Last = last
 			answered := false
 			leader.Produce(&brokers.ProduceRequest{Acks: brokers.AcksLeader, Rows: []brokers.ProduceRow{row}}, func([]brokers.ProduceResult) { answered = true })
 			synctest.Wait()

@@ -11,7 +11,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/brokers/groups"
 	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/isrreport"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -61,7 +60,7 @@ func observeWith[E brokers.Effect](t *testing.T, o brokers.Options) *reports {
 func observeStepper(s *stepper) *reports {
 	r := &reports{stepper: s}
 	var w brokers.World
-	private.Open(&w.Private).Observer = r
+	w.Observer = r
 	brokers.NewNode(r.b, w)
 	return r
 }

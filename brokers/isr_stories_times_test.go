@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -76,7 +75,7 @@ func TestStoryShortensTheLingerUntilItEnds(t *testing.T) {
 				t.Errorf("%s, the announcements are %v, want %d", when, got, want)
 			}
 		}
-		leader := private.Open(&c.host.Node(1).Private)
+		leader := c.host.Node(1)
 		leader.TraceBatching(isrnotify.Options{Linger: time.Second, CheckPeriod: 500 * time.Millisecond}, silentTracer{})
 		c.lead(t, 1, 6, 1, 2) // broker 3 joins again
 		time.Sleep(4 * time.Second)
@@ -96,7 +95,7 @@ func TestStoryShortensTheLingerUntilItEnds(t *testing.T) {
 func TestStoryShortensTheLagTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, kafka.V2_6IV0)
-		private.Open(&c.host.Node(1).Private).SetLagTime(t0, 2*time.Second)
+		c.host.Node(1).SetLagTime(t0, 2*time.Second)
 		time.Sleep(time.Minute)
 		wantISR(t, c, 1, 2, 3)
 		fault(t, c.host.Node(2), "pause")

@@ -5,7 +5,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -50,20 +49,16 @@ type ProduceRow struct {
 	// then: a leader answers this code with its log start offset.
 	Refused kafka.ErrorCode
 
-	Private private.Of[privateProduceRow] // for this module only
+	// Withheld is set if a fault is going to keep the row's success from its producer.
+	Withheld bool
+	// Last is set if a fault kills the broker at this request.
+	Last bool
 
 	reason  string // why verification refused it
 	guarded bool   // guard is to be checked
 	guard   commitlog.VerificationGuard
 
 	appended appendedRow
-}
-
-type privateProduceRow struct {
-	// Withheld is set if a fault is going to keep the row's success from its producer.
-	Withheld bool
-	// Last is set if a fault kills the broker at this request.
-	Last bool
 }
 
 // ProduceResult answers one row.

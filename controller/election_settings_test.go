@@ -5,7 +5,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -34,7 +33,7 @@ func TestFailoverKeepsAMarkerUntilTheDeletionSettingIsKnown(t *testing.T) {
 //     it would elect broker 4 when that starts, and end the reassignment. Ours must end it too, and leave kept-0 moving.
 func TestLateUncleanElectionOfADedicatedControllerEndsOnlyItsOwnReassignment(t *testing.T) {
 	s := newScripted(t)
-	private.Open(&s.Options.Private).Dedicated = true
+	s.Options.Dedicated = true
 	s.failOver()
 	s.startInTurn(4)
 	s.Lagging[4] = true

@@ -6,7 +6,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -46,7 +45,7 @@ func newGuarded(t *testing.T) guarded {
 		asked:    map[kafka.BrokerID]decide.DiskQuestion{},
 	}
 	var o controller.Options
-	private.Open(&o.Private).Disks = disks
+	o.Disks = disks
 	return guarded{newSimulated(t, o), disks}
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller/internal/witness"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zklostdisks"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -60,10 +59,6 @@ type Options struct {
 	Rand func(n int) int      // returns a number in [0,n) for placing replicas; nil is random
 	UUID func() kafka.TopicID // returns a new topic id; nil is random
 
-	Private private.Of[privateOptions] // for this module only
-}
-
-type privateOptions struct {
 	// Unguarded reassigns as Kafka's controller does, and so may remove the last in-sync replica
 	// (reference/differences.md). Tests set it to show that advice is safe under both controllers.
 	Unguarded bool
@@ -84,9 +79,8 @@ type privateOptions struct {
 	Front queueFront
 }
 
-// WithDefaults returns the options that are in force for a controller that is given o. It is not a method of Options,
-// because that would become public API.
-func (p *privateOptions) WithDefaults(o Options) Options {
+// WithDefaults returns the options that are in force for a controller that is given o.
+func (o Options) WithDefaults() Options {
 	o.ImbalanceCheck = cmp.Or(o.ImbalanceCheck, 5*time.Minute)
 	o.DefaultPartitions = cmp.Or(o.DefaultPartitions, 1)
 	o.DefaultReplication = cmp.Or(o.DefaultReplication, 1)
@@ -104,7 +98,6 @@ func (p *privateOptions) WithDefaults(o Options) Options {
 
 // initialSettings returns the settings with which a controller starts. It does not keep its Options.
 func (o *Options) initialSettings() *settings.Settings {
-	own := private.Open(&o.Private)
 	return &settings.Settings{
 		ID:                 o.ID,
 		Self:               o.Self,
@@ -127,9 +120,9 @@ func (o *Options) initialSettings() *settings.Settings {
 		Rand:               o.Rand,
 		UUID:               o.UUID,
 		WallClock:          o.Now,
-		Dedicated:          own.Dedicated,
-		UncleanGiven:       own.UncleanGiven,
-		GuardsDisks:        own.Disks != nil,
-		Unguarded:          own.Unguarded,
+		Dedicated:          o.Dedicated,
+		UncleanGiven:       o.UncleanGiven,
+		GuardsDisks:        o.Disks != nil,
+		Unguarded:          o.Unguarded,
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/tests/scenario"
 )
 
@@ -30,7 +29,7 @@ func TestUnguardedMoves(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			private.Open(&s.World().Options.Private).Unguarded = true
+			s.World().Options.Unguarded = true
 			out, err := s.Play(strings.ReplaceAll("elect 1; "+c.script, "; ", "\n"))
 			if err != nil {
 				t.Fatal(err)

@@ -9,7 +9,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/sim"
@@ -106,8 +105,7 @@ func newScripted(t *testing.T) *scripted {
 		answers:    map[kafka.BrokerID]decide.DiskAnswer{},
 		onAwait:    func() {},
 	}
-	own := private.Open(&s.Options.Private)
-	own.Disks, own.Witnesses = s.disks, s.witnesses
+	s.Options.Disks, s.Options.Witnesses = s.disks, s.witnesses
 	s.failOver()
 	return s
 }
@@ -216,5 +214,5 @@ func (s *scripted) transitionsOn(id kafka.BrokerID) (found []controller.Transiti
 }
 
 func (s *scripted) doubtful() []decide.DoubtfulMember {
-	return private.Open(&s.Candidates[100].Controller().Private).DoubtfulMembers()
+	return s.Candidates[100].Controller().DoubtfulMembers()
 }

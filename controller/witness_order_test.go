@@ -10,7 +10,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -52,7 +51,7 @@ func (w *witnessWorld) Witnessed([]kafka.Broker, []kafka.BrokerID) bool {
 func newWitnessWorld(log logrus.FieldLogger) *witnessWorld {
 	w := &witnessWorld{events: NewQueue(nil), listed: []kafka.Broker{{ID: 1}, {ID: 2}, {ID: 3}}, seenAt: map[any]int{}}
 	o := Options{Now: time.Now}
-	private.Open(&o.Private).Witnesses = w
+	o.Witnesses = w
 	w.Controller = New(o, nil, nil, nil, w.events, log)
 	w.addBrokers(w.listed)
 	w.state.SetAssignment(w.state.AddTopic("t"), 0, kafka.ReplicaAssignment{}).SetLeadership(kafka.Leadership{})

@@ -6,7 +6,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/wire"
@@ -27,7 +26,7 @@ func (e *Endpoint) passACLs(ctx context.Context, r *wire.Request) (kmsg.Response
 // node is an emulated broker itself.
 func (e *Endpoint) answerACLs(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	if e.authorizer != nil || e.relay == nil {
-		return authorizer.AnswerChecked(ctx, e.authorizer, req, e.checkACL)
+		return e.authorizer.Answer(ctx, req, e.checkACL)
 	}
 	return apierror.ACLs(req, e.noBroker()), nil
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -24,7 +23,7 @@ func TestTopicsThatABrokerCannotLoadAreRefused(t *testing.T) {
 	for _, validateOnly := range []bool{false, true} {
 		_, loop := small(t, nil)
 		hooks, checks := &Hooks{}, 0
-		private.Open(&hooks.Private).LoadCheck = func(context.Context) func(map[string]string) string {
+		hooks.LoadCheck = func(context.Context) func(map[string]string) string {
 			checks++
 			return func(configs map[string]string) string {
 				if configs["message.format.version"] == *tooNew {

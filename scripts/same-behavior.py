@@ -53,7 +53,6 @@ import (
 
 	"{MODULE}/control"
 	"{MODULE}/events"
-	"{MODULE}/internal/base/private"
 	"{MODULE}/{TRANSCRIPT}"
 	"{MODULE}/kafka"
 )
@@ -76,16 +75,15 @@ func transcribeOptions(o *Options) {{
 	o.Rand = transcript.Func("rand", o.Rand)
 	o.UUID = transcript.Func("uuid", o.UUID)
 	o.Preflight = transcript.Func("preflight", o.Preflight)
-	own := private.Open(&o.Private)
-	if own.Witnesses != nil {{
-		own.Witnesses = transcript.Witnesses{{Port: own.Witnesses}}
+	if o.Witnesses != nil {{
+		o.Witnesses = transcript.Witnesses{{Port: o.Witnesses}}
 	}}
-	if own.Disks != nil {{
-		own.Disks = transcript.Disks{{Port: own.Disks}}
+	if o.Disks != nil {{
+		o.Disks = transcript.Disks{{Port: o.Disks}}
 	}}
 	if transcript.Mode != transcript.Bare {{
-		own.Reassignments = transcript.Reassignments{{Port: own.Reassignments}}
-		own.Transitions = transcript.Transitions{{Port: own.Transitions}}
+		o.Reassignments = transcript.Reassignments{{Port: o.Reassignments}}
+		o.Transitions = transcript.Transitions{{Port: o.Transitions}}
 	}}
 }}
 
@@ -117,7 +115,6 @@ UNREPEATABLE = (
     "TestBrokersRefuse",
     "TestCutShort",
     "TestDualWrite",
-    "TestEarlierRevisionStillDiffers",
     "TestFinalSees",
     "TestSearchExceptionsStillShow",
 )
@@ -155,7 +152,7 @@ def suites(seeds: int, full: bool) -> list[Suite]:
         Suite(
             "sim", "sim", skip=("TestSimulation", "TestEveryOrderOfFaults", "TestListSearchPaths", "TestSearchPaths")
         ),
-        Suite("cases", "internal/tools/cases"),
+        Suite("cases", "internal/tests/cases"),
         Suite("failover", "internal/tests/failover"),
         Suite("rehearsal", "internal/tools/rehearsal"),
         Suite("eventlog", "internal/inspect/eventlog"),

@@ -10,7 +10,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -73,10 +72,9 @@ func newSearchWorld(mode searchMode) *searchWorld {
 	w.witnesses.world, w.disks.world = w, w
 	w.logLevel = logrus.WarnLevel // the checker reads only warnings, and the rest is slow
 	w.adjustOptions = func(opts *controller.Options) {
-		own := private.Open(&opts.Private)
-		own.Witnesses = &w.witnesses
+		opts.Witnesses = &w.witnesses
 		if mode.guard {
-			own.Disks = &w.disks
+			opts.Disks = &w.disks
 		}
 	}
 	for _, id := range searchBrokers {

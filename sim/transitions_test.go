@@ -17,7 +17,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
@@ -68,7 +67,7 @@ func auditTransitions(c *chaos) *transitionAudit {
 			a.legal[transition.Kind{From: f[0], To: f[1]}] = true
 		}
 	}
-	private.Open(&c.w.Options.Private).Transitions = a
+	c.w.Options.Transitions = a
 	c.started = a.follow
 	return a
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -22,7 +21,7 @@ func TestUncleanElectionWithAnUnusableBrokerConfig(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			opts := controller.Options{Version: kafka.V3_9IV0, UncleanElection: true}
-			private.Open(&opts.Private).Dedicated = true
+			opts.Dedicated = true
 			c := newChaos(t, 1, opts)
 			for id := kafka.BrokerID(1); id <= 3; id++ {
 				c.must(c.w.Start(id, nil))

@@ -14,7 +14,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -147,7 +146,7 @@ func (p *peer) serveOne(ctx, server context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	r.addressBill()
-	private.Open(&r.Private).Connection = &p.shared
+	r.Connection = &p.shared
 	p.s.handler.Handle(ctx, r)
 	r.Bill.Pause()
 	a, err := p.await(ctx, cancel, r)

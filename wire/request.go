@@ -9,7 +9,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/control"
 	"github.com/zkcontroller/zkcontroller/internal/base/bufpool"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -43,7 +42,14 @@ type Request struct {
 	// server returns it when the response has been sent.
 	Loan *bufpool.Loan
 
-	Private private.Of[privateRequest] // for this module only
+	// Connection is nil for a request that no server has read.
+	Connection *connection
+	// Faults tells the handler of a Produce whose success its amendments hide, and whether it is the broker's last.
+	// It is nil without faults.
+	Faults interface {
+		Withholds(kafka.TopicPartition) bool
+		Kills() bool
+	}
 
 	body     *[]byte // what Kafka was decoded from; a pointer keeps Request comparable
 	answered atomic.Bool
@@ -56,17 +62,6 @@ type Request struct {
 type connection struct {
 	Context context.Context // ends with the connection
 	Kept    any             // for the handler, while it runs on the connection's goroutine
-}
-
-type privateRequest struct {
-	// Connection is nil for a request that no server has read.
-	Connection *connection
-	// Faults tells the handler of a Produce whose success its amendments hide, and whether it is the broker's last.
-	// It is nil without faults.
-	Faults interface {
-		Withholds(kafka.TopicPartition) bool
-		Kills() bool
-	}
 }
 
 // answer is a handler's result. At most one field is set; the zero value closes the connection.

@@ -14,7 +14,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -81,7 +80,11 @@ type ServerOptions struct {
 
 	Log logrus.FieldLogger // nil discards the log
 
-	Private private.Of[privateServerOptions] // for this module only
+	// Frozen returns nil, or a channel until whose closing the server reads and answers nothing. It still
+	// accepts connections, as the kernel does for a process that stands still. Frozen may be nil.
+	Frozen func() <-chan struct{}
+	// RefusesNewGroups declares that the handler refuses every version of ConsumerGroupHeartbeat; see peer.offers.
+	RefusesNewGroups bool
 }
 
 func (o ServerOptions) withDefaults() ServerOptions {
@@ -135,8 +138,7 @@ type Server struct {
 func Serve(ln net.Listener, h Handler, o ServerOptions) *Server {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Server{o: o.withDefaults(), handler: h, ln: ln, cancel: cancel, conns: map[net.Conn]struct{}{}, table: map[int16]kafka.VersionRange{}}
-	own := private.Open(&o.Private)
-	s.closing, s.frozen, s.refusesNewGroups = ctx.Done(), own.Frozen, own.RefusesNewGroups
+	s.closing, s.frozen, s.refusesNewGroups = ctx.Done(), o.Frozen, o.RefusesNewGroups
 	for _, v := range o.Table {
 		if v.Max = min(v.Max, newest(v.Key)); v.Min <= v.Max {
 			s.table[v.Key] = v.VersionRange

@@ -7,17 +7,13 @@ import (
 	"slices"
 )
 
-// privateServer has the methods of a Server that only this module needs.
-type privateServer struct{ server *Server }
-
 // InMemory reports whether the server has no data folder.
-func (p privateServer) InMemory() bool { return !p.server.durable() }
+func (s *Server) InMemory() bool { return !s.durable() }
 
 // Rewind gives the tree exactly the paths, data and ACLs of znodes, which are in the order of Walk and not
 // ephemeral. It does so by ordinary writes under one lock: sessions go on, their watches fire, and zxids,
 // versions and sequence numbers only grow.
-func (p privateServer) Rewind(znodes []Saved) error {
-	s := p.server
+func (s *Server) Rewind(znodes []Saved) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {

@@ -26,7 +26,7 @@ func (s *Session) aclFor(path string) []zk.ACL {
 type aclSet struct {
 	open, secure, secret []zk.ACL
 	copied               bool                           // by ProtectLike
-	given                func(path string) []zkwire.ACL // see privateOptions.ACL
+	given                func(path string) []zkwire.ACL // see Options.ACL
 }
 
 func newACLs(given func(string) []zkwire.ACL) aclSet {

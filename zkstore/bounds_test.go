@@ -11,7 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -223,7 +222,7 @@ func TestThrottlingServerIsLeftForAnother(t *testing.T) {
 }
 
 func TestToolGivesUpOnThrottling(t *testing.T) {
-	tampered(t, func(opt *zkstore.Options) { private.Open(&opt.Private).Mode.GiveUp, opt.InFlight = true, 2 },
+	tampered(t, func(opt *zkstore.Options) { opt.Mode.GiveUp, opt.InFlight = true, 2 },
 		func(t *testing.T, p *tamper, s *zkstore.Session, _ *inbox, paths []string) {
 			throttleFor(p, time.Minute, 0)
 			last := read(t, s, gets(paths[:20], false)...)[19]

@@ -90,7 +90,7 @@ func (e *abandonedError) Unwrap() error { return e.why }
 
 // obstacle describes why there is no working session yet.
 func (l *link) obstacle() string {
-	if sasl.AwaitsTicket(l.opt.kerberos()) && !errors.As(l.lastError(), new(*sasl.LoginError)) {
+	if l.opt.Kerberos.AwaitsTicket() && !errors.As(l.lastError(), new(*sasl.LoginError)) {
 		return sasl.ErrNoTicketYet.Error()
 	}
 	if err := l.lastError(); err != nil {

@@ -5,8 +5,6 @@ import (
 	"net"
 	"net/netip"
 	"time"
-
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 )
 
 // SetCloseTimeout replaces the time limit of Close, for tests that must not reach it.
@@ -44,7 +42,7 @@ func (o *Options) Resolve(servers ...string) {
 		}
 		return nil, err
 	}
-	private.Open(&o.Private).addresses = a
+	o.addresses = a
 }
 
 type connTo struct {

@@ -11,15 +11,11 @@ import (
 	"github.com/go-zookeeper/zk"
 	franz "github.com/twmb/franz-go/pkg/sasl"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
-// kerberos returns the session's Kerberos login, or nil.
-func (o *Options) kerberos() *sasl.Login { return private.Open(&o.Private).Kerberos }
-
-func (o *Options) usesKerberos() bool { return o.kerberos() != nil }
+func (o *Options) usesKerberos() bool { return o.Kerberos != nil }
 
 // ticket is the start of a Kerberos login on one connection. It is fetched before the
 // handshake, whose deadline is meant for ZooKeeper and not for the KDC.
@@ -33,7 +29,7 @@ func (o *Options) ticket(ctx context.Context, addr string) (*ticket, error) {
 	if !o.usesKerberos() {
 		return nil, nil
 	}
-	steps, token, err := o.kerberos().Authenticate(ctx, addr)
+	steps, token, err := o.Kerberos.Authenticate(ctx, addr)
 	if e, ok := errors.AsType[*sasl.LoginError](err); ok && !e.Unreachable {
 		err = refusal{err}
 	}

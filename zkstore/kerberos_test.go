@@ -10,7 +10,6 @@ import (
 
 	franz "github.com/twmb/franz-go/pkg/sasl"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/security/digestmd5"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
@@ -42,7 +41,7 @@ func (m scripted) Challenge(token []byte) (bool, []byte, error) {
 
 // as returns opt with a Kerberos login.
 func (m scripted) as(principal string, opt zkstore.Options) zkstore.Options {
-	private.Open(&opt.Private).Kerberos = sasl.NewLogin(m, principal)
+	opt.Kerberos = sasl.NewLogin(m, principal)
 	return opt
 }
 
@@ -144,7 +143,7 @@ func TestKerberosFailures(t *testing.T) {
 		{server, fails(kdcDown), false, "no KDC answers"},
 	} {
 		opt := tc.mechanism.as("kafka@R", zkstore.Options{Servers: tc.servers, SessionTimeout: time.Hour})
-		private.Open(&opt.Private).Mode.FailFast = true
+		opt.Mode.FailFast = true
 		_, err := zkstore.Dial(t.Context(), opt, nil)
 		if err == nil || errors.Is(err, zkstore.ErrRefused) != tc.refused || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%v, want %q", err, tc.want)

@@ -16,7 +16,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/parse"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/zkwire"
 )
@@ -40,10 +39,6 @@ type Options struct {
 	TLS  *tls.Config // applied to what Dialer returns; nil is plaintext
 	SASL *Login      // logs in on every connection; nil is no SASL
 
-	Private private.Of[privateOptions] // for this module only
-}
-
-type privateOptions struct {
 	Kerberos *sasl.Login // takes the place of SASL
 	Mode     dialmode.Mode
 	ACL      func(path string) []zkwire.ACL // of each new node, in place of Kafka's rule
@@ -53,8 +48,6 @@ type privateOptions struct {
 
 	addresses *addresses // nil if the user has given a Dialer
 }
-
-func (o *Options) addresses() *addresses { return private.Open(&o.Private).addresses }
 
 // Auth is one credential, such as {"digest", "user:password"}.
 type Auth struct {
@@ -92,11 +85,11 @@ func (o Options) withDefaults() (Options, error) {
 	o.Batch = orDefault(o.Batch, defaultBatch)
 	o.InFlight = orDefault(o.InFlight, defaultInFlight)
 	if o.Dialer == nil {
-		a := cmp.Or(o.addresses(), newAddresses())
-		o.Dialer, private.Open(&o.Private).addresses = a.dial, a
+		a := cmp.Or(o.addresses, newAddresses())
+		o.Dialer, o.addresses = a.dial, a
 	}
 	if o.usesKerberos() {
-		o.SASL = &Login{User: o.kerberos().User()}
+		o.SASL = &Login{User: o.Kerberos.User()}
 	}
 	o.Log = logging.OrDiscard(o.Log)
 	return o, nil

@@ -13,7 +13,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -162,7 +161,7 @@ func TestToolGivesUpOnSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opt := embedded(t, zkserver.Options{})
 		z := newSite(&opt, "a:1")
-		private.Open(&opt.Private).Mode.GiveUp = true
+		opt.Mode.GiveUp = true
 		s := open(t, opt, nil)
 		z.set(neverReads, "a:1")
 		began := time.Now()

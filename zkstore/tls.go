@@ -20,7 +20,7 @@ func (o *Options) dial(ctx context.Context, addr string) (net.Conn, error) {
 	}
 	secured, err := tlsconn.Handshake(ctx, conn, o.TLS, addr)
 	if err != nil && !errors.Is(ctx.Err(), context.Canceled) {
-		o.addresses().passOver(addr, conn)
+		o.addresses.passOver(addr, conn)
 	}
 	if isTimeout(err) {
 		return nil, &abandonedError{why: err, cause: addr + " accepts connections but does not answer the TLS handshake"}

@@ -7,10 +7,10 @@ import (
 )
 
 // OpenTransactions returns the first offset of each transaction without a marker, by producer id.
-func (privateLog) OpenTransactions(l *Log) map[int64]int64 { return maps.Clone(l.txns.open) }
+func (l *Log) OpenTransactions() map[int64]int64 { return maps.Clone(l.txns.open) }
 
 // ReadOn returns the batches from an offset on, as Read does with minOne, each with the state of its transaction.
-func (privateLog) ReadOn(l *Log, offset int64, maxBytes int, limit int64) (batches []storedBatch, err error) {
+func (l *Log) ReadOn(offset int64, maxBytes int, limit int64) (batches []storedBatch, err error) {
 	pieces, err := l.Read(offset, maxBytes, limit, true)
 	if err != nil {
 		return nil, err

@@ -5,9 +5,6 @@ import (
 	"sort"
 )
 
-// privateLog has the functions on a Log that only this module needs. It is empty, since there may be millions of logs.
-type privateLog struct{}
-
 // storedBatch is a batch with the state of its transaction in the log that it was read from.
 type storedBatch struct {
 	Batch
@@ -19,7 +16,7 @@ type storedBatch struct {
 // it has maxBytes. floor is the offset from which on no record is left out. Batches stay valid as those of Read do.
 //
 // It follows the index backwards, so its cost depends neither on the log's length nor on the gaps of compaction.
-func (privateLog) ReadBack(l *Log, below int64, count, maxBytes int) (batches []storedBatch, floor int64, err error) {
+func (l *Log) ReadBack(below int64, count, maxBytes int) (batches []storedBatch, floor int64, err error) {
 	if below = min(below, l.end); below <= l.start {
 		return nil, l.start, nil
 	}

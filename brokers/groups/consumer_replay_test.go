@@ -16,7 +16,6 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -147,8 +146,7 @@ func newOwnStory(t *testing.T, kafkasLog string) (*story, *ownSite) {
 		s.ids++
 		return fmt.Sprintf("00000000-0000-4000-8000-%012d", s.ids)
 	}
-	own := private.Open(&s.o.Private)
-	own.Consumer, own.Topics = &o.config, o
+	s.o.Consumer, s.o.Topics = &o.config, o
 	o.configure(storySession, 0)
 	return s, o
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -40,7 +39,7 @@ type writeRig struct {
 func newWriteRig(t *testing.T, log []byte) *writeRig {
 	o, config := DefaultOptions(), consumergroup.DefaultConfig()
 	o.MemberID, o.Partitions, config.AssignmentInterval = func() string { return "id" }, func() int32 { return 1 }, 0
-	*private.Open(&o.Private) = privateOptions{Consumer: &config, Topics: oneTopic{}}
+	o.Consumer, o.Topics = &config, oneTopic{}
 	c, err := New(o)
 	if err != nil {
 		t.Fatal(err)

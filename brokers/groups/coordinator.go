@@ -10,7 +10,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 	"github.com/zkcontroller/zkcontroller/internal/rules/groupfault"
@@ -52,10 +51,6 @@ type Options struct {
 	// Told, if not nil, is called on each state change. It must not block or call the Coordinator.
 	Told func(Transition)
 
-	Private private.Of[privateOptions] // for this module only
-}
-
-type privateOptions struct {
 	// Consumer turns the consumer protocol (KIP-848) on. Handle then also serves ConsumerGroupHeartbeat and ConsumerGroupDescribe.
 	Consumer *consumergroup.Config
 	// Topics is required with Consumer. The broker sets it.
@@ -90,7 +85,7 @@ func (o Options) check() error {
 	case o.OffsetsRetention <= 0:
 		return fmt.Errorf("groups: offsets.retention.minutes=%g must be 1 or more", o.OffsetsRetention.Minutes())
 	}
-	if consumer := private.Open(&o.Private).Consumer; consumer != nil {
+	if consumer := o.Consumer; consumer != nil {
 		return consumer.Check()
 	}
 	return nil
@@ -180,8 +175,7 @@ func New(o Options) (*Coordinator, error) {
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	own := private.Open(&o.Private)
-	return &Coordinator{o: o, consumer: own.Consumer, topics: own.Topics, partitions: map[int32]*partition{}, inFlight: map[Token]*inFlight{}}, nil
+	return &Coordinator{o: o, consumer: o.Consumer, topics: o.Topics, partitions: map[int32]*partition{}, inFlight: map[Token]*inFlight{}}, nil
 }
 
 // PartitionFor returns the partition of Topic that stores a group.

@@ -14,18 +14,12 @@ import (
 
 var errInvalidFilter = apierror.New(kafka.InvalidRequest, "the filter has an unknown resource type, pattern type, operation or permission type")
 
-// Answer answers a DescribeAcls, CreateAcls or DeleteAcls request that has been authorized.
-// If a is nil, the answer is SECURITY_DISABLED.
-func (a *Authorizer) Answer(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	return AnswerChecked(ctx, a, req, nil)
-}
-
 // Check returns the error for a client if an ACL must not be created.
 type Check = func(acls.Binding) error
 
-// AnswerChecked is Answer with a check of each new ACL, which may be nil. It is no method, because users can reach an
-// Authorizer, and its methods are part of the API.
-func AnswerChecked(ctx context.Context, a *Authorizer, req kmsg.Request, check Check) (kmsg.Response, error) {
+// Answer answers a DescribeAcls, CreateAcls or DeleteAcls request that has been authorized.
+// If a is nil, the answer is SECURITY_DISABLED. check is called for each new ACL, and may be nil.
+func (a *Authorizer) Answer(ctx context.Context, req kmsg.Request, check Check) (kmsg.Response, error) {
 	if a == nil {
 		why := apierror.NoAuthorizer
 		if kmsg.Key(req.Key()) != kmsg.DescribeACLs {

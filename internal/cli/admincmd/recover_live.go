@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
@@ -127,7 +126,7 @@ func describeWrite(live *recovery.Live, s recovery.Site, r *recovery.Result) str
 func (o *liveOutput) dial(cmd *cobra.Command, live *recovery.Live) (timedStore, error) {
 	opt := o.store
 	opt.Chroot, opt.ExistingChroot = "", true
-	private.Open(&opt.Private).ACL = live.ACL
+	opt.ACL = live.ACL
 	z := timedStore{timeout: o.timeout}
 	ctx, cancel := z.limit(cmd.Context())
 	defer cancel()

@@ -12,7 +12,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
@@ -169,7 +168,7 @@ func (r *OpenSource) Dial(ctx context.Context, mode access) error {
 	}
 	opt.Chroot = ""
 	if mode == AnyMember {
-		private.Open(&opt.Private).OnReadOnly = func(server string) { r.NoQuorum = server }
+		opt.OnReadOnly = func(server string) { r.NoQuorum = server }
 	}
 	session, disconnect, err := DialReader(ctx, opt, r.Patience, func(zkpaths.Notice) {})
 	if err != nil {

@@ -11,7 +11,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/ensemble"
 	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
@@ -29,8 +28,8 @@ func EnsembleClient(c *config.Config, timeout time.Duration) *ensemble.Client {
 	return &ensemble.Client{Servers: all.Servers, Chroot: all.Chroot, Timeout: timeout, Dial: func(ctx context.Context, server string) (ensemble.Session, bool, error) {
 		opt, readOnly := all, false
 		opt.Servers, opt.Chroot = []string{server}, ""
-		private.Open(&opt.Private).OnReadOnly = func(string) { readOnly = true }
-		private.Open(&opt.Private).Mode = dialmode.Mode{GiveUp: true, FailFast: true}
+		opt.OnReadOnly = func(string) { readOnly = true }
+		opt.Mode = dialmode.Mode{GiveUp: true, FailFast: true}
 		session, err := zkstore.DialReader(ctx, opt, func(zkpaths.Notice) {})
 		if err != nil {
 			return nil, false, err

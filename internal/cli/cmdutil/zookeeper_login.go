@@ -10,7 +10,6 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/config"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/security/jaas"
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore"
@@ -36,7 +35,7 @@ func setZooKeeperLogin(opt *zkstore.Options, c *config.Config) (err error) {
 	if c.ZKDigest != "" {
 		opt.Auth = []zkstore.Auth{{Scheme: "digest", Data: []byte(c.ZKDigest)}}
 	}
-	hasSASL := opt.SASL != nil || private.Open(&opt.Private).Kerberos != nil
+	hasSASL := opt.SASL != nil || opt.Kerberos != nil
 	if opt.SecureACL && opt.Auth == nil && !hasSASL && (opt.TLS == nil || len(opt.TLS.Certificates) == 0) {
 		return UsageError("zookeeper.set.acl is true, but this process has no ZooKeeper identity to own its znodes; " +
 			"give a JAAS file with a Client section, TLS with zookeeper.ssl.keystore.location, or zkc.zk.digest=USER:PASSWORD")
@@ -136,7 +135,7 @@ func setZooKeeperSASL(opt *zkstore.Options, c *config.Config) error {
 		if err != nil {
 			return UsageError("JAAS file %s: section %s: %w", path, section, err)
 		}
-		private.Open(&opt.Private).Kerberos = login
+		opt.Kerberos = login
 		return nil
 	default:
 		return UsageError("JAAS file %s: %s in section %s is not supported; use DigestLoginModule or Krb5LoginModule, "+

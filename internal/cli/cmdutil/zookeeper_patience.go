@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -41,7 +40,7 @@ func DialTool[S any](ctx context.Context, dial func(context.Context, zkstore.Opt
 		opt.ConnectTimeout = time.Until(deadline) + time.Second
 	}
 	var absent atomic.Bool
-	private.Open(&opt.Private).Mode = dialmode.Mode{GiveUp: true, FailFast: !p.script && !p.untilTimeout, Waiting: func(cause error) {
+	opt.Mode = dialmode.Mode{GiveUp: true, FailFast: !p.script && !p.untilTimeout, Waiting: func(cause error) {
 		absent.Store(errors.Is(cause, dialmode.ErrNoServer))
 		if p.notes != nil {
 			report.PrintLine(p.notes, fmt.Sprintf("waiting for ZooKeeper at %s: %v", strings.Join(opt.Servers, ","), cause))

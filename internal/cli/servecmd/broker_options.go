@@ -14,7 +14,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
-	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
@@ -72,7 +71,7 @@ func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]
 			Broker:   brokerOptions(c, id, v, []kafka.Endpoint{{Listener: name, Host: "127.0.0.1", Port: int32(port)}}),
 			Settings: sharedSettings(c, configkeys.ManyBrokers|configkeys.ZooKeeperClient),
 		}
-		brokernode.SetRelease(&p, release)
+		p.Broker.Release, p.OffersRelease = release, true
 		p.Broker.LaterRequests = true
 		p.Settings = p.Settings.ForBrokers(len(ids))
 		if !c.Given("controlled.shutdown.retry.backoff.ms") {

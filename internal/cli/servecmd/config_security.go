@@ -34,7 +34,7 @@ func nodeSecurity(c *config.Config, parts configkeys.Parts) (*nodesecurity.Setti
 // certificateWarnings names the listeners whose certificates clients would refuse.
 func certificateWarnings(settings *nodesecurity.Settings, advertised []config.Endpoint) (warnings []string) {
 	for _, e := range advertised {
-		warnings = append(warnings, nodesecurity.CertificateWarnings(settings, e.Name, e.Host)...)
+		warnings = append(warnings, settings.CertificateWarnings(e.Name, e.Host)...)
 	}
 	return warnings
 }

@@ -72,7 +72,7 @@ func (d *dev) loadTree(cmd *cobra.Command, o *zkserver.Options) (err error) {
 // matchSnapshot keeps the controller and the leaders where the snapshot has them.
 func (d *dev) matchSnapshot(o *cluster.ClusterOptions) {
 	if d.loaded {
-		cluster.StartFromSnapshot(o)
+		o.FromSnapshot = true
 	}
 	index := func(id kafka.BrokerID) int {
 		return slices.IndexFunc(o.Brokers, func(b assembly.BrokerOptions) bool { return b.Broker.ID == id })

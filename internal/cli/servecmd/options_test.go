@@ -177,7 +177,7 @@ func TestBrokersKeys(t *testing.T) {
 		t.Error("logs", d)
 	}
 	if d := cmp.Diff(groups.Options{MinSessionTimeout: 14 * time.Millisecond, MaxSessionTimeout: 15 * time.Millisecond, MaxSize: 16, InitialRebalanceDelay: 17 * time.Millisecond,
-		OffsetsRetention: 18 * time.Minute, RetentionCheck: 19 * time.Millisecond, CommitTimeout: 20 * time.Millisecond, MaxOffsetMetadata: 21}, *p.Broker.Groups, ignorePrivate); d != "" {
+		OffsetsRetention: 18 * time.Minute, RetentionCheck: 19 * time.Millisecond, CommitTimeout: 20 * time.Millisecond, MaxOffsetMetadata: 21}, *p.Broker.Groups); d != "" {
 		t.Error("groups", d)
 	}
 	if p.Settings["my.key"] != "x" || p.Settings["num.network.threads"] != "8" || p.LogDirs[0] != "/d" {
@@ -218,7 +218,7 @@ func TestAllKeysOfABroker(t *testing.T) {
 	}
 	want := groups.DefaultOptions()
 	want.InitialRebalanceDelay = 0 // it was started so
-	if d := cmp.Diff(want, *plans[0].Broker.Groups, ignorePrivate); d != "" {
+	if d := cmp.Diff(want, *plans[0].Broker.Groups); d != "" {
 		t.Error("Kafka's defaults are", d)
 	}
 }
@@ -243,7 +243,7 @@ func TestEachKeyGivesEveryControllerTheSameOptions(t *testing.T) {
 			run.Rules.ControlListener = "" // dev chooses its listeners
 			dev := cluster.ClusterOptions{ControllerID: run.Rules.ID, Version: run.Rules.Version}
 			givenKeys(c).Configure(&dev)
-			if d := cmp.Diff(run.Rules, *dev.Rules, ignorePrivate); d != "" {
+			if d := cmp.Diff(run.Rules, *dev.Rules); d != "" {
 				t.Errorf("%s=%s (-run +dev):\n%s", key.Name, value, d)
 			}
 			if run.ZooKeeper.Batch != dev.ZooKeeper.Batch {
@@ -257,5 +257,3 @@ func TestEachKeyGivesEveryControllerTheSameOptions(t *testing.T) {
 		}
 	}
 }
-
-var ignorePrivate = cmp.FilterPath(func(p cmp.Path) bool { return p.String() == "Private" }, cmp.Ignore())

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -19,11 +18,11 @@ func sample(ctx context.Context, host *brokers.Host) dashboard.Sample {
 	s := dashboard.Sample{Brokers: map[kafka.BrokerID]dashboard.BrokerState{}, Logs: map[kafka.TopicPartition]overview.Logs{}, Emulated: overview.Emulation{}}
 	led := map[kafka.TopicPartition]*brokers.PartitionSnapshot{}
 	for _, n := range host.Nodes() {
-		state, waits, err := private.Open(&n.Private).SnapshotWithWaits(ctx)
+		state, waits, err := n.SnapshotWithWaits(ctx)
 		if err != nil {
 			continue
 		}
-		faults, _ := private.Open(&n.Private).ActiveFaults(ctx) // a broker that has ended has none
+		faults, _ := n.ActiveFaults(ctx) // a broker that has ended has none
 		e := overview.NewEmulated(state, waits, faults)
 		s.Emulated[n.ID()] = e
 		s.Brokers[n.ID()] = dashboard.BrokerState{Phase: state.Phase, Impaired: impairment(ctx, n, faults), CanResume: e.CanResume(),

@@ -8,7 +8,6 @@ import (
 	"math"
 
 	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -52,7 +51,7 @@ type storedBatch struct {
 // Read returns a window of a broker's log.
 func Read(id kafka.BrokerID, log *commitlog.Log, w Window) Replica {
 	r := Replica{Broker: id, Start: log.LogStartOffset(), End: log.LogEndOffset(), HighWatermark: log.HighWatermark(), Epochs: log.Epochs()}
-	batches, floor, err := private.Open(&log.Private).ReadBack(log, w.Below, w.Count, pageBytes)
+	batches, floor, err := log.ReadBack(w.Below, w.Count, pageBytes)
 	for _, b := range batches {
 		r.batches = append(r.batches, storedBatch{b.Batch, b.Open, b.Aborted, b.Excerpt})
 	}

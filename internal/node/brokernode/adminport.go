@@ -73,7 +73,7 @@ func (b *Brokers) static(id kafka.BrokerID) (minISR int, release kafka.ProtocolV
 // brokersRing returns the ring that brokers share with the controllers of their process, or nil.
 func brokersRing(o BrokersOptions) *timeline.Ring {
 	if o.Beside != nil {
-		return cmp.Or(controllernode.NodeOf(o.Beside).Ring(), monitoring.RingFor(o.Admin))
+		return cmp.Or(o.Beside.Node.Ring(), monitoring.RingFor(o.Admin))
 	}
 	return monitoring.RingFor(o.Admin)
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/faultop"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
@@ -77,7 +76,7 @@ func (e *Broker) rebind() error {
 		copy(e.plan.Bind, p.Bind)
 		copy(e.plan.Broker.Endpoints, p.Broker.Endpoints)
 		e.bound, e.retired, e.held = open, append(e.retired, e.held...), nil
-		private.Open(&e.Node.Private).SetEndpoints(p.Broker.Endpoints)
+		e.Node.SetEndpoints(p.Broker.Endpoints)
 		return nil
 	}
 }

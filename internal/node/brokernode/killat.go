@@ -6,7 +6,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -20,7 +19,7 @@ func (b *Brokers) killAt(request context.Context, id kafka.BrokerID, answered bo
 	ended := e.Node.Ended()
 	limit := time.Now().Add(EffectTimeout) // a paused follower never catches up
 	_ = ctxtime.Poll(request, nil, func() (bool, error) {
-		return private.Open(&e.Node.Private).PrepareDeath(request, time.Now().After(limit))
+		return e.Node.PrepareDeath(request, time.Now().After(limit))
 	})
 	e.tasks.Go(func() {
 		defer b.requestFaults.Died(id)

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 )
@@ -11,7 +10,7 @@ import (
 // protocol on every broker that may become its coordinator. An unusable value only causes a warning,
 // because releases without the protocol start with it.
 func (o ClusterOptions) offerConsumerProtocol(plans []brokernode.BrokerOptions) {
-	warn := private.Open(&o.Private).Warn
+	warn := o.Warn
 	if warn == nil {
 		warn = func(warning string) { o.Log.Warn(warning) }
 	}
@@ -39,7 +38,7 @@ func (o ClusterOptions) offerConsumerProtocol(plans []brokernode.BrokerOptions) 
 // setConsumerProtocol copies the options of groups, which other plans may share.
 func setConsumerProtocol(p *brokernode.BrokerOptions, config *consumergroup.Config) {
 	groups := *p.Broker.Groups
-	private.Open(&groups.Private).Consumer = config
+	groups.Consumer = config
 	p.Broker.Groups = &groups
 }
 
@@ -48,7 +47,7 @@ func expectEarlierConsumers(p *brokernode.BrokerOptions) {
 	if p.Broker.Groups == nil {
 		return
 	}
-	if config := private.Open(&p.Broker.Groups.Private).Consumer; config != nil {
+	if config := p.Broker.Groups.Consumer; config != nil {
 		afterReset := *config
 		afterReset.AfterReset = true
 		setConsumerProtocol(p, &afterReset)

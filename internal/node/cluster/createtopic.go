@@ -27,8 +27,7 @@ func (c *Cluster) CreateTopic(ctx context.Context, t Topic) error {
 	return c.CreateConfiguredTopic(ctx, t, nil)
 }
 
-// CreateConfiguredTopic is Cluster.CreateTopic for a topic with settings of its own. They are not in
-// Topic because that is public API.
+// CreateConfiguredTopic is Cluster.CreateTopic for a topic with settings of its own.
 func (c *Cluster) CreateConfiguredTopic(ctx context.Context, t Topic, configs map[string]string) error {
 	err := c.toController().createTopic(ctx, t, configs)
 	if err == nil {

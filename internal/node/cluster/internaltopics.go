@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"github.com/zkcontroller/zkcontroller/events"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -23,7 +22,7 @@ func (c *Cluster) InternalTopics() []ConfiguredTopic {
 
 // spareBrokers returns what brokerport needs for InternalTopicsUseDownBrokers, or nil.
 func (c *Cluster) spareBrokers() func() []kafka.Broker {
-	if !private.Open(&c.o.Private).InternalTopicsUseDownBrokers {
+	if !c.o.InternalTopicsUseDownBrokers {
 		return nil
 	}
 	return func() []kafka.Broker {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -51,7 +50,7 @@ func (c *Cluster) refuseReset() error {
 	switch {
 	case c.o.external != nil:
 		return errkind.NotNow("reset would delete znodes in a ZooKeeper that is not the cluster's own" + remedy)
-	case !private.Open(&c.o.Server.Private).InMemory():
+	case !c.o.Server.InMemory():
 		return errkind.NotNow("reset would delete what the cluster keeps in its data folder" + remedy)
 	case c.migration != nil:
 		return errkind.NotNow("reset cannot undo a migration to KRaft, which this cluster allows" + remedy)
@@ -89,5 +88,5 @@ func (o *origin) rewind(server *zkserver.Server) error {
 			znodes[i].Data = zkpaths.EncodePartitionState(l)
 		}
 	}
-	return private.Open(&server.Private).Rewind(znodes)
+	return server.Rewind(znodes)
 }

@@ -3,7 +3,6 @@ package cluster
 import (
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -18,13 +17,13 @@ func (c *Cluster) ShortLagTime() time.Duration {
 // value ends with the partition.
 func (c *Cluster) ShortenLagTime(tp kafka.TopicPartition) {
 	for _, e := range c.Brokers.Registered() {
-		private.Open(&e.Node.Private).SetLagTime(tp, c.ShortLagTime())
+		e.Node.SetLagTime(tp, c.ShortLagTime())
 	}
 }
 
 // SetLagTime makes one broker apply another lag time to tp, until its process or the partition ends.
 func (c *Cluster) SetLagTime(id kafka.BrokerID, tp kafka.TopicPartition, lag time.Duration) {
-	private.Open(&c.Brokers.Host.Node(id).Private).SetLagTime(tp, lag)
+	c.Brokers.Host.Node(id).SetLagTime(tp, lag)
 }
 
 // BatchingTimes returns the configured times by which leaders batch their announcements. A zero field means Kafka's.
@@ -39,7 +38,7 @@ type BatchTracer interface {
 
 // TraceBatching makes a broker batch by the given times and report to tracer, until end is called or the broker stops.
 func (c *Cluster) TraceBatching(id kafka.BrokerID, times isrnotify.Options, tracer BatchTracer) (end func()) {
-	node := private.Open(&c.Brokers.Host.Node(id).Private)
+	node := c.Brokers.Host.Node(id)
 	node.TraceBatching(times, tracer)
 	return node.EndBatchingTrace
 }

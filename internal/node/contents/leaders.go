@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -112,7 +111,7 @@ func (c *Contents) askLeaders(ctx context.Context, tps []kafka.TopicPartition) (
 			}
 			continue
 		}
-		led, err := private.Open(&e.Node.Private).Led(ctx, ledBy[id])
+		led, err := e.Node.Led(ctx, ledBy[id])
 		if brokernode.IgnoreDown(err) != nil {
 			return nil, err
 		}

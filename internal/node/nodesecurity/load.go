@@ -45,7 +45,7 @@ type loader struct {
 // Load returns a node's settings. Every error is an *Error.
 func Load(src Source) (*Settings, error) {
 	l := &loader{Source: src, protocols: map[string]kafka.SecurityProtocol{}, read: map[string]bool{},
-		out: &Settings{servers: map[string]*wire.ServerSecurity{}, clients: map[string]*wire.ClientSecurity{}, scramLogins: map[string]string{}}}
+		out: &Settings{servers: map[string]*wire.ServerSecurity{}, clients: map[string]*wire.ClientSecurity{}, SCRAMLogins: map[string]string{}}}
 	for _, step := range []func() error{l.readProtocols, l.refuseUnsupported, l.loadAuthorizer, l.loadServers, l.loadClients, l.loadQuorum, l.checkUnread} {
 		if err := step(); err != nil {
 			return nil, err
@@ -147,7 +147,7 @@ func (l *loader) loadServers() (err error) {
 // loadClients prepares the connections between brokers and the controller. If the node has
 // such a listener itself, it must be able to connect to it.
 func (l *loader) loadClients() error {
-	if err := l.loadClient(l.out.ControlListener); err != nil || !HasControlPlane(l.out) {
+	if err := l.loadClient(l.out.ControlListener); err != nil || !l.out.HasControlPlane() {
 		return err
 	}
 	if !l.ControllerOnly {
@@ -155,7 +155,7 @@ func (l *loader) loadClients() error {
 	}
 	// A controller can do without this listener, so nothing about its keys may keep the controller from starting.
 	l.needed = maps.Clone(l.read)
-	l.out.interBrokerErr = l.loadClient(l.out.InterBrokerListener)
+	l.out.InterBrokerError = l.loadClient(l.out.InterBrokerListener)
 	return nil
 }
 

@@ -121,7 +121,7 @@ func (s scope) login(mechanismKey string, own *wire.ServerSecurity) (login *sasl
 		return nil, config.refuse("the options password and user_"+user+" differ, so brokers would refuse this node", "give both the same password")
 	}
 	if s.mechanism == sasl.SCRAMSHA256 || s.mechanism == sasl.SCRAMSHA512 {
-		s.out.scramLogins[user] = password
+		s.out.SCRAMLogins[user] = password
 	}
 	return login, nil
 }

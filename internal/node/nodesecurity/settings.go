@@ -17,8 +17,11 @@ type Settings struct {
 	quorum     *wire.ClientSecurity
 	authorizer *Authorizer
 
-	interBrokerErr error             // see InterBrokerError
-	scramLogins    map[string]string // see SCRAMLogins
+	// InterBrokerError says why a node that is no broker cannot connect to InterBrokerListener, or is nil. Such a
+	// node can do without that listener if it has a control plane listener.
+	InterBrokerError error
+	// SCRAMLogins has the passwords, by user, with which the node logs in to other nodes by SCRAM.
+	SCRAMLogins map[string]string
 
 	// InterBrokerListener is inter.broker.listener.name, or else security.inter.broker.protocol.
 	// ControlListener is control.plane.listener.name, or else the same. Both are in upper case.
@@ -84,21 +87,14 @@ func (s *Settings) Secured() bool {
 	return s != nil && (s.authorizer != nil || len(s.servers)+len(s.clients) > 0)
 }
 
-// These are no methods, because users can reach a Settings, and its methods would be part of the API.
-
 // HasControlPlane reports whether control requests have a listener of their own.
-func HasControlPlane(s *Settings) bool { return s != nil && s.ControlListener != s.InterBrokerListener }
-
-// InterBrokerError says why a node that is no broker cannot connect to InterBrokerListener, or returns nil. Such a
-// node can do without that listener if it has a control plane listener.
-func InterBrokerError(s *Settings) error { return s.interBrokerErr }
-
-// SCRAMLogins returns the passwords, by user, with which the node logs in to other nodes by SCRAM.
-func SCRAMLogins(s *Settings) map[string]string { return s.scramLogins }
+func (s *Settings) HasControlPlane() bool {
+	return s != nil && s.ControlListener != s.InterBrokerListener
+}
 
 // CertificateWarnings says why clients would refuse the certificate of a listener that is advertised with this host.
 // As in Kafka the node starts anyway, since clients may switch the check of the host off.
-func CertificateWarnings(s *Settings, listener, host string) []string {
+func (s *Settings) CertificateWarnings(listener, host string) []string {
 	if server := s.Server(listener); server != nil && server.TLS != nil {
 		if err := tlsconn.CheckServer(server.TLS, host); err != nil {
 			return []string{fmt.Sprintf("clients may refuse the listener %s: %v", listener, err)}

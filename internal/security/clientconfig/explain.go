@@ -31,7 +31,7 @@ func (c Config) Explain(err error) *tlsconn.Error {
 	if e, ok := errors.AsType[*tlsconn.Error](tlsconn.Explain(err)); ok {
 		return e
 	}
-	if errors.Is(err, context.DeadlineExceeded) && sasl.AwaitsTicket(c.login) {
+	if errors.Is(err, context.DeadlineExceeded) && c.login.AwaitsTicket() {
 		err = sasl.ErrNoTicketYet
 	}
 	if e, ok := errors.AsType[*sasl.LoginError](err); ok {

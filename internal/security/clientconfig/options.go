@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
-	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 )
 
@@ -59,7 +58,7 @@ func (c Config) dialTLS(ctx context.Context, network, address string) (net.Conn,
 }
 
 // AwaitsTicket reports whether a login is waiting for the KDC, so that the silence is not a broker's.
-func (c Config) AwaitsTicket() bool { return sasl.AwaitsTicket(c.login) }
+func (c Config) AwaitsTicket() bool { return c.login.AwaitsTicket() }
 
 // TLS returns the TLS settings, or nil if the protocol has none.
 func (c Config) TLS() *tls.Config { return c.tls }

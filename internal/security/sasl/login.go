@@ -52,5 +52,4 @@ var ErrNoTicketYet = &LoginError{Cause: "no Kerberos ticket has arrived in time"
 	Remedy: "check that this host reaches DNS and the KDCs of krb5.conf", Unreachable: true}
 
 // AwaitsTicket reports whether l, which may be nil, is waiting for the KDC and not for its server.
-// It is no method, because package wire makes those of Login public.
-func AwaitsTicket(l *Login) bool { return l != nil && l.Name() == GSSAPI && l.starting.Load() > 0 }
+func (l *Login) AwaitsTicket() bool { return l != nil && l.Name() == GSSAPI && l.starting.Load() > 0 }

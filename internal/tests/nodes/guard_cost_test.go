@@ -76,7 +76,7 @@ func newGuardCostRig(b *testing.B, partitions int) *guardCostRig {
 			a.Replicas = []kafka.BrokerID{i%guardCostBrokers + 1, (i+1)%guardCostBrokers + 1, (i+2)%guardCostBrokers + 1}
 			topic.Partitions = append(topic.Partitions, a)
 		}
-		must(controllernode.NodeOf(c).Session().Transact(b.Context(), zkpaths.CreateTopic(fmt.Sprint("topic-", n), topic, nil, false)))
+		must(c.Node.Session().Transact(b.Context(), zkpaths.CreateTopic(fmt.Sprint("topic-", n), topic, nil, false)))
 	}
 	r.await(c, func(g controller.Gauges) bool { return g.Partitions == partitions })
 	return r
@@ -105,7 +105,7 @@ func (r *guardCostRig) startController(guard bool) (c *controllernode.Controller
 func (r *guardCostRig) await(c *controllernode.Controller, ok func(controller.Gauges) bool) {
 	for done := false; !done; time.Sleep(2 * time.Second) {
 		g, answered := runningController{Controller: c}.vitals().Gauges(r.Context())
-		done = answered && g.Ready && ok(g) && controllernode.NodeOf(c).Channels().Stats().TotalQueueSize == 0
+		done = answered && g.Ready && ok(g) && c.Node.Channels().Stats().TotalQueueSize == 0
 	}
 	runtime.GC()
 }

@@ -146,7 +146,7 @@ func TestNodesStopWhileZooKeeperIsAway(t *testing.T) {
 				r.until("a controller", func() bool { return r.holder() != kafka.NoController })
 				time.Sleep(time.Second)
 				line.cut(true)
-				c.node().Queue().Put(events.ControllerChange{}) // it blocks the loop
+				c.Node.Queue().Put(events.ControllerChange{}) // it blocks the loop
 				time.Sleep(20 * time.Second)
 				for i, stop := range append(stops, c.stop) {
 					began := time.Now()
@@ -228,7 +228,7 @@ func TestApacheElectionInIdleCluster(t *testing.T) {
 		}
 	}, time.Minute)
 	// The bulk connection is opened now, because its new session is a write.
-	session := c.node().Session()
+	session := c.Node.Session()
 	must(session.Read(r.ctx, slices.Repeat([]zkpaths.Read{{Op: zkpaths.GetData, Path: zkpaths.Brokers}}, 30)))
 	epoch := r.node(zkpaths.BrokerPath(1)).Stat.Czxid
 
@@ -266,11 +266,11 @@ func TestApacheQuorumReturnsAfterTheSessionTimeout(t *testing.T) {
 	r, c := onEnsemble(t, e, func(*zkstore.Options) {}, 10*time.Second)
 	before := r.ephemerals()
 	e.Isolate(0, 1)
-	testenv.Eventually(t, "the sessions are overdue", func() bool { return c.node().Session().Overdue() && r.zk.Overdue() })
+	testenv.Eventually(t, "the sessions are overdue", func() bool { return c.Node.Session().Overdue() && r.zk.Overdue() })
 	e.Heal()
 	e.Leader()
 	back := time.Now()
-	testenv.Eventually(t, "the session goes on", func() bool { return c.node().Session().State() == zkstore.Connected })
+	testenv.Eventually(t, "the session goes on", func() bool { return c.Node.Session().State() == zkstore.Connected })
 	t.Logf("the controller was back %v after the quorum", time.Since(back))
 	if r.createAndSync(c, "new"); !r.isLed("new") || r.ephemerals() != before {
 		t.Errorf("the topic has a leader: %t; the ephemeral znodes were %v and are %v", r.isLed("new"), before, r.ephemerals())

@@ -74,7 +74,7 @@ func TestTakeOverByTheSameID(t *testing.T) {
 		r.untilReady(old, 1)
 		time.Sleep(time.Second)
 		r.untilReady(r.startController(900, takingOver), 1)
-		if old.node().InCharge() {
+		if old.Node.InCharge() {
 			t.Error("both are active")
 		}
 	})

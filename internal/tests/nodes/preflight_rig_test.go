@@ -151,10 +151,8 @@ func (r runRig) loggedOnce(words ...string) {
 	}
 }
 
-func (c runningController) node() *controllernode.Node { return controllernode.NodeOf(c.Controller) }
-
 func (c runningController) vitals() *controllernode.Vitals {
-	return controllernode.NewVitals(func() []*controllernode.Node { return []*controllernode.Node{c.node()} })
+	return controllernode.NewVitals(func() []*controllernode.Node { return []*controllernode.Node{c.Node} })
 }
 
 const stopTimeout = 2 * time.Second

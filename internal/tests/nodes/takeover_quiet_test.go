@@ -11,7 +11,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/controllernode"
 	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -20,7 +19,7 @@ import (
 
 func takingOverQuietly(o *controllernode.ControllerOptions) {
 	o.Rules.TakeOver = true
-	private.Open(&o.Rules.Private).TakeOverWait = time.Minute
+	o.Rules.TakeOverWait = time.Minute
 }
 
 // withSilentHolder gives the role to broker 1, whose controller does only what the test does for it.

@@ -206,7 +206,7 @@ func TestRegistrationEndsWithTheTerm(t *testing.T) {
 		registered("901")
 		first.stop()
 		// Also before the session ends, so that a successor never sees it.
-		second.node().Queue().Put(events.Shutdown{})
+		second.Node.Queue().Put(events.Shutdown{})
 		registered()
 	})
 }

@@ -14,7 +14,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/events"
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/controllernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
@@ -396,7 +395,7 @@ func TestLaterRequestDoesNotOvertakeAHeldOne(t *testing.T) {
 	withWitnessRig(t, "3.9", func(r *witnessRig) {
 		var answered []string
 		elect := func(name string) {
-			r.controller.node().Queue().Put(events.ElectLeaders{All: true, Reply: func(kafka.ErrorCode, []events.ElectionResult) {
+			r.controller.Node.Queue().Put(events.ElectLeaders{All: true, Reply: func(kafka.ErrorCode, []events.ElectionResult) {
 				answered = append(answered, name)
 			}})
 		}
@@ -404,13 +403,13 @@ func TestLaterRequestDoesNotOvertakeAHeldOne(t *testing.T) {
 		synctest.Wait()
 		elect("first")
 		time.Sleep(time.Second)
-		r.controller.node().Queue().Put(events.Inspect{Look: func() {
+		r.controller.Node.Queue().Put(events.Inspect{Look: func() {
 			r.cutBrokers(false)
 			time.Sleep(2 * time.Second)
 			elect("second")
 		}})
 		time.Sleep(5 * time.Second)
-		r.controller.node().OnLoop(r.ctx, func() {})
+		r.controller.Node.OnLoop(r.ctx, func() {})
 		if !slices.Equal(answered, []string{"first", "second"}) {
 			r.Errorf("the requests were answered as %q", answered)
 		}
@@ -425,8 +424,8 @@ func TestUnansweredQuestionIsNoSilence(t *testing.T) {
 		r.wantState("broker 1 has stopped", 2, 2)
 		r.zkLines[2].cut(true)
 		synctest.Wait()
-		r.controller.node().Queue().Put(events.Inspect{Look: func() {
-			private.Open(new(r.controller.node().Rules().Private)).Witnesses.Ask([]kafka.TopicPartition{{Topic: "t"}})
+		r.controller.Node.Queue().Put(events.Inspect{Look: func() {
+			r.controller.Node.Rules().Witnesses.Ask([]kafka.TopicPartition{{Topic: "t"}})
 		}})
 		time.Sleep(sessionOf2 - 2*time.Second)
 		r.wantHolder(1000, "1")

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -61,7 +60,7 @@ func (s *site) suffer(m outageFault) {
 	switch h := s.hosts[id]; m.kind {
 	case upgradedPinned, upgradedUnpinned:
 		s.shutDown(id)
-		brokernode.SetRelease(&h.options, kafka.V3_9IV0)
+		h.options.Broker.Release, h.options.OffersRelease = kafka.V3_9IV0, true
 		// Unlike Kafka's, an emulated follower lowers its fetches to its leader's version. But an old
 		// controller refuses the ISR changes of the upgraded broker, as Kafka's does.
 		if m.kind == upgradedUnpinned {

@@ -13,7 +13,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
-	"github.com/zkcontroller/zkcontroller/internal/base/private"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -26,7 +25,7 @@ func dial(t testing.TB, addr, login string, acl func(string) []zkmeta.ACL) *zkst
 	if login != "" {
 		opt.Auth = []zkstore.Auth{{Scheme: "digest", Data: []byte(login)}}
 	}
-	private.Open(&opt.Private).ACL = acl
+	opt.ACL = acl
 	s := must(zkstore.Dial(t.Context(), opt, func(zkpaths.Notice) {}))
 	t.Cleanup(func() { _ = s.Close(context.Background()) })
 	return s
