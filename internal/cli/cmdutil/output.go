@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+	"golang.org/x/term"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 )
@@ -92,7 +93,7 @@ func PrintTable(w io.Writer, head []string, rows [][]string) error {
 // OnTerminal reports whether a command's input or output is a terminal.
 func OnTerminal(stream any) bool {
 	f, ok := stream.(*os.File)
-	return ok && IsTerminal(f)
+	return ok && term.IsTerminal(int(f.Fd()))
 }
 
 // ShowProgress prints a line after two seconds and then every ten, until stop
@@ -136,14 +137,4 @@ func EmptyNotNull[T any](s []T) any {
 // WantsColor reports whether output may have colours (no-color.org).
 func WantsColor(terminal bool) bool {
 	return terminal && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
-}
-
-// IsTerminal reports whether f is a character device other than the null device.
-func IsTerminal(f *os.File) bool {
-	info, err := f.Stat()
-	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
-		return false
-	}
-	null, err := os.Stat(os.DevNull)
-	return err != nil || !os.SameFile(info, null)
 }

@@ -56,7 +56,7 @@ func runChild(cmd *cobra.Command, words, variables []string) error {
 		select {
 		case s := <-signals:
 			// A terminal has sent it to the whole group, the command included.
-			if s != os.Interrupt || !cmdutil.IsTerminal(os.Stdin) {
+			if s != os.Interrupt || !cmdutil.OnTerminal(os.Stdin) {
 				_ = child.Process.Signal(s) // it may have ended just now
 			}
 		case err := <-ended:
