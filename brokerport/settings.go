@@ -17,12 +17,6 @@ import (
 // Settings is a broker's static configuration, as in server.properties. Missing keys have Kafka's defaults.
 type Settings map[string]string
 
-// Known reports whether a broker, or the controller in it, acts on a configuration.
-func Known(key string) bool {
-	k, _ := configkeys.OfKafka(key)
-	return k.By != 0
-}
-
 // Check returns an error for the first illegal value. Keys that are neither
 // used nor described here are not checked.
 func (s Settings) Check() error {

@@ -126,30 +126,13 @@ num.network.threads=3
 	if d := cmp.Diff([]string{"/a", "/b"}, c.LogDirs); d != "" {
 		t.Error("log.dirs", d)
 	}
-	// Unknown keys keep their case and cost one line.
-	if d := cmp.Diff([]string{"listener.name.EXTERNAL.ssl.Keystore", "num.network.threads", "password"}, c.Unknown()); d != "" {
-		t.Error("unknown", d)
-	}
-	if w := c.Warning(); strings.Count(w, "\n") != 0 || !strings.Contains(w, "3 keys") || strings.Contains(w, "/k") {
-		t.Errorf("warning %q", w)
+	for _, key := range []string{"listener.name.EXTERNAL.ssl.Keystore", "num.network.threads", "password"} {
+		if !c.Given(key) {
+			t.Errorf("the key %s is lost, or has changed its case", key)
+		}
 	}
 	if c.Listeners[1].String() != "EXTERNAL://[::1]:9093" {
 		t.Error(c.Listeners[1])
-	}
-}
-
-// Keys that the command uses though the table does not have them cost no warning.
-func TestOtherKeys(t *testing.T) {
-	c, err := Load(Source{File: write(t, "server.properties", "broker.id=1\nlog.segment.bytes = 4096\nlog.segment.bites=1\n"),
-		Also: func(key string) bool { return key == "log.segment.bytes" }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if d := cmp.Diff(map[string]string{"log.segment.bytes": "4096", "log.segment.bites": "1"}, c.Others()); d != "" {
-		t.Error(d)
-	}
-	if d := cmp.Diff([]string{"log.segment.bites"}, c.Unknown()); d != "" {
-		t.Error(d)
 	}
 }
 

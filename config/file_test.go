@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -42,8 +43,8 @@ func TestFormsOfAFile(t *testing.T) {
 		"utf16be.properties":     big,
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c := mustLoad(t, Source{File: write(t, name, content)}); c.BrokerID != 5 || c.Rack != "süd" || c.Warning() != "" {
-				t.Errorf("id %d, rack %q, warning %q", c.BrokerID, c.Rack, c.Warning())
+			if c := mustLoad(t, Source{File: write(t, name, content)}); c.BrokerID != 5 || c.Rack != "süd" || !slices.Equal(c.GivenKeys(), []string{"broker.id", "broker.rack"}) {
+				t.Errorf("id %d, rack %q, keys %q", c.BrokerID, c.Rack, c.GivenKeys())
 			}
 		})
 	}
