@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"runtime/debug"
 	"sync"
 	"time"
@@ -64,14 +63,6 @@ type Options struct {
 	ToController Controller
 	// Quorum receives forwarded requests while a KRaft controller is in charge. It may be nil.
 	Quorum Quorum
-	// Dialer has no effect, since the port opens no connections.
-	//
-	// Deprecated: Set LeadersOptions.Dialer, which all requests to other brokers use.
-	Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
-	// InterBroker has no effect either.
-	//
-	// Deprecated: Set LeadersOptions.Security.
-	InterBroker *wire.ClientSecurity
 	// ClusterID returns /cluster/id, or "" while it is unknown. If it is nil, the id stays unknown.
 	ClusterID func(context.Context) string
 	// Controller answers requests for the controller if this process is a candidate. If it is nil,

@@ -87,14 +87,6 @@ func (g *ProducerIDs) NextID(ctx context.Context) (int64, error) {
 	return g.rest.Start - 1, nil
 }
 
-// TakeProducerIDs reserves a block in ZooKeeper, as the controller and brokers below 3.0-IV0 do.
-func TakeProducerIDs(ctx context.Context, z interface {
-	Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error)
-	Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error)
-}, self kafka.BrokerID) (zkpaths.ProducerBlock, error) {
-	return adminzk.TakeProducerIDs(ctx, z, self)
-}
-
 // producerBlock reserves a block: through the controller from 3.0-IV0 on, otherwise in ZooKeeper.
 func (p *Port) producerBlock(ctx context.Context) (block zkpaths.ProducerBlock, err error) {
 	if p.toController != nil && p.node.Options().Version.AtLeast(kafka.V3_0IV0) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/brokerport"
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -59,7 +60,7 @@ func TestProducerIDs(t *testing.T) {
 	node := &blockNode{rival: true}
 	of := func(self kafka.BrokerID) *brokerport.ProducerIDs {
 		return brokerport.NewProducerIDs(func(ctx context.Context) (zkpaths.ProducerBlock, error) {
-			return brokerport.TakeProducerIDs(ctx, node, self)
+			return adminzk.TakeProducerIDs(ctx, node, self)
 		})
 	}
 	a, b := of(9999), of(9998)
