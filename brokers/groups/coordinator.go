@@ -22,11 +22,6 @@ const Topic = kafka.OffsetsTopic
 // DefaultPartitions is the default of offsets.topic.num.partitions.
 const DefaultPartitions = 50
 
-// TopicConfig returns the configuration with which Kafka creates the offsets topic.
-func TopicConfig() map[string]string {
-	return map[string]string{"cleanup.policy": "compact", "compression.type": "producer", "segment.bytes": "104857600"}
-}
-
 // Options configures a Coordinator. Zero values are not defaults: start from DefaultOptions.
 type Options struct {
 	MinSessionTimeout     time.Duration // group.min.session.timeout.ms
