@@ -266,8 +266,8 @@ func FuzzFrame(f *testing.F) {
 			t.Errorf("key %d version %d became %+v", key, version, r)
 		}
 		if err == nil && r.body != nil { // parse does not count the rows of small requests
-			body := reader{b: *r.body, flexible: r.Kafka.IsFlexible()}
-			if body.skip(layoutOf(key, version), outerRows, 0); body.err == nil && readInto(r.Kafka, (*r.body)[:len(*r.body)-len(body.b)]) != nil {
+			body := reader{b: r.body, flexible: r.Kafka.IsFlexible()}
+			if body.skip(layoutOf(key, version), outerRows, 0); body.err == nil && readInto(r.Kafka, r.body[:len(r.body)-len(body.b)]) != nil {
 				t.Errorf("key %d version %d: the decoder reads beyond what was counted", key, version)
 			}
 		}

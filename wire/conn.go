@@ -139,7 +139,7 @@ func (c *Conn) Forward(ctx context.Context, r *Request) (kmsg.Response, error) {
 	resp := r.Kafka.ResponseKind()
 	c.start(r.Key, r.Version, r.Kafka.IsFlexible())
 	c.in = nil // the answer is kept
-	body, err := c.roundTrip(ctx, *r.body, resp.IsFlexible())
+	body, err := c.roundTrip(ctx, r.body, resp.IsFlexible())
 	c.in = nil
 	if err != nil {
 		return nil, fmt.Errorf("%s v%d: %w", kmsg.NameForKey(r.Key), r.Version, err)

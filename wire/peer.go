@@ -416,7 +416,7 @@ func (s *Server) parse(frame []byte, r *Request, admit func(rows int) error) (he
 	if err != nil {
 		return h, err
 	}
-	r.body = new(d.b)
+	r.body = d.b
 	if err := readInto(r.Kafka, d.b); err != nil {
 		return h, err
 	}

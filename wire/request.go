@@ -51,7 +51,7 @@ type Request struct {
 		Kills() bool
 	}
 
-	body     *[]byte // what Kafka was decoded from; a pointer keeps Request comparable
+	body     []byte // what Kafka was decoded from
 	answered atomic.Bool
 	answer   chan answer // capacity 1
 

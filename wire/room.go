@@ -28,7 +28,7 @@ type Room struct {
 
 	mu      sync.Mutex
 	used    int64
-	waiting *[]*claim // in order of arrival; a pointer keeps Room comparable
+	waiting []*claim // in order of arrival
 
 	rows *Room // bounds the rows of the same requests; it has no rows of its own
 }
@@ -42,7 +42,7 @@ type claim struct {
 
 // NewRoom returns a Room of the given size.
 func NewRoom(bytes int64) *Room {
-	return &Room{limit: bytes, waiting: new([]*claim), rows: &Room{limit: maxRows, waiting: new([]*claim)}}
+	return &Room{limit: bytes, rows: &Room{limit: maxRows}}
 }
 
 // Used returns the number of bytes currently reserved.
@@ -56,7 +56,7 @@ func (r *Room) Used() int64 {
 func (r *Room) wanted() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return len(*r.waiting) > 0
+	return len(r.waiting) > 0
 }
 
 // take reserves room for a request, and reports whether it had to wait.
@@ -67,13 +67,13 @@ func (r *Room) take(ctx context.Context, size int64) (waited bool, err error) {
 		needs = min(size+r.limit/16, r.limit)
 	}
 	r.mu.Lock()
-	if r.fits(needs, *r.waiting) {
+	if r.fits(needs, r.waiting) {
 		r.used += size
 		r.mu.Unlock()
 		return false, nil
 	}
 	c := &claim{size: size, needs: needs, since: time.Now(), granted: make(chan struct{})}
-	*r.waiting = append(*r.waiting, c)
+	r.waiting = append(r.waiting, c)
 	r.mu.Unlock()
 	select {
 	case <-c.granted:
@@ -82,11 +82,11 @@ func (r *Room) take(ctx context.Context, size int64) (waited bool, err error) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	i := slices.Index(*r.waiting, c)
+	i := slices.Index(r.waiting, c)
 	if i < 0 { // granted meanwhile
 		return true, nil
 	}
-	*r.waiting = slices.Delete(*r.waiting, i, i+1)
+	r.waiting = slices.Delete(r.waiting, i, i+1)
 	r.grant()
 	return true, ctx.Err()
 }
@@ -98,8 +98,8 @@ func (r *Room) fits(needs int64, ahead []*claim) bool {
 
 // grant admits the waiting requests that fit. r.mu is held.
 func (r *Room) grant() {
-	left := (*r.waiting)[:0]
-	for _, c := range *r.waiting {
+	left := r.waiting[:0]
+	for _, c := range r.waiting {
 		if r.fits(c.needs, left) {
 			r.used += c.size
 			close(c.granted)
@@ -107,8 +107,8 @@ func (r *Room) grant() {
 			left = append(left, c)
 		}
 	}
-	clear((*r.waiting)[len(left):])
-	*r.waiting = left
+	clear(r.waiting[len(left):])
+	r.waiting = left
 }
 
 func (r *Room) release(size int64) {
