@@ -1,14 +1,11 @@
 package brokernode
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/node/controllernode"
-	"github.com/zkcontroller/zkcontroller/internal/node/monitoring"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -68,12 +65,4 @@ func (b *Brokers) static(id kafka.BrokerID) (minISR int, release kafka.ProtocolV
 		return 0, release
 	}
 	return e.plan.Settings.Topic().MinISR, e.Node.Options().Release
-}
-
-// brokersRing returns the ring that brokers share with the controllers of their process, or nil.
-func brokersRing(o BrokersOptions) *timeline.Ring {
-	if o.Beside != nil {
-		return cmp.Or(o.Beside.Node.Ring(), monitoring.RingFor(o.Admin))
-	}
-	return monitoring.RingFor(o.Admin)
 }

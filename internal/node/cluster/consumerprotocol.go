@@ -7,8 +7,7 @@ import (
 
 // offerConsumerProtocol turns the group protocol of KIP-848 on in the plans, if their keys ask for it
 // and the cluster can have it. The brokers of a cluster share these keys, and a group needs the
-// protocol on every broker that may become its coordinator. An unusable value only causes a warning,
-// because releases without the protocol start with it.
+// protocol on every broker that may become its coordinator. An unusable value turns it off, with a warning.
 func (o ClusterOptions) offerConsumerProtocol(plans []brokernode.BrokerOptions) {
 	warn := o.Warn
 	if warn == nil {
