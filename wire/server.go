@@ -159,13 +159,6 @@ func Serve(ln net.Listener, h Handler, o ServerOptions) *Server {
 // Addr returns the listener's address.
 func (s *Server) Addr() net.Addr { return s.ln.Addr() }
 
-// Connections returns the number of open connections.
-func (s *Server) Connections() int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return len(s.conns)
-}
-
 // DropConnections closes every open connection and goes on listening.
 func (s *Server) DropConnections() {
 	s.mu.Lock()
