@@ -58,7 +58,7 @@ func TestStoredLogs(t *testing.T) {
 			must(t, r.Read(t.Context(), path, strings.NewReader(log)))
 			res := r.Result()
 			if res.Exit != report.OK && res.Exit != report.Incomplete {
-				t.Errorf("exit code %d, difference %+v", res.Exit, res.Difference)
+				t.Errorf("exit %q, difference %+v", res.Exit, res.Difference)
 			}
 			for _, run := range res.Runs {
 				if run.Missing != "" && !strings.Contains(run.Missing, "replay with the program that wrote the log") {
