@@ -15,7 +15,7 @@ import (
 )
 
 // Event logs hold some things only as text: errors, an election's reasons, a leader's report, and the cause of an
-// imported transaction. The format is released, so this file reads them. No other code needs to look into a sentence.
+// imported transaction. Stored logs must open, so this file reads them. No other code needs to look into a sentence.
 
 // Fenced reports whether ZooKeeper refused the event's writes because another controller had been elected.
 func (e *Event) Fenced() bool { return strings.Contains(e.Error, zkpaths.ErrControllerMoved.Error()) }
