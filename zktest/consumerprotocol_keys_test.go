@@ -34,14 +34,9 @@ func TestConsumerProtocolKeys(t *testing.T) {
 		"a migration policy":  {[]zktest.Option{fixture, on, zktest.Set("group.consumer.migration.policy", "upgrade")}, 1, "acts as disabled"},
 		"bounds of the times": {[]zktest.Option{fixture, on, zktest.Set("group.consumer.min.session.timeout.ms", "45000")}, 1, ""},
 
-		// An unusable value turns the protocol off, with a warning.
+		// Kafka accepts these values. Here they turn the protocol off, with a warning.
 		"a late heartbeat":  {[]zktest.Option{fixture, on, zktest.Set("group.consumer.heartbeat.interval.ms", "10000")}, 0, "below group.consumer.session.timeout.ms=10000"},
-		"no heartbeat":      {[]zktest.Option{fixture, on, zktest.Set("group.consumer.heartbeat.interval.ms", "0")}, 0, "must be at least 1"},
-		"a negative time":   {[]zktest.Option{fixture, on, zktest.Set("group.consumer.session.timeout.ms", "-1")}, 0, "no whole number from 0"},
-		"no members":        {[]zktest.Option{fixture, on, zktest.Set("group.consumer.max.size", "0")}, 0, "admits no members"},
-		"no members, off":   {[]zktest.Option{fixture, zktest.Set("group.consumer.max.size", "0")}, 0, "max.size has no effect without"},
 		"a custom assignor": {[]zktest.Option{fixture, on, zktest.Set("group.consumer.assignors", "com.example.Mine")}, 0, "custom classes"},
-		"an unknown policy": {[]zktest.Option{fixture, on, zktest.Set("group.consumer.migration.policy", "never")}, 0, "no policy"},
 
 		"an assignor's class": {[]zktest.Option{fixture, on,
 			zktest.Set("group.consumer.assignors", "org.apache.kafka.coordinator.group.assignor.RangeAssignor")}, 1, ""},
@@ -91,6 +86,25 @@ func TestInvalidGroupProtocolsAreRefused(t *testing.T) {
 		}
 		if err == nil || !strings.Contains(err.Error(), protocolsKey) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: the error is %v, want %q", value, err, want)
+		}
+	}
+}
+
+// Kafka 3.9.1 refuses these values, even while the protocol is off.
+func TestInvalidConsumerSettingsAreRefused(t *testing.T) {
+	t.Parallel()
+	for key, value := range map[string]string{
+		"group.consumer.heartbeat.interval.ms": "0",
+		"group.consumer.session.timeout.ms":    "-1",
+		"group.consumer.max.size":              "0",
+		"group.consumer.migration.policy":      "never",
+	} {
+		c, err := zktest.NewCluster(t.Context(), zktest.Fixture(), zktest.InMemory(), zktest.Set(key, value))
+		if err == nil {
+			check(t, c.Close())
+		}
+		if err == nil || !strings.Contains(err.Error(), key) {
+			t.Errorf("%s=%s: the error is %v", key, value, err)
 		}
 	}
 }

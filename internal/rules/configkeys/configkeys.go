@@ -123,8 +123,11 @@ func (k Key) Check(value string) string {
 	if why := k.checkType(value); why != "" {
 		return why
 	}
-	if k.Name == GroupProtocols {
+	switch k.Name {
+	case GroupProtocols:
 		return checkGroupProtocols(value)
+	case GroupMigrationPolicy:
+		return checkMigrationPolicy(value)
 	}
 	if k.Topic == "retention.ms" && strings.HasPrefix(value, "-") {
 		return "" // a broker takes every negative value as unlimited, a topic only -1

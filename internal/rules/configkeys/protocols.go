@@ -8,6 +8,9 @@ import (
 // GroupProtocols is the key that lists the protocols of the group coordinator.
 const GroupProtocols = "group.coordinator.rebalance.protocols"
 
+// GroupMigrationPolicy is the key that says whether a group with members may change its protocol.
+const GroupMigrationPolicy = "group.consumer.migration.policy"
+
 // checkGroupProtocols returns why Kafka refuses a value of GroupProtocols, or "".
 func checkGroupProtocols(value string) string {
 	hasClassic := false
@@ -24,4 +27,13 @@ func checkGroupProtocols(value string) string {
 		return "the list lacks classic, which cannot be turned off"
 	}
 	return ""
+}
+
+// checkMigrationPolicy returns why Kafka refuses a value of GroupMigrationPolicy, or "".
+func checkMigrationPolicy(value string) string {
+	switch strings.ToLower(value) {
+	case "disabled", "bidirectional", "upgrade", "downgrade":
+		return ""
+	}
+	return fmt.Sprintf("%q is not one of disabled, bidirectional, upgrade and downgrade", value)
 }

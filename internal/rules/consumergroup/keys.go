@@ -24,7 +24,7 @@ const (
 	regexRefreshKey = "group.consumer.regex.refresh.interval.ms"
 	maxSizeKey      = "group.consumer.max.size"
 	assignorsKey    = "group.consumer.assignors"
-	migrationKey    = "group.consumer.migration.policy"
+	migrationKey    = configkeys.GroupMigrationPolicy
 )
 
 // assignorClasses has the names that Kafka 3.9 requires and Kafka 4 still accepts.
@@ -62,14 +62,8 @@ func (k Keys) Config() (c *Config, warnings []string, err error) {
 	if err := k.readInto(c); err != nil {
 		return nil, nil, err
 	}
-	switch policy, given := k[migrationKey]; strings.ToLower(strings.TrimSpace(policy)) {
-	case "disabled":
-	case "bidirectional", "upgrade", "downgrade":
+	if policy, given := k[migrationKey]; given && !strings.EqualFold(strings.TrimSpace(policy), "disabled") {
 		warnings = append(warnings, fmt.Sprintf("%s=%s acts as disabled here: a group changes its protocol only while it has no members", migrationKey, policy))
-	default:
-		if given {
-			return nil, nil, fmt.Errorf("%s=%q is no policy of Kafka; set disabled, or remove the key", migrationKey, policy)
-		}
 	}
 	return c, warnings, c.Check()
 }
