@@ -105,7 +105,6 @@ type facts struct {
 type brokerFacts struct {
 	firstTopic *zkmeta.Topic // that assigns it a replica
 	hasState   bool          // a partition with a state has it as a replica or in the ISR
-	lastInSync int64         // the zxid of the newest state that has it in the ISR
 	leads      int
 	peer       *brokerFacts // towards the representative of its group; see isolation.go
 	isolated   bool
@@ -168,7 +167,7 @@ func (f *facts) count(p partition) {
 	var first *brokerFacts
 	for _, id := range p.isr() {
 		b := f.broker(id)
-		b.hasState, b.lastInSync = true, max(b.lastInSync, p.State.Stat.Mzxid)
+		b.hasState = true
 		if !p.topic.Deleting && !f.absent(id) {
 			first = cmp.Or(first, b)
 			first.join(b)
