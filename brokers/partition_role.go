@@ -3,7 +3,7 @@ package brokers
 import (
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 )
 
 // A LeaderAndIsr entry gives a partition its role. The replicaManager checks the entry first, and afterwards

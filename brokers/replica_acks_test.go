@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/brokerparts/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/rules/acked"
 )
 

@@ -3,9 +3,9 @@ package controller_test
 import (
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/sim"
 	"github.com/zkcontroller/zkcontroller/internal/tests/scenario"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/sim"
 )
 
 // The new leader drops the old one before the controller does. The controller then raises the leader epoch once more,

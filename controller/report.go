@@ -6,7 +6,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller/internal/explain"
 	"github.com/zkcontroller/zkcontroller/controller/internal/outcome"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zklostdisks"
-	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 )
 
 // What surrounds every handler in process: statistics, the event's record, and what lasts only as long as an event.

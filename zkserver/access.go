@@ -3,7 +3,7 @@ package zkserver
 import (
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/zkwire"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 )
 
 // Access configures authentication and authorization. The zero value is Apache's default:

@@ -12,8 +12,8 @@ import (
 	"github.com/sirupsen/logrus"
 	"go.uber.org/goleak"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/tests/leaks"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // patience is how long a test waits for what must come.

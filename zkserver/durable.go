@@ -3,7 +3,7 @@ package zkserver
 import (
 	"fmt"
 
-	"github.com/zkcontroller/zkcontroller/zkwire"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 )
 
 // maxBehind is how many transactions may wait for the disk before requests

@@ -12,8 +12,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
-	"github.com/zkcontroller/zkcontroller/zkwire"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkfiles"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 )
 
 // killed returns a copy of a server's directory as a kill would leave it: it

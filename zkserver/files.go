@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
-	"github.com/zkcontroller/zkcontroller/zkwire"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkfiles"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 )
 
 // Apache's files mark container and TTL nodes by these ephemeral owners. The TTL is in

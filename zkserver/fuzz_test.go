@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/memconn"
-	"github.com/zkcontroller/zkcontroller/zkwire"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 )
 
 // FuzzRequests sends any body with any op code: no panic, one answer or the

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/zkwire"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 )
 
 // own creates a node that only the client may use, and checks whom its ACL names.

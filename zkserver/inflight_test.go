@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // steppedJournal makes as much durable in each Sync as the test says. Once closed, it fails.

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/zkwire"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 )
 
 // Record returns the log record for a multi of these ops. Every part of a failed one is a

@@ -1,6 +1,6 @@
 package zkserver
 
-import "github.com/zkcontroller/zkcontroller/zkwire"
+import "github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 
 // LogRecord returns the log record for a single op and its result, a TxnError if it failed.
 func LogRecord(op Op, r OpResult) zkwire.TxnRecord { return new(records).part(&op, &r) }

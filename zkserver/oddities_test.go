@@ -9,8 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // null is a string, buffer or vector that is null.

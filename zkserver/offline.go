@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
-	"github.com/zkcontroller/zkcontroller/zkwire"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkfiles"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 )
 
 // ReadTree returns the tree in a server's files, which it does not change. If

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/security/digestmd5"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // sasl answers one step of DIGEST-MD5 (RFC 2831, authentication only).

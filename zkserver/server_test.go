@@ -19,8 +19,8 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/memconn"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // lines is a log in memory.

@@ -10,8 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // TestTreeAgainstModel plays random histories on the tree and on the model,

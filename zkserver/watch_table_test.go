@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // The tables notify the same watchers in the same order as one list of all watches would,

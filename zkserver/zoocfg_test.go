@@ -19,7 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/zkcontroller/zkcontroller/zkwire"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 )
 
 func zooCfg(t *testing.T, text string) string {

@@ -4,8 +4,8 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/security/znodeacl"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // aclFor returns the ACL for a new node; path is without the chroot. With SecureACL it is

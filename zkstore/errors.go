@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/go-zookeeper/zk"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // delivery is what an error of the library implies about the request.

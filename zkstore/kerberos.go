@@ -11,8 +11,8 @@ import (
 	"github.com/go-zookeeper/zk"
 	franz "github.com/twmb/franz-go/pkg/sasl"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 func (o *Options) usesKerberos() bool { return o.Kerberos != nil }

@@ -13,8 +13,8 @@ import (
 	"github.com/go-zookeeper/zk"
 	"github.com/sirupsen/logrus/hooks/test"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/zkserver"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // tap records the bytes that pass through a connection.

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/security/digestmd5"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // ErrRefused matches an error of Dial that waiting does not cure: wrong or missing

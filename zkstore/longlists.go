@@ -3,8 +3,8 @@ package zkstore
 import (
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // listLimits are the longest answers that Java clients accept by default, the highest

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // TestLostAnswers loses the answer to a multi, executed or not, lets another

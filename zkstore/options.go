@@ -16,8 +16,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/parse"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // Options configures a Session. Only Servers is required.

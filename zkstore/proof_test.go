@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/security/digestmd5"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 func TestServerMustProveThePassword(t *testing.T) {

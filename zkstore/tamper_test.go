@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/zkwire"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 )
 
 // tamper is a relay that understands ZooKeeper's frames: tests count requests

@@ -3,10 +3,10 @@ package main
 import (
 	"weak"
 
-	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/messages/control"
+	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/wire"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 // channels encodes the controller's requests to learn their sizes, and queues them on the link.

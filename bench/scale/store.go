@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/sim"
+	"github.com/zkcontroller/zkcontroller/internal/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 

@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // startCandidate runs a controller with a long session, and returns its dashboard when it is active or stands by.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // readOnlyMember relays only the sessions that allow read-only mode, and hangs up on a sync.

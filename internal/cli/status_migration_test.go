@@ -12,13 +12,13 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/admincmd"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // phaseTree describes a cluster in some phase of a migration.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // A high version takes several transactions, so another client can write between two of them.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/zkcontroller/zkcontroller/brokers/internal/isr"
-	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 

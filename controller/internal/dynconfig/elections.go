@@ -6,7 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/dynconfig/unclean"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
-	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"

@@ -1,6 +1,6 @@
 package zklostdisks
 
-import "github.com/zkcontroller/zkcontroller/events"
+import "github.com/zkcontroller/zkcontroller/internal/messages/events"
 
 // The events that this package queues. Event logs store the names of their types, so aliases export them.
 type (

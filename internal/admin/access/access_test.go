@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/wire"
 	"github.com/zkcontroller/zkcontroller/internal/security/acls"
-	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 // The rules are tested on both ports, in brokerport/authorize*_test.go.

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/zkcontroller/zkcontroller/config"
 	"github.com/zkcontroller/zkcontroller/internal/base/parse"
+	"github.com/zkcontroller/zkcontroller/internal/config"
 )
 
 // anyKeyAnnotation marks the --set of a server. Under topics, --set names a topic's settings instead.

@@ -3,9 +3,9 @@ package cmdutil
 import (
 	"errors"
 
-	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/config"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkfiles"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
-	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
 )
 
 // ErrSilent fails a command that has already printed the reason.

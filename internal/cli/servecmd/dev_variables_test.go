@@ -7,7 +7,7 @@ import (
 
 	"github.com/sirupsen/logrus/hooks/test"
 
-	"github.com/zkcontroller/zkcontroller/config"
+	"github.com/zkcontroller/zkcontroller/internal/config"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 )
 

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/node/faultop"
+	"github.com/zkcontroller/zkcontroller/internal/ports/requestfault"
 )
 
 // usualFaultOps are those that the help of fault shows, in its order.

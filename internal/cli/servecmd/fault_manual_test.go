@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/brokers"
-	"github.com/zkcontroller/zkcontroller/internal/admin/requestfault"
+	"github.com/zkcontroller/zkcontroller/internal/ports/requestfault"
 )
 
 func TestManualListsEveryFault(t *testing.T) {

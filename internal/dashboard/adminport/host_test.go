@@ -9,7 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
-	"github.com/zkcontroller/zkcontroller/wire"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/wire"
 )
 
 func TestNamesOfThePort(t *testing.T) {

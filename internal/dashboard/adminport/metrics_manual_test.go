@@ -14,7 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
-	"github.com/zkcontroller/zkcontroller/wire"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/wire"
 )
 
 func TestManualListsEveryMetric(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"reflect"
 
-	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 )
 
 // encodeInput returns an event's fields, except for functions and zero values.

@@ -7,7 +7,7 @@ import (
 	"math"
 	"os"
 
-	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/brokerparts/commitlog"
 )
 
 // entry describes a batch, or a message of format v0 or v1.

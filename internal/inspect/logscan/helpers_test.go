@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/brokerparts/commitlog"
 	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
 )
 

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/brokerparts/commitlog"
 )
 
 // decoder decodes the batches of a window. A batch that several replicas have is decoded once.

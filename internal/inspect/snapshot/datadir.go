@@ -10,9 +10,9 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkfiles"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/zkserver"
-	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // readDataDir reads ZooKeeper's own files. Taken is the time of the last change.

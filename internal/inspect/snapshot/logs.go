@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkfiles"
 )
 
 // Logs locates a cluster's history in ZooKeeper's files.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/controller"
-	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 )
 
 // A new event would otherwise appear under its name in Kafka's code.

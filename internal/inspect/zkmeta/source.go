@@ -3,8 +3,8 @@ package zkmeta
 import (
 	"context"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // Source is a tree that can only be read. It answers every read, in order.

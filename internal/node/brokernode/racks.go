@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/brokerport"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/ports/brokerport"
 )
 
 // CheckRacks refuses a list that SetRacks cannot deal out to that many brokers.

@@ -1,8 +1,8 @@
 package cluster
 
 import (
+	"github.com/zkcontroller/zkcontroller/internal/brokerparts/consumergroup"
 	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
-	"github.com/zkcontroller/zkcontroller/internal/rules/consumergroup"
 )
 
 // offerConsumerProtocol turns the group protocol of KIP-848 on in the plans, if their keys ask for it

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/zkcontroller/zkcontroller/brokerport"
-	"github.com/zkcontroller/zkcontroller/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/ports/brokerport"
+	"github.com/zkcontroller/zkcontroller/internal/ports/endpoint"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller"
-	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 )
 
 // timers implements controller.Timers with the real clock.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/brokers/groups"
+	"github.com/zkcontroller/zkcontroller/internal/brokerparts/groups"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 

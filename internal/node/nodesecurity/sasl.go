@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/wire"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
-	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/wire"
 	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
-	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 // Settings holds the security settings of a node. Nodes may share one, and must not modify it.

@@ -6,11 +6,11 @@ import (
 	"crypto/x509"
 	"errors"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/wire"
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore"
 	"github.com/zkcontroller/zkcontroller/internal/security/principal"
 	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/wire"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 )
 
 // NoAuthorizer answers ACL requests on a node without an authorizer (spec/admin-api.md §1).

@@ -7,8 +7,8 @@
 package cause
 
 import (
-	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/messages/control"
+	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 

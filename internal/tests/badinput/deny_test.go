@@ -1,7 +1,7 @@
 package badinput
 
 import (
-	"github.com/zkcontroller/zkcontroller/sim"
+	"github.com/zkcontroller/zkcontroller/internal/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/messages/control"
+	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 

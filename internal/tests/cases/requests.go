@@ -6,9 +6,9 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/control"
+	"github.com/zkcontroller/zkcontroller/internal/messages/control"
+	"github.com/zkcontroller/zkcontroller/internal/sim"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/sim"
 )
 
 // views flattens a request for matching: one map per partition, then one for the whole request.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/zkwire"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 )
 
 // tap is a relay between one controller process and ZooKeeper. It knows enough

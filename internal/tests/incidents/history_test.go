@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkfiles"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
-	"github.com/zkcontroller/zkcontroller/zkserver/zkfiles"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // history is what ZooKeeper's transaction log says of a play. A watch would miss states that last only a moment, and

@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/memconn"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/zkserver"
-	"github.com/zkcontroller/zkcontroller/zkwire"
 )
 
 // relay holds the frames between one zkstore session and ZooKeeper until the test passes them on.

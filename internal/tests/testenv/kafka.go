@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/wire"
+	"github.com/zkcontroller/zkcontroller/internal/protocol/wire"
 )
 
 // KafkaServer is a running Apache Kafka broker on 127.0.0.1, with one PLAINTEXT

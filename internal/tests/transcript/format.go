@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/control"
-	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/messages/control"
+	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 )
 
 // appendValue writes all that a value holds, on one line. It calls no String method, since one may leave things out.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/notes"
-	"github.com/zkcontroller/zkcontroller/events"
+	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 

@@ -9,7 +9,7 @@ import (
 	"iter"
 	"os"
 
-	"github.com/zkcontroller/zkcontroller/brokers/commitlog"
+	"github.com/zkcontroller/zkcontroller/internal/brokerparts/commitlog"
 )
 
 // errTorn means that a file's last batch was not written completely.

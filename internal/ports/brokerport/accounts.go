@@ -1,0 +1,32 @@
+package brokerport
+
+import (
+	"context"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/protocol/wire"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+)
+
+// Any broker serves these requests. Only the controller changes passwords.
+
+func (l *Listener) describeQuotas(ctx context.Context, req *kmsg.DescribeClientQuotasRequest) (kmsg.Response, error) {
+	return l.accounts.DescribeQuotas(ctx, req)
+}
+
+func (l *Listener) alterQuotas(ctx context.Context, req *kmsg.AlterClientQuotasRequest) (kmsg.Response, error) {
+	return l.accounts.AlterQuotas(ctx, req)
+}
+
+func (l *Listener) describeSCRAM(ctx context.Context, req *kmsg.DescribeUserSCRAMCredentialsRequest) (kmsg.Response, error) {
+	return l.accounts.DescribeSCRAM(ctx, req)
+}
+
+func (l *Listener) refuseToken(r *wire.Request, req kmsg.Request) {
+	r.Reply(apierror.Token(req, r.Principal))
+}
+
+func (l *Listener) answerACLs(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	return l.authorizer.Answer(ctx, req, nil)
+}
