@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
-	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
+	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/feed"
 	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
 	"github.com/zkcontroller/zkcontroller/internal/protocol/wire"
@@ -168,7 +168,7 @@ func useAdminRoute(route string) portUse {
 		if err != nil {
 			return err
 		}
-		resp, err := adminclient.Transport{TLS: s.TLS}.RoundTrip(req)
+		resp, err := cmdutil.AdminPortTransport{TLS: s.TLS}.RoundTrip(req)
 		switch {
 		case err != nil && strings.Contains(err.Error(), "on the cluster"):
 			return errNotAuthorized

@@ -12,7 +12,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/brokerparts/consumergroup"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
-	"github.com/zkcontroller/zkcontroller/internal/rules/groupfault"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -375,7 +374,7 @@ func (c *Coordinator) Handle(now time.Time, r Request) []Append {
 		c.handleConsumerHeartbeat(now, r, *req)
 	case *kmsg.ConsumerGroupDescribeRequest:
 		c.handleConsumerDescribe(r, req)
-	case *groupfault.Request:
+	case *FaultRequest:
 		c.handleFault(now, r, req)
 	default:
 		panic(fmt.Sprintf("groups: a request of kind %T is not in Served", r.Request))

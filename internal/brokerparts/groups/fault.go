@@ -7,11 +7,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
-	"github.com/zkcontroller/zkcontroller/internal/rules/groupfault"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-func (c *Coordinator) handleFault(now time.Time, r Request, req *groupfault.Request) {
+func (c *Coordinator) handleFault(now time.Time, r Request, req *FaultRequest) {
 	if g, _ := c.findGroup(req.Group, false, apierror.UnknownMemberID); g != nil && g.consumer != nil && req.Evict {
 		codes := g.consumer.Remove([]kmsg.LeaveGroupRequestMember{{MemberID: req.MemberID, InstanceID: req.InstanceID}}, "a fault")
 		c.writeChange(now, g, nil, func(code kafka.ErrorCode) { r.Reply(&kmsg.HeartbeatResponse{ErrorCode: int16(cmp.Or(codes[0], code))}) })
@@ -20,7 +19,7 @@ func (c *Coordinator) handleFault(now time.Time, r Request, req *groupfault.Requ
 	r.Reply(&kmsg.HeartbeatResponse{ErrorCode: int16(c.disturb(now, req))})
 }
 
-func (c *Coordinator) disturb(now time.Time, req *groupfault.Request) kafka.ErrorCode {
+func (c *Coordinator) disturb(now time.Time, req *FaultRequest) kafka.ErrorCode {
 	g, code := c.findGroup(req.Group, false, apierror.UnknownMemberID)
 	if code != kafka.NoError {
 		return code

@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/parse"
-	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
@@ -16,17 +15,17 @@ func AdminConfigFlag(cmd *cobra.Command) {
 }
 
 // AdminTransport returns the way to an admin port: with TLS if --command-config is given.
-func AdminTransport(cmd *cobra.Command) (adminclient.Transport, error) {
+func AdminTransport(cmd *cobra.Command) (AdminPortTransport, error) {
 	c, err := ReadCommandConfig(cmd)
 	if err == nil && c.File != "" && c.TLS() == nil {
 		err = UsageError("--command-config %s: an admin port accepts only certificates; give a file with security.protocol=SSL and a key store", c.File)
 	}
-	return adminclient.Transport{TLS: c.TLS()}, err
+	return AdminPortTransport{TLS: c.TLS()}, err
 }
 
 // AdminAddress returns HOST:PORT of the admin port that text names. It refuses https:// unless
 // the transport has TLS.
-func AdminAddress(text string, transport adminclient.Transport) (string, error) {
+func AdminAddress(text string, transport AdminPortTransport) (string, error) {
 	e, err := parse.Address(text, parse.NoDefaultPort)
 	if err != nil {
 		return "", UsageError("--admin %s: %w", text, err)
@@ -39,7 +38,7 @@ func AdminAddress(text string, transport adminclient.Transport) (string, error) 
 
 // AdminRefusal returns an error with exit code 4 if err is about certificates or rights, or else nil.
 func AdminRefusal(address string, err error) error {
-	if e, ok := errors.AsType[adminclient.Refusal](err); ok {
+	if e, ok := errors.AsType[AdminPortRefusal](err); ok {
 		return errkind.Refused.Errorf("--admin %s: %w", address, e)
 	}
 	return nil

@@ -6,8 +6,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-
-	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
 )
 
 func TestFlagTypes(t *testing.T) {
@@ -59,7 +57,7 @@ func TestAdminAddress(t *testing.T) {
 	for text, want := range map[string]string{
 		"http://127.0.0.1:9097/": "127.0.0.1:9097", "9097": "127.0.0.1:9097", "https://a:1": "give --command-config", "a": "give HOST:PORT",
 	} {
-		got, err := AdminAddress(text, adminclient.Transport{})
+		got, err := AdminAddress(text, AdminPortTransport{})
 		if got != want && (ExitCode(err) != 2 || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: %q, %v; want %s", text, got, err, want)
 		}

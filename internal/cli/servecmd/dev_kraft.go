@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/cli/adminclient"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
@@ -45,7 +44,7 @@ waits until the cluster has settled. Steps:
 		if len(args) != 1 || kraftResults[args[0]] == "" {
 			return cmdutil.UsageError("give one step: %s", strings.Join(cmd.ValidArgs, ", "))
 		}
-		address, err := adminAddress(*admin, adminclient.Transport{})
+		address, err := adminAddress(*admin, cmdutil.AdminPortTransport{})
 		if err != nil {
 			return err
 		}
@@ -69,8 +68,8 @@ func postKRaftStep(ctx context.Context, admin, step string) error {
 	noDev := func(why any) error {
 		return fmt.Errorf("no dev cluster listens at %s (%v); give the address that dev prints as Admin", admin, why)
 	}
-	resp, err := adminclient.Transport{}.RoundTrip(post)
-	if errors.Is(err, adminclient.ErrNeedsTLS) {
+	resp, err := cmdutil.AdminPortTransport{}.RoundTrip(post)
+	if errors.Is(err, cmdutil.ErrAdminPortNeedsTLS) {
 		return errkind.Refused.Errorf("--admin %s is secured, and such a cluster cannot migrate; start dev with --kraft-migration instead of --secure", admin)
 	}
 	if err != nil && ctx.Err() != nil {

@@ -8,9 +8,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/brokerparts/groups"
 	"github.com/zkcontroller/zkcontroller/internal/protocol/wire"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
-	"github.com/zkcontroller/zkcontroller/internal/rules/groupfault"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -129,9 +129,9 @@ func ProducerOf(req kmsg.Request) (p Producer, ok bool) {
 }
 
 // GroupFault returns the request that does e, which is Evict or Rebalance, to the member that has sent req.
-func GroupFault(req kmsg.Request, e Effect) *groupfault.Request {
+func GroupFault(req kmsg.Request, e Effect) *groups.FaultRequest {
 	field := reflect.ValueOf(req).Elem().FieldByName // all requests of members have these
-	return &groupfault.Request{Evict: e == Evict, HeartbeatRequest: kmsg.HeartbeatRequest{
+	return &groups.FaultRequest{Evict: e == Evict, HeartbeatRequest: kmsg.HeartbeatRequest{
 		Group: field("Group").String(), MemberID: field("MemberID").String(), InstanceID: field("InstanceID").Interface().(*string)}}
 }
 

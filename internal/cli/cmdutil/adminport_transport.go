@@ -1,4 +1,4 @@
-package adminclient
+package cmdutil
 
 import (
 	"bufio"
@@ -16,27 +16,27 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/security/tlsconn"
 )
 
-// Refusal is the error of a request that failed because of certificates or rights, or that the port does not serve
+// AdminPortRefusal is the error of a request that failed because of certificates or rights, or that the port does not serve
 // without them.
-type Refusal struct{ error }
+type AdminPortRefusal struct{ error }
 
-// ErrNeedsTLS is the Refusal of plain HTTP by a secured port.
-var ErrNeedsTLS = Refusal{errors.New("the port requires TLS and a client certificate; give --command-config, such as admin.properties of dev --secure")}
+// ErrAdminPortNeedsTLS is the Refusal of plain HTTP by a secured port.
+var ErrAdminPortNeedsTLS = AdminPortRefusal{errors.New("the port requires TLS and a client certificate; give --command-config, such as admin.properties of dev --secure")}
 
-// Transport is an http.RoundTripper for http:// URLs of admin ports.
-type Transport struct {
+// AdminPortTransport is an http.RoundTripper for http:// URLs of admin ports.
+type AdminPortTransport struct {
 	TLS *tls.Config // nil means plain HTTP
 }
 
 // RoundTrip returns a Refusal if either side refuses the other.
-func (t Transport) RoundTrip(req *http.Request) (*http.Response, error) {
+func (t AdminPortTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	send := http.DefaultTransport.RoundTrip
 	if t.TLS != nil {
 		send = t.sendTLS
 	}
 	resp, err := send(req)
 	if e, ok := errors.AsType[*tlsconn.Error](tlsconn.Explain(err)); ok && !e.Closed {
-		return nil, Refusal{e}
+		return nil, AdminPortRefusal{e}
 	}
 	if err != nil {
 		return nil, cmp.Or(req.Context().Err(), err)
@@ -47,16 +47,16 @@ func (t Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	body, _ := buffer(resp) // a reset may follow the text
 	switch {
 	case t.TLS == nil && bytes.Contains(body, []byte("HTTPS server")):
-		return nil, ErrNeedsTLS
+		return nil, ErrAdminPortNeedsTLS
 	case resp.StatusCode == http.StatusForbidden && strings.HasPrefix(resp.Header.Get("Content-Type"), "text/plain"): // not another server's page
-		return nil, Refusal{errors.New(report.Printable(string(bytes.TrimSpace(body))))}
+		return nil, AdminPortRefusal{errors.New(report.Printable(string(bytes.TrimSpace(body))))}
 	}
 	return resp, nil
 }
 
 // sendTLS uses a connection of its own. With http.Transport, a failed write could hide the
 // alert with which the server refused the certificate.
-func (t Transport) sendTLS(req *http.Request) (*http.Response, error) {
+func (t AdminPortTransport) sendTLS(req *http.Request) (*http.Response, error) {
 	ctx := req.Context()
 	raw, err := new(net.Dialer).DialContext(ctx, "tcp", req.URL.Host)
 	if err != nil {
