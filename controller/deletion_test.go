@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/controller"
-	"github.com/zkcontroller/zkcontroller/controller/internal/zkdeletion/deletionwait"
+	"github.com/zkcontroller/zkcontroller/controller/internal/deletion"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -16,7 +16,7 @@ func TestSecondDeletionOutwaitsASilentBroker(t *testing.T) {
 	wait := func(halves int) {
 		for range halves {
 			s.must(s.Settle())
-			s.Advance(deletionwait.Patience / 2)
+			s.Advance(deletion.MetadataPatience / 2)
 		}
 		s.must(s.Settle())
 	}

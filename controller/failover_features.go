@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -33,7 +32,7 @@ func (c *Controller) setUpFeatures(ctx context.Context) error {
 		return c.writeFeatures(ctx, zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.Feature, Data: zkpaths.EncodeFeatures(want)})
 	case zkpaths.OK:
 	default: // finalized features are not known then, as with an unreadable node
-		if err := c.damage.Denied(zkpaths.Feature, n); !errors.Is(err, damage.ErrDenied) {
+		if err := c.damage.Denied(zkpaths.Feature, n); !errors.Is(err, problem.ErrDenied) {
 			return err
 		}
 		return nil

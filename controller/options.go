@@ -5,11 +5,10 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/diskguard"
 	"github.com/zkcontroller/zkcontroller/controller/internal/record"
 	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
-	"github.com/zkcontroller/zkcontroller/controller/internal/statelog"
 	"github.com/zkcontroller/zkcontroller/controller/internal/witness"
-	"github.com/zkcontroller/zkcontroller/controller/internal/zklostdisks"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -70,11 +69,11 @@ type Options struct {
 	UncleanGiven bool
 
 	Reassignments record.ReassignmentObserver // may be nil
-	Transitions   statelog.TransitionObserver // may be nil
+	Transitions   record.TransitionObserver   // may be nil
 	// Witnesses is for a dedicated controller. If it is nil, the controller's own broker is the witness.
 	Witnesses witness.Brokers
 	// Disks turns the guard against lost disks on (package lostdisks).
-	Disks zklostdisks.Disks
+	Disks diskguard.Disks
 	// Front is needed if the queue that New gets is a wrapper.
 	Front queueFront
 }

@@ -3,9 +3,9 @@ package controller
 import (
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/diskguard"
 	"github.com/zkcontroller/zkcontroller/controller/internal/explain"
 	"github.com/zkcontroller/zkcontroller/controller/internal/outcome"
-	"github.com/zkcontroller/zkcontroller/controller/internal/zklostdisks"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 )
 
@@ -48,7 +48,7 @@ func (c *Controller) explainTopicWaits(ev events.Event) {
 	}
 	facts := explain.Facts{AllHeld: c.witness.HoldsAll(), Policy: c.settings.Policy()}
 	switch ev.(type) {
-	case events.BrokerChange, events.BrokerModifications, zklostdisks.DisksDescribed:
+	case events.BrokerChange, events.BrokerModifications, diskguard.DisksDescribed:
 		facts.BrokersChanged = true
 	}
 	c.explain.Waits(facts)

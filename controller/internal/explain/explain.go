@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
 	"github.com/zkcontroller/zkcontroller/controller/internal/edits"
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -18,7 +17,7 @@ import (
 // Explainer reports the problems of one term.
 type Explainer struct {
 	state     *statemachine.Context
-	damage    *damage.Znodes
+	damage    *problem.Damage
 	edits     *edits.Topics
 	problems  *problem.Reporter
 	principal string
@@ -31,7 +30,7 @@ type Explainer struct {
 // Config has what an Explainer reads, and where it reports.
 type Config struct {
 	State     *statemachine.Context
-	Damage    *damage.Znodes
+	Damage    *problem.Damage
 	Edits     *edits.Topics
 	Problems  *problem.Reporter
 	Principal string // who the controller is to brokers; "" is User:ANONYMOUS

@@ -7,7 +7,6 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
 	"github.com/zkcontroller/zkcontroller/controller/internal/edits"
 	"github.com/zkcontroller/zkcontroller/controller/internal/explain"
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
@@ -23,7 +22,7 @@ type fixture struct {
 	*explain.Explainer
 	t        *testing.T
 	state    *statemachine.Context
-	damage   *damage.Znodes
+	damage   *problem.Damage
 	edits    *edits.Topics
 	problems *problem.Reporter
 	facts    explain.Facts
@@ -31,7 +30,7 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{t: t, state: statemachine.NewContext(false, true), problems: problem.NewReporter(silent, new(logging.Repeats))}
-	f.damage = damage.New(f.problems, silent)
+	f.damage = problem.NewDamage(f.problems, silent)
 	f.edits = edits.NewTopics(f.state, f.problems)
 	f.Explainer = explain.New(explain.Config{State: f.state, Damage: f.damage, Edits: f.edits, Problems: f.problems})
 	f.problems.BeginTerm()

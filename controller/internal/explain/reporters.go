@@ -5,7 +5,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/controller/internal/record"
-	"github.com/zkcontroller/zkcontroller/controller/internal/statelog"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 )
 
@@ -13,10 +12,10 @@ import (
 // fields are then what the part decides by, or can change.
 type Reporters struct {
 	Log       logrus.FieldLogger
-	Repeats   *logging.Repeats  // limits the lines that one event would log for many partitions
-	Problems  *problem.Reporter // what is refused, ignored or waited for
-	Explain   *Explainer        // why the controller does not do what a user may expect
-	StateLog  *statelog.Logger  // the transitions of the state machines
-	LeaderLog *statelog.Leaders // the changes of leaders and ISRs
-	Recorder  *record.Recorder  // the record of each event, for the timeline and the event log
+	Repeats   *logging.Repeats          // limits the lines that one event would log for many partitions
+	Problems  *problem.Reporter         // what is refused, ignored or waited for
+	Explain   *Explainer                // why the controller does not do what a user may expect
+	StateLog  *record.StateChangeLogger // the transitions of the state machines
+	LeaderLog *record.LeaderLog         // the changes of leaders and ISRs
+	Recorder  *record.Recorder          // the record of each event, for the timeline and the event log
 }

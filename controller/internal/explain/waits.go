@@ -7,7 +7,6 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
 	"github.com/zkcontroller/zkcontroller/controller/internal/edits"
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -125,7 +124,7 @@ func (x *Explainer) creationWait(t *statemachine.Topic, allHeld bool) *problem.P
 		p.Reason, p.Remedy = x.absence(p.Brokers), "start a broker of each partition; if the ids are wrong, "+correct
 	case unwritten:
 		p.Reason = "the state znode could not be created"
-		p.Remedy = "check the ACLs of " + p.Path + ", and for a state that an earlier topic has left below it; to have it tried again, " + damage.SafeFailover
+		p.Remedy = "check the ACLs of " + p.Path + ", and for a state that an earlier topic has left below it; to have it tried again, " + problem.SafeFailover
 	default:
 		p.Reason, p.Remedy = "the replica list is empty", correct
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
 	"github.com/zkcontroller/zkcontroller/controller/internal/lostdisks"
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
@@ -30,7 +29,7 @@ type fixture struct {
 	*lostdisks.Inquiry
 	state    *statemachine.Context
 	problems *problem.Reporter
-	damage   *damage.Znodes
+	damage   *problem.Damage
 	byHand   ids
 	zxid     int64
 	configs  map[string]zkpaths.Node // by path
@@ -42,7 +41,7 @@ var quiet = logging.Discard(logrus.PanicLevel)
 func newFixture(brokers ...kafka.BrokerID) *fixture {
 	f := &fixture{state: statemachine.NewContext(false, true), problems: problem.NewReporter(quiet, &logging.Repeats{}), zxid: 100}
 	f.problems.BeginTerm()
-	f.damage = damage.New(f.problems, quiet)
+	f.damage = problem.NewDamage(f.problems, quiet)
 	f.Inquiry = lostdisks.New(f.state, f.damage, f.problems, func(id kafka.BrokerID) bool { return slices.Contains(f.byHand, id) })
 	for _, id := range brokers {
 		f.restartWithout(id)

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
@@ -15,7 +14,7 @@ import (
 // Inquiry has the guard's questions and the brokers' answers in one term.
 type Inquiry struct {
 	state    *statemachine.Context
-	damage   *damage.Znodes
+	damage   *problem.Damage
 	problems *problem.Reporter
 	byHand   func(kafka.BrokerID) bool
 
@@ -28,7 +27,7 @@ type Inquiry struct {
 
 // New returns an Inquiry that has asked nothing. byHand reports whether a registration was written by hand. No process
 // stands behind such a one, so it is never asked.
-func New(state *statemachine.Context, damaged *damage.Znodes, problems *problem.Reporter, byHand func(kafka.BrokerID) bool) *Inquiry {
+func New(state *statemachine.Context, damaged *problem.Damage, problems *problem.Reporter, byHand func(kafka.BrokerID) bool) *Inquiry {
 	return &Inquiry{
 		state: state, damage: damaged, problems: problems, byHand: byHand,
 		epochs:   map[kafka.BrokerID]int64{},

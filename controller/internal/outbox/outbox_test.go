@@ -8,9 +8,9 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/explain"
 	"github.com/zkcontroller/zkcontroller/controller/internal/outbox"
+	"github.com/zkcontroller/zkcontroller/controller/internal/pending"
 	"github.com/zkcontroller/zkcontroller/controller/internal/record"
 	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
-	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/demotion"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -38,7 +38,7 @@ func newFixture() *fixture {
 		Settings:  &settings.Settings{},
 		State:     state,
 		Channels:  f,
-		Demotions: demotion.New(state, nil),
+		Demotions: pending.NewDemotions(state, nil),
 		Reporters: explain.Reporters{Recorder: record.New(state, time.Now, nil, false)},
 	})
 	return f

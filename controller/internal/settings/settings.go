@@ -4,7 +4,6 @@ package settings
 import (
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/dynconfig/unclean"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 )
@@ -34,7 +33,7 @@ type Settings struct {
 	DefaultPartitions  int32
 	DefaultReplication int16
 	TieredStorage      bool
-	BrokerFiles        []unclean.BrokerFile
+	BrokerFiles        []BrokerFile
 	HoldDeletions      bool
 	AwaitsFirstAnswer  bool // no broker has reported its settings, and one may yet
 
@@ -58,8 +57,8 @@ func (s *Settings) StopNeedsHigherEpoch() bool {
 }
 
 // Unclean returns the settings by which a dedicated controller allows unclean elections.
-func (s *Settings) Unclean() unclean.Settings {
-	return unclean.Settings{
+func (s *Settings) Unclean() Unclean {
+	return Unclean{
 		Self:    s.ID,
 		Default: s.UncleanElection,
 		Given:   s.UncleanGiven,

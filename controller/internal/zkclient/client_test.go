@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/controller/internal/record"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
@@ -31,7 +31,7 @@ func TestListingLeavesAWatch(t *testing.T) {
 		{"present", nodes{listed}, reads{list}, true, nil, nil},
 		{"missing", nodes{missing, missing}, reads{list, exists}, false, nil, nil},
 		{"created between the reads", nodes{missing, found, listed}, reads{list, exists, list}, true, nil, nil},
-		{"denied", nodes{denied}, reads{list}, false, damage.ErrDenied, zkpaths.ErrNoAuth},
+		{"denied", nodes{denied}, reads{list}, false, problem.ErrDenied, zkpaths.ErrNoAuth},
 		{"the session expires", nil, reads{list}, false, expired, expired},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

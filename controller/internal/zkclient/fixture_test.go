@@ -6,12 +6,10 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
 	"github.com/zkcontroller/zkcontroller/controller/internal/explain"
 	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/controller/internal/record"
 	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
-	"github.com/zkcontroller/zkcontroller/controller/internal/statelog"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -76,9 +74,9 @@ func newFixture(answers ...zkpaths.Node) *fixture {
 	log, repeats := logging.Discard(logrus.PanicLevel), new(logging.Repeats)
 	state := statemachine.NewContext(true, true)
 	problems := problem.NewReporter(log, repeats)
-	damaged := damage.New(problems, log)
+	damaged := problem.NewDamage(problems, log)
 	recorder := record.New(state, time.Now, nil, false)
-	_, leaderLog := statelog.New(state, log, repeats, recorder, nil)
+	_, leaderLog := record.NewStateChangeLogger(state, log, repeats, recorder, nil)
 
 	f := &fixture{zk: zooKeeper{answers: answers}}
 	f.Client = zkclient.New(zkclient.Deps{

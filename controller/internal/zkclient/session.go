@@ -4,21 +4,20 @@ import (
 	"context"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient/readahead"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Session is the way to ZooKeeper, which outlives the terms: through the controller's Tap if there is one, and then
 // through what was read ahead.
 type Session struct {
-	store readahead.Session // ahead, behind the tap
-	ahead *readahead.Store
-	tap   func(readahead.Session) readahead.Session // may be nil
+	store ReadAheadSession // ahead, behind the tap
+	ahead *ReadAhead
+	tap   func(ReadAheadSession) ReadAheadSession // may be nil
 }
 
 // Connect replaces the ZooKeeper session.
-func (s *Session) Connect(store readahead.Session) {
-	s.ahead = readahead.New(store)
+func (s *Session) Connect(store ReadAheadSession) {
+	s.ahead = NewReadAhead(store)
 	s.store = s.ahead
 	if s.tap != nil {
 		s.store = s.tap(s.ahead)
@@ -26,7 +25,7 @@ func (s *Session) Connect(store readahead.Session) {
 }
 
 // SetTap puts a tap in front of the present ZooKeeper session, and of all later ones.
-func (s *Session) SetTap(tap func(readahead.Session) readahead.Session) {
+func (s *Session) SetTap(tap func(ReadAheadSession) ReadAheadSession) {
 	s.tap = tap
 	s.store = tap(s.ahead)
 }
@@ -34,14 +33,14 @@ func (s *Session) SetTap(tap func(readahead.Session) readahead.Session) {
 // ForgetReadAhead drops what was read ahead.
 func (s *Session) ForgetReadAhead() { s.ahead.Forget() }
 
-// ReadAhead makes the reads of the next steps in one round trip; see [readahead.Store.Fetch].
+// ReadAhead makes the reads of the next steps in one round trip; see [ReadAhead.Fetch].
 func (z *Client) ReadAhead(ctx context.Context, reads ...[]zkpaths.Read) {
 	if !z.Settings.KafkaOrder {
 		z.Session.ahead.Fetch(ctx, slices.Concat(reads...))
 	}
 }
 
-// Peek returns the answer to a read that was made ahead; see [readahead.Store.Peek].
+// Peek returns the answer to a read that was made ahead; see [ReadAhead.Peek].
 func (z *Client) Peek(read zkpaths.Read) (zkpaths.Node, bool) { return z.Session.ahead.Peek(read) }
 
 // PeekOrFetch is Peek for an answer that is also needed with KafkaOrder, where ReadAhead does nothing.

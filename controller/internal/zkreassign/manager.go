@@ -3,19 +3,17 @@ package zkreassign
 import (
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
 	"github.com/zkcontroller/zkcontroller/controller/internal/edits"
 	"github.com/zkcontroller/zkcontroller/controller/internal/explain"
 	"github.com/zkcontroller/zkcontroller/controller/internal/lostdisks"
 	"github.com/zkcontroller/zkcontroller/controller/internal/outbox"
+	"github.com/zkcontroller/zkcontroller/controller/internal/pending"
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
 	"github.com/zkcontroller/zkcontroller/controller/internal/timers"
 	"github.com/zkcontroller/zkcontroller/controller/internal/topicnodes"
 	"github.com/zkcontroller/zkcontroller/controller/internal/witness"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
-	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/demotion"
-	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/latewrites"
-	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/notes"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -50,12 +48,12 @@ type Deps struct {
 	PartitionStateMachine *zkstatemachine.PartitionStateMachine
 	ReplicaStateMachine   *zkstatemachine.ReplicaStateMachine
 	TopicNodes            *topicnodes.Store
-	LateWrites            *latewrites.Ledger
-	Owed                  *notes.Owed
-	Demotions             *demotion.Tracker
+	LateWrites            *pending.Ledger
+	Owed                  *pending.Owed
+	Demotions             *pending.Demotions
 	Outage                *witness.Outage
 	LostDisks             *lostdisks.Inquiry
-	Damage                *damage.Znodes
+	Damage                *problem.Damage
 
 	explain.Reporters
 }

@@ -7,14 +7,14 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/damage"
 	"github.com/zkcontroller/zkcontroller/controller/internal/dynconfig"
 	"github.com/zkcontroller/zkcontroller/controller/internal/explain"
 	"github.com/zkcontroller/zkcontroller/controller/internal/outbox"
+	"github.com/zkcontroller/zkcontroller/controller/internal/pending"
+	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/controller/internal/record"
 	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
 	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
-	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign/demotion"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -34,8 +34,8 @@ type PartitionDeps struct {
 	Outbox              *outbox.Outbox
 	ReplicaStateMachine *ReplicaStateMachine
 	Configs             *dynconfig.Watcher
-	Demotions           *demotion.Tracker
-	Damage              *damage.Znodes
+	Demotions           *pending.Demotions
+	Damage              *problem.Damage
 
 	explain.Reporters
 }

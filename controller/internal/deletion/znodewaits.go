@@ -1,0 +1,159 @@
+package deletion
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+)
+
+// This file says when the znodes of a topic may go, once all its replicas are deleted. Kafka's controller
+// deletes them at once. Ours waits for three things:
+//
+//   - The brokers have answered the UpdateMetadata that says that the topic is gone, or Patience has passed. That request
+//     is sent only once, queued requests are lost with the controller, and the next one repeats only what ZooKeeper
+//     still shows (adr/0008).
+//   - The pause after a failed attempt is over.
+//   - Options.DeletionLinger has passed, which lets a test meet a topic that is still queued.
+
+// MetadataPatience is how long a deletion waits for the brokers' answers.
+const MetadataPatience = time.Second
+
+// ZnodeWaits has the deleted topics of one term that wait.
+type ZnodeWaits struct {
+	unconfirmed map[string]pendingAnswers
+	failed      map[string]bool
+	lingering   map[string]time.Time // until when
+}
+
+// pendingAnswers has the brokers that may still have a topic in their metadata.
+type pendingAnswers struct {
+	brokers map[kafka.BrokerID]bool
+	until   time.Time
+}
+
+// NewZnodeWaits returns Topics of which none waits.
+func NewZnodeWaits() *ZnodeWaits {
+	return &ZnodeWaits{unconfirmed: map[string]pendingAnswers{}, failed: map[string]bool{}, lingering: map[string]time.Time{}}
+}
+
+// Announced returns the topics of which an UpdateMetadata for ps says anything: those that have had a leader.
+func Announced(ps []*statemachine.Partition) (topics []string) {
+	for _, p := range ps {
+		if p.HasLeadership && (len(topics) == 0 || topics[len(topics)-1] != p.TopicPartition.Topic) {
+			topics = append(topics, p.TopicPartition.Topic)
+		}
+	}
+	return topics
+}
+
+// Expect starts the wait for brokers to confirm that topics are gone. Call Expire after Patience.
+func (t *ZnodeWaits) Expect(topics []string, brokers []kafka.BrokerID, now time.Time) {
+	until := now.Add(MetadataPatience)
+	for _, topic := range topics {
+		if old, ok := t.unconfirmed[topic]; ok && old.until.Equal(until) {
+			continue
+		}
+		pending := pendingAnswers{brokers: make(map[kafka.BrokerID]bool, len(brokers)), until: until}
+		for _, id := range brokers {
+			pending.brokers[id] = true
+		}
+		t.unconfirmed[topic] = pending
+	}
+}
+
+// Confirm takes the answer to an UpdateMetadata. It reports whether that was the last one for some topic.
+func (t *ZnodeWaits) Confirm(e events.UpdateMetadataResponse) (anyDone bool) {
+	if e.Request == nil || len(t.unconfirmed) == 0 {
+		return false
+	}
+	last := ""
+	for _, p := range e.Request.Partitions {
+		if p.Leader == kafka.LeaderDuringDelete && p.Topic != last {
+			last = p.Topic
+			anyDone = t.stopWaitingFor(e.Broker, p.Topic) || anyDone
+		}
+	}
+	return anyDone
+}
+
+// BrokersGone stops waiting for brokers that have left. It reports whether that ended the wait of some topic.
+func (t *ZnodeWaits) BrokersGone(ids []kafka.BrokerID) (anyDone bool) {
+	for _, id := range ids {
+		for topic := range t.unconfirmed {
+			anyDone = t.stopWaitingFor(id, topic) || anyDone
+		}
+	}
+	return anyDone
+}
+
+func (t *ZnodeWaits) stopWaitingFor(id kafka.BrokerID, topic string) (wasLast bool) {
+	pending, ok := t.unconfirmed[topic]
+	if !ok || !pending.brokers[id] {
+		return false
+	}
+	delete(pending.brokers, id)
+	if len(pending.brokers) > 0 {
+		return false
+	}
+	delete(t.unconfirmed, topic)
+	return true
+}
+
+// Overdue is a topic whose deletion goes on without some brokers' answers.
+type Overdue struct {
+	Topic  string
+	Silent []kafka.BrokerID
+}
+
+// Expire ends the waits for answers that have lasted for Patience, and reports whether others remain.
+func (t *ZnodeWaits) Expire(now time.Time) (overdue []Overdue, othersRemain bool) {
+	for _, topic := range slices.Sorted(maps.Keys(t.unconfirmed)) {
+		if pending := t.unconfirmed[topic]; !pending.until.After(now) {
+			overdue = append(overdue, Overdue{topic, slices.Sorted(maps.Keys(pending.brokers))})
+			delete(t.unconfirmed, topic)
+		}
+	}
+	return overdue, len(t.unconfirmed) > 0
+}
+
+// Failed makes a topic whose znodes could not be deleted wait until Retry.
+func (t *ZnodeWaits) Failed(topic string) { t.failed[topic] = true }
+
+// Retry ends the pause of all topics that have failed.
+func (t *ZnodeWaits) Retry() { clear(t.failed) }
+
+// Due takes topics whose replicas are all deleted, and returns those whose znodes may go. If some linger, next is the
+// time after which to ask again.
+func (t *ZnodeWaits) Due(topics []string, linger time.Duration, clock func() time.Time) (due []string, next time.Duration) {
+	topics = slicesx.Filter(topics, func(topic string) bool {
+		_, unconfirmed := t.unconfirmed[topic]
+		return !unconfirmed && !t.failed[topic]
+	})
+	if linger <= 0 || len(topics) == 0 {
+		return topics, 0
+	}
+	now := clock()
+	for _, topic := range topics {
+		if _, ok := t.lingering[topic]; !ok {
+			t.lingering[topic] = now.Add(linger)
+		}
+		if left := t.lingering[topic].Sub(now); left <= 0 {
+			due = append(due, topic)
+		} else if next == 0 || left < next {
+			next = left
+		}
+	}
+	return due, next
+}
+
+// Forget drops a topic that is gone.
+func (t *ZnodeWaits) Forget(topic string) {
+	delete(t.unconfirmed, topic)
+	delete(t.failed, topic)
+	delete(t.lingering, topic)
+}
