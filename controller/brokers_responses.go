@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/outcome"
-	"github.com/zkcontroller/zkcontroller/controller/internal/zkstatemachine"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outcome"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/diskguard"
-	"github.com/zkcontroller/zkcontroller/controller/internal/record"
-	"github.com/zkcontroller/zkcontroller/controller/internal/settings"
-	"github.com/zkcontroller/zkcontroller/controller/internal/witness"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/witness"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/diskguard"
-	"github.com/zkcontroller/zkcontroller/controller/internal/explain"
-	"github.com/zkcontroller/zkcontroller/controller/internal/outcome"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/explain"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outcome"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 )
 

@@ -3,7 +3,7 @@ package deletion
 import (
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/outcome"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outcome"
 )
 
 // What the markers in /admin/delete_topics ask for.

@@ -6,10 +6,10 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
-	"github.com/zkcontroller/zkcontroller/controller/internal/timers"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/logmsg"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/timers"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"

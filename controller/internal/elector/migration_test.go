@@ -13,8 +13,8 @@ import (
 	"github.com/sirupsen/logrus/hooks/test"
 
 	"github.com/zkcontroller/zkcontroller/controller/internal/elector"
-	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 

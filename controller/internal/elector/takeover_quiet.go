@@ -8,8 +8,8 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/explain"
-	"github.com/zkcontroller/zkcontroller/controller/internal/problem"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/explain"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"

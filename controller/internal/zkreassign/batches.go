@@ -3,7 +3,7 @@ package zkreassign
 import (
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/zkclient"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
