@@ -30,7 +30,7 @@ for module in . bench/kfake conformance examples/virtual-time internal/tests/sys
   (cd $module && "$bin/staticcheck-$staticcheck" ./...) || code=1
 done
 # Files behind a tag. Those of bufpool are named, because the tag "race" would rebuild the standard library.
-for tagged in "-tags transcript ./sim" "internal/base/bufpool/bufpool.go internal/base/bufpool/race.go"; do
+for tagged in "-tags transcript ./internal/sim" "internal/base/bufpool/bufpool.go internal/base/bufpool/race.go"; do
   read -ra arguments <<<"$tagged"
   $go vet "${arguments[@]}" || code=1
   "$bin/staticcheck-$staticcheck" "${arguments[@]}" || code=1

@@ -40,7 +40,7 @@ CACHE = ROOT / ".cache/same-behavior"
 GO = os.environ.get("GO", "go")
 MODULE = "github.com/zkcontroller/zkcontroller"
 TRANSCRIPT = "internal/tests/transcript"
-SEARCH_TEST = "sim/search_transcript_test.go"
+SEARCH_TEST = "internal/sim/search_transcript_test.go"
 BROKERS = "brokers"  # its test writes its own transcript, so nothing is inserted there
 BROKERS_TEST = "brokers/seeded_*test.go"
 

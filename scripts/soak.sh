@@ -34,8 +34,8 @@ RAPID_SEED=$seed RAPID_CHECKS=$((rounds * 5)) try "${with_rapid[@]}"
 while read -r package tests; do
   try "$package" -run "$tests" </dev/null
 done < <(seeded_tests)
-try ./sim -first-seed "$seed" -seeds $((rounds * 5))
-try ./sim -run '^TestEveryOrderOfFaults$' -search.faults 4
+try ./internal/sim -first-seed "$seed" -seeds $((rounds * 5))
+try ./internal/sim -run '^TestEveryOrderOfFaults$' -search.faults 4
 try ./internal/tests/failover -run '^TestUsersAtEveryStep$' -every-pace
 try ./internal/tests/badinput -attack-first "$seed" -attack-seeds $((rounds * 5))
 # Every ordinary outage must be cured. The seeds that edit znodes only report their rate, and fail if it has clearly risen.

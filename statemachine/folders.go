@@ -8,7 +8,7 @@ import (
 )
 
 // A broker that returns with an empty disk is still in its ISRs, and its followers would erase their records if it
-// were elected. A controller that guards against that (controller/internal/lostdisks) asks brokers which partition
+// were elected. A controller that guards against that (internal/controllerparts/lostdisks) asks brokers which partition
 // folders they have, and sets two kinds of marks. Without the guard, nothing is marked.
 //
 //   - A replica without a folder is offline, like one in a failed log directory.

@@ -82,7 +82,7 @@ func TestEveryOrderOfFaults(t *testing.T) {
 					t.Logf("known, on %d paths such as %s: %s", search.pathCount[f], path, f.exception)
 					continue
 				}
-				t.Errorf("%s, on %d paths. To see the first:\ngo test ./sim -v -run '^TestEveryOrderOfFaults$/^%s$' -search.path %s",
+				t.Errorf("%s, on %d paths. To see the first:\ngo test ./internal/sim -v -run '^TestEveryOrderOfFaults$/^%s$' -search.path %s",
 					f.text, search.pathCount[f], mode.name, path)
 			}
 		})

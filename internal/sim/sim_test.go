@@ -161,7 +161,7 @@ func TestSimulation(t *testing.T) {
 			t.Log(transcript(c.w))
 		}
 		if len(bad) > 0 {
-			t.Errorf("seed %d (go test ./sim -run TestSimulation -first-seed %d -seeds 1):\n  %s\nstory:\n  %s",
+			t.Errorf("seed %d (go test ./internal/sim -run TestSimulation -first-seed %d -seeds 1):\n  %s\nstory:\n  %s",
 				seed, seed, strings.Join(bad, "\n  "), strings.Join(c.story, "\n  "))
 		}
 	})

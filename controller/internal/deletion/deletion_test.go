@@ -23,7 +23,7 @@ import (
 //	queue T,… · started T · ineligible T · moving T-0
 //	resume · begin T,… · failover             what is decided; nothing changes
 func TestPasses(t *testing.T) {
-	datadriven.Walk(t, "../testdata/deletion", func(t *testing.T, path string) {
+	datadriven.Walk(t, "../../../testdata/deletion", func(t *testing.T, path string) {
 		var c *statemachine.Context
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			p := passes{t, d, c, &strings.Builder{}}

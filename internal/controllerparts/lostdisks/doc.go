@@ -1,5 +1,5 @@
 // Package lostdisks has the state and the decisions of the guard against lost disks (docs/reference/lost-disks.md).
-// controller/internal/zklostdisks/guard.go asks the brokers, and drives the state machines accordingly.
+// controller/internal/diskguard/guard.go asks the brokers, and drives the state machines accordingly.
 //
 // A member of the ISR that returns with an empty disk can be elected, and the intact replicas then truncate their logs
 // to match. Until it gets a LeaderAndIsr, such a broker reports that it has no folder for the replica. The guard uses that:

@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/brokerparts/commitlog"
 )
 
-const samples = "../../../brokers/commitlog/testdata"
+const samples = "../../../internal/brokerparts/commitlog/testdata"
 
 func indexEntry(offset, position int) string {
 	return string(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, uint32(offset)), uint32(position)))

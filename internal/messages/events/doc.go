@@ -12,7 +12,7 @@
 //     neither, such as a response, goes into notRetried in controller/handlers_test.go.
 //     If it has fields, implement [Detailed] too. The kinds are Kafka's, so choose the closest [Kind].
 //  2. Write its handler in package controller, and add it to the table in controller/handlers.go.
-//     The handler of a watch returns how it has ended; see controller/internal/outcome/outcome.go.
+//     The handler of a watch returns how it has ended; see internal/controllerparts/outcome/outcome.go.
 //  3. Queue it. Requests are queued by package endpoint. For a watch, name the znode in package zkpaths,
 //     and add a row to listeners.Paths and to listeners/testdata/watched.txt.
 //  4. For a watch, also make the handler's read once in onControllerFailover, because the read sets the watch.

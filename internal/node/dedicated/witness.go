@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// A broker is a witness (controller/internal/witness) in one of three ways:
+// A broker is a witness (internal/controllerparts/witness) in one of three ways:
 //
 //   - It answers a request for which it has to read from ZooKeeper. One that is cut off does not answer.
 //   - It stays registered for longer than its session could last without it (sessions.go).

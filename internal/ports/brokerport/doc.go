@@ -46,6 +46,6 @@
 //     (faults.go) build that response with package apierror.
 //
 // A request that only the controller can answer is instead a row of allAPIs in
-// endpoint/table.go with controller set. Every broker then offers it. A request for leaders or
-// coordinators also needs a row in endpoint/notleader.go, where a dedicated controller refuses it.
+// internal/ports/endpoint/table.go with controller set. Every broker then offers it. A request for leaders or
+// coordinators also needs a row in internal/ports/endpoint/notleader.go, where a dedicated controller refuses it.
 package brokerport

@@ -53,7 +53,7 @@ func oldFetch(t *testing.T, b *broker, version int16, offset int64) (kmsg.FetchR
 
 // What real clients sent in message sets comes back to clients of every age.
 func TestOldProducersAndConsumers(t *testing.T) {
-	sets, err := filepath.Glob("../brokers/commitlog/testdata/messagesets/*.set")
+	sets, err := filepath.Glob("../../brokerparts/commitlog/testdata/messagesets/*.set")
 	if err != nil || len(sets) != 16 {
 		t.Fatalf("%d message sets, %v", len(sets), err)
 	}

@@ -16,7 +16,7 @@ import (
 
 const selfID kafka.BrokerID = 9999
 
-// smallLoop keeps the contract of events/requests.go for a few topics in
+// smallLoop keeps the contract of internal/messages/events/requests.go for a few topics in
 // memory: enough of a controller to talk to real clients, none of its rules
 // beyond what the endpoint's answers depend on.
 type smallLoop struct {

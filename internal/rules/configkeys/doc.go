@@ -9,7 +9,7 @@
 //     that act on it; until then users are warned that it has no effect.
 //  2. Read the value. A key that a broker's port or logs use needs the trait Listed and is read
 //     from brokerport.Settings. Any other key gets a field in config.Config and a row in
-//     config/table.go, and its command passes the field on. Follow replica.lag.time.max.ms for a
+//     internal/config/table.go, and its command passes the field on. Follow replica.lag.time.max.ms for a
 //     key that becomes one of brokers.Options; DescribeConfigs gets those from settingsInForce.
 //     For dev and zktest, Keys.Configure in internal/node/fixture passes such keys on.
 //  3. Run "go test ./internal/rules/configkeys -rewrite" to update docs/reference/configuration.md.

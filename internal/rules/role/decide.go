@@ -104,7 +104,7 @@ func (s Situation) mayAnswer() bool {
 }
 
 // withoutContact decides for a candidate that reaches no broker. It would do no harm, since it takes no replica out
-// of an ISR without a witness (controller/internal/witness). The question is whether somebody else should lead.
+// of an ISR without a witness (internal/controllerparts/witness). The question is whether somebody else should lead.
 //
 // Standbys leave no trace in ZooKeeper, and a broker that cannot be reached cannot say whether it is a candidate.
 // The only test for another candidate is therefore to leave the role vacant for a moment.

@@ -40,12 +40,12 @@ func TestSeedsAreFixed(t *testing.T) {
 
 // notGenerators use chance for something whose value does not matter.
 var notGenerators = map[string]string{
-	"brokers/commitlog/compact_test.go":                        "bytes that do not compress",
+	"internal/brokerparts/commitlog/compact_test.go":           "bytes that do not compress",
 	"conformance/ctlbench/relay_test.go":                       "a payload",
 	"internal/tests/roundtrips/rig_test.go":                    "the controller's own random source",
 	"internal/tests/system/kafka/transactions_streams_test.go": "words to count",
-	"zkserver/zkfiles/adler_test.go":                           "a payload",
-	"zkserver/zkfiles/crash_test.go":                           "a workload that two processes must agree on",
+	"internal/protocol/zkfiles/adler_test.go":                  "a payload",
+	"internal/protocol/zkfiles/crash_test.go":                  "a workload that two processes must agree on",
 }
 
 // A generator that only ever gets its fixed seeds passes by their choice.
