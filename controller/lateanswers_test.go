@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/sim"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -192,7 +192,7 @@ func TestAnswerWithoutEpochsEndsADeletion(t *testing.T) {
 func TestEarlierAnswerConfirmsARemoval(t *testing.T) {
 	s := newSimulated(t, controller.Options{})
 	isNoted := func() bool {
-		_, _, code := s.ZK.Tree.GetData(zkserver.Who{}, decide.DeletionNotes+"/gone")
+		_, _, code := s.ZK.Tree.GetData(zkserver.Who{}, pending.DeletionNotes+"/gone")
 		return code == zkserver.OK
 	}
 	s.Mute[3] = true

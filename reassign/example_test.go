@@ -3,6 +3,7 @@ package reassign_test
 import (
 	"fmt"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -18,7 +19,7 @@ func Example() {
 	p.SetLeadership(kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: 1, ISR: []kafka.BrokerID{1, 2}}})
 
 	// Phase U: the partition has both its old and its new replicas.
-	move, refusal := reassign.FromZnode(c, reassign.KIP455, p.TopicPartition, []kafka.BrokerID{3, 2})
+	move, refusal := reassign.FromZnode(c, reassignment.KIP455, p.TopicPartition, []kafka.BrokerID{3, 2})
 	if refusal != nil {
 		fmt.Println(refusal)
 		return
@@ -28,7 +29,7 @@ func Example() {
 
 	// Phase A lasts until the leader has added broker 3 to the ISR.
 	for _, isr := range [][]kafka.BrokerID{{1, 2}, {1, 2, 3}} {
-		fmt.Println("ISR", isr, "complete:", reassign.Complete(p.Assignment, isr))
+		fmt.Println("ISR", isr, "complete:", reassignment.Complete(p.Assignment, isr))
 	}
 
 	// Phase B leaves only the target, so it needs an election.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -51,7 +52,7 @@ func TestOldFlowRefusesOnlyAnEntryThatIsDone(t *testing.T) {
 	} {
 		c, p := moving(1, 2)
 		p.Assignment.Adding, p.ISR = test.adding, test.isr
-		if _, refusal := reassign.FromZnode(c, reassign.TwelveSteps, p.TopicPartition, ids(1, 2)); (refusal != nil) != test.refused {
+		if _, refusal := reassign.FromZnode(c, reassignment.TwelveSteps, p.TopicPartition, ids(1, 2)); (refusal != nil) != test.refused {
 			t.Errorf("%s: the refusal is %v", name, refusal)
 		}
 	}
@@ -70,7 +71,7 @@ func TestPartitionWithoutReplicasCannotBeReassigned(t *testing.T) {
 // Kafka resumes a stored assignment as it is (spec/controller.md §7.9). So do we if only an abandoned replica is in sync.
 func TestResumeKeepsAnAbandonedReplicaThatAloneIsInSync(t *testing.T) {
 	c, p := moving(3)
-	p.Assignment = reassign.Abandon(p.Assignment, ids(4))
+	p.Assignment = reassignment.Abandon(p.Assignment, ids(4))
 	p.Leader, p.ISR = 4, ids(4)
 	if got := reassign.Resume(c, p); !got.Equal(p.Assignment) {
 		t.Errorf("the reassignment goes on with %+v, want %+v", got, p.Assignment)
@@ -114,3 +115,5 @@ func TestPhaseBKeepsALiveLeaderOfTheTarget(t *testing.T) {
 		t.Error("a dead leader stays")
 	}
 }
+
+func ids(list ...kafka.BrokerID) []kafka.BrokerID { return list }

@@ -8,15 +8,15 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-const noteOfT = decide.DeletionNotes + "/t"
+const noteOfT = pending.DeletionNotes + "/t"
 
 // movedUnheard returns a cluster in which t-0 has moved from [1,2] to [1,3], and no request has reached 2.
 func movedUnheard(t *testing.T) *chaos {
@@ -129,7 +129,7 @@ func TestDeletionNotes(t *testing.T) {
 			clear(c.w.Mute)
 			c.rest()
 			c.expect(c.w.Brokers[2].Hosted[moved] == replica == tc.kept, fmt.Sprint("the replica is kept: ", !tc.kept))
-			c.expect(!c.w.exists(decide.DeletionNotes), "the note is left")
+			c.expect(!c.w.exists(pending.DeletionNotes), "the note is left")
 			c.expect(tc.warning == "" || c.warned(tc.warning), "no warning")
 		})
 	}
@@ -183,7 +183,7 @@ func TestBrokerThatWasDownKeepsItsReplica(t *testing.T) {
 			t.Run(fmt.Sprint(name, "/", failover), func(t *testing.T) {
 				c := play(t)
 				c.stabilize()
-				c.expect(!c.w.exists(decide.DeletionNotes), "a note is left")
+				c.expect(!c.w.exists(pending.DeletionNotes), "a note is left")
 				replica := c.w.Brokers[2].Hosted[moved]
 				c.must(c.w.Renew(2, 0))
 				c.stabilize()
@@ -277,7 +277,7 @@ func TestNotesThatCannotBeUsedHoldNothingUp(t *testing.T) {
 	for _, op := range []string{"children", "create", "delete"} {
 		t.Run(op, func(t *testing.T) {
 			c := soleCluster(t, kafka.V3_9IV0)
-			c.inject(Fault{Op: op, Path: decide.DeletionNotes + "*", Times: -1, Code: zkpaths.NoAuth})
+			c.inject(Fault{Op: op, Path: pending.DeletionNotes + "*", Times: -1, Code: zkpaths.NoAuth})
 			c.depose() // notes are listed at a failover
 			c.stabilize()
 			for range 2 {

@@ -10,9 +10,9 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -58,8 +58,8 @@ func (c *chaos) strayReplicas() (n int) {
 }
 
 func (c *chaos) removeNotes() {
-	c.write(zkserver.Op{Kind: zkserver.OpDelete, Path: decide.DeletionNotes + "/t"})
-	c.write(zkserver.Op{Kind: zkserver.OpDelete, Path: decide.DeletionNotes})
+	c.write(zkserver.Op{Kind: zkserver.OpDelete, Path: pending.DeletionNotes + "/t"})
+	c.write(zkserver.Op{Kind: zkserver.OpDelete, Path: pending.DeletionNotes})
 }
 
 func (c *chaos) warned(text string) bool {
@@ -166,7 +166,7 @@ func (h handOver) play(t *testing.T, step int) (reached bool) {
 	if !h.kafka {
 		changesLeaderAgain := h.op.name == "new target" // after the first deletions were noted
 		c.expect(changesLeaderAgain || strays+c.strayReplicas() == 0, fmt.Sprintf("%d stray replicas", strays))
-		c.expect(!c.w.exists(decide.DeletionNotes), "a note is left")
+		c.expect(!c.w.exists(pending.DeletionNotes), "a note is left")
 		c.demand(c.w.CheckAtRest())
 	}
 	return reached
@@ -290,7 +290,7 @@ func TestWaitForOldLeader(t *testing.T) {
 				c.stabilize()
 				c.wantReplicas(2)
 				c.demand(c.w.Violations(), c.w.Final(), c.w.CheckAtRest(), c.falseAlarms())
-				c.expect(c.strayReplicas() == 0 && !c.w.exists(decide.DeletionNotes), "a replica or a note is left")
+				c.expect(c.strayReplicas() == 0 && !c.w.exists(pending.DeletionNotes), "a replica or a note is left")
 			})
 		}
 	}
@@ -312,7 +312,7 @@ func TestRequestWithdrawnDuringTheWaitForOldLeader(t *testing.T) {
 	l, _ := c.w.Leadership(moved)
 	c.expect(len(l.ISR) == 2, fmt.Sprint("the ISR is ", l.ISR))
 	c.demand(c.w.Violations(), c.w.Final(), c.w.CheckAtRest())
-	c.expect(!c.w.exists(decide.DeletionNotes), "a note is left")
+	c.expect(!c.w.exists(pending.DeletionNotes), "a note is left")
 }
 
 // A follower cannot acknowledge records, so no move waits for it.

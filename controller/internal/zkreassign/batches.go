@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
-	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
@@ -45,7 +45,7 @@ func (rm *Manager) endingBatches(ps []*statemachine.Partition) [][]*statemachine
 // reusable returns the states that phase U has read if phase A may plan from them, and otherwise nil. Kafka reads them
 // again. So must the flow before 2.4, which may have written since its read.
 func (rm *Manager) reusable(zk zkclient.States) zkclient.States {
-	if rm.Settings.KafkaOrder || rm.Settings.Policy() == reassign.TwelveSteps {
+	if rm.Settings.KafkaOrder || rm.Settings.Policy() == reassignment.TwelveSteps {
 		return nil
 	}
 	return zk

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outcome"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 )
@@ -16,7 +17,7 @@ import (
 
 // AlterReassignments starts or cancels moves by request (spec/controller.md §7.9).
 func (rm *Manager) AlterReassignments(ctx context.Context, e events.AlterReassignments) error {
-	if rm.Settings.Policy() == reassign.TwelveSteps {
+	if rm.Settings.Policy() == reassignment.TwelveSteps {
 		e.Reply(kafka.UnsupportedVersion, nil)
 		return nil
 	}
@@ -40,7 +41,7 @@ func (rm *Manager) AlterReassignments(ctx context.Context, e events.AlterReassig
 	if err == nil {
 		for tp, why := range rm.maybeTriggerPartitionReassignment(ctx, moves) {
 			rows[index[tp]] = events.RowError{Error: kafka.UnknownServerError, Message: why.Error()}
-			if r, ok := errors.AsType[*reassign.Refusal](why); ok {
+			if r, ok := errors.AsType[*reassignment.Refusal](why); ok {
 				rows[index[tp]] = events.RowError{Error: r.Code, Message: r.Reason}
 			}
 			if outcome.IsFatal(why) {

@@ -10,8 +10,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -27,7 +27,7 @@ type Diff struct {
 
 // Compare compares a znode that another client has written with memory. behind reports the partitions whose
 // assignment the controller has yet to write.
-func (e *Topics) Compare(t *statemachine.Topic, node zkpaths.Topic, policy reassign.Policy, behind func(kafka.TopicPartition) bool) Diff {
+func (e *Topics) Compare(t *statemachine.Topic, node zkpaths.Topic, policy reassignment.Policy, behind func(kafka.TopicPartition) bool) Diff {
 	var d Diff
 	for _, p := range t.Partitions() {
 		written, ok := assignmentIn(node, p.Partition)

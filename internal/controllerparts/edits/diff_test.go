@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/edits"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -53,9 +53,9 @@ func TestCompareFindsOnlyWhatAClientHasChanged(t *testing.T) {
 		if c.changed {
 			want.Changed = partitions{p}
 		}
-		policy := reassign.KIP455
+		policy := reassignment.KIP455
 		if c.before24 {
-			policy = reassign.TwelveSteps
+			policy = reassignment.TwelveSteps
 		}
 		got := f.topics.Compare(p.Topic, node, policy, func(tp kafka.TopicPartition) bool { return c.behind && tp == p.TopicPartition })
 		if !slices.Equal(got.Changed, want.Changed) || !slices.Equal(got.Removed, want.Removed) {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
-	"github.com/zkcontroller/zkcontroller/reassign"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -47,9 +47,9 @@ func (p *Plan) Forget() { p.czxid, p.version = 0, 0 }
 
 // NoticeEdit warns if another client has written the znode since its entries were started. Before 2.4, every change of
 // the znode is read. It reports whether there was such a write since the last call.
-func (p *Plan) NoticeEdit(stat zkpaths.Stat, policy reassign.Policy) (edited bool) {
+func (p *Plan) NoticeEdit(stat zkpaths.Stat, policy reassignment.Policy) (edited bool) {
 	started := p.czxid != 0 && p.Is(stat)
-	if policy != reassign.KIP455 || !started || stat.Version == p.version {
+	if policy != reassignment.KIP455 || !started || stat.Version == p.version {
 		return false
 	}
 	p.version = stat.Version

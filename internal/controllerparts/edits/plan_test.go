@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -21,7 +21,7 @@ type planWorld struct {
 }
 
 func (w *planWorld) check() {
-	w.plan.NoticeEdit(w.znode, reassign.KIP455)
+	w.plan.NoticeEdit(w.znode, reassignment.KIP455)
 	if w.started && w.edited {
 		w.warned, w.edited = true, false
 	}
@@ -81,13 +81,13 @@ func TestOnlyAClientsEditOfAStartedPlanGetsAWarning(t *testing.T) {
 
 func TestEditOfAPlanIsIgnoredOnlyFrom24(t *testing.T) {
 	f := newFixture(t)
-	f.plan.NoticeEdit(zkpaths.Stat{Version: 1}, reassign.KIP455) // nothing was started
+	f.plan.NoticeEdit(zkpaths.Stat{Version: 1}, reassignment.KIP455) // nothing was started
 	f.plan.Start(zkpaths.Stat{Czxid: 1})
-	f.plan.NoticeEdit(zkpaths.Stat{Czxid: 1, Version: 1}, reassign.TwelveSteps)
+	f.plan.NoticeEdit(zkpaths.Stat{Czxid: 1, Version: 1}, reassignment.TwelveSteps)
 	f.expect()
-	f.plan.NoticeEdit(zkpaths.Stat{Czxid: 1, Version: 1}, reassign.KIP455)
+	f.plan.NoticeEdit(zkpaths.Stat{Czxid: 1, Version: 1}, reassignment.KIP455)
 	f.expect("edit of /admin/reassign_partitions ignored … already started … create it again … at /admin/reassign_partitions")
-	f.plan.NoticeEdit(zkpaths.Stat{Czxid: 1, Version: 2}, reassign.KIP455)
+	f.plan.NoticeEdit(zkpaths.Stat{Czxid: 1, Version: 2}, reassignment.KIP455)
 	f.expect()
 	f.plan.Start(zkpaths.Stat{Czxid: 2})
 	f.expect("no longer ignored")

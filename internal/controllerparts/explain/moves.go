@@ -5,8 +5,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -52,7 +52,7 @@ const askAgain = "correct the entry and ask again"
 
 // RefusedEntry reports an entry of /admin/reassign_partitions that is invalid. With suggest, it looks for a topic of a
 // similar name, which costs a pass over all topics.
-func (x *Explainer) RefusedEntry(tp kafka.TopicPartition, refusal *reassign.Refusal, suggest bool) {
+func (x *Explainer) RefusedEntry(tp kafka.TopicPartition, refusal *reassignment.Refusal, suggest bool) {
 	p := x.state.Partition(tp)
 	fields := problem.Fields(tp)
 	if p != nil && p.Assignment.Reassigning() && x.state.Queued(tp.Topic) {

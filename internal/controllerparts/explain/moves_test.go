@@ -4,14 +4,14 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 var firstOfOrders = kafka.TopicPartition{Topic: "orders"}
 
 func TestWhatARefusedEntryIsTold(t *testing.T) {
-	refusal := &reassign.Refusal{Code: kafka.UnknownTopicOrPartition, Reason: "it is wrong"}
+	refusal := &reassignment.Refusal{Code: kafka.UnknownTopicOrPartition, Reason: "it is wrong"}
 	const refused = "reassignment of orders-0 refused: it is wrong"
 	misspelled := func(f *fixture) { f.led("order", 0, 1) }
 

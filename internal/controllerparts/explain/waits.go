@@ -11,8 +11,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/edits"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -42,7 +42,7 @@ func (x *Explainer) ReviewEndedMove(topic string) {
 type Facts struct {
 	BrokersChanged bool // so any topic may wait, or no longer
 	AllHeld        bool // all events wait for a witness, so elections are yet to come
-	Policy         reassign.Policy
+	Policy         reassignment.Policy
 }
 
 // Waits reports the waits that an event has begun, changed or ended.
@@ -132,7 +132,7 @@ func (x *Explainer) creationWait(t *statemachine.Topic, allHeld bool) *problem.P
 }
 
 // moveWait returns the absent brokers that reassignments of t wait for, or nil. Followers that copy records are no wait.
-func (x *Explainer) moveWait(t *statemachine.Topic, policy reassign.Policy) *problem.Problem {
+func (x *Explainer) moveWait(t *statemachine.Topic, policy reassignment.Policy) *problem.Problem {
 	if !x.state.AnyMoving() {
 		return nil
 	}
@@ -162,9 +162,9 @@ func (x *Explainer) moveWait(t *statemachine.Topic, policy reassign.Policy) *pro
 }
 
 // howToReplaceMove says how a running reassignment gets another target.
-func howToReplaceMove(policy reassign.Policy) string {
+func howToReplaceMove(policy reassignment.Policy) string {
 	const replace = "delete " + zkpaths.ReassignPartitions + " and create it with the right replicas"
-	if policy == reassign.TwelveSteps {
+	if policy == reassignment.TwelveSteps {
 		return replace + ", and then delete /controller: below protocol version 2.4, only a new controller replaces a running reassignment"
 	}
 	return replace

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/explain"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
@@ -84,7 +84,7 @@ func TestWhyACreationWaits(t *testing.T) {
 func TestWhyAReassignmentWaits(t *testing.T) {
 	try(t, (*fixture).waits, []situation{
 		{"new brokers are absent", func(f *fixture) {
-			f.facts.Policy = reassign.KIP455
+			f.facts.Policy = reassignment.KIP455
 			f.led("t", 0, 9)
 			f.move(1, 1, 2, 8)
 			f.move(2, 1, 2)
@@ -92,7 +92,7 @@ func TestWhyAReassignmentWaits(t *testing.T) {
 		}, rows("reassignment of t-1, t-3 waits: brokers 7 and 8 are not registered … start brokers 7 and 8 … " +
 			"delete /admin/reassign_partitions … !delete /controller … path=/admin/reassign_partitions topic=t")},
 		{"before 2.4", func(f *fixture) {
-			f.facts.Policy = reassign.TwelveSteps
+			f.facts.Policy = reassignment.TwelveSteps
 			f.move(0, 1, 7)
 		}, rows("reassignment of t-0 waits … delete /admin/reassign_partitions … then delete /controller")},
 		{"a broker that stays is absent", func(f *fixture) { f.move(0, 7, 7, 1) }, rows("reassignment of t-0 waits: broker 7")},

@@ -10,8 +10,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/explain"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -163,7 +163,7 @@ func (l *Ledger) WithLeavingReplicas(tp kafka.TopicPartition, a kafka.ReplicaAss
 	if !a.Reassigning() && pp.ended.Reassigning() && slices.Equal(a.Replicas, pp.ended.Target()) {
 		a = pp.ended
 	}
-	return reassign.Abandon(a, slices.Sorted(maps.Keys(pp.leaving)))
+	return reassignment.Abandon(a, slices.Sorted(maps.Keys(pp.leaving)))
 }
 
 // EndingMoves returns the moves that have ended in memory, but not in their topic znodes.
@@ -256,7 +256,7 @@ func (l *Ledger) PlanRelease(now time.Time) Release {
 				ready, anyReleased = append(ready, pp), true
 			}
 			// Before 2.4, a request that is withdrawn during the wait would leave a successor no other trace of the move.
-			noteAhead := !pp.noted && l.Settings.Policy() == reassign.TwelveSteps
+			noteAhead := !pp.noted && l.Settings.Policy() == reassignment.TwelveSteps
 			if !waits || noteAhead {
 				pp.noted = true
 				toNote = l.appendToNote(toNote, kafka.TopicPartition{Topic: name, Partition: n}, pp)

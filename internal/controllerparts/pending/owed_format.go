@@ -4,15 +4,15 @@ import (
 	"encoding/json"
 	"errors"
 
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// dir has a znode for each topic with owed deletions.
-const dir = decide.DeletionNotes
+// DeletionNotes has a znode for each topic of which brokers have yet to delete replicas that a reassignment removed.
+// It exists only while there is one. Below /admin, Kafka's security migration tool sets its ACL too.
+const DeletionNotes = zkpaths.Admin + "/zkcontroller_delete_replicas"
 
-func pathOf(topic string) string { return dir + "/" + topic }
+func pathOf(topic string) string { return DeletionNotes + "/" + topic }
 
 // storedNote is the payload of a note (spec/controller.md §7.9). Version 1 has neither Zxid nor Leaders.
 type storedNote struct {

@@ -13,7 +13,7 @@ import (
 )
 
 // ListNotes is the read that finds the notes of earlier controllers.
-var ListNotes = zkpaths.Read{Op: zkpaths.GetChildren, Path: dir}
+var ListNotes = zkpaths.Read{Op: zkpaths.GetChildren, Path: DeletionNotes}
 
 // NoteReads returns the reads of the notes in the answer to List.
 func NoteReads(list zkpaths.Node) []zkpaths.Read {
@@ -38,7 +38,7 @@ func (o *Owed) Loaded() bool { return o.loaded }
 func (o *Owed) Load(list zkpaths.Node, nodes []zkpaths.Node) Inherited {
 	o.loaded, o.hasDir = true, list.Code != zkpaths.NoNode
 	if list.Code != zkpaths.OK && list.Code != zkpaths.NoNode {
-		o.reportBlocked("read", list.Error(dir))
+		o.reportBlocked("read", list.Error(DeletionNotes))
 	}
 	var work Inherited
 	for i, topic := range list.Children {
@@ -91,6 +91,6 @@ func (o *Owed) adopt(topic string, node zkpaths.Node, work *Inherited) {
 }
 
 func (o *Owed) reportBlocked(verb string, why error) {
-	o.cfg.Damage.Block(dir, verb, "notes of replicas to delete cannot be "+verb+": "+why.Error(),
+	o.cfg.Damage.Block(DeletionNotes, verb, "notes of replicas to delete cannot be "+verb+": "+why.Error(),
 		"give this process all rights to it, and to create it; until then a failover can leave stray replicas, as under Kafka's controller")
 }

@@ -39,7 +39,7 @@ func (o *Owed) RemoveEmptyDir() []zkpaths.Write {
 		return nil
 	}
 	o.hasDir = false
-	return []zkpaths.Write{deleteOf(dir)}
+	return []zkpaths.Write{deleteOf(DeletionNotes)}
 }
 
 // plan also forgets those of the topics' notes that are empty.
@@ -60,13 +60,13 @@ func (o *Owed) plan(topics []string) (p NotePlan) {
 		default:
 			if !hasDir {
 				hasDir = true
-				p.add("", zkpaths.Write{Op: zkpaths.Create, Path: dir})
+				p.add("", zkpaths.Write{Op: zkpaths.Create, Path: DeletionNotes})
 			}
 			p.add(topic, zkpaths.Write{Op: zkpaths.Create, Path: pathOf(topic), Data: n.encode()})
 		}
 	}
 	if hasDir && len(o.notes) == 0 {
-		p.add("", deleteOf(dir))
+		p.add("", deleteOf(DeletionNotes))
 	}
 	return p
 }
@@ -83,12 +83,12 @@ func (o *Owed) Settle(p NotePlan, outcomes []zkpaths.Outcome) NotePlan {
 		w, n := p.Writes[i], o.notes[p.topics[i]]
 		exists, missing := out.Code == zkpaths.NodeExists, out.Code == zkpaths.NoNode
 		switch {
-		case w.Path == dir:
+		case w.Path == DeletionNotes:
 			created := w.Op == zkpaths.Create && (out.OK() || exists)
 			o.hasDir = created || out.Code == zkpaths.NotEmpty
 		case out.OK() && n != nil:
 			n.stored = true
-			o.cfg.Damage.Unblock(dir, "written")
+			o.cfg.Damage.Unblock(DeletionNotes, "written")
 		case w.Op == zkpaths.Delete && (out.OK() || missing):
 		case !p.second && (exists || missing):
 			n.stored, o.hasDir = exists, exists

@@ -4,8 +4,8 @@ package settings
 import (
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 // Settings begin as controller.Options, which describes most fields. After that, only a Clearance and SetTap change them.
@@ -45,7 +45,7 @@ type Settings struct {
 }
 
 // Policy returns how this protocol version reassigns partitions.
-func (s *Settings) Policy() reassign.Policy { return reassign.PolicyOf(s.Version) }
+func (s *Settings) Policy() reassignment.Policy { return reassignment.PolicyOf(s.Version) }
 
 // LeadersWriteISRs reports whether leaders write state znodes themselves, so that moving partitions must be watched.
 func (s *Settings) LeadersWriteISRs() bool { return s.Version.Less(kafka.V2_7IV2) }

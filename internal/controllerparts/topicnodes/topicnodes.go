@@ -4,6 +4,7 @@ package topicnodes
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -16,11 +17,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
+
+// ErrTopicUnreadable means that a topic's znode cannot be decoded, so it must not be overwritten.
+var ErrTopicUnreadable = errors.New("the topic znode is unreadable; repair it first")
 
 // Store is the part of Kafka's KafkaZkClient that has the assignments and the topic ids.
 type Store struct {
@@ -262,7 +265,7 @@ func (s *Store) rereadTopics(ctx context.Context, topics []*statemachine.Topic, 
 		node, ok := s.DecodeTopic(t.Name, nodes[i])
 		if !ok {
 			t.Damaged = true
-			failed[t.Name] = decide.ErrTopicUnreadable
+			failed[t.Name] = ErrTopicUnreadable
 			continue
 		}
 		s.Edits.ReportOverwritten(t, s.CompareTopic(t, node))

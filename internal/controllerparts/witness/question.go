@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
@@ -37,6 +37,6 @@ func oldestLedPartitions(state *statemachine.Context) []kafka.TopicPartition {
 // ZooKeeper can still ask for it, and would then acknowledge records that the removed replicas lack.
 func NeededFor(p *statemachine.Partition, isr []kafka.BrokerID) bool {
 	shrinks := slices.ContainsFunc(p.ISR, func(id kafka.BrokerID) bool { return !slices.Contains(isr, id) })
-	endsMove := len(p.Assignment.Removing) > 0 && reassign.Complete(p.Assignment, isr)
+	endsMove := len(p.Assignment.Removing) > 0 && reassignment.Complete(p.Assignment, isr)
 	return shrinks || endsMove
 }

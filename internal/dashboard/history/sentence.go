@@ -7,8 +7,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -77,7 +77,7 @@ func (l *Line) effectsAfter(parts []string) string {
 		return "notified " + timeline.BrokersText(l.Recipients())
 	case l.Result != nil && l.Result.Reason != "": // it says more than the removal of the request does
 		return l.Result.String()
-	case len(l.Writes) > 0 && l.Writes[0].Op == "delete" && strings.HasPrefix(l.Writes[0].Path, decide.DeletionNotes):
+	case len(l.Writes) > 0 && l.Writes[0].Op == "delete" && strings.HasPrefix(l.Writes[0].Path, pending.DeletionNotes):
 		return "the old replicas are deleted"
 	case len(l.Writes) > 0 && l.Subject() != "controller": // an election's writes are routine
 		return l.Writes[0].Op + " " + l.Writes[0].Path

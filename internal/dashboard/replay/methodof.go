@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -24,7 +24,7 @@ func (t *builder) methodOf(a *action) *Method {
 		return nil
 	}
 	version, err := kafka.ParseProtocolVersion(t.protocol)
-	if err != nil || reassign.PolicyOf(version) != reassign.TwelveSteps {
+	if err != nil || reassignment.PolicyOf(version) != reassignment.TwelveSteps {
 		return row
 	}
 	m := *row
@@ -110,7 +110,7 @@ func kindOfMove(moved []transition.Step, c *timeline.Change) string {
 
 // kindOfWrites is for the writes of one call. It returns "" for those that the event's own handler makes.
 func (t *builder) kindOfWrites(writes []timeline.Write) string {
-	hasNote := slices.ContainsFunc(writes, func(w timeline.Write) bool { return path.Dir(w.Path) == decide.DeletionNotes })
+	hasNote := slices.ContainsFunc(writes, func(w timeline.Write) bool { return path.Dir(w.Path) == pending.DeletionNotes })
 	for _, w := range writes {
 		ofTopic := path.Dir(w.Path) == zkpaths.BrokerTopics
 		reassigns := ofTopic && w.Op == "set" && t.event.Subject() != "topic" // those events save a topic's id, or undo an edit

@@ -15,7 +15,7 @@ import (
 
 const statePath = "/brokers/topics/orders/partitions/0/state"
 
-func reassignment() timeline.Event {
+func playedMove() timeline.Event {
 	return changing(watch(1, 0, "ZkPartitionReassignment", zkpaths.ReassignPartitions), timeline.CauseEpochBump, 1, 1, ids{1, 2}, ids{1, 2})
 }
 
@@ -25,7 +25,7 @@ func TestVersionsOrderALeadersOwnWrite(t *testing.T) {
 	notified := watch(3, 7, "IsrChangeNotification", zkpaths.ISRNotifications)
 	notified.Values = []timeline.Value{{Path: znode}}
 	notified.Requests = []timeline.Request{{Kind: "UpdateMetadata", To: 2, Partitions: []string{"orders-0"}, Order: 1}}
-	events := []any{reassignment(),
+	events := []any{playedMove(),
 		changing(watch(2, 0.1, "PartitionReassignmentIsrChange", statePath), timeline.CauseReplicaOffline, 3, 2, ids{1, 2, 3}, ids{1, 3}), notified}
 	for written := range len(events) + 1 {
 		for announced := max(written, 2); announced <= len(events); announced++ {
@@ -61,7 +61,7 @@ func TestVersionsPutAlterPartitionAroundItsEvent(t *testing.T) {
 	granted.Cause = &controller.Cause{Request: "AlterPartition"}
 	for place := range 3 {
 		change := proposal(0, eventlog.ViaAlterPartition, 1, 1, ids{1, 2}, ids{1, 2, 3})
-		r := latest(t, ringOf(slices.Insert([]any{reassignment(), granted}, place, any(change))...))
+		r := latest(t, ringOf(slices.Insert([]any{playedMove(), granted}, place, any(change))...))
 		wantSteps(t, r, "queues ZkPartitionReassignment", "raises the leader epoch", "asks the controller for the ISR [1,2,3]",
 			"takes the AlterPartition request of broker 1", "writes the ISR [1,2,3]", "answer confirms")
 		written, confirmed := r.Steps[4].Brokers[0], r.Steps[5].Brokers[0]
@@ -72,7 +72,7 @@ func TestVersionsPutAlterPartitionAroundItsEvent(t *testing.T) {
 }
 
 func TestOfLargeBatchesOnlyTheLeadersIsTold(t *testing.T) {
-	lines := []any{reassignment(), proposal(1, eventlog.ViaZnode, 1, 1, ids{1, 2}, ids{1, 2, 3})}
+	lines := []any{playedMove(), proposal(1, eventlog.ViaZnode, 1, 1, ids{1, 2}, ids{1, 2, 3})}
 	for id := range kafka.BrokerID(3) {
 		znode := fmt.Sprint(zkpaths.ISRNotifications, "/", id)
 		notified := watch(uint64(id+2), 7, "IsrChangeNotification", zkpaths.ISRNotifications)
@@ -84,7 +84,7 @@ func TestOfLargeBatchesOnlyTheLeadersIsTold(t *testing.T) {
 }
 
 func TestLineOfAnOldLogFollowsTheEventOfItsMillisecond(t *testing.T) {
-	line, event := proposal(0, "", 0, 0, ids{1, 2}, ids{1, 2, 3}), reassignment()
+	line, event := proposal(0, "", 0, 0, ids{1, 2}, ids{1, 2, 3}), playedMove()
 	line.Proposal, event.Time = nil, at(0.0004)
 	wantSteps(t, latest(t, ringOf(line, event)), "queues ZkPartitionReassignment", "raises the leader epoch", "changes the ISR of orders-0 to [1,2,3]")
 }
@@ -94,7 +94,7 @@ func TestLastingProposalIsDrawnUntilItsAnswer(t *testing.T) {
 	waits := ended
 	waits.Time, waits.Proposal = at(11), new(*ended.Proposal)
 	ended.Proposal.Began, waits.Proposal.Began, waits.Proposal.Waits, waits.Proposal.Result = at(10), at(10), true, "no answer"
-	lines := []any{reassignment(), fault(10, "broker 3 resumed"), waits}
+	lines := []any{playedMove(), fault(10, "broker 3 resumed"), waits}
 	r := latest(t, ringOf(lines...))
 	wantSteps(t, r, "Broker 3 resumed", "asks the controller", "still unconfirmed")
 	later := latest(t, ringOf(append(lines, fault(59, "broker 1 healed"), ended)...))
@@ -117,7 +117,7 @@ func TestMaximalISRKeepsALeavingFollower(t *testing.T) {
 // The controller's event is recorded at its end, when the leader may have acted on its requests already.
 func TestQuickLeaderOfAnEarlierChangeKeepsItsISR(t *testing.T) {
 	grown := proposal(0, eventlog.ViaZnode, 1, 1, ids{1, 2}, ids{1, 2, 3})
-	r := Build(ringOf(grown, reassignment(), fault(10, "broker 2 resumed")), Query{Event: 3, Follow: &kafka.TopicPartition{Topic: "orders"}})
+	r := Build(ringOf(grown, playedMove(), fault(10, "broker 2 resumed")), Query{Event: 3, Follow: &kafka.TopicPartition{Topic: "orders"}})
 	if got := r.Steps[0].Own[1].Says; got != "leader 1, ISR [1,2,3], leader epoch 1" {
 		t.Errorf("the state znode has %s", got)
 	}

@@ -29,7 +29,7 @@ func TestRealBrokersAnnouncementKeepsTheAnswer(t *testing.T) {
 		"much later":       {notified(600, 3), 3},
 		"with another ISR": {notified(7, 4), 3},
 	} {
-		past := Past{}.Updated(ringOf(reassignment(), completed, c.last), kafka.TopicPartition{Topic: "orders"}, 0)
+		past := Past{}.Updated(ringOf(playedMove(), completed, c.last), kafka.TopicPartition{Topic: "orders"}, 0)
 		if past.News != c.news {
 			t.Errorf("%s: the news is event %d, want %d", name, past.News, c.news)
 		}

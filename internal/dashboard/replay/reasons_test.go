@@ -24,7 +24,7 @@ func shrink(via string, later isrreport.Offsets) eventlog.ISRChange {
 // afterReassignment returns the replay of a leader's lines, with both brokers in the drawing.
 func afterReassignment(t *testing.T, lines ...any) *Replay {
 	t.Helper()
-	return Build(ringOf(slices.Concat([]any{reassignment()}, lines)...), Query{From: 2})
+	return Build(ringOf(slices.Concat([]any{playedMove()}, lines)...), Query{From: 2})
 }
 
 // wantLogs compares each step's bars, as "end/high watermark", with the writes that wait and the clocks of lags.

@@ -41,13 +41,13 @@ func TestWhereAChangeBegins(t *testing.T) {
 		first uint64
 	}{
 		"a fault has the end of its broker's session":  {[]any{fault(0, "broker 2 crashed"), brokerLeft(1, 18)}, 1},
-		"a broker leaves by itself":                    {[]any{reassignment(), brokerLeft(2, 18)}, 2},
-		"a client's write just after a fault":          {[]any{fault(-0.01, "broker 2 paused"), reassignment()}, 2},
-		"a growing ISR belongs to its reassignment":    {[]any{reassignment(), grows}, 1},
-		"unless the copying took long":                 {[]any{reassignment(), late}, 2},
-		"a notification that no leader has reported":   {[]any{reassignment(), byHand}, 2},
-		"also after the report of another":             {[]any{reassignment(), eventlog.Announcement{Time: at(7), Batch: &eventlog.Batch{}}, byHand}, 3},
-		"an event without effect is not a change":      {[]any{reassignment(), watch(2, 50, "TopicChange", zkpaths.BrokerTopics)}, 1},
+		"a broker leaves by itself":                    {[]any{playedMove(), brokerLeft(2, 18)}, 2},
+		"a client's write just after a fault":          {[]any{fault(-0.01, "broker 2 paused"), playedMove()}, 2},
+		"a growing ISR belongs to its reassignment":    {[]any{playedMove(), grows}, 1},
+		"unless the copying took long":                 {[]any{playedMove(), late}, 2},
+		"a notification that no leader has reported":   {[]any{playedMove(), byHand}, 2},
+		"also after the report of another":             {[]any{playedMove(), eventlog.Announcement{Time: at(7), Batch: &eventlog.Batch{}}, byHand}, 3},
+		"an event without effect is not a change":      {[]any{playedMove(), watch(2, 50, "TopicChange", zkpaths.BrokerTopics)}, 1},
 		"the rebalance after a takeover":               {[]any{brokerLeft(1, 0), changing(watch(2, 5, "AutoPreferredReplicaLeaderElection", ""), "preferred", 1, 1, ids{1}, ids{1})}, 1},
 		"a second fault":                               {[]any{fault(0, "broker 2 paused"), fault(5, "broker 2 resumed")}, 2},
 		"nothing but events without effect is nothing": {[]any{watch(1, 0, "TopicChange", zkpaths.BrokerTopics)}, 0},
@@ -66,7 +66,7 @@ func TestQueueHasWhatWaitedWhenTheEventBegan(t *testing.T) {
 	}
 	standby := waiting(9, "ControllerChange", -1)
 	standby.Run = "b"
-	r := latest(t, ringOf(reassignment(), waiting(2, "LeaderAndIsrResponseReceived", -0.3), standby, waiting(3, "UpdateMetadataResponseReceived", -0.2),
+	r := latest(t, ringOf(playedMove(), waiting(2, "LeaderAndIsrResponseReceived", -0.3), standby, waiting(3, "UpdateMetadataResponseReceived", -0.2),
 		waiting(4, "TopicChange", -0.1), waiting(5, "ConfigChange", -0.1), waiting(6, "TopicDeletion", 0.1)))
 	if q := r.Steps[1].Queue; fmt.Sprint(q.Waiting, q.More) != "[2 answers TopicChange] 1" {
 		t.Errorf("the queue is %+v", q)
@@ -145,7 +145,7 @@ func TestRestartedCandidateHasNoWatchOfItsEarlierLife(t *testing.T) {
 }
 
 func TestAnEventLateInALongChangeHasItsSteps(t *testing.T) {
-	lines := []any{reassignment()}
+	lines := []any{playedMove()}
 	for i := range int32(2 * maxSteps) {
 		lines = append(lines, proposal(1, eventlog.ViaAlterPartition, i+1, 1, ids{1}, ids{1, 2}))
 	}
@@ -215,7 +215,7 @@ func TestLogsOfEveryReleaseLightTheirTransitions(t *testing.T) {
 func TestKilledBrokerIsDownBeforeTheControllerNotices(t *testing.T) {
 	crash := fault(10, "broker 2 crashed")
 	crash.Fault = &eventlog.Fault{Op: "crash"}
-	r := latest(t, ringOf(reassignment(), crash, brokerLeft(2, 28)))
+	r := latest(t, ringOf(playedMove(), crash, brokerLeft(2, 28)))
 	for step, caveat := range map[int]Caveat{0: NotNoticed, len(r.Steps) - 1: ""} {
 		brokers := r.Steps[step].Brokers
 		b := brokers[slices.IndexFunc(brokers, func(b Broker) bool { return b.ID == 2 })]

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -108,5 +108,5 @@ func (t *builder) carries(r timeline.Request) (carries, known bool) {
 // isShownWrite leaves out the znodes of other topics, and the folder of our own notes.
 func (t *builder) isShownWrite(w timeline.Write) bool {
 	topic := topicOf(w.Path)
-	return w.Path != decide.DeletionNotes && (topic == "" || t.follows == nil || topic == t.follows.Topic)
+	return w.Path != pending.DeletionNotes && (topic == "" || t.follows == nil || topic == t.follows.Topic)
 }

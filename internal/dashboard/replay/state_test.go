@@ -35,7 +35,7 @@ func wantRoles(t *testing.T, ring *timeline.Ring, want ...string) {
 }
 
 func TestRolesDoNotOutliveMissingEvents(t *testing.T) {
-	led := sending(reassignment(), "LeaderAndIsr", 1, 2)
+	led := sending(playedMove(), "LeaderAndIsr", 1, 2)
 	wantRoles(t, ringOf(led), "leader", "in sync")
 
 	again := sending(watch(2, 500, "Reelect", zkpaths.Controller), "UpdateMetadata", 1, 2)
@@ -50,7 +50,7 @@ func TestRolesDoNotOutliveMissingEvents(t *testing.T) {
 }
 
 func TestNoReplicaMeansThatItWasDeleted(t *testing.T) {
-	led := sending(reassignment(), "LeaderAndIsr", 1, 2)
+	led := sending(playedMove(), "LeaderAndIsr", 1, 2)
 	gone := sending(watch(2, 500, "TopicDeletion", zkpaths.DeleteTopics), "StopReplica", 1)
 	gone.Requests[0].Deletes = 1
 	gone.Writes = []timeline.Write{{Op: "delete", Path: zkpaths.TopicPath("orders"), Order: 10}}
@@ -60,11 +60,11 @@ func TestNoReplicaMeansThatItWasDeleted(t *testing.T) {
 func TestLargeRequestGivesNoRoleToAReplicaOfUnknownState(t *testing.T) {
 	large := changing(watch(2, 500, "ZkPartitionReassignment", zkpaths.ReassignPartitions), timeline.CauseReplicaOffline, 2, 2, ids{1, 2}, ids{1})
 	large.Requests = []timeline.Request{{Kind: "LeaderAndIsr", To: 2, Omitted: 2000, Order: 9}}
-	wantRoles(t, ringOf(sending(reassignment(), "LeaderAndIsr", 1, 2), large), "leader", "")
+	wantRoles(t, ringOf(sending(playedMove(), "LeaderAndIsr", 1, 2), large), "leader", "")
 }
 
 func TestUnregisteredBrokerIsDown(t *testing.T) {
-	e := sending(reassignment(), "LeaderAndIsr", 1, 2)
+	e := sending(playedMove(), "LeaderAndIsr", 1, 2)
 	listed := watch(0, -500, "BrokerChange", zkpaths.BrokerIDs)
 	listed.Values = []timeline.Value{{Path: zkpaths.BrokerIDs, Listed: true, Children: []string{"1", "2"}, Count: 2}}
 	wantRoles(t, ringOf(listed, e), "leader", "in sync", "down")
@@ -73,5 +73,5 @@ func TestUnregisteredBrokerIsDown(t *testing.T) {
 func TestLateNoteOfAStartDoesNotUndoItsEffects(t *testing.T) {
 	joined, started := sending(watch(3, 20, "BrokerChange", zkpaths.BrokerIDs), "LeaderAndIsr", 2), fault(19.9, "broker 2 started")
 	joined.Brokers, joined.Joined, started.Fault = ids{2}, ids{2}, &eventlog.Fault{Op: "start"}
-	wantRoles(t, ringOf(sending(reassignment(), "LeaderAndIsr", 1, 2), brokerLeft(2, 10), joined, started), "leader", "in sync")
+	wantRoles(t, ringOf(sending(playedMove(), "LeaderAndIsr", 1, 2), brokerLeft(2, 10), joined, started), "leader", "in sync")
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -102,9 +102,9 @@ func (t *builder) writesText(writes []timeline.Write, assigns bool) string {
 func (t *builder) writeText(w timeline.Write, assigns bool) string {
 	deletes := w.Op == "delete"
 	switch dir := path.Dir(w.Path); {
-	case dir == decide.DeletionNotes && deletes:
+	case dir == pending.DeletionNotes && deletes:
 		return "removes its note of the replicas to delete"
-	case dir == decide.DeletionNotes:
+	case dir == pending.DeletionNotes:
 		return "notes in ZooKeeper which replicas it must delete, in case it dies first"
 	case dir == zkpaths.ISRNotifications && deletes:
 		return "deletes the announcement"

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
@@ -54,7 +54,7 @@ func toServer(t *zkmeta.Tree, omit func(zkmeta.Znode) bool, aclOf func(path stri
 		if within(z.Path, omitted) {
 			continue
 		}
-		if z.Path == zooKeeperRoot || z.Path == decide.DeletionNotes || omit(z) {
+		if z.Path == zooKeeperRoot || z.Path == pending.DeletionNotes || omit(z) {
 			omitted = z.Path
 			to.AdvanceZxid(z.Stat.Mzxid) // broker epochs must keep rising
 			continue

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -19,7 +19,7 @@ var ownZnodes = []string{
 	zkpaths.DeleteTopics, zkpaths.ReassignPartitions, zkpaths.PreferredElection, zkpaths.Consumers,
 	zkpaths.ConfigTopics, zkpaths.ConfigClients, zkpaths.ConfigUsers, zkpaths.ConfigBrokers, zkpaths.ConfigIPs, zkpaths.ConfigChanges,
 	zkpaths.DelegationTokens, zkpaths.DelegationTokenChanges, zkpaths.ACLs, zkpaths.ACLChanges, zkpaths.ExtendedACLs, zkpaths.ExtendedACLChanges,
-	decide.DeletionNotes, DevMarker,
+	pending.DeletionNotes, DevMarker,
 }
 
 // Foreign reports whether a payload at path belongs to another application. Redact cannot recognize its secrets.

@@ -11,6 +11,8 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -83,15 +85,15 @@ func (d directive) run() (out string) {
 	case "request":
 		return formatMove(reassign.FromRequest(d.c, d.name(), d.ids("target"), d.HasArg("cancel")))
 	case "znode":
-		policy := reassign.KIP455
+		policy := reassignment.KIP455
 		if d.HasArg("before-2.4") {
-			policy = reassign.TwelveSteps
+			policy = reassignment.TwelveSteps
 		}
 		return formatMove(reassign.FromZnode(d.c, policy, d.name(), d.ids("target")))
 	case "abandon":
-		return formatAssignment(reassign.Abandon(d.partition().Assignment, d.ids("on")))
+		return formatAssignment(reassignment.Abandon(d.partition().Assignment, d.ids("on")))
 	case "resume":
-		return cmp.Or(decide.WhyNotResumable(d.partition()), formatAssignment(reassign.Resume(d.c, d.partition())))
+		return cmp.Or(health.WhyNotResumable(d.partition()), formatAssignment(reassign.Resume(d.c, d.partition())))
 	default:
 		d.Fatalf(d.t, "unknown directive %s", d.Cmd)
 	}
@@ -159,7 +161,7 @@ func (d directive) planReplicas() (out string) {
 	return out
 }
 
-func formatMove(m reassign.Move, r *reassign.Refusal) string {
+func formatMove(m reassign.Move, r *reassignment.Refusal) string {
 	switch {
 	case r != nil:
 		return r.Code.String()

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 // Partition is what a tool knows about a partition.
@@ -61,7 +61,7 @@ func Of(p Partition) Facts {
 	// Once the target is in sync, the controller takes the old replicas out of the ISR, and only then out of the
 	// assignment.
 	excused := f.Assignment.Adding
-	if reassign.Complete(f.Assignment, p.ISR) {
+	if reassignment.Complete(f.Assignment, p.ISR) {
 		excused = f.Assignment.Removing
 	}
 	for _, id := range p.Assignment.Replicas {

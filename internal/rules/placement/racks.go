@@ -7,14 +7,13 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 // Racks holds the rule for spreading the replicas of a partition: no rack has two
 // more of them than another rack that still has a broker without one. The planner
 // obeys it, and rehearse and doctor check it.
 type Racks struct {
-	brokers []reassign.BrokerRack // by id; the other fields identify a broker by its index here
+	brokers []BrokerRack // by id; the other fields identify a broker by its index here
 	index   map[kafka.BrokerID]int
 	rack    []int   // by broker
 	size    []int   // brokers by rack
@@ -26,8 +25,8 @@ type Racks struct {
 type quota struct{ level, extra int }
 
 // NewRacks returns the rule for the given brokers. Those without a rack share one.
-func NewRacks(brokers []reassign.BrokerRack) *Racks {
-	byID := func(a, b reassign.BrokerRack) int { return cmp.Compare(a.ID, b.ID) }
+func NewRacks(brokers []BrokerRack) *Racks {
+	byID := func(a, b BrokerRack) int { return cmp.Compare(a.ID, b.ID) }
 	r := &Racks{brokers: slices.SortedFunc(slices.Values(brokers), byID), index: map[kafka.BrokerID]int{}}
 	racks := map[string]int{}
 	reaching := make([]int, len(brokers)) // [n] counts the racks with more than n brokers
@@ -177,7 +176,7 @@ func (r *Racks) MostByKafka(factor int) int {
 		return most
 	}
 	for shift := range n {
-		rows, err := reassign.AutoAssign(r.brokers, n, factor, 0, shift, 0)
+		rows, err := AutoAssign(r.brokers, n, factor, 0, shift, 0)
 		if err != nil {
 			return factor
 		}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 func TestRackRuleAgreesWithTryingAllSets(t *testing.T) {
@@ -43,7 +42,7 @@ func TestUnknownBrokers(t *testing.T) {
 
 func TestMostByKafka(t *testing.T) {
 	for _, c := range []struct {
-		brokers      []reassign.BrokerRack
+		brokers      []BrokerRack
 		factor, want int
 	}{{brokersIn(7, 3), 3, 1}, {brokersIn(8, 2), 4, 2}, {brokersIn(5, 2), 4, 3}, {brokersIn(9, 3), 6, 3}} {
 		if got := NewRacks(c.brokers).MostByKafka(c.factor); got != c.want {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 // roundRobin returns a topic whose partition p starts at broker p, among the first n.
@@ -24,7 +23,7 @@ func roundRobin(partitions, replicas, n, factor int) (all []Partition) {
 	return all
 }
 
-func propose(t *testing.T, before []Partition, brokers []reassign.BrokerRack, o Options) (after [][]kafka.BrokerID, copies int) {
+func propose(t *testing.T, before []Partition, brokers []BrokerRack, o Options) (after [][]kafka.BrokerID, copies int) {
 	t.Helper()
 	after, err := Propose(before, brokers, o)
 	if err != nil {
@@ -40,7 +39,7 @@ func TestTwoDataCentersKeepTwoReplicasEach(t *testing.T) {
 	lopsided := []Partition{{Topic: "t", Replicas: []kafka.BrokerID{0, 2, 4, 1}}}
 	for name, c := range map[string]struct {
 		before  []Partition
-		brokers []reassign.BrokerRack
+		brokers []BrokerRack
 		Options
 		copies int
 	}{
@@ -109,7 +108,7 @@ func TestLeadersOfARemovedBrokerAreShared(t *testing.T) {
 // seeds is the number of random layouts in each test.
 const seeds = 150
 
-func randomBrokers(random *rand.Rand) []reassign.BrokerRack {
+func randomBrokers(random *rand.Rand) []BrokerRack {
 	brokers, racks := brokersIn(3+random.IntN(6), 1), 1+random.IntN(4)
 	for i := range brokers {
 		brokers[i].Rack = fmt.Sprint(random.IntN(racks))

@@ -8,8 +8,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -47,7 +47,7 @@ func (p *Planner) placeMore(req events.MorePartitions, present int32, first []ka
 		return nil, err
 	}
 	start := max(0, slices.IndexFunc(p.Brokers, func(b kafka.Broker) bool { return b.ID >= first[0] }))
-	rows, err := reassign.AutoAssign(Racks(p.Brokers), int(req.Count-present), len(first), start, start, present)
+	rows, err := placement.AutoAssign(Racks(p.Brokers), int(req.Count-present), len(first), start, start, present)
 	if err != nil {
 		return nil, apierror.New(kafka.InvalidReplicationFactor, "%v", err)
 	}

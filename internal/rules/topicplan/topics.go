@@ -9,8 +9,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -132,7 +133,7 @@ func (p *Planner) place(partitions int32, factor int16) ([]zkpaths.PartitionAssi
 	if err := p.checkSize(0, partitions, int(factor)); err != nil {
 		return nil, err
 	}
-	rows, err := reassign.AutoAssign(Racks(p.Brokers), int(partitions), int(factor), p.Rand(brokers), p.Rand(brokers), 0)
+	rows, err := placement.AutoAssign(Racks(p.Brokers), int(partitions), int(factor), p.Rand(brokers), p.Rand(brokers), 0)
 	return sorted(rows), err
 }
 
@@ -141,7 +142,7 @@ func (p *Planner) checkSize(present, wanted int32, factor int) error {
 	if int(wanted-present) > maxPartitions-p.partitions {
 		return apierror.New(kafka.InvalidPartitions, "more than %d partitions in one request; ask for them in several", maxPartitions)
 	}
-	if reason := reassign.TooLarge(int(wanted), factor); reason != "" {
+	if reason := placement.TooLarge(int(wanted), factor); reason != "" {
 		return apierror.New(kafka.InvalidPartitions, "%s", reason)
 	}
 	return nil
@@ -164,7 +165,7 @@ func (p *Planner) checkAssignment(partitions []zkpaths.PartitionAssignment) erro
 
 // checkReplicas, unlike Kafka, also refuses an empty list and a dedicated controller.
 func (p *Planner) checkReplicas(ids []kafka.BrokerID, factor int) error {
-	switch r := reassign.CheckTarget(ids); {
+	switch r := reassignment.CheckTarget(ids); {
 	case r != nil:
 		return apierror.New(r.Code, "%s", r.Reason)
 	case len(ids) != factor:
@@ -176,9 +177,9 @@ func (p *Planner) checkReplicas(ids []kafka.BrokerID, factor int) error {
 }
 
 // Racks returns the ids and racks of brokers.
-func Racks(brokers []kafka.Broker) (racks []reassign.BrokerRack) {
+func Racks(brokers []kafka.Broker) (racks []placement.BrokerRack) {
 	for _, b := range brokers {
-		racks = append(racks, reassign.BrokerRack{ID: b.ID, Rack: b.Rack, HasRack: b.HasRack})
+		racks = append(racks, placement.BrokerRack{ID: b.ID, Rack: b.Rack, HasRack: b.HasRack})
 	}
 	return racks
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/sim"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -91,7 +91,7 @@ var znodeKinds = []znodeKind{
 	{path: zkpaths.DeleteTopics, read: touch(zkpaths.DeleteTopics), counted: onlyDenied, optional: true},
 	{path: zkpaths.ISRNotifications, read: touch(zkpaths.ISRNotifications), counted: onlyDenied, optional: true},
 	{path: zkpaths.LogDirNotifications, read: touch(zkpaths.LogDirNotifications), counted: onlyDenied, optional: true},
-	{path: decide.DeletionNotes, good: "-", read: reelect, counted: onlyDenied, oncePerTerm: true, optional: true},
+	{path: pending.DeletionNotes, good: "-", read: reelect, counted: onlyDenied, oncePerTerm: true, optional: true},
 }
 
 func handle(ev events.Event) func(*user) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -60,7 +60,7 @@ func handOver(t *testing.T, v kafka.ProtocolVersion, partitions int, afterWrite,
 	})
 	stop()
 	if !readsNotes {
-		_, err := s.zk.Write(t.Context(), zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Delete, Path: decide.DeletionNotes + "/" + siteTopic, Version: zkpaths.AnyVersion}})
+		_, err := s.zk.Write(t.Context(), zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Delete, Path: pending.DeletionNotes + "/" + siteTopic, Version: zkpaths.AnyVersion}})
 		s.must(err)
 	}
 	s.addController(true)
@@ -72,7 +72,7 @@ func handOver(t *testing.T, v kafka.ProtocolVersion, partitions int, afterWrite,
 	s.wantRecords()
 	strays, err := filepath.Glob(filepath.Join(s.disk(1), siteTopic+"-*[0-9]"))
 	s.must(err)
-	if readsNotes && (len(strays) > 0 || s.node(decide.DeletionNotes).Code != zkpaths.NoNode) {
+	if readsNotes && (len(strays) > 0 || s.node(pending.DeletionNotes).Code != zkpaths.NoNode) {
 		t.Errorf("%d stray replicas, or a note, are left", len(strays))
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -120,9 +120,9 @@ func (p *play) forbidDeletionNotes() {
 	owner, err := zkstore.Dial(ctx, o, func(zkpaths.Notice) {})
 	p.must(err)
 	defer closeWithin(time.Second, owner)
-	out, err := owner.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: decide.DeletionNotes}})
+	out, err := owner.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: pending.DeletionNotes}})
 	p.must(err)
 	if !out[0].OK() {
-		p.must(out[0].Error(decide.DeletionNotes))
+		p.must(out[0].Error(pending.DeletionNotes))
 	}
 }

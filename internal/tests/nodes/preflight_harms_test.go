@@ -11,12 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	franz "github.com/twmb/franz-go/pkg/sasl"
 
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/node/controllernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
 	"github.com/zkcontroller/zkcontroller/internal/ports/brokerport"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/internal/tests/certtest"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -183,7 +183,7 @@ func cleanStopDuringAMove(t *testing.T, soFar func(runRig) bool) {
 			time.Sleep(time.Millisecond)
 		}
 		c.stop()
-		if r.node(decide.DeletionNotes).Code != zkpaths.NoNode {
+		if r.node(pending.DeletionNotes).Code != zkpaths.NoNode {
 			t.Error("the note of the deletion is left")
 		}
 		old := must(zkpaths.DecodeBroker(1, r.node(zkpaths.BrokerPath(1)).Data))

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -113,7 +113,7 @@ func completeMovesOffTheLeaders(r *rig) {
 	})
 	r.measure(func() { r.alterISRs(allReplicas) })
 	equal(r, "deleted replicas", r.brokers.deleted, r.size)
-	r.expectGone(decide.DeletionNotes)
+	r.expectGone(pending.DeletionNotes)
 }
 
 func cancelReassignments(r *rig) {
@@ -137,7 +137,7 @@ func failoverWithDeletionNotes(r *rig) {
 	r.brokers.deaf = 0
 	r.measure(func() { r.write(remove(zkpaths.Controller)) })
 	r.expectDropped(victim)
-	r.expectGone(decide.DeletionNotes)
+	r.expectGone(pending.DeletionNotes)
 }
 
 func listReassignments(r *rig) {

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -30,7 +30,7 @@ type Admin interface {
 type Reader interface {
 	// Brokers returns the live brokers by id. By znode it leaves out unreadable registrations, which
 	// Status reports. By request it includes a dedicated controller, since metadata lists that as a broker.
-	Brokers(ctx context.Context) ([]reassign.BrokerRack, error)
+	Brokers(ctx context.Context) ([]placement.BrokerRack, error)
 	// ListTopics returns all topics by name; only Name and Deleting are sure to be set.
 	ListTopics(ctx context.Context) ([]Topic, error)
 	// DescribeTopics returns those of the named topics that exist, or all topics. If ACLs hide a

@@ -15,8 +15,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/health"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 // ByRequest acts by requests to brokers and the controller (spec/admin-api.md).
@@ -123,21 +123,21 @@ func offers(ctx context.Context, node requester, key kmsg.Key) (bool, error) {
 	return served, answerError(resp, resp.ErrorCode, nil)
 }
 
-func (a ByRequest) Brokers(ctx context.Context) ([]reassign.BrokerRack, error) {
+func (a ByRequest) Brokers(ctx context.Context) ([]placement.BrokerRack, error) {
 	resp, err := a.nodes(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var brokers []reassign.BrokerRack
+	var brokers []placement.BrokerRack
 	for _, b := range resp.Brokers {
 		brokers = append(brokers, rackOf(b))
 	}
-	slices.SortFunc(brokers, func(a, b reassign.BrokerRack) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(brokers, func(a, b placement.BrokerRack) int { return cmp.Compare(a.ID, b.ID) })
 	return brokers, nil
 }
 
-func rackOf(b kmsg.MetadataResponseBroker) reassign.BrokerRack {
-	r := reassign.BrokerRack{ID: kafka.BrokerID(b.NodeID)}
+func rackOf(b kmsg.MetadataResponseBroker) placement.BrokerRack {
+	r := placement.BrokerRack{ID: kafka.BrokerID(b.NodeID)}
 	if b.Rack != nil {
 		r.Rack, r.HasRack = *b.Rack, true
 	}

@@ -9,10 +9,10 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -42,7 +42,7 @@ func (a ByZnode) DryRun() Admin {
 	return a
 }
 
-func (a ByZnode) Brokers(ctx context.Context) ([]reassign.BrokerRack, error) {
+func (a ByZnode) Brokers(ctx context.Context) ([]placement.BrokerRack, error) {
 	brokers, _, err := adminzk.Brokers(ctx, a.Store)
 	return topicplan.Racks(brokers), err
 }

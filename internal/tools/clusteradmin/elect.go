@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 // Election is a request with its expected outcome. Dry runs report that outcome, and so does
@@ -112,7 +112,7 @@ func PredictElection(ctx context.Context, admin Reader, unclean bool, tps []kafk
 }
 
 // electionError returns the error that a controller would answer, or nil.
-func electionError(p Partition, unclean bool, live map[kafka.BrokerID]reassign.BrokerRack) error {
+func electionError(p Partition, unclean bool, live map[kafka.BrokerID]placement.BrokerRack) error {
 	isLive := func(id kafka.BrokerID) bool { _, ok := live[id]; return ok }
 	switch {
 	case unclean && isLive(p.Leader):

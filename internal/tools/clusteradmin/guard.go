@@ -9,7 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -95,7 +95,7 @@ func moveDanger(p Partition, target []kafka.BrokerID, live func(kafka.BrokerID) 
 	if givenUp := kafka.Without(p.Adding, target); p.Error != "" && len(givenUp) > 0 {
 		return fmt.Errorf("the replicas on %s would be deleted, and the ISR is unknown (%s); try again when \"topics describe\" shows it", humanize.Brokers(givenUp), p.Error)
 	}
-	if decide.CheckCopies(p.Assignment(), p.ISR, live, target) == nil {
+	if reassignment.CheckCopies(p.Assignment(), p.ISR, live, target) == nil {
 		return nil
 	}
 	good := slices.DeleteFunc(slices.Clone(p.ISR), func(id kafka.BrokerID) bool { return !live(id) })

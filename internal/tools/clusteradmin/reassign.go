@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -137,7 +137,7 @@ func rollback(moves []zkpaths.Reassignment, topics TopicIndex) (back []zkpaths.R
 
 // checkPlan returns an error if a move is invalid. As in Kafka, only a broker that gets a new
 // replica has to be live.
-func checkPlan(moves []zkpaths.Reassignment, topics TopicIndex, live map[kafka.BrokerID]reassign.BrokerRack) error {
+func checkPlan(moves []zkpaths.Reassignment, topics TopicIndex, live map[kafka.BrokerID]placement.BrokerRack) error {
 	var missing []kafka.TopicPartition
 	for _, m := range moves {
 		p, ok := topics.partition(m.Partition)
@@ -163,7 +163,7 @@ func checkPlan(moves []zkpaths.Reassignment, topics TopicIndex, live map[kafka.B
 }
 
 // CheckEachMove returns a result for each move: checkPlan's error, or else ifValid.
-func CheckEachMove(moves []zkpaths.Reassignment, topics TopicIndex, live map[kafka.BrokerID]reassign.BrokerRack, ifValid error) []Result {
+func CheckEachMove(moves []zkpaths.Reassignment, topics TopicIndex, live map[kafka.BrokerID]placement.BrokerRack, ifValid error) []Result {
 	results := make([]Result, len(moves))
 	for i, m := range moves {
 		results[i] = ResultOf(m.Partition.String(), "", cmp.Or(checkPlan(moves[i:i+1], topics, live), ifValid))

@@ -16,9 +16,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -148,7 +148,7 @@ func (a ByZnode) features(ctx context.Context) (f zkmeta.Value[zkpaths.Features]
 
 // dropStandaloneController removes the controller of "run --listener", which
 // metadata lists as a broker although it has no logs.
-func (a ByRequest) dropStandaloneController(ctx context.Context, live map[kafka.BrokerID]reassign.BrokerRack) error {
+func (a ByRequest) dropStandaloneController(ctx context.Context, live map[kafka.BrokerID]placement.BrokerRack) error {
 	nodes, err := a.nodes(ctx)
 	if err != nil || nodes.ControllerID < 0 {
 		return err

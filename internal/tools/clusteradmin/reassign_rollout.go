@@ -10,10 +10,10 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -70,7 +70,7 @@ func (r *Rollout) ThrottlesLeft() (batch int, left bool) {
 type moveState struct {
 	running, pending []zkpaths.Reassignment
 	topics           TopicIndex
-	live             map[kafka.BrokerID]reassign.BrokerRack
+	live             map[kafka.BrokerID]placement.BrokerRack
 }
 
 // refresh compares moves with the cluster and updates their results.
@@ -319,7 +319,7 @@ func (r *Rollout) checkHealth(ctx context.Context, admin Admin, rest []zkpaths.R
 }
 
 // missingBrokers names those of ids and of the targets of moves that are not live.
-func missingBrokers(ids []kafka.BrokerID, moves []zkpaths.Reassignment, live map[kafka.BrokerID]reassign.BrokerRack) string {
+func missingBrokers(ids []kafka.BrokerID, moves []zkpaths.Reassignment, live map[kafka.BrokerID]placement.BrokerRack) string {
 	ids = slices.Clone(ids)
 	for _, m := range moves {
 		ids = append(ids, m.Replicas...)

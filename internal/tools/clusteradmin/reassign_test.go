@@ -10,11 +10,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -111,7 +111,7 @@ func BenchmarkLargePlan(b *testing.B) {
 			for b.Loop() {
 				moves, err := planfile.Parse("plan", file)
 				index := IndexTopics(topics)
-				if err := errors.Join(err, checkPlan(moves, index, map[kafka.BrokerID]reassign.BrokerRack{2: {}})); err != nil {
+				if err := errors.Join(err, checkPlan(moves, index, map[kafka.BrokerID]placement.BrokerRack{2: {}})); err != nil {
 					b.Fatal(err)
 				}
 				verify(topics, joinOngoing(topics, moves), moves)

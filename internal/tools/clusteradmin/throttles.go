@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -66,7 +66,7 @@ type throttles map[entity]map[string][]string
 
 // throttlesFor limits the current replicas as leaders and the new ones as
 // followers, and sets the rate on those of their brokers that are live.
-func throttlesFor(moves []zkpaths.Reassignment, topics TopicIndex, live map[kafka.BrokerID]reassign.BrokerRack, rate int64) throttles {
+func throttlesFor(moves []zkpaths.Reassignment, topics TopicIndex, live map[kafka.BrokerID]placement.BrokerRack, rate int64) throttles {
 	value := []string{strconv.FormatInt(rate, 10)}
 	t, rates := throttles{}, map[string][]string{leaderRateKey: value, followerRateKey: value}
 	limit := func(tp kafka.TopicPartition, key string, replicas []kafka.BrokerID) {

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -155,9 +155,9 @@ func Distinct[T comparable](names []T) []T {
 }
 
 // LiveBrokers returns the registered brokers by id.
-func LiveBrokers(ctx context.Context, admin Reader) (map[kafka.BrokerID]reassign.BrokerRack, error) {
+func LiveBrokers(ctx context.Context, admin Reader) (map[kafka.BrokerID]placement.BrokerRack, error) {
 	brokers, err := admin.Brokers(ctx)
-	live := map[kafka.BrokerID]reassign.BrokerRack{}
+	live := map[kafka.BrokerID]placement.BrokerRack{}
 	for _, b := range brokers {
 		live[b.ID] = b
 	}

@@ -10,14 +10,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 // racks returns the rack rule for the brokers that can get replicas.
 func (f *facts) racks() *placement.Racks {
 	if f.rackRule == nil {
-		f.rackRule = placement.NewRacks(slicesx.Map(f.eligible.BrokerIDs(), func(id kafka.BrokerID) reassign.BrokerRack {
-			return reassign.BrokerRack{ID: id, Rack: f.rack(id), HasRack: f.rack(id) != ""}
+		f.rackRule = placement.NewRacks(slicesx.Map(f.eligible.BrokerIDs(), func(id kafka.BrokerID) placement.BrokerRack {
+			return placement.BrokerRack{ID: id, Rack: f.rack(id), HasRack: f.rack(id) != ""}
 		}))
 	}
 	return f.rackRule

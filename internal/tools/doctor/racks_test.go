@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -75,12 +75,12 @@ func TestKafkasPlacementIsNoWarning(t *testing.T) {
 	for seed := range sampling.Seeds(60) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		n, letters, racks := 4+random.IntN(7), 2+random.IntN(2), ""
-		var brokers []reassign.BrokerRack
+		var brokers []placement.BrokerRack
 		for id := range kafka.BrokerID(n) {
 			rack := string("abc"[random.IntN(letters)])
-			brokers, racks = append(brokers, reassign.BrokerRack{ID: id + 1, Rack: rack, HasRack: true}), racks+rack
+			brokers, racks = append(brokers, placement.BrokerRack{ID: id + 1, Rack: rack, HasRack: true}), racks+rack
 		}
-		rows, err := reassign.AutoAssign(brokers, 3*n, 3+random.IntN(n-2), random.IntN(n), random.IntN(n), 0)
+		rows, err := placement.AutoAssign(brokers, 3*n, 3+random.IntN(n-2), random.IntN(n), random.IntN(n), 0)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,8 +8,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 // checkDemoted refuses brokers that do not exist. One that is down may be demoted, so that it does not
@@ -70,7 +70,7 @@ func (g *generator) leaderCandidates(i int) []kafka.BrokerID {
 // keepLagging takes the partitions with a replica that is out of sync out of the plan before protocol
 // version 2.4, where even a reordering waits for all replicas, and blocks later reassignments.
 func (g *generator) keepLagging(lists [][]kafka.BrokerID) {
-	if settings, _ := g.goals.settingsOf(g.cluster); reassign.PolicyOf(settings.Version) != reassign.TwelveSteps {
+	if settings, _ := g.goals.settingsOf(g.cluster); reassignment.PolicyOf(settings.Version) != reassignment.TwelveSteps {
 		return
 	}
 	for i, p := range g.partitions {

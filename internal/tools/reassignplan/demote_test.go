@@ -12,7 +12,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 // withPay returns brokers 1 to n, of which only the first has a rack, and a topic with these lists.
@@ -131,13 +130,13 @@ func TestGeneratedPlansDoNotConcentrateLeaders(t *testing.T) {
 			goals, most = Goals{Decommission: leaving}, n-len(leaving)
 		}
 		b := treetest.New()
-		var brokers []reassign.BrokerRack
+		var brokers []placement.BrokerRack
 		for id := range kafka.BrokerID(n) {
 			b.Broker(id+1, "")
-			brokers = append(brokers, reassign.BrokerRack{ID: id + 1})
+			brokers = append(brokers, placement.BrokerRack{ID: id + 1})
 		}
 		b.Controller(1)
-		rows, err := reassign.AutoAssign(brokers, rapid.IntRange(1, 18).Draw(t, "partitions"), rapid.IntRange(1, min(3, most)).Draw(t, "factor"),
+		rows, err := placement.AutoAssign(brokers, rapid.IntRange(1, 18).Draw(t, "partitions"), rapid.IntRange(1, min(3, most)).Draw(t, "factor"),
 			rapid.IntRange(0, n-1).Draw(t, "start"), rapid.IntRange(0, n-1).Draw(t, "shift"), 0)
 		equal(t, "<nil>", err)
 		lists := make([]ids, len(rows))

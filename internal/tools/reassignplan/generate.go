@@ -13,7 +13,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/tools/spread"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -71,7 +70,7 @@ type generator struct {
 	notes   map[note][]string // the objects of each finding
 
 	registered, leaving map[kafka.BrokerID]bool
-	brokers             []reassign.BrokerRack // those that may get replicas
+	brokers             []placement.BrokerRack // those that may get replicas
 	partitions          []placement.Partition
 	states              []*zkmeta.Partition // of partitions
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 // checkRacks warns of partitions that the plan is to spread over the racks, but that
@@ -21,10 +20,10 @@ func (g *generator) checkRacks(lists [][]kafka.BrokerID) {
 	if g.goals.Assign != nil {
 		remedy = "for an even spread, give --assign brokers of the racks that have too few"
 	}
-	var brokers []reassign.BrokerRack
+	var brokers []placement.BrokerRack
 	for _, b := range g.cluster.Brokers {
 		if b.Payload.HasRack {
-			brokers = append(brokers, reassign.BrokerRack{ID: b.ID, Rack: b.Payload.Rack, HasRack: true})
+			brokers = append(brokers, placement.BrokerRack{ID: b.ID, Rack: b.Payload.Rack, HasRack: true})
 		}
 	}
 	registered, allowed := placement.NewRacks(brokers), placement.NewRacks(g.brokers)

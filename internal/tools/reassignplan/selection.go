@@ -13,7 +13,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -37,9 +36,9 @@ func (g *generator) selectBrokers() {
 		case g.leaves(b.ID):
 		case g.unusable(report.Error, zkpaths.BrokerPath(b.ID)):
 		case g.goals.IgnoreRacks || !b.Payload.HasRack:
-			g.brokers, rackless = append(g.brokers, reassign.BrokerRack{ID: b.ID}), append(rackless, humanize.Broker(b.ID))
+			g.brokers, rackless = append(g.brokers, placement.BrokerRack{ID: b.ID}), append(rackless, humanize.Broker(b.ID))
 		default:
-			g.brokers = append(g.brokers, reassign.BrokerRack{ID: b.ID, Rack: b.Payload.Rack, HasRack: true})
+			g.brokers = append(g.brokers, placement.BrokerRack{ID: b.ID, Rack: b.Payload.Rack, HasRack: true})
 		}
 	}
 	choosesBrokers := g.goals.Assign == nil && g.goals.Demote == nil

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -68,7 +69,7 @@ func (c Cancel) rehearse(r *rehearsal) {
 	switch {
 	case len(rows) == 0:
 		r.fail("refused", "plan", "no such reassignment is in progress", "")
-	case r.policy() == reassign.TwelveSteps:
+	case r.policy() == reassignment.TwelveSteps:
 		r.fail("refused", "plan", "a reassignment cannot be canceled below protocol version 2.4", "")
 	default:
 		r.move(rows)
@@ -84,14 +85,16 @@ func Route(byZnode bool) string {
 	return " when submitted to a broker"
 }
 
-func (r *rehearsal) policy() reassign.Policy { return reassign.PolicyOf(r.opts.Settings.Version) }
+func (r *rehearsal) policy() reassignment.Policy {
+	return reassignment.PolicyOf(r.opts.Settings.Version)
+}
 
 // move submits rows, reports what becomes of them, and returns those that were accepted.
 func (r *rehearsal) move(rows []events.ReassignmentRow) (started []events.ReassignmentRow) {
 	losesLeader := make([]bool, len(rows))
 	for i, row := range rows {
 		p := r.state().Partition(row.Partition)
-		losesLeader[i] = reassign.CheckTarget(row.Target) == nil && reassign.CheckLeader(r.state(), p, p.Assignment.ReassignTo(row.Target)) != nil
+		losesLeader[i] = reassignment.CheckTarget(row.Target) == nil && reassignment.CheckLeader(r.state(), p, p.Assignment.ReassignTo(row.Target)) != nil
 	}
 	r.checkRequestZnode()
 	r.report.route = Route(r.opts.ByZnode)

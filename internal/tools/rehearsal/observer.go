@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -128,7 +128,7 @@ func (r *rehearsal) onWrite(_ int64, op zkserver.Op, res zkserver.OpResult) {
 }
 
 var kindsByPrefix = [][2]string{{zkpaths.BrokerTopics, "directory"}, {zkpaths.BrokerIDs, "broker"},
-	{decide.DeletionNotes, "other"}, {zkpaths.Admin, "request"},
+	{pending.DeletionNotes, "other"}, {zkpaths.Admin, "request"},
 	{zkpaths.Config, "config"}, {zkpaths.Controller, "controller"},
 	{zkpaths.ISRNotifications, "notification"}, {zkpaths.LogDirNotifications, "notification"}}
 

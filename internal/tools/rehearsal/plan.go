@@ -8,9 +8,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -55,7 +55,7 @@ func (r *rehearsal) checkNames(row events.ReassignmentRow) bool {
 	case p == nil:
 		return r.answered(name, events.RowError{Error: kafka.UnknownTopicOrPartition})
 	}
-	no := reassign.CheckLive(r.state(), p.Assignment, row.Target)
+	no := reassignment.CheckLive(r.state(), p.Assignment, row.Target)
 	if no == nil {
 		return true
 	}
@@ -90,7 +90,7 @@ func (r *rehearsal) checkRequestZnode() {
 
 func (r *rehearsal) checkEntries(entries []zkpaths.Reassignment) {
 	for _, e := range entries {
-		if reassign.CheckTarget(e.Replicas) != nil {
+		if reassignment.CheckTarget(e.Replicas) != nil {
 			r.differs(e.Partition.String(), "acts on the invalid entry in the request znode instead of removing it")
 		}
 	}

@@ -6,15 +6,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 // checkRacks warns of targets on other brokers that are unevenly spread over the racks.
 func (r *rehearsal) checkRacks(started []events.ReassignmentRow) {
-	var brokers []reassign.BrokerRack
+	var brokers []placement.BrokerRack
 	for _, id := range r.state().BrokerIDs() {
 		if b, _ := r.state().Broker(id); b.Rack != "" {
-			brokers = append(brokers, reassign.BrokerRack{ID: id, Rack: b.Rack, HasRack: true})
+			brokers = append(brokers, placement.BrokerRack{ID: id, Rack: b.Rack, HasRack: true})
 		}
 	}
 	racks := placement.NewRacks(brokers)

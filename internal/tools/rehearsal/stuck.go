@@ -8,7 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -56,7 +56,7 @@ func (r *rehearsal) explain(about string, ids []kafka.BrokerID, offline func(kaf
 
 func (r *rehearsal) stuckMove(p *statemachine.Partition) Stuck {
 	name := p.TopicPartition.String()
-	if why := decide.WhyNotResumable(p); why != "" {
+	if why := health.WhyNotResumable(p); why != "" {
 		return Stuck{About: name, WaitsFor: notNil(nil), Why: why}
 	}
 	if r.running(p.Leader) {

@@ -1,4 +1,4 @@
-package reassign_test
+package placement_test
 
 import (
 	"errors"
@@ -10,22 +10,22 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
-func plain(ids ...kafka.BrokerID) []reassign.BrokerRack {
-	var out []reassign.BrokerRack
+func plain(ids ...kafka.BrokerID) []placement.BrokerRack {
+	var out []placement.BrokerRack
 	for _, id := range ids {
-		out = append(out, reassign.BrokerRack{ID: id})
+		out = append(out, placement.BrokerRack{ID: id})
 	}
 	return out
 }
 
-func racked(racks map[kafka.BrokerID]string) []reassign.BrokerRack {
-	var out []reassign.BrokerRack
+func racked(racks map[kafka.BrokerID]string) []placement.BrokerRack {
+	var out []placement.BrokerRack
 	for id, r := range racks {
-		out = append(out, reassign.BrokerRack{ID: id, Rack: r, HasRack: true})
+		out = append(out, placement.BrokerRack{ID: id, Rack: r, HasRack: true})
 	}
 	return out
 }
@@ -38,7 +38,7 @@ func TestAutoAssignWorkedRows(t *testing.T) {
 	six := racked(map[kafka.BrokerID]string{0: "r1", 1: "r3", 2: "r3", 3: "r2", 4: "r2", 5: "r1"})
 	for _, c := range []struct {
 		name         string
-		brokers      []reassign.BrokerRack
+		brokers      []placement.BrokerRack
 		n, factor    int
 		start, shift int
 		first        int32
@@ -64,7 +64,7 @@ func TestAutoAssignWorkedRows(t *testing.T) {
 		{"one rack for all", racked(map[kafka.BrokerID]string{0: "", 1: ""}), 2, 2, 0, 0, 0, rows{0: {0, 1}, 1: {1, 0}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got, err := reassign.AutoAssign(c.brokers, c.n, c.factor, c.start, c.shift, c.first)
+			got, err := placement.AutoAssign(c.brokers, c.n, c.factor, c.start, c.shift, c.first)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -76,10 +76,10 @@ func TestAutoAssignWorkedRows(t *testing.T) {
 }
 
 func TestAutoAssignRefuses(t *testing.T) {
-	mixed := append(plain(1), reassign.BrokerRack{ID: 2, Rack: "a", HasRack: true})
+	mixed := append(plain(1), placement.BrokerRack{ID: 2, Rack: "a", HasRack: true})
 	for _, c := range []struct {
 		name      string
-		brokers   []reassign.BrokerRack
+		brokers   []placement.BrokerRack
 		n, factor int
 		want      kafka.ErrorCode
 	}{
@@ -93,7 +93,7 @@ func TestAutoAssignRefuses(t *testing.T) {
 		{"a bad factor comes before some racks", mixed, 1, 3, kafka.InvalidReplicationFactor},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			_, err := reassign.AutoAssign(c.brokers, c.n, c.factor, 0, 0, 0)
+			_, err := placement.AutoAssign(c.brokers, c.n, c.factor, 0, 0, 0)
 			var code kafka.ErrorCode
 			if !errors.As(err, &code) || code != c.want {
 				t.Errorf("got %v, want %v", err, c.want)
@@ -108,7 +108,7 @@ func TestAutoAssignRefusesNegativeIndexes(t *testing.T) {
 		start, shift int
 		first        int32
 	}{{start: -1}, {shift: -1}, {first: -1}} {
-		if _, err := reassign.AutoAssign(plain(1, 2), 1, 2, c.start, c.shift, c.first); !errors.Is(err, kafka.UnknownServerError) {
+		if _, err := placement.AutoAssign(plain(1, 2), 1, 2, c.start, c.shift, c.first); !errors.Is(err, kafka.UnknownServerError) {
 			t.Errorf("%+v: got %v, want %v", c, err, kafka.UnknownServerError)
 		}
 	}
@@ -121,9 +121,9 @@ func TestAutoAssignProperties(t *testing.T) {
 		ids := rapid.SliceOfNDistinct(rapid.Int32Range(0, 2000), 1, 12, rapid.ID[int32]).Draw(t, "ids")
 		withRacks := rapid.Bool().Draw(t, "racks")
 		rackOf := map[kafka.BrokerID]string{}
-		var brokers []reassign.BrokerRack
+		var brokers []placement.BrokerRack
 		for _, id := range ids {
-			b := reassign.BrokerRack{ID: kafka.BrokerID(id), HasRack: withRacks}
+			b := placement.BrokerRack{ID: kafka.BrokerID(id), HasRack: withRacks}
 			if withRacks {
 				b.Rack = fmt.Sprint("r", rapid.IntRange(0, 3).Draw(t, "rack"))
 			}
@@ -135,7 +135,7 @@ func TestAutoAssignProperties(t *testing.T) {
 		start := rapid.IntRange(0, len(ids)-1).Draw(t, "start")
 		shift := rapid.IntRange(0, len(ids)-1).Draw(t, "shift")
 		first := rapid.Int32Range(0, 100).Draw(t, "first")
-		got, err := reassign.AutoAssign(brokers, n, factor, start, shift, first)
+		got, err := placement.AutoAssign(brokers, n, factor, start, shift, first)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -180,11 +180,11 @@ func TestTooLarge(t *testing.T) {
 		fits               bool
 	}{{1, 1, true}, {10_000, 3, true}, {85_000, 1, true}, {90_000, 1, false}, {1_000_000, 3, false},
 		{math.MaxInt32, 1, false}, {math.MaxInt, 1, false}, {1, math.MaxInt16, true}, {1, math.MaxInt, false}} {
-		if reason := reassign.TooLarge(c.partitions, c.factor); (reason == "") != c.fits {
+		if reason := placement.TooLarge(c.partitions, c.factor); (reason == "") != c.fits {
 			t.Errorf("%d partitions of %d: %q", c.partitions, c.factor, reason)
 		}
 	}
-	if _, err := reassign.AutoAssign(plain(1), 9_999_999_999, 1, 0, 0, 0); !errors.Is(err, kafka.InvalidPartitions) {
+	if _, err := placement.AutoAssign(plain(1), 9_999_999_999, 1, 0, 0, 0); !errors.Is(err, kafka.InvalidPartitions) {
 		t.Errorf("9999999999 partitions: %v", err)
 	}
 }

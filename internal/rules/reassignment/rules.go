@@ -1,4 +1,4 @@
-package reassign
+package reassignment
 
 import (
 	"fmt"
@@ -51,7 +51,8 @@ type Refusal struct {
 // Error returns the code and the reason.
 func (r *Refusal) Error() string { return fmt.Sprintf("%s: %s", r.Code, r.Reason) }
 
-func refuse(code kafka.ErrorCode, format string, args ...any) *Refusal {
+// Refuse returns a Refusal with a formatted reason.
+func Refuse(code kafka.ErrorCode, format string, args ...any) *Refusal {
 	return &Refusal{code, fmt.Sprintf(format, args...)}
 }
 
@@ -59,14 +60,14 @@ func refuse(code kafka.ErrorCode, format string, args ...any) *Refusal {
 // Unlike in Kafka, this also applies to /admin/reassign_partitions (docs/reference/differences.md).
 func CheckTarget(target []kafka.BrokerID) *Refusal {
 	if len(target) == 0 {
-		return refuse(kafka.InvalidReplicaAssignment, "the replica list is empty")
+		return Refuse(kafka.InvalidReplicaAssignment, "the replica list is empty")
 	}
 	for i, id := range target {
 		if id < 0 {
-			return refuse(kafka.InvalidReplicaAssignment, "the replica list %s has a negative broker id", brokerList(target))
+			return Refuse(kafka.InvalidReplicaAssignment, "the replica list %s has a negative broker id", brokerList(target))
 		}
 		if slices.Contains(target[:i], id) {
-			return refuse(kafka.InvalidReplicaAssignment, "the replica list %s names broker %d twice", brokerList(target), id)
+			return Refuse(kafka.InvalidReplicaAssignment, "the replica list %s names broker %d twice", brokerList(target), id)
 		}
 	}
 	return nil
@@ -77,7 +78,7 @@ func CheckTarget(target []kafka.BrokerID) *Refusal {
 func CheckLive(c *statemachine.Context, current kafka.ReplicaAssignment, target []kafka.BrokerID) *Refusal {
 	for _, id := range current.ReassignTo(target).Adding {
 		if !c.Live(id) {
-			return refuse(kafka.InvalidReplicaAssignment, "replica %d would be added, but that broker is not alive", id)
+			return Refuse(kafka.InvalidReplicaAssignment, "replica %d would be added, but that broker is not alive", id)
 		}
 	}
 	return nil
@@ -96,17 +97,17 @@ func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.
 	live := func(id kafka.BrokerID) bool { return c.Online(p, id) }
 	inSync := func(id kafka.BrokerID) bool { return slices.Contains(p.ISR, id) }
 	if !slices.ContainsFunc(kept, inSync) {
-		return refuse(kafka.InvalidReplicaAssignment, "it would remove every in-sync replica (ISR %s, replicas kept %s)", brokerList(p.ISR), brokerList(kept))
+		return Refuse(kafka.InvalidReplicaAssignment, "it would remove every in-sync replica (ISR %s, replicas kept %s)", brokerList(p.ISR), brokerList(kept))
 	}
 	if slices.ContainsFunc(p.ISR, live) && !slices.ContainsFunc(kept, func(id kafka.BrokerID) bool { return inSync(id) && live(id) }) {
-		return refuse(kafka.InvalidReplicaAssignment, "it would remove every live in-sync replica (ISR %s, replicas kept %s)",
+		return Refuse(kafka.InvalidReplicaAssignment, "it would remove every live in-sync replica (ISR %s, replicas kept %s)",
 			brokerList(p.ISR), brokerList(kept))
 	}
 	return nil
 }
 
 // Complete is Kafka's rule for the end of a move: it reports whether every target replica of a is in the ISR. It is
-// also true if a is not being reassigned. It ignores whether the replicas are online; see [MayEnd] and [Ready].
+// also true if a is not being reassigned. It ignores whether the replicas are online; see [MayEnd].
 func Complete(a kafka.ReplicaAssignment, isr []kafka.BrokerID) bool {
 	if !a.Reassigning() {
 		return true

@@ -1,4 +1,4 @@
-package reassign
+package placement
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package reassign_test
+package reassignment_test
 
 import (
 	"slices"
@@ -7,9 +7,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	_ "github.com/zkcontroller/zkcontroller/internal/tests/fixedseed"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 func ids(n ...kafka.BrokerID) []kafka.BrokerID { return n }
@@ -118,7 +118,7 @@ func TestReassignmentAlgebra(t *testing.T) {
 		}
 		isr := drawIDs(t, "isr")
 		inSync := len(kafka.Without(a.Target(), isr)) == 0
-		if got := reassign.Complete(a, isr); got != (inSync || !a.Reassigning()) {
+		if got := reassignment.Complete(a, isr); got != (inSync || !a.Reassigning()) {
 			t.Fatalf("%+v with ISR %v: complete %v", a, isr, got)
 		}
 	})

@@ -1,21 +1,20 @@
-package decide
+package reassignment
 
 import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// CheckCopies is the controller's reassign.CheckLeader for tools, which cannot rely on the controller to have it. It
+// CheckCopies is the controller's CheckLeader for tools, which cannot rely on the controller to have it. It
 // refuses a target that would remove the last in-sync replica, or the last live one. The target of a cancellation is
 // now.Original().
 //
 // Kafka deletes replicas at two points. When a reassignment is canceled or replaced (2.4 and later), it at once deletes
 // those that are neither original nor in the new target, whatever the ISR is. When the whole target is in the ISR (all
 // releases), it deletes the rest, even if no broker of the target is live.
-func CheckCopies(now kafka.ReplicaAssignment, isr []kafka.BrokerID, live func(kafka.BrokerID) bool, target []kafka.BrokerID) *reassign.Refusal {
+func CheckCopies(now kafka.ReplicaAssignment, isr []kafka.BrokerID, live func(kafka.BrokerID) bool, target []kafka.BrokerID) *Refusal {
 	next := now.ReassignTo(target)
 	c := statemachine.NewContext(false, false)
 	for _, id := range isr {
@@ -27,5 +26,5 @@ func CheckCopies(now kafka.ReplicaAssignment, isr []kafka.BrokerID, live func(ka
 	}
 	p := &statemachine.Partition{Assignment: now, HasLeadership: true}
 	p.ISR = isr
-	return reassign.CheckLeader(c, p, next)
+	return CheckLeader(c, p, next)
 }

@@ -1,4 +1,4 @@
-package reassign_test
+package reassignment_test
 
 import (
 	"fmt"
@@ -8,8 +8,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
@@ -19,7 +19,7 @@ import (
 //	request live=… rs= [ar= rr=] leader= isr= to=1,2      CheckLive, then CheckLeader
 //	end live=… rs= ar= rr= leader= isr=                   Complete and MayEnd
 func TestRefusals(t *testing.T) {
-	datadriven.RunTest(t, "../testdata/reassign/refusals", func(t *testing.T, d *datadriven.TestData) string {
+	datadriven.RunTest(t, "../../../testdata/reassign/refusals", func(t *testing.T, d *datadriven.TestData) string {
 		list := func(key string) []kafka.BrokerID {
 			out := []kafka.BrokerID{}
 			for _, a := range d.CmdArgs {
@@ -43,7 +43,7 @@ func TestRefusals(t *testing.T) {
 			return out
 		}
 		if d.Cmd == "target" {
-			return say(reassign.CheckTarget(list("")))
+			return say(reassignment.CheckTarget(list("")))
 		}
 		c := statemachine.NewContext(true, true)
 		for _, id := range list("live") {
@@ -59,16 +59,16 @@ func TestRefusals(t *testing.T) {
 		}
 		switch d.Cmd {
 		case "request":
-			return say(reassign.CheckLive(c, p.Assignment, list("to"))) + say(reassign.CheckLeader(c, p, p.Assignment.ReassignTo(list("to"))))
+			return say(reassignment.CheckLive(c, p.Assignment, list("to"))) + say(reassignment.CheckLeader(c, p, p.Assignment.ReassignTo(list("to"))))
 		case "end":
-			return fmt.Sprintf("in sync %v, may end %v\n", reassign.Complete(p.Assignment, p.ISR), reassign.MayEnd(c, p, p.Assignment, p.Leadership))
+			return fmt.Sprintf("in sync %v, may end %v\n", reassignment.Complete(p.Assignment, p.ISR), reassignment.MayEnd(c, p, p.Assignment, p.Leadership))
 		}
 		d.Fatalf(t, "unknown directive %s", d.Cmd)
 		return ""
 	})
 }
 
-func say(r *reassign.Refusal) string {
+func say(r *reassignment.Refusal) string {
 	if r == nil {
 		return "fine\n"
 	}
@@ -78,21 +78,21 @@ func say(r *reassign.Refusal) string {
 // Which policy a protocol version has, and what it writes (adr/0005).
 func TestPolicies(t *testing.T) {
 	moving := kafka.ReplicaAssignment{Replicas: ids(3, 1), Adding: ids(3), Removing: ids(1)}
-	for version, want := range map[string]reassign.Policy{"0.9.0": reassign.TwelveSteps, "0.10.2.2": reassign.TwelveSteps, "2.3": reassign.TwelveSteps,
-		"2.4-IV0": reassign.KIP455, "2.4": reassign.KIP455, "3.9": reassign.KIP455} {
+	for version, want := range map[string]reassignment.Policy{"0.9.0": reassignment.TwelveSteps, "0.10.2.2": reassignment.TwelveSteps, "2.3": reassignment.TwelveSteps,
+		"2.4-IV0": reassignment.KIP455, "2.4": reassignment.KIP455, "3.9": reassignment.KIP455} {
 		v, err := kafka.ParseProtocolVersion(version)
 		if err != nil {
 			t.Fatal(err)
 		}
-		p := reassign.PolicyOf(v)
-		if p != want || p.Strict() != (want == reassign.KIP455) {
+		p := reassignment.PolicyOf(v)
+		if p != want || p.Strict() != (want == reassignment.KIP455) {
 			t.Errorf("%s: policy %d, strict %v", version, p, p.Strict())
 		}
 		stored, node := p.Stored(moving), p.TopicVersion()
-		if want == reassign.KIP455 && (!stored.Equal(moving) || node != 3) {
+		if want == reassignment.KIP455 && (!stored.Equal(moving) || node != 3) {
 			t.Errorf("%s stores %+v in a node of version %d", version, stored, node)
 		}
-		if want == reassign.TwelveSteps && (stored.Reassigning() || len(stored.Replicas) != 2 || node != 1) {
+		if want == reassignment.TwelveSteps && (stored.Reassigning() || len(stored.Replicas) != 2 || node != 1) {
 			t.Errorf("%s stores %+v in a node of version %d", version, stored, node)
 		}
 	}
