@@ -6,7 +6,6 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/edits"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/explain"
@@ -19,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -41,7 +41,7 @@ type Deps struct {
 	Outbox                *outbox.Outbox
 	PartitionStateMachine *zkstatemachine.PartitionStateMachine
 	ReplicaStateMachine   *zkstatemachine.ReplicaStateMachine
-	Reassignments         *zkreassign.Manager
+	Reassignments         *reassign.Manager
 	LateWrites            *pending.Ledger
 	Owed                  *pending.Owed
 	Edits                 *edits.Topics

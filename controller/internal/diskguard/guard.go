@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/zkreassign"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/explain"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/lostdisks"
@@ -19,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
@@ -35,7 +35,7 @@ type Deps struct {
 	ZKClient              *zkclient.Client
 	PartitionStateMachine *zkstatemachine.PartitionStateMachine
 	ReplicaStateMachine   *zkstatemachine.ReplicaStateMachine
-	Reassignments         *zkreassign.Manager
+	Reassignments         *reassign.Manager
 	Witness               *witness.Wait
 	Outage                *witness.Outage
 	Disks                 Disks

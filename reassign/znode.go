@@ -1,4 +1,4 @@
-package zkreassign
+package reassign
 
 import (
 	"context"
@@ -15,7 +15,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -181,12 +180,12 @@ func startedPlan(byAnotherClient bool) outcome.Result {
 }
 
 // checkEntries returns the moves that entries ask for, and the partitions whose entries are invalid.
-func (rm *Manager) checkEntries(entries []zkpaths.Reassignment) (moves []reassign.Move, invalid []kafka.TopicPartition) {
+func (rm *Manager) checkEntries(entries []zkpaths.Reassignment) (moves []Move, invalid []kafka.TopicPartition) {
 	for _, e := range entries {
 		if reassignment.CheckTarget(e.Replicas) == nil && rm.LateWrites.Completed(e) {
 			continue // the entry is removed with the last write of the topic znode
 		}
-		switch m, refusal := rm.unlessWaived(reassign.FromZnode(rm.State, rm.Settings.Policy(), e.Partition, e.Replicas)); {
+		switch m, refusal := rm.unlessWaived(FromZnode(rm.State, rm.Settings.Policy(), e.Partition, e.Replicas)); {
 		case refusal != nil:
 			rm.Explain.RefusedEntry(e.Partition, refusal, len(entries) == 1)
 			invalid = append(invalid, e.Partition)

@@ -1,4 +1,4 @@
-package zkreassign
+package reassign
 
 import (
 	"context"
@@ -10,7 +10,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 )
 
 // The requests that start, cancel and list reassignments.
@@ -22,10 +21,10 @@ func (rm *Manager) AlterReassignments(ctx context.Context, e events.AlterReassig
 		return nil
 	}
 	rows := make([]events.RowError, len(e.Partitions))
-	var moves []reassign.Move
+	var moves []Move
 	index := map[kafka.TopicPartition]int{}
 	for i, row := range e.Partitions {
-		m, refusal := rm.unlessWaived(reassign.FromRequest(rm.State, row.Partition, row.Target, row.Cancel))
+		m, refusal := rm.unlessWaived(FromRequest(rm.State, row.Partition, row.Target, row.Cancel))
 		if refusal != nil {
 			rows[i] = events.RowError{Error: refusal.Code, Message: refusal.Reason}
 			continue

@@ -1,4 +1,4 @@
-package zkreassign
+package reassign
 
 import (
 	"time"

@@ -1,5 +1,26 @@
-// Package zkreassign carries out what package reassign decides.
-//
+package reassign
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/sirupsen/logrus"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outcome"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/topicnodes"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkstatemachine"
+	"github.com/zkcontroller/zkcontroller/internal/messages/control"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
 // A reassignment, or move, takes a partition from its original replicas to a target. This file has its phases, from top
 // to bottom. The steps have Kafka's names (spec/controller.md §7.9). This is our order from Kafka 2.4, for a move
 // from [1] to [2]:
@@ -42,33 +63,10 @@
 // lead after it (adr/0011). Our other checks are in safety.go.
 //
 // Each function takes a list, because the moves of a large plan share their writes. In a small plan, it has one move.
-package zkreassign
-
-import (
-	"context"
-	"fmt"
-	"slices"
-
-	"github.com/sirupsen/logrus"
-
-	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outcome"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/topicnodes"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkstatemachine"
-	"github.com/zkcontroller/zkcontroller/internal/messages/control"
-	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
-	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
-	"github.com/zkcontroller/zkcontroller/statemachine"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
-)
 
 // onPartitionReassignment is Kafka's method of that name: phase U, and then A or B. It returns the moves that it had to
 // refuse.
-func (rm *Manager) onPartitionReassignment(ctx context.Context, moves []reassign.Move) (refused map[kafka.TopicPartition]error, err error) {
+func (rm *Manager) onPartitionReassignment(ctx context.Context, moves []Move) (refused map[kafka.TopicPartition]error, err error) {
 	rm.movesStart(len(moves))
 	refused = map[kafka.TopicPartition]error{}
 	moves, zk, err := rm.updateCurrentReassignment(ctx, moves, refused) // U
@@ -94,14 +92,14 @@ func (rm *Manager) onPartitionReassignment(ctx context.Context, moves []reassign
 //
 // Before protocol version 2.4 only the admin znode has the target. The topic znode is then written each time that
 // replicas are added, but not for a move that can end at once (spec/controller.md §7.10).
-func (rm *Manager) updateCurrentReassignment(ctx context.Context, moves []reassign.Move,
-	refused map[kafka.TopicPartition]error) (stored []reassign.Move, zk zkclient.States, err error) {
-	needsWrite := func(m reassign.Move) bool { return !m.Want.Equal(m.Partition.Assignment) }
+func (rm *Manager) updateCurrentReassignment(ctx context.Context, moves []Move,
+	refused map[kafka.TopicPartition]error) (stored []Move, zk zkclient.States, err error) {
+	needsWrite := func(m Move) bool { return !m.Want.Equal(m.Partition.Assignment) }
 	if rm.Settings.Policy() == reassignment.TwelveSteps {
 		if zk, err = rm.readMoving(ctx, moves); err != nil {
 			return nil, nil, err
 		}
-		needsWrite = func(m reassign.Move) bool { return !rm.isReassignmentComplete(m.Partition, m.Want, zk[m.Partition]) }
+		needsWrite = func(m Move) bool { return !rm.isReassignmentComplete(m.Partition, m.Want, zk[m.Partition]) }
 	}
 	if moves, err = rm.makeSafe(ctx, moves, refused); err != nil {
 		return nil, nil, err
@@ -134,13 +132,13 @@ func (rm *Manager) updateCurrentReassignment(ctx context.Context, moves []reassi
 }
 
 // readMoving reads the states of partitions that move, and watches them if leaders write their own ISRs.
-func (rm *Manager) readMoving(ctx context.Context, moves []reassign.Move) (zkclient.States, error) {
-	ps := slicesx.Map(moves, func(m reassign.Move) *statemachine.Partition { return m.Partition })
+func (rm *Manager) readMoving(ctx context.Context, moves []Move) (zkclient.States, error) {
+	ps := slicesx.Map(moves, func(m Move) *statemachine.Partition { return m.Partition })
 	return rm.ZKClient.ReadStates(ctx, ps, rm.Settings.LeadersWriteISRs())
 }
 
 // writeAssignments is U1. It writes each topic once, and returns the errors by topic.
-func (rm *Manager) writeAssignments(ctx context.Context, moves []reassign.Move) (failed map[string]error, err error) {
+func (rm *Manager) writeAssignments(ctx context.Context, moves []Move) (failed map[string]error, err error) {
 	want := map[*statemachine.Partition]kafka.ReplicaAssignment{}
 	var topics []*statemachine.Topic
 	listed := map[*statemachine.Topic]bool{}
@@ -161,7 +159,7 @@ func (rm *Manager) writeAssignments(ctx context.Context, moves []reassign.Move) 
 }
 
 // setAssignment is U2.
-func (rm *Manager) setAssignment(m reassign.Move) {
+func (rm *Manager) setAssignment(m Move) {
 	rm.Recorder.ReassignmentStored(m.Partition, m.Want)
 	m.Partition.Assignment = m.Want
 	rm.LateWrites.Supersede(m.Partition)
@@ -266,7 +264,7 @@ func (rm *Manager) leadTargets(ctx context.Context, ps []*statemachine.Partition
 	for _, p := range ps {
 		before[p], leaders[p] = p.Assignment, p.Leader
 		p.Assignment = kafka.ReplicaAssignment{Replicas: p.Assignment.Target()} // B2
-		if reassign.KeepsLeader(rm.State, p) {
+		if KeepsLeader(rm.State, p) {
 			bump = append(bump, p)
 		} else {
 			elect = append(elect, p)

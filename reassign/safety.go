@@ -1,4 +1,4 @@
-package zkreassign
+package reassign
 
 import (
 	"context"
@@ -11,7 +11,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -21,7 +20,7 @@ import (
 
 // unlessWaived passes on a decision about a move. With Unguarded, it drops a refusal that Kafka does
 // not make.
-func (rm *Manager) unlessWaived(m reassign.Move, refusal *reassignment.Refusal) (reassign.Move, *reassignment.Refusal) {
+func (rm *Manager) unlessWaived(m Move, refusal *reassignment.Refusal) (Move, *reassignment.Refusal) {
 	if rm.Settings.Unguarded && m.Partition != nil {
 		return m, nil
 	}
@@ -40,11 +39,11 @@ func (rm *Manager) isReassignmentComplete(p *statemachine.Partition, a kafka.Rep
 	if rm.Settings.Unguarded {
 		return reassignment.Complete(a, zk.ISR)
 	}
-	return reassign.Ready(rm.State, p, a, zk)
+	return Ready(rm.State, p, a, zk)
 }
 
 // makeSafe precedes U1. It returns the moves that may be stored, and puts the others into refused.
-func (rm *Manager) makeSafe(ctx context.Context, moves []reassign.Move, refused map[kafka.TopicPartition]error) ([]reassign.Move, error) {
+func (rm *Manager) makeSafe(ctx context.Context, moves []Move, refused map[kafka.TopicPartition]error) ([]Move, error) {
 	if rm.Settings.Unguarded {
 		return moves, nil
 	}
@@ -57,7 +56,7 @@ func (rm *Manager) makeSafe(ctx context.Context, moves []reassign.Move, refused 
 // dropStaleMembers takes brokers out of ISRs that they are in without a replica, before
 // a move to them is stored. From then on a new controller would take them for caught up.
 // Moves for which that fails are put into refused.
-func (rm *Manager) dropStaleMembers(ctx context.Context, moves []reassign.Move, refused map[kafka.TopicPartition]error) error {
+func (rm *Manager) dropStaleMembers(ctx context.Context, moves []Move, refused map[kafka.TopicPartition]error) error {
 	var ps []*statemachine.Partition
 	for _, m := range moves {
 		stale := func(id kafka.BrokerID) bool { return slices.Contains(m.Partition.ISR, id) && m.Partition.Stale(id) }
@@ -86,7 +85,7 @@ var errStaleMember = errors.New("a broker of the target is in the ISR without a 
 // those may lead, or be the last in sync. It decides by the state znodes, since
 // leaders announce their ISR changes seconds later. It returns the moves that may
 // continue, and puts the refusals of the others into refused.
-func (rm *Manager) handOver(ctx context.Context, moves []reassign.Move, refused map[kafka.TopicPartition]error) ([]reassign.Move, error) {
+func (rm *Manager) handOver(ctx context.Context, moves []Move, refused map[kafka.TopicPartition]error) ([]Move, error) {
 	var ps []*statemachine.Partition
 	kept := map[*statemachine.Partition][]kafka.BrokerID{}
 	for _, m := range moves {
@@ -120,7 +119,7 @@ func (rm *Manager) handOver(ctx context.Context, moves []reassign.Move, refused 
 	for _, p := range ps {
 		refused[p.TopicPartition] = zkclient.ErrTooManyConflicts
 	}
-	return slices.DeleteFunc(slices.Clone(moves), func(m reassign.Move) bool { return refused[m.Partition.TopicPartition] != nil }), nil
+	return slices.DeleteFunc(slices.Clone(moves), func(m Move) bool { return refused[m.Partition.TopicPartition] != nil }), nil
 }
 
 // fenceLeaders keeps leaders that write their own ISRs from adding replicas that are

@@ -1,4 +1,4 @@
-package zkreassign
+package reassign
 
 import "github.com/zkcontroller/zkcontroller/internal/messages/events"
 

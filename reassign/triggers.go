@@ -1,4 +1,4 @@
-package zkreassign
+package reassign
 
 import (
 	"context"
@@ -10,7 +10,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outcome"
 	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -19,13 +18,13 @@ import (
 
 // maybeTriggerPartitionReassignment is Kafka's method of that name. It takes moves through their phases, and returns the
 // errors by partition. A fatal error is returned for every partition.
-func (rm *Manager) maybeTriggerPartitionReassignment(ctx context.Context, moves []reassign.Move) map[kafka.TopicPartition]error {
+func (rm *Manager) maybeTriggerPartitionReassignment(ctx context.Context, moves []Move) map[kafka.TopicPartition]error {
 	for _, m := range moves {
 		rm.Explain.MoveTried(m.Partition.TopicPartition)
 	}
-	slices.SortStableFunc(moves, func(a, b reassign.Move) int { return a.Partition.Compare(b.Partition.TopicPartition) })
+	slices.SortStableFunc(moves, func(a, b Move) int { return a.Partition.Compare(b.Partition.TopicPartition) })
 	failed := map[kafka.TopicPartition]error{}
-	failAll := func(moves []reassign.Move, err error) {
+	failAll := func(moves []Move, err error) {
 		for _, m := range moves {
 			failed[m.Partition.TopicPartition] = err
 		}
@@ -92,13 +91,13 @@ func (rm *Manager) MaybeResumeReassignments(ctx context.Context, ids []kafka.Bro
 
 // continueMoves continues stored moves.
 func (rm *Manager) continueMoves(ctx context.Context, ps []*statemachine.Partition) error {
-	moves := slicesx.Map(ps, func(p *statemachine.Partition) reassign.Move { return reassign.Move{Partition: p, Want: p.Assignment} })
+	moves := slicesx.Map(ps, func(p *statemachine.Partition) Move { return Move{Partition: p, Want: p.Assignment} })
 	return rm.triggerStored(ctx, moves, "could not continue a reassignment; it waits for the next broker that starts, or controller")
 }
 
 // triggerStored is maybeTriggerPartitionReassignment for moves that nobody has just asked for. It reports each failure
 // with a message.
-func (rm *Manager) triggerStored(ctx context.Context, moves []reassign.Move, message string) error {
+func (rm *Manager) triggerStored(ctx context.Context, moves []Move, message string) error {
 	for tp, why := range rm.maybeTriggerPartitionReassignment(ctx, moves) {
 		if outcome.IsFatal(why) {
 			return why
@@ -122,7 +121,7 @@ func (rm *Manager) ReadAndMaybeComplete(ctx context.Context, ps []*statemachine.
 
 // ResumeStored continues the moves that a failover has found in topic znodes, except those in started.
 func (rm *Manager) ResumeStored(ctx context.Context, started map[kafka.TopicPartition]bool) error {
-	var rest []reassign.Move
+	var rest []Move
 	for _, tp := range rm.State.MovingPartitions() {
 		p := rm.State.Partition(tp)
 		if p == nil || started[tp] || !p.Assignment.Reassigning() {
@@ -132,7 +131,7 @@ func (rm *Manager) ResumeStored(ctx context.Context, started map[kafka.TopicPart
 			rm.setMoveAside(p)
 			continue
 		}
-		rest = append(rest, reassign.Move{Partition: p, Want: reassign.Resume(rm.State, p)})
+		rest = append(rest, Move{Partition: p, Want: Resume(rm.State, p)})
 	}
 	return rm.triggerStored(ctx, rest, "could not continue a reassignment; it is set aside")
 }
