@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -18,7 +19,7 @@ import (
 // processLogDirEventNotification sends the brokers that reported a failed log directory a LeaderAndIsr for all their
 // replicas. The responses show which replicas are affected (spec/controller.md §7.5).
 func (c *Controller) processLogDirEventNotification(ctx context.Context, _ events.LogDirEvent) (outcome.Result, error) {
-	list, nodes, err := c.zkClient.ReadChildren(ctx, zkpaths.LogDirNotifications)
+	list, nodes, err := c.zkClient.ReadChildren(ctx, listeners.LogDirNotifications)
 	if err != nil || len(list) == 0 {
 		return outcome.NothingToDo("no notification is left"), err
 	}

@@ -41,7 +41,7 @@ func (c *Controller) learnClusterID(ctx context.Context) error {
 	if c.clusterID != "" {
 		return nil
 	}
-	n, err := c.zkClient.ReadOne(ctx, zkpaths.GetData, zkpaths.ClusterID, false)
+	n, err := c.zkClient.ReadOne(ctx, zkpaths.GetData, zkpaths.ClusterID)
 	if err != nil || n.Code != zkpaths.OK {
 		return err
 	}

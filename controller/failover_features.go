@@ -15,7 +15,7 @@ type finalized map[string]int16
 // setUpFeatures creates /feature where it is missing and leaves enabled
 // features alone. An unreadable node is reported and left alone.
 func (c *Controller) setUpFeatures(ctx context.Context) error {
-	n, err := c.zkClient.ReadOne(ctx, zkpaths.GetData, zkpaths.Feature, false)
+	n, err := c.zkClient.ReadOne(ctx, zkpaths.GetData, zkpaths.Feature)
 	if err != nil {
 		return err
 	}

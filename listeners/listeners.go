@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -42,10 +43,11 @@ type Path struct {
 
 var (
 	// Deleting a parent znode removes its child watch, so the handler then watches for its creation.
-	children = []zkpaths.NoticeType{zkpaths.NodeChildrenChanged, zkpaths.NodeDeleted, zkpaths.NodeCreated}
-	changed  = []zkpaths.NoticeType{zkpaths.NodeDataChanged}
-	deleted  = []zkpaths.NoticeType{zkpaths.NodeDeleted}
-	appeared = []zkpaths.NoticeType{zkpaths.NodeCreated, zkpaths.NodeDataChanged}
+	children         = []zkpaths.NoticeType{zkpaths.NodeChildrenChanged, zkpaths.NodeDeleted, zkpaths.NodeCreated}
+	changed          = []zkpaths.NoticeType{zkpaths.NodeDataChanged}
+	deleted          = []zkpaths.NoticeType{zkpaths.NodeDeleted}
+	changedOrDeleted = slices.Concat(changed, deleted)
+	appeared         = []zkpaths.NoticeType{zkpaths.NodeCreated, zkpaths.NodeDataChanged}
 	// Deleting a znode uses up its watch. So a deletion gets the same event as a creation: the handler finds no
 	// znode, and sets the watch again (docs/reference/differences.md).
 	cameOrWent = []zkpaths.NoticeType{zkpaths.NodeCreated, zkpaths.NodeDeleted}
@@ -60,43 +62,51 @@ var (
 //     is being reassigned, if inter.broker.protocol.version is below 2.7-IV2. From that version on, leaders send their
 //     ISR changes to the controller, so it needs no watch to see that the new replicas have caught up.
 var Paths = []Path{
-	row(zkpaths.Controller, Existence, appeared, "always, standing by too", events.ControllerChange{}),
-	row(zkpaths.Controller, Existence, deleted, "always, standing by too", events.Reelect{}),
-	row(zkpaths.BrokerIDs, Children, children, active, events.BrokerChange{}),
-	{zkpaths.BrokerIDs + "/{broker}", Data, changed, events.BrokerModifications{}.Name(), active, brokerData},
-	row(zkpaths.BrokerTopics, Children, children, active, events.TopicChange{}),
-	{zkpaths.BrokerTopics + "/{topic}", Data, slices.Concat(changed, deleted), events.PartitionModifications{}.Name(), active, topicData},
-	{zkpaths.BrokerTopics + "/{topic}/partitions/{partition}/state", Data, slices.Concat(changed, deleted), events.PartitionReassignmentISRChange{}.Name(),
-		"while the partition moves, below 2.7-IV2", stateData},
-	row(zkpaths.DeleteTopics, Children, children, active, events.TopicDeletion{}),
-	row(zkpaths.ReassignPartitions, Existence, cameOrWent, active, events.ZkPartitionReassignment{}),
-	row(zkpaths.ReassignPartitions, Existence, changed, active, events.ZkPartitionReassignment{Changed: true}),
-	row(zkpaths.PreferredElection, Existence, cameOrWent, active, events.PreferredElectionZnode{}),
-	row(zkpaths.PreferredElection, Existence, changed, active, events.PreferredElectionZnode{Changed: true}),
-	row(zkpaths.ISRNotifications, Children, children, active, events.ISRChangeNotification{}),
-	row(zkpaths.LogDirNotifications, Children, children, active, events.LogDirEvent{}),
-	row(zkpaths.ConfigChanges, Children, children, active, events.ConfigChange{}),
+	Controller.row(appeared, always, events.ControllerChange{}),
+	Controller.row(deleted, always, events.Reelect{}),
+	BrokerIDs.row(events.BrokerChange{}),
+	Broker.row(changed, active, func(id kafka.BrokerID) events.Retryable {
+		return events.BrokerModifications{Broker: id}
+	}),
+	BrokerTopics.row(events.TopicChange{}),
+	Topic.row(changedOrDeleted, active, func(topic string) events.Retryable {
+		return events.PartitionModifications{Topic: topic}
+	}),
+	PartitionState.row(changedOrDeleted, moving, func(tp kafka.TopicPartition) events.Retryable {
+		return events.PartitionReassignmentISRChange{Partition: tp}
+	}),
+	DeleteTopics.row(events.TopicDeletion{}),
+	ReassignPartitions.row(cameOrWent, active, events.ZkPartitionReassignment{}),
+	ReassignPartitions.row(changed, active, events.ZkPartitionReassignment{Changed: true}),
+	PreferredElection.row(cameOrWent, active, events.PreferredElectionZnode{}),
+	PreferredElection.row(changed, active, events.PreferredElectionZnode{Changed: true}),
+	ISRNotifications.row(events.ISRChangeNotification{}),
+	LogDirNotifications.row(events.LogDirEvent{}),
+	ConfigChanges.row(events.ConfigChange{}),
 }
 
-const active = "while active"
+const (
+	active = "while active"
+	always = "always, standing by too"
+	moving = "while the partition moves, below 2.7-IV2"
+)
 
-func row(path string, w Watch, on []zkpaths.NoticeType, armed string, ev events.Retryable) Path {
+func (d Dir) row(ev events.Retryable) Path { return fixedRow(d.path, Children, children, active, ev) }
+
+func (z Znode) row(on []zkpaths.NoticeType, armed string, ev events.Retryable) Path {
+	return fixedRow(z.path, Existence, on, armed, ev)
+}
+
+func fixedRow(path string, w Watch, on []zkpaths.NoticeType, armed string, ev events.Retryable) Path {
 	return Path{path, w, on, ev.Name(), armed, func(p string) (events.Retryable, bool) { return ev, p == path }}
 }
 
-func brokerData(path string) (events.Retryable, bool) {
-	id, ok := zkpaths.ParseBrokerPath(path)
-	return events.BrokerModifications{Broker: id}, ok
-}
-
-func topicData(path string) (events.Retryable, bool) {
-	topic, ok := zkpaths.ParseTopicPath(path)
-	return events.PartitionModifications{Topic: topic}, ok
-}
-
-func stateData(path string) (events.Retryable, bool) {
-	tp, ok := zkpaths.ParsePartitionStatePath(path)
-	return events.PartitionReassignmentISRChange{Partition: tp}, ok
+func (f Family[K]) row(on []zkpaths.NoticeType, armed string, event func(K) events.Retryable) Path {
+	var anyKey K
+	return Path{f.pattern, Data, on, event(anyKey).Name(), armed, func(path string) (events.Retryable, bool) {
+		key, ok := f.parse(path)
+		return event(key), ok
+	}}
 }
 
 // Event returns the event for a notification, or false if no row of Paths matches.

@@ -36,7 +36,7 @@ func (rm *Manager) loadNotes(ctx context.Context) error {
 	if rm.noNotes != nil { // still true, since only this controller creates them
 		rm.ZKClient.Reuse(pending.ListNotes, *rm.noNotes)
 	}
-	list, err := rm.ZKClient.ReadOne(ctx, pending.ListNotes.Op, pending.ListNotes.Path, false)
+	list, err := rm.ZKClient.ReadNode(ctx, pending.ListNotes)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -85,7 +86,7 @@ func (rm *Manager) SkipEditOfStartedPlan(ctx context.Context, e events.ZkPartiti
 	if !e.Changed || rm.Settings.Policy() != reassignment.KIP455 {
 		return outcome.Result{}, false, nil
 	}
-	n, err := rm.ZKClient.ReadOne(ctx, zkpaths.Exists, zkpaths.ReassignPartitions, true)
+	n, err := rm.ZKClient.ReadNode(ctx, listeners.ReassignPartitions.Read())
 	switch {
 	case err != nil:
 		return outcome.Result{}, false, err
@@ -102,7 +103,7 @@ func (rm *Manager) SkipEditOfStartedPlan(ctx context.Context, e events.ZkPartiti
 // is reported.
 func (rm *Manager) ReadPlan(ctx context.Context) (entries []zkpaths.Reassignment, n zkpaths.Node, err error) {
 	nodes, err := rm.ZKClient.Read(ctx, []zkpaths.Read{
-		{Op: zkpaths.Exists, Path: zkpaths.ReassignPartitions, Watch: true},
+		listeners.ReassignPartitions.Read(),
 		{Op: zkpaths.GetData, Path: zkpaths.ReassignPartitions},
 	})
 	if err != nil {

@@ -115,7 +115,7 @@ func (m *Manager) descendants(ctx context.Context, roots []string) ([]string, er
 	}
 	for len(level) > 0 {
 		all = append(all, level...)
-		nodes, err := m.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.GetChildren, level, func(f found) string { return f.path }, false))
+		nodes, err := m.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.GetChildren, level, func(f found) string { return f.path }))
 		if err != nil {
 			return nil, err
 		}

@@ -21,7 +21,7 @@ func (e *Elector) Register(ctx context.Context) error {
 		version = 2 // 0.9 refuses later ones
 	}
 	path := zkpaths.BrokerPath(e.Settings.ID)
-	old, err := e.ZKClient.ReadOne(ctx, zkpaths.GetData, path, false)
+	old, err := e.ZKClient.ReadOne(ctx, zkpaths.GetData, path)
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func (e *Elector) Unregister(ctx context.Context) error {
 		return nil
 	}
 	path := zkpaths.BrokerPath(e.Settings.ID)
-	n, err := e.ZKClient.ReadOne(ctx, zkpaths.GetData, path, false)
+	n, err := e.ZKClient.ReadOne(ctx, zkpaths.GetData, path)
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -91,7 +92,7 @@ func (w *Watcher) brokerConfigChanged(ctx context.Context) (elects bool, err err
 // Start arms the watch. What is there already needs no handling: a
 // new controller reads a topic's configuration when an election depends on it.
 func (w *Watcher) Start(ctx context.Context) error {
-	names, _, err := w.ZKClient.ListChildren(ctx, zkpaths.ConfigChanges)
+	names, _, err := w.ZKClient.ListChildren(ctx, listeners.ConfigChanges)
 	if err != nil {
 		return err
 	}
@@ -103,7 +104,7 @@ func (w *Watcher) Start(ctx context.Context) error {
 // ProcessNotifications reads new notifications and queues elections where unclean ones have become allowed
 // (spec/controller.md §7.14). A notification that fails is retried. Brokers delete the notifications.
 func (w *Watcher) ProcessNotifications(ctx context.Context) (outcome.Result, error) {
-	names, exists, err := w.ZKClient.ListChildren(ctx, zkpaths.ConfigChanges)
+	names, exists, err := w.ZKClient.ListChildren(ctx, listeners.ConfigChanges)
 	if err != nil || !exists {
 		return outcome.NothingToDo("no notification is new"), err
 	}
@@ -113,7 +114,7 @@ func (w *Watcher) ProcessNotifications(ctx context.Context) (outcome.Result, err
 			fresh = append(fresh, name)
 		}
 	}
-	nodes, err := w.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.GetData, fresh, zkpaths.ConfigChangePath, false))
+	nodes, err := w.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.GetData, fresh, zkpaths.ConfigChangePath))
 	if err != nil {
 		return outcome.Result{}, err
 	}
@@ -172,7 +173,7 @@ func (w *Watcher) followConfigChange(ctx context.Context, path string, n zkpaths
 
 func (w *Watcher) topicConfigChanged(ctx context.Context, topic string) (elects bool, err error) {
 	path := zkpaths.TopicConfigPath(topic)
-	n, err := w.ZKClient.ReadOne(ctx, zkpaths.GetData, path, false)
+	n, err := w.ZKClient.ReadOne(ctx, zkpaths.GetData, path)
 	if err != nil || n.Code == zkpaths.NoNode {
 		return false, err
 	}

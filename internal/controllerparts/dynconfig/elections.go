@@ -27,7 +27,7 @@ func (w *Watcher) UncleanConfigs(ctx context.Context, ps []*statemachine.Partiti
 		allowed[name] = false
 		topics = append(topics, name)
 	}
-	reads := zkclient.ReadsOf(zkpaths.GetData, topics, zkpaths.TopicConfigPath, false)
+	reads := zkclient.ReadsOf(zkpaths.GetData, topics, zkpaths.TopicConfigPath)
 	var ballot Ballot
 	if w.Settings.Dedicated && len(topics) > 0 {
 		ballot = w.votes.NewBallot(w.Settings.Unclean())

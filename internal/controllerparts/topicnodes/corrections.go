@@ -24,7 +24,7 @@ func (s *Store) RefusePartitions(ctx context.Context, t *statemachine.Topic, add
 	}
 	s.Problems.ReportUndone(zkpaths.TopicPath(t.Name), "partitions were added to a topic that is being deleted; putting its assignment back",
 		"wait until it is gone, then create it again")
-	list, err := s.ZKClient.ReadOne(ctx, zkpaths.GetChildren, zkpaths.PartitionsPath(t.Name), false)
+	list, err := s.ZKClient.ReadOne(ctx, zkpaths.GetChildren, zkpaths.PartitionsPath(t.Name))
 	if err != nil {
 		return err
 	}

@@ -61,9 +61,9 @@ type Planned struct {
 // CheckAbsent returns the topics that are not marked for deletion. It checks existence only when
 // validating; otherwise the write reveals it.
 func (cr *Creator) CheckAbsent(ctx context.Context, planned []Planned, rows []events.NewTopicResult, validate bool) ([]Planned, error) {
-	reads := zkclient.ReadsOf(zkpaths.Exists, planned, func(p Planned) string { return zkpaths.DeleteTopicPath(p.Name) }, false)
+	reads := zkclient.ReadsOf(zkpaths.Exists, planned, func(p Planned) string { return zkpaths.DeleteTopicPath(p.Name) })
 	if validate {
-		reads = append(reads, zkclient.ReadsOf(zkpaths.Exists, planned, func(p Planned) string { return zkpaths.TopicPath(p.Name) }, false)...)
+		reads = append(reads, zkclient.ReadsOf(zkpaths.Exists, planned, func(p Planned) string { return zkpaths.TopicPath(p.Name) })...)
 	}
 	nodes, err := cr.ZKClient.Read(ctx, reads)
 	if err != nil {
@@ -246,7 +246,7 @@ func (cr *Creator) logUnconfirmed(group []draft) {
 // draftsApplied reports whether a transaction whose response was lost is known to have been applied. Without
 // topic ids, another client may have written the same payload, but not in one transaction with the configuration.
 func (cr *Creator) draftsApplied(ctx context.Context, group []draft) (bool, error) {
-	reads := zkclient.ReadsOf(zkpaths.GetData, group, func(d draft) string { return zkpaths.TopicPath(d.Name) }, false)
+	reads := zkclient.ReadsOf(zkpaths.GetData, group, func(d draft) string { return zkpaths.TopicPath(d.Name) })
 	nodes, err := cr.ZKClient.Read(ctx, append(reads, zkpaths.Read{Op: zkpaths.Exists, Path: zkpaths.TopicConfigPath(group[0].Name)}))
 	if err != nil {
 		return false, err

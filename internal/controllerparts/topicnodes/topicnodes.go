@@ -18,6 +18,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -54,7 +55,7 @@ const AsNew, AtFailover = false, true
 // Load reads and watches topic znodes and returns the topics added to memory. Unreadable ones are reported
 // and left out.
 func (s *Store) Load(ctx context.Context, names []string, failover bool) ([]*statemachine.Topic, error) {
-	nodes, err := s.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.GetData, names, zkpaths.TopicPath, true))
+	nodes, err := s.ZKClient.Read(ctx, listeners.Topic.Reads(names))
 	if err != nil {
 		return nil, err
 	}
@@ -252,7 +253,7 @@ func (s *Store) Write(ctx context.Context, topics []*statemachine.Topic,
 func (s *Store) rereadTopics(ctx context.Context, topics []*statemachine.Topic, added map[*statemachine.Topic]*additions,
 	failed map[string]error) ([]*statemachine.Topic, error) {
 	path := func(t *statemachine.Topic) string { return zkpaths.TopicPath(t.Name) }
-	nodes, err := s.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.GetData, topics, path, false))
+	nodes, err := s.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.GetData, topics, path))
 	if err != nil {
 		return nil, err
 	}

@@ -6,10 +6,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/timers"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -103,7 +105,7 @@ func (w *Watches) PostponeByCount(ctx context.Context) (bool, error) {
 	if w.Settings.Now().Sub(w.listed) >= time.Duration(known)*burstPerTopic {
 		return false, nil
 	}
-	n, err := w.ZKClient.ReadOne(ctx, zkpaths.Exists, zkpaths.BrokerTopics, false)
+	n, err := w.ZKClient.ReadOne(ctx, zkpaths.Exists, zkpaths.BrokerTopics)
 	if err != nil || n.Code != zkpaths.OK || int(n.Stat.NumChildren) != known+w.unknown {
 		return false, err
 	}
@@ -126,8 +128,8 @@ func (w *Watches) ListingWaits() bool { return w.list }
 // ReadUnarmed reads and watches the topics created since the last call. Pass each result to TakeUnarmed, in order.
 func (w *Watches) ReadUnarmed(ctx context.Context) ([]zkpaths.Node, error) {
 	w.unarmed = slices.DeleteFunc(w.unarmed, func(u unarmedTopic) bool { return w.State.Topic(u.Name) != u.Topic })
-	path := func(u unarmedTopic) string { return zkpaths.TopicPath(u.Name) }
-	return w.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.GetData, w.unarmed, path, true))
+	read := func(u unarmedTopic) zkpaths.Read { return listeners.Topic.Read(u.Name) }
+	return w.ZKClient.Read(ctx, slicesx.Map(w.unarmed, read))
 }
 
 // TakeUnarmed returns the topic that n was read for, and whether its znode was deleted meanwhile.

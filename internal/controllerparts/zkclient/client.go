@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -60,65 +61,65 @@ func (z *Client) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node
 	return nodes, err
 }
 
-// ReadOne is Read for one znode.
-func (z *Client) ReadOne(ctx context.Context, op zkpaths.ReadOp, path string, watch bool) (zkpaths.Node, error) {
-	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: op, Path: path, Watch: watch}})
+// ReadOne reads one znode, and sets no watch.
+func (z *Client) ReadOne(ctx context.Context, op zkpaths.ReadOp, path string) (zkpaths.Node, error) {
+	return z.ReadNode(ctx, zkpaths.Read{Op: op, Path: path})
+}
+
+// ReadNode is Read for one znode. Use it with the Read of a watch in package listeners.
+func (z *Client) ReadNode(ctx context.Context, read zkpaths.Read) (zkpaths.Node, error) {
+	nodes, err := z.Read(ctx, []zkpaths.Read{read})
 	if err != nil {
 		return zkpaths.Node{}, err
 	}
 	return nodes[0], nil
 }
 
-// ReadsOf returns one read for each item.
-func ReadsOf[T any](op zkpaths.ReadOp, items []T, path func(T) string, watch bool) []zkpaths.Read {
-	return slicesx.Map(items, func(item T) zkpaths.Read { return zkpaths.Read{Op: op, Path: path(item), Watch: watch} })
-}
-
-// WatchedList is the read that listWatched begins with.
-func WatchedList(dir string) zkpaths.Read {
-	return zkpaths.Read{Op: zkpaths.GetChildren, Path: dir, Watch: true}
+// ReadsOf returns one read for each item. They set no watch.
+func ReadsOf[T any](op zkpaths.ReadOp, items []T, path func(T) string) []zkpaths.Read {
+	return slicesx.Map(items, func(item T) zkpaths.Read { return zkpaths.Read{Op: op, Path: path(item)} })
 }
 
 // listWatched lists and watches a directory. If it is missing, its creation is watched instead.
-func (z *Client) listWatched(ctx context.Context, dir string) (zkpaths.Node, error) {
-	n, err := z.ReadOne(ctx, zkpaths.GetChildren, dir, true)
+func (z *Client) listWatched(ctx context.Context, dir listeners.Dir) (zkpaths.Node, error) {
+	n, err := z.ReadNode(ctx, dir.Read())
 	if err != nil || n.Code != zkpaths.NoNode {
 		return n, err
 	}
 	z.Session.ForgetReadAhead() // it may have relied on a watch that is set only now
-	made, err := z.ReadOne(ctx, zkpaths.Exists, dir, true)
+	made, err := z.ReadNode(ctx, dir.Creation().Read())
 	if err != nil || made.Code != zkpaths.OK {
 		return n, err
 	}
-	return z.ReadOne(ctx, zkpaths.GetChildren, dir, true) // it was created between the two reads
+	return z.ReadNode(ctx, dir.Read()) // it was created between the two reads
 }
 
 // ListChildren is listWatched for a directory that the controller can work without. A missing one has no
 // children; one that it may not read is reported and yields problem.ErrDenied.
-func (z *Client) ListChildren(ctx context.Context, dir string) (names []string, exists bool, err error) {
+func (z *Client) ListChildren(ctx context.Context, dir listeners.Dir) (names []string, exists bool, err error) {
 	n, err := z.listWatched(ctx, dir)
 	if err == nil && n.Code != zkpaths.OK && n.Code != zkpaths.NoNode {
-		err = z.Damage.Denied(dir, n)
+		err = z.Damage.Denied(dir.Path(), n)
 	}
 	return n.Children, err == nil && n.Code == zkpaths.OK, err
 }
 
 // ListRequired is listWatched for a directory that must be readable. A missing one has no children.
-func (z *Client) ListRequired(ctx context.Context, dir string) ([]string, error) {
+func (z *Client) ListRequired(ctx context.Context, dir listeners.Dir) ([]string, error) {
 	n, err := z.listWatched(ctx, dir)
 	if err != nil || n.Code == zkpaths.OK || n.Code == zkpaths.NoNode {
 		return n.Children, err
 	}
-	return nil, n.Error(dir)
+	return nil, n.Error(dir.Path())
 }
 
 // ReadChildren lists a path, re-arming its watch, and reads every child.
-func (z *Client) ReadChildren(ctx context.Context, dir string) ([]string, []zkpaths.Node, error) {
+func (z *Client) ReadChildren(ctx context.Context, dir listeners.Dir) ([]string, []zkpaths.Node, error) {
 	names, _, err := z.ListChildren(ctx, dir)
 	if err != nil {
 		return nil, nil, err
 	}
-	nodes, err := z.Read(ctx, ReadsOf(zkpaths.GetData, names, func(name string) string { return dir + "/" + name }, false))
+	nodes, err := z.Read(ctx, ReadsOf(zkpaths.GetData, names, func(name string) string { return dir.Path() + "/" + name }))
 	return names, nodes, err
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -18,7 +19,7 @@ const dir, child = zkpaths.ISRNotifications, zkpaths.ISRNotifications + "/a"
 // ZooKeeper sets no watch when it lists a missing directory. Only Exists can watch one.
 func TestListingLeavesAWatch(t *testing.T) {
 	t.Parallel()
-	list, exists := zkclient.WatchedList(dir), zkpaths.Read{Op: zkpaths.Exists, Path: dir, Watch: true}
+	list, exists := listeners.ISRNotifications.Read(), zkpaths.Read{Op: zkpaths.Exists, Path: dir, Watch: true}
 	listed := zkpaths.Node{Children: []string{"a"}}
 	expired := zkpaths.ErrSessionExpired
 	for _, tc := range []struct {
@@ -40,14 +41,14 @@ func TestListingLeavesAWatch(t *testing.T) {
 				want = listed.Children
 			}
 			f := newFixture(tc.answers...)
-			names, exists, err := f.ListChildren(t.Context(), dir)
+			names, exists, err := f.ListChildren(t.Context(), listeners.ISRNotifications)
 			if !slices.Equal(names, want) || exists != tc.exists || !errors.Is(err, tc.err) {
 				t.Errorf("ListChildren = %q, %t, %v; want %q, %t, %v", names, exists, err, want, tc.exists, tc.err)
 			}
 			if !slices.Equal(f.zk.reads, tc.reads) {
 				t.Errorf("read %v, want %v", f.zk.reads, tc.reads)
 			}
-			names, err = newFixture(tc.answers...).ListRequired(t.Context(), dir)
+			names, err = newFixture(tc.answers...).ListRequired(t.Context(), listeners.ISRNotifications)
 			if !slices.Equal(names, want) || !errors.Is(err, tc.requiredErr) {
 				t.Errorf("ListRequired = %q, %v; want %q, %v", names, err, want, tc.requiredErr)
 			}
@@ -59,11 +60,11 @@ func TestListingLeavesAWatch(t *testing.T) {
 func TestAMissingDirectoryEndsWhatWasReadAhead(t *testing.T) {
 	t.Parallel()
 	f, ctx := newFixture(missing, missing, missing, found), t.Context()
-	f.ReadAhead(ctx, reads{zkclient.WatchedList(dir), {Path: child}})
-	if _, err := f.ListRequired(ctx, dir); err != nil {
+	f.ReadAhead(ctx, reads{listeners.ISRNotifications.Read(), {Path: child}})
+	if _, err := f.ListRequired(ctx, listeners.ISRNotifications); err != nil {
 		t.Fatal(err)
 	}
-	if n, err := f.ReadOne(ctx, zkpaths.GetData, child, false); err != nil || n.Code != zkpaths.OK {
+	if n, err := f.ReadOne(ctx, zkpaths.GetData, child); err != nil || n.Code != zkpaths.OK {
 		t.Errorf("got %v, %v; want the answer of a new read", n.Code, err)
 	}
 }
@@ -104,7 +105,7 @@ func TestReadsAndWritesAreRecorded(t *testing.T) {
 	var got record.Record
 	f.Recorder.SetSink(func(r record.Record) { got = r })
 	f.Recorder.Begin([]events.Event{events.BrokerChange{}}, time.Time{}, 0)
-	_, readErr := f.ReadOne(ctx, zkpaths.GetData, "/read", false)
+	_, readErr := f.ReadOne(ctx, zkpaths.GetData, "/read")
 	_, writeErr := f.Write(ctx, []zkpaths.Write{zkclient.DeleteOf("/written")})
 	_, emptyErr := f.Write(ctx, nil)
 	_, transactErr := f.Transact(ctx, []zkpaths.Write{zkclient.DeleteOf("/transacted")})

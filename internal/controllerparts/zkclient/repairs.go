@@ -20,7 +20,7 @@ func (z *Client) noteRepairs(reads []zkpaths.Read, nodes []zkpaths.Node) {
 		if !answered || strings.HasPrefix(read.Path, zkpaths.BrokerTopics) {
 			continue
 		}
-		listing := read == WatchedList(read.Path)
+		listing := read.Op == zkpaths.GetChildren && read.Watch
 		if listing {
 			z.Damage.ForgetUnlisted(read.Path, n.Children)
 		}

@@ -3,7 +3,7 @@ package zkclient_test
 import (
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
+	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -21,8 +21,8 @@ func TestOnlyAReadThatDisprovesAReportEndsIt(t *testing.T) {
 		{"repaired", config, get(config), holding(`{"version":1,"config":{}}`), true},
 		// This answer has no payload, and an empty configuration would be usable.
 		{"only its existence is read", config, zkpaths.Read{Op: zkpaths.Exists, Path: config}, found, false},
-		{"a child is no longer listed", child, zkclient.WatchedList(dir), found, true},
-		{"a child is still listed", child, zkclient.WatchedList(dir), zkpaths.Node{Children: []string{"a"}}, false},
+		{"a child is no longer listed", child, listeners.ISRNotifications.Read(), found, true},
+		{"a child is still listed", child, listeners.ISRNotifications.Read(), zkpaths.Node{Children: []string{"a"}}, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			f := newFixture(denied, tc.answer) // the failure of another read in the batch must not matter

@@ -4,8 +4,10 @@ import (
 	"context"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -16,8 +18,8 @@ func StatePath(p *statemachine.Partition) string { return zkpaths.PartitionState
 // States has what was read from the state znodes of some partitions.
 type States = map[*statemachine.Partition]statemachine.ZKState
 
-// ReadStates reads the state znodes of ps. Unreadable ones are reported here;
-// their entry carries the error.
+// ReadStates reads the state znodes of ps, and with watch sets listeners.PartitionState on them. Unreadable ones are
+// reported here; their entry carries the error.
 func (z *Client) ReadStates(ctx context.Context, ps []*statemachine.Partition, watch bool) (States, error) {
 	if len(ps) == 0 {
 		return nil, nil
@@ -28,7 +30,7 @@ func (z *Client) ReadStates(ctx context.Context, ps []*statemachine.Partition, w
 
 // ReadStatesInto is ReadStates, but adds the states to zk.
 func (z *Client) ReadStatesInto(ctx context.Context, zk States, ps []*statemachine.Partition, watch bool) error {
-	reads := ReadsOf(zkpaths.GetData, ps, StatePath, watch)
+	reads := stateReads(ps, watch)
 	nodes, err := z.Read(ctx, reads)
 	if err != nil {
 		return err
@@ -39,6 +41,13 @@ func (z *Client) ReadStatesInto(ctx context.Context, zk States, ps []*statemachi
 		zk[p] = state
 	}
 	return z.watchStates(ctx)
+}
+
+func stateReads(ps []*statemachine.Partition, watch bool) []zkpaths.Read {
+	if !watch {
+		return ReadsOf(zkpaths.GetData, ps, StatePath)
+	}
+	return slicesx.Map(ps, func(p *statemachine.Partition) zkpaths.Read { return listeners.PartitionState.Read(p.TopicPartition) })
 }
 
 // ReadStatesExcept is ReadStates, but takes the states in written from there. It reuses ps.
@@ -59,7 +68,7 @@ func (z *Client) ReadStatesExcept(ctx context.Context, ps []*statemachine.Partit
 // UpdateLeaderAndISRCache reads the state znodes of ps into the leadership cache, ignoring controller epochs. Missing and
 // unreadable ones are skipped.
 func (z *Client) UpdateLeaderAndISRCache(ctx context.Context, ps []*statemachine.Partition) error {
-	reads := ReadsOf(zkpaths.GetData, ps, StatePath, false)
+	reads := ReadsOf(zkpaths.GetData, ps, StatePath)
 	nodes, err := z.Read(ctx, reads)
 	if err != nil {
 		return err
@@ -105,7 +114,7 @@ func (z *Client) stateUnreadable(tp kafka.TopicPartition, err error) {
 func (z *Client) watchStates(ctx context.Context) error {
 	tps := z.unwatched
 	z.unwatched = nil
-	nodes, err := z.Read(ctx, ReadsOf(zkpaths.GetData, tps, zkpaths.PartitionStatePath, true))
+	nodes, err := z.Read(ctx, listeners.PartitionState.Reads(tps))
 	if err != nil {
 		return err
 	}

@@ -187,7 +187,7 @@ func (sm *PartitionStateMachine) Electable(ctx context.Context, ps []*statemachi
 			damaged = append(damaged, p)
 		}
 	}
-	nodes, err := sm.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.Exists, damaged, zkclient.StatePath, false))
+	nodes, err := sm.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.Exists, damaged, zkclient.StatePath))
 	if err != nil {
 		return nil, err
 	}
