@@ -40,7 +40,9 @@ CACHE = ROOT / ".cache/same-behavior"
 GO = os.environ.get("GO", "go")
 MODULE = "github.com/zkcontroller/zkcontroller"
 TRANSCRIPT = "internal/tests/transcript"
+SIM = "internal/sim"
 SEARCH_TEST = "internal/sim/search_transcript_test.go"
+CONTROLLER = "./controller/...,./internal/controllerparts/...,./statemachine,./reassign"  # what --cover measures
 BROKERS = "brokers"  # its test writes its own transcript, so nothing is inserted there
 BROKERS_TEST = "brokers/seeded_*test.go"
 
@@ -51,8 +53,8 @@ HOOK = f"""package controller
 import (
 	"time"
 
-	"{MODULE}/control"
-	"{MODULE}/events"
+	"{MODULE}/internal/messages/control"
+	"{MODULE}/internal/messages/events"
 	"{MODULE}/{TRANSCRIPT}"
 	"{MODULE}/kafka"
 )
@@ -139,19 +141,17 @@ class Suite:
 def suites(seeds: int, full: bool) -> list[Suite]:
     few_seeds = max(5, seeds // 20)
     quick = [
-        Suite("seeds", "sim", "^TestSimulation$", seeds=seeds),
-        Suite("seeds-limited", "sim", "^TestSimulation$", seeds=few_seeds, mode="limited"),
-        Suite("seeds-bare", "sim", "^TestSimulation$", seeds=few_seeds, mode="bare"),
-        Suite("seeds-tapped", "sim", "^TestSimulation$", seeds=few_seeds, mode="tapped"),
-        Suite("search", "sim", "^TestSearchPaths$", search=True, faults=3 if full else 2),
+        Suite("seeds", SIM, "^TestSimulation$", seeds=seeds),
+        Suite("seeds-limited", SIM, "^TestSimulation$", seeds=few_seeds, mode="limited"),
+        Suite("seeds-bare", SIM, "^TestSimulation$", seeds=few_seeds, mode="bare"),
+        Suite("seeds-tapped", SIM, "^TestSimulation$", seeds=few_seeds, mode="tapped"),
+        Suite("search", SIM, "^TestSearchPaths$", search=True, faults=3 if full else 2),
         Suite("controller", "controller"),
         Suite("badinput", "internal/tests/badinput"),
         Suite("brokers", BROKERS, "^TestSeededCluster$", seeds=seeds),
     ]
     slow = [
-        Suite(
-            "sim", "sim", skip=("TestSimulation", "TestEveryOrderOfFaults", "TestListSearchPaths", "TestSearchPaths")
-        ),
+        Suite("sim", SIM, skip=("TestSimulation", "TestEveryOrderOfFaults", "TestListSearchPaths", "TestSearchPaths")),
         Suite("cases", "internal/tests/cases"),
         Suite("failover", "internal/tests/failover"),
         Suite("rehearsal", "internal/tools/rehearsal"),
@@ -188,7 +188,7 @@ def rewrite(files: list[Path], declaration: str, replacement: str | Callable[[re
 def insert_calls(tree: Path) -> None:
     product = [path for path in tree.glob("controller/**/*.go") if not path.name.endswith("_test.go")]
     rewrite(
-        list(tree.glob("sim/search*_test.go")),
+        list(tree.glob(f"{SIM}/search*_test.go")),
         "func (NAME *faultSearch) visit(NAME actionPath, faults int) error {",
         r"\g<0> defer func() { noteVisited(\1.mode, \2) }();",
     )
@@ -209,7 +209,7 @@ def insert_calls(tree: Path) -> None:
         "func (NAME *Queue) Put(NAME events.Event) {": r'transcript_.Line("queue.Put", \2)',
     }.items():
         rewrite(product, declaration, rf"\g<0> {statement};")
-    (tree / "controller/transcript_hook.go").write_text(HOOK)
+    (tree / "controller" / "transcript_hook.go").write_text(HOOK)
 
     for package in {suite.package for suite in suites(1, full=True)} - {BROKERS}:
         for path in (tree / package).glob("*_test.go"):
@@ -259,7 +259,7 @@ class Version:
             # With -trimpath, the build cache serves every copy.
             command: list[str | Path] = [GO, "test", "-c", "-trimpath", "-vet=off", "-tags=transcript", "-o", binary]
             if self.cover:
-                command.append("-coverpkg=" + ("./brokers" if package == BROKERS else "./controller/..."))
+                command.append("-coverpkg=" + ("./brokers" if package == BROKERS else CONTROLLER))
             self.copy()
             try:
                 execute([*command, "./" + package], self.tree)

@@ -15,7 +15,7 @@ func TestKeysThatBrokersReadHaveParts(t *testing.T) {
 		parts[k.Name] = k.By
 	}
 	read := regexp.MustCompile(`\.(?:text|number|bool|milliseconds)\("([^"]+)"\)`)
-	files, _ := filepath.Glob("../../../brokerport/*.go")
+	files, _ := filepath.Glob("../../ports/brokerport/*.go")
 	found := false
 	for _, file := range files {
 		if strings.HasSuffix(file, "_test.go") {
