@@ -6,16 +6,16 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// Pass is the result of one pass over the deletion queue (spec/controller.md §7.6, "resume pass").
-type Pass struct {
+// resumePass is the result of one pass over the deletion queue (spec/controller.md §7.6, "resume pass").
+type resumePass struct {
 	Complete []string               // every replica is gone: forget the topic
 	Retry    []statemachine.Replica // ineligible replicas that go back to OfflineReplica
 	Start    []string               // may be deleted now
 }
 
-// Resume returns the next step for each queued topic. Topics in Complete appear in no other list.
-func Resume(c *statemachine.Context) Pass {
-	var pass Pass
+// planPass returns the next step for each queued topic. Topics in Complete appear in no other list.
+func planPass(c *statemachine.Context) resumePass {
+	var pass resumePass
 	for _, name := range c.QueuedTopics() {
 		if !c.Queued(name) {
 			continue // deletion is disabled
@@ -60,8 +60,8 @@ func survey(c *statemachine.Context, name string) (counts, []statemachine.Replic
 	return n, ineligible
 }
 
-// Start lists the transitions that start the deletion of topics.
-type Start struct {
+// startPlan lists the transitions that start the deletion of topics.
+type startPlan struct {
 	Unseen     []*statemachine.Partition // of topics not started before: go Offline, then NonExistent
 	Topics     []string                  // those topics
 	All        []*statemachine.Partition // brokers receive leader -2 for these
@@ -70,10 +70,10 @@ type Start struct {
 	Ineligible []string                  // topics with dead replicas: marked
 }
 
-// Begin plans the start of the deletion of topics, skipping unknown ones (spec/controller.md §7.6, "start
+// planStart plans the start of the deletion of topics, skipping unknown ones (spec/controller.md §7.6, "start
 // deletion").
-func Begin(c *statemachine.Context, topics []string) Start {
-	var s Start
+func planStart(c *statemachine.Context, topics []string) startPlan {
+	var s startPlan
 	for _, name := range topics {
 		t := c.Topic(name)
 		if t == nil {
@@ -104,8 +104,8 @@ func Begin(c *statemachine.Context, topics []string) Start {
 	return s
 }
 
-// Split divides replicas by whether their topic is queued for deletion.
-func Split(c *statemachine.Context, rs []statemachine.Replica) (queued, others []statemachine.Replica) {
+// SplitByQueued divides replicas by whether their topic is queued for deletion.
+func SplitByQueued(c *statemachine.Context, rs []statemachine.Replica) (queued, others []statemachine.Replica) {
 	for i, r := range rs {
 		if c.Queued(r.TopicPartition.Topic) {
 			queued = append(slices.Grow(queued, len(rs)-i), r) // allocates once
@@ -116,21 +116,21 @@ func Split(c *statemachine.Context, rs []statemachine.Replica) (queued, others [
 	return queued, others
 }
 
-// IneligibleAtFailover returns the queued topics for which Waits is true (spec/controller.md §3.3 step 6).
-func IneligibleAtFailover(c *statemachine.Context) []string {
+// ineligibleAtFailover returns the queued topics for which waitsForReplica is true (spec/controller.md §3.3 step 6).
+func ineligibleAtFailover(c *statemachine.Context) []string {
 	var out []string
 	for _, name := range c.QueuedTopics() {
-		if Waits(c, name) {
+		if waitsForReplica(c, name) {
 			out = append(out, name)
 		}
 	}
 	return out
 }
 
-// Waits reports whether a topic's deletion must wait for an offline replica. It never waits for a reassignment,
+// waitsForReplica reports whether a topic's deletion must wait for an offline replica. It never waits for a reassignment,
 // which could not complete: leaders do not serve a queued topic to their followers. Kafka's controller does not wait
 // at first either, but its successor does after a failover.
-func Waits(c *statemachine.Context, name string) bool {
+func waitsForReplica(c *statemachine.Context, name string) bool {
 	t := c.Topic(name)
 	if t == nil {
 		return false

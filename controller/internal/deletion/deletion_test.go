@@ -1,4 +1,4 @@
-package deletion_test
+package deletion
 
 import (
 	"fmt"
@@ -9,7 +9,6 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/deletion"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -113,11 +112,11 @@ func (p *passes) play() {
 			}
 		}
 	case "resume":
-		p.showPass(deletion.Resume(p.c))
+		p.showPass(planPass(p.c))
 	case "begin":
-		p.showStart(deletion.Begin(p.c, p.words()))
+		p.showStart(planStart(p.c, p.words()))
 	case "failover":
-		p.print("must wait %v", deletion.IneligibleAtFailover(p.c))
+		p.print("must wait %v", ineligibleAtFailover(p.c))
 	default:
 		p.d.Fatalf(p.t, "unknown directive %s", p.d.Cmd)
 	}
@@ -131,7 +130,7 @@ func names(rs []statemachine.Replica) []string {
 	return out
 }
 
-func (p passes) showPass(pass deletion.Pass) {
+func (p passes) showPass(pass resumePass) {
 	p.print("complete %v, back to offline %v, start %v", pass.Complete, names(pass.Retry), pass.Start)
 }
 
@@ -143,7 +142,7 @@ func partitions(ps []*statemachine.Partition) []string {
 	return out
 }
 
-func (p passes) showStart(s deletion.Start) {
+func (p passes) showStart(s startPlan) {
 	p.print("first time %v %v", s.Topics, partitions(s.Unseen))
 	p.print("announce   %v", partitions(s.All))
 	p.print("dead       %v, must wait %v", names(s.Dead), s.Ineligible)
@@ -169,7 +168,7 @@ func TestResumeRules(t *testing.T) {
 				if forbidden {
 					c.SetIneligible("t")
 				}
-				pass := deletion.Resume(c)
+				pass := planPass(c)
 				is := func(s statemachine.ReplicaState) bool { return a == s || b == s }
 				all := a == statemachine.ReplicaDeletionSuccessful && b == a
 				started := is(statemachine.ReplicaDeletionStarted)

@@ -29,7 +29,7 @@ import (
 type Manager struct {
 	Deps
 
-	deletionWait *ZnodeWaits
+	deletionWait *znodeWaits
 }
 
 // Deps is all that the Manager can reach.
@@ -52,7 +52,7 @@ type Deps struct {
 
 // New returns the Manager of a term.
 func New(d Deps) *Manager {
-	return &Manager{Deps: d, deletionWait: NewZnodeWaits()}
+	return &Manager{Deps: d, deletionWait: newZnodeWaits()}
 }
 
 // Init is Kafka's method of that name. It queues the topics whose markers a failover has found.
@@ -63,7 +63,7 @@ func (m *Manager) Init(names []string) {
 		}
 		m.queueDeletion(name)
 	}
-	for _, name := range IneligibleAtFailover(m.State) {
+	for _, name := range ineligibleAtFailover(m.State) {
 		m.State.SetIneligible(name)
 	}
 }
@@ -104,7 +104,7 @@ func (m *Manager) ResumeDeletions(ctx context.Context) error {
 	if len(m.State.QueuedTopics()) == 0 {
 		return nil
 	}
-	pass := Resume(m.State)
+	pass := planPass(m.State)
 	if err := m.completeDueDeletions(ctx, pass.Complete); err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (m *Manager) ResumeDeletions(ctx context.Context) error {
 // onTopicDeletion is Kafka's method of that name. It removes topics from the metadata and has brokers delete their replicas
 // (spec/controller.md §7.6, "Start deletion").
 func (m *Manager) onTopicDeletion(ctx context.Context, names []string) error {
-	s := Begin(m.State, names)
+	s := planStart(m.State, names)
 	for _, to := range []statemachine.PartitionState{statemachine.OfflinePartition, statemachine.NonExistentPartition} {
 		if err := m.PartitionStateMachine.HandleStateChangesWithoutElection(ctx, s.Unseen, to); err != nil {
 			return err
@@ -180,7 +180,7 @@ func (m *Manager) OnStopReplicaResponse(ctx context.Context, e events.StopReplic
 	if len(deleted) == 0 {
 		return nil
 	}
-	queued, _ := Split(m.State, deleted)
+	queued, _ := SplitByQueued(m.State, deleted)
 	if err := m.ReplicaStateMachine.HandleLegalStateChanges(ctx, queued, statemachine.ReplicaDeletionSuccessful); err != nil {
 		return err
 	}
@@ -202,7 +202,7 @@ func (m *Manager) isOutdated(e events.StopReplicaResponse) bool {
 
 // FailReplicaDeletion marks replicas and their topics as ineligible for deletion.
 func (m *Manager) FailReplicaDeletion(ctx context.Context, rs []statemachine.Replica) error {
-	queued, _ := Split(m.State, rs)
+	queued, _ := SplitByQueued(m.State, rs)
 	if len(queued) == 0 {
 		return nil
 	}

@@ -29,7 +29,7 @@ func (m *Manager) completeDueDeletions(ctx context.Context, names []string) erro
 
 // awaitConfirmations starts waiting for all brokers to confirm that the topics of ps are gone.
 func (m *Manager) awaitConfirmations(ps []*statemachine.Partition) {
-	topics, brokers := Announced(ps), m.State.BrokerIDs()
+	topics, brokers := announcedTopics(ps), m.State.BrokerIDs()
 	if len(topics) > 0 && len(brokers) > 0 {
 		m.deletionWait.Expect(topics, brokers, m.startConfirmTimer())
 	}
@@ -100,5 +100,5 @@ func (m *Manager) BrokersGone(ids []kafka.BrokerID) bool { return m.deletionWait
 
 // CompleteDue completes the deletions whose waits have ended.
 func (m *Manager) CompleteDue(ctx context.Context) error {
-	return m.completeDueDeletions(ctx, Resume(m.State).Complete)
+	return m.completeDueDeletions(ctx, planPass(m.State).Complete)
 }

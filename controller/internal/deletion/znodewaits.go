@@ -23,8 +23,8 @@ import (
 // MetadataPatience is how long a deletion waits for the brokers' answers.
 const MetadataPatience = time.Second
 
-// ZnodeWaits has the deleted topics of one term that wait.
-type ZnodeWaits struct {
+// znodeWaits has the deleted topics of one term that wait.
+type znodeWaits struct {
 	unconfirmed map[string]pendingAnswers
 	failed      map[string]bool
 	lingering   map[string]time.Time // until when
@@ -36,13 +36,13 @@ type pendingAnswers struct {
 	until   time.Time
 }
 
-// NewZnodeWaits returns Topics of which none waits.
-func NewZnodeWaits() *ZnodeWaits {
-	return &ZnodeWaits{unconfirmed: map[string]pendingAnswers{}, failed: map[string]bool{}, lingering: map[string]time.Time{}}
+// newZnodeWaits returns Topics of which none waits.
+func newZnodeWaits() *znodeWaits {
+	return &znodeWaits{unconfirmed: map[string]pendingAnswers{}, failed: map[string]bool{}, lingering: map[string]time.Time{}}
 }
 
-// Announced returns the topics of which an UpdateMetadata for ps says anything: those that have had a leader.
-func Announced(ps []*statemachine.Partition) (topics []string) {
+// announcedTopics returns the topics of which an UpdateMetadata for ps says anything: those that have had a leader.
+func announcedTopics(ps []*statemachine.Partition) (topics []string) {
 	for _, p := range ps {
 		if p.HasLeadership && (len(topics) == 0 || topics[len(topics)-1] != p.TopicPartition.Topic) {
 			topics = append(topics, p.TopicPartition.Topic)
@@ -52,7 +52,7 @@ func Announced(ps []*statemachine.Partition) (topics []string) {
 }
 
 // Expect starts the wait for brokers to confirm that topics are gone. Call Expire after Patience.
-func (t *ZnodeWaits) Expect(topics []string, brokers []kafka.BrokerID, now time.Time) {
+func (t *znodeWaits) Expect(topics []string, brokers []kafka.BrokerID, now time.Time) {
 	until := now.Add(MetadataPatience)
 	for _, topic := range topics {
 		if old, ok := t.unconfirmed[topic]; ok && old.until.Equal(until) {
@@ -67,7 +67,7 @@ func (t *ZnodeWaits) Expect(topics []string, brokers []kafka.BrokerID, now time.
 }
 
 // Confirm takes the answer to an UpdateMetadata. It reports whether that was the last one for some topic.
-func (t *ZnodeWaits) Confirm(e events.UpdateMetadataResponse) (anyDone bool) {
+func (t *znodeWaits) Confirm(e events.UpdateMetadataResponse) (anyDone bool) {
 	if e.Request == nil || len(t.unconfirmed) == 0 {
 		return false
 	}
@@ -82,7 +82,7 @@ func (t *ZnodeWaits) Confirm(e events.UpdateMetadataResponse) (anyDone bool) {
 }
 
 // BrokersGone stops waiting for brokers that have left. It reports whether that ended the wait of some topic.
-func (t *ZnodeWaits) BrokersGone(ids []kafka.BrokerID) (anyDone bool) {
+func (t *znodeWaits) BrokersGone(ids []kafka.BrokerID) (anyDone bool) {
 	for _, id := range ids {
 		for topic := range t.unconfirmed {
 			anyDone = t.stopWaitingFor(id, topic) || anyDone
@@ -91,7 +91,7 @@ func (t *ZnodeWaits) BrokersGone(ids []kafka.BrokerID) (anyDone bool) {
 	return anyDone
 }
 
-func (t *ZnodeWaits) stopWaitingFor(id kafka.BrokerID, topic string) (wasLast bool) {
+func (t *znodeWaits) stopWaitingFor(id kafka.BrokerID, topic string) (wasLast bool) {
 	pending, ok := t.unconfirmed[topic]
 	if !ok || !pending.brokers[id] {
 		return false
@@ -104,17 +104,17 @@ func (t *ZnodeWaits) stopWaitingFor(id kafka.BrokerID, topic string) (wasLast bo
 	return true
 }
 
-// Overdue is a topic whose deletion goes on without some brokers' answers.
-type Overdue struct {
+// overdueTopic is a topic whose deletion goes on without some brokers' answers.
+type overdueTopic struct {
 	Topic  string
 	Silent []kafka.BrokerID
 }
 
 // Expire ends the waits for answers that have lasted for Patience, and reports whether others remain.
-func (t *ZnodeWaits) Expire(now time.Time) (overdue []Overdue, othersRemain bool) {
+func (t *znodeWaits) Expire(now time.Time) (overdue []overdueTopic, othersRemain bool) {
 	for _, topic := range slices.Sorted(maps.Keys(t.unconfirmed)) {
 		if pending := t.unconfirmed[topic]; !pending.until.After(now) {
-			overdue = append(overdue, Overdue{topic, slices.Sorted(maps.Keys(pending.brokers))})
+			overdue = append(overdue, overdueTopic{topic, slices.Sorted(maps.Keys(pending.brokers))})
 			delete(t.unconfirmed, topic)
 		}
 	}
@@ -122,14 +122,14 @@ func (t *ZnodeWaits) Expire(now time.Time) (overdue []Overdue, othersRemain bool
 }
 
 // Failed makes a topic whose znodes could not be deleted wait until Retry.
-func (t *ZnodeWaits) Failed(topic string) { t.failed[topic] = true }
+func (t *znodeWaits) Failed(topic string) { t.failed[topic] = true }
 
 // Retry ends the pause of all topics that have failed.
-func (t *ZnodeWaits) Retry() { clear(t.failed) }
+func (t *znodeWaits) Retry() { clear(t.failed) }
 
 // Due takes topics whose replicas are all deleted, and returns those whose znodes may go. If some linger, next is the
 // time after which to ask again.
-func (t *ZnodeWaits) Due(topics []string, linger time.Duration, clock func() time.Time) (due []string, next time.Duration) {
+func (t *znodeWaits) Due(topics []string, linger time.Duration, clock func() time.Time) (due []string, next time.Duration) {
 	topics = slicesx.Filter(topics, func(topic string) bool {
 		_, unconfirmed := t.unconfirmed[topic]
 		return !unconfirmed && !t.failed[topic]
@@ -152,7 +152,7 @@ func (t *ZnodeWaits) Due(topics []string, linger time.Duration, clock func() tim
 }
 
 // Forget drops a topic that is gone.
-func (t *ZnodeWaits) Forget(topic string) {
+func (t *znodeWaits) Forget(topic string) {
 	delete(t.unconfirmed, topic)
 	delete(t.failed, topic)
 	delete(t.lingering, topic)

@@ -1,4 +1,4 @@
-package deletion_test
+package deletion
 
 import (
 	"maps"
@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller/internal/deletion"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
@@ -45,7 +44,7 @@ type waitingTopic struct {
 
 type world struct {
 	t         *testing.T
-	waits     *deletion.ZnodeWaits
+	waits     *znodeWaits
 	now       time.Duration
 	deletions [2]waitingTopic // of topics
 	steps     []string
@@ -84,18 +83,18 @@ func (w *world) release(anyDone bool, n int, ids ...kafka.BrokerID) {
 
 func (w *world) expireAfter(pause time.Duration) {
 	w.now += pause
-	var want []deletion.Overdue
+	var want []overdueTopic
 	remain := false
 	for i, topic := range topics {
 		d := &w.deletions[i]
 		if len(d.silent) > 0 && w.now-d.announced >= time.Second {
-			want = append(want, deletion.Overdue{Topic: topic, Silent: d.silent})
+			want = append(want, overdueTopic{Topic: topic, Silent: d.silent})
 			d.silent = nil
 		}
 		remain = remain || len(d.silent) > 0
 	}
 	got, othersRemain := w.waits.Expire(start.Add(w.now))
-	same := slices.EqualFunc(got, want, func(a, b deletion.Overdue) bool {
+	same := slices.EqualFunc(got, want, func(a, b overdueTopic) bool {
 		return a.Topic == b.Topic && slices.Equal(a.Silent, b.Silent)
 	})
 	if !same || othersRemain != remain {
@@ -147,7 +146,7 @@ var steps = map[string]func(*world){
 func TestTopicIsDueExactlyWhenNothingHoldsItUp(t *testing.T) {
 	names := slices.Sorted(maps.Keys(steps))
 	for path := range choices.All() {
-		w := &world{t: t, waits: deletion.NewZnodeWaits()}
+		w := &world{t: t, waits: newZnodeWaits()}
 		w.announce(2)
 		for range 4 {
 			name := names[path.Pick(len(names))]
@@ -155,7 +154,7 @@ func TestTopicIsDueExactlyWhenNothingHoldsItUp(t *testing.T) {
 			steps[name](w)
 			w.checkDue()
 		}
-		w.expireAfter(deletion.MetadataPatience)
+		w.expireAfter(MetadataPatience)
 		w.retry()
 		if due, _ := w.waits.Due(topics, 0, nil); !slices.Equal(due, topics) {
 			w.failf("in the end only %q are due", due)
@@ -164,7 +163,7 @@ func TestTopicIsDueExactlyWhenNothingHoldsItUp(t *testing.T) {
 }
 
 func TestOnlyTheAnswerToTheDeletionConfirmsIt(t *testing.T) {
-	waits := deletion.NewZnodeWaits()
+	waits := newZnodeWaits()
 	waits.Expect([]string{"a"}, []kafka.BrokerID{1}, start)
 	for name, e := range map[string]events.UpdateMetadataResponse{
 		"no request":       {Broker: 1},
@@ -183,13 +182,13 @@ func TestOnlyTheAnswerToTheDeletionConfirmsIt(t *testing.T) {
 }
 
 func TestPatienceLastsASecondAndTheOverdueAreSorted(t *testing.T) {
-	waits := deletion.NewZnodeWaits()
+	waits := newZnodeWaits()
 	waits.Expect([]string{"c", "b", "a"}, []kafka.BrokerID{3, 2, 1}, start)
 	if overdue, remain := waits.Expire(start.Add(time.Second - 1)); len(overdue) > 0 || !remain {
 		t.Errorf("just before: got %v, %t", overdue, remain)
 	}
 	all := []kafka.BrokerID{1, 2, 3}
-	want := []deletion.Overdue{{Topic: "a", Silent: all}, {Topic: "b", Silent: all}, {Topic: "c", Silent: all}}
+	want := []overdueTopic{{Topic: "a", Silent: all}, {Topic: "b", Silent: all}, {Topic: "c", Silent: all}}
 	if overdue, remain := waits.Expire(start.Add(time.Second)); !reflect.DeepEqual(overdue, want) || remain {
 		t.Errorf("got %v, %t", overdue, remain)
 	}
@@ -197,7 +196,7 @@ func TestPatienceLastsASecondAndTheOverdueAreSorted(t *testing.T) {
 
 func TestTopicLingersFromTheMomentNothingElseHoldsItUp(t *testing.T) {
 	const linger = 10 * time.Second
-	waits := deletion.NewZnodeWaits()
+	waits := newZnodeWaits()
 	check := func(second time.Duration, wantNext time.Duration, wantDue ...string) {
 		t.Helper()
 		due, next := waits.Due(topics, linger, at(second*time.Second))
@@ -236,7 +235,7 @@ func TestOnlyTopicsThatHadALeaderAreAnnounced(t *testing.T) {
 	}
 	var ps []*statemachine.Partition
 	state.EachPartition(func(p *statemachine.Partition) { ps = append(ps, p) })
-	if got, want := deletion.Announced(ps), []string{"a", "c", "d"}; !slices.Equal(got, want) {
+	if got, want := announcedTopics(ps), []string{"a", "c", "d"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

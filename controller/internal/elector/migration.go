@@ -116,12 +116,12 @@ func (s *MigrationSigns) WarnOfLeftover() {
 		problem.At(zkpaths.Migration, problem.Ignored, reason, "run zkcontroller zk delete /migration before any KRaft controller starts"))
 }
 
-// Reader reads znodes.
-type Reader func(context.Context, []zkpaths.Read) ([]zkpaths.Node, error)
+// ZnodeReader reads znodes.
+type ZnodeReader func(context.Context, []zkpaths.Read) ([]zkpaths.Node, error)
 
 // WarnOfOldRequests warns about requests below /admin that may date from a migration, when no controller read them.
 // Like Kafka, we execute them after a rollback, however old they are.
-func (s *MigrationSigns) WarnOfOldRequests(ctx context.Context, read Reader, wallClock func() time.Time) error {
+func (s *MigrationSigns) WarnOfOldRequests(ctx context.Context, read ZnodeReader, wallClock func() time.Time) error {
 	if !s.exists && !s.afterKRaft {
 		return nil
 	}

@@ -247,8 +247,7 @@ type admin struct {
 }
 
 var (
-	errReadLost = errors.New("connection lost")
-	ages        = map[string]time.Duration{
+	ages = map[string]time.Duration{
 		"/admin/reassign_partitions": time.Hour,
 		"/admin/delete_topics/a":     time.Minute,
 		"/admin/delete_topics/b":     time.Second,
@@ -258,7 +257,7 @@ var (
 func (a *admin) read(_ context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
 	a.calls++
 	if a.calls == a.failing {
-		return nil, errReadLost
+		return nil, errLost
 	}
 	nodes := slices.Repeat([]zkpaths.Node{missing}, len(reads))
 	for i, r := range reads {
@@ -300,7 +299,7 @@ func TestOldRequestsAreNamedExactlyIfAMigrationMayHaveLeftThem(t *testing.T) {
 				zk := &admin{now: c.now, failing: map[string]int{"first read fails": 1, "second read fails": 2}[step]}
 				err := c.WarnOfOldRequests(t.Context(), zk.read, c.clock)
 				suspect := exists || afterKRaft
-				if (zk.calls > 0) != suspect || errors.Is(err, errReadLost) != (suspect && zk.failing > 0) {
+				if (zk.calls > 0) != suspect || errors.Is(err, errLost) != (suspect && zk.failing > 0) {
 					t.Fatalf("after %q: made %d calls, and returned %v", names, zk.calls, err)
 				}
 				var want map[string]time.Duration

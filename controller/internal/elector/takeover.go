@@ -13,8 +13,8 @@ import (
 // This file decides when a controller with Options.TakeOver may depose the present one. Kafka's controllers
 // never depose each other; an operator deletes /controller, and any broker may win.
 
-// ZooKeeper is the controller's session.
-type ZooKeeper interface {
+// TakeoverSession is the controller's session.
+type TakeoverSession interface {
 	Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error)
 	Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error)
 }

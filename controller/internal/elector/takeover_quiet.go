@@ -71,7 +71,7 @@ type Holder struct {
 }
 
 // AwaitQuiet makes one check. It returns how long to pause before the next, or 0 if the holder may be deposed now.
-func (a *Takeover) AwaitQuiet(ctx context.Context, zk ZooKeeper, holder Holder, clock func() time.Time) (pause time.Duration, err error) {
+func (a *Takeover) AwaitQuiet(ctx context.Context, zk TakeoverSession, holder Holder, clock func() time.Time) (pause time.Duration, err error) {
 	w := &a.quiet
 	if w.limit == 0 || holder.Node.Code != zkpaths.OK {
 		return 0, nil
@@ -92,7 +92,7 @@ func (a *Takeover) AwaitQuiet(ctx context.Context, zk ZooKeeper, holder Holder, 
 }
 
 // check is AwaitQuiet for Kafka's controller.
-func (w *quietWait) check(ctx context.Context, zk ZooKeeper, holder Holder, now time.Time,
+func (w *quietWait) check(ctx context.Context, zk TakeoverSession, holder Holder, now time.Time,
 	problems *problem.Reporter, log logrus.FieldLogger) (pause time.Duration, err error) {
 	if w.deadline.IsZero() {
 		w.deadline = now.Add(w.limit)
@@ -122,7 +122,7 @@ func (w *quietWait) check(ctx context.Context, zk ZooKeeper, holder Holder, now 
 }
 
 // checkProbe counts the last probe if it is gone, and then sends the next. It returns what delays the takeover, or "".
-func (w *quietWait) checkProbe(ctx context.Context, zk ZooKeeper, node zkpaths.Node, now time.Time) (reason string, err error) {
+func (w *quietWait) checkProbe(ctx context.Context, zk TakeoverSession, node zkpaths.Node, now time.Time) (reason string, err error) {
 	if w.probe != "" {
 		nodes, err := zk.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: w.probe}})
 		if err != nil {

@@ -31,7 +31,7 @@ type Watcher struct {
 	seen map[string]bool
 	// all and own are the dynamic settings of all brokers and of this id, as last read.
 	all, own map[string]string
-	votes    *Votes // for a dedicated controller
+	votes    *uncleanVotes // for a dedicated controller
 }
 
 // Deps is all that the Watcher can reach.
@@ -47,7 +47,7 @@ type Deps struct {
 
 // New returns the Watcher of a term.
 func New(d Deps) *Watcher {
-	return &Watcher{Deps: d, votes: NewVotes(d.State, d.Damage, d.Problems)}
+	return &Watcher{Deps: d, votes: newUncleanVotes(d.State, d.Damage, d.Problems)}
 }
 
 // defaultBroker is the entity that stands for all brokers.

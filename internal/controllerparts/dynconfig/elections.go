@@ -28,7 +28,7 @@ func (w *Watcher) UncleanConfigs(ctx context.Context, ps []*statemachine.Partiti
 		topics = append(topics, name)
 	}
 	reads := zkclient.ReadsOf(zkpaths.GetData, topics, zkpaths.TopicConfigPath)
-	var ballot Ballot
+	var ballot uncleanBallot
 	if w.Settings.Dedicated && len(topics) > 0 {
 		ballot = w.votes.NewBallot(w.Settings.Unclean())
 		reads = append(reads, ballot.Reads...)
@@ -66,7 +66,7 @@ func (w *Watcher) uncleanAllowed(path string, n zkpaths.Node, byDefault func() b
 // UncleanDefault reports whether topics without an override allow unclean elections, for a controller that runs in a
 // broker (spec/controller.md §7.14).
 func (w *Watcher) UncleanDefault() bool {
-	allowed, _ := setting.Unclean(setting.Levels{Broker: w.own, Cluster: w.all, File: File(w.Settings.UncleanElection)})
+	allowed, _ := setting.Unclean(setting.Levels{Broker: w.own, Cluster: w.all, File: fileWith(w.Settings.UncleanElection)})
 	return allowed
 }
 

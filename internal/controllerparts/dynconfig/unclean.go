@@ -29,13 +29,13 @@ import (
 //   - A broker that is down keeps its vote while it has a replica. Otherwise restarting the one broker that forbids
 //     unclean elections would allow them.
 
-// File returns a broker's file that has only this setting.
-func File(allowed bool) map[string]string {
+// fileWith returns a broker's file that has only this setting.
+func fileWith(allowed bool) map[string]string {
 	return map[string]string{setting.UncleanKey: strconv.FormatBool(allowed)}
 }
 
-// Votes counts the brokers' settings in one term.
-type Votes struct {
+// uncleanVotes counts the brokers' settings in one term.
+type uncleanVotes struct {
 	state    *statemachine.Context
 	damage   *problem.Damage
 	problems *problem.Reporter
@@ -43,21 +43,21 @@ type Votes struct {
 	prevented bool // an election was left out, and the brokers have not allowed it since
 }
 
-// NewVotes returns the Votes of a new term.
-func NewVotes(state *statemachine.Context, damaged *problem.Damage, problems *problem.Reporter) *Votes {
-	return &Votes{state: state, damage: damaged, problems: problems}
+// newUncleanVotes returns the uncleanVotes of a new term.
+func newUncleanVotes(state *statemachine.Context, damaged *problem.Damage, problems *problem.Reporter) *uncleanVotes {
+	return &uncleanVotes{state: state, damage: damaged, problems: problems}
 }
 
-// Ballot is one count of the votes. The caller makes its Reads.
-type Ballot struct {
+// uncleanBallot is one count of the votes. The caller makes its Reads.
+type uncleanBallot struct {
 	// Reads are the dynamic settings of all brokers, of the controller's id, and of each voter.
 	Reads    []zkpaths.Read
 	voters   []kafka.BrokerID
 	settings settings.Unclean
 }
 
-// NewBallot returns a Ballot among the brokers that are registered or have a replica.
-func (v *Votes) NewBallot(s settings.Unclean) Ballot {
+// NewBallot returns a uncleanBallot among the brokers that are registered or have a replica.
+func (v *uncleanVotes) NewBallot(s settings.Unclean) uncleanBallot {
 	ids := map[kafka.BrokerID]bool{}
 	for _, id := range v.state.BrokerIDs() {
 		ids[id] = true
@@ -70,7 +70,7 @@ func (v *Votes) NewBallot(s settings.Unclean) Ballot {
 		}
 	})
 	delete(ids, s.Self)
-	b := Ballot{voters: slices.Sorted(maps.Keys(ids)), settings: s}
+	b := uncleanBallot{voters: slices.Sorted(maps.Keys(ids)), settings: s}
 	paths := []string{zkpaths.EntityConfigPath("brokers/<default>"), zkpaths.BrokerConfigPath(s.Self)}
 	for _, path := range append(paths, slicesx.Map(b.voters, zkpaths.BrokerConfigPath)...) {
 		b.Reads = append(b.Reads, zkpaths.Read{Op: zkpaths.GetData, Path: path})
@@ -79,7 +79,7 @@ func (v *Votes) NewBallot(s settings.Unclean) Ballot {
 }
 
 // Allow reports whether an unclean election may be made, given the answers to b.Reads.
-func (v *Votes) Allow(b Ballot, nodes []zkpaths.Node) bool {
+func (v *uncleanVotes) Allow(b uncleanBallot, nodes []zkpaths.Node) bool {
 	allowed := v.count(b, nodes)
 	if !allowed {
 		v.prevented = true
@@ -88,16 +88,16 @@ func (v *Votes) Allow(b Ballot, nodes []zkpaths.Node) bool {
 }
 
 // Prevented reports whether Allow has left out an election, so that a change of the settings calls for Reconsider.
-func (v *Votes) Prevented() bool { return v.prevented }
+func (v *uncleanVotes) Prevented() bool { return v.prevented }
 
 // Reconsider reports whether the elections that were left out are allowed now.
-func (v *Votes) Reconsider(b Ballot, nodes []zkpaths.Node) bool {
+func (v *uncleanVotes) Reconsider(b uncleanBallot, nodes []zkpaths.Node) bool {
 	v.prevented = !v.count(b, nodes)
 	return !v.prevented
 }
 
 // Awaited reports whether an election was left out that a broker's file, which is being asked for, may allow.
-func (v *Votes) Awaited(s settings.Unclean, noneHasAnswered bool) bool {
+func (v *uncleanVotes) Awaited(s settings.Unclean, noneHasAnswered bool) bool {
 	mayBeAllowed := s.Default || noneHasAnswered
 	return v.prevented && mayBeAllowed && slices.ContainsFunc(v.state.BrokerIDs(), func(id kafka.BrokerID) bool {
 		_, beingAsked := s.FileOf(id, v.state)
@@ -105,7 +105,7 @@ func (v *Votes) Awaited(s settings.Unclean, noneHasAnswered bool) bool {
 	})
 }
 
-func (v *Votes) count(b Ballot, nodes []zkpaths.Node) bool {
+func (v *uncleanVotes) count(b uncleanBallot, nodes []zkpaths.Node) bool {
 	configs := make([]map[string]string, len(nodes))
 	for i, n := range nodes {
 		path := b.Reads[i].Path
@@ -118,12 +118,12 @@ func (v *Votes) count(b Ballot, nodes []zkpaths.Node) bool {
 	}
 	own := setting.Levels{Cluster: configs[0], Broker: configs[1]}
 	if b.settings.Given {
-		own.File = File(b.settings.Default)
+		own.File = fileWith(b.settings.Default)
 	}
 	brokers := make([]setting.Levels, len(b.voters))
 	for i, id := range b.voters {
 		file, beingAsked := b.settings.FileOf(id, v.state)
-		brokers[i] = setting.Levels{Cluster: own.Cluster, Broker: configs[2+i], File: File(file.Unclean && !beingAsked)}
+		brokers[i] = setting.Levels{Cluster: own.Cluster, Broker: configs[2+i], File: fileWith(file.Unclean && !beingAsked)}
 		if file.Fixed {
 			brokers[i].Release = kafka.V1_0IV0
 		}

@@ -1,4 +1,4 @@
-package dynconfig_test
+package dynconfig
 
 import (
 	"maps"
@@ -11,7 +11,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/dynconfig"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
@@ -42,7 +41,7 @@ func configNode(allowed bool) zkpaths.Node {
 
 // cluster is what a dedicated controller knows, and the znodes below /config.
 type cluster struct {
-	*dynconfig.Votes
+	*uncleanVotes
 	state    *statemachine.Context
 	damage   *problem.Damage
 	settings settings.Unclean
@@ -56,7 +55,7 @@ func newCluster(log logrus.FieldLogger) *cluster {
 		state: statemachine.NewContext(false, true), damage: problem.NewDamage(problems, log),
 		settings: settings.Unclean{Self: self, Asks: true}, znodes: map[string]zkpaths.Node{},
 	}
-	c.Votes = dynconfig.NewVotes(c.state, c.damage, problems)
+	c.uncleanVotes = newUncleanVotes(c.state, c.damage, problems)
 	return c
 }
 
@@ -82,7 +81,7 @@ func (c *cluster) startWith(id kafka.BrokerID, allows bool) {
 	c.answer(settings.BrokerFile{Broker: id, Unclean: allows})
 }
 
-func (c *cluster) ballot() (dynconfig.Ballot, []zkpaths.Node) {
+func (c *cluster) ballot() (uncleanBallot, []zkpaths.Node) {
 	b := c.NewBallot(c.settings)
 	return b, slicesx.Map(b.Reads, func(r zkpaths.Read) zkpaths.Node {
 		if n, ok := c.znodes[r.Path]; ok && r.Op == zkpaths.GetData {

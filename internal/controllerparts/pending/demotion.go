@@ -24,9 +24,9 @@ import (
 //
 // A broker answers its requests in order, so it is enough to count them.
 
-// DemotionPatience is how long a reassignment waits for a broker that answers no LeaderAndIsr at all. The partition has its
+// demotionPatience is how long a reassignment waits for a broker that answers no LeaderAndIsr at all. The partition has its
 // new leader meanwhile.
-const DemotionPatience = 10 * time.Second
+const demotionPatience = 10 * time.Second
 
 // Demotions counts the LeaderAndIsr requests of one term, and their answers.
 type Demotions struct {
@@ -139,13 +139,13 @@ func (t *Demotions) Awaits(id kafka.BrokerID, r DemotionRequest, now time.Time) 
 	if n.silentSince.IsZero() {
 		n.silentSince = now
 	}
-	if now.Sub(n.silentSince) < DemotionPatience {
+	if now.Sub(n.silentSince) < demotionPatience {
 		return true
 	}
 	line := problem.Warning(logmsg.DemotionUnconfirmed,
-		logrus.Fields{"broker": id, "waited": DemotionPatience.String()})
+		logrus.Fields{"broker": id, "waited": demotionPatience.String()})
 	t.problems.Report(line, problem.Problem{Subject: "the end of reassignments", Outcome: problem.Accepted, Brokers: []kafka.BrokerID{id},
-		Reason: fmt.Sprintf("broker %d has not confirmed in %s that it no longer leads", id, DemotionPatience),
+		Reason: fmt.Sprintf("broker %d has not confirmed in %s that it no longer leads", id, demotionPatience),
 		Remedy: "check that the broker runs and that this controller can reach it; until it answers, it may accept writes with acks=1 that are lost"})
 	n.demoting, n.silentSince = 0, time.Time{}
 	return false
@@ -163,12 +163,12 @@ func (t *Demotions) AnyUnanswered() bool {
 
 // NextDeadline returns the time until the first wait for a broker ends, and whether there is one.
 func (t *Demotions) NextDeadline(now time.Time) (wait time.Duration, ok bool) {
-	wait = DemotionPatience
+	wait = demotionPatience
 	for _, n := range t.counts {
 		if n.silentSince.IsZero() {
 			continue
 		}
-		if left := n.silentSince.Add(DemotionPatience).Sub(now); left > 0 {
+		if left := n.silentSince.Add(demotionPatience).Sub(now); left > 0 {
 			wait, ok = min(wait, left), true
 		}
 	}

@@ -1,4 +1,4 @@
-package pending_test
+package pending
 
 import (
 	"fmt"
@@ -9,7 +9,6 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
 )
@@ -23,7 +22,7 @@ type request struct {
 
 // removal is a replica of broker 1 that waits to leave its topic znode.
 type removal struct {
-	after pending.DemotionRequest
+	after DemotionRequest
 	needs *request // nil if no request can have demoted it
 }
 

@@ -1,4 +1,4 @@
-package pending_test
+package pending
 
 import (
 	"slices"
@@ -9,7 +9,6 @@ import (
 	logtest "github.com/sirupsen/logrus/hooks/test"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
@@ -21,7 +20,7 @@ type brokerIDs = []kafka.BrokerID
 
 // cluster is a Tracker with the brokers and the clock around it.
 type cluster struct {
-	*pending.Demotions
+	*Demotions
 	state *statemachine.Context
 	zxid  int64
 	now   time.Time
@@ -30,7 +29,7 @@ type cluster struct {
 func newCluster(log logrus.FieldLogger, brokers ...kafka.BrokerID) *cluster {
 	c := &cluster{state: statemachine.NewContext(false, true), now: time.Unix(1000, 0)}
 	c.state.Epoch = 7
-	c.Demotions = pending.NewDemotions(c.state, problem.NewReporter(log, new(logging.Repeats)))
+	c.Demotions = NewDemotions(c.state, problem.NewReporter(log, new(logging.Repeats)))
 	for _, id := range brokers {
 		c.register(id)
 	}
@@ -189,7 +188,7 @@ func TestAReplicaDoesNotWaitForALaterRegistration(t *testing.T) {
 	if c.Awaits(1, before, c.now) {
 		t.Error("the replica waits for a request to the restarted broker")
 	}
-	if c.Awaits(1, pending.DemotionRequest{}, c.now) {
+	if c.Awaits(1, DemotionRequest{}, c.now) {
 		t.Error("the zero Request needs an answer")
 	}
 }
@@ -241,7 +240,7 @@ func TestIdleBrokersDoNotHideADeadline(t *testing.T) {
 		c.send(id)
 	}
 	c.waits(500)
-	if left, ok := c.NextDeadline(c.now); !ok || left != pending.DemotionPatience {
+	if left, ok := c.NextDeadline(c.now); !ok || left != demotionPatience {
 		t.Errorf("the deadline is %v, %t", left, ok)
 	}
 }

@@ -59,7 +59,7 @@ func NewLedger(d LedgerDeps) *Ledger {
 		topics:     map[string]map[int32]*pendingPartition{},
 		done:       map[kafka.TopicPartition][]kafka.BrokerID{},
 	}
-	l.Owed = NewOwed(OwedConfig{State: d.State, Leaving: l.isLeaving, Problems: d.Problems, Damage: d.Damage})
+	l.Owed = newOwed(owedConfig{State: d.State, Leaving: l.isLeaving, Problems: d.Problems, Damage: d.Damage})
 	return l
 }
 

@@ -22,8 +22,8 @@ import (
 // As in Kafka, a deletion is meant for the registration that the broker had when the reassignment ended. A broker that
 // was down, or has been since, keeps its replica: nothing shows that another disk still has those records.
 
-// OwedConfig has what the notes read, and where they report.
-type OwedConfig struct {
+// owedConfig has what the notes read, and where they report.
+type owedConfig struct {
 	State *statemachine.Context
 	// Leaving reports whether a replica has left its partition in memory, but not yet in the topic znode. Its deletion
 	// may be noted already, but has not been sent.
@@ -35,7 +35,7 @@ type OwedConfig struct {
 
 // Owed has the owed deletions of one term.
 type Owed struct {
-	cfg     OwedConfig
+	cfg     owedConfig
 	notes   map[string]*note // by topic
 	emptied map[string]bool  // topics whose note may have to be removed
 	loaded  bool             // the notes of earlier controllers have been read
@@ -63,8 +63,8 @@ type Deletion struct {
 	LeaderEpoch int32 // for the StopReplica
 }
 
-// NewOwed returns Owed without any deletion.
-func NewOwed(cfg OwedConfig) *Owed {
+// newOwed returns Owed without any deletion.
+func newOwed(cfg owedConfig) *Owed {
 	return &Owed{cfg: cfg, notes: map[string]*note{}, emptied: map[string]bool{}}
 }
 

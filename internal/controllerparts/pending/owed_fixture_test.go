@@ -1,4 +1,4 @@
-package pending_test
+package pending
 
 import (
 	"fmt"
@@ -13,7 +13,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
@@ -76,8 +75,8 @@ func (z znodes) write(w zkpaths.Write) zkpaths.Code {
 // fixture is a cluster with brokers 1 to 4, whose epochs are 11 to 14. Partition t-0 is on brokers 1 and 2, and broker 1
 // leads it in leader epoch 5.
 type fixture struct {
-	*pending.Owed
-	cfg     pending.OwedConfig
+	*Owed
+	cfg     owedConfig
 	state   *statemachine.Context
 	p       *statemachine.Partition
 	zxid    int64
@@ -96,7 +95,7 @@ func newFixture(log logrus.FieldLogger) *fixture {
 		f.register(id)
 	}
 	f.p = f.addPartition("t", 0)
-	f.cfg = pending.OwedConfig{State: f.state, Problems: problem.NewReporter(log, &logging.Repeats{})}
+	f.cfg = owedConfig{State: f.state, Problems: problem.NewReporter(log, &logging.Repeats{})}
 	f.cfg.Damage = problem.NewDamage(f.cfg.Problems, log)
 	f.cfg.Leaving = func(r kafka.PartitionReplica) bool { return slices.Contains(f.leaving, r) }
 	f.failover()
@@ -128,12 +127,12 @@ func (f *fixture) elect(id kafka.BrokerID) {
 }
 
 // deletionOf returns the deletion of a replica that leaves a partition now.
-func deletionOf(p *statemachine.Partition, id kafka.BrokerID) pending.Deletion {
-	return pending.Deletion{PartitionReplica: kafka.PartitionReplica{TopicPartition: p.TopicPartition, Broker: id}, LeaderEpoch: p.LeaderEpoch}
+func deletionOf(p *statemachine.Partition, id kafka.BrokerID) Deletion {
+	return Deletion{PartitionReplica: kafka.PartitionReplica{TopicPartition: p.TopicPartition, Broker: id}, LeaderEpoch: p.LeaderEpoch}
 }
 
 // carryOut makes the writes of a plan and of its correction.
-func (f *fixture) carryOut(plan pending.NotePlan) {
+func (f *fixture) carryOut(plan NotePlan) {
 	for round := 0; len(plan.Writes) > 0; round++ {
 		if round == 2 {
 			panic("a third plan: the controller may never stop writing")
@@ -148,15 +147,15 @@ func (f *fixture) carryOut(plan pending.NotePlan) {
 	}
 }
 
-func (f *fixture) note(ds ...pending.Deletion) { f.carryOut(f.Add(ds)) }
+func (f *fixture) note(ds ...Deletion) { f.carryOut(f.Add(ds)) }
 
 func (f *fixture) endEvent() { f.carryOut(f.RemoveFinished()) }
 
 // failover begins a new term.
-func (f *fixture) failover() pending.Inherited {
-	f.Owed = pending.NewOwed(f.cfg)
-	list := f.zk.read(pending.ListNotes)
-	work := f.Load(list, slicesx.Map(pending.NoteReads(list), f.zk.read))
+func (f *fixture) failover() Inherited {
+	f.Owed = newOwed(f.cfg)
+	list := f.zk.read(ListNotes)
+	work := f.Load(list, slicesx.Map(NoteReads(list), f.zk.read))
 	for _, w := range f.RemoveEmptyDir() {
 		f.writes = append(f.writes, w)
 		f.zk.write(w)
@@ -166,7 +165,7 @@ func (f *fixture) failover() pending.Inherited {
 }
 
 // answerTo returns the answer of a broker that has deleted its replicas.
-func answerTo(ds ...pending.Deletion) events.StopReplicaResponse {
+func answerTo(ds ...Deletion) events.StopReplicaResponse {
 	e := events.StopReplicaResponse{Broker: ds[0].Broker, Request: &control.StopReplicaRequest{}, Errors: map[kafka.TopicPartition]kafka.ErrorCode{}}
 	for _, d := range ds {
 		e.Request.Partitions = append(e.Request.Partitions, control.StopPartition{TopicPartition: d.TopicPartition, LeaderEpoch: d.LeaderEpoch, Delete: true})
@@ -175,7 +174,7 @@ func answerTo(ds ...pending.Deletion) events.StopReplicaResponse {
 	return e
 }
 
-func wantDeletions(t *testing.T, got []pending.Deletion, want ...pending.Deletion) {
+func wantDeletions(t *testing.T, got []Deletion, want ...Deletion) {
 	t.Helper()
 	if !slices.Equal(got, want) {
 		t.Errorf("the successor repeats %v, want %v", got, want)

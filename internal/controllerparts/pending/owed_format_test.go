@@ -1,4 +1,4 @@
-package pending_test
+package pending
 
 import (
 	"fmt"

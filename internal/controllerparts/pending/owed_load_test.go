@@ -1,10 +1,9 @@
-package pending_test
+package pending
 
 import (
 	"slices"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -70,7 +69,7 @@ func TestEachDeletionIsJudgedOnItsOwn(t *testing.T) {
 	f := newFixture(quiet)
 	second, u := f.addPartition("t", 1), f.addPartition("u", 0)
 	second.LeaderEpoch = 0 // the lowest that brokers check
-	safe := []pending.Deletion{deletionOf(second, 3), deletionOf(second, 4), deletionOf(u, 3)}
+	safe := []Deletion{deletionOf(second, 3), deletionOf(second, 4), deletionOf(u, 3)}
 	f.note(safe[2], safe[1], deletionOf(f.p, 3), safe[0])
 	f.zk[dir+"/bad"] = zkpaths.Node{}
 	f.elect(2)
@@ -137,7 +136,7 @@ func TestNotesThatCannotBeReadAreReportedAndLeftAlone(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			f := withLog()
-			f.Owed = pending.NewOwed(f.cfg)
+			f.Owed = newOwed(f.cfg)
 			if f.Loaded() {
 				t.Error("a new term counts as loaded")
 			}

@@ -1,4 +1,4 @@
-package pending_test
+package pending
 
 import (
 	"fmt"
@@ -6,14 +6,13 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // removed is a replica that a reassignment has removed, and what has happened since.
 type removed struct {
-	pending.Deletion
+	Deletion
 	leader    kafka.BrokerID // at that time
 	anyDown   bool           // its broker, or one of the partition
 	reelected bool           // even if the first leader is back
@@ -75,7 +74,7 @@ func (w *world) succeed() {
 			w.err = fmt.Errorf("%+v is not repeated, and stays as a stray replica", *r)
 		}
 		r.awaited = repeated
-		repeats = slicesx.Filter(repeats, func(d pending.Deletion) bool { return d != r.Deletion })
+		repeats = slicesx.Filter(repeats, func(d Deletion) bool { return d != r.Deletion })
 	}
 	if len(repeats) > 0 {
 		w.err = fmt.Errorf("%v was never owed", repeats)

@@ -1,4 +1,4 @@
-package pending_test
+package pending
 
 import (
 	"fmt"
@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -169,7 +168,7 @@ func TestAnEmptyParentIsRemovedOnce(t *testing.T) {
 	f := newFixture(quiet)
 	f.wantWrites(t) // there was none
 
-	f.Owed = pending.NewOwed(f.cfg)
+	f.Owed = newOwed(f.cfg)
 	f.Load(zkpaths.Node{}, nil)
 	f.endEvent()
 	f.writes = append(f.writes, f.RemoveEmptyDir()...)

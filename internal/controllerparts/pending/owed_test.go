@@ -1,9 +1,8 @@
-package pending_test
+package pending
 
 import (
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -95,8 +94,8 @@ func TestWhichAnswersSettleADeletion(t *testing.T) {
 func TestAnAnswerMayMixDeletionsWithOtherPartitions(t *testing.T) {
 	t.Parallel()
 	f := withLog()
-	notOwed := []pending.Deletion{deletionOf(f.addPartition("a", 0), 3), deletionOf(f.addPartition("t", 3), 3)}
-	owed := []pending.Deletion{deletionOf(f.p, 3), deletionOf(f.addPartition("t", 1), 3), deletionOf(f.addPartition("t", 2), 3)}
+	notOwed := []Deletion{deletionOf(f.addPartition("a", 0), 3), deletionOf(f.addPartition("t", 3), 3)}
+	owed := []Deletion{deletionOf(f.p, 3), deletionOf(f.addPartition("t", 1), 3), deletionOf(f.addPartition("t", 2), 3)}
 	f.note(owed...)
 	a := answerTo(append(notOwed, owed...)...)
 	for tp := range a.Errors {
@@ -114,7 +113,7 @@ func TestOnlyDeletionsThatWereSentAreUnanswered(t *testing.T) {
 	f := withLog()
 	leaving := deletionOf(f.addPartition("t", 1), 3)
 	f.leaving = append(f.leaving, leaving.PartitionReplica)
-	sent := []pending.Deletion{deletionOf(f.p, 3), deletionOf(f.p, 4), deletionOf(f.addPartition("u", 0), 3)}
+	sent := []Deletion{deletionOf(f.p, 3), deletionOf(f.p, 4), deletionOf(f.addPartition("u", 0), 3)}
 	f.state.RemoveBroker(2) // no successor would repeat them, but they are owed all the same
 	f.note(sent[2], sent[1], leaving, sent[0])
 	f.WarnOfUnanswered()

@@ -25,8 +25,6 @@ const (
 	config  = "/config/topics/a"
 )
 
-var silentLog = logging.Discard(logrus.PanicLevel)
-
 type fixture struct {
 	*problem.Damage
 	problems *problem.Reporter
@@ -148,7 +146,7 @@ func (w *damageWorld) takeInAnEvent(s damageStep) error {
 
 func TestEachEntryIsReportedOnceAndLastsAsLongAsItsCause(t *testing.T) {
 	for path := range choices.All() {
-		w := &damageWorld{newFixture(silentLog), map[entry]string{}}
+		w := &damageWorld{newFixture(silent), map[entry]string{}}
 		var names []string
 		for range 3 {
 			s := damageSteps[path.Pick(len(damageSteps))]
@@ -171,7 +169,7 @@ func TestForgetUnlistedDropsOnlyWhatIsBelowAMissingChild(t *testing.T) {
 		{[]string{"ab"}, []string{state}, false},
 		{nil, []string{state, sibling}, false},
 	} {
-		f := newFixture(silentLog)
+		f := newFixture(silent)
 		for _, path := range all {
 			f.ReportUnusable(path, "is empty", "")
 		}
@@ -188,7 +186,7 @@ func TestForgetUnlistedDropsOnlyWhatIsBelowAMissingChild(t *testing.T) {
 }
 
 func TestForgetTreeLeavesOtherTreesAlone(t *testing.T) {
-	f := newFixture(silentLog)
+	f := newFixture(silent)
 	f.ReportUnusable(config, "is empty", "")
 	f.ReportUnusable(zkpaths.BrokerTopics, "cannot be read", "")
 	f.ForgetTree(topic)
@@ -199,7 +197,7 @@ func TestForgetTreeLeavesOtherTreesAlone(t *testing.T) {
 
 // Any other error must still fail the event.
 func TestOnlyAPayloadErrorCountsAsDamage(t *testing.T) {
-	f := newFixture(silentLog)
+	f := newFixture(silent)
 	if f.Report(nil) || f.Report(zkpaths.ErrSessionExpired) || f.Any() {
 		t.Fatal("an error that is not about a payload was taken")
 	}
@@ -237,7 +235,7 @@ func TestLogHasEachDamageAndEachRepairOnce(t *testing.T) {
 }
 
 func TestReasonsIsACopy(t *testing.T) {
-	f := newFixture(silentLog)
+	f := newFixture(silent)
 	f.ReportUnusable(topic, "is empty", "")
 	clear(f.Reasons())
 	if got := f.Reasons(); !maps.Equal(got, map[string]string{topic: "is empty"}) {
@@ -246,7 +244,7 @@ func TestReasonsIsACopy(t *testing.T) {
 }
 
 func TestDamagedConfigHasNoSettings(t *testing.T) {
-	f := newFixture(silentLog)
+	f := newFixture(silent)
 	settings := map[string]string{"cleanup.policy": "compact"}
 	good := zkpaths.Node{Data: zkpaths.EncodeConfig(settings)}
 	bad := zkpaths.Node{Data: []byte("{")}
@@ -267,7 +265,7 @@ func TestDamagedConfigHasNoSettings(t *testing.T) {
 }
 
 func TestDeniedReportsOnlyWhatAnACLForbids(t *testing.T) {
-	f := newFixture(silentLog)
+	f := newFixture(silent)
 	if err := f.Denied(topic, zkpaths.Node{}); err != nil {
 		t.Errorf("a good read gives %v", err)
 	}
@@ -294,7 +292,7 @@ func TestRemedyAsksForARightOnlyIfAnACLIsTheCause(t *testing.T) {
 			t.Errorf("%v: %q", cause, got)
 		}
 
-		f := newFixture(silentLog)
+		f := newFixture(silent)
 		f.ReportFailedRead(topic, zkpaths.Node{Code: zkpaths.Failed, Err: cause})
 		rows := f.rows()
 		if len(rows) != 1 || !f.Unusable(topic) {

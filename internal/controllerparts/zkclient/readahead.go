@@ -9,17 +9,17 @@ import (
 // This file sends reads together that the next steps of an event would send one after the other (adr/0019). The
 // steps still make those reads, and get the answers without a round trip.
 
-// ReadAheadSession is the controller's ZooKeeper session; see controller.Store.
-type ReadAheadSession interface {
+// Store is the controller's ZooKeeper session; see controller.Store.
+type Store interface {
 	Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error)
 	Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error)
 	Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error)
 }
 
-// ReadAhead is a Session that keeps what was read ahead until it is used, anything is written, or Forget is called. It
+// readAheadStore is a Session that keeps what was read ahead until it is used, anything is written, or Forget is called. It
 // lies below the controller's Tap, so an event log has the reads of the steps, however they were sent.
-type ReadAhead struct {
-	session ReadAheadSession
+type readAheadStore struct {
+	session Store
 	kept    map[zkpaths.Read]*answer
 }
 
@@ -28,14 +28,14 @@ type answer struct {
 	uses int // how many reads it may still serve
 }
 
-// NewReadAhead returns a Store in front of a session.
-func NewReadAhead(session ReadAheadSession) *ReadAhead { return &ReadAhead{session: session} }
+// newReadAheadStore returns a Store in front of a session.
+func newReadAheadStore(session Store) *readAheadStore { return &readAheadStore{session: session} }
 
 // Fetch reads ahead. Each answer serves one read, so a read that will be made twice is listed twice.
 //
 // The reads reach ZooKeeper in any order. One that must see what another saw, or rely on its watch, belongs in a
 // later call. An error is left to the step that needs the answer.
-func (s *ReadAhead) Fetch(ctx context.Context, reads []zkpaths.Read) {
+func (s *readAheadStore) Fetch(ctx context.Context, reads []zkpaths.Read) {
 	uses := map[zkpaths.Read]int{}
 	var distinct []zkpaths.Read
 	for _, r := range reads {
@@ -59,7 +59,7 @@ func (s *ReadAhead) Fetch(ctx context.Context, reads []zkpaths.Read) {
 
 // Peek returns what was read ahead, without using it up. A replay does not have it, so it may only decide what to
 // read ahead next, or whether to queue an event.
-func (s *ReadAhead) Peek(read zkpaths.Read) (zkpaths.Node, bool) {
+func (s *readAheadStore) Peek(read zkpaths.Read) (zkpaths.Node, bool) {
 	if a := s.kept[read]; a != nil {
 		return a.node, true
 	}
@@ -67,15 +67,15 @@ func (s *ReadAhead) Peek(read zkpaths.Read) (zkpaths.Node, bool) {
 }
 
 // KeepOnly replaces what was read ahead by one answer from an earlier event, which the caller knows to be still true.
-func (s *ReadAhead) KeepOnly(read zkpaths.Read, node zkpaths.Node) {
+func (s *readAheadStore) KeepOnly(read zkpaths.Read, node zkpaths.Node) {
 	s.kept = map[zkpaths.Read]*answer{read: {node, 1}}
 }
 
 // Forget drops what was read ahead.
-func (s *ReadAhead) Forget() { s.kept = nil }
+func (s *readAheadStore) Forget() { s.kept = nil }
 
 // Read asks ZooKeeper unless all the reads were made ahead.
-func (s *ReadAhead) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
+func (s *readAheadStore) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
 	var nodes []zkpaths.Node
 	for _, r := range reads {
 		a := s.kept[r]
@@ -89,13 +89,13 @@ func (s *ReadAhead) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.N
 }
 
 // Write forgets what was read ahead, and writes.
-func (s *ReadAhead) Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
+func (s *readAheadStore) Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	s.Forget()
 	return s.session.Write(ctx, fence, writes)
 }
 
 // Transact forgets what was read ahead, and writes.
-func (s *ReadAhead) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
+func (s *readAheadStore) Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	s.Forget()
 	return s.session.Transact(ctx, writes)
 }

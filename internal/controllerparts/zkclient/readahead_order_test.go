@@ -1,4 +1,4 @@
-package zkclient_test
+package zkclient
 
 import (
 	"context"
@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -24,7 +23,7 @@ type watchingZooKeeper struct {
 	atomic bool
 }
 
-func answer(read zkpaths.Read, call int32) zkpaths.Node {
+func answerTo(read zkpaths.Read, call int32) zkpaths.Node {
 	return zkpaths.Node{Data: []byte(read.Path), Stat: zkpaths.Stat{Version: call}}
 }
 
@@ -34,7 +33,7 @@ func (z *watchingZooKeeper) Read(_ context.Context, reads []zkpaths.Read) ([]zkp
 	if z.err != nil {
 		return nil, z.err
 	}
-	return slicesx.Map(reads, func(r zkpaths.Read) zkpaths.Node { return answer(r, z.calls) }), nil
+	return slicesx.Map(reads, func(r zkpaths.Read) zkpaths.Node { return answerTo(r, z.calls) }), nil
 }
 
 func (z *watchingZooKeeper) Write(_ context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
@@ -64,7 +63,7 @@ type credit struct {
 type world struct {
 	t       *testing.T
 	zk      watchingZooKeeper
-	store   *zkclient.ReadAhead
+	store   *readAheadStore
 	credits map[zkpaths.Read]credit
 	steps   []string
 }
@@ -156,7 +155,7 @@ var steps = []struct {
 	}},
 	{"keep only a", func(w *world) {
 		const earlierEvent = -1
-		w.store.KeepOnly(readA, answer(readA, earlierEvent))
+		w.store.KeepOnly(readA, answerTo(readA, earlierEvent))
 		w.credits = map[zkpaths.Read]credit{readA: {earlierEvent, 1, 1}}
 	}},
 }
@@ -165,7 +164,7 @@ var steps = []struct {
 func TestNoAnswerIsOlderThanTheLastWrite(t *testing.T) {
 	for path := range choices.All() {
 		w := &world{t: t, credits: map[zkpaths.Read]credit{}}
-		w.store = zkclient.NewReadAhead(&w.zk)
+		w.store = newReadAheadStore(&w.zk)
 		for range 4 {
 			step := steps[path.Pick(len(steps))]
 			w.steps = append(w.steps, step.name)
@@ -180,7 +179,7 @@ func TestNoAnswerIsOlderThanTheLastWrite(t *testing.T) {
 // A write whose answer is lost may have been applied, so it ends what was read ahead too.
 func TestWritesAndErrorsPassThrough(t *testing.T) {
 	ctx, zk := t.Context(), &watchingZooKeeper{}
-	store := zkclient.NewReadAhead(zk)
+	store := newReadAheadStore(zk)
 	writes := []zkpaths.Write{{Op: zkpaths.Delete, Path: "/a"}}
 	for atomic, write := range map[bool]func() ([]zkpaths.Outcome, error){
 		false: func() ([]zkpaths.Outcome, error) { return store.Write(ctx, 7, writes) },

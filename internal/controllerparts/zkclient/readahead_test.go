@@ -31,23 +31,23 @@ func TestWhatIsReadAheadServesOnce(t *testing.T) {
 	ctx := t.Context()
 	a, b := zkpaths.Read{Path: "/a"}, zkpaths.Read{Path: "/b"}
 	for name, c := range map[string]struct {
-		between func(*ReadAhead)
+		between func(*readAheadStore)
 		reads   []zkpaths.Read
 		kept    bool
 	}{
-		"listed":        {func(*ReadAhead) {}, []zkpaths.Read{b, a}, true},
-		"listed twice":  {func(s *ReadAhead) { s.Read(ctx, []zkpaths.Read{b}) }, []zkpaths.Read{b}, true},
-		"used":          {func(s *ReadAhead) { s.Read(ctx, []zkpaths.Read{a}) }, []zkpaths.Read{a}, false},
-		"partly listed": {func(*ReadAhead) {}, []zkpaths.Read{a, {Path: "/c"}}, false},
-		"with a watch":  {func(*ReadAhead) {}, []zkpaths.Read{{Path: "/a", Watch: true}}, false},
-		"write":         {func(s *ReadAhead) { s.Write(ctx, 0, nil) }, []zkpaths.Read{a}, false},
-		"transaction":   {func(s *ReadAhead) { s.Transact(ctx, nil) }, []zkpaths.Read{a}, false},
-		"failure": {func(s *ReadAhead) {
+		"listed":        {func(*readAheadStore) {}, []zkpaths.Read{b, a}, true},
+		"listed twice":  {func(s *readAheadStore) { s.Read(ctx, []zkpaths.Read{b}) }, []zkpaths.Read{b}, true},
+		"used":          {func(s *readAheadStore) { s.Read(ctx, []zkpaths.Read{a}) }, []zkpaths.Read{a}, false},
+		"partly listed": {func(*readAheadStore) {}, []zkpaths.Read{a, {Path: "/c"}}, false},
+		"with a watch":  {func(*readAheadStore) {}, []zkpaths.Read{{Path: "/a", Watch: true}}, false},
+		"write":         {func(s *readAheadStore) { s.Write(ctx, 0, nil) }, []zkpaths.Read{a}, false},
+		"transaction":   {func(s *readAheadStore) { s.Transact(ctx, nil) }, []zkpaths.Read{a}, false},
+		"failure": {func(s *readAheadStore) {
 			s.session.(*callCounter).err = zkpaths.ErrSessionExpired
 			s.Fetch(ctx, []zkpaths.Read{b})
 		}, []zkpaths.Read{a}, false},
 	} {
-		s := NewReadAhead(&callCounter{})
+		s := newReadAheadStore(&callCounter{})
 		s.Fetch(ctx, []zkpaths.Read{a, b, b})
 		c.between(s)
 		if nodes, _ := s.Read(ctx, c.reads); len(nodes) != len(c.reads) || (nodes[0].Stat.Version == 1) != c.kept {

@@ -11,13 +11,13 @@ import (
 
 // tap notes the reads of each call.
 type tap struct {
-	zkclient.ReadAheadSession
+	zkclient.Store
 	seen *[]reads
 }
 
 func (t tap) Read(ctx context.Context, rs reads) (nodes, error) {
 	*t.seen = append(*t.seen, rs)
-	return t.ReadAheadSession.Read(ctx, rs)
+	return t.Store.Read(ctx, rs)
 }
 
 // An event log must go on after ZooKeeper has expired a session.
@@ -25,7 +25,7 @@ func TestATapSeesThePresentSessionAndTheNext(t *testing.T) {
 	t.Parallel()
 	f := newFixture(found)
 	var seen []reads
-	f.Session.SetTap(func(s zkclient.ReadAheadSession) zkclient.ReadAheadSession { return tap{s, &seen} })
+	f.Session.SetTap(func(s zkclient.Store) zkclient.Store { return tap{s, &seen} })
 	want := []reads{{{Path: "/present"}}, {{Path: "/next"}}}
 	for _, call := range want {
 		if _, err := f.Read(t.Context(), call); err != nil {
