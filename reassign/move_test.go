@@ -1,6 +1,7 @@
 package reassign_test
 
 import (
+	"errors"
 	"slices"
 	"testing"
 
@@ -58,12 +59,30 @@ func TestOldFlowRefusesOnlyAnEntryThatIsDone(t *testing.T) {
 	}
 }
 
+// A nil pointer of an error type would not be nil here.
+func TestValidMoveHasNoError(t *testing.T) {
+	c, p := moving(1, 2)
+	errs := map[string]error{
+		"CheckTarget": reassignment.CheckTarget(ids(2, 3)),
+		"CheckLive":   reassignment.CheckLive(c, p.Assignment, ids(2, 3)),
+		"CheckLeader": reassignment.CheckLeader(c, p, p.Assignment),
+		"CheckCopies": reassignment.CheckCopies(p.Assignment, p.ISR, c.Live, ids(2, 3)),
+	}
+	_, errs["FromZnode"] = reassign.FromZnode(c, reassignment.KIP455, p.TopicPartition, ids(2, 3))
+	_, errs["FromRequest"] = reassign.FromRequest(c, p.TopicPartition, ids(2, 3), false)
+	for name, err := range errs {
+		if err != nil {
+			t.Errorf("%s returns %#v", name, err)
+		}
+	}
+}
+
 // Kafka takes it for unknown too (spec/controller.md §7.9, "Trigger").
 func TestPartitionWithoutReplicasCannotBeReassigned(t *testing.T) {
 	c, p := moving(1, 2)
 	p.Assignment = kafka.ReplicaAssignment{}
 	_, refusal := reassign.FromRequest(c, p.TopicPartition, ids(1), false)
-	if refusal == nil || refusal.Code != kafka.UnknownTopicOrPartition {
+	if !errors.Is(refusal, kafka.UnknownTopicOrPartition) {
 		t.Errorf("the refusal is %v, want UNKNOWN_TOPIC_OR_PARTITION", refusal)
 	}
 }

@@ -2,7 +2,6 @@ package reassign
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 
@@ -26,7 +25,7 @@ func (rm *Manager) AlterReassignments(ctx context.Context, e events.AlterReassig
 	for i, row := range e.Partitions {
 		m, refusal := rm.unlessWaived(FromRequest(rm.State, row.Partition, row.Target, row.Cancel))
 		if refusal != nil {
-			rows[i] = events.RowError{Error: refusal.Code, Message: refusal.Reason}
+			rows[i] = rowError(refusal)
 			continue
 		}
 		if _, twice := index[row.Partition]; twice {
@@ -39,10 +38,7 @@ func (rm *Manager) AlterReassignments(ctx context.Context, e events.AlterReassig
 	err := rm.removeEntriesOf(ctx, slices.Collect(maps.Keys(index))) // a request overrides the admin znode
 	if err == nil {
 		for tp, why := range rm.maybeTriggerPartitionReassignment(ctx, moves) {
-			rows[index[tp]] = events.RowError{Error: kafka.UnknownServerError, Message: why.Error()}
-			if r, ok := errors.AsType[*reassignment.Refusal](why); ok {
-				rows[index[tp]] = events.RowError{Error: r.Code, Message: r.Reason}
-			}
+			rows[index[tp]] = rowError(why)
 			if outcome.IsFatal(why) {
 				err = why
 			}
@@ -54,6 +50,11 @@ func (rm *Manager) AlterReassignments(ctx context.Context, e events.AlterReassig
 	}
 	e.Reply(kafka.NoError, rows)
 	return nil
+}
+
+func rowError(err error) events.RowError {
+	r := reassignment.RefusalOf(err)
+	return events.RowError{Error: r.Code, Message: r.Reason}
 }
 
 // ListReassignments answers from memory. A move is in progress until its topic znode may be written.

@@ -20,7 +20,7 @@ import (
 
 // unlessWaived passes on a decision about a move. With Unguarded, it drops a refusal that Kafka does
 // not make.
-func (rm *Manager) unlessWaived(m Move, refusal *reassignment.Refusal) (Move, *reassignment.Refusal) {
+func (rm *Manager) unlessWaived(m Move, refusal error) (Move, error) {
 	if rm.Settings.Unguarded && m.Partition != nil {
 		return m, nil
 	}

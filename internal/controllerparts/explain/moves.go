@@ -52,7 +52,7 @@ const askAgain = "correct the entry and ask again"
 
 // RefusedEntry reports an entry of /admin/reassign_partitions that is invalid. With suggest, it looks for a topic of a
 // similar name, which costs a pass over all topics.
-func (x *Explainer) RefusedEntry(tp kafka.TopicPartition, refusal *reassignment.Refusal, suggest bool) {
+func (x *Explainer) RefusedEntry(tp kafka.TopicPartition, err error, suggest bool) {
 	p := x.state.Partition(tp)
 	fields := problem.Fields(tp)
 	if p != nil && p.Assignment.Reassigning() && x.state.Queued(tp.Topic) {
@@ -60,6 +60,7 @@ func (x *Explainer) RefusedEntry(tp kafka.TopicPartition, refusal *reassignment.
 			problem.OfReassignment(tp, problem.Refused, "its topic is being deleted", "none is needed; the entry is removed"))
 		return
 	}
+	refusal := reassignment.RefusalOf(err)
 	remedy := askAgain
 	if p != nil && x.edits.NeverLed(p) {
 		remedy = "correct " + zkpaths.TopicPath(tp.Topic) + " with set instead"

@@ -161,10 +161,10 @@ func (d directive) planReplicas() (out string) {
 	return out
 }
 
-func formatMove(m reassign.Move, r *reassignment.Refusal) string {
+func formatMove(m reassign.Move, err error) string {
 	switch {
-	case r != nil:
-		return r.Code.String()
+	case err != nil:
+		return reassignment.RefusalOf(err).Code.String()
 	case m.Partition == nil:
 		return ""
 	}

@@ -7,14 +7,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// CheckCopies is the controller's CheckLeader for tools, which cannot rely on the controller to have it. It
+// CheckCopies is the controller's [CheckLeader] for tools, which cannot rely on the controller to have it. It
 // refuses a target that would remove the last in-sync replica, or the last live one. The target of a cancellation is
 // now.Original().
 //
 // Kafka deletes replicas at two points. When a reassignment is canceled or replaced (2.4 and later), it at once deletes
 // those that are neither original nor in the new target, whatever the ISR is. When the whole target is in the ISR (all
 // releases), it deletes the rest, even if no broker of the target is live.
-func CheckCopies(now kafka.ReplicaAssignment, isr []kafka.BrokerID, live func(kafka.BrokerID) bool, target []kafka.BrokerID) *Refusal {
+func CheckCopies(now kafka.ReplicaAssignment, isr []kafka.BrokerID, live func(kafka.BrokerID) bool, target []kafka.BrokerID) error {
 	next := now.ReassignTo(target)
 	c := statemachine.NewContext(false, false)
 	for _, id := range isr {

@@ -1,6 +1,7 @@
 package reassignment
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -42,7 +43,7 @@ func (p Policy) TopicVersion() int {
 // field as Kafka 0.10 does, although Kafka 2.3 is strict already (docs/reference/differences.md).
 func (p Policy) Strict() bool { return p == KIP455 }
 
-// Refusal is the reason why a reassignment is rejected.
+// Refusal is the reason why a reassignment is rejected. Every error of this package is one.
 type Refusal struct {
 	Code   kafka.ErrorCode
 	Reason string
@@ -51,14 +52,26 @@ type Refusal struct {
 // Error returns the code and the reason.
 func (r *Refusal) Error() string { return fmt.Sprintf("%s: %s", r.Code, r.Reason) }
 
+// Unwrap returns the code, so that errors.Is matches it.
+func (r *Refusal) Unwrap() error { return r.Code }
+
+// RefusalOf returns what a client is told about err, which must not be nil: the Refusal in it, or else its text as an
+// UNKNOWN_SERVER_ERROR.
+func RefusalOf(err error) Refusal {
+	if r, ok := errors.AsType[*Refusal](err); ok {
+		return *r
+	}
+	return Refusal{kafka.UnknownServerError, err.Error()}
+}
+
 // Refuse returns a Refusal with a formatted reason.
-func Refuse(code kafka.ErrorCode, format string, args ...any) *Refusal {
+func Refuse(code kafka.ErrorCode, format string, args ...any) error {
 	return &Refusal{code, fmt.Sprintf(format, args...)}
 }
 
 // CheckTarget refuses a replica list that is empty or has a duplicate or negative id (spec/controller.md §7.9).
 // Unlike in Kafka, this also applies to /admin/reassign_partitions (docs/reference/differences.md).
-func CheckTarget(target []kafka.BrokerID) *Refusal {
+func CheckTarget(target []kafka.BrokerID) error {
 	if len(target) == 0 {
 		return Refuse(kafka.InvalidReplicaAssignment, "the replica list is empty")
 	}
@@ -75,7 +88,7 @@ func CheckTarget(target []kafka.BrokerID) *Refusal {
 
 // CheckLive refuses a target whose added replicas are not all live. Existing
 // replicas may be dead.
-func CheckLive(c *statemachine.Context, current kafka.ReplicaAssignment, target []kafka.BrokerID) *Refusal {
+func CheckLive(c *statemachine.Context, current kafka.ReplicaAssignment, target []kafka.BrokerID) error {
 	for _, id := range current.ReassignTo(target).Adding {
 		if !c.Live(id) {
 			return Refuse(kafka.InvalidReplicaAssignment, "replica %d would be added, but that broker is not alive", id)
@@ -86,7 +99,7 @@ func CheckLive(c *statemachine.Context, current kafka.ReplicaAssignment, target 
 
 // CheckLeader refuses an assignment that would drop all in-sync replicas, or all live ones. Kafka has no such
 // check (docs/reference/differences.md).
-func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.ReplicaAssignment) *Refusal {
+func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.ReplicaAssignment) error {
 	if !p.HasLeadership || len(p.ISR) == 0 {
 		return nil
 	}

@@ -68,11 +68,11 @@ func TestRefusals(t *testing.T) {
 	})
 }
 
-func say(r *reassignment.Refusal) string {
-	if r == nil {
+func say(err error) string {
+	if err == nil {
 		return "fine\n"
 	}
-	return r.Error() + "\n"
+	return err.Error() + "\n"
 }
 
 // Which policy a protocol version has, and what it writes (adr/0005).

@@ -165,8 +165,9 @@ func (p *Planner) checkAssignment(partitions []zkpaths.PartitionAssignment) erro
 
 // checkReplicas, unlike Kafka, also refuses an empty list and a dedicated controller.
 func (p *Planner) checkReplicas(ids []kafka.BrokerID, factor int) error {
-	switch r := reassignment.CheckTarget(ids); {
-	case r != nil:
+	switch err := reassignment.CheckTarget(ids); {
+	case err != nil:
+		r := reassignment.RefusalOf(err)
 		return apierror.New(r.Code, "%s", r.Reason)
 	case len(ids) != factor:
 		return apierror.New(kafka.InvalidReplicaAssignment, "all partitions must have the same number of replicas; %s does not have %d", humanize.BrokerList(ids), factor)

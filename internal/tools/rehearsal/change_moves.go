@@ -141,7 +141,9 @@ func (r *rehearsal) moveByZnode(rows []events.ReassignmentRow) []events.RowError
 	for i, row := range rows {
 		entries, named[row.Partition] = append(entries, zkpaths.Reassignment{Partition: row.Partition, Replicas: row.Target}), true
 		a := r.state().Partition(row.Partition).Assignment
-		if _, no := reassign.FromZnode(r.state(), r.policy(), entries[i].Partition, entries[i].Replicas); no != nil && !a.Equal(kafka.ReplicaAssignment{Replicas: row.Target}) {
+		_, err := reassign.FromZnode(r.state(), r.policy(), entries[i].Partition, entries[i].Replicas)
+		if err != nil && !a.Equal(kafka.ReplicaAssignment{Replicas: row.Target}) {
+			no := reassignment.RefusalOf(err)
 			answers[i] = events.RowError{Error: no.Code, Message: no.Reason}
 		}
 	}

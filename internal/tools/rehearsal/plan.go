@@ -55,11 +55,11 @@ func (r *rehearsal) checkNames(row events.ReassignmentRow) bool {
 	case p == nil:
 		return r.answered(name, events.RowError{Error: kafka.UnknownTopicOrPartition})
 	}
-	no := reassignment.CheckLive(r.state(), p.Assignment, row.Target)
-	if no == nil {
+	err := reassignment.CheckLive(r.state(), p.Assignment, row.Target)
+	if err == nil {
 		return true
 	}
-	r.report.Predicted[name] = no.Code.String()
+	r.report.Predicted[name] = reassignment.RefusalOf(err).Code.String()
 	for _, id := range kafka.Without(row.Target, p.Assignment.Original()) {
 		if !r.running(id) {
 			r.fail("unknown-broker", name, humanize.Broker(id)+" would get a replica, but is not registered", "start it, or change the plan")
