@@ -19,7 +19,7 @@ func Example() {
 	p.SetLeadership(kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: 1, ISR: []kafka.BrokerID{1, 2}}})
 
 	// Phase U: the partition has both its old and its new replicas.
-	move, refusal := reassign.FromZnode(c, reassignment.KIP455, p.TopicPartition, []kafka.BrokerID{3, 2})
+	move, refusal := reassign.FromZnode(c, kafka.V2_4IV0, p.TopicPartition, []kafka.BrokerID{3, 2})
 	if refusal != nil {
 		fmt.Println(refusal)
 		return

@@ -53,7 +53,7 @@ func TestOldFlowRefusesOnlyAnEntryThatIsDone(t *testing.T) {
 	} {
 		c, p := moving(1, 2)
 		p.Assignment.Adding, p.ISR = test.adding, test.isr
-		if _, refusal := reassign.FromZnode(c, reassignment.TwelveSteps, p.TopicPartition, ids(1, 2)); (refusal != nil) != test.refused {
+		if _, refusal := reassign.FromZnode(c, kafka.V2_3IV0, p.TopicPartition, ids(1, 2)); (refusal != nil) != test.refused {
 			t.Errorf("%s: the refusal is %v", name, refusal)
 		}
 	}
@@ -68,7 +68,7 @@ func TestValidMoveHasNoError(t *testing.T) {
 		"CheckLeader": reassignment.CheckLeader(c, p, p.Assignment),
 		"CheckCopies": reassignment.CheckCopies(p.Assignment, p.ISR, c.Live, ids(2, 3)),
 	}
-	_, errs["FromZnode"] = reassign.FromZnode(c, reassignment.KIP455, p.TopicPartition, ids(2, 3))
+	_, errs["FromZnode"] = reassign.FromZnode(c, kafka.V2_4IV0, p.TopicPartition, ids(2, 3))
 	_, errs["FromRequest"] = reassign.FromRequest(c, p.TopicPartition, ids(2, 3), false)
 	for name, err := range errs {
 		if err != nil {

@@ -186,7 +186,7 @@ func (rm *Manager) checkEntries(entries []zkpaths.Reassignment) (moves []Move, i
 		if reassignment.CheckTarget(e.Replicas) == nil && rm.LateWrites.Completed(e) {
 			continue // the entry is removed with the last write of the topic znode
 		}
-		switch m, refusal := rm.unlessWaived(FromZnode(rm.State, rm.Settings.Policy(), e.Partition, e.Replicas)); {
+		switch m, refusal := rm.unlessWaived(FromZnode(rm.State, rm.Settings.Version, e.Partition, e.Replicas)); {
 		case refusal != nil:
 			rm.Explain.RefusedEntry(e.Partition, refusal, len(entries) == 1)
 			invalid = append(invalid, e.Partition)

@@ -85,11 +85,11 @@ func (d directive) run() (out string) {
 	case "request":
 		return formatMove(reassign.FromRequest(d.c, d.name(), d.ids("target"), d.HasArg("cancel")))
 	case "znode":
-		policy := reassignment.KIP455
+		version := kafka.V2_4IV0
 		if d.HasArg("before-2.4") {
-			policy = reassignment.TwelveSteps
+			version = kafka.V2_3IV0
 		}
-		return formatMove(reassign.FromZnode(d.c, policy, d.name(), d.ids("target")))
+		return formatMove(reassign.FromZnode(d.c, version, d.name(), d.ids("target")))
 	case "abandon":
 		return formatAssignment(reassignment.Abandon(d.partition().Assignment, d.ids("on")))
 	case "resume":

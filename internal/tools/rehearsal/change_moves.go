@@ -69,7 +69,7 @@ func (c Cancel) rehearse(r *rehearsal) {
 	switch {
 	case len(rows) == 0:
 		r.fail("refused", "plan", "no such reassignment is in progress", "")
-	case r.policy() == reassignment.TwelveSteps:
+	case reassignment.PolicyOf(r.opts.Settings.Version) == reassignment.TwelveSteps:
 		r.fail("refused", "plan", "a reassignment cannot be canceled below protocol version 2.4", "")
 	default:
 		r.move(rows)
@@ -83,10 +83,6 @@ func Route(byZnode bool) string {
 		return " when submitted through ZooKeeper"
 	}
 	return " when submitted to a broker"
-}
-
-func (r *rehearsal) policy() reassignment.Policy {
-	return reassignment.PolicyOf(r.opts.Settings.Version)
 }
 
 // move submits rows, reports what becomes of them, and returns those that were accepted.
@@ -141,7 +137,7 @@ func (r *rehearsal) moveByZnode(rows []events.ReassignmentRow) []events.RowError
 	for i, row := range rows {
 		entries, named[row.Partition] = append(entries, zkpaths.Reassignment{Partition: row.Partition, Replicas: row.Target}), true
 		a := r.state().Partition(row.Partition).Assignment
-		_, err := reassign.FromZnode(r.state(), r.policy(), entries[i].Partition, entries[i].Replicas)
+		_, err := reassign.FromZnode(r.state(), r.opts.Settings.Version, entries[i].Partition, entries[i].Replicas)
 		if err != nil && !a.Equal(kafka.ReplicaAssignment{Replicas: row.Target}) {
 			no := reassignment.RefusalOf(err)
 			answers[i] = events.RowError{Error: no.Code, Message: no.Reason}
