@@ -12,8 +12,10 @@ import (
 type BrokerRack struct {
 	ID      kafka.BrokerID
 	Rack    string
-	HasRack bool // distinguishes a rack named "" from none
+	HasRack bool // needed only for a rack named "", which Kafka distinguishes from none
 }
+
+func (b BrokerRack) inRack() bool { return b.Rack != "" || b.HasRack }
 
 // AutoAssign places the replicas of `partitions` new partitions, numbered from firstPartition, on brokers as Kafka
 // does (spec/admin-api.md §2.1). The first replicas are assigned round-robin. A partition's other replicas follow at a
@@ -63,7 +65,7 @@ func TooLarge(partitions, factor int) string {
 func checkAssign(brokers []BrokerRack, partitions, factor, start, shift int, firstPartition int32) error {
 	racked := 0
 	for _, b := range brokers {
-		if b.HasRack {
+		if b.inRack() {
 			racked++
 		}
 	}
@@ -96,7 +98,7 @@ type ring struct {
 func newRing(brokers []BrokerRack) ring {
 	sorted := slices.Clone(brokers)
 	slices.SortFunc(sorted, func(a, b BrokerRack) int { return cmp.Compare(a.ID, b.ID) })
-	if !sorted[0].HasRack {
+	if !sorted[0].inRack() {
 		return ring{brokers: sorted}
 	}
 	byRack := map[string][]BrokerRack{}

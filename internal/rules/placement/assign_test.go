@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -186,5 +187,28 @@ func TestTooLarge(t *testing.T) {
 	}
 	if _, err := placement.AutoAssign(plain(1), 9_999_999_999, 1, 0, 0, 0); !errors.Is(err, kafka.InvalidPartitions) {
 		t.Errorf("9999999999 partitions: %v", err)
+	}
+}
+
+// A rack counts if it has a name, or if HasRack says that its name is empty.
+func TestRackNeedsNoFlagUnlessItsNameIsEmpty(t *testing.T) {
+	for name, brokers := range map[string][]placement.BrokerRack{
+		"named": {{ID: 0, Rack: "a"}, {ID: 1, Rack: "a"}, {ID: 2, Rack: "b"}, {ID: 3, Rack: "b"}},
+		"empty": {{ID: 0, HasRack: true}, {ID: 1, HasRack: true}, {ID: 2, Rack: "b"}, {ID: 3, Rack: "b"}},
+	} {
+		got, err := placement.AutoAssign(brokers, 2, 2, 0, 0, 0)
+		if want := (rows{0: {0, 2}, 1: {2, 1}}); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %v, %v; want %v", name, got, err, want)
+		}
+		if _, err := placement.Propose(nil, brokers, placement.Options{}); err != nil {
+			t.Errorf("%s: Propose: %v", name, err)
+		}
+	}
+	mixed := []placement.BrokerRack{{ID: 0}, {ID: 1, Rack: "a"}}
+	if _, err := placement.AutoAssign(mixed, 1, 1, 0, 0, 0); !errors.Is(err, kafka.UnknownServerError) {
+		t.Errorf("AutoAssign with one rack missing: %v", err)
+	}
+	if _, err := placement.Propose(nil, mixed, placement.Options{}); !errors.Is(err, placement.ErrMixedRacks) {
+		t.Errorf("Propose with one rack missing: %v", err)
 	}
 }
