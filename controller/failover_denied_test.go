@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/scenario"
 )
 
-// A new controller that may not read one znode does the rest of its failover (package damage).
+// A new controller that may not read one znode does the rest of its failover (problem.Damage).
 func TestDeniedReadHoldsUpOnlyItsOwnWork(t *testing.T) {
 	// A move, a deletion and an election are due when controller 3 dies.
 	const before = "topic moved 0=1; topic deleted 0=1; topic led 0=2,1; bounce 2; catchup; api reassign moved-0=1,2; " +

@@ -63,7 +63,7 @@ type Options struct {
 	Unguarded bool
 	// TakeOverWait is how long TakeOver waits at most for a quiet moment of Kafka's controller.
 	TakeOverWait time.Duration
-	// Dedicated means that the controller runs in no broker, and so follows the settings of all (package unclean).
+	// Dedicated means that the controller runs in no broker, and so follows the settings of all (package dynconfig).
 	Dedicated bool
 	// UncleanGiven means that the user has set UncleanElection for a dedicated controller.
 	UncleanGiven bool

@@ -7,7 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// The reads and writes of package notes, which keeps the deletions that brokers owe after a reassignment.
+// The reads and writes of pending.Owed, which keeps the deletions that brokers owe after a reassignment.
 
 // LookForNotes queues a deletionNotesFound unless the failover's read-ahead shows that there are none. That read is
 // not part of the event log, and need not be: a replay takes its events from the log.

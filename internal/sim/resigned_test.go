@@ -128,7 +128,7 @@ func isReference(path string, t reflect.Type) bool {
 		return true
 	}
 	switch t.String() {
-	case "timers.Clock", "logrus.FieldLogger", "witness.Brokers", "zklostdisks.Disks":
+	case "timers.Clock", "logrus.FieldLogger", "witness.Brokers", "diskguard.Disks":
 		return true
 	}
 	owner, owned := owners[t.String()]

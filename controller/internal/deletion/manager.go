@@ -23,9 +23,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// This file is Kafka's TopicDeletionManager. Package deletion says what is due in each pass.
-
-// Manager deletes the replicas of queued topics, and then their znodes.
+// Manager is Kafka's TopicDeletionManager. It deletes the replicas of queued topics, and then their znodes. planPass
+// says what is due in each pass.
 type Manager struct {
 	Deps
 

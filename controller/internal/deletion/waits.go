@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// The timers of package deletionwait, which says when the znodes of a deleted topic may go.
+// The timers of znodeWaits, which says when the znodes of a deleted topic may go.
 
 // completeDueDeletions takes topics whose replicas are all deleted, and completes those that wait for nothing else.
 func (m *Manager) completeDueDeletions(ctx context.Context, names []string) error {

@@ -11,19 +11,17 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// This file says when the znodes of a topic may go, once all its replicas are deleted. Kafka's controller
-// deletes them at once. Ours waits for three things:
-//
-//   - The brokers have answered the UpdateMetadata that says that the topic is gone, or Patience has passed. That request
-//     is sent only once, queued requests are lost with the controller, and the next one repeats only what ZooKeeper
-//     still shows (adr/0008).
-//   - The pause after a failed attempt is over.
-//   - Options.DeletionLinger has passed, which lets a test meet a topic that is still queued.
-
 // MetadataPatience is how long a deletion waits for the brokers' answers.
 const MetadataPatience = time.Second
 
-// znodeWaits has the deleted topics of one term that wait.
+// znodeWaits says when the znodes of a topic may go, once all its replicas are deleted. It lasts for one term. Kafka's
+// controller deletes them at once. Ours waits for three things:
+//
+//   - The brokers have answered the UpdateMetadata that says that the topic is gone, or MetadataPatience has passed.
+//     That request is sent only once, queued requests are lost with the controller, and the next one repeats only
+//     what ZooKeeper still shows (adr/0008).
+//   - The pause after a failed attempt is over.
+//   - Options.DeletionLinger has passed, which lets a test meet a topic that is still queued.
 type znodeWaits struct {
 	unconfirmed map[string]pendingAnswers
 	failed      map[string]bool
@@ -36,7 +34,7 @@ type pendingAnswers struct {
 	until   time.Time
 }
 
-// newZnodeWaits returns Topics of which none waits.
+// newZnodeWaits returns a znodeWaits in which no topic waits.
 func newZnodeWaits() *znodeWaits {
 	return &znodeWaits{unconfirmed: map[string]pendingAnswers{}, failed: map[string]bool{}, lingering: map[string]time.Time{}}
 }
@@ -51,7 +49,7 @@ func announcedTopics(ps []*statemachine.Partition) (topics []string) {
 	return topics
 }
 
-// Expect starts the wait for brokers to confirm that topics are gone. Call Expire after Patience.
+// Expect starts the wait for brokers to confirm that topics are gone. Call Expire after MetadataPatience.
 func (t *znodeWaits) Expect(topics []string, brokers []kafka.BrokerID, now time.Time) {
 	until := now.Add(MetadataPatience)
 	for _, topic := range topics {
@@ -110,7 +108,7 @@ type overdueTopic struct {
 	Silent []kafka.BrokerID
 }
 
-// Expire ends the waits for answers that have lasted for Patience, and reports whether others remain.
+// Expire ends the waits for answers that have lasted for MetadataPatience, and reports whether others remain.
 func (t *znodeWaits) Expire(now time.Time) (overdue []overdueTopic, othersRemain bool) {
 	for _, topic := range slices.Sorted(maps.Keys(t.unconfirmed)) {
 		if pending := t.unconfirmed[topic]; !pending.until.After(now) {

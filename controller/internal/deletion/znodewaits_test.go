@@ -142,7 +142,7 @@ var steps = map[string]func(*world){
 	},
 }
 
-// In every order of four steps after the announcement, and at the latest once Patience and the pause are over.
+// In every order of four steps after the announcement, and at the latest once MetadataPatience and the pause are over.
 func TestTopicIsDueExactlyWhenNothingHoldsItUp(t *testing.T) {
 	names := slices.Sorted(maps.Keys(steps))
 	for path := range choices.All() {

@@ -1,5 +1,3 @@
-// Package zklostdisks is the guard against lost disks. Package lostdisks explains it and makes its decisions; this one asks
-// the brokers and drives the state machines.
 package diskguard
 
 import (

@@ -12,12 +12,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// This file keeps the controller out of the way of a cluster that migrates to KRaft.
-//
-// Such a cluster has another kind of controller, which writes what it does to ZooKeeper as well. It holds /controller
-// by a persistent znode, and changes /migration at least twice a second. This process never writes /migration, and
-// reads it at elections only: a watch would fire all the time.
-
 const (
 	// pulse is how long /migration must stay unchanged for the KRaft controller to count as gone.
 	pulse = 2500 * time.Millisecond
@@ -27,7 +21,12 @@ const (
 	splitRecheck = 30 * time.Second
 )
 
-// MigrationSigns has what a process has seen of a migration. It outlives a term.
+// MigrationSigns keeps the controller out of the way of a cluster that migrates to KRaft. It has what a process has
+// seen of a migration, and outlives a term.
+//
+// Such a cluster has another kind of controller, which writes what it does to ZooKeeper as well. It holds /controller
+// by a persistent znode, and changes /migration at least twice a second. This process never writes /migration, and
+// reads it at elections only: a watch would fire all the time.
 type MigrationSigns struct {
 	problems *problem.Reporter
 
@@ -44,7 +43,7 @@ type MigrationSigns struct {
 	warnedLeftover int64 // the czxid
 }
 
-// NewMigrationSigns returns Signs that has seen nothing.
+// NewMigrationSigns returns a MigrationSigns that has seen nothing.
 func NewMigrationSigns(problems *problem.Reporter) *MigrationSigns {
 	return &MigrationSigns{problems: problems}
 }

@@ -10,16 +10,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// This file decides when a controller with Options.TakeOver may depose the present one. Kafka's controllers
-// never depose each other; an operator deletes /controller, and any broker may win.
-
 // TakeoverSession is the controller's session.
 type TakeoverSession interface {
 	Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error)
 	Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error)
 }
 
-// Takeover is a process's one takeover. It is made only once, or two such candidates would depose each other forever.
+// Takeover decides when a controller with Options.TakeOver may depose the present one. Kafka's controllers never depose
+// each other; an operator deletes /controller, and any broker may win. A process makes only one takeover, or two such
+// candidates would depose each other forever.
 type Takeover struct {
 	log      logrus.FieldLogger
 	problems *problem.Reporter
@@ -27,7 +26,7 @@ type Takeover struct {
 	quiet    quietWait
 }
 
-// NewTakeover returns an Attempt that is pending if it is wanted. It waits at most limit for a quiet moment, and not at all if
+// NewTakeover returns a Takeover that is pending if it is wanted. It waits at most limit for a quiet moment, and not at all if
 // that is 0.
 func NewTakeover(wanted bool, limit time.Duration, problems *problem.Reporter, log logrus.FieldLogger) *Takeover {
 	return &Takeover{log: log, problems: problems, pending: wanted, quiet: quietWait{limit: limit}}

@@ -31,7 +31,7 @@ var (
 	noNames = string(zkpaths.EncodeISRNotification(nil))
 )
 
-// cluster plays ZooKeeper and Kafka's controller for an Attempt.
+// cluster plays ZooKeeper and Kafka's controller for a Takeover.
 type cluster struct {
 	t       *testing.T
 	attempt *elector.Takeover

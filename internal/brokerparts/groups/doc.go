@@ -2,7 +2,7 @@
 // corresponds to Kafka's GroupCoordinator and GroupMetadataManager, group to GroupMetadata.
 //
 // If the consumer protocol of KIP-848 is on, a group can use that instead; see consumer.go. Both protocols share
-// the offsets.
+// the offsets. A fault disturbs a group with a [FaultRequest].
 //
 // A Coordinator is a state machine driven by the broker's event loop. It stores its state in
 // __consumer_offsets in Kafka's format, so real and emulated brokers can take over from each other.

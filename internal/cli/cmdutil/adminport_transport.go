@@ -20,7 +20,7 @@ import (
 // without them.
 type AdminPortRefusal struct{ error }
 
-// ErrAdminPortNeedsTLS is the Refusal of plain HTTP by a secured port.
+// ErrAdminPortNeedsTLS is the AdminPortRefusal of plain HTTP by a secured port.
 var ErrAdminPortNeedsTLS = AdminPortRefusal{errors.New("the port requires TLS and a client certificate; give --command-config, such as admin.properties of dev --secure")}
 
 // AdminPortTransport is an http.RoundTripper for http:// URLs of admin ports.
@@ -28,7 +28,7 @@ type AdminPortTransport struct {
 	TLS *tls.Config // nil means plain HTTP
 }
 
-// RoundTrip returns a Refusal if either side refuses the other.
+// RoundTrip returns an AdminPortRefusal if either side refuses the other.
 func (t AdminPortTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	send := http.DefaultTransport.RoundTrip
 	if t.TLS != nil {

@@ -8,7 +8,7 @@
 //   - [MutationFlags] if it changes the cluster. That adds --dry-run, --yes and the prompt.
 //
 // Values are read by package parse, through [SizeFlag], [RateFlag], [DurationFlag], [DurationVar], [ListenVar]
-// for an address to listen on, and [AdminAddress] for an admin port to call.
+// for an address to listen on, and [AdminAddress] for an admin port to call. [AdminPortTransport] calls it.
 //
 // Names are arguments: see [TopicArguments], [ArgumentFor] for a single value such as a plan, and
 // [ElectionFlags] with [ReadElection] for topics and partitions.

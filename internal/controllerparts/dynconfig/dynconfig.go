@@ -1,4 +1,3 @@
-// Package dynconfig follows the dynamic settings, which say whether an election may choose a leader from outside the ISR.
 package dynconfig
 
 import (

@@ -17,8 +17,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// This file decides whether a dedicated controller may make an unclean election for a topic that has no
-// unclean.leader.election.enable of its own.
+// fileWith returns a broker's file that has only this setting.
+func fileWith(allowed bool) map[string]string {
+	return map[string]string{setting.UncleanKey: strconv.FormatBool(allowed)}
+}
+
+// uncleanVotes decides whether a dedicated controller may make an unclean election for a topic that has no
+// unclean.leader.election.enable of its own. It counts the brokers' settings in one term.
 //
 // Kafka's controller takes the default from its broker. A dedicated one has none, so it works out what each broker would
 // apply (setting.UncleanForAll). An unclean election cannot be undone, so none rests on an old value:
@@ -28,13 +33,6 @@ import (
 //     as false.
 //   - A broker that is down keeps its vote while it has a replica. Otherwise restarting the one broker that forbids
 //     unclean elections would allow them.
-
-// fileWith returns a broker's file that has only this setting.
-func fileWith(allowed bool) map[string]string {
-	return map[string]string{setting.UncleanKey: strconv.FormatBool(allowed)}
-}
-
-// uncleanVotes counts the brokers' settings in one term.
 type uncleanVotes struct {
 	state    *statemachine.Context
 	damage   *problem.Damage

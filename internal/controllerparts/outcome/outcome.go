@@ -37,7 +37,7 @@ var (
 	// Held means that package witness queues the event again later. It is recorded as a problem.
 	Held = Result{Outcome: problem.Waits}
 
-	// StillUnusable is for a znode that package damage has. That reports a mistake only once, however often it is written.
+	// StillUnusable is for a znode that problem.Damage has. That reports a mistake only once, however often it is written.
 	StillUnusable = Needless("the znode still cannot be used")
 )
 

@@ -15,20 +15,18 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// This file tracks which brokers have yet to confirm that they no longer lead.
+// demotionPatience is how long a reassignment waits for a broker that answers no LeaderAndIsr at all. The partition has its
+// new leader meanwhile.
+const demotionPatience = 10 * time.Second
+
+// Demotions tracks which brokers have yet to confirm that they no longer lead. It lasts for one term.
 //
 // A broker leads a partition until a LeaderAndIsr demotes it, or its replica is deleted. Requests that wait in a queue
 // are lost with the controller, and the next one writes only to the replicas in the topic znode. So a replica that a
 // reassignment removes stays in that znode until its broker has answered the last request that may have demoted it
 // (adr/0011). Kafka's controller does not wait, and its old leader may go on accepting records.
 //
-// A broker answers its requests in order, so it is enough to count them.
-
-// demotionPatience is how long a reassignment waits for a broker that answers no LeaderAndIsr at all. The partition has its
-// new leader meanwhile.
-const demotionPatience = 10 * time.Second
-
-// Demotions counts the LeaderAndIsr requests of one term, and their answers.
+// A broker answers its requests in order, so it is enough to count the requests and the answers.
 type Demotions struct {
 	state    *statemachine.Context
 	problems *problem.Reporter
@@ -50,7 +48,7 @@ type DemotionRequest struct {
 	number      int
 }
 
-// NewDemotions returns a Tracker that reads the brokers' registrations and the controller epoch from state.
+// NewDemotions returns Demotions that read the brokers' registrations and the controller epoch from state.
 func NewDemotions(state *statemachine.Context, problems *problem.Reporter) *Demotions {
 	return &Demotions{state: state, problems: problems, counts: map[kafka.BrokerID]*counts{}}
 }

@@ -26,7 +26,7 @@ type removal struct {
 	needs *request // nil if no request can have demoted it
 }
 
-// demotionWorld follows each request to broker 1, where the Tracker only counts.
+// demotionWorld follows each request to broker 1, where Demotions only counts.
 type demotionWorld struct {
 	*cluster
 	unanswered   []*request // in order, also those to earlier registrations

@@ -18,7 +18,7 @@ import (
 
 type brokerIDs = []kafka.BrokerID
 
-// cluster is a Tracker with the brokers and the clock around it.
+// cluster is a Demotions with the brokers and the clock around it.
 type cluster struct {
 	*Demotions
 	state *statemachine.Context

@@ -16,10 +16,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// This file lists what remains to be done after a reassignment has removed replicas in memory (step B4 of
-// package zkreassign): the writes of the topic znodes and of the admin znode, and the deletion of those replicas.
-// Kafka does all that in the same event. Here it waits for the old leader's answer (package demotion), and is retried if
-// a write fails. This package writes nothing itself.
+// Ledger lists what remains to be done after a reassignment has removed replicas in memory (step B4 of package
+// reassign): the writes of the topic znodes and of the admin znode, and the deletion of those replicas. Kafka does all
+// that in the same event. Here it waits for the old leader's answer (see [Demotions]), and is retried if a write fails.
 //
 // A replica is deleted only after the topic znode has dropped it. Otherwise the next controller would have it
 // created again, empty, and an unclean election could choose it (adr/0011). Until then it is in one of two states:
@@ -31,9 +30,7 @@ import (
 //
 //   - A partition is pending while its topic znode has yet to be written. Its leaving replicas are released together.
 //   - A note stores deletions in ZooKeeper, so that the next controller can repeat them. It is written before the
-//     release. Ledger.Owed (package notes) keeps it until the brokers have answered.
-
-// Ledger is that list.
+//     release. [Owed] keeps it until the brokers have answered.
 type Ledger struct {
 	LedgerDeps
 

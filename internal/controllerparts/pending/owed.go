@@ -14,14 +14,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// This file keeps the deletions that brokers owe: replicas that reassignments have removed, until their brokers
-// answer the StopReplica. Kafka's controller forgets them when it dies, which leaves stray replicas. Ours also notes
-// them in ZooKeeper, so that a successor can repeat the request (adr/0011). The package does no I/O: it is given what
-// was read, and returns what to write and to send.
-//
-// As in Kafka, a deletion is meant for the registration that the broker had when the reassignment ended. A broker that
-// was down, or has been since, keeps its replica: nothing shows that another disk still has those records.
-
 // owedConfig has what the notes read, and where they report.
 type owedConfig struct {
 	State *statemachine.Context
@@ -33,7 +25,12 @@ type owedConfig struct {
 	Damage   *problem.Damage
 }
 
-// Owed has the owed deletions of one term.
+// Owed keeps the deletions that brokers owe in one term: replicas that reassignments have removed, until their brokers
+// answer the StopReplica. Kafka's controller forgets them when it dies, which leaves stray replicas. Ours also notes
+// them in ZooKeeper, so that a successor can repeat the request (adr/0011).
+//
+// As in Kafka, a deletion is meant for the registration that the broker had when the reassignment ended. A broker that
+// was down, or has been since, keeps its replica: nothing shows that another disk still has those records.
 type Owed struct {
 	cfg     owedConfig
 	notes   map[string]*note // by topic

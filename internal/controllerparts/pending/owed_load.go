@@ -15,7 +15,7 @@ import (
 // ListNotes is the read that finds the notes of earlier controllers.
 var ListNotes = zkpaths.Read{Op: zkpaths.GetChildren, Path: DeletionNotes}
 
-// NoteReads returns the reads of the notes in the answer to List.
+// NoteReads returns the reads of the notes in the answer to ListNotes.
 func NoteReads(list zkpaths.Node) []zkpaths.Read {
 	return slicesx.Map(list.Children, func(topic string) zkpaths.Read {
 		return zkpaths.Read{Op: zkpaths.GetData, Path: pathOf(topic)}
@@ -34,7 +34,7 @@ type Inherited struct {
 // Loaded reports whether Load has been called. That is needed once in a term.
 func (o *Owed) Loaded() bool { return o.loaded }
 
-// Load takes over the notes of earlier controllers, given the answers to List and Reads.
+// Load takes over the notes of earlier controllers, given the answers to ListNotes and NoteReads.
 func (o *Owed) Load(list zkpaths.Node, nodes []zkpaths.Node) Inherited {
 	o.loaded, o.hasDir = true, list.Code != zkpaths.NoNode
 	if list.Code != zkpaths.OK && list.Code != zkpaths.NoNode {

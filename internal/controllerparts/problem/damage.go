@@ -12,11 +12,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// This file remembers which znodes the controller cannot use, and reports each once (adr/0003). Kafka's controller
-// fails a whole event or its failover for one bad znode. Ours leaves alone what that znode describes, and goes on with
-// the rest; controller/repair.go takes it up again when the znode is readable.
-
-// Damage has two kinds of entries:
+// Damage remembers which znodes the controller cannot use, and reports each once (adr/0003). Kafka's controller fails a
+// whole event or its failover for one bad znode. Ours leaves alone what that znode describes, and goes on with the
+// rest; controller/repair.go takes it up again when the znode is readable.
+//
+// It has two kinds of entries:
 //
 //   - A znode is unusable if it cannot be read or decoded. The next good read ends that (zkclient/repairs.go).
 //   - Some work on a readable znode is blocked, such as its deletion. Only Unblock ends that.
@@ -30,7 +30,7 @@ type Damage struct {
 	deniedStates map[string]bool // the paths that CheckStateRead has reported
 }
 
-// NewDamage returns Znodes without entries.
+// NewDamage returns a Damage without entries.
 func NewDamage(problems *Reporter, log logrus.FieldLogger) *Damage {
 	return &Damage{problems: problems, log: log, reasons: map[string]string{}, deniedStates: map[string]bool{}}
 }

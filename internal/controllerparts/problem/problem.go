@@ -1,5 +1,3 @@
-// Package problem describes what the controller refuses, ignores or waits for, and reports it to the log and to the
-// record of the event. Kafka's controller logs little of this, so a mistake in a znode goes unanswered there.
 package problem
 
 import (

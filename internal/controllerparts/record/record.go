@@ -1,4 +1,3 @@
-// Package record notes what each event has read, written, decided and sent. Package controller exports its rows.
 package record
 
 import (

@@ -18,9 +18,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// This file is Kafka's StateChangeLogger.
-
-// StateChangeLogger has the transitions of both state machines on their way to the log, the record and the timeline.
+// StateChangeLogger is Kafka's class of that name. It has the transitions of both state machines on their way to the
+// log, the record and the timeline.
 type StateChangeLogger struct {
 	UncleanElections, FailedTransitions uint64 // of all terms
 

@@ -24,10 +24,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// This file writes the topics of a CreateTopics request: by default in one transaction with their first leaders,
-// and with watches that are set a little later (adr/0010).
-
-// Creator writes new topics.
+// Creator writes the topics of a CreateTopics request: by default in one transaction with their first leaders, and with
+// watches that are set a little later (adr/0010).
 type Creator struct {
 	CreatorDeps
 }

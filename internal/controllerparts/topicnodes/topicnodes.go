@@ -1,4 +1,3 @@
-// Package topicnodes reads topic znodes into memory, and writes them from it.
 package topicnodes
 
 import (

@@ -1,4 +1,3 @@
-// Package zkclient is Kafka's KafkaZkClient: the controller's reads, which set its watches, and its fenced writes.
 package zkclient
 
 import (
@@ -192,7 +191,7 @@ func (z *Client) DeleteAll(ctx context.Context, dir string, children []string) e
 	return nil
 }
 
-// Recording is the session for packages adminzk and takeover, which choose their own fence. It adds what is read
+// Recording is the session for packages adminzk and elector, which choose their own fence. It adds what is read
 // and written to the record of the current event.
 type Recording struct{ z *Client }
 

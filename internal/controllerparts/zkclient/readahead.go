@@ -6,9 +6,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// This file sends reads together that the next steps of an event would send one after the other (adr/0019). The
-// steps still make those reads, and get the answers without a round trip.
-
 // Store is the controller's ZooKeeper session; see controller.Store.
 type Store interface {
 	Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error)
@@ -16,8 +13,10 @@ type Store interface {
 	Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error)
 }
 
-// readAheadStore is a Session that keeps what was read ahead until it is used, anything is written, or Forget is called. It
-// lies below the controller's Tap, so an event log has the reads of the steps, however they were sent.
+// readAheadStore sends reads together that the next steps of an event would send one after the other (adr/0019). The
+// steps still make those reads, and get the answers without a round trip. It keeps an answer until it is used, anything
+// is written, or Forget is called. It lies below the controller's Tap, so an event log has the reads of the steps,
+// however they were sent.
 type readAheadStore struct {
 	session Store
 	kept    map[zkpaths.Read]*answer
@@ -28,7 +27,7 @@ type answer struct {
 	uses int // how many reads it may still serve
 }
 
-// newReadAheadStore returns a Store in front of a session.
+// newReadAheadStore returns a readAheadStore in front of a session.
 func newReadAheadStore(session Store) *readAheadStore { return &readAheadStore{session: session} }
 
 // Fetch reads ahead. Each answer serves one read, so a read that will be made twice is listed twice.

@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// callCounter is a Session whose answers have the number of the call as their version.
+// callCounter is a Store whose answers have the number of the call as their version.
 type callCounter struct {
 	calls int32
 	err   error
