@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -28,7 +27,7 @@ func (sm *ReplicaStateMachine) OfflineForDeletion(ctx context.Context, rs []stat
 	var states []kafka.Leadership
 	var writes []zkpaths.Write
 	for group := range byPartition(rs) {
-		next, ok := decide.LeaveISR(sm.State, group)
+		next, ok := statemachine.LeaveISR(sm.State, group)
 		if !ok {
 			rest = append(rest, group...)
 			continue

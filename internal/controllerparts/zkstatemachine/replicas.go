@@ -15,7 +15,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/witness"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -120,7 +119,7 @@ func (sm *ReplicaStateMachine) stepReplicas(rs []statemachine.Replica, to statem
 	if !slices.IsSortedFunc(rs, CompareReplicas) {
 		rs = SortedReplicas(rs)
 	}
-	plan := decide.PlanReplicas(rs, to)
+	plan := statemachine.PlanReplicas(rs, to)
 	sm.StateLog.Failures(plan.Failures)
 	for _, r := range plan.Unassigned {
 		log := sm.Log.WithFields(problem.Fields(r.TopicPartition)).WithField("broker", r.Broker)

@@ -74,10 +74,10 @@ func (d directive) run() (out string) {
 		if d.HasArg("unclean") {
 			s = statemachine.OfflineUncleanElection
 		}
-		code, _ := decide.CheckElection(d.c, d.partition(), d.name(), s)
+		code, _ := statemachine.CheckElection(d.c, d.partition(), d.name(), s)
 		return code.String()
 	case "imbalances":
-		for _, b := range decide.Imbalances(d.c, int(d.number("percent", 10))) {
+		for _, b := range statemachine.Imbalances(d.c, int(d.number("percent", 10))) {
 			for _, p := range b.Electable {
 				out += fmt.Sprintf("broker %d does not lead %d of %d: elect %s\n", b.Broker, b.NotLed, b.Preferred, p.TopicPartition)
 			}
@@ -146,7 +146,7 @@ func (d directive) planReplicas() (out string) {
 			out += fmt.Sprintln(what, r.Broker)
 		}
 	}
-	plan := decide.PlanReplicas(rs, d.state("to"))
+	plan := statemachine.PlanReplicas(rs, d.state("to"))
 	for _, f := range plan.Failures {
 		out += fmt.Sprintln("failed", f.Broker)
 	}

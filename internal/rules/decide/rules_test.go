@@ -46,7 +46,7 @@ func TestLeaveISRWritesOnlyWhereKafkaWould(t *testing.T) {
 		p.SetLeadership(kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: 1, ISR: both}})
 		p.SetReplica(2, statemachine.OnlineReplica)
 		c.change(p)
-		if _, writes := decide.LeaveISR(state, []statemachine.Replica{{Partition: p, Broker: 2}}); writes != c.writes {
+		if _, writes := statemachine.LeaveISR(state, []statemachine.Replica{{Partition: p, Broker: 2}}); writes != c.writes {
 			t.Errorf("%s: writes is %t", name, writes)
 		}
 	}
@@ -67,10 +67,10 @@ func TestPartitionWithoutReplicasHasNoPreferredLeader(t *testing.T) {
 	state := statemachine.NewContext(true, true)
 	p := state.SetAssignment(state.AddTopic("t"), 0, kafka.ReplicaAssignment{})
 	p.SetLeadership(kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: 1}})
-	if code, _ := decide.CheckElection(state, p, p.TopicPartition, statemachine.PreferredElection); code != kafka.ElectionNotNeeded {
+	if code, _ := statemachine.CheckElection(state, p, p.TopicPartition, statemachine.PreferredElection); code != kafka.ElectionNotNeeded {
 		t.Errorf("an election gets %s", code)
 	}
-	if got := decide.Imbalances(state, 0); len(got) > 0 {
+	if got := statemachine.Imbalances(state, 0); len(got) > 0 {
 		t.Errorf("the imbalances are %+v", got)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -136,7 +135,7 @@ func findUnbalancedLeaders(c *check) {
 
 // imbalances applies the controller's rule to the partitions that prefer one broker.
 // One that moves belongs to the broker's share, but its leader is not final yet.
-func (f *facts) imbalances(id kafka.BrokerID, ps []partition) []decide.Imbalance {
+func (f *facts) imbalances(id kafka.BrokerID, ps []partition) []statemachine.Imbalance {
 	state := statemachine.NewContext(false, true)
 	state.SetBroker(kafka.Broker{ID: id})
 	for _, p := range ps {
@@ -145,5 +144,5 @@ func (f *facts) imbalances(id kafka.BrokerID, ps []partition) []decide.Imbalance
 			known.SetLeadership(p.State.Payload)
 		}
 	}
-	return decide.Imbalances(state, imbalancePercent)
+	return statemachine.Imbalances(state, imbalancePercent)
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -122,7 +121,7 @@ func (r *rehearsal) electByZnode(tps []kafka.TopicPartition) (results []events.E
 	}
 	var needed []kafka.TopicPartition
 	for _, tp := range tps {
-		code, message := decide.CheckElection(r.state(), r.state().Partition(tp), tp, statemachine.PreferredElection)
+		code, message := statemachine.CheckElection(r.state(), r.state().Partition(tp), tp, statemachine.PreferredElection)
 		if code == kafka.NoError {
 			needed = append(needed, tp)
 		} else if !all || code != kafka.ElectionNotNeeded {
