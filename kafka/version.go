@@ -109,3 +109,6 @@ func ParseProtocolVersion(s string) (ProtocolVersion, error) {
 	}
 	return v, nil
 }
+
+// LeadersWriteISRs reports whether leaders write their ISR changes to ZooKeeper, instead of sending AlterPartition.
+func (v ProtocolVersion) LeadersWriteISRs() bool { return v.Less(V2_7IV2) }

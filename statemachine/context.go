@@ -97,6 +97,9 @@ func (c *Context) Reset() {
 
 // ---- brokers
 
+// AllBrokersDown reports whether no broker is registered.
+func (c *Context) AllBrokersDown() bool { return len(c.BrokerIDs()) == 0 }
+
 // SetBroker adds or replaces a registered broker.
 func (c *Context) SetBroker(b kafka.Broker) {
 	if _, ok := c.brokers[b.ID]; !ok {

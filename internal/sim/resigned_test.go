@@ -82,6 +82,25 @@ func TestActiveControllerDiffersFromANewOne(t *testing.T) {
 	}
 }
 
+func TestDifferencesFollowsInterfaces(t *testing.T) {
+	type adapter struct{ pending []int }
+	type part struct{ port any }
+	fresh := reflect.ValueOf(part{&adapter{}})
+	for _, c := range []struct {
+		got  part
+		want []string
+	}{
+		{part{&adapter{}}, nil},
+		{part{&adapter{pending: []int{1}}}, []string{"port.pending"}},
+		{part{"another type"}, []string{"port"}},
+		{part{}, []string{"port"}},
+	} {
+		if got := differences("", reflect.ValueOf(c.got), fresh); !slices.Equal(got, c.want) {
+			t.Errorf("%+v differs in %v, want %v", c.got, got, c.want)
+		}
+	}
+}
+
 // differences returns the paths of the fields that differ. The maps and slices of a new
 // controller are empty, so their lengths tell all.
 func differences(path string, got, fresh reflect.Value) (out []string) {
@@ -96,6 +115,8 @@ func differences(path string, got, fresh reflect.Value) (out []string) {
 		}
 		return out
 	case kind == reflect.Pointer && !got.IsNil() && !fresh.IsNil():
+		return differences(path, got.Elem(), fresh.Elem())
+	case kind == reflect.Interface && !got.IsNil() && !fresh.IsNil() && got.Elem().Type() == fresh.Elem().Type():
 		return differences(path, got.Elem(), fresh.Elem())
 	case kind == reflect.Map, kind == reflect.Slice:
 		same = got.Len() == fresh.Len()

@@ -69,7 +69,7 @@ func newFingerprinter() *fingerprinter {
 	f.setRule(leftOut, term, "damage", "failures", "explain")
 	f.setRule(leftOut, structAt(term, "lostDisks"), "reported")
 	// No action changes these, or the topic and its id.
-	f.setRule(leftOut, term, "topicWatches", "configs", "features")
+	f.setRule(leftOut, term, "machineConfig", "topicWatches", "configs", "features")
 	f.setRule(leftOut, reflect.TypeFor[kafka.Broker](), "Endpoints", "Features", "Rack")
 	f.setRule(leftOut, broker, "absentFrom")
 	// These repeat what is written elsewhere.

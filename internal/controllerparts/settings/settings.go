@@ -48,7 +48,7 @@ type Settings struct {
 func (s *Settings) Policy() reassignment.Policy { return reassignment.PolicyOf(s.Version) }
 
 // LeadersWriteISRs reports whether leaders write state znodes themselves, so that moving partitions must be watched.
-func (s *Settings) LeadersWriteISRs() bool { return s.Version.Less(kafka.V2_7IV2) }
+func (s *Settings) LeadersWriteISRs() bool { return s.Version.LeadersWriteISRs() }
 
 // StopNeedsHigherEpoch reports whether the brokers may run Kafka 2.6.0 to 3.4.0, which refuse a StopReplica with the
 // leader epoch that their replica already has (spec/broker.md §9.4).

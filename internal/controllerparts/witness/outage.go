@@ -22,7 +22,7 @@ type Outage struct {
 func NewOutage(cfg Config) *Outage { return &Outage{cfg: cfg} }
 
 // Lasts reports whether ISRs may name dead brokers because no broker is registered.
-func (o *Outage) Lasts() bool { return len(o.cfg.State.BrokerIDs()) == 0 }
+func (o *Outage) Lasts() bool { return o.cfg.State.AllBrokersDown() }
 
 // HoldsPlan reports whether a reassignment must wait for the first broker.
 func (o *Outage) HoldsPlan() bool {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
@@ -19,11 +18,11 @@ func (sm *PartitionStateMachine) Adopt(ctx context.Context, ps []*statemachine.P
 		for _, id := range slicesx.Distinct(p.Assignment.Replicas) {
 			r := statemachine.Replica{Partition: p, Broker: id}
 			if sm.State.Online(p, id) {
-				sm.ReplicaStateMachine.loadReplica(r, statemachine.OnlineReplica)
-				sm.Demotions.Expect(id) // it may have missed an election of the last controller
+				sm.replicas.loadReplica(r, statemachine.OnlineReplica)
+				sm.Outbox.ExpectDemotion(id) // it may have missed an election of the last controller
 				online = append(online, r)
 			} else {
-				sm.ReplicaStateMachine.loadReplica(r, statemachine.ReplicaDeletionIneligible)
+				sm.replicas.loadReplica(r, statemachine.ReplicaDeletionIneligible)
 				offline = append(offline, r)
 			}
 		}
@@ -33,10 +32,10 @@ func (sm *PartitionStateMachine) Adopt(ctx context.Context, ps []*statemachine.P
 			sm.loadPartition(p, statemachine.OfflinePartition)
 		}
 	}
-	if err := sm.ReplicaStateMachine.HandleStateChanges(ctx, online, statemachine.OnlineReplica); err != nil {
+	if err := sm.replicas.HandleStateChanges(ctx, online, statemachine.OnlineReplica); err != nil {
 		return err
 	}
-	if err := sm.ReplicaStateMachine.HandleStateChanges(ctx, offline, statemachine.OfflineReplica); err != nil {
+	if err := sm.replicas.HandleStateChanges(ctx, offline, statemachine.OfflineReplica); err != nil {
 		return err
 	}
 	_, err := sm.HandleStateChanges(ctx, slices.DeleteFunc(slices.Clone(ps), func(p *statemachine.Partition) bool {
@@ -48,10 +47,10 @@ func (sm *PartitionStateMachine) Adopt(ctx context.Context, ps []*statemachine.P
 // StartOver takes a partition that has never had a leader out of the state machines. Without replicas, it counts as new.
 func (sm *PartitionStateMachine) StartOver(p *statemachine.Partition) {
 	for _, r := range Replicas(p, slicesx.Distinct(p.Assignment.Replicas)) {
-		sm.StateLog.Replica(r, statemachine.NonExistentReplica, transition.Forgotten)
+		sm.Log.Replica(r, statemachine.NonExistentReplica, statemachine.Forgotten)
 		sm.State.ForgetReplica(r)
 	}
-	sm.StateLog.Partition(p, statemachine.NonExistentPartition, transition.Forgotten)
+	sm.Log.Partition(p, statemachine.NonExistentPartition, statemachine.Forgotten)
 	p.State = statemachine.NonExistentPartition
 }
 
@@ -60,11 +59,11 @@ func (sm *PartitionStateMachine) ForgetStates(name string) {
 	if t := sm.State.Topic(name); t != nil {
 		for _, p := range t.Partitions() {
 			if p.State != statemachine.NonExistentPartition {
-				sm.StateLog.Partition(p, statemachine.NonExistentPartition, transition.Forgotten)
+				sm.Log.Partition(p, statemachine.NonExistentPartition, statemachine.Forgotten)
 			}
 			for _, r := range Replicas(p, slicesx.Distinct(p.Assignment.Replicas)) {
 				if r.Replica(r.Broker) != statemachine.NonExistentReplica {
-					sm.StateLog.Replica(r, statemachine.NonExistentReplica, transition.Forgotten)
+					sm.Log.Replica(r, statemachine.NonExistentReplica, statemachine.Forgotten)
 				}
 			}
 		}

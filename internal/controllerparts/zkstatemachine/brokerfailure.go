@@ -6,8 +6,6 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
@@ -17,7 +15,7 @@ import (
 // the elections. rs must be sorted by partition.
 func (sm *PartitionStateMachine) ElectAndTakeOffline(ctx context.Context, ps []*statemachine.Partition, s statemachine.Strategy,
 	rs []statemachine.Replica) ([]statemachine.PartitionChange, error) {
-	if !sm.Settings.KafkaOrder {
+	if !sm.KafkaOrder {
 		// The default: the same result as Kafka's two steps below, in fewer round trips.
 		return sm.electAndTakeOfflineAtOnce(ctx, ps, s, rs)
 	}
@@ -25,7 +23,7 @@ func (sm *PartitionStateMachine) ElectAndTakeOffline(ctx context.Context, ps []*
 	if err != nil {
 		return nil, err
 	}
-	return elected.Done, sm.ReplicaStateMachine.HandleStateChanges(ctx, rs, statemachine.OfflineReplica)
+	return elected.Done, sm.replicas.HandleStateChanges(ctx, rs, statemachine.OfflineReplica)
 }
 
 // electAndTakeOfflineAtOnce is ElectAndTakeOffline in fewer round trips. A replica whose partition gets no new
@@ -36,7 +34,6 @@ func (sm *PartitionStateMachine) ElectAndTakeOffline(ctx context.Context, ps []*
 func (sm *PartitionStateMachine) electAndTakeOfflineAtOnce(ctx context.Context, ps []*statemachine.Partition, s statemachine.Strategy,
 	rs []statemachine.Replica) ([]statemachine.PartitionChange, error) {
 	const online, offline = statemachine.OnlinePartition, statemachine.OfflineReplica
-	replicas := sm.ReplicaStateMachine
 
 	// One read and one write, for the elections and for the replicas that do not depend on them.
 	elections, zk, err := sm.readAndPlan(ctx, ps, online, s, partitionsWithoutElection(rs, ps))
@@ -44,31 +41,31 @@ func (sm *PartitionStateMachine) electAndTakeOfflineAtOnce(ctx context.Context, 
 		return nil, err
 	}
 	independent, dependent := sm.splitByElection(rs, ps, elections, zk)
-	removals := replicas.planRemovals(replicas.stepReplicas(independent, offline), zk)
-	out, err := sm.ZKClient.Write(ctx, slices.Concat(elections.Writes, removals.Writes))
+	removals := sm.replicas.planRemovals(sm.replicas.stepReplicas(independent, offline), zk)
+	out, err := sm.ZooKeeper.Write(ctx, slices.Concat(elections.Writes, removals.Writes))
 	if err != nil {
-		sm.LeaderLog.Unconfirmed(elections, record.ElectedBy(s), zk)
+		sm.Log.Unconfirmed(elections, s, zk)
 		return nil, fmt.Errorf("move to %s: %w", online, err)
 	}
 	elected := elections.Settle(out[:len(elections.Writes)])
 	sm.commitPartitions(elected, online, s, zk)
-	stillInISR, zk, err := replicas.commitRemovals(ctx, removals.Settle(out[len(elections.Writes):]), zk)
+	stillInISR, zk, err := sm.replicas.commitRemovals(ctx, removals.Settle(out[len(elections.Writes):]), zk)
 	if err != nil {
 		return nil, err
 	}
 
 	// More writes, if one had a version conflict, or if several replicas leave the same ISR.
-	retried, err := sm.tryStateChanges(ctx, elected.Retry, online, s, zkclient.MaxRetries-1)
+	retried, err := sm.tryStateChanges(ctx, elected.Retry, online, s, MaxRetries-1)
 	if err != nil {
 		return nil, err
 	}
-	if err := replicas.removeReplicasFromISR(ctx, stillInISR, zk); err != nil {
+	if err := sm.replicas.removeReplicasFromISR(ctx, stillInISR, zk); err != nil {
 		return nil, err
 	}
 
 	// The replicas that had to wait for the elections.
 	done := append(elected.Done, retried.Done...)
-	return done, replicas.HandleStateChanges(ctx, dependent, offline, done...)
+	return done, sm.replicas.HandleStateChanges(ctx, dependent, offline, done...)
 }
 
 // partitionsWithoutElection returns the partitions whose ISRs rs may have to leave, except those in electing.
@@ -82,7 +79,7 @@ func partitionsWithoutElection(rs []statemachine.Replica, electing []*statemachi
 // splitByElection separates the replicas that can go offline beside the elections of ps from those that must wait. A
 // replica waits if its partition gets a new leader, or if zk lacks that partition's state.
 func (sm *PartitionStateMachine) splitByElection(rs []statemachine.Replica, ps []*statemachine.Partition,
-	elections *statemachine.PartitionPlan, zk zkclient.States) (independent, dependent []statemachine.Replica) {
+	elections *statemachine.PartitionPlan, zk States) (independent, dependent []statemachine.Replica) {
 	getsLeader := slicesx.Set(ps)
 	for _, failure := range elections.Failures {
 		delete(getsLeader, sm.State.Partition(failure.Partition))

@@ -3,7 +3,6 @@ package zkstatemachine
 import (
 	"context"
 
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -19,7 +18,7 @@ const fewDeletions = 16
 // StopReplica: a later controller would otherwise have the old leader serve an empty log (adr/0018).
 func (sm *ReplicaStateMachine) OfflineForDeletion(ctx context.Context, rs []statemachine.Replica) error {
 	// Where leaders write ISRs themselves, memory may be behind, and each conflict costs a round trip.
-	if sm.Settings.KafkaOrder || sm.Settings.LeadersWriteISRs() || len(PartitionsOf(rs)) <= fewDeletions {
+	if sm.KafkaOrder || sm.Version.LeadersWriteISRs() || len(PartitionsOf(rs)) <= fewDeletions {
 		return sm.HandleStateChanges(ctx, rs, statemachine.OfflineReplica)
 	}
 	var rest []statemachine.Replica // take Kafka's steps
@@ -35,7 +34,7 @@ func (sm *ReplicaStateMachine) OfflineForDeletion(ctx context.Context, rs []stat
 		groups, states = append(groups, group), append(states, next)
 		writes = append(writes, statemachine.SetState(group[0].TopicPartition, next, next.ZKVersion))
 	}
-	out, err := sm.ZKClient.Write(ctx, writes)
+	out, err := sm.ZooKeeper.Write(ctx, writes)
 	if err != nil {
 		return err
 	}
@@ -46,8 +45,7 @@ func (sm *ReplicaStateMachine) OfflineForDeletion(ctx context.Context, rs []stat
 		}
 		p := group[0].Partition
 		states[i].ZKVersion = out[i].Version
-		sm.Recorder.Decided(p, p.Leadership, states[i], record.ReplicaOffline, false)
-		sm.LeaderLog.Wrote(p, p.Leadership, states[i], record.ReplicaOffline)
+		sm.Log.LeftISRForDeletion(p, p.Leadership, states[i])
 		p.SetLeadership(states[i])
 		for _, r := range group { // each is sent a StopReplica when its deletion starts
 			sm.SetReplica(r, statemachine.OfflineReplica)

@@ -5,8 +5,6 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -15,24 +13,24 @@ import (
 // the partitions that were written; the others are reported. Unless it is nil, zk has their states, which the step
 // before has just read.
 func (sm *PartitionStateMachine) UpdateLeaderEpochs(ctx context.Context, ps []*statemachine.Partition,
-	zk zkclient.States) (bumped []*statemachine.Partition, err error) {
-	return sm.updateLeaderEpochs(ctx, ps, zk, record.EpochBump)
+	zk States) (bumped []*statemachine.Partition, err error) {
+	return sm.updateLeaderEpochs(ctx, ps, zk, sm.Log.RaisedEpochs)
 }
 
 func (sm *PartitionStateMachine) updateLeaderEpochs(ctx context.Context, ps []*statemachine.Partition,
-	zk zkclient.States, why record.Reason) (bumped []*statemachine.Partition, err error) {
+	zk States, log func(States, statemachine.PartitionResult)) (bumped []*statemachine.Partition, err error) {
 	for round := 0; len(ps) > 0; round++ {
-		if round == zkclient.MaxRetries {
+		if round == MaxRetries {
 			sm.reportConflicts(ps, "a higher leader epoch")
 			break
 		}
 		if round > 0 || zk == nil {
-			if zk, err = sm.ZKClient.ReadStates(ctx, ps, false); err != nil {
+			if zk, err = sm.ZooKeeper.ReadStates(ctx, ps); err != nil {
 				return bumped, err
 			}
 		}
 		plan := sm.State.PlanBumps(ps, zk)
-		out, err := sm.ZKClient.Write(ctx, plan.Writes)
+		out, err := sm.ZooKeeper.Write(ctx, plan.Writes)
 		if err != nil {
 			return bumped, err
 		}
@@ -41,7 +39,7 @@ func (sm *PartitionStateMachine) updateLeaderEpochs(ctx context.Context, ps []*s
 			ch.Partition.SetLeadership(*ch.Leadership)
 			bumped = append(bumped, ch.Partition)
 		}
-		sm.StateLog.Partitions(statemachine.OnlinePartition, why, zk, res)
+		log(zk, res)
 		ps = res.Retry
 	}
 	return bumped, nil
@@ -62,7 +60,7 @@ func (sm *PartitionStateMachine) UpdateLeaderEpochsAndAddRequests(ctx context.Co
 // FenceFollowers is UpdateLeaderEpochs followed by a LeaderAndIsr for the replicas that are live or in the ISR. The
 // fetches of the other replicas then fail until they have registered again.
 func (sm *PartitionStateMachine) FenceFollowers(ctx context.Context, ps []*statemachine.Partition) ([]*statemachine.Partition, error) {
-	bumped, err := sm.updateLeaderEpochs(ctx, ps, nil, record.FollowerLeftOut)
+	bumped, err := sm.updateLeaderEpochs(ctx, ps, nil, sm.Log.FencedFollowers)
 	if err != nil {
 		return nil, err
 	}

@@ -1,5 +1,3 @@
-// Package zkstatemachine has Kafka's ZkPartitionStateMachine and ZkReplicaStateMachine. They read the state znodes, let package
-// statemachine decide, write the result, and put the requests into the outbox.
 package zkstatemachine
 
 import (
@@ -7,42 +5,19 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/dynconfig"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/explain"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outbox"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
-	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // PartitionStateMachine changes the states of partitions, and elects their leaders.
 type PartitionStateMachine struct {
-	PartitionDeps
-}
-
-// PartitionDeps is all that the PartitionStateMachine can reach.
-type PartitionDeps struct {
-	Settings            *settings.Settings
-	State               *statemachine.Context
-	ZKClient            *zkclient.Client
-	Outbox              *outbox.Outbox
-	ReplicaStateMachine *ReplicaStateMachine
-	Configs             *dynconfig.Watcher
-	Demotions           *pending.Demotions
-	Damage              *problem.Damage
-
-	explain.Reporters
+	*Config
+	replicas *ReplicaStateMachine
 }
 
 // NewPartitionStateMachine returns the PartitionStateMachine of a term.
-func NewPartitionStateMachine(d PartitionDeps) *PartitionStateMachine {
-	return &PartitionStateMachine{PartitionDeps: d}
+func NewPartitionStateMachine(cfg *Config) *PartitionStateMachine {
+	return &PartitionStateMachine{Config: cfg, replicas: NewReplicaStateMachine(cfg)}
 }
 
 // Changed is the result of HandleStateChanges.
@@ -69,7 +44,7 @@ func (sm *PartitionStateMachine) InitializePartitionState() {
 // plan, write, settle, commit, send (spec/controller.md §4.2, §4.6).
 func (sm *PartitionStateMachine) HandleStateChanges(ctx context.Context, ps []*statemachine.Partition,
 	to statemachine.PartitionState, s statemachine.Strategy) (Changed, error) {
-	return sm.tryStateChanges(ctx, ps, to, s, zkclient.MaxRetries)
+	return sm.tryStateChanges(ctx, ps, to, s, MaxRetries)
 }
 
 // HandleStateChangesWithoutElection is Kafka's handleStateChanges without a strategy, for any state but OnlinePartition.
@@ -92,9 +67,9 @@ func (sm *PartitionStateMachine) tryStateChanges(ctx context.Context, ps []*stat
 		if err != nil {
 			return all, err
 		}
-		out, err := sm.ZKClient.Write(ctx, plan.Writes)
+		out, err := sm.ZooKeeper.Write(ctx, plan.Writes)
 		if err != nil {
-			sm.LeaderLog.Unconfirmed(plan, record.ElectedBy(s), zk)
+			sm.Log.Unconfirmed(plan, s, zk)
 			return all, fmt.Errorf("move to %s: %w", to, err)
 		}
 		res := plan.Settle(out)
@@ -114,13 +89,13 @@ func (sm *PartitionStateMachine) tryStateChanges(ctx context.Context, ps []*stat
 // readAndPlan reads what it takes to move ps to a state, and plans that. The states that it returns include those of
 // alsoRead, which share the read.
 func (sm *PartitionStateMachine) readAndPlan(ctx context.Context, ps []*statemachine.Partition, to statemachine.PartitionState,
-	s statemachine.Strategy, alsoRead []*statemachine.Partition) (*statemachine.PartitionPlan, zkclient.States, error) {
+	s statemachine.Strategy, alsoRead []*statemachine.Partition) (*statemachine.PartitionPlan, States, error) {
 	need := statemachine.NeedState(ps, to)
-	zk, err := sm.ZKClient.ReadStates(ctx, slices.Concat(need, alsoRead), false)
+	zk, err := sm.ZooKeeper.ReadStates(ctx, slices.Concat(need, alsoRead))
 	if err != nil {
 		return nil, nil, fmt.Errorf("move to %s: %w", to, err)
 	}
-	mayBeUnclean, err := sm.Configs.UncleanConfigs(ctx, need, zk, s)
+	mayBeUnclean, err := sm.ZooKeeper.UncleanConfigs(ctx, need, zk, s)
 	if err != nil {
 		return nil, nil, fmt.Errorf("move to %s: %w", to, err)
 	}
@@ -129,11 +104,11 @@ func (sm *PartitionStateMachine) readAndPlan(ctx context.Context, ps []*statemac
 
 // commitPartitions puts settled transitions into memory, the outbox and the log.
 func (sm *PartitionStateMachine) commitPartitions(res statemachine.PartitionResult, to statemachine.PartitionState,
-	s statemachine.Strategy, zk zkclient.States) {
-	sm.Demotions.ExpectOldLeaders(res.Done)
+	s statemachine.Strategy, zk States) {
+	sm.Outbox.ExpectOldLeaders(res.Done)
 	sm.State.CommitPartitions(res.Done)
 	sm.Outbox.AddChanges(res.Done)
-	sm.StateLog.Partitions(to, record.ElectedBy(s), zk, res)
+	sm.Log.Partitions(to, s, zk, res)
 }
 
 // reportConflicts logs and returns the failures of partitions that had MaxRetries version conflicts.
@@ -141,9 +116,9 @@ func (sm *PartitionStateMachine) reportConflicts(ps []*statemachine.Partition, t
 	out := make([]statemachine.Failure, len(ps))
 	for i, p := range ps {
 		out[i] = statemachine.Failure{Partition: p.TopicPartition, Broker: kafka.NoLeader,
-			From: p.State.String(), To: to, Err: zkclient.ErrTooManyConflicts}
+			From: p.State.String(), To: to, Err: ErrTooManyConflicts}
 	}
-	sm.StateLog.Failures(out)
+	sm.Log.Failures(out)
 	return out
 }
 
@@ -172,38 +147,11 @@ func (sm *PartitionStateMachine) NeedingLeaders(ctx context.Context, topic strin
 			}
 		}
 	}
-	return sm.Electable(ctx, ps)
-}
-
-// Electable returns ps without the new partitions whose state znode exists but is unreadable, since creating it
-// would fail. It checks those znodes again, because an operator may have removed them.
-func (sm *PartitionStateMachine) Electable(ctx context.Context, ps []*statemachine.Partition) ([]*statemachine.Partition, error) {
-	if !sm.Damage.Any() {
-		return ps, nil
-	}
-	var damaged []*statemachine.Partition
-	for _, p := range ps {
-		if p.State == statemachine.NewPartition && sm.Damage.StateUnusable(p.TopicPartition) {
-			damaged = append(damaged, p)
-		}
-	}
-	nodes, err := sm.ZKClient.Read(ctx, zkclient.ReadsOf(zkpaths.Exists, damaged, zkclient.StatePath))
-	if err != nil {
-		return nil, err
-	}
-	out := map[*statemachine.Partition]bool{}
-	for i, p := range damaged {
-		if nodes[i].Code == zkpaths.NoNode {
-			sm.Damage.Forget(zkclient.StatePath(p))
-		} else {
-			out[p] = true
-		}
-	}
-	return slices.DeleteFunc(ps, func(p *statemachine.Partition) bool { return out[p] }), nil
+	return sm.ZooKeeper.Electable(ctx, ps)
 }
 
 // loadPartition is loadReplica for a partition.
 func (sm *PartitionStateMachine) loadPartition(p *statemachine.Partition, state statemachine.PartitionState) {
-	sm.StateLog.Partition(p, state, transition.Loaded)
+	sm.Log.Partition(p, state, statemachine.Loaded)
 	p.State = state
 }

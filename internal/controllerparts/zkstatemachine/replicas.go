@@ -5,40 +5,19 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/sirupsen/logrus"
-
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/explain"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outbox"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/witness"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
-	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
 // ReplicaStateMachine changes the states of replicas, and takes them out of ISRs.
 type ReplicaStateMachine struct {
-	ReplicaDeps
-}
-
-// ReplicaDeps is all that the ReplicaStateMachine can reach.
-type ReplicaDeps struct {
-	Settings *settings.Settings
-	State    *statemachine.Context
-	ZKClient *zkclient.Client
-	Outbox   *outbox.Outbox
-	Outage   *witness.Outage
-
-	explain.Reporters
+	*Config
 }
 
 // NewReplicaStateMachine returns the ReplicaStateMachine of a term.
-func NewReplicaStateMachine(d ReplicaDeps) *ReplicaStateMachine {
-	return &ReplicaStateMachine{ReplicaDeps: d}
+func NewReplicaStateMachine(cfg *Config) *ReplicaStateMachine {
+	return &ReplicaStateMachine{Config: cfg}
 }
 
 // Startup is the replica state machine's start (spec/controller.md §5.5).
@@ -64,7 +43,7 @@ func (sm *ReplicaStateMachine) Startup(ctx context.Context, mayShrinkISRs bool) 
 	if err := sm.HandleStateChanges(ctx, online, statemachine.OnlineReplica); err != nil {
 		return err
 	}
-	if sm.Settings.Version.Less(kafka.V2_3IV0) {
+	if sm.Version.Less(kafka.V2_3IV0) {
 		sm.sendOfflinePartitions(PartitionsOf(offline))
 		return nil
 	}
@@ -97,7 +76,7 @@ func (sm *ReplicaStateMachine) HandleStateChanges(ctx context.Context, rs []stat
 		return nil
 	}
 	leaving := sm.stepReplicas(rs, to)
-	zk, err := sm.ZKClient.ReadStatesExcept(ctx, PartitionsOf(leaving), written)
+	zk, err := sm.ZooKeeper.ReadStatesExcept(ctx, PartitionsOf(leaving), written)
 	if err == nil {
 		err = sm.removeReplicasFromISR(ctx, leaving, zk)
 	}
@@ -120,10 +99,9 @@ func (sm *ReplicaStateMachine) stepReplicas(rs []statemachine.Replica, to statem
 		rs = SortedReplicas(rs)
 	}
 	plan := statemachine.PlanReplicas(rs, to)
-	sm.StateLog.Failures(plan.Failures)
+	sm.Log.Failures(plan.Failures)
 	for _, r := range plan.Unassigned {
-		log := sm.Log.WithFields(problem.Fields(r.TopicPartition)).WithField("broker", r.Broker)
-		sm.Repeats.Log(log, logrus.ErrorLevel, "replica is not in the assignment; added in memory")
+		sm.Log.Unassigned(r)
 		r.Assignment.Replicas = append(slices.Clone(r.Assignment.Replicas), r.Broker)
 	}
 	for _, r := range plan.Done {
@@ -131,7 +109,7 @@ func (sm *ReplicaStateMachine) stepReplicas(rs []statemachine.Replica, to statem
 	}
 	for _, r := range plan.Stop {
 		if sm.State.Registered(r.Broker) { // no other gets a request
-			sm.Outbox.Stop(r.Broker, sm.State.StopEntry(r.Partition, to == statemachine.ReplicaDeletionStarted))
+			sm.Outbox.AddStopReplica(r.Broker, r.Partition, to == statemachine.ReplicaDeletionStarted)
 		}
 	}
 	var brokers []kafka.BrokerID
@@ -150,7 +128,7 @@ func (sm *ReplicaStateMachine) stepReplicas(rs []statemachine.Replica, to statem
 
 // SetReplica logs a transition and makes it in memory. It checks, writes and sends nothing.
 func (sm *ReplicaStateMachine) SetReplica(r statemachine.Replica, to statemachine.ReplicaState) {
-	sm.StateLog.Replica(r, to, "")
+	sm.Log.Replica(r, to, "")
 	r.SetReplica(r.Broker, to)
 	if to == statemachine.NonExistentReplica {
 		sm.State.ForgetReplica(r)
@@ -159,20 +137,20 @@ func (sm *ReplicaStateMachine) SetReplica(r statemachine.Replica, to statemachin
 
 // loadReplica gives a replica its first state, which is not a step of the state machine.
 func (sm *ReplicaStateMachine) loadReplica(r statemachine.Replica, state statemachine.ReplicaState) {
-	sm.StateLog.Replica(r, state, transition.Loaded)
+	sm.Log.Replica(r, state, statemachine.Loaded)
 	r.SetReplica(r.Broker, state)
 }
 
 // removeReplicasFromISR removes replicas from their ISRs and marks them offline (spec/controller.md §5.4). zk has their
 // states.
-func (sm *ReplicaStateMachine) removeReplicasFromISR(ctx context.Context, rs []statemachine.Replica, zk zkclient.States) error {
+func (sm *ReplicaStateMachine) removeReplicasFromISR(ctx context.Context, rs []statemachine.Replica, zk States) error {
 	for lost := 0; len(rs) > 0; {
-		if lost == zkclient.MaxRetries {
+		if lost == MaxRetries {
 			sm.reportReplicaConflicts(rs)
 			return nil
 		}
 		plan := sm.planRemovals(rs, zk)
-		out, err := sm.ZKClient.Write(ctx, plan.Writes)
+		out, err := sm.ZooKeeper.Write(ctx, plan.Writes)
 		if err != nil {
 			return err
 		}
@@ -187,9 +165,9 @@ func (sm *ReplicaStateMachine) removeReplicasFromISR(ctx context.Context, rs []s
 	return nil
 }
 
-// planRemovals decides what becomes of the ISRs of replicas that go offline. In an outage they stay whole (witness.Outage).
-func (sm *ReplicaStateMachine) planRemovals(rs []statemachine.Replica, zk zkclient.States) *statemachine.ISRPlan {
-	if sm.Outage.Lasts() {
+// planRemovals decides what becomes of the ISRs of replicas that go offline. In an outage they stay whole.
+func (sm *ReplicaStateMachine) planRemovals(rs []statemachine.Replica, zk States) *statemachine.ISRPlan {
+	if sm.State.AllBrokersDown() {
 		return sm.State.PlanOutage(rs, zk)
 	}
 	return sm.State.PlanRemovals(rs, zk)
@@ -198,14 +176,10 @@ func (sm *ReplicaStateMachine) planRemovals(rs []statemachine.Replica, zk zkclie
 // commitRemovals puts a settled round of removeReplicasFromISR into memory, the outbox and the log. It returns the
 // replicas and states of the next round.
 func (sm *ReplicaStateMachine) commitRemovals(ctx context.Context, res statemachine.ISRResult,
-	zk zkclient.States) ([]statemachine.Replica, zkclient.States, error) {
+	zk States) ([]statemachine.Replica, States, error) {
 	for _, step := range res.Done {
 		if step.Write >= 0 {
-			before := zk[step.Partition].Leadership
-			sm.LeaderLog.Wrote(step.Partition, before, step.Leadership, record.ReplicaOffline)
-			if sm.Recorder.Observed() {
-				sm.Recorder.Decided(step.Partition, before, step.Leadership, record.ReplicaOffline, false)
-			}
+			sm.Log.LeftISR(step.Partition, zk[step.Partition].Leadership, step.Leadership)
 		}
 		step.Partition.SetLeadership(step.Leadership)
 		if !sm.State.Queued(step.TopicPartition.Topic) {
@@ -216,29 +190,29 @@ func (sm *ReplicaStateMachine) commitRemovals(ctx context.Context, res statemach
 	for _, r := range res.Silent {
 		sm.SetReplica(r, statemachine.OfflineReplica) // or its topic's deletion would wait for the next controller
 	}
-	sm.StateLog.Removals(statemachine.OfflineReplica, res.Done, res.Failures)
-	next := zkclient.States{}
+	sm.Log.Removals(statemachine.OfflineReplica, res.Done, res.Failures)
+	next := States{}
 	for _, r := range res.Next {
 		next[r.Partition] = statemachine.ZKState{Leadership: r.Leadership} // what we have just written
 	}
 	if len(res.Retry) == 0 {
 		return res.Next, next, nil
 	}
-	return append(res.Next, res.Retry...), next, sm.ZKClient.ReadStatesInto(ctx, next, PartitionsOf(res.Retry), false)
+	return append(res.Next, res.Retry...), next, sm.ZooKeeper.ReadStatesInto(ctx, next, PartitionsOf(res.Retry))
 }
 
 func (sm *ReplicaStateMachine) reportReplicaConflicts(rs []statemachine.Replica) {
 	failures := make([]statemachine.Failure, len(rs))
 	for i, r := range rs {
 		failures[i] = statemachine.Failure{Partition: r.TopicPartition, Broker: r.Broker,
-			From: r.Replica(r.Broker).String(), To: statemachine.OfflineReplica.String(), Err: zkclient.ErrTooManyConflicts}
+			From: r.Replica(r.Broker).String(), To: statemachine.OfflineReplica.String(), Err: ErrTooManyConflicts}
 	}
-	sm.StateLog.Failures(failures)
+	sm.Log.Failures(failures)
 }
 
 // DropAbsent takes the chosen replicas of unregistered brokers offline, in the versions whose failover does.
 func (sm *ReplicaStateMachine) DropAbsent(ctx context.Context, chosen func(statemachine.Replica) bool) error {
-	if sm.Settings.Version.Less(kafka.V2_3IV0) {
+	if sm.Version.Less(kafka.V2_3IV0) {
 		return nil
 	}
 	var rs []statemachine.Replica

@@ -7,12 +7,13 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
 // Causes of a Kind. They mark the changes of state that bypass the tables of package statemachine, as in Kafka.
 const (
-	Loaded    = "loaded"    // the controller derived the state from znodes that it had not seen before
-	Forgotten = "forgotten" // the topic left the controller's memory without being deleted step by step
+	Loaded    = statemachine.Loaded
+	Forgotten = statemachine.Forgotten
 )
 
 // NoBroker is the Broker of a partition's Step.
