@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outcome"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -36,7 +35,7 @@ func (c *Controller) processLogDirEventNotification(ctx context.Context, _ event
 			ids = append(ids, ev.Broker)
 		}
 	}
-	rs := zkstatemachine.AbleTo(c.state.ReplicasOn(ids), statemachine.OnlineReplica)
+	rs := statemachine.AbleTo(c.state.ReplicasOn(ids), statemachine.OnlineReplica)
 	probe := c.replicaStateMachine.HandleStateChanges(ctx, rs, statemachine.OnlineReplica)
 	if err := c.zkClient.DeleteAll(ctx, zkpaths.LogDirNotifications, list); err != nil {
 		return outcome.Result{}, err
@@ -78,7 +77,7 @@ func (c *Controller) processLeaderAndISRResponseReceived(ctx context.Context, e 
 		}
 	}
 	if len(offline) > 0 {
-		slices.SortFunc(offline, zkstatemachine.CompareReplicas)
+		slices.SortFunc(offline, statemachine.CompareReplicas)
 		c.log.WithField("broker", e.Broker).WithField("replicas", len(offline)).Info("replicas are in an offline log directory")
 		if err := c.onReplicasBecomeOffline(ctx, offline); err != nil {
 			return err

@@ -11,14 +11,13 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
 // buildStateMachines connects the state machines to ZooKeeper, the outbox and the logs.
 func (c *Controller) buildStateMachines(t *term) {
-	t.machineConfig = &zkstatemachine.Config{
+	t.machineConfig = &statemachine.Config{
 		State:     t.state,
 		ZooKeeper: machineZooKeeper{Client: t.zkClient, configs: t.configs},
 		Outbox:    machineOutbox{t.outbox},
@@ -32,8 +31,8 @@ func (c *Controller) buildStateMachines(t *term) {
 		Version:    c.settings.Version, // applySettings keeps it current
 		KafkaOrder: c.settings.KafkaOrder,
 	}
-	t.replicaStateMachine = zkstatemachine.NewReplicaStateMachine(t.machineConfig)
-	t.partitionStateMachine = zkstatemachine.NewPartitionStateMachine(t.machineConfig)
+	t.replicaStateMachine = statemachine.NewReplicaStateMachine(t.machineConfig)
+	t.partitionStateMachine = statemachine.NewPartitionStateMachine(t.machineConfig)
 }
 
 // machineZooKeeper implements statemachine.ZooKeeper. Its reads set no watch.
@@ -42,15 +41,15 @@ type machineZooKeeper struct {
 	configs *dynconfig.Watcher
 }
 
-func (z machineZooKeeper) ReadStates(ctx context.Context, ps []*statemachine.Partition) (zkstatemachine.States, error) {
+func (z machineZooKeeper) ReadStates(ctx context.Context, ps []*statemachine.Partition) (statemachine.States, error) {
 	return z.Client.ReadStates(ctx, ps, false)
 }
 
-func (z machineZooKeeper) ReadStatesInto(ctx context.Context, zk zkstatemachine.States, ps []*statemachine.Partition) error {
+func (z machineZooKeeper) ReadStatesInto(ctx context.Context, zk statemachine.States, ps []*statemachine.Partition) error {
 	return z.Client.ReadStatesInto(ctx, zk, ps, false)
 }
 
-func (z machineZooKeeper) UncleanConfigs(ctx context.Context, ps []*statemachine.Partition, zk zkstatemachine.States,
+func (z machineZooKeeper) UncleanConfigs(ctx context.Context, ps []*statemachine.Partition, zk statemachine.States,
 	s statemachine.Strategy) (func(string) (bool, error), error) {
 	return z.configs.UncleanConfigs(ctx, ps, zk, s)
 }
@@ -77,19 +76,19 @@ type machineLog struct {
 	repeats   *logging.Repeats
 }
 
-func (l machineLog) Partitions(to statemachine.PartitionState, s statemachine.Strategy, zk zkstatemachine.States, res statemachine.PartitionResult) {
+func (l machineLog) Partitions(to statemachine.PartitionState, s statemachine.Strategy, zk statemachine.States, res statemachine.PartitionResult) {
 	l.StateChangeLogger.Partitions(to, record.ElectedBy(s), zk, res)
 }
 
-func (l machineLog) Unconfirmed(plan *statemachine.PartitionPlan, s statemachine.Strategy, zk zkstatemachine.States) {
+func (l machineLog) Unconfirmed(plan *statemachine.PartitionPlan, s statemachine.Strategy, zk statemachine.States) {
 	l.leaderLog.Unconfirmed(plan, record.ElectedBy(s), zk)
 }
 
-func (l machineLog) RaisedEpochs(zk zkstatemachine.States, res statemachine.PartitionResult) {
+func (l machineLog) RaisedEpochs(zk statemachine.States, res statemachine.PartitionResult) {
 	l.StateChangeLogger.Partitions(statemachine.OnlinePartition, record.EpochBump, zk, res)
 }
 
-func (l machineLog) FencedFollowers(zk zkstatemachine.States, res statemachine.PartitionResult) {
+func (l machineLog) FencedFollowers(zk statemachine.States, res statemachine.PartitionResult) {
 	l.StateChangeLogger.Partitions(statemachine.OnlinePartition, record.FollowerLeftOut, zk, res)
 }
 

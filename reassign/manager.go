@@ -14,7 +14,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/topicnodes"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/witness"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -45,8 +44,8 @@ type Deps struct {
 	Timers                *timers.Scheduler
 	ZKClient              *zkclient.Client
 	Outbox                *outbox.Outbox
-	PartitionStateMachine *zkstatemachine.PartitionStateMachine
-	ReplicaStateMachine   *zkstatemachine.ReplicaStateMachine
+	PartitionStateMachine *statemachine.PartitionStateMachine
+	ReplicaStateMachine   *statemachine.ReplicaStateMachine
 	TopicNodes            *topicnodes.Store
 	LateWrites            *pending.Ledger
 	Owed                  *pending.Owed

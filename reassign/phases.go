@@ -13,7 +13,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/topicnodes"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -116,7 +115,7 @@ func (rm *Manager) updateCurrentReassignment(ctx context.Context, moves []Move,
 			continue
 		}
 		if !m.Want.Equal(m.Partition.Assignment) {
-			unneeded = append(unneeded, zkstatemachine.Replicas(m.Partition, m.Unneeded())...)
+			unneeded = append(unneeded, statemachine.Replicas(m.Partition, m.Unneeded())...)
 			rm.setAssignment(m) // U2
 		}
 		stored = append(stored, m)
@@ -234,8 +233,8 @@ func (rm *Manager) endMoves(ctx context.Context, ps []*statemachine.Partition) e
 func (rm *Manager) switchToTargets(ctx context.Context, ps []*statemachine.Partition) error {
 	var added, removed []statemachine.Replica
 	for _, p := range ps {
-		added = append(added, zkstatemachine.Replicas(p, p.Assignment.Adding)...)
-		removed = append(removed, zkstatemachine.Replicas(p, p.Assignment.Removing)...)
+		added = append(added, statemachine.Replicas(p, p.Assignment.Adding)...)
+		removed = append(removed, statemachine.Replicas(p, p.Assignment.Removing)...)
 	}
 	var elected []statemachine.PartitionChange
 	err := rm.Outbox.Merge(func() (err error) {
@@ -291,11 +290,11 @@ func (rm *Manager) leadTargets(ctx context.Context, ps []*statemachine.Partition
 // removeReplicas is B4, Kafka's stopRemovedReplicasOfReassignedPartition. It stops replicas and takes them out of their
 // ISRs. They pass all states of a deletion here, but its request is left to B5. written is as for HandleStateChanges.
 func (rm *Manager) removeReplicas(ctx context.Context, rs []statemachine.Replica, written ...statemachine.PartitionChange) error {
-	rs = zkstatemachine.SortedReplicas(rs)
+	rs = statemachine.SortedReplicas(rs)
 	if err := rm.ReplicaStateMachine.HandleStateChanges(ctx, rs, statemachine.OfflineReplica, written...); err != nil {
 		return err
 	}
-	rs = zkstatemachine.AbleTo(rs, statemachine.ReplicaDeletionStarted) // the others could not leave the ISR, which is reported
+	rs = statemachine.AbleTo(rs, statemachine.ReplicaDeletionStarted) // the others could not leave the ISR, which is reported
 	if err := rm.outdateDemotions(ctx, rs, written); err != nil {
 		return err
 	}

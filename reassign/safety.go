@@ -8,7 +8,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -130,7 +129,7 @@ func (rm *Manager) fenceLeaders(ctx context.Context, rs []statemachine.Replica) 
 	if !rm.Settings.LeadersWriteISRs() {
 		return rs, nil
 	}
-	bumped, err := rm.PartitionStateMachine.UpdateLeaderEpochs(ctx, zkstatemachine.PartitionsOf(rs), nil)
+	bumped, err := rm.PartitionStateMachine.UpdateLeaderEpochs(ctx, statemachine.PartitionsOf(rs), nil)
 	fenced := slicesx.Set(bumped)
 	return slices.DeleteFunc(rs, func(r statemachine.Replica) bool { return !fenced[r.Partition] }), err
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/timers"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
@@ -38,8 +37,8 @@ type Deps struct {
 	Timers                *timers.Scheduler
 	ZKClient              *zkclient.Client
 	Outbox                *outbox.Outbox
-	PartitionStateMachine *zkstatemachine.PartitionStateMachine
-	ReplicaStateMachine   *zkstatemachine.ReplicaStateMachine
+	PartitionStateMachine *statemachine.PartitionStateMachine
+	ReplicaStateMachine   *statemachine.ReplicaStateMachine
 	Reassignments         *reassign.Manager
 	LateWrites            *pending.Ledger
 	Owed                  *pending.Owed
@@ -135,7 +134,7 @@ func (m *Manager) onTopicDeletion(ctx context.Context, names []string) error {
 		if err := m.ReplicaStateMachine.HandleLegalStateChanges(ctx, s.Dead, statemachine.ReplicaDeletionIneligible); err != nil {
 			return err
 		}
-		live := zkstatemachine.SortedReplicas(s.Live)
+		live := statemachine.SortedReplicas(s.Live)
 		if err := m.ReplicaStateMachine.OfflineForDeletion(ctx, live); err != nil {
 			return err
 		}

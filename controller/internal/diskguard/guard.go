@@ -12,7 +12,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/timers"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/witness"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -31,8 +30,8 @@ type Deps struct {
 	State                 *statemachine.Context
 	Timers                *timers.Scheduler
 	ZKClient              *zkclient.Client
-	PartitionStateMachine *zkstatemachine.PartitionStateMachine
-	ReplicaStateMachine   *zkstatemachine.ReplicaStateMachine
+	PartitionStateMachine *statemachine.PartitionStateMachine
+	ReplicaStateMachine   *statemachine.ReplicaStateMachine
 	Reassignments         *reassign.Manager
 	Witness               *witness.Wait
 	Outage                *witness.Outage
@@ -176,7 +175,7 @@ func (g *Guard) ReleaseMissing(ctx context.Context) error {
 	if err := g.PartitionStateMachine.TriggerOnlinePartitionStateChange(ctx, ""); err != nil {
 		return err
 	}
-	if err := g.Reassignments.MaybeCompleteReassignment(ctx, zkstatemachine.PartitionsOf(startEmpty)); err != nil {
+	if err := g.Reassignments.MaybeCompleteReassignment(ctx, statemachine.PartitionsOf(startEmpty)); err != nil {
 		return err
 	}
 	return g.ReleaseMissing(ctx) // the other replicas of these partitions have a leader now
@@ -194,5 +193,5 @@ func (g *Guard) ContinueMovesWithout(ctx context.Context, dead []kafka.BrokerID)
 
 // MissingOn returns the brokers' replicas that have no folder, and can go offline.
 func (g *Guard) MissingOn(ids []kafka.BrokerID) []statemachine.Replica {
-	return zkstatemachine.AbleTo(g.LostDisks.MissingOn(ids), statemachine.OfflineReplica)
+	return statemachine.AbleTo(g.LostDisks.MissingOn(ids), statemachine.OfflineReplica)
 }

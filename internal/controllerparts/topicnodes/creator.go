@@ -14,7 +14,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/rules/lostwrite"
@@ -36,8 +35,8 @@ type CreatorDeps struct {
 	State                 *statemachine.Context
 	ZKClient              *zkclient.Client
 	Outbox                *outbox.Outbox
-	PartitionStateMachine *zkstatemachine.PartitionStateMachine
-	ReplicaStateMachine   *zkstatemachine.ReplicaStateMachine
+	PartitionStateMachine *statemachine.PartitionStateMachine
+	ReplicaStateMachine   *statemachine.ReplicaStateMachine
 	TopicWatches          *Watches
 
 	explain.Reporters

@@ -2,7 +2,6 @@ package zkclient
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/explain"
@@ -41,10 +40,10 @@ func New(d Deps) *Client {
 }
 
 // MaxRetries limits how often a conditional write is retried after a version conflict.
-const MaxRetries = 100
+const MaxRetries = statemachine.MaxRetries
 
 // ErrTooManyConflicts means that MaxRetries was reached.
-var ErrTooManyConflicts = fmt.Errorf("other writers won %d times in a row", MaxRetries)
+var ErrTooManyConflicts = statemachine.ErrTooManyConflicts
 
 // Read performs reads and records them. It also ends the reports of znodes that have been repaired.
 func (z *Client) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {

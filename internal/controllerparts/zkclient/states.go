@@ -16,7 +16,7 @@ import (
 func StatePath(p *statemachine.Partition) string { return zkpaths.PartitionStatePath(p.TopicPartition) }
 
 // States has what was read from the state znodes of some partitions.
-type States = map[*statemachine.Partition]statemachine.ZKState
+type States = statemachine.States
 
 // ReadStates reads the state znodes of ps, and with watch sets listeners.PartitionState on them. Unreadable ones are
 // reported here; their entry carries the error.

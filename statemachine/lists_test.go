@@ -1,10 +1,9 @@
-package zkstatemachine_test
+package statemachine_test
 
 import (
 	"slices"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkstatemachine"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -17,7 +16,7 @@ func TestSortedReplicas(t *testing.T) {
 	a1 := statemachine.Replica{Partition: a, Broker: 1}
 	a2 := statemachine.Replica{Partition: a, Broker: 2}
 	b1 := statemachine.Replica{Partition: b, Broker: 1}
-	got := zkstatemachine.SortedReplicas([]statemachine.Replica{a2, b1, a1})
+	got := statemachine.SortedReplicas([]statemachine.Replica{a2, b1, a1})
 	if want := []statemachine.Replica{a1, a2, b1}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

@@ -1,4 +1,4 @@
-package zkstatemachine
+package statemachine
 
 import (
 	"cmp"
@@ -7,25 +7,24 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
 // Helpers for lists of replicas.
 
 // Replicas returns the replicas of p on the given brokers.
-func Replicas(p *statemachine.Partition, ids []kafka.BrokerID) []statemachine.Replica {
-	return slicesx.Map(ids, func(id kafka.BrokerID) statemachine.Replica { return statemachine.Replica{Partition: p, Broker: id} })
+func Replicas(p *Partition, ids []kafka.BrokerID) []Replica {
+	return slicesx.Map(ids, func(id kafka.BrokerID) Replica { return Replica{Partition: p, Broker: id} })
 }
 
 // AbleTo returns the replicas that may move to a state. It is for steps that expect the others, such as a broker
 // that leaves after it has deleted its replica; HandleStateChanges would report them as errors.
-func AbleTo(rs []statemachine.Replica, to statemachine.ReplicaState) []statemachine.Replica {
-	legal, _ := statemachine.LegalReplicas(rs, to)
+func AbleTo(rs []Replica, to ReplicaState) []Replica {
+	legal, _ := LegalReplicas(rs, to)
 	return legal
 }
 
 // CompareReplicas orders replicas by partition, and then by broker.
-func CompareReplicas(a, b statemachine.Replica) int {
+func CompareReplicas(a, b Replica) int {
 	if a.Partition == b.Partition {
 		return cmp.Compare(a.Broker, b.Broker)
 	}
@@ -33,7 +32,7 @@ func CompareReplicas(a, b statemachine.Replica) int {
 }
 
 // SortedReplicas returns a sorted copy. Usually only the replicas of each partition are out of order.
-func SortedReplicas(rs []statemachine.Replica) []statemachine.Replica {
+func SortedReplicas(rs []Replica) []Replica {
 	rs = slices.Clone(rs)
 	for group := range byPartition(rs) {
 		slices.SortFunc(group, CompareReplicas)
@@ -45,13 +44,13 @@ func SortedReplicas(rs []statemachine.Replica) []statemachine.Replica {
 }
 
 // PartitionsOf returns the distinct partitions of sorted replicas.
-func PartitionsOf(rs []statemachine.Replica) []*statemachine.Partition {
-	return slices.Compact(slicesx.Map(rs, func(r statemachine.Replica) *statemachine.Partition { return r.Partition }))
+func PartitionsOf(rs []Replica) []*Partition {
+	return slices.Compact(slicesx.Map(rs, func(r Replica) *Partition { return r.Partition }))
 }
 
 // byPartition yields the runs of replicas that belong to one partition.
-func byPartition(rs []statemachine.Replica) iter.Seq[[]statemachine.Replica] {
-	return func(yield func([]statemachine.Replica) bool) {
+func byPartition(rs []Replica) iter.Seq[[]Replica] {
+	return func(yield func([]Replica) bool) {
 		for i, j := 0, 0; i < len(rs); i = j {
 			for j < len(rs) && rs[j].Partition == rs[i].Partition {
 				j++

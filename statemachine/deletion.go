@@ -1,10 +1,9 @@
-package zkstatemachine
+package statemachine
 
 import (
 	"context"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -16,23 +15,23 @@ const fewDeletions = 16
 // Kafka reads each state and writes it once per replica, although no broker is told the results. A large deletion
 // writes each state once, from memory and conditional on the cached version. That write must precede the
 // StopReplica: a later controller would otherwise have the old leader serve an empty log (adr/0018).
-func (sm *ReplicaStateMachine) OfflineForDeletion(ctx context.Context, rs []statemachine.Replica) error {
+func (sm *ReplicaStateMachine) OfflineForDeletion(ctx context.Context, rs []Replica) error {
 	// Where leaders write ISRs themselves, memory may be behind, and each conflict costs a round trip.
 	if sm.KafkaOrder || sm.Version.LeadersWriteISRs() || len(PartitionsOf(rs)) <= fewDeletions {
-		return sm.HandleStateChanges(ctx, rs, statemachine.OfflineReplica)
+		return sm.HandleStateChanges(ctx, rs, OfflineReplica)
 	}
-	var rest []statemachine.Replica // take Kafka's steps
-	var groups [][]statemachine.Replica
+	var rest []Replica // take Kafka's steps
+	var groups [][]Replica
 	var states []kafka.Leadership
 	var writes []zkpaths.Write
 	for group := range byPartition(rs) {
-		next, ok := statemachine.LeaveISR(sm.State, group)
+		next, ok := LeaveISR(sm.State, group)
 		if !ok {
 			rest = append(rest, group...)
 			continue
 		}
 		groups, states = append(groups, group), append(states, next)
-		writes = append(writes, statemachine.SetState(group[0].TopicPartition, next, next.ZKVersion))
+		writes = append(writes, SetState(group[0].TopicPartition, next, next.ZKVersion))
 	}
 	out, err := sm.ZooKeeper.Write(ctx, writes)
 	if err != nil {
@@ -48,8 +47,8 @@ func (sm *ReplicaStateMachine) OfflineForDeletion(ctx context.Context, rs []stat
 		sm.Log.LeftISRForDeletion(p, p.Leadership, states[i])
 		p.SetLeadership(states[i])
 		for _, r := range group { // each is sent a StopReplica when its deletion starts
-			sm.SetReplica(r, statemachine.OfflineReplica)
+			sm.SetReplica(r, OfflineReplica)
 		}
 	}
-	return sm.HandleStateChanges(ctx, rest, statemachine.OfflineReplica)
+	return sm.HandleStateChanges(ctx, rest, OfflineReplica)
 }

@@ -1,4 +1,4 @@
-package zkstatemachine
+package statemachine
 
 import (
 	"context"
@@ -6,24 +6,23 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
 // The main path of a broker's failure or controlled shutdown: its partitions get new leaders, and it leaves their ISRs.
 
 // ElectAndTakeOffline takes ps to OnlinePartition, which elects their leaders, and then rs to OfflineReplica. It returns
 // the elections. rs must be sorted by partition.
-func (sm *PartitionStateMachine) ElectAndTakeOffline(ctx context.Context, ps []*statemachine.Partition, s statemachine.Strategy,
-	rs []statemachine.Replica) ([]statemachine.PartitionChange, error) {
+func (sm *PartitionStateMachine) ElectAndTakeOffline(ctx context.Context, ps []*Partition, s Strategy,
+	rs []Replica) ([]PartitionChange, error) {
 	if !sm.KafkaOrder {
 		// The default: the same result as Kafka's two steps below, in fewer round trips.
 		return sm.electAndTakeOfflineAtOnce(ctx, ps, s, rs)
 	}
-	elected, err := sm.HandleStateChanges(ctx, ps, statemachine.OnlinePartition, s)
+	elected, err := sm.HandleStateChanges(ctx, ps, OnlinePartition, s)
 	if err != nil {
 		return nil, err
 	}
-	return elected.Done, sm.replicas.HandleStateChanges(ctx, rs, statemachine.OfflineReplica)
+	return elected.Done, sm.replicas.HandleStateChanges(ctx, rs, OfflineReplica)
 }
 
 // electAndTakeOfflineAtOnce is ElectAndTakeOffline in fewer round trips. A replica whose partition gets no new
@@ -31,9 +30,9 @@ func (sm *PartitionStateMachine) ElectAndTakeOffline(ctx context.Context, ps []*
 //
 // Suppose that a broker fails which leads a-0 and follows b-0. One write elects a leader for a-0, and takes the broker out
 // of the ISR of b-0. Its replica of a-0 goes offline afterwards, from the state that the election has written.
-func (sm *PartitionStateMachine) electAndTakeOfflineAtOnce(ctx context.Context, ps []*statemachine.Partition, s statemachine.Strategy,
-	rs []statemachine.Replica) ([]statemachine.PartitionChange, error) {
-	const online, offline = statemachine.OnlinePartition, statemachine.OfflineReplica
+func (sm *PartitionStateMachine) electAndTakeOfflineAtOnce(ctx context.Context, ps []*Partition, s Strategy,
+	rs []Replica) ([]PartitionChange, error) {
+	const online, offline = OnlinePartition, OfflineReplica
 
 	// One read and one write, for the elections and for the replicas that do not depend on them.
 	elections, zk, err := sm.readAndPlan(ctx, ps, online, s, partitionsWithoutElection(rs, ps))
@@ -69,22 +68,22 @@ func (sm *PartitionStateMachine) electAndTakeOfflineAtOnce(ctx context.Context, 
 }
 
 // partitionsWithoutElection returns the partitions whose ISRs rs may have to leave, except those in electing.
-func partitionsWithoutElection(rs []statemachine.Replica, electing []*statemachine.Partition) []*statemachine.Partition {
+func partitionsWithoutElection(rs []Replica, electing []*Partition) []*Partition {
 	hasElection := slicesx.Set(electing)
-	return slices.DeleteFunc(PartitionsOf(AbleTo(rs, statemachine.OfflineReplica)), func(p *statemachine.Partition) bool {
+	return slices.DeleteFunc(PartitionsOf(AbleTo(rs, OfflineReplica)), func(p *Partition) bool {
 		return hasElection[p] || !p.HasLeadership
 	})
 }
 
 // splitByElection separates the replicas that can go offline beside the elections of ps from those that must wait. A
 // replica waits if its partition gets a new leader, or if zk lacks that partition's state.
-func (sm *PartitionStateMachine) splitByElection(rs []statemachine.Replica, ps []*statemachine.Partition,
-	elections *statemachine.PartitionPlan, zk States) (independent, dependent []statemachine.Replica) {
+func (sm *PartitionStateMachine) splitByElection(rs []Replica, ps []*Partition,
+	elections *PartitionPlan, zk States) (independent, dependent []Replica) {
 	getsLeader := slicesx.Set(ps)
 	for _, failure := range elections.Failures {
 		delete(getsLeader, sm.State.Partition(failure.Partition))
 	}
-	independent, dependent = make([]statemachine.Replica, 0, len(rs)), make([]statemachine.Replica, 0, len(ps))
+	independent, dependent = make([]Replica, 0, len(rs)), make([]Replica, 0, len(ps))
 	for _, r := range rs {
 		if _, read := zk[r.Partition]; !read || getsLeader[r.Partition] {
 			dependent = append(dependent, r)

@@ -1,4 +1,4 @@
-package zkstatemachine
+package statemachine
 
 import (
 	"context"
@@ -6,19 +6,18 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
 // UpdateLeaderEpochs raises leader epochs, and takes stale members out of ISRs: brokers whose replica was deleted. It returns
 // the partitions that were written; the others are reported. Unless it is nil, zk has their states, which the step
 // before has just read.
-func (sm *PartitionStateMachine) UpdateLeaderEpochs(ctx context.Context, ps []*statemachine.Partition,
-	zk States) (bumped []*statemachine.Partition, err error) {
+func (sm *PartitionStateMachine) UpdateLeaderEpochs(ctx context.Context, ps []*Partition,
+	zk States) (bumped []*Partition, err error) {
 	return sm.updateLeaderEpochs(ctx, ps, zk, sm.Log.RaisedEpochs)
 }
 
-func (sm *PartitionStateMachine) updateLeaderEpochs(ctx context.Context, ps []*statemachine.Partition,
-	zk States, log func(States, statemachine.PartitionResult)) (bumped []*statemachine.Partition, err error) {
+func (sm *PartitionStateMachine) updateLeaderEpochs(ctx context.Context, ps []*Partition,
+	zk States, log func(States, PartitionResult)) (bumped []*Partition, err error) {
 	for round := 0; len(ps) > 0; round++ {
 		if round == MaxRetries {
 			sm.reportConflicts(ps, "a higher leader epoch")
@@ -46,7 +45,7 @@ func (sm *PartitionStateMachine) updateLeaderEpochs(ctx context.Context, ps []*s
 }
 
 // UpdateLeaderEpochsAndAddRequests is UpdateLeaderEpochs followed by a LeaderAndIsr for all replicas.
-func (sm *PartitionStateMachine) UpdateLeaderEpochsAndAddRequests(ctx context.Context, ps []*statemachine.Partition) ([]*statemachine.Partition, error) {
+func (sm *PartitionStateMachine) UpdateLeaderEpochsAndAddRequests(ctx context.Context, ps []*Partition) ([]*Partition, error) {
 	bumped, err := sm.UpdateLeaderEpochs(ctx, ps, nil)
 	if err != nil {
 		return nil, err
@@ -59,7 +58,7 @@ func (sm *PartitionStateMachine) UpdateLeaderEpochsAndAddRequests(ctx context.Co
 
 // FenceFollowers is UpdateLeaderEpochs followed by a LeaderAndIsr for the replicas that are live or in the ISR. The
 // fetches of the other replicas then fail until they have registered again.
-func (sm *PartitionStateMachine) FenceFollowers(ctx context.Context, ps []*statemachine.Partition) ([]*statemachine.Partition, error) {
+func (sm *PartitionStateMachine) FenceFollowers(ctx context.Context, ps []*Partition) ([]*Partition, error) {
 	bumped, err := sm.updateLeaderEpochs(ctx, ps, nil, sm.Log.FencedFollowers)
 	if err != nil {
 		return nil, err
