@@ -5,8 +5,8 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller/internal/dynconfig"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/dynconfig"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outbox"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
