@@ -258,7 +258,7 @@ func (c *Context) CommitPartitions(done []PartitionChange) {
 
 // PlanBumps raises the leader epochs of ps, and takes stale members out of their ISRs. A reassignment does that so that
 // brokers accept a LeaderAndIsr with the same leader: when it adds replicas, and when it ends without an election
-// (steps A1 and B3 in controller/internal/zkreassign/phases.go). It also does so before it deletes a replica, to fence
+// (steps A1 and B3 in reassign/phases.go). It also does so before it deletes a replica, to fence
 // a leader that writes its own ISR.
 func (c *Context) PlanBumps(ps []*Partition, zk map[*Partition]ZKState) *PartitionPlan {
 	plan := &PartitionPlan{}
