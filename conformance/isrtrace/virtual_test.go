@@ -17,8 +17,9 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokers"
+	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
+	"github.com/zkcontroller/zkcontroller/internal/node/controllernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -79,12 +80,12 @@ func (m *virtualMachine) start(dir, name string, args []string) (_ process, err 
 	log.SetOutput(file)
 	b := &virtualBroker{id: o.Brokers[0].Broker.ID, gate: newGate(), done: make(chan struct{})}
 	dial := b.gate.dialer(m.dial)
-	o.Network = assembly.Network{Listen: b.gate.listener(m.network.Listen), Dial: dial}
+	o.Network = nodenet.Network{Listen: b.gate.listener(m.network.Listen), Dial: dial}
 	o.Log, o.ZooKeeper.Dialer = log, dial
 	o.Candidate.Log, o.Candidate.Network = log, o.Network
 	ctx, stop := context.WithCancel(context.Background())
 	b.stop = stop
-	if b.brokers, err = assembly.NewBrokers(ctx, o); err != nil {
+	if b.brokers, err = brokernode.NewBrokers(ctx, o, nil); err != nil {
 		stop()
 		return nil, errors.Join(err, file.Close())
 	}
@@ -98,7 +99,7 @@ func (m *virtualMachine) start(dir, name string, args []string) (_ process, err 
 
 // brokerOptions returns what "zkcontroller broker --config FILE --controller" would run. It knows
 // only the keys of the recordings.
-func brokerOptions(file string) (o assembly.BrokersOptions, err error) {
+func brokerOptions(file string) (o brokernode.BrokersOptions, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return o, err
@@ -123,16 +124,16 @@ func brokerOptions(file string) (o assembly.BrokersOptions, err error) {
 	}
 	millis := func(key string) time.Duration { return time.Duration(number(set, key, 0)) * time.Millisecond }
 
-	b := assembly.LocalBroker(kafka.BrokerID(id), "127.0.0.1", virtualBasePort+id, version)
+	b := brokernode.LocalBroker(kafka.BrokerID(id), "127.0.0.1", virtualBasePort+id, version)
 	b.LikeReal, b.Settings, b.LogDirs = true, set, []string{set["log.dirs"]}
 	b.Broker.Release, b.Broker.ReplicaLagTimeMax = brokers.ReleaseOf(version), millis("replica.lag.time.max.ms")
 	b.Broker.ControlledShutdown.Disabled = false
 	b.KeepRecords()
-	rules := assembly.Defaults(b.Broker.ID, version)
+	rules := controllernode.Defaults(b.Broker.ID, version)
 	rules.AutoRebalance = set["auto.leader.rebalance.enable"] != "false"
 	rules.DeleteTopics = set["delete.topic.enable"] != "false"
 	rules.UncleanElection = set["unclean.leader.election.enable"] == "true"
-	return assembly.BrokersOptions{Brokers: []assembly.BrokerOptions{b}, Candidate: &assembly.ControllerOptions{Rules: rules},
+	return brokernode.BrokersOptions{Brokers: []brokernode.BrokerOptions{b}, Candidate: &controllernode.ControllerOptions{Rules: rules},
 		ZooKeeper: zkstore.Options{Servers: []string{virtualZooKeeper}, SessionTimeout: millis("zookeeper.session.timeout.ms")}}, nil
 }
 
@@ -143,7 +144,7 @@ func (virtualServer) wait()                         {}
 
 type virtualBroker struct {
 	id      kafka.BrokerID
-	brokers *assembly.Brokers
+	brokers *brokernode.Brokers
 	gate    *gate
 	stop    context.CancelFunc
 	done    chan struct{}

@@ -16,9 +16,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
+	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -47,7 +47,7 @@ func startFaulty(t *testing.T) *faulty {
 	t.Cleanup(func() { server.Close() })
 	o := cluster.ClusterOptions{Server: server, ControllerID: 1000, Version: v, SessionTimeout: 20 * time.Second, Admin: "127.0.0.1:0"}
 	for id := kafka.BrokerID(1); id <= 3; id++ {
-		p := assembly.LocalBroker(id, "127.0.0.1", 0, v)
+		p := brokernode.LocalBroker(id, "127.0.0.1", 0, v)
 		p.KeepRecords()
 		p.Broker.ReplicaLagTimeMax, p.Broker.Logs.FetchBackoff = 600*time.Millisecond, 50*time.Millisecond
 		o.Brokers = append(o.Brokers, p)

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/base/platform"
 	"github.com/zkcontroller/zkcontroller/internal/brokerparts/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zktest"
@@ -62,7 +62,7 @@ func TestWindowsRefusesDataFolders(t *testing.T) {
 	}
 	_, ofLog := commitlog.Open("log", commitlog.Options{})
 	_, ofServer := zkserver.New(zkserver.Options{DataDir: "data"})
-	_, ofBrokers := assembly.NewBrokers(ctx, assembly.BrokersOptions{Brokers: []assembly.BrokerOptions{{LogDirs: []string{"data"}}}})
+	_, ofBrokers := brokernode.NewBrokers(ctx, brokernode.BrokersOptions{Brokers: []brokernode.BrokerOptions{{LogDirs: []string{"data"}}}}, nil)
 	for i, err := range []error{ofLog, ofServer, ofBrokers} {
 		if !errors.Is(err, platform.ErrWindows) {
 			t.Errorf("library call %d: %v", i, err)

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/feed"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/controllernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/narration"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
@@ -77,7 +77,7 @@ func testSameCause(t *testing.T, version kafka.ProtocolVersion, move wordings) {
 		for i := range o.Brokers {
 			o.Brokers[i] = localBroker(kafka.BrokerID(i+1), version)
 		}
-		o.Rules = new(assembly.Defaults(o.ControllerID, o.Version))
+		o.Rules = new(controllernode.Defaults(o.ControllerID, o.Version))
 		o.Rules.AutoRebalance = false
 		o.LeadershipChanged = func(c narration.LeadershipChange) {
 			if c.Partition == pay {

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/config"
+	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/kraftregistration"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -58,7 +58,7 @@ func checkMigration(c *config.Config) error {
 }
 
 // migrationOptions returns the options of migration mode, or nil if it is off.
-func migrationOptions(c *config.Config) (*assembly.MigrationOptions, error) {
+func migrationOptions(c *config.Config) (*brokernode.MigrationOptions, error) {
 	if !migrating(c) {
 		return nil, nil
 	}
@@ -66,7 +66,7 @@ func migrationOptions(c *config.Config) (*assembly.MigrationOptions, error) {
 	if ms < 1 {
 		return nil, c.Lookup(heartbeatKey).Refuse("the interval must be positive", "remove the key to get the default")
 	}
-	o := &assembly.MigrationOptions{Heartbeat: time.Duration(ms) * time.Millisecond}
+	o := &brokernode.MigrationOptions{Heartbeat: time.Duration(ms) * time.Millisecond}
 	for _, list := range []struct{ key, form string }{{votersKey, "ID@HOST:PORT"}, {bootstrapKey, "HOST:PORT"}} {
 		s := c.Lookup(list.key)
 		for item := range strings.FieldsFuncSeq(s.Value, func(r rune) bool { return r == ',' || r == ' ' }) {

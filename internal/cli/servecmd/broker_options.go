@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/config"
+	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/logdirs"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
 	"github.com/zkcontroller/zkcontroller/internal/ports/brokerport"
@@ -22,7 +22,7 @@ import (
 
 // defaultsOfRelease applies the defaults of older releases (spec/broker.md §11.1) to a broker
 // that was started with --config.
-func defaultsOfRelease(c *config.Config, o *assembly.BrokersOptions) {
+func defaultsOfRelease(c *config.Config, o *brokernode.BrokersOptions) {
 	release := o.Brokers[0].Broker.Release
 	if !o.Brokers[0].LikeReal {
 		return
@@ -44,7 +44,7 @@ const (
 	idsShutdownTimeout = 4500 * time.Millisecond
 )
 
-func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]assembly.BrokerOptions, error) {
+func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]brokernode.BrokerOptions, error) {
 	ids, err := cmdutil.ParseIDs(list)
 	if err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]
 	if err != nil {
 		return nil, err
 	}
-	var all []assembly.BrokerOptions
+	var all []brokernode.BrokerOptions
 	for _, id := range ids {
 		port := 0
 		if portBase != 0 {
@@ -66,7 +66,7 @@ func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]
 			}
 		}
 		name := kafka.Plaintext.String()
-		p := assembly.BrokerOptions{
+		p := brokernode.BrokerOptions{
 			Bind:     []string{net.JoinHostPort("127.0.0.1", strconv.Itoa(port))},
 			Broker:   brokerOptions(c, id, v, []kafka.Endpoint{{Listener: name, Host: "127.0.0.1", Port: int32(port)}}),
 			Settings: sharedSettings(c, configkeys.ManyBrokers|configkeys.ZooKeeperClient),
@@ -82,12 +82,12 @@ func plansOfIDs(list string, portBase int, profile string, c *config.Config) ([]
 	return all, nil
 }
 
-func planOfConfig(c *config.Config) ([]assembly.BrokerOptions, error) {
+func planOfConfig(c *config.Config) ([]brokernode.BrokerOptions, error) {
 	v, err := cmdutil.ProtocolVersion(c)
 	if err != nil {
 		return nil, err
 	}
-	p := assembly.BrokerOptions{LikeReal: true, Settings: brokerSettings(c)}
+	p := brokernode.BrokerOptions{LikeReal: true, Settings: brokerSettings(c)}
 	p.LogDirs = p.Settings.Logs().Dirs // log.dirs, or log.dir
 	if err := logdirs.CheckPlatform(p.LogDirs); err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func planOfConfig(c *config.Config) ([]assembly.BrokerOptions, error) {
 	p.Broker = brokerOptions(c, kafka.BrokerID(c.BrokerID), v, advertised)
 	p.Broker.Release = brokers.ReleaseOf(v) // a configuration names only the protocol version
 	p.Migration, err = migrationOptions(c)
-	return []assembly.BrokerOptions{p}, err
+	return []brokernode.BrokerOptions{p}, err
 }
 
 func brokerOptions(c *config.Config, id kafka.BrokerID, v kafka.ProtocolVersion, advertised []kafka.Endpoint) brokers.Options {
@@ -169,7 +169,7 @@ func sharedSettings(c *config.Config, parts configkeys.Parts) brokerport.Setting
 	return all
 }
 
-func keepRecords(all []assembly.BrokerOptions) {
+func keepRecords(all []brokernode.BrokerOptions) {
 	for i := range all {
 		all[i].KeepRecords()
 	}

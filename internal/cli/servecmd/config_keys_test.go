@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/config"
+	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -80,7 +80,7 @@ func optionsWith(t *testing.T, key, value string) map[configkeys.Parts]string {
 	must(err)
 	d := (&dev{config: c, brokers: 1, release: kafka.V3_9IV0}).cluster(nil)
 	d.Rules.ID = 0 // each broker puts in its own
-	broker := func(p assembly.BrokerOptions) string {
+	broker := func(p brokernode.BrokerOptions) string {
 		plain := p.Broker
 		p.KeepRecords()
 		return fmt.Sprint(plain, p.Bind, p.Broker.Logs, p.Broker.Groups, p.Settings.AutoTopic(), p.Settings.OffsetsTopic(), p.Settings.ProduceBytes(),

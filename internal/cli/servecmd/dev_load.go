@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
+	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/fixture"
 	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
@@ -75,7 +75,7 @@ func (d *dev) matchSnapshot(o *cluster.ClusterOptions) {
 		o.FromSnapshot = true
 	}
 	index := func(id kafka.BrokerID) int {
-		return slices.IndexFunc(o.Brokers, func(b assembly.BrokerOptions) bool { return b.Broker.ID == id })
+		return slices.IndexFunc(o.Brokers, func(b brokernode.BrokerOptions) bool { return b.Broker.ID == id })
 	}
 	if i := index(d.members.Controller); i > 0 { // the first broker is elected
 		o.Brokers = slices.Concat(o.Brokers[i:], o.Brokers[:i])

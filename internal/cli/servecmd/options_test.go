@@ -9,13 +9,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/brokerparts/groups"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/config"
+	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -36,7 +37,7 @@ func TestControllerListeners(t *testing.T) {
 		return c
 	}
 	got := controllerListeners(load("IN://127.0.0.1:0,TLS://127.0.0.1:0,OUT://127.0.0.1:7", "IN://127.0.0.1:0,OUT://out.example:9999,TLS://tls.example:1"))
-	want := []assembly.Listener{{Name: "IN", Bind: "127.0.0.1:0", Advertise: []kafka.Endpoint{{Listener: "IN", Host: "127.0.0.1"}}},
+	want := []nodenet.Listener{{Name: "IN", Bind: "127.0.0.1:0", Advertise: []kafka.Endpoint{{Listener: "IN", Host: "127.0.0.1"}}},
 		{Name: "TLS", Bind: "127.0.0.1:0", Advertise: []kafka.Endpoint{{Listener: "TLS", Protocol: kafka.SSL, Host: "tls.example", Port: 1}}},
 		{Name: "OUT", Bind: "127.0.0.1:7", Advertise: []kafka.Endpoint{{Listener: "OUT", Host: "out.example", Port: 9999}}}}
 	if d := cmp.Diff(want, got); d != "" {
@@ -87,7 +88,7 @@ func TestReleaseOfBrokers(t *testing.T) {
 }
 
 // releaseIn returns the release of a broker that is created from p.
-func releaseIn(t *testing.T, p assembly.BrokerOptions) string {
+func releaseIn(t *testing.T, p brokernode.BrokerOptions) string {
 	t.Helper()
 	b, err := brokers.New(p.Broker, nil, nil)
 	if err != nil {
@@ -126,7 +127,7 @@ func TestDefaultsOfRelease(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		o := assembly.BrokersOptions{Candidate: &candidate}
+		o := brokernode.BrokersOptions{Candidate: &candidate}
 		if o.Brokers, err = planOfConfig(c); err != nil {
 			t.Fatal(err)
 		}

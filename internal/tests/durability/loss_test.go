@@ -15,9 +15,9 @@ import (
 	"github.com/sirupsen/logrus/hooks/test"
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/internal/node/controllernode"
 	"github.com/zkcontroller/zkcontroller/internal/tests/durability"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -220,7 +220,7 @@ func (tc loss) play(t *testing.T, release string) {
 	s := &stage{t: t, dir: t.TempDir()}
 	s.c = startInProcess(t, 2, release, inMemory, func(o *cluster.ClusterOptions) {
 		// Only the script may change leaders and ISRs.
-		rules := assembly.Defaults(controllerID, o.Version)
+		rules := controllernode.Defaults(controllerID, o.Version)
 		rules.AutoRebalance = false
 		o.Log, o.Rules, o.SessionTimeout = log, &rules, longTimeout
 		for i := range o.Brokers {
