@@ -8,10 +8,20 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 )
 
+// ReadOptions says which files ReadTree reads. For its fields, run:
+//
+//	go doc github.com/zkcontroller/zkcontroller/internal/protocol/zkfiles ReadOptions
+type ReadOptions = zkfiles.ReadOptions
+
+// Txn is a transaction of a server's log. For its fields, run:
+//
+//	go doc github.com/zkcontroller/zkcontroller/internal/protocol/zkwire Txn
+type Txn = zkwire.Txn
+
 // ReadTree returns the tree in a server's files, which it does not change. If
 // before is not nil, it is called with each logged transaction and the tree that
 // the transaction is about to be replayed on. An error from it ends the read.
-func ReadTree(o zkfiles.ReadOptions, before func(*Tree, *zkwire.Txn) error) (*Tree, error) {
+func ReadTree(o ReadOptions, before func(*Tree, *Txn) error) (*Tree, error) {
 	r := &recovery{before: before}
 	zxid, err := zkfiles.Read(o, r)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 // consistent once all transactions after the snapshot's zxid are replayed in order.
 // Replay fires no watch and checks no ACL or version. It fails only for an unknown record
 // or an invalid path.
-func (t *Tree) Replay(txn *zkwire.Txn) error {
+func (t *Tree) Replay(txn *Txn) error {
 	t.zxid = max(t.zxid, txn.Zxid)
 	return t.replay(txn, txn.Record)
 }

@@ -8,6 +8,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/security/znodeacl"
 )
 
+// ACL is one entry of a node's ACL. For its fields, run:
+//
+//	go doc github.com/zkcontroller/zkcontroller/internal/protocol/zkwire ACL
+type ACL = zkwire.ACL
+
 // aclFor returns the ACL for a new node; path is without the chroot. With SecureACL it is
 // creator-all and world-read, or only the former for nodes that hold secrets
 // (spec/controller.md §1.0).

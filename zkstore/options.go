@@ -16,7 +16,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/dialmode"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/base/parse"
-	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 )
 
@@ -41,7 +40,7 @@ type Options struct {
 
 	Kerberos *sasl.Login // takes the place of SASL
 	Mode     dialmode.Mode
-	ACL      func(path string) []zkwire.ACL // of each new node, in place of Kafka's rule
+	ACL      func(path string) []ACL // of each new node, in place of Kafka's rule
 
 	// OnReadOnly allows a session with a member in read-only mode, and is called before Dial returns one.
 	OnReadOnly func(server string)
