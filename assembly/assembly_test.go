@@ -11,10 +11,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/adminport"
+	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
 	"github.com/zkcontroller/zkcontroller/internal/tests/leaks"
 	"github.com/zkcontroller/zkcontroller/internal/tests/nodetest"
+	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 	"github.com/zkcontroller/zkcontroller/zkstore"
@@ -42,7 +44,7 @@ func TestBrokerJoinsCluster(t *testing.T) {
 		ControllerID:   1000,
 		ControllerBind: "127.0.0.1:7000",
 		Version:        kafka.V3_9IV0,
-		Brokers:        []assembly.BrokerOptions{assembly.LocalBroker(1, "127.0.0.1", 7001, kafka.V3_9IV0)},
+		Brokers:        []brokernode.BrokerOptions{brokernode.LocalBroker(1, "127.0.0.1", 7001, kafka.V3_9IV0)},
 		SessionTimeout: nodetest.LongSession,
 		Network:        network,
 		Admin:          "127.0.0.1:0",
@@ -57,14 +59,14 @@ func TestBrokerJoinsCluster(t *testing.T) {
 	if want := "127.0.0.1:7000"; c.Controller() != want || c.ControllerOn("PLAINTEXT") != want {
 		t.Errorf("Controller is %q, and ControllerOn %q", c.Controller(), c.ControllerOn("PLAINTEXT"))
 	}
-	if e, ok := errors.AsType[*assembly.Error](c.KRaft(ctx, "prepare")); !ok || e.Kind != assembly.Refused {
+	if e, ok := errors.AsType[*errkind.Error](c.KRaft(ctx, "prepare")); !ok || e.Kind != errkind.Refused {
 		t.Errorf("KRaft without its options: %v", e)
 	}
 
 	options := assembly.BrokersOptions{
 		Brokers:   []assembly.BrokerOptions{assembly.LocalBroker(2, "127.0.0.1", 7002, kafka.V3_9IV0)},
 		ZooKeeper: zkstore.Options{Servers: []string{"zookeeper:2181"}, Dialer: server.Dial, SessionTimeout: nodetest.LongSession},
-		Network:   network,
+		Network:   assembly.Network(network),
 		Admin:     "127.0.0.1:0",
 	}
 	unused, err := assembly.NewBrokers(ctx, options)

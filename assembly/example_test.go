@@ -8,16 +8,15 @@ import (
 	"time"
 
 	"github.com/sirupsen/logrus"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/zkcontroller/zkcontroller/assembly"
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
-// A controller and two brokers run on a ZooKeeper. One znode creates a topic, and another reassigns its partition.
+// A controller and two brokers run on a ZooKeeper. A Kafka client produces a record, and consumes it in a group.
 func Example() {
 	server := must(zktest.NewZooKeeper())
 	defer server.Close()
@@ -55,38 +54,25 @@ func Example() {
 		Log:       logger,
 	}))
 	running.Go(func() { check(b.Run(ctx)) })
-	check(c.Await(ctx, func(g controller.Gauges) bool { return g.Ready && g.ActiveBrokers == 2 }))
+	check(b.Ready(ctx))
 
-	// Any ZooKeeper client could do the rest.
-	session := must(zkstore.Dial(ctx, zooKeeper, nil))
-	defer session.Close(ctx)
-	create := func(path, data string) {
-		outcomes := must(session.Transact(ctx, []zkpaths.Write{{Op: zkpaths.Create, Path: path, Data: []byte(data)}}))
-		check(outcomes[0].Error(path))
-	}
-	get := func(path string) zkpaths.Node {
-		return must(session.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetData, Path: path}}))[0]
-	}
-	show := func(when string) {
-		partition := kafka.TopicPartition{Topic: "orders", Partition: 0}
-		znode := get(zkpaths.PartitionStatePath(partition))
-		state := must(zkpaths.DecodePartitionState(partition, znode.Data, znode.Stat.Version))
-		fmt.Printf("%s: leader %d, ISR %v\n", when, state.Leader, state.ISR)
-	}
+	client := must(kgo.NewClient(
+		kgo.SeedBrokers(b.Bootstrap()...),
+		kgo.AllowAutoTopicCreation(),
+		kgo.MetadataMinAge(100*time.Millisecond), // to see the new topic soon
+		kgo.ConsumerGroup("billing"),
+		kgo.ConsumeTopics("orders"),
+	))
+	defer client.Close()
+	check(client.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte("two coffees")}).FirstErr())
 
-	create("/config/topics/orders", `{"version":1,"config":{}}`)
-	create("/brokers/topics/orders", `{"version":1,"partitions":{"0":[1]}}`)
-	check(c.Await(ctx, func(g controller.Gauges) bool { return g.Partitions == 1 }))
-	show("created")
-
-	create("/admin/reassign_partitions", `{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[2]}]}`)
-	for get("/admin/reassign_partitions").Code != zkpaths.NoNode { // the controller deletes it when it is done
-		time.Sleep(10 * time.Millisecond)
+	fetches := client.PollFetches(ctx)
+	check(fetches.Err())
+	for _, record := range fetches.Records() {
+		fmt.Printf("offset %d: %s\n", record.Offset, record.Value)
 	}
-	show("reassigned")
 	// Output:
-	// created: leader 1, ISR [1]
-	// reassigned: leader 2, ISR [2]
+	// offset 0: two coffees
 }
 
 func must[T any](v T, err error) T {

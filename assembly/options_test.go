@@ -20,6 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/brokerparts/commitlog"
 	"github.com/zkcontroller/zkcontroller/internal/brokerparts/groups"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
 	"github.com/zkcontroller/zkcontroller/internal/ports/brokerport"
@@ -242,7 +243,7 @@ func useTestCluster(r *rig) {
 
 func TestRefusalsNameTheField(t *testing.T) {
 	ctx := t.Context()
-	one := []assembly.BrokerOptions{assembly.LocalBroker(1, "127.0.0.1", 0, kafka.V3_9IV0)}
+	one := []brokernode.BrokerOptions{brokernode.LocalBroker(1, "127.0.0.1", 0, kafka.V3_9IV0)}
 	noServers := zkstore.Options{Dialer: func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }}
 	errorOf := func(_ any, err error) error { return err }
 	for want, err := range map[string]error{
@@ -315,7 +316,7 @@ type rig struct {
 	server    *zkserver.Server
 	zooKeeper zkstore.Options
 	session   *zkstore.Session
-	network   assembly.Network
+	network   nodenet.Network
 }
 
 func runInMemory(t *testing.T, name string, test func(*rig)) {
@@ -346,14 +347,14 @@ func (r *rig) startBroker() {
 	b := must(assembly.NewBrokers(r.ctx, assembly.BrokersOptions{
 		Brokers:   []assembly.BrokerOptions{assembly.LocalBroker(1, "127.0.0.1", 7001, kafka.V3_9IV0)},
 		ZooKeeper: r.zooKeeper,
-		Network:   r.network,
+		Network:   assembly.Network(r.network),
 	}))
 	nodetest.Run(r.T, b.Run)
 	time.Sleep(time.Second) // it has registered
 }
 
 func (r *rig) startController(o assembly.ControllerOptions) {
-	o.ZooKeeper, o.Network = r.zooKeeper, r.network
+	o.ZooKeeper, o.Network = r.zooKeeper, assembly.Network(r.network)
 	c := must(assembly.NewController(r.ctx, o))
 	nodetest.Run(r.T, c.Run)
 	check(c.Await(r.ctx, func(g controller.Gauges) bool { return g.Ready }))
@@ -365,7 +366,7 @@ func (r *rig) startCluster() *cluster.Cluster {
 		Server:       r.server,
 		ControllerID: 1000,
 		Version:      kafka.V3_9IV0,
-		Brokers:      []assembly.BrokerOptions{assembly.LocalBroker(1, "127.0.0.1", 7001, kafka.V3_9IV0)},
+		Brokers:      []brokernode.BrokerOptions{brokernode.LocalBroker(1, "127.0.0.1", 7001, kafka.V3_9IV0)},
 		Rules:        &controller.Options{DeleteTopics: true},
 		Network:      r.network,
 	}, nil))

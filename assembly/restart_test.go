@@ -24,7 +24,7 @@ func runExample(ctx context.Context, zooKeeper zkstore.Options, preflight bool) 
 	defer running.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	network, version := nodenet.NewMemory().Network(), kafka.V2_6IV0
+	network, version := assembly.Network(nodenet.NewMemory().Network()), kafka.V2_6IV0
 	c := must(assembly.NewController(ctx, assembly.ControllerOptions{Rules: assembly.Defaults(1000, version), ZooKeeper: zooKeeper, Network: network, Preflight: preflight}))
 	running.Go(func() { check(c.Run(ctx)) })
 	synctest.Wait() // it has created /brokers
