@@ -9,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
+	"github.com/zkcontroller/zkcontroller/internal/ports/brokerport"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkstore"
 )
@@ -41,6 +42,7 @@ type BrokerOptions struct {
 	Bind      []string // the HOST:PORT to listen on for each of Endpoints
 	Rack      string   // broker.rack; optional
 	// Settings holds the keys of server.properties for topics, logs, groups, transactions and quotas.
+	// With fewer than three brokers in BrokersOptions, the internal topics default to one replica on each.
 	Settings map[string]string
 	// LogDirs is log.dirs. Without any, the records are in memory.
 	LogDirs []string
@@ -69,13 +71,13 @@ func (o *BrokerOptions) AddListener(name, host string, port int) {
 // KeepRecords clears WithoutRecords. A broker keeps records by default.
 func (o *BrokerOptions) KeepRecords() { o.WithoutRecords = false }
 
-func (o BrokerOptions) nodeOptions() brokernode.BrokerOptions {
+func (o BrokerOptions) nodeOptions(brokers int) brokernode.BrokerOptions {
 	p := brokernode.LocalBroker(o.ID, "", 0, o.Version)
 	p.Bind, p.Broker.Endpoints = slices.Clone(o.Bind), slices.Clone(o.Endpoints)
 	p.Broker.Rack, p.Broker.HasRack = o.Rack, o.Rack != ""
 	p.Broker.ControlledShutdown.Disabled = !o.ControlledShutdown
 	p.LogDirs, p.LikeReal = o.LogDirs, len(o.LogDirs) > 0
-	p.Settings = o.Settings
+	p.Settings = brokerport.Settings(o.Settings).ForBrokers(brokers)
 	if !o.WithoutRecords {
 		p.KeepRecords()
 	}
@@ -84,7 +86,7 @@ func (o BrokerOptions) nodeOptions() brokernode.BrokerOptions {
 
 func (o BrokersOptions) nodeOptions() brokernode.BrokersOptions {
 	return brokernode.BrokersOptions{
-		Brokers:   slicesx.Map(o.Brokers, BrokerOptions.nodeOptions),
+		Brokers:   slicesx.Map(o.Brokers, func(b BrokerOptions) brokernode.BrokerOptions { return b.nodeOptions(len(o.Brokers)) }),
 		ZooKeeper: o.ZooKeeper,
 		LogMemory: o.LogMemory,
 		Force:     o.Force,

@@ -7,11 +7,25 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/assembly"
 	"github.com/zkcontroller/zkcontroller/internal/tests/nodetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
+
+func TestOneBrokerCoordinatesGroups(t *testing.T) {
+	runInMemory(t, "default settings", func(r *rig) {
+		r.startController(assembly.ControllerOptions{Rules: assembly.Defaults(1000, kafka.V3_9IV0), Listeners: advertised})
+		r.startBroker()
+		find := &kmsg.FindCoordinatorRequest{Version: 1, CoordinatorKey: "billing"}
+		r.request("127.0.0.1:7001", find) // creates the offsets topic
+		time.Sleep(time.Second)
+		found := r.request("127.0.0.1:7001", find).(*kmsg.FindCoordinatorResponse)
+		r.expect("the error", kafka.ErrorCode(found.ErrorCode), kafka.NoError)
+		r.expect("the coordinator", found.NodeID, int32(1))
+	})
+}
 
 func TestWhichBrokersTakeRecords(t *testing.T) {
 	for name, c := range map[string]struct {
