@@ -126,7 +126,7 @@ func useSession(r *rig) {
 }
 
 func useStateMachine(r *rig) {
-	c := statemachine.NewContext(false, false)
+	c := statemachine.NewContext(statemachine.Options{})
 	c.SetBroker(kafka.Broker{ID: 1})
 	p := c.SetAssignment(c.AddTopic("orders"), 0, kafka.ReplicaAssignment{Replicas: []kafka.BrokerID{1, 2}})
 	moveTo := func(to statemachine.PartitionState) {

@@ -13,7 +13,7 @@ import (
 // An entry of /admin/reassign_partitions replaces broker 1, the leader, with broker 3. These are the decisions that the
 // Manager takes on the way.
 func Example() {
-	c := statemachine.NewContext(false, true)
+	c := statemachine.NewContext(statemachine.Options{Deletion: true})
 	for _, id := range []kafka.BrokerID{1, 2, 3} {
 		c.SetBroker(kafka.Broker{ID: id})
 	}

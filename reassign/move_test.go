@@ -13,7 +13,7 @@ import (
 
 // moving returns a partition that broker 1 leads, on its way from [1,2] to target. Brokers 1 to 4 are live.
 func moving(target ...kafka.BrokerID) (*statemachine.Context, *statemachine.Partition) {
-	c := statemachine.NewContext(true, true)
+	c := statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: true})
 	for _, id := range ids(1, 2, 3, 4) {
 		c.SetBroker(kafka.Broker{ID: id})
 	}

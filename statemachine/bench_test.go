@@ -12,7 +12,7 @@ import (
 // cluster has n partitions in topics of 100, three replicas each on six
 // brokers, all led by their first replica.
 func cluster(n int) (*statemachine.Context, []*statemachine.Partition, map[*statemachine.Partition]statemachine.ZKState) {
-	c := statemachine.NewContext(true, true)
+	c := statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: true})
 	c.Epoch = 7
 	for id := range kafka.BrokerID(6) {
 		c.SetBroker(kafka.Broker{ID: id})

@@ -54,7 +54,7 @@ type caseRunner struct {
 
 func newCaseRunner(t *testing.T) *caseRunner {
 	s := &caseRunner{t: t, zk: map[*statemachine.Partition]statemachine.ZKState{}}
-	s.c = statemachine.NewContext(true, true)
+	s.c = statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: true})
 	s.c.Epoch = 7
 	return s
 }
@@ -62,7 +62,7 @@ func newCaseRunner(t *testing.T) *caseRunner {
 func (s *caseRunner) play() {
 	switch s.d.Cmd {
 	case "setup":
-		*s = caseRunner{t: s.t, d: s.d, zk: map[*statemachine.Partition]statemachine.ZKState{}, c: statemachine.NewContext(!s.d.HasArg("no-recovery"), true)}
+		*s = caseRunner{t: s.t, d: s.d, zk: map[*statemachine.Partition]statemachine.ZKState{}, c: statemachine.NewContext(statemachine.Options{RecoveryState: !s.d.HasArg("no-recovery"), Deletion: true})}
 		s.c.Epoch = int32(s.number("epoch", 7))
 		for _, id := range s.ids("live") {
 			s.c.SetBroker(kafka.Broker{ID: id, Epoch: int64(id)})

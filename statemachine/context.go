@@ -14,8 +14,7 @@ type Context struct {
 	Epoch        int32 // value of /controller_epoch this controller was elected with; 0 when not controller
 	EpochVersion int32 // version of that znode; every write checks it, and so fails after another election
 
-	RecoveryState bool // write and send leader_recovery_state (from 3.2)
-	Deletion      bool // delete.topic.enable
+	Options
 
 	topics   map[string]*Topic
 	sorted   []*Topic // known topics by name; nil when it must be rebuilt
@@ -74,9 +73,15 @@ type replicaEntry struct {
 	state  ReplicaState
 }
 
+// Options are the settings of a Context.
+type Options struct {
+	RecoveryState bool // write and send leader_recovery_state (from 3.2)
+	Deletion      bool // delete.topic.enable
+}
+
 // NewContext returns an empty Context.
-func NewContext(recoveryState, deletion bool) *Context {
-	c := &Context{RecoveryState: recoveryState, Deletion: deletion}
+func NewContext(opts Options) *Context {
+	c := &Context{Options: opts}
 	c.Reset()
 	return c
 }

@@ -12,7 +12,7 @@ type ids = []kafka.BrokerID
 
 // newContext returns a Context in which brokers 0 to 3 are live.
 func newContext() *statemachine.Context {
-	c := statemachine.NewContext(true, true)
+	c := statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: true})
 	for id := range kafka.BrokerID(4) {
 		c.SetBroker(kafka.Broker{ID: id})
 	}

@@ -10,7 +10,7 @@ import (
 
 // A new partition gets its first leader, and another one when that broker dies.
 func Example() {
-	c := statemachine.NewContext(false, true)
+	c := statemachine.NewContext(statemachine.Options{Deletion: true})
 	c.SetBroker(kafka.Broker{ID: 1})
 	c.SetBroker(kafka.Broker{ID: 2})
 	p := c.SetAssignment(c.AddTopic("orders"), 0, kafka.ReplicaAssignment{Replicas: []kafka.BrokerID{1, 2}})

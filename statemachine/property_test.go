@@ -30,7 +30,7 @@ func idSlice(least, most int) *rapid.Generator[[]kafka.BrokerID] {
 }
 
 func drawWorld(t *rapid.T) world {
-	w := world{c: statemachine.NewContext(rapid.Bool().Draw(t, "recovery state"), true),
+	w := world{c: statemachine.NewContext(statemachine.Options{RecoveryState: rapid.Bool().Draw(t, "recovery state"), Deletion: true}),
 		live: map[kafka.BrokerID]bool{}, present: map[kafka.BrokerID]bool{}, shutting: map[kafka.BrokerID]bool{}}
 	w.c.Epoch = 5
 	rs := idSlice(1, 6).Draw(t, "replicas")
@@ -252,7 +252,7 @@ func TestRemovalsAgainstALeaderThatWrites(t *testing.T) {
 // step with what single questions answer.
 func TestContextListsAreSorted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := statemachine.NewContext(true, true)
+		c := statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: true})
 		brokers, topics := map[kafka.BrokerID]bool{}, map[string]bool{}
 		t.Repeat(map[string]func(*rapid.T){
 			"register": func(t *rapid.T) {

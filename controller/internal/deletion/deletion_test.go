@@ -61,7 +61,7 @@ func (p passes) id(s string) kafka.BrokerID {
 func (p *passes) play() {
 	switch p.d.Cmd {
 	case "setup":
-		p.c = statemachine.NewContext(true, !p.d.HasArg("disabled"))
+		p.c = statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: !p.d.HasArg("disabled")})
 		for _, a := range p.d.CmdArgs {
 			if a.Key == "live" {
 				for _, v := range strings.Split(strings.Join(a.Vals, ","), ",") {
@@ -160,7 +160,7 @@ func TestResumeRules(t *testing.T) {
 		for _, b := range states {
 			for _, forbidden := range []bool{false, true} {
 				n++
-				c := statemachine.NewContext(true, true)
+				c := statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: true})
 				p := c.SetAssignment(c.AddTopic("t"), 0, kafka.ReplicaAssignment{Replicas: []kafka.BrokerID{1, 2}})
 				p.SetReplica(1, a)
 				p.SetReplica(2, b)

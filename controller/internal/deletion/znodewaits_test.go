@@ -224,7 +224,7 @@ func TestTopicLingersFromTheMomentNothingElseHoldsItUp(t *testing.T) {
 
 // An UpdateMetadata has no row for a partition without leadership, so no answer could confirm such a topic.
 func TestOnlyTopicsThatHadALeaderAreAnnounced(t *testing.T) {
-	state := statemachine.NewContext(false, true)
+	state := statemachine.NewContext(statemachine.Options{Deletion: true})
 	for name, led := range map[string][]bool{"a": {true, true}, "b": {false, false}, "c": {false, true, true}, "d": {true}} {
 		for n, hasLeader := range led {
 			p := state.SetAssignment(state.AddTopic(name), int32(n), kafka.ReplicaAssignment{})

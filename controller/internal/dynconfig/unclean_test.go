@@ -52,7 +52,7 @@ type cluster struct {
 func newCluster(log logrus.FieldLogger) *cluster {
 	problems := problem.NewReporter(log, new(logging.Repeats))
 	c := &cluster{
-		state: statemachine.NewContext(false, true), damage: problem.NewDamage(problems, log),
+		state: statemachine.NewContext(statemachine.Options{Deletion: true}), damage: problem.NewDamage(problems, log),
 		settings: settings.Unclean{Self: self, Asks: true}, znodes: map[string]zkpaths.Node{},
 	}
 	c.uncleanVotes = newUncleanVotes(c.state, c.damage, problems)

@@ -26,7 +26,7 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T) *fixture {
-	state, problems := statemachine.NewContext(false, true), problem.NewReporter(silent, new(logging.Repeats))
+	state, problems := statemachine.NewContext(statemachine.Options{Deletion: true}), problem.NewReporter(silent, new(logging.Repeats))
 	problems.BeginTerm()
 	problems.BeginEvent(true)
 	return &fixture{t: t, state: state, problems: problems,

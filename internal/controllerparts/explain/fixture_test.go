@@ -29,7 +29,7 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T) *fixture {
-	f := &fixture{t: t, state: statemachine.NewContext(false, true), problems: problem.NewReporter(silent, new(logging.Repeats))}
+	f := &fixture{t: t, state: statemachine.NewContext(statemachine.Options{Deletion: true}), problems: problem.NewReporter(silent, new(logging.Repeats))}
 	f.damage = problem.NewDamage(f.problems, silent)
 	f.edits = edits.NewTopics(f.state, f.problems)
 	f.Explainer = explain.New(explain.Config{State: f.state, Damage: f.damage, Edits: f.edits, Problems: f.problems})

@@ -39,7 +39,7 @@ var quiet = logging.Discard(logrus.PanicLevel)
 
 // newFixture starts with verified brokers that lack nothing.
 func newFixture(brokers ...kafka.BrokerID) *fixture {
-	f := &fixture{state: statemachine.NewContext(false, true), problems: problem.NewReporter(quiet, &logging.Repeats{}), zxid: 100}
+	f := &fixture{state: statemachine.NewContext(statemachine.Options{Deletion: true}), problems: problem.NewReporter(quiet, &logging.Repeats{}), zxid: 100}
 	f.problems.BeginTerm()
 	f.damage = problem.NewDamage(f.problems, quiet)
 	f.Inquiry = lostdisks.New(f.state, f.damage, f.problems, func(id kafka.BrokerID) bool { return slices.Contains(f.byHand, id) })

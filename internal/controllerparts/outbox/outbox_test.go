@@ -29,7 +29,7 @@ type fixture struct {
 var ledBy1 = kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: 1, ISR: ids{1, 2}}}
 
 func newFixture() *fixture {
-	state := statemachine.NewContext(true, true)
+	state := statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: true})
 	state.SetBroker(kafka.Broker{ID: 1})
 	state.SetBroker(kafka.Broker{ID: 2})
 	f := &fixture{p: state.SetAssignment(state.AddTopic("t"), 0, kafka.ReplicaAssignment{Replicas: ids{1, 2}})}

@@ -90,7 +90,7 @@ type fixture struct {
 var quiet = logging.Discard(logrus.PanicLevel)
 
 func newFixture(log logrus.FieldLogger) *fixture {
-	f := &fixture{state: statemachine.NewContext(false, true), zk: znodes{}, zxid: 10}
+	f := &fixture{state: statemachine.NewContext(statemachine.Options{Deletion: true}), zk: znodes{}, zxid: 10}
 	for _, id := range (ids{1, 2, 3, 4}) {
 		f.register(id)
 	}

@@ -57,7 +57,7 @@ func TestPathSaysWhatAProblemConcerns(t *testing.T) {
 }
 
 func TestProblemOfPartitionsNamesEachBrokerOnce(t *testing.T) {
-	state := statemachine.NewContext(false, false)
+	state := statemachine.NewContext(statemachine.Options{})
 	topic := state.AddTopic("t")
 	state.SetAssignment(topic, 0, kafka.ReplicaAssignment{})
 	state.SetAssignment(topic, 2, kafka.ReplicaAssignment{})

@@ -80,7 +80,7 @@ type fixture struct {
 var quiet = logging.Discard(logrus.PanicLevel)
 
 func newFixture() *fixture {
-	f := &fixture{state: statemachine.NewContext(false, true)}
+	f := &fixture{state: statemachine.NewContext(statemachine.Options{Deletion: true})}
 	for _, b := range brokers(1, 2, 3) {
 		f.state.SetBroker(b)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 func TestTheQuestionNamesTheOldestTopicsWithALeadership(t *testing.T) {
-	state := statemachine.NewContext(false, false)
+	state := statemachine.NewContext(statemachine.Options{})
 	for name, czxid := range map[string]int64{"a": 40, "b": 20, "c": 50, "d": 30, "never-led": 10, "not-read-yet": 0} {
 		topic := state.AddTopic(name)
 		topic.Czxid = czxid

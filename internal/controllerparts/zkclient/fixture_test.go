@@ -72,7 +72,7 @@ func (f *fixture) Put(ev events.Event) { f.queued = append(f.queued, ev) }
 
 func newFixture(answers ...zkpaths.Node) *fixture {
 	log, repeats := logging.Discard(logrus.PanicLevel), new(logging.Repeats)
-	state := statemachine.NewContext(true, true)
+	state := statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: true})
 	problems := problem.NewReporter(log, repeats)
 	damaged := problem.NewDamage(problems, log)
 	recorder := record.New(state, time.Now, nil, false)

@@ -27,7 +27,7 @@ import (
 // Every other directive calls one function of the package; see run.
 func TestCases(t *testing.T) {
 	datadriven.Walk(t, "../../../testdata/decide", func(t *testing.T, path string) {
-		c := statemachine.NewContext(true, true)
+		c := statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: true})
 		for id := range kafka.BrokerID(4) {
 			c.SetBroker(kafka.Broker{ID: id + 1, Epoch: 10})
 		}

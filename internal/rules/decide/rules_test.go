@@ -41,7 +41,7 @@ func TestLeaveISRWritesOnlyWhereKafkaWould(t *testing.T) {
 		"no leadership":      {func(p *statemachine.Partition) { p.HasLeadership = false }, false},
 		"a newer controller": {func(p *statemachine.Partition) { p.ControllerEpoch = 9 }, false},
 	} {
-		state, both := statemachine.NewContext(true, true), []kafka.BrokerID{1, 2}
+		state, both := statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: true}), []kafka.BrokerID{1, 2}
 		p := state.SetAssignment(state.AddTopic("t"), 0, kafka.ReplicaAssignment{Replicas: both})
 		p.SetLeadership(kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: 1, ISR: both}})
 		p.SetReplica(2, statemachine.OnlineReplica)
@@ -64,7 +64,7 @@ func TestDisjointAllowsARepeatedRow(t *testing.T) {
 // A topic znode that was written by hand may give a partition no replicas. Kafka throws an exception for its preferred
 // replica. We leave that partition alone.
 func TestPartitionWithoutReplicasHasNoPreferredLeader(t *testing.T) {
-	state := statemachine.NewContext(true, true)
+	state := statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: true})
 	p := state.SetAssignment(state.AddTopic("t"), 0, kafka.ReplicaAssignment{})
 	p.SetLeadership(kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: 1}})
 	if code, _ := statemachine.CheckElection(state, p, p.TopicPartition, statemachine.PreferredElection); code != kafka.ElectionNotNeeded {

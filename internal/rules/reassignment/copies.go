@@ -16,7 +16,7 @@ import (
 // releases), it deletes the rest, even if no broker of the target is live.
 func CheckCopies(now kafka.ReplicaAssignment, isr []kafka.BrokerID, live func(kafka.BrokerID) bool, target []kafka.BrokerID) error {
 	next := now.ReassignTo(target)
-	c := statemachine.NewContext(false, false)
+	c := statemachine.NewContext(statemachine.Options{})
 	for _, id := range isr {
 		// The tool may have failed to see a broker, or the broker may return before the controller acts. So one
 		// whose replica is deleted at once counts as live.

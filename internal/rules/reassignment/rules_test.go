@@ -45,7 +45,7 @@ func TestRefusals(t *testing.T) {
 		if d.Cmd == "target" {
 			return say(reassignment.CheckTarget(list("")))
 		}
-		c := statemachine.NewContext(true, true)
+		c := statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: true})
 		for _, id := range list("live") {
 			c.SetBroker(kafka.Broker{ID: id})
 		}

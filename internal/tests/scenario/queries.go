@@ -81,7 +81,7 @@ func (s *Scenario) context() *statemachine.Context {
 	if c := s.w.Active(); c != nil {
 		return c.Controller().State()
 	}
-	return statemachine.NewContext(true, true)
+	return statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: true})
 }
 
 func (s *Scenario) showState(words []string) error {

@@ -111,7 +111,7 @@ type brokerFacts struct {
 }
 
 func gather(cluster *zkmeta.Cluster) *facts {
-	f := &facts{cluster: cluster, migration: phase.Of(cluster), eligible: statemachine.NewContext(false, true), brokers: map[kafka.BrokerID]*brokerFacts{}, znodes: zkhealth.Of(cluster)}
+	f := &facts{cluster: cluster, migration: phase.Of(cluster), eligible: statemachine.NewContext(statemachine.Options{Deletion: true}), brokers: map[kafka.BrokerID]*brokerFacts{}, znodes: zkhealth.Of(cluster)}
 	listed := func(dir string) bool {
 		return cluster.Controller.Status != zkmeta.Unread && !slices.ContainsFunc(cluster.Problems, func(p zkmeta.Problem) bool { return p.Path == dir })
 	}

@@ -136,7 +136,7 @@ func findUnbalancedLeaders(c *check) {
 // imbalances applies the controller's rule to the partitions that prefer one broker.
 // One that moves belongs to the broker's share, but its leader is not final yet.
 func (f *facts) imbalances(id kafka.BrokerID, ps []partition) []statemachine.Imbalance {
-	state := statemachine.NewContext(false, true)
+	state := statemachine.NewContext(statemachine.Options{Deletion: true})
 	state.SetBroker(kafka.Broker{ID: id})
 	for _, p := range ps {
 		known := state.SetAssignment(state.AddTopic(p.topic.Name), p.id().Partition, p.ReplicaAssignment)
