@@ -5,7 +5,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/registration"
 	"github.com/zkcontroller/zkcontroller/internal/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -33,7 +33,7 @@ func TestDeposedControllerDeletesOnlyItsOwnRegistration(t *testing.T) {
 		}
 		if replaced {
 			remove(path)
-			s.create(path, decide.ControllerRegistration(sim.Registration(102)))
+			s.create(path, registration.ControllerRegistration(sim.Registration(102)))
 		}
 		deposed.Paused = false
 		s.must(s.Settle())

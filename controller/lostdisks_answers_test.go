@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -274,7 +274,7 @@ func TestUnverifiedLeaderIsDoubtfulOnlyIfItHasRestartedSinceItsElection(t *testi
 func TestMissingFoldersAreCountedUntilTheirBrokerFails(t *testing.T) {
 	s := newScripted(t)
 	s.emptyLastMember(2, 3)
-	want := []decide.MissingReplicas{{Broker: 1, Topic: "gone", Replicas: 1, Leaderless: 1}}
+	want := []diskcheck.MissingReplicas{{Broker: 1, Topic: "gone", Replicas: 1, Leaderless: 1}}
 	if g := s.Active().Controller().Gauges(); !g.GuardsLostDisks || !slices.Equal(g.Missing, want) {
 		t.Errorf("the guard is on: %t; the missing folders are %+v, want %+v", g.GuardsLostDisks, g.Missing, want)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -15,21 +15,21 @@ type fakeDisks struct {
 	noFolder map[kafka.BrokerID][]kafka.TopicPartition
 	silent   map[kafka.BrokerID]bool
 
-	asked map[kafka.BrokerID]decide.DiskQuestion
+	asked map[kafka.BrokerID]diskcheck.DiskQuestion
 	late  events.Event
 }
 
-func (d *fakeDisks) AskDisks(b kafka.Broker, q decide.DiskQuestion, late events.Event) {
+func (d *fakeDisks) AskDisks(b kafka.Broker, q diskcheck.DiskQuestion, late events.Event) {
 	d.asked[b.ID], d.late = q, late
 }
 
 func (d *fakeDisks) AwaitDisks([]kafka.BrokerID) {}
 
-func (d *fakeDisks) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (decide.DiskAnswer, bool) {
-	if d.asked[id] == decide.WhichLackRecords {
-		return decide.DiskAnswer{Broker: id, Lacking: about}, !d.silent[id]
+func (d *fakeDisks) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (diskcheck.DiskAnswer, bool) {
+	if d.asked[id] == diskcheck.WhichLackRecords {
+		return diskcheck.DiskAnswer{Broker: id, Lacking: about}, !d.silent[id]
 	}
-	return decide.DiskAnswer{Broker: id, Lacking: d.noFolder[id]}, !d.silent[id]
+	return diskcheck.DiskAnswer{Broker: id, Lacking: d.noFolder[id]}, !d.silent[id]
 }
 
 // guarded is a simulated cluster whose controller has the guard against lost disks.
@@ -42,7 +42,7 @@ func newGuarded(t *testing.T) guarded {
 	disks := &fakeDisks{
 		noFolder: map[kafka.BrokerID][]kafka.TopicPartition{},
 		silent:   map[kafka.BrokerID]bool{},
-		asked:    map[kafka.BrokerID]decide.DiskQuestion{},
+		asked:    map[kafka.BrokerID]diskcheck.DiskQuestion{},
 	}
 	var o controller.Options
 	o.Disks = disks

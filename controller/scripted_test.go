@@ -9,7 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/internal/sim"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -25,13 +25,13 @@ type scriptedDisks struct {
 	slow       map[kafka.BrokerID]bool // does not answer while the controller waits
 	refusal    string
 
-	questions map[kafka.BrokerID]decide.DiskQuestion
-	answers   map[kafka.BrokerID]decide.DiskAnswer
+	questions map[kafka.BrokerID]diskcheck.DiskQuestion
+	answers   map[kafka.BrokerID]diskcheck.DiskAnswer
 	late      events.Event
 	onAwait   func()
 }
 
-func (d *scriptedDisks) AskDisks(b kafka.Broker, q decide.DiskQuestion, late events.Event) {
+func (d *scriptedDisks) AskDisks(b kafka.Broker, q diskcheck.DiskQuestion, late events.Event) {
 	d.questions[b.ID], d.late = q, late
 	delete(d.answers, b.ID)
 }
@@ -45,7 +45,7 @@ func (d *scriptedDisks) AwaitDisks(ids []kafka.BrokerID) {
 	}
 }
 
-func (d *scriptedDisks) DiskAnswer(id kafka.BrokerID, _ []kafka.TopicPartition) (decide.DiskAnswer, bool) {
+func (d *scriptedDisks) DiskAnswer(id kafka.BrokerID, _ []kafka.TopicPartition) (diskcheck.DiskAnswer, bool) {
 	answer, ok := d.answers[id]
 	delete(d.answers, id)
 	return answer, ok
@@ -59,10 +59,10 @@ func (d *scriptedDisks) answer(id kafka.BrokerID) {
 	}
 	delete(d.questions, id)
 	lacks := d.lostGone[id]
-	if question == decide.WhichLackRecords {
+	if question == diskcheck.WhichLackRecords {
 		lacks = !d.hasRecords[id]
 	}
-	answer := decide.DiskAnswer{Broker: id, Refusal: d.refusal}
+	answer := diskcheck.DiskAnswer{Broker: id, Refusal: d.refusal}
 	if lacks {
 		answer.Lacking = []kafka.TopicPartition{gone0}
 	}
@@ -101,8 +101,8 @@ func newScripted(t *testing.T) *scripted {
 		lostGone:   map[kafka.BrokerID]bool{},
 		hasRecords: map[kafka.BrokerID]bool{},
 		slow:       map[kafka.BrokerID]bool{},
-		questions:  map[kafka.BrokerID]decide.DiskQuestion{},
-		answers:    map[kafka.BrokerID]decide.DiskAnswer{},
+		questions:  map[kafka.BrokerID]diskcheck.DiskQuestion{},
+		answers:    map[kafka.BrokerID]diskcheck.DiskAnswer{},
 		onAwait:    func() {},
 	}
 	s.Options.Disks, s.Options.Witnesses = s.disks, s.witnesses
@@ -213,6 +213,6 @@ func (s *scripted) transitionsOn(id kafka.BrokerID) (found []controller.Transiti
 	return found
 }
 
-func (s *scripted) doubtful() []decide.DoubtfulMember {
+func (s *scripted) doubtful() []diskcheck.DoubtfulMember {
 	return s.Candidates[100].Controller().DoubtfulMembers()
 }

@@ -25,6 +25,7 @@ import (
 //	elect T-0 by=STRATEGY [unclean]
 //	move T-0,… to=STATE [by=STRATEGY] [unclean=true|error] [answers=ok,bad-version,…]
 //	remove T-0 of=1,2 [outage] [answers=…]
+//	replicas T-0 on=1,2 from=STATE to=STATE                  the effects of a transition; STATE omits "Replica"
 //	hand-over T-0,… kept=2,3
 //	bump T-0 [answers=…]
 //	matrix
@@ -90,6 +91,8 @@ func (s *caseRunner) play() {
 		s.move()
 	case "remove":
 		s.remove()
+	case "replicas":
+		s.planReplicas()
 	case "hand-over":
 		s.handOver()
 	case "bump":
@@ -362,4 +365,40 @@ func (s *caseRunner) remove() {
 	for _, r := range res.Silent {
 		s.print("silent %s", r.Name())
 	}
+}
+
+func (s *caseRunner) planReplicas() {
+	p := s.parts()[0]
+	rs := statemachine.Replicas(p, s.ids("on"))
+	for _, r := range rs {
+		p.SetReplica(r.Broker, s.replicaState("from"))
+	}
+	list := func(what string, rs []statemachine.Replica) {
+		for _, r := range rs {
+			s.print("%s %d", what, r.Broker)
+		}
+	}
+	plan := statemachine.PlanReplicas(rs, s.replicaState("to"))
+	for _, f := range plan.Failures {
+		s.print("failed %d", f.Broker)
+	}
+	list("done", plan.Done)
+	list("leave ISR", plan.LeaveISR)
+	list("assign", plan.Unassigned)
+	list("StopReplica", plan.Stop)
+	list("LeaderAndIsr", plan.Notify)
+	if plan.BrokerList {
+		s.print("UpdateMetadata")
+	}
+}
+
+func (s *caseRunner) replicaState(key string) statemachine.ReplicaState {
+	name, _ := s.value(key)
+	for st := range statemachine.ReplicaDeletionIneligible + 1 {
+		if strings.Replace(st.String(), "Replica", "", 1) == name {
+			return st
+		}
+	}
+	s.d.Fatalf(s.t, "unknown replica state %q", name)
+	return 0
 }

@@ -2,7 +2,7 @@ package sim
 
 import (
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -15,15 +15,15 @@ type searchDisks struct {
 
 type diskQuestion struct {
 	brokerEpoch int64
-	kind        decide.DiskQuestion
+	kind        diskcheck.DiskQuestion
 	late        events.Event
 	isLate      bool // the controller does not wait for the answer, so late is queued with it
 	answered    bool
 	lacks       bool // the answer
 }
 
-func (s *searchDisks) AskDisks(b kafka.Broker, kind decide.DiskQuestion, late events.Event) {
-	s.questions[b.ID] = &diskQuestion{brokerEpoch: b.Epoch, kind: kind, late: late, isLate: kind == decide.WhichLackRecords}
+func (s *searchDisks) AskDisks(b kafka.Broker, kind diskcheck.DiskQuestion, late events.Event) {
+	s.questions[b.ID] = &diskQuestion{brokerEpoch: b.Epoch, kind: kind, late: late, isLate: kind == diskcheck.WhichLackRecords}
 }
 
 func (s *searchDisks) AwaitDisks(ids []kafka.BrokerID) {
@@ -32,14 +32,14 @@ func (s *searchDisks) AwaitDisks(ids []kafka.BrokerID) {
 	}
 }
 
-func (s *searchDisks) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (decide.DiskAnswer, bool) {
+func (s *searchDisks) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (diskcheck.DiskAnswer, bool) {
 	q := s.questions[id]
 	if !q.answered {
 		q.isLate = true
-		return decide.DiskAnswer{}, false
+		return diskcheck.DiskAnswer{}, false
 	}
 	s.questions[id] = nil
-	answer := decide.DiskAnswer{Broker: id}
+	answer := diskcheck.DiskAnswer{Broker: id}
 	if q.lacks {
 		answer.Lacking = about
 	}
@@ -54,9 +54,9 @@ func (s *searchDisks) answer(id kafka.BrokerID) bool {
 	}
 	q.answered = true
 	switch q.kind {
-	case decide.WhichLackFolders:
+	case diskcheck.WhichLackFolders:
 		q.lacks = !w.machines[id].hasFolder
-	case decide.WhichLackRecords:
+	case diskcheck.WhichLackRecords:
 		q.lacks = !w.records.anyOn(id)
 	}
 	if q.isLate {

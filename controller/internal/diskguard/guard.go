@@ -13,7 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/witness"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/reassign"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -50,12 +50,12 @@ func New(d Deps) *Guard {
 // Disks asks brokers what their log directories hold. Package dedicated implements it.
 type Disks interface {
 	// AskDisks replaces the question to a broker. It does not wait.
-	AskDisks(b kafka.Broker, q decide.DiskQuestion, late events.Event)
+	AskDisks(b kafka.Broker, q diskcheck.DiskQuestion, late events.Event)
 	// AwaitDisks waits briefly for the answers of the brokers.
 	AwaitDisks([]kafka.BrokerID)
 	// DiskAnswer returns what a broker has said about some partitions, and ends the question. If there is no answer
 	// yet, it returns false, and late is queued when there is one.
-	DiskAnswer(kafka.BrokerID, []kafka.TopicPartition) (decide.DiskAnswer, bool)
+	DiskAnswer(kafka.BrokerID, []kafka.TopicPartition) (diskcheck.DiskAnswer, bool)
 }
 
 // disksPatience is longer than a broker takes from its registration to its first answer.
@@ -67,7 +67,7 @@ func (g *Guard) AskForFolders(brokers []kafka.Broker) {
 		return
 	}
 	for _, b := range g.LostDisks.Registered(brokers) {
-		g.Disks.AskDisks(b, decide.WhichLackFolders, disksDescribed{})
+		g.Disks.AskDisks(b, diskcheck.WhichLackFolders, disksDescribed{})
 	}
 }
 
@@ -89,7 +89,7 @@ func (g *Guard) AwaitFolders(ids []kafka.BrokerID) (verified []kafka.BrokerID) {
 
 // Verify takes the answers of those unverified brokers that have one, and returns these brokers.
 func (g *Guard) Verify(ids []kafka.BrokerID) (verified []kafka.BrokerID) {
-	var answers []decide.DiskAnswer
+	var answers []diskcheck.DiskAnswer
 	for _, id := range ids {
 		about, open := g.LostDisks.FolderQuestion(id)
 		if !open {
@@ -105,7 +105,7 @@ func (g *Guard) Verify(ids []kafka.BrokerID) (verified []kafka.BrokerID) {
 }
 
 // takeAnswer returns a broker's answer if there is one, and records it for a replay.
-func (g *Guard) takeAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (decide.DiskAnswer, bool) {
+func (g *Guard) takeAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (diskcheck.DiskAnswer, bool) {
 	answer, ok := g.Disks.DiskAnswer(id, about)
 	if ok {
 		g.Recorder.DiskAnswer(answer)
@@ -155,7 +155,7 @@ func (g *Guard) ReleaseMissing(ctx context.Context) error {
 	}
 	review := g.LostDisks.Review()
 	for _, b := range review.Ask {
-		g.Disks.AskDisks(b, decide.WhichLackRecords, disksDescribed{})
+		g.Disks.AskDisks(b, diskcheck.WhichLackRecords, disksDescribed{})
 		g.restartPatience()
 	}
 	configs, err := g.ZKClient.Read(ctx, review.Reads)

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/registration"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -26,10 +26,10 @@ func (e *Elector) Register(ctx context.Context) error {
 		return err
 	}
 	var writes []zkpaths.Write
-	if decide.IsControllerRegistration(old.Data) { // of an earlier session, which a takeover has cut short
+	if registration.IsControllerRegistration(old.Data) { // of an earlier session, which a takeover has cut short
 		writes = append(writes, zkpaths.Write{Op: zkpaths.Delete, Path: path, Version: old.Stat.Version})
 	}
-	e.Candidacy.registration = decide.ControllerRegistration(zkpaths.Registration{Broker: *e.Settings.Self, Version: version,
+	e.Candidacy.registration = registration.ControllerRegistration(zkpaths.Registration{Broker: *e.Settings.Self, Version: version,
 		JMXPort: -1, Timestamp: e.Settings.WallClock().UnixMilli()})
 	writes = append(writes, zkpaths.Write{Op: zkpaths.CreateEphemeral, Path: path, Data: e.Candidacy.registration})
 	out, err := e.ZKClient.WriteWithFence(ctx, e.State.EpochVersion, writes)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/explain"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/registration"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -81,7 +81,7 @@ func (a *Takeover) AwaitQuiet(ctx context.Context, zk TakeoverSession, holder Ho
 		return 0, err
 	}
 	// Kafka's controller is always a registered broker.
-	if nodes[0].Code != zkpaths.NoNode && !decide.IsControllerRegistration(nodes[0].Data) {
+	if nodes[0].Code != zkpaths.NoNode && !registration.IsControllerRegistration(nodes[0].Data) {
 		pause, err = w.check(ctx, zk, holder, clock(), a.problems, a.log.WithField("controller", holder.ID))
 		if err != nil || pause > 0 {
 			return pause, err

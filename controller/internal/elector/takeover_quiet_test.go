@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller/internal/elector"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/registration"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -277,7 +277,7 @@ func TestControllerIsCalledBusyOnlyOnceItsProbeIsLate(t *testing.T) {
 }
 
 func TestOnlyKafkasControllerIsProbed(t *testing.T) {
-	dedicated := zkpaths.Node{Data: decide.ControllerRegistration(zkpaths.Registration{})}
+	dedicated := zkpaths.Node{Data: registration.ControllerRegistration(zkpaths.Registration{})}
 	for name, tc := range map[string]struct {
 		limit        time.Duration
 		controller   zkpaths.Code

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/registration"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -76,7 +76,7 @@ func getAll[T any](ctx context.Context, z Reader, items []T, path func(T) string
 // Brokers returns the registered brokers sorted by id, and a problem for each
 // registration that cannot be read. It is for tools, and accepts other vendors' protocols.
 func Brokers(ctx context.Context, z Reader) (brokers []kafka.Broker, problems []string, err error) {
-	all, problems, err := registrations(ctx, z, decide.DecodeAnyBroker)
+	all, problems, err := registrations(ctx, z, registration.DecodeAnyBroker)
 	for _, r := range all {
 		brokers = append(brokers, r.Broker)
 	}
@@ -110,7 +110,7 @@ func registrations(ctx context.Context, z Reader, decode func(kafka.BrokerID, []
 		if n.Code == zkpaths.NoNode {
 			continue // it left between the two reads
 		}
-		if decide.IsControllerRegistration(n.Data) {
+		if registration.IsControllerRegistration(n.Data) {
 			continue
 		}
 		r, err := decode(ids[i], n.Data)

@@ -11,7 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/lostdisks"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -77,8 +77,8 @@ func (f *fixture) remove(id kafka.BrokerID) {
 	f.Forget(id)
 }
 
-func lacks(id kafka.BrokerID, ps ...partition) decide.DiskAnswer {
-	return decide.DiskAnswer{Broker: id, Lacking: slicesx.Map(ps, func(p partition) kafka.TopicPartition { return p.TopicPartition })}
+func lacks(id kafka.BrokerID, ps ...partition) diskcheck.DiskAnswer {
+	return diskcheck.DiskAnswer{Broker: id, Lacking: slicesx.Map(ps, func(p partition) kafka.TopicPartition { return p.TopicPartition })}
 }
 
 // restartWithout registers a broker, which answers that it lacks the folders of some partitions.

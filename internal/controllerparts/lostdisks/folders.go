@@ -6,7 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -80,7 +80,7 @@ func (q *Inquiry) FolderQuestion(id kafka.BrokerID) (about []kafka.TopicPartitio
 }
 
 // SetFolders takes the answer to a FolderQuestion, which verifies the broker.
-func (q *Inquiry) SetFolders(id kafka.BrokerID, about []kafka.TopicPartition, answer decide.DiskAnswer) {
+func (q *Inquiry) SetFolders(id kafka.BrokerID, about []kafka.TopicPartition, answer diskcheck.DiskAnswer) {
 	q.state.SetUnverified(id, false)
 	lacking := q.lacking(answer)
 	for _, p := range lacking {
@@ -90,7 +90,7 @@ func (q *Inquiry) SetFolders(id kafka.BrokerID, about []kafka.TopicPartition, an
 }
 
 // lacking returns those partitions of an answer that still exist.
-func (q *Inquiry) lacking(answer decide.DiskAnswer) (ps []*statemachine.Partition) {
+func (q *Inquiry) lacking(answer diskcheck.DiskAnswer) (ps []*statemachine.Partition) {
 	for _, tp := range answer.Lacking {
 		if p := q.state.Partition(tp); p != nil {
 			ps = append(ps, p)

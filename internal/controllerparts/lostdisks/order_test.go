@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/internal/tests/choices"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -26,7 +26,7 @@ type world struct {
 	p     partition
 	disks [4]disk // by broker
 	// answers are on their way. Each shows the disk at the time of the question, which is the worst case.
-	answers [4]*decide.DiskAnswer
+	answers [4]*diskcheck.DiskAnswer
 	err     error
 }
 
@@ -48,7 +48,7 @@ func (w *world) fail(format string, args ...any) {
 }
 
 func (w *world) ask(id kafka.BrokerID, lacking bool) {
-	answer := decide.DiskAnswer{Broker: id}
+	answer := diskcheck.DiskAnswer{Broker: id}
 	if lacking {
 		answer = lacks(id, w.p)
 	}

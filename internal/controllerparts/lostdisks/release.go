@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -114,7 +114,7 @@ func (q *Inquiry) RecordQuestion(id kafka.BrokerID) (about []kafka.TopicPartitio
 }
 
 // SetRecords takes the answer to a RecordQuestion.
-func (q *Inquiry) SetRecords(id kafka.BrokerID, answer decide.DiskAnswer) {
+func (q *Inquiry) SetRecords(id kafka.BrokerID, answer diskcheck.DiskAnswer) {
 	empty := map[*statemachine.Partition]bool{}
 	for _, p := range q.lacking(answer) {
 		empty[p] = true

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -143,7 +143,7 @@ func TestARestartVoidsTheAnswerOfThatBrokerOnly(t *testing.T) {
 	f.restartWithout(1, p)
 	f.review()
 	f.SetRecords(2, lacks(2, p))
-	f.SetRecords(3, decide.DiskAnswer{Broker: 3, Refusal: "denies DescribeLogDirs"})
+	f.SetRecords(3, diskcheck.DiskAnswer{Broker: 3, Refusal: "denies DescribeLogDirs"})
 	wantReplicas(t, "released after a refusal", f.review().released)
 	for range 2 {
 		f.restartWithout(3)

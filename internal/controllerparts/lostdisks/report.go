@@ -9,16 +9,16 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
 // CountMissing counts the missing folders by broker and topic.
-func (q *Inquiry) CountMissing() (counts []decide.MissingReplicas) {
-	index := map[decide.MissingReplicas]int{}
+func (q *Inquiry) CountMissing() (counts []diskcheck.MissingReplicas) {
+	index := map[diskcheck.MissingReplicas]int{}
 	for _, r := range q.state.MissingFolders() {
-		key := decide.MissingReplicas{Broker: r.Broker, Topic: r.TopicPartition.Topic}
+		key := diskcheck.MissingReplicas{Broker: r.Broker, Topic: r.TopicPartition.Topic}
 		if _, seen := index[key]; !seen {
 			index[key], counts = len(counts), append(counts, key)
 		}
@@ -68,7 +68,7 @@ func (q *Inquiry) ReportWaits(answersExpected bool) {
 		return
 	}
 	var keys []string
-	waits, partitions := map[string]decide.DiskWait{}, map[string][]kafka.TopicPartition{}
+	waits, partitions := map[string]diskcheck.DiskWait{}, map[string][]kafka.TopicPartition{}
 	for _, r := range q.state.MissingFolders() {
 		w, ok := q.diskWait(r, answersExpected)
 		if !ok {
@@ -91,7 +91,7 @@ func (q *Inquiry) ReportWaits(answersExpected bool) {
 	}
 }
 
-func (q *Inquiry) reportWait(key string, w decide.DiskWait, tps []kafka.TopicPartition) {
+func (q *Inquiry) reportWait(key string, w diskcheck.DiskWait, tps []kafka.TopicPartition) {
 	line := problem.Warning("partitions stay offline, because an empty replica would erase the others",
 		logrus.Fields{"broker": w.Empty, "partitions": humanize.List(tps)})
 	p := problem.Problem{
@@ -110,7 +110,7 @@ func (q *Inquiry) reportWait(key string, w decide.DiskWait, tps []kafka.TopicPar
 const guardOff = "--guard-lost-disks=false"
 
 // giveUp names the way out that needs no folder, and so also works for brokers in memory.
-func giveUp(w decide.DiskWait) string {
+func giveUp(w diskcheck.DiskWait) string {
 	steps := "If no record is worth keeping, as with brokers in memory, restart this controller with " + guardOff
 	if len(w.InSync) > 0 {
 		steps += ", then run zkcontroller elect unclean --first for these partitions"
@@ -119,8 +119,8 @@ func giveUp(w decide.DiskWait) string {
 }
 
 // diskWait returns what r's partition waits for. It returns false if it has a leader, or an answer is still to be expected.
-func (q *Inquiry) diskWait(r statemachine.Replica, answersExpected bool) (decide.DiskWait, bool) {
-	w := decide.DiskWait{Empty: r.Broker}
+func (q *Inquiry) diskWait(r statemachine.Replica, answersExpected bool) (diskcheck.DiskWait, bool) {
+	w := diskcheck.DiskWait{Empty: r.Broker}
 	if !r.HasLeadership || !q.waitsBecauseOf(r) {
 		return w, false
 	}
@@ -161,12 +161,12 @@ func (q *Inquiry) ReportUnverified() {
 type Unaskable struct{ ids []kafka.BrokerID }
 
 // Report warns of the refusals among some answers.
-func (u *Unaskable) Report(problems *problem.Reporter, answers []decide.DiskAnswer) {
-	refusals := slicesx.Filter(answers, func(a decide.DiskAnswer) bool { return a.Refusal != "" && !slices.Contains(u.ids, a.Broker) })
+func (u *Unaskable) Report(problems *problem.Reporter, answers []diskcheck.DiskAnswer) {
+	refusals := slicesx.Filter(answers, func(a diskcheck.DiskAnswer) bool { return a.Refusal != "" && !slices.Contains(u.ids, a.Broker) })
 	if len(refusals) == 0 {
 		return
 	}
-	ids := slicesx.Map(refusals, func(a decide.DiskAnswer) kafka.BrokerID { return a.Broker })
+	ids := slicesx.Map(refusals, func(a diskcheck.DiskAnswer) kafka.BrokerID { return a.Broker })
 	u.ids = append(u.ids, ids...)
 	problems.Report(problem.Warning("the guard against lost disks does not cover brokers that cannot be asked", logrus.Fields{"brokers": ids}), problem.Problem{
 		Subject: humanize.Brokers(ids), Outcome: problem.Accepted, Brokers: ids,

@@ -7,7 +7,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/lostdisks"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 )
 
 // wantProblems takes a part of each row's sentence. It ends the test, so that callers can look at the rows.
@@ -34,7 +34,7 @@ func TestMissingFoldersAreCountedByBrokerAndTopic(t *testing.T) {
 	f.state.SetShuttingDown(3) // it still leads
 	f.restartWithout(1, led, offline, alsoOffline, deleted)
 	f.restartWithout(2, led, offline)
-	want := []decide.MissingReplicas{
+	want := []diskcheck.MissingReplicas{
 		{Broker: 1, Topic: "t", Replicas: 3, Leaderless: 2},
 		{Broker: 2, Topic: "t", Replicas: 2, Leaderless: 1},
 		{Broker: 1, Topic: "u", Replicas: 1},
@@ -144,10 +144,10 @@ func TestEachBrokerThatRefusesIsReportedOnce(t *testing.T) {
 	t.Parallel()
 	f := newFixture()
 	var unaskable lostdisks.Unaskable
-	report := func(answers ...decide.DiskAnswer) []problem.Problem {
+	report := func(answers ...diskcheck.DiskAnswer) []problem.Problem {
 		return f.event(func() { unaskable.Report(f.problems, answers) })
 	}
-	denies, tooOld := decide.DiskAnswer{Broker: 2, Refusal: "denies it"}, decide.DiskAnswer{Broker: 3, Refusal: "is too old"}
+	denies, tooOld := diskcheck.DiskAnswer{Broker: 2, Refusal: "denies it"}, diskcheck.DiskAnswer{Broker: 3, Refusal: "is too old"}
 	wantProblems(t, report(lacks(1), lacks(3)))
 	wantProblems(t, report(lacks(1), denies), "broker 2 accepted, although a lost disk would go unnoticed: broker 2 denies it")
 	wantProblems(t, report(denies, tooOld), "broker 3 accepted, although a lost disk would go unnoticed: broker 3 is too old")

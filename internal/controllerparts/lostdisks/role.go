@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -43,7 +43,7 @@ func (q *Inquiry) hasSoundLeader(p *statemachine.Partition) bool {
 }
 
 // DoubtfulMembers returns, for each broker that makes the guard needed, one partition for which it does.
-func (q *Inquiry) DoubtfulMembers() (members []decide.DoubtfulMember) {
+func (q *Inquiry) DoubtfulMembers() (members []diskcheck.DoubtfulMember) {
 	if len(q.state.MissingFolders()) == 0 && !slices.ContainsFunc(q.state.BrokerIDs(), q.state.Unverified) {
 		return nil
 	}
@@ -55,7 +55,7 @@ func (q *Inquiry) DoubtfulMembers() (members []decide.DoubtfulMember) {
 		for _, id := range p.ISR {
 			if !listed[id] && q.state.Registered(id) && q.state.Withheld(p, id) {
 				listed[id] = true
-				members = append(members, decide.DoubtfulMember{Broker: id, Partition: p.TopicPartition, Empty: !q.state.Unverified(id)})
+				members = append(members, diskcheck.DoubtfulMember{Broker: id, Partition: p.TopicPartition, Empty: !q.state.Unverified(id)})
 			}
 		}
 	})

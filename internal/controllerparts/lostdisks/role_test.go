@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -67,9 +67,9 @@ func TestTheGuardIsNeededWhileAMemberThatMayBeEmptyCouldBeElected(t *testing.T) 
 		f := newFixture(1, 2)
 		p := f.addPartition("t", 0, ids{1, 2}, tc.leader, tc.isr...)
 		tc.change(f, p)
-		var want []decide.DoubtfulMember
+		var want []diskcheck.DoubtfulMember
 		if tc.want != notNeeded {
-			want = append(want, decide.DoubtfulMember{Broker: 1, Partition: p.TopicPartition, Empty: tc.want == isEmpty})
+			want = append(want, diskcheck.DoubtfulMember{Broker: 1, Partition: p.TopicPartition, Empty: tc.want == isEmpty})
 		}
 		if got := f.DoubtfulMembers(); !slices.Equal(got, want) {
 			t.Errorf("%s: got %+v, want %+v", tc.name, got, want)
@@ -84,7 +84,7 @@ func TestEachDoubtfulBrokerIsListedOnce(t *testing.T) {
 	f.restartWithout(1, first, second)
 	f.register(2)
 	f.restartWithout(3, first, second)
-	want := []decide.DoubtfulMember{
+	want := []diskcheck.DoubtfulMember{
 		{Broker: 1, Partition: first.TopicPartition, Empty: true},
 		{Broker: 2, Partition: first.TopicPartition},
 		{Broker: 3, Partition: second.TopicPartition, Empty: true},

@@ -6,7 +6,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outcome"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -39,7 +39,7 @@ type Record struct {
 
 	Reassigned int `json:"reassigned,omitempty"` // how many partitions have reached their target replicas
 
-	DiskAnswers []decide.DiskAnswer `json:"disk_answers,omitempty"` // for the guard against lost disks
+	DiskAnswers []diskcheck.DiskAnswer `json:"disk_answers,omitempty"` // for the guard against lost disks
 
 	// WriteOrder has the Order of each call of Store.Write or Store.Transact, like that of a Transition.
 	WriteOrder []int `json:"-"`

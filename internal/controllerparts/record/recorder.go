@@ -10,7 +10,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -130,7 +130,7 @@ func (r *Recorder) NoBrokerAnswered() { r.now.NoBrokerAnswered = true }
 func (r *Recorder) AbsentBrokersAnswered() { r.now.AbsentBrokersAnswered = true }
 
 // DiskAnswer records, for a replay, what a broker has said about its disks.
-func (r *Recorder) DiskAnswer(a decide.DiskAnswer) {
+func (r *Recorder) DiskAnswer(a diskcheck.DiskAnswer) {
 	if r.Observed() {
 		r.now.DiskAnswers = append(r.now.DiskAnswers, a)
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -45,7 +45,7 @@ func TestControllerMetricNames(t *testing.T) {
 }
 
 func TestMissingReplicasAreCounted(t *testing.T) {
-	g := controller.Gauges{GuardsLostDisks: true, Missing: []decide.MissingReplicas{{Broker: 2, Topic: "orders", Replicas: 3, Leaderless: 1}}}
+	g := controller.Gauges{GuardsLostDisks: true, Missing: []diskcheck.MissingReplicas{{Broker: 2, Topic: "orders", Replicas: 3, Leaderless: 1}}}
 	got := scrape(t, func(c emitter) { c.controller(g, 0) })
 	for name, want := range map[string]float64{"zkc_guard_lost_disks": 1,
 		"zkc_missing_replicas broker_id=2 topic=orders": 3, "zkc_missing_replicas_leaderless broker_id=2 topic=orders": 1} {

@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/registration"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -203,10 +203,10 @@ func (r reader) readBrokers() {
 	for i := range c.Brokers {
 		b := &c.Brokers[i]
 		get(r, zkpaths.BrokerPath(b.ID), &b.Value, func(data []byte) (zkpaths.Registration, error) {
-			if decide.IsControllerRegistration(data) {
+			if registration.IsControllerRegistration(data) {
 				b.Status = Missing // it is no broker
 			}
-			registration, err := decide.DecodeAnyBroker(b.ID, data)
+			registration, err := registration.DecodeAnyBroker(b.ID, data)
 			registration.Epoch = b.Stat.Czxid
 			return registration, err
 		})

@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -29,7 +29,7 @@ func TestWhatALogDirsAnswerLacks(t *testing.T) {
 		"an empty log and such a future log":   {diskQuestion{dirs: dirs{with(70, true), with(0, false)}}, false, false},
 		"a refusal":                            {diskQuestion{refusal: "denies DescribeLogDirs"}, false, false},
 	} {
-		for kind, want := range map[decide.DiskQuestion]bool{decide.WhichLackFolders: c.lacksFolder, decide.WhichLackRecords: c.lacksRecords} {
+		for kind, want := range map[diskcheck.DiskQuestion]bool{diskcheck.WhichLackFolders: c.lacksFolder, diskcheck.WhichLackRecords: c.lacksRecords} {
 			c.answer.kind = kind
 			if got := len(c.answer.lacking([]kafka.TopicPartition{{Topic: "t"}})) == 1; got != want {
 				t.Errorf("%s: question %d finds it lacking: %t, want %t", name, kind, got, want)

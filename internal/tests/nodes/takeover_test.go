@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/controllernode"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/registration"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -197,7 +197,7 @@ func TestRegistrationEndsWithTheTerm(t *testing.T) {
 		}
 		// An earlier process of this controller has crashed, and its session has not ended yet.
 		r.write(zkpaths.Create, zkpaths.Controller, string(zkpaths.EncodeController(zkpaths.ControllerNode{Broker: 900, KRaftEpoch: -1})))
-		r.write(zkpaths.Create, zkpaths.BrokerPath(900), string(decide.ControllerRegistration(zkpaths.Registration{})))
+		r.write(zkpaths.Create, zkpaths.BrokerPath(900), string(registration.ControllerRegistration(zkpaths.Registration{})))
 		first := r.startController(900, registering, takingOver)
 		r.untilReady(first, 0)
 		r.startController(902, registering).stop()

@@ -6,7 +6,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -134,15 +134,15 @@ func (w Witnesses) AllRunning(ids []kafka.BrokerID) bool {
 }
 
 type disks interface {
-	AskDisks(broker kafka.Broker, question decide.DiskQuestion, late events.Event)
+	AskDisks(broker kafka.Broker, question diskcheck.DiskQuestion, late events.Event)
 	AwaitDisks(ids []kafka.BrokerID)
-	DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (decide.DiskAnswer, bool)
+	DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (diskcheck.DiskAnswer, bool)
 }
 
 // Disks transcribes the calls to Port.
 type Disks struct{ Port disks }
 
-func (d Disks) AskDisks(broker kafka.Broker, question decide.DiskQuestion, late events.Event) {
+func (d Disks) AskDisks(broker kafka.Broker, question diskcheck.DiskQuestion, late events.Event) {
 	Line("disks.AskDisks", broker, question, late)
 	d.Port.AskDisks(broker, question, late)
 }
@@ -152,7 +152,7 @@ func (d Disks) AwaitDisks(ids []kafka.BrokerID) {
 	d.Port.AwaitDisks(ids)
 }
 
-func (d Disks) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (decide.DiskAnswer, bool) {
+func (d Disks) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (diskcheck.DiskAnswer, bool) {
 	Line("disks.DiskAnswer", id, about)
 	answer, ok := d.Port.DiskAnswer(id, about)
 	Line("returns", answer, ok)

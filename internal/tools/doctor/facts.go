@@ -12,9 +12,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkhealth"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
+	"github.com/zkcontroller/zkcontroller/internal/rules/registration"
 	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -202,7 +202,7 @@ func (f *facts) incompatibility(b zkmeta.Broker) string {
 	for name, r := range f.cluster.Features.Payload.Features {
 		levels[name] = r.Max
 	}
-	return decide.Incompatibility(levels, b.Payload.Broker)
+	return registration.Incompatibility(levels, b.Payload.Broker)
 }
 
 func (f *facts) fromLaterEpoch(p partition) bool {

@@ -7,7 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -65,8 +65,8 @@ func findReplicasMissing(c *check) {
 	}
 }
 
-func (f *facts) diskWait(p partition, empty kafka.BrokerID) decide.DiskWait {
-	w := decide.DiskWait{Empty: empty}
+func (f *facts) diskWait(p partition, empty kafka.BrokerID) diskcheck.DiskWait {
+	w := diskcheck.DiskWait{Empty: empty}
 	if !p.inSync(empty) {
 		w.InSync = p.isr()
 		return w

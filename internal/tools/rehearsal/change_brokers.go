@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/registration"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -165,7 +165,7 @@ func (r *rehearsal) register(ids ...kafka.BrokerID) {
 // registration returns the payload that a broker had, or one that stands in for it.
 func (r *rehearsal) registration(id kafka.BrokerID) []byte {
 	if z, ok := r.tree.Get(zkpaths.BrokerPath(id)); ok {
-		return decide.StandardRegistration(z.Data)
+		return registration.StandardRegistration(z.Data)
 	}
 	b := kafka.Broker{ID: id, Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "rehearsal.invalid", Port: 9092}}}
 	if len(r.cluster.Brokers) > 0 { // without the cluster's features it would count as dead

@@ -9,7 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/registration"
 	"github.com/zkcontroller/zkcontroller/internal/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -28,7 +28,7 @@ func (r *rehearsal) load(tree *zkmeta.Tree) (err error) {
 	r.zk.Write(r.admin.Session(), zkserver.Op{Kind: zkserver.OpDelete, Path: zkpaths.Controller, Version: zkserver.AnyVersion})
 	for _, b := range r.cluster.Brokers { // the controller knows only Apache Kafka's protocols
 		z, _ := tree.Get(zkpaths.BrokerPath(b.ID))
-		if standard := decide.StandardRegistration(z.Data); !slices.Equal(standard, z.Data) {
+		if standard := registration.StandardRegistration(z.Data); !slices.Equal(standard, z.Data) {
 			r.zk.Write(r.admin.Session(), zkserver.Op{Kind: zkserver.OpSet, Path: z.Path, Data: standard, Version: zkserver.AnyVersion})
 		}
 	}
@@ -40,7 +40,7 @@ func (r *rehearsal) load(tree *zkmeta.Tree) (err error) {
 		}
 	}
 	for z := range tree.Below(zkpaths.BrokerIDs) { // our controller knows only Apache Kafka's names of protocols
-		if standard := decide.StandardRegistration(z.Data); !bytes.Equal(standard, z.Data) {
+		if standard := registration.StandardRegistration(z.Data); !bytes.Equal(standard, z.Data) {
 			r.zk.Write(r.admin.Session(), zkserver.Op{Kind: zkserver.OpSet, Path: z.Path, Data: standard, Version: zkserver.AnyVersion})
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -19,17 +19,17 @@ type disks struct {
 
 func (d *disks) AwaitDisks([]kafka.BrokerID) {}
 
-func (d *disks) AskDisks(_ kafka.Broker, q decide.DiskQuestion, late events.Event) {
-	if q == decide.WhichLackRecords {
+func (d *disks) AskDisks(_ kafka.Broker, q diskcheck.DiskQuestion, late events.Event) {
+	if q == diskcheck.WhichLackRecords {
 		d.queue.Put(late)
 	}
 }
 
-func (d *disks) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (decide.DiskAnswer, bool) {
+func (d *disks) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (diskcheck.DiskAnswer, bool) {
 	if !slices.Contains(d.wiped, id) {
 		about = nil
 	}
-	return decide.DiskAnswer{Broker: id, Lacking: about}, true
+	return diskcheck.DiskAnswer{Broker: id, Lacking: about}, true
 }
 
 // noteWithheld names the partitions that have no leader although a member of their ISR is registered. If the guard is the

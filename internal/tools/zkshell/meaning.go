@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/registration"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -120,7 +120,7 @@ func topicMeaning(name string, data []byte) (string, error) {
 }
 
 func brokerMeaning(id kafka.BrokerID, data []byte) (string, error) {
-	b, err := decide.DecodeAnyBroker(id, data)
+	b, err := registration.DecodeAnyBroker(id, data)
 	text := fmt.Sprintf("broker %d at %s", id, names(b.Endpoints, zkpaths.FormatEndpoint))
 	if b.Rack != "" {
 		text += ", rack " + b.Rack

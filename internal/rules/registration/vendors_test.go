@@ -1,9 +1,9 @@
-package decide_test
+package registration_test
 
 import (
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
+	"github.com/zkcontroller/zkcontroller/internal/rules/registration"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -21,7 +21,7 @@ func TestOtherVendorsProtocols(t *testing.T) {
 		`null`: "",
 		"\ufeff" + `{"version":2,"endpoints":["SSLSASL://h:1"]}`: "SSLSASL=SASL_SSL ",
 	} {
-		r, err := decide.DecodeAnyBroker(1, []byte(payload))
+		r, err := registration.DecodeAnyBroker(1, []byte(payload))
 		got := ""
 		for _, e := range r.Endpoints {
 			got += e.Listener + "=" + e.Protocol.String() + " "

@@ -1,4 +1,6 @@
-package decide
+// Package registration interprets the znodes below /brokers/ids: whether one belongs to a dedicated controller, uses
+// another vendor's names, or lacks a feature that the cluster has finalized.
+package registration
 
 import (
 	"bytes"

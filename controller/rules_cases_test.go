@@ -1,4 +1,4 @@
-package decide_test
+package controller
 
 import (
 	"cmp"
@@ -10,7 +10,6 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
-	"github.com/zkcontroller/zkcontroller/internal/rules/decide"
 	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -18,15 +17,15 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// TestCases runs testdata/decide. Each file starts with the live brokers 1 to 4, of broker epoch 10.
+// TestRuleCases runs testdata/rules. Each file starts with the live brokers 1 to 4, of broker epoch 10.
 // These lines describe partitions, which have leader epoch 5 and partition epoch 8:
 //
 //	partitions
 //	T-0 replicas=1,2 [adding=] [removing=] [leader= isr=] [recovery=1] [deleting] [unreadable]
 //
-// Every other directive calls one function of the package; see run.
-func TestCases(t *testing.T) {
-	datadriven.Walk(t, "../../../testdata/decide", func(t *testing.T, path string) {
+// Every other directive calls one rule; see run.
+func TestRuleCases(t *testing.T) {
+	datadriven.Walk(t, "../testdata/rules", func(t *testing.T, path string) {
 		c := statemachine.NewContext(statemachine.Options{RecoveryState: true, Deletion: true})
 		for id := range kafka.BrokerID(4) {
 			c.SetBroker(kafka.Broker{ID: id + 1, Epoch: 10})
@@ -54,10 +53,8 @@ func (d directive) run() (out string) {
 		return "ok"
 	case "diff-brokers":
 		return d.diffBrokers()
-	case "replicas":
-		return d.planReplicas()
 	case "alter-isr":
-		next, code := decide.AlterISR(d.c, d.partition(), events.AlterPartition{Broker: kafka.BrokerID(d.number("from", 1)), Version: int16(d.number("version", 2))},
+		next, code := alterISR(d.c, d.partition(), events.AlterPartition{Broker: kafka.BrokerID(d.number("from", 1)), Version: int16(d.number("version", 2))},
 			events.AlterPartitionRow{ISR: d.ids("isr"), LeaderEpoch: d.number("leader-epoch", 5), ZKVersion: d.number("partition-epoch", 8), Recovery: int8(d.number("recovery", 0))})
 		if next == nil {
 			return code.String()
@@ -68,7 +65,7 @@ func (d directive) run() (out string) {
 		for _, a := range d.CmdArgs {
 			reqs = append(reqs, events.AlterPartition{Partitions: []events.AlterPartitionRow{{Topic: a.Key}}})
 		}
-		return strconv.Itoa(decide.Disjoint(reqs))
+		return strconv.Itoa(disjointPrefix(reqs))
 	case "elect":
 		s := statemachine.PreferredElection
 		if d.HasArg("unclean") {
@@ -128,36 +125,10 @@ func (d directive) diffBrokers() (out string) {
 			out += fmt.Sprintln(what, b.ID)
 		}
 	}
-	added, bounced, dead := decide.DiffBrokers(d.c, listed, unreadable)
+	added, bounced, dead := diffBrokers(d.c, listed, unreadable)
 	list("added", added)
 	list("bounced", bounced)
 	list("dead", dead)
-	return out
-}
-
-func (d directive) planReplicas() (out string) {
-	var rs []statemachine.Replica
-	for _, id := range d.ids("on") {
-		d.partition().SetReplica(id, d.state("from"))
-		rs = append(rs, statemachine.Replica{Partition: d.partition(), Broker: id})
-	}
-	list := func(what string, rs []statemachine.Replica) {
-		for _, r := range rs {
-			out += fmt.Sprintln(what, r.Broker)
-		}
-	}
-	plan := statemachine.PlanReplicas(rs, d.state("to"))
-	for _, f := range plan.Failures {
-		out += fmt.Sprintln("failed", f.Broker)
-	}
-	list("done", plan.Done)
-	list("leave ISR", plan.LeaveISR)
-	list("assign", plan.Unassigned)
-	list("StopReplica", plan.Stop)
-	list("LeaderAndIsr", plan.Notify)
-	if plan.BrokerList {
-		out += "UpdateMetadata"
-	}
 	return out
 }
 
@@ -204,16 +175,4 @@ func (d directive) number(key string, n int) int32 {
 		d.ScanArgs(d.t, key, &n)
 	}
 	return int32(n)
-}
-
-func (d directive) state(key string) statemachine.ReplicaState {
-	var name string
-	d.ScanArgs(d.t, key, &name)
-	for s := range statemachine.ReplicaDeletionIneligible + 1 {
-		if strings.Replace(s.String(), "Replica", "", 1) == name {
-			return s
-		}
-	}
-	d.Fatalf(d.t, "unknown replica state %s", name)
-	return 0
 }

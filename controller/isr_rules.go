@@ -1,4 +1,4 @@
-package decide
+package controller
 
 import (
 	"slices"
@@ -8,14 +8,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// AlterISR applies the table of spec/controller.md §7.12 to one row and returns the state to write. It returns nil
+// alterISR applies the table of spec/controller.md §7.12 to one row and returns the state to write. It returns nil
 // if the row is refused or, with NoError, if the partition already has that state.
 //
 // Version 0 comes from Kafka 2.7 to 3.1, whose controller has neither row 2 nor row 8. After OPERATION_NOT_ATTEMPTED,
 // a leader of 2.7 to 3.0 never changes that ISR again in its leader epoch. So a broker that is not live is left out
-// instead, and the caller raises the leader epoch (see LeavesOut). To admit it, as Kafka 2.8 does, would lose records if
+// instead, and the caller raises the leader epoch (see leavesOut). To admit it, as Kafka 2.8 does, would lose records if
 // it came back with an empty disk and were elected.
-func AlterISR(c *statemachine.Context, p *statemachine.Partition, r events.AlterPartition, row events.AlterPartitionRow) (next *kafka.Leadership, code kafka.ErrorCode) {
+func alterISR(c *statemachine.Context, p *statemachine.Partition, r events.AlterPartition, row events.AlterPartitionRow) (next *kafka.Leadership, code kafka.ErrorCode) {
 	recovery := kafka.LeaderRecoveryState(row.Recovery)
 	isAhead := row.ZKVersion > p.ZKVersion || row.LeaderEpoch > p.LeaderEpoch
 	isIneligible := func(id kafka.BrokerID) bool {
@@ -51,8 +51,8 @@ func AlterISR(c *statemachine.Context, p *statemachine.Partition, r events.Alter
 		LeaderEpoch: row.LeaderEpoch, ISR: row.ISR, Recovery: recovery, ZKVersion: row.ZKVersion}}, kafka.NoError
 }
 
-// LeavesOut reports whether a row that AlterISR has accepted names a follower that does not join.
-func LeavesOut(c *statemachine.Context, p *statemachine.Partition, row events.AlterPartitionRow) bool {
+// leavesOut reports whether a row that alterISR has accepted names a follower that does not join.
+func leavesOut(c *statemachine.Context, p *statemachine.Partition, row events.AlterPartitionRow) bool {
 	return slices.ContainsFunc(row.ISR, func(id kafka.BrokerID) bool { return !c.Live(id) && !slices.Contains(p.ISR, id) })
 }
 
@@ -69,8 +69,8 @@ func leaveOut(proposed, stored []kafka.BrokerID, isLeftOut func(kafka.BrokerID) 
 	return kept
 }
 
-// Disjoint returns the length of the longest prefix of reqs in which no two name the same partition.
-func Disjoint(reqs []events.AlterPartition) int {
+// disjointPrefix returns the length of the longest prefix of reqs in which no two name the same partition.
+func disjointPrefix(reqs []events.AlterPartition) int {
 	if len(reqs) == 1 {
 		return 1
 	}

@@ -1,13 +1,13 @@
-package decide
+package controller
 
 import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// DiffBrokers compares a listing of /brokers/ids with the known brokers (spec/controller.md §7.3). unreadable has
+// diffBrokers compares a listing of /brokers/ids with the known brokers (spec/controller.md §7.3). unreadable has
 // the czxids of the registrations that could not be decoded.
-func DiffBrokers(c *statemachine.Context, listed []kafka.Broker, unreadable map[kafka.BrokerID]int64) (added, bounced, dead []kafka.Broker) {
+func diffBrokers(c *statemachine.Context, listed []kafka.Broker, unreadable map[kafka.BrokerID]int64) (added, bounced, dead []kafka.Broker) {
 	seen := map[kafka.BrokerID]bool{}
 	for _, b := range listed {
 		seen[b.ID] = true

@@ -1,4 +1,6 @@
-package decide
+// Package diskcheck has the questions that the guard against lost disks asks brokers, their answers, and the words in
+// which the controller and doctor explain why a partition waits.
+package diskcheck
 
 import (
 	"fmt"
