@@ -47,7 +47,7 @@ func (sm *PartitionStateMachine) Adopt(ctx context.Context, ps []*Partition) err
 func (sm *PartitionStateMachine) StartOver(p *Partition) {
 	for _, r := range Replicas(p, slicesx.Distinct(p.Assignment.Replicas)) {
 		sm.Log.Replica(r, NonExistentReplica, Forgotten)
-		sm.State.ForgetReplica(r)
+		sm.State.forgetReplica(r)
 	}
 	sm.Log.Partition(p, NonExistentPartition, Forgotten)
 	p.State = NonExistentPartition

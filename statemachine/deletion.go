@@ -25,7 +25,7 @@ func (sm *ReplicaStateMachine) OfflineForDeletion(ctx context.Context, rs []Repl
 	var states []kafka.Leadership
 	var writes []zkpaths.Write
 	for group := range byPartition(rs) {
-		next, ok := LeaveISR(sm.State, group)
+		next, ok := leaveISR(sm.State, group)
 		if !ok {
 			rest = append(rest, group...)
 			continue

@@ -28,7 +28,7 @@ func (sm *PartitionStateMachine) updateLeaderEpochs(ctx context.Context, ps []*P
 				return bumped, err
 			}
 		}
-		plan := sm.State.PlanBumps(ps, zk)
+		plan := sm.State.planBumps(ps, zk)
 		out, err := sm.ZooKeeper.Write(ctx, plan.Writes)
 		if err != nil {
 			return bumped, err

@@ -83,8 +83,8 @@ func (c *Context) Verified(p *Partition, id kafka.BrokerID) bool {
 	return c.Online(p, id) && !c.Withheld(p, id)
 }
 
-// AwaitsVerification reports whether the election of p has to wait for an unverified broker.
-func (c *Context) AwaitsVerification(p *Partition) bool {
+// awaitsVerification reports whether the election of p has to wait for an unverified broker.
+func (c *Context) awaitsVerification(p *Partition) bool {
 	if len(c.unverified) == 0 {
 		return false
 	}

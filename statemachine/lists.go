@@ -19,7 +19,7 @@ func Replicas(p *Partition, ids []kafka.BrokerID) []Replica {
 // AbleTo returns the replicas that may move to a state. It is for steps that expect the others, such as a broker
 // that leaves after it has deleted its replica; HandleStateChanges would report them as errors.
 func AbleTo(rs []Replica, to ReplicaState) []Replica {
-	legal, _ := LegalReplicas(rs, to)
+	legal, _ := legalReplicas(rs, to)
 	return legal
 }
 

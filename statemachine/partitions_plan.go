@@ -64,8 +64,8 @@ type PartitionPlan struct {
 	PartitionResult
 }
 
-// NeedState returns the partitions whose state znodes must be read before they move to a state.
-func NeedState(ps []*Partition, to PartitionState) []*Partition {
+// needState returns the partitions whose state znodes must be read before they move to a state.
+func needState(ps []*Partition, to PartitionState) []*Partition {
 	var out []*Partition
 	for i, p := range ps {
 		if w, ok := partitionStep(p.State, to); ok && w == elect {
@@ -76,7 +76,7 @@ func NeedState(ps []*Partition, to PartitionState) []*Partition {
 }
 
 // PlanPartitions decides how ps reach state to. zk has what was read for the
-// partitions of NeedState; unclean reports whether a topic allows unclean
+// partitions of needState; unclean reports whether a topic allows unclean
 // elections, or an error when its configuration could not be read. Nil means that none does.
 func (c *Context) PlanPartitions(ps []*Partition, to PartitionState, s Strategy,
 	zk map[*Partition]ZKState, unclean func(topic string) (bool, error)) *PartitionPlan {
@@ -256,11 +256,11 @@ func (c *Context) CommitPartitions(done []PartitionChange) {
 	}
 }
 
-// PlanBumps raises the leader epochs of ps, and takes stale members out of their ISRs. A reassignment does that so that
+// planBumps raises the leader epochs of ps, and takes stale members out of their ISRs. A reassignment does that so that
 // brokers accept a LeaderAndIsr with the same leader: when it adds replicas, and when it ends without an election
 // (steps A1 and B3 in reassign/phases.go). It also does so before it deletes a replica, to fence
 // a leader that writes its own ISR.
-func (c *Context) PlanBumps(ps []*Partition, zk map[*Partition]ZKState) *PartitionPlan {
+func (c *Context) planBumps(ps []*Partition, zk map[*Partition]ZKState) *PartitionPlan {
 	plan := &PartitionPlan{}
 	plan.reserve(len(ps), len(ps))
 	for _, p := range ps {

@@ -7,8 +7,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// ReplicaPlan lists the effects of moving replicas to a state.
-type ReplicaPlan struct {
+// replicaPlan lists the effects of moving replicas to a state.
+type replicaPlan struct {
 	Failures   []Failure
 	Done       []Replica // change state without a write
 	LeaveISR   []Replica // change state once they are removed from the ISR
@@ -18,10 +18,10 @@ type ReplicaPlan struct {
 	BrokerList bool      // all brokers receive an UpdateMetadata, even without partitions
 }
 
-// PlanReplicas decides how rs, sorted by partition, reach a state (spec/controller.md §5.3).
-func PlanReplicas(rs []Replica, to ReplicaState) ReplicaPlan {
-	legal, failures := LegalReplicas(rs, to)
-	plan := ReplicaPlan{Failures: failures, Done: legal[:0]} // filtered in place
+// planReplicas decides how rs, sorted by partition, reach a state (spec/controller.md §5.3).
+func planReplicas(rs []Replica, to ReplicaState) replicaPlan {
+	legal, failures := legalReplicas(rs, to)
+	plan := replicaPlan{Failures: failures, Done: legal[:0]} // filtered in place
 	if to == OfflineReplica || to == ReplicaDeletionStarted {
 		plan.Stop = slices.Clone(legal)
 	}
@@ -37,7 +37,7 @@ func PlanReplicas(rs []Replica, to ReplicaState) ReplicaPlan {
 			}
 		case to == OnlineReplica && !slices.Contains(r.Assignment.Replicas, r.Broker):
 			plan.Unassigned = append(plan.Unassigned, r)
-		case to == OfflineReplica && r.NeedsLeadership():
+		case to == OfflineReplica && r.needsLeadership():
 			plan.LeaveISR = append(plan.LeaveISR, r)
 			continue
 		case to == OfflineReplica:
@@ -48,17 +48,17 @@ func PlanReplicas(rs []Replica, to ReplicaState) ReplicaPlan {
 	return plan
 }
 
-// LeaveISR returns the cached state of a partition after rs, its sorted replicas, have gone offline in one write
+// leaveISR returns the cached state of a partition after rs, its sorted replicas, have gone offline in one write
 // (spec/controller.md §5.4); ZKVersion stays. It returns false if that write is not needed or not allowed.
-func LeaveISR(c *Context, rs []Replica) (next kafka.Leadership, ok bool) {
+func leaveISR(c *Context, rs []Replica) (next kafka.Leadership, ok bool) {
 	p := rs[0].Partition
-	if _, illegal := LegalReplicas(rs, OfflineReplica); len(illegal) > 0 || !p.HasLeadership || p.ControllerEpoch > c.Epoch {
+	if _, illegal := legalReplicas(rs, OfflineReplica); len(illegal) > 0 || !p.HasLeadership || p.ControllerEpoch > c.Epoch {
 		return next, false
 	}
 	next = p.Leadership
 	for _, r := range rs {
 		if slices.Contains(next.ISR, r.Broker) {
-			next = c.WithoutMember(next, r.Broker)
+			next = c.withoutMember(next, r.Broker)
 		}
 	}
 	changed := next.LeaderEpoch != p.LeaderEpoch

@@ -19,9 +19,9 @@ func (r Replica) Name() kafka.PartitionReplica {
 	return kafka.PartitionReplica{TopicPartition: r.TopicPartition, Broker: r.Broker}
 }
 
-// NeedsLeadership reports whether the partition's leader and ISR are cached. Only then does taking the replica offline
+// needsLeadership reports whether the partition's leader and ISR are cached. Only then does taking the replica offline
 // include removing it from the ISR.
-func (r Replica) NeedsLeadership() bool { return r.HasLeadership }
+func (r Replica) needsLeadership() bool { return r.HasLeadership }
 
 // ISRChange is one step of taking replicas out of a partition's ISR. A step
 // without a write (Write -1) only refreshes the cache.
@@ -31,12 +31,12 @@ type ISRChange struct {
 	Write      int              // index into the plan's writes, or -1
 }
 
-// ISRPlan takes replicas out of ISRs (spec/controller.md §5.4). Several replicas of one partition leave one after the
+// isrPlan takes replicas out of ISRs (spec/controller.md §5.4). Several replicas of one partition leave one after the
 // other, each with its own write and leader epoch.
 //
 // A plan has at most one write for each partition. Suppose it had two, which expect the znode versions 5 and 6. If the
 // leader wrote version 6 just before, the first would fail, but the second would overwrite the leader's change.
-type ISRPlan struct {
+type isrPlan struct {
 	Writes   []zkpaths.Write
 	Steps    []ISRChange
 	Later    []Replica // can be planned only after this plan's write for their partition
@@ -44,8 +44,8 @@ type ISRPlan struct {
 	Silent   []Replica // of a topic being deleted whose state cannot be read: they go offline without a LeaderAndIsr
 }
 
-// ISRResult is what an ISRPlan has achieved, given the outcomes of its writes.
-type ISRResult struct {
+// isrResult is what an isrPlan has achieved, given the outcomes of its writes.
+type isrResult struct {
 	Done     []ISRChange // in order
 	Next     []Replica   // to be planned with the leadership that Done has for their partition
 	Retry    []Replica   // version conflict: read and choose again
@@ -53,21 +53,21 @@ type ISRResult struct {
 	Silent   []Replica // as in the plan
 }
 
-// PlanRemovals decides how the given replicas, all with cached leadership,
+// planRemovals decides how the given replicas, all with cached leadership,
 // leave their ISRs. rs must have a partition's replicas next to each other.
-func (c *Context) PlanRemovals(rs []Replica, zk map[*Partition]ZKState) *ISRPlan {
+func (c *Context) planRemovals(rs []Replica, zk map[*Partition]ZKState) *isrPlan {
 	return c.planOffline(rs, zk, false)
 }
 
-// PlanOutage is PlanRemovals for a cluster whose brokers are all down. Partitions lose their leaders, but replicas stay
+// planOutage is planRemovals for a cluster whose brokers are all down. Partitions lose their leaders, but replicas stay
 // in their ISRs unless they are being deleted. They cannot fall behind, since no broker accepts records
 // (docs/reference/run.md#when-all-brokers-fail).
-func (c *Context) PlanOutage(rs []Replica, zk map[*Partition]ZKState) *ISRPlan {
+func (c *Context) planOutage(rs []Replica, zk map[*Partition]ZKState) *isrPlan {
 	return c.planOffline(rs, zk, true)
 }
 
-func (c *Context) planOffline(rs []Replica, zk map[*Partition]ZKState, outage bool) *ISRPlan {
-	plan := &ISRPlan{Steps: make([]ISRChange, 0, len(rs))}
+func (c *Context) planOffline(rs []Replica, zk map[*Partition]ZKState, outage bool) *isrPlan {
+	plan := &isrPlan{Steps: make([]ISRChange, 0, len(rs))}
 	for i := 0; i < len(rs); {
 		j := i + 1
 		for j < len(rs) && rs[j].Partition == rs[i].Partition {
@@ -79,7 +79,7 @@ func (c *Context) planOffline(rs []Replica, zk map[*Partition]ZKState, outage bo
 	return plan
 }
 
-func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState, outage bool) {
+func (c *Context) planRemoval(plan *isrPlan, rs []Replica, zk ZKState, outage bool) {
 	p := rs[0].Partition
 	if err := c.readable(zk); err != nil {
 		for _, r := range rs {
@@ -95,13 +95,13 @@ func (c *Context) planRemoval(plan *ISRPlan, rs []Replica, zk ZKState, outage bo
 	for i, r := range rs {
 		step := ISRChange{Replica: r, Write: -1}
 		// An offline replica normally leaves the ISR. If all brokers are down, or the other members may all be empty, it
-		// stays, so that it can be elected when it returns. The last member needs no exception: WithoutMember keeps it.
+		// stays, so that it can be elected when it returns. The last member needs no exception: withoutMember keeps it.
 		worthKeeping := outage || c.mayHaveLastCopy(r, now.ISR)
 		stays := worthKeeping && len(now.ISR) > 1 && !c.beingRemoved(r)
 		// A leader that stays in the ISR still loses its leadership.
 		changesState := !stays || now.Leader == r.Broker
 		if slices.Contains(now.ISR, r.Broker) && changesState {
-			next := c.WithoutMember(now, r.Broker)
+			next := c.withoutMember(now, r.Broker)
 			if stays {
 				next.ISR = now.ISR
 			} else if p.lastAssignedMember(now.ISR, r.Broker) { // it stays too, since no other member could ever be elected
@@ -133,8 +133,8 @@ func (p *Partition) lastAssignedMember(isr []kafka.BrokerID, id kafka.BrokerID) 
 	return assigned(id) && !slices.ContainsFunc(isr, func(other kafka.BrokerID) bool { return other != id && assigned(other) })
 }
 
-// WithoutMember returns a state after a member of its ISR has gone offline.
-func (c *Context) WithoutMember(l kafka.Leadership, id kafka.BrokerID) kafka.Leadership {
+// withoutMember returns a state after a member of its ISR has gone offline.
+func (c *Context) withoutMember(l kafka.Leadership, id kafka.BrokerID) kafka.Leadership {
 	if l.Leader == id {
 		l.Leader = kafka.NoLeader
 	}
@@ -148,8 +148,8 @@ func (c *Context) WithoutMember(l kafka.Leadership, id kafka.BrokerID) kafka.Lea
 
 // Settle turns ZooKeeper's answers into what may be committed. Replicas that
 // waited for a write continue from what it left, or are read again if it failed.
-func (p *ISRPlan) Settle(out []zkpaths.Outcome) ISRResult {
-	res := ISRResult{Done: make([]ISRChange, 0, len(p.Steps)), Failures: p.Failures, Silent: p.Silent}
+func (p *isrPlan) Settle(out []zkpaths.Outcome) isrResult {
+	res := isrResult{Done: make([]ISRChange, 0, len(p.Steps)), Failures: p.Failures, Silent: p.Silent}
 	later := p.Later
 	for _, step := range p.Steps {
 		if step.Write < 0 {
@@ -178,9 +178,9 @@ func (p *ISRPlan) Settle(out []zkpaths.Outcome) ISRResult {
 	return res
 }
 
-// LegalReplicas divides replicas into those that may go to a state and the
+// legalReplicas divides replicas into those that may go to a state and the
 // failures of the others.
-func LegalReplicas(rs []Replica, to ReplicaState) (legal []Replica, failures []Failure) {
+func legalReplicas(rs []Replica, to ReplicaState) (legal []Replica, failures []Failure) {
 	legal = make([]Replica, 0, len(rs))
 	for _, r := range rs {
 		if replicaStepLegal(r.Replica(r.Broker), to) {
@@ -195,9 +195,9 @@ func LegalReplicas(rs []Replica, to ReplicaState) (legal []Replica, failures []F
 // Replica returns the state of a replica of the same partition.
 func (r Replica) Replica(id kafka.BrokerID) ReplicaState { return r.Partition.Replica(id) }
 
-// ForgetReplica takes a replica out of its partition's assignment in memory, and drops its state. That is the
+// forgetReplica takes a replica out of its partition's assignment in memory, and drops its state. That is the
 // transition to NonExistentReplica (spec/controller.md §5.3).
-func (c *Context) ForgetReplica(r Replica) {
+func (c *Context) forgetReplica(r Replica) {
 	gone := []kafka.BrokerID{r.Broker}
 	a := r.Assignment
 	r.Partition.Assignment = kafka.ReplicaAssignment{
