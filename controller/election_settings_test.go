@@ -55,3 +55,17 @@ func TestLateUncleanElectionOfADedicatedControllerEndsOnlyItsOwnReassignment(t *
 		t.Errorf("the reassignment of %s has ended too", kept0)
 	}
 }
+
+// The state machines are built before the brokers report their version. Kafka's failover takes absent brokers out of
+// ISRs only from 2.3 on.
+func TestFailoverFollowsTheVersionAdoptedOnStandby(t *testing.T) {
+	s := newScripted(t)
+	s.createTopic("other", 1, 2)
+	s.Options.Preflight = func() {}
+	c := s.replaceController()
+	s.Kill(1)
+	s.Kill(2)
+	c.Put(controller.Clearance{Version: kafka.V2_2IV0})
+	s.must(s.Stabilize())
+	s.wantState("after the failover", kafka.TopicPartition{Topic: "other"}, 1, 1, 2)
+}
