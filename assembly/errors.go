@@ -3,7 +3,7 @@ package assembly
 import (
 	"errors"
 
-	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 )
 
 // Kind classifies an Error.

@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"github.com/zkcontroller/zkcontroller/internal/config"
+	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/protocol/zkfiles"
-	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // ErrSilent fails a command that has already printed the reason.

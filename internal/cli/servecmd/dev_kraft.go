@@ -14,7 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
-	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 )
 
 // kraftResults describes the cluster after each step.

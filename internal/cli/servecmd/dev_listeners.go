@@ -6,8 +6,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/config"
 	"github.com/zkcontroller/zkcontroller/internal/node/devsecurity"
+	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodesecurity"
-	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // readListeners finds the secured listeners that a fixture's keys name, if any.

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/ports/brokerport"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/quota/throttling"
-	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // ConnectionLimits returns the limits that the listeners of one node share.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 )
 
 // DeleteTopic deletes a topic through the controller. On success no live broker knows it, unless a

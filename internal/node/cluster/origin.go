@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/node/brokernode"
-	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )

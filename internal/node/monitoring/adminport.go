@@ -5,7 +5,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 )
 
 // AdminPort serves metrics, probes and fault injection at a HOST:PORT. Callers pass it in so that no node depends on

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/zkwait"
+	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
-	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // Client is a client whose errors have a kind and explain failures of TLS and SASL.

@@ -12,8 +12,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/base/userfile"
+	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/security/acls"
-	"github.com/zkcontroller/zkcontroller/internal/tools/errkind"
 )
 
 // OpenACLs reads the saved output of kafka-acls.sh --list.
