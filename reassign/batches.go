@@ -3,7 +3,6 @@ package reassign
 import (
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
 	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -44,7 +43,7 @@ func (rm *Manager) endingBatches(ps []*statemachine.Partition) [][]*statemachine
 
 // reusable returns the states that phase U has read if phase A may plan from them, and otherwise nil. Kafka reads them
 // again. So must the flow before 2.4, which may have written since its read.
-func (rm *Manager) reusable(zk zkclient.States) zkclient.States {
+func (rm *Manager) reusable(zk statemachine.States) statemachine.States {
 	if rm.Settings.KafkaOrder || rm.Settings.Policy() == reassignment.TwelveSteps {
 		return nil
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/topicnodes"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -92,7 +91,7 @@ func (rm *Manager) onPartitionReassignment(ctx context.Context, moves []Move) (r
 // Before protocol version 2.4 only the admin znode has the target. The topic znode is then written each time that
 // replicas are added, but not for a move that can end at once (spec/controller.md §7.10).
 func (rm *Manager) updateCurrentReassignment(ctx context.Context, moves []Move,
-	refused map[kafka.TopicPartition]error) (stored []Move, zk zkclient.States, err error) {
+	refused map[kafka.TopicPartition]error) (stored []Move, zk statemachine.States, err error) {
 	needsWrite := func(m Move) bool { return !m.Want.Equal(m.Partition.Assignment) }
 	if rm.Settings.Policy() == reassignment.TwelveSteps {
 		if zk, err = rm.readMoving(ctx, moves); err != nil {
@@ -131,7 +130,7 @@ func (rm *Manager) updateCurrentReassignment(ctx context.Context, moves []Move,
 }
 
 // readMoving reads the states of partitions that move, and watches them if leaders write their own ISRs.
-func (rm *Manager) readMoving(ctx context.Context, moves []Move) (zkclient.States, error) {
+func (rm *Manager) readMoving(ctx context.Context, moves []Move) (statemachine.States, error) {
 	ps := slicesx.Map(moves, func(m Move) *statemachine.Partition { return m.Partition })
 	return rm.ZKClient.ReadStates(ctx, ps, rm.Settings.LeadersWriteISRs())
 }
@@ -179,7 +178,7 @@ func (rm *Manager) removeUnneeded(ctx context.Context, rs []statemachine.Replica
 }
 
 // beginMoves is phase A: old and new replicas learn of each other under a higher leader epoch. zk is as for UpdateLeaderEpochs.
-func (rm *Manager) beginMoves(ctx context.Context, ps []*statemachine.Partition, zk zkclient.States) error {
+func (rm *Manager) beginMoves(ctx context.Context, ps []*statemachine.Partition, zk statemachine.States) error {
 	if len(ps) == 0 {
 		return nil
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
 	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -93,7 +92,7 @@ func (rm *Manager) handOver(ctx context.Context, moves []Move, refused map[kafka
 			kept[m.Partition] = m.Want.Replicas
 		}
 	}
-	for round := 0; len(ps) > 0 && round < zkclient.MaxRetries; round++ {
+	for round := 0; len(ps) > 0 && round < statemachine.MaxRetries; round++ {
 		zk, err := rm.ZKClient.ReadStates(ctx, ps, false)
 		if err != nil {
 			return nil, err
@@ -116,7 +115,7 @@ func (rm *Manager) handOver(ctx context.Context, moves []Move, refused map[kafka
 		ps = res.Retry
 	}
 	for _, p := range ps {
-		refused[p.TopicPartition] = zkclient.ErrTooManyConflicts
+		refused[p.TopicPartition] = statemachine.ErrTooManyConflicts
 	}
 	return slices.DeleteFunc(slices.Clone(moves), func(m Move) bool { return refused[m.Partition.TopicPartition] != nil }), nil
 }

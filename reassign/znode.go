@@ -11,11 +11,11 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/explain"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outcome"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
-	"github.com/zkcontroller/zkcontroller/internal/controllerparts/zkclient"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/listeners"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -236,7 +236,7 @@ func (rm *Manager) RemoveEntriesOfDeleted(ctx context.Context, topics []string) 
 // too large to be written, which is reported.
 func (rm *Manager) maybeRemoveFromZkReassignment(ctx context.Context, drop func(zkpaths.Reassignment) bool) (tooLarge bool, err error) {
 	const path = zkpaths.ReassignPartitions
-	for range zkclient.MaxRetries {
+	for range statemachine.MaxRetries {
 		entries, node, err := rm.ReadPlan(ctx)
 		if errors.Is(err, problem.ErrDenied) {
 			return false, nil // its entries stay

@@ -14,7 +14,7 @@ import (
 // Whether an election may be unclean.
 
 // UncleanConfigs reads the configuration of the topics whose election depends on it, and returns a lookup.
-func (w *Watcher) UncleanConfigs(ctx context.Context, ps []*statemachine.Partition, zk zkclient.States,
+func (w *Watcher) UncleanConfigs(ctx context.Context, ps []*statemachine.Partition, zk statemachine.States,
 	s statemachine.Strategy) (func(string) (bool, error), error) {
 	var topics []string
 	allowed, failed := map[string]bool{}, map[string]error{}

@@ -197,7 +197,7 @@ func (cr *Creator) transact(ctx context.Context, group []draft) (out []zkpaths.O
 	for _, d := range group {
 		writes = append(writes, d.writes...)
 	}
-	for range zkclient.MaxRetries {
+	for range statemachine.MaxRetries {
 		cr.LeaderLog.Flush()
 		out, err = cr.ZKClient.Transact(ctx, writes)
 		if !errors.Is(err, zkpaths.ErrUnknownOutcome) {

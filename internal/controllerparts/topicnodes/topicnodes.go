@@ -212,9 +212,9 @@ func (s *Store) Write(ctx context.Context, topics []*statemachine.Topic,
 	failed = map[string]error{}
 	added := map[*statemachine.Topic]*additions{}
 	for round := 0; len(topics) > 0; round++ {
-		if round == zkclient.MaxRetries {
+		if round == statemachine.MaxRetries {
 			for _, t := range topics {
-				failed[t.Name] = fmt.Errorf("%s: %w", zkpaths.TopicPath(t.Name), zkclient.ErrTooManyConflicts)
+				failed[t.Name] = fmt.Errorf("%s: %w", zkpaths.TopicPath(t.Name), statemachine.ErrTooManyConflicts)
 			}
 			break
 		}

@@ -39,12 +39,6 @@ func New(d Deps) *Client {
 	return &Client{Deps: d}
 }
 
-// MaxRetries limits how often a conditional write is retried after a version conflict.
-const MaxRetries = statemachine.MaxRetries
-
-// ErrTooManyConflicts means that MaxRetries was reached.
-var ErrTooManyConflicts = statemachine.ErrTooManyConflicts
-
 // Read performs reads and records them. It also ends the reports of znodes that have been repaired.
 func (z *Client) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
 	if len(reads) == 0 {

@@ -15,21 +15,18 @@ import (
 // StatePath returns the path of p's state znode.
 func StatePath(p *statemachine.Partition) string { return zkpaths.PartitionStatePath(p.TopicPartition) }
 
-// States has what was read from the state znodes of some partitions.
-type States = statemachine.States
-
 // ReadStates reads the state znodes of ps, and with watch sets listeners.PartitionState on them. Unreadable ones are
 // reported here; their entry carries the error.
-func (z *Client) ReadStates(ctx context.Context, ps []*statemachine.Partition, watch bool) (States, error) {
+func (z *Client) ReadStates(ctx context.Context, ps []*statemachine.Partition, watch bool) (statemachine.States, error) {
 	if len(ps) == 0 {
 		return nil, nil
 	}
-	zk := make(States, len(ps))
+	zk := make(statemachine.States, len(ps))
 	return zk, z.ReadStatesInto(ctx, zk, ps, watch)
 }
 
 // ReadStatesInto is ReadStates, but adds the states to zk.
-func (z *Client) ReadStatesInto(ctx context.Context, zk States, ps []*statemachine.Partition, watch bool) error {
+func (z *Client) ReadStatesInto(ctx context.Context, zk statemachine.States, ps []*statemachine.Partition, watch bool) error {
 	reads := stateReads(ps, watch)
 	nodes, err := z.Read(ctx, reads)
 	if err != nil {
@@ -51,11 +48,11 @@ func stateReads(ps []*statemachine.Partition, watch bool) []zkpaths.Read {
 }
 
 // ReadStatesExcept is ReadStates, but takes the states in written from there. It reuses ps.
-func (z *Client) ReadStatesExcept(ctx context.Context, ps []*statemachine.Partition, written []statemachine.PartitionChange) (States, error) {
+func (z *Client) ReadStatesExcept(ctx context.Context, ps []*statemachine.Partition, written []statemachine.PartitionChange) (statemachine.States, error) {
 	if len(written) == 0 || z.Settings.KafkaOrder {
 		return z.ReadStates(ctx, ps, false)
 	}
-	zk := make(States, len(ps))
+	zk := make(statemachine.States, len(ps))
 	for _, ch := range written {
 		if ch.Leadership != nil {
 			zk[ch.Partition] = statemachine.ZKState{Leadership: *ch.Leadership}

@@ -9,7 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
-	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -104,7 +104,7 @@ func (l *Line) reassignedText() string {
 func (l *Line) loadedText() string {
 	loaded := 0
 	for _, c := range l.TransitionCounts {
-		if c.Cause == transition.Loaded && !c.OfReplica() {
+		if c.Cause == statemachine.Loaded && !c.OfReplica() {
 			loaded += c.Count
 		}
 	}

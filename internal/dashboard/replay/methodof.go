@@ -96,11 +96,11 @@ func kindOfMove(moved []transition.Step, c *timeline.Change) string {
 		return stepElectLast
 	case c != nil:
 		return kindOfChange[c.Cause]
-	case moved[0].Cause == transition.Forgotten:
+	case moved[0].Cause == statemachine.Forgotten:
 		return stepForgets
-	case moved[0].Cause == transition.Loaded && moved[0].OfReplica():
+	case moved[0].Cause == statemachine.Loaded && moved[0].OfReplica():
 		return stepLoadsReplica
-	case moved[0].Cause == transition.Loaded:
+	case moved[0].Cause == statemachine.Loaded:
 		return stepLoadsPartition
 	case moved[0].OfReplica():
 		return stepReplicaMoves

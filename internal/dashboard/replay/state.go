@@ -106,7 +106,7 @@ func (w *clusterState) begin(e *event) {
 		w.setState(*e.read)
 	}
 	for _, s := range slices.Backward(e.steps) { // each was in the state that it first leaves
-		if s.Cause == transition.Loaded {
+		if s.Cause == statemachine.Loaded {
 			w.enter(s, "")
 		} else {
 			w.enter(s, s.From)

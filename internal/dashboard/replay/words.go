@@ -30,11 +30,11 @@ func movedText(moved []transition.Step) string {
 		}
 	}
 	switch {
-	case s.Cause == transition.Loaded && s.To == statemachine.ReplicaDeletionIneligible.String():
+	case s.Cause == statemachine.Loaded && s.To == statemachine.ReplicaDeletionIneligible.String():
 		return fmt.Sprintf("%s start%s as %s. A new controller gives that state to every replica whose broker is down, even if no topic is being deleted", who, ending, s.To)
-	case s.Cause == transition.Loaded:
+	case s.Cause == statemachine.Loaded:
 		return fmt.Sprintf("%s start%s as %s, by what the controller has read from ZooKeeper", who, ending, s.To)
-	case s.Cause == transition.Forgotten:
+	case s.Cause == statemachine.Forgotten:
 		return fmt.Sprintf("%s drop%s from %s to %s without a deletion, because the topic's znode is gone", who, ending, s.From, s.To)
 	case s.From == s.To:
 		return fmt.Sprintf("%s stay%s %s", who, ending, s.To)

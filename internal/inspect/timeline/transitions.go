@@ -45,7 +45,7 @@ func (e *Event) addTransitions(rec *eventlog.Event) {
 		if id, err := strconv.ParseInt(broker, 10, 32); err == nil {
 			s.Broker = kafka.BrokerID(id)
 		}
-		if t.Cause == transition.Loaded || t.Cause == transition.Forgotten { // the others name an election
+		if t.Cause == statemachine.Loaded || t.Cause == statemachine.Forgotten { // the others name an election
 			s.Cause = t.Cause
 		}
 		e.List.Add(s)

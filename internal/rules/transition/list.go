@@ -7,13 +7,6 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/statemachine"
-)
-
-// Causes of a Kind. They mark the changes of state that bypass the tables of package statemachine, as in Kafka.
-const (
-	Loaded    = statemachine.Loaded
-	Forgotten = statemachine.Forgotten
 )
 
 // NoBroker is the Broker of a partition's Step.

@@ -7,6 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
 // fewPaths is the most paths that are shown without being asked for. Three partitions nearly always fit.
@@ -15,9 +16,9 @@ const fewPaths = 12
 // String returns "NewReplica -> OnlineReplica" or "loaded as OnlineReplica".
 func (k Kind) String() string {
 	switch k.Cause {
-	case Loaded:
+	case statemachine.Loaded:
 		return "loaded as " + k.To
-	case Forgotten:
+	case statemachine.Forgotten:
 		return k.From + " -> " + k.To + " (forgotten)"
 	}
 	return k.From + " -> " + k.To
