@@ -60,8 +60,8 @@ func (rm *Manager) StartPlan(ctx context.Context, entries []zkpaths.Reassignment
 	return plan.result(started), err
 }
 
-// startEntries checks entries, and takes the valid ones through their first phases (phases.go). It adds each
-// partition to started, or returns it as refused.
+// startEntries checks entries, and takes the valid ones through their first phases (triggers.go, then phases.go).
+// It adds each partition to started, or returns it as refused.
 func (rm *Manager) startEntries(ctx context.Context, entries []zkpaths.Reassignment,
 	started map[kafka.TopicPartition]bool) (refused []kafka.TopicPartition, err error) {
 	moves, refused := rm.checkEntries(entries)

@@ -54,7 +54,7 @@ type uncleanBallot struct {
 	settings settings.Unclean
 }
 
-// NewBallot returns a uncleanBallot among the brokers that are registered or have a replica.
+// NewBallot returns a ballot among the brokers that are registered or have a replica.
 func (v *uncleanVotes) NewBallot(s settings.Unclean) uncleanBallot {
 	ids := map[kafka.BrokerID]bool{}
 	for _, id := range v.state.BrokerIDs() {

@@ -15,7 +15,8 @@ const NoBroker kafka.BrokerID = -1
 // MaxListed is how many steps a List keeps.
 const MaxListed = 1000
 
-// Kind is a pair of states, under Kafka's names.
+// Kind is a pair of states, under Kafka's names. Its Cause is statemachine.Loaded or statemachine.Forgotten if the
+// change bypasses the state machines' tables, as in Kafka.
 type Kind struct {
 	From  string `json:"from"`
 	To    string `json:"to"`
