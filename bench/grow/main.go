@@ -1,184 +1,155 @@
-// Command grow measures how the cost of creating, expanding and deleting topics scales with the
-// number of partitions, in CPU seconds of zkcontroller dev.
+//go:build linux
+
+// Command grow runs each command, admin request, watcher and dashboard route with N partitions and
+// with 10 N, and prints how CPU time and peak memory grow, in the command and in the server.
 //
-// Each measurement starts a new dev process, which runs this command as its client, so the client's
-// work is not counted. A phase lasts until dev is idle and thus includes background work.
+// It exits with 1 if something grows more than 15 times, and with 2 if a case fails.
 package main
 
 import (
-	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
-	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
-	"strconv"
 	"strings"
+	"time"
 )
 
-// The phases of a measurement.
 const (
-	creating = iota
-	growing
-	deleting
-	phases
+	factor    = 10
+	maxGrowth = 15
+	// resolution is the least CPU time that a growth is based on. Below it, one timer of an idle
+	// server would decide the result.
+	resolution = 5 * time.Millisecond
 )
 
-var phaseNames = [phases]string{"create", "grow", "delete"}
-
-// shape describes how the partitions are divided into topics and requests.
+// shape divides the partitions into topics.
 type shape struct {
-	name     string
-	topics   func(partitions int) int
-	together int // topics in one request
+	name   string
+	topics func(partitions int) int
 }
 
 var shapes = []shape{
-	{"one-by-one", func(n int) int { return n / 10 }, 1},
-	{"together", func(n int) int { return n / 10 }, 500},
-	{"four-topics", func(int) int { return 4 }, 1}, // one of 100 000 partitions does not fit into a znode
-}
-
-// result is one measurement.
-type result struct {
-	CPU     [phases]float64 // seconds
-	Wall    [phases]float64
-	Highest int // peak resident MB
+	{"small", func(partitions int) int { return partitions }},
+	{"large", func(int) int { return 4 }},
 }
 
 type options struct {
-	program  string
-	sizes    []int
-	rounds   int
-	replicas int
-	brokers  int
-	flags    []string
-	profile  string // file name prefix
-	seconds  int    // duration of a profile
-	admin    string // address of the pprof endpoint
-	shape    string
-	size     int
+	program string
+	size    int
+	names   string
+	pattern *regexp.Regexp
+	rounds  int
 }
 
 func main() {
 	var o options
-	sizes := flag.String("sizes", "1000,10000,100000", "partitions, each ten times the one before")
-	only := flag.String("shapes", "one-by-one,together,four-topics", "how partitions are divided into topics and requests")
-	flags := flag.String("flags", "", "additional flags for dev, space-separated")
-	flag.StringVar(&o.program, "zkcontroller", "bin/zkcontroller", "path of the zkcontroller binary")
-	flag.IntVar(&o.rounds, "rounds", 3, "measurements of each size below 100000; the median counts")
-	flag.IntVar(&o.replicas, "replicas", 1, "replication factor")
-	flag.IntVar(&o.brokers, "brokers", 3, "number of brokers")
-	flag.StringVar(&o.profile, "profile", "", "write a CPU profile of each phase to a file with this prefix")
-	flag.IntVar(&o.seconds, "seconds", 20, "duration of each profile")
-	flag.StringVar(&o.admin, "admin", "127.0.0.1:21510", "admin address of dev, for profiles")
-	flag.StringVar(&o.shape, "client", "", "internal: shape of one measurement")
-	flag.IntVar(&o.size, "size", 0, "internal: size of one measurement")
+	flag.StringVar(&o.program, "zkcontroller", "bin/zkcontroller", "path of the program")
+	flag.IntVar(&o.size, "n", 1000, "partitions of the smaller cluster")
+	flag.StringVar(&o.names, "names", "topic-%d", "the topics' names, with a verb for their number")
+	flag.IntVar(&o.rounds, "rounds", 1, "clusters of each size; the lowest cost counts")
+	pattern := flag.String("run", "", "only the cases whose SHAPE/SCRIPT/NAME matches this regular expression")
 	flag.Parse()
-	o.flags = strings.Fields(*flags)
-	err := func() error {
-		if o.shape != "" {
-			return client(context.Background(), o)
-		}
-		for _, s := range strings.Split(*sizes, ",") {
-			n, err := strconv.Atoi(s)
-			if err != nil || n < 20 {
-				return fmt.Errorf("-sizes %s: want comma-separated numbers of at least 20", *sizes)
-			}
-			o.sizes = append(o.sizes, n)
-		}
-		return table(o, strings.Split(*only, ","))
-	}()
+
+	var err error
+	o.pattern, err = regexp.Compile(*pattern)
+	worst := 0.0
+	if err == nil {
+		worst, err = compare(os.Stdout, o)
+	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "grow:", err)
+		os.Exit(2)
+	}
+	if worst > maxGrowth {
 		os.Exit(1)
 	}
 }
 
-// maxGrowth is how much more one partition may cost at the next size: 13 times the
-// CPU for 10 times the partitions.
-const maxGrowth = 1.3
-
-// table measures all sizes of all shapes and prints seconds and ratios. It fails at
-// the end if a ratio is too high.
-func table(o options, names []string) error {
-	fmt.Printf("%-11s %-7s %10s %9s %7s %9s %9s\n", "shape", "phase", "partitions", "CPU s", "ratio", "wall s", "peak MB")
-	var steep []error
-	for _, name := range names {
-		var last result
-		for i, size := range o.sizes {
-			o.shape, o.size = name, size
-			r, err := median(o)
-			if err != nil {
-				return fmt.Errorf("%s, %d partitions: %w", name, size, err)
+// compare prints a row for each chosen case, and returns the highest growth.
+func compare(w io.Writer, o options) (worst float64, err error) {
+	if o.size < 8 || o.rounds < 1 {
+		return 0, errors.New("-n must be at least 8, and -rounds at least 1")
+	}
+	if strings.Contains(fmt.Sprintf(o.names, 1), "%!") {
+		return 0, fmt.Errorf("-names %s: want one verb for a number, as in topic-%%d", o.names)
+	}
+	if o.program, err = filepath.Abs(o.program); err != nil {
+		return 0, err
+	}
+	fmt.Fprintf(w, "The cost of %d partitions, and how many times that of %d it is.\n", factor*o.size, o.size)
+	fmt.Fprintf(w, "%13s %13s %13s %13s\n", "command ms", "command MiB", "server ms", "server MiB")
+	var failures []error
+	var worstCase string
+	for _, sh := range shapes {
+		for _, s := range scripts {
+			prefix := sh.name + "/" + s.name + "/"
+			chosen := func(c step) bool { return o.pattern.MatchString(prefix + c.name) }
+			if !slices.ContainsFunc(s.steps, chosen) {
+				continue
 			}
-			for p := range phases {
-				ratio := ""
-				if i > 0 {
-					ratio = fmt.Sprintf("%.1f", r.CPU[p]/last.CPU[p])
-					if most := maxGrowth * float64(size) / float64(o.sizes[i-1]); r.CPU[p] > most*last.CPU[p] {
-						steep = append(steep, fmt.Errorf("%s, %s, %d partitions: ratio %s is above %.1f", name, phaseNames[p], size, ratio, most))
-					}
+			before, errBefore := lowest(o, s, sh, o.size, chosen)
+			after, errAfter := lowest(o, s, sh, factor*o.size, chosen)
+			failures = append(failures, errBefore, errAfter)
+			for i, c := range s.steps {
+				if before[i] == nil || after[i] == nil {
+					continue
 				}
-				fmt.Printf("%-11s %-7s %10d %9.3f %7s %9.1f %9d\n", name, phaseNames[p], size, r.CPU[p], ratio, r.Wall[p], r.Highest)
+				growth := printRow(w, prefix+c.name, *before[i], *after[i])
+				if growth > worst {
+					worst, worstCase = growth, prefix+c.name
+				}
 			}
-			last = r
 		}
 	}
-	return errors.Join(steep...)
+	if worstCase == "" {
+		return 0, errors.Join(append(failures, fmt.Errorf("no case that matches %q was measured", o.pattern))...)
+	}
+	fmt.Fprintf(w, "worst: %.1f times, in %s\n", worst, worstCase)
+	return worst, errors.Join(failures...)
 }
 
-// median returns the median of o.rounds measurements. Large sizes are measured once.
-func median(o options) (result, error) {
-	rounds := o.rounds
-	if o.size >= 100_000 {
-		rounds = 1
-	}
-	var all []result
-	for range rounds {
-		r, err := measure(o)
+// lowest returns each step's lowest cost in o.rounds clusters, or nil for a step that was not measured.
+func lowest(o options, s script, sh shape, size int, chosen func(step) bool) ([]*cost, error) {
+	best := make([]*cost, len(s.steps))
+	for range o.rounds {
+		err := s.play(o, sh, size, chosen, func(i int, c cost) {
+			if best[i] == nil {
+				best[i] = &c
+			}
+			for k := range c {
+				best[i][k] = min(best[i][k], c[k])
+			}
+		})
 		if err != nil {
-			return result{}, err
+			return best, fmt.Errorf("%s/%s, %d partitions: %w", sh.name, s.name, size, err)
 		}
-		all = append(all, r)
 	}
-	var m result
-	for p := range phases {
-		slices.SortFunc(all, func(a, b result) int { return int(1e6 * (a.CPU[p] - b.CPU[p])) })
-		m.CPU[p], m.Wall[p] = all[len(all)/2].CPU[p], all[len(all)/2].Wall[p]
-		m.Highest = max(m.Highest, all[len(all)-1].Highest)
-	}
-	return m, nil
+	return best, nil
 }
 
-// measure runs a cluster with this command as its client.
-func measure(o options) (result, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return result{}, err
+// printRow prints one case, and returns its highest growth.
+func printRow(w io.Writer, name string, before, after cost) (worst float64) {
+	for k := range after {
+		if after[k] == 0 { // the case runs no command
+			fmt.Fprintf(w, "%13s ", "")
+			continue
+		}
+		base := before[k]
+		if k == commandCPU || k == serverCPU {
+			base = max(base, milliseconds(resolution))
+		}
+		fmt.Fprintf(w, "%7.0f %4.1fx ", after[k], after[k]/base)
+		worst = max(worst, after[k]/base)
 	}
-	out, err := os.CreateTemp("", "grow-*.json")
-	if err != nil {
-		return result{}, err
+	mark := " "
+	if worst > maxGrowth {
+		mark = "!"
 	}
-	defer os.Remove(out.Name())
-	defer out.Close()
-	args := append([]string{"dev", "--brokers", strconv.Itoa(o.brokers)}, o.flags...)
-	if o.profile != "" {
-		args = append(args, "--admin", o.admin)
-	}
-	args = append(args, "--", self, "-client", o.shape, "-size", strconv.Itoa(o.size), "-replicas", strconv.Itoa(o.replicas), "-profile", o.profile,
-		"-seconds", strconv.Itoa(o.seconds), "-admin", o.admin)
-	cmd := exec.Command(o.program, args...)
-	cmd.Env = append(os.Environ(), "GROW_RESULT="+out.Name())
-	var output strings.Builder
-	cmd.Stdout, cmd.Stderr = &output, &output
-	if err := cmd.Run(); err != nil {
-		return result{}, fmt.Errorf("%w: %s", err, strings.TrimSpace(output.String()))
-	}
-	var r result
-	text, err := os.ReadFile(out.Name())
-	return r, errors.Join(err, json.Unmarshal(text, &r))
+	fmt.Fprintln(w, mark, name)
+	return worst
 }
