@@ -20,6 +20,7 @@
 //     already holds go out earlier: reads, which are then repeated, and at most one multi.
 //   - On either connection, a read is never older than the session's last acknowledged
 //     write, nor than the notice that prompted it.
+//   - Notices keep their order. During a burst of changed settings or ACLs, theirs wait up to half a second (pacing.go).
 //   - A request that the server throttles is repeated.
 //   - If the reply to a Write is lost, the node is read to determine the outcome.
 //   - Every connection has its TLS, SASL and digest identities before its first request.

@@ -2,6 +2,7 @@ package zkstore
 
 import (
 	"sync"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -13,9 +14,10 @@ type notices struct {
 	queue []zkpaths.Notice
 	wake  chan struct{}
 	total int64
+	paced pacing
 }
 
-func newNotices() *notices { return &notices{wake: make(chan struct{}, 1)} }
+func newNotices() *notices { return &notices{wake: make(chan struct{}, 1), paced: pacing{}} }
 
 func (q *notices) put(n zkpaths.Notice) {
 	q.mu.Lock()
@@ -28,13 +30,28 @@ func (q *notices) put(n zkpaths.Notice) {
 	}
 }
 
+// listed accounts for a listing of so many children of dir.
+func (q *notices) listed(dir string, names int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.paced.listed(dir, names, time.Now())
+}
+
+// take empties the queue. If its notices must wait, take instead returns a channel that says when to try again.
+func (q *notices) take() (batch []zkpaths.Notice, due <-chan time.Time) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if wait := q.paced.wait(q.queue, time.Now()); wait > 0 {
+		return nil, time.After(wait)
+	}
+	batch, q.queue = q.queue, nil
+	return batch, nil
+}
+
 // deliver calls notify in order until over is closed.
 func (q *notices) deliver(notify func(zkpaths.Notice), over <-chan struct{}) {
 	for {
-		q.mu.Lock()
-		batch := q.queue
-		q.queue = nil
-		q.mu.Unlock()
+		batch, due := q.take()
 		for _, n := range batch {
 			select {
 			case <-over:
@@ -48,6 +65,7 @@ func (q *notices) deliver(notify func(zkpaths.Notice), over <-chan struct{}) {
 		}
 		select {
 		case <-q.wake:
+		case <-due:
 		case <-over:
 			return
 		}
