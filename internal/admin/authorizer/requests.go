@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -109,17 +110,17 @@ func (a *Authorizer) deleteACLs(ctx context.Context, req *kmsg.DeleteACLsRequest
 			resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = apierror.Fields(errInvalidFilter)
 		}
 	}
-	firstMatch := func(p acls.Pattern, e acls.Entry) int {
-		return slices.IndexFunc(filters, func(f acls.Filter) bool { return f.Matches(acls.Binding{Pattern: p, Entry: e}) })
-	}
-	patterns := slices.DeleteFunc(a.current().Patterns(), func(p acls.Pattern) bool {
-		return !slices.ContainsFunc(filters, func(f acls.Filter) bool { return f.MatchesPattern(p) })
-	})
+	set := a.current()
+	index := set.Index(filters)
+	patterns := slicesx.Filter(set.Patterns(), index.Selects)
 	removed := map[acls.Pattern][]acls.Entry{}
+	firstMatch := map[acls.Binding]int{}
 	failures := a.updateAll(ctx, patterns, func(p acls.Pattern, entries []acls.Entry) []acls.Entry {
 		return slices.DeleteFunc(entries, func(e acls.Entry) bool {
-			matched := firstMatch(p, e) >= 0
-			if matched && !slices.Contains(removed[p], e) {
+			b := acls.Binding{Pattern: p, Entry: e}
+			first, matched := index.First(b)
+			if _, again := firstMatch[b]; matched && !again {
+				firstMatch[b] = first
 				removed[p] = append(removed[p], e)
 			}
 			return matched
@@ -127,15 +128,13 @@ func (a *Authorizer) deleteACLs(ctx context.Context, req *kmsg.DeleteACLsRequest
 	})
 	for _, p := range patterns {
 		if err := failures[p]; err != nil {
-			for i, f := range filters {
-				if f.MatchesPattern(p) {
-					resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = apierror.Fields(err)
-				}
+			for i := range index.Selecting(p) {
+				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = apierror.Fields(err)
 			}
 			continue
 		}
 		for _, e := range removed[p] {
-			row := &resp.Results[firstMatch(p, e)]
+			row := &resp.Results[firstMatch[acls.Binding{Pattern: p, Entry: e}]]
 			row.MatchingACLs = append(row.MatchingACLs, kmsg.DeleteACLsResponseResultMatchingACL{ResourceType: p.Type, ResourceName: p.Name,
 				ResourcePatternType: p.PatternType(), Principal: e.Principal, Host: e.Host, Operation: e.Operation, PermissionType: e.Permission()})
 		}
