@@ -38,8 +38,10 @@ type Alter struct {
 var coordinatorTopics = map[string]string{kafka.OffsetsTopic: "committed offsets", "__transaction_state": "transaction states"}
 
 func (c Delete) rehearse(r *rehearsal) {
-	for _, name := range slicesx.SortedSet(c.Topics) {
-		if c.IfExists && r.cluster.Topic(name) == nil || !r.answered(name, r.deleteTopic(name)) {
+	names := slicesx.Filter(slicesx.SortedSet(c.Topics), func(name string) bool { return !c.IfExists || r.cluster.Topic(name) != nil })
+	answers := r.deleteTopics(names)
+	for _, name := range names {
+		if !r.answered(name, answers[name]) {
 			continue
 		}
 		if holds := coordinatorTopics[name]; holds != "" {
@@ -51,31 +53,49 @@ func (c Delete) rehearse(r *rehearsal) {
 	}
 }
 
-func (r *rehearsal) deleteTopic(name string) (answer events.RowError) {
-	switch {
-	case r.deleting(name):
-		r.warn("queued-for-deletion", name, "the topic is marked for deletion already", "")
-		moving := slices.ContainsFunc(r.cluster.Topic(name).Partitions, func(p zkmeta.Partition) bool { return p.Reassigning() })
-		if c := r.report.Controller; moving && c != nil && c.Registered {
-			r.fail("deletion-waits", name, fmt.Sprintf("the topic is being reassigned; if broker %d runs Kafka's controller, neither the reassignment nor the deletion ends after a failover", c.ID), "run doctor")
-		}
-	case !r.opts.ByZnode:
-		r.request("DeleteTopics", events.DeleteTopics{Topics: []events.TopicRef{{Name: name}},
-			Reply: func(rows []events.DeletedTopic) { answer = rows[0].RowError }})
-	case r.cluster.Topic(name) == nil:
-		answer.Error = kafka.UnknownTopicOrPartition
-	case r.write(zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.DeleteTopicPath(name)}):
-		r.settle()
-		if !r.opts.Settings.DeleteTopics {
-			answer = apierror.Row(kafka.TopicDeletionDisabled, "the controller would only remove the marker (delete.topic.enable)")
+// deleteTopics asks for all deletions before the cluster settles, since the controller lists all topics after each round.
+func (r *rehearsal) deleteTopics(names []string) map[string]events.RowError {
+	answers := map[string]events.RowError{}
+	var requested []events.TopicRef
+	for _, name := range names {
+		switch {
+		case r.deleting(name):
+			r.reportMarked(name)
+		case !r.opts.ByZnode:
+			requested = append(requested, events.TopicRef{Name: name})
+		case r.cluster.Topic(name) == nil:
+			answers[name] = events.RowError{Error: kafka.UnknownTopicOrPartition}
+		case r.write(zkpaths.Write{Op: zkpaths.Create, Path: zkpaths.DeleteTopicPath(name)}):
+			if !r.opts.Settings.DeleteTopics {
+				answers[name] = apierror.Row(kafka.TopicDeletionDisabled, "the controller would only remove the marker (delete.topic.enable)")
+			}
 		}
 	}
-	return answer
+	if len(requested) == 0 {
+		r.settle()
+		return answers
+	}
+	r.request("DeleteTopics", events.DeleteTopics{Topics: requested, Reply: func(rows []events.DeletedTopic) {
+		for _, row := range rows {
+			answers[row.Name] = row.RowError
+		}
+	}})
+	return answers
+}
+
+// reportMarked reports a topic that is marked for deletion already.
+func (r *rehearsal) reportMarked(name string) {
+	r.warn("queued-for-deletion", name, "the topic is marked for deletion already", "")
+	moving := slices.ContainsFunc(r.cluster.Topic(name).Partitions, func(p zkmeta.Partition) bool { return p.Reassigning() })
+	if c := r.report.Controller; moving && c != nil && c.Registered {
+		r.fail("deletion-waits", name, fmt.Sprintf("the topic is being reassigned; if broker %d runs Kafka's controller, neither the reassignment nor the deletion ends after a failover", c.ID), "run doctor")
+	}
 }
 
 func (c Alter) rehearse(r *rehearsal) {
-	for _, name := range c.Topics {
-		if !r.answered(name, c.alter(r, name)) {
+	for i, answer := range c.alter(r) {
+		name := c.Topics[i]
+		if !r.answered(name, answer) {
 			continue
 		}
 		if holds := coordinatorTopics[name]; holds != "" && c.Partitions != 0 {
@@ -91,27 +111,43 @@ func (c Alter) rehearse(r *rehearsal) {
 	}
 }
 
-func (c Alter) alter(r *rehearsal, name string) (answer events.RowError) {
-	t := r.state().Topic(name)
-	switch {
-	case r.deleting(name):
-		return apierror.Row(kafka.InvalidTopicException, "the topic is marked for deletion")
-	case t == nil:
-		return events.RowError{Error: kafka.UnknownTopicOrPartition}
-	}
-	req := events.MorePartitions{Topic: name, Count: c.Partitions, Assignment: c.Assignment[min(len(t.Partitions()), len(c.Assignment)):]}
-	if len(c.SetConfig)+len(c.DeleteConfig) > 0 {
-		if c.Partitions != 0 { // a refusal must not leave half of the change
-			answer = r.addPartitions(req, true)
+// alter returns the answer for each topic. It takes each step for all topics before the next, since the controller
+// lists all notifications whenever the cluster settles after a changed setting.
+func (c Alter) alter(r *rehearsal) []events.RowError {
+	answers := make([]events.RowError, len(c.Topics))
+	forAccepted := func(step func(*statemachine.Topic) events.RowError) {
+		for i, name := range c.Topics {
+			switch t := r.state().Topic(name); {
+			case answers[i].Error != kafka.NoError:
+			case r.deleting(name):
+				answers[i] = apierror.Row(kafka.InvalidTopicException, "the topic is marked for deletion")
+			case t == nil:
+				answers[i].Error = kafka.UnknownTopicOrPartition
+			default:
+				answers[i] = step(t)
+			}
 		}
-		if answer.Error == kafka.NoError {
-			answer = apierror.RowOf(c.configure(r, t))
+	}
+	configures := len(c.SetConfig)+len(c.DeleteConfig) > 0
+	if configures && c.Partitions != 0 { // a refusal must not leave half of the change
+		forAccepted(func(t *statemachine.Topic) events.RowError { return r.addPartitions(c.growth(t), true) })
+	}
+	forAccepted(func(t *statemachine.Topic) events.RowError {
+		if !configures {
+			return events.RowError{}
 		}
+		return apierror.RowOf(c.configure(r, t))
+	})
+	r.settle()
+	if c.Partitions != 0 {
+		forAccepted(func(t *statemachine.Topic) events.RowError { return r.addPartitions(c.growth(t), false) })
 	}
-	if answer.Error == kafka.NoError && c.Partitions != 0 {
-		answer = r.addPartitions(req, false)
-	}
-	return answer
+	return answers
+}
+
+// growth returns the request for the new partitions of t.
+func (c Alter) growth(t *statemachine.Topic) events.MorePartitions {
+	return events.MorePartitions{Topic: t.Name, Count: c.Partitions, Assignment: c.Assignment[min(len(t.Partitions()), len(c.Assignment)):]}
 }
 
 // configure writes the znodes that both the tool and a broker would.
@@ -121,7 +157,6 @@ func (c Alter) configure(r *rehearsal, t *statemachine.Topic) error {
 		touched := r.touch(p.TopicPartition)
 		spareBefore[touched] = r.spareReplicas(touched, len(touched.now.Target()))
 	}
-	defer r.settle()
 	return adminzk.AlterConfigs(r.ctx, r.admin, adminzk.TopicEdit(t.Name, func(have map[string]string) (map[string]string, error) {
 		if why := kafka.CheckTieredTopicConfigs(c.SetConfig); why != "" {
 			return nil, apierror.New(kafka.InvalidConfig, "%s", why)
