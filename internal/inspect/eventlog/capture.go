@@ -39,11 +39,13 @@ type capture struct {
 	state *statemachine.Context
 	event *Event
 	pack  packer
+
+	rangeNames int // how many more names the ranges of the event may have
 }
 
 func (c *capture) Begin(batch []events.Event) {
 	e := &Event{Run: c.run, Type: reflect.TypeOf(batch[0]).Name()}
-	c.event = e
+	c.event, c.rangeNames = e, maxRangeNames
 	for i, ev := range batch {
 		if answer, ok := ev.(events.LeaderAndISRResponse); ok {
 			ev = shorten(answer, c.state, c.limit)
@@ -122,6 +124,9 @@ func (s capturedStore) Read(ctx context.Context, reads []zkpaths.Read) ([]zkpath
 			n = nodes[i]
 		}
 		n.Data, _ = zkmeta.Redact(r.Path, n.Data)
+		var folded int
+		n.Children, folded = foldRanges(n.Children, s.rangeNames)
+		s.rangeNames -= folded
 		if e.OmittedReads == 0 && len(e.Reads) < s.limit && fitsJSON(n.Data, n.Children) {
 			e.Reads = append(e.Reads, readRow(r, n))
 		} else {

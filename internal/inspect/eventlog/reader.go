@@ -148,6 +148,9 @@ func (r *Reader) join(e Entry, size int64) error {
 	if err := e.Event.unpack(); err != nil {
 		return fmt.Errorf("the packed rows of event %d: %w", e.Event.Seq, err)
 	}
+	if err := e.Event.unfoldRanges(); err != nil {
+		return fmt.Errorf("event %d: %w", e.Event.Seq, err)
+	}
 	r.ready = append(r.ready, e)
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 func unzipped(t *testing.T, path string) string {
@@ -60,12 +61,45 @@ func TestStoredLogs(t *testing.T) {
 			if res.Exit != report.OK && res.Exit != report.Incomplete {
 				t.Errorf("exit %q, difference %+v", res.Exit, res.Difference)
 			}
+			if filepath.Base(path) == "revision10.jsonl.gz" && res.Exit != report.OK {
+				t.Error("the log of the last release does not replay to its end")
+			}
 			for _, run := range res.Runs {
 				if run.Missing != "" && !strings.Contains(run.Missing, "replay with the program that wrote the log") {
 					t.Errorf("run %s stops for another reason: %s", run.Run, run.Missing)
 				}
 			}
 		})
+	}
+}
+
+func TestOldNotificationsTakeNoRoom(t *testing.T) {
+	for _, plainRows := range []int{eventlog.PlainRows, 1} {
+		record := func(count int) (file string, names []string) {
+			nodes := map[string]string{}
+			for i := range count {
+				names = append(names, fmt.Sprintf("config_change_%010d", i))
+				nodes[zkpaths.ConfigChangePath(names[i])] = ""
+			}
+			return recordIncident(t, plainRows, nodes), names
+		}
+		short, _ := record(300)
+		long, names := record(3000)
+		if more := len(long) - len(short); more > 1000 {
+			t.Errorf("2,700 more notifications take %d bytes", more)
+		}
+		expect(t, long, 0, "\nsame")
+		var listed []string
+		for _, e := range eventsOf(t, long) {
+			for _, r := range e.Reads {
+				if r.Path == zkpaths.ConfigChanges && r.Op == "getChildren" {
+					listed = r.Children
+				}
+			}
+		}
+		if !slices.Equal(listed, names) {
+			t.Errorf("the log has %d names, which are not those listed", len(listed))
+		}
 	}
 }
 
