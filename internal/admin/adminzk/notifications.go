@@ -21,8 +21,10 @@ var ErrNoParent = errors.New("does not exist")
 // removes the old ones (Kafka's ZkNodeChangeNotificationListener). It has no clock and no goroutine,
 // so a simulation can step it. The zero value is ready.
 type NotificationListener struct {
-	parent  int64         // the zxid that created the parent
-	next    int64         // the lowest sequence number not handled yet
+	parent int64 // the zxid that created the parent
+	// seen is the last listing that was handled, sorted. Kafka keeps only the highest number, so there a znode
+	// created by hand can hide all later ones.
+	seen    []string
 	handled []handledNode // not removed yet, oldest first
 }
 
@@ -54,11 +56,12 @@ type Notification struct {
 
 // PollPrefix is like Poll for the sequential znodes whose paths begin with prefix.
 func (f *NotificationListener) PollPrefix(ctx context.Context, z ReadWriter, prefix string, now time.Time, handle func([]Notification) error) error {
-	reads, next, err := f.list(ctx, z, prefix)
+	reads, names, err := f.list(ctx, z, prefix)
 	if err != nil {
 		return err
 	}
 	if len(reads) == 0 {
+		f.seen = names
 		return f.purge(ctx, z, now)
 	}
 	nodes, err := z.Read(ctx, reads)
@@ -76,37 +79,36 @@ func (f *NotificationListener) PollPrefix(ctx context.Context, z ReadWriter, pre
 	if err := handle(changes); err != nil {
 		return err
 	}
-	f.next, f.handled = next, handled
+	f.seen, f.handled = names, handled
 	return f.purge(ctx, z, now)
 }
 
-// list returns the reads of the new notifications, in order, and the position after them.
-func (f *NotificationListener) list(ctx context.Context, z ReadWriter, prefix string) (reads []zkpaths.Read, next int64, err error) {
+// list returns the reads of the new notifications, in order, and the names of all.
+func (f *NotificationListener) list(ctx context.Context, z ReadWriter, prefix string) (reads []zkpaths.Read, names []string, err error) {
 	parent := path.Dir(prefix)
 	nodes, err := z.Read(ctx, []zkpaths.Read{{Op: zkpaths.GetChildren, Path: parent, Watch: true}})
 	if err != nil {
-		return nil, 0, fmt.Errorf("list %s: %w", parent, err)
+		return nil, nil, fmt.Errorf("list %s: %w", parent, err)
 	}
 	if nodes[0].Code == zkpaths.NoNode {
 		*f = NotificationListener{}
-		return nil, 0, fmt.Errorf("%s %w", parent, ErrNoParent)
+		return nil, nil, fmt.Errorf("%s %w", parent, ErrNoParent)
 	}
 	if created := nodes[0].Stat.Czxid; nodes[0].Code == zkpaths.OK && created != f.parent {
 		*f = NotificationListener{parent: created} // a new parent counts from 0 again
 	}
-	next = f.next
-	var paths []string
-	for _, name := range nodes[0].Children {
+	names = nodes[0].Children
+	slices.Sort(names)
+	for _, name := range names {
+		if _, seen := slices.BinarySearch(f.seen, name); seen {
+			continue
+		}
 		path := parent + "/" + name
-		if n, ok := zkpaths.SequenceNumber(path, prefix); ok && int64(n) >= f.next {
-			paths, next = append(paths, path), max(next, int64(n)+1)
+		if _, ok := zkpaths.SequenceNumber(path, prefix); ok {
+			reads = append(reads, zkpaths.Read{Op: zkpaths.GetData, Path: path})
 		}
 	}
-	slices.Sort(paths)
-	for _, path := range paths {
-		reads = append(reads, zkpaths.Read{Op: zkpaths.GetData, Path: path})
-	}
-	return reads, next, nodes[0].Error(parent)
+	return reads, names, nodes[0].Error(parent)
 }
 
 func (f *NotificationListener) purge(ctx context.Context, z ReadWriter, now time.Time) error {

@@ -56,3 +56,34 @@ func TestHandledNotificationsExpire(t *testing.T) {
 		}
 	})
 }
+
+func TestHandWrittenNumberHidesNothing(t *testing.T) {
+	must := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	ctx := t.Context()
+	server, err := zkserver.New(zkserver.Options{})
+	must(nil, err)
+	defer server.Close()
+	z, err := zkstore.Dial(ctx, zkstore.Options{Servers: []string{"127.0.0.1:2181"}, SessionTimeout: 10 * time.Second, Dialer: server.Dial}, nil)
+	must(nil, err)
+	defer z.Close(context.Background())
+	must(nil, createParents(ctx, z, zkpaths.ConfigChangePrefix))
+
+	var feed NotificationListener
+	for _, number := range []string{"0000000005", "1799106029", "0000000006", "3"} {
+		path := zkpaths.ConfigChangePrefix + number
+		must(z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: path}}))
+		var got []Notification
+		must(nil, feed.PollPrefix(ctx, z, zkpaths.ConfigChangePrefix, time.Now(), func(all []Notification) error {
+			got = all
+			return nil
+		}))
+		if len(got) != 1 || got[0].Path != path {
+			t.Errorf("got %v, want only %s", got, path)
+		}
+	}
+}
