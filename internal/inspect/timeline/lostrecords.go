@@ -25,9 +25,13 @@ type LostRecords struct {
 	in eventlog.LossElection
 }
 
+func electionOf(l acked.Loss) eventlog.LossElection {
+	return eventlog.LossElection{Topic: l.Topic, Partition: l.Partition, LeaderEpoch: l.Election.LeaderEpoch}
+}
+
 func totalsOf(losses []acked.Loss) (totals []eventlog.LossTotal) {
 	for _, l := range losses {
-		in := eventlog.LossElection{Topic: l.Topic, Partition: l.Partition, LeaderEpoch: l.Election.LeaderEpoch}
+		in := electionOf(l)
 		i := slices.IndexFunc(totals, func(t eventlog.LossTotal) bool { return t.LossElection == in })
 		if i < 0 {
 			i, totals = len(totals), append(totals, eventlog.LossTotal{LossElection: in})
