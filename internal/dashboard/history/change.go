@@ -18,6 +18,7 @@ const (
 	leaderBack
 	leaderMoved
 	firstLeader
+	isrRewritten
 	isrShrank
 	isrGrew
 	epochRaised
@@ -29,6 +30,7 @@ var effectWords = [effects][2]string{
 	{"partition has no leader", "partitions have no leader"}, {"leader was elected from outside the ISR", "leaders were elected from outside the ISR"},
 	{"partition has a leader again", "partitions have a leader again"},
 	{"leader moved", "leaders moved"}, {"partition got its first leader", "partitions got their first leader"},
+	{"ISR was replaced by hand", "ISRs were replaced by hand"},
 	{"ISR shrank", "ISRs shrank"}, {"ISR grew", "ISRs grew"}, {"leader epoch was raised", "leader epochs were raised"}, {"state was read", "states were read"},
 }
 
@@ -50,12 +52,21 @@ func effectOf(c *timeline.Change) effect {
 		return leaderBack
 	case c.MovesLeader():
 		return leaderMoved
+	case rewritten(*c.From, c.To):
+		return isrRewritten
 	case slices.ContainsFunc(c.From.ISR, func(id kafka.BrokerID) bool { return !slices.Contains(c.To.ISR, id) }):
 		return isrShrank
 	case len(c.To.ISR) > len(c.From.ISR):
 		return isrGrew
 	}
 	return epochRaised
+}
+
+// rewritten reports whether only a write by hand can lead from one state to the other. Only a leader or an election adds
+// to an ISR, and a leader that came and went in between would have raised the leader epoch twice.
+func rewritten(from, to timeline.State) bool {
+	neverLed := from.Leader < 0 && to.Leader < 0 && to.Epoch <= from.Epoch+1
+	return neverLed && len(kafka.Without(to.ISR, from.ISR)) > 0
 }
 
 // Change is a change of one partition, with words for it.
@@ -87,6 +98,8 @@ func (c Change) Says() string {
 	switch c.effect {
 	case firstLeader, stateRead:
 		return "leader " + timeline.LeaderText(c.To.Leader) + ", " + isr
+	case isrRewritten:
+		return isr + " was written by hand, so records may be lost"
 	case isrShrank:
 		return timeline.BrokersText(followers(&c.Change)) + " left the " + isr
 	case isrGrew:

@@ -129,7 +129,7 @@ func (l *Line) is(kind string) bool {
 	case "isr":
 		shrankWithLeaderChange := l.shrankToo > 0 && !l.beginsDeletion()
 		noteOnISR := l.IsNote() && l.Subject() == kind
-		return l.counts[isrShrank]+l.counts[isrGrew] > 0 || shrankWithLeaderChange || noteOnISR
+		return l.counts[isrRewritten]+l.counts[isrShrank]+l.counts[isrGrew] > 0 || shrankWithLeaderChange || noteOnISR
 	case "error":
 		return l.isError()
 	}
