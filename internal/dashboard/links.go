@@ -1,17 +1,34 @@
 package dashboard
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"net/url"
 	"strings"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // links makes the addresses of pages. In a record they stay at the same moment.
 type links struct {
 	at     string
 	record bool
+	follow string // the partition that the page of an event is to draw, or ""
+}
+
+// following returns links whose pages of events draw a partition.
+func (l links) following(partition string) links {
+	l.follow = partition
+	return l
+}
+
+// within is following for a scope, if that is one partition.
+func (l links) within(s timeline.Scope) links {
+	if s.Partition == nil {
+		return l
+	}
+	return l.following(kafka.TopicPartition{Topic: s.Topic, Partition: *s.Partition}.String())
 }
 
 // To returns a path with pairs of parameter and value. Those with an empty value are left out.
@@ -39,17 +56,21 @@ func (l links) TopicPage(name string) string { return l.To("/topic/" + name) }
 
 // EventPage returns the page of an event. In a record, that goes to its moment.
 func (l links) EventPage(seq uint64) string {
-	return cmp.Or(l.rewind(fmt.Sprint("/timeline/", seq), seq), fmt.Sprint("/timeline/", seq))
+	if l.record {
+		l.at = fmt.Sprint(seq)
+	}
+	return l.To(fmt.Sprint("/timeline/", seq), "follow", l.follow)
 }
 
-// Rewind returns the page of the cluster after an event of a record, or "".
-func (l links) Rewind(seq uint64) string { return l.rewind("/", seq) }
+// Present returns the first page, with the drawing of the same partition.
+func (l links) Present() string { return l.To("/", "follow", l.follow) }
 
-func (l links) rewind(path string, seq uint64) string {
+// Rewind returns the page of the cluster after an event of a record, or "".
+func (l links) Rewind(seq uint64) string {
 	if !l.record {
 		return ""
 	}
-	return l.To(path, "at", seq)
+	return l.To("/", "at", seq)
 }
 
 // Znode returns the page of a znode.

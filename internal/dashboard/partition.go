@@ -100,6 +100,7 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
+	v.links = q.following(tp.String())
 	v.Name, v.Unresolved = tp, s.unresolved(q, timeline.ScopeOf(tp))
 	if v.Row != nil {
 		findings := s.findingsFor(q, v.Row.Condition == overview.Well)

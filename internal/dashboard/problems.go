@@ -50,6 +50,7 @@ func (s *Server) unresolved(q *request, scope timeline.Scope) problemsView {
 	const listed = 8
 	all := slices.DeleteFunc(s.o.Events.Unresolved(q.at), func(u timeline.Unresolved) bool { return !scope.HasProblem(u.Problem) })
 	v := s.newProblemsView(q)
+	v.links = q.within(scope)
 	v.Problems, v.More = all[:min(len(all), listed)], max(len(all)-listed, 0)
 	if slices.ContainsFunc(v.Problems, func(u timeline.Unresolved) bool { return len(u.Brokers) > 0 }) {
 		v.findings = s.findingsFor(q, false)

@@ -45,8 +45,16 @@ func (s *Server) lines(q *request, f history.Filter, upTo uint64, limit int) (*t
 	case f == history.Filter{}:
 		v.Empty = "Nothing has happened yet."
 	}
-	v.Lines = slicesx.Map(lines, func(l *history.Line) lineView { return lineView{q.links, l} })
+	v.Lines = slicesx.Map(lines, func(l *history.Line) lineView { return newLineView(q, f, l) })
 	return v, next
+}
+
+// newLineView makes a line's replay draw a partition that has passed the filter. The event may have many others.
+func newLineView(q *request, f history.Filter, l *history.Line) lineView {
+	if narrowed := f.Topic != "" || f.Broker != nil; narrowed && len(l.Examples) > 0 {
+		return lineView{q.following(l.Examples[0].Of()), l}
+	}
+	return lineView{q.within(f.Scope), l}
 }
 
 // recent returns the latest lines, for a page about something else.
@@ -84,22 +92,12 @@ func (s *Server) timelinePage(q *request) (*page, error) {
 
 // eventFilter reads the parameters of the timeline.
 func (q *request) eventFilter() (f history.Filter, err error) {
-	f.Topic, f.Kind = strings.TrimSpace(q.query.Get("topic")), q.query.Get("kind")
+	f.Kind = q.query.Get("kind")
 	if !slices.ContainsFunc(history.Kinds(), func(k history.Kind) bool { return k.Name == f.Kind }) {
 		return f, badRequest("kind: choose one from the list on the timeline")
 	}
-	if name := strings.TrimSpace(q.query.Get("partition")); name != "" {
-		tp, ok := overview.ParseName(name)
-		if !ok {
-			tp, ok = overview.ParseName(f.Topic + "-" + name)
-		}
-		if ok {
-			f.Scope = timeline.ScopeOf(tp)
-		} else if f.Topic != "" {
-			return f, badRequest("partition: give a name such as orders-0, or a topic and a number")
-		} else {
-			f.Topic = name // a partition's name begins with that of its topic
-		}
+	if f.Scope, err = q.eventScope(); err != nil {
+		return f, err
 	}
 	if f.Broker, err = q.broker(); err != nil || q.query.Get("until") == "" {
 		return f, err
@@ -114,6 +112,26 @@ func (q *request) eventFilter() (f history.Filter, err error) {
 	}
 	f.Until = minute.Add(time.Minute - 1)
 	return f, nil
+}
+
+// eventScope reads the parameters topic and partition. If both are given, they must agree.
+func (q *request) eventScope() (timeline.Scope, error) {
+	topic, name := strings.TrimSpace(q.query.Get("topic")), strings.TrimSpace(q.query.Get("partition"))
+	tp, ok := overview.ParseName(name)
+	if !ok {
+		tp, ok = overview.ParseName(topic + "-" + name)
+	}
+	switch scope := (timeline.Scope{Topic: topic}); {
+	case name == "", name == topic:
+		return scope, nil
+	case ok && scope.HasName(tp.String()):
+		return timeline.ScopeOf(tp), nil
+	case ok:
+		return scope, badRequest("partition: %s is not a partition of the topic %s; clear one of the two", tp, topic)
+	case topic != "":
+		return scope, badRequest("partition: give a name such as orders-0, or a topic and a number")
+	}
+	return timeline.Scope{Topic: name}, nil // a partition's name begins with that of its topic
 }
 
 // statesView is one page of an event's transitions.
@@ -147,16 +165,29 @@ type eventView struct {
 	More    string
 }
 
+// noEvent says why the timeline lacks an event.
+func (s *Server) noEvent(seq uint64) error {
+	switch last, dropped := s.o.Events.Extent(); {
+	case last == 0:
+		return notFound("there is no such event: the timeline is empty")
+	case seq == 0:
+		return notFound("there is no such event: give a number from 1 to %d", last)
+	case seq > last:
+		return notFound("there is no such event: the number is too high, since the latest is %d", last)
+	default:
+		return notFound("there is no such event: of the events 1 to %d, the timeline has dropped %d", last, dropped)
+	}
+}
+
 func (s *Server) eventPage(q *request) (*page, error) {
 	skip, err := q.number("skip", 0, 0, math.MaxInt32)
 	if err != nil {
 		return nil, err
 	}
-	last, dropped := s.o.Events.Extent()
 	seq, _ := strconv.ParseUint(q.PathValue("seq"), 10, 64) // no event has the number 0
 	l, ok := s.chronicle.Line(seq)
 	if !ok {
-		return nil, notFound("there is no such event: of the events 1 to %d, the timeline has dropped %d", last, dropped)
+		return nil, s.noEvent(seq)
 	}
 	drawn, err := s.eventReplay(q, seq)
 	if err != nil {

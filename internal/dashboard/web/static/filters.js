@@ -16,8 +16,7 @@ function apply(form) {
 /** @param {Event} event */
 function onInput({ target }) {
   if (!(target instanceof HTMLInputElement || target instanceof HTMLSelectElement) || !target.form?.matches("[data-instant]")) return;
-  const halfTyped = target.name === "partition" && !/^$|\d$/.test(target.value);
-  if (!halfTyped) apply(target.form);
+  apply(target.form);
 }
 
 /** @param {MouseEvent} event */
