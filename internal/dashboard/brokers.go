@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -83,6 +84,19 @@ func (b brokerView) Share() string {
 		share += fmt.Sprintf(", %d out of sync", out)
 	}
 	return share
+}
+
+// address is an endpoint in the pieces between which a narrow box may break it. They keep their separators.
+type address struct{ Listener, Host, Port string }
+
+// Addresses returns the broker's endpoints.
+func (b brokerView) Addresses() (all []address) {
+	for _, e := range b.Endpoints {
+		host, port := strings.LastIndexByte(e, '/')+1, strings.LastIndexByte(e, ':')+1
+		port = max(port, host)
+		all = append(all, address{e[:host], e[host:port], e[port:]})
+	}
+	return all
 }
 
 // faultButton leads to an action on a broker.
