@@ -32,6 +32,7 @@ var views = map[string]any{
 	"preview":    planView{},
 	"stories":    storiesView{},
 	"story":      storyView{},
+	"story-note": storyNoteView{},
 	"timeline":   timelinePageView{},
 	"topic":      topicView{},
 	"topics":     topicsView{},

@@ -35,11 +35,11 @@ func lostRecords() script {
 		}, {
 			title: "The logs diverge",
 			text:  "The producer has seen no error, and goes on with the orders 7 to 9. Broker {b} gives them the next offsets of its own log, in leader epoch 1.",
-			look:  "The offsets 3 to 5 have two records each. Brokers tell them apart by their leader epoch.", waiting: awaitRecords,
+			look:  "The offsets 3 to 5 have two records each. They differ in their leader epoch.", waiting: awaitRecords,
 			plans: func(s stage) []*Plan { return []*Plan{s.order("1", 7)} }, condition: seeDiverged,
 		}, {
 			title: "Broker {a} drops the last copy",
-			text: "Broker {a} returns as a follower. It asks the leader where epoch 0 ended, cuts its log there, and copies the rest.\n" +
+			text: "Broker {a} returns as a follower. {truncation} It copies the rest.\n" +
 				"Then we make it the leader again with a preferred election, to repeat the run.",
 			look: "The three logs agree, and none has the orders 4 to 6.", waiting: "broker {a} starts, catches up and is elected",
 			plans: func(s stage) []*Plan { return []*Plan{s.fault("start", s.a), s.electPreferred()} }, condition: seeTruncated,

@@ -128,7 +128,7 @@ func (s stage) thaw() *Plan {
 	return &Plan{act: func(ctx context.Context, _ *session) error {
 		s.frozen.Thaw()
 		if !s.frozen.Resigned(ctx) {
-			return fmt.Errorf("broker %d is still or again the controller; leave the story and begin it again", s.frozen.ID)
+			return fmt.Errorf("broker %d is still or again the controller; begin the story again", s.frozen.ID)
 		}
 		return nil
 	}}
