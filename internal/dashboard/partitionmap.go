@@ -34,12 +34,15 @@ type mapView struct {
 	Paged       bool // there are more partitions than rows
 	Form        string
 	First, Last int
-	Start, More string // the addresses of the first and the next page
+	Start, More string               // the addresses of the first and the next page
+	Back        string               // that of the previous page
+	Conditions  []overview.Condition // to filter by; only the list of all partitions offers them
 }
 
 // Filtered reports whether the reader has narrowed the map.
 func (v *mapView) Filtered() bool {
-	return v.Query.Filter != "" || v.Query.Broker != nil || v.Query.Topic != "" && !v.Detailed
+	byTopic := v.Query.Topic != "" && !v.Detailed
+	return v.Query.Filter != "" || v.Query.Broker != nil || v.Query.Condition != nil || byTopic
 }
 
 type column struct {
@@ -82,6 +85,13 @@ func (q *request) rowQuery(limit int, order string) (query overview.Query, err e
 	}
 	if query.Broker, err = q.broker(); err != nil {
 		return query, err
+	}
+	if name := q.query.Get("condition"); name != "" {
+		condition, ok := overview.ParseCondition(name)
+		if !ok {
+			return query, badRequest("condition: give one of %s", strings.Join(slicesx.Map(overview.Conditions(), overview.Condition.String), ", "))
+		}
+		query.Condition = &condition
 	}
 	query.Limit, err = q.number("limit", limit, 1, maxRows)
 	return query, err
@@ -140,7 +150,7 @@ func (s *Server) addRows(v *mapView, q *request, now sight) {
 	v.Page = now.Rows(now.cluster, v.Query)
 	v.First, v.Last = v.Skipped+1, v.Skipped+len(v.Rows)
 	if v.Skipped > 0 {
-		v.Start = q.same("after", "")
+		v.Start, v.Back = q.same("after", ""), q.same("after", v.Previous)
 	}
 	if v.Next != "" {
 		v.More = q.same("after", v.Next)
@@ -194,10 +204,14 @@ type partitionsView struct {
 func (s *Server) partitionsPage(q *request) (*page, error) {
 	var v partitionsView
 	err := s.look(q, func(now sight) (err error) {
-		if v.Map, err = s.mapView(q, now, "", pageRows); err == nil && v.Map.Query.Broker != nil {
+		if v.Map, err = s.mapView(q, now, "", pageRows); err != nil {
+			return err
+		}
+		v.Map.Conditions = overview.Conditions()
+		if v.Map.Query.Broker != nil {
 			v.Broker = slicesx.Filter(s.brokerViews(q, now), func(b brokerView) bool { return b.ID == *v.Map.Query.Broker })
 		}
-		return err
+		return nil
 	})
 	return &page{Title: "Partitions", Section: "partitions", template: "partitions", view: v}, err
 }

@@ -22,7 +22,7 @@ type topicsView struct {
 	Topics                       []overview.Topic
 	Filter                       string
 	First, Last, Matching, Total int
-	Start, More                  string // the addresses of the first and the next page
+	Start, Back, More            string // the addresses of the first, the previous and the next page
 }
 
 func (s *Server) topicsPage(q *request) (*page, error) {
@@ -38,7 +38,7 @@ func (s *Server) topicsPage(q *request) (*page, error) {
 	})
 	v.First, v.Last = skip+1, skip+len(v.Topics)
 	if skip > 0 {
-		v.Start = q.same("skip", "")
+		v.Start, v.Back = q.same("skip", ""), q.same("skip", max(skip-pageRows, 0))
 	}
 	if v.Last < v.Matching {
 		v.More = q.same("skip", v.Last)

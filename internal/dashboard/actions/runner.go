@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // Runner acts on one cluster. It is safe for concurrent use.
@@ -66,3 +67,6 @@ func (r *Runner) announce() {
 	close(r.changed)
 	r.changed = make(chan struct{})
 }
+
+// ReserveController returns the id of the controller that leads while no broker can.
+func (r *Runner) ReserveController() kafka.BrokerID { return r.cluster.ControllerPeer() }

@@ -27,6 +27,20 @@ var conditionNames = [conditions]struct{ key, words string }{
 	{"under-min-isr", "below min ISR"}, {"unreadable", "unreadable state"}, {"leaderless", "no leader"},
 }
 
+// Conditions returns all conditions, the worst last.
+func Conditions() (all []Condition) {
+	for c := range conditions {
+		all = append(all, c)
+	}
+	return all
+}
+
+// ParseCondition is the inverse of String.
+func ParseCondition(name string) (Condition, bool) {
+	i := slices.IndexFunc(Conditions(), func(c Condition) bool { return c.String() == name })
+	return Condition(max(i, 0)), i >= 0
+}
+
 // String returns the name that the JSON interface and the style sheet use.
 func (c Condition) String() string { return conditionNames[c].key }
 

@@ -40,7 +40,8 @@ type Query struct {
 	Filter      string // part of the name, such as "ders-1"; case is ignored
 	Topic       string
 	Broker      *kafka.BrokerID // it has a replica
-	NoInternal  bool            // see report.Internal
+	Condition   *Condition
+	NoInternal  bool // see report.Internal
 	UnwellFirst bool
 	After       Cursor
 	Limit       int
@@ -57,15 +58,14 @@ func ParseCursor(text string) (c Cursor, err error) {
 	if text == "" {
 		return c, nil
 	}
+	known := true
 	if name, rest, ok := strings.Cut(text, "/"); ok { // no topic has a slash in its name
-		for c.condition < conditions && c.condition.String() != name {
-			c.condition++
-		}
+		c.condition, known = ParseCondition(name)
 		text = rest
 	}
 	dash := strings.LastIndexByte(text, '-') // not ParseTopicPartition: a tree may have illegal names
 	number, err := strconv.ParseInt(text[dash+1:], 10, 32)
-	if dash < 1 || err != nil || c.condition == conditions {
+	if dash < 1 || err != nil || !known {
 		return Cursor{}, errors.New(`give "next" of the previous page, or a name such as orders-0`)
 	}
 	c.partition = kafka.TopicPartition{Topic: text[:dash], Partition: int32(number)}
@@ -89,6 +89,7 @@ type Page struct {
 	Matching int    `json:"matching"`       // on all pages
 	Skipped  int    `json:"skipped"`        // on earlier pages
 	Next     string `json:"next,omitempty"` // the value of "after" for the next page, if there is one
+	Previous string `json:"-"`              // the same for the previous page; "" if that is the first
 }
 
 // place is a partition of the cluster.
@@ -98,18 +99,32 @@ type place struct {
 	condition Condition
 }
 
+func (p place) name() kafka.TopicPartition {
+	return kafka.TopicPartition{Topic: p.topic.Name, Partition: p.partition.Partition}
+}
+
+// cursorAt returns the text of the cursor that continues after a partition.
+func (q Query) cursorAt(condition Condition, tp kafka.TopicPartition) string {
+	if q.UnwellFirst {
+		return condition.String() + "/" + tp.String()
+	}
+	return tp.String()
+}
+
 // Rows answers a query about the cluster that s was made from.
 func (s *Summary) Rows(c *zkmeta.Cluster, q Query) Page {
 	page := Page{Rows: []Row{}}
 	var ranks [conditions][]place
+	var skipped [conditions][]place // the last of each rank, enough for a page and the row before it
 	s.matching(c, q, func(p place) {
 		rank := Well
 		if q.UnwellFirst {
 			rank = p.condition
 		}
 		page.Matching++
-		if !q.After.precedes(rank, kafka.TopicPartition{Topic: p.topic.Name, Partition: p.partition.Partition}) {
+		if !q.After.precedes(rank, p.name()) {
 			page.Skipped++
+			skipped[rank] = append(skipped[rank][max(len(skipped[rank])-q.Limit, 0):], p)
 		} else if len(ranks[rank]) < q.Limit {
 			ranks[rank] = append(ranks[rank], p)
 		}
@@ -120,9 +135,12 @@ func (s *Summary) Rows(c *zkmeta.Cluster, q Query) Page {
 		}
 	}
 	if n := len(page.Rows); n > 0 && page.Skipped+n < page.Matching {
-		if page.Next = page.Rows[n-1].Name().String(); q.UnwellFirst {
-			page.Next = page.Rows[n-1].Condition.String() + "/" + page.Next
-		}
+		page.Next = q.cursorAt(page.Rows[n-1].Condition, page.Rows[n-1].Name())
+	}
+	slices.Reverse(skipped[:])
+	if earlier := slices.Concat(skipped[:]...); len(earlier) > q.Limit {
+		p := earlier[len(earlier)-q.Limit-1]
+		page.Previous = q.cursorAt(p.condition, p.name())
 	}
 	return page
 }
@@ -143,7 +161,9 @@ func (s *Summary) matching(c *zkmeta.Cluster, q Query, found func(place)) {
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
 			named := whole || bytes.Contains(strconv.AppendInt(name, int64(p.Partition), 10), filter)
-			if named && (q.Broker == nil || slices.Contains(p.Replicas, *q.Broker)) {
+			onBroker := q.Broker == nil || slices.Contains(p.Replicas, *q.Broker)
+			inCondition := q.Condition == nil || own[j] == *q.Condition
+			if named && onBroker && inCondition {
 				found(place{t, p, own[j]})
 			}
 		}
