@@ -107,8 +107,18 @@ func (v *recordsView) At(offset int64) string { return v.link("offset", max(offs
 // Below returns the address of the page that begins with the record before an offset.
 func (v *recordsView) Below(offset int64) string { return v.link("top", max(offset-1, 0)) }
 
+// AtEnd reports whether the reader has gone to the offset of the next record, as that of a group that has caught up.
+func (v *recordsView) AtEnd() bool { return v.chosen == v.End }
+
 // Form returns the address that the form is sent to.
 func (v *recordsView) Form() string { return links{}.To(v.Path) + "#records" }
+
+// HasMore reports whether the record's own page shows more of it.
+func (v recordView) HasMore() bool {
+	cutHeader := slices.ContainsFunc(v.Headers, func(h headerView) bool { return h.Value.isCut() })
+	cut := v.Key.isCut() || v.Value.isCut() || cutHeader
+	return cut && !v.Chosen
+}
 
 // Why tells why a batch is not shown, without the error code that a producer would get.
 func (v recordView) Why() string {

@@ -20,6 +20,10 @@ type field struct {
 	Note string // what Text does not tell
 }
 
+const cutNote = "cut to "
+
+func (f field) isCut() bool { return strings.Contains(f.Note, cutNote) }
+
 // newField shows about limit bytes of data, or a third of that in hex.
 func newField(data []byte, format string, limit int) field {
 	switch {
@@ -40,7 +44,7 @@ func newField(data []byte, format string, limit int) field {
 		f.Text = indented(data, 8*limit)
 	}
 	if len(shown) < len(data) {
-		notes = append(notes, fmt.Sprintf("cut to %d of %s", len(shown), humanize.Counted(len(data), "byte")))
+		notes = append(notes, fmt.Sprintf(cutNote+"%d of %s", len(shown), humanize.Counted(len(data), "byte")))
 	}
 	f.Note = strings.Join(notes, ", ")
 	return f

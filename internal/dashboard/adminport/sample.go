@@ -67,7 +67,7 @@ func addReplicas(s *dashboard.Sample, e *overview.Emulated, led map[kafka.TopicP
 		if s.Logs[p.Partition] == nil {
 			s.Logs[p.Partition] = overview.Logs{}
 		}
-		s.Logs[p.Partition][e.ID] = overview.Log{End: p.Log.End, HighWatermark: p.Log.HighWatermark}
+		s.Logs[p.Partition][e.ID] = overview.Log{Start: p.Log.Start, End: p.Log.End, HighWatermark: p.Log.HighWatermark}
 		s.Digest += digest(int64(i), p.Log.Start, p.Log.End, p.Log.HighWatermark, p.Log.Size)
 		if p.Leader != e.ID {
 			continue
