@@ -79,7 +79,7 @@ func dataActions() []action {
 		{Action{"stop-load", "Records", "Stop writing records", "Stops the producer of a topic, or all producers.", []Field{
 			{Name: "topic", Label: "Topic", Kind: "topic", Help: "Empty means all."},
 		}}, (*session).planStopLoad},
-		{Action{"write-znode", "Znodes", "Write a znode", "Creates or changes a znode. A payload that Kafka could not use is refused.", []Field{
+		{Action{"write-znode", "Znodes", "Write a znode", "Creates or changes a znode. A notification, such as /config/changes/config_change_, gets a sequence number. A payload that Kafka could not use is refused.", []Field{
 			path, {Name: "data", Label: "Data", Kind: "textarea"},
 			{Name: "version", Label: "Version", Kind: "number", Help: "The version to replace. Empty creates the znode."},
 		}}, (*session).planWriteZnode},

@@ -80,7 +80,7 @@ type notebook struct {
 	writes []Write
 }
 
-var writeNames = map[zkpaths.WriteOp]string{zkpaths.Create: "create", zkpaths.Set: "set", zkpaths.Delete: "delete"}
+var writeNames = map[zkpaths.WriteOp]string{zkpaths.Create: "create", zkpaths.CreateSequential: "create", zkpaths.Set: "set", zkpaths.Delete: "delete"}
 
 func (n *notebook) Write(ctx context.Context, _ int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
 	return n.Transact(ctx, writes)

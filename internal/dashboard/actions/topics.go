@@ -131,6 +131,9 @@ func (v *session) planGrow(ctx context.Context, f *form) (*Plan, error) {
 		done:     fmt.Sprintf("The topic %s has %d partitions.", name, count),
 		write: func(ctx context.Context, v *session) error {
 			err := v.admin().AddPartitions(ctx, name, count, nil)
+			if errors.Is(err, kafka.InvalidReplicationFactor) {
+				return fmt.Errorf("each new partition needs %d live brokers, as many as %s-0 has replicas; start a broker first", len(t.Partitions[0].Replicas), name)
+			}
 			if refusal, ok := errors.AsType[*apierror.Error](err); ok {
 				return refusal // without the error code
 			}

@@ -5,17 +5,26 @@ import (
 	"fmt"
 	"math"
 	"path"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/tools/zkshell"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
+
+// notificationPrefixes are the paths that Kafka reads only with a sequence number.
+var notificationPrefixes = []string{zkpaths.ConfigChangePrefix, zkpaths.ISRNotificationPrefix, zkpaths.LogDirNotificationPrefix}
 
 func (v *session) planWriteZnode(ctx context.Context, f *form) (*Plan, error) {
 	r := znodeRequest(f, zkpaths.Set)
 	if r.IfVersion == nil {
 		r.Op = zkpaths.Create
+		if slices.Contains(notificationPrefixes, r.Path) {
+			r.Op = zkpaths.CreateSequential
+		}
 	}
 	// A browser sends every line break of a textarea as CRLF.
 	data := strings.ReplaceAll(f.values.Get("data"), "\r\n", "\n")
@@ -27,6 +36,15 @@ func (v *session) planWriteZnode(ctx context.Context, f *form) (*Plan, error) {
 	}
 	if f.err != nil {
 		return nil, f.err
+	}
+	if r.Op == zkpaths.Create {
+		stat, exists, err := adminzk.Stat(ctx, v.z, r.Path)
+		if err != nil {
+			return nil, err
+		}
+		if exists {
+			return nil, fmt.Errorf("%s exists; to change it, give its version, which is %d", r.Path, stat.Version)
+		}
 	}
 	return v.planZnode(ctx, r)
 }
@@ -63,6 +81,9 @@ func (v *session) planZnode(ctx context.Context, r zkshell.Request) (*Plan, erro
 	switch r.Op {
 	case zkpaths.Create:
 		p.Title, p.Says, p.done = "Create "+r.Path, "The znode is created, unless it exists by then.", r.Path+" was created."
+	case zkpaths.CreateSequential:
+		p.Title, p.done = "Create "+r.Path, r.Path+" was created with a sequence number."
+		p.Says = "The znode is created, and ZooKeeper appends a sequence number to its name."
 	case zkpaths.Set:
 		p.Title, p.done = "Change "+r.Path, r.Path+" was changed."
 		p.Says = fmt.Sprintf("The data is replaced if the znode still has version %d.", *c.Version)
@@ -73,11 +94,20 @@ func (v *session) planZnode(ctx context.Context, r zkshell.Request) (*Plan, erro
 	if c.After != nil && c.After.Means != "" {
 		p.Says += " To Kafka it means: " + c.After.Means
 	}
+	if entity, ok := zkshell.ConfigEntity(r.Path); ok && r.Op != zkpaths.Delete {
+		notification := zkpaths.EncodeConfigChange(zkpaths.ConfigChange{EntityPath: entity})
+		p.Note = fmt.Sprintf("Running brokers apply this only after a notification. To send one, write the znode %s with the data %s",
+			zkpaths.ConfigChangePrefix, notification)
+		p.done += " The settings are not in force until you write " + zkpaths.ConfigChangePrefix + "."
+	}
 	return p, nil
 }
 
 func (v *session) znodePlan(r zkshell.Request) *Plan {
 	var args []string
+	if r.Op == zkpaths.CreateSequential {
+		args = append(args, "--sequential")
+	}
 	if r.IfVersion != nil {
 		args = append(args, "--if-version", strconv.Itoa(int(*r.IfVersion)))
 	}
@@ -103,10 +133,16 @@ func (v *session) znodePlan(r zkshell.Request) *Plan {
 	}
 }
 
+// flagAdvice finds a flag of the zk command in one of its refusals.
+var flagAdvice = regexp.MustCompile(` (--force|--sequential|-R)\b`)
+
 // prepare adds to the checks of the zk command. A page shows a payload without its secrets or
 // binary data, so writing back what it shows would destroy them.
 func (v *session) prepare(ctx context.Context, r zkshell.Request) (*zkshell.Change, error) {
 	c, err := zkshell.Prepare(ctx, v.z, r)
+	if err != nil && flagAdvice.MatchString(err.Error()) {
+		err = fmt.Errorf(`%w. The dashboard lacks that flag; it belongs to "zkcontroller zk" in a terminal`, err)
+	}
 	if c == nil {
 		return nil, err
 	}

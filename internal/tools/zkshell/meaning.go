@@ -25,7 +25,7 @@ func meaning(p string, data []byte) (string, error) {
 	if id, ok := zkpaths.ParseBrokerPath(p); ok {
 		return brokerMeaning(id, data)
 	}
-	if entity, ok := configEntity(p); ok {
+	if entity, ok := ConfigEntity(p); ok {
 		config, err := zkpaths.DecodeConfig(p, data)
 		return humanize.Counted(len(config), "setting") + " for " + entity, err
 	}
@@ -86,8 +86,8 @@ func fixedPathMeaning(p string, data []byte) (string, error) {
 	return "", nil
 }
 
-// configEntity returns the entity, such as topics/orders, whose settings are at p.
-func configEntity(p string) (string, bool) {
+// ConfigEntity returns the entity, such as topics/orders, whose settings are at p.
+func ConfigEntity(p string) (string, bool) {
 	entity, ok := strings.CutPrefix(p, zkpaths.Config+"/")
 	return entity, ok && strings.Count(entity, "/")%2 == 1 && !below(p, zkpaths.ConfigChanges)
 }

@@ -58,7 +58,7 @@ func newPayload(p string, data []byte) Payload {
 
 // fatalSettings returns the problem of a configuration over which brokers exit at startup, or "".
 func fatalSettings(p string, data []byte) string {
-	if _, isConfig := configEntity(p); !isConfig {
+	if _, isConfig := ConfigEntity(p); !isConfig {
 		return ""
 	}
 	config, _ := zkpaths.DecodeConfig(p, data) // meaning reports the error

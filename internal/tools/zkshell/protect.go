@@ -102,7 +102,7 @@ func (c *Change) note() string {
 	const readOnce = "Kafka reads this request only when it is created and after a controller election."
 	_, isTopic := zkpaths.ParseTopicPath(c.Path)
 	_, isState := zkpaths.ParsePartitionStatePath(c.Path)
-	entity, isConfig := configEntity(c.Path)
+	entity, isConfig := ConfigEntity(c.Path)
 	switch op := c.request.Op; {
 	case op == zkpaths.Delete && c.Path == zkpaths.Controller:
 		return "This starts a controller election. The winner reads all of the cluster's state again."
