@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 )
 
 // Config holds the settings of a process. A controller ignores the fields for brokers and vice versa.
@@ -88,7 +90,7 @@ type ValueError struct {
 
 // Error returns key, value, origin, reason and remedy in one line.
 func (e *ValueError) Error() string {
-	return fmt.Sprintf("%s=%q (%s): %s; %s", e.Key, e.Value, e.Origin, e.Reason, e.Remedy)
+	return fmt.Sprintf("%s=%q (%s): %s; %s", e.Key, humanize.Shorten(e.Value), e.Origin, humanize.Shorten(e.Reason), e.Remedy)
 }
 
 // Source names the inputs of Load. Flags override ZKC_* variables, which override File.

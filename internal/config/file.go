@@ -21,6 +21,9 @@ import (
 // and the YAML library's check for repeated keys, which compares all pairs.
 const maxKeys = 10_000
 
+// maxKeyLength is in bytes, and more than ten times the length of Kafka's longest key.
+const maxKeyLength = 1000
+
 var errTooManyKeys = fmt.Errorf("it has more than %d keys; give --config a YAML file or server.properties", maxKeys)
 
 // readFile returns the file's keys and values as they are written.
@@ -53,7 +56,19 @@ func readFile(path string) (map[string]string, error) {
 	if _, split := values["-----END"]; split {
 		return nil, fmt.Errorf("%s has PEM text that is not part of a value; end each of its lines but the last with a backslash", path)
 	}
+	for key := range values {
+		if err := checkKeyLength(key); err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+	}
 	return values, nil
+}
+
+func checkKeyLength(key string) error {
+	if len(key) > maxKeyLength {
+		return fmt.Errorf("the key that begins with %.20q is longer than %d bytes; correct or remove it", printableKey(key), maxKeyLength)
+	}
+	return nil
 }
 
 func readYAML(data []byte) (map[string]string, error) {
@@ -62,7 +77,7 @@ func readYAML(data []byte) (map[string]string, error) {
 	}
 	values, err := decodeYAML(data)
 	if _, refused := errors.AsType[syntaxError](err); refused {
-		return nil, explainYAML(err)
+		return nil, explainYAML(data, err)
 	}
 	return values, err
 }
@@ -78,11 +93,14 @@ func decodeYAML(data []byte) (map[string]string, error) {
 		if len(values)+countKeys(&document) > maxKeys {
 			return nil, errTooManyKeys
 		}
-		if err == nil {
-			// A full decoding refuses aliases that contain themselves, which flatten would follow forever.
-			err = document.Decode(new(map[string]any))
-		}
 		if err != nil {
+			return nil, syntaxError{err}
+		}
+		if err := checkRepeats(&document); err != nil {
+			return nil, err
+		}
+		// A full decoding refuses aliases that contain themselves, which flatten would follow forever.
+		if err := document.Decode(new(map[string]any)); err != nil {
 			return nil, syntaxError{err}
 		}
 		if err := flatten(values, "", &document); err != nil {
@@ -101,6 +119,29 @@ func countKeys(node *yaml.Node) (n int) {
 	return n
 }
 
+// checkRepeats refuses a map that has a key twice. The library would too, but it makes an error for
+// each pair of equal keys, and a few thousand of them exhaust the memory.
+func checkRepeats(node *yaml.Node) error {
+	type key struct {
+		kind yaml.Kind
+		text string
+	}
+	lines := map[key]int{}
+	for i, child := range node.Content {
+		if node.Kind == yaml.MappingNode && i%2 == 0 {
+			k := key{child.Kind, child.Value}
+			if first, repeated := lines[k]; repeated {
+				return fmt.Errorf("line %d repeats a key of line %d; keep one", child.Line, first)
+			}
+			lines[k] = child.Line
+		}
+		if err := checkRepeats(child); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // flatten joins nested names with dots, so that broker: {id: 1} and "broker.id": 1 say the same.
 func flatten(out map[string]string, prefix string, mapping *yaml.Node) error {
 	var entries map[string]yaml.Node
@@ -109,6 +150,9 @@ func flatten(out map[string]string, prefix string, mapping *yaml.Node) error {
 	}
 	for name, entry := range entries {
 		key, node := prefix+name, resolved(&entry)
+		if err := checkKeyLength(key); err != nil {
+			return fmt.Errorf("line %d: %w", entry.Line, err)
+		}
 		if losesText(key, node) {
 			return fmt.Errorf("line %d: the value of %s begins with a character that has a meaning in YAML; put it in single quotes", entry.Line, printableKey(key))
 		}
@@ -126,6 +170,9 @@ func flatten(out map[string]string, prefix string, mapping *yaml.Node) error {
 			return fmt.Errorf("line %d: %s has a list or a map inside a list; give plain values", entry.Line, printableKey(key))
 		}
 		out[key] = text
+		if len(out) > maxKeys { // countKeys does not follow aliases
+			return errTooManyKeys
+		}
 	}
 	return nil
 }

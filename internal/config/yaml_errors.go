@@ -1,12 +1,16 @@
 package config
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"regexp"
 	"strings"
+	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/jsonerr"
 )
 
 // syntaxError is an error of the YAML library. Its text names Go's types and quotes the file,
@@ -17,19 +21,23 @@ func (e syntaxError) Unwrap() error { return e.error }
 
 const writeKeyAndValue = "write KEY: VALUE, with special characters in quotes"
 
-// repeatedKey matches the library's error about a key that one map has twice.
-var repeatedKey = regexp.MustCompile(`^line (\d+): mapping key .* already defined at line (\d+)$`)
-
 // problemLine matches the line in the library's error. It may be a few lines off, and some errors have none.
 var problemLine = regexp.MustCompile(`^(?:yaml: )?(line \d+): `)
 
 // explainYAML returns the line, the cause and the remedy for a file that the library has refused.
 // It quotes nothing from the file.
-func explainYAML(err error) error {
-	problem := firstProblem(err)
-	if m := repeatedKey.FindStringSubmatch(problem); m != nil {
-		return fmt.Errorf("line %s repeats a key of line %s; keep one", m[1], m[2])
+func explainYAML(text []byte, err error) error {
+	if at := jsonerr.Locate(text); bytes.HasPrefix(text[at:], []byte("//")) || bytes.HasPrefix(text[at:], []byte("/*")) {
+		return fmt.Errorf("line %d has a comment, which JSON does not allow; remove it", 1+bytes.Count(text[:at], []byte("\n")))
 	}
+	number := 0
+	for line := range bytes.Lines(text) {
+		number++
+		if !utf8.Valid(line) {
+			return fmt.Errorf("line %d is not UTF-8; save the file as UTF-8", number)
+		}
+	}
+	problem := firstProblem(err)
 	if m := problemLine.FindStringSubmatch(problem); m != nil {
 		return fmt.Errorf("near %s: %s", m[1], causeOf(problem))
 	}
@@ -40,8 +48,8 @@ func explainYAML(err error) error {
 func causeOf(problem string) string {
 	says := func(words string) bool { return strings.Contains(problem, words) }
 	switch {
-	case says("UTF-8"):
-		return "the text is not UTF-8; save the file as UTF-8"
+	case says("unknown anchor"):
+		return "a value begins with *, but no anchor has its name; put the value in single quotes, or define the anchor above it"
 	case says("expected ','"):
 		return "a comma or a closing bracket is missing; add it, or put special characters in quotes"
 	case says("end of stream"):

@@ -47,7 +47,10 @@ func TestSlipsInYAMLGetTheirLineAndARemedy(t *testing.T) {
 		{"ssl.key.password: Hunter2: more\n", other},
 		{"ssl.key.password: 'Hunter2\nbroker.id: 1\nbroker.rack: a\n", "near line 4: a quote is never closed; add the closing quote"},
 		{"ssl.key.password: @Hunter2\nbroker.id: 1\n", other},
-		{"log.dirs: [a,\n  b]\nssl.key.password: *Hunter2\nbroker.id: 1\n", other},
+		{"log.dirs: [a,\n  b]\nssl.key.password: *Hunter2\nbroker.id: 1\n",
+			"a value begins with *, but no anchor has its name; put the value in single quotes, or define the anchor above it"},
+		{"{\n // the id\n \"broker.id\": 1\n}", "line 2 has a comment, which JSON does not allow; remove it"},
+		{"{\"listeners\": \"A://:1\",\n\n\"broker.rack\": \"a\" /* east */}", "line 3 has a comment, which JSON does not allow; remove it"},
 		{"broker.rack: a\nbroker.id: {{ id }}\nlog.dirs: a\n", other},
 		{"!Hunter2\n", "near line 1: " + other},
 		{"- broker.id: 1\n- broker.rack: a\n", "near line 1: " + other},
@@ -55,7 +58,7 @@ func TestSlipsInYAMLGetTheirLineAndARemedy(t *testing.T) {
 		{"{\n\t\"broker.id\": 1,\n\t\"broker.rack\": \"a\"\n\t\"log.dirs\": \"a\"\n}\n", "near line 3: " + unclosed},
 		{"broker.id: 1\nbroker.rack: a\nbroker.id: 2\n", "line 3 repeats a key of line 1; keep one"},
 		{"ssl.key.password: {Hunter2, Hunter2}\n", "line 1 repeats a key of line 1; keep one"},
-		{"broker.id: 1\nbroker.rack: caf\xe9\nlog.dirs: a\n", "the text is not UTF-8; save the file as UTF-8"},
+		{"broker.id: 1\nbroker.rack: caf\xe9\nlog.dirs: a\n", "line 2 is not UTF-8; save the file as UTF-8"},
 	} {
 		path := write(t, "a.yaml", tc.text)
 		if _, err := Load(Source{File: path}); err == nil || err.Error() != path+": "+tc.want {

@@ -17,6 +17,9 @@ const (
 	simpleACLAuthorizer = "kafka.security.auth.SimpleAclAuthorizer"
 )
 
+// maxNameLength exceeds the length of every key in the table. It keeps Split from hashing each suffix of a huge name.
+const maxNameLength = 128
+
 // Split splits listener.name.PREFIX.KEY, where PREFIX is LISTENER or LISTENER.MECHANISM.
 // If no known key ends the name, PREFIX is one word. Other names have an empty prefix.
 func Split(name string) (prefix, key string) {
@@ -24,7 +27,7 @@ func Split(name string) (prefix, key string) {
 	if !ok {
 		return "", name
 	}
-	for i := range len(rest) {
+	for i := max(0, len(rest)-maxNameLength); i < len(rest); i++ {
 		if _, known := OfKafka(rest[i+1:]); rest[i] == '.' && known {
 			return rest[:i], rest[i+1:]
 		}
