@@ -75,13 +75,15 @@ func CheckTarget(target []kafka.BrokerID) error {
 	if len(target) == 0 {
 		return Refuse(kafka.InvalidReplicaAssignment, "the replica list is empty")
 	}
-	for i, id := range target {
+	seen := map[kafka.BrokerID]bool{}
+	for _, id := range target {
 		if id < 0 {
 			return Refuse(kafka.InvalidReplicaAssignment, "the replica list %s has a negative broker id", brokerList(target))
 		}
-		if slices.Contains(target[:i], id) {
+		if seen[id] {
 			return Refuse(kafka.InvalidReplicaAssignment, "the replica list %s names broker %d twice", brokerList(target), id)
 		}
+		seen[id] = true
 	}
 	return nil
 }

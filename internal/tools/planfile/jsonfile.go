@@ -108,7 +108,7 @@ func (f *jsonFile) fields(v jsonValue) (map[string]jsonValue, error) {
 		}
 		name := strings.ToLower(fmt.Sprint(key))
 		if _, ok := fields[name]; ok {
-			return nil, f.errorAt(value.at, "the field %q is given twice; keep one", name)
+			return nil, f.errorAt(value.at, "the field %.40q is given twice; keep one", name)
 		}
 		fields[name] = value
 	}

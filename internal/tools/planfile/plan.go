@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -147,6 +149,9 @@ func (f *jsonFile) moves(countLogDirs bool, dirs LogDirs) ([]zkpaths.Reassignmen
 	return moves, err
 }
 
+// maxReplicas is the largest replication factor, an int16 in Kafka's protocol.
+const maxReplicas = math.MaxInt16
+
 func entryReplicas(e jsonEntry, tp kafka.TopicPartition) ([]kafka.BrokerID, error) {
 	var replicas []kafka.BrokerID
 	if err := e.get("replicas", "a list of broker ids such as [1,2]", &replicas); err != nil {
@@ -158,13 +163,18 @@ func entryReplicas(e jsonEntry, tp kafka.TopicPartition) ([]kafka.BrokerID, erro
 	if len(replicas) == 0 {
 		return nil, e.errorf("replicas", "%s: no replicas", tp).as("empty-replicas", tp.String())
 	}
-	for i, id := range replicas {
+	if len(replicas) > maxReplicas {
+		return nil, e.errorf("replicas", "%s: %d replicas, but Kafka allows %d; list only the brokers of this partition", tp, len(replicas), maxReplicas)
+	}
+	seen := map[kafka.BrokerID]bool{}
+	for _, id := range replicas {
 		if id < 0 {
 			return nil, e.errorf("replicas", "%s: broker %d: ids start at 0", tp, id).as("unknown-broker", tp.String())
 		}
-		if slices.Contains(replicas[:i], id) {
+		if seen[id] {
 			return nil, e.errorf("replicas", "%s: broker %d twice", tp, id).as("duplicate-replica", tp.String())
 		}
+		seen[id] = true
 	}
 	return replicas, nil
 }
@@ -204,7 +214,7 @@ func entryTopic(e jsonEntry) (name string, err error) {
 		return "", err
 	}
 	if why := kafka.ValidTopicName(name); why != "" {
-		return "", e.errorf("topic", "%q: %s", name, why)
+		return "", e.errorf("topic", "%q: %s", humanize.Shorten(name), why)
 	}
 	return name, nil
 }

@@ -105,6 +105,19 @@ func TestPlanIsRefused(t *testing.T) {
 	}
 }
 
+func TestLongInputIsRefusedBriefly(t *testing.T) {
+	long := strings.Repeat("a", 10_000)
+	for text, want := range map[string]string{
+		movePay(strings.Repeat("1,", 32767) + "1"):  "32768 replicas, but Kafka allows 32767",
+		`{"partitions":[{"topic":"` + long + `"}]}`: "longer than 249 characters",
+		`{"` + long + `":1,"` + long + `":1}`:       "is given twice",
+	} {
+		if _, err := Parse("f", []byte(text)); err == nil || !strings.Contains(err.Error(), want) || len(err.Error()) > 400 {
+			t.Errorf("%.500v; want %s", err, want)
+		}
+	}
+}
+
 func FuzzParseCurrent(f *testing.F) {
 	f.Add(CurrentHeading + "\n" + PlanForm + "\n\n" + ProposedHeading + "\n" + PlanForm)
 	f.Add(`{"current":` + PlanForm + `,"proposed":` + PlanForm + `}`)

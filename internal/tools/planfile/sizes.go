@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -51,7 +52,7 @@ func ParseSizes(name string, data []byte) (Sizes, error) {
 	sizes := Sizes{}
 	for _, e := range entries {
 		fail := func(format string) error {
-			return f.errorAt(bytes.Index(f.text, []byte(strconv.Quote(e.Partition))), format, e.Partition)
+			return f.errorAt(bytes.Index(f.text, []byte(strconv.Quote(e.Partition))), format, humanize.Shorten(e.Partition))
 		}
 		tp, err := kafka.ParseTopicPartition(e.Partition)
 		if err != nil {
