@@ -2,7 +2,6 @@ package cmdutil
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -14,7 +13,6 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"go.yaml.in/yaml/v3"
 	"golang.org/x/term"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
@@ -34,35 +32,6 @@ func PrintData(w io.Writer, format string, data any, head []string, rows [][]str
 		return PrintTable(w, head, rows)
 	}
 	return UsageError("-o %s: give table, json or yaml", format)
-}
-
-// printYAML converts from JSON, which keeps the field names the same.
-func printYAML(w io.Writer, data any) error {
-	raw, err := json.Marshal(data)
-	if err != nil {
-		return err
-	}
-	var tree any
-	escaped := escapeRunes(raw, yamlEscape)
-	if err := yaml.Unmarshal(escaped, &tree); err != nil {
-		return err
-	}
-	if len(escaped) != len(raw) {
-		node := new(yaml.Node)
-		if err := node.Encode(tree); err != nil {
-			return err
-		}
-		quoteForEscapes(node)
-		tree = node
-	}
-	var text bytes.Buffer
-	e := yaml.NewEncoder(&text)
-	e.SetIndent(2)
-	if err := cmp.Or(e.Encode(tree), e.Close()); err != nil {
-		return err
-	}
-	_, err = w.Write(escapeRunes(text.Bytes(), yamlEscape))
-	return err
 }
 
 // PrintTable escapes the cells and aligns the columns; no line ends with a blank.
