@@ -196,6 +196,16 @@ func TestZKListsManyChildren(t *testing.T) {
 	})
 }
 
+func TestZKScriptNamesTheLimitOfALine(t *testing.T) {
+	root := rootCommand()
+	root.SetArgs([]string{"zk", "--zookeeper", treetest.Serve(t, treetest.Healthy().Tree)})
+	root.SetIn(strings.NewReader("\nls /" + strings.Repeat("a", 4<<20)))
+	err := root.ExecuteContext(t.Context())
+	if cmdutil.ExitCode(err) != 2 || !strings.Contains(err.Error(), "line 2: longer than 4 MiB") {
+		t.Error(err)
+	}
+}
+
 func TestZKOnASnapshot(t *testing.T) {
 	address := treetest.Serve(t, treetest.Below("/kafka", treetest.Healthy().Tree)) + "/kafka"
 	file := filepath.Join(t.TempDir(), "g.jsonl")

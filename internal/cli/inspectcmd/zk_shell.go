@@ -40,13 +40,18 @@ func (z *zkTool) runShell(cmd *cobra.Command) error {
 	return err
 }
 
+const maxScriptLine = 4 << 20
+
 // runScript runs the lines of standard input until one fails.
 func (z *zkTool) runScript(cmd *cobra.Command) error {
 	lines := bufio.NewScanner(transform.NewReader(cmd.InOrStdin(), unicode.BOMOverride(transform.Nop)))
-	lines.Buffer(nil, 4<<20)
+	lines.Buffer(nil, maxScriptLine)
 	next := func() ([]byte, error) {
 		if lines.Scan() {
 			return lines.Bytes(), nil
+		}
+		if errors.Is(lines.Err(), bufio.ErrTooLong) {
+			return nil, cmdutil.UsageError("longer than %d MiB, the limit for a line of a script; give one command on each line", maxScriptLine>>20)
 		}
 		if err := lines.Err(); err != nil {
 			return nil, cmdutil.UsageError("standard input is not a list of commands: %w", err)

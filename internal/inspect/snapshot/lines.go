@@ -105,8 +105,11 @@ func decodeLine(text []byte) (zkmeta.Znode, error) {
 }
 
 func checkPath(p string) error {
-	if !path.IsAbs(p) || path.Clean(p) != p || strings.ContainsFunc(p, unicode.IsControl) || strings.Count(p, "/") > maxDepth {
+	if !path.IsAbs(p) || path.Clean(p) != p || strings.ContainsFunc(p, unicode.IsControl) {
 		return fmt.Errorf("%.80q is not a znode path", p)
+	}
+	if strings.Count(p, "/") > maxDepth {
+		return limitError(fmt.Sprintf("%.80q is nested more than %d deep", p, maxDepth))
 	}
 	return nil
 }

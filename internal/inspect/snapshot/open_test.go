@@ -53,6 +53,7 @@ func TestOpenRefuses(t *testing.T) {
 		{`{"version":1,"partitions":[]}`, ":1: the first line has no format version"},
 		{head, ":2: the file ends after 1 znodes"},
 		{head + `{"path":"/a"}`, ":3: /a is already on line 2"},
+		{head + `{"path":"` + strings.Repeat("/a", 1001) + `"}`, "is nested more than 1000 deep"},
 		{head + `{"path":"b"}`, `:3: "b" is not a znode path`},
 		{head + `{"path":"/b","version":"1"}`, `:3: the field "version" cannot be a JSON string`},
 		{head + `{"path":"/b","left_out":["a",1]}`, `:3: the field "left_out" cannot be a JSON number`},
