@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
@@ -22,7 +23,9 @@ const patternHelp = `Without an argument, all topics are shown. A pattern is a g
 
 // topicSelection says which topics a command shows.
 type topicSelection struct {
-	patterns        []topicPattern
+	patterns        []topicPattern  // all, in the order given
+	names           map[string]bool // the patterns that are plain names, of which there may be thousands
+	wildcards       []topicPattern  // the other patterns
 	excludeInternal bool
 	ifExists        bool
 }
@@ -35,7 +38,7 @@ type topicPattern struct {
 }
 
 func selectionFlags(cmd *cobra.Command) *topicSelection {
-	s := &topicSelection{}
+	s := &topicSelection{names: map[string]bool{}}
 	cmdutil.TopicArguments(cmd)
 	cmd.Flags().BoolVar(&s.excludeInternal, "exclude-internal", false, "leave out Kafka's own topics")
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
@@ -44,18 +47,27 @@ func selectionFlags(cmd *cobra.Command) *topicSelection {
 			if err != nil {
 				return err
 			}
-			s.patterns = append(s.patterns, p)
+			s.add(p)
 		}
 		for _, word := range cmdutil.FlagsOf(cmd).List("topic") {
 			p, err := regexPattern(word)
 			if err != nil {
 				return cmdutil.UsageError("--topic %q is neither a name nor a regular expression (%w); give a pattern such as 'orders*' as an argument", word, err)
 			}
-			s.patterns = append(s.patterns, p)
+			s.add(p)
 		}
 		return nil
 	}
 	return s
+}
+
+func (s *topicSelection) add(p topicPattern) {
+	s.patterns = append(s.patterns, p)
+	if isName(p.word) {
+		s.names[p.word] = true
+	} else {
+		s.wildcards = append(s.wildcards, p)
+	}
 }
 
 // isName reports whether word is taken literally, so that a.b does not also select a-b.
@@ -145,8 +157,13 @@ func (s *topicSelection) describe(ctx context.Context, admin clusteradmin.Reader
 // unmatched returns an error for each pattern that matches no topic, and prints the hints for the others.
 func (s *topicSelection) unmatched(topics []clusteradmin.Topic, notes io.Writer) (missing []error) {
 	names := namesOf(topics)
+	exists := slicesx.Set(names)
 	for _, p := range s.patterns {
-		switch hint, found := p.hint(names), slices.ContainsFunc(names, p.matches); {
+		hint, found := "", exists[p.word]
+		if !isName(p.word) {
+			hint, found = p.hint(names), slices.ContainsFunc(names, p.matches)
+		}
+		switch {
 		case !found && hint != "":
 			missing = append(missing, fmt.Errorf("topic %s: %w; %s", p.word, clusteradmin.ErrTopicMissing, hint))
 		case !found:
@@ -166,5 +183,5 @@ func (s *topicSelection) filter(topics []clusteradmin.Topic) []clusteradmin.Topi
 }
 
 func (s *topicSelection) selects(name string) bool {
-	return len(s.patterns) == 0 || slices.ContainsFunc(s.patterns, func(p topicPattern) bool { return p.matches(name) })
+	return len(s.patterns) == 0 || s.names[name] || slices.ContainsFunc(s.wildcards, func(p topicPattern) bool { return p.matches(name) })
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -77,13 +78,14 @@ func checkNotNarrowed(s clusteradmin.Selection) error {
 	refuse := func(tp kafka.TopicPartition) error {
 		return UsageError("%s selects the whole topic and %s one partition; give only one of them", tp.Topic, tp)
 	}
+	names, topics := slicesx.Set(s.Names), slicesx.Set(s.Topics)
 	for _, tp := range s.Partitions {
-		if slices.Contains(s.Names, tp.Topic) {
+		if names[tp.Topic] {
 			return refuse(tp)
 		}
 	}
 	for _, name := range s.Names {
-		if tp, ok := clusteradmin.PartitionNamed(name); ok && slices.Contains(s.Topics, tp.Topic) {
+		if tp, ok := clusteradmin.PartitionNamed(name); ok && topics[tp.Topic] {
 			return refuse(tp)
 		}
 	}

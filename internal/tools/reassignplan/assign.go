@@ -15,9 +15,7 @@ func (g *generator) selectAssigned() {
 	g.goals.Topics = nil
 	unregistered := map[kafka.BrokerID]bool{}
 	for _, tp := range slices.SortedFunc(maps.Keys(g.goals.Assign), kafka.TopicPartition.Compare) {
-		if !slices.Contains(g.goals.Topics, tp.Topic) {
-			g.goals.Topics = append(g.goals.Topics, tp.Topic)
-		}
+		g.goals.Topics = append(g.goals.Topics, tp.Topic)
 		if g.cluster.Topic(tp.Topic) != nil && g.cluster.Partition(tp) == nil {
 			g.find(report.Error, "unknown-partition", tp.String(), "there is no such partition")
 		}
@@ -28,6 +26,7 @@ func (g *generator) selectAssigned() {
 			}
 		}
 	}
+	g.goals.Topics = slices.Compact(g.goals.Topics)
 }
 
 // unregistered refuses a broker that a flag wants to give replicas.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
@@ -19,10 +20,6 @@ type Elect struct {
 	Partitions []kafka.TopicPartition
 	Unclean    bool
 	First      bool // an unclean election takes the first live replica instead of the longest log
-}
-
-func (c Elect) selects(tp kafka.TopicPartition) bool {
-	return len(c.Partitions) == 0 || slices.Contains(c.Partitions, tp)
 }
 
 func (c Elect) rehearse(r *rehearsal) {
@@ -70,10 +67,12 @@ func (r *rehearsal) electByRequest(c Elect) (results []events.ElectionResult) {
 func (r *rehearsal) electLongest(c Elect) []events.ElectionResult {
 	var reorder, restore []events.ReassignmentRow
 	var unknown []kafka.TopicPartition
+	named := slicesx.Set(c.Partitions)
 	r.state().EachPartition(func(known *statemachine.Partition) {
 		tp := known.TopicPartition
 		p := r.partition(tp)
-		if !p.wasLeaderless || !c.selects(tp) {
+		selected := len(named) == 0 || named[tp]
+		if !p.wasLeaderless || !selected {
 			return
 		}
 		switch lengths := r.lengths(p); {
