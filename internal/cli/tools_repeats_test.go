@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,7 +21,8 @@ func (c *toolCluster) loseAnswers(which zktest.Requests) {
 	}
 }
 
-// The library repeats a request only if a broker has answered before, so each command first changes another topic.
+// The library repeats a request only if a broker has answered before, so in each command the first topic ends a batch
+// of 100, and the answer to the second batch is lost.
 func TestRepeatedChangeOfTopics(t *testing.T) {
 	t.Parallel()
 	const doubt = `(?s:.*)the change may have been made`
@@ -32,8 +34,8 @@ func TestRepeatedChangeOfTopics(t *testing.T) {
 		{"CreatePartitions", "topics alter t pay --partitions 3", 3, `^t +altered\npay +unknown .*already has 3` + doubt},
 		{"CreatePartitions", "topics alter t pay --partitions 3 --replica-assignment 1:2,2:1,1:3", 3, `^pay +unknown ` + doubt},
 		{"CreateTopics", "topics create u v", 3, `^u +created\nv +unknown ` + doubt},
-		{"CreateTopics", "topics create u v w x", 3, `^v +unknown .*\nw +created\nx +created\n` + doubt},
-		{"CreateTopics", "topics create t u pay", 3, `^t +failed .*\nu +unknown .*\npay +failed .*\nthe outcome for u is` + doubt},
+		{"CreateTopics", "topics create u v w x", 3, `^u +created\nv +unknown .*\nw +unknown .*\nx +unknown ` + doubt},
+		{"CreateTopics", "topics create t u pay", 3, `^t +failed .*\nu +unknown .*\npay +unknown .*\nthe outcome for u\b.*pay is` + doubt},
 		{"DeleteTopics", "topics delete t v", 3, `^t +marked for deletion\nv +unknown ` + doubt}, // as if v had existed
 
 		// These succeed either way.
@@ -44,7 +46,7 @@ func TestRepeatedChangeOfTopics(t *testing.T) {
 		{"CreatePartitions", "topics alter t pay --partitions 1", 1, `^pay +failed `},
 		{"CreatePartitions", "topics alter t v --partitions 3", 5, `^v +failed `},
 		{"CreatePartitions", "topics alter t pay --partitions 2 --set retention.ms=8000000", 1, `^pay +failed `},
-		{"CreateTopics", "topics create t pay --dry-run", 1, `^pay +failed `},
+		{"CreateTopics", "topics create t pay --dry-run", 5, `^pay +failed `},
 	} {
 		t.Run(tc.line, func(t *testing.T) {
 			t.Parallel()
@@ -52,7 +54,8 @@ func TestRepeatedChangeOfTopics(t *testing.T) {
 			c.want("topics create t --replica-assignment 1:2,2:1", 0, "created")
 			c.settle("topics describe", `t +1 +2 `)
 			c.loseAnswers(zktest.Requests{API: tc.api, Skip: 1, Times: 1})
-			c.want(tc.line, tc.code, tc.want)
+			words := slices.Insert(strings.Fields(tc.line), 2, manyNames(99)...)
+			c.want(strings.Join(words, " "), tc.code, tc.want)
 		})
 	}
 }

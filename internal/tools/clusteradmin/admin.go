@@ -47,11 +47,15 @@ type Reader interface {
 	CheckHealth(ctx context.Context, broker kafka.BrokerID) error
 }
 
+// topicAdmin changes a batch of distinct topics in the same way.
 type topicAdmin interface {
-	CreateTopic(ctx context.Context, t NewTopic) error
-	AddPartitions(ctx context.Context, topic string, count int, rows [][]kafka.BrokerID) error
-	AlterConfig(ctx context.Context, topic string, set map[string]string, drop []string) error
-	DeleteTopic(ctx context.Context, topic string) error
+	// TopicsPerBatch returns the largest batch for a change that adds up to so many partitions to each topic.
+	TopicsPerBatch(newPartitions int) int
+	// CreateTopics ignores the name in like.
+	CreateTopics(ctx context.Context, names []string, like NewTopic) TopicErrors
+	GrowTopics(ctx context.Context, names []string, count int, rows [][]kafka.BrokerID) TopicErrors
+	ConfigureTopics(ctx context.Context, names []string, set map[string]string, drop []string) TopicErrors
+	DeleteTopics(ctx context.Context, names []string) TopicErrors
 }
 
 type partitionAdmin interface {
@@ -61,9 +65,11 @@ type partitionAdmin interface {
 	CancelMoves(ctx context.Context, moves []Move) ([]Result, error)
 	Elect(ctx context.Context, e Election) ([]Result, error)
 
+	// movesAmong is like ListMoves, but may leave out the moves of other partitions than these.
+	movesAmong(ctx context.Context, partitions []kafka.TopicPartition) ([]Move, error)
 	// configuredBrokers returns the brokers that may have throttles to remove.
 	configuredBrokers(ctx context.Context) ([]entity, error)
-	// editThrottles applies edit to each entity. One that fails does not stop the
+	// editThrottles applies edit to each entity. One that is refused does not stop the
 	// others, and the edits that were made are returned along with the error.
 	editThrottles(ctx context.Context, entities []entity, edit editFunc) ([]configEdit, error)
 }

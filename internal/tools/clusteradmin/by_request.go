@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -198,7 +199,8 @@ func topicsIn(resp *kmsg.MetadataResponse) (topics []Topic, denied error) {
 			t.ID = id.String()
 		}
 		if err := answerError(resp, row.ErrorCode, nil); NotAuthorized(err) {
-			denied = cmp.Or(denied, fmt.Errorf("topic %s: %w", t.Name, err))
+			t.denied = fmt.Errorf("topic %s: %w", t.Name, err)
+			denied = cmp.Or(denied, t.denied)
 		}
 		if err := responseError(row.ErrorCode, nil); err != nil {
 			t.Error = err.Error()
@@ -216,7 +218,7 @@ func topicsIn(resp *kmsg.MetadataResponse) (topics []Topic, denied error) {
 
 // AddDetails adds as much as it can, also when it returns an error.
 func (a ByRequest) AddDetails(ctx context.Context, topics []Topic) error {
-	ctx, cancel := context.WithTimeout(ctx, a.Timeout/2) // a dead controller must not use up the time
+	ctx, cancel := ctxtime.WithRenewableTimeout(ctx, a.Timeout/2, nil) // a dead controller must not use up the time
 	defer cancel()
 	node, err := a.controller(ctx)
 	if err != nil {

@@ -50,7 +50,7 @@ func isOverride(e entity, c configEntry) bool {
 // for entities of one kind. Those that it returns are good even along with an error.
 func describeConfigs(ctx context.Context, node requester, entities []entity, keys []string, keep func(entity, configEntry) bool) (_ map[entity]map[string]string, failed error) {
 	settings := map[entity]map[string]string{}
-	chunks := slices.Collect(slices.Chunk(entities, 1000)) // the response has kilobytes for each topic
+	chunks := slices.Collect(slices.Chunk(entities, descriptionsPerRequest))
 	for len(chunks) > 0 {
 		chunk := chunks[0]
 		chunks = chunks[1:]
@@ -63,6 +63,9 @@ func describeConfigs(ctx context.Context, node requester, entities []entity, key
 		resp, err := ask[*kmsg.DescribeConfigsResponse](ctx, node, req)
 		if err != nil {
 			return settings, fmt.Errorf("configuration of %s: %w", humanize.List(chunk), err)
+		}
+		if len(entities) > descriptionsPerRequest {
+			ctxtime.Renew(ctx)
 		}
 		var again []entity
 		for _, r := range resp.Resources {
@@ -148,8 +151,16 @@ func (a ByRequest) editThrottles(ctx context.Context, entities []entity, edit ed
 		edits, err := a.editThrottlesAt(ctx, a.Client.Broker(int(e.broker)), []entity{e}, edit)
 		done, failed = append(done, edits...), errors.Join(failed, err)
 	}
-	edits, err := a.editThrottlesAt(ctx, controller, topics, edit)
-	return append(done, edits...), errors.Join(failed, err)
+	var refused error // the first stands for all
+	for batch := range Batches(ctx, topics, changesPerRequest) {
+		edits, err := a.editThrottlesAt(ctx, controller, batch, edit)
+		done = append(done, edits...)
+		if OutcomeUnknown(ctx, err) {
+			return done, errors.Join(failed, refused, err)
+		}
+		refused = cmp.Or(refused, err)
+	}
+	return done, errors.Join(failed, refused)
 }
 
 func (a ByRequest) editThrottlesAt(ctx context.Context, node requester, entities []entity, edit editFunc) (done []configEdit, _ error) {

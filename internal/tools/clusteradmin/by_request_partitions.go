@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,7 +18,9 @@ import (
 // errMovesUnknown means that no node can be asked about reassignments.
 var errMovesUnknown = errkind.Unreachable.Wrap(errors.New("the brokers know of no controller that answers requests about reassignments (Kafka 2.4 or later, or run --listener); use --zookeeper"))
 
-func (a ByRequest) ListMoves(ctx context.Context) ([]Move, error) {
+func (a ByRequest) ListMoves(ctx context.Context) ([]Move, error) { return a.movesAmong(ctx, nil) }
+
+func (a ByRequest) movesAmong(ctx context.Context, partitions []kafka.TopicPartition) ([]Move, error) {
 	nodes, err := a.nodes(ctx)
 	if err != nil || nodes.ControllerID < 0 {
 		return nil, cmp.Or(err, errMovesUnknown)
@@ -28,6 +31,9 @@ func (a ByRequest) ListMoves(ctx context.Context) ([]Move, error) {
 	}
 	req := kmsg.NewPtrListPartitionReassignmentsRequest()
 	req.TimeoutMillis = a.millis()
+	for name, numbers := range byTopic(partitions) { // none means all
+		req.Topics = append(req.Topics, kmsg.ListPartitionReassignmentsRequestTopic{Topic: name, Partitions: numbers})
+	}
 	resp, err := ask[*kmsg.ListPartitionReassignmentsResponse](ctx, a.Client, req)
 	if err != nil {
 		return nil, err
@@ -75,6 +81,31 @@ func (a ByRequest) alterReassignments(ctx context.Context, moves []zkpaths.Reass
 	if a.validateOnly { // the request has no such field
 		return allResults(PartitionsOf(moves), done), nil
 	}
+	var results []Result
+	for batch := range Batches(ctx, moves, changesPerRequest) {
+		if len(results) > 0 { // a broker may have died during the earlier batches
+			if _, err := guardMoves(ctx, a, batch); err != nil {
+				return results, stoppedAfter(results, moves, err)
+			}
+		}
+		more, err := a.sendReassignments(ctx, batch, done)
+		if err != nil {
+			return results, stoppedAfter(results, moves, err)
+		}
+		results = append(results, more...)
+	}
+	return results, nil
+}
+
+// stoppedAfter adds to err how far the moves have come, if any has a result.
+func stoppedAfter(results []Result, moves []zkpaths.Reassignment, err error) error {
+	if len(results) == 0 {
+		return err
+	}
+	return fmt.Errorf("stopped after %d of %d partitions: %w", len(results), len(moves), err)
+}
+
+func (a ByRequest) sendReassignments(ctx context.Context, moves []zkpaths.Reassignment, done string) ([]Result, error) {
 	byTopic := map[string][]kmsg.AlterPartitionAssignmentsRequestTopicPartition{}
 	for _, m := range moves {
 		p := kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: m.Partition.Partition}
@@ -148,12 +179,18 @@ func (a ByRequest) electionRequest(e Election) *kmsg.ElectLeadersRequest {
 	if e.unclean {
 		req.ElectionType = 1
 	}
-	byTopic := map[string][]int32{}
-	for _, tp := range e.named {
-		byTopic[tp.Topic] = append(byTopic[tp.Topic], tp.Partition)
-	}
+	numbers := byTopic(e.named)
 	for _, name := range TopicsOf(e.named) {
-		req.Topics = append(req.Topics, kmsg.ElectLeadersRequestTopic{Topic: name, Partitions: byTopic[name]})
+		req.Topics = append(req.Topics, kmsg.ElectLeadersRequestTopic{Topic: name, Partitions: numbers[name]})
 	}
 	return req
+}
+
+// byTopic returns the numbers of the partitions of each topic.
+func byTopic(partitions []kafka.TopicPartition) map[string][]int32 {
+	numbers := map[string][]int32{}
+	for _, tp := range partitions {
+		numbers[tp.Topic] = append(numbers[tp.Topic], tp.Partition)
+	}
+	return numbers
 }

@@ -4,17 +4,52 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-func (a ByRequest) CreateTopic(ctx context.Context, t NewTopic) error {
+func (ByRequest) TopicsPerBatch(newPartitions int) int {
+	return max(1, min(changesPerRequest, newPartitionsPerRequest/max(1, newPartitions)))
+}
+
+// topicAnswer is a topic's row in a response.
+type topicAnswer struct {
+	name    string
+	code    int16
+	message *string
+}
+
+// changeTopics sends the request that build returns for some topics. A quota on the controller refuses the topics
+// that exceed it and makes the client pause, so those are sent again as long as others get through.
+func changeTopics[R kmsg.Response](ctx context.Context, a ByRequest, names []string, build func(names []string) kmsg.Request, answers func(R) []topicAnswer) TopicErrors {
+	resp, doubt, err := askToChange[R](ctx, a, build(names))
+	if err != nil {
+		return failAll(names, err)
+	}
+	errs := failAll(names, errors.New("the response lacks the topic"))
+	for _, row := range answers(resp) {
+		errs[row.name] = doubt(topicError(answerError(resp, row.code, row.message)))
+	}
+	overQuota := slicesx.Filter(names, func(name string) bool {
+		return errors.Is(errs[name], apierror.ThrottlingQuotaExceeded)
+	})
+	if len(overQuota) > 0 && len(overQuota) < len(names) {
+		ctxtime.Renew(ctx)
+		maps.Copy(errs, changeTopics(ctx, a, overQuota, build, answers))
+	}
+	return errs
+}
+
+func (a ByRequest) CreateTopics(ctx context.Context, names []string, t NewTopic) TopicErrors {
 	row := kmsg.NewCreateTopicsRequestTopic()
-	row.Topic, row.NumPartitions, row.ReplicationFactor = t.Name, int32(t.Partitions), int16(t.ReplicationFactor)
+	row.NumPartitions, row.ReplicationFactor = int32(t.Partitions), int16(t.ReplicationFactor)
 	for i, ids := range t.Assignment {
 		row.NumPartitions, row.ReplicationFactor = -1, -1
 		a := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
@@ -26,86 +61,95 @@ func (a ByRequest) CreateTopic(ctx context.Context, t NewTopic) error {
 		c.Name, c.Value = key, &value
 		row.Configs = append(row.Configs, c)
 	}
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.ValidateOnly = a.validateOnly
-	req.TimeoutMillis, req.Topics = a.millis(), []kmsg.CreateTopicsRequestTopic{row}
-	resp, doubt, err := askToChange[*kmsg.CreateTopicsResponse](ctx, a, req)
-	if err != nil {
-		return err
+	build := func(names []string) kmsg.Request {
+		req := kmsg.NewPtrCreateTopicsRequest()
+		req.TimeoutMillis, req.ValidateOnly = a.millis(), a.validateOnly
+		for _, name := range names {
+			row.Topic = name
+			req.Topics = append(req.Topics, row)
+		}
+		return req
 	}
-	if len(resp.Topics) != 1 {
-		return fmt.Errorf("the response has %d topics, expected one", len(resp.Topics))
-	}
-	return doubt(topicError(answerError(resp, resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)))
+	return changeTopics(ctx, a, names, build, func(resp *kmsg.CreateTopicsResponse) []topicAnswer {
+		return slicesx.Map(resp.Topics, func(t kmsg.CreateTopicsResponseTopic) topicAnswer {
+			return topicAnswer{t.Topic, t.ErrorCode, t.ErrorMessage}
+		})
+	})
 }
 
-func (a ByRequest) AddPartitions(ctx context.Context, topic string, count int, rows [][]kafka.BrokerID) error {
-	row := kmsg.NewCreatePartitionsRequestTopic()
-	row.Topic, row.Count = topic, int32(count)
-	if rows != nil {
-		t, err := a.one(ctx, topic)
-		if err != nil {
-			return err
+func (a ByRequest) GrowTopics(ctx context.Context, names []string, count int, rows [][]kafka.BrokerID) TopicErrors {
+	var topics []Topic
+	errs := TopicErrors{}
+	if rows != nil { // the request has only the rows of the new partitions
+		topics, errs = a.find(ctx, names)
+	}
+	index := IndexTopics(topics)
+	build := func(names []string) kmsg.Request {
+		req := kmsg.NewPtrCreatePartitionsRequest()
+		req.TimeoutMillis, req.ValidateOnly = a.millis(), a.validateOnly
+		for _, name := range names {
+			row := kmsg.CreatePartitionsRequestTopic{Topic: name, Count: int32(count)}
+			for _, ids := range rows[min(len(index[name].Partitions), len(rows)):] {
+				row.Assignment = append(row.Assignment, kmsg.CreatePartitionsRequestTopicAssignment{Replicas: numbers(ids)})
+			}
+			req.Topics = append(req.Topics, row)
 		}
-		for _, ids := range rows[min(len(t.Partitions), len(rows)):] {
-			as := kmsg.NewCreatePartitionsRequestTopicAssignment()
-			as.Replicas = numbers(ids)
-			row.Assignment = append(row.Assignment, as)
-		}
+		return req
 	}
-	req := kmsg.NewPtrCreatePartitionsRequest()
-	req.ValidateOnly = a.validateOnly
-	req.TimeoutMillis, req.Topics = a.millis(), []kmsg.CreatePartitionsRequestTopic{row}
-	resp, doubt, err := askToChange[*kmsg.CreatePartitionsResponse](ctx, a, req)
-	if err != nil {
-		return err
-	}
-	if len(resp.Topics) != 1 {
-		return fmt.Errorf("the response has %d topics, expected one", len(resp.Topics))
-	}
-	return doubt(topicError(answerError(resp, resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)))
+	errs.Then(names, func(names []string) TopicErrors {
+		return changeTopics(ctx, a, names, build, func(resp *kmsg.CreatePartitionsResponse) []topicAnswer {
+			return slicesx.Map(resp.Topics, func(t kmsg.CreatePartitionsResponseTopic) topicAnswer {
+				return topicAnswer{t.Topic, t.ErrorCode, t.ErrorMessage}
+			})
+		})
+	})
+	return errs
 }
 
-func (a ByRequest) AlterConfig(ctx context.Context, topic string, set map[string]string, drop []string) error {
+func (a ByRequest) ConfigureTopics(ctx context.Context, names []string, set map[string]string, drop []string) TopicErrors {
 	node, err := a.controller(ctx)
 	if err != nil {
-		return err
+		return failAll(names, err)
 	}
-	e := entity{topic: topic}
-	refusals, err := a.alterConfigs(ctx, node, []kmsg.IncrementalAlterConfigsRequestResource{alteration(e, set, drop)})
-	return cmp.Or(err, topicError(refusals[topic]))
+	refusals, err := a.alterConfigs(ctx, node, slicesx.Map(names, func(name string) kmsg.IncrementalAlterConfigsRequestResource {
+		return alteration(entity{topic: name}, set, drop)
+	}))
+	return EachTopic(names, func(name string) error { return cmp.Or(err, topicError(refusals[name])) })
 }
 
-func (a ByRequest) DeleteTopic(ctx context.Context, topic string) error {
+func (a ByRequest) DeleteTopics(ctx context.Context, names []string) TopicErrors {
 	if a.validateOnly { // the request has no such field
-		_, err := a.one(ctx, topic)
-		return err
+		_, errs := a.find(ctx, names)
+		return errs
 	}
-	req := kmsg.NewPtrDeleteTopicsRequest()
-	req.TimeoutMillis, req.TopicNames = a.millis(), []string{topic}
-	row := kmsg.NewDeleteTopicsRequestTopic()
-	row.Topic = &topic
-	req.Topics = append(req.Topics, row) // version 6 asks by this list, older ones by names
-	resp, doubt, err := askToChange[*kmsg.DeleteTopicsResponse](ctx, a, req)
-	if err != nil {
-		return err
+	build := func(names []string) kmsg.Request {
+		req := kmsg.NewPtrDeleteTopicsRequest()
+		req.TimeoutMillis, req.TopicNames = a.millis(), names
+		for _, name := range names { // version 6 asks by this list, older ones by names
+			req.Topics = append(req.Topics, kmsg.DeleteTopicsRequestTopic{Topic: &name})
+		}
+		return req
 	}
-	if len(resp.Topics) != 1 {
-		return fmt.Errorf("the response has %d topics, expected one", len(resp.Topics))
-	}
-	return doubt(topicError(answerError(resp, resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)))
+	return changeTopics(ctx, a, names, build, func(resp *kmsg.DeleteTopicsResponse) []topicAnswer {
+		return slicesx.Map(resp.Topics, func(t kmsg.DeleteTopicsResponseTopic) topicAnswer {
+			return topicAnswer{*cmp.Or(t.Topic, new("")), t.ErrorCode, t.ErrorMessage}
+		})
+	})
 }
 
-// one returns a topic that must exist.
-func (a ByRequest) one(ctx context.Context, name string) (Topic, error) {
-	if why := kafka.ValidTopicName(name); why != "" {
-		return Topic{}, errors.New(why)
-	}
-	topics, err := a.DescribeTopics(ctx, []string{name}, false)
-	if err != nil || len(topics) == 0 {
-		return Topic{}, cmp.Or(err, ErrTopicMissing)
-	}
-	return topics[0], nil
+// find is findTopics, but says what is wrong with an illegal name.
+func (a ByRequest) find(ctx context.Context, names []string) (topics []Topic, errs TopicErrors) {
+	errs = EachTopic(names, func(name string) error {
+		if why := kafka.ValidTopicName(name); why != "" {
+			return errors.New(why)
+		}
+		return nil
+	})
+	errs.Then(names, func(legal []string) (missing TopicErrors) {
+		topics, missing = findTopics(ctx, a, legal)
+		return missing
+	})
+	return topics, errs
 }
 
 // topicError turns the two commonest answers into the errors that ByZnode returns.

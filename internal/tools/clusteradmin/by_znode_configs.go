@@ -2,6 +2,7 @@ package clusteradmin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -48,8 +49,15 @@ func (a ByZnode) editThrottles(ctx context.Context, entities []entity, edit edit
 		}
 		edits[i] = adminzk.Edit{Path: path, Change: change, Written: func() { done = append(done, latest) }}
 	}
-	err := adminzk.AlterConfigs(ctx, a.Store, edits...)
-	return done, err
+	var failed error
+	for batch := range Batches(ctx, edits, descriptionsPerRequest) {
+		err := adminzk.AlterConfigs(ctx, a.Store, batch...)
+		failed = errors.Join(failed, err)
+		if OutcomeUnknown(ctx, err) {
+			break
+		}
+	}
+	return done, failed
 }
 
 // AddMinISR asks the brokers unless the znodes have every minimum. It fails if it cannot read their dynamic settings.

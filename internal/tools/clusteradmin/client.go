@@ -19,8 +19,9 @@ import (
 type Client struct {
 	*kgo.Client
 	settings clientconfig.Config
-	seeds    []string // the bootstrap servers
-	traffic  *traffic // stays empty unless NewClient made the client
+	seeds    []string      // the bootstrap servers
+	timeout  time.Duration // zero unless NewClient made the client
+	traffic  *traffic      // stays empty unless NewClient made the client
 
 	// Unanswered limits the requests that may wait for ZooKeeper. A client that replaces another must take it over.
 	Unanswered *zkwait.Limit
@@ -38,7 +39,7 @@ func NewClient(servers string, timeout time.Duration, settings clientconfig.Conf
 	if err != nil {
 		return Client{}, errkind.Usage.Errorf("--bootstrap-server %s: %w", servers, err)
 	}
-	return Client{client, settings, seeds, traffic, new(zkwait.Limit)}, nil
+	return Client{client, settings, seeds, timeout, traffic, new(zkwait.Limit)}, nil
 }
 
 // ClientOf wraps a client that has its own way to the brokers, such as a network in memory.

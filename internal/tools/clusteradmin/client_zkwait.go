@@ -31,7 +31,7 @@ func (c Client) requestLimited(ctx context.Context, id int, req kmsg.Request) (r
 	if err != nil {
 		return nil, err
 	}
-	patience, _ := c.OptValue(kgo.RequestTimeoutOverhead).(time.Duration)
+	patience := c.patienceFor(req)
 	req.SetVersion(req.MaxVersion())
 	body := req.AppendTo([]byte{})
 	if body == nil {
@@ -51,6 +51,16 @@ func (c Client) requestLimited(ctx context.Context, id int, req kmsg.Request) (r
 		}
 	}
 	return resp, err
+}
+
+// patienceFor returns how long one broker may take to answer. A read leaves time to ask other brokers or to go on
+// without it. Giving up early on a change would gain nothing, and leave its outcome unknown.
+func (c Client) patienceFor(req kmsg.Request) time.Duration {
+	least, _ := c.OptValue(kgo.RequestTimeoutOverhead).(time.Duration)
+	if req.Key() == int16(kmsg.IncrementalAlterConfigs) {
+		return max(least, c.timeout)
+	}
+	return max(least, c.timeout/3)
 }
 
 // addressesOf returns the address of a broker, or those of all in random order.

@@ -55,7 +55,7 @@ func guardMoves(ctx context.Context, admin Reader, moves []zkpaths.Reassignment)
 	var moving []Move // topic znodes have them, but metadata does not
 	if a, ok := admin.(ByRequest); ok {
 		var err error
-		if moving, err = a.ListMoves(ctx); err != nil {
+		if moving, err = a.movesAmong(ctx, PartitionsOf(moves)); err != nil {
 			return nil, err
 		}
 		if admin, err = a.atController(ctx); err != nil {

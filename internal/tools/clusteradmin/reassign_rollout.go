@@ -195,12 +195,15 @@ func (r *Rollout) follow(ctx context.Context, moves []zkpaths.Reassignment, star
 		return err
 	})
 	r.moving = r.moving || OutcomeUnknown(ctx, err) || Failures(started) < len(started)
+	startErr := err
 	if err == nil {
 		err = r.await(ctx, moves)
 	}
 	for _, res := range started {
 		if res.Error != "" { // the controller's reason says more than the comparison
 			r.results[res.Item] = res
+		} else if startErr != nil {
+			r.results[res.Item] = Result{Item: res.Item, Result: ResultInProgress}
 		}
 	}
 	if !r.throttle.held || r.moving {
@@ -283,6 +286,11 @@ func (r *Rollout) checkHealth(ctx context.Context, admin Admin, rest []zkpaths.R
 	if err != nil {
 		return err
 	}
+	// This check precedes every batch, so it must not read the settings of all topics.
+	topics = slices.DeleteFunc(topics, func(t Topic) bool { return t.fullyInSync(live) })
+	if len(topics) == 0 {
+		return nil
+	}
 	if err := admin.AddMinISR(ctx, topics); err != nil {
 		return err
 	}
@@ -316,6 +324,21 @@ func (r *Rollout) checkHealth(ctx context.Context, admin Admin, rest []zkpaths.R
 		return errkind.Partial.Wrap(unknown)
 	}
 	return nil
+}
+
+// fullyInSync reports whether every partition has a leader, and all its replicas are live and in the ISR.
+func (t Topic) fullyInSync(live map[kafka.BrokerID]placement.BrokerRack) bool {
+	for _, p := range t.Partitions {
+		if !slices.Contains(p.Replicas, p.Leader) {
+			return false
+		}
+		for _, id := range p.Replicas {
+			if _, up := live[id]; !up || !slices.Contains(p.ISR, id) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // missingBrokers names those of ids and of the targets of moves that are not live.

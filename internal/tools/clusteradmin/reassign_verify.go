@@ -40,9 +40,14 @@ func (v Verification) Outcome() string {
 
 // VerifyMoves compares moves with the cluster. Unless keep is set, it removes throttles when no move
 // is in progress anywhere. An error returned with results concerns the throttles.
-func VerifyMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment, keep bool) (v Verification, _ error) {
+func VerifyMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment, keep bool) (v Verification, err error) {
 	// In this order a move that ends between the two reads does not look failed.
-	moving, err := admin.ListMoves(ctx)
+	var moving []Move
+	if keep {
+		moving, err = admin.movesAmong(ctx, PartitionsOf(moves))
+	} else {
+		moving, err = admin.ListMoves(ctx)
+	}
 	if err != nil {
 		return v, err
 	}

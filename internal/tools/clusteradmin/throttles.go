@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -105,21 +106,30 @@ func (t throttles) set(e entity, settings map[string]string) {
 	}
 }
 
+// undoTimeout limits each batch that restores the settings after a failure.
+const undoTimeout = 5 * time.Second
+
 // startThrottled sets the throttles before it starts the moves, so that none runs unlimited.
 // It restores the old settings if it is certain that no move began.
 func startThrottled(ctx context.Context, admin Admin, moves []zkpaths.Reassignment, t throttles) (results []Result, _ error) {
-	edits, err := admin.editThrottles(ctx, slices.Collect(maps.Keys(t)), t.set)
+	before := map[entity]map[string]string{}
+	_, err := admin.editThrottles(ctx, slices.Collect(maps.Keys(t)), func(e entity, settings map[string]string) {
+		// Noted before the write, which may take effect even if it reports an error.
+		if edit, changed := editFunc(t.set).try(e, "", maps.Clone(settings)); changed {
+			before[e] = edit.before
+		}
+		t.set(e, settings)
+	})
 	if err == nil {
 		results, err = admin.StartMoves(ctx, moves)
 		if Failures(results) < len(results) || OutcomeUnknown(ctx, err) {
+			if err != nil {
+				err = fmt.Errorf(`%w; the throttles stay until "reassign verify" removes them`, err)
+			}
 			return results, err
 		}
 	}
-	before := map[entity]map[string]string{}
-	for _, edit := range edits {
-		before[edit.entity] = edit.before
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second) // also after a signal
+	ctx, cancel := ctxtime.WithRenewableTimeout(context.WithoutCancel(ctx), undoTimeout, nil) // also after a signal
 	defer cancel()
 	_, undoErr := admin.editThrottles(ctx, slices.Collect(maps.Keys(before)), func(e entity, settings map[string]string) {
 		for key := range t[e] {

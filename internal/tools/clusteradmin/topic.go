@@ -1,9 +1,7 @@
 package clusteradmin
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
@@ -24,6 +22,8 @@ type Topic struct {
 	payload zkpaths.Topic
 	version int32
 	surroundings
+
+	denied error // why ACLs hide the topic
 }
 
 // Partition is one partition. Leader is -1 if it has no leader.
@@ -162,25 +162,4 @@ func LiveBrokers(ctx context.Context, admin Reader) (map[kafka.BrokerID]placemen
 		live[b.ID] = b
 	}
 	return live, err
-}
-
-// RequireSettings returns an error unless the topic itself sets all the keys. Brokers
-// report success for the deletion of any key, also of a misspelled one.
-func RequireSettings(ctx context.Context, admin Reader, name string, keys []string) error {
-	if len(keys) == 0 {
-		return nil
-	}
-	topics, err := admin.DescribeTopics(ctx, []string{name}, false)
-	if err != nil || len(topics) == 0 {
-		return cmp.Or(err, ErrTopicMissing)
-	}
-	if err := admin.AddDetails(ctx, topics); err != nil && topics[0].Config == nil {
-		return err
-	}
-	for _, key := range keys {
-		if _, ok := topics[0].Config[key]; !ok {
-			return fmt.Errorf(`the topic has no setting %q; "topics describe" lists those that it has`, key)
-		}
-	}
-	return nil
 }

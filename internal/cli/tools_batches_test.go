@@ -1,0 +1,93 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/zktest"
+)
+
+func manyNames(n int) (names []string) {
+	for i := range n {
+		names = append(names, fmt.Sprintf("many-%03d", i))
+	}
+	return names
+}
+
+// createMany creates topics on broker 1, and returns the entries of a plan that moves them to broker 2.
+func (c *toolCluster) createMany(n int) (entries []string) {
+	c.t.Helper()
+	names := manyNames(n)
+	c.want("topics create --replica-assignment 1 "+strings.Join(names, " "), 0, "created")
+	c.settle("topics describe", names[n-1]+` +0 +1 `)
+	for _, name := range names {
+		entries = append(entries, fmt.Sprintf(`{"topic":%q,"partition":0,"replicas":[2]}`, name))
+	}
+	return entries
+}
+
+func planOfEntries(entries []string) string {
+	return `{"version":1,"partitions":[` + strings.Join(entries, ",") + `]}`
+}
+
+// allowOnly makes the brokers refuse all but the first n requests of a kind.
+func (c *toolCluster) allowOnly(n int, api, code string) {
+	c.t.Helper()
+	if err := c.FailRequests(zktest.Requests{API: api, Skip: n, Times: zktest.UntilCleared}, code); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func TestTopicsAreChangedInBatches(t *testing.T) {
+	t.Parallel()
+	c := startToolCluster(t, "--bootstrap-server")
+	for _, api := range []string{"CreateTopics", "CreatePartitions", "IncrementalAlterConfigs", "DeleteTopics"} {
+		c.allowOnly(2, api, "INVALID_REQUEST")
+	}
+	names := strings.Join(manyNames(150), " ")
+	c.want("topics create --replica-assignment 1 pay "+names, 5, `^pay +failed +the topic exists already\n(many-\d+ +created\n){150}`)
+	c.settle("topics describe", `many-149 +0 +1 `)
+	const missing = `^gone +failed +there is no such topic\n`
+	c.want("topics alter --partitions 2 --replica-assignment 1,2 gone "+names, 5, missing+`(many-\d+ +altered\n){150}`)
+	c.want("topics alter --set retention.ms=8000000 gone "+names, 5, missing+`(many-\d+ +altered\n){150}`)
+	c.want("topics delete --dry-run gone "+names, 5, missing+`(delete topic many-.*\n){150}`)
+	c.want("topics delete --if-exists gone "+names, 0, `^gone +unchanged\n(many-\d+ +marked for deletion\n){150}`)
+}
+
+func TestThrottlesAreUndoneAfterALostAnswer(t *testing.T) {
+	t.Parallel()
+	c := startToolCluster(t, "--bootstrap-server")
+	c.stdin = planOfEntries(c.createMany(150))
+	c.loseAnswers(zktest.Requests{API: "IncrementalAlterConfigs", Skip: 3, Times: 1}) // two brokers and one batch
+	c.want(executeStdin+" --throttle 10MB", 3, `throttles of topic many-`)
+	if out, _, _ := c.call("topics describe -o json"); strings.Contains(out, "throttled") {
+		t.Errorf("throttles are left: %d", strings.Count(out, "throttled"))
+	}
+}
+
+func TestReassignmentThatStopsBetweenRequestsSaysSo(t *testing.T) {
+	t.Parallel()
+	c := startToolCluster(t, "--bootstrap-server")
+	c.stdin = planOfEntries(c.createMany(150))
+	c.loseAnswers(zktest.Requests{API: "AlterPartitionReassignments", Skip: 1, Times: zktest.UntilCleared})
+	c.want(executeStdin+" --throttle 10MB", 3, `^many-099-0 +started\n(?s:.*)stopped after 100 of 150 partitions(?s:.*)the throttles stay until "reassign verify"`)
+}
+
+func TestCheckBetweenBatchesReadsNoSettingsOfHealthyTopics(t *testing.T) {
+	t.Parallel()
+	c := startToolCluster(t, "--bootstrap-server")
+	dir := t.TempDir()
+	entries := c.createMany(2)
+	for name, part := range map[string][]string{"all.json": entries, "001.json": entries[:1], "002.json": entries[1:]} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(planOfEntries(part)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := c.FailRequests(zktest.Requests{API: "DescribeConfigs", Topic: "pay", Times: zktest.UntilCleared}, "INVALID_REQUEST"); err != nil {
+		t.Fatal(err)
+	}
+	c.want("reassign execute --wait "+dir, 0, `^many-001-0 +complete`)
+}
