@@ -57,7 +57,7 @@ func TestHandledNotificationsExpire(t *testing.T) {
 	})
 }
 
-func TestHandWrittenNumberHidesNothing(t *testing.T) {
+func TestEachNotificationIsPassedOnce(t *testing.T) {
 	must := func(_ any, err error) {
 		t.Helper()
 		if err != nil {
@@ -74,16 +74,43 @@ func TestHandWrittenNumberHidesNothing(t *testing.T) {
 	must(nil, createParents(ctx, z, zkpaths.ConfigChangePrefix))
 
 	var feed NotificationListener
-	for _, number := range []string{"0000000005", "1799106029", "0000000006", "3"} {
-		path := zkpaths.ConfigChangePrefix + number
-		must(z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: path}}))
-		var got []Notification
+	write := func(op zkpaths.WriteOp, path string) {
+		t.Helper()
+		out, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: op, Path: path}})
+		must(nil, err)
+		must(nil, out[0].Error(path))
+	}
+	expect := func(want ...string) {
+		t.Helper()
+		var got []string
 		must(nil, feed.PollPrefix(ctx, z, zkpaths.ConfigChangePrefix, time.Now(), func(all []Notification) error {
-			got = all
+			for _, n := range all {
+				got = append(got, n.Path)
+			}
 			return nil
 		}))
-		if len(got) != 1 || got[0].Path != path {
-			t.Errorf("got %v, want only %s", got, path)
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+
+	// A name can come again, also below a new parent that no poll has seen empty.
+	first := zkpaths.ConfigChangePrefix + "0000000000"
+	write(zkpaths.Create, first)
+	expect(first)
+	write(zkpaths.Delete, first)
+	expect()
+	write(zkpaths.Create, first)
+	expect(first)
+	write(zkpaths.Delete, first)
+	write(zkpaths.Delete, zkpaths.ConfigChanges)
+	write(zkpaths.Create, zkpaths.ConfigChanges)
+	write(zkpaths.Create, first)
+	expect(first)
+
+	// A number that was written by hand hides no other.
+	for _, number := range []string{"1799106029", "0000000006", "3"} {
+		write(zkpaths.Create, zkpaths.ConfigChangePrefix+number)
+		expect(zkpaths.ConfigChangePrefix + number)
 	}
 }
