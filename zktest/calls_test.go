@@ -222,6 +222,10 @@ func (c *caller) call(name string, args []string) (any, error) {
 		return k.AddBroker(ctx, strings.Join(args, ""))
 	case "move-leader":
 		return nil, k.MoveLeader(ctx, args[0], partition(1), id(args[2]))
+	case "reassign":
+		return nil, k.Reassign(ctx, args[0], partition(1), slicesx.Map(args[2:], id)...)
+	case "wait-reassignment":
+		return nil, k.AwaitReassignment(ctx, args[0], partition(1))
 	case "produce":
 		return nil, c.produce(args[0], args[1], args[2])
 	case "records":

@@ -45,15 +45,17 @@
 //
 // # Reassignment
 //
-// To reassign a partition, connect a ZooKeeper client to Cluster.ZooKeeper and create the znode
-// that the controller watches. Package zkpaths has its path and encodes the plan:
+// [Cluster.Reassign] starts a reassignment through /admin/reassign_partitions, and [Cluster.AwaitReassignment]
+// waits for its end. To hold it halfway, first call [Cluster.Pause] for a broker that gets a new replica.
+// Example_reassignment in this package's example_test.go does that.
+//
+// To write the znode yourself, connect a ZooKeeper client to Cluster.ZooKeeper. Package zkpaths has the
+// path and encodes the plan:
 //
 //	plan := zkpaths.EncodeReassignments([]zkpaths.Reassignment{{Partition: orders, Replicas: target}})
 //	_, err := conn.Create(zkpaths.ReassignPartitions, plan, 0, zk.WorldACL(zk.PermAll))
 //
-// The controller deletes /admin/reassign_partitions when it is done, and [Cluster.Replicas] shows the
-// result. To hold the reassignment halfway, first call [Cluster.Pause] for a broker that gets a new
-// replica. Example_reassignment in this package's example_test.go does all of that.
+// The controller deletes the znode when it is done, and [Cluster.Replicas] shows the result.
 //
 // # TLS, SASL and ACLs
 //

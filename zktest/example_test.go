@@ -8,8 +8,6 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -89,11 +87,6 @@ func Example_reassignment() {
 		log.Fatal(err)
 	}
 	defer c.Close()
-	conn, _, err := zk.Connect([]string{c.ZooKeeper.Connect()}, 30*time.Second, zk.WithLogInfo(false))
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer conn.Close()
 	show := func(when string) {
 		replicas, err := c.Replicas("orders", 0)
 		if err != nil {
@@ -107,18 +100,7 @@ func Example_reassignment() {
 	if err := c.Pause(ctx, 3); err != nil {
 		log.Fatal(err)
 	}
-	plan := zkpaths.EncodeReassignments([]zkpaths.Reassignment{{
-		Partition: kafka.TopicPartition{Topic: "orders", Partition: 0},
-		Replicas:  []kafka.BrokerID{3, 1},
-	}})
-	if _, err := conn.Create(zkpaths.ReassignPartitions, plan, 0, zk.WorldACL(zk.PermAll)); err != nil {
-		log.Fatal(err)
-	}
-	started := func() bool {
-		replicas, err := c.Replicas("orders", 0)
-		return err == nil && len(replicas) == 3
-	}
-	if err := c.Await(ctx, started); err != nil {
+	if err := c.Reassign(ctx, "orders", 0, 3, 1); err != nil {
 		log.Fatal(err)
 	}
 	show("halfway")
@@ -126,8 +108,7 @@ func Example_reassignment() {
 	if err := c.Resume(ctx, 3); err != nil {
 		log.Fatal(err)
 	}
-	done := func() bool { return !c.ZooKeeper.Exists(zkpaths.ReassignPartitions) }
-	if err := c.Await(ctx, done); err != nil {
+	if err := c.AwaitReassignment(ctx, "orders", 0); err != nil {
 		log.Fatal(err)
 	}
 	show("after")

@@ -72,12 +72,20 @@ func (q *partitionQuery) set(name, value string) (ok bool) {
 	return len(ids) == 1
 }
 
-func (f testCluster) partition(r *http.Request) (any, error) {
+// partitionInPath returns the partition that a route's {topic} and {partition} name.
+func partitionInPath(r *http.Request) (kafka.TopicPartition, error) {
 	number, err := strconv.ParseInt(r.PathValue("partition"), 10, 32)
 	if err != nil {
-		return nil, refuse(http.StatusBadRequest, "partition %q: give its number, such as 0", r.PathValue("partition"))
+		return kafka.TopicPartition{}, refuse(http.StatusBadRequest, "partition %q: give its number, such as 0", r.PathValue("partition"))
 	}
-	tp := kafka.TopicPartition{Topic: r.PathValue("topic"), Partition: int32(number)}
+	return kafka.TopicPartition{Topic: r.PathValue("topic"), Partition: int32(number)}, nil
+}
+
+func (f testCluster) partition(r *http.Request) (any, error) {
+	tp, err := partitionInPath(r)
+	if err != nil {
+		return nil, err
+	}
 	q, err := parsePartitionQuery(r.URL.RawQuery)
 	if err != nil {
 		return nil, err

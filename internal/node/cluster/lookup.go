@@ -61,16 +61,21 @@ func (c *Cluster) Partitions(topic string) ([]zkpaths.PartitionAssignment, error
 
 // Replicas returns the replicas of a partition, or an error if it does not exist.
 func (c *Cluster) Replicas(tp kafka.TopicPartition) ([]kafka.BrokerID, error) {
+	a, err := c.assignmentOf(tp)
+	return a.Replicas, err
+}
+
+func (c *Cluster) assignmentOf(tp kafka.TopicPartition) (none kafka.ReplicaAssignment, _ error) {
 	partitions, err := c.Partitions(tp.Topic)
 	if err != nil {
-		return nil, err
+		return none, err
 	}
 	for _, p := range partitions {
 		if p.Partition == tp.Partition {
-			return p.Replicas, nil
+			return p.ReplicaAssignment, nil
 		}
 	}
-	return nil, errkind.NotFound("partition %s does not exist; the topic has %s, numbered from 0", tp, humanize.Counted(len(partitions), "partition"))
+	return none, errkind.NotFound("partition %s does not exist; the topic has %s, numbered from 0", tp, humanize.Counted(len(partitions), "partition"))
 }
 
 // ActiveController waits until there is a controller, and returns its id. While all brokers are

@@ -14,7 +14,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/node/faultop"
 	"github.com/zkcontroller/zkcontroller/kafka"
-	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // MoveLeader makes a broker lead a partition as an operator would: a reassignment puts it first, and
@@ -45,7 +44,7 @@ func (c *Cluster) MoveLeader(ctx context.Context, tp kafka.TopicPartition, to ka
 	}
 	c.Notes.Accepted(brokers.FaultRequest{Broker: to, Op: faultop.OpMoveLeader, Partitions: []string{tp.String()}})
 	if !slices.Equal(replicas, target) {
-		err = c.reassign(ctx, tp, target)
+		err = c.reassignAndWait(ctx, tp, target)
 	}
 	if err == nil {
 		err = c.electPreferred(ctx, tp)
@@ -80,39 +79,20 @@ func (c *Cluster) checkMove(ctx context.Context, tp kafka.TopicPartition, now ka
 	return err
 }
 
-// reassign gives a partition new replicas, and waits until that is complete.
-func (c *Cluster) reassign(ctx context.Context, tp kafka.TopicPartition, target []kafka.BrokerID) error {
+// reassignAndWait gives a partition new replicas, and waits until that is complete. It prefers the request to the
+// znode, because a KRaft controller takes only that.
+func (c *Cluster) reassignAndWait(ctx context.Context, tp kafka.TopicPartition, target []kafka.BrokerID) error {
 	start := c.requestReassignment
 	if !c.Version().AtLeast(kafka.V2_4IV0) {
-		start = c.writeReassignment
+		start = c.Reassign
 	}
 	if err := start(ctx, tp, target); err != nil {
 		return err
 	}
 	return c.Poll(ctx, func() (bool, error) {
-		partitions, err := c.Partitions(tp.Topic)
-		return !c.Exists(zkpaths.ReassignPartitions) && slices.ContainsFunc(partitions, func(p zkpaths.PartitionAssignment) bool {
-			return p.Partition == tp.Partition && slices.Equal(p.Replicas, target) && len(p.Adding) == 0
-		}), err
+		replicas, running, err := c.reassignmentOf(tp)
+		return !running && slices.Equal(replicas, target), err // KRaft writes to ZooKeeper only after it has answered
 	})
-}
-
-// writeReassignment starts a reassignment in the only way that protocols before 2.4 have.
-func (c *Cluster) writeReassignment(ctx context.Context, tp kafka.TopicPartition, target []kafka.BrokerID) error {
-	s, end, err := c.Session(ctx)
-	if err != nil {
-		return err
-	}
-	defer end()
-	plan := zkpaths.EncodeReassignments([]zkpaths.Reassignment{{Partition: tp, Replicas: target}})
-	out, err := s.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: zkpaths.ReassignPartitions, Data: plan}})
-	if err != nil {
-		return err
-	}
-	if out[0].Code == zkpaths.NodeExists {
-		return errkind.NotNow("another reassignment is running, and this protocol version allows only one; wait for it")
-	}
-	return out[0].Error(zkpaths.ReassignPartitions)
 }
 
 func (c *Cluster) requestReassignment(ctx context.Context, tp kafka.TopicPartition, target []kafka.BrokerID) error {

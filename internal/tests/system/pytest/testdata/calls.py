@@ -79,6 +79,8 @@ def call(k: Cluster, name: str, a: list[str]) -> object:
         "delete-topic": lambda: k.delete_topic(a[0]),
         "add-broker": lambda: k.add_broker(*a),
         "move-leader": lambda: k.move_leader(a[0], int(a[1]), int(a[2])),
+        "reassign": lambda: k.reassign(a[0], int(a[1]), map(int, a[2:])),
+        "wait-reassignment": lambda: k.wait_for_reassignment(a[0], int(a[1]), timeout=limit),
         "produce": lambda: produce(k, *a),
         "records": lambda: " ".join(map(describe, k.records(a[0]))),
         "lost": lambda: " ".join(

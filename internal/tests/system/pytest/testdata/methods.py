@@ -202,6 +202,37 @@ def test_shape(kafka):
         kafka.add_broker("c")
 
 
+@pytest.mark.kafka("orders:1:2")
+def test_leader_dies_during_reassignment(kafka):
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "enable.idempotence": True})
+    values = [str(n).encode() for n in range(30)]
+
+    def write(some):
+        for value in some:
+            producer.produce("orders", value)
+        assert producer.flush(PATIENCE) == 0
+
+    assert kafka.leader("orders", 0) == 2
+    write(values[:10])
+    kafka.pause(3)
+    kafka.reassign("orders", 0, [3])
+    write(values[10:20])
+    kafka.kill(2)
+    write(values[20:])
+    with pytest.raises(ClusterError, match="lacks broker 3; broker 3 has the fault pause"):
+        kafka.wait_for_reassignment("orders", 0, timeout=0)
+    kafka.resume(3)
+    kafka.wait_for_reassignment("orders", 0)
+    assert kafka.replicas("orders", 0) == [3]
+
+    consumer = Consumer({"bootstrap.servers": kafka.bootstrap_servers, "group.id": "reader"})
+    try:
+        consumer.assign([TopicPartition("orders", 0, 0)])
+        assert [record.value() for record in consumer.consume(len(values), PATIENCE)] == values
+    finally:
+        consumer.close()
+
+
 def test_freeze_and_heal(kafka):
     leader = kafka.leader("orders", 0)
     kafka.freeze(leader)

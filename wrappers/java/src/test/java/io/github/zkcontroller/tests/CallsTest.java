@@ -120,6 +120,8 @@ class CallsTest {
       case "create-topic": kafka.createTopic(a[0], parseInt(a[1]), parseInt(a[2]), pairs(a)); break;
       case "delete-topic": kafka.deleteTopic(a[0]); break;
       case "move-leader": kafka.moveLeader(a[0], parseInt(a[1]), parseInt(a[2])); break;
+      case "reassign": kafka.reassign(a[0], parseInt(a[1]), Arrays.stream(a).skip(2).map(Integer::valueOf).collect(toList())); break;
+      case "wait-reassignment": kafka.waitForReassignment(a[0], parseInt(a[1]), limit); break;
       default: throw new IllegalArgumentException("the table has the unknown call " + name);
     }
     return null;

@@ -13,6 +13,7 @@ import io.github.zkcontroller.Only;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -93,6 +94,34 @@ class ClusterTest {
       }
       assertEquals(admin.describeCluster().controller().get().id(), kafka.controller());
       assertEquals(Set.of(), admin.listTopics().names().get());
+    }
+  }
+
+  @Test
+  @KafkaCluster(topics = "orders:1:2")
+  void leaderDiesDuringReassignment(Cluster kafka) throws Exception {
+    assertEquals(2, kafka.leader("orders", 0));
+    try (KafkaProducer<String, String> producer = producer(kafka, "all", true, Integer.MAX_VALUE)) {
+      producer.send(new ProducerRecord<>("orders", "before")).get();
+      kafka.pause(3);
+      kafka.reassign("orders", 0, List.of(3));
+      producer.send(new ProducerRecord<>("orders", "during")).get();
+      kafka.kill(2);
+      producer.send(new ProducerRecord<>("orders", "after the kill")).get();
+    }
+    assertRefused("lacks broker 3; broker 3 has the fault pause", () -> kafka.waitForReassignment("orders", 0, Duration.ZERO));
+    kafka.resume(3);
+    kafka.waitForReassignment("orders", 0);
+    assertEquals(List.of(3), kafka.replicas("orders", 0));
+
+    Map<String, Object> settings = Map.of("bootstrap.servers", kafka.bootstrapServers(), "auto.offset.reset", "earliest");
+    try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+      consumer.assign(List.of(new TopicPartition("orders", 0)));
+      List<String> read = new ArrayList<>();
+      for (int i = 0; i < 600 && read.size() < 3; i++) {
+        consumer.poll(Duration.ofMillis(100)).forEach(record -> read.add(record.value()));
+      }
+      assertEquals(List.of("before", "during", "after the kill"), read);
     }
   }
 
