@@ -47,10 +47,17 @@ func (v problemsView) Cautions(p controller.Problem) (all []string) {
 
 // unresolved returns the oldest of the problems that still last. Call it outside a look, as findingsFor.
 func (s *Server) unresolved(q *request, scope timeline.Scope) problemsView {
-	const listed = 8
-	all := slices.DeleteFunc(s.o.Events.Unresolved(q.at), func(u timeline.Unresolved) bool { return !scope.HasProblem(u.Problem) })
-	v := s.newProblemsView(q)
+	v := s.unresolvedAmong(q, scope.HasProblem)
 	v.links = q.within(scope)
+	return v
+}
+
+func anyProblem(controller.Problem) bool { return true }
+
+func (s *Server) unresolvedAmong(q *request, wanted func(controller.Problem) bool) problemsView {
+	const listed = 8
+	all := slices.DeleteFunc(s.o.Events.Unresolved(q.at), func(u timeline.Unresolved) bool { return !wanted(u.Problem) })
+	v := s.newProblemsView(q)
 	v.Problems, v.More = all[:min(len(all), listed)], max(len(all)-listed, 0)
 	if slices.ContainsFunc(v.Problems, func(u timeline.Unresolved) bool { return len(u.Brokers) > 0 }) {
 		v.findings = s.findingsFor(q, false)
@@ -76,7 +83,7 @@ func (v problemsView) answers(f report.Finding) bool {
 const recentFor = 5 * time.Minute
 
 // refused returns recent problems that ended with their event, newest first.
-func (s *Server) refused(q *request) problemsView {
+func (s *Server) refused(q *request, wanted func(controller.Problem) bool) problemsView {
 	const listed, searched = 3, 2000
 	v, events := s.newProblemsView(q), 0
 	var now time.Time // of an event log, it is that of the event shown
@@ -93,7 +100,7 @@ func (s *Server) refused(q *request) problemsView {
 			break
 		}
 		for _, p := range e.NewProblems() {
-			if p.Key != "" || p.Outcome == controller.Waits {
+			if p.Key != "" || p.Outcome == controller.Waits || !wanted(p) {
 				continue
 			}
 			v.Problems = append(v.Problems, timeline.Unresolved{Problem: p, Since: e.Time, RingSeq: k.Seq()})

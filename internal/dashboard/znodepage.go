@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -75,6 +76,8 @@ type znodeView struct {
 	Example  string // a payload to start from
 	Requests []string
 	Token    string
+
+	Unresolved, Refused problemsView // the controller's answers to this znode and its children
 }
 
 // requestExamples are payloads for the znodes by which tools ask the controller for something.
@@ -103,6 +106,9 @@ func (s *Server) znodePage(q *request) (*page, error) {
 	if v.Acts && p == zkpaths.Admin {
 		v.Requests = []string{zkpaths.ReassignPartitions, zkpaths.PreferredElection}
 	}
+	// The controller deletes a request whether it accepts it or not, so the znode alone does not tell.
+	concerns := func(problem controller.Problem) bool { return problem.Path == p || path.Dir(problem.Path) == p }
+	v.Unresolved, v.Refused = s.unresolvedAmong(q, concerns), s.refused(q, concerns)
 	answer.view = v
 	return answer, nil
 }
