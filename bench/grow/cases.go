@@ -16,9 +16,9 @@ type script struct {
 
 // step is one case.
 type step struct {
-	name       string
-	run        func(*cluster) error
-	repeatable bool // no later step needs it, and each run does the same work
+	name     string
+	run      func(*cluster) error
+	optional bool // no later step needs it
 }
 
 // change runs a command that later steps may build on. cluster.words has the $NAMEs.
@@ -40,11 +40,6 @@ func get(path string) step {
 	return step{"GET " + path, func(c *cluster) error { return c.get(path) }, true}
 }
 
-func (s step) once() step {
-	s.repeatable = false
-	return s
-}
-
 // then adds a second part to a step.
 func (s step) then(next func(*cluster) error) step {
 	first := s.run
@@ -61,6 +56,7 @@ func awaitDeletions(c *cluster) error { return c.awaitNoChildren("/admin/delete_
 
 var create = change("topics create $topics --partitions $count --replication-factor 2 $brokers")
 
+// A fixture puts partition 0 of every topic on brokers 2 and 4, so the faults hit those.
 var scripts = []script{
 	{"read", "", []step{
 		create,
@@ -87,16 +83,16 @@ var scripts = []script{
 		read("dev --load saved.jsonl -- true"),
 		read("reassign generate $topics --from-scratch $zk"),
 		read("reassign generate $topics --replication-factor 3 $zk"),
-		read("reassign generate $topics --demote 1 $zk"),
+		read("reassign generate $topics --demote 2 $zk"),
 		change("reassign generate $topics --decommission 4 --out-dir plan $zk"),
 		check("rehearse reassign plan/all.json $zk"),
 		check("rehearse delete $topics $zk"),
 		check("rehearse grow $topics --partitions $twice $zk"),
 		check("rehearse failover $zk"),
-		check("rehearse kill 1 $zk"),
-		check("rehearse stop 1 $zk"),
+		check("rehearse kill 2 $zk"),
+		check("rehearse stop 2 $zk"),
 		check("rehearse restart 1-4 $zk"),
-		check("rehearse wipe 1 $zk"),
+		check("rehearse wipe 2 $zk"),
 	}},
 	{"pages", "", []step{
 		create,
@@ -144,7 +140,7 @@ var scripts = []script{
 		check("rehearse cancel plan/back.json $zk"),
 		change("reassign cancel plan/back.json -y $brokers"),
 		change("fault resume 4 $admin"),
-		check("reassign verify plan/all.json $brokers").once(), // it removes the throttles
+		check("reassign verify plan/all.json $brokers"),
 		change("topics alter $topics --partitions $twice -y $brokers"),
 		change("topics delete $topics -y $brokers").then(awaitDeletions),
 		read("timeline show events.jsonl"),
@@ -158,14 +154,14 @@ var scripts = []script{
 		change("topics create $topics --partitions $count --replication-factor 2 $zk"),
 		change("topics alter $topics --set retention.ms=86400000 -y $zk"),
 		change("zk delete /controller --force -y $zk"),
-		change("fault kill 1 $admin"),
-		change("fault start 1 $admin"),
+		change("fault kill 2 $admin"),
+		change("fault start 2 $admin"),
 		change("wait $zk"),
 		check("rehearse elect preferred --all $zk"),
 		change("elect preferred --all $zk"),
 		change("reassign generate $topics --decommission 4 --out-dir plan $zk"),
 		change("reassign execute plan/all.json --wait -y $zk"),
-		change("fault fail-log-dir 3 $admin"),
+		change("fault fail-log-dir 2 $admin"),
 		change("topics alter $topics --partitions $twice -y $zk"),
 		change("fault heal $admin"),
 		change("topics delete $topics -y $zk").then(awaitDeletions),
@@ -173,13 +169,13 @@ var scripts = []script{
 	{"outage", "", []step{
 		create,
 		change("snapshot save before.jsonl $zk"),
-		change("fault stop 1 $admin"),
-		change("fault start 1 $admin"),
+		change("fault stop 2 $admin"),
+		change("fault start 2 $admin"),
 		change("wait $zk"),
 		change("elect preferred $partitions $brokers"),
-		change("fault kill 1 $admin"),
 		change("fault kill 2 $admin"),
-		change("fault start 1 $admin"),
+		change("fault kill 4 $admin"),
+		change("fault start 2 $admin"),
 		check("status $zk"),
 		check("doctor --confirm 0 --all $zk"),
 		check("snapshot diff before.jsonl $zk"),

@@ -90,7 +90,7 @@ func startCluster(o options, flags string, topics, partitions int) (_ *cluster, 
 		}
 	}
 	c.client, err = kgo.NewClient(kgo.SeedBrokers(strings.Split(ready.Bootstrap, ",")...),
-		kgo.RequestTimeoutOverhead(timeout), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(10*time.Millisecond))
+		kgo.RequestTimeoutOverhead(timeout), kgo.MetadataMinAge(10*time.Millisecond))
 	return c, err
 }
 

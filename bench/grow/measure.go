@@ -38,7 +38,7 @@ func (s script) play(o options, sh shape, size int, chosen func(step) bool, repo
 		if !slices.ContainsFunc(s.steps[i:], chosen) {
 			break
 		}
-		if st.repeatable && !chosen(st) {
+		if st.optional && !chosen(st) {
 			continue
 		}
 		spent, err := c.measure(st)
@@ -51,13 +51,8 @@ func (s script) play(o options, sh shape, size int, chosen func(step) bool, repo
 	return errors.Join(failures...)
 }
 
-// measure runs a step, and waits for the work that it leaves to the server. A cheap step that
-// changes nothing is repeated, and its mean CPU time counts.
+// measure runs a step, and waits for the work that it leaves to the server.
 func (c *cluster) measure(st step) (cost, error) {
-	const (
-		enough  = 100 // milliseconds
-		maxRuns = 10
-	)
 	// Otherwise a step would pay for the garbage of the steps before it.
 	if err := c.get("/debug/pprof/heap?gc=1"); err != nil {
 		return cost{}, err
@@ -71,24 +66,15 @@ func (c *cluster) measure(st step) (cost, error) {
 		return cost{}, err
 	}
 	c.spent = cost{}
-	runs := 0.0
-	for again := true; again; {
-		if err := st.run(c); err != nil {
-			return cost{}, err
-		}
-		runs++
-		now, err := cpuTime(pid)
-		if err != nil {
-			return cost{}, err
-		}
-		again = st.repeatable && runs < maxRuns && c.spent[commandCPU]+now-begin < enough
+	if err := st.run(c); err != nil {
+		return cost{}, err
 	}
 	end, err := awaitIdle(pid)
 	if err != nil {
 		return cost{}, err
 	}
 	peak, err := peakMemory(pid)
-	return cost{c.spent[commandCPU] / runs, c.spent[commandMemory], (end - begin) / runs, peak}, err
+	return cost{c.spent[commandCPU], c.spent[commandMemory], end - begin, peak}, err
 }
 
 // awaitIdle waits until a process hardly works, and returns its CPU time.

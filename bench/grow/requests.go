@@ -6,11 +6,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"reflect"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -113,13 +114,50 @@ var requests = []step{
 	}),
 }
 
-var produce = call("Produce", func(ctx context.Context, _ *kadm.Client, c *cluster) (any, error) {
-	var records []*kgo.Record
-	c.offsets().Each(func(o kadm.Offset) {
-		records = append(records, &kgo.Record{Topic: o.Topic, Partition: o.Partition, Value: []byte("value")})
-	})
-	return nil, c.client.ProduceSync(ctx, records...).FirstErr()
+// produce sends each leader one request. A producer's number of requests would depend on timing.
+var produce = call("Produce", func(ctx context.Context, a *kadm.Client, c *cluster) (any, error) {
+	topics, err := a.ListTopics(ctx)
+	if err != nil {
+		return nil, err
+	}
+	batch := oneRecord()
+	byLeader := map[int32][]kmsg.ProduceRequestTopic{}
+	for _, name := range c.topics {
+		for _, p := range topics[name].Partitions {
+			byLeader[p.Leader] = append(byLeader[p.Leader], kmsg.ProduceRequestTopic{
+				Topic: name, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: p.Partition, Records: batch}},
+			})
+		}
+	}
+	for leader, rows := range byLeader {
+		resp, err := (&kmsg.ProduceRequest{Acks: -1, TimeoutMillis: int32(timeout.Milliseconds()), Topics: rows}).RequestWith(ctx, c.client.Broker(int(leader)))
+		if err != nil {
+			return nil, err
+		}
+		for _, topic := range resp.Topics {
+			if err := kerr.ErrorForCode(topic.Partitions[0].ErrorCode); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return nil, nil
 })
+
+// oneRecord returns a record batch with an empty record.
+func oneRecord() []byte {
+	const lengthEnd, crcEnd = 12, 21 // each of these fields covers the bytes behind it
+	var record kmsg.Record
+	record.Length = int32(len(record.AppendTo(nil)) - 1)
+	now := time.Now().UnixMilli()
+	batch := kmsg.RecordBatch{
+		Magic: 2, FirstTimestamp: now, MaxTimestamp: now, ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1,
+		NumRecords: 1, Records: record.AppendTo(nil),
+	}
+	encoded := batch.AppendTo(nil)
+	batch.Length = int32(len(encoded) - lengthEnd)
+	batch.CRC = int32(crc32.Checksum(encoded[crcEnd:], crc32.MakeTable(crc32.Castagnoli)))
+	return batch.AppendTo(nil)
+}
 
 var commitOffsets = call("OffsetCommit", func(ctx context.Context, a *kadm.Client, c *cluster) (any, error) {
 	return a.CommitOffsets(ctx, group, c.offsets())
@@ -165,7 +203,7 @@ func call(name string, send sender) step {
 // query sends a request that changes nothing.
 func query(name string, send sender) step {
 	s := call(name, send)
-	s.repeatable = true
+	s.optional = true
 	return s
 }
 
