@@ -150,6 +150,7 @@ func (b *Backup) deniesCompaction(t *topic) bool {
 func (d *Disks) revivals(topics []*topic, b *Backup) []Obstacle {
 	var abandoned, erased, uncleaned, spared revival
 	for _, t := range topics {
+		deniesCompaction := b.deniesCompaction(t) // reads all replicas of t
 		for _, n := range t.numbers() {
 			replicas := t.partitions[n]
 			able := surviving(leaders(replicas))
@@ -172,7 +173,7 @@ func (d *Disks) revivals(topics []*topic, b *Backup) []Obstacle {
 				erased.add(riskErased, replicas, func(r replica) bool { return r.Start < start }, start-leader.Start)
 			case slices.ContainsFunc(replicas, mayMiss) && isOpen(riskUncleaned):
 				uncleaned.add(riskUncleaned, replicas, mayMiss, offsets(slicesx.Filter(replicas, mayMiss)))
-			case b.deniesCompaction(t) && slices.ContainsFunc(replicas, wasSpared) && isOpen(riskPolicy):
+			case deniesCompaction && slices.ContainsFunc(replicas, wasSpared) && isOpen(riskPolicy):
 				all := priceOfAll(slicesx.Filter(replicas, wasSpared))
 				spared.add(riskPolicy, replicas, wasSpared, all.lost())
 				spared.leave.Committed += all.lost() // the cleaner works only on committed records
