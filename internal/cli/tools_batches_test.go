@@ -68,6 +68,20 @@ func TestThrottlesAreUndoneAfterALostAnswer(t *testing.T) {
 	}
 }
 
+func TestUndoKeepsThrottlesThatCouldNotBeRead(t *testing.T) {
+	t.Parallel()
+	c := startToolCluster(t, "--bootstrap-server")
+	c.stdin = planOfEntries(c.createMany(1))
+	c.want("topics alter many-000 --set leader.replication.throttled.replicas=0:3", 0, "altered")
+	c.settle("topics describe many-000 -o json", `"0:3"`)
+	// The first reading only checks the length of the throttles.
+	if err := c.FailRequests(zktest.Requests{API: "DescribeConfigs", Topic: "many-000", Skip: 1, Times: 1}, "INVALID_REQUEST"); err != nil {
+		t.Fatal(err)
+	}
+	c.want(executeStdin+" --throttle 10MB", 1, `configuration of topic many-000`)
+	c.want("topics describe many-000 -o json", 0, `"0:3"`)
+}
+
 func TestReassignmentThatStopsBetweenRequestsSaysSo(t *testing.T) {
 	t.Parallel()
 	c := startToolCluster(t, "--bootstrap-server")

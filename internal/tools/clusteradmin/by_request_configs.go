@@ -169,8 +169,11 @@ func (a ByRequest) editThrottlesAt(ctx context.Context, node requester, entities
 	var resources []kmsg.IncrementalAlterConfigsRequestResource
 	for _, e := range entities {
 		before, read := settings[e]
+		if !read { // edit would take it for an entity without settings
+			continue
+		}
 		c, changed := edit.try(e, e.String(), before)
-		if !read || !changed {
+		if !changed {
 			continue
 		}
 		set := maps.Clone(c.after)
