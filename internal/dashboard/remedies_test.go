@@ -50,6 +50,7 @@ func TestUnresolvedCommandNamesItsCluster(t *testing.T) {
 	events.Add(timeline.Event{Run: "r", Seq: 1, Epoch: 1, Problems: []controller.Problem{{Subject: zkpaths.Migration, Key: "left over", Outcome: controller.Ignored,
 		Reason: "is left over", Remedy: "run zkcontroller zk delete /migration before any KRaft controller starts"}}})
 	site := serve(t, dashboard.Options{Source: dashboard.Live(tree), Events: events, Connect: func() []string { return []string{"--zookeeper", "zk1:2181/a"} }})
+	site.cluster() // unlike a page, this waits for the first reading
 	if got := site.page("/").one("#unresolved").text(); !strings.Contains(got, "zk delete /migration --zookeeper zk1:2181/a before") {
 		t.Errorf("got %q", got)
 	}
