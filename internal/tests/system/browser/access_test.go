@@ -150,8 +150,10 @@ func TestKeys(t *testing.T) {
 	p.focusIsOn("#filter")
 	p.press("jpk") // letters here, not keys
 	p.sees("the filtered rows", func(s screen) bool { return len(s.Rows) == 3 })
+	p.press(kb.Tab)
+	p.focusIsOn(`select[name="condition"]`)
+	p.press(kb.Escape + "j")
 	p.until(`document.getElementById("filter").value === "jpk"`)
-	p.press(kb.Tab + "j")
 	for _, step := range []struct{ keys, partition string }{{"kkk", "jpk-0"}, {"j", "jpk-1"}, {"jj", "jpk-2"}, {"k", "jpk-1"}} {
 		p.press(step.keys)
 		p.focusIsOn(script("tr[data-key=%s] a", step.partition))
