@@ -94,13 +94,15 @@ func checkRow(row []kafka.BrokerID, factor int) error {
 	if len(row) != factor {
 		return fmt.Errorf("%d replicas, the first partition has %d", len(row), factor)
 	}
-	for i, id := range row {
+	seen := map[kafka.BrokerID]bool{}
+	for _, id := range row {
 		if id < 0 {
 			return fmt.Errorf("broker %d: ids start at 0", id)
 		}
-		if slices.Contains(row[:i], id) {
+		if seen[id] {
 			return fmt.Errorf("broker %d twice", id)
 		}
+		seen[id] = true
 	}
 	return nil
 }
