@@ -20,7 +20,7 @@ type LossList struct {
 // decided transactions. A StateError comes with a list that may be wrong.
 func (c *Contents) LostRecords(ctx context.Context) (list LossList, err error) {
 	ledger := c.cluster.Notes.Ledger
-	partitions := func() []kafka.TopicPartition { return slices.DeleteFunc(ledger.Partitions(), c.beingDeleted) }
+	partitions := func() []kafka.TopicPartition { return c.withoutDeleted(ledger.Partitions()) }
 	leaders, err := c.awaitLeaders(ctx, partitions, unmarked)
 	if err != nil {
 		return list, err
@@ -38,10 +38,21 @@ func (c *Contents) LostRecords(ctx context.Context) (list LossList, err error) {
 	return list, nil
 }
 
-// beingDeleted reports whether a partition's topic is gone, or its deletion has been asked for.
-func (c *Contents) beingDeleted(tp kafka.TopicPartition) bool {
-	if !c.cluster.Exists(zkpaths.TopicPath(tp.Topic)) {
+// withoutDeleted checks each topic once, because a check reads the assignment of all its partitions.
+func (c *Contents) withoutDeleted(tps []kafka.TopicPartition) []kafka.TopicPartition {
+	deleted := map[string]bool{}
+	for _, tp := range tps {
+		if _, checked := deleted[tp.Topic]; !checked {
+			deleted[tp.Topic] = c.beingDeleted(tp.Topic)
+		}
+	}
+	return slices.DeleteFunc(tps, func(tp kafka.TopicPartition) bool { return deleted[tp.Topic] })
+}
+
+// beingDeleted reports whether a topic is gone, or its deletion has been asked for.
+func (c *Contents) beingDeleted(topic string) bool {
+	if !c.cluster.Exists(zkpaths.TopicPath(topic)) {
 		return true
 	}
-	return c.cluster.DeletesTopics() && c.cluster.Exists(zkpaths.DeleteTopicPath(tp.Topic))
+	return c.cluster.DeletesTopics() && c.cluster.Exists(zkpaths.DeleteTopicPath(topic))
 }
