@@ -58,3 +58,12 @@ func TestBadActionsSayWhatIsWrong(t *testing.T) {
 	d.want(http.StatusBadRequest, "from:", "POST /stories/next", token, own)
 	d.wantUntouched()
 }
+
+// The filter applies at each key.
+func TestHalfTypedPartitionIsNoMistake(t *testing.T) {
+	s := saved(t, treetest.Healthy().Tree, timeline.NewRing())
+	const name = "orders-0"
+	for end := range len(name) + 1 {
+		s.get("/timeline?topic=orders&partition=" + name[:end])
+	}
+}

@@ -122,10 +122,10 @@ func (q *request) eventScope() (timeline.Scope, error) {
 		tp, ok = overview.ParseName(topic + "-" + name)
 	}
 	switch scope := (timeline.Scope{Topic: topic}); {
-	case name == "", name == topic:
-		return scope, nil
 	case ok && scope.HasName(tp.String()):
 		return timeline.ScopeOf(tp), nil
+	case strings.HasPrefix(topic+"-", name): // empty, or half typed
+		return scope, nil
 	case ok:
 		return scope, badRequest("partition: %s is not a partition of the topic %s; clear one of the two", tp, topic)
 	case topic != "":
