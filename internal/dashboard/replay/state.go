@@ -13,6 +13,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
+// namedChildren limits the names in a list of children. The others are only counted, since a row shows just a few.
+const namedChildren = 200
+
 // clusterState is what the events so far have recorded. Nil, "" and missing keys mean unknown.
 type clusterState struct {
 	follows *kafka.TopicPartition
@@ -195,11 +198,14 @@ func (w *clusterState) write(write timeline.Write) {
 	if !parent.Listed || write.Op == "set" {
 		return
 	}
-	others := slicesx.Filter(parent.Children, func(child string) bool { return child != name })
 	if write.Op == "delete" {
-		parent.Children, parent.Count = others, max(parent.Count-1, len(others))
-	} else if len(others) == len(parent.Children) {
-		parent.Children, parent.Count = append(others, name), parent.Count+1
+		parent.Children = slicesx.Filter(parent.Children, func(child string) bool { return child != name })
+		parent.Count = max(parent.Count-1, len(parent.Children))
+	} else if !slices.Contains(parent.Children, name) {
+		parent.Count++
+		if len(parent.Children) < namedChildren {
+			parent.Children = append(slices.Clip(parent.Children), name) // the timeline shares the array
+		}
 	}
 	w.znodes[parent.Path] = parent
 }

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -74,4 +75,27 @@ func TestLateNoteOfAStartDoesNotUndoItsEffects(t *testing.T) {
 	joined, started := sending(watch(3, 20, "BrokerChange", zkpaths.BrokerIDs), "LeaderAndIsr", 2), fault(19.9, "broker 2 started")
 	joined.Brokers, joined.Joined, started.Fault = ids{2}, ids{2}, &eventlog.Fault{Op: "start"}
 	wantRoles(t, ringOf(sending(playedMove(), "LeaderAndIsr", 1, 2), brokerLeft(2, 10), joined, started), "leader", "in sync")
+}
+
+// A write searches its parent's names, so all of them would make a replay quadratic in the topics.
+func TestLongListKeepsItsCountAndFewNames(t *testing.T) {
+	const topics = 1000
+	w := newClusterState(nil)
+	w.setZnode(timeline.Value{Path: zkpaths.BrokerTopics, Listed: true})
+	write := func(op string, n int) {
+		w.write(timeline.Write{Op: op, Path: zkpaths.TopicPath(fmt.Sprint("topic-", n))})
+	}
+	for n := range topics {
+		write("create", n)
+	}
+	write("create", 0) // is listed already
+	if v := w.znodes[zkpaths.BrokerTopics]; v.Count != topics || len(v.Children) != namedChildren {
+		t.Errorf("%d children with %d names, want %d with %d", v.Count, len(v.Children), topics, namedChildren)
+	}
+	for n := range topics {
+		write("delete", n)
+		if got, want := w.znodes[zkpaths.BrokerTopics].Count, topics-n-1; got != want {
+			t.Fatalf("%d children after deleting topic %d, want %d", got, n, want)
+		}
+	}
 }
