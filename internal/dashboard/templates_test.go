@@ -11,6 +11,8 @@ import (
 	"text/template/parse"
 
 	"github.com/jba/templatecheck"
+
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 )
 
 // views has the type that each page gives to its template.
@@ -181,4 +183,18 @@ func childrenOf(node parse.Node) []parse.Node {
 		return []parse.Node{n.Pipe, n.List, n.ElseList}
 	}
 	return nil
+}
+
+func TestFailedStoryStepDoesNotSayWhatToLookAt(t *testing.T) {
+	const look = "broker 2 leads"
+	for _, failure := range []string{"", "broker 2 is down"} {
+		v := storyView{Progress: actions.Progress{Failed: failure}, Now: actions.Step{Look: look}, Timeline: &timelineView{}}
+		var page strings.Builder
+		if err := templates().ExecuteTemplate(&page, "story", v); err != nil {
+			t.Fatal(err)
+		}
+		if got, want := strings.Contains(page.String(), look), failure == ""; got != want {
+			t.Errorf("with the failure %q, the page says what to look at: %t, want %t", failure, got, want)
+		}
+	}
 }
