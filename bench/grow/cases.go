@@ -40,6 +40,16 @@ func get(path string) step {
 	return step{"GET " + path, func(c *cluster) error { return c.get(path) }, true}
 }
 
+// post sends JSON to a route of the fixture.
+func post(path, body string) step {
+	return step{"POST " + path, func(c *cluster) error { return c.post(path, body) }, false}
+}
+
+// act confirms an action of the dashboard.
+func act(name, form string) step {
+	return step{"POST /actions/" + name, func(c *cluster) error { return c.act(name, form) }, false}
+}
+
 // then adds a second part to a step.
 func (s step) then(next func(*cluster) error) step {
 	first := s.run
@@ -126,7 +136,23 @@ var scripts = []script{
 		get("/fixture/timeline"),
 		get("/fixture/lost-records"),
 		get("/fixture/records/$topic"),
+		{"GET /api/v1/stream", (*cluster).readStream, true},
 		change("fault reset $admin"),
+	}},
+	{"actions", "", []step{
+		create,
+		act("create-topic", "topic=extra&partitions=$count&replication=2"),
+		act("grow-topic", "topic=$topic&partitions=$twice"),
+		act("move", "partition=$topic-0&replicas=1,3"),
+		post("/fixture/reassignments", `{"topic":"extra","partition":0,"replicas":[1,2,3]}`),
+		get("/fixture/reassignments/extra/0"),
+		act("kill", "broker=2"),
+		act("start", "broker=2"),
+		change("wait $zk"),
+		act("elect", "type=preferred"),
+		act("write-znode", "path=/note&data=text"),
+		act("delete-znode", "path=/note"),
+		act("delete-topic", "topic=$topic").then(awaitDeletions),
 	}},
 	{"change", "--event-log events.jsonl", []step{
 		create,

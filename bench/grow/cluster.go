@@ -5,10 +5,8 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -158,19 +156,6 @@ func (c *cluster) command(line string, findings bool) error {
 		return fmt.Errorf("%w: %.500s", err, bytes.TrimSpace(stderr.Bytes()))
 	}
 	return nil
-}
-
-func (c *cluster) get(path string) error {
-	resp, err := http.Get("http://" + c.admin + c.expand(path))
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		return errors.New(resp.Status)
-	}
-	_, err = io.Copy(io.Discard, resp.Body)
-	return err
 }
 
 // awaitNoChildren waits until the controller has worked off the children of a znode.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -30,6 +31,7 @@ var requests = []step{
 		}
 		return req.RequestWith(ctx, c.client)
 	}),
+	producer,
 	produce,
 	query("ListOffsets", func(ctx context.Context, a *kadm.Client, c *cluster) (any, error) {
 		return a.ListEndOffsets(ctx, c.topics...)
@@ -142,6 +144,25 @@ var produce = call("Produce", func(ctx context.Context, a *kadm.Client, c *clust
 	}
 	return nil, nil
 })
+
+// producer writes a record to each partition as an application would, and so discovers the topics as it goes.
+// With many topics, franz-go asks again and again for the metadata of all that it has met, so the server's
+// work grows faster than the cluster.
+var producer = step{name: "a producer", optional: true, run: func(c *cluster) error {
+	client, err := kgo.NewClient(kgo.SeedBrokers(c.client.OptValue(kgo.SeedBrokers).([]string)...),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RecordDeliveryTimeout(timeout))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	var records []*kgo.Record
+	for _, topic := range c.topics {
+		for p := range int32(c.partitions) {
+			records = append(records, &kgo.Record{Topic: topic, Partition: p})
+		}
+	}
+	return client.ProduceSync(context.Background(), records...).FirstErr()
+}}
 
 // oneRecord returns a record batch with an empty record.
 func oneRecord() []byte {
