@@ -1,12 +1,17 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkstore"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -55,6 +60,37 @@ func TestTopicsAreChangedInBatches(t *testing.T) {
 	c.want("topics alter --set retention.ms=8000000 gone "+names, 5, missing+`(many-\d+ +altered\n){150}`)
 	c.want("topics delete --dry-run gone "+names, 5, missing+`(delete topic many-.*\n){150}`)
 	c.want("topics delete --if-exists gone "+names, 0, `^gone +unchanged\n(many-\d+ +marked for deletion\n){150}`)
+}
+
+// Every transaction below /config/changes makes all brokers list it again.
+func TestSettingsAreAnnouncedInBatches(t *testing.T) {
+	t.Parallel()
+	c := startToolCluster(t, "--bootstrap-server")
+	c.createMany(150)
+	names := strings.Join(manyNames(150), " ")
+	c.want("topics alter --set retention.ms=8000000 gone "+names, 5, `^gone +failed +there is no such topic\n(many-\d+ +altered\n){150}`)
+
+	options := zkstore.Options{Servers: []string{c.ZooKeeper.Connect()}, SessionTimeout: 30 * time.Second}
+	zk, err := zkstore.Dial(t.Context(), options, func(zkpaths.Notice) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = zk.Close(context.Background()) })
+	notes, err := adminzk.Children(t.Context(), zk, zkpaths.ConfigChanges)
+	if err != nil {
+		t.Fatal(err)
+	}
+	transactions := map[int64]bool{}
+	for _, name := range notes {
+		stat, _, err := adminzk.Stat(t.Context(), zk, zkpaths.ConfigChangePath(name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		transactions[stat.Czxid] = true
+	}
+	if len(notes) != 150 || len(transactions) != 2 {
+		t.Errorf("%d notifications in %d transactions, want 150 in 2", len(notes), len(transactions))
+	}
 }
 
 func TestThrottlesAreUndoneAfterALostAnswer(t *testing.T) {

@@ -1,7 +1,6 @@
 package accounts
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -98,15 +97,15 @@ func (a *Accounts) children(ctx context.Context, parents ...string) ([][]string,
 	return names, err
 }
 
-// alter applies change to an entity's configuration and notifies all brokers.
-func (a *Accounts) alter(ctx context.Context, entity string, validateOnly bool, change func(set map[string]string) error) error {
+// edit returns the edit that applies change to an entity's configuration.
+func (a *Accounts) edit(ctx context.Context, entity string, change func(set map[string]string) error) adminzk.Edit {
 	emptied := false
-	return adminzk.AlterConfigs(ctx, a.store, adminzk.Edit{Path: zkpaths.EntityConfigPath(entity), DropEmpty: true,
+	return adminzk.Edit{Path: zkpaths.EntityConfigPath(entity), DropEmpty: true,
 		Change: func(before map[string]string) (map[string]string, error) {
 			set := map[string]string{}
 			maps.Copy(set, before)
-			if err := change(set); err != nil || validateOnly {
-				return nil, cmp.Or(err, adminzk.ErrSkip)
+			if err := change(set); err != nil {
+				return nil, err
 			}
 			emptied = before != nil && len(set) == 0
 			return set, nil
@@ -115,7 +114,7 @@ func (a *Accounts) alter(ctx context.Context, entity string, validateOnly bool, 
 			if emptied {
 				a.prune(ctx, entity)
 			}
-		}})
+		}}
 }
 
 // prune removes the empty parents of a deleted entity users/U/clients/C. It ignores errors,

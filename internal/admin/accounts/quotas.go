@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -35,14 +36,16 @@ func (a *Accounts) AlterQuotas(ctx context.Context, req *kmsg.AlterClientQuotasR
 		return nil, err
 	}
 	defer done()
+	errs := adminzk.AlterItems(ctx, a.store, req.Entries, func(e kmsg.AlterClientQuotasRequestEntry) (adminzk.Edit, error) {
+		return a.quotaEdit(ctx, e, req.ValidateOnly)
+	})
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
 	resp := req.ResponseKind().(*kmsg.AlterClientQuotasResponse)
-	for _, e := range req.Entries {
-		err := a.alterQuota(ctx, e, req.ValidateOnly)
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
+	for i, e := range req.Entries {
 		row := kmsg.NewAlterClientQuotasResponseEntry()
-		row.ErrorCode, row.ErrorMessage = apierror.Fields(err)
+		row.ErrorCode, row.ErrorMessage = apierror.Fields(errs[i])
 		for _, part := range e.Entity {
 			p := kmsg.NewAlterClientQuotasResponseEntryEntity()
 			p.Type, p.Name = part.Type, part.Name
@@ -53,12 +56,12 @@ func (a *Accounts) AlterQuotas(ctx context.Context, req *kmsg.AlterClientQuotasR
 	return resp, nil
 }
 
-func (a *Accounts) alterQuota(ctx context.Context, e kmsg.AlterClientQuotasRequestEntry, validateOnly bool) error {
+func (a *Accounts) quotaEdit(ctx context.Context, e kmsg.AlterClientQuotasRequestEntry, validateOnly bool) (adminzk.Edit, error) {
 	entity, keys, err := quotaEntity(ctx, e.Entity)
 	if err != nil {
-		return err
+		return adminzk.Edit{}, err
 	}
-	return a.alter(ctx, entity, validateOnly, func(set map[string]string) error {
+	edit := a.edit(ctx, entity, func(set map[string]string) error {
 		for _, op := range e.Ops {
 			// Passwords share the znode, but changing them takes another permission.
 			if op.Remove && !strings.HasPrefix(op.Key, "SCRAM-") {
@@ -74,6 +77,10 @@ func (a *Accounts) alterQuota(ctx context.Context, e kmsg.AlterClientQuotasReque
 		}
 		return nil
 	})
+	if validateOnly {
+		edit = edit.ValidateOnly()
+	}
+	return edit, nil
 }
 
 // quotaEntity returns an entity's path below /config and the quota keys it may have.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 )
 
@@ -69,18 +70,17 @@ func (a *Accounts) AlterSCRAM(ctx context.Context, req *kmsg.AlterUserSCRAMCrede
 	}
 	defer done()
 	names, changes := scramChanges(req)
+	errs := adminzk.AlterItems(ctx, a.store, names, func(name string) (adminzk.Edit, error) {
+		return a.edit(ctx, "users/"+nodeName(&name), changes[name].apply), changes[name].refused
+	})
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
 	resp := req.ResponseKind().(*kmsg.AlterUserSCRAMCredentialsResponse)
-	for _, name := range names {
-		c := changes[name]
-		if err = c.refused; err == nil {
-			err = a.alter(ctx, "users/"+nodeName(&name), false, c.apply)
-		}
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
+	for i, name := range names {
 		row := kmsg.NewAlterUserSCRAMCredentialsResponseResult()
 		row.User = name
-		row.ErrorCode, row.ErrorMessage = apierror.Fields(err)
+		row.ErrorCode, row.ErrorMessage = apierror.Fields(errs[i])
 		resp.Results = append(resp.Results, row)
 	}
 	return resp, nil

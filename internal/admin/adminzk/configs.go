@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -56,55 +58,134 @@ type Edit struct {
 	Written   func() // if set, it is called once the change is stored
 }
 
+// ValidateOnly returns an Edit that fails like e, but writes nothing.
+func (e Edit) ValidateOnly() Edit {
+	change := e.Change
+	e.Change = func(before map[string]string) (map[string]string, error) {
+		_, err := change(before)
+		return nil, cmp.Or(err, ErrSkip)
+	}
+	return e
+}
+
 // TopicEdit returns the Edit of an existing topic's configuration.
 func TopicEdit(topic string, change func(map[string]string) (map[string]string, error)) Edit {
 	return Edit{Path: zkpaths.TopicConfigPath(topic), Topic: topic, Change: change}
 }
 
-// AlterConfigs applies edits in batches, each conditional on the version it read,
-// and announces them (spec/admin-api.md §7.1). An edit that fails does not stop
-// the others; several errors are joined.
+// editsPerBatch limits how many changes are stored before they are announced.
+const editsPerBatch = 500
+
+// AlterEach applies edits, each conditional on the version it read, and announces them
+// (spec/admin-api.md §7.1). It returns the error of each edit; one that fails does not stop the others.
+//
+// Callers pass all their edits at once. Every broker lists all of /config/changes whenever its
+// watch fires, and a batch of notifications fires it only once.
+func AlterEach(ctx context.Context, z ReadWriter, edits []Edit) []error {
+	errs := make([]error, len(edits))
+	all := make([]pendingEdit, len(edits))
+	for i, e := range edits {
+		all[i] = pendingEdit{e, &errs[i]}
+	}
+	for len(all) > 0 {
+		todo := firstBatch(all)
+		all = all[len(todo):]
+		for try := 0; try < tries && len(todo) > 0; try++ {
+			b := editBatch{z: z}
+			changed, writes := b.prepare(ctx, todo)
+			todo = b.write(ctx, changed, writes)
+			fail(Announce(ctx, z, slicesx.Map(b.stored, pendingEdit.entity)...), b.stored...)
+		}
+		for _, e := range todo {
+			fail(errContended(e.Path), e)
+		}
+	}
+	return errs
+}
+
+// AlterItems is like AlterEach for the items of a request, of which editOf may refuse some.
+func AlterItems[T any](ctx context.Context, z ReadWriter, items []T, editOf func(T) (Edit, error)) []error {
+	errs := make([]error, len(items))
+	var edits []Edit
+	var at []int // indexes into errs
+	for i, item := range items {
+		var e Edit
+		if e, errs[i] = editOf(item); errs[i] == nil {
+			edits, at = append(edits, e), append(at, i)
+		}
+	}
+	for i, err := range AlterEach(ctx, z, edits) {
+		errs[at[i]] = err
+	}
+	return errs
+}
+
+// firstBatch ends before a second edit of one znode, which has to read what the first wrote.
+func firstBatch(edits []pendingEdit) []pendingEdit {
+	seen := map[string]bool{}
+	for i, e := range edits {
+		if i == editsPerBatch || seen[e.Path] {
+			return edits[:i]
+		}
+		seen[e.Path] = true
+	}
+	return edits
+}
+
+// AlterConfigs is like AlterEach, but joins the errors that differ.
 func AlterConfigs(ctx context.Context, z ReadWriter, edits ...Edit) error {
-	b := editBatch{z: z}
-	for try := 0; try < tries && len(edits) > 0; try++ {
-		changed, writes := b.prepare(ctx, edits)
-		edits = b.write(ctx, changed, writes)
-		b.fail(Announce(ctx, z, b.unannounced...))
-		b.unannounced = nil
+	var errs []error
+	seen := map[string]bool{}
+	for _, err := range AlterEach(ctx, z, edits) {
+		if err != nil && !seen[err.Error()] {
+			seen[err.Error()] = true
+			errs = append(errs, err)
+		}
+	}
+	if len(errs) == 1 {
+		return errs[0]
+	}
+	return errors.Join(errs...)
+}
+
+// pendingEdit is an Edit with the place for its error.
+type pendingEdit struct {
+	Edit
+	err *error
+}
+
+func (e pendingEdit) entity() string { return strings.TrimPrefix(e.Path, zkpaths.Config+"/") }
+
+func listPaths(edits []pendingEdit) string {
+	return humanize.List(slicesx.Map(edits, func(e pendingEdit) string { return e.Path }))
+}
+
+// fail records err for the edits and reports whether there was one.
+func fail(err error, edits ...pendingEdit) bool {
+	if err == nil {
+		return false
 	}
 	for _, e := range edits {
-		b.fail(errContended(e.Path))
+		*e.err = err
 	}
-	if len(b.errs) == 1 {
-		return b.errs[0]
-	}
-	return errors.Join(b.errs...)
+	return true
 }
 
-// editBatch is the state of one call of AlterConfigs.
+// editBatch is one attempt at a batch of edits.
 type editBatch struct {
-	z           ReadWriter
-	unannounced []string
-	errs        []error
+	z      ReadWriter
+	stored []pendingEdit
 }
 
-// fail records err and reports whether there was one.
-func (b *editBatch) fail(err error) bool {
-	if err != nil {
-		b.errs = append(b.errs, err)
-	}
-	return err != nil
-}
-
-func (b *editBatch) done(e Edit) {
-	b.unannounced = append(b.unannounced, strings.TrimPrefix(e.Path, zkpaths.Config+"/"))
+func (b *editBatch) done(e pendingEdit) {
+	b.stored = append(b.stored, e)
 	if e.Written != nil {
 		e.Written()
 	}
 }
 
 // prepare reads the znodes and returns the edits that need a write, with their writes.
-func (b *editBatch) prepare(ctx context.Context, edits []Edit) (changed []Edit, writes []zkpaths.Write) {
+func (b *editBatch) prepare(ctx context.Context, edits []pendingEdit) (changed []pendingEdit, writes []zkpaths.Write) {
 	reads := make([]zkpaths.Read, len(edits))
 	topicAt := make([]int, len(edits)) // indexes into reads
 	for i, e := range edits {
@@ -116,7 +197,7 @@ func (b *editBatch) prepare(ctx context.Context, edits []Edit) (changed []Edit, 
 	}
 	nodes, err := b.z.Read(ctx, reads)
 	if err != nil {
-		b.fail(fmt.Errorf("read %s: %w", edits[0].Path, err))
+		fail(fmt.Errorf("read %s: %w", listPaths(edits), err), edits...)
 		return nil, nil
 	}
 	for i, e := range edits {
@@ -127,7 +208,7 @@ func (b *editBatch) prepare(ctx context.Context, edits []Edit) (changed []Edit, 
 		} else if err == nil {
 			set, err = e.Change(set)
 		}
-		if errors.Is(err, ErrSkip) || b.fail(err) {
+		if errors.Is(err, ErrSkip) || fail(err, e) {
 			continue
 		}
 		w := zkpaths.Write{Op: zkpaths.Set, Path: e.Path, Data: zkpaths.EncodeConfig(set), Version: n.Stat.Version}
@@ -146,13 +227,13 @@ func (b *editBatch) prepare(ctx context.Context, edits []Edit) (changed []Edit, 
 }
 
 // write sends the writes and returns the edits to try again.
-func (b *editBatch) write(ctx context.Context, edits []Edit, writes []zkpaths.Write) (again []Edit) {
+func (b *editBatch) write(ctx context.Context, edits []pendingEdit, writes []zkpaths.Write) (again []pendingEdit) {
 	if len(writes) == 0 {
 		return nil
 	}
 	out, err := b.z.Write(ctx, zkpaths.Unfenced, writes)
 	if err != nil {
-		b.fail(fmt.Errorf("write %s: %w", writes[0].Path, err))
+		fail(fmt.Errorf("write %s: %w", listPaths(edits), err), edits...)
 		return nil
 	}
 	for i, e := range edits {
@@ -162,11 +243,11 @@ func (b *editBatch) write(ctx context.Context, edits []Edit, writes []zkpaths.Wr
 		case zkpaths.BadVersion, zkpaths.NodeExists, zkpaths.NotEmpty: // another client wrote first
 			again = append(again, e)
 		case zkpaths.NoNode: // it was just deleted, or is the first of its kind
-			if writes[i].Op != zkpaths.Create || !b.fail(createParents(ctx, b.z, e.Path)) {
+			if writes[i].Op != zkpaths.Create || !fail(createParents(ctx, b.z, e.Path), e) {
 				again = append(again, e)
 			}
 		default:
-			b.fail(out[i].Error(e.Path))
+			fail(out[i].Error(e.Path), e)
 		}
 	}
 	return again

@@ -43,6 +43,25 @@ func TestAlterConfigs(t *testing.T) {
 	}
 }
 
+// Edits of one znode apply in order, however many there are, and each has its own result.
+func TestAlterEachRepeatsAZnode(t *testing.T) {
+	s := newSite(t)
+	edits := []adminzk.Edit{adminzk.TopicEdit("missing", addKey)}
+	for _, letter := range "abcdefghijkl" {
+		edits = append(edits, adminzk.Edit{Path: adminzk.AllBrokers, Change: func(before map[string]string) (map[string]string, error) {
+			return map[string]string{"order": before["order"] + string(letter)}, nil
+		}})
+	}
+	errs := adminzk.AlterEach(t.Context(), s.guard, edits)
+	if !errors.Is(errs[0], kafka.UnknownTopicOrPartition) || errors.Join(errs[1:]...) != nil {
+		t.Errorf("errors: %v", errs)
+	}
+	sets, err := adminzk.Configs(t.Context(), s.other, adminzk.AllBrokers)
+	if got := fmt.Sprint(sets); err != nil || got != "[map[order:abcdefghijkl]]" {
+		t.Errorf("configuration: %s, %v", got, err)
+	}
+}
+
 func TestConfigsAreNotAlteredUnderKRaft(t *testing.T) {
 	s := newSite(t)
 	s.atFirst(adminzk.AllBrokers, func() { s.claim(3000, 1) })

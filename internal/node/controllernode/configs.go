@@ -28,8 +28,18 @@ func (r topicConfigs) Topic(ctx context.Context, topic string) (map[string]strin
 	return adminzk.ConfigOf(zkpaths.TopicConfigPath(topic), nodes[1])
 }
 
-func (r topicConfigs) AlterTopic(ctx context.Context, topic string, change func(map[string]string) (map[string]string, error)) error {
-	return adminzk.AlterConfigs(ctx, r.store, adminzk.TopicEdit(topic, change))
+func (r topicConfigs) Alter(ctx context.Context, changes []endpoint.ConfigEdit, validateOnly bool) []error {
+	edits := make([]adminzk.Edit, len(changes))
+	for i, c := range changes {
+		edits[i] = adminzk.Edit{Path: adminzk.AllBrokers, Change: c.Change}
+		if c.Topic != "" {
+			edits[i] = adminzk.TopicEdit(c.Topic, c.Change)
+		}
+		if validateOnly {
+			edits[i] = edits[i].ValidateOnly()
+		}
+	}
+	return adminzk.AlterEach(ctx, r.store, edits)
 }
 
 func (r topicConfigs) BrokerDefaults(ctx context.Context) (map[string]string, error) {
@@ -41,7 +51,3 @@ func (r topicConfigs) BrokerDefaults(ctx context.Context) (map[string]string, er
 }
 
 func (topicConfigs) BrokerKeys() endpoint.ConfigKeys { return brokerport.KeysOfAllBrokers() }
-
-func (r topicConfigs) AlterBrokerDefaults(ctx context.Context, change func(map[string]string) (map[string]string, error)) error {
-	return adminzk.AlterConfigs(ctx, r.store, adminzk.Edit{Path: adminzk.AllBrokers, Change: change})
-}

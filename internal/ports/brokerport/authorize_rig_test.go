@@ -75,8 +75,8 @@ type noOverrides struct{ endpoint.Configs }
 
 func (noOverrides) Topic(context.Context, string) (map[string]string, error) { return nil, nil }
 
-func (noOverrides) AlterTopic(context.Context, string, func(map[string]string) (map[string]string, error)) error {
-	return nil
+func (noOverrides) Alter(_ context.Context, edits []endpoint.ConfigEdit, _ bool) []error {
+	return make([]error, len(edits))
 }
 
 func newLocked(t *testing.T, allowIfNoACL bool) *locked {

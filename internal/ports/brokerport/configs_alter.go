@@ -21,49 +21,74 @@ import (
 // Any broker changes the configuration of topics, of all brokers, and its own (spec/admin-api.md §7.1, §7.2).
 
 func (l *Listener) incrementalAlterConfigs(ctx context.Context, req *kmsg.IncrementalAlterConfigsRequest) (kmsg.Response, error) {
-	return endpoint.AnswerIncrementalAlterConfigs(ctx, req, l.alterConfig)
+	return endpoint.AnswerIncrementalAlterConfigs(ctx, req, l.alter)
 }
 
 func (l *Listener) alterConfigs(ctx context.Context, req *kmsg.AlterConfigsRequest) (kmsg.Response, error) {
-	return endpoint.AnswerAlterConfigs(ctx, req, l.alterConfig)
+	return endpoint.AnswerAlterConfigs(ctx, req, l.alter)
 }
 
-// alterConfig changes one resource. An error wraps the code to answer.
-func (p *Port) alterConfig(ctx context.Context, c endpoint.ConfigChange, validateOnly bool) error {
+// alter implements endpoint.Alter. The changes that need ZooKeeper go there together.
+func (p *Port) alter(ctx context.Context, changes []endpoint.ConfigChange, validateOnly bool) []error {
+	errs := make([]error, len(changes))
+	var edits []adminzk.Edit
+	var at []int // indexes into errs
+	for i, c := range changes {
+		var edit *adminzk.Edit
+		if edit, errs[i] = p.beginChange(c, validateOnly); edit != nil {
+			edits, at = append(edits, *edit), append(at, i)
+		}
+	}
+	if len(edits) == 0 {
+		return errs
+	}
+	err := p.withZooKeeper(ctx, func() error {
+		for i, err := range adminzk.AlterEach(ctx, p.store, edits) {
+			errs[at[i]] = err
+		}
+		return nil
+	})
+	if err != nil {
+		for _, i := range at {
+			errs[i] = err
+		}
+	}
+	return errs
+}
+
+// beginChange returns the edit of a resource that ZooKeeper stores. It settles any other change itself.
+func (p *Port) beginChange(c endpoint.ConfigChange, validateOnly bool) (*adminzk.Edit, error) {
 	var edit adminzk.Edit
 	known := p.brokerKeys()
 	switch {
 	case c.Type == kmsg.ConfigResourceTypeTopic:
 		if err := endpoint.CheckTopicResource(c.Name); err != nil {
-			return err
+			return nil, err
 		}
 		if p.node.Metadata().Topic(c.Name) == nil {
-			return apierror.New(kafka.UnknownTopicOrPartition, "there is no topic %q", c.Name)
+			return nil, apierror.New(kafka.UnknownTopicOrPartition, "there is no topic %q", c.Name)
 		}
 		edit.Path, edit.Topic, known = zkpaths.TopicConfigPath(c.Name), c.Name, p.topicKeys()
 	case c.Type == kmsg.ConfigResourceTypeBroker && c.Name == "":
 		edit.Path = adminzk.AllBrokers
 	case c.Type == kmsg.ConfigResourceTypeBroker:
 		if err := checkBrokerName(p.node.ID(), c.Name); err != nil {
-			return err
+			return nil, err
 		}
 		edit.Path = zkpaths.BrokerConfigPath(p.node.ID())
 	case c.Type == kmsg.ConfigResourceTypeBrokerLogger:
 		if err := checkBrokerName(p.node.ID(), c.Name); err != nil {
-			return err
+			return nil, err
 		}
-		return c.ApplyToLogger(p.log, validateOnly)
+		return nil, c.ApplyToLogger(p.log, validateOnly)
 	default:
-		return apierror.New(kafka.InvalidRequest, "resources of type %d have no configuration that can be changed here", c.Type)
+		return nil, apierror.New(kafka.InvalidRequest, "resources of type %d have no configuration that can be changed here", c.Type)
 	}
-	edit.Change = func(before map[string]string) (map[string]string, error) {
-		set, err := c.Apply(before, known)
-		if err == nil && validateOnly {
-			err = adminzk.ErrSkip
-		}
-		return set, err
+	edit.Change = func(before map[string]string) (map[string]string, error) { return c.Apply(before, known) }
+	if validateOnly {
+		edit = edit.ValidateOnly()
 	}
-	return p.withZooKeeper(ctx, func() error { return adminzk.AlterConfigs(ctx, p.store, edit) })
+	return &edit, nil
 }
 
 // topicKeys returns the topic keys of the broker's release.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/ports/endpoint"
 	"github.com/zkcontroller/zkcontroller/internal/protocol/wire"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
@@ -21,8 +22,8 @@ func (r remainingConfigs) has(kind kmsg.ConfigResourceType, name string) bool {
 
 // preprocess returns the broker's part of a change, as in Kafka's ConfigAdminManager: it sets log
 // levels, validates broker configurations, and adds what must be forwarded to remaining.
-func (p *Port) preprocess(remaining remainingConfigs) func(context.Context, endpoint.ConfigChange, bool) error {
-	return func(ctx context.Context, c endpoint.ConfigChange, validateOnly bool) error {
+func (p *Port) preprocess(remaining remainingConfigs) endpoint.Alter {
+	one := func(c endpoint.ConfigChange, validateOnly bool) error {
 		switch c.Type {
 		case kmsg.ConfigResourceTypeTopic, kmsg.ConfigResourceTypeClientMetrics:
 		case kmsg.ConfigResourceTypeBroker:
@@ -33,10 +34,14 @@ func (p *Port) preprocess(remaining remainingConfigs) func(context.Context, endp
 				return err
 			}
 		default:
-			return p.alterConfig(ctx, c, validateOnly)
+			_, err := p.beginChange(c, validateOnly) // no other type is stored
+			return err
 		}
 		remaining[c.ConfigResource] = true
 		return apierror.New(kafka.UnknownServerError, "the KRaft controller returned no result") // until merge replaces it
+	}
+	return func(_ context.Context, changes []endpoint.ConfigChange, validateOnly bool) []error {
+		return slicesx.Map(changes, func(c endpoint.ConfigChange) error { return one(c, validateOnly) })
 	}
 }
 

@@ -33,6 +33,10 @@ type ConfigChange struct {
 	whole   bool // ops replace the whole configuration
 }
 
+// Alter applies or only validates the changes of one request, and returns the error of each.
+// An error wraps the code to answer.
+type Alter func(ctx context.Context, changes []ConfigChange, validateOnly bool) []error
+
 // ConfigKeys describes the configuration keys of a type of resource.
 type ConfigKeys struct {
 	// Find returns a key's default, whether its value is a list, and whether the key is known.
@@ -90,12 +94,12 @@ func (c ConfigChange) Apply(set map[string]string, keys ConfigKeys) (map[string]
 }
 
 func (e *Endpoint) incrementalAlterConfigs(ctx context.Context, req *kmsg.IncrementalAlterConfigsRequest) (kmsg.Response, error) {
-	return AnswerIncrementalAlterConfigs(ctx, req, e.alterOne)
+	return AnswerIncrementalAlterConfigs(ctx, req, e.alter)
 }
 
-// AnswerIncrementalAlterConfigs calls alter for each change in a request. Errors of alter wrap
-// the code to answer. It fails only when ctx ends.
-func AnswerIncrementalAlterConfigs(ctx context.Context, req *kmsg.IncrementalAlterConfigsRequest, alter func(context.Context, ConfigChange, bool) error) (kmsg.Response, error) {
+// AnswerIncrementalAlterConfigs passes the well-formed changes of a request to alter.
+// It fails only when ctx ends.
+func AnswerIncrementalAlterConfigs(ctx context.Context, req *kmsg.IncrementalAlterConfigsRequest, alter Alter) (kmsg.Response, error) {
 	changes := make([]ConfigChange, len(req.Resources))
 	for i, r := range req.Resources {
 		var k keyCheck
@@ -119,11 +123,11 @@ func AnswerIncrementalAlterConfigs(ctx context.Context, req *kmsg.IncrementalAlt
 }
 
 func (e *Endpoint) alterConfigs(ctx context.Context, req *kmsg.AlterConfigsRequest) (kmsg.Response, error) {
-	return AnswerAlterConfigs(ctx, req, e.alterOne)
+	return AnswerAlterConfigs(ctx, req, e.alter)
 }
 
 // AnswerAlterConfigs is like AnswerIncrementalAlterConfigs, but replaces whole configurations.
-func AnswerAlterConfigs(ctx context.Context, req *kmsg.AlterConfigsRequest, alter func(context.Context, ConfigChange, bool) error) (kmsg.Response, error) {
+func AnswerAlterConfigs(ctx context.Context, req *kmsg.AlterConfigsRequest, alter Alter) (kmsg.Response, error) {
 	changes := make([]ConfigChange, len(req.Resources))
 	for i, r := range req.Resources {
 		var k keyCheck
@@ -169,53 +173,82 @@ func (k *keyCheck) add(name string, null bool) {
 	k.seen[name] = true
 }
 
-// alterAll applies the changes in order and returns a row for each. It fails only when ctx ends.
-func alterAll(ctx context.Context, changes []ConfigChange, validateOnly bool, alter func(context.Context, ConfigChange, bool) error) ([]events.RowError, error) {
+// alterAll applies the changes and returns a row for each. It fails only when ctx ends.
+func alterAll(ctx context.Context, changes []ConfigChange, validateOnly bool, alter Alter) ([]events.RowError, error) {
 	count := map[ConfigResource]int{}
 	for _, c := range changes {
 		count[c.ConfigResource]++
 	}
 	rows := make([]events.RowError, len(changes))
+	var accepted []ConfigChange
+	var at []int // indexes into rows
 	for i, c := range changes {
 		if count[c.ConfigResource] > 1 {
 			rows[i] = apierror.Row(kafka.InvalidRequest, "the resource %q is in the request %d times", c.Name, count[c.ConfigResource])
 			continue
 		}
-		err := c.Refused
-		if err == nil {
-			err = alter(ctx, c, validateOnly)
+		if c.Refused != nil {
+			rows[i] = apierror.RowOf(c.Refused)
+			continue
 		}
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
-		rows[i] = apierror.RowOf(err)
+		accepted, at = append(accepted, c), append(at, i)
 	}
-	return rows, nil
+	for i, err := range alter(ctx, accepted, validateOnly) {
+		rows[at[i]] = apierror.RowOf(err)
+	}
+	return rows, ctx.Err()
 }
 
-func (e *Endpoint) alterOne(ctx context.Context, c ConfigChange, validateOnly bool) error {
+// alter implements Alter. The changes that need ZooKeeper go there together.
+func (e *Endpoint) alter(ctx context.Context, changes []ConfigChange, validateOnly bool) []error {
+	errs := make([]error, len(changes))
+	var edits []ConfigEdit
+	var at []int // indexes into errs
+	for i, c := range changes {
+		var keys *ConfigKeys
+		if keys, errs[i] = e.beginChange(c, validateOnly); keys != nil {
+			change := func(set map[string]string) (map[string]string, error) { return c.Apply(set, *keys) }
+			edits, at = append(edits, ConfigEdit{Topic: c.Name, Change: change}), append(at, i)
+		}
+	}
+	if len(edits) == 0 {
+		return errs
+	}
+	if err := e.reads.enter(ctx); err != nil {
+		for _, i := range at {
+			errs[i] = err
+		}
+		return errs
+	}
+	defer e.reads.leave()
+	for i, err := range e.configs.Alter(ctx, edits, validateOnly) {
+		errs[at[i]] = err
+	}
+	return errs
+}
+
+// beginChange returns the keys of a resource that ZooKeeper stores. It settles any other change itself.
+func (e *Endpoint) beginChange(c ConfigChange, validateOnly bool) (*ConfigKeys, error) {
 	switch {
 	case c.Type == kmsg.ConfigResourceTypeBroker && c.Name == "" && e.configs != nil:
-		return e.change(ctx, c, e.configs.BrokerKeys(), validateOnly, e.configs.BrokerDefaults, e.configs.AlterBrokerDefaults)
+		return new(e.configs.BrokerKeys()), nil
 	case c.Type == kmsg.ConfigResourceTypeBroker:
-		return cmp.Or(e.ownBroker(c.Name), onlyThrottles(c))
+		return nil, cmp.Or(e.ownBroker(c.Name), onlyThrottles(c))
 	case c.Type == kmsg.ConfigResourceTypeBrokerLogger:
 		if err := e.ownBroker(c.Name); err != nil {
-			return err
+			return nil, err
 		}
-		return c.ApplyToLogger(e.log, validateOnly)
+		return nil, c.ApplyToLogger(e.log, validateOnly)
 	case c.Type != kmsg.ConfigResourceTypeTopic || e.configs == nil:
-		return apierror.New(kafka.InvalidRequest, "the controller's port does not change the configuration of resources of type %d; ask a broker", c.Type)
+		return nil, apierror.New(kafka.InvalidRequest, "the controller's port does not change the configuration of resources of type %d; ask a broker", c.Type)
 	}
 	if err := CheckTopicResource(c.Name); err != nil {
-		return err
+		return nil, err
 	}
-	keys := TopicKeys()
 	if e.tiered() {
-		keys = TieredTopicKeys()
+		return new(TieredTopicKeys()), nil
 	}
-	return e.change(ctx, c, keys, validateOnly, func(ctx context.Context) (map[string]string, error) { return e.configs.Topic(ctx, c.Name) },
-		func(ctx context.Context, apply alteration) error { return e.configs.AlterTopic(ctx, c.Name, apply) })
+	return new(TopicKeys()), nil
 }
 
 var throttleKeys = []string{"leader.replication.throttled.rate", "follower.replication.throttled.rate", "replica.alter.log.dirs.io.max.bytes.per.second"}
@@ -229,27 +262,6 @@ func onlyThrottles(c ConfigChange) error {
 		}
 	}
 	return nil
-}
-
-// alteration returns a changed configuration.
-type alteration = func(set map[string]string) (map[string]string, error)
-
-// change applies a change, or only validates it.
-func (e *Endpoint) change(ctx context.Context, c ConfigChange, keys ConfigKeys, validateOnly bool,
-	read func(context.Context) (map[string]string, error), alter func(context.Context, alteration) error) error {
-	if err := e.reads.enter(ctx); err != nil {
-		return err
-	}
-	defer e.reads.leave()
-	apply := func(set map[string]string) (map[string]string, error) { return c.Apply(set, keys) }
-	if !validateOnly {
-		return alter(ctx, apply)
-	}
-	set, err := read(ctx)
-	if err == nil {
-		_, err = apply(set)
-	}
-	return err
 }
 
 // CheckTopicResource returns an *apierror.Error if name is not a valid topic name.

@@ -31,18 +31,30 @@ func newSmallConfigs() *smallConfigs {
 	return &smallConfigs{orders: map[string]string{"retention.ms": "1000", "cleanup.policy": "compact", "later.key": "x"}}
 }
 
-func (c *smallConfigs) AlterTopic(ctx context.Context, topic string, change func(map[string]string) (map[string]string, error)) error {
-	set, err := c.Topic(ctx, topic)
+func (c *smallConfigs) Alter(ctx context.Context, edits []ConfigEdit, validateOnly bool) (errs []error) {
+	for _, e := range edits {
+		errs = append(errs, c.alter(ctx, e, validateOnly))
+	}
+	return errs
+}
+
+func (c *smallConfigs) alter(ctx context.Context, e ConfigEdit, validateOnly bool) error {
+	stored := &c.all
+	set, err := c.BrokerDefaults(ctx)
+	if e.Topic != "" {
+		stored = &c.orders
+		set, err = c.Topic(ctx, e.Topic)
+	}
 	if err != nil {
 		return err
 	}
-	after, err := change(set)
-	if err != nil {
+	after, err := e.Change(set)
+	if err != nil || validateOnly {
 		return err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.orders = after
+	*stored = after
 	return nil
 }
 
@@ -56,14 +68,6 @@ func (c *smallConfigs) Topic(_ context.Context, topic string) (map[string]string
 		return nil, errors.New("/config/topics/broken: no JSON (repair or delete it)")
 	}
 	return nil, fmt.Errorf("topic %q: %w", topic, kafka.UnknownTopicOrPartition)
-}
-
-func (c *smallConfigs) AlterBrokerDefaults(ctx context.Context, change func(map[string]string) (map[string]string, error)) error {
-	set, err := c.BrokerDefaults(ctx)
-	if err == nil {
-		c.all, err = change(set)
-	}
-	return err
 }
 
 func (*smallConfigs) BrokerKeys() ConfigKeys { return TopicKeys() }

@@ -34,16 +34,20 @@ type Loop interface {
 type Configs interface {
 	// Topic returns a topic's overrides. If the topic does not exist, the error wraps kafka.UnknownTopicOrPartition.
 	Topic(ctx context.Context, topic string) (map[string]string, error)
-	// AlterTopic replaces a topic's overrides with the result of change and notifies all brokers. It
-	// calls change again if another client wrote first. It returns an error of change as is, and
-	// fails like Topic if the topic does not exist.
-	AlterTopic(ctx context.Context, topic string, change func(set map[string]string) (map[string]string, error)) error
 	// BrokerDefaults returns the dynamic configuration of all brokers.
 	BrokerDefaults(ctx context.Context) (map[string]string, error)
-	// AlterBrokerDefaults is like AlterTopic for the configuration of all brokers.
-	AlterBrokerDefaults(ctx context.Context, change func(set map[string]string) (map[string]string, error)) error
+	// Alter stores the edits and notifies all brokers, or only validates them. It returns the error
+	// of each: that of Change as is, or one like Topic's if the topic does not exist.
+	Alter(ctx context.Context, edits []ConfigEdit, validateOnly bool) []error
 	// BrokerKeys returns the keys that may be set for all brokers.
 	BrokerKeys() ConfigKeys
+}
+
+// ConfigEdit is a change of a stored configuration.
+type ConfigEdit struct {
+	Topic string // empty for the configuration of all brokers
+	// Change returns the new overrides. It is called again if another client wrote first.
+	Change func(set map[string]string) (map[string]string, error)
 }
 
 // Producers assigns producer ids, bypassing the event loop (spec/control-plane.md §5.1).
