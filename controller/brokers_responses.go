@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outcome"
-	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/listeners"
@@ -55,11 +54,11 @@ func (c *Controller) processLeaderAndISRResponseReceived(ctx context.Context, e 
 		return nil
 	}
 	c.explain.RefusedPartitions(e)
-	failedBefore := c.state.FailedReplicas(e.Broker)
+	var recovered []kafka.TopicPartition
 	if e.Request != nil { // only failures are listed: a partition without a row is healthy
-		for _, tp := range failedBefore {
-			if _, failed := e.Errors[tp]; !failed && asksFor(e.Request, tp) {
-				c.state.SetReplicaFailed(e.Broker, tp, false)
+		for _, p := range e.Request.Partitions {
+			if _, listed := e.Errors[p.TopicPartition]; !listed && c.state.ReplicaFailed(e.Broker, p.TopicPartition) {
+				recovered = append(recovered, p.TopicPartition)
 			}
 		}
 	}
@@ -73,8 +72,12 @@ func (c *Controller) processLeaderAndISRResponseReceived(ctx context.Context, e 
 				offline = append(offline, statemachine.Replica{Partition: p, Broker: e.Broker})
 			}
 		case code == kafka.NoError && failed:
-			c.state.SetReplicaFailed(e.Broker, tp, false)
+			recovered = append(recovered, tp)
 		}
+	}
+	slices.SortFunc(recovered, kafka.TopicPartition.Compare)
+	for _, tp := range recovered {
+		c.state.SetReplicaFailed(e.Broker, tp, false)
 	}
 	if len(offline) > 0 {
 		slices.SortFunc(offline, statemachine.CompareReplicas)
@@ -83,10 +86,5 @@ func (c *Controller) processLeaderAndISRResponseReceived(ctx context.Context, e 
 			return err
 		}
 	}
-	return c.reassignments.EndRecoveredMoves(ctx, e.Broker, failedBefore)
-}
-
-func asksFor(r *control.LeaderAndISRRequest, tp kafka.TopicPartition) bool {
-	_, ok := slices.BinarySearchFunc(r.Partitions, tp, func(p *control.PartitionState, tp kafka.TopicPartition) int { return p.Compare(tp) })
-	return ok
+	return c.reassignments.EndRecoveredMoves(ctx, e.Broker, recovered)
 }

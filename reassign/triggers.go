@@ -55,12 +55,12 @@ func (rm *Manager) MaybeCompleteReassignment(ctx context.Context, ps []*statemac
 	return rm.endMoves(ctx, ready)
 }
 
-// EndRecoveredMoves ends the moves that waited only for a broker's failed replicas, if those are healthy now. They
+// EndRecoveredMoves ends the moves that waited only for a broker's failed replicas, which are healthy now. They
 // may have joined the ISR already, and then no other event would end the moves.
-func (rm *Manager) EndRecoveredMoves(ctx context.Context, id kafka.BrokerID, failedBefore []kafka.TopicPartition) error {
+func (rm *Manager) EndRecoveredMoves(ctx context.Context, id kafka.BrokerID, recovered []kafka.TopicPartition) error {
 	var ps []*statemachine.Partition
-	for _, tp := range failedBefore {
-		if p := rm.State.Partition(tp); p != nil && rm.State.Moving(tp) && !rm.State.ReplicaFailed(id, tp) && slices.Contains(p.ISR, id) {
+	for _, tp := range recovered {
+		if p := rm.State.Partition(tp); p != nil && rm.State.Moving(tp) && slices.Contains(p.ISR, id) {
 			ps = append(ps, p)
 		}
 	}
