@@ -49,8 +49,6 @@ type Reader interface {
 
 // topicAdmin changes a batch of distinct topics in the same way.
 type topicAdmin interface {
-	// TopicsPerBatch returns the largest batch for a change that adds up to so many partitions to each topic.
-	TopicsPerBatch(newPartitions int) int
 	// CreateTopics ignores the name in like.
 	CreateTopics(ctx context.Context, names []string, like NewTopic) TopicErrors
 	GrowTopics(ctx context.Context, names []string, count int, rows [][]kafka.BrokerID) TopicErrors

@@ -16,6 +16,11 @@ const (
 	descriptionsPerRequest  = 500  // settings of topics, with kilobytes for each
 )
 
+// TopicsPerBatch returns the largest batch for a change that adds up to so many partitions to each topic.
+func TopicsPerBatch(newPartitions int) int {
+	return max(1, min(changesPerRequest, newPartitionsPerRequest/max(1, newPartitions)))
+}
+
 // Batches yields items in batches of up to size. If there are several, each gets the whole of ctx's
 // renewable timeout, and so does what follows the last.
 func Batches[T any](ctx context.Context, items []T, size int) iter.Seq[[]T] {

@@ -15,10 +15,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-func (ByRequest) TopicsPerBatch(newPartitions int) int {
-	return max(1, min(changesPerRequest, newPartitionsPerRequest/max(1, newPartitions)))
-}
-
 // topicAnswer is a topic's row in a response.
 type topicAnswer struct {
 	name    string

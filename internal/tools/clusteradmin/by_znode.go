@@ -30,6 +30,9 @@ type ByZnode struct {
 	Login   clientconfig.Config
 	Timeout time.Duration
 
+	// Creator is shared by the batches of one command. It may be nil.
+	Creator *adminzk.Creator
+
 	dryRun bool
 }
 
@@ -96,15 +99,21 @@ func (a ByZnode) AddDetails(ctx context.Context, topics []Topic) error {
 // createOnly creates a znode and reports whether it already existed.
 func createOnly(ctx context.Context, z adminzk.Store, path string, data []byte) (existed bool, err error) {
 	out, err := z.Write(ctx, zkpaths.Unfenced, []zkpaths.Write{{Op: zkpaths.Create, Path: path, Data: data}})
-	switch {
-	case err != nil:
+	if err != nil {
 		return false, fmt.Errorf("create %s: %w", path, err)
-	case out[0].Code == zkpaths.NodeExists:
+	}
+	return createOutcome(path, out[0])
+}
+
+// createOutcome interprets the outcome of a create for which an existing znode is no error.
+func createOutcome(path string, out zkpaths.Outcome) (existed bool, err error) {
+	switch out.Code {
+	case zkpaths.NodeExists:
 		return true, nil
-	case out[0].Code == zkpaths.NoNode:
+	case zkpaths.NoNode:
 		return false, fmt.Errorf("create %s: its parent is missing; no broker or controller has prepared this ZooKeeper yet, start one", path)
 	}
-	if err := out[0].Error(path); err != nil {
+	if err := out.Error(path); err != nil {
 		return false, fmt.Errorf("create: %w", err)
 	}
 	return false, nil
