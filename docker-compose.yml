@@ -1,5 +1,5 @@
 # Apache ZooKeeper, a controller with a standby, three emulated brokers and the dashboard.
-# docs/reference/compose.md explains the variables, and scripts/cluster.sh reaches every service.
+# docs/containers.md explains the variables, and scripts/cluster.sh reaches every service.
 #
 #   docker compose up --detach --wait
 #

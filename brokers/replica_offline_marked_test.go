@@ -237,7 +237,7 @@ func TestRestartWithADeadDisk(t *testing.T) {
 	}
 }
 
-// Kafka would fail the whole directory (reference/differences.md).
+// Kafka would fail the whole directory (docs/differences.md).
 func TestLogThatCannotBeCreatedCostsOnlyItself(t *testing.T) {
 	s, firstDir := leaderWithTwoDirs(t, kafka.V3_9IV0)
 	s.create(onOtherDisk, 1)

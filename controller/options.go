@@ -59,7 +59,7 @@ type Options struct {
 	UUID func() kafka.TopicID // returns a new topic id; nil is random
 
 	// Unguarded reassigns as Kafka's controller does, and so may remove the last in-sync replica
-	// (reference/differences.md). Tests set it to show that advice is safe under both controllers.
+	// (docs/differences.md). Tests set it to show that advice is safe under both controllers.
 	Unguarded bool
 	// TakeOverWait is how long TakeOver waits at most for a quiet moment of Kafka's controller.
 	TakeOverWait time.Duration

@@ -49,7 +49,7 @@ var (
 	changedOrDeleted = slices.Concat(changed, deleted)
 	appeared         = []zkpaths.NoticeType{zkpaths.NodeCreated, zkpaths.NodeDataChanged}
 	// Deleting a znode uses up its watch. So a deletion gets the same event as a creation: the handler finds no
-	// znode, and sets the watch again (docs/reference/differences.md).
+	// znode, and sets the watch again (docs/differences.md).
 	cameOrWent = []zkpaths.NoticeType{zkpaths.NodeCreated, zkpaths.NodeDeleted}
 )
 

@@ -14,7 +14,7 @@ import (
 )
 
 // The checks and steps that keep a reassignment from losing records where Kafka's controller can lose them
-// (reference/differences.md).
+// (docs/differences.md).
 
 // unlessWaived passes on a decision about a move. With Unguarded, it drops a refusal that Kafka does
 // not make.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Reaches the cluster that "docker compose up" or "make up" started, in the same way with Docker
-# and without. See docs/reference/compose.md.
+# and without. See docs/containers.md.
 set -euo pipefail
 # shellcheck source=scripts/services/common.sh
 . "$(dirname "$0")/services/common.sh"

@@ -76,7 +76,7 @@ pytest_passes() {
 
 junit_passes() {
   mkdir -p src/test/java
-  block docs/reference/wrappers.md xml >pom.xml
+  block docs/libraries.md xml >pom.xml
   block docs/testing.md java >src/test/java/OrdersTest.java
   if ! mvn -B -Dmaven.repo.local="$maven" test >log 2>&1 || ! grep -q 'Tests run: 1, Failures: 0, Errors: 0, Skipped: 0' log; then
     fail "the example of docs/testing.md: $(cat log)"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds archives, Debian packages, wheels, Maven artifacts and SHA256SUMS in dist/, and checks them.
-# docs/reference/packaging.md explains TARGETS, MAINTAINER and GPG_KEY.
+# docs/install.md explains TARGETS, MAINTAINER and GPG_KEY.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 umask 022

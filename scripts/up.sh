@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Starts the services of docker-compose.yml on loopback, and prints where they are. Without Docker
 # they run as processes, with Java for ZooKeeper. If this clone's cluster exists already, it
-# starts again with the present variables and keeps its data. See docs/reference/compose.md.
+# starts again with the present variables and keeps its data. See docs/containers.md.
 #
 #   scripts/up.sh            # prefers Docker, if its daemon answers
 #   UP=java scripts/up.sh    # processes even where Docker is

@@ -61,7 +61,7 @@ func (c *Context) planRemovals(rs []Replica, zk map[*Partition]ZKState) *isrPlan
 
 // planOutage is planRemovals for a cluster whose brokers are all down. Partitions lose their leaders, but replicas stay
 // in their ISRs unless they are being deleted. They cannot fall behind, since no broker accepts records
-// (docs/reference/run.md#when-all-brokers-fail).
+// (docs/running.md#when-all-brokers-fail).
 func (c *Context) planOutage(rs []Replica, zk map[*Partition]ZKState) *isrPlan {
 	return c.planOffline(rs, zk, true)
 }

@@ -42,7 +42,7 @@ func (c *Cluster) LostRecordsWith(ctx context.Context, _ LossOptions) ([]Loss, e
 // and aborted transactions are no loss, and neither are records whose answer a fault has kept from their producer.
 //
 // An empty list is a proof: the call fails if it cannot check every acknowledged record, as when a partition can get
-// no leader. See docs/reference/lost-records.md.
+// no leader. See docs/libraries.md.
 func (c *Cluster) LostRecords(ctx context.Context) ([]Loss, error) {
 	list, err := c.checked(ctx).LostRecords(ctx)
 	return slicesx.Map(list.Losses, func(l acked.Loss) Loss {

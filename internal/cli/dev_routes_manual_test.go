@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// The program is started as docs/reference/fixtures.md says, and gets its requests in their order. In an answer,
+// The program is started as docs/fixtures.md says, and gets its requests in their order. In an answer,
 // "..." stands for any text. A test in package adminport checks the tables of the routes.
 func TestFixtureManual(t *testing.T) {
-	data, err := os.ReadFile("../../docs/reference/fixtures.md")
+	data, err := os.ReadFile("../../docs/fixtures.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@
 //     defines what scripts can use, such as $ZK, code and until. Run yours with
 //     "go test ./internal/cli -run TestScripts/NAME". A command that only reads also
 //     belongs in readingCommands (source_readonly_test.go), which proves that it never writes.
-//  5. Describe it in docs/reference/tools.md or the page of its subject.
+//  5. Describe it in docs/tools.md or the page of its subject.
 //
 // TestHelpPages fails if the help has no example, exceeds 80 columns or 60 lines, or shows a flag that
 // is hidden or does not exist. Once released, the flags, JSON fields and exit codes that the user docs show must keep working.

@@ -123,11 +123,11 @@ func TestWaitOnZnodes(t *testing.T) {
 	}
 }
 
-// The loop of docs/reference/tools.md runs as it is printed. Its restart-broker returns while the broker is
+// The loop of docs/tools.md runs as it is printed. Its restart-broker returns while the broker is
 // still down, and the broker starts only when "wait" has noticed that.
 func TestRollingRestartOfTheManual(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/reference/tools.md")
+	page, err := os.ReadFile("../../docs/tools.md")
 	if err != nil {
 		t.Fatal(err)
 	}

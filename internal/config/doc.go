@@ -11,5 +11,5 @@
 //
 // Viper decides which source wins. It splits keys at dots and converts them to lower case, so it
 // uses another delimiter here, and never sees unknown keys or those of single listeners. It gets the
-// file already parsed; docs/reference/dependencies.md says why.
+// file already parsed; docs/install.md says why.
 package config

@@ -24,7 +24,7 @@ func protect(h http.Header) {
 	h.Set("Cache-Control", "no-store")
 }
 
-// admit returns why a request for one of the dashboard's routes is refused, or nil (reference/dashboard.md#safety).
+// admit returns why a request for one of the dashboard's routes is refused, or nil (docs/dev.md#safety).
 func (s *Server) admit(w http.ResponseWriter, r *http.Request) error {
 	if err := s.checkHost(r); err != nil {
 		return failure{http.StatusForbidden, err}

@@ -44,7 +44,7 @@ type isrChange struct {
 	drop kafka.BrokerID // the follower that they drop; with 0, they add all that have caught up
 }
 
-// leavesCopyingReplicas reports whether the operation meets the limit that reference/run.md states for Kafka 2.7 to 3.4.0.
+// leavesCopyingReplicas reports whether the operation meets the limit that docs/running.md states for Kafka 2.7 to 3.4.0.
 func (op largeOperation) leavesCopyingReplicas(version kafka.ProtocolVersion) bool {
 	return strings.HasPrefix(op.name, "early ") && version.AtLeast(kafka.V2_7IV2) && !kafka.V3_4IV0.Less(version)
 }

@@ -34,7 +34,7 @@ type replicaHistory struct {
 	undelivered bool // the request to delete it was sent and has not arrived
 	unsent      bool // the controller lost its role before it could send that request
 	// Its reassignment was canceled or replaced while it was outside the ISR, so nothing raised the leader epoch for its
-	// deletion. As under Kafka's controller, brokers from 2.7 to 3.4.0 keep it then (reference/run.md).
+	// deletion. As under Kafka's controller, brokers from 2.7 to 3.4.0 keep it then (docs/running.md).
 	keptAtCancellation bool
 	adding             bool // its last LeaderAndIsr listed it as being added
 	// A controller has taken it out of a topic that still exists. Its successors owe the deletion while the partition

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// A cluster is a child process, as docs/reference/fixtures.md describes. A Go test could also use zktest, but these
+// A cluster is a child process, as docs/fixtures.md describes. A Go test could also use zktest, but these
 // old releases of clients should not share a module with it.
 type cluster struct {
 	t       *testing.T

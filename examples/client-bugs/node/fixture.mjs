@@ -1,4 +1,4 @@
-// Starts a cluster for one test, as docs/reference/fixtures.md describes. The program must be on the PATH.
+// Starts a cluster for one test, as docs/fixtures.md describes. The program must be on the PATH.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'

@@ -26,7 +26,7 @@ func migrating(c *config.Config) bool {
 }
 
 // checkMigration refuses what a real broker refuses in migration mode, in words that match
-// Kafka's messages (docs/reference/kraft.md#emulated-brokers).
+// Kafka's messages (docs/kraft.md#emulated-brokers).
 func checkMigration(c *config.Config) error {
 	if !migrating(c) {
 		return nil

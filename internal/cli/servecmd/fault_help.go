@@ -29,7 +29,7 @@ func printFaultHelp(cmd *cobra.Command, args []string) {
 		argument, flags := faultSyntax(name)
 		cmd.Use = strings.TrimSpace("fault " + name + " " + argument)
 		cmd.Short = strings.ToUpper(does[:1]) + does[1:]
-		cmd.Long = `"zkcontroller help operations" lists the others. See docs/reference/faults.md.`
+		cmd.Long = `"zkcontroller help operations" lists the others. See docs/faults.md.`
 		cmd.Example = ""
 		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 			if !slices.Contains(flags, f.Name) && !slices.Contains(commonFaultFlags, f.Name) {
@@ -98,7 +98,7 @@ func operationsTopic() *cobra.Command {
 	return &cobra.Command{Use: "operations", Short: "All operations of fault",
 		Long: "On brokers and the cluster:\n" + faultOpsTable(onCluster) +
 			"\nOn clients' requests, where BROKER may be all:\n" + faultOpsTable(onRequests) +
-			"\n\"zkcontroller fault OP --help\" has the flags of one.\nSee docs/reference/faults.md."}
+			"\n\"zkcontroller fault OP --help\" has the flags of one.\nSee docs/faults.md."}
 }
 
 // faultOpsTable has a line for each operation, with what it does.

@@ -13,7 +13,7 @@ import (
 )
 
 func TestManualListsEveryFault(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/faults.md")
+	page, err := os.ReadFile("../../../docs/faults.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func TestManualListsEveryFault(t *testing.T) {
 		slices.Sort(want)
 		want = slices.Compact(want)
 		if got := namesInFirstColumn(section); !slices.Equal(got, want) {
-			t.Errorf("docs/reference/faults.md lists %v, want %v", got, want)
+			t.Errorf("docs/faults.md lists %v, want %v", got, want)
 		}
 	}
 }

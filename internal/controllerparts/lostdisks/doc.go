@@ -1,4 +1,4 @@
-// Package lostdisks has the state and the decisions of the guard against lost disks (docs/reference/lost-disks.md).
+// Package lostdisks has the state and the decisions of the guard against lost disks (docs/lost-disks.md).
 // controller/internal/diskguard/guard.go asks the brokers, and drives the state machines accordingly.
 //
 // A member of the ISR that returns with an empty disk can be elected, and the intact replicas then truncate their logs

@@ -12,7 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// LeaderLog logs who leads each partition, why, and with which ISR (docs/reference/run.md#who-led-a-partition).
+// LeaderLog logs who leads each partition, why, and with which ISR (docs/running.md#who-led-a-partition).
 //
 // It leaves no change out. A line costs more than the write that it reports, so partitions with the same change share
 // one. Lines are held only until the next read or write, or the end of the event. That keeps the lines of a partition

@@ -1,5 +1,5 @@
 // Package witness holds back the events that take away a replica's right to lead, until some broker has shown that it
-// still reaches ZooKeeper (docs/reference/run.md#the-witness).
+// still reaches ZooKeeper (docs/running.md#the-witness).
 //
 // Kafka's controller is a broker, so it writes only while some broker runs and reaches ZooKeeper. A controller that is
 // no broker goes on working when all brokers are dead or cut off, and their registrations hide that for a session

@@ -18,7 +18,7 @@ import (
 )
 
 func TestManualListsEveryMetric(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/metrics.md")
+	page, err := os.ReadFile("../../../docs/metrics.md")
 	must(t, err)
 	// The fake clock keeps a scrape from timing out, and omitting metrics, on a busy machine.
 	synctest.Test(t, func(t *testing.T) {
@@ -31,7 +31,7 @@ func TestManualListsEveryMetric(t *testing.T) {
 
 		exported := metricNames(`# TYPE `, ask(routes["GET /metrics"], requestFor("/metrics")).Body.String())
 		if diff := cmp.Diff(metricNames(`\b`, string(page)), exported); diff != "" || len(exported) == 0 {
-			t.Errorf("metrics (-in docs/reference/metrics.md, +exported):\n%s", diff)
+			t.Errorf("metrics (-in docs/metrics.md, +exported):\n%s", diff)
 		}
 	})
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the table methods to docs/reference/names.md")
+var rewrite = flag.Bool("rewrite", false, "write the table methods to docs/NAMES.md")
 
 // markdown returns the rows of methods that are Kafka's, or else those that are our additions.
 func markdown(kafkas bool) string {
@@ -56,7 +56,7 @@ func column010(step string) string {
 
 // The manual's tests check that the linked files declare the functions.
 func TestManualHasTheTableOfMethods(t *testing.T) {
-	const file = "../../../docs/reference/names.md"
+	const file = "../../../docs/NAMES.md"
 	data, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -148,7 +148,7 @@ func TestStepsOfALongLogNameTheirMethods(t *testing.T) {
 }
 
 func TestManualLeadsFromTheMethodsOf010ToOurs(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/reference/names.md")
+	manual, err := os.ReadFile("../../../docs/NAMES.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-// Package mirror keeps a live copy of a cluster's znodes for the dashboard (reference/dashboard.md), whoever is its
+// Package mirror keeps a live copy of a cluster's znodes for the dashboard (docs/dev.md), whoever is its
 // controller, and tells the changes as events with their likely causes.
 //
 // The copy is a [zkmeta.Cluster]. It is loaded once with a watch on every node. Notices are then collected into

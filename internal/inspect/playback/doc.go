@@ -1,4 +1,4 @@
-// Package playback shows a cluster as it was at any event of a record (docs/reference/timeline.md),
+// Package playback shows a cluster as it was at any event of a record (docs/tools.md),
 // for the dashboard's slider.
 //
 // Open goes through the events once, as timeline.InOrder puts them, and keeps for each znode the contents that it had

@@ -1,5 +1,5 @@
 // Package snapshot keeps Kafka's part of a ZooKeeper tree in a file, and compares
-// such trees (reference/snapshot.md).
+// such trees (docs/tools.md).
 //
 // [Save] writes JSON lines and always leaves secrets out. [Open] reads them, and
 // also ZooKeeper's own files, zk-shell copies and ZooNavigator exports. It returns

@@ -21,7 +21,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Open reads a tree in any format of docs/reference/snapshot.md#other-formats. If the tree has one
+// Open reads a tree in any format of docs/tools.md#other-formats. If the tree has one
 // cluster, below a chroot, that subtree is returned. Unless a file of that very
 // name exists, "NAME#/chroot" selects a subtree, and "DATADIR,LOGDIR" adds the
 // folder of ZooKeeper's transaction logs.

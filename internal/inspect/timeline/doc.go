@@ -1,5 +1,5 @@
 // Package timeline lists what a controller did, and explains why a partition has its leader
-// (docs/reference/timeline.md).
+// (docs/tools.md).
 //
 // Record files, imported transaction logs and the Ring of a running process all yield the same Event. A Selection
 // filters events, and a History explains one partition from them. Every view orders events by the rule in order.go.

@@ -7,7 +7,7 @@ import (
 )
 
 // KafkaRoots returns the top-level nodes that hold a cluster's metadata
-// (reference/snapshot.md#what-is-in-it).
+// (docs/tools.md#what-is-in-it).
 func KafkaRoots() []string {
 	return []string{zkpaths.Admin, zkpaths.Brokers, zkpaths.Cluster, zkpaths.Config, zkpaths.Controller, zkpaths.ControllerEpoch,
 		zkpaths.Feature, zkpaths.ISRNotifications, zkpaths.ProducerIDBlock, zkpaths.LogDirNotifications, zkpaths.Migration}

@@ -55,7 +55,7 @@ type Request interface {
 	Refuse() // replies that this process is not the controller (spec/controller.md §2.2)
 }
 
-// Detailed is an event with content that belongs in the controller's record (docs/spec/event-log.md).
+// Detailed is an event with content that belongs in the controller's record (docs/formats.md).
 type Detailed interface {
 	Event
 	Details() any // returns a value that can be encoded as JSON

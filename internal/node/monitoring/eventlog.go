@@ -12,7 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 )
 
-// EventLog records every event as JSON lines (docs/spec/event-log.md).
+// EventLog records every event as JSON lines (docs/formats.md).
 type EventLog struct {
 	File *eventlog.Writer // nil: nothing is recorded
 	Run  string           // distinguishes this run's lines from those of other writers

@@ -12,7 +12,7 @@ import (
 )
 
 func TestManualListsTheRefusedDynamicKeys(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/configuration.md")
+	page, err := os.ReadFile("../../../docs/configuration.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 // Quorum is a migrating broker's connection to the KRaft controllers
-// (docs/reference/kraft.md#emulated-brokers).
+// (docs/kraft.md#emulated-brokers).
 type Quorum interface {
 	// Ask sends a request to the leader, at the highest common version between lo and hi.
 	Ask(ctx context.Context, req kmsg.Request, lo, hi int16) (kmsg.Response, error)

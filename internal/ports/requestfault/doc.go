@@ -1,5 +1,5 @@
 // Package requestfault makes emulated brokers fail clients' requests, delay them, lose their
-// answers, or die at them (docs/reference/faults.md).
+// answers, or die at them (docs/faults.md).
 //
 // A [Request] is what a user asks for. The brokers of one process share a [Set] of the faults in
 // force, so a fault for all of them has one count, and a fault outlasts its broker's restart.

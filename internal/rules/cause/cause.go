@@ -1,5 +1,5 @@
 // Package cause carries the reason for an event from where the event arises to
-// the controller's record (docs/reference/timeline.md).
+// the controller's record (docs/tools.md).
 //
 // The type of an event does not reveal its cause: a TopicChange may come from a
 // watch, a retry timer or the controller itself. So its source wraps it, and the

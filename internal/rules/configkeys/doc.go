@@ -12,7 +12,7 @@
 //     internal/config/table.go, and its command passes the field on. Follow replica.lag.time.max.ms for a
 //     key that becomes one of brokers.Options; DescribeConfigs gets those from settingsInForce.
 //     For dev and zktest, Keys.Configure in internal/node/fixture passes such keys on.
-//  3. Run "go test ./internal/rules/configkeys -rewrite" to update docs/reference/configuration.md.
+//  3. Run "go test ./internal/rules/configkeys -rewrite" to update docs/configuration.md.
 //     Describe a key with the trait Own there by hand.
 //
 // TestKeysThatBrokersReadHaveParts, or TestTableSaysWhoActsOnAKey in internal/cli/servecmd, fails

@@ -71,7 +71,7 @@ func Printable(name, value string) string {
 	return value
 }
 
-// securityRefusals has the unsupported security features (docs/reference/security.md#unsupported-features).
+// securityRefusals has the unsupported security features (docs/security.md#unsupported-features).
 // They stop the start only of a node that would use them.
 // A name that ends in * stands for all other keys that begin like it.
 var securityRefusals = map[string]Refusal{

@@ -40,7 +40,7 @@ func (p Policy) TopicVersion() int {
 }
 
 // Strict reports whether an unknown field in /admin/reassign_partitions is an error. TwelveSteps ignores such a
-// field as Kafka 0.10 does, although Kafka 2.3 is strict already (docs/reference/differences.md).
+// field as Kafka 0.10 does, although Kafka 2.3 is strict already (docs/differences.md).
 func (p Policy) Strict() bool { return p == KIP455 }
 
 // Refusal is the reason why a reassignment is rejected. Every error of this package is one.
@@ -70,7 +70,7 @@ func Refuse(code kafka.ErrorCode, format string, args ...any) error {
 }
 
 // CheckTarget refuses a replica list that is empty or has a duplicate or negative id (spec/controller.md §7.9).
-// Unlike in Kafka, this also applies to /admin/reassign_partitions (docs/reference/differences.md).
+// Unlike in Kafka, this also applies to /admin/reassign_partitions (docs/differences.md).
 func CheckTarget(target []kafka.BrokerID) error {
 	if len(target) == 0 {
 		return Refuse(kafka.InvalidReplicaAssignment, "the replica list is empty")
@@ -100,7 +100,7 @@ func CheckLive(c *statemachine.Context, current kafka.ReplicaAssignment, target 
 }
 
 // CheckLeader refuses an assignment that would drop all in-sync replicas, or all live ones. Kafka has no such
-// check (docs/reference/differences.md).
+// check (docs/differences.md).
 func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.ReplicaAssignment) error {
 	if !p.HasLeadership || len(p.ISR) == 0 {
 		return nil

@@ -1,5 +1,5 @@
 // Package kerberos logs a client in with SASL GSSAPI, from a keytab or the ticket cache of kinit
-// (spec/kerberos.md, docs/reference/security.md#kerberos). Its errors are of the type *sasl.LoginError,
+// (spec/kerberos.md, docs/security.md#kerberos). Its errors are of the type *sasl.LoginError,
 // unless a context was canceled.
 //
 // It is the only importer of gokrb5, and uses it for messages, ciphers and the keytab format.

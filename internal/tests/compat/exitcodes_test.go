@@ -76,7 +76,7 @@ var commandLines = []string{
 	"recover build $TEXT --save $TEXT",
 }
 
-// TestExitCodes checks the exit codes of docs/reference/reports.md.
+// TestExitCodes checks the exit codes of docs/tools.md.
 func TestExitCodes(t *testing.T) {
 	t.Parallel()
 	f, dir := startFixture(t, "--topic orders:1:3"), t.TempDir()

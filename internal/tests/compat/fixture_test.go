@@ -76,7 +76,7 @@ func (f *fixture) call(t *testing.T, req string, values ...string) []string {
 	return facts
 }
 
-// TestFixture checks the contract of docs/reference/fixtures.md, on which the wrappers and users' own harnesses rely.
+// TestFixture checks the contract of docs/fixtures.md, on which the wrappers and users' own harnesses rely.
 func TestFixture(t *testing.T) {
 	t.Parallel()
 	f := startFixture(t, "--brokers=3 --topic=orders:1:3:min.insync.replicas=2 --set=num.partitions=2")

@@ -60,7 +60,7 @@ func TestTopicIsRemovedAsItsDeletionStarts(t *testing.T) {
 	}
 }
 
-// A limit in reference/differences.md. The new state znode has version 0, and brokers from 3.3 on ignore a LeaderAndIsr
+// A limit in docs/differences.md. The new state znode has version 0, and brokers from 3.3 on ignore a LeaderAndIsr
 // with a lower version than they know, until they restart.
 func TestNewTopicStartsBelowTheOldPartitionEpoch(t *testing.T) {
 	p, err := run(scenario{before: inTurn(topic("t", ids("1,2")), die(2), back(2)), steps: do{removeByHand("t"), topic("t", ids("2,1"))}}, kafka.V3_9IV0, 0)
@@ -78,7 +78,7 @@ func TestNewTopicStartsBelowTheOldPartitionEpoch(t *testing.T) {
 	p.served(t, kafka.V3_9IV0, map[string]string{"t": "[2 1]"})
 }
 
-// A limit in reference/differences.md. As in Kafka, the next controller applies the entries to a new topic of that name.
+// A limit in docs/differences.md. As in Kafka, the next controller applies the entries to a new topic of that name.
 func TestEntriesOfARemovedTopicStay(t *testing.T) {
 	for _, c := range []struct {
 		name   string

@@ -134,7 +134,7 @@ type replaced struct {
 	hits []sim.Step
 }
 
-// checkAndUndoHits checks a limit in reference/differences.md, and follows its remedy. As in Kafka, a write for the old
+// checkAndUndoHits checks a limit in docs/differences.md, and follows its remedy. As in Kafka, a write for the old
 // topic can hit the new one, because ZooKeeper cannot make it depend on the znode's czxid.
 func (p *replaced) checkAndUndoHits(r replacement) (bad []string) {
 	if len(p.hits) == 0 {

@@ -27,7 +27,7 @@ func rollOfWrongAddress(c *cluster) {
 
 // roll runs the manual's script for rolling restarts, and gives each broker the settings.
 func (c *cluster) roll(settings string) (restarted int, output string, _ error) {
-	page, err := os.ReadFile("../../../docs/reference/tools.md")
+	page, err := os.ReadFile("../../../docs/tools.md")
 	c.must(err)
 	script := regexp.MustCompile("```sh\n([^`]*restart-broker[^`]*)```").FindStringSubmatch(string(page))[1]
 	script = strings.Replace(script, " doctor ", " doctor --ignore disk-nearly-full ", 1) // the disk of this machine

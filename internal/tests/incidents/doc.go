@@ -1,5 +1,5 @@
 // Package incidents checks that a cluster gets through incidents at least as well under "run" as under Kafka's own
-// controller, except as reference/differences.md lists. It has only tests.
+// controller, except as docs/differences.md lists. It has only tests.
 //
 // A script is a set-up and a list of steps (steps_test.go). Some are written, in testdata/scripts.yaml, and the others
 // are random walks from a seed (generate_test.go). A script has rounds. Each begins with a healthy cluster and the role

@@ -231,7 +231,7 @@ func (r *realSite) killBroker(id kafka.BrokerID) { r.brokers[id].Kill() }
 
 func (r *realSite) startController(id party, takeOver bool) {
 	args := []string{"run", "--broker-id", fmt.Sprint(id)}
-	if r.script.OwnFile { // as docs/reference/security.md shows
+	if r.script.OwnFile { // as docs/security.md shows
 		args = append(args, "--config", filepath.Join(r.home(1), "server.properties"), "--listener", r.listeners(id, r.bound))
 	} else {
 		file := filepath.Join(r.dir, fmt.Sprint("controller-", id, ".properties"))

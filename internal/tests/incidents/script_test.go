@@ -18,7 +18,7 @@ const scriptsFile = "testdata/scripts.yaml"
 // script is a set-up and a series of incidents. "run" takes over before the first step, unless a step says when.
 type script struct {
 	Name       string
-	Slower     string   `yaml:",omitempty"` // why real brokers are known to recover more slowly; docs/reference/performance.md says so too
+	Slower     string   `yaml:",omitempty"` // why real brokers are known to recover more slowly; docs/performance.md says so too
 	Virtual    bool     `yaml:",omitempty"` // it is not worth the time of real servers
 	Kafka      string   // the release
 	AlsoOn     []string `yaml:"alsoOn,omitempty,flow"` // further releases on which a script of scripts.yaml is played

@@ -49,7 +49,7 @@ func (p *play) startStandby() {
 	}
 }
 
-// removeRegistration does what docs/reference/run.md says after a crash.
+// removeRegistration does what docs/running.md says after a crash.
 func (p *play) removeRegistration() {
 	if p.script.needsRegistration() {
 		p.remove(zkpaths.BrokerPath(ourID))

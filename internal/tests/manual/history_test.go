@@ -12,7 +12,7 @@ import (
 
 func TestPrintedFiltersTellWhoLedAPartition(t *testing.T) {
 	testenv.DependOnProgram()
-	block := codeBlock.FindStringSubmatch(Section(t, "docs/reference/run.md", "Who led a partition"))
+	block := codeBlock.FindStringSubmatch(Section(t, "docs/running.md", "Who led a partition"))
 	grep, jq, _ := strings.Cut(strings.TrimSpace(block[2]), "\n")
 	for format, filter := range map[string]string{"text": grep, "json": jq} {
 		t.Run(format, func(t *testing.T) {

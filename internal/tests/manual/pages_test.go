@@ -151,7 +151,7 @@ func TestAlterPartitionWithKcat(t *testing.T) {
 
 func TestLostDiskWithKcat(t *testing.T) {
 	testenv.Require(t, testenv.Kcat)
-	const page = "docs/reference/lost-disks.md"
+	const page = "docs/lost-disks.md"
 	followWithDev(t, page, Section(t, page, "See it happen"))
 }
 

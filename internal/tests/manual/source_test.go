@@ -58,7 +58,7 @@ func TestGuideListsEveryWatcher(t *testing.T) {
 }
 
 func TestLinkedNamesAreInTheirFiles(t *testing.T) {
-	for _, page := range []string{"README.md", "docs/reference/names.md"} {
+	for _, page := range []string{"README.md", "docs/NAMES.md"} {
 		links := linkToGo.FindAllStringSubmatch(Read(t, page), -1)
 		if len(links) < 5 {
 			t.Errorf("%s links %d names to Go files, too few for the five watchers", page, len(links))

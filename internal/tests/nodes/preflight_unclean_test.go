@@ -28,7 +28,7 @@ type uncleanLevels struct {
 	release string // of the brokers; the default is 3.9
 }
 
-// allow is the rule as docs/reference/run.md states it.
+// allow is the rule as docs/running.md states it.
 func (l uncleanLevels) allow() bool {
 	on := func(values ...string) bool { return cmp.Or(values...) == "true" }
 	switch {

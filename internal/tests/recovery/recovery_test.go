@@ -276,7 +276,7 @@ func (h *history) forgetUnowed(disks map[folder]map[string]bool, ignore []string
 	}
 }
 
-// forgetHidden recognizes a limit of docs/reference/recover.md: after a wrong move, each folder with a record has it below
+// forgetHidden recognizes a limit of docs/recovery.md: after a wrong move, each folder with a record has it below
 // the start in its checkpoint. One of them must be among the copies, unless it took that start from a leader and
 // cut its epochs there, as after DeleteRecords. Such a follower need not have saved the start.
 func (h *history) forgetHidden(scanned logs, copies []recovery.Copies) {
@@ -495,7 +495,7 @@ func (h *history) checkRebuilt(scanned logs, straight, catchUp bool) {
 	}
 }
 
-// isStuck recognizes a limit of docs/reference/recover.md: a follower outside the ISR had yet to fetch the offset at
+// isStuck recognizes a limit of docs/recovery.md: a follower outside the ISR had yet to fetch the offset at
 // which a restored backup has set its leader's epochs back.
 func (h *history) isStuck(scanned logs, f folder) bool {
 	state := h.state(f.TopicPartition)

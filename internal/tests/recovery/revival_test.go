@@ -123,7 +123,7 @@ func (all logs) of(tp kafka.TopicPartition) (some []log) {
 	return some
 }
 
-// The limits that docs/reference/recover.md names.
+// The limits that docs/recovery.md names.
 const (
 	revivedBefore   = "limit: a replica had it again before the scan, or the deletion is on no disk"
 	likeRetention   = "limit: no disk has a start inside a segment"

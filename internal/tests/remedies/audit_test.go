@@ -178,7 +178,7 @@ func (c *audit) after(k course) {
 
 // erasedByStart returns the partitions whose last copy is on a stopped broker, if their leader has come back empty and the
 // course that starts that broker has nobody save them. The other checks miss this, because they write off what a working
-// leader lacks. Once that leader has taken new records, a later leader epoch can hide the loss; docs/reference/doctor.md lists that limit.
+// leader lacks. Once that leader has taken new records, a later leader epoch can hide the loss; docs/diagnose.md lists that limit.
 func (c *trial) erasedByStart(k course, id kafka.BrokerID) (erased []kafka.TopicPartition) {
 	if c.up(id) {
 		return nil
@@ -215,7 +215,7 @@ func (k course) saves(id kafka.BrokerID, tp kafka.TopicPartition) bool {
 	})
 }
 
-// statedLoss is a step that loses records of a partition, by a limit that docs/reference/doctor.md lists.
+// statedLoss is a step that loses records of a partition, by a limit that docs/diagnose.md lists.
 type statedLoss struct{ step, partition string }
 
 // beyondTheLimits are the seeds that leave no sign. Only a caution at every start of a broker could keep their records.

@@ -96,7 +96,7 @@ func TestEmptyLeaderIsFound(t *testing.T) {
 	})
 }
 
-// docs/reference/doctor.md names these limits. From outside, each looks like a healthy history below.
+// docs/diagnose.md names these limits. From outside, each looks like a healthy history below.
 func TestEmptyLeaderIsMissed(t *testing.T) {
 	runHistories(t, []history{
 		{"new records, and then a preferred election", func(s scene) {

@@ -6,7 +6,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-const growthRecipe = `"If an internal topic has grown" in docs/reference/doctor.md`
+const growthRecipe = `"If an internal topic has grown" in docs/diagnose.md`
 
 // findInternalTopicGrown warns of a loss that the next restart brings. A broker finds a group or a transactional id
 // by its hash modulo the number of partitions, and reads that number only when it starts.

@@ -1,5 +1,5 @@
 // Package rehearsal carries out a change on a copy of a cluster's metadata and
-// reports what happens (reference/rehearse.md).
+// reports what happens (docs/diagnose.md).
 //
 // [Run] loads a tree into the ZooKeeper of package sim and elects the real
 // controller there. It then makes the change as the live command would, and

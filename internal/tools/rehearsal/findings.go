@@ -129,7 +129,7 @@ func (r *rehearsal) answered(about string, row events.RowError) bool {
 	return false
 }
 
-// differs warns of a rule of docs/reference/differences.md if the live controller may be Kafka's.
+// differs warns of a rule of docs/differences.md if the live controller may be Kafka's.
 func (r *rehearsal) differs(about, kafkaDoes string) {
 	if c := r.report.Controller; c != nil && c.Registered {
 		r.warn("differs-from-kafka", about, fmt.Sprintf("broker %d is the controller; if it runs Kafka, it %s", c.ID, kafkaDoes), "")

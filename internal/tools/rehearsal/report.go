@@ -7,7 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Report is the result of a rehearsal (reference/rehearse.md#the-report).
+// Report is the result of a rehearsal (docs/diagnose.md#the-report).
 type Report struct {
 	report.Header
 	Says    string       `json:"says"` // the answer, followed by the limits

@@ -11,7 +11,7 @@ import (
 )
 
 // The rehearsal runs zkcontroller's controller, which confines damage that Kafka's does not
-// (docs/reference/differences.md#damaged-znodes). This file has the damage that is no unusable znode, and that
+// (docs/differences.md#damaged-znodes). This file has the damage that is no unusable znode, and that
 // would therefore go unmentioned.
 
 // checkFailover warns of the znodes that Kafka's next controller would fail on or make worse. Any broker may win that

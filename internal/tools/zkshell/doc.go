@@ -1,6 +1,6 @@
 // Package zkshell implements the zk command: it shows znodes with their meaning
 // to Kafka, watches them, and checks and applies changes made by hand
-// (docs/reference/zk.md).
+// (docs/tools.md).
 //
 // Paths must come from CleanPath. Only Raw returns secrets, and all text for
 // people has its control characters escaped.

@@ -32,11 +32,11 @@ func (p *project) awaitInSync(t *testing.T, partitions int) {
 	})
 }
 
-// followManual runs the commands of docs/reference/compose.md that use the cluster, as printed. They leave
+// followManual runs the commands of docs/containers.md that use the cluster, as printed. They leave
 // the topic orders with one partition, and broker 1 down.
 func (p *project) followManual(t *testing.T) {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(p.dir, "docs/reference/compose.md"))
+	page, err := os.ReadFile(filepath.Join(p.dir, "docs/containers.md"))
 	check(t, err)
 	commands := regexp.MustCompile("(?s)```sh\n(alias cluster=.*?)```").FindSubmatch(page)
 	if commands == nil {

@@ -84,7 +84,7 @@ func send(t *testing.T, method, url, body string, headers ...string) (status int
 func TestDockerRunOfTheManual(t *testing.T) {
 	t.Parallel()
 	image := buildImage(t)
-	pages := manual.Read(t, "docs/testing.md") + manual.Read(t, "docs/reference/containers.md")
+	pages := manual.Read(t, "docs/testing.md") + manual.Read(t, "docs/containers.md")
 	commands := regexp.MustCompile(`(?m)^docker run (.*)`).FindAllStringSubmatch(strings.ReplaceAll(pages, "\\\n", ""), -1)
 	if len(commands) != 3 {
 		t.Fatalf("the pages have %d commands", len(commands))

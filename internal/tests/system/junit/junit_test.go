@@ -95,7 +95,7 @@ func mavenCache(t *testing.T) string {
 // testPage runs the test of docs/testing.md with the POM of the reference.
 func testPage(t *testing.T, project, cache, version string) {
 	must(t, os.MkdirAll(filepath.Join(project, "src/test/java"), 0o755))
-	must(t, os.WriteFile(filepath.Join(project, "pom.xml"), []byte(pageBlock(t, "reference/wrappers.md", "xml", version)), 0o644))
+	must(t, os.WriteFile(filepath.Join(project, "pom.xml"), []byte(pageBlock(t, "docs/libraries.md", "xml", version)), 0o644))
 	must(t, os.WriteFile(filepath.Join(project, "src/test/java/OrdersTest.java"), []byte(pageBlock(t, "testing.md", "java", version)), 0o644))
 	if out := run(t, project, "mvn", "-B", "-Dmaven.repo.local="+cache, "test"); !strings.Contains(out, "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0") {
 		t.Errorf("the test did not run:\n%s", out)

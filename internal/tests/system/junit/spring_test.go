@@ -14,13 +14,13 @@ import (
 
 var turns = flag.Int("turns", 1, "how often TestSpring runs the project on each kind of broker")
 
-// TestSpring runs a Spring Boot project with and without the adapter's dependency of docs/reference/spring.md, and logs what each run costs.
+// TestSpring runs a Spring Boot project with and without the adapter's dependency of docs/libraries.md, and logs what each run costs.
 func TestSpring(t *testing.T) {
 	testenv.Require(t, testenv.Java)
 	testenv.Require(t, testenv.Bash)
 	t.Setenv("MAVEN_OPTS", os.Getenv("MAVEN_OPTS")+" "+strings.Join(quickJVM, " "))
 	cache, version := mavenInstall(t)
-	dependency := pageBlock(t, "reference/spring.md", "xml", version)
+	dependency := pageBlock(t, "docs/libraries.md", "xml", version)
 	first := []string{"<dependencies>", "<dependencies>" + dependency}
 	hideGo(t)
 

@@ -100,7 +100,7 @@ func TestSlowZooKeeperLeavesNoOldReplica(t *testing.T) {
 	}
 }
 
-// A limit that reference/run.md states. Kafka's own controller has it too (KAFKA-13972).
+// A limit that docs/running.md states. Kafka's own controller has it too (KAFKA-13972).
 func TestCancellationLeavesAReplicaOnKafka282(t *testing.T) {
 	testenv.Require(t, testenv.Kafka)
 	addr := testenv.ZooKeeper(t, testenv.On(testenv.Apache)).Addr()

@@ -9,7 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
-// The two lines of Kafka's log that docs/reference/run.md names.
+// The two lines of Kafka's log that docs/running.md names.
 const (
 	fencedLine = "Controller moved to another broker when moving some replicas"
 	brokenLine = "Controller to broker state change requests batch is not empty"

@@ -124,10 +124,10 @@ func onBroker(t *testing.T, address, settings string) string {
 	return " --bootstrap-server " + address + " --command-config " + testenv.PropertiesFile(t, "security.protocol=SASL_PLAINTEXT "+settings)
 }
 
-// printed returns the only block of commands in the section on Kerberos of docs/reference/security.md that contains text.
+// printed returns the only block of commands in the section on Kerberos of docs/security.md that contains text.
 func printed(t *testing.T, text string) string {
 	t.Helper()
-	_, section, _ := strings.Cut(read(t, filepath.Join(testenv.Root(), "docs/reference/security.md")), "\n## Kerberos\n")
+	_, section, _ := strings.Cut(read(t, filepath.Join(testenv.Root(), "docs/security.md")), "\n## Kerberos\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	blocks := slices.DeleteFunc(regexp.MustCompile("(?s)```sh\n(.*?)\n```").FindAllStringSubmatch(section, -1),
 		func(block []string) bool { return !strings.Contains(block[1], text) })

@@ -23,7 +23,7 @@ var shellBlock = regexp.MustCompile("(?ms)^```sh\n(.*?)^```")
 // blocks returns the code blocks of the section whose heading begins so, or of both pages for "".
 func (o operator) blocks(heading string) (all []string) {
 	o.Helper()
-	text := manual.Read(o.T, "docs/recovery.md") + manual.Read(o.T, "docs/reference/recover.md")
+	text := manual.Read(o.T, "docs/recovery.md") + manual.Read(o.T, "docs/recovery.md")
 	if heading != "" {
 		_, text, _ = strings.Cut(text, "\n## "+heading)
 		text, _, _ = strings.Cut(text, "\n## ")

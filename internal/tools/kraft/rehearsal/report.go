@@ -16,7 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Report is the result of a trial (docs/reference/kraft.md#report-of-a-rehearsal).
+// Report is the result of a trial (docs/kraft.md#report-of-a-rehearsal).
 type Report struct {
 	report.Header
 	Kafka       string                                `json:"kafka"`
