@@ -21,14 +21,12 @@ var program string
 
 func TestMain(m *testing.M) { os.Exit(testenv.RunWithProgram(m, &program)) }
 
-// ownZooKeeperWalk is the heading of the README's section that starts run and broker.
-const ownZooKeeperWalk = "On your own ZooKeeper"
-
-// The next test, the tests of the demo and package system/docker run the sections that are left out here.
+// The tests of the demo and package system/docker run the sections that are left out here.
 func TestReadme(t *testing.T) {
 	const page = "README.md"
-	leaveOut := strings.NewReplacer(Section(t, page, ReadmeWalk), "", Section(t, page, demoSection), "", Section(t, page, ownZooKeeperWalk), "")
-	followWithDev(t, page, leaveOut.Replace(Read(t, page)))
+	leaveOut := strings.NewReplacer(Section(t, page, ReadmeWalk), "", Section(t, page, demoSection), "")
+	dev := "```sh\n" + startsDev.FindString(Section(t, page, demoSection)) + "\n```\n"
+	followWithDev(t, page, dev+leaveOut.Replace(Read(t, page)))
 }
 
 // CI repeats this with TEST_ZOOKEEPER=apache.
@@ -37,7 +35,7 @@ func TestReadmeOnTheUsersZooKeeper(t *testing.T) {
 	testenv.DependOnProgram()
 	ownPorts := strings.NewReplacer("\\\n", "", "bin/", "", "127.0.0.1:2181", testenv.ZooKeeper(t).Addr(),
 		"9090", fmt.Sprint(testenv.FreePort(t)), "9080", fmt.Sprint(testenv.FreePort(t)), "9081", fmt.Sprint(testenv.FreePort(t)))
-	section := ownPorts.Replace(Section(t, "README.md", ownZooKeeperWalk))
+	section := ownPorts.Replace(Section(t, ControllerGuide, OwnZooKeeperWalk))
 	var commands []string
 	for _, block := range codeBlock.FindAllStringSubmatch(section, -1) {
 		commands = slices.AppendSeq(commands, strings.Lines(block[2]))

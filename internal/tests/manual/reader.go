@@ -20,6 +20,8 @@ const (
 	ControllerGuide = "docs/controller.md"
 	// ReadmeWalk is the heading of the README's section that uses the same cluster.
 	ReadmeWalk = "On Apache ZooKeeper"
+	// OwnZooKeeperWalk is the heading of the section of ControllerGuide that starts its servers by hand instead.
+	OwnZooKeeperWalk = "On your own ZooKeeper"
 )
 
 var (

@@ -20,7 +20,8 @@ func followGuide(t *testing.T, up string) {
 	t.Parallel()
 	p := newProject(t, up, "ZKC_AUTO_LEADER_REBALANCE_ENABLE=false") // it could come before the election that the guide asks for
 	r := manual.Reader{T: t, Dir: p.dir, Env: p.env, Changes: insteadOfCompose(up), Dashboard: p.addr("dashboard")}
-	r.Follow(manual.ControllerGuide, manual.Read(t, manual.ControllerGuide))
+	byHand := manual.Section(t, manual.ControllerGuide, manual.OwnZooKeeperWalk) // package manual runs it
+	r.Follow(manual.ControllerGuide, strings.Replace(manual.Read(t, manual.ControllerGuide), byHand, "", 1))
 }
 
 // followQuickStart runs the README's section about Apache ZooKeeper as printed, and then the demo on that server,
