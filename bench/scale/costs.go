@@ -10,7 +10,9 @@ type costs struct {
 	megabyte    time.Duration // of metadata, sent over loopback and decoded
 }
 
-// measured are the costs of bench/scale/README.md, with Apache ZooKeeper.
+// measured are the costs with Apache ZooKeeper, over loopback and without fsync, from:
+//
+//	REQUIRE_REAL=java TEST_ZOOKEEPER=apache go test -run '^$' -bench Costs ./bench/scale
 var measured = costs{
 	call:     350 * time.Microsecond,
 	read:     3400 * time.Nanosecond,

@@ -1,10 +1,18 @@
 // Command scale simulates a cluster that is too large to start, and holds what it counts against
-// the default limits of ZooKeeper and Kafka (bench/scale/README.md).
+// the default limits of ZooKeeper and Kafka (bench/README.md).
 //
 // The real controller runs on the ZooKeeper of package sim, and its requests are really encoded.
 // Brokers only take time and answer. The virtual clock advances by the time that the controller's
 // own code takes here, and by unit costs for everything that it would wait for. So counts and sizes
 // are the same in every run, while times need an idle machine.
+//
+// Each broker has one request in flight, and all share the controller's link equally. The model leaves
+// out an ensemble's quorum and disks, TLS, pings on the link, the brokers' logs, and the merging of queued
+// requests. A returning broker catches up with all leaders at once, which is the cheapest case.
+// The sizes at which a limit is reached are extrapolated in proportion.
+//
+// With -brokers 10 -topics 1000 -restarts 10 -gigabits 0, the times are within a factor of two of those
+// of "SCALE=0.1 bench/million.sh". The model of the link has not been compared with a real network.
 package main
 
 import (
