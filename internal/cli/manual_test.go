@@ -17,6 +17,8 @@ var (
 	codeSpan   = regexp.MustCompile("`([^`]+)`")
 	// programCall ends where a comment, another program or the line does.
 	programCall = regexp.MustCompile(`(?m)(?:^|[ /])zkcontroller ([a-z][^|;#&\n]*)`)
+	// hiddenSpellings is the one section that lists what the help hides. It ends at the next heading.
+	hiddenSpellings = regexp.MustCompile(`(?s)\n## Spellings of Kafka's tools\n.*?(\n#|$)`)
 )
 
 // The user pages teach only commands and flags that the help shows, and no spelling that is kept
@@ -33,10 +35,6 @@ func TestManualUsesCurrentSpellings(t *testing.T) {
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("no pages: %v", err)
 	}
-	// The page on the tools is left out, since it names the spellings of Kafka's tools, which the help hides.
-	for _, name := range strings.Fields("compose configuration dashboard dev doctor limits metrics reassign rehearse reports snapshot timeline zk") {
-		pages = append(pages, "../../docs/reference/"+name+".md")
-	}
 	inBlocks, inSpans := 0, 0
 	for _, page := range append(pages, "../../README.md") {
 		data, err := os.ReadFile(page)
@@ -44,6 +42,7 @@ func TestManualUsesCurrentSpellings(t *testing.T) {
 			t.Fatal(err)
 		}
 		text := strings.ReplaceAll(string(data), "\\\n", " ")
+		text = hiddenSpellings.ReplaceAllString(text, "$1")
 		var calls []string
 		for _, block := range fencedCode.FindAllString(text, -1) {
 			for _, m := range programCall.FindAllStringSubmatch(block, -1) {
