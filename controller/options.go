@@ -32,9 +32,9 @@ type Options struct {
 	DefaultReplication int16 // default.replication.factor; 0 means 1
 	TieredStorage      bool  // remote.log.storage.system.enable, of the brokers
 
-	// KafkaOrder gives each step its own reads, writes and requests, as in Kafka, for comparison (adr/0009). The steps
-	// that we add for safety stay, and so does our order at the end of a reassignment, where a leader that stays gets one
-	// LeaderAndIsr fewer.
+	// KafkaOrder gives each step its own reads, writes and requests, as in Kafka, for comparison (DESIGN.md#batching). The
+	// steps that we add for safety stay, and so does our order at the end of a reassignment, where a leader that stays
+	// gets one LeaderAndIsr fewer.
 	KafkaOrder bool
 	// DeletionLinger keeps a topic queued, with its znodes, for this long after its replicas are deleted. Kafka
 	// answers DeleteTopics before it has finished, and this lets a test meet that window.

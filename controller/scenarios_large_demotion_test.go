@@ -9,7 +9,7 @@ import (
 )
 
 // Broker 1, the old leader of t-0, has a failed log directory and gets no LeaderAndIsr. Broker 2, the old leader of the
-// other 16 partitions, must still be made a follower (adr/0011).
+// other 16 partitions, must still be made a follower (DESIGN.md#reassignments).
 func TestLargePlanDemotesTheOldLeadersThatAreOnline(t *testing.T) {
 	topic, moves := "topic t 0=1,3", "api reassign t-0=3"
 	for p := 1; p < 17; p++ {

@@ -9,7 +9,7 @@ import (
 )
 
 // Kafka takes each move through its steps alone (spec/controller.md §7.9). More than 16 moves share their writes here,
-// and none may be lost or held up for that (adr/0011).
+// and none may be lost or held up for that (DESIGN.md#reassignments).
 func TestMovesOfALargePlan(t *testing.T) {
 	// All 17 partitions move to broker 4. Broker 1 leads a-0 and the even ones of t, and broker 2 the odd ones.
 	topic, moves := "topic t", "a-0=4"

@@ -7,7 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
-// Which moves share their reads and writes (adr/0011).
+// Which moves share their reads and writes (DESIGN.md#reassignments).
 
 // fewMoves is the largest number of moves that run one by one, as in Kafka. More share their writes.
 const fewMoves = 16

@@ -58,7 +58,7 @@ import (
 // Kafka deletes the old replicas (B5) before it writes the target (B6). But B6 is the point of no return. Before it, any
 // controller finds the move in ZooKeeper, tells all its replicas who leads, and does B again. After it, Kafka's
 // controller knows nothing of the old replicas. So none of them may be deleted before B6, and none should still
-// lead after it (adr/0011). Our other checks are in safety.go.
+// lead after it (DESIGN.md#reassignments). Our other checks are in safety.go.
 //
 // Each function takes a list, because the moves of a large plan share their writes. In a small plan, it has one move.
 

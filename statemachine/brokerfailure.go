@@ -26,7 +26,8 @@ func (sm *PartitionStateMachine) ElectAndTakeOffline(ctx context.Context, ps []*
 }
 
 // electAndTakeOfflineAtOnce is ElectAndTakeOffline in fewer round trips. A replica whose partition gets no new
-// leader does not depend on the elections, so it leaves the ISR in the same read and the same write (adr/0019).
+// leader does not depend on the elections, so it leaves the ISR in the same read and the same write
+// (DESIGN.md#round-trips).
 //
 // Suppose that a broker fails which leads a-0 and follows b-0. One write elects a leader for a-0, and takes the broker out
 // of the ISR of b-0. Its replica of a-0 goes offline afterwards, from the state that the election has written.

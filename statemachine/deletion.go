@@ -14,7 +14,7 @@ const fewDeletions = 16
 //
 // Kafka reads each state and writes it once per replica, although no broker is told the results. A large deletion
 // writes each state once, from memory and conditional on the cached version. That write must precede the
-// StopReplica: a later controller would otherwise have the old leader serve an empty log (adr/0018).
+// StopReplica: a later controller would otherwise have the old leader serve an empty log (DESIGN.md#round-trips).
 func (sm *ReplicaStateMachine) OfflineForDeletion(ctx context.Context, rs []Replica) error {
 	// Where leaders write ISRs themselves, memory may be behind, and each conflict costs a round trip.
 	if sm.KafkaOrder || sm.Version.LeadersWriteISRs() || len(PartitionsOf(rs)) <= fewDeletions {

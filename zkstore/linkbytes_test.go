@@ -82,7 +82,7 @@ func tappedConn(t *testing.T) (conn *zk.Conn, library, socket *tap) {
 	return conn, library, socket
 }
 
-// The rule of adr/0007, with each call that a session makes.
+// The rule of DESIGN.md#zookeeper-sessions, with each call that a session makes.
 func TestLinkChangesNoByte(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		conn, library, socket := tappedConn(t)

@@ -6,8 +6,9 @@ import (
 	"encoding/binary"
 )
 
-// This file is the one exception to the rule that the link changes no byte after the handshake (adr/0007).
-// It stands in for the library's GetW, ExistsW and ChildrenW, which have a data race in v1.0.4.
+// This file is the one exception to the rule that the link changes no byte after the handshake
+// (DESIGN.md#zookeeper-sessions). It stands in for the library's GetW, ExistsW and ChildrenW, which have a data race in
+// v1.0.4.
 //
 // On every connection, the library first starts to receive, and then restores the watches that it knows.
 // For that it reads its last zxid, which each reply writes, without a lock (spec/zookeeper.md §1.3, 2).

@@ -54,7 +54,7 @@ func (w *World) Final() []string {
 }
 
 // deletedTopics returns the topics in a broker's metadata that have no znode. It leaves out the two cases in which a
-// deletion does not wait for a broker (adr/0008): the broker was not registered, or did not answer in time.
+// deletion does not wait for a broker: the broker was not registered, or did not answer in time.
 func (w *World) deletedTopics(b *Broker) (topics []string) {
 	for _, tp := range b.Knows() {
 		topics = append(topics, tp.Topic)

@@ -19,7 +19,7 @@ const MetadataPatience = time.Second
 //
 //   - The brokers have answered the UpdateMetadata that says that the topic is gone, or MetadataPatience has passed.
 //     That request is sent only once, queued requests are lost with the controller, and the next one repeats only
-//     what ZooKeeper still shows (adr/0008).
+//     what ZooKeeper still shows. A broker that misses the request lists the topic until it restarts, as under Kafka.
 //   - The pause after a failed attempt is over.
 //   - Options.DeletionLinger has passed, which lets a test meet a topic that is still queued.
 type znodeWaits struct {

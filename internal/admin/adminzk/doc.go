@@ -1,7 +1,7 @@
 // Package adminzk implements the ZooKeeper operations that brokers, the controller
 // and the tools share (Kafka's AdminZkClient): changing and announcing configurations,
 // creating topics, taking producer ids, and common reads. Only the controller
-// creates topics in transactions of its own (adr/0010).
+// creates topics in transactions of its own (DESIGN.md#new-topics).
 //
 // While a cluster migrates to KRaft, no controller reads requests from ZooKeeper,
 // and writing one can stop the migration. Tools, and brokers that create topics,

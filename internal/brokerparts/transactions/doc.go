@@ -15,7 +15,16 @@
 // only for a decision that every later coordinator will find. Each transactional id has at most one
 // record in flight. Every request is answered exactly once.
 //
+// Kafka's new coordinator acts on the end of its log, which other replicas may lack. If it sends some
+// commit markers and dies, its successor can abort the rest. Ours answers COORDINATOR_LOAD_IN_PROGRESS
+// until all that it has loaded is committed.
+//
+// As in Kafka, a marker is sent again only after its answer, a broken connection or a timeout, even if
+// the partition has a new leader. A marker does not name its transaction, so a late one would end the
+// next. A leader that falls silent therefore holds up its transactions until the timeout.
+//
 // Where Kafka answers CONCURRENT_TRANSACTIONS at once, a request first waits here for up to holdTime
-// (hold.go). A verification never waits: it could then let a late batch into the next transaction.
+// (hold.go), since a refused producer sleeps for longer than a small transaction takes.
+// A verification never waits: it could then let a late batch into the next transaction.
 // With zkc.unkind (Broker.Unkind), the coordinator refuses at once, as Kafka does.
 package transactions

@@ -74,7 +74,8 @@ func (o *Outbox) Clear() {
 }
 
 // Merge runs steps and merges their requests, so that a broker receives one of each kind, with the last entry for
-// each partition (adr/0009). If steps fails, Controller.process sends or drops the requests, depending on the error.
+// each partition (DESIGN.md#batching). If steps fails, Controller.process sends or drops the requests, depending on the
+// error.
 func (o *Outbox) Merge(steps func() error) error {
 	if o.Settings.KafkaOrder {
 		return steps()

@@ -24,7 +24,7 @@ const demotionPatience = 10 * time.Second
 // A broker leads a partition until a LeaderAndIsr demotes it, or its replica is deleted. Requests that wait in a queue
 // are lost with the controller, and the next one writes only to the replicas in the topic znode. So a replica that a
 // reassignment removes stays in that znode until its broker has answered the last request that may have demoted it
-// (adr/0011). Kafka's controller does not wait, and its old leader may go on accepting records.
+// (DESIGN.md#reassignments). Kafka's controller does not wait, and its old leader may go on accepting records.
 //
 // A broker answers its requests in order, so it is enough to count the requests and the answers.
 type Demotions struct {

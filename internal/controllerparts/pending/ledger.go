@@ -21,7 +21,8 @@ import (
 // that in the same event. Here it waits for the old leader's answer (see [Demotions]), and is retried if a write fails.
 //
 // A replica is deleted only after the topic znode has dropped it. Otherwise the next controller would have it
-// created again, empty, and an unclean election could choose it (adr/0011). Until then it is in one of two states:
+// created again, empty, and an unclean election could choose it (DESIGN.md#reassignments). Until then it is in one of
+// two states:
 //
 //	leaving   It is stopped and out of the ISR, but every write of the topic znode still lists it.
 //	released  It is still leaving, but waits for no old leader any more, so the next write drops it.

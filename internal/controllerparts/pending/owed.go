@@ -27,7 +27,7 @@ type owedConfig struct {
 
 // Owed keeps the deletions that brokers owe in one term: replicas that reassignments have removed, until their brokers
 // answer the StopReplica. Kafka's controller forgets them when it dies, which leaves stray replicas. Ours also notes
-// them in ZooKeeper, so that a successor can repeat the request (adr/0011).
+// them in ZooKeeper, so that a successor can repeat the request (DESIGN.md#reassignments).
 //
 // As in Kafka, a deletion is meant for the registration that the broker had when the reassignment ended. A broker that
 // was down, or has been since, keeps its replica: nothing shows that another disk still has those records.

@@ -12,9 +12,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// Damage remembers which znodes the controller cannot use, and reports each once (adr/0003). Kafka's controller fails a
-// whole event or its failover for one bad znode. Ours leaves alone what that znode describes, and goes on with the
-// rest; controller/repair.go takes it up again when the znode is readable.
+// Damage remembers which znodes the controller cannot use, and reports each once (DESIGN.md#damaged-znodes). Kafka's
+// controller fails a whole event or its failover for one bad znode. Ours leaves alone what that znode describes, and
+// goes on with the rest; controller/repair.go takes it up again when the znode is readable.
 //
 // It has two kinds of entries:
 //

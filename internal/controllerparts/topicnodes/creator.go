@@ -24,7 +24,7 @@ import (
 )
 
 // Creator writes the topics of a CreateTopics request: by default in one transaction with their first leaders, and with
-// watches that are set a little later (adr/0010).
+// watches that are set a little later (DESIGN.md#new-topics).
 type Creator struct {
 	CreatorDeps
 }

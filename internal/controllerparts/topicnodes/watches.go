@@ -42,7 +42,7 @@ func NewWatches(d WatchDeps) *Watches {
 }
 
 // armDelay postpones the watches on topics that the controller created, so that a burst sets them together. No
-// change is missed, because setting a watch reads the znode (adr/0010).
+// change is missed, because setting a watch reads the znode (DESIGN.md#new-topics).
 const armDelay = 100 * time.Millisecond
 
 // unarmedTopic is a topic that the controller created and does not watch yet.

@@ -13,10 +13,10 @@ type Store interface {
 	Transact(ctx context.Context, writes []zkpaths.Write) ([]zkpaths.Outcome, error)
 }
 
-// readAheadStore sends reads together that the next steps of an event would send one after the other (adr/0019). The
-// steps still make those reads, and get the answers without a round trip. It keeps an answer until it is used, anything
-// is written, or Forget is called. It lies below the controller's Tap, so an event log has the reads of the steps,
-// however they were sent.
+// readAheadStore sends reads together that the next steps of an event would send one after the other
+// (DESIGN.md#round-trips). The steps still make those reads, and get the answers without a round trip. It keeps an
+// answer until it is used, anything is written, or Forget is called. It lies below the controller's Tap, so an event
+// log has the reads of the steps, however they were sent.
 type readAheadStore struct {
 	session Store
 	kept    map[zkpaths.Read]*answer

@@ -8,9 +8,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// A cluster in one process moves the controller out of a broker before a fault hits that broker (docs/adr/0013). The
-// fault's note comes first all the same, because it is the cause. Told in that order, a dead broker would answer the
-// new controller. So such a fault has two entries: one step for the whole handover, and then the fault itself.
+// A cluster in one process moves the controller out of a broker before a fault hits that broker
+// (DESIGN.md#test-clusters). The fault's note comes first all the same, because it is the cause. Told in that order, a
+// dead broker would answer the new controller. So such a fault has two entries: one step for the whole handover, and
+// then the fault itself.
 
 // movesController has the operations that begin with a handover.
 var movesController = []string{"kill", "crash", "stop", "bounce", "expire-session", "cut-zookeeper", "refuse", "freeze"}

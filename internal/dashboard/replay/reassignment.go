@@ -12,7 +12,8 @@ import (
 )
 
 // Up to Kafka 2.3, the comment on onPartitionReassignment numbers twelve steps (spec/controller.md §7.10). The numbers
-// here are Kafka's, so they do not always ascend: we do 12 with 8, and send the request of 9 after 10 (adr/0011).
+// here are Kafka's, so they do not always ascend: we do 12 with 8, and send the request of 9 after 10
+// (DESIGN.md#reassignments).
 
 // reassignmentStage is how far the steps so far have taken a reassignment of the followed partition.
 type reassignmentStage uint8

@@ -12,8 +12,8 @@ import (
 const finishWithin = 2 * time.Second
 
 // keepDeletions makes a channel that is about to be stopped deliver the deletions of replicas that reassignments
-// have removed. If the successor is Kafka's controller, it repeats every request but these (adr/0011). They are
-// no more than late: a broker that has heard from the successor refuses them.
+// have removed. If the successor is Kafka's controller, it repeats every request but these (DESIGN.md#reassignments).
+// They are no more than late: a broker that has heard from the successor refuses them.
 func (c *channel) keepDeletions() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

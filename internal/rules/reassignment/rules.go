@@ -22,7 +22,7 @@ const (
 	TwelveSteps
 )
 
-// PolicyOf returns the policy for an inter.broker.protocol.version (docs/adr/0005-two-reassignment-policies.md).
+// PolicyOf returns the policy for an inter.broker.protocol.version.
 func PolicyOf(v kafka.ProtocolVersion) Policy {
 	if v.Less(kafka.V2_4IV0) {
 		return TwelveSteps

@@ -75,7 +75,7 @@ func say(err error) string {
 	return err.Error() + "\n"
 }
 
-// Which policy a protocol version has, and what it writes (adr/0005).
+// Which policy a protocol version has, and what it writes.
 func TestPolicies(t *testing.T) {
 	moving := kafka.ReplicaAssignment{Replicas: ids(3, 1), Adding: ids(3), Removing: ids(1)}
 	for version, want := range map[string]reassignment.Policy{"0.9.0": reassignment.TwelveSteps, "0.10.2.2": reassignment.TwelveSteps, "2.3": reassignment.TwelveSteps,

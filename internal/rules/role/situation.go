@@ -1,4 +1,4 @@
-// Package role decides whether a controller that is no broker may hold the role (docs/adr/0020).
+// Package role decides whether a controller that is no broker may hold the role (DESIGN.md#the-dedicated-controller).
 //
 // Kafka needs no such rule: its candidates are live brokers, which have the cluster's settings, listeners and
 // authorizer. [Decide] is a pure function of what a dedicated controller has found out in their place.

@@ -1,4 +1,4 @@
-// Package badinput tests that the controller tolerates malformed znodes (adr/0003). It contains only
+// Package badinput tests that the controller tolerates malformed znodes (DESIGN.md#damaged-znodes). It contains only
 // tests, which write selected and random payloads into a simulated cluster (package sim) before and
 // while a controller runs.
 //

@@ -11,8 +11,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// The checks of a limit that adr/0011 states: a reassignment ends even if ZooKeeper refuses to take an old replica out of
-// the ISR.
+// The checks of a limit that DESIGN.md#reassignments states: a reassignment ends even if ZooKeeper refuses to take an
+// old replica out of the ISR.
 
 // removal is a write that takes a replica out of the ISR, because a reassignment drops that replica.
 type removal struct {

@@ -15,7 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
-// These tests are about the shortcuts of adr/0010: transactions, postponed watches and skipped listings.
+// These tests are about the shortcuts of DESIGN.md#new-topics: transactions, postponed watches and skipped listings.
 
 // createAll asks for topics with the same assignment in one request. Its answer is the first error.
 func createAll(assignment map[int32][]kafka.BrokerID, names ...string) func(*play) {

@@ -379,7 +379,7 @@ func (s *Scenario) showHosts(words []string) error {
 }
 
 // showReports shows what was reported about znodes since the last time, each line as often as it
-// was logged: path, reason, remedy (adr/0003).
+// was logged: path, reason, remedy (DESIGN.md#damaged-znodes).
 func (s *Scenario) showReports() {
 	for ; s.reported < len(s.w.Notes); s.reported++ {
 		l, ok := s.w.Notes[s.reported].(sim.Logged)
