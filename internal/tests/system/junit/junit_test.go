@@ -71,13 +71,14 @@ func mavenInstall(t *testing.T) (cache, version string) {
 	return cache, version
 }
 
-// pageBlock returns the first block of code in that language on a page below docs.
-func pageBlock(t *testing.T, name, language, version string) string {
-	page, err := os.ReadFile(filepath.Join(testenv.Root(), "docs", name))
+// pageBlock returns the first block of code in that language under a heading of a page.
+func pageBlock(t *testing.T, name, heading, language, version string) string {
+	page, err := os.ReadFile(filepath.Join(testenv.Root(), name))
 	must(t, err)
-	block := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(string(page))
+	_, rest, _ := strings.Cut(string(page), "\n## "+heading+"\n")
+	block := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(rest)
 	if block == nil {
-		t.Fatalf("%q has no block of %s", name, language)
+		t.Fatalf("%q has no block of %s under %q", name, language, heading)
 	}
 	return strings.ReplaceAll(block[1], "VERSION", version)
 }
@@ -92,11 +93,11 @@ func mavenCache(t *testing.T) string {
 	return cache
 }
 
-// testPage runs the test of docs/testing.md with the POM of the reference.
+// testPage runs the test of docs/testing.md with the POM of docs/libraries.md.
 func testPage(t *testing.T, project, cache, version string) {
 	must(t, os.MkdirAll(filepath.Join(project, "src/test/java"), 0o755))
-	must(t, os.WriteFile(filepath.Join(project, "pom.xml"), []byte(pageBlock(t, "docs/libraries.md", "xml", version)), 0o644))
-	must(t, os.WriteFile(filepath.Join(project, "src/test/java/OrdersTest.java"), []byte(pageBlock(t, "testing.md", "java", version)), 0o644))
+	must(t, os.WriteFile(filepath.Join(project, "pom.xml"), []byte(pageBlock(t, "docs/libraries.md", "Java", "xml", version)), 0o644))
+	must(t, os.WriteFile(filepath.Join(project, "src/test/java/OrdersTest.java"), []byte(pageBlock(t, "docs/testing.md", "Java", "java", version)), 0o644))
 	if out := run(t, project, "mvn", "-B", "-Dmaven.repo.local="+cache, "test"); !strings.Contains(out, "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0") {
 		t.Errorf("the test did not run:\n%s", out)
 	}

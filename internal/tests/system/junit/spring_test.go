@@ -20,7 +20,7 @@ func TestSpring(t *testing.T) {
 	testenv.Require(t, testenv.Bash)
 	t.Setenv("MAVEN_OPTS", os.Getenv("MAVEN_OPTS")+" "+strings.Join(quickJVM, " "))
 	cache, version := mavenInstall(t)
-	dependency := pageBlock(t, "docs/libraries.md", "xml", version)
+	dependency := pageBlock(t, "docs/libraries.md", "Spring", "xml", version)
 	first := []string{"<dependencies>", "<dependencies>" + dependency}
 	hideGo(t)
 
