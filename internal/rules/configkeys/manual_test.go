@@ -43,8 +43,8 @@ func TestManualIsCurrent(t *testing.T) {
 func notesIn(tables string) map[string]string {
 	notes := map[string]string{}
 	for line := range strings.Lines(tables) {
-		if cells := strings.Split(line, "|"); len(cells) == 7 {
-			notes[strings.Trim(cells[1], " `")] = strings.TrimSpace(cells[5])
+		if cells := strings.Split(line, "|"); len(cells) == 6 {
+			notes[strings.Trim(cells[1], " `")] = strings.TrimSpace(cells[4])
 		}
 	}
 	return notes
@@ -53,28 +53,24 @@ func notesIn(tables string) map[string]string {
 func manual(notes map[string]string) string {
 	var b strings.Builder
 	var used []Key
-	var harmless, ofTopics []string
+	var ofTopics []string
 	for k := range All() {
 		switch {
 		case k.By != 0:
 			used = append(used, k)
-		case k.Is(Harmless):
-			harmless = append(harmless, code(k.Name))
-		case k.Topic != "":
+		case k.Topic != "" && !k.Is(Harmless):
 			ofTopics = append(ofTopics, code(k.Topic))
 		}
 	}
 	writeUsed(&b, used, notes)
 	writeRefused(&b)
-	slices.Sort(harmless)
-	fmt.Fprintf(&b, "\n## Keys that are silently ignored\n\nThese keys only tune Kafka's threads, buffers and metrics, or set bounds for other keys:\n\n%s\n", strings.Join(harmless, ",\n"))
 	slices.Sort(ofTopics)
-	fmt.Fprintf(&b, "\nYou can set these keys on a topic, but emulated brokers do not act on them:\n\n%s\n", strings.Join(ofTopics, ",\n"))
+	fmt.Fprintf(&b, "\n## Topic keys without effect\n\nYou can set these keys on a topic, but emulated brokers do not act on them:\n\n%s\n", strings.Join(ofTopics, ",\n"))
 	return b.String()
 }
 
 func writeUsed(b *strings.Builder, keys []Key, notes map[string]string) {
-	b.WriteString("\n| key | default | variable | used by | notes |\n|---|---|---|---|---|\n")
+	b.WriteString("\n| key | default | used by | notes |\n|---|---|---|---|\n")
 	slices.SortFunc(keys, func(a, b Key) int { return strings.Compare(a.Name, b.Name) })
 	for _, k := range keys {
 		use := partNames(k.By)
@@ -84,8 +80,7 @@ func writeUsed(b *strings.Builder, keys []Key, notes map[string]string) {
 				use += "; topic key " + code(k.Topic)
 			}
 		}
-		variables := code(strings.Join(k.Variables(), "`, `"))
-		fmt.Fprintf(b, "| %s | %s | %s | %s | %s |\n", code(k.Name), defaultOf(k), variables, use, notes[k.Name])
+		fmt.Fprintf(b, "| %s | %s | %s | %s |\n", code(k.Name), defaultOf(k), use, notes[k.Name])
 	}
 }
 
