@@ -6,6 +6,6 @@
 //
 // A KRaft controller takes over whatever cluster it can reach, so the child
 // gets loopback addresses only, none of our environment, and no DNS
-// (docs/kraft.md#what-keeps-the-live-cluster-safe). The caller is responsible for the endpoints
+// (docs/kraft.md#3-check-and-rehearse). The caller is responsible for the endpoints
 // that brokers register. The child ends when this process does.
 package kraftprocess

@@ -40,7 +40,7 @@ type Options struct {
 }
 
 // ContentKeys returns the keys of an operator's controller file that decide how
-// a tree is migrated (docs/kraft.md#what-keeps-the-live-cluster-safe). Every secret among
+// a tree is migrated (docs/kraft.md#3-check-and-rehearse). Every secret among
 // them is replaced by madeUp.
 func ContentKeys(file map[string]string, madeUp string) map[string]string {
 	keys := map[string]string{}

@@ -12,7 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
-// operator pastes the commands of docs/recovery.md and of its reference into a shell, in a folder of its own.
+// operator pastes the commands of docs/recovery.md into a shell, in a folder of its own.
 type operator struct {
 	*testing.T
 	dir, zk string
@@ -20,10 +20,10 @@ type operator struct {
 
 var shellBlock = regexp.MustCompile("(?ms)^```sh\n(.*?)^```")
 
-// blocks returns the code blocks of the section whose heading begins so, or of both pages for "".
+// blocks returns the code blocks of the section whose heading begins so, or of the whole page for "".
 func (o operator) blocks(heading string) (all []string) {
 	o.Helper()
-	text := manual.Read(o.T, "docs/recovery.md") + manual.Read(o.T, "docs/recovery.md")
+	text := manual.Read(o.T, "docs/recovery.md")
 	if heading != "" {
 		_, text, _ = strings.Cut(text, "\n## "+heading)
 		text, _, _ = strings.Cut(text, "\n## ")

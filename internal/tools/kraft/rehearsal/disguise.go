@@ -17,7 +17,7 @@ import (
 )
 
 // disguise makes a tree without the addresses and secrets of the original
-// (docs/kraft.md#what-keeps-the-live-cluster-safe).
+// (docs/kraft.md#3-check-and-rehearse).
 type disguise struct {
 	ports     map[kafka.BrokerID]int32 // of the sink
 	listener  string                   // for brokers whose listeners are unknown

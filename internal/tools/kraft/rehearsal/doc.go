@@ -1,5 +1,5 @@
 // Package rehearsal lets a real KRaft controller of Kafka 3.9 migrate a copy of a
-// cluster's znodes (docs/kraft.md#kraft-rehearse).
+// cluster's znodes (docs/kraft.md#3-check-and-rehearse).
 //
 // Prepare checks the machine, Read takes what is needed from the cluster, and
 // Run carries out the steps. Run has no access to the cluster.

@@ -16,7 +16,14 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Report is the result of a trial (docs/kraft.md#report-of-a-rehearsal).
+// Report is the result of a trial. Its steps are check, copy, start, register, migrate, compare,
+// change, failover and back. The kind of a failure decides the exit code:
+//
+//   - 1 for kraft-stuck, kraft-died, differs, not-led, registration-refused, change-refused and no-cluster-id.
+//   - 1, with Complete false, for rehearsal-failed, and for kraft-died if the JVM was killed or ran out of resources.
+//   - 2 for either of those two if a disk is full, a port is in use or a jar is missing.
+//   - 3 for timed-out.
+//   - 5 for unknown-record, and for rehearsal-failed if znodes could not be read.
 type Report struct {
 	report.Header
 	Kafka       string                                `json:"kafka"`
@@ -29,8 +36,8 @@ type Report struct {
 	ZKWrites    map[string]int                        `json:"zk_writes"` // right after the copy, by Kafka's names
 	Differences []metadatalog.Difference              `json:"differences"`
 	Requests    map[kafka.BrokerID]map[string]Traffic `json:"requests"`
-	Heap        int64                                 `json:"heap"`
-	HeapPeak    int64                                 `json:"heap_peak"`
+	Heap        int64                                 `json:"heap"`      // the limit, in bytes
+	HeapPeak    int64                                 `json:"heap_peak"` // the most bytes in use after a garbage collection
 	Log         string                                `json:"log,omitempty"`
 }
 
